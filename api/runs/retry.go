@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 	"strconv"
@@ -38,10 +39,12 @@ func (h *Handlers) retryTask(req *endpoint.Request) error {
 	}
 	if !node.IsZero() {
 		cleared, err := h.retryNode(req, node, req.Idempotency)
-		if err == nil && cleared == nil {
-			err = submit.Refuse(wire.CodeConflict, "task %s was already retried: its node has run again", v.ID)
-		}
-		if err != nil {
+		switch {
+		case errors.Is(err, errNodeRanAgain):
+			return submit.Refuse(wire.CodeConflict, "task %s was already retried: its node has run again", v.ID)
+		case errors.Is(err, errNodeRuns):
+			return submit.Refuse(wire.CodeConflict, "task %s belongs to a node that is still running: retry it after the node has ended", v.ID)
+		case err != nil:
 			return err
 		}
 		return h.sendRetry(req, cleared)
@@ -101,16 +104,24 @@ func (h *Handlers) nodeToClear(namespace string, task queue.ID, inRun bool) (nod
 	return queue.ID{}, nil
 }
 
-// retryNode clears the node of a task with everything downstream. It returns nil if the node
-// already has a newer task.
+// Reasons why a node is not cleared.
+var (
+	errNodeRanAgain = errors.New("the node has a newer task")
+	errNodeRuns     = errors.New("the node has not ended") // such as a map whose other items run
+)
+
+// retryNode clears the node of a task with everything downstream.
 func (h *Handlers) retryNode(req *endpoint.Request, task queue.ID, idem *command.Idempotency) (*wire.Cleared, error) {
 	v, err := h.localProgress(req.Namespace, task.Run())
 	if err != nil {
 		return nil, err
 	}
 	n, _ := v.Graph.At(task.Ordinal() - 1)
-	if n == workflow.NoNode || v.Task(n) != task || !v.Nodes[n].State.Final() {
-		return nil, nil //nolint:nilnil // nothing to do is no error
+	if n == workflow.NoNode || v.Task(n) != task {
+		return nil, errNodeRanAgain
+	}
+	if !v.Nodes[n].State.Final() {
+		return nil, errNodeRuns
 	}
 	nodes := chosen(&v, append([]uint32{n}, v.Graph.Descendants(n)...), false)
 	return h.setNodes(req, &v, &command.ClearNodes{Nodes: nodes, DecisionState: repeatOf(v.Nodes[n].Name, &v, &wire.Clear{}).DecisionState(), Idem: idem})
@@ -198,7 +209,7 @@ func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, out *wir
 		}
 		if _, known := nodes[node]; !known {
 			cleared, err := h.retryNode(req, node, req.Idempotency.In("tasks/"+node.String()+"/retry"))
-			if err != nil {
+			if err != nil && !errors.Is(err, errNodeRanAgain) && !errors.Is(err, errNodeRuns) {
 				return nil, err
 			}
 			nodes[node] = cleared != nil

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -34,6 +35,13 @@ func TestRetry_afterALookAtTheOverview(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	testnode.Poll(t, "the end of the map, which follows that of its items", func() error {
+		r, err := c.GetRun(ctx, run.ID)
+		if err == nil && r.Tasks["each"].State != "failure" {
+			err = fmt.Errorf("%+v", r.Tasks)
+		}
+		return err
+	})
 	var o *windrow.Overview
 	testnode.Poll(t, "the failures and the approval", func() error {
 		if o, err = c.Overview(ctx, time.Hour); err == nil && (len(o.Failures) != 1 || o.Failures[0].Count != 7 || len(o.Approvals) != 1) {
@@ -144,6 +152,34 @@ func TestRetry_onlyOfNodes(t *testing.T) {
 	}
 	done, err := c.RetryTasks(ctx, windrow.RetryMany{Task: "fail.main"})
 	if err != nil || done.Retried != 1 || len(done.NewIDs) != 0 || len(done.Runs) != 1 || done.Runs[0] != run.ID {
+		t.Errorf("retried %+v, %v", done, err)
+	}
+}
+
+func TestRetry_itemOfARunningMapIsRefused(t *testing.T) {
+	t.Parallel()
+	n := testnode.Start(t)
+	c, ctx := n.Client(), t.Context()
+	testnode.Push(t, c, guests.Fail)
+	// The second item waits for an hour.
+	if _, err := c.PutWorkflowText(ctx, "nightly", []byte(`{"tasks": {
+		"each": {"map": {"over": [3, 4], "do": {"task": "fail.main", "input": "${item}", "rate_limit": "1/h"}}}}}`), false, false); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.StartWorkflow(ctx, "nightly", windrow.WorkflowStart{}); err != nil {
+		t.Fatal(err)
+	}
+	var failed []windrow.Task
+	testnode.Poll(t, "the first item", func() (err error) {
+		if failed, err = windrow.Collect(c.Tasks(ctx, windrow.TaskFilter{States: []string{"failure"}}), 0); err == nil && len(failed) != 1 {
+			err = fmt.Errorf("%d tasks have failed", len(failed))
+		}
+		return err
+	})
+	if _, err := c.RetryTask(ctx, failed[0].ID); err == nil || !strings.Contains(err.Error(), "still running") {
+		t.Errorf("the retry of %+v: %v", failed[0].Error, err)
+	}
+	if done, err := c.RetryTasks(ctx, windrow.RetryMany{Task: "fail.main"}); err != nil || done.Retried != 0 {
 		t.Errorf("retried %+v, %v", done, err)
 	}
 }
