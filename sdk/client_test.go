@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -92,16 +91,8 @@ func newClient(t *testing.T, config windrow.Config) *windrow.Client {
 	return c
 }
 
-// closedAddr returns an address without a server.
-func closedAddr(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return "http://" + l.Addr().String()
-}
+// closedAddr is an address without a server. The system never gives this port to one.
+const closedAddr = "http://127.0.0.1:4"
 
 const accepted = `{"id": "01890a5d-ac96-774b-bcce-b302099a8057", "state": "pending"}`
 
@@ -197,7 +188,7 @@ func TestAnswerThatIsNoProblem(t *testing.T) {
 
 func TestFailover(t *testing.T) {
 	good := newScript(t, ok(`{"leader": "n1"}`))
-	c := newClient(t, windrow.Config{Servers: []string{closedAddr(t), good.URL}, RetryFor: -1})
+	c := newClient(t, windrow.Config{Servers: []string{closedAddr, good.URL}, RetryFor: -1})
 	for range 3 {
 		if got, err := c.Cluster(t.Context()); err != nil || got.Leader != "n1" {
 			t.Fatalf("got %+v, %v", got, err)
@@ -224,7 +215,7 @@ func TestFailoverStaysWithTheServerThatAnswers(t *testing.T) {
 }
 
 func TestUnreachable(t *testing.T) {
-	addr := closedAddr(t)
+	addr := closedAddr
 	c := newClient(t, windrow.Config{Servers: []string{addr}, RetryFor: -1})
 	_, err := c.Submit(t.Context(), windrow.Call{Task: "a.main"})
 	var e *windrow.UnreachableError

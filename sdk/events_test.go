@@ -87,7 +87,7 @@ func TestEventsRefused(t *testing.T) {
 	if _, err := take(t, newClient(t, windrow.Config{Servers: []string{s.URL}}), 1, windrow.EventFilter{}); err == nil {
 		t.Error("nonsense is taken for an event")
 	}
-	if _, err := take(t, newClient(t, windrow.Config{Servers: []string{closedAddr(t)}, RetryFor: -1}), 1, windrow.EventFilter{}); !windrow.IsUnreachable(err) {
+	if _, err := take(t, newClient(t, windrow.Config{Servers: []string{closedAddr}, RetryFor: -1}), 1, windrow.EventFilter{}); !windrow.IsUnreachable(err) {
 		t.Errorf("nobody there: %v", err)
 	}
 }

@@ -9,13 +9,12 @@ import (
 
 // TestSignInURL_leadsToAServerThatResponds stops the first server.
 func TestSignInURL_leadsToAServerThatResponds(t *testing.T) {
-	down := httptest.NewServer(nil)
-	down.Close()
+	const down = "http://127.0.0.1:4" // no server gets this port
 	up := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = w.Write([]byte(`{"provider":"https://login.example.com"}`))
 	}))
 	defer up.Close()
-	c, err := New(Config{Servers: []string{down.URL, up.URL}})
+	c, err := New(Config{Servers: []string{down, up.URL}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -174,7 +173,7 @@ func TestModulePushAndDownload(t *testing.T) {
 }
 
 func TestModuleInspect(t *testing.T) {
-	t.Setenv("WINDROW_SERVER", closedAddr(t)) // a local file needs no server
+	t.Setenv("WINDROW_SERVER", closedAddr) // a local file needs no server
 	o := invoke(t, "", "module", "inspect", wasmFile(t, "echo")).want(t, exitOK)
 	for _, part := range []string{"command", "wasi_snapshot_preview1.fd_read", "_start"} {
 		if !strings.Contains(o.stdout, part) {
@@ -194,18 +193,11 @@ func TestModuleInspect(t *testing.T) {
 	}
 }
 
-func closedAddr(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return "http://" + l.Addr().String()
-}
+// closedAddr is an address without a server. The system never gives this port to one.
+const closedAddr = "http://127.0.0.1:4"
 
 func TestUnreachable(t *testing.T) {
-	o := invoke(t, "", "cluster", "status", "--server", closedAddr(t), "--retry-for", "0s").want(t, exitUnreachable)
+	o := invoke(t, "", "cluster", "status", "--server", closedAddr, "--retry-for", "0s").want(t, exitUnreachable)
 	o.says(t, "cannot reach http://127.0.0.1:", "connection refused", "windrowd")
 	hung := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		conn, _, err := w.(http.Hijacker).Hijack()
@@ -236,7 +228,7 @@ func TestExitCodesOfRefusals(t *testing.T) {
 }
 
 func TestUsage(t *testing.T) {
-	t.Setenv("WINDROW_SERVER", closedAddr(t)) // an invalid call must not be sent
+	t.Setenv("WINDROW_SERVER", closedAddr) // an invalid call must not be sent
 	file := writeText(t, "some.txt", "text")
 	for _, c := range []struct {
 		says string
@@ -301,7 +293,7 @@ func TestEnvironment(t *testing.T) {
 		_, _ = w.Write([]byte("{}")) // fails only if the client is gone
 	}))
 	defer s.Close()
-	t.Setenv("WINDROW_SERVER", closedAddr(t)+", "+s.URL)
+	t.Setenv("WINDROW_SERVER", closedAddr+", "+s.URL)
 	t.Setenv("WINDROW_NAMESPACE", "team")
 	t.Setenv("WINDROW_TOKEN", "secret")
 	invoke(t, "", "cluster", "status").want(t, exitOK)
@@ -358,7 +350,7 @@ func TestCompletion(t *testing.T) {
 			t.Errorf("%v offers %q", c.args, o.stdout)
 		}
 	}
-	t.Setenv("WINDROW_SERVER", closedAddr(t))
+	t.Setenv("WINDROW_SERVER", closedAddr)
 	if o := invoke(t, "", "__complete", "task", "run", "").want(t, exitOK); o.stdout != ":4\n" {
 		t.Errorf("without a server: %q", o.stdout)
 	}

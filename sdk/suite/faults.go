@@ -31,6 +31,10 @@ type faultyServer struct {
 	faults []string
 }
 
+// downServer is an address without a server. The port of a closed server would not do, because
+// the system gives it to the next one.
+const downServer = "http://127.0.0.1:4"
+
 // faultyServers starts the servers of a case and returns their addresses.
 func faultyServers(t *testing.T, target string, c clientCase) []string {
 	t.Helper()
@@ -39,11 +43,9 @@ func faultyServers(t *testing.T, target string, c clientCase) []string {
 		s.CloseClientConnections()
 		s.Close()
 	})
-	down := httptest.NewServer(nil)
-	down.Close()
 	var servers []string
 	for _, state := range c.Servers {
-		servers = append(servers, map[string]string{"up": s.URL, "down": down.URL}[state])
+		servers = append(servers, map[string]string{"up": s.URL, "down": downServer}[state])
 	}
 	if servers == nil {
 		servers = []string{s.URL}

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -52,11 +51,7 @@ func TestProxy_tellsWhetherAnythingWasDone(t *testing.T) {
 		}
 	}))
 	defer dying.Close()
-	gone, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = gone.Close()
+	const gone = "127.0.0.1:4" // no server gets this port
 	for _, tc := range []struct {
 		addr, method string
 		status       int
@@ -65,7 +60,7 @@ func TestProxy_tellsWhetherAnythingWasDone(t *testing.T) {
 		{dying.Listener.Addr().String(), "POST", 504, wire.CodeUnknownOutcome},
 		{dying.Listener.Addr().String(), "DELETE", 504, wire.CodeUnknownOutcome},
 		{dying.Listener.Addr().String(), "GET", 503, wire.CodeNoLeader},
-		{gone.Addr().String(), "POST", 503, wire.CodeNoLeader},
+		{gone, "POST", 503, wire.CodeNoLeader},
 	} {
 		proxy := &Proxy{Servers: serversAt(t, tc.addr), Log: discard, Scheme: "http", Local: true}
 		status, p := ask(t, proxy.Forward(&http.Transport{}), tc.method)

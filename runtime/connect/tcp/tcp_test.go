@@ -147,15 +147,10 @@ func TestOpen_verifiesCertificates(t *testing.T) {
 }
 
 func TestOpen_checksTheAddress(t *testing.T) {
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	to := target(t, ln.Addr(), nil)
+	to := target(t, &net.TCPAddr{Port: 4}, nil) // no server gets this port
 	if _, err := New(connect.Options{}).Open(t.Context(), to); err == nil || connect.Explain(err).Kind != connect.Denied {
 		t.Errorf("loopback: %v", err)
 	}
-	_ = ln.Close()
 	if _, err := New(loopback).Open(t.Context(), to); err == nil || connect.Explain(err).Kind != connect.Refused {
 		t.Errorf("a closed port: %v", err)
 	}
