@@ -22,7 +22,7 @@ class Docs(unittest.TestCase):
         modules = {}
         sys.modules.setdefault("psycopg", types.ModuleType("psycopg"))  # not everybody has it
         for i, block in enumerate(blocks):
-            if "import pandas" in block and not importlib.util.find_spec("pandas"):
+            if any(not importlib.util.find_spec(name) for name in re.findall(r"(?:import|from) (pandas|pydantic)", block)):
                 continue
             module = types.ModuleType("job" if "PRICES" in block else f"example{i}")
             sys.modules[module.__name__] = module
