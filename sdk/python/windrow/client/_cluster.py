@@ -7,7 +7,6 @@ import os
 import random
 import sys
 import time
-import uuid
 from collections.abc import Generator
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Protocol, TypeVar, Union, cast
@@ -47,7 +46,9 @@ class Reply(Protocol):
     status: int
     headers: dict[str, str]
     """With names in lower case."""
-    text: bytes
+
+    @property
+    def text(self) -> bytes: ...
 
     def close(self) -> None: ...
 
@@ -125,9 +126,8 @@ class Cluster:
         unknown = False  # an earlier attempt may have reached a server
         attempt = 0
         while True:
-            pause = backoff(attempt)
+            pause = 0.0
             hopeless = 0
-            attempt += 1
             for _ in self.servers:
                 current = self._current
                 try:
@@ -149,6 +149,8 @@ class Cluster:
                         pause = max(pause, min(float(after), 60))
                 if self._current == current:
                     self._current = (current + 1) % len(self.servers)
+            pause = max(pause, backoff(attempt))
+            attempt += 1
             if hopeless == len(self.servers) or time.monotonic() + pause > end:
                 if isinstance(last, APIError) and (is_read or not unknown):
                     raise last
@@ -173,7 +175,7 @@ class Cluster:
         for name, value in headers.items():
             if not value.isprintable():
                 raise ValueError(f"the header {name} cannot have a line break or another control character")
-            headers[name] = value.encode().decode("latin-1")  # http.client sends Latin-1, servers expect UTF-8
+            headers[name] = value.encode().decode("latin-1")  # heads are sent as Latin-1, servers expect UTF-8
         _add_trace(headers)
         return headers
 
@@ -255,7 +257,7 @@ class Stream:
 
 def new_idempotency_key() -> str:
     """Returns a random key. Submissions with the same key create one task, even from several programs."""
-    return str(uuid.uuid4())
+    return os.urandom(16).hex()
 
 
 def backoff(failures: int) -> float:

@@ -3,65 +3,39 @@
 from __future__ import annotations
 
 import collections
-import http.client
 import os
+import socket
 import ssl
 import time
 from collections.abc import Iterator
 from typing import Any
-from urllib.parse import urlsplit
+from urllib.parse import SplitResult, urlsplit
 
+from . import _http
 from ._cluster import Attempt, Item, NextLine, Pause, Plan, Step, T
 from ._errors import NotSent
 
 
-class Reply:
+class Reply(_http.Response):
     """A response whose text was read, or whose lines can be read."""
 
-    def __init__(
-        self, connection: http.client.HTTPConnection, response: http.client.HTTPResponse, stream: bool
-    ) -> None:
-        self._connection, self._response = connection, response
-        self.status = response.status
-        self.headers = {name.lower(): value for name, value in response.getheaders()}
-        self.text = b"" if stream else response.read()
+    def __init__(self, attempt: Attempt, connection: socket.socket) -> None:
+        super().__init__(attempt)
+        self._connection = connection
+
+    def read(self) -> None:
+        """Reads the whole response, or the head of a stream."""
+        while not (self.has_ended or self.is_stream):
+            self.receive(self._connection.recv(_http.PART))
 
     def line(self, timeout: float) -> bytes:
-        if self._connection.sock:
-            self._connection.sock.settimeout(timeout)
-        return self._response.readline()
+        self._connection.settimeout(timeout)
+        while (line := self.next_line()) is None:
+            self.receive(self._connection.recv(_http.PART))
+        return line
 
     def close(self) -> None:
-        self._response.close()
         self._connection.close()
-
-
-class _JoinedWrites(http.client.HTTPConnection):
-    """Sends a request's header and a small body together. One write is cheaper for both sides than two."""
-
-    _held: bytes | None = None
-
-    def request(self, *args: Any, **kwargs: Any) -> None:
-        self._held = b""
-        try:
-            super().request(*args, **kwargs)
-        finally:
-            rest, self._held = self._held, None
-        if rest:
-            super().send(rest)
-
-    def send(self, data: Any) -> None:
-        if self._held is not None and isinstance(data, bytes) and len(data) < 64 << 10:
-            self._held += data
-            return
-        if self._held:
-            held, self._held = self._held, b""
-            super().send(held)
-        super().send(data)
-
-
-class _JoinedWritesTLS(_JoinedWrites, http.client.HTTPSConnection):
-    pass
 
 
 class Transport:
@@ -69,7 +43,7 @@ class Transport:
 
     def __init__(self, tls: ssl.SSLContext | None) -> None:
         self._tls = tls
-        self._idle: dict[tuple[str, str], collections.deque[http.client.HTTPConnection]] = {}
+        self._idle: dict[tuple[str, str], collections.deque[socket.socket]] = {}
         self._process = os.getpid()
 
     def run(self, plan: Plan[T]) -> T:
@@ -112,49 +86,48 @@ class Transport:
         if isinstance(step, Pause):
             return time.sleep(step.seconds)
         assert isinstance(step, NextLine)
-        try:
-            return step.stream.line(step.timeout)
-        except http.client.HTTPException as e:
-            raise ConnectionError(repr(e)) from e
+        return step.stream.line(step.timeout)
 
     def _send(self, attempt: Attempt) -> Reply:
         url = urlsplit(attempt.url)
         if self._process != os.getpid():  # a fork must not share connections
             self._idle, self._process = {}, os.getpid()
         idle = self._idle.setdefault((url.scheme, url.netloc), collections.deque())
-        target = (url.path or "/") + (f"?{url.query}" if url.query else "")
+        request = _http.request(attempt, url)
         while True:
             try:
                 connection, is_old = idle.pop(), True
             except IndexError:
-                connection, is_old = self._connect(url.scheme, url.netloc, attempt.timeout), False
+                connection, is_old = self._connect(url), False
+            reply = Reply(attempt, connection)
             try:
-                if connection.sock:
-                    connection.sock.settimeout(attempt.timeout)
-                connection.request(attempt.method, target, attempt.body, attempt.headers)
-                response = connection.getresponse()
-                is_old = False
-                reply = Reply(connection, response, attempt.stream and response.status < 300)
-            except (OSError, http.client.HTTPException) as e:
+                if connection.gettimeout() != attempt.timeout:
+                    connection.settimeout(attempt.timeout)
+                connection.sendall(request)
+                reply.read()
+            except BaseException as e:
                 connection.close()
-                if is_old:  # the server has closed it in the meantime
+                if is_old and isinstance(e, OSError) and not reply.status:  # the server has closed it in the meantime
                     continue
-                raise e if isinstance(e, OSError) else ConnectionError(repr(e)) from e
-            if not attempt.stream and connection.sock:
+                raise
+            if reply.is_stream:
+                return reply
+            if reply.can_continue:
                 idle.append(connection)
+            else:
+                connection.close()
             return reply
 
-    def _connect(self, scheme: str, address: str, timeout: float) -> http.client.HTTPConnection:
-        if scheme == "https":
-            self._tls = self._tls or ssl.create_default_context()
-            connection: http.client.HTTPConnection = _JoinedWritesTLS(address, timeout=5, context=self._tls)
-        else:
-            connection = _JoinedWrites(address, timeout=5)
+    def _connect(self, url: SplitResult) -> socket.socket:
         try:
-            connection.connect()
-        except (OSError, http.client.HTTPException) as e:
+            connection = socket.create_connection((url.hostname, _http.port(url)), 5)
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            if url.scheme != "https":
+                return connection
+            self._tls = self._tls or ssl.create_default_context()
+            return self._tls.wrap_socket(connection, server_hostname=url.hostname)
+        except OSError as e:
             raise NotSent(e) from e
-        return connection
 
     def close(self) -> None:
         """Closes idle connections."""
