@@ -56,6 +56,11 @@ def stops(self, state, meta):
     raise Ignore("no longer needed")
 
 
+@app.task(name="tells", bind=True)
+def tells(self, value):
+    return [self.request.argsrepr, self.request.kwargsrepr, value]
+
+
 @app.task(name="sleeps")
 def sleeps():
     try:
@@ -231,6 +236,34 @@ class Groups(unittest.TestCase):
             tasks[failed] = {"state": "started"}
             with self.assertRaises(backend.TimeoutError):
                 list(backend.get_many([failed, f"{run}00000004"], timeout=0.01))
+
+    def test_similar_ids_of_the_program_are_not_those_of_a_run(self):
+        def request(app, method, path, body=None, **options):
+            self.assertRegex(path, "^/v1/tasks/order-")
+            return {"state": "success", "result": path[10:22], "finished_at": "2027-01-01T00:00:00Z"}
+
+        ids = ["order-000001", "order-000002"]
+        with mock.patch.object(_server, "request", request):
+            found = dict(_backend.Backend(app=app).get_many(ids))
+        self.assertEqual([found[id]["result"] for id in ids], ids)
+
+    def test_chord_looks_for_failures_with_few_requests(self):
+        run = "01940000-0000-7000-8000-0000"
+        tasks = {f"{run}{n:08x}": {"state": "pending"} for n in range(1, 101)}
+        requests = []
+
+        def request(app, method, path, body=None, **options):
+            requests.append(path)
+            return tasks[path[10:]] if path.startswith("/v1/tasks/") else {"items": [{"task_id": id, **tasks[id]} for id in tasks]}
+
+        shop = Celery("shop", set_as_current=False)
+        with mock.patch.object(_server, "request", request), mock.patch.object(_patch, "attempt", None):
+            header = _plan.Plan(shop).part(chord([add.s(n, n) for n in range(100)], add.s(1))).results(run + "0" * 8).parent
+            header.maybe_throw()
+            self.assertEqual(len(requests), 2)
+            error = {"type": "KeyError", "message": "tea"}
+            tasks[f"{run}00000007"] = {"state": "failure", "finished_at": "2027-01-01T00:00:00Z", "error": error}
+            self.assertRaises(KeyError, header.maybe_throw)
 
 
 class Programs(unittest.TestCase):
@@ -489,6 +522,13 @@ class Attempts(unittest.TestCase):
     def test_success(self):
         self.assertEqual(self.run_attempt("proj.tasks.add", 1, 2), {_host.OUTPUT: 3})
         self.assertEqual(self.run_attempt("proj.tasks.add", input={"x": 1, "y": 2}), {_host.OUTPUT: 3})
+
+    def test_marked_types_and_descriptions_of_arguments(self):
+        day = {"__type__": "date", "__value__": "2027-01-02"}
+        self.assertEqual(self.run_attempt("tells", day)[_host.OUTPUT], ["[datetime.date(2027, 1, 2)]", "{}", day])
+        self.assertEqual(self.run_attempt("tells", 1, headers={"argsrepr": "hidden"})[_host.OUTPUT], ["hidden", "{}", 1])
+        for text in ("tea", 'q"\n', "thé"):
+            self.assertEqual(self.run_attempt("proj.tasks.add", text, "s"), {_host.OUTPUT: text + "s"})
 
     def test_imports_in_functions_run_once(self):
         code = "def task():\n    import xml.sax.saxutils\n    from xml import dom\n    import no_such_module\n"

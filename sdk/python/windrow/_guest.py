@@ -90,6 +90,7 @@ def _load(entry: str) -> None:
     """Imports a module with tasks. An entry such as proj.celery:app is a Celery application."""
     global _runner
     if ":" in entry:
+        os.environ.setdefault("USE_FAST_LOCALS", "1")  # Celery then keeps the current task in a threading.local
         from .celery import _sandbox
 
         _runner = _sandbox

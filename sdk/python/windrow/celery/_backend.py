@@ -24,6 +24,9 @@ _PAUSE = 0.5  # seconds between two looks at tasks that will never have a result
 
 _REPLACED = re.compile(r"run ([0-9a-f-]{36}), which replaces this task")
 
+_TASK_OF_RUN = re.compile(r"([0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{4})[0-9a-f]{8}")
+"""An id that the server has chosen. All tasks of a run have the same first part."""
+
 _STATES = {
     "success": states.SUCCESS,
     "failure": states.FAILURE,
@@ -46,6 +49,9 @@ class Backend(BaseBackend):  # type: ignore[misc]
     def _get_task_meta_for(self, task_id: str, wait: float = 0) -> Any:
         task = _server.task(self.app, task_id, wait)
         meta = self._meta(task_id, task)
+        if self.app.conf.result_extended:
+            names = {"name": "task", "args": "args", "kwargs": "kwargs", "worker": "worker", "queue": "queue"}
+            meta.update((name, _decoded(task.get(field))) for name, field in names.items())
         if task.get("ignore_result") and meta["status"] == states.SUCCESS and not wait:
             meta["status"] = states.PENDING  # Celery does not store it, either
         return self.meta_from_decoded(meta)
@@ -63,9 +69,6 @@ class Backend(BaseBackend):  # type: ignore[misc]
             "date_done": task.get("finished_at"),
             "retries": attempt - 1,
         }
-        if self.app.conf.result_extended:
-            names = {"name": "task", "args": "args", "kwargs": "kwargs", "worker": "worker", "queue": "queue"}
-            meta.update((name, _decoded(task.get(field))) for name, field in names.items())
         if state in (states.RECEIVED, states.STARTED, states.IGNORED):  # Ignore keeps the state from update_state
             progress = task.get("progress")
             if isinstance(progress, dict) and "meta" in progress and "state" in progress:
@@ -119,8 +122,10 @@ class Backend(BaseBackend):  # type: ignore[misc]
         end = None if timeout is None else time.monotonic() + timeout
         waiting: dict[str, set[str]] = {}
         for id in task_ids:
-            waiting.setdefault(id[:-8], set()).add(id)
+            own = _TASK_OF_RUN.fullmatch(id)
+            waiting.setdefault(own[1] if own else id, set()).add(id)
         pages = {run: _Pages(self.app, run + "0" * 8) for run, ids in waiting.items() if len(ids) > 1}
+        extended = self.app.conf.result_extended
         turns = 0
         while waiting:
             for run, ids in list(waiting.items()):
@@ -128,7 +133,7 @@ class Backend(BaseBackend):  # type: ignore[misc]
                 last = max(ids)
                 found = {last: self._get_task_meta_for(last, wait)}
                 if run in pages:
-                    found.update((id, self._finished(id, task)) for id, task in pages[run].read(ids))
+                    found.update((id, self._finished(id, task, extended)) for id, task in pages[run].read(ids))
                 for id, meta in found.items():
                     if id in ids and meta["status"] in states.READY_STATES:
                         ids.discard(id)
@@ -146,9 +151,9 @@ class Backend(BaseBackend):  # type: ignore[misc]
             if waiting and found[last]["date_done"] and last in ids:  # ignored, see wait_for
                 time.sleep(_PAUSE)
 
-    def _finished(self, id: str, task: dict[str, Any]) -> Any:
-        """Returns a finished task from a list. Lists lack large results, and some details of failures."""
-        if task["state"] == "success" and "result" in task:
+    def _finished(self, id: str, task: dict[str, Any], extended: bool) -> Any:
+        """Returns a finished task from a list. Lists lack arguments, large results, and some details of failures."""
+        if task["state"] == "success" and "result" in task and not extended:
             return self.meta_from_decoded(self._meta(id, task))
         return self._get_task_meta_for(id)
 

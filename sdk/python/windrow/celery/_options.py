@@ -79,7 +79,10 @@ def limits(hard: Any, soft: Any) -> dict[str, Any]:
 def _queue(app: Any, signature: Any, options: dict[str, Any], task: Any) -> str:
     """Returns the queue that the application's routes choose, or "" for the default queue."""
     places = {name: options[name] for name in ("queue", "exchange", "routing_key") if name in options}
-    route = app.amqp.router.route(places, signature["task"], signature.args, signature.kwargs, task)
+    router = app.amqp.router
+    if not places and not router.routes:  # reading Celery's settings would take as long as the rest of a call
+        return ""
+    route = router.route(places, signature["task"], signature.args, signature.kwargs, task)
     queue = route.get("queue")
     name = str(getattr(queue, "name", queue) or "")
     return "" if name == app.conf.task_default_queue else name

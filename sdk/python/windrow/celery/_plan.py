@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from celery import canvas, signals
-from celery.result import GroupResult
 from kombu.utils.uuid import uuid
 
 from . import _options, _server
+from ._group import GroupResult
 
 Form = dict[str, Any]
 Results = Callable[[str], Any]
@@ -104,8 +104,7 @@ class Plan:
     @staticmethod
     def _new_id() -> str | None:
         """Returns an id if somebody wants to see it before the server can choose one."""
-        heard = signals.before_task_publish.receivers or signals.after_task_publish.receivers
-        return str(uuid()) if heard else None
+        return str(uuid()) if publishing_is_heard() else None
 
     def _add_links(self, form: Form, options: dict[str, Any]) -> None:
         for callback in _options.signatures(options.get("link"), self.app):
@@ -179,6 +178,11 @@ class Plan:
             return before
 
         return Part(form, parts[-1].last, results)
+
+
+def publishing_is_heard() -> bool:
+    """Reports whether the program receives Celery's signals about calls."""
+    return bool(signals.before_task_publish.receivers or signals.after_task_publish.receivers)
 
 
 def result_of(app: Any, id: str) -> Any:

@@ -17,22 +17,21 @@ from celery.app.utils import find_app
 from celery.backends.base import BaseBackend
 from celery.exceptions import Reject
 from celery.utils.log import get_logger
-from celery.utils.saferepr import saferepr
-from kombu.serialization import dumps
 from kombu.utils import json
 
 from .. import _duration, _errors, _host, _run, _sentry, _warnings
 from .. import _failure as _sdk_failure
 from .. import _manifest as _sdk_manifest
-from .._context import context
+from .._context import NO_CALL, context
 from .._state import state as state_keys
 from .._task import tasks as sdk_tasks
 from ..django import _databases
-from . import _beside, _failure, _manifest, _models, _options, _patch, _sleep
+from . import _beside, _failure, _manifest, _models, _options, _patch, _shortcuts, _sleep
 from ._plan import ERRBACK, GROUP
 from ._preload import preload
 
 _app: Any = None
+_default_queue = ""  # of the application, whose settings are slow to read
 
 
 class Attempt:
@@ -95,7 +94,7 @@ class Backend(BaseBackend):  # type: ignore[misc]
         if state in states.EXCEPTION_STATES:
             attempt.traceback = traceback
         elif state == states.SUCCESS:
-            attempt.result = _encoded(self.prepare_value(result))
+            attempt.result = _shortcuts.encode(self.prepare_value(result))
         elif state != states.STARTED:
             _ask(_host.PROGRESS, _progress(state, result))
         return result
@@ -104,18 +103,12 @@ class Backend(BaseBackend):  # type: ignore[misc]
         state_keys.shared.set(GROUP + group_id, result.as_tuple(), ttl=self.expires or None)
         return result
 
-    def _get_task_meta_for(self, task_id: str) -> Any:
+    def _get_task_meta_for(self, *args: Any, **options: Any) -> Any:
         raise RuntimeError(
             "a task cannot read the result of another one: pass it on with a chain or a chord, or use self.replace"
         )
 
-    wait_for = _get_task_meta_for
-
-
-def _encoded(value: Any) -> bytes:
-    """Encodes a result. It raises EncodeError, which the tracer expects."""
-    text = dumps(value, serializer="json")[2]
-    return text if isinstance(text, bytes) else text.encode()
+    wait_for = get_many = _get_task_meta_for
 
 
 def _progress(state: str, meta: Any) -> dict[str, Any]:
@@ -135,7 +128,7 @@ def _attempt() -> Attempt:
 
 def load(entry: str) -> None:
     """Imports an application, and prepares all that its attempts have in common."""
-    global _app
+    global _app, _default_queue
     os.environ.setdefault("CELERY_SKIP_CHECKS", "true")  # of Django, which would ask its database
     _patch.attempt = Attempt()
     _patch.install()
@@ -150,11 +143,13 @@ def load(entry: str) -> None:
     app.task(name=ERRBACK)(_call_errback)
     app.finalize(auto=True)
     _models.install()
-    for task in app.tasks.values():
-        task.__trace__ = trace.build_tracer(task.name, task, app=app)  # which Sentry replaces
+    _default_queue = app.conf.task_default_queue
     preload(list(app.tasks.values()))
     _set_up_logging(app)
     logging.getLogger("celery.app.trace").setLevel(logging.WARNING)  # tools show which tasks have succeeded
+    _shortcuts.install()
+    for task in app.tasks.values():
+        task.__trace__ = trace.build_tracer(task.name, task, app=app)  # which Sentry replaces
     _set_task_join_will_block(True)
     _warm()
     if _databases.hosts:
@@ -181,7 +176,7 @@ def _nowhere(operation: int, data: bytes = b"") -> bytes:
 def _warm() -> None:
     """Runs a task with each outcome, so that attempts do not import and prepare the same again."""
     heard = [(signal, signal.receivers[:]) for signal in (
-        signals.task_prerun, signals.task_postrun, signals.task_success, signals.task_failure,
+        signals.worker_process_init, signals.task_prerun, signals.task_postrun, signals.task_success, signals.task_failure,
     )]  # fmt: skip
     real, _host.call = _host.call, _nowhere
     level = logging.root.manager.disable
@@ -190,8 +185,9 @@ def _warm() -> None:
         for signal, _ in heard:
             signal.receivers.clear()
         for index in [0] * 100 + [5] * 10:
-            _trace({"task": "celery.accumulate", "id": "0", "args": [1], "kwargs": {"index": index}})
+            run(b'{"task": "celery.accumulate", "id": "0", "attempt": 1, "args": [1], "kwargs": {"index": %d}}' % index)
     finally:
+        context.call = NO_CALL
         logging.disable(level)
         _host.call = real
         for signal, receivers in heard:
@@ -212,7 +208,7 @@ def manifest() -> dict[str, Any]:
 
 def run(envelope: bytes) -> int:
     """Runs one attempt at a task. It returns 0, or 1 after a failure."""
-    call = json.loads(envelope)
+    call = _shortcuts.decode(envelope)
     if call["task"] in sdk_tasks:
         return _run.run(envelope)
     context.call = call
@@ -283,8 +279,6 @@ def _request(call: dict[str, Any], kept: dict[str, Any], args: list[Any], kwargs
         "task": call["task"],
         "args": args,
         "kwargs": kwargs,
-        "argsrepr": saferepr(args),
-        "kwargsrepr": saferepr(kwargs),
         "root_id": headers.get("root_id") or call.get("root") or id,
         "parent_id": call.get("parent") or headers.get("parent_id"),
         "retries": max(call.get("retries", call.get("attempt", 1) - 1) - kept.get("rejected", 0), 0),
@@ -292,7 +286,7 @@ def _request(call: dict[str, Any], kept: dict[str, Any], args: list[Any], kwargs
         "is_eager": False,
         "delivery_info": {
             "exchange": "",
-            "routing_key": call.get("queue") or _app.conf.task_default_queue,
+            "routing_key": call.get("queue") or _default_queue,
             "priority": call.get("priority", 5),  # missing for the default
             "redelivered": bool(call.get("redelivered") or kept.get("redelivered")),
         },
