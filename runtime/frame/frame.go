@@ -68,6 +68,7 @@ type Reader struct {
 	buf   []byte // buf[at:] has been read but not returned
 	at    int
 	frame []byte
+	spare []byte // buf before the last Detach
 }
 
 // NewReader returns a reader for r. If fresh is set, every frame has its own
@@ -103,10 +104,13 @@ func (r *Reader) Next(max int) (Kind, []byte, error) {
 	return Kind(payload[0]), payload[1:], nil
 }
 
-// Detach keeps everything that Next has returned valid. Later frames use new
-// memory.
+// Detach keeps everything that Next has returned valid until the next call of Detach.
+// Later frames use other memory.
 func (r *Reader) Detach() {
-	r.buf = append(make([]byte, 0, cap(r.buf)), r.buf[r.at:]...)
+	if r.spare == nil {
+		r.spare = make([]byte, 0, cap(r.buf))
+	}
+	r.buf, r.spare = append(r.spare[:0], r.buf[r.at:]...), r.buf
 	r.at, r.frame = 0, nil
 }
 

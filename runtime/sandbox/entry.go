@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"reflect"
+	"unsafe"
 
 	"github.com/tetratelabs/wazero/api"
 )
@@ -14,9 +15,14 @@ type entries struct {
 	mod   api.Module
 	name  string
 	fn    api.Function
-	stack reflect.Value // a field of the engine: the stack of fn
-	size  int           // of the stack before the first call
+	stack *[]byte // a field of the engine: the stack of fn
+	first []byte  // the stack with which each function starts
 }
+
+// firstStack is the size in bytes of the stack with which a call starts. The engine's own
+// 10 KiB are too small for any attempt in Python. It doubles the size up to a limit, so
+// this multiple leads to the same largest stack.
+const firstStack = 32 * 10 << 10
 
 // find returns an entry point of an instance, which has no parameters and at most
 // one result.
@@ -24,7 +30,7 @@ func (e *entries) find(mod api.Module, name string) (api.Function, error) {
 	if e.mod == mod && e.name == name {
 		return e.fn, nil
 	}
-	*e = entries{}
+	*e = entries{first: e.first}
 	fn := mod.ExportedFunction(name)
 	if fn == nil {
 		return nil, errMissing(name)
@@ -32,26 +38,47 @@ func (e *entries) find(mod api.Module, name string) (api.Function, error) {
 	if len(fn.Definition().ParamTypes()) != 0 || len(fn.Definition().ResultTypes()) > 1 {
 		return nil, errMissing(name + " with no parameters and one result")
 	}
-	if stack, ok := stackOf(fn); ok {
-		*e = entries{mod: mod, name: name, fn: fn, stack: stack, size: stack.Len()}
+	if e.first == nil {
+		e.first = make([]byte, firstStack)
+	}
+	if e.stack = replaceStack(fn, e.first); e.stack != nil {
+		e.mod, e.name, e.fn = mod, name, fn
 	}
 	return fn, nil
 }
 
 // returned must be called after each call of the function.
 func (e *entries) returned() {
-	if e.fn != nil && e.stack.Len() != e.size {
-		*e = entries{}
+	if e.fn != nil && len(*e.stack) != firstStack {
+		*e = entries{first: e.first}
 	}
 }
 
-// stackOf returns the stack that the engine keeps for a function, if this version
-// of the engine has one.
-func stackOf(fn api.Function) (reflect.Value, bool) {
+// replaceStack lets a function that is not running use a stack, and returns the engine's
+// field for it. The engine has no option for this. If its version has other fields,
+// replaceStack changes nothing and returns nil.
+func replaceStack(fn api.Function, with []byte) *[]byte {
 	engine := reflect.Indirect(reflect.ValueOf(fn))
-	if engine.Kind() != reflect.Struct {
-		return reflect.Value{}, false
+	stack, top, bottom := field[[]byte](engine, "stack"), field[uintptr](engine, "stackTop"), field[*byte](engine, "execCtx", "stackBottomPtr")
+	if stack == nil || top == nil || bottom == nil {
+		return nil
 	}
-	stack := engine.FieldByName("stack")
-	return stack, stack.Kind() == reflect.Slice
+	const alignment = 16
+	*stack, *bottom = with, &with[0]
+	*top = uintptr(unsafe.Pointer(&with[len(with)-1])) &^ (alignment - 1)
+	return stack
+}
+
+// field returns the address of a field in nested structs, or nil if none of this type exists.
+func field[T any](v reflect.Value, path ...string) *T {
+	for _, name := range path {
+		if v.Kind() != reflect.Struct {
+			return nil
+		}
+		v = v.FieldByName(name)
+	}
+	if !v.CanAddr() || v.Type() != reflect.TypeFor[T]() {
+		return nil
+	}
+	return (*T)(v.Addr().UnsafePointer())
 }

@@ -77,7 +77,7 @@ func pipes() (orders io.Reader, out *parentWriter, err error) {
 			return nil, nil, fmt.Errorf("descriptor %d: %w", fd, err)
 		}
 	}
-	in := os.NewFile(frame.FDToChild, "orders")
+	in := quickReader{os.NewFile(frame.FDToChild, "orders"), frame.FDToChild}
 	return in, newParentWriter(os.NewFile(frame.FDFromChild, "answers")), nil
 }
 
@@ -182,7 +182,7 @@ func runBatch(run *runner, out *parentWriter, batch []frame.Attempt, in *parentR
 		var res frame.Result
 		run.collect(now)
 		res, now = run.run(&batch[i])
-		out.result(&res, now, batch[i].Flush)
+		out.result(&res, now, batch[i].Flush || i == len(batch)-1 && !in.more())
 	}
 	if in.more() {
 		// More attempts are waiting. The collected results are sent with

@@ -3,6 +3,10 @@ package sandbox
 import (
 	"bytes"
 	"fmt"
+	"os"
+	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/windrow-dev/windrow/runtime/frame"
 )
@@ -67,3 +71,20 @@ func (o *parentReader) reply(seq uint64) (frame.HostCallReply, error) {
 		}
 	}
 }
+
+// quickReader reads from a pipe that does not block. It waits briefly on its own thread
+// before it lets Go wait, which takes two more changes of the thread.
+type quickReader struct {
+	*os.File
+	fd int32
+}
+
+// Read implements io.Reader.
+func (r quickReader) Read(p []byte) (int, error) {
+	pollBriefly([]unix.PollFd{{Fd: r.fd, Events: unix.POLLIN}}, briefWait)
+	return r.File.Read(p)
+}
+
+// briefWait is the longest time for which a thread waits without telling Go. Timers can be
+// late by as much.
+const briefWait = 3 * time.Millisecond

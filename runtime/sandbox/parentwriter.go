@@ -21,6 +21,7 @@ type parentWriter struct {
 	since time.Time // when the oldest unsent message was added
 	timer *time.Timer
 	armed bool
+	soon  bool // the timer was started for the unsent messages
 	err   error
 
 	progress     frame.Chunk // latest report that has not been sent
@@ -57,6 +58,7 @@ func (a *parentWriter) result(r *frame.Result, now time.Time, flush bool) {
 	if flush || len(a.buf) > frame.SoftFrame || now.Sub(a.since) > staleAfter {
 		a.send()
 	}
+	a.sendSoon()
 }
 
 // chunk adds a piece of a log.
@@ -70,6 +72,7 @@ func (a *parentWriter) chunk(seq uint64, p []byte) {
 		a.added(time.Now())
 		p = p[len(c.Data):]
 	}
+	a.sendSoon()
 }
 
 // logEnd adds the end of a long log.
@@ -79,6 +82,7 @@ func (a *parentWriter) logEnd(e *frame.LogEnd) {
 	a.room(len(e.Data) + 32)
 	a.buf = e.Append(a.buf)
 	a.added(time.Now())
+	a.sendSoon()
 }
 
 // ask sends a host call after all earlier messages.
@@ -106,6 +110,7 @@ func (a *parentWriter) report(seq uint64, p []byte) {
 		return
 	}
 	a.addProgress()
+	a.sendSoon()
 }
 
 func (a *parentWriter) addProgress() {
@@ -147,12 +152,18 @@ func (a *parentWriter) tick() {
 
 // added records that a message was appended. The caller holds the lock.
 func (a *parentWriter) added(now time.Time) {
-	if a.n++; a.n > 1 {
-		return
+	if a.n++; a.n == 1 {
+		a.since, a.soon = now, false
 	}
-	a.since = now
-	a.armed = true
-	a.timer.Reset(flushAfter)
+}
+
+// sendSoon starts the timer for the collected messages. It wakes another thread, so
+// messages that are sent at once do without it. The caller holds the lock.
+func (a *parentWriter) sendSoon() {
+	if a.n > 0 && !a.soon {
+		a.armed, a.soon = true, true
+		a.timer.Reset(flushAfter)
+	}
 }
 
 // room sends the collected messages if another one would make the frame too

@@ -200,17 +200,19 @@ func (r *runner) await(list []unix.PollFd, milliseconds int32) int {
 	began := time.Now()
 	r.page.SetWaiting(true)
 	defer r.page.SetWaiting(false)
-	for {
-		left := r.stop.left()
-		if milliseconds >= 0 {
-			left = min(left, max(0, time.Duration(milliseconds)*time.Millisecond-time.Since(began)))
+	left := func() time.Duration {
+		if milliseconds < 0 {
+			return r.stop.left()
 		}
-		// Rounded up, so that the limit has passed afterwards.
-		n, err := unix.Poll(list, int(min((left+time.Millisecond-1)/time.Millisecond, 1<<30)))
-		if errors.Is(err, unix.EINTR) {
-			continue
-		}
-		r.stop.check()
-		return max(n, 0)
+		return min(r.stop.left(), max(0, time.Duration(milliseconds)*time.Millisecond-time.Since(began)))
 	}
+	n := pollBriefly(list, left())
+	for again := n == 0; again; {
+		var err error
+		// Rounded up, so that the limit has passed afterwards.
+		n, err = unix.Poll(list, int(min((left()+time.Millisecond-1)/time.Millisecond, 1<<30)))
+		again = errors.Is(err, unix.EINTR)
+	}
+	r.stop.check()
+	return max(n, 0)
 }

@@ -5,6 +5,8 @@ package sandbox
 import (
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // waitForChange waits while *word has the given value, for at most d. It can also
@@ -17,3 +19,6 @@ func waitForChange(word *uint32, value uint32, d time.Duration) {
 }
 
 func change(word *uint32) { atomic.AddUint32(word, 1) }
+
+// pollBriefly does not wait here, so the caller does.
+func pollBriefly([]unix.PollFd, time.Duration) int { return 0 }
