@@ -12,6 +12,8 @@ from . import _traceback
 _missing: dict[str, str] = {}
 """The variables that the import has not found. Those in the user's own code have their first place, all others ""."""
 
+_find = os._Environ.__getitem__
+
 
 def load(folder: str) -> None:
     """Sets the variables in ``[tool.windrow.env]``. A variable that exists keeps its value."""
@@ -29,18 +31,22 @@ def load(folder: str) -> None:
 
 
 def watch() -> None:
-    """Notes which variables are missing, until the process ends or an image of it is made."""
-    find = os._Environ.__getitem__
+    """Notes which variables are missing, until stop_watching."""
 
     def __getitem__(self: Any, name: Any) -> Any:
         try:
-            return find(self, name)
+            return _find(self, name)
         except KeyError:
             if name not in _missing:
                 _missing[name] = _place(name)
             raise
 
     os._Environ.__getitem__ = __getitem__  # type: ignore[method-assign]
+
+
+def stop_watching() -> None:
+    """Lets attempts read variables at the usual speed."""
+    os._Environ.__getitem__ = _find  # type: ignore[method-assign]
 
 
 def _place(name: str) -> str:

@@ -16,6 +16,7 @@ import _windrow
 
 from . import (
     _compiled,
+    _drivers,
     _entry,
     _environment,
     _failure,
@@ -71,6 +72,8 @@ def load() -> int:
     finally:
         _packages.forget()
         _renew.find()
+        _environment.stop_watching()
+    _drivers.warm()
     _settle()
     return 0
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import errno
 import os
 import sys
+import time
 import types
 from typing import Any, NoReturn
 
@@ -45,6 +46,7 @@ def _nobody() -> int:
 def install() -> None:
     """Adds functions for processes and users to os, the modules pwd and grp, and the C module of billiard, which is Celery's copy of multiprocessing."""
     os.kill = _kill
+    time.thread_time, time.thread_time_ns = time.process_time, time.process_time_ns  # threads run one after the other
     os.getuid = os.geteuid = os.getgid = os.getegid = _nobody
     _add("_billiard", SemLock=SemLock, sem_unlink=_refuse, send=_refuse, recv=_refuse)
     _add("pwd", getpwuid=_unknown, getpwnam=_unknown, getpwall=list, struct_passwd=tuple)
