@@ -34,6 +34,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/capability"
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/host"
+	"github.com/windrow-dev/windrow/runtime/sandbox/self"
 )
 
 // node holds and connects all parts of a process.
@@ -299,14 +300,14 @@ type openedHost struct {
 // beginHost starts the host of the sandboxes while the other parts open, because it
 // takes half of the time of a start.
 func (n *node) beginHost(context.Context) error {
-	self, err := os.Executable()
+	program, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find this executable: %w", err)
 	}
 	opened := make(chan openedHost, 1)
 	n.run(func() {
 		h, err := host.New(host.Config{
-			Executable: self, SandboxArgs: []string{sandboxArg}, CompileArgs: []string{compileArg},
+			Executable: program, SandboxArgs: []string{self.RunArg}, CompileArgs: []string{self.CompileArg},
 			CacheDir: n.folder.Path("compiled"), Concurrency: n.cfg.Concurrency, Memory: n.cfg.Memory,
 			HandBack: handBack, CompileLimits: n.cfg.ModuleLimits, CheckDisk: n.checkSpaceForData, Logger: n.log,
 		})

@@ -12,18 +12,10 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
-
-	"github.com/windrow-dev/windrow/runtime/sandbox"
 )
 
 // release is the version of the program. The build sets it.
 var release = "dev"
-
-// Hidden arguments for starting the same program as a sandbox.
-const (
-	sandboxArg = "__sandbox"
-	compileArg = "__compile"
-)
 
 // Exit codes of windrowd.
 const (
@@ -34,14 +26,6 @@ const (
 
 // run runs windrowd and returns its exit code.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	if len(args) > 0 {
-		switch args[0] {
-		case sandboxArg:
-			return sandbox.Main()
-		case compileArg:
-			return sandbox.CompileMain()
-		}
-	}
 	flags := flagSet()
 	flags.SetOutput(stderr)
 	flags.Usage = func() {

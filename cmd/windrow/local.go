@@ -23,30 +23,9 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/module"
-	"github.com/windrow-dev/windrow/runtime/sandbox"
+	"github.com/windrow-dev/windrow/runtime/sandbox/self"
 	"github.com/windrow-dev/windrow/runtime/source/project"
 )
-
-// Hidden arguments with which this program starts itself as a sandbox.
-const (
-	sandboxArg = "__sandbox"
-	compileArg = "__compile"
-)
-
-// child runs the sandbox if the program was started as one, and reports whether
-// it was.
-func child(args []string) (code int, is bool) {
-	if len(args) == 0 {
-		return 0, false
-	}
-	switch args[0] {
-	case sandboxArg:
-		return sandbox.Main(), true
-	case compileArg:
-		return sandbox.CompileMain(), true
-	}
-	return 0, false
-}
 
 // closeWithin limits how long the sandbox can take to end.
 const closeWithin = 5 * time.Second
@@ -104,7 +83,7 @@ func startLocalHost() (h *host.Host, closeHost func(), err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	h, err = host.New(host.Config{Executable: program, SandboxArgs: []string{sandboxArg}, CompileArgs: []string{compileArg},
+	h, err = host.New(host.Config{Executable: program, SandboxArgs: []string{self.RunArg}, CompileArgs: []string{self.CompileArg},
 		CacheDir: dir, Concurrency: 1, Memory: 2 * host.MaxMemoryLimit})
 	if err != nil {
 		release()

@@ -4,8 +4,6 @@ package main
 
 import "context"
 
-func child([]string) (code int, is bool) { return 0, false }
-
 func (a *app) readProject(context.Context, string) (*projectReport, error) {
 	return nil, usagef("this command needs Linux or macOS: upload the project to a node with windrow push PATH, which also lists what is wrong")
 }

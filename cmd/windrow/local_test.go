@@ -5,7 +5,6 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -15,14 +14,6 @@ import (
 
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
-
-// TestMain runs the test binary as its own sandbox, like the program.
-func TestMain(m *testing.M) {
-	if code, is := child(os.Args[1:]); is {
-		os.Exit(code)
-	}
-	os.Exit(m.Run())
-}
 
 // local runs task run --local with a separate folder for compiled code.
 func local(t *testing.T, args ...string) outcome {

@@ -15,10 +15,6 @@ import (
 )
 
 func main() {
-	// This program is also the sandbox, which must start before anything else.
-	if code, is := child(os.Args[1:]); is {
-		os.Exit(code)
-	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	code := run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
 	stop()
