@@ -45,7 +45,7 @@ func (q muxLogger) Println(v ...any) { q.n.log.Debug("peer session", "detail", f
 
 // serveSession serves the streams of one calling node.
 func (n *Net) serveSession(conn net.Conn, who identity) {
-	session, err := yamux.Server(conn, n.yamux())
+	session, err := yamux.Server(&joinedWrites{Conn: conn}, n.yamux())
 	if err != nil {
 		_ = conn.Close()
 		return
@@ -231,7 +231,7 @@ func (l *peerConn) connect(ctx context.Context) (*yamux.Session, error) {
 		l.retryAt = time.Now().Add(pause)
 		return nil, err
 	}
-	session, err := yamux.Client(conn, l.n.yamux())
+	session, err := yamux.Client(&joinedWrites{Conn: conn}, l.n.yamux())
 	if err != nil {
 		_ = conn.Close()
 		return nil, err
