@@ -57,7 +57,7 @@ func (n *Node) electAlone() {
 	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
 		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(n.id), Addr: []byte(self),
 	}}
-	if err := n.transport.TimeoutNow(n.id, self, request, &raft.TimeoutNowResponse{}); err != nil {
+	if err := n.transport.toSelf(request); err != nil {
 		n.log.Debug("start an election without other servers", "error", err) // the normal election timeout applies
 	}
 }

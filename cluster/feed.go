@@ -211,7 +211,10 @@ func (n *Node) tellRaft() {
 	}
 }
 
-var errHintTerm = errors.New("the entry here has another term")
+var (
+	errHintTerm   = errors.New("the entry here has another term")
+	errHintLeader = errors.New("the leader has changed")
+)
 
 func (n *Node) commitUpTo(h commitHint) error {
 	if h.term == 0 || n.raft.CommitIndex() >= h.index || n.raft.State() != raft.Follower {
@@ -224,12 +227,14 @@ func (n *Node) commitUpTo(h commitHint) error {
 	if l.Term != h.term {
 		return errHintTerm
 	}
+	addr, id := n.raft.LeaderWithID() // Raft's id has the incarnation; with another one, it would see a new leader
+	if nodeOf(id) != h.leader.ID {
+		return errHintLeader
+	}
 	request := &raft.AppendEntriesRequest{
-		RPCHeader: raft.RPCHeader{
-			ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(h.leader.ID), Addr: []byte(h.leader.Addr),
-		},
+		RPCHeader:    raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(addr)},
 		Term:         h.term,
 		PrevLogEntry: h.index, PrevLogTerm: h.term, LeaderCommitIndex: h.index,
 	}
-	return n.transport.AppendEntries(n.id, raft.ServerAddress(n.cfg.RaftAddr), request, &raft.AppendEntriesResponse{})
+	return n.transport.toSelf(request)
 }

@@ -95,6 +95,26 @@ func TestCommitsAreTold(t *testing.T) {
 	}
 }
 
+// TestCommitHints_keepTheLeader checks that a follower's Raft sees no new leader in a hint.
+func TestCommitHints_keepTheLeader(t *testing.T) {
+	c := mustCluster(t, 3, Config{commitTimeout: time.Hour})
+	leader, f := c.leader(), c.follower()
+	seen := make(chan raft.Observation, 64)
+	f.raft.RegisterObserver(raft.NewObserver(seen, false, func(o *raft.Observation) bool {
+		l, ok := o.Data.(raft.LeaderObservation)
+		return ok && l.LeaderID != leader.id && nodeOf(l.LeaderID) == nodeOf(leader.id)
+	}))
+	for i := range 5 {
+		_, index := leader.mustPropose(fmt.Sprint("x", i))
+		if err := f.WaitIndex(within(t), index); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if len(seen) > 0 {
+		t.Errorf("the follower saw the leader %+v", (<-seen).Data)
+	}
+}
+
 // TestForgedCommit checks that a hint is ignored if the entry in this log has
 // another term.
 func TestForgedCommit(t *testing.T) {

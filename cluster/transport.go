@@ -52,6 +52,30 @@ func (t *transport) SetHeartbeatHandler(serve func(raft.RPC)) {
 	})
 }
 
+// toSelf passes a request to this node's own Raft, and waits until it is processed.
+func (t *transport) toSelf(request any) error {
+	if !t.node.admitted.Load() {
+		return errStarting
+	}
+	if err := t.guard.check(request); err != nil {
+		return err
+	}
+	response := make(chan raft.RPCResponse, 1)
+	select {
+	case t.guard.out <- raft.RPC{Command: request, RespChan: response}:
+	case <-t.guard.stop:
+		return errMuted
+	case <-t.node.ctx.Done():
+		return errMuted
+	}
+	select {
+	case r := <-response:
+		return r.Error
+	case <-t.node.ctx.Done():
+		return errMuted
+	}
+}
+
 // Close implements raft.WithClose.
 func (t *transport) Close() error {
 	t.guard.close()
@@ -140,9 +164,6 @@ func (s *streamLayer) Dial(addr raft.ServerAddress, limit time.Duration) (net.Co
 	s.mu.Unlock()
 	if muted {
 		return nil, errMuted
-	}
-	if string(addr) == s.node.cfg.RaftAddr {
-		return s.node.cfg.Net.LoopRaft(), nil
 	}
 	conn, err := s.node.cfg.Net.DialRaft(string(addr), limit)
 	if err != nil {

@@ -52,14 +52,6 @@ func (l *raftListener) Addr() net.Addr { return l.addr }
 // Raft connections.
 func (n *Net) Raft() net.Listener { return n.raft }
 
-// LoopRaft returns a connection from this node's Raft to itself inside the
-// process, because the advertised address may not be reachable from here.
-func (n *Net) LoopRaft() net.Conn {
-	here, there := net.Pipe()
-	n.work.Go(func() { n.raft.offer(there) })
-	return here
-}
-
 // DialRaft opens a connection for Raft's transport.
 func (n *Net) DialRaft(addr string, limit time.Duration) (net.Conn, error) {
 	conn, who, err := n.connect(context.Background(), addr, raftStream, limit)
