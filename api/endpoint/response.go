@@ -195,3 +195,12 @@ func JSONOr(b []byte, usual string) []byte {
 	}
 	return b
 }
+
+// AppendOptional appends the start of a member, such as `,"worker":`, and its text. It appends
+// nothing if the text is empty.
+func AppendOptional(b []byte, name, v string) []byte {
+	if v == "" {
+		return b
+	}
+	return AppendString(append(b, name...), v)
+}

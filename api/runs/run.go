@@ -240,11 +240,15 @@ func (h *Handlers) appendRunTask(b []byte, n *workflow.NodeView, named bool) ([]
 	if named {
 		t.Node = n.Name
 	}
-	j, err := json.Marshal(&t)
-	if err != nil {
-		return nil, err
+	if n.Task.State == queue.Success && t.Error == nil && t.Runs == nil {
+		b = appendSucceeded(b, &t)
+	} else {
+		j, err := json.Marshal(&t)
+		if err != nil {
+			return nil, err
+		}
+		b = append(b, j...)
 	}
-	b = append(b, j...)
 	if n.Task.State == queue.Success && n.Task.ResultBlob == "" {
 		b = append(append(b[:len(b)-1], `,"result":`...), endpoint.JSONOr(n.Result, "null")...)
 		b = append(b, '}')

@@ -102,7 +102,7 @@ func appendSubmitted(id queue.ID, clientID string, state queue.State, spec *queu
 	b := make([]byte, 0, 160)
 	b = append(b, `{"id":"`...)
 	b = append(b, id.String()...)
-	b = optional(append(b, '"'), `,"client_id":`, clientID)
+	b = endpoint.AppendOptional(append(b, '"'), `,"client_id":`, clientID)
 	b = append(b, `,"state":"`...)
 	b = append(b, state.String()...)
 	b = append(b, `","task":"`...)

@@ -23,11 +23,11 @@ import (
 func AppendView(b []byte, v *queue.View) []byte {
 	b = append(b, `{"id":"`...)
 	b = append(b, v.ID.String()...)
-	b = optional(append(b, '"'), `,"client_id":`, clientIDOf(v))
+	b = endpoint.AppendOptional(append(b, '"'), `,"client_id":`, clientIDOf(v))
 	b = append(b, `,"task":"`...)
 	b = append(b, v.Spec.Name()...)
 	b = append(b, '"')
-	b = optional(b, `,"shadow":`, v.Shadow)
+	b = endpoint.AppendOptional(b, `,"shadow":`, v.Shadow)
 	b = append(b, `,"module":"`...)
 	b = append(b, v.Spec.Module...)
 	b = append(b, `","version":`...)
@@ -39,7 +39,7 @@ func AppendView(b []byte, v *queue.View) []byte {
 	b = append(b, `,"state":"`...)
 	b = append(b, v.State.String()...)
 	b = append(b, '"')
-	b = optional(b, `,"waits_for":`, v.WaitsFor)
+	b = endpoint.AppendOptional(b, `,"waits_for":`, v.WaitsFor)
 	if v.Spec.IgnoreResult {
 		b = append(b, `,"ignore_result":true`...)
 	}
@@ -69,24 +69,24 @@ func AppendView(b []byte, v *queue.View) []byte {
 		b = appendUsage(append(b, `,"usage":`...), &v.Usage)
 	}
 	worker, person := WhoEnded(v)
-	b = optional(b, `,"worker":`, worker)
-	b = optional(b, `,"answered_by":`, person)
+	b = endpoint.AppendOptional(b, `,"worker":`, worker)
+	b = endpoint.AppendOptional(b, `,"answered_by":`, person)
 	if !v.Run.IsZero() {
-		b = optional(b, `,"run_id":`, v.Run.String())
+		b = endpoint.AppendOptional(b, `,"run_id":`, v.Run.String())
 	}
 	if !v.Cause.IsZero() {
-		b = optional(b, `,"cause":`, v.Cause.String())
+		b = endpoint.AppendOptional(b, `,"cause":`, v.Cause.String())
 	}
 	if v.Dead {
 		b = append(b, `,"dead":true`...)
 	}
 	if !v.ReplayOf.IsZero() {
-		b = optional(b, `,"retry_of":`, v.ReplayOf.String())
-		b = optional(b, `,"replay_of":`, v.ReplayOf.String())
+		b = endpoint.AppendOptional(b, `,"retry_of":`, v.ReplayOf.String())
+		b = endpoint.AppendOptional(b, `,"replay_of":`, v.ReplayOf.String())
 	}
 	if !v.ReplayedAs.IsZero() {
-		b = optional(b, `,"retried_as":`, v.ReplayedAs.String())
-		b = optional(b, `,"replayed_as":`, v.ReplayedAs.String())
+		b = endpoint.AppendOptional(b, `,"retried_as":`, v.ReplayedAs.String())
+		b = endpoint.AppendOptional(b, `,"replayed_as":`, v.ReplayedAs.String())
 	}
 	return appendOptions(b, v)
 }
@@ -109,16 +109,16 @@ func ErrorOf(v *queue.View) *queue.Error {
 }
 
 func appendOptions(b []byte, v *queue.View) []byte {
-	b = optional(b, `,"unique_key":`, v.UniqueKey)
-	b = optional(b, `,"debounce_key":`, v.DebounceKey)
-	b = optional(b, `,"fairness_key":`, v.FairnessKey)
+	b = endpoint.AppendOptional(b, `,"unique_key":`, v.UniqueKey)
+	b = endpoint.AppendOptional(b, `,"debounce_key":`, v.DebounceKey)
+	b = endpoint.AppendOptional(b, `,"fairness_key":`, v.FairnessKey)
 	if v.ConcurrencyKey != "" {
-		b = optional(b, `,"concurrency_key":`, v.ConcurrencyKey)
+		b = endpoint.AppendOptional(b, `,"concurrency_key":`, v.ConcurrencyKey)
 		b = append(b, `,"concurrency_limit":`...)
 		b = strconv.AppendUint(b, uint64(v.ConcurrencyLimit), 10)
 	}
 	if v.Spec.Pool != "" {
-		b = optional(b, `,"pool":`, v.Spec.Pool)
+		b = endpoint.AppendOptional(b, `,"pool":`, v.Spec.Pool)
 		b = append(b, `,"pool_slots":`...)
 		b = strconv.AppendUint(b, uint64(v.Spec.PoolSlots), 10)
 	}
@@ -126,15 +126,7 @@ func appendOptions(b []byte, v *queue.View) []byte {
 		b = append(b, `,"log_bytes":`...)
 		b = strconv.AppendInt(b, v.LogLen, 10)
 	}
-	return optional(b, `,"result_digest":`, v.ResultBlob)
-}
-
-// optional appends a field unless its value is empty.
-func optional(b []byte, name, v string) []byte {
-	if v == "" {
-		return b
-	}
-	return endpoint.AppendString(append(b, name...), v)
+	return endpoint.AppendOptional(b, `,"result_digest":`, v.ResultBlob)
 }
 
 func appendError(b []byte, e *queue.Error, s *queue.Spec) []byte {
@@ -143,7 +135,7 @@ func appendError(b []byte, e *queue.Error, s *queue.Spec) []byte {
 	if e.ExitCode != 0 {
 		b = strconv.AppendInt(append(b, `,"exit_code":`...), int64(e.ExitCode), 10)
 	}
-	b = optional(b, `,"trace":`, e.Trace)
+	b = endpoint.AppendOptional(b, `,"trace":`, e.Trace)
 	if slices.Contains(s.Expected, e.Type) {
 		b = append(b, `,"expected":true`...)
 	}
@@ -167,7 +159,7 @@ func AppendDetail(b []byte, d *queue.Detail) []byte {
 	p := masked(&d.Payload)
 	switch {
 	case p.Blob != "":
-		b = optional(b, `,"input_digest":`, p.Blob)
+		b = endpoint.AppendOptional(b, `,"input_digest":`, p.Blob)
 	case p.Input != nil:
 		b = append(append(b, `,"input":`...), p.Input...)
 	default:
@@ -185,7 +177,7 @@ func AppendDetail(b []byte, d *queue.Detail) []byte {
 	}
 	if p.Headers != nil {
 		b = append(append(b, `,"headers":`...), p.Headers...)
-		b = optional(b, `,"trace_id":`, tracing.FromHeaders(p.Headers).TraceID())
+		b = endpoint.AppendOptional(b, `,"trace_id":`, tracing.FromHeaders(p.Headers).TraceID())
 	}
 	if d.Progress != nil {
 		b = append(append(b, `,"progress":`...), d.Progress...)
@@ -208,7 +200,7 @@ func AppendDetail(b []byte, d *queue.Detail) []byte {
 
 func appendAttempt(b []byte, a *queue.Attempt, s *queue.Spec) []byte {
 	b = strconv.AppendUint(append(b, `{"number":`...), uint64(a.Number), 10)
-	b = optional(b, `,"worker":`, a.Worker)
+	b = endpoint.AppendOptional(b, `,"worker":`, a.Worker)
 	if a.StartedAt != 0 {
 		b = endpoint.AppendTime(append(b, `,"started_at":`...), a.StartedAt)
 	}
@@ -231,7 +223,7 @@ func appendAttempt(b []byte, a *queue.Attempt, s *queue.Spec) []byte {
 // sendTask returns a task. It streams blobs from the disk into the answer.
 func (h *Handlers) sendTask(req *endpoint.Request, status int, d *queue.Detail) error {
 	b := AppendDetail(AppendView(make([]byte, 0, 1024+len(d.Result)+len(d.Payload.Input)+len(d.Payload.Args)), &d.View), d)
-	b = optional(b, `,"trace_url":`, req.TraceURL(tracing.FromHeaders(d.Payload.Headers)))
+	b = endpoint.AppendOptional(b, `,"trace_url":`, req.TraceURL(tracing.FromHeaders(d.Payload.Headers)))
 	shown := d.Payload.Blob
 	if d.Payload.Redact != nil {
 		shown = ""
