@@ -26,6 +26,7 @@ type runner struct {
 	engine  *engine
 	reactor bool
 	script  bool // the module is a language runtime
+	starts  bool // it has a start function; to look for a missing one takes 3% of a small attempt
 	page    *frame.StatusPage
 	in      *parentReader // nil if nothing replies to host calls
 	out     *parentWriter
@@ -62,6 +63,7 @@ const (
 // With pages, a reactor's instances can be reused.
 func newRunner(ctx context.Context, e *engine, load *frame.Load, page *frame.StatusPage, out *parentWriter, pages *pages) (*runner, error) {
 	r := &runner{engine: e, reactor: load.Reactor, script: load.Script, page: page, out: out, image: image{pages: pages}}
+	r.starts = e.mod.ExportedFunctions()[module.StartExport] != nil
 	r.memory.tell = page.SetMemory
 	r.files = newFiles(&r.memory)
 	r.ctx = experimental.WithMemoryAllocator(ctx, &r.memory)
@@ -270,11 +272,9 @@ func (e errMissing) Error() string { return "the module does not export " + stri
 // call calls the entry point of the guest, after the start function of a new
 // instance.
 func (r *runner) call(mod api.Module) error {
-	if r.image.mod != mod {
-		if start := mod.ExportedFunction(module.StartExport); start != nil {
-			if _, err := start.Call(r.ctx); err != nil {
-				return err
-			}
+	if r.image.mod != mod && r.starts {
+		if _, err := mod.ExportedFunction(module.StartExport).Call(r.ctx); err != nil {
+			return err
 		}
 	}
 	switch {
