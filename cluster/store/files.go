@@ -65,11 +65,11 @@ func (s *Store) openBadger(dir string) error {
 	if err := s.roomToOpen(dir); err != nil {
 		return err
 	}
-	// If the memtable began in memory that was used before, Go would clear all of it
-	// [up to 100 ms, and 83 MiB in a node that needs 12]. So this takes that memory first.
-	used := make([]byte, 4<<20)
+	// If the memtable starts in memory that was used before, Go clears all 83 MiB of it, which
+	// takes up to 100 ms. A new process has freed less than 4 MiB, so this slice occupies them.
+	filler := make([]byte, 4<<20)
 	db, err := badger.OpenManaged(badgerOptions(dir, &s.opt))
-	runtime.KeepAlive(used)
+	runtime.KeepAlive(filler)
 	if err != nil {
 		return damaged(s.opt.Dir, err)
 	}

@@ -20,8 +20,8 @@ type entries struct {
 }
 
 // firstStack is the size in bytes of the stack with which a call starts. The engine's own
-// 10 KiB are too small for any attempt in Python. It doubles the size up to a limit, so
-// this multiple leads to the same largest stack.
+// 10 KiB are too small for any attempt in Python. The engine doubles the size up to a limit,
+// so 32 times its own size leads to about the same largest stack.
 const firstStack = 32 * 10 << 10
 
 // find returns an entry point of an instance, which has no parameters and at most

@@ -73,7 +73,7 @@ func (o *parentReader) reply(seq uint64) (frame.HostCallReply, error) {
 }
 
 // quickReader reads from a pipe that does not block. It waits briefly on its own thread
-// before it lets Go wait, which takes two more changes of the thread.
+// before it lets Go wait, which takes two more thread switches.
 type quickReader struct {
 	*os.File
 	fd int32

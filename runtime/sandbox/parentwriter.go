@@ -157,8 +157,8 @@ func (a *parentWriter) added(now time.Time) {
 	}
 }
 
-// sendSoon starts the timer for the collected messages. It wakes another thread, so
-// messages that are sent at once do without it. The caller holds the lock.
+// sendSoon starts the timer for the collected messages. The timer wakes another thread,
+// so messages that are sent immediately do not start it. The caller holds the lock.
 func (a *parentWriter) sendSoon() {
 	if a.n > 0 && !a.soon {
 		a.armed, a.soon = true, true

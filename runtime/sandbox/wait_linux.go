@@ -27,9 +27,9 @@ func change(word *uint32) {
 	_, _, _ = unix.Syscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(word)), futexWake, 1, 0, 0, 0)
 }
 
-// pollBriefly waits until a descriptor is ready, for at most d and briefWait. It returns the
-// number of those that are, and can also return 0 earlier. Go does not notice this wait.
-// Otherwise it would pass the processor to another thread, and check it every 20 µs.
+// pollBriefly waits until a descriptor is ready, at most for the shorter of d and briefWait. It
+// returns the number of those that are, and can also return 0 earlier. Go does not notice this
+// wait. Otherwise it would pass the processor to another thread, and check it every 20 µs.
 func pollBriefly(list []unix.PollFd, d time.Duration) int {
 	ts := unix.NsecToTimespec(int64(min(d, briefWait)))
 	n, _, errno := unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(unsafe.SliceData(list))), uintptr(len(list)), uintptr(unsafe.Pointer(&ts)), 0, 0, 0)

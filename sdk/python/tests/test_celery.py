@@ -26,7 +26,7 @@ from celery.canvas import xstarmap
 from celery.exceptions import Ignore, SoftTimeLimitExceeded
 from celery.schedules import crontab
 
-from windrow import DefinitionError, _host
+from windrow import DefinitionError, _client, _host
 from windrow.celery import _backend, _failure, _manifest, _patch, _plan, _preload, _sandbox, _server, _sleep
 
 app = Celery("proj", set_as_current=False)
@@ -247,6 +247,28 @@ class Groups(unittest.TestCase):
             found = dict(_backend.Backend(app=app).get_many(ids))
         self.assertEqual([found[id]["result"] for id in ids], ids)
 
+    def header_of_chord(self, size):
+        """Returns the result of a chord's header, whose tasks have the numbers from 1."""
+        plan = _plan.Plan(Celery("shop", set_as_current=False))
+        return plan.part(chord([add.s(n, n) for n in range(size)], add.s(1))).results("01940000-0000-7000-8000-000000000000").parent
+
+    def test_chord_of_a_deleted_run_is_pending(self):
+        gone = _client.APIError(404, {})
+        with mock.patch.object(_server, "request", side_effect=gone), mock.patch.object(_patch, "attempt", None):
+            self.header_of_chord(3).maybe_throw()
+
+    def test_chord_finds_a_failure_after_a_page_of_unfinished_tasks(self):
+        failed = {"task_id": "01940000-0000-7000-8000-000000000002", "state": "failure", "finished_at": "2027-01-01T00:00:00Z"}
+        failed["error"] = {"type": "KeyError", "message": "tea"}
+
+        def request(app, method, path, body=None, **options):
+            if path.startswith("/v1/tasks/"):
+                return failed if path.endswith("2") else {"state": "pending"}
+            return {"items": [failed]} if "cursor=2" in path else {"items": [{"state": "pending"}], "next_cursor": "2"}
+
+        with mock.patch.object(_server, "request", request), mock.patch.object(_patch, "attempt", None):
+            self.assertRaises(KeyError, self.header_of_chord(3).maybe_throw)
+
     def test_chord_looks_for_failures_with_few_requests(self):
         run = "01940000-0000-7000-8000-0000"
         tasks = {f"{run}{n:08x}": {"state": "pending"} for n in range(1, 101)}
@@ -256,9 +278,8 @@ class Groups(unittest.TestCase):
             requests.append(path)
             return tasks[path[10:]] if path.startswith("/v1/tasks/") else {"items": [{"task_id": id, **tasks[id]} for id in tasks]}
 
-        shop = Celery("shop", set_as_current=False)
         with mock.patch.object(_server, "request", request), mock.patch.object(_patch, "attempt", None):
-            header = _plan.Plan(shop).part(chord([add.s(n, n) for n in range(100)], add.s(1))).results(run + "0" * 8).parent
+            header = self.header_of_chord(100)
             header.maybe_throw()
             self.assertEqual(len(requests), 2)
             error = {"type": "KeyError", "message": "tea"}

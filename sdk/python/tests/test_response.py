@@ -2,10 +2,13 @@
 
 import contextlib
 import random
+import socket
+import sys
+import threading
 import unittest
 from urllib.parse import urlsplit
 
-from windrow.client import _http
+from windrow.client import APIError, Client, _http
 from windrow.client._cluster import Attempt
 
 GET = Attempt("GET", "", {}, None, 1, False)
@@ -72,3 +75,20 @@ class Responses(unittest.TestCase):
 
     def test_path_cannot_add_a_request(self):
         self.assertRaises(ValueError, _http.request, GET, urlsplit("http://a/v1/tasks/7 HTTP/1.1"))
+
+    def test_host_is_ascii(self):
+        self.assertIn(b"Host: xn--e1afmkfd.example:8080\r\n", _http.request(GET, urlsplit("http://пример.example:8080/")))
+        self.assertRaises(ValueError, Client, "a:99999")
+
+    @unittest.skipIf(sys.platform == "wasi", "a sandbox cannot run a server")
+    def test_refusal_before_the_end_of_the_body(self):
+        def refuse():
+            with server.accept()[0] as connection:
+                connection.recv(1000)
+                connection.sendall(b"HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n")
+
+        with socket.create_server(("127.0.0.1", 0)) as server, Client(f"127.0.0.1:{server.getsockname()[1]}", retry_for=0) as client:
+            threading.Thread(target=refuse, daemon=True).start()
+            with self.assertRaises(APIError) as caught:
+                client.submit({"task": "a.main", "input": "x" * (30 << 20)})
+        self.assertEqual(caught.exception.status, 413)

@@ -133,7 +133,7 @@ class Backend(BaseBackend):  # type: ignore[misc]
                 last = max(ids)
                 found = {last: self._get_task_meta_for(last, wait)}
                 if run in pages:
-                    found.update((id, self._finished(id, task, extended)) for id, task in pages[run].read(ids))
+                    found.update((id, self._finished(id, task, extended)) for id, task in pages[run].read(ids, bool(max_iterations)))
                 for id, meta in found.items():
                     if id in ids and meta["status"] in states.READY_STATES:
                         ids.discard(id)
@@ -195,15 +195,20 @@ class _Pages:
     def __init__(self, app: Any, run: str) -> None:
         self.app, self.path, self.start = app, f"/v1/runs/{run}/tasks?limit=1000", ""
 
-    def read(self, ids: set[str]) -> Iterator[tuple[str, dict[str, Any]]]:
-        """Yields the tasks with these ids that have ended."""
+    def read(self, ids: set[str], whole: bool) -> Iterator[tuple[str, dict[str, Any]]]:
+        """Yields the tasks with these ids that have ended. Without ``whole``, it stops at a page in which none has."""
         cursor, complete = self.start, True
         while True:
-            page = _server.request(self.app, "GET", self.path + cursor)
+            try:
+                page = _server.request(self.app, "GET", self.path + cursor)
+            except _client.APIError as e:
+                if e.status == 404:  # Celery reports unknown tasks as pending
+                    return
+                raise
             ended = [task for task in page["items"] if task.get("finished_at")]
             complete = complete and len(ended) == len(page["items"])
             yield from ((task["task_id"], task) for task in ended if task["task_id"] in ids)
-            if not ended or "next_cursor" not in page:
+            if not (ended or whole) or "next_cursor" not in page:
                 return
             cursor = "&cursor=" + page["next_cursor"]
             if complete:

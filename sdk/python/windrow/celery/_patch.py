@@ -15,7 +15,7 @@ from kombu.transport import TRANSPORT_ALIASES
 
 from .._context import context
 from . import _beside, _options, _server
-from ._plan import Plan, first_calls, publishing_is_heard, result_of, with_arguments, with_options
+from ._plan import Plan, first_calls, has_publish_receivers, result_of, with_arguments, with_options
 
 
 class Attempt(Protocol):
@@ -58,7 +58,7 @@ def submit(app: Any, signature: Any) -> Any:
         _add_origin(part.form)
     if not plan.tasks:  # nothing to run
         return part.results("00000000-0000-0000-0000-000000000000")
-    sent = [_publish(app, call) for call in first_calls(part.form)] if publishing_is_heard() else []
+    sent = [_publish(app, call) for call in first_calls(part.form)] if has_publish_receivers() else []
     if attempt:
         result = part.results(attempt.submit(part.form))
     elif "task" in part.form and not part.form.keys() & {"link", "link_error"}:

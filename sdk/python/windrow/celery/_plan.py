@@ -104,7 +104,7 @@ class Plan:
     @staticmethod
     def _new_id() -> str | None:
         """Returns an id if somebody wants to see it before the server can choose one."""
-        return str(uuid()) if publishing_is_heard() else None
+        return str(uuid()) if has_publish_receivers() else None
 
     def _add_links(self, form: Form, options: dict[str, Any]) -> None:
         for callback in _options.signatures(options.get("link"), self.app):
@@ -180,7 +180,7 @@ class Plan:
         return Part(form, parts[-1].last, results)
 
 
-def publishing_is_heard() -> bool:
+def has_publish_receivers() -> bool:
     """Reports whether the program receives Celery's signals about calls."""
     return bool(signals.before_task_publish.receivers or signals.after_task_publish.receivers)
 

@@ -21,8 +21,9 @@ class Reply(_http.Response):
         super().__init__(attempt)
         self._reader, self._writer = reader, writer
 
-    async def read(self) -> None:
-        """Reads the whole response, or the head of a stream."""
+    async def exchange(self, request: bytes) -> None:
+        """Sends the request, and reads the whole response or the head of a stream."""
+        self._writer.write(request)  # does not wait: a server can refuse a large body before it has arrived
         while not (self.has_ended or self.is_stream):
             self.receive(await self._reader.read(_http.PART))
 
@@ -101,9 +102,7 @@ class Transport:
                 (reader, writer), is_old = await self._connect(url), False
             reply = Reply(attempt, reader, writer)
             try:
-                writer.write(request)
-                await writer.drain()
-                await reply.read()
+                await reply.exchange(request)
             except BaseException as e:
                 writer.close()
                 if is_old and isinstance(e, OSError) and not reply.status:  # the server has closed it in the meantime
@@ -111,7 +110,7 @@ class Transport:
                 raise
             if reply.is_stream:
                 return reply
-            if reply.can_continue:
+            if reply.can_continue and not writer.transport.get_write_buffer_size():
                 idle.append((reader, writer))
             else:
                 writer.close()

@@ -267,7 +267,8 @@ def backoff(failures: int) -> float:
 
 def _address(server: str, secure: bool) -> str:
     url = urlsplit(server if "://" in server else f"{'https' if secure else 'http'}://{server}")
-    if url.scheme not in ("http", "https") or not url.hostname or url.query or url.fragment or url.username:
+    has_more = url.query or url.fragment or url.username
+    if url.scheme not in ("http", "https") or not url.hostname or has_more or url.port == 0:  # port checks the number
         raise ValueError(f"server address {server!r}: use http://HOST:PORT or https://HOST:PORT")
     return url.geturl().rstrip("/")
 

@@ -29,7 +29,9 @@ def request(attempt: Attempt, url: SplitResult) -> bytes:
     body = attempt.body or b""
     if body or attempt.method != "GET":
         headers += f"Content-Length: {len(body)}\r\n"
-    return f"{attempt.method} {target} HTTP/1.1\r\nHost: {url.netloc}\r\n{headers}\r\n".encode("latin-1") + body
+    host = url.netloc if url.netloc.isascii() else url.netloc.encode("idna").decode()
+    head = f"{attempt.method} {target} HTTP/1.1\r\nHost: {host}\r\nAccept-Encoding: identity\r\n{headers}\r\n"
+    return head.encode("latin-1") + body
 
 
 class Response:

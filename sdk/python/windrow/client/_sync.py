@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import collections
+import contextlib
 import os
 import socket
 import ssl
@@ -23,8 +24,10 @@ class Reply(_http.Response):
         super().__init__(attempt)
         self._connection = connection
 
-    def read(self) -> None:
-        """Reads the whole response, or the head of a stream."""
+    def exchange(self, request: bytes) -> None:
+        """Sends the request, and reads the whole response or the head of a stream."""
+        with contextlib.suppress(ConnectionError):  # a server can refuse a large body before it has arrived
+            self._connection.sendall(request)
         while not (self.has_ended or self.is_stream):
             self.receive(self._connection.recv(_http.PART))
 
@@ -103,8 +106,7 @@ class Transport:
             try:
                 if connection.gettimeout() != attempt.timeout:
                     connection.settimeout(attempt.timeout)
-                connection.sendall(request)
-                reply.read()
+                reply.exchange(request)
             except BaseException as e:
                 connection.close()
                 if is_old and isinstance(e, OSError) and not reply.status:  # the server has closed it in the meantime
