@@ -42,6 +42,9 @@ func BenchmarkLanguages(b *testing.B) {
 		b.Run(c.name, func(b *testing.B) {
 			m := c.module(b)
 			m.Name = filepath.Base(c.name)
+			if err := h.Compile(b.Context(), m); err != nil { // pandas can take longer than an attempt may
+				b.Fatal(err)
+			}
 			if o := run(b, h, call(m, c.task, `{"args":[1,2]}`)); !o.OK {
 				b.Fatalf("%+v", o.Error)
 			}
