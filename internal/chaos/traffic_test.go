@@ -46,17 +46,25 @@ func newTraffic(t testing.TB, c *testnode.Cluster) *traffic {
 	tr := &traffic{t: t, cluster: c, doc: doc, coverage: newCoverage(ops), ids: map[string][]string{},
 		http: &http.Client{Timeout: 60 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 16}}}
 	t.Cleanup(tr.http.CloseIdleConnections)
-	for _, name := range []string{guests.Echo, guests.Noop, guests.Sleep, guests.Fail, guests.Flaky, guests.Logger} {
-		a := c.Nodes[0].Do("PUT", "/v1/modules/"+name+"?namespace="+namespace, bytes.NewReader(guests.Wasm(name)), "Content-Type: application/wasm")
-		if a.Status >= 300 {
-			t.Fatalf("push %s: %d %s", name, a.Status, a.Body)
-		}
-	}
-	a := c.Nodes[0].Do("PUT", "/v1/workflows/n5?namespace="+namespace, strings.NewReader(lastingWorkflow), "Content-Type: application/json")
-	if a.Status >= 300 {
-		t.Fatalf("create a workflow: %d %s", a.Status, a.Body)
+	if err := putBasics(c.Nodes[0]); err != nil {
+		t.Fatal(err)
 	}
 	return tr
+}
+
+// putBasics creates the modules and the workflow that other requests need.
+func putBasics(n *testnode.Node) error {
+	for _, name := range []string{guests.Echo, guests.Noop, guests.Sleep, guests.Fail, guests.Flaky, guests.Logger} {
+		a := n.Do("PUT", "/v1/modules/"+name+"?namespace="+namespace, bytes.NewReader(guests.Wasm(name)), "Content-Type: application/wasm")
+		if a.Status >= 300 {
+			return fmt.Errorf("push %s: %d %s", name, a.Status, a.Body)
+		}
+	}
+	a := n.Do("PUT", "/v1/workflows/n5?namespace="+namespace, strings.NewReader(lastingWorkflow), "Content-Type: application/json")
+	if a.Status >= 300 {
+		return fmt.Errorf("create a workflow: %d %s", a.Status, a.Body)
+	}
+	return nil
 }
 
 // run sends requests until the context ends. The same seed leads to the same
@@ -84,6 +92,9 @@ func (tr *traffic) fillGaps(ctx context.Context, seed uint64) []gap {
 			break
 		}
 		tr.cluster.Leader().Do("POST", "/v1/namespaces/"+namespace+"/resume", nil) // a random request may have stopped it
+		if err := putBasics(tr.cluster.Leader()); err != nil {                     // or deleted them
+			tr.t.Log(err)
+		}
 		for _, g := range list {
 			for _, op := range tr.ops {
 				if kind := created[op.id]; kind != "" && strings.Contains(g.op.path, "/"+kind+"/") {
