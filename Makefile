@@ -106,7 +106,7 @@ image: ## build the container image windrow:latest from bin/release/ (ENGINE=pod
 test: build client toolchains ## run all tests of all Go modules
 	@status=0; for m in $(MODULES); do \
 		first=; if [ "$$m" = . ]; then first="$(LONGEST)"; fi; \
-		(cd "$$m" && echo "go test ./... (in $$m)" && go test -p $(TESTPROCS) -timeout 45m $(TESTFLAGS) $$first ./...) || status=1; \
+		(cd "$$m" && echo "go test ./... (in $$m)" && go test -p $(TESTPROCS) -timeout 20m $(TESTFLAGS) $$first ./...) || status=1; \
 	done; exit $$status
 
 # These packages take longest and mostly wait for their nodes. So they start
