@@ -119,7 +119,7 @@ func (n *node) Accept(ctx context.Context, namespace, name string, body io.Reade
 	if invalid, ok := errors.AsType[*upload.InvalidError](err); ok {
 		return m, submit.Refuse(wire.CodeInvalidModule, "%v", invalid)
 	}
-	if errors.Is(err, host.ErrClosed) {
+	if errors.Is(err, host.ErrClosed) || errors.Is(err, host.ErrBusy) {
 		return m, fmt.Errorf("%w: %w", api.ErrBusy, err)
 	}
 	return m, err

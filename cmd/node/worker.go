@@ -77,7 +77,7 @@ func (m *modules) Fetch(ctx context.Context, digest string) (host.Module, error)
 	if err != nil {
 		return host.Module{}, err
 	}
-	found.Digest, found.Path, found.OfProgram = digest, path, digest == builtin.BashDigest()
+	found.Digest, found.Path = digest, path
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.known[digest] = &knownModule{found, time.Now()}

@@ -1,5 +1,10 @@
 package frame
 
+import "time"
+
+// CompileCPU limits the processor time of a compile child. ArgLimits multiplies it.
+const CompileCPU = time.Minute
+
 // ArgLimits is the prefix of the argument with the factor for a compile child's
 // time and memory limits. The child has no environment that could contain it.
 const ArgLimits = "limits="

@@ -172,11 +172,7 @@ func (c *compiler) prepare(ctx context.Context, m Module) (ready, error) {
 			return err
 		}
 		defer release()
-		var more time.Duration
-		if m.OfProgram {
-			more = ownWithin
-		}
-		return c.compileInto(c.turns, m.Path, dir, more, nil)
+		return c.compileInto(c.turns, m.Path, dir, nil)
 	})
 }
 
@@ -246,8 +242,8 @@ func (c *compiler) forget(m Module, l *language) {
 }
 
 // compileInto waits for a turn, and compiles a file in a directory with a temporary name.
-// finish can add to it. It allows more time than usual.
-func (c *compiler) compileInto(turns chan struct{}, file, dir string, more time.Duration, finish func(tmp string) error, args ...string) (err error) {
+// finish can add to it.
+func (c *compiler) compileInto(turns chan struct{}, file, dir string, finish func(tmp string) error, args ...string) (err error) {
 	select {
 	case turns <- struct{}{}:
 		defer func() { <-turns }()
@@ -272,7 +268,7 @@ func (c *compiler) compileInto(turns chan struct{}, file, dir string, more time.
 		}
 	}
 	start := time.Now()
-	if err := c.child(file, tmp, c.h.cfg.CompileTimeout+more, args); err != nil {
+	if err := c.child(file, tmp, args); err != nil {
 		return err
 	}
 	if err := seal(tmp); err != nil {
@@ -291,8 +287,8 @@ func (c *compiler) compileInto(turns chan struct{}, file, dir string, more time.
 }
 
 // child runs a compile child to its end.
-func (c *compiler) child(file, tmp string, limit time.Duration, args []string) error {
-	ctx, cancel := context.WithTimeoutCause(c.ctx, limit, errCompileTime)
+func (c *compiler) child(file, tmp string, args []string) error {
+	ctx, cancel := context.WithTimeoutCause(c.ctx, c.h.cfg.CompileTimeout, ErrBusy)
 	defer cancel()
 	p, err := c.h.spawner.start(&spec{args: append(slices.Clone(c.h.cfg.CompileArgs), args...), compile: true, module: file, dir: tmp})
 	if err != nil {
@@ -311,8 +307,10 @@ func (c *compiler) child(file, tmp string, limit time.Duration, args []string) e
 	state, werr := p.Wait()
 	drain.Wait()
 	switch {
-	case errors.Is(context.Cause(ctx), errCompileTime): // too late, whatever the outcome
-		return errCompileTime
+	case err != nil && werr == nil && state.UserTime()+state.SystemTime() > c.h.cfg.compileCPU*19/20:
+		return errCompileTime // RLIMIT_CPU has killed it, or the time limit on a system without it
+	case errors.Is(context.Cause(ctx), ErrBusy): // too late, whatever the outcome
+		return ErrBusy
 	case err == nil && kind == frame.KindReady && werr == nil && state.Success():
 		return nil
 	case err == nil && kind == frame.KindFailed && werr == nil && state.ExitCode() == frame.ExitNodeFault:
@@ -325,17 +323,18 @@ func (c *compiler) child(file, tmp string, limit time.Duration, args []string) e
 		return refusal(fmt.Sprintf("compiling the module needs more than %d GiB of memory. An administrator can raise this limit with windrowd --module-limits", 2*max(c.h.cfg.CompileLimits, 1)))
 	case werr != nil:
 		return fmt.Errorf("compile: %w", werr)
-	case err != nil && state.UserTime()+state.SystemTime() > limit-limit/20: // RLIMIT_CPU has killed it
-		return errCompileTime
 	}
 	return fmt.Errorf("the compiler exited with %s: %s", state, firstLine(said))
 }
 
-// ownWithin is the additional time for compiling a part of this program, such as a language
-// runtime. That takes seconds, but minutes on a busy machine, because it has a low priority.
-const ownWithin = 10 * time.Minute
+// compileWithin is the default of Config.CompileTimeout. Compiling takes seconds, but minutes on a
+// busy machine, because it has a low priority. So only processor time counts against a module.
+const compileWithin = 10 * time.Minute
 
 var errCompileTime = errors.New("compiling the module takes too long. An administrator can raise this limit with windrowd --module-limits")
+
+// ErrBusy reports that other programs left too little processor time for a compilation.
+var ErrBusy = errors.New("the machine is too busy to compile the module: try again later")
 
 // seal gives the files of a compile child to the node's user and makes them
 // read-only. It refuses anything other than regular files and directories. The

@@ -115,15 +115,24 @@ func TestCompile_reportsFullDisk(t *testing.T) {
 	}
 }
 
-func TestCompileTimeout(t *testing.T) {
+func TestCompile_busyMachineIsNoFaultOfTheModule(t *testing.T) {
 	h := newHost(t, func(c *Config) { c.CompileTimeout = time.Nanosecond })
-	if err := h.Compile(context.Background(), guest(t, "acts", KindCommand)); !errors.Is(err, errCompileTime) {
+	if err := h.Compile(t.Context(), guest(t, "acts", KindCommand)); !errors.Is(err, ErrBusy) || IsModuleFault(err) {
 		t.Error(err)
 	}
+}
+
+func TestCompile_processorTimeCountsAgainstTheModule(t *testing.T) {
+	h := newHost(t, func(c *Config) { c.CompileArgs, c.compileCPU = []string{"hostile-child", "die"}, time.Nanosecond })
+	if err := h.Compile(t.Context(), guest(t, "acts", KindCommand)); !errors.Is(err, errCompileTime) || !IsModuleFault(err) {
+		t.Error(err)
+	}
+}
+
+func TestCompile_endsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	h = newHost(t)
-	if err := h.Compile(ctx, guest(t, "acts", KindCommand)); !errors.Is(err, context.Canceled) {
+	if err := newHost(t).Compile(ctx, guest(t, "acts", KindCommand)); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 }

@@ -68,8 +68,9 @@ type Config struct {
 	// CompileLimits multiplies the memory and time limits of a compilation,
 	// including CompileTimeout. The default is 1, the maximum 100.
 	CompileLimits int
-	// CompileTimeout limits the duration of one compilation. The default is 1
-	// minute.
+	// CompileTimeout limits the duration of one compilation, which then fails with
+	// ErrBusy. The default is 10 minutes. Its processor time is limited to
+	// frame.CompileCPU.
 	CompileTimeout time.Duration
 	// Images limits the disk space for the images of script modules in CacheDir, in
 	// bytes. The least recently used ones are deleted first. The default is 4 GiB.
@@ -84,6 +85,8 @@ type Config struct {
 
 	// These override the constants of the same names in tests.
 	patience, importWithin time.Duration
+	// compileCPU is the processor time after which a compile child ends.
+	compileCPU time.Duration
 }
 
 // Module is a module stored in a file.
@@ -102,9 +105,6 @@ type Module struct {
 	// namespace. So a guest that breaks out of its engine cannot reach attempts
 	// of others.
 	Namespace string
-	// OfProgram marks a module that is a part of this program, such as the shell. Compiling
-	// it may take longer.
-	OfProgram bool
 }
 
 func (m *Module) key() string { return m.Kind + ":" + m.Digest + ":" + m.Namespace }
@@ -266,8 +266,9 @@ func (c *Config) complete() error {
 		c.Outputs = DefaultOutputs
 	}
 	if c.CompileTimeout <= 0 {
-		c.CompileTimeout = time.Minute
+		c.CompileTimeout = compileWithin
 	}
+	c.compileCPU = cmp.Or(c.compileCPU, frame.CompileCPU*time.Duration(max(c.CompileLimits, 1)))
 	if c.CompileLimits > 1 {
 		c.CompileTimeout *= time.Duration(c.CompileLimits)
 		c.CompileArgs = append(slices.Clone(c.CompileArgs), frame.ArgLimits+strconv.Itoa(c.CompileLimits))

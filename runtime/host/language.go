@@ -115,7 +115,7 @@ func (c *compiler) compileLanguage(l *Language, dir string) error {
 	}
 	defer os.Remove(file.Name()) //nolint:errcheck // sweepCache tries again
 	defer file.Close()
-	return c.compileInto(c.own, file.Name(), dir, ownWithin, func(tmp string) error {
+	return c.compileInto(c.own, file.Name(), dir, func(tmp string) error {
 		initial, err := openInitial(filepath.Join(tmp, frame.InitialFile))
 		if err != nil {
 			return err
@@ -127,7 +127,7 @@ func (c *compiler) compileLanguage(l *Language, dir string) error {
 		}
 		defer os.Remove(sdk.Name()) //nolint:errcheck // sweepCache tries again
 		defer sdk.Close()
-		if err := c.buildImage(&imageBuild{code: tmp, from: []*storedImage{initial}, archive: sdk, dir: tmp, within: ownWithin}); err != nil {
+		if err := c.buildImage(&imageBuild{code: tmp, from: []*storedImage{initial}, archive: sdk, dir: tmp, within: compileWithin}); err != nil {
 			return err
 		}
 		return os.Remove(filepath.Join(tmp, frame.InitialFile))

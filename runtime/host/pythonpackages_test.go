@@ -31,6 +31,9 @@ func TestPythonPackages_areCompiledOnce(t *testing.T) {
 		}
 		return len(images)
 	}
+	if _, err := h.compiler.language(t.Context(), "python"); err != nil { // its image must not count
+		t.Fatal(err)
+	}
 	created := []int{count()}
 	for version := 1; version <= 2; version++ {
 		text := fmt.Sprintf("import sys\nfrom importlib.machinery import SourceFileLoader\nimport shapes\nfrom windrow import task\nCOMPILED = 'get_code' in vars(SourceFileLoader)\n"+

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/landlock-lsm/go-landlock/landlock"
 	llsys "github.com/landlock-lsm/go-landlock/landlock/syscall"
@@ -63,7 +64,7 @@ func hardenBeforeLoad(skip []string, end int) []string {
 // 1.5 s and 75 MB.
 const (
 	compileMemory  = 2 << 30 // in addition to the memory at the start
-	compileSeconds = 60      // processor time
+	compileSeconds = uint64(frame.CompileCPU / time.Second)
 	compileFile    = 1 << 30
 )
 

@@ -149,7 +149,7 @@ func newHost(t *testing.T) *host.Host {
 	}
 	h, err := host.New(host.Config{
 		Executable: executable, SandboxArgs: []string{"sandbox-child"}, CompileArgs: []string{"compile-child"},
-		CacheDir: t.TempDir(), Concurrency: 2, CompileLimits: 10, CompileTimeout: 10 * time.Minute,
+		CacheDir: t.TempDir(), Concurrency: 2, CompileLimits: 10,
 	})
 	if err != nil {
 		t.Fatal(err)
