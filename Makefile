@@ -106,7 +106,7 @@ image: ## build the container image windrow:latest from bin/release/ (ENGINE=pod
 test: build client toolchains ## run all tests of all Go modules
 	@status=0; for m in $(MODULES); do \
 		first=; if [ "$$m" = . ]; then first="$(LONGEST)"; fi; \
-		(cd "$$m" && echo "go test ./... (in $$m)" && go test -p $(TESTPROCS) -timeout 20m $(TESTFLAGS) $$first ./...) || status=1; \
+		(cd "$$m" && echo "go test ./... (in $$m)" && $(BESIDESANDBOXES) go test -p $(TESTPROCS) -timeout 20m $(TESTFLAGS) $$first ./...) || status=1; \
 	done; exit $$status
 
 # These packages take longest and mostly wait for their nodes. So they start
@@ -114,6 +114,9 @@ test: build client toolchains ## run all tests of all Go modules
 LONGEST := ./internal/e2e/python ./internal/e2e ./internal/chaos
 # The number of packages that are tested at the same time.
 TESTPROCS := $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 2)))
+# Sandboxes run with nice 10. Beside compilers and tests with nice 0, they would get a thirtieth of a core.
+# A process cannot lower its niceness, so that of the tests must stay below 10.
+BESIDESANDBOXES := $(if $(filter 0,$(shell nice 2>/dev/null)),nice -n 7)
 
 .PHONY: toolchains
 toolchains:
@@ -156,7 +159,7 @@ compiler:
 define race
 status=0; for m in $(MODULES); do \
 	first=; if [ "$$m" = . ]; then first="$(LONGESTRACED)"; fi; \
-	(cd "$$m" && echo "go test -race $2 (in $$m)" && CGO_ENABLED=1 go test -race $2 $(RACEFLAGS) $$first $$(go list ./... | grep -v $(addprefix -e ,$1))) || status=1; \
+	(cd "$$m" && echo "go test -race $2 (in $$m)" && CGO_ENABLED=1 $(BESIDESANDBOXES) go test -race $2 $(RACEFLAGS) $$first $$(go list ./... | grep -v $(addprefix -e ,$1))) || status=1; \
 done; exit $$status
 endef
 
