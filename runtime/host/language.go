@@ -67,6 +67,9 @@ func (c *compiler) language(ctx context.Context, name string) (*language, error)
 		}
 		return c.compileLanguage(&l, dir)
 	})
+	if errors.Is(err, errCompileTime) { // the user's module is not at fault
+		return nil, fmt.Errorf("prepare %s: this machine is too slow to compile it in time: raise the limit with windrowd --module-limits", name)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("prepare %s: %w", name, err)
 	}
