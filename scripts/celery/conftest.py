@@ -31,10 +31,6 @@ EXCEPTIONS = {
         test_revoke_keeps_state_of_task_started_elsewhere test_asyncresult_forget_cancels_subscription
         test_asyncresult_get_cancels_subscription test_redis_subscribed_channels_leak test_chord_on_error
         test_join_native_timeout_zero_returns_results_that_are_ready""",
-    "counts the errbacks of a chord whose body is a group, or whose header has a chord": """
-        test_link_error_option_runs_on_header_failure test_errbacks_of_group_body_tasks_run_on_header_failure
-        test_errbacks_of_chord_in_group_body_run_on_header_failure test_nested_chord_header_link_error
-        test_errback_set_as_one_signature_runs_on_header_failure""",
     "uses add_to_chord, which only the result backend Redis has": "test_add_to_chord test_add_chord_to_chord",
 }
 """Tests that cannot pass, by the reason. docs/celery.md lists them, too."""

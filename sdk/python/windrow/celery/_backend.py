@@ -133,7 +133,10 @@ class Backend(BaseBackend):  # type: ignore[misc]
                 last = max(ids)
                 found = {last: self._get_task_meta_for(last, wait)}
                 if run in pages:
-                    found.update((id, self._finished(id, task, extended)) for id, task in pages[run].read(ids, bool(max_iterations)))
+                    found.update(
+                        (id, self._finished(id, task, extended))
+                        for id, task in pages[run].read(ids, bool(max_iterations))
+                    )
                 for id, meta in found.items():
                     if id in ids and meta["status"] in states.READY_STATES:
                         ids.discard(id)

@@ -14,7 +14,7 @@ from celery.exceptions import Ignore, ImproperlyConfigured
 from kombu.transport import TRANSPORT_ALIASES
 
 from .._context import context
-from . import _beside, _options, _server
+from . import _beside, _callbacks, _options, _server
 from ._plan import Plan, first_calls, has_publish_receivers, result_of, with_arguments, with_options
 
 
@@ -139,14 +139,10 @@ def _apply_async(original: Any) -> Any:
         if first := {name: options[name] for name in _CANVAS if options.get(name) is not None}:
             signature = with_options(signature, first)
         if task_id := options.get("task_id"):  # that of the last task
-            signature = signature.clone()
+            signature = _callbacks.copy(signature)
             signature.freeze(task_id)
-        if links := {name: options[name] for name in ("link", "link_error") if options.get(name)}:
-            signature = signature.clone()
-            for callback in _options.signatures(links.get("link"), app):
-                signature.link(callback)
-            for errback in _options.signatures(links.get("link_error"), app):
-                signature.link_error(errback)
+        if options.get("link") or options.get("link_error"):
+            signature = _callbacks.linked(signature, options, app)
         if not attempt and not _beside.has_moved(app, signature, options):
             with _beside.broker():
                 return original(self, args, kwargs, **options)

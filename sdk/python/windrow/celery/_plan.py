@@ -8,7 +8,8 @@ from typing import Any
 from celery import canvas, signals
 from kombu.utils.uuid import uuid
 
-from . import _options, _server
+from . import _callbacks, _options, _server
+from ._callbacks import Errback
 from ._group import GroupResult
 
 Form = dict[str, Any]
@@ -69,14 +70,15 @@ class Plan:
             self.modules[called] = _server.module(self.app, called)
         return f"{self.modules[called]}.{task}"
 
-    def part(self, signature: Any) -> Part:
+    def part(self, signature: Any, outer: list[Errback] | None = None) -> Part:
+        """Translates a canvas. Inside the header of a chord, ``outer`` has the errbacks of that chord."""
         signature = canvas.maybe_signature(signature, self.app)
-        if isinstance(signature, canvas.chunks):
-            signature = signature.group()
+        if signature["task"] == "celery.chunks":  # a clone has lost its class
+            signature = canvas.chunks.from_dict(signature, self.app).group().set(**signature.options)
         if isinstance(signature, canvas._chain):
             return self._chain(signature)
         if isinstance(signature, canvas._chord):
-            return self._chord(signature)
+            return self._chord(signature, outer or [])
         if isinstance(signature, canvas.group):
             return self._group(signature)
         return self._call(signature)
@@ -110,12 +112,17 @@ class Plan:
         for callback in _options.signatures(options.get("link"), self.app):
             form.setdefault("link", []).append(self.part(callback).form)
         for errback in _options.signatures(options.get("link_error"), self.app):
-            self.tasks += 1
-            self.names.append(errback["task"])
-            call = {"task": self._name(ERRBACK, errback["task"]), "args": [dict(errback), form.get("id")]}
-            form.setdefault("link_error", []).append(call)
+            self._add_errback(form, errback, form.get("id"))
 
-    def _members(self, signatures: Iterable[Any], options: dict[str, Any]) -> tuple[list[Form], int, Results]:
+    def _add_errback(self, form: Form, errback: Any, id: str | None) -> None:
+        self.tasks += 1
+        self.names.append(errback["task"])
+        call = {"task": self._name(ERRBACK, errback["task"]), "args": [dict(errback), id]}
+        form.setdefault("link_error", []).append(call)
+
+    def _members(
+        self, signatures: Iterable[Any], options: dict[str, Any], errbacks: list[Errback] | None = None
+    ) -> tuple[list[Form], int, Results]:
         """Translates the members of a group. A group in a group is part of it, and an empty chain vanishes, as in Celery."""
         self.groups += 1
         number = 0xF0000000 + self.groups
@@ -127,7 +134,7 @@ class Plan:
                 waiting[:0] = list(member.tasks)
             elif not (isinstance(member, canvas._chain) and not member.tasks):
                 members.append(with_options(member, delay) if delay else member)
-        parts = [self.part(member) for member in members]
+        parts = [self.part(member, errbacks) for member in members]
         last = max((part.last for part in parts), default=self.tasks)
         return (
             [part.form for part in parts],
@@ -147,13 +154,23 @@ class Plan:
 
         return Part(form, last, unpacked)
 
-    def _chord(self, signature: Any) -> Part:
+    def _chord(self, signature: Any, outer: list[Errback]) -> Part:
         header = signature.tasks
         options = {**getattr(header, "options", {}), **signature.options}
         tasks = header.tasks if isinstance(header, canvas.group) else header
-        members, _, results = self._members(tasks, options)
-        body = self.part(signature.body)
-        form: Form = {"chord": {"header": members, "body": body.form}}
+        errbacks = _callbacks.errbacks_of(signature.body, self.app)
+        members, _, results = self._members(tasks, options, errbacks + outer)
+        # Chord.link_error also links the chords in the header, but a failure calls the errback only once.
+        own = [errback for errback in errbacks if not _callbacks.is_among(errback.signature, outer)]
+        if own == errbacks and not (own and _has_parts(signature.body, self.app)):
+            body = self.part(signature.body, outer)
+            form: Form = {"chord": {"header": members, "body": body.form}}
+        else:  # the server would call other errbacks for a failed header
+            form = {"chain": [{"group": members}]}
+            for errback in own:
+                self._add_errback(form["chain"][0], errback.signature, None if self.replaces else errback.id)
+            body = self.part(signature.body, outer)
+            form["chain"].append({"chain": [body.form]})  # inside it, errbacks ignore the group before
         self._add_links(form, signature.options)
         return Part(form, body.last, lambda run: _after(body.results(run), results(run)))
 
@@ -208,6 +225,11 @@ def _after(result: Any, parent: Any) -> Any:
         first = first.parent
     first.parent = parent
     return result
+
+
+def _has_parts(body: Any, app: Any) -> bool:
+    """Reports whether the parts of a chord's body can have errbacks for the header."""
+    return isinstance(canvas.maybe_signature(body, app), (canvas.group, canvas._chord))
 
 
 def _is_empty_group(signature: Any) -> bool:

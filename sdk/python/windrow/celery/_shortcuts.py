@@ -45,4 +45,6 @@ def encode(value: Any) -> bytes:
 def _is_simple(value: Any) -> bool:
     """Reports whether all encoders write a value in the same way, and cannot fail."""
     kind = type(value)
-    return value is None or kind is bool or (kind is int and value.bit_length() < 64) or (kind is str and value.isascii())
+    return (
+        value is None or kind is bool or (kind is int and value.bit_length() < 64) or (kind is str and value.isascii())
+    )
