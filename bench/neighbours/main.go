@@ -28,6 +28,10 @@ const batch = 10_000
 // pause is the time between two urgent tasks.
 const pause = 5 * time.Millisecond
 
+// alone is the duration of the step without other work. It is about that of the
+// other steps, because rare delays of the machine decide the highest value.
+const alone = 25 * time.Second
+
 func main() {
 	bin := flag.String("bin", "bin/windrowd", "the node to measure")
 	maps := flag.Int("maps", 4, "maps that run at the same time")
@@ -54,7 +58,7 @@ func measure(ctx context.Context, bin string, maps, items, purged int) error {
 		name string
 		work func() error
 	}{
-		{"alone", func() error { return sleep(ctx, 3*time.Second) }},
+		{"alone", func() error { return sleep(ctx, alone) }},
 		{fmt.Sprintf("beside %d maps of %d", maps, items), func() error { return runMaps(ctx, n.Client, maps, items) }},
 		{fmt.Sprintf("beside a purge of %d", purged), func() error { return purge(ctx, n.Client) }},
 	}
