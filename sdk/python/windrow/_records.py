@@ -229,7 +229,7 @@ def _model(kind: Any) -> tuple[dict[str, Any], _scalars.Load]:
     """Uses the schema and the validation of a model of pydantic 1."""
 
     def describe(ref_template: str) -> dict[str, Any]:
-        schema = kind.schema(ref_template=ref_template)
+        schema: dict[str, Any] = kind.schema(ref_template=ref_template)
         schema["$defs"] = schema.pop("definitions", {})
         for part in (schema, *schema["$defs"].values()):  # the schemas of pydantic 1 do not allow None
             for name in part.get("properties", {}).keys() - set(part.get("required", ())):

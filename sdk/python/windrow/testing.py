@@ -193,7 +193,7 @@ class _Host:
         self.ended: dict[str, dict[str, Any]] = {}
         self.waits: dict[str, Any] | None = None
         self.outcome.state, self.outcome.shared_state = node.state, node.shared_state
-        self.changes: dict[tuple[bool, str], Any] = {}  # None if the key is deleted, otherwise its JSON
+        self.changes: dict[tuple[bool, str], bytes | None] = {}  # None if the key is deleted, otherwise its JSON
 
     def call(self, operation: int, data: bytes = b"") -> bytes:
         outcome = self.outcome

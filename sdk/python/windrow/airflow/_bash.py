@@ -22,8 +22,8 @@ _OWN = ("PATH", "HOME", "PWD", "LANG", "USER")
 class BashOperator(BaseOperator):
     """Runs a command or script in bash. The last line of its output is the result."""
 
-    template_fields = ("bash_command", "env", "cwd")
-    template_ext = (".sh", ".bash")
+    template_fields: tuple[str, ...] = ("bash_command", "env", "cwd")
+    template_ext: tuple[str, ...] = (".sh", ".bash")
 
     def __init__(
         self,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import sys
+from collections.abc import Callable
 from typing import Any
 
 from .. import _task, _traceback, _values, _workflow
@@ -142,7 +143,7 @@ class Workflow:
         name, node = self.nodes[task.task_id], self._node(task)
         if not _has_computed_conf(task):
             return {name: node}
-        rules = {key: node.pop(key) for key in ("after", "trigger_rule", "wait_for_past") if key in node}
+        rules: dict[str, Any] = {key: node.pop(key) for key in ("after", "trigger_rule", "wait_for_past") if key in node}
         conf = {"task": f".{self.name}.{task.task_id}", "kwargs": self._inputs(task), **rules}
         node["workflow"]["params"] = f"${{tasks{_values.member(name + _CONF)}.result}}"
         return {name + _CONF: conf, name: {**node, "after": [name + _CONF]}}
@@ -270,7 +271,7 @@ def _is_paused(given: bool | None) -> bool:
 
 
 def _has_computed_conf(task: Any) -> bool:
-    return task.kind == "workflow" and task.is_computed
+    return bool(task.kind == "workflow" and task.is_computed)
 
 
 _CONF = "__conf"
@@ -310,7 +311,7 @@ def _run_of(task: Any) -> dict[str, Any]:
     }
 
 
-_WITHOUT_CODE = {
+_WITHOUT_CODE: dict[str, Callable[[Any], dict[str, Any]]] = {
     "empty": lambda task: {"wait": {"for": 0}},
     "latest": lambda task: {"short_circuit": {"latest": True}},
     "wait": _wait,

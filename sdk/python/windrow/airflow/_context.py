@@ -45,7 +45,8 @@ class TaskInstance:
         self.state, self.hostname, self.queue, self.pool = "running", "", task.queue, task.pool
         self.max_tries = task.retries or 0
         self.start_date, self.end_date = datetime.datetime.now(datetime.timezone.utc), None
-        self.operator, self.dag_run = type(task).__name__, None
+        self.operator = type(task).__name__
+        self.dag_run: Any = None
         self.logical_date = self.execution_date = None
         self.attempt_id = attempt.task_id  # in the cluster
 

@@ -127,6 +127,10 @@ def cross_downstream(from_tasks: Any, to_tasks: Any) -> None:
 class TaskGroup(Dependencies):
     """A group of tasks, whose ids begin with that of the group."""
 
+    dag: DAG
+    default_args: dict[str, Any]
+    prefix: str
+
     def __init__(
         self,
         group_id: str | None = None,

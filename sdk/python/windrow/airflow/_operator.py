@@ -33,7 +33,7 @@ class _OperatorType(type):
     def __init__(cls, name: str, bases: tuple[type, ...], members: dict[str, Any]) -> None:
         super().__init__(name, bases, members)
         if "__init__" in members:
-            cls.__init__ = _with_defaults(members["__init__"])
+            cls.__init__ = _with_defaults(members["__init__"])  # type: ignore[misc]
 
     def __call__(cls, *args: Any, **kwargs: Any) -> Any:
         if detached:  # an operator of a running map
@@ -90,6 +90,13 @@ class BaseOperator(Dependencies, metaclass=_OperatorType):
     ui_color = ui_fgcolor = ""
     operator_extra_links: Any = ()
     kind = "task"  # how the compiler treats it
+
+    # Each argument of the constructor becomes an attribute. Other classes use these.
+    task_id: str
+    owner: str
+    execution_timeout: Any
+    inlets: Any
+    outlets: Any
 
     def __init__(
         self,

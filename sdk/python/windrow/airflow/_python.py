@@ -14,7 +14,7 @@ from ._operator import BaseOperator
 class PythonOperator(BaseOperator):
     """Calls a function. It receives those values of the context that it has parameters for."""
 
-    template_fields = ("templates_dict", "op_args", "op_kwargs")
+    template_fields: tuple[str, ...] = ("templates_dict", "op_args", "op_kwargs")
 
     def __init__(
         self,

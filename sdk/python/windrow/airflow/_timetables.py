@@ -104,4 +104,5 @@ def interval(dag: Any, day: Any) -> DataInterval:
     stored = state.shared.get(_key(dag, day))
     if stored:
         return DataInterval(*map(_context.time, stored))
-    return dag.schedule.infer_manual_data_interval(run_after=day)
+    inferred: DataInterval = dag.schedule.infer_manual_data_interval(run_after=day)
+    return inferred

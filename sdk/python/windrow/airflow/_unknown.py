@@ -22,7 +22,7 @@ def check(file: str, text: str) -> None:
                     node.func if isinstance(node, ast.Call) else node.value if isinstance(node, ast.Attribute) else None
                 )
                 if isinstance(used, ast.Name) and used.id in unknown:
-                    _refused.unknown(*unknown[used.id], _traceback.position(file, node.lineno))
+                    _refused.unknown(*unknown[used.id], _traceback.position(file, used.lineno))
 
 
 def _imports(tree: ast.Module) -> Iterator[tuple[str, tuple[str, str]]]:
