@@ -2,6 +2,7 @@ package api
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -98,4 +99,36 @@ func TestBackfillRefused(t *testing.T) {
 	} {
 		b.do("POST", "/v1/workflows/"+c.name+"/backfill", c.body).problem(c.status, c.code)
 	}
+}
+
+func TestBackfill_hasRoomInMemory(t *testing.T) {
+	b := start(t)
+	b.do("PUT", "/v1/workflows/etl", `{"schedule":{"every":"1m"},"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
+	const path = "/v1/workflows/etl/backfill"
+	large := func(end string) string {
+		return `{"start":"2026-01-01T00:00:00Z","end":"` + end + `T00:00:00Z","params":{"text":"` + strings.Repeat("x", 60<<10) + `"}}`
+	}
+	b.do("POST", path, large("2026-01-31")).problem(413, wire.CodeTooLarge)
+
+	var first wire.Backfill
+	b.do("POST", path, large("2026-01-02")).ok(202, &first)
+	// Another backfill takes all the room that is left.
+	other, err := json.Marshal(calendar.Backfill{Namespace: "default", Ticks: 1, Meta: []byte(`"` + strings.Repeat("x", 16<<20-100<<10) + `"`)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.node.mu.Lock()
+	b.node.apply(&command.PutDocument{Kind: command.KindBackfill, Name: "other", Body: other})
+	b.node.mu.Unlock()
+	b.do("POST", path, large("2026-01-02")).problem(409, wire.CodeConflict)
+	b.do("POST", "/v1/backfills/"+first.ID+"/cancel", "").ok(200, nil)
+	b.do("POST", path, large("2026-01-02")).ok(202, nil)
+	b.do("GET", "/v1/backfills/"+first.ID, "").problem(404, wire.CodeNotFound)
+}
+
+func TestBackfill_isRefusedInAStoppedNamespace(t *testing.T) {
+	b := start(t)
+	b.do("PUT", "/v1/workflows/etl", `{"schedule":"@daily","tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
+	b.do("POST", "/v1/namespaces/default/stop", "").ok(200, nil)
+	b.do("POST", "/v1/workflows/etl/backfill", `{"start":"2026-01-01","end":"2026-01-04"}`).problem(409, wire.CodeNamespaceStopped)
 }

@@ -30,6 +30,9 @@ const (
 	MaxDocument = MaxProposal * 3 / 4
 	// MaxRunMeta is the limit for the parameters, labels and dates of a run.
 	MaxRunMeta = CommandSize / 2
+	// MaxOpenMeta is the limit for the same of all unfinished runs in a namespace, which
+	// every server holds in memory. See CountedMeta.
+	MaxOpenMeta = 512 << 20
 	// MaxDecisionState is the limit for what the leader stores for a waiting
 	// node, for example the subject and the form of an approval request.
 	MaxDecisionState = CommandSize
@@ -94,3 +97,7 @@ func (o *Outcome) Size() int {
 // outcomeRoom is an upper bound for all numbers and length fields of an
 // outcome.
 const outcomeRoom = 160
+
+// CountedMeta returns the bytes with which the metadata of a run counts towards MaxOpenMeta. The
+// first KiB is free, because the quota for tasks bounds it.
+func CountedMeta(meta []byte) int64 { return int64(max(len(meta)-1<<10, 0)) }

@@ -49,6 +49,11 @@ func (h *Handlers) startBackfill(req *endpoint.Request) error {
 		return err
 	}
 	id := backfillID(req.Namespace, req.Idempotency)
+	if _, repeated := h.node.Document(command.KindBackfill, "", id.String(), 0); !repeated {
+		if err := h.admitBackfill(req, b); err != nil {
+			return err
+		}
+	}
 	r, index, err := req.Propose(&command.PutDocument{Kind: command.KindBackfill, Name: id.String(), Body: body, Idem: req.Idempotency})
 	if err != nil {
 		return err

@@ -83,7 +83,7 @@ func IsNewWork(c Command) bool {
 	case *Submit: // an empty one only stores an idempotency key, for a request that may end work
 		return len(c.Calls.List)+len(c.Runs) > 0
 	case *PutDocument:
-		return !controls[c.Kind]
+		return !controls[c.Kind] && (c.Kind != KindBackfill || c.IfVersion == 0) // later versions pause or cancel it
 	case *ChangeState:
 		return slices.ContainsFunc(c.Changes, func(x queue.StateChange) bool { return !x.Delete })
 	}

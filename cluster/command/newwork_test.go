@@ -23,6 +23,8 @@ func TestIsNewWork_dependsOnCommand(t *testing.T) {
 		"a paused queue": {&PutDocument{Kind: KindQueue}, false},
 		"a stop":         {&PutDocument{Kind: KindNamespace}, false},
 		"a module stop":  {&PutDocument{Kind: KindModuleStop}, false},
+		"a backfill":     {&PutDocument{Kind: KindBackfill}, true},
+		"its pause":      {&PutDocument{Kind: KindBackfill, IfVersion: 1}, false},
 		"a result":       {&Complete{}, false},
 		"a cancel":       {&ControlRun{}, false},
 	} {

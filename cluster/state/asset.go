@@ -19,23 +19,62 @@ import (
 type asset struct {
 	count uint64
 	last  int64 // time of the last event
+	// largest is the size of its largest data so far, in bytes. It is 0 before machine version 2.
+	largest int64
 }
 
-const (
-	// keptEvents is the number of events stored for each asset.
-	keptEvents = 100
-	// maxAssets is the limit of assets in the cluster.
-	maxAssets = 100_000
-)
+// bytes returns an upper bound for the data of the stored events.
+func (a *asset) bytes() int64 { return a.largest * int64(min(a.count, keptEvents)) }
+
+func (a *asset) record() []byte {
+	if a.largest == 0 {
+		return ints(int64(a.count), a.last)
+	}
+	return ints(int64(a.count), a.last, a.largest)
+}
+
+// keptEvents is the number of events stored for each asset.
+const keptEvents = 100
+
+// maxAssets is the limit of assets in the cluster. One namespace can have half of them.
+var maxAssets = 100_000
 
 // recordAssetEvent records an event that a user has sent.
 func (m *Machine) recordAssetEvent(c *command.RecordAssetEvent) command.Result {
 	name := workflow.AssetName{Namespace: c.Namespace, Name: c.Name}
-	if m.assets[name] == nil && len(m.assets) >= maxAssets {
-		return *refuse(command.CodeConflict, "too many assets: the limit is %d", maxAssets)
+	if refused := m.roomForEvent(name, c.Extra); refused != nil {
+		return *refused
 	}
 	m.assetMoved(name, queue.ID{}, c.Extra)
 	return command.Result{}
+}
+
+// roomForEvent refuses an event that creates one asset too many, or whose data exceeds the
+// namespace's quota for bytes.
+func (m *Machine) roomForEvent(name workflow.AssetName, extra []byte) *command.Result {
+	var a asset
+	s := m.usage[name.Namespace]
+	switch known := m.assets[name]; {
+	case known != nil:
+		a = *known
+	case len(m.assets) >= maxAssets:
+		return refuse(command.CodeConflict, "too many assets: the limit is %d", maxAssets)
+	case m.version >= 2 && s != nil && s.assets >= int64(maxAssets/2):
+		return refuse(command.CodeConflict, "too many assets: the limit is %d per namespace. Delete some first", maxAssets/2)
+	}
+	if len(extra) == 0 {
+		return nil
+	}
+	after := asset{count: a.count + 1, largest: max(a.largest, int64(len(extra)))}
+	return m.roomForTasks(name.Namespace, 0, after.bytes()-a.bytes())
+}
+
+// countAsset adds an asset to the usage (by = 1) or removes it (by = -1).
+func (m *Machine) countAsset(namespace string, a *asset, by int64) {
+	s := m.usageOf(namespace)
+	s.assets += by
+	s.bytes += by * a.bytes()
+	m.dropEmptyUsage(s)
 }
 
 // recordOutletEvents records an event for each asset that a successful node
@@ -47,7 +86,7 @@ func (m *Machine) recordOutletEvents(r *run, t *task) {
 	node, _ := r.plan.graph().At(t.id.Ordinal() - 1)
 	for _, n := range r.plan.outlets[node] {
 		name := workflow.AssetName{Namespace: r.namespace, Name: n}
-		if m.assets[name] != nil || len(m.assets) < maxAssets {
+		if m.roomForEvent(name, nil) == nil {
 			m.assetMoved(name, t.id, nil)
 		}
 	}
@@ -58,17 +97,23 @@ func (m *Machine) assetMoved(name workflow.AssetName, by queue.ID, extra []byte)
 	if a == nil {
 		a = &asset{}
 		m.assets[name] = a
+	} else {
+		m.countAsset(name.Namespace, a, -1)
 	}
 	m.spendBudget()
 	m.lastEvent = max(m.now, m.lastEvent+1) // no two events have the same time
 	a.count++
 	a.last = m.lastEvent
+	if m.version >= 2 {
+		a.largest = max(a.largest, int64(len(extra)))
+	}
+	m.countAsset(name.Namespace, a, 1)
 	w := command.NewWriter(nil)
 	w.Uint(a.count)
 	w.Int(a.last)
 	w.ID(by)
 	w.Bytes(extra)
-	m.sink.Put(AssetKey(m.shard, name), ints(int64(a.count), a.last))
+	m.sink.Put(AssetKey(m.shard, name), a.record())
 	m.sink.Put(AssetEventKey(m.shard, name, a.count%keptEvents), w.Done())
 	m.effects.Assets = append(m.effects.Assets, name)
 }
@@ -82,6 +127,7 @@ func (m *Machine) dropAsset(name workflow.AssetName) bool {
 	}
 	m.spendBudget()
 	delete(m.assets, name)
+	m.countAsset(name.Namespace, a, -1)
 	m.sink.Delete(AssetKey(m.shard, name))
 	for n := range min(a.count, keptEvents) {
 		m.sink.Delete(AssetEventKey(m.shard, name, AssetPlace(a.count-n)))
@@ -146,12 +192,15 @@ func (m *Machine) loadAsset(key, v []byte) error {
 	if !ok {
 		return fmt.Errorf("%w: asset key", command.ErrDamaged)
 	}
-	var count, last int64
-	err := readInts(v, &count, &last)
-	m.lastEvent = max(m.lastEvent, last)
-	if count == 0 { // a deleted asset, stored only for its time
-		return err
+	r := command.NewReader(v)
+	a := &asset{count: uint64(r.Int()), last: r.Int()}
+	if r.More() {
+		a.largest = r.Int()
 	}
-	m.assets[workflow.AssetName{Namespace: names[0], Name: names[1]}] = &asset{uint64(count), last}
-	return err
+	m.lastEvent = max(m.lastEvent, a.last)
+	if a.count > 0 { // otherwise it was deleted, and is stored only for its time
+		m.assets[workflow.AssetName{Namespace: names[0], Name: names[1]}] = a
+		m.countAsset(names[0], a, 1)
+	}
+	return r.Err("asset")
 }

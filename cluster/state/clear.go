@@ -186,7 +186,7 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	if len(c.Ended.Nodes) != p.size() {
 		return nil, refuse(command.CodeConflict, "the request does not match run %s: try again", c.ID)
 	}
-	if refused := m.admitSpecs(p.specs); refused != nil {
+	if refused := cmp.Or(m.admitStopped(v.Namespace, p.specs), m.admitWorkflowRun(v.Namespace, p, v.Meta)); refused != nil {
 		return nil, refused
 	}
 	l := m.runQueueOf(runQueueName{v.Namespace, v.Workflow, v.Backfill})

@@ -116,15 +116,24 @@ func (m *Machine) answered(namespace string, i *command.Idempotency) (command.Re
 
 // once executes a command that creates no tasks, unless its key is known. The
 // key is only stored if the command succeeds.
-func (m *Machine) once(namespace string, i *command.Idempotency, do func() command.Result) command.Result {
-	if r, done := m.answered(namespace, i); done {
+func (m *Machine) once(c command.Command, namespace string, i *command.Idempotency, do func() command.Result) command.Result {
+	r, done := m.answered(namespace, i)
+	if m.runsWithoutKey(c, &r) {
+		return do()
+	}
+	if done {
 		return r
 	}
-	r := do()
-	if r.Code == command.OK {
+	if r = do(); r.Code == command.OK {
 		m.remember(namespace, i, nil)
 	}
 	return r
+}
+
+// runsWithoutKey reports whether a command is executed although its key has no room. Otherwise
+// users could not pause, revoke or purge the work that has used up their keys.
+func (m *Machine) runsWithoutKey(c command.Command, answer *command.Result) bool {
+	return m.version >= 2 && answer.Code == command.CodeIdempotencyFull && !command.IsNewWork(c)
 }
 
 // Answered returns the result of the first request with the same key, if the

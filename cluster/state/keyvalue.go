@@ -59,7 +59,7 @@ func (m *Machine) changeState(c *command.ChangeState) command.Result {
 		}
 		namespace, task = t.spec.Namespace, t.spec.name
 	}
-	return m.once(namespace, c.Idem, func() command.Result {
+	return m.once(c, namespace, c.Idem, func() command.Result {
 		plan, refused := m.planState(namespace, task, c.Changes)
 		if refused != nil {
 			return *refused

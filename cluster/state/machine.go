@@ -297,9 +297,9 @@ func (m *Machine) do(c command.Command) command.Result {
 	case *command.RevokeMany:
 		return m.revokeMany(c)
 	case *command.Revoke:
-		return m.once(c.Namespace, c.Idem, func() command.Result { return m.revoke(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.revoke(c) })
 	case *command.PutDocument:
-		return m.once(c.Namespace, c.Idem, func() command.Result { return m.putDocument(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.putDocument(c) })
 	case *command.PutModule:
 		return m.putModule(c)
 	case *command.PutWorkflow:
@@ -307,21 +307,21 @@ func (m *Machine) do(c command.Command) command.Result {
 	case *command.DeleteDocument:
 		return m.deleteDocument(c)
 	case *command.Purge:
-		return m.once(c.Namespace, c.Idem, func() command.Result { return m.purge(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.purge(c) })
 	case *command.SetVersion:
 		return m.setVersion(c)
 	case *command.ControlRun:
-		return m.once(c.Namespace, c.Idem, func() command.Result { return m.controlRun(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.controlRun(c) })
 	case *command.Decide:
 		return m.decide(c)
 	case *command.StartRun:
 		return m.startRun(c)
 	case *command.ClearNodes:
-		return m.once(c.Namespace, c.Idem, func() command.Result { return m.clearNodes(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.clearNodes(c) })
 	case *command.Answer:
-		return m.once(c.Namespace, c.Idem, func() command.Result { return m.answer(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.answer(c) })
 	case *command.RecordAssetEvent:
-		return m.once(c.Namespace, c.Idem, func() command.Result { return m.recordAssetEvent(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.recordAssetEvent(c) })
 	case *command.NoteRun: // deleted together with the run's records
 		m.sink.Put(DecisionStateKey(m.shard, c.ID.Run()), []byte(c.Text))
 		return command.Result{}
@@ -330,7 +330,7 @@ func (m *Machine) do(c command.Command) command.Result {
 	case *command.SizeBlobs:
 		return m.sizeBlobs(c)
 	case *command.ControlWorkflowRuns:
-		return m.once(c.Namespace, c.Idem, func() command.Result { return m.controlWorkflowRuns(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.controlWorkflowRuns(c) })
 	case *command.Fire:
 		return m.fire(c)
 	case *command.RequestNextTick:
@@ -338,7 +338,7 @@ func (m *Machine) do(c command.Command) command.Result {
 	case *command.SetNextTick:
 		return m.setTick(c)
 	case *command.ControlSchedule:
-		return m.once(c.Namespace, c.Idem, func() command.Result { return m.controlSchedule(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.controlSchedule(c) })
 	case *command.SaveTaskCheckpoint:
 		return m.saveTaskCheckpoint(c)
 	case *command.AppendAudit:
@@ -350,7 +350,7 @@ func (m *Machine) do(c command.Command) command.Result {
 	case *command.RecordDeliveries:
 		return m.deliveredHook(c)
 	case *command.PingWebhook:
-		return m.once(c.Namespace, c.Idem, func() command.Result { return m.pingHook(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.pingHook(c) })
 	}
 	panic(fmt.Sprintf("log entry %d: %T has no handler", m.index, c))
 }

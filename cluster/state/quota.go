@@ -15,6 +15,8 @@ type namespaceUsage struct {
 	bytes    int64 // see command.QuotaBytes; the part for blobs follows from blobUses
 	plans    int64 // size of its schedules' definitions, in bytes
 	nodes    int64 // nodes in its workflows
+	meta     int64 // see queue.MaxOpenMeta
+	assets   int64 // assets with events
 	live     int64 // unfinished tasks, without dead letters
 	blocked  int64 // unfinished tasks that wait for others, see blocks
 	reserved room  // kept free for nodes
@@ -143,7 +145,10 @@ func (m *Machine) measureRun(r *run) *command.Result {
 		return nil
 	}
 	was := room{r.tasks, r.bytes}
-	m.remeasureRun(r, int64(r.plan.build.Tasks()), r.ownBytes())
+	noRoom := m.roomForMeta(r.namespace, queue.CountedMeta(r.meta)-r.countedMeta)
+	if m.remeasureRun(r, int64(r.plan.build.Tasks()), r.ownBytes(), queue.CountedMeta(r.meta)); noRoom != nil {
+		return noRoom
+	}
 	more := room{r.tasks, r.bytes}.minus(was)
 	var used, kept room
 	if s := m.usage[r.namespace]; s != nil {
@@ -155,11 +160,12 @@ func (m *Machine) measureRun(r *run) *command.Result {
 	return m.overRoom(r.namespace, used, more, kept)
 }
 
-func (m *Machine) remeasureRun(r *run, tasks, bytes int64) {
+func (m *Machine) remeasureRun(r *run, tasks, bytes, meta int64) {
 	s := m.usageOf(r.namespace)
 	s.tasks += tasks - r.tasks
 	s.bytes += bytes - r.bytes
-	r.tasks, r.bytes = tasks, bytes
+	s.meta += meta - r.countedMeta
+	r.tasks, r.bytes, r.countedMeta = tasks, bytes, meta
 	m.dropEmptyUsage(s)
 }
 

@@ -83,7 +83,7 @@ func TestQuotas(t *testing.T) {
 	r.submit(6, throttle("a"))
 	refuses(t, r.submit(7, throttle("b")), command.CodeThrottleFull, command.QuotaThrottleKeys)
 	keyed := func(namespace, key string) Applied {
-		return r.entry(&command.Purge{Namespace: namespace, Queue: "q", Idem: &command.Idempotency{Route: "r", Key: key}})
+		return r.entry(&command.RecordAssetEvent{Namespace: namespace, Name: "a", Idem: &command.Idempotency{Route: "r", Key: key}})
 	}
 	keyed("default", "1")
 	refuses(t, keyed("default", "2"), command.CodeIdempotencyFull, command.QuotaKeys)

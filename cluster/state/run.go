@@ -40,6 +40,8 @@ type run struct {
 	dirty     bool         // must be written at the next cut
 	above     string       // fault of the parent run that has cancelled it
 	workflow  *workflowRun // nil for a canvas run
+
+	countedMeta int64 // its part of namespaceUsage.meta
 }
 
 type span struct{ at, end uint32 }
@@ -218,7 +220,7 @@ func (m *Machine) forgetRun(r *run) {
 	}
 	m.forgetRevoked(r)
 	m.leaveFamily(r)
-	m.remeasureRun(r, 0, 0)
+	m.remeasureRun(r, 0, 0, 0)
 	delete(m.runs, r.id)
 	m.sink.Delete(idKey(m.shard, kindRun, r.id))
 }

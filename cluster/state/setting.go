@@ -18,7 +18,8 @@ const (
 // roomForSetting refuses a setting that exceeds the limits. newest is the
 // version that it replaces, or nil.
 func (m *Machine) roomForSetting(c *command.PutDocument, newest *command.Document) *command.Result {
-	if !command.IsSetting(c.Kind) && (m.version < 2 || !countsAsSetting(c.Kind)) {
+	counts := countsAsSetting(c.Kind) || c.Kind == command.KindBackfill && newest == nil // one that exists must be able to go on
+	if !command.IsSetting(c.Kind) && (m.version < 2 || !counts) {
 		return nil
 	}
 	more := catalog.Size{Documents: 1, Bytes: len(c.Body)}

@@ -198,7 +198,11 @@ func (m *Machine) startRun(c *command.StartRun) command.Result {
 	if r, done := m.answered(c.Namespace, c.Idem); done {
 		return r
 	}
-	if refused := m.admitStopped(c.Namespace, nil); refused != nil {
+	var specs []queue.Spec
+	if doc := m.versionOf(c.Namespace, c.Workflow, c.Version); doc != nil {
+		specs = m.plans[doc.Workflow.Plan].specs
+	}
+	if refused := m.admitStopped(c.Namespace, specs); refused != nil {
 		return *refused
 	}
 	if _, refused := m.enqueue(c); refused != nil {
@@ -221,10 +225,7 @@ func (m *Machine) enqueue(c *command.StartRun) (*run, *command.Result) {
 		return nil, &command.Result{Code: command.CodeExists, IDs: []queue.ID{c.ID}, Detail: "a run with this id exists"}
 	}
 	p := m.plans[doc.Workflow.Plan]
-	if refused := m.admitSpecs(p.specs); refused != nil {
-		return nil, refused
-	}
-	if refused := m.roomForTasks(c.Namespace, int64(p.build.Tasks()), 0); refused != nil {
+	if refused := m.admitWorkflowRun(c.Namespace, p, c.Meta); refused != nil {
 		return nil, refused
 	}
 	l := m.runQueueOf(runQueueName{c.Namespace, c.Workflow, c.Backfill})
@@ -249,6 +250,17 @@ func (m *Machine) enqueue(c *command.StartRun) (*run, *command.Result) {
 	m.spendBudget()
 	m.recordRunTransition(r, queue.Pending, nil)
 	return r, nil
+}
+
+// admitWorkflowRun refuses a run whose tasks do not exist, or that has no room.
+func (m *Machine) admitWorkflowRun(namespace string, p *plan, meta []byte) *command.Result {
+	if refused := m.admitSpecs(p.specs); refused != nil {
+		return refused
+	}
+	if refused := m.roomForTasks(namespace, int64(p.build.Tasks()), 0); refused != nil {
+		return refused
+	}
+	return m.roomForMeta(namespace, queue.CountedMeta(meta))
 }
 
 // launch starts a run from its run queue.

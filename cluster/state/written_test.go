@@ -139,7 +139,7 @@ func (w *writtenCheck) others() {
 		w.same(false, idKey(m.shard, kindStage, id), g.record(), "stage %s", id)
 	}
 	for n, a := range m.assets {
-		w.same(false, AssetKey(m.shard, n), ints(int64(a.count), a.last), "asset %v", n)
+		w.same(false, AssetKey(m.shard, n), a.record(), "asset %v", n)
 	}
 	for id, x := range m.reopened {
 		w.same(false, idKey(m.shard, kindReopened, id), ints(x.ended, x.due), "reopened run %s", id)

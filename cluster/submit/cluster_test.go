@@ -23,10 +23,15 @@ type testCluster struct {
 	index uint64
 }
 
-// nowhere is a sink that stores nothing.
+// nowhere is a sink that stores nothing, but refuses what the store refuses.
 type nowhere struct{}
 
-func (nowhere) Put(_, _ []byte)                           {}
+func (nowhere) Put(k, v []byte) {
+	if err := state.CheckRecord(k, v); err != nil {
+		panic(err)
+	}
+}
+
 func (nowhere) Delete([]byte)                             {}
 func (nowhere) Expire(uint16, int64, queue.ID, uint32)    {}
 func (nowhere) ExpireRun(uint16, int64, queue.ID, uint32) {}

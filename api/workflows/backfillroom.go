@@ -1,0 +1,60 @@
+package workflows
+
+import (
+	"slices"
+
+	"github.com/windrow-dev/windrow/api/endpoint"
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/workflow"
+	"github.com/windrow-dev/windrow/workflow/calendar"
+)
+
+// Every server holds all backfills in memory. These limits apply to a namespace, so
+// that it cannot use up those of the cluster.
+const (
+	maxBackfills     = 1000
+	maxBackfillBytes = 16 << 20 // of their parameters and labels
+)
+
+// admitBackfill refuses a backfill whose runs could not start, and makes room for its document.
+func (h *Handlers) admitBackfill(req *endpoint.Request, b *calendar.Backfill) error {
+	if d, ok := h.node.Document(command.KindNamespace, "", b.Namespace, 0); ok && d.Attributes.Paused {
+		return submit.Refuse(wire.CodeNamespaceStopped, "namespace %q is stopped and accepts no new work: resume it with: windrow namespace resume %[1]s", b.Namespace)
+	}
+	if int64(b.Ticks)*queue.CountedMeta(b.Meta) > queue.MaxOpenMeta/2 {
+		return submit.Refuse(wire.CodeTooLarge, "the parameters of %d runs have more than %d MiB in total: split the time into several backfills, or pass references to large data", b.Ticks, queue.MaxOpenMeta/2>>20)
+	}
+	return h.makeRoom(req, b)
+}
+
+// makeRoom deletes the oldest finished backfills of a namespace until a new one fits.
+func (h *Handlers) makeRoom(req *endpoint.Request, b *calendar.Backfill) error {
+	all, ids := h.backfills(b.Namespace)
+	count, bytes := len(all)+1, len(b.Meta)
+	for i := range all {
+		bytes += len(all[i].Meta)
+	}
+	fits := func() bool { return count <= maxBackfills && bytes <= maxBackfillBytes }
+	if fits() {
+		return nil
+	}
+	runs, err := h.node.CountBackfillRuns(b.Namespace, all[len(all)-1].CreatedAt.Add(-clockSlack).UnixNano())
+	if err != nil {
+		return err
+	}
+	for i, id := range slices.Backward(ids) {
+		if !all[i].Done() || runs[id][workflow.Queued]+runs[id][workflow.Running] > 0 {
+			continue
+		}
+		if _, _, err := h.node.Propose(req.Context, &command.DeleteDocument{Kind: command.KindBackfill, Name: id}); err != nil {
+			return err
+		}
+		if count, bytes = count-1, bytes-len(all[i].Meta); fits() {
+			return nil
+		}
+	}
+	return submit.Refuse(wire.CodeConflict, "too many backfills are running: the limit is %d per namespace, with %d MiB of parameters. Cancel some, or wait until they end", maxBackfills, maxBackfillBytes>>20)
+}

@@ -1,0 +1,98 @@
+package state
+
+import (
+	"testing"
+
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow"
+)
+
+// answers checks the code with which the machine answers a command.
+func (r *rig) answers(c command.Command, want command.Code) Applied {
+	r.t.Helper()
+	a := r.entry(c)
+	if got := a.Results[0]; got.Code != want {
+		r.t.Fatalf("%T: got %q %q, want %q", c, got.Code, got.Detail, want)
+	}
+	return a
+}
+
+func TestRuns_largeParametersAreLimited(t *testing.T) {
+	defer func(most int64) { maxOpenMeta = most }(maxOpenMeta)
+	maxOpenMeta = 250 << 10
+	r := newFlowRig(t, command.WorkflowOptions{}, step("a"))
+	start := func(n byte, size int) command.Command {
+		return &command.StartRun{Namespace: "default", Workflow: "etl", ID: runNo(n), LogicalDate: int64(n), Meta: make([]byte, size)}
+	}
+	first := r.answers(start(1, 100<<10), command.OK).Effects.Assigned
+	r.answers(start(2, 100<<10), command.OK)
+	r.reload()
+	r.answers(start(3, 100<<10), command.CodeQuota)
+	r.answers(start(4, 100), command.OK)
+	canvas := command.NewRun{ID: runNo(5), Kind: "chain", Meta: make([]byte, 100<<10),
+		Part: command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, Nodes: []command.GraphNode{step("a")}}}
+	r.answers(&command.Submit{Namespace: "default", Runs: []command.NewRun{canvas}}, command.CodeQuota)
+	r.finish(first)
+	r.answers(start(3, 100<<10), command.OK)
+}
+
+func TestWorkflowRuns_respectStopsAndQuotas(t *testing.T) {
+	stop := func(kind, namespace, name string) func(*flowRig) {
+		return func(r *flowRig) {
+			r.do(&command.PutDocument{Kind: kind, Namespace: namespace, Name: name, Attributes: command.Attributes{Paused: true}})
+		}
+	}
+	for want, prepare := range map[command.Code]func(*flowRig){
+		command.CodeNamespaceStop: stop(command.KindNamespace, "", "default"),
+		command.CodeModuleStop:    stop(command.KindModuleStop, "default", "mod"),
+		command.CodeQuota: func(r *flowRig) {
+			r.limits("default", map[command.Quota]int64{command.QuotaTasks: 1})
+			r.start(2)
+		},
+	} {
+		r := newFlowRig(t, command.WorkflowOptions{}, step("a"))
+		r.finish(r.start(1))
+		prepare(r)
+		r.answers(&command.StartRun{Namespace: "default", Workflow: "etl", ID: runNo(3), LogicalDate: 3}, want)
+		r.answers(&command.ClearNodes{Namespace: "default", ID: runNo(1), Nodes: []uint32{0}, Ended: endedOf(r.sink, r.m, runNo(1))}, want)
+		r.want(1, workflow.Success)
+	}
+}
+
+func TestAssets_oneNamespaceLeavesRoomForOthers(t *testing.T) {
+	defer func(most int) { maxAssets = most }(maxAssets)
+	maxAssets = 4
+	r := newRig(t)
+	r.answers(&command.RecordAssetEvent{Namespace: "greedy", Name: "a"}, command.OK)
+	r.answers(&command.RecordAssetEvent{Namespace: "greedy", Name: "b"}, command.OK)
+	r.reload()
+	r.answers(&command.RecordAssetEvent{Namespace: "greedy", Name: "c"}, command.CodeConflict)
+	r.answers(&command.RecordAssetEvent{Namespace: "greedy", Name: "a"}, command.OK)
+	r.answers(&command.RecordAssetEvent{Namespace: "other", Name: "a"}, command.OK)
+}
+
+func TestAssets_dataCountsAsStoredBytes(t *testing.T) {
+	r := newRig(t)
+	r.limits("greedy", map[command.Quota]int64{command.QuotaBytes: 2500})
+	event := &command.RecordAssetEvent{Namespace: "greedy", Name: "a", Extra: make([]byte, 1000)}
+	r.answers(event, command.OK)
+	r.answers(event, command.OK)
+	r.reload()
+	r.answers(event, command.CodeQuota)
+	r.do(&command.DeleteDocument{Kind: command.KindAsset, Namespace: "greedy", Name: "a"})
+	r.answers(event, command.OK)
+}
+
+func TestKeys_workCanBeEndedWithoutRoomForThem(t *testing.T) {
+	r := newRig(t)
+	r.limits("default", map[command.Quota]int64{command.QuotaKeys: 1})
+	r.keyed(1, "first")
+	if got := r.keyed(2, "second"); got.Code != command.CodeIdempotencyFull {
+		t.Fatalf("%+v", got)
+	}
+	r.answers(&command.Revoke{Namespace: "default", ID: id(1), Idem: &command.Idempotency{Route: "revoke", Key: "third"}}, command.OK)
+	if _, waits := r.m.Task(id(1)); waits {
+		t.Error("the task was not revoked")
+	}
+}
