@@ -28,7 +28,7 @@ func checkAsyncSessions(t *testing.T, c *windrow.Client) {
 		}
 	}
 	archive := withPackages(t, filepath.Join(folder, "accounts.py"), "accounts")
-	connect(t, c, "accounts", db)
+	connect(t, c, "accounts", "postgres", db)
 	if _, _, err := c.PushModule(t.Context(), "accounts", bytes.NewReader(archive.Bytes)); err != nil {
 		t.Fatal(err)
 	}

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/internal/testnode"
 	"github.com/windrow-dev/windrow/internal/testservice"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
@@ -26,23 +28,56 @@ def migrate():
 // be installed.
 func checkDjango(t *testing.T, c *windrow.Client) {
 	db := testservice.Postgres(t)
+	connect(t, c, "django", "postgres", db)
+	checkShop(t, c, withPackages(t, copyShop(t, db), "django").Bytes)
+}
+
+// TestDjango_worksWithMySQL runs the same tasks with MariaDB, and with PyMySQL in place of mysqlclient.
+func TestDjango_worksWithMySQL(t *testing.T) {
+	if os.Getenv("WINDROW_LONG") == "" {
+		t.Skip("set WINDROW_LONG=1 to run it")
+	}
+	db := testservice.MariaDB(t)
+	c := testnode.Start(t, "--secrets-key-file", testnode.SecretsKey(t), "--egress-allow", "127.0.0.1").Client()
+	connect(t, c, "django", "mysql", db)
+	shop := copyShop(t, db)
+	edit(t, filepath.Join(shop, "shop", "settings.py"), func(text string) string { // a new server has no tables of time zones
+		return strings.Replace(text, "backends.postgresql", "backends.mysql", 1) + "TIME_ZONE = \"UTC\"\n"
+	})
+	edit(t, filepath.Join(shop, "requirements.txt"), strings.NewReplacer("psycopg[binary]>=3.2", "pymysql").Replace)
+	checkShop(t, c, withPackages(t, shop, "django-mysql").Bytes)
+}
+
+// copyShop returns a folder with the example, which uses a database and can create its tables.
+func copyShop(t *testing.T, db *testservice.Server) string {
+	t.Helper()
 	shop := filepath.Join(t.TempDir(), "shop")
 	if err := os.CopyFS(shop, os.DirFS("../../../examples/python/shop")); err != nil {
 		t.Fatal(err)
 	}
-	tasks, err := os.ReadFile(filepath.Join(shop, "orders", "tasks.py"))
+	edit(t, filepath.Join(shop, "orders", "tasks.py"), func(text string) string { return text + migrateShop })
+	variables := fmt.Sprintf("[tool.windrow.env]\nDATABASE_HOST = %q\nDATABASE_PORT = %d\nDATABASE_NAME = %q\n", db.Host, db.Port, db.Database)
+	if err := os.WriteFile(filepath.Join(shop, "pyproject.toml"), []byte(variables), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return shop
+}
+
+func edit(t *testing.T, file string, change func(string) string) {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err == nil {
+		err = os.WriteFile(file, []byte(change(string(text))), 0o600)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	variables := fmt.Sprintf("[tool.windrow.env]\nDATABASE_HOST = %q\nDATABASE_PORT = %d\nDATABASE_NAME = %q\n", db.Host, db.Port, db.Database)
-	for file, text := range map[string]string{"orders/tasks.py": string(tasks) + migrateShop, "pyproject.toml": variables} {
-		if err := os.WriteFile(filepath.Join(shop, file), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	archive := withPackages(t, shop, "django")
-	connect(t, c, "django", db)
-	if _, _, err := c.PushModule(t.Context(), "shop", bytes.NewReader(archive.Bytes)); err != nil {
+}
+
+// checkShop uploads the example and runs its tasks.
+func checkShop(t *testing.T, c *windrow.Client, archive []byte) {
+	t.Helper()
+	if _, _, err := c.PushModule(t.Context(), "shop", bytes.NewReader(archive)); err != nil {
 		t.Fatal(err)
 	}
 	for _, x := range []struct{ task, args, want string }{

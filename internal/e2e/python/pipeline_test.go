@@ -128,7 +128,7 @@ func (p *nightly) connect() {
 		_, _ = w.Write(file)
 	}))
 	p.t.Cleanup(shop.Close)
-	connect(p.t, p.client, "warehouse", p.db)
+	connect(p.t, p.client, "warehouse", "postgres", p.db)
 	for name, c := range map[string]windrow.ConnectionSettings{
 		"shop": {Type: "http", BaseURL: shop.URL},
 		"mail": {Type: "smtp", Host: "127.0.0.1", Port: uint32(p.post.Port), Extra: map[string]json.RawMessage{
