@@ -13,7 +13,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
@@ -21,11 +23,14 @@ import (
 	"github.com/windrow-dev/windrow/examples/wasm/grade-updates/grades"
 )
 
+// patience limits each part of the demo. A node compiles for as long on a busy machine.
+const patience = 10 * time.Minute
+
 func main() {
 	bin := flag.String("bin", "bin", "folder with windrowd and wasm/")
 	examples := flag.String("examples", "examples/wasm", "folder with the examples' data")
 	flag.Parse()
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer cancel()
 	d := &demo{out: os.Stdout, bin: *bin, examples: *examples}
 	err := d.run(ctx)
@@ -47,7 +52,10 @@ type demo struct {
 
 func (d *demo) run(ctx context.Context) error {
 	for _, act := range []func(context.Context) error{d.start, d.python, d.push, d.logETL, d.grades, d.canvas, d.workflow, d.schedule, d.hostile, d.farewell} {
-		if err := act(ctx); err != nil {
+		limited, cancel := context.WithTimeout(ctx, patience)
+		err := act(limited)
+		cancel()
+		if err != nil {
 			return err
 		}
 	}
