@@ -40,6 +40,6 @@ done
 "$windrow" connection put redis redis://127.0.0.1:$redis
 "$windrow" push t.integration.windrow_app:app >/dev/null
 "$windrow" task run t.integration.tasks.add --arg 1 --arg 2 >/dev/null
-[ $# -gt 0 ] || set -- t/integration/test_tasks.py t/integration/test_canvas.py t/integration/test_group_chains.py
+[ $# -gt 0 ] || set -- t/integration/test_{inspect,loader,beat,tasks,canvas,group_chains}.py
 # Without an installed package, nothing else imports it before the first call of a test.
 "$work/venv/bin/python" -m pytest -p windrow.celery --timeout 300 -rfEs "$@"

@@ -6,6 +6,7 @@ import time
 import urllib.request
 
 import pytest
+from celery import Celery
 from celery.contrib.testing.manager import Manager as CeleryManager
 from t.integration.tasks import get_redis_connection
 from t.integration.windrow_app import app as the_app
@@ -31,6 +32,9 @@ EXCEPTIONS = {
         test_revoke_keeps_state_of_task_started_elsewhere test_asyncresult_forget_cancels_subscription
         test_asyncresult_get_cancels_subscription test_redis_subscribed_channels_leak test_chord_on_error
         test_join_native_timeout_zero_returns_results_that_are_ready""",
+    "asks about the process of a worker or of beat": """
+        test_clock test_stats test_report test_conf test_hello_stamps_received_revoked_ids_locally
+        test_a_ticking_beat_keeps_answering test_a_wedged_scheduler_falls_silent""",
     "uses add_to_chord, which only the result backend Redis has": "test_add_to_chord test_add_chord_to_chord",
 }
 """Tests that cannot pass, by the reason. docs/celery.md lists them, too."""
@@ -86,10 +90,14 @@ class Manager(CeleryManager):
 
 
 @pytest.fixture
-def manager(request):
+def manager(request, monkeypatch):
     request.module.TIMEOUT = TIMEOUT
     if hasattr(request.module, "worker_state"):
         request.module.worker_state = WorkerState
+    if hasattr(request.module, "NODENAME"):
+        request.module.NODENAME = next(iter(the_app.control.inspect().ping()))
+        for task in (request.module.add, request.module.sleeping):  # the tests expect the default priority of Redis
+            monkeypatch.setattr(the_app.tasks[task.name], "_exec_options", {**task._get_exec_options(), "priority": 0})
     get_redis_connection().flushdb()
     the_app.set_current()
     return Manager(the_app)
@@ -106,8 +114,13 @@ def celery_app():
 
 
 @pytest.fixture
-def app():
-    return the_app
+def app(request):
+    """Tests of beat change the settings, so each one has its own application."""
+    if "beat" not in request.module.__name__:
+        return the_app
+    own = Celery("t.integration", set_as_current=False)
+    own.conf.update(*(mark.kwargs for mark in request.node.iter_markers("celery")))
+    return own
 
 
 @pytest.fixture(scope="session")

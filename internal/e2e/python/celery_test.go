@@ -47,7 +47,7 @@ func checkCelery(t *testing.T, n *testnode.Node) {
 	for _, c := range []struct {
 		dir  string
 		args []string
-	}{{"testdata/celery", []string{"calls.py"}}, {sdk, []string{"-m", "unittest", "tests.test_celery", "tests.test_celery_groups"}}} {
+	}{{"testdata/celery", []string{"calls.py"}}, {sdk, []string{"-m", "unittest", "discover", "-t", ".", "-s", "tests", "-p", "test_celery*.py"}}} {
 		cmd := exec.CommandContext(t.Context(), "python3", append([]string{"-B"}, c.args...)...)
 		cmd.Dir = c.dir
 		cmd.Env = append(os.Environ(), "PYTHONPATH="+packages[0]+string(os.PathListSeparator)+sdk, "WINDROW_SERVER="+n.URL(), "CELERY_LOADER=windrow.celery.Loader")

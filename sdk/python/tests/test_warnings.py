@@ -54,6 +54,31 @@ class Warnings(unittest.TestCase):
             [5, 6, 7, 14],
         )
 
+    def test_counters(self):
+        self.assertEqual(
+            lines("""\
+            stats = {"n": 0}
+
+            class Jobs:
+                n = 0
+
+                def run(self, order):
+                    stats["n"] += 1
+                    Jobs.n += 1
+                    self.attempt = getattr(self, "attempt", 0) + 1
+                    self.client = object()
+                    order.total += 1
+                    Counter().add()
+
+            class Counter:
+                def add(self):
+                    self.n += 1
+
+            job = Jobs().run
+            """),
+            [7, 8, 9],
+        )
+
     def test_values_that_are_created_once(self):
         self.assertEqual(
             lines("""\

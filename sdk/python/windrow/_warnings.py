@@ -17,6 +17,8 @@ from ._traceback import position
 _MOST = 20
 _LONGEST = 400  # bytes of a warning; a node refuses manifests with longer ones than 500
 _CHANGES = {"append", "appendleft", "add", "update", "extend", "insert", "setdefault"}
+_COUNTS = ("+", "+=", "-", "-=")
+_LOAD_LOCAL = ("LOAD_FAST", "LOAD_FAST_BORROW", "LOAD_DEREF")
 _CALLABLE = (types.FunctionType, types.BuiltinFunctionType, types.MethodType, type)
 
 _DIFFERENT = {
@@ -28,11 +30,17 @@ _DIFFERENT = {
 
 def warnings(tasks: Iterable[Any]) -> list[str]:
     """Returns what to know about the functions of tasks, and about the user's code that they can call."""
+    tasks = list(tasks)
+    bound = {
+        task.__func__.__code__
+        for task in tasks
+        if type(task) is types.MethodType and hasattr(task.__func__, "__code__")
+    }
     found = {
         (code.co_filename, line, text)
         for function in _reachable.functions(tasks)
         for code in _reachable.codes(function.__code__)
-        for line, text in _all(code, function.__globals__)
+        for line, text in _all(code, function.__globals__, code in bound)
     }
     lines = [_short(text) for text in _environment.warnings()]
     lines += [_short(f"{position(file, line)}: {text}") for file, line, text in sorted(found)]
@@ -43,9 +51,10 @@ def _short(text: str) -> str:
     return text.encode()[:_LONGEST].decode(errors="ignore")
 
 
-def _all(code: types.CodeType, names: dict[str, Any]) -> Iterator[tuple[int, str]]:
+def _all(code: types.CodeType, names: dict[str, Any], is_method: bool) -> Iterator[tuple[int, str]]:
     steps = list(dis.get_instructions(code))
     yield from _faults(code, steps, names)
+    yield from _counters(steps, names, code.co_varnames[0] if is_method and code.co_argcount else None)
     yield from _missing_packages(code, steps)
 
 
@@ -73,6 +82,21 @@ def _faults(code: types.CodeType, steps: list[dis.Instruction], names: dict[str,
             yield line, _lost(name)  # without those that are created when they are first needed, which does no harm
         elif step.opname == "IMPORT_NAME" and PROCESSES.fullmatch(f"{name}."):
             yield line, NO_PROCESSES
+
+
+def _counters(steps: list[dis.Instruction], names: dict[str, Any], task: str | None) -> Iterator[tuple[int, str]]:
+    """Yields the lines that count in a member or item of a global value, or of the task's own object."""
+    starts: dict[Any, str] = {}  # values by the place where their names begin
+    for index, step in enumerate(steps):
+        if not (where := getattr(step, "positions", None)):
+            continue
+        name = str(step.argval)
+        if (step.opname == "LOAD_GLOBAL" and name in names) or (step.opname in _LOAD_LOCAL and name == task):
+            starts[where[0::2]] = name
+        elif step.opname in ("STORE_ATTR", "STORE_SUBSCR") and where[0::2] in starts:
+            before = steps[max(index - 3, 0) : index]
+            if any(other.opname == "BINARY_OP" and other.argrepr in _COUNTS for other in before):
+                yield where.lineno, _lost(starts[where[0::2]])
 
 
 def _missing_packages(code: types.CodeType, steps: list[dis.Instruction]) -> Iterator[tuple[int, str]]:

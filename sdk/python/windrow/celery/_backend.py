@@ -51,7 +51,7 @@ class Backend(BaseBackend):  # type: ignore[misc]
         meta = self._meta(task_id, task)
         if self.app.conf.result_extended:
             names = {"name": "task", "args": "args", "kwargs": "kwargs", "worker": "worker", "queue": "queue"}
-            meta.update((name, _decoded(task.get(field))) for name, field in names.items())
+            meta.update((name, decoded(task.get(field))) for name, field in names.items())
         if task.get("ignore_result") and meta["status"] == states.SUCCESS and not wait:
             meta["status"] = states.PENDING  # Celery does not store it, either
         return self.meta_from_decoded(meta)
@@ -63,7 +63,7 @@ class Backend(BaseBackend):  # type: ignore[misc]
         meta: dict[str, Any] = {
             "task_id": id,
             "status": state,
-            "result": _decoded(task.get("result")),
+            "result": decoded(task.get("result")),
             "traceback": None,
             "children": [],
             "date_done": task.get("finished_at"),
@@ -72,7 +72,7 @@ class Backend(BaseBackend):  # type: ignore[misc]
         if state in (states.RECEIVED, states.STARTED, states.IGNORED):  # Ignore keeps the state from update_state
             progress = task.get("progress")
             if isinstance(progress, dict) and "meta" in progress and "state" in progress:
-                meta.update(status=progress["state"], result=_decoded(progress["meta"]))
+                meta.update(status=progress["state"], result=decoded(progress["meta"]))
             elif state != states.IGNORED and not self.app.conf.task_track_started:
                 meta["status"] = states.RETRY if attempt > 1 else states.PENDING
         elif state in states.EXCEPTION_STATES:
@@ -87,6 +87,32 @@ class Backend(BaseBackend):  # type: ignore[misc]
         if run := _REPLACED.match(error["message"]):
             return _server.request(self.app, "GET", f"/v1/runs/{run[1]}").get("cause")
         return task.get("cause")
+
+    def wait_for_pending(
+        self, result: Any, timeout: float | None = None, interval: float = 0.5, on_message: Any = None, **options: Any
+    ) -> Any:
+        """Waits for a result. ``on_message`` receives the states that the task has at each interval, and its last one."""
+        if on_message:
+            self._ensure_not_eager()
+            self._follow(result.id, timeout, interval, on_message)
+        return super().wait_for_pending(result, timeout=timeout, interval=interval, **options)
+
+    def _follow(self, task_id: str, timeout: float | None, interval: float, on_message: Any) -> None:
+        end = None if timeout is None else time.monotonic() + timeout
+        last = (states.PENDING, repr(None))  # exceptions are only equal to themselves
+        while True:
+            meta = self._get_task_meta_for(
+                task_id, max(0.001, interval if end is None else min(interval, end - time.monotonic()))
+            )
+            if (seen := (meta["status"], repr(meta["result"]))) != last:
+                last = seen
+                on_message(meta)
+            if meta["status"] in states.READY_STATES:
+                return
+            if end is not None and time.monotonic() >= end:
+                raise self.TimeoutError("The operation timed out.")
+            if meta["date_done"]:  # ignored, see wait_for
+                time.sleep(interval)
 
     def wait_for(
         self,
@@ -116,6 +142,7 @@ class Backend(BaseBackend):  # type: ignore[misc]
         timeout: float | None = None,
         max_iterations: int | None = None,
         on_interval: Any = None,
+        on_message: Any = None,
         **_: Any,
     ) -> Iterator[tuple[str, Any]]:
         """Yields results as tasks end. It reads the tasks of a canvas together."""
@@ -141,6 +168,8 @@ class Backend(BaseBackend):  # type: ignore[misc]
                     if id in ids and meta["status"] in states.READY_STATES:
                         ids.discard(id)
                         self._cache[id] = meta
+                        if on_message:
+                            on_message(meta)
                         yield id, meta
                 if not ids:
                     del waiting[run]
@@ -218,6 +247,6 @@ class _Pages:
                 self.start = cursor
 
 
-def _decoded(value: Any) -> Any:
+def decoded(value: Any) -> Any:
     """Returns a value with the types that Celery marks in JSON, such as datetime."""
     return json.loads(json.dumps(value)) if isinstance(value, (dict, list)) else value

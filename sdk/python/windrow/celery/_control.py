@@ -8,53 +8,7 @@ from celery.app import control
 
 from .. import _client
 from . import _options, _server
-
-
-class Inspect(control.Inspect):  # type: ignore[misc]
-    """Returns what workers do, as ``app.control.inspect()`` does with a broker."""
-
-    def _request(self, command: str, **options: Any) -> Any:
-        answer = getattr(self, f"_{command}", None)
-        if answer is None:
-            raise NotImplementedError(f"inspect {command} does not exist in Windrow: see `windrow worker --help`")
-        only = [self.destination] if isinstance(self.destination, str) else self.destination
-        workers = _server.request(self.app, "GET", "/v1/workers")["items"]
-        replies = [{worker["id"]: answer(worker, **options)} for worker in workers if not only or worker["id"] in only]
-        for reply in replies if self.callback else ():  # the command `celery` prints them
-            self.callback(reply)
-        return self._prepare(replies)
-
-    def _ping(self, worker: dict[str, Any]) -> dict[str, str]:
-        return {"ok": "pong"}
-
-    def _active(self, worker: dict[str, Any], safe: Any = None) -> list[dict[str, Any]]:
-        return self._tasks(worker, "started")
-
-    def _reserved(self, worker: dict[str, Any], safe: Any = None) -> list[dict[str, Any]]:
-        return self._tasks(worker, "received")
-
-    def _tasks(self, worker: dict[str, Any], state: str) -> list[dict[str, Any]]:
-        """Returns up to 1,000 tasks of a worker."""
-        path = f"/v1/tasks?state={state}&worker={worker['id']}&limit=1000"
-        return [self._task(task) for task in _server.request(self.app, "GET", path)["items"]]
-
-    def _task(self, task: dict[str, Any]) -> dict[str, Any]:
-        name = task["task"]
-        place = {"exchange": "", "routing_key": task["queue"], "priority": task["priority"]}
-        return {"id": task["id"], "name": name, "type": name, "hostname": task.get("worker"), "delivery_info": place}
-
-    def _registered(self, worker: dict[str, Any], taskinfoitems: Any = ()) -> list[str]:
-        return sorted(name for name in self.app.tasks if not name.startswith("celery."))
-
-    def _stats(self, worker: dict[str, Any]) -> dict[str, Any]:
-        return {"pool": {"max-concurrency": worker["concurrency"]}, "prefetch_count": worker["prefetch"]}
-
-    def _active_queues(self, worker: dict[str, Any]) -> list[dict[str, str]]:
-        """Returns the queues of a worker. One without a list of queues serves all."""
-        queues = worker["queues"] or [
-            queue["name"] for queue in _server.request(self.app, "GET", "/v1/queues")["items"]
-        ]
-        return [{"name": name, "routing_key": name} for name in queues]
+from ._inspect import Inspect
 
 
 class Control(control.Control):  # type: ignore[misc]

@@ -70,6 +70,11 @@ def where(task: Any) -> str:
     return position(code.co_filename, code.co_firstlineno) if code else type(task).__module__
 
 
+def function(task: Any) -> Any:
+    """Returns the user's function of a task, without the wrapper for autoretry_for."""
+    return getattr(task, "_orig_run", task.run)
+
+
 def _retry() -> dict[str, Any]:
     """Returns the retry policy: only attempts that ask for it are repeated, because Celery counts and decides."""
     return {"retry": {"max": 100_000, "backoff": "1ms", "factor": 1, "jitter": "none", "on": ["celery.retry"]}}
@@ -181,11 +186,12 @@ def entry(app: Any, name: str, given: dict[str, Any]) -> dict[str, Any]:
         raise DefinitionError(f"beat_schedule: {name}: there is no task {given['task']}")
     form = Plan(app, inside=True, replaces=True).part(signature).form
     target = {"canvas": form} if form.keys() & {"link", "link_error"} else form
-    return {"name": re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-"), **_time(app, name, given["schedule"]), **target}
+    return {"name": re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-"), **_time(app, name, given), **target}
 
 
-def _time(app: Any, name: str, when: Any) -> dict[str, Any]:
+def _time(app: Any, name: str, given: dict[str, Any]) -> dict[str, Any]:
     """Returns when an entry is due."""
+    when, relative = given["schedule"], given.get("relative")
     if isinstance(when, crontab):
         fields = (
             (when.minute, 0, 60),
@@ -198,13 +204,28 @@ def _time(app: Any, name: str, when: Any) -> dict[str, Any]:
     if isinstance(when, solar):
         return {"solar": {"event": when.event, "lat": when.lat, "lon": when.lon}}
     if isinstance(when, schedule):
-        when = when.run_every
+        when, relative = when.run_every, when.relative
     seconds = _options.seconds(when)
     if isinstance(seconds, (int, float)) and seconds > 0:
+        if relative and seconds >= 60:  # Celery does not round shorter intervals
+            return {"cron": _rounded(name, seconds), "timezone": str(app.timezone)}
         return {"every": seconds}
     raise DefinitionError(
         f"beat_schedule: {name}: a schedule of the class {type(when).__name__} is not supported: use crontab or a number"
         " of seconds"
+    )
+
+
+def _rounded(name: str, seconds: float) -> str:
+    """Returns a cron expression for an interval with ``relative=True``, which is due at full minutes, hours or days."""
+    if seconds == _DAY:
+        return "0 0 * * *"
+    if seconds % 3600 == 0 and _DAY % seconds == 0:
+        return f"0 */{seconds // 3600:.0f} * * *"
+    if seconds % 60 == 0 and 3600 % seconds == 0:
+        return f"*/{seconds // 60:.0f} * * * *"
+    raise DefinitionError(
+        f"beat_schedule: {name}: relative=True needs an interval that divides an hour or a day: use crontab"
     )
 
 

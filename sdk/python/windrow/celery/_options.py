@@ -7,6 +7,9 @@ from typing import Any
 
 from celery.canvas import maybe_signature
 
+DEFAULT_QUEUE = "default"
+"""The name that the application's ``task_default_queue`` has on the server."""
+
 PROPERTIES = ("app_id", "message_id", "user_id")
 """Properties of AMQP messages that a call can set. Tasks find them in ``self.request.properties``."""
 
@@ -77,7 +80,7 @@ def limits(hard: Any, soft: Any) -> dict[str, Any]:
 
 
 def _queue(app: Any, signature: Any, options: dict[str, Any], task: Any) -> str:
-    """Returns the queue that the application's routes choose, or "" for the default queue."""
+    """Returns the queue that the application's routes choose, or "" if nothing has chosen one."""
     places = {name: options[name] for name in ("queue", "exchange", "routing_key") if name in options}
     router = app.amqp.router
     if not places and not router.routes:  # reading Celery's settings would take as long as the rest of a call
@@ -85,7 +88,9 @@ def _queue(app: Any, signature: Any, options: dict[str, Any], task: Any) -> str:
     route = router.route(places, signature["task"], signature.args, signature.kwargs, task)
     queue = route.get("queue")
     name = str(getattr(queue, "name", queue) or "")
-    return "" if name == app.conf.task_default_queue else name
+    if name == app.conf.task_default_queue:
+        return DEFAULT_QUEUE if places else ""  # a call that names it overrides the task's route
+    return name
 
 
 def _headers(options: dict[str, Any], task: Any) -> dict[str, Any]:

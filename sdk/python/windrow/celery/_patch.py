@@ -11,6 +11,7 @@ from celery.app.base import Celery
 from celery.app.control import Control
 from celery.app.task import Task
 from celery.exceptions import Ignore, ImproperlyConfigured
+from celery.result import AsyncResult
 from kombu.transport import TRANSPORT_ALIASES
 
 from .._context import context
@@ -163,6 +164,21 @@ def _on_replace(original: Any) -> Any:
     return on_replace
 
 
+def _iterdeps(original: Any) -> Any:
+    """Returns a replacement for AsyncResult.iterdeps, which would silently leave out all children."""
+
+    def iterdeps(self: Any, *args: Any, **options: Any) -> Any:
+        from ._backend import Backend
+
+        if isinstance(self.backend, Backend):
+            raise NotImplementedError(
+                "results do not list the tasks that their task has started: return their ids, or use self.replace"
+            )
+        return original(self, *args, **options)
+
+    return iterdeps
+
+
 def _get_backend(self: Any) -> Any:
     from ._backend import Backend
 
@@ -193,8 +209,19 @@ def install() -> None:
     Celery._get_backend = _get_backend
     Celery.control = property(_control)
     Task.on_replace = _on_replace(Task.on_replace)
+    AsyncResult.iterdeps = _iterdeps(AsyncResult.iterdeps)
     for kind in _CANVASES:
         kind.apply_async = _apply_async(kind.apply_async)
+    if not attempt:
+        _free_beat()
+
+
+def _free_beat() -> None:
+    """Lets `celery beat` run without a broker, unless some tasks still use one."""
+    from celery.beat import Scheduler
+
+    connect = Scheduler._ensure_connected
+    Scheduler._ensure_connected = lambda self: connect(self) if _beside.is_used(self.app) else self.connection
 
 
 def _refuse_late() -> None:

@@ -28,7 +28,7 @@ def parts() -> Iterator[dict[str, Any]]:
 
 def functions() -> list[Any]:
     """Returns the functions of the tasks."""
-    return [task.run for task in _manifest.own(_sandbox.app())]
+    return [_manifest.function(task) for task in _manifest.own(_sandbox.app())]
 
 
 def connections() -> list[str]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import datetime
 import importlib
 import logging
 import os
@@ -26,7 +25,7 @@ from .._context import NO_CALL, context
 from .._state import state as state_keys
 from .._task import tasks as sdk_tasks
 from ..django import _databases
-from . import _beside, _failure, _manifest, _models, _options, _patch, _shortcuts, _sleep
+from . import _beside, _failure, _manifest, _models, _patch, _retry, _shortcuts, _signals, _sleep
 from ._plan import ERRBACK, GROUP
 from ._preload import preload
 
@@ -45,19 +44,19 @@ class Attempt:
         self.last: tuple[str, Any] | None = None
         """The state and the result that the task has set itself. They stay if it raises Ignore."""
         self.next: dict[str, Any] | None = None
-        """The arguments of the next attempt, and after how many seconds it starts."""
+        """The arguments of the next attempt and the seconds until it starts, or the call that replaces the task."""
 
     def is_retry(self, options: dict[str, Any]) -> bool:
         return bool(options.get("retries")) and options.get("task_id") == self.id
 
     def retry(self, app: Any, args: Any, kwargs: Any, options: dict[str, Any]) -> None:
-        after = _options.seconds(options.get("countdown")) or 0
-        if eta := options.get("eta"):
-            eta = datetime.datetime.fromisoformat(
-                _options.time(app, eta) if isinstance(eta, datetime.datetime) else eta
-            )
-            after = (eta - datetime.datetime.now(datetime.timezone.utc)).total_seconds()
-        self.next = {"args": list(args or ()), "kwargs": kwargs or {}, "after": max(after, 0.001)}
+        task = app.current_worker_task
+        if form := _retry.replacement(app, task, args, kwargs, options):
+            self.next = {"form": form}
+            return
+        self.next = {"args": list(args or ()), "kwargs": kwargs or {}, "after": _retry.delay(app, options)}
+        if (options.get("headers") or {}) != (task.request.headers or {}):
+            self.next["headers"] = options.get("headers")
 
     def submit(self, form: dict[str, Any]) -> str:
         return _ask(_host.START, form).decode()
@@ -138,6 +137,7 @@ def load(entry: str) -> None:
     app.set_default()
     app.set_current()
     app.loader.import_default_modules()
+    _signals.start(app)
     _sentry.prepare()
     _databases.prepare()
     app.task(name=ERRBACK)(_call_errback)
@@ -200,8 +200,9 @@ def manifest() -> dict[str, Any]:
     found["tasks"] = [*found["tasks"], *_manifest.tasks(_app)]
     if schedules := _manifest.schedules(_app):
         found["schedules"] = [*found.get("schedules", []), *schedules]
-    moved = [task.run for task in _manifest.own(_app) if not _beside.stays(_app, task.name)]
-    if warnings := dict.fromkeys([*_manifest.warnings(_app), *found.get("warnings", ()), *_warnings.warnings(moved)]):
+    moved = [_manifest.function(task) for task in _manifest.own(_app) if not _beside.stays(_app, task.name)]
+    own = [*_manifest.warnings(_app), *_signals.warnings()]
+    if warnings := dict.fromkeys([*own, *found.get("warnings", ()), *_warnings.warnings(moved)]):
         found["warnings"] = list(warnings)
     return found
 
@@ -235,7 +236,7 @@ def _trace(call: dict[str, Any]) -> int:
             stream.flush()
     state, reason = (traced.info.state, traced.info.retval) if traced.info else (states.SUCCESS, None)
     if attempt.next:
-        return _retry(attempt.next, kept, args, kwargs, reason)
+        return _repeat(attempt.next, kept, args, kwargs, reason)
     if state == states.REJECTED:
         return _reject(kept, reason)
     if state == states.IGNORED and not attempt.replaced:
@@ -269,8 +270,11 @@ def _arguments(call: dict[str, Any], kept: dict[str, Any]) -> tuple[list[Any], d
 
 def _request(call: dict[str, Any], kept: dict[str, Any], args: list[Any], kwargs: dict[str, Any]) -> dict[str, Any]:
     """Returns the attributes of self.request."""
+    earlier = _retry.continued(call)
     id = call.get("client_id") or call["id"]
     headers = call.get("headers") or {}
+    if kept.get("headers"):
+        headers = {**headers, **kept["headers"]}
     return {
         "timelimit": [None, None],
         **headers,
@@ -281,8 +285,8 @@ def _request(call: dict[str, Any], kept: dict[str, Any], args: list[Any], kwargs
         "kwargs": kwargs,
         "root_id": headers.get("root_id") or call.get("root") or id,
         "parent_id": call.get("parent") or headers.get("parent_id"),
-        "retries": max(call.get("retries", call.get("attempt", 1) - 1) - kept.get("rejected", 0), 0),
-        "hostname": "windrow",
+        "retries": earlier + max(call.get("retries", call.get("attempt", 1) - 1) - kept.get("rejected", 0), 0),
+        "hostname": _signals.HOSTNAME,
         "is_eager": False,
         "delivery_info": {
             "exchange": "",
@@ -293,8 +297,11 @@ def _request(call: dict[str, Any], kept: dict[str, Any], args: list[Any], kwargs
     }
 
 
-def _retry(following: dict[str, Any], kept: dict[str, Any], args: Any, kwargs: Any, reason: Any) -> int:
+def _repeat(following: dict[str, Any], kept: dict[str, Any], args: Any, kwargs: Any, reason: Any) -> int:
     """Ends the attempt, and asks for another one with the arguments that self.retry has chosen."""
+    if "form" in following:
+        _host.ask(_host.REPLACE, json.dumps(following["form"]).encode())
+        return 0
     after = following.pop("after")
     if "args" not in kept and following == {"args": list(args), "kwargs": kwargs}:
         following = {}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 from typing import Any
 from urllib.parse import SplitResult, quote, urlsplit
@@ -45,7 +46,10 @@ def module(app: Any, task: str) -> str:
         return name
     known: dict[str, str] = app.__dict__.setdefault("windrow_modules", {})
     if task not in known:
-        known.update(_modules(app))
+        with contextlib.suppress(
+            _client.APIError, OperationalError
+        ):  # no server answers, or the token cannot list modules
+            known.update(modules(app, patience=0))
     name = known.get(task) or (app.main or "").partition(".")[0]
     if not name or name == "__main__":
         raise ImproperlyConfigured(
@@ -54,13 +58,10 @@ def module(app: Any, task: str) -> str:
     return name
 
 
-def _modules(app: Any) -> dict[str, str]:
-    """Returns the module of each task. It is empty if no server answers, or if the token cannot list modules."""
-    try:
-        modules = request(app, "GET", "/v1/modules?limit=1000", patience=0)["items"]
-    except (_client.APIError, OperationalError):
-        return {}
-    return {task["name"]: module["name"] for module in modules for task in module["tasks"] if task.get("full_name")}
+def modules(app: Any, **options: Any) -> dict[str, str]:
+    """Returns the module of each task that has its name from Celery."""
+    listed = request(app, "GET", "/v1/modules?limit=1000", **options)["items"]
+    return {task["name"]: module["name"] for module in listed for task in module["tasks"] if task.get("full_name")}
 
 
 def submit(app: Any, form: dict[str, Any]) -> str:

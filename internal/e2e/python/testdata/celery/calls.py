@@ -22,6 +22,8 @@ class Calls(unittest.TestCase):
         for call, want in [
             (tasks.add.s(1, y=2), 3),
             (tasks.flaky.s(), 2),
+            (tasks.configured.s(), {"queue": "celery"}),
+            (tasks.send_mail.s("ann").set(queue="celery"), ["ann", "celery", None]),
             (tasks.moved.s({"city": "Ulm", "number": "2"}), {"city": "ULM", "number": 3}),
             (tasks.other_arguments.s(0, step=2), 4),
             (tasks.rejected.s(), "redelivered"),
@@ -48,6 +50,30 @@ class Calls(unittest.TestCase):
             get(tasks.never.delay())
         with self.assertRaisesRegex(ValueError, "1 validation error for Address\nnumber\n  Input should be a valid integer"):
             get(tasks.strict.delay({"city": "Ulm", "number": "2"}))
+
+    def test_retry_with_other_options(self):
+        result = tasks.other_options.delay([])
+        want = [[0, "celery", None, None], [1, "celery", None, {"step": 1}], [2, "slow", 99, {"step": 1}], [3, "slow", 99, {"step": 1}]]
+        self.assertEqual(get(result), [[result.id, *attempt] for attempt in want])
+        with self.assertRaises(tasks.NoStock) as caught:
+            get(tasks.other_options.delay([], fails=True))
+        self.assertEqual(caught.exception.count, 3)
+
+    def test_messages_while_waiting(self):
+        seen = []
+
+        def on_message(meta):
+            if meta["status"] == "PROGRESS":
+                tasks.count.delay("reports", 1)
+            seen.append((meta["status"], meta["result"]))
+
+        tasks.reports.delay("reports").get(timeout=60, interval=0.05, on_message=on_message)
+        self.assertIn(("PROGRESS", {"current": 1}), seen)
+        self.assertEqual(seen[-1], ("SUCCESS", None))
+
+    def test_children_are_not_left_out_silently(self):
+        with self.assertRaisesRegex(NotImplementedError, "return their ids"):
+            list(tasks.starts_another.delay().collect())
 
     def test_chosen_ids(self):
         self.assertEqual(tasks.add.apply_async((1, 2), task_id="sum-of 1 and 2").id, "sum-of 1 and 2")

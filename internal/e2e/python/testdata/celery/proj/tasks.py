@@ -1,5 +1,6 @@
 import datetime
 import decimal
+import time
 
 from celery import Task, shared_task, signals
 from celery.exceptions import Reject
@@ -23,6 +24,19 @@ class Logged(Task):
 @signals.task_prerun.connect
 def before(task, **_):
     print("task_prerun", task.name)
+
+
+settings = {}
+
+
+@signals.celeryd_init.connect
+def configure(conf, **_):
+    settings["queue"] = conf.task_default_queue
+
+
+@shared_task
+def configured():
+    return settings
 
 
 @shared_task(base=Logged)
@@ -63,6 +77,26 @@ def other_arguments(self, n, step=1):
     if n < 3:
         raise self.retry(args=(n + step,), kwargs={"step": step}, countdown=0)
     return n
+
+
+@shared_task(bind=True, max_retries=3)
+def other_options(self, seen, fails=False):
+    """Retries with other headers, then in another queue, and then without a change."""
+    request = self.request
+    seen = [*seen, [request.id, request.retries, request.delivery_info["routing_key"], request.timelimit[0], request.headers]]
+    if request.retries == 3 and not fails:
+        return seen
+    options = [{"headers": {"step": 1}}, {"queue": "slow", "time_limit": 99}, {}, {}][request.retries]
+    raise self.retry((seen, fails), exc=NoStock("tea", request.retries), countdown=0, **options)
+
+
+@shared_task(bind=True)
+def reports(self, key):
+    """Reports a state, and waits until the caller has seen it."""
+    self.update_state(state="PROGRESS", meta={"current": 1})
+    time.sleep(0.2)
+    if not state.shared.get(key):
+        raise self.retry(countdown=0, max_retries=1000)
 
 
 @shared_task(autoretry_for=(ConnectionError,), max_retries=1, default_retry_delay=0)

@@ -1,0 +1,68 @@
+"""What the upload of a Celery application does with signals and relative schedules."""
+
+import importlib.util
+import unittest
+from unittest import mock
+
+if importlib.util.find_spec("celery") is None:
+    raise unittest.SkipTest("celery is not installed")
+
+from celery import signals
+from celery.schedules import schedule
+
+from tests.test_celery import app
+from windrow import DefinitionError
+from windrow.celery import _manifest, _signals
+
+
+class Signals(unittest.TestCase):
+    def connect(self, signal, receiver, **options):
+        signal.connect(receiver, **options)
+        self.addCleanup(signal.disconnect, receiver, **options)
+
+    def setUp(self):
+        self.enterContext(mock.patch.object(_signals, "_failures", []))
+
+    def test_import_sends_those_of_the_start(self):
+        seen = []
+
+        def fails(**_):
+            raise KeyError("DSN")
+
+        def hears(signal, conf=None, **_):
+            seen.append((signal, conf))
+
+        def named(**_):
+            seen.append("another worker")
+
+        self.connect(signals.celeryd_init, fails)
+        self.connect(signals.celeryd_init, hears)
+        self.connect(signals.celeryd_init, named, sender="mail@host")
+        self.connect(signals.worker_init, hears)
+        _signals.start(app)
+        self.assertEqual(seen, [(signals.celeryd_init, app.conf), (signals.worker_init, None)])
+        (warning,) = _signals.warnings()
+        self.assertRegex(warning, r"test_celery_upload.py:\d+: the receiver of celeryd_init has failed: KeyError")
+
+    def test_receivers_that_nothing_calls_are_named(self):
+        def ready(**_):
+            pass
+
+        self.connect(signals.worker_ready, ready)
+        (warning,) = _signals.warnings()
+        self.assertRegex(warning, r"test_celery_upload.py:\d+: Windrow does not send the signal worker_ready")
+
+
+class Schedules(unittest.TestCase):
+    def test_relative_intervals_are_due_at_full_units(self):
+        for given, want in [
+            ({"schedule": schedule(86400, relative=True)}, "0 0 * * *"),
+            ({"schedule": schedule(7200, relative=True)}, "0 */2 * * *"),
+            ({"schedule": 900, "relative": True}, "*/15 * * * *"),
+            ({"schedule": 10, "relative": True}, None),
+            ({"schedule": 900}, None),
+        ]:
+            with self.subTest(str(given)):
+                self.assertEqual(_manifest.entry(app, "sum", {"task": "double", **given}).get("cron"), want)
+        with self.assertRaisesRegex(DefinitionError, "use crontab"):
+            _manifest.entry(app, "sum", {"task": "double", "schedule": schedule(7 * 60, relative=True)})

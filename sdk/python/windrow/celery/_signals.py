@@ -1,0 +1,63 @@
+"""The signals of a worker's life. The import sends those of its start, and the upload names receivers that nothing calls."""
+
+from __future__ import annotations
+
+import types
+import weakref
+from collections.abc import Iterator
+from typing import Any
+
+from celery import signals
+
+from .._traceback import package, position
+
+HOSTNAME = "windrow"
+
+_NEVER = {
+    "celeryd_after_setup": "use worker_init",
+    "worker_ready": "use worker_init, or start a task when you deploy",
+    "worker_shutting_down": "use task_postrun",
+    "worker_shutdown": "use task_postrun",
+    "worker_process_shutdown": "use task_postrun",
+    "task_received": "use task_prerun",
+    "task_revoked": "use a webhook for task.revoked",
+    "task_rejected": "use task_postrun",
+    "task_unknown": "callers get an error for unknown tasks",
+    "heartbeat_sent": "use the metrics of your nodes",
+    "beat_init": "use beat_schedule",
+}
+"""Signals that Windrow does not send, and what to do instead."""
+
+_failures: list[str] = []
+
+
+def start(app: Any) -> None:
+    """Calls the project's receivers of celeryd_init and worker_init. Those of packages expect a real worker."""
+    worker = types.SimpleNamespace(app=app, hostname=HOSTNAME)
+    for name, arguments in [
+        ("celeryd_init", {"sender": HOSTNAME, "instance": worker, "conf": app.conf, "options": {}}),
+        ("worker_init", {"sender": worker}),
+    ]:
+        for place, receiver in _receivers(name):
+            try:
+                receiver(signal=getattr(signals, name), **arguments)
+            except Exception as e:  # as in Celery, the worker starts all the same
+                _failures.append(f"{place}: the receiver of {name} has failed: {type(e).__name__}: {str(e)[:80]}")
+
+
+def warnings() -> list[str]:
+    return _failures + [
+        f"{place}: Windrow does not send the signal {name}: {advice}"
+        for name, advice in _NEVER.items()
+        for place, _ in _receivers(name)
+    ]
+
+
+def _receivers(name: str) -> Iterator[tuple[str, Any]]:
+    """Yields the receivers of a signal in the user's files, with their file and line. Those for named workers are left out."""
+    for (_, sender), receiver in list(getattr(signals, name).receivers):
+        if isinstance(receiver, weakref.ReferenceType):
+            receiver = receiver()
+        code = getattr(receiver, "__code__", None)
+        if code and package(code.co_filename) is None and (name in _NEVER or sender == id(None)):
+            yield position(code.co_filename, code.co_firstlineno), receiver
