@@ -35,6 +35,8 @@ TESTFLAGS  ?=
 RACEFLAGS  ?=
 # The version for make airflow-examples.
 AIRFLOW    ?= 3.4.1
+# The version for make lint-python.
+MYPY       ?= 2.5.0
 # The version for make signin-test.
 KEYCLOAK   ?= 26.7.3
 # The programs for make kubernetes-test.
@@ -104,16 +106,17 @@ image: ## build the container image windrow:latest from bin/release/ (ENGINE=pod
 
 .PHONY: test
 test: build client toolchains ## run all tests of all Go modules
-	@status=0; for m in $(MODULES); do \
-		first=; if [ "$$m" = . ]; then first="$(LONGEST)"; fi; \
-		(cd "$$m" && echo "go test ./... (in $$m)" && $(BESIDESANDBOXES) go test -p $(TESTPROCS) -timeout 20m $(TESTFLAGS) $$first ./...) || status=1; \
+	@status=0; echo "go test $(LONGEST)"; $(GOTEST) $(LONGEST) || status=1; \
+	for m in $(MODULES); do \
+		(cd "$$m" && echo "go test ./... (in $$m)" && $(GOTEST) $$(go list ./... | grep -v $(LONGEST:.%=-e '/windrow%$$'))) || status=1; \
 	done; exit $$status
 
-# These packages take longest and mostly wait for their nodes. So they start
-# first, and others run beside them.
+GOTEST = $(BESIDESANDBOXES) go test -p $(TESTPROCS) -timeout 20m $(TESTFLAGS)
+# These packages take longest, because their nodes compile many modules. They run
+# before the others: on a slow machine, all together would exceed their time limits.
 LONGEST := ./internal/e2e/python ./internal/e2e ./internal/chaos
 # The number of packages that are tested at the same time.
-TESTPROCS := $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 2)))
+TESTPROCS := $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 1)))
 # Sandboxes run with nice 10. Beside compilers and tests with nice 0, they would get a thirtieth of a core.
 # A process cannot lower its niceness, so that of the tests must stay below 10.
 BESIDESANDBOXES := $(if $(filter 0,$(shell nice 2>/dev/null)),nice -n 7)
@@ -192,6 +195,12 @@ vet: ## run go vet and gofmt
 lint: bin/tools/golangci-lint ## run the linter
 	@$< config verify
 	@for m in $(MODULES); do (cd "$$m" && echo "golangci-lint (in $$m)" && "$(CURDIR)/$<" run --allow-parallel-runners --config "$(CURDIR)/.golangci.yaml" ./...); done
+
+.PHONY: lint-python
+lint-python: ## check the types of the Python package (needs pip)
+	@[ -x bin/tools/python/bin/mypy ] || { python3 -m venv bin/tools/python && bin/tools/python/bin/pip install --quiet mypy==$(MYPY); } || \
+		{ echo "NOT CHECKED: mypy cannot be installed"; exit 0; }; \
+	cd sdk/python && ../../bin/tools/python/bin/mypy --cache-dir ../../bin/tools/python/cache windrow
 
 .PHONY: vuln
 vuln: bin/tools/govulncheck ## check for known vulnerabilities in the code that is used
@@ -273,7 +282,7 @@ celery-tests: programs ## run Celery's own integration tests against a node; TES
 
 .PHONY: celery-tests-short
 celery-tests-short: programs ## run those of these tests that take a minute
-	@./scripts/celery-tests.sh t/integration/test_tasks.py t/integration/test_group_chains.py
+	@./scripts/celery-tests.sh t/integration/test_inspect.py t/integration/test_tasks.py t/integration/test_group_chains.py
 
 .PHONY: bench-compare
 bench-compare: programs ## compare the performance with BASE=COMMIT
