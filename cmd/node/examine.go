@@ -31,8 +31,10 @@ func (e *examination) add(severity, about, fix, format string, args ...any) {
 	e.Findings = append(e.Findings, wire.Finding{Severity: severity, Node: e.Node, About: about, Text: fmt.Sprintf(format, args...), Fix: fix})
 }
 
-func (n *node) answerExamine(context.Context, []byte) ([]byte, error) {
-	return json.Marshal(n.examine())
+// offerExamination starts to answer callExamine. It needs all parts that examine reads.
+func (n *node) offerExamination(context.Context) error {
+	n.net.HandleCall(callExamine, func(context.Context, []byte) ([]byte, error) { return json.Marshal(n.examine()) })
+	return nil
 }
 
 // examine looks for problems of this node.

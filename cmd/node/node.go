@@ -126,10 +126,10 @@ func start(ctx context.Context, cfg Config, log *slog.Logger) (n *node, err erro
 // steps returns the functions that open the parts, which depend on the role.
 func (n *node) steps() []func(context.Context) error {
 	if n.cfg.Role == roleWorker {
-		return []func(context.Context) error{n.openFolder, n.openTracer, n.beginHost, n.openNet, n.openServers, n.openBlobs, n.sweepUnused, n.awaitHost, n.openProxy, n.openWorker, n.prepareLanguages}
+		return []func(context.Context) error{n.openFolder, n.openTracer, n.beginHost, n.openNet, n.openServers, n.openBlobs, n.sweepUnused, n.awaitHost, n.offerExamination, n.openProxy, n.openWorker, n.prepareLanguages}
 	}
 	return []func(context.Context) error{n.openFolder, n.openTracer, n.openSecrets, n.beginHost, n.openNet, n.openBlobs, n.openReplica, n.openLeader,
-		n.openCluster, n.answerPeers, n.runLeader, n.sweepBlobs, n.runBackups, n.watchMemory, n.collectGarbage, n.awaitHost, n.openHTTP, n.openWorker, n.prepareLanguages}
+		n.openCluster, n.answerPeers, n.runLeader, n.sweepBlobs, n.runBackups, n.watchMemory, n.collectGarbage, n.awaitHost, n.offerExamination, n.openHTTP, n.openWorker, n.prepareLanguages}
 }
 
 func (n *node) onClose(what string, f func() error) {
@@ -246,7 +246,6 @@ func (n *node) openBlobs(context.Context) error {
 	n.net.Handle(tasklog.Kind, n.live.Serve)
 	n.net.Serve(peer.ToWorkers, transfer.Kind)
 	n.net.ServedByWorkers(tasklog.Kind, callExamine)
-	n.net.HandleCall(callExamine, n.answerExamine)
 	n.onClose("blobs", func() error { n.blobs.Close(); return nil })
 	return nil
 }

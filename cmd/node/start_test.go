@@ -16,12 +16,12 @@ import (
 	"github.com/windrow-dev/windrow/cmd/node/workernode"
 )
 
-// TestStart_answersCallersBeforeItHasACluster requests the list of servers
-// throughout the start of a server. Workers that started earlier do the same.
+// TestStart_answersCallersBeforeItHasACluster makes every call after each step of
+// a server's start. Nodes that started earlier do the same.
 func TestStart_answersCallersBeforeItHasACluster(t *testing.T) {
 	flags := flagSet()
 	flags.SetOutput(io.Discard)
-	args := []string{"--data-dir", t.TempDir(), "--http-addr", "127.0.0.1:0", "--raft-addr", "127.0.0.1:0", "--role", roleServer}
+	args := []string{"--data-dir", t.TempDir(), "--http-addr", "127.0.0.1:0", "--raft-addr", "127.0.0.1:0", "--role", roleServer, "--prepare-languages=false", "--allow-weak-sandbox"}
 	if err := flags.Parse(args); err != nil && !errors.Is(err, pflag.ErrHelp) {
 		t.Fatal(err)
 	}
@@ -48,15 +48,14 @@ func TestStart_answersCallersBeforeItHasACluster(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	t.Cleanup(cancel)
 	answered := false
-	for _, step := range []func(context.Context) error{n.openFolder, n.openSecrets, n.openNet, n.openBlobs,
-		n.openReplica, n.openLeader, n.openCluster, n.answerPeers} {
+	for _, step := range n.steps() {
 		if err := step(ctx); err != nil {
 			t.Fatal(err)
 		}
 		if n.net == nil {
 			continue
 		}
-		for _, method := range []string{workernode.CallServers, callObserved, callHostCall} {
+		for _, method := range []string{workernode.CallServers, callObserved, callHostCall, callExamine, callRestore, callKeyFile, callSecretsKey} {
 			_, err := caller.Call(ctx, n.net.Addr().String(), method, []byte("{}"))
 			var answer *peer.Error
 			switch {
