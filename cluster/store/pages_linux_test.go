@@ -27,6 +27,11 @@ func TestPages_dropped(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	// Flushes and compactions would read pages again.
+	s.Settle(t.Context())
+	if err := s.db.Flatten(1); err != nil {
+		t.Fatal(err)
+	}
 	for k := range keys {
 		expect(t, s, fmt.Sprintf("key-%03d", k), fmt.Sprint(rounds-1, value))
 	}

@@ -170,6 +170,7 @@ func counted(t *testing.T, c *testnode.Cluster, total int, end <-chan struct{}) 
 	load.Call = func(n int) windrow.Call {
 		select {
 		case <-end:
+		case <-t.Context().Done(): // the test has failed
 		case <-pace.C:
 		}
 		return windrow.Call{Task: guests.Echo + ".main", Input: fmt.Appendf(nil, `{"n":%d}`, n)}
@@ -188,6 +189,19 @@ func quiet(t *testing.T, c *testnode.Cluster) {
 		if a.Status >= 300 {
 			return fmt.Errorf("%d %s", a.Status, a.Body)
 		}
-		return nil
+		return pauseSchedules(t.Context(), c.Client().WithNamespace(namespace))
 	})
+}
+
+// pauseSchedules ends the ticks. In a stopped namespace, they still add entries to the log.
+func pauseSchedules(ctx context.Context, c *windrow.Client) error {
+	for s, err := range c.Schedules(ctx) {
+		if err == nil {
+			_, err = c.PauseSchedule(ctx, s.Name)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/store"
@@ -47,6 +49,7 @@ func sameStores(t testing.TB, c *testnode.Cluster) {
 		for _, n := range c.Nodes {
 			c.WaitCaughtUp(n)
 		}
+		testnode.Poll(t, "the same checkpoint on all servers", func() error { return sameCheckpoint(c) })
 		c.Kill()
 		index, first := readStore(t, c.Nodes[0])
 		same := true
@@ -67,6 +70,25 @@ func sameStores(t testing.TB, c *testnode.Cluster) {
 		}
 	}
 	t.Error("the servers never stopped at the same log entry")
+}
+
+var durableIndex = regexp.MustCompile(`(?m)^windrow_durable_index \S+$`)
+
+// sameCheckpoint returns an error unless all stores end at the same log entry. Each server
+// writes its checkpoints at other moments.
+func sameCheckpoint(c *testnode.Cluster) error {
+	var found []string
+	for _, n := range c.Nodes {
+		a, err := n.Try("GET", "/metrics", nil)
+		if err != nil {
+			return err
+		}
+		found = append(found, string(durableIndex.Find(a.Body)))
+	}
+	if found[0] == "" || len(slices.Compact(slices.Clone(found))) > 1 {
+		return fmt.Errorf("they have %q", found)
+	}
+	return nil
 }
 
 func difference(a, b records) string {
