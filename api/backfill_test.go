@@ -113,7 +113,7 @@ func TestBackfill_hasRoomInMemory(t *testing.T) {
 	var first wire.Backfill
 	b.do("POST", path, large("2026-01-02")).ok(202, &first)
 	// Another backfill takes all the room that is left.
-	other, err := json.Marshal(calendar.Backfill{Namespace: "default", Ticks: 1, Meta: []byte(`"` + strings.Repeat("x", 16<<20-100<<10) + `"`)})
+	other, err := json.Marshal(calendar.Backfill{Namespace: "default", Ticks: 1, Meta: []byte(`"` + strings.Repeat("x", 4<<20-100<<10) + `"`)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ import (
 // that it cannot use up those of the cluster.
 const (
 	maxBackfills     = 1000
-	maxBackfillBytes = 16 << 20 // of their parameters and labels
+	maxBackfillBytes = 4 << 20 // of their parameters and labels
 )
 
 // admitBackfill refuses a backfill whose runs could not start, and makes room for its document.

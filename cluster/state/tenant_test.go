@@ -60,6 +60,15 @@ func TestWorkflowRuns_respectStopsAndQuotas(t *testing.T) {
 	}
 }
 
+func TestBackfill_waitsForAStoppedModule(t *testing.T) {
+	r := newFlowRig(t, command.WorkflowOptions{}, step("a"))
+	r.do(&command.PutDocument{Kind: command.KindModuleStop, Namespace: "default", Name: "mod", Attributes: command.Attributes{Paused: true}})
+	a := r.answers(&command.StartRun{Namespace: "default", Workflow: "etl", ID: runNo(1), LogicalDate: 1, Backfill: "b", BackfillRuns: 1}, command.OK)
+	if len(a.Effects.Assigned) > 0 {
+		t.Error("a task of the stopped module has started")
+	}
+}
+
 func TestAssets_oneNamespaceLeavesRoomForOthers(t *testing.T) {
 	defer func(most int) { maxAssets = most }(maxAssets)
 	maxAssets = 4

@@ -199,7 +199,7 @@ func (m *Machine) startRun(c *command.StartRun) command.Result {
 		return r
 	}
 	var specs []queue.Spec
-	if doc := m.versionOf(c.Namespace, c.Workflow, c.Version); doc != nil {
+	if doc := m.versionOf(c.Namespace, c.Workflow, c.Version); doc != nil && c.Backfill == "" { // a backfill would lose the tick
 		specs = m.plans[doc.Workflow.Plan].specs
 	}
 	if refused := m.admitStopped(c.Namespace, specs); refused != nil {
