@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from celery.utils.serialization import ensure_serializable
@@ -12,6 +13,8 @@ from .. import _settings
 _ARGUMENTS = "\narguments of the exception: "
 _MAX_TRACE = 2000
 _MAX_ARGUMENTS = 500
+
+_REPLACED = re.compile(r"run [0-9a-f-]{36}, which replaces this task, failed: ([^\s:]+): (.*)", re.DOTALL)
 
 _OURS = {
     "timeout": ("billiard.exceptions", "TimeLimitExceeded"),
@@ -54,6 +57,13 @@ def describe(error: Any, traceback: str | None) -> dict[str, Any]:
         if len(arguments) <= _MAX_ARGUMENTS:
             trace = trace.rstrip("\n") + _ARGUMENTS + arguments
     return {"type": type_of(type(error))[:64], "message": message[:1000] or type(error).__name__, "trace": trace}
+
+
+def original(error: dict[str, Any]) -> dict[str, Any]:
+    """Returns the error of the replacement if that has failed. The replaced task has its trace, but another type."""
+    while error["type"] == "dependency" and (inner := _REPLACED.fullmatch(error.get("message", ""))):
+        error = {**error, "type": inner[1], "message": inner[2]}
+    return error
 
 
 def restore(error: dict[str, Any]) -> dict[str, Any]:

@@ -51,7 +51,7 @@ def of(app: Any, signature: Any) -> dict[str, Any]:
         options["eta"] = start.isoformat()
     found.update(limits(options.get("time_limit"), options.get("soft_time_limit")))
     if "priority" in options:
-        found["priority"] = min(int(options["priority"]), 9)
+        found["priority"] = priority(options["priority"])
     if options.get("ignore_result"):
         found["ignore_result"] = True
     if options.get("shadow"):
@@ -61,6 +61,10 @@ def of(app: Any, signature: Any) -> dict[str, Any]:
     if labels := {name: label(options.get(name)) for name in options.get("stamped_headers") or ()}:
         found["labels"] = labels
     return found
+
+
+def priority(value: Any) -> int:
+    return min(int(value), 9)
 
 
 def label(stamp: Any) -> str:

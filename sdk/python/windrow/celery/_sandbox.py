@@ -14,7 +14,7 @@ from celery.app import trace
 from celery.app.task import Context
 from celery.app.utils import find_app
 from celery.backends.base import BaseBackend
-from celery.exceptions import Reject
+from celery.exceptions import Reject, TaskRevokedError
 from celery.utils.log import get_logger
 from kombu.utils import json
 
@@ -43,20 +43,13 @@ class Attempt:
         self.replaced = False
         self.last: tuple[str, Any] | None = None
         """The state and the result that the task has set itself. They stay if it raises Ignore."""
-        self.next: dict[str, Any] | None = None
-        """The arguments of the next attempt and the seconds until it starts, or the call that replaces the task."""
+        self.next: _retry.Retry | None = None
 
     def is_retry(self, options: dict[str, Any]) -> bool:
         return bool(options.get("retries")) and options.get("task_id") == self.id
 
     def retry(self, app: Any, args: Any, kwargs: Any, options: dict[str, Any]) -> None:
-        task = app.current_worker_task
-        if form := _retry.replacement(app, task, args, kwargs, options):
-            self.next = {"form": form}
-            return
-        self.next = {"args": list(args or ()), "kwargs": kwargs or {}, "after": _retry.delay(app, options)}
-        if (options.get("headers") or {}) != (task.request.headers or {}):
-            self.next["headers"] = options.get("headers")
+        self.next = _retry.Retry(app, args, kwargs, options)
 
     def submit(self, form: dict[str, Any]) -> str:
         return _ask(_host.START, form).decode()
@@ -224,8 +217,12 @@ def run(envelope: bytes) -> int:
 
 def _trace(call: dict[str, Any]) -> int:
     kept = json.loads(_host.call(_host.KEPT, b"") or b"{}") if call.get("attempt", 1) > 1 else {}
+    earlier = _retry.continued(call)
+    if _retry.has_expired(kept if call.get("attempt", 1) > 1 else earlier):
+        return _fail(TaskRevokedError("expired"), None, retry=False)
     args, kwargs = _arguments(call, kept)
     request = _request(call, kept, args, kwargs)
+    request["retries"] += earlier.get("retries", 0)
     attempt = _patch.attempt = Attempt(request["id"])
     try:
         traced = trace.trace_task(_app.tasks[call["task"]], request["id"], args, kwargs, request, app=_app)
@@ -236,7 +233,10 @@ def _trace(call: dict[str, Any]) -> int:
             stream.flush()
     state, reason = (traced.info.state, traced.info.retval) if traced.info else (states.SUCCESS, None)
     if attempt.next:
-        return _repeat(attempt.next, kept, args, kwargs, reason)
+        if form := attempt.next.replacement(earlier):
+            _host.ask(_host.REPLACE, json.dumps(form).encode())
+            return 0
+        return _repeat(attempt.next, attempt.next.changes(kept, args, kwargs, call.get("headers") or {}), kept, reason)
     if state == states.REJECTED:
         return _reject(kept, reason)
     if state == states.IGNORED and not attempt.replaced:
@@ -270,7 +270,6 @@ def _arguments(call: dict[str, Any], kept: dict[str, Any]) -> tuple[list[Any], d
 
 def _request(call: dict[str, Any], kept: dict[str, Any], args: list[Any], kwargs: dict[str, Any]) -> dict[str, Any]:
     """Returns the attributes of self.request."""
-    earlier = _retry.continued(call)
     id = call.get("client_id") or call["id"]
     headers = call.get("headers") or {}
     if kept.get("headers"):
@@ -285,7 +284,7 @@ def _request(call: dict[str, Any], kept: dict[str, Any], args: list[Any], kwargs
         "kwargs": kwargs,
         "root_id": headers.get("root_id") or call.get("root") or id,
         "parent_id": call.get("parent") or headers.get("parent_id"),
-        "retries": earlier + max(call.get("retries", call.get("attempt", 1) - 1) - kept.get("rejected", 0), 0),
+        "retries": max(call.get("retries", call.get("attempt", 1) - 1) - kept.get("rejected", 0), 0),
         "hostname": _signals.HOSTNAME,
         "is_eager": False,
         "delivery_info": {
@@ -297,18 +296,12 @@ def _request(call: dict[str, Any], kept: dict[str, Any], args: list[Any], kwargs
     }
 
 
-def _repeat(following: dict[str, Any], kept: dict[str, Any], args: Any, kwargs: Any, reason: Any) -> int:
-    """Ends the attempt, and asks for another one with the arguments that self.retry has chosen."""
-    if "form" in following:
-        _host.ask(_host.REPLACE, json.dumps(following["form"]).encode())
-        return 0
-    after = following.pop("after")
-    if "args" not in kept and following == {"args": list(args), "kwargs": kwargs}:
-        following = {}
-    if kept or following:
-        _host.ask(_host.KEEP, json.dumps({**kept, **following, "redelivered": False}).encode())
+def _repeat(retry: _retry.Retry, changes: dict[str, Any], kept: dict[str, Any], reason: Any) -> int:
+    """Ends the attempt, and asks for another one with the changes that self.retry has chosen."""
+    if kept or changes:
+        _host.ask(_host.KEEP, json.dumps({**kept, **changes, "redelivered": False}).encode())
     error: Any = getattr(reason, "exc", None) or reason or RuntimeError("the task has asked for another attempt")
-    return _fail(error, None, retry=True, after=after)
+    return _fail(error, None, retry=True, after=retry.after)
 
 
 def _reject(kept: dict[str, Any], reason: Any) -> int:
@@ -335,7 +328,7 @@ def _fail(error: Any, traceback: str | None, retry: bool, after: float | None = 
 
 def _call_errback(failed: dict[str, Any], errback: dict[str, Any], id: str | None = None) -> None:
     """Calls an errback as Celery does: with the request, the exception and the traceback, or only with the id of the task."""
-    found = _failure.restore(failed["error"])
+    found = _failure.restore(_failure.original(failed["error"]))
     id = id or failed.get("client_id") or failed["id"]
     request = Context(
         {

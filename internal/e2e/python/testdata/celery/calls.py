@@ -56,8 +56,12 @@ class Calls(unittest.TestCase):
         want = [[0, "celery", None, None], [1, "celery", None, {"step": 1}], [2, "slow", 99, {"step": 1}], [3, "slow", 99, {"step": 1}]]
         self.assertEqual(get(result), [[result.id, *attempt] for attempt in want])
         with self.assertRaises(tasks.NoStock) as caught:
-            get(tasks.other_options.delay([], fails=True))
+            get(tasks.other_options.apply_async(([], True), link_error=tasks.on_error.s()))
         self.assertEqual(caught.exception.count, 3)
+        self.wait("caught-NoStock", 1)
+        self.assertEqual(get(tasks.restless.apply_async(stamped_headers=["customer"], customer="7")), {"customer": "7"})
+        with self.assertRaises(TaskRevokedError):
+            get(tasks.late.delay("more than a checkpoint can have" * 3000))
 
     def test_messages_while_waiting(self):
         seen = []

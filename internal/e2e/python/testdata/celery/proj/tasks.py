@@ -90,6 +90,25 @@ def other_options(self, seen, fails=False):
     raise self.retry((seen, fails), exc=NoStock("tea", request.retries), countdown=0, **options)
 
 
+@shared_task(bind=True, max_retries=20)
+def restless(self):
+    """Changes its queue in each retry, more often than tasks can nest."""
+    if self.request.retries < 20:
+        raise self.retry(queue=f"queue-{self.request.retries % 2}", priority=10, countdown=0)
+    return self.request.stamps
+
+
+@shared_task(bind=True)
+def late(self, text):
+    """Retries with a header, and then too late."""
+    raise self.retry(headers={"n": 1}, **({"countdown": 0.2, "expires": 0.1} if self.request.retries else {"countdown": 0}))
+
+
+@shared_task
+def on_error(request, error, traceback):
+    count.delay(f"caught-{type(error).__name__}", 1)
+
+
 @shared_task(bind=True)
 def reports(self, key):
     """Reports a state, and waits until the caller has seen it."""
