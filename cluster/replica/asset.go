@@ -14,7 +14,7 @@ func (r *Replica) AssetEvents(name workflow.AssetName, most int) (events []workf
 		events = nil
 		for n := a.Events; n > 0 && len(events) < most; n-- {
 			raw, err := r.get(state.AssetEventKey(r.opt.Shard, name, state.AssetPlace(n)))
-			if err != nil {
+			if err != nil || raw == nil { // without an event, the asset was deleted in the meantime
 				return err
 			}
 			e, err := state.DecodeAssetEvent(slices.Clone(raw))
