@@ -120,7 +120,11 @@ func TestBackfill_hasRoomInMemory(t *testing.T) {
 	b.node.mu.Lock()
 	b.node.apply(&command.PutDocument{Kind: command.KindBackfill, Name: "other", Body: other})
 	b.node.mu.Unlock()
+	var small wire.Backfill // deleting it would not make enough room
+	b.do("POST", path, `{"start":"2025-01-01T00:00:00Z","end":"2025-01-01T00:05:00Z"}`).ok(202, &small)
+	b.do("POST", "/v1/backfills/"+small.ID+"/cancel", "").ok(200, nil)
 	b.do("POST", path, large("2026-01-02")).problem(409, wire.CodeConflict)
+	b.do("GET", "/v1/backfills/"+small.ID, "").ok(200, nil)
 	b.do("POST", "/v1/backfills/"+first.ID+"/cancel", "").ok(200, nil)
 	b.do("POST", path, large("2026-01-02")).ok(202, nil)
 	b.do("GET", "/v1/backfills/"+first.ID, "").problem(404, wire.CodeNotFound)

@@ -31,6 +31,7 @@ func (h *Handlers) admitBackfill(req *endpoint.Request, b *calendar.Backfill) er
 }
 
 // makeRoom deletes the oldest finished backfills of a namespace until a new one fits.
+// If it cannot fit, nothing is deleted.
 func (h *Handlers) makeRoom(req *endpoint.Request, b *calendar.Backfill) error {
 	all, ids := h.backfills(b.Namespace)
 	count, bytes := len(all)+1, len(b.Meta)
@@ -45,16 +46,24 @@ func (h *Handlers) makeRoom(req *endpoint.Request, b *calendar.Backfill) error {
 	if err != nil {
 		return err
 	}
+	var finished []string
 	for i, id := range slices.Backward(ids) {
 		if !all[i].Done() || runs[id][workflow.Queued]+runs[id][workflow.Running] > 0 {
 			continue
 		}
-		if _, _, err := h.node.Propose(req.Context, &command.DeleteDocument{Kind: command.KindBackfill, Name: id}); err != nil {
-			return err
-		}
+		finished = append(finished, id)
 		if count, bytes = count-1, bytes-len(all[i].Meta); fits() {
-			return nil
+			return h.deleteBackfills(req, finished)
 		}
 	}
 	return submit.Refuse(wire.CodeConflict, "too many backfills are running: the limit is %d per namespace, with %d MiB of parameters. Cancel some, or wait until they end", maxBackfills, maxBackfillBytes>>20)
+}
+
+func (h *Handlers) deleteBackfills(req *endpoint.Request, ids []string) error {
+	for _, id := range ids {
+		if _, _, err := h.node.Propose(req.Context, &command.DeleteDocument{Kind: command.KindBackfill, Name: id}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
