@@ -1,9 +1,21 @@
 package frame
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // CompileCPU limits the processor time of a compile child. ArgLimits multiplies it.
 const CompileCPU = time.Minute
+
+// CompileCPUTimes returns how many times the usual processor time a compile child with
+// these arguments gets. The runtime python-data needs more than a minute on slow machines.
+func CompileCPUTimes(args []string) int {
+	if slices.Contains(args, ArgLanguage) {
+		return 10
+	}
+	return 1
+}
 
 // ArgLimits is the prefix of the argument with the factor for a compile child's
 // time and memory limits. The child has no environment that could contain it.

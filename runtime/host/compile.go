@@ -306,8 +306,9 @@ func (c *compiler) child(file, tmp string, args []string) error {
 	}
 	state, werr := p.Wait()
 	drain.Wait()
+	limit := c.h.cfg.compileCPU * time.Duration(frame.CompileCPUTimes(args))
 	switch {
-	case err != nil && werr == nil && state.UserTime()+state.SystemTime() > c.h.cfg.compileCPU*19/20:
+	case err != nil && werr == nil && state.UserTime()+state.SystemTime() > limit*19/20:
 		return errCompileTime // RLIMIT_CPU has killed it, or the time limit on a system without it
 	case errors.Is(context.Cause(ctx), ErrBusy): // too late, whatever the outcome
 		return ErrBusy

@@ -71,10 +71,7 @@ const (
 // hardenCompilerBeforeLoad creates the first layers of a compile child.
 func hardenCompilerBeforeLoad(skip []string, end int) []string {
 	times := limitTimes(os.Args)
-	seconds := compileSeconds * times
-	if slices.Contains(os.Args, frame.ArgLanguage) { // python-data needs more than a minute on slow machines
-		seconds *= 10
-	}
+	seconds := compileSeconds * times * uint64(frame.CompileCPUTimes(os.Args))
 	return applyLayers(skip, append(always(end), layer{LayerNice, yieldCPU}, layer{LayerLimits, func() error {
 		return limits(map[int]uint64{
 			unix.RLIMIT_FSIZE: compileFile * times, unix.RLIMIT_NOFILE: maxDescriptors, unix.RLIMIT_CPU: seconds,
