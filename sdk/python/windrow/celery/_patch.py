@@ -15,7 +15,7 @@ from celery.result import AsyncResult
 from kombu.transport import TRANSPORT_ALIASES
 
 from .._context import context
-from . import _beside, _callbacks, _options, _server
+from . import _beside, _callbacks, _children, _options, _server
 from ._plan import Plan, first_calls, has_publish_receivers, result_of, with_arguments, with_options
 
 
@@ -51,7 +51,7 @@ _CANVAS = ("countdown", "eta", "expires", "queue", "priority", "headers")
 """Options of a canvas, for the tasks that run first."""
 
 
-def submit(app: Any, signature: Any) -> Any:
+def submit(app: Any, signature: Any, add_to_parent: bool = True) -> Any:
     """Submits a canvas as a whole, and returns the result object that Celery would return."""
     plan = Plan(app, inside=attempt is not None)
     part = plan.part(signature)
@@ -71,7 +71,7 @@ def submit(app: Any, signature: Any) -> Any:
         message["headers"]["id"] = message["headers"]["id"] or result.id
         signals.after_task_publish.send(**message)
     parent = app.current_worker_task
-    if parent:
+    if parent and add_to_parent:
         parent.add_trail(result)
     return result
 
@@ -118,13 +118,13 @@ def _send_task(app: Any, name: str, args: Any = None, kwargs: Any = None, task_i
     call = canvas.Signature(name, tuple(args or ()), dict(kwargs or {}), kept, app=app)
     if not attempt and not _beside.has_moved(app, call, options):
         return _broker_send_task(app, name, args, kwargs, task_id=task_id, **options)
-    return _result(submit(app, call), options)
+    return _result(submit(app, call, options.get("add_to_parent", True)), options)
 
 
 def _result(result: Any, options: dict[str, Any]) -> Any:
     """Returns the result object that the options of a call ask for."""
     if result_class := options.get("result_cls"):
-        result = result_class(result.id)
+        result = _children.with_following(result_class(result.id), result)
     result.ignored = options.get("ignore_result")
     return result
 
@@ -147,7 +147,7 @@ def _apply_async(original: Any) -> Any:
         if not attempt and not _beside.has_moved(app, signature, options):
             with _beside.broker():
                 return original(self, args, kwargs, **options)
-        return submit(app, signature)
+        return submit(app, signature, options.get("add_to_parent", True))
 
     return apply_async
 
@@ -164,19 +164,16 @@ def _on_replace(original: Any) -> Any:
     return on_replace
 
 
-def _iterdeps(original: Any) -> Any:
-    """Returns a replacement for AsyncResult.iterdeps, which would silently leave out all children."""
+def _with_children(original: Any) -> property:
+    """Returns a replacement for AsyncResult.children, which reads them only if a program asks."""
 
-    def iterdeps(self: Any, *args: Any, **options: Any) -> Any:
+    def children(self: Any) -> Any:
         from ._backend import Backend
 
-        if isinstance(self.backend, Backend):
-            raise NotImplementedError(
-                "results do not list the tasks that their task has started: return their ids, or use self.replace"
-            )
-        return original(self, *args, **options)
+        has_moved = hasattr(self.backend, "windrow") and _server.exists(self.app, self.id)
+        return _children.read(self) if has_moved or isinstance(self.backend, Backend) else original.fget(self)
 
-    return iterdeps
+    return property(children)
 
 
 def _get_backend(self: Any) -> Any:
@@ -209,7 +206,7 @@ def install() -> None:
     Celery._get_backend = _get_backend
     Celery.control = property(_control)
     Task.on_replace = _on_replace(Task.on_replace)
-    AsyncResult.iterdeps = _iterdeps(AsyncResult.iterdeps)
+    AsyncResult.children = _with_children(AsyncResult.children)
     for kind in _CANVASES:
         kind.apply_async = _apply_async(kind.apply_async)
     if not attempt:

@@ -8,7 +8,7 @@ from typing import Any
 from celery import canvas, signals
 from kombu.utils.uuid import uuid
 
-from . import _callbacks, _options, _server
+from . import _callbacks, _children, _options, _server
 from ._callbacks import Errback
 from ._group import GroupResult
 
@@ -100,19 +100,30 @@ class Plan:
         chosen = None if self.replaces else signature.options.get("task_id") or self._new_id()
         if chosen:
             form["id"] = chosen
-        self._add_links(form, signature.options)
-        return Part(form, number, lambda run: result_of(self.app, chosen or self.id(run, number)))
+        part = Part(form, number, lambda run: result_of(self.app, chosen or self.id(run, number)))
+        return self._linked(part, signature)
 
     @staticmethod
     def _new_id() -> str | None:
         """Returns an id if somebody wants to see it before the server can choose one."""
         return str(uuid()) if has_publish_receivers() else None
 
-    def _add_links(self, form: Form, options: dict[str, Any]) -> None:
-        for callback in _options.signatures(options.get("link"), self.app):
-            form.setdefault("link", []).append(self.part(callback).form)
-        for errback in _options.signatures(options.get("link_error"), self.app):
-            self._add_errback(form, errback, form.get("id"))
+    def _linked(self, part: Part, signature: Any) -> Part:
+        """Adds the callbacks and errbacks of a signature to its translation."""
+        callbacks = [self.part(callback) for callback in _options.signatures(signature.options.get("link"), self.app)]
+        for errback in _options.signatures(signature.options.get("link_error"), self.app):
+            self._add_errback(part.form, errback, part.form.get("id"))
+        if not callbacks:
+            return part
+        part.form.setdefault("link", []).extend(callback.form for callback in callbacks)
+
+        def results(run: str) -> Any:
+            result = part.results(run)
+            for callback in callbacks:
+                _children.follow(result, callback.results(run))
+            return result
+
+        return Part(part.form, part.last, results)
 
     def _add_errback(self, form: Form, errback: Any, id: str | None) -> None:
         self.tasks += 1
@@ -144,15 +155,13 @@ class Plan:
 
     def _group(self, signature: Any) -> Part:
         members, last, results = self._members(signature.tasks, signature.options)
-        form: Form = {"group": members}
-        self._add_links(form, signature.options)
 
         def unpacked(run: str) -> Any:
             """Returns the inner group of a group whose only member ends with one, as Celery does."""
             result = results(run)
             return result[0] if len(result) == 1 and isinstance(result[0], GroupResult) else result
 
-        return Part(form, last, unpacked)
+        return self._linked(Part({"group": members}, last, unpacked), signature)
 
     def _chord(self, signature: Any, outer: list[Errback]) -> Part:
         header = signature.tasks
@@ -171,8 +180,7 @@ class Plan:
                 self._add_errback(form["chain"][0], errback.signature, None if self.replaces else errback.id)
             body = self.part(signature.body, outer)
             form["chain"].append({"chain": [body.form]})  # inside it, errbacks ignore the group before
-        self._add_links(form, signature.options)
-        return Part(form, body.last, lambda run: _after(body.results(run), results(run)))
+        return self._linked(Part(form, body.last, lambda run: _after(body.results(run), results(run))), signature)
 
     def _chain(self, signature: Any) -> Part:
         parts = []
@@ -185,7 +193,6 @@ class Plan:
         if not parts:
             return Part({"group": []}, self.tasks, lambda run: GroupResult(run, [], app=self.app))
         form = parts[0].form if len(parts) == 1 else {"chain": [part.form for part in parts]}
-        self._add_links(form, signature.options)
 
         def results(run: str) -> Any:
             before = None
@@ -194,7 +201,7 @@ class Plan:
                 before = _after(result, before) if before else result
             return before
 
-        return Part(form, parts[-1].last, results)
+        return self._linked(Part(form, parts[-1].last, results), signature)
 
 
 def has_publish_receivers() -> bool:
@@ -220,6 +227,7 @@ def first_calls(form: Form) -> list[Form]:
 
 def _after(result: Any, parent: Any) -> Any:
     """Sets the result of the step before. A result that has parents already, such as that of a chain, begins after it."""
+    _children.follow(parent, result)
     first = result
     while first.parent:
         first = first.parent

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import importlib
 import logging
 import os
@@ -25,7 +26,7 @@ from .._context import NO_CALL, context
 from .._state import state as state_keys
 from .._task import tasks as sdk_tasks
 from ..django import _databases
-from . import _beside, _failure, _manifest, _models, _patch, _retry, _shortcuts, _signals, _sleep
+from . import _beside, _children, _failure, _manifest, _models, _patch, _retry, _shortcuts, _signals, _sleep
 from ._plan import ERRBACK, GROUP
 from ._preload import preload
 
@@ -44,6 +45,7 @@ class Attempt:
         self.last: tuple[str, Any] | None = None
         """The state and the result that the task has set itself. They stay if it raises Ignore."""
         self.next: _retry.Retry | None = None
+        self.progress: dict[str, Any] = {}
 
     def is_retry(self, options: dict[str, Any]) -> bool:
         return bool(options.get("retries")) and options.get("task_id") == self.id
@@ -88,7 +90,11 @@ class Backend(BaseBackend):  # type: ignore[misc]
         elif state == states.SUCCESS:
             attempt.result = _shortcuts.encode(self.prepare_value(result))
         elif state != states.STARTED:
-            _ask(_host.PROGRESS, _progress(state, result))
+            attempt.progress = _progress(state, result)
+            _ask(_host.PROGRESS, attempt.progress)
+        if state in states.READY_STATES and (children := getattr(request, "children", None)):
+            with contextlib.suppress(_errors.SoftTimeout):  # the task has ended, and keeps its result
+                _host.ask(_host.PROGRESS, _children.report(children, attempt.progress))
         return result
 
     def _save_group(self, group_id: str, result: Any) -> Any:

@@ -46,9 +46,8 @@ def module(app: Any, task: str) -> str:
         return name
     known: dict[str, str] = app.__dict__.setdefault("windrow_modules", {})
     if task not in known:
-        with contextlib.suppress(
-            _client.APIError, OperationalError
-        ):  # no server answers, or the token cannot list modules
+        # No server may answer, and the token may be unable to list modules.
+        with contextlib.suppress(_client.APIError, OperationalError):
             known.update(modules(app, patience=0))
     name = known.get(task) or (app.main or "").partition(".")[0]
     if not name or name == "__main__":

@@ -75,9 +75,36 @@ class Calls(unittest.TestCase):
         self.assertIn(("PROGRESS", {"current": 1}), seen)
         self.assertEqual(seen[-1], ("SUCCESS", None))
 
-    def test_children_are_not_left_out_silently(self):
-        with self.assertRaisesRegex(NotImplementedError, "return their ids"):
-            list(tasks.starts_another.delay().collect())
+    def collected(self, result):
+        return [value for _, value in result.collect(intermediate=True, timeout=60, propagate=False)]
+
+    def test_children_are_the_tasks_that_a_task_has_started(self):
+        for call, want in [
+            (tasks.add.s(1, 2), [3]),
+            (tasks.starts.s([tasks.add.s(1, 2), tasks.add.s(2, 2)]), [None, 3, 4]),
+            (tasks.starts.s([tasks.starts.s([tasks.add.s(1, 2)])]), [None, None, 3]),
+            (tasks.starts.s([tasks.add.s(1, 2) | tasks.add.s(3)]), [None, 3, 6]),
+            (tasks.starts.s([group(tasks.add.s(1, 2), tasks.add.s(2, 2))]), [None, [3, 4], 3, 4]),
+            (tasks.starts.s([tasks.add.s(1, 2).set(add_to_parent=False)]), [None]),
+        ]:
+            with self.subTest(call):
+                self.assertEqual(self.collected(app.AsyncResult(call.delay().id)), want)
+
+    def test_many_children_are_compressed(self):
+        result = tasks.starts.delay([group(tasks.add.s(n, 0) for n in range(200))])
+        get(result)
+        self.assertEqual(get(result.children[0]), list(range(200)))
+
+    def test_failed_task_has_children(self):
+        failure, child = self.collected(tasks.starts.delay([tasks.add.s(1, 2)], fails=True))
+        self.assertEqual((type(failure), child), (tasks.NoStock, 3))
+
+    def test_callbacks_and_next_steps_are_children(self):
+        self.assertEqual(self.collected(tasks.add.apply_async((2, 2), link=tasks.add.s(16))), [4, 20])
+        last = chain(tasks.add.s(1, 2), tasks.add.s(3), tasks.add.s(4)).delay()
+        self.assertEqual(self.collected(last.parent.parent), [3, 6, 10])
+        self.assertEqual(len(last.parent.parent.graph), 3)
+        self.assertEqual(len(self.collected(tasks.order.apply_async(("tea", 1), link=tasks.add.s(1)))), 1)
 
     def test_chosen_ids(self):
         self.assertEqual(tasks.add.apply_async((1, 2), task_id="sum-of 1 and 2").id, "sum-of 1 and 2")

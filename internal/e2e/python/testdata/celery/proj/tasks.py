@@ -2,7 +2,7 @@ import datetime
 import decimal
 import time
 
-from celery import Task, shared_task, signals
+from celery import Task, shared_task, signals, signature
 from celery.exceptions import Reject
 from pydantic import BaseModel
 from windrow import state
@@ -183,3 +183,11 @@ def again(self, n):
 @shared_task(name="send_email")
 def send_letter(to):
     return f"Dear {to}"
+
+
+@shared_task
+def starts(canvases, fails=False):
+    for canvas in canvases:
+        signature(canvas).apply_async()
+    if fails:
+        raise NoStock("tea", 1)
