@@ -86,8 +86,8 @@ type archiveParts struct {
 	digest        string // of packages
 }
 
-// splitArchive returns the parts of an archive, or nil if it has few packages. The files are in
-// the folder tmp.
+// splitArchive returns the parts of an archive, or nil if it has few packages or imports none. The
+// files are in the folder tmp.
 func splitArchive(archive *os.File, tmp string) (*archiveParts, error) {
 	z, err := gzip.NewReader(archive)
 	if err != nil {
@@ -110,7 +110,7 @@ func splitArchive(archive *os.File, tmp string) (*archiveParts, error) {
 		_, seek := f.Seek(0, io.SeekStart)
 		err = errors.Join(err, seek)
 	}
-	if err != nil || w.size < leastPackages {
+	if err != nil || w.size < leastPackages || len(w.names) == 0 {
 		return nil, errors.Join(err, s.packages.Close(), s.own.Close())
 	}
 	return s, nil
