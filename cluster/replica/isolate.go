@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -99,8 +100,8 @@ func (x *isolatedEntries) widen(l logEntry, blame func(*state.Isolation) bool, n
 	defer x.mu.Unlock()
 	i := slices.IndexFunc(x.list, func(e *IsolatedEntry) bool { return e.Index == l.index && bytes.Equal(e.Entry, l.data) })
 	if i < 0 {
-		i = len(x.list)
-		x.list = append(x.list, &IsolatedEntry{Index: l.index, Term: l.term, Found: time.Now().UTC(), Entry: bytes.Clone(l.data)})
+		i = sort.Search(len(x.list), func(i int) bool { return x.list[i].Index > l.index })
+		x.list = slices.Insert(x.list, i, &IsolatedEntry{Index: l.index, Term: l.term, Found: time.Now().UTC(), Entry: bytes.Clone(l.data)})
 	}
 	e := x.list[i]
 	if !blame(&e.Isolation) {
@@ -110,8 +111,7 @@ func (x *isolatedEntries) widen(l logEntry, blame func(*state.Isolation) bool, n
 	return e, true
 }
 
-// save durably writes the file of an entry. It deletes the oldest file if there
-// are too many.
+// save durably writes the file of an entry.
 func (x *isolatedEntries) save(e *IsolatedEntry) error {
 	if x.dir == "" {
 		return nil
@@ -130,12 +130,21 @@ func (x *isolatedEntries) save(e *IsolatedEntry) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	e.File = name
-	if len(x.list) <= maxIsolatedFiles {
-		return nil
+	return nil
+}
+
+// trim deletes the oldest entries if there are too many. Those after the newest
+// checkpoint stay, because each rebuild applies them again.
+func (x *isolatedEntries) trim(checkpoint uint64) (err error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for len(x.list) > maxIsolatedFiles && x.list[0].Index <= checkpoint {
+		if file := x.list[0].File; file != "" {
+			err = errors.Join(err, os.Remove(file))
+		}
+		x.list = slices.Delete(x.list, 0, 1)
 	}
-	oldest := x.list[0]
-	x.list = slices.Delete(x.list, 0, 1)
-	return os.Remove(oldest.File)
+	return err
 }
 
 // writeFile replaces a file atomically: a crash leaves either the old or the

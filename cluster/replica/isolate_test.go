@@ -215,6 +215,36 @@ func TestCheckpoint_panicIsPutDownToItsEntry(t *testing.T) {
 	}
 }
 
+func TestCheckpoint_panicKeepsTheOtherCommands(t *testing.T) {
+	s := newServer(t)
+	s.entry(mod)
+	s.entry(call(queue.ID{1}, "default"), call(queue.ID{2}, tooLong), call(queue.ID{3}, "default"), call(queue.ID{4}, tooLong))
+	if err := s.Checkpoint(t.Context()); !errors.Is(err, store.ErrCut) {
+		t.Fatalf("checkpoint: %v", err)
+	}
+	s.entry(variable("a"))
+	for range 2 {
+		for id, want := range map[queue.ID]bool{{1}: true, {2}: false, {3}: true, {4}: false} {
+			if _, ok, err := s.TaskState("default", id); ok != want || err != nil {
+				t.Errorf("task %v: %v %v", id, ok, err)
+			}
+		}
+		s.crash()
+	}
+}
+
+func TestApply_survivesMorePanicsThanItHasFiles(t *testing.T) {
+	s := newServer(t)
+	for range maxIsolatedFiles + 5 {
+		s.entry(variable(tooLong))
+	}
+	s.records()
+	s.entry(variable(tooLong))
+	if files, _ := os.ReadDir(filepath.Join(s.dir, "isolated")); len(files) != maxIsolatedFiles+1 || len(s.Machine().Isolated()) != maxIsolatedFiles+6 {
+		t.Errorf("%d files for %d entries", len(files), len(s.Machine().Isolated()))
+	}
+}
+
 // TestApply_newerCommandStops checks that the server stops. If it ignored the
 // command, its state would differ.
 func TestApply_newerCommandStops(t *testing.T) {

@@ -76,6 +76,9 @@ func (r *Replica) rebuild(g *generation, index, term uint64, entry []byte, first
 	if r.log == nil {
 		return out, false, fmt.Errorf("%s\n%s", first.Text, first.Stack)
 	}
+	if err := r.isolated.trim(g.store.DurableIndex()); err != nil {
+		r.opt.Logger.Warn("failed to delete the file of an isolated log entry", "err", err)
+	}
 	b := g.machine.Rebuild()
 	defer b.End()
 	for {

@@ -18,7 +18,12 @@ type Isolation struct {
 	Tasks    []queue.ID `json:"tasks,omitempty"`    // tasks whose timer is removed
 	Runs     []queue.ID `json:"runs,omitempty"`     // runs that lose their timeout and deadline
 	All      bool       `json:"all,omitempty"`      // leave out all commands
-	Settle   bool       `json:"settle,omitempty"`   // leave out all timers and jobs, in this entry only
+	Settle   bool       `json:"settle,omitempty"`   // leave out all timers, jobs and assignments, in this entry only
+	Jobs     bool       `json:"jobs,omitempty"`     // leave out all jobs for the time of stalledRest
+
+	// searching makes a rebuild write records after each command, to find the one
+	// whose record cannot be written.
+	searching bool
 }
 
 // currentStep records what Apply is doing, so that a panic can be attributed to
@@ -36,7 +41,8 @@ const (
 	partCommand                 // the command at place
 	partTask                    // the timer of a task
 	partRun                     // the timer of a run
-	partSettle                  // another timer, a job or an assignment
+	partSettle                  // another timer or an assignment
+	partJobs                    // a job
 	partCut                     // writing records
 )
 
@@ -51,14 +57,20 @@ func (x *Isolation) run(id queue.ID) bool { return x != nil && slices.Contains(x
 // add extends the isolation by the step that panicked. It returns false if
 // nothing is left to isolate.
 func (x *Isolation) add(h currentStep) bool {
+	searched := x.searching
+	x.searching = false
 	switch {
+	case h.kind == partCut && !searched && !x.All:
+		x.searching = true
 	case h.kind == partCommand && !x.command(h.place):
 		x.Commands = append(x.Commands, h.place)
 	case h.kind == partTask && !x.timer(h.id):
 		x.Tasks = append(x.Tasks, h.id)
 	case h.kind == partRun && !x.run(h.id):
 		x.Runs = append(x.Runs, h.id)
-	case h.kind == partSettle && !x.Settle:
+	case h.kind == partJobs && !x.Jobs:
+		x.Jobs = true
+	case (h.kind == partSettle || h.kind == partCut) && !x.Settle:
 		x.Settle = true
 	case !x.All:
 		x.All = true
@@ -81,13 +93,13 @@ type IsolatedEntry struct {
 const maxIsolated = 1000
 
 // stalledRest is the time in nanoseconds for which the machine requests no
-// further entry after it has left out an entry's timers and jobs. The next
-// entry would probably panic again.
+// further entry for the timers or jobs that it has left out. The next entry
+// would probably panic again.
 const stalledRest = 10e9
 
 // isolate records the isolation of an entry.
 func (m *Machine) isolate(index uint64, skip *Isolation) {
-	if skip == nil {
+	if skip == nil || len(skip.Commands)+len(skip.Tasks)+len(skip.Runs) == 0 && !skip.All && !skip.Settle && !skip.Jobs {
 		return
 	}
 	e := IsolatedEntry{Index: index, At: m.now, Isolation: *skip}
@@ -108,6 +120,20 @@ func (m *Machine) Isolated() []IsolatedEntry {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return slices.Clone(m.isolated)
+}
+
+// jobsRest reports whether jobs are left out now, and until when. Timers and
+// assignments go on meanwhile.
+func (m *Machine) jobsRest() (until int64, rest bool) {
+	for _, e := range slices.Backward(m.isolated) {
+		if until = satAdd(e.At, stalledRest); until <= m.now {
+			break
+		}
+		if e.Jobs {
+			return until, true
+		}
+	}
+	return 0, false
 }
 
 func (m *Machine) alarmIsolated(run queue.ID) bool {
@@ -137,6 +163,9 @@ func (e *IsolatedEntry) record() []byte {
 			w.ID(id)
 		}
 	}
+	if e.Jobs {
+		w.Bool(true)
+	}
 	return w.Done()
 }
 
@@ -156,6 +185,7 @@ func (m *Machine) loadIsolated(key, v []byte) error {
 			*ids = append(*ids, r.ID())
 		}
 	}
+	e.Jobs = r.More() && r.Bool()
 	m.isolated = append(m.isolated, e)
 	return r.Err("isolated entry")
 }

@@ -134,3 +134,38 @@ func TestIsolation_sameOnAllServers(t *testing.T) {
 	}
 	t.Logf("%d entries isolated", isolated)
 }
+
+// brokenJob panics each time it runs.
+type brokenJob struct{}
+
+func (brokenJob) step(*Machine) bool { panic("broken") }
+func (brokenJob) place() uint64      { return 0 }
+
+func TestIsolation_tasksRunBesideABrokenJob(t *testing.T) {
+	r := newRig(t)
+	r.worker("w", 10)
+	r.m.work.add(brokenJob{})
+	if _, ok := attempt(func() Applied { return r.entry(&command.Continue{}) }); ok {
+		t.Fatal("the job did not run")
+	}
+	skip, b := &Isolation{}, r.m.Rebuild()
+	b.Blame(skip)
+	b.Apply(r.index, entryOf(r.now, &command.Continue{}), skip)
+	b.End()
+
+	if a := r.submit(1, nil); len(a.Effects.Assigned) != 1 {
+		t.Errorf("isolated %+v, assigned %+v", skip, a.Effects.Assigned)
+	}
+	if due, _ := r.m.Due(); due != r.now+stalledRest {
+		t.Errorf("the job is tried again after %d ns", due-r.now)
+	}
+	r.reload()
+	if _, rest := r.m.jobsRest(); !rest {
+		t.Error("a restarted server would run the job")
+	}
+	r.now += stalledRest
+	r.do(&command.Continue{})
+	if _, rest := r.m.jobsRest(); rest {
+		t.Error("jobs are never tried again")
+	}
+}

@@ -204,6 +204,9 @@ func (m *Machine) apply(index uint64, batch *command.Batch, skip *Isolation) App
 			continue
 		}
 		out.Results = append(out.Results, m.do(c))
+		if skip != nil && skip.searching {
+			m.cut()
+		}
 	}
 	m.current = currentStep{kind: partSettle}
 	if !m.stalled {
@@ -239,7 +242,8 @@ func (m *Machine) settle(skip *Isolation) {
 		m.matching.Prune(m.now)
 	}
 	m.enqueueWebhookEvents()
-	m.more = m.more || len(m.due) > 0 || m.matching.WakesDue()
+	_, rest := m.jobsRest()
+	m.more = m.more || len(m.due) > 0 && !rest || m.matching.WakesDue()
 }
 
 // settleFairly assigns tasks, then works on the backlog. Each has its own
@@ -265,10 +269,15 @@ func (m *Machine) settleFairly(skip *Isolation) (spent bool) {
 // entries have left.
 func (m *Machine) runBacklog(skip *Isolation) {
 	m.runTimers(skip)
+	if _, rest := m.jobsRest(); rest {
+		return
+	}
+	m.current = currentStep{kind: partJobs}
 	for m.runWork(); len(m.due)+m.ended.Len() > 0 && m.budget > 0; m.runWork() { // a run that ends can let another one start
 		m.startQueuedRuns()
 		m.runPasts()
 	}
+	m.current = currentStep{kind: partSettle}
 }
 
 func (m *Machine) do(c command.Command) command.Result {
@@ -414,8 +423,12 @@ func (m *Machine) Due() (due int64, ok bool) {
 	if m.stalled { // the next entry would fail again
 		return satAdd(m.now, stalledRest), true
 	}
-	if m.work.pending() || m.more {
+	until, rest := m.jobsRest()
+	if m.work.pending() && !rest || m.more {
 		return 0, true
 	}
-	return m.timers.next()
+	if due, ok = m.timers.next(); rest && (!ok || until < due) {
+		return until, true
+	}
+	return due, ok
 }

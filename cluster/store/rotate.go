@@ -11,8 +11,11 @@ import "time"
 func (s *Store) publish(change func(*generation)) (first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.rewound {
+	was := s.open.opened.IsZero() || s.rewound
+	if s.rewound { // the window goes on, so that frequent rebuilds cannot prevent checkpoints
+		opened := s.open.opened
 		s.open, s.rewound = newGeneration(len(s.pending)), false
+		s.open.opened = opened
 	}
 	g := s.open
 	for _, r := range s.pending {
@@ -20,7 +23,6 @@ func (s *Store) publish(change func(*generation)) (first bool) {
 	}
 	g.expiries = append(g.expiries, s.expiring...)
 	g.bytes += len(s.expiring) * recordCost
-	was := g.opened.IsZero()
 	if change != nil {
 		change(g)
 	}
