@@ -500,3 +500,29 @@ func TestConnections_silentClientsGiveWay(t *testing.T) {
 		t.Errorf("%d connections are open, %d were closed", open, closed)
 	}
 }
+
+func TestConnections_strangersWithUnfinishedRequestsGiveWay(t *testing.T) {
+	guard, _, err := auth.Load(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, begin := range map[string]string{
+		"one byte":    "P",
+		"large body":  "POST /v1/tasks HTTP/1.1\r\nHost: a\r\nContent-Length: 2000000\r\n\r\n",
+		"chunks":      "POST /v1/tasks HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n",
+		"public path": "POST /v1/signin HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := start(t, func(c *Config) { c.Auth, c.Limits.Connections = guard, 20 })
+			for range 200 {
+				c, err := net.Dial("tcp", strings.TrimPrefix(b.url, "http://"))
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer c.Close()
+				_, _ = io.WriteString(c, begin) // the server may have closed it
+			}
+			b.raw("GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n").ok(200, nil)
+		})
+	}
+}

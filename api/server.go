@@ -156,12 +156,6 @@ func (s *Server) harden(h *fasthttp.Server) {
 	}
 	h.CloseOnShutdown = true
 	h.ConnState = s.follow
-	h.HeaderReceived = func(head *fasthttp.RequestHeader) fasthttp.RequestConfig {
-		if n := head.ContentLength(); n > 1<<20 || n == -1 {
-			return fasthttp.RequestConfig{ReadTimeout: s.cfg.Timeouts.Body}
-		}
-		return fasthttp.RequestConfig{}
-	}
 	h.ExpectHandler = func(c *fasthttp.RequestCtx) int {
 		if c.Request.Header.ContentLength() <= h.MaxRequestBodySize {
 			return fasthttp.StatusContinue
@@ -180,8 +174,8 @@ func (s *Server) follow(c net.Conn, state fasthttp.ConnState) {
 	switch state {
 	case fasthttp.StateNew:
 		s.conns.Opened(c)
-	case fasthttp.StateActive:
-		s.conns.Busy(c)
+	case fasthttp.StateActive: // it becomes busy when enter admits the request
+		s.conns.Receives(c)
 	case fasthttp.StateIdle:
 		s.conns.Waits(c)
 	case fasthttp.StateHijacked, fasthttp.StateClosed:
@@ -290,6 +284,9 @@ func (s *Server) enter(c *fiber.Ctx) (err error) {
 			return s.refuseToken(c, err)
 		}
 		endpoint.SetAccess(c, access)
+	}
+	if !open[c.Path()] { // otherwise strangers could keep all connections
+		s.conns.Busy(c.Context().Conn())
 	}
 	if err := c.Next(); err != nil {
 		endpoint.Drain(c)

@@ -54,7 +54,7 @@ func (n *node) openProxy(ctx context.Context) error {
 		ln = tls.NewListener(ln, tlsConfig)
 	}
 	proxy := &workernode.Proxy{Servers: n.servers, Log: n.log, Scheme: scheme, Local: loopback(n.cfg.HTTPAddr), Insecure: n.cfg.Insecure}
-	srv := &http.Server{Handler: proxy.Forward(transport), ConnState: followConns(), ReadHeaderTimeout: 15 * time.Second, IdleTimeout: 2 * time.Minute}
+	srv := workernode.NewHTTPServer(proxy.Forward(transport), connlimit.Share(connlimit.OpenFiles())/2) // each needs a second one to a server
 	n.run(func() {
 		if err := srv.Serve(ln); err != http.ErrServerClosed {
 			n.fail(err)
@@ -67,24 +67,6 @@ func (n *node) openProxy(ctx context.Context) error {
 	})
 	n.log.Info("ready", "http", scheme+"://"+ln.Addr().String(), "node", n.folder.NodeID(), "role", n.cfg.Role)
 	return nil
-}
-
-// followConns limits the connections of a worker's HTTP port.
-func followConns() func(net.Conn, http.ConnState) {
-	most := connlimit.Share(connlimit.OpenFiles()) / 2 // each needs a second one to a server
-	conns := connlimit.New(most, max(most/2, 1))
-	return func(c net.Conn, state http.ConnState) {
-		switch state {
-		case http.StateNew:
-			conns.Opened(c)
-		case http.StateActive:
-			conns.Busy(c)
-		case http.StateIdle:
-			conns.Waits(c)
-		case http.StateHijacked, http.StateClosed:
-			conns.Closed(c)
-		}
-	}
 }
 
 // transport returns the transport for HTTP requests to servers. It reads --tls-ca for each

@@ -85,8 +85,20 @@ func (l *Limiter) closeOldest(waiting *list.List, instead *entry) {
 func (l *Limiter) Waits(conn net.Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if e := l.conns[conn]; e != nil && e.all == nil {
+	if e := l.conns[conn]; e != nil {
+		l.work(e)
 		l.wait(e)
+	}
+}
+
+// Receives notes that a request begins. The connection can still be closed, but after
+// all other idle ones. So a client cannot keep it by sending only a part of a request.
+func (l *Limiter) Receives(conn net.Conn) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if e := l.conns[conn]; e != nil && e.all != nil {
+		l.waiting.MoveToBack(e.all)
+		e.of.waiting.MoveToBack(e.own)
 	}
 }
 

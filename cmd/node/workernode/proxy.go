@@ -3,7 +3,6 @@ package workernode
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"log/slog"
 	"net/http"
@@ -13,7 +12,6 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -54,7 +52,6 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(w, err)
 		return
 	}
-	limitBody(w, r, bodyTime(r))
 	p.rest.ServeHTTP(w, r)
 }
 
@@ -129,45 +126,4 @@ func refuse(w http.ResponseWriter, err error) {
 	}
 	w.WriteHeader(p.Status)
 	_, _ = w.Write(body)
-}
-
-// Time limits for receiving a body, as on a server.
-const (
-	smallBody     = 64 << 10
-	smallBodyTime = 15 * time.Second
-	largeBodyTime = 10 * time.Minute
-)
-
-func bodyTime(r *http.Request) time.Duration {
-	if r.ContentLength >= 0 && r.ContentLength <= smallBody {
-		return smallBodyTime
-	}
-	return largeBodyTime
-}
-
-// limitBody limits the time for receiving the body. The response can take longer.
-func limitBody(w http.ResponseWriter, r *http.Request, limit time.Duration) {
-	if r.Body == nil || r.Body == http.NoBody {
-		return
-	}
-	c := http.NewResponseController(w)
-	if c.SetReadDeadline(time.Now().Add(limit)) != nil {
-		return // the connection is closed
-	}
-	r.Body = &timedBody{ReadCloser: r.Body, control: c}
-}
-
-// timedBody removes the time limit after the whole body has arrived.
-type timedBody struct {
-	io.ReadCloser
-	control *http.ResponseController
-}
-
-// Read implements io.Reader.
-func (b *timedBody) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	if errors.Is(err, io.EOF) {
-		_ = b.control.SetReadDeadline(time.Time{})
-	}
-	return n, err
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -99,7 +100,7 @@ func TestProxy_refusesWithoutTokens(t *testing.T) {
 func TestProxy_slowBodies(t *testing.T) {
 	got := make(chan error, 1)
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		limitBody(w, r, 50*time.Millisecond)
+		limitBody(w, r, 50*time.Millisecond, func() {})
 		_, err := io.ReadAll(r.Body)
 		got <- err
 	}))
@@ -118,4 +119,33 @@ func TestProxy_slowBodies(t *testing.T) {
 	if err := <-got; err == nil {
 		t.Error("a body that never ends was waited for")
 	}
+}
+
+func TestHTTPServer_unfinishedRequestsGiveWay(t *testing.T) {
+	began := make(chan struct{})
+	srv := httptest.NewUnstartedServer(nil)
+	srv.Config = NewHTTPServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost {
+			began <- struct{}{}
+			_, _ = io.Copy(io.Discard, r.Body)
+		}
+	}), 4)
+	srv.Start()
+	defer srv.Close()
+	for range 2 { // all that one client can have
+		c, err := net.Dial("tcp", srv.Listener.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		if _, err := io.WriteString(c, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2000000\r\n\r\n"); err != nil {
+			t.Fatal(err)
+		}
+		<-began
+	}
+	resp, err := srv.Client().Get(srv.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = resp.Body.Close()
 }
