@@ -28,8 +28,8 @@ func (c clusterCalls) asset(ctx context.Context, task queue.ID, fence queue.Fenc
 	if _, err := c.n.Sync(ctx, fence.Index, api.Linearizable); err != nil {
 		return workflow.AssetName{}, capability.ErrUnavailable
 	}
-	t, ok := c.n.replica.Machine().Task(task)
-	if !ok || t.Fence != fence {
+	t, ok := c.attempt(task, fence)
+	if !ok {
 		return workflow.AssetName{}, errNotCurrent
 	}
 	return workflow.AssetName{Namespace: t.Spec.Namespace, Name: name}, nil
@@ -41,18 +41,8 @@ func (c clusterCalls) EmitAsset(ctx context.Context, task queue.ID, fence queue.
 	if err != nil {
 		return err
 	}
-	r, _, err := c.n.Propose(ctx, &command.RecordAssetEvent{Namespace: of.Namespace, Name: of.Name, Extra: extra,
+	return c.propose(ctx, task, "asset event", &command.RecordAssetEvent{Namespace: of.Namespace, Name: of.Name, Extra: extra,
 		Idem: &command.Idempotency{Route: "emit", Key: id, Brief: true}})
-	switch {
-	case errors.Is(err, command.ErrNoLeader), errors.Is(err, command.ErrUnknownOutcome):
-		return capability.ErrUnavailable
-	case err != nil:
-		c.n.log.Error("the asset event cannot be stored", "task", task, "err", err)
-		return errors.New("the asset event cannot be stored")
-	case r.Code != command.OK:
-		return errors.New(r.Detail)
-	}
-	return nil
 }
 
 // AssetEvents implements capability.Cluster.

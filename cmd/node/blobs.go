@@ -98,7 +98,7 @@ func (n *node) blobSize(digest string) (int64, error) {
 
 // Put implements modules.Blobs.
 func (n *node) Put(ctx context.Context, body io.Reader, want string) (string, int64, error) {
-	if err := n.checkSpaceForData(); err != nil {
+	if err := n.checkSpaceForUpload(ctx); err != nil {
 		return "", 0, err
 	}
 	return n.blobs.Put(ctx, body, want)
@@ -111,7 +111,7 @@ func (n *node) Open(ctx context.Context, digest string) (io.ReadCloser, int64, e
 
 // Accept implements modules.Node.
 func (n *node) Accept(ctx context.Context, namespace, name string, body io.Reader) (wire.Module, error) {
-	if err := n.checkSpaceForData(); err != nil {
+	if err := n.checkSpaceForUpload(ctx); err != nil {
 		return wire.Module{}, err
 	}
 	r := upload.Receiver{Blobs: n.blobs, Host: n.host, Limits: n.cfg.moduleLimits()}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -74,7 +75,7 @@ func (n *node) LowDisk() string { return n.disk.full() }
 // checkDiskSpace refuses commands with new work or data while this node's disk is low.
 // Commands that finish work are accepted.
 func (n *node) checkDiskSpace(c command.Command) command.Result {
-	if !command.IsNewWork(c) {
+	if !command.IsNewWork(c) || isOfAttempt(c) {
 		return command.Result{}
 	}
 	if why := n.disk.full(); why != "" {
@@ -83,12 +84,52 @@ func (n *node) checkDiskSpace(c command.Command) command.Result {
 	return command.Result{}
 }
 
-// checkSpaceForData checks the disk space for uploads outside of the log.
-func (n *node) checkSpaceForData() error {
-	if why := n.disk.full(); why != "" {
-		return &api.Error{Code: wire.CodeDiskFull, Detail: "nothing was stored: " + why}
+// isOfAttempt reports whether a command stores data that a running task needs to finish.
+func isOfAttempt(c command.Command) bool {
+	switch c := c.(type) {
+	case *command.SaveTaskCheckpoint:
+		return true
+	case *command.ChangeState:
+		return !c.ID.IsZero()
 	}
-	return nil
+	return false
+}
+
+// checkSpaceForData checks this node's disk space for files outside of the log.
+func (n *node) checkSpaceForData() error { return refuseData(n.disk.full()) }
+
+func refuseData(why string) error {
+	if why == "" {
+		return nil
+	}
+	return &api.Error{Code: wire.CodeDiskFull, Detail: "nothing was stored: " + why}
+}
+
+// callLowDisk asks a server why it refuses new work. The answer is empty if it does not.
+const callLowDisk = "node.lowdisk"
+
+// checkSpaceForUpload checks the disk space of this server and of the leader, which
+// receives a copy. A leader that does not answer in time counts as having space.
+func (n *node) checkSpaceForUpload(ctx context.Context) error {
+	if err := n.checkSpaceForData(); err != nil {
+		return err
+	}
+	c := n.voting.Load()
+	if c == nil { // the node is starting
+		return nil
+	}
+	l, _ := c.Leadership()
+	if l.Self || l.ID == "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	why, _ := n.net.Call(ctx, l.Addr, callLowDisk, nil)
+	return refuseData(string(why))
+}
+
+func (n *node) answerLowDisk(context.Context, []byte) ([]byte, error) {
+	return []byte(n.disk.full()), nil
 }
 
 // checkSpaceToLead checks the disk space for commands of the leader. Parts of accepted

@@ -63,6 +63,22 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+func TestCheckDiskSpace_letsRunningTasksStoreData(t *testing.T) {
+	set := []queue.StateChange{{Key: "a"}}
+	for name, tc := range map[string]struct {
+		cmd  command.Command
+		code command.Code
+	}{
+		"a task's checkpoint": {&command.SaveTaskCheckpoint{ID: queue.ID{1}}, command.OK},
+		"a task's state":      {&command.ChangeState{ID: queue.ID{1}, Changes: set}, command.OK},
+		"a user's state":      {&command.ChangeState{Changes: set}, wire.CodeDiskFull},
+	} {
+		if r := checking(t, true).checkDiskSpace(tc.cmd); r.Code != tc.code {
+			t.Errorf("%s: %+v", name, r)
+		}
+	}
+}
+
 // While the disk is low, the leader refuses all of its own new work in a call.
 // No tick and no run of a backfill counts as done.
 func TestRoomToLead_leavesRunsForLater(t *testing.T) {

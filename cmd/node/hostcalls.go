@@ -16,6 +16,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/worker"
 	"github.com/windrow-dev/windrow/sdk/abi"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // callHostCall forwards a host call from a worker node to a server.
@@ -105,19 +106,37 @@ type clusterCalls struct{ n *node }
 // errNotCurrent refuses an attempt that was given up.
 var errNotCurrent = errors.New("this attempt no longer has the task")
 
-// SaveCheckpoint implements capability.Cluster.
-func (c clusterCalls) SaveCheckpoint(ctx context.Context, task queue.ID, fence queue.Fence, value []byte) error {
-	r, _, err := c.n.Propose(ctx, &command.SaveTaskCheckpoint{ID: task, Fence: fence, Value: value})
+// attempt returns a task if the fence is that of its current attempt. A task that
+// waits has the zero fence, which any worker could name.
+func (c clusterCalls) attempt(task queue.ID, fence queue.Fence) (queue.View, bool) {
+	t, ok := c.n.replica.Machine().Task(task)
+	return t, ok && !fence.IsZero() && t.Fence == fence
+}
+
+// propose executes a command of an attempt. The call waits while the cluster has no leader
+// or too little disk space, as a broker blocks its publishers.
+func (c clusterCalls) propose(ctx context.Context, task queue.ID, what string, cmd command.Command) error {
+	r, _, err := c.n.Propose(ctx, cmd)
+	_, changesState := cmd.(*command.ChangeState)
 	switch {
 	case errors.Is(err, command.ErrNoLeader), errors.Is(err, command.ErrUnknownOutcome):
 		return capability.ErrUnavailable
 	case err != nil:
-		c.n.log.Error("the task checkpoint cannot be stored", "task", task, "err", err)
-		return errors.New("the task checkpoint cannot be stored")
+		c.n.log.Error("a command of a task cannot be stored", "task", task, "what", what, "err", err)
+		return fmt.Errorf("the %s cannot be stored", what)
+	case r.Code == wire.CodeDiskFull:
+		return fmt.Errorf("%w: %s", capability.ErrUnavailable, r.Detail)
+	case r.Code == command.CodeConflict && changesState:
+		return fmt.Errorf("%w: %s", capability.ErrConflict, r.Detail)
 	case r.Code != command.OK:
 		return errors.New(r.Detail)
 	}
 	return nil
+}
+
+// SaveCheckpoint implements capability.Cluster.
+func (c clusterCalls) SaveCheckpoint(ctx context.Context, task queue.ID, fence queue.Fence, value []byte) error {
+	return c.propose(ctx, task, "task checkpoint", &command.SaveTaskCheckpoint{ID: task, Fence: fence, Value: value})
 }
 
 // Checkpoint implements capability.Cluster.
@@ -142,8 +161,8 @@ func (c clusterCalls) StateEntry(ctx context.Context, task queue.ID, fence queue
 	if _, err := c.n.Sync(ctx, fence.Index, api.Linearizable); err != nil {
 		return nil, 0, capability.ErrUnavailable
 	}
-	t, ok := c.n.replica.Machine().Task(task)
-	if !ok || t.Fence != fence {
+	t, ok := c.attempt(task, fence)
+	if !ok {
 		return nil, 0, errNotCurrent
 	}
 	name := ""
@@ -160,20 +179,11 @@ func (c clusterCalls) StateEntry(ctx context.Context, task queue.ID, fence queue
 
 // ChangeState implements capability.Cluster.
 func (c clusterCalls) ChangeState(ctx context.Context, task queue.ID, fence queue.Fence, id string, changes []queue.StateChange) error {
-	r, _, err := c.n.Propose(ctx, &command.ChangeState{ID: task, Fence: fence, Changes: changes,
-		Idem: &command.Idempotency{Route: "commit", Key: id, Brief: true}})
-	switch {
-	case errors.Is(err, command.ErrNoLeader), errors.Is(err, command.ErrUnknownOutcome):
-		return capability.ErrUnavailable
-	case err != nil:
-		c.n.log.Error("the state cannot be changed", "task", task, "err", err)
-		return errors.New("the state cannot be changed")
-	case r.Code == command.CodeConflict:
-		return fmt.Errorf("%w: %s", capability.ErrConflict, r.Detail)
-	case r.Code != command.OK:
-		return errors.New(r.Detail)
+	if task.IsZero() { // the command would count as one of the API
+		return errNotCurrent
 	}
-	return nil
+	return c.propose(ctx, task, "state", &command.ChangeState{ID: task, Fence: fence, Changes: changes,
+		Idem: &command.Idempotency{Route: "commit", Key: id, Brief: true}})
 }
 
 // DescribeConnection implements capability.Cluster.
@@ -208,8 +218,8 @@ func (c clusterCalls) user(ctx context.Context, task queue.ID, fence queue.Fence
 	if _, err := c.n.Sync(ctx, fence.Index, api.Stale); err != nil {
 		return nil, capability.ErrUnavailable
 	}
-	t, ok := c.n.replica.Machine().Task(task)
-	if !ok || t.Fence != fence {
+	t, ok := c.attempt(task, fence)
+	if !ok {
 		return nil, errNotCurrent
 	}
 	if t.Spec.Module != queue.Builtin {

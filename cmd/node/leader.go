@@ -48,6 +48,7 @@ func (n *node) answerPeers(context.Context) error {
 	n.net.Serve(peer.ToWorkers, workernode.CallServers, callHostCall, workerstream.Kind, remote.Kind)
 	n.net.HandleCall(workernode.CallServers, n.answerServers)
 	n.net.HandleCall(callObserved, n.answerObserved)
+	n.net.HandleCall(callLowDisk, n.answerLowDisk)
 	n.net.HandleCall(callRestore, n.answerRestore)
 	n.net.HandleCall(callKeyFile, n.answerKeyFile)
 	n.net.HandleCall(callSecretsKey, n.answerSecretsKey)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/windrow-dev/windrow/api"
@@ -17,8 +16,8 @@ func (c clusterCalls) StartRun(ctx context.Context, task queue.ID, fence queue.F
 	if _, err := c.n.Sync(ctx, fence.Index, api.Stale); err != nil {
 		return capability.ErrUnavailable
 	}
-	t, ok := c.n.replica.Machine().Task(task)
-	if !ok || t.Fence != fence {
+	t, ok := c.attempt(task, fence)
+	if !ok {
 		return errNotCurrent
 	}
 	labels, err := c.n.replica.Labels(task)
@@ -33,15 +32,8 @@ func (c clusterCalls) StartRun(ctx context.Context, task queue.ID, fence queue.F
 		if err != nil {
 			return err
 		}
-		r, _, err := c.n.Propose(ctx, cmd)
-		switch {
-		case errors.Is(err, command.ErrNoLeader), errors.Is(err, command.ErrUnknownOutcome):
-			return capability.ErrUnavailable
-		case err != nil:
-			c.n.log.Error("a task cannot start a run", "task", task, "err", err)
-			return errors.New("the run cannot be stored")
-		case r.Code != command.OK:
-			return errors.New(r.Detail)
+		if err := c.propose(ctx, task, "run", cmd); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -32,7 +32,8 @@ func TestLowDisk_refusesAllNewWork(t *testing.T) {
 		}
 		return a
 	}
-	must(201, "PUT", "/v1/workflows/flow", `{"tasks":{"ask":{"approve":{"subject":"Go on?"}},"say":{"task":"echo.main","after":["ask"]}}}`)
+	must(201, "PUT", "/v1/workflows/flow", `{"tasks":{"ask":{"approve":{"subject":"Go on?"}},"say":{"task":"echo.main","after":["ask"]},"wait":{"signal":{"name":"go"}}}}`)
+	must(201, "PUT", "/v1/workflows/daily", `{"schedule":"@daily","tasks":{"say":{"task":"echo.main"}}}`)
 	var run windrow.Started
 	if err := json.Unmarshal(must(202, "POST", "/v1/workflows/flow/runs", "{}").Body, &run); err != nil {
 		t.Fatal(err)
@@ -81,6 +82,7 @@ func TestLowDisk_refusesAllNewWork(t *testing.T) {
 		return nil
 	})
 	must(200, "POST", "/v1/runs/"+run.ID+"/tasks/ask/answer", `{"approved":true}`)
+	must(200, "POST", "/v1/runs/"+run.ID+"/signals/go", `1`)
 	if r, err := cl.WaitRun(t.Context(), run.ID); err != nil || r.State != "success" {
 		t.Errorf("the run that waited: %+v, %v", r, err)
 	}
@@ -101,7 +103,31 @@ func newWork(run string) [][3]string {
 		{"POST", "/v1/assets/orders/events", `{}`},
 		{"PUT", "/v1/workflows/other", `{"tasks":{"say":{"task":"echo.main"}}}`},
 		{"PUT", "/v1/schedules/other", `{"every":"1h","task":"echo.main"}`},
+		{"POST", "/v1/workflows/daily/backfill", `{"start":"2026-01-01","end":"2026-01-04"}`},
+		{"POST", "/v1/schedules/often/trigger", ``},
+		{"POST", "/v1/runs/" + run + "/clear", `{}`},
+		{"POST", "/v1/runs/" + run + "/signals/go", `1`},
+		{"PUT", "/v1/state/other", `{"value":1}`},
 		{"PUT", "/v1/variables/other", `{"value":1}`},
 		{"PUT", "/v1/webhooks/other", `{"url":"task:echo.main","events":["task.failure"]}`},
 	}
+}
+
+func TestLowDisk_ofTheLeaderRefusesUploadsToOthers(t *testing.T) {
+	t.Parallel()
+	d := testnode.NewDisk(t, 1100)
+	low, other := d.Node(), testnode.New(t)
+	c := testnode.Of(t, low, other)
+	c.Found("--role", "server")
+	if c.Leader() != low {
+		c.HandOver()
+	}
+	d.Fill(400 << 20)
+	testnode.Poll(t, "the other server to refuse an upload", func() error {
+		a := other.Do("PUT", "/v1/blobs/sha256:"+strings.Repeat("0", 64), strings.NewReader("0"), "Content-Type: application/octet-stream")
+		if a.Status != 507 {
+			return fmt.Errorf("%d %s", a.Status, a.Body)
+		}
+		return nil
+	})
 }
