@@ -35,6 +35,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/sandbox/self"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // node holds and connects all parts of a process.
@@ -238,7 +239,7 @@ func (n *node) openBlobs(context.Context) error {
 	if err != nil {
 		return err
 	}
-	most := max(n.cfg.MaxModule, n.cfg.MaxValue)
+	most := max(n.cfg.MaxModule, n.cfg.MaxValue, wire.RestorePart)
 	peers := &transfer.Peers{Net: n.net, Votes: n.votes, Addrs: n.otherServers}
 	n.blobs = blobs{Replicator: blob.NewReplicator(local, peers, most, n.log), most: most}
 	n.modules = &modules{blobs: n.blobs, limits: n.cfg.moduleLimits(), known: map[string]*knownModule{}}

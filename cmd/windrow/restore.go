@@ -16,6 +16,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/backup"
 	"github.com/windrow-dev/windrow/internal/s3"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func restoreCommand(a *app) *cobra.Command {
@@ -96,8 +97,6 @@ type restoration struct {
 }
 
 const (
-	// statePart is the size in bytes of the parts in which the state is uploaded.
-	statePart = 16 << 20
 	// checkedBlobs is the number of digests in a request.
 	checkedBlobs = 10_000
 	// uploadsAtOnce is the number of concurrent uploads, which the server limits, too.
@@ -213,7 +212,7 @@ func (r *restoration) upload(ctx context.Context, missing []string) error {
 // uploadState uploads the state in parts, except those that the server has from an
 // earlier try.
 func (r *restoration) uploadState(ctx context.Context, in io.Reader, uploaded func(int64)) error {
-	part := make([]byte, statePart)
+	part := make([]byte, wire.RestorePart)
 	for {
 		n, err := io.ReadFull(in, part)
 		if errors.Is(err, io.EOF) {

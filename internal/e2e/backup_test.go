@@ -2,6 +2,8 @@ package e2e
 
 import (
 	"bytes"
+	"crypto/rand"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -206,6 +208,22 @@ func TestRestore_needsTheSecretsKey(t *testing.T) {
 	if _, err := fresh[0].Client().Secret(t.Context(), "key"); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestRestore_takesAStateAboveTheLimitOfValues(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "windrow.backup")
+	c := testnode.NewCluster(t, 2, "--role", "server", "--max-value", "1MiB", "--max-module", "1MiB")
+	for i := range 40 {
+		random := make([]byte, 45_000) // which cannot be compressed
+		_, _ = rand.Read(random)
+		body := fmt.Sprintf(`{"value":%q}`, base64.StdEncoding.EncodeToString(random))
+		if a := c.Leader().Do("PUT", fmt.Sprint("/v1/variables/v", i), strings.NewReader(body), "Content-Type: application/json"); a.Status != 201 {
+			t.Fatalf("%d %s", a.Status, a.Body)
+		}
+	}
+	mustCLI(t, c.Nodes, "backup", file)
+	mustCLI(t, c.Nodes, "restore", "--replace", file)
 }
 
 // TestRestore_makesTheOldTokensValid restores a cluster with access control.

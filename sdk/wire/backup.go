@@ -1,5 +1,9 @@
 package wire
 
+// RestorePart is the size in bytes of the parts in which a restore uploads the state.
+// Servers accept them even if their limits for values and modules are lower.
+const RestorePart = 16 << 20
+
 // Backup describes a backup of a cluster.
 type Backup struct {
 	CreatedAt Time   `json:"created_at"`
