@@ -169,6 +169,8 @@ func prepared(r *rand.Rand, op string, s size) (body string, ok bool) {
 		return `{"token":"wrt_` + strings.Repeat("t", []int{43, 60, 1000}[s]) + `"}`, true
 	case "post_restore_check":
 		return `{"backup":{"created_at":"2026-12-24T03:00:00Z","node":"n1","state_machine_version":1},"replace":true}`, true
+	case "post_restore": // other requests upload this blob, which is not a backup
+		return `{"backup":{"created_at":"2026-12-24T03:00:00Z","node":"n1","state_machine_version":1},"replace":true,"state":["` + digest(blob(r, s)) + `"]}`, r.IntN(4) > 0
 	case "post_tokens":
 		return fmt.Sprintf(`{"token":"wrt_%043d","name":"t%d","role":"viewer","namespaces":["n1"]}`, r.Int64(), r.Int64()), true
 	case "post_cluster_join":

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -77,8 +78,26 @@ func TestChaos(t *testing.T) {
 	quiet(t, c)
 	load.Check(c.Client())
 	sameStores(t, c)
+	if length >= coverAll {
+		restoreOwnBackup(t, c)
+		load.Check(c.Client())
+		sameStores(t, c)
+	}
 	for _, n := range f.all() {
 		f.checkLog(n)
+	}
+}
+
+// restoreOwnBackup replaces the state that the random requests have left by its backup.
+func restoreOwnBackup(t *testing.T, c *testnode.Cluster) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "backup")
+	for _, args := range [][]string{{"backup", file}, {"restore", "--replace", file}} {
+		cmd := exec.CommandContext(t.Context(), testnode.CommandLine(t), args...)
+		cmd.Env = append(os.Environ(), "WINDROW_SERVER="+c.Leader().URL(), "WINDROW_TOKEN="+c.Nodes[0].Token)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("windrow %s: %v\n%s", args[0], err, out)
+		}
 	}
 }
 

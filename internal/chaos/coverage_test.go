@@ -81,6 +81,10 @@ func (c *coverage) sum() (all tally) {
 var sized = []string{"post_canvas", "post_tasks", "post_tasks_batch", "post_workflows_name_runs", "put_blobs_digest", "put_modules_name",
 	"put_routes", "put_secrets_name", "put_state_key", "put_variables_name", "put_workflows_name"}
 
+// alwaysRefused lists the operations that cannot succeed. Random restores are damaged, and
+// restoreOwnBackup sends a valid one. The cluster has no provider at which people sign in.
+var alwaysRefused = []string{"post_restore", "post_signin", "post_signin_device", "get_signin", "get_signin_callback", "post_signin_confirm"}
+
 // gap is an operation that never succeeded, at all or with the largest values.
 type gap struct {
 	op   operation
@@ -102,6 +106,7 @@ func (c *coverage) gaps() (list []gap) {
 	defer c.mu.Unlock()
 	for _, op := range c.ops {
 		switch t := c.tallies[op.id]; {
+		case slices.Contains(alwaysRefused, op.id) && t.refused > 0:
 		case t.good == 0:
 			list = append(list, gap{op, small, t.why})
 		case t.largest == 0 && slices.Contains(sized, op.id):

@@ -40,10 +40,7 @@ type traffic struct {
 func newTraffic(t testing.TB, c *testnode.Cluster) *traffic {
 	t.Helper()
 	doc := readDocument(t, c.Nodes[0])
-	// A restore would replace what all other requests need. Nobody can sign in here.
-	without := []string{"post_restore", "post_signin", "post_signin_device", "get_signin", "get_signin_callback", "post_signin_confirm"}
-	ops := slices.DeleteFunc(doc.operations(), func(op operation) bool { return slices.Contains(without, op.id) })
-	tr := &traffic{t: t, cluster: c, doc: doc, coverage: newCoverage(ops), ids: map[string][]string{},
+	tr := &traffic{t: t, cluster: c, doc: doc, coverage: newCoverage(doc.operations()), ids: map[string][]string{},
 		http: &http.Client{Timeout: 60 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 16}}}
 	t.Cleanup(tr.http.CloseIdleConnections)
 	if err := putBasics(c.Nodes[0]); err != nil {
