@@ -66,7 +66,7 @@ func (s *server) hasVote(c servers) bool {
 
 // TestAdmission_emptyServerNeverOutvotesData repeats a fault that lost
 // acknowledged commands. One server is behind, another one has an empty disk,
-// and only the third one has all entries.
+// and only the third one has all entries. A restart does not admit the empty one.
 func TestAdmission_emptyServerNeverOutvotesData(t *testing.T) {
 	c := mustFound(t, 3)
 	c[0].mustPropose("first")
@@ -81,6 +81,13 @@ func TestAdmission_emptyServerNeverOutvotesData(t *testing.T) {
 	behind.mustRestart()
 	emptied.mustRestart()
 	emptied.mustRefuseRaft(behind)
+	emptied.stop() // the files of its first start must not count as a log
+	emptied.mustRestart()
+	emptied.mustRefuseRaft(behind)
+	emptied.mustWait("waiting to be admitted")
+	if l, _ := behind.Leadership(); l.Self {
+		t.Fatal("the server that is behind leads")
+	}
 	full.mustRestart()
 	c.leader().mustPropose("last")
 	if got := c.same(); len(got) != 52 {

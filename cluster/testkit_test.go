@@ -239,6 +239,7 @@ type server struct {
 	void   *void // replaces shard if set
 	// restoring is passed to the shard.
 	restoring func()
+	warnings  *logText // since the last start
 	*Node
 }
 
@@ -256,7 +257,9 @@ func (s *server) start() error {
 	if s.folder, err = OpenFolder(s.dir, s.name); err != nil {
 		return err
 	}
-	log := testLog(s.folder.NodeID())
+	s.warnings = &logText{}
+	log := slog.New(slog.NewMultiHandler(testLog(s.folder.NodeID()).Handler(),
+		slog.NewTextHandler(s.warnings, &slog.HandlerOptions{Level: slog.LevelWarn})))
 	addr := s.addr
 	if addr == "" {
 		addr = "127.0.0.1:0"
