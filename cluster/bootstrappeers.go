@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 )
 
 // Several servers create a cluster in two steps. First, each tells the others
@@ -15,6 +16,9 @@ import (
 // that they receive and belong to. Second, once all servers of a set have fixed
 // it, each writes it as the first configuration of its log. A server fixes only
 // one set in its life, so the servers can never create two clusters.
+//
+// A server that knows of an existing cluster takes no part in this. It fixes no
+// set, confirms none to the others, and writes no first configuration.
 
 // bootstrapServer is a server that waits for a cluster.
 type bootstrapServer struct {
@@ -39,6 +43,9 @@ type bootstrapMessage struct {
 // bootstrapper holds what a server without a cluster knows about the others.
 type bootstrapper struct {
 	store func(set []bootstrapServer) error // stores a fixed set; called before other servers can learn of it
+
+	searched atomic.Bool // this server has asked all its addresses for an existing cluster
+	existing atomic.Bool // this server knows of an existing cluster; never reset
 
 	mu     sync.Mutex
 	self   bootstrapServer
@@ -85,6 +92,9 @@ func (g *bootstrapper) merge(o bootstrapMessage) error {
 	defer g.mu.Unlock()
 	if o.Self == g.self {
 		return nil // --join also names this server
+	}
+	if g.existing.Load() {
+		return nil
 	}
 	if o.Expect != 0 && g.expect != 0 && o.Expect != g.expect {
 		return fmt.Errorf("server %q has --bootstrap-expect %d, but this one has %d: set the same number on all servers", o.Self.ID, o.Expect, g.expect)

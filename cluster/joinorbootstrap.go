@@ -36,11 +36,12 @@ func (n *Node) joinOrBootstrap() error {
 				return err
 			}
 		}
-		if own := g.message(); own.Fixed != "" && len(r.agreed) == len(own.Known)-1 {
+		g.searched.Store(true)
+		if own := g.message(); !g.existing.Load() && r.agreesOn(own) {
 			return n.writeBootstrapEntry(own)
 		}
 		if why.Due(r.problems()) {
-			n.logNoCluster(g.message(), &r)
+			n.logNoCluster(g, &r)
 		}
 		n.rest(r.pause())
 	}
@@ -50,8 +51,14 @@ func (n *Node) joinOrBootstrap() error {
 // joinRound is one pass over all known servers.
 type joinRound struct {
 	agreed  map[string]bool // servers that have fixed the same set as this one
-	members int             // number of servers that belong to a cluster
+	written bool            // another server has written this set as its first entry
+	members int             // number of servers that belong to an existing cluster
 	faults  []joinFailure
+}
+
+// agreesOn reports whether all servers of this server's set have fixed it.
+func (r *joinRound) agreesOn(own bootstrapMessage) bool {
+	return own.Fixed != "" && (r.written || len(r.agreed) == len(own.Known)-1)
 }
 
 // joinFailure is the error of one server.
@@ -95,8 +102,9 @@ func (n *Node) contactServer(addr string, g *bootstrapper, r *joinRound) error {
 	own := g.message()
 	switch {
 	case said.Member != "" && said.Member == own.Fixed:
-		return n.writeBootstrapEntry(own) // the other server has already written this set as its first entry
+		r.written = true
 	case said.Member != "":
+		g.existing.Store(true)
 		r.members++
 		if err := n.joinAt(addr); refused(err) {
 			return fmt.Errorf("join %s: %w", addr, err)
@@ -146,6 +154,9 @@ func (n *Node) joinAt(addr string) error {
 	if err := n.adopt(cluster); err != nil {
 		return refuse("%v", err)
 	}
+	if err := n.cfg.Folder.forgetFounders(); err != nil { // it may have fixed a set before it found this cluster
+		return refuse("%v", err)
+	}
 	n.admitted.Store(true)
 	n.log.Info("joined the cluster, receiving its state", "leader", answer.Leader)
 	return nil
@@ -190,8 +201,11 @@ func (n *Node) serveBootstrap(_ context.Context, b []byte) ([]byte, error) {
 	n.mu.Lock()
 	g := n.bootstrapper
 	n.mu.Unlock()
-	if g == nil {
-		return nil, &peer.Error{Code: codeNotLeader, Message: "the server is starting"}
+	switch {
+	case g == nil || !g.searched.Load():
+		return nil, refuse("server %q is starting", n.ID())
+	case g.existing.Load():
+		return nil, refuse("server %q waits for an existing cluster and creates no new one: see its log", n.ID())
 	}
 	if err := g.merge(said); err != nil {
 		return nil, refuse("%v", err)

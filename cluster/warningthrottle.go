@@ -64,7 +64,8 @@ func Brief(err error) string {
 }
 
 // logNoCluster logs why this server has no cluster yet, and how to fix it.
-func (n *Node) logNoCluster(own bootstrapMessage, r *joinRound) {
+func (n *Node) logNoCluster(g *bootstrapper, r *joinRound) {
+	own := g.message()
 	var known []string
 	for _, f := range own.Known {
 		known = append(known, f.ID)
@@ -74,6 +75,10 @@ func (n *Node) logNoCluster(own bootstrapMessage, r *joinRound) {
 	switch {
 	case r.members > 0:
 		text = "waiting to be admitted to the cluster"
+		attrs = append(attrs, "fix", "if most of its servers have lost their data, see \"Recover a lost majority\" in docs/cluster.md")
+	case g.existing.Load():
+		text = "waiting for the existing cluster"
+		attrs = append(attrs, "fix", "start its servers and list them in --join. To create a new cluster instead, empty the data directory and restart this server")
 	case own.Expect > 0:
 		attrs = append(attrs, "expected", own.Expect)
 		text = "waiting for more servers to create a cluster"

@@ -1,0 +1,71 @@
+package cluster
+
+import (
+	"fmt"
+	"testing"
+)
+
+// mustLoseMajority grows a cluster from three to five servers, and then empties
+// the first three. These are stopped, and list all five in --join.
+func mustLoseMajority(t *testing.T) (emptied, survivors servers) {
+	t.Helper()
+	c := mustFound(t, 3)
+	for i := 3; i < 5; i++ {
+		s := &server{t: t, dir: t.TempDir(), name: fmt.Sprint("n", i), cfg: c[0].cfg}
+		s.mustRestart()
+		t.Cleanup(s.stop)
+		c = append(c, s)
+	}
+	c.waitVoters(5)
+	for _, s := range c[:3] {
+		s.wipe()
+		s.cfg.Join = []string{c[0].addr, c[1].addr, c[2].addr, c[3].addr, c[4].addr}
+	}
+	return c[:3], c[3:]
+}
+
+// TestBootstrap_neverBesideAnExistingCluster starts as many empty servers as
+// --bootstrap-expect asks for, while their cluster has no leader.
+func TestBootstrap_neverBesideAnExistingCluster(t *testing.T) {
+	t.Run("all reach the survivors", func(t *testing.T) {
+		emptied, survivors := mustLoseMajority(t)
+		for _, s := range emptied {
+			s.mustRestart()
+		}
+		for _, s := range emptied {
+			s.mustWait("waiting to be admitted", "Recover a lost majority")
+		}
+		survivors[1].crash()
+		last := survivors[0]
+		last.crash()
+		last.writePeers(last)
+		last.mustRestart()
+		append(servers{last}, emptied...).waitVoters(4)
+	})
+	t.Run("only one lists the survivors", func(t *testing.T) {
+		emptied, _ := mustLoseMajority(t)
+		for _, s := range emptied[:2] {
+			s.cfg.Join = s.cfg.Join[:3]
+		}
+		for _, s := range emptied {
+			s.mustRestart()
+		}
+		for _, s := range emptied[:2] {
+			s.mustWait("waits for an existing cluster")
+		}
+	})
+	t.Run("the survivors have stopped since", func(t *testing.T) {
+		emptied, survivors := mustLoseMajority(t)
+		emptied[0].mustRestart()
+		emptied[0].mustWait("waiting to be admitted")
+		for _, s := range survivors {
+			s.crash()
+		}
+		for _, s := range emptied[1:] {
+			s.mustRestart()
+		}
+		for _, s := range emptied[1:] {
+			s.mustWait("waits for an existing cluster")
+		}
+	})
+}
