@@ -10,18 +10,19 @@ import (
 )
 
 // bootstrapAlone creates a new cluster with only this node. It does nothing if
-// the node has a log or was given other servers to join.
+// the node has a log, has belonged to a cluster, or was given other servers to
+// join.
 func (n *Node) bootstrapAlone(conf *raft.Config) error {
 	others := slices.ContainsFunc(n.cfg.Join, func(target string) bool { return target != n.cfg.RaftAddr })
-	if n.admitted.Load() || others || n.cfg.BootstrapExpect > 1 {
+	if n.admitted.Load() || n.cfg.Folder.wasMember() || others || n.cfg.BootstrapExpect > 1 {
 		return nil
 	}
-	id := n.cfg.Folder.Cluster()
-	if id == (peer.ClusterID{}) {
-		copy(id[:], random(len(id)))
-		if err := n.adopt(id); err != nil {
-			return err
-		}
+	// the stored set distinguishes an interrupted start from a lost log
+	if err := n.cfg.Folder.saveBootstrapServers([]bootstrapServer{n.bootstrapSelf()}); err != nil {
+		return err
+	}
+	if err := n.adopt(peer.ClusterID(random(len(peer.ClusterID{})))); err != nil {
+		return err
 	}
 	err := raft.BootstrapCluster(conf, n.logs, n.wal, n.snapshots, n.transport,
 		raft.Configuration{Servers: []raft.Server{n.server(raft.Voter)}})
@@ -29,7 +30,7 @@ func (n *Node) bootstrapAlone(conf *raft.Config) error {
 		return fmt.Errorf("create cluster: %w", err)
 	}
 	n.admitted.Store(true)
-	return nil
+	return n.cfg.Folder.forgetFounders()
 }
 
 // adopt makes this node a member of a cluster. A node without a log may replace

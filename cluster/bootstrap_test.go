@@ -2,7 +2,12 @@ package cluster
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
+
+	"github.com/hashicorp/raft"
 )
 
 // mustLoseMajority grows a cluster from three to five servers, and then empties
@@ -68,4 +73,55 @@ func TestBootstrap_neverBesideAnExistingCluster(t *testing.T) {
 			s.mustWait("waits for an existing cluster")
 		}
 	})
+}
+
+// loseData deletes the log and the state of a server, but not its identity.
+func (s *server) loseData() {
+	s.t.Helper()
+	s.crash()
+	for _, name := range []string{"raft", "list"} {
+		if err := os.RemoveAll(filepath.Join(s.dir, name)); err != nil {
+			s.t.Fatal(err)
+		}
+	}
+}
+
+// TestBootstrap_formerMemberWaitsForItsCluster uses a first server without
+// --join that has lost everything except node.json.
+func TestBootstrap_formerMemberWaitsForItsCluster(t *testing.T) {
+	c := mustCluster(t, 3, Config{})
+	c[0].mustPropose("x")
+	c.same()
+	c[1].crash()
+	c[2].crash()
+	c[0].loseData()
+	c[0].mustRestart()
+	c[0].mustWait("waiting for the existing cluster", "empty the data directory")
+	c[1].mustRestart()
+	c[2].mustRestart()
+	eventually(t, "the first server votes again", func() bool { return c[0].hasVote(c) })
+	c[0].mustPropose("y")
+	if got := c.same(); !slices.Equal(got, []string{"x", "y"}) {
+		t.Fatalf("commands: %q", got)
+	}
+}
+
+// TestBootstrap_interruptedFirstStartContinues fails a start after it has stored
+// the cluster's id, and before it has a log.
+func TestBootstrap_interruptedFirstStartContinues(t *testing.T) {
+	s := &server{t: t, dir: t.TempDir(), cfg: Config{wrapLog: func(_ string, log raft.LogStore) raft.LogStore {
+		disk := &fullDisk{LogStore: log}
+		disk.full.Store(true)
+		return disk
+	}}}
+	if err := s.start(); err == nil {
+		t.Fatal("it starts on a full disk")
+	}
+	if err := os.RemoveAll(filepath.Join(s.dir, "raft")); err != nil { // Raft has stored its term
+		t.Fatal(err)
+	}
+	s.cfg = Config{}
+	s.mustRestart()
+	t.Cleanup(s.stop)
+	s.waitLead()
 }

@@ -55,9 +55,14 @@ type bootstrapper struct {
 	others []string // addresses learned from other servers
 }
 
+func (n *Node) bootstrapSelf() bootstrapServer {
+	return bootstrapServer{ID: n.ID(), Addr: n.cfg.RaftAddr, Incarnation: n.cfg.Folder.Incarnation()}
+}
+
 func (n *Node) newBootstrapper() *bootstrapper {
-	self := bootstrapServer{ID: n.ID(), Addr: n.cfg.RaftAddr, Incarnation: n.cfg.Folder.Incarnation()}
+	self := n.bootstrapSelf()
 	g := &bootstrapper{self: self, expect: n.cfg.BootstrapExpect, known: map[string]bootstrapServer{self.ID: self}, store: n.cfg.Folder.saveBootstrapServers}
+	g.existing.Store(n.cfg.Folder.wasMember())
 	if set := n.cfg.Folder.bootstrapServers(); len(set) > 0 {
 		for _, f := range set {
 			g.known[f.ID] = f

@@ -35,7 +35,7 @@ type identity struct {
 	// Incarnation identifies the contents of the folder. Folders of older
 	// versions have none.
 	Incarnation string `json:"incarnation,omitempty"`
-	// Founders is set while this server creates a cluster together with others.
+	// Founders is set while this server creates a cluster.
 	Founders []bootstrapServer `json:"founders,omitempty"`
 }
 

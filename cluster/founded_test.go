@@ -1,10 +1,6 @@
 package cluster
 
-import (
-	"os"
-	"path/filepath"
-	"testing"
-)
+import "testing"
 
 // TestAdmission_lostLogVotesAnew uses a server that helped to create the
 // cluster and never restarted. It loses its log and its state but not its
@@ -15,12 +11,7 @@ func TestAdmission_lostLogVotesAnew(t *testing.T) {
 	c.same()
 	s := c[1]
 	old := s.id
-	s.crash()
-	for _, name := range []string{"raft", "list"} {
-		if err := os.RemoveAll(filepath.Join(s.dir, name)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	s.loseData()
 	s.mustRestart()
 	if s.id == old {
 		t.Fatalf("it votes as %s again, without its log", old)

@@ -108,6 +108,14 @@ func (f *Folder) incarnate(hasLog bool, logged *string) error {
 // If the log is lost later, the folder gets a new incarnation.
 func (f *Folder) forgetFounders() error { return f.saveBootstrapServers(nil) }
 
+// wasMember reports whether this server has joined a cluster, or has finished
+// creating one.
+func (f *Folder) wasMember() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.id.ClusterID != "" && len(f.id.Founders) == 0
+}
+
 // Incarnation returns the identifier of the folder's contents. An emptied
 // folder gets a new one.
 func (f *Folder) Incarnation() string {
