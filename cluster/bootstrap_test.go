@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -124,4 +125,33 @@ func TestBootstrap_interruptedFirstStartContinues(t *testing.T) {
 	s.mustRestart()
 	t.Cleanup(s.stop)
 	s.waitLead()
+}
+
+// alias returns another name of a loopback address.
+func alias(addr string) string { return strings.Replace(addr, "127.0.0.1", "localhost", 1) }
+
+func TestBootstrap_expectOneRecognizesItsOtherName(t *testing.T) {
+	addr := freeAddr(t)
+	early := mustStart(t, t.TempDir(), Config{Join: []string{addr}})
+	s := &server{t: t, dir: t.TempDir(), addr: addr, cfg: Config{BootstrapExpect: 1, Join: []string{alias(addr)}}}
+	s.mustRestart()
+	t.Cleanup(s.stop)
+	s.waitLead()
+	servers{s, early}.waitVoters(2)
+}
+
+// TestBootstrap_expectOneWaitsForOtherAddresses checks this because a server
+// that does not answer may have the cluster's data.
+func TestBootstrap_expectOneWaitsForOtherAddresses(t *testing.T) {
+	var c servers
+	for _, other := range []string{"127.0.0.1:4", "http://unresolved"} {
+		addr := freeAddr(t)
+		s := &server{t: t, dir: t.TempDir(), addr: addr, cfg: Config{BootstrapExpect: 1, Join: []string{alias(addr), other}}}
+		s.mustRestart()
+		t.Cleanup(s.stop)
+		c = append(c, s)
+	}
+	for _, s := range c {
+		s.mustWait("remove them from --join", s.cfg.Join[1])
+	}
 }

@@ -143,6 +143,17 @@ func (g *bootstrapper) checkConflict(o bootstrapMessage) error {
 	return nil
 }
 
+// fixAlone fixes the set that contains only this server, unless it has fixed a
+// set or knows of an existing cluster.
+func (g *bootstrapper) fixAlone() error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.fixed != "" || g.existing.Load() {
+		return nil
+	}
+	return g.fix([]bootstrapServer{g.self})
+}
+
 // fix stores a set permanently. The caller holds g.mu.
 func (g *bootstrapper) fix(set []bootstrapServer) error {
 	if err := g.store(set); err != nil {

@@ -37,6 +37,11 @@ func (n *Node) joinOrBootstrap() error {
 			}
 		}
 		g.searched.Store(true)
+		if n.cfg.BootstrapExpect == 1 && len(r.others) == 0 {
+			if err := g.fixAlone(); err != nil {
+				return err
+			}
+		}
 		if own := g.message(); !g.existing.Load() && r.agreesOn(own) {
 			return n.writeBootstrapEntry(own)
 		}
@@ -53,6 +58,7 @@ type joinRound struct {
 	agreed  map[string]bool // servers that have fixed the same set as this one
 	written bool            // another server has written this set as its first entry
 	members int             // number of servers that belong to an existing cluster
+	others  []string        // entries of --join that may be other servers
 	faults  []joinFailure
 }
 
@@ -101,6 +107,8 @@ func (n *Node) contactServer(addr string, g *bootstrapper, r *joinRound) error {
 	}
 	own := g.message()
 	switch {
+	case said.Self == own.Self:
+		r.others = slices.DeleteFunc(r.others, func(a string) bool { return a == addr })
 	case said.Member != "" && said.Member == own.Fixed:
 		r.written = true
 	case said.Member != "":
@@ -111,7 +119,7 @@ func (n *Node) contactServer(addr string, g *bootstrapper, r *joinRound) error {
 		} else if err != nil {
 			r.fault(addr, err)
 		}
-	case own.Fixed != "" && said.Fixed == own.Fixed && said.Self != own.Self:
+	case own.Fixed != "" && said.Fixed == own.Fixed:
 		r.agreed[said.Self.ID] = true
 	}
 	return nil
@@ -127,9 +135,11 @@ func (n *Node) joinAddresses(g *bootstrapper, r *joinRound) []string {
 		cancel()
 		if err != nil {
 			r.fault(target, err)
-			continue
+			r.others = append(r.others, target)
+		} else if addr != n.cfg.RaftAddr {
+			list = append(list, addr)
+			r.others = append(r.others, addr)
 		}
-		list = append(list, addr)
 	}
 	slices.Sort(list)
 	list = slices.Compact(list)

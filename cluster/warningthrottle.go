@@ -79,6 +79,9 @@ func (n *Node) logNoCluster(g *bootstrapper, r *joinRound) {
 	case g.existing.Load():
 		text = "waiting for the existing cluster"
 		attrs = append(attrs, "fix", "start its servers and list them in --join. To create a new cluster instead, empty the data directory and restart this server")
+	case own.Expect == 1:
+		text = "waiting for the other servers in --join, which may have a cluster"
+		attrs = append(attrs, "others", strings.Join(r.others, ","), "fix", "start their cluster, or remove them from --join to create a cluster alone")
 	case own.Expect > 0:
 		attrs = append(attrs, "expected", own.Expect)
 		text = "waiting for more servers to create a cluster"
