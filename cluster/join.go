@@ -202,6 +202,9 @@ func (n *Node) admit(ctx context.Context, q joinRequest) (joinResponse, error) {
 	if err := n.admissible(q); err != nil {
 		return joinResponse{}, err
 	}
+	if err := n.freeAddress(ctx, q); err != nil {
+		return joinResponse{}, err
+	}
 	want := raft.Server{ID: memberID(q.ID, q.Incarnation), Address: raft.ServerAddress(q.RaftAddr), Suffrage: raft.Nonvoter}
 	if old, ok := n.find(q.ID); ok && !q.Fresh && !q.Vote {
 		want.ID = old.ID // another node sent the request for this server
@@ -224,26 +227,6 @@ func (n *Node) admit(ctx context.Context, q joinRequest) (joinResponse, error) {
 	return joinResponse{Cluster: hex.EncodeToString(cluster[:]), Leader: n.cfg.RaftAddr, Server: string(want.ID)}, nil
 }
 
-// removeOldServer removes a server whose data directory was lost or replaced.
-// To Raft, its new directory is another server, which has no vote in this
-// removal.
-func (n *Node) removeOldServer(ctx context.Context, old raft.Server, q joinRequest) error {
-	if old.ID == n.id || string(old.Address) != q.RaftAddr && n.answers(ctx, old) {
-		return refuse("two servers have the node id %q: %s and %s. Set another --node-id on one of them", q.ID, old.Address, q.RaftAddr)
-	}
-	n.log.Warn("server has a new data directory: removing its old vote before it joins again", "id", q.ID, "raft_addr", q.RaftAddr)
-	return changeError(n.raft.RemoveServer(old.ID, 0, changeLimit).Error())
-}
-
-// answers reports whether a server runs with the data directory that is named
-// in the configuration.
-func (n *Node) answers(ctx context.Context, s raft.Server) bool {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	m, err := ask[Member](ctx, n, string(s.Address), callWhoami, nil)
-	return err == nil && memberID(m.ID, m.Incarnation) == s.ID
-}
-
 // admissible refuses requests that would harm the cluster.
 func (n *Node) admissible(q joinRequest) error {
 	if !nodeIDForm().MatchString(q.ID) {
@@ -255,11 +238,6 @@ func (n *Node) admissible(q joinRequest) error {
 	if runs := n.cfg.Running(); max(q.Version, 1) < runs {
 		return refuse("server %q is too old: its windrowd supports version %d of the state machine, but the cluster runs version %d. Upgrade it to %s or newer",
 			q.ID, max(q.Version, 1), runs, n.cfg.Program)
-	}
-	for _, s := range n.servers() {
-		if nodeOf(s.ID) != q.ID && string(s.Address) == q.RaftAddr {
-			return refuse("address %s belongs to server %q: remove it from the cluster first", q.RaftAddr, nodeOf(s.ID))
-		}
 	}
 	old, ok := n.find(q.ID)
 	switch own := memberID(q.ID, q.Incarnation); {
