@@ -89,13 +89,14 @@ const (
 	lonelyTicks = 3
 )
 
-// watchMembership stops the node once it was removed from the cluster.
+// watchMembership stops the node once it was removed from the cluster. It also
+// logs why an admitted node has no leader.
 func (n *Node) watchMembership() {
 	lonely := 0
 	why := NewWarningThrottle()
 	for n.ctx.Err() == nil {
 		n.rest(lonelyEvery)
-		if l, _ := n.Leadership(); l.ID != "" {
+		if l, _ := n.Leadership(); l.ID != "" || !n.admitted.Load() {
 			lonely, why = 0, NewWarningThrottle()
 			continue
 		}
@@ -106,6 +107,10 @@ func (n *Node) watchMembership() {
 		if err := n.askOthers(); err != nil {
 			n.fail(err)
 			return
+		}
+		if len(n.servers()) == 0 && why.Due("") {
+			n.log.Warn("joined the cluster, but the leader has not connected to this server", "raft_addr", n.cfg.RaftAddr,
+				"fix", "check that the other servers can reach this address: see --advertise-raft and the firewall")
 		}
 		if reason := n.missing(); reason != "" && why.Due(reason) {
 			n.log.Warn("no leader: a majority of the servers is missing", "missing", reason,

@@ -43,3 +43,10 @@ func TestAdmission_claimedAddressRemovesNobody(t *testing.T) {
 		t.Fatal("the member was removed")
 	}
 }
+
+func TestWatchMembership_warnsIfTheLeaderCannotConnect(t *testing.T) {
+	c := mustCluster(t, 1, Config{})
+	const wrong = "127.0.0.1:4"
+	s := mustStart(t, t.TempDir(), Config{Join: []string{c[0].addr}, RaftAddr: wrong})
+	eventually(t, "the server warns", func() bool { return s.warnings.has("raft_addr="+wrong, "--advertise-raft") })
+}
