@@ -37,6 +37,10 @@ type StartRun struct {
 	Alone bool
 }
 
+// MapQueuePrefix starts the Backfill of the runs that a map with max_parallel
+// starts. Unlike those of a backfill, they also obey the limit of their workflow.
+const MapQueuePrefix = "map of "
+
 // ClearNodes clears nodes of a workflow run, so that they run again. With Mark
 // it gives them this state instead.
 type ClearNodes struct {

@@ -100,7 +100,7 @@ func (d *decider) startWorkflows(v *queue.View, q *decide.Input, s *decide.Workf
 			start.LogicalDate = m.LogicalDate.UnixNano()
 		}
 		if s.MaxParallel > 0 {
-			start.Backfill, start.BackfillRuns = "map of "+v.ID.String(), s.MaxParallel
+			start.Backfill, start.BackfillRuns = command.MapQueuePrefix+v.ID.String(), s.MaxParallel
 		}
 		h.Starts = append(h.Starts, start)
 	}

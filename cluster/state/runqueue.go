@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue/heap"
@@ -29,6 +30,9 @@ type runQueue struct {
 	failures   uint32 // consecutive failed runs
 	cancel     uint64 // runs with a ticket up to this one were cancelled
 	cancelling cancelling
+	ofMap      bool      // it is a map queue; those from machine version 1 count as backfills
+	share      mapShare  // of a map queue
+	maps       mapQueues // of a workflow's own queue
 }
 
 const (
@@ -39,7 +43,8 @@ const (
 )
 
 func newRunQueue(n runQueueName) *runQueue {
-	return &runQueue{runQueueName: n, cancelled: heap.New(func(a, b *run) bool { return a.workflow.ticket < b.workflow.ticket }, func(r *run) *int32 { return &r.workflow.cancelPos })}
+	return &runQueue{runQueueName: n, share: mapShare{pos: -1}, maps: newMapQueues(),
+		cancelled: heap.New(func(a, b *run) bool { return a.workflow.ticket < b.workflow.ticket }, func(r *run) *int32 { return &r.workflow.cancelPos })}
 }
 
 // next returns the run that starts next, or nil.
@@ -73,20 +78,29 @@ func (m *Machine) runQueueOf(n runQueueName) *runQueue {
 	l := m.runQueues[n]
 	if l == nil {
 		l = newRunQueue(n)
+		l.ofMap = m.version >= 2 && strings.HasPrefix(n.backfill, command.MapQueuePrefix)
 		m.runQueues[n] = l
 		m.dirty.runQueues[l] = true
 	}
 	return l
 }
 
-// room reports whether the next run of a run queue may start.
-func (m *Machine) room(l *runQueue) bool {
+// startable returns the run that a run queue may start now, or nil.
+func (m *Machine) startable(l *runQueue) *run {
 	switch next := l.next(); {
-	case next == nil:
-		return false
-	case next.workflow.cancelPos >= 0 || next.workflow.ticket <= l.cancel:
-		return true
-	case l.paused:
+	case next != nil && (next.workflow.cancelPos >= 0 || next.workflow.ticket <= l.cancel):
+		return next
+	case l.ofMap || !m.belowLimit(l):
+		return nil
+	default:
+		return l.maps.olderOffer(next)
+	}
+}
+
+// belowLimit reports whether a run queue's own limit allows another run. A paused
+// queue allows none.
+func (m *Machine) belowLimit(l *runQueue) bool {
+	if l.paused {
 		return false
 	}
 	limit := l.limit
@@ -98,7 +112,7 @@ func (m *Machine) room(l *runQueue) bool {
 	if limit == 0 {
 		limit = maxActive
 	}
-	return uint32(len(l.running)) < limit
+	return uint32(len(l.running)+l.maps.running) < limit
 }
 
 func (m *Machine) workflowOf(l *runQueue) *command.Document {
@@ -111,9 +125,9 @@ func (m *Machine) startQueuedRuns() {
 		return
 	}
 	for _, l := range sortedKeys(m.due, compareRunQueues) {
-		for m.budget > 0 && m.room(l) {
+		for next := m.startable(l); m.budget > 0 && next != nil; next = m.startable(l) {
 			m.spendBudget()
-			m.launch(l.next())
+			m.launch(next)
 		}
 		if m.budget <= 0 {
 			return
@@ -125,9 +139,12 @@ func (m *Machine) startQueuedRuns() {
 }
 
 // updateRunQueue notes whether startQueuedRuns must visit a run queue. Call it
-// after every change to something that room or runQueueUnused reads.
+// after every change to something that startable or runQueueUnused reads.
 func (m *Machine) updateRunQueue(l *runQueue) {
-	if m.room(l) || m.runQueueUnused(l) {
+	if l.ofMap {
+		m.offerNextRun(l)
+	}
+	if m.startable(l) != nil || m.runQueueUnused(l) {
 		m.due[l] = true
 	} else {
 		delete(m.due, l)
@@ -187,12 +204,21 @@ func runQueueKey(shard uint16, n runQueueName) []byte {
 	return namedKey(shard, kindRunQueue, n.namespace, n.workflow, n.backfill)
 }
 
+// Flags in the record of a run queue.
+const (
+	runQueuePaused = 1 << iota
+	runQueueOfMap
+)
+
 func (l *runQueue) record() []byte {
-	paused := int64(0)
+	var flags int64
 	if l.paused {
-		paused = 1
+		flags |= runQueuePaused
 	}
-	b := ints(int64(l.limit), paused, int64(l.failures), int64(l.cancel))
+	if l.ofMap {
+		flags |= runQueueOfMap
+	}
+	b := ints(int64(l.limit), flags, int64(l.failures), int64(l.cancel))
 	if c := &l.cancelling; c.order != 0 {
 		w := command.NewWriter(b)
 		w.Uint(c.order)
@@ -209,7 +235,9 @@ func (m *Machine) loadRunQueue(key, v []byte) error {
 	}
 	l := newRunQueue(runQueueName{names[0], names[1], names[2]})
 	r := command.NewReader(v)
-	l.limit, l.paused, l.failures, l.cancel = uint32(r.Int()), r.Int() != 0, uint32(r.Int()), uint64(r.Int())
+	var flags int64
+	l.limit, flags, l.failures, l.cancel = uint32(r.Int()), r.Int(), uint32(r.Int()), uint64(r.Int())
+	l.paused, l.ofMap = flags&runQueuePaused != 0, flags&runQueueOfMap != 0
 	if r.More() {
 		l.cancelling = cancelling{order: r.Uint(), next: r.ID()}
 	}
@@ -236,6 +264,8 @@ func (m *Machine) loadRunQueues() {
 	}
 	for _, l := range m.runQueues { // order: a set
 		slices.SortFunc(l.queue, func(a, b *run) int { return cmp.Compare(a.workflow.ticket, b.workflow.ticket) })
+	}
+	for _, l := range m.runQueues { // order: a map queue updates its workflow's queue again
 		m.updateRunQueue(l)
 	}
 }

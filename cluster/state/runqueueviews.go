@@ -10,5 +10,5 @@ func (m *Machine) RunCounts(namespace, name string) workflow.RunCounts {
 	if l == nil {
 		return workflow.RunCounts{}
 	}
-	return workflow.RunCounts{Paused: l.paused, Running: uint32(len(l.running)), Queued: uint32(l.waiting), Failures: l.failures}
+	return workflow.RunCounts{Paused: l.paused, Running: uint32(len(l.running) + l.maps.running), Queued: uint32(l.waiting + l.maps.waiting), Failures: l.failures}
 }

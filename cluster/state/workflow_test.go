@@ -64,8 +64,8 @@ func (g *generator) flowCommand() command.Command {
 		return g.withSchedule(c)
 	case "start":
 		c := &command.StartRun{Namespace: ns, Workflow: name, ID: g.runID(), Meta: g.data("meta", "{}", queue.MaxRunMeta), LogicalDate: int64(rapid.IntRange(0, 5).Draw(g.t, "logical"))}
-		if g.pick("backfill", "no", "no", "yes") == "yes" {
-			c.Backfill, c.BackfillRuns = "b", uint32(rapid.IntRange(1, 2).Draw(g.t, "laneruns"))
+		if other := g.pick("backfill", "", "", "", "b", "b", command.MapQueuePrefix+"a", command.MapQueuePrefix+"b"); other != "" {
+			c.Backfill, c.BackfillRuns = other, uint32(rapid.IntRange(1, 2).Draw(g.t, "laneruns"))
 		}
 		g.runs = append(g.runs, c.ID)
 		return c
@@ -219,6 +219,7 @@ func flowsShown(m *Machine, b *strings.Builder) {
 	for _, l := range sortedKeys(laneSet(m), compareRunQueues) {
 		fmt.Fprintf(b, "lane %v limit %d active %d waiting %d doomed %d paused %v failures %d cancel %d\n", l.runQueueName, l.limit, len(l.running), l.waiting, l.cancelled.Len(), l.paused, l.failures, l.cancel)
 		fmt.Fprintf(b, "  cancelling %+v\n", l.cancelling)
+		fmt.Fprintf(b, "  of a map %v; maps: running %d waiting %d offers %d\n", l.ofMap, l.maps.running, l.maps.waiting, l.maps.offers.Len())
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(m.pasts), runQueueName.compare) {
 		for _, p := range m.pasts[key] {
