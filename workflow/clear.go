@@ -40,13 +40,19 @@ func (r *Run) Clear(nodes []uint32, all bool) {
 // failure, with their setups and teardowns. These nodes must run again after
 // the given nodes were marked as successful. The result is ascending and does
 // not include the given nodes.
-func (g *Graph) Blocked(nodes []uint32, stateOf func(n uint32) queue.State) (blocked []uint32) {
+//
+// A revoked node stays revoked, unless the ascending list interrupted has it.
+func (g *Graph) Blocked(nodes, interrupted []uint32, stateOf func(n uint32) queue.State) (blocked []uint32) {
 	behind, others := make([]bool, len(g.nodes)), make([]bool, len(g.nodes))
 	for _, n := range nodes {
 		behind[n], others[n] = true, true
 	}
 	for i := range g.nodes {
 		n, x := uint32(i), &g.nodes[i]
+		if _, ok := slices.BinarySearch(interrupted, n); !ok && stateOf(n) == queue.Revoked {
+			others[n] = true
+			continue
+		}
 		for _, u := range g.upsOf(n) {
 			behind[n] = behind[n] || behind[u]
 		}

@@ -148,12 +148,24 @@ type NodeStatus struct {
 	State  queue.State // 0 while it waits for upstream nodes
 	Cause  uint32      // place of the task that caused this state, or NoNode
 	Clears uint32
+	// Interrupted is set if the node is revoked although no user has revoked its task.
+	Interrupted bool
 }
 
 // Task returns the id of a node's current task.
 func (c *RunProgress) Task(n uint32) queue.ID {
 	base, _ := c.Graph.Ordinals(n)
 	return c.ID.Plus(PlaceOf(base, c.Nodes[n].Clears) + 1)
+}
+
+// Interrupted returns the nodes that are revoked although no user has revoked their task.
+func (c *RunProgress) Interrupted() (nodes []uint32) {
+	for n := range c.Nodes {
+		if c.Nodes[n].Interrupted {
+			nodes = append(nodes, uint32(n))
+		}
+	}
+	return nodes
 }
 
 // NodeName says where a node is.

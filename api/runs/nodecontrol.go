@@ -243,12 +243,13 @@ func (h *Handlers) markNode(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	out, err := h.setNodes(req, &v, &command.ClearNodes{Nodes: []uint32{n}, Mark: state, Idem: req.Idempotency})
+	mark := &command.ClearNodes{Nodes: []uint32{n}, Mark: state, Interrupted: v.Interrupted(), Idem: req.Idempotency}
+	out, err := h.setNodes(req, &v, mark)
 	if err != nil {
 		return err
 	}
 	if state != queue.Failure { // nodes that were blocked by this one run now
-		for _, b := range v.Graph.Blocked([]uint32{n}, func(n uint32) queue.State { return v.Nodes[n].State }) {
+		for _, b := range v.Graph.Blocked(mark.Nodes, mark.Interrupted, func(n uint32) queue.State { return v.Nodes[n].State }) {
 			out.Nodes = append(out.Nodes, v.Nodes[b].Name)
 		}
 	}

@@ -55,6 +55,10 @@ type ClearNodes struct {
 	// DecisionState is stored for the new tasks of cleared nodes that need a
 	// decision by the leader. It needs machine version 2.
 	DecisionState []byte
+	// Interrupted lists the nodes that are revoked although no user has revoked
+	// their task, in ascending order. A mark releases no other revoked nodes.
+	// Version 1 of the state machine ignores it.
+	Interrupted []uint32
 }
 
 // EndedRun holds the data that the machine does not keep for an ended run.
@@ -188,8 +192,11 @@ func (c *ClearNodes) write(w *Writer) {
 		}
 	}
 	c.Idem.write(w)
-	if len(c.DecisionState) > 0 {
+	if len(c.DecisionState)+len(c.Interrupted) > 0 {
 		w.Bytes(c.DecisionState)
+	}
+	if len(c.Interrupted) > 0 {
+		w.Numbers(c.Interrupted)
 	}
 }
 
@@ -204,6 +211,9 @@ func (c *ClearNodes) read(r *Reader) {
 	c.Idem = readIdem(r)
 	if r.More() {
 		c.DecisionState = r.Bytes()
+	}
+	if r.More() {
+		c.Interrupted = r.Numbers()
 	}
 }
 

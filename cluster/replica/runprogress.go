@@ -52,7 +52,7 @@ func (r *Replica) nodeStatus(s *workflow.NodeStatus, run *workflow.View, g state
 	if !ok || err != nil {
 		return err
 	}
-	s.State = t.State
+	s.State, s.Interrupted = t.State, t.State == queue.Revoked && state.Interrupted(t.Error)
 	if !t.Cause.IsZero() {
 		s.Cause = t.Cause.Ordinal() - 1
 	}

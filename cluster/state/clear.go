@@ -37,7 +37,7 @@ func (m *Machine) clearNodes(c *command.ClearNodes) command.Result {
 		return *refuse(command.CodeConflict, "run %s has not started, or is just finishing: try again in a few seconds", c.ID)
 	}
 	nodes := slices.DeleteFunc(slices.Clone(c.Nodes), func(n uint32) bool { return n >= uint32(r.plan.size()) })
-	blocked := slices.DeleteFunc(m.blockedBy(r, nodes, c.Mark), func(n uint32) bool { return r.progress.Cleared(n) == workflow.MaxClears })
+	blocked := slices.DeleteFunc(m.blockedBy(r, nodes, c), func(n uint32) bool { return r.progress.Cleared(n) == workflow.MaxClears })
 	old := m.tasksOf(r, slices.Concat(nodes, blocked))
 	m.clear(r, nodes, c.Mark != 0)
 	if len(blocked) > 0 {
@@ -98,12 +98,12 @@ func (m *Machine) noteCleared(r *run, nodes []uint32, c *command.ClearNodes) {
 
 // blockedBy returns the downstream nodes that can run once nodes are marked as
 // successful or skipped.
-func (m *Machine) blockedBy(r *run, nodes []uint32, mark queue.State) []uint32 {
-	if m.version < 2 || mark != queue.Success && mark != queue.Skipped {
+func (m *Machine) blockedBy(r *run, nodes []uint32, c *command.ClearNodes) []uint32 {
+	if m.version < 2 || c.Mark != queue.Success && c.Mark != queue.Skipped {
 		return nil
 	}
 	m.charge(r.plan.size())
-	return r.progress.Graph().Blocked(nodes, func(n uint32) queue.State {
+	return r.progress.Graph().Blocked(nodes, c.Interrupted, func(n uint32) queue.State {
 		state, _, _ := r.progress.State(n)
 		return state
 	})

@@ -278,6 +278,12 @@ func revokedError() *queue.Error {
 	return &queue.Error{Type: queue.ErrRevoked, Message: "revoked"}
 }
 
+// Interrupted reports whether the error of a revoked task names another reason
+// than a user's revoke of this task, such as its expiry or a cancelled run.
+func Interrupted(e *queue.Error) bool {
+	return e != nil && (e.Type == queue.ErrExpired || e.Type == queue.ErrRevoked && e.Message != revokedError().Message)
+}
+
 // cloneError copies an error, whose memory belongs to the log entry.
 func cloneError(e *queue.Error) *queue.Error {
 	c := *e

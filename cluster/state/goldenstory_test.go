@@ -25,6 +25,7 @@ func (w *goldenWriter) tellStory() {
 	w.room()
 	w.uploads()
 	w.refusals()
+	w.suspension()
 }
 
 // do adds an entry of commands that must be accepted.
@@ -126,6 +127,21 @@ func (w *goldenWriter) children(s queue.Fence) {
 	run.Part.Specs[0].Namespace = storySpace
 	o := queue.Outcome{OK: true, Result: []byte("1"), Started: 1, Finished: 2, Children: []queue.ChildRun{{ID: run.ID, Canvas: []byte("{}")}}}
 	w.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: at.ID, Fence: at.Fence, Outcome: o, Runs: []command.NewRun{run}}}})
+}
+
+// suspension lets a node wait for runs, until a person answers it.
+func (w *goldenWriter) suspension() {
+	node := step("a")
+	node.Decide = command.DecideBeforeTask
+	specs := []queue.Spec{queue.DefaultSpec(storySpace, "mod", "main")}
+	w.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: storySpace, Name: "waits", Digest: "1", Body: []byte("{}"),
+		Workflow: &command.WorkflowOptions{Plan: w.id(), TTL: 1e9}, Graph: &command.GraphPart{Specs: specs, Nodes: []command.GraphNode{node}}})
+	run, stage := w.id(), w.id()
+	child := command.NewRun{ID: w.id(), Kind: "map", TTL: 1e9, Part: command.GraphPart{Specs: specs, Nodes: []command.GraphNode{step("item")}}}
+	w.do(&command.StartRun{Namespace: storySpace, Workflow: "waits", ID: run})
+	w.do(&command.Stage{Namespace: storySpace, Stage: stage, Runs: []command.NewRun{child}})
+	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Suspend: &command.Suspend{Stage: stage, Parts: 1, Wait: []queue.ID{w.id()}, Open: true}})
+	w.do(&command.Answer{Namespace: storySpace, Run: run, Task: run.Plus(1), Result: []byte("1"), By: "ann", Idem: w.idem("answer")})
 }
 
 // names calls a task by its full name, and passes its id on to a second one.

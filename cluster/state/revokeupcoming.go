@@ -16,7 +16,7 @@ const maxRevokedSpans = 10_000
 
 // revokeUpcoming revokes a task of a run that does not exist yet. If the task
 // has a node of its own, the node ends immediately. An item of a map, or a task
-// of a run that has not started, ends when it is created.
+// of a run that has not started, ends later.
 func (m *Machine) revokeUpcoming(namespace string, id queue.ID) *command.Result {
 	notFound := refuse(command.CodeNotFound, "no unfinished task %s", id)
 	r := m.runs[id.Run()]
@@ -45,6 +45,32 @@ func (m *Machine) revokeUpcoming(namespace string, id queue.ID) *command.Result 
 		m.wakeRun(r)
 	}
 	return nil
+}
+
+// endRevokedNode ends the next node that was revoked while its workflow run was
+// queued. Otherwise the node could end as upstream_failed, and a mark would run
+// it. It returns false if nothing is left to do.
+func (r *run) endRevokedNode(m *Machine) bool {
+	if r.workflow == nil || len(r.revoked) == 0 || r.progress.Cancelled() {
+		return false
+	}
+	place := r.revoked[0].at
+	n, _ := r.progress.Graph().At(place)
+	if n == workflow.NoNode || r.progress.Graph().Kind(n) != workflow.Task {
+		return false
+	}
+	m.spendBudget()
+	if r.revoked[0].at++; r.revoked[0].at == r.revoked[0].end {
+		r.revoked = r.revoked[1:]
+	}
+	r.revokes = true
+	m.dirty.run(r)
+	if r.progress.Place(n) == place {
+		if s, ok := r.progress.Mark(n, queue.Revoked); ok {
+			m.nodeEnded(r, s)
+		}
+	}
+	return true
 }
 
 // base returns the ordinal of a node's first task.
@@ -79,13 +105,16 @@ func (m *Machine) rememberRevoked(r *run, place uint32) *command.Result {
 
 // keepRevoked writes the run's ranges of revoked future tasks.
 func (m *Machine) keepRevoked(r *run) {
+	if r.revokes = false; len(r.revoked) == 0 {
+		m.sink.Delete(idKey(m.shard, kindRevoked, r.id))
+		return
+	}
 	w := command.NewWriter(nil)
 	for _, s := range r.revoked {
 		w.Uint(uint64(s.at))
 		w.Uint(uint64(s.end))
 	}
 	m.sink.Put(idKey(m.shard, kindRevoked, r.id), w.Done())
-	r.revokes = false
 }
 
 // revokedAt finds the range of revoked future tasks that contains a place, or
@@ -190,7 +219,7 @@ func (m *Machine) UpcomingRevoked(id queue.ID) bool {
 
 // forgetRevoked deletes the run's stored ranges.
 func (m *Machine) forgetRevoked(r *run) {
-	if len(r.revoked) > 0 {
+	if len(r.revoked) > 0 || r.revokes {
 		m.sink.Delete(idKey(m.shard, kindRevoked, r.id))
 	}
 }

@@ -54,7 +54,7 @@ func (r *run) later(m *Machine) {
 
 // next executes one step, if one is due.
 func (r *run) next(m *Machine) bool {
-	if r.passPause(m) {
+	if r.passPause(m) || r.endRevokedNode(m) {
 		return true
 	}
 	switch {

@@ -112,6 +112,11 @@ func (g *generator) clearCommand(verb string) command.Command {
 	}
 	if verb == "mark" {
 		c.Mark = rapid.SampledFrom([]queue.State{queue.Success, queue.Failure, queue.Skipped}).Draw(g.t, "mark")
+		for n := range v.Nodes {
+			if g.pick("interrupted", "no", "yes") == "yes" {
+				c.Interrupted = append(c.Interrupted, n)
+			}
+		}
 	}
 	return c
 }

@@ -1,0 +1,32 @@
+package state
+
+import (
+	"testing"
+
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow"
+)
+
+func TestMark_keepsRevokedNodes(t *testing.T) {
+	for _, queued := range []bool{false, true} {
+		r := newFlowRig(t, command.WorkflowOptions{}, step("a"), step("deploy", 0), step("report", 0))
+		if queued {
+			r.do(&command.ControlWorkflowRuns{Namespace: "default", Workflow: "etl", Action: command.ActionPause})
+		}
+		held := r.start(1)
+		r.do(&command.Revoke{Namespace: "default", ID: runNo(1).Plus(2)})
+		held = append(held, r.do(&command.ControlWorkflowRuns{Namespace: "default", Workflow: "etl", Action: command.ActionResume}).Effects.Assigned...)
+		r.reload()
+		r.complete(r.worker, held[0], failed(queue.ErrTrap))
+		r.want(1, workflow.Failed)
+		if again := r.mark(1, 0, queue.Success); len(again) != 1 || again[0].ID != runNo(1).Plus(workflow.PlaceOf(2, 1)+1) {
+			t.Errorf("queued %v: %d tasks run, want only report", queued, len(again))
+		}
+		for k := range r.sink {
+			if k[2] == kindRevoked {
+				t.Errorf("queued %v: a record of revoked tasks is left", queued)
+			}
+		}
+	}
+}
