@@ -243,7 +243,8 @@ func (h *Handlers) markNode(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	mark := &command.ClearNodes{Nodes: []uint32{n}, Mark: state, Interrupted: v.Interrupted(), Idem: req.Idempotency}
+	repeat := dag.Repeat{FailedOnly: true} // a mark never makes a map repeat its successful items
+	mark := &command.ClearNodes{Nodes: []uint32{n}, Mark: state, DecisionState: repeat.DecisionState(), Interrupted: v.Interrupted(), Idem: req.Idempotency}
 	out, err := h.setNodes(req, &v, mark)
 	if err != nil {
 		return err

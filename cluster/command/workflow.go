@@ -52,8 +52,8 @@ type ClearNodes struct {
 	// refused if the run was reopened since.
 	Ended *EndedRun
 	Idem  *Idempotency
-	// DecisionState is stored for the new tasks of cleared nodes that need a
-	// decision by the leader. It needs machine version 2.
+	// DecisionState is stored for the new tasks of cleared or marked nodes that
+	// need a decision by the leader. It needs machine version 2.
 	DecisionState []byte
 	// Interrupted lists the nodes that are revoked although no user has revoked
 	// their task, in ascending order. A mark releases no other revoked nodes.

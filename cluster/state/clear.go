@@ -39,12 +39,16 @@ func (m *Machine) clearNodes(c *command.ClearNodes) command.Result {
 	nodes := slices.DeleteFunc(slices.Clone(c.Nodes), func(n uint32) bool { return n >= uint32(r.plan.size()) })
 	blocked := slices.DeleteFunc(m.blockedBy(r, nodes, c), func(n uint32) bool { return r.progress.Cleared(n) == workflow.MaxClears })
 	old := m.tasksOf(r, slices.Concat(nodes, blocked))
+	noted := nodes
+	if c.Mark != 0 {
+		noted = r.replacedByMark(nodes, blocked)
+	}
 	m.clear(r, nodes, c.Mark != 0)
 	if len(blocked) > 0 {
 		m.clear(r, blocked, false)
 	}
 	m.clearPast(r)
-	m.noteCleared(r, nodes, c)
+	m.noteCleared(r, noted, c)
 	for _, t := range old {
 		m.spendBudget()
 		if t.assignment != nil { // the others end immediately
@@ -80,10 +84,23 @@ func wornOut(clears map[uint32]uint32, c *command.ClearNodes) *command.Result {
 	return nil
 }
 
+// replacedByMark returns the nodes whose earlier work still counts after a mark
+// has replaced their tasks. A waiting node keeps its task, and a successful
+// setup must run again in full.
+func (r *run) replacedByMark(marked, blocked []uint32) []uint32 {
+	without := func(nodes []uint32, s queue.State) []uint32 {
+		return slices.DeleteFunc(slices.Clone(nodes), func(n uint32) bool {
+			state, _, _ := r.progress.State(n)
+			return state == 0 || state == s
+		})
+	}
+	return append(without(marked, 0), without(blocked, queue.Success)...)
+}
+
 // noteCleared stores the decision state that the command carries, for the
 // leader that decides the cleared nodes again.
 func (m *Machine) noteCleared(r *run, nodes []uint32, c *command.ClearNodes) {
-	if m.version < 2 || len(c.DecisionState) == 0 || c.Mark != 0 {
+	if m.version < 2 || len(c.DecisionState) == 0 {
 		return
 	}
 	w := command.NewWriter(nil)
