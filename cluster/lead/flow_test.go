@@ -141,7 +141,7 @@ type step struct {
 // put creates a workflow.
 func (f *flows) put(name string, steps ...step) {
 	f.t.Helper()
-	p := &command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main"), queue.DefaultSpec("default", queue.Builtin, "node")}}
+	p := &command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main"), queue.DefaultSpec("default", queue.Builtin, "node"), queue.DefaultSpec("default", queue.Builtin, "map")}}
 	at := map[string]uint32{}
 	for i, s := range steps {
 		n := command.GraphNode{Node: workflow.Node{Name: s.name, From: workflow.NoNode, Rule: s.rule}, Logic: []byte(s.rules), Decide: s.ask}
@@ -158,6 +158,9 @@ func (f *flows) put(name string, steps ...step) {
 		n.Call.Payload = payload.Append(nil)
 		if s.rules != "" && !s.own {
 			n.Call.Spec = 1
+		}
+		if strings.HasPrefix(s.rules, `{"map":`) {
+			n.Call.Spec = 2
 		}
 		if s.rules != "" && n.Decide == 0 {
 			n.Decide = command.DecideBeforeTask

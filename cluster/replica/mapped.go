@@ -38,6 +38,36 @@ func (r *Replica) succeeded(run queue.ID) ([]bool, error) {
 	return ok, errors.Join(err, bad)
 }
 
+// resultTask returns the task that has the result of a finished node. This is its
+// current task, except that a marked map keeps the result from before the mark.
+func (r *Replica) resultTask(run queue.ID, g state.RunGraph, node uint32) (queue.ID, error) {
+	base, _ := g.Ordinals(node)
+	for clears := g.Clears[node]; ; clears-- {
+		id := run.Plus(workflow.PlaceOf(base, clears) + 1)
+		if clears == 0 {
+			return id, nil
+		}
+		if marked, err := r.isMarkedMap(id); err != nil || !marked {
+			return id, err
+		}
+	}
+}
+
+// isMarkedMap reports whether a mark has put a task in the place of a map's
+// earlier one. A map that was marked while it waited has no decision state.
+func (r *Replica) isMarkedMap(id queue.ID) (bool, error) {
+	v, _, _, err := r.find(id)
+	if err != nil || !v.Spec.IsNode() || v.Spec.Task != "map" || v.StartedAt != 0 || v.State != queue.Success && v.State != queue.Failure {
+		return false, err
+	}
+	raw, err := r.get(state.DecisionStateKey(r.opt.Shard, id))
+	if raw == nil || err != nil {
+		return false, err
+	}
+	_, runs, err := state.DecodeResume(raw)
+	return len(runs) == 0, err // in machine version 1, a map that ran has no start time either
+}
+
 // ListOf returns the list of the results of some tasks. A zero id becomes null.
 func (r *Replica) ListOf(tasks []queue.ID) (result workflow.Result, err error) {
 	err = r.retryAfterRestore(func() error {

@@ -188,6 +188,9 @@ func (r *Replica) nodeView(run *workflow.View, g state.RunGraph, ordinal uint32)
 		if out.Result = result; result == nil && t.State == queue.Success && t.ResultBlob == "" {
 			out.Result, err = r.get(state.ResultKey(r.opt.Shard, id))
 		}
+		if err == nil && out.Result == nil && t.State == queue.Success && g.Clears[node] > 0 {
+			err = r.addMarkedResult(&out, g)
+		}
 		return out, err
 	}
 	out.Task = queue.View{ID: id, Run: run.ID, Spec: part.Specs[of.Call.Spec], State: queue.Pending, CreatedAt: run.CreatedAt, WaitsFor: "upstream"}
@@ -207,6 +210,17 @@ func (r *Replica) nodeView(run *workflow.View, g state.RunGraph, ordinal uint32)
 	}
 	out.Task.WaitsFor, out.Upstream, err = r.blocked(run, g, node)
 	return out, err
+}
+
+// addMarkedResult adds the result that a node keeps after a mark, if any.
+func (r *Replica) addMarkedResult(n *workflow.NodeView, g state.RunGraph) error {
+	task, err := r.resultTask(n.Task.Run, g, n.Node)
+	if err != nil || task == n.Task.ID {
+		return err
+	}
+	v, err := r.resultOf(task)
+	n.Result, n.Task.ResultBlob = v.json, v.blob
+	return err
 }
 
 // RunResult returns the result of a successful run, and an empty one for

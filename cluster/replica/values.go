@@ -92,7 +92,11 @@ func (r *Replica) nodeEnd(run queue.ID, node uint32) (queue.State, queue.ID, err
 // valueOf returns the value of a node that has ended.
 func (r *Replica) valueOf(run queue.ID, g state.RunGraph, node uint32) (value, error) {
 	if g.Kind(node) == workflow.Task {
-		return r.resultOf(g.Task(run, node))
+		task, err := r.resultTask(run, g, node)
+		if err != nil {
+			return value{}, err
+		}
+		return r.resultOf(task)
 	}
 	return r.lists.get(nodeName{run, node}, func(digest string) bool { return r.opt.Values.HasValue(digest) }, func() (value, error) {
 		return r.put(queue.MaxInline, r.members(run, g.Value(node)))
