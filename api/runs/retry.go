@@ -33,9 +33,12 @@ func (h *Handlers) retryTask(req *endpoint.Request) error {
 	case !v.ReplayedAs.IsZero():
 		return submit.Refuse(wire.CodeConflict, "task %s was already retried as task %s", v.ID, v.ReplayedAs)
 	}
-	node, err := h.nodeToClear(req.Namespace, v.ID, !v.Run.IsZero())
+	node, parent, err := h.nodeToClear(req.Namespace, v.ID, !v.Run.IsZero())
 	if err != nil {
 		return err
+	}
+	if !parent.IsZero() {
+		return h.refuseChildRetry(req.Namespace, v.ID, node, parent)
 	}
 	if !node.IsZero() {
 		cleared, err := h.retryNode(req, node, req.Idempotency)
@@ -78,30 +81,48 @@ func (h *Handlers) sendRetry(req *endpoint.Request, cleared *wire.Cleared) error
 const deepest = 20
 
 // nodeToClear returns the task of the node that must run again to retry a failed task: the
-// task itself, or the map, loop or child run to which it belongs. It returns zero if the task
-// belongs to no workflow run, so that it can run alone.
-func (h *Handlers) nodeToClear(namespace string, task queue.ID, inRun bool) (node queue.ID, err error) {
+// task itself, or the map, loop or child canvas to which it belongs. It returns zero if the task
+// belongs to no workflow run, so that it can run alone. parent is set if the node's run is a
+// child run of that task.
+func (h *Handlers) nodeToClear(namespace string, task queue.ID, inRun bool) (node, parent queue.ID, err error) {
 	for range deepest {
 		if !inRun {
-			return queue.ID{}, nil
+			break
 		}
 		run, ok, err := h.node.Run(namespace, task.Run())
 		if err != nil || !ok {
-			return queue.ID{}, err
+			return node, parent, err
 		}
-		parent, ok, err := h.node.TaskState(namespace, run.Parent)
+		above, ok, err := h.node.TaskState(namespace, run.Parent)
 		switch {
 		case err != nil:
-			return queue.ID{}, err
-		case ok && (parent.Spec.IsNode() || parent.State == queue.Failure):
-			task, inRun = parent.ID, !parent.Run.IsZero()
+			return node, parent, err
+		case run.Workflow != "" && ok && above.Spec.IsNode():
+			return task, above.ID, nil
 		case run.Workflow != "":
-			return task, nil
-		default:
-			return queue.ID{}, nil
+			return task, parent, nil
+		}
+		task, inRun = above.ID, ok && (above.Spec.IsNode() || above.State == queue.Failure) && !above.Run.IsZero()
+	}
+	return node, parent, nil
+}
+
+// refuseChildRetry refuses to retry a task in the child run of a workflow. Clearing its node
+// would leave the parent failed, and clearing the parent's node would repeat the whole child.
+func (h *Handlers) refuseChildRetry(namespace string, task, node, parent queue.ID) error {
+	var commands [2]string
+	for i, id := range [...]queue.ID{node, parent} {
+		v, err := h.localProgress(namespace, id.Run())
+		if err != nil {
+			return err
+		}
+		commands[i] = "windrow run clear " + v.ID.String()
+		if n, _ := v.Graph.At(id.Ordinal() - 1); n != workflow.NoNode {
+			commands[i] += " " + v.Nodes[n].Name
 		}
 	}
-	return queue.ID{}, nil
+	return submit.Refuse(wire.CodeConflict, "task %s belongs to a child run, and a retry would repeat all of that run: use `%s`. After that run has succeeded, continue its parent with `%s`",
+		task, commands[0], commands[1])
 }
 
 // Reasons why a node is not cleared.
@@ -188,9 +209,11 @@ func textsOf(ids []queue.ID) []string {
 }
 
 // retryNodes clears the nodes to which failed tasks belong, and returns the tasks that belong
-// to no workflow run. Tasks of the same map share a node.
+// to no workflow run. Tasks of the same map share a node. It skips tasks in child runs of
+// workflows, and refuses the request if nothing else can be retried.
 func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, out *wire.RetriedMany) (alone []queue.ID, err error) {
 	nodes := map[queue.ID]bool{} // whether this request has cleared them
+	var refused error
 	for _, id := range failed {
 		v, ok, err := h.node.TaskState(req.Namespace, id)
 		if err != nil {
@@ -199,9 +222,15 @@ func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, out *wir
 		if !ok {
 			continue // deleted in the meantime
 		}
-		node, err := h.nodeToClear(req.Namespace, id, !v.Run.IsZero())
+		node, parent, err := h.nodeToClear(req.Namespace, id, !v.Run.IsZero())
 		if err != nil {
 			return nil, err
+		}
+		if !parent.IsZero() {
+			if refused == nil {
+				refused = h.refuseChildRetry(req.Namespace, id, node, parent)
+			}
+			continue
 		}
 		if node.IsZero() {
 			alone = append(alone, id)
@@ -220,6 +249,9 @@ func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, out *wir
 		if nodes[node] {
 			out.IDs = append(out.IDs, id.String())
 		}
+	}
+	if len(alone)+len(out.IDs) == 0 {
+		return nil, refused
 	}
 	return alone, nil
 }

@@ -116,13 +116,13 @@ func (d *decider) question(ctx context.Context, v *queue.View) (*decide.Input, e
 	}
 	if v.Decisions > 1 {
 		err = d.recall(q)
-	} else if q.Rules.Map != nil {
+	} else if q.Rules.Map != nil || q.Rules.Workflow != nil {
 		err = d.recallCleared(q)
 	}
 	return q, err
 }
 
-// recallCleared finds the state of a map node before it was cleared, if only some of its
+// recallCleared finds the state of a map or workflow node before it was cleared, if only some of its
 // items must run again. If it was cleared several times before it ran, the last time
 // counts.
 func (d *decider) recallCleared(q *decide.Input) error {
@@ -173,7 +173,7 @@ func (d *decider) children(q *decide.Input, runs []queue.ID) (list []decide.Chil
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, decide.Child{ID: id, State: r.State, Error: r.Error})
+		list = append(list, decide.Child{ID: id, State: r.State, Error: r.Error, Cleared: len(r.Clears) > 0})
 	}
 	return list, nil
 }

@@ -35,7 +35,8 @@ type Input struct {
 	State    []byte
 	Children []Child
 	// Repeat selects the items of a cleared map that run again. Before is the
-	// state of the map before the clear. Both are nil if all items run.
+	// state of the map before the clear. Both are nil if all items run. The run
+	// of a workflow node counts as its only item.
 	Repeat *dag.Repeat
 	Before *PreviousMap
 }
@@ -72,6 +73,8 @@ type Child struct {
 	ID    queue.ID
 	State workflow.RunState // 0 if it was deleted
 	Error *queue.Error
+	// Cleared is set if a user has cleared or marked nodes of the run.
+	Cleared bool
 }
 
 // Lookup fetches values that an expression or a sensor uses. If it returns an

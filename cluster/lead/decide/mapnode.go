@@ -24,9 +24,6 @@ const (
 	mostStarts = command.MaxSubmit
 )
 
-// begun is the decision state of a node that waits for its runs.
-var begun = []byte("{}")
-
 // mapped starts a run for all items, or ends the node with their results. After
 // a clear it may start a run for some items only.
 func (q *evaluation) mapped(m *dag.Map) (*Decision, error) {
@@ -353,5 +350,13 @@ func (q *evaluation) workflow(w *dag.Workflow) (*Decision, error) {
 	case params[0] != '{':
 		return nil, fault("workflow.params", "the result is "+clip(params)+"; it must be an object")
 	}
-	return &Decision{Suspend: &command.Suspend{DecisionState: begun}, WorkflowRuns: &WorkflowRuns{Workflow: w.Name, Version: w.Version, Params: []json.RawMessage{params}}}, nil
+	s := &WorkflowRuns{Workflow: w.Name, Version: w.Version, Params: []json.RawMessage{params}}
+	hold := &command.Suspend{}
+	if hold.DecisionState, err = json.Marshal(&mapState{Items: 1, Digest: digestOf(s.Params)}); err != nil {
+		return nil, err
+	}
+	if hold.Wait, err = q.repairedRun(hold.DecisionState); len(hold.Wait) > 0 {
+		s = nil
+	}
+	return &Decision{Suspend: hold, WorkflowRuns: s}, err
 }

@@ -308,8 +308,8 @@ func TestNode(t *testing.T) {
 		{"a signal", `{"answer":{"signal":"go"}}`, nil, `hold open signal go`},
 		{"an answer is looked at", `{"answer":{}}`, own(`{"ok":true}`), `ok {"ok":true}`},
 
-		{"a workflow", `{"workflow":{"name":"sub","version":3,"params":{"x":"${params.n}"}}}`, nil, `hold start sub/3 [{"x":2}]`},
-		{"a workflow without parameters", `{"workflow":{"name":"sub"}}`, nil, `hold start sub/0 [{}]`},
+		{"a workflow", `{"workflow":{"name":"sub","version":3,"params":{"x":"${params.n}"}}}`, nil, `hold note {"items":1} start sub/3 [{"x":2}]`},
+		{"a workflow without parameters", `{"workflow":{"name":"sub"}}`, nil, `hold note {"items":1} start sub/0 [{}]`},
 		{"a workflow has ended", `{"workflow":{"name":"sub"}}`, again("{}", ended(workflow.Success, 8)...), `ok {"k":1}`},
 		{"a workflow is gone", `{"workflow":{"name":"sub"}}`, again("{}", ended(0, 8)...), `dependency: run ` + id(8).String() + `, of the workflow sub, is no longer stored`},
 

@@ -1,6 +1,7 @@
 package decide
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -168,6 +169,25 @@ func (q *evaluation) itemsToRepeat(note *mapState, workflows bool) (again []bool
 		note.Layers = append(note.Layers, nil)
 	}
 	return again, before, nil, nil
+}
+
+// repairedRun returns the earlier run of a cleared workflow node if a user has
+// repaired it, so that the node needs no new one. note is the node's new
+// decision state, which differs from the earlier one if the parameters do.
+func (q *evaluation) repairedRun(note []byte) ([]queue.ID, error) {
+	if q.Repeat == nil || q.Before == nil || len(q.Before.Children) != 1 || !bytes.Equal(q.Before.State, note) {
+		return nil, nil
+	}
+	c := &q.Before.Children[0]
+	if !c.Cleared || c.State.Final() && c.State != workflow.Success {
+		return nil, nil
+	}
+	if q.Repeat.Node != "" {
+		if name, err := q.Lookup.Name(q.Node); err != nil || name != q.Repeat.Node {
+			return nil, err
+		}
+	}
+	return []queue.ID{c.ID}, nil
 }
 
 // itemsRepeated returns the values of the items that run again.

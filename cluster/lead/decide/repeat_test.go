@@ -109,3 +109,31 @@ func TestMap_repeatsSomeWorkflows(t *testing.T) {
 		t.Errorf("%s, %v", note, err)
 	}
 }
+
+func TestWorkflowNode_usesOnlyARepairedRunAgain(t *testing.T) {
+	const rules = `{"workflow":{"name":"sub"}}`
+	_, note := repeated(t, &world{}, rules, nil, nil)
+	_, other := repeated(t, &world{}, `{"workflow":{"name":"sub","params":{"p":1}}}`, nil, nil)
+	failedOnly := &dag.Repeat{FailedOnly: true}
+	for name, c := range map[string]struct {
+		repeat *dag.Repeat
+		note   []byte
+		child  Child
+		again  bool
+	}{
+		"repaired":           {failedOnly, note, Child{State: workflow.Success, Cleared: true}, true},
+		"being repaired":     {failedOnly, note, Child{State: workflow.Running, Cleared: true}, true},
+		"failed again":       {failedOnly, note, Child{State: workflow.Failed, Cleared: true}, false},
+		"never failed":       {failedOnly, note, Child{State: workflow.Success}, false},
+		"other parameters":   {failedOnly, other, Child{State: workflow.Success, Cleared: true}, false},
+		"all items":          {nil, note, Child{State: workflow.Success, Cleared: true}, false},
+		"downstream of node": {&dag.Repeat{FailedOnly: true, Node: "other"}, note, Child{State: workflow.Success, Cleared: true}, false},
+	} {
+		q := ask(&world{}, rules)
+		q.Repeat, q.Before = c.repeat, &PreviousMap{c.note, []Child{c.child}}
+		a, err := Node(t.Context(), q, &Programs{})
+		if err != nil || (a.WorkflowRuns == nil) != c.again || (len(a.Suspend.Wait) == 1) != c.again {
+			t.Errorf("%s: %s, %v", name, show(a), err)
+		}
+	}
+}

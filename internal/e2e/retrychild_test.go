@@ -1,0 +1,40 @@
+package e2e
+
+import (
+	"strings"
+	"testing"
+
+	windrow "github.com/windrow-dev/windrow/sdk"
+)
+
+func TestRetry_inAChildRunRepeatsNoSuccessfulTask(t *testing.T) {
+	t.Parallel()
+	for name, node := range map[string]string{
+		"workflow":         `{"workflow": {"name": "w0"}}`,
+		"map of workflows": `{"map": {"over": [{}], "do": {"workflow": {"name": "w0"}}}}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := startRepair(t, `{"tasks": {"first": {"task": "echo.main", "input": 7}, "mails": {"map": {"over": [0, 3], "do": {"task": "fail.main"}}, "after": ["first"]},
+				"last": {"task": "echo.main", "input": 42, "after": ["mails"]}}}`, `{"tasks": {"load": `+node+`}}`)
+			child := r.wait().Tasks["load"].Runs[0]
+			_, one := r.c.RetryTask(t.Context(), r.tasks("fail.main", "failure")[0].ID)
+			_, all := r.c.RetryTasks(t.Context(), windrow.RetryMany{Task: "fail.main"})
+			for _, err := range []error{one, all} {
+				if err == nil || !strings.Contains(err.Error(), "windrow run clear "+child+" mails") || !strings.Contains(err.Error(), "windrow run clear "+r.run+" load") {
+					t.Fatalf("the retry: %v", err)
+				}
+			}
+
+			r.ok(r.c.MarkNode(t.Context(), child, "mails", "success")) // after a clear, the item would fail again
+			r.ok(r.c.WaitRun(t.Context(), child))
+			r.ok(r.c.ClearNode(t.Context(), r.run, "load", windrow.Clear{}))
+			if v := r.wait(); v.State != "success" || !strings.Contains(string(v.Result), "42") {
+				t.Errorf("the parent is %s with %s", v.State, v.Result)
+			}
+			if n := len(r.tasks("fail.main", "success")); n != 1 {
+				t.Errorf("the successful item ran %d times", n)
+			}
+		})
+	}
+}
