@@ -258,7 +258,10 @@ func TestStartWorkflow_hasTheIntervalOfItsDate(t *testing.T) {
 	b := start(t)
 	b.do("PUT", "/v1/workflows/nightly", `{"schedule":{"cron":"0 2 * * *","timezone":"Europe/Berlin"},"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
 	b.do("PUT", "/v1/workflows/bare", `{"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
+	b.do("PUT", "/v1/workflows/shared", `{"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
+	b.do("PUT", "/v1/schedules/other", `{"cron":"0 2 * * *","workflow":"shared"}`).ok(201, nil)
 	for _, c := range []struct{ workflow, date, want string }{
+		{"shared", "2026-03-07", "2026-03-07T00 2026-03-07T00 2026-03-07T00"}, // only its own schedule counts
 		{"nightly", "2026-03-07T01:00:00Z", "2026-03-07T01 2026-03-06T01 2026-03-07T01"},
 		{"nightly", "2026-03-07", "2026-03-07T01 2026-03-06T01 2026-03-07T01"}, // the tick of that day
 		{"nightly", "2026-07-07", "2026-07-07T00 2026-07-06T00 2026-07-07T00"}, // in summer
