@@ -205,7 +205,7 @@ func (m *Machine) apply(index uint64, batch *command.Batch, skip *Isolation) App
 		}
 		out.Results = append(out.Results, m.do(c))
 		if skip != nil && skip.searching {
-			m.cut()
+			m.cutWithinEntry()
 		}
 	}
 	m.current = currentStep{kind: partSettle}

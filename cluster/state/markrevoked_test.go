@@ -30,3 +30,21 @@ func TestMark_keepsRevokedNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestRevokedNode_leavesTheSameChecksumAfterACheckpoint(t *testing.T) {
+	sum := func(checkpoint bool) uint64 {
+		r := newFlowRig(t, command.WorkflowOptions{}, step("a"), step("deploy", 0))
+		r.do(&command.ControlWorkflowRuns{Namespace: "default", Workflow: "etl", Action: command.ActionPause})
+		r.start(1)
+		r.do(&command.Revoke{Namespace: "default", ID: runNo(1).Plus(2)})
+		held := r.do(&command.ControlWorkflowRuns{Namespace: "default", Workflow: "etl", Action: command.ActionResume}).Effects.Assigned
+		if checkpoint {
+			r.m.WriteChanges()
+		}
+		r.complete(r.worker, held[0], failed(queue.ErrTrap))
+		return r.m.Checksum()
+	}
+	if sum(true) != sum(false) {
+		t.Error("the checksums differ")
+	}
+}

@@ -33,6 +33,15 @@ func (b Rebuild) Cut() {
 	b.m.cut()
 }
 
+// cutWithinEntry writes all changes between two commands. Like every cut, it stays
+// out of the checksum.
+func (m *Machine) cutWithinEntry() {
+	effects, sum := m.effects, m.entrySum
+	m.effects = nil
+	m.cut()
+	m.effects, m.entrySum = effects, sum
+}
+
 // Blame adds to skip the step that the machine was executing when it panicked.
 // It returns false if skip already covers the whole entry.
 func (b Rebuild) Blame(skip *Isolation) bool { return skip.add(b.m.current) }

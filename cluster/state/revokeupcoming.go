@@ -63,7 +63,9 @@ func (r *run) endRevokedNode(m *Machine) bool {
 	if r.revoked[0].at++; r.revoked[0].at == r.revoked[0].end {
 		r.revoked = r.revoked[1:]
 	}
-	r.revokes = true
+	if r.revokes = len(r.revoked) > 0; !r.revokes { // not at the cut, because forgetRevoked must not depend on its time
+		m.sink.Delete(idKey(m.shard, kindRevoked, r.id))
+	}
 	m.dirty.run(r)
 	if r.progress.Place(n) == place {
 		if s, ok := r.progress.Mark(n, queue.Revoked); ok {
@@ -105,16 +107,13 @@ func (m *Machine) rememberRevoked(r *run, place uint32) *command.Result {
 
 // keepRevoked writes the run's ranges of revoked future tasks.
 func (m *Machine) keepRevoked(r *run) {
-	if r.revokes = false; len(r.revoked) == 0 {
-		m.sink.Delete(idKey(m.shard, kindRevoked, r.id))
-		return
-	}
 	w := command.NewWriter(nil)
 	for _, s := range r.revoked {
 		w.Uint(uint64(s.at))
 		w.Uint(uint64(s.end))
 	}
 	m.sink.Put(idKey(m.shard, kindRevoked, r.id), w.Done())
+	r.revokes = false
 }
 
 // revokedAt finds the range of revoked future tasks that contains a place, or
@@ -219,7 +218,7 @@ func (m *Machine) UpcomingRevoked(id queue.ID) bool {
 
 // forgetRevoked deletes the run's stored ranges.
 func (m *Machine) forgetRevoked(r *run) {
-	if len(r.revoked) > 0 || r.revokes {
+	if len(r.revoked) > 0 {
 		m.sink.Delete(idKey(m.shard, kindRevoked, r.id))
 	}
 }

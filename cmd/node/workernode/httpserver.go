@@ -23,6 +23,7 @@ func NewHTTPServer(h http.Handler, most int) *http.Server {
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			c, _ := r.Context().Value(connKey{}).(net.Conn)
+			r = r.WithContext(r.Context()) // a copy: the server needs its own body for Expect: 100-continue
 			limitBody(w, r, bodyTime(r), func() { conns.Busy(c) })
 			h.ServeHTTP(w, r)
 		}),
