@@ -36,15 +36,29 @@ func (b *bench) newNode(flags ...string) (*node, error) {
 	n := &node{bin: b.bin, dir: dir, flags: flags,
 		client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 256}, Timeout: 5 * time.Minute}}
 	for _, addr := range []*string{&n.http, &n.raft} {
-		ln, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
+		if *addr, err = freeAddr(); err != nil {
 			return nil, err
 		}
-		*addr = ln.Addr().String()
-		_ = ln.Close()
 	}
 	b.nodes = append(b.nodes, n)
 	return n, nil
+}
+
+// Nodes use one port after the other, below those of outgoing connections. The
+// kernel would sometimes choose the same port for two nodes of a cluster.
+const firstPort, portCount = 30_000, 2000
+
+var usedPorts int
+
+func freeAddr() (string, error) {
+	for range portCount {
+		usedPorts++
+		addr := fmt.Sprintf("127.0.0.1:%d", firstPort+usedPorts%portCount)
+		if ln, err := net.Listen("tcp", addr); err == nil {
+			return addr, ln.Close()
+		}
+	}
+	return "", errors.New("no port is free")
 }
 
 // start starts a node and waits until it is ready.
