@@ -97,6 +97,7 @@ func rollingUpgrade(t *testing.T, old string) {
 	c.Found()
 	u := &upgrade{t: t, old: old, cluster: c}
 	testnode.Push(t, c.Client(), guests.Echo)
+	raises := u.supported() < 2 // later commits know version 2 already
 	older := testnode.New(t, "--queues", "old")
 	older.Program = old
 	c.Join(older)
@@ -119,9 +120,11 @@ func rollingUpgrade(t *testing.T, old string) {
 	u.replace(first, "", oldFlag)
 	u.replace(c.Nodes[1], "", oldFlag)
 	u.replace(last, old) // this server was down, and starts again with the old version
-	u.wantVersion(1)
-	if _, err := u.limited("old"); err == nil || !strings.Contains(err.Error(), "Upgrade all servers first") {
-		t.Errorf("a task with cpu_timeout during the upgrade: %v", err)
+	if raises {
+		u.wantVersion(1)
+		if _, err := u.limited("old"); err == nil || !strings.Contains(err.Error(), "Upgrade all servers first") {
+			t.Errorf("a task with cpu_timeout during the upgrade: %v", err)
+		}
 	}
 	u.replace(last, "", oldFlag)
 	u.waitRaised()
@@ -130,7 +133,9 @@ func rollingUpgrade(t *testing.T, old string) {
 			t.Errorf("a task with cpu_timeout on the %s worker: %s, %v", queue, state, err)
 		}
 	}
-	u.refused(first)
+	if raises {
+		u.refused(first)
+	}
 	u.replace(first, "", oldFlag)
 	u.start()
 
@@ -212,6 +217,19 @@ func (u *upgrade) checkRuns() {
 			u.t.Errorf("run %d ended as %s", i, r.State)
 		}
 	}
+}
+
+// supported returns the newest version of the state machine that a server supports.
+func (u *upgrade) supported() (version uint32) {
+	u.t.Helper()
+	s, err := u.cluster.Client().Cluster(context.Background())
+	if err != nil {
+		u.t.Fatal(err)
+	}
+	for _, n := range s.Nodes {
+		version = max(version, n.StateMachineVersion)
+	}
+	return version
 }
 
 func (u *upgrade) wantVersion(want uint32) {
