@@ -1,6 +1,9 @@
 package replica
 
 import (
+	"strings"
+
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -11,8 +14,9 @@ const mostUpstream = 10
 // blocked returns the reason why a node has not started: its run, or unfinished
 // upstream nodes.
 func (r *Replica) blocked(run *workflow.View, g state.RunGraph, node uint32) (by string, names []string, err error) {
+	obeysWorkflow := run.Backfill == "" || strings.HasPrefix(run.Backfill, command.MapQueuePrefix)
 	switch {
-	case run.State == workflow.Queued && run.Backfill == "" && r.Machine().RunCounts(run.Namespace, run.Workflow).Paused:
+	case run.State == workflow.Queued && obeysWorkflow && r.Machine().RunCounts(run.Namespace, run.Workflow).Paused:
 		return "paused workflow", nil, nil
 	case run.State == workflow.Queued:
 		return "turn of the run", nil, nil

@@ -41,7 +41,7 @@ func (m *Machine) clearNodes(c *command.ClearNodes) command.Result {
 	old := m.tasksOf(r, slices.Concat(nodes, blocked))
 	noted := nodes
 	if c.Mark != 0 {
-		noted = r.replacedByMark(nodes, blocked)
+		noted = r.replacedByMark(slices.Concat(nodes, blocked))
 	}
 	m.clear(r, nodes, c.Mark != 0)
 	if len(blocked) > 0 {
@@ -85,16 +85,13 @@ func wornOut(clears map[uint32]uint32, c *command.ClearNodes) *command.Result {
 }
 
 // replacedByMark returns the nodes whose earlier work still counts after a mark
-// has replaced their tasks. A waiting node keeps its task, and a successful
-// setup must run again in full.
-func (r *run) replacedByMark(marked, blocked []uint32) []uint32 {
-	without := func(nodes []uint32, s queue.State) []uint32 {
-		return slices.DeleteFunc(slices.Clone(nodes), func(n uint32) bool {
-			state, _, _ := r.progress.State(n)
-			return state == 0 || state == s
-		})
-	}
-	return append(without(marked, 0), without(blocked, queue.Success)...)
+// has replaced their tasks. A waiting node keeps its task, and a successful one
+// must run again in full.
+func (r *run) replacedByMark(nodes []uint32) []uint32 {
+	return slices.DeleteFunc(nodes, func(n uint32) bool {
+		state, _, _ := r.progress.State(n)
+		return state == 0 || state == queue.Success
+	})
 }
 
 // noteCleared stores the decision state that the command carries, for the

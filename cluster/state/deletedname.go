@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -31,6 +32,9 @@ func compareDeletedNames(a, b deletedName) int {
 // document has versions, and for nameKept afterwards. Machine version 1 kept it
 // forever.
 func (m *Machine) keepLast(e *catalog.Entry) {
+	if i, ok := slices.BinarySearchFunc(m.deletedNames, deletedName{e.ForgetAt, e.Key}, compareDeletedNames); ok {
+		m.deletedNames = slices.Delete(m.deletedNames, i, i+1) // a restart finds only one for each name
+	}
 	if m.version < 2 || e.Newest() != nil {
 		m.sink.Put(lastVersionKey(m.shard, e.Key), ints(int64(e.Last)))
 		return
@@ -54,8 +58,10 @@ func (m *Machine) forgetNames() {
 	for m.budget > 0 && len(m.deletedNames) > 0 && (m.deletedNames[0].due <= m.now || len(m.deletedNames) > maxDeletedNames) {
 		n := m.deletedNames[0]
 		m.deletedNames = m.deletedNames[1:]
-		if e := m.catalog.Get(n.Key); e != nil && e.Newest() == nil && e.ForgetAt == n.due { // otherwise the name was used again
-			m.spendBudget()
+		m.spendBudget()
+		if e := m.catalog.Get(n.Key); e != nil && e.Newest() != nil { // the name was used again
+			m.keepLast(e)
+		} else {
 			m.catalog.Forget(n.Key)
 			m.sink.Delete(lastVersionKey(m.shard, n.Key))
 		}

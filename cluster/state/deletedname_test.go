@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -95,4 +96,18 @@ func TestDeletedNames_areBounded(t *testing.T) {
 		t.Errorf("%d deleted names are remembered, want %d", n, maxDeletedNames)
 	}
 	r.reload()
+}
+
+func TestDeletedNames_areTheSameAfterARestart(t *testing.T) {
+	r := newRig(t)
+	put := &command.PutDocument{Kind: command.KindBackfill, Namespace: "default", Name: "a", Digest: "1", Body: []byte("{}")}
+	remove := &command.DeleteDocument{Kind: put.Kind, Namespace: put.Namespace, Name: put.Name}
+	for i, c := range []command.Command{put, remove, put, remove, put, &command.Continue{}, &command.Continue{}, remove} {
+		r.now += nameKept / 3
+		r.do(c)
+		before := slices.Clone(r.m.deletedNames)
+		if r.reload(); !slices.Equal(before, r.m.deletedNames) {
+			t.Errorf("after command %d: %v, but %v after a restart", i, before, r.m.deletedNames)
+		}
+	}
 }

@@ -54,7 +54,10 @@ func (m *Machine) enterPast(r *run, alone bool) {
 	list := m.pasts[p.of]
 	at, _ := slices.BinarySearchFunc(list, p, (*pastRunStates).compare)
 	list = slices.Insert(list, at, p)
-	if first := list[0]; len(list) > keptPasts && m.runs[first.run] == nil && first.pos < 0 && len(first.followers) == 0 {
+	if first := list[0]; len(list) > keptPasts && m.runs[first.run] == nil && (first.pos < 0 || m.version >= 2) && len(first.followers) == 0 {
+		if first.pos >= 0 { // a restarted server would not have it there
+			m.ended.Remove(first)
+		}
 		m.dirty.deletes = append(m.dirty.deletes, first.key(m.shard))
 		delete(m.dirty.pasts, first)
 		first.forgotten = true

@@ -123,7 +123,7 @@ func (m *Machine) Isolated() []IsolatedEntry {
 }
 
 // jobsRest reports whether jobs are left out now, and until when. Timers and
-// assignments go on meanwhile.
+// assignments continue meanwhile.
 func (m *Machine) jobsRest() (until int64, rest bool) {
 	for _, e := range slices.Backward(m.isolated) {
 		if until = satAdd(e.At, stalledRest); until <= m.now {

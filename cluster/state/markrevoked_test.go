@@ -48,3 +48,36 @@ func TestRevokedNode_leavesTheSameChecksumAfterACheckpoint(t *testing.T) {
 		t.Error("the checksums differ")
 	}
 }
+
+// wasInterrupted reports whether a mark would run a task that has ended as revoked.
+func (r *rig) wasInterrupted(id queue.ID) bool {
+	r.t.Helper()
+	v, _, err := DecodeTask(r.sink[string(FinishedKey(0, id))])
+	if err != nil || v.State != queue.Revoked {
+		r.t.Fatal(v.State, err)
+	}
+	return Interrupted(v.Error)
+}
+
+func TestCancel_keepsWhoRevokedANodeOfAQueuedRun(t *testing.T) {
+	r := newFlowRig(t, command.WorkflowOptions{}, step("a"), step("deploy", 0))
+	r.do(&command.ControlWorkflowRuns{Namespace: "default", Workflow: "etl", Action: command.ActionPause})
+	r.start(1)
+	r.do(&command.Revoke{Namespace: "default", ID: runNo(1).Plus(2)})
+	r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
+	r.settle()
+	if !r.wasInterrupted(runNo(1).Plus(1)) || r.wasInterrupted(runNo(1).Plus(2)) {
+		t.Error("a mark would run the wrong nodes")
+	}
+}
+
+func TestCancel_interruptsTheTaskOfALostWorker(t *testing.T) {
+	r := newFlowRig(t, command.WorkflowOptions{}, step("a"))
+	r.start(1)
+	r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
+	r.do(&command.EndSession{Session: r.worker})
+	r.settle()
+	if !r.wasInterrupted(runNo(1).Plus(1)) {
+		t.Error("the task counts as revoked by a user")
+	}
+}

@@ -51,7 +51,7 @@ func (m *Machine) revokeUpcoming(namespace string, id queue.ID) *command.Result 
 // queued. Otherwise the node could end as upstream_failed, and a mark would run
 // it. It returns false if nothing is left to do.
 func (r *run) endRevokedNode(m *Machine) bool {
-	if r.workflow == nil || len(r.revoked) == 0 || r.progress.Cancelled() {
+	if r.workflow == nil || len(r.revoked) == 0 {
 		return false
 	}
 	place := r.revoked[0].at
@@ -69,7 +69,7 @@ func (r *run) endRevokedNode(m *Machine) bool {
 	m.dirty.run(r)
 	if r.progress.Place(n) == place {
 		if s, ok := r.progress.Mark(n, queue.Revoked); ok {
-			m.nodeEnded(r, s)
+			m.nodeEndedWith(r, s, revokedError) // also if the run was cancelled since
 		}
 	}
 	return true

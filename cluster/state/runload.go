@@ -77,7 +77,7 @@ func (r *run) record() []byte {
 	if r.workflow != nil {
 		r.appendWorkflow(w)
 	}
-	if pausing := r.passing.node != 0; pausing || !r.root.IsZero() {
+	if pausing := r.passing.node != 0; pausing || !r.root.IsZero() || r.above != "" {
 		w.ID(r.root)
 		if w.String(r.above); pausing {
 			w.Uint(uint64(r.passing.node))

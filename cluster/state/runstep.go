@@ -159,7 +159,10 @@ func (m *Machine) startNode(t *task, of *nodeCall) {
 
 // nodeEnded stores the state of a node that ended without a task. The graph has
 // already marked the downstream nodes to be evaluated.
-func (m *Machine) nodeEnded(r *run, s workflow.Action) {
+func (m *Machine) nodeEnded(r *run, s workflow.Action) { m.nodeEndedWith(r, s, r.revokedError) }
+
+// nodeEndedWith works like nodeEnded. revoked returns the error of a revoked node.
+func (m *Machine) nodeEndedWith(r *run, s workflow.Action, revoked func() *queue.Error) {
 	g := r.progress.Graph()
 	m.charge(g.Downs(s.Node))
 	m.notePast(r, s.Node, s.State)
@@ -176,7 +179,7 @@ func (m *Machine) nodeEnded(r *run, s workflow.Action) {
 		v.Cause = r.id.Plus(s.Cause + 1)
 	}
 	if v.Error = notRun(m.version, s.State, v.Cause); m.version >= 2 && s.State == queue.Revoked {
-		v.Error = r.revokedError()
+		v.Error = revoked()
 	}
 	m.sink.Put(FinishedKey(m.shard, v.ID), (&record{View: v}).append(nil, false))
 	if s.State == queue.Failure {

@@ -109,7 +109,7 @@ func (m *Machine) releaseLostAssignment(t *task, begun bool) {
 	lost := &queue.Error{Type: queue.ErrWorkerLost, Message: "the worker's session ended during the attempt"}
 	switch {
 	case t.flags&flagRevoked != 0:
-		m.end(t, queue.Revoked, &queue.Outcome{Error: revokedError()}, worker)
+		m.end(t, queue.Revoked, &queue.Outcome{Error: m.whyRevoked(t)}, worker)
 	case t.stopped():
 		m.requeueStopped(t, &queue.Outcome{}, worker)
 	case t.spec.AckEarly:

@@ -12,7 +12,7 @@ func (s *Store) publish(change func(*generation)) (first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	was := s.open.opened.IsZero() || s.rewound
-	if s.rewound { // the window goes on, so that frequent rebuilds cannot prevent checkpoints
+	if s.rewound { // the window continues, so that frequent rebuilds cannot prevent checkpoints
 		opened := s.open.opened
 		s.open, s.rewound = newGeneration(len(s.pending)), false
 		s.open.opened = opened
