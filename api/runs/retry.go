@@ -110,19 +110,62 @@ func (h *Handlers) nodeToClear(namespace string, task queue.ID, inRun bool) (nod
 // refuseChildRetry refuses to retry a task in the child run of a workflow. Clearing its node
 // would leave the parent failed, and clearing the parent's node would repeat the whole child.
 func (h *Handlers) refuseChildRetry(namespace string, task, node, parent queue.ID) error {
-	var commands [2]string
-	for i, id := range [...]queue.ID{node, parent} {
-		v, err := h.localProgress(namespace, id.Run())
+	first, _, err := h.clearCommand(namespace, node)
+	if err != nil {
+		return err
+	}
+	then, failed, err := h.clearCommand(namespace, parent)
+	if err != nil {
+		return err
+	}
+	advice := "use `" + first + "`"
+	if failed { // otherwise the command would repeat all of the parent's node
+		advice += ". After that run has succeeded, continue its parent with `" + then + "`"
+	}
+	return submit.Refuse(wire.CodeConflict, "task %s belongs to a child run, and a retry would repeat all of that run: %s", task, advice)
+}
+
+// clearCommand returns the command that clears the node of a task. failed reports that
+// the node still has this task, and has ended without success.
+func (h *Handlers) clearCommand(namespace string, task queue.ID) (text string, failed bool, err error) {
+	v, err := h.localProgress(namespace, task.Run())
+	if err != nil {
+		return "", false, err
+	}
+	text = "windrow run clear " + v.ID.String()
+	n, _ := v.Graph.At(task.Ordinal() - 1)
+	if n == workflow.NoNode {
+		return text, false, nil
+	}
+	state := v.Nodes[n].State
+	return text + " " + v.Nodes[n].Name, v.Task(n) == task && (state == queue.Failure || state == queue.Revoked), nil
+}
+
+// childFilter leaves out the tasks in child runs of workflows, which cannot be retried.
+type childFilter struct {
+	h         *Handlers
+	namespace string
+	refused   error // why the first one was left out
+}
+
+// others returns the tasks that can be retried.
+func (f *childFilter) others(tasks []queue.ID) (rest []queue.ID, err error) {
+	for _, id := range tasks {
+		v, ok, err := f.h.node.TaskState(f.namespace, id)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		commands[i] = "windrow run clear " + v.ID.String()
-		if n, _ := v.Graph.At(id.Ordinal() - 1); n != workflow.NoNode {
-			commands[i] += " " + v.Nodes[n].Name
+		node, parent, err := f.h.nodeToClear(f.namespace, id, ok && !v.Run.IsZero())
+		switch {
+		case err != nil:
+			return nil, err
+		case parent.IsZero():
+			rest = append(rest, id)
+		case f.refused == nil:
+			f.refused = f.h.refuseChildRetry(f.namespace, id, node, parent)
 		}
 	}
-	return submit.Refuse(wire.CodeConflict, "task %s belongs to a child run, and a retry would repeat all of that run: use `%s`. After that run has succeeded, continue its parent with `%s`",
-		task, commands[0], commands[1])
+	return rest, nil
 }
 
 // Reasons why a node is not cleared.
@@ -179,8 +222,12 @@ func (h *Handlers) retryTasks(req *endpoint.Request) error {
 	var found []queue.ID
 	if _, repeated := req.Earlier(); !repeated || ask.DryRun {
 		var err error
-		if found, out.More, err = h.failedTasks(req, &ask); err != nil {
+		children := &childFilter{h: h, namespace: req.Namespace}
+		if found, out.More, err = h.failedTasks(req, &ask, children); err != nil {
 			return err
+		}
+		if len(found) == 0 && children.refused != nil {
+			return children.refused
 		}
 	}
 	if ask.DryRun {
@@ -209,11 +256,9 @@ func textsOf(ids []queue.ID) []string {
 }
 
 // retryNodes clears the nodes to which failed tasks belong, and returns the tasks that belong
-// to no workflow run. Tasks of the same map share a node. It skips tasks in child runs of
-// workflows, and refuses the request if nothing else can be retried.
+// to no workflow run. Tasks of the same map share a node.
 func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, out *wire.RetriedMany) (alone []queue.ID, err error) {
 	nodes := map[queue.ID]bool{} // whether this request has cleared them
-	var refused error
 	for _, id := range failed {
 		v, ok, err := h.node.TaskState(req.Namespace, id)
 		if err != nil {
@@ -222,15 +267,9 @@ func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, out *wir
 		if !ok {
 			continue // deleted in the meantime
 		}
-		node, parent, err := h.nodeToClear(req.Namespace, id, !v.Run.IsZero())
+		node, _, err := h.nodeToClear(req.Namespace, id, !v.Run.IsZero())
 		if err != nil {
 			return nil, err
-		}
-		if !parent.IsZero() {
-			if refused == nil {
-				refused = h.refuseChildRetry(req.Namespace, id, node, parent)
-			}
-			continue
 		}
 		if node.IsZero() {
 			alone = append(alone, id)
@@ -250,19 +289,18 @@ func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, out *wir
 			out.IDs = append(out.IDs, id.String())
 		}
 	}
-	if len(alone)+len(out.IDs) == 0 {
-		return nil, refused
-	}
 	return alone, nil
 }
 
 // failedTasks returns the tasks that a request selects.
-func (h *Handlers) failedTasks(req *endpoint.Request, ask *wire.RetryMany) (ids []queue.ID, more bool, err error) {
+func (h *Handlers) failedTasks(req *endpoint.Request, ask *wire.RetryMany, children *childFilter) (ids []queue.ID, more bool, err error) {
 	if ask.Limit < 1 || ask.Limit > wire.MaxBatch {
 		return nil, false, endpoint.FieldError("limit", "must be between 1 and 10000")
 	}
 	if len(ask.IDs) > 0 {
-		ids, err = h.namedFailures(req, ask)
+		if ids, err = h.namedFailures(req, ask); err == nil {
+			ids, err = children.others(ids)
+		}
 		return ids, false, err
 	}
 	f, err := failureFilterOf(req.Namespace, ask, time.Now())
@@ -270,13 +308,17 @@ func (h *Handlers) failedTasks(req *endpoint.Request, ask *wire.RetryMany) (ids 
 		return nil, false, err
 	}
 	for {
+		var page []queue.ID
 		f.Before, err = h.node.Failures(req.Context, f, func(x *queue.FailedTask) bool {
 			if !x.Consequence {
-				ids = append(ids, x.ID)
+				page = append(page, x.ID)
 			}
-			return len(ids) < ask.Limit
+			return len(ids)+len(page) < ask.Limit
 		})
-		if err != nil || f.Before.IsZero() || len(ids) >= ask.Limit {
+		if err == nil {
+			page, err = children.others(page)
+		}
+		if ids = append(ids, page...); err != nil || f.Before.IsZero() || len(ids) >= ask.Limit {
 			return ids, !f.Before.IsZero(), err
 		}
 	}

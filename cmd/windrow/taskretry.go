@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -86,6 +87,10 @@ func (a *app) retryMany(ctx context.Context, c *windrow.Client, which windrow.Re
 	sum := &windrow.RetriedMany{IDs: []string{}, NewIDs: []string{}, Runs: []string{}}
 	for {
 		part, err := c.RetryTasks(ctx, which)
+		if e, ok := errors.AsType[*windrow.APIError](err); ok && e.Code == wire.CodeConflict && sum.Retried > 0 {
+			sum.More = false // only tasks of child runs are left
+			break
+		}
 		if err != nil {
 			return err
 		}

@@ -20,7 +20,8 @@ func TestRetry_inAChildRunRepeatsNoSuccessfulTask(t *testing.T) {
 			child := r.wait().Tasks["load"].Runs[0]
 			_, one := r.c.RetryTask(t.Context(), r.tasks("fail.main", "failure")[0].ID)
 			_, all := r.c.RetryTasks(t.Context(), windrow.RetryMany{Task: "fail.main"})
-			for _, err := range []error{one, all} {
+			_, dry := r.c.RetryTasks(t.Context(), windrow.RetryMany{Task: "fail.main", DryRun: true})
+			for _, err := range []error{one, all, dry} {
 				if err == nil || !strings.Contains(err.Error(), "windrow run clear "+child+" mails") || !strings.Contains(err.Error(), "windrow run clear "+r.run+" load") {
 					t.Fatalf("the retry: %v", err)
 				}
