@@ -84,7 +84,7 @@ var mutants = []mutant{
 		"	return info, r.Ensure(ctx, info.Digest)", "	return info, nil"}},
 		"TestLargeValues", "no other server"},
 	{"a full disk takes no new work", []change{{"cmd/node/diskspace.go",
-		"	if !command.IsNewWork(c) {\n		return command.Result{}", "	if true || !command.IsNewWork(c) {\n		return command.Result{}"}},
+		"	if !command.IsNewWork(c) || isOfAttempt(c) {\n		return command.Result{}", "	if true || !command.IsNewWork(c) {\n		return command.Result{}"}},
 		"TestFullDisk", "new work to be refused"},
 	{"damage is not read", []change{{"cluster/checksum.go",
 		"	if len(l.Extensions) == 0 {\n		return nil\n	}\n	if len(l.Extensions) != 4", "	if true {\n		return nil\n	}\n	if len(l.Extensions) != 4"}},
