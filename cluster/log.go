@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+	"github.com/hashicorp/raft-wal/types"
 )
 
 // logStore wraps the log on disk. It keeps the newest entries in memory, up to
@@ -124,6 +125,9 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	s.writes.end(err)
 	if isFull(err) {
 		s.full() // Raft retries
+	}
+	if errors.Is(err, types.ErrSealed) { // only finishRotation helps
+		s.damaged(fmt.Errorf("the log could not start its next file: check the disk and restart the server: %w", err))
 	}
 	if err != nil {
 		return err

@@ -117,10 +117,7 @@ func (n *Node) open() error {
 	if err = checkTail(dir); err != nil {
 		return fmt.Errorf("open log: %w: %s", err, damagedAdvice)
 	}
-	n.wal, err = guarded(func() (*wal.WAL, error) {
-		return wal.Open(dir, wal.WithLogger(logger), wal.WithSegmentSize(n.cfg.SegmentBytes))
-	})
-	if err != nil {
+	if n.wal, err = openLog(dir, n.cfg.SegmentBytes, logger); err != nil {
 		return fmt.Errorf("open log %s: %w; if it is damaged, %s", dir, err, damagedAdvice)
 	}
 	if n.snapshots, err = openSnapshots(n.ctx, n.cfg.Folder.Path("raft", "snapshots"), n.shard); err != nil {
