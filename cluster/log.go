@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 	"github.com/hashicorp/raft-wal/types"
@@ -25,6 +26,9 @@ type logStore struct {
 	// applied returns the newest entry that the state contains.
 	applied func() uint64
 	writes  writeWatch
+	// broken is set after the end of the log could not be deleted. raft-wal would let a
+	// second try succeed without writing its index, and entries would be lost.
+	broken atomic.Pointer[error]
 
 	mu     sync.Mutex
 	recent []*raft.Log // consecutive entries
@@ -115,6 +119,9 @@ func (s *logStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{
 
 // StoreLogs implements raft.LogStore.
 func (s *logStore) StoreLogs(logs []*raft.Log) error {
+	if err := s.broken.Load(); err != nil {
+		return *err
+	}
 	for _, l := range logs {
 		if err := sign(l); err != nil {
 			return err
@@ -180,6 +187,9 @@ func (s *logStore) trim(bytes int) {
 // DeleteRange implements raft.LogStore. Raft deletes the start of the log after
 // a snapshot, and the end if it conflicts with the leader's log.
 func (s *logStore) DeleteRange(from, to uint64) error {
+	if err := s.broken.Load(); err != nil {
+		return *err
+	}
 	last, err := s.LogStore.LastIndex()
 	if err != nil {
 		return err
@@ -198,7 +208,12 @@ func (s *logStore) DeleteRange(from, to uint64) error {
 		return err
 	}
 	s.forget(from, to, from <= first)
-	return s.LogStore.DeleteRange(from, to)
+	if err = s.LogStore.DeleteRange(from, to); err != nil && from > first {
+		err = fmt.Errorf("delete the log from entry %d on: %w: check the disk and restart the server", from, err)
+		s.broken.Store(&err)
+		s.damaged(err)
+	}
+	return err
 }
 
 // forget removes a range of entries from memory.

@@ -16,6 +16,8 @@ import (
 	"github.com/hashicorp/raft-wal/metadb"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/windrow-dev/windrow/internal/durable"
 )
 
 // raft-wal ends a full file with an index, and notes the next file in its metadata a
@@ -74,6 +76,9 @@ func finishRotation(dir string) (err error) {
 	} else if !complete {
 		return w.erase(f)
 	}
+	if err := errors.Join(f.Sync(), durable.SyncFolder(dir)); err != nil { // a killed process may not have done so
+		return err
+	}
 	tail.SealTime, tail.MaxIndex, tail.IndexStart = time.Now(), tail.BaseIndex+w.entries-1, uint64(w.index+walFrameHead)
 	next := types.SegmentInfo{ID: files.NextSegmentID, BaseIndex: tail.MaxIndex + 1, MinIndex: tail.MaxIndex + 1,
 		SizeLimit: tail.SizeLimit, Codec: tail.Codec, CreateTime: tail.SealTime}
@@ -128,6 +133,9 @@ func (w indexWrite) isComplete(f io.ReaderAt) (bool, error) {
 
 // erase removes an incomplete write. Its entries were never acknowledged.
 func (w indexWrite) erase(f *os.File) error {
+	if err := checkBeyond(f, w.index); err != nil { // a damaged frame can look like an index
+		return err
+	}
 	from := max(w.start, walFileHead) // the first write includes the head of the file
 	if _, err := f.WriteAt(make([]byte, w.index+walFrameHead-from), from); err != nil {
 		return fmt.Errorf("erase an incomplete write: %w", err)

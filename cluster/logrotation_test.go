@@ -95,3 +95,49 @@ func appendAfterOpen(t *testing.T, dir string, want uint64) {
 		t.Fatal(err)
 	}
 }
+
+func TestOpenLog_erasesNothingBeforeACompleteWrite(t *testing.T) {
+	dir := t.TempDir()
+	file := fullLog(t, dir, 5)
+	b, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b[walFileHead] = walIndex
+	if err := os.WriteFile(file, b, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := openLog(dir, testSegment, newRaftLogger(testLog("n"))); !errors.Is(err, ErrDamaged) {
+		t.Errorf("got %v, want ErrDamaged", err)
+	}
+}
+
+// failsOnce is a log whose first deletion fails.
+type failsOnce struct {
+	raft.LogStore
+	failed bool
+}
+
+func (l *failsOnce) DeleteRange(from, to uint64) error {
+	if !l.failed {
+		l.failed = true
+		return errors.New("no space")
+	}
+	return l.LogStore.DeleteRange(from, to)
+}
+
+func TestLogStore_stopsAfterAFailedDeletionOfItsEnd(t *testing.T) {
+	s, err := newLogStore(&failsOnce{LogStore: raft.NewInmemStore()}, 1<<20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stopped := false
+	s.stored, s.applied, s.damaged = func(uint64) {}, func() uint64 { return 0 }, func(error) { stopped = true }
+	if err := s.StoreLogs([]*raft.Log{logEntryOf(1, 1), logEntryOf(2, 1)}); err != nil {
+		t.Fatal(err)
+	}
+	first, second := s.DeleteRange(2, 2), s.DeleteRange(2, 2)
+	if first == nil || second == nil || s.StoreLogs([]*raft.Log{logEntryOf(3, 1)}) == nil || !stopped {
+		t.Errorf("deletions: %v, %v; stopped: %v", first, second, stopped)
+	}
+}

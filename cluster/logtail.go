@@ -49,7 +49,12 @@ func checkTail(dir string) error {
 	if err != nil {
 		return fmt.Errorf("read %s: %w", name, err)
 	}
-	rest := make([]byte, tailBeyond)
+	return checkBeyond(f, end)
+}
+
+// checkBeyond returns an error if a complete write follows an unreadable frame.
+func checkBeyond(f *os.File, end int64) error {
+	name, rest := f.Name(), make([]byte, tailBeyond)
 	n, err := f.ReadAt(rest, end)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("read %s: %w", name, err)

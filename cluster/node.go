@@ -117,7 +117,9 @@ func (n *Node) open() error {
 	if err = checkTail(dir); err != nil {
 		return fmt.Errorf("open log: %w: %s", err, damagedAdvice)
 	}
-	if n.wal, err = openLog(dir, n.cfg.SegmentBytes, logger); err != nil {
+	if n.wal, err = openLog(dir, n.cfg.SegmentBytes, logger); isFull(err) {
+		return fmt.Errorf("open log %s: %w: free some disk space", dir, err)
+	} else if err != nil {
 		return fmt.Errorf("open log %s: %w; if it is damaged, %s", dir, err, damagedAdvice)
 	}
 	if n.snapshots, err = openSnapshots(n.ctx, n.cfg.Folder.Path("raft", "snapshots"), n.shard); err != nil {
