@@ -45,11 +45,14 @@ func checkTail(dir string) error {
 		return err
 	}
 	defer f.Close()
-	end, err := tailEnd(&window{f: f})
+	last, end, err := tailEnd(&window{f: f})
 	if err != nil {
 		return fmt.Errorf("read %s: %w", name, err)
 	}
-	return checkBeyond(f, end)
+	if err := checkBeyond(f, end); err != nil || last == end {
+		return err
+	}
+	return checkBeyond(f, last) // its length may be damaged, and lead past all other frames
 }
 
 // checkBeyond returns an error if a complete write follows an unreadable frame.
@@ -94,20 +97,23 @@ func (w *window) ReadAt(p []byte, at int64) (int, error) {
 	return len(p), nil
 }
 
-// tailEnd returns the end of the readable frames at the start of the file.
-func tailEnd(f io.ReaderAt) (int64, error) {
+// tailEnd returns the end of the readable frames at the start of the file. last is the
+// start of the last one, or equal to end if that frame ends a write.
+func tailEnd(f io.ReaderAt) (last, end int64, err error) {
 	var head [walFrameHead]byte
-	for at := int64(walFileHead); ; {
-		if _, err := f.ReadAt(head[:], at); errors.Is(err, io.EOF) {
-			return at, nil
+	for last, end = walFileHead, walFileHead; ; {
+		if _, err := f.ReadAt(head[:], end); errors.Is(err, io.EOF) {
+			return last, end, nil
 		} else if err != nil {
-			return 0, err
+			return 0, 0, err
 		}
 		size, ok := frameSize(head[:])
 		if !ok {
-			return at, nil
+			return last, end, nil
 		}
-		at += size
+		if last, end = end, end+size; head[0] == walCommit {
+			last = end
+		}
 	}
 }
 

@@ -91,3 +91,19 @@ func lastWrite(b []byte) (from int) {
 		at += size
 	}
 }
+
+func TestTail_findsADamagedLength(t *testing.T) {
+	dir := t.TempDir()
+	file := fullLog(t, dir, 5)
+	b, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b[walFileHead+7] ^= 0x5a // the first entry now ends after the file
+	if err := os.WriteFile(file, b, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := checkTail(dir); !errors.Is(err, ErrDamaged) {
+		t.Errorf("got %v, want ErrDamaged", err)
+	}
+}
