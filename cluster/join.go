@@ -223,7 +223,7 @@ func (n *Node) admit(ctx context.Context, q joinRequest) (joinResponse, error) {
 		want.Suffrage, add = raft.Voter, n.raft.AddVoter
 	}
 	if s, ok := n.find(q.ID); !ok || s != want {
-		if err := changeError(add(want.ID, want.Address, 0, changeLimit).Error()); err != nil {
+		if err := n.awaitChange(add(want.ID, want.Address, 0, changeLimit)); err != nil {
 			return joinResponse{}, err
 		}
 		n.log.Info("server admitted", "id", q.ID, "raft_addr", q.RaftAddr, "suffrage", want.Suffrage.String())

@@ -50,3 +50,18 @@ func TestWatchMembership_warnsIfTheLeaderCannotConnect(t *testing.T) {
 	s := mustStart(t, t.TempDir(), Config{Join: []string{c[0].addr}, RaftAddr: wrong})
 	eventually(t, "the server warns", func() bool { return s.warnings.has("raft_addr="+wrong, "--advertise-raft") })
 }
+
+// unanswered is a change that Raft answers only when the channel is closed.
+type unanswered chan struct{}
+
+func (u unanswered) Error() error { <-u; return nil }
+
+func TestAwaitChange_endsWithTheNode(t *testing.T) {
+	s := mustStart(t, t.TempDir(), Config{})
+	n, change := s.Node, make(unanswered)
+	defer close(change)
+	s.crash()
+	if err := n.awaitChange(change); err == nil {
+		t.Error("an unanswered change counts as done")
+	}
+}

@@ -198,7 +198,7 @@ func (n *Node) expel(ctx context.Context, id string) (struct{}, error) {
 		}
 		return struct{}{}, ErrNotLeader
 	}
-	return struct{}{}, changeError(n.raft.RemoveServer(s.ID, 0, changeLimit).Error())
+	return struct{}{}, n.awaitChange(n.raft.RemoveServer(s.ID, 0, changeLimit))
 }
 
 // changeError converts the error of a configuration change, like proposalError.
@@ -240,3 +240,18 @@ func (n *Node) handOver() {
 		n.log.Info("transfer leadership before shutdown", "error", err)
 	}
 }
+
+// awaitChange waits for a change of the configuration. Raft may never answer one that
+// was running at its shutdown, so the wait also ends with the node.
+func (n *Node) awaitChange(f raft.Future) error {
+	done := make(chan error, 1)
+	go receiveChange(f, done)
+	select {
+	case err := <-done:
+		return changeError(err)
+	case <-n.ctx.Done():
+		return changeError(raft.ErrRaftShutdown)
+	}
+}
+
+func receiveChange(f raft.Future, done chan<- error) { done <- f.Error() }

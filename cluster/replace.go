@@ -26,7 +26,7 @@ func (n *Node) freeAddress(ctx context.Context, q joinRequest) error {
 		return fmt.Errorf("address %s belongs to server %q, and the leader cannot reach the new server there: check --advertise-raft and the firewall", q.RaftAddr, nodeOf(old.ID))
 	}
 	n.log.Warn("a new server has the address of a member: removing the member", "id", nodeOf(old.ID), "new_id", q.ID, "raft_addr", q.RaftAddr)
-	return changeError(n.raft.RemoveServer(old.ID, 0, changeLimit).Error())
+	return n.awaitChange(n.raft.RemoveServer(old.ID, 0, changeLimit))
 }
 
 // removeOldServer removes a server whose data directory was lost or replaced.
@@ -37,7 +37,7 @@ func (n *Node) removeOldServer(ctx context.Context, old raft.Server, q joinReque
 		return refuse("two servers have the node id %q: %s and %s. Set another --node-id on one of them", q.ID, old.Address, q.RaftAddr)
 	}
 	n.log.Warn("server has a new data directory: removing its old vote before it joins again", "id", q.ID, "raft_addr", q.RaftAddr)
-	return changeError(n.raft.RemoveServer(old.ID, 0, changeLimit).Error())
+	return n.awaitChange(n.raft.RemoveServer(old.ID, 0, changeLimit))
 }
 
 // answers reports whether a server runs with the data directory that is named

@@ -14,7 +14,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(childDir) != "" {
 		os.Exit(childMain())
 	}
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/windrow-dev/windrow/cluster.receiveChange"))
 }
 
 func TestLoneServer(t *testing.T) {
