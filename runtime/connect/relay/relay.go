@@ -73,9 +73,22 @@ func (r *Relay) Next() (bool, error) {
 func (r *Relay) Expect() { r.waiting.Store(true) }
 
 // Copy sends n bytes of the guest to the system.
+//
+// It must not use io.Copy, which reads straight into the buffer of Out. Such a read can flush
+// that buffer, and the system would then receive old bytes instead of the new ones.
 func (r *Relay) Copy(n int64) error {
-	_, err := io.CopyN(r.Out, r.In, n)
-	return unfinished(err)
+	for n > 0 {
+		if _, err := r.In.Peek(1); err != nil {
+			return unfinished(err)
+		}
+		part, _ := r.In.Peek(int(min(n, int64(r.In.Buffered())))) // cannot fail for buffered bytes
+		if _, err := r.Out.Write(part); err != nil {
+			return err
+		}
+		_, _ = r.In.Discard(len(part))
+		n -= int64(len(part))
+	}
+	return nil
 }
 
 // Skip ignores n bytes of the guest.

@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/iotest"
 )
@@ -25,6 +28,34 @@ func TestSkipTo(t *testing.T) {
 	}
 	if _, _, err := SkipTo(marker, strings.NewReader(strings.Repeat("x", 2*skipBytes))); !errors.Is(err, errLongAnswer) {
 		t.Errorf("too many bytes: %v", err)
+	}
+}
+
+func TestCopy_keepsBytesThatArriveInParts(t *testing.T) {
+	var sent []byte
+	for i := 0; len(sent) < 5*bufferBytes; i++ {
+		sent = fmt.Appendf(sent, "%d,", i)
+	}
+	for _, size := range []int{7, 1000, bufferBytes - 1, bufferBytes + 1, len(sent)} {
+		guest, host := net.Pipe()
+		var writer sync.WaitGroup
+		writer.Go(func() {
+			for part := range slices.Chunk(sent, size) {
+				_, _ = guest.Write(part)
+			}
+			_ = guest.Close()
+		})
+		var system bytes.Buffer
+		r := New(host)
+		r.Out.Reset(struct{ io.Writer }{&system}) // without ReadFrom, as a connection with TLS
+		err := errors.Join(r.Copy(5), r.Copy(int64(len(sent)-5)), r.Out.Flush())
+		if err != nil || !bytes.Equal(system.Bytes(), sent) {
+			t.Errorf("parts of %d bytes: the system has received other bytes, %v", size, err)
+		}
+		if err := r.Copy(1); !errors.Is(err, ErrUnfinished) {
+			t.Errorf("after the end: %v", err)
+		}
+		writer.Wait()
 	}
 }
 
