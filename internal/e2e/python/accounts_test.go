@@ -36,6 +36,7 @@ func checkAsyncSessions(t *testing.T, c *windrow.Client) {
 		{"create", `[2]`, "null"},
 		{"pay_often", `[1,20]`, "[1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20]"},
 		{"total", `[]`, "20"},
+		{"echo", `[1000000]`, "true"},
 	} {
 		got, err := c.SubmitWait(t.Context(), windrow.Call{Task: "accounts." + x.task, Args: json.RawMessage(x.args)})
 		if err != nil || got.Error != nil || string(got.Result) != x.want {

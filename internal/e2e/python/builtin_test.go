@@ -97,6 +97,7 @@ func checkBuiltinTasks(t *testing.T, c *windrow.Client) {
 			run(t, "wait_for_row", `{"connection": "warehouse", "query": "SELECT count(*) FROM sales WHERE item = %(item)s", "parameters": {"item": "jug"}, "every": 0.01, "timeout": 0.03}`, "timed_out")
 			checkDailyReport(ctx, t, c, post)
 			if name == "postgres" {
+				run(t, "sql", `{"connection": "warehouse", "query": "SELECT repeat('x', 40000) AS x"}`, `[{"x":"`+strings.Repeat("x", 40000)+`"}]`)
 				checkLostDatabase(t, c, s)
 			}
 		})

@@ -2,6 +2,7 @@
 
 import asyncio
 import importlib.util
+import os
 import time
 
 from windrow import connection, task
@@ -131,6 +132,66 @@ def psycopg2_copy():
         _, dump = milliseconds(lambda: cursor.copy_expert("copy t to stdout", file))
         assert file.getvalue() == rows
     return f"{len(rows)} bytes, copied in {load} ms and out in {dump} ms"
+
+
+def large_values():
+    """Yields texts around the 32 KiB above which libpq reads until its socket is empty, and one that fills all buffers."""
+    for size in (32_700, 32_800, 2_000_000):
+        yield (os.urandom(50_021).hex() * 20)[:size]
+
+
+@needs("psycopg2")
+def psycopg2_large_values():
+    import io
+
+    import psycopg2
+    import psycopg2.extras
+
+    with psycopg2.connect(host="warehouse") as db, db.cursor() as cursor:
+        assert type(db) is psycopg2.extensions.connection
+        cursor.execute("create temporary table t (a text)")
+        for text in large_values():
+            cursor.execute("truncate t; select %s", (text,))
+            assert cursor.fetchone() == (text,)
+            cursor.copy_expert("copy t from stdin", io.StringIO(text + "\n"))
+            cursor.copy_expert("copy t to stdout", file := io.StringIO())
+            assert file.getvalue() == text + "\n"
+    db.poll()  # looks for notifications, and returns although there are none
+    db.close()
+    for connect in (
+        lambda dsn: psycopg2.connect(dsn, connection_factory=psycopg2.extras.DictConnection),
+        psycopg2.extensions.connection,
+        lambda dsn: psycopg2.connect(dsn, async_=True),
+    ):
+        db = connect("host=warehouse")
+        psycopg2.extras.wait_select(db)
+        cursor = db.cursor()
+        cursor.execute("select repeat('x', 40000)")
+        psycopg2.extras.wait_select(db)
+        assert cursor.fetchone()[0] == "x" * 40000
+        db.close()
+
+
+@needs("psycopg")
+def psycopg_large_values():
+    import psycopg
+
+    with psycopg.connect(host="warehouse") as db, db.cursor() as cursor:
+        cursor.execute("create temporary table t (a text)")
+        for text in large_values():
+            assert cursor.execute("select %s::text", (text,)).fetchone() == (text,)
+            with cursor.execute("truncate t").copy("copy t from stdin") as copy:
+                copy.write_row((text,))
+            with cursor.copy("copy t to stdout") as copy:
+                assert list(copy.rows()) == [(text,)]
+
+    async def use():
+        async with await psycopg.AsyncConnection.connect(host="warehouse") as db:
+            for text in large_values():
+                cursor = await db.execute("select %b", (text.encode(),), binary=True)
+                assert await cursor.fetchone() == (text.encode(),)
+
+    asyncio.run(use())
 
 
 @needs("psycopg")

@@ -22,6 +22,7 @@ from . import (
     _failure,
     _host,
     _json,
+    _libpq,
     _log,
     _manifest,
     _packages,
@@ -114,6 +115,7 @@ def _load_runtime() -> int:
     _tls.complete()
     _system.install()
     _compiled.install()
+    _libpq.install()
     if importlib.util.find_spec("_windrow_data"):
         importlib.import_module("_windrow_data")  # prepares numpy and pandas, if the runtime has them
     _warm()

@@ -6,7 +6,7 @@
 import asyncio
 import os
 
-from sqlalchemy import select
+from sqlalchemy import literal, select
 from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
 from sqlalchemy.orm import DeclarativeBase, Mapped, mapped_column
 from windrow import task
@@ -53,3 +53,11 @@ async def pay_often(id: int, times: int) -> list[int]:
 async def total() -> int:
     async with Session() as session:
         return sum((await session.scalars(select(Account.balance))).all())
+
+
+@task(connections=["accounts"])
+async def echo(size: int) -> bool:
+    """Sends a large value to the database and back."""
+    text = os.urandom(size // 2).hex()
+    async with Session() as session:
+        return await session.scalar(select(literal(text))) == text
