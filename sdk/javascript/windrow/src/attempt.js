@@ -27,6 +27,7 @@ export class Attempt {
       if (!task) throw new Fatal(`this module has no task ${JSON.stringify(this.call.task)}`, { type: "unknown_task" });
       const args = argumentsOf(this.call, task.options.params, strict);
       const result = await this.#outcome(() => task.handler(...args));
+      if (!this.suspension?.repeats) this.#journal?.finish();
       if (this.suspension) this.#settle();
       else if (result !== undefined) ask(this.host, OUTPUT, encoded(result));
       return 0;

@@ -9,6 +9,7 @@ export const ended = (run) => ["success", "failed", "cancelled", "unknown"].incl
 
 export class Journal {
   #entries; // each has a kind, a value, and the arguments that it was started with
+  #earlier; // the number of entries from earlier attempts
   #used = new Set();
   #held = new Set(); // weak references to the runs that the function has started
   #waits = new Set(); // ids of runs, and times
@@ -16,6 +17,7 @@ export class Journal {
 
   constructor(resume) {
     this.#entries = resume?.state?.journal ?? [];
+    this.#earlier = this.#entries.length;
     this.runs = new Map((resume?.runs ?? []).map((run) => [run.id, run]));
     this.#ended = new Set(resume?.state?.ended);
     this.#entries.forEach(([, id], i) => ended(this.runs.get(id)) && this.#ended.add(i));
@@ -48,7 +50,7 @@ export class Journal {
   suspension() {
     const events = [...this.#waits], times = events.filter((event) => typeof event === "number"), ids = events.filter((event) => typeof event === "string");
     // After a wait for a time, the task has no results of runs. Then it first asks for them again.
-    if (!ids.some((id) => this.#ended.has(this.#entries.findIndex((entry) => entry[1] === id)))) this.#checkOrder();
+    if (!ids.some((id) => this.#ended.has(this.#entries.findIndex((entry) => entry[1] === id)))) this.#checkRepeated(this.#entries);
     const held = [...this.#held].map((reference) => reference.deref()?.id).filter(Boolean);
     // The function needs the earlier results again, and will probably ask for those of the runs that it still holds.
     const wait = ids.length ? [...new Set([...this.runs.keys(), ...held, ...ids])] : undefined;
@@ -56,8 +58,14 @@ export class Journal {
     return { operation: DEFER, repeats: true, data: { state: { journal: this.#entries, ended: [...this.#ended] }, wait, after } };
   }
 
-  #checkOrder() {
-    const unused = this.#entries.find((entry) => !this.#used.has(entry));
+  /** Fails if a function that does not wait again has started a task again, because its arguments have changed. */
+  finish() {
+    const started = new Set(this.#entries.slice(this.#earlier).map(([kind]) => kind));
+    this.#checkRepeated(this.#entries.filter(([kind]) => kind !== "sleep" && started.has(kind)));
+  }
+
+  #checkRepeated(entries) {
+    const unused = entries.find((entry) => !this.#used.has(entry));
     if (!unused) return;
     throw new Fatal(
       `after waiting, the function has taken another way: it did not start ${unused[0]} again. It must start the same tasks with the same arguments, so store times and random values with saveCheckpoint`,

@@ -64,6 +64,26 @@ test("journal_refusesAFunctionThatTakesAnotherWay", async () => {
   assert.deepEqual([error.type, error.retry], ["changed_order", false]);
 });
 
+test("journal_findsRunsInAnotherOrder", async () => {
+  const numbers = [1, 2, 3];
+  task("shuffled", async () => {
+    const runs = numbers.reverse().map((n) => [n, double.delay(n)]);
+    return Object.fromEntries(await Promise.all(runs.map(async ([n, run]) => [n, await run.get()])));
+  });
+  const { result, started } = await play("shuffled", (n) => 2 * n);
+  assert.deepEqual([result, started.length], [{ 1: 2, 2: 4, 3: 6 }, 3]);
+});
+
+test("journal_refusesOtherArgumentsInTheLastAttempt", async () => {
+  let calls = 10;
+  task("twice", () => {
+    double.delay(calls++); // nobody waits for it
+    return double.delay(1).get();
+  });
+  const { error } = await play("twice", (n) => n);
+  assert.equal(error.type, "changed_order");
+});
+
 test("journal_asksForResultsAgainAfterSleep", async () => {
   task("pause", async () => {
     const first = await double.delay(1).get();
