@@ -39,6 +39,35 @@ class Attempts(unittest.TestCase):
             self.assertIn("UndefinedError: ", line)
             self.assertIn(f"'{name}'", line)
 
+    def test_operators_after_their_wait(self):
+        out = run(
+            """
+                _entry.load("job", ".")
+                node = testing.Node(tasks={"windrow.bash": lambda command, env, check: {"exit_code": 0, "output": command}})
+                for name in ("changes", "loops"):
+                    done = node.run("job." + name, run={"id": "r", "logical_date": "2027-01-31T00:00:00Z"})
+                    print(done.error.type if done.error else done.result)
+            """,
+            job="""
+                from airflow.operators.bash import BashOperator
+                from airflow.sdk import DAG
+                from windrow import context
+
+                def change(given):
+                    given["task"].bash_command = f"attempt {context.attempt}"  # as a template with the time does
+
+                class Each(BashOperator):
+                    def execute(self, given):
+                        for self.bash_command in ("a", "b") if context.attempt == 1 else ("b", "a"):
+                            super().execute(given)
+
+                with DAG("job"):
+                    BashOperator(task_id="changes", bash_command="", pre_execute=change)
+                    Each(task_id="loops", bash_command="")
+            """,
+        )
+        self.assertEqual(out.splitlines(), ["attempt 1", "changed_order"])
+
     def test_failure_callbacks_without_an_attempt(self):
         job = """
             from airflow.sdk import DAG, task

@@ -134,6 +134,27 @@ def random_way():
     return add.delay(1, 2).get()
 
 
+def as_on_another_node(items: list[int]) -> list[int]:
+    """Returns items as a set does: in another order after a wait."""
+    return items if context.attempt == 1 else items[::-1]
+
+
+@task
+def by_set(how: str):
+    numbers = as_on_another_node([2, 3, 4])
+    if how == "map":
+        return dict(zip(numbers, square.map(numbers).delay().get()))
+    if how == "one by one":
+        return {n: square.delay(n).get().value for n in numbers}
+    if how == "options":
+        runs = {n: add.s(0, 0).set(queue=f"q{n}").delay() for n in numbers}
+        sleep("1m")
+        return sorted(runs, key=lambda n: runs[n].id)
+    runs = {n: square.delay(n) for n in numbers}
+    sleep("1m")
+    return {n: run.get(timeout=60 if how == "limit" else None).value for n, run in runs.items()}
+
+
 @task
 def limited():
     run = add.delay(1, 2)
@@ -191,6 +212,18 @@ class Children(unittest.TestCase):
 
     def test_other_way_after_waiting(self):
         self.assertEqual(testing.run(random_way).error.type, "changed_order")
+
+    def test_other_order_after_waiting(self):
+        for how in ("all at once", "limit"):
+            outcome = testing.run(by_set, how)
+            self.assertEqual((outcome.result, len(outcome.runs)), ({"2": 4, "3": 9, "4": 16}, 3), how)
+        self.assertEqual(testing.run(by_set, "options").result, [2, 3, 4])
+
+    def test_other_arguments_after_waiting(self):
+        for how in ("map", "one by one"):
+            error = testing.run(by_set, how).error
+            self.assertEqual(error.type, "changed_order", how)
+            self.assertRegex(error.message, "square.? with other arguments.* sorted")
 
     def test_limit(self):
         self.assertEqual(testing.run(limited).result, 6)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import time
 from collections.abc import Callable, Iterable
 from typing import Any, NoReturn
@@ -54,7 +55,8 @@ class Run:
     def _wait_until(self, timeout: float) -> None:
         """Waits for this run with a limit. The journal has the end of the wait, and then its outcome."""
         now = time.time()
-        entry = journal().next("limit") or journal().add("limit", now + timeout)
+        key = f"limit {self.id}"
+        entry = journal().next(key) or journal().add(key, now + timeout)
         if entry[1] == "over" or (self.state not in _ENDED and now >= entry[1]):
             entry[1] = "over"
             raise TimeoutError(f"run {self.id} has not ended within {timeout:g}s")
@@ -63,9 +65,11 @@ class Run:
             raise journal().suspend([*ended, self.id], _duration.text(max(entry[1] - now, 0.001)))
 
 
-def start(canvas: Canvas, operation: int = _host.SPAWN) -> Run:
+def start(canvas: Canvas, operation: int = _host.SPAWN, *, name: str | None = None) -> Run:
     """Starts a run, or finds it in the journal. An ordinary program submits it to a server. With the operation START, the run
     does not wait for the success of the attempt.
+
+    The journal recognizes the run by a digest of the canvas. A caller whose canvas can differ after a wait gives the run a name instead.
     """
     if _values.builder is not None:
         raise DefinitionError(f"the function of a workflow starts nothing: {_canvas.as_step(canvas)}")
@@ -73,15 +77,16 @@ def start(canvas: Canvas, operation: int = _host.SPAWN) -> Run:
         from . import _client
 
         return _client.submit(canvas)
-    names = _names(canvas.form)
-    entry = journal().next(names) or journal().add(names, _host.ask(operation, _json.encode_call(canvas.form)).decode())
+    request = _json.encode_call(canvas.form)
+    key = f"{_names(canvas.form)} {name or hashlib.sha256(request).hexdigest()[:12]}"
+    entry = journal().next(key) or journal().add(key, _host.ask(operation, request).decode())
     run = Run(entry[1], canvas.read)
     journal().held.add(run)
     return run
 
 
 def _names(form: Any) -> str:
-    """Returns the tasks of a canvas, to recognize it in the journal."""
+    """Returns the tasks of a canvas, for messages about the journal."""
     if isinstance(form, list):
         return ",".join(dict.fromkeys(map(_names, form)))[:80]
     (kind,) = form.keys() & {"task", "chain", "group", "chord", "map", "starmap", "chunks"}

@@ -1,4 +1,4 @@
-"""The journal of a task that waits: what its function has started and waited for, in order.
+"""The journal of a task that waits: what its function has started and waited for.
 
 A waiting task ends its attempt. Later its function starts again from its first line. With the journal it starts
 nothing twice, and does not wait again for what has happened.
@@ -49,21 +49,28 @@ class Journal:
         self.suspension: Suspension | None = None  # the first that was raised
         self.held: weakref.WeakSet[Any] = weakref.WeakSet()  # runs that the function still refers to
 
-    def next(self, kind: str) -> list[Any] | None:
-        """Returns the entry for the next step of the function, or None if the function is here for the first time."""
+    def next(self, key: str) -> list[Any] | None:
+        """Returns the entry for the next step of the function, or None if the function is here for the first time.
+
+        The key identifies the step, with its arguments after a space. Steps can come in another order than before, because a set
+        has another order on each node. But a step is new only after the function has repeated all earlier ones.
+        """
         if self.suspension and not _in_event_loop():
             raise self.suspension  # the function has caught it, and must not start anything until it knows the result
         if self.position == len(self.entries):
             return None
-        entry = self.entries[self.position]
-        if entry[0] != kind:
-            raise TaskError(
-                f"after waiting, the function has taken another way: {kind} instead of {entry[0]}. It must start and wait for the same"
-                " tasks in the same order, so save times, random values and the like with save_checkpoint",
-                type="changed_order",
-            )
-        self.position += 1
-        return entry
+        for at in range(self.position, len(self.entries)):
+            if self.entries[at][0] == key:
+                self.entries.insert(self.position, self.entries.pop(at))
+                self.position += 1
+                return self.entries[self.position - 1]
+        step, expected = (text.partition(" ")[0] for text in (key, self.entries[self.position][0]))
+        change = f"{step} with other arguments" if step == expected else f"{step} instead of {expected}"
+        raise TaskError(
+            f"after waiting, the function has taken another way: {change}. It must start and wait for the same tasks with the same"
+            " arguments, so loop over sorted(…) instead of a set, and save times and random values with save_checkpoint",
+            type="changed_order",
+        )
 
     def add(self, *entry: Any) -> list[Any]:
         self.entries.append(list(entry))

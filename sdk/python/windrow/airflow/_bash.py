@@ -13,6 +13,7 @@ from .._task import external
 from . import _template
 from ._exceptions import AirflowException, AirflowSkipException
 from ._operator import BaseOperator
+from ._operators import run_built_in
 from ._python import PythonOperator, call
 
 _OWN = ("PATH", "HOME", "PWD", "LANG", "USER")
@@ -50,7 +51,7 @@ class BashOperator(BaseOperator):
         timeout = {"timeout": self.execution_timeout} if self.execution_timeout else {}
         run = external("windrow.bash").s(command=command, env=self._environment(context), check=False).set(**timeout)
         try:
-            ended = run.delay().get()
+            ended = run_built_in(self, run)
         except RunError as e:  # such as a timeout
             raise AirflowException(f"the command was stopped: {e}") from e
         if ended["output"]:

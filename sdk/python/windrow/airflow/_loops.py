@@ -69,7 +69,7 @@ class Loop(BaseOperator):
     def _start(self, task: Any, results: dict[str, Any], loop: dict[str, Any], context: Any) -> Any:
         """Starts a task of the group."""
         needed = {result.operator.task_id for value in vars(task).values() for result in results_in(value)}
-        own = {"results": {name: results[name] for name in needed | task.upstream.keys()}, "loop": loop}
+        own = {"results": {name: results[name] for name in sorted(needed | task.upstream.keys())}, "loop": loop}
         given = {**context["call"], **own}
         function, options = _task.tasks[f"{self.dag.dag_id}.{task.task_id}"], _options.of_call(task)
         if not hasattr(task, "lists"):

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
+from .._canvas import Canvas
+from .._children import start
 from .._task import external
-from . import _graph
+from . import _context, _graph
 from ._operator import BaseOperator, results_in
 
 
@@ -52,6 +54,17 @@ _TRIGGER = (
 )  # fmt: skip
 
 
+def run_built_in(operator: BaseOperator, call: Canvas) -> Any:
+    """Runs the built-in task behind an operator, and returns its result.
+
+    After the wait, templates are rendered again and can have other values, such as the time. That does no harm if this call is the
+    only one of the task. The user's own code can execute operators in a loop, so their arguments must stay the same.
+    """
+    is_task = _context.current is not None and _context.current.get("task") is operator
+    is_only_call = is_task and type(operator).execute.__module__.startswith("windrow.")
+    return start(call, name="operator" if is_only_call else None).get()
+
+
 class _BuiltIn(BaseOperator):
     """An operator for which Windrow has a task."""
 
@@ -62,7 +75,7 @@ class _BuiltIn(BaseOperator):
 
     def execute(self, context: Any) -> Any:
         given = {name: value for name, value in self.arguments().items() if value is not None}
-        return external(self.task).delay(**given).get()
+        return run_built_in(self, external(self.task).s(**given))
 
 
 class SQLExecuteQueryOperator(_BuiltIn):
