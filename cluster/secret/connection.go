@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"hash/fnv"
 	"maps"
-	"slices"
-	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/internal/mail"
@@ -26,7 +24,7 @@ type Target struct {
 	Password, Token string                     // secret
 	Headers         map[string]string          // secret
 	Extra           map[string]json.RawMessage // partly secret
-	// Hide lists texts that responses must not contain, beside the credentials above.
+	// Hide lists the credentials in Headers and Extra, and the values of all secrets that the connection refers to.
 	Hide []string
 }
 
@@ -97,7 +95,11 @@ func (s *Store) decrypt(r *reader, namespace, name string, body *command.Connect
 // fill adds the secrets to a target. It replaces references such as ${secrets.NAME}.
 func (s *Store) fill(r *reader, t *Target, own *command.ConnectionSecrets) (err error) {
 	fill := func(text string) string {
-		filled, ferr := command.FillSecrets(text, func(secret string) (string, error) { return s.value(r, t.Namespace, secret) })
+		filled, ferr := command.FillSecrets(text, func(secret string) (string, error) {
+			value, err := s.value(r, t.Namespace, secret)
+			t.Hide = append(t.Hide, value)
+			return value, err
+		})
 		if ferr != nil {
 			err = ferr
 		}
@@ -110,9 +112,7 @@ func (s *Store) fill(r *reader, t *Target, own *command.ConnectionSecrets) (err 
 	t.Headers = map[string]string{}
 	for header, value := range own.Headers {
 		t.Headers[header] = fill(value)
-		if !slices.Contains(plainHeaders, strings.ToLower(header)) {
-			t.Hide = append(t.Hide, t.Headers[header])
-		}
+		t.Hide = append(t.Hide, credentialsIn(header, t.Headers[header])...)
 	}
 	if t.Extra == nil {
 		t.Extra = map[string]json.RawMessage{}
@@ -121,17 +121,13 @@ func (s *Store) fill(r *reader, t *Target, own *command.ConnectionSecrets) (err 
 		var text string
 		if json.Unmarshal(value, &text) == nil && text != "" {
 			text = fill(text)
-			t.Hide = append(t.Hide, text)
+			t.Hide = append(t.Hide, credentialsIn(name, text)...)
 			value, _ = json.Marshal(text) // a string can always be encoded
 		}
 		t.Extra[name] = value
 	}
 	return err
 }
-
-// plainHeaders lists headers whose values are not secret. Hiding them would damage
-// responses.
-var plainHeaders = []string{"accept", "accept-charset", "accept-language", "cache-control", "content-type", "user-agent"}
 
 // mailSecurity maps the values of a connection to those of the mail client.
 var mailSecurity = map[string]mail.Security{command.TLSStart: mail.StartTLS, command.TLSImplicit: mail.Implicit, command.TLSNone: mail.Clear}

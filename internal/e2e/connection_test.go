@@ -49,6 +49,9 @@ func TestConnections(t *testing.T) {
 		if r.Header.Get("Authorization") != "Bearer "+token {
 			t.Errorf("the request carries %q", r.Header.Get("Authorization"))
 		}
+		if r.URL.Path != "/v1/data" {
+			w.WriteHeader(http.StatusBadRequest)
+		}
 		fmt.Fprintf(w, "%s %s %s %s", r.Method, r.URL, r.Header.Get("Authorization"), body)
 	}))
 	defer s.Close()
@@ -76,6 +79,7 @@ func TestConnections(t *testing.T) {
 	}
 	for _, x := range []struct{ connection, path, want string }{
 		{"api", "/items?a=b", `POST /v1/items?a=b Bearer *** {"n":1}`},
+		{"api", "/data", "the response contains a credential"},
 		{"api", "/../admin", "leaves the connection's URL"},
 		{"unnamed", "/", `does not name connection "unnamed"`},
 		{"other", "/", "module caller is not allowed"},
@@ -97,7 +101,7 @@ func TestConnections(t *testing.T) {
 			t.Errorf("%s%s: %s %s %+v, want %s", x.connection, x.path, got.State, got.Result, got.Error, x.want)
 		}
 	}
-	if n := asked.Load(); n != 1 {
+	if n := asked.Load(); n != 2 {
 		t.Errorf("the other system was asked %d times", n)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/httpproxy"
+	"github.com/windrow-dev/windrow/runtime/connect/redact"
 )
 
 // Limits of a request.
@@ -125,6 +126,9 @@ func (h *HTTP) Do(ctx context.Context, to *connect.Target, a *Request, body []by
 		return nil, &UnreachableError{Cause: err, Begun: true}
 	}
 	hidden := httpproxy.Redactor(to)
+	if httpproxy.IsData(resp) && hidden.Contains(text) {
+		return nil, redact.ErrFound
+	}
 	hidden.Header(resp.Header)
 	head, err := json.Marshal(&Response{Status: resp.StatusCode, Headers: joined(resp.Header)})
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/runtime/connect/redact"
 )
 
 func local(t testing.TB) *HTTP {
@@ -24,9 +25,12 @@ func local(t testing.TB) *HTTP {
 	return NewHTTP(egress.Guard{Allow: allow})
 }
 
-// echo returns the whole request as its response.
+// echo returns the whole request as its response, which is an error except for the path /data.
 func echo(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
+	if r.URL.Path != "/data" {
+		w.WriteHeader(http.StatusBadRequest)
+	}
 	fmt.Fprintf(w, "%s %s %s|%s|%s|%s", r.Method, r.URL.RequestURI(), r.Host, r.Header.Get("Authorization"), r.Header.Get("X-Key"), body)
 }
 
@@ -66,6 +70,15 @@ func TestRequest(t *testing.T) {
 	}
 	_, got, err := do(t, local(t), &connect.Target{BaseURL: s.URL, Login: "me", Password: "secret"}, `{"method":"GET"}`, "")
 	if err != nil || !strings.Contains(got, "Basic ***") {
+		t.Errorf("%q, %v", got, err)
+	}
+}
+
+func TestRequest_refusesDataWithCredentials(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(echo))
+	defer s.Close()
+	_, got, err := do(t, local(t), &connect.Target{BaseURL: s.URL, Token: "t0ken-t0ken"}, `{"method":"GET","path":"/data"}`, "")
+	if !errors.Is(err, redact.ErrFound) {
 		t.Errorf("%q, %v", got, err)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"mime"
 	"net/http"
 	"net/http/httptrace"
 	"net/http/httputil"
@@ -52,7 +51,9 @@ func (u *Upstream) Forward(w http.ResponseWriter, r *http.Request, x *Exchange) 
 			if x.Adapt != nil {
 				x.Adapt(resp)
 			}
-			u.redact(resp, x)
+			if err := t.redact(resp); err != nil {
+				return err
+			}
 			if !t.ended.Load() && resp.StatusCode != http.StatusSwitchingProtocols {
 				closeAfter(resp.Header)
 			}
@@ -60,6 +61,7 @@ func (u *Upstream) Forward(w http.ResponseWriter, r *http.Request, x *Exchange) 
 		},
 		ErrorHandler: u.fail,
 	}
+	defer t.explainAbort(w) // the proxy panics if it cannot read the body
 	proxy.ServeHTTP(w, r)
 }
 
@@ -74,6 +76,8 @@ type trip struct {
 	x     *Exchange
 	guest *http.Request
 	ended atomic.Bool // the body of the guest's request was read to its end
+	// withheld is the response whose body has ended before a credential, or nil.
+	withheld *http.Response
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -133,50 +137,6 @@ func (b *guestBody) Read(p []byte) (int, error) {
 		err = refusal(http.StatusBadRequest, "the body of the request is broken: %v", err)
 	}
 	return n, err
-}
-
-// redact removes credentials from a response. In the body, it only looks at text.
-func (u *Upstream) redact(resp *http.Response, x *Exchange) {
-	u.hidden.Header(resp.Header)
-	if resp.StatusCode == http.StatusSwitchingProtocols {
-		return
-	}
-	if (!x.Whole || resp.StatusCode >= http.StatusBadRequest) && isText(resp.Header) {
-		resp.Body = u.hidden.Reader(resp.Body)
-	}
-	resp.Body = &closing{resp.Body, func() { u.hidden.Header(resp.Trailer) }}
-}
-
-// closing calls a function after the end of a response, when its trailers are complete.
-type closing struct {
-	io.ReadCloser
-	after func()
-}
-
-// Close implements io.Closer.
-func (c *closing) Close() error {
-	defer c.after()
-	return c.ReadCloser.Close()
-}
-
-// isText reports whether a response is text that is not compressed.
-func isText(h http.Header) bool {
-	if encoding := h.Get("Content-Encoding"); encoding != "" && encoding != "identity" {
-		return false
-	}
-	kind, _, err := mime.ParseMediaType(h.Get("Content-Type"))
-	if err != nil {
-		return true // it can be anything
-	}
-	_, format, _ := strings.Cut(kind, "/")
-	if at := strings.LastIndexByte(format, '+'); at >= 0 {
-		format = format[at+1:]
-	}
-	switch format {
-	case "json", "xml", "yaml", "javascript", "x-ndjson", "x-www-form-urlencoded":
-		return true
-	}
-	return strings.HasPrefix(kind, "text/")
 }
 
 // Refusal is an error that the guest receives with its own status.

@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -217,6 +218,7 @@ func TestProtocol_hidesCredentials(t *testing.T) {
 		w.WriteHeader(http.StatusEarlyHints)
 		w.Header().Set("Trailer", "X-End")
 		w.Header().Set("Content-Type", r.URL.Query().Get("type"))
+		w.WriteHeader(http.StatusUnauthorized)
 		fmt.Fprintf(w, "%s and %s", sent, sent)
 		w.Header().Set("X-End", sent)
 	})
@@ -232,6 +234,40 @@ func TestProtocol_hidesCredentials(t *testing.T) {
 		if err != nil || strings.Contains(text, token) || strings.Count(text, "***") < 4 || !strings.Contains(text, "103 Early Hints") || !strings.Contains(text, "X-End: Bearer ***") {
 			t.Errorf("%s: %v\n%s", kind, err, text)
 		}
+	}
+}
+
+func TestProtocol_refusesDataWithCredentials(t *testing.T) {
+	_, to := system(t, "", func(w http.ResponseWriter, r *http.Request) {
+		before, _ := strconv.Atoi(r.URL.Query().Get("before"))
+		body := strings.Repeat("x", before) + token + " and more"
+		if r.URL.Query().Has("sized") {
+			w.Header().Set("Content-Length", strconv.Itoa(len(body)))
+		}
+		w.Header().Set("Content-Type", "application/json")
+		_ = http.NewResponseController(w).Flush()
+		_, _ = io.WriteString(w, body)
+	})
+	dial := dialer(t, to, loopback(t))
+	for query, explained := range map[string]bool{"before=5&sized": true, "before=0": true, "before=300000": true, "before=300000&sized": false} {
+		conn, err := dial(t.Context(), "", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		go fmt.Fprintf(conn, "GET /?%s HTTP/1.1\r\nHost: crm\r\n\r\n", query)
+		all, _ := io.ReadAll(conn)
+		text := string(all)
+		if strings.Contains(text, token[:4]) || strings.Contains(text, "*") || strings.Contains(text, "contains a credential") != explained {
+			t.Errorf("%s: the guest receives %s", query, strings.ReplaceAll(text, "xx", ""))
+		}
+		resp, err := http.ReadResponse(bufio.NewReader(strings.NewReader(text)), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := io.ReadAll(resp.Body); err == nil && resp.StatusCode != http.StatusBadGateway {
+			t.Errorf("%s: the guest sees no error", query)
+		}
+		_ = resp.Body.Close()
 	}
 }
 

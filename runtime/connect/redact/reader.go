@@ -1,6 +1,13 @@
 package redact
 
-import "io"
+import (
+	"errors"
+	"io"
+)
+
+// ErrFound reports that data contains a credential.
+var ErrFound = errors.New("the response contains a credential of the connection, which tasks must not see: " +
+	"request less data, or change the credential if it is an ordinary word")
 
 // bufferSize is the number of bytes that a Reader reads at once.
 const bufferSize = 32 << 10
@@ -17,14 +24,22 @@ type reader struct {
 	// its first masked bytes belong to a credential.
 	out, ready, end, masked int
 	err                     error
+	strict                  bool // the stream ends before the first credential
 }
 
-// Reader returns a stream with * in place of each byte of a credential.
-func (r *Redactor) Reader(body io.ReadCloser) io.ReadCloser {
+// Reader returns a stream with * in place of each byte of a credential. It is for messages, such
+// as the body of an error.
+func (r *Redactor) Reader(body io.ReadCloser) io.ReadCloser { return r.reader(body, false) }
+
+// StrictReader returns a stream that changes nothing, and fails with ErrFound before the first
+// credential. It is for data.
+func (r *Redactor) StrictReader(body io.ReadCloser) io.ReadCloser { return r.reader(body, true) }
+
+func (r *Redactor) reader(body io.ReadCloser, strict bool) io.ReadCloser {
 	if r.ends == nil {
 		return body
 	}
-	return &reader{Closer: body, r: r, body: body, buf: make([]byte, bufferSize+r.longest)}
+	return &reader{Closer: body, r: r, body: body, buf: make([]byte, bufferSize+r.longest), strict: strict}
 }
 
 // Read implements io.Reader.
@@ -54,7 +69,11 @@ func (s *reader) fill() {
 		hold = s.r.unfinished(s.buf[:s.end])
 	}
 	s.ready = s.end - hold
-	s.mask()
+	if !s.strict {
+		s.mask()
+	} else if start, _ := s.r.next(s.buf[:s.end], 0); start < s.end {
+		s.ready, s.err = min(s.ready, start), ErrFound
+	}
 }
 
 // mask hides the credentials in buf[:ready]. The bytes behind it stay as they

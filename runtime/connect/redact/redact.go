@@ -1,7 +1,6 @@
-// Package redact removes credentials from the responses of external systems, in
-// case a system returns them. It finds a credential in plain text and in common
-// encodings, in upper and lower case. It cannot find one that is compressed,
-// encrypted or divided.
+// Package redact keeps credentials from tasks, in case an external system returns
+// them. It finds a credential in plain text and in common encodings, in upper and
+// lower case. It cannot find one that is compressed, encrypted or divided.
 package redact
 
 import (
@@ -123,6 +122,12 @@ func hasPrefix(b, form []byte) bool {
 		}
 	}
 	return true
+}
+
+// Contains reports whether b contains a credential.
+func (r *Redactor) Contains(b []byte) bool {
+	start, _ := r.next(b, 0)
+	return start < len(b)
 }
 
 // Bytes returns a text with *** in place of credentials.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"net/url"
@@ -63,6 +64,10 @@ func TestReader_findsDividedSecrets(t *testing.T) {
 		got, err := io.ReadAll(r.Reader(io.NopCloser(iotest.OneByteReader(strings.NewReader(text)))))
 		if err != nil || string(got) != string(want) {
 			t.Fatalf("%q becomes %q, but byte by byte %q, %v", text, want, got, err)
+		}
+		passed, err := io.ReadAll(r.StrictReader(io.NopCloser(iotest.OneByteReader(strings.NewReader(text)))))
+		if !errors.Is(err, ErrFound) || !strings.HasPrefix(text, string(passed)) || !bytes.HasPrefix(want, passed) {
+			t.Fatalf("of %q, the strict reader passes %q, %v", text, passed, err)
 		}
 		hidden := make([]bool, len(text))
 		for i := range text {
