@@ -1,7 +1,9 @@
 package mysql
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"strings"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
@@ -22,8 +24,18 @@ var answered = map[byte]bool{
 // filter sends the commands of a driver to the server.
 type filter struct {
 	*relay.Relay
-	to    *connect.Target
-	files bool // the driver sends files for LOAD DATA LOCAL
+	to     *connect.Target
+	server *fileRequests // nil if the driver sends no files for LOAD DATA LOCAL
+}
+
+// carry runs a relay with a filter. files says whether the driver can send files.
+func carry(ctx context.Context, r *relay.Relay, to *connect.Target, server net.Conn, files bool) error {
+	f := &filter{Relay: r, to: to}
+	if files {
+		f.server = &fileRequests{Conn: server}
+		server = f.server
+	}
+	return r.Run(ctx, server, f.run)
 }
 
 // run returns nil if the driver leaves between two commands.
@@ -31,6 +43,9 @@ func (f *filter) run() error {
 	for {
 		more, err := f.Next()
 		if !more {
+			if err == nil && f.server.pending() != nil {
+				return relay.ErrUnanswered // the server would take the commands of a reset for the file
+			}
 			return err
 		}
 		quit, err := f.command()
@@ -47,9 +62,8 @@ func (f *filter) command() (quit bool, err error) {
 		return false, relay.ErrUnfinished
 	}
 	sequence, length := header(start)[3], header(start).length()
-	if sequence != 0 && f.files {
-		f.Expect()
-		return false, f.copyPacket() // a part of a file, which the server has asked for
+	if request := f.server.pending(); request != nil && sequence == request.sequence+1 {
+		return false, f.copyFile(request)
 	}
 	if sequence != 0 || length == 0 {
 		return false, errMalformed

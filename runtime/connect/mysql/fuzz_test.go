@@ -48,8 +48,7 @@ func FuzzFilter(f *testing.F) {
 			b, _ := io.ReadAll(server)
 			received <- b
 		}()
-		r := relay.New(host)
-		clean := r.Run(context.Background(), system, (&filter{Relay: r, to: to, files: files}).run) == nil
+		clean := carry(context.Background(), relay.New(host), to, system, files) == nil
 		_ = system.Close()
 		for in := bytes.NewReader(<-received); in.Len() > 0; {
 			packet, sequence, err := readPacket(in)
@@ -59,7 +58,7 @@ func FuzzFilter(f *testing.F) {
 				}
 				return
 			}
-			if _, known := answered[packet[0]]; !known && sequence == 0 || sequence != 0 && !files {
+			if _, known := answered[packet[0]]; !known || sequence != 0 { // the server has asked for no file
 				t.Fatalf("%x: the server receives %x", sent, packet)
 			}
 		}

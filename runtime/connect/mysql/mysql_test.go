@@ -30,6 +30,8 @@ func TestServer(t *testing.T) {
 		"reset leftovers":      testLeftovers,
 		"reset unread answers": testRest,
 		"refused commands":     testRefusals,
+		"large data":           testLargeData,
+		"commands in files":    testCommandsInFiles,
 		"lost server":          testLostServer,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, s) })

@@ -40,8 +40,7 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 		}
 		return err
 	}
-	f := &filter{Relay: r, to: s.to, files: lease.Conn.login.capabilities&mysql.CLIENT_LOCAL_FILES != 0}
-	if err := r.Run(ctx, lease.Conn, f.run); err != nil {
+	if err := carry(ctx, r, s.to, lease.Conn, lease.Conn.login.capabilities&mysql.CLIENT_LOCAL_FILES != 0); err != nil {
 		if errors.Is(err, relay.ErrUnanswered) {
 			lease.Conn.kill()
 		}
