@@ -81,11 +81,11 @@ func (d *decider) startWorkflows(v *queue.View, q *decide.Input, s *decide.Workf
 	meta := q.Run.Meta
 	meta.Workflow, meta.Type, meta.Parent, meta.Schedule = s.Workflow, "child", v.ID.String(), ""
 	d.ownInterval(v.Spec.Namespace, &meta)
-	for _, params := range s.Params {
-		params, failed, err := d.cfg.Submitter.ChildParams(v.Spec.Namespace, s.Workflow, s.Version, params)
-		if err != nil || failed != nil {
-			return failed, err
-		}
+	all, failed, err := d.cfg.Submitter.ChildParams(v.Spec.Namespace, s.Workflow, s.Version, s.Params)
+	if err != nil || failed != nil {
+		return failed, err
+	}
+	for _, params := range all {
 		m := meta
 		m.Params = params
 		text, err := json.Marshal(&m)
@@ -93,7 +93,7 @@ func (d *decider) startWorkflows(v *queue.View, q *decide.Input, s *decide.Workf
 			return nil, err
 		}
 		if size += len(text) - len(m.Trace); size > command.MaxCommand {
-			return &queue.Error{Type: submit.ErrCanvasTooLarge, Message: fmt.Sprintf("the runs of workflow %s need more than %d KiB of parameters in total, which is the limit: map over fewer items, or pass references to large data", s.Workflow, command.MaxCommand>>10)}, nil
+			return submit.TooManyParams(s.Workflow), nil
 		}
 		start := command.StartRun{Namespace: v.Spec.Namespace, Workflow: s.Workflow, Version: s.Version, ID: submit.NewRunID(), Meta: text}
 		if !m.LogicalDate.IsZero() {

@@ -120,18 +120,47 @@ func inheritLabels(c *wire.Canvas, labels []byte) error {
 	return nil
 }
 
-// ChildParams checks the parameters that a node passes to the run of another workflow, and adds
+// ChildParams checks the parameters that a node passes to runs of another workflow, and adds
 // their defaults. failed says what is wrong with them.
-func (s *Submitter) ChildParams(namespace, name string, version uint32, params []byte) (all []byte, failed *queue.Error, err error) {
+func (s *Submitter) ChildParams(namespace, name string, version uint32, params []json.RawMessage) (all [][]byte, failed *queue.Error, err error) {
+	if all, err = s.childParams(namespace, name, version, params); err != nil {
+		failed, err = taskError(ErrInvalidParams, err)
+		return nil, failed, err
+	}
+	if all == nil {
+		return nil, TooManyParams(name), nil
+	}
+	return all, nil, nil
+}
+
+// childParams returns nil as soon as the parameters do not fit one command.
+func (s *Submitter) childParams(namespace, name string, version uint32, params []json.RawMessage) ([][]byte, error) {
 	d, err := s.FindWorkflow(namespace, name, version)
-	if err == nil {
-		var doc WorkflowDoc
-		if doc, err = ReadWorkflow(&d); err == nil {
-			all, err = schema.Check(doc.Params, params)
+	if err != nil {
+		return nil, err
+	}
+	doc, err := ReadWorkflow(&d)
+	if err != nil {
+		return nil, err
+	}
+	compiled, err := schema.CompileParams(doc.Params)
+	if err != nil {
+		return nil, err
+	}
+	all, size := make([][]byte, len(params)), 0
+	for i := range params {
+		if all[i], err = compiled.Complete(params[i]); err != nil {
+			return nil, err
+		}
+		if size += len(all[i]); size > command.MaxCommand {
+			return nil, nil
 		}
 	}
-	if err != nil {
-		failed, err = taskError(ErrInvalidParams, err)
-	}
-	return all, failed, err
+	return all, nil
+}
+
+// TooManyParams returns the error of a node whose runs of a workflow do not fit one command.
+func TooManyParams(workflow string) *queue.Error {
+	return &queue.Error{Type: ErrCanvasTooLarge, Message: fmt.Sprintf("the runs of workflow %s need more than %d KiB of parameters in total, "+
+		"which is the limit: map over fewer items, or pass references to large data", workflow, command.MaxCommand>>10)}
 }

@@ -2,11 +2,15 @@ package submit
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/cluster/submit/schema"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // parent returns a task of the module etl, version 1.
@@ -82,12 +86,46 @@ func TestChild_refusesWrongCanvases(t *testing.T) {
 func TestChildParams(t *testing.T) {
 	c, s := newTestCluster(t)
 	c.workflow(s, "sub", `{"params":{"type":"object","properties":{"n":{"type":"integer"},"region":{"default":"eu"}},"required":["n"]},"tasks":{"a":{"task":"etl.load"}}}`)
-	if all, failed, err := s.ChildParams("default", "sub", 0, []byte(`{"n":1}`)); err != nil || failed != nil || string(all) != `{"n":1,"region":"eu"}` {
+	if all, failed, err := s.ChildParams("default", "sub", 0, []json.RawMessage{[]byte(`{"n":1}`)}); err != nil || failed != nil || string(all[0]) != `{"n":1,"region":"eu"}` {
 		t.Errorf("%s, %+v, %v", all, failed, err)
 	}
 	for _, x := range []struct{ name, given, want string }{{"sub", `{"n":"x"}`, "n"}, {"sub", `{}`, "n"}, {"none", `{}`, "none"}} {
-		if _, failed, err := s.ChildParams("default", x.name, 0, []byte(x.given)); err != nil || failed == nil || failed.Type != ErrInvalidParams || !strings.Contains(failed.Message, x.want) {
+		_, failed, err := s.ChildParams("default", x.name, 0, []json.RawMessage{[]byte(x.given)})
+		if err != nil || failed == nil || failed.Type != ErrInvalidParams || !strings.Contains(failed.Message, x.want) {
 			t.Errorf("%s: %+v, %v", x.given, failed, err)
+		}
+	}
+}
+
+// A large default must not be multiplied by the objects of one run's parameters, or by the runs of a map.
+func TestSubmitter_limitsDefaultsOfParams(t *testing.T) {
+	c, s := newTestCluster(t)
+	const tasks = `"tasks":{"a":{"task":"etl.load"}}`
+	params := `"params":{"properties":{"rows":{"items":{"properties":{"a":{"default":"` + strings.Repeat("x", 50_000) + `"}}}}}}`
+	c.workflow(s, "sub", `{`+params+`,`+tasks+`}`)
+	one, many := json.RawMessage(`{"rows":[{}]}`), json.RawMessage(`{"rows":[{},{},{},{}]}`)
+	if _, failed, err := s.ChildParams("default", "sub", 0, []json.RawMessage{many}); err != nil || failed == nil || failed.Type != ErrInvalidParams {
+		t.Errorf("child: %+v, %v", failed, err)
+	}
+	_, failed, err := s.ChildParams("default", "sub", 0, slices.Repeat([]json.RawMessage{one}, 100))
+	if err != nil || failed == nil || failed.Type != ErrCanvasTooLarge {
+		t.Errorf("map: %+v, %v", failed, err)
+	}
+	d, err := s.FindWorkflow("default", "sub", 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, start := s.StartRun(t.Context(), &d, &wire.WorkflowStart{Params: many}, "")
+	_, backfill := BackfillMeta(&d, &wire.BackfillStart{Params: many})
+	var scheduled wire.WorkflowDefinition
+	text := []byte(`{` + params + `,"schedule":{"cron":"@daily","params":` + string(many) + `},` + tasks + `}`)
+	if err := wire.DecodeWorkflow(text, &scheduled); err != nil {
+		t.Fatal(err)
+	}
+	_, schedule := s.Workflow(t.Context(), "default", "daily", text, &scheduled)
+	for name, err := range map[string]error{"start": start, "backfill": backfill, "schedule": schedule} {
+		if !errors.Is(err, schema.ErrLargeDefaults) || permanentError(err) == nil {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

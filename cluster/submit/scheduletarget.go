@@ -130,21 +130,20 @@ func addAssets(template []byte, d *wire.ScheduleDefinition) ([]byte, error) {
 // checkParams checks the schema of a workflow's parameters, and that runs of its schedule
 // have all of them.
 func checkParams(d *wire.WorkflowDefinition) error {
+	var err error
 	if d.Schedule == nil {
-		if len(d.Params) == 0 {
-			return nil
-		}
-		_, err := schema.Check(d.Params, nil)
-		if _, ok := errors.AsType[*wire.FieldError](err); ok || err == nil {
-			return nil // a manual run can set what is missing
-		}
-		return fieldError("params", err.Error())
+		_, err = schema.Check(d.Params, nil)
+	} else {
+		_, err = tickRun("w", d.Params, d.Schedule.Params)
 	}
-	if _, err := tickRun("w", d.Params, d.Schedule.Params); err != nil {
-		if f, ok := errors.AsType[*wire.FieldError](err); ok {
-			return fieldError("schedule."+f.Field, f.Reason+". Scheduled runs need a value: set a default, or set it in schedule.params")
-		}
+	f, invalid := errors.AsType[*wire.FieldError](err)
+	switch {
+	case err == nil, errors.Is(err, schema.ErrLargeDefaults), errors.Is(err, schema.ErrDeepDefaults):
+		return err
+	case !invalid:
 		return fieldError("params", err.Error())
+	case d.Schedule == nil:
+		return nil // a manual run can set what is missing
 	}
-	return nil
+	return fieldError("schedule."+f.Field, f.Reason+". Scheduled runs need a value: set a default, or set it in schedule.params")
 }

@@ -128,7 +128,7 @@ func tickRun(name string, declared, params json.RawMessage) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	meta, err := json.Marshal(&WorkflowRunMeta{Workflow: name, Type: "scheduled", Params: all})
+	meta, err := (&WorkflowRunMeta{Workflow: name, Type: "scheduled", Params: all}).encode()
 	run := command.NewRun{Kind: command.KindWorkflow, Meta: meta, Workflow: name}
 	return run.Append(nil), err
 }

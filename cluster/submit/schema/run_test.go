@@ -64,28 +64,29 @@ func TestDefaultsWithoutEnd(t *testing.T) {
 		`{"properties":{"a":{"$ref":"#","default":{}}}}`,
 		`{"properties":{"a":{"$ref":"#","default":{}},"b":{"$ref":"#","default":{}}}}`,
 	} {
-		if _, err := Check([]byte(schema), nil); !errors.Is(err, errDefaults) {
+		if _, err := Check([]byte(schema), nil); !errors.Is(err, ErrDeepDefaults) {
 			t.Errorf("%s: %v", schema, err)
 		}
 	}
 }
 
-func TestCheckDefaults(t *testing.T) {
-	for schema, want := range map[string]string{
-		sales: ``,
-		`{"properties":{"a":{"type":"integer","default":"x"}}}`:                                `params.properties.a.default: must be a whole number, not a string`,
-		`{"properties":{"a":{"default":{},"properties":{"b":{"type":"string","default":1}}}}}`: `params.properties.a.default.b: must be a string, not a number`,
+// Each empty object of the parameters gets a copy of the default.
+func TestCheck_limitsTheSizeOfDefaults(t *testing.T) {
+	list := func(item string, n int) string { return "[" + strings.Repeat(item+",", n-1) + item + "]" }
+	for name, property := range map[string]string{
+		"objects": `"a":{"default":` + list("{}", 10_000) + `}`,
+		"text":    `"a":{"default":"` + long(30_000) + `"}`,
+		"keys":    `"a":{"default":{"` + long(30_000) + `":1}}`,
+		"name":    `"` + long(30_000) + `":{"default":1}`,
+		"numbers": `"a":{"default":` + list(strings.Repeat("1", 300), 100) + `}`,
 	} {
-		s, err := Compile([]byte(schema))
-		if err != nil {
-			t.Fatal(err)
+		schema := []byte(`{"properties":{"rows":{"items":{"properties":{` + property + `}}}}}`)
+		if _, err := Check(schema, []byte(`{"rows":[{},{}]}`)); err != nil {
+			t.Errorf("%s, twice: %v", name, err)
 		}
-		got := ""
-		if err := s.CheckDefaults(); err != nil {
-			got = err.Error()
-		}
-		if got != want {
-			t.Errorf("%s: got %q, want %q", schema, got, want)
+		_, err := Check(schema, []byte(`{"rows":`+list("{}", 50)+`}`))
+		if _, ok := errors.AsType[*wire.FieldError](err); !ok || !errors.Is(err, ErrLargeDefaults) {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
