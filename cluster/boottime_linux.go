@@ -8,7 +8,7 @@ import (
 
 // readClocks reads the boot-time clock, which keeps running while the system is
 // suspended.
-func readClocks() clockReading {
+func readClocks() ClockReading {
 	return readBoth(func() int64 { return time.Now().UnixNano() }, readBoot)
 }
 

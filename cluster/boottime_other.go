@@ -9,9 +9,9 @@ var processStart = time.Now()
 // readClocks reads the runtime's monotonic clock, which may stop while the
 // system is suspended. The wall clock is then ahead, and T follows it once the
 // servers agree.
-func readClocks() clockReading {
+func readClocks() ClockReading {
 	now := time.Now()
-	return clockReading{boot: int64(now.Sub(processStart)) + 1, wall: now.UnixNano()}
+	return ClockReading{Boot: int64(now.Sub(processStart)) + 1, Wall: now.UnixNano()}
 }
 
 // synchronized returns true, because the boot clock may stop while the system

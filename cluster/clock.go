@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// clockReading holds the values of both clocks at one moment, in nanoseconds.
-// boot runs evenly, even while the system is suspended. wall can be set.
-type clockReading struct{ boot, wall int64 }
+// ClockReading holds the values of both clocks at one moment, in nanoseconds.
+// Boot runs evenly, even while the system is suspended. Wall can be set.
+type ClockReading struct{ Boot, Wall int64 }
 
 // readBoth reads the wall clock first. The process may be interrupted between
 // the two reads. In the other order, T would then be advanced from an outdated
 // boot time.
-func readBoth(wall, boot func() int64) clockReading {
+func readBoth(wall, boot func() int64) ClockReading {
 	w := wall()
-	return clockReading{boot: boot(), wall: w}
+	return ClockReading{Boot: boot(), Wall: w}
 }
 
 // timeline computes the machine's time T from clock readings alone. T normally
@@ -35,17 +35,17 @@ type timeline struct {
 const slack = int64(50 * time.Millisecond)
 
 // now advances T to a reading and returns it.
-func (l *timeline) now(r clockReading) int64 {
-	passed := max(r.boot-l.boot, 0)
+func (l *timeline) now(r ClockReading) int64 {
+	passed := max(r.Boot-l.boot, 0)
 	if l.boot == 0 {
 		passed = 0
 	}
-	l.boot = max(l.boot, r.boot)
-	switch ahead := l.t + passed - r.wall; {
+	l.boot = max(l.boot, r.Boot)
+	switch ahead := l.t + passed - r.Wall; {
 	case ahead > 0:
-		l.t = max(l.t+passed/2, min(r.wall, l.t+passed))
+		l.t = max(l.t+passed/2, min(r.Wall, l.t+passed))
 	case l.follows(r):
-		l.t = r.wall
+		l.t = r.Wall
 	default:
 		l.t += passed
 	}
@@ -53,12 +53,12 @@ func (l *timeline) now(r clockReading) int64 {
 }
 
 // follows reports whether T may jump to a wall clock that is ahead of it.
-func (l *timeline) follows(r clockReading) bool {
-	return l.given && r.wall-r.boot <= l.agree+slack
+func (l *timeline) follows(r ClockReading) bool {
+	return l.given && r.Wall-r.Boot <= l.agree+slack
 }
 
 // agreed records that the servers agree with this reading's wall clock.
-func (l *timeline) agreed(r clockReading) { l.agree, l.given = r.wall-r.boot, true }
+func (l *timeline) agreed(r ClockReading) { l.agree, l.given = r.Wall-r.Boot, true }
 
 // seen raises T to a time from the log.
 func (l *timeline) seen(t int64) { l.t = max(l.t, t) }
@@ -66,7 +66,7 @@ func (l *timeline) seen(t int64) { l.t = max(l.t, t) }
 // Clock computes the machine's time on this node. The leader uses it for the
 // time of log entries. On other nodes it is an estimate that follows the log.
 type Clock struct {
-	read         func() clockReading
+	read         func() ClockReading
 	synchronized func() bool // reports whether a time service synchronizes the wall clock
 
 	mu          sync.Mutex
@@ -74,7 +74,7 @@ type Clock struct {
 	unconfirmed unconfirmedDate
 }
 
-func newClock(read func() clockReading) *Clock { return &Clock{read: read, synchronized: synchronized} }
+func newClock(read func() ClockReading) *Clock { return &Clock{read: read, synchronized: synchronized} }
 
 // Now returns the machine's time in Unix nanoseconds. It never goes back.
 func (c *Clock) Now() int64 {
@@ -90,7 +90,7 @@ func (c *Clock) seen(t int64) {
 	c.line.seen(t)
 }
 
-func (c *Clock) agreed(r clockReading) {
+func (c *Clock) agreed(r ClockReading) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.line.agreed(r)
@@ -101,7 +101,7 @@ func (c *Clock) behind() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r := c.read()
-	ahead := r.wall - c.line.now(r)
+	ahead := r.Wall - c.line.now(r)
 	if ahead <= 0 {
 		c.unconfirmed = unconfirmedDate{} // the date is correct again
 	}

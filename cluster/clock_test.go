@@ -33,12 +33,12 @@ func TestTimeline(t *testing.T) {
 
 func tell(t *testing.T, story string) {
 	const start = int64(1000e9)
-	r := clockReading{boot: 5e9, wall: start}
+	r := ClockReading{Boot: 5e9, Wall: start}
 	line := timeline{t: start}
 	if !strings.HasPrefix(story, "agree") { // on a new leader, T comes from the log alone
 		line.t = start - int64(1000e9)
 	}
-	line.now(clockReading{boot: r.boot, wall: 0})
+	line.now(ClockReading{Boot: r.Boot, Wall: 0})
 	words := strings.Fields(story)
 	for i := 0; i < len(words); i++ {
 		var n float64
@@ -59,13 +59,13 @@ func tell(t *testing.T, story string) {
 			if _, err := fmt.Sscan(w[4:], &n); err != nil {
 				t.Fatal(err)
 			}
-			r.wall += int64(n * 1e9)
+			r.Wall += int64(n * 1e9)
 		default:
 			if _, err := fmt.Sscan(w, &n); err != nil {
 				t.Fatal(err)
 			}
-			r.boot += int64(n * 1e9)
-			r.wall += int64(n * 1e9)
+			r.Boot += int64(n * 1e9)
+			r.Wall += int64(n * 1e9)
 		}
 	}
 }
@@ -74,7 +74,7 @@ func tell(t *testing.T, story string) {
 // may run faster than the boot clock only after an agreement.
 func TestTimelineHolds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		r := clockReading{boot: 1e9, wall: 1000e9}
+		r := ClockReading{Boot: 1e9, Wall: 1000e9}
 		var line timeline
 		line.seen(rapid.Int64Range(0, 2000e9).Draw(t, "last"))
 		last := line.now(r)
@@ -82,8 +82,8 @@ func TestTimelineHolds(t *testing.T) {
 			passed := rapid.Int64Range(0, 5e9).Draw(t, "passed")
 			jump := rapid.SampledFrom([]int64{0, 0, 0, 1e6, -1e6, 3e9, -3e9, 500e9, -500e9}).Draw(t, "jump")
 			agree := rapid.Bool().Draw(t, "agree")
-			r.boot += passed
-			r.wall += passed + jump
+			r.Boot += passed
+			r.Wall += passed + jump
 			if agree {
 				line.agreed(r)
 			}
@@ -91,13 +91,13 @@ func TestTimelineHolds(t *testing.T) {
 			if now < last {
 				t.Fatalf("T went back by %v", time.Duration(last-now))
 			}
-			if now-last > passed && now > r.wall {
+			if now-last > passed && now > r.Wall {
 				t.Fatalf("T ran ahead of the wall clock by itself")
 			}
-			if now-last > passed && now > r.boot+line.agree+slack {
+			if now-last > passed && now > r.Boot+line.agree+slack {
 				t.Fatalf("T jumped further than was agreed")
 			}
-			if last > r.wall && now-last > passed/2 && now > r.wall {
+			if last > r.Wall && now-last > passed/2 && now > r.Wall {
 				t.Fatalf("T ran at more than half speed while ahead")
 			}
 			last = now
@@ -133,7 +133,7 @@ func TestMajority(t *testing.T) {
 func TestReadClocks(t *testing.T) {
 	a := readClocks()
 	b := readClocks()
-	if a.boot <= 0 || b.boot < a.boot || b.wall == 0 {
+	if a.Boot <= 0 || b.Boot < a.Boot || b.Wall == 0 {
 		t.Fatalf("%+v then %+v", a, b)
 	}
 }
@@ -146,7 +146,7 @@ func TestReadingsApart(t *testing.T) {
 		now := int64(1000e9)
 		pass := func() { now += rapid.Int64Range(1, 40e6).Draw(t, "passes") }
 		line := timeline{}
-		line.agreed(clockReading{boot: now - 900e9, wall: now})
+		line.agreed(ClockReading{Boot: now - 900e9, Wall: now})
 		for range rapid.IntRange(2, 20).Draw(t, "readings") {
 			r := readBoth(func() int64 { w := now; pass(); return w }, func() int64 { b := now - 900e9; pass(); return b })
 			if at := line.now(r); at > now {

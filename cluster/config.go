@@ -64,19 +64,26 @@ type Config struct {
 	// leader. It must not block. It may be nil.
 	ClockJumped func()
 
-	// Zero selects the default for the following fields.
-	SnapshotBytes int64 // log bytes between snapshots; 16 MiB
-	TrailingBytes int64 // log bytes kept for slow followers; 64 MiB
-	CacheBytes    int   // newest log entries in memory; 32 MiB
-	SegmentBytes  int   // size of a log file; 64 MiB
+	// Clocks reads the clocks. Nil means those of this machine.
+	Clocks func() ClockReading
+	// WriteFault is called before each write to the log, which fails with its error. It may be nil.
+	WriteFault func() error
+	LogSizes
 
 	// Only tests set the following fields.
-	clocks        func() clockReading
 	wrapLog       func(node string, log raft.LogStore) raft.LogStore
 	wrapTerms     func(node string, terms raft.StableStore) raft.StableStore
 	diskLimit     time.Duration
 	commitTimeout time.Duration
 	compareEvery  time.Duration
+}
+
+// LogSizes are the sizes of the Raft log. Zero selects the default.
+type LogSizes struct {
+	SnapshotBytes int64 // log bytes between snapshots; 16 MiB
+	TrailingBytes int64 // log bytes kept for slow followers; 64 MiB
+	CacheBytes    int   // newest log entries in memory; 32 MiB
+	SegmentBytes  int   // size of a log file; 64 MiB
 }
 
 // Timeouts of Raft. A leader that hears nothing from a majority for
@@ -126,8 +133,8 @@ func (c *Config) defaults() error {
 	if c.ClockJumped == nil {
 		c.ClockJumped = func() {}
 	}
-	if c.clocks == nil {
-		c.clocks = readClocks
+	if c.Clocks == nil {
+		c.Clocks = readClocks
 	}
 	if c.diskLimit == 0 {
 		c.diskLimit = diskLimit
@@ -153,4 +160,18 @@ func (c *Config) defaults() error {
 		c.SegmentBytes = 64 << 20
 	}
 	return nil
+}
+
+// faultyLog lets writes to the log fail.
+type faultyLog struct {
+	raft.LogStore
+	fault func() error
+}
+
+// StoreLogs implements raft.LogStore.
+func (l faultyLog) StoreLogs(logs []*raft.Log) error {
+	if err := l.fault(); err != nil {
+		return err
+	}
+	return l.LogStore.StoreLogs(logs)
 }

@@ -51,7 +51,7 @@ func (s *server) fill(name string, count, size int) {
 // small returns a configuration with which the log often starts new files and
 // is truncated.
 func small() Config {
-	return Config{SnapshotBytes: 1 << 20, TrailingBytes: 1, SegmentBytes: 256 << 10, CacheBytes: 64 << 10}
+	return Config{LogSizes: LogSizes{SnapshotBytes: 1 << 20, TrailingBytes: 1, SegmentBytes: 256 << 10, CacheBytes: 64 << 10}}
 }
 
 func TestCrashAndRestart(t *testing.T) {
@@ -156,7 +156,7 @@ func TestInstallSnapshot(t *testing.T) {
 // TestConflictingTail checks that entries which only an old leader has are
 // replaced by those of the majority. It covers several log files and a restart.
 func TestConflictingTail(t *testing.T) {
-	c := mustCluster(t, 3, Config{SegmentBytes: 64 << 10})
+	c := mustCluster(t, 3, Config{LogSizes: LogSizes{SegmentBytes: 64 << 10}})
 	c[0].fill("common", 5, 10<<10)
 	c.same()
 	lead := c.leader()

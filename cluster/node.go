@@ -74,7 +74,7 @@ func Start(cfg Config) (*Node, error) {
 	n := &Node{
 		cfg: cfg, log: cfg.Log, shard: cfg.Shard,
 		notify:  make(chan bool, 16),
-		clock:   newClock(cfg.clocks),
+		clock:   newClock(cfg.Clocks),
 		applied: &watermark{current: cfg.Shard.AppliedIndex},
 		changed: make(chan struct{}),
 		failed:  make(chan struct{}),
@@ -129,6 +129,9 @@ func (n *Node) open() error {
 		return err
 	}
 	disk := raft.LogStore(n.wal)
+	if n.cfg.WriteFault != nil {
+		disk = faultyLog{disk, n.cfg.WriteFault}
+	}
 	if n.cfg.wrapLog != nil {
 		disk = n.cfg.wrapLog(n.ID(), disk)
 	}

@@ -302,10 +302,10 @@ func TestHungDiskLeadsNoLonger(t *testing.T) {
 }
 
 // clocksOf returns the clocks of server i, whose wall clock a test can set.
-func clocksOf(offsets []*atomic.Int64, i int) func() clockReading {
-	return func() clockReading {
+func clocksOf(offsets []*atomic.Int64, i int) func() ClockReading {
+	return func() ClockReading {
 		r := readClocks()
-		r.wall += offsets[i].Load()
+		r.Wall += offsets[i].Load()
 		return r
 	}
 }
@@ -313,7 +313,7 @@ func clocksOf(offsets []*atomic.Int64, i int) func() clockReading {
 // TestClusterTime_ofANewClusterIsTheDate starts servers that answer slowly, as on busy machines.
 func TestClusterTime_ofANewClusterIsTheDate(t *testing.T) {
 	var ready atomic.Bool
-	c := mustFoundWith(t, 3, Config{clocks: func() clockReading {
+	c := mustFoundWith(t, 3, Config{Clocks: func() ClockReading {
 		if !ready.Load() {
 			<-time.After(clockAtStart)
 		}
@@ -333,7 +333,7 @@ func TestClusterTime(t *testing.T) {
 	var c servers
 	for i := range 3 {
 		s := &server{t: t, dir: t.TempDir(), name: fmt.Sprint("n", i), cfg: Config{
-			clocks: clocksOf(offsets, i), ClockJumped: func() { jumps.Add(1) }}}
+			Clocks: clocksOf(offsets, i), ClockJumped: func() { jumps.Add(1) }}}
 		if i > 0 {
 			s.cfg.Join = []string{c[0].addr}
 		}

@@ -104,9 +104,9 @@ const noAnswer = int64(1) << 62
 // difference returns how far another node's wall clock is ahead of this one's,
 // in nanoseconds.
 func (n *Node) difference(ctx context.Context, addr string) int64 {
-	before := n.clock.read().wall
+	before := n.clock.read().Wall
 	b, err := n.cfg.Net.Call(ctx, addr, callClock, nil)
-	after := n.clock.read().wall
+	after := n.clock.read().Wall
 	if err != nil || len(b) != 8 {
 		return noAnswer
 	}
@@ -114,5 +114,5 @@ func (n *Node) difference(ctx context.Context, addr string) int64 {
 }
 
 func (n *Node) serveClock(context.Context, []byte) ([]byte, error) {
-	return binary.BigEndian.AppendUint64(nil, uint64(n.clock.read().wall)), nil
+	return binary.BigEndian.AppendUint64(nil, uint64(n.clock.read().Wall)), nil
 }

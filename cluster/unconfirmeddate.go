@@ -26,15 +26,15 @@ type unconfirmedDate struct {
 
 // mayFollow reports whether a single server may follow a reading that is ahead
 // of t.
-func (d *unconfirmedDate) mayFollow(r clockReading, t int64, synchronized bool, jump time.Duration) bool {
-	if synchronized || t < leastT || r.wall-t <= int64(jump) {
+func (d *unconfirmedDate) mayFollow(r ClockReading, t int64, synchronized bool, jump time.Duration) bool {
+	if synchronized || t < leastT || r.Wall-t <= int64(jump) {
 		d.since = 0
 		return true
 	}
-	if moved := r.wall - r.boot - d.offset; d.since == 0 || moved > tolerance || moved < -tolerance {
-		d.since, d.offset = r.boot, r.wall-r.boot
+	if moved := r.Wall - r.Boot - d.offset; d.since == 0 || moved > tolerance || moved < -tolerance {
+		d.since, d.offset = r.Boot, r.Wall-r.Boot
 	}
-	return r.boot-d.since >= int64(confirmAfter)
+	return r.Boot-d.since >= int64(confirmAfter)
 }
 
 // trusts reports whether this server, as the only voter, may follow its wall

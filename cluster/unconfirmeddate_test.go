@@ -24,13 +24,13 @@ func TestDoubt_loneServerAndItsDate(t *testing.T) {
 		"set by hand, without a server": {3 * 24 * time.Hour, time.Hour, false, 3 * 24 * time.Hour, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := clockReading{boot: 1e9, wall: 1.8e18}
-			clock := newClock(func() clockReading { return r })
+			r := ClockReading{Boot: 1e9, Wall: 1.8e18}
+			clock := newClock(func() ClockReading { return r })
 			clock.synchronized = func() bool { return c.synchronized }
 			run := func(d time.Duration) {
 				for ; d > 0; d -= time.Second {
-					r.boot += int64(time.Second)
-					r.wall += int64(time.Second)
+					r.Boot += int64(time.Second)
+					r.Wall += int64(time.Second)
 					if clock.trusts(jumpWhileUp) {
 						clock.agreed(r)
 					}
@@ -38,14 +38,14 @@ func TestDoubt_loneServerAndItsDate(t *testing.T) {
 				}
 			}
 			run(time.Minute)
-			r.wall += int64(c.jump)
+			r.Wall += int64(c.jump)
 			run(c.lasts)
-			if ahead := r.wall - clock.Now(); (ahead == 0) != c.follows {
+			if ahead := r.Wall - clock.Now(); (ahead == 0) != c.follows {
 				t.Errorf("T is %v behind the new date", time.Duration(ahead))
 			}
-			r.wall -= int64(c.jump)
+			r.Wall -= int64(c.jump)
 			run(time.Minute)
-			if ahead := time.Duration(clock.Now() - r.wall); ahead > c.most {
+			if ahead := time.Duration(clock.Now() - r.Wall); ahead > c.most {
 				t.Errorf("T is %v ahead", ahead)
 			}
 		})
@@ -63,7 +63,7 @@ func TestDoubt_atStart(t *testing.T) {
 		"new cluster": {0, true}, "a weekend": {now - int64(60*time.Hour), true}, "ten years": {now - int64(10*year), false},
 	} {
 		var d unconfirmedDate
-		if got := d.mayFollow(clockReading{boot: 1, wall: now}, c.last, false, jumpAtStart); got != c.want {
+		if got := d.mayFollow(ClockReading{Boot: 1, Wall: now}, c.last, false, jumpAtStart); got != c.want {
 			t.Errorf("%s: followed %v", name, got)
 		}
 	}

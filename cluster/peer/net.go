@@ -33,6 +33,25 @@ type Config struct {
 	Role    Role
 	Log     *slog.Logger
 	Cluster func() ClusterID // returns the node's cluster, or zero if it has none
+	// Network opens the connections. The default is TCP.
+	Network Network
+}
+
+// Network opens connections. Addresses have the form host:port.
+type Network interface {
+	Listen(addr string) (net.Listener, error)
+	Dial(ctx context.Context, addr string) (net.Conn, error)
+}
+
+// TCP is the network of this machine.
+type TCP struct{}
+
+// Listen implements Network.
+func (TCP) Listen(addr string) (net.Listener, error) { return net.Listen("tcp", addr) }
+
+// Dial implements Network.
+func (TCP) Dial(ctx context.Context, addr string) (net.Conn, error) {
+	return new(net.Dialer).DialContext(ctx, "tcp", addr)
 }
 
 // Net handles all connections between this node and others. It has one
@@ -69,6 +88,9 @@ var ErrClosed = errors.New("node is shutting down")
 // Listen opens the node's listener. Calls and streams are served once their
 // handlers are registered. Until then they are refused, and callers retry.
 func Listen(cfg Config) (*Net, error) {
+	if cfg.Network == nil {
+		cfg.Network = TCP{}
+	}
 	most := min(maxGreeting, connlimit.OpenFiles()/8)
 	n := &Net{
 		cfg: cfg, log: cfg.Log,
@@ -82,7 +104,7 @@ func Listen(cfg Config) (*Net, error) {
 	if err := n.openLock(); err != nil {
 		return nil, err
 	}
-	ln, err := net.Listen("tcp", cfg.Addr)
+	ln, err := cfg.Network.Listen(cfg.Addr)
 	if err != nil {
 		return nil, fmt.Errorf("listen for other nodes: %w", err)
 	}
@@ -310,8 +332,9 @@ func (n *Net) dial(ctx context.Context, addr string, limit time.Duration) (net.C
 			return nil, 0, err
 		}
 	}
-	dialer := net.Dialer{Timeout: limit}
-	conn, err := dialer.DialContext(ctx, "tcp", addr)
+	within, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	conn, err := n.cfg.Network.Dial(within, addr)
 	if err != nil || n.creds == nil {
 		return conn, RoleServer, err
 	}

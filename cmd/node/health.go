@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"github.com/windrow-dev/windrow/internal/node"
 )
 
 // healthTimeout is the longest time in which a healthy node responds.
@@ -17,12 +19,12 @@ const healthTimeout = 4 * time.Second
 
 // checkHealth returns an error unless the node with this configuration runs and is ready.
 // Container engines call it with --health, because the image has no other programs.
-func checkHealth(ctx context.Context, cfg Config) error {
+func checkHealth(ctx context.Context, cfg node.Config) error {
 	host, port, err := net.SplitHostPort(cfg.HTTPAddr)
 	if err != nil {
 		return fmt.Errorf("--http-addr: %w", err)
 	}
-	if isUnspecified(cfg.HTTPAddr) {
+	if node.IsUnspecified(cfg.HTTPAddr) {
 		host = "127.0.0.1"
 	}
 	scheme := "http"

@@ -5,6 +5,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/internal/node"
 )
 
 func TestCheckHealth_failsUnlessReady(t *testing.T) {
@@ -18,7 +20,7 @@ func TestCheckHealth_failsUnlessReady(t *testing.T) {
 	defer plain.Close()
 	defer encrypted.Close()
 	_, port, _ := strings.Cut(plain.Listener.Addr().String(), ":")
-	nodes := []Config{
+	nodes := []node.Config{
 		{HTTPAddr: plain.Listener.Addr().String()},
 		{HTTPAddr: "0.0.0.0:" + port},
 		{HTTPAddr: encrypted.Listener.Addr().String(), TLSCert: "node.pem"},

@@ -8,16 +8,15 @@ import (
 	"os"
 
 	"github.com/windrow-dev/windrow/cluster"
+	"github.com/windrow-dev/windrow/cmd/node/flags"
+	"github.com/windrow-dev/windrow/internal/node"
 )
-
-// showData is the value of --recover without a name.
-const showData = "?"
 
 // recoverServer helps to continue with one server after the loss of most others. Without
 // a name, it shows how new the data of this server is. With the name of this server, it
 // prepares its next start. The name prevents two servers from continuing separately if
 // somebody runs the same command on all of them.
-func recoverServer(cfg *Config, name string, out io.Writer, log *slog.Logger) (err error) {
+func recoverServer(cfg *node.Config, name string, out io.Writer, log *slog.Logger) (err error) {
 	if _, err := os.Stat(cfg.DataDir); err != nil {
 		return fmt.Errorf("there is no data to recover: %w. Use the same options as for a normal start", err)
 	}
@@ -27,7 +26,7 @@ func recoverServer(cfg *Config, name string, out io.Writer, log *slog.Logger) (e
 	}
 	defer func() { err = errors.Join(err, folder.Close()) }()
 	own := folder.NodeID()
-	if name == showData {
+	if name == flags.ShowData {
 		term, index, err := cluster.LastEntry(folder, log)
 		if err != nil {
 			return err
@@ -41,12 +40,12 @@ To continue with this server alone, stop all others and add --recover=%s to this
 	if name != own {
 		return fmt.Errorf("this is server %s: run the command on %s. Then start this server with an empty data directory", own, name)
 	}
-	n := node{cfg: *cfg}
-	if err := cluster.RecoverAlone(folder, n.raftAddr()); err != nil {
+	addr := cfg.RaftAddrForPeers()
+	if err := cluster.RecoverAlone(folder, addr); err != nil {
 		return fmt.Errorf("prepare the recovery: %w", err)
 	}
 	fmt.Fprintf(out, `Server %s will continue alone at %s. Start it as usual.
 Then start the other servers with empty data directories and --join %s.
-`, own, n.raftAddr(), n.raftAddr())
+`, own, addr, addr)
 	return nil
 }

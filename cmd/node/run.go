@@ -9,9 +9,13 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
-	"time"
 
 	"github.com/spf13/pflag"
+
+	"github.com/windrow-dev/windrow/cmd/node/flags"
+	"github.com/windrow-dev/windrow/internal/node"
+	"github.com/windrow-dev/windrow/internal/node/resources"
+	"github.com/windrow-dev/windrow/runtime/host"
 )
 
 // release is the version of the program. The build sets it.
@@ -26,34 +30,35 @@ const (
 
 // run runs windrowd and returns its exit code.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	flags := flagSet()
-	flags.SetOutput(stderr)
-	flags.Usage = func() {
-		fmt.Fprintf(stderr, "windrowd runs one Windrow node. With no option at all: a cluster of one on loopback.\n\n%s", flags.FlagUsages())
+	set := flags.New()
+	set.SetOutput(stderr)
+	set.Usage = func() {
+		fmt.Fprintf(stderr, "windrowd runs one Windrow node. With no option at all: a cluster of one on loopback.\n\n%s", set.FlagUsages())
 	}
-	if err := flags.Parse(args); errors.Is(err, pflag.ErrHelp) {
+	if err := set.Parse(args); errors.Is(err, pflag.ErrHelp) {
 		return exitOK
 	} else if err != nil {
 		fmt.Fprintf(stderr, "windrowd: %v\nSee windrowd --help.\n", err)
 		return exitUsage
 	}
-	if flags.NArg() > 0 {
-		fmt.Fprintf(stderr, "windrowd: unknown argument %q; see windrowd --help. The command line client is called windrow.\n", flags.Arg(0))
+	if set.NArg() > 0 {
+		fmt.Fprintf(stderr, "windrowd: unknown argument %q; see windrowd --help. The command line client is called windrow.\n", set.Arg(0))
 		return exitUsage
 	}
-	if v, _ := flags.GetBool("version"); v {
+	if v, _ := set.GetBool("version"); v {
 		fmt.Fprintln(stdout, "windrowd", release)
 		return exitOK
 	}
-	cfg, err := load(flags)
+	cfg, err := flags.Load(set)
 	if err != nil {
 		fmt.Fprintf(stderr, "windrowd: %v\n", err)
 		return exitUsage
 	}
-	health, _ := flags.GetBool("health")
+	cfg.Release = release
+	health, _ := set.GetBool("health")
 	switch {
-	case flags.Changed("recover"):
-		name, _ := flags.GetString("recover")
+	case set.Changed("recover"):
+		name, _ := set.GetString("recover")
 		err = recoverServer(&cfg, name, stdout, logger(cfg, stderr))
 	case health:
 		err = checkHealth(ctx, cfg)
@@ -67,37 +72,29 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return exitOK
 }
 
-func serve(ctx context.Context, cfg Config, log *slog.Logger) error {
+func serve(ctx context.Context, cfg node.Config, log *slog.Logger) error {
 	// Without this, Go ends the program silently when nobody reads its output any more.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	n, err := startOrEnd(ctx, cfg, log)
+	if err := host.Protect(); err != nil {
+		log.Warn("other processes of the same user can trace this process", "err", err)
+	}
+	if cfg.Role != node.RoleWorker {
+		go resources.CollectGarbage(context.WithoutCancel(ctx))
+	}
+	n, err := node.Start(ctx, cfg, node.Parts{}, log)
 	if err != nil {
 		return err
 	}
 	if os.Getenv("NOTIFY_SOCKET") != "" {
 		go reportReady(ctx, cfg, log)
 	}
-	if err = n.wait(ctx); err == nil {
+	if err = n.Wait(ctx); err == nil {
 		log.Info("shutting down: waiting for running attempts", "reason", context.Cause(ctx))
 	}
-	return errors.Join(err, n.close())
+	return errors.Join(err, n.Close())
 }
 
-// startOrEnd starts the node. It gives up if starting hangs after the node was told to
-// stop.
-func startOrEnd(ctx context.Context, cfg Config, log *slog.Logger) (*node, error) {
-	limit, give := context.WithCancel(context.Background())
-	defer give()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(closeWithin, give) })()
-	var n *node
-	err := within(limit, func() (err error) { n, err = start(ctx, cfg, log); return err })
-	if err != nil {
-		return nil, err
-	}
-	return n, nil
-}
-
-func logger(cfg Config, w io.Writer) *slog.Logger {
+func logger(cfg node.Config, w io.Writer) *slog.Logger {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(cfg.LogLevel)); err != nil {
 		level = slog.LevelInfo

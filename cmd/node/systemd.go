@@ -6,23 +6,25 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
+
+	"github.com/windrow-dev/windrow/internal/node"
 )
 
 const (
-	reportWithin = 20 * time.Second
-	readyLook    = 50 * time.Millisecond
+	reportWithin    = 20 * time.Second
+	readyCheckEvery = 50 * time.Millisecond
 )
 
 // reportReady tells systemd that the service has started. So `systemctl start` returns
 // when a single node answers requests. Nodes of a larger cluster do not wait, because the
 // others may start later.
-func reportReady(ctx context.Context, cfg Config, log *slog.Logger) {
+func reportReady(ctx context.Context, cfg node.Config, log *slog.Logger) {
 	ctx, cancel := context.WithTimeout(ctx, reportWithin)
 	defer cancel()
 	alone := len(cfg.Join) == 0 && cfg.BootstrapExpect <= 1
 	for alone && checkHealth(ctx, cfg) != nil && ctx.Err() == nil {
 		select {
-		case <-time.After(readyLook):
+		case <-time.After(readyCheckEvery):
 		case <-ctx.Done():
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
+
+	"github.com/windrow-dev/windrow/internal/node"
 )
 
 // systemd gets the message when the node is ready, and not before.
@@ -20,13 +22,13 @@ func TestReportReady(t *testing.T) {
 	t.Cleanup(func() { _ = socket.Close() })
 	t.Setenv("NOTIFY_SOCKET", socket.LocalAddr().String())
 	var looks atomic.Int32
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	fake := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if looks.Add(1) < 3 {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	}))
-	defer node.Close()
-	reportReady(context.Background(), Config{HTTPAddr: node.Listener.Addr().String()}, slog.New(slog.DiscardHandler))
+	defer fake.Close()
+	reportReady(context.Background(), node.Config{HTTPAddr: fake.Listener.Addr().String()}, slog.New(slog.DiscardHandler))
 	b := make([]byte, 64)
 	if n, err := socket.Read(b); err != nil || string(b[:n]) != "READY=1" {
 		t.Errorf("systemd got %q, %v", b[:n], err)

@@ -1,0 +1,127 @@
+package blobs
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/windrow-dev/windrow/cluster/blob"
+	"github.com/windrow-dev/windrow/runtime/builtin"
+	"github.com/windrow-dev/windrow/runtime/host"
+	"github.com/windrow-dev/windrow/runtime/module"
+	"github.com/windrow-dev/windrow/runtime/upload"
+)
+
+// Modules loads modules by digest, and caches their kind.
+type Modules struct {
+	blobs  *Store
+	limits module.Limits
+	mu     sync.Mutex
+	known  map[string]*knownModule
+}
+
+// NewModules returns an empty cache of the modules in a store.
+func NewModules(blobs *Store, limits module.Limits) *Modules {
+	return &Modules{blobs: blobs, limits: limits, known: map[string]*knownModule{}}
+}
+
+// knownModule is a loaded module with the time of its last use.
+type knownModule struct {
+	host.Module
+	used time.Time
+}
+
+// Local implements worker.Modules.
+func (m *Modules) Local(digest string) (host.Module, bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	found := m.known[digest]
+	if found == nil {
+		return host.Module{}, false
+	}
+	found.used = time.Now()
+	return found.Module, true
+}
+
+// Keep reports whether a module was used recently. If not, it removes the module from
+// the cache, because its file will be deleted.
+func (m *Modules) Keep(digest string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if found := m.known[digest]; found != nil && time.Since(found.used) < KeepUnused {
+		return true
+	}
+	delete(m.known, digest)
+	return false
+}
+
+// Fetch implements worker.Modules.
+func (m *Modules) Fetch(ctx context.Context, digest string) (host.Module, error) {
+	if err := m.storeBuiltin(ctx, digest); err != nil {
+		return host.Module{}, err
+	}
+	path, code, err := m.read(ctx, digest)
+	if errors.Is(err, blob.ErrDamaged) { // the file was moved away; load the blob from another server
+		path, code, err = m.read(ctx, digest)
+	}
+	if err != nil {
+		return host.Module{}, err
+	}
+	found, err := upload.Read(code, m.limits)
+	if err != nil {
+		return host.Module{}, err
+	}
+	found.Digest, found.Path = digest, path
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.known[digest] = &knownModule{found, time.Now()}
+	return found, nil
+}
+
+// storeBuiltin stores the module with the shell, which is a part of this program.
+func (m *Modules) storeBuiltin(ctx context.Context, digest string) error {
+	if digest != builtin.BashDigest() || m.blobs.Local.Has(digest) {
+		return nil
+	}
+	wasm, err := builtin.Bash()
+	if err == nil {
+		_, err = m.blobs.Local.Put(ctx, bytes.NewReader(wasm), digest, int64(len(wasm)))
+	}
+	return err
+}
+
+// read returns the path of a module's file, and its verified bytes.
+func (m *Modules) read(ctx context.Context, digest string) (string, []byte, error) {
+	_ = m.blobs.Local.Touch(digest) // prevent its deletion
+	path, err := m.blobs.File(ctx, digest)
+	if err != nil {
+		return "", nil, err
+	}
+	code, err := m.blobs.Local.ReadAll(digest, int64(m.limits.ModuleBytes))
+	return path, code, err
+}
+
+// Values implements worker.Blobs.
+type Values struct{ Store *Store }
+
+// Get implements worker.Blobs.
+func (v Values) Get(ctx context.Context, digest string) ([]byte, error) {
+	_ = v.Store.Local.Touch(digest) // it may be needed again soon
+	r, size, err := v.Store.Open(ctx, digest)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	b := bytes.NewBuffer(make([]byte, 0, size))
+	_, err = io.Copy(b, r)
+	return b.Bytes(), err
+}
+
+// Put implements worker.Blobs.
+func (v Values) Put(ctx context.Context, value []byte) (string, error) {
+	digest, _, err := v.Store.Put(ctx, bytes.NewReader(value), "")
+	return digest, err
+}

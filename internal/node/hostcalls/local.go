@@ -1,0 +1,157 @@
+package hostcalls
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/windrow-dev/windrow/cluster/peer"
+	"github.com/windrow-dev/windrow/cluster/secret"
+	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/connlimit"
+	"github.com/windrow-dev/windrow/internal/egress"
+	"github.com/windrow-dev/windrow/internal/node/server"
+	"github.com/windrow-dev/windrow/internal/tracing"
+	"github.com/windrow-dev/windrow/runtime/capability"
+	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/runtime/connect/aws"
+	"github.com/windrow-dev/windrow/runtime/connect/httpproxy"
+	"github.com/windrow-dev/windrow/runtime/connect/mysql"
+	"github.com/windrow-dev/windrow/runtime/connect/postgres"
+	"github.com/windrow-dev/windrow/runtime/connect/redis"
+	"github.com/windrow-dev/windrow/runtime/connect/remote"
+	"github.com/windrow-dev/windrow/runtime/connect/smtp"
+	"github.com/windrow-dev/windrow/runtime/connect/tcp"
+	"github.com/windrow-dev/windrow/runtime/worker"
+)
+
+// Local performs host calls on a server, for its own worker and for worker nodes.
+type Local struct {
+	cluster  clusterCalls
+	server   *server.Server
+	secrets  *secret.Store
+	tracer   *tracing.Tracer
+	http     *capability.HTTP
+	calls    *capability.Server
+	connect  *connect.Server
+	sessions *connect.Limit
+}
+
+// NewLocal returns the host calls of a started server, and answers worker nodes from then on.
+// The tracer may be nil.
+func NewLocal(s *server.Server, submitter *submit.Submitter, secrets *secret.Store, guard egress.Guard, tracer *tracing.Tracer) *Local {
+	l := &Local{
+		cluster: clusterCalls{server: s, submitter: submitter, secrets: secrets},
+		server:  s, secrets: secrets, tracer: tracer, http: capability.NewHTTP(guard), sessions: connect.NewLimit(sessionLimit()),
+	}
+	l.calls = &capability.Server{Cluster: l.cluster, HTTP: l.http, Log: s.Log}
+	l.connect = &connect.Server{Protocols: protocols(connect.Options{Guard: guard, Log: connect.QuietLog(s.Log)}), Log: connect.QuietLog(s.Log)}
+	s.Net.Serve(peer.ToWorkers, callHostCall, remote.Kind)
+	s.Net.HandleCall(callHostCall, l.serveHostCall)
+	s.Net.Handle(remote.Kind, l.serveStream)
+	return l
+}
+
+// Close closes the connections to external systems.
+func (l *Local) Close() error {
+	l.http.Close()
+	return l.connect.Close()
+}
+
+// HandleHostCall implements worker.HostCallHandler.
+func (l *Local) HandleHostCall(ctx context.Context, q *worker.HostCall) (int64, []byte) {
+	return handle(ctx, q, l.calls.Handle)
+}
+
+// OpenStream implements worker.StreamOpener.
+func (l *Local) OpenStream(ctx context.Context, q *worker.HostCall) (connect.Session, error) {
+	return open(ctx, func() (connect.Session, error) { return l.openStream(ctx, q) })
+}
+
+// protocols returns the protocols that connect tasks to external systems, by the type of
+// the connection.
+func protocols(o connect.Options) map[string]connect.Protocol {
+	return map[string]connect.Protocol{
+		"aws":      aws.New(o),
+		"http":     httpproxy.New(o),
+		"mysql":    mysql.New(o),
+		"postgres": postgres.New(o),
+		"redis":    redis.New(o),
+		"smtp":     smtp.New(o),
+		"tcp":      tcp.New(o),
+	}
+}
+
+// maxSessions limits the memory for the streams of tasks. Each one can need half a MiB.
+const maxSessions = 10_000
+
+// sessionLimit returns how many streams of tasks a node can have. Each one needs a file for
+// the guest, and one for the external system.
+func sessionLimit() int { return min(connlimit.Share(connlimit.OpenFiles())/4, maxSessions) }
+
+// serveStream connects a task on a worker node.
+func (l *Local) serveStream(ctx context.Context, s peer.Stream) {
+	err := remote.Serve(ctx, s, func(ctx context.Context, request []byte) (connect.Session, error) {
+		var q worker.HostCall
+		if err := json.Unmarshal(request, &q); err != nil {
+			return nil, err
+		}
+		session, err := l.openStream(l.tracer.In(ctx, tracing.FromHeaders(q.Trace)), &q)
+		if errors.Is(err, capability.ErrUnavailable) {
+			err = fmt.Errorf("%w: %w", remote.ErrLost, err)
+		}
+		return session, err
+	})
+	if err != nil {
+		l.server.Log.Debug("a stream of a task ended with an error", "worker", s.Peer(), "err", err)
+	}
+}
+
+// openStream connects a task to the system that its CONNECT names.
+func (l *Local) openStream(ctx context.Context, q *worker.HostCall) (connect.Session, error) {
+	var to struct {
+		Host    string `json:"host"`
+		Port    int    `json:"port"`
+		HostTLS bool   `json:"host_tls"`
+	}
+	if err := json.Unmarshal(q.Data, &to); err != nil || to.Host == "" {
+		return nil, &connect.Error{Kind: connect.Denied, Message: `CONNECT accepts {"host": NAME, "port": NUMBER}`}
+	}
+	task, err := l.cluster.user(ctx, q.ID, q.Fence, to.Host)
+	if errors.Is(err, capability.ErrUnavailable) {
+		return nil, err
+	}
+	if err != nil {
+		return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
+	}
+	found, err := l.secrets.ForStream(task, to.Host, to.Port)
+	if err != nil {
+		return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
+	}
+	target := targetOf(found)
+	target.HostTLS, target.Attempt = to.HostTLS, fmt.Sprint(q.ID, q.Fence)
+	return l.sessions.Open(target.Namespace, func() (connect.Session, error) { return l.connect.Open(ctx, target) })
+}
+
+// targetOf converts a connection for the protocols that connect tasks.
+func targetOf(t *secret.Target) *connect.Target {
+	return &connect.Target{
+		Namespace: t.Namespace, Name: t.Name, Version: t.Version, Type: t.Type,
+		BaseURL: t.BaseURL, Host: t.Host, Port: t.Port, Schema: t.Schema,
+		Login: t.Login, Password: t.Password, Token: t.Token, Headers: t.Headers, Extra: t.Extra, Hide: t.Hide,
+	}
+}
+
+// serveHostCall performs the host call of a worker node.
+func (l *Local) serveHostCall(ctx context.Context, raw []byte) ([]byte, error) {
+	var q worker.HostCall
+	if err := json.Unmarshal(raw, &q); err != nil {
+		return nil, err
+	}
+	out, again := l.calls.Handle(l.tracer.In(ctx, tracing.FromHeaders(q.Trace)), &q)
+	if again {
+		return nil, &peer.Error{Code: codeRetry, Message: string(out.Data)}
+	}
+	return json.Marshal(&out)
+}

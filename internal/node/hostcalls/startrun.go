@@ -1,0 +1,40 @@
+package hostcalls
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/capability"
+)
+
+// StartRun implements capability.Cluster. The run is not a child of the task: it starts now,
+// whatever becomes of the attempt.
+func (c clusterCalls) StartRun(ctx context.Context, task queue.ID, fence queue.Fence, id queue.ID, canvas []byte) error {
+	if _, err := c.server.Sync(ctx, fence.Index, api.Stale); err != nil {
+		return capability.ErrUnavailable
+	}
+	t, ok := c.attempt(task, fence)
+	if !ok {
+		return errNotCurrent
+	}
+	labels, err := c.server.Labels(task)
+	if err != nil {
+		return fmt.Errorf("read the labels of the task: %w", err)
+	}
+	run, err := c.submitter.Detached(ctx, &t, labels, &queue.ChildRun{ID: id, Canvas: canvas})
+	if err != nil || run == nil {
+		return err
+	}
+	for cmd, err := range run.Commands(&command.Idempotency{Route: "start", Key: id.String(), Brief: true}) {
+		if err != nil {
+			return err
+		}
+		if err := c.propose(ctx, task, "run", cmd); err != nil {
+			return err
+		}
+	}
+	return nil
+}

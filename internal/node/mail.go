@@ -1,0 +1,57 @@
+package node
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/webhook"
+	"github.com/windrow-dev/windrow/internal/mail"
+	"github.com/windrow-dev/windrow/queue"
+)
+
+// mailSender returns the sender that delivers webhooks by mail while this node
+// leads.
+func (n *Node) mailSender() *webhook.MailSender {
+	return &webhook.MailSender{Sender: &mail.Sender{Guard: n.egress}, Relays: n.secrets, Accounts: n.currentMachine(), Page: n.page()}
+}
+
+// page returns the URL of the web UI if the operator has configured it. The
+// address that the node listens on is often not reachable for users.
+func (n *Node) page() string {
+	switch {
+	case n.cfg.AdvertiseHTTP == "", strings.Contains(n.cfg.AdvertiseHTTP, "://"):
+		return n.cfg.AdvertiseHTTP
+	case n.cfg.TLSCert != "":
+		return (&url.URL{Scheme: "https", Host: n.cfg.AdvertiseHTTP}).String()
+	}
+	return (&url.URL{Scheme: "http", Host: n.cfg.AdvertiseHTTP}).String()
+}
+
+// Account implements webhook.EventDetailSource. It leaves out details that it
+// cannot read, because an incomplete mail is better than none.
+func (p currentMachine) Account(e *state.Outgoing) (a webhook.EventDetails) {
+	if e.Ping || e.ID.IsZero() {
+		return a
+	}
+	fault := func(err *queue.Error) {
+		if err != nil {
+			a.Error = err.Message
+		}
+	}
+	if e.Run || e.InRun {
+		if v, ok, err := p.State.Run(e.Namespace, e.ID.Run()); ok && err == nil {
+			if a.Workflow = v.Workflow; e.Run {
+				fault(v.Error)
+			}
+		}
+	}
+	if !e.Run && e.Schedule == 0 {
+		if d, ok, err := p.State.Task(e.Namespace, e.ID); ok && err == nil {
+			if a.Name = d.Shadow; e.Error != "" {
+				fault(d.Error)
+			}
+		}
+	}
+	return a
+}

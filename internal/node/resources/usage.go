@@ -1,0 +1,80 @@
+package resources
+
+import (
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/windrow-dev/windrow/cluster"
+)
+
+// Machine measures how busy the machine is. Outside of Linux it knows nothing.
+type Machine struct {
+	mu         sync.Mutex
+	at         time.Time // of the last measurement
+	busy, all  uint64    // processor time since the start of the machine, in ticks
+	cpuPercent float64
+}
+
+// measureEvery is the shortest time over which the use of the processors is measured.
+const measureEvery = time.Second
+
+// Usage returns how busy the machine with a disk is.
+func (w *Machine) Usage(disk *Disk) cluster.Usage {
+	space := disk.Space()
+	return cluster.Usage{CPUPercent: w.cpu(), MemoryBytes: usedMemory(), DiskFree: space.Free, DiskTotal: space.Total}
+}
+
+// cpu returns the use of all processors since the last measurement, in percent.
+func (w *Machine) cpu() float64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := time.Now()
+	if now.Sub(w.at) < measureEvery {
+		return w.cpuPercent
+	}
+	stat, err := os.ReadFile("/proc/stat")
+	if err != nil {
+		return 0
+	}
+	busy, all := cpuTicks(string(stat))
+	if w.all > 0 && all > w.all {
+		w.cpuPercent = float64(busy-w.busy) * 100 / float64(all-w.all)
+	}
+	w.at, w.busy, w.all = now, busy, all
+	return w.cpuPercent
+}
+
+// cpuTicks reads the first line of /proc/stat: the times in the modes user, nice, system, idle,
+// iowait, irq, softirq and steal.
+func cpuTicks(stat string) (busy, all uint64) {
+	line, _, _ := strings.Cut(stat, "\n")
+	for i, text := range strings.Fields(line) {
+		n, err := strconv.ParseUint(text, 10, 64)
+		if err != nil || i > 8 { // the name of the line, or time of guests, which user contains
+			continue
+		}
+		all += n
+		if i != 4 && i != 5 {
+			busy += n
+		}
+	}
+	return busy, all
+}
+
+// usedMemory returns the memory that the kernel cannot give to new processes, in bytes.
+func usedMemory() int64 {
+	info, err := os.ReadFile("/proc/meminfo")
+	if err != nil {
+		return 0
+	}
+	values := map[string]int64{}
+	for line := range strings.Lines(string(info)) {
+		if f := strings.Fields(line); len(f) >= 2 {
+			values[f[0]], _ = strconv.ParseInt(f[1], 10, 64)
+		}
+	}
+	return (values["MemTotal:"] - values["MemAvailable:"]) << 10
+}

@@ -1,0 +1,31 @@
+package node
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestWeakSandbox_needsPermission(t *testing.T) {
+	for _, c := range []struct {
+		held    string
+		missing string
+	}{
+		{"namespaces landlock mdwe seccomp", "[]"},
+		{"namespaces mdwe seccomp", "[landlock]"},
+		{"landlock", "[seccomp]"},
+		{"", "[landlock seccomp]"},
+	} {
+		if got := fmt.Sprint(missingLayers(strings.Fields(c.held))); got != c.missing {
+			t.Errorf("with %q, %s is missing, want %s", c.held, got, c.missing)
+		}
+	}
+	if err := checkSandboxLayers([]string{"seccomp"}, "linux", false); err == nil || !strings.Contains(err.Error(), "--allow-weak-sandbox") {
+		t.Errorf("a weak sandbox: %v", err)
+	}
+	for system, allowed := range map[string]bool{"linux": true, "darwin": false, "windows": false} {
+		if err := checkSandboxLayers([]string{"seccomp"}, system, allowed); err != nil {
+			t.Errorf("%s, allowed %v: %v", system, allowed, err)
+		}
+	}
+}
