@@ -27,7 +27,7 @@ FUZZTIME   ?= 10m
 CHAOSTIME  ?= 10m
 ATTEMPTS   ?= 1000000
 SEED       ?=
-# For make upgrade. The default is the commit in TestUpgrade.
+# For make upgrade. The default is the newest tag, or HEAD if there is none.
 UPGRADEFROM ?=
 BENCHTIME  ?= 1s
 BENCHCOUNT ?= 5
@@ -125,10 +125,6 @@ BESIDESANDBOXES := $(if $(filter 0,$(shell nice 2>/dev/null)),nice -n 7)
 toolchains:
 	@if ! internal/guests/build.sh -check; then \
 		echo "tests go on: the test guests are not rebuilt, their committed modules are used (Debian: apt-get install clang lld wasi-libc libclang-rt-14-dev-wasm32 rustc libstd-rust-dev-wasm32 wabt)"; \
-	fi
-	@commit=$$(sed -n 's/^const previous = "\(.*\)"/\1/p' internal/chaos/upgrade_test.go); \
-	if ! git cat-file -e "$$commit^{commit}" 2>/dev/null; then \
-		echo "tests go on without TestUpgrade: the history lacks commit $$commit (git fetch --unshallow)"; \
 	fi
 
 # Packages to test without the race detector. The nodes in end-to-end tests are

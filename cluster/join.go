@@ -240,9 +240,9 @@ func (n *Node) admissible(q joinRequest) error {
 	if _, _, err := net.SplitHostPort(q.RaftAddr); err != nil {
 		return refuse("raft address %q: %v", q.RaftAddr, err)
 	}
-	if runs := n.cfg.Running(); max(q.Version, 1) < runs {
+	if runs := n.cfg.Running(); q.Version < runs {
 		return refuse("server %q is too old: its windrowd supports version %d of the state machine, but the cluster runs version %d. Upgrade it to %s or newer",
-			q.ID, max(q.Version, 1), runs, n.cfg.Program)
+			q.ID, q.Version, runs, n.cfg.Program)
 	}
 	old, ok := n.find(q.ID)
 	switch own := memberID(q.ID, q.Incarnation); {

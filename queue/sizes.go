@@ -17,8 +17,7 @@ const (
 	// into several commands. Envelopes may add a little.
 	CommandSize = MaxProposal / 4
 
-	// MaxRecord is the limit for one stored record of the state machine, from machine
-	// version 2 on. The store accepts larger ones, because older logs contain them.
+	// MaxRecord is the limit for one stored record of the state machine.
 	MaxRecord = MaxProposal
 	// MaxKey is the limit for the key of a record; the store accepts no longer one.
 	MaxKey = 65_000

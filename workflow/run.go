@@ -20,7 +20,6 @@ type Run struct {
 	cancel    uint32 // the cancellation has handled all nodes below this one
 	broken    bool   // cancelled because it failed before its end
 	late      bool   // has missed its deadline
-	version   uint32 // machine version, see UseVersion
 }
 
 // progress is the progress of a node. State 0 means that it waits. In state
@@ -158,20 +157,9 @@ func sooner(a, b uint32) uint32 {
 	return a
 }
 
-// UseVersion makes a run behave as in a machine version. From version 2 on, a
-// failed task is preferred over a revoked one as the cause of a failure. Call
-// it before the run has any causes, or to change the version.
-func (r *Run) UseVersion(version uint32) {
-	if was := r.version; r.version != version {
-		if r.version = version; was != 0 {
-			r.causes()
-		}
-	}
-}
-
-// blame returns the better of two causes.
+// blame returns the better of two causes. It prefers a failed task to a revoked one.
 func (r *Run) blame(a, b uint32) uint32 {
-	if r.version >= 2 && a != NoNode && b != NoNode {
+	if a != NoNode && b != NoNode {
 		if x, y := r.revoked(a), r.revoked(b); x && !y {
 			return b
 		} else if y && !x {

@@ -66,9 +66,6 @@ func (h *Handlers) proposeModule(req *endpoint.Request, m *wire.Module) (command
 		if r.Code == command.CodeConflict && module.Outdated() {
 			continue
 		}
-		if err == nil && module.ChangesDefaults() && !r.Created {
-			err = submit.Refuse(wire.CodeConflict, "cannot change the default arguments of module %q yet: an older server is still part of the cluster. Upgrade all servers, then upload the module again", m.Name)
-		}
 		return r, err
 	}
 	return command.Result{}, submit.Refuse(wire.CodeConflict, "module %q, or a schedule of it, changes faster than it can be uploaded: try again", m.Name)

@@ -1,7 +1,6 @@
 package workflows
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -91,30 +90,11 @@ func (h *Handlers) deleteWorkflow(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	_, index, err := req.Propose(&command.DeleteDocument{Kind: command.KindWorkflow, Namespace: req.Namespace, Name: req.Name, Version: version})
+	_, _, err = req.Propose(&command.DeleteDocument{Kind: command.KindWorkflow, Namespace: req.Namespace, Name: req.Name, Version: version})
 	if err != nil {
 		return err
 	}
-	if version == 0 {
-		req.CatchUp(index)
-		if err := h.dropSchedule(req); err != nil {
-			return err
-		}
-	}
 	return req.SendNothing()
-}
-
-// dropSchedule deletes the schedule of a deleted workflow if it is still there. Only state
-// machines of version 1, which run during an upgrade, leave it.
-func (h *Handlers) dropSchedule(req *endpoint.Request) error {
-	if v, ok := h.node.Schedule(workflow.ScheduleName{Namespace: req.Namespace, Name: req.Name}); !ok || !submit.BelongsToWorkflow(&v) {
-		return nil
-	}
-	_, _, err := req.Propose(&command.DeleteDocument{Kind: command.KindSchedule, Namespace: req.Namespace, Name: req.Name})
-	if e, ok := errors.AsType[*endpoint.Error](err); ok && e.Code == wire.CodeNotFound {
-		return nil // another request has deleted it
-	}
-	return err
 }
 
 func (h *Handlers) pauseWorkflow(req *endpoint.Request) error {

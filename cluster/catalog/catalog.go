@@ -163,16 +163,6 @@ func (c *Catalog) LoadLast(k Key, last uint32, gone int64) {
 	e.Last, e.ForgetAt = max(e.Last, last), gone
 }
 
-// Empty returns the documents that have no versions left, ordered by key.
-func (c *Catalog) Empty() (list []*Entry) {
-	for _, e := range c.sorted {
-		if e.Newest() == nil {
-			list = append(list, e)
-		}
-	}
-	return list
-}
-
 // Delete deletes one version, or all if version is 0. It returns the deleted
 // versions.
 func (c *Catalog) Delete(k Key, version uint32) (gone []*command.Document) {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// batchFormat is the first byte of every log entry.
-const batchFormat = 1
+// batchFormat is the first byte of every log entry. Development builds have used 1.
+const batchFormat = 2
 
 // AppendBatch starts a log entry. t is the machine's time in Unix nanoseconds.
 // count is the number of AppendCommand calls that follow.
@@ -39,8 +39,8 @@ func (e *CommandError) Error() string { return fmt.Sprintf("command %d: %v", e.P
 // Unwrap returns the decoder's error.
 func (e *CommandError) Unwrap() error { return e.Err }
 
-// DecodeBatch decodes a log entry. After an error that wraps ErrNewer the node
-// must stop. A *CommandError names the command that failed.
+// DecodeBatch decodes a log entry. After an error that wraps ErrNewer or ErrOlder, the
+// node must stop. A *CommandError names the command that failed.
 func DecodeBatch(b []byte) (Batch, error) {
 	return DecodeBatchWithout(b, func(int) bool { return false })
 }
@@ -49,10 +49,13 @@ func DecodeBatch(b []byte) (Batch, error) {
 // that skip selects.
 func DecodeBatchWithout(b []byte, skip func(place int) bool) (Batch, error) {
 	r := &Reader{b: b}
-	if f := r.Byte(); f > batchFormat {
+	switch f := r.Byte(); {
+	case f > batchFormat:
 		return Batch{}, fmt.Errorf("%w: entry format %d", ErrNewer, f)
-	} else if f != batchFormat {
+	case f == 0:
 		return Batch{}, fmt.Errorf("%w: entry format %d", ErrDamaged, f)
+	case f < batchFormat:
+		return Batch{}, ErrOlder
 	}
 	out := Batch{T: r.Int()}
 	n := r.Count(2)

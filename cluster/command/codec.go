@@ -16,6 +16,10 @@ var ErrDamaged = errors.New("damaged command")
 // command.
 var ErrNewer = errors.New("this program is older than the cluster's log")
 
+// ErrOlder reports a log or a store that this program can no longer read. A server must stop at it.
+var ErrOlder = errors.New("the data was written by a development build of windrowd that is no longer supported: " +
+	"run that build again, or start all servers with empty data directories")
+
 // Writer encodes the fields of commands and stored records. Each method has a
 // counterpart in Reader.
 type Writer struct{ b []byte }

@@ -27,7 +27,7 @@ func TestVerbs_areCompleteAndOrdered(t *testing.T) {
 	if len(verbByType) != len(verbs)-1 {
 		t.Error("verbs.go lists a command twice")
 	}
-	since := uint32(1)
+	since := uint32(FirstVersion)
 	for _, c := range blanks() {
 		if now := Since(c); now < since {
 			t.Errorf("verbs.go: %T is supported since version %d, but older commands since version %d: use the value of state.Version", c, now, since)

@@ -43,7 +43,7 @@ type Suspend struct {
 	Wait []queue.ID
 	// Tasks is set if the quota has no room for the runs that the node would
 	// start. It is the number of their tasks. The node then only waits for
-	// room, and all other fields are empty. From machine version 2 on.
+	// room, and all other fields are empty.
 	Tasks uint32
 	// Bytes is the size of the runs' graphs, if Tasks is set.
 	Bytes uint64

@@ -123,7 +123,7 @@ type SubmitStaged struct {
 // also advances the machine's time to a timer that is due.
 type Continue struct {
 	// Budget is the limit of transitions for this work, up to the limit of an
-	// entry. 0 means a small part of that limit. It needs machine version 2.
+	// entry. 0 means a small part of that limit.
 	Budget uint32
 }
 

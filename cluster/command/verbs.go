@@ -20,44 +20,44 @@ var verbs = [...]struct {
 	// since is the first machine version that supports the command.
 	since uint32
 }{
-	1:  {blank[Submit], true, 1},
-	2:  {blank[Stage], true, 1},
-	3:  {blank[SubmitStaged], true, 1},
-	4:  {blank[Continue], false, 1},
-	5:  {blank[OpenSession], false, 1},
-	6:  {blank[EndSession], false, 1},
-	7:  {blank[MarkSessionSilent], false, 1},
-	8:  {blank[SetLimit], false, 1},
-	9:  {blank[Complete], false, 1},
-	10: {blank[HandBack], false, 1},
-	11: {blank[Revoke], false, 1},
-	12: {blank[PutDocument], true, 1},
-	13: {blank[DeleteDocument], false, 1},
-	14: {blank[Purge], false, 1},
-	15: {blank[SetVersion], false, 1},
-	16: {blank[ControlRun], false, 1},
-	17: {blank[Decide], false, 1}, // part of a run that was accepted
-	18: {blank[Fire], true, 1},
-	19: {blank[ControlSchedule], false, 1},
-	20: {blank[RecordDeliveries], false, 1},
-	21: {blank[PingWebhook], true, 1},
-	22: {blank[RevokeMany], false, 1},
-	23: {blank[RequestNextTick], true, 1},
-	24: {blank[SetNextTick], false, 1},
-	25: {blank[StartRun], true, 1},
-	26: {blank[ClearNodes], true, 1},
-	27: {blank[Answer], true, 1}, // the nodes after it start
-	28: {blank[ControlWorkflowRuns], false, 1},
-	29: {blank[RecordAssetEvent], true, 1},
-	30: {blank[SaveTaskCheckpoint], true, 1},
-	31: {blank[NoteRun], true, 1},
-	32: {blank[DeleteFinished], false, 2},
-	33: {blank[SizeBlobs], false, 2}, // for blobs that were accepted
-	34: {blank[PutModule], true, 2},
-	35: {blank[PutWorkflow], true, 2},
-	36: {blank[ChangeState], true, 2},
-	37: {blank[AppendAudit], false, 2}, // the log has a limited size
-	38: {blank[Reencrypt], false, 2},   // the documents stay as large as they are
+	1:  {blank[Submit], true, FirstVersion},
+	2:  {blank[Stage], true, FirstVersion},
+	3:  {blank[SubmitStaged], true, FirstVersion},
+	4:  {blank[Continue], false, FirstVersion},
+	5:  {blank[OpenSession], false, FirstVersion},
+	6:  {blank[EndSession], false, FirstVersion},
+	7:  {blank[MarkSessionSilent], false, FirstVersion},
+	8:  {blank[SetLimit], false, FirstVersion},
+	9:  {blank[Complete], false, FirstVersion},
+	10: {blank[HandBack], false, FirstVersion},
+	11: {blank[Revoke], false, FirstVersion},
+	12: {blank[PutDocument], true, FirstVersion},
+	13: {blank[DeleteDocument], false, FirstVersion},
+	14: {blank[Purge], false, FirstVersion},
+	15: {blank[SetVersion], false, FirstVersion},
+	16: {blank[ControlRun], false, FirstVersion},
+	17: {blank[Decide], false, FirstVersion}, // part of a run that was accepted
+	18: {blank[Fire], true, FirstVersion},
+	19: {blank[ControlSchedule], false, FirstVersion},
+	20: {blank[RecordDeliveries], false, FirstVersion},
+	21: {blank[PingWebhook], true, FirstVersion},
+	22: {blank[RevokeMany], false, FirstVersion},
+	23: {blank[RequestNextTick], true, FirstVersion},
+	24: {blank[SetNextTick], false, FirstVersion},
+	25: {blank[StartRun], true, FirstVersion},
+	26: {blank[ClearNodes], true, FirstVersion},
+	27: {blank[Answer], true, FirstVersion}, // the nodes after it start
+	28: {blank[ControlWorkflowRuns], false, FirstVersion},
+	29: {blank[RecordAssetEvent], true, FirstVersion},
+	30: {blank[SaveTaskCheckpoint], true, FirstVersion},
+	31: {blank[NoteRun], true, FirstVersion},
+	32: {blank[DeleteFinished], false, FirstVersion},
+	33: {blank[SizeBlobs], false, FirstVersion}, // for blobs that were accepted
+	34: {blank[PutModule], true, FirstVersion},
+	35: {blank[PutWorkflow], true, FirstVersion},
+	36: {blank[ChangeState], true, FirstVersion},
+	37: {blank[AppendAudit], false, FirstVersion}, // the log has a limited size
+	38: {blank[Reencrypt], false, FirstVersion},   // the documents stay as large as they are
 }
 
 func blank[T any, C interface {
@@ -85,3 +85,12 @@ func verbOf(c Command) verb {
 	}
 	return v
 }
+
+// FirstVersion is the first version of the state machine. Lower numbers belong to development
+// builds, whose data is refused.
+const FirstVersion = 3
+
+// Since returns the first machine version that supports a command. During an upgrade, an older
+// server would stop at an unknown command, and apply one with an unknown field differently. So a
+// new field needs a case here.
+func Since(c Command) uint32 { return verbs[verbOf(c)].since }

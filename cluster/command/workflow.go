@@ -33,7 +33,7 @@ type StartRun struct {
 	BackfillRuns uint32
 	Idem         *Idempotency
 	// Alone makes the run's nodes ignore the previous run, even if they depend
-	// on it. It needs machine version 2, and child runs cannot have it.
+	// on it. Child runs cannot have it.
 	Alone bool
 }
 
@@ -53,11 +53,10 @@ type ClearNodes struct {
 	Ended *EndedRun
 	Idem  *Idempotency
 	// DecisionState is stored for the new tasks of cleared or marked nodes that
-	// need a decision by the leader. It needs machine version 2.
+	// need a decision by the leader.
 	DecisionState []byte
 	// Interrupted lists the nodes that are revoked although no user has revoked
 	// their task, in ascending order. A mark releases no other revoked nodes.
-	// Version 1 of the state machine ignores it.
 	Interrupted []uint32
 }
 
@@ -84,8 +83,7 @@ type Answer struct {
 	Signal string
 	Result []byte // one JSON text of at most queue.MaxInline bytes
 	Idem   *Idempotency
-	// By is the name of the person or the token that answers. Version 1 of the state machine
-	// ignores it.
+	// By is the name of the person or the token that answers.
 	By string
 }
 

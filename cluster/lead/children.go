@@ -85,7 +85,7 @@ func (t *term) addChildren(ctx context.Context, r *command.TaskResult) error {
 // tries it again, until they are upgraded. Otherwise, the command would hold up those that are
 // proposed together with it.
 func checkVersion(m Machine, c command.Command) error {
-	if need := command.Since(c); need > 1 && need > m.Version() {
+	if need := command.Since(c); need > m.Version() {
 		return fmt.Errorf("some servers do not support this yet: upgrade them (required: state machine version %d)", need)
 	}
 	return nil

@@ -12,7 +12,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
@@ -259,11 +258,12 @@ func TestChildrenThatCannotBe(t *testing.T) {
 	})
 }
 
-// During an upgrade, older servers cannot read the child's cpu_timeout. Other results are
+// During an upgrade, older servers may not know the command with a child run. Other results are
 // accepted.
 func TestChild_waitsForTheUpgrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
+		c.behind.Store(1)
 		c.lead()
 		defer c.depose()
 		h := attachHand(t, c, "w", 2)
@@ -283,9 +283,7 @@ func TestChild_waitsForTheUpgrade(t *testing.T) {
 		if _, _, ok := c.ended(ids[1]); !ok {
 			t.Error("the other result was not accepted")
 		}
-		if _, err := c.Propose(t.Context(), &command.SetVersion{Version: 2}); err != nil {
-			t.Fatal(err)
-		}
+		c.behind.Store(0)
 		r.Results = r.Results[:1]
 		if a, err := h.Report(t.Context(), r); err != nil || len(a.Later)+len(a.Refused) > 0 || len(c.machine.Runs()) != 1 {
 			t.Errorf("after the upgrade: %+v, %v", a, err)

@@ -122,10 +122,7 @@ func (d *driver) yield(ctx context.Context) {
 
 // next returns the next command for the backlog.
 func (d *driver) next() *command.Continue {
-	switch {
-	case d.machine.Version() < 2:
-		return &command.Continue{}
-	case d.awaited():
+	if d.awaited() {
 		return &command.Continue{Budget: shortBudget}
 	}
 	return &command.Continue{Budget: fullBudget}

@@ -1,7 +1,6 @@
 package lead_test
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -36,7 +35,6 @@ type dial struct {
 	awaited  atomic.Bool
 	looks    int
 	crowded  bool
-	version  uint32 // 0 means the newest
 	budgets  []uint32
 }
 
@@ -55,7 +53,7 @@ func (d *dial) nowLocked() int64 {
 }
 
 func (d *dial) Workers() []queue.WorkerView { return nil }
-func (d *dial) Version() uint32             { return cmp.Or(d.version, state.Version) }
+func (d *dial) Version() uint32             { return state.Version }
 
 func (d *dial) Task(queue.ID) (queue.View, bool) { return queue.View{}, false }
 
@@ -299,21 +297,18 @@ func TestDriver_hurriesAlone(t *testing.T) {
 }
 
 // Entries for the backlog are short while a user waits for single tasks.
-// Servers of version 1 do not know budgets.
 func TestDriver_budgets(t *testing.T) {
 	for name, c := range map[string]struct {
-		version uint32
 		awaited bool
 		want    func(uint32) bool
 	}{
-		"alone":        {0, false, func(b uint32) bool { return b >= 2000 }},
-		"beside tasks": {0, true, func(b uint32) bool { return b > 0 && b <= 200 }},
-		"version 1":    {1, false, func(b uint32) bool { return b == 0 }},
+		"alone":        {false, func(b uint32) bool { return b >= 2000 }},
+		"beside tasks": {true, func(b uint32) bool { return b > 0 && b <= 200 }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dialled(t, func(t *testing.T, d *dial) {
 				d.mu.Lock()
-				d.due, d.version = make([]int64, 1), c.version
+				d.due = make([]int64, 1)
 				d.mu.Unlock()
 				d.awaited.Store(c.awaited)
 				d.leader.Applied(&state.Effects{})

@@ -15,7 +15,7 @@ import (
 // the result of the attempt counts in any case.
 func (t *term) addFailureCallback(ctx context.Context, r *command.TaskResult) error {
 	e := r.Outcome.Error
-	if r.Outcome.OK || e == nil || !e.IsFromOutside() || t.cfg.Machine.Version() < 2 || t.cfg.Submitter == nil {
+	if r.Outcome.OK || e == nil || !e.IsFromOutside() || t.cfg.Submitter == nil {
 		return nil
 	}
 	task, ok := t.cfg.Machine.Task(r.ID)

@@ -57,7 +57,6 @@ func newFlows(t testing.TB) *flows {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.do(&command.SetVersion{Version: state.Version})
 	f.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Body: []byte("{}"), Attributes: command.Attributes{Tasks: []string{"main"}}})
 	f.begin()
 	w := worker.New(worker.Config{Name: "w", Incarnation: 1, Concurrency: 64, Cores: 2, Leader: f, Host: functions{}, Modules: atHand{}, Blobs: f.values, Logger: logger(t)})

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -76,6 +77,7 @@ func (r *records) Payload(id queue.ID) ([]byte, bool, error) {
 // cluster is a state machine with a log but without Raft. Each leader applies
 // its commands itself, after the simulated time of a commit.
 type cluster struct {
+	behind atomic.Uint32 // see olderMachine
 	t      testing.TB
 	commit time.Duration
 
@@ -112,7 +114,7 @@ func now() int64 { return time.Now().UnixNano() }
 // lead starts another leader.
 func (c *cluster) lead() *lead.Leader {
 	c.depose()
-	l := lead.New(lead.Config{Machine: c.machine, Proposer: c, Payloads: c.records, Submitter: newSubmitter(c.t, c.machine), Runs: &c.runs, Values: &c.runs, BlobSize: c.sizes, Now: now, Logger: logger(c.t),
+	l := lead.New(lead.Config{Machine: olderMachine{c.machine, &c.behind}, Proposer: c, Payloads: c.records, Submitter: newSubmitter(c.t, c.machine), Runs: &c.runs, Values: &c.runs, BlobSize: c.sizes, Now: now, Logger: logger(c.t),
 		Services: func(log *slog.Logger) []lead.Service {
 			return []lead.Service{webhook.NewDispatcher(&webhook.Config{Outboxes: c, Sender: c.sender, Proposer: c, Now: now}, log)}
 		}})
@@ -468,3 +470,11 @@ func (n *node) crash() {
 	<-n.done
 	n.host.work.Wait()
 }
+
+// olderMachine is the machine of a cluster that is some versions behind this program.
+type olderMachine struct {
+	*state.Machine
+	behind *atomic.Uint32
+}
+
+func (m olderMachine) Version() uint32 { return m.Machine.Version() - m.behind.Load() }

@@ -39,9 +39,6 @@ func TestSizer_proposesMissingSizes(t *testing.T) {
 	c.lead()
 	defer c.depose()
 	// The cluster supports the command from the next version on.
-	if _, err := c.Propose(context.Background(), &command.SetVersion{Version: 2}); err != nil {
-		t.Fatal(err)
-	}
 	until(t, "size of the module and an old blob", used(200))
 	submit("sha256:late")
 	submit("sha256:new")

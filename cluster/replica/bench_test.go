@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
@@ -24,7 +23,6 @@ func BenchmarkOverview(b *testing.B) {
 		index++
 		return r.Apply(index, 1, command.AppendCommand(command.AppendBatch(nil, 1e18, 1), command.Encode(0, c)))[0]
 	}
-	do(&command.SetVersion{Version: state.Version})
 	do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}})
 	next := queue.ID{6: 0x70}
 	submit := func() {

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -14,7 +13,6 @@ func failedID(n int) queue.ID { return queue.ID{6: 0x70, 14: byte(n >> 8), 15: b
 // fail lets n tasks fail.
 func (r *rig) fail(n int) {
 	r.t.Helper()
-	r.do(&command.SetVersion{Version: state.Version})
 	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}})
 	session := r.at(1e18, &command.OpenSession{Worker: "w"}).Session
 	r.do(&command.SetLimit{Session: session, Seq: 1, Running: uint32(n)})

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
 )
@@ -19,7 +18,6 @@ func (r *rig) at(now int64, c command.Command) command.Result {
 // TestHistory_joinsMinutesAndHours submits and revokes a task every minute for three hours.
 func TestHistory_joinsMinutesAndHours(t *testing.T) {
 	r := newRig(t)
-	r.do(&command.SetVersion{Version: state.Version})
 	r.ended(queue.ID{6: 0x70, 15: 1})
 	begin := int64(1e18) + 2*hour
 	begin -= begin % hour

@@ -245,19 +245,20 @@ func TestApply_survivesMorePanicsThanItHasFiles(t *testing.T) {
 	}
 }
 
-// TestApply_newerCommandStops checks that the server stops. If it ignored the
+// TestApply_otherVersionStops checks that the server stops. If it ignored the
 // command, its state would differ.
-func TestApply_newerCommandStops(t *testing.T) {
+func TestApply_otherVersionStops(t *testing.T) {
 	for name, entry := range map[string][]byte{
 		"verb":    command.AppendCommand(command.AppendBatch(nil, 1e18, 1), []byte{0, 250}),
 		"version": command.AppendCommand(command.AppendBatch(nil, 1e18, 1), command.Encode(0, &command.SetVersion{Version: state.Version + 1})),
 		"format":  {99},
+		"older":   {1, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newServer(t)
 			s.entry(mod)
 			defer func() {
-				if err, _ := recover().(error); !errors.Is(err, command.ErrNewer) {
+				if err, _ := recover().(error); !errors.Is(err, command.ErrNewer) && !errors.Is(err, command.ErrOlder) {
 					t.Errorf("panic %v", err)
 				}
 				if len(s.Isolated()) != 0 || s.AppliedIndex() != 1 {

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -14,7 +13,6 @@ import (
 // ones. The order is that of the store: shared keys first.
 func TestStateEntries(t *testing.T) {
 	r := newRig(t)
-	r.do(&command.SetVersion{Version: state.Version})
 	large := []byte(`"` + strings.Repeat("x", 5000) + `"`)
 	set := func(namespace, task string, value []byte, keys ...string) {
 		for _, key := range keys {

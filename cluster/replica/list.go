@@ -29,7 +29,7 @@ func (r *Replica) Tasks(ctx context.Context, f queue.Filter) (items []queue.View
 
 func (r *Replica) tasks(ctx context.Context, f queue.Filter) (items []queue.View, next queue.ID, err error) {
 	l := lister{r: r, f: f, found: map[queue.ID]queue.View{}, now: r.Machine().Now()}
-	if f.OnlyFailures() && r.Machine().Version() >= 2 {
+	if f.OnlyFailures() {
 		if err := l.failures(ctx); err != nil {
 			return nil, next, err
 		}

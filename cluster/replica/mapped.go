@@ -65,7 +65,7 @@ func (r *Replica) isMarkedMap(id queue.ID) (bool, error) {
 		return false, err
 	}
 	_, runs, err := state.DecodeResume(raw)
-	return len(runs) == 0, err // in machine version 1, a map that ran has no start time either
+	return len(runs) == 0, err
 }
 
 // ListOf returns the list of the results of some tasks. A zero id becomes null.

@@ -29,7 +29,7 @@ func (r *Replica) applyEntry(g *generation, index, term uint64, entry []byte) (o
 	if fault == nil {
 		out, fault = r.try(g, index, entry)
 	}
-	if fault != nil && errors.Is(fault.err, command.ErrNewer) {
+	if fault != nil && fault.isVersion() {
 		g.store.Abort()
 		panic(fault.err)
 	}
@@ -89,7 +89,7 @@ func (r *Replica) rebuild(g *generation, index, term uint64, entry []byte, first
 		case fault == nil:
 			r.opt.Logger.Info("rebuilt the state machine", "index", index)
 			return out, rewritten, nil
-		case errors.Is(fault.err, command.ErrNewer):
+		case fault.isVersion():
 			return out, rewritten, fault.err
 		}
 		if err := r.isolate(b, at, fault); err != nil {
@@ -164,3 +164,9 @@ func (r *Replica) reapply(b state.Rebuild, e logEntry) (out state.Applied, fault
 
 // Panics returns how many times the state machine has panicked since the start.
 func (r *Replica) Panics() uint64 { return r.panics.Load() }
+
+// isVersion reports whether the entry belongs to a version that this program does not support.
+// The server must then stop instead of isolating it.
+func (p *Panic) isVersion() bool {
+	return errors.Is(p.err, command.ErrNewer) || errors.Is(p.err, command.ErrOlder)
+}

@@ -127,26 +127,3 @@ func TestRestore_failedStopsTheNode(t *testing.T) {
 		t.Errorf("restore gave %v and told %v", err, r.failed)
 	}
 }
-
-// TestReplay_acceptsLargeRecords applies a log of version 1 with records that
-// are larger than the present limit. It then starts from the resulting store.
-func TestReplay_acceptsLargeRecords(t *testing.T) {
-	r := newRig(t)
-	body := bytes.Repeat([]byte("x"), 1<<20-200)
-	r.do(&command.PutDocument{Kind: command.KindRoutes, Namespace: "default", Name: "routes", Digest: "1", Body: body})
-	if err := r.Checkpoint(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	for range 2 {
-		if d, ok := r.Machine().Document(command.KindRoutes, "default", "routes", 0); !ok || !bytes.Equal(d.Body, body) {
-			t.Fatalf("the document has %d bytes", len(d.Body))
-		}
-		if err := r.Close(); err != nil {
-			t.Fatal(err)
-		}
-		var err error
-		if r.Replica, err = Open(r.opt); err != nil {
-			t.Fatal(err)
-		}
-	}
-}

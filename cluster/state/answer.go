@@ -34,7 +34,7 @@ func (m *Machine) answer(c *command.Answer) command.Result {
 	case t != nil && t.waitsForAnswer(c.Signal) && t.id.Run() == r.id:
 		m.spendBudget()
 		by := ""
-		if m.version >= 2 && c.Signal == "" {
+		if c.Signal == "" {
 			by = c.By
 		}
 		m.endNodeBy(t, &queue.Outcome{OK: true, Result: slices.Clone(c.Result)}, by)
@@ -43,7 +43,7 @@ func (m *Machine) answer(c *command.Answer) command.Result {
 		return *refuse(command.CodeConflict, "task %s does not wait for an answer: it already has one, has timed out, or has not started to wait", c.Task)
 	case len(r.workflow.signals) >= maxSignals:
 		return *refuse(command.CodeConflict, "%d signals of run %s already wait for a node, which is the limit", maxSignals, r.id)
-	case m.version >= 2 && r.workflow.signalSize()+len(c.Signal)+len(c.Result) > queue.MaxSignals:
+	case r.workflow.signalSize()+len(c.Signal)+len(c.Result) > queue.MaxSignals:
 		return *refuse(command.CodeConflict, "the stored signals of run %s reach the limit of %d KiB: send this one once a node waits for it, or pass a reference to large data", r.id, queue.MaxSignals>>10)
 	}
 	r.workflow.signals = append(r.workflow.signals, signal{c.Signal, slices.Clone(c.Result)})
@@ -66,9 +66,6 @@ func (t *task) waitsForAnswer(signal string) bool {
 // waitsForSignal returns the first node of a run that waits for the signal, or
 // nil.
 func (m *Machine) waitsForSignal(r *run, name string) (first *task) {
-	if m.version < 2 && r.progress != nil {
-		m.charge(r.plan.size()) // it visited all nodes
-	}
 	least := workflow.NoNode
 	for _, t := range r.workflow.listeners[name] {
 		if n, _ := r.plan.graph().At(t.id.Ordinal() - 1); n < least {

@@ -19,7 +19,7 @@ import (
 type asset struct {
 	count uint64
 	last  int64 // time of the last event
-	// largest is the size of its largest data so far, in bytes. It is 0 before machine version 2.
+	// largest is the size of its largest data so far, in bytes.
 	largest int64
 }
 
@@ -35,9 +35,6 @@ func (a *asset) record() []byte {
 
 // keptEvents is the number of events stored for each asset.
 const keptEvents = 100
-
-// maxAssets is the limit of assets in the cluster. One namespace can have half of them.
-var maxAssets = 100_000
 
 // recordAssetEvent records an event that a user has sent.
 func (m *Machine) recordAssetEvent(c *command.RecordAssetEvent) command.Result {
@@ -57,10 +54,10 @@ func (m *Machine) roomForEvent(name workflow.AssetName, extra []byte) *command.R
 	switch known := m.assets[name]; {
 	case known != nil:
 		a = *known
-	case len(m.assets) >= maxAssets:
-		return refuse(command.CodeConflict, "too many assets: the limit is %d", maxAssets)
-	case m.version >= 2 && s != nil && s.assets >= int64(maxAssets/2):
-		return refuse(command.CodeConflict, "too many assets: the limit is %d per namespace. Delete some first", maxAssets/2)
+	case len(m.assets) >= m.max.assets:
+		return refuse(command.CodeConflict, "too many assets: the limit is %d", m.max.assets)
+	case s != nil && s.assets >= int64(m.max.assets/2):
+		return refuse(command.CodeConflict, "too many assets: the limit is %d per namespace. Delete some first", m.max.assets/2)
 	}
 	if len(extra) == 0 {
 		return nil
@@ -104,9 +101,7 @@ func (m *Machine) assetMoved(name workflow.AssetName, by queue.ID, extra []byte)
 	m.lastEvent = max(m.now, m.lastEvent+1) // no two events have the same time
 	a.count++
 	a.last = m.lastEvent
-	if m.version >= 2 {
-		a.largest = max(a.largest, int64(len(extra)))
-	}
+	a.largest = max(a.largest, int64(len(extra)))
 	m.countAsset(name.Namespace, a, 1)
 	w := command.NewWriter(nil)
 	w.Uint(a.count)

@@ -9,9 +9,6 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 )
 
-// maxAudit limits the entries of the audit log. The oldest ones are deleted. Tests lower it.
-var maxAudit uint64 = 100_000
-
 // auditLog is the state of the audit log. Its entries are numbered without gaps. The hash of
 // each covers the hash before, so nobody can change or remove an entry unnoticed.
 type auditLog struct {
@@ -26,7 +23,7 @@ func (m *Machine) appendAudit(c *command.AppendAudit) command.Result {
 		m.sink.Put(AuditKey(m.shard, a.next), slices.Concat(a.hash[:], text))
 		a.next++
 	}
-	for ; a.next-a.first > maxAudit; a.first++ {
+	for ; a.next-a.first > m.max.auditEntries; a.first++ {
 		m.sink.Delete(AuditKey(m.shard, a.first))
 	}
 	head := binary.BigEndian.AppendUint64(nil, a.first)

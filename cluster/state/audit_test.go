@@ -6,8 +6,9 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/windrow-dev/windrow/cluster/command"
 	"pgregory.net/rapid"
+
+	"github.com/windrow-dev/windrow/cluster/command"
 )
 
 func (g *generator) auditCommand() command.Command {
@@ -20,11 +21,9 @@ func (g *generator) auditCommand() command.Command {
 
 // TestAudit_isAChainOfLimitedLength also checks the hashes as a client does.
 func TestAudit_isAChainOfLimitedLength(t *testing.T) {
-	defer func(most uint64) { maxAudit = most }(maxAudit)
-	maxAudit = 5
 	store := memory{}
 	m := New(0, store)
-	m.Apply(1, entryOf(1, &command.SetVersion{Version: Version}))
+	m.max.auditEntries = 5
 	for i := range 4 {
 		m.Apply(uint64(2+i), entryOf(int64(2+i), &command.AppendAudit{Entries: [][]byte{fmt.Append(nil, 2*i), fmt.Append(nil, 2*i+1)}}))
 	}

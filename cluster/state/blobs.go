@@ -11,13 +11,11 @@ import (
 
 // blobRetention keeps the blobs of an ended task until its result expires.
 type blobRetention struct {
-	due     int64
-	id      queue.ID
-	digests []string
-	// namespace may read the blobs. It is empty in records of machine version
-	// 1.
-	namespace string
-	place     int32 // in the heap
+	due       int64
+	id        queue.ID
+	digests   []string
+	namespace string // may read the blobs
+	place     int32  // in the heap
 }
 
 func newBlobRetentions() heap.Heap[*blobRetention] {
@@ -40,7 +38,7 @@ func (m *Machine) blobsOf(t *task, digests []string) {
 	x := t.more()
 	x.blobs = append(slices.Clip(x.blobs), digests...)
 	m.ref(t.spec.Namespace, digests)
-	if extra := len(x.blobs) - queue.MaxTaskBlobs; extra > 0 && m.version >= 2 {
+	if extra := len(x.blobs) - queue.MaxTaskBlobs; extra > 0 {
 		m.unref(t.spec.Namespace, x.blobs[1:1+extra])
 		x.blobs = slices.Delete(x.blobs, 1, 1+extra)
 	}
@@ -51,7 +49,7 @@ func (m *Machine) holdBlobs(t *task, due int64) {
 	if t.extra == nil || len(t.extra.blobs) == 0 {
 		return
 	}
-	m.storeBlobRetention(m.newHold(due, t.id, t.spec.Namespace, t.extra.blobs))
+	m.storeBlobRetention(&blobRetention{due: due, id: t.id, namespace: t.spec.Namespace, digests: t.extra.blobs})
 }
 
 // never is the due time of blobs that belong to an unfinished run.
@@ -66,14 +64,10 @@ func (r *run) hold(m *Machine, t *task) {
 		m.holdBlobs(t, r.due)
 		return
 	}
-	h := m.newHold(never, t.id, t.spec.Namespace, t.extra.blobs)
+	h := &blobRetention{due: never, id: t.id, namespace: t.spec.Namespace, digests: t.extra.blobs}
 	m.storeBlobRetention(h)
 	r.holds = append(r.holds, h)
 }
-
-// heldTogether is the limit of blobs in one retention record for a run's calls.
-// Tests lower it.
-var heldTogether = 256
 
 // ownBlobs returns the number of blobs that the run's plan references by
 // itself. The blobs of a workflow belong to the workflow's version instead.
@@ -87,9 +81,9 @@ func (r *run) ownBlobs() int {
 // holdOwn retains the next part of the blobs that the run's calls reference.
 // The ids of these records follow those of the run's tasks.
 func (r *run) holdOwn(m *Machine) {
-	some := r.plan.blobs[r.kept:min(r.kept+heldTogether, len(r.plan.blobs))]
-	place := uint32(r.kept/heldTogether) + r.progress.Graph().Tasks() + 1
-	m.storeBlobRetention(m.newHold(r.due, r.id.Plus(place), r.plan.namespace, some))
+	some := r.plan.blobs[r.kept:min(r.kept+m.max.blobsPerHold, len(r.plan.blobs))]
+	place := uint32(r.kept/m.max.blobsPerHold) + r.progress.Graph().Tasks() + 1
+	m.storeBlobRetention(&blobRetention{due: r.due, id: r.id.Plus(place), namespace: r.plan.namespace, digests: some})
 	m.unref(r.plan.namespace, some)
 	r.kept += len(some)
 	m.spendBudget()
@@ -114,16 +108,6 @@ func (m *Machine) countExpiring(h *blobRetention, by int64) {
 	s := m.usageOf(h.namespace)
 	s.expiring += by
 	m.dropEmptyUsage(s)
-}
-
-// newHold creates a retention record. In machine version 1 the namespace is not
-// stored, so it is left out here too: a restarted server must have the same
-// state as the others.
-func (m *Machine) newHold(due int64, id queue.ID, namespace string, digests []string) *blobRetention {
-	if m.version < 2 {
-		namespace = ""
-	}
-	return &blobRetention{due: due, id: id, namespace: namespace, digests: digests}
 }
 
 func (m *Machine) storeBlobRetention(h *blobRetention) {

@@ -20,8 +20,8 @@ type blobCount struct{ refs, size int64 }
 // overflow.
 const mostBlobSize = int64(1) << 40
 
-// useBlob counts a reference. References without a namespace come from machine
-// version 1 and count towards no quota.
+// useBlob counts a reference. The module of the built-in tasks has no namespace, and counts
+// towards no quota.
 func (m *Machine) useBlob(use blobUse) {
 	c := m.blobUses[use]
 	if c.refs++; c.refs == 1 && use.namespace != "" {
@@ -111,9 +111,6 @@ func (m *Machine) BlobCounted(namespace, digest string) bool {
 func (m *Machine) UnsizedBlobs() []command.BlobSize {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	if m.version < 2 {
-		return nil
-	}
 	list := make([]command.BlobSize, 0, len(m.unsized))
 	for use := range m.unsized { // order: sorted below
 		list = append(list, command.BlobSize{Namespace: use.namespace, Digest: use.digest})

@@ -9,13 +9,12 @@ import (
 
 // A cancelled run creates no new tasks, not even on a restarted server.
 func TestCancelledMap_makesNothingAfterReload(t *testing.T) {
-	defer func(b int) { entryBudget = b }(entryBudget)
 	r := newRig(t)
 	s := r.worker("w", 100)
 	c := mapRun(1, 50)
-	entryBudget = 80 // shareOfNewWork leaves 10 of them for the map
+	r.m.max.entryBudget = 80 // shareOfNewWork leaves 10 of them for the map
 	running := r.do(&command.Submit{Namespace: "default", Runs: []command.NewRun{c}}).Effects.Assigned
-	entryBudget = maxTransitions
+	r.m.max.entryBudget = maxTransitions
 	running = append(running, r.do(&command.ControlRun{Namespace: "default", ID: c.ID, Action: command.ActionPause}).Effects.Assigned...)
 	if len(running) < 2 || len(running) > 49 {
 		t.Fatalf("%d of 50 items run; the test needs a map that is half made", len(running))

@@ -33,13 +33,6 @@ func compareRunID(r *run, id queue.ID) int { return r.id.Compare(id) }
 // and waiting ones when startQueuedRuns starts them.
 func (m *Machine) cancelRunQueue(l *runQueue) {
 	l.cancel = m.nextJob()
-	if m.version < 2 {
-		for _, r := range l.running {
-			m.spendBudget()
-			m.cancelRun(r)
-		}
-		return
-	}
 	l.cancelling.next = queue.ID{}
 	if l.cancelling.order == 0 {
 		l.cancelling.order = m.nextJob()

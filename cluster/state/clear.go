@@ -16,7 +16,7 @@ import (
 // state if the command has a mark. It reopens a run that has ended.
 func (m *Machine) clearNodes(c *command.ClearNodes) command.Result {
 	r := m.runs[c.ID]
-	if r != nil && m.version >= 2 {
+	if r != nil {
 		if refused := wornOut(r.clears(), c); refused != nil {
 			return *refused
 		}
@@ -97,7 +97,7 @@ func (r *run) replacedByMark(nodes []uint32) []uint32 {
 // noteCleared stores the decision state that the command carries, for the
 // leader that decides the cleared nodes again.
 func (m *Machine) noteCleared(r *run, nodes []uint32, c *command.ClearNodes) {
-	if m.version < 2 || len(c.DecisionState) == 0 {
+	if len(c.DecisionState) == 0 {
 		return
 	}
 	w := command.NewWriter(nil)
@@ -113,7 +113,7 @@ func (m *Machine) noteCleared(r *run, nodes []uint32, c *command.ClearNodes) {
 // blockedBy returns the downstream nodes that can run once nodes are marked as
 // successful or skipped.
 func (m *Machine) blockedBy(r *run, nodes []uint32, c *command.ClearNodes) []uint32 {
-	if m.version < 2 || c.Mark != queue.Success && c.Mark != queue.Skipped {
+	if c.Mark != queue.Success && c.Mark != queue.Skipped {
 		return nil
 	}
 	m.charge(r.plan.size())
@@ -184,10 +184,8 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	if err != nil || v.ID != c.ID || v.Workflow == "" {
 		return nil, refuse(command.CodeConflict, "run %s is not a workflow run and cannot be cleared: submit it again", c.ID)
 	}
-	if m.version >= 2 {
-		if refused := wornOut(v.Clears, c); refused != nil {
-			return nil, refused
-		}
+	if refused := wornOut(v.Clears, c); refused != nil {
+		return nil, refused
 	}
 	if was, ok := m.reopened[v.ID]; ok && was.ended != v.FinishedAt || v.RemovedAt <= m.now {
 		return nil, refuse(command.CodeConflict, "run %s has changed in the meantime: check it and try again", c.ID)
@@ -204,29 +202,20 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 		return nil, refused
 	}
 	l := m.runQueueOf(runQueueName{v.Namespace, v.Workflow, v.Backfill})
-	if m.version >= 2 && l.waiting >= maxQueued {
+	if l.waiting >= maxQueued {
 		return nil, refuse(command.CodeConflict, "%d runs of workflow %q are already queued: wait for some to finish, or raise its max_active_runs", maxQueued, v.Workflow)
 	}
 	r := &run{id: v.ID, namespace: v.Namespace, kind: v.Kind, meta: v.Meta, ttl: doc.Workflow.TTL, keep: v.RemovedAt, created: v.CreatedAt, parent: v.Parent, plan: p}
 	r.workflow = &workflowRun{doc: doc, runQueue: l, logical: v.LogicalDate, began: max(m.now, 1), pos: -1, cancelPos: -1, clears: v.Clears}
 	doc.Live++
-	if m.version < 2 {
-		l.start(r)
-		m.updateRunQueue(l)
-	}
 	m.runs[r.id] = r
 	m.measureRun(r)
 	m.pin(r, p.specs)
 	m.restoreEnded(r, c.Ended.Nodes)
 	m.reholdAll(r)
 	m.sink.Delete(EndedRunKey(m.shard, r.id))
-	if m.version >= 2 {
-		m.requeueReopened(r, v.BackfillRuns)
-	}
+	m.requeueReopened(r, v.BackfillRuns)
 	m.sink.Put(idKey(m.shard, kindRun, r.id), r.record()) // immediately, because the old record may be about to expire
-	if m.version < 2 {
-		m.recordRunTransition(r, queue.Started, nil)
-	}
 	return r, nil
 }
 
@@ -258,7 +247,7 @@ func (m *Machine) continueReopened(r *run) {
 
 // restoreEnded restores the final states of a run's nodes.
 func (m *Machine) restoreEnded(r *run, nodes []command.NodeEnd) {
-	r.progress = m.newProgress(r)
+	r.progress = workflow.NewRun(r.plan.graph())
 	m.charge(2 * r.plan.size())
 	for n, e := range nodes {
 		r.progress.RestoreCleared(uint32(n), e.Clears)
@@ -270,17 +259,7 @@ func (m *Machine) restoreEnded(r *run, nodes []command.NodeEnd) {
 // reholdAll retains the blobs of a reopened run's ended tasks until the run
 // ends again.
 func (m *Machine) reholdAll(r *run) {
-	var own []*blobRetention
-	if m.version >= 2 {
-		own = m.blobRetentionsOf(r)
-	} else {
-		m.charge(m.holds.Len())
-		for _, h := range m.holds.Items() { // order: sorted below
-			if h.id.Run() == r.id {
-				own = append(own, h)
-			}
-		}
-	}
+	own := m.blobRetentionsOf(r)
 	slices.SortFunc(own, func(a, b *blobRetention) int { return a.id.Compare(b.id) })
 	for _, h := range own {
 		m.spendBudget()
@@ -309,9 +288,6 @@ func (m *Machine) noteEnd(r *run, ended int64) {
 	if r.workflow.ticket != 0 {
 		return // the run never left its queue
 	}
-	if m.version < 2 {
-		m.sweepReopened()
-	}
 	m.keepReopened(&reopened{id: r.id, ended: ended, due: r.due})
 }
 
@@ -329,15 +305,12 @@ func (m *Machine) addReopened(x *reopened) {
 	m.reopenDue.Push(x)
 }
 
-// sweepReopened drops the records whose time is over. From machine version 2 on
-// it stays within the budget.
+// sweepReopened drops the records whose time is over, within the budget.
 func (m *Machine) sweepReopened() {
 	due := &m.reopenDue
-	for due.Len() > 0 && due.Top().due <= m.now && (m.version < 2 || m.budget > 0) {
+	for due.Len() > 0 && due.Top().due <= m.now && m.budget > 0 {
 		x := due.Top()
-		if m.version >= 2 {
-			m.spendBudget()
-		}
+		m.spendBudget()
 		due.Remove(x)
 		delete(m.reopened, x.id)
 		m.sink.Delete(idKey(m.shard, kindReopened, x.id))

@@ -64,7 +64,7 @@ func (m *Machine) applyOutcome(t *task, r *command.TaskResult) {
 	case o.OK:
 		m.end(t, queue.Success, o, worker)
 	case o.Error.Type == queue.ErrRevoked || t.flags&flagRevoked != 0:
-		if m.version >= 2 && o.Error.Type == queue.ErrRevoked {
+		if o.Error.Type == queue.ErrRevoked {
 			o.Error.Message = m.whyRevoked(t).Message
 		}
 		m.end(t, queue.Revoked, o, worker)
@@ -108,7 +108,7 @@ func (m *Machine) startRequested(t *task, r *command.TaskResult) {
 	}
 	if o.OK && len(r.Runs) > 0 {
 		if refused := m.beginChildren(t, r.Runs); refused != nil {
-			*o = failedRequest(o, &queue.Error{Type: string(refused.Code), Message: fmt.Sprintf(m.wording("cannot start a child run: %s"), refused.Detail)})
+			*o = failedRequest(o, &queue.Error{Type: string(refused.Code), Message: fmt.Sprintf("cannot start a child run: %s", refused.Detail)})
 		}
 	}
 	if o.OK {
@@ -119,7 +119,7 @@ func (m *Machine) startRequested(t *task, r *command.TaskResult) {
 // startFailureCallback starts the run that the leader adds to a failed attempt. If it is
 // refused, the result of the attempt still counts.
 func (m *Machine) startFailureCallback(t *task, runs []command.NewRun) {
-	if m.version < 2 || len(runs) == 0 || t.flags&flagRevoked != 0 || m.tooDeep(t) != nil {
+	if len(runs) == 0 || t.flags&flagRevoked != 0 || m.tooDeep(t) != nil {
 		return
 	}
 	m.beginChildren(t, runs)
@@ -182,7 +182,7 @@ func (m *Machine) end(t *task, state queue.State, o *queue.Outcome, worker strin
 		if t.state != queue.Deferred { // the last attempt of a deferred task is already counted
 			v.Attempt++
 		}
-	} else if m.version >= 2 && t.spec.IsNode() { // it has no attempts
+	} else if t.spec.IsNode() { // it has no attempts
 		v.StartedAt = t.created
 	}
 	if worker != "" {
@@ -231,7 +231,7 @@ func (m *Machine) end(t *task, state queue.State, o *queue.Outcome, worker strin
 // keepTime returns how long a finished task or run is kept. People look at failures days
 // later, so by default these stay for longer.
 func (m *Machine) keepTime(ttl int64, state queue.State) int64 {
-	if m.version >= 2 && state == queue.Failure && ttl == queue.DefaultResultTTL {
+	if state == queue.Failure && ttl == queue.DefaultResultTTL {
 		return queue.DefaultFailureTTL
 	}
 	return ttl
@@ -239,14 +239,14 @@ func (m *Machine) keepTime(ttl int64, state queue.State) int64 {
 
 // expire revokes a task that has not started before its expires time.
 func (m *Machine) expire(t *task) {
-	m.end(t, queue.Revoked, &queue.Outcome{Error: &queue.Error{Type: queue.ErrExpired, Message: m.wording("expired before it started")}}, "")
+	m.end(t, queue.Revoked, &queue.Outcome{Error: &queue.Error{Type: queue.ErrExpired, Message: "expired before it started"}}, "")
 }
 
 func (m *Machine) keepAttempt(t *task, worker string, o *queue.Outcome) {
 	a := queue.Attempt{Number: t.ended() + 1, Worker: worker, StartedAt: o.Started, FinishedAt: o.Finished,
 		Error: o.Error, Usage: o.Usage, LogLen: o.LogLen, LogTail: o.Log, LogBlob: o.LogBlob, Progress: o.Progress}
 	m.sink.Put(AttemptKey(m.shard, t.id, a.Number), attemptRecord(&a))
-	if (t.resumes() > 0 || m.version >= 2) && a.Number > queue.MaxAttempts {
+	if a.Number > queue.MaxAttempts {
 		m.sink.Delete(AttemptKey(m.shard, t.id, a.Number-queue.MaxAttempts))
 	}
 }

@@ -39,7 +39,7 @@ func TestDeadLettersLapse(t *testing.T) {
 			r.now += c.lapses - 1
 			r.entry(&command.Continue{})
 			r.m.WriteChanges()
-			r.m = New(0, r.sink)
+			r.m = emptyLike(r.m, r.sink)
 			if err := r.m.Load(scanOf(r.sink)); err != nil {
 				t.Fatal(err)
 			}

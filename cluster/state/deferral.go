@@ -44,13 +44,8 @@ func (m *Machine) tooDeep(t *task) *queue.Error {
 	if m.depthBelow(t) <= maxDepth {
 		return nil
 	}
-	return &queue.Error{Type: errTooDeep, Message: fmt.Sprintf(m.wording("child tasks are nested %d levels deep, which is the limit"), maxDepth)}
+	return &queue.Error{Type: errTooDeep, Message: fmt.Sprintf("child tasks are nested %d levels deep, which is the limit", maxDepth)}
 }
-
-// freeResumes is the number of deferrals without a minimum pause. After that
-// each deferral takes longer, so that a task which polls in a tight loop leaves
-// capacity to others.
-var freeResumes = uint32(10)
 
 const (
 	pauseUnit    = int64(10e6) // in nanoseconds; doubles with each deferral
@@ -61,11 +56,11 @@ const (
 // leastPause returns the minimum duration, in nanoseconds, of a task's nth
 // deferral. If the task waits for runs, the pause stays short, because the runs
 // limit the pace anyway.
-func leastPause(n uint32, runs bool) int64 {
-	if n <= freeResumes {
+func (m *Machine) leastPause(n uint32, runs bool) int64 {
+	if n <= m.max.freeResumes {
 		return 0
 	}
-	pause := pauseUnit << min(n-freeResumes, maxDoublings)
+	pause := pauseUnit << min(n-m.max.freeResumes, maxDoublings)
 	if runs {
 		return min(pause, maxRunPause)
 	}
@@ -114,7 +109,7 @@ const maxAwaiting = 1000
 func (m *Machine) tooMany(d *queue.Deferral) *queue.Error {
 	for _, id := range d.Wait {
 		if len(m.awaiting[id]) >= maxAwaiting {
-			return &queue.Error{Type: string(command.CodeConflict), Message: fmt.Sprintf(m.wording("%d tasks already wait for run %s, which is the limit: let one task wait and start the others"), maxAwaiting, id)}
+			return &queue.Error{Type: string(command.CodeConflict), Message: fmt.Sprintf("%d tasks already wait for run %s, which is the limit: let one task wait and start the others", maxAwaiting, id)}
 		}
 	}
 	return nil
@@ -136,7 +131,7 @@ func (m *Machine) deferTask(t *task, o *queue.Outcome, worker string) {
 	x := t.more()
 	x.deferral, x.worker, x.started = d, worker, o.Started
 	x.resumes++
-	d.until = satAdd(m.now, leastPause(x.resumes, true))
+	d.until = satAdd(m.now, m.leastPause(x.resumes, true))
 	w := command.NewWriter(nil)
 	w.Bytes(o.Defer.State)
 	w.IDs(o.Defer.Wait)
@@ -148,7 +143,7 @@ func (m *Machine) deferTask(t *task, o *queue.Outcome, worker string) {
 	m.dirty.task(t)
 	m.recordTransition(t, queue.Deferred, nil)
 	m.countBlocked(t)
-	pause := leastPause(x.resumes, false)
+	pause := m.leastPause(x.resumes, false)
 	switch {
 	case o.Defer.After > 0:
 		m.wait(t, satAdd(m.now, max(o.Defer.After, pause)))

@@ -14,10 +14,6 @@ import (
 // new one for it.
 const nameKept = int64(3600e9)
 
-// maxDeletedNames is the number of deleted names that are remembered. Above it, the
-// oldest ones are forgotten earlier. Tests lower it.
-var maxDeletedNames = 100_000
-
 // deletedName is the name of a deleted document, which is forgotten at due.
 type deletedName struct {
 	due int64
@@ -29,13 +25,12 @@ func compareDeletedNames(a, b deletedName) int {
 }
 
 // keepLast stores a document's last version number. It is kept as long as the
-// document has versions, and for nameKept afterwards. Machine version 1 kept it
-// forever.
+// document has versions, and for nameKept afterwards.
 func (m *Machine) keepLast(e *catalog.Entry) {
 	if i, ok := slices.BinarySearchFunc(m.deletedNames, deletedName{e.ForgetAt, e.Key}, compareDeletedNames); ok {
 		m.deletedNames = slices.Delete(m.deletedNames, i, i+1) // a restart finds only one for each name
 	}
-	if m.version < 2 || e.Newest() != nil {
+	if e.Newest() != nil {
 		m.sink.Put(lastVersionKey(m.shard, e.Key), ints(int64(e.Last)))
 		return
 	}
@@ -44,18 +39,10 @@ func (m *Machine) keepLast(e *catalog.Entry) {
 	m.sink.Put(lastVersionKey(m.shard, e.Key), ints(int64(e.Last), e.ForgetAt))
 }
 
-// keepOldNames sets the time at which names from machine version 1 are
-// forgotten.
-func (m *Machine) keepOldNames() {
-	for _, e := range m.catalog.Empty() {
-		m.keepLast(e)
-	}
-}
-
 // forgetNames forgets, within the budget, names that are due. They set no
 // timer, so this can happen late.
 func (m *Machine) forgetNames() {
-	for m.budget > 0 && len(m.deletedNames) > 0 && (m.deletedNames[0].due <= m.now || len(m.deletedNames) > maxDeletedNames) {
+	for m.budget > 0 && len(m.deletedNames) > 0 && (m.deletedNames[0].due <= m.now || len(m.deletedNames) > m.max.deletedNames) {
 		n := m.deletedNames[0]
 		m.deletedNames = m.deletedNames[1:]
 		m.spendBudget()

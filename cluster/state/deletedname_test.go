@@ -9,11 +9,10 @@ import (
 )
 
 // TestDeletedNames_areForgotten checks that names which are used once leave
-// nothing behind, including those that version 1 has kept. For a while, a new
+// nothing behind. For a while, a new
 // document with a deleted name continues the version numbers.
 func TestDeletedNames_areForgotten(t *testing.T) {
 	r := newRig(t)
-	r.m.version = 1
 	r.m.WriteChanges()
 	keys := len(r.sink)
 	const n = 3000
@@ -23,9 +22,6 @@ func TestDeletedNames_areForgotten(t *testing.T) {
 		return v
 	}
 	for i := range n {
-		if i == n/2 {
-			r.do(&command.SetVersion{Version: Version})
-		}
 		use(command.KindBackfill, fmt.Sprintf("once-%d", i))
 	}
 	use(command.KindModule, "again")
@@ -85,15 +81,14 @@ func TestPasts_takeLittleMemory(t *testing.T) {
 
 // Deleting very many documents uses a limited amount of memory.
 func TestDeletedNames_areBounded(t *testing.T) {
-	defer func(most int) { maxDeletedNames = most }(maxDeletedNames)
-	maxDeletedNames = 10
 	r := newRig(t)
+	r.m.max.deletedNames = 10
 	for i := range 100 {
 		r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: fmt.Sprint(i), Attributes: command.Attributes{Slots: 1}})
 		r.do(&command.DeleteDocument{Kind: command.KindPool, Namespace: "default", Name: fmt.Sprint(i)})
 	}
-	if n := len(r.m.catalog.Empty()); n != maxDeletedNames {
-		t.Errorf("%d deleted names are remembered, want %d", n, maxDeletedNames)
+	if n := len(r.m.deletedNames); n != r.m.max.deletedNames {
+		t.Errorf("%d deleted names are remembered, want %d", n, r.m.max.deletedNames)
 	}
 	r.reload()
 }

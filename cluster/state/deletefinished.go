@@ -35,9 +35,7 @@ func (m *Machine) deleteTask(namespace string, f *command.FinishedTask) bool {
 		m.expireDeadLetter(t, m.now) // a dead letter is still in memory
 	}
 	m.sink.Delete(FinishedKey(m.shard, f.ID))
-	if m.version >= 2 {
-		m.sink.Delete(FailureKey(m.shard, f.ID)) // that it was retried expires later, at its own time
-	}
+	m.sink.Delete(FailureKey(m.shard, f.ID)) // that it was retried expires later, at its own time
 	m.sink.Expire(m.shard, m.now, f.ID, f.Attempts)
 	if h := m.held[f.ID]; h != nil {
 		m.dropBlobRetention(h)

@@ -98,9 +98,8 @@ func TestDeleteFinished_run(t *testing.T) {
 // TestDeleteFinished_forgetsInSteps checks that an entry deletes only as many
 // runs as its budget allows.
 func TestDeleteFinished_forgetsInSteps(t *testing.T) {
-	defer func(budget int) { entryBudget = budget }(entryBudget)
-	entryBudget = 8
 	r := newRig(t)
+	r.m.max.entryBudget = 8
 	c := &command.DeleteFinished{}
 	for n := range byte(20) {
 		c.Runs = append(c.Runs, command.FinishedRun{ID: runNo(n), Workflow: true})
@@ -110,8 +109,8 @@ func TestDeleteFinished_forgetsInSteps(t *testing.T) {
 	r.now += deletedFor
 	for left := len(r.m.reopened); left > 0; left = len(r.m.reopened) {
 		r.entry(&command.Continue{})
-		if gone := left - len(r.m.reopened); gone < 1 || gone > entryBudget {
-			t.Fatalf("an entry with a budget of %d has forgotten %d runs", entryBudget, gone)
+		if gone := left - len(r.m.reopened); gone < 1 || gone > r.m.max.entryBudget {
+			t.Fatalf("an entry with a budget of %d has forgotten %d runs", r.m.max.entryBudget, gone)
 		}
 	}
 }

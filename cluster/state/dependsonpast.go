@@ -48,13 +48,11 @@ func (m *Machine) enterPast(r *run, alone bool) {
 		return
 	}
 	p := &pastRunStates{of: runQueueName{r.namespace, r.workflow.doc.Name, ""}, logical: r.workflow.logical, run: r.id, pos: -1}
-	if m.version >= 2 {
-		p.start, p.alone = r.workflow.ticket, alone
-	}
+	p.start, p.alone = r.workflow.ticket, alone
 	list := m.pasts[p.of]
 	at, _ := slices.BinarySearchFunc(list, p, (*pastRunStates).compare)
 	list = slices.Insert(list, at, p)
-	if first := list[0]; len(list) > keptPasts && m.runs[first.run] == nil && (first.pos < 0 || m.version >= 2) && len(first.followers) == 0 {
+	if first := list[0]; len(list) > keptPasts && m.runs[first.run] == nil && len(first.followers) == 0 {
 		if first.pos >= 0 { // a restarted server would not have it there
 			m.ended.Remove(first)
 		}
@@ -78,22 +76,13 @@ func (m *Machine) pastOf(r *run) (own, before *pastRunStates) {
 	if !ok {
 		return nil, nil
 	}
-	if m.version >= 2 {
-		return list[at], predecessor(list, at)
-	}
-	if at > 0 {
-		before = list[at-1]
-	}
-	return list[at], before
+	return list[at], predecessor(list, at)
 }
 
 // holdBack makes a node's task wait for the previous run. If that has failed, the task fails,
 // too, unless its past dependency waits. It reports false if the task can start. A cleared node can start even if
 // the previous run has failed.
 func (m *Machine) holdBack(r *run, t *task, node uint32) bool {
-	if r.progress.Cleared(node) > 0 && m.version < 2 {
-		return false
-	}
 	own, before := m.pastOf(r)
 	if own == nil || before == nil || own.alone {
 		return false
@@ -103,7 +92,7 @@ func (m *Machine) holdBack(r *run, t *task, node uint32) bool {
 		return false
 	case failed != "" && !r.plan.calls[node].past.Waits():
 		m.spendBudget()
-		text := m.wording("node %s did not succeed in run %s, the run before, and this node has depends_on_past: clear or mark it there, then clear this node")
+		text := "node %s did not succeed in run %s, the run before, and this node has depends_on_past: clear or mark it there, then clear this node"
 		m.end(t, queue.UpstreamFailed, &queue.Outcome{Error: &queue.Error{Type: queue.ErrDependency, Message: fmt.Sprintf(text, failed, before.run)}}, "")
 		return true
 	case ready:
@@ -118,9 +107,7 @@ func (m *Machine) holdBack(r *run, t *task, node uint32) bool {
 		t.flags |= flagScheduled
 	})
 	own.held = append(own.held, t)
-	if m.version >= 2 {
-		own.follow(before)
-	}
+	own.follow(before)
 	m.countBlocked(t)
 	m.dirty.task(t)
 	return true
@@ -128,8 +115,7 @@ func (m *Machine) holdBack(r *run, t *task, node uint32) bool {
 
 // looksBack reports whether all nodes have ended that a node depends on in the
 // previous run, and returns the name of one that did not succeed. There may be
-// no previous run (nil), after an upgrade to version 2 or because it was
-// forgotten.
+// no previous run (nil), because it was forgotten.
 func (m *Machine) looksBack(r *run, node uint32, before *pastRunStates) (ready bool, failed string) {
 	if before == nil {
 		return true, ""
@@ -176,17 +162,10 @@ func (m *Machine) notePast(r *run, node uint32, state queue.State) {
 	m.look(own)
 }
 
-// look checks the tasks that wait for a past run. Version 1 only queues the run
-// for runPasts.
+// look checks the tasks that wait for a past run.
 func (m *Machine) look(p *pastRunStates) {
-	if m.version >= 2 {
-		for _, w := range p.followers {
-			m.recheck(w)
-		}
-		return
-	}
-	if p.pos < 0 {
-		m.ended.Push(p)
+	for _, w := range p.followers {
+		m.recheck(w)
 	}
 }
 
@@ -196,11 +175,7 @@ func (m *Machine) runPasts() {
 	for m.budget > 0 && m.ended.Len() > 0 {
 		p := m.ended.Top()
 		m.ended.Remove(p)
-		if m.version >= 2 {
-			m.releaseHeld(p, p.before)
-			continue
-		}
-		m.release(p)
+		m.releaseHeld(p, p.before)
 	}
 }
 
@@ -211,10 +186,8 @@ func (m *Machine) pastEnded(r *run) {
 		return
 	}
 	if own, _ := m.pastOf(r); own != nil {
-		if m.version >= 2 {
-			own.ended = m.nextJob()
-			m.dirty.pasts[own] = true
-		}
+		own.ended = m.nextJob()
+		m.dirty.pasts[own] = true
 		m.look(own)
 	}
 }
@@ -231,26 +204,15 @@ func (m *Machine) forgetPasts(of runQueueName) {
 	delete(m.pasts, of)
 }
 
-// release resumes tasks of the next run that have waited for p, as far as they
-// can start.
-func (m *Machine) release(p *pastRunStates) {
-	list := m.pasts[p.of]
-	at, _ := slices.BinarySearchFunc(list, p, (*pastRunStates).compare)
-	if at+1 >= len(list) {
-		return
-	}
-	m.releaseHeld(list[at+1], p)
-}
-
 // releaseHeld resumes those tasks of next that no longer have to wait for p,
-// the run before it. From machine version 2 on it stays within the budget.
+// the run before it. It stays within the budget.
 func (m *Machine) releaseHeld(next, p *pastRunStates) {
 	r := m.runs[next.run]
 	list := next.held
 	next.held = nil // holdBack can add tasks again
 	var waiting []*task
 	for i, t := range list {
-		if m.budget <= 0 && m.version >= 2 {
+		if m.budget <= 0 {
 			waiting = append(waiting, list[i:]...)
 			m.recheck(next)
 			break
@@ -306,12 +268,10 @@ func (p *pastRunStates) key(shard uint16) []byte {
 	return append(k, p.run[:]...)
 }
 
-func (p *pastRunStates) record(version uint32) []byte {
+func (p *pastRunStates) record() []byte {
 	w := command.NewWriter(nil)
 	p.states.write(w)
-	if version >= 2 {
-		p.write(w)
-	}
+	p.write(w)
 	return w.Done()
 }
 
@@ -328,9 +288,7 @@ func (m *Machine) loadPast(key, v []byte) error {
 		other = &list[len(list)-1].states
 	}
 	p.states.read(r, other)
-	if r.More() {
-		p.read(r)
-	}
+	p.read(r)
 	at, _ := slices.BinarySearchFunc(list, p, (*pastRunStates).compare) // keys sort negative times last
 	m.pasts[p.of] = slices.Insert(list, at, p)
 	return r.Err("past run")
@@ -346,15 +304,5 @@ func (m *Machine) loadHeldBack(tasks []*task) {
 			}
 		}
 	}
-	if m.version >= 2 {
-		m.tiePasts()
-		return
-	}
-	for _, list := range m.pasts { // order: a heap
-		for i, p := range list[:max(len(list)-1, 0)] {
-			if len(list[i+1].held) > 0 {
-				m.look(p)
-			}
-		}
-	}
+	m.tiePasts()
 }

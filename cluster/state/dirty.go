@@ -180,7 +180,7 @@ func (m *Machine) cut() {
 	}
 	clear(d.runQueues)
 	for _, p := range sortedKeys(d.pasts, comparePasts) {
-		m.sink.Put(p.key(m.shard), p.record(m.version))
+		m.sink.Put(p.key(m.shard), p.record())
 	}
 	clear(d.pasts)
 	for _, h := range sortedKeys(d.hooks, compareHooks) {

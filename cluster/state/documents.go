@@ -32,7 +32,7 @@ func (m *Machine) newestOf(c *command.PutDocument) *command.Document {
 // admitVersion refuses a document that is too large, or whose newest version is
 // not the expected one.
 func (m *Machine) admitVersion(c *command.PutDocument, newest *command.Document) *command.Result {
-	if size := c.Size(); m.version >= 2 && size > queue.MaxDocument {
+	if size := c.Size(); size > queue.MaxDocument {
 		return refuse(command.CodeTooLarge, "%s %q has %d KiB; the limit is %d KiB: shorten it, or store large values as blobs", c.Kind, c.Name, size>>10, queue.MaxDocument>>10)
 	}
 	if c.IfVersion != 0 && (newest == nil || newest.Version != c.IfVersion) {
@@ -76,7 +76,7 @@ func (m *Machine) roomForDocument(c *command.PutDocument, newest *command.Docume
 func (m *Machine) storeDocument(c *command.PutDocument) command.Result {
 	// A conditional module upload may change more than the digest, so it always
 	// creates a version.
-	always := m.version >= 2 && c.Kind == command.KindModule && c.IfVersion != 0
+	always := c.Kind == command.KindModule && c.IfVersion != 0
 	doc, created, gone := m.catalog.Put(c, m.now, always)
 	for _, d := range gone {
 		m.sink.Delete(documentKey(m.shard, d))
@@ -130,7 +130,7 @@ func (m *Machine) applyDocument(d *command.Document) {
 		l := m.matching.ReadyQueue(d.Namespace, d.Name)
 		l.Paused = a.Paused
 		l.SetRate(queue.Rate{N: a.RateN, Per: a.RatePer})
-		if m.version >= 2 && m.effects != nil {
+		if m.effects != nil {
 			l.Rate().Retime(m.now)
 			m.ReadyQueueChanged(l)
 		}
@@ -179,9 +179,7 @@ func (m *Machine) deleteDocument(c *command.DeleteDocument) command.Result {
 		l := m.runQueueOf(runQueueName{c.Namespace, c.Name, ""})
 		if m.updateRunQueue(l); e.Newest() == nil {
 			m.forgetPasts(l.runQueueName)
-			if m.version >= 2 {
-				m.deleteScheduleOf(c.Namespace, c.Name)
-			}
+			m.deleteScheduleOf(c.Namespace, c.Name)
 		}
 	}
 	if c.Kind == command.KindSchedule && e.Newest() == nil {

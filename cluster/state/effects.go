@@ -94,7 +94,7 @@ func (m *Machine) recordTransitionAt(t *task, to queue.State, err *queue.Error, 
 // addTransition adds a transition to the effects. It charges for the webhooks that may
 // receive it.
 func (m *Machine) addTransition(mv Transition) {
-	if len(m.hooks) > 0 && m.version >= 2 {
+	if len(m.hooks) > 0 {
 		m.charge(8 * len(m.hooks[mv.Namespace]))
 	}
 	m.effects.Transitions = append(m.effects.Transitions, mv)

@@ -47,7 +47,7 @@ const (
 // recordFailure writes the record of a task that has failed. removed is the time at which the
 // task is deleted, or 0 if that happens together with its run.
 func (m *Machine) recordFailure(id queue.ID, s *queue.Spec, e *queue.Error, removed int64) {
-	if m.version < 2 || e == nil {
+	if e == nil {
 		return
 	}
 	var flags byte
@@ -115,9 +115,6 @@ func (m *Machine) noteRetried(failed, retry queue.ID) {
 // canRetry reports whether a task can be run again: it is a dead letter, or it has ended
 // and nobody has retried it lately. The proposer has checked that it failed.
 func (m *Machine) canRetry(id queue.ID) bool {
-	if m.version < 2 {
-		return m.dead[id] != nil
-	}
 	return m.reopened[id] == nil && (m.tasks[id] == nil || m.dead[id] != nil)
 }
 
@@ -134,9 +131,6 @@ func (r *run) failedTasks(nodes []uint32) map[uint32]queue.ID {
 
 // noteReplaced records for the failed tasks of cleared nodes which tasks replace them.
 func (m *Machine) noteReplaced(r *run, nodes []uint32, failed map[uint32]queue.ID) {
-	if m.version < 2 {
-		return
-	}
 	for _, n := range nodes {
 		old, ok := failed[n]
 		if now := r.id.Plus(r.progress.Place(n) + 1); ok && now != old {

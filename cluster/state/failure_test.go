@@ -74,7 +74,7 @@ func TestRetry_failedTaskRunsAgainOnce(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 	r.m.WriteChanges()
-	r.m = New(0, r.sink)
+	r.m = emptyLike(r.m, r.sink)
 	if err := r.m.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)
 	}

@@ -72,9 +72,8 @@ func TestApply_backlogDoesNotDelayOthers(t *testing.T) {
 
 // A flood of commands does not prevent a purge from finishing.
 func TestApply_commandsDoNotStopBacklog(t *testing.T) {
-	defer func(budget int) { entryBudget = budget }(entryBudget)
-	entryBudget = 4
 	r := newRig(t)
+	r.m.max.entryBudget = 4
 	r.do(&command.PutDocument{Kind: command.KindQueue, Namespace: "default", Name: "bulk", Attributes: command.Attributes{Paused: true}})
 	next := 0
 	fill := func(queueName string, n int) Applied {

@@ -44,9 +44,7 @@ func (m *Machine) roomForDescendants(t *task, runs ...*run) *command.Result {
 // adopt makes r a child run of the task t.
 func (m *Machine) adopt(t *task, r *run) {
 	r.parent, r.depth = t.id, m.depthBelow(t)
-	if m.dirty.run(r); m.version < 2 {
-		return
-	}
+	m.dirty.run(r)
 	if parent := m.runOf(t); parent != nil && parent.paused {
 		r.paused = true
 	}

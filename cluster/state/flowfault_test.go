@@ -71,8 +71,7 @@ func TestTimeoutWhileFinishing(t *testing.T) {
 		x := &command.Complete{Session: r.worker, Results: []command.TaskResult{{ID: a.ID, Fence: a.Fence, Outcome: done("1"), Blobs: []string{"sha256:" + a.ID.String()}}}}
 		r.do(x)
 	}
-	defer func(b int) { entryBudget = b }(entryBudget)
-	entryBudget = 5
+	r.m.max.entryBudget = 5
 	r.complete(r.worker, as[19], done("1"))
 	r.now += 200e9
 	for range 100 {
@@ -86,7 +85,6 @@ func TestTimeoutWhileFinishing(t *testing.T) {
 // Old versions are deleted to make room for new ones, except those that a run
 // uses.
 func TestVersionsOfAWorkflow(t *testing.T) {
-	defer func(most int) { maxPlanNodes = most }(maxPlanNodes)
 	r := newFlowRig(t, command.WorkflowOptions{}, step("a"))
 	r.start(1)
 	for n := range 2 * keptVersions {
@@ -97,8 +95,8 @@ func TestVersionsOfAWorkflow(t *testing.T) {
 		t.Fatalf("%d versions from %d on, %d nodes", len(list), list[0].Version, r.m.planNodes)
 	}
 	r.reload()
-	if maxPlanNodes = r.m.planNodes; maxPlanNodes != keptVersions+1 {
-		t.Fatalf("%d nodes after a load", maxPlanNodes)
+	if r.m.max.planNodes = r.m.planNodes; r.m.max.planNodes != keptVersions+1 {
+		t.Fatalf("%d nodes after a load", r.m.max.planNodes)
 	}
 	f := command.WorkflowOptions{Plan: runNo(250), TTL: 1}
 	x := r.entry(&command.PutDocument{Kind: command.KindWorkflow, Namespace: "default", Name: "other", Digest: "1", Body: []byte("{}"), Workflow: &f,

@@ -5,7 +5,6 @@ import (
 	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -21,8 +20,8 @@ var golden = flag.Bool("golden", false, "write the golden log of a version that 
 
 // released is the newest machine version that users may run. Its golden log and
 // all older ones must never change. CONTRIBUTING.md explains when to write the
-// log of a newer version again with make golden.
-const released = 1
+// log of a newer version again with make golden. It is 0 before the first release.
+const released = 0
 
 func goldenName(version int) string { return fmt.Sprintf("testdata/golden-%d", version) }
 
@@ -33,7 +32,7 @@ func TestGoldenLog(t *testing.T) {
 	if *golden {
 		writeGolden(t)
 	}
-	for version := 1; version <= Version; version++ {
+	for version := OldestVersion; version <= Version; version++ {
 		t.Run(fmt.Sprint(version), func(t *testing.T) {
 			want, err := os.ReadFile(goldenName(version) + ".sum")
 			if err != nil {
@@ -67,13 +66,9 @@ func replayGolden(entries [][]byte) (string, coverage) {
 // readGolden returns the entries of a version's log.
 func readGolden(t *testing.T, version int) (entries [][]byte) {
 	t.Helper()
-	name := goldenName(version) + ".log"
-	raw, err := os.ReadFile(name)
-	if errors.Is(err, os.ErrNotExist) {
-		raw, err = os.ReadFile(name + ".gz")
-		if err == nil {
-			raw, err = unzipped(raw)
-		}
+	raw, err := os.ReadFile(goldenName(version) + ".log.gz")
+	if err == nil {
+		raw, err = unzipped(raw)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -53,7 +53,7 @@ func currentHistoryKey(shard uint16, period byte) []byte {
 // is not counted.
 func (m *Machine) countsOf(t *task) *history.Counts {
 	s := t.spec
-	if m.version < 2 || s.IsNode() {
+	if s.IsNode() {
 		return nil
 	}
 	h := &m.history

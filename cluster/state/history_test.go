@@ -43,7 +43,7 @@ func TestHistory_countsByMinuteAndHour(t *testing.T) {
 		t.Errorf("the finished hour at %d has %+v", hour.Start, c)
 	}
 	r.m.WriteChanges()
-	r.m = New(0, r.sink)
+	r.m = emptyLike(r.m, r.sink)
 	if err := r.m.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)
 	}

@@ -133,7 +133,7 @@ func (m *Machine) once(c command.Command, namespace string, i *command.Idempoten
 // runsWithoutKey reports whether a command is executed although its key has no room. Otherwise
 // users could not pause, revoke or purge the work that has used up their keys.
 func (m *Machine) runsWithoutKey(c command.Command, answer *command.Result) bool {
-	return m.version >= 2 && answer.Code == command.CodeIdempotencyFull && !command.IsNewWork(c)
+	return answer.Code == command.CodeIdempotencyFull && !command.IsNewWork(c)
 }
 
 // Answered returns the result of the first request with the same key, if the
@@ -164,9 +164,7 @@ func (m *Machine) remember(namespace string, i *command.Idempotency, ids []queue
 		}
 	}
 	k := idemHash(namespace, i)
-	if m.version >= 2 {
-		e.owner = m.idem.owners.number(namespace)
-	}
+	e.owner = m.idem.owners.number(namespace)
 	m.idem.add(k, e, rest)
 	line := m.idem.line(&e)
 	*line = inOrder(*line, idemDue{e.due, k}, compareIdem)

@@ -47,8 +47,8 @@ func (m *Machine) roomForQueues(specs []queue.Spec) *command.Result {
 			refused.Code = command.CodeTooManyQueues
 			return refused
 		}
-		if m.version < 2 && m.matching.ReadyQueueCount(n.namespace)+len(made) >= maxQueues || len(m.queues)+len(made) >= maxAllQueues {
-			return m.refuse(command.CodeTooManyQueues, "cannot create queue %q: the limit is %d per namespace and %d per cluster. Use fairness keys instead of one queue per customer", n.name, maxQueues, maxAllQueues)
+		if len(m.queues)+len(made) >= maxAllQueues {
+			return refuse(command.CodeTooManyQueues, "cannot create queue %q: the limit is %d per namespace and %d per cluster. Use fairness keys instead of one queue per customer", n.name, maxQueues, maxAllQueues)
 		}
 		if made == nil {
 			made = map[queueName]bool{}

@@ -64,7 +64,7 @@ func TestIdleQueuesGo(t *testing.T) {
 func (r *rig) reload() {
 	r.t.Helper()
 	r.m.WriteChanges()
-	r.m = New(0, r.sink)
+	r.m = emptyLike(r.m, r.sink)
 	if err := r.m.Load(scanOf(r.sink)); err != nil {
 		r.t.Fatal(err)
 	}

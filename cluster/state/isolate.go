@@ -199,6 +199,8 @@ func (m *Machine) decode(index uint64, entry []byte, skip *Isolation) command.Ba
 	case err == nil:
 	case errors.Is(err, command.ErrNewer):
 		panic(fmt.Errorf("log entry %d: %w: upgrade this server", index, err))
+	case errors.Is(err, command.ErrOlder):
+		panic(fmt.Errorf("log entry %d: %w", index, err))
 	case skip != nil && skip.All: // not even the entry's time can be decoded
 		return command.Batch{}
 	case errors.As(err, &of):
@@ -208,9 +210,9 @@ func (m *Machine) decode(index uint64, entry []byte, skip *Isolation) command.Ba
 		panic(fmt.Errorf("log entry %d: %w", index, err))
 	}
 	for _, c := range batch.Commands {
-		if v, ok := c.(*command.SetVersion); ok && v.Version > Version {
+		if v, ok := c.(*command.SetVersion); ok && v.Version > m.max.version {
 			panic(fmt.Errorf("log entry %d: %w: the cluster runs version %d of the state machine, this program supports up to %d: upgrade this server",
-				index, command.ErrNewer, v.Version, Version))
+				index, command.ErrNewer, v.Version, m.max.version))
 		}
 	}
 	return batch

@@ -188,9 +188,6 @@ func (m *Machine) loadJobs() {
 }
 
 func (m *Machine) record() []byte {
-	if m.version < 2 {
-		return ints(m.now, int64(m.seq), int64(m.jobs), int64(m.version), m.matching.Virtual)
-	}
 	s := &m.stopping
 	if s.order == 0 {
 		return ints(m.now, int64(m.seq), int64(m.jobs), int64(m.version), m.matching.Virtual, int64(m.sum))
@@ -203,9 +200,13 @@ func (m *Machine) loadMachine(v []byte) error {
 	r := command.NewReader(v)
 	m.now = r.Int()
 	seq, jobs, version := r.Int(), r.Int(), r.Int()
-	if m.matching.Virtual = r.Int(); r.More() {
-		m.sum = uint64(r.Int())
+	switch {
+	case version > int64(m.max.version):
+		return fmt.Errorf("the data was written by version %d of the state machine, but this program supports up to %d: upgrade it", version, m.max.version)
+	case version > 0 && version < OldestVersion:
+		return command.ErrOlder
 	}
+	m.matching.Virtual, m.sum = r.Int(), uint64(r.Int())
 	if r.More() {
 		m.stopping = stopping{uint64(r.Int()), queue.Fence{Index: uint64(r.Int()), Ord: uint32(r.Int())}}
 	}
@@ -213,10 +214,6 @@ func (m *Machine) loadMachine(v []byte) error {
 		return err
 	}
 	m.seq, m.jobs, m.version = uint64(seq), uint64(jobs), uint32(version)
-	m.applyVersion()
-	if m.version > Version {
-		return fmt.Errorf("the data was written by version %d of the state machine, but this program supports up to %d: upgrade it", m.version, Version)
-	}
 	return nil
 }
 

@@ -29,9 +29,6 @@ const (
 
 // loseWorker remembers the worker of a session that ends.
 func (m *Machine) loseWorker(s *session) {
-	if m.version < 2 {
-		return
-	}
 	if _, known := m.lost[s.worker]; !known && len(m.lost) >= maxLost {
 		m.forgetLost(m.lostInOrder()[0].worker)
 	}

@@ -13,13 +13,15 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// Version is the newest version of the state machine that this program
-// supports. Every change to what Apply does needs a new version and a branch on
-// m.version. Old logs then replay to the same state, and servers of both
-// versions agree during an upgrade.
-//   - 1: everything up to commit 2eff768
-//   - 2: `if m.version >= 2`
-const Version = 2
+// Versions of the state machine that this program supports. After a release, every change to
+// what Apply does needs a new Version and a branch on m.version. Old logs then replay to the
+// same state, and servers of both versions agree during an upgrade.
+const (
+	// OldestVersion is the version with which a new cluster starts.
+	OldestVersion = command.FirstVersion
+	// Version is the newest one. The leader raises the cluster to it once all servers support it.
+	Version = OldestVersion
+)
 
 // maxTransitions is the budget of one Apply, in transitions.
 const maxTransitions = 2000
@@ -37,9 +39,6 @@ const (
 	shareOfNewWork = 8
 )
 
-// entryBudget is maxTransitions. Tests lower it.
-var entryBudget = maxTransitions
-
 // Machine is the state of one shard. Apply, WriteChanges and Load must be
 // called from one goroutine. The read methods are safe for concurrent use.
 type Machine struct {
@@ -48,6 +47,7 @@ type Machine struct {
 	// locked, so that nobody reads a half-applied entry. Rebuild continues from
 	// there.
 	applying bool
+	max      limits
 	contents
 }
 
@@ -136,7 +136,7 @@ type contents struct {
 
 // New creates an empty machine for a shard. It writes its records to sink.
 func New(shard uint16, sink Sink) *Machine {
-	m := &Machine{}
+	m := &Machine{max: defaultLimits()}
 	m.reset(shard, sink)
 	return m
 }
@@ -144,7 +144,7 @@ func New(shard uint16, sink Sink) *Machine {
 // reset empties the machine.
 func (m *Machine) reset(shard uint16, sink Sink) {
 	m.contents = contents{
-		shard: shard, sink: summing{sink, m}, version: 1,
+		shard: shard, sink: summing{sink, m}, version: OldestVersion,
 		tasks: map[queue.ID]*task{}, specs: map[string]*spec{}, unique: map[string]*task{}, debounced: map[string]*task{},
 		queues: map[queueName]*taskList{}, dead: map[queue.ID]*task{},
 		sessions: map[queue.Fence]*session{}, workers: map[string]*session{}, lost: map[string]*lostWorker{}, approvals: map[queue.ID]*task{},
@@ -218,10 +218,10 @@ func (m *Machine) apply(index uint64, batch *command.Batch, skip *Isolation) App
 }
 
 func (m *Machine) begin(index uint64, t int64, e *Effects) {
-	m.index, m.ord, m.budget, m.effects, m.entrySum = index, 0, entryBudget, e, 0
-	m.backlog = entryBudget / shareOfWork
-	if m.version >= 2 && !m.work.pending() && len(m.due) == 0 {
-		m.backlog = entryBudget / shareOfNewWork
+	m.index, m.ord, m.budget, m.effects, m.entrySum = index, 0, m.max.entryBudget, e, 0
+	m.backlog = m.max.entryBudget / shareOfWork
+	if !m.work.pending() && len(m.due) == 0 {
+		m.backlog = m.max.entryBudget / shareOfNewWork
 	}
 	if t > m.now {
 		m.now = t
@@ -232,15 +232,9 @@ func (m *Machine) begin(index uint64, t int64, e *Effects) {
 // settle does the work that an entry's commands have made possible: due timers,
 // pending jobs and assignments.
 func (m *Machine) settle(skip *Isolation) {
-	if m.version < 2 {
-		m.runBacklog(skip)
-		m.pair()
-		m.more = m.budget <= 0
-	} else {
-		m.more = m.settleFairly(skip)
-		m.giveRoom()
-		m.matching.Prune(m.now)
-	}
+	m.more = m.settleFairly(skip)
+	m.giveRoom()
+	m.matching.Prune(m.now)
 	m.enqueueWebhookEvents()
 	_, rest := m.jobsRest()
 	m.more = m.more || len(m.due) > 0 && !rest || m.matching.WakesDue()
@@ -252,7 +246,7 @@ func (m *Machine) settle(skip *Isolation) {
 // next entry.
 func (m *Machine) settleFairly(skip *Isolation) (spent bool) {
 	m.wakeRates()
-	m.budget = max(entryBudget/shareOfPairs, 1)
+	m.budget = max(m.max.entryBudget/shareOfPairs, 1)
 	m.pair()
 	pairs := m.budget
 	m.budget = max(m.backlog, 1)
@@ -289,7 +283,7 @@ func (m *Machine) do(c command.Command) command.Result {
 	case *command.SubmitStaged:
 		return m.submitStaged(c)
 	case *command.Continue:
-		m.backlog = max(m.backlog, int(min(int64(c.Budget), int64(entryBudget))))
+		m.backlog = max(m.backlog, int(min(int64(c.Budget), int64(m.max.entryBudget))))
 		return command.Result{}
 	case *command.OpenSession:
 		return m.openSession(c)
@@ -367,30 +361,9 @@ func (m *Machine) do(c command.Command) command.Result {
 func (m *Machine) setVersion(c *command.SetVersion) command.Result {
 	if c.Version > m.version { // decode has refused versions that are not supported
 		m.version = c.Version
-		m.tiePasts()
-		m.keepOldNames()
-		for _, r := range m.runs { // order: runs are independent
-			if r.progress != nil {
-				r.progress.UseVersion(m.version)
-			}
-		}
-		m.applyVersion()
-		m.effects.Unsized = m.effects.Unsized || len(m.unsized) > 0
 		m.dirty.machine = true
 	}
 	return command.Result{Version: m.version}
-}
-
-// applyVersion adapts the machine's parts to its version, after a change or a
-// load.
-func (m *Machine) applyVersion() {
-	if m.version < 2 {
-		return
-	}
-	m.matching.KeepOrder()
-	for _, s := range m.specs { // order: modules are independent
-		m.moduleLimiter(s.Namespace, s.Module)
-	}
 }
 
 // fence returns the next fence of this entry.

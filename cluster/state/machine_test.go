@@ -189,3 +189,10 @@ func TestLoadGoesOn(t *testing.T) {
 		t.Fatalf("after its time: %+v", c.Effects)
 	}
 }
+
+// emptyLike returns an empty machine with the limits of m.
+func emptyLike(m *Machine, sink Sink) *Machine {
+	empty := New(0, sink)
+	empty.max = m.max
+	return empty
+}

@@ -50,19 +50,3 @@ func TestMapQueue_waitsWhileTheWorkflowIsPaused(t *testing.T) {
 	r.do(&command.ControlWorkflowRuns{Namespace: "default", Workflow: "etl", Action: command.ActionResume})
 	r.want(2, workflow.Running)
 }
-
-// A map that began before an upgrade keeps the behaviour of version 1.
-func TestMapQueue_hasOnlyItsOwnLimitInVersion1(t *testing.T) {
-	r := &flowRig{rig: &rig{t: t, sink: memory{}, now: 1e18}}
-	r.m = New(0, r.sink)
-	r.do(&command.SetVersion{Version: 1})
-	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}})
-	r.put("1", command.WorkflowOptions{MaxRuns: 1}, step("a"))
-	r.startItem(1, "x", 5)
-	r.startItem(2, "x", 5)
-	r.want(2, workflow.Running)
-	r.do(&command.SetVersion{Version: Version})
-	r.reload()
-	r.startItem(3, "x", 5)
-	r.want(3, workflow.Running)
-}

@@ -131,7 +131,7 @@ func (m *Machine) endNodeBy(t *task, o *queue.Outcome, worker string) {
 // givesPart reports whether a failed node keeps its result. A map node does: it
 // has the results of the items that succeeded.
 func (m *Machine) givesPart(t *task) bool {
-	return m.version >= 2 && t.spec.IsNode()
+	return t.spec.IsNode()
 }
 
 // outcomeState returns the final state for an outcome that is not retried.
@@ -199,7 +199,7 @@ func (m *Machine) startSuspendedRuns(t *task, h *command.Suspend) (made []queue.
 	if h.Parts > 0 {
 		g := m.stages[h.Stage]
 		if g == nil || g.dropped || g.accepted || len(g.tasks) > 0 || g.parts != h.Parts {
-			return nil, m.refuse(command.CodeStage, "the runs that this node starts were incomplete for too long: clear the node to try again")
+			return nil, refuse(command.CodeStage, "the runs that this node starts were incomplete for too long: clear the node to try again")
 		}
 		if refused := m.roomForDescendants(t, g.runs...); refused != nil {
 			m.drop(g)

@@ -6,8 +6,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 )
 
-// pastOrder determines on which earlier run a run depends, from machine version
-// 2 on.
+// pastOrder determines on which earlier run a run depends.
 //
 // A run depends on the newest run that has an earlier logical date and was
 // started before it. So users can start runs for any date in any order, and no
@@ -86,18 +85,10 @@ func (m *Machine) recheck(p *pastRunStates) {
 	}
 }
 
-// tiePasts finds the runs that held tasks wait for, after a load or a change of
-// the machine version.
+// tiePasts finds the runs that held tasks wait for, after a load.
 func (m *Machine) tiePasts() {
 	for _, list := range m.pasts { // order: a heap
 		for at, p := range list {
-			p.past, p.searched = nil, false // earlier runs may have got their start now
-			// The run was started under version 1. The ticket of a reopened run
-			// is too recent to be its start.
-			if r := m.runs[p.run]; r != nil && p.start == 0 && !r.reopens() {
-				p.start = r.workflow.ticket
-				m.dirty.pasts[p] = true
-			}
 			if len(p.held) > 0 {
 				p.follow(predecessor(list, at))
 				m.recheck(p)
@@ -124,7 +115,7 @@ func (m *Machine) enterPastAgain(r *run) {
 // clearPast records that nodes of a run were cleared. Later runs wait until
 // they have ended again.
 func (m *Machine) clearPast(r *run) {
-	if m.version < 2 || r.workflow == nil || !r.plan.looks {
+	if r.workflow == nil || !r.plan.looks {
 		return
 	}
 	own, _ := m.pastOf(r)

@@ -115,7 +115,6 @@ func TestDependsOnPast_looksAtTheRightRun(t *testing.T) {
 
 // A run is not forgotten for a newer one while other runs depend on it.
 func TestDependsOnPast_keepsWhatOthersWaitFor(t *testing.T) {
-	defer func(budget int) { entryBudget = budget }(entryBudget)
 	r := pastRig(t, 2)
 	first, second := r.startFor(1, 1, false), r.startFor(2, 2, false)
 	r.finish(second)
@@ -125,7 +124,7 @@ func TestDependsOnPast_keepsWhatOthersWaitFor(t *testing.T) {
 		id[9], id[10] = byte(n>>8), byte(n)
 		r.do(&command.StartRun{Namespace: "default", Workflow: "etl", ID: id, LogicalDate: int64(n + 3), Meta: []byte("{}")})
 	}
-	entryBudget = 1
+	r.m.max.entryBudget = 1
 	r.complete(r.worker, first[0], failed(queue.ErrTrap))
 	for r.m.runs[runNo(1)] != nil {
 		r.entry(&command.Continue{})
@@ -134,7 +133,7 @@ func TestDependsOnPast_keepsWhatOthersWaitFor(t *testing.T) {
 		t.Fatal("run 2 waits no more")
 	}
 	r.startFor(4, 1000, false)
-	entryBudget = maxTransitions
+	r.m.max.entryBudget = maxTransitions
 	r.entry(&command.Continue{})
 	r.want(2, workflow.Failed)
 }

@@ -9,7 +9,7 @@ type nodeTask struct {
 	index uint32 // of the task, for a map
 }
 
-// pauseRun pauses or resumes a run. From machine version 2 on it includes the
+// pauseRun pauses or resumes a run. It includes the
 // child runs that its tasks wait for, such as map runs. passPause does this in
 // steps, because a run can have hundreds of thousands of tasks.
 func (m *Machine) pauseRun(r *run, pause bool) {
@@ -18,12 +18,8 @@ func (m *Machine) pauseRun(r *run, pause bool) {
 	if r.progress == nil {
 		return
 	}
-	if m.version >= 2 {
-		r.passing = nodeTask{node: 1}
-	}
-	if m.version >= 2 || !pause {
-		m.wakeRun(r)
-	}
+	r.passing = nodeTask{node: 1}
+	m.wakeRun(r)
 }
 
 // passPause pauses or resumes the child runs of the next tasks, at the cost of a
@@ -35,7 +31,7 @@ func (r *run) passPause(m *Machine) bool {
 	}
 	m.spendBudget()
 	m.dirty.run(r)
-	for range quiet {
+	for range m.max.idleVisits {
 		n := p.node - 1
 		if n >= uint32(r.plan.size()) {
 			*p = nodeTask{}

@@ -80,16 +80,15 @@ func (p *plan) nameSize() (n int) {
 func (m *Machine) keepPart(p *plan, part *command.GraphPart) *command.Result {
 	raw := part.Append(nil)
 	if len(raw) > queue.MaxGraphPart {
-		return m.refuse(command.CodeConflict, "a part of the graph has %d bytes; the limit is %d", len(raw), queue.MaxGraphPart)
+		return refuse(command.CodeConflict, "a part of the graph has %d bytes; the limit is %d", len(raw), queue.MaxGraphPart)
 	}
 	m.sink.Put(GraphKey(m.shard, p.id, uint32(len(p.parts))), raw)
 	p.bytes += int64(len(raw))
 	stored := uint32(len(p.parts))
 	if err := m.addPart(p, part); err != nil {
-		if m.version >= 2 { // no server could load it
-			m.sink.Delete(GraphKey(m.shard, p.id, stored))
-		}
-		return m.refuse(command.CodeConflict, "the graph is not valid: %v", err)
+		// no server could load it
+		m.sink.Delete(GraphKey(m.shard, p.id, stored))
+		return refuse(command.CodeConflict, "the graph is not valid: %v", err)
 	}
 	for i := range part.Specs { // their idle time starts now, because the first task may come much later
 		m.markQueueIdle(m.queueList(part.Specs[i].Namespace, part.Specs[i].Queue))

@@ -49,7 +49,7 @@ func TestPurgeOfRunningTasksIsBounded(t *testing.T) {
 		t.Fatalf("one entry looked at more than %d tasks: %+v", running, q)
 	}
 	r.m.WriteChanges()
-	r.m = New(0, r.sink)
+	r.m = emptyLike(r.m, r.sink)
 	if err := r.m.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)
 	}

@@ -47,9 +47,6 @@ func (m *Machine) dropEmptyUsage(s *namespaceUsage) {
 // overQuota refuses a request that exceeds a quota. used is what the namespace
 // uses now, and more what it requests.
 func (m *Machine) overQuota(namespace string, q command.Quota, used, more int64) *command.Result {
-	if m.version < 2 {
-		return nil
-	}
 	var limits command.Limits
 	if s := m.usage[namespace]; s != nil {
 		limits = s.limits
@@ -102,9 +99,6 @@ func (m *Machine) admitWork(namespace string, calls *command.Calls, runs []comma
 }
 
 func (m *Machine) admitStopped(namespace string, specs []queue.Spec) *command.Result {
-	if m.version < 2 {
-		return nil
-	}
 	if s := m.usage[namespace]; s != nil && s.stopped {
 		return refuse(command.CodeNamespaceStop, "namespace %q is stopped and accepts no new work: resume it with: windrow namespace resume %s", namespace, namespace)
 	}
@@ -119,7 +113,7 @@ func (m *Machine) admitStopped(namespace string, specs []queue.Spec) *command.Re
 // sizeTask records the size of a new task's arguments, for the quota. Tasks of
 // a run are counted with their run.
 func (m *Machine) sizeTask(t *task, payload []byte) {
-	if m.version >= 2 && t.flags&flagRun == 0 {
+	if t.flags&flagRun == 0 {
 		t.size = uint32(len(payload))
 	}
 }
@@ -211,7 +205,7 @@ func (m *Machine) applyNamespace(name string, d *command.Document) {
 // moduleStopped reports whether a module is stopped, so that none of its tasks
 // may run.
 func (m *Machine) moduleStopped(namespace, module string) bool {
-	if m.version < 2 || m.catalog.Size(command.KindModuleStop, namespace).Documents == 0 {
+	if m.catalog.Size(command.KindModuleStop, namespace).Documents == 0 {
 		return false
 	}
 	d := m.catalog.Get(catalog.Key{Kind: command.KindModuleStop, Namespace: namespace, Name: module}).Newest()
@@ -244,24 +238,10 @@ func (m *Machine) applyModuleStop(namespace, module string) {
 	}
 }
 
-// manySchedules is the limit of schedules in the cluster from machine version 2
-// on.
-const manySchedules = 50_000
-
-func (m *Machine) mostSchedules() int {
-	if m.version < 2 {
-		return maxSchedules
-	}
-	return manySchedules
-}
-
 // roomForSchedule refuses a schedule that exceeds the namespace's quota, or if
 // the definitions of its schedules take more than a fourth of the cluster's
 // limit.
 func (m *Machine) roomForSchedule(c *command.PutDocument, s *schedule, newest *command.Document) *command.Result {
-	if m.version < 2 {
-		return nil
-	}
 	schedules, bytes := m.upload.admitted()
 	if s == nil {
 		if refused := m.overQuota(c.Namespace, command.QuotaSchedules, int64(m.catalog.Size(c.Kind, c.Namespace).Documents+schedules), 1); refused != nil {
@@ -287,8 +267,8 @@ func (m *Machine) countPlan(namespace string, bytes int) {
 // roomForNodes refuses a workflow if those of its namespace would have more
 // than half of the nodes that the cluster allows.
 func (m *Machine) roomForNodes(namespace string, more int) *command.Result {
-	if s := m.usage[namespace]; m.version >= 2 && s != nil && s.nodes+int64(more) > int64(maxPlanNodes+1)/2 {
-		return refuse(command.CodeQuota, "the workflows of namespace %q have %d nodes in all versions; the limit is %d: delete some", namespace, s.nodes, (maxPlanNodes+1)/2)
+	if s := m.usage[namespace]; s != nil && s.nodes+int64(more) > int64(m.max.planNodes+1)/2 {
+		return refuse(command.CodeQuota, "the workflows of namespace %q have %d nodes in all versions; the limit is %d: delete some", namespace, s.nodes, (m.max.planNodes+1)/2)
 	}
 	return nil
 }

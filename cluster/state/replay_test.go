@@ -357,8 +357,7 @@ func entryOf(now int64, cmds ...command.Command) []byte {
 
 // TestReplayAndReload applies a random log to two machines. One is kept, and
 // the other is stored and loaded at random points. Their results, effects and
-// stored bytes must be equal at each step. Some logs start with version 1 and
-// upgrade.
+// stored bytes must be equal at each step. Some logs raise the version.
 func TestReplayAndReload(t *testing.T) {
 	t.Run("all", func(t *testing.T) { replayAndReload(t, allVerbs) })
 	t.Run("workflows", func(t *testing.T) { replayAndReload(t, flowVerbs) })
@@ -366,15 +365,13 @@ func TestReplayAndReload(t *testing.T) {
 }
 
 func replayAndReload(t *testing.T, verbs []string) {
-	defer func(turn, look, held int) { runTurn, quiet, heldTogether = turn, look, held }(runTurn, quiet, heldTogether)
-	runTurn, quiet, heldTogether = 3, 2, 1
-	defer func(free uint32) { freeResumes = free }(freeResumes)
-	freeResumes = 1
-	defer func(budget int) { entryBudget = budget }(entryBudget)
 	rapid.Check(t, func(rt *rapid.T) {
-		entryBudget = rapid.SampledFrom([]int{1, 4, 10, maxTransitions}).Draw(rt, "budget")
+		small := defaultLimits()
+		small.runBudget, small.idleVisits, small.blobsPerHold, small.freeResumes, small.version = 3, 2, 1, 1, Version+1
+		small.entryBudget = rapid.SampledFrom([]int{1, 4, 10, maxTransitions}).Draw(rt, "budget")
 		sinkA, sinkB := memory{}, memory{}
 		a, b := New(0, sinkA), New(0, sinkB)
+		a.max, b.max = small, small
 		g := &generator{t: rt, verbs: verbs, parts: map[queue.ID]uint32{}, dead: func() []queue.ID { return deadOf(a) }, deciding: func() []queue.View { return a.Deciding() }, schedules: func() []workflow.ScheduleView { return a.Schedules("") }, unfinished: func() []workflow.View { return a.Runs() }, hooks: func() []command.Outbox { return outboxes(a) }, flows: func() []workflow.View { return flowsOf(a) }, ended: func(id queue.ID) *command.EndedRun { return endedOf(sinkA, a, id) }}
 		now := int64(1e18)
 		seen := newLedger()
@@ -383,9 +380,7 @@ func replayAndReload(t *testing.T, verbs []string) {
 			if !reflect.DeepEqual(x, y) {
 				rt.Fatalf("entry %d differs:\n%s\nafter a reload:\n%s", index, show(x), show(y))
 			}
-			// a loaded machine of version 1 checks limiters again that the
-			// other one has already handled
-			if ma, mb := memoryOf(a), memoryOf(b); a.version >= 2 && ma != mb {
+			if ma, mb := memoryOf(a), memoryOf(b); ma != mb {
 				rt.Fatalf("after entry %d memory differs: %s", index, firstDifference(ma, mb))
 			}
 			for _, err := range []error{checkWritten(a, sinkA), checkWritten(b, sinkB)} {
@@ -399,11 +394,11 @@ func replayAndReload(t *testing.T, verbs []string) {
 			sinkA.sweep(a.now)
 			sinkB.sweep(b.now)
 		}
-		version, entries, upgrade := Version, rapid.IntRange(1, 60).Draw(rt, "entries"), -1
+		entries, upgrade := rapid.IntRange(1, 60).Draw(rt, "entries"), -1
 		if rapid.IntRange(0, 3).Draw(rt, "old") == 3 {
-			version, upgrade = 1, rapid.IntRange(0, entries-1).Draw(rt, "upgrade")
+			upgrade = rapid.IntRange(0, entries-1).Draw(rt, "upgrade")
 		}
-		check(1, firstEntry(uint32(version)))
+		check(1, firstEntry(OldestVersion))
 		for i := range entries {
 			now += rapid.Int64Range(0, 2e9).Draw(rt, "time")
 			if rapid.IntRange(0, 9).Draw(rt, "pause") == 0 {
@@ -415,10 +410,8 @@ func replayAndReload(t *testing.T, verbs []string) {
 					cmds = append(cmds, c)
 				}
 			}
-			if i == upgrade { // older records may have another encoding
-				a.WriteChanges()
-				b.WriteChanges()
-				cmds = append(cmds, &command.SetVersion{Version: Version})
+			if i == upgrade {
+				cmds = append(cmds, &command.SetVersion{Version: min(a.version+1, small.version)})
 			}
 			check(uint64(i+2), entryOf(now, cmds...))
 			switch rapid.IntRange(0, 3).Draw(rt, "write") {
@@ -430,6 +423,7 @@ func replayAndReload(t *testing.T, verbs []string) {
 			if rapid.IntRange(0, 4).Draw(rt, "reload") == 0 {
 				b.WriteChanges()
 				b = New(0, sinkB)
+				b.max = small
 				if err := b.Load(scanOf(sinkB)); err != nil {
 					rt.Fatal(err)
 				}

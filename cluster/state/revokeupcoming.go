@@ -20,7 +20,7 @@ const maxRevokedSpans = 10_000
 func (m *Machine) revokeUpcoming(namespace string, id queue.ID) *command.Result {
 	notFound := refuse(command.CodeNotFound, "no unfinished task %s", id)
 	r := m.runs[id.Run()]
-	if m.version < 2 || r == nil || r.namespace != namespace || r.hidden() || id.Ordinal() == 0 {
+	if r == nil || r.namespace != namespace || r.hidden() || id.Ordinal() == 0 {
 		return notFound
 	}
 	if r.progress == nil && r.workflow == nil {

@@ -121,9 +121,6 @@ func (m *Machine) roomFor(h *command.Suspend) room {
 // awaitRoom lets a node wait if its runs exceed a quota now. It refuses runs that
 // exceed the quota by themselves.
 func (m *Machine) awaitRoom(t *task, h *command.Suspend) (waits bool, refused *command.Result) {
-	if m.version < 2 {
-		return false, nil
-	}
 	need := m.roomFor(h)
 	if h.Tasks == 0 && m.roomForNode(t, need) == nil {
 		return false, nil

@@ -85,7 +85,7 @@ func (m *Machine) admitRunID(c *command.NewRun, first bool) *command.Result {
 
 // refuseBuiltin refuses node kinds that only workflows have.
 func (m *Machine) refuseBuiltin(s *queue.Spec) *command.Result {
-	return m.refuse(command.CodeModuleNotFound, "there is no built-in task %s.%s: nodes of workflows cannot be called", s.Module, s.Task)
+	return refuse(command.CodeModuleNotFound, "there is no built-in task %s.%s: nodes of workflows cannot be called", s.Module, s.Task)
 }
 
 // admitSpecs checks that the queues, modules and pools of calls exist or can be
@@ -174,17 +174,10 @@ func (m *Machine) usePool(s *queue.Spec, by int) {
 // beginRun starts a run whose graph is complete.
 func (m *Machine) beginRun(r *run) {
 	r.stage = nil
-	r.progress = m.newProgress(r)
+	r.progress = workflow.NewRun(r.plan.graph())
 	m.charge(r.plan.size())
 	m.recordRunTransition(r, queue.Started, nil)
 	m.wakeRun(r)
-}
-
-// newProgress returns the progress of a run that has just started.
-func (m *Machine) newProgress(r *run) *workflow.Run {
-	p := workflow.NewRun(r.plan.graph())
-	p.UseVersion(m.version)
-	return p
 }
 
 // begun reports whether a run has started, and is not waiting to be reopened.

@@ -70,7 +70,7 @@ func TestPollingTakesItsTime(t *testing.T) {
 					t.Fatalf("after %d resumes it does not go on", n)
 				}
 				pause := r.now - began
-				if n >= freeResumes && pause < 2*pauseUnit || n < freeResumes && pause > max(c.wait.After, 0) || pause < last && last != pause {
+				if n >= r.m.max.freeResumes && pause < 2*pauseUnit || n < r.m.max.freeResumes && pause > max(c.wait.After, 0) || pause < last && last != pause {
 					t.Errorf("pause %d took %d, the one before %d", n+1, pause, last)
 				}
 				last = pause

@@ -132,7 +132,7 @@ func (m *Machine) loadRun(v []byte, scan Scan) (*run, error) {
 	}
 	m.unref(r.plan.namespace, r.plan.blobs[:r.kept])
 	if flags&(runStaged|runWaits) == 0 {
-		r.progress = m.newProgress(r)
+		r.progress = workflow.NewRun(r.plan.graph())
 		r.progress.RestoreFate(flags&runBroken != 0, flags&runLate != 0)
 		for n, times := range r.clears() { // order: nodes are independent
 			r.progress.RestoreCleared(n, times)

@@ -2,11 +2,7 @@ package state
 
 import (
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/queue"
 )
-
-// maxOpenMeta is queue.MaxOpenMeta, except in tests.
-var maxOpenMeta int64 = queue.MaxOpenMeta
 
 // roomForMeta refuses a run whose metadata has no room in memory. The quota for bytes is
 // meant for the disk, and far too large for that.
@@ -15,9 +11,9 @@ func (m *Machine) roomForMeta(namespace string, more int64) *command.Result {
 	if s := m.usage[namespace]; s != nil {
 		used = s.meta
 	}
-	if m.version < 2 || more <= 0 || used+more <= maxOpenMeta {
+	if more <= 0 || used+more <= m.max.openMeta {
 		return nil
 	}
 	return refuse(command.CodeQuota, "the unfinished runs of namespace %q have too large parameters: the limit is %d MiB in total. Wait until some end, or pass references to large data",
-		namespace, maxOpenMeta>>20)
+		namespace, m.max.openMeta>>20)
 }

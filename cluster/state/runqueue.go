@@ -30,7 +30,7 @@ type runQueue struct {
 	failures   uint32 // consecutive failed runs
 	cancel     uint64 // runs with a ticket up to this one were cancelled
 	cancelling cancelling
-	ofMap      bool      // it is a map queue; those from machine version 1 count as backfills
+	ofMap      bool      // it is a map queue
 	share      mapShare  // of a map queue
 	maps       mapQueues // of a workflow's own queue
 }
@@ -78,7 +78,7 @@ func (m *Machine) runQueueOf(n runQueueName) *runQueue {
 	l := m.runQueues[n]
 	if l == nil {
 		l = newRunQueue(n)
-		l.ofMap = m.version >= 2 && strings.HasPrefix(n.backfill, command.MapQueuePrefix)
+		l.ofMap = strings.HasPrefix(n.backfill, command.MapQueuePrefix)
 		m.runQueues[n] = l
 		m.dirty.runQueues[l] = true
 	}

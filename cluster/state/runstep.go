@@ -10,14 +10,6 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// runTurn is the budget of a run, in transitions, before other jobs have their
-// turn. quiet is the number of nodes or tasks that cost as much as one
-// transition, if a cancelled run has nothing to do for them.
-var (
-	runTurn = 500
-	quiet   = smallThings
-)
-
 func (r *run) place() uint64 { return r.order }
 
 // step implements job. It executes the run's next steps. A run that has used up
@@ -32,7 +24,7 @@ func (r *run) step(m *Machine) bool {
 		m.dirty.run(r) // its position changes
 	}
 	for begin := m.budget; m.budget > 0; {
-		if begin-m.budget >= runTurn {
+		if begin-m.budget >= m.max.runBudget {
 			r.later(m)
 			return true
 		}
@@ -81,7 +73,7 @@ func (r *run) next(m *Machine) bool {
 // nextCancelled revokes the next task, or ends the next node, of a cancelled
 // run.
 func (r *run) nextCancelled(m *Machine) bool {
-	for end := min(r.revoking.at+uint32(quiet), r.revoking.end); r.revoking.at < end; r.revoking.at++ {
+	for end := min(r.revoking.at+uint32(m.max.idleVisits), r.revoking.end); r.revoking.at < end; r.revoking.at++ {
 		t := m.tasks[r.id.Plus(r.revoking.at+1)]
 		if t != nil && t.flags&(flagDead|flagRevoked) == 0 {
 			m.spendBudget()
@@ -94,7 +86,7 @@ func (r *run) nextCancelled(m *Machine) bool {
 		m.spendBudget()
 		return true
 	}
-	s, ok := r.progress.NextCancelled(quiet)
+	s, ok := r.progress.NextCancelled(m.max.idleVisits)
 	if !ok {
 		return false
 	}
@@ -178,7 +170,7 @@ func (m *Machine) nodeEndedWith(r *run, s workflow.Action, revoked func() *queue
 	if s.State == queue.UpstreamFailed || s.State == queue.Skipped && s.Cause != workflow.NoNode {
 		v.Cause = r.id.Plus(s.Cause + 1)
 	}
-	if v.Error = notRun(m.version, s.State, v.Cause); m.version >= 2 && s.State == queue.Revoked {
+	if v.Error = NotRun(s.State, v.Cause); s.State == queue.Revoked {
 		v.Error = revoked()
 	}
 	m.sink.Put(FinishedKey(m.shard, v.ID), (&record{View: v}).append(nil, false))
@@ -228,27 +220,22 @@ func (r *run) revokedError() *queue.Error {
 
 // whyRevoked returns the reason why a task was revoked.
 func (m *Machine) whyRevoked(t *task) *queue.Error {
-	if m.version < 2 {
-		return revokedError()
-	}
 	return m.runOf(t).revokedError()
 }
 
 // NotRun returns the error of a task that ended without an attempt, or nil if
 // the state has none. cause is the task that made it fail.
-func NotRun(state queue.State, cause queue.ID) *queue.Error { return notRun(Version, state, cause) }
-
-func notRun(version uint32, state queue.State, cause queue.ID) *queue.Error {
+func NotRun(state queue.State, cause queue.ID) *queue.Error {
 	switch state { //nolint:exhaustive // the others have no error
 	case queue.UpstreamFailed:
-		return &queue.Error{Type: queue.ErrDependency, Message: fmt.Sprintf(wording(version, "not run because task %s failed"), cause)}
+		return &queue.Error{Type: queue.ErrDependency, Message: fmt.Sprintf("not run because task %s failed", cause)}
 	case queue.Revoked:
-		return &queue.Error{Type: queue.ErrRevoked, Message: wording(version, "the run was cancelled before this task started")}
+		return &queue.Error{Type: queue.ErrRevoked, Message: "the run was cancelled before this task started"}
 	case queue.Failure:
-		return &queue.Error{Type: queue.ErrMarked, Message: wording(version, "marked as failed by a user")}
+		return &queue.Error{Type: queue.ErrMarked, Message: "marked as failed by a user"}
 	case queue.Skipped:
 		if !cause.IsZero() {
-			return &queue.Error{Type: queue.ErrSkipped, Message: fmt.Sprintf(wording(version, "not chosen by task %s"), cause)}
+			return &queue.Error{Type: queue.ErrSkipped, Message: fmt.Sprintf("not chosen by task %s", cause)}
 		}
 	}
 	return nil
@@ -325,7 +312,7 @@ func (m *Machine) runKeepTime(r *run) int64 {
 // run again.
 func (m *Machine) keepFailedMapRun(r *run) {
 	parent := m.runs[r.parent.Run()]
-	if state, _ := r.progress.Outcome(); m.version >= 2 && parent != nil && parent.workflow != nil && state != queue.Success {
+	if state, _ := r.progress.Outcome(); parent != nil && parent.workflow != nil && state != queue.Success {
 		r.ttl = max(r.ttl, parent.ttl)
 	}
 }
@@ -344,9 +331,6 @@ func (m *Machine) endRun(r *run) {
 	}
 	if r.workflow != nil {
 		m.workflowRunEnded(r, &v)
-	}
-	if m.version < 2 && v.Workflow == "" {
-		v.Parent = queue.ID{}
 	}
 	m.sink.Put(EndedRunKey(m.shard, r.id), appendRun(nil, &v, uint32(len(r.plan.parts))))
 	m.sink.ExpireRun(m.shard, r.due, r.id, v.Tasks)
@@ -377,7 +361,7 @@ func (m *Machine) cancelRun(r *run) bool {
 // cancelChild cancels a child run. If its parent run has failed before its end,
 // the child names that as the reason. parent may be nil.
 func (m *Machine) cancelChild(r, parent *run) {
-	if m.cancelRun(r) && m.version >= 2 && parent != nil {
+	if m.cancelRun(r) && parent != nil {
 		r.above = parent.fault()
 	}
 }

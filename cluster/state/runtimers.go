@@ -43,7 +43,7 @@ func (r *run) nextTimer() int64 {
 // budget is spent, the run's timer fires again in the next entry.
 func (m *Machine) reportLateNodes(r *run) {
 	for _, d := range r.plan.deadlines[r.workflow.passed:] {
-		if satAdd(r.workflow.began, d.after) > m.now || m.budget <= 0 && m.version >= 2 {
+		if satAdd(r.workflow.began, d.after) > m.now || m.budget <= 0 {
 			break
 		}
 		m.spendBudget()

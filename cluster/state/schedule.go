@@ -14,7 +14,7 @@ const (
 	// maxSchedules is the limit of schedules in the cluster. maxPlans is the
 	// limit in bytes of all their definitions together, because all are in
 	// memory.
-	maxSchedules = 10_000
+	maxSchedules = 50_000
 	maxPlans     = 128 << 20
 	// maxFault is the limit in bytes of the stored error of a failed start.
 	maxFault = 1024
@@ -82,8 +82,8 @@ func (m *Machine) admitSchedule(c *command.PutDocument, newest *command.Document
 		return refused
 	}
 	schedules, bytes := m.upload.admitted()
-	if s == nil && len(m.schedules)+schedules >= m.mostSchedules() || m.planBytes+bytes-scheduleRoom(newest)+scheduleSize(c) > maxPlans {
-		return refuse(command.CodeScheduleRoom, "cannot create schedule %q: the limit is %d schedules per cluster, with %d MiB in total", c.Name, m.mostSchedules(), maxPlans>>20)
+	if s == nil && len(m.schedules)+schedules >= maxSchedules || m.planBytes+bytes-scheduleRoom(newest)+scheduleSize(c) > maxPlans {
+		return refuse(command.CodeScheduleRoom, "cannot create schedule %q: the limit is %d schedules per cluster, with %d MiB in total", c.Name, maxSchedules, maxPlans>>20)
 	}
 	if s != nil && c.Attributes.Next != 0 && c.Attributes.Next <= s.seen {
 		return refuse(command.CodeConflict, "schedule %q had a tick in the meantime: try again", c.Name)
@@ -113,7 +113,7 @@ func (m *Machine) applySchedule(d *command.Document) {
 	name := workflow.ScheduleName{Namespace: d.Namespace, Name: d.Name}
 	s := m.schedules[name]
 	if s == nil {
-		s = &schedule{name: name, paused: d.Attributes.Paused && m.version >= 2}
+		s = &schedule{name: name, paused: d.Attributes.Paused}
 		m.schedules[name] = s
 	}
 	m.countPlan(name.Namespace, scheduleRoom(d)-scheduleRoom(s.doc))
@@ -259,7 +259,7 @@ func (m *Machine) fireByHand(s *schedule, c *command.Fire) command.Result {
 func (m *Machine) beginTick(s *schedule, tick int64, id queue.ID, meta []byte) *command.Result {
 	plan, err := command.DecodeRunTemplate(s.doc.Attributes.RunTemplate)
 	if err != nil {
-		return m.refuse(command.CodeConflict, "cannot read the schedule's run template: %v", err)
+		return refuse(command.CodeConflict, "cannot read the schedule's run template: %v", err)
 	}
 	plan.ID, plan.Meta = id, meta
 	if refused := m.beginPlan(s, &plan, tick); refused != nil {

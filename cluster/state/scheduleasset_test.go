@@ -102,7 +102,7 @@ func TestEventsGoOnAfterADrop(t *testing.T) {
 		t.Errorf("dropped twice: %+v", got)
 	}
 	r.m.WriteChanges()
-	r.m = New(0, r.sink)
+	r.m = emptyLike(r.m, r.sink)
 	if err := r.m.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)
 	}

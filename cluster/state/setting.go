@@ -19,7 +19,7 @@ const (
 // version that it replaces, or nil.
 func (m *Machine) roomForSetting(c *command.PutDocument, newest *command.Document) *command.Result {
 	counts := countsAsSetting(c.Kind) || c.Kind == command.KindBackfill && newest == nil // one that exists must be able to go on
-	if !command.IsSetting(c.Kind) && (m.version < 2 || !counts) {
+	if !command.IsSetting(c.Kind) && !counts {
 		return nil
 	}
 	more := catalog.Size{Documents: 1, Bytes: len(c.Body)}

@@ -21,10 +21,8 @@ type Sink interface {
 	ExpireRun(shard uint16, at int64, id queue.ID, tasks uint32)
 }
 
-// CheckRecord returns an error if a record exceeds the limits of a sink. The
-// store accepts larger values, because logs of machine version 1 contain them.
-// The sinks of tests refuse them, which proves that later versions never write
-// any.
+// CheckRecord returns an error if a record exceeds the limits of a sink. The store accepts
+// larger values, so that none can stop a server. The sinks of tests refuse them.
 func CheckRecord(key, value []byte) error {
 	switch {
 	case len(key) < 3 || len(key) > queue.MaxKey:

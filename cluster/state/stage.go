@@ -62,11 +62,10 @@ func (m *Machine) stage(c *command.Stage) command.Result {
 		return *refused
 	}
 	g.parts++
-	if m.version >= 2 { // the time limit applies to each part, so that a large batch can be completed
-		m.timers.unstage(g)
-		g.expires = satAdd(m.now, command.StageTTL)
-		m.timers.stage(g)
-	}
+	// the time limit applies to each part, so that a large batch can be completed
+	m.timers.unstage(g)
+	g.expires = satAdd(m.now, command.StageTTL)
+	m.timers.stage(g)
 	m.stageChanged(g)
 	return command.Result{}
 }
@@ -165,11 +164,11 @@ func (m *Machine) stageRun(g *stage, c *command.NewRun) *command.Result {
 	return m.extend(r, &c.Part)
 }
 
-// admitStagedRun checks a part of a run. From machine version 2 on, the tasks of a workflow
+// admitStagedRun checks a part of a run. The tasks of a workflow
 // are checked when the workflow is stored: its module may be uploaded together with it.
 func (m *Machine) admitStagedRun(c *command.NewRun, first bool) *command.Result {
 	workflow := c.Kind == command.KindWorkflow || !first && m.runs[c.ID].plan.shared
-	if m.version < 2 || !workflow {
+	if !workflow {
 		return m.admitRun(c, first)
 	}
 	if refused := m.admitRunID(c, first); refused != nil {

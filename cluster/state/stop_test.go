@@ -47,10 +47,9 @@ func TestStop_manyAttemptsTakeSeveralEntries(t *testing.T) {
 // Cancelling all runs of a workflow takes several entries if there are many. A restart in
 // between leaves none out, and runs that start later continue.
 func TestCancelRuns_manyTakeSeveralEntries(t *testing.T) {
-	defer func(b int) { entryBudget = b }(entryBudget)
-	entryBudget = 25 * shareOfNewWork
 	const runs = 100
 	r := newFlowRig(t, command.WorkflowOptions{}, step("a"))
+	r.m.max.entryBudget = 25 * shareOfNewWork
 	for n := range byte(runs) {
 		r.start(n)
 	}

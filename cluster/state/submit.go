@@ -122,7 +122,7 @@ func (m *Machine) moduleOf(s *queue.Spec) (*command.Document, *command.Result) {
 		if s.Version > 0 && e.Newest() != nil {
 			what = fmt.Sprintf("version %d of module %q", s.Version, s.Module)
 		}
-		return nil, m.refuse(command.CodeModuleNotFound, "no %s in namespace %q: upload it with PUT /v1/modules/%s", what, s.Namespace, s.Module)
+		return nil, refuse(command.CodeModuleNotFound, "no %s in namespace %q: upload it with PUT /v1/modules/%s", what, s.Namespace, s.Module)
 	}
 	if _, ok := slices.BinarySearch(doc.Attributes.Tasks, s.Task); ok || slices.Contains(doc.Attributes.Tasks, s.Task) { // all are sorted, but nothing checks it
 		return doc, nil
@@ -136,7 +136,7 @@ func (m *Machine) checkPool(s *queue.Spec) *command.Result {
 	}
 	doc := m.catalog.Get(catalog.Key{Kind: command.KindPool, Namespace: s.Namespace, Name: s.Pool}).Newest()
 	if doc == nil {
-		return m.refuse(command.CodePoolNotFound, "no pool %q in namespace %q: create it with PUT /v1/pools/%s", s.Pool, s.Namespace, s.Pool)
+		return refuse(command.CodePoolNotFound, "no pool %q in namespace %q: create it with PUT /v1/pools/%s", s.Pool, s.Namespace, s.Pool)
 	}
 	if s.PoolSlots > doc.Attributes.Slots {
 		return refuse(command.CodePoolTooSmall, "pool_slots %d is more than pool %q has (%d), so the task could never run", s.PoolSlots, s.Pool, doc.Attributes.Slots)
@@ -235,9 +235,8 @@ func (m *Machine) newest(t *task) {
 		m.matching.Wake(k)
 	}
 	if r := t.Claim.Rate; r != nil && r.Rate != t.spec.Rate {
-		if r.Rate = t.spec.Rate; m.version >= 2 {
-			r.Retime(m.now)
-		}
+		r.Rate = t.spec.Rate
+		r.Retime(m.now)
 		m.LimiterChanged(r)
 		m.rateWaits(r)
 	}
@@ -252,9 +251,7 @@ func (m *Machine) replay(t *task) bool {
 	if !m.canRetry(t.extra.replayOf) {
 		return false
 	}
-	if m.version >= 2 {
-		m.noteRetried(t.extra.replayOf, t.id)
-	}
+	m.noteRetried(t.extra.replayOf, t.id)
 	d := m.dead[t.extra.replayOf]
 	if d == nil {
 		return true

@@ -13,8 +13,7 @@ import (
 // same checksum at an index only if all entries had the same effects on both. A
 // difference in memory shows with the first entry whose effects differ.
 
-// Checksum returns the checksum after the last entry. It is 0 if the cluster
-// runs machine version 1, which has none.
+// Checksum returns the checksum after the last entry.
 func (m *Machine) Checksum() uint64 {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -23,9 +22,6 @@ func (m *Machine) Checksum() uint64 {
 
 // chain adds the current entry to the checksum.
 func (m *Machine) chain() {
-	if m.version < 2 {
-		return
-	}
 	for i := range m.effects.Transitions {
 		mv := &m.effects.Transitions[i]
 		m.entrySum += mix(idSum(mv.ID), uint64(mv.To)<<32|uint64(mv.Attempt))

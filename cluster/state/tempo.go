@@ -20,7 +20,7 @@ func paceOf(namespace, task string) limit.Name {
 // is ignored, because it says nothing about normal attempts.
 func (m *Machine) learnPace(t *task, o *queue.Outcome) {
 	quick, was := o.Usage.WallNanos < match.Quick, t.spec.pace.Limit == 1
-	if m.version < 2 || quick == was || quick && !o.OK {
+	if quick == was || quick && !o.OK {
 		return
 	}
 	t.spec.pace.Limit = 0
@@ -33,7 +33,7 @@ func (m *Machine) learnPace(t *task, o *queue.Outcome) {
 // forgetTaskLimits forgets the rate limits and the pace of a deleted module's
 // tasks, except for tasks that another version still has.
 func (m *Machine) forgetTaskLimits(d *command.Document) {
-	if d.Kind != command.KindModule || m.version < 2 {
+	if d.Kind != command.KindModule {
 		return
 	}
 	left := m.catalog.Get(catalog.Key{Kind: d.Kind, Namespace: d.Namespace, Name: d.Name}).Versions

@@ -19,9 +19,8 @@ func (r *rig) answers(c command.Command, want command.Code) Applied {
 }
 
 func TestRuns_largeParametersAreLimited(t *testing.T) {
-	defer func(most int64) { maxOpenMeta = most }(maxOpenMeta)
-	maxOpenMeta = 250 << 10
 	r := newFlowRig(t, command.WorkflowOptions{}, step("a"))
+	r.m.max.openMeta = 250 << 10
 	start := func(n byte, size int) command.Command {
 		return &command.StartRun{Namespace: "default", Workflow: "etl", ID: runNo(n), LogicalDate: int64(n), Meta: make([]byte, size)}
 	}
@@ -70,9 +69,8 @@ func TestBackfill_waitsForAStoppedModule(t *testing.T) {
 }
 
 func TestAssets_oneNamespaceLeavesRoomForOthers(t *testing.T) {
-	defer func(most int) { maxAssets = most }(maxAssets)
-	maxAssets = 4
 	r := newRig(t)
+	r.m.max.assets = 4
 	r.answers(&command.RecordAssetEvent{Namespace: "greedy", Name: "a"}, command.OK)
 	r.answers(&command.RecordAssetEvent{Namespace: "greedy", Name: "b"}, command.OK)
 	r.reload()

@@ -87,7 +87,7 @@ func (m *Machine) pace(t *task, call *command.Call) {
 		since = old.extra.since
 		m.spendBudget()
 		m.end(old, queue.Revoked, &queue.Outcome{Error: &queue.Error{Type: queue.ErrReplaced,
-			Message: fmt.Sprintf(m.wording("replaced by task %s, a newer call with debounce key %q"), t.id, d.Key)}}, "")
+			Message: fmt.Sprintf("replaced by task %s, a newer call with debounce key %q", t.id, d.Key)}}, "")
 	}
 	due := satAdd(m.now, d.Wait)
 	if d.MaxWait > 0 {

@@ -74,7 +74,7 @@ func (p *paced) submit(after int64, n uint32, change func(*command.Call)) (queue
 
 func (p *paced) reload() {
 	p.m.WriteChanges()
-	p.m = New(0, p.sink)
+	p.m = emptyLike(p.m, p.sink)
 	if err := p.m.Load(scanOf(p.sink)); err != nil {
 		p.t.Fatal(err)
 	}

@@ -134,7 +134,5 @@ func (m *Machine) runTimers(skip *Isolation) {
 	m.sweepThrottles()
 	m.sweepStateKeys()
 	m.forgetNames()
-	if m.version >= 2 {
-		m.sweepReopened()
-	}
+	m.sweepReopened()
 }

@@ -84,7 +84,7 @@ func TestLostWorker_isListedUntilItReturns(t *testing.T) {
 	r.do(&command.EndSession{Session: r.worker("left", 1), Reason: command.ReasonLeft})
 	r.do(&command.EndSession{Session: r.worker("lost", 1), Reason: "the worker sent no heartbeats"})
 	r.m.WriteChanges()
-	r.m = New(0, r.sink)
+	r.m = emptyLike(r.m, r.sink)
 	if err := r.m.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)
 	}

@@ -42,10 +42,6 @@ const (
 	keptNodes    = 100_000
 )
 
-// maxPlanNodes is the limit of nodes in all versions of all workflows of a
-// cluster. A node takes about 400 bytes on every server.
-var maxPlanNodes = 1_000_000
-
 // planGrace is the extra time in nanoseconds for which the graph of a deleted
 // version is stored, counted from the expiry of a run that ends now. Dead
 // letters can keep a run for longer than its own TTL.
@@ -98,10 +94,10 @@ func (m *Machine) admitWorkflow(c *command.PutDocument) (*plan, *command.Result)
 }
 
 func (m *Machine) roomForPlan(c *command.PutDocument, p *plan) *command.Result {
-	if m.planNodes+p.size() > maxPlanNodes {
-		return refuse(command.CodeConflict, "cannot save workflow %q: the workflows of the cluster can have %d nodes in all versions. Delete some", c.Name, maxPlanNodes)
+	if m.planNodes+p.size() > m.max.planNodes {
+		return refuse(command.CodeConflict, "cannot save workflow %q: the workflows of the cluster can have %d nodes in all versions. Delete some", c.Name, m.max.planNodes)
 	}
-	if n := p.nameSize(); m.version >= 2 && p.looks && n > queue.MaxNodeNames {
+	if n := p.nameSize(); p.looks && n > queue.MaxNodeNames {
 		return refuse(command.CodeTooLarge, "the node names of workflow %q have %d KiB; the limit is %d KiB if nodes have depends_on_past: shorten them", c.Name, n>>10, queue.MaxNodeNames>>10)
 	}
 	return m.roomForNodes(c.Namespace, p.size())
@@ -155,11 +151,10 @@ func (m *Machine) planOf(c *command.PutDocument, staged *stage) (*plan, *command
 	m.forgetRun(staged.runs[0])
 	m.timers.unstage(staged)
 	m.forgetStage(staged)
-	if m.version >= 2 { // stageRun has left this to the end, because the module may be uploaded together with the workflow
-		if refused := m.admitSpecs(p.specs); refused != nil {
-			m.dropPlan(p)
-			return nil, refused
-		}
+	// stageRun has left this to the end, because the module may be uploaded together with the workflow
+	if refused := m.admitSpecs(p.specs); refused != nil {
+		m.dropPlan(p)
+		return nil, refused
 	}
 	return p, nil
 }
@@ -220,7 +215,7 @@ func (m *Machine) enqueue(c *command.StartRun) (*run, *command.Result) {
 	case doc == nil && c.Version != 0:
 		return nil, refuse(command.CodeNotFound, "version %d of workflow %q is not in namespace %q", c.Version, c.Workflow, c.Namespace)
 	case doc == nil:
-		return nil, m.refuse(command.CodeNotFound, "no workflow %q in namespace %q: create it with PUT /v1/workflows/%s", c.Workflow, c.Namespace, c.Workflow)
+		return nil, refuse(command.CodeNotFound, "no workflow %q in namespace %q: create it with PUT /v1/workflows/%s", c.Workflow, c.Namespace, c.Workflow)
 	case c.ID != c.ID.Run() || m.runs[c.ID] != nil || m.plans[c.ID] != nil:
 		return nil, &command.Result{Code: command.CodeExists, IDs: []queue.ID{c.ID}, Detail: "a run with this id exists"}
 	}
@@ -230,7 +225,7 @@ func (m *Machine) enqueue(c *command.StartRun) (*run, *command.Result) {
 	}
 	l := m.runQueueOf(runQueueName{c.Namespace, c.Workflow, c.Backfill})
 	if l.waiting >= maxQueued {
-		return nil, m.refuse(command.CodeConflict, "%d runs of workflow %q are already queued: wait for some to finish, or raise its max_active_runs", maxQueued, c.Workflow)
+		return nil, refuse(command.CodeConflict, "%d runs of workflow %q are already queued: wait for some to finish, or raise its max_active_runs", maxQueued, c.Workflow)
 	}
 	r := &run{id: c.ID, namespace: c.Namespace, kind: command.KindWorkflow, meta: slices.Clone(c.Meta), ttl: doc.Workflow.TTL, created: m.now, plan: p}
 	r.workflow = &workflowRun{doc: doc, runQueue: l, ticket: m.nextJob(), logical: c.LogicalDate, pos: -1, cancelPos: -1}
@@ -293,9 +288,7 @@ func (m *Machine) workflowRunEnded(r *run, v *workflow.View) {
 	m.clearRunTimer(r)
 	m.noteEnd(r, v.FinishedAt)
 	l := f.runQueue
-	if m.version >= 2 {
-		v.BackfillRuns = l.limit
-	}
+	v.BackfillRuns = l.limit
 	l.end(r)
 	defer m.updateRunQueue(l)
 	switch v.State { //nolint:exhaustive // it has ended
@@ -305,16 +298,16 @@ func (m *Machine) workflowRunEnded(r *run, v *workflow.View) {
 		l.failed(m, l.failures+1)
 	}
 	if f.fault != "" {
-		v.Error = faultOf(m.version, f.fault, f.doc)
+		v.Error = faultOf(f.fault, f.doc)
 	}
 }
 
 // faultOf returns the error of a run that was stopped before its end.
-func faultOf(version uint32, fault string, d *command.Document) *queue.Error {
+func faultOf(fault string, d *command.Document) *queue.Error {
 	if fault == faultTimeout {
-		return &queue.Error{Type: queue.ErrTimeout, Message: wording(version, "the run exceeded its timeout, so its unfinished tasks were revoked")}
+		return &queue.Error{Type: queue.ErrTimeout, Message: "the run exceeded its timeout, so its unfinished tasks were revoked"}
 	}
-	return &queue.Error{Type: queue.ErrDependency, Message: fmt.Sprintf(wording(version, "a task failed and workflow %s has fail_fast, so unfinished tasks were revoked"), d.Name)}
+	return &queue.Error{Type: queue.ErrDependency, Message: fmt.Sprintf("a task failed and workflow %s has fail_fast, so unfinished tasks were revoked", d.Name)}
 }
 
 // applyFailFast stops a run at its first failed task if the workflow has
@@ -347,6 +340,6 @@ func (r *run) workflowView(v *workflow.View) {
 		return
 	}
 	if v.Late = r.progress.MissedDeadline(); f.fault != "" {
-		v.Error = faultOf(Version, f.fault, f.doc)
+		v.Error = faultOf(f.fault, f.doc)
 	}
 }

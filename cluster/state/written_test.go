@@ -101,9 +101,7 @@ func (w *writtenCheck) runs() {
 	}
 	for _, list := range m.pasts {
 		for _, p := range list {
-			old, _ := w.get(p.key(m.shard)) // version 1 wrote no order
-			w.same(m.dirty.pasts[p] || p.start|p.cleared|p.ended == 0 && bytes.Equal(old, p.record(1)),
-				p.key(m.shard), p.record(m.version), "past run %s", p.run)
+			w.same(m.dirty.pasts[p], p.key(m.shard), p.record(), "past run %s", p.run)
 		}
 	}
 	for root, f := range m.families {

@@ -49,7 +49,6 @@ func (*testCluster) Put(_ context.Context, body io.Reader, _ string) (string, in
 
 func newTestCluster(t *testing.T) (*testCluster, *Submitter) {
 	c := &testCluster{Machine: state.New(0, nowhere{}), t: t}
-	c.do(&command.SetVersion{Version: state.Version})
 	c.module("etl", `[{"name":"load"},{"name":"main"}]`)
 	return c, New(Config{Cluster: c, Log: slog.New(slog.DiscardHandler)})
 }

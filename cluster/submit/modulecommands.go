@@ -29,7 +29,7 @@ func (m *Module) Commands() iter.Seq2[command.Command, error] {
 			}
 		}
 		if len(upload.Workflows)+len(upload.Schedules)+len(upload.Delete) == 0 {
-			yield(&upload.Module, nil) // also older servers know this command
+			yield(&upload.Module, nil)
 			return
 		}
 		yield(upload, nil)
@@ -85,7 +85,7 @@ func (m *Module) document() (put command.PutDocument, err error) {
 	}
 	slices.Sort(put.Attributes.Tasks)
 	slices.Sort(put.Attributes.FullNames)
-	if m.ChangesDefaults() || m.changesTasks() {
+	if m.changesDefaults() || m.changesTasks() {
 		put.IfVersion = m.old.Version // creates a new version although the bytes are the same
 	}
 	return put, nil
@@ -117,9 +117,9 @@ func (m *Module) changesTasks() bool {
 	return err1 == nil && err2 == nil && !bytes.Equal(before, after)
 }
 
-// ChangesDefaults reports whether the upload has the same bytes as the newest version, but other
+// changesDefaults reports whether the upload has the same bytes as the newest version, but other
 // default arguments. Only commands can: the bytes of other modules contain all defaults.
-func (m *Module) ChangesDefaults() bool {
+func (m *Module) changesDefaults() bool {
 	a, b := &m.old, &m.Info
 	return a.Digest == b.Digest && a.Kind == KindCommand && b.Kind == KindCommand && len(a.Tasks) == 1 && len(b.Tasks) == 1 &&
 		!bytes.Equal(a.Tasks[0].Defaults, b.Tasks[0].Defaults)

@@ -204,7 +204,7 @@ func (w *Workflow) Commands(ifVersion uint32) iter.Seq2[command.Command, error] 
 		case exists:
 			yield(&command.PutWorkflow{Workflow: *put}, nil)
 		default:
-			yield(put, nil) // also older servers know this command
+			yield(put, nil)
 		}
 	}
 }

@@ -2,48 +2,43 @@ package chaos
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 
+	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
 )
 
-// previous is the oldest commit from which a rolling upgrade must work. It is
-// the last one whose servers only support version 1 of the state machine.
-const previous = "2eff768"
-
-// oldFlag allows new nodes to communicate with nodes without a peer secret.
-const oldFlag = "--allow-old-peers"
-
 // TestUpgrade builds an earlier windrowd from the repository's history and
-// replaces it. WINDROW_UPGRADE_FROM selects another commit, and
+// replaces it. WINDROW_UPGRADE_FROM selects another commit than the last release, and
 // WINDROW_UPGRADE_TASKS the number of tasks.
 func TestUpgrade(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it builds an earlier windrowd")
 	}
-	from := previous
-	if commit := os.Getenv("WINDROW_UPGRADE_FROM"); commit != "" {
-		from = commit
-	}
-	old := oldProgram(t, from)
+	old := oldProgram(t, cmp.Or(os.Getenv("WINDROW_UPGRADE_FROM"), lastRelease()))
 	testnode.Binary(t) // build it now, so that no cluster has to wait
-	t.Run("rolling", func(t *testing.T) { rollingUpgrade(t, old) })
-	if from == previous {
-		t.Run("stuck", func(t *testing.T) { stuckServers(t, old) })
+	rollingUpgrade(t, old)
+}
+
+// lastRelease returns the newest tag before this commit. Without one it returns the commit itself,
+// which still tests the changes that are not committed.
+func lastRelease() string {
+	tag, err := exec.Command("git", "describe", "--tags", "--abbrev=0", "HEAD~1").Output()
+	if err != nil {
+		return "HEAD"
 	}
+	return string(bytes.TrimSpace(tag))
 }
 
 // oldProgram builds windrowd from an earlier commit.
@@ -97,11 +92,12 @@ func rollingUpgrade(t *testing.T, old string) {
 	c.Found()
 	u := &upgrade{t: t, old: old, cluster: c}
 	testnode.Push(t, c.Client(), guests.Echo)
-	raises := u.supported() < 2 // later commits know version 2 already
+	was := u.supported()
+	raises := was < state.Version
 	older := testnode.New(t, "--queues", "old")
 	older.Program = old
 	c.Join(older)
-	c.AddWorker("--queues", "new", oldFlag)
+	c.AddWorker("--queues", "new")
 	end := make(chan struct{})
 	load := counted(t, c, upgradeTasks(), end)
 	load.Others = true // tasks of the workflow
@@ -115,34 +111,21 @@ func rollingUpgrade(t *testing.T, old string) {
 	u.putWorkflow()
 
 	first, last := c.Nodes[0], c.Nodes[2]
-	u.replace(first, "", oldFlag)
+	u.replace(first, "")
 	u.replace(first, old) // a downgrade is possible while the cluster runs the old version
-	u.replace(first, "", oldFlag)
-	u.replace(c.Nodes[1], "", oldFlag)
+	u.replace(first, "")
+	u.replace(c.Nodes[1], "")
 	u.replace(last, old) // this server was down, and starts again with the old version
-	if raises {
-		u.wantVersion(1)
-		if _, err := u.limited("old"); err == nil || !strings.Contains(err.Error(), "Upgrade all servers first") {
-			t.Errorf("a task with cpu_timeout during the upgrade: %v", err)
-		}
-	}
-	u.replace(last, "", oldFlag)
+	u.wantVersion(was)
+	u.replace(last, "")
 	u.waitRaised()
-	for _, queue := range []string{"old", "new"} {
-		if state, err := u.limited(queue); err != nil || state != "success" {
-			t.Errorf("a task with cpu_timeout on the %s worker: %s, %v", queue, state, err)
-		}
-	}
 	if raises {
 		u.refused(first)
 	}
-	u.replace(first, "", oldFlag)
+	u.replace(first, "")
 	u.start()
 
 	u.restart(older, "")
-	for _, n := range c.Nodes { // all nodes use the peer secret now
-		u.replace(n, "")
-	}
 	close(end)
 	load.Wait()
 	load.Check(c.Client())
@@ -151,9 +134,8 @@ func rollingUpgrade(t *testing.T, old string) {
 	t.Logf("%d tasks and %d runs, %d requests with an unknown outcome", load.Total, len(u.runs), load.Unknown())
 }
 
-// restart restarts a node with another program, with or without the flag for
-// old peers.
-func (u *upgrade) restart(n *testnode.Node, program string, more ...string) {
+// restart restarts a node with another program.
+func (u *upgrade) restart(n *testnode.Node, program string) {
 	u.t.Helper()
 	if n.Running() {
 		if code := n.Stop(); code != 0 {
@@ -161,14 +143,13 @@ func (u *upgrade) restart(n *testnode.Node, program string, more ...string) {
 		}
 	}
 	n.Program = program
-	n.Flags = append(slices.DeleteFunc(slices.Clone(n.Flags), func(f string) bool { return f == oldFlag }), more...)
 	n.Start()
 }
 
 // replace restarts a server, waits until it has caught up, and starts a run.
-func (u *upgrade) replace(n *testnode.Node, program string, more ...string) {
+func (u *upgrade) replace(n *testnode.Node, program string) {
 	u.t.Helper()
-	u.restart(n, program, more...)
+	u.restart(n, program)
 	u.cluster.WaitCaughtUp(n)
 	u.start()
 }
@@ -194,16 +175,6 @@ func (u *upgrade) start() {
 		u.t.Fatal(err)
 	}
 	u.runs = append(u.runs, s.ID)
-}
-
-// limited runs a task with cpu_timeout, which old programs do not know.
-func (u *upgrade) limited(queue string) (state string, err error) {
-	limit := windrow.Duration(time.Minute)
-	done, err := u.cluster.Nodes[0].Client().SubmitWait(context.Background(), windrow.Call{Task: "echo.main", Queue: queue, CPUTimeout: &limit})
-	if err != nil {
-		return "", err
-	}
-	return done.State, nil
 }
 
 func (u *upgrade) checkRuns() {
@@ -258,8 +229,8 @@ func (u *upgrade) waitRaised() {
 					return fmt.Errorf("%s runs %d, %s supports %d, problem %q", u.cluster.ID(n), s.StateMachineVersion, other.ID, other.StateMachineVersion, other.Problem)
 				}
 			}
-			if s.StateMachineVersion < 2 {
-				return errors.New("still version 1")
+			if s.StateMachineVersion < state.Version {
+				return fmt.Errorf("still version %d", s.StateMachineVersion)
 			}
 		}
 		return nil
@@ -271,11 +242,9 @@ func (u *upgrade) waitRaised() {
 func (u *upgrade) refused(n *testnode.Node) {
 	u.t.Helper()
 	n.Stop()
-	flags := n.Flags
 	n.Program = u.old
-	n.Flags = slices.DeleteFunc(slices.Clone(n.Flags), func(f string) bool { return f == oldFlag })
 	u.wantEnd(n, "upgrade it")
-	n.Program, n.Flags = "", flags
+	n.Program = ""
 
 	var servers []string
 	for _, s := range u.cluster.Nodes[1:] {

@@ -55,7 +55,6 @@ func newRoom(t testing.TB, dir string) *room {
 	t.Helper()
 	r := &room{t: t, dir: dir, now: 1e18}
 	r.open()
-	r.must(&command.SetVersion{Version: state.Version})
 	for _, name := range modules {
 		r.must(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: name, Digest: "sha256:00", Body: []byte(`{"kind":"command"}`),
 			Attributes: command.Attributes{Tasks: []string{"main"}}})

@@ -35,7 +35,6 @@ type Index struct {
 	namespaces map[string]*Namespace
 	classes    []*WorkerClass // sorted by their queues and namespaces
 	parked     map[*limit.Limiter]*waitlist
-	orderly    bool                      // see KeepOrder
 	several    bool                      // several namespaces are in use
 	settings   map[string]Settings       // by namespace
 	due        heap.Heap[*limit.Limiter] // limiters that WakeDue must check, by name
@@ -187,9 +186,8 @@ func (x *Index) Remove(i *Item, now int64) {
 		x.leave(i, now)
 	case Parked:
 		l := i.Claim.Of(i.By)
-		if x.unpark(i, l); x.orderly {
-			x.Wake(l) // it may have blocked others
-		}
+		x.unpark(i, l)
+		x.Wake(l) // it may have blocked others
 	}
 	i.Where, i.By = Out, 0
 	x.changes.ItemChanged(i)
@@ -307,7 +305,7 @@ func (x *Index) WakesDue() bool { return x.due.Len() > 0 }
 func (x *Index) wake(i *Item, l *limit.Limiter, now int64) {
 	x.unpark(i, l)
 	i.Where, i.By = Ready, 0
-	if !x.orderly || i.ReadyQueue.mayReserve() {
+	if i.ReadyQueue.mayReserve() {
 		x.reserve(i, l)
 	}
 	x.changes.ItemChanged(i)

@@ -85,10 +85,7 @@ func (x *Index) reconsider(ns *Namespace) {
 // admits reports whether a class may run more tasks of a namespace.
 func (c *WorkerClass) admits(ns *Namespace) bool {
 	x := c.index
-	switch s := ns.settings; {
-	case !x.orderly:
-		return true
-	case s.Stopped, s.Running > 0 && ns.assigned >= s.Running:
+	if s := ns.settings; s.Stopped || s.Running > 0 && ns.assigned >= s.Running {
 		return false
 	}
 	return !x.several || c.long[ns] == 0 || c.long[ns]+slotsForShortTasks(c.slots) < c.slots

@@ -38,7 +38,7 @@ func (x *Index) pair(i *Item, s *Session, now int64) Pairing {
 			x.unreserve(i)
 		}
 		refused := i.Claim.Pool
-		if refused == nil || from == limit.Pool || !x.orderly || !x.blocks(refused, i) {
+		if refused == nil || from == limit.Pool || !x.blocks(refused, i) {
 			refused = i.Claim.Take(now)
 		}
 		if refused != nil {
@@ -53,7 +53,7 @@ func (x *Index) pair(i *Item, s *Session, now int64) Pairing {
 			x.changes.LimiterChanged(i.Claim.Rate)
 		}
 	}
-	i.Long = x.orderly && s.class.countsAsLong(i)
+	i.Long = s.class.countsAsLong(i)
 	x.Assign(s, i)
 	x.dispatch(i, now)
 	s.class.sessions.Fix(s)

@@ -123,12 +123,6 @@ func (x *Index) next(l *limit.Limiter, now int64) *Item {
 	if w == nil {
 		return nil
 	}
-	if !x.orderly {
-		if top := w.first(1<<32 - 1); wakes(l, top.Claim.Slots(l), now) {
-			return top
-		}
-		return nil
-	}
 	if l.Kind == limit.Rate {
 		if !wakes(l, 1, now) {
 			return nil
@@ -153,29 +147,10 @@ func (x *Index) blocks(l *limit.Limiter, i *Item) bool {
 	return oldest != nil && oldest != i && oldest.Claim.Slots(l) > l.Free() && i.Rank-oldest.Rank >= Patience
 }
 
-// KeepOrder enables the rules of machine version 2. Small tasks may
-// overtake a task that needs more slots than are free, within Patience. And
-// limiters reserve no slots for tasks of paused queues.
-func (x *Index) KeepOrder() {
-	if x.orderly {
-		return
-	}
-	x.orderly = true
-	for l := range x.parked { // order: Wake sorts them by name
-		x.Wake(l)
-	}
-	for _, ns := range x.namespaces { // order: each queue is independent
-		for _, l := range ns.ready { // order: each queue is independent
-			x.withdraw(l)
-		}
-	}
-	x.reconsiderAll()
-}
-
 // withdraw cancels the slots reserved for tasks of a queue that assigns none at
 // the moment.
 func (x *Index) withdraw(l *ReadyQueue) {
-	if l.mayReserve() || !x.orderly {
+	if l.mayReserve() {
 		return
 	}
 	for len(l.woken) > 0 {

@@ -63,7 +63,6 @@ func TestPool_likeNaiveModel(t *testing.T) {
 	maxBlock = 2
 	rapid.Check(t, func(t *rapid.T) {
 		b := newBench()
-		b.x.KeepOrder()
 		b.session(1, 1000)
 		pool := &limit.Limiter{Name: limit.Name{Kind: limit.Pool, Name: "p"}, Limit: 3, Place: -1}
 		model := &naivePool{slots: 3}
@@ -101,7 +100,6 @@ func TestPool_likeNaiveModel(t *testing.T) {
 // A paused queue does not reserve slots of a pool.
 func TestPool_pausedQueueHoldsNothing(t *testing.T) {
 	b := newBench()
-	b.x.KeepOrder()
 	s := b.session(1, 1)
 	pool := &limit.Limiter{Name: limit.Name{Kind: limit.Pool, Name: "p"}, Limit: 1, Place: -1}
 	claim := &limit.Claim{Pool: pool, PoolSlots: 1}
@@ -132,7 +130,6 @@ func TestPool_pausedQueueHoldsNothing(t *testing.T) {
 // Small tasks can overtake a large one only for a while.
 func TestPool_largeTaskRuns(t *testing.T) {
 	b := newBench()
-	b.x.KeepOrder()
 	b.session(1, 100)
 	pool := &limit.Limiter{Name: limit.Name{Kind: limit.Pool, Name: "p"}, Limit: 2, Place: -1}
 	small := &limit.Claim{Pool: pool, PoolSlots: 1}

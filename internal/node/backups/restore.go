@@ -50,6 +50,9 @@ func (s *Service) restorable(ctx context.Context, b *wire.Backup, replace bool) 
 	if b.StateMachineVersion > state.Version {
 		return submit.Refuse(wire.CodeConflict, "the backup was written by windrowd %s, which is newer than this one, %s: upgrade all servers first", b.Version, s.cfg.Release)
 	}
+	if b.StateMachineVersion < state.OldestVersion {
+		return submit.Refuse(wire.CodeConflict, "the backup was written by windrowd %s, which is no longer supported: restore it with that version", b.Version)
+	}
 	for _, id := range b.SecretsKeys {
 		if !s.keys.Has(id) {
 			return submit.Refuse(wire.CodeNoSecretsKey, "the backup's secrets are encrypted with key %s, which server %s lacks: start all servers with a --secrets-key-file that contains it. "+

@@ -56,7 +56,7 @@ func supported(members []cluster.Member) (version uint32, less []string) {
 
 // CheckVersion refuses a command that some servers do not know yet.
 func (s *Server) CheckVersion(c command.Command) command.Result {
-	if need := command.Since(c); need > 1 && need > s.Machine().Version() {
+	if need := command.Since(c); need > s.Machine().Version() {
 		return command.Result{Code: wire.CodeConflict,
 			Detail: fmt.Sprintf("nothing was changed: some servers run an older windrowd that does not support this. Upgrade all servers first (required: state machine version %d, see windrow cluster status)", need)}
 	}
