@@ -14,6 +14,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 
 	"github.com/windrow-dev/windrow/runtime/source/project"
 )
@@ -97,8 +98,28 @@ func needsCompiler(dir string) bool {
 // takes long.
 const patience = 2 * time.Second
 
-// upload uploads code as a module.
+// upload uploads code as a module, and names the workflows and schedules that this has removed.
 func (a *app) upload(ctx context.Context, client *windrow.Client, c *code, name string, options ...windrow.PushOption) (*windrow.Module, bool, error) {
+	before, _ := client.Module(ctx, name, 0) // a new module has no earlier version, and the upload reports other errors
+	m, created, err := a.pushCode(ctx, client, c, name, options...)
+	if err != nil || before == nil {
+		return m, created, err
+	}
+	var removed []string
+	kept := slices.Concat(m.Workflows, m.Schedules)
+	for _, old := range slices.Concat(before.Workflows, before.Schedules) {
+		if !slices.ContainsFunc(kept, func(w wire.ModuleWorkflow) bool { return w.Name == old.Name }) && !slices.Contains(removed, old.Name) {
+			removed = append(removed, old.Name)
+		}
+	}
+	if len(removed) > 0 {
+		a.note("removed the workflows and schedules that this version no longer has: " + strings.Join(removed, ", "))
+	}
+	return m, created, nil
+}
+
+// pushCode sends code to the cluster, and prints its warnings.
+func (a *app) pushCode(ctx context.Context, client *windrow.Client, c *code, name string, options ...windrow.PushOption) (*windrow.Module, bool, error) {
 	if c.script == nil {
 		return client.PushModule(ctx, name, c, options...)
 	}

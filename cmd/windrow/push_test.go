@@ -141,6 +141,18 @@ func TestPush_saysWhichSchedulesArePaused(t *testing.T) {
 	}
 }
 
+func TestPush_namesWhatItRemoves(t *testing.T) {
+	canned{
+		"GET /v1/modules/job": wire.Module{Name: "job", Workflows: []wire.ModuleWorkflow{{Name: "stays"}, {Name: "sales"}},
+			Schedules: []wire.ModuleWorkflow{{Name: "sales"}, {Name: "nightly"}}},
+		"PUT /v1/modules/job": wire.Module{Name: "job", Workflows: []wire.ModuleWorkflow{{Name: "stays"}}},
+	}.serve(t)
+	o := invoke(t, "", "push", writeText(t, "job.py", ""), "-o", "json").want(t, exitOK)
+	if want := "no longer has: sales, nightly\n"; !strings.Contains(o.stderr, want) {
+		t.Errorf("got %q, want %q", o.stderr, want)
+	}
+}
+
 func TestModuleName(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "Club")
 	if err := os.Mkdir(folder, 0o700); err != nil {
