@@ -109,7 +109,7 @@ func snapshot(dir string) map[string]stamp {
 	// snapshot shows.
 	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		name := filepath.Base(path)
-		hidden := path != dir && (strings.HasPrefix(name, ".") || name == "node_modules" || name == "__pycache__")
+		hidden := path != dir && (strings.HasPrefix(name, ".") && name != ".airflowignore" || name == "node_modules" || name == "__pycache__")
 		switch {
 		case err != nil:
 			return nil //nolint:nilerr // see above

@@ -44,9 +44,12 @@ def sales_report():
 
 sales_report()
 `,
-	"dags/night/empty.py": `
+	"dags/.airflowignore": "retired\n",
+	"dags/retired/old.py": "from airflow import DAG\nraise ValueError('this file must not be imported')\n",
+	"dags/night/ab_test.py": `
 from airflow import DAG
 from airflow.operators.empty import EmptyOperator
+from windrow import state
 
 with DAG("nothing"):
     EmptyOperator(task_id="a") >> EmptyOperator(task_id="b")

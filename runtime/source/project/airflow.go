@@ -10,12 +10,6 @@ import (
 	"strings"
 )
 
-// dagFolder is the entry of a folder with Airflow's DAG files: the SDK imports all of them.
-const dagFolder = sdkPackage + ".airflow"
-
-// usesAirflow matches an import of Airflow.
-var usesAirflow = regexp.MustCompile(`(?m)^\s*(?:from|import)\s+airflow\b`)
-
 // airflowPackages lists packages that come with Airflow, with what the files that need them
 // contain.
 var airflowPackages = map[string]*regexp.Regexp{
@@ -47,22 +41,6 @@ func (r *requirements) add(line string) {
 	if !slices.ContainsFunc(r.lines, func(other string) bool { return name(other) == name(line) }) {
 		r.lines = append(slices.Clip(r.lines), line)
 	}
-}
-
-// isDAGFolder reports whether the tasks of a folder are in Airflow's DAG files.
-func isDAGFolder(files map[string]string) bool {
-	found := false
-	for name, file := range files {
-		if path.Ext(name) != ".py" {
-			continue
-		}
-		text, err := readSmall(file)
-		if err == nil && usesSDK.Match(text) {
-			return false
-		}
-		found = found || err == nil && usesAirflow.Match(text)
-	}
-	return found
 }
 
 // withAirflowPackages adds the packages that DAG files use and Airflow would have installed.

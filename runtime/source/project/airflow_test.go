@@ -2,10 +2,34 @@ package project
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 )
+
+func TestBuild_namesDAGFilesThatItLeavesOut(t *testing.T) {
+	dir := write(t, map[string]string{
+		"sales.py": dag, "ab_test.py": dag, ".airflowignore": "old", "old/retired.py": dag, "eu/.airflowignore": "", ".gitignore": "made.py\n.airflowignore",
+		"made.py": dag, "test_sales.py": dag + "import pytest", "tests/a.py": dag, ".drafts/b.py": dag, ".venv/pyvenv.cfg": "", ".venv/c.py": dag,
+		"eu/daily.py": dag,
+	})
+	if out, err := exec.Command("git", "init", "-q", dir).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	var notes []string
+	a, err := Build(t.Context(), dir, Options{Progress: func(line string) { notes = append(notes, line) }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := names(a), ".airflowignore ab_test.py eu/.airflowignore eu/daily.py old/retired.py sales.py"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	if len(notes) != 1 || !strings.HasSuffix(notes[0], ": .drafts/b.py, made.py, test_sales.py, tests/a.py") {
+		t.Errorf("got the notes %q", notes)
+	}
+}
 
 func TestWithAirflowPackages_addsWhatDAGFilesNeed(t *testing.T) {
 	for name, x := range map[string]struct {

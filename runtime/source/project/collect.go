@@ -19,6 +19,7 @@ import (
 // collector collects the files of a folder for an archive.
 type collector struct {
 	files   map[string]string // paths by name
+	omitted map[string]string // paths of the files and folders that were left out, by name
 	ignored map[string]bool   // paths that Git ignores
 	skip    func(name string, dir bool) bool
 	within  []fs.FileInfo // the folder that is read, and those around it
@@ -26,10 +27,9 @@ type collector struct {
 
 // collect returns the files of a folder that tasks can need, by their slash-separated names. It
 // leaves out hidden files, tests, virtual environments, and everything that Git ignores.
-func collect(ctx context.Context, dir string) (map[string]string, error) {
-	c := collector{files: map[string]string{}, ignored: ignoredByGit(ctx, dir), skip: isUnneeded}
-	err := c.add(dir, "")
-	return c.files, err
+func collect(ctx context.Context, dir string) (*collector, error) {
+	c := &collector{files: map[string]string{}, omitted: map[string]string{}, ignored: ignoredByGit(ctx, dir), skip: isUnneeded}
+	return c, c.add(dir, "")
 }
 
 // add adds a folder. Links are followed, so that the archive needs none.
@@ -54,12 +54,13 @@ func (c *collector) add(dir, prefix string) error {
 		file, name := filepath.Join(dir, e.Name()), prefix+e.Name()
 		info, err := os.Stat(file)
 		switch {
-		case err != nil && e.Type()&fs.ModeSymlink != 0, c.ignored[file]:
+		case err != nil && e.Type()&fs.ModeSymlink != 0:
 			continue // a link that leads nowhere, such as the lock file of an editor
+		case c.ignored[file], err == nil && c.skip(name, info.IsDir()):
+			c.omitted[name] = file
+			continue
 		case err != nil:
 			return err
-		case c.skip(name, info.IsDir()):
-			continue
 		case info.IsDir():
 			if exists(file, "pyvenv.cfg") {
 				continue // a virtual environment
@@ -94,11 +95,16 @@ func isUnneeded(name string, dir bool) bool {
 	case ".pyc":
 		return true
 	case ".py":
-		return strings.HasPrefix(base, "test_") || strings.HasSuffix(base, "_test.py") || base == "conftest.py"
+		return isTest(base) || base == "conftest.py"
 	case ".js", ".mjs":
 		return strings.Contains(base, ".test.") || strings.Contains(base, ".spec.")
 	}
 	return strings.HasSuffix(base, "~")
+}
+
+// isTest reports whether a file has a name that pytest collects.
+func isTest(name string) bool {
+	return path.Ext(name) == ".py" && (strings.HasPrefix(path.Base(name), "test_") || strings.HasSuffix(name, "_test.py"))
 }
 
 // ignoredByGit returns the paths in a folder that Git ignores. Without Git, or outside a

@@ -147,12 +147,12 @@ func single(ctx context.Context, file string, o Options) (*contents, error) {
 }
 
 func folder(ctx context.Context, dir string, o Options) (*contents, error) {
-	files, err := collect(ctx, dir)
+	c, err := collect(ctx, dir)
 	if err != nil {
 		return nil, err
 	}
 	python, javascript := false, false
-	for name := range files {
+	for name := range c.files {
 		if !strings.Contains(name, "/") || strings.HasPrefix(name, srcFolder) {
 			python = python || languageOf(name) == Python
 			javascript = javascript || languageOf(name) == JavaScript
@@ -160,9 +160,9 @@ func folder(ctx context.Context, dir string, o Options) (*contents, error) {
 	}
 	switch {
 	case o.Entry == "" && (exists(dir, "package.json") && !python || javascript && !python):
-		return javascriptFolder(dir, files)
-	case exists(dir, pyprojectFile), exists(dir, "requirements.txt"), python, o.Entry != "":
-		return pythonFolder(ctx, dir, files, o)
+		return javascriptFolder(dir, c.files)
+	case exists(dir, pyprojectFile), exists(dir, "requirements.txt"), python, o.Entry != "", firstAirflowFile(c.files) != "":
+		return pythonFolder(ctx, dir, c, o)
 	}
 	return nil, errors.New("there is no Python or JavaScript code in " + dir + ": choose a folder with .py or .js files")
 }
@@ -179,10 +179,10 @@ func readSmall(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	const most = 4 << 20
-	b, err := io.ReadAll(io.LimitReader(f, most+1))
-	if err == nil && len(b) > most {
-		err = fmt.Errorf("%s is larger than %d MiB", path, most>>20)
+	const maxBytes = 4 << 20
+	b, err := io.ReadAll(io.LimitReader(f, maxBytes+1))
+	if err == nil && len(b) > maxBytes {
+		err = fmt.Errorf("%s is larger than %d MiB", path, maxBytes>>20)
 	}
 	return b, err
 }

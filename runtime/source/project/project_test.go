@@ -31,7 +31,10 @@ func write(t testing.TB, files map[string]string) string {
 // names returns the files of an archive in one line.
 func names(a *Archive) string { return strings.Join(slices.Sorted(maps.Keys(a.files)), " ") }
 
-const task = "from windrow import task\n"
+const (
+	task = "from windrow import task\n"
+	dag  = "from airflow import DAG\n"
+)
 
 func TestBuild_findsCodeAndEntry(t *testing.T) {
 	for name, x := range map[string]struct {
@@ -56,13 +59,21 @@ func TestBuild_findsCodeAndEntry(t *testing.T) {
 		"a configured entry":    {files: map[string]string{"a.py": task, "b/c.py": task, "pyproject.toml": "[tool.windrow]\nentry = 'b.c'"}, entry: "b.c", want: "a.py b/c.py pyproject.toml"},
 		"a Django project":      {files: map[string]string{"manage.py": "import django", "db.sqlite3": "", "orders/tasks.py": task}, entry: "windrow.django.project", want: "manage.py orders/tasks.py"},
 		"another manage.py":     {files: map[string]string{"manage.py": task, "db.sqlite3": ""}, entry: "manage", want: "db.sqlite3 manage.py"},
-		"a wrong entry":         {files: map[string]string{"a.py": task, "pyproject.toml": "[tool.windrow]\nentry = 'b'"}, fail: "no module b"},
-		"the SDK's copy":        {files: map[string]string{"tasks.py": "", "windrow/_guest.py": "", "windrow/__init__.py": ""}, entry: "tasks", want: "tasks.py"},
-		"other files":           {files: map[string]string{"a.txt": ""}, fail: "no Python or JavaScript"},
-		"a text file":           {files: map[string]string{"a.txt": ""}, path: "a.txt", fail: "not source code"},
-		"a dot in the name":     {files: map[string]string{"a.b.py": ""}, path: "a.b.py", fail: "rename it"},
-		"a broken pyproject":    {files: map[string]string{"a.py": task, "pyproject.toml": "["}, fail: "pyproject.toml: toml"},
-		"poetry":                {files: map[string]string{"a.py": task, "pyproject.toml": "[tool.poetry.dependencies]\npython='3'\nx='1'"}, fail: "poetry lock"},
+		"DAGs that use the SDK": {files: map[string]string{"sales.py": dag, "tasks.py": dag + "from windrow import state", "cursor.py": task},
+			entry: "windrow.airflow", want: "cursor.py sales.py tasks.py"},
+		"DAGs in subfolders":   {files: map[string]string{"src/daily.py": dag, "sales/daily.py": dag}, entry: "windrow.airflow", want: "sales/daily.py src/daily.py"},
+		"only in subfolders":   {files: map[string]string{"sales/daily.py": dag}, entry: "windrow.airflow", want: "sales/daily.py"},
+		"DAGs beside tasks.py": {files: map[string]string{"old/sales.py": dag, "tasks.py": task}, fail: "such as old/sales.py, and tasks.py"},
+		"DAGs beside Django":   {files: map[string]string{"dags/sales.py": dag, "manage.py": "import django"}, fail: `or "windrow.django.project"`},
+		"chosen DAGs": {files: map[string]string{"sales.py": dag, "tasks.py": task, "pyproject.toml": "[tool.windrow]\nentry = 'windrow.airflow'"},
+			entry: "windrow.airflow", want: "pyproject.toml sales.py tasks.py"},
+		"a wrong entry":      {files: map[string]string{"a.py": task, "pyproject.toml": "[tool.windrow]\nentry = 'b'"}, fail: "no module b"},
+		"the SDK's copy":     {files: map[string]string{"tasks.py": "", "windrow/_guest.py": "", "windrow/__init__.py": ""}, entry: "tasks", want: "tasks.py"},
+		"other files":        {files: map[string]string{"a.txt": ""}, fail: "no Python or JavaScript"},
+		"a text file":        {files: map[string]string{"a.txt": ""}, path: "a.txt", fail: "not source code"},
+		"a dot in the name":  {files: map[string]string{"a.b.py": ""}, path: "a.b.py", fail: "rename it"},
+		"a broken pyproject": {files: map[string]string{"a.py": task, "pyproject.toml": "["}, fail: "pyproject.toml: toml"},
+		"poetry":             {files: map[string]string{"a.py": task, "pyproject.toml": "[tool.poetry.dependencies]\npython='3'\nx='1'"}, fail: "poetry lock"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, err := Build(t.Context(), filepath.Join(write(t, x.files), x.path), Options{})

@@ -54,25 +54,15 @@ func pythonFile(ctx context.Context, file string, o Options) (*contents, error) 
 
 // pythonFolder returns a Python project with the dependencies of its requirements.txt or
 // pyproject.toml.
-func pythonFolder(ctx context.Context, dir string, files map[string]string, o Options) (*contents, error) {
+func pythonFolder(ctx context.Context, dir string, c *collector, o Options) (*contents, error) {
 	p, err := readPyproject(dir)
 	if err != nil {
 		return nil, err
 	}
-	if !exists(dir, srcFolder+"__init__.py") {
-		for _, name := range slices.Sorted(maps.Keys(files)) {
-			if rest, ok := strings.CutPrefix(name, srcFolder); ok {
-				files[rest] = files[name]
-				delete(files, name)
-			}
-		}
-	}
-	maps.DeleteFunc(files, func(name, _ string) bool { // a copy of the SDK, for editors and tests
+	maps.DeleteFunc(c.files, func(name, _ string) bool { // a copy of the SDK, for editors and tests
 		return strings.HasPrefix(name, sdkPackage+"/") && exists(dir, sdkPackage+"/_guest.py")
 	})
-	if isDjango(files) {
-		delete(files, djangoDatabase)
-	}
+	files := withoutSrcFolder(dir, c.files)
 	entry := o.Entry
 	if entry == "" {
 		entry, err = pythonEntry(filepath.Base(dir), p.Tool.Windrow.Entry, files)
@@ -82,11 +72,33 @@ func pythonFolder(ctx context.Context, dir string, files map[string]string, o Op
 	if err != nil {
 		return nil, err
 	}
+	if entry == dagFolder {
+		addOmittedDAGFiles(c, o.note)
+		files = c.files // ignore files need the original paths, so the SDK finds the packages in src/ itself
+	}
+	if isDjango(files) {
+		delete(files, djangoDatabase)
+	}
 	req, err := folderRequirements(ctx, dir, p)
 	if err != nil {
 		return nil, err
 	}
 	return pythonContents(ctx, entry, files, req, dir, o)
+}
+
+// withoutSrcFolder returns the files with those of srcFolder at the top, unless it is a package.
+func withoutSrcFolder(dir string, files map[string]string) map[string]string {
+	moved := maps.Clone(files)
+	if exists(dir, srcFolder+"__init__.py") {
+		return moved
+	}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if rest, ok := strings.CutPrefix(name, srcFolder); ok {
+			delete(moved, name)
+			moved[rest] = files[name]
+		}
+	}
+	return moved
 }
 
 func pythonContents(ctx context.Context, entry string, files map[string]string, req requirements, dir string, o Options) (*contents, error) {
@@ -127,19 +139,18 @@ var usesSDK = regexp.MustCompile(`(?m)^\s*(?:from|import)\s+` + sdkPackage + `\b
 // pythonEntry returns the module that the runtime imports to find the tasks of a folder.
 func pythonEntry(folder, configured string, files map[string]string) (string, error) {
 	if configured != "" {
-		if module, _, _ := strings.Cut(configured, ":"); moduleFile(module, files) == "" {
+		if module, _, _ := strings.Cut(configured, ":"); module != dagFolder && module != djangoEntry && moduleFile(module, files) == "" {
 			return "", fmt.Errorf("pyproject.toml: tool.windrow.entry: there is no module %s in the folder", configured)
 		}
 		return configured, nil
 	}
-	if isDAGFolder(files) {
-		return dagFolder, nil
+	if dagFile := firstAirflowFile(files); dagFile != "" {
+		return dagFolder, checkOnlyDAGs(folder, dagFile, files)
 	}
 	if isDjango(files) {
 		return djangoEntry, nil
 	}
-	name := strings.ReplaceAll(folder, "-", "_")
-	for _, module := range []string{"tasks", name + ".tasks", name, "main"} {
+	for _, module := range usualEntries(folder) {
 		if moduleFile(module, files) != "" {
 			return module, nil
 		}
@@ -166,6 +177,12 @@ func pythonEntry(folder, configured string, files map[string]string) (string, er
 	}
 	return "", fmt.Errorf("several files have tasks: %s. Create tasks.py and import the others there, or name one in pyproject.toml:\n[tool.windrow]\nentry = %q",
 		strings.Join(users[:min(len(users), 5)], ", "), strings.ReplaceAll(strings.TrimSuffix(users[0], ".py"), "/", "."))
+}
+
+// usualEntries returns the modules in which a folder usually has its tasks, the most likely first.
+func usualEntries(folder string) []string {
+	name := strings.ReplaceAll(folder, "-", "_")
+	return []string{"tasks", name + ".tasks", name, "main"}
 }
 
 // moduleFile returns the name of the file that contains a module, or "".
@@ -218,10 +235,11 @@ func addLocalModule(ctx context.Context, files map[string]string, dir, name stri
 	if info, err := os.Stat(filepath.Join(dir, name)); err != nil || !info.IsDir() || hasFolder(files, name) {
 		return nil //nolint:nilerr // it is not a local module
 	}
-	found, err := collect(ctx, filepath.Join(dir, name))
+	c, err := collect(ctx, filepath.Join(dir, name))
 	if err != nil {
 		return err
 	}
+	found := c.files
 	for inner, file := range found {
 		files[name+"/"+inner] = file
 	}

@@ -25,8 +25,9 @@ def load(entry: str, folder: str) -> None:
     else:
         load_module(entry, folder)
     if airflow.is_used():
-        from .airflow import _compile
+        from .airflow import _compile, _graph
 
+        _graph.drop_unregistered(list(sys.modules.values()))
         _compile.finish()
 
 

@@ -225,6 +225,9 @@ class DAG:
         self.task_dict: dict[str, Any] = {}
         self.groups: list[TaskGroup] = []  # the open ones
         self.group_ids: set[str] = set()
+        self.inner: list[DAG] = []  # those of its mapped groups
+        self.is_registered = False
+        """Whether a with block has made it known. Otherwise, it counts only as a global variable of a DAG file."""
         self.line = _steps.caller()
         self.file, self.namespace = _origin()
         other = dags.get(dag_id)
@@ -236,6 +239,7 @@ class DAG:
         return f"<DAG: {self.dag_id}>"
 
     def __enter__(self) -> DAG:
+        self.is_registered = self.options.get("auto_register", True)
         current.append(self)
         return self
 
@@ -256,6 +260,12 @@ class DAG:
     def has_task(self, task_id: str) -> bool:
         return task_id in self.task_dict
 
+    def drop(self) -> None:
+        """Keeps the DAG out of the upload."""
+        dags.pop(self.dag_id, None)
+        for inner in self.inner:
+            inner.drop()
+
     def add(self, task: Any) -> None:
         if task.task_id in self.task_dict:
             raise DefinitionError(f"DAG {self.dag_id} has two tasks with the id {task.task_id}: rename one of them")
@@ -266,6 +276,15 @@ class DAG:
         if name not in self.task_dict:
             return name
         return next(f"{name}__{n}" for n in range(1, len(self.task_dict) + 2) if f"{name}__{n}" not in self.task_dict)
+
+
+def drop_unregistered(modules: Iterable[Any]) -> None:
+    """Forgets the DAGs that Airflow would not find in the modules of DAG files, with the DAGs of their mapped groups."""
+    if unregistered := [dag for dag in dags.values() if not dag.is_registered]:
+        found = {id(value) for module in modules for value in getattr(module, "__dict__", {}).values()}
+        for dag in unregistered:
+            if id(dag) not in found:
+                dag.drop()
 
 
 def _origin() -> tuple[str, dict[str, Any]]:

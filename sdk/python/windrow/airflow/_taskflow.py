@@ -211,6 +211,7 @@ class _PartialGroup:
         names = [*self.kwargs, *lists]
         params = {argument: Param() for argument in names}
         with DAG(f"{outer.dag_id}.{name}", default_args=outer.default_args, params=params) as inner:
+            outer.inner.append(inner)
             self.group.function(**{argument: DagParam(argument) for argument in names})
         return XComArg(MappedGroup(task_id=name, workflow=inner.dag_id, shared=self.kwargs, lists=lists))
 
