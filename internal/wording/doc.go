@@ -1,2 +1,3 @@
-// Package wording has a test that finds confusing phrases in texts for users.
+// Package wording has tests of texts for users: they find confusing phrases, and claims in the
+// README without evidence.
 package wording
