@@ -280,3 +280,13 @@ func (f *fake) WaitRun(ctx context.Context, id queue.ID) error {
 		return ctx.Err()
 	}
 }
+
+func (f *fake) RunDetail(namespace string, id queue.ID, maxTasks int) (d workflow.RunDetail, ok bool, err error) {
+	if d.View, ok, err = f.Run(namespace, id); ok && d.State == workflow.Success {
+		d.Result, err = f.RunResult(namespace, id)
+	}
+	if ok && err == nil && int(d.Tasks) <= maxTasks {
+		d.Nodes, _, err = f.RunTasks(namespace, id, 0, maxTasks)
+	}
+	return d, ok, err
+}

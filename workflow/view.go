@@ -1,6 +1,8 @@
 package workflow
 
-import "github.com/windrow-dev/windrow/queue"
+import (
+	"github.com/windrow-dev/windrow/queue"
+)
 
 // RunState is the state of a run.
 type RunState uint8
@@ -95,6 +97,13 @@ type Result struct {
 	// TooLarge reports that the result is too large to be assembled. The
 	// results of the tasks are still available.
 	TooLarge bool
+}
+
+// RunDetail is a run with its result and its tasks, all at the same log index.
+type RunDetail struct {
+	View
+	Result Result     // empty unless the run has succeeded
+	Nodes  []NodeView // in the order of the graph; nil if there are too many
 }
 
 // NodeView is a node of a run, or one task of a Map, as readers see it.

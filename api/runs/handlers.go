@@ -25,8 +25,6 @@ type RunReader interface {
 	// Runs lists the newest first, up to f.Limit. next is f.Before of the next page, or
 	// zero at the end.
 	Runs(ctx context.Context, f workflow.Filter) (items []workflow.View, next queue.ID, err error)
-	// RunResult returns the result of a successful run.
-	RunResult(namespace string, id queue.ID) (workflow.Result, error)
 	// Failures calls take for the failed tasks that match, newest first, until it returns
 	// false. next is f.Before for the tasks that were not read, or zero at the end.
 	Failures(ctx context.Context, f queue.FailureFilter, take func(*queue.FailedTask) bool) (next queue.ID, err error)
@@ -46,6 +44,8 @@ type TaskReader interface {
 	// RunTasks lists the nodes of a run that have tasks, in the order of the graph. It
 	// starts after an ordinal, and returns up to limit. more reports that others follow.
 	RunTasks(namespace string, id queue.ID, after uint32, limit int) (nodes []workflow.NodeView, more bool, err error)
+	// RunDetail returns a run with its result, and its tasks if there are at most maxTasks.
+	RunDetail(namespace string, id queue.ID, maxTasks int) (workflow.RunDetail, bool, error)
 }
 
 // GraphReader reads the nodes of workflow runs.

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -91,23 +92,23 @@ func (h *Handlers) getRun(req *endpoint.Request) error {
 		return err
 	}
 	if req.Waits && !v.State.Final() {
-		if v, err = h.runWaited(req, req.ID); err != nil {
+		if err := h.awaitRun(req, req.ID); err != nil {
 			return err
 		}
 	}
-	return h.sendRun(req, http.StatusOK, &v)
+	return h.sendRun(req, req.ID, http.StatusOK)
 }
 
-// currentRun returns a run. A finished run never changes, so any node can
+// currentRun returns a run. A finished canvas never changes, so any node can
 // answer immediately. Otherwise the state must be at least as new as the
-// request.
+// request: a user can clear a finished run of a workflow.
 func (h *Handlers) currentRun(req *endpoint.Request) (workflow.View, error) {
 	v, ok, err := h.node.Run(req.Namespace, req.ID)
 	if err != nil {
 		return v, err
 	}
 	usual := endpoint.Linearizable
-	if ok && v.State.Final() && req.Query("consistency") == "" {
+	if ok && v.State.Final() && v.Workflow == "" && req.Query("consistency") == "" {
 		usual = endpoint.Stale
 	}
 	if err := req.Sync(usual); err != nil {
@@ -120,39 +121,42 @@ func (h *Handlers) currentRun(req *endpoint.Request) (workflow.View, error) {
 func (h *Handlers) Find(namespace string, id queue.ID) (workflow.View, error) {
 	v, ok, err := h.node.Run(namespace, id)
 	if err == nil && !ok {
-		err = submit.Refuse(wire.CodeNotFound, "no run %s in namespace %q: it never existed, or has expired", id, namespace)
+		err = noRun(namespace, id)
 	}
 	return v, err
 }
 
-// runWaited waits until a run has ended or the time is over. It returns the run
-// as it is then.
-func (h *Handlers) runWaited(req *endpoint.Request, id queue.ID) (workflow.View, error) {
-	if err := req.AwaitEnd(func(ctx context.Context) error { return h.node.WaitRun(ctx, id) }); err != nil {
-		return workflow.View{}, err
-	}
-	return h.Find(req.Namespace, id)
+func noRun(namespace string, id queue.ID) error {
+	return submit.Refuse(wire.CodeNotFound, "no run %s in namespace %q: it never existed, or has expired", id, namespace)
+}
+
+// awaitRun waits until a run has ended or the time is over.
+func (h *Handlers) awaitRun(req *endpoint.Request, id queue.ID) error {
+	return req.AwaitEnd(func(ctx context.Context) error { return h.node.WaitRun(ctx, id) })
 }
 
 // SendWaited answers a submission with ?wait=.
 func (h *Handlers) SendWaited(req *endpoint.Request, id queue.ID) error {
-	v, err := h.runWaited(req, id)
-	if err != nil {
+	if err := h.awaitRun(req, id); err != nil {
 		return err
 	}
-	status := http.StatusAccepted
-	if v.State.Final() {
-		status = http.StatusOK
-	}
-	return h.sendRun(req, status, &v)
+	return h.sendRun(req, id, http.StatusAccepted)
 }
 
 // maxShown limits the results of tasks in the answer for a run, in bytes.
 const maxShown = 4 << 20
 
 // sendRun returns a run and its result. If the run has few tasks, the answer
-// contains them in the order of the graph.
-func (h *Handlers) sendRun(req *endpoint.Request, status int, v *workflow.View) error {
+// contains them in the order of the graph. status is for a run that has not ended.
+func (h *Handlers) sendRun(req *endpoint.Request, id queue.ID, status int) error {
+	d, ok, err := h.node.RunDetail(req.Namespace, id, wire.MaxRunTasks)
+	if err != nil || !ok {
+		return cmp.Or(err, noRun(req.Namespace, id))
+	}
+	v, result := &d.View, d.Result
+	if v.State.Final() {
+		status = http.StatusOK
+	}
 	out, err := h.viewWithNode(v)
 	if err != nil {
 		return err
@@ -168,18 +172,12 @@ func (h *Handlers) sendRun(req *endpoint.Request, status int, v *workflow.View) 
 		return err
 	}
 	b = b[:len(b)-1]
-	var result workflow.Result
-	if v.State == workflow.Success {
-		if result, err = h.node.RunResult(req.Namespace, v.ID); err != nil {
-			return err
-		}
-	}
 	if result.TooLarge {
 		b = append(b, `,"result_too_large":true`...)
 	} else if result.JSON != nil {
 		b = append(append(b, `,"result":`...), result.JSON...)
 	}
-	tasks, whole, err := h.runTasks(req.Namespace, v)
+	tasks, whole, err := h.runTasks(&d)
 	if err != nil {
 		return err
 	}
@@ -208,14 +206,11 @@ func (h *Handlers) sendLong(req *endpoint.Request, status int, head []byte, dige
 
 // runTasks returns all tasks of a run as members of an object. whole is false
 // if they are too many or too large.
-func (h *Handlers) runTasks(namespace string, v *workflow.View) (b []byte, whole bool, err error) {
-	if v.Tasks > wire.MaxRunTasks {
+func (h *Handlers) runTasks(d *workflow.RunDetail) (b []byte, whole bool, err error) {
+	if d.Tasks > wire.MaxRunTasks {
 		return nil, false, nil
 	}
-	nodes, _, err := h.node.RunTasks(namespace, v.ID, 0, wire.MaxRunTasks)
-	if err != nil {
-		return nil, false, err
-	}
+	nodes := d.Nodes
 	for i := range nodes {
 		if i > 0 {
 			b = append(b, ',')

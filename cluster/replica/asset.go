@@ -9,12 +9,12 @@ import (
 
 // AssetEvents returns up to most events of an asset, newest first.
 func (r *Replica) AssetEvents(name workflow.AssetName, most int) (events []workflow.AssetEvent, err error) {
-	err = r.retryAfterRestore(func() error {
-		a, _ := r.Machine().Asset(name)
+	err = r.read(func(r reader) error {
+		a, _ := r.machine.Asset(name)
 		events = nil
 		for n := a.Events; n > 0 && len(events) < most; n-- {
 			raw, err := r.get(state.AssetEventKey(r.opt.Shard, name, state.AssetPlace(n)))
-			if err != nil || raw == nil { // without an event, the asset was deleted in the meantime
+			if err != nil || raw == nil {
 				return err
 			}
 			e, err := state.DecodeAssetEvent(slices.Clone(raw))

@@ -13,10 +13,10 @@ const mostUpstream = 10
 
 // blocked returns the reason why a node has not started: its run, or unfinished
 // upstream nodes.
-func (r *Replica) blocked(run *workflow.View, g state.RunGraph, node uint32) (by string, names []string, err error) {
+func (r reader) blocked(run *workflow.View, g state.RunGraph, node uint32) (by string, names []string, err error) {
 	obeysWorkflow := run.Backfill == "" || strings.HasPrefix(run.Backfill, command.MapQueuePrefix)
 	switch {
-	case run.State == workflow.Queued && obeysWorkflow && r.Machine().RunCounts(run.Namespace, run.Workflow).Paused:
+	case run.State == workflow.Queued && obeysWorkflow && r.machine.RunCounts(run.Namespace, run.Workflow).Paused:
 		return "paused workflow", nil, nil
 	case run.State == workflow.Queued:
 		return "turn of the run", nil, nil
@@ -27,10 +27,10 @@ func (r *Replica) blocked(run *workflow.View, g state.RunGraph, node uint32) (by
 		if len(names) == mostUpstream {
 			break
 		}
-		if s, _ := r.Machine().NodeState(run.ID, up); s.Final() {
+		if s, _ := r.machine.NodeState(run.ID, up); s.Final() {
 			continue
 		}
-		n, err := r.Node(&g, up)
+		n, err := r.node(&g, up)
 		if err != nil {
 			return "", nil, err
 		}

@@ -8,20 +8,21 @@ import (
 // ClientTask finds a task by the id that a client chose. It returns the fields of the task's
 // record.
 func (r *Replica) ClientTask(namespace, text string) (v queue.View, ok bool, err error) {
-	var raw []byte
-	err = r.retryAfterRestore(func() (err error) {
-		raw, err = r.get(state.AliasKey(r.opt.Shard, namespace, text))
-		return err
-	})
+	err = r.read(func(r reader) (err error) { v, ok, err = r.clientTask(namespace, text); return err })
+	return v, ok, err
+}
+
+func (r reader) clientTask(namespace, text string) (queue.View, bool, error) {
+	raw, err := r.get(state.AliasKey(r.opt.Shard, namespace, text))
 	if raw == nil || err != nil {
 		return queue.View{}, false, err
 	}
 	id, removed, err := state.DecodeAlias(raw)
-	if err != nil || removed != 0 && removed <= r.Machine().Now() {
+	if err != nil || removed != 0 && removed <= r.machine.Now() {
 		return queue.View{}, false, err
 	}
-	v, ok, err = r.TaskState(namespace, id)
-	if !ok || err != nil || v.Client == nil || v.Client.Text != text {
+	v, _, ok, err := r.taskState(namespace, id)
+	if !ok || v.Client == nil || v.Client.Text != text {
 		return queue.View{}, false, err
 	}
 	return v, true, nil

@@ -10,7 +10,7 @@ import (
 // explain adds the name of the responsible node to the error of a task that did
 // not run. The state machine knows only the id of that node's task. If the name
 // is not known, the error stays as it is.
-func (r *Replica) explain(v *queue.View) {
+func (r reader) explain(v *queue.View) {
 	if v.Error == nil || v.Cause.IsZero() || v.Cause == v.ID || v.Run.IsZero() {
 		return
 	}
@@ -34,7 +34,7 @@ func (r *Replica) explain(v *queue.View) {
 
 // nodeName describes the node of a task. For a map it includes the item's
 // index.
-func (r *Replica) nodeName(task queue.ID) (string, error) {
+func (r reader) nodeName(task queue.ID) (string, error) {
 	g, err := r.graph(task.Run())
 	if err != nil {
 		return "", err
@@ -43,7 +43,7 @@ func (r *Replica) nodeName(task queue.ID) (string, error) {
 	if node == workflow.NoNode {
 		return "", errNoRun
 	}
-	n, err := r.Node(&g, node)
+	n, err := r.node(&g, node)
 	if err != nil {
 		return "", err
 	}

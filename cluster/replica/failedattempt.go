@@ -14,8 +14,13 @@ const mostInCallback = queue.MaxInline / 2
 // FailedAttempt returns the input of a callback that handles a failed attempt of an unfinished
 // task. It is that of a link_error callback, with the number of earlier retries. If the arguments
 // are too long, the largest ones are null.
-func (r *Replica) FailedAttempt(task *queue.View, e *queue.Error) (json.RawMessage, error) {
-	raw, _, err := r.Payload(task.ID)
+func (r *Replica) FailedAttempt(task *queue.View, e *queue.Error) (input json.RawMessage, err error) {
+	err = r.readInSteps(func(r reader) (err error) { input, err = r.failedAttempt(task, e); return err })
+	return input, permanentIfDamaged(err)
+}
+
+func (r reader) failedAttempt(task *queue.View, e *queue.Error) (json.RawMessage, error) {
+	raw, _, err := r.payload(task.ID)
 	if err != nil {
 		return nil, err
 	}

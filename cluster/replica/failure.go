@@ -12,12 +12,18 @@ import (
 // first, until take returns false. It reads a limited number of records: next is the
 // cursor for the others, or zero at the end.
 func (r *Replica) Failures(ctx context.Context, f queue.FailureFilter, take func(*queue.FailedTask) bool) (next queue.ID, err error) {
-	err = r.retryAfterRestore(func() (err error) { next, err = r.failures(ctx, f, take); return err })
+	more := true
+	err = r.readInSteps(func(r reader) (err error) {
+		if more { // after a restore, it continues with the next task
+			next, err = r.failures(ctx, f, func(x *queue.FailedTask) bool { f.Before, more = x.ID, take(x); return more })
+		}
+		return err
+	})
 	return next, err
 }
 
-func (r *Replica) failures(ctx context.Context, f queue.FailureFilter, take func(*queue.FailedTask) bool) (next queue.ID, err error) {
-	s := failureScan{r: r, f: &f, now: r.Machine().Now(), runs: map[queue.ID]failedRun{}}
+func (r reader) failures(ctx context.Context, f queue.FailureFilter, take func(*queue.FailedTask) bool) (next queue.ID, err error) {
+	s := failureScan{r: r, f: &f, now: r.machine.Now(), runs: map[queue.ID]failedRun{}}
 	zero := state.FailureKey(r.opt.Shard, queue.ID{})
 	prefix := zero[:len(zero)-len(queue.ID{})]
 	var from []byte
@@ -27,7 +33,7 @@ func (r *Replica) failures(ctx context.Context, f queue.FailureFilter, take func
 	var retried, by queue.ID // the record of a retry comes before that of its task
 	var bad error
 	seen := 0
-	err = r.Store().Scan(prefix, from, true, func(k, v []byte) bool {
+	err = r.store.Scan(prefix, from, true, func(k, v []byte) bool {
 		var id queue.ID
 		copy(id[:], k[len(prefix):])
 		if len(k) > len(zero) {
@@ -57,7 +63,7 @@ func (r *Replica) failures(ctx context.Context, f queue.FailureFilter, take func
 
 // failureScan remembers the runs of failed tasks, because a run can have many.
 type failureScan struct {
-	r    *Replica
+	r    reader
 	f    *queue.FailureFilter
 	now  int64
 	runs map[queue.ID]failedRun
@@ -92,7 +98,7 @@ func (s *failureScan) run(id queue.ID, depth int) failedRun {
 	if known, ok := s.runs[id]; ok {
 		return known
 	}
-	v, ok, err := s.r.lookRun(id)
+	v, ok, err := s.r.findRun(id)
 	out := failedRun{exists: ok && err == nil}
 	if out.exists && !v.Parent.IsZero() && depth < deepest {
 		as, err := s.r.retriedAs(v.Parent)
@@ -103,7 +109,7 @@ func (s *failureScan) run(id queue.ID, depth int) failedRun {
 }
 
 // addRetry sets the task that ran a failed one again, unless the task's own record has it.
-func (r *Replica) addRetry(v *queue.View) (err error) {
+func (r reader) addRetry(v *queue.View) (err error) {
 	if v.State == queue.Failure && v.ReplayedAs.IsZero() {
 		v.ReplayedAs, err = r.retriedAs(v.ID)
 	}
@@ -111,7 +117,7 @@ func (r *Replica) addRetry(v *queue.View) (err error) {
 }
 
 // retriedAs returns the task that ran a failed one again, or zero.
-func (r *Replica) retriedAs(id queue.ID) (as queue.ID, err error) {
+func (r reader) retriedAs(id queue.ID) (as queue.ID, err error) {
 	raw, err := r.get(state.RetriedKey(r.opt.Shard, id))
 	copy(as[:], raw)
 	return as, err

@@ -31,7 +31,7 @@ type partName struct {
 }
 
 // part returns a stored part of a graph.
-func (r *Replica) part(plan queue.ID, n int) (*command.GraphPart, error) {
+func (r reader) part(plan queue.ID, n int) (*command.GraphPart, error) {
 	c := &r.graphs
 	name := partName{plan, n}
 	c.mu.Lock()
@@ -40,7 +40,7 @@ func (r *Replica) part(plan queue.ID, n int) (*command.GraphPart, error) {
 	if p != nil {
 		return p, nil
 	}
-	raw, err := r.Store().Get(state.GraphKey(r.opt.Shard, plan, uint32(n)))
+	raw, err := r.store.Get(state.GraphKey(r.opt.Shard, plan, uint32(n)))
 	if err != nil {
 		return nil, fmt.Errorf("part %d of graph %s: %w", n, plan, err)
 	}
@@ -66,11 +66,21 @@ func (r *Replica) part(plan queue.ID, n int) (*command.GraphPart, error) {
 
 // graph returns the graph of a run. For an ended run it is assembled from the
 // stored parts, and the last of these graphs is cached.
-func (r *Replica) graph(run queue.ID) (state.RunGraph, error) {
-	if g, ok := r.Machine().RunGraph(run); ok {
+func (r reader) graph(run queue.ID) (state.RunGraph, error) {
+	g, live := r.machine.RunGraph(run) // one look is at one index, and need not wait for an entry
+	if live {
 		return g, nil
 	}
-	raw, err := r.get(state.EndedRunKey(r.opt.Shard, run))
+	var raw []byte
+	err := r.atOneIndex(func(r reader) (err error) {
+		if g, live = r.machine.RunGraph(run); !live {
+			raw, err = r.get(state.EndedRunKey(r.opt.Shard, run))
+		}
+		return err
+	})
+	if live {
+		return g, nil
+	}
 	if err != nil || raw == nil {
 		return state.RunGraph{}, fmt.Errorf("run %s: %w", run, errors.Join(errNoRun, err))
 	}
@@ -81,7 +91,7 @@ func (r *Replica) graph(run queue.ID) (state.RunGraph, error) {
 	if v.GraphID.IsZero() {
 		return r.planGraph(run)
 	}
-	g, ok := r.Machine().PlanGraph(v.GraphID)
+	g, ok := r.machine.PlanGraph(v.GraphID)
 	if !ok {
 		if g, err = r.planGraph(v.GraphID); err != nil {
 			return g, err
@@ -92,7 +102,7 @@ func (r *Replica) graph(run queue.ID) (state.RunGraph, error) {
 }
 
 // planGraph assembles a graph from its stored parts.
-func (r *Replica) planGraph(plan queue.ID) (state.RunGraph, error) {
+func (r reader) planGraph(plan queue.ID) (state.RunGraph, error) {
 	c := &r.graphs
 	c.mu.Lock()
 	g, ok := c.whole[plan]
@@ -102,7 +112,7 @@ func (r *Replica) planGraph(plan queue.ID) (state.RunGraph, error) {
 	}
 	var parts []command.GraphPart
 	var bad error
-	err := r.Store().Scan(state.GraphPrefix(r.opt.Shard, plan), nil, false, func(_, v []byte) bool {
+	err := r.store.Scan(state.GraphPrefix(r.opt.Shard, plan), nil, false, func(_, v []byte) bool {
 		var p command.GraphPart
 		if p, bad = command.DecodeGraphPart(append([]byte(nil), v...)); bad != nil {
 			return false

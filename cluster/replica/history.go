@@ -16,20 +16,27 @@ const (
 // History returns what tasks did. Single minutes are stored for 2 days, so an older query gets
 // a step of at least an hour, which it changes.
 func (r *Replica) History(ctx context.Context, q *history.Query) (groups []history.Group, err error) {
-	err = r.retryAfterRestore(func() (err error) { groups, err = r.history(ctx, q); return err })
+	err = r.readInSteps(func(r reader) (err error) { groups, err = r.history(ctx, q); return err })
 	return groups, err
 }
 
-func (r *Replica) history(ctx context.Context, q *history.Query) ([]history.Group, error) {
-	firstMinute := r.Machine().Now() - (state.HistoryMinutes-1)*minute
+func (r reader) history(ctx context.Context, q *history.Query) ([]history.Group, error) {
+	p := periods{r: r, namespace: q.Namespace}
+	var now int64 // the records of earlier periods no longer change
+	if err := r.atOneIndex(func(r reader) error {
+		now = r.machine.Now()
+		p.minute, p.hour = r.machine.History(q.Namespace)
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+	firstMinute := now - (state.HistoryMinutes-1)*minute
 	if q.Since < firstMinute && q.Step < hour {
 		q.Step = hour
 	}
-	q.Since = max(q.Since, r.Machine().Now()-(state.HistoryHours-1)*hour)
-	p := periods{r: r, namespace: q.Namespace}
-	p.minute, p.hour = r.Machine().History(q.Namespace)
+	q.Since = max(q.Since, now-(state.HistoryHours-1)*hour)
 	out := history.NewResult(q)
-	for at := q.Since - q.Since%minute; at < q.Until; {
+	for at := q.Since - q.Since%minute; at < q.Until && at <= now; {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
@@ -53,7 +60,7 @@ func (r *Replica) history(ctx context.Context, q *history.Query) ([]history.Grou
 
 // periods reads the minutes and hours of a namespace. The current ones are in memory.
 type periods struct {
-	r            *Replica
+	r            reader
 	namespace    string
 	minute, hour *history.Table
 }

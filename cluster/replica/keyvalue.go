@@ -8,41 +8,40 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/store"
 )
 
 // StateEntry returns a key of the key-value state with its value. task is empty for
 // shared keys.
 func (r *Replica) StateEntry(namespace, task, key string) (e command.StateEntry, ok bool, err error) {
-	err = r.retryAfterRestore(func() (err error) {
+	err = r.read(func(r reader) (err error) {
 		e, ok, err = r.stateEntry(state.StateKey(r.opt.Shard, namespace, task, key))
 		return err
 	})
 	return e, ok, err
 }
 
-func (r *Replica) stateEntry(stored []byte) (e command.StateEntry, ok bool, err error) {
-	for range 100 { // a change between the two reads is rare
-		raw, err := r.get(stored)
-		if err != nil || raw == nil {
-			return e, false, err
-		}
-		if e, ok, err = r.stateEntryOf(stored, raw); !ok || err != nil || e.Value != nil {
-			return e, ok, err
-		}
-		if raw, err = r.get(state.LargeStateKey(stored)); err != nil {
-			return e, false, err
-		}
-		if e.Value, ok = state.LargeStateValue(raw, e.Version); ok {
-			return e, true, nil
-		}
+func (r reader) stateEntry(stored []byte) (e command.StateEntry, ok bool, err error) {
+	raw, err := r.get(stored)
+	if err != nil || raw == nil {
+		return e, false, err
 	}
-	return e, false, errors.New("the state key changes too often to be read")
+	if e, ok, err = stateEntryOf(stored, raw, r.machine.Now()); !ok || err != nil || e.Value != nil {
+		return e, ok, err
+	}
+	if raw, err = r.get(state.LargeStateKey(stored)); err != nil {
+		return e, false, err
+	}
+	if e.Value, ok = state.LargeStateValue(raw, e.Version); !ok {
+		return e, false, errors.New("the value of the state key is missing")
+	}
+	return e, true, nil
 }
 
 // stateEntryOf decodes a record. ok is false if the key has expired.
-func (r *Replica) stateEntryOf(stored, raw []byte) (e command.StateEntry, ok bool, err error) {
+func stateEntryOf(stored, raw []byte, now int64) (e command.StateEntry, ok bool, err error) {
 	v, err := state.DecodeStateValue(slices.Clone(raw))
-	if err != nil || v.Expires != 0 && v.Expires <= r.Time() {
+	if err != nil || v.Expires != 0 && v.Expires <= now {
 		return e, false, err
 	}
 	task, key, ok := state.StateName(stored)
@@ -52,7 +51,7 @@ func (r *Replica) stateEntryOf(stored, raw []byte) (e command.StateEntry, ok boo
 // StateEntries lists keys by task and key. more reports whether others follow. Large
 // values are left out.
 func (r *Replica) StateEntries(q *command.StateQuery) (list []command.StateEntry, more bool, err error) {
-	err = r.retryAfterRestore(func() error {
+	err = r.readInSteps(func(r reader) error {
 		list, more = nil, false
 		prefix := state.StatePrefix(r.opt.Shard, q.Namespace)
 		if q.Task != "" {
@@ -65,9 +64,15 @@ func (r *Replica) StateEntries(q *command.StateQuery) (list []command.StateEntry
 		if bytes.Compare(from, prefix) < 0 {
 			from = nil
 		}
+		var now int64
+		keys, done, err := r.openScans(func(r reader) error { now = r.machine.Now(); return nil }, store.Range{Prefix: prefix, From: from})
+		defer done()
+		if err != nil {
+			return err
+		}
 		var failed error
-		err := r.Store().Scan(prefix, from, false, func(key, raw []byte) bool {
-			e, ok, err := r.stateEntryOf(key, raw)
+		err = keys[0].Each(func(key, raw []byte) bool {
+			e, ok, err := stateEntryOf(key, raw, now)
 			if err != nil {
 				failed = err
 				return false

@@ -78,7 +78,7 @@ func each(n int, of func(i int) ([]value, error)) pieces {
 // time, and only a part of it if it is a blob. It returns an error before the
 // text exceeds its limit.
 type concatReader struct {
-	r    *Replica
+	r    reader
 	ctx  context.Context
 	next pieces
 	room int64
@@ -156,7 +156,7 @@ func tooLarge(most int64) error {
 		Message: fmt.Sprintf("the values are larger than %d MiB in total: return references to large data", most>>20)}}
 }
 
-func (r *Replica) mostValue() int64 {
+func (r reader) mostValue() int64 {
 	if r.opt.MaxValue > 0 {
 		return r.opt.MaxValue
 	}
@@ -165,7 +165,7 @@ func (r *Replica) mostValue() int64 {
 
 // put assembles a value from pieces. If it has more than above bytes, it is
 // stored as a blob. With -1 it always is.
-func (r *Replica) put(above int, next pieces) (value, error) {
+func (r reader) put(above int, next pieces) (value, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), valuePatience)
 	defer cancel()
 	most := r.mostValue()
@@ -187,7 +187,7 @@ func (r *Replica) put(above int, next pieces) (value, error) {
 
 // load reads a large value into memory. The caller must call free when it no
 // longer needs the value.
-func (r *Replica) load(digest string) (b []byte, free func(), err error) {
+func (r reader) load(digest string) (b []byte, free func(), err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), valuePatience)
 	defer cancel()
 	f, size, err := r.opt.Values.OpenValue(ctx, digest)
@@ -211,7 +211,7 @@ func (r *Replica) load(digest string) (b []byte, free func(), err error) {
 }
 
 // sizeOf returns the size of a value in bytes.
-func (r *Replica) sizeOf(v value) (int64, error) {
+func (r reader) sizeOf(v value) (int64, error) {
 	if v.blob == "" {
 		return int64(len(v.json)), nil
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -23,43 +24,59 @@ const fewTasks = 5000
 // page, zero at the end. A page may be shorter than the limit even if next is
 // set.
 func (r *Replica) Tasks(ctx context.Context, f queue.Filter) (items []queue.View, next queue.ID, err error) {
-	err = r.retryAfterRestore(func() (err error) { items, next, err = r.tasks(ctx, f); return err })
+	err = r.readInSteps(func(r reader) (err error) { items, next, err = r.tasks(ctx, f); return err })
 	return items, next, err
 }
 
-func (r *Replica) tasks(ctx context.Context, f queue.Filter) (items []queue.View, next queue.ID, err error) {
-	l := lister{r: r, f: f, found: map[queue.ID]queue.View{}, now: r.Machine().Now()}
+func (r reader) tasks(ctx context.Context, f queue.Filter) (items []queue.View, next queue.ID, err error) {
+	l := lister{r: r, f: f, found: map[queue.ID]queue.View{}, now: r.machine.Now()}
 	if f.OnlyFailures() {
 		if err := l.failures(ctx); err != nil {
 			return nil, next, err
 		}
 		return l.page()
 	}
-	// Read unfinished tasks before finished ones. A task that ends in between
-	// is then found as unfinished, and its state is looked up again.
-	live, all := r.Machine().AllTasksIfFew(fewTasks)
-	if !all {
-		live = r.Machine().Unwritten()
+	var live []queue.View
+	var all bool
+	scans, done, err := r.openScans(func(r reader) error {
+		if live, all = r.machine.AllTasksIfFew(fewTasks); !all {
+			live = r.machine.Unwritten()
+		}
+		return nil
+	}, r.newestFirst(state.LiveKey, f.Before), r.newestFirst(state.FinishedKey, f.Before))
+	defer done()
+	if err != nil {
+		return nil, next, err
 	}
 	for _, v := range live {
 		if l.inRange(v.ID) {
 			l.take(v)
 		}
 	}
-	if !all {
-		if err := l.scan(ctx, state.LiveKey); err != nil {
+	if all {
+		scans = scans[1:]
+	}
+	for _, s := range scans {
+		if err := l.scan(ctx, s); err != nil {
 			return nil, next, err
 		}
-	}
-	if err := l.scan(ctx, state.FinishedKey); err != nil {
-		return nil, next, err
 	}
 	return l.page()
 }
 
+// newestFirst returns the range of the records whose keys end with an id. It starts at from, unless that is zero.
+func (r reader) newestFirst(key func(uint16, queue.ID) []byte, from queue.ID) store.Range {
+	start := key(r.opt.Shard, from)
+	in := store.Range{Prefix: slices.Clip(start[:len(start)-len(from)]), Reverse: true}
+	if !from.IsZero() {
+		in.From = start
+	}
+	return in
+}
+
 // lister builds a page from the tasks in memory and from both kinds of records.
 type lister struct {
-	r     *Replica
+	r     reader
 	f     queue.Filter
 	now   int64
 	found map[queue.ID]queue.View
@@ -74,19 +91,12 @@ func (l *lister) inRange(id queue.ID) bool {
 	return l.f.Before.IsZero() || id.Compare(l.f.Before) < 0
 }
 
-func (l *lister) scan(ctx context.Context, key func(uint16, queue.ID) []byte) error {
-	zero := key(l.r.opt.Shard, queue.ID{})
-	prefix := zero[:len(zero)-len(queue.ID{})]
-	var from []byte
-	if !l.f.Before.IsZero() {
-		from = key(l.r.opt.Shard, l.f.Before)
-	}
+func (l *lister) scan(ctx context.Context, records *store.Scanner) error {
 	seen, hits := 0, 0
 	var last queue.ID
-	cut := false
-	err := l.r.Store().Scan(prefix, from, true, func(k, v []byte) bool {
-		var id queue.ID
-		copy(id[:], k[len(prefix):])
+	stopped := false
+	err := records.Each(func(k, v []byte) bool {
+		id := queue.ID(k[len(k)-len(queue.ID{}):])
 		if !l.inRange(id) {
 			return true
 		}
@@ -95,10 +105,10 @@ func (l *lister) scan(ctx context.Context, key func(uint16, queue.ID) []byte) er
 		if l.consider(id, v) {
 			hits++
 		}
-		cut = hits > l.f.Limit || seen >= visits || l.searched >= searches || ctx.Err() != nil
-		return !cut
+		stopped = hits > l.f.Limit || seen >= visits || l.searched >= searches || ctx.Err() != nil
+		return !stopped
 	})
-	if cut && last.Compare(l.floor) > 0 {
+	if stopped && last.Compare(l.floor) > 0 {
 		l.floor = last
 	}
 	if err == nil {
@@ -187,15 +197,15 @@ func takesSpec(f *queue.Filter, s *queue.Spec) bool {
 // UpcomingTasks returns tasks of unfinished runs that do not exist yet. It
 // filters them by queue, name and labels, and starts at the id next. The
 // returned cursor is zero at the end.
-func (r *Replica) UpcomingTasks(ctx context.Context, f queue.Filter, next queue.ID) (list []queue.Range, _ queue.ID, err error) {
-	err = r.retryAfterRestore(func() error {
-		found, rest := r.Machine().UpcomingTasks(f.Namespace, next, func(s *queue.Spec) bool { return takesSpec(&f, s) })
+func (r *Replica) UpcomingTasks(ctx context.Context, f queue.Filter, next queue.ID) (list []queue.Range, rest queue.ID, err error) {
+	err = r.readInSteps(func(r reader) error {
+		var found []queue.Range
+		found, rest = r.machine.UpcomingTasks(f.Namespace, next, func(s *queue.Spec) bool { return takesSpec(&f, s) })
 		l := lister{r: r, f: f}
 		list = slices.DeleteFunc(found, func(x queue.Range) bool { return len(f.Labels) > 0 && (ctx.Err() != nil || !l.labelled(x.First)) })
-		next = rest
 		return ctx.Err()
 	})
-	return list, next, err
+	return list, rest, err
 }
 
 // searches limits the tasks of a page whose labels are searched for a text.

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -12,20 +13,23 @@ import (
 // Succeeded reports for each task of a map's run whether it succeeded. It
 // returns nil if the run was deleted.
 func (r *Replica) Succeeded(run queue.ID) (ok []bool, err error) {
-	err = r.retryAfterRestore(func() (err error) { ok, err = r.succeeded(run); return err })
+	err = r.readInSteps(func(r reader) (err error) { ok, err = r.succeeded(run); return err })
 	return ok, err
 }
 
-func (r *Replica) succeeded(run queue.ID) ([]bool, error) {
-	v, known, err := r.seekRun(run)
+func (r reader) succeeded(run queue.ID) ([]bool, error) {
+	prefix := state.FinishedKey(r.opt.Shard, run)
+	prefix = prefix[:len(prefix)-4] // the common prefix of all its tasks
+	var v workflow.View
+	var known bool
+	tasks, done, err := r.openScans(func(r reader) (err error) { v, known, err = r.findRun(run); return err }, store.Range{Prefix: prefix})
+	defer done()
 	if err != nil || !known {
 		return nil, err
 	}
 	ok := make([]bool, v.Tasks)
-	prefix := state.FinishedKey(r.opt.Shard, run)
-	prefix = prefix[:len(prefix)-4] // the common prefix of all its tasks
 	var bad error
-	err = r.Store().Scan(prefix, nil, false, func(key, raw []byte) bool {
+	err = tasks[0].Each(func(key, raw []byte) bool {
 		var t queue.View
 		if t, _, bad = state.DecodeTask(raw); bad != nil {
 			return false
@@ -40,7 +44,7 @@ func (r *Replica) succeeded(run queue.ID) ([]bool, error) {
 
 // resultTask returns the task that has the result of a finished node. This is its
 // current task, except that a marked map keeps the result from before the mark.
-func (r *Replica) resultTask(run queue.ID, g state.RunGraph, node uint32) (queue.ID, error) {
+func (r reader) resultTask(run queue.ID, g state.RunGraph, node uint32) (queue.ID, error) {
 	base, _ := g.Ordinals(node)
 	for clears := g.Clears[node]; ; clears-- {
 		id := run.Plus(workflow.PlaceOf(base, clears) + 1)
@@ -55,7 +59,7 @@ func (r *Replica) resultTask(run queue.ID, g state.RunGraph, node uint32) (queue
 
 // isMarkedMap reports whether a mark has put a task in the place of a map's
 // earlier one. A map that was marked while it waited has no decision state.
-func (r *Replica) isMarkedMap(id queue.ID) (bool, error) {
+func (r reader) isMarkedMap(id queue.ID) (bool, error) {
 	v, _, _, err := r.find(id)
 	if err != nil || !v.Spec.IsNode() || v.Spec.Task != "map" || v.StartedAt != 0 || v.State != queue.Success && v.State != queue.Failure {
 		return false, err
@@ -70,7 +74,7 @@ func (r *Replica) isMarkedMap(id queue.ID) (bool, error) {
 
 // ListOf returns the list of the results of some tasks. A zero id becomes null.
 func (r *Replica) ListOf(tasks []queue.ID) (result workflow.Result, err error) {
-	err = r.retryAfterRestore(func() error {
+	err = r.readInSteps(func(r reader) error {
 		v, err := r.put(queue.MaxInline, each(len(tasks)+1, func(i int) ([]value, error) {
 			comma := ","
 			switch i {
@@ -85,11 +89,7 @@ func (r *Replica) ListOf(tasks []queue.ID) (result workflow.Result, err error) {
 			v, err := r.resultOf(tasks[i])
 			return []value{inline(comma), v}, err
 		}))
-		if isTooLarge(err) {
-			result = workflow.Result{TooLarge: true}
-			return nil
-		}
-		result = workflow.Result{JSON: v.json, Blob: v.blob}
+		result, err = asResult(v, err)
 		return err
 	})
 	return result, err

@@ -18,30 +18,32 @@ import (
 
 // Graph returns the graph of a run.
 func (r *Replica) Graph(run queue.ID) (g state.RunGraph, err error) {
-	err = r.retryAfterRestore(func() (err error) { g, err = r.graph(run); return err })
+	err = r.readInSteps(func(r reader) (err error) { g, err = r.graph(run); return err })
 	return g, err
 }
 
 // Node returns a node of a graph with its call. Callers must not change it.
 func (r *Replica) Node(g *state.RunGraph, node uint32) (n *command.GraphNode, err error) {
-	err = r.retryAfterRestore(func() error {
-		part, at := g.NodePart(node)
-		p, err := r.part(g.Plan, part)
-		if err == nil {
-			n = &p.Nodes[at]
-		}
-		return err
-	})
+	err = r.readInSteps(func(r reader) (err error) { n, err = r.node(g, node); return err })
 	return n, err
+}
+
+func (r reader) node(g *state.RunGraph, node uint32) (*command.GraphNode, error) {
+	part, at := g.NodePart(node)
+	p, err := r.part(g.Plan, part)
+	if err != nil {
+		return nil, err
+	}
+	return &p.Nodes[at], nil
 }
 
 // NodeState returns the state of a node, or 0 while it waits, and its error.
 func (r *Replica) NodeState(run queue.ID, node uint32) (s queue.State, fault *queue.Error, err error) {
-	err = r.retryAfterRestore(func() (err error) { s, fault, err = r.nodeState(run, node); return err })
+	err = r.read(func(r reader) (err error) { s, fault, err = r.nodeState(run, node); return err })
 	return s, fault, err
 }
 
-func (r *Replica) nodeState(run queue.ID, node uint32) (queue.State, *queue.Error, error) {
+func (r reader) nodeState(run queue.ID, node uint32) (queue.State, *queue.Error, error) {
 	g, err := r.graph(run)
 	if err != nil {
 		return 0, nil, err
@@ -62,37 +64,39 @@ func (r *Replica) nodeState(run queue.ID, node uint32) (queue.State, *queue.Erro
 // or has no result. A failed map still returns the results of its successful
 // items.
 func (r *Replica) NodeResult(run queue.ID, node uint32) (result workflow.Result, err error) {
-	err = r.retryAfterRestore(func() (err error) { result, err = r.nodeResult(run, node); return err })
+	err = r.readInSteps(func(r reader) error {
+		var s queue.State
+		var g state.RunGraph
+		err := r.atOneIndex(func(r reader) (err error) {
+			if s, _, err = r.nodeState(run, node); err == nil {
+				g, err = r.graph(run)
+			}
+			return err
+		})
+		if result = (workflow.Result{}); err == nil && (s == queue.Success || s == queue.Failure) {
+			result, err = asResult(r.valueOf(run, g, node))
+		}
+		return err
+	})
 	return result, err
-}
-
-func (r *Replica) nodeResult(run queue.ID, node uint32) (workflow.Result, error) {
-	s, _, err := r.nodeState(run, node)
-	if err != nil || s != queue.Success && s != queue.Failure {
-		return workflow.Result{}, err
-	}
-	g, err := r.graph(run)
-	if err != nil {
-		return workflow.Result{}, err
-	}
-	v, err := r.valueOf(run, g, node)
-	if isTooLarge(err) {
-		return workflow.Result{TooLarge: true}, nil
-	}
-	return workflow.Result{JSON: v.json, Blob: v.blob}, err
 }
 
 // DecisionState returns the decision state of a node's task, and the runs that
 // the task has waited for.
 func (r *Replica) DecisionState(task queue.ID) (note []byte, runs []queue.ID, err error) {
-	err = r.retryAfterRestore(func() error {
-		raw, err := r.get(state.DecisionStateKey(r.opt.Shard, task))
-		if raw != nil && err == nil {
-			note, runs, err = state.DecodeResume(raw)
-		}
+	err = r.read(func(r reader) error {
+		note, runs, err = r.decisionState(task)
 		return err
 	})
 	return note, runs, err
+}
+
+func (r reader) decisionState(task queue.ID) (note []byte, runs []queue.ID, err error) {
+	raw, err := r.get(state.DecisionStateKey(r.opt.Shard, task))
+	if raw == nil || err != nil {
+		return nil, nil, err
+	}
+	return state.DecodeResume(raw)
 }
 
 // Attempt returns the result of the last attempt of a node's task, which the
@@ -101,7 +105,7 @@ func (r *Replica) Attempt(v *queue.View) (result workflow.Result, err error) {
 	if v.ResultBlob != "" {
 		return workflow.Result{Blob: v.ResultBlob}, nil
 	}
-	err = r.retryAfterRestore(func() (err error) { result.JSON, err = r.get(state.ResultKey(r.opt.Shard, v.ID)); return err })
+	err = r.read(func(r reader) (err error) { result.JSON, err = r.get(state.ResultKey(r.opt.Shard, v.ID)); return err })
 	return result, err
 }
 
@@ -125,26 +129,31 @@ func (r *Replica) Text(ctx context.Context, digest string, most int64) (text []b
 
 // RunFor returns the newest run of a workflow for a logical date.
 func (r *Replica) RunFor(namespace, name string, logical int64) (v workflow.View, ok bool, err error) {
-	err = r.retryAfterRestore(func() (err error) { v, ok, err = r.runFor(namespace, name, logical); return err })
+	err = r.readInSteps(func(r reader) (err error) { v, ok, err = r.runFor(namespace, name, logical); return err })
 	return v, ok, err
 }
 
-func (r *Replica) runFor(namespace, name string, logical int64) (found workflow.View, ok bool, err error) {
-	// A run that ends after this is found among the ended runs.
-	r.gate.RLock()
-	r.Machine().NewestRuns(1, func(v *workflow.View) bool {
-		if v.Namespace == namespace && v.Workflow == name && v.LogicalDate == logical && v.ID.Compare(found.ID) > 0 {
-			found, ok = *v, true
-			found.Meta = slices.Clone(v.Meta)
-		}
-		return false
+func (r reader) runFor(namespace, name string, logical int64) (found workflow.View, ok bool, err error) {
+	err = r.atOneIndex(func(r reader) error {
+		found, ok = workflow.View{}, false
+		r.machine.NewestRuns(1, func(v *workflow.View) bool {
+			if v.Namespace == namespace && v.Workflow == name && v.LogicalDate == logical && v.ID.Compare(found.ID) > 0 {
+				found, ok = *v, true
+				found.Meta = slices.Clone(v.Meta)
+			}
+			return false
+		})
+		return nil
 	})
-	r.gate.RUnlock()
+	if err != nil {
+		return found, false, err
+	}
+	// A run that has ended since then is among the ended ones. It is read again, so its state is one that existed.
 	ended, err := r.newestEnded(namespace, name, logical)
 	if err != nil || ended.Compare(found.ID) <= 0 {
 		return found, ok, err
 	}
-	v, known, err := r.seekRun(ended)
+	v, known, err := r.findRun(ended)
 	if err != nil || !known { // the run has expired
 		return found, ok, err
 	}
@@ -154,7 +163,7 @@ func (r *Replica) runFor(namespace, name string, logical int64) (found workflow.
 // RunStates returns the state of the newest run of a workflow for each logical
 // date.
 func (r *Replica) RunStates(namespace, name string) (states map[int64]workflow.RunState, err error) {
-	err = r.retryAfterRestore(func() error {
+	err = r.readInSteps(func(r reader) error {
 		states = map[int64]workflow.RunState{}
 		newest := map[int64]queue.ID{}
 		return r.eachRun(namespace, name, func(v *workflow.View) bool {
@@ -170,7 +179,7 @@ func (r *Replica) RunStates(namespace, name string) (states map[int64]workflow.R
 // BackfillDates returns the logical dates for which a backfill has started
 // runs.
 func (r *Replica) BackfillDates(namespace, name, backfill string) (dates map[int64]bool, err error) {
-	err = r.retryAfterRestore(func() error {
+	err = r.readInSteps(func(r reader) error {
 		dates = map[int64]bool{}
 		return r.eachRun(namespace, name, func(v *workflow.View) bool {
 			if v.Backfill == backfill {
@@ -185,12 +194,10 @@ func (r *Replica) BackfillDates(namespace, name, backfill string) (dates map[int
 // CountBackfillRuns counts the runs of all backfills by state. It includes runs
 // that were created since a time.
 func (r *Replica) CountBackfillRuns(namespace string, since int64) (runs map[string]map[workflow.RunState]int, err error) {
-	err = r.retryAfterRestore(func() error {
+	err = r.readInSteps(func(r reader) error {
 		runs = map[string]map[workflow.RunState]int{}
-		seen := map[queue.ID]bool{} // a run that ends now is listed twice
 		return r.eachRun(namespace, "", func(v *workflow.View) bool {
-			if v.Backfill != "" && !seen[v.ID] {
-				seen[v.ID] = true
+			if v.Backfill != "" {
 				if runs[v.Backfill] == nil {
 					runs[v.Backfill] = map[workflow.RunState]int{}
 				}
@@ -205,27 +212,28 @@ func (r *Replica) CountBackfillRuns(namespace string, since int64) (runs map[str
 // eachRun calls take for the runs of a workflow, or of all workflows if name is
 // empty. It starts with the unfinished runs in no order, followed by the ended
 // ones, newest first. It stops when take returns false.
-func (r *Replica) eachRun(namespace, name string, take func(*workflow.View) bool) error {
+func (r reader) eachRun(namespace, name string, take func(*workflow.View) bool) error {
 	is := func(v *workflow.View) bool {
 		return v.Namespace == namespace && v.Workflow != "" && (name == "" || v.Workflow == name)
 	}
-	more := true
-	// A run that ends now is found in both places.
-	r.gate.RLock()
-	r.Machine().NewestRuns(1, func(v *workflow.View) bool {
-		if is(v) && more {
-			more = take(v)
-		}
-		return false
-	})
-	r.gate.RUnlock()
-	if !more {
+	var now int64
+	var live []workflow.View
+	ended, done, err := r.openScans(func(r reader) error {
+		now, live = r.machine.Now(), nil
+		r.machine.NewestRuns(1, func(v *workflow.View) bool {
+			if is(v) {
+				live = append(live, *v)
+			}
+			return false
+		})
 		return nil
+	}, r.newestFirst(state.EndedRunKey, queue.ID{}))
+	defer done()
+	if err != nil || slices.ContainsFunc(live, func(v workflow.View) bool { return !take(&v) }) {
+		return err
 	}
 	var bad error
-	now := r.Machine().Now()
-	prefix := state.EndedRunKey(r.opt.Shard, queue.ID{})
-	err := r.Store().Scan(prefix[:len(prefix)-16], nil, true, func(_, raw []byte) bool {
+	err = ended[0].Each(func(_, raw []byte) bool {
 		var v workflow.View
 		if v, bad = state.DecodeRun(raw); bad != nil {
 			return false

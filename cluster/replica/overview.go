@@ -8,35 +8,34 @@ import (
 )
 
 // Approvals returns the nodes that wait for an answer, the oldest first.
-func (r *Replica) Approvals(namespace string, most int) (list []workflow.Approval, err error) {
-	for _, v := range r.Machine().Approvals(namespace, most) {
-		a := workflow.Approval{Since: v.Since, Until: v.Until}
-		at, ok, err := r.NodeOf(v.Task)
-		if err != nil {
-			return nil, err
+func (r *Replica) Approvals(namespace string, limit int) (list []workflow.Approval, err error) {
+	err = r.read(func(r reader) (err error) {
+		list = nil
+		for _, v := range r.machine.Approvals(namespace, limit) {
+			a := workflow.Approval{Since: v.Since, Until: v.Until}
+			if a.NodeName, _, err = r.nodeOf(v.Task); err != nil {
+				return err
+			}
+			if a.Request, _, err = r.decisionState(v.Task); err != nil {
+				return err
+			}
+			list = append(list, a)
 		}
-		if !ok {
-			continue // it has ended in the meantime
-		}
-		a.NodeName = at
-		if a.Request, _, err = r.DecisionState(v.Task); err != nil {
-			return nil, err
-		}
-		list = append(list, a)
-	}
-	return list, nil
+		return nil
+	})
+	return list, err
 }
 
 // NodeOf returns the node of a workflow run to which a task belongs. For an item of a map,
 // that is the map. It returns false for a task that belongs to no workflow run.
 func (r *Replica) NodeOf(task queue.ID) (name workflow.NodeName, ok bool, err error) {
-	err = r.retryAfterRestore(func() (err error) { name, ok, err = r.nodeOf(task); return err })
+	err = r.read(func(r reader) (err error) { name, ok, err = r.nodeOf(task); return err })
 	return name, ok, err
 }
 
-func (r *Replica) nodeOf(task queue.ID) (name workflow.NodeName, ok bool, err error) {
+func (r reader) nodeOf(task queue.ID) (name workflow.NodeName, ok bool, err error) {
 	for range deepest {
-		run, known, err := r.lookRun(task.Run())
+		run, known, err := r.findRun(task.Run())
 		if err != nil || !known {
 			return name, ok, err
 		}
@@ -52,7 +51,7 @@ func (r *Replica) nodeOf(task queue.ID) (name workflow.NodeName, ok bool, err er
 			if node == workflow.NoNode {
 				return name, ok, nil
 			}
-			n, err := r.Node(&g, node)
+			n, err := r.node(&g, node)
 			if err != nil {
 				return name, ok, err
 			}

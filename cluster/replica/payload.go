@@ -17,17 +17,21 @@ import (
 // contain any, so that nobody has checked them yet. If the payload can never be built, the
 // error is a queue.PermanentError.
 func (r *Replica) Payload(id queue.ID) (payload []byte, computed bool, err error) {
-	err = r.retryAfterRestore(func() (err error) { payload, computed, err = r.payload(id); return err })
+	err = r.readInSteps(func(r reader) (err error) { payload, computed, err = r.payload(id); return err })
+	return payload, computed, permanentIfDamaged(err)
+}
+
+func permanentIfDamaged(err error) error {
 	if errors.Is(err, command.ErrDamaged) || errors.Is(err, queue.ErrPayload) {
-		err = &queue.PermanentError{Err: &queue.Error{Type: queue.ErrInputDamaged, Message: err.Error()}}
+		return &queue.PermanentError{Err: &queue.Error{Type: queue.ErrInputDamaged, Message: err.Error()}}
 	}
-	return payload, computed, err
+	return err
 }
 
 // Arguments returns the arguments with which a run's task started, assembled
 // again. Large values are stored as blobs on this node.
 func (r *Replica) Arguments(id queue.ID) (p queue.Payload, err error) {
-	err = r.retryAfterRestore(func() (err error) {
+	err = r.readInSteps(func(r reader) (err error) {
 		if p, err = r.arguments(id); err == nil {
 			err = r.moveOut(&p)
 		}
@@ -36,9 +40,9 @@ func (r *Replica) Arguments(id queue.ID) (p queue.Payload, err error) {
 	return p, err
 }
 
-func (r *Replica) payload(id queue.ID) (b []byte, computed bool, err error) {
+func (r reader) payload(id queue.ID) (b []byte, computed bool, err error) {
 	b, computed, err = r.firstPayload(id)
-	if err != nil || !r.Machine().Resumed(id) {
+	if err != nil || !r.machine.Resumed(id) {
 		return b, computed, err
 	}
 	p, err := queue.DecodePayload(b)
@@ -52,9 +56,9 @@ func (r *Replica) payload(id queue.ID) (b []byte, computed bool, err error) {
 }
 
 // firstPayload returns the payload that a task had before it was ever deferred.
-func (r *Replica) firstPayload(id queue.ID) (b []byte, computed bool, err error) {
-	if _, inRun := r.Machine().RunGraph(id.Run()); !inRun {
-		if v, err := r.Store().Get(state.InputKey(r.opt.Shard, id)); err == nil {
+func (r reader) firstPayload(id queue.ID) (b []byte, computed bool, err error) {
+	if _, inRun := r.machine.RunGraph(id.Run()); !inRun {
+		if v, err := r.store.Get(state.InputKey(r.opt.Shard, id)); err == nil {
 			return v, false, nil
 		} else if r.tellsOfNone(id) {
 			return nil, false, err
@@ -75,7 +79,7 @@ func (r *Replica) firstPayload(id queue.ID) (b []byte, computed bool, err error)
 
 // computed reports whether the arguments of a run's task contain results of other tasks or
 // values of expressions.
-func (r *Replica) computed(id queue.ID) (bool, error) {
+func (r reader) computed(id queue.ID) (bool, error) {
 	g, err := r.graph(id.Run())
 	if err != nil {
 		return false, err
@@ -91,14 +95,14 @@ func (r *Replica) computed(id queue.ID) (bool, error) {
 }
 
 // tellsOfNone reports whether a task belongs to no known run.
-func (r *Replica) tellsOfNone(id queue.ID) bool {
+func (r reader) tellsOfNone(id queue.ID) bool {
 	v, err := r.get(state.EndedRunKey(r.opt.Shard, id.Run()))
 	return v == nil || err != nil
 }
 
 // arguments returns the arguments of a run's task. All are inline, except blobs
 // that are passed on unchanged.
-func (r *Replica) arguments(id queue.ID) (queue.Payload, error) {
+func (r reader) arguments(id queue.ID) (queue.Payload, error) {
 	g, err := r.graph(id.Run())
 	if err != nil {
 		return queue.Payload{}, err
@@ -136,7 +140,7 @@ func (r *Replica) arguments(id queue.ID) (queue.Payload, error) {
 // rendered returns the arguments that the leader has rendered for a workflow's
 // node. ok is false if the leader does not decide about this node before its
 // task.
-func (r *Replica) rendered(g state.RunGraph, node uint32, id queue.ID) (p queue.Payload, ok bool, err error) {
+func (r reader) rendered(g state.RunGraph, node uint32, id queue.ID) (p queue.Payload, ok bool, err error) {
 	n, at := g.NodePart(node)
 	part, err := r.part(g.Plan, n)
 	if err != nil || part.Nodes[at].Decide&command.DecideBeforeTask == 0 {
@@ -153,7 +157,7 @@ func (r *Replica) rendered(g state.RunGraph, node uint32, id queue.ID) (p queue.
 // knownPayload returns the arguments of a run's task as far as they are known.
 // While the task waits, or if an upstream node has failed, these are the
 // arguments of its own call.
-func (r *Replica) knownPayload(id queue.ID) queue.Payload {
+func (r reader) knownPayload(id queue.ID) queue.Payload {
 	p, err := r.arguments(id)
 	if err == nil {
 		return p
@@ -169,7 +173,7 @@ func (r *Replica) knownPayload(id queue.ID) queue.Payload {
 }
 
 // nodePayload returns the arguments in the node's own call.
-func (r *Replica) nodePayload(g state.RunGraph, node uint32) (queue.Payload, error) {
+func (r reader) nodePayload(g state.RunGraph, node uint32) (queue.Payload, error) {
 	n, at := g.NodePart(node)
 	part, err := r.part(g.Plan, n)
 	if err != nil {
@@ -178,7 +182,7 @@ func (r *Replica) nodePayload(g state.RunGraph, node uint32) (queue.Payload, err
 	return queue.DecodePayload(part.Nodes[at].Call.Payload)
 }
 
-func (r *Replica) item(run queue.ID, g state.RunGraph, node, index uint32) ([]byte, error) {
+func (r reader) item(run queue.ID, g state.RunGraph, node, index uint32) ([]byte, error) {
 	n, list, at, ok := g.ItemPart(node, index)
 	if !ok {
 		return nil, fmt.Errorf("run %s has no item %d of node %d", run, index, node)
@@ -192,7 +196,7 @@ func (r *Replica) item(run queue.ID, g state.RunGraph, node, index uint32) ([]by
 
 // placeValue adds a value to the arguments in the place that the input mode
 // selects.
-func (r *Replica) placeValue(p *queue.Payload, v value, as workflow.InputMode) error {
+func (r reader) placeValue(p *queue.Payload, v value, as workflow.InputMode) error {
 	switch as {
 	case workflow.InputWhole:
 		p.Input, p.Blob = v.json, v.blob
@@ -223,7 +227,7 @@ func (r *Replica) placeValue(p *queue.Payload, v value, as workflow.InputMode) e
 
 // before puts a value before the arguments of a call. A large value becomes a part of their
 // blob.
-func (r *Replica) before(p *queue.Payload, v value, as workflow.InputMode) error {
+func (r reader) before(p *queue.Payload, v value, as workflow.InputMode) error {
 	if v.blob == "" {
 		if as != workflow.InputSpreadArgs {
 			v.json = slices.Concat([]byte("["), v.json, []byte("]"))
@@ -251,7 +255,7 @@ func (r *Replica) before(p *queue.Payload, v value, as workflow.InputMode) error
 }
 
 // loadArguments takes arguments out of their blob. They are in memory until free is called.
-func (r *Replica) loadArguments(p *queue.Payload) (free func(), err error) {
+func (r reader) loadArguments(p *queue.Payload) (free func(), err error) {
 	b, free, err := r.load(p.Blob)
 	if err != nil {
 		return nil, err
@@ -264,7 +268,7 @@ func (r *Replica) loadArguments(p *queue.Payload) (free func(), err error) {
 }
 
 // moveOut stores an input or arguments that are too large for an assignment as a blob.
-func (r *Replica) moveOut(p *queue.Payload) error {
+func (r reader) moveOut(p *queue.Payload) error {
 	parts := p.ExtractLarge()
 	if parts == nil {
 		return nil

@@ -22,8 +22,8 @@ func (r *Replica) UseLog(read func(index uint64) (entry []byte, term uint64, err
 // is tried again. If it panics again, the responsible part of the entry is
 // isolated. applyEntry itself panics if the server must stop.
 func (r *Replica) applyEntry(g *generation, index, term uint64, entry []byte) (out state.Applied, rewritten bool) {
-	r.gate.Lock()
-	defer r.gate.Unlock()
+	r.gate.close()
+	defer r.gate.open()
 	g.store.Begin()
 	fault := cutFault(g)
 	if fault == nil {
@@ -42,8 +42,10 @@ func (r *Replica) applyEntry(g *generation, index, term uint64, entry []byte) (o
 	}
 	if rewritten {
 		r.checksums.restart(index, g.machine.Checksum())
+		r.dates.missed()
 	} else {
 		r.checksums.add(index, g.machine.Checksum())
+		r.dates.applied(out.Effects.Transitions) // before a reader can miss an ended run in memory
 	}
 	g.store.Publish(index, term, g.machine.Now())
 	return out, rewritten

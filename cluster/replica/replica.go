@@ -1,14 +1,13 @@
 // Package replica combines the state machine and the store of one shard on one
 // node. The log feeds it, and all readers use it. It finds a task whether it is
 // unfinished and in memory, or finished and on disk. It also wakes callers that
-// wait for the end of a task.
+// wait for the end of a task. read.go explains why a read sees one log index.
 //
 // It makes no decisions and proposes nothing.
 package replica
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -48,23 +47,20 @@ type Options struct {
 
 // Replica implements cluster.Shard.
 type Replica struct {
-	opt Options
-	// gate is held while an entry is applied. A reader that finds a task
-	// neither in memory nor on disk can wait for the entry that moves it.
-	gate sync.RWMutex
+	opt  Options
+	gate gate
 	// swap is held while Restore replaces the store. Restore waits for readers
 	// of the store, so these must not wait for swap.
-	swap    sync.RWMutex
+	swap sync.RWMutex
+	// swaps counts the calls of Restore that have started to close a store.
+	swaps   atomic.Uint64
 	now     atomic.Pointer[generation]
 	waiters waiters
 	singles singleTasks
 	// observers holds the replica's own observers, followed by those of the
 	// options.
 	observers []*Observer
-	graphs    graphCache
-	lists     listCache
-	loaded    budget
-	dates     runDates
+	caches
 
 	log      ReadLog
 	isolated *isolatedEntries
@@ -92,8 +88,7 @@ func Open(opt Options) (*Replica, error) {
 	}
 	waiting := &Observer{Name: "waiters", Applied: func(_ uint64, e *state.Effects) { r.waiters.ended(e.Transitions) }, Missed: func(uint64) { r.waiters.all() }}
 	singles := &Observer{Name: "single tasks", Applied: r.singles.applied}
-	dates := &Observer{Name: "dates of runs", Applied: func(_ uint64, e *state.Effects) { r.dates.applied(e.Transitions) }, Missed: func(uint64) { r.dates.missed() }}
-	r.observers = append([]*Observer{waiting, singles, dates}, opt.Observers...)
+	r.observers = append([]*Observer{waiting, singles}, opt.Observers...)
 	g, err := r.open()
 	if err != nil {
 		return nil, err
@@ -137,8 +132,8 @@ func closing(c io.Closer, err error) error {
 	return err
 }
 
-// Machine returns the current state machine for its views. Do not keep it,
-// because a restored snapshot replaces it.
+// Machine returns the current state machine for one of its views. Do not keep it,
+// because a restored snapshot replaces it. Two views can be of different indexes.
 func (r *Replica) Machine() *state.Machine { return r.now.Load().machine }
 
 // Store returns the current store.
@@ -182,6 +177,7 @@ func (r *Replica) Restore(snapshot io.Reader) error {
 	}
 	r.swap.Lock()
 	defer r.swap.Unlock()
+	r.swaps.Add(1)
 	if err := r.Store().Close(); err != nil {
 		r.opt.Logger.Warn("failed to close the replaced store cleanly", "err", err)
 	}
@@ -193,29 +189,9 @@ func (r *Replica) Restore(snapshot io.Reader) error {
 		}
 		return err
 	}
-	r.gate.Lock()
 	r.now.Store(g)
-	r.gate.Unlock()
 	r.waiters.all()
 	return nil
-}
-
-// retryAfterRestore calls read. If Restore has closed the store in the
-// meantime, it waits for the new store and calls read again.
-func (r *Replica) retryAfterRestore(read func() error) error {
-	for {
-		was := r.now.Load()
-		err := read()
-		if !errors.Is(err, store.ErrClosed) {
-			return err
-		}
-		r.swap.RLock()
-		same := r.now.Load() == was
-		r.swap.RUnlock()
-		if same {
-			return err
-		}
-	}
 }
 
 // Close stores all applied entries and closes the store.

@@ -19,6 +19,8 @@ type rig struct {
 	index  uint64
 	loaded []uint64
 	failed []error
+	// applied is called after each entry. It may be nil.
+	applied func()
 }
 
 func newRig(t *testing.T) *rig {
@@ -42,6 +44,9 @@ func (r *rig) do(c command.Command) {
 	entry := command.AppendCommand(command.AppendBatch(nil, 1e18, 1), command.Encode(0, c))
 	if res := r.Apply(r.index, 1, entry); res[0].Code != command.OK {
 		r.t.Fatalf("%T: %+v", c, res[0])
+	}
+	if r.applied != nil {
+		r.applied()
 	}
 }
 

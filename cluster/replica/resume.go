@@ -18,11 +18,11 @@ const mostResume = 32 << 20
 // Awaits returns the runs that a deferred task waits for, whether they have
 // ended or not.
 func (r *Replica) Awaits(id queue.ID) (runs []queue.ID, err error) {
-	err = r.retryAfterRestore(func() (err error) { _, runs, err = r.resumePoint(id); return err })
+	err = r.read(func(r reader) (err error) { _, runs, err = r.resumePoint(id); return err })
 	return runs, err
 }
 
-func (r *Replica) resumePoint(id queue.ID) (kept []byte, runs []queue.ID, err error) {
+func (r reader) resumePoint(id queue.ID) (kept []byte, runs []queue.ID, err error) {
 	raw, err := r.get(state.ResumeKey(r.opt.Shard, id))
 	if raw == nil && err == nil {
 		err = fmt.Errorf("the checkpoint of task %s is not on this server", id)
@@ -47,8 +47,8 @@ const unknownRun = "unknown"
 
 // resume adds the state and the run results with which a task continues to its
 // payload.
-func (r *Replica) resume(id queue.ID, p *queue.Payload) error {
-	v, ok := r.Machine().Task(id)
+func (r reader) resume(id queue.ID, p *queue.Payload) error {
+	v, ok := r.machine.Task(id)
 	if !ok {
 		return fmt.Errorf("task %s has finished", id)
 	}
@@ -94,10 +94,13 @@ func (x *resumed) pieces() []value {
 
 // resumedRun returns the result of a run for a resumed task. room is the
 // remaining space in bytes.
-func (r *Replica) resumedRun(namespace string, id queue.ID, room int64) (x resumed, size int64, err error) {
+func (r reader) resumedRun(namespace string, id queue.ID, room int64) (x resumed, size int64, err error) {
 	x = resumed{ID: id, State: unknownRun}
-	v, ok, err := r.run(id)
-	if err != nil || !ok || v.Namespace != namespace {
+	var v workflow.View
+	var g state.RunGraph
+	var ok bool
+	err = r.atOneIndex(func(r reader) (err error) { v, g, ok, err = r.runWithResult(namespace, id); return err })
+	if !ok {
 		return x, 0, err
 	}
 	x.State, x.Error = v.State.String(), v.Error
@@ -107,7 +110,7 @@ func (r *Replica) resumedRun(namespace string, id queue.ID, room int64) (x resum
 	if v.State != workflow.Success {
 		return x, 0, nil
 	}
-	if x.Result, err = r.resultOfRun(id); err == nil {
+	if x.Result, err = r.resultOfRun(id, g); err == nil {
 		size, err = r.sizeOf(x.Result)
 	}
 	if isTooLarge(err) || err == nil && size > room {
@@ -134,14 +137,14 @@ func (r *Replica) Headers(id queue.ID) (headers []byte, err error) {
 // callOf returns the payload of a task's own call, without results of other
 // tasks. It is empty if the task was deleted.
 func (r *Replica) callOf(id queue.ID) (p queue.Payload, err error) {
-	err = r.retryAfterRestore(func() (err error) { p, err = r.storedCall(id); return err })
+	err = r.read(func(r reader) (err error) { p, err = r.storedCall(id); return err })
 	if errors.Is(err, errNoRun) {
 		return queue.Payload{}, nil
 	}
 	return p, err
 }
 
-func (r *Replica) storedCall(id queue.ID) (p queue.Payload, err error) {
+func (r reader) storedCall(id queue.ID) (p queue.Payload, err error) {
 	if raw, err := r.get(state.InputKey(r.opt.Shard, id)); err != nil {
 		return p, err
 	} else if raw != nil {

@@ -14,12 +14,12 @@ import (
 
 // Run returns a run, finished or not.
 func (r *Replica) Run(namespace string, id queue.ID) (v workflow.View, ok bool, err error) {
-	err = r.retryAfterRestore(func() (err error) { v, ok, err = r.run(id); return err })
+	err = r.read(func(r reader) (err error) { v, ok, err = r.run(id); return err })
 	return v, ok && v.Namespace == namespace, err
 }
 
-func (r *Replica) run(id queue.ID) (workflow.View, bool, error) {
-	v, ok, err := r.seekRun(id)
+func (r reader) run(id queue.ID) (workflow.View, bool, error) {
+	v, ok, err := r.findRun(id)
 	if ok && err == nil && v.Workflow != "" {
 		var note []byte
 		note, err = r.get(state.DecisionStateKey(r.opt.Shard, id))
@@ -33,7 +33,7 @@ func (r *Replica) run(id queue.ID) (workflow.View, bool, error) {
 
 // blame sets a run's error to that of the task that made it fail. It keeps a
 // timeout, which says more than the errors of the revoked tasks.
-func (r *Replica) blame(v *workflow.View) {
+func (r reader) blame(v *workflow.View) {
 	if v.Cause.IsZero() || v.Error != nil && v.Error.Type == queue.ErrTimeout {
 		return
 	}
@@ -43,18 +43,14 @@ func (r *Replica) blame(v *workflow.View) {
 	}
 }
 
-// seekRun looks up a run in the same way as find does for a task.
-func (r *Replica) seekRun(id queue.ID) (workflow.View, bool, error) {
-	if v, ok, err := r.lookRun(id); ok || err != nil {
-		return v, ok, err
-	}
-	r.gate.RLock()
-	defer r.gate.RUnlock()
-	return r.lookRun(id)
+// findRun returns the record of a run from memory or from disk.
+func (r reader) findRun(id queue.ID) (v workflow.View, ok bool, err error) {
+	err = r.atOneIndex(func(r reader) (err error) { v, ok, err = r.findRunNow(id); return err })
+	return v, ok, err
 }
 
-func (r *Replica) lookRun(id queue.ID) (workflow.View, bool, error) {
-	if v, ok := r.Machine().Run(id); ok {
+func (r reader) findRunNow(id queue.ID) (workflow.View, bool, error) {
+	if v, ok := r.machine.Run(id); ok {
 		return v, true, nil
 	}
 	raw, err := r.get(state.EndedRunKey(r.opt.Shard, id))
@@ -62,14 +58,14 @@ func (r *Replica) lookRun(id queue.ID) (workflow.View, bool, error) {
 		return workflow.View{}, false, err
 	}
 	v, err := state.DecodeRun(raw)
-	return v, err == nil && v.RemovedAt > r.Machine().Now(), err
+	return v, err == nil && v.RemovedAt > r.machine.Now(), err
 }
 
 // Runs returns a page of runs, newest first. next is the cursor for the next
 // page, zero at the end. A page may be shorter than the limit even if next is
 // set.
 func (r *Replica) Runs(ctx context.Context, f workflow.Filter) (items []workflow.View, next queue.ID, err error) {
-	err = r.retryAfterRestore(func() (err error) {
+	err = r.readInSteps(func(r reader) (err error) {
 		items, next, err = r.runs(ctx, &f)
 		for i := range items {
 			r.blame(&items[i])
@@ -79,25 +75,25 @@ func (r *Replica) Runs(ctx context.Context, f workflow.Filter) (items []workflow
 	return items, next, err
 }
 
-func (r *Replica) runs(ctx context.Context, f *workflow.Filter) ([]workflow.View, queue.ID, error) {
-	now := r.Machine().Now()
+func (r reader) runs(ctx context.Context, f *workflow.Filter) ([]workflow.View, queue.ID, error) {
+	var now int64
+	var live []workflow.View
+	ended, done, err := r.openScans(func(r reader) error {
+		now = r.machine.Now()
+		live = r.machine.NewestRuns(f.Limit+1, func(v *workflow.View) bool { return takesRun(f, v, now) })
+		return nil
+	}, r.newestFirst(state.EndedRunKey, f.Before))
+	defer done()
+	if err != nil {
+		return nil, queue.ID{}, err
+	}
 	found := map[queue.ID]workflow.View{}
-	// While no entry is being applied, every run is either in memory or on
-	// disk. A run that ends later is found in both places.
-	r.gate.RLock()
-	live := r.Machine().NewestRuns(f.Limit+1, func(v *workflow.View) bool { return takesRun(f, v, now) })
-	r.gate.RUnlock()
 	for i := range live {
 		found[live[i].ID] = live[i]
 	}
 	var floor queue.ID
-	var from []byte
-	if !f.Before.IsZero() {
-		from = state.EndedRunKey(r.opt.Shard, f.Before)
-	}
 	seen, hits := 0, 0
-	prefix := state.EndedRunKey(r.opt.Shard, queue.ID{})
-	err := r.Store().Scan(prefix[:len(prefix)-16], from, true, func(_, raw []byte) bool {
+	err = ended[0].Each(func(_, raw []byte) bool {
 		v, err := state.DecodeRun(slices.Clone(raw))
 		if err == nil && takesRun(f, &v, now) {
 			found[v.ID] = v
@@ -138,12 +134,12 @@ func takesRun(f *workflow.Filter, v *workflow.View, now int64) bool {
 // RunTasks returns the tasks of a run's nodes in the order of the graph,
 // starting at the ordinal after.
 func (r *Replica) RunTasks(namespace string, id queue.ID, after uint32, limit int) (nodes []workflow.NodeView, more bool, err error) {
-	err = r.retryAfterRestore(func() (err error) { nodes, more, err = r.runTasks(namespace, id, after, limit); return err })
+	err = r.read(func(r reader) (err error) { nodes, more, err = r.runTasks(namespace, id, after, limit); return err })
 	return nodes, more, err
 }
 
-func (r *Replica) runTasks(namespace string, id queue.ID, after uint32, limit int) ([]workflow.NodeView, bool, error) {
-	v, ok, err := r.seekRun(id)
+func (r reader) runTasks(namespace string, id queue.ID, after uint32, limit int) ([]workflow.NodeView, bool, error) {
+	v, ok, err := r.findRun(id)
 	if err != nil || !ok || v.Namespace != namespace {
 		return nil, false, err
 	}
@@ -165,7 +161,7 @@ func (r *Replica) runTasks(namespace string, id queue.ID, after uint32, limit in
 	return out, false, nil
 }
 
-func (r *Replica) nodeView(run *workflow.View, g state.RunGraph, ordinal uint32) (workflow.NodeView, error) {
+func (r reader) nodeView(run *workflow.View, g state.RunGraph, ordinal uint32) (workflow.NodeView, error) {
 	node, index := g.At(ordinal)
 	n, at := g.NodePart(node)
 	part, err := r.part(g.Plan, n)
@@ -186,7 +182,7 @@ func (r *Replica) nodeView(run *workflow.View, g state.RunGraph, ordinal uint32)
 		r.explain(&t)
 		out.Task = t
 		if out.Result = result; result == nil && t.State == queue.Success && t.ResultBlob == "" {
-			out.Result, err = r.get(state.ResultKey(r.opt.Shard, id))
+			out.Result, err = r.longResult(id)
 		}
 		if err == nil && out.Result == nil && t.State == queue.Success && g.Clears[node] > 0 {
 			err = r.addMarkedResult(&out, g)
@@ -204,7 +200,7 @@ func (r *Replica) nodeView(run *workflow.View, g state.RunGraph, ordinal uint32)
 		r.explain(&out.Task)
 		return out, nil
 	}
-	if r.Machine().UpcomingRevoked(id) {
+	if r.machine.UpcomingRevoked(id) {
 		out.Task.State, out.Task.WaitsFor, out.Task.Error = queue.Revoked, "", &queue.Error{Type: queue.ErrRevoked, Message: "revoked before it started"}
 		return out, nil
 	}
@@ -213,7 +209,7 @@ func (r *Replica) nodeView(run *workflow.View, g state.RunGraph, ordinal uint32)
 }
 
 // addMarkedResult adds the result that a node keeps after a mark, if any.
-func (r *Replica) addMarkedResult(n *workflow.NodeView, g state.RunGraph) error {
+func (r reader) addMarkedResult(n *workflow.NodeView, g state.RunGraph) error {
 	task, err := r.resultTask(n.Task.Run, g, n.Node)
 	if err != nil || task == n.Task.ID {
 		return err
@@ -223,30 +219,56 @@ func (r *Replica) addMarkedResult(n *workflow.NodeView, g state.RunGraph) error 
 	return err
 }
 
-// RunResult returns the result of a successful run, and an empty one for
-// others.
-func (r *Replica) RunResult(namespace string, id queue.ID) (result workflow.Result, err error) {
-	err = r.retryAfterRestore(func() (err error) { result, err = r.runResult(namespace, id); return err })
-	return result, err
+// RunResult returns the result of a run that the caller has seen succeed. It fails if the run was
+// cleared or deleted since.
+func (r *Replica) RunResult(namespace string, id queue.ID) (workflow.Result, error) {
+	d, ok, err := r.RunDetail(namespace, id, -1)
+	if err == nil && (!ok || d.State != workflow.Success) {
+		err = fmt.Errorf("run %s has no result any more: it was cleared or deleted", id)
+	}
+	return d.Result, err
 }
 
-func (r *Replica) runResult(namespace string, id queue.ID) (workflow.Result, error) {
-	v, ok, err := r.seekRun(id)
-	if err != nil || !ok || v.Namespace != namespace || v.State != workflow.Success {
-		return workflow.Result{}, err
+// RunDetail returns a run with its result. It includes the tasks if there are at most maxTasks.
+func (r *Replica) RunDetail(namespace string, id queue.ID, maxTasks int) (d workflow.RunDetail, ok bool, err error) {
+	err = r.readInSteps(func(r reader) error {
+		var g state.RunGraph
+		err := r.atOneIndex(func(r reader) (err error) {
+			d = workflow.RunDetail{}
+			if d.View, g, ok, err = r.runWithResult(namespace, id); ok && int(d.Tasks) <= maxTasks {
+				d.Nodes, _, err = r.runTasks(namespace, id, 0, maxTasks)
+			}
+			return err
+		})
+		if err == nil && ok && d.State == workflow.Success {
+			d.Result, err = asResult(r.resultOfRun(id, g))
+		}
+		return err
+	})
+	return d, ok && err == nil, err
+}
+
+// runWithResult returns a run. If it has succeeded, g says which tasks have its result. Call it at one
+// index, because a clear replaces these tasks.
+func (r reader) runWithResult(namespace string, id queue.ID) (v workflow.View, g state.RunGraph, ok bool, err error) {
+	if v, ok, err = r.run(id); !ok || err != nil || v.Namespace != namespace {
+		return workflow.View{}, g, false, err
 	}
-	x, err := r.resultOfRun(id)
+	if v.State == workflow.Success {
+		g, err = r.graph(id)
+	}
+	return v, g, err == nil, err
+}
+
+// asResult converts an assembled value.
+func asResult(v value, err error) (workflow.Result, error) {
 	if isTooLarge(err) {
 		return workflow.Result{TooLarge: true}, nil
 	}
-	return workflow.Result{JSON: x.json, Blob: x.blob}, err
+	return workflow.Result{JSON: v.json, Blob: v.blob}, err
 }
 
-func (r *Replica) resultOfRun(id queue.ID) (value, error) {
-	g, err := r.graph(id)
-	if err != nil {
-		return value{}, err
-	}
+func (r reader) resultOfRun(id queue.ID, g state.RunGraph) (value, error) {
 	if g.Plan == id {
 		return r.valueOf(id, g, g.Exit())
 	}
@@ -259,7 +281,7 @@ func (r *Replica) resultOfRun(id queue.ID) (value, error) {
 
 // byName returns the result of a workflow run with several last nodes: an
 // object with the result of each.
-func (r *Replica) byName(run queue.ID, g state.RunGraph, nodes []uint32) (value, error) {
+func (r reader) byName(run queue.ID, g state.RunGraph, nodes []uint32) (value, error) {
 	return r.put(queue.MaxInline, each(len(nodes)+1, func(i int) ([]value, error) {
 		if i == len(nodes) {
 			return []value{inline("}")}, nil
@@ -292,5 +314,5 @@ func isTooLarge(err error) bool {
 // WaitRun returns nil when the run has ended or does not exist in the applied
 // state. Otherwise it returns ctx's error.
 func (r *Replica) WaitRun(ctx context.Context, id queue.ID) error {
-	return r.wait(ctx, id, func() bool { _, alive := r.Machine().Run(id); return alive })
+	return r.wait(ctx, id, func(m *state.Machine) bool { _, alive := m.Run(id); return alive })
 }

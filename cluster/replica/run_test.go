@@ -23,7 +23,7 @@ func TestReadsWhileARunEnds(t *testing.T) {
 	var tasks []workflow.NodeView
 	var result workflow.Result
 	now := g.now.Load()
-	g.gate.Lock()
+	g.gate.close()
 	now.store.Begin()
 	g.index++
 	now.machine.Apply(g.index, entry)
@@ -42,7 +42,7 @@ func TestReadsWhileARunEnds(t *testing.T) {
 	case <-time.After(100 * time.Millisecond): // by now all readers wait at the gate
 	}
 	now.store.Publish(g.index, 1, now.machine.Now())
-	g.gate.Unlock()
+	g.gate.open()
 	for range 3 {
 		if err := <-done; err != nil {
 			t.Error(err)

@@ -68,17 +68,17 @@ func (d *runDates) take() (ended []queue.ID, all bool) {
 
 // newestEnded returns the newest ended run of a workflow for a logical date, or
 // zero.
-func (r *Replica) newestEnded(namespace, name string, logical int64) (queue.ID, error) {
+func (r reader) newestEnded(namespace, name string, logical int64) (queue.ID, error) {
 	d := &r.dates
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	now := r.now.Load()
+	now := r.generation
 	ended, all := d.take()
 	if !all || d.from != now {
 		d.of, d.order, d.from = map[workflowName]map[int64]queue.ID{}, nil, now
 	}
 	for _, id := range ended {
-		v, ok, err := r.seekRun(id)
+		v, ok, err := r.findRun(id)
 		if err != nil {
 			d.from = nil // read everything again
 			return queue.ID{}, err
@@ -109,11 +109,11 @@ func newer(a, b queue.ID) queue.ID {
 	return b
 }
 
-func (r *Replica) readDates(of workflowName) (map[int64]queue.ID, error) {
+func (r reader) readDates(of workflowName) (map[int64]queue.ID, error) {
 	dates := map[int64]queue.ID{}
 	prefix := state.EndedRunKey(r.opt.Shard, queue.ID{})
 	var bad error
-	err := r.Store().Scan(prefix[:len(prefix)-16], nil, true, func(_, raw []byte) bool {
+	err := r.store.Scan(prefix[:len(prefix)-16], nil, true, func(_, raw []byte) bool {
 		var v workflow.View
 		if v, bad = state.DecodeRun(raw); bad != nil {
 			return false

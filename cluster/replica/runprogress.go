@@ -9,12 +9,12 @@ import (
 // RunProgress returns the state of a workflow run and of all its nodes. It
 // returns false if there is no such run.
 func (r *Replica) RunProgress(namespace string, id queue.ID) (c workflow.RunProgress, ok bool, err error) {
-	err = r.retryAfterRestore(func() (err error) { c, ok, err = r.runProgress(namespace, id); return err })
+	err = r.read(func(r reader) (err error) { c, ok, err = r.runProgress(namespace, id); return err })
 	return c, ok, err
 }
 
-func (r *Replica) runProgress(namespace string, id queue.ID) (c workflow.RunProgress, ok bool, err error) {
-	v, ok, err := r.seekRun(id)
+func (r reader) runProgress(namespace string, id queue.ID) (c workflow.RunProgress, ok bool, err error) {
+	v, ok, err := r.findRun(id)
 	if err != nil || !ok || v.Namespace != namespace || v.Workflow == "" {
 		return c, false, err
 	}
@@ -47,7 +47,7 @@ func (r *Replica) runProgress(namespace string, id queue.ID) (c workflow.RunProg
 }
 
 // nodeStatus sets the state of a node.
-func (r *Replica) nodeStatus(s *workflow.NodeStatus, run *workflow.View, g state.RunGraph, node uint32) error {
+func (r reader) nodeStatus(s *workflow.NodeStatus, run *workflow.View, g state.RunGraph, node uint32) error {
 	t, _, ok, err := r.find(g.Task(run.ID, node))
 	if !ok || err != nil {
 		return err

@@ -21,14 +21,15 @@ const (
 // FindShort returns the ids of tasks or runs with a short id (see queue.ID.IsShort). It looks
 // at unfinished ones first, and at finished ones only if none matches, newest first.
 func (r *Replica) FindShort(ctx context.Context, namespace, text string, runs bool) (ids []queue.ID, err error) {
-	err = r.retryAfterRestore(func() (err error) { ids, err = r.findShort(ctx, namespace, text, runs); return err })
+	err = r.readInSteps(func(r reader) (err error) { ids, err = r.findShort(ctx, namespace, text, runs); return err })
 	return ids, err
 }
 
-func (r *Replica) findShort(ctx context.Context, namespace, text string, runs bool) ([]queue.ID, error) {
-	ids := r.Machine().FindShort(namespace, text, runs, shortMatches)
-	if len(ids) > 0 {
-		return ids, nil
+func (r reader) findShort(ctx context.Context, namespace, text string, runs bool) ([]queue.ID, error) {
+	var ids []queue.ID // if memory has none at an index, the store has them at all later ones
+	err := r.atOneIndex(func(r reader) error { ids = r.machine.FindShort(namespace, text, runs, shortMatches); return nil })
+	if len(ids) > 0 || err != nil {
+		return ids, err
 	}
 	keys := []func(uint16, queue.ID) []byte{state.LiveKey, state.FinishedKey}
 	if runs {
@@ -43,12 +44,12 @@ func (r *Replica) findShort(ctx context.Context, namespace, text string, runs bo
 	return nil, nil
 }
 
-func (r *Replica) scanShort(ctx context.Context, namespace, text string, runs bool, key func(uint16, queue.ID) []byte) (ids []queue.ID, err error) {
+func (r reader) scanShort(ctx context.Context, namespace, text string, runs bool, key func(uint16, queue.ID) []byte) (ids []queue.ID, err error) {
 	zero := key(r.opt.Shard, queue.ID{})
 	prefix := zero[:len(zero)-len(queue.ID{})]
 	seen, last := 0, shortVisits
 	var bad error
-	err = r.Store().Scan(prefix, nil, true, func(k, _ []byte) bool {
+	err = r.store.Scan(prefix, nil, true, func(k, _ []byte) bool {
 		var id queue.ID
 		copy(id[:], k[len(prefix):])
 		if id.IsShort(text) {
@@ -65,11 +66,11 @@ func (r *Replica) scanShort(ctx context.Context, namespace, text string, runs bo
 }
 
 // isIn reports whether a task or run exists in a namespace.
-func (r *Replica) isIn(namespace string, id queue.ID, run bool) (bool, error) {
+func (r reader) isIn(namespace string, id queue.ID, run bool) (bool, error) {
 	if run {
-		v, ok, err := r.lookRun(id)
+		v, ok, err := r.findRun(id)
 		return ok && v.Namespace == namespace, err
 	}
-	v, _, ok, err := r.look(id)
+	v, _, ok, err := r.find(id)
 	return ok && v.Spec.Namespace == namespace, err
 }

@@ -8,9 +8,9 @@ import (
 // TaskCheckpoint returns the checkpoint of a task as JSON, or nil. present
 // reports whether fence belongs to the task's current attempt.
 func (r *Replica) TaskCheckpoint(id queue.ID, fence queue.Fence) (value []byte, present bool, err error) {
-	err = r.retryAfterRestore(func() (err error) {
+	err = r.read(func(r reader) (err error) {
 		var keeps bool
-		if keeps, present = r.Machine().HasTaskCheckpoint(id, fence); !keeps {
+		if keeps, present = r.machine.HasTaskCheckpoint(id, fence); !keeps {
 			value = nil
 			return nil
 		}

@@ -8,8 +8,8 @@ import (
 // upcomingTask returns a task of a run that does not exist yet. Only the run's
 // graph contains it. Clients may already know its id from the run or from a
 // batch.
-func (r *Replica) upcomingTask(id queue.ID) (queue.View, bool, error) {
-	run, ok := r.Machine().Run(id.Run())
+func (r reader) upcomingTask(id queue.ID) (queue.View, bool, error) {
+	run, ok := r.machine.Run(id.Run())
 	if !ok || id.Ordinal() == 0 {
 		return queue.View{}, false, nil
 	}

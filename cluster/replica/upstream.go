@@ -4,7 +4,6 @@ import (
 	"errors"
 
 	"github.com/windrow-dev/windrow/cluster/state"
-	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -16,16 +15,16 @@ const maxUpstream = 4 << 20
 // is nil if there is no such graph, or if its names are longer than 4 MiB
 // together.
 func (r *Replica) Upstream(id queue.ID) (up map[string][]string, err error) {
-	err = r.retryAfterRestore(func() (err error) { up, err = r.upstream(id); return err })
+	err = r.readInSteps(func(r reader) (err error) { up, err = r.upstream(id); return err })
 	return up, err
 }
 
-func (r *Replica) upstream(id queue.ID) (map[string][]string, error) {
-	g, ok := r.Machine().PlanGraph(id)
+func (r reader) upstream(id queue.ID) (map[string][]string, error) {
+	g, ok := r.machine.PlanGraph(id)
 	if !ok {
 		var err error
 		g, err = r.graph(id)
-		if errors.Is(err, errNoRun) && !errors.Is(err, store.ErrClosed) {
+		if errors.Is(err, errNoRun) {
 			return nil, nil
 		}
 		if err != nil {
@@ -49,7 +48,7 @@ func (r *Replica) upstream(id queue.ID) (map[string][]string, error) {
 }
 
 // nodeNames reads the names of a graph's nodes.
-func (r *Replica) nodeNames(g state.RunGraph) ([]string, error) {
+func (r reader) nodeNames(g state.RunGraph) ([]string, error) {
 	names := make([]string, 0, g.Len())
 	for n := range g.Parts {
 		part, err := r.part(g.Plan, n)

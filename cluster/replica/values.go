@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 
@@ -11,7 +12,7 @@ import (
 
 // failure returns the input of a link_error callback: the id, name, error and
 // arguments of the task that made a node fail.
-func (r *Replica) failure(run queue.ID, node uint32) (value, error) {
+func (r reader) failure(run queue.ID, node uint32) (value, error) {
 	cause, err := r.causeOf(run, node)
 	if err != nil {
 		return value{}, err
@@ -61,8 +62,8 @@ func or(b []byte, none string) json.RawMessage {
 }
 
 // causeOf returns the task that made a node fail.
-func (r *Replica) causeOf(run queue.ID, node uint32) (queue.ID, error) {
-	if _, cause := r.Machine().NodeState(run, node); !cause.IsZero() {
+func (r reader) causeOf(run queue.ID, node uint32) (queue.ID, error) {
+	if _, cause := r.machine.NodeState(run, node); !cause.IsZero() {
 		return cause, nil
 	}
 	g, err := r.graph(run)
@@ -77,7 +78,7 @@ func (r *Replica) causeOf(run queue.ID, node uint32) (queue.ID, error) {
 }
 
 // nodeEnd returns the final state of a join or a map, or 0 if it has not ended.
-func (r *Replica) nodeEnd(run queue.ID, node uint32) (queue.State, queue.ID, error) {
+func (r reader) nodeEnd(run queue.ID, node uint32) (queue.State, queue.ID, error) {
 	raw, err := r.get(state.NodeKey(r.opt.Shard, run, node))
 	if raw == nil || err != nil {
 		return 0, queue.ID{}, err
@@ -90,7 +91,7 @@ func (r *Replica) nodeEnd(run queue.ID, node uint32) (queue.State, queue.ID, err
 }
 
 // valueOf returns the value of a node that has ended.
-func (r *Replica) valueOf(run queue.ID, g state.RunGraph, node uint32) (value, error) {
+func (r reader) valueOf(run queue.ID, g state.RunGraph, node uint32) (value, error) {
 	if g.Kind(node) == workflow.Task {
 		task, err := r.resultTask(run, g, node)
 		if err != nil {
@@ -104,7 +105,7 @@ func (r *Replica) valueOf(run queue.ID, g state.RunGraph, node uint32) (value, e
 }
 
 // members returns the pieces of a list of results.
-func (r *Replica) members(run queue.ID, refs []workflow.Ref) pieces {
+func (r reader) members(run queue.ID, refs []workflow.Ref) pieces {
 	open, comma := true, false // open: the next element is the first of its list; comma: the comma before it was written
 	return func() (value, bool, error) {
 		if len(refs) == 0 {
@@ -130,10 +131,10 @@ func (r *Replica) members(run queue.ID, refs []workflow.Ref) pieces {
 
 // resultOf returns the result of a finished task. It is null if the task has
 // none or its result is ignored.
-func (r *Replica) resultOf(id queue.ID) (value, error) {
+func (r reader) resultOf(id queue.ID) (value, error) {
 	raw, err := r.get(state.FinishedKey(r.opt.Shard, id))
 	if raw == nil || err != nil {
-		return value{}, fmt.Errorf("the result of task %s is not on this server: %w", id, err)
+		return value{}, fmt.Errorf("read the result of task %s: %w", id, cmp.Or(err, errDeleted))
 	}
 	v, inline, err := state.DecodeTask(raw)
 	switch {
@@ -146,6 +147,6 @@ func (r *Replica) resultOf(id queue.ID) (value, error) {
 	case v.State != queue.Success && v.State != queue.Failure || v.Spec.IgnoreResult:
 		return value{json: []byte("null")}, nil
 	}
-	long, err := r.get(state.ResultKey(r.opt.Shard, id))
+	long, err := r.longResult(id)
 	return value{json: or(long, "null")}, err
 }

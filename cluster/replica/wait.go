@@ -81,15 +81,16 @@ func (w *waiters) leave(id queue.ID, c chan struct{}) {
 // state. Otherwise it returns ctx's error. Apply wakes it with the log entry that
 // ends the task, on each server, so a client can wait on any of them.
 func (r *Replica) WaitTask(ctx context.Context, id queue.ID) error {
-	return r.wait(ctx, id, func() bool { return r.Machine().Alive(id) || r.Machine().IsUpcoming(id) })
+	return r.wait(ctx, id, func(m *state.Machine) bool { return m.Alive(id) || m.IsUpcoming(id) })
 }
 
-func (r *Replica) wait(ctx context.Context, id queue.ID, alive func() bool) error {
+func (r *Replica) wait(ctx context.Context, id queue.ID, isAlive func(*state.Machine) bool) error {
 	for {
 		c := r.waiters.add(id)
-		if !alive() {
+		var alive bool
+		if err := r.read(func(r reader) error { alive = isAlive(r.machine); return nil }); !alive || err != nil {
 			r.waiters.leave(id, c)
-			return nil
+			return err
 		}
 		select {
 		case <-c:

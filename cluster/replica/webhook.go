@@ -15,8 +15,8 @@ import (
 // settled.
 func (r *Replica) Outgoing(namespace, name string, seq uint64) (o state.Outgoing, ok bool, err error) {
 	key := state.OutboxKey(r.opt.Shard, namespace, name, seq)
-	err = r.retryAfterRestore(func() error {
-		b, err := r.Store().Get(key)
+	err = r.readInSteps(func(r reader) error {
+		b, err := r.store.Get(key)
 		if errors.Is(err, store.ErrNotFound) {
 			return nil
 		}
@@ -32,10 +32,10 @@ func (r *Replica) Outgoing(namespace, name string, seq uint64) (o state.Outgoing
 
 // Deliveries returns the stored delivery attempts of a webhook, newest first.
 func (r *Replica) Deliveries(namespace, name string) (list []command.DeliveryAttempt, err error) {
-	err = r.retryAfterRestore(func() error {
+	err = r.read(func(r reader) error {
 		list = nil
 		for _, key := range state.HookLogKeys(r.opt.Shard, namespace, name) {
-			b, err := r.Store().Get(key)
+			b, err := r.store.Get(key)
 			if errors.Is(err, store.ErrNotFound) {
 				continue
 			}

@@ -68,25 +68,56 @@ func (s *Store) get(key []byte) (value, stored []byte, err error) {
 // are valid only during the call of fn. fn must not block for long, because
 // compactions keep all data that the scan may still read.
 func (s *Store) Scan(prefix, from []byte, reverse bool, fn func(key, value []byte) bool) error {
-	if !s.life.enter() {
-		return ErrClosed
+	scan, err := s.OpenScan(Range{Prefix: prefix, From: from, Reverse: reverse})
+	if err != nil {
+		return err
 	}
-	defer s.life.leave()
-	in := bounds{prefix: prefix, from: from, reverse: reverse}
-	s.mu.RLock()
-	list := s.open.collect(nil, in)
-	flight, version := s.flight, s.version
-	release := s.readers.take(version)
-	s.mu.RUnlock()
-	defer release()
-	list = overlay(flight.collect(list, in), reverse)
+	defer scan.Close()
+	return scan.Each(fn)
+}
 
-	it := s.iterate(version, in)
+// Range selects the keys of a scan, like the arguments of Scan.
+type Range struct {
+	Prefix, From []byte
+	Reverse      bool
+}
+
+// Scanner is a scan that has not started. It shows the state at the time of OpenScan.
+type Scanner struct {
+	store   *Store
+	in      bounds
+	version uint64
+	open    []record // of the open generation
+	flight  *generation
+	release func()
+}
+
+// OpenScan returns a scanner for the state after the last applied entry. The caller must close it.
+func (s *Store) OpenScan(r Range) (*Scanner, error) {
+	if !s.life.enter() {
+		return nil, ErrClosed
+	}
+	in := bounds{prefix: r.Prefix, from: r.From, reverse: r.Reverse}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return &Scanner{store: s, in: in, version: s.version, open: s.open.collect(nil, in), flight: s.flight, release: s.readers.take(s.version)}, nil
+}
+
+// Close lets the store discard the scanner's state.
+func (s *Scanner) Close() {
+	s.release()
+	s.store.life.leave()
+}
+
+// Each calls fn as Scan does. It can be called once.
+func (s *Scanner) Each(fn func(key, value []byte) bool) error {
+	list := overlay(s.flight.collect(s.open, s.in), s.in.reverse)
+	it := s.store.iterate(s.version, s.in)
 	defer it.Close()
 	for {
-		key, value, ok, err := mergeNext(it, &list, reverse)
+		key, value, ok, err := mergeNext(it, &list, s.in.reverse)
 		if err != nil {
-			return fmt.Errorf("scan %x: %w", prefix, err)
+			return fmt.Errorf("scan %x: %w", s.in.prefix, err)
 		}
 		if !ok || !fn(key, value) {
 			return nil

@@ -266,8 +266,8 @@ func (r *room) RunTasks(namespace string, id queue.ID, after uint32, limit int) 
 	return r.rep.RunTasks(namespace, id, after, limit)
 }
 
-func (r *room) RunResult(namespace string, id queue.ID) (workflow.Result, error) {
-	return r.rep.RunResult(namespace, id)
+func (r *room) RunDetail(namespace string, id queue.ID, maxTasks int) (workflow.RunDetail, bool, error) {
+	return r.rep.RunDetail(namespace, id, maxTasks)
 }
 
 func (r *room) WaitRun(ctx context.Context, id queue.ID) error {

@@ -78,12 +78,23 @@ func (r *taskReader) Tasks(ctx context.Context, f queue.Filter) (tasks.Page, err
 // RunTasks implements runs.TaskReader.
 func (r *taskReader) RunTasks(namespace string, id queue.ID, after uint32, limit int) ([]workflow.NodeView, bool, error) {
 	nodes, more, err := r.State.RunTasks(namespace, id, after, limit)
+	r.observeNodes(nodes)
+	return nodes, more, err
+}
+
+// RunDetail implements runs.TaskReader.
+func (r *taskReader) RunDetail(namespace string, id queue.ID, maxTasks int) (workflow.RunDetail, bool, error) {
+	d, ok, err := r.State.RunDetail(namespace, id, maxTasks)
+	r.observeNodes(d.Nodes)
+	return d, ok, err
+}
+
+func (r *taskReader) observeNodes(nodes []workflow.NodeView) {
 	views := make([]*queue.View, len(nodes))
 	for i := range nodes {
 		views[i] = &nodes[i].Task
 	}
 	r.observe(false, views...)
-	return nodes, more, err
 }
 
 // Dead implements tasks.Node.
