@@ -30,7 +30,7 @@ const usualCall = `{"task":"etl.load","args":[12345,"some text",{"key":"value"}]
 
 // BenchmarkSubmit measures POST /v1/tasks without a socket.
 func BenchmarkSubmit(b *testing.B) {
-	s := start(b, func(c *Config) { c.Node = partsOf(quick{newFake()}) }).srv
+	s := start(b, func(c *Config) { c.Backends = partsOf(quick{newFake()}) }).srv
 	handler := s.app.Server().Handler
 	b.ReportAllocs()
 	for b.Loop() {
@@ -51,7 +51,7 @@ func BenchmarkSubmit(b *testing.B) {
 // BenchmarkSubmitHTTP measures the same over 64 loopback connections. The
 // client and the server share the cores.
 func BenchmarkSubmitHTTP(b *testing.B) {
-	s := start(b, func(c *Config) { c.Node = partsOf(quick{newFake()}) })
+	s := start(b, func(c *Config) { c.Backends = partsOf(quick{newFake()}) })
 	addr := strings.TrimPrefix(s.url, "http://")
 	request := fmt.Appendf(nil, "POST /v1/tasks HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", addr, len(usualCall), usualCall)
 	var left atomic.Int64
@@ -94,7 +94,7 @@ func hammer(addr string, request []byte, left *atomic.Int64) error {
 
 // BenchmarkBatchHTTP submits 10,000 calls at a time.
 func BenchmarkBatchHTTP(b *testing.B) {
-	s := start(b, func(c *Config) { c.Node = partsOf(quick{newFake()}) })
+	s := start(b, func(c *Config) { c.Backends = partsOf(quick{newFake()}) })
 	body := strings.Repeat(usualCall+"\n", 10_000)
 	b.ReportAllocs()
 	for b.Loop() {

@@ -27,7 +27,7 @@ import (
 // endpoints returns all endpoints, in the order of the documentation. The busiest come
 // first, since Fiber tries them one by one. For the documentation, s can be empty.
 func (s *Server) endpoints() []endpoint.Endpoint {
-	n, sub, log, limits := s.node, s.submitter, s.log, s.cfg.Limits
+	n, sub, log, limits := s.backends, s.submitter, s.log, s.cfg.Limits
 	task := tasks.New(n.Tasks, sub, log, limits.Batch)
 	run := runs.New(n.Runs, sub, task, log, limits.Batch)
 	schedule := schedules.New(n.Schedules, sub)

@@ -237,15 +237,15 @@ func (f *fake) Status(context.Context) (wire.Cluster, error) {
 	return wire.Cluster{Leader: "n1", Term: 2, Node: "n1", Nodes: []wire.Node{{ID: "n1", Role: "all", State: "leader", Voter: true}}}, nil
 }
 
-// SecretsKeys implements nodes.Node.
+// SecretsKeys implements nodes.Backend.
 func (f *fake) SecretsKeys(context.Context) (wire.SecretsKeys, error) {
 	return wire.SecretsKeys{Active: "5f1d9a0c77b2", Keys: []wire.SecretsKey{{ID: "5f1d9a0c77b2", Secrets: 3}, {ID: "08c1e2a4f6d9", MissingOn: []string{"n2"}}}}, nil
 }
 
-// RotateSecretsKey implements nodes.Node.
+// RotateSecretsKey implements nodes.Backend.
 func (f *fake) RotateSecretsKey(context.Context) error { return nil }
 
-// DeleteSecretsKey implements nodes.Node.
+// DeleteSecretsKey implements nodes.Backend.
 func (f *fake) DeleteSecretsKey(context.Context, string) error { return nil }
 
 func (f *fake) Diagnose(context.Context) wire.Diagnosis {

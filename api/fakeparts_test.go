@@ -21,30 +21,30 @@ import (
 
 // wholeNode has all parts of a node in one.
 type wholeNode interface { //nolint:interfacebloat // the server takes it apart
-	endpoint.Node
+	endpoint.Backend
 	Probes
-	assets.Node
-	backups.Node
-	keyvalue.Node
-	nodes.Node
-	modules.Node
-	namespaces.Node
+	assets.Backend
+	backups.Backend
+	keyvalue.Backend
+	nodes.Backend
+	modules.Backend
+	namespaces.Backend
 	overview.TaskReader
 	overview.StateReader
-	queues.Node
+	queues.Backend
 	runs.RunReader
 	runs.GraphReader
 	runs.TaskReader
-	schedules.Node
-	settings.Node
-	streams.Node
-	tasks.Node
-	webhooks.Node
+	schedules.Backend
+	settings.Backend
+	streams.Backend
+	tasks.Backend
+	webhooks.Backend
 	workflows.Reader
 	workflows.RunReader
 }
 
-func partsOf(n wholeNode) Node {
-	return Node{State: n, Probes: n, Assets: n, Backups: n, Cluster: n, KeyValues: n, Modules: n, Namespaces: n, Overview: overview.Node{TaskReader: n, StateReader: n}, Queues: n, Runs: runs.Node{RunReader: n, GraphReader: n, TaskReader: n},
-		Schedules: n, Settings: n, Streams: n, Tasks: n, Webhooks: n, Workflows: workflows.Node{Node: n, Reader: n, RunReader: n}}
+func partsOf(n wholeNode) Backends {
+	return Backends{State: n, Probes: n, Assets: n, Backups: n, Cluster: n, KeyValues: n, Modules: n, Namespaces: n, Overview: overview.Backend{TaskReader: n, StateReader: n}, Queues: n, Runs: runs.Backend{RunReader: n, GraphReader: n, TaskReader: n},
+		Schedules: n, Settings: n, Streams: n, Tasks: n, Webhooks: n, Workflows: workflows.Backend{Backend: n, Reader: n, RunReader: n}}
 }

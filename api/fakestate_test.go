@@ -47,7 +47,7 @@ func (f *fake) changeState(c *command.ChangeState) command.Result {
 	return command.Result{}
 }
 
-// StateEntry implements keyvalue.Node.
+// StateEntry implements keyvalue.Backend.
 func (f *fake) StateEntry(namespace, task, key string) (command.StateEntry, bool, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -55,7 +55,7 @@ func (f *fake) StateEntry(namespace, task, key string) (command.StateEntry, bool
 	return e, ok, nil
 }
 
-// StateEntries implements keyvalue.Node.
+// StateEntries implements keyvalue.Backend.
 func (f *fake) StateEntries(q *command.StateQuery) (list []command.StateEntry, more bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -44,7 +44,7 @@ func (n *fuzzNode) Propose(_ context.Context, c command.Command) (command.Result
 func newDirect(f *testing.F) *direct {
 	node := &fuzzNode{fake: newFake()}
 	node.index = 10
-	s, err := New(Config{Node: partsOf(node), Submitter: newSubmitter(node, submit.Limits{Value: 1 << 20}), Log: slog.New(slog.DiscardHandler), Limits: Limits{Batch: 1 << 20}})
+	s, err := New(Config{Backends: partsOf(node), Submitter: newSubmitter(node, submit.Limits{Value: 1 << 20}), Log: slog.New(slog.DiscardHandler), Limits: Limits{Batch: 1 << 20}})
 	if err != nil {
 		f.Fatal(err)
 	}

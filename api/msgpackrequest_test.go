@@ -81,7 +81,7 @@ func TestPackedBatchAndCanvas(t *testing.T) {
 func TestBadPacked(t *testing.T) {
 	b := start(t, func(c *Config) {
 		c.Limits.Batch = 1 << 20
-		c.Submitter = newSubmitter(c.Node.State.(*fake), submit.Limits{Value: 1 << 20})
+		c.Submitter = newSubmitter(c.Backends.State.(*fake), submit.Limits{Value: 1 << 20})
 	})
 	long := "\xdb\x00\x08\x00\x00" + strings.Repeat("\x00", 1<<19) // JSON needs six times as many bytes
 	for _, tc := range []struct {

@@ -321,7 +321,7 @@ func TestKeptBodies(t *testing.T) {
 // strings and slices that a node receives must remain valid after the request.
 func TestHandedMemory(t *testing.T) {
 	keeper := &keeper{fake: newFake()}
-	b := start(t, func(c *Config) { c.Node = partsOf(keeper) })
+	b := start(t, func(c *Config) { c.Backends = partsOf(keeper) })
 	for i := range 1000 {
 		body := fmt.Sprintf(`{"task":"etl.load","args":["%04d"],"queue":"q%04d","idempotency_key":"k%04d"}`, i, i, i)
 		b.do("POST", "/v1/tasks", body, wire.HeaderNamespace+": "+fmt.Sprintf("n%04d", i)).ok(202, nil)
@@ -451,7 +451,9 @@ func TestShutdownEndsWaits(t *testing.T) {
 }
 
 func TestBodyBudget(t *testing.T) {
-	b := start(t, func(c *Config) { c.Submitter = newSubmitter(c.Node.State.(*fake), submit.Limits{Requests: 1 << 20}) })
+	b := start(t, func(c *Config) {
+		c.Submitter = newSubmitter(c.Backends.State.(*fake), submit.Limits{Requests: 1 << 20})
+	})
 	b.do("POST", "/v1/tasks", `{"task":"etl.load","input":"`+strings.Repeat("x", 2<<20)+`"}`).problem(503, "busy")
 	b.do("POST", "/v1/tasks", `{"task":"etl.load","input":"`+strings.Repeat("x", 100<<10)+`"}`).ok(202, nil)
 	if b.srv.submitter.Memory.Used() != 0 {

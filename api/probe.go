@@ -14,10 +14,10 @@ func (s *Server) live(req *endpoint.Request) error { return req.HTTP.SendString(
 
 // ready reports whether the node can serve requests.
 func (s *Server) ready(req *endpoint.Request) error {
-	if err := s.node.Probes.Ready(); err != nil {
+	if err := s.backends.Probes.Ready(); err != nil {
 		return submit.Refuse(wire.CodeBusy, "the node is not ready: %v", err)
 	}
-	if why := s.node.Probes.LowDisk(); why != "" {
+	if why := s.backends.Probes.LowDisk(); why != "" {
 		return req.HTTP.SendString("ok, but new work is refused: " + why + "\n")
 	}
 	return req.HTTP.SendString("ok\n")
@@ -26,7 +26,7 @@ func (s *Server) ready(req *endpoint.Request) error {
 // metrics returns the metrics for Prometheus.
 func (s *Server) metrics(req *endpoint.Request) error {
 	var b bytes.Buffer
-	if err := s.node.Probes.WriteMetrics(&b); err != nil {
+	if err := s.backends.Probes.WriteMetrics(&b); err != nil {
 		return fmt.Errorf("write metrics: %w", err)
 	}
 	req.HTTP.Response().Header.SetContentType(endpoint.TypeMetrics)

@@ -90,7 +90,7 @@ func TestOptionsInTheQuery(t *testing.T) {
 }
 
 func TestDirectRefused(t *testing.T) {
-	b := start(t, func(c *Config) { c.Submitter = newSubmitter(c.Node.State.(*fake), submit.Limits{Value: 100 << 10}) })
+	b := start(t, func(c *Config) { c.Submitter = newSubmitter(c.Backends.State.(*fake), submit.Limits{Value: 100 << 10}) })
 	png := "Content-Type: image/png"
 	for _, tc := range []struct{ query, body, header, code, says string }{
 		{"task=etl.load&quue=x", "x", png, "invalid_field", `queue`},

@@ -22,9 +22,9 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Config configures a Server. Node, Submitter and Log are required.
+// Config configures a Server. Backends, Submitter and Log are required.
 type Config struct {
-	Node      Node
+	Backends  Backends
 	Submitter *submit.Submitter
 	Log       *slog.Logger
 	// Auth checks the token of each request. If it is nil, everybody may send requests, but
@@ -90,7 +90,7 @@ func (c *Config) defaults() {
 // Server serves the HTTP API of one node.
 type Server struct {
 	cfg       Config
-	node      Node
+	backends  Backends
 	submitter *submit.Submitter
 	log       *slog.Logger
 	app       *fiber.App
@@ -110,15 +110,15 @@ type Server struct {
 
 // New returns a server. Call Serve to start it.
 func New(cfg Config) (*Server, error) {
-	if cfg.Node.State == nil || cfg.Log == nil {
+	if cfg.Backends.State == nil || cfg.Log == nil {
 		return nil, errors.New("api: a node and a log are required")
 	}
 	cfg.defaults()
-	s := &Server{cfg: cfg, node: cfg.Node, submitter: cfg.Submitter, log: cfg.Log}
+	s := &Server{cfg: cfg, backends: cfg.Backends, submitter: cfg.Submitter, log: cfg.Log}
 	s.conns = connlimit.New(cfg.Limits.Connections, max(cfg.Limits.Connections/2, 1))
 	s.running, s.stop = context.WithCancel(context.Background())
-	s.service = &endpoint.Service{Node: s.node.State, Log: s.log, Memory: s.submitter.Memory, Uploads: endpoint.NewUploadSlots(cfg.Limits.Uploads),
-		Timeouts: cfg.Timeouts, Running: s.running, Auth: cfg.Auth, Audit: endpoint.NewAudit(s.node.State, cfg.Auth, s.log), SessionCookie: cfg.SignIn.SessionCookie(), Tracer: cfg.Tracer, TraceURL: cfg.TraceURL}
+	s.service = &endpoint.Service{Backend: s.backends.State, Log: s.log, Memory: s.submitter.Memory, Uploads: endpoint.NewUploadSlots(cfg.Limits.Uploads),
+		Timeouts: cfg.Timeouts, Running: s.running, Auth: cfg.Auth, Audit: endpoint.NewAudit(s.backends.State, cfg.Auth, s.log), SessionCookie: cfg.SignIn.SessionCookie(), Tracer: cfg.Tracer, TraceURL: cfg.TraceURL}
 	s.app = fiber.New(fiber.Config{
 		Immutable:                    true,
 		StrictRouting:                true,

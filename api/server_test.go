@@ -52,7 +52,7 @@ func newSubmitter(cluster submit.Cluster, l submit.Limits) *submit.Submitter {
 func start(t testing.TB, change ...func(*Config)) *bench {
 	t.Helper()
 	b := &bench{t: t, node: newFake(), log: &safeBuffer{}}
-	cfg := Config{Node: partsOf(b.node), Log: slog.New(slog.NewTextHandler(b.log, nil))}
+	cfg := Config{Backends: partsOf(b.node), Log: slog.New(slog.NewTextHandler(b.log, nil))}
 	for _, fn := range change {
 		fn(&cfg)
 	}
@@ -199,7 +199,7 @@ func (b *bench) until(holds func() bool) {
 
 // A server that is stopped before it serves does not start.
 func TestShutdownBeforeServe(t *testing.T) {
-	srv, err := New(Config{Node: partsOf(newFake()), Submitter: newSubmitter(newFake(), submit.Limits{}), Log: slog.New(slog.DiscardHandler)})
+	srv, err := New(Config{Backends: partsOf(newFake()), Submitter: newSubmitter(newFake(), submit.Limits{}), Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

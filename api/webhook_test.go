@@ -36,7 +36,7 @@ func (f *fake) Deliveries(string, string) ([]command.DeliveryAttempt, error) {
 	return []command.DeliveryAttempt{{Index: 7, N: 1, Type: "task.failure", Attempt: 2, End: command.DeliveryDone, At: 1e18, Took: 1_500_000, Status: 204}}, nil
 }
 
-// TestConnection implements settings.Node.
+// TestConnection implements settings.Backend.
 func (f *fake) TestConnection(_ context.Context, _, name string) wire.ConnectionTest {
 	return wire.ConnectionTest{OK: true, TookMS: 1.5, ServerVersion: name + " 1.0", TLS: true}
 }

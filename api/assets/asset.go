@@ -30,7 +30,7 @@ func (h *Handlers) getAsset(req *endpoint.Request) error {
 
 func (h *Handlers) sendAsset(req *endpoint.Request) error {
 	of := workflow.AssetName{Namespace: req.Namespace, Name: req.Name}
-	events, err := h.node.AssetEvents(of, eventsShown)
+	events, err := h.backend.AssetEvents(of, eventsShown)
 	if err != nil {
 		return err
 	}

@@ -6,8 +6,8 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// Node reads assets, and what uses them, from the applied state of a node.
-type Node interface {
+// Backend reads assets, and what uses them, from the applied state of a node.
+type Backend interface {
 	// Assets lists the assets of a namespace by name.
 	Assets(namespace string) []workflow.AssetView
 	// AssetEvents returns the latest events of an asset, newest first.
@@ -18,8 +18,8 @@ type Node interface {
 
 // Handlers serves the endpoints.
 type Handlers struct {
-	node Node
+	backend Backend
 }
 
 // New returns the handlers of a node.
-func New(node Node) *Handlers { return &Handlers{node} }
+func New(backend Backend) *Handlers { return &Handlers{backend} }

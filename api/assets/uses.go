@@ -20,7 +20,7 @@ func (h *Handlers) knownAssets(namespace string) []wire.Asset {
 		}
 		return known[name]
 	}
-	for _, v := range h.node.Assets(namespace) {
+	for _, v := range h.backend.Assets(namespace) {
 		a := of(v.Name)
 		a.Events, a.LastAt = v.Events, endpoint.TimeAt(v.LastAt)
 	}
@@ -39,7 +39,7 @@ func (h *Handlers) knownAssets(namespace string) []wire.Asset {
 			of(name).ReadBy = append(of(name).ReadBy, nodesOf(d.Name, nodes)...)
 		}
 	})
-	for _, v := range h.node.Schedules(namespace) {
+	for _, v := range h.backend.Schedules(namespace) {
 		if v.EventsSince == 0 {
 			continue
 		}
@@ -61,7 +61,7 @@ func (h *Handlers) knownAssets(namespace string) []wire.Asset {
 func (h *Handlers) eachDocument(kind, namespace string, take func(*command.Document)) {
 	const page = 1000
 	for after := ""; ; {
-		docs := h.node.Documents(kind, namespace, after, page)
+		docs := h.backend.Documents(kind, namespace, after, page)
 		for i := range docs {
 			take(&docs[i])
 		}

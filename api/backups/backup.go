@@ -29,7 +29,7 @@ func (h *Handlers) getBackup(req *endpoint.Request) error {
 		}
 		from.Since = time.Unix(0, since)
 	}
-	return req.SendWritten(wire.TypeBinary, func(ctx context.Context, w io.Writer) error { return h.node.WriteBackup(ctx, w, from) })
+	return req.SendWritten(wire.TypeBinary, func(ctx context.Context, w io.Writer) error { return h.backend.WriteBackup(ctx, w, from) })
 }
 
 func checkDigests(field string, digests []string) error {
@@ -52,7 +52,7 @@ func (h *Handlers) checkRestore(req *endpoint.Request) error {
 	if err := checkDigests("blobs", ask.Blobs); err != nil {
 		return err
 	}
-	missing, err := h.node.CheckRestore(req.Context, &ask)
+	missing, err := h.backend.CheckRestore(req.Context, &ask)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (h *Handlers) putBlob(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	err = h.node.PutRestored(req.Context, digest, in)
+	err = h.backend.PutRestored(req.Context, digest, in)
 	if errors.Is(err, endpoint.ErrDigest) {
 		return submit.Refuse(wire.CodeDigestMismatch, "digest mismatch: the body does not match %s", digest)
 	}
@@ -100,7 +100,7 @@ func (h *Handlers) restore(req *endpoint.Request) error {
 	}
 	if !replayed {
 		req.TakeLong()
-		if err := h.node.Restore(req.Context, &ask); err != nil {
+		if err := h.backend.Restore(req.Context, &ask); err != nil {
 			return err
 		}
 		req.SaveKey()

@@ -16,8 +16,8 @@ type Position struct {
 	Since time.Time // start of the first download
 }
 
-// Node backs up and restores the cluster.
-type Node interface {
+// Backend backs up and restores the cluster.
+type Backend interface {
 	// WriteBackup writes a backup. It contains everything that was acknowledged
 	// before the call. A continuation leaves out the blobs that the client has.
 	WriteBackup(ctx context.Context, w io.Writer, from Position) error
@@ -32,12 +32,12 @@ type Node interface {
 
 // Handlers serves the endpoints.
 type Handlers struct {
-	node      Node
+	backend   Backend
 	submitter *submit.Submitter
 	maxModule int64 // in bytes
 }
 
 // New returns the handlers of a node. maxModule is the limit of a module, in bytes.
-func New(node Node, submitter *submit.Submitter, maxModule int64) *Handlers {
-	return &Handlers{node, submitter, maxModule}
+func New(backend Backend, submitter *submit.Submitter, maxModule int64) *Handlers {
+	return &Handlers{backend, submitter, maxModule}
 }

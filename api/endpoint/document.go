@@ -16,7 +16,7 @@ func (req *Request) Refresh(try int) error {
 	if try == 0 && req.fresh {
 		return nil
 	}
-	_, err := req.service.Node.Sync(req.Context, 0, Linearizable)
+	_, err := req.service.Backend.Sync(req.Context, 0, Linearizable)
 	return err
 }
 
@@ -29,7 +29,7 @@ func (req *Request) Change(kind, name string, fn func(*command.PutDocument)) (*c
 			return nil, err
 		}
 		put := &command.PutDocument{Kind: kind, Namespace: req.Namespace, Name: name, Body: []byte("{}"), Idem: req.Idempotency}
-		if d, ok := req.service.Node.Document(kind, req.Namespace, name, 0); ok {
+		if d, ok := req.service.Backend.Document(kind, req.Namespace, name, 0); ok {
 			put.Attributes, put.Body, put.IfVersion = d.Attributes, d.Body, d.Version
 		}
 		fn(put)
@@ -58,7 +58,7 @@ func (req *Request) Replace(put *command.PutDocument, build func(old *command.Do
 		}
 		var old *command.Document
 		put.IfVersion = 0
-		if d, ok := req.service.Node.Document(put.Kind, put.Namespace, put.Name, 0); ok {
+		if d, ok := req.service.Backend.Document(put.Kind, put.Namespace, put.Name, 0); ok {
 			old, put.IfVersion = &d, d.Version
 		}
 		if put.Body, err = build(old); err != nil {
@@ -81,7 +81,7 @@ func (req *Request) Replace(put *command.PutDocument, build func(old *command.Do
 
 // save proposes a document. A conflict is no error.
 func (req *Request) save(put *command.PutDocument) (command.Result, error) {
-	r, index, err := req.service.Node.Propose(req.Context, put)
+	r, index, err := req.service.Backend.Propose(req.Context, put)
 	if err != nil || r.Code == command.CodeConflict {
 		return r, err
 	}

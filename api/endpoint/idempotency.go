@@ -70,7 +70,7 @@ func (req *Request) Earlier() (ids []queue.ID, ok bool) {
 	if req.Idempotency == nil {
 		return nil, false
 	}
-	r, ok := req.service.Node.Answered(req.Namespace, req.Idempotency)
+	r, ok := req.service.Backend.Answered(req.Namespace, req.Idempotency)
 	return r.IDs, ok && r.Replayed
 }
 
@@ -83,7 +83,7 @@ func (req *Request) Done() (bool, error) {
 	if err := req.Refresh(0); err != nil {
 		return false, err
 	}
-	r, ok := req.service.Node.Answered(queue.DefaultNamespace, req.Idempotency)
+	r, ok := req.service.Backend.Answered(queue.DefaultNamespace, req.Idempotency)
 	if !ok {
 		return false, nil
 	}
@@ -98,7 +98,7 @@ func (req *Request) SaveKey() {
 	if i == nil {
 		return
 	}
-	if r, _, err := req.service.Node.Propose(req.Context, &command.Submit{Namespace: queue.DefaultNamespace, Idem: i}); err != nil || r.Code != command.OK {
+	if r, _, err := req.service.Backend.Propose(req.Context, &command.Submit{Namespace: queue.DefaultNamespace, Idem: i}); err != nil || r.Code != command.OK {
 		req.service.Log.Warn("failed to save an idempotency key", "route", i.Route, "code", string(r.Code), "err", err)
 	}
 }

@@ -196,7 +196,7 @@ func (req *Request) AwaitEnd(wait func(ctx context.Context) error) error {
 		return Unauthorized()
 	}
 	req.startTime(req.service.Timeouts.Answer)
-	req.SetIndex(req.service.Node.Index())
+	req.SetIndex(req.service.Backend.Index())
 	return nil
 }
 
@@ -220,7 +220,7 @@ func (req *Request) Sync(usual Consistency) error {
 	if err != nil {
 		return err
 	}
-	index, err := req.service.Node.Sync(req.Context, minIndex, level) // also for Stale, since the state may be unusable
+	index, err := req.service.Backend.Sync(req.Context, minIndex, level) // also for Stale, since the state may be unusable
 	req.fresh = err == nil && level == Linearizable
 	if err != nil || level == Stale && minIndex == 0 {
 		return err
@@ -233,14 +233,14 @@ func (req *Request) Sync(usual Consistency) error {
 // answered earlier. The command has taken effect, so a node that cannot catch up
 // answers from the state that it has, never with an error.
 func (req *Request) CatchUp(index uint64) bool {
-	_, err := req.service.Node.Sync(req.Context, index, Stale)
+	_, err := req.service.Backend.Sync(req.Context, index, Stale)
 	return err == nil
 }
 
 // Propose proposes one command. It returns an error if the state machine
 // refuses it.
 func (req *Request) Propose(cmd command.Command) (command.Result, uint64, error) {
-	r, index, err := req.service.Node.Propose(req.Context, cmd)
+	r, index, err := req.service.Backend.Propose(req.Context, cmd)
 	if err != nil {
 		return r, 0, err
 	}

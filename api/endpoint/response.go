@@ -22,7 +22,7 @@ func (s *Service) SetIndex(c *fiber.Ctx, index uint64) {
 		if len(head.Peek(wire.HeaderIndex)) > 0 {
 			return
 		}
-		index = s.Node.Index()
+		index = s.Backend.Index()
 	}
 	var b [20]byte
 	head.SetBytesV(wire.HeaderIndex, strconv.AppendUint(b[:0], index, 10))
@@ -84,7 +84,7 @@ func SendList[V, W any](req *Request, all []V, show func(*V) (name string, w W))
 // SendDocuments responds with a page of the documents of a kind. show returns false
 // for a document that is not in the list.
 func SendDocuments[W any](req *Request, kind string, show func(*command.Document) (w W, listed bool, err error)) error {
-	docs := req.service.Node.Documents(kind, req.Namespace, req.After, req.Limit+1)
+	docs := req.service.Backend.Documents(kind, req.Namespace, req.After, req.Limit+1)
 	last := ""
 	if len(docs) > req.Limit {
 		docs = docs[:req.Limit]

@@ -28,7 +28,7 @@ type Timeouts struct {
 
 // Service contains the parts of a server that all endpoints use.
 type Service struct {
-	Node     Node
+	Backend  Backend
 	Log      *slog.Logger
 	Memory   *submit.MemoryBudget // for large requests and responses
 	Uploads  *UploadSlots

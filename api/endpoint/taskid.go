@@ -21,7 +21,7 @@ func (req *Request) TaskID(text string) (queue.ID, error) {
 	if queue.ValidClientID(text) { // this node may not have the task yet
 		ctx, cancel := context.WithTimeout(req.service.Running, req.service.Timeouts.Answer)
 		defer cancel()
-		if _, err := req.service.Node.Sync(ctx, 0, Linearizable); err != nil {
+		if _, err := req.service.Backend.Sync(ctx, 0, Linearizable); err != nil {
 			return id, err
 		}
 		if id, ok, err = req.FindTask(text); ok || err != nil {
@@ -34,7 +34,7 @@ func (req *Request) TaskID(text string) (queue.ID, error) {
 // FindTask works like TaskID for a text that can also be something else. It only looks at the
 // state that this node has applied.
 func (req *Request) FindTask(text string) (id queue.ID, ok bool, err error) {
-	v, ok, err := req.service.Node.ClientTask(req.Namespace, text)
+	v, ok, err := req.service.Backend.ClientTask(req.Namespace, text)
 	if ok || err != nil {
 		return v.ID, ok, err
 	}
@@ -49,7 +49,7 @@ func (req *Request) findShort(text, kind string) (id queue.ID, ok bool, err erro
 	}
 	ctx, cancel := context.WithTimeout(req.service.Running, req.service.Timeouts.Answer)
 	defer cancel()
-	ids, err := req.service.Node.FindShort(ctx, req.Namespace, text, kind == "run")
+	ids, err := req.service.Backend.FindShort(ctx, req.Namespace, text, kind == "run")
 	switch {
 	case err != nil || len(ids) == 0:
 		return id, false, err

@@ -3,8 +3,8 @@ package keyvalue
 
 import "github.com/windrow-dev/windrow/cluster/command"
 
-// Node reads the key-value state of a node.
-type Node interface {
+// Backend reads the key-value state of a node.
+type Backend interface {
 	// StateEntry returns a key with its value. task is empty for shared keys.
 	StateEntry(namespace, task, key string) (command.StateEntry, bool, error)
 	// StateEntries lists keys by task and key, without large values.
@@ -12,7 +12,7 @@ type Node interface {
 }
 
 // Handlers serves the endpoints.
-type Handlers struct{ node Node }
+type Handlers struct{ backend Backend }
 
 // New returns the handlers of a node.
-func New(node Node) *Handlers { return &Handlers{node} }
+func New(backend Backend) *Handlers { return &Handlers{backend} }

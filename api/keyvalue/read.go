@@ -44,7 +44,7 @@ func (h *Handlers) get(req *endpoint.Request) error {
 }
 
 func (h *Handlers) send(req *endpoint.Request, task, key string) error {
-	e, ok, err := h.node.StateEntry(req.Namespace, task, key)
+	e, ok, err := h.backend.StateEntry(req.Namespace, task, key)
 	switch {
 	case err != nil:
 		return err
@@ -68,7 +68,7 @@ func (h *Handlers) list(req *endpoint.Request) error {
 			return req.BadCursor()
 		}
 	}
-	list, more, err := h.node.StateEntries(q)
+	list, more, err := h.backend.StateEntries(q)
 	if err != nil {
 		return err
 	}

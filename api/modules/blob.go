@@ -33,7 +33,7 @@ func (h *Handlers) putBlob(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	got, size, err := h.node.Put(req.Context, in, digest)
+	got, size, err := h.backend.Put(req.Context, in, digest)
 	if errors.Is(err, endpoint.ErrDigest) {
 		return submit.Refuse(wire.CodeDigestMismatch, "digest mismatch: the body does not match %s", digest)
 	}
@@ -53,7 +53,7 @@ func (h *Handlers) getBlob(req *endpoint.Request) error {
 	}
 	// Another namespace may have uploaded a blob that nothing references yet.
 	uploaded := req.SeesAll() || h.submitter.UploadQuota.Has(req.Namespace, digest)
-	if !h.node.BlobReadable(req.Namespace, digest, uploaded) {
+	if !h.backend.BlobReadable(req.Namespace, digest, uploaded) {
 		return noBlob(digest)
 	}
 	return h.sendBlob(req, digest, wire.TypeBinary)
@@ -64,7 +64,7 @@ func noBlob(digest string) error {
 }
 
 func (h *Handlers) sendBlob(req *endpoint.Request, digest, contentType string) error {
-	f, size, err := h.node.Open(req.Context, digest)
+	f, size, err := h.backend.Open(req.Context, digest)
 	if errors.Is(err, endpoint.ErrNotFound) {
 		return noBlob(digest)
 	}

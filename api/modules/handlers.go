@@ -10,8 +10,8 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Node accepts modules and blobs, and reads them.
-type Node interface {
+// Backend accepts modules and blobs, and reads them.
+type Backend interface {
 	// Accept reads a module, validates and compiles it, and stores its bytes as a blob. The
 	// returned module has no name, version and time. For an invalid module it returns an
 	// *endpoint.Error with CodeInvalidModule. An error of body passes unchanged.
@@ -39,12 +39,12 @@ type Blobs interface {
 
 // Handlers serves the endpoints.
 type Handlers struct {
-	node      Node
+	backend   Backend
 	submitter *submit.Submitter
 	maxModule int64 // in bytes
 }
 
 // New returns the handlers of a node. maxModule is the limit of a module, in bytes.
-func New(node Node, submitter *submit.Submitter, maxModule int64) *Handlers {
-	return &Handlers{node, submitter, maxModule}
+func New(backend Backend, submitter *submit.Submitter, maxModule int64) *Handlers {
+	return &Handlers{backend, submitter, maxModule}
 }

@@ -27,7 +27,7 @@ func (h *Handlers) putModule(req *endpoint.Request) error {
 	if err != nil {
 		return h.moduleTooLarge(err)
 	}
-	m, err := h.node.Accept(req.Context, req.Namespace, req.Name, in)
+	m, err := h.backend.Accept(req.Context, req.Namespace, req.Name, in)
 	if err != nil {
 		return h.moduleTooLarge(err)
 	}
@@ -40,7 +40,7 @@ func (h *Handlers) putModule(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	if d, ok := h.node.Document(command.KindModule, req.Namespace, req.Name, r.Version); ok {
+	if d, ok := h.backend.Document(command.KindModule, req.Namespace, req.Name, r.Version); ok {
 		if m, err = submit.ReadModule(&d); err != nil {
 			return err
 		}
@@ -119,7 +119,7 @@ func (h *Handlers) requestedModule(req *endpoint.Request) (command.Document, err
 	if err != nil {
 		return none, err
 	}
-	d, ok := h.node.Document(command.KindModule, req.Namespace, req.Name, version)
+	d, ok := h.backend.Document(command.KindModule, req.Namespace, req.Name, version)
 	if !ok && version == 0 {
 		return none, submit.Refuse(wire.CodeModuleNotFound, "no module %q in namespace %q: upload it with PUT /v1/modules/%s", req.Name, req.Namespace, req.Name)
 	}
@@ -139,10 +139,10 @@ func (h *Handlers) getModule(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	for _, v := range h.node.Versions(command.KindModule, d.Namespace, d.Name) {
+	for _, v := range h.backend.Versions(command.KindModule, d.Namespace, d.Name) {
 		m.Versions = append(m.Versions, v.Version)
 	}
-	m.Stopped = h.node.ModuleStopped(d.Namespace, d.Name)
+	m.Stopped = h.backend.ModuleStopped(d.Namespace, d.Name)
 	return req.Send(http.StatusOK, &m)
 }
 
@@ -189,7 +189,7 @@ func (h *Handlers) deleteModule(req *endpoint.Request) error {
 
 // moduleInUse reports whether unfinished tasks use any version of a module.
 func (h *Handlers) moduleInUse(d *command.Document) bool {
-	return slices.ContainsFunc(h.node.Versions(command.KindModule, d.Namespace, d.Name), func(v command.Document) bool { return v.Live > 0 })
+	return slices.ContainsFunc(h.backend.Versions(command.KindModule, d.Namespace, d.Name), func(v command.Document) bool { return v.Live > 0 })
 }
 
 // deleteDeclared deletes the schedules and workflows that a module has declared.

@@ -11,8 +11,8 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// Node reads namespaces and their runs from the applied state of a node.
-type Node interface {
+// Backend reads namespaces and their runs from the applied state of a node.
+type Backend interface {
 	endpoint.Proposer
 	// Namespaces lists the namespaces that have modules, queues or settings, by name.
 	Namespaces() []command.NamespaceView
@@ -23,9 +23,9 @@ type Node interface {
 
 // Handlers serves the endpoints.
 type Handlers struct {
-	node  Node
-	tasks *tasks.Handlers
+	backend Backend
+	tasks   *tasks.Handlers
 }
 
 // New returns the handlers of a node.
-func New(node Node, t *tasks.Handlers) *Handlers { return &Handlers{node, t} }
+func New(backend Backend, t *tasks.Handlers) *Handlers { return &Handlers{backend, t} }

@@ -30,7 +30,7 @@ func namespaceShown(v *command.NamespaceView) wire.Namespace {
 
 // listNamespaces returns the namespaces that the token gives access to, by name.
 func (h *Handlers) listNamespaces(req *endpoint.Request) error {
-	list := slices.DeleteFunc(h.node.Namespaces(), func(v command.NamespaceView) bool { return !req.Sees(v.Name) })
+	list := slices.DeleteFunc(h.backend.Namespaces(), func(v command.NamespaceView) bool { return !req.Sees(v.Name) })
 	return endpoint.SendList(req, list, func(v *command.NamespaceView) (string, wire.Namespace) { return v.Name, namespaceShown(v) })
 }
 
@@ -40,7 +40,7 @@ func (h *Handlers) getNamespace(req *endpoint.Request) error {
 }
 
 func (h *Handlers) sendNamespace(req *endpoint.Request, name string, more bool) error {
-	v := h.node.Namespace(name)
+	v := h.backend.Namespace(name)
 	n := namespaceShown(&v)
 	n.More = more
 	return req.Send(http.StatusOK, &n)
@@ -138,7 +138,7 @@ func (h *Handlers) resumeNamespace(req *endpoint.Request) error {
 }
 
 func (h *Handlers) controlNamespace(req *endpoint.Request, stop, revoke bool) error {
-	if h.node.Namespace(req.Name).Stopped != stop || !revoke {
+	if h.backend.Namespace(req.Name).Stopped != stop || !revoke {
 		if err := h.changeNamespace(req, req.Name, func(a *command.Attributes, _ *command.Namespace) { a.Paused = stop }); err != nil {
 			return err
 		}
@@ -159,12 +159,12 @@ const cancelMost = 1000
 // revokeNamespace cancels runs and revokes tasks of a stopped namespace, up to
 // a limit. more reports whether some may remain.
 func (h *Handlers) revokeNamespace(req *endpoint.Request, name string) (more bool, err error) {
-	runs, _, err := h.node.Runs(req.Context, workflow.Filter{Namespace: name, States: []workflow.RunState{workflow.Queued, workflow.Running}, Limit: cancelMost})
+	runs, _, err := h.backend.Runs(req.Context, workflow.Filter{Namespace: name, States: []workflow.RunState{workflow.Queued, workflow.Running}, Limit: cancelMost})
 	if err != nil {
 		return false, err
 	}
 	for i := range runs {
-		r, _, err := h.node.Propose(req.Context, &command.ControlRun{Namespace: name, ID: runs[i].ID, Action: command.ActionCancel})
+		r, _, err := h.backend.Propose(req.Context, &command.ControlRun{Namespace: name, ID: runs[i].ID, Action: command.ActionCancel})
 		if err != nil {
 			return false, err
 		}

@@ -35,7 +35,7 @@ func (h *Handlers) listAudit(req *endpoint.Request) (err error) {
 	var items []wire.AuditRecord
 	var bad error
 	last, more := "", false
-	err = h.node.Audit(before, func(number uint64, hash, text []byte) bool {
+	err = h.backend.Audit(before, func(number uint64, hash, text []byte) bool {
 		if len(items) == req.Limit {
 			more = true
 			return false

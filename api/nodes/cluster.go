@@ -12,7 +12,7 @@ import (
 
 // getCluster returns the members of the cluster and its leader.
 func (h *Handlers) getCluster(req *endpoint.Request) error {
-	st, err := h.node.Status(req.Context)
+	st, err := h.backend.Status(req.Context)
 	if err != nil {
 		return err
 	}
@@ -24,7 +24,7 @@ func (h *Handlers) getCluster(req *endpoint.Request) error {
 
 // diagnose examines the cluster. It also works without a leader.
 func (h *Handlers) diagnose(req *endpoint.Request) error {
-	d := h.node.Diagnose(req.Context)
+	d := h.backend.Diagnose(req.Context)
 	return req.Send(http.StatusOK, &d)
 }
 
@@ -47,7 +47,7 @@ func (h *Handlers) joinCluster(req *endpoint.Request) error {
 	if _, err := req.Done(); err != nil {
 		return err
 	}
-	st, err := h.node.Join(req.Context, ask)
+	st, err := h.backend.Join(req.Context, ask)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (h *Handlers) transferLead(req *endpoint.Request) error {
 		return err
 	}
 	if !replayed {
-		if err := h.node.Transfer(req.Context, ask.To); err != nil {
+		if err := h.backend.Transfer(req.Context, ask.To); err != nil {
 			return noNode(err, ask.To)
 		}
 		req.SaveKey()
@@ -77,7 +77,7 @@ func (h *Handlers) transferLead(req *endpoint.Request) error {
 // removeNode removes a node from the cluster.
 func (h *Handlers) removeNode(req *endpoint.Request) error {
 	id := req.Param("id")
-	if err := h.node.Remove(req.Context, id); err != nil {
+	if err := h.backend.Remove(req.Context, id); err != nil {
 		return noNode(err, id)
 	}
 	return req.SendNothing()

@@ -9,8 +9,8 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Node reads and changes the cluster. The changes work on any node.
-type Node interface {
+// Backend reads and changes the cluster. The changes work on any node.
+type Backend interface {
 	// Workers lists the connected workers by name.
 	Workers() []queue.WorkerView
 	// LostWorkers lists the workers that were lost during the last day and have not returned.
@@ -43,13 +43,13 @@ type SecretsKeys interface {
 
 // Handlers serves the endpoints.
 type Handlers struct {
-	node         Node
+	backend      Backend
 	tokenRotated func(token string)
 	peopleSignIn bool
 }
 
 // New returns the handlers of a node. tokenRotated receives the administrator's new token;
 // it can be nil. If people sign in, no other token can have an e-mail address as its name.
-func New(node Node, tokenRotated func(token string), peopleSignIn bool) *Handlers {
-	return &Handlers{node, tokenRotated, peopleSignIn}
+func New(backend Backend, tokenRotated func(token string), peopleSignIn bool) *Handlers {
+	return &Handlers{backend, tokenRotated, peopleSignIn}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 func (h *Handlers) listSecretsKeys(req *endpoint.Request) error {
-	keys, err := h.node.SecretsKeys(req.Context)
+	keys, err := h.backend.SecretsKeys(req.Context)
 	if err != nil {
 		return err
 	}
@@ -22,7 +22,7 @@ func (h *Handlers) rotateSecretsKey(req *endpoint.Request) error {
 		return err
 	}
 	if !replayed {
-		if err := h.node.RotateSecretsKey(req.Context); err != nil {
+		if err := h.backend.RotateSecretsKey(req.Context); err != nil {
 			return err
 		}
 		req.SaveKey()
@@ -31,7 +31,7 @@ func (h *Handlers) rotateSecretsKey(req *endpoint.Request) error {
 }
 
 func (h *Handlers) deleteSecretsKey(req *endpoint.Request) error {
-	if err := h.node.DeleteSecretsKey(req.Context, req.Param("id")); err != nil {
+	if err := h.backend.DeleteSecretsKey(req.Context, req.Param("id")); err != nil {
 		return err
 	}
 	return req.SendNothing()

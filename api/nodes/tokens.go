@@ -58,7 +58,7 @@ func ReadToken(d *command.Document) (*auth.Access, *auth.Record, error) {
 // tokens returns the tokens that the sender of the request may know about, by name.
 func (h *Handlers) tokens(req *endpoint.Request) ([]storedToken, error) {
 	var list []storedToken
-	for _, d := range h.node.Documents(command.KindToken, queue.DefaultNamespace, "", MaxTokens+1) {
+	for _, d := range h.backend.Documents(command.KindToken, queue.DefaultNamespace, "", MaxTokens+1) {
 		access, record, err := ReadToken(&d)
 		if err != nil {
 			return nil, err
@@ -125,10 +125,10 @@ func (h *Handlers) createToken(req *endpoint.Request) error {
 }
 
 func (h *Handlers) putToken(req *endpoint.Request, t *storedToken, token *auth.Token) error {
-	if len(h.node.Documents(command.KindToken, queue.DefaultNamespace, "", MaxTokens)) == MaxTokens {
+	if len(h.backend.Documents(command.KindToken, queue.DefaultNamespace, "", MaxTokens)) == MaxTokens {
 		return submit.Refuse(wire.CodeConflict, "the cluster has %d tokens, which is the limit: revoke tokens that are not used or have expired", MaxTokens)
 	}
-	if _, ok := h.node.Document(command.KindToken, queue.DefaultNamespace, t.access.ID, 0); ok {
+	if _, ok := h.backend.Document(command.KindToken, queue.DefaultNamespace, t.access.ID, 0); ok {
 		return submit.Refuse(wire.CodeConflict, "this token is already in use: create another random one")
 	}
 	put, err := TokenDocument(t.access.ID, token.Sum(), t.record)

@@ -69,12 +69,12 @@ func rangeOf(v *queue.WorkerView) (base, most uint32) {
 // listWorkers returns all workers with an open session, and those that were lost lately.
 func (h *Handlers) listWorkers(req *endpoint.Request) error {
 	usage := map[string]wire.MachineUsage{}
-	if st, err := h.node.Status(req.Context); err == nil { // only servers report it
+	if st, err := h.backend.Status(req.Context); err == nil { // only servers report it
 		for i := range st.Nodes {
 			usage[st.Nodes[i].ID] = st.Nodes[i].MachineUsage
 		}
 	}
-	list := req.VisibleWorkers(slices.Concat(h.node.Workers(), h.node.LostWorkers()))
+	list := req.VisibleWorkers(slices.Concat(h.backend.Workers(), h.backend.LostWorkers()))
 	slices.SortStableFunc(list, func(a, b queue.WorkerView) int { return cmp.Compare(a.Worker, b.Worker) })
 	return endpoint.SendList(req, list, func(v *queue.WorkerView) (string, wire.Worker) {
 		w := workerOf(v)
@@ -88,7 +88,7 @@ func (h *Handlers) listWorkers(req *endpoint.Request) error {
 // findWorker returns a worker with an open session.
 func (h *Handlers) findWorker(req *endpoint.Request) (queue.WorkerView, error) {
 	id := req.Param("id")
-	for _, v := range req.VisibleWorkers(h.node.Workers()) {
+	for _, v := range req.VisibleWorkers(h.backend.Workers()) {
 		if v.Worker == id {
 			return v, nil
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// Node has what the endpoints need of a node.
-type Node struct {
+// Backend has what the endpoints need of a node.
+type Backend struct {
 	TaskReader
 	StateReader
 }
@@ -22,7 +22,7 @@ type Node struct {
 type TaskReader interface {
 	// History returns what tasks did. It may raise q.Step.
 	History(ctx context.Context, q *history.Query) ([]history.Group, error)
-	// Failures is that of runs.Node.
+	// Failures is that of runs.Backend.
 	Failures(ctx context.Context, f queue.FailureFilter, take func(*queue.FailedTask) bool) (next queue.ID, err error)
 	// Approvals returns the nodes that wait for an answer, the oldest first.
 	Approvals(namespace string, most int) ([]workflow.Approval, error)
@@ -46,7 +46,7 @@ type StateReader interface {
 }
 
 // Handlers serves the endpoints.
-type Handlers struct{ node Node }
+type Handlers struct{ backend Backend }
 
 // New returns the handlers of a node.
-func New(node Node) *Handlers { return &Handlers{node} }
+func New(backend Backend) *Handlers { return &Handlers{backend} }

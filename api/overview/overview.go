@@ -40,7 +40,7 @@ func (h *Handlers) getOverview(req *endpoint.Request) error {
 	if err == nil {
 		err = h.addApprovals(req.Namespace, &out)
 	}
-	for _, w := range h.node.Waits(req.Namespace) {
+	for _, w := range h.backend.Waits(req.Namespace) {
 		if len(out.Waits) < maxEntries {
 			out.Waits = append(out.Waits, waitGroupOf(&w))
 		}
@@ -53,7 +53,7 @@ func (h *Handlers) getOverview(req *endpoint.Request) error {
 
 // count counts the tasks that have ended, and those that have not.
 func (h *Handlers) count(ctx context.Context, namespace string, out *wire.Overview, since, until int64) error {
-	groups, err := h.node.History(ctx, &history.Query{Namespace: namespace, Since: since, Until: until, Step: int64(24 * time.Hour)})
+	groups, err := h.backend.History(ctx, &history.Query{Namespace: namespace, Since: since, Until: until, Step: int64(24 * time.Hour)})
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (h *Handlers) count(ctx context.Context, namespace string, out *wire.Overvi
 		n := &groups[i].Total.Events
 		out.Ended = wire.OverviewEnded{Success: int64(n[history.Success]), Failure: int64(n[history.Failure]), Revoked: int64(n[history.Revoked])}
 	}
-	for _, q := range h.node.Queues(namespace) {
+	for _, q := range h.backend.Queues(namespace) {
 		out.Waiting, out.Running, out.Dead = out.Waiting+q.Pending+q.Scheduled, out.Running+q.Running, out.Dead+q.Dead
 	}
 	return nil
@@ -75,7 +75,7 @@ const maxFailures = 20_000
 func (h *Handlers) addFailures(ctx context.Context, namespace string, out *wire.Overview, since, until int64) error {
 	groups := map[string]*wire.FailureGroup{}
 	seen := 0
-	more, err := h.node.Failures(ctx, queue.FailureFilter{Namespace: namespace, Since: since, Until: until}, func(x *queue.FailedTask) bool {
+	more, err := h.backend.Failures(ctx, queue.FailureFilter{Namespace: namespace, Since: since, Until: until}, func(x *queue.FailedTask) bool {
 		if !x.Expected && !x.Consequence {
 			addFailure(groups, x)
 		}
@@ -127,7 +127,7 @@ func (h *Handlers) addNode(g *wire.FailureGroup) error {
 	if err != nil {
 		return err
 	}
-	n, ok, err := h.node.NodeOf(id)
+	n, ok, err := h.backend.NodeOf(id)
 	if ok {
 		g.Workflow, g.Node, g.RunID = n.Workflow, n.Node, n.Run.String()
 	}
@@ -135,7 +135,7 @@ func (h *Handlers) addNode(g *wire.FailureGroup) error {
 }
 
 func (h *Handlers) addApprovals(namespace string, out *wire.Overview) error {
-	list, err := h.node.Approvals(namespace, maxEntries)
+	list, err := h.backend.Approvals(namespace, maxEntries)
 	for i := range list {
 		a := &list[i]
 		v := wire.OpenApproval{RunID: a.Run.String(), Workflow: a.Workflow, Node: a.Node, Since: endpoint.TimeAt(a.Since), ExpiresAt: endpoint.TimeAt(a.Until)}
@@ -156,7 +156,7 @@ func (h *Handlers) addApprovals(namespace string, out *wire.Overview) error {
 // next returns the next ticks of all schedules, the soonest first.
 func (h *Handlers) next(namespace string) []wire.NextStart {
 	list := []wire.NextStart{}
-	for _, s := range h.node.Schedules(namespace) {
+	for _, s := range h.backend.Schedules(namespace) {
 		if s.Paused || s.Next == 0 {
 			continue
 		}

@@ -30,19 +30,19 @@ func (h *Handlers) problems(req *endpoint.Request) []wire.SystemProblem {
 	r, namespace := report{}, req.Namespace
 	h.checkServers(req.Context, &r)
 	h.checkWorkers(req, &r)
-	for _, w := range h.node.Waits(namespace) {
+	for _, w := range h.backend.Waits(namespace) {
 		if w.Reason == queue.WaitsForWorker {
 			r.add(severe, "queue", w.Queue, "No worker serves queue %s, where %d tasks wait.", w.Queue, w.Count)
 		}
 	}
-	for _, o := range h.node.Outboxes(namespace) {
+	for _, o := range h.backend.Outboxes(namespace) {
 		if o.Disabled != "" {
 			r.add(severe, "webhook", o.Name, "Webhook %s is disabled: %s.", o.Name, o.Disabled)
 		} else if retried := len(o.Slots); retried > 0 && !o.Paused {
 			r.add(warning, "webhook", o.Name, "Webhook %s has %d events that the receiver has not accepted yet.", o.Name, o.Pending)
 		}
 	}
-	for _, s := range h.node.Schedules(namespace) {
+	for _, s := range h.backend.Schedules(namespace) {
 		if s.LastError != "" {
 			r.add(severe, "schedule", s.Name, "Schedule %s could not start its last run: %s", s.Name, s.LastError)
 		}
@@ -52,10 +52,10 @@ func (h *Handlers) problems(req *endpoint.Request) []wire.SystemProblem {
 }
 
 func (h *Handlers) checkServers(ctx context.Context, r *report) {
-	if why := h.node.LowDisk(); why != "" {
+	if why := h.backend.LowDisk(); why != "" {
 		r.add(severe, "disk", "", "New work is refused: %s.", why)
 	}
-	st, err := h.node.Status(ctx)
+	st, err := h.backend.Status(ctx)
 	if err != nil {
 		r.add(severe, "node", "", "The state of the cluster is unknown: %s.", err)
 		return
@@ -77,7 +77,7 @@ func (h *Handlers) checkServers(ctx context.Context, r *report) {
 }
 
 func (h *Handlers) checkWorkers(req *endpoint.Request, r *report) {
-	workers := req.VisibleWorkers(h.node.Workers())
+	workers := req.VisibleWorkers(h.backend.Workers())
 	if len(workers) == 0 {
 		r.add(severe, "worker", "", "No worker is connected, so no task runs.")
 	}
@@ -86,7 +86,7 @@ func (h *Handlers) checkWorkers(req *endpoint.Request, r *report) {
 			r.add(warning, "worker", w.Worker, "Worker %s sends no heartbeats and gets no tasks.", w.Worker)
 		}
 	}
-	for _, w := range req.VisibleWorkers(h.node.LostWorkers()) {
+	for _, w := range req.VisibleWorkers(h.backend.LostWorkers()) {
 		r.add(warning, "worker", w.Worker, "Worker %s was lost and has not returned.", w.Worker)
 	}
 }

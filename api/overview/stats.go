@@ -27,7 +27,7 @@ func (h *Handlers) getStats(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	groups, err := h.node.History(req.Context, &q)
+	groups, err := h.backend.History(req.Context, &q)
 	if err != nil {
 		return err
 	}

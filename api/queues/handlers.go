@@ -10,8 +10,8 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// Node reads queues and pools from the applied state of a node.
-type Node interface {
+// Backend reads queues and pools from the applied state of a node.
+type Backend interface {
 	// Queues and Pools return lists that are sorted by name.
 	Queues(namespace string) []queue.QueueView
 	Queue(namespace, name string) (queue.QueueView, bool)
@@ -23,9 +23,11 @@ type Node interface {
 
 // Handlers serves the endpoints.
 type Handlers struct {
-	node      Node
+	backend   Backend
 	submitter *submit.Submitter
 }
 
 // New returns the handlers of a node.
-func New(node Node, submitter *submit.Submitter) *Handlers { return &Handlers{node, submitter} }
+func New(backend Backend, submitter *submit.Submitter) *Handlers {
+	return &Handlers{backend, submitter}
+}

@@ -16,7 +16,7 @@ func poolOf(v *queue.PoolView) wire.Pool {
 
 // listPools returns all pools of a namespace, by name.
 func (h *Handlers) listPools(req *endpoint.Request) error {
-	return endpoint.SendList(req, h.node.Pools(req.Namespace), func(v *queue.PoolView) (string, wire.Pool) { return v.Name, poolOf(v) })
+	return endpoint.SendList(req, h.backend.Pools(req.Namespace), func(v *queue.PoolView) (string, wire.Pool) { return v.Name, poolOf(v) })
 }
 
 // getPool returns a pool with its usage.
@@ -27,7 +27,7 @@ func (h *Handlers) getPool(req *endpoint.Request) error {
 // sendPool returns a pool. If its settings were just changed, the answer
 // contains the new ones.
 func (h *Handlers) sendPool(req *endpoint.Request, status int, namespace, name string, set *command.PutDocument) error {
-	v, ok := h.node.Pool(namespace, name)
+	v, ok := h.backend.Pool(namespace, name)
 	if set != nil {
 		v.Name, v.Slots = name, set.Attributes.Slots
 	} else if !ok {
@@ -48,11 +48,11 @@ func (h *Handlers) putPool(req *endpoint.Request) error {
 	if ask.Slots == nil {
 		return endpoint.FieldError("slots", `required: set how many tasks can run at the same time, such as {"slots": 4}`)
 	}
-	if _, err := h.node.Sync(req.Context, 0, endpoint.Linearizable); err != nil {
+	if _, err := h.backend.Sync(req.Context, 0, endpoint.Linearizable); err != nil {
 		return err
 	}
 	status := http.StatusOK
-	if _, ok := h.node.Pool(req.Namespace, req.Name); !ok {
+	if _, ok := h.backend.Pool(req.Namespace, req.Name); !ok {
 		status = http.StatusCreated
 	}
 	set, err := req.Change(command.KindPool, req.Name, func(d *command.PutDocument) { d.Attributes.Slots = *ask.Slots })

@@ -28,7 +28,7 @@ func (h *Handlers) queueOf(v *queue.QueueView, now time.Time) wire.Queue {
 
 // listQueues lists the queues of a namespace by name.
 func (h *Handlers) listQueues(req *endpoint.Request) error {
-	return endpoint.SendList(req, h.node.Queues(req.Namespace), func(v *queue.QueueView) (string, wire.Queue) {
+	return endpoint.SendList(req, h.backend.Queues(req.Namespace), func(v *queue.QueueView) (string, wire.Queue) {
 		return v.Name, h.queueOf(v, time.Now())
 	})
 }
@@ -41,7 +41,7 @@ func (h *Handlers) getQueue(req *endpoint.Request) error {
 // sendQueue returns a queue. If its settings were just changed, the answer
 // contains the new ones.
 func (h *Handlers) sendQueue(req *endpoint.Request, namespace, name string, set *command.PutDocument) error {
-	v, ok := h.node.Queue(namespace, name)
+	v, ok := h.backend.Queue(namespace, name)
 	if set != nil {
 		a := &set.Attributes
 		v.Paused, v.Rate, v.DeadTTL = a.Paused, queue.Rate{N: a.RateN, Per: a.RatePer}, a.DeadTTL

@@ -13,7 +13,7 @@ import (
 // getRoutes returns the routes of a namespace.
 func (h *Handlers) getRoutes(req *endpoint.Request) error {
 	shown := wire.Routes{Routes: []wire.Route{}}
-	if d, ok := h.node.Document(command.KindRoutes, req.Namespace, command.KindRoutes, 0); ok {
+	if d, ok := h.backend.Document(command.KindRoutes, req.Namespace, command.KindRoutes, 0); ok {
 		if err := json.Unmarshal(d.Body, &shown); err != nil {
 			return fmt.Errorf("read the routes of namespace %q: %w", req.Namespace, err)
 		}

@@ -47,7 +47,7 @@ func (h *Handlers) answerNode(req *endpoint.Request) error {
 // checkAnswer checks that the user may answer and that the answer matches the
 // form of the node.
 func (h *Handlers) checkAnswer(task queue.ID, who string, body []byte) error {
-	note, _, err := h.node.DecisionState(task)
+	note, _, err := h.backend.DecisionState(task)
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (h *Handlers) giveAnswer(req *endpoint.Request, a *command.Answer) error {
 
 // explainAnswer finds out whether a run has ended or never existed.
 func (h *Handlers) explainAnswer(a *command.Answer, err error) error {
-	if v, ok, readErr := h.node.Run(a.Namespace, a.Run); readErr == nil && ok && v.State.Final() {
+	if v, ok, readErr := h.backend.Run(a.Namespace, a.Run); readErr == nil && ok && v.State.Final() {
 		return submit.Refuse(wire.CodeAlreadyEnded, "run %s has already finished: %s", a.Run, v.State)
 	}
 	return err

@@ -52,7 +52,7 @@ func (h *Handlers) postCanvas(req *endpoint.Request) error {
 		h.log.Warn("failed to read a run that was just accepted", "run_id", id.String(), "err", err)
 	}
 	started := wire.Started{ID: id.String(), Kind: run.Kind(), State: workflow.Running.String()}
-	if v, ok, err := h.node.Run(req.Namespace, id); replayed && err == nil && ok {
+	if v, ok, err := h.backend.Run(req.Namespace, id); replayed && err == nil && ok {
 		started = StartedOf(&v)
 	}
 	return req.Send(http.StatusAccepted, &started)

@@ -30,7 +30,7 @@ func (h *Handlers) controlRun(req *endpoint.Request, do command.RunAction) error
 		return h.explainControlError(req, do, err)
 	}
 	req.CatchUp(index)
-	v, ok, err := h.node.Run(req.Namespace, req.ID)
+	v, ok, err := h.backend.Run(req.Namespace, req.ID)
 	if err != nil || !ok {
 		return req.Send(http.StatusOK, &wire.Started{ID: req.ID.String(), State: workflow.Running.String()})
 	}
@@ -41,7 +41,7 @@ func (h *Handlers) controlRun(req *endpoint.Request, do command.RunAction) error
 // explainControlError finds out whether a run has ended or never existed.
 // Cancelling a cancelled run is not an error.
 func (h *Handlers) explainControlError(req *endpoint.Request, do command.RunAction, err error) error {
-	v, ok, readErr := h.node.Run(req.Namespace, req.ID)
+	v, ok, readErr := h.backend.Run(req.Namespace, req.ID)
 	switch {
 	case readErr != nil || !ok || !v.State.Final():
 		return err

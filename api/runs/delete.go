@@ -18,7 +18,7 @@ var finishedRuns = []workflow.RunState{workflow.Success, workflow.Failed, workfl
 
 // deleteRun deletes a finished run with its tasks.
 func (h *Handlers) deleteRun(req *endpoint.Request) error {
-	v, ok, err := h.node.Run(req.Namespace, req.ID)
+	v, ok, err := h.backend.Run(req.Namespace, req.ID)
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (h *Handlers) deleteRun(req *endpoint.Request) error {
 // the runs that they started.
 func (h *Handlers) needed(namespace string, task queue.ID) (bool, error) {
 	for !task.IsZero() {
-		t, ok, err := h.node.TaskState(namespace, task)
+		t, ok, err := h.backend.TaskState(namespace, task)
 		if err != nil || !ok {
 			return false, err
 		}
@@ -57,7 +57,7 @@ func (h *Handlers) needed(namespace string, task queue.ID) (bool, error) {
 		if t.Run.IsZero() {
 			return false, nil
 		}
-		r, ok, err := h.node.Run(namespace, t.Run)
+		r, ok, err := h.backend.Run(namespace, t.Run)
 		if err != nil || !ok {
 			return false, err
 		}
@@ -107,7 +107,7 @@ func (h *Handlers) deleteRunsFound(req *endpoint.Request) error {
 	}
 	return tasks.DeleteFound(req, ask.Limit, func(ctx context.Context, room int, end time.Time) (cmds []command.Command, more bool, err error) {
 		f.Limit = min(room, runsAtOnce)
-		items, next, err := h.node.Runs(ctx, f)
+		items, next, err := h.backend.Runs(ctx, f)
 		if err != nil {
 			return nil, false, err
 		}
@@ -158,7 +158,7 @@ func (h *Handlers) deleteWhole(ctx context.Context, v *workflow.View, started bo
 func (h *Handlers) startedBy(ctx context.Context, v *workflow.View, end time.Time) (cmds []command.Command, err error) {
 	f := workflow.Filter{Namespace: v.Namespace, Since: v.CreatedAt, Until: v.FinishedAt + 1, States: finishedRuns, Limit: runsAtOnce}
 	for time.Now().Before(end) {
-		items, next, err := h.node.Runs(ctx, f)
+		items, next, err := h.backend.Runs(ctx, f)
 		if err != nil {
 			return nil, err
 		}
@@ -181,7 +181,7 @@ func (h *Handlers) startedBy(ctx context.Context, v *workflow.View, end time.Tim
 // firstRun returns the run that directly or indirectly started this one.
 func (h *Handlers) firstRun(v workflow.View) (workflow.View, error) {
 	for !v.Parent.IsZero() {
-		by, ok, err := h.node.Run(v.Namespace, v.Parent.Run())
+		by, ok, err := h.backend.Run(v.Namespace, v.Parent.Run())
 		if err != nil || !ok { // the task has no run, or was deleted
 			return v, err
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// Node has what the endpoints need of a node.
-type Node struct {
+// Backend has what the endpoints need of a node.
+type Backend struct {
 	RunReader
 	GraphReader
 	TaskReader
@@ -37,7 +37,7 @@ type RunReader interface {
 
 // TaskReader reads the tasks of runs.
 type TaskReader interface {
-	// TaskState, Task and Open are those of tasks.Node.
+	// TaskState, Task and Open are those of tasks.Backend.
 	TaskState(namespace string, id queue.ID) (queue.View, bool, error)
 	Task(namespace string, id queue.ID) (queue.Detail, bool, error)
 	Open(ctx context.Context, digest string) (io.ReadCloser, int64, error)
@@ -63,7 +63,7 @@ type GraphReader interface {
 
 // Handlers serves the endpoints.
 type Handlers struct {
-	node      Node
+	backend   Backend
 	submitter *submit.Submitter
 	tasks     *tasks.Handlers
 	log       *slog.Logger
@@ -71,6 +71,6 @@ type Handlers struct {
 }
 
 // New returns the handlers of a node. maxCanvas is the limit of a canvas, in bytes.
-func New(node Node, submitter *submit.Submitter, t *tasks.Handlers, log *slog.Logger, maxCanvas int64) *Handlers {
-	return &Handlers{node, submitter, t, log, maxCanvas}
+func New(backend Backend, submitter *submit.Submitter, t *tasks.Handlers, log *slog.Logger, maxCanvas int64) *Handlers {
+	return &Handlers{backend, submitter, t, log, maxCanvas}
 }

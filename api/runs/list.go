@@ -20,7 +20,7 @@ func (h *Handlers) listRuns(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	items, next, err := h.node.Runs(req.Context, f)
+	items, next, err := h.backend.Runs(req.Context, f)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (h *Handlers) listRunTasks(req *endpoint.Request) error {
 	if _, err := h.Find(req.Namespace, req.ID); err != nil {
 		return err
 	}
-	nodes, more, err := h.node.RunTasks(req.Namespace, req.ID, uint32(after), req.Limit)
+	nodes, more, err := h.backend.RunTasks(req.Namespace, req.ID, uint32(after), req.Limit)
 	if err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ func (h *Handlers) getRunTask(req *endpoint.Request) error {
 		return err
 	}
 	base, _ := v.Graph.Ordinals(n)
-	nodes, _, err := h.node.RunTasks(req.Namespace, req.ID, base, 1)
+	nodes, _, err := h.backend.RunTasks(req.Namespace, req.ID, base, 1)
 	if err != nil || len(nodes) == 0 {
 		return err
 	}
@@ -34,7 +34,7 @@ func (h *Handlers) getRunTask(req *endpoint.Request) error {
 		return err
 	}
 	for times := v.Nodes[n].Clears; times > 0; times-- {
-		d, ok, err := h.node.Task(req.Namespace, req.ID.Plus(workflow.PlaceOf(base, times-1)+1))
+		d, ok, err := h.backend.Task(req.Namespace, req.ID.Plus(workflow.PlaceOf(base, times-1)+1))
 		if err != nil {
 			return err
 		}
@@ -81,7 +81,7 @@ func (h *Handlers) addWaitDetails(t *wire.RunTask, v *queue.View) error {
 	if !v.Spec.IsNode() && v.State != queue.Deferred {
 		return nil
 	}
-	note, runs, err := h.node.DecisionState(v.ID)
+	note, runs, err := h.backend.DecisionState(v.ID)
 	if err != nil {
 		return err
 	}

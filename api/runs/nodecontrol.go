@@ -16,7 +16,7 @@ import (
 )
 
 func (h *Handlers) localProgress(namespace string, id queue.ID) (workflow.RunProgress, error) {
-	v, ok, err := h.node.RunProgress(namespace, id)
+	v, ok, err := h.backend.RunProgress(namespace, id)
 	if err != nil || ok {
 		return v, err
 	}
@@ -275,7 +275,7 @@ func (h *Handlers) setNodes(req *endpoint.Request, v *workflow.RunProgress, set 
 	}
 	req.CatchUp(index)
 	out := clearedOf(v, set.Nodes)
-	if now, ok, err := h.node.Run(v.Namespace, v.ID); err == nil && ok {
+	if now, ok, err := h.backend.Run(v.Namespace, v.ID); err == nil && ok {
 		out.State = now.State.String()
 	}
 	return out, nil

@@ -94,7 +94,7 @@ func (h *Handlers) otherRuns(ctx context.Context, v *workflow.RunProgress, in *w
 	var found []workflow.View
 	f := workflow.Filter{Namespace: v.Namespace, Workflow: v.Workflow, Limit: 200}
 	for {
-		page, next, err := h.node.Runs(ctx, f)
+		page, next, err := h.backend.Runs(ctx, f)
 		if err != nil {
 			return nil, nil, err
 		}

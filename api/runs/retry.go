@@ -19,7 +19,7 @@ import (
 // retryTask runs a failed task again. The result of a task never changes, so a new task
 // gets the same call. If a workflow run has made the task, its node is cleared.
 func (h *Handlers) retryTask(req *endpoint.Request) error {
-	v, ok, err := h.node.TaskState(req.Namespace, req.ID)
+	v, ok, err := h.backend.TaskState(req.Namespace, req.ID)
 	switch _, repeated := req.Earlier(); {
 	case err != nil:
 		return err
@@ -61,13 +61,13 @@ func (h *Handlers) retryTask(req *endpoint.Request) error {
 // sendRetry responds with the task that has replaced the failed one.
 func (h *Handlers) sendRetry(req *endpoint.Request, cleared *wire.Cleared) error {
 	out := wire.TaskRetry{ID: req.ID.String(), RetryOf: req.ID.String(), State: queue.Pending.String()}
-	old, ok, err := h.node.TaskState(req.Namespace, req.ID)
+	old, ok, err := h.backend.TaskState(req.Namespace, req.ID)
 	if err != nil {
 		return err
 	}
 	if ok && !old.ReplayedAs.IsZero() {
 		out.ID = old.ReplayedAs.String()
-		if now, ok, err := h.node.TaskState(req.Namespace, old.ReplayedAs); err == nil && ok {
+		if now, ok, err := h.backend.TaskState(req.Namespace, old.ReplayedAs); err == nil && ok {
 			out.State = now.State.String()
 		}
 	}
@@ -89,11 +89,11 @@ func (h *Handlers) nodeToClear(namespace string, task queue.ID, inRun bool) (nod
 		if !inRun {
 			break
 		}
-		run, ok, err := h.node.Run(namespace, task.Run())
+		run, ok, err := h.backend.Run(namespace, task.Run())
 		if err != nil || !ok {
 			return node, parent, err
 		}
-		above, ok, err := h.node.TaskState(namespace, run.Parent)
+		above, ok, err := h.backend.TaskState(namespace, run.Parent)
 		switch {
 		case err != nil:
 			return node, parent, err
@@ -151,7 +151,7 @@ type childFilter struct {
 // others returns the tasks that can be retried.
 func (f *childFilter) others(tasks []queue.ID) (rest []queue.ID, err error) {
 	for _, id := range tasks {
-		v, ok, err := f.h.node.TaskState(f.namespace, id)
+		v, ok, err := f.h.backend.TaskState(f.namespace, id)
 		if err != nil {
 			return nil, err
 		}
@@ -260,7 +260,7 @@ func textsOf(ids []queue.ID) []string {
 func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, out *wire.RetriedMany) (alone []queue.ID, err error) {
 	nodes := map[queue.ID]bool{} // whether this request has cleared them
 	for _, id := range failed {
-		v, ok, err := h.node.TaskState(req.Namespace, id)
+		v, ok, err := h.backend.TaskState(req.Namespace, id)
 		if err != nil {
 			return nil, err
 		}
@@ -309,7 +309,7 @@ func (h *Handlers) failedTasks(req *endpoint.Request, ask *wire.RetryMany, child
 	}
 	for {
 		var page []queue.ID
-		f.Before, err = h.node.Failures(req.Context, f, func(x *queue.FailedTask) bool {
+		f.Before, err = h.backend.Failures(req.Context, f, func(x *queue.FailedTask) bool {
 			if !x.Consequence {
 				page = append(page, x.ID)
 			}
@@ -335,7 +335,7 @@ func (h *Handlers) namedFailures(req *endpoint.Request, ask *wire.RetryMany) (id
 		if err != nil {
 			return nil, wire.InField("ids["+strconv.Itoa(i)+"]", err)
 		}
-		v, ok, err := h.node.TaskState(req.Namespace, id)
+		v, ok, err := h.backend.TaskState(req.Namespace, id)
 		if err != nil {
 			return nil, err
 		}

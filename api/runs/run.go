@@ -50,7 +50,7 @@ func (h *Handlers) viewWithNode(v *workflow.View) (wire.Run, error) {
 	if v.State != workflow.Failed || v.Cause.IsZero() || v.Workflow == "" {
 		return r, nil
 	}
-	n, ok, err := h.node.NodeOf(v.Cause)
+	n, ok, err := h.backend.NodeOf(v.Cause)
 	if ok && n.Run == v.ID {
 		r.FailedNode = n.Node
 	}
@@ -103,7 +103,7 @@ func (h *Handlers) getRun(req *endpoint.Request) error {
 // answer immediately. Otherwise the state must be at least as new as the
 // request: a user can clear a finished run of a workflow.
 func (h *Handlers) currentRun(req *endpoint.Request) (workflow.View, error) {
-	v, ok, err := h.node.Run(req.Namespace, req.ID)
+	v, ok, err := h.backend.Run(req.Namespace, req.ID)
 	if err != nil {
 		return v, err
 	}
@@ -119,7 +119,7 @@ func (h *Handlers) currentRun(req *endpoint.Request) (workflow.View, error) {
 
 // Find reads a run from the state that this node has applied.
 func (h *Handlers) Find(namespace string, id queue.ID) (workflow.View, error) {
-	v, ok, err := h.node.Run(namespace, id)
+	v, ok, err := h.backend.Run(namespace, id)
 	if err == nil && !ok {
 		err = noRun(namespace, id)
 	}
@@ -132,7 +132,7 @@ func noRun(namespace string, id queue.ID) error {
 
 // awaitRun waits until a run has ended or the time is over.
 func (h *Handlers) awaitRun(req *endpoint.Request, id queue.ID) error {
-	return req.AwaitEnd(func(ctx context.Context) error { return h.node.WaitRun(ctx, id) })
+	return req.AwaitEnd(func(ctx context.Context) error { return h.backend.WaitRun(ctx, id) })
 }
 
 // SendWaited answers a submission with ?wait=.
@@ -149,7 +149,7 @@ const maxShown = 4 << 20
 // sendRun returns a run and its result. If the run has few tasks, the answer
 // contains them in the order of the graph. status is for a run that has not ended.
 func (h *Handlers) sendRun(req *endpoint.Request, id queue.ID, status int) error {
-	d, ok, err := h.node.RunDetail(req.Namespace, id, wire.MaxRunTasks)
+	d, ok, err := h.backend.RunDetail(req.Namespace, id, wire.MaxRunTasks)
 	if err != nil || !ok {
 		return cmp.Or(err, noRun(req.Namespace, id))
 	}
@@ -163,7 +163,7 @@ func (h *Handlers) sendRun(req *endpoint.Request, id queue.ID, status int) error
 	}
 	out.TraceURL = req.TraceURL(submit.TraceOfRun(v.Meta))
 	if v.Workflow != "" && v.Tasks <= wire.MaxRunTasks {
-		if out.Upstream, err = h.node.Upstream(v.ID); err != nil {
+		if out.Upstream, err = h.backend.Upstream(v.ID); err != nil {
 			return err
 		}
 	}
@@ -196,7 +196,7 @@ func (h *Handlers) sendRun(req *endpoint.Request, id queue.ID, status int) error
 // sendLong returns an object whose last member is a large value. It streams the
 // value, so that many requests need little memory.
 func (h *Handlers) sendLong(req *endpoint.Request, status int, head []byte, digest string) error {
-	f, size, err := h.node.Open(req.Context, digest)
+	f, size, err := h.backend.Open(req.Context, digest)
 	if err != nil {
 		return err
 	}

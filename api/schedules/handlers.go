@@ -7,8 +7,8 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// Node reads schedules from the applied state of a node.
-type Node interface {
+// Backend reads schedules from the applied state of a node.
+type Backend interface {
 	endpoint.Proposer
 	// Schedules lists the schedules of a namespace by name.
 	Schedules(namespace string) []workflow.ScheduleView
@@ -17,9 +17,11 @@ type Node interface {
 
 // Handlers serves the endpoints.
 type Handlers struct {
-	node      Node
+	backend   Backend
 	submitter *submit.Submitter
 }
 
 // New returns the handlers of a node.
-func New(node Node, submitter *submit.Submitter) *Handlers { return &Handlers{node, submitter} }
+func New(backend Backend, submitter *submit.Submitter) *Handlers {
+	return &Handlers{backend, submitter}
+}

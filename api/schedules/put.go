@@ -58,8 +58,8 @@ func (h *Handlers) proposeSchedule(req *endpoint.Request, namespace, name string
 // Save creates or updates a schedule. It tries again if a tick came in between.
 func (h *Handlers) Save(req *endpoint.Request, namespace, name string, p *submit.Schedule) (created bool, err error) {
 	for range endpoint.ChangeTries {
-		v, _ := h.node.Schedule(workflow.ScheduleName{Namespace: namespace, Name: name})
-		r, index, err := h.node.Propose(req.Context, p.Command(v.LastTick))
+		v, _ := h.backend.Schedule(workflow.ScheduleName{Namespace: namespace, Name: name})
+		r, index, err := h.backend.Propose(req.Context, p.Command(v.LastTick))
 		if err != nil {
 			return false, err
 		}
@@ -76,7 +76,7 @@ func (h *Handlers) Save(req *endpoint.Request, namespace, name string, p *submit
 // sendDry returns the schedule that a definition would create, without storing
 // it.
 func (h *Handlers) sendDry(req *endpoint.Request, namespace, name string, p *submit.Schedule) error {
-	v, _ := h.node.Schedule(workflow.ScheduleName{Namespace: namespace, Name: name})
+	v, _ := h.backend.Schedule(workflow.ScheduleName{Namespace: namespace, Name: name})
 	v.Name, v.Body, v.Version, v.CreatedAt = name, p.Body, 0, 0
 	v.Next = p.Next(v.LastTick)
 	out := View(&v)

@@ -35,7 +35,7 @@ func View(v *workflow.ScheduleView) wire.Schedule {
 
 // listSchedules returns all schedules of a namespace, by name.
 func (h *Handlers) listSchedules(req *endpoint.Request) error {
-	return endpoint.SendList(req, h.node.Schedules(req.Namespace), func(v *workflow.ScheduleView) (string, wire.Schedule) { return v.Name, View(v) })
+	return endpoint.SendList(req, h.backend.Schedules(req.Namespace), func(v *workflow.ScheduleView) (string, wire.Schedule) { return v.Name, View(v) })
 }
 
 // getSchedule returns a schedule.
@@ -53,7 +53,7 @@ func (h *Handlers) sendSchedule(req *endpoint.Request, status int, namespace, na
 }
 
 func (h *Handlers) localSchedule(namespace, name string) (workflow.ScheduleView, error) {
-	v, ok := h.node.Schedule(workflow.ScheduleName{Namespace: namespace, Name: name})
+	v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: namespace, Name: name})
 	if !ok {
 		return v, submit.Refuse(wire.CodeNotFound, "no schedule %q in namespace %q: create it with PUT /v1/schedules/%s", name, namespace, name)
 	}
@@ -101,7 +101,7 @@ func (h *Handlers) Control(req *endpoint.Request, cmd *command.ControlSchedule) 
 			d.Catchup = false
 			cmd.Next = d.First(rule, time.Now().UnixNano(), v.LastTick)
 		}
-		r, index, err := h.node.Propose(req.Context, cmd)
+		r, index, err := h.backend.Propose(req.Context, cmd)
 		if err != nil {
 			return err
 		}

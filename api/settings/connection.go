@@ -93,10 +93,10 @@ func (h *Handlers) putConnection(req *endpoint.Request) error {
 
 // testConnection connects to the system of a connection.
 func (h *Handlers) testConnection(req *endpoint.Request) error {
-	if _, ok := h.node.Document(command.KindConnection, req.Namespace, req.Name, 0); !ok {
+	if _, ok := h.backend.Document(command.KindConnection, req.Namespace, req.Name, 0); !ok {
 		return h.connections().missing(req)
 	}
-	result := h.node.TestConnection(req.Context, req.Namespace, req.Name)
+	result := h.backend.TestConnection(req.Context, req.Namespace, req.Name)
 	return req.Send(http.StatusOK, &result)
 }
 
@@ -109,7 +109,7 @@ func (h *Handlers) sealConnection(namespace, name string, ask *wire.ConnectionSe
 		if why := movedFrom(old, body); why != "" {
 			return endpoint.FieldError("", why+": set password, token and headers again, or \"\" and {} to remove them")
 		}
-		raw, err := h.node.Unseal(old.Sealed, command.KindConnection, namespace, name, old.Target())
+		raw, err := h.backend.Unseal(old.Sealed, command.KindConnection, namespace, name, old.Target())
 		if err != nil {
 			return err
 		}
@@ -137,7 +137,7 @@ func (h *Handlers) sealConnection(namespace, name string, ask *wire.ConnectionSe
 	if err != nil {
 		return err
 	}
-	body.Sealed, err = h.node.Seal(raw, command.KindConnection, namespace, name, body.Target())
+	body.Sealed, err = h.backend.Seal(raw, command.KindConnection, namespace, name, body.Target())
 	return err
 }
 
@@ -179,7 +179,7 @@ func keeps(ask *wire.ConnectionSettings, old *command.Connection) bool {
 // CheckSecrets checks that the secrets exist that a text names.
 func (h *Handlers) CheckSecrets(namespace, field, text string) error {
 	for _, name := range command.SecretsNamed(text) {
-		if _, ok := h.node.Document(command.KindSecret, namespace, name, 0); !ok {
+		if _, ok := h.backend.Document(command.KindSecret, namespace, name, 0); !ok {
 			return endpoint.FieldError(field, fmt.Sprintf("secret %q does not exist in namespace %q: create it with PUT /v1/secrets/%s", endpoint.Clip(name), namespace, endpoint.Clip(name)))
 		}
 	}
@@ -210,7 +210,7 @@ func (h *Handlers) CheckReachable(field, text string) error {
 	if err != nil {
 		return endpoint.FieldError(field, "not a valid URL")
 	}
-	if err := h.node.Reachable(u); err != nil {
+	if err := h.backend.Reachable(u); err != nil {
 		return endpoint.FieldError(field, err.Error())
 	}
 	return nil

@@ -9,8 +9,8 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Node reads settings from the applied state of a node.
-type Node interface {
+// Backend reads settings from the applied state of a node.
+type Backend interface {
 	Document(kind, namespace, name string, version uint32) (command.Document, bool)
 	// Reachable refuses a URL that certainly leads to an address that is not allowed.
 	Reachable(u *url.URL) error
@@ -29,10 +29,10 @@ type Sealer interface {
 }
 
 // Handlers serves the endpoints.
-type Handlers struct{ node Node }
+type Handlers struct{ backend Backend }
 
 // New returns the handlers of a node.
-func New(node Node) *Handlers { return &Handlers{node} }
+func New(backend Backend) *Handlers { return &Handlers{backend} }
 
 // mask stands for a secret in responses.
 const mask = `"***"`

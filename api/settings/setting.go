@@ -46,7 +46,7 @@ func (k settingKind[W]) list(req *endpoint.Request) error {
 func (k settingKind[W]) get(req *endpoint.Request) error { return k.send(req, http.StatusOK) }
 
 func (k settingKind[W]) send(req *endpoint.Request, status int) error {
-	d, ok := k.handlers.node.Document(k.kind, req.Namespace, req.Name, 0)
+	d, ok := k.handlers.backend.Document(k.kind, req.Namespace, req.Name, 0)
 	if !ok {
 		return k.missing(req)
 	}
@@ -138,7 +138,7 @@ func (h *Handlers) putSecret(req *endpoint.Request) error {
 	}
 	body := command.Secret{Description: ask.Description}
 	var err error
-	if body.Sealed, err = h.node.Seal([]byte(ask.Value), command.KindSecret, req.Namespace, req.Name); err != nil {
+	if body.Sealed, err = h.backend.Seal([]byte(ask.Value), command.KindSecret, req.Namespace, req.Name); err != nil {
 		return err
 	}
 	raw, err := json.Marshal(&body)

@@ -9,8 +9,8 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Node reads tokens.
-type Node interface {
+// Backend reads tokens.
+type Backend interface {
 	Document(kind, namespace, name string, version uint32) (command.Document, bool)
 	// Documents lists documents by name, starting after the given name.
 	Documents(kind, namespace, after string, limit int) []command.Document
@@ -18,12 +18,12 @@ type Node interface {
 
 // Handlers serves the endpoints.
 type Handlers struct {
-	node     Node
+	backend  Backend
 	provider *Provider // nil if nobody can sign in
 }
 
 // New returns the handlers of a node. Without a provider, nobody can sign in.
-func New(node Node, provider *Provider) *Handlers { return &Handlers{node, provider} }
+func New(backend Backend, provider *Provider) *Handlers { return &Handlers{backend, provider} }
 
 // Endpoints are the endpoints with which people sign in.
 func (h *Handlers) Endpoints() []endpoint.Endpoint {

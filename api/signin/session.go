@@ -39,7 +39,7 @@ func (h *Handlers) create(req *endpoint.Request, token *auth.Token, p *person, c
 	if len(roles) == 0 {
 		return nil, submit.Refuse(wire.CodeNoRole, "%s has no role in this cluster: ask an administrator to add you to a group that has one, or to add a rule to --oidc-roles", p.name)
 	}
-	if _, used := h.node.Document(command.KindToken, queue.DefaultNamespace, token.ID(), 0); used {
+	if _, used := h.backend.Document(command.KindToken, queue.DefaultNamespace, token.ID(), 0); used {
 		return nil, submit.Refuse(wire.CodeConflict, "this token is already in use: sign in again")
 	}
 	if err := h.removeOld(req, p.name); err != nil {
@@ -87,7 +87,7 @@ func (h *Handlers) store(req *endpoint.Request, s *session, token *auth.Token) e
 
 // find returns the sign-in with a token, nil if there is none or if it has expired.
 func (h *Handlers) find(token *auth.Token) (*session, error) {
-	d, ok := h.node.Document(command.KindToken, queue.DefaultNamespace, token.ID(), 0)
+	d, ok := h.backend.Document(command.KindToken, queue.DefaultNamespace, token.ID(), 0)
 	if !ok || d.Digest != digestOf(token) {
 		return nil, nil
 	}
@@ -122,7 +122,7 @@ func (h *Handlers) removeOld(req *endpoint.Request, name string) error {
 	now := time.Now()
 	var old []string
 	var own []session
-	for _, d := range h.node.Documents(command.KindToken, queue.DefaultNamespace, "", nodes.MaxTokens+1) {
+	for _, d := range h.backend.Documents(command.KindToken, queue.DefaultNamespace, "", nodes.MaxTokens+1) {
 		if d.Name == auth.AdminID {
 			continue
 		}

@@ -111,7 +111,7 @@ func (h *Handlers) getEvents(req *endpoint.Request) error {
 		after = req.Query("after")
 	}
 	if after == "" {
-		after = h.node.NewestEvent()
+		after = h.backend.NewestEvent()
 	}
 	every, err := summaryOf(req)
 	if err != nil {
@@ -120,7 +120,7 @@ func (h *Handlers) getEvents(req *endpoint.Request) error {
 	return h.open(req, endpoint.TypeEvents, func(ctx context.Context, to *flushed) error {
 		out, stream := &eventStream{flushed: *to, filter: f}, h.streamEvents
 		if every > 0 {
-			out.summary = &summary{node: h.node, namespace: f.namespace, every: every}
+			out.summary = &summary{backend: h.backend, namespace: f.namespace, every: every}
 			stream = h.streamSummaries
 		}
 		err := stream(ctx, after, out)
@@ -136,18 +136,18 @@ func (h *Handlers) streamEvents(ctx context.Context, after string, out *eventStr
 	defer beat.Stop()
 	out.again = func() { beat.Reset(heartbeat) }
 	for {
-		err := h.node.FollowEvents(ctx, after, out.send, out.idle)
+		err := h.backend.FollowEvents(ctx, after, out.send, out.idle)
 		var bad *endpoint.Error
 		switch {
 		case errors.Is(err, ErrEventsGone):
-			newest := h.node.NewestEvent()
+			newest := h.backend.NewestEvent()
 			if newest == after { // the newest event is not readable either: another reset would not help
 				return err
 			}
 			after = newest
 			err = out.write(after, wire.EventReset, []byte(`{"after":"`+after+`"}`))
 		case errors.As(err, &bad):
-			after = h.node.NewestEvent()
+			after = h.backend.NewestEvent()
 			detail, _ := json.Marshal(bad.Detail)
 			err = out.write(after, wire.EventReset, []byte(`{"detail":`+string(detail)+`}`))
 		}

@@ -16,8 +16,8 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Node follows what a node has applied, and the logs of tasks.
-type Node interface {
+// Backend follows what a node has applied, and the logs of tasks.
+type Backend interface {
 	// NewestEvent returns the id of the newest event. Only later events follow it.
 	NewestEvent() string
 	// FollowEvents calls fn for every event after an id, in order, until ctx is done or
@@ -40,15 +40,15 @@ type Tasks interface {
 
 // Handlers serves the endpoints.
 type Handlers struct {
-	node    Node
+	backend Backend
 	tasks   Tasks
 	service *endpoint.Service
 	slots   chan struct{} // one for each open stream
 }
 
 // New returns the handlers of a node, which keep up to limit streams open.
-func New(node Node, tasks Tasks, service *endpoint.Service, limit int) *Handlers {
-	return &Handlers{node, tasks, service, make(chan struct{}, limit)}
+func New(backend Backend, tasks Tasks, service *endpoint.Service, limit int) *Handlers {
+	return &Handlers{backend, tasks, service, make(chan struct{}, limit)}
 }
 
 // open responds with what write sends, until it returns, the client has gone or the time

@@ -44,7 +44,7 @@ func (h *Handlers) getLog(req *endpoint.Request) error {
 		return h.followLog(req, q)
 	}
 	var b logText
-	if err := h.node.TaskLog(req.Context, req.Namespace, req.ID, q, &b); err != nil {
+	if err := h.backend.TaskLog(req.Context, req.Namespace, req.ID, q, &b); err != nil {
 		return err
 	}
 	req.HTTP.Response().Header.SetContentType(endpoint.TypeText)
@@ -93,7 +93,7 @@ func (h *Handlers) followLog(req *endpoint.Request, q queue.LogQuery) error {
 	namespace, id := req.Namespace, req.ID
 	return h.open(req, contentType, func(ctx context.Context, out *flushed) error {
 		if contentType == endpoint.TypeText {
-			return h.node.TaskLog(ctx, namespace, id, q, out)
+			return h.backend.TaskLog(ctx, namespace, id, q, out)
 		}
 		events := newLogEvents(out)
 		err := h.streamLog(ctx, namespace, id, q, events)

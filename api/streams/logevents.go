@@ -30,13 +30,13 @@ func (h *Handlers) streamLog(ctx context.Context, namespace string, id queue.ID,
 	defer beat.Stop()
 	out.stream.again = func() { beat.Reset(heartbeat) }
 	out.place = q.After
-	if err := h.node.TaskLog(ctx, namespace, id, q, out); err != nil {
+	if err := h.backend.TaskLog(ctx, namespace, id, q, out); err != nil {
 		return err
 	}
 	if err := out.rest(); err != nil {
 		return err
 	}
-	v, ok, err := h.node.TaskState(namespace, id)
+	v, ok, err := h.backend.TaskState(namespace, id)
 	if err != nil || !ok {
 		return err
 	}

@@ -37,7 +37,7 @@ func summaryOf(req *endpoint.Request) (time.Duration, error) {
 
 // summary counts the events since it was last sent.
 type summary struct {
-	node      Node
+	backend   Backend
 	namespace string
 	every     time.Duration
 
@@ -92,7 +92,7 @@ func (s *summary) take() (id string, data []byte, ok bool) {
 		return "", nil, false
 	}
 	for name, q := range next.Queues {
-		v, _ := s.node.Queue(s.namespace, name)
+		v, _ := s.backend.Queue(s.namespace, name)
 		q.Pending, q.Running = v.Pending, v.Running
 		next.Queues[name] = q
 	}

@@ -58,7 +58,7 @@ func (h *Handlers) requestedDeadLetters(req *endpoint.Request, ask *wire.Replay)
 		if err != nil {
 			return nil, false, wire.InField("ids["+strconv.Itoa(i)+"]", err)
 		}
-		v, ok, err := h.node.TaskState(namespace, id)
+		v, ok, err := h.backend.TaskState(namespace, id)
 		if err != nil {
 			return nil, false, err
 		}
@@ -76,7 +76,7 @@ func (h *Handlers) requestedDeadLetters(req *endpoint.Request, ask *wire.Replay)
 		if f.Limit == 0 {
 			return ids, true, nil
 		}
-		page, err := h.node.Dead(req.Context, f)
+		page, err := h.backend.Dead(req.Context, f)
 		if err != nil {
 			return nil, false, err
 		}
@@ -97,7 +97,7 @@ func (h *Handlers) requestedDeadLetters(req *endpoint.Request, ask *wire.Replay)
 func (h *Handlers) Replays(ctx context.Context, namespace string, old []queue.ID) (*submit.Batch, error) {
 	batch := h.submitter.Replays(ctx, namespace)
 	for _, id := range old {
-		d, ok, err := h.node.Task(namespace, id)
+		d, ok, err := h.backend.Task(namespace, id)
 		if err != nil {
 			return nil, err
 		}
@@ -122,7 +122,7 @@ func (h *Handlers) Replays(ctx context.Context, namespace string, old []queue.ID
 // arguments returns the arguments of a run's task, so that the task can run
 // again. It returns an error if they are no longer stored.
 func (h *Handlers) arguments(ctx context.Context, id queue.ID) (queue.Payload, error) {
-	p, err := h.node.Arguments(ctx, id)
+	p, err := h.backend.Arguments(ctx, id)
 	if err == nil || slices.ContainsFunc(passing, func(e error) bool { return errors.Is(err, e) }) {
 		return p, err
 	}
@@ -139,7 +139,7 @@ var passing = []error{endpoint.ErrBusy, endpoint.ErrDiskFull, context.DeadlineEx
 func (h *Handlers) ReplayedFrom(namespace string, ids []queue.ID) []queue.ID {
 	old := make([]queue.ID, len(ids))
 	for i, id := range ids {
-		if v, ok, err := h.node.TaskState(namespace, id); err == nil && ok {
+		if v, ok, err := h.backend.TaskState(namespace, id); err == nil && ok {
 			old[i] = v.ReplayOf
 		}
 	}

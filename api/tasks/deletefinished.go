@@ -17,7 +17,7 @@ var finishedStates = []queue.State{queue.Success, queue.Failure, queue.Revoked, 
 
 // deleteTask deletes a finished task.
 func (h *Handlers) deleteTask(req *endpoint.Request) error {
-	v, ok, err := h.node.TaskState(req.Namespace, req.ID)
+	v, ok, err := h.backend.TaskState(req.Namespace, req.ID)
 	switch {
 	case err != nil:
 		return err
@@ -60,7 +60,7 @@ func (h *Handlers) deleteTasks(req *endpoint.Request) error {
 	}
 	return DeleteFound(req, ask.Limit, func(ctx context.Context, room int, _ time.Time) (cmds []command.Command, more bool, err error) {
 		f.Limit = min(room, command.MaxSubmit)
-		page, err := h.node.Tasks(ctx, f)
+		page, err := h.backend.Tasks(ctx, f)
 		if err != nil {
 			return nil, false, err
 		}

@@ -10,9 +10,9 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// Node reads tasks from the state that this node has applied. It is safe for
+// Backend reads tasks from the state that this node has applied. It is safe for
 // concurrent use, and the caller may retain the results.
-type Node interface {
+type Backend interface {
 	// TaskState returns a task without its payload, result and attempts. For a
 	// task that has not finished, it reads only memory.
 	TaskState(namespace string, id queue.ID) (queue.View, bool, error)
@@ -50,13 +50,13 @@ type Page struct {
 
 // Handlers serves the endpoints.
 type Handlers struct {
-	node      Node
+	backend   Backend
 	submitter *submit.Submitter
 	log       *slog.Logger
 	maxBatch  int64 // bytes of a batch
 }
 
 // New returns the handlers of a node. maxBatch is the limit of a batch, in bytes.
-func New(node Node, submitter *submit.Submitter, log *slog.Logger, maxBatch int64) *Handlers {
-	return &Handlers{node, submitter, log, maxBatch}
+func New(backend Backend, submitter *submit.Submitter, log *slog.Logger, maxBatch int64) *Handlers {
+	return &Handlers{backend, submitter, log, maxBatch}
 }

@@ -17,7 +17,7 @@ func (h *Handlers) listTasks(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	return h.sendPage(req, f, h.node.Tasks)
+	return h.sendPage(req, f, h.backend.Tasks)
 }
 
 // listDead returns the dead letters of a queue.
@@ -27,7 +27,7 @@ func (h *Handlers) listDead(req *endpoint.Request) error {
 		return err
 	}
 	f.Queue = req.Name
-	return h.sendPage(req, f, h.node.Dead)
+	return h.sendPage(req, f, h.backend.Dead)
 }
 
 func (h *Handlers) sendPage(req *endpoint.Request, f queue.Filter, read func(context.Context, queue.Filter) (Page, error)) error {

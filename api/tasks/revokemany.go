@@ -75,7 +75,7 @@ func revokeFilter(namespace string, ask *wire.RevokeMany) (queue.Filter, error) 
 // revokeUpcoming revokes tasks of runs that do not exist yet.
 func (h *Handlers) revokeUpcoming(req *endpoint.Request, f queue.Filter, ask *wire.RevokeMany) (out wire.RevokedMany, err error) {
 	for next := (queue.ID{}); ; {
-		list, rest, err := h.node.UpcomingTasks(req.Context, f, next)
+		list, rest, err := h.backend.UpcomingTasks(req.Context, f, next)
 		if err != nil {
 			return out, err
 		}
@@ -114,7 +114,7 @@ func (h *Handlers) RevokeFound(req *endpoint.Request, f queue.Filter, ask *wire.
 	}
 	for out.Revoked < ask.Limit {
 		f.Limit = min(ask.Limit-out.Revoked, command.MaxSubmit)
-		page, err := h.node.Tasks(req.Context, f)
+		page, err := h.backend.Tasks(req.Context, f)
 		if errors.Is(err, context.DeadlineExceeded) && out.Revoked > 0 {
 			break
 		}

@@ -41,7 +41,7 @@ func (h *Handlers) postTask(req *endpoint.Request) error {
 	}
 	state := queue.Pending
 	if a.replayed {
-		if v, ok, err := h.node.TaskState(req.Namespace, a.id); err == nil && ok {
+		if v, ok, err := h.backend.TaskState(req.Namespace, a.id); err == nil && ok {
 			state = v.State
 		}
 	}
@@ -120,7 +120,7 @@ func (h *Handlers) getTask(req *endpoint.Request) error {
 		return err
 	}
 	if req.Waits && !d.State.Final() {
-		if err := req.AwaitEnd(func(ctx context.Context) error { return h.node.WaitTask(ctx, req.ID) }); err != nil {
+		if err := req.AwaitEnd(func(ctx context.Context) error { return h.backend.WaitTask(ctx, req.ID) }); err != nil {
 			return err
 		}
 		if d, err = h.localTask(req.Namespace, req.ID); err != nil {
@@ -133,7 +133,7 @@ func (h *Handlers) getTask(req *endpoint.Request) error {
 // Current returns a task. A finished task never changes, so any node can answer
 // immediately. Otherwise the state must be at least as new as the request.
 func (h *Handlers) Current(req *endpoint.Request) (queue.Detail, error) {
-	v, ok, err := h.node.TaskState(req.Namespace, req.ID)
+	v, ok, err := h.backend.TaskState(req.Namespace, req.ID)
 	if err != nil {
 		return queue.Detail{}, err
 	}
@@ -149,7 +149,7 @@ func (h *Handlers) Current(req *endpoint.Request) (queue.Detail, error) {
 
 // localTask returns a task from the state that this node has applied.
 func (h *Handlers) localTask(namespace string, id queue.ID) (queue.Detail, error) {
-	d, ok, err := h.node.Task(namespace, id)
+	d, ok, err := h.backend.Task(namespace, id)
 	if err == nil && !ok {
 		err = submit.Refuse(wire.CodeNotFound, "no task %s in namespace %q: it never existed, or its result_ttl is over", id, namespace)
 	}
@@ -159,7 +159,7 @@ func (h *Handlers) localTask(namespace string, id queue.ID) (queue.Detail, error
 // sendWaited answers a submission with ?wait=. The status is 200 if the task
 // has finished, and otherwise 202.
 func (h *Handlers) sendWaited(req *endpoint.Request, id queue.ID) error {
-	if err := req.AwaitEnd(func(ctx context.Context) error { return h.node.WaitTask(ctx, id) }); err != nil {
+	if err := req.AwaitEnd(func(ctx context.Context) error { return h.backend.WaitTask(ctx, id) }); err != nil {
 		return err
 	}
 	d, err := h.localTask(req.Namespace, id)
@@ -188,7 +188,7 @@ func (h *Handlers) revokeTask(req *endpoint.Request) error {
 		return h.explainRevoke(req, err)
 	}
 	req.CatchUp(index)
-	v, ok, err := h.node.TaskState(req.Namespace, req.ID)
+	v, ok, err := h.backend.TaskState(req.Namespace, req.ID)
 	if err != nil || !ok {
 		return req.Send(http.StatusOK, &wire.Submitted{ID: req.ID.String(), State: queue.Revoked.String()})
 	}
@@ -199,7 +199,7 @@ func (h *Handlers) revokeTask(req *endpoint.Request) error {
 // Revoking a revoked task is not an error.
 func (h *Handlers) explainRevoke(req *endpoint.Request, err error) error {
 	id := req.ID
-	v, ok, readErr := h.node.TaskState(req.Namespace, id)
+	v, ok, readErr := h.backend.TaskState(req.Namespace, id)
 	switch {
 	case readErr != nil || !ok || !v.State.Final():
 		return err

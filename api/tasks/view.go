@@ -236,12 +236,12 @@ func (h *Handlers) sendTask(req *endpoint.Request, status int, d *queue.Detail) 
 	if d.Payload.Args != nil {
 		// The blob is {"args": …, "kwargs": …}. Its members become members of
 		// the task.
-		err = v.add(req.Context, h.node, ",", shown, 1)
+		err = v.add(req.Context, h.backend, ",", shown, 1)
 	} else {
-		err = v.add(req.Context, h.node, `,"input":`, shown, 0)
+		err = v.add(req.Context, h.backend, `,"input":`, shown, 0)
 	}
 	if err == nil {
-		err = v.add(req.Context, h.node, `,"result":`, d.ResultBlob, 0)
+		err = v.add(req.Context, h.backend, `,"result":`, d.ResultBlob, 0)
 	}
 	if err != nil {
 		v.close()
@@ -260,7 +260,7 @@ type blobJSON struct {
 
 // add appends a blob with a name before it. It leaves out trim bytes at both
 // ends of the blob.
-func (v *blobJSON) add(ctx context.Context, blobs Node, name, digest string, trim int64) error {
+func (v *blobJSON) add(ctx context.Context, blobs Backend, name, digest string, trim int64) error {
 	if digest == "" {
 		return nil
 	}

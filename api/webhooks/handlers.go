@@ -6,8 +6,8 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 )
 
-// Node reads webhooks from the applied state of a node.
-type Node interface {
+// Backend reads webhooks from the applied state of a node.
+type Backend interface {
 	// Outboxes lists the webhooks of a namespace by name.
 	Outboxes(namespace string) []command.Outbox
 	Outbox(namespace, name string) (command.Outbox, bool)
@@ -19,9 +19,9 @@ type Node interface {
 
 // Handlers serves the endpoints.
 type Handlers struct {
-	node     Node
+	backend  Backend
 	settings *settings.Handlers
 }
 
 // New returns the handlers of a node.
-func New(node Node, s *settings.Handlers) *Handlers { return &Handlers{node, s} }
+func New(backend Backend, s *settings.Handlers) *Handlers { return &Handlers{backend, s} }

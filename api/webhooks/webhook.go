@@ -27,8 +27,8 @@ func webhookOf(d *command.Document, o *command.Outbox) wire.Webhook {
 
 // listWebhooks returns all webhooks of a namespace, by name.
 func (h *Handlers) listWebhooks(req *endpoint.Request) error {
-	return endpoint.SendList(req, h.node.Outboxes(req.Namespace), func(o *command.Outbox) (string, wire.Webhook) {
-		d, _ := h.node.Document(command.KindWebhook, o.Namespace, o.Name, 0)
+	return endpoint.SendList(req, h.backend.Outboxes(req.Namespace), func(o *command.Outbox) (string, wire.Webhook) {
+		d, _ := h.backend.Document(command.KindWebhook, o.Namespace, o.Name, 0)
 		d.Name = o.Name
 		return o.Name, webhookOf(&d, o)
 	})
@@ -40,11 +40,11 @@ func (h *Handlers) getWebhook(req *endpoint.Request) error {
 }
 
 func (h *Handlers) sendWebhook(req *endpoint.Request, status int, namespace, name string) error {
-	d, ok := h.node.Document(command.KindWebhook, namespace, name, 0)
+	d, ok := h.backend.Document(command.KindWebhook, namespace, name, 0)
 	if !ok {
 		return noWebhook(namespace, name)
 	}
-	o, _ := h.node.Outbox(namespace, name)
+	o, _ := h.backend.Outbox(namespace, name)
 	w := webhookOf(&d, &o)
 	return req.Send(status, &w)
 }
@@ -95,7 +95,7 @@ func (h *Handlers) putWebhook(req *endpoint.Request) error {
 
 // checkMailConnection checks that a connection can send mail.
 func (h *Handlers) checkMailConnection(namespace, name string) error {
-	d, ok := h.node.Document(command.KindConnection, namespace, name, 0)
+	d, ok := h.backend.Document(command.KindConnection, namespace, name, 0)
 	if !ok {
 		return endpoint.FieldError("connection", fmt.Sprintf("connection %q does not exist in namespace %q: create it with PUT /v1/connections/%s", endpoint.Clip(name), namespace, endpoint.Clip(name)))
 	}
@@ -124,7 +124,7 @@ func (h *Handlers) sealWebhook(namespace, name string, ask *wire.WebhookSettings
 		if old.Target() != body.Target() {
 			return endpoint.FieldError("url", "the host has changed, and secrets are never sent to a new host: set secret and headers again, or \"\" and {} to remove them")
 		}
-		raw, err := h.node.Unseal(old.Sealed, command.KindWebhook, namespace, name, old.Target())
+		raw, err := h.backend.Unseal(old.Sealed, command.KindWebhook, namespace, name, old.Target())
 		if err != nil {
 			return err
 		}
@@ -146,7 +146,7 @@ func (h *Handlers) sealWebhook(namespace, name string, ask *wire.WebhookSettings
 	if err != nil {
 		return err
 	}
-	body.Sealed, err = h.node.Seal(raw, command.KindWebhook, namespace, name, body.Target())
+	body.Sealed, err = h.backend.Seal(raw, command.KindWebhook, namespace, name, body.Target())
 	return err
 }
 
@@ -170,10 +170,10 @@ func (h *Handlers) testWebhook(req *endpoint.Request) error {
 
 // listDeliveries returns the latest delivery attempts.
 func (h *Handlers) listDeliveries(req *endpoint.Request) error {
-	if _, ok := h.node.Outbox(req.Namespace, req.Name); !ok {
+	if _, ok := h.backend.Outbox(req.Namespace, req.Name); !ok {
 		return noWebhook(req.Namespace, req.Name)
 	}
-	all, err := h.node.Deliveries(req.Namespace, req.Name)
+	all, err := h.backend.Deliveries(req.Namespace, req.Name)
 	if err != nil {
 		return err
 	}

@@ -49,7 +49,7 @@ func (h *Handlers) startBackfill(req *endpoint.Request) error {
 		return err
 	}
 	id := backfillID(req.Namespace, req.Idempotency)
-	if _, repeated := h.node.Document(command.KindBackfill, "", id.String(), 0); !repeated {
+	if _, repeated := h.backend.Document(command.KindBackfill, "", id.String(), 0); !repeated {
 		if err := h.admitBackfill(req, b); err != nil {
 			return err
 		}
@@ -82,7 +82,7 @@ func (h *Handlers) backfillOf(namespace, name string, in *wire.BackfillStart) (*
 	if err != nil {
 		return nil, rule, err
 	}
-	v, ok := h.node.Schedule(workflow.ScheduleName{Namespace: namespace, Name: name})
+	v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: namespace, Name: name})
 	if !ok || !submit.BelongsToWorkflow(&v) {
 		return nil, rule, submit.Refuse(wire.CodeConflict, "workflow %q has no schedule, so there is nothing to backfill: add a schedule, or start runs with a logical_date", name)
 	}
@@ -154,7 +154,7 @@ func forwardOnly(d *command.Document) error {
 
 // dryBackfill lists the ticks that would have a run.
 func (h *Handlers) dryBackfill(req *endpoint.Request, b *calendar.Backfill, rule calendar.Schedule) error {
-	ran, err := h.node.RunStates(b.Namespace, b.Workflow)
+	ran, err := h.backend.RunStates(b.Namespace, b.Workflow)
 	if err != nil {
 		return err
 	}
@@ -197,7 +197,7 @@ func (h *Handlers) backfills(namespace string) (all []calendar.Backfill, ids []s
 	}
 	var list []named
 	for after := ""; ; {
-		docs := h.node.Documents(command.KindBackfill, "", after, 1000)
+		docs := h.backend.Documents(command.KindBackfill, "", after, 1000)
 		for i := range docs {
 			after = docs[i].Name
 			b := named{id: docs[i].Name}
@@ -218,7 +218,7 @@ func (h *Handlers) backfills(namespace string) (all []calendar.Backfill, ids []s
 
 // localBackfill returns a backfill from the state that this node has applied.
 func (h *Handlers) localBackfill(namespace string, id queue.ID) (b calendar.Backfill, version uint32, err error) {
-	d, ok := h.node.Document(command.KindBackfill, "", id.String(), 0)
+	d, ok := h.backend.Document(command.KindBackfill, "", id.String(), 0)
 	if ok {
 		err = json.Unmarshal(d.Body, &b)
 	}
@@ -233,7 +233,7 @@ func (h *Handlers) sendBackfill(req *endpoint.Request, status int, namespace str
 	if err != nil {
 		return err
 	}
-	runs, err := h.node.CountBackfillRuns(namespace, b.CreatedAt.Add(-clockSlack).UnixNano())
+	runs, err := h.backend.CountBackfillRuns(namespace, b.CreatedAt.Add(-clockSlack).UnixNano())
 	if err != nil {
 		return err
 	}
@@ -261,7 +261,7 @@ func (h *Handlers) controlBackfill(req *endpoint.Request, do command.RunAction) 
 		if err != nil {
 			return err
 		}
-		r, _, err := h.node.Propose(req.Context, &command.PutDocument{Kind: command.KindBackfill, Name: id.String(), Body: body, IfVersion: version, Idem: req.Idempotency})
+		r, _, err := h.backend.Propose(req.Context, &command.PutDocument{Kind: command.KindBackfill, Name: id.String(), Body: body, IfVersion: version, Idem: req.Idempotency})
 		if err != nil {
 			return err
 		}
@@ -277,7 +277,7 @@ func (h *Handlers) controlBackfill(req *endpoint.Request, do command.RunAction) 
 }
 
 func (h *Handlers) controlBackfillRuns(req *endpoint.Request, namespace string, id queue.ID, b *calendar.Backfill, do command.RunAction) error {
-	r, index, err := h.node.Propose(req.Context, &command.ControlWorkflowRuns{Namespace: namespace, Workflow: b.Workflow, Backfill: id.String(), Action: do})
+	r, index, err := h.backend.Propose(req.Context, &command.ControlWorkflowRuns{Namespace: namespace, Workflow: b.Workflow, Backfill: id.String(), Action: do})
 	if err != nil {
 		return err
 	}
@@ -314,7 +314,7 @@ func (h *Handlers) listBackfills(req *endpoint.Request) error {
 	if from == to {
 		return endpoint.SendPage[wire.Backfill](req, nil, "")
 	}
-	runs, err := h.node.CountBackfillRuns(req.Namespace, all[to-1].CreatedAt.Add(-clockSlack).UnixNano())
+	runs, err := h.backend.CountBackfillRuns(req.Namespace, all[to-1].CreatedAt.Add(-clockSlack).UnixNano())
 	if err != nil {
 		return err
 	}

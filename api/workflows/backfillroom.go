@@ -21,7 +21,7 @@ const (
 
 // admitBackfill refuses a backfill whose runs could not start, and makes room for its document.
 func (h *Handlers) admitBackfill(req *endpoint.Request, b *calendar.Backfill) error {
-	if d, ok := h.node.Document(command.KindNamespace, "", b.Namespace, 0); ok && d.Attributes.Paused {
+	if d, ok := h.backend.Document(command.KindNamespace, "", b.Namespace, 0); ok && d.Attributes.Paused {
 		return submit.Refuse(wire.CodeNamespaceStopped, "namespace %q is stopped and accepts no new work: resume it with: windrow namespace resume %[1]s", b.Namespace)
 	}
 	if int64(b.Ticks)*queue.CountedMeta(b.Meta) > queue.MaxOpenMeta/2 {
@@ -42,7 +42,7 @@ func (h *Handlers) makeRoom(req *endpoint.Request, b *calendar.Backfill) error {
 	if fits() {
 		return nil
 	}
-	runs, err := h.node.CountBackfillRuns(b.Namespace, all[len(all)-1].CreatedAt.Add(-clockSlack).UnixNano())
+	runs, err := h.backend.CountBackfillRuns(b.Namespace, all[len(all)-1].CreatedAt.Add(-clockSlack).UnixNano())
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (h *Handlers) makeRoom(req *endpoint.Request, b *calendar.Backfill) error {
 
 func (h *Handlers) deleteBackfills(req *endpoint.Request, ids []string) error {
 	for _, id := range ids {
-		if _, _, err := h.node.Propose(req.Context, &command.DeleteDocument{Kind: command.KindBackfill, Name: id}); err != nil {
+		if _, _, err := h.backend.Propose(req.Context, &command.DeleteDocument{Kind: command.KindBackfill, Name: id}); err != nil {
 			return err
 		}
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// Node has what the endpoints need of a node.
-type Node struct {
-	endpoint.Node
+// Backend has what the endpoints need of a node.
+type Backend struct {
+	endpoint.Backend
 	Reader
 	RunReader
 }
@@ -42,13 +42,13 @@ type RunReader interface {
 
 // Handlers serves the endpoints.
 type Handlers struct {
-	node      Node
+	backend   Backend
 	submitter *submit.Submitter
 	runs      *runs.Handlers
 	schedules *schedules.Handlers
 }
 
 // New returns the handlers of a node.
-func New(node Node, submitter *submit.Submitter, r *runs.Handlers, s *schedules.Handlers) *Handlers {
-	return &Handlers{node, submitter, r, s}
+func New(backend Backend, submitter *submit.Submitter, r *runs.Handlers, s *schedules.Handlers) *Handlers {
+	return &Handlers{backend, submitter, r, s}
 }

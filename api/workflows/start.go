@@ -41,7 +41,7 @@ func (h *Handlers) startWorkflow(req *endpoint.Request) error {
 		return h.runs.SendWaited(req, id)
 	}
 	started := wire.Started{ID: id.String(), Kind: command.KindWorkflow, State: workflow.Running.String()}
-	if v, ok, err := h.node.Run(req.Namespace, id); seen && err == nil && ok {
+	if v, ok, err := h.backend.Run(req.Namespace, id); seen && err == nil && ok {
 		started = runs.StartedOf(&v)
 	}
 	return req.Send(http.StatusAccepted, &started)

@@ -22,9 +22,9 @@ func (h *Handlers) workflowOf(d *command.Document) (wire.Workflow, submit.Workfl
 	}
 	w := wire.Workflow{Name: d.Name, Version: d.Version, Description: doc.Description, Tags: doc.Tags, Module: doc.Module, TaskCount: doc.Tasks,
 		Live: d.Live, InUseBy: d.Live, CreatedAt: endpoint.TimeAt(d.CreatedAt)}
-	stand := h.node.RunCounts(d.Namespace, d.Name)
+	stand := h.backend.RunCounts(d.Namespace, d.Name)
 	w.Paused, w.Running, w.Queued = stand.Paused, stand.Running, stand.Queued
-	if v, ok := h.node.Schedule(workflow.ScheduleName{Namespace: d.Namespace, Name: d.Name}); ok && submit.BelongsToWorkflow(&v) {
+	if v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: d.Namespace, Name: d.Name}); ok && submit.BelongsToWorkflow(&v) {
 		w.NextFires = schedules.View(&v).NextFires
 	}
 	return w, doc, nil
@@ -64,10 +64,10 @@ func (h *Handlers) sendWorkflow(req *endpoint.Request, status int, namespace, na
 	if w.Definition, err = doc.Definition(); err != nil {
 		return fmt.Errorf("decompress the definition of workflow %s: %w", name, err)
 	}
-	if w.Upstream, err = h.node.Upstream(d.Workflow.Plan); err != nil {
+	if w.Upstream, err = h.backend.Upstream(d.Workflow.Plan); err != nil {
 		return err
 	}
-	for _, v := range h.node.Versions(command.KindWorkflow, namespace, name) {
+	for _, v := range h.backend.Versions(command.KindWorkflow, namespace, name) {
 		w.Versions = append(w.Versions, v.Version)
 	}
 	return req.Send(status, &w)
@@ -110,7 +110,7 @@ func (h *Handlers) controlWorkflow(req *endpoint.Request, do command.RunAction) 
 	if _, err := h.submitter.FindWorkflow(req.Namespace, req.Name, 0); err != nil {
 		return err
 	}
-	if v, ok := h.node.Schedule(workflow.ScheduleName{Namespace: req.Namespace, Name: req.Name}); ok && submit.BelongsToWorkflow(&v) && v.Paused != (do == command.ActionPause) {
+	if v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: req.Namespace, Name: req.Name}); ok && submit.BelongsToWorkflow(&v) && v.Paused != (do == command.ActionPause) {
 		if err := h.schedules.Control(req, &command.ControlSchedule{Namespace: req.Namespace, Name: req.Name, Pause: do == command.ActionPause}); err != nil {
 			return err
 		}

@@ -28,7 +28,7 @@ import (
 // simulated guests. Nothing happens without a call of step. It only implements
 // the parts of a node that canvases need.
 type room struct {
-	endpoint.Node
+	endpoint.Backend
 	submit.Cluster
 	runs.RunReader
 	taskReader
@@ -46,7 +46,7 @@ type room struct {
 	assigned []state.Assigned
 }
 
-type taskReader interface{ tasks.Node }
+type taskReader interface{ tasks.Backend }
 
 // modules lists the simulated guests.
 var modules = []string{"echo", "noop", "trap", "fail", "flaky"}
@@ -67,7 +67,7 @@ func newRoom(t testing.TB, dir string) *room {
 // serve accepts clients on loopback.
 func (r *room) serve() {
 	r.t.Helper()
-	server, err := api.New(api.Config{Node: api.Node{State: r, Tasks: r, Runs: runs.Node{RunReader: r, TaskReader: r}}, Submitter: submit.New(submit.Config{Cluster: r, Log: slog.New(slog.DiscardHandler)}), Log: slog.New(slog.DiscardHandler)})
+	server, err := api.New(api.Config{Backends: api.Backends{State: r, Tasks: r, Runs: runs.Backend{RunReader: r, TaskReader: r}}, Submitter: submit.New(submit.Config{Cluster: r, Log: slog.New(slog.DiscardHandler)}), Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -245,7 +245,7 @@ func (r *room) Answered(namespace string, i *command.Idempotency) (command.Resul
 	return r.rep.Machine().Answered(namespace, i)
 }
 
-// ClientTask implements endpoint.Node and submit.Cluster.
+// ClientTask implements endpoint.Backend and submit.Cluster.
 func (r *room) ClientTask(namespace, id string) (queue.View, bool, error) {
 	return r.rep.ClientTask(namespace, id)
 }

@@ -13,10 +13,10 @@ import (
 // eventReader reads the events of this server for the API.
 type eventReader struct{ journal *journal.Journal }
 
-// NewestEvent implements streams.Node.
+// NewestEvent implements streams.Backend.
 func (r eventReader) NewestEvent() string { return r.journal.Newest().String() }
 
-// FollowEvents implements streams.Node.
+// FollowEvents implements streams.Backend.
 func (r eventReader) FollowEvents(ctx context.Context, after string, fn func(*streams.Event) error, idle func() error) error {
 	id, err := journal.ParseID(after)
 	if err != nil {

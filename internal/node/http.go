@@ -33,7 +33,7 @@ func (n *Node) openHTTP(ctx context.Context) error {
 		return err
 	}
 	cfg := api.Config{
-		Node: n.backends(), Submitter: n.submitter, Log: n.log, Answered: n.metrics.Answered, Tracer: n.tracer, TraceURL: n.cfg.TraceURL,
+		Backends: n.backends(), Submitter: n.submitter, Log: n.log, Answered: n.metrics.Answered, Tracer: n.tracer, TraceURL: n.cfg.TraceURL,
 		SignIn: provider, Insecure: n.cfg.Insecure, Hosts: n.cfg.hosts(), TLS: tlsConfig, Page: ui.Page, Limits: api.Limits{Module: n.cfg.MaxModule},
 	}
 	if n.guard != nil {
@@ -93,10 +93,10 @@ func (n *Node) announce(ctx context.Context, addr string) {
 }
 
 // backends returns the parts of the node that each group of endpoints uses.
-func (n *Node) backends() api.Node {
+func (n *Node) backends() api.Backends {
 	s, tasks := n.server, n.taskReader()
 	secrets := sealer{server: s, secrets: n.secrets, egress: n.egress}
-	return api.Node{
+	return api.Backends{
 		State:      s,
 		Probes:     probes{s, n.metrics},
 		Assets:     s,
@@ -104,12 +104,12 @@ func (n *Node) backends() api.Node {
 		KeyValues:  s,
 		Modules:    uploads{s, upload.Receiver{Blobs: n.blobs, Host: n.host, Limits: n.cfg.moduleLimits()}},
 		Namespaces: s,
-		Overview:   overview.Node{TaskReader: s, StateReader: s},
+		Overview:   overview.Backend{TaskReader: s, StateReader: s},
 		Queues:     s,
-		Runs:       runs.Node{RunReader: s, GraphReader: s, TaskReader: tasks},
+		Runs:       runs.Backend{RunReader: s, GraphReader: s, TaskReader: tasks},
 		Schedules:  s,
 		Tasks:      tasks,
-		Workflows:  workflows.Node{Node: s, Reader: s, RunReader: s},
+		Workflows:  workflows.Backend{Backend: s, Reader: s, RunReader: s},
 		Cluster:    clusterBackend{s, n.keys, n.doctor},
 		Settings:   settingsBackend{s, secrets, n.calls},
 		Streams:    streamsBackend{tasks, eventReader{n.journal}},
@@ -150,7 +150,7 @@ type uploads struct {
 	receiver upload.Receiver
 }
 
-// Accept implements modules.Node.
+// Accept implements modules.Backend.
 func (u uploads) Accept(ctx context.Context, namespace, name string, body io.Reader) (wire.Module, error) {
 	if err := u.CheckSpaceForUpload(ctx); err != nil {
 		return wire.Module{}, err

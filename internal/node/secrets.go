@@ -60,5 +60,5 @@ func (s sealer) Unseal(sealed string, to ...string) ([]byte, error) {
 	return s.secrets.Unseal(sealed, to...)
 }
 
-// Reachable implements settings.Node.
+// Reachable implements settings.Backend.
 func (s sealer) Reachable(u *url.URL) error { return s.egress.CheckTarget(u) }

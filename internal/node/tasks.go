@@ -32,7 +32,7 @@ func (n *Node) taskReader() *taskReader {
 	return &taskReader{Server: n.server, leader: n.leader, live: n.live}
 }
 
-// TaskState implements tasks.Node.
+// TaskState implements tasks.Backend.
 func (r *taskReader) TaskState(namespace string, id queue.ID) (queue.View, bool, error) {
 	v, ok, err := r.State.TaskState(namespace, id)
 	if b, begun := r.leader.Observed(id, v.Fence); begun && v.State == queue.Received {
@@ -41,7 +41,7 @@ func (r *taskReader) TaskState(namespace string, id queue.ID) (queue.View, bool,
 	return v, ok, err
 }
 
-// Task implements tasks.Node.
+// Task implements tasks.Backend.
 func (r *taskReader) Task(namespace string, id queue.ID) (queue.Detail, bool, error) {
 	d, ok, err := r.State.Task(namespace, id)
 	if ok && !d.Run.IsZero() && !tracing.Mentioned(d.Payload.Headers) {
@@ -52,7 +52,7 @@ func (r *taskReader) Task(namespace string, id queue.ID) (queue.Detail, bool, er
 	return d, ok, err
 }
 
-// Arguments implements tasks.Node.
+// Arguments implements tasks.Backend.
 func (r *taskReader) Arguments(ctx context.Context, id queue.ID) (queue.Payload, error) {
 	p, err := r.State.Arguments(id)
 	if errors.Is(err, replica.ErrBusy) {
@@ -64,7 +64,7 @@ func (r *taskReader) Arguments(ctx context.Context, id queue.ID) (queue.Payload,
 	return p, err
 }
 
-// Tasks implements tasks.Node.
+// Tasks implements tasks.Backend.
 func (r *taskReader) Tasks(ctx context.Context, f queue.Filter) (tasks.Page, error) {
 	items, next, err := r.State.Tasks(ctx, f)
 	views := make([]*queue.View, len(items))
@@ -97,7 +97,7 @@ func (r *taskReader) observeNodes(nodes []workflow.NodeView) {
 	r.observe(false, views...)
 }
 
-// Dead implements tasks.Node.
+// Dead implements tasks.Backend.
 func (r *taskReader) Dead(_ context.Context, f queue.Filter) (tasks.Page, error) {
 	p := tasks.Page{Items: r.State.Machine().Dead(f.Namespace, f.Queue, f.Before, f.Limit)}
 	if len(p.Items) > 0 && len(p.Items) == f.Limit {
@@ -106,7 +106,7 @@ func (r *taskReader) Dead(_ context.Context, f queue.Filter) (tasks.Page, error)
 	return p, nil
 }
 
-// TaskLog implements streams.Node.
+// TaskLog implements streams.Backend.
 func (r *taskReader) TaskLog(ctx context.Context, namespace string, id queue.ID, q queue.LogQuery, to queue.LogSink) error {
 	logs := tasklog.Reader{Tasks: r.State, Open: r.Blobs.Open, Live: r.live, Net: r.Net, Node: r.ID, Addr: r.AddrOf}
 	found, err := logs.Read(ctx, namespace, id, q, to)

@@ -56,7 +56,7 @@ func New(cfg Config, of *server.Server, k *keys.Manager) (*Service, error) {
 	return s, nil
 }
 
-// WriteBackup implements backups.Node. Most blobs precede the state, because they take
+// WriteBackup implements backups.Backend. Most blobs precede the state, because they take
 // most of the time. So the state is as new as possible, and blobs are kept only briefly.
 func (s *Service) WriteBackup(ctx context.Context, to io.Writer, from backupapi.Position) error {
 	_, err := s.writeBackup(ctx, to, from)

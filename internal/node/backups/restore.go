@@ -27,7 +27,7 @@ const callRestore = "node.restore"
 // cancelled.
 const restoreWithin = 6 * time.Hour
 
-// CheckRestore implements backups.Node.
+// CheckRestore implements backups.Backend.
 func (s *Service) CheckRestore(ctx context.Context, c *wire.RestoreCheck) (missing []string, err error) {
 	s.server.Blobs.KeepForRestore()
 	if err := s.server.CatchUp(ctx); err != nil {
@@ -98,14 +98,14 @@ func (s *Service) findData(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-// PutRestored implements backups.Node.
+// PutRestored implements backups.Backend.
 func (s *Service) PutRestored(ctx context.Context, digest string, body io.Reader) error {
 	s.server.Blobs.KeepForRestore()
 	_, _, err := s.server.Put(ctx, body, digest)
 	return err
 }
 
-// Restore implements backups.Node. Only the leader can restore.
+// Restore implements backups.Backend. Only the leader can restore.
 func (s *Service) Restore(ctx context.Context, r *wire.Restore) error {
 	if leads, err := s.server.AskLeader(ctx, callRestore, r); !leads {
 		return err

@@ -26,7 +26,7 @@ type examined struct {
 	error time.Duration // largest error of ahead
 }
 
-// Diagnose implements nodes.Node.
+// Diagnose implements nodes.Backend.
 func (d *Doctor) Diagnose(ctx context.Context) wire.Diagnosis {
 	ctx, cancel := context.WithTimeout(ctx, diagnoseWithin)
 	defer cancel()

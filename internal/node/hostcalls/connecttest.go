@@ -14,7 +14,7 @@ import (
 // connectionTestTime limits the time of a connection test.
 const connectionTestTime = 15 * time.Second
 
-// TestConnection implements settings.Node.
+// TestConnection implements settings.Backend.
 func (l *Local) TestConnection(ctx context.Context, namespace, name string) wire.ConnectionTest {
 	ctx, cancel := context.WithTimeout(ctx, connectionTestTime)
 	defer cancel()

@@ -24,7 +24,7 @@ func (m *Manager) secretsByKey() map[string]int {
 	return count
 }
 
-// SecretsKeys implements nodes.Node.
+// SecretsKeys implements nodes.Backend.
 func (m *Manager) SecretsKeys(ctx context.Context) (wire.SecretsKeys, error) {
 	if err := m.server.CatchUp(ctx); err != nil {
 		return wire.SecretsKeys{}, err

@@ -36,7 +36,7 @@ func (m *Manager) answerSecretsKey(ctx context.Context, body []byte) ([]byte, er
 	return nil, server.PeerError(m.rotateKeyHere(ctx))
 }
 
-// RotateSecretsKey implements nodes.Node. Only the leader rotates, so that there is one rotation
+// RotateSecretsKey implements nodes.Backend. Only the leader rotates, so that there is one rotation
 // at a time.
 func (m *Manager) RotateSecretsKey(ctx context.Context) error {
 	if leads, err := m.server.AskLeader(ctx, callSecretsKey, &keyRequest{}); !leads {
@@ -45,7 +45,7 @@ func (m *Manager) RotateSecretsKey(ctx context.Context) error {
 	return m.rotateKeyHere(ctx)
 }
 
-// DeleteSecretsKey implements nodes.Node.
+// DeleteSecretsKey implements nodes.Backend.
 func (m *Manager) DeleteSecretsKey(ctx context.Context, id string) error {
 	if leads, err := m.server.AskLeader(ctx, callSecretsKey, &keyRequest{Delete: id}); !leads {
 		return err

@@ -13,7 +13,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Status implements nodes.Node.
+// Status implements nodes.Backend.
 func (s *Server) Status(ctx context.Context) (wire.Cluster, error) {
 	l, _ := s.cluster.Leadership()
 	out := wire.Cluster{Leader: l.ID, Term: l.Term, Index: s.AppliedIndex(), Node: s.cluster.ID(), IsolatedEntries: s.isolatedEntries(),
@@ -44,7 +44,7 @@ func (s *Server) isolatedEntries() []wire.IsolatedEntry {
 	return out
 }
 
-// Join implements nodes.Node.
+// Join implements nodes.Backend.
 func (s *Server) Join(ctx context.Context, j wire.Join) (wire.Cluster, error) {
 	if err := s.cluster.Admit(ctx, cluster.Member{ID: j.ID, RaftAddr: j.RaftAddr, HTTPAddr: j.HTTPAddr, Role: j.Role}); err != nil {
 		return wire.Cluster{}, APIError(err)
@@ -52,12 +52,12 @@ func (s *Server) Join(ctx context.Context, j wire.Join) (wire.Cluster, error) {
 	return s.Status(ctx)
 }
 
-// Transfer implements nodes.Node.
+// Transfer implements nodes.Backend.
 func (s *Server) Transfer(ctx context.Context, to string) error {
 	return APIError(s.cluster.Transfer(ctx, to))
 }
 
-// Remove implements nodes.Node.
+// Remove implements nodes.Backend.
 func (s *Server) Remove(ctx context.Context, id string) error {
 	return APIError(s.cluster.Remove(ctx, id))
 }

@@ -59,10 +59,10 @@ func (s *Server) Start(cfg cluster.Config) (_ *cluster.Node, err error) {
 // Cluster returns the Raft node.
 func (s *Server) Cluster() *cluster.Node { return s.cluster }
 
-// Index implements endpoint.Node.
+// Index implements endpoint.Backend.
 func (s *Server) Index() uint64 { return s.AppliedIndex() }
 
-// Sync implements endpoint.Node.
+// Sync implements endpoint.Backend.
 func (s *Server) Sync(ctx context.Context, minIndex uint64, level api.Consistency) (uint64, error) {
 	if err := s.cluster.Intact(); err != nil {
 		return 0, fmt.Errorf("%w: %w", api.ErrBusy, err)

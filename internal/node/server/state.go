@@ -14,33 +14,33 @@ import (
 // nobody can keep, because a snapshot can replace it.
 type State struct{ *replica.Replica }
 
-// Queues implements queues.Node.
+// Queues implements queues.Backend.
 func (s State) Queues(namespace string) []queue.QueueView {
 	return s.Machine().Queues(namespace)
 }
 
-// Queue implements queues.Node.
+// Queue implements queues.Backend.
 func (s State) Queue(namespace, name string) (queue.QueueView, bool) {
 	return s.Machine().Queue(namespace, name)
 }
 
-// Namespaces implements namespaces.Node.
+// Namespaces implements namespaces.Backend.
 func (s State) Namespaces() []command.NamespaceView { return s.Machine().Namespaces() }
 
-// Namespace implements namespaces.Node.
+// Namespace implements namespaces.Backend.
 func (s State) Namespace(name string) command.NamespaceView {
 	return s.Machine().Namespace(name)
 }
 
-// ModuleStopped implements namespaces.Node.
+// ModuleStopped implements namespaces.Backend.
 func (s State) ModuleStopped(namespace, module string) bool {
 	return s.Machine().ModuleStopped(namespace, module)
 }
 
-// Pools implements queues.Node.
+// Pools implements queues.Backend.
 func (s State) Pools(namespace string) []queue.PoolView { return s.Machine().Pools(namespace) }
 
-// Pool implements queues.Node.
+// Pool implements queues.Backend.
 func (s State) Pool(namespace, name string) (queue.PoolView, bool) {
 	for _, p := range s.Pools(namespace) {
 		if p.Name == name {
@@ -50,10 +50,10 @@ func (s State) Pool(namespace, name string) (queue.PoolView, bool) {
 	return queue.PoolView{}, false
 }
 
-// Workers implements nodes.Node.
+// Workers implements nodes.Backend.
 func (s State) Workers() []queue.WorkerView { return s.Machine().Workers() }
 
-// LostWorkers implements nodes.Node.
+// LostWorkers implements nodes.Backend.
 func (s State) LostWorkers() []queue.WorkerView { return s.Machine().LostWorkers() }
 
 // Waits implements overview.StateReader.
@@ -69,7 +69,7 @@ func (s State) BlobCounted(namespace, digest string) bool {
 	return s.Machine().BlobCounted(namespace, digest)
 }
 
-// Document implements endpoint.Node.
+// Document implements endpoint.Backend.
 func (s State) Document(kind, namespace, name string, version uint32) (command.Document, bool) {
 	return s.Machine().Document(kind, namespace, name, version)
 }
@@ -79,17 +79,17 @@ func (s State) TaskModule(namespace, fullName string) string {
 	return s.Machine().TaskModule(namespace, fullName)
 }
 
-// Answered implements endpoint.Node.
+// Answered implements endpoint.Backend.
 func (s State) Answered(namespace string, i *command.Idempotency) (command.Result, bool) {
 	return s.Machine().Answered(namespace, i)
 }
 
-// Documents implements endpoint.Node.
+// Documents implements endpoint.Backend.
 func (s State) Documents(kind, namespace, after string, limit int) []command.Document {
 	return s.Machine().Documents(kind, namespace, after, limit)
 }
 
-// Versions implements endpoint.Node.
+// Versions implements endpoint.Backend.
 func (s State) Versions(kind, namespace, name string) []command.Document {
 	return s.Machine().Versions(kind, namespace, name)
 }
@@ -99,29 +99,29 @@ func (s State) RunCounts(namespace, name string) workflow.RunCounts {
 	return s.Machine().RunCounts(namespace, name)
 }
 
-// Assets implements assets.Node.
+// Assets implements assets.Backend.
 func (s State) Assets(namespace string) []workflow.AssetView {
 	return s.Machine().Assets(namespace)
 }
 
-// Schedules implements schedules.Node.
+// Schedules implements schedules.Backend.
 func (s State) Schedules(namespace string) []workflow.ScheduleView {
 	return s.Machine().Schedules(namespace)
 }
 
-// Schedule implements schedules.Node.
+// Schedule implements schedules.Backend.
 func (s State) Schedule(name workflow.ScheduleName) (workflow.ScheduleView, bool) {
 	return s.Machine().Schedule(name)
 }
 
-// Outboxes implements webhooks.Node.
+// Outboxes implements webhooks.Backend.
 func (s State) Outboxes(namespace string) []command.Outbox {
 	list := slices.DeleteFunc(s.Machine().Outboxes(), func(o command.Outbox) bool { return o.Namespace != namespace })
 	slices.SortFunc(list, func(a, b command.Outbox) int { return cmp.Compare(a.Name, b.Name) })
 	return list
 }
 
-// Outbox implements webhooks.Node.
+// Outbox implements webhooks.Backend.
 func (s State) Outbox(namespace, name string) (command.Outbox, bool) {
 	return s.Machine().Outbox(namespace, name)
 }

@@ -56,24 +56,24 @@ type Probes interface {
 	WriteMetrics(w io.Writer) error
 }
 
-// Node has the parts of a node that the API reads and changes. Each package below api declares
+// Backends has the parts of a node that the API reads and changes. Each package below api declares
 // the methods that it calls.
-type Node struct {
-	State      endpoint.Node
+type Backends struct {
+	State      endpoint.Backend
 	Probes     Probes
-	Assets     assets.Node
-	Backups    backups.Node
-	Cluster    nodes.Node
-	KeyValues  keyvalue.Node
-	Modules    modules.Node
-	Namespaces namespaces.Node
-	Overview   overview.Node
-	Queues     queues.Node
-	Runs       runs.Node
-	Schedules  schedules.Node
-	Settings   settings.Node
-	Streams    streams.Node
-	Tasks      tasks.Node
-	Webhooks   webhooks.Node
-	Workflows  workflows.Node
+	Assets     assets.Backend
+	Backups    backups.Backend
+	Cluster    nodes.Backend
+	KeyValues  keyvalue.Backend
+	Modules    modules.Backend
+	Namespaces namespaces.Backend
+	Overview   overview.Backend
+	Queues     queues.Backend
+	Runs       runs.Backend
+	Schedules  schedules.Backend
+	Settings   settings.Backend
+	Streams    streams.Backend
+	Tasks      tasks.Backend
+	Webhooks   webhooks.Backend
+	Workflows  workflows.Backend
 }

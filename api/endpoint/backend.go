@@ -41,8 +41,8 @@ const (
 	Linearizable
 )
 
-// Node is the part of a node that all endpoints need.
-type Node interface {
+// Backend is the part of a node that all endpoints need.
+type Backend interface {
 	Proposer
 	// Index returns the applied log index.
 	Index() uint64
