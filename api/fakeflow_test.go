@@ -46,7 +46,7 @@ func (f *fake) applyFlow(c command.Command) (command.Result, bool) {
 				t = f.tasks[id]
 			}
 		}
-		if t == nil || t.State.Final() {
+		if t == nil || t.State.Final() || c.Request != command.RequestDigest(f.flows.notes[c.Task]) {
 			return command.Result{Code: command.CodeConflict, Detail: "it waits for no answer"}, true
 		}
 		t.Result = c.Result

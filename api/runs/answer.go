@@ -38,21 +38,23 @@ func (h *Handlers) answerNode(req *endpoint.Request) error {
 		return err
 	}
 	task := v.Task(n)
-	if err := h.checkAnswer(task, req.User(), body); err != nil {
-		return err
-	}
-	return h.giveAnswer(req, &command.Answer{Namespace: req.Namespace, Run: req.ID, Task: task, Result: body, By: req.User(), Idem: req.Idempotency})
-}
-
-// checkAnswer checks that the user may answer and that the answer matches the
-// form of the node.
-func (h *Handlers) checkAnswer(task queue.ID, who string, body []byte) error {
 	note, _, err := h.backend.DecisionState(task)
 	if err != nil {
 		return err
 	}
+	if err := checkAnswer(task, note, req.User(), body); err != nil {
+		return err
+	}
+	// The node can begin to wait, or with another request, before the command is applied.
+	return h.giveAnswer(req, &command.Answer{Namespace: req.Namespace, Run: req.ID, Task: task, Result: body, By: req.User(),
+		Request: command.RequestDigest(note), Idem: req.Idempotency})
+}
+
+// checkAnswer checks that the user may answer an approval request, and that the
+// answer matches its form.
+func checkAnswer(task queue.ID, note []byte, who string, body []byte) error {
 	var q approvalRequest
-	if len(note) > 0 { // otherwise the state machine reports that the node does not wait
+	if len(note) > 0 { // otherwise the state machine refuses the answer
 		if err := json.Unmarshal(note, &q); err != nil {
 			return fmt.Errorf("read the approval request of task %s: %w", task, err)
 		}

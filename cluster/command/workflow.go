@@ -1,6 +1,10 @@
 package command
 
-import "github.com/windrow-dev/windrow/queue"
+import (
+	"crypto/sha256"
+
+	"github.com/windrow-dev/windrow/queue"
+)
 
 // WorkflowOptions holds the options for all runs of a workflow's version.
 // Durations are nanoseconds.
@@ -85,6 +89,19 @@ type Answer struct {
 	Idem   *Idempotency
 	// By is the name of the person or the token that answers.
 	By string
+	// Request is the RequestDigest of the approval request against which By and Result were
+	// checked. The answer is refused unless the node waits with that request.
+	Request string
+}
+
+// RequestDigest identifies an approval request, which is the decision state of its node. It
+// returns "" if there is none.
+func RequestDigest(decisionState []byte) string {
+	if len(decisionState) == 0 {
+		return ""
+	}
+	sum := sha256.Sum256(decisionState)
+	return string(sum[:])
 }
 
 // ControlWorkflowRuns pauses or resumes the start of a workflow's queued runs,
@@ -222,17 +239,14 @@ func (c *Answer) write(w *Writer) {
 	w.String(c.Signal)
 	w.Bytes(c.Result)
 	c.Idem.write(w)
-	if c.By != "" {
-		w.String(c.By)
-	}
+	w.String(c.By)
+	w.String(c.Request)
 }
 
 func (c *Answer) read(r *Reader) {
 	c.Namespace, c.Run, c.Task, c.Signal, c.Result = r.String(), r.ID(), r.ID(), r.String(), r.Bytes()
 	c.Idem = readIdem(r)
-	if r.More() {
-		c.By = r.String()
-	}
+	c.By, c.Request = r.String(), r.String()
 }
 
 func (c *ControlWorkflowRuns) write(w *Writer) {

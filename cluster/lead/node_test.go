@@ -94,7 +94,7 @@ func TestAnswers(t *testing.T) {
 	}
 	f.stop()
 	f.begin()
-	f.do(&command.Answer{Namespace: "default", Run: run, Task: v.ID, Result: []byte("true")})
+	f.do(&command.Answer{Namespace: "default", Run: run, Task: v.ID, Result: []byte("true"), Request: command.RequestDigest([]byte(`{"subject":"2 rows"}`))})
 	f.hold(run, 1, "signal go")
 	f.do(&command.Answer{Namespace: "default", Run: run, Signal: "go", Result: []byte("7")})
 	if state, nodes := f.await(run); state != workflow.Success || nodes != "a success true; b success 7" {

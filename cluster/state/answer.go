@@ -31,7 +31,7 @@ func (m *Machine) answer(c *command.Answer) command.Result {
 		t = m.waitsForSignal(r, c.Signal)
 	}
 	switch {
-	case t != nil && t.waitsForAnswer(c.Signal) && t.id.Run() == r.id:
+	case t != nil && t.waitsForAnswer(c.Signal) && t.id.Run() == r.id && t.extra.decision.request == c.Request:
 		m.spendBudget()
 		by := ""
 		if c.Signal == "" {
@@ -77,7 +77,7 @@ func (m *Machine) waitsForSignal(r *run, name string) (first *task) {
 
 // listen adds a node that waits for an answer or a signal to the indexes.
 func (m *Machine) listen(t *task) {
-	if d := t.extra.decision; d != nil && d.open && d.signal == "" {
+	if d := t.extra.decision; d != nil && d.waitsForPerson() {
 		m.approvals[t.id] = t
 	}
 	if r := m.runOf(t); r != nil && r.workflow != nil && t.listens() {

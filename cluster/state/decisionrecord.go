@@ -29,6 +29,9 @@ func (r *record) appendDecision(w *command.Writer) {
 	w.Uint(uint64(a.decisions))
 	w.Uint(uint64(a.evaluatedAttempts))
 	w.String(a.signal)
+	if a.waitsForPerson() {
+		w.String(a.request)
+	}
 	for _, o := range []*queue.Outcome{a.ran, a.onTimeout} {
 		if o != nil {
 			w.Bytes(command.AppendOutcome(nil, o))
@@ -47,6 +50,9 @@ func (r *record) appendDecision(w *command.Writer) {
 func (r *record) readDecision(rd *command.Reader) {
 	flags := rd.Byte()
 	a := &pendingDecision{suspended: flags&askedHolds != 0, past: flags&askedPast != 0, open: flags&askedOpen != 0, decisions: rd.Uint32(), evaluatedAttempts: rd.Uint32(), signal: rd.String()}
+	if a.waitsForPerson() {
+		a.request = rd.String()
+	}
 	if flags&askedRan != 0 {
 		a.ran = readKept(rd)
 	}

@@ -153,6 +153,27 @@ func TestNodesWaitForTheLeader(t *testing.T) {
 	}
 }
 
+// An answer counts only for the request against which it was checked. A server may have seen none yet, or an older one.
+func TestAnswer_needsTheCheckedRequest(t *testing.T) {
+	wait := step("wait")
+	wait.Decide = command.DecideBeforeTask
+	r := newFlowRig(t, command.WorkflowOptions{}, wait)
+	r.start(1)
+	v, request := r.m.Deciding()[0], []byte(`{"assignees":["boss"]}`)
+	r.do(&command.Decide{ID: v.ID, Resumes: v.Decisions, Suspend: &command.Suspend{Open: true, DecisionState: request}})
+	r.reload()
+	answer := command.Answer{Namespace: "default", Run: runNo(1), Task: v.ID, Result: []byte("true")}
+	for _, checked := range []string{"", "{}"} {
+		answer.Request = command.RequestDigest([]byte(checked))
+		if x := r.entry(&answer).Results[0]; x.Code != command.CodeConflict {
+			t.Errorf("checked against %q: %+v", checked, x)
+		}
+	}
+	answer.Request = command.RequestDigest(request)
+	r.do(&answer)
+	r.want(1, workflow.Success)
+}
+
 func TestAnswersAndTimeouts(t *testing.T) {
 	wait := step("wait")
 	wait.Decide = command.DecideBeforeTask

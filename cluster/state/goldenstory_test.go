@@ -140,8 +140,10 @@ func (w *goldenWriter) suspension() {
 	child := command.NewRun{ID: w.id(), Kind: "map", TTL: 1e9, Part: command.GraphPart{Specs: specs, Nodes: []command.GraphNode{step("item")}}}
 	w.do(&command.StartRun{Namespace: storySpace, Workflow: "waits", ID: run})
 	w.do(&command.Stage{Namespace: storySpace, Stage: stage, Runs: []command.NewRun{child}})
-	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Suspend: &command.Suspend{Stage: stage, Parts: 1, Wait: []queue.ID{w.id()}, Open: true}})
-	w.do(&command.Answer{Namespace: storySpace, Run: run, Task: run.Plus(1), Result: []byte("1"), By: "ann", Idem: w.idem("answer")})
+	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Suspend: &command.Suspend{Stage: stage, Parts: 1, Wait: []queue.ID{w.id()}, Open: true,
+		DecisionState: []byte("{}")}})
+	w.do(&command.Answer{Namespace: storySpace, Run: run, Task: run.Plus(1), Result: []byte("1"), By: "ann", Idem: w.idem("answer"),
+		Request: command.RequestDigest([]byte("{}"))})
 }
 
 // names calls a task by its full name, and passes its id on to a second one.

@@ -19,8 +19,11 @@ type pendingDecision struct {
 	past              bool           // waits for the previous run, see holdBack
 	open              bool           // an approval or a signal ends the wait
 	signal            string         // name of the signal
+	request           string         // digest of the approval request, while a person can answer
 	room              room           // what it waits for, or has reserved
 }
+
+func (d *pendingDecision) waitsForPerson() bool { return d.open && d.signal == "" }
 
 // requestDecision defers a node's task until the leader has decided about it.
 func (m *Machine) requestDecision(t *task) {
@@ -32,6 +35,7 @@ func (m *Machine) requestDecision(t *task) {
 	m.unlisten(t)
 	x.decision.decisions++
 	x.decision.suspended, x.decision.onTimeout, x.decision.open, x.decision.signal = true, nil, false, ""
+	x.decision.request = ""
 	x.deferral = &deferral{decide: true}
 	t.list.move(t, func() {
 		t.state = queue.Deferred
@@ -177,6 +181,9 @@ func (m *Machine) suspendNode(t *task, h *command.Suspend) *command.Result {
 	w.IDs(append(made, h.Wait...))
 	m.sink.Put(DecisionStateKey(m.shard, t.id), w.Done())
 	x.decision.onTimeout, x.decision.open, x.decision.signal = cloneOutcome(h.OnTimeout), h.Open, h.Signal
+	if x.decision.waitsForPerson() {
+		x.decision.request = command.RequestDigest(h.DecisionState)
+	}
 	m.listen(t)
 	m.dirty.task(t)
 	m.recordTransition(t, queue.Deferred, nil)

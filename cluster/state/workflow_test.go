@@ -149,7 +149,8 @@ func (g *generator) nodeCommand() command.Command {
 	case "stale":
 		c.Resumes--
 	case "answer":
-		return &command.Answer{Namespace: v.Spec.Namespace, Run: v.Run, Task: v.ID, Result: g.data("answer", "6", queue.MaxInline), By: g.pick("by", "", "ann")}
+		return &command.Answer{Namespace: v.Spec.Namespace, Run: v.Run, Task: v.ID, Result: g.data("answer", "6", queue.MaxInline), By: g.pick("by", "", "ann"),
+			Request: command.RequestDigest([]byte(g.pick("request", "{}", "{}", "")))}
 	}
 	return c
 }
