@@ -51,6 +51,9 @@ type GraphNode struct {
 	Deadline int64
 	// Outlets lists the assets that get an event when the node succeeds.
 	Outlets []string
+	// Starts names the module whose task a map or a loop repeats, or the workflow that the node
+	// starts. It is zero for other nodes.
+	Starts DocumentVersion
 }
 
 // DecisionPoint selects when the leader decides about a node.
@@ -104,6 +107,7 @@ const (
 const (
 	moreSetup = 1 << iota
 	moreTeardown
+	moreStarts
 )
 
 // minNode is the length of the shortest encoded node.
@@ -203,7 +207,8 @@ func (n *GraphNode) write(w *Writer) {
 	if n.From != workflow.NoNode {
 		flags |= nodeFrom
 	}
-	if n.Decide != 0 || n.Setup || n.Teardown || n.Past != 0 || len(n.RequiredSetups)+len(n.Logic)+len(n.Outlets) > 0 || n.Deadline != 0 {
+	if n.Decide != 0 || n.Setup || n.Teardown || n.Past != 0 || len(n.RequiredSetups)+len(n.Logic)+len(n.Outlets) > 0 ||
+		n.Deadline != 0 || n.Starts != (DocumentVersion{}) {
 		flags |= nodeMore
 	}
 	w.Byte(flags)
@@ -272,6 +277,9 @@ func (n *GraphNode) writeMore(w *Writer) {
 	if n.Teardown {
 		flags |= moreTeardown
 	}
+	if n.Starts != (DocumentVersion{}) {
+		flags |= moreStarts
+	}
 	w.Byte(flags)
 	w.Byte(byte(n.Decide))
 	w.Byte(byte(n.Past))
@@ -279,6 +287,9 @@ func (n *GraphNode) writeMore(w *Writer) {
 	w.Bytes(n.Logic)
 	w.Strings(n.Outlets)
 	w.Int(n.Deadline)
+	if flags&moreStarts != 0 {
+		n.Starts.Write(w)
+	}
 }
 
 func (n *GraphNode) readMore(r *Reader) {
@@ -286,4 +297,7 @@ func (n *GraphNode) readMore(r *Reader) {
 	n.Setup, n.Teardown = flags&moreSetup != 0, flags&moreTeardown != 0
 	n.Decide, n.Past, n.RequiredSetups, n.Logic = DecisionPoint(r.Byte()), PastDependency(r.Byte()), r.Numbers(), r.Bytes()
 	n.Outlets, n.Deadline = r.Strings(), r.Int()
+	if flags&moreStarts != 0 {
+		n.Starts.Read(r)
+	}
 }

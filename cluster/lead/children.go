@@ -60,9 +60,10 @@ func (t *term) addChildren(ctx context.Context, r *command.TaskResult) error {
 		return fmt.Errorf("read the labels of the parent task: %w", err)
 	}
 	ctx = t.cfg.Traces.Of(&parent).Attempt(r.ID, r.Fence).In(ctx)
+	versions := t.cfg.Machine.RunVersions(r.ID)
 	size, count, traced := 0, 0, tracing.Of(ctx).Size()
 	for i := range children {
-		run, failed, err := t.cfg.Submitter.Child(ctx, &parent, labels, &children[i])
+		run, failed, err := t.cfg.Submitter.Child(ctx, &parent, versions, labels, &children[i])
 		if err != nil {
 			return err
 		}

@@ -65,6 +65,8 @@ func (d *dial) Deciding() []queue.View { return nil }
 
 func (d *dial) LacksRoom(queue.ID, int64, int64) bool { return false }
 
+func (d *dial) RunVersions(queue.ID) command.Versions { return nil }
+
 func (d *dial) Outstanding(queue.Fence) ([]state.Assigned, []state.Kill) { return nil, nil }
 
 func (d *dial) Due() (int64, bool) {

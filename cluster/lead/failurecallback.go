@@ -39,7 +39,7 @@ func (t *term) addFailureCallback(ctx context.Context, r *command.TaskResult) er
 	if err != nil {
 		return fmt.Errorf("read the labels of the failed task: %w", err)
 	}
-	run, refused, err := t.cfg.Submitter.Child(ctx, &task, labels, &queue.ChildRun{ID: submit.NewRunID(), Canvas: call})
+	run, refused, err := t.cfg.Submitter.Child(ctx, &task, nil, labels, &queue.ChildRun{ID: submit.NewRunID(), Canvas: call})
 	if err != nil {
 		return err
 	}

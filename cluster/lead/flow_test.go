@@ -21,6 +21,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/scheduler"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/store"
+	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
 	"github.com/windrow-dev/windrow/runtime/host"
@@ -232,10 +233,12 @@ var mended atomic.Bool
 func (functions) Submit(a *host.Attempt, done func(host.Result)) {
 	r := host.Result{Began: true, Outcome: queue.Outcome{OK: true, Result: a.Input, Started: 1, Finished: 2}}
 	var does struct {
-		Fail  string
-		Add   []int
-		Large int
-		Rows  int
+		Fail    string
+		Add     []int
+		Large   int
+		Rows    int
+		Digest  bool            // return the digest of the module
+		Replace json.RawMessage // with this canvas
 	}
 	if json.Unmarshal(a.Input, &does) == nil {
 		sum := 0
@@ -248,6 +251,14 @@ func (functions) Submit(a *host.Attempt, done func(host.Result)) {
 		if does.Rows > 0 {
 			row := `"` + strings.Repeat("x", 50_000) + `"`
 			r.Outcome.Result = []byte(`{"of":{"rows":[` + strings.Repeat(row+",", does.Rows-1) + row + "]}}")
+		}
+		if does.Digest {
+			r.Outcome.Result = []byte(`"` + a.Module.Digest + `"`)
+		}
+		if does.Replace != nil {
+			id := submit.NewRunID()
+			r.Outcome.Result, r.Outcome.Children = nil, []queue.ChildRun{{ID: id, Canvas: does.Replace}}
+			r.Outcome.Defer = &queue.Deferral{Wait: []queue.ID{id}, Replace: true}
 		}
 		if does.Add != nil {
 			r.Outcome.Result = fmt.Append(nil, sum)

@@ -32,6 +32,8 @@ type Machine interface {
 	// LacksRoom reports whether a node has to wait before it can start runs with this
 	// many tasks and this size, because of its namespace's quotas.
 	LacksRoom(node queue.ID, tasks, bytes int64) bool
+	// RunVersions returns the versions for the tasks and runs that a task starts.
+	RunVersions(task queue.ID) command.Versions
 	// UnsizedBlobs lists the blobs whose size the state machine does not know.
 	UnsizedBlobs() []command.BlobSize
 	// Variable returns the value of a variable as JSON, which must not be changed.

@@ -1,6 +1,7 @@
 package lead
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -40,7 +41,8 @@ func (d *decider) startMap(ctx context.Context, v *queue.View, s *decide.MapRun,
 		return nil, fmt.Errorf("read the labels of a node: %w", err)
 	}
 	ctx = d.cfg.Traces.Of(v).In(ctx)
-	parts, fits, failed, err := d.cfg.Submitter.MapRun(ctx, v, labels, &submit.MapRun{ID: submit.NewRunID(), Call: s.Call, Items: s.Items, MaxParallel: s.MaxParallel, Countdown: time.Duration(s.Countdown)})
+	parts, fits, failed, err := d.cfg.Submitter.MapRun(ctx, v, labels, &submit.MapRun{ID: submit.NewRunID(), Call: s.Call, Items: s.Items,
+		MaxParallel: s.MaxParallel, Countdown: time.Duration(s.Countdown), Versions: d.cfg.Machine.RunVersions(v.ID)})
 	if err != nil || failed != nil {
 		return failed, err
 	}
@@ -81,7 +83,8 @@ func (d *decider) startWorkflows(v *queue.View, q *decide.Input, s *decide.Workf
 	meta := q.Run.Meta
 	meta.Workflow, meta.Type, meta.Parent, meta.Schedule = s.Workflow, "child", v.ID.String(), ""
 	d.ownInterval(v.Spec.Namespace, &meta)
-	all, failed, err := d.cfg.Submitter.ChildParams(v.Spec.Namespace, s.Workflow, s.Version, s.Params)
+	version := cmp.Or(s.Version, d.cfg.Machine.RunVersions(v.ID).Of(command.KindWorkflow, s.Workflow))
+	all, failed, err := d.cfg.Submitter.ChildParams(v.Spec.Namespace, s.Workflow, version, s.Params)
 	if err != nil || failed != nil {
 		return failed, err
 	}
@@ -95,7 +98,7 @@ func (d *decider) startWorkflows(v *queue.View, q *decide.Input, s *decide.Workf
 		if size += len(text) - len(m.Trace); size > command.MaxCommand {
 			return submit.TooManyParams(s.Workflow), nil
 		}
-		start := command.StartRun{Namespace: v.Spec.Namespace, Workflow: s.Workflow, Version: s.Version, ID: submit.NewRunID(), Meta: text}
+		start := command.StartRun{Namespace: v.Spec.Namespace, Workflow: s.Workflow, Version: version, ID: submit.NewRunID(), Meta: text}
 		if !m.LogicalDate.IsZero() {
 			start.LogicalDate = m.LogicalDate.UnixNano()
 		}

@@ -198,7 +198,8 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	if len(c.Ended.Nodes) != p.size() {
 		return nil, refuse(command.CodeConflict, "the request does not match run %s: try again", c.ID)
 	}
-	if refused := cmp.Or(m.admitStopped(v.Namespace, p.specs), m.admitWorkflowRun(v.Namespace, p, v.Meta)); refused != nil {
+	code, refused := m.chooseCode(v.Namespace, p, nil)
+	if refused := cmp.Or(refused, m.admitStopped(v.Namespace, p.specs), m.admitWorkflowRun(v.Namespace, p, p.specs, v.Meta)); refused != nil {
 		return nil, refused
 	}
 	l := m.runQueueOf(runQueueName{v.Namespace, v.Workflow, v.Backfill})
@@ -206,8 +207,9 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 		return nil, refuse(command.CodeConflict, "%d runs of workflow %q are already queued: wait for some to finish, or raise its max_active_runs", maxQueued, v.Workflow)
 	}
 	r := &run{id: v.ID, namespace: v.Namespace, kind: v.Kind, meta: v.Meta, ttl: doc.Workflow.TTL, keep: v.RemovedAt, created: v.CreatedAt, parent: v.Parent, plan: p}
-	r.workflow = &workflowRun{doc: doc, runQueue: l, logical: v.LogicalDate, began: max(m.now, 1), pos: -1, cancelPos: -1, clears: v.Clears}
+	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, logical: v.LogicalDate, began: max(m.now, 1), pos: -1, cancelPos: -1, clears: v.Clears}
 	doc.Live++
+	code.retain()
 	m.runs[r.id] = r
 	m.measureRun(r)
 	m.pin(r, p.specs)

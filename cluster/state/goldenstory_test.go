@@ -99,7 +99,8 @@ func (w *goldenWriter) ticks(s queue.Fence) {
 		Attributes: command.Attributes{RunTemplate: plan.Append(nil), NextTickRun: plan.Append(nil)}})
 	for _, said := range []command.SetNextTick{{Fault: "no time"}, {Next: 2e18}} {
 		said.Namespace, said.Name, said.Run = storySpace, "asked", w.id()
-		at := w.do(&command.RequestNextTick{Namespace: storySpace, Name: "asked", Version: 1, Run: said.Run, Payload: []byte{1, 0}}).Effects.Assigned[0]
+		at := w.do(&command.RequestNextTick{Namespace: storySpace, Name: "asked", Version: 1, Run: said.Run, Meta: []byte("{}"),
+			Payload: []byte{1, 0}}).Effects.Assigned[0]
 		w.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: at.ID, Fence: at.Fence, Outcome: queue.Outcome{OK: true, Result: []byte("1"), Started: 1, Finished: 2}}}})
 		w.do(&said)
 	}
@@ -129,10 +130,10 @@ func (w *goldenWriter) children(s queue.Fence) {
 	w.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: at.ID, Fence: at.Fence, Outcome: o, Runs: []command.NewRun{run}}}})
 }
 
-// suspension lets a node wait for runs, until a person answers it.
+// suspension lets a node wait for runs, until a person answers it or a signal arrives.
 func (w *goldenWriter) suspension() {
 	node := step("a")
-	node.Decide = command.DecideBeforeTask
+	node.Decide, node.Starts = command.DecideBeforeTask, command.DocumentVersion{Kind: command.KindModule, Name: "mod", Version: 1}
 	specs := []queue.Spec{queue.DefaultSpec(storySpace, "mod", "main")}
 	w.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: storySpace, Name: "waits", Digest: "1", Body: []byte("{}"),
 		Workflow: &command.WorkflowOptions{Plan: w.id(), TTL: 1e9}, Graph: &command.GraphPart{Specs: specs, Nodes: []command.GraphNode{node}}})
@@ -144,6 +145,11 @@ func (w *goldenWriter) suspension() {
 		DecisionState: []byte("{}")}})
 	w.do(&command.Answer{Namespace: storySpace, Run: run, Task: run.Plus(1), Result: []byte("1"), By: "ann", Idem: w.idem("answer"),
 		Request: command.RequestDigest([]byte("{}"))})
+	run, child.ID = w.id(), w.id()
+	w.do(&command.StartRun{Namespace: storySpace, Workflow: "waits", ID: run})
+	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Suspend: &command.Suspend{Runs: []command.NewRun{child}, Open: true, Signal: "go",
+		Until: 2e18, OnTimeout: &queue.Outcome{OK: true}}})
+	w.do(&command.Answer{Namespace: storySpace, Run: run, Signal: "go", Result: []byte("1")})
 }
 
 // names calls a task by its full name, and passes its id on to a second one.

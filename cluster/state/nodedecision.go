@@ -229,8 +229,12 @@ func (m *Machine) startSuspendedRuns(t *task, h *command.Suspend) (made []queue.
 			made = append(made, h.Runs[i].ID)
 		}
 	}
+	var code runCode
+	if parent := m.runOf(t); parent != nil && parent.workflow != nil {
+		code = parent.workflow.code
+	}
 	for i := range h.Starts {
-		r, refused := m.enqueue(&h.Starts[i])
+		r, refused := m.enqueue(&h.Starts[i], code)
 		if refused != nil {
 			m.cancelChildren(made)
 			return nil, refused

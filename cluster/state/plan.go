@@ -26,13 +26,14 @@ type plan struct {
 	// version of 0 means the newest one when a run starts.
 	shared    bool
 	specs     []queue.Spec
-	deadlines []nodeDeadline      // earliest first
-	pinned    []*runSpec          // specs of the newest run, with module versions
-	names     []string            // of the nodes
-	sorted    []string            // the same in alphabetical order, computed on demand
-	places    []uint32            // position of each node in sorted
-	outlets   map[uint32][]string // assets that each node produces
-	looks     bool                // some nodes depend on the previous run
+	uses      []command.DocumentVersion // modules and workflows that the nodes name, sorted
+	deadlines []nodeDeadline            // earliest first
+	pinned    []*runSpec                // specs of the newest run, with module versions
+	names     []string                  // of the nodes
+	sorted    []string                  // the same in alphabetical order, computed on demand
+	places    []uint32                  // position of each node in sorted
+	outlets   map[uint32][]string       // assets that each node produces
+	looks     bool                      // some nodes depend on the previous run
 }
 
 // nodeDeadline is the time, in nanoseconds after the start of a run, at which
@@ -104,6 +105,9 @@ func (m *Machine) addPart(p *plan, part *command.GraphPart) error {
 	}
 	if p.kinds += uint32(len(part.Specs)); p.shared {
 		p.specs = append(p.specs, part.Specs...)
+		for i := range part.Specs {
+			p.use(command.DocumentVersion{Kind: command.KindModule, Name: part.Specs[i].Module, Version: part.Specs[i].Version})
+		}
 	}
 	p.parts = append(p.parts, spanOf(part, uint32(p.size())))
 	for i := range part.Nodes {
@@ -114,6 +118,7 @@ func (m *Machine) addPart(p *plan, part *command.GraphPart) error {
 		call := nodeCall{ask: n.Decide, past: n.Past}
 		if p.shared {
 			p.names = append(p.names, n.Name)
+			p.use(n.Starts)
 			p.looks = p.looks || n.Past != 0
 			if n.Deadline > 0 {
 				p.deadlines = append(p.deadlines, nodeDeadline{n.Deadline, uint32(len(p.names) - 1)})

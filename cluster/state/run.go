@@ -211,6 +211,9 @@ func (m *Machine) forgetRun(r *run) {
 			s.module.Live--
 		}
 	}
+	if r.workflow != nil {
+		r.workflow.code.release()
+	}
 	m.forgetRevoked(r)
 	m.leaveFamily(r)
 	m.remeasureRun(r, 0, 0, 0)

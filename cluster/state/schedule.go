@@ -273,7 +273,7 @@ func (m *Machine) beginTick(s *schedule, tick int64, id queue.ID, meta []byte) *
 
 func (m *Machine) beginPlan(s *schedule, plan *command.NewRun, tick int64) *command.Result {
 	if plan.Workflow != "" {
-		_, refused := m.enqueue(&command.StartRun{Namespace: s.name.Namespace, Workflow: plan.Workflow, ID: plan.ID, LogicalDate: tick, Meta: plan.Meta})
+		_, refused := m.enqueue(&command.StartRun{Namespace: s.name.Namespace, Workflow: plan.Workflow, ID: plan.ID, LogicalDate: tick, Meta: plan.Meta}, nil)
 		return refused
 	}
 	if refused := m.admitRun(plan, true); refused != nil {

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -13,6 +14,7 @@ import (
 // workflowRun holds the fields that only runs of workflows need.
 type workflowRun struct {
 	doc       *command.Document // the workflow's version that the run uses
+	code      runCode
 	runQueue  *runQueue
 	ticket    uint64 // its place among the waiting runs of the run queue
 	logical   int64
@@ -200,7 +202,7 @@ func (m *Machine) startRun(c *command.StartRun) command.Result {
 	if refused := m.admitStopped(c.Namespace, specs); refused != nil {
 		return *refused
 	}
-	if _, refused := m.enqueue(c); refused != nil {
+	if _, refused := m.enqueue(c, nil); refused != nil {
 		return *refused
 	}
 	ids := []queue.ID{c.ID}
@@ -208,8 +210,8 @@ func (m *Machine) startRun(c *command.StartRun) command.Result {
 	return command.Result{IDs: ids}
 }
 
-// enqueue adds a new run to its run queue.
-func (m *Machine) enqueue(c *command.StartRun) (*run, *command.Result) {
+// enqueue adds a new run to its run queue. parent is the code of the run that starts it, if any.
+func (m *Machine) enqueue(c *command.StartRun, parent runCode) (*run, *command.Result) {
 	doc := m.versionOf(c.Namespace, c.Workflow, c.Version)
 	switch {
 	case doc == nil && c.Version != 0:
@@ -220,7 +222,9 @@ func (m *Machine) enqueue(c *command.StartRun) (*run, *command.Result) {
 		return nil, &command.Result{Code: command.CodeExists, IDs: []queue.ID{c.ID}, Detail: "a run with this id exists"}
 	}
 	p := m.plans[doc.Workflow.Plan]
-	if refused := m.admitWorkflowRun(c.Namespace, p, c.Meta); refused != nil {
+	specs := parent.apply(p.specs)
+	code, refused := m.chooseCode(c.Namespace, p, parent)
+	if refused = cmp.Or(refused, m.admitWorkflowRun(c.Namespace, p, specs, c.Meta)); refused != nil {
 		return nil, refused
 	}
 	l := m.runQueueOf(runQueueName{c.Namespace, c.Workflow, c.Backfill})
@@ -228,11 +232,12 @@ func (m *Machine) enqueue(c *command.StartRun) (*run, *command.Result) {
 		return nil, refuse(command.CodeConflict, "%d runs of workflow %q are already queued: wait for some to finish, or raise its max_active_runs", maxQueued, c.Workflow)
 	}
 	r := &run{id: c.ID, namespace: c.Namespace, kind: command.KindWorkflow, meta: slices.Clone(c.Meta), ttl: doc.Workflow.TTL, created: m.now, plan: p}
-	r.workflow = &workflowRun{doc: doc, runQueue: l, ticket: m.nextJob(), logical: c.LogicalDate, pos: -1, cancelPos: -1}
+	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, ticket: m.nextJob(), logical: c.LogicalDate, pos: -1, cancelPos: -1}
 	doc.Live++
+	code.retain()
 	m.runs[r.id] = r
 	m.measureRun(r)
-	m.pin(r, p.specs)
+	m.pin(r, specs)
 	if c.Backfill != "" && l.limit != c.BackfillRuns {
 		l.limit = c.BackfillRuns
 		m.dirty.runQueues[l] = true
@@ -248,8 +253,8 @@ func (m *Machine) enqueue(c *command.StartRun) (*run, *command.Result) {
 }
 
 // admitWorkflowRun refuses a run whose tasks do not exist, or that has no room.
-func (m *Machine) admitWorkflowRun(namespace string, p *plan, meta []byte) *command.Result {
-	if refused := m.admitSpecs(p.specs); refused != nil {
+func (m *Machine) admitWorkflowRun(namespace string, p *plan, specs []queue.Spec, meta []byte) *command.Result {
+	if refused := m.admitSpecs(specs); refused != nil {
 		return refused
 	}
 	if refused := m.roomForTasks(namespace, int64(p.build.Tasks()), 0); refused != nil {

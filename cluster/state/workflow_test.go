@@ -31,6 +31,12 @@ func (g *generator) flowPart(namespace string, before uint32, most int) command.
 		if g.pick("outlet", "no", "yes") == "yes" {
 			n.Outlets = []string{g.pick("asset", "a", "b")}
 		}
+		switch g.pick("starts", "no", "no", "module", "workflow") {
+		case "module":
+			n.Starts = command.DocumentVersion{Kind: command.KindModule, Name: "mod"}
+		case "workflow":
+			n.Starts = command.DocumentVersion{Kind: command.KindWorkflow, Name: g.pick("workflow", "x", "y"), Version: rapid.Uint32Range(0, 1).Draw(g.t, "version")}
+		}
 		n.Deadline = rapid.Int64Range(0, 3e9).Draw(g.t, "late")
 		if n.Name = fmt.Sprint(before + uint32(i)); g.pick("past", "no", "no", "yes") == "yes" {
 			n.Past = command.PastDependency(rapid.IntRange(1, 2).Draw(g.t, "how"))

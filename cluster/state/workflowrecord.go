@@ -31,6 +31,7 @@ func (r *run) appendWorkflow(w *command.Writer) {
 		pinned[i] = s.Version
 	}
 	w.Numbers(pinned)
+	f.code.write(w)
 }
 
 func (m *Machine) readWorkflow(r *run, rd *command.Reader) (pinned []uint32) {
@@ -47,6 +48,7 @@ func (m *Machine) readWorkflow(r *run, rd *command.Reader) (pinned []uint32) {
 		f.signals[i] = signal{rd.String(), slices.Clone(rd.Bytes())}
 	}
 	pinned = rd.Numbers()
+	f.code = m.readRunCode(r.namespace, rd)
 	if f.doc == nil {
 		rd.Fail()
 		return nil
@@ -54,6 +56,7 @@ func (m *Machine) readWorkflow(r *run, rd *command.Reader) (pinned []uint32) {
 	r.workflow, r.plan = f, m.plans[f.doc.Workflow.Plan]
 	f.runQueue = m.runQueueOf(runQueueName{r.namespace, name, backfill})
 	f.doc.Live++
+	f.code.retain()
 	return pinned
 }
 

@@ -21,10 +21,14 @@ const (
 )
 
 // Child checks the canvas of a run that a task starts, and returns the run. Its tasks inherit
-// the labels of the task. ".TASK" names a task of the same module, in the same version. failed
-// says what is wrong with the canvas; after any other error, try again.
-func (s *Submitter) Child(ctx context.Context, parent *queue.View, labels []byte, c *queue.ChildRun) (run command.NewRun, failed *queue.Error, err error) {
-	r, err := s.child(ctx, parent, labels, c)
+// the labels of the task. ".TASK" names a task of the same module. They use the task's version of
+// that module, and the given versions of others. failed says what is wrong with the canvas; after
+// any other error, try again.
+func (s *Submitter) Child(ctx context.Context, parent *queue.View, versions command.Versions, labels []byte, c *queue.ChildRun) (
+	run command.NewRun, failed *queue.Error, err error,
+) {
+	own := command.DocumentVersion{Kind: command.KindModule, Name: parent.Spec.Module, Version: parent.Spec.Version}
+	r, err := s.child(ctx, parent, append(command.Versions{own}, versions...), labels, c)
 	if err != nil {
 		failed, err = taskError(ErrInvalidCanvas, err)
 		return run, failed, err
@@ -41,7 +45,7 @@ func (s *Submitter) Child(ctx context.Context, parent *queue.View, labels []byte
 // does not stay with an old one. It returns nil if the canvas has ids of tasks that exist and
 // have not ended.
 func (s *Submitter) Detached(ctx context.Context, task *queue.View, labels []byte, c *queue.ChildRun) (*Run, error) {
-	r, err := s.childCanvas(ctx, task, 0, labels, c)
+	r, err := s.childCanvas(ctx, task, nil, labels, c)
 	if err == nil {
 		r.ReuseIDs()
 		var earlier []queue.ID
@@ -59,8 +63,8 @@ func (s *Submitter) Detached(ctx context.Context, task *queue.View, labels []byt
 	return nil, errors.New(failed.Message)
 }
 
-func (s *Submitter) child(ctx context.Context, parent *queue.View, labels []byte, c *queue.ChildRun) (*Run, error) {
-	r, err := s.childCanvas(ctx, parent, int(parent.Spec.Version), labels, c)
+func (s *Submitter) child(ctx context.Context, parent *queue.View, versions command.Versions, labels []byte, c *queue.ChildRun) (*Run, error) {
+	r, err := s.childCanvas(ctx, parent, versions, labels, c)
 	if err != nil {
 		return nil, err
 	}
@@ -73,9 +77,8 @@ func (s *Submitter) child(ctx context.Context, parent *queue.View, labels []byte
 	return r, nil
 }
 
-// childCanvas reads a canvas, and adds what it inherits from the task. version is that of the
-// tasks in the same module, 0 for the newest.
-func (s *Submitter) childCanvas(ctx context.Context, parent *queue.View, version int, labels []byte, c *queue.ChildRun) (*Run, error) {
+// childCanvas reads a canvas, and adds what it inherits from the task.
+func (s *Submitter) childCanvas(ctx context.Context, parent *queue.View, versions command.Versions, labels []byte, c *queue.ChildRun) (*Run, error) {
 	var canvas wire.Canvas
 	if err := wire.DecodeCanvas(c.Canvas, &canvas); err != nil {
 		return nil, err
@@ -83,11 +86,11 @@ func (s *Submitter) childCanvas(ctx context.Context, parent *queue.View, version
 	if canvas.Call != nil && canvas.Call.IdempotencyKey != "" {
 		return nil, fieldError("idempotency_key", "not supported for child runs: a task starts each of them once, when its attempt is accepted")
 	}
-	qualifyCanvas(&canvas, parent.Spec.Module+".", version)
+	qualifyCanvas(&canvas, parent.Spec.Module+".")
 	if err := inheritLabels(&canvas, labels); err != nil {
 		return nil, err
 	}
-	r, err := s.Canvas(ctx, parent.Spec.Namespace, &canvas)
+	r, err := s.singleCanvas(ctx, parent.Spec.Namespace, versions, &canvas)
 	if err == nil {
 		r.ID = c.ID
 	}

@@ -25,7 +25,7 @@ func TestChild(t *testing.T) {
 	id := queue.ID{5: 9, 6: 0x70, 8: 0x80, 11: 7}
 	child := &queue.ChildRun{ID: id, Canvas: []byte(`{"chord":{"header":[{"task":".load","args":[1],"labels":{"team":"b"}},{"map":{"task":{"task":".main"},"items":[1,2]}}],
 		"body":{"task":"etl.main","link":[{"task":".load"}]}},"labels":{"own":"1"}}`)}
-	run, failed, err := s.Child(t.Context(), parent(), []byte(`{"team":"a","of":"parent"}`), child)
+	run, failed, err := s.Child(t.Context(), parent(), nil, []byte(`{"team":"a","of":"parent"}`), child)
 	if err != nil || failed != nil || run.ID != id || run.Kind != "chord" || run.TTL == 0 {
 		t.Fatalf("%+v %+v %v", run, failed, err)
 	}
@@ -36,7 +36,7 @@ func TestChild(t *testing.T) {
 	for _, x := range run.Part.Specs {
 		versions[fmt.Sprint(x.Module, ".", x.Task, " ", x.Version)] = true
 	}
-	if len(versions) != 3 || !versions["etl.load 1"] || !versions["etl.main 1"] || !versions["etl.main 0"] {
+	if len(versions) != 2 || !versions["etl.load 1"] || !versions["etl.main 1"] {
 		t.Errorf("%v", versions)
 	}
 	p, err := queue.DecodePayload(run.Part.Nodes[0].Call.Payload)
@@ -64,13 +64,13 @@ func TestChild_refusesWrongCanvases(t *testing.T) {
 		`{"task":"etl.load","idempotency_key":"k"}`:  "idempotency_key",
 		`{}`: "task",
 	} {
-		run, failed, err := s.Child(t.Context(), parent(), nil, &queue.ChildRun{Canvas: []byte(canvas)})
+		run, failed, err := s.Child(t.Context(), parent(), nil, nil, &queue.ChildRun{Canvas: []byte(canvas)})
 		if err != nil || failed == nil || failed.Type != "invalid_canvas" || !strings.Contains(failed.Message, want) || len(run.Part.Nodes) != 0 {
 			t.Errorf("%s: %+v, %v", canvas, failed, err)
 		}
 	}
 	large := &queue.ChildRun{Canvas: []byte(`{"map":{"task":{"task":"etl.main"},"items":[` + many + `]}}`)}
-	if _, failed, err := s.Child(t.Context(), parent(), nil, large); failed == nil || failed.Type != ErrCanvasTooLarge || err != nil {
+	if _, failed, err := s.Child(t.Context(), parent(), nil, nil, large); failed == nil || failed.Type != ErrCanvasTooLarge || err != nil {
 		t.Errorf("600 items fit: %+v, %v", failed, err)
 	}
 	labels := map[string]string{}
@@ -78,7 +78,7 @@ func TestChild_refusesWrongCanvases(t *testing.T) {
 		labels[fmt.Sprint("l", i)] = "x"
 	}
 	all, _ := json.Marshal(labels)
-	if _, failed, _ := s.Child(t.Context(), parent(), all, &queue.ChildRun{Canvas: []byte(`{"task":"etl.main","labels":{"one":"more"}}`)}); failed == nil {
+	if _, failed, _ := s.Child(t.Context(), parent(), nil, all, &queue.ChildRun{Canvas: []byte(`{"task":"etl.main","labels":{"one":"more"}}`)}); failed == nil {
 		t.Error("65 labels")
 	}
 }

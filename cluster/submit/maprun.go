@@ -22,6 +22,7 @@ type MapRun struct {
 	Items       []json.RawMessage
 	MaxParallel uint32 // 0 is no limit
 	Countdown   time.Duration
+	Versions    command.Versions // of the node's run
 }
 
 // MapRun checks the run of a node and returns its parts. Its tasks inherit the labels of the
@@ -64,7 +65,7 @@ func (s *Submitter) mapRun(ctx context.Context, node *queue.View, labels []byte,
 	if err := inheritLabels(&wire.Canvas{Call: &call}, labels); err != nil {
 		return nil, err
 	}
-	r := s.newRun(scope{namespace: node.Spec.Namespace})
+	r := s.newRun(scope{namespace: node.Spec.Namespace, versions: m.Versions})
 	r.ID, r.kind, r.meta.Labels, r.meta.Trace = m.ID, canvas.Map, call.Labels, tracing.Of(ctx).Headers()
 	leaf, err := r.addLeaf(ctx, &call, false, call.Labels, argsFromResult, m.Items)
 	if err != nil {

@@ -39,7 +39,7 @@ func (c *partSplitter) last(size int) *command.GraphPart {
 // node appends a node and returns its index.
 func (c *partSplitter) node(g command.GraphNode) uint32 {
 	call := &g.Call
-	size := nodeOverhead + len(g.Name) + 2*len(g.Ups) + len(g.Logic) + 5*len(g.RequiredSetups) + callSize(call)
+	size := nodeOverhead + len(g.Name) + 2*len(g.Ups) + len(g.Logic) + len(g.Starts.Name) + 5*len(g.RequiredSetups) + callSize(call)
 	for _, name := range g.Outlets {
 		size += len(name) + 2
 	}

@@ -8,38 +8,35 @@ import (
 )
 
 // Modules name their own tasks as ".TASK". The functions of this file put the prefix
-// "MODULE." before such names. If version is not 0, they also set the version of the module.
+// "MODULE." before such names.
 
-func qualifyCall(call *wire.Call, prefix string, version int) {
+func qualifyCall(call *wire.Call, prefix string) {
 	if name, ok := strings.CutPrefix(call.Task, "."); ok {
 		call.Task = prefix + name
-		if call.Version == 0 {
-			call.Version = version
-		}
 	}
-	qualifyAll(prefix, version, call.Link, call.LinkError)
+	qualifyAll(prefix, call.Link, call.LinkError)
 }
 
-func qualifyCanvas(c *wire.Canvas, prefix string, version int) {
+func qualifyCanvas(c *wire.Canvas, prefix string) {
 	if c.Call != nil {
-		qualifyCall(c.Call, prefix, version)
+		qualifyCall(c.Call, prefix)
 	}
 	for _, m := range [...]*wire.Mapped{c.Map, c.Starmap, c.Chunks} {
 		if m != nil {
-			qualifyCall(&m.Task, prefix, version)
+			qualifyCall(&m.Task, prefix)
 		}
 	}
 	if c.Chord != nil {
-		qualifyAll(prefix, version, c.Chord.Header)
-		qualifyCanvas(&c.Chord.Body, prefix, version)
+		qualifyAll(prefix, c.Chord.Header)
+		qualifyCanvas(&c.Chord.Body, prefix)
 	}
-	qualifyAll(prefix, version, c.Chain, c.Group, c.Link, c.LinkError)
+	qualifyAll(prefix, c.Chain, c.Group, c.Link, c.LinkError)
 }
 
-func qualifyAll(prefix string, version int, lists ...[]wire.Canvas) {
+func qualifyAll(prefix string, lists ...[]wire.Canvas) {
 	for _, list := range lists {
 		for i := range list {
-			qualifyCanvas(&list[i], prefix, version)
+			qualifyCanvas(&list[i], prefix)
 		}
 	}
 }
@@ -69,10 +66,10 @@ func qualifyValue(v reflect.Value, prefix string) {
 	case reflect.Struct:
 		switch x := v.Addr().Interface().(type) {
 		case *wire.Call:
-			qualifyCall(x, prefix, 0)
+			qualifyCall(x, prefix)
 			return
 		case *wire.Canvas:
-			qualifyCanvas(x, prefix, 0)
+			qualifyCanvas(x, prefix)
 			return
 		}
 		for i := range v.NumField() {

@@ -23,6 +23,8 @@ type scope struct {
 	upload *Module
 	// once is set if the calls run once, so that clients can choose the ids of their tasks.
 	once bool
+	// versions has the modules of the run that makes the calls. They come before the newest.
+	versions command.Versions
 }
 
 // submission collects checked calls and their distinct specs for commands.
@@ -100,6 +102,7 @@ func (b *submission) resolve(ctx context.Context, c *wire.Call, known argsKnown)
 	if err != nil {
 		return command.Call{}, err
 	}
+	spec.Version = b.found.version
 	call, err := callOf(c)
 	if err != nil {
 		return call, err
@@ -168,7 +171,7 @@ func (b *submission) find(ctx context.Context, c *wire.Call) error {
 	if err != nil {
 		return err
 	}
-	if b.defaults, err = b.submitter.findTaskDefaults(b.scope, found.module, found.task, uint32(c.Version)); err != nil {
+	if b.defaults, err = b.submitter.findTaskDefaults(b.scope, found.module, found.task, found.version); err != nil {
 		return err
 	}
 	b.route = b.submitter.routeOf(b.namespace, found)

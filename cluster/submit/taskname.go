@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -12,7 +13,8 @@ import (
 // taskName says where a task is.
 type taskName struct {
 	module, task string
-	full         bool // callers use only task, without the module
+	full         bool   // callers use only task, without the module
+	version      uint32 // of the module, 0 for the newest
 }
 
 // findTask returns the task that a call names: by its full name, as MODULE.TASK, or by the name
@@ -41,15 +43,24 @@ func (s *Submitter) findTask(ctx context.Context, in scope, name string, version
 // lookUpTask reports whether this node knows the task. If not, it returns what MODULE.TASK means.
 func (s *Submitter) lookUpTask(in scope, name string, version uint32) (found taskName, known bool) {
 	if in.upload.hasFullName(name) {
-		return taskName{in.upload.Info.Name, name, true}, true
+		return taskName{in.upload.Info.Name, name, true, version}, true
+	}
+	for _, v := range in.versions {
+		if v.Kind != command.KindModule {
+			continue
+		}
+		if d, _ := s.cluster.Document(v.Kind, in.namespace, v.Name, v.Version); d.Attributes.HasFullName(name) {
+			return taskName{v.Name, name, true, cmp.Or(version, v.Version)}, true
+		}
 	}
 	if module := s.cluster.TaskModule(in.namespace, name); module != "" && in.upload.module(module, 0) == nil {
-		return taskName{module, name, true}, true
+		return taskName{module, name, true, cmp.Or(version, in.versions.Of(command.KindModule, module))}, true
 	}
 	found.module, found.task, _ = strings.Cut(name, ".")
 	if found.task == "" {
 		found.task = queue.MainTask
 	}
+	found.version = cmp.Or(version, in.versions.Of(command.KindModule, found.module))
 	if found.module == queue.Builtin {
 		return found, true
 	}
@@ -57,7 +68,7 @@ func (s *Submitter) lookUpTask(in scope, name string, version uint32) (found tas
 		found.full = in.upload.hasFullName(found.task)
 		return found, true
 	}
-	d, _ := s.cluster.Document(command.KindModule, in.namespace, found.module, version)
+	d, _ := s.cluster.Document(command.KindModule, in.namespace, found.module, found.version)
 	found.full = d.Attributes.HasFullName(found.task)
 	return found, slices.Contains(d.Attributes.Tasks, found.task)
 }

@@ -109,21 +109,20 @@ func (w *Workflow) addNode(ctx context.Context, s *definition.Node) error {
 	}
 	call := s.Call
 	if !s.Builtin {
-		if err := w.checkTask(ctx, &call); err != nil {
+		if _, err := w.checkTask(ctx, &call); err != nil {
 			return err
 		}
 	}
-	if s.Repeats != nil {
-		if err := w.checkTask(ctx, s.Repeats); err != nil {
-			return err
-		}
+	starts, err := w.startedBy(ctx, s)
+	if err != nil {
+		return err
 	}
 	g := w.graph
 	at, err := g.addLeaf(ctx, &call, false, call.Labels, known, nil)
 	if err != nil {
 		return err
 	}
-	n := command.GraphNode{Node: s.Node, Call: g.leaves[at].call, Decide: s.Ask, Past: s.Past, Deadline: s.Deadline, Outlets: s.Outlets}
+	n := command.GraphNode{Node: s.Node, Call: g.leaves[at].call, Decide: s.Ask, Past: s.Past, Deadline: s.Deadline, Outlets: s.Outlets, Starts: starts}
 	if s.Rules != nil {
 		if n.Logic, err = json.Marshal(s.Rules); err != nil {
 			return err
@@ -134,16 +133,29 @@ func (w *Workflow) addNode(ctx context.Context, s *definition.Node) error {
 	return nil
 }
 
-// checkTask checks that the task of a call exists.
-func (w *Workflow) checkTask(ctx context.Context, c *wire.Call) error {
-	if c.Task == w.graph.task {
-		return nil
+// startedBy returns the module or the workflow of the runs that a node starts.
+func (w *Workflow) startedBy(ctx context.Context, s *definition.Node) (command.DocumentVersion, error) {
+	switch {
+	case s.Repeats != nil:
+		found, err := w.checkTask(ctx, s.Repeats)
+		return command.DocumentVersion{Kind: command.KindModule, Name: found.module, Version: uint32(s.Repeats.Version)}, err
+	case s.Child != nil:
+		return command.DocumentVersion{Kind: command.KindWorkflow, Name: s.Child.Name, Version: uint32(s.Child.Version)}, nil
 	}
-	found, err := w.graph.submitter.findTask(ctx, w.graph.scope, c.Task, uint32(c.Version))
+	return command.DocumentVersion{}, nil
+}
+
+// checkTask checks that the task of a call exists, and returns it.
+func (w *Workflow) checkTask(ctx context.Context, c *wire.Call) (taskName, error) {
+	g := w.graph
+	if c.Task == g.task {
+		return g.found, nil
+	}
+	found, err := g.submitter.findTask(ctx, g.scope, c.Task, uint32(c.Version))
 	if err != nil {
-		return err
+		return found, err
 	}
-	return w.graph.submitter.checkTask(ctx, w.graph.scope, &queue.Spec{Module: found.module, Task: found.task, Version: uint32(c.Version)}, "task")
+	return found, g.submitter.checkTask(ctx, g.scope, &queue.Spec{Module: found.module, Task: found.task, Version: uint32(c.Version)}, "task")
 }
 
 // addCallbacks adds the link and link_error of a node. They are canvases after it.

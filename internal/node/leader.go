@@ -137,6 +137,11 @@ func (p currentMachine) Task(id queue.ID) (queue.View, bool) { return p.Machine(
 // Deciding implements lead.Machine.
 func (p currentMachine) Deciding() []queue.View { return p.Machine().Deciding() }
 
+// RunVersions implements lead.Machine.
+func (p currentMachine) RunVersions(task queue.ID) command.Versions {
+	return p.Machine().RunVersions(task)
+}
+
 // LacksRoom implements lead.Machine.
 func (p currentMachine) LacksRoom(node queue.ID, tasks, bytes int64) bool {
 	return p.Machine().LacksRoom(node, tasks, bytes)

@@ -29,6 +29,8 @@ type Node struct {
 	// Repeats is the call that a map or a loop repeats. Its expressions are not
 	// evaluated.
 	Repeats *wire.Call
+	// Child is the workflow that the node starts, once or for each item.
+	Child *wire.ChildWorkflow
 }
 
 // Compile returns the nodes of a definition in the order of their dependencies.

@@ -244,7 +244,7 @@ func (r *reader) child(w *wire.ChildWorkflow, s expr.Scope) error {
 	if w.Name == "" {
 		return wrong(strings.TrimSuffix(s.Field, "params")+"name", "is required: use the name of a workflow")
 	}
-	if w.Params == nil {
+	if r.s.Child = w; w.Params == nil {
 		return nil
 	}
 	_, err := r.refer(r.c.template(w.Params, s))

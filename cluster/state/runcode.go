@@ -1,0 +1,149 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/queue"
+)
+
+// maxRunCode limits the modules and workflows that one run can reach, because its record lists them.
+const maxRunCode = 1000
+
+// runCode holds the versions of all modules and workflows that a workflow run and its descendants
+// can call without naming a version, ordered by kind and name. They are chosen when the run is
+// created, and cannot be deleted before it ends.
+type runCode []*command.Document
+
+// version returns the version of a module or a workflow, or 0 if the run does not keep it.
+func (c runCode) version(kind, name string) uint32 {
+	if i, ok := slices.BinarySearchFunc(c, &command.Document{Kind: kind, Name: name}, byKindAndName); ok {
+		return c[i].Version
+	}
+	return 0
+}
+
+func byKindAndName(a, b *command.Document) int {
+	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
+}
+
+// apply returns the specs with the versions of their modules.
+func (c runCode) apply(specs []queue.Spec) []queue.Spec {
+	if len(c) == 0 {
+		return specs
+	}
+	specs = slices.Clone(specs)
+	for i := range specs {
+		specs[i].Version = cmp.Or(specs[i].Version, c.version(command.KindModule, specs[i].Module))
+	}
+	return specs
+}
+
+func (c runCode) retain() {
+	for _, d := range c {
+		d.Live++
+	}
+}
+
+func (c runCode) release() {
+	for _, d := range c {
+		d.Live--
+	}
+}
+
+func (c runCode) write(w *command.Writer) {
+	w.Uint(uint64(len(c)))
+	for _, d := range c {
+		v := documentVersion(d)
+		v.Write(w)
+	}
+}
+
+func documentVersion(d *command.Document) command.DocumentVersion {
+	return command.DocumentVersion{Kind: d.Kind, Name: d.Name, Version: d.Version}
+}
+
+func (m *Machine) readRunCode(namespace string, rd *command.Reader) runCode {
+	c := make(runCode, rd.Count(3))
+	for i := range c {
+		var v command.DocumentVersion
+		v.Read(rd)
+		if c[i] = m.catalog.Get(documentName(v.Kind, namespace, v.Name)).Version(v.Version); c[i] == nil {
+			rd.Fail()
+			return nil
+		}
+	}
+	return c
+}
+
+// use notes that the nodes of a workflow call a module or start a workflow. The built-in tasks are
+// part of the cluster, not of the code of a run.
+func (p *plan) use(v command.DocumentVersion) {
+	if v.Kind == "" || v.Kind == command.KindModule && v.Name == queue.Builtin {
+		return
+	}
+	i, found := slices.BinarySearchFunc(p.uses, v, func(a, b command.DocumentVersion) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Version, b.Version))
+	})
+	if !found {
+		p.uses = slices.Insert(p.uses, i, v)
+	}
+}
+
+// chooseCode returns the code for a new run of a plan: the versions of its parent run, or else the
+// newest. It follows child workflows at any depth, and leaves out what does not exist.
+func (m *Machine) chooseCode(namespace string, p *plan, parent runCode) (code runCode, refused *command.Result) {
+	seen := map[command.DocumentVersion]bool{}
+	for plans := []*plan{p}; len(plans) > 0; plans = plans[1:] {
+		m.charge(len(plans[0].uses))
+		for _, v := range plans[0].uses {
+			if seen[v] {
+				continue
+			}
+			if seen[v] = true; len(seen) > maxRunCode {
+				return nil, refuse(command.CodeTooLarge, "a run can use %d modules and workflows, including those of child workflows: split the workflow", maxRunCode)
+			}
+			d := m.catalog.Get(documentName(v.Kind, namespace, v.Name)).Version(cmp.Or(v.Version, parent.version(v.Kind, v.Name)))
+			if d != nil && v.Version == 0 {
+				code = append(code, d)
+			}
+			if d != nil && d.Workflow != nil {
+				plans = append(plans, m.plans[d.Workflow.Plan])
+			}
+		}
+	}
+	slices.SortFunc(code, byKindAndName)
+	return code, nil
+}
+
+// RunVersions returns the versions for the tasks and runs that an unfinished task starts. They are
+// those of the task itself, of its run, and of the runs above it.
+func (m *Machine) RunVersions(id queue.ID) (list command.Versions) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	seen := map[*command.Document]bool{nil: true}
+	add := func(d *command.Document) {
+		if !seen[d] && (d.Kind != command.KindModule || d.Name != queue.Builtin) {
+			seen[d], list = true, append(list, documentVersion(d))
+		}
+	}
+	for t := m.tasks[id]; t != nil; {
+		add(t.spec.module)
+		r := m.runOf(t)
+		if r == nil {
+			break
+		}
+		if r.workflow != nil {
+			for _, d := range r.workflow.code {
+				add(d)
+			}
+		} else {
+			for _, s := range r.specs {
+				add(s.module)
+			}
+		}
+		t = m.tasks[r.parent]
+	}
+	return list
+}
