@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from ._asset import asset_events, emit
 from ._canvas import Canvas, chain, chord, group
-from ._children import Run, defer, replace, sleep
+from ._children import defer, replace, sleep
 from ._connection import Connection, connection
 from ._connection_info import ConnectionInfo, connection_info
 from ._context import Context, context, load_checkpoint, progress, save_checkpoint
@@ -31,6 +31,7 @@ from ._errors import (
 from ._field import Field
 from ._host import HostError
 from ._http import HTTPError, Response, http
+from ._result import Run
 from ._schedule import schedule
 from ._state import State, state
 from ._task import Task, external, task

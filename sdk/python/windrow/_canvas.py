@@ -3,23 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any, overload
+from typing import Any, overload
 
 from . import _options, _types, _values
+from ._children import start
 from ._errors import DefinitionError, InvalidResult
+from ._form import CanvasForm, as_step
+from ._result import Run
 from ._scalars import Invalid
 
-if TYPE_CHECKING:
-    from ._children import Run
 
-
-class Canvas:
+class Canvas(CanvasForm):
     """One or more tasks that run together as a run."""
-
-    def __init__(self, form: dict[str, Any], read: Callable[[Any], Any]) -> None:
-        self.form = form
-        """The canvas as in ``POST /v1/canvas``."""
-        self.read = read  # converts the JSON result
 
     def __or__(self, other: Canvas) -> Canvas:
         """``a | b`` is ``chain(a, b)``."""
@@ -65,8 +60,6 @@ class Canvas:
 
     def delay(self) -> Run:
         """Starts a run of the canvas and returns it. The run starts when this attempt has succeeded or waits."""
-        from ._children import start
-
         return start(self)
 
     def apply_async(self, **options: Any) -> Run:
@@ -75,14 +68,6 @@ class Canvas:
 
     def __repr__(self) -> str:
         return f"<canvas {self.form}>"
-
-
-def as_step(canvas: Canvas) -> str:
-    """Says how to write a canvas as a step of a workflow."""
-    if "task" not in canvas.form:
-        return "call each task itself, such as price(order), instead of a canvas"
-    name = canvas.form["task"].rpartition(".")[2]
-    return f"call the task itself, {name}(…), instead of {name}.s(…) or {name}.delay(…)"
 
 
 def signature(

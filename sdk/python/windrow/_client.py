@@ -9,9 +9,8 @@ import urllib.parse
 from typing import Any
 
 from . import _duration, _form, _host, _json
-from ._canvas import Canvas
-from ._children import Run
 from ._errors import RunError
+from ._result import Run
 from .client import APIError as APIError
 from .client import AsyncClient as AsyncClient
 from .client import Client
@@ -66,7 +65,7 @@ class Result(Run):
             request("POST", self._path + "/cancel")
 
 
-def submit(canvas: Canvas) -> Result:
+def submit(canvas: _form.CanvasForm) -> Result:
     """Submits a canvas. It returns when a majority of the servers has stored it."""
     form = _form.complete(canvas.form)
     if "task" in form and not form.keys() & {"link", "link_error"}:

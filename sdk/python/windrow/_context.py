@@ -4,18 +4,12 @@ from __future__ import annotations
 
 import datetime
 import json
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import Any, TypeVar, overload
 
 from . import _host, _json, _scalars, _types
-
-if TYPE_CHECKING:
-    from ._children import Run
+from ._result import Run
 
 T = TypeVar("T")
-
-
-NO_CALL: dict[str, Any] = {}
-"""The call outside of a task. Because this name keeps it alive, an attempt need not free it."""
 
 
 class Context:
@@ -26,9 +20,10 @@ class Context:
     if context.attempt == 1: ...
     """
 
-    def __init__(self) -> None:
-        self.call = NO_CALL
+    @property
+    def call(self) -> dict[str, Any]:
         """The call as the host passed it, with ``args``, ``kwargs`` and ``input`` as JSON values."""
+        return _host.envelope
 
     @property
     def task(self) -> str:
@@ -114,8 +109,6 @@ class Context:
     @property
     def runs(self) -> list[Run]:
         """The runs for which ``defer`` has waited, in the same order."""
-        from ._children import Run
-
         return [Run(run["id"]) for run in (self.call.get("resume") or {}).get("runs") or ()]
 
     def remaining(self) -> float:

@@ -1,64 +1,24 @@
-"""Imports the user's module. Its file can have the name of a standard module, such as queue.py."""
+"""Loads the entry of an upload: a module with tasks or DAGs, or a folder with DAG files."""
 
 from __future__ import annotations
 
-import importlib
-import importlib.util
-import os
 import sys
-import types
 
-from . import _traceback
-
-DAGS = "windrow.airflow"
-"""The entry of a folder with Airflow's DAG files."""
+from . import _user_module
 
 
 def load(entry: str, folder: str) -> None:
-    """Imports the module with the tasks, and what belongs to it."""
+    """Imports the module with the tasks, and what belongs to it. The entry of a folder with DAG files is "windrow.airflow"."""
     from . import airflow  # makes Airflow's module names known
 
-    if entry == DAGS:
+    if entry == airflow.__name__:
         from .airflow import _folder
 
         _folder.load(folder)
     else:
-        load_module(entry, folder)
+        _user_module.load(entry, folder)
     if airflow.is_used():
         from .airflow import _compile, _graph
 
         _graph.drop_unregistered(list(sys.modules.values()))
         _compile.finish()
-
-
-def load_module(entry: str, folder: str) -> None:
-    """Imports a module from a folder. Other modules cannot import it if a standard module has the same name."""
-    top = entry.partition(".")[0]
-    if top not in sys.stdlib_module_names:
-        importlib.import_module(entry)
-        return
-    file = os.path.join(folder, entry + ".py")
-    if not os.path.isfile(file):
-        raise ImportError(f"rename the folder {top}: Python has a standard module with the same name")
-    name = f"_user_{entry}"
-    spec = importlib.util.spec_from_file_location(name, file)
-    assert spec and spec.loader
-    sys.modules[name] = module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-
-
-def advice(error: BaseException) -> str:
-    """Returns advice if an import has found a standard module instead of the user's file, or ""."""
-    name = ""
-    if isinstance(error, ImportError):
-        name = (error.name or "").partition(".")[0]
-    elif isinstance(error, AttributeError) and isinstance(error.obj, types.ModuleType):
-        name = error.obj.__name__
-    if name not in sys.stdlib_module_names:
-        return ""
-    for folder in sys.path:
-        for file in (name + ".py", name):
-            path = os.path.join(folder, file)
-            if _traceback.package(path) is None and os.path.exists(path):
-                return f"rename {file}: Python has a standard module with the same name"
-    return ""

@@ -78,3 +78,22 @@ class DefinitionError(TypeError):
 
 class RunError(TaskError):
     """A run that the task has waited for has failed. ``error_type`` is the type of the first task that failed."""
+
+
+def type_of(error: BaseException | type[BaseException]) -> str:
+    """Returns the error type of an exception: the name of its class, if nothing else is set."""
+    if name := getattr(error, "error_type", None):
+        return str(name)
+    if type(error) in (Fatal, Retry):
+        inner = _inner(error)  # type: ignore[arg-type]
+        if inner is not None:
+            return type_of(inner)
+        if isinstance(error, Fatal):
+            return "fatal"
+    return error.__name__ if isinstance(error, type) else type(error).__name__
+
+
+def _inner(error: BaseException) -> BaseException | None:
+    """Returns the exception that Fatal or Retry carries on."""
+    first = error.args[0] if error.args else None
+    return first if isinstance(first, BaseException) else error.__cause__

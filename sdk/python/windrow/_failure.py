@@ -5,43 +5,15 @@ from __future__ import annotations
 import contextlib
 import errno
 import json
-import re
 import sys
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from . import _duration, _entry, _environment, _host, _settings, _traceback
-from ._errors import Fatal, InvalidArguments, InvalidResult, Retry, Skip, SoftTimeout
-
-if TYPE_CHECKING:
-    from ._task import Task
+from . import _duration, _environment, _host, _settings, _traceback, _user_module
+from ._errors import Fatal, InvalidArguments, InvalidResult, Retry, Skip, SoftTimeout, type_of
+from ._system import NO_PROCESSES, PROCESSES
+from ._task import Task
 
 _LIMIT = 4096  # of an encoded failure, in bytes
-
-PROCESSES = re.compile(
-    r"(signal|_signal|subprocess|_posixsubprocess|_?multiprocessing)\..*|os\.(system|popen|fork|exec|spawn|posix_spawn|kill|wait|pipe).*"
-)
-"""Names that the sandbox lacks, because it has no processes."""
-
-NO_PROCESSES = "the sandbox has no processes and signals. To work in parallel, start other tasks"
-
-
-def type_of(error: BaseException | type[BaseException]) -> str:
-    """Returns the error type of an exception: the name of its class, if nothing else is set."""
-    if name := getattr(error, "error_type", None):
-        return str(name)
-    if type(error) in (Fatal, Retry):
-        inner = _inner(error)  # type: ignore[arg-type]
-        if inner is not None:
-            return type_of(inner)
-        if isinstance(error, Fatal):
-            return "fatal"
-    return error.__name__ if isinstance(error, type) else type(error).__name__
-
-
-def _inner(error: BaseException) -> BaseException | None:
-    """Returns the exception that Fatal or Retry carries on."""
-    first = error.args[0] if error.args else None
-    return first if isinstance(first, BaseException) else error.__cause__
 
 
 def _advice(error: BaseException) -> str:
@@ -91,7 +63,7 @@ def report(error: BaseException, task: Task[Any, Any] | None = None) -> int:
     if isinstance(error, SystemExit) and not error.code:
         return 0
     failure = describe(error, task)
-    if advice := _entry.advice(error) or (_advice(error) if task else _environment.advice(error)):  # during an upload, the command line knows more
+    if advice := _user_module.advice(error) or (_advice(error) if task else _environment.advice(error)):  # during an upload, the command line knows more
         failure["message"] += f": {advice}"
         if sys.version_info >= (3, 11):
             error.add_note(advice)

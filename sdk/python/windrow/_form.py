@@ -6,9 +6,28 @@ import functools
 import inspect
 import os
 import pathlib
+from collections.abc import Callable
 from typing import Any
 
-from ._task import LocalName
+
+class CanvasForm:
+    """What a client needs of a ``windrow.Canvas``, which adds the methods that combine and start it."""
+
+    def __init__(self, form: dict[str, Any], read: Callable[[Any], Any]) -> None:
+        self.form = form
+        """The canvas as in ``POST /v1/canvas``."""
+        self.read = read  # converts the JSON result
+
+
+class LocalName(str):
+    """The name of a task in the canvases and workflows of its own module, such as ".price"."""
+
+    function: Callable[..., Any]
+
+    def __new__(cls, name: str, function: Callable[..., Any]) -> LocalName:
+        self = super().__new__(cls, "." + name)
+        self.function = function
+        return self
 
 
 def complete(form: Any) -> Any:
@@ -40,3 +59,11 @@ def module(function: Any) -> str:
     if any((folder / name).exists() for name in ("pyproject.toml", "requirements.txt", "manage.py")):
         return folder.name
     return file.stem if levels == 0 else function.__module__.partition(".")[0]
+
+
+def as_step(canvas: CanvasForm) -> str:
+    """Says how to write a canvas as a step of a workflow."""
+    if "task" not in canvas.form:
+        return "call each task itself, such as price(order), instead of a canvas"
+    name = canvas.form["task"].rpartition(".")[2]
+    return f"call the task itself, {name}(…), instead of {name}.s(…) or {name}.delay(…)"

@@ -33,7 +33,6 @@ from . import (
     _system,
     _tls,
 )
-from ._context import NO_CALL, context
 from ._errors import DefinitionError
 from ._task import Task, tasks
 
@@ -172,7 +171,7 @@ def _warm() -> None:
                 _run.run(_json.encode({"task": "example", "id": "0", "attempt": 1, **arguments}), task)
     finally:
         _host.call, sys.stderr = real, stderr
-        context.call = NO_CALL
+        _host.envelope = _host.NO_ENVELOPE
 
 
 def _prepare_loop() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import Any
 
 from ._errors import SoftTimeout
 
@@ -33,6 +34,12 @@ def _outside(operation: int, data: bytes = b"") -> bytes:
 
 call: Callable[[int, bytes], bytes] = _outside
 """Performs an operation with the host of the current attempt."""
+
+NO_ENVELOPE: dict[str, Any] = {}
+"""The envelope outside of a task. Because this name keeps it alive, an attempt need not free it."""
+
+envelope = NO_ENVELOPE
+"""The call of the current attempt, as the host has passed it."""
 
 
 def in_task() -> bool:

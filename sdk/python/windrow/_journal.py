@@ -11,7 +11,6 @@ import weakref
 from typing import Any
 
 from . import _host, _json
-from ._context import context
 from ._errors import TaskError
 
 
@@ -93,14 +92,14 @@ _current = Journal({})
 def journal() -> Journal:
     """Returns the journal of the current attempt."""
     global _current
-    if _current.call is not context.call:
-        _current = Journal(context.call)
+    if _current.call is not _host.envelope:
+        _current = Journal(_host.envelope)
     return _current
 
 
 def suspension() -> Suspension | None:
     """Returns what has suspended the current attempt, or None."""
-    return _current.suspension if _current.call is context.call else None
+    return _current.suspension if _current.call is _host.envelope else None
 
 
 def _in_event_loop() -> bool:

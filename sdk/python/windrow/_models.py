@@ -7,6 +7,8 @@ import functools
 from collections.abc import Collection
 from typing import Any
 
+from ._scalars import DATETIME
+
 _HIDDEN = "**********"
 """What pydantic writes instead of a secret."""
 
@@ -52,8 +54,6 @@ def generator() -> Any:
         def datetime_schema(self, schema: Any) -> Any:
             if schema.get("tz_constraint") is not None:
                 return super().datetime_schema(schema)
-            from ._scalars import DATETIME
-
             return dict(DATETIME)
 
         def time_schema(self, schema: Any) -> Any:

@@ -7,8 +7,8 @@ import difflib
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from . import _duration, _failure, _json
-from ._errors import DefinitionError
+from . import _duration, _json
+from ._errors import DefinitionError, type_of
 
 
 def _whole(least: int, most: int | None = None) -> Callable[[Any], Any]:
@@ -48,7 +48,7 @@ def _errors(value: Any) -> list[str]:
     names: dict[str, None] = {}
 
     def add(error: Any) -> None:
-        names[error if isinstance(error, str) else _failure.type_of(error)] = None
+        names[error if isinstance(error, str) else type_of(error)] = None
         for kind in [] if isinstance(error, str) else type.__subclasses__(error):
             add(kind)
 

@@ -6,72 +6,69 @@ import contextlib
 import dataclasses
 import functools
 import inspect
-import re
 import sys
 import types
 import typing
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
-from . import _json, _models, _scalars, _types
+from . import _json, _models, _scalars
 from ._errors import DefinitionError
-from ._scalars import Invalid, expected
+from ._scalars import Invalid
 
 definitions: dict[str, dict[str, Any]] = {}
 """The schemas of all classes by name. Other schemas refer to them."""
 
-_known: dict[Any, _types.Type] = {}
-
-
 NO_DEFAULT = object()
 
 
-class Slot(NamedTuple):
-    """A field of a class, or a parameter of a function."""
+class Member(NamedTuple):
+    """A field of a class."""
 
     name: str
-    type: _types.Type
+    hint: Any
     required: bool
-    default: Any = NO_DEFAULT  # only for the schema
+    default: Any = NO_DEFAULT
 
 
-def of(hint: Any) -> _types.Type | None:
-    """Returns the type of a class with fields, such as Order or Page[int], or None for other classes."""
-    if hint in _known:
-        return _known[hint]
+def is_named_tuple(kind: Any) -> bool:
+    return issubclass(kind, tuple) and hasattr(kind, "_fields")
+
+
+def has_members(kind: Any) -> bool:
+    """Reports whether a class is a dataclass, a TypedDict, a NamedTuple or one of attrs."""
+    return dataclasses.is_dataclass(kind) or typing.is_typeddict(kind) or is_named_tuple(kind) or hasattr(kind, "__attrs_attrs__")
+
+
+def members(hint: Any) -> list[Member]:
+    """Returns the fields of such a class, for a hint such as Order or Page[int]."""
     kind = typing.get_origin(hint) or hint
-    read = _reader(kind)
-    if read is None:
-        return None
-    name = re.sub(r"\W", "_", kind.__name__)  # pydantic names a class Page[int]
-    while name in definitions:
-        name += "_"
-    definitions[name] = {}
-    record = _known[hint] = _types.Type({"$ref": f"#/$defs/{name}"}, lambda value: load(value))
-    try:
-        schema, load = read(hint)
-    except DefinitionError as e:
-        del definitions[name], _known[hint]
-        raise DefinitionError(f"{kind.__name__}.{e}") from None
-    definitions[name].update(schema)
-    record.load = load  # fields that refer to their own class keep the longer way
-    return record
-
-
-def _reader(kind: type) -> Any:
-    if hasattr(kind, "__get_pydantic_core_schema__") or hasattr(kind, "__pydantic_validator__"):
-        return pydantic
-    if dataclasses.is_dataclass(kind):
-        return _dataclass
     if typing.is_typeddict(kind):
-        return _typed_dict
-    if issubclass(kind, tuple) and hasattr(kind, "_fields"):
-        return _named_tuple
-    if hasattr(kind, "parse_obj"):
-        return _model
-    if hasattr(kind, "__attrs_attrs__"):
-        return _attrs
-    return None
+        return [_typed_dict_member(kind, name, part) for name, part in _field_hints(hint).items()]
+    if dataclasses.is_dataclass(kind):
+        found = [_dataclass_member(field) for field in dataclasses.fields(kind) if field.init]
+    elif is_named_tuple(kind):
+        found = [Member(name, Any, True) for name in kind._fields]
+    else:
+        nothing = sys.modules["attr"].NOTHING
+        found = [Member(field.name, Any, field.default is nothing) for field in kind.__attrs_attrs__ if field.init]
+    known = _field_hints(hint)
+    return [member._replace(hint=known.get(member.name, Any)) for member in found]
+
+
+def _dataclass_member(field: dataclasses.Field[Any]) -> Member:
+    missing = dataclasses.MISSING
+    factory: Any = field.default_factory
+    default = factory() if factory in (list, dict) else field.default
+    return Member(field.name, Any, field.default is missing and factory is missing, NO_DEFAULT if default is missing else default)
+
+
+def _typed_dict_member(kind: Any, name: str, hint: Any) -> Member:
+    required = name in kind.__required_keys__
+    while (mark := str(typing.get_origin(hint)).rpartition(".")[2]) in ("Required", "NotRequired", "ReadOnly"):
+        required = required if mark == "ReadOnly" else mark == "Required"
+        hint = typing.get_args(hint)[0]
+    return Member(name, hint, required)
 
 
 def hints(thing: Any) -> dict[str, Any]:
@@ -104,12 +101,6 @@ def _field_hints(hint: Any) -> dict[str, Any]:
     return {name: known(part) for name, part in hints(kind).items()}
 
 
-def _slots(hint: Any, found: list[tuple[str, bool, Any]]) -> list[Slot]:
-    """Completes fields, given as name, whether it is required, and default."""
-    known = _field_hints(hint)
-    return [slot(name, known.get(name, Any), required, default) for name, required, default in found]
-
-
 def _resolved(hint: Any, names: dict[str, Any]) -> Any:
     """Evaluates names in hints such as list["Tree"], which Python 3.10 leaves as they are."""
     if isinstance(hint, str):
@@ -120,56 +111,6 @@ def _resolved(hint: Any, names: dict[str, Any]) -> Any:
     if typing.get_origin(hint) is typing.Union:
         return typing.Union[tuple(_resolved(arg, names) for arg in typing.get_args(hint))]
     return hint
-
-
-def slot(name: str, hint: Any, required: bool, default: Any = NO_DEFAULT) -> Slot:
-    if default is None and hint is not Any:  # "day: date = None" allows None, too
-        hint = typing.Optional[hint]
-    try:
-        return Slot(name, _types.of(hint), required, default)
-    except DefinitionError as e:
-        raise DefinitionError(f"{name}: {e}") from None
-
-
-def object_schema(slots: list[Slot]) -> dict[str, Any]:
-    """Returns the schema of an object with these fields and no others."""
-    properties = {}
-    for s in slots:
-        properties[s.name] = schema = dict(s.type.schema)
-        if s.default is not NO_DEFAULT:
-            with contextlib.suppress(Exception):  # a default without a JSON form stays in the code
-                schema["default"] = _json.decoded(s.default)
-    schema = {"type": "object", "properties": properties, "additionalProperties": False}
-    if required := [s.name for s in slots if s.required]:
-        schema["required"] = required
-    return schema
-
-
-def _loader(slots: list[Slot], build: Any) -> _scalars.Load:
-    """Returns a converter of objects. It passes the fields to build as named arguments."""
-    parts = [(s.name, s.type.load, s.required) for s in slots]
-    names = {s.name for s in slots}
-
-    def load(value: Any) -> Any:
-        if type(value) is not dict:
-            raise expected("an object", value)
-        fields = {}
-        for name, convert, required in parts:
-            if name in value:
-                if convert is None:
-                    fields[name] = value[name]
-                    continue
-                try:
-                    fields[name] = convert(value[name])
-                except Invalid as e:
-                    raise e.inside("." + name) from None
-            elif required:
-                raise Invalid("is required", "." + name)
-        if _scalars.strict and len(fields) != len(value):
-            raise Invalid("is not a known field", "." + next(name for name in value if name not in names))
-        return fields if build is dict else built(build, fields)
-
-    return load
 
 
 def built(build: Any, fields: dict[str, Any]) -> Any:
@@ -184,48 +125,7 @@ def built(build: Any, fields: dict[str, Any]) -> Any:
         raise Invalid(str(e)) from e
 
 
-def _dataclass(hint: Any) -> tuple[dict[str, Any], _scalars.Load]:
-    kind = typing.get_origin(hint) or hint
-    missing = dataclasses.MISSING
-    found = []
-    for field in dataclasses.fields(kind):
-        if field.init:
-            required = field.default is missing and field.default_factory is missing
-            default = field.default_factory() if field.default_factory in (list, dict) else field.default
-            found.append((field.name, required, NO_DEFAULT if default is missing else default))
-    slots = _slots(hint, found)
-    return object_schema(slots), _loader(slots, kind)
-
-
-def _typed_dict(whole: Any) -> tuple[dict[str, Any], _scalars.Load]:
-    kind = typing.get_origin(whole) or whole
-    slots = []
-    for name, hint in _field_hints(whole).items():
-        required = name in kind.__required_keys__
-        while (mark := str(typing.get_origin(hint)).rpartition(".")[2]) in ("Required", "NotRequired", "ReadOnly"):
-            required = required if mark == "ReadOnly" else mark == "Required"
-            hint = typing.get_args(hint)[0]
-        slots.append(slot(name, hint, required))
-    return object_schema(slots), _loader(slots, dict)
-
-
-def _named_tuple(hint: Any) -> tuple[dict[str, Any], _scalars.Load]:
-    kind = typing.get_origin(hint) or hint
-    slots = _slots(hint, [(name, True, NO_DEFAULT) for name in kind._fields])
-    as_list = _types.fixed([s.type for s in slots], kind._make)
-    return as_list.schema, as_list.load  # type: ignore[return-value]
-
-
-def _attrs(hint: Any) -> tuple[dict[str, Any], _scalars.Load]:
-    kind = typing.get_origin(hint) or hint
-    nothing = sys.modules["attr"].NOTHING
-    slots = _slots(
-        hint, [(field.name, field.default is nothing, NO_DEFAULT) for field in kind.__attrs_attrs__ if field.init]
-    )
-    return object_schema(slots), _loader(slots, kind)
-
-
-def _model(kind: Any) -> tuple[dict[str, Any], _scalars.Load]:
+def pydantic_v1(kind: Any) -> tuple[dict[str, Any], _scalars.Load]:
     """Uses the schema and the validation of a model of pydantic 1."""
 
     def describe(ref_template: str) -> dict[str, Any]:
@@ -233,7 +133,7 @@ def _model(kind: Any) -> tuple[dict[str, Any], _scalars.Load]:
         schema["$defs"] = schema.pop("definitions", {})
         for part in (schema, *schema["$defs"].values()):  # the schemas of pydantic 1 do not allow None
             for name in part.get("properties", {}).keys() - set(part.get("required", ())):
-                part["properties"][name] = _types.nullable(part["properties"][name])
+                part["properties"][name] = _scalars.nullable(part["properties"][name])
         return schema
 
     return _defined(describe), _validator(kind.parse_obj)

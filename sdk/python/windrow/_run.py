@@ -7,7 +7,6 @@ from collections.abc import Coroutine
 from typing import Any
 
 from . import _failure, _host, _json
-from ._context import context
 from ._errors import Fatal, InvalidArguments
 from ._journal import Suspension, suspension
 from ._task import Task, tasks
@@ -15,7 +14,7 @@ from ._task import Task, tasks
 
 def run(envelope: bytes, task: Task[Any, Any] | None = None) -> int:
     """Runs the task that an envelope names, and reports its outcome. It returns 0, or 1 after a failure."""
-    call = context.call = _json.scan(envelope.decode(), 0)[0]
+    call = _host.envelope = _json.scan(envelope.decode(), 0)[0]
     task = task or tasks.get(call["task"])
     try:
         if task is None:

@@ -172,3 +172,16 @@ SCALARS: dict[Any, tuple[dict[str, Any], Load]] = {
         for kind in (pathlib.Path, pathlib.PurePath, pathlib.PurePosixPath)
     },
 }
+
+
+def nullable(schema: dict[str, Any]) -> dict[str, Any]:
+    """Returns a schema that also allows null."""
+    if not schema:
+        return schema
+    if "type" not in schema:
+        return {"anyOf": [*(schema["anyOf"] if schema.keys() == {"anyOf"} else [schema]), {"type": "null"}]}
+    kinds = schema["type"] if isinstance(schema["type"], list) else [schema["type"]]
+    schema = {**schema, "type": [*kinds, "null"]}
+    if "enum" in schema:
+        schema["enum"] = [*schema["enum"], None]
+    return schema

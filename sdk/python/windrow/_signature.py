@@ -8,8 +8,8 @@ from typing import Any
 
 from . import _json, _records, _scalars, _types
 from ._errors import DefinitionError, InvalidArguments
-from ._records import Slot
 from ._scalars import Invalid
+from ._types import Slot
 
 _NONE: dict[str, Any] = {}
 _MOST_SECRETS = 32  # paths in the option redact
@@ -31,7 +31,7 @@ class Signature:
                     "remove the parameter self. A task is a function, not a method, and `from windrow import context` has"
                     " what Celery's bind=True passes"
                 )
-            slot = _records.slot(
+            slot = _types.slot(
                 name,
                 hints.get(name, Any),
                 p.default is p.empty,
@@ -57,7 +57,7 @@ class Signature:
         """Returns the JSON Schema of the arguments, or None if it cannot describe them."""
         if self.rest:  # a schema has no word for any number of positional arguments
             return None
-        schema = _records.object_schema(self.slots)
+        schema = _types.object_schema(self.slots)
         if self.extra:
             schema["additionalProperties"] = self.extra.schema or True
         if self.positional:

@@ -5,17 +5,16 @@ from __future__ import annotations
 import inspect
 import re
 import sys
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from types import FrameType
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from . import _canvas, _options, _records, _traceback, _types, _values
 from ._errors import DefinitionError
+from ._form import as_step
 from ._scalars import Invalid
+from ._signature import Signature
 from ._values import Value, condition, is_constant, template
-
-if TYPE_CHECKING:
-    from ._task import Task
 
 # A step in a definition, until all steps have their final names.
 _STEP = re.compile("(tasks)?\ufdd2(\\d+)\ufdd3")
@@ -139,7 +138,7 @@ def place(step: Any) -> str:
     if isinstance(step, str):
         return step
     if isinstance(step, _canvas.Canvas):
-        raise DefinitionError(f"a canvas is not a step: {_canvas.as_step(step)}")
+        raise DefinitionError(f"a canvas is not a step: {as_step(step)}")
     if callable(step) and not isinstance(step, Value):
         raise DefinitionError(f"{step!r} is not a step: call it")
     raise DefinitionError(f"{step!r} is not a step or a group")
@@ -196,7 +195,20 @@ def caller() -> str:
     return _traceback.position(frame.f_code.co_filename, frame.f_lineno) if frame else ""
 
 
-def call(task: Task[Any, Any], args: tuple[Any, ...], kwargs: dict[str, Any]) -> Step:
+class _Task(Protocol):
+    """What a step needs of its task."""
+
+    name: str
+    function: Callable[..., Any]
+    is_external: bool
+
+    @property
+    def signature(self) -> Signature: ...
+
+    def s(self, *args: Any, **kwargs: Any) -> _canvas.Canvas: ...
+
+
+def call(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> Step:
     """Adds a step that runs a task."""
     if not task.is_external:
         _check(task, args, kwargs)
@@ -207,7 +219,7 @@ def without_empty(form: dict[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in form.items() if name != "args" or value}
 
 
-def _check(task: Task[Any, Any], args: tuple[Any, ...], kwargs: dict[str, Any]) -> None:
+def _check(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> None:
     """Checks the arguments that are known already."""
     try:
         given = inspect.signature(task.function).bind(*args, **kwargs).arguments

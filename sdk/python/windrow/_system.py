@@ -8,12 +8,18 @@ from __future__ import annotations
 
 import errno
 import os
+import re
 import sys
 import time
 import types
 from typing import Any, NoReturn
 
-from ._failure import NO_PROCESSES
+PROCESSES = re.compile(
+    r"(signal|_signal|subprocess|_posixsubprocess|_?multiprocessing)\..*|os\.(system|popen|fork|exec|spawn|posix_spawn|kill|wait|pipe).*"
+)
+"""Names that the sandbox lacks, because it has no processes."""
+
+NO_PROCESSES = "the sandbox has no processes and signals. To work in parallel, start other tasks"
 
 _NOBODY = 65534  # the id of a user without rights, who has no name here
 

@@ -6,14 +6,13 @@ import functools
 import inspect
 import sys
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
+from typing import Any, Generic, ParamSpec, TypeVar, overload
 
 from . import _canvas, _options, _records, _signature, _steps, _values
 from ._canvas import Canvas
 from ._errors import DefinitionError
-
-if TYPE_CHECKING:
-    from ._children import Run
+from ._form import LocalName
+from ._result import Run
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -25,17 +24,6 @@ clashes: list[tuple[Task[Any, Any], Task[Any, Any]]] = []
 """Different tasks with the same name. A test can import several modules, but one module cannot have them."""
 
 _DESCRIPTIVE = ("name", "description", "connections", "capabilities", "log_level")
-
-
-class LocalName(str):
-    """The name of a task in the canvases and workflows of its own module, such as ".price"."""
-
-    function: Callable[..., Any]
-
-    def __new__(cls, name: str, function: Callable[..., Any]) -> LocalName:
-        self = super().__new__(cls, "." + name)
-        self.function = function
-        return self
 
 
 class Task(Generic[P, R]):

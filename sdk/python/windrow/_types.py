@@ -4,14 +4,17 @@ from __future__ import annotations
 
 import collections
 import collections.abc
+import contextlib
 import enum
+import re
 import types
 import typing
-from typing import Any
+from typing import Any, NamedTuple
 
-from . import _field, _json, _records
+from . import _field, _json, _records, _scalars
 from ._errors import DefinitionError
-from ._scalars import SCALARS, Invalid, Load, expected
+from ._records import NO_DEFAULT
+from ._scalars import SCALARS, Invalid, Load, expected, nullable
 
 
 class Type:
@@ -23,6 +26,18 @@ class Type:
         self.schema = schema
         self.load = load
 
+
+class Slot(NamedTuple):
+    """A field of a class, or a parameter of a function."""
+
+    name: str
+    type: Type
+    required: bool
+    default: Any = NO_DEFAULT  # only for the schema
+
+
+_known: dict[Any, Type] = {}
+"""The types of classes with fields, by their hints."""
 
 _LISTS = {
     list: list,
@@ -78,7 +93,7 @@ def of(hint: Any) -> Type:
     if isinstance(kind, type):
         if issubclass(kind, enum.Enum):
             return _choice({member.value: member for member in kind})
-        if record := _records.of(hint):
+        if record := _record(hint, kind):
             return record
     name = getattr(hint, "__name__", None) or str(hint)
     raise DefinitionError(f"{name} has no JSON form: use a dataclass, a TypedDict, an Enum or a built-in type")
@@ -116,19 +131,6 @@ def _union(options: list[Type]) -> Type:
     inner = rest[0] if len(rest) == 1 else _any_of(rest)
     load = inner.load
     return Type(nullable(inner.schema), load and (lambda value: None if value is None else load(value)))
-
-
-def nullable(schema: dict[str, Any]) -> dict[str, Any]:
-    """Returns a schema that also allows null."""
-    if not schema:
-        return schema
-    if "type" not in schema:
-        return {"anyOf": [*(schema["anyOf"] if schema.keys() == {"anyOf"} else [schema]), {"type": "null"}]}
-    kinds = schema["type"] if isinstance(schema["type"], list) else [schema["type"]]
-    schema = {**schema, "type": [*kinds, "null"]}
-    if "enum" in schema:
-        schema["enum"] = [*schema["enum"], None]
-    return schema
 
 
 def _any_of(options: list[Type]) -> Type:
@@ -197,10 +199,10 @@ def _tuple(args: tuple[Any, ...]) -> Type:
     if not args or args[-1] is Ellipsis:
         every = _list(list, of(args[0]) if args else Type({}, None))
         return Type(every.schema, lambda value: tuple(every.load(value)))  # type: ignore[misc]
-    return fixed([of(arg) for arg in args if arg != ()], tuple)
+    return _fixed([of(arg) for arg in args if arg != ()], tuple)
 
 
-def fixed(items: list[Type], build: Any) -> Type:
+def _fixed(items: list[Type], build: Any) -> Type:
     """Returns the type of a list with a fixed length."""
     schema = {
         "type": "array",
@@ -245,3 +247,94 @@ def _dict(key: Any, value: Any) -> Type:
         return {load_key(k): part(values.load, v, f".{k}") for k, v in value.items()}
 
     return Type(schema, load)
+
+
+def _record(hint: Any, kind: type) -> Type | None:
+    """Returns the type of a class with fields, such as Order or Page[int], or None for other classes."""
+    if hint in _known:
+        return _known[hint]
+    read = _reader(kind)
+    if read is None:
+        return None
+    definitions = _records.definitions
+    name = re.sub(r"\W", "_", kind.__name__)  # pydantic names a class Page[int]
+    while name in definitions:
+        name += "_"
+    definitions[name] = {}
+    record = _known[hint] = Type({"$ref": f"#/$defs/{name}"}, lambda value: load(value))
+    try:
+        schema, load = read(hint)
+    except DefinitionError as e:
+        del definitions[name], _known[hint]
+        raise DefinitionError(f"{kind.__name__}.{e}") from None
+    definitions[name].update(schema)
+    record.load = load  # fields that refer to their own class keep the longer way
+    return record
+
+
+def _reader(kind: type) -> Any:
+    """Returns the function that derives the schema and the converter of a class, or None."""
+    if hasattr(kind, "__get_pydantic_core_schema__") or hasattr(kind, "__pydantic_validator__"):
+        return _records.pydantic
+    if _records.has_members(kind):
+        return _from_members
+    return _records.pydantic_v1 if hasattr(kind, "parse_obj") else None
+
+
+def _from_members(hint: Any) -> tuple[dict[str, Any], Load | None]:
+    kind = typing.get_origin(hint) or hint
+    slots = [slot(*member) for member in _records.members(hint)]
+    if _records.is_named_tuple(kind):
+        as_list = _fixed([s.type for s in slots], kind._make)
+        return as_list.schema, as_list.load
+    return object_schema(slots), _loader(slots, dict if typing.is_typeddict(kind) else kind)
+
+
+def slot(name: str, hint: Any, required: bool, default: Any = NO_DEFAULT) -> Slot:
+    if default is None and hint is not Any:  # "day: date = None" allows None, too
+        hint = typing.Optional[hint]
+    try:
+        return Slot(name, of(hint), required, default)
+    except DefinitionError as e:
+        raise DefinitionError(f"{name}: {e}") from None
+
+
+def object_schema(slots: list[Slot]) -> dict[str, Any]:
+    """Returns the schema of an object with these fields and no others."""
+    properties = {}
+    for s in slots:
+        properties[s.name] = schema = dict(s.type.schema)
+        if s.default is not NO_DEFAULT:
+            with contextlib.suppress(Exception):  # a default without a JSON form stays in the code
+                schema["default"] = _json.decoded(s.default)
+    schema = {"type": "object", "properties": properties, "additionalProperties": False}
+    if required := [s.name for s in slots if s.required]:
+        schema["required"] = required
+    return schema
+
+
+def _loader(slots: list[Slot], build: Any) -> Load:
+    """Returns a converter of objects. It passes the fields to build as named arguments."""
+    parts = [(s.name, s.type.load, s.required) for s in slots]
+    names = {s.name for s in slots}
+
+    def load(value: Any) -> Any:
+        if type(value) is not dict:
+            raise expected("an object", value)
+        fields = {}
+        for name, convert, required in parts:
+            if name in value:
+                if convert is None:
+                    fields[name] = value[name]
+                    continue
+                try:
+                    fields[name] = convert(value[name])
+                except Invalid as e:
+                    raise e.inside("." + name) from None
+            elif required:
+                raise Invalid("is required", "." + name)
+        if _scalars.strict and len(fields) != len(value):
+            raise Invalid("is not a known field", "." + next(name for name in value if name not in names))
+        return fields if build is dict else _records.built(build, fields)
+
+    return load

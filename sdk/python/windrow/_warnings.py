@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from . import _environment, _missing, _reachable
-from ._failure import NO_PROCESSES, PROCESSES
+from ._system import NO_PROCESSES, PROCESSES
 from ._traceback import position
 
 _MOST = 20

@@ -8,7 +8,7 @@ import inspect
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Any, cast, overload
 
-from . import _canvas, _duration, _host, _options, _records, _schedule, _signature, _steps, _traceback, _types, _values
+from . import _canvas, _duration, _host, _options, _schedule, _signature, _steps, _traceback, _types, _values
 from ._errors import DefinitionError
 from ._steps import Group, Step
 from ._values import Value, condition, template
@@ -106,7 +106,7 @@ class Workflow:
         slots = _signature.of(self.function, self.name, "workflow").slots
         definition = {"name": self.name, "description": inspect.getdoc(self.function), **self.fields}
         if slots:
-            definition["params"] = _signature.complete(_records.object_schema(slots))
+            definition["params"] = _signature.complete(_types.object_schema(slots))
         _values.builder = builder = _steps.Builder()
         try:
             self.function(**{slot.name: Value("params" + _values.member(slot.name)) for slot in slots})

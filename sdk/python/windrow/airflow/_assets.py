@@ -7,6 +7,7 @@ import re
 from typing import Any
 
 from .._errors import DefinitionError
+from . import _timetables
 from ._settings import conf
 
 
@@ -136,8 +137,6 @@ def _zone(timezone: Any) -> str:
 
 def schedule(when: Any, dag_id: str = "", timezone: Any = None) -> dict[str, Any] | None:
     """Returns the schedule of a workflow. ``timezone`` is that of the DAG, for cron expressions without their own."""
-    from . import _timetables
-
     if when is None or when == "@once" or when == "@none":
         return None
     if isinstance(when, AssetOrTimeSchedule):

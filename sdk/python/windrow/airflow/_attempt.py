@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from .._errors import Fatal, InvalidArguments, Skip
-from . import _context, _graph, _retry, _template
+from . import _context, _graph, _retry, _running, _template
 from ._exceptions import AirflowException, AirflowTaskTimeout
 from ._operator import RETURN, BaseOperator, Mapped, XComArg
 
@@ -42,7 +42,7 @@ def _run(task: Any, call: dict[str, Any], item: Any, pulls: bool, emits: bool, n
     instance = context["ti"]
     own = task.unmap(_arguments(task, item, instance)) if hasattr(task, "lists") else copy.copy(task)
     context["task"] = instance.task = own
-    _context.current = context
+    _running.context = context
     _render(own, context)
     _callback(task.on_execute_callback, context)
     try:
@@ -93,7 +93,7 @@ def failure(task: Any, callback: str) -> Callable[[dict[str, Any]], None]:
         instance = context["ti"]
         instance.attempt_id, instance.try_number = failed["id"], failed.get("retries", instance.max_tries) + 1
         instance.state = "up_for_retry" if callback == "on_retry_callback" else "failed"
-        _context.current = context
+        _running.context = context
         _callback(getattr(task, callback), context)
 
     return on_failure

@@ -6,7 +6,7 @@ import inspect
 from typing import Any
 
 from .. import _run, _task
-from . import _context, _graph
+from . import _context, _graph, _running
 
 
 class AsyncCallback:
@@ -59,7 +59,7 @@ def _caller(dag: Any, functions: Any) -> Any:
         context = _context.build(dag.tasks[-1], {"run": run})  # as Airflow, which passes the last task
         context["dag_run"].state = event.get("state")
         context["reason"] = (event.get("error") or {}).get("message", event.get("state"))
-        _context.current = context
+        _running.context = context
         for function in _graph.listed(functions):
             result = function(context)
             if inspect.iscoroutine(result):

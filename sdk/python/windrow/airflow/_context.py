@@ -9,29 +9,14 @@ from typing import Any
 from .. import _json
 from .._context import context as attempt
 from .._state import state
-from . import _assets, _graph, _params, _settings, _template
+from . import _assets, _dates, _events, _graph, _params, _running, _settings, _template, _timetables
 from ._operator import RETURN
-
-current: Any = None
-"""The context of the running task."""
 
 _TTL = "7d"  # of XComs that no definition names
 _LARGEST = 60_000
 _TYPES = {"asset": "asset_triggered", "child": "manual", None: "manual"}
-_DATES = {"": _template.ds, "_nodash": _template.ds_nodash}
+_DATES = {"": _dates.ds, "_nodash": _dates.ds_nodash}
 _NEIGHBOURS = {"yesterday": datetime.timedelta(days=-1), "tomorrow": datetime.timedelta(days=1)}
-
-
-def time(text: str | None) -> Any:
-    """Returns a time as pendulum's class, if the module has that package."""
-    if not text:
-        return None
-    found = datetime.datetime.fromisoformat(text.replace("Z", "+00:00"))
-    try:
-        import pendulum
-    except ImportError:
-        return found
-    return pendulum.instance(found)
 
 
 class TaskInstance:
@@ -67,7 +52,7 @@ class TaskInstance:
         return self.dag_run
 
     def get_template_context(self) -> Any:
-        return current
+        return _running.context
 
     def _key(self, task_id: str, index: int, key: str) -> str:
         return f"airflow:{self.run_id}:{task_id}:{index}:{key}"
@@ -169,18 +154,16 @@ class _AssetStores:
 
 def build(task: Any, call: dict[str, Any]) -> dict[str, Any]:
     """Returns the context of an attempt."""
-    from . import _events, _timetables
-
     run = call["run"]
     instance = TaskInstance(task, call, run)
-    day = time(run["logical_date"])
-    start, end = time(run.get("data_interval_start")) or day, time(run.get("data_interval_end")) or day
+    day = _dates.parse(run["logical_date"])
+    start, end = _dates.parse(run.get("data_interval_start")) or day, _dates.parse(run.get("data_interval_end")) or day
     older = {}
     if isinstance(task.dag.schedule, _timetables.Timetable):
         start, end = _timetables.interval(task.dag, day)
     elif day == end and _assets.is_dated_by_start(task.dag.schedule):
         day = start
-        older = {"next_execution_date": end, "next_ds": _template.ds(end), "next_ds_nodash": _template.ds_nodash(end)}
+        older = {"next_execution_date": end, "next_ds": _dates.ds(end), "next_ds_nodash": _dates.ds_nodash(end)}
     triggers = _events.Events(_assets.assets_in(task.dag.schedule), run.get("events") or [])
     loop = call.get("loop")
     params = _params.merged(call.get("params") or {}, task)
@@ -193,7 +176,7 @@ def build(task: Any, call: dict[str, Any]) -> dict[str, Any]:
     return {
         "dag": task.dag, "task": task, "ti": instance, "task_instance": instance, "run_id": run["id"], "dag_run": dag_run, "params": params,
         "conf": {}, "logical_date": day, "execution_date": day, "data_interval_start": start, "data_interval_end": end,
-        "ds": _template.ds(day), "ds_nodash": _template.ds_nodash(day), "ts": day.isoformat(), "ts_nodash": day.strftime("%Y%m%dT%H%M%S"),
+        "ds": _dates.ds(day), "ds_nodash": _dates.ds_nodash(day), "ts": day.isoformat(), "ts_nodash": day.strftime("%Y%m%dT%H%M%S"),
         "ts_nodash_with_tz": day.isoformat().replace("-", "").replace(":", ""), "macros": _template.macros, "test_mode": False,
         "task_instance_key_str": f"{task.dag.dag_id}__{task.task_id}__{day.strftime('%Y%m%d')}", "inlets": task.inlets, "outlets": task.outlets,
         "inlet_events": _events.Events([asset for asset in _graph.listed(task.inlets or []) if isinstance(asset, _assets.Asset)]),

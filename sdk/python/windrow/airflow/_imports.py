@@ -22,13 +22,13 @@ class _Module(types.ModuleType):
     def __getattr__(self, name: str) -> Any:
         if name.startswith("__"):
             raise AttributeError(name)
-        from . import _names, _refused
+        from . import _names, _unknown  # only modules that use Airflow need them
 
         if (value := _names.find(name)) is not None:
             return value
         if name.islower():  # perhaps a module, which the import system then looks for
             raise AttributeError(f"Windrow has no {self.__name__}.{name}")
-        return _refused.operator(name, self.__name__)
+        return _unknown.operator(name, self.__name__)
 
 
 class _Finder(importlib.abc.MetaPathFinder, importlib.abc.Loader):

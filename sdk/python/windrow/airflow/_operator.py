@@ -9,7 +9,7 @@ from typing import Any
 
 from .. import _steps
 from .._errors import DefinitionError
-from . import _graph, _kubernetes, _refused
+from . import _graph, _kubernetes, _refused, _template
 from ._graph import DAG, Dependencies, TaskGroup
 
 RETURN = "return_value"
@@ -218,8 +218,6 @@ class BaseOperator(Dependencies, metaclass=_OperatorType):
         raise NotImplementedError(f"{type(self).__name__} has no method execute")
 
     def render_template(self, content: Any, context: Any, jinja_env: Any = None, seen_oids: Any = None) -> Any:
-        from . import _template
-
         return _template.render(content, context, self)
 
     def as_setup(self) -> BaseOperator:
@@ -254,7 +252,7 @@ class BaseOperator(Dependencies, metaclass=_OperatorType):
         return Partial(cls, {"task_id": task_id, **kwargs})
 
 
-class XComArg(Dependencies):
+class XComArg(Dependencies, _template.Reference):
     """The result of a task, which is known only during the run."""
 
     def __init__(self, operator: Any, key: str = RETURN) -> None:
@@ -275,6 +273,9 @@ class XComArg(Dependencies):
 
     def __repr__(self) -> str:
         return f"<result of {self.operator.task_id}>"
+
+    def value_in(self, context: Any) -> Any:
+        return self.resolve(context["ti"].read)
 
     def first(self) -> Iterable[Any]:
         return [self.operator]

@@ -7,7 +7,7 @@ from typing import Any
 from .._canvas import Canvas
 from .._children import start
 from .._task import external
-from . import _context, _graph
+from . import _graph, _running
 from ._operator import BaseOperator, results_in
 
 
@@ -60,7 +60,7 @@ def run_built_in(operator: BaseOperator, call: Canvas) -> Any:
     After the wait, templates are rendered again and can have other values, such as the time. That does no harm if this call is the
     only one of the task. The user's own code can execute operators in a loop, so their arguments must stay the same.
     """
-    is_task = _context.current is not None and _context.current.get("task") is operator
+    is_task = _running.context is not None and _running.context.get("task") is operator
     is_only_call = is_task and type(operator).execute.__module__.startswith("windrow.")
     return start(call, name="operator" if is_only_call else None).get()
 

@@ -8,6 +8,8 @@ from collections.abc import Callable
 from typing import Any
 
 from .. import _run
+from . import _running
+from ._events import Metadata
 from ._operator import BaseOperator
 
 
@@ -58,8 +60,6 @@ def call(function: Any, args: Any, kwargs: dict[str, Any], context: Any) -> Any:
 
 def _consumed(values: Any, context: Any) -> Any:
     """Runs a generator, which describes the changes of assets, and returns its result."""
-    from ._events import Metadata
-
     while True:
         try:
             value = next(values)
@@ -101,8 +101,6 @@ class BaseBranchOperator(BaseOperator):
 
 def get_current_context() -> Any:
     """Returns the context of the running task."""
-    from . import _context
-
-    if _context.current is None:
+    if _running.context is None:
         raise RuntimeError("there is no context while the file is imported: call this in a task")
-    return _context.current
+    return _running.context

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import functools
-from typing import Any
-
 from .. import _steps
 from .._errors import Fatal
+from . import _running
 
 faults: dict[str, list[str]] = {}
 """What the files use and Windrow cannot run, with the files and lines."""
@@ -31,13 +29,11 @@ def refuse(what: str, advice: str = "", place: str = "") -> None:
 
 def unknown(name: str, module: str, place: str = "") -> None:
     """Refuses the use of a class of Airflow. In a running task, this is an error."""
-    from . import _context
-
     advice = _ADVICE.get(name, "use a PythonOperator or @task with a Python package for this system")
     if "Partition" in name:
         advice = "start a run for each partition, with a parameter that names it"
     fault = f"Windrow cannot run {name} of {module}"
-    if _context.current is not None:
+    if _running.context is not None:
         raise Fatal(f"{fault}: {advice}")
     refuse(fault, advice, place)
 
@@ -64,25 +60,3 @@ def _short(places: list[str]) -> list[str]:
     """Leaves out the file of a place if the one before has the same."""
     files = [place.rpartition(":") for place in places]
     return [line if i and files[i - 1][0] == file else f"{file}:{line}" for i, (file, _, line) in enumerate(files)]
-
-
-@functools.cache
-def operator(name: str, module: str) -> Any:
-    """Returns a class whose use refuses the upload. A file can import it without using it."""
-    from ._operator import BaseOperator
-
-    class Kind(type(BaseOperator)):  # type: ignore[misc]
-        def __getattr__(cls, member: str) -> Any:
-            """Refuses the use of a constant of the class."""
-            if member.startswith("_"):
-                raise AttributeError(member)
-            unknown(name, module)
-            return cls
-
-    def init(self: Any, *args: Any, **kwargs: Any) -> None:
-        unknown(name, module)
-        if "task_id" in kwargs:
-            known = {key: kwargs[key] for key in ("task_id", "dag", "task_group") if key in kwargs}
-            BaseOperator.__init__(self, **known)
-
-    return Kind(name, (BaseOperator,), {"__init__": init})

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from .. import _entry, _services, _task
+from .. import _services, _task, _user_module
 from .._errors import DefinitionError
 from . import _compile, _folder, _graph, _refused
 
 
 def load(entry: str, folder: str, failed: Callable[[BaseException], None]) -> None:
     """Imports all DAG files, or only one."""
-    if entry == _entry.DAGS:
+    if entry == __package__:
         _folder.load(folder, failed)
     else:
-        _entry.load_module(entry, folder)
+        _user_module.load(entry, folder)
 
 
 def parts() -> Iterator[dict[str, Any]]:

@@ -7,6 +7,7 @@ import os
 from typing import Any
 
 from .. import _connection, _connection_info
+from . import _running
 
 _MISSING = object()
 
@@ -17,17 +18,15 @@ class Variable:
     @staticmethod
     def get(key: str, default_var: Any = _MISSING, deserialize_json: bool = False, default: Any = _MISSING) -> Any:
         """Returns a variable in a running task. While the file is imported, it returns the default."""
-        from . import _context
-
         given = default if default is not _MISSING else default_var
-        known = _context.current["variables"] if _context.current else {}
+        known = _running.context["variables"] if _running.context else {}
         value = known.get(key)
         if value is None and (text := os.environ.get(f"AIRFLOW_VAR_{key.upper()}")) is not None:
             value = text
         if value is None:
             if given is not _MISSING:
                 return given
-            if not _context.current:
+            if not _running.context:
                 raise KeyError(
                     f"variable {key} is unknown while the file is imported: read it in a task, or pass a default"
                 )

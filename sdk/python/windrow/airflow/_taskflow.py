@@ -7,8 +7,9 @@ import inspect
 from typing import Any
 
 from .._errors import DefinitionError
-from . import _graph, _loops, _refused
+from . import _graph, _loops, _refused, _template
 from ._assets import Asset
+from ._bash import BashFunction
 from ._graph import DAG, TaskGroup
 from ._operator import BaseOperator, XComArg, mapped
 from ._params import Param
@@ -41,7 +42,7 @@ def dag(dag_id: Any = "", **options: Any) -> Any:
     return decorate(dag_id) if callable(dag_id) else decorate
 
 
-class DagParam:
+class DagParam(_template.Reference):
     """A parameter of a run, in the function of a DAG."""
 
     def __init__(self, name: str) -> None:
@@ -50,8 +51,8 @@ class DagParam:
     def __str__(self) -> str:
         return f"{{{{ params.{self.name} }}}}"
 
-    def resolve_param(self, params: Any) -> Any:
-        return params[self.name]
+    def value_in(self, context: Any) -> Any:
+        return context["params"][self.name]
 
 
 class _Function:
@@ -141,12 +142,7 @@ class _Task(_Decorator):
     external_python = _Decorator(ExternalPythonOperator)
     branch_virtualenv = _Decorator(BranchPythonVirtualenvOperator)
     branch_external_python = _Decorator(BranchExternalPythonOperator)
-
-    @property
-    def bash(self) -> _Decorator:
-        from ._bash import BashFunction
-
-        return _Decorator(BashFunction)
+    bash = _Decorator(BashFunction)
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("__"):

@@ -15,8 +15,15 @@ import uuid
 from typing import Any
 
 from .._errors import Fatal
-from ._operator import XComArg
-from ._taskflow import DagParam
+from . import _dates
+
+
+class Reference:
+    """A value that is known only during a run."""
+
+    def value_in(self, context: Any) -> Any:
+        """Returns the value for the task with this context."""
+        raise NotImplementedError
 
 
 def is_template(text: str) -> bool:
@@ -43,17 +50,9 @@ macros = types.SimpleNamespace(
 )
 
 
-def ds(day: datetime.datetime) -> str:
-    return day.strftime("%Y-%m-%d")
-
-
-def ds_nodash(day: datetime.datetime) -> str:
-    return day.strftime("%Y%m%d")
-
-
 _FILTERS = {
-    "ds": ds,
-    "ds_nodash": ds_nodash,
+    "ds": _dates.ds,
+    "ds_nodash": _dates.ds_nodash,
     "ts": lambda day: day.isoformat(),
     "ts_nodash": lambda day: day.strftime("%Y%m%dT%H%M%S"),
     "ts_nodash_with_tz": lambda day: day.isoformat().replace("-", "").replace(":", ""),
@@ -106,10 +105,8 @@ def render(value: Any, context: Any, task: Any) -> Any:
         if isinstance(task.template_ext, (list, tuple)) and value.endswith(tuple(task.template_ext) or ("\0",)):
             return _of(task).get_template(value).render(context)
         return _of(task).from_string(value).render(context) if is_template(value) else value
-    if isinstance(value, XComArg):
-        return value.resolve(context["ti"].read)
-    if isinstance(value, DagParam):
-        return context["params"][value.name]
+    if isinstance(value, Reference):
+        return value.value_in(context)
     if isinstance(value, dict):
         return {key: render(item, context, task) for key, item in value.items()}
     if type(value) in (list, tuple, set):

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from .._state import state
-from . import _context
+from . import _dates
 
 
 class DataInterval(NamedTuple):
@@ -79,7 +79,7 @@ def next_run(dag: Any) -> Callable[..., Any]:
             _time(dag.start_date), _time(dag.end_date), bool(dag.options.get("catchup", False))
         )
         found = dag.schedule.next_dagrun_info(
-            last_automated_data_interval=last and DataInterval(*map(_context.time, last)), restriction=restriction
+            last_automated_data_interval=last and DataInterval(*map(_dates.parse, last)), restriction=restriction
         )
         if found is None:
             return None
@@ -92,7 +92,7 @@ def next_run(dag: Any) -> Callable[..., Any]:
 
 
 def _time(given: datetime.datetime | None) -> Any:
-    return _context.time(given.isoformat()) if given else None
+    return _dates.parse(given.isoformat()) if given else None
 
 
 def _key(dag: Any, run_after: Any) -> str:
@@ -103,6 +103,6 @@ def interval(dag: Any, day: Any) -> DataInterval:
     """Returns the data interval of a run."""
     stored = state.shared.get(_key(dag, day))
     if stored:
-        return DataInterval(*map(_context.time, stored))
+        return DataInterval(*map(_dates.parse, stored))
     inferred: DataInterval = dag.schedule.infer_manual_data_interval(run_after=day)
     return inferred

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import ast
+import functools
 from collections.abc import Iterator
+from typing import Any
 
 from .. import _traceback
 from . import _names, _refused
+from ._operator import BaseOperator
 
 
 def check(file: str, text: str) -> None:
@@ -32,3 +35,24 @@ def _imports(tree: ast.Module) -> Iterator[tuple[str, tuple[str, str]]]:
             for name in node.names:
                 if not name.name.islower() and _names.find(name.name) is None:
                     yield name.asname or name.name, (name.name, node.module or "")
+
+
+@functools.cache
+def operator(name: str, module: str) -> Any:
+    """Returns a class whose use refuses the upload. A file can import it without using it."""
+
+    class Kind(type(BaseOperator)):  # type: ignore[misc]
+        def __getattr__(cls, member: str) -> Any:
+            """Refuses the use of a constant of the class."""
+            if member.startswith("_"):
+                raise AttributeError(member)
+            _refused.unknown(name, module)
+            return cls
+
+    def init(self: Any, *args: Any, **kwargs: Any) -> None:
+        _refused.unknown(name, module)
+        if "task_id" in kwargs:
+            known = {key: kwargs[key] for key in ("task_id", "dag", "task_group") if key in kwargs}
+            BaseOperator.__init__(self, **known)
+
+    return Kind(name, (BaseOperator,), {"__init__": init})

@@ -15,7 +15,8 @@ from celery.result import AsyncResult
 from kombu.transport import TRANSPORT_ALIASES
 
 from .._context import context
-from . import _beside, _callbacks, _children, _options, _server
+from . import _beside, _callbacks, _children, _control, _options, _server
+from ._backend import Backend
 from ._plan import Plan, first_calls, has_publish_receivers, result_of, with_arguments, with_options
 
 
@@ -168,8 +169,6 @@ def _with_children(original: Any) -> property:
     """Returns a replacement for AsyncResult.children, which reads them only if a program asks."""
 
     def children(self: Any) -> Any:
-        from ._backend import Backend
-
         has_moved = hasattr(self.backend, "windrow") and _server.exists(self.app, self.id)
         return _children.read(self) if has_moved or isinstance(self.backend, Backend) else original.fget(self)
 
@@ -177,18 +176,14 @@ def _with_children(original: Any) -> property:
 
 
 def _get_backend(self: Any) -> Any:
-    from ._backend import Backend
-
     if attempt:
         return attempt.backend(self)
     return _beside.backend(self, _broker_get_backend(self)) if _beside.is_used(self) else Backend(app=self)
 
 
-def _control(self: Any) -> Any:
-    from ._control import Control
-
+def _get_control(self: Any) -> Any:
     if not _beside.is_used(self):
-        return Control(app=self)
+        return _control.Control(app=self)
     if "windrow_control" not in self.__dict__:  # a worker keeps state in it
         self.windrow_control = _beside.BothControl(app=self)
     return self.windrow_control
@@ -204,7 +199,7 @@ def install() -> None:
         TRANSPORT_ALIASES.setdefault(scheme, "kombu.transport.memory:Transport")
     Celery.send_task = _send_task
     Celery._get_backend = _get_backend
-    Celery.control = property(_control)
+    Celery.control = property(_get_control)
     Task.on_replace = _on_replace(Task.on_replace)
     AsyncResult.children = _with_children(AsyncResult.children)
     for kind in _CANVASES:

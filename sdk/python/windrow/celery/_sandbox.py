@@ -22,7 +22,6 @@ from kombu.utils import json
 from .. import _duration, _errors, _host, _run, _sentry, _warnings
 from .. import _failure as _sdk_failure
 from .. import _manifest as _sdk_manifest
-from .._context import NO_CALL, context
 from .._state import state as state_keys
 from .._task import tasks as sdk_tasks
 from ..django import _databases
@@ -186,7 +185,7 @@ def _warm() -> None:
         for index in [0] * 100 + [5] * 10:
             run(b'{"task": "celery.accumulate", "id": "0", "attempt": 1, "args": [1], "kwargs": {"index": %d}}' % index)
     finally:
-        context.call = NO_CALL
+        _host.envelope = _host.NO_ENVELOPE
         logging.disable(level)
         _host.call = real
         for signal, receivers in heard:
@@ -211,7 +210,7 @@ def run(envelope: bytes) -> int:
     call = _shortcuts.decode(envelope)
     if call["task"] in sdk_tasks:
         return _run.run(envelope)
-    context.call = call
+    _host.envelope = call
     try:
         if call["task"] not in _app.tasks:
             raise _errors.InvalidArguments(f"this module has no task {call['task']}", type="unknown_task")

@@ -11,7 +11,7 @@ from types import TracebackType
 from typing import Any
 
 from .. import api
-from .._canvas import Canvas
+from .._form import CanvasForm
 from . import _asyncio, _plans
 from ._client import tls_context
 from ._cluster import Cluster, Request
@@ -46,9 +46,7 @@ class AsyncClient:
     async def __aenter__(self) -> AsyncClient:
         return self
 
-    async def __aexit__(
-        self, _: type[BaseException] | None, e: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    async def __aexit__(self, _: type[BaseException] | None, e: BaseException | None, trace: TracebackType | None) -> None:
         self.close()
 
     def close(self) -> None:
@@ -62,21 +60,19 @@ class AsyncClient:
         """
         return await self._transport.run(_plans.request(self._cluster, method, path, body, query))
 
-    async def submit(self, call: api.Call | Canvas, *, idempotency_key: str | None = None) -> api.Submitted:
+    async def submit(self, call: api.Call | CanvasForm, *, idempotency_key: str | None = None) -> api.Submitted:
         """Submits a call, or a signature such as ``greet.s("Ada")``. It returns once the task is stored durably."""
         return await self._transport.run(_plans.submit(self._cluster, "/v1/tasks", call, idempotency_key))
 
-    async def submit_wait(self, call: api.Call | Canvas, *, idempotency_key: str | None = None) -> api.Task:
+    async def submit_wait(self, call: api.Call | CanvasForm, *, idempotency_key: str | None = None) -> api.Task:
         """Submits a call and waits for the task to end, with success or not."""
         return await self._transport.run(_plans.submit_wait(self._cluster, "/v1/tasks", call, idempotency_key))
 
-    async def run(self, call: api.Call | Canvas, *, idempotency_key: str | None = None) -> Any:
+    async def run(self, call: api.Call | CanvasForm, *, idempotency_key: str | None = None) -> Any:
         """Submits a call and returns the result of the task. Without success, it raises RunError."""
         return await self._transport.run(_plans.run(self._cluster, call, idempotency_key))
 
-    async def submit_batch(
-        self, calls: Iterable[api.Call | Canvas], *, idempotency_key: str | None = None
-    ) -> list[str]:
+    async def submit_batch(self, calls: Iterable[api.Call | CanvasForm], *, idempotency_key: str | None = None) -> list[str]:
         """Submits many calls and returns the ids of their tasks, in the same order.
 
         Up to 10,000 calls are accepted as a whole or not at all. If a later batch of a longer list fails, it raises
@@ -84,11 +80,11 @@ class AsyncClient:
         """
         return await self._transport.run(_plans.submit_batch(self._cluster, calls, idempotency_key))
 
-    async def canvas(self, canvas: api.Canvas | Canvas, *, idempotency_key: str | None = None) -> api.Started:
+    async def canvas(self, canvas: api.Canvas | CanvasForm, *, idempotency_key: str | None = None) -> api.Started:
         """Submits a canvas. It returns once the canvas is stored durably, without waiting for its tasks."""
         return await self._transport.run(_plans.submit(self._cluster, "/v1/canvas", canvas, idempotency_key))
 
-    async def canvas_wait(self, canvas: api.Canvas | Canvas, *, idempotency_key: str | None = None) -> api.Run:
+    async def canvas_wait(self, canvas: api.Canvas | CanvasForm, *, idempotency_key: str | None = None) -> api.Run:
         """Submits a canvas and waits for its run to end, with success or not."""
         return await self._transport.run(_plans.submit_wait(self._cluster, "/v1/canvas", canvas, idempotency_key))
 
@@ -200,9 +196,7 @@ class AsyncClient:
 
     async def answer_node(self, id: str, node: str, user: str, answer: Any) -> api.Started:
         """Answers the approval that a node waits for. If it has assignees, ``user`` must be one of them."""
-        return await self._transport.run(
-            post(self._cluster, path("runs", id, "tasks", node, "answer"), answer, user=user)
-        )
+        return await self._transport.run(post(self._cluster, path("runs", id, "tasks", node, "answer"), answer, user=user))
 
     async def logs(self, id: str, *, attempt: int | None = None) -> str:
         """Returns the log of a task, or of one attempt."""

@@ -10,7 +10,7 @@ from types import TracebackType
 from typing import Any
 
 from .. import api
-from .._canvas import Canvas
+from .._form import CanvasForm
 from . import _plans, _sync
 from ._cluster import Cluster, Request
 from ._plans import path, post
@@ -64,19 +64,19 @@ class Client:
         """
         return self._transport.run(_plans.request(self._cluster, method, path, body, query))
 
-    def submit(self, call: api.Call | Canvas, *, idempotency_key: str | None = None) -> api.Submitted:
+    def submit(self, call: api.Call | CanvasForm, *, idempotency_key: str | None = None) -> api.Submitted:
         """Submits a call, or a signature such as ``greet.s("Ada")``. It returns once the task is stored durably."""
         return self._transport.run(_plans.submit(self._cluster, "/v1/tasks", call, idempotency_key))
 
-    def submit_wait(self, call: api.Call | Canvas, *, idempotency_key: str | None = None) -> api.Task:
+    def submit_wait(self, call: api.Call | CanvasForm, *, idempotency_key: str | None = None) -> api.Task:
         """Submits a call and waits for the task to end, with success or not."""
         return self._transport.run(_plans.submit_wait(self._cluster, "/v1/tasks", call, idempotency_key))
 
-    def run(self, call: api.Call | Canvas, *, idempotency_key: str | None = None) -> Any:
+    def run(self, call: api.Call | CanvasForm, *, idempotency_key: str | None = None) -> Any:
         """Submits a call and returns the result of the task. Without success, it raises RunError."""
         return self._transport.run(_plans.run(self._cluster, call, idempotency_key))
 
-    def submit_batch(self, calls: Iterable[api.Call | Canvas], *, idempotency_key: str | None = None) -> list[str]:
+    def submit_batch(self, calls: Iterable[api.Call | CanvasForm], *, idempotency_key: str | None = None) -> list[str]:
         """Submits many calls and returns the ids of their tasks, in the same order.
 
         Up to 10,000 calls are accepted as a whole or not at all. If a later batch of a longer list fails, it raises
@@ -84,11 +84,11 @@ class Client:
         """
         return self._transport.run(_plans.submit_batch(self._cluster, calls, idempotency_key))
 
-    def canvas(self, canvas: api.Canvas | Canvas, *, idempotency_key: str | None = None) -> api.Started:
+    def canvas(self, canvas: api.Canvas | CanvasForm, *, idempotency_key: str | None = None) -> api.Started:
         """Submits a canvas. It returns once the canvas is stored durably, without waiting for its tasks."""
         return self._transport.run(_plans.submit(self._cluster, "/v1/canvas", canvas, idempotency_key))
 
-    def canvas_wait(self, canvas: api.Canvas | Canvas, *, idempotency_key: str | None = None) -> api.Run:
+    def canvas_wait(self, canvas: api.Canvas | CanvasForm, *, idempotency_key: str | None = None) -> api.Run:
         """Submits a canvas and waits for its run to end, with success or not."""
         return self._transport.run(_plans.submit_wait(self._cluster, "/v1/canvas", canvas, idempotency_key))
 

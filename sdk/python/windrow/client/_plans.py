@@ -9,8 +9,8 @@ from typing import Any, Literal, cast
 from urllib.parse import quote
 
 from .. import _form, _json, api
-from .._canvas import Canvas
 from .._errors import RunError
+from .._form import CanvasForm
 from ._cluster import Cluster, Item, Plan, Request, Stream, T
 from ._errors import APIError, BatchError
 
@@ -43,7 +43,7 @@ def path(*parts: str) -> str:
 
 def submit(cluster: Cluster, where: str, call: Any, key: str | None, wait: float = 0) -> Plan[T]:
     """Submits a call, a canvas or the start of a workflow."""
-    form = _form.complete(call.form) if isinstance(call, Canvas) else call
+    form = _form.complete(call.form) if isinstance(call, CanvasForm) else call
     return post(cluster, where, form, key=key or form.get("idempotency_key"), wait=wait)
 
 
@@ -61,10 +61,10 @@ def wait(cluster: Cluster, where: str) -> Plan[T]:
             return cast(T, found)
 
 
-def run(cluster: Cluster, call: api.Call | Canvas, key: str | None) -> Plan[Any]:
+def run(cluster: Cluster, call: api.Call | CanvasForm, key: str | None) -> Plan[Any]:
     found: Any = yield from submit_wait(cluster, "/v1/tasks", call, key)
     value = result(found)
-    return call.read(value) if isinstance(call, Canvas) else value
+    return call.read(value) if isinstance(call, CanvasForm) else value
 
 
 def result(ended: api.Task | api.Run) -> Any:
@@ -76,8 +76,8 @@ def result(ended: api.Task | api.Run) -> Any:
     raise RunError(f"{ended['id']}: {text}", type=error["type"] if error else None)
 
 
-def submit_batch(cluster: Cluster, calls: Iterable[api.Call | Canvas], key: str | None) -> Plan[list[str]]:
-    lines = [_json.encode_call(_form.complete(call.form) if isinstance(call, Canvas) else call) for call in calls]
+def submit_batch(cluster: Cluster, calls: Iterable[api.Call | CanvasForm], key: str | None) -> Plan[list[str]]:
+    lines = [_json.encode_call(_form.complete(call.form) if isinstance(call, CanvasForm) else call) for call in calls]
     ids: list[str] = []
     for start in range(0, len(lines), _MAX_BATCH):
         body = b"\n".join(lines[start : start + _MAX_BATCH])

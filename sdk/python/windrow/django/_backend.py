@@ -14,7 +14,7 @@ from django.utils import timezone
 from django.utils.json import normalize_json
 from django.utils.module_loading import import_string
 
-from .. import _canvas, _children, _client, _host, _task
+from .. import _canvas, _children, _client, _form, _host, _task
 from .._canvas import Canvas
 from . import _result
 
@@ -40,7 +40,7 @@ class Task(base.Task):  # type: ignore[misc]
         module = self.get_backend().options.get("module")
         if module and not _host.in_task():
             return f"{module}.{self.module_path}"
-        return _task.LocalName(self.module_path, self.func)
+        return _form.LocalName(self.module_path, self.func)
 
 
 class Backend(BaseTaskBackend):  # type: ignore[misc]
