@@ -6,5 +6,5 @@ import "embed"
 
 // Files contains the Python package windrow as a folder of that name.
 //
-//go:embed windrow/*.py windrow/airflow/*.py windrow/celery/*.py windrow/client/*.py windrow/django/*.py windrow/py.typed
+//go:embed windrow/*.py windrow/*/*.py windrow/py.typed
 var Files embed.FS

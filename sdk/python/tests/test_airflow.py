@@ -8,6 +8,8 @@ import tempfile
 import textwrap
 import unittest
 
+IMPORTS = "from windrow import _entry, testing\nfrom windrow._sandbox import _manifest\n"
+
 
 def run(program: str, **files: str) -> str:
     """Runs a program in a folder with DAG files, and returns what it prints."""
@@ -15,7 +17,7 @@ def run(program: str, **files: str) -> str:
         for name, text in files.items():
             pathlib.Path(folder, name + ".py").write_text(textwrap.dedent(text))
         done = subprocess.run(
-            [sys.executable, "-B", "-c", "from windrow import _entry, _manifest, testing\n" + textwrap.dedent(program)],
+            [sys.executable, "-B", "-c", IMPORTS + textwrap.dedent(program)],
             env={"PYTHONPATH": str(pathlib.Path(__file__).parent.parent)},
             cwd=folder,
             capture_output=True,

@@ -108,7 +108,7 @@ class Attempts(unittest.TestCase):
         out = run(
             """
                 import json
-                from windrow import _task
+                from windrow._tasks import _task
                 _entry.load("job", ".")
                 nodes = {flow["name"]: flow for flow in _manifest.manifest()["workflows"]}["job"]["tasks"]
                 print(*(name for name, node in nodes.items() if "link_error" in node))
@@ -261,7 +261,7 @@ class Attempts(unittest.TestCase):
         }
         out = run(
             """
-                from windrow import _task
+                from windrow._tasks import _task
                 _entry.load("job", ".")
                 print(*_task.tasks["job.load"].capabilities)
                 done = testing.run("job.load", run={"id": "r1", "logical_date": "2027-01-31T02:00:00Z"})

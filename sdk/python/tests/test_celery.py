@@ -26,7 +26,8 @@ from celery.canvas import xstarmap
 from celery.exceptions import Ignore, SoftTimeLimitExceeded
 from celery.schedules import crontab
 
-from windrow import DefinitionError, _host
+from windrow import DefinitionError
+from windrow._tasks import _host
 from windrow.celery import _backend, _failure, _manifest, _patch, _plan, _preload, _sandbox, _server, _sleep
 
 app = Celery("proj", set_as_current=False)

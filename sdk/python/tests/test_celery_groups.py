@@ -10,7 +10,7 @@ if importlib.util.find_spec("celery") is None:
 from celery import Celery, chord
 
 from tests.test_celery import add, app
-from windrow import _client
+from windrow._tasks import _client
 from windrow.celery import _backend, _patch, _plan, _server
 
 

@@ -11,8 +11,10 @@ import unittest
 from unittest import mock
 
 from tests import shop
-from windrow import RunError, _client, _form, chain, external, send_signal
-from windrow._client import APIError, Result
+from windrow import RunError, chain, external, send_signal
+from windrow._schema import _form
+from windrow._tasks import _client
+from windrow._tasks._client import APIError, Result
 
 
 class Server(http.server.BaseHTTPRequestHandler):

@@ -12,7 +12,7 @@ import unittest
 import uuid
 from unittest import mock
 
-from windrow import _greenlet, _orjson
+from windrow._standins import _greenlet, _orjson
 
 
 class _Spawned(_greenlet.greenlet):
@@ -207,7 +207,7 @@ class Asyncpg(unittest.TestCase):
         module.PGDialectAsync_psycopg = Dialect
         parents = ("sqlalchemy", "sqlalchemy.dialects", "sqlalchemy.dialects.postgresql")
         with mock.patch.dict(sys.modules, {name: types.ModuleType(name) for name in parents} | {module.__name__: module}):
-            dialect = importlib.import_module("windrow._asyncpg").dialect
+            dialect = importlib.import_module("windrow._standins._asyncpg").dialect
         options = {"host": "db", "ssl": "require", "timeout": 0.5, "server_settings": {"application_name": "my shop", "jit": "off"}}
         self.assertEqual(
             dialect().connect(**options, statement_cache_size=0),

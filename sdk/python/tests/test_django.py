@@ -9,7 +9,9 @@ import unittest
 from unittest import mock
 
 from tests import test_client
-from windrow import DefinitionError, _environment, _host, _task, testing
+from windrow import DefinitionError, testing
+from windrow._checks import _environment
+from windrow._tasks import _host, _task
 
 try:
     import django

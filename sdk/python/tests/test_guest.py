@@ -119,7 +119,8 @@ class Guest(unittest.TestCase):
 
     def test_delay_during_the_import(self):
         source = """
-            from windrow import _host, task
+            from windrow._tasks import _host
+            from windrow import task
             call = _host.call
             def refuse(operation, data=b""):
                 if operation == _host.SPAWN:

@@ -17,8 +17,8 @@ from pydantic.alias_generators import to_camel
 if pydantic.VERSION.startswith("1."):
     raise unittest.SkipTest("pydantic 1 has other models")
 
-from windrow import _json, _records, _signature, _types
-from windrow._task import Task
+from windrow._schema import _json, _records, _signature, _types
+from windrow._tasks._task import Task
 
 
 class Line(BaseModel):

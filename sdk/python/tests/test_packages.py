@@ -6,7 +6,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from windrow import _packages
+from windrow._sandbox import _packages
 
 _FILES = {
     "shapes/__init__.py": "from typing import TYPE_CHECKING\nfrom .round import Circle\nif TYPE_CHECKING:\n    from . import types\n",

@@ -14,7 +14,7 @@ for name in ("psycopg", "sqlalchemy", "redis", "httpx"):
     module.create_engine = module.Redis = module.Client = lambda *args, **options: None
 sys.path.insert(0, sys.argv[1])
 import shop
-from windrow import _services
+from windrow._checks import _services
 for service in _services.find(frozenset([shop.BROKER])):
     found = service.describe()
     print(found.pop("place").rpartition(":")[2], *found.values())

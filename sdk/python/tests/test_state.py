@@ -3,7 +3,8 @@
 import unittest
 from unittest import mock
 
-from windrow import Fatal, _host, defer, sleep, state, task, testing
+from windrow import Fatal, defer, sleep, state, task, testing
+from windrow._tasks import _host
 
 
 @task

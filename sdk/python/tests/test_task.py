@@ -18,7 +18,6 @@ from windrow import (
     Skip,
     SoftTimeout,
     TaskError,
-    _failure,
     _traceback,
     context,
     load_checkpoint,
@@ -28,6 +27,7 @@ from windrow import (
     testing,
     workflow,
 )
+from windrow._sandbox import _failure
 
 
 @dataclasses.dataclass

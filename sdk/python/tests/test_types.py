@@ -11,8 +11,9 @@ import unittest
 import uuid
 from typing import Annotated, Any, Generic, Literal, NamedTuple, Optional, TypedDict, TypeVar, Union
 
-from windrow import DefinitionError, Field, _json, _records, _signature, _types
-from windrow._scalars import Invalid
+from windrow import DefinitionError, Field
+from windrow._schema import _json, _records, _signature, _types
+from windrow._schema._scalars import Invalid
 
 
 class Color(enum.Enum):

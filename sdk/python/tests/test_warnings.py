@@ -7,7 +7,7 @@ import tempfile
 import textwrap
 import unittest
 
-from windrow import _warnings
+from windrow._checks import _warnings
 
 
 def load(text: str):

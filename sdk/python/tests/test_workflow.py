@@ -7,7 +7,7 @@ import unittest
 
 from tests import shop
 from windrow import DefinitionError, group, task, testing, workflow
-from windrow._schedule import schedules
+from windrow._tasks._schedule import schedules
 
 GOLDEN = pathlib.Path(__file__).parent.parent / "testdata" / "workflows.json"
 

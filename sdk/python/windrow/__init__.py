@@ -11,12 +11,6 @@
 
 from typing import TYPE_CHECKING
 
-from ._asset import asset_events, emit
-from ._canvas import Canvas, chain, chord, group
-from ._children import defer, replace, sleep
-from ._connection import Connection, connection
-from ._connection_info import ConnectionInfo, connection_info
-from ._context import Context, context, load_checkpoint, progress, save_checkpoint
 from ._errors import (
     DefinitionError,
     Fatal,
@@ -28,14 +22,20 @@ from ._errors import (
     SoftTimeout,
     TaskError,
 )
-from ._field import Field
-from ._host import HostError
-from ._http import HTTPError, Response, http
-from ._result import Run
-from ._schedule import schedule
-from ._state import State, state
-from ._task import Task, external, task
-from ._workflow import Workflow, workflow
+from ._schema._field import Field
+from ._tasks._asset import asset_events, emit
+from ._tasks._canvas import Canvas, chain, chord, group
+from ._tasks._children import defer, replace, sleep
+from ._tasks._connection import Connection, connection
+from ._tasks._connection_info import ConnectionInfo, connection_info
+from ._tasks._context import Context, context, load_checkpoint, progress, save_checkpoint
+from ._tasks._host import HostError
+from ._tasks._http import HTTPError, Response, http
+from ._tasks._result import Run
+from ._tasks._schedule import schedule
+from ._tasks._state import State, state
+from ._tasks._task import Task, external, task
+from ._tasks._workflow import Workflow, workflow
 
 for _error in (
     DefinitionError,
@@ -52,14 +52,14 @@ for _error in (
     _error.__module__ = "windrow"  # as tracebacks show it
 
 if TYPE_CHECKING:
-    from ._client import APIError, Result, send_signal
+    from ._tasks._client import APIError, Result, send_signal
     from .client import AsyncClient, Client
 
 
 def __getattr__(name: str) -> object:
     """Loads the client only in programs that use it."""
     if name in ("APIError", "AsyncClient", "Client", "Result", "send_signal"):
-        from . import _client
+        from ._tasks import _client
 
         return getattr(_client, name)
     raise AttributeError(f"module windrow has no attribute {name}")

@@ -10,8 +10,9 @@ import json
 import pathlib
 import sys
 
-from . import _entry, _manifest, testing
+from . import _entry, testing
 from ._errors import DefinitionError
+from ._sandbox import _manifest
 
 
 def main(arguments: list[str]) -> int:

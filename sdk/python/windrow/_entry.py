@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 
-from . import _user_module
+from ._sandbox import _user_module
 
 
 def load(entry: str, folder: str) -> None:

@@ -14,27 +14,14 @@ from typing import Any, NoReturn
 
 import _windrow
 
-from . import (
-    _compiled,
-    _drivers,
-    _entry,
-    _environment,
-    _failure,
-    _host,
-    _json,
-    _libpq,
-    _log,
-    _manifest,
-    _packages,
-    _renew,
-    _run,
-    _sentry,
-    _settings,
-    _system,
-    _tls,
-)
+from . import _entry
+from ._checks import _environment, _settings
 from ._errors import DefinitionError
-from ._task import Task, tasks
+from ._sandbox import _drivers, _failure, _log, _manifest, _packages, _renew, _run
+from ._schema import _json
+from ._standins import _compiled, _libpq, _sentry, _system, _tls
+from ._tasks import _host
+from ._tasks._task import Task, tasks
 
 _SOURCE = "/app/windrow.json"
 

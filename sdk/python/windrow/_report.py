@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any, Protocol
 
-from . import _environment, _missing, _services, _settings, _traceback, _warnings
+from . import _traceback
+from ._checks import _environment, _missing, _services, _settings, _warnings
 from ._errors import DefinitionError
 
 

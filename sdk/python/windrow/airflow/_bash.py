@@ -8,8 +8,8 @@ from collections.abc import Callable
 from typing import Any
 
 from .._errors import RunError
-from .._journal import journal
-from .._task import external
+from .._tasks._journal import journal
+from .._tasks._task import external
 from . import _template
 from ._exceptions import AirflowException, AirflowSkipException
 from ._operator import BaseOperator

@@ -5,7 +5,8 @@ from __future__ import annotations
 import inspect
 from typing import Any
 
-from .. import _run, _task
+from .._sandbox import _run
+from .._tasks import _task
 from . import _context, _graph, _running
 
 

@@ -7,8 +7,9 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-from .. import _task, _traceback, _values, _workflow
+from .. import _traceback
 from .._errors import DefinitionError
+from .._tasks import _task, _values, _workflow
 from . import _assets, _attempt, _callbacks, _graph, _options, _params, _refused, _template, _timetables, _unknown
 from ._operator import RETURN, Mapped, XComArg, results_in
 from ._settings import conf

@@ -6,9 +6,9 @@ import datetime
 import types
 from typing import Any
 
-from .. import _json
-from .._context import context as attempt
-from .._state import state
+from .._schema import _json
+from .._tasks._context import context as attempt
+from .._tasks._state import state
 from . import _assets, _dates, _events, _graph, _params, _running, _settings, _template, _timetables
 from ._operator import RETURN
 

@@ -6,7 +6,7 @@ import types
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from .. import _asset
+from .._tasks import _asset
 from . import _graph
 from ._assets import Asset, AssetAlias, asset_name
 

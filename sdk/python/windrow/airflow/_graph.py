@@ -8,8 +8,9 @@ import sys
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from .. import _steps, _traceback
+from .. import _traceback
 from .._errors import DefinitionError
+from .._tasks import _steps
 from . import _refused
 
 dags: dict[str, DAG] = {}

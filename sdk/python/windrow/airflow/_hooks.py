@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from contextlib import closing
 from typing import Any
 
-from .._connection import connection
+from .._tasks._connection import connection
 from ._settings import BaseHook
 
 

@@ -6,8 +6,8 @@ import types
 from collections.abc import Callable
 from typing import Any
 
-from .. import _task
 from .._errors import DefinitionError
+from .._tasks import _task
 from . import _options
 from ._graph import TaskGroup, listed
 from ._operator import BaseOperator, XComArg, results_in

@@ -7,8 +7,8 @@ import inspect
 from collections.abc import Iterable
 from typing import Any
 
-from .. import _steps
 from .._errors import DefinitionError
+from .._tasks import _steps
 from . import _graph, _kubernetes, _refused, _template
 from ._graph import DAG, Dependencies, TaskGroup
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from .._canvas import Canvas
-from .._children import start
-from .._task import external
+from .._tasks._canvas import Canvas
+from .._tasks._children import start
+from .._tasks._task import external
 from . import _graph, _running
 from ._operator import BaseOperator, results_in
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from .. import _steps
+from .._tasks import _steps
 
 
 def span(value: Any) -> str | None:

@@ -7,7 +7,7 @@ import logging
 from collections.abc import Callable
 from typing import Any
 
-from .. import _run
+from .._sandbox import _run
 from . import _running
 from ._events import Metadata
 from ._operator import BaseOperator

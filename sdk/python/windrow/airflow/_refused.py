@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from .. import _steps
 from .._errors import Fatal
+from .._tasks import _steps
 from . import _running
 
 faults: dict[str, list[str]] = {}

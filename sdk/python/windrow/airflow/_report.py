@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from .. import _services, _task, _user_module
+from .._checks import _services
 from .._errors import DefinitionError
+from .._sandbox import _user_module
+from .._tasks import _task
 from . import _compile, _folder, _graph, _refused
 
 

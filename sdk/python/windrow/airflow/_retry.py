@@ -10,9 +10,9 @@ import time
 from collections.abc import Sequence
 from typing import Any
 
-from .._children import defer
-from .._context import load_checkpoint, save_checkpoint
 from .._errors import Fatal, Retry, Skip
+from .._tasks._children import defer
+from .._tasks._context import load_checkpoint, save_checkpoint
 
 
 class RetryAction(enum.Enum):

@@ -6,7 +6,7 @@ import json
 import os
 from typing import Any
 
-from .. import _connection, _connection_info
+from .._tasks import _connection, _connection_info
 from . import _running
 
 _MISSING = object()

@@ -6,7 +6,7 @@ import datetime
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from .._state import state
+from .._tasks._state import state
 from . import _dates
 
 

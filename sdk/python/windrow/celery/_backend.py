@@ -12,7 +12,7 @@ from celery.backends.base import BaseBackend
 from celery.result import result_from_tuple
 from kombu.utils import json
 
-from .. import _client
+from .._tasks import _client
 from . import _failure, _server
 from ._plan import GROUP
 

@@ -6,7 +6,7 @@ from typing import Any, NoReturn
 
 from celery.app import control
 
-from .. import _client
+from .._tasks import _client
 from . import _options, _server
 from ._inspect import Inspect
 

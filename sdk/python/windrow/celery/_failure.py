@@ -8,7 +8,7 @@ from typing import Any
 from celery.utils.serialization import ensure_serializable
 from kombu.utils import json
 
-from .. import _settings
+from .._checks import _settings
 
 _ARGUMENTS = "\narguments of the exception: "
 _MAX_TRACE = 2000

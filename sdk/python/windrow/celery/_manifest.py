@@ -9,8 +9,9 @@ from typing import Any
 
 from celery.schedules import crontab, schedule, solar
 
-from .. import _sentry, _signature
 from .._errors import DefinitionError
+from .._schema import _signature
+from .._standins import _sentry
 from .._traceback import position
 from ..django import _databases
 from . import _beside, _failure, _options
@@ -147,7 +148,7 @@ def _hosts(app: Any) -> list[str]:
 
 def services(app: Any) -> list[Any]:
     """Returns the databases and other systems in the code. Windrow replaces the broker and the result backend."""
-    from .. import _services  # attempts do not need it
+    from .._checks import _services  # attempts do not need it
 
     return _services.find(frozenset(str(url) for url in (app.conf.broker_url, app.conf.result_backend)))
 

@@ -14,7 +14,7 @@ from celery.exceptions import Ignore, ImproperlyConfigured
 from celery.result import AsyncResult
 from kombu.transport import TRANSPORT_ALIASES
 
-from .._context import context
+from .._tasks._context import context
 from . import _beside, _callbacks, _children, _control, _options, _server
 from ._backend import Backend
 from ._plan import Plan, first_calls, has_publish_receivers, result_of, with_arguments, with_options

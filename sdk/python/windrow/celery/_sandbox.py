@@ -19,11 +19,15 @@ from celery.exceptions import Reject, TaskRevokedError
 from celery.utils.log import get_logger
 from kombu.utils import json
 
-from .. import _duration, _errors, _host, _run, _sentry, _warnings
-from .. import _failure as _sdk_failure
-from .. import _manifest as _sdk_manifest
-from .._state import state as state_keys
-from .._task import tasks as sdk_tasks
+from .. import _duration, _errors
+from .._checks import _warnings
+from .._sandbox import _failure as _sdk_failure
+from .._sandbox import _manifest as _sdk_manifest
+from .._sandbox import _run
+from .._standins import _sentry
+from .._tasks import _host
+from .._tasks._state import state as state_keys
+from .._tasks._task import tasks as sdk_tasks
 from ..django import _databases
 from . import _beside, _children, _failure, _manifest, _models, _patch, _retry, _shortcuts, _signals, _sleep
 from ._plan import ERRBACK, GROUP

@@ -11,7 +11,7 @@ from celery.exceptions import ImproperlyConfigured
 from kombu.exceptions import OperationalError
 from kombu.utils import json
 
-from .. import _client
+from .._tasks import _client
 
 
 def request(app: Any, method: str, path: str, body: Any = None, **options: Any) -> dict[str, Any]:

@@ -10,7 +10,7 @@ from celery.utils.saferepr import saferepr
 from kombu.serialization import dumps, registry
 from kombu.utils import json
 
-from .. import _json
+from .._schema import _json
 
 
 def install() -> None:

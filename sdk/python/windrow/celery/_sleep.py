@@ -6,7 +6,7 @@ import datetime
 import time
 from typing import Any
 
-from .._context import context
+from .._tasks._context import context
 
 _real = time.sleep
 

@@ -11,7 +11,7 @@ from types import TracebackType
 from typing import Any
 
 from .. import api
-from .._form import CanvasForm
+from .._schema._form import CanvasForm
 from . import _asyncio, _plans
 from ._client import tls_context
 from ._cluster import Cluster, Request

@@ -10,7 +10,7 @@ from types import TracebackType
 from typing import Any
 
 from .. import api
-from .._form import CanvasForm
+from .._schema._form import CanvasForm
 from . import _plans, _sync
 from ._cluster import Cluster, Request
 from ._plans import path, post

@@ -8,9 +8,10 @@ from collections.abc import Iterable, Mapping
 from typing import Any, Literal, cast
 from urllib.parse import quote
 
-from .. import _form, _json, api
+from .. import api
 from .._errors import RunError
-from .._form import CanvasForm
+from .._schema import _form, _json
+from .._schema._form import CanvasForm
 from ._cluster import Cluster, Item, Plan, Request, Stream, T
 from ._errors import APIError, BatchError
 

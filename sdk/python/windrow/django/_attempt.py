@@ -11,7 +11,7 @@ from django.tasks.base import TaskContext, TaskResult, TaskResultStatus
 from django.tasks.signals import task_finished, task_started
 from django.utils import timezone
 
-from .._context import context
+from .._tasks._context import context
 from . import _result
 from ._backend import Task
 

@@ -14,8 +14,9 @@ from django.utils import timezone
 from django.utils.json import normalize_json
 from django.utils.module_loading import import_string
 
-from .. import _canvas, _children, _client, _form, _host, _task
-from .._canvas import Canvas
+from .._schema import _form
+from .._tasks import _canvas, _children, _client, _host, _task
+from .._tasks._canvas import Canvas
 from . import _result
 
 

@@ -9,8 +9,8 @@ import os
 import re
 from typing import Any
 
-from .. import _task
 from .._errors import DefinitionError
+from .._tasks import _task
 from . import _databases
 
 _SETTINGS = re.compile(r"""DJANGO_SETTINGS_MODULE["']\s*,\s*["']([\w.]+)["']""")

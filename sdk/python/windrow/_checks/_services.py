@@ -1,0 +1,226 @@
+"""Finds the databases and other systems to which the code of a project connects."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import functools
+import os
+import re
+import sys
+import urllib.parse
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from .._traceback import package, position
+
+_TYPES = {
+    "postgres": "postgres", "postgresql": "postgres", "postgis": "postgres", "mysql": "mysql", "mariadb": "mysql",
+    "redis": "redis", "rediss": "redis", "mongodb": "tcp", "amqp": "tcp", "smtp": "smtp", "http": "http", "https": "http",
+}  # fmt: skip
+"""The types of connections by the scheme of a URL."""
+
+_URL = re.compile(r"(?:db\+)?([a-z]+)(?:\+\w+)?://[^\s/]+")
+_PAIR = re.compile(r"(\w+)\s*=\s*('[^']*'|\S+)")
+
+_CLIENTS = {
+    "psycopg": "postgres", "psycopg2": "postgres", "psycopg_pool": "postgres", "asyncpg": "postgres", "pg8000": "postgres",
+    "pymysql": "mysql", "MySQLdb": "mysql", "mysql": "mysql", "aiomysql": "mysql", "redis": "redis", "smtplib": "smtp", "aiosmtplib": "smtp",
+    "sqlalchemy": "", "requests": "http", "httpx": "http", "pymongo": "tcp",
+}  # fmt: skip
+"""The types of connections by the package of a client."""
+
+_CALLS = frozenset(
+    "connect Connection connect_async create_pool ConnectionPool Redis StrictRedis from_url SMTP SMTP_SSL send create_engine create_async_engine"
+    " get post put delete patch head request Client AsyncClient MongoClient".split()
+)
+_NAMES = {"host": "host", "hostname": "host", "port": "port", "user": "login", "username": "login"} | dict.fromkeys(
+    ("dbname", "database", "db"), "database"
+)
+
+
+_MENTION = re.compile(rf"://|ENGINE|BaseSettings|import .*\b({'|'.join(_CLIENTS)})\b|from ({'|'.join(_CLIENTS)})\b")
+"""What the files with such code have in common. Parsing all files would take long."""
+
+
+class Service:
+    """A system that the code names, with as much as the code says about it."""
+
+    def __init__(self, type: str, place: str, **found: Any) -> None:
+        self.type, self.place = type, place
+        self.host, self.port, self.login, self.database, self.variable, self.scheme = (
+            str(found.get(name) or "") for name in ("host", "port", "login", "database", "variable", "scheme")
+        )
+
+    def describe(self) -> dict[str, str]:
+        return {name: value for name, value in vars(self).items() if value}
+
+
+def find(ignored: frozenset[str] = frozenset()) -> list[Service]:
+    """Returns the systems in the user's modules: in their settings, and in the calls of usual clients. ``ignored`` has URLs of systems
+    that Windrow replaces, such as a broker.
+    """
+    found: dict[tuple[str, ...], Service] = {}
+    for module in list(sys.modules.values()):
+        file = getattr(module, "__file__", None)
+        if file and file.endswith(".py") and package(file) is None:
+            with open(file, encoding="utf-8", errors="replace") as source:
+                text = source.read()
+            if not _MENTION.search(text):
+                continue
+            with contextlib.suppress(SyntaxError):
+                for service in _File(module, file, ast.parse(text)).services(ignored):
+                    key = (service.type, service.host, service.port, service.database, service.variable)
+                    found.setdefault(key, service)
+    return list(found.values())
+
+
+class _Variable:
+    """The value of an environment variable that the sandbox does not have."""
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+
+
+class _File:
+    """A file of the user, with its module."""
+
+    def __init__(self, module: Any, name: str, tree: ast.Module) -> None:
+        self.module, self.name, self.tree = module, name, tree
+        self.packages: dict[str, str] = {}
+        """The packages from which names were imported, also inside of functions."""
+        self.values: dict[str, ast.AST] = {}
+        """What global variables were set to."""
+        for node in ast.walk(tree):
+            if isinstance(node, (ast.Import, ast.ImportFrom)):
+                for alias in node.names:
+                    source = node.module or "" if isinstance(node, ast.ImportFrom) else alias.name
+                    self.packages[(alias.asname or alias.name).partition(".")[0]] = source.partition(".")[0]
+        for node in tree.body:
+            if isinstance(node, ast.Assign) and isinstance(node.targets[0], ast.Name):
+                self.values[node.targets[0].id] = node.value
+
+    def services(self, ignored: frozenset[str]) -> Iterator[Service]:
+        for node in ast.walk(self.tree):
+            if isinstance(node, ast.Call):
+                if service := self._called(node):
+                    yield service
+            elif isinstance(node, (ast.Assign, ast.AnnAssign)):
+                target = node.targets[0] if isinstance(node, ast.Assign) else node.target
+                yield from _in_settings(self._value(target), position(self.name, node.lineno), ignored)
+            elif isinstance(node, ast.ClassDef):
+                yield from self._configured(node, ignored)
+
+    def _configured(self, node: ast.ClassDef, ignored: frozenset[str]) -> Iterator[Service]:
+        """Yields the systems in the fields of a settings class of pydantic."""
+        kind = getattr(self.module, node.name, None)
+        if not any("settings_customise_sources" in vars(base) for base in getattr(kind, "__mro__", ())):
+            return
+        settings = None
+        with contextlib.suppress(Exception):  # it can need variables that do not exist, also after the import
+            settings = kind()  # type: ignore[misc]
+        for field in node.body:
+            if isinstance(field, ast.AnnAssign) and isinstance(field.target, ast.Name):
+                value = getattr(settings, field.target.id, None)
+                yield from _in_settings(_text(value), position(self.name, field.lineno), ignored)
+
+    def _called(self, node: ast.Call) -> Service | None:
+        """Returns the system to which a call such as ``psycopg.connect(host="db")`` connects."""
+        root: Any = node.func
+        called = root.attr if isinstance(root, ast.Attribute) else getattr(root, "id", "")
+        while isinstance(root, ast.Attribute):
+            root = root.value
+        kind = _CLIENTS.get(self.packages.get(getattr(root, "id", ""), ""))
+        if called not in _CALLS or kind is None:
+            return None
+        found: dict[str, Any] = {}
+        for name, part in [(None, part) for part in node.args[:2]] + [(k.arg, k.value) for k in node.keywords]:
+            value = self._value(part)
+            if isinstance(value, _Variable):
+                found.setdefault("variable", value.name)
+            elif name in _NAMES:
+                found[_NAMES[name]] = value
+            elif isinstance(value, str):
+                if service := _of_url(value, position(self.name, node.lineno)):
+                    return service
+                if pairs := _PAIR.findall(value):  # "host=db dbname=shop"
+                    found |= {_NAMES[name]: text.strip("'") for name, text in pairs if name in _NAMES}
+                elif name is None and kind in ("mysql", "redis", "smtp"):
+                    found.setdefault("host", value)
+            elif isinstance(value, int) and name is None:
+                found["port"] = value
+        if not found.keys() & {"host", "variable"}:
+            return None
+        return Service(kind, position(self.name, node.lineno), **found)
+
+    def _value(self, node: ast.AST) -> Any:
+        """Returns the value of a simple expression, without running the user's functions, or None."""
+        if isinstance(node, ast.Constant):
+            return node.value
+        if isinstance(node, ast.Name):
+            value = getattr(self.module, node.id, None)
+            return self._value(self.values[node.id]) if value is None and node.id in self.values else value
+        if isinstance(node, ast.Attribute):
+            with contextlib.suppress(Exception):  # of a property
+                return getattr(self._value(node.value), node.attr, None)
+        if isinstance(node, ast.Subscript):
+            of, key = self._value(node.value), self._value(node.slice)
+            if of is os.environ:
+                return os.environ.get(str(key)) or _Variable(str(key))
+            return of.get(key) if isinstance(of, Mapping) else None
+        if isinstance(node, ast.Call) and (name := _text_of(node)):
+            return _text(self._value(name))
+        if isinstance(node, ast.Call) and not node.args and not node.keywords:
+            known = self._value(node.func)  # such as get_settings, which returns the object that it has created
+            return known() if isinstance(known, functools._lru_cache_wrapper) and known.cache_info().currsize else None
+        if isinstance(node, ast.Call) and node.args and self._value(node.func) in (os.getenv, os.environ.get):
+            name, *default = (self._value(part) for part in node.args)
+            return os.environ.get(str(name)) or (default and default[0]) or _Variable(str(name))
+        return None
+
+
+def _text_of(node: ast.Call) -> ast.AST | None:
+    """Returns what a call such as ``str(settings.url)`` or ``settings.url.unicode_string()`` makes a string, or None."""
+    if isinstance(node.func, ast.Name) and node.func.id == "str" and len(node.args) == 1:
+        return node.args[0]
+    if isinstance(node.func, ast.Attribute) and node.func.attr in ("unicode_string", "get_secret_value"):
+        return node.func.value
+    return None
+
+
+def _text(value: Any) -> Any:
+    """Returns a URL or secret of pydantic as a string, and anything else unchanged."""
+    for method in ("unicode_string", "get_secret_value"):
+        if method in dir(type(value)):
+            return getattr(value, method)()
+    return value
+
+
+def _of_url(url: str, place: str) -> Service | None:
+    match = _URL.match(url)
+    if not match or match[1] not in _TYPES:
+        return None
+    parts = urllib.parse.urlsplit(url.removeprefix("db+"))
+    with contextlib.suppress(ValueError):  # of a port
+        database = "" if _TYPES[match[1]] == "http" else parts.path.strip("/")
+        scheme = "http" if match[1] == "http" else ""  # otherwise, the type says it
+        return Service(
+            _TYPES[match[1]], place, host=parts.hostname, port=parts.port, login=parts.username, database=database, scheme=scheme
+        )
+    return None
+
+
+def _in_settings(value: Any, place: str, ignored: frozenset[str], depth: int = 0) -> Iterator[Service]:
+    """Yields the systems in a setting, such as DATABASES or SQLALCHEMY_DATABASE_URI."""
+    if isinstance(value, str):
+        service = None if value in ignored else _of_url(value, place)
+        if service and service.type != "http":  # most of these are links
+            yield service
+    elif isinstance(value, Mapping) and depth < 4:
+        engine = str(value.get("ENGINE", "")).rpartition(".")[2]  # of Django
+        if engine in _TYPES:
+            given = {"host": "HOST", "port": "PORT", "login": "USER", "database": "NAME"}
+            yield Service(_TYPES[engine], place, **{name: value.get(key) for name, key in given.items()})
+            return
+        for part in list(value.values()):
+            yield from _in_settings(part, place, ignored, depth + 1)

@@ -1,0 +1,135 @@
+"""Finds code that works in an ordinary process, but not in a sandbox. An upload prints it with the file and line."""
+
+from __future__ import annotations
+
+import collections
+import dis
+import importlib.util
+import sys
+import types
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from .._standins._system import NO_PROCESSES, PROCESSES
+from .._traceback import position
+from . import _environment, _missing, _reachable
+
+_MOST = 20
+_LONGEST = 400  # bytes of a warning; a node refuses manifests with longer ones than 500
+_CHANGES = {"append", "appendleft", "add", "update", "extend", "insert", "setdefault"}
+_COUNTS = ("+", "+=", "-", "-=")
+_LOAD_LOCAL = ("LOAD_FAST", "LOAD_FAST_BORROW", "LOAD_DEREF")
+_CALLABLE = (types.FunctionType, types.BuiltinFunctionType, types.MethodType, type)
+
+_DIFFERENT = {
+    "billiard.exceptions.SoftTimeLimitExceeded": "SoftTimeLimitExceeded is raised only by time.sleep, update_state, delay and other calls"
+    " of Celery: nothing interrupts code in a sandbox",
+}
+"""What to know about names of other packages."""
+
+
+def warnings(tasks: Iterable[Any]) -> list[str]:
+    """Returns what to know about the functions of tasks, and about the user's code that they can call."""
+    tasks = list(tasks)
+    bound = {
+        task.__func__.__code__
+        for task in tasks
+        if type(task) is types.MethodType and hasattr(task.__func__, "__code__")
+    }
+    found = {
+        (code.co_filename, line, text)
+        for function in _reachable.functions(tasks)
+        for code in _reachable.codes(function.__code__)
+        for line, text in _all(code, function.__globals__, code in bound)
+    }
+    lines = [_short(text) for text in _environment.warnings()]
+    lines += [_short(f"{position(file, line)}: {text}") for file, line, text in sorted(found)]
+    return lines if len(lines) <= _MOST else [*lines[:_MOST], f"there are {len(lines) - _MOST} more lines like these"]
+
+
+def _short(text: str) -> str:
+    return text.encode()[:_LONGEST].decode(errors="ignore")
+
+
+def _all(code: types.CodeType, names: dict[str, Any], is_method: bool) -> Iterator[tuple[int, str]]:
+    steps = list(dis.get_instructions(code))
+    yield from _faults(code, steps, names)
+    yield from _counters(steps, names, code.co_varnames[0] if is_method and code.co_argcount else None)
+    yield from _missing_packages(code, steps)
+
+
+def _faults(code: types.CodeType, steps: list[dis.Instruction], names: dict[str, Any]) -> Iterator[tuple[int, str]]:
+    """Yields the lines of a function with what is wrong there."""
+    line = code.co_firstlineno
+    read: set[str] = set()
+    starts: dict[Any, str] = {}  # containers by the place where their names begin
+    for step, after in zip(steps, [*steps[1:], None]):
+        where = getattr(step, "positions", None)
+        line = (where and where.lineno) or line
+        name = str(step.argval)
+        if step.opname == "LOAD_GLOBAL":
+            read.add(name)
+            value, member = names.get(name), str(after.argval) if after and after.opname.startswith("LOAD_") else ""
+            if text := _about(value, member):
+                yield line, text
+            if _is_empty_container(value):
+                starts[where and where[0::2]] = name
+                if member in _CHANGES:
+                    yield line, _lost(name)
+        elif step.opname == "STORE_SUBSCR" and where and (name := starts.get(where[0::2], "")):
+            yield line, _lost(name)
+        elif step.opname == "STORE_GLOBAL" and not (name in read and names.get(name) is None):
+            yield line, _lost(name)  # without those that are created when they are first needed, which does no harm
+        elif step.opname == "IMPORT_NAME" and PROCESSES.fullmatch(f"{name}."):
+            yield line, NO_PROCESSES
+
+
+def _counters(steps: list[dis.Instruction], names: dict[str, Any], task: str | None) -> Iterator[tuple[int, str]]:
+    """Yields the lines that count in a member or item of a global value, or of the task's own object."""
+    starts: dict[Any, str] = {}  # values by the place where their names begin
+    for index, step in enumerate(steps):
+        if not (where := getattr(step, "positions", None)):
+            continue
+        name = str(step.argval)
+        if (step.opname == "LOAD_GLOBAL" and name in names) or (step.opname in _LOAD_LOCAL and name == task):
+            starts[where[0::2]] = name
+        elif step.opname in ("STORE_ATTR", "STORE_SUBSCR") and where[0::2] in starts:
+            before = steps[max(index - 3, 0) : index]
+            if any(other.opname == "BINARY_OP" and other.argrepr in _COUNTS for other in before):
+                yield where.lineno, _lost(starts[where[0::2]])
+
+
+def _missing_packages(code: types.CodeType, steps: list[dis.Instruction]) -> Iterator[tuple[int, str]]:
+    """Yields the imports in a function that will fail, unless the function is prepared for that."""
+    for level, _, step in zip(steps, steps[1:], steps[2:]):
+        if step.opname != "IMPORT_NAME" or level.argval != 0 or _missing.is_caught(code, step.offset):
+            continue
+        package = str(step.argval).partition(".")[0]
+        if package not in sys.modules and not importlib.util.find_spec(package):
+            where = getattr(step, "positions", None)
+            yield (
+                (where and where.lineno) or code.co_firstlineno,
+                f"No module named {package!r}, so this import will fail",
+            )
+
+
+def _about(value: Any, member: str) -> str:
+    """Returns what to know about a function or class, or about the member of a module."""
+    if type(value) is types.ModuleType:
+        name = f"{value.__name__}.{member}"
+    elif issubclass(type(value), _CALLABLE):
+        name = f"{value.__module__}.{value.__name__}"
+    else:
+        return ""
+    if PROCESSES.fullmatch(name) and not member.isupper():  # constants exist
+        return NO_PROCESSES
+    return _DIFFERENT.get(name, "")
+
+
+def _is_empty_container(value: Any) -> bool:
+    """Reports whether a value is a container that is still empty after the import. Others can be registers of functions."""
+    return issubclass(type(value), (dict, list, set, collections.deque)) and not value
+
+
+def _lost(name: str) -> str:
+    return f"{name} loses this value when the attempt ends: keep it in a database or in windrow.state"

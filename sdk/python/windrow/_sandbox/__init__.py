@@ -1,0 +1,1 @@
+"""Prepares the image of a module, and runs its attempts."""

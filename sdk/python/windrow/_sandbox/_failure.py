@@ -1,0 +1,102 @@
+"""Reports a failed attempt to the host."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import json
+import sys
+from typing import Any
+
+from .. import _duration, _traceback
+from .._checks import _environment, _settings
+from .._errors import Fatal, InvalidArguments, InvalidResult, Retry, Skip, SoftTimeout, type_of
+from .._standins._system import NO_PROCESSES, PROCESSES
+from .._tasks import _host
+from .._tasks._task import Task
+from . import _user_module
+
+_LIMIT = 4096  # of an encoded failure, in bytes
+
+
+def _advice(error: BaseException) -> str:
+    """Returns what to do about an error that has its cause in the sandbox, or ""."""
+    if sys.platform != "wasi":
+        return ""
+    if isinstance(error, OSError) and error.errno == errno.EDEADLK:
+        return (
+            "nothing can end this wait, because a task has no threads or signals, and no other coroutine can continue. To wait"
+            " for another task, use get"
+        )
+    name = ""
+    if isinstance(error, ImportError):
+        name = f"{error.name}."
+    elif isinstance(error, AttributeError):
+        name = f"{getattr(error.obj, '__name__', '')}.{error.name}"
+    if PROCESSES.fullmatch(name):
+        return NO_PROCESSES
+    if isinstance(error, ImportError):
+        return (
+            "add the package to requirements.txt, pyproject.toml or the block at the top of the file, and push again. A package"
+            " with compiled code works only if the node's Python contains it"
+        )
+    return ""
+
+
+def describe(error: BaseException, task: Task[Any, Any] | None = None) -> dict[str, Any]:
+    """Returns an exception in the form that the host reads."""
+    try:
+        message = str(error.args[-1] if isinstance(error, _host.HostError) else _settings.explain(error) or error)
+    except Exception as e:
+        message = f"no message, because __str__ failed: {type(e).__name__}"
+    failure: dict[str, Any] = {"type": type_of(error)[:64], "message": message or type_of(error)}
+    if isinstance(error, Retry):
+        failure["retry"] = True
+        if error.after is not None:
+            failure["after"] = _duration.text(error.after)
+    elif isinstance(error, (Fatal, Skip, InvalidArguments, InvalidResult)):
+        failure["retry"] = False
+    elif task is not None and (decision := task.retries(error)) is not None:
+        failure["retry"] = decision
+    return failure
+
+
+def report(error: BaseException, task: Task[Any, Any] | None = None) -> int:
+    """Ends the attempt with an exception. It returns the result of the entry point."""
+    if isinstance(error, SystemExit) and not error.code:
+        return 0
+    failure = describe(error, task)
+    if advice := _user_module.advice(error) or (_advice(error) if task else _environment.advice(error)):  # during an upload, the command line knows more
+        failure["message"] += f": {advice}"
+        if sys.version_info >= (3, 11):
+            error.add_note(advice)
+    if not isinstance(error, (Skip, InvalidArguments, _settings.SettingsError)):
+        failure["trace"] = _traceback.text(error)
+        with contextlib.suppress(ValueError):  # the task has closed it
+            print(failure["trace"], file=sys.stderr)
+    for stream in (sys.stdout, sys.stderr):
+        with contextlib.suppress(ValueError, AttributeError):  # the task has closed or replaced it
+            stream.flush()
+    if isinstance(error, SoftTimeout):
+        _host.call(_host.REMAINING, b"")  # tells the host that the task knows its limit, so that it records the type
+        return 1
+    if isinstance(error, MemoryError):
+        if sys.platform == "wasi":
+            with contextlib.suppress(MemoryError):
+                bytearray(1 << 30)  # more than any limit, so that the host records the type out_of_memory
+        return 1
+    _host.call(_host.FAIL, _fitting(failure))
+    return 1
+
+
+def _fitting(failure: dict[str, Any]) -> bytes:
+    """Encodes a failure within the limit. It removes the middle of the trace, and then of the message."""
+    while True:
+        text = json.dumps(failure, ensure_ascii=False).encode("utf-8", "replace")
+        over = len(text) - _LIMIT
+        if over <= 0:
+            return text
+        longest = "trace" if failure.get("trace") else "message"
+        value = failure[longest]
+        keep = max(0, len(value) - max(over // 4, 1) - 8)  # a character has up to four bytes
+        failure[longest] = value[: keep // 2] + " … " + value[len(value) - keep // 2 :] if keep else ""

@@ -1,0 +1,65 @@
+"""Runs one attempt at a task."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Coroutine
+from typing import Any
+
+from .._errors import Fatal, InvalidArguments
+from .._schema import _json
+from .._tasks import _host
+from .._tasks._journal import Suspension, suspension
+from .._tasks._task import Task, tasks
+from . import _failure
+
+
+def run(envelope: bytes, task: Task[Any, Any] | None = None) -> int:
+    """Runs the task that an envelope names, and reports its outcome. It returns 0, or 1 after a failure."""
+    call = _host.envelope = _json.scan(envelope.decode(), 0)[0]
+    task = task or tasks.get(call["task"])
+    try:
+        if task is None:
+            raise InvalidArguments(f"this module has no task {call['task']}", type="unknown_task")
+        if task.log_level is not None:
+            logging.getLogger().setLevel(task.log_level)
+        args, kwargs = task.signature.bind(call)
+        result = task.function(*args, **kwargs)
+        if task.is_async:
+            result = wait(result)
+        if result is not None and not suspension():
+            _host.call(_host.OUTPUT, _json.encode(result))
+    except BaseException as e:  # also SystemExit
+        if not suspension():
+            return _failure.report(e, task)
+    waits = suspension()
+    return _suspend(waits) if waits else 0
+
+
+def _suspend(suspension: Suspension) -> int:
+    try:
+        suspension.settle()
+        return 0
+    except Exception as e:
+        return _failure.report(Fatal(f"the task cannot wait: {e}", type="invalid_wait"))
+
+
+loop: Any = None
+"""The event loop of async tasks. An image contains it, because creating one is slow."""
+
+
+def wait(coroutine: Coroutine[Any, Any, Any]) -> Any:
+    """Runs an async function to its end."""
+    import asyncio
+
+    if loop is None:
+        return asyncio.run(coroutine)
+    try:
+        return loop.run_until_complete(coroutine)
+    finally:
+        if left := asyncio.all_tasks(loop):
+            for other in left:
+                other.cancel()
+            loop.run_until_complete(asyncio.gather(*left, return_exceptions=True))
+        if getattr(loop, "_asyncgens", True):
+            loop.run_until_complete(loop.shutdown_asyncgens())

@@ -1,0 +1,175 @@
+"""Options of tasks and calls, in the form of the HTTP API."""
+
+from __future__ import annotations
+
+import datetime
+import difflib
+from collections.abc import Callable, Iterable
+from typing import Any
+
+from .. import _duration
+from .._errors import DefinitionError, type_of
+from . import _json
+
+
+def _whole(least: int, most: int | None = None) -> Callable[[Any], Any]:
+    def check(value: Any) -> int:
+        if type(value) is not int or value < least or (most is not None and value > most):
+            raise ValueError(
+                f"{value!r} must be a whole number " + (f"from {least}" if most is None else f"from {least} to {most}")
+            )
+        return value
+
+    return check
+
+
+def _text(value: Any) -> str:
+    if not isinstance(value, str):
+        raise ValueError(f"{value!r} must be a text")
+    return value
+
+
+def _texts(value: Any) -> list[str]:
+    return [_text(v) for v in ([value] if isinstance(value, str) else value)]
+
+
+def _span(value: Any) -> str:
+    if _duration.seconds(value) <= 0:
+        raise ValueError(f"{value!r} must be more than 0")
+    return _duration.text(value)
+
+
+def _time(value: Any) -> Any:
+    """Accepts a duration, or a time."""
+    return _json.plain(value) if isinstance(value, datetime.date) else value if isinstance(value, str) else _span(value)
+
+
+def _errors(value: Any) -> list[str]:
+    """Returns the names of error types. A class includes its subclasses."""
+    names: dict[str, None] = {}
+
+    def add(error: Any) -> None:
+        names[error if isinstance(error, str) else type_of(error)] = None
+        for kind in [] if isinstance(error, str) else type.__subclasses__(error):
+            add(kind)
+
+    for error in [value] if isinstance(value, (str, type)) else value:
+        if not isinstance(error, str) and not (isinstance(error, type) and issubclass(error, BaseException)):
+            raise ValueError(f"{error!r} must be an exception class or the name of an error type")
+        add(error)
+    return list(names)
+
+
+_RETRY: dict[str, Callable[[Any], Any]] = {
+    "max": _whole(0),
+    "backoff": _duration.text,
+    "factor": float,
+    "max_backoff": _duration.text,
+    "jitter": _text,
+    "on": _errors,
+    "not_on": _errors,
+}
+
+
+def _retry(value: Any) -> dict[str, Any]:
+    if not isinstance(value, dict):
+        return {"max": _whole(0)(value)}
+    return {"max": 3, **converted(value, _RETRY, "the retry policy")}
+
+
+def _same(value: Any) -> Any:
+    return value
+
+
+def _canvases(value: Any) -> list[Any]:
+    return [canvas.form for canvas in (value if isinstance(value, (list, tuple)) else [value])]
+
+
+# The options that a task can set for all its calls.
+TASK: dict[str, Callable[[Any], Any]] = {
+    "queue": _text,
+    "priority": _whole(0, 9),
+    "retry": _retry,
+    "timeout": lambda value: value if value == "max" else _span(value),
+    "soft_timeout": _span,
+    "cpu_timeout": _span,
+    "expires": _time,
+    "memory": _same,
+    "rate_limit": _same,
+    "concurrency_key": _same,
+    "fairness_key": _text,
+    "pool": _text,
+    "pool_slots": _whole(1),
+    "ack": _text,
+    "max_deliveries": _whole(1),
+    "ignore_result": bool,
+    "result_ttl": _span,
+    "labels": lambda labels: {str(name): str(value) for name, value in labels.items()},
+    "redact": _texts,
+    "expected_errors": _errors,
+}
+
+# These belong to the retry policy, but can be written beside it.
+_BESIDE = {"backoff": "backoff", "max_backoff": "max_backoff", "retry_on": "on", "no_retry_on": "not_on"}
+
+# The further options of a single call.
+CALL: dict[str, Callable[[Any], Any]] = {
+    **TASK,
+    "countdown": _duration.text,
+    "eta": _time,
+    "id": _text,
+    "idempotency_key": _text,
+    "unique_key": _text,
+    "debounce": _same,
+    "throttle": _same,
+    "version": _whole(1),
+    "headers": _json.decoded,
+    "display_name": _text,
+    "link": _canvases,
+    "link_error": _canvases,
+}
+
+_OTHER_NAMES = {
+    "max_retries": "retry", "retries": "retry", "retry_kwargs": "retry", "retry_backoff": "backoff", "default_retry_delay": "backoff",
+    "retry_delay": "backoff", "retry_backoff_max": "max_backoff", "max_retry_delay": "max_backoff", "autoretry_for": "retry_on",
+    "dont_autoretry_for": "no_retry_on", "time_limit": "timeout", "execution_timeout": "timeout", "soft_time_limit": "soft_timeout",
+    "acks_late": "ack", "throws": "expected_errors", "priority_weight": "priority", "shadow": "display_name", "task_id": "id",
+    "result_expires": "result_ttl",
+}  # fmt: skip
+
+
+def converted(given: dict[str, Any], known: dict[str, Callable[[Any], Any]], of: str) -> dict[str, Any]:
+    """Converts options. The error for an unknown one lists those that exist."""
+    result = {}
+    for name, value in given.items():
+        if name not in known:
+            raise unknown(name, known, of)
+        if value is None:
+            continue
+        try:
+            result[name] = known[name](value)
+        except (ValueError, TypeError, AttributeError) as e:
+            raise DefinitionError(f"option {name} of {of}: {e}") from None
+    return result
+
+
+def unknown(name: str, known: Iterable[str], of: str) -> DefinitionError:
+    if name == "bind":
+        return DefinitionError(
+            f"{of} has no option bind: use `from windrow import context`, which has the attempt and its id"
+        )
+    near = _OTHER_NAMES.get(name) or next(iter(difflib.get_close_matches(name, known, 1)), "")
+    hint = f": did you mean {near}?" if near in known else "."
+    return DefinitionError(f"{of} has no option {name}{hint} The options are {', '.join(sorted(known))}")
+
+
+def options(given: dict[str, Any], known: dict[str, Callable[[Any], Any]], of: str) -> dict[str, Any]:
+    """Converts the options of a task or a call."""
+    policy = {_BESIDE[name]: given[name] for name in _BESIDE if given.get(name) is not None}
+    rest = {name: value for name, value in given.items() if name not in _BESIDE}
+    if policy:
+        retry = rest.get("retry")
+        rest["retry"] = {**({} if retry is None else retry if isinstance(retry, dict) else {"max": retry}), **policy}
+    if rest.keys() - known.keys():
+        known = {**known, **dict.fromkeys(_BESIDE, _same)}
+    return converted(rest, known, of)

@@ -1,0 +1,122 @@
+"""Starts tasks with ``delay`` in ordinary programs, such as a web application."""
+
+from __future__ import annotations
+
+import functools
+import os
+import time
+import urllib.parse
+from typing import Any
+
+from .. import _duration
+from .._errors import RunError
+from .._schema import _form, _json
+from ..client import APIError as APIError
+from ..client import AsyncClient as AsyncClient
+from ..client import Client
+from ..client._cluster import Request
+from ..client._plans import FINAL
+from . import _host
+from ._result import Run
+
+_PATIENCE = 30.0  # seconds for which a request is repeated
+_FIRST_PATIENCE = 5.0  # the same before any server has answered: then the address is probably wrong
+_POLL = 30  # seconds for which the server waits for a result
+
+
+class Result(Run):
+    """A task or run on a server. ``Result(id)`` returns one that another program has submitted."""
+
+    def __init__(self, id: str, read: Any = None, *, path: str = "/v1/tasks/") -> None:
+        super().__init__(id, read)
+        self._path = path + id
+
+    @property
+    def state(self) -> str:
+        """The current state, such as ``pending``, ``success`` or ``failure``."""
+        return str(request("GET", self._path)["state"])
+
+    def ready(self) -> bool:
+        """Reports whether the task or run has ended, with success or not."""
+        return self.state in FINAL
+
+    def successful(self) -> bool:
+        """Reports whether the task or run has succeeded."""
+        return self.state == "success"
+
+    def get(self, timeout: _duration.Duration | None = None) -> Any:
+        """Waits for the result. It raises RunError if the task failed, and TimeoutError if it takes too long."""
+        end = None if timeout is None else time.monotonic() + _duration.seconds(timeout)
+        while True:
+            left = _POLL if end is None else max(0.0, min(_POLL, end - time.monotonic()))
+            found = request("GET", f"{self._path}?wait={left:.3f}s", patience=min(_PATIENCE, left))
+            if found["state"] in FINAL:
+                break
+            if end is not None and time.monotonic() >= end:
+                raise TimeoutError(f"{self.id} has not ended within {timeout}")
+        if found["state"] == "success":
+            return self._read(found.get("result")) if self._read else found.get("result")
+        error = found.get("error") or {}
+        raise RunError(f"{self.id}: {error.get('message') or found['state']}", type=error.get("type"))
+
+    def revoke(self, terminate: bool = False) -> None:
+        """Revokes the task if it has not started. ``terminate=True`` also stops a running one."""
+        if "/tasks/" in self._path:
+            request("POST", self._path + "/revoke", {"terminate": terminate})
+        else:
+            request("POST", self._path + "/cancel")
+
+
+def submit(canvas: _form.CanvasForm) -> Result:
+    """Submits a canvas. It returns when a majority of the servers has stored it."""
+    form = _form.complete(canvas.form)
+    if "task" in form and not form.keys() & {"link", "link_error"}:
+        return Result(request("POST", "/v1/tasks", form)["id"], canvas.read)
+    return Result(request("POST", "/v1/canvas", form)["id"], canvas.read, path="/v1/runs/")
+
+
+def start_workflow(name: str, params: dict[str, Any]) -> Result:
+    """Starts a run of a workflow."""
+    started = request("POST", f"/v1/workflows/{urllib.parse.quote(name, '')}/runs", {"params": params})
+    return Result(started["id"], path="/v1/runs/")
+
+
+def send_signal(run_id: str, name: str, content: Any = None) -> None:
+    """Sends a signal to a run. Its step ``workflow.signal(name)`` then ends with the content as its result."""
+    if _host.in_task():
+        raise TypeError("a task cannot send signals: call send_signal in an ordinary program")
+    path = f"/v1/runs/{urllib.parse.quote(run_id, '')}/signals/{urllib.parse.quote(name, '')}"
+    request("POST", path, content)
+
+
+@functools.cache
+def _shared(*variables: str | None) -> Client:
+    servers, namespace, token, authorities = variables
+    return Client(servers, namespace=namespace, token=token, tls=authorities, retry_for=_PATIENCE)
+
+
+def client(servers: str | None = None) -> Client:
+    """Returns the client for the environment variables, which all parts of a program share."""
+    names = ("WINDROW_SERVER", "WINDROW_NAMESPACE", "WINDROW_TOKEN", "WINDROW_TLS_CA")
+    first, *others = (os.environ.get(name) for name in names)
+    return _shared(servers or first, *others)
+
+
+def request(
+    method: str, path: str, body: Any = None, patience: float = _PATIENCE, servers: str | None = None
+) -> dict[str, Any]:
+    """Sends a request to the first server that answers, and returns the response. A body of type bytes is JSON already.
+
+    If no server can process it, for example during a restart, it repeats the request for ``patience`` seconds.
+    """
+    path, _, text = path.partition("?")
+    query = dict(urllib.parse.parse_qsl(text))
+    wait = _duration.seconds(query.pop("wait", "0s"))
+    data = None
+    if method == "POST":
+        data = body if isinstance(body, bytes) else _json.encode_call({} if body is None else body)
+    shared = client(servers)
+    if not shared._cluster.index:
+        patience = min(patience, _FIRST_PATIENCE)
+    found: Any = shared._transport.run(shared._cluster.json(Request(method, path, query, data, wait=wait), patience))
+    return found or {}

@@ -1,0 +1,239 @@
+"""The steps of a workflow, while its function runs."""
+
+from __future__ import annotations
+
+import inspect
+import re
+import sys
+from collections.abc import Callable, Iterable
+from types import FrameType
+from typing import Any, Protocol
+
+from .. import _traceback
+from .._errors import DefinitionError
+from .._schema import _options, _records, _types
+from .._schema._form import as_step
+from .._schema._scalars import Invalid
+from .._schema._signature import Signature
+from . import _canvas, _values
+from ._values import Value, condition, is_constant, template
+
+# A step in a definition, until all steps have their final names.
+_STEP = re.compile("(tasks)?\ufdd2(\\d+)\ufdd3")
+
+
+def names(steps: Any) -> list[str]:
+    is_list = isinstance(steps, Iterable) and not isinstance(steps, (str, Step))
+    return [place(step) for step in (steps if is_list else [steps])]
+
+
+def _same(value: Any) -> Any:
+    return value
+
+
+# Options that a group can set for all its steps.
+GROUP = {
+    **_options.TASK,
+    "description": _same,
+    "trigger_rule": _same,
+    "depends_on_past": bool,
+    "wait_for_downstream": bool,
+    "wait_for_past": bool,
+}
+
+_NODE = {
+    **GROUP,
+    **_options.CALL,
+    "deadline": _options.TASK["timeout"],
+    "setup": bool,
+    "teardown_of": names,
+    "outlets": _options.TASK["redact"],
+    "inlets": _options.TASK["redact"],
+}
+
+
+class Step(Value):
+    """A step of a workflow. As a value, it is the step's result, so that steps that use it run after it.
+
+    ``a >> b`` and ``b.after(a)`` make b run after a without using its result.
+    """
+
+    def __init__(self, name: str, node: dict[str, Any]) -> None:
+        builder = building()
+        super().__init__(f"tasks\ufdd2{len(builder.steps)}\ufdd3.result")
+        self._mark = f"\ufdd2{len(builder.steps)}\ufdd3"
+        self._name, self._named = re.sub(r"\W", "_", name, flags=re.ASCII), False
+        self._line = caller()
+        self._node = node
+        if builder.path:
+            node["group"] = builder.path
+        if builder.conditions:
+            node["when"] = " && ".join(builder.conditions)
+        builder.steps.append(self)
+
+    def __repr__(self) -> str:
+        return f"<step {self._name}>"
+
+    def named(self, name: str) -> Step:
+        """Replaces the name of the step, which is that of its task."""
+        self._name, self._named = name, True
+        return self
+
+    def after(self, *others: Any) -> Step:
+        """Makes the step run after other steps or groups."""
+        self._node.setdefault("after", []).extend(name for other in others for name in names(other))
+        return self
+
+    def when(self, value: Any) -> Step:
+        """Runs the step only if a condition is true, such as ``count.rows > 0``. Otherwise it is skipped."""
+        above = self._node.get("when")
+        self._node["when"] = f"({above}) && ({condition(value)})" if above else condition(value)
+        return self
+
+    def set(self, **options: Any) -> Step:
+        """Sets options of the step: those of a call such as ``queue="heavy"``, and ``trigger_rule="one_failed"``, ``setup=True``,
+        ``teardown_of=[…]``, ``depends_on_past=True``, ``outlets=["sales"]`` and others.
+        """
+        self._node.update(_options.options(options, _NODE, f"step {self._name}"))
+        return self
+
+    def __rshift__(self, other: Any) -> Any:
+        for step in other if isinstance(other, (list, tuple)) else [other]:
+            place(step)  # refuses other values
+            step.after(self)
+        return other
+
+    def __rrshift__(self, other: Iterable[Any]) -> Step:
+        return self.after(*other)
+
+
+class Group:
+    """A group of steps: ``with workflow.group("load", queue="heavy"): …``"""
+
+    def __init__(self, name: str, options: dict[str, Any]) -> None:
+        builder = building()
+        self.path = f"{builder.path}.{name}" if builder.path else name
+        self.options = _options.options(options, GROUP, f"group {name}")
+        builder.groups[self.path] = self.options
+
+    def __enter__(self) -> Group:
+        self._above, building().path = building().path, self.path
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        building().path = self._above
+
+    def after(self, *others: Any) -> Group:
+        """Makes all steps of the group run after other steps or groups."""
+        self.options.setdefault("after", []).extend(name for other in others for name in names(other))
+        return self
+
+    __rshift__, __rrshift__ = Step.__rshift__, Step.__rrshift__
+
+
+def place(step: Any) -> str:
+    """Returns the name of a step or a group in a definition."""
+    if isinstance(step, Step):
+        return step._mark
+    if isinstance(step, Group):
+        return step.path
+    if isinstance(step, str):
+        return step
+    if isinstance(step, _canvas.Canvas):
+        raise DefinitionError(f"a canvas is not a step: {as_step(step)}")
+    if callable(step) and not isinstance(step, Value):
+        raise DefinitionError(f"{step!r} is not a step: call it")
+    raise DefinitionError(f"{step!r} is not a step or a group")
+
+
+class Builder:
+    """The workflow whose function runs at the moment."""
+
+    def __init__(self) -> None:
+        self.steps: list[Step] = []
+        self.groups: dict[str, dict[str, Any]] = {}
+        self.path = ""  # of the group to which new steps belong
+        self.conditions: list[str] = []  # of the blocks around new steps
+
+    def tasks(self) -> dict[str, Any]:
+        """Returns the nodes by name. A name that is taken gets a number."""
+        final_names: list[str] = []
+        taken = {step._name for step in self.steps if step._named}
+        for step in self.steps:
+            name, n = step._name, 2
+            while not step._named and name in taken:
+                name, n = f"{step._name}_{n}", n + 1
+            if step._named and name in final_names:
+                raise DefinitionError(f"{step._line}: another step is called {name}")
+            taken.add(name)
+            final_names.append(name)
+        return {name: final(step._node, final_names) for name, step in zip(final_names, self.steps)}
+
+
+def final(part: Any, names: list[str]) -> Any:
+    """Puts the names of steps into a part of a definition."""
+    if isinstance(part, str):
+        return _STEP.sub(
+            lambda found: found[1] + _values.member(names[int(found[2])]) if found[1] else names[int(found[2])], part
+        )
+    if isinstance(part, dict):
+        return {key: final(value, names) for key, value in part.items()}
+    return [final(value, names) for value in part] if isinstance(part, list) else part
+
+
+def building() -> Builder:
+    """Returns the workflow under construction."""
+    if _values.builder is None:
+        raise DefinitionError("this works only in the function of a @workflow")
+    found: Builder = _values.builder
+    return found
+
+
+def caller() -> str:
+    """Returns the file and line of the user's code that called the SDK."""
+    frame: FrameType | None = sys._getframe(1)
+    while frame and _traceback.package(frame.f_code.co_filename) is not None:
+        frame = frame.f_back
+    return _traceback.position(frame.f_code.co_filename, frame.f_lineno) if frame else ""
+
+
+class _Task(Protocol):
+    """What a step needs of its task."""
+
+    name: str
+    function: Callable[..., Any]
+    is_external: bool
+
+    @property
+    def signature(self) -> Signature: ...
+
+    def s(self, *args: Any, **kwargs: Any) -> _canvas.Canvas: ...
+
+
+def call(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> Step:
+    """Adds a step that runs a task."""
+    if not task.is_external:
+        _check(task, args, kwargs)
+    return Step(task.name, without_empty(task.s(*args, **kwargs).form))
+
+
+def without_empty(form: dict[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in form.items() if name != "args" or value}
+
+
+def _check(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> None:
+    """Checks the arguments that are known already."""
+    try:
+        given = inspect.signature(task.function).bind(*args, **kwargs).arguments
+        for slot in task.signature.slots:
+            if slot.name in given and is_constant(value := template(given[slot.name])):
+                with _records.unknown_fields_refused(True):
+                    _types.part(slot.type.load, _values.constant(value), slot.name)
+    except (TypeError, Invalid) as e:
+        raise DefinitionError(f"task {task.name}: {e}") from None
+
+
+def each(name: str, do: dict[str, Any], over: Any, mode: str | None, max_parallel: int | None) -> Step:
+    """Adds a step that runs a task or a workflow for each item."""
+    node = {"over": template(over), "do": do, "mode": mode, "max_parallel": max_parallel}
+    return Step(name, {"map": {key: value for key, value in node.items() if value is not None}})

@@ -1,0 +1,341 @@
+"""Workflows: graphs of tasks, written as functions."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import inspect
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING, Any, cast, overload
+
+from .. import _duration, _traceback
+from .._errors import DefinitionError
+from .._schema import _options, _signature, _types
+from . import _canvas, _host, _schedule, _steps, _values
+from ._steps import Group, Step
+from ._values import Value, condition, template
+
+if TYPE_CHECKING:
+    from ._client import Result
+
+workflows: dict[str, Workflow] = {}
+"""The workflows of this module by name."""
+
+
+def _callbacks(tasks: Any) -> list[dict[str, Any]]:
+    return [
+        task.form if isinstance(task, _canvas.Canvas) else {"task": task.full_name}
+        for task in (tasks if isinstance(tasks, (list, tuple)) else [tasks])
+    ]
+
+
+_span = _options.TASK["timeout"]
+
+_OPTIONS: dict[str, Callable[[Any], Any]] = {
+    "name": str,
+    "description": str,
+    "tags": list,
+    "schedule": lambda when: when,
+    "max_active_runs": int,
+    "max_active_tasks": int,
+    "pause_after_failures": int,
+    "timeout": _span,
+    "deadline": _span,
+    "run_ttl": _span,
+    "on_success": _callbacks,
+    "on_failure": _callbacks,
+    "on_deadline": _callbacks,
+    "run_state": str,
+    "fail_fast": bool,
+    "priority_rule": str,
+    "defaults": lambda options: _options.options(options, _steps.GROUP, "defaults"),
+    **_schedule.OPTIONS,
+}
+
+
+class Workflow:
+    """A workflow of this module. In the function of another workflow, a call adds a step that runs it."""
+
+    def __init__(self, function: Callable[..., Any] | None, options: dict[str, Any]) -> None:
+        self.function = function
+        self.name: str = options.get("name") or getattr(function, "__name__", "")
+        known = _options.converted(options, _OPTIONS, f"workflow {self.name}")
+        timing = {name: options[name] for name in _schedule.OPTIONS if options.get(name) is not None}
+        self.fields = {name: value for name, value in known.items() if name not in _schedule.OPTIONS}
+        if "schedule" in known:
+            self.fields["schedule"] = _schedule.definition(known["schedule"], timing, f"workflow {self.name}")
+        elif timing:
+            raise DefinitionError(f"workflow {self.name}: {next(iter(timing))} needs a schedule")
+
+    def __repr__(self) -> str:
+        return f"<workflow {self.name}>"
+
+    def __call__(self, *args: Any, **params: Any) -> Step:
+        """Adds a step that runs this workflow with parameters. Its result is that of the run."""
+        if _values.builder is None:
+            raise TypeError(f"{self.name} is a workflow, which runs on a node: windrow workflow run {self.name}")
+        return Step(self.name, {"workflow": self._child(template(self._named(args, params)))})
+
+    def _named(self, args: tuple[Any, ...], params: dict[str, Any]) -> dict[str, Any]:
+        """Returns all parameters by name. Python checks them if this module has the function."""
+        if not args:
+            return params
+        if self.function is None:
+            raise TypeError(f"the workflow {self.name} belongs to another module: pass its parameters by name")
+        return inspect.signature(self.function).bind_partial(*args, **params).arguments
+
+    def delay(self, *args: Any, **params: Any) -> Result:
+        """Starts a run of the workflow from an ordinary program, and returns it. Steps and tasks cannot do this."""
+        if _values.builder is not None:
+            raise DefinitionError(f"the function of a workflow starts nothing: call {self.name}(…) to add a step")
+        if _host.in_task():
+            raise TypeError(f"a task cannot start the workflow {self.name}: make it a step of a workflow")
+        from . import _client
+
+        return _client.start_workflow(self.name, self._named(args, params))
+
+    def map(self, items: Any, *, max_parallel: int | None = None) -> Step:
+        """Adds a step that runs the workflow for each item, which is an object with its parameters."""
+        _steps.building()
+        return _steps.each(self.name, {"workflow": self._child("${item}")}, items, None, max_parallel)
+
+    def _child(self, params: Any) -> dict[str, Any]:
+        return {"name": self.name, "params": params} if params else {"name": self.name}
+
+    def describe(self) -> dict[str, Any]:
+        """Runs the function, and returns the definition of the workflow as in ``PUT /v1/workflows/{name}``."""
+        assert self.function is not None
+        slots = _signature.of(self.function, self.name, "workflow").slots
+        definition = {"name": self.name, "description": inspect.getdoc(self.function), **self.fields}
+        if slots:
+            definition["params"] = _signature.complete(_types.object_schema(slots))
+        _values.builder = builder = _steps.Builder()
+        try:
+            self.function(**{slot.name: Value("params" + _values.member(slot.name)) for slot in slots})
+            definition["groups"] = builder.groups
+            definition["tasks"] = builder.tasks()
+        except Exception as e:
+            place = _traceback.place(e.__traceback__)
+            raise DefinitionError(f"workflow {self.name}: {place}{': ' if place else ''}{e}") from e
+        finally:
+            _values.builder = None
+        if not builder.steps:
+            raise DefinitionError(f"workflow {self.name} has no steps: call a task in its function")
+        return {name: value for name, value in definition.items() if value not in (None, {})}
+
+
+def _call(run: Any) -> dict[str, Any]:
+    """Returns the call of a signature."""
+    if isinstance(run, _canvas.Canvas) and "task" in run.form:
+        return _steps.without_empty(run.form)
+    raise DefinitionError(f"{run!r} is not a call of a task: use a signature such as price.s(order)")
+
+
+class _Workflows:
+    """``@workflow`` makes a function a workflow of the module. The function runs once, at the upload. In it, a call of a task
+    adds a step::
+
+        @workflow(schedule="0 3 * * *", timezone="Europe/Berlin")
+        def shop(limit: int = 1000):
+            report(price.map(orders(limit)))
+
+    Its methods add steps of other kinds.
+    """
+
+    item = Value("item")
+    """In a map: the item."""
+    index = Value("index")
+    """In a map or a loop: the position, from 0."""
+    result = Value("result")
+    """In a loop: the result of the iteration before, or of this one in ``until``."""
+    run = Value("run")
+    """The run, with ``id``, ``logical_date``, ``data_interval_start``, ``data_interval_end`` and others."""
+    vars = Value("vars")
+    """The variables of the namespace: ``workflow.vars.region``."""
+
+    @overload
+    def __call__(self, function: Callable[..., Any], /) -> Workflow: ...
+    @overload
+    def __call__(self, **options: Any) -> Callable[[Callable[..., Any]], Workflow]: ...
+    def __call__(self, *functions: Any, **options: Any) -> Any:
+        return self._add(functions[0], options) if functions else functools.partial(self._add, options=options)
+
+    def _add(self, function: Callable[..., Any], options: dict[str, Any]) -> Workflow:
+        new = Workflow(function, options)
+        workflows[new.name] = new
+        return new
+
+    def external(self, name: str) -> Workflow:
+        """Returns a workflow that is not in this module, to run it as a step: ``workflow.external("sales")(region="eu")``."""
+        return Workflow(None, {"name": name})
+
+    def expr(self, code: str) -> Value:
+        """Returns the value of an expression in the language of docs/expressions.md. An f-string can contain other values."""
+        return Value(condition(code), compound=True)
+
+    def value(self, result: Any) -> Value:
+        """Returns the same result for type checkers, which do not know the methods of values: ``workflow.value(rows).size()``."""
+        return cast(Value, result)
+
+    def state(self, step: Step) -> Value:
+        """Returns the state of a step, such as ``"success"``. A step that uses it needs a trigger rule such as ``all_done``."""
+        return Value(f"tasks{_steps.place(step)}.state")
+
+    def error(self, step: Step) -> Value:
+        """Returns the error of a step, with ``type`` and ``message``, or null."""
+        return Value(f"tasks{_steps.place(step)}.error")
+
+    def group(self, name: str, **options: Any) -> Group:
+        """Puts the steps of a ``with`` block into a group. The options apply to all of them."""
+        return Group(name, options)
+
+    @contextlib.contextmanager
+    def when(self, value: Any) -> Iterator[None]:
+        """Runs the steps of a ``with`` block only if a condition is true. Otherwise they are skipped."""
+        conditions = _steps.building().conditions
+        conditions.append(f"({condition(value)})")
+        try:
+            yield
+        finally:
+            conditions.pop()
+
+    def map(self, run: _canvas.Canvas, over: Any, *, mode: str | None = None, max_parallel: int | None = None) -> Step:
+        """Runs a call for each item of a list. Its arguments can use ``workflow.item`` and ``workflow.index``.
+
+        With the mode ``product``, ``zip`` or ``concat``, ``over`` combines several lists, such as ``{"size": sizes, "color": colors}``.
+        """
+        call = _call(run)
+        return _steps.each(_name(call), call, over, mode, max_parallel)
+
+    def loop(self, run: _canvas.Canvas, *, until: Any, max: int, every: _duration.Duration | None = None) -> Step:
+        """Repeats a call until a condition is true: ``workflow.loop(train.s(workflow.result), until=workflow.result.loss < 0.01, max=100)``."""
+        call = _call(run)
+        return Step(_name(call), {"loop": _given(do=call, until=condition(until), max=max, every=_some(every))})
+
+    def branch(self, value: Any, then: Any = (), otherwise: Any = ()) -> Step:
+        """Runs some steps if a condition is true, and others if not. The others are skipped."""
+        yes, no = _steps.names(then), _steps.names(otherwise)
+        return self._choose(
+            {"choose": f"{condition(value)} ? {_values.literal(yes)} : {_values.literal(no)}"},
+            [*_listed(then), *_listed(otherwise)],
+        )
+
+    def choose(self, run: Any, *steps: Step) -> Step:
+        """Runs those of the steps whose names a task or an expression returns. The others are skipped."""
+        return self._choose(_call(run) if isinstance(run, _canvas.Canvas) else {"choose": condition(run)}, list(steps))
+
+    def _choose(self, fields: dict[str, Any], steps: list[Step]) -> Step:
+        step = Step(_name(fields) if "task" in fields else "branch", {"branch": fields})
+        for other in steps:
+            other.after(step)
+        return step
+
+    def short_circuit(self, value: Any, *, direct: bool = False) -> Step:
+        """Skips all downstream steps if a condition or the result of a call is false, null, 0 or empty."""
+        fields = _call(value) if isinstance(value, _canvas.Canvas) else {"if": condition(value)}
+        return Step(
+            _name(fields) if "task" in fields else "short_circuit",
+            {"short_circuit": {**fields, **_given(direct=direct or None)}},
+        )
+
+    def latest_only(self) -> Step:
+        """Skips all downstream steps, except in the latest run of the schedule."""
+        return Step("latest_only", {"short_circuit": {"latest": True}})
+
+    def wait(self, duration: _duration.Duration | None = None, *, until: Any = None) -> Step:
+        """Waits for a duration, or until a time. Nothing at all is an empty step."""
+        return Step(
+            "wait",
+            {"wait": {"until": template(until)} if until is not None else {"for": _duration.text(duration or 0)}},
+        )
+
+    def sensor(
+        self,
+        poll: _canvas.Canvas | None = None,
+        *,
+        run: Any = None,
+        event: str | None = None,
+        asset: str | None = None,
+        every: _duration.Duration | None = None,
+        timeout: _duration.Duration | None = None,
+        soft_fail: bool = False,
+        **other: Any,
+    ) -> Step:
+        """Waits, without a worker slot, until a call returns something that is not empty, or for one of these:
+
+        ``run="sales"``, the run of another workflow for the same date, with ``before="24h"`` for an earlier one, and ``node`` and
+        ``states``; ``event``, a signal; ``asset``, a change of an asset.
+        """
+        fields = _given(
+            event=event, asset=asset, every=_some(every), timeout=_some(timeout), soft_fail=soft_fail or None
+        )
+        if poll is not None:
+            fields["poll"] = _call(poll)
+        if run is not None:
+            run = run.name if isinstance(run, Workflow) else run
+            known: dict[str, Callable[[Any], Any]] = {"before": _duration.text, "node": _steps.place, "states": list}
+            fields["run"] = {"workflow": run, **_options.converted(other, known, "a sensor for a run")}
+        elif other:
+            raise _options.unknown(
+                next(iter(other)), ["every", "timeout", "soft_fail", "run", "event", "asset"], "a sensor"
+            )
+        return Step(_name(fields["poll"]) if poll is not None else run or event or asset or "", {"sensor": fields})
+
+    def approve(
+        self,
+        subject: str,
+        *,
+        form: Any = None,
+        timeout: _duration.Duration | None = None,
+        default: Any = None,
+        assignees: list[str] | None = None,
+        soft_fail: bool = False,
+    ) -> Step:
+        """Waits for a person's answer, which is the result. The fields of a dataclass define the form."""
+        fields = _given(
+            subject=template(subject),
+            timeout=_some(timeout),
+            assignees=assignees,
+            soft_fail=soft_fail or None,
+            default=template(default),
+        )
+        if form is not None:
+            schema = _signature.complete(_types.of(form).schema)
+            fields["form"] = (
+                schema["$defs"].pop(schema.pop("$ref").rpartition("/")[2]) | schema if "$ref" in schema else schema
+            )
+        return Step("approve", {"approve": fields})
+
+    def signal(
+        self, name: str, *, timeout: _duration.Duration | None = None, default: Any = None, soft_fail: bool = False
+    ) -> Step:
+        """Waits for ``POST /v1/runs/{id}/signals/{name}``, whose body is the result."""
+        return Step(
+            name,
+            {
+                "signal": _given(
+                    name=name, timeout=_some(timeout), default=template(default), soft_fail=soft_fail or None
+                )
+            },
+        )
+
+
+def _name(call: dict[str, Any]) -> str:
+    """Returns the name of a call's task without its module."""
+    name: str = call["task"]
+    return name.partition(".")[2]
+
+
+def _listed(steps: Any) -> list[Step]:
+    return [steps] if isinstance(steps, Step) else list(steps)
+
+
+def _some(duration: _duration.Duration | None) -> str | None:
+    return None if duration is None else _duration.text(duration)
+
+
+def _given(**fields: Any) -> dict[str, Any]:
+    return {name: value for name, value in fields.items() if value is not None}
+
+
+workflow = _Workflows()

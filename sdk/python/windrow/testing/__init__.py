@@ -1,0 +1,383 @@
+"""Runs tasks in tests as a node would, without a node.
+
+    from windrow import testing
+
+    def test_price():
+        assert testing.run(price, order).result == 21
+        assert testing.run(price, {"lines": []}).error.type == "invalid_arguments"
+
+It converts arguments and results to JSON and back. It records log, progress and checkpoints. If the task starts other
+tasks, it runs them, too. You can also call a task like any other function.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import datetime
+import functools
+import io
+import itertools
+import json
+import logging
+import math
+import sys
+import time
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any, TextIO
+
+from .. import _duration
+from .._sandbox import _log, _run
+from .._schema import _json, _records
+from .._tasks import _host, _http
+from .._tasks._task import Task, tasks
+from .._tasks._workflow import Workflow
+from . import _eager
+
+TASK_ID = "01940000-0000-7000-8000-000000000000"
+
+
+class Error:
+    """The error with which a task failed."""
+
+    def __init__(self, failure: dict[str, Any]) -> None:
+        self.type: str = failure["type"]
+        self.message: str = failure["message"]
+        self.traceback: str = failure.get("trace", "")
+        self.retry: bool | None = failure.get("retry")
+        """True if the task asked for another attempt, False if it refused one, None if the retry policy decides."""
+        self.after: str | None = failure.get("after")
+
+    def __repr__(self) -> str:
+        return f"{self.type}: {self.message}"
+
+
+class Outcome:
+    """What a task has done."""
+
+    def __init__(self, checkpoint: Any) -> None:
+        self.error: Error | None = None
+        self.log = ""
+        self.progress: list[Any] = []
+        self.checkpoint = checkpoint
+        self.runs: list[dict[str, Any]] = []
+        """The canvases that the task has started."""
+        self.waits: list[float | None] = []
+        """How often the task has waited, with the limits in seconds."""
+        self.state: dict[str, Any] = {}
+        """The key-value state after the task. ``shared_state`` has the keys that all tasks share."""
+        self.shared_state: dict[str, Any] = {}
+        self.events: dict[str, list[Any]] = {}
+        """The data of the asset events that the task has caused, by asset."""
+        self._result: Any = None
+
+    @property
+    def result(self) -> Any:
+        """The result as a caller sees it: JSON values. If the task failed, it raises an AssertionError."""
+        if self.error:
+            raise AssertionError(f"the task failed: {self.error}\n{self.error.traceback}\n{self.log}")
+        return self._result
+
+
+class Node:
+    """Runs tasks with settings of the test::
+
+        node = testing.Node(attempt=2, checkpoint={"row": 500}, http={"shop": lambda request: {"number": 4711}})
+        outcome = node.run(order, "tea")
+
+    ``http`` has a function for each connection. It receives a Request, and returns a Response, or the JSON of one with status
+    200. ``connections`` has the fields of other connections. ``tasks`` has a function for each task of another module, by its full name. ``events`` has the data of earlier asset events, by asset. ``echo`` is a file
+    that also receives the log, such as sys.stdout.
+    """
+
+    def __init__(
+        self,
+        *,
+        attempt: int = 1,
+        checkpoint: Any = None,
+        state: Mapping[str, Any] | None = None,
+        shared_state: Mapping[str, Any] | None = None,
+        timeout: float = 300,
+        task_id: str = TASK_ID,
+        http: Mapping[str, Callable[[Request], Any]] | None = None,
+        connections: Mapping[str, Mapping[str, Any]] | None = None,
+        tasks: Mapping[str, Callable[..., Any]] | None = None,
+        events: Mapping[str, list[Any]] | None = None,
+        echo: TextIO | None = None,
+    ) -> None:
+        self.attempt, self.checkpoint, self.timeout, self.task_id = attempt, checkpoint, timeout, task_id
+        self.http, self.tasks, self.echo = http or {}, tasks or {}, echo
+        self.connections, self.events = connections or {}, events or {}
+        self.state, self.shared_state = dict(state or {}), dict(shared_state or {})
+
+    def run(self, task: Task[Any, Any] | str, /, *args: Any, **kwargs: Any) -> Outcome:
+        """Runs one attempt at a task, and continues it after each wait. A failed attempt is not retried."""
+        return self._run(_find(task), {"args": args, "kwargs": kwargs})
+
+    def run_input(self, task: Task[Any, Any] | str, value: Any) -> Outcome:
+        """Runs a task with an input, as ``windrow task run --input`` does."""
+        return self._run(_find(task), {"input": value})
+
+    def _run(self, task: Task[Any, Any], arguments: dict[str, Any]) -> Outcome:
+        host = _Host(self, task)
+        call = {"task": task.name, "id": self.task_id, "attempt": self.attempt, "memory": 128 << 20, **arguments}
+        call["deadline"] = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=self.timeout)
+        while True:
+            with _records.unknown_fields_refused(True), _captured(host):
+                code = _run.run(_json.encode_call(call), task)
+            if code and not host.outcome.error:
+                host.outcome.error = host.unexplained()
+            if not host.finish():
+                return host.outcome
+            call["resume"] = host.resume()
+            call["attempt"] += 1
+
+    def _call(self, parent: Task[Any, Any], name: str, arguments: dict[str, Any]) -> Any:
+        """Runs a child task."""
+        if name.startswith("."):
+            outcome = Node(timeout=self.timeout, http=self.http, tasks=self.tasks, echo=self.echo)._run(
+                _find(parent.neighbour(name[1:]) or name), arguments
+            )
+            if not outcome.error:
+                return outcome._result
+            error = {"type": outcome.error.type, "message": outcome.error.message}
+        elif name in self.tasks:
+            args = arguments.get("args") or ([arguments["input"]] if "input" in arguments else [])
+            return _json.decoded(self.tasks[name](*args, **arguments.get("kwargs", {})))
+        else:
+            raise LookupError(
+                f'there is no task {name} in this test: pass a function for it, such as testing.Node(tasks={{"{name}": …}})'
+            )
+        raise _eager.Failed({"id": self.task_id, "task": name, "error": error, **arguments})
+
+
+def run(task: Task[Any, Any] | str, /, *args: Any, **kwargs: Any) -> Outcome:
+    """Runs a task with the usual settings."""
+    return Node().run(task, *args, **kwargs)
+
+
+def _find(task: Task[Any, Any] | str) -> Task[Any, Any]:
+    if isinstance(task, Workflow):
+        raise TypeError(
+            f"{task!r} runs only on a node: test its tasks, and check its definition with python -m windrow"
+        )
+    if not isinstance(task, (str, Task)):
+        raise TypeError(f"{task!r} is not a task: write @task above the function")
+    if isinstance(task, Task):
+        return task
+    if task not in tasks:
+        raise LookupError(f"there is no task {task}: import its module first")
+    return tasks[task]
+
+
+class Request:
+    """An HTTP request that a task has sent."""
+
+    def __init__(self, method: str, path: str, headers: dict[str, str], body: bytes) -> None:
+        self.method, self.path, self.headers, self.body = method, path, _http.Headers(headers), body
+
+    def json(self) -> Any:
+        return json.loads(self.body)
+
+
+def response(status: int = 200, body: Any = b"", headers: Mapping[str, str] | None = None) -> _http.Response:
+    """Returns a response of an external system. A body that is not bytes is sent as JSON."""
+    return _http.Response(status, headers or {}, body if isinstance(body, bytes) else _json.encode(body))
+
+
+class _Host:
+    """The host of a task."""
+
+    def __init__(self, node: Node, task: Task[Any, Any]) -> None:
+        self.node, self.task = node, task
+        self.outcome = Outcome(node.checkpoint)
+        self.end = time.monotonic() + node.timeout
+        self.knows = False  # the task knows that its soft time limit has passed
+        self.ids = (f"01940000-0000-7000-8000-{n:012d}" for n in itertools.count(1))
+        self.started: dict[str, dict[str, Any]] = {}  # canvases whose run has not begun
+        self.ended: dict[str, dict[str, Any]] = {}
+        self.waits: dict[str, Any] | None = None
+        self.outcome.state, self.outcome.shared_state = node.state, node.shared_state
+        self.changes: dict[tuple[bool, str], bytes | None] = {}  # None if the key is deleted, otherwise its JSON
+
+    def call(self, operation: int, data: bytes = b"") -> bytes:
+        outcome = self.outcome
+        if operation == _host.OUTPUT:
+            outcome._result = json.loads(data)
+        elif operation == _host.FAIL:
+            outcome.error = Error(json.loads(data))
+        elif operation == _host.LOG:
+            outcome.log += data.decode()
+            if self.node.echo:
+                self.node.echo.write(data.decode())
+        elif operation == _host.REMAINING:
+            left = max(0, math.ceil((self.end - time.monotonic()) * 1000))
+            self.knows = self.knows or left == 0
+            return b"%d" % left
+        elif operation == _host.KEEP:
+            if len(data) > 64 << 10:
+                raise _host.HostError(_host.SIZE, "KEEP accepts at most 65536 bytes")
+            outcome.checkpoint = json.loads(data) if data else None
+        elif operation == _host.KEPT:
+            return b"" if outcome.checkpoint is None else _json.encode(outcome.checkpoint)
+        elif operation == _host.DESCRIBE:
+            return self._describe(data.decode())
+        elif operation == _host.HTTP:
+            return self._http(data)
+        elif operation == _host.GET:
+            return self._stored(json.loads(data)) or b""
+        elif operation == _host.COMMIT:
+            self.commit()
+        elif operation == _host.EMIT:
+            event = json.loads(data)
+            outcome.events.setdefault(event["asset"], []).append(event["extra"])
+        elif operation == _host.EVENTS:
+            known = [*self.node.events.get(data.decode(), ()), *outcome.events.get(data.decode(), ())]
+            return _json.encode([{"number": n, "extra": extra} for n, extra in enumerate(known, 1)])
+        elif operation == _host.DISCARD:
+            self.changes = {}
+        else:
+            return self._other(operation, data)
+        return b""
+
+    def _other(self, operation: int, data: bytes) -> bytes:
+        """Performs the operations that the soft time limit interrupts."""
+        if time.monotonic() >= self.end and (operation == _host.PROGRESS or not self.knows):
+            self.knows = True
+            raise _host.HostError(_host.SOFT, "the soft time limit has passed")
+        given = json.loads(data)
+        if operation == _host.PROGRESS:
+            self.outcome.progress.append(given)
+        elif operation == _host.CHANGE:
+            self._change(given)
+        elif operation in (_host.SPAWN, _host.START, _host.REPLACE):
+            id = next(self.ids)
+            self.started[id] = given
+            self.outcome.runs.append(given)
+            if operation == _host.REPLACE:
+                self.waits = {"wait": [id], "replaced": True}
+            return id.encode()
+        elif operation == _host.DEFER:
+            self.waits = given
+            self.outcome.waits.append(_duration.seconds(given["after"]) if "after" in given else None)
+        else:
+            raise _host.HostError(_host.UNKNOWN, f"there is no operation {operation}")
+        return b""
+
+    def _describe(self, name: str) -> bytes:
+        if name in self.node.connections:
+            return _json.encode(dict(self.node.connections[name]))
+        if name in self.node.http:
+            return b'{"type":"http"}'
+        raise _host.HostError(_host.REFUSED, f"no connection {name} in this test")
+
+    def _stored(self, name: dict[str, Any]) -> bytes | None:
+        """Returns the value of a state key as the task sees it."""
+        if (name["shared"], name["key"]) in self.changes:
+            return self.changes[name["shared"], name["key"]]
+        stored = self.node.shared_state if name["shared"] else self.node.state
+        return _json.encode(stored[name["key"]]) if name["key"] in stored else None
+
+    def _change(self, change: dict[str, Any]) -> None:
+        value = _json.encode(change["value"]) if "value" in change else None
+        if "add" in change:
+            before = json.loads(self._stored(change) or b"0")
+            if not isinstance(before, int):
+                raise _host.HostError(_host.ARGUMENT, f"state key {change['key']} has no whole number to add to")
+            value = b"%d" % (before + change["add"])
+        self.changes[change["shared"], change["key"]] = value
+
+    def commit(self) -> None:
+        """Makes the changes of the key-value state take effect."""
+        for (shared, key), value in self.changes.items():
+            stored = self.node.shared_state if shared else self.node.state
+            stored.pop(key, None)
+            if value is not None:
+                stored[key] = json.loads(value)
+        self.changes = {}
+
+    def _http(self, data: bytes) -> bytes:
+        line, _, body = data.partition(b"\n")
+        head = json.loads(line)
+        if head["connection"] not in self.node.http:
+            raise _host.HostError(_host.REFUSED, f"no connection {head['connection']} in this test")
+        answer = self.node.http[head["connection"]](Request(head["method"], head["path"], head["headers"], body))
+        if not isinstance(answer, _http.Response):
+            answer = response(200, answer)
+        return _json.encode({"status": answer.status_code, "headers": answer.headers}) + b"\n" + answer.content
+
+    def unexplained(self) -> Error:
+        """Returns the error of an attempt that failed without a reason, as a node does."""
+        if self.knows:
+            limit = f"the task stopped after its soft time limit of {self.node.timeout:g}s"
+            return Error({"type": "soft_timeout", "message": limit})
+        return Error({"type": "out_of_memory", "message": "the task needed more memory than it has"})
+
+    def finish(self) -> bool:
+        """Runs the canvases that an attempt has started. It reports whether the task continues after that."""
+        if self.outcome.error:  # then they never start
+            del self.outcome.runs[len(self.outcome.runs) - len(self.started) :]
+            return False
+        self.commit()
+        for id, canvas in self.started.items():
+            try:
+                self.ended[id] = {
+                    "id": id,
+                    "state": "success",
+                    "result": _eager.run(canvas, functools.partial(self.node._call, self.task)),
+                }
+            except _eager.Failed as e:
+                self.ended[id] = {"id": id, "state": "failed", "error": e.args[0]["error"]}
+        self.started = {}
+        if self.waits and self.waits.get("replaced"):
+            run = self.ended[self.waits["wait"][0]]
+            self.outcome._result = run.get("result")
+            if run["state"] == "failed":
+                self.outcome.error = Error(
+                    {"type": "dependency", "message": "{type}: {message}".format(**run["error"])}
+                )
+            return False
+        return self.waits is not None
+
+    def resume(self) -> dict[str, Any]:
+        """Returns the part of the next envelope that has the results."""
+        waits, self.waits = self.waits or {}, None
+        unknown = {"state": "unknown"}
+        return {
+            "state": waits.get("state"),
+            "runs": [self.ended.get(id, {"id": id, **unknown}) for id in waits.get("wait", ())],
+        }
+
+
+class _Log(io.RawIOBase):
+    """Writes to the log of the current attempt."""
+
+    def writable(self) -> bool:
+        return True
+
+    def write(self, data: Any) -> int:
+        _host.call(_host.LOG, bytes(data))
+        return len(data)
+
+
+def _stream() -> io.TextIOWrapper:
+    """Returns a text file that passes each line to the log as soon as it is complete."""
+    return io.TextIOWrapper(io.BufferedWriter(_Log()), encoding="utf-8", errors="backslashreplace", line_buffering=True)
+
+
+@contextlib.contextmanager
+def _captured(host: _Host) -> Iterator[None]:
+    """Connects the SDK to the host of a test, and the standard streams to its log."""
+    root = logging.getLogger()
+    before = _host.call, sys.stdout, sys.stderr, root.level
+    _host.call, sys.stdout, sys.stderr = host.call, _stream(), _stream()
+    root.addHandler(_log.handler)
+    root.setLevel(min(root.level, logging.INFO))
+    try:
+        yield
+    finally:
+        for stream in (sys.stdout, sys.stderr):
+            with contextlib.suppress(ValueError):  # the task has closed it
+                stream.flush()
+        _host.call, sys.stdout, sys.stderr, level = before
+        root.removeHandler(_log.handler)
+        root.setLevel(level)
