@@ -42,6 +42,9 @@ type Usage struct {
 type Error struct {
 	Type    string `json:"type"`
 	Message string `json:"message"`
+	// Reason is set for errors of the state machine and some of the leader. Message is then its
+	// sentence, which is not stored.
+	Reason Reason `json:"-"`
 	// ExitCode is the guest's exit code if Type is exit_code.
 	ExitCode int32 `json:"exit_code,omitempty"`
 	// Trace is the guest's stack trace, if it sent one.

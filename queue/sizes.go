@@ -88,7 +88,7 @@ func (o *Outcome) Size() int {
 		n += 32 + len(d.State) + 16*len(d.Wait)
 	}
 	if e := o.Error; e != nil {
-		n += 64 + len(e.Type) + len(e.Message) + len(e.Trace)
+		n += 64 + len(e.Type) + len(e.Message) + len(e.Trace) + len(e.Reason.Code) + len(e.Reason.Details)
 	}
 	return n
 }

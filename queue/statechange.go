@@ -63,11 +63,19 @@ func (c *StateChange) Check() error {
 
 // CheckSize returns an error if the key or the value is too large.
 func (c *StateChange) CheckSize() error {
-	switch {
-	case c.Key == "" || len(c.Key) > MaxStateKey:
-		return fmt.Errorf("a state key must have 1 to %d bytes, not %d", MaxStateKey, len(c.Key))
-	case len(c.Value) > MaxInline:
-		return fmt.Errorf("the value of state key %q has %d KiB; the limit is %d KiB: store it as a blob and keep its digest here", c.Key, len(c.Value)>>10, MaxInline>>10)
+	if why := c.Oversized(); why.Code != "" {
+		return errors.New(why.String())
 	}
 	return nil
+}
+
+// Oversized returns the reason for the error of CheckSize, or no reason.
+func (c *StateChange) Oversized() Reason {
+	switch {
+	case c.Key == "" || len(c.Key) > MaxStateKey:
+		return NewReason("state_key_invalid", MaxStateKey, len(c.Key))
+	case len(c.Value) > MaxInline:
+		return NewReason("state_value_too_large", c.Key, len(c.Value)>>10, MaxInline>>10)
+	}
+	return Reason{}
 }

@@ -132,6 +132,10 @@ func appendOptions(b []byte, v *queue.View) []byte {
 func appendError(b []byte, e *queue.Error, s *queue.Spec) []byte {
 	b = endpoint.AppendString(append(b, `{"type":`...), e.Type)
 	b = endpoint.AppendString(append(b, `,"message":`...), e.Message)
+	b = endpoint.AppendOptional(b, `,"reason":`, e.Reason.Code)
+	if details := e.Reason.DetailsJSON(); details != nil {
+		b = append(append(b, `,"details":`...), details...)
+	}
 	if e.ExitCode != 0 {
 		b = strconv.AppendInt(append(b, `,"exit_code":`...), int64(e.ExitCode), 10)
 	}

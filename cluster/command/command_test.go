@@ -106,6 +106,11 @@ func fill(t *rapid.T, v reflect.Value) {
 		for i := range v.NumField() {
 			fill(t, v.Field(i))
 		}
+		if e, ok := reflect.TypeAssert[*queue.Error](v.Addr()); ok && e.Reason.Code != "" {
+			e.Message = e.Reason.String()
+		} else if ok {
+			e.Reason.Details = ""
+		}
 	case reflect.Pointer:
 		if rapid.Bool().Draw(t, "set") {
 			v.Set(reflect.New(v.Type().Elem()))

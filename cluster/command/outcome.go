@@ -146,32 +146,44 @@ const (
 	retryUnsaid = iota
 	retryYes
 	retryNo
+
+	hasReason = 0x80 // added if a reason follows
 )
 
-// WriteError encodes the error of an attempt.
+// WriteError encodes an error. If it has a reason, its message is left out.
 func WriteError(w *Writer, e *queue.Error) {
+	message, flags := e.Message, byte(retryUnsaid)
+	if e.Retry != nil {
+		if flags = retryNo; *e.Retry {
+			flags = retryYes
+		}
+	}
+	if e.Reason.Code != "" {
+		message, flags = "", flags|hasReason
+	}
 	w.String(e.Type)
-	w.String(e.Message)
+	w.String(message)
 	w.String(e.Trace)
 	w.Int(int64(e.ExitCode))
 	w.Int(e.After)
-	switch {
-	case e.Retry == nil:
-		w.Byte(retryUnsaid)
-	case *e.Retry:
-		w.Byte(retryYes)
-	default:
-		w.Byte(retryNo)
+	if w.Byte(flags); flags&hasReason != 0 {
+		w.String(e.Reason.Code)
+		w.String(e.Reason.Details)
 	}
 }
 
-// ReadError decodes the error of an attempt.
+// ReadError decodes an error. The message of one with a reason has the words of this program.
 func ReadError(r *Reader) *queue.Error {
 	e := &queue.Error{Type: r.String(), Message: r.String(), Trace: r.String()}
 	e.ExitCode, e.After = int32(r.Int()), r.Int()
-	if said := r.Byte(); said != retryUnsaid {
+	flags := r.Byte()
+	if said := flags &^ hasReason; said != retryUnsaid {
 		retry := said == retryYes
 		e.Retry = &retry
+	}
+	if flags&hasReason != 0 {
+		e.Reason = queue.Reason{Code: r.String(), Details: r.String()}
+		e.Message = e.Reason.String()
 	}
 	return e
 }

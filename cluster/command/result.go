@@ -46,7 +46,9 @@ const (
 // Result is the result of a command.
 type Result struct {
 	Code   Code
-	Detail string
+	Detail string // for people
+	// Reason is the cause of a refusal by the machine, which may store it. It is not encoded.
+	Reason queue.Reason
 	// Replayed reports that the idempotency key was known. IDs are those of the
 	// first request.
 	Replayed bool
@@ -62,6 +64,35 @@ type Result struct {
 	// Refused lists the indexes of the command's items that were refused, such
 	// as results with a stale fence.
 	Refused []uint32
+}
+
+// Refuse returns the result of a refused command. See queue.NewReason for reason and details.
+func Refuse(code Code, reason string, details ...any) *Result {
+	return RefuseFor(code, queue.NewReason(reason, details...))
+}
+
+// RefuseFor works like Refuse for an existing reason.
+func RefuseFor(code Code, why queue.Reason) *Result {
+	return &Result{Code: code, Detail: why.String(), Reason: why}
+}
+
+// About adds the ids of the tasks or runs that cause a refusal.
+func (x *Result) About(ids ...queue.ID) *Result {
+	x.IDs = ids
+	return x
+}
+
+// Because adds the text of an error, if there is one, for the proposer. It is never stored.
+func (x *Result) Because(err error) *Result {
+	if err != nil {
+		x.Detail += ": " + err.Error()
+	}
+	return x
+}
+
+// AsError returns a refusal as the error of a task or a schedule.
+func (x *Result) AsError() *queue.Error {
+	return &queue.Error{Type: string(x.Code), Message: x.Detail, Reason: x.Reason}
 }
 
 // Append appends the encoded result to dst. It is returned to the node that

@@ -25,13 +25,16 @@ func (d *decider) replaced(ctx context.Context, v *queue.View) (*command.Decide,
 	case err != nil:
 		return nil, err
 	case !ok:
-		c.Outcome.Error = dependency(runs[0], "is no longer stored", nil)
+		c.Outcome.Error = queue.NewError(queue.ErrDependency, "replacement_deleted", runs[0])
 	case run.State == workflow.Success:
 		return c, d.succeed(ctx, c, v, runs[0])
 	case run.State == workflow.Cancelled:
-		c.Outcome.Error = dependency(runs[0], "was cancelled", nil)
+		c.Outcome.Error = queue.NewError(queue.ErrDependency, "replacement_cancelled", runs[0])
+	case run.State == workflow.Failed && run.Error == nil:
+		c.Outcome.Error = queue.NewError(queue.ErrDependency, "replacement_failed_unexplained", runs[0])
 	case run.State == workflow.Failed:
-		c.Outcome.Error = dependency(runs[0], "failed", run.Error)
+		c.Outcome.Error = queue.NewError(queue.ErrDependency, "replacement_failed", runs[0], run.Error)
+		c.Outcome.Error.ExitCode, c.Outcome.Error.Trace = run.Error.ExitCode, run.Error.Trace
 	default:
 		return nil, fmt.Errorf("the task waits for run %s, which is %s", runs[0], run.State)
 	}
@@ -49,7 +52,7 @@ func (d *decider) succeed(ctx context.Context, c *command.Decide, v *queue.View,
 	case err != nil:
 		return err
 	case result.TooLarge:
-		c.Outcome = queue.Outcome{Error: &queue.Error{Type: queue.ErrOutputTooLarge, Message: fmt.Sprintf("the result of run %s, which replaces this task, is too large to combine: return references to large data", run)}}
+		c.Outcome = queue.Outcome{Error: queue.NewError(queue.ErrOutputTooLarge, "replacement_too_large", run)}
 	case result.Blob != "":
 		if err := d.cfg.Values.Ensure(ctx, result.Blob); err != nil {
 			return fmt.Errorf("store the result: %w", err)
@@ -59,17 +62,4 @@ func (d *decider) succeed(ctx context.Context, c *command.Decide, v *queue.View,
 		c.Outcome.Result = result.JSON
 	}
 	return nil
-}
-
-// dependency returns the error of a task whose replacement did not succeed.
-func dependency(run queue.ID, how string, why *queue.Error) *queue.Error {
-	e := &queue.Error{Type: queue.ErrDependency, Message: fmt.Sprintf("run %s, which replaces this task, %s", run, how)}
-	if why != nil {
-		e.Message += ": " + why.Type
-		if why.Message != "" {
-			e.Message += ": " + why.Message
-		}
-		e.ExitCode, e.Trace = why.ExitCode, why.Trace
-	}
-	return e
 }

@@ -24,7 +24,7 @@ const maxSignals = 100
 func (m *Machine) answer(c *command.Answer) command.Result {
 	r := m.runs[c.Run]
 	if r == nil || r.namespace != c.Namespace || r.workflow == nil {
-		return *refuse(command.CodeNotFound, "no unfinished workflow run %s", c.Run)
+		return *command.Refuse(command.CodeNotFound, "no_open_workflow_run", c.Run)
 	}
 	t := m.tasks[c.Task]
 	if c.Signal != "" {
@@ -40,11 +40,11 @@ func (m *Machine) answer(c *command.Answer) command.Result {
 		m.endNodeBy(t, &queue.Outcome{OK: true, Result: slices.Clone(c.Result)}, by)
 		return command.Result{IDs: []queue.ID{t.id}}
 	case c.Signal == "":
-		return *refuse(command.CodeConflict, "task %s does not wait for an answer: it already has one, has timed out, or has not started to wait", c.Task)
+		return *command.Refuse(command.CodeConflict, "no_answer_expected", c.Task)
 	case len(r.workflow.signals) >= maxSignals:
-		return *refuse(command.CodeConflict, "%d signals of run %s already wait for a node, which is the limit", maxSignals, r.id)
+		return *command.Refuse(command.CodeConflict, "too_many_signals", maxSignals, r.id)
 	case r.workflow.signalSize()+len(c.Signal)+len(c.Result) > queue.MaxSignals:
-		return *refuse(command.CodeConflict, "the stored signals of run %s reach the limit of %d KiB: send this one once a node waits for it, or pass a reference to large data", r.id, queue.MaxSignals>>10)
+		return *command.Refuse(command.CodeConflict, "signals_too_large", r.id, queue.MaxSignals>>10)
 	}
 	r.workflow.signals = append(r.workflow.signals, signal{c.Signal, slices.Clone(c.Result)})
 	m.dirty.run(r)

@@ -55,9 +55,9 @@ func (m *Machine) roomForEvent(name workflow.AssetName, extra []byte) *command.R
 	case known != nil:
 		a = *known
 	case len(m.assets) >= m.max.assets:
-		return refuse(command.CodeConflict, "too many assets: the limit is %d", m.max.assets)
+		return command.Refuse(command.CodeConflict, "too_many_assets", m.max.assets)
 	case s != nil && s.assets >= int64(m.max.assets/2):
-		return refuse(command.CodeConflict, "too many assets: the limit is %d per namespace. Delete some first", m.max.assets/2)
+		return command.Refuse(command.CodeConflict, "too_many_namespace_assets", m.max.assets/2)
 	}
 	if len(extra) == 0 {
 		return nil

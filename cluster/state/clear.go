@@ -30,11 +30,11 @@ func (m *Machine) clearNodes(c *command.ClearNodes) command.Result {
 	}
 	switch {
 	case r == nil || r.namespace != c.Namespace:
-		return *refuse(command.CodeNotFound, "run %s is not running", c.ID)
+		return *command.Refuse(command.CodeNotFound, "run_not_running", c.ID)
 	case r.workflow == nil:
-		return *refuse(command.CodeConflict, "run %s is a canvas run and cannot be cleared: submit the canvas again", c.ID)
+		return *command.Refuse(command.CodeConflict, "canvas_not_clearable", c.ID)
 	case r.progress == nil || r.due != 0:
-		return *refuse(command.CodeConflict, "run %s has not started, or is just finishing: try again in a few seconds", c.ID)
+		return *command.Refuse(command.CodeConflict, "run_not_clearable_now", c.ID)
 	}
 	nodes := slices.DeleteFunc(slices.Clone(c.Nodes), func(n uint32) bool { return n >= uint32(r.plan.size()) })
 	blocked := slices.DeleteFunc(m.blockedBy(r, nodes, c), func(n uint32) bool { return r.progress.Cleared(n) == workflow.MaxClears })
@@ -78,7 +78,7 @@ func (m *Machine) clearNodes(c *command.ClearNodes) command.Result {
 func wornOut(clears map[uint32]uint32, c *command.ClearNodes) *command.Result {
 	for _, n := range c.Nodes {
 		if clears[n] >= workflow.MaxClears {
-			return refuse(command.CodeConflict, "a node of run %s was cleared %d times, which is the limit: start the run again with the same parameters", c.ID, workflow.MaxClears)
+			return command.Refuse(command.CodeConflict, "too_many_clears", c.ID, workflow.MaxClears)
 		}
 	}
 	return nil
@@ -179,24 +179,24 @@ func newReopened() heap.Heap[*reopened] {
 func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	v, err := DecodeRun(slices.Clone(c.Ended.Record))
 	if err == nil && v.Namespace != c.Namespace {
-		return nil, refuse(command.CodeNotFound, "no run %s in namespace %q", c.ID, c.Namespace)
+		return nil, command.Refuse(command.CodeNotFound, "no_run", c.ID, c.Namespace)
 	}
 	if err != nil || v.ID != c.ID || v.Workflow == "" {
-		return nil, refuse(command.CodeConflict, "run %s is not a workflow run and cannot be cleared: submit it again", c.ID)
+		return nil, command.Refuse(command.CodeConflict, "not_a_workflow_run", c.ID)
 	}
 	if refused := wornOut(v.Clears, c); refused != nil {
 		return nil, refused
 	}
 	if was, ok := m.reopened[v.ID]; ok && was.ended != v.FinishedAt || v.RemovedAt <= m.now {
-		return nil, refuse(command.CodeConflict, "run %s has changed in the meantime: check it and try again", c.ID)
+		return nil, command.Refuse(command.CodeConflict, "run_changed", c.ID)
 	}
 	doc := m.versionOf(v.Namespace, v.Workflow, v.Version)
 	if doc == nil || doc.Workflow.Plan != v.GraphID {
-		return nil, refuse(command.CodeConflict, "version %d of workflow %q no longer exists, but run %s needs it: start a new run", v.Version, v.Workflow, c.ID)
+		return nil, command.Refuse(command.CodeConflict, "workflow_version_deleted", v.Version, v.Workflow, c.ID)
 	}
 	p := m.plans[doc.Workflow.Plan]
 	if len(c.Ended.Nodes) != p.size() {
-		return nil, refuse(command.CodeConflict, "the request does not match run %s: try again", c.ID)
+		return nil, command.Refuse(command.CodeConflict, "run_mismatch", c.ID)
 	}
 	code, refused := m.chooseCode(v.Namespace, p, nil)
 	if refused := cmp.Or(refused, m.admitStopped(v.Namespace, p.specs), m.admitWorkflowRun(v.Namespace, p, p.specs, v.Meta)); refused != nil {
@@ -204,7 +204,7 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	}
 	l := m.runQueueOf(runQueueName{v.Namespace, v.Workflow, v.Backfill})
 	if l.waiting >= maxQueued {
-		return nil, refuse(command.CodeConflict, "%d runs of workflow %q are already queued: wait for some to finish, or raise its max_active_runs", maxQueued, v.Workflow)
+		return nil, command.Refuse(command.CodeConflict, "run_queue_full", maxQueued, v.Workflow)
 	}
 	r := &run{id: v.ID, namespace: v.Namespace, kind: v.Kind, meta: v.Meta, ttl: doc.Workflow.TTL, keep: v.RemovedAt, created: v.CreatedAt, parent: v.Parent, plan: p}
 	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, logical: v.LogicalDate, began: max(m.now, 1), pos: -1, cancelPos: -1, clears: v.Clears}

@@ -1,8 +1,6 @@
 package state
 
 import (
-	"fmt"
-
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
@@ -55,7 +53,7 @@ func (m *Machine) admitClientIDs(namespace string, calls *command.Calls, runs []
 			return nil
 		}
 		if seen[c.Text] {
-			return refuse(command.CodeConflict, "the id %q is used twice: each call needs its own", c.Text)
+			return command.Refuse(command.CodeConflict, "client_id_repeated", c.Text)
 		}
 		if seen == nil {
 			seen = map[string]bool{}
@@ -66,9 +64,9 @@ func (m *Machine) admitClientIDs(namespace string, calls *command.Calls, runs []
 		case !known || c.Reuse && m.passesOn(namespace, c):
 			return nil
 		case r.Code == command.CodeIdempotency:
-			r.Detail = fmt.Sprintf("the id %q belongs to another call: choose a new one", c.Text)
+			r = *command.Refuse(r.Code, "client_id_taken", c.Text)
 		case r.Code == command.OK:
-			r = command.Result{Code: command.CodeExists, IDs: r.IDs, Detail: fmt.Sprintf("a task with the id %q exists", c.Text)}
+			return command.Refuse(command.CodeExists, "client_id_exists", c.Text).About(r.IDs...)
 		}
 		return &r
 	}

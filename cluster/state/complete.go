@@ -2,7 +2,6 @@ package state
 
 import (
 	"encoding/binary"
-	"fmt"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
@@ -65,7 +64,8 @@ func (m *Machine) applyOutcome(t *task, r *command.TaskResult) {
 		m.end(t, queue.Success, o, worker)
 	case o.Error.Type == queue.ErrRevoked || t.flags&flagRevoked != 0:
 		if o.Error.Type == queue.ErrRevoked {
-			o.Error.Message = m.whyRevoked(t).Message
+			why := m.whyRevoked(t)
+			o.Error.Reason, o.Error.Message = why.Reason, why.Message
 		}
 		m.end(t, queue.Revoked, o, worker)
 	case o.Error.Type == queue.ErrSkipped:
@@ -108,7 +108,7 @@ func (m *Machine) startRequested(t *task, r *command.TaskResult) {
 	}
 	if o.OK && len(r.Runs) > 0 {
 		if refused := m.beginChildren(t, r.Runs); refused != nil {
-			*o = failedRequest(o, &queue.Error{Type: string(refused.Code), Message: fmt.Sprintf("cannot start a child run: %s", refused.Detail)})
+			*o = failedRequest(o, queue.NewError(string(refused.Code), "child_run_refused", refused.Reason))
 		}
 	}
 	if o.OK {
@@ -239,7 +239,7 @@ func (m *Machine) keepTime(ttl int64, state queue.State) int64 {
 
 // expire revokes a task that has not started before its expires time.
 func (m *Machine) expire(t *task) {
-	m.end(t, queue.Revoked, &queue.Outcome{Error: &queue.Error{Type: queue.ErrExpired, Message: "expired before it started"}}, "")
+	m.end(t, queue.Revoked, &queue.Outcome{Error: queue.NewError(queue.ErrExpired, "expired")}, "")
 }
 
 func (m *Machine) keepAttempt(t *task, worker string, o *queue.Outcome) {
@@ -275,13 +275,13 @@ func (m *Machine) handBack(c *command.HandBack) command.Result {
 }
 
 func revokedError() *queue.Error {
-	return &queue.Error{Type: queue.ErrRevoked, Message: "revoked"}
+	return queue.NewError(queue.ErrRevoked, "revoked")
 }
 
 // Interrupted reports whether the error of a revoked task names another reason
 // than a user's revoke of this task, such as its expiry or a cancelled run.
 func Interrupted(e *queue.Error) bool {
-	return e != nil && (e.Type == queue.ErrExpired || e.Type == queue.ErrRevoked && e.Message != revokedError().Message)
+	return e != nil && (e.Type == queue.ErrExpired || e.Type == queue.ErrRevoked && e.Reason != revokedError().Reason)
 }
 
 // cloneError copies an error, whose memory belongs to the log entry.

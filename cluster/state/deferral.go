@@ -1,7 +1,6 @@
 package state
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -44,7 +43,7 @@ func (m *Machine) tooDeep(t *task) *queue.Error {
 	if m.depthBelow(t) <= maxDepth {
 		return nil
 	}
-	return &queue.Error{Type: errTooDeep, Message: fmt.Sprintf("child tasks are nested %d levels deep, which is the limit", maxDepth)}
+	return queue.NewError(errTooDeep, "too_deep", maxDepth)
 }
 
 const (
@@ -73,7 +72,7 @@ func (m *Machine) beginChildren(t *task, children []command.NewRun) *command.Res
 	for i := range children {
 		for k := range i {
 			if children[k].ID == children[i].ID {
-				return refuse(command.CodeExists, "two runs have the id %s", children[i].ID)
+				return command.Refuse(command.CodeExists, "run_id_repeated", children[i].ID)
 			}
 		}
 		if refused := m.admitRun(&children[i], true); refused != nil {
@@ -109,7 +108,7 @@ const maxAwaiting = 1000
 func (m *Machine) tooMany(d *queue.Deferral) *queue.Error {
 	for _, id := range d.Wait {
 		if len(m.awaiting[id]) >= maxAwaiting {
-			return &queue.Error{Type: string(command.CodeConflict), Message: fmt.Sprintf("%d tasks already wait for run %s, which is the limit: let one task wait and start the others", maxAwaiting, id)}
+			return queue.NewError(string(command.CodeConflict), "too_many_waiting_tasks", maxAwaiting, id)
 		}
 	}
 	return nil
@@ -267,7 +266,7 @@ func (m *Machine) decide(c *command.Decide) command.Result {
 		return m.decideNode(t, c)
 	}
 	if t == nil || t.held() || t.extra.resumes != c.Resumes {
-		return *refuse(command.CodeEnded, "task %s does not wait for a decision", c.ID)
+		return *command.Refuse(command.CodeEnded, "no_decision_expected", c.ID)
 	}
 	m.spendBudget()
 	m.blobsOf(t, c.Blobs)

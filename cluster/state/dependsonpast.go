@@ -92,8 +92,7 @@ func (m *Machine) holdBack(r *run, t *task, node uint32) bool {
 		return false
 	case failed != "" && !r.plan.calls[node].past.Waits():
 		m.spendBudget()
-		text := "node %s did not succeed in run %s, the run before, and this node has depends_on_past: clear or mark it there, then clear this node"
-		m.end(t, queue.UpstreamFailed, &queue.Outcome{Error: &queue.Error{Type: queue.ErrDependency, Message: fmt.Sprintf(text, failed, before.run)}}, "")
+		m.end(t, queue.UpstreamFailed, &queue.Outcome{Error: queue.NewError(queue.ErrDependency, "past_failed", failed, before.run)}, "")
 		return true
 	case ready:
 		return false

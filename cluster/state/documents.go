@@ -33,10 +33,10 @@ func (m *Machine) newestOf(c *command.PutDocument) *command.Document {
 // not the expected one.
 func (m *Machine) admitVersion(c *command.PutDocument, newest *command.Document) *command.Result {
 	if size := c.Size(); size > queue.MaxDocument {
-		return refuse(command.CodeTooLarge, "%s %q has %d KiB; the limit is %d KiB: shorten it, or store large values as blobs", c.Kind, c.Name, size>>10, queue.MaxDocument>>10)
+		return command.Refuse(command.CodeTooLarge, "document_too_large", c.Kind, c.Name, size>>10, queue.MaxDocument>>10)
 	}
 	if c.IfVersion != 0 && (newest == nil || newest.Version != c.IfVersion) {
-		return refuse(command.CodeConflict, "version %d is no longer the newest: read it again", c.IfVersion)
+		return command.Refuse(command.CodeConflict, "version_outdated", c.IfVersion)
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func (m *Machine) roomForDocument(c *command.PutDocument, newest *command.Docume
 		refused = m.roomForHook(c.Namespace, c.Name)
 	case c.Kind == command.KindModule && (newest == nil || newest.Digest != c.Digest):
 		if name, owner := m.catalog.TakenName(c); owner != "" {
-			return refuse(command.CodeNameTaken, "%q already calls a task of module %s: rename the task, or delete that module", name, owner)
+			return command.Refuse(command.CodeNameTaken, "task_name_taken", name, owner)
 		}
 		if refused = m.overQuota(c.Namespace, command.QuotaModules, int64(m.catalog.Size(c.Kind, c.Namespace).Documents), 1); refused == nil {
 			refused = m.roomForBlob(c.Namespace)
@@ -149,7 +149,7 @@ func (m *Machine) deleteDocument(c *command.DeleteDocument) command.Result {
 		return command.Result{}
 	}
 	if e.Version(c.Version) == nil {
-		return *refuse(command.CodeNotFound, "no %s %q in namespace %q", c.Kind, c.Name, c.Namespace)
+		return *command.Refuse(command.CodeNotFound, "no_document", c.Kind, c.Name, c.Namespace)
 	}
 	if refused := m.inUse(e, c.Version); refused != nil {
 		return *refused
@@ -206,17 +206,17 @@ func (m *Machine) inUse(e *catalog.Entry, version uint32) *command.Result {
 			}
 		}
 		if live > 0 {
-			return refuse(command.CodeInUse, "%d unfinished tasks use module %q: wait for them or revoke them first", live, e.Name)
+			return command.Refuse(command.CodeInUse, "module_in_use", live, e.Name)
 		}
 	case command.KindWorkflow:
 		for _, d := range e.Versions {
 			if d.Live > 0 && (version == 0 || d.Version == version) {
-				return refuse(command.CodeRunning, "%d runs use version %d of workflow %q: wait for them or cancel them first", d.Live, d.Version, e.Name)
+				return command.Refuse(command.CodeRunning, "workflow_in_use", d.Live, d.Version, e.Name)
 			}
 		}
 	case command.KindPool:
 		if l := m.limits.Get(limit.Name{Kind: limit.Pool, Namespace: e.Namespace, Name: e.Name}); l != nil && l.Refs > 0 {
-			return refuse(command.CodeInUse, "unfinished tasks or runs still use pool %q: wait for them or revoke them first", e.Name)
+			return command.Refuse(command.CodeInUse, "pool_in_use", e.Name)
 		}
 	}
 	return nil

@@ -2,7 +2,6 @@ package state
 
 import (
 	"slices"
-	"unicode/utf8"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
@@ -57,8 +56,8 @@ func (m *Machine) recordFailure(id queue.ID, s *queue.Spec, e *queue.Error, remo
 	if e.Type == queue.ErrDependency || e.Type == queue.ErrMarked {
 		flags |= failureConsequence
 	}
-	message := clipText(e.Message, queue.MaxFailureText)
-	w := command.NewWriter(make([]byte, 0, 96+len(message)))
+	e = e.Clip(queue.MaxFailureText)
+	w := command.NewWriter(make([]byte, 0, 96+len(e.Message)))
 	w.Byte(flags)
 	w.String(s.Namespace)
 	w.String(s.Module)
@@ -67,23 +66,11 @@ func (m *Machine) recordFailure(id queue.ID, s *queue.Spec, e *queue.Error, remo
 	w.String(s.Queue)
 	w.Int(m.now)
 	w.Int(removed)
-	w.String(e.Type)
-	w.String(message)
+	command.WriteError(w, e)
 	m.sink.Put(FailureKey(m.shard, id), w.Done())
 	if removed != 0 {
 		m.sink.Expire(m.shard, removed, failureMark(id), 0)
 	}
-}
-
-// clipText returns the beginning of a text, without half characters.
-func clipText(s string, most int) string {
-	if len(s) <= most {
-		return s
-	}
-	for most > 0 && !utf8.RuneStart(s[most]) {
-		most--
-	}
-	return s[:most]
 }
 
 // DecodeFailure decodes the record of a failure. The result does not alias the value.
@@ -92,7 +79,9 @@ func DecodeFailure(id queue.ID, value []byte) (queue.FailedTask, error) {
 	flags := r.Byte()
 	s := queue.Spec{Namespace: r.String(), Module: r.String(), Task: r.String(), FullName: r.Bool()}
 	f := queue.FailedTask{ID: id, Namespace: s.Namespace, Module: s.Module, Task: s.Task, Name: s.Name(), Queue: r.String(), At: r.Int(), RemovedAt: r.Int(),
-		Type: r.String(), Message: r.String(), Expected: flags&failureExpected != 0, Consequence: flags&failureConsequence != 0}
+		Expected: flags&failureExpected != 0, Consequence: flags&failureConsequence != 0}
+	e := command.ReadError(r)
+	f.Type, f.Message = e.Type, queue.ClipText(e.Message, queue.MaxFailureText)
 	return f, r.Err("failure record")
 }
 

@@ -78,7 +78,7 @@ func (x *idempotency) answer(namespace string, i *command.Idempotency, now int64
 		return command.Result{}, false
 	}
 	if e.body != i.Body {
-		return *refuse(command.CodeIdempotency, "this Idempotency-Key was used for another request: use a new key for a new request"), true
+		return *command.Refuse(command.CodeIdempotency, "idempotency_key_reused"), true
 	}
 	return command.Result{Replayed: true, IDs: x.idsOf(k, &e)}, true
 }
@@ -111,7 +111,7 @@ func (m *Machine) answered(namespace string, i *command.Idempotency) (command.Re
 	if m.idem.size < m.idem.most {
 		return command.Result{}, false
 	}
-	return *refuse(command.CodeIdempotencyFull, "too many idempotency keys (limit %d): for retries send Idempotency-Key-TTL: 5m, or submit calls in one batch", m.idem.size), true
+	return *command.Refuse(command.CodeIdempotencyFull, "too_many_idempotency_keys", m.idem.size), true
 }
 
 // once executes a command that creates no tasks, unless its key is known. The

@@ -48,7 +48,7 @@ func (m *Machine) roomForQueues(specs []queue.Spec) *command.Result {
 			return refused
 		}
 		if len(m.queues)+len(made) >= maxAllQueues {
-			return refuse(command.CodeTooManyQueues, "cannot create queue %q: the limit is %d per namespace and %d per cluster. Use fairness keys instead of one queue per customer", n.name, maxQueues, maxAllQueues)
+			return command.Refuse(command.CodeTooManyQueues, "too_many_queues", n.name, maxQueues, maxAllQueues)
 		}
 		if made == nil {
 			made = map[queueName]bool{}

@@ -140,10 +140,6 @@ func (m *Machine) alarmIsolated(run queue.ID) bool {
 	return slices.ContainsFunc(m.isolated, func(e IsolatedEntry) bool { return e.run(run) })
 }
 
-func isolatedDetail(index uint64) string {
-	return fmt.Sprintf("the command made the state machine panic and was not carried out: log entry %d is isolated", index)
-}
-
 func isolatedKey(shard uint16, index uint64) []byte {
 	return binary.BigEndian.AppendUint64(Prefix(shard, kindIsolated), index)
 }

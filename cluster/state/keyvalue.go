@@ -55,7 +55,7 @@ func (m *Machine) changeState(c *command.ChangeState) command.Result {
 	if !c.ID.IsZero() {
 		t := m.tasks[c.ID]
 		if t == nil || t.assignment == nil || t.assignment.fence != c.Fence {
-			return *refuse(command.CodeSession, "this attempt no longer has the task")
+			return *command.Refuse(command.CodeSession, "attempt_outdated")
 		}
 		namespace, task = t.spec.Namespace, t.spec.name
 	}
@@ -73,10 +73,11 @@ func (m *Machine) changeState(c *command.ChangeState) command.Result {
 // the task is retried: its next attempt reads the new values.
 func stateError(refused *command.Result) *queue.Error {
 	if refused.Code != command.CodeConflict {
-		return &queue.Error{Type: string(refused.Code), Message: refused.Detail}
+		return refused.AsError()
 	}
-	retry := true
-	return &queue.Error{Type: queue.ErrStateConflict, Message: refused.Detail, Retry: &retry}
+	e, retry := refused.AsError(), true
+	e.Type, e.Retry = queue.ErrStateConflict, &retry
+	return e
 }
 
 // plannedKey is what a transaction makes of a key.
@@ -90,7 +91,7 @@ type plannedKey struct {
 // them if one is not possible, and changes nothing itself.
 func (m *Machine) planState(namespace, task string, changes []queue.StateChange) ([]plannedKey, *command.Result) {
 	if len(changes) > queue.MaxStateChanges {
-		return nil, refuse(command.CodeTooLarge, "%d changes of the state in one transaction; the limit is %d: make them in several steps", len(changes), queue.MaxStateChanges)
+		return nil, command.Refuse(command.CodeTooLarge, "too_many_state_changes", len(changes), queue.MaxStateChanges)
 	}
 	var plan []plannedKey
 	at := map[string]int{} // index in plan by the key of the record
@@ -100,8 +101,8 @@ func (m *Machine) planState(namespace, task string, changes []queue.StateChange)
 		if c.Shared {
 			of = ""
 		}
-		if err := c.CheckSize(); err != nil {
-			return nil, refuse(command.CodeTooLarge, "%v", err)
+		if why := c.Oversized(); why.Code != "" {
+			return nil, command.RefuseFor(command.CodeTooLarge, why)
 		}
 		stored := string(StateKey(m.shard, namespace, of, c.Key))
 		n, planned := at[stored]
@@ -129,7 +130,7 @@ func (m *Machine) stateKeyNow(namespace, stored string) stateKey {
 // apply adds one change to the plan. A key that does not exist has version 0.
 func (p *plannedKey) apply(c *queue.StateChange, now int64) *command.Result {
 	if c.Checked && p.version != c.Version {
-		return refuse(command.CodeConflict, "state key %q was changed in the meantime: read it again and repeat the change", c.Key)
+		return command.Refuse(command.CodeConflict, "state_key_changed", c.Key)
 	}
 	switch {
 	case c.Delete:
@@ -150,9 +151,9 @@ func (p *plannedKey) add(c *queue.StateChange, now int64) *command.Result {
 	sum := p.number + c.Add
 	switch {
 	case !p.isNumber:
-		return refuse(command.CodeNotNumber, "state key %q has no whole number to add to: set it to one, or delete it first", c.Key)
+		return command.Refuse(command.CodeNotNumber, "state_not_a_number", c.Key)
 	case (sum > p.number) != (c.Add > 0):
-		return refuse(command.CodeNotNumber, "the sum of state key %q does not fit into 64 bits", c.Key)
+		return command.Refuse(command.CodeNotNumber, "state_overflow", c.Key)
 	}
 	p.set(strconv.AppendInt(nil, sum, 10))
 	return nil
@@ -210,7 +211,7 @@ func (m *Machine) roomForState(namespace string, plan []plannedKey) *command.Res
 		return refused
 	}
 	if keys > 0 && len(m.keyValues.known)+int(keys) > m.keyValues.most {
-		return refuse(command.CodeQuota, "too many state keys in the cluster (limit %d): delete some, or let them expire", m.keyValues.most)
+		return command.Refuse(command.CodeQuota, "too_many_state_keys", m.keyValues.most)
 	}
 	return nil
 }

@@ -200,7 +200,7 @@ func (m *Machine) apply(index uint64, batch *command.Batch, skip *Isolation) App
 	for i, c := range batch.Commands {
 		m.current = currentStep{kind: partCommand, place: uint32(i)}
 		if skip.command(uint32(i)) {
-			out.Results = append(out.Results, command.Result{Code: command.CodeIsolated, Detail: isolatedDetail(index)})
+			out.Results = append(out.Results, *command.Refuse(command.CodeIsolated, "isolated", index))
 			continue
 		}
 		out.Results = append(out.Results, m.do(c))

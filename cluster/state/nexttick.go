@@ -13,11 +13,11 @@ import (
 func (m *Machine) startNextTickRun(c *command.RequestNextTick) command.Result {
 	s := m.schedules[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
 	if s == nil || s.doc.Version != c.Version || s.paused || !s.wants || !s.asked.IsZero() {
-		return *refuse(command.CodeConflict, "schedule %q does not need a next tick", c.Name)
+		return *command.Refuse(command.CodeConflict, "no_next_tick_needed", c.Name)
 	}
 	plan, err := command.DecodeRunTemplate(s.doc.Attributes.NextTickRun)
 	if err != nil || len(plan.Part.Nodes) != 1 {
-		return *refuse(command.CodeConflict, "cannot read the task that computes the next tick of schedule %q: %v", c.Name, err)
+		return *command.Refuse(command.CodeConflict, "next_tick_task_damaged", c.Name).Because(err)
 	}
 	m.scheduleChanged(s)
 	plan.ID, plan.Meta = c.Run, slices.Clone(c.Meta)
@@ -35,15 +35,15 @@ func (m *Machine) startNextTickRun(c *command.RequestNextTick) command.Result {
 func (m *Machine) setTick(c *command.SetNextTick) command.Result {
 	s := m.schedules[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
 	if s == nil || c.Run.IsZero() || s.asked != c.Run {
-		return *refuse(command.CodeConflict, "schedule %q does not wait for run %s", c.Name, c.Run)
+		return *command.Refuse(command.CodeConflict, "no_run_expected", c.Name, c.Run)
 	}
 	m.unask(s)
 	m.scheduleChanged(s)
 	switch {
 	case c.Fault != "":
-		m.faulty(s, &command.Result{Code: command.CodeNextTick, Detail: c.Fault})
+		m.faulty(s, &command.Result{Code: command.CodeNextTick, Detail: c.Fault}) // the words of the leader or the guest
 	case c.Next != 0 && c.Next <= s.seen:
-		m.faulty(s, refuse(command.CodeNextTick, "the next tick is not after the last one"))
+		m.faulty(s, command.Refuse(command.CodeNextTick, "next_tick_not_later"))
 	default:
 		s.next, s.wants = c.Next, false
 	}

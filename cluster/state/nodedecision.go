@@ -80,10 +80,10 @@ func (m *Machine) decideNode(t *task, c *command.Decide) command.Result {
 			refused = m.suspendNode(t, c.Suspend)
 		}
 		if refused != nil {
-			m.endNode(t, &queue.Outcome{Error: &queue.Error{Type: string(refused.Code), Message: refused.Detail}})
+			m.endNode(t, &queue.Outcome{Error: refused.AsError()})
 		}
 	case c.StartTask != nil && t.spec.IsNode():
-		m.endNode(t, &queue.Outcome{Error: &queue.Error{Type: queue.ErrFatal, Message: "there is nothing to run"}})
+		m.endNode(t, &queue.Outcome{Error: queue.NewError(queue.ErrFatal, "nothing_to_run")})
 	case c.StartTask != nil:
 		m.beginNode(t, c.StartTask)
 	default:
@@ -156,7 +156,7 @@ func outcomeState(o *queue.Outcome) queue.State {
 // events. It starts the runs that the node waits for.
 func (m *Machine) suspendNode(t *task, h *command.Suspend) *command.Result {
 	if e := m.tooDeep(t); e != nil && len(h.Runs)+len(h.Starts)+int(h.Parts) > 0 {
-		return refuse(command.Code(e.Type), "%s", e.Message)
+		return command.RefuseFor(command.Code(e.Type), e.Reason)
 	}
 	m.starting = t
 	made, refused := m.startSuspendedRuns(t, h)
@@ -206,7 +206,7 @@ func (m *Machine) startSuspendedRuns(t *task, h *command.Suspend) (made []queue.
 	if h.Parts > 0 {
 		g := m.stages[h.Stage]
 		if g == nil || g.dropped || g.accepted || len(g.tasks) > 0 || g.parts != h.Parts {
-			return nil, refuse(command.CodeStage, "the runs that this node starts were incomplete for too long: clear the node to try again")
+			return nil, command.Refuse(command.CodeStage, "child_runs_incomplete")
 		}
 		if refused := m.roomForDescendants(t, g.runs...); refused != nil {
 			m.drop(g)

@@ -81,7 +81,7 @@ func (p *plan) nameSize() (n int) {
 func (m *Machine) keepPart(p *plan, part *command.GraphPart) *command.Result {
 	raw := part.Append(nil)
 	if len(raw) > queue.MaxGraphPart {
-		return refuse(command.CodeConflict, "a part of the graph has %d bytes; the limit is %d", len(raw), queue.MaxGraphPart)
+		return command.Refuse(command.CodeConflict, "graph_part_too_large", len(raw), queue.MaxGraphPart)
 	}
 	m.sink.Put(GraphKey(m.shard, p.id, uint32(len(p.parts))), raw)
 	p.bytes += int64(len(raw))
@@ -89,7 +89,7 @@ func (m *Machine) keepPart(p *plan, part *command.GraphPart) *command.Result {
 	if err := m.addPart(p, part); err != nil {
 		// no server could load it
 		m.sink.Delete(GraphKey(m.shard, p.id, stored))
-		return refuse(command.CodeConflict, "the graph is not valid: %v", err)
+		return command.Refuse(command.CodeConflict, "graph_invalid").Because(err)
 	}
 	for i := range part.Specs { // their idle time starts now, because the first task may come much later
 		m.markQueueIdle(m.queueList(part.Specs[i].Namespace, part.Specs[i].Queue))

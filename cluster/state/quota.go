@@ -55,8 +55,7 @@ func (m *Machine) overQuota(namespace string, q command.Quota, used, more int64)
 	if most == 0 || more <= 0 || used+more <= most {
 		return nil
 	}
-	return refuse(command.CodeQuota, "quota %s of namespace %q: %d of %d are used and %d more are needed. Wait until some end, delete some, or raise the quota: windrow namespace set %s --quota %s=N",
-		q, namespace, used, most, more, namespace, q)
+	return command.Refuse(command.CodeQuota, "quota_exceeded", q, namespace, used, most, more)
 }
 
 // roomForTasks refuses tasks that exceed the namespace's quotas for tasks or
@@ -100,11 +99,11 @@ func (m *Machine) admitWork(namespace string, calls *command.Calls, runs []comma
 
 func (m *Machine) admitStopped(namespace string, specs []queue.Spec) *command.Result {
 	if s := m.usage[namespace]; s != nil && s.stopped {
-		return refuse(command.CodeNamespaceStop, "namespace %q is stopped and accepts no new work: resume it with: windrow namespace resume %s", namespace, namespace)
+		return command.Refuse(command.CodeNamespaceStop, "namespace_stopped", namespace)
 	}
 	for i := range specs {
 		if module := specs[i].Module; m.moduleStopped(specs[i].Namespace, module) {
-			return refuse(command.CodeModuleStop, "module %q is stopped and accepts no new work: resume it with: windrow module resume %s", module, module)
+			return command.Refuse(command.CodeModuleStop, "module_stopped", module)
 		}
 	}
 	return nil
@@ -251,7 +250,7 @@ func (m *Machine) roomForSchedule(c *command.PutDocument, s *schedule, newest *c
 	}
 	more := scheduleSize(c) - scheduleRoom(newest)
 	if of := m.usage[c.Namespace]; of != nil && more > 0 && of.plans+int64(bytes+more) > maxPlans/4 {
-		return refuse(command.CodeScheduleRoom, "the schedules of namespace %q are too large: the limit is %d MiB in total. Delete some, or store large arguments as blobs", c.Namespace, maxPlans/4>>20)
+		return command.Refuse(command.CodeScheduleRoom, "schedules_too_large", c.Namespace, maxPlans/4>>20)
 	}
 	return nil
 }
@@ -268,7 +267,7 @@ func (m *Machine) countPlan(namespace string, bytes int) {
 // than half of the nodes that the cluster allows.
 func (m *Machine) roomForNodes(namespace string, more int) *command.Result {
 	if s := m.usage[namespace]; s != nil && s.nodes+int64(more) > int64(m.max.planNodes+1)/2 {
-		return refuse(command.CodeQuota, "the workflows of namespace %q have %d nodes in all versions; the limit is %d: delete some", namespace, s.nodes, (m.max.planNodes+1)/2)
+		return command.Refuse(command.CodeQuota, "too_many_namespace_nodes", namespace, s.nodes, (m.max.planNodes+1)/2)
 	}
 	return nil
 }

@@ -17,10 +17,10 @@ func (m *Machine) revoke(c *command.Revoke) command.Result {
 		return command.Result{}
 	}
 	if t.spec.Namespace != c.Namespace || t.flags&flagStaged != 0 && !t.extra.stage.accepted {
-		return *refuse(command.CodeNotFound, "no unfinished task %s", c.ID)
+		return *command.Refuse(command.CodeNotFound, "no_open_task", c.ID)
 	}
 	if t.flags&flagDead != 0 {
-		return *refuse(command.CodeEnded, "task %s has already finished", c.ID)
+		return *command.Refuse(command.CodeEnded, "task_finished", c.ID)
 	}
 	m.revokeTask(t, c.Terminate)
 	return command.Result{}

@@ -18,7 +18,7 @@ const maxRevokedSpans = 10_000
 // has a node of its own, the node ends immediately. An item of a map, or a task
 // of a run that has not started, ends later.
 func (m *Machine) revokeUpcoming(namespace string, id queue.ID) *command.Result {
-	notFound := refuse(command.CodeNotFound, "no unfinished task %s", id)
+	notFound := command.Refuse(command.CodeNotFound, "no_open_task", id)
 	r := m.runs[id.Run()]
 	if r == nil || r.namespace != namespace || r.hidden() || id.Ordinal() == 0 {
 		return notFound
@@ -89,7 +89,7 @@ func (m *Machine) rememberRevoked(r *run, place uint32) *command.Result {
 	}
 	m.spendBudget()
 	if len(r.revoked) >= maxRevokedSpans {
-		return refuse(command.CodeConflict, "run %s has %d tasks that were revoked before they were ready, which is the limit: cancel the run, or revoke the others later", r.id, maxRevokedSpans)
+		return command.Refuse(command.CodeConflict, "too_many_revoked_tasks", r.id, maxRevokedSpans)
 	}
 	list := slices.Insert(r.revoked, at, span{place, place + 1})
 	if at+1 < len(list) && list[at+1].at == place+1 {

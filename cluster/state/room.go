@@ -2,7 +2,6 @@ package state
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -65,7 +64,7 @@ func (m *Machine) overRoom(namespace string, used, more, kept room) *command.Res
 func (m *Machine) overKept(namespace string, q command.Quota, used, more, kept int64) *command.Result {
 	refused := m.overQuota(namespace, q, used+kept, more)
 	if refused != nil && kept > 0 {
-		refused.Detail += fmt.Sprintf(". %d of the used ones are reserved for nodes of running workflows", kept)
+		return command.Refuse(refused.Code, "quota_reserved", refused.Reason, kept)
 	}
 	return refused
 }
@@ -210,8 +209,7 @@ func (m *Machine) giveNext(namespace string) bool {
 	}
 	t := line[len(line)-1]
 	refused := refuses(t)
-	m.endNode(t, &queue.Outcome{Error: &queue.Error{Type: string(refused.Code),
-		Message: "all unfinished tasks of the namespace wait for the quota or for child runs, so none can finish: " + refused.Detail}})
+	m.endNode(t, &queue.Outcome{Error: queue.NewError(string(refused.Code), "quota_deadlock", refused.Reason)})
 	return true
 }
 

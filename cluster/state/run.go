@@ -78,14 +78,14 @@ func (m *Machine) admitRun(c *command.NewRun, first bool) *command.Result {
 
 func (m *Machine) admitRunID(c *command.NewRun, first bool) *command.Result {
 	if c.ID != c.ID.Run() || first && (m.runs[c.ID] != nil || m.plans[c.ID] != nil) {
-		return &command.Result{Code: command.CodeExists, IDs: []queue.ID{c.ID}, Detail: "a run with this id exists"}
+		return command.Refuse(command.CodeExists, "run_exists").About(c.ID)
 	}
 	return nil
 }
 
 // refuseBuiltin refuses node kinds that only workflows have.
 func (m *Machine) refuseBuiltin(s *queue.Spec) *command.Result {
-	return refuse(command.CodeModuleNotFound, "there is no built-in task %s.%s: nodes of workflows cannot be called", s.Module, s.Task)
+	return command.Refuse(command.CodeModuleNotFound, "no_builtin_task", s.Module, s.Task)
 }
 
 // admitSpecs checks that the queues, modules and pools of calls exist or can be

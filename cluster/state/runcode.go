@@ -102,7 +102,7 @@ func (m *Machine) chooseCode(namespace string, p *plan, parent runCode) (code ru
 				continue
 			}
 			if seen[v] = true; len(seen) > maxRunCode {
-				return nil, refuse(command.CodeTooLarge, "a run can use %d modules and workflows, including those of child workflows: split the workflow", maxRunCode)
+				return nil, command.Refuse(command.CodeTooLarge, "too_much_code", maxRunCode)
 			}
 			d := m.catalog.Get(documentName(v.Kind, namespace, v.Name)).Version(cmp.Or(v.Version, parent.version(v.Kind, v.Name)))
 			if d != nil && v.Version == 0 {

@@ -14,6 +14,5 @@ func (m *Machine) roomForMeta(namespace string, more int64) *command.Result {
 	if more <= 0 || used+more <= m.max.openMeta {
 		return nil
 	}
-	return refuse(command.CodeQuota, "the unfinished runs of namespace %q have too large parameters: the limit is %d MiB in total. Wait until some end, or pass references to large data",
-		namespace, m.max.openMeta>>20)
+	return command.Refuse(command.CodeQuota, "parameters_too_large", namespace, m.max.openMeta>>20)
 }

@@ -182,7 +182,7 @@ func (l *runQueue) failed(m *Machine, times uint32) {
 func (m *Machine) controlWorkflowRuns(c *command.ControlWorkflowRuns) command.Result {
 	l := m.runQueues[runQueueName{c.Namespace, c.Workflow, c.Backfill}]
 	if l == nil {
-		return *refuse(command.CodeNotFound, "it has no running or queued runs")
+		return *command.Refuse(command.CodeNotFound, "no_open_runs")
 	}
 	m.dirty.runQueues[l] = true
 	defer m.updateRunQueue(l)

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -123,8 +122,7 @@ func (m *Machine) makeNodeTask(r *run, s workflow.Action) {
 	m.countsOf(t).Count(history.Submitted)
 	if taken {
 		m.spendBudget()
-		m.end(t, queue.Failure, &queue.Outcome{Error: &queue.Error{Type: string(command.CodeDuplicate),
-			Message: fmt.Sprintf("an unfinished task has unique_key %q", of.options.UniqueKey)}}, "")
+		m.end(t, queue.Failure, &queue.Outcome{Error: queue.NewError(string(command.CodeDuplicate), "unique_key_taken", of.options.UniqueKey)}, "")
 		return
 	}
 	if _, revoked := r.revokedAt(s.Place); revoked {
@@ -201,21 +199,19 @@ func (m *Machine) skipNodes(r *run, branch *task, nodes []uint32) {
 // revokedError returns the reason why a task of the run was revoked. r may be
 // nil.
 func (r *run) revokedError() *queue.Error {
-	e := revokedError()
 	switch {
 	case r == nil || r.progress == nil || !r.progress.Cancelled():
+		return revokedError()
 	case r.workflow != nil && r.workflow.fault == faultTimeout:
-		e.Message = "stopped because the run exceeded its timeout"
+		return queue.NewError(queue.ErrRevoked, "stopped_by_timeout")
 	case r.workflow != nil && r.workflow.fault == faultFailFast:
-		e.Message = "stopped because another task of the run failed and the workflow has fail_fast"
+		return queue.NewError(queue.ErrRevoked, "stopped_by_fail_fast")
 	case r.above == faultTimeout:
-		e.Message = "stopped because a parent run exceeded its timeout"
+		return queue.NewError(queue.ErrRevoked, "stopped_by_parent_timeout")
 	case r.above == faultFailFast:
-		e.Message = "stopped because a task of a parent run failed and its workflow has fail_fast"
-	default:
-		e.Message = "stopped because the run was cancelled"
+		return queue.NewError(queue.ErrRevoked, "stopped_by_parent_fail_fast")
 	}
-	return e
+	return queue.NewError(queue.ErrRevoked, "stopped_by_cancel")
 }
 
 // whyRevoked returns the reason why a task was revoked.
@@ -228,14 +224,14 @@ func (m *Machine) whyRevoked(t *task) *queue.Error {
 func NotRun(state queue.State, cause queue.ID) *queue.Error {
 	switch state { //nolint:exhaustive // the others have no error
 	case queue.UpstreamFailed:
-		return &queue.Error{Type: queue.ErrDependency, Message: fmt.Sprintf("not run because task %s failed", cause)}
+		return queue.NewError(queue.ErrDependency, "upstream_failed", cause)
 	case queue.Revoked:
-		return &queue.Error{Type: queue.ErrRevoked, Message: "the run was cancelled before this task started"}
+		return queue.NewError(queue.ErrRevoked, "cancelled_before_start")
 	case queue.Failure:
-		return &queue.Error{Type: queue.ErrMarked, Message: "marked as failed by a user"}
+		return queue.NewError(queue.ErrMarked, "marked_failed")
 	case queue.Skipped:
 		if !cause.IsZero() {
-			return &queue.Error{Type: queue.ErrSkipped, Message: fmt.Sprintf("not chosen by task %s", cause)}
+			return queue.NewError(queue.ErrSkipped, "not_chosen", cause)
 		}
 	}
 	return nil
@@ -379,7 +375,7 @@ func (r *run) fault() string {
 func (m *Machine) controlRun(c *command.ControlRun) command.Result {
 	r := m.runs[c.ID]
 	if r == nil || r.namespace != c.Namespace || r.hidden() {
-		return *refuse(command.CodeNotFound, "no unfinished run %s", c.ID)
+		return *command.Refuse(command.CodeNotFound, "no_open_run", c.ID)
 	}
 	if r.progress == nil && r.workflow == nil {
 		m.beginStaged(r)

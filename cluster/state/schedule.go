@@ -36,7 +36,7 @@ type schedule struct {
 	skipped  uint64
 	missed   uint64
 	failed   uint64
-	fault    string
+	fault    *queue.Error // of the last start, if it failed
 }
 
 // waitingFire is a run that starts once the previous run has ended.
@@ -72,7 +72,7 @@ func (m *Machine) admitSchedule(c *command.PutDocument, newest *command.Document
 		refused = m.admitPlan(c.Namespace, c.Attributes.NextTickRun)
 	}
 	if refused == nil && c.Attributes.Overlap > command.OverlapCancel {
-		refused = refuse(command.CodeConflict, "overlap %d is unknown", c.Attributes.Overlap)
+		refused = command.Refuse(command.CodeConflict, "overlap_unknown", int(c.Attributes.Overlap))
 	}
 	if refused != nil {
 		return refused
@@ -83,10 +83,10 @@ func (m *Machine) admitSchedule(c *command.PutDocument, newest *command.Document
 	}
 	schedules, bytes := m.upload.admitted()
 	if s == nil && len(m.schedules)+schedules >= maxSchedules || m.planBytes+bytes-scheduleRoom(newest)+scheduleSize(c) > maxPlans {
-		return refuse(command.CodeScheduleRoom, "cannot create schedule %q: the limit is %d schedules per cluster, with %d MiB in total", c.Name, maxSchedules, maxPlans>>20)
+		return command.Refuse(command.CodeScheduleRoom, "too_many_schedules", c.Name, maxSchedules, maxPlans>>20)
 	}
 	if s != nil && c.Attributes.Next != 0 && c.Attributes.Next <= s.seen {
-		return refuse(command.CodeConflict, "schedule %q had a tick in the meantime: try again", c.Name)
+		return command.Refuse(command.CodeConflict, "schedule_ticked", c.Name)
 	}
 	return nil
 }
@@ -99,10 +99,10 @@ func (m *Machine) admitPlan(namespace string, raw []byte) *command.Result {
 		err = graph.Add(&plan.Part.Nodes[i].Node)
 	}
 	if err != nil {
-		return refuse(command.CodeConflict, "the schedule's run template is not valid: %v", err)
+		return command.Refuse(command.CodeConflict, "run_template_invalid").Because(err)
 	}
 	if plan.Workflow != "" && !m.upload.hasWorkflow(plan.Workflow) && m.versionOf(namespace, plan.Workflow, 0) == nil {
-		return refuse(command.CodeNotFound, "no workflow %q in namespace %q: create it with PUT /v1/workflows/%s", plan.Workflow, namespace, plan.Workflow)
+		return command.Refuse(command.CodeNotFound, "no_workflow", plan.Workflow, namespace)
 	}
 	return m.admitSpecs(plan.Part.Specs)
 }
@@ -118,7 +118,7 @@ func (m *Machine) applySchedule(d *command.Document) {
 	}
 	m.countPlan(name.Namespace, scheduleRoom(d)-scheduleRoom(s.doc))
 	m.applyScheduleAssets(s, d)
-	s.doc, s.next, s.fault = d, d.Attributes.Next, ""
+	s.doc, s.next, s.fault = d, d.Attributes.Next, nil
 	if s.buffered != nil && d.Attributes.Overlap != command.OverlapBuffer {
 		m.passOver(s)
 	}
@@ -167,15 +167,15 @@ func (m *Machine) fire(c *command.Fire) command.Result {
 	s := m.schedules[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
 	switch {
 	case s == nil:
-		return *refuse(command.CodeNotFound, "no schedule %q in namespace %q", c.Name, c.Namespace)
+		return *command.Refuse(command.CodeNotFound, "no_schedule", c.Name, c.Namespace)
 	case c.Manual:
 		return m.fireByHand(s, c)
 	case c.EventsSince != 0:
 		return m.fireForAssets(s, c)
 	case s.doc.Version != c.Version || s.paused || s.next == 0 || s.next != c.Expected:
-		return *refuse(command.CodeConflict, "schedule %q does not wait for this tick", c.Name)
+		return *command.Refuse(command.CodeConflict, "no_tick_expected", c.Name)
 	case c.Next != 0 && c.Next <= s.next || c.Tick != 0 && (c.Tick < s.next || c.Next != 0 && c.Next <= c.Tick):
-		return *refuse(command.CodeConflict, "the ticks of schedule %q come out of order", c.Name)
+		return *command.Refuse(command.CodeConflict, "ticks_out_of_order", c.Name)
 	}
 	m.scheduleChanged(s)
 	s.seen, s.next = max(c.Expected, c.Tick), c.Next
@@ -242,9 +242,7 @@ func (m *Machine) fireByHand(s *schedule, c *command.Fire) command.Result {
 	case overlap == command.OverlapCancel:
 		m.cancelRun(alive)
 	default:
-		r := refuse(command.CodeRunning, "run %s of schedule %q is still running and its overlap policy allows no second run: wait for it or cancel it", s.last, s.name.Name)
-		r.IDs = []queue.ID{s.last}
-		return *r
+		return *command.Refuse(command.CodeRunning, "overlap_refused", s.last, s.name.Name).About(s.last)
 	}
 	if refused := m.beginTick(s, m.now, c.Run, c.Meta); refused != nil {
 		return *refused
@@ -259,13 +257,13 @@ func (m *Machine) fireByHand(s *schedule, c *command.Fire) command.Result {
 func (m *Machine) beginTick(s *schedule, tick int64, id queue.ID, meta []byte) *command.Result {
 	plan, err := command.DecodeRunTemplate(s.doc.Attributes.RunTemplate)
 	if err != nil {
-		return refuse(command.CodeConflict, "cannot read the schedule's run template: %v", err)
+		return command.Refuse(command.CodeConflict, "run_template_damaged").Because(err)
 	}
 	plan.ID, plan.Meta = id, meta
 	if refused := m.beginPlan(s, &plan, tick); refused != nil {
 		return refused
 	}
-	s.last, s.fault = id, ""
+	s.last, s.fault = id, nil
 	s.fired++
 	m.recordScheduleEvent(s, EventFired, id, "")
 	return nil
@@ -291,8 +289,7 @@ func (m *Machine) beginPlan(s *schedule, plan *command.NewRun, tick int64) *comm
 // faulty records why no run started.
 func (m *Machine) faulty(s *schedule, refused *command.Result) {
 	s.failed++
-	s.fault = string(refused.Code) + ": " + refused.Detail
-	s.fault = s.fault[:min(len(s.fault), maxFault)]
+	s.fault = refused.AsError().Clip(maxFault)
 	m.recordScheduleEvent(s, EventFailed, queue.ID{}, string(refused.Code))
 }
 
@@ -336,11 +333,11 @@ func (m *Machine) controlSchedule(c *command.ControlSchedule) command.Result {
 	s := m.schedules[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
 	switch {
 	case s == nil:
-		return *refuse(command.CodeNotFound, "no schedule %q in namespace %q", c.Name, c.Namespace)
+		return *command.Refuse(command.CodeNotFound, "no_schedule", c.Name, c.Namespace)
 	case c.Pause == s.paused:
 		return command.Result{}
 	case !c.Pause && !c.Keep && c.Next != 0 && c.Next <= s.seen:
-		return *refuse(command.CodeConflict, "schedule %q had a tick in the meantime: try again", c.Name)
+		return *command.Refuse(command.CodeConflict, "schedule_ticked", c.Name)
 	}
 	s.paused = c.Pause
 	if c.Pause && s.buffered != nil {
@@ -365,7 +362,9 @@ func (s *schedule) record() []byte {
 	for _, n := range [...]uint64{s.fired, s.skipped, s.missed, s.failed} {
 		w.Uint(n)
 	}
-	w.String(s.fault)
+	if w.Bool(s.fault != nil); s.fault != nil {
+		command.WriteError(w, s.fault)
+	}
 	w.Bool(s.wants)
 	w.ID(s.asked)
 	w.Bool(s.buffered != nil)
@@ -390,7 +389,11 @@ func (m *Machine) loadSchedule(key, v []byte) error {
 	r := command.NewReader(v)
 	name := workflow.ScheduleName{Namespace: names[0], Name: names[1]}
 	s := &schedule{name: name, paused: r.Bool(), next: r.Int(), seen: r.Int(), last: r.ID(),
-		fired: r.Uint(), skipped: r.Uint(), missed: r.Uint(), failed: r.Uint(), fault: r.String(), wants: r.Bool(), asked: r.ID()}
+		fired: r.Uint(), skipped: r.Uint(), missed: r.Uint(), failed: r.Uint()}
+	if r.Bool() {
+		s.fault = command.ReadError(r)
+	}
+	s.wants, s.asked = r.Bool(), r.ID()
 	if !s.asked.IsZero() {
 		m.nextTickRuns[s.asked] = s
 	}

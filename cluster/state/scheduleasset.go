@@ -32,7 +32,7 @@ func assetsOf(d *command.Document) []string {
 // fireForAssets starts the run for the asset events up to c.Tick.
 func (m *Machine) fireForAssets(s *schedule, c *command.Fire) command.Result {
 	if s.doc.Version != c.Version || s.paused || s.heard != c.EventsSince || c.Tick < c.EventsSince || c.Tick > m.lastEvent {
-		return *refuse(command.CodeConflict, "schedule %q does not wait for these events", c.Name)
+		return *command.Refuse(command.CodeConflict, "no_events_expected", c.Name)
 	}
 	m.scheduleChanged(s)
 	s.heard = c.Tick + 1

@@ -3,13 +3,17 @@ package state
 import (
 	"cmp"
 
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
 func (m *Machine) scheduleView(s *schedule) workflow.ScheduleView {
 	v := workflow.ScheduleView{ScheduleName: s.name, Version: s.doc.Version, Body: s.doc.Body, CreatedAt: s.doc.CreatedAt, RunTemplate: s.doc.Attributes.RunTemplate,
 		NextTickRun: s.doc.Attributes.NextTickRun, Wants: s.wants, Asked: s.asked, Asking: m.runs[s.asked] != nil, Paused: s.paused, Next: s.next, LastTick: s.seen, LastRun: s.last,
-		Fired: s.fired, Skipped: s.skipped, Missed: s.missed, Failed: s.failed, LastError: s.fault, EventsSince: s.heard}
+		Fired: s.fired, Skipped: s.skipped, Missed: s.missed, Failed: s.failed, EventsSince: s.heard}
+	if s.fault != nil {
+		v.LastError = queue.ClipText(s.fault.Summary(), maxFault)
+	}
 	if s.buffered != nil {
 		v.Buffered = s.buffered.tick
 	}

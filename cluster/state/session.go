@@ -56,7 +56,7 @@ func (m *Machine) openSession(c *command.OpenSession) command.Result {
 func (m *Machine) endSession(c *command.EndSession) command.Result {
 	s := m.sessions[c.Session]
 	if s == nil || s.ending != nil {
-		return *refuse(command.CodeSession, "session %s has ended", c.Session)
+		return *command.Refuse(command.CodeSession, "session_ended", c.Session)
 	}
 	m.close(s, c.Begun)
 	if c.Reason != command.ReasonLeft {
@@ -106,7 +106,7 @@ func (e *ending) step(m *Machine) bool {
 func (m *Machine) releaseLostAssignment(t *task, begun bool) {
 	worker := t.assignment.session.worker
 	m.unassign(t)
-	lost := &queue.Error{Type: queue.ErrWorkerLost, Message: "the worker's session ended during the attempt"}
+	lost := queue.NewError(queue.ErrWorkerLost, "worker_lost")
 	switch {
 	case t.flags&flagRevoked != 0:
 		m.end(t, queue.Revoked, &queue.Outcome{Error: m.whyRevoked(t)}, worker)
@@ -140,7 +140,7 @@ func (m *Machine) requeue(t *task) {
 func (m *Machine) markSessionSilent(c *command.MarkSessionSilent) command.Result {
 	s := m.sessions[c.Session]
 	if s == nil || s.ending != nil {
-		return *refuse(command.CodeSession, "session %s has ended", c.Session)
+		return *command.Refuse(command.CodeSession, "session_ended", c.Session)
 	}
 	if s.Silent != c.Silent {
 		s.Silent = c.Silent
@@ -153,7 +153,7 @@ func (m *Machine) markSessionSilent(c *command.MarkSessionSilent) command.Result
 func (m *Machine) setLimit(c *command.SetLimit) command.Result {
 	s := m.sessions[c.Session]
 	if s == nil || s.ending != nil {
-		return *refuse(command.CodeSession, "session %s has ended", c.Session)
+		return *command.Refuse(command.CodeSession, "session_ended", c.Session)
 	}
 	if c.Seq > s.seq {
 		s.seq, s.running, s.prefetch = c.Seq, c.Running, c.Prefetch

@@ -34,9 +34,9 @@ func (m *Machine) roomForSetting(c *command.PutDocument, newest *command.Documen
 	}
 	switch {
 	case c.Namespace != "" && over(m.catalog.Size(c.Kind, c.Namespace), maxSettings, maxSettingBytes):
-		return refuse(command.CodeSettingsFull, "too many documents of kind %[2]s: the limit is %[1]d per namespace, with %[3]d MiB in total. Delete some first", maxSettings, c.Kind, maxSettingBytes>>20)
+		return command.Refuse(command.CodeSettingsFull, "too_many_namespace_settings", maxSettings, c.Kind, maxSettingBytes>>20)
 	case over(m.catalog.Size(c.Kind, ""), allSettings, allSettingsBytes):
-		return refuse(command.CodeSettingsFull, "too many documents of kind %[2]s: the limit is %[1]d per cluster, with %[3]d MiB in total. Delete some first", allSettings, c.Kind, allSettingsBytes>>20)
+		return command.Refuse(command.CodeSettingsFull, "too_many_settings", allSettings, c.Kind, allSettingsBytes>>20)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func (m *Machine) stage(c *command.Stage) command.Result {
 	g := m.stages[c.Stage]
 	if g == nil {
 		if c.Part != 0 {
-			return *refuse(command.CodeStage, "the next part of the batch arrived too late: send the batch again")
+			return *command.Refuse(command.CodeStage, "batch_part_late")
 		}
 		if r, done := m.answered(c.Namespace, c.Idem); done {
 			return r
@@ -46,7 +46,7 @@ func (m *Machine) stage(c *command.Stage) command.Result {
 		return command.Result{}
 	}
 	if c.Part > g.parts || g.accepted || g.dropped {
-		return *refuse(command.CodeStage, "received part %d of the batch instead of part %d: send the batch again", c.Part, g.parts)
+		return *command.Refuse(command.CodeStage, "batch_part_unexpected", c.Part, g.parts)
 	}
 	refused := m.admitClientIDs(c.Namespace, &c.Calls, c.Runs)
 	if refused == nil {
@@ -106,7 +106,7 @@ func (m *Machine) submitStaged(c *command.SubmitStaged) command.Result {
 		return r
 	}
 	if g == nil || g.dropped || g.parts != c.Parts || slices.ContainsFunc(g.runs, func(r *run) bool { return r.plan.shared }) {
-		return *refuse(command.CodeStage, "the batch was incomplete for too long: send it again")
+		return *command.Refuse(command.CodeStage, "batch_incomplete")
 	}
 	if g.accepted {
 		return command.Result{}

@@ -74,8 +74,7 @@ func (t *task) stopped() bool { return t.flags&(flagRevoked|flagTerminate) == fl
 func (m *Machine) requeueStopped(t *task, o *queue.Outcome, worker string) {
 	t.flags &^= flagTerminate
 	if t.spec.AckEarly {
-		m.end(t, queue.Revoked, &queue.Outcome{Error: &queue.Error{Type: queue.ErrRevoked,
-			Message: "its namespace or module was stopped during the attempt, and a task with early ack is not retried"}, Usage: o.Usage, Started: o.Started}, worker)
+		m.end(t, queue.Revoked, &queue.Outcome{Error: queue.NewError(queue.ErrRevoked, "stopped_with_early_ack"), Usage: o.Usage, Started: o.Started}, worker)
 		return
 	}
 	m.requeue(t)

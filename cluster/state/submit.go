@@ -118,16 +118,15 @@ func (m *Machine) moduleOf(s *queue.Spec) (*command.Document, *command.Result) {
 		doc = uploaded
 	}
 	if doc == nil {
-		what := fmt.Sprintf("module %q", s.Module)
 		if s.Version > 0 && e.Newest() != nil {
-			what = fmt.Sprintf("version %d of module %q", s.Version, s.Module)
+			return nil, command.Refuse(command.CodeModuleNotFound, "no_module_version", s.Version, s.Module, s.Namespace)
 		}
-		return nil, refuse(command.CodeModuleNotFound, "no %s in namespace %q: upload it with PUT /v1/modules/%s", what, s.Namespace, s.Module)
+		return nil, command.Refuse(command.CodeModuleNotFound, "no_module", s.Module, s.Namespace)
 	}
 	if _, ok := slices.BinarySearch(doc.Attributes.Tasks, s.Task); ok || slices.Contains(doc.Attributes.Tasks, s.Task) { // all are sorted, but nothing checks it
 		return doc, nil
 	}
-	return nil, refuse(command.CodeTaskNotFound, "module %q version %d has no task %q; it has %q", s.Module, doc.Version, s.Task, doc.Attributes.Tasks)
+	return nil, command.Refuse(command.CodeTaskNotFound, "no_task_in_module", s.Module, doc.Version, s.Task, fmt.Sprintf("%q", doc.Attributes.Tasks))
 }
 
 func (m *Machine) checkPool(s *queue.Spec) *command.Result {
@@ -136,10 +135,10 @@ func (m *Machine) checkPool(s *queue.Spec) *command.Result {
 	}
 	doc := m.catalog.Get(catalog.Key{Kind: command.KindPool, Namespace: s.Namespace, Name: s.Pool}).Newest()
 	if doc == nil {
-		return refuse(command.CodePoolNotFound, "no pool %q in namespace %q: create it with PUT /v1/pools/%s", s.Pool, s.Namespace, s.Pool)
+		return command.Refuse(command.CodePoolNotFound, "no_pool", s.Pool, s.Namespace)
 	}
 	if s.PoolSlots > doc.Attributes.Slots {
-		return refuse(command.CodePoolTooSmall, "pool_slots %d is more than pool %q has (%d), so the task could never run", s.PoolSlots, s.Pool, doc.Attributes.Slots)
+		return command.Refuse(command.CodePoolTooSmall, "pool_too_small", s.PoolSlots, s.Pool, doc.Attributes.Slots)
 	}
 	return nil
 }
@@ -156,12 +155,12 @@ func (m *Machine) admit(namespace string, calls *command.Calls) *command.Result 
 	for i := range calls.List {
 		call := &calls.List[i]
 		if m.tasks[call.ID] != nil || ids[call.ID] {
-			return &command.Result{Code: command.CodeExists, IDs: []queue.ID{call.ID}, Detail: "a task with this id exists"}
+			return command.Refuse(command.CodeExists, "task_exists").About(call.ID)
 		}
 		ids[call.ID] = true
 		if !call.Replays.IsZero() {
 			if !m.canRetry(call.Replays) || replays[call.Replays] {
-				return refuse(command.CodeConflict, "task %s has not failed, or was already retried", call.Replays)
+				return command.Refuse(command.CodeConflict, "not_retryable", call.Replays)
 			}
 			replays[call.Replays] = true
 		}
@@ -170,14 +169,13 @@ func (m *Machine) admit(namespace string, calls *command.Calls) *command.Result 
 		}
 		name := keyName(namespace, call.UniqueKey)
 		if t := m.unique[name]; t != nil {
-			return &command.Result{Code: command.CodeDuplicate, IDs: []queue.ID{t.id},
-				Detail: fmt.Sprintf("unfinished task %s has unique_key %q: wait for it or revoke it", t.id, call.UniqueKey)}
+			return command.Refuse(command.CodeDuplicate, "unique_key_in_use", t.id, call.UniqueKey).About(t.id)
 		}
 		if seen == nil {
 			seen = map[string]bool{}
 		}
 		if seen[name] {
-			return refuse(command.CodeDuplicate, "unique_key %q is used twice in this batch", call.UniqueKey)
+			return command.Refuse(command.CodeDuplicate, "unique_key_repeated", call.UniqueKey)
 		}
 		seen[name] = true
 	}
@@ -309,10 +307,6 @@ const smallThings = 64
 
 // needRate returns a rate limiter by name.
 func (m *Machine) needRate(n limit.Name) *limit.Limiter { return m.limits.Need(n) }
-
-func refuse(code command.Code, format string, args ...any) *command.Result {
-	return &command.Result{Code: code, Detail: fmt.Sprintf(format, args...)}
-}
 
 // idsOf returns the ids of the tasks and runs that a command creates.
 func idsOf(c *command.Submit) []queue.ID {

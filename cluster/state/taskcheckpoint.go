@@ -11,7 +11,7 @@ import (
 func (m *Machine) saveTaskCheckpoint(c *command.SaveTaskCheckpoint) command.Result {
 	t := m.tasks[c.ID]
 	if t == nil || t.assignment == nil || t.assignment.fence != c.Fence {
-		return *refuse(command.CodeSession, "this attempt no longer has the task")
+		return *command.Refuse(command.CodeSession, "attempt_outdated")
 	}
 	if len(c.Value) == 0 {
 		m.dropTaskCheckpoint(t)

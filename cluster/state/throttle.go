@@ -54,16 +54,15 @@ func (m *Machine) admitThrottled(namespace string, calls *command.Calls) *comman
 		h := m.throttles.known[name]
 		switch {
 		case h != nil && h.until > m.now:
-			return &command.Result{Code: command.CodeThrottled, IDs: []queue.ID{h.id},
-				Detail: fmt.Sprintf("task %s was accepted with throttle key %q; the next one is possible at %s", h.id, key, time.Unix(0, h.until).UTC().Format(time.RFC3339Nano))}
+			return command.Refuse(command.CodeThrottled, "throttled", h.id, key, time.Unix(0, h.until).UTC().Format(time.RFC3339Nano)).About(h.id)
 		case slices.Contains(seen, name):
-			return refuse(command.CodeThrottled, "throttle key %q is used twice in this batch", key)
+			return command.Refuse(command.CodeThrottled, "throttle_key_repeated", key)
 		case h == nil && m.overQuota(namespace, command.QuotaThrottleKeys, int64(m.throttles.of[namespace]+len(seen)), 1) != nil:
 			refused := m.overQuota(namespace, command.QuotaThrottleKeys, int64(m.throttles.of[namespace]+len(seen)), 1)
 			refused.Code = command.CodeThrottleFull
 			return refused
 		case h == nil && len(m.throttles.known)+len(seen) >= m.throttles.most:
-			return refuse(command.CodeThrottleFull, "too many throttle keys (limit %d): use fewer keys, or shorter times", len(m.throttles.known))
+			return command.Refuse(command.CodeThrottleFull, "too_many_throttle_keys", len(m.throttles.known))
 		}
 		seen = append(seen, name)
 	}
@@ -86,8 +85,7 @@ func (m *Machine) pace(t *task, call *command.Call) {
 	if old := m.debounced[name]; old != nil {
 		since = old.extra.since
 		m.spendBudget()
-		m.end(old, queue.Revoked, &queue.Outcome{Error: &queue.Error{Type: queue.ErrReplaced,
-			Message: fmt.Sprintf("replaced by task %s, a newer call with debounce key %q", t.id, d.Key)}}, "")
+		m.end(old, queue.Revoked, &queue.Outcome{Error: queue.NewError(queue.ErrReplaced, "debounced", t.id, d.Key)}, "")
 	}
 	due := satAdd(m.now, d.Wait)
 	if d.MaxWait > 0 {

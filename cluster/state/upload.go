@@ -1,8 +1,6 @@
 package state
 
 import (
-	"fmt"
-
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -21,7 +19,7 @@ type upload struct {
 func (m *Machine) putModule(c *command.PutModule) command.Result {
 	newest := m.newestOf(&c.Module)
 	if c.Previous != 0 && newest == nil || newest != nil && newest.Version != c.Previous {
-		return *refuse(command.CodeConflict, "module %q was changed by another upload; upload it again", c.Module.Name)
+		return *command.Refuse(command.CodeConflict, "module_changed", c.Module.Name)
 	}
 	refused := m.admitVersion(&c.Module, newest)
 	if refused == nil {
@@ -134,8 +132,7 @@ func (m *Machine) admitUploadedSchedule(c *command.PutDocument) *command.Result 
 
 // in adds the part of the manifest to a refusal.
 func in(c *command.PutDocument, refused *command.Result) *command.Result {
-	refused.Detail = fmt.Sprintf("%s %q: %s", c.Kind, c.Name, refused.Detail)
-	return refused
+	return command.Refuse(refused.Code, "manifest_refused", c.Kind, c.Name, refused.Reason).About(refused.IDs...)
 }
 
 // moduleFor returns the uploaded module if a spec uses it, otherwise nil.

@@ -89,7 +89,7 @@ func (m *Machine) roomForHook(namespace, name string) *command.Result {
 		}
 	}
 	if n >= maxHooks {
-		return refuse(command.CodeTooManyWebhooks, "too many webhooks: the limit is %d per namespace. Delete one first", maxHooks)
+		return command.Refuse(command.CodeTooManyWebhooks, "too_many_webhooks", maxHooks)
 	}
 	return nil
 }
@@ -217,7 +217,7 @@ func (h *hook) slot(seq uint64) (at int, found bool) {
 func (m *Machine) deliveredHook(c *command.RecordDeliveries) command.Result {
 	h := m.hook(c.Namespace, c.Name)
 	if h == nil || h.doc == nil {
-		return *refuse(command.CodeNotFound, "no webhook %q in namespace %q", c.Name, c.Namespace)
+		return *command.Refuse(command.CodeNotFound, "no_webhook", c.Name, c.Namespace)
 	}
 	for i := range c.Attempts {
 		m.attempted(h, &c.Attempts[i])
@@ -267,9 +267,9 @@ func (m *Machine) pingHook(c *command.PingWebhook) command.Result {
 	h := m.hook(c.Namespace, c.Name)
 	switch {
 	case h == nil || h.doc == nil:
-		return *refuse(command.CodeNotFound, "no webhook %q in namespace %q", c.Name, c.Namespace)
+		return *command.Refuse(command.CodeNotFound, "no_webhook", c.Name, c.Namespace)
 	case h.disabled != "" || h.doc.Attributes.Paused:
-		return *refuse(command.CodeConflict, "webhook %q is stopped: restart it with PUT first", c.Name)
+		return *command.Refuse(command.CodeConflict, "webhook_stopped", c.Name)
 	}
 	id := m.fence()
 	m.post(h, &Outgoing{Index: id.Index, N: pingN + id.Ord, Time: m.now, Ping: true, Transition: Transition{Namespace: c.Namespace}})

@@ -2,7 +2,7 @@ package state
 
 import (
 	"cmp"
-	"fmt"
+
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
@@ -97,10 +97,10 @@ func (m *Machine) admitWorkflow(c *command.PutDocument) (*plan, *command.Result)
 
 func (m *Machine) roomForPlan(c *command.PutDocument, p *plan) *command.Result {
 	if m.planNodes+p.size() > m.max.planNodes {
-		return refuse(command.CodeConflict, "cannot save workflow %q: the workflows of the cluster can have %d nodes in all versions. Delete some", c.Name, m.max.planNodes)
+		return command.Refuse(command.CodeConflict, "too_many_nodes", c.Name, m.max.planNodes)
 	}
 	if n := p.nameSize(); p.looks && n > queue.MaxNodeNames {
-		return refuse(command.CodeTooLarge, "the node names of workflow %q have %d KiB; the limit is %d KiB if nodes have depends_on_past: shorten them", c.Name, n>>10, queue.MaxNodeNames>>10)
+		return command.Refuse(command.CodeTooLarge, "node_names_too_large", c.Name, n>>10, queue.MaxNodeNames>>10)
 	}
 	return m.roomForNodes(c.Namespace, p.size())
 }
@@ -135,7 +135,7 @@ func (m *Machine) releasePlan(namespace string, p *plan) {
 func (m *Machine) planOf(c *command.PutDocument, staged *stage) (*plan, *command.Result) {
 	switch {
 	case c.Workflow == nil:
-		return nil, refuse(command.CodeConflict, "workflow %q was sent without its graph", c.Name)
+		return nil, command.Refuse(command.CodeConflict, "graph_missing", c.Name)
 	case c.Graph != nil:
 		if refused := m.admitRun(&command.NewRun{ID: c.Workflow.Plan, Kind: command.KindWorkflow, Part: *c.Graph}, true); refused != nil {
 			return nil, refused
@@ -147,7 +147,7 @@ func (m *Machine) planOf(c *command.PutDocument, staged *stage) (*plan, *command
 		}
 		return p, nil
 	case staged == nil || staged.dropped || staged.accepted || staged.parts != c.Parts || len(staged.runs) != 1 || staged.runs[0].id != c.Workflow.Plan || !staged.runs[0].plan.shared:
-		return nil, refuse(command.CodeStage, "the workflow was incomplete for too long: send it again")
+		return nil, command.Refuse(command.CodeStage, "workflow_incomplete")
 	}
 	p := staged.runs[0].plan
 	m.forgetRun(staged.runs[0])
@@ -215,11 +215,11 @@ func (m *Machine) enqueue(c *command.StartRun, parent runCode) (*run, *command.R
 	doc := m.versionOf(c.Namespace, c.Workflow, c.Version)
 	switch {
 	case doc == nil && c.Version != 0:
-		return nil, refuse(command.CodeNotFound, "version %d of workflow %q is not in namespace %q", c.Version, c.Workflow, c.Namespace)
+		return nil, command.Refuse(command.CodeNotFound, "no_workflow_version", c.Version, c.Workflow, c.Namespace)
 	case doc == nil:
-		return nil, refuse(command.CodeNotFound, "no workflow %q in namespace %q: create it with PUT /v1/workflows/%s", c.Workflow, c.Namespace, c.Workflow)
+		return nil, command.Refuse(command.CodeNotFound, "no_workflow", c.Workflow, c.Namespace)
 	case c.ID != c.ID.Run() || m.runs[c.ID] != nil || m.plans[c.ID] != nil:
-		return nil, &command.Result{Code: command.CodeExists, IDs: []queue.ID{c.ID}, Detail: "a run with this id exists"}
+		return nil, command.Refuse(command.CodeExists, "run_exists").About(c.ID)
 	}
 	p := m.plans[doc.Workflow.Plan]
 	specs := parent.apply(p.specs)
@@ -229,7 +229,7 @@ func (m *Machine) enqueue(c *command.StartRun, parent runCode) (*run, *command.R
 	}
 	l := m.runQueueOf(runQueueName{c.Namespace, c.Workflow, c.Backfill})
 	if l.waiting >= maxQueued {
-		return nil, refuse(command.CodeConflict, "%d runs of workflow %q are already queued: wait for some to finish, or raise its max_active_runs", maxQueued, c.Workflow)
+		return nil, command.Refuse(command.CodeConflict, "run_queue_full", maxQueued, c.Workflow)
 	}
 	r := &run{id: c.ID, namespace: c.Namespace, kind: command.KindWorkflow, meta: slices.Clone(c.Meta), ttl: doc.Workflow.TTL, created: m.now, plan: p}
 	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, ticket: m.nextJob(), logical: c.LogicalDate, pos: -1, cancelPos: -1}
@@ -310,9 +310,9 @@ func (m *Machine) workflowRunEnded(r *run, v *workflow.View) {
 // faultOf returns the error of a run that was stopped before its end.
 func faultOf(fault string, d *command.Document) *queue.Error {
 	if fault == faultTimeout {
-		return &queue.Error{Type: queue.ErrTimeout, Message: "the run exceeded its timeout, so its unfinished tasks were revoked"}
+		return queue.NewError(queue.ErrTimeout, "run_timeout")
 	}
-	return &queue.Error{Type: queue.ErrDependency, Message: fmt.Sprintf("a task failed and workflow %s has fail_fast, so unfinished tasks were revoked", d.Name)}
+	return queue.NewError(queue.ErrDependency, "run_fail_fast", d.Name)
 }
 
 // applyFailFast stops a run at its first failed task if the workflow has

@@ -110,10 +110,15 @@ type Task struct {
 
 // Error describes why a task or an attempt failed.
 type Error struct {
-	Type     string `json:"type"`
-	Message  string `json:"message"`
-	ExitCode int32  `json:"exit_code,omitempty"`
-	Trace    string `json:"trace,omitempty"`
+	Type    string `json:"type"`
+	Message string `json:"message"` // for people; its wording can change
+	// Reason is a stable code for the exact cause, such as "replacement_failed". Only errors
+	// that the cluster itself finds can have one.
+	Reason string `json:"reason,omitempty"`
+	// Details is an object with the values that belong to the reason.
+	Details  json.RawMessage `json:"details,omitempty"`
+	ExitCode int32           `json:"exit_code,omitempty"`
+	Trace    string          `json:"trace,omitempty"`
 	// Expected reports whether the call lists the error type as expected.
 	Expected bool `json:"expected,omitempty"`
 }

@@ -169,11 +169,16 @@ Duration = Union[str, float]
 class _Error(TypedDict):
     type: str
     message: str
+    """for people; its wording can change"""
 
 
 class Error(_Error, total=False):
     """Error describes why a task or an attempt failed."""
 
+    reason: str
+    """`reason` is a stable code for the exact cause, such as `replacement_failed`. Only errors that the cluster itself finds can have one."""
+    details: Any
+    """`details` is an object with the values that belong to the reason."""
     exit_code: int
     trace: str
     expected: bool

@@ -496,7 +496,12 @@ export interface DynamicMap {
 /** Error describes why a task or an attempt failed. */
 export interface Error {
   type: string;
+  /** for people; its wording can change */
   message: string;
+  /** `reason` is a stable code for the exact cause, such as "replacement_failed". Only errors that the cluster itself finds can have one. */
+  reason?: string;
+  /** `details` is an object with the values that belong to the reason. */
+  details?: unknown;
   exit_code?: number;
   trace?: string;
   /** `expected` reports whether the call lists the error type as expected. */

@@ -29,7 +29,6 @@ function exchange(connection, message) {
     return askBytes(current().host, HTTP, message);
   } catch (error) {
     if (!(error instanceof HostError)) throw error;
-    const hint = error.message.includes("lacks the capability") ? `: add connections: ["${connection}"] to the options of the task` : "";
-    throw new TypeError(`connection ${connection}: ${error.message}${hint}`, { cause: error });
+    throw new TypeError(`connection ${connection}: ${error.message}`, { cause: error });
   }
 }

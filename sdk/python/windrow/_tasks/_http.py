@@ -106,8 +106,7 @@ class Connection:
         except SoftTimeout:
             raise
         except _host.HostError as e:
-            hint = f': add connections=["{self.name}"] to its @task' if "lacks the capability" in str(e) else ""
-            raise ConnectionError(f"connection {self.name}: {e.args[1]}{hint}") from None
+            raise ConnectionError(f"connection {self.name}: {e.args[1]}") from None
         line, _, content = answer.partition(b"\n")
         described = _standard_json.loads(line)
         return Response(described["status"], described["headers"], content)

@@ -22,7 +22,7 @@ _TURN = 1.0  # the same for groups, in which another task may have failed
 
 _PAUSE = 0.5  # seconds between two looks at tasks that will never have a result
 
-_REPLACED = re.compile(r"run ([0-9a-f-]{36}), which replaces this task")
+_REPLACED = ("replacement_failed", "replacement_failed_unexplained", "replacement_cancelled")
 
 _TASK_OF_RUN = re.compile(r"([0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{4})[0-9a-f]{8}")
 """An id that the server has chosen. All tasks of a run have the same first part."""
@@ -84,8 +84,8 @@ class Backend(BaseBackend):  # type: ignore[misc]
 
     def _cause(self, task: dict[str, Any], error: dict[str, Any]) -> Any:
         """Returns the id of the task whose failure is that of this one, or None. Celery reports its exception."""
-        if run := _REPLACED.match(error["message"]):
-            return _server.request(self.app, "GET", f"/v1/runs/{run[1]}").get("cause")
+        if error.get("reason") in _REPLACED:
+            return _server.request(self.app, "GET", "/v1/runs/" + error["details"]["run"]).get("cause")
         return task.get("cause")
 
     def wait_for_pending(

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from typing import Any
 
 from celery.utils.serialization import ensure_serializable
@@ -13,8 +12,6 @@ from .._checks import _settings
 _ARGUMENTS = "\narguments of the exception: "
 _MAX_TRACE = 2000
 _MAX_ARGUMENTS = 500
-
-_REPLACED = re.compile(r"run [0-9a-f-]{36}, which replaces this task, failed: ([^\s:]+): (.*)", re.DOTALL)
 
 _OURS = {
     "timeout": ("billiard.exceptions", "TimeLimitExceeded"),
@@ -61,8 +58,8 @@ def describe(error: Any, traceback: str | None) -> dict[str, Any]:
 
 def original(error: dict[str, Any]) -> dict[str, Any]:
     """Returns the error of the replacement if that has failed. The replaced task has its trace, but another type."""
-    while error["type"] == "dependency" and (inner := _REPLACED.fullmatch(error.get("message", ""))):
-        error = {**error, "type": inner[1], "message": inner[2]}
+    while error.get("reason") == "replacement_failed":
+        error = {**error, "reason": None, **error["details"]["error"]}
     return error
 
 
