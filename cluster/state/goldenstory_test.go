@@ -141,7 +141,8 @@ func (w *goldenWriter) suspension() {
 	child := command.NewRun{ID: w.id(), Kind: "map", TTL: 1e9, Part: command.GraphPart{Specs: specs, Nodes: []command.GraphNode{step("item")}}}
 	w.do(&command.StartRun{Namespace: storySpace, Workflow: "waits", ID: run})
 	w.do(&command.Stage{Namespace: storySpace, Stage: stage, Runs: []command.NewRun{child}})
-	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Suspend: &command.Suspend{Stage: stage, Parts: 1, Wait: []queue.ID{w.id()}, Open: true,
+	w.do(&command.Stage{Namespace: storySpace, Stage: stage, Part: 1})
+	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Suspend: &command.Suspend{Stage: stage, Parts: 2, Wait: []queue.ID{w.id()}, Open: true,
 		DecisionState: []byte("{}")}})
 	w.do(&command.Answer{Namespace: storySpace, Run: run, Task: run.Plus(1), Result: []byte("1"), By: "ann", Idem: w.idem("answer"),
 		Request: command.RequestDigest([]byte("{}"))})
@@ -150,9 +151,6 @@ func (w *goldenWriter) suspension() {
 	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Suspend: &command.Suspend{Runs: []command.NewRun{child}, Open: true, Signal: "go",
 		Until: 2e18, OnTimeout: &queue.Outcome{OK: true}}})
 	w.do(&command.Answer{Namespace: storySpace, Run: run, Signal: "go", Result: []byte("1")})
-
-	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Suspend: &command.Suspend{Stage: stage, Parts: 1, Wait: []queue.ID{w.id()}, Open: true}})
-	w.do(&command.Answer{Namespace: storySpace, Run: run, Task: run.Plus(1), Result: []byte("1"), By: "ann", Idem: w.idem("answer")})
 	run = w.id() // the leader's errors can have reasons, too
 	w.do(&command.StartRun{Namespace: storySpace, Workflow: "waits", ID: run})
 	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Outcome: queue.Outcome{Error: queue.NewError(queue.ErrDependency, "replacement_cancelled", run)}})
