@@ -19,7 +19,6 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/sdk/fake"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -370,41 +369,6 @@ func TestDownloadChecksTheDigest(t *testing.T) {
 	}
 	if a := s.requests()[1]; a.query != "version=2" {
 		t.Errorf("the download asks for %q: not the version whose digest it knows", a.query)
-	}
-}
-
-func TestBatchIsSplit(t *testing.T) {
-	server := fake.New(map[string]fake.Func{"a.main": nil})
-	defer server.Close()
-	if _, err := newClient(t, windrow.Config{Servers: []string{server.URL}}).PauseQueue(t.Context(), "q"); err != nil {
-		t.Fatal(err)
-	}
-	var mu sync.Mutex
-	var keys []string
-	server.Before(func(_ http.ResponseWriter, r *http.Request) bool {
-		mu.Lock()
-		defer mu.Unlock()
-		keys = append(keys, r.Header.Get(wire.HeaderIdempotencyKey))
-		return false
-	})
-	c := newClient(t, windrow.Config{Servers: []string{server.URL}})
-	calls := make([]windrow.Call, wire.MaxBatch+2)
-	for i := range calls {
-		calls[i] = windrow.Call{Task: "a.main", Queue: "q"}
-	}
-	ids, err := c.SubmitBatch(t.Context(), calls, windrow.IdempotencyKey("k"))
-	if err != nil || len(ids) != len(calls) || !slices.Equal(keys, []string{"k", "k-1"}) {
-		t.Fatalf("%d ids, keys %v, %v", len(ids), keys, err)
-	}
-	calls[wire.MaxBatch+1].Task = "nothing.main"
-	ids, err = c.SubmitBatch(t.Context(), calls)
-	var partly *windrow.BatchError
-	var refused *windrow.APIError
-	if !errors.As(err, &partly) || partly.Accepted != wire.MaxBatch || len(ids) != wire.MaxBatch {
-		t.Fatalf("%d ids, %v", len(ids), err)
-	}
-	if !errors.As(err, &refused) || refused.Line != wire.MaxBatch+2 {
-		t.Errorf("the refusal names call %d", refused.Line)
 	}
 }
 

@@ -2,31 +2,14 @@ package windrow_test
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/sdk/fake"
 )
 
-// sum replaces the module sums, which would be Wasm in a real cluster.
-func sum(_ context.Context, job fake.Job) (any, error) {
-	var numbers []int
-	if err := json.Unmarshal(job.Call.Input, &numbers); err != nil {
-		return nil, &fake.Failure{Type: "input", Message: "must be a list of numbers"}
-	}
-	total := 0
-	for _, n := range numbers {
-		total += n
-	}
-	return total, nil
-}
-
 func ExampleRun() {
-	server := fake.New(map[string]fake.Func{"sums.main": sum})
-	defer server.Close()
-	client, err := windrow.New(windrow.Config{Servers: []string{server.URL}})
+	client, err := windrow.New(windrow.Config{Servers: []string{"http://127.0.0.1:8080"}})
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -39,19 +22,14 @@ func ExampleRun() {
 		Timeout: windrow.After(10 * time.Second),
 		Retry:   &windrow.Retry{Max: 3},
 	})
-	fmt.Println(total, err)
+	fmt.Println(total, err) // 6 <nil>
 
 	_, err = windrow.Run[int](context.Background(), client, windrow.Call{Task: "sums.main", Input: windrow.JSON("text")})
-	fmt.Println(windrow.FailedWith(err, "input"))
-	// Output:
-	// 6 <nil>
-	// true
+	fmt.Println(windrow.FailedWith(err, "input")) // true
 }
 
 func ExampleClient_Tasks() {
-	server := fake.New(map[string]fake.Func{"sums.main": sum})
-	defer server.Close()
-	client, err := windrow.New(windrow.Config{Servers: []string{server.URL}})
+	client, err := windrow.New(windrow.Config{Servers: []string{"http://127.0.0.1:8080"}})
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -68,17 +46,12 @@ func ExampleClient_Tasks() {
 			fmt.Println(err)
 			return
 		}
-		fmt.Println(task.Task, task.State)
+		fmt.Println(task.Task, task.State) // sums.main pending
 	}
-	// Output:
-	// sums.main pending
-	// sums.main pending
 }
 
 func ExampleClient_CanvasWait() {
-	server := fake.New(map[string]fake.Func{"sums.main": sum})
-	defer server.Close()
-	client, err := windrow.New(windrow.Config{Servers: []string{server.URL}})
+	client, err := windrow.New(windrow.Config{Servers: []string{"http://127.0.0.1:8080"}})
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -97,6 +70,5 @@ func ExampleClient_CanvasWait() {
 		return
 	}
 	total, err := windrow.RunResult[int](run)
-	fmt.Println(total, err, run.Tasks["chain-0-group-1"].State)
-	// Output: 15 <nil> success
+	fmt.Println(total, err, run.Tasks["chain-0-group-1"].State) // 15 <nil> success
 }

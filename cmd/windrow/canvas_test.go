@@ -8,17 +8,10 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// played starts a fake server that also has the guest echo.
-func played(t *testing.T) {
-	t.Helper()
-	newFake(t)
-	invoke(t, "", "module", "push", wasmFile(t, "echo")).want(t, exitOK)
-}
-
 const goodCanvas = `{"chain": [{"group": [{"task": "echo.main", "input": 1}, {"task": "echo.main", "input": "two"}]}, {"task": "echo.main"}]}`
 
 func TestCanvasRun(t *testing.T) {
-	played(t)
+	useGuests(t, "echo", "fail", "sleep")
 	file := writeText(t, "c.json", goodCanvas)
 	if got := invoke(t, "", "canvas", "run", file).want(t, exitOK).stdout; got != "[1,\"two\"]\n" {
 		t.Error(got)
@@ -37,7 +30,7 @@ func TestCanvasRun(t *testing.T) {
 }
 
 func TestCanvasRefusals(t *testing.T) {
-	played(t)
+	useGuests(t, "echo", "fail", "sleep")
 	invoke(t, `{"chian": []}`, "canvas", "run", "-").want(t, exitUsage).says(t, `did you mean "chain"?`)
 	invoke(t, `{"chain": []}`, "canvas", "run", "-").want(t, exitRefused).says(t, "chain: is empty")
 	invoke(t, "", "canvas", "run", "nowhere.json").want(t, exitUsage).says(t, "nowhere.json")
@@ -45,8 +38,8 @@ func TestCanvasRefusals(t *testing.T) {
 }
 
 func TestRunCommands(t *testing.T) {
-	played(t)
-	failed := invoke(t, `{"chain": [{"task": "suite-fail.main"}, {"task": "echo.main"}]}`, "canvas", "run", "-").want(t, exitFailed)
+	useGuests(t, "echo", "fail", "sleep")
+	failed := invoke(t, `{"chain": [{"task": "fail.main"}, {"task": "echo.main"}]}`, "canvas", "run", "-").want(t, exitFailed)
 	failed.says(t, "failed in chain-0 (exit_code)", "windrow run show ", "windrow task logs ")
 	id := strings.TrimSuffix(strings.Fields(failed.stderr)[2], ":")
 	done := strings.TrimSpace(invoke(t, goodCanvas, "canvas", "run", "-", "--wait=false").want(t, exitOK).stdout)
@@ -57,7 +50,7 @@ func TestRunCommands(t *testing.T) {
 	}
 	invoke(t, "", "run", "watch", id).want(t, exitFailed).says(t, "chain-0  failure", "chain-1  upstream_failed")
 	show := invoke(t, "", "run", "show", id).want(t, exitOK).stdout
-	for _, part := range []string{"chain-0", "suite-fail.main", "upstream_failed", "exit_code"} {
+	for _, part := range []string{"chain-0", "fail.main", "upstream_failed", "exit_code"} {
 		if !strings.Contains(show, part) {
 			t.Errorf("run show lacks %q:\n%s", part, show)
 		}
@@ -79,8 +72,8 @@ func TestRunCommands(t *testing.T) {
 }
 
 func TestRunControl(t *testing.T) {
-	played(t)
-	id := strings.TrimSpace(invoke(t, `{"chain": [{"task": "suite-sleep.main", "input": 600000}, {"task": "echo.main"}]}`, "canvas", "run", "-", "--wait=false").want(t, exitOK).stdout)
+	useGuests(t, "echo", "fail", "sleep")
+	id := strings.TrimSpace(invoke(t, `{"chain": [{"task": "sleep.main", "input": 600000}, {"task": "echo.main"}]}`, "canvas", "run", "-", "--wait=false").want(t, exitOK).stdout)
 	if got := invoke(t, "", "run", "pause", id).want(t, exitOK).stdout; got != "run "+id+": running, paused\n" {
 		t.Error(got)
 	}

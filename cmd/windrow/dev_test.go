@@ -3,15 +3,12 @@ package main
 import (
 	"bytes"
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"time"
-
-	"github.com/windrow-dev/windrow/sdk/fake"
 )
 
 // commandSource is a module without the SDK, which builds quickly.
@@ -33,25 +30,15 @@ func commandProject(t *testing.T) string {
 	return dir
 }
 
-func devFake(t *testing.T) {
-	t.Helper()
-	s := fake.New(map[string]fake.Func{
-		"hello.main": func(context.Context, fake.Job) (any, error) { return "done", nil },
-		"bad.main":   func(context.Context, fake.Job) (any, error) { return nil, errors.New("no") },
-	})
-	t.Cleanup(s.Close)
-	t.Setenv("WINDROW_SERVER", s.URL)
-}
-
 func TestDevOnce(t *testing.T) {
-	devFake(t)
+	use(t, &scripted)
 	dir := commandProject(t)
 	o := invoke(t, "", "dev", dir, "--once", "--task", "main").want(t, exitOK)
 	if o.stdout != "\"done\"\n" {
 		t.Errorf("stdout %q", o.stdout)
 	}
-	o.says(t, "hello is version 2", "built in")
-	invoke(t, "", "dev", dir, "--once").want(t, exitOK).says(t, "hello is still version 2")
+	o.says(t, "hello is version 1", "built in")
+	invoke(t, "", "dev", dir, "--once").want(t, exitOK).says(t, "hello is still version 1")
 	invoke(t, "", "dev", dir, "--once", "--name", "bad", "--task", "main").want(t, exitFailed)
 	if err := os.WriteFile(filepath.Join(dir, "main.go"), []byte("package main\n\nfunc main() { undefined() }\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -88,7 +75,7 @@ func (s *transcript) await(t *testing.T, text string) {
 }
 
 func TestDevSeesChanges(t *testing.T) {
-	devFake(t)
+	use(t, &scripted)
 	dir := commandProject(t)
 	change := func(text string) {
 		if err := os.WriteFile(filepath.Join(dir, "main.go"), []byte(text), 0o600); err != nil {
@@ -107,7 +94,7 @@ func TestDevSeesChanges(t *testing.T) {
 	change("package main\n\nfunc main() { println(1 +) }\n")
 	errs.await(t, "does not build")
 	change(strings.Replace(commandSource, "VERSION", "another one", 1))
-	errs.await(t, "hello is version 3")
+	errs.await(t, "hello is version 2")
 	out.await(t, "\"done\"\n\"done\"\n")
 	cancel()
 	if c := <-code; c != exitOK {

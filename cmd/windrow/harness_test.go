@@ -14,8 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/sdk/fake"
-	"github.com/windrow-dev/windrow/sdk/suite"
+	"github.com/windrow-dev/windrow/internal/guests"
+	"github.com/windrow-dev/windrow/internal/node/nodetest"
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -94,13 +96,41 @@ func (o outcome) golden(t *testing.T, name string) {
 	}
 }
 
-// newFake starts a server with the suite's guests.
-func newFake(t *testing.T) *fake.Server {
+// The tests share two nodes. No worker serves other queues than default.
+var (
+	// sandboxed runs guests.
+	sandboxed = nodetest.Shared{New: func(t testing.TB) *nodetest.Node { return nodetest.New(t, "--queues", "default") }}
+	// scripted is for modules that would take seconds to compile.
+	scripted = nodetest.Shared{New: func(t testing.TB) *nodetest.Node { return nodetest.New(t).UseScript(script) }}
+)
+
+func TestMain(m *testing.M) { nodetest.Main(m, &sandboxed, &scripted) }
+
+// script lets the tasks of the module bad fail. Others return "done".
+func script(_ context.Context, a *host.Attempt) queue.Outcome {
+	if a.Module.Name == "bad" {
+		return queue.Outcome{Error: &queue.Error{Type: queue.ErrFatal, Message: "no"}}
+	}
+	return queue.Outcome{OK: true, Result: []byte(`"done"`)}
+}
+
+// use lets the command line use a new namespace of a node.
+func use(t *testing.T, node *nodetest.Shared) (n *nodetest.Node, namespace string) {
 	t.Helper()
-	s := fake.New(suite.Functions())
-	t.Cleanup(s.Close)
-	t.Setenv("WINDROW_SERVER", s.URL)
-	return s
+	n, namespace = node.Get(t)
+	t.Setenv("WINDROW_SERVER", n.URL())
+	t.Setenv("WINDROW_NAMESPACE", namespace)
+	return n, namespace
+}
+
+// useGuests is like use for the sandboxed node, and uploads guests as modules with their names.
+func useGuests(t *testing.T, names ...string) *nodetest.Node {
+	t.Helper()
+	n, _ := use(t, &sandboxed)
+	for _, name := range names {
+		invoke(t, string(guests.Wasm(name)), "module", "push", name, "-").want(t, exitOK)
+	}
+	return n
 }
 
 // canned is a server with fixed responses by "METHOD path?query".

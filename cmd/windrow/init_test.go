@@ -90,11 +90,10 @@ func TestInitC(t *testing.T) {
 	if _, err := os.Stat("/usr/lib/wasm32-wasi/libc.a"); err != nil && os.Getenv("WASI_SDK_PATH") == "" {
 		t.Skip("neither wasi-libc is installed nor WASI_SDK_PATH set")
 	}
-	s := newFake(t)
+	useGuests(t)
 	if o := invoke(t, "", "dev", dir, "--once").want(t, exitOK); !strings.Contains(o.stderr, "counter is version 1") {
 		t.Errorf("dev says %q", o.stderr)
 	}
-	s.Close()
 	if out, err := exec.Command(filepath.Join(dir, "build.sh")).CombinedOutput(); err != nil || len(out) > 0 {
 		t.Fatalf("build.sh: %v, %s", err, out)
 	}
@@ -106,6 +105,5 @@ func TestInitC(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "main.c"), []byte("int main(void) { return x; }"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	newFake(t)
 	invoke(t, "", "dev", dir, "--once").want(t, exitUsage).says(t, "error: use of undeclared identifier", "does not build")
 }

@@ -13,7 +13,7 @@ import (
 )
 
 func TestPush_sourceCode(t *testing.T) {
-	newFake(t)
+	use(t, &scripted)
 	dir := t.TempDir()
 	file := filepath.Join(dir, "job.py")
 	if err := os.WriteFile(file, []byte("from windrow import task\n"), 0o600); err != nil {

@@ -3,31 +3,27 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/sdk/fake"
-	"github.com/windrow-dev/windrow/sdk/suite"
+	"github.com/windrow-dev/windrow/internal/guests"
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
-
-// pushed starts a fake server with the guest echo.
-func pushed(t *testing.T) *fake.Server {
-	t.Helper()
-	s := newFake(t)
-	invoke(t, "", "module", "push", wasmFile(t, "echo")).want(t, exitOK)
-	return s
-}
 
 // wasmFile writes a guest to a file with its name.
 func wasmFile(t *testing.T, name string) string {
 	t.Helper()
-	return writeText(t, name+".wasm", string(suite.Guest(name)))
+	return writeText(t, name+".wasm", string(guests.Wasm(name)))
 }
 
 func writeText(t *testing.T, name, text string) string {
@@ -40,7 +36,7 @@ func writeText(t *testing.T, name, text string) string {
 }
 
 func TestTaskRunPrintsTheResult(t *testing.T) {
-	pushed(t)
+	useGuests(t, "echo")
 	file := writeText(t, "in.json", `{"from": "file"}`)
 	for _, c := range []struct {
 		name, stdin string
@@ -54,7 +50,7 @@ func TestTaskRunPrintsTheResult(t *testing.T) {
 		{"arguments", "", []string{"--arg", "1", "--arg", "b", "--kwarg", "z=true", "--kwarg", "a=null"}, `{"args":[1,"b"],"kwargs":{"z":true,"a":null}}`},
 		{"nothing", "", nil, `{"args":[],"kwargs":{}}`},
 		{"raw", "", []string{"--raw", "plain text"}, `"plain text"`},
-		{"raw of stdin", "line\n", []string{"--raw", "-"}, `"line\n"`},
+		{"raw of stdin", "one\ntwo", []string{"--raw", "-"}, `"one\ntwo"`},
 		{"raw both ways", "", []string{"--raw", "plain <text>", "-r"}, "plain <text>"},
 		{"any bytes both ways", "\x00\xff\n", []string{"--raw", "-", "--stdout", "base64"}, `"AP8K"`},
 		{"characters of HTML", "", []string{"--input", `"<&>"`}, `"<&>"`},
@@ -69,7 +65,7 @@ func TestTaskRunPrintsTheResult(t *testing.T) {
 }
 
 func TestTaskRunOfJSON(t *testing.T) {
-	pushed(t)
+	useGuests(t, "echo")
 	o := invoke(t, "", "task", "run", "echo.main", "--input", "5", "-o", "json").want(t, exitOK)
 	var task wire.Task
 	if err := json.Unmarshal([]byte(o.stdout), &task); err != nil || task.State != wire.StateSuccess || string(task.Result) != "5" {
@@ -78,34 +74,41 @@ func TestTaskRunOfJSON(t *testing.T) {
 }
 
 func TestTaskRunThatFails(t *testing.T) {
-	newFake(t)
-	o := invoke(t, "", "task", "run", "suite-fail", "--input", "3", "--logs").want(t, exitFailed)
-	o.says(t, "fail: as asked\n", "failure (exit_code): the guest ended with exit code", "windrow task logs ")
+	useGuests(t, "fail", "sleep")
+	o := invoke(t, "", "task", "run", "fail", "--input", "3", "--logs").want(t, exitFailed)
+	o.says(t, "fail: as asked\n", "failure (exit_code): the guest exited with code 3", "windrow task logs ")
 	if o.stdout != "" {
 		t.Errorf("stdout %q", o.stdout)
 	}
-	o = invoke(t, "", "task", "run", "suite-fail", "-o", "json").want(t, exitFailed)
+	o = invoke(t, "", "task", "run", "fail", "-o", "json").want(t, exitFailed)
 	if !strings.Contains(o.stdout, `"type":"exit_code"`) {
 		t.Errorf("stdout %q", o.stdout)
 	}
-	invoke(t, "", "task", "run", "suite-sleep", "--countdown", "1h", "--expires", "10ms").want(t, exitFailed).says(t, "revoked (expired)")
+	invoke(t, "", "task", "run", "sleep", "--countdown", "1h", "--expires", "10ms").want(t, exitFailed).says(t, "revoked (expired)")
 }
 
 func TestTaskRunInterrupted(t *testing.T) {
-	s := newFake(t)
+	server, err := url.Parse(useGuests(t, "sleep").URL())
+	if err != nil {
+		t.Fatal(err)
+	}
 	ctx, cancel := context.WithCancel(t.Context())
-	s.Before(func(_ http.ResponseWriter, r *http.Request) bool {
-		if r.Method == http.MethodGet {
+	defer cancel()
+	proxy := httptest.NewServer(&httputil.ReverseProxy{ErrorLog: log.New(io.Discard, "", 0), Rewrite: func(r *httputil.ProxyRequest) {
+		if r.SetURL(server); r.In.Method == http.MethodGet {
 			cancel()
 		}
-		return false
-	})
-	o := invokeWith(ctx, "", "task", "run", "suite-sleep", "--input", "60000").want(t, exitInterrupted)
+	}})
+	defer proxy.Close()
+	t.Setenv("WINDROW_SERVER", proxy.URL)
+	o := invokeWith(ctx, "", "task", "run", "sleep", "--input", "60000").want(t, exitInterrupted)
 	o.says(t, "interrupted", "The task continues", "windrow task wait ", "windrow task revoke --terminate ")
+	_, id, _ := strings.Cut(o.stderr, "--terminate ")
+	invoke(t, "", "task", "revoke", "--terminate", strings.Trim(strings.Fields(id)[0], "`.")).want(t, exitOK)
 }
 
 func TestTaskSubmitAndWait(t *testing.T) {
-	pushed(t)
+	useGuests(t, "echo")
 	id := strings.TrimSpace(invoke(t, "", "task", "submit", "echo", "--input", "[1]").want(t, exitOK).stdout)
 	if len(id) != 36 {
 		t.Fatalf("submit printed %q", id)
@@ -119,7 +122,7 @@ func TestTaskSubmitAndWait(t *testing.T) {
 }
 
 func TestBatch(t *testing.T) {
-	pushed(t)
+	useGuests(t, "echo")
 	calls := "{\"task\": \"echo.main\", \"input\": 1}\n\n{\"task\": \"echo.main\", \"input\": 2}\n"
 	o := invoke(t, calls, "task", "submit", "--batch", "-").want(t, exitOK)
 	ids := strings.Fields(o.stdout)
@@ -147,22 +150,22 @@ func TestBatch(t *testing.T) {
 }
 
 func TestModulePushAndDownload(t *testing.T) {
-	newFake(t)
+	useGuests(t)
 	file := wasmFile(t, "logger")
 	invoke(t, "", "module", "push", file).want(t, exitOK)
 	if o := invoke(t, "", "module", "push", file).want(t, exitOK); !strings.Contains(o.stdout, "unchanged") {
 		t.Errorf("printed %q", o.stdout)
 	}
-	o := invoke(t, string(suite.Guest("echo")), "module", "push", "logger", "-", "-o", "json").want(t, exitOK)
+	o := invoke(t, string(guests.Wasm("echo")), "module", "push", "logger", "-", "-o", "json").want(t, exitOK)
 	if !strings.Contains(o.stdout, `"version":2`) {
 		t.Errorf("printed %q", o.stdout)
 	}
 	out := filepath.Join(t.TempDir(), "out.wasm")
 	invoke(t, "", "module", "download", "logger", "--version", "1", "--file", out).want(t, exitOK)
-	if b, err := os.ReadFile(out); err != nil || string(b) != string(suite.Guest("logger")) {
+	if b, err := os.ReadFile(out); err != nil || string(b) != string(guests.Wasm("logger")) {
 		t.Errorf("downloaded %d bytes, %v", len(b), err)
 	}
-	if o := invoke(t, "", "module", "download", "logger", "--file", "-").want(t, exitOK); o.stdout != string(suite.Guest("echo")) {
+	if o := invoke(t, "", "module", "download", "logger", "--file", "-").want(t, exitOK); o.stdout != string(guests.Wasm("echo")) {
 		t.Error("the newest version has other bytes")
 	}
 	invoke(t, "", "module", "download", "none", "--file", out).want(t, exitNotFound)
@@ -180,14 +183,14 @@ func TestModuleInspect(t *testing.T) {
 			t.Errorf("stdout lacks %q:\n%s", part, o.stdout)
 		}
 	}
-	o = invoke(t, string(suite.Guest("echo")), "module", "inspect", "-", "-o", "json").want(t, exitOK)
+	o = invoke(t, string(guests.Wasm("echo")), "module", "inspect", "-", "-o", "json").want(t, exitOK)
 	if !json.Valid([]byte(o.stdout)) || !strings.Contains(o.stdout, `"kind":"command"`) {
 		t.Errorf("printed %s", o.stdout)
 	}
 	bad := writeText(t, "bad.wasm", "#!/bin/sh\n")
 	invoke(t, "", "module", "inspect", bad).want(t, exitRefused).says(t, "not_wasm", "wasip1")
 	invoke(t, "", "module", "inspect", "./none.wasm").want(t, exitUsage)
-	pushed(t)
+	useGuests(t, "echo")
 	if o := invoke(t, "", "module", "inspect", "echo").want(t, exitOK); !strings.Contains(o.stdout, "_start") {
 		t.Errorf("printed %s", o.stdout)
 	}
@@ -307,46 +310,46 @@ func TestEnvironment(t *testing.T) {
 }
 
 func TestFollowedLogEndsWithTheTask(t *testing.T) {
-	newFake(t)
-	id := strings.TrimSpace(invoke(t, "", "task", "submit", "suite-logger", "--countdown", "50ms").want(t, exitOK).stdout)
+	useGuests(t, "logger")
+	id := strings.TrimSpace(invoke(t, "", "task", "submit", "logger", "--countdown", "50ms").want(t, exitOK).stdout)
 	if o := invoke(t, "", "task", "logs", "-f", id).want(t, exitOK); o.stdout != "line 1\nline 2\nline 3\n" {
 		t.Errorf("printed %q", o.stdout)
 	}
 }
 
 func TestReplayDead(t *testing.T) {
-	s := newFake(t)
-	o := invoke(t, "", "task", "run", "suite-fail", "-o", "json").want(t, exitFailed)
-	var task wire.Task
-	if err := json.Unmarshal([]byte(o.stdout), &task); err != nil {
+	n := useGuests(t, "fail")
+	text := strings.TrimSpace(invoke(t, "", "task", "submit", "fail", "--queue", "idle", "--max-deliveries", "1").want(t, exitOK).stdout)
+	id, err := queue.ParseID(text)
+	if err != nil {
 		t.Fatal(err)
 	}
-	s.DeadLetter(task.ID)
-	if o := invoke(t, "", "queue", "dead", "default").want(t, exitOK); !strings.Contains(o.stdout, task.ID) {
+	n.Assign(t, id).Lose()
+	if o := invoke(t, "", "queue", "dead", "idle").want(t, exitOK); !strings.Contains(o.stdout, text) {
 		t.Errorf("printed %s", o.stdout)
 	}
-	if o := invoke(t, "", "queue", "replay", "default", "--all").want(t, exitOK); !strings.Contains(o.stdout, task.ID) {
+	if o := invoke(t, "", "queue", "replay", "idle", "--all").want(t, exitOK); !strings.Contains(o.stdout, text) {
 		t.Errorf("printed %s", o.stdout)
 	}
-	if o := invoke(t, "", "queue", "dead", "default").want(t, exitOK); strings.Contains(o.stdout, task.ID) {
+	if o := invoke(t, "", "queue", "dead", "idle").want(t, exitOK); strings.Contains(o.stdout, text) {
 		t.Errorf("still dead: %s", o.stdout)
 	}
 }
 
 func TestCompletion(t *testing.T) {
-	pushed(t)
+	n := useGuests(t, "echo", "fail")
 	for _, c := range []struct {
 		args []string
 		want string
 	}{
 		{[]string{"task", "run", "ec"}, "echo.main"},
-		{[]string{"module", "show", ""}, "suite-fail"},
+		{[]string{"module", "show", ""}, "fail"},
 		{[]string{"task", "list", "--state", "fa"}, "failure"},
-		{[]string{"cluster", "transfer", "fa"}, "fake-1\tleader"},
+		{[]string{"cluster", "transfer", ""}, n.Server().ID + "\tleader"},
 		{[]string{"run", "mark", "any", "any", "s"}, "success"},
 	} {
 		o := invoke(t, "", append([]string{"__complete"}, c.args...)...).want(t, exitOK)
-		if !strings.Contains("\n"+o.stdout, "\n"+c.want+"\n") || strings.Contains(o.stdout, "suite") != (c.args[1] == "show") {
+		if !strings.Contains("\n"+o.stdout, "\n"+c.want+"\n") || strings.Contains(o.stdout, "fail\n") != (c.args[1] == "show") {
 			t.Errorf("%v offers %q", c.args, o.stdout)
 		}
 	}

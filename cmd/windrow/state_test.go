@@ -3,14 +3,10 @@ package main
 import (
 	"strings"
 	"testing"
-
-	"github.com/windrow-dev/windrow/sdk/fake"
 )
 
 func TestState(t *testing.T) {
-	s := fake.New(nil)
-	t.Cleanup(s.Close)
-	t.Setenv("WINDROW_SERVER", s.URL)
+	useGuests(t)
 	for _, c := range []struct{ args, want string }{
 		{"put cursor 2026-01-31 --task orders.sync", `"2026-01-31"`},
 		{"get cursor --task orders.sync", "2026-01-31\n"},

@@ -6,14 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/sdk/fake"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // TestSettings runs the commands with a server that stores the settings.
 func TestSettings(t *testing.T) {
-	s := fake.New(nil)
-	t.Cleanup(s.Close)
-	t.Setenv("WINDROW_SERVER", s.URL)
+	_, namespace := use(t, &sandboxed)
+	other := namespace + "-other"
 	ok := func(stdin, want string, args ...string) {
 		t.Helper()
 		if o := invoke(t, stdin, args...); o.code != exitOK || !strings.Contains(o.stdout, want) {
@@ -34,8 +33,8 @@ func TestSettings(t *testing.T) {
 	ok("", "0 variables", "variable", "import", file, "--existing", "skip")
 	copied := filepath.Join(t.TempDir(), "copy.json")
 	ok("", "", "variable", "export", copied)
-	ok("", "4 variables", "variable", "import", copied, "--namespace", "other")
-	ok("", `"description":"why"`, "variable", "get", "b", "-o", "json", "--namespace", "other")
+	ok("", "4 variables", "variable", "import", copied, "--namespace", other)
+	ok("", `"description":"why"`, "variable", "get", "b", "-o", "json", "--namespace", other)
 	if o := invoke(t, "", "variable", "import", file, "--existing", "fail"); o.code != exitUsage {
 		t.Errorf("%+v", o)
 	}
@@ -50,7 +49,8 @@ func TestSettings(t *testing.T) {
 	ok("", "", "connection", "delete", "github")
 
 	ok("postgresql://etl:p4ss@db.example.com/shop\n", "connection warehouse: db.example.com", "connection", "put", "warehouse", "-")
-	ok("", "with TLS", "connection", "test", "warehouse")
+	ok("", "", "connection", "put", "closed", "postgresql://etl@localhost:4/shop")
+	invoke(t, "", "connection", "test", "closed").want(t, exitFailed).says(t, "--egress-allow")
 	if o := invoke(t, "", "connection", "put", "cache", "redis://:p4ss@cache"); o.code != exitOK || !strings.Contains(o.stderr, "history") {
 		t.Errorf("%+v", o)
 	}
@@ -59,12 +59,19 @@ func TestSettings(t *testing.T) {
 	}
 	copied = filepath.Join(t.TempDir(), "connections.json")
 	ok("", "", "connection", "export", copied)
-	ok("", "imported", "connection", "import", copied, "--namespace", "other")
-	ok("", `"schema":"shop"`, "connection", "get", "warehouse", "-o", "json", "--namespace", "other")
+	ok("", "imported", "connection", "import", copied, "--namespace", other)
+	ok("", `"schema":"shop"`, "connection", "get", "warehouse", "-o", "json", "--namespace", other)
 	ok("AIRFLOW_CONN_WAREHOUSE=mysql://db\n", "exists", "connection", "import", "-", "--existing", "skip")
 	if o := invoke(t, `{"cloud":{"conn_type":"google_cloud_platform"},"shop":"mysql://db"}`, "connection", "import", "-"); o.code != exitFailed || !strings.Contains(o.stdout, "tasks cannot use the type") ||
 		!strings.Contains(o.stderr, "1 of 2") {
 		t.Errorf("%+v", o)
 	}
 	ok("", "mysql", "connection", "get", "shop")
+}
+
+func TestConnectionTest_showsTLS(t *testing.T) {
+	canned{"POST /v1/connections/warehouse/test": wire.ConnectionTest{OK: true, ServerVersion: "PostgreSQL 17", TLS: true}}.serve(t)
+	if o := invoke(t, "", "connection", "test", "warehouse").want(t, exitOK); !strings.Contains(o.stdout, "with TLS") {
+		t.Errorf("printed %q", o.stdout)
+	}
 }

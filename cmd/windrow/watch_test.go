@@ -4,15 +4,18 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/internal/node/nodetest"
+	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/host"
 	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/sdk/fake"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -90,23 +93,27 @@ func TestLogsGoOn(t *testing.T) {
 
 // TestGetShowsProgress shows a running task.
 func TestGetShowsProgress(t *testing.T) {
-	told, over := make(chan struct{}), make(chan struct{})
-	s := fake.New(map[string]fake.Func{"bar.main": func(_ context.Context, job fake.Job) (any, error) {
-		_, _ = io.WriteString(job.Log, "begun\n")
-		if err := job.Progress(map[string]any{"done": 1, "total": 2, "note": "mails"}); err != nil {
-			return nil, err
+	over := make(chan struct{})
+	n := nodetest.New(t).UseScript(func(ctx context.Context, a *host.Attempt) queue.Outcome {
+		a.OnLog([]byte("begun\n"))
+		a.OnProgress([]byte(`{"done":1,"total":2,"note":"mails"}`))
+		select {
+		case <-over:
+		case <-ctx.Done():
 		}
-		close(told)
-		<-over
-		return 2, nil
-	}})
-	t.Cleanup(s.Close)
-	t.Setenv("WINDROW_SERVER", s.URL)
+		return queue.Outcome{OK: true, Result: []byte("2")}
+	})
+	n.Start()
+	n.WaitReady()
+	t.Setenv("WINDROW_SERVER", n.URL())
+	invoke(t, "", "module", "push", "bar", wasmFile(t, "noop")).want(t, exitOK)
 	id := strings.TrimSpace(invoke(t, "", "task", "submit", "bar").want(t, exitOK).stdout)
-	<-told
-	if o := invoke(t, "", "task", "get", id).want(t, exitOK); !strings.Contains(o.stdout, "██████████░░░░░░░░░░  50 %  1/2  mails") {
-		t.Error(o.stdout)
-	}
+	testnode.Poll(t, "the progress", func() error {
+		if o := invoke(t, "", "task", "get", id).want(t, exitOK); !strings.Contains(o.stdout, "██████████░░░░░░░░░░  50 %  1/2  mails") {
+			return errors.New(o.stdout)
+		}
+		return nil
+	})
 	close(over)
 	if o := invoke(t, "", "task", "wait", id, "--logs").want(t, exitOK); o.stdout != "2\n" || o.stderr != "begun\n" {
 		t.Errorf("%q %q", o.stdout, o.stderr)

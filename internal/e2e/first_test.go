@@ -9,21 +9,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
-	"github.com/windrow-dev/windrow/sdk/suite"
 )
-
-// TestSuite runs the tests for the client's fake server against a real node.
-func TestSuite(t *testing.T) {
-	t.Parallel()
-	n := testnode.Start(t)
-	suite.Exercise(t, n.Client())
-}
-
-// TestClients runs the table of cases with the clients in all languages.
-func TestClients(t *testing.T) {
-	t.Parallel()
-	suite.Clients(t, testnode.Start(t).URL(), true, "../../sdk")
-}
 
 // TestKillKeepsEverything kills a node. Afterwards, all acknowledged tasks must
 // exist, finished ones with the same result, and waiting ones must run.

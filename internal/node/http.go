@@ -33,7 +33,7 @@ func (n *Node) openHTTP(ctx context.Context) error {
 		return err
 	}
 	cfg := api.Config{
-		Backends: n.backends(), Submitter: n.submitter, Log: n.log, Answered: n.metrics.Answered, Tracer: n.tracer, TraceURL: n.cfg.TraceURL,
+		Backends: n.Backends(), Submitter: n.submitter, Log: n.log, Answered: n.metrics.Answered, Tracer: n.tracer, TraceURL: n.cfg.TraceURL,
 		SignIn: provider, Insecure: n.cfg.Insecure, Hosts: n.cfg.hosts(), TLS: tlsConfig, Page: ui.Page, Limits: api.Limits{Module: n.cfg.MaxModule},
 	}
 	if n.guard != nil {
@@ -92,8 +92,8 @@ func (n *Node) announce(ctx context.Context, addr string) {
 	n.log.Info("ready", "http", scheme+"://"+addr, "node", n.cluster.ID(), "data", filepath.Clean(n.cfg.DataDir))
 }
 
-// backends returns the parts of the node that each group of endpoints uses.
-func (n *Node) backends() api.Backends {
+// Backends returns the parts of a server that each group of endpoints uses.
+func (n *Node) Backends() api.Backends {
 	s, tasks := n.server, n.taskReader()
 	secrets := sealer{server: s, secrets: n.secrets, egress: n.egress}
 	return api.Backends{

@@ -6,6 +6,8 @@
 //
 // To replace the sandboxes, the clocks or the free disk space, call New, change Parts, and call
 // Start and WaitReady. With "--role server", no task runs. Server gives access to the state machine.
+// UseScript runs Go functions in place of guests, and with Assign the test itself is the worker.
+// A start takes time, so let tests use a Shared node if they can.
 // Tests that kill a node need a process, which package testnode starts.
 package nodetest
 

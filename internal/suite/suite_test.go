@@ -1,70 +1,24 @@
-// Package suite tests the contract of a Windrow server through the client. The
-// same tests run against the fake server and real nodes, so that tests with the
-// fake server are meaningful. They need a namespace without other activity. The
-// names of everything that they create have a prefix, and nothing is cleaned
-// up.
 package suite
 
 import (
+	"bytes"
 	"context"
-	"embed"
 	"encoding/json"
 	"errors"
-	"io"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/guests"
 	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/sdk/fake"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
-
-// guests contains copies of internal/guests/wasm, so that this Go module does
-// not depend on files outside it.
-//
-//go:embed wasm/*.wasm
-var guests embed.FS
 
 // limit is the time limit of one step. Only a server that hangs reaches it.
 const limit = time.Minute
 
-// Functions returns the functions that replace the suite's guests in the fake
-// server.
-func Functions() map[string]fake.Func {
-	return map[string]fake.Func{
-		"suite-fail.main": func(_ context.Context, job fake.Job) (any, error) {
-			_, _ = io.WriteString(job.Log, "fail: as asked\n")
-			code := int32(1)
-			if json.Unmarshal(job.Call.Input, &code) != nil {
-				code = 1
-			}
-			return nil, &fake.Failure{Type: "exit_code", Message: "the guest ended with exit code", ExitCode: code}
-		},
-		"suite-sleep.main": func(ctx context.Context, job fake.Job) (any, error) {
-			ms := 100
-			if job.Call.Input != nil {
-				if err := json.Unmarshal(job.Call.Input, &ms); err != nil {
-					return nil, err
-				}
-			}
-			select {
-			case <-time.After(time.Duration(ms) * time.Millisecond):
-				return ms, nil
-			case <-ctx.Done():
-				return nil, ctx.Err()
-			}
-		},
-		"suite-logger.main": func(_ context.Context, job fake.Job) (any, error) {
-			_, err := io.WriteString(job.Log, "line 1\nline 2\nline 3\n")
-			return 3, err
-		},
-	}
-}
-
-// Exercise runs all tests against the client's server.
-func Exercise(t *testing.T, client *windrow.Client) {
+// exercise runs all tests against the client's server.
+func exercise(t *testing.T, client *windrow.Client) {
 	t.Helper()
 	s := &suite{T: t, c: client}
 	s.push()
@@ -135,20 +89,10 @@ func (s *suite) push() {
 	t := s.T
 	t.Helper()
 	for _, name := range []string{"echo", "fail", "sleep", "logger"} {
-		if _, _, err := s.c.PushModule(bounded(t), "suite-"+name, strings.NewReader(string(Guest(name)))); err != nil {
+		if _, _, err := s.c.PushModule(bounded(t), "suite-"+name, bytes.NewReader(guests.Wasm(name))); err != nil {
 			t.Fatalf("push %s: %v", name, err)
 		}
 	}
-}
-
-// Guest returns the Wasm bytes of a guest: echo, fail, sleep or logger. It
-// panics for any other name.
-func Guest(name string) []byte {
-	b, err := guests.ReadFile("wasm/" + name + ".wasm")
-	if err != nil {
-		panic("no guest " + name)
-	}
-	return b
 }
 
 // must fails the test after an error.

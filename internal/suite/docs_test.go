@@ -1,10 +1,10 @@
-package suite_test
+package suite
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,18 +13,20 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/internal/node/nodetest"
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/host"
 	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/sdk/fake"
 )
 
 // greet replaces the task of the README.
-func greet(_ context.Context, job fake.Job) (any, error) {
-	var names []string
-	if err := json.Unmarshal(job.Call.Args, &names); err != nil {
-		return nil, err
+func greet(_ context.Context, a *host.Attempt) queue.Outcome {
+	var call struct{ Args [1]string }
+	if err := json.Unmarshal(a.Input, &call); err != nil {
+		return queue.Outcome{Error: &queue.Error{Type: queue.ErrFatal, Message: err.Error()}}
 	}
-	_, _ = io.WriteString(job.Log, "greeting "+names[0]+"\n")
-	return "Hello, " + names[0] + "!", nil
+	a.OnLog([]byte("greeting " + call.Args[0] + "\n"))
+	return queue.Outcome{OK: true, Result: windrow.JSON("Hello, " + call.Args[0] + "!")}
 }
 
 var block = regexp.MustCompile("(?ms)^```(python|ts|go)\n(.*?)^```")
@@ -32,9 +34,13 @@ var block = regexp.MustCompile("(?ms)^```(python|ts|go)\n(.*?)^```")
 // TestDocs_clientExamplesRun runs the examples in docs/clients.md. That for Go is only
 // compiled, because it uses the default address.
 func TestDocs_clientExamplesRun(t *testing.T) {
-	server := fake.New(map[string]fake.Func{"hello.greet": greet})
-	defer server.Close()
-	t.Setenv("WINDROW_SERVER", server.URL)
+	n := nodetest.New(t).UseScript(greet)
+	n.Start()
+	n.WaitReady()
+	if _, _, err := n.Client().PushModule(t.Context(), "hello", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"greet"}]`))); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("WINDROW_SERVER", n.URL())
 	output := map[string]string{}
 	dir := t.TempDir()
 	for i, m := range block.FindAllStringSubmatch(clientsPage(t), -1) {
@@ -44,12 +50,12 @@ func TestDocs_clientExamplesRun(t *testing.T) {
 		}
 		switch m[1] {
 		case "python":
-			output[m[1]] += inFolder(t, "../python", "python3", "-B", "-c", m[2])
+			output[m[1]] += inFolder(t, sdk+"/python", "python3", "-B", "-c", m[2])
 		case "go":
-			inFolder(t, "..", "go", "vet", file)
+			inFolder(t, sdk, "go", "vet", file)
 		}
 	}
-	if _, err := os.Stat("../typescript/dist/index.js"); err == nil {
+	if _, err := os.Stat(sdk + "/typescript/dist/index.js"); err == nil {
 		output["ts"] = runTypeScript(t, dir)
 	}
 	for language, text := range output {
@@ -65,7 +71,7 @@ func TestDocs_clientExamplesRun(t *testing.T) {
 // installed the client.
 func runTypeScript(t *testing.T, dir string) string {
 	t.Helper()
-	client, err := filepath.Abs("../typescript")
+	client, err := filepath.Abs(sdk + "/typescript")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,10 +125,10 @@ func TestDocs_clientsHaveTheSameMethods(t *testing.T) {
 	if len(typescript) < 20 {
 		t.Fatalf("only %d methods", len(typescript))
 	}
-	inFolder(t, "../python", "python3", "-B", "-c", "from windrow import AsyncClient, Client\n"+strings.Join(python, "\n"))
-	if _, err := os.Stat("../typescript/dist/index.js"); err == nil {
+	inFolder(t, sdk+"/python", "python3", "-B", "-c", "from windrow import AsyncClient, Client\n"+strings.Join(python, "\n"))
+	if _, err := os.Stat(sdk + "/typescript/dist/index.js"); err == nil {
 		script := `import { Client } from "./dist/index.js"; for (const name of process.argv.slice(1)) if (!Client.prototype[name]) throw new Error(name);`
-		inFolder(t, "../typescript", "node", append([]string{"--input-type=module", "-e", script}, typescript...)...)
+		inFolder(t, sdk+"/typescript", "node", append([]string{"--input-type=module", "-e", script}, typescript...)...)
 	}
 }
 
@@ -130,7 +136,7 @@ func clientsPage(t *testing.T) string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/clients.md")
 	if err != nil {
-		t.Skip("the documentation is not part of this module")
+		t.Fatal(err)
 	}
 	return string(page)
 }

@@ -40,8 +40,7 @@ func (s *suite) connections() {
 	if c.Type != wire.ConnectionPostgres || c.Host != "localhost" || c.Port != 1 || c.Schema != "shop" || c.Login != "etl" || string(c.Extra["sslmode"]) != `"disable"` {
 		t.Errorf("made %+v", c)
 	}
-	// A real server refuses the address, the fake one connects to nothing.
-	if result := must[*windrow.ConnectionTest](t)(s.c.TestConnection(ctx, name)); result.OK == (result.Error != "") {
+	if result := must[*windrow.ConnectionTest](t)(s.c.TestConnection(ctx, name)); result.OK || result.Error == "" {
 		t.Errorf("the test returned %+v", result)
 	}
 	if err := s.c.RemoveConnection(ctx, name); err != nil {

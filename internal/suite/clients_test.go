@@ -6,8 +6,10 @@ import (
 	_ "embed"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -40,8 +42,6 @@ type clientCase struct {
 	// Unordered allows any order of the items in Want.
 	Unordered bool            `json:"unordered,omitempty"`
 	Error     json.RawMessage `json:"error,omitempty"`
-	// Needs is "a node" if the fake server lacks something.
-	Needs string `json:"needs,omitempty"`
 }
 
 // clientStep calls a method of the client, whose name is written as in Python.
@@ -64,10 +64,16 @@ type outcome struct {
 // runner runs cases with one client, in the given namespace.
 type runner func(t *testing.T, namespace string, cases []clientCase) []outcome
 
-// Clients runs the table of cases with the clients for Go, Python and
-// TypeScript. The server is the fake one or a real node without other activity,
-// and sdk is the path to the folder of this Go module.
-func Clients(t *testing.T, server string, isNode bool, sdk string) {
+// sdk is the folder of the clients.
+const sdk = "../../sdk"
+
+// TestClients runs the table of cases with the clients for Go, Python and TypeScript.
+func TestClients(t *testing.T) {
+	t.Parallel()
+	// Go repeats a test only if a file has changed that the test itself has seen.
+	for _, folder := range []string{"/python", "/typescript/dist", "/typescript/test"} {
+		_ = filepath.WalkDir(sdk+folder, func(_ string, _ fs.DirEntry, err error) error { return err }) // dist can be missing
+	}
 	for name, run := range map[string]runner{
 		"go":         runGo,
 		"python":     program(sdk+"/python", "python3", "-B", "-m", "tests.cases", "Client"),
@@ -79,12 +85,13 @@ func Clients(t *testing.T, server string, isNode bool, sdk string) {
 			if _, err := os.Stat(sdk + "/typescript/dist/index.js"); err != nil && name == "typescript" {
 				t.Skip("the client is not compiled: run make client")
 			}
-			exerciseClient(t, server, isNode, name, run)
+			n, namespace := shared.Get(t)
+			exerciseClient(t, n.URL(), namespace, run)
 		})
 	}
 }
 
-func exerciseClient(t *testing.T, server string, isNode bool, namespace string, run runner) {
+func exerciseClient(t *testing.T, server string, namespace string, run runner) {
 	t.Helper()
 	var all table
 	if err := json.Unmarshal(casesFile, &all); err != nil {
@@ -97,16 +104,11 @@ func exerciseClient(t *testing.T, server string, isNode bool, namespace string, 
 	defer c.Close()
 	(&suite{T: t, c: c}).push()
 	for name, definition := range all.Workflows {
-		if isNode {
-			must[*windrow.Workflow](t)(c.PutWorkflowText(bounded(t), name, definition, false, false))
-		}
+		must[*windrow.Workflow](t)(c.PutWorkflowText(bounded(t), name, definition, false, false))
 	}
-	var cases []clientCase
-	for _, each := range all.Cases {
-		if each.Needs == "" || isNode {
-			each.Servers = faultyServers(t, server, each)
-			cases = append(cases, each)
-		}
+	cases := all.Cases
+	for i := range cases {
+		cases[i].Servers = faultyServers(t, server, cases[i])
 	}
 	found := run(t, namespace, cases)
 	if len(found) != len(cases) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/guests"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -14,19 +15,19 @@ import (
 func (s *suite) modules() {
 	t := s.T
 	name := "suite-" + strings.ToLower(windrow.NewIdempotencyKey())
-	first, created, err := s.c.PushModule(bounded(t), name, bytes.NewReader(Guest("echo")))
+	first, created, err := s.c.PushModule(bounded(t), name, bytes.NewReader(guests.Wasm("echo")))
 	if err != nil || !created || first.Version != 1 {
 		t.Fatalf("first push: %+v, created %v, %v", first, created, err)
 	}
-	again, created, err := s.c.PushModule(bounded(t), name, bytes.NewReader(Guest("echo")))
+	again, created, err := s.c.PushModule(bounded(t), name, bytes.NewReader(guests.Wasm("echo")))
 	if err != nil || created || again.Version != 1 {
 		t.Fatalf("the same bytes: %+v, created %v, %v", again, created, err)
 	}
-	second, created, err := s.c.PushModule(bounded(t), name, bytes.NewReader(Guest("logger")))
-	if err != nil || !created || second.Version != 2 || second.Kind != "command" || second.Size != int64(len(Guest("logger"))) {
+	second, created, err := s.c.PushModule(bounded(t), name, bytes.NewReader(guests.Wasm("logger")))
+	if err != nil || !created || second.Version != 2 || second.Kind != "command" || second.Size != int64(len(guests.Wasm("logger"))) {
 		t.Fatalf("other bytes: %+v, created %v, %v", second, created, err)
 	}
-	withArgv, created, err := s.c.PushModule(bounded(t), name, bytes.NewReader(Guest("logger")), windrow.DefaultArgv("-v", "x y"))
+	withArgv, created, err := s.c.PushModule(bounded(t), name, bytes.NewReader(guests.Wasm("logger")), windrow.DefaultArgv("-v", "x y"))
 	if err != nil || !created || withArgv.Version != 3 {
 		t.Fatalf("the same bytes with default arguments: %+v, created %v, %v", withArgv, created, err)
 	}
@@ -44,7 +45,7 @@ func (s *suite) modules() {
 	}
 	var wasm bytes.Buffer
 	must[*windrow.Module](t)(s.c.DownloadModule(bounded(t), name, 1, &wasm))
-	if !bytes.Equal(wasm.Bytes(), Guest("echo")) {
+	if !bytes.Equal(wasm.Bytes(), guests.Wasm("echo")) {
 		t.Error("version 1 has other bytes than were pushed")
 	}
 	found := false
@@ -71,7 +72,7 @@ func (s *suite) modules() {
 
 func (s *suite) badModule() {
 	t := s.T
-	for name, wasm := range map[string]string{"empty": "", "text": "#!/bin/sh\nexit\n", "cut": string(Guest("echo")[:7])} {
+	for name, wasm := range map[string]string{"empty": "", "text": "#!/bin/sh\nexit\n", "cut": string(guests.Wasm("echo")[:7])} {
 		_, _, err := s.c.PushModule(bounded(t), "suite-bad", strings.NewReader(wasm))
 		if err == nil {
 			t.Fatalf("%s was accepted", name)
@@ -83,7 +84,7 @@ func (s *suite) badModule() {
 func (s *suite) moduleInUse() {
 	t := s.T
 	name := "suite-" + strings.ToLower(windrow.NewIdempotencyKey())
-	if _, _, err := s.c.PushModule(bounded(t), name, bytes.NewReader(Guest("echo"))); err != nil {
+	if _, _, err := s.c.PushModule(bounded(t), name, bytes.NewReader(guests.Wasm("echo"))); err != nil {
 		t.Fatal(err)
 	}
 	id := s.submit(windrow.Call{Task: name + ".main", Countdown: windrow.After(time.Hour)})
