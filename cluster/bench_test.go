@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"encoding/json"
 	"io"
 	"slices"
 	"strconv"
@@ -26,6 +27,8 @@ func (v *void) Apply(index, _ uint64, entry []byte) []command.Result {
 }
 
 func (v *void) Checksum(uint64) uint64                      { return 0 }
+func (v *void) Skips(uint64) json.RawMessage                { return nil }
+func (v *void) Follow(uint64, ...json.RawMessage) error     { return nil }
 func (v *void) UseLog(func(uint64) ([]byte, uint64, error)) {}
 
 func (v *void) AppliedIndex() uint64             { return v.applied.Load() }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 
 	"github.com/hashicorp/raft"
 )
@@ -22,20 +23,21 @@ const damagedAdvice = "empty the data directory and start the server again; it g
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-func checksum(l *raft.Log) uint32 {
+// checksum covers an entry and the id of its author, which is empty for Raft's own entries.
+func checksum(l *raft.Log, author []byte) uint32 {
 	var head [17]byte
 	binary.LittleEndian.PutUint64(head[:], l.Index)
 	binary.LittleEndian.PutUint64(head[8:], l.Term)
 	head[16] = byte(l.Type)
-	return crc32.Update(crc32.Checksum(head[:], castagnoli), castagnoli, l.Data)
+	return crc32.Update(crc32.Update(crc32.Checksum(head[:], castagnoli), castagnoli, author), castagnoli, l.Data)
 }
 
-// sign adds a checksum to an entry, or verifies the existing one.
+// sign adds a checksum to an entry, after the id of its author, or verifies the existing one.
 func sign(l *raft.Log) error {
-	if len(l.Extensions) != 0 {
+	if n := len(l.Extensions); n != 0 && n != len(authorID{}) {
 		return verify(l)
 	}
-	l.Extensions = binary.LittleEndian.AppendUint32(nil, checksum(l))
+	l.Extensions = binary.LittleEndian.AppendUint32(slices.Clip(l.Extensions), checksum(l, l.Extensions))
 	return nil
 }
 
@@ -45,7 +47,7 @@ func verify(l *raft.Log) error {
 	if len(l.Extensions) == 0 {
 		return nil
 	}
-	if len(l.Extensions) != 4 || binary.LittleEndian.Uint32(l.Extensions) != checksum(l) {
+	if at := len(l.Extensions) - 4; at < 0 || binary.LittleEndian.Uint32(l.Extensions[at:]) != checksum(l, l.Extensions[:at]) {
 		return fmt.Errorf("%w: entry %d of term %d does not match its checksum", ErrDamaged, l.Index, l.Term)
 	}
 	return nil

@@ -28,8 +28,8 @@ type Config struct {
 	Role     string
 	// Version is the newest machine version that this node supports.
 	Version uint32
-	// Program is the version of this program, which is shown to the other
-	// members.
+	// Program is the version of this program. Programs that differ must have different
+	// versions: see authorID.
 	Program string
 	// Running returns the machine version that the cluster runs. Servers that
 	// do not support it are refused. Nil means 0.

@@ -16,6 +16,8 @@ import (
 type fsm struct {
 	shard     Shard
 	snapshots *snapshotStore
+	// prepare, if set, is called before each entry is applied. It may block.
+	prepare func(l *raft.Log) error
 	// applied is called after each applied entry, with its results.
 	applied func(l *raft.Log, results []command.Result)
 	// restored is called after a restore has changed the shard's applied index.
@@ -75,6 +77,11 @@ func (f *fsm) try(l *raft.Log) (results []command.Result, err error) {
 			err = fmt.Errorf("apply log entry %d of term %d: %v\n%s", l.Index, l.Term, fault, debug.Stack())
 		}
 	}()
+	if f.prepare != nil {
+		if err := f.prepare(l); err != nil {
+			return nil, err
+		}
+	}
 	return f.shard.Apply(l.Index, l.Term, l.Data), nil
 }
 

@@ -31,6 +31,7 @@ type Node struct {
 	transport *transport
 	raft      *raft.Raft
 	machine   *fsm
+	authors   *authors
 	notify    chan bool // receives Raft's notifications about this node's leadership
 
 	clock    *Clock
@@ -83,6 +84,7 @@ func Start(cfg Config) (*Node, error) {
 		known:   map[string]Member{},
 	}
 	n.ctx, n.cancel = context.WithCancelCause(context.Background())
+	n.authors = &authors{node: n, own: authorIDOf(cfg.Program)}
 	n.proposer = newProposer(n.applyLog, n.clock)
 	n.reads = newReadRounds(n, n.readIndex)
 	n.confirms = newReadRounds(n, n.confirmed)
@@ -173,7 +175,7 @@ func (n *Node) open() error {
 	if err := n.recoverServers(conf, n.machine); err != nil {
 		return err
 	}
-	n.logs.damaged = n.fail
+	n.logs.damaged, n.machine.prepare = n.fail, n.authors.prepare
 	// Raft reads all entries after the snapshot here, which detects damaged
 	// ones
 	n.raft, err = guarded(func() (*raft.Raft, error) {
@@ -223,7 +225,9 @@ func (n *Node) dispensable(index uint64) error {
 
 // applyLog passes an entry to Raft. It does not block, because Raft's channel
 // has room for more entries than the proposer sends at a time.
-func (n *Node) applyLog(data []byte) raft.ApplyFuture { return n.raft.Apply(data, 0) }
+func (n *Node) applyLog(data []byte) raft.ApplyFuture {
+	return n.raft.ApplyLog(raft.Log{Data: data, Extensions: n.authors.own[:]}, 0)
+}
 
 // onApplied is called after each applied entry, on the applying goroutine.
 func (n *Node) onApplied(l *raft.Log, results []command.Result) {

@@ -135,7 +135,7 @@ func (n *Node) fetchState(addr string) error {
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	return n.machine.replace(bufio.NewReaderSize(f, 1<<20), n.logs.command)
+	return n.machine.replace(bufio.NewReaderSize(f, 1<<20), n.logs)
 }
 
 // serveState sends this server's state once it has applied the requested index.
@@ -203,7 +203,7 @@ func (r *frames) Read(b []byte) (int, error) {
 
 // replace restores a state without Raft. It then applies the log entries after
 // that state which Raft has already delivered.
-func (f *fsm) replace(r io.Reader, log func(uint64) ([]byte, uint64, error)) error {
+func (f *fsm) replace(r io.Reader, log raft.LogStore) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.fault != nil {
@@ -213,14 +213,14 @@ func (f *fsm) replace(r io.Reader, log func(uint64) ([]byte, uint64, error)) err
 		return fmt.Errorf("restore the state: %w", err)
 	}
 	for i := f.shard.AppliedIndex() + 1; i <= f.last; i++ {
-		entry, term, err := log(i)
-		if err != nil {
+		var l raft.Log
+		if err := log.GetLog(i, &l); err != nil {
 			return fmt.Errorf("read log entry %d: %w", i, err)
 		}
-		if entry == nil {
+		if l.Type != raft.LogCommand {
 			continue
 		}
-		if _, err := f.try(&raft.Log{Index: i, Term: term, Data: entry}); err != nil {
+		if _, err := f.try(&l); err != nil {
 			f.fault = err
 			f.failed(err)
 			return err

@@ -24,6 +24,7 @@ const (
 	callRemove    = "cluster.remove"
 	callTransfer  = "cluster.transfer"
 	callChecksum  = "cluster.checksum"
+	callSkips     = "cluster.skips"
 	callRebuild   = "cluster.rebuild"
 
 	streamCommits = "cluster.commits"
@@ -60,6 +61,7 @@ func (n *Node) serve() {
 	handle(callRemove, answering(n.expel))
 	handle(callTransfer, answering(n.transfer))
 	handle(callChecksum, answering(n.localChecksum))
+	handle(callSkips, answering(n.authors.serveSkips))
 	handle(callRebuild, answering(n.serveRebuild))
 	n.cfg.Net.Handle(streamCommits, n.serveCommits)
 	n.cfg.Net.Handle(streamState, n.serveState)

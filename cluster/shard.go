@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"encoding/json"
 	"io"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -21,6 +22,13 @@ type Shard interface {
 	// checkpoint. It is called once, before Apply. read returns nil for Raft's
 	// own entries.
 	UseLog(read func(index uint64) (entry []byte, term uint64, err error))
+	// Skips returns as JSON which parts of entries, from an index on, the shard skips because
+	// they panic. It is safe for concurrent use.
+	Skips(from uint64) json.RawMessage
+	// Follow reports that another program wrote the entries of a term. The shard skips of them what
+	// it has skipped before and what the Skips of other servers name. If anything else panics, so
+	// does Apply. It never runs concurrently with Apply.
+	Follow(term uint64, skips ...json.RawMessage) error
 	// AppliedIndex returns the newest entry that Apply has finished. It is
 	// cheap and safe for concurrent use.
 	AppliedIndex() uint64

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"hash/crc64"
 	"io"
@@ -111,6 +112,8 @@ func (l *list) corrupt() {
 	l.cmds = append(l.cmds, "corrupt")
 }
 
+func (l *list) Skips(uint64) json.RawMessage                { return nil }
+func (l *list) Follow(uint64, ...json.RawMessage) error     { return nil }
 func (l *list) UseLog(func(uint64) ([]byte, uint64, error)) {}
 
 // splitBatch decodes an entry without decoding its commands.
@@ -227,16 +230,17 @@ func (l *list) all() []string {
 
 // server is a node of a test with everything that belongs to it.
 type server struct {
-	t      testing.TB
-	dir    string
-	cfg    Config
-	name   string // node id; empty: random
-	tls    peer.Files
-	addr   string
-	net    *peer.Net
-	folder *Folder
-	shard  *list
-	void   *void // replaces shard if set
+	t       testing.TB
+	dir     string
+	cfg     Config
+	name    string // node id; empty: random
+	tls     peer.Files
+	addr    string
+	net     *peer.Net
+	folder  *Folder
+	shard   *list
+	void    *void // replaces shard if set
+	program Shard // likewise
 	// restoring is passed to the shard.
 	restoring func()
 	warnings  *logText // since the last start
@@ -276,6 +280,9 @@ func (s *server) start() error {
 	cfg.Folder, cfg.Net, cfg.Shard, cfg.Log = s.folder, s.net, s.shard, log
 	if s.void != nil {
 		cfg.Shard = s.void
+	}
+	if s.program != nil {
+		cfg.Shard = s.program
 	}
 	if s.Node, err = Start(cfg); err != nil {
 		return errors.Join(err, s.net.Close(), s.folder.Close())

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -55,10 +56,13 @@ type isolatedEntries struct {
 
 	mu   sync.Mutex
 	list []*IsolatedEntry // ordered by index
+	// followed holds what other servers skip of entries that another program wrote.
+	followed map[uint64]state.Isolation
+	foreign  map[uint64]bool // the terms of these entries
 }
 
 func openIsolated(dir string) (*isolatedEntries, error) {
-	x := &isolatedEntries{dir: dir}
+	x := &isolatedEntries{dir: dir, followed: map[uint64]state.Isolation{}, foreign: map[uint64]bool{}}
 	if dir == "" {
 		return x, nil
 	}
@@ -85,6 +89,9 @@ func openIsolated(dir string) (*isolatedEntries, error) {
 func (x *isolatedEntries) of(index uint64, entry []byte) *state.Isolation {
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	if _, ok := x.followed[index]; ok {
+		return new(x.followed[index])
+	}
 	for _, e := range x.list {
 		if e.Index == index && bytes.Equal(e.Entry, entry) {
 			return &e.Isolation
@@ -177,4 +184,36 @@ func (r *Replica) Isolated() []IsolatedEntry {
 		list[i] = *e
 	}
 	return list
+}
+
+// Skips implements cluster.Shard.
+func (r *Replica) Skips(from uint64) json.RawMessage {
+	x, skips := r.isolated, map[uint64]state.Isolation{}
+	for _, e := range r.Isolated() { // the machine lacks those after its checkpoint if it has just started
+		skips[e.Index] = e.Isolation
+	}
+	x.mu.Lock()
+	maps.Copy(skips, x.followed)
+	x.mu.Unlock()
+	for _, e := range r.Machine().Isolated() {
+		skips[e.Index] = e.Isolation
+	}
+	maps.DeleteFunc(skips, func(index uint64, _ state.Isolation) bool { return index < from })
+	b, _ := json.Marshal(skips) // cannot fail
+	return b
+}
+
+// Follow implements cluster.Shard.
+func (r *Replica) Follow(term uint64, skips ...json.RawMessage) (err error) {
+	x, durable := r.isolated, r.DurableIndex()
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.foreign[term] = true
+	maps.DeleteFunc(x.followed, func(index uint64, _ state.Isolation) bool { return index <= durable })
+	for _, b := range skips {
+		if len(b) > 0 && string(b) != "null" {
+			err = errors.Join(err, json.Unmarshal(b, &x.followed))
+		}
+	}
+	return err
 }

@@ -103,6 +103,10 @@ func (r *Replica) rebuild(g *generation, index, term uint64, entry []byte, first
 
 // isolate extends the isolated part of an entry.
 func (r *Replica) isolate(b state.Rebuild, at logEntry, fault *Panic) error {
+	if r.isolated.foreign[at.term] { // only this goroutine changes it
+		return fmt.Errorf("log entry %d makes this windrowd panic, but another version wrote it and does not skip it: "+
+			"start this server with that version. Please report this: %s\n%s", at.index, fault.Text, fault.Stack)
+	}
 	e, ok := r.isolated.widen(at, b.Blame, func(e *IsolatedEntry) {
 		e.Program, e.Panics = r.opt.Program, append(e.Panics, *fault)
 	})
