@@ -149,7 +149,7 @@ class Client(WithServer):
     def test_no_server(self):
         with (
             mock.patch.dict(os.environ, WINDROW_SERVER="http://127.0.0.1:1"),
-            mock.patch.object(_client, "_FIRST_PATIENCE", 0),
+            mock.patch.object(_client, "_FIRST_RETRY_FOR", 0),
             self.assertRaisesRegex(ConnectionError, "WINDROW_SERVER"),
         ):
             shop.price.delay({})

@@ -84,10 +84,10 @@ class Greenlet(unittest.TestCase):
             await asyncio.gather(*(session(pause) for _ in range(count)))
 
         asyncio.run(main(20, 0))
-        self.assertEqual((pool.used, pool.most), (0, 1))
+        self.assertEqual((pool.used, pool.peak), (0, 1))
         asyncio.run(main(5, 0.5))  # others can use the database meanwhile
         self.assertEqual(pool.used, 0)
-        self.assertGreater(pool.most, 1)
+        self.assertGreater(pool.peak, 1)
 
     def test_session_can_wait_for_others(self):
         pool = _Pool()
@@ -108,7 +108,7 @@ class _Pool:
     _max_overflow = 1
 
     def __init__(self):
-        self.pool, self.used, self.most, self.locked = self, 0, 0, None
+        self.pool, self.used, self.peak, self.locked = self, 0, 0, None
 
     def size(self):
         return 2
@@ -135,7 +135,7 @@ class _Session:
         if self.closed:
             self.closed, self._connections = False, {self: (self,)}
             self.bind.used += 1
-            self.bind.most = max(self.bind.most, self.bind.used)
+            self.bind.peak = max(self.bind.peak, self.bind.used)
         assert self.bind.used <= 3, "the pool has no connection"
         wait(asyncio.sleep(0.001))
 

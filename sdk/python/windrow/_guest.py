@@ -61,7 +61,7 @@ def load() -> int:
         _renew.find()
         _environment.stop_watching()
     _drivers.warm()
-    _settle()
+    _freeze_objects()
     return 0
 
 
@@ -109,7 +109,7 @@ def _load_runtime() -> int:
     if asyncio is not None:  # the runtime has called asyncio.run, after which get_event_loop would create no loop
         asyncio.set_event_loop_policy(None)
     _renew.find()
-    _settle()
+    _freeze_objects()
     return 0
 
 
@@ -118,7 +118,7 @@ def _exit(status: int) -> NoReturn:
     raise SystemExit(f"os._exit({status}) cannot end a task: return from its function, or raise an exception")
 
 
-def _settle() -> None:
+def _freeze_objects() -> None:
     """Removes garbage from the image. Objects that are in it are never garbage, so the collector can skip them, and nobody
     needs to count their references.
     """

@@ -29,13 +29,13 @@ def package(filename: str) -> str | None:
 
 def text(error: BaseException) -> str:
     """Returns the traceback of an exception and its causes."""
-    _cut(error)
+    _truncate(error)
     described = traceback.TracebackException(type(error), error, error.__traceback__, compact=True)
     _shorten(described, set())
     return "".join(described.format()).rstrip("\n")
 
 
-def _cut(error: BaseException) -> None:
+def _truncate(error: BaseException) -> None:
     """Removes the middle of long tracebacks and of long chains of causes: after a deep recursion, describing all frames
     would take minutes.
     """
@@ -48,10 +48,10 @@ def _cut(error: BaseException) -> None:
         last.__cause__, last.__context__, last.__suppress_context__ = None, chain[-_CAUSES], False
         del chain[_CAUSES:-_CAUSES]
     for error in chain:
-        _cut_frames(error)
+        _truncate_frames(error)
         if isinstance(error, getattr(builtins, "BaseExceptionGroup", ())):
             for part in getattr(error, "exceptions", ()):
-                _cut(part)
+                _truncate(part)
 
 
 def _cause(error: BaseException) -> BaseException | None:
@@ -61,7 +61,7 @@ def _cause(error: BaseException) -> BaseException | None:
     return error.__context__
 
 
-def _cut_frames(error: BaseException) -> None:
+def _truncate_frames(error: BaseException) -> None:
     frames, trace = [], error.__traceback__
     while trace is not None:
         frames.append(trace)
@@ -82,17 +82,17 @@ def _shorten(described: traceback.TracebackException | None, seen: set[int]) -> 
 
 
 def _stack(frames: traceback.StackSummary) -> traceback.StackSummary:
-    kept: list[traceback.FrameSummary] = []
+    shown: list[traceback.FrameSummary] = []
     for frame in frames:
         name = package(frame.filename)
         if name is None:
             frame.filename = frame.filename.removeprefix("/app/")
-            kept.append(frame)
-        elif name and kept:
-            kept = (
-                [*kept[:-1], frame] if package(kept[-1].filename) else [*kept, frame]
+            shown.append(frame)
+        elif name and shown:
+            shown = (
+                [*shown[:-1], frame] if package(shown[-1].filename) else [*shown, frame]
             )  # only the last one of a stretch
-    return traceback.StackSummary.from_list(kept)
+    return traceback.StackSummary.from_list(shown)
 
 
 def position(filename: str, line: int) -> str:

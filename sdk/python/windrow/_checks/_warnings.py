@@ -14,8 +14,8 @@ from .._standins._system import NO_PROCESSES, PROCESSES
 from .._traceback import position
 from . import _environment, _missing, _reachable
 
-_MOST = 20
-_LONGEST = 400  # bytes of a warning; a node refuses manifests with longer ones than 500
+_MAX_WARNINGS = 20
+_MAX_BYTES = 400  # bytes of a warning; a node refuses manifests with longer ones than 500
 _CHANGES = {"append", "appendleft", "add", "update", "extend", "insert", "setdefault"}
 _COUNTS = ("+", "+=", "-", "-=")
 _LOAD_LOCAL = ("LOAD_FAST", "LOAD_FAST_BORROW", "LOAD_DEREF")
@@ -44,11 +44,12 @@ def warnings(tasks: Iterable[Any]) -> list[str]:
     }
     lines = [_short(text) for text in _environment.warnings()]
     lines += [_short(f"{position(file, line)}: {text}") for file, line, text in sorted(found)]
-    return lines if len(lines) <= _MOST else [*lines[:_MOST], f"there are {len(lines) - _MOST} more lines like these"]
+    omitted = len(lines) - _MAX_WARNINGS
+    return lines if omitted <= 0 else [*lines[:_MAX_WARNINGS], f"there are {omitted} more lines like these"]
 
 
 def _short(text: str) -> str:
-    return text.encode()[:_LONGEST].decode(errors="ignore")
+    return text.encode()[:_MAX_BYTES].decode(errors="ignore")
 
 
 def _all(code: types.CodeType, names: dict[str, Any], is_method: bool) -> Iterator[tuple[int, str]]:

@@ -98,5 +98,5 @@ def _fitting(failure: dict[str, Any]) -> bytes:
             return text
         longest = "trace" if failure.get("trace") else "message"
         value = failure[longest]
-        keep = max(0, len(value) - max(over // 4, 1) - 8)  # a character has up to four bytes
-        failure[longest] = value[: keep // 2] + " … " + value[len(value) - keep // 2 :] if keep else ""
+        length = max(0, len(value) - max(over // 4, 1) - 8)  # a character has up to four bytes
+        failure[longest] = value[: length // 2] + " … " + value[len(value) - length // 2 :] if length else ""

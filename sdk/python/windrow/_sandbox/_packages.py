@@ -70,8 +70,8 @@ def _imports(code: types.CodeType, package: str) -> Iterator[str]:
         level, names = _constants_before(code, at)
         of = code.co_names[_argument(code, at)]
         if level:
-            above = package.rsplit(".", level - 1)[0] if level > 1 else package
-            of = f"{above}.{of}" if of else above
+            parent = package.rsplit(".", level - 1)[0] if level > 1 else package
+            of = f"{parent}.{of}" if of else parent
         yield of
         yield from (f"{of}.{name}" for name in names or ())
     for value in code.co_consts:

@@ -78,9 +78,9 @@ def _renew_global() -> None:
     names = vars(random)
     methods = [name for name, value in names.items() if getattr(value, "__self__", None) is random._inst]
     alone = {"": object()}
-    least = sys.getrefcount(alone[""])
-    if sys.getrefcount(names["_inst"]) > least + len(methods) or any(
-        sys.getrefcount(names[name]) > least for name in methods
+    unshared = sys.getrefcount(alone[""])
+    if sys.getrefcount(names["_inst"]) > unshared + len(methods) or any(
+        sys.getrefcount(names[name]) > unshared for name in methods
     ):
         _generators.append(random._inst)  # a module has imported such a function
         return

@@ -38,7 +38,7 @@ def run(envelope: bytes, task: Task[Any, Any] | None = None) -> int:
 
 def _suspend(suspension: Suspension) -> int:
     try:
-        suspension.settle()
+        suspension.report()
         return 0
     except Exception as e:
         return _failure.report(Fatal(f"the task cannot wait: {e}", type="invalid_wait"))

@@ -124,7 +124,7 @@ def decoded(value: Any, encode: Callable[[Any], bytes] = encode) -> Any:
     return json.loads(encode(value))
 
 
-def _rebuilt(value: Any, path: str, above: tuple[int, ...], plain: Callable[[Any], Any]) -> Any:
+def _rebuilt(value: Any, path: str, parents: tuple[int, ...], plain: Callable[[Any], Any]) -> Any:
     """Converts a value part by part: keys to text, and everything else to types that json knows."""
     if value is None or isinstance(value, (bool, int)):
         return value
@@ -138,22 +138,22 @@ def _rebuilt(value: Any, path: str, above: tuple[int, ...], plain: Callable[[Any
         if value - value != 0:
             raise InvalidResult(f"{path or 'the result'} is {value}, which JSON does not have: use None")
         return value
-    if id(value) in above:
+    if id(value) in parents:
         raise InvalidResult(f"{path or 'the result'} contains itself")
-    above = (*above, id(value))
+    parents = (*parents, id(value))
     if isinstance(value, dict):
         return {
-            _key(key, path): _rebuilt(item, f"{path}.{key}" if path else str(key), above, plain) for key, item in value.items()
+            _key(key, path): _rebuilt(item, f"{path}.{key}" if path else str(key), parents, plain) for key, item in value.items()
         }
     if isinstance(value, (list, tuple, Iterator)):  # only this function reads iterators, because that is possible once
-        return [_rebuilt(item, f"{path}[{i}]", above, plain) for i, item in enumerate(value)]
+        return [_rebuilt(item, f"{path}[{i}]", parents, plain) for i, item in enumerate(value)]
     try:
         value = plain(value)
     except TypeError as e:
         raise InvalidResult(
             f"{path or 'the result'}: {e}. Return a dict, a dataclass or another type with a JSON form"
         ) from None
-    return _rebuilt(value, path, above, plain)
+    return _rebuilt(value, path, parents, plain)
 
 
 def _key(key: Any, path: str) -> str:

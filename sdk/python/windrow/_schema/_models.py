@@ -76,9 +76,9 @@ def without_computed(value: Any, error: Any) -> Any:
     places = [problem["loc"] for problem in problems if problem["type"] == "extra_forbidden" and problem["loc"][-1] in _computed]
     if places:
         value = copy.deepcopy(value)
-    for *above, name in places:
+    for *parents, name in places:
         part = value
-        for step in above:
+        for step in parents:
             if (isinstance(part, dict) and step in part) or (isinstance(part, list) and isinstance(step, int)):
                 part = part[step]  # others are the names of types in a union
         if isinstance(part, dict):

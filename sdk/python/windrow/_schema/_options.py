@@ -12,11 +12,11 @@ from .._errors import DefinitionError, type_of
 from . import _json
 
 
-def _whole(least: int, most: int | None = None) -> Callable[[Any], Any]:
+def _whole(minimum: int, maximum: int | None = None) -> Callable[[Any], Any]:
     def check(value: Any) -> int:
-        if type(value) is not int or value < least or (most is not None and value > most):
+        if type(value) is not int or value < minimum or (maximum is not None and value > maximum):
             raise ValueError(
-                f"{value!r} must be a whole number " + (f"from {least}" if most is None else f"from {least} to {most}")
+                f"{value!r} must be a whole number " + (f"from {minimum}" if maximum is None else f"from {minimum} to {maximum}")
             )
         return value
 

@@ -12,7 +12,7 @@ from ._scalars import Invalid
 from ._types import Slot
 
 _NONE: dict[str, Any] = {}
-_MOST_SECRETS = 32  # paths in the option redact
+_MAX_SECRETS = 32  # paths in the option redact
 _BY_POSITION = (inspect.Parameter.POSITIONAL_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
 
 
@@ -48,10 +48,10 @@ class Signature:
         self.loads = [slot.type.load for slot in self.slots[: self.positional]]
         self.untyped = not any(self.loads)
         self.required = [slot.name for slot in self.slots if slot.required]
-        least = sum(slot.required for slot in self.slots[: self.positional])
+        min_args = sum(slot.required for slot in self.slots[: self.positional])
         named_only = any(slot.required for slot in self.slots[self.positional :])
         # Between these numbers of positional arguments, no further ones are necessary.
-        self.least = least if not named_only else len(self.slots) + 1
+        self.min_args = min_args if not named_only else len(self.slots) + 1
 
     def schema(self) -> dict[str, Any] | None:
         """Returns the JSON Schema of the arguments, or None if it cannot describe them."""
@@ -80,16 +80,16 @@ class Signature:
             found["args"] = None
         if self.extra and _has_secrets(self.extra.schema):
             found["kwargs"] = found["input"] = None
-        return list(found) if len(found) <= _MOST_SECRETS else ["args", "kwargs", "input"]
+        return list(found) if len(found) <= _MAX_SECRETS else ["args", "kwargs", "input"]
 
     def single(self) -> bool:
         """Reports whether one positional argument is enough."""
-        return self.positional > 0 and self.least <= 1
+        return self.positional > 0 and self.min_args <= 1
 
     def bind(self, call: dict[str, Any]) -> tuple[list[Any], dict[str, Any]]:
         """Returns the arguments for the function. It raises InvalidArguments."""
         args = call.get("args") or []
-        if self.least <= len(args) <= self.positional and args and not call.get("kwargs"):  # the usual call
+        if self.min_args <= len(args) <= self.positional and args and not call.get("kwargs"):  # the usual call
             if self.untyped:
                 return args, _NONE
             try:
@@ -172,23 +172,23 @@ class Signature:
         return values, named
 
 
-def _secrets(schema: dict[str, Any], above: tuple[str, ...]) -> Iterator[str]:
+def _secrets(schema: dict[str, Any], parents: tuple[str, ...]) -> Iterator[str]:
     """Yields the paths of the secrets in a value with this schema. A list with secrets is one itself, as is an object inside of
     another one of its class.
     """
     if schema.get("format") == "password":
         yield ""
     name = str(schema.get("$ref", "")).rpartition("/")[2]
-    if name in above:
+    if name in parents:
         if _has_secrets(schema):
             yield ""
     elif name:
-        yield from _secrets(_records.definitions[name], (*above, name))
+        yield from _secrets(_records.definitions[name], (*parents, name))
     for kind in ("anyOf", "oneOf", "allOf"):
         for part in schema.get(kind, ()):
-            yield from _secrets(part, above)
+            yield from _secrets(part, parents)
     for field, part in schema.get("properties", {}).items():
-        for path in _secrets(part, above):
+        for path in _secrets(part, parents):
             yield f".{field}{path}"
     for part in (schema.get("items"), schema.get("additionalProperties"), *schema.get("prefixItems", ())):
         if isinstance(part, dict) and _has_secrets(part):

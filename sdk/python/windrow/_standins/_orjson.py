@@ -70,7 +70,7 @@ class _Converter:
 
     def __init__(self, default: Callable[[Any], Any] | None, options: int) -> None:
         self.default, self.options = default, options
-        self.least, self.most = (1 - 2**53, 2**53 - 1) if options & OPT_STRICT_INTEGER else (-(2**63), 2**64 - 1)
+        self.min_int, self.max_int = (1 - 2**53, 2**53 - 1) if options & OPT_STRICT_INTEGER else (-(2**63), 2**64 - 1)
 
     def convert(self, value: Any) -> Any:
         kind = type(value)
@@ -85,8 +85,8 @@ class _Converter:
         if kind is list or kind is tuple:
             return [self.convert(part) for part in value]
         if kind is int:
-            if not self.least <= value <= self.most:
-                raise JSONEncodeError(f"Integer exceeds {self.most.bit_length()}-bit range")
+            if not self.min_int <= value <= self.max_int:
+                raise JSONEncodeError(f"Integer exceeds {self.max_int.bit_length()}-bit range")
             return value
         if kind is float:
             return value if math.isfinite(value) else None

@@ -11,10 +11,10 @@ import asyncio
 import time
 from typing import Any
 
-_MOST_CONNECTIONS = 10
+_MAX_CONNECTIONS = 10
 """The connections that a server lends to an attempt by default."""
 
-_PATIENCE = 0.1
+_IDLE_AFTER = 0.1
 """The seconds after which the coroutine of an unused connection probably waits for something else, such as another coroutine."""
 
 _in_use: set[Any] = set()
@@ -48,7 +48,7 @@ class Turn:
         if self.is_last or not (own or pool):
             return False
         idle = time.monotonic() - _last_use
-        if idle < _PATIENCE and not own & _in_use and any(not connection.closed for connection in _in_use):
+        if idle < _IDLE_AFTER and not own & _in_use and any(not connection.closed for connection in _in_use):
             return True
         return not own and _is_used_up(pool) and idle < pool.timeout()
 
@@ -73,5 +73,5 @@ def _pool(owner: Any) -> Any:
 
 
 def _is_used_up(pool: Any) -> bool:
-    size = pool.size() + pool._max_overflow if pool._max_overflow >= 0 else _MOST_CONNECTIONS
-    return bool(pool.checkedout() >= min(size, _MOST_CONNECTIONS))
+    size = pool.size() + pool._max_overflow if pool._max_overflow >= 0 else _MAX_CONNECTIONS
+    return bool(pool.checkedout() >= min(size, _MAX_CONNECTIONS))

@@ -120,7 +120,7 @@ def chord(header: Iterable[Canvas], body: Canvas | None = None) -> Canvas | Call
     return Canvas({"chord": {"header": [c.form for c in listed], "body": body.form}}, body.read)
 
 
-def mapped(kind: str, one: Canvas, items: Iterable[Any], **more: Any) -> Canvas:
+def mapped(kind: str, one: Canvas, items: Iterable[Any], **fields: Any) -> Canvas:
     """Returns a map, starmap or chunks of one task."""
 
     def read(results: list[Any]) -> list[Any]:
@@ -128,7 +128,7 @@ def mapped(kind: str, one: Canvas, items: Iterable[Any], **more: Any) -> Canvas:
             return [[one.read(result) for result in chunk] for chunk in results]
         return [one.read(result) for result in results]
 
-    return Canvas({kind: {"task": one.form, "items": _values.to_json(list(items)), **more}}, read)
+    return Canvas({kind: {"task": one.form, "items": _values.to_json(list(items)), **fields}}, read)
 
 
 def reader(hint: Any, task: str) -> Callable[[Any], Any]:

@@ -19,8 +19,8 @@ from ..client._plans import FINAL
 from . import _host
 from ._result import Run
 
-_PATIENCE = 30.0  # seconds for which a request is repeated
-_FIRST_PATIENCE = 5.0  # the same before any server has answered: then the address is probably wrong
+_RETRY_FOR = 30.0  # seconds for which a request is repeated
+_FIRST_RETRY_FOR = 5.0  # the same before any server has answered: then the address is probably wrong
 _POLL = 30  # seconds for which the server waits for a result
 
 
@@ -49,7 +49,7 @@ class Result(Run):
         end = None if timeout is None else time.monotonic() + _duration.seconds(timeout)
         while True:
             left = _POLL if end is None else max(0.0, min(_POLL, end - time.monotonic()))
-            found = request("GET", f"{self._path}?wait={left:.3f}s", patience=min(_PATIENCE, left))
+            found = request("GET", f"{self._path}?wait={left:.3f}s", retry_for=min(_RETRY_FOR, left))
             if found["state"] in FINAL:
                 break
             if end is not None and time.monotonic() >= end:
@@ -92,7 +92,7 @@ def send_signal(run_id: str, name: str, content: Any = None) -> None:
 @functools.cache
 def _shared(*variables: str | None) -> Client:
     servers, namespace, token, authorities = variables
-    return Client(servers, namespace=namespace, token=token, tls=authorities, retry_for=_PATIENCE)
+    return Client(servers, namespace=namespace, token=token, tls=authorities, retry_for=_RETRY_FOR)
 
 
 def client(servers: str | None = None) -> Client:
@@ -103,11 +103,11 @@ def client(servers: str | None = None) -> Client:
 
 
 def request(
-    method: str, path: str, body: Any = None, patience: float = _PATIENCE, servers: str | None = None
+    method: str, path: str, body: Any = None, retry_for: float = _RETRY_FOR, servers: str | None = None
 ) -> dict[str, Any]:
     """Sends a request to the first server that answers, and returns the response. A body of type bytes is JSON already.
 
-    If no server can process it, for example during a restart, it repeats the request for ``patience`` seconds.
+    If no server can process it, for example during a restart, it repeats the request for ``retry_for`` seconds.
     """
     path, _, text = path.partition("?")
     query = dict(urllib.parse.parse_qsl(text))
@@ -117,6 +117,6 @@ def request(
         data = body if isinstance(body, bytes) else _json.encode_call({} if body is None else body)
     shared = client(servers)
     if not shared._cluster.index:
-        patience = min(patience, _FIRST_PATIENCE)
-    found: Any = shared._transport.run(shared._cluster.json(Request(method, path, query, data, wait=wait), patience))
+        retry_for = min(retry_for, _FIRST_RETRY_FOR)
+    found: Any = shared._transport.run(shared._cluster.json(Request(method, path, query, data, wait=wait), retry_for))
     return found or {}

@@ -29,7 +29,7 @@ class Suspension(BaseException):
         current = journal()
         current.suspension = current.suspension or self
 
-    def settle(self) -> None:
+    def report(self) -> None:
         """Reports to the host what the task waits for."""
         _host.call(_host.REMAINING, b"")  # the soft time limit cannot interrupt a task that has returned
         if self.repeats:

@@ -86,8 +86,8 @@ class Step(Value):
 
     def when(self, value: Any) -> Step:
         """Runs the step only if a condition is true, such as ``count.rows > 0``. Otherwise it is skipped."""
-        above = self._node.get("when")
-        self._node["when"] = f"({above}) && ({condition(value)})" if above else condition(value)
+        earlier = self._node.get("when")
+        self._node["when"] = f"({earlier}) && ({condition(value)})" if earlier else condition(value)
         return self
 
     def set(self, **options: Any) -> Step:
@@ -117,11 +117,11 @@ class Group:
         builder.groups[self.path] = self.options
 
     def __enter__(self) -> Group:
-        self._above, building().path = building().path, self.path
+        self._outer_path, building().path = building().path, self.path
         return self
 
     def __exit__(self, *_: object) -> None:
-        building().path = self._above
+        building().path = self._outer_path
 
     def after(self, *others: Any) -> Group:
         """Makes all steps of the group run after other steps or groups."""

@@ -222,10 +222,10 @@ class Workflow:
         """Returns the lists of a map. The items of lists in the file are passed by position, so they can be any Python values."""
         read = self._value if task.kind == "group" else self._list
         lists = {name: read(value) for name, value in task.lists.items()}
-        most = {"max_parallel": task.max_active_tis_per_dagrun} if task.max_active_tis_per_dagrun else {}
+        limit = {"max_parallel": task.max_active_tis_per_dagrun} if task.max_active_tis_per_dagrun else {}
         if len(lists) == 1:
-            return {"over": next(iter(lists.values())), **most}
-        return {"over": lists, "mode": "product", **most}
+            return {"over": next(iter(lists.values())), **limit}
+        return {"over": lists, "mode": "product", **limit}
 
     def _list(self, value: Any) -> Any:
         if not isinstance(value, XComArg):

@@ -13,7 +13,7 @@ from . import _assets, _dates, _events, _graph, _params, _running, _settings, _t
 from ._operator import RETURN
 
 _TTL = "7d"  # of XComs that no definition names
-_LARGEST = 60_000
+_MAX_XCOM_BYTES = 60_000
 _TYPES = {"asset": "asset_triggered", "child": "manual", None: "manual"}
 _DATES = {"": _dates.ds, "_nodash": _dates.ds_nodash}
 _NEIGHBOURS = {"yesterday": datetime.timedelta(days=-1), "tomorrow": datetime.timedelta(days=1)}
@@ -60,10 +60,10 @@ class TaskInstance:
     def xcom_push(self, key: str, value: Any, **_: Any) -> None:
         """Stores a value for the other tasks of the run."""
         text = _json.encode(value)
-        if len(text) > _LARGEST:
+        if len(text) > _MAX_XCOM_BYTES:
             if key != RETURN:
                 raise ValueError(
-                    f"the XCom {key} has {len(text)} bytes, the limit is {_LARGEST}: return the value instead"
+                    f"the XCom {key} has {len(text)} bytes, the limit is {_MAX_XCOM_BYTES}: return the value instead"
                 )
             value = {"too_large": len(text)}
             state.shared.set(self._key(self.task_id, self.map_index, key), value, ttl=_TTL)

@@ -136,13 +136,13 @@ def _seconds(delay: Any) -> float:
 
 def _reschedule(decision: RetryDecision, instance: Any, delay: datetime.timedelta) -> None:
     """Runs the task again later without using a retry, within the bounds of the decision."""
-    kept = load_checkpoint()
-    if not isinstance(kept, dict) or kept.get("try") != instance.try_number:
-        kept = {"try": instance.try_number, "count": 0, "since": time.time()}
+    checkpoint = load_checkpoint()
+    if not isinstance(checkpoint, dict) or checkpoint.get("try") != instance.try_number:
+        checkpoint = {"try": instance.try_number, "count": 0, "since": time.time()}
     limit, bound = decision.max_reschedules, decision.reschedule_timeout
-    if limit is not None and kept["count"] >= limit:
+    if limit is not None and checkpoint["count"] >= limit:
         return
-    if bound is not None and time.time() - kept["since"] >= bound.total_seconds():
+    if bound is not None and time.time() - checkpoint["since"] >= bound.total_seconds():
         return
-    save_checkpoint({**kept, "count": kept["count"] + 1})
+    save_checkpoint({**checkpoint, "count": checkpoint["count"] + 1})
     defer(after=delay)

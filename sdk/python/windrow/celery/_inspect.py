@@ -11,7 +11,7 @@ from celery.app import control
 from . import _options, _server
 from ._backend import decoded
 
-_MOST = 1000  # tasks in an answer
+_MAX_TASKS = 1000  # tasks in an answer
 
 _TIMER_PRIORITY = 6  # of all waiting tasks in the timer of a Celery worker
 
@@ -68,7 +68,7 @@ class Inspect(control.Inspect):  # type: ignore[misc]
         }
 
     def _list(self, query: str) -> Any:
-        return _server.request(self.app, "GET", f"/v1/tasks?{query}&limit={_MOST}")["items"]
+        return _server.request(self.app, "GET", f"/v1/tasks?{query}&limit={_MAX_TASKS}")["items"]
 
     def _tasks(self, query: str) -> list[dict[str, Any]]:
         return self._details(self._list(query))

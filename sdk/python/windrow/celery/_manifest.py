@@ -96,8 +96,8 @@ def _describe(app: Any, task: Any) -> dict[str, Any]:
         defaults["rate_limit"] = rate if isinstance(rate, str) and "/" in rate else f"{rate}/s"
     if task.throws:
         defaults["expected_errors"] = [_failure.type_of(error) for error in _listed(task.throws)]
-    if (keep := _options.seconds(app.conf.result_expires)) and keep != _DAY:
-        defaults["result_ttl"] = keep
+    if (ttl := _options.seconds(app.conf.result_expires)) and ttl != _DAY:
+        defaults["result_ttl"] = ttl
     found: dict[str, Any] = {"name": task.name, "full_name": True, "defaults": defaults}
     if text := getattr(task.run, "__doc__", None):
         found["description"] = inspect.cleandoc(text)

@@ -113,10 +113,10 @@ def _send_task(app: Any, name: str, args: Any = None, kwargs: Any = None, task_i
         attempt.retry(app, args, kwargs, options)
         return app.AsyncResult(task_id)
     stamps = tuple(options.get("stamped_headers") or ())
-    kept = {key: options[key] for key in (*_CALL, *stamps, "link", "link_error") if options.get(key) is not None}
+    call_options = {key: options[key] for key in (*_CALL, *stamps, "link", "link_error") if options.get(key) is not None}
     if task_id:
-        kept["task_id"] = task_id
-    call = canvas.Signature(name, tuple(args or ()), dict(kwargs or {}), kept, app=app)
+        call_options["task_id"] = task_id
+    call = canvas.Signature(name, tuple(args or ()), dict(kwargs or {}), call_options, app=app)
     if not attempt and not _beside.has_moved(app, call, options):
         return _broker_send_task(app, name, args, kwargs, task_id=task_id, **options)
     return _result(submit(app, call, options.get("add_to_parent", True)), options)

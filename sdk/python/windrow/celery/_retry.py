@@ -15,7 +15,7 @@ from ._plan import Form, Plan
 EARLIER = "windrow_retry"
 """The header of a call that continues the retries of another task. It describes that task."""
 
-_MOST_REPLACEMENTS = 8  # servers limit how deeply tasks nest
+_MAX_REPLACEMENTS = 8  # servers limit how deeply tasks nest
 
 _INHERITED = ("ignore_result", "shadow", "stamped_headers")
 
@@ -52,30 +52,30 @@ class Retry:
         if all(options.get(name) in (None, value) for name, value in now.items()):
             return None
         depth = earlier.get("depth", 0) + 1
-        if depth > _MOST_REPLACEMENTS:
+        if depth > _MAX_REPLACEMENTS:
             logging.getLogger("windrow").warning(
                 "the retries have changed their options too often: they stay as they are"
             )
             return None
         names = (*now, *_INHERITED, *(options.get("stamped_headers") or ()))
-        kept = {name: options[name] for name in names if options.get(name) is not None}
+        call_options = {name: options[name] for name in names if options.get(name) is not None}
         task = {"id": request.id, "retries": options["retries"], "depth": depth, "until": self.until}
         origin = {"root_id": request.root_id, "parent_id": request.parent_id}
-        kept["headers"] = {**(options.get("headers") or {}), **origin, EARLIER: task}
-        call = canvas.Signature(self.task.name, self.args, self.kwargs, kept, app=self.app, countdown=self.after)
+        call_options["headers"] = {**(options.get("headers") or {}), **origin, EARLIER: task}
+        call = canvas.Signature(self.task.name, self.args, self.kwargs, call_options, app=self.app, countdown=self.after)
         return Plan(self.app, inside=True, replaces=True).part(call).form
 
-    def changes(self, kept: dict[str, Any], args: list[Any], kwargs: Any, headers: dict[str, Any]) -> dict[str, Any]:
+    def changes(self, checkpoint: dict[str, Any], args: list[Any], kwargs: Any, headers: dict[str, Any]) -> dict[str, Any]:
         """Returns what the next attempt must know. The arguments and headers are those that this attempt has received."""
         found: dict[str, Any] = {}
-        if "args" in kept or (self.args, self.kwargs) != (args, kwargs):
+        if "args" in checkpoint or (self.args, self.kwargs) != (args, kwargs):
             found.update(args=self.args, kwargs=self.kwargs)
         other = {
             name: value for name, value in (self.options.get("headers") or {}).items() if headers.get(name) != value
         }
-        if other or "headers" in kept:
+        if other or "headers" in checkpoint:
             found["headers"] = other
-        if self.until or "until" in kept:
+        if self.until or "until" in checkpoint:
             found["until"] = self.until
         return found
 
@@ -88,6 +88,6 @@ def continued(call: dict[str, Any]) -> dict[str, Any]:
     return earlier
 
 
-def has_expired(kept: dict[str, Any]) -> bool:
+def has_expired(checkpoint: dict[str, Any]) -> bool:
     """Reports whether an attempt starts after the time that its retry has set."""
-    return bool(kept.get("until")) and time.time() > kept["until"]
+    return bool(checkpoint.get("until")) and time.time() > checkpoint["until"]

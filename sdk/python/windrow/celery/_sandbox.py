@@ -225,18 +225,18 @@ def run(envelope: bytes) -> int:
 
 
 def _trace(call: dict[str, Any]) -> int:
-    kept = json.loads(_host.call(_host.KEPT, b"") or b"{}") if call.get("attempt", 1) > 1 else {}
+    checkpoint = json.loads(_host.call(_host.KEPT, b"") or b"{}") if call.get("attempt", 1) > 1 else {}
     earlier = _retry.continued(call)
-    if _retry.has_expired(kept if call.get("attempt", 1) > 1 else earlier):
+    if _retry.has_expired(checkpoint if call.get("attempt", 1) > 1 else earlier):
         return _fail(TaskRevokedError("expired"), None, retry=False)
-    args, kwargs = _arguments(call, kept)
-    request = _request(call, kept, args, kwargs)
+    args, kwargs = _arguments(call, checkpoint)
+    request = _request(call, checkpoint, args, kwargs)
     request["retries"] += earlier.get("retries", 0)
     attempt = _patch.attempt = Attempt(request["id"])
     try:
         traced = trace.trace_task(_app.tasks[call["task"]], request["id"], args, kwargs, request, app=_app)
     except Reject as e:
-        return _reject(kept, e)
+        return _reject(checkpoint, e)
     finally:
         for stream in (sys.stdout, sys.stderr):
             stream.flush()
@@ -245,9 +245,9 @@ def _trace(call: dict[str, Any]) -> int:
         if form := attempt.next.replacement(earlier):
             _host.ask(_host.REPLACE, json.dumps(form).encode())
             return 0
-        return _repeat(attempt.next, attempt.next.changes(kept, args, kwargs, call.get("headers") or {}), kept, reason)
+        return _repeat(attempt.next, attempt.next.changes(checkpoint, args, kwargs, call.get("headers") or {}), checkpoint, reason)
     if state == states.REJECTED:
-        return _reject(kept, reason)
+        return _reject(checkpoint, reason)
     if state == states.IGNORED and not attempt.replaced:
         if attempt.last is None or attempt.last[0] not in states.READY_STATES:
             return _ignore(reason)
@@ -265,10 +265,10 @@ def _ignores_result(call: dict[str, Any]) -> Any:
     return _app.tasks[call["task"]].ignore_result if ignores is None else ignores
 
 
-def _arguments(call: dict[str, Any], kept: dict[str, Any]) -> tuple[list[Any], dict[str, Any]]:
+def _arguments(call: dict[str, Any], checkpoint: dict[str, Any]) -> tuple[list[Any], dict[str, Any]]:
     """Returns the arguments of the call, or those of self.retry. An input other than an object is the first argument."""
-    if "args" in kept:
-        return kept["args"], kept["kwargs"]
+    if "args" in checkpoint:
+        return checkpoint["args"], checkpoint["kwargs"]
     args, kwargs = call.get("args") or [], call.get("kwargs") or {}
     if "input" in call:
         if isinstance(call["input"], dict):
@@ -277,12 +277,12 @@ def _arguments(call: dict[str, Any], kept: dict[str, Any]) -> tuple[list[Any], d
     return args, kwargs
 
 
-def _request(call: dict[str, Any], kept: dict[str, Any], args: list[Any], kwargs: dict[str, Any]) -> dict[str, Any]:
+def _request(call: dict[str, Any], checkpoint: dict[str, Any], args: list[Any], kwargs: dict[str, Any]) -> dict[str, Any]:
     """Returns the attributes of self.request."""
     id = call.get("client_id") or call["id"]
     headers = call.get("headers") or {}
-    if kept.get("headers"):
-        headers = {**headers, **kept["headers"]}
+    if checkpoint.get("headers"):
+        headers = {**headers, **checkpoint["headers"]}
     return {
         "timelimit": [None, None],
         **headers,
@@ -293,31 +293,31 @@ def _request(call: dict[str, Any], kept: dict[str, Any], args: list[Any], kwargs
         "kwargs": kwargs,
         "root_id": headers.get("root_id") or call.get("root") or id,
         "parent_id": call.get("parent") or headers.get("parent_id"),
-        "retries": max(call.get("retries", call.get("attempt", 1) - 1) - kept.get("rejected", 0), 0),
+        "retries": max(call.get("retries", call.get("attempt", 1) - 1) - checkpoint.get("rejected", 0), 0),
         "hostname": _signals.HOSTNAME,
         "is_eager": False,
         "delivery_info": {
             "exchange": "",
             "routing_key": call.get("queue") or _default_queue,
             "priority": call.get("priority", 5),  # missing for the default
-            "redelivered": bool(call.get("redelivered") or kept.get("redelivered")),
+            "redelivered": bool(call.get("redelivered") or checkpoint.get("redelivered")),
         },
     }
 
 
-def _repeat(retry: _retry.Retry, changes: dict[str, Any], kept: dict[str, Any], reason: Any) -> int:
+def _repeat(retry: _retry.Retry, changes: dict[str, Any], checkpoint: dict[str, Any], reason: Any) -> int:
     """Ends the attempt, and asks for another one with the changes that self.retry has chosen."""
-    if kept or changes:
-        _host.ask(_host.KEEP, json.dumps({**kept, **changes, "redelivered": False}).encode())
+    if checkpoint or changes:
+        _host.ask(_host.KEEP, json.dumps({**checkpoint, **changes, "redelivered": False}).encode())
     error: Any = getattr(reason, "exc", None) or reason or RuntimeError("the task has asked for another attempt")
     return _fail(error, None, retry=True, after=retry.after)
 
 
-def _reject(kept: dict[str, Any], reason: Any) -> int:
+def _reject(checkpoint: dict[str, Any], reason: Any) -> int:
     """Ends the attempt, and puts the task back into its queue if the exception asks for that."""
     if reason.requeue:
-        kept = {**kept, "redelivered": True, "rejected": kept.get("rejected", 0) + 1}
-        _host.ask(_host.KEEP, json.dumps(kept).encode())
+        checkpoint = {**checkpoint, "redelivered": True, "rejected": checkpoint.get("rejected", 0) + 1}
+        _host.ask(_host.KEEP, json.dumps(checkpoint).encode())
     return _fail(reason, None, retry=bool(reason.requeue), after=0.001)
 
 

@@ -48,7 +48,7 @@ def module(app: Any, task: str) -> str:
     if task not in known:
         # No server may answer, and the token may be unable to list modules.
         with contextlib.suppress(_client.APIError, OperationalError):
-            known.update(modules(app, patience=0))
+            known.update(modules(app, retry_for=0))
     name = known.get(task) or (app.main or "").partition(".")[0]
     if not name or name == "__main__":
         raise ImproperlyConfigured(
@@ -91,7 +91,7 @@ def task(app: Any, id: str, wait: float = 0) -> dict[str, Any]:
 def exists(app: Any, id: str) -> bool:
     """Reports whether a server has a task. It is false if no server answers, so that a broker can work without one."""
     try:
-        request(app, "GET", path(id), patience=0)
+        request(app, "GET", path(id), retry_for=0)
     except (_client.APIError, OperationalError):
         return False
     return True
