@@ -400,10 +400,10 @@ class Manifest(unittest.TestCase):
         other = Celery("other", set_as_current=False)
         line = sys._getframe().f_lineno + 2
 
-        @other.task(name="two words", serializer="pickle")
+        @other.task(name="two words", serializer="pickle", shared=False)
         def one(): ...
 
-        @other.task(name="pickled", serializer="pickle")
+        @other.task(name="pickled", serializer="pickle", shared=False)
         def two(): ...
 
         with self.assertRaises(DefinitionError) as caught:
@@ -491,8 +491,8 @@ class Attempts(unittest.TestCase):
     def test_retry_with_other_arguments(self):
         seen = self.run_attempt("double", -2, headers={"trace": "7"})
         self.assertEqual((seen[_host.FAIL]["retry"], seen[_host.FAIL]["after"]), (True, "2s"))
-        kept = json.dumps(seen[_host.KEEP]).encode()
-        seen = self.run_attempt("double", -2, checkpoint=kept, attempt=2, retries=1, headers={"trace": "7"})
+        checkpoint = json.dumps(seen[_host.KEEP]).encode()
+        seen = self.run_attempt("double", -2, checkpoint=checkpoint, attempt=2, retries=1, headers={"trace": "7"})
         self.assertEqual(seen, {_host.OUTPUT: {"n": 4, "retries": 1, "trace": "7"}})
 
     def test_ignore_keeps_the_last_state(self):

@@ -1,4 +1,4 @@
-"""What the upload of a Celery application does with signals and relative schedules."""
+"""What the upload of a Celery application does with its version, signals and relative schedules."""
 
 import importlib.util
 import unittest
@@ -7,12 +7,36 @@ from unittest import mock
 if importlib.util.find_spec("celery") is None:
     raise unittest.SkipTest("celery is not installed")
 
+import celery
 from celery import signals
+from celery.exceptions import ImproperlyConfigured
 from celery.schedules import schedule
 
 from tests.test_celery import app
 from windrow import DefinitionError
-from windrow.celery import _manifest, _signals
+from windrow.celery import _manifest, _sandbox, _signals, _version
+
+
+class Version(unittest.TestCase):
+    def use(self, major, minor):
+        return mock.patch.multiple(celery, VERSION=celery.VERSION._replace(major=major, minor=minor), __version__=f"{major}.{minor}.1")
+
+    def test_installed_one_is_tested(self):
+        """If this fails after an upgrade of the tests' Celery, run `make celery-tests` and extend the range."""
+        self.assertEqual(_version.check(), "")
+
+    def test_upload_warns_of_untested_ones(self):
+        empty = celery.Celery("empty", set_as_current=False)
+        self.enterContext(mock.patch.multiple(_sandbox, _app=empty, sdk_tasks={}))
+        self.enterContext(mock.patch.object(_manifest, "tasks", return_value=[]))
+        for minor in (3, 4, 8):
+            with self.use(5, minor):
+                self.assertRegex(_sandbox.manifest()["warnings"][0], f'not tested with Celery 5.{minor}.1.*"celery>=5.5,<5.8"')
+
+    def test_others_are_refused(self):
+        for version in ((4, 4), (5, 2), (6, 0)):
+            with self.use(*version), self.assertRaisesRegex(ImproperlyConfigured, "does not work with Celery"):
+                _version.check()
 
 
 class Signals(unittest.TestCase):

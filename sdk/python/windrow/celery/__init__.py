@@ -7,6 +7,13 @@ of the application say about brokers. Without a change of your code, set the env
 ``CELERY_LOADER=windrow.celery.Loader``.
 """
 
+import warnings
+
+from . import _version
+
+if _warning := _version.check():  # before the imports below, which other versions of Celery can break
+    warnings.warn(_warning, RuntimeWarning, stacklevel=2)
+
 from celery.loaders.app import AppLoader
 
 from . import _patch

@@ -29,7 +29,7 @@ from .._tasks import _host
 from .._tasks._state import state as state_keys
 from .._tasks._task import tasks as sdk_tasks
 from ..django import _databases
-from . import _beside, _children, _failure, _manifest, _models, _patch, _retry, _shortcuts, _signals, _sleep
+from . import _beside, _children, _failure, _manifest, _models, _patch, _retry, _shortcuts, _signals, _sleep, _version
 from ._plan import ERRBACK, GROUP
 from ._preload import preload
 
@@ -203,7 +203,7 @@ def manifest() -> dict[str, Any]:
     if schedules := _manifest.schedules(_app):
         found["schedules"] = [*found.get("schedules", []), *schedules]
     moved = [_manifest.function(task) for task in _manifest.own(_app) if not _beside.stays(_app, task.name)]
-    own = [*_manifest.warnings(_app), *_signals.warnings()]
+    own = filter(None, [_version.check(), *_manifest.warnings(_app), *_signals.warnings()])
     if warnings := dict.fromkeys([*own, *found.get("warnings", ()), *_warnings.warnings(moved)]):
         found["warnings"] = list(warnings)
     return found
