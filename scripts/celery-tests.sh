@@ -5,6 +5,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 version=5.7.0
 work=$PWD/bin/celery-tests
+export PIP_CONSTRAINT=$PWD/scripts/constraints.txt UV_CONSTRAINT=$PWD/scripts/constraints.txt
 http=18380 redis=18381
 command -v redis-server >/dev/null || { echo "redis-server is missing (Debian: apt-get install redis-server)" >&2; exit 1; }
 

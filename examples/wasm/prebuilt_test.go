@@ -25,9 +25,7 @@ func TestPrebuilt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			build := "./" + name + "/build.sh"
 			if why, err := exec.Command("bash", build, "-check").CombinedOutput(); err != nil {
-				// Reading the variable makes it part of the key for go test's
-				// cache.
-				t.Skipf("not rebuilt: %s (ASSEMBLYSCRIPT=%q)", bytes.TrimSpace(why), os.Getenv("ASSEMBLYSCRIPT"))
+				t.Skipf("%s", bytes.TrimSpace(why))
 			}
 			file := filepath.Join(t.TempDir(), "built.wasm")
 			if msg, err := exec.Command("bash", build, file).CombinedOutput(); err != nil {

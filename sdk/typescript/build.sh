@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Compiles the client to dist/ if its sources have changed. If TypeScript cannot be installed,
-# it says so and goes on, and the tests of the client are skipped.
+# Compiles the client to dist/ if its sources have changed. Without npm, it says so and
+# goes on, and the tests of the client are skipped.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 [ -f dist/index.js ] && [ -z "$(find src package-lock.json tsconfig.json -newer dist/index.js)" ] && exit
-if ! why=$(../../scripts/npm-ci.sh .); then
-	echo "sdk/typescript: not built, TypeScript cannot be installed: $why"
+if ! command -v npm >/dev/null; then
+	echo "sdk/typescript: not built, because npm is not installed"
 	exit
 fi
+../../scripts/npm-ci.sh .
 rm -rf dist
 node_modules/.bin/tsc

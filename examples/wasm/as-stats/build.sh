@@ -1,19 +1,19 @@
 #!/usr/bin/env bash
 # build.sh [FILE] builds as-stats.ts. The default file is as-stats.wasm beside
-# this script. AssemblyScript must be installed by npm here, or in the folder in
-# the variable ASSEMBLYSCRIPT. The same tool versions create identical files.
+# this script. AssemblyScript must be installed here, with npm ci.
+# The same tool versions create identical files.
 #
 # build.sh -check reports missing tools, and fails if there are any.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-modules=${ASSEMBLYSCRIPT:-$here}/node_modules
+modules=$here/node_modules
 version=0.28.20
 
 why=
 if ! command -v node >/dev/null; then
 	why="node is not installed"
 elif [ ! -e "$modules/assemblyscript" ] || [ ! -e "$modules/@assemblyscript/wasi-shim" ]; then
-	why="AssemblyScript is not installed: npm install --no-save assemblyscript@$version @assemblyscript/wasi-shim@0.1.0"
+	why="needs AssemblyScript: npm ci --prefix examples/wasm/as-stats"
 elif ! grep -q "\"version\": \"$version\"" "$modules/assemblyscript/package.json"; then
 	why="AssemblyScript is not version $version"
 fi

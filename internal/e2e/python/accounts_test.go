@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/internal/testservice"
+	"github.com/windrow-dev/windrow/runtime/source/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
-// checkAsyncSessions runs tasks that use SQLAlchemy's AsyncSession with an address for asyncpg. It
-// skips the test if SQLAlchemy cannot be installed.
+// checkAsyncSessions runs tasks that use SQLAlchemy's AsyncSession with an address for asyncpg.
 func checkAsyncSessions(t *testing.T, c *windrow.Client) {
 	db := testservice.Postgres(t)
 	folder := t.TempDir()
@@ -27,7 +27,7 @@ func checkAsyncSessions(t *testing.T, c *windrow.Client) {
 			t.Fatal(err)
 		}
 	}
-	archive := withPackages(t, filepath.Join(folder, "accounts.py"), "accounts")
+	archive := withPackages(t, filepath.Join(folder, "accounts.py"), project.Options{CacheDir: packageCache(t, "accounts")})
 	connect(t, c, "accounts", "postgres", db)
 	if _, _, err := c.PushModule(t.Context(), "accounts", bytes.NewReader(archive.Bytes)); err != nil {
 		t.Fatal(err)

@@ -189,7 +189,7 @@ var exampleParams = map[string]string{
 func TestAirflowExamples(t *testing.T) {
 	folder := os.Getenv("AIRFLOW_EXAMPLES")
 	if folder == "" {
-		t.Skip("set AIRFLOW_EXAMPLES to the folder with Airflow's example DAGs")
+		t.Skip("run make airflow-examples")
 	}
 	files, err := filepath.Glob(filepath.Join(folder, "*.py"))
 	if err != nil {

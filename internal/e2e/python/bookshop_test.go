@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -37,7 +36,8 @@ func TestBookshop_changesFewLines(t *testing.T) {
 // shop first runs with Celery, Redis and PostgreSQL, then side by side with Windrow, and then without Redis.
 func checkBookshop(t *testing.T, n *testnode.Node) {
 	db, redis := testservice.Postgres(t), testservice.Redis(t)
-	packages := installBookshop(t)
+	cache := packageCache(t, fmt.Sprintf("bookshop-%.4x", sha256.Sum256([]byte(docs.Read(t, bookshop+"/requirements.txt")))))
+	packages, pinned := installBookshop(t, cache)
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS(bookshop)); err != nil {
 		t.Fatal(err)
@@ -85,16 +85,13 @@ func checkBookshop(t *testing.T, n *testnode.Node) {
 			t.Fatal(err)
 		}
 	}
-	sdk, err := filepath.Abs("../../../sdk/python")
-	if err != nil {
-		t.Fatal(err)
-	}
 	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Minute)
 	defer cancel()
 	shell := exec.CommandContext(ctx, "bash", "-euxo", "pipefail", "-c", "trap 'celery multi kill shop --pidfile=worker.pid' EXIT\n"+script)
 	shell.Dir, shell.WaitDelay = dir, time.Second
-	shell.Env = append(os.Environ(), "PATH="+tools+":"+os.Getenv("PATH"), "WINDROW_SERVER="+n.URL(), "REDIS_URL="+address,
-		"PYTHONPATH="+packages+string(os.PathListSeparator)+sdk, "PYTHONDONTWRITEBYTECODE=1", fmt.Sprintf(`EXTRA={"tls": "verify", "ca": %q}`, authority))
+	shell.Env = append(pythonEnv(t, packages), "PATH="+tools+":"+os.Getenv("PATH"), "WINDROW_SERVER="+n.URL(), "REDIS_URL="+address,
+		"XDG_CACHE_HOME="+cache, fmt.Sprintf(`EXTRA={"tls": "verify", "ca": %q}`, authority))
+	shell.Env = append(shell.Env, pinned...)
 	var stdout, stderr bytes.Buffer
 	shell.Stdout, shell.Stderr = &stdout, &stderr
 	if err := shell.Run(); err != nil {
@@ -114,33 +111,35 @@ func checkBookshop(t *testing.T, n *testnode.Node) {
 	}
 }
 
-// installBookshop installs the packages of the bookshop for the Python of this machine, and returns their
-// folder. It skips the test if that fails.
-func installBookshop(t *testing.T) string {
+// bookshopDjango is older than the pinned Django, because it also runs with the Python of this machine.
+const bookshopDjango = "django==5.2.20"
+
+// installBookshop installs the packages of the bookshop for the Python of this machine. It returns their
+// folder, and the variables that pin their versions.
+func installBookshop(t *testing.T, cache string) (site string, pinned []string) {
 	t.Helper()
-	requirements := filepath.Join(bookshop, "requirements.txt")
-	version, err := exec.CommandContext(t.Context(), "python3", "-c", "import sys; print(sys.version); sys.exit(sys.version_info < (3, 10))").Output()
-	base, cacheErr := os.UserCacheDir()
-	if err := errors.Join(err, cacheErr); err != nil {
-		t.Skipf("needs Python 3.10: %v", err)
-	}
-	site := filepath.Join(base, "windrow-tests", fmt.Sprintf("bookshop-%.8x", sha256.Sum256([]byte(docs.Read(t, requirements)+string(version)))))
-	if _, err := os.Stat(site); err == nil {
-		return site
-	}
-	if err := os.MkdirAll(filepath.Dir(site), 0o700); err != nil {
+	pins := filepath.Join(t.TempDir(), "constraints.txt")
+	text := regexp.MustCompile(`(?m)^django==.*$`).ReplaceAllString(docs.Read(t, constraints), bookshopDjango)
+	if err := os.WriteFile(pins, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	tmp, err := os.MkdirTemp(filepath.Dir(site), "tmp-") //nolint:usetesting // rename needs the same file system
+	site, pinned = filepath.Join(cache, bookshopDjango), []string{"PIP_CONSTRAINT=" + pins, "UV_CONSTRAINT=" + pins}
+	if _, err := os.Stat(site); err == nil {
+		return site, pinned
+	}
+	tmp, err := os.MkdirTemp(cache, "tmp-") //nolint:usetesting // rename needs the same file system
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = os.RemoveAll(tmp) }()
-	if out, err := exec.CommandContext(t.Context(), "python3", "-m", "pip", "install", "--quiet", "--target", tmp, "-r", requirements).CombinedOutput(); err != nil {
-		t.Skipf("the packages of the bookshop cannot be installed: %v\n%s", err, out)
+	pip := exec.CommandContext(t.Context(), "python3", "-m", "pip", "install", "--quiet", "--no-compile", "--target", tmp, "-r", bookshop+"/requirements.txt")
+	pip.Env = append(os.Environ(), pinned...)
+	if out, err := pip.CombinedOutput(); err != nil {
+		t.Fatalf("install the packages of the bookshop: %v\n%s", err, out)
 	}
+	checkPinned(t, tmp)
 	if err := os.Rename(tmp, site); err != nil {
 		t.Fatal(err)
 	}
-	return site
+	return site, pinned
 }

@@ -2,31 +2,26 @@ package python
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
-	"os"
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"testing"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/docs"
 	"github.com/windrow-dev/windrow/runtime/source/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // checkCelery uploads a Celery application to a node and calls its tasks with Celery's own
-// package. It skips the test if that package cannot be installed.
+// package.
 func checkCelery(t *testing.T, n *testnode.Node) {
-	base, err := os.UserCacheDir()
-	if err != nil {
-		t.Skip(err)
-	}
-	cache := filepath.Join(base, "windrow-tests", "celery-pydantic")
-	archive, err := project.Build(t.Context(), "testdata/celery", project.Options{Entry: "proj.celery:app", CacheDir: cache})
-	if err != nil {
-		t.Skipf("celery cannot be installed: %v", err)
-	}
+	cache := packageCache(t, fmt.Sprintf("celery-%.4x", sha256.Sum256([]byte(docs.Read(t, "testdata/celery/requirements.txt")))))
+	archive := withPackages(t, "testdata/celery", project.Options{Entry: "proj.celery:app", CacheDir: cache})
 	m, _, err := n.Client().PushModule(t.Context(), "proj", bytes.NewReader(archive.Bytes))
 	if err != nil {
 		t.Fatal(err)
@@ -40,17 +35,13 @@ func checkCelery(t *testing.T, n *testnode.Node) {
 	if err != nil || len(packages) == 0 {
 		t.Fatalf("no packages in %s: %v", cache, err)
 	}
-	sdk, err := filepath.Abs("../../../sdk/python")
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, c := range []struct {
 		dir  string
 		args []string
-	}{{"testdata/celery", []string{"calls.py"}}, {sdk, []string{"-m", "unittest", "discover", "-t", ".", "-s", "tests", "-p", "test_celery*.py"}}} {
-		cmd := exec.CommandContext(t.Context(), "python3", append([]string{"-B"}, c.args...)...)
+	}{{"testdata/celery", []string{"calls.py"}}, {"../../../sdk/python", []string{"-m", "unittest", "discover", "-t", ".", "-s", "tests", "-p", "test_celery*.py"}}} {
+		cmd := exec.CommandContext(t.Context(), "python3", c.args...)
 		cmd.Dir = c.dir
-		cmd.Env = append(os.Environ(), "PYTHONPATH="+packages[0]+string(os.PathListSeparator)+sdk, "WINDROW_SERVER="+n.URL(), "CELERY_LOADER=windrow.celery.Loader")
+		cmd.Env = append(pythonEnv(t, packages[0]), "WINDROW_SERVER="+n.URL(), "CELERY_LOADER=windrow.celery.Loader")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("%v: %v\n%s", c.args, err, out)
 		}

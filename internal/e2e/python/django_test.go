@@ -11,6 +11,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/testnode"
 	"github.com/windrow-dev/windrow/internal/testservice"
+	"github.com/windrow-dev/windrow/runtime/source/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
@@ -24,18 +25,17 @@ def migrate():
     call_command("loaddata", "shop", verbosity=0)
 `
 
-// checkDjango runs tasks of the example shop, with PostgreSQL. It skips the test if Django cannot
-// be installed.
+// checkDjango runs tasks of the example shop, with PostgreSQL.
 func checkDjango(t *testing.T, c *windrow.Client) {
 	db := testservice.Postgres(t)
 	connect(t, c, "django", "postgres", db)
-	checkShop(t, c, withPackages(t, copyShop(t, db), "django").Bytes)
+	checkShop(t, c, withPackages(t, copyShop(t, db), project.Options{CacheDir: packageCache(t, "django")}).Bytes)
 }
 
 // TestDjango_worksWithMySQL runs the same tasks with MariaDB, and with PyMySQL in place of mysqlclient.
 func TestDjango_worksWithMySQL(t *testing.T) {
 	if os.Getenv("WINDROW_LONG") == "" {
-		t.Skip("set WINDROW_LONG=1 to run it")
+		t.Skip("run make long")
 	}
 	db := testservice.MariaDB(t)
 	c := testnode.Start(t, "--secrets-key-file", testnode.SecretsKey(t), "--egress-allow", "127.0.0.1").Client()
@@ -45,7 +45,7 @@ func TestDjango_worksWithMySQL(t *testing.T) {
 		return strings.Replace(text, "backends.postgresql", "backends.mysql", 1) + "TIME_ZONE = \"UTC\"\n"
 	})
 	edit(t, filepath.Join(shop, "requirements.txt"), strings.NewReplacer("psycopg[binary]>=3.2", "pymysql").Replace)
-	checkShop(t, c, withPackages(t, shop, "django-mysql").Bytes)
+	checkShop(t, c, withPackages(t, shop, project.Options{CacheDir: packageCache(t, "django-mysql")}).Bytes)
 }
 
 // copyShop returns a folder with the example, which uses a database and can create its tables.

@@ -4,28 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/windrow-dev/windrow/internal/testservice"
-	"github.com/windrow-dev/windrow/runtime/source/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
-
-// withPackages packs a project with its dependencies, which stay in a cache for later tests. It
-// skips the test if they cannot be installed.
-func withPackages(t *testing.T, path, cache string) *project.Archive {
-	t.Helper()
-	base, err := os.UserCacheDir()
-	if err != nil {
-		t.Skip(err)
-	}
-	archive, err := project.Build(t.Context(), path, project.Options{CacheDir: filepath.Join(base, "windrow-tests", cache)})
-	if err != nil {
-		t.Skipf("the dependencies of %s cannot be installed: %v", cache, err)
-	}
-	return archive
-}
 
 // connect creates a connection of a type, such as "postgres", to a database server.
 func connect(t *testing.T, c *windrow.Client, name, kind string, db *testservice.Server) {
