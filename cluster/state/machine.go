@@ -42,6 +42,10 @@ const (
 // Machine is the state of one shard. Apply, WriteChanges and Load must be
 // called from one goroutine. The read methods are safe for concurrent use.
 type Machine struct {
+	// Fault lets tests imitate a bug. If it is set, it is called before each command. It can panic, or
+	// let the machine ignore the command.
+	Fault func(command.Command) (ignore bool)
+
 	mu sync.RWMutex
 	// applying is set while Apply runs. After a panic it stays set and mu stays
 	// locked, so that nobody reads a half-applied entry. Rebuild continues from
@@ -275,6 +279,9 @@ func (m *Machine) runBacklog(skip *Isolation) {
 }
 
 func (m *Machine) do(c command.Command) command.Result {
+	if m.Fault != nil && m.Fault(c) {
+		return command.Result{}
+	}
 	switch c := c.(type) {
 	case *command.Submit:
 		return m.submit(c)

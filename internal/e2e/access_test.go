@@ -16,6 +16,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -79,7 +80,7 @@ func TestAccess(t *testing.T) {
 
 func newAccessTest(t *testing.T) *accessTest {
 	t.Helper()
-	n := testnode.Start(t, "--auth", "token", "--secrets-key-file", hookKey(t))
+	n := inprocess.Start(t, "--auth", "token", "--secrets-key-file", hookKey(t))
 	shareToken(t, []*testnode.Node{n})
 	a := &accessTest{t: t, node: n, tokens: map[string]string{}, missing: accessObjects{name: "nobody", task: "01a20fe4-12b2-7d1b-8009-0f2af43be450", run: "01a20fe4-12b2-7d1b-8009-0f2a00000000",
 		backfill: "01a20fe4-12b2-7d1b-8009-0f2af43be451", token: "0123456789abcdef", blob: digest([]byte("missing")), result: digest([]byte("missing, too"))}}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
@@ -14,7 +15,7 @@ import (
 // name it, also after a restart, and show other namespaces nothing.
 func TestAudit(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t, "--auth", "token")
+	n := inprocess.Start(t, "--auth", "token")
 	shareToken(t, []*testnode.Node{n})
 	testnode.Push(t, n.Client().WithNamespace("mine"), guests.Echo)
 	a := &accessTest{t: t, node: n}

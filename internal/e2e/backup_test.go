@@ -21,6 +21,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/backup"
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	"github.com/windrow-dev/windrow/internal/testservice"
 )
 
@@ -125,7 +126,7 @@ func TestBackup_hasEveryAcknowledgedTask(t *testing.T) {
 // TestBackup_continuationHasOnlyWhatIsMissing continues a backup whose blobs have arrived.
 func TestBackup_continuationHasOnlyWhatIsMissing(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t)
+	n := inprocess.Start(t)
 	c := n.Client()
 	testnode.Push(t, c, guests.Echo, guests.Noop, guests.Sleep)
 	blobsAfter := func(digest string, since time.Time) (list []string) {
@@ -171,7 +172,7 @@ func TestBackup_continuationHasOnlyWhatIsMissing(t *testing.T) {
 // TestBackup_namesMissingBlobs backs up a node whose only copy of a module is damaged.
 func TestBackup_namesMissingBlobs(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t, "--role", "server") // a worker would keep the module open
+	n := inprocess.Start(t, "--role", "server") // a worker would keep the module open
 	testnode.Push(t, n.Client(), guests.Noop)
 	files, err := filepath.Glob(filepath.Join(n.DataDir(), "blobs", "??", "*"))
 	if err != nil || len(files) == 0 {
@@ -195,12 +196,12 @@ func TestBackup_namesMissingBlobs(t *testing.T) {
 func TestRestore_needsTheSecretsKey(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "windrow.backup")
-	old := testnode.Start(t)
+	old := inprocess.Start(t)
 	if _, err := old.Client().PutSecret(t.Context(), "key", windrow.SecretSettings{Value: "hunter2"}); err != nil {
 		t.Fatal(err)
 	}
 	mustCLI(t, []*testnode.Node{old}, "backup", file)
-	fresh := []*testnode.Node{testnode.Start(t)}
+	fresh := []*testnode.Node{inprocess.Start(t)}
 	if out, code := cli(t, fresh, "restore", file); code != 4 || !strings.Contains(out, "--secrets-key-file") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
@@ -213,7 +214,7 @@ func TestRestore_needsTheSecretsKey(t *testing.T) {
 func TestRestore_takesAStateAboveTheLimitOfValues(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "windrow.backup")
-	c := testnode.NewCluster(t, 2, "--role", "server", "--max-value", "1MiB", "--max-module", "1MiB")
+	c := inprocess.NewCluster(t, 2, "--role", "server", "--max-value", "1MiB", "--max-module", "1MiB")
 	for i := range 40 {
 		random := make([]byte, 45_000) // which cannot be compressed
 		_, _ = rand.Read(random)
@@ -230,7 +231,7 @@ func TestRestore_takesAStateAboveTheLimitOfValues(t *testing.T) {
 func TestRestore_makesTheOldTokensValid(t *testing.T) {
 	t.Parallel()
 	start := func() []*testnode.Node {
-		n := testnode.Start(t, "--auth", "token", "--role", "server")
+		n := inprocess.Start(t, "--auth", "token", "--role", "server")
 		testnode.Poll(t, "the token", func() error {
 			text, err := os.ReadFile(filepath.Join(n.DataDir(), "admin.token"))
 			n.Token = strings.TrimSpace(string(text))
@@ -256,7 +257,7 @@ func TestRestore_makesTheOldTokensValid(t *testing.T) {
 func TestScheduledBackup_isWrittenByTheLeader(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	c := testnode.NewCluster(t, 3, "--backup-dir", dir)
+	c := inprocess.NewCluster(t, 3, "--backup-dir", dir)
 	var files []string
 	testnode.Poll(t, "a backup", func() (err error) {
 		if files, err = filepath.Glob(filepath.Join(dir, "*.backup")); len(files) == 0 {
@@ -279,7 +280,7 @@ func TestScheduledBackup_inABucketCanBeRestored(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", s.SecretKey)
 	t.Setenv("AWS_ENDPOINT_URL", s.URL)
 	folder := "s3://" + s.Bucket + "/windrow/"
-	n := testnode.Start(t, "--backup-dir", folder)
+	n := inprocess.Start(t, "--backup-dir", folder)
 	var list []struct{ Name string }
 	testnode.Poll(t, "a backup", func() error {
 		err := json.Unmarshal([]byte(mustCLI(t, []*testnode.Node{n}, "backup", "list", folder, "-o", "json")), &list)

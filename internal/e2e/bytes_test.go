@@ -11,6 +11,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // TestBytes passes binary files to commands, reads them back, and pipes them
@@ -18,7 +19,7 @@ import (
 // task, and one that is a blob.
 func TestBytes(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t)
+	n := inprocess.Start(t)
 	testnode.Push(t, n.Client(), guests.Echo)
 	for _, size := range []int{0, 1, 1000, 3 << 20} {
 		file := make([]byte, size)

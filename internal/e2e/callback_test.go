@@ -10,13 +10,14 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // TestTaskCallsForEvents calls tasks for the retries and ends of other tasks.
 // Each event leads to one call, and the events of these tasks to none.
 func TestTaskCallsForEvents(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t)
+	n := inprocess.Start(t)
 	c, ctx := n.Client(), t.Context()
 	testnode.Push(t, c, guests.TempFail, guests.Echo)
 	if _, err := c.PutWebhook(ctx, "told", windrow.WebhookSettings{URL: "task:echo.main", Events: []string{"task.retry", "task.failure", "task.success"}}); err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // parentSource is a module whose tasks start other tasks of the module.
@@ -179,7 +180,7 @@ func TestChildrenPage(t *testing.T) {
 	if !found || len(lines) < 4 || len(lines)%2 != 0 {
 		t.Fatalf("the page promises %q", promised)
 	}
-	c := testnode.Start(t).Client()
+	c := inprocess.Start(t).Client()
 	if _, _, err := c.PushModuleFile(t.Context(), "sums", buildGuest(t, source, "-buildmode=c-shared")); err != nil {
 		t.Fatal(err)
 	}
@@ -212,7 +213,7 @@ func allRuns(t *testing.T, c *windrow.Client) (out []windrow.CanvasRun) {
 // is enough for all of them.
 func TestChildren(t *testing.T) {
 	t.Parallel()
-	c := testnode.Start(t, "--concurrency", "1").Client()
+	c := inprocess.Start(t, "--concurrency", "1").Client()
 	parents(t, c)
 	run := func(call windrow.Call) *windrow.Task {
 		t.Helper()
@@ -262,7 +263,7 @@ func TestChildren(t *testing.T) {
 // succeeds, and then all of them.
 func TestChildrenAllOrNone(t *testing.T) {
 	t.Parallel()
-	c := testnode.Start(t).Client()
+	c := inprocess.Start(t).Client()
 	parents(t, c)
 	for how, want := range map[string]string{
 		"task": "task_not_found: ", "canvas": "invalid_canvas: chain", "many": "canvas_too_large: ", "failure": "error: changed my mind",
@@ -284,7 +285,7 @@ func TestChildrenAllOrNone(t *testing.T) {
 // levels deep.
 func TestEndlessChildrenEnd(t *testing.T) {
 	t.Parallel()
-	c := testnode.Start(t).Client()
+	c := inprocess.Start(t).Client()
 	parents(t, c)
 	got, err := c.SubmitWait(t.Context(), ask("endless", "null"))
 	if err != nil || got.State != wire.StateFailure || got.Error.Type != "dependency" {
@@ -304,7 +305,7 @@ func TestEndlessChildrenEnd(t *testing.T) {
 // runs that it waits for.
 func TestRevokeCancelsChildren(t *testing.T) {
 	t.Parallel()
-	c := testnode.Start(t).Client()
+	c := inprocess.Start(t).Client()
 	parents(t, c)
 	s, err := c.Submit(t.Context(), ask("patience", "3600"))
 	if err != nil {
@@ -330,7 +331,7 @@ func TestRevokeCancelsChildren(t *testing.T) {
 // that cancelling it cancels them too.
 func TestChildrenOfARun(t *testing.T) {
 	t.Parallel()
-	c := testnode.Start(t).Client()
+	c := inprocess.Start(t).Client()
 	parents(t, c)
 	got, err := c.CanvasWait(t.Context(), windrow.Chain(windrow.S("kids.twice", 2), windrow.S("kids.square"),
 		windrow.Group(windrow.S("kids.twice"), windrow.Si("kids.squares", map[string]int{"From": 1, "To": 4}))))

@@ -12,7 +12,7 @@ import (
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // callerSource is a module that sends requests through connections. It declares
@@ -55,7 +55,7 @@ func TestConnections(t *testing.T) {
 		fmt.Fprintf(w, "%s %s %s %s", r.Method, r.URL, r.Header.Get("Authorization"), body)
 	}))
 	defer s.Close()
-	cluster := testnode.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
+	cluster := inprocess.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
 	worker := cluster.AddWorker()
 	c, ctx := cluster.Client(), t.Context()
 	if _, err := c.PutSecret(ctx, "token", windrow.SecretSettings{Value: token}); err != nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	"github.com/windrow-dev/windrow/internal/testservice"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
@@ -14,7 +14,7 @@ import (
 // TestConnectionTests verifies that the test of a connection says what to change.
 func TestConnectionTests(t *testing.T) {
 	t.Parallel()
-	cluster := testnode.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
+	cluster := inprocess.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
 	c, ctx := cluster.Client(), t.Context()
 	test := func(t *testing.T, set windrow.ConnectionSettings) *windrow.ConnectionTest {
 		t.Helper()

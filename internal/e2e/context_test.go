@@ -6,7 +6,7 @@ import (
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	"github.com/windrow-dev/windrow/internal/testnode/source"
 )
 
@@ -36,7 +36,7 @@ type callContext struct {
 // TestTask_knowsItsCall runs tasks that return their context.
 func TestTask_knowsItsCall(t *testing.T) {
 	t.Parallel()
-	c := testnode.Start(t).Client()
+	c := inprocess.Start(t).Client()
 	if _, err := source.Push(t, c, "ctx", "ctx.js", map[string]string{"ctx.js": contextInJavaScript}); err != nil {
 		t.Fatal(err)
 	}

@@ -23,6 +23,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // contract is the OpenAPI description of a real node, with the data for valid
@@ -93,7 +94,7 @@ var lonely = map[string]bool{"post_signin": true, "post_signin_device": true, "g
 
 func newContract(t *testing.T) *contract {
 	t.Helper()
-	n := testnode.Start(t, "--secrets-key-file", hookKey(t))
+	n := inprocess.Start(t, "--secrets-key-file", hookKey(t))
 	client := n.Client()
 	testnode.Push(t, client, guests.Echo, guests.Sleep, guests.Fail)
 	c := &contract{t: t, node: n, http: &http.Client{Timeout: 20 * time.Second}, rand: rand.New(rand.NewPCG(1, 2)),

@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -34,28 +37,18 @@ func TestDamagedFile(t *testing.T) {
 	// is up to 100 ms old.
 	tail := submitMany(t, n.Client(), 100, windrow.Call{Task: "echo.main", Input: json.RawMessage(`"a tail"`), Countdown: windrow.After(time.Hour)})
 	n.Kill()
-	var files []string
-	err := filepath.WalkDir(n.DataDir(), func(path string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() {
-			rel, _ := filepath.Rel(n.DataDir(), path)
-			files = append(files, rel)
+	files := readFolder(t, n.DataDir())
+	for _, file := range slices.Sorted(maps.Keys(files)) {
+		size := len(files[file].used)
+		if size < 8 { // there is nothing to damage
+			continue
 		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, file := range files {
-		for _, where := range []string{"start", "middle", "end"} {
+		for where, at := range map[string]int{"start": 0, "middle": size/2 + rand.IntN(min(4, size-7)), "end": size - 6} {
 			t.Run(file+"/"+where, func(t *testing.T) {
 				hurt := testnode.New(t)
-				if err := os.CopyFS(hurt.DataDir(), os.DirFS(n.DataDir())); err != nil {
-					t.Fatal(err)
-				}
-				at, size, err := flip(filepath.Join(hurt.DataDir(), file), where)
-				if err != nil {
-					t.Skip(err)
-				}
+				damaged := maps.Clone(files)
+				damaged[file] = files[file].flipped(at)
+				writeFolder(t, hurt.DataDir(), damaged)
 				hurt.RaftAddr, hurt.HTTPAddr = n.RaftAddr, n.HTTPAddr
 				hurt.Launch()
 				if code, ended := hurt.ReadyOrEnd(); ended {
@@ -92,28 +85,47 @@ func TestDamagedFile(t *testing.T) {
 	}
 }
 
-// flip changes four bytes in a part of a file that is not zero.
-func flip(path, where string) (at, size int, err error) {
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return 0, 0, err
-	}
-	used := len(strings.TrimRight(string(b), "\x00"))
-	if used < 8 {
-		return 0, 0, fmt.Errorf("%d bytes are nothing to damage", used)
-	}
-	switch where {
-	case "start":
-		at = 0
-	case "middle":
-		at = used/2 + rand.IntN(4)
-	case "end":
-		at = used - 6
-	}
+// sparseFile is a file without the zeros at its end. A node has 260 MB of those.
+type sparseFile struct {
+	used []byte
+	size int64
+}
+
+// flipped returns the file with four other bytes.
+func (f sparseFile) flipped(at int) sparseFile {
+	f.used = bytes.Clone(f.used)
 	for i := range 4 {
-		b[at+i] ^= 0x5a
+		f.used[at+i] ^= 0x5a
 	}
-	return at, used, os.WriteFile(path, b, 0o600)
+	return f
+}
+
+// readFolder returns the files below a folder by their relative paths.
+func readFolder(t *testing.T, dir string) map[string]sparseFile {
+	t.Helper()
+	files := map[string]sparseFile{}
+	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		b, err := os.ReadFile(filepath.Join(dir, name))
+		files[name] = sparseFile{bytes.Clone(bytes.TrimRight(b, "\x00")), int64(len(b))}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+func writeFolder(t *testing.T, dir string, files map[string]sparseFile) {
+	t.Helper()
+	for name, f := range files {
+		path := filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, f.used, 0o644), os.Truncate(path, f.size)); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 func warnings(log string) (list []string) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/testnode"
 	"github.com/windrow-dev/windrow/internal/testnode/docs"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // TestDocs runs the commands in the README, the tutorial and the guide to the
@@ -22,7 +23,7 @@ func TestDocs(t *testing.T) {
 	} {
 		t.Run(filepath.Base(c.file), func(t *testing.T) {
 			t.Parallel()
-			docs.Check(t, testnode.Start(t), c.file, c.from, c.to)
+			docs.Check(t, inprocess.Start(t), c.file, c.from, c.to)
 		})
 	}
 }
@@ -50,7 +51,7 @@ func TestDemo(t *testing.T) {
 // TestNewcomer follows the README in a new clone, from `git clone` to a custom
 // task, and prints the duration of each step.
 func TestNewcomer(t *testing.T) {
-	onlyLong(t)
+	onlyLong(t, "long")
 	out, err := exec.CommandContext(t.Context(), "../../scripts/newcomer.sh").CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // TestDrainedWorker drains, limits and resumes a worker while tasks run.
@@ -15,7 +16,7 @@ import (
 // counting as a delivery. No task runs twice.
 func TestDrainedWorker(t *testing.T) {
 	t.Parallel()
-	c := testnode.NewCluster(t, 1, "--role", "server")
+	c := inprocess.NewCluster(t, 1, "--role", "server")
 	cl := c.Client()
 	testnode.Push(t, cl, guests.Sleep)
 	c.AddWorker("--concurrency", "4")

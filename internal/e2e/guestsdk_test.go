@@ -12,10 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-
-	"github.com/windrow-dev/windrow/internal/testnode"
 )
 
 // guestSource is a module as a user would write it, outside this repository.
@@ -156,7 +155,7 @@ func goIn(t testing.TB, dir string, env []string, args ...string) string {
 	t.Helper()
 	cmd := exec.Command("go", args...)
 	cmd.Dir = dir
-	cmd.Env = append(append(os.Environ(), "GOPROXY=off", "GOFLAGS=", "GOWORK=off"), env...)
+	cmd.Env = append(append(os.Environ(), "GOPROXY=off", "GOWORK=off"), env...)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("go %s: %v\n%s", strings.Join(args, " "), err, out)
@@ -205,7 +204,7 @@ func buildGuest(t testing.TB, source string, flags ...string) string {
 // TestGuestSDK runs tasks of the Go SDK on a real node.
 func TestGuestSDK(t *testing.T) {
 	t.Parallel()
-	c := testnode.Start(t).Client()
+	c := inprocess.Start(t).Client()
 	m, _, err := c.PushModuleFile(t.Context(), "g", buildGuest(t, guestSource, "-buildmode=c-shared"))
 	if err != nil {
 		t.Fatal(err)
@@ -365,7 +364,7 @@ func wrongArguments(t *testing.T, c *windrow.Client) {
 func TestGuestWrongModules(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	c := testnode.Start(t).Client()
+	c := inprocess.Start(t).Client()
 	const head = "package main\n\nimport \"github.com/windrow-dev/windrow/sdk/guest\"\n\nfunc main() { guest.Main() }\n\n"
 	for name, m := range map[string]struct{ source, want string }{
 		"empty":   {head, "this module has no tasks: call guest.Handle"},
@@ -420,7 +419,7 @@ func TestGuestDocs(t *testing.T) {
 	if got := goIn(t, dir, nil, "run", ".", "price", input); !strings.HasSuffix(got, want+"\n") {
 		t.Errorf("as a program it says %s, want %s", got, want)
 	}
-	c := testnode.Start(t).Client()
+	c := inprocess.Start(t).Client()
 	if _, _, err := c.PushModuleFile(t.Context(), "orders", buildWasm(t, dir, "-buildmode=c-shared")); err != nil {
 		t.Fatal(err)
 	}

@@ -34,7 +34,7 @@ func TestIdle_connectionsDoNotStopANode(t *testing.T) {
 	}
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil || limit.Cur < idlePerClient+100 {
-		t.Skipf("this test needs %d open files: %v", idlePerClient+100, err)
+		t.Skipf("this system allows too few open files, raise ulimit -n to %d: %v", idlePerClient+100, err)
 	}
 	t.Parallel()
 	n := testnode.Start(t, "--role", "server")

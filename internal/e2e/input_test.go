@@ -16,6 +16,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // neighbour runs small tasks continuously while other requests cause trouble.
@@ -347,7 +348,7 @@ func (x *xs) Read(b []byte) (int, error) {
 // TestModuleInUse verifies that a module with waiting tasks cannot be deleted.
 func TestModuleInUse(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t)
+	n := inprocess.Start(t)
 	cl := n.Client()
 	testnode.Push(t, cl, guests.Sleep)
 	waiting := submitMany(t, cl, 3, windrow.Call{Task: "sleep.main", Input: json.RawMessage(`1`), Countdown: windrow.After(time.Hour)})

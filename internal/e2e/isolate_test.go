@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -13,31 +12,16 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
-// faulty builds a windrowd whose state machine panics if a variable is named
-// panic.
-func faulty(t *testing.T) string {
-	t.Helper()
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	m := mutant{changes: []change{{"cluster/state/machine.go", "func (m *Machine) do(c command.Command) command.Result {\n",
-		"func (m *Machine) do(c command.Command) command.Result {\n" +
-			"	if d, ok := c.(*command.PutDocument); ok && d.Name == \"panic\" {\n		panic(\"a fault for a test\")\n	}\n"}}}
-	return testnode.Build(t, root, "-overlay", m.write(t, root))
-}
-
 // TestPanic_isolatesTheEntry verifies that a command that makes the state
 // machine panic only fails itself, even if the servers are killed repeatedly.
 func TestPanic_isolatesTheEntry(t *testing.T) {
 	t.Parallel()
-	program := faulty(t)
 	for name, size := range map[string]int{"one": 1, "three": 3} {
 		t.Run(name, func(t *testing.T) {
 			c := testnode.Of(t)
 			for range size {
 				n := testnode.New(t)
-				n.Program = program
+				n.Env = []string{"WINDROW_TEST_PANIC_AT=panic"}
 				c.Nodes = append(c.Nodes, n)
 			}
 			if size == 1 {
@@ -94,34 +78,14 @@ func wantIsolated(t *testing.T, c *testnode.Cluster) {
 	}
 }
 
-// deviating builds a windrowd whose state machine ignores variables named odd
-// if an environment variable is set.
-func deviating(t *testing.T) string {
-	t.Helper()
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	m := mutant{changes: []change{{"cluster/state/machine.go", "func (m *Machine) do(c command.Command) command.Result {\n",
-		"func (m *Machine) do(c command.Command) command.Result {\n" +
-			"	if d, ok := c.(*command.PutDocument); ok && d.Name == \"odd\" && os.Getenv(\"WINDROW_TEST_ODD\") != \"\" {\n		return command.Result{}\n	}\n"},
-	}}
-	overlay := m.write(t, root)
-	copied := filepath.Join(filepath.Dir(overlay), "machine.go")
-	(&change{"machine.go", "import (\n", "import (\n	\"os\"\n"}).make(t, copied, copied)
-	return testnode.Build(t, root, "-overlay", overlay)
-}
-
 // TestChecksums_serverThatDiffersRebuildsItself tests a follower and a leader.
 func TestChecksums_serverThatDiffersRebuildsItself(t *testing.T) {
 	t.Parallel()
-	program := deviating(t)
 	c := testnode.Of(t)
 	for i := range 3 {
 		n := testnode.New(t)
-		n.Program = program
 		if i == 0 {
-			n.Env = []string{"WINDROW_TEST_ODD=1"}
+			n.Env = []string{"WINDROW_TEST_IGNORE=odd"}
 		}
 		c.Nodes = append(c.Nodes, n)
 	}

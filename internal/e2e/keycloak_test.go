@@ -137,7 +137,7 @@ func (b *browser) submit(p webPage, fields map[string]string) webPage {
 func TestKeycloak(t *testing.T) {
 	folder := os.Getenv("WINDROW_TEST_KEYCLOAK")
 	if folder == "" {
-		t.Skip("needs Keycloak: make signin-test")
+		t.Skip("run make signin-test")
 	}
 	n := testnode.New(t)
 	issuer := startKeycloak(t, folder, n.URL())

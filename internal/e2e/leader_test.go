@@ -12,6 +12,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // TestLeaderChangeInFlight transfers the leadership and then kills the leader
@@ -57,7 +58,7 @@ func TestLeaderChangeInFlight(t *testing.T) {
 // tasks run. Each must run once.
 func TestLeaderChangesUnderLoad(t *testing.T) {
 	t.Parallel()
-	c := testnode.NewCluster(t, 3)
+	c := inprocess.NewCluster(t, 3)
 	cl := c.Client()
 	testnode.Push(t, cl, guests.Echo)
 	tasks := size(1200, 50_000)

@@ -12,12 +12,13 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // TestLogs_longOnesKeepBothEnds reads a long log while it grows and afterwards.
 func TestLogs_longOnesKeepBothEnds(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t)
+	n := inprocess.Start(t)
 	c := n.Client()
 	testnode.Push(t, c, guests.Logger)
 	id, err := c.Submit(t.Context(), windrow.Call{Task: "logger.main", Input: json.RawMessage(`100000`)})
@@ -43,8 +44,8 @@ func TestLogs_longOnesKeepBothEnds(t *testing.T) {
 func TestLongLogIsWhole(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
-	n := testnode.Start(t, "--role", "server")
-	w := testnode.Start(t, "--role", "worker", "--join", n.URL())
+	n := inprocess.Start(t, "--role", "server")
+	w := inprocess.Start(t, "--role", "worker", "--join", n.URL())
 	c := n.Client()
 	testnode.Push(t, c, guests.Logger)
 	var want strings.Builder

@@ -25,20 +25,20 @@ func size(short, full int) int {
 	return full
 }
 
-// onlyLong skips a test in the short form.
-func onlyLong(t *testing.T) {
+// onlyLong skips a test in the short form, and names the target of make that runs it.
+func onlyLong(t *testing.T, target string) {
 	t.Helper()
 	if !long() {
-		t.Skip("WINDROW_LONG is not set")
+		t.Skip("run make " + target)
 	}
 }
 
-// promised logs a duration together with the documented limit. Only the long form, which needs
-// its own machine, fails if it took more than three times as long. Other machines can be too busy.
+// promised logs a duration together with the documented limit. The long form, which needs its own
+// machine, fails at three times the limit. The short form also runs on busy machines, and fails at ten times.
 func promised(t *testing.T, what string, took, bound time.Duration) {
 	t.Helper()
 	t.Logf("%s: %v (promised %v)", what, took.Round(time.Millisecond), bound)
-	if long() && took > 3*bound {
+	if took > 10*bound || long() && took > 3*bound {
 		t.Errorf("%s took %v, promised are %v", what, took, bound)
 	}
 }

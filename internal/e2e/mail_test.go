@@ -10,6 +10,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	"github.com/windrow-dev/windrow/internal/testnode/mailbox"
 )
 
@@ -18,7 +19,7 @@ import (
 func TestMailTellsOfFailures(t *testing.T) {
 	t.Parallel()
 	box := mailbox.Start(t, mailbox.Options{})
-	n := testnode.Start(t, "--egress-allow", "127.0.0.1", "--advertise-http", "windrow.example.com:8080")
+	n := inprocess.Start(t, "--egress-allow", "127.0.0.1", "--advertise-http", "windrow.example.com:8080")
 	c, ctx := n.Client(), t.Context()
 	testnode.Push(t, c, guests.Fail)
 	if _, err := c.PutConnection(ctx, "mail", windrow.ConnectionSettings{Type: "smtp", Host: "127.0.0.1", Port: uint32(box.Port),

@@ -1,24 +1,16 @@
 package e2e
 
 import (
-	"flag"
-	"fmt"
 	"os"
-	"runtime"
 	"testing"
+
+	"github.com/windrow-dev/windrow/internal/testnode"
 )
 
 // TestMain runs more tests concurrently than there are processors, unless
 // -parallel is set, because these tests mostly wait. Tests that measure or load
 // the machine do not run in parallel.
 func TestMain(m *testing.M) {
-	flag.Parse()
-	asked := false
-	flag.Visit(func(f *flag.Flag) { asked = asked || f.Name == "test.parallel" })
-	if !asked {
-		if err := flag.Set("test.parallel", fmt.Sprint(2*runtime.GOMAXPROCS(0))); err != nil {
-			panic(err)
-		}
-	}
+	testnode.SetParallel(2)
 	os.Exit(m.Run())
 }

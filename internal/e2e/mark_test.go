@@ -9,6 +9,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // repair is a workflow run that a test repairs by hand.
@@ -21,7 +22,7 @@ type repair struct {
 // startRepair starts a node and a run of the last of these workflows. Their names are w0, w1 and so on.
 func startRepair(t *testing.T, workflows ...string) *repair {
 	t.Helper()
-	r := &repair{t: t, c: testnode.Start(t).Client()}
+	r := &repair{t: t, c: inprocess.Start(t).Client()}
 	testnode.Push(t, r.c, guests.Fail, guests.Echo)
 	for i, text := range workflows {
 		r.ok(r.c.PutWorkflowText(t.Context(), fmt.Sprint("w", i), []byte(text), false, false))

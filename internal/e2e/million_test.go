@@ -20,7 +20,7 @@ import (
 // TestMillionTasks queues a million tasks on one node, kills and restarts it,
 // and runs the tasks. It prints the duration of each step.
 func TestMillionTasks(t *testing.T) {
-	onlyLong(t)
+	onlyLong(t, "long")
 	for _, c := range []struct {
 		name  string
 		input json.RawMessage

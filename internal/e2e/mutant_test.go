@@ -113,7 +113,7 @@ var mutants = []mutant{
 // node for each promise, so it only runs in the long form. To run a single one,
 // use -run TestMutants/NAME.
 func TestMutants(t *testing.T) {
-	onlyLong(t)
+	onlyLong(t, "mutants")
 	if os.Getenv(testnode.OverlayEnv) != "" {
 		t.Skip("this is a mutant's test already")
 	}
@@ -155,8 +155,13 @@ func (m *mutant) run(t *testing.T, root string) (out string, failed bool) {
 	changed := m.write(t, root)
 	name, pkg, beside := strings.Cut(m.test, " ")
 	args := []string{"test", "-count=1", "-timeout", "5m", "-run", "^(" + name + ")$"}
+	if strings.HasSuffix(changed, ".mod") { // the test itself contains nodes, too
+		args = append(args, "-modfile", changed)
+	} else {
+		args = append(args, "-overlay", changed)
+	}
 	if beside {
-		args = append(args, "-overlay", changed, pkg)
+		args = append(args, pkg)
 	}
 	cmd := exec.Command("go", args...)
 	if beside {
@@ -164,7 +169,7 @@ func (m *mutant) run(t *testing.T, root string) (out string, failed bool) {
 	}
 	cmd.Env = append(os.Environ(), testnode.OverlayEnv+"="+changed, "WINDROW_LONG=")
 	text, err := cmd.CombinedOutput()
-	if strings.Contains(string(text), "build windrowd:") {
+	if strings.Contains(string(text), "build windrowd:") || strings.Contains(string(text), "[build failed]") {
 		t.Fatalf("the mutant cannot be built:\n%s", text)
 	}
 	return string(text), err != nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -106,7 +107,7 @@ func TestNamespace_stopsRunawayTasks(t *testing.T) {
 // unfinished work.
 func TestNamespace_stopRevokes(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t)
+	n := inprocess.Start(t)
 	c := n.Client().WithNamespace("bad")
 	testnode.Push(t, c, guests.Sleep)
 	later := windrow.Call{Task: "sleep.main", Countdown: windrow.After(3600e9)}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // argvIn returns the arguments in the output of the guest environ.
@@ -33,7 +34,7 @@ func argvIn(t *testing.T, result json.RawMessage) string {
 // TestProgramFiles verifies that an attempt finds no files of another one.
 func TestProgramFiles(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t)
+	n := inprocess.Start(t)
 	c := n.Client()
 	testnode.Push(t, c, guests.Files)
 	for range 3 {
@@ -47,7 +48,7 @@ func TestProgramFiles(t *testing.T) {
 // task.
 func TestProgramArguments(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t)
+	n := inprocess.Start(t)
 	c := n.Client()
 	if _, _, err := c.PushModule(t.Context(), "show", bytes.NewReader(guests.Wasm(guests.Environ)), windrow.DefaultArgv("-d", "x y")); err != nil {
 		t.Fatal(err)

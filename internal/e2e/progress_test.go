@@ -10,6 +10,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // reporter is a module that reports progress every 20 ms. Its last report
@@ -44,7 +45,7 @@ var _ = guest.Handle("steps", func(ctx *guest.Context, n int) (int, error) {
 // afterwards.
 func TestProgressIsSeenEverywhere(t *testing.T) {
 	t.Parallel()
-	cluster := testnode.NewCluster(t, 3)
+	cluster := inprocess.NewCluster(t, 3)
 	c := cluster.Client()
 	if _, _, err := c.PushModuleFile(t.Context(), "reporter", buildGuest(t, reporter, "-buildmode=c-shared")); err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // progress contains the order of a task's states. A reader must never see an
@@ -27,7 +28,7 @@ var progress = map[string]int{"pending": 1, "received": 2, "started": 2, "succes
 // immediately, and its state must never go back, whichever server responds.
 func TestReadsNeverGoBack(t *testing.T) {
 	t.Parallel()
-	c := testnode.NewCluster(t, 3)
+	c := inprocess.NewCluster(t, 3)
 	testnode.Push(t, c.Client(), guests.Sleep)
 	var work sync.WaitGroup
 	for worker := range 4 {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // TestRetry_afterALookAtTheOverview follows a person who finds out what failed, and retries it.
@@ -137,7 +138,7 @@ func checkStatistics(t *testing.T, n *testnode.Node) {
 
 func TestRetry_onlyOfNodes(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t)
+	n := inprocess.Start(t)
 	c, ctx := n.Client(), t.Context()
 	testnode.Push(t, c, guests.Fail)
 	if _, err := c.PutWorkflowText(ctx, "nightly", []byte(`{"tasks": {"load": {"task": "fail.main", "input": 3}}}`), false, false); err != nil {
@@ -158,7 +159,7 @@ func TestRetry_onlyOfNodes(t *testing.T) {
 
 func TestRetry_itemOfARunningMapIsRefused(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t)
+	n := inprocess.Start(t)
 	c, ctx := n.Client(), t.Context()
 	testnode.Push(t, c, guests.Fail)
 	// The second item waits for an hour.

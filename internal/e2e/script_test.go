@@ -5,14 +5,14 @@ import (
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	"github.com/windrow-dev/windrow/internal/testnode/source"
 )
 
 // TestScript_runsOnOtherNodes uses JavaScript, because its runtime is compiled quickly.
 func TestScript_runsOnOtherNodes(t *testing.T) {
 	t.Parallel()
-	c := testnode.NewCluster(t, 1, "--role", "server")
+	c := inprocess.NewCluster(t, 1, "--role", "server")
 	c.AddWorker()
 	cl := c.Client()
 	m, err := source.Push(t, cl, "sums", "sums.js", map[string]string{

@@ -12,6 +12,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -19,7 +20,7 @@ import (
 // them start before a single task of another tenant.
 func TestTenantsTakeTurns(t *testing.T) {
 	const concurrency = 8
-	n := testnode.Start(t, "--concurrency", fmt.Sprint(concurrency))
+	n := inprocess.Start(t, "--concurrency", fmt.Sprint(concurrency))
 	cl := n.Client()
 	testnode.Push(t, cl, guests.Sleep)
 	large, small := sleepFor(10), sleepFor(10)
@@ -109,7 +110,7 @@ func together(t *testing.T, n *testnode.Node, total int, call func(i int) windro
 // 10 ms late. At no time may more tasks have started than the rate allows since
 // the first request.
 func TestRatesUnder64Clients(t *testing.T) {
-	n := testnode.Start(t)
+	n := inprocess.Start(t)
 	cl := n.Client()
 	testnode.Push(t, cl, guests.Noop, guests.Echo)
 	const rate = 300
@@ -141,7 +142,7 @@ func TestRatesUnder64Clients(t *testing.T) {
 // may more tasks with a key run than its limit allows.
 func TestKeysUnder64Clients(t *testing.T) {
 	const names, limit = 4, 3
-	n := testnode.Start(t, "--concurrency", "16")
+	n := inprocess.Start(t, "--concurrency", "16")
 	testnode.Push(t, n.Client(), guests.Sleep)
 	all := together(t, n, size(600, 6000), func(i int) windrow.Call {
 		call := sleepFor(20)

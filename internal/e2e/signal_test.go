@@ -16,7 +16,7 @@ import (
 // cleanly.
 func TestStop_hangup(t *testing.T) {
 	if signal.Ignored(syscall.SIGHUP) {
-		t.Skip("nohup started the tests, so the node ignores this signal, too")
+		t.Skip("this system ignores the signal, because nohup started the tests")
 	}
 	n := testnode.Start(t)
 	if err := syscall.Kill(n.Pid(), syscall.SIGHUP); err != nil {

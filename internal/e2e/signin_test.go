@@ -16,6 +16,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	"github.com/windrow-dev/windrow/internal/testservice"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -98,7 +99,7 @@ func (b *browser) signIn(n *testnode.Node) {
 func TestSignIn_worksOnAllServersUntilRevoked(t *testing.T) {
 	t.Parallel()
 	provider := testservice.NewSignInProvider(t)
-	c := testnode.NewCluster(t, 3, signInFlags(t, provider)...)
+	c := inprocess.NewCluster(t, 3, signInFlags(t, provider)...)
 	shareToken(t, c.Nodes)
 	admin := c.Nodes[0].Client()
 	provider.SignIn(personOf("ann@example.com", "sales-team", "others"), nil)
@@ -153,7 +154,7 @@ func wantStatus(p webPage, status int) error {
 func TestSignIn_verifiesWhoAnswers(t *testing.T) {
 	t.Parallel()
 	provider := testservice.NewSignInProvider(t)
-	n := testnode.Start(t, signInFlags(t, provider)...)
+	n := inprocess.Start(t, signInFlags(t, provider)...)
 	shareToken(t, []*testnode.Node{n})
 	put := n.Do("PUT", "/v1/workflows/buy?namespace=sales", strings.NewReader(`{"tasks":{"ask":{"approve":{"subject":"Buy it?","assignees":["ann@example.com"]}}}}`), "Content-Type: application/json")
 	run, err := n.Client().WithNamespace("sales").StartWorkflow(t.Context(), "buy", windrow.WorkflowStart{})
@@ -224,7 +225,7 @@ func TestSignIn_verifiesWhoAnswers(t *testing.T) {
 func TestSignIn_refusesWhatIsWrong(t *testing.T) {
 	t.Parallel()
 	provider := testservice.NewSignInProvider(t)
-	n := testnode.Start(t, signInFlags(t, provider)...)
+	n := inprocess.Start(t, signInFlags(t, provider)...)
 	ann := personOf("ann@example.com", "sales-team")
 	for what, x := range map[string]struct {
 		person map[string]any
@@ -307,7 +308,7 @@ func (b *browser) confirm(page webPage, userCode string) *url.URL {
 func TestSignIn_needsTheCodeOfTheProgram(t *testing.T) {
 	t.Parallel()
 	provider := testservice.NewSignInProvider(t)
-	n := testnode.Start(t, signInFlags(t, provider)...)
+	n := inprocess.Start(t, signInFlags(t, provider)...)
 	provider.SignIn(personOf("ann@example.com", "sales-team"), nil)
 	c, b := newProgramSignIn(t, n), newBrowser(t)
 	page := b.do("GET", c.SignInURL(c.token, 12345, "mine"), "")
@@ -354,7 +355,7 @@ func TestSignIn_needsTheCodeOfTheProgram(t *testing.T) {
 func TestSignIn_ofTheCommandLine(t *testing.T) {
 	t.Parallel()
 	provider := testservice.NewSignInProvider(t)
-	n := testnode.Start(t, signInFlags(t, provider)...)
+	n := inprocess.Start(t, signInFlags(t, provider)...)
 	provider.SignIn(personOf("ann@example.com", "sales-team"), nil)
 	c, b := newProgramSignIn(t, n), newBrowser(t)
 	page := b.do("GET", c.SignInURL(c.token, 12345, "mine"), "")
@@ -396,7 +397,7 @@ func TestSignIn_ofTheCommandLine(t *testing.T) {
 // TestSignIn_withoutItsProvider starts a node whose provider does not exist. Tokens must work.
 func TestSignIn_withoutItsProvider(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t, "--auth", "token", "--oidc-issuer", "http://127.0.0.1:1", "--oidc-client-id", "x", "--oidc-roles", "*=viewer:*")
+	n := inprocess.Start(t, "--auth", "token", "--oidc-issuer", "http://127.0.0.1:1", "--oidc-client-id", "x", "--oidc-roles", "*=viewer:*")
 	shareToken(t, []*testnode.Node{n})
 	testnode.Push(t, n.Client(), guests.Echo)
 	testnode.Poll(t, "a warning", func() error {

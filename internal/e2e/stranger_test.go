@@ -11,13 +11,14 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // TestStranger_cannotUseRaftPort connects to the Raft port with the protocol
 // from before the peer secret.
 func TestStranger_cannotUseRaftPort(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t, "--auth", "token", "--role", "server")
+	n := inprocess.Start(t, "--auth", "token", "--role", "server")
 	for _, kind := range []byte("RP") {
 		c, err := net.Dial("tcp", n.RaftAddr)
 		if err != nil {

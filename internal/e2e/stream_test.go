@@ -14,6 +14,7 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	"github.com/windrow-dev/windrow/internal/testservice"
 )
 
@@ -113,7 +114,7 @@ func TestStreams(t *testing.T) {
 func TestStreams_containNoSecrets(t *testing.T) {
 	t.Parallel()
 	s := testservice.Redis(t)
-	cluster := testnode.NewCluster(t, 1, "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
+	cluster := inprocess.NewCluster(t, 1, "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
 	c, ctx := cluster.Client(), t.Context()
 	settings := windrow.ConnectionSettings{Type: "redis", Host: s.Host, Port: uint32(s.Port), Login: s.Login, Password: &s.Password}
 	if _, err := c.PutConnection(ctx, "cache", settings); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 // TestTLSInit_createsAWholeCluster starts servers and a worker with the certificates of
@@ -18,7 +19,7 @@ func TestTLSInit_createsAWholeCluster(t *testing.T) {
 	mustCLI(t, nil, "tls", "init", "--dir", dir, "n1=127.0.0.1", "n2=127.0.0.1", "n3=127.0.0.1", "--worker", "w1=127.0.0.1")
 	secure := func(name string) *testnode.Node {
 		ca := filepath.Join(dir, "ca.pem")
-		n := testnode.New(t, "--tls-ca", ca, "--tls-cert", filepath.Join(dir, name+".pem"), "--tls-key", filepath.Join(dir, name+".key"))
+		n := inprocess.New(t, "--tls-ca", ca, "--tls-cert", filepath.Join(dir, name+".pem"), "--tls-key", filepath.Join(dir, name+".key"))
 		n.Scheme, n.CAFile = "https", ca
 		return n
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
@@ -23,7 +24,7 @@ import (
 // token file, and one whose token file is readable by all users.
 func TestToken_rotationReplacesItEverywhere(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t, "--auth", "token", "--role", "server")
+	n := inprocess.Start(t, "--auth", "token", "--role", "server")
 	file := filepath.Join(n.DataDir(), "admin.token")
 	testnode.Poll(t, "the first token", func() error { // the node writes it after it is ready
 		_, err := os.Stat(file)
@@ -81,7 +82,7 @@ func TestToken_configuredBeforeTheFirstStart(t *testing.T) {
 	if err := os.WriteFile(file, []byte(metrics+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	n := testnode.Start(t, "--auth", "token", "--role", "server", "--admin-token-hash", fmt.Sprintf("%x", sha256.Sum256([]byte(admin))), "--metrics-token-file", file)
+	n := inprocess.Start(t, "--auth", "token", "--role", "server", "--admin-token-hash", fmt.Sprintf("%x", sha256.Sum256([]byte(admin))), "--metrics-token-file", file)
 	n.Token = admin
 	if _, err := n.Client().Cluster(t.Context()); err != nil { // tries again until the token is stored
 		t.Fatal(err)
@@ -133,7 +134,7 @@ func shareToken(t *testing.T, nodes []*testnode.Node) {
 // stream and a waiting request with it. All must end within a second, and new requests fail.
 func TestToken_revocationWorksOnEveryNode(t *testing.T) {
 	t.Parallel()
-	c := testnode.NewCluster(t, 3, "--auth", "token")
+	c := inprocess.NewCluster(t, 3, "--auth", "token")
 	shareToken(t, c.Nodes)
 	admin := c.Nodes[0].Client()
 	testnode.Push(t, admin, guests.Echo)

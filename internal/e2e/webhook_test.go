@@ -21,6 +21,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 const hookSecret = "0123456789abcdef-e2e"
@@ -171,7 +172,7 @@ func eventBefore(t *testing.T, a, b string) bool {
 func TestWebhookRefusesPrivateAddresses(t *testing.T) {
 	t.Parallel()
 	r, url := newHookReceiver(t, false)
-	n := testnode.Start(t)
+	n := inprocess.Start(t)
 	cl := n.Client()
 	_, err := cl.PutWebhook(t.Context(), "literal", windrow.WebhookSettings{URL: url, Events: []string{"task."}})
 	if !refusedAs(err, "invalid_field") {
@@ -212,7 +213,7 @@ func refusedAs(err error, code string) bool {
 func TestWebhookOfLabels(t *testing.T) {
 	t.Parallel()
 	r, url := newHookReceiver(t, false)
-	n := testnode.Start(t, "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
+	n := inprocess.Start(t, "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
 	cl := n.Client()
 	testnode.Push(t, cl, guests.Noop)
 	secret, customer := hookSecret, map[string]string{"customer": "7"}

@@ -13,7 +13,7 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	"github.com/windrow-dev/windrow/internal/testnode/mailbox"
 	"github.com/windrow-dev/windrow/internal/testservice"
 )
@@ -50,7 +50,7 @@ func TestStreams_addCredentials(t *testing.T) {
 	}))
 	defer site.Close()
 	box, s3 := mailbox.Start(t, mailbox.Options{Password: password}), testservice.S3(t)
-	cluster := testnode.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
+	cluster := inprocess.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
 	cluster.AddWorker()
 	c, ctx := cluster.Client(), t.Context()
 	if _, _, err := c.PushModuleFile(ctx, "any", streamGuest); err != nil {

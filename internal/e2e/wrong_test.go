@@ -14,6 +14,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
 var update = flag.Bool("update", false, "write the tables of docs/ that these tests hold anew")
@@ -103,7 +104,7 @@ var place = regexp.MustCompile(` \([^()]*byte [0-9]+\)$`)
 // command line, and compares the messages with the table in docs/modules.md.
 func TestWrongModules(t *testing.T) {
 	t.Parallel()
-	n := testnode.Start(t)
+	n := inprocess.Start(t)
 	var table strings.Builder
 	table.WriteString("| You upload | Error |\n| --- | --- |\n")
 	for _, w := range wrongModules {

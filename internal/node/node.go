@@ -19,6 +19,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cluster/blob"
 	"github.com/windrow-dev/windrow/cluster/blob/transfer"
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/journal"
 	"github.com/windrow-dev/windrow/cluster/lead"
 	"github.com/windrow-dev/windrow/cluster/peer"
@@ -40,6 +41,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/node/server"
 	"github.com/windrow-dev/windrow/internal/node/workernode"
 	"github.com/windrow-dev/windrow/internal/tracing"
+	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/worker"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -56,6 +58,12 @@ type Parts struct {
 	FreeSpace func() (store.Space, error)
 	// WriteFault is called before each write to the Raft log. If it returns an error, the write fails.
 	WriteFault func() error
+	// CommandFault imitates a bug of the state machine. See state.Machine.Fault.
+	CommandFault func(command.Command) (ignore bool)
+	// SandboxProgram is the program of real sandboxes, instead of this one.
+	SandboxProgram string
+	// ShareCode lets nodes use the code that others have compiled.
+	ShareCode host.ShareCode
 
 	// LogSizes, MemTable and Reserve make files smaller. See cluster.Config and store.Options.
 	LogSizes          cluster.LogSizes

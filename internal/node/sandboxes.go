@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,9 +51,9 @@ func (n *Node) beginHost(context.Context) error {
 			return
 		}
 		h, err := host.New(host.Config{
-			Executable: program, SandboxArgs: []string{self.RunArg}, CompileArgs: []string{self.CompileArg},
+			Executable: cmp.Or(n.parts.SandboxProgram, program), SandboxArgs: []string{self.RunArg}, CompileArgs: []string{self.CompileArg},
 			CacheDir: n.folder.Path("compiled"), Concurrency: n.cfg.Concurrency, Memory: n.cfg.Memory,
-			HandBack: handBack, CompileLimits: n.cfg.ModuleLimits, CheckDisk: n.disk.CheckSpace, Logger: n.log,
+			HandBack: handBack, CompileLimits: n.cfg.ModuleLimits, CheckDisk: n.disk.CheckSpace, Logger: n.log, ShareCode: n.parts.ShareCode,
 		})
 		opened <- openedHost{h, err}
 	})

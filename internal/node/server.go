@@ -51,6 +51,7 @@ func (n *Node) openReplica(context.Context) (err error) {
 
 // loaded is called when a state machine was loaded, at start or from another node.
 func (n *Node) loaded(index uint64, m *state.Machine) {
+	m.Fault = n.parts.CommandFault
 	n.blobs.Want(m.Blobs()...)
 	if n.journal != nil {
 		n.journal.Restart(index)

@@ -83,6 +83,7 @@ func (c *Cluster) join() string {
 func (c *Cluster) AddWorker(flags ...string) *Node {
 	c.t.Helper()
 	w := New(c.t, flags...)
+	w.Run = c.Nodes[0].Run
 	c.Join(w)
 	return w
 }

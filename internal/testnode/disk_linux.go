@@ -31,7 +31,7 @@ func NewDisk(t testing.TB, mib int) *Disk {
 		{"mkfs.ext4", "-q", "-F", "-m", "0", image},
 	} {
 		if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
-			t.Skipf("a disk of its own needs %s: %v %s", args[0], err, out)
+			t.Skipf("needs %s: apt-get install e2fsprogs (%v %s)", args[0], err, out)
 		}
 	}
 	return mount(t, image)
@@ -42,7 +42,7 @@ func mount(t testing.TB, image string) *Disk {
 	d := &Disk{t: t, image: image, Dir: t.TempDir()}
 	// The long commit interval makes sure that unsynced data are lost.
 	if out, err := exec.Command("mount", "-o", "loop,commit=900", image, d.Dir).CombinedOutput(); err != nil {
-		t.Skipf("a disk of its own needs root and loop devices: %s", strings.TrimSpace(string(out)))
+		t.Skipf("this system cannot mount a disk, which needs root and loop devices: %s", strings.TrimSpace(string(out)))
 	}
 	t.Cleanup(func() {
 		if err := unix.Unmount(d.Dir, unix.MNT_DETACH); err != nil {

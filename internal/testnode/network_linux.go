@@ -32,10 +32,10 @@ func NewNetwork(t testing.TB, hosts int) *Network {
 	t.Helper()
 	w := &Network{t: t, prefix: fmt.Sprintf("wr%d-%d", os.Getpid(), networks.Add(1)), hosts: hosts}
 	if _, err := exec.LookPath("ip"); err != nil {
-		t.Skip("network namespaces need the command ip (Debian: apt-get install iproute2)")
+		t.Skip("needs ip: apt-get install iproute2")
 	}
 	if out, err := exec.Command("ip", "netns", "add", w.name(0)).CombinedOutput(); err != nil {
-		t.Skipf("network namespaces need root: %s", strings.TrimSpace(string(out)))
+		t.Skipf("this system cannot create network namespaces, which needs root: %s", strings.TrimSpace(string(out)))
 	}
 	t.Cleanup(w.remove)
 	w.ip("-n", w.name(0), "link", "add", "switch", "type", "bridge")

@@ -1,5 +1,5 @@
 // Package testnode starts and stops real windrowd processes for tests, and
-// provides clients for them. It never sleeps: it polls for a visible change
+// provides clients for them. Package inprocess starts the same nodes without a process. It never sleeps: it polls for a visible change
 // until a deadline.
 package testnode
 
@@ -13,10 +13,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -24,92 +23,14 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 
 	"github.com/windrow-dev/windrow/internal/guests"
+	"github.com/windrow-dev/windrow/internal/testnode/compiled"
 )
 
 // patience is the time limit for polling. Only a test that fails waits so long, but one that passes
 // can need more than a minute if other programs use the machine, too.
 const patience = 3 * time.Minute
 
-// OverlayEnv is an environment variable with a file for go build -overlay, or a
-// go.mod for -modfile. Mutation tests use it to build a windrowd that breaks a
-// promise.
-const OverlayEnv = "WINDROW_TEST_OVERLAY"
-
-var build struct {
-	once sync.Once
-	path string
-	err  error
-}
-
-// Binary builds windrowd once per test process and returns its path.
-func Binary(t testing.TB) string {
-	t.Helper()
-	build.once.Do(func() {
-		sweepBuilds()
-		//nolint:usetesting // all tests of the process use it
-		dir, err := os.MkdirTemp("", fmt.Sprintf("%s%d-", buildPrefix, os.Getpid()))
-		if err != nil {
-			build.err = err
-			return
-		}
-		build.path = filepath.Join(dir, "windrowd")
-		args := []string{"build", "-o", build.path}
-		switch change := os.Getenv(OverlayEnv); {
-		case strings.HasSuffix(change, ".mod"):
-			args = append(args, "-modfile", change)
-		case change != "":
-			args = append(args, "-overlay", change)
-		}
-		//nolint:gosec // whoever sets the variable runs the tests, too
-		cmd := exec.Command("go", append(args, "github.com/windrow-dev/windrow/cmd/node")...)
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-		if out, err := cmd.CombinedOutput(); err != nil {
-			build.err = fmt.Errorf("build windrowd: %w\n%s", err, out)
-		}
-	})
-	if build.err != nil {
-		t.Fatal(build.err)
-	}
-	return build.path
-}
-
-// Build builds windrowd from a source folder, with further arguments for go
-// build, and returns its path.
-func Build(t testing.TB, source string, args ...string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "windrowd")
-	cmd := exec.Command("go", append(append([]string{"build", "-o", path}, args...), "./cmd/node")...)
-	cmd.Dir = source
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build windrowd in %s: %v\n%s", source, err, out)
-	}
-	return path
-}
-
-// buildPrefix is the prefix of the folder with the windrowd of a test process.
-// The process id follows it.
-const buildPrefix = "windrowd-test-"
-
-// sweepBuilds deletes the folders of test processes that have ended.
-func sweepBuilds() {
-	folders, err := filepath.Glob(filepath.Join(os.TempDir(), buildPrefix+"*"))
-	if err != nil {
-		return
-	}
-	for _, folder := range folders {
-		text, _, _ := strings.Cut(strings.TrimPrefix(filepath.Base(folder), buildPrefix), "-")
-		pid, err := strconv.Atoi(text)
-		if err != nil {
-			continue
-		}
-		if p, err := os.FindProcess(pid); err == nil && errors.Is(p.Signal(syscall.Signal(0)), os.ErrProcessDone) {
-			_ = os.RemoveAll(folder) // the next test process tries again
-		}
-	}
-}
-
-// Node is a windrowd process. It keeps its folder and its addresses across
+// Node is a windrowd process, or a node in this process. It keeps its folder and its addresses across
 // restarts.
 type Node struct {
 	t        testing.TB
@@ -127,10 +48,14 @@ type Node struct {
 	Program string
 	// Wrap is a command that runs windrowd, such as ip netns exec.
 	Wrap []string
+	// Run runs the node until ctx ends, instead of a process. Package inprocess sets it.
+	Run func(ctx context.Context, args []string, log io.Writer) error
 
-	cmd  *exec.Cmd
-	log  *logFile
-	done chan struct{}
+	process   *os.Process // nil with Run
+	terminate func()
+	log       *logFile
+	done      chan struct{} // nil before the first start
+	exitCode  int           // valid once done is closed
 
 	mu        sync.Mutex
 	impatient *windrow.Client
@@ -153,52 +78,65 @@ func Start(t testing.TB, flags ...string) *Node {
 	return n
 }
 
-// Nodes use ports below the range for outgoing connections. Otherwise a
-// connection of another test could take a node's port while the node is
-// stopped.
-const firstPort, portCount = 10_000, 20_000
-
-var usedPorts atomic.Uint32
-
-// FreeAddr returns a free loopback address. It never returns the same one
-// twice. Concurrent test processes start at different ports.
-func FreeAddr(t testing.TB) string {
-	t.Helper()
-	for range portCount {
-		port := firstPort + (uint32(os.Getpid())*7919+usedPorts.Add(1))%portCount
-		addr := fmt.Sprintf("127.0.0.1:%d", port)
-		if ln, err := net.Listen("tcp", addr); err == nil {
-			_ = ln.Close()
-			return addr
-		}
+// Launch starts the node without waiting for it.
+func (n *Node) Launch() {
+	n.t.Helper()
+	args := append([]string{"--data-dir", n.DataDir(), "--http-addr", n.HTTPAddr, "--raft-addr", n.RaftAddr}, n.Flags...)
+	n.log = &logFile{}
+	launch := n.launchProcess
+	if n.Run != nil {
+		launch = n.launchHere
 	}
-	t.Fatal("no port is free")
-	return ""
+	wait, done := launch(args), make(chan struct{})
+	n.done = done
+	go func() {
+		n.exitCode = wait()
+		close(done)
+	}()
 }
 
-// Launch starts the process without waiting for it.
-func (n *Node) Launch() {
+// launchProcess starts windrowd, and returns a function that waits for its exit code.
+func (n *Node) launchProcess(args []string) (wait func() int) {
 	n.t.Helper()
 	program := n.Program
 	if program == "" {
 		program = Binary(n.t)
 	}
-	args := append(append([]string{}, n.Wrap...), program, "--data-dir", n.DataDir(), "--http-addr", n.HTTPAddr, "--raft-addr", n.RaftAddr)
-	n.cmd = exec.Command(args[0], append(args[1:], n.Flags...)...)
-	n.cmd.Dir = n.Dir
+	args = slices.Concat(n.Wrap, []string{program}, args)
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Dir = n.Dir
 	// Compiling the language runtimes would slow down all other tests.
-	n.cmd.Env = append(append(os.Environ(), "WINDROW_PREPARE_LANGUAGES=false"), n.Env...)
-	n.log = &logFile{}
-	n.cmd.Stdout, n.cmd.Stderr = n.log, n.log
-	if err := n.cmd.Start(); err != nil {
+	cmd.Env = slices.Concat(os.Environ(), []string{"WINDROW_PREPARE_LANGUAGES=false", "WINDROW_TEST_COMPILED=" + string(compiled.Open(n.t))}, n.Env)
+	cmd.Stdout, cmd.Stderr = n.log, n.log
+	if err := cmd.Start(); err != nil {
 		n.t.Fatalf("start windrowd: %v", err)
 	}
-	n.done = make(chan struct{})
-	go func(cmd *exec.Cmd, done chan struct{}) {
+	n.process, n.terminate = cmd.Process, func() { _ = cmd.Process.Signal(syscall.SIGTERM) }
+	return func() int {
 		_ = cmd.Wait()
-		close(done)
-	}(n.cmd, n.done)
+		return cmd.ProcessState.ExitCode()
+	}
 }
+
+// launchHere is like launchProcess, with Run.
+func (n *Node) launchHere(args []string) (wait func() int) {
+	n.t.Helper()
+	if len(n.Env) > 0 || len(n.Wrap) > 0 || n.Program != "" {
+		n.t.Fatal(needsProcess)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	n.terminate = cancel
+	return func() int {
+		defer cancel()
+		if err := n.Run(ctx, args, n.log); err != nil {
+			fmt.Fprintln(n.log, "windrowd:", err)
+			return 1
+		}
+		return 0
+	}
+}
+
+const needsProcess = "this needs a process: start the node with package testnode instead of inprocess"
 
 // DataDir returns the node's data folder.
 func (n *Node) DataDir() string { return filepath.Join(n.Dir, "data") }
@@ -246,11 +184,15 @@ func (n *Node) ReadyOrEnd() (code int, ended bool) {
 }
 
 // Kill sends SIGKILL and waits for the end of the process.
-func (n *Node) Kill() { n.signal(syscall.SIGKILL) }
+func (n *Node) Kill() {
+	n.t.Helper()
+	n.signal(syscall.SIGKILL)
+	n.Wait()
+}
 
 // Running reports whether the process is running.
 func (n *Node) Running() bool {
-	if n.cmd == nil {
+	if n.done == nil {
 		return false
 	}
 	select {
@@ -264,42 +206,47 @@ func (n *Node) Running() bool {
 // Stop sends SIGTERM, waits for the end of the process and returns its exit
 // code.
 func (n *Node) Stop() int {
-	n.signal(syscall.SIGTERM)
-	return n.cmd.ProcessState.ExitCode()
+	n.t.Helper()
+	n.Terminate()
+	return n.Wait()
 }
 
 // Pause sends SIGSTOP.
-func (n *Node) Pause() { _ = n.cmd.Process.Signal(syscall.SIGSTOP) }
+func (n *Node) Pause() { n.signal(syscall.SIGSTOP) }
 
 // Resume sends SIGCONT.
-func (n *Node) Resume() { _ = n.cmd.Process.Signal(syscall.SIGCONT) }
+func (n *Node) Resume() { n.signal(syscall.SIGCONT) }
 
 func (n *Node) signal(s syscall.Signal) {
 	n.t.Helper()
-	_ = n.cmd.Process.Signal(s)
-	select {
-	case <-n.done:
-	case <-time.After(patience):
-		n.t.Fatalf("windrowd did not end after %v:\n%s", s, n.Log())
+	if n.process == nil {
+		n.t.Fatal(needsProcess)
 	}
+	_ = n.process.Signal(s)
 }
 
 // Terminate sends SIGTERM without waiting.
-func (n *Node) Terminate() { _ = n.cmd.Process.Signal(syscall.SIGTERM) }
+func (n *Node) Terminate() { n.terminate() }
 
-// Wait waits for a process that ends on its own, and returns its exit code.
+// Wait waits for the end of the node, and returns its exit code.
 func (n *Node) Wait() int {
 	n.t.Helper()
 	select {
 	case <-n.done:
 	case <-time.After(patience):
-		n.t.Fatalf("windrowd did not end by itself:\n%s", n.Log())
+		n.t.Fatalf("windrowd did not end:\n%s", n.Log())
 	}
-	return n.cmd.ProcessState.ExitCode()
+	return n.exitCode
 }
 
 // Pid returns the process id.
-func (n *Node) Pid() int { return n.cmd.Process.Pid }
+func (n *Node) Pid() int {
+	n.t.Helper()
+	if n.process == nil {
+		n.t.Fatal(needsProcess)
+	}
+	return n.process.Pid
+}
 
 // Log returns the output of the process since its last start.
 func (n *Node) Log() string { return n.log.String() }
@@ -359,20 +306,30 @@ func Push(t testing.TB, c *windrow.Client, names ...string) {
 }
 
 func (n *Node) cleanup() {
-	if n.cmd == nil {
+	if n.done == nil {
 		return
 	}
-	select {
-	case <-n.done:
-	default:
-		n.Resume()
-		_ = n.cmd.Process.Kill()
-		<-n.done
+	if n.process != nil {
+		_ = n.process.Kill()
+	} else {
+		n.terminate()
 	}
-	// If sandboxes outlive their node, the test fails. Kill them, so that they
-	// do not slow down other tests.
-	for _, pid := range n.Children() {
-		_ = syscall.Kill(pid, syscall.SIGKILL)
+	// A node in this process would wait for its attempts. And sandboxes that outlive a killed
+	// node, which other tests check, would slow down those that follow.
+	tick := time.NewTicker(200 * time.Millisecond)
+	defer tick.Stop()
+	for ended := false; !ended; {
+		select {
+		case <-n.done:
+			ended = true
+		case <-tick.C:
+		}
+		for _, pid := range n.Children() {
+			_ = syscall.Kill(pid, syscall.SIGKILL)
+		}
+	}
+	if n.process == nil && n.exitCode != 0 {
+		n.t.Error("the node has failed, or could not be closed")
 	}
 	if n.t.Failed() {
 		n.t.Logf("log of %s:\n%s", n.HTTPAddr, n.Log())

@@ -24,7 +24,7 @@ func TestBuiltin_matchesItsManifest(t *testing.T) {
 	if err := os.WriteFile(m.Path, archive, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	h := newHost(t, func(c *Config) { c.CacheDir = languageCache(t) })
+	h := newLanguageHost(t)
 	if err := h.Compile(t.Context(), m); err != nil {
 		t.Fatal(err)
 	}

@@ -262,28 +262,35 @@ func (c *compiler) compileInto(turns chan struct{}, file, dir string, finish fun
 			_ = os.RemoveAll(tmp) // sweepCache tries again at the next start
 		}
 	}()
-	if owner := c.h.spawner.isolation.owner; owner != isolationOwnUser {
-		if err := os.Chown(tmp, owner, owner); err != nil {
-			return fmt.Errorf("compile: %w", err)
-		}
-	}
 	start := time.Now()
-	if err := c.child(file, tmp, args); err != nil {
+	err = c.h.cfg.ShareCode(c.ctx, filepath.Base(dir), file, tmp, func() error { return c.fill(file, tmp, finish, args) })
+	if err != nil {
 		return err
-	}
-	if err := seal(tmp); err != nil {
-		return fmt.Errorf("compile: %w", err)
-	}
-	if finish != nil {
-		if err := finish(tmp); err != nil {
-			return err
-		}
 	}
 	if err := os.Rename(tmp, dir); err != nil {
 		return fmt.Errorf("compile: %w", err)
 	}
 	c.h.log.Debug("compiled a module", "digest", filepath.Base(dir), "took", time.Since(start))
 	return nil
+}
+
+// fill lets a child compile a file in an empty directory, and takes the directory back.
+func (c *compiler) fill(file, tmp string, finish func(tmp string) error, args []string) error {
+	if owner := c.h.spawner.isolation.owner; owner != isolationOwnUser {
+		if err := os.Chown(tmp, owner, owner); err != nil {
+			return fmt.Errorf("compile: %w", err)
+		}
+	}
+	if err := c.child(file, tmp, args); err != nil {
+		return err
+	}
+	if err := seal(tmp); err != nil {
+		return fmt.Errorf("compile: %w", err)
+	}
+	if finish == nil {
+		return nil
+	}
+	return finish(tmp)
 }
 
 // child runs a compile child to its end.

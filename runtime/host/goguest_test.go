@@ -15,23 +15,25 @@ import (
 	"github.com/windrow-dev/windrow/runtime/frame"
 )
 
-func buildGuest(t testing.TB, name string, flags ...string) string {
+// buildGuest builds a guest in testdata, and returns it as a module of a kind.
+func buildGuest(t testing.TB, name, kind string) Module {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("builds a Go guest")
 	}
 	path := filepath.Join(t.TempDir(), name+".wasm")
-	build := exec.Command("go", append(append([]string{"build", "-o", path}, flags...), "./testdata/"+name)...)
+	mode := map[string]string{KindCommand: "exe", KindReactor: "c-shared"}[kind]
+	build := exec.Command("go", "build", "-buildmode="+mode, "-buildvcs=false", "-o", path, "./testdata/"+name)
 	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	return path
+	return moduleFile(t, path, kind)
 }
 
 func TestGoReactor(t *testing.T) {
 	h := newHost(t)
-	m := Module{Digest: "goreactor", Path: buildGuest(t, "goreactor", "-buildmode=c-shared"), Kind: KindReactor, Reusable: true}
+	m := buildGuest(t, "goreactor", KindReactor)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	if b, err := h.Describe(ctx, m); err != nil || string(b) != `{"abi":1,"tasks":[{"name":"sum"}]}` {
@@ -61,7 +63,8 @@ func TestGoReactor(t *testing.T) {
 // garbage collector.
 func TestGoGuest(t *testing.T) {
 	h := newHost(t)
-	m := Module{Digest: "goguest", Path: buildGuest(t, "goguest"), Kind: KindCommand, Name: "printer"}
+	m := buildGuest(t, "goguest", KindCommand)
+	m.Name = "printer"
 	var got struct {
 		In      string
 		Slept   int

@@ -82,12 +82,18 @@ type Config struct {
 	// default is that of package runtime/language.
 	Language func(name string) (Language, error)
 	Logger   *slog.Logger
+	// ShareCode lets the hosts of tests share compiled code. Released programs never set it.
+	ShareCode ShareCode
 
 	// These override the constants of the same names in tests.
 	patience, importWithin time.Duration
 	// compileCPU is the processor time after which a compile child ends.
 	compileCPU time.Duration
 }
+
+// ShareCode fills the empty directory dir with the code of a module, whose file is given. It either calls
+// compile, or copies what that call has written for the same name in another host.
+type ShareCode func(ctx context.Context, name, module, dir string, compile func() error) error
 
 // Module is a module stored in a file.
 type Module struct {
@@ -281,6 +287,9 @@ func (c *Config) complete() error {
 	}
 	if c.Language == nil {
 		c.Language = languageOf
+	}
+	if c.ShareCode == nil {
+		c.ShareCode = func(_ context.Context, _, _, _ string, compile func() error) error { return compile() }
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

@@ -13,7 +13,8 @@ import (
 // that arrive meanwhile.
 func TestQuestions(t *testing.T) {
 	h := newHost(t)
-	m := Module{Digest: "goreactor", Path: buildGuest(t, "goreactor", "-buildmode=c-shared"), Kind: KindReactor}
+	m := buildGuest(t, "goreactor", KindReactor)
+	m.Reusable = false
 	var asked atomic.Int64
 	var waits []<-chan Result
 	var want []string
@@ -44,7 +45,8 @@ func TestQuestions(t *testing.T) {
 // reply must have no effect.
 func TestQuestionsEnd(t *testing.T) {
 	h := newHost(t)
-	m := Module{Digest: "goreactor", Path: buildGuest(t, "goreactor", "-buildmode=c-shared"), Kind: KindReactor}
+	m := buildGuest(t, "goreactor", KindReactor)
+	m.Reusable = false
 	if o := run(t, h, call(m, "ask", `{"args":[9,1]}`)); !strings.Contains(string(o.Result), "only on a node") {
 		t.Errorf("%s %+v", o.Result, o.Error)
 	}

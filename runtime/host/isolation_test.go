@@ -49,7 +49,7 @@ func TestIsolation(t *testing.T) {
 			h.spawner.isolation = iso
 			p, err := h.spawner.start(&spec{args: []string{"sandbox-child"}})
 			if err != nil {
-				t.Skip(err) // not supported here; New would not choose it
+				t.Skipf("this system lacks the isolation, so New would not choose it: %v", err)
 			}
 			_ = p.Kill()
 			_, _ = p.Wait()
@@ -149,7 +149,7 @@ func TestImages_areUsed(t *testing.T) {
 	look(h, func(l *loop) {
 		maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", l.children[0].Pid))
 		if err != nil {
-			t.Skip(err) // only root can read it
+			t.Skipf("this system shows the memory of a sandbox only to root: %v", err)
 		}
 		for line := range strings.Lines(string(maps)) {
 			if strings.Contains(line, " rw-p ") && strings.Contains(line, "/memfd:image") {

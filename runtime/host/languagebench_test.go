@@ -19,7 +19,7 @@ var moduleCount = flag.Int("modules", 20, "number of modules in BenchmarkManyMod
 // BenchmarkLanguages measures small tasks, each with fresh state, inside the
 // sandbox. p50 and p99 are the times from the start of an attempt to its result.
 func BenchmarkLanguages(b *testing.B) {
-	h := newHost(b, func(c *Config) { c.CacheDir = languageCache(b) })
+	h := newLanguageHost(b)
 	for _, c := range []struct {
 		name, task string
 		module     func(testing.TB) Module
@@ -27,7 +27,7 @@ func BenchmarkLanguages(b *testing.B) {
 		{"c", "add", func(t testing.TB) Module { return addGuest(t, guests.Add) }},
 		{"rust", "add", func(t testing.TB) Module { return addGuest(t, guests.AddRust) }},
 		{"go", "add", func(t testing.TB) Module {
-			return Module{Digest: "bench-go", Path: buildGuest(t, "goadd", "-buildmode=c-shared"), Kind: KindReactor, Reusable: true}
+			return buildGuest(t, "goadd", KindReactor)
 		}},
 		{"javascript", "add", func(t testing.TB) Module {
 			return sourceModule(t, source.Manifest{Language: "javascript", Entry: "small.js"}, map[string]string{"small.js": "testdata/small.js"})
@@ -93,7 +93,7 @@ func benchmarkTask(b *testing.B, h *Host, a *Attempt) {
 func BenchmarkPythonQuery(b *testing.B) {
 	s := newSystems(b)
 	s.add("warehouse", "postgres", testservice.Postgres(b))
-	h := newHost(b, func(c *Config) { c.CacheDir = languageCache(b) })
+	h := newLanguageHost(b)
 	m := sourceModule(b, source.Manifest{Language: "python", Entry: "query"}, map[string]string{"query.py": "testdata/query.py"})
 	if err := h.Compile(b.Context(), m); err != nil {
 		b.Fatal(err)
@@ -123,8 +123,7 @@ func BenchmarkPythonQuery(b *testing.B) {
 // time to change the module of a sandbox, and the memory: that of the sandboxes,
 // and that of the images, which are files in the page cache.
 func BenchmarkManyModules(b *testing.B) {
-	dir := languageCache(b)
-	h := newHost(b, func(c *Config) { c.CacheDir = dir })
+	h := newLanguageHost(b)
 	text, err := os.ReadFile("testdata/small.py")
 	if err != nil {
 		b.Fatal(err)
@@ -140,7 +139,7 @@ func BenchmarkManyModules(b *testing.B) {
 		if err := h.Compile(b.Context(), modules[i]); err != nil {
 			b.Fatal(err)
 		}
-		st, err := os.Stat(filepath.Join(dir, modules[i].Digest+revision, imageFile))
+		st, err := os.Stat(filepath.Join(h.cfg.CacheDir, modules[i].Digest+revision, imageFile))
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -7,13 +7,13 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strconv"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"go.uber.org/goleak"
 
+	"github.com/windrow-dev/windrow/internal/testnode/compiled"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/sandbox"
 )
@@ -32,33 +32,15 @@ func TestMain(m *testing.M) {
 			os.Exit(doomedParent(os.Args[2]))
 		}
 	}
-	goleak.VerifyTestMain(m, goleak.Cleanup(func(code int) {
-		if os.Getenv(keepLanguages) == "" {
-			_ = os.RemoveAll(languageDir())
-		}
-		os.Exit(code)
-	}))
+	goleak.VerifyTestMain(m)
 }
 
-// keepLanguages is a variable with a cache directory that remains after the tests,
-// so that the next run need not compile the language runtimes again.
-const keepLanguages = "WINDROW_TEST_LANGUAGES"
-
-// languageDir is the cache directory of the tests that need a language runtime.
-func languageDir() string {
-	if dir := os.Getenv(keepLanguages); dir != "" {
-		return dir
-	}
-	return filepath.Join(os.TempDir(), "windrow-languages-"+strconv.Itoa(os.Getpid()))
-}
-
-// newHost starts a host. The tests of one run share a cache, so that each guest
-// is compiled once.
+// newHost starts a host. It shares the code of large modules with all other tests.
 func newHost(t testing.TB, change ...func(*Config)) *Host {
 	t.Helper()
 	cfg := Config{
 		Executable: executable(t), SandboxArgs: []string{"sandbox-child"}, CompileArgs: []string{"compile-child"},
-		CacheDir: t.TempDir(), Concurrency: 4, Logger: testLogger(t),
+		CacheDir: t.TempDir(), Concurrency: 4, Logger: testLogger(t), ShareCode: compiled.Open(t).Share,
 	}
 	for _, f := range change {
 		f(&cfg)
@@ -88,7 +70,11 @@ func testLogger(t testing.TB) *slog.Logger {
 // guest returns a module from testdata.
 func guest(t testing.TB, name, kind string) Module {
 	t.Helper()
-	path := filepath.Join("testdata", name+".wasm")
+	return moduleFile(t, filepath.Join("testdata", name+".wasm"), kind)
+}
+
+func moduleFile(t testing.TB, path, kind string) Module {
+	t.Helper()
 	b, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

@@ -23,10 +23,10 @@ var attempts = flag.Int("attempts", 1000, "number of attempts that leave marks, 
 func TestMarks_areGoneInTheNextAttempt(t *testing.T) {
 	t.Run("c", func(t *testing.T) { leaveMarks(t, newHost(t), guest(t, "leave", KindReactor), *attempts) })
 	t.Run("go", func(t *testing.T) {
-		m := Module{Digest: "leave-go", Path: buildGuest(t, "goreactor", "-buildmode=c-shared"), Kind: KindReactor, Reusable: true}
+		m := buildGuest(t, "goreactor", KindReactor)
 		leaveMarks(t, newHost(t), m, *attempts)
 	})
-	h := newHost(t, func(c *Config) { c.CacheDir = languageCache(t) })
+	h := newLanguageHost(t)
 	for _, c := range []struct{ language, entry, file string }{{"javascript", "marks.js", "marks.js"}, {"python", "marks", "marks.py"}} {
 		t.Run(c.language, func(t *testing.T) {
 			m := sourceModule(t, source.Manifest{Language: c.language, Entry: c.entry}, map[string]string{c.file: "testdata/" + c.file})
@@ -35,13 +35,13 @@ func TestMarks_areGoneInTheNextAttempt(t *testing.T) {
 	}
 }
 
-// languageCache returns a cache directory that all tests of this package share, so
-// that they compile each language runtime once.
-func languageCache(t testing.TB) string {
+// newLanguageHost starts a host for a test that needs a real language runtime.
+func newLanguageHost(t testing.TB) *Host {
+	t.Helper()
 	if testing.Short() {
 		t.Skip("compiles a language runtime")
 	}
-	return languageDir()
+	return newHost(t)
 }
 
 // sourceModule creates a script module from files.

@@ -120,7 +120,7 @@ func (s *systems) addStorage() {
 // TestPythonDrivers runs the tests of testdata/drivers.py. psycopg2 and the standard library
 // are built in. With WINDROW_PYTHON_PACKAGES, it also tests the packages in that folder.
 func TestPythonDrivers(t *testing.T) {
-	h := newHost(t, func(c *Config) { c.CacheDir = languageCache(t) })
+	h := newLanguageHost(t)
 	m := sourceModule(t, source.Manifest{Language: "python", Entry: "drivers"}, driverFiles(t))
 	if err := h.Compile(t.Context(), m); err != nil {
 		t.Fatal(err)
@@ -146,7 +146,7 @@ func TestPythonDrivers(t *testing.T) {
 }
 
 func TestPythonDrivers_refuseToConnectDuringImport(t *testing.T) {
-	h := newHost(t, func(c *Config) { c.CacheDir = languageCache(t) })
+	h := newLanguageHost(t)
 	file := filepath.Join(t.TempDir(), "early.py")
 	if err := os.WriteFile(file, []byte("import psycopg\npsycopg.connect(host='warehouse')\n"), 0o600); err != nil {
 		t.Fatal(err)

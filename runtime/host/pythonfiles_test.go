@@ -8,7 +8,7 @@ import (
 
 // TestPythonFiles checks os.dup, which numpy.save needs, and os.devnull. It also imports pydoc.
 func TestPythonFiles(t *testing.T) {
-	h := newHost(t, func(c *Config) { c.CacheDir = languageCache(t) })
+	h := newLanguageHost(t)
 	m := sourceModule(t, source.Manifest{Language: "python", Entry: "files"}, map[string]string{"files.py": "testdata/files.py"})
 	if err := h.Compile(t.Context(), m); err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 // TestPythonImage_countsNoReferences checks that attempts do not write to objects only because they use them. Each
 // written page must be copied back.
 func TestPythonImage_countsNoReferences(t *testing.T) {
-	h := newHost(t, func(c *Config) { c.CacheDir = languageCache(t) })
+	h := newLanguageHost(t)
 	m := sourceModule(t, source.Manifest{Language: "python", Entry: "counted"}, map[string]string{"counted.py": "testdata/counted.py"})
 	if err := h.Compile(t.Context(), m); err != nil {
 		t.Fatal(err)

@@ -13,8 +13,7 @@ import (
 // TestPythonPackages_areCompiledOnce imports two versions of a module with the same packages. The
 // second import starts from the image with the compiled packages.
 func TestPythonPackages_areCompiledOnce(t *testing.T) {
-	cache := languageCache(t)
-	h := newHost(t, func(c *Config) { c.CacheDir = cache })
+	h := newLanguageHost(t)
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		file := filepath.Join(dir, name)
@@ -25,7 +24,7 @@ func TestPythonPackages_areCompiledOnce(t *testing.T) {
 	}
 	shapes := write("shapes.py", fmt.Sprintf("SIDES = 4 # %s\n%s", t.Name(), strings.Repeat("# long\n", leastPackages/7)))
 	count := func() int {
-		images, err := filepath.Glob(filepath.Join(cache, "*"+revision, indexFile))
+		images, err := filepath.Glob(filepath.Join(h.cfg.CacheDir, "*"+revision, indexFile))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -27,7 +27,7 @@ func TestPythonSDK_passesItsTestsInASandbox(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	h := newHost(t, func(c *Config) { c.CacheDir = languageCache(t) })
+	h := newLanguageHost(t)
 	m := sourceModule(t, source.Manifest{Language: "python", Entry: "suite"}, files)
 	if err := h.Compile(t.Context(), m); err != nil {
 		t.Fatal(err)

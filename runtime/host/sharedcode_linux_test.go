@@ -14,7 +14,7 @@ import (
 
 // The sandboxes of a language use the same memory for its compiled code.
 func TestSandboxes_shareCode(t *testing.T) {
-	h := newHost(t, func(c *Config) { c.CacheDir = languageCache(t) })
+	h := newLanguageHost(t)
 	m := sourceModule(t, source.Manifest{Language: "python", Entry: "small"}, map[string]string{"small.py": "testdata/small.py"})
 	if o := run(t, h, call(m, "add", `{"args":[1,2]}`)); !o.OK {
 		t.Fatalf("%+v", o.Error)
@@ -28,7 +28,7 @@ func TestSandboxes_shareCode(t *testing.T) {
 	for _, pid := range pids {
 		maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
 		if errors.Is(err, fs.ErrPermission) {
-			t.Skip("only root can see the memory of a sandbox")
+			t.Skip("this system shows the memory of a sandbox only to root")
 		}
 		if err != nil || !strings.Contains(string(maps), "/"+frame.CodeFile+"\n") {
 			t.Errorf("sandbox %d has its own copy of the code: %v\n%s", pid, err, maps)

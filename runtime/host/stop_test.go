@@ -112,7 +112,7 @@ func TestStop_leavesCleanInstance(t *testing.T) {
 // TestStop_endsScripts verifies that a task in Python or JavaScript ends at its
 // deadline, even if it catches every error, and that its process continues.
 func TestStop_endsScripts(t *testing.T) {
-	h := newHost(t, func(c *Config) { c.CacheDir = languageCache(t) })
+	h := newLanguageHost(t)
 	for _, c := range []struct {
 		language, entry, file string
 		tasks                 []string

@@ -90,7 +90,7 @@ func buildGo(t testing.TB, source string, args ...string) []byte {
 	}
 	cmd := exec.Command("go", append([]string{"build", "-o", "guest.wasm"}, args...)...)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOFLAGS=", "GOWORK=off")
+	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOWORK=off")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
@@ -153,7 +153,7 @@ func TestRead_refusesGoForJavaScript(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := exec.Command("go", "build", "-o", file+".wasm", file)
-	cmd.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm", "GOFLAGS=")
+	cmd.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}

@@ -33,6 +33,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cmd/node/flags"
 	"github.com/windrow-dev/windrow/internal/node"
+	"github.com/windrow-dev/windrow/internal/testnode/compiled"
 	"github.com/windrow-dev/windrow/queue"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
@@ -74,7 +75,7 @@ func New(t testing.TB, args ...string) *Node {
 		t.Fatal(err)
 	}
 	n.Config.Release = "dev"
-	n.Parts = node.Parts{Network: n.bound, LogSizes: cluster.LogSizes{SegmentBytes: 1 << 20}, Reserve: -1}
+	n.Parts = node.Parts{Network: n.bound, LogSizes: cluster.LogSizes{SegmentBytes: 1 << 20}, Reserve: -1, ShareCode: compiled.Open(t).Share}
 	return n
 }
 

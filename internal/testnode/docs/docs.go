@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 // Check runs the commands in a part of a page with a node, and compares the output with the
@@ -19,7 +20,7 @@ import (
 // repository.
 func Check(t *testing.T, n *testnode.Node, file, from, to string) {
 	t.Helper()
-	_, part, found := strings.Cut(Read(t, filepath.Join(root(t), file)), from)
+	_, part, found := strings.Cut(Read(t, filepath.Join(checkout.Root(t), file)), from)
 	part, _, end := strings.Cut(part, to)
 	if !found || !end {
 		t.Fatalf("%s has no part from %q to %q any more", file, from, to)
@@ -46,24 +47,6 @@ func Read(t testing.TB, file string) string {
 	return string(text)
 }
 
-// root returns the folder of the repository. Tests start in the folder of their package.
-func root(t testing.TB) string {
-	t.Helper()
-	dir, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			return dir
-		}
-		if dir == filepath.Dir(dir) {
-			t.Fatal("the test does not run in the repository")
-		}
-		dir = filepath.Dir(dir)
-	}
-}
-
 // run runs commands in a shell. The current folder contains bin/windrow.
 func run(t *testing.T, n *testnode.Node, script string) string {
 	t.Helper()
@@ -71,14 +54,14 @@ func run(t *testing.T, n *testnode.Node, script string) string {
 	if err := os.Symlink(tools, filepath.Join(dir, "bin")); err != nil {
 		t.Fatal(err)
 	}
-	script = strings.NewReplacer("http://127.0.0.1:8080", n.URL(), "/tmp/", dir+"/", "$HOME/windrow/", root(t)+"/").Replace(script)
+	script = strings.NewReplacer("http://127.0.0.1:8080", n.URL(), "/tmp/", dir+"/", "$HOME/windrow/", checkout.Root(t)+"/").Replace(script)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	shell := exec.CommandContext(ctx, "bash", "-euxo", "pipefail", "-c", script)
 	shell.Dir = dir
 	shell.WaitDelay = time.Second
 	shell.Env = append(os.Environ(), "PATH="+tools+":"+os.Getenv("PATH"), "WINDROW_SERVER="+n.URL(),
-		"XDG_CACHE_HOME="+filepath.Join(dir, "cache"), "GOCACHE="+goEnv(t, "GOCACHE"), "GOPROXY=off", "GOFLAGS=", "GOWORK=off")
+		"XDG_CACHE_HOME="+filepath.Join(dir, "cache"), "GOCACHE="+goEnv(t, "GOCACHE"), "GOPROXY=off", "GOWORK=off")
 	var stdout, stderr bytes.Buffer
 	shell.Stdout, shell.Stderr = &stdout, &stderr
 	if err := shell.Run(); err != nil {

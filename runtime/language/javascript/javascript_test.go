@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/testnode/compiled"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/sandbox"
@@ -30,18 +31,8 @@ func TestMain(m *testing.M) {
 			os.Exit(sandbox.CompileMain())
 		}
 	}
-	dir, err := os.MkdirTemp("", "windrow-")
-	if err != nil {
-		panic(err)
-	}
-	cache = dir
-	code := m.Run()
-	_ = os.RemoveAll(dir)
-	os.Exit(code)
+	os.Exit(m.Run())
 }
-
-// cache is the folder for compiled code. All tests share it, so that they compile the runtime once.
-var cache string
 
 // newHost starts a host for scripts.
 func newHost(t testing.TB) *host.Host {
@@ -51,7 +42,8 @@ func newHost(t testing.TB) *host.Host {
 		t.Fatal(err)
 	}
 	h, err := host.New(host.Config{
-		Executable: exe, SandboxArgs: []string{"sandbox-child"}, CompileArgs: []string{"compile-child"}, CacheDir: cache,
+		Executable: exe, SandboxArgs: []string{"sandbox-child"}, CompileArgs: []string{"compile-child"},
+		CacheDir: t.TempDir(), ShareCode: compiled.Open(t).Share,
 	})
 	if err != nil {
 		t.Fatal(err)

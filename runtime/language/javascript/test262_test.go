@@ -93,7 +93,7 @@ func (t *test262) input(root string) (string, error) {
 func TestTest262(t *testing.T) {
 	root := os.Getenv("TEST262")
 	if root == "" {
-		t.Skip("TEST262 is not set")
+		t.Skip("run it with TEST262, see runtime/language/javascript/README.md")
 	}
 	h, n, passed := newHost(t), 0, 0
 	m := module(t, "testdata/test262.js")
