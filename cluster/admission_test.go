@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/windrow-dev/windrow/internal/testnode"
 )
 
 // wipe replaces the data directory of a stopped server by an empty one. The
@@ -35,7 +37,7 @@ func mustFoundWith(t *testing.T, count int, cfg Config) servers {
 	var c servers
 	var addrs []string
 	for i := range count {
-		s := &server{t: t, dir: t.TempDir(), name: fmt.Sprint("n", i), addr: freeAddr(t), cfg: cfg}
+		s := &server{t: t, dir: t.TempDir(), name: fmt.Sprint("n", i), addr: testnode.FreeAddr(t), cfg: cfg}
 		c, addrs = append(c, s), append(addrs, s.addr)
 	}
 	for _, s := range c {
@@ -45,16 +47,6 @@ func mustFoundWith(t *testing.T, count int, cfg Config) servers {
 	}
 	c.leader()
 	return c
-}
-
-func freeAddr(t *testing.T) string {
-	t.Helper()
-	s := &server{t: t, dir: t.TempDir()}
-	if err := s.start(); err != nil {
-		t.Fatal(err)
-	}
-	s.stop()
-	return s.addr
 }
 
 // hasVote reports whether the leader's configuration has a vote for the
@@ -68,6 +60,7 @@ func (s *server) hasVote(c servers) bool {
 // acknowledged commands. One server is behind, another one has an empty disk,
 // and only the third one has all entries. A restart does not admit the empty one.
 func TestAdmission_emptyServerNeverOutvotesData(t *testing.T) {
+	t.Parallel()
 	c := mustFound(t, 3)
 	c[0].mustPropose("first")
 	c.same()
@@ -116,6 +109,7 @@ func (s *server) mustRefuseRaft(from *server) {
 // servers in turn, with unchanged flags. It also covers a second loss during
 // the admission.
 func TestAdmission_replacedDiskJoinsAgain(t *testing.T) {
+	t.Parallel()
 	c := mustFound(t, 3)
 	cluster := c[0].folder.Cluster()
 	for i, s := range c {
@@ -148,6 +142,7 @@ func TestAdmission_replacedDiskJoinsAgain(t *testing.T) {
 // TestAdmission_firstServerNeedsNoJoin replaces a first server that was started
 // without --join. The leader must contact it.
 func TestAdmission_firstServerNeedsNoJoin(t *testing.T) {
+	t.Parallel()
 	first := &server{t: t, dir: t.TempDir(), name: "n0", cfg: Config{BootstrapExpect: 3}}
 	first.mustRestart()
 	t.Cleanup(first.stop)
@@ -176,6 +171,7 @@ func TestAdmission_firstServerNeedsNoJoin(t *testing.T) {
 // TestAdmission_twoDisksLost checks that one of three servers cannot admit
 // others, and that it loses nothing while it waits for the operator.
 func TestAdmission_twoDisksLost(t *testing.T) {
+	t.Parallel()
 	c := mustFound(t, 3)
 	c[0].mustPropose("x")
 	c.same()
@@ -223,6 +219,7 @@ func (s *server) writePeers(list ...*server) {
 // TestAdmission_refusesASecondServerOfTheSameName checks this while the first
 // server runs, and for an old data directory after the server was replaced.
 func TestAdmission_refusesASecondServerOfTheSameName(t *testing.T) {
+	t.Parallel()
 	c := mustFound(t, 3)
 	twin := &server{t: t, dir: t.TempDir(), name: "n1", cfg: Config{Join: []string{c[0].addr}}}
 	twin.mustRestart()
@@ -250,6 +247,7 @@ func TestAdmission_refusesASecondServerOfTheSameName(t *testing.T) {
 // TestCheckState_refusesStateAheadOfLog uses a server that has lost its log but
 // not its state.
 func TestCheckState_refusesStateAheadOfLog(t *testing.T) {
+	t.Parallel()
 	c := mustFound(t, 3)
 	c[0].mustPropose("x")
 	c.same()

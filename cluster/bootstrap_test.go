@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/windrow-dev/windrow/internal/testnode"
 )
 
 // mustLoseMajority grows a cluster from three to five servers, and then empties
@@ -33,6 +35,7 @@ func mustLoseMajority(t *testing.T) (emptied, survivors servers) {
 // TestBootstrap_neverBesideAnExistingCluster starts as many empty servers as
 // --bootstrap-expect asks for, while their cluster has no leader.
 func TestBootstrap_neverBesideAnExistingCluster(t *testing.T) {
+	t.Parallel()
 	t.Run("all reach the survivors", func(t *testing.T) {
 		emptied, survivors := mustLoseMajority(t)
 		for _, s := range emptied {
@@ -90,6 +93,7 @@ func (s *server) loseData() {
 // TestBootstrap_formerMemberWaitsForItsCluster uses a first server without
 // --join that has lost everything except node.json.
 func TestBootstrap_formerMemberWaitsForItsCluster(t *testing.T) {
+	t.Parallel()
 	c := mustCluster(t, 3, Config{})
 	c[0].mustPropose("x")
 	c.same()
@@ -131,7 +135,8 @@ func TestBootstrap_interruptedFirstStartContinues(t *testing.T) {
 func alias(addr string) string { return strings.Replace(addr, "127.0.0.1", "localhost", 1) }
 
 func TestBootstrap_expectOneRecognizesItsOtherName(t *testing.T) {
-	addr := freeAddr(t)
+	t.Parallel()
+	addr := testnode.FreeAddr(t)
 	early := mustStart(t, t.TempDir(), Config{Join: []string{addr}})
 	s := &server{t: t, dir: t.TempDir(), addr: addr, cfg: Config{BootstrapExpect: 1, Join: []string{alias(addr)}}}
 	s.mustRestart()
@@ -143,9 +148,10 @@ func TestBootstrap_expectOneRecognizesItsOtherName(t *testing.T) {
 // TestBootstrap_expectOneWaitsForOtherAddresses checks this because a server
 // that does not answer may have the cluster's data.
 func TestBootstrap_expectOneWaitsForOtherAddresses(t *testing.T) {
+	t.Parallel()
 	var c servers
 	for _, other := range []string{"127.0.0.1:4", "http://unresolved"} {
-		addr := freeAddr(t)
+		addr := testnode.FreeAddr(t)
 		s := &server{t: t, dir: t.TempDir(), addr: addr, cfg: Config{BootstrapExpect: 1, Join: []string{alias(addr), other}}}
 		s.mustRestart()
 		t.Cleanup(s.stop)

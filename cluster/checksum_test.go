@@ -40,6 +40,7 @@ func TestChecksum(t *testing.T) {
 
 // TestDamagedEntry changes a byte of a log entry that must be applied again.
 func TestDamagedEntry(t *testing.T) {
+	t.Parallel()
 	s := mustStart(t, t.TempDir(), Config{})
 	s.waitLead()
 	s.fill("a", 5, 10)

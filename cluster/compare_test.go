@@ -13,6 +13,7 @@ import (
 // TestCompare_serverThatDiffersRebuildsItself changes the state of a follower
 // and of the leader while commands are proposed.
 func TestCompare_serverThatDiffersRebuildsItself(t *testing.T) {
+	t.Parallel()
 	c := mustCluster(t, 3, Config{compareEvery: 10 * time.Millisecond})
 	for round, pick := range []func() *server{c.follower, c.leader} {
 		bad := pick()

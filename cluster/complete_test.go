@@ -8,6 +8,7 @@ import (
 // TestComplete_waitsForData starts a server with an empty disk that still lacks blobs. It follows
 // the leader, but must not count as complete before it has them.
 func TestComplete_waitsForData(t *testing.T) {
+	t.Parallel()
 	c := mustCluster(t, 3, Config{})
 	for _, s := range c {
 		eventually(t, s.name+" is complete", func() bool { return s.Complete() == nil })

@@ -81,6 +81,7 @@ func TestCrashAndRestart(t *testing.T) {
 }
 
 func TestSnapshotsBoundTheLog(t *testing.T) {
+	t.Parallel()
 	s := mustStart(t, t.TempDir(), small())
 	s.waitLead()
 	s.fill("a", 100, 40<<10)
@@ -101,6 +102,7 @@ func TestSnapshotsBoundTheLog(t *testing.T) {
 // TestStoreLost checks that a node does not start if its shard lacks entries
 // that were deleted from the log.
 func TestStoreLost(t *testing.T) {
+	t.Parallel()
 	s := mustStart(t, t.TempDir(), small())
 	s.waitLead()
 	s.fill("a", 100, 40<<10)
@@ -115,6 +117,7 @@ func TestStoreLost(t *testing.T) {
 }
 
 func TestInstallSnapshot(t *testing.T) {
+	t.Parallel()
 	c := mustCluster(t, 3, small())
 	c[0].mustPropose("first")
 	c.same()
@@ -156,6 +159,7 @@ func TestInstallSnapshot(t *testing.T) {
 // TestConflictingTail checks that entries which only an old leader has are
 // replaced by those of the majority. It covers several log files and a restart.
 func TestConflictingTail(t *testing.T) {
+	t.Parallel()
 	c := mustCluster(t, 3, Config{LogSizes: LogSizes{SegmentBytes: 64 << 10}})
 	c[0].fill("common", 5, 10<<10)
 	c.same()

@@ -56,7 +56,7 @@ func TestFolder(t *testing.T) {
 func TestLockOfTheDead(t *testing.T) {
 	dead := exec.Command("true")
 	if err := dead.Run(); err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	dir := t.TempDir()
 	f, err := OpenFolder(dir, "n1")

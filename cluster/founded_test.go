@@ -6,6 +6,7 @@ import "testing"
 // cluster and never restarted. It loses its log and its state but not its
 // identity, and its old vote must not count.
 func TestAdmission_lostLogVotesAnew(t *testing.T) {
+	t.Parallel()
 	c := mustFound(t, 3)
 	c[0].mustPropose("x")
 	c.same()

@@ -9,6 +9,7 @@ import (
 // TestAdmission_replacedDiskNeedsNoNodeID replaces the disk of a server whose
 // id is random.
 func TestAdmission_replacedDiskNeedsNoNodeID(t *testing.T) {
+	t.Parallel()
 	c := mustCluster(t, 2, Config{})
 	s := mustStart(t, t.TempDir(), Config{Join: []string{c[0].addr}})
 	c = append(c, s)
@@ -35,6 +36,7 @@ func TestAdmission_replacedDiskNeedsNoNodeID(t *testing.T) {
 // TestAdmission_claimedAddressRemovesNobody lets an empty server advertise the
 // address of a member that does not answer at the moment.
 func TestAdmission_claimedAddressRemovesNobody(t *testing.T) {
+	t.Parallel()
 	c := mustCluster(t, 3, Config{})
 	c[2].crash()
 	other := mustStart(t, t.TempDir(), Config{Join: []string{c[0].addr}, RaftAddr: c[2].addr})
@@ -45,6 +47,7 @@ func TestAdmission_claimedAddressRemovesNobody(t *testing.T) {
 }
 
 func TestWatchMembership_warnsIfTheLeaderCannotConnect(t *testing.T) {
+	t.Parallel()
 	c := mustCluster(t, 1, Config{})
 	const wrong = "127.0.0.1:4"
 	s := mustStart(t, t.TempDir(), Config{Join: []string{c[0].addr}, RaftAddr: wrong})

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -14,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/windrow-dev/windrow/internal/testnode"
 )
 
 // These tests start their own binary again as a child process. It runs a node
@@ -152,12 +153,7 @@ func newProcesses(t *testing.T, count int) []*process {
 	}
 	var addrs []string
 	for range count {
-		ln, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		addrs = append(addrs, ln.Addr().String())
-		defer ln.Close()
+		addrs = append(addrs, testnode.FreeAddr(t))
 	}
 	var mu sync.Mutex
 	acked := map[string]bool{}
@@ -239,6 +235,7 @@ func checkAcked(t *testing.T, acked map[string]bool, all []string) {
 }
 
 func TestKillLoneServer(t *testing.T) {
+	t.Parallel()
 	list := newProcesses(t, 1)
 	p := list[0]
 	for range 5 {
@@ -254,6 +251,7 @@ func TestKillLoneServer(t *testing.T) {
 // TestKillServers kills the leader, kills a follower, and suspends the leader
 // for a while, while all three servers propose.
 func TestKillServers(t *testing.T) {
+	t.Parallel()
 	list := newProcesses(t, 3)
 	var leader *process
 	for _, p := range list {

@@ -11,6 +11,7 @@ import (
 // frame is damaged, the log would silently lose everything after it. This must
 // be reported, except in the last write, which a crash may have interrupted.
 func TestTail(t *testing.T) {
+	t.Parallel()
 	s := mustStart(t, t.TempDir(), Config{})
 	s.waitLead()
 	s.fill("a", 30, 200)

@@ -137,6 +137,7 @@ func TestForgedCommit(t *testing.T) {
 }
 
 func TestBackupAndRestore(t *testing.T) {
+	t.Parallel()
 	old := mustStart(t, t.TempDir(), Config{})
 	old.waitLead()
 	old.fill("old", 7, 10)
@@ -195,6 +196,7 @@ func TestBackupAndRestore(t *testing.T) {
 // TestRecoverServers loses two of three servers permanently. The third one must
 // continue alone with all acknowledged commands.
 func TestRecoverServers(t *testing.T) {
+	t.Parallel()
 	c := mustCluster(t, 3, small())
 	c[0].mustPropose("first")
 	c[0].fill("a", 60, 40<<10)
@@ -269,6 +271,7 @@ func (d *hungDisk) StoreLogs(logs []*raft.Log) error {
 }
 
 func TestHungDiskLeadsNoLonger(t *testing.T) {
+	t.Parallel()
 	disks := map[string]*hungDisk{}
 	c := mustCluster(t, 3, Config{diskLimit: 2 * time.Second, wrapLog: func(id string, log raft.LogStore) raft.LogStore {
 		disks[id] = &hungDisk{LogStore: log, free: make(chan struct{})}
@@ -312,6 +315,7 @@ func clocksOf(offsets []*atomic.Int64, i int) func() ClockReading {
 
 // TestClusterTime_ofANewClusterIsTheDate starts servers that answer slowly, as on busy machines.
 func TestClusterTime_ofANewClusterIsTheDate(t *testing.T) {
+	t.Parallel()
 	var ready atomic.Bool
 	c := mustFoundWith(t, 3, Config{Clocks: func() ClockReading {
 		if !ready.Load() {
@@ -328,6 +332,7 @@ func TestClusterTime_ofANewClusterIsTheDate(t *testing.T) {
 }
 
 func TestClusterTime(t *testing.T) {
+	t.Parallel()
 	offsets := []*atomic.Int64{{}, {}, {}}
 	var jumps atomic.Int32
 	var c servers

@@ -68,6 +68,7 @@ func (d *fullDisk) StoreLogs(logs []*raft.Log) error {
 // TestShutdownEndsInTime checks that Shutdown waits for a hanging disk no
 // longer than the caller's deadline.
 func TestShutdownEndsInTime(t *testing.T) {
+	t.Parallel()
 	disk := &hungDisk{free: make(chan struct{})}
 	s := mustStart(t, t.TempDir(), Config{wrapLog: func(_ string, log raft.LogStore) raft.LogStore {
 		disk.LogStore = log
@@ -99,6 +100,7 @@ func TestShutdownEndsInTime(t *testing.T) {
 // TestFullDiskIsTold checks that NoSpace is called, and that the log continues
 // once there is space.
 func TestFullDiskIsTold(t *testing.T) {
+	t.Parallel()
 	var disk *fullDisk
 	s := mustStart(t, t.TempDir(), Config{
 		NoSpace: func() { disk.full.Store(false) },

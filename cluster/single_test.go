@@ -8,12 +8,15 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/windrow-dev/windrow/internal/testnode"
 )
 
 func TestMain(m *testing.M) {
 	if os.Getenv(childDir) != "" {
 		os.Exit(childMain())
 	}
+	testnode.SetParallel(2)
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/windrow-dev/windrow/cluster.receiveChange"))
 }
 
@@ -53,6 +56,7 @@ func TestAloneInItsList(t *testing.T) {
 }
 
 func TestConcurrentCommandsCoalesce(t *testing.T) {
+	t.Parallel()
 	s := mustStart(t, t.TempDir(), Config{})
 	s.waitLead()
 	const callers, each = 200, 50

@@ -19,6 +19,7 @@ func mustOutgrow(t *testing.T) *server {
 // TestInstallSnapshot_slowDisk lets a new server restore a small snapshot for
 // longer than the time limit of other Raft requests.
 func TestInstallSnapshot_slowDisk(t *testing.T) {
+	t.Parallel()
 	first := mustOutgrow(t)
 	late := &server{t: t, dir: t.TempDir(), name: "late", cfg: small(), restoring: func() { <-time.After(raftTimeout + raftTimeout/4) }}
 	late.cfg.Join = []string{first.addr}

@@ -26,6 +26,7 @@ func (s *server) mend() {
 // not know it yet. A read must show everything that was acknowledged before it
 // started.
 func TestReadsAreNeverStale(t *testing.T) {
+	t.Parallel()
 	c := mustCluster(t, 3, Config{})
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()

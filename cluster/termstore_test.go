@@ -30,6 +30,7 @@ func (d *fullTerms) SetUint64(key []byte, value uint64) error {
 // then lets the others elect a new leader. The server must not end. It says
 // why it does not take part, and does so again once there is space.
 func TestTerms_fullDiskOnlyPausesTheServer(t *testing.T) {
+	t.Parallel()
 	disks := map[string]*fullTerms{}
 	cfg := Config{wrapTerms: func(id string, terms raft.StableStore) raft.StableStore {
 		disks[id] = &fullTerms{StableStore: terms}

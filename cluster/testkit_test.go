@@ -19,6 +19,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/peer"
+	"github.com/windrow-dev/windrow/internal/testnode"
 )
 
 // list is a Shard that stores all commands in order. Checkpoint writes them to
@@ -266,7 +267,7 @@ func (s *server) start() error {
 		slog.NewTextHandler(s.warnings, &slog.HandlerOptions{Level: slog.LevelWarn})))
 	addr := s.addr
 	if addr == "" {
-		addr = "127.0.0.1:0"
+		addr = testnode.FreeAddr(s.t) // no other test takes it while the server is stopped
 	}
 	if s.net, err = peer.Listen(peer.Config{Addr: addr, NodeID: s.folder.NodeID(), Log: log, Cluster: s.folder.Cluster, TLS: s.tls, Secrets: func() [][]byte { return [][]byte{make([]byte, peer.MinSecret)} }}); err != nil {
 		return errors.Join(err, s.folder.Close())

@@ -164,6 +164,7 @@ func TestLeaderStops(t *testing.T) {
 }
 
 func TestTransferAndRemove(t *testing.T) {
+	t.Parallel()
 	c := mustCluster(t, 3, Config{})
 	c[1].mustPropose("x")
 	if err := c[2].Transfer(within(t), "n2"); err != nil {
@@ -185,6 +186,7 @@ func TestTransferAndRemove(t *testing.T) {
 // Acknowledged commands must exist once, in the same order, and refused ones
 // must not exist.
 func TestEveryServerAtOnce(t *testing.T) {
+	t.Parallel()
 	c := mustCluster(t, 3, Config{})
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
@@ -245,6 +247,7 @@ func TestEveryServerAtOnce(t *testing.T) {
 }
 
 func TestCommandsWaitForALeader(t *testing.T) {
+	t.Parallel()
 	c := mustCluster(t, 3, Config{})
 	c[0].mustPropose("x")
 	c[0].stop()
