@@ -8,13 +8,14 @@ MAKEFLAGS += --no-print-directory
 # Programs for users are built without C, so that they run on any system.
 export CGO_ENABLED := 0
 # With the same flags everywhere, Go compiles each package once for builds, tests
-# and checks.
-export GOFLAGS := $(strip $(shell go env GOFLAGS) -trimpath)
+# and checks. Programs are stripped anyway, and DWARF takes a quarter of the compiler's time.
+GOBUILDFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=false
+export GOFLAGS := $(strip $(filter-out $(GOBUILDFLAGS),$(shell go env GOFLAGS)) $(GOBUILDFLAGS))
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
-# The linker sets the version. Go's own version stamp would run git, which fails if
+# The linker sets the version. Go's own version stamp (-buildvcs) would run git, which fails if
 # the clone belongs to another user.
-GOBUILD := go build -trimpath -buildvcs=false -ldflags='-s -w -X main.release=$(VERSION)'
+GOBUILD := go build -ldflags='-s -w -X main.release=$(VERSION)'
 
 # The Go modules to test. tools/ is only built.
 MODULES  := . sdk runtime/builtin/bash
@@ -33,10 +34,10 @@ BENCHTIME  ?= 1s
 BENCHCOUNT ?= 5
 TESTFLAGS  ?=
 RACEFLAGS  ?=
+# STRICT=1 lets make test fail if a test is skipped because a program is missing.
+STRICT     ?=
 # The version for make airflow-examples.
 AIRFLOW    ?= 3.4.1
-# The version for make lint-python.
-MYPY       ?= 2.5.0
 # The version for make signin-test.
 KEYCLOAK   ?= 26.7.3
 # The programs for make kubernetes-test.
@@ -71,7 +72,7 @@ wasm: ## build the example modules in bin/wasm/
 	@for name in $(EXAMPLES); do \
 		echo "bin/wasm/$$name.wasm"; \
 		mode=exe; if grep -qs '"github.com/windrow-dev/windrow/sdk/guest"' examples/wasm/$$name/*.go; then mode=c-shared; fi; \
-		GOOS=wasip1 GOARCH=wasm go build -buildmode=$$mode -trimpath -buildvcs=false -ldflags='-s -w' -o "bin/wasm/$$name.wasm" "./examples/wasm/$$name"; \
+		GOOS=wasip1 GOARCH=wasm go build -buildmode=$$mode -ldflags='-s -w' -o "bin/wasm/$$name.wasm" "./examples/wasm/$$name"; \
 	done
 	@for file in $(PREBUILT); do \
 		echo "bin/wasm/$${file##*/} (prebuilt)"; \
@@ -104,28 +105,48 @@ image: ## build the container image windrow:latest from bin/release/ (ENGINE=pod
 
 ##@ Check
 
+# One go test includes the module sdk, so that its packages are compiled once. It uses no cached results,
+# because Go does not know which files the programs that tests start have read.
 .PHONY: test
-test: build client toolchains ## run all tests of all Go modules
-	@status=0; echo "go test $(LONGEST)"; $(GOTEST) $(LONGEST) || status=1; \
-	for m in $(MODULES); do \
-		(cd "$$m" && echo "go test ./... (in $$m)" && $(GOTEST) $$(go list ./... | grep -v $(LONGEST:.%=-e '/windrow%$$'))) || status=1; \
-	done; exit $$status
+test: page client ## run all tests of all Go modules, and print a summary
+	@go build -o bin/test/summary ./internal/testsummary
+	@{ status=0; \
+		$(GOTEST) $(LONGEST) ./... github.com/windrow-dev/windrow/sdk/... || status=1; \
+		(cd runtime/builtin/bash && $(GOTEST) ./...) || status=1; \
+		exit $$status; \
+	} | tee bin/test/events.json | bin/test/summary $(if $(STRICT),-strict)
 
-GOTEST = $(BESIDESANDBOXES) go test -p $(TESTPROCS) -timeout 20m $(TESTFLAGS)
-# These packages take longest, because their nodes compile many modules. They run
-# before the others: on a slow machine, all together would exceed their time limits.
-LONGEST := ./internal/e2e/python ./internal/e2e ./internal/chaos
-# The number of packages that are tested at the same time.
-TESTPROCS := $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 1)))
+GOTEST = $(BESIDESANDBOXES) go test -json -vet=off -count 1 -p $(TESTPROCS) -timeout 30m $(TESTFLAGS)
+# These packages take longest, so they start first.
+LONGEST := ./internal/e2e ./internal/e2e/python ./runtime/host
+# The number of packages that are built or tested at the same time. Some of them mostly wait.
+TESTPROCS := $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 2)))
 # Sandboxes run with nice 10. Beside compilers and tests with nice 0, they would get a thirtieth of a core.
 # A process cannot lower its niceness, so that of the tests must stay below 10.
 BESIDESANDBOXES := $(if $(filter 0,$(shell nice 2>/dev/null)),nice -n 7)
 
-.PHONY: toolchains
-toolchains:
-	@if ! internal/guests/build.sh -check; then \
-		echo "tests go on: the test guests are not rebuilt, their committed modules are used (Debian: apt-get install clang lld wasi-libc libclang-rt-14-dev-wasm32 rustc libstd-rust-dev-wasm32 wabt)"; \
-	fi
+# The long forms of the end-to-end tests need a machine of their own. They print their figures.
+LONG = WINDROW_LONG=1 go test -count 1 -v -timeout 3h
+
+.PHONY: long
+long: page ## run the long forms of all end-to-end tests (hours)
+	@$(LONG) -p 1 -skip TestMutants ./internal/e2e/...
+
+.PHONY: kills
+kills: page ## run the long forms of the tests that kill and stop processes
+	@$(LONG) -run 'Kill|TestDeadWorker|TestStoppedWorker|TestReplacedDisk' ./internal/e2e
+
+.PHONY: partitions
+partitions: page ## run the long forms of the tests that cut the network (needs root)
+	@$(LONG) -run TestPartitioned ./internal/e2e
+
+.PHONY: power-cuts
+power-cuts: page ## run the long forms of the tests that cut the power of a disk (needs root)
+	@$(LONG) -p 1 -run TestPowerLoss ./internal/e2e ./cluster/store
+
+.PHONY: mutants
+mutants: page ## break each promise on purpose, and check that its test notices; MUTANT selects some
+	@$(LONG) -run '^TestMutants$$/$(MUTANT)' ./internal/e2e
 
 # Packages to test without the race detector. The nodes in end-to-end tests are
 # built without it, so it would only slow down the tests themselves. The sandboxes of
@@ -134,7 +155,7 @@ UNRACED := /internal/e2e /internal/chaos /examples/ /runtime/language/
 # CI also skips the command line, which has few goroutines, and packages without any in their code
 # and tests. Some of them start other programs, which are built without the race detector.
 SEQUENTIAL := /bench/ /cmd/windrow /queue /workflow /cluster/command /cluster/catalog /cluster/state /cluster/submit/ \
-	/internal/conformance /internal/guests /internal/importrules /internal/metrics /internal/testnode /internal/wording \
+	/internal/conformance /internal/guests /internal/importrules /internal/metrics /internal/testnode /internal/testsummary /internal/wording \
 	/packaging /runtime/source /runtime/upload /sdk/guest/schema /sdk/javascript /sdk/python /sdk/typescript /sdk/wire \
 	/api/auth /api/msgpack /api/runs /api/settings /api/tasks /api/webhooks /internal/backup /internal/keyring
 # These packages take longest with the race detector, so they start first.
@@ -148,6 +169,11 @@ race: compiler ## run all tests with the race detector (needs a C compiler)
 race-short: compiler ## run the short tests of concurrent packages with the race detector, like CI
 	@$(call race,$(UNRACED) $(SEQUENTIAL),-short)
 
+# CI compiles for the race detector while other tests wait.
+.PHONY: race-build
+race-build:
+	@CGO_ENABLED=1 go list -race -export -test $$(go list ./... | grep -v $(addprefix -e ,$(UNRACED) $(SEQUENTIAL))) >/dev/null
+
 .PHONY: compiler
 compiler:
 	@if ! command -v "$$(go env CC)" >/dev/null; then \
@@ -158,7 +184,8 @@ compiler:
 define race
 status=0; for m in $(MODULES); do \
 	first=; if [ "$$m" = . ]; then first="$(LONGESTRACED)"; fi; \
-	(cd "$$m" && echo "go test -race $2 (in $$m)" && CGO_ENABLED=1 $(BESIDESANDBOXES) go test -race $2 $(RACEFLAGS) $$first $$(go list ./... | grep -v $(addprefix -e ,$1))) || status=1; \
+	(cd "$$m" && echo "go test -race $2 (in $$m)" && CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
+		$(BESIDESANDBOXES) go test -race -vet=off -p $(TESTPROCS) $2 $(RACEFLAGS) $$first $$(go list ./... | grep -v $(addprefix -e ,$1))) || status=1; \
 done; exit $$status
 endef
 
@@ -182,20 +209,27 @@ newcomer: ## run the first steps of the README in a fresh clone and time them
 	@scripts/newcomer.sh
 
 .PHONY: vet
-vet: ## run go vet and gofmt
+vet: gofmt ## run go vet and gofmt; make lint includes both
 	@for m in $(MODULES); do (cd "$$m" && go vet ./...); done
+
+# Unlike the linter, this also reads the files for other systems.
+.PHONY: gofmt
+gofmt:
 	@bad=$$(find . \( -name .git -o -name node_modules -o -name testdata -o -path ./bin \) -prune -o -name '*.go' -print | xargs gofmt -l); \
 	if [ -n "$$bad" ]; then echo "not formatted; run gofmt -w on:"; echo "$$bad"; exit 1; fi
 
 .PHONY: lint
+lint: export GOGC := 400
+lint: export GOMEMLIMIT := 4GiB
 lint: bin/tools/golangci-lint ## run the linter
 	@$< config verify
 	@for m in $(MODULES); do (cd "$$m" && echo "golangci-lint (in $$m)" && "$(CURDIR)/$<" run --allow-parallel-runners --config "$(CURDIR)/.golangci.yaml" ./...); done
 
 .PHONY: lint-python
 lint-python: ## check the types of the Python package (needs pip)
-	@[ -x bin/tools/python/bin/mypy ] || { python3 -m venv bin/tools/python && bin/tools/python/bin/pip install --quiet mypy==$(MYPY); } || \
-		{ echo "NOT CHECKED: mypy cannot be installed"; exit 0; }; \
+	@python3 -c 'import ensurepip' 2>/dev/null || { echo "NOT CHECKED: mypy needs Python with venv (Debian: apt-get install python3-venv)"; exit 0; }; \
+	[ -x bin/tools/python/bin/pip ] || python3 -m venv bin/tools/python; \
+	bin/tools/python/bin/pip install --quiet --no-compile --constraint scripts/constraints.txt mypy; \
 	cd sdk/python && ../../bin/tools/python/bin/mypy --cache-dir ../../bin/tools/python/cache windrow
 
 .PHONY: vuln
@@ -204,15 +238,17 @@ vuln: bin/tools/govulncheck ## check for known vulnerabilities in the code that 
 
 # Developers also use macOS, so all packages must compile there. go list -export compiles them without
 # linking each example. On linux/arm64, only the programs for users can differ from this machine.
+# The code never runs, so it is not optimized.
+UNOPTIMIZED := -gcflags='all=-dwarf=false -N -l'
 .PHONY: cross
 cross: ## build for other operating systems
 	@for m in $(MODULES); do \
 		echo "compile ./... for darwin/arm64 (in $$m)"; \
-		(cd "$$m" && GOOS=darwin GOARCH=arm64 go list -buildvcs=false -export ./... >/dev/null); \
+		(cd "$$m" && GOOS=darwin GOARCH=arm64 go list $(UNOPTIMIZED) -export ./... >/dev/null); \
 	done
 	@for target in darwin/arm64 linux/arm64; do \
 		echo "build the programs for $$target"; \
-		GOOS=$${target%/*} GOARCH=$${target#*/} go build -buildvcs=false -o /dev/null ./cmd/node ./cmd/windrow; \
+		GOOS=$${target%/*} GOARCH=$${target#*/} go build $(UNOPTIMIZED) -ldflags='-s -w' -o /dev/null ./cmd/node ./cmd/windrow; \
 	done
 
 .PHONY: release-verify
@@ -308,10 +344,10 @@ golden: ## write the golden log of an unreleased state machine version
 	go test ./cluster/state -run TestGoldenLog -count 1 -v -golden
 
 bin/tools/nfpm: packaging/tools/go.mod packaging/tools/go.sum
-	go build -C packaging/tools -buildvcs=false -o ../../$@ tool
+	go build -C packaging/tools -o ../../$@ tool
 	@touch $@
 
 bin/tools/%: tools/go.mod tools/go.sum
 	@echo "building the tools of tools/go.mod, once"
-	go build -C tools -buildvcs=false -o ../bin/tools/ tool
+	go build -C tools -ldflags='-s -w' -o ../bin/tools/ tool
 	@touch $@

@@ -28,7 +28,7 @@ func TestChart_isValid(t *testing.T) {
 // TestChart_passesOptions verifies that options of windrowd reach it as the user wrote them.
 func TestChart_passesOptions(t *testing.T) {
 	if _, err := exec.LookPath("helm"); err != nil {
-		t.Skip("helm is not installed")
+		t.Skip("needs helm: " + install["helm"])
 	}
 	values := filepath.Join(t.TempDir(), "values.yaml")
 	if err := os.WriteFile(values, []byte("workers: {options: {max_module: 100000000, queues: [mail, reports], insecure: false, log_level: debug}, env: [{name: OTEL_TRACES_SAMPLER, value: always_off}]}\n"), 0o600); err != nil {

@@ -84,11 +84,14 @@ func TestAlerts_fireAsExpected(t *testing.T) {
 	check(t, "promtool", "test", "rules", filepath.Join("monitoring", "alerts_test.yaml"))
 }
 
+// install says how to get the programs for check.
+var install = map[string]string{"helm": "see https://helm.sh/docs/intro/install/", "promtool": "apt-get install prometheus"}
+
 // check runs a program that tests files, if it is installed.
 func check(t *testing.T, name string, args ...string) {
 	t.Helper()
 	if _, err := exec.LookPath(name); err != nil {
-		t.Skipf("%s is not installed", name)
+		t.Skipf("needs %s: %s", name, install[name])
 	}
 	if out, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput(); err != nil {
 		t.Errorf("%s %s: %v\n%s", name, strings.Join(args, " "), err, out)

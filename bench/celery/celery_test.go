@@ -51,7 +51,7 @@ var measures = []struct {
 // from Python, and take turns. It prints the medians of all rounds.
 func TestComparison(t *testing.T) {
 	if *python == "" {
-		t.Skip("run: go test ./bench/celery -v -timeout 1h -python VENV/bin/python3")
+		t.Skip("run go test ./bench/celery -v -timeout 1h -python VENV/bin/python3")
 	}
 	db := testservice.Postgres(t)
 	address := fmt.Sprintf("host=%s port=%d user=%s password=%s dbname=%s sslmode=verify-full sslrootcert=%s", db.Host, db.Port, db.Login, db.Password, db.Database, db.CAFile)

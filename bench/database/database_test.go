@@ -54,7 +54,7 @@ func (r *results) add(name string, value float64) {
 // turns.
 func TestQueries(t *testing.T) {
 	if *python == "" {
-		t.Skip("run: go test ./bench/database -v -timeout 1h -python VENV/bin/python3")
+		t.Skip("run go test ./bench/database -v -timeout 1h -python VENV/bin/python3")
 	}
 	server := testservice.Postgres(t)
 	address := fmt.Sprintf("host=%s port=%d user=%s password=%s dbname=%s sslmode=verify-full sslrootcert=%s",

@@ -15,7 +15,7 @@ import (
 func TestPut_onAFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	if err := syscall.Mount("none", dir, "tmpfs", 0, "size=4m"); err != nil {
-		t.Skipf("cannot mount a small tmpfs: %v", err)
+		t.Skipf("this system cannot mount a small tmpfs: %v", err)
 	}
 	t.Cleanup(func() {
 		if err := syscall.Unmount(dir, 0); err != nil {
@@ -60,7 +60,7 @@ func mountLoop(t *testing.T, image string) string {
 func command(t *testing.T, name string, args ...string) {
 	t.Helper()
 	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
-		t.Skipf("%s: %v: %s", name, err, out)
+		t.Skipf("this system cannot create a disk (it needs root, loop devices and e2fsprogs): %s: %v: %s", name, err, out)
 	}
 }
 

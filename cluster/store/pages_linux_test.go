@@ -50,7 +50,7 @@ func residentTables(t *testing.T, dir string) (sum int) {
 	t.Helper()
 	text, err := os.ReadFile("/proc/self/smaps")
 	if err != nil {
-		t.Skip(err)
+		t.Skipf("this system does not show the memory of a process: %v", err)
 	}
 	ours := false
 	for line := range strings.Lines(string(text)) {

@@ -18,7 +18,7 @@ type loopDisk struct{ image, dir string }
 func run(t *testing.T, name string, args ...string) {
 	t.Helper()
 	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
-		t.Skipf("%s: %v: %s", name, err, out)
+		t.Skipf("this system cannot create a disk (it needs root, loop devices and e2fsprogs): %s: %v: %s", name, err, out)
 	}
 }
 

@@ -18,7 +18,7 @@ func newProject(t *testing.T, name string) string {
 
 // offline returns an environment in which Go cannot download anything.
 func offline() []string {
-	return append(os.Environ(), "GOPROXY=off", "GOFLAGS=", "GOWORK=off", "GOTOOLCHAIN=local")
+	return append(os.Environ(), "GOPROXY=off", "GOWORK=off", "GOTOOLCHAIN=local")
 }
 
 // TestInitBuilds verifies that a new project passes its tests and can be built
@@ -88,7 +88,7 @@ func TestInitC(t *testing.T) {
 		t.Errorf("without a compiler: %v, %s", err, out)
 	}
 	if _, err := os.Stat("/usr/lib/wasm32-wasi/libc.a"); err != nil && os.Getenv("WASI_SDK_PATH") == "" {
-		t.Skip("neither wasi-libc is installed nor WASI_SDK_PATH set")
+		t.Skip("needs a C compiler for Wasm: apt-get install clang lld wasi-libc libclang-rt-14-dev-wasm32")
 	}
 	useGuests(t)
 	if o := invoke(t, "", "dev", dir, "--once").want(t, exitOK); !strings.Contains(o.stderr, "counter is version 1") {

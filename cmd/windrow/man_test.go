@@ -26,12 +26,15 @@ func TestMan(t *testing.T) {
 		}
 	}
 	invoke(t, "", "man", filepath.Join(dir, "windrow.1")).want(t, exitUsage)
-	if _, err := exec.LookPath("mandoc"); err == nil {
+	t.Run("mandoc", func(t *testing.T) {
+		if _, err := exec.LookPath("mandoc"); err != nil {
+			t.Skip("needs mandoc: apt-get install mandoc")
+		}
 		pages, _ := filepath.Glob(filepath.Join(dir, "*.1"))
 		if out, err := exec.Command("mandoc", append([]string{"-Tlint", "-Werror"}, pages...)...).CombinedOutput(); err != nil {
 			t.Errorf("mandoc: %s", out)
 		}
-	}
+	})
 	if got := roff(".SH x\n'y \\fB"); got != "\\&.SH x\n\\&'y \\efB" {
 		t.Errorf("got %q", got)
 	}

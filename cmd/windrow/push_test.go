@@ -92,7 +92,7 @@ func TestInitPython(t *testing.T) {
 		t.Errorf("it would upload %s", o.stdout)
 	}
 	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip("there is no Python on this machine")
+		t.Skip("needs Python: apt-get install python3")
 	}
 	cmd := exec.Command("python3", "-m", "unittest")
 	cmd.Dir = dir

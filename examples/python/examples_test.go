@@ -15,7 +15,7 @@ func TestExamples(t *testing.T) {
 		err = exec.Command(python, "-c", "import sys; sys.exit(sys.version_info < (3, 10))").Run()
 	}
 	if err != nil {
-		t.Skip("this machine has no Python 3.10 or newer")
+		t.Skip("needs Python 3.10: apt-get install python3")
 	}
 	sdk, err := filepath.Abs("../../sdk/python")
 	if err != nil {

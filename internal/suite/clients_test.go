@@ -83,7 +83,7 @@ func TestClients(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			if _, err := os.Stat(sdk + "/typescript/dist/index.js"); err != nil && name == "typescript" {
-				t.Skip("the client is not compiled: run make client")
+				t.Skip("needs the compiled client: install npm, then run make client")
 			}
 			n, namespace := shared.Get(t)
 			exerciseClient(t, n.URL(), namespace, run)
@@ -193,7 +193,7 @@ func program(folder, name string, args ...string) runner {
 	return func(t *testing.T, namespace string, cases []clientCase) []outcome {
 		t.Helper()
 		if _, err := exec.LookPath(name); err != nil {
-			t.Skipf("this machine has no %s", name)
+			t.Skipf("needs %s: install it", name)
 		}
 		input, err := json.Marshal(cases)
 		if err != nil {

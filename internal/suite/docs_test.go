@@ -146,7 +146,7 @@ func clientsPage(t *testing.T) string {
 func inFolder(t *testing.T, folder, name string, args ...string) string {
 	t.Helper()
 	if _, err := exec.LookPath(name); err != nil {
-		t.Skipf("%s: %v", name, err)
+		t.Skipf("needs %s: install it", name)
 	}
 	c := exec.CommandContext(t.Context(), name, args...)
 	c.Dir = folder

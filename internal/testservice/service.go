@@ -54,7 +54,7 @@ func find(t testing.TB, debianPackage, program string, folders ...string) string
 	}
 	path, err := exec.LookPath(program)
 	if err != nil {
-		t.Skipf("needs %s: install the Debian package %s", program, debianPackage)
+		t.Skipf("needs %s: apt-get install %s", program, debianPackage)
 	}
 	return path
 }

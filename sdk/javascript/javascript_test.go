@@ -11,7 +11,7 @@ import (
 func TestJavaScript(t *testing.T) {
 	node, err := exec.LookPath("node")
 	if err != nil || exec.Command(node, "-e", "process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)").Run() != nil {
-		t.Skip("there is no Node.js 20 or newer on this machine")
+		t.Skip("needs Node.js 20 or newer")
 	}
 	// Go repeats a test only if a file has changed that the test itself has seen.
 	if err := filepath.WalkDir("windrow", func(_ string, _ fs.DirEntry, err error) error { return err }); err != nil {

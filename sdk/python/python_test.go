@@ -12,7 +12,7 @@ import (
 func TestPython(t *testing.T) {
 	python, err := exec.LookPath("python3")
 	if err != nil || exec.Command(python, "-c", "import sys; sys.exit(sys.version_info < (3, 10))").Run() != nil {
-		t.Skip("there is no Python 3.10 or newer on this machine")
+		t.Skip("needs Python 3.10: apt-get install python3")
 	}
 	// Go repeats a test only if a file has changed that the test itself has seen.
 	if err := filepath.WalkDir(".", func(_ string, _ fs.DirEntry, err error) error { return err }); err != nil {

@@ -15,7 +15,7 @@ func TestTypeScript(t *testing.T) {
 		t.Skip("there is no Node.js on this machine")
 	}
 	if compiled, err := filepath.Glob("dist/index.js"); err != nil || compiled == nil {
-		t.Skip("the client is not compiled: run make client")
+		t.Skip("needs the compiled client: install npm, then run make client")
 	}
 	// Go repeats a test only if a file has changed that the test itself has seen.
 	for _, folder := range []string{"dist", "test"} {

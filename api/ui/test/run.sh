@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # run.sh tests the web UI in a headless Chromium with the node in bin/. If the
-# browser or its driver is missing, it prints a message and succeeds. With
+# browser or npm is missing, it prints a message and succeeds. With
 # WINDROW_IMAGES=1, it only takes the screenshots in docs/images.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -12,24 +12,18 @@ browser() {
 	return 1
 }
 
-install_browser() {
-	[ "$(id -u)" -eq 0 ] && command -v apt-get >/dev/null || return 1
-	export DEBIAN_FRONTEND=noninteractive
-	{ timeout 120 apt-get -qq update && timeout 300 apt-get -qq install -y --no-install-recommends chromium fonts-dejavu-core; } >/dev/null 2>&1
-}
-
 node --test test/plan.test.mjs
 
-browser >/dev/null || install_browser || true
 if ! CHROMIUM=$(browser); then
 	echo "NOT CHECKED: no chromium for the page's tests (Debian: apt-get install chromium)"
 	exit 0
 fi
 export CHROMIUM
-if ! why=$(./build.sh -modules); then
-	echo "NOT CHECKED: the page's tests need packages that cannot be installed: $why"
+if ! command -v npm >/dev/null; then
+	echo "NOT CHECKED: no npm for the page's tests (Debian: apt-get install npm)"
 	exit 0
 fi
+./build.sh -modules
 if [ -n "${WINDROW_IMAGES-}" ]; then
 	mkdir -p ../../docs/images
 	exec node --test-concurrency=1 --test-name-pattern='in each mode|says how to start' --test $(ls test/*.test.mjs | grep -Ev '(plan|node|week|speed|cron).test')

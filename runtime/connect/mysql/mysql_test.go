@@ -142,7 +142,7 @@ func testDriver(t *testing.T, s *testservice.Server) {
 func testTLS(t *testing.T, s *testservice.Server) {
 	authority, err := os.ReadFile(s.CAFile)
 	if err != nil {
-		t.Skip(err)
+		t.Skipf("this system has a MariaDB without TLS: %v", err)
 	}
 	extra := func(settings map[string]string) *connect.Target {
 		to := target(s)

@@ -15,7 +15,7 @@ import (
 // first, which takes a minute, so it only runs if WINDROW_DATA is set.
 func TestData(t *testing.T) {
 	if os.Getenv("WINDROW_DATA") == "" {
-		t.Skip("WINDROW_DATA is not set")
+		t.Skip("run WINDROW_DATA=1 go test ./runtime/language/python")
 	}
 	h := newHost(t)
 	t.Run("a report", func(t *testing.T) {

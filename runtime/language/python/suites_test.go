@@ -45,11 +45,13 @@ func TestPythonSuites(t *testing.T) {
 		{"WINDROW_DATA_TESTS", "python-data", "testdata/data.py", "site-packages"},
 		{"WINDROW_PYDANTIC_TESTS", "", "testdata/validation.py", "site-packages"},
 	} {
-		folder := os.Getenv(suite.variable)
-		if folder == "" {
-			continue
-		}
-		t.Run(filepath.Base(suite.job), func(t *testing.T) { runSuite(t, suite, folder) })
+		t.Run(filepath.Base(suite.job), func(t *testing.T) {
+			folder := os.Getenv(suite.variable)
+			if folder == "" {
+				t.Skip("run it with the files of its project, see runtime/language/python/README.md")
+			}
+			runSuite(t, suite, folder)
+		})
 	}
 }
 

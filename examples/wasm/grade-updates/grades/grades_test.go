@@ -225,7 +225,7 @@ func FuzzGrade(f *testing.F) {
 	f.Add("1,\"Ann,ART,20,80\n\n1,a,LAW,0,0\n1,b,LAW,0,1\n", "1,exam,10,2,late\n2,hw\n\"")
 	f.Fuzz(func(t *testing.T, students, updates string) {
 		if strings.TrimSuffix(strings.ReplaceAll(students, "\r\n", "\n"), "\n") == "" {
-			t.Skip("no rows")
+			return // there are no rows
 		}
 		whole := fmt.Sprintf("%+v", gradeAll(t, students, updates, 1<<20))
 		for _, size := range []int{1, 2, 3} {
