@@ -19,15 +19,17 @@ import (
 	"github.com/windrow-dev/windrow/internal/testnode"
 )
 
-// TestUpgrade builds an earlier windrowd from the repository's history and
-// replaces it. WINDROW_UPGRADE_FROM selects another commit than the last release, and
-// WINDROW_UPGRADE_TASKS the number of tasks.
+// TestUpgrade replaces the servers of a cluster under load. In the short form, the old program is the
+// same as the new one. With WINDROW_UPGRADE_FROM, it is built from that commit, or from the last release if
+// the variable is empty. WINDROW_UPGRADE_TASKS sets the number of tasks.
 func TestUpgrade(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it builds an earlier windrowd")
+		t.Skip("it starts a cluster")
 	}
-	old := oldProgram(t, cmp.Or(os.Getenv("WINDROW_UPGRADE_FROM"), lastRelease()))
-	testnode.Binary(t) // build it now, so that no cluster has to wait
+	old := testnode.Binary(t)
+	if commit, ok := os.LookupEnv("WINDROW_UPGRADE_FROM"); ok {
+		old = oldProgram(t, cmp.Or(commit, lastRelease()))
+	}
 	rollingUpgrade(t, old)
 }
 
@@ -49,7 +51,7 @@ func oldProgram(t *testing.T, commit string) string {
 		t.Fatal(err)
 	}
 	if out, err := exec.Command("git", "-C", root, "cat-file", "-e", commit+"^{commit}").CombinedOutput(); err != nil {
-		t.Skipf("commit %s is not in the history, as in a shallow clone: run git fetch --unshallow (%s)", commit, bytes.TrimSpace(out))
+		t.Fatalf("commit %s is not in the history, as in a shallow clone: run git fetch --unshallow (%s)", commit, bytes.TrimSpace(out))
 	}
 	source := t.TempDir()
 	archive := filepath.Join(t.TempDir(), "source.tar")
