@@ -187,7 +187,7 @@ func (i installer) run(ctx context.Context, req requirements, dir, target string
 	}
 	err := i.start(ctx, req, dir, wheels)
 	var failed *installFailed
-	if errors.As(err, &failed) && strings.Contains(failed.output, "require a different Python") {
+	if errors.As(err, &failed) && otherPython.MatchString(failed.output) {
 		// pip compares with its own version, not with --python-version.
 		err = i.start(ctx, req, dir, append(wheels, "--ignore-requires-python"))
 	}
@@ -200,6 +200,9 @@ func (i installer) run(ctx context.Context, req requirements, dir, target string
 	}
 	return i.start(ctx, req, dir, args)
 }
+
+// otherPython matches pip's message for one or more packages that need another version of Python.
+var otherPython = regexp.MustCompile(`requires? a different Python`)
 
 // start runs the installer with arguments.
 func (i installer) start(ctx context.Context, req requirements, dir string, args []string) error {

@@ -77,20 +77,25 @@ func TestBuild_installsDependenciesOnce(t *testing.T) {
 
 // TestBuild_ignoresPythonOfPip installs a package for the node's Python with an older one.
 func TestBuild_ignoresPythonOfPip(t *testing.T) {
-	bin := t.TempDir()
-	pip := `#!/bin/sh
+	for _, message := range []string{
+		"Packages require a different Python. 3.11.7 not in: '>=3.12'",
+		"Package 'django' requires a different Python: 3.11.7 not in '>=3.12'",
+	} {
+		bin := t.TempDir()
+		pip := `#!/bin/sh
 case "$*" in
 *--version|*--ignore-requires-python) ;;
-*) echo "ERROR: Packages require a different Python. 3.11.7 not in: '>=3.12'"; exit 1 ;;
+*) echo "ERROR: ` + message + `"; exit 1 ;;
 esac
 `
-	if err := os.WriteFile(filepath.Join(bin, "python3"), []byte(pip), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("PATH", bin)
-	file := filepath.Join(write(t, map[string]string{"job.py": script}), "job.py")
-	if _, err := Build(t.Context(), file, Options{CacheDir: t.TempDir()}); err != nil {
-		t.Error(err)
+		if err := os.WriteFile(filepath.Join(bin, "python3"), []byte(pip), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv("PATH", bin)
+		file := filepath.Join(write(t, map[string]string{"job.py": script}), "job.py")
+		if _, err := Build(t.Context(), file, Options{CacheDir: t.TempDir()}); err != nil {
+			t.Error(err)
+		}
 	}
 }
 
