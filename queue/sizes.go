@@ -77,7 +77,7 @@ const (
 
 // Size returns an upper bound for the size of an outcome in a command.
 func (o *Outcome) Size() int {
-	n := outcomeRoom + len(o.Result) + len(o.Blob) + len(o.Log) + len(o.LogBlob) + len(o.Progress) + 5*len(o.Skip)
+	n := outcomeOverhead + len(o.Result) + len(o.Blob) + len(o.Log) + len(o.LogBlob) + len(o.Progress) + 5*len(o.Skip)
 	for i := range o.Children {
 		n += 32 + len(o.Children[i].Canvas)
 	}
@@ -93,9 +93,9 @@ func (o *Outcome) Size() int {
 	return n
 }
 
-// outcomeRoom is an upper bound for all numbers and length fields of an
+// outcomeOverhead is an upper bound for all numbers and length fields of an
 // outcome.
-const outcomeRoom = 160
+const outcomeOverhead = 160
 
 // CountedMeta returns the bytes with which the metadata of a run counts towards MaxOpenMeta. The
 // first KiB is free, because the quota for tasks bounds it.

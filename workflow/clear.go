@@ -144,7 +144,7 @@ func (r *Run) RestoreCleared(n, times uint32) {
 }
 
 // RestoreFate restores whether the run was aborted or late. Call it before
-// Settle.
+// FinishRestore.
 func (r *Run) RestoreFate(broken, late bool) { r.broken, r.late = broken, late }
 
 // SetupScope returns the setups that a node needs, with their teardowns. They

@@ -5,7 +5,7 @@ import "github.com/windrow-dev/windrow/queue"
 // Run is the progress of a run through its graph. Its driver executes one
 // Action after another, creates the tasks, and reports how they ended.
 //
-// A run can be rebuilt from the states of its tasks and joins (see Settle). It
+// A run can be rebuilt from the states of its tasks and joins (see FinishRestore). It
 // continues exactly as before, because the next actions depend only on these
 // states and on the order of the nodes.
 type Run struct {
@@ -284,8 +284,8 @@ func (r *Run) Cancelled() bool { return r.cancelled }
 //
 // After most nodes that need nothing, it returns a step without a node
 // (NoNode). This bounds the work of one step.
-func (r *Run) NextCancelled(most int) (Action, bool) {
-	for end := r.cancel + uint32(most); r.cancel < uint32(len(r.nodes)); {
+func (r *Run) NextCancelled(limit int) (Action, bool) {
+	for end := r.cancel + uint32(limit); r.cancel < uint32(len(r.nodes)); {
 		if r.cancel == end {
 			return Action{Node: NoNode, Cause: NoNode}, true
 		}
@@ -373,9 +373,9 @@ func (r *Run) RestoreNode(n uint32, state queue.State, cause uint32) {
 	}
 }
 
-// Settle completes the restoring. The run is then in the same state as before
+// FinishRestore completes the restoring. The run is then in the same state as before
 // the restart.
-func (r *Run) Settle(cancelled bool) {
+func (r *Run) FinishRestore(cancelled bool) {
 	r.cancelled = cancelled
 	for i := range r.nodes {
 		n, p := uint32(i), &r.nodes[i]
@@ -397,7 +397,7 @@ func (r *Run) Settle(cancelled bool) {
 // forgetIdle removes nodes that have nothing to do from the ready set. The run
 // had evaluated them before the restart.
 func (r *Run) forgetIdle() {
-	var look readySet // ascending, which makes it a valid heap
+	var ready readySet // ascending, which makes it a valid heap
 	for i := range r.nodes {
 		p, x := &r.nodes[i], &r.g.nodes[i]
 		if !p.queued {
@@ -406,8 +406,8 @@ func (r *Run) forgetIdle() {
 		p.queued = (!r.cancelled || x.stays()) && // a cancelled run starts nothing new
 			(p.state == 0 && r.evaluate(uint32(i)) != Wait || p.state == queue.Pending && p.made < x.size)
 		if p.queued {
-			look = append(look, uint32(i))
+			ready = append(ready, uint32(i))
 		}
 	}
-	r.ready = look
+	r.ready = ready
 }

@@ -129,7 +129,7 @@ func (l *life) restored() *Run {
 	if l.run.cancelled {
 		r.CancelFrom(l.run.cancel)
 	}
-	r.Settle(l.run.cancelled)
+	r.FinishRestore(l.run.cancelled)
 	return r
 }
 

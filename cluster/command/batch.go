@@ -76,7 +76,7 @@ func DecodeBatchWithout(b []byte, skip func(place int) bool) (Batch, error) {
 		}
 		out.Commands = append(out.Commands, c)
 	}
-	if r.More() {
+	if r.HasMore() {
 		r.Fail()
 	}
 	if err := r.Err("batch"); err != nil { // a damaged entry: none of its commands can be trusted

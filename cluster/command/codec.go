@@ -71,8 +71,8 @@ type Reader struct {
 
 func (r *Reader) Fail() { r.bad, r.b = true, nil }
 
-// More reports whether more fields follow, which older versions did not write.
-func (r *Reader) More() bool { return !r.bad && len(r.b) > 0 }
+// HasMore reports whether more fields follow, which older versions did not write.
+func (r *Reader) HasMore() bool { return !r.bad && len(r.b) > 0 }
 
 func (r *Reader) Uint() uint64 {
 	v, n := binary.Uvarint(r.b)

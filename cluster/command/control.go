@@ -98,7 +98,7 @@ func (c *PutDocument) read(r *Reader) {
 	if c.Kind == KindModule {
 		c.Attributes.readFullNames(r)
 	}
-	if !r.More() {
+	if !r.HasMore() {
 		return
 	}
 	c.Workflow = &WorkflowOptions{}

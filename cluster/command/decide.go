@@ -41,9 +41,9 @@ type Suspend struct {
 	Parts  uint32
 	// Wait lists other runs that must also end.
 	Wait []queue.ID
-	// Tasks is set if the quota has no room for the runs that the node would
+	// Tasks is set if the quota is too small for the runs that the node would
 	// start. It is the number of their tasks. The node then only waits for
-	// room, and all other fields are empty.
+	// quota, and all other fields are empty.
 	Tasks uint32
 	// Bytes is the size of the runs' graphs, if Tasks is set.
 	Bytes uint64
@@ -75,7 +75,7 @@ func (c *Decide) read(r *Reader) {
 	c.ID, c.Resumes = r.ID(), r.Uint32()
 	readOutcome(r, &c.Outcome)
 	c.Blobs = r.Strings()
-	if !r.More() {
+	if !r.HasMore() {
 		return
 	}
 	if r.Bool() {
@@ -132,10 +132,10 @@ func (h *Suspend) read(r *Reader) {
 		h.Starts[i].readChild(r)
 	}
 	h.Stage, h.Parts, h.Wait, h.DecisionState = r.ID(), r.Uint32(), r.IDs(), r.Bytes()
-	if r.More() {
+	if r.HasMore() {
 		h.Tasks = r.Uint32()
 	}
-	if r.More() {
+	if r.HasMore() {
 		h.Bytes = r.Uint()
 	}
 }

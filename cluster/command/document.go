@@ -103,7 +103,7 @@ func (a *Attributes) writeFullNames(w *Writer) {
 }
 
 func (a *Attributes) readFullNames(r *Reader) {
-	if r.More() {
+	if r.HasMore() {
 		a.FullNames = r.Strings()
 	}
 }
@@ -136,7 +136,7 @@ func DecodeDocument(b []byte) (Document, error) {
 	d.CreatedAt = r.Int()
 	if d.Kind == KindModule {
 		d.Attributes.readFullNames(r)
-	} else if r.More() {
+	} else if r.HasMore() {
 		d.Workflow = &WorkflowOptions{}
 		d.Workflow.read(r)
 	}

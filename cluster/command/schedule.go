@@ -98,7 +98,7 @@ func (c *Fire) read(r *Reader) {
 	c.Expected, c.Tick, c.Next, c.Missed = r.Int(), r.Int(), r.Int(), r.Uint32()
 	c.Manual, c.Run, c.Meta = r.Bool(), r.ID(), r.Bytes()
 	c.Idem = readLastIdem(r)
-	if r.More() {
+	if r.HasMore() {
 		c.EventsSince = r.Int()
 	}
 }
@@ -163,13 +163,13 @@ func DecodeRunTemplate(b []byte) (NewRun, error) {
 	r := &Reader{b: b}
 	var x NewRun
 	x.read(r)
-	if r.More() {
+	if r.HasMore() {
 		x.Workflow = r.String()
 	}
-	if r.More() {
+	if r.HasMore() {
 		x.Assets = r.Strings()
 	}
-	if r.More() {
+	if r.HasMore() {
 		r.Fail()
 	}
 	return x, r.Err("plan")

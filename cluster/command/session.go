@@ -82,7 +82,7 @@ func (c *OpenSession) read(r *Reader) {
 	c.Worker, c.Incarnation = r.String(), r.Uint()
 	c.Queues, c.Labels = r.Strings(), r.Strings()
 	c.Begun = r.Fences()
-	if r.More() {
+	if r.HasMore() {
 		c.Namespaces = r.Strings()
 	}
 }

@@ -159,7 +159,7 @@ func (c *Submit) read(r *Reader) {
 	c.Namespace = r.String()
 	c.Calls.read(r)
 	c.Idem = readIdem(r)
-	if r.More() {
+	if r.HasMore() {
 		c.Runs = readRuns(r)
 	}
 }
@@ -182,7 +182,7 @@ func (c *Stage) read(r *Reader) {
 	c.Namespace, c.Stage, c.Part = r.String(), r.ID(), r.Uint32()
 	c.Calls.read(r)
 	c.Idem = readLastIdem(r)
-	for r.More() {
+	for r.HasMore() {
 		c.Runs = append(c.Runs, NewRun{})
 		c.Runs[len(c.Runs)-1].read(r)
 	}
@@ -207,7 +207,7 @@ func (c *Continue) write(w *Writer) {
 }
 
 func (c *Continue) read(r *Reader) {
-	if r.More() {
+	if r.HasMore() {
 		c.Budget = r.Uint32()
 	}
 }
@@ -234,7 +234,7 @@ func readIdem(r *Reader) *Idempotency {
 // readLastIdem reads a key at the end of a body. Older versions did not write
 // one.
 func readLastIdem(r *Reader) *Idempotency {
-	if !r.More() {
+	if !r.HasMore() {
 		return nil
 	}
 	return readIdem(r)

@@ -168,7 +168,7 @@ func (c *StartRun) write(w *Writer) {
 
 func (c *StartRun) read(r *Reader) {
 	c.readChild(r)
-	c.Alone = r.More() && r.Bool()
+	c.Alone = r.HasMore() && r.Bool()
 }
 
 // writeChild encodes the fields that a StartRun also has as part of another
@@ -224,10 +224,10 @@ func (c *ClearNodes) read(r *Reader) {
 		}
 	}
 	c.Idem = readIdem(r)
-	if r.More() {
+	if r.HasMore() {
 		c.DecisionState = r.Bytes()
 	}
-	if r.More() {
+	if r.HasMore() {
 		c.Interrupted = r.Numbers()
 	}
 }

@@ -111,7 +111,7 @@ func decodeBatch(raw []byte) (batch, error) {
 			m.Schedule = state.ScheduleEvent(r.Byte())
 		}
 	}
-	if r.More() {
+	if r.HasMore() {
 		r.Fail()
 	}
 	return b, r.Err("batch of events")

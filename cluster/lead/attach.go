@@ -119,7 +119,7 @@ func (t *term) tie(c *conn, v queue.WorkerView, h *workerproto.Hello) error {
 	if c.attached.Resumed && len(s.begun) == 0 {
 		t.note(s, begunOf(h.Held))
 	}
-	t.look()
+	t.wakeMonitor()
 	return nil
 }
 

@@ -28,19 +28,19 @@ func (c *chance) below(n int) int {
 	return c.r.IntN(n)
 }
 
-// weather simulates a network that delays, loses and repeats messages and
+// faultyNetwork simulates a network that delays, loses and repeats messages and
 // breaks connections.
-type weather struct {
+type faultyNetwork struct {
 	*chance
 	mu    sync.Mutex
 	until time.Time // no message passes before this time
 	calm  bool
 }
 
-var errWeather = errors.New("lost in the weather")
+var errInjected = errors.New("injected fault")
 
 // pass delays a message or loses it.
-func (w *weather) pass(ctx context.Context) error {
+func (w *faultyNetwork) pass(ctx context.Context) error {
 	w.mu.Lock()
 	calm, until := w.calm, w.until
 	w.mu.Unlock()
@@ -58,30 +58,30 @@ func (w *weather) pass(ctx context.Context) error {
 		return ctx.Err()
 	}
 	if w.below(100) == 0 {
-		return errWeather
+		return errInjected
 	}
 	return nil
 }
 
-func (w *weather) cut(d time.Duration) {
+func (w *faultyNetwork) disconnect(d time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.until = time.Now().Add(d)
 }
 
-func (w *weather) clear() {
+func (w *faultyNetwork) clear() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.calm, w.until = true, time.Time{}
 }
 
-// stormy puts the simulated network between a worker and its leader.
-type stormy struct {
+// faultyAttacher puts the simulated network between a worker and its leader.
+type faultyAttacher struct {
 	workerproto.Connector
-	w *weather
+	w *faultyNetwork
 }
 
-func (s stormy) Connect(ctx context.Context, h *workerproto.Hello) (workerproto.Conn, error) {
+func (s faultyAttacher) Connect(ctx context.Context, h *workerproto.Hello) (workerproto.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	if err := s.w.pass(ctx); err != nil {
@@ -97,18 +97,18 @@ func (s stormy) Connect(ctx context.Context, h *workerproto.Hello) (workerproto.
 		}
 		return nil, err
 	}
-	return &stormyConn{Conn: c, w: s.w}, nil
+	return &faultyConn{Conn: c, w: s.w}, nil
 }
 
-// stormyConn can fail before or after an operation, and can skip or repeat
+// faultyConn can fail before or after an operation, and can skip or repeat
 // pushes.
-type stormyConn struct {
+type faultyConn struct {
 	workerproto.Conn
-	w     *weather
+	w     *faultyNetwork
 	again *workerproto.Push
 }
 
-func (c *stormyConn) Recv(ctx context.Context) (workerproto.Push, error) {
+func (c *faultyConn) Recv(ctx context.Context) (workerproto.Push, error) {
 	if c.again != nil {
 		p := *c.again
 		c.again = nil
@@ -120,7 +120,7 @@ func (c *stormyConn) Recv(ctx context.Context) (workerproto.Push, error) {
 			return p, err
 		}
 		switch err := c.w.pass(ctx); {
-		case errors.Is(err, errWeather):
+		case errors.Is(err, errInjected):
 			continue // the next push reveals the gap
 		case err != nil:
 			return p, err
@@ -132,20 +132,20 @@ func (c *stormyConn) Recv(ctx context.Context) (workerproto.Push, error) {
 	}
 }
 
-func (c *stormyConn) Heartbeat(ctx context.Context, b workerproto.Heartbeat) error {
+func (c *faultyConn) Heartbeat(ctx context.Context, b workerproto.Heartbeat) error {
 	return c.through(ctx, func() error { return c.Conn.Heartbeat(ctx, b) })
 }
 
-func (c *stormyConn) Report(ctx context.Context, r *workerproto.Report) (a workerproto.ReportReply, err error) {
+func (c *faultyConn) Report(ctx context.Context, r *workerproto.Report) (a workerproto.ReportReply, err error) {
 	err = c.through(ctx, func() error { a, err = c.Conn.Report(ctx, r); return err })
 	return a, err
 }
 
-func (c *stormyConn) End(ctx context.Context, begun []queue.Fence) error {
+func (c *faultyConn) End(ctx context.Context, begun []queue.Fence) error {
 	return c.through(ctx, func() error { return c.Conn.End(ctx, begun) })
 }
 
-func (c *stormyConn) through(ctx context.Context, do func() error) error {
+func (c *faultyConn) through(ctx context.Context, do func() error) error {
 	if err := c.w.pass(ctx); err != nil {
 		return err
 	}
@@ -208,24 +208,24 @@ func (w *witness) stopped(id queue.ID) {
 	w.running[id]--
 }
 
-// TestStorm causes all kinds of failures of three workers, of their connections
+// TestLeader_survivesRandomFaults causes all kinds of failures of three workers, of their connections
 // and of the leader. It checks that all guarantees hold.
-func TestStorm(t *testing.T) {
+func TestLeader_survivesRandomFaults(t *testing.T) {
 	seeds := 40
 	if testing.Short() {
 		seeds = 8
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { storm(t, uint64(seed), false) })
+			synctest.Test(t, func(t *testing.T) { runWithFaults(t, uint64(seed), false) })
 		})
 		t.Run(fmt.Sprintf("%d/stream", seed), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { storm(t, uint64(seed), true) })
+			synctest.Test(t, func(t *testing.T) { runWithFaults(t, uint64(seed), true) })
 		})
 	}
 }
 
-func storm(t *testing.T, seed uint64, streams bool) {
+func runWithFaults(t *testing.T, seed uint64, streams bool) {
 	dice := &chance{r: rand.New(rand.NewPCG(seed, 1))}
 	c := newCluster(t)
 	see := &witness{machine: c.machine, ends: map[queue.ID]int{}, running: map[queue.ID]int{}, early: map[queue.ID]bool{}, begun: map[queue.ID]int{}}
@@ -235,18 +235,18 @@ func storm(t *testing.T, seed uint64, streams bool) {
 	var served sync.WaitGroup
 	defer served.Wait()
 	var workers []*node
-	var skies []*weather
+	var networks []*faultyNetwork
 	start := func(i int, incarnation uint64) *node {
 		h := newSandboxes(1 + dice.below(4))
 		h.witness = see
-		var a workerproto.Connector = stormy{c, skies[i]}
+		var a workerproto.Connector = faultyAttacher{c, networks[i]}
 		if streams {
-			a = far{c, skies[i], &served}
+			a = far{c, networks[i], &served}
 		}
 		return startWorker(t, fmt.Sprintf("w%d", i), incarnation<<32, a, h)
 	}
 	for i := range 3 {
-		skies = append(skies, &weather{chance: dice})
+		networks = append(networks, &faultyNetwork{chance: dice})
 		workers = append(workers, start(i, 1))
 	}
 	const tasks = 300
@@ -270,7 +270,7 @@ func storm(t *testing.T, seed uint64, streams bool) {
 		i := dice.below(len(workers))
 		switch dice.below(200) {
 		case 0, 1, 2, 3, 4, 5, 6, 7:
-			skies[i].cut(time.Duration(dice.below(12000)) * time.Millisecond)
+			networks[i].disconnect(time.Duration(dice.below(12000)) * time.Millisecond)
 		case 8, 9:
 			workers[i].crash()
 			workers[i] = start(i, uint64(n+2))
@@ -282,7 +282,7 @@ func storm(t *testing.T, seed uint64, streams bool) {
 			_, _ = c.Propose(context.Background(), &command.Revoke{Namespace: "default", ID: taskID(dice.below(n + 1)), Terminate: dice.below(2) == 0})
 		}
 	}
-	for _, s := range skies {
+	for _, s := range networks {
 		s.clear()
 	}
 	for n := range tasks {

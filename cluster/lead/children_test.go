@@ -292,7 +292,7 @@ func TestChild_waitsForTheUpgrade(t *testing.T) {
 }
 
 // One command cannot contain the runs of several attempts together.
-func TestManyChildrenAreCut(t *testing.T) {
+func TestChildren_areSplitIntoCommands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.lead()

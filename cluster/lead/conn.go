@@ -289,7 +289,7 @@ func (c *conn) sent(seq uint64) {
 	first := len(c.marks) == 1
 	c.mu.Unlock()
 	if first {
-		c.t.look()
+		c.t.wakeMonitor()
 	}
 }
 
@@ -306,7 +306,7 @@ func (c *conn) Heartbeat(_ context.Context, b workerproto.Heartbeat) error {
 	s.heard = time.Now()
 	t.note(s, b.Begun)
 	if s.silent {
-		t.look()
+		t.wakeMonitor()
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ type decider struct {
 	work          sync.WaitGroup
 
 	mu        sync.Mutex
-	room      *sync.Cond // signals that made has room
+	drained   *sync.Cond // signals that made has room
 	todo      []queue.View
 	busy      map[decisionKey]bool // being decided or proposed
 	rests     map[decisionKey]*retryDelay
@@ -80,17 +80,17 @@ const (
 	// Limits for the decisions in one log entry.
 	decisions    = 64
 	decisionSize = queue.CommandSize / 2
-	// mostDeciding limits the concurrent decisions, and mostEntries the concurrent log
+	// maxDeciding limits the concurrent decisions, and maxEntries the concurrent log
 	// entries with them.
-	mostDeciding = 16
-	mostEntries  = 2
-	// mostMade limits the decisions that wait for a log entry, in bytes.
-	mostMade = 8 << 20
+	maxDeciding = 16
+	maxEntries  = 2
+	// maxMade limits the decisions that wait for a log entry, in bytes.
+	maxMade = 8 << 20
 )
 
 func newDecider(cfg *Config, log *slog.Logger) *decider {
 	d := &decider{cfg: cfg, log: log, wake: make(chan struct{}, 1), assetNotifier: newAssetNotifier(cfg, log), notifier: newRunNotifier(cfg, log), lists: make(chan struct{}, 1), busy: map[decisionKey]bool{}, rests: map[decisionKey]*retryDelay{}}
-	d.room = sync.NewCond(&d.mu)
+	d.drained = sync.NewCond(&d.mu)
 	d.wakeUp() // to continue the work of the previous leader
 	return d
 }
@@ -113,12 +113,12 @@ func (d *decider) run(ctx context.Context) {
 		case <-d.wake:
 		case <-timer.C:
 		}
-		timer.Reset(d.look(ctx))
+		timer.Reset(d.startPending(ctx))
 	}
 }
 
-// look starts the pending decisions and returns when to look again.
-func (d *decider) look(ctx context.Context) time.Duration {
+// startPending starts the pending decisions and returns when to look again.
+func (d *decider) startPending(ctx context.Context) time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.todo) > decisions {
@@ -141,7 +141,7 @@ func (d *decider) look(ctx context.Context) time.Duration {
 		}
 	}
 	d.rests = rests
-	for range min(len(d.todo), mostDeciding-d.deciding) {
+	for range min(len(d.todo), maxDeciding-d.deciding) {
 		d.deciding++
 		d.work.Go(func() { d.decide(ctx) })
 	}
@@ -179,11 +179,11 @@ func (d *decider) decide(ctx context.Context) {
 		}
 		m := limitSize(c)
 		d.made, d.size = append(d.made, m), d.size+m.size
-		if d.proposing < mostEntries {
+		if d.proposing < maxEntries {
 			d.propose(ctx)
 		}
-		for d.size > mostMade {
-			d.room.Wait()
+		for d.size > maxMade {
+			d.drained.Wait()
 		}
 	}
 	if d.deciding--; len(d.todo) == 0 {
@@ -216,16 +216,16 @@ func (d *decider) propose(ctx context.Context) {
 		d.mu.Unlock()
 		results, err := d.cfg.Proposer.Propose(ctx, cmds...)
 		d.mu.Lock()
-		d.room.Broadcast()
-		d.settle(ctx, cmds, results, err)
+		d.drained.Broadcast()
+		d.handleResults(ctx, cmds, results, err)
 	}
 	d.made = nil
 	d.proposing--
 }
 
-// settle handles the results of decisions. A refused decision was already made by a
+// handleResults handles the results of decisions. A refused decision was already made by a
 // previous leader, or its task was revoked. Otherwise it is tried again.
-func (d *decider) settle(ctx context.Context, cmds []command.Command, results []command.Result, err error) {
+func (d *decider) handleResults(ctx context.Context, cmds []command.Command, results []command.Result, err error) {
 	for i, c := range cmds {
 		c, ok := c.(*command.Decide)
 		if !ok {

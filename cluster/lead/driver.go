@@ -21,9 +21,9 @@ type driver struct {
 	log      *slog.Logger
 	wake     chan struct{}
 	// alarm is the cluster time until which the driver sleeps.
-	alarm   atomic.Int64
-	settle  func(ctx context.Context) // may be nil
-	awaited func() bool
+	alarm    atomic.Int64
+	waitIdle func(ctx context.Context) // may be nil
+	awaited  func() bool
 	// The fields below belong to run's goroutine.
 	pause time.Duration
 	rest  time.Time // end of the pause after the last Continue; zero if it left no work
@@ -44,8 +44,8 @@ const (
 	// yieldFactor times its duration, but at most for longestYield.
 	yieldFactor  = 3
 	longestYield = 20 * time.Millisecond
-	// longestSettle limits how long the disk can delay an entry for the backlog.
-	longestSettle = 200 * time.Millisecond
+	// maxIdleWait limits how long the disk can delay an entry for the backlog.
+	maxIdleWait = 200 * time.Millisecond
 	// shortBudget and fullBudget limit the transitions of an entry for the backlog:
 	// shortBudget while users may be waiting for single tasks. Each entry waits for the
 	// disk, and other entries wait behind it. So a few entries of 200 [0.6 ms] delay
@@ -55,7 +55,7 @@ const (
 )
 
 func newDriver(cfg *Config) *driver {
-	d := &driver{machine: cfg.Machine, proposer: cfg.Proposer, now: cfg.Now, log: cfg.Logger, wake: make(chan struct{}, 1), settle: cfg.Settle, awaited: cfg.Awaited}
+	d := &driver{machine: cfg.Machine, proposer: cfg.Proposer, now: cfg.Now, log: cfg.Logger, wake: make(chan struct{}, 1), waitIdle: cfg.WaitIdle, awaited: cfg.Awaited}
 	if d.awaited == nil {
 		d.awaited = func() bool { return false }
 	}
@@ -104,15 +104,15 @@ func (d *driver) run(ctx context.Context) {
 }
 
 // yield pauses before the next entry for the backlog: three quarters of the time, and
-// until the store has settled. Work that fits one entry does not pause, because users may be
+// until the store is idle. Work that fits one entry does not pause, because users may be
 // waiting for it, too.
 func (d *driver) yield(ctx context.Context) {
 	if !d.awaited() {
 		return
 	}
-	if d.settle != nil {
-		limited, cancel := context.WithTimeout(ctx, longestSettle)
-		d.settle(limited)
+	if d.waitIdle != nil {
+		limited, cancel := context.WithTimeout(ctx, maxIdleWait)
+		d.waitIdle(limited)
 		cancel()
 	}
 	if rest := time.Until(d.rest); rest > 0 {

@@ -27,14 +27,14 @@ type dial struct {
 	half     bool  // the clock runs at half speed
 	proposed []time.Duration
 	inFlight int
-	most     int
+	peak     int
 	refuse   bool
 	stubborn bool // a Continue has no effect
 	commit   time.Duration
 	leader   *lead.Leader
 	awaited  atomic.Bool
-	looks    int
-	crowded  bool
+	checks   int
+	busy     bool
 	budgets  []uint32
 }
 
@@ -63,7 +63,7 @@ func (d *dial) Variable(string, string) ([]byte, bool) { return nil, false }
 
 func (d *dial) Deciding() []queue.View { return nil }
 
-func (d *dial) LacksRoom(queue.ID, int64, int64) bool { return false }
+func (d *dial) LacksQuota(queue.ID, int64, int64) bool { return false }
 
 func (d *dial) RunVersions(queue.ID) command.Versions { return nil }
 
@@ -72,7 +72,7 @@ func (d *dial) Outstanding(queue.Fence) ([]state.Assigned, []state.Kill) { retur
 func (d *dial) Due() (int64, bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.looks++
+	d.checks++
 	if len(d.due) == 0 {
 		return 0, false
 	}
@@ -93,7 +93,7 @@ func (d *dial) FailedAttempt(*queue.View, *queue.Error) (json.RawMessage, error)
 func (d *dial) Propose(_ context.Context, cmds ...command.Command) ([]command.Result, error) {
 	d.mu.Lock()
 	d.inFlight++
-	d.most = max(d.most, d.inFlight)
+	d.peak = max(d.peak, d.inFlight)
 	d.mu.Unlock()
 	pass(d.commit)
 	d.mu.Lock()
@@ -114,12 +114,12 @@ func (d *dial) Propose(_ context.Context, cmds ...command.Command) ([]command.Re
 	return make([]command.Result, len(cmds)), nil
 }
 
-// settle never returns before ctx ends while the disk is crowded.
-func (d *dial) settle(ctx context.Context) {
+// waitIdle never returns before ctx ends while the disk is busy.
+func (d *dial) waitIdle(ctx context.Context) {
 	d.mu.Lock()
-	crowded := d.crowded
+	busy := d.busy
 	d.mu.Unlock()
-	if crowded {
+	if busy {
 		<-ctx.Done()
 	}
 }
@@ -146,7 +146,7 @@ func (d *dial) set(at int64) {
 func dialled(t *testing.T, test func(t *testing.T, d *dial)) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &dial{epoch: time.Now(), commit: 300 * time.Microsecond}
-		d.leader = lead.New(lead.Config{Machine: d, Proposer: d, Payloads: d, Now: d.now, Logger: logger(t), Settle: d.settle, Awaited: d.awaited.Load})
+		d.leader = lead.New(lead.Config{Machine: d, Proposer: d, Payloads: d, Now: d.now, Logger: logger(t), WaitIdle: d.waitIdle, Awaited: d.awaited.Load})
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan struct{})
 		go func() {
@@ -182,18 +182,18 @@ func TestDriverRingsAtItsTime(t *testing.T) {
 				t.Errorf("the timer of %s rang at %s", at, d.proposed[i])
 			}
 		}
-		if d.most != 1 {
-			t.Errorf("%d entries under way at once", d.most)
+		if d.peak != 1 {
+			t.Errorf("%d entries under way at once", d.peak)
 		}
 	})
 }
 
 func TestDriverSleepsWithoutTimers(t *testing.T) {
 	dialled(t, func(t *testing.T, d *dial) {
-		before := d.looks
+		before := d.checks
 		pass(24 * time.Hour)
-		if d.count() != 0 || d.looks != before {
-			t.Errorf("proposed %v and looked %d times", d.proposed, d.looks-before)
+		if d.count() != 0 || d.checks != before {
+			t.Errorf("proposed %v and looked %d times", d.proposed, d.checks-before)
 		}
 	})
 }
@@ -203,13 +203,13 @@ func TestDriverIsNotWokenInVain(t *testing.T) {
 	dialled(t, func(t *testing.T, d *dial) {
 		d.set(int64(500 * time.Millisecond))
 		synctest.Wait()
-		before := d.looks
+		before := d.checks
 		for range 100 {
 			d.leader.Applied(&state.Effects{})
 			synctest.Wait()
 		}
-		if looks := d.looks - before; looks != 100 {
-			t.Errorf("100 entries made %d looks", looks)
+		if checks := d.checks - before; checks != 100 {
+			t.Errorf("100 entries made %d looks", checks)
 		}
 	})
 }
@@ -221,8 +221,8 @@ func TestDriverCarriesWorkOn(t *testing.T) {
 		d.mu.Unlock()
 		d.leader.Applied(&state.Effects{})
 		pass(50*d.commit + time.Millisecond)
-		if d.count() != 50 || d.most != 1 {
-			t.Errorf("%d entries, %d at once", len(d.proposed), d.most)
+		if d.count() != 50 || d.peak != 1 {
+			t.Errorf("%d entries, %d at once", len(d.proposed), d.peak)
 		}
 	})
 }
@@ -267,7 +267,7 @@ func TestDriver_waitsForTheDisk(t *testing.T) {
 	dialled(t, func(t *testing.T, d *dial) {
 		d.awaited.Store(true)
 		d.mu.Lock()
-		d.due, d.crowded = make([]int64, 10), true
+		d.due, d.busy = make([]int64, 10), true
 		d.mu.Unlock()
 		d.leader.Applied(&state.Effects{})
 		pass(100 * time.Millisecond)
@@ -288,7 +288,7 @@ func TestDriver_waitsForTheDisk(t *testing.T) {
 func TestDriver_hurriesAlone(t *testing.T) {
 	dialled(t, func(t *testing.T, d *dial) {
 		d.mu.Lock()
-		d.due, d.crowded = make([]int64, 10), true
+		d.due, d.busy = make([]int64, 10), true
 		d.mu.Unlock()
 		d.leader.Applied(&state.Effects{})
 		pass(20 * d.commit)

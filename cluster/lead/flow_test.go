@@ -35,7 +35,7 @@ import (
 type flows struct {
 	t       testing.TB
 	replica *replica.Replica
-	values  *shelf
+	values  *memoryBlobs
 	lead    *lead.Leader
 	stop    func()
 	commit  time.Duration
@@ -47,7 +47,7 @@ type flows struct {
 }
 
 func newFlows(t testing.TB) *flows {
-	f := &flows{t: t, values: &shelf{m: map[string][]byte{}}}
+	f := &flows{t: t, values: &memoryBlobs{m: map[string][]byte{}}}
 	var err error
 	f.replica, err = replica.Open(replica.Options{Logger: logger(t), Store: store.Options{Dir: t.TempDir(), MemTable: 8 << 20}, Values: f.values,
 		Observers: []*replica.Observer{{Name: "leader", Applied: func(_ uint64, e *state.Effects) {
@@ -275,20 +275,20 @@ func (functions) Drop(queue.ID)          {}
 func (functions) Kill(queue.ID, string)  {}
 func (functions) SetConcurrency(int)     {}
 
-// shelf stores large values in memory.
-type shelf struct {
+// memoryBlobs stores large values in memory.
+type memoryBlobs struct {
 	mu     sync.Mutex
 	m      map[string][]byte
 	broken bool
 }
 
-func (s *shelf) cut(broken bool) {
+func (s *memoryBlobs) setBroken(broken bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.broken = broken
 }
 
-func (s *shelf) KeepAll(_ context.Context, b []byte) (string, error) {
+func (s *memoryBlobs) KeepAll(_ context.Context, b []byte) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.broken {
@@ -299,7 +299,7 @@ func (s *shelf) KeepAll(_ context.Context, b []byte) (string, error) {
 	return digest, nil
 }
 
-func (s *shelf) KeepValue(ctx context.Context, r io.Reader) (string, error) {
+func (s *memoryBlobs) KeepValue(ctx context.Context, r io.Reader) (string, error) {
 	b, err := io.ReadAll(r)
 	if err != nil {
 		return "", err
@@ -307,7 +307,7 @@ func (s *shelf) KeepValue(ctx context.Context, r io.Reader) (string, error) {
 	return s.KeepAll(ctx, b)
 }
 
-func (s *shelf) Get(_ context.Context, digest string) ([]byte, error) {
+func (s *memoryBlobs) Get(_ context.Context, digest string) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if b, ok := s.m[digest]; ok {
@@ -316,19 +316,19 @@ func (s *shelf) Get(_ context.Context, digest string) ([]byte, error) {
 	return nil, errors.New("not here")
 }
 
-func (s *shelf) Put(ctx context.Context, b []byte) (string, error) { return s.KeepAll(ctx, b) }
+func (s *memoryBlobs) Put(ctx context.Context, b []byte) (string, error) { return s.KeepAll(ctx, b) }
 
-func (s *shelf) OpenValue(ctx context.Context, digest string) (io.ReadCloser, int64, error) {
+func (s *memoryBlobs) OpenValue(ctx context.Context, digest string) (io.ReadCloser, int64, error) {
 	b, err := s.Get(ctx, digest)
 	return io.NopCloser(bytes.NewReader(b)), int64(len(b)), err
 }
 
-func (s *shelf) HasValue(digest string) bool {
+func (s *memoryBlobs) HasValue(digest string) bool {
 	_, err := s.Get(context.Background(), digest)
 	return err == nil
 }
 
-func (s *shelf) Ensure(ctx context.Context, digest string) error {
+func (s *memoryBlobs) Ensure(ctx context.Context, digest string) error {
 	_, err := s.Get(ctx, digest)
 	return err
 }

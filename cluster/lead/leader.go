@@ -29,9 +29,9 @@ type Machine interface {
 	Task(id queue.ID) (queue.View, bool)
 	// Deciding lists the tasks that wait for a decision.
 	Deciding() []queue.View
-	// LacksRoom reports whether a node has to wait before it can start runs with this
+	// LacksQuota reports whether a node has to wait before it can start runs with this
 	// many tasks and this size, because of its namespace's quotas.
-	LacksRoom(node queue.ID, tasks, bytes int64) bool
+	LacksQuota(node queue.ID, tasks, bytes int64) bool
 	// RunVersions returns the versions for the tasks and runs that a task starts.
 	RunVersions(task queue.ID) command.Versions
 	// UnsizedBlobs lists the blobs whose size the state machine does not know.
@@ -64,7 +64,7 @@ type Payloads interface {
 	FailedAttempt(task *queue.View, e *queue.Error) (json.RawMessage, error)
 }
 
-// Config holds what a leader works with. BlobSize, Settle, Awaited, Services and Traces are optional.
+// Config holds what a leader works with. BlobSize, WaitIdle, Awaited, Services and Traces are optional.
 type Config struct {
 	Machine   Machine
 	Proposer  submit.Proposer
@@ -77,10 +77,10 @@ type Config struct {
 	Services func(log *slog.Logger) []Service
 	// BlobSize returns the size of a blob that this node has.
 	BlobSize func(digest string) (int64, error)
-	// Settle waits until the store has written what the last entries have changed, or
+	// WaitIdle waits until the store has written what the last entries have changed, or
 	// until ctx ends. The backlog calls it between its entries while users wait for
 	// single tasks.
-	Settle func(ctx context.Context)
+	WaitIdle func(ctx context.Context)
 	// Awaited reports whether users may be waiting for single tasks.
 	Awaited func() bool
 	// Now returns the cluster time that a new log entry would get.

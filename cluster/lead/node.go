@@ -35,11 +35,11 @@ type Nodes interface {
 	Attempt(v *queue.View) (workflow.Result, error)
 	// Text reads a blob of at most this many bytes. For a larger one it only returns the
 	// size.
-	Text(ctx context.Context, digest string, most int64) (text []byte, size int64, err error)
+	Text(ctx context.Context, digest string, limit int64) (text []byte, size int64, err error)
 	// RunFor returns the newest run of a workflow for a logical date.
 	RunFor(namespace, workflow string, logical int64) (workflow.View, bool, error)
 	// AssetEvents returns the newest events of an asset, the last one first.
-	AssetEvents(name workflow.AssetName, most int) ([]workflow.AssetEvent, error)
+	AssetEvents(name workflow.AssetName, limit int) ([]workflow.AssetEvent, error)
 }
 
 // node decides what happens to a workflow's node.

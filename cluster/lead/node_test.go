@@ -145,7 +145,7 @@ func TestMap_waitsForTheQuota(t *testing.T) {
 // this is possible.
 func TestUndecidable(t *testing.T) {
 	f := newFlows(t)
-	f.values.cut(true)
+	f.values.setBroken(true)
 	large := `"` + strings.Repeat("x", queue.MaxInline) + `"`
 	f.put("large", step{name: "a", rules: `{"branch":{"short":true,"choose":"params.s"}}`})
 	f.put("small", step{name: "a", rules: `{"branch":{"short":true,"choose":"1"}}`})
@@ -158,7 +158,7 @@ func TestUndecidable(t *testing.T) {
 	if v, ok := f.replica.Machine().Task(stuck.Plus(1)); !ok || v.WaitsFor != queue.WaitsForDecision {
 		t.Errorf("%+v", v)
 	}
-	f.values.cut(false)
+	f.values.setBroken(false)
 	if state, nodes := f.await(stuck); state != workflow.Success {
 		t.Error(nodes)
 	}

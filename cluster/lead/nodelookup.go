@@ -23,10 +23,10 @@ type nodeLookup struct {
 }
 
 const (
-	// mostText limits the size of a value that an expression can read, and mostRead that
+	// maxText limits the size of a value that an expression can read, and maxRead that
 	// of all values of one node, in bytes.
-	mostText = 4 << 20
-	mostRead = 8 << 20
+	maxText = 4 << 20
+	maxRead = 8 << 20
 )
 
 // Name implements decide.Lookup.
@@ -52,11 +52,11 @@ func (w *nodeLookup) Result(node uint32) ([]byte, error) {
 	return w.Read(r)
 }
 
-// mostWhole limits the size of the list of a map node, in bytes.
-const mostWhole = 64 << 20
+// maxWhole limits the size of the list of a map node, in bytes.
+const maxWhole = 64 << 20
 
 // FullResult implements decide.Lookup. Only one decision at a time can hold a value
-// larger than mostText, to limit the memory of the leader.
+// larger than maxText, to limit the memory of the leader.
 func (w *nodeLookup) FullResult(node uint32) ([]byte, error) {
 	r, err := w.cfg.Nodes.NodeResult(w.run.ID, node)
 	if err != nil || r.Blob == "" {
@@ -65,11 +65,11 @@ func (w *nodeLookup) FullResult(node uint32) ([]byte, error) {
 		}
 		return r.JSON, err
 	}
-	text, size, err := w.cfg.Nodes.Text(w.ctx, r.Blob, mostText)
+	text, size, err := w.cfg.Nodes.Text(w.ctx, r.Blob, maxText)
 	if err != nil || text != nil {
 		return text, err
 	}
-	if size > mostWhole {
+	if size > maxWhole {
 		return nil, tooLongToMap(fmt.Sprintf("%d MiB", size>>20))
 	}
 	if !w.large {
@@ -80,7 +80,7 @@ func (w *nodeLookup) FullResult(node uint32) ([]byte, error) {
 			return nil, w.ctx.Err()
 		}
 	}
-	text, _, err = w.cfg.Nodes.Text(w.ctx, r.Blob, mostWhole)
+	text, _, err = w.cfg.Nodes.Text(w.ctx, r.Blob, maxWhole)
 	return text, err
 }
 
@@ -93,7 +93,7 @@ func (w *nodeLookup) close() {
 }
 
 func tooLongToMap(size string) error {
-	return &expr.Fault{Field: "map.over", Reason: fmt.Sprintf("the list has %s; the limit is %d MiB. Return references to large data, or map over pages", size, mostWhole>>20)}
+	return &expr.Fault{Field: "map.over", Reason: fmt.Sprintf("the list has %s; the limit is %d MiB. Return references to large data, or map over pages", size, maxWhole>>20)}
 }
 
 // RunResult implements decide.Lookup.
@@ -117,7 +117,7 @@ func (w *nodeLookup) Read(r workflow.Result) ([]byte, error) {
 	if r.Blob == "" {
 		return r.JSON, nil
 	}
-	text, size, err := w.cfg.Nodes.Text(w.ctx, r.Blob, min(mostText, mostRead-w.read))
+	text, size, err := w.cfg.Nodes.Text(w.ctx, r.Blob, min(maxText, maxRead-w.read))
 	if err != nil || text != nil {
 		w.read += size
 		return text, err
@@ -127,7 +127,7 @@ func (w *nodeLookup) Read(r workflow.Result) ([]byte, error) {
 
 func tooLong(size string) error {
 	return &expr.Fault{Reason: fmt.Sprintf("result too large for an expression: %s (limit %d MiB each, %d MiB in total). Pass it on unchanged as ${tasks.NODE.result}",
-		size, mostText>>20, mostRead>>20)}
+		size, maxText>>20, maxRead>>20)}
 }
 
 // Var implements decide.Lookup.

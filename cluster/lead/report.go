@@ -103,19 +103,19 @@ func split(results []command.TaskResult) (first, rest []command.TaskResult) {
 		if size += own; i > 0 && (count > command.MaxSubmit || size > command.MaxCommand) {
 			return results[:i], results[i:]
 		}
-		if own > mostResult {
+		if own > maxResult {
 			return []command.TaskResult{tooLarge(r, own)}, results[1:]
 		}
 	}
 	return results, nil
 }
 
-// mostResult leaves space for the other parts of a report.
-const mostResult = queue.MaxProposal - queue.CommandSize
+// maxResult leaves space for the other parts of a report.
+const maxResult = queue.MaxProposal - queue.CommandSize
 
 // tooLarge returns the failure that replaces a result that is too large for a command.
 func tooLarge(r *command.TaskResult, size int) command.TaskResult {
 	o := &r.Outcome
 	return command.TaskResult{ID: r.ID, Fence: r.Fence, Outcome: queue.Outcome{Usage: o.Usage, Started: o.Started, Finished: o.Finished,
-		Error: &queue.Error{Type: queue.ErrOutputTooLarge, Message: fmt.Sprintf("the outcome of the attempt is too large: %d KiB, the limit is %d KiB", size>>10, mostResult>>10)}}}
+		Error: &queue.Error{Type: queue.ErrOutputTooLarge, Message: fmt.Sprintf("the outcome of the attempt is too large: %d KiB, the limit is %d KiB", size>>10, maxResult>>10)}}}
 }

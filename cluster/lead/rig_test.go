@@ -263,7 +263,7 @@ type sandboxes struct {
 	mu      sync.Mutex
 	waiting []*attempt
 	running map[*attempt]bool
-	looks   bool
+	checks  bool
 	begun   map[queue.ID]int
 	work    sync.WaitGroup
 }
@@ -284,23 +284,23 @@ func (s *sandboxes) Submit(a *host.Attempt, done func(host.Result)) {
 	s.mu.Lock()
 	s.waiting = append(s.waiting, &attempt{a: a, done: done, since: time.Now(), kill: make(chan string, 1)})
 	s.feed()
-	s.lookSoon()
+	s.checkSoon()
 	s.mu.Unlock()
 }
 
-// lookSoon checks the waiting attempts every few milliseconds, until none
+// checkSoon checks the waiting attempts every few milliseconds, until none
 // waits.
-func (s *sandboxes) lookSoon() {
-	if len(s.waiting) == 0 || s.looks {
+func (s *sandboxes) checkSoon() {
+	if len(s.waiting) == 0 || s.checks {
 		return
 	}
-	s.looks = true
+	s.checks = true
 	time.AfterFunc(5*time.Millisecond, func() {
 		s.tooSlow()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.looks = false
-		s.lookSoon()
+		s.checks = false
+		s.checkSoon()
 	})
 }
 

@@ -120,7 +120,7 @@ func (t *term) act(s *session, c command.Command) {
 		}
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		defer t.look()
+		defer t.wakeMonitor()
 		s.acting = false
 		switch c := c.(type) {
 		case *command.MarkSessionSilent:

@@ -21,7 +21,7 @@ type pipe struct {
 }
 
 type direction struct {
-	sky *weather // nil: no disturbance
+	sky *faultyNetwork // nil: no disturbance
 
 	mu       sync.Mutex
 	frames   []late
@@ -36,13 +36,13 @@ type late struct {
 	at    time.Time
 }
 
-func newDirection(sky *weather) *direction {
+func newDirection(sky *faultyNetwork) *direction {
 	return &direction{sky: sky, arrived: make(chan struct{}, 1), broken: make(chan struct{})}
 }
 
-func (d *direction) cut() { d.once.Do(func() { close(d.broken) }) }
+func (d *direction) disconnect() { d.once.Do(func() { close(d.broken) }) }
 
-func newPipe(sky *weather) (a, b *pipe) {
+func newPipe(sky *faultyNetwork) (a, b *pipe) {
 	there, back := newDirection(sky), newDirection(sky)
 	return &pipe{in: back, out: there}, &pipe{in: there, out: back}
 }
@@ -58,7 +58,7 @@ func (p *pipe) Send(frame []byte) error {
 	if d.sky != nil {
 		if d.sky.below(300) == 0 {
 			_ = p.Close()
-			return errWeather
+			return errInjected
 		}
 		at = at.Add(time.Duration(d.sky.below(3000)) * time.Microsecond)
 	}
@@ -122,21 +122,21 @@ func (p *pipe) SetReadDeadline(t time.Time) error {
 		d.deadline = nil
 	}
 	if !t.IsZero() {
-		d.deadline = time.AfterFunc(time.Until(t), d.cut)
+		d.deadline = time.AfterFunc(time.Until(t), d.disconnect)
 	}
 	return nil
 }
 
 func (p *pipe) Close() error {
-	p.in.cut()
-	p.out.cut()
+	p.in.disconnect()
+	p.out.disconnect()
 	return nil
 }
 
 // far connects to the present leader over streams.
 type far struct {
 	c    *cluster
-	sky  *weather
+	sky  *faultyNetwork
 	work *sync.WaitGroup
 }
 

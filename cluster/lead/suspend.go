@@ -54,7 +54,7 @@ func (d *decider) startMap(ctx context.Context, v *queue.View, s *decide.MapRun,
 	for n := range parts {
 		need.Bytes += uint64(parts[n].Part.MaxSize())
 	}
-	lacks := func() bool { return d.cfg.Machine.LacksRoom(v.ID, int64(need.Tasks), int64(need.Bytes)) }
+	lacks := func() bool { return d.cfg.Machine.LacksQuota(v.ID, int64(need.Tasks), int64(need.Bytes)) }
 	if lacks() {
 		*h = need
 		return nil, nil

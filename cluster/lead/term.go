@@ -121,7 +121,7 @@ func (t *term) sort(e *state.Effects) {
 	for _, id := range e.Opened {
 		if t.sessions[id] == nil {
 			t.unknown = true
-			t.look()
+			t.wakeMonitor()
 		}
 	}
 	for _, id := range e.Closed {
@@ -159,8 +159,8 @@ func (t *term) note(s *session, begun []workerproto.Begun) {
 	}
 }
 
-// look wakes the monitor of the sessions.
-func (t *term) look() {
+// wakeMonitor wakes the monitor of the sessions.
+func (t *term) wakeMonitor() {
 	select {
 	case t.wake <- struct{}{}:
 	default:

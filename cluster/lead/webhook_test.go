@@ -83,7 +83,7 @@ type receiver struct {
 	got    map[string][]string // ids of the accepted events in order, by webhook
 	tries  int
 	flying int
-	most   int
+	peak   int
 }
 
 func newReceiver(answer func(*webhook.Delivery) webhook.DeliveryResult) *receiver {
@@ -94,7 +94,7 @@ func (r *receiver) Send(ctx context.Context, p *webhook.Delivery) webhook.Delive
 	r.mu.Lock()
 	r.tries++
 	r.flying++
-	r.most = max(r.most, r.flying)
+	r.peak = max(r.peak, r.flying)
 	r.mu.Unlock()
 	a := r.answer(p)
 	takes := r.takes
@@ -152,8 +152,8 @@ func TestWebhookIsDeliveredInOrder(t *testing.T) {
 		if got := r.has("h"); !slices.Equal(got, want) {
 			t.Errorf("%d events arrived, not %d in order", len(got), len(want))
 		}
-		if r.most != 1 || v.Delivered != 250 {
-			t.Errorf("%d were under way at a time; %+v", r.most, v)
+		if r.peak != 1 || v.Delivered != 250 {
+			t.Errorf("%d were under way at a time; %+v", r.peak, v)
 		}
 		reports := 0
 		for _, e := range c.log() {
@@ -177,12 +177,12 @@ func TestWebhookIsDeliveredInOrder(t *testing.T) {
 func TestWebhookAtLeastOnce(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { stormOfWebhooks(t, seed) })
+			synctest.Test(t, func(t *testing.T) { runWebhooksWithFaults(t, seed) })
 		})
 	}
 }
 
-func stormOfWebhooks(t *testing.T, seed uint64) {
+func runWebhooksWithFaults(t *testing.T, seed uint64) {
 	var mu sync.Mutex
 	random := rand.New(rand.NewPCG(seed, 1))
 	chance := func(n int) bool {
@@ -190,10 +190,10 @@ func stormOfWebhooks(t *testing.T, seed uint64) {
 		defer mu.Unlock()
 		return random.IntN(n) == 0
 	}
-	some := func(most int) time.Duration {
+	some := func(limit int) time.Duration {
 		mu.Lock()
 		defer mu.Unlock()
-		return time.Duration(random.IntN(most)) * time.Millisecond
+		return time.Duration(random.IntN(limit)) * time.Millisecond
 	}
 	r := newReceiver(func(*webhook.Delivery) webhook.DeliveryResult {
 		switch {

@@ -189,7 +189,7 @@ func TestLongHeads(t *testing.T) {
 
 // A host that can run fewer attempts than configured does not receive too many
 // again and again.
-func TestHostWithoutRoom(t *testing.T) {
+func TestHost_withoutFreeSlots(t *testing.T) {
 	rigged(t, func(t *testing.T, c *cluster) {
 		h := newSandboxes(8)
 		w := startWorker(t, "w", 1, c, h)
@@ -263,7 +263,7 @@ type muffled struct {
 
 func (m *muffled) Connect(ctx context.Context, h *workerproto.Hello) (workerproto.Conn, error) {
 	if m.answers.Load() || m.everything.Load() {
-		return nil, errWeather
+		return nil, errInjected
 	}
 	c, err := m.Connector.Connect(ctx, h)
 	return &muffledConn{c, m}, err

@@ -7,12 +7,12 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// AssetEvents returns up to most events of an asset, newest first.
-func (r *Replica) AssetEvents(name workflow.AssetName, most int) (events []workflow.AssetEvent, err error) {
+// AssetEvents returns up to limit events of an asset, newest first.
+func (r *Replica) AssetEvents(name workflow.AssetName, limit int) (events []workflow.AssetEvent, err error) {
 	err = r.read(func(r reader) error {
 		a, _ := r.machine.Asset(name)
 		events = nil
-		for n := a.Events; n > 0 && len(events) < most; n-- {
+		for n := a.Events; n > 0 && len(events) < limit; n-- {
 			raw, err := r.get(state.AssetEventKey(r.opt.Shard, name, state.AssetPlace(n)))
 			if err != nil || raw == nil {
 				return err

@@ -8,8 +8,8 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// mostUpstream is the limit of upstream nodes in a task's description.
-const mostUpstream = 10
+// maxBlockers is the limit of upstream nodes in a task's description.
+const maxBlockers = 10
 
 // blocked returns the reason why a node has not started: its run, or unfinished
 // upstream nodes.
@@ -24,7 +24,7 @@ func (r reader) blocked(run *workflow.View, g state.RunGraph, node uint32) (by s
 		return "paused run", nil, nil
 	}
 	for _, up := range g.Ups(node) {
-		if len(names) == mostUpstream {
+		if len(names) == maxBlockers {
 			break
 		}
 		if s, _ := r.machine.NodeState(run.ID, up); s.Final() {

@@ -9,9 +9,9 @@ import (
 // retry after a moment.
 var ErrBusy = errors.New("too many large values are in memory")
 
-// mostLoaded is the limit in bytes for large values that a node holds in memory
+// maxLoaded is the limit in bytes for large values that a node holds in memory
 // to assemble arguments.
-const mostLoaded = 256 << 20
+const maxLoaded = 256 << 20
 
 // budget counts the bytes in memory. Callers never wait for it, because they
 // may already hold a part of it.
@@ -23,7 +23,7 @@ type budget struct {
 func (b *budget) take(n int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.used+n > mostLoaded {
+	if b.used+n > maxLoaded {
 		return false
 	}
 	b.used += n

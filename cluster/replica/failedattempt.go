@@ -8,8 +8,8 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// mostInCallback limits the bytes of the arguments that the callback of a failed attempt receives.
-const mostInCallback = queue.MaxInline / 2
+// maxInCallback limits the bytes of the arguments that the callback of a failed attempt receives.
+const maxInCallback = queue.MaxInline / 2
 
 // FailedAttempt returns the input of a callback that handles a failed attempt of an unfinished
 // task. It is that of a link_error callback, with the number of earlier retries. If the arguments
@@ -61,12 +61,12 @@ func (r reader) failedAttempt(task *queue.View, e *queue.Error) (json.RawMessage
 	return json.Marshal(map[string]any{"id": task.ID, "task": task.Spec.Name(), "retries": task.Retries, "error": e, "args": args, "kwargs": kwargs, "input": input})
 }
 
-// omitLargest replaces the largest values with null if all together exceed mostInCallback.
+// omitLargest replaces the largest values with null if all together exceed maxInCallback.
 func omitLargest(values []*json.RawMessage) {
 	slices.SortStableFunc(values, func(a, b *json.RawMessage) int { return len(*a) - len(*b) })
 	size := 0
 	for _, v := range values {
-		if size += len(*v); size > mostInCallback {
+		if size += len(*v); size > maxInCallback {
 			*v = json.RawMessage("null")
 		}
 	}

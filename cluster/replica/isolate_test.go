@@ -200,7 +200,7 @@ func TestCheckpoint_panicIsPutDownToItsEntry(t *testing.T) {
 	s.entry(mod)
 	s.entry(call(queue.ID{1}, tooLong))
 	s.entry(call(queue.ID{2}, "default"))
-	if err := s.Checkpoint(t.Context()); !errors.Is(err, store.ErrCut) {
+	if err := s.Checkpoint(t.Context()); !errors.Is(err, store.ErrWriteChanges) {
 		t.Fatalf("checkpoint: %v", err)
 	}
 	s.entry(call(queue.ID{3}, "default"))
@@ -219,7 +219,7 @@ func TestCheckpoint_panicKeepsTheOtherCommands(t *testing.T) {
 	s := newServer(t)
 	s.entry(mod)
 	s.entry(call(queue.ID{1}, "default"), call(queue.ID{2}, tooLong), call(queue.ID{3}, "default"), call(queue.ID{4}, tooLong))
-	if err := s.Checkpoint(t.Context()); !errors.Is(err, store.ErrCut) {
+	if err := s.Checkpoint(t.Context()); !errors.Is(err, store.ErrWriteChanges) {
 		t.Fatalf("checkpoint: %v", err)
 	}
 	s.entry(variable("a"))

@@ -28,9 +28,9 @@ const (
 	// valuePatience is the time limit for fetching a large value from another
 	// server, because the assignment of tasks waits for it.
 	valuePatience = 10 * time.Second
-	// mostValue is the default limit in bytes for an assembled value. No task
+	// maxValue is the default limit in bytes for an assembled value. No task
 	// can receive a larger one.
-	mostValue = 64 << 20
+	maxValue = 64 << 20
 )
 
 // value is a JSON text, or the digest of one.
@@ -78,14 +78,14 @@ func each(n int, of func(i int) ([]value, error)) pieces {
 // time, and only a part of it if it is a blob. It returns an error before the
 // text exceeds its limit.
 type concatReader struct {
-	r    reader
-	ctx  context.Context
-	next pieces
-	room int64
-	most int64
-	now  io.Reader
-	blob io.Closer
-	err  error
+	r         reader
+	ctx       context.Context
+	next      pieces
+	remaining int64
+	limit     int64
+	now       io.Reader
+	blob      io.Closer
+	err       error
 }
 
 // Read implements io.Reader.
@@ -135,8 +135,8 @@ func (t *concatReader) turn() error {
 	} else {
 		t.now = bytes.NewReader(v.json)
 	}
-	if t.room -= size; t.room < 0 {
-		return tooLarge(t.most)
+	if t.remaining -= size; t.remaining < 0 {
+		return tooLarge(t.limit)
 	}
 	return nil
 }
@@ -151,16 +151,16 @@ func (t *concatReader) close() error {
 }
 
 // tooLarge returns the error for a text that exceeds this limit in bytes.
-func tooLarge(most int64) error {
+func tooLarge(limit int64) error {
 	return &queue.PermanentError{Err: &queue.Error{Type: queue.ErrInputTooLarge,
-		Message: fmt.Sprintf("the values are larger than %d MiB in total: return references to large data", most>>20)}}
+		Message: fmt.Sprintf("the values are larger than %d MiB in total: return references to large data", limit>>20)}}
 }
 
-func (r reader) mostValue() int64 {
+func (r reader) maxValue() int64 {
 	if r.opt.MaxValue > 0 {
 		return r.opt.MaxValue
 	}
-	return mostValue
+	return maxValue
 }
 
 // put assembles a value from pieces. If it has more than above bytes, it is
@@ -168,8 +168,8 @@ func (r reader) mostValue() int64 {
 func (r reader) put(above int, next pieces) (value, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), valuePatience)
 	defer cancel()
-	most := r.mostValue()
-	t := &concatReader{r: r, ctx: ctx, next: next, room: most, most: most}
+	limit := r.maxValue()
+	t := &concatReader{r: r, ctx: ctx, next: next, remaining: limit, limit: limit}
 	defer func() { _ = t.close() }() // everything that was needed has been read
 	head, err := io.ReadAll(io.LimitReader(t, int64(above)+1))
 	if err != nil || len(head) <= above {
@@ -195,8 +195,8 @@ func (r reader) load(digest string) (b []byte, free func(), err error) {
 		return nil, nil, fmt.Errorf("open a large value: %w", err)
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	if size > r.mostValue() {
-		return nil, nil, tooLarge(r.mostValue())
+	if size > r.maxValue() {
+		return nil, nil, tooLarge(r.maxValue())
 	}
 	weight := 3 * size // for the text, its decoded JSON and the result
 	if !r.loaded.take(weight) {

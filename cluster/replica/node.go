@@ -109,9 +109,9 @@ func (r *Replica) Attempt(v *queue.View) (result workflow.Result, err error) {
 	return result, err
 }
 
-// Text returns a large value of at most most bytes. For a longer one it returns
+// Text returns a large value of at most limit bytes. For a longer one it returns
 // only the size.
-func (r *Replica) Text(ctx context.Context, digest string, most int64) (text []byte, size int64, err error) {
+func (r *Replica) Text(ctx context.Context, digest string, limit int64) (text []byte, size int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, valuePatience)
 	defer cancel()
 	f, size, err := r.opt.Values.OpenValue(ctx, digest)
@@ -119,7 +119,7 @@ func (r *Replica) Text(ctx context.Context, digest string, most int64) (text []b
 		return nil, 0, fmt.Errorf("open a large value: %w", err)
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	if size > most {
+	if size > limit {
 		return nil, size, nil
 	}
 	text = make([]byte, size)

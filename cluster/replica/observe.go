@@ -19,8 +19,8 @@ type Observer struct {
 	// Missed, if set, is called when Applied has panicked at an entry, so that the
 	// observer can start again from the state machine.
 	Missed func(index uint64)
-	// BeforeCut, if set, is called before the store writes a checkpoint.
-	BeforeCut func()
+	// BeforeCheckpoint, if set, is called before the store writes a checkpoint.
+	BeforeCheckpoint func()
 
 	panics atomic.Uint64
 }
@@ -45,11 +45,11 @@ func (r *Replica) restartObservers(index uint64) {
 	}
 }
 
-// beforeCut informs the observers that a checkpoint follows.
-func (r *Replica) beforeCut(index uint64) {
+// beforeCheckpoint informs the observers that a checkpoint follows.
+func (r *Replica) beforeCheckpoint(index uint64) {
 	for _, o := range r.observers {
-		if o.BeforeCut != nil {
-			r.guard(o, index, o.BeforeCut)
+		if o.BeforeCheckpoint != nil {
+			r.guard(o, index, o.BeforeCheckpoint)
 		}
 	}
 }

@@ -15,13 +15,13 @@ import (
 // observers.
 func TestObserver_panicKeepsTheReplica(t *testing.T) {
 	var heard []uint64
-	var missed, cuts int
+	var missed, checkpoints int
 	var panicked []string
 	o := &Observer{
-		Name:      "broken",
-		Applied:   func(uint64, *state.Effects) { panic("applied") },
-		Missed:    func(uint64) { missed++; panic("missed") },
-		BeforeCut: func() { cuts++; panic("cut") },
+		Name:             "broken",
+		Applied:          func(uint64, *state.Effects) { panic("applied") },
+		Missed:           func(uint64) { missed++; panic("missed") },
+		BeforeCheckpoint: func() { checkpoints++; panic("cut") },
 	}
 	last := &Observer{Name: "last", Applied: func(index uint64, _ *state.Effects) { heard = append(heard, index) }}
 	r := &rig{t: t}
@@ -40,10 +40,10 @@ func TestObserver_panicKeepsTheReplica(t *testing.T) {
 	if err := r.Checkpoint(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if !slices.Equal(heard, []uint64{1, 2, 3}) || missed != 3 || cuts == 0 {
-		t.Errorf("the next observer heard %v; %d missed, %d cuts", heard, missed, cuts)
+	if !slices.Equal(heard, []uint64{1, 2, 3}) || missed != 3 || checkpoints == 0 {
+		t.Errorf("the next observer heard %v; %d missed, %d checkpoints", heard, missed, checkpoints)
 	}
-	if len(panicked) != 6+cuts || panicked[0] != "broken" {
+	if len(panicked) != 6+checkpoints || panicked[0] != "broken" {
 		t.Errorf("counted panics of %v", panicked)
 	}
 }

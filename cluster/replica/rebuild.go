@@ -25,7 +25,7 @@ func (r *Replica) applyEntry(g *generation, index, term uint64, entry []byte) (o
 	r.gate.close()
 	defer r.gate.open()
 	g.store.Begin()
-	fault := cutFault(g)
+	fault := writeFault(g)
 	if fault == nil {
 		out, fault = r.try(g, index, entry)
 	}
@@ -51,10 +51,10 @@ func (r *Replica) applyEntry(g *generation, index, term uint64, entry []byte) (o
 	return out, rewritten
 }
 
-// cutFault returns a panic that happened while the machine's records were
+// writeFault returns a panic that happened while the machine's records were
 // written, or nil.
-func cutFault(g *generation) *Panic {
-	if err := g.store.CutFailed(); err != nil {
+func writeFault(g *generation) *Panic {
+	if err := g.store.WriteChangesFailed(); err != nil {
 		return &Panic{Text: err.Error(), err: err}
 	}
 	return nil
@@ -164,7 +164,7 @@ func (r *Replica) reapply(b state.Rebuild, e logEntry) (out state.Applied, fault
 		}
 	}()
 	out = b.Apply(e.index, e.data, r.isolated.of(e.index, e.data))
-	b.Cut()
+	b.WriteChanges()
 	return out, nil
 }
 

@@ -104,7 +104,7 @@ func (r *Replica) open() (*generation, error) {
 		if !g.machine.WriteSomeChanges(r.changesPerWrite()) {
 			return false
 		}
-		r.beforeCut(g.store.AppliedIndex())
+		r.beforeCheckpoint(g.store.AppliedIndex())
 		return true
 	}
 	opt.Dirty = func() int { return g.machine.DirtyBytes() }

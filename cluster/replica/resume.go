@@ -10,10 +10,10 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// mostResume is the limit in bytes for the results that a resumed task
+// maxResume is the limit in bytes for the results that a resumed task
 // receives. They and the task's own input together form the input of the
 // attempt.
-const mostResume = 32 << 20
+const maxResume = 32 << 20
 
 // Awaits returns the runs that a deferred task waits for, whether they have
 // ended or not.
@@ -57,13 +57,13 @@ func (r reader) resume(id queue.ID, p *queue.Payload) error {
 		return err
 	}
 	list := []value{inline(`{"state":`), {json: or(kept, "null")}, inline(`,"runs":[`)}
-	room := int64(mostResume)
+	remaining := int64(maxResume)
 	for i, run := range runs {
-		of, size, err := r.resumedRun(v.Spec.Namespace, run, room)
+		of, size, err := r.resumedRun(v.Spec.Namespace, run, remaining)
 		if err != nil {
 			return fmt.Errorf("read run %s: %w", run, err)
 		}
-		room -= size
+		remaining -= size
 		if i > 0 {
 			list = append(list, inline(","))
 		}
@@ -92,9 +92,9 @@ func (x *resumed) pieces() []value {
 	return []value{{json: head}, x.Result, {json: tail}}
 }
 
-// resumedRun returns the result of a run for a resumed task. room is the
+// resumedRun returns the result of a run for a resumed task. remaining is the
 // remaining space in bytes.
-func (r reader) resumedRun(namespace string, id queue.ID, room int64) (x resumed, size int64, err error) {
+func (r reader) resumedRun(namespace string, id queue.ID, remaining int64) (x resumed, size int64, err error) {
 	x = resumed{ID: id, State: unknownRun}
 	var v workflow.View
 	var g state.RunGraph
@@ -113,9 +113,9 @@ func (r reader) resumedRun(namespace string, id queue.ID, room int64) (x resumed
 	if x.Result, err = r.resultOfRun(id, g); err == nil {
 		size, err = r.sizeOf(x.Result)
 	}
-	if isTooLarge(err) || err == nil && size > room {
+	if isTooLarge(err) || err == nil && size > remaining {
 		x.Result, size, err = value{}, 0, nil
-		x.Error = &queue.Error{Type: queue.ErrInputTooLarge, Message: fmt.Sprintf("the results are larger than %d MiB in total: store large results elsewhere, or pass them to another task", mostResume>>20)}
+		x.Error = &queue.Error{Type: queue.ErrInputTooLarge, Message: fmt.Sprintf("the results are larger than %d MiB in total: store large results elsewhere, or pass them to another task", maxResume>>20)}
 	}
 	return x, size, err
 }

@@ -15,17 +15,17 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// shelf stores values in memory.
-type shelf map[string][]byte
+// memoryValues stores values in memory.
+type memoryValues map[string][]byte
 
-func (s shelf) OpenValue(_ context.Context, digest string) (io.ReadCloser, int64, error) {
+func (s memoryValues) OpenValue(_ context.Context, digest string) (io.ReadCloser, int64, error) {
 	if v, ok := s[digest]; ok {
 		return io.NopCloser(bytes.NewReader(v)), int64(len(v)), nil
 	}
 	return nil, 0, errors.New("no such value")
 }
 
-func (s shelf) KeepValue(_ context.Context, r io.Reader) (string, error) {
+func (s memoryValues) KeepValue(_ context.Context, r io.Reader) (string, error) {
 	b, err := io.ReadAll(r)
 	if err != nil {
 		return "", err
@@ -35,7 +35,7 @@ func (s shelf) KeepValue(_ context.Context, r io.Reader) (string, error) {
 	return digest, nil
 }
 
-func (s shelf) HasValue(digest string) bool { return s[digest] != nil }
+func (s memoryValues) HasValue(digest string) bool { return s[digest] != nil }
 
 // asked returns a run of parallel tasks and a join that lists their results.
 func asked(id queue.ID, tasks int, labels string) command.NewRun {
@@ -54,7 +54,7 @@ func asked(id queue.ID, tasks int, labels string) command.NewRun {
 // of the runs that it has waited for.
 func TestResume(t *testing.T) {
 	r := newRig(t)
-	kept := shelf{}
+	kept := memoryValues{}
 	r.opt.Values = kept
 	r.ended(queue.ID{1})
 	id := queue.ID{5: 1, 6: 0x70, 8: 0x80, 15: 9}

@@ -16,12 +16,12 @@ import (
 // graphRig runs graphs step by step.
 type graphRig struct {
 	*rig
-	kept    shelf
+	kept    memoryValues
 	session queue.Fence
 }
 
 func newGraphRig(t *testing.T) *graphRig {
-	g := &graphRig{rig: newRig(t), kept: shelf{}}
+	g := &graphRig{rig: newRig(t), kept: memoryValues{}}
 	g.opt.Values = g.kept
 	g.ended(queue.ID{1})
 	g.do(&command.OpenSession{Worker: "w"})
@@ -195,7 +195,7 @@ func TestLinkErrorIsToldLargeArguments(t *testing.T) {
 func TestOnlySoMuchIsLoaded(t *testing.T) {
 	g := newGraphRig(t)
 	g.kept["d"] = long(1000)
-	if !g.Replica.loaded.take(mostLoaded - 2999) {
+	if !g.Replica.loaded.take(maxLoaded - 2999) {
 		t.Fatal("the budget is used up")
 	}
 	if _, _, err := g.reader().load("d"); !errors.Is(err, ErrBusy) {
@@ -207,7 +207,7 @@ func TestOnlySoMuchIsLoaded(t *testing.T) {
 		t.Fatal(err)
 	}
 	free()
-	if g.Replica.loaded.used != mostLoaded-3000 {
+	if g.Replica.loaded.used != maxLoaded-3000 {
 		t.Errorf("%d are in use", g.Replica.loaded.used)
 	}
 }

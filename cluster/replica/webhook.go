@@ -12,7 +12,7 @@ import (
 )
 
 // Outgoing returns an event of a webhook's outbox. ok is false if the event is
-// settled.
+// done.
 func (r *Replica) Outgoing(namespace, name string, seq uint64) (o state.Outgoing, ok bool, err error) {
 	key := state.OutboxKey(r.opt.Shard, namespace, name, seq)
 	err = r.readInSteps(func(r reader) error {

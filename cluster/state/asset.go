@@ -39,16 +39,16 @@ const keptEvents = 100
 // recordAssetEvent records an event that a user has sent.
 func (m *Machine) recordAssetEvent(c *command.RecordAssetEvent) command.Result {
 	name := workflow.AssetName{Namespace: c.Namespace, Name: c.Name}
-	if refused := m.roomForEvent(name, c.Extra); refused != nil {
+	if refused := m.admitEvent(name, c.Extra); refused != nil {
 		return *refused
 	}
 	m.assetMoved(name, queue.ID{}, c.Extra)
 	return command.Result{}
 }
 
-// roomForEvent refuses an event that creates one asset too many, or whose data exceeds the
+// admitEvent refuses an event that creates one asset too many, or whose data exceeds the
 // namespace's quota for bytes.
-func (m *Machine) roomForEvent(name workflow.AssetName, extra []byte) *command.Result {
+func (m *Machine) admitEvent(name workflow.AssetName, extra []byte) *command.Result {
 	var a asset
 	s := m.usage[name.Namespace]
 	switch known := m.assets[name]; {
@@ -63,7 +63,7 @@ func (m *Machine) roomForEvent(name workflow.AssetName, extra []byte) *command.R
 		return nil
 	}
 	after := asset{count: a.count + 1, largest: max(a.largest, int64(len(extra)))}
-	return m.roomForTasks(name.Namespace, 0, after.bytes()-a.bytes())
+	return m.admitTasks(name.Namespace, 0, after.bytes()-a.bytes())
 }
 
 // countAsset adds an asset to the usage (by = 1) or removes it (by = -1).
@@ -83,7 +83,7 @@ func (m *Machine) recordOutletEvents(r *run, t *task) {
 	node, _ := r.plan.graph().At(t.id.Ordinal() - 1)
 	for _, n := range r.plan.outlets[node] {
 		name := workflow.AssetName{Namespace: r.namespace, Name: n}
-		if m.roomForEvent(name, nil) == nil {
+		if m.admitEvent(name, nil) == nil {
 			m.assetMoved(name, t.id, nil)
 		}
 	}
@@ -189,7 +189,7 @@ func (m *Machine) loadAsset(key, v []byte) error {
 	}
 	r := command.NewReader(v)
 	a := &asset{count: uint64(r.Int()), last: r.Int()}
-	if r.More() {
+	if r.HasMore() {
 		a.largest = r.Int()
 	}
 	m.lastEvent = max(m.lastEvent, a.last)

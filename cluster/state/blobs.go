@@ -35,7 +35,7 @@ func (m *Machine) blobsOf(t *task, digests []string) {
 	if len(digests) == 0 {
 		return
 	}
-	x := t.more()
+	x := t.ensureExtra()
 	x.blobs = append(slices.Clip(x.blobs), digests...)
 	m.ref(t.spec.Namespace, digests)
 	if extra := len(x.blobs) - queue.MaxTaskBlobs; extra > 0 {
@@ -81,11 +81,11 @@ func (r *run) ownBlobs() int {
 // holdOwn retains the next part of the blobs that the run's calls reference.
 // The ids of these records follow those of the run's tasks.
 func (r *run) holdOwn(m *Machine) {
-	some := r.plan.blobs[r.kept:min(r.kept+m.max.blobsPerHold, len(r.plan.blobs))]
-	place := uint32(r.kept/m.max.blobsPerHold) + r.progress.Graph().Tasks() + 1
+	some := r.plan.blobs[r.retainedBlobs:min(r.retainedBlobs+m.max.blobsPerHold, len(r.plan.blobs))]
+	place := uint32(r.retainedBlobs/m.max.blobsPerHold) + r.progress.Graph().Tasks() + 1
 	m.storeBlobRetention(&blobRetention{due: r.due, id: r.id.Plus(place), namespace: r.plan.namespace, digests: some})
 	m.unref(r.plan.namespace, some)
-	r.kept += len(some)
+	r.retainedBlobs += len(some)
 	m.spendBudget()
 	m.charge(len(some))
 }
@@ -174,7 +174,7 @@ func blobRetentionKey(shard uint16, h blobRetention) []byte {
 func (m *Machine) loadBlobRetention(key, value []byte) error {
 	r := command.NewReader(value)
 	h := &blobRetention{digests: r.Strings()}
-	if r.More() {
+	if r.HasMore() {
 		h.namespace = r.String()
 	}
 	if len(key) != 3+8+16 {

@@ -16,9 +16,9 @@ type blobUse struct{ namespace, digest string }
 // leader has reported it.
 type blobCount struct{ refs, size int64 }
 
-// mostBlobSize limits a reported size, so that the sum of many sizes cannot
+// maxBlobSize limits a reported size, so that the sum of many sizes cannot
 // overflow.
-const mostBlobSize = int64(1) << 40
+const maxBlobSize = int64(1) << 40
 
 // useBlob counts a reference. The module of the built-in tasks has no namespace, and counts
 // towards no quota.
@@ -60,7 +60,7 @@ func (m *Machine) sizeBlobs(c *command.SizeBlobs) command.Result {
 		if _, ok := m.unsized[use]; !ok {
 			continue
 		}
-		size := min(max(b.Size, 1), mostBlobSize)
+		size := min(max(b.Size, 1), maxBlobSize)
 		m.setBlobSize(use, size)
 		m.sink.Put(blobSizeKey(m.shard, use), ints(size))
 	}

@@ -20,7 +20,7 @@ func TestCancelledMap_makesNothingAfterReload(t *testing.T) {
 		t.Fatalf("%d of 50 items run; the test needs a map that is half made", len(running))
 	}
 	r.do(&command.ControlRun{Namespace: "default", ID: c.ID, Action: command.ActionCancel})
-	r.settle()
+	r.drain()
 	r.reload()
 	r.do(&command.ControlRun{Namespace: "default", ID: c.ID, Action: command.ActionResume})
 	for _, a := range running {

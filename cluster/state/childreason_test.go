@@ -38,7 +38,7 @@ func TestChildRuns_sayWhyTheirParentStoppedThem(t *testing.T) {
 			r.defers(r.worker, item, queue.Deferral{Wait: []queue.ID{childID(2)}}, childRun(2, 1, "mod"))
 			c.stop(r, other)
 			r.reload()
-			r.settle()
+			r.drain()
 			if got := r.m.runs[childID(2)].revokedError().Message; !strings.Contains(got, c.want) {
 				t.Errorf("the grandchild says %q", got)
 			}

@@ -130,7 +130,7 @@ func (m *Machine) clear(r *run, nodes []uint32, all bool) {
 	failed := r.failedTasks(nodes)
 	r.progress.Clear(nodes, all)
 	m.noteReplaced(r, nodes, failed)
-	r.workflow.fault, r.above = "", ""
+	r.workflow.fault, r.parentFault = "", ""
 	r.revoking = span{}
 	clears := maps.Clone(r.workflow.clears)
 	if clears == nil {
@@ -206,7 +206,7 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	if l.waiting >= maxQueued {
 		return nil, command.Refuse(command.CodeConflict, "run_queue_full", maxQueued, v.Workflow)
 	}
-	r := &run{id: v.ID, namespace: v.Namespace, kind: v.Kind, meta: v.Meta, ttl: doc.Workflow.TTL, keep: v.RemovedAt, created: v.CreatedAt, parent: v.Parent, plan: p}
+	r := &run{id: v.ID, namespace: v.Namespace, kind: v.Kind, meta: v.Meta, ttl: doc.Workflow.TTL, keepUntil: v.RemovedAt, created: v.CreatedAt, parent: v.Parent, plan: p}
 	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, logical: v.LogicalDate, began: max(m.now, 1), pos: -1, cancelPos: -1, clears: v.Clears}
 	doc.Live++
 	code.retain()
@@ -255,7 +255,7 @@ func (m *Machine) restoreEnded(r *run, nodes []command.NodeEnd) {
 		r.progress.RestoreCleared(uint32(n), e.Clears)
 		r.progress.RestoreTask(r.progress.Place(uint32(n)), e.State, e.Cause)
 	}
-	r.progress.Settle(false)
+	r.progress.FinishRestore(false)
 }
 
 // reholdAll retains the blobs of a reopened run's ended tasks until the run

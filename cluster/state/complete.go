@@ -140,7 +140,7 @@ func (m *Machine) scheduleRetry(t *task, o *queue.Outcome, worker string) {
 	if delay <= 0 {
 		delay = t.spec.Retry.Delay(t.retries, random)
 	}
-	x := t.more()
+	x := t.ensureExtra()
 	x.lastError, x.worker, x.started = cloneError(o.Error), worker, o.Started
 	t.list.move(t, func() {
 		t.state = queue.Retrying

@@ -18,7 +18,7 @@ func (m *Machine) deadLetter(t *task, e *queue.Error) {
 	m.forgetUnique(t)
 	m.dropTaskCheckpoint(t)
 	lapses := satAdd(m.now, m.deadTTL(t.list))
-	x := t.more()
+	x := t.ensureExtra()
 	x.lastError, x.finished, x.removedAt = e, m.now, max(lapses, satAdd(m.now, t.spec.ResultTTL))
 	removed := x.removedAt
 	if t.flags&flagRun != 0 {
@@ -35,7 +35,7 @@ func (m *Machine) deadLetter(t *task, e *queue.Error) {
 	m.dead[t.id] = t
 	m.wait(t, lapses)
 	if r := m.runOf(t); r != nil {
-		r.keep = max(r.keep, satAdd(x.removedAt, deadGrace))
+		r.keepUntil = max(r.keepUntil, satAdd(x.removedAt, deadGrace))
 		m.dirty.run(r)
 		m.runTaskEnded(r, t, queue.Failure)
 	}

@@ -43,7 +43,7 @@ func TestDeadLettersLapse(t *testing.T) {
 			if err := r.m.Load(scanOf(r.sink)); err != nil {
 				t.Fatal(err)
 			}
-			r.settle()
+			r.drain()
 			if due, ok := r.m.Due(); !ok || due != buried+c.lapses {
 				t.Fatalf("due %d %v", due, ok)
 			}

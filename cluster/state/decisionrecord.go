@@ -12,7 +12,7 @@ const (
 	askedLapse
 	askedDecide
 	askedPast
-	askedRoom
+	askedQuota
 	askedBytes
 )
 
@@ -20,7 +20,7 @@ const (
 func (r *record) appendDecision(w *command.Writer) {
 	a := r.decision
 	var flags byte
-	for i, set := range [...]bool{a.suspended, a.open, a.ran != nil, a.onTimeout != nil, a.suspended && r.deferral.decide, a.past, a.room.tasks > 0, a.room.bytes > 0} {
+	for i, set := range [...]bool{a.suspended, a.open, a.ran != nil, a.onTimeout != nil, a.suspended && r.deferral.decide, a.past, a.quota.tasks > 0, a.quota.bytes > 0} {
 		if set {
 			flags |= 1 << i
 		}
@@ -40,7 +40,7 @@ func (r *record) appendDecision(w *command.Writer) {
 	if a.suspended {
 		w.IDs(r.deferral.wait)
 	}
-	for _, n := range [...]int64{a.room.tasks, a.room.bytes} {
+	for _, n := range [...]int64{a.quota.tasks, a.quota.bytes} {
 		if n > 0 {
 			w.Int(n)
 		}
@@ -62,11 +62,11 @@ func (r *record) readDecision(rd *command.Reader) {
 	if a.suspended {
 		r.deferral = &deferral{wait: rd.IDs(), decide: flags&askedDecide != 0}
 	}
-	if flags&askedRoom != 0 {
-		a.room.tasks = rd.Int()
+	if flags&askedQuota != 0 {
+		a.quota.tasks = rd.Int()
 	}
 	if flags&askedBytes != 0 {
-		a.room.bytes = rd.Int()
+		a.quota.bytes = rd.Int()
 	}
 	r.decision = a
 	if r.Decisions = a.decisions; a.ran != nil {

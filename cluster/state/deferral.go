@@ -52,10 +52,10 @@ const (
 	maxRunPause  = int64(100e6)
 )
 
-// leastPause returns the minimum duration, in nanoseconds, of a task's nth
+// minPause returns the minimum duration, in nanoseconds, of a task's nth
 // deferral. If the task waits for runs, the pause stays short, because the runs
 // limit the pace anyway.
-func (m *Machine) leastPause(n uint32, runs bool) int64 {
+func (m *Machine) minPause(n uint32, runs bool) int64 {
 	if n <= m.max.freeResumes {
 		return 0
 	}
@@ -86,7 +86,7 @@ func (m *Machine) beginChildren(t *task, children []command.NewRun) *command.Res
 	if refused != nil {
 		return refused
 	}
-	if refused := m.roomForDescendants(t, runs...); refused != nil {
+	if refused := m.admitDescendants(t, runs...); refused != nil {
 		for _, r := range runs {
 			m.dropRun(r)
 		}
@@ -127,10 +127,10 @@ func (m *Machine) deferTask(t *task, o *queue.Outcome, worker string) {
 			}
 		}
 	}
-	x := t.more()
+	x := t.ensureExtra()
 	x.deferral, x.worker, x.started = d, worker, o.Started
 	x.resumes++
-	d.until = satAdd(m.now, m.leastPause(x.resumes, true))
+	d.until = satAdd(m.now, m.minPause(x.resumes, true))
 	w := command.NewWriter(nil)
 	w.Bytes(o.Defer.State)
 	w.IDs(o.Defer.Wait)
@@ -142,7 +142,7 @@ func (m *Machine) deferTask(t *task, o *queue.Outcome, worker string) {
 	m.dirty.task(t)
 	m.recordTransition(t, queue.Deferred, nil)
 	m.countBlocked(t)
-	pause := m.leastPause(x.resumes, false)
+	pause := m.minPause(x.resumes, false)
 	switch {
 	case o.Defer.After > 0:
 		m.wait(t, satAdd(m.now, max(o.Defer.After, pause)))
@@ -330,9 +330,9 @@ func (m *Machine) loadDeferral(t *task) {
 		m.deciding[t.id] = t
 	}
 	m.listen(t)
-	if reserved := t.reservedRoom(); reserved != (room{}) {
+	if reserved := t.reservedQuota(); reserved != (quotaShare{}) {
 		m.reserve(t.spec.Namespace, reserved)
-	} else if t.extra.decision != nil && t.extra.decision.room != (room{}) {
-		m.enterCrowded(t)
+	} else if t.extra.decision != nil && t.extra.decision.quota != (quotaShare{}) {
+		m.addQuotaWaiter(t)
 	}
 }

@@ -156,14 +156,14 @@ func TestRevokeOfADeferredTask(t *testing.T) {
 	x := r.defers(s, r.submit(1, nil).Effects.Assigned[0], queue.Deferral{After: 60e9}, childRun(1, 3, "mod"))
 	child := x.Effects.Assigned[0]
 	r.do(&command.Revoke{Namespace: "default", ID: id(1)})
-	r.settle()
+	r.drain()
 	if v := r.state(1); v.State != queue.Revoked {
 		t.Fatalf("%+v", v)
 	}
 	if x = r.complete(s, child, failed(queue.ErrRevoked)); len(x.Effects.Assigned) != 0 {
 		t.Errorf("a task of a cancelled run began: %+v", x.Effects.Assigned)
 	}
-	r.settle()
+	r.drain()
 	raw, ok := r.sink[string(EndedRunKey(0, childID(1)))]
 	if v, err := DecodeRun(raw); !ok || err != nil || v.State != workflow.Cancelled {
 		t.Errorf("the run: %+v, %v", v, err)
@@ -307,7 +307,7 @@ func TestFewWaitForOneRun(t *testing.T) {
 	if n := len(x.Effects.Transitions); n < maxAwaiting {
 		t.Errorf("%d moves at once", n)
 	}
-	r.settle()
+	r.drain()
 	if held := r.m.Workers()[0].Outstanding; held != maxAwaiting {
 		t.Errorf("%d went on", held)
 	}

@@ -58,7 +58,7 @@ func (m *Machine) forgetNames() {
 func (m *Machine) loadLast(k catalog.Key, v []byte) error {
 	r := command.NewReader(v)
 	last, due := uint32(r.Int()), int64(0)
-	if r.More() {
+	if r.HasMore() {
 		due = r.Int()
 		m.deletedNames = append(m.deletedNames, deletedName{due, k}) // sorted after all records are loaded
 	}

@@ -64,7 +64,7 @@ func TestPasts_takeLittleMemory(t *testing.T) {
 	begin := func(n byte) {
 		r.start(n)
 		r.do(&command.ControlRun{Namespace: "default", ID: runNo(n), Action: command.ActionCancel})
-		r.settle()
+		r.drain()
 		r.m.WriteChanges()
 		r.now += 10e9
 		clear(r.sink)

@@ -122,7 +122,7 @@ func TestEndedRun_knowsWhoStartedIt(t *testing.T) {
 	s := r.worker("w", 1)
 	x := r.defers(s, r.submit(1, nil).Effects.Assigned[0], queue.Deferral{}, childRun(1, 1, "mod"))
 	r.complete(s, x.Effects.Assigned[0], done("1"))
-	r.settle()
+	r.drain()
 	v, err := DecodeRun(r.sink[string(EndedRunKey(0, childRun(1, 1, "mod").ID))])
 	if err != nil || v.Parent != id(1) {
 		t.Errorf("the parent is %s, want %s (%v)", v.Parent, id(1), err)

@@ -20,7 +20,7 @@ type pastRunStates struct {
 	run     queue.ID
 	states  nodeStates // of nodes that have ended
 	held    []*task    // tasks of this run that wait for the previous run
-	pos     int32      // in Machine.ended
+	pos     int32      // in Machine.pastsToCheck
 	pastOrder
 }
 
@@ -44,7 +44,7 @@ func comparePasts(a, b *pastRunStates) int { return cmp.Or(a.of.compare(b.of), a
 // enterPast records a new run of a workflow that has nodes with
 // depends_on_past. If alone is set, the run's nodes ignore earlier runs.
 func (m *Machine) enterPast(r *run, alone bool) {
-	if !r.plan.looks {
+	if !r.plan.dependsOnPast {
 		return
 	}
 	p := &pastRunStates{of: runQueueName{r.namespace, r.workflow.doc.Name, ""}, logical: r.workflow.logical, run: r.id, pos: -1}
@@ -54,7 +54,7 @@ func (m *Machine) enterPast(r *run, alone bool) {
 	list = slices.Insert(list, at, p)
 	if first := list[0]; len(list) > keptPasts && m.runs[first.run] == nil && len(first.followers) == 0 {
 		if first.pos >= 0 { // a restarted server would not have it there
-			m.ended.Remove(first)
+			m.pastsToCheck.Remove(first)
 		}
 		m.dirty.deletes = append(m.dirty.deletes, first.key(m.shard))
 		delete(m.dirty.pasts, first)
@@ -87,8 +87,8 @@ func (m *Machine) holdBack(r *run, t *task, node uint32) bool {
 	if own == nil || before == nil || own.alone {
 		return false
 	}
-	switch ready, failed := m.looksBack(r, node, before); {
-	case failed != "" && r.progress.Cleared(node) > 0 && own.forgives(before):
+	switch ready, failed := m.checkPastRun(r, node, before); {
+	case failed != "" && r.progress.Cleared(node) > 0 && own.clearedAfter(before):
 		return false
 	case failed != "" && !r.plan.calls[node].past.Waits():
 		m.spendBudget()
@@ -99,7 +99,7 @@ func (m *Machine) holdBack(r *run, t *task, node uint32) bool {
 	}
 	m.spendBudget()
 	m.recordTransition(t, queue.Pending, nil)
-	t.more().decision = &pendingDecision{suspended: true, past: true}
+	t.ensureExtra().decision = &pendingDecision{suspended: true, past: true}
 	t.extra.deferral = &deferral{}
 	t.list.move(t, func() {
 		t.state = queue.Deferred
@@ -112,30 +112,30 @@ func (m *Machine) holdBack(r *run, t *task, node uint32) bool {
 	return true
 }
 
-// looksBack reports whether all nodes have ended that a node depends on in the
+// checkPastRun reports whether all nodes have ended that a node depends on in the
 // previous run, and returns the name of one that did not succeed. There may be
 // no previous run (nil), because it was forgotten.
-func (m *Machine) looksBack(r *run, node uint32, before *pastRunStates) (ready bool, failed string) {
+func (m *Machine) checkPastRun(r *run, node uint32, before *pastRunStates) (ready bool, failed string) {
 	if before == nil {
 		return true, ""
 	}
 	past := m.runs[before.run]
 	alive := past != nil && !past.reopens() // until a reopened run starts, its old states count
-	ready, failed = before.looksAt(r.plan, node, alive)
+	ready, failed = before.checkNode(r.plan, node, alive)
 	if r.plan.calls[node].past.Downstream() {
 		for _, d := range r.progress.Graph().After(node) {
 			if !ready {
 				break
 			}
-			ready, failed = before.looksAt(r.plan, d, alive)
+			ready, failed = before.checkNode(r.plan, d, alive)
 		}
 	}
 	return ready, failed
 }
 
-// looksAt is looksBack for a single node of a plan. alive is set if the past run is
+// checkNode is checkPastRun for a single node of a plan. alive is set if the past run is
 // unfinished.
-func (p *pastRunStates) looksAt(plan *plan, node uint32, alive bool) (ready bool, failed string) {
+func (p *pastRunStates) checkNode(plan *plan, node uint32, alive bool) (ready bool, failed string) {
 	switch p.states.ofNode(plan, node) {
 	case queue.Success, queue.Skipped:
 		return true, ""
@@ -149,7 +149,7 @@ func (p *pastRunStates) looksAt(plan *plan, node uint32, alive bool) (ready bool
 // notePast records that a node has ended, and checks the tasks of the next run
 // that wait for it.
 func (m *Machine) notePast(r *run, node uint32, state queue.State) {
-	if r.workflow == nil || !r.plan.looks {
+	if r.workflow == nil || !r.plan.dependsOnPast {
 		return
 	}
 	own, _ := m.pastOf(r)
@@ -158,11 +158,11 @@ func (m *Machine) notePast(r *run, node uint32, state queue.State) {
 	}
 	own.states.set(r.plan.sortedNames(), r.plan.names[node], state)
 	m.dirty.pasts[own] = true
-	m.look(own)
+	m.recheckFollowers(own)
 }
 
-// look checks the tasks that wait for a past run.
-func (m *Machine) look(p *pastRunStates) {
+// recheckFollowers checks the tasks that wait for a past run.
+func (m *Machine) recheckFollowers(p *pastRunStates) {
 	for _, w := range p.followers {
 		m.recheck(w)
 	}
@@ -171,9 +171,9 @@ func (m *Machine) look(p *pastRunStates) {
 // runPasts releases, within the budget, tasks that have waited for the previous
 // run.
 func (m *Machine) runPasts() {
-	for m.budget > 0 && m.ended.Len() > 0 {
-		p := m.ended.Top()
-		m.ended.Remove(p)
+	for m.budget > 0 && m.pastsToCheck.Len() > 0 {
+		p := m.pastsToCheck.Top()
+		m.pastsToCheck.Remove(p)
 		m.releaseHeld(p, p.before)
 	}
 }
@@ -181,13 +181,13 @@ func (m *Machine) runPasts() {
 // pastEnded records that a run has ended. Nodes without a recorded state never
 // ran, and later runs no longer wait for them.
 func (m *Machine) pastEnded(r *run) {
-	if r.workflow == nil || !r.plan.looks {
+	if r.workflow == nil || !r.plan.dependsOnPast {
 		return
 	}
 	if own, _ := m.pastOf(r); own != nil {
 		own.ended = m.nextJob()
 		m.dirty.pasts[own] = true
-		m.look(own)
+		m.recheckFollowers(own)
 	}
 }
 
@@ -195,7 +195,7 @@ func (m *Machine) pastEnded(r *run) {
 func (m *Machine) forgetPasts(of runQueueName) {
 	for _, p := range m.pasts[of] {
 		if p.pos >= 0 {
-			m.ended.Remove(p)
+			m.pastsToCheck.Remove(p)
 		}
 		delete(m.dirty.pasts, p)
 		m.dirty.deletes = append(m.dirty.deletes, p.key(m.shard))
@@ -217,7 +217,7 @@ func (m *Machine) releaseHeld(next, p *pastRunStates) {
 			break
 		}
 		node, _ := r.progress.Graph().At(t.id.Ordinal() - 1)
-		if ready, failed := m.looksBack(r, node, p); !ready && (failed == "" || r.plan.calls[node].past.Waits()) {
+		if ready, failed := m.checkPastRun(r, node, p); !ready && (failed == "" || r.plan.calls[node].past.Waits()) {
 			waiting = append(waiting, t)
 			continue
 		}
@@ -242,7 +242,7 @@ func (m *Machine) releasesHeld(p *pastRunStates) bool {
 	r := m.runs[p.run]
 	return slices.ContainsFunc(p.held, func(t *task) bool {
 		node, _ := r.progress.Graph().At(t.id.Ordinal() - 1)
-		ready, failed := m.looksBack(r, node, p.before)
+		ready, failed := m.checkPastRun(r, node, p.before)
 		return ready || failed != "" && !r.plan.calls[node].past.Waits()
 	})
 }

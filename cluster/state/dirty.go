@@ -11,28 +11,28 @@ import (
 // dirty records what the next call of WriteChanges must write. A record that
 // changes ten times in between is written once.
 type dirty struct {
-	machine    bool
-	tasks      []*task
-	runs       []*run
-	left       int // tasks and runs that the last call of WriteSomeChanges left; 0 if it was the last part
-	sessions   map[*session]bool
-	runQueues  map[*runQueue]bool
-	pasts      map[*pastRunStates]bool
-	schedules  map[*schedule]bool
-	hooks      map[*hook]bool
-	lines      map[*match.ReadyQueue]bool
-	flows      map[*match.Flow]bool
-	namespaces map[*match.Namespace]bool
-	limiters   map[*limit.Limiter]bool
-	deletes    [][]byte
-	droppedF   []*match.Flow
-	droppedL   []*limit.Limiter
-	droppedQ   [][]byte // keys of queues and namespaces
+	machine         bool
+	tasks           []*task
+	runs            []*run
+	left            int // tasks and runs that the last call of WriteSomeChanges left; 0 if it was the last part
+	sessions        map[*session]bool
+	runQueues       map[*runQueue]bool
+	pasts           map[*pastRunStates]bool
+	schedules       map[*schedule]bool
+	hooks           map[*hook]bool
+	queues          map[*match.ReadyQueue]bool
+	flows           map[*match.Flow]bool
+	namespaces      map[*match.Namespace]bool
+	limiters        map[*limit.Limiter]bool
+	deletes         [][]byte
+	droppedFlows    []*match.Flow
+	droppedLimiters []*limit.Limiter
+	droppedQueues   [][]byte // keys of queues and namespaces
 }
 
 func newDirty() dirty {
 	return dirty{
-		sessions: map[*session]bool{}, runQueues: map[*runQueue]bool{}, pasts: map[*pastRunStates]bool{}, schedules: map[*schedule]bool{}, hooks: map[*hook]bool{}, lines: map[*match.ReadyQueue]bool{}, flows: map[*match.Flow]bool{},
+		sessions: map[*session]bool{}, runQueues: map[*runQueue]bool{}, pasts: map[*pastRunStates]bool{}, schedules: map[*schedule]bool{}, hooks: map[*hook]bool{}, queues: map[*match.ReadyQueue]bool{}, flows: map[*match.Flow]bool{},
 		namespaces: map[*match.Namespace]bool{}, limiters: map[*limit.Limiter]bool{},
 	}
 }
@@ -53,7 +53,7 @@ func (d *dirty) run(r *run) {
 
 func (d *dirty) dropLimiter(l *limit.Limiter) {
 	delete(d.limiters, l)
-	d.droppedL = append(d.droppedL, l)
+	d.droppedLimiters = append(d.droppedLimiters, l)
 }
 
 // ItemChanged implements match.Changes. It marks the task that embeds the item.
@@ -71,22 +71,22 @@ func (m *Machine) FlowChanged(f *match.Flow) { m.dirty.flows[f] = true }
 // FlowDropped implements match.Changes.
 func (m *Machine) FlowDropped(f *match.Flow) {
 	delete(m.dirty.flows, f)
-	m.dirty.droppedF = append(m.dirty.droppedF, f)
+	m.dirty.droppedFlows = append(m.dirty.droppedFlows, f)
 }
 
 // ReadyQueueChanged implements match.Changes.
-func (m *Machine) ReadyQueueChanged(l *match.ReadyQueue) { m.dirty.lines[l] = true }
+func (m *Machine) ReadyQueueChanged(l *match.ReadyQueue) { m.dirty.queues[l] = true }
 
 // ReadyQueueDropped implements match.Changes.
 func (m *Machine) ReadyQueueDropped(l *match.ReadyQueue) {
-	delete(m.dirty.lines, l)
-	m.dirty.droppedQ = append(m.dirty.droppedQ, lineKey(m.shard, l.Namespace.Name, l.Name))
+	delete(m.dirty.queues, l)
+	m.dirty.droppedQueues = append(m.dirty.droppedQueues, queueKey(m.shard, l.Namespace.Name, l.Name))
 }
 
 // NamespaceDropped implements match.Changes.
 func (m *Machine) NamespaceDropped(n *match.Namespace) {
 	delete(m.dirty.namespaces, n)
-	m.dirty.droppedQ = append(m.dirty.droppedQ, lineKey(m.shard, n.Name, ""))
+	m.dirty.droppedQueues = append(m.dirty.droppedQueues, queueKey(m.shard, n.Name, ""))
 }
 
 // NamespaceChanged implements match.Changes.
@@ -102,7 +102,7 @@ func (m *Machine) WriteChanges() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.shrink()
-	m.cut()
+	m.writeChanges()
 }
 
 // WriteSomeChanges writes up to n tasks and runs of what WriteChanges writes, so that
@@ -119,18 +119,18 @@ func (m *Machine) WriteSomeChanges(n int) (last bool) {
 	}
 	if n < all {
 		tasks := min(n, len(d.tasks))
-		m.cutTasks(tasks)
-		m.cutRuns(n - tasks)
+		m.writeTasks(tasks)
+		m.writeRuns(n - tasks)
 		d.left = all - n
 		return false
 	}
 	m.shrink()
-	m.cut()
+	m.writeChanges()
 	return true
 }
 
-// cutTasks writes the n tasks that changed first.
-func (m *Machine) cutTasks(n int) {
+// writeTasks writes the n tasks that changed first.
+func (m *Machine) writeTasks(n int) {
 	d := &m.dirty
 	for _, t := range d.tasks[:n] {
 		t.flags &^= flagDirty
@@ -141,8 +141,8 @@ func (m *Machine) cutTasks(n int) {
 	d.tasks = slices.Delete(d.tasks, 0, n)
 }
 
-// cutRuns writes the n runs that changed first.
-func (m *Machine) cutRuns(n int) {
+// writeRuns writes the n runs that changed first.
+func (m *Machine) writeRuns(n int) {
 	d := &m.dirty
 	for _, r := range d.runs[:n] {
 		r.dirty = false
@@ -150,19 +150,19 @@ func (m *Machine) cutRuns(n int) {
 			continue
 		}
 		m.sink.Put(idKey(m.shard, kindRun, r.id), r.record())
-		if r.revokes {
+		if r.revokedDirty {
 			m.keepRevoked(r)
 		}
 	}
 	d.runs = slices.Delete(d.runs, 0, n)
 }
 
-func (m *Machine) cut() {
+func (m *Machine) writeChanges() {
 	d := &m.dirty
-	m.cutTasks(len(d.tasks))
-	m.cutRuns(len(d.runs))
+	m.writeTasks(len(d.tasks))
+	m.writeRuns(len(d.runs))
 	d.left = 0
-	m.cutFairness()
+	m.writeFairness()
 	for _, s := range sortedKeys(d.sessions, func(a, b *session) int { return a.id.Compare(b.id) }) {
 		m.sink.Put(sessionKey(m.shard, s.id), s.record())
 	}
@@ -187,46 +187,46 @@ func (m *Machine) cut() {
 		m.sink.Put(hookKey(m.shard, h.namespace, h.name), h.record())
 	}
 	clear(d.hooks)
-	m.cutHistory()
+	m.writeHistory()
 	if d.machine {
 		m.sink.Put(Prefix(m.shard, kindMachine), m.record())
 		d.machine = false
 	}
 }
 
-// cutFairness writes queues, flows and limiters. It deletes dropped ones first,
+// writeFairness writes queues, flows and limiters. It deletes dropped ones first,
 // because a new one may use the same name.
-func (m *Machine) cutFairness() {
+func (m *Machine) writeFairness() {
 	d := &m.dirty
-	for _, l := range d.droppedL {
+	for _, l := range d.droppedLimiters {
 		m.sink.Delete(limiterKey(m.shard, l.Name))
 	}
-	d.droppedL = d.droppedL[:0]
-	for _, f := range d.droppedF {
+	d.droppedLimiters = d.droppedLimiters[:0]
+	for _, f := range d.droppedFlows {
 		m.sink.Delete(flowKey(m.shard, f))
 	}
-	d.droppedF = d.droppedF[:0]
-	for _, k := range d.droppedQ {
+	d.droppedFlows = d.droppedFlows[:0]
+	for _, k := range d.droppedQueues {
 		m.sink.Delete(k)
 	}
-	d.droppedQ = nil
+	d.droppedQueues = nil
 	for _, f := range sortedKeys(d.flows, compareFlows) {
 		m.sink.Put(flowKey(m.shard, f), ints(f.Tag))
 	}
-	for _, l := range sortedKeys(d.lines, compareLines) {
+	for _, l := range sortedKeys(d.queues, compareReadyQueues) {
 		q := m.queueList(l.Namespace.Name, l.Name)
 		p := &q.purge
-		m.sink.Put(lineKey(m.shard, l.Namespace.Name, l.Name), ints(l.Virtual, l.RateNext(), int64(p.to), int64(p.done), int64(p.order), q.idleAt))
+		m.sink.Put(queueKey(m.shard, l.Namespace.Name, l.Name), ints(l.Virtual, l.RateNext(), int64(p.to), int64(p.done), int64(p.order), q.idleAt))
 	}
 	for _, n := range sortedKeys(d.namespaces, func(a, b *match.Namespace) int { return cmp.Compare(a.Name, b.Name) }) {
-		m.sink.Put(lineKey(m.shard, n.Name, ""), ints(n.Tag))
+		m.sink.Put(queueKey(m.shard, n.Name, ""), ints(n.Tag))
 		d.machine = true
 	}
 	for _, l := range sortedKeys(d.limiters, func(a, b *limit.Limiter) int { return compareNames(a.Name, b.Name) }) {
 		m.sink.Put(limiterKey(m.shard, l.Name), ints(int64(l.Limit), int64(l.Rate.N), l.Rate.Per, l.Next))
 	}
 	clear(d.flows)
-	clear(d.lines)
+	clear(d.queues)
 	clear(d.namespaces)
 	clear(d.limiters)
 }
@@ -240,12 +240,12 @@ func sortedKeys[K comparable](set map[K]bool, compare func(a, b K) int) []K {
 	return keys
 }
 
-func compareLines(a, b *match.ReadyQueue) int {
+func compareReadyQueues(a, b *match.ReadyQueue) int {
 	return cmp.Or(cmp.Compare(a.Namespace.Name, b.Namespace.Name), cmp.Compare(a.Name, b.Name))
 }
 
 func compareFlows(a, b *match.Flow) int {
-	return cmp.Or(compareLines(a.ReadyQueue, b.ReadyQueue), cmp.Compare(a.Key, b.Key))
+	return cmp.Or(compareReadyQueues(a.ReadyQueue, b.ReadyQueue), cmp.Compare(a.Key, b.Key))
 }
 
 func compareNames(a, b limit.Name) int {

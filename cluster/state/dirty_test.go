@@ -23,18 +23,18 @@ func (c counting) Put(k, v []byte) {
 // TestWriteSomeChanges_boundsEachPart changes tasks all the time while it writes them.
 // Nothing may wait long for a part, and the last one must come.
 func TestWriteSomeChanges_boundsEachPart(t *testing.T) {
-	const waiting, changing, others, most = 20_000, 100, 10, 512 // others are records of queues and the like
+	const waiting, changing, others, limit = 20_000, 100, 10, 512 // others are records of queues and the like
 	puts := 0
 	r := newRig(t)
 	r.m.sink.Sink = counting{r.sink, &puts}
 	r.submitMany(0, waiting)
 	for part, last := 0, false; !last; part++ {
-		if part > waiting/most+1 {
+		if part > waiting/limit+1 {
 			t.Fatalf("no end after %d parts", part)
 		}
 		puts = 0
-		last = r.m.WriteSomeChanges(most)
-		if limit := most + 2*changing + others; puts > limit {
+		last = r.m.WriteSomeChanges(limit)
+		if limit := limit + 2*changing + others; puts > limit {
 			t.Fatalf("part %d has %d records, more than %d", part, puts, limit)
 		}
 		if !last {

@@ -19,7 +19,7 @@ func (m *Machine) putDocument(c *command.PutDocument) command.Result {
 	case m.unchangedSchedule(c, newest):
 		return command.Result{Version: newest.Version}
 	}
-	if refused := m.roomForDocument(c, newest); refused != nil {
+	if refused := m.admitDocument(c, newest); refused != nil {
 		return *refused
 	}
 	return m.storeDocument(c)
@@ -47,29 +47,29 @@ func (m *Machine) unchangedSchedule(c *command.PutDocument, newest *command.Docu
 	return c.Kind == command.KindSchedule && newest != nil && newest.Digest == c.Digest
 }
 
-// roomForDocument refuses a document that exceeds a quota or limit, or that
+// admitDocument refuses a document that exceeds a quota or limit, or that
 // names something that does not exist.
-func (m *Machine) roomForDocument(c *command.PutDocument, newest *command.Document) *command.Result {
+func (m *Machine) admitDocument(c *command.PutDocument, newest *command.Document) *command.Result {
 	var refused *command.Result
 	switch {
 	case c.Kind == command.KindQueue:
-		refused = m.roomForQueues([]queue.Spec{{Namespace: c.Namespace, Queue: c.Name}})
+		refused = m.admitQueues([]queue.Spec{{Namespace: c.Namespace, Queue: c.Name}})
 	case c.Kind == command.KindSchedule:
 		refused = m.admitSchedule(c, newest)
 	case c.Kind == command.KindWebhook:
-		refused = m.roomForHook(c.Namespace, c.Name)
+		refused = m.admitHook(c.Namespace, c.Name)
 	case c.Kind == command.KindModule && (newest == nil || newest.Digest != c.Digest):
 		if name, owner := m.catalog.TakenName(c); owner != "" {
 			return command.Refuse(command.CodeNameTaken, "task_name_taken", name, owner)
 		}
 		if refused = m.overQuota(c.Namespace, command.QuotaModules, int64(m.catalog.Size(c.Kind, c.Namespace).Documents), 1); refused == nil {
-			refused = m.roomForBlob(c.Namespace)
+			refused = m.admitBlob(c.Namespace)
 		}
 	}
 	if refused != nil {
 		return refused
 	}
-	return m.roomForSetting(c, newest)
+	return m.admitSetting(c, newest)
 }
 
 // storeDocument stores a document after all checks.

@@ -24,7 +24,7 @@ func largeFlow(t *testing.T, change func(n *command.GraphNode)) *flowRig {
 	}
 	r := newFlowRig(t, command.WorkflowOptions{}, nodes...)
 	r.start(1)
-	r.settle()
+	r.drain()
 	return r
 }
 
@@ -56,7 +56,7 @@ func (r *flowRig) checkEntries(a Applied, want int, counts func(*Transition) boo
 func TestDependsOnPast_releasesNodesInSteps(t *testing.T) {
 	r := largeFlow(t, func(n *command.GraphNode) { n.Past = command.PastSame })
 	r.start(2)
-	r.settle()
+	r.drain()
 	r.reload()
 	a := r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
 	const running = 10 // the worker has to end them first
@@ -87,7 +87,7 @@ func TestWebhooks_areCharged(t *testing.T) {
 
 // Runs are written in parts, like tasks.
 func TestWriteSomeChanges_boundsRuns(t *testing.T) {
-	const runs, most = 3000, 512
+	const runs, limit = 3000, 512
 	puts := 0
 	r := newRig(t)
 	r.m.sink.Sink = counting{r.sink, &puts}
@@ -96,10 +96,10 @@ func TestWriteSomeChanges_boundsRuns(t *testing.T) {
 		run.ID = queue.ID{0, 0, 0, 0, 0, 4, 0x70, 0, 0x80, byte(n >> 8), byte(n)}
 		r.entry(&command.Submit{Namespace: "default", Runs: []command.NewRun{run}})
 	}
-	r.settle()
+	r.drain()
 	for part, last := 0, false; !last; part++ {
 		puts = 0
-		if last = r.m.WriteSomeChanges(most); puts > most+10 || part > 2*runs/most+1 {
+		if last = r.m.WriteSomeChanges(limit); puts > limit+10 || part > 2*runs/limit+1 {
 			t.Fatalf("part %d has %d records", part, puts)
 		}
 	}
@@ -136,8 +136,8 @@ func TestSignal_endsFirstNode(t *testing.T) {
 func TestSubmit_startsAGroupAtOnce(t *testing.T) {
 	const tasks = 100
 	for name, c := range map[string]struct {
-		earlier     int // tasks that are being purged
-		least, most int // tasks that start at once
+		earlier      int // tasks that are being purged
+		least, limit int // tasks that start at once
 	}{"alone": {0, tasks, tasks}, "beside a purge": {5 * maxTransitions, 0, tasks / 2}} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
@@ -147,7 +147,7 @@ func TestSubmit_startsAGroupAtOnce(t *testing.T) {
 			}
 			r.worker("w", tasks)
 			n := len(r.do(&command.Submit{Namespace: "default", Runs: []command.NewRun{childRun(1, tasks, "mod")}}).Effects.Assigned)
-			if n < c.least || n > c.most {
+			if n < c.least || n > c.limit {
 				t.Errorf("%d of %d tasks started at once", n, tasks)
 			}
 		})

@@ -55,7 +55,7 @@ func TestApply_backlogDoesNotDelayOthers(t *testing.T) {
 			}
 			r.do(&command.SubmitStaged{Namespace: "default", Stage: stage, Parts: tasks / 1000})
 			if name != "batch" {
-				r.settle()
+				r.drain()
 			}
 			r.worker("w", 10)
 			begin(r)

@@ -28,9 +28,9 @@ func (m *Machine) rootOf(t *task) queue.ID {
 	return r.root
 }
 
-// roomForDescendants refuses child runs that would exceed the quota of
+// admitDescendants refuses child runs that would exceed the quota of
 // descendants.
-func (m *Machine) roomForDescendants(t *task, runs ...*run) *command.Result {
+func (m *Machine) admitDescendants(t *task, runs ...*run) *command.Result {
 	var used, more int64
 	if f := m.families[m.rootOf(t)]; f != nil {
 		used = f.made

@@ -130,7 +130,7 @@ func TestRevokedAttempt_isNotEvaluated(t *testing.T) {
 	a := r.start(1)[0]
 	r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
 	r.complete(r.worker, a, done("false"))
-	r.settle()
+	r.drain()
 	r.want(1, workflow.Cancelled)
 }
 

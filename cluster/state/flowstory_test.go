@@ -202,7 +202,7 @@ func TestAnswersAndTimeouts(t *testing.T) {
 
 	hold(4, command.Suspend{Open: true})
 	r.now += 100e9
-	r.settle()
+	r.drain()
 	if v := r.want(4, workflow.Failed); v.Error == nil || v.Error.Type != queue.ErrTimeout {
 		t.Fatalf("%+v", v.Error)
 	}
@@ -263,7 +263,7 @@ func TestTeardownRunsThoughCancelled(t *testing.T) {
 	r := newFlowRig(t, command.WorkflowOptions{}, up, step("work", 0), down)
 	r.complete(r.worker, r.start(1)[0], done("1"))
 	r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
-	r.settle()
+	r.drain()
 	v, _ := r.m.Task(runNo(1).Plus(2))
 	a := r.entry(&command.Complete{Session: r.worker, Results: []command.TaskResult{{ID: v.ID, Fence: v.Fence, Outcome: failed(queue.ErrRevoked)}}}).Effects.Assigned
 	if len(a) != 1 || a[0].ID != runNo(1).Plus(3) {

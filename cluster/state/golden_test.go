@@ -74,7 +74,7 @@ func readGolden(t *testing.T, version int) (entries [][]byte) {
 		t.Fatal(err)
 	}
 	r := command.NewReader(raw)
-	for r.More() {
+	for r.HasMore() {
 		entries = append(entries, bytes.Clone(r.Bytes()))
 	}
 	if err := r.Err("golden log"); err != nil {

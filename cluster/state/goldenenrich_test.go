@@ -38,16 +38,16 @@ func (e *enricher) enrich(entry []byte, now int64) []byte {
 // one sets a single field below v that is not covered yet, if there is one.
 func (e *enricher) one(v reflect.Value, now int64) {
 	var free []reflect.Value
-	var look func(v reflect.Value)
-	look = func(v reflect.Value) {
+	var visit func(v reflect.Value)
+	visit = func(v reflect.Value) {
 		switch v.Kind() {
 		case reflect.Pointer:
 			if !v.IsNil() {
-				look(v.Elem())
+				visit(v.Elem())
 			}
 		case reflect.Slice:
 			for i := range v.Len() {
-				look(v.Index(i))
+				visit(v.Index(i))
 			}
 		case reflect.Struct:
 			for i := range v.NumField() {
@@ -58,11 +58,11 @@ func (e *enricher) one(v reflect.Value, now int64) {
 				if v.Field(i).IsZero() && !e.seen[v.Type().Name()+"."+f.Name] {
 					free = append(free, v.Field(i))
 				}
-				look(v.Field(i))
+				visit(v.Field(i))
 			}
 		}
 	}
-	look(v)
+	visit(v)
 	if len(free) > 0 {
 		e.set(free[e.random.IntN(len(free))], now)
 	}

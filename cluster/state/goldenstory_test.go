@@ -22,7 +22,7 @@ func (w *goldenWriter) tellStory() {
 	w.namespaces()
 	w.blobs()
 	w.backfill()
-	w.room()
+	w.quotaWait()
 	w.uploads()
 	w.refusals()
 	w.suspension()
@@ -240,8 +240,8 @@ func (w *goldenWriter) backfill() {
 	}
 }
 
-// room lets a node wait for the quota for tasks, until it is raised.
-func (w *goldenWriter) room() {
+// quotaWait lets a node wait for the quota for tasks, until it is raised.
+func (w *goldenWriter) quotaWait() {
 	part := &command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec(storySpace, "mod", "main")}, Nodes: []command.GraphNode{step("map")}}
 	part.Nodes[0].Decide = command.DecideBeforeTask
 	w.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: storySpace, Name: "crowded", Digest: "1", Body: []byte("{}"), Graph: part,

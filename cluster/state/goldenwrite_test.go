@@ -92,11 +92,11 @@ func (w *goldenWriter) add(entry []byte) Applied {
 	return a
 }
 
-// leastGolden is the minimum length of a golden log in entries. mostGolden is
+// minGolden is the minimum length of a golden log in entries. maxGolden is
 // the limit for reaching complete coverage.
 const (
-	leastGolden = 400
-	mostGolden  = 3000
+	minGolden = 400
+	maxGolden = 3000
 )
 
 // write adds the story and then random commands, some with more fields set,
@@ -107,7 +107,7 @@ func (w *goldenWriter) write() {
 	rapid.Custom(func(rt *rapid.T) int {
 		g := w.generator(rt)
 		more := &enricher{random: rand.New(rand.NewPCG(1, 2)), seen: w.seen}
-		for w.index < leastGolden || w.index < mostGolden && len(missing(w.t, w.seen)) > 0 {
+		for w.index < minGolden || w.index < maxGolden && len(missing(w.t, w.seen)) > 0 {
 			w.now += rapid.Int64Range(0, 1e9).Draw(rt, "time")
 			entry := entryOf(w.now, g.command(), g.command())
 			if w.index%3 > 0 { // the other entries keep the cluster running

@@ -104,8 +104,8 @@ func (m *Machine) countEnd(t *task, state queue.State) {
 	}
 }
 
-// cutHistory writes the current periods.
-func (m *Machine) cutHistory() {
+// writeHistory writes the current periods.
+func (m *Machine) writeHistory() {
 	h := &m.history
 	if h.dirty {
 		m.sink.Put(currentHistoryKey(m.shard, 'm'), h.minute.Append(nil))

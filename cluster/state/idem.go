@@ -31,7 +31,7 @@ type idempotency struct {
 	brief  []idemDue               // likewise
 	size   int                     // number of keys and of ids in rest
 	owners owners
-	most   int
+	limit  int
 }
 
 type idemEntry struct {
@@ -49,7 +49,7 @@ type idemDue struct {
 }
 
 func newIdempotency() idempotency {
-	return idempotency{known: map[[16]byte]idemEntry{}, rest: map[[16]byte][]queue.ID{}, most: maxIdem, owners: newOwners()}
+	return idempotency{known: map[[16]byte]idemEntry{}, rest: map[[16]byte][]queue.ID{}, limit: maxIdem, owners: newOwners()}
 }
 
 // keyOf returns the hash of a request's key, or zero if it has none.
@@ -101,14 +101,14 @@ func (m *Machine) answered(namespace string, i *command.Idempotency) (command.Re
 	if r, done := m.idem.answer(namespace, i, m.now); done || i == nil {
 		return r, done
 	}
-	if m.idem.size >= m.idem.most {
+	if m.idem.size >= m.idem.limit {
 		m.idem.sweep(m)
 	}
 	if refused := m.overQuota(namespace, command.QuotaKeys, m.idem.owners.count(namespace), 1); refused != nil {
 		refused.Code = command.CodeIdempotencyFull
 		return *refused, true
 	}
-	if m.idem.size < m.idem.most {
+	if m.idem.size < m.idem.limit {
 		return command.Result{}, false
 	}
 	return *command.Refuse(command.CodeIdempotencyFull, "too_many_idempotency_keys", m.idem.size), true
@@ -244,7 +244,7 @@ func (x *idempotency) load(key, b []byte) error {
 			rest[i] = r.ID()
 		}
 	}
-	if r.More() {
+	if r.HasMore() {
 		e.owner = x.owners.number(r.String())
 	}
 	var k [16]byte

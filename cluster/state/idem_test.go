@@ -63,7 +63,7 @@ func TestKeysOfWhatMakesNoTasks(t *testing.T) {
 // reload, and that no key is forgotten before its day is over.
 func TestKeysAreBounded(t *testing.T) {
 	r := newRig(t)
-	r.m.idem.most = 3
+	r.m.idem.limit = 3
 	for n := range byte(3) {
 		if x := r.keyed(n+1, fmt.Sprint(n)); x.Code != command.OK {
 			t.Fatalf("key %d: %+v", n, x)
@@ -72,7 +72,7 @@ func TestKeysAreBounded(t *testing.T) {
 	}
 	r.m.WriteChanges()
 	loaded := New(0, r.sink)
-	loaded.idem.most = 3
+	loaded.idem.limit = 3
 	if err := loaded.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)
 	}

@@ -33,8 +33,8 @@ func (n queueName) compare(o queueName) int {
 	return cmp.Or(cmp.Compare(n.namespace, o.namespace), cmp.Compare(n.name, o.name))
 }
 
-// roomForQueues refuses tasks that would create too many queues.
-func (m *Machine) roomForQueues(specs []queue.Spec) *command.Result {
+// admitQueues refuses tasks that would create too many queues.
+func (m *Machine) admitQueues(specs []queue.Spec) *command.Result {
 	var made map[queueName]bool
 	var last queueName
 	for i := range specs {
@@ -61,7 +61,7 @@ func (m *Machine) roomForQueues(specs []queue.Spec) *command.Result {
 // markQueueIdle notes the time since when a queue has neither tasks nor
 // settings.
 func (m *Machine) markQueueIdle(l *taskList) {
-	if l.head != nil || l.idleAt != 0 || m.settled(l) {
+	if l.head != nil || l.idleAt != 0 || m.hasSettings(l) {
 		return
 	}
 	l.idleAt = max(m.now, 1)
@@ -78,8 +78,8 @@ func (m *Machine) markQueueUsed(l *taskList) {
 	}
 }
 
-// settled reports whether a queue has settings.
-func (m *Machine) settled(l *taskList) bool {
+// hasSettings reports whether a queue has settings.
+func (m *Machine) hasSettings(l *taskList) bool {
 	return m.catalog.Get(catalog.Key{Kind: command.KindQueue, Namespace: l.namespace, Name: l.name}).Newest() != nil
 }
 

@@ -14,12 +14,12 @@ import (
 // made Apply panic. All servers leave out the same part, so their states stay
 // equal.
 type Isolation struct {
-	Commands []uint32   `json:"commands,omitempty"` // positions in the entry, from 0
-	Tasks    []queue.ID `json:"tasks,omitempty"`    // tasks whose timer is removed
-	Runs     []queue.ID `json:"runs,omitempty"`     // runs that lose their timeout and deadline
-	All      bool       `json:"all,omitempty"`      // leave out all commands
-	Settle   bool       `json:"settle,omitempty"`   // leave out all timers, jobs and assignments, in this entry only
-	Jobs     bool       `json:"jobs,omitempty"`     // leave out all jobs for the time of stalledRest
+	Commands  []uint32   `json:"commands,omitempty"`   // positions in the entry, from 0
+	Tasks     []queue.ID `json:"tasks,omitempty"`      // tasks whose timer is removed
+	Runs      []queue.ID `json:"runs,omitempty"`       // runs that lose their timeout and deadline
+	All       bool       `json:"all,omitempty"`        // leave out all commands
+	FollowUps bool       `json:"follow_ups,omitempty"` // leave out all timers, jobs and assignments, in this entry only
+	Jobs      bool       `json:"jobs,omitempty"`       // leave out all jobs for the time of stalledRest
 
 	// searching makes a rebuild write records after each command, to find the one
 	// whose record cannot be written.
@@ -37,13 +37,13 @@ type currentStep struct {
 type stepKind uint8
 
 const (
-	partEntry   stepKind = iota // decoding the entry
-	partCommand                 // the command at place
-	partTask                    // the timer of a task
-	partRun                     // the timer of a run
-	partSettle                  // another timer or an assignment
-	partJobs                    // a job
-	partCut                     // writing records
+	partEntry     stepKind = iota // decoding the entry
+	partCommand                   // the command at place
+	partTask                      // the timer of a task
+	partRun                       // the timer of a run
+	partFollowUps                 // another timer or an assignment
+	partJobs                      // a job
+	partWrite                     // writing records
 )
 
 func (x *Isolation) command(place uint32) bool {
@@ -60,7 +60,7 @@ func (x *Isolation) add(h currentStep) bool {
 	searched := x.searching
 	x.searching = false
 	switch {
-	case h.kind == partCut && !searched && !x.All:
+	case h.kind == partWrite && !searched && !x.All:
 		x.searching = true
 	case h.kind == partCommand && !x.command(h.place):
 		x.Commands = append(x.Commands, h.place)
@@ -70,12 +70,12 @@ func (x *Isolation) add(h currentStep) bool {
 		x.Runs = append(x.Runs, h.id)
 	case h.kind == partJobs && !x.Jobs:
 		x.Jobs = true
-	case (h.kind == partSettle || h.kind == partCut) && !x.Settle:
-		x.Settle = true
+	case (h.kind == partFollowUps || h.kind == partWrite) && !x.FollowUps:
+		x.FollowUps = true
 	case !x.All:
 		x.All = true
-	case !x.Settle:
-		x.Settle = true
+	case !x.FollowUps:
+		x.FollowUps = true
 	default:
 		return false
 	}
@@ -99,7 +99,7 @@ const stalledRest = 10e9
 
 // isolate records the isolation of an entry.
 func (m *Machine) isolate(index uint64, skip *Isolation) {
-	if skip == nil || len(skip.Commands)+len(skip.Tasks)+len(skip.Runs) == 0 && !skip.All && !skip.Settle && !skip.Jobs {
+	if skip == nil || len(skip.Commands)+len(skip.Tasks)+len(skip.Runs) == 0 && !skip.All && !skip.FollowUps && !skip.Jobs {
 		return
 	}
 	e := IsolatedEntry{Index: index, At: m.now, Isolation: *skip}
@@ -148,7 +148,7 @@ func (e *IsolatedEntry) record() []byte {
 	w := command.NewWriter(nil)
 	w.Int(e.At)
 	w.Bool(e.All)
-	w.Bool(e.Settle)
+	w.Bool(e.FollowUps)
 	w.Uint(uint64(len(e.Commands)))
 	for _, c := range e.Commands {
 		w.Uint(uint64(c))
@@ -172,7 +172,7 @@ func (m *Machine) loadIsolated(key, v []byte) error {
 	}
 	r := command.NewReader(v)
 	e := IsolatedEntry{Index: binary.BigEndian.Uint64(rest), At: r.Int()}
-	e.All, e.Settle = r.Bool(), r.Bool()
+	e.All, e.FollowUps = r.Bool(), r.Bool()
 	for range r.Count(1) {
 		e.Commands = append(e.Commands, r.Uint32())
 	}
@@ -181,7 +181,7 @@ func (m *Machine) loadIsolated(key, v []byte) error {
 			*ids = append(*ids, r.ID())
 		}
 	}
-	e.Jobs = r.More() && r.Bool()
+	e.Jobs = r.HasMore() && r.Bool()
 	m.isolated = append(m.isolated, e)
 	return r.Err("isolated entry")
 }

@@ -74,7 +74,7 @@ func (s *survivor) replay(b Rebuild) (at int, out Applied) {
 	for i := s.from; i < len(s.log); i++ {
 		var ok bool
 		if out, ok = attempt(func() Applied {
-			defer b.Cut()
+			defer b.WriteChanges()
 			return b.Apply(uint64(i+1), bytes.Clone(s.log[i]), s.skips[i])
 		}); !ok {
 			return i, out

@@ -216,7 +216,7 @@ func sessionKey(shard uint16, id queue.Fence) []byte {
 	return binary.BigEndian.AppendUint32(k, id.Ord)
 }
 
-func lineKey(shard uint16, namespace, queue string) []byte {
+func queueKey(shard uint16, namespace, queue string) []byte {
 	return namedKey(shard, kindQueue, namespace, queue)
 }
 

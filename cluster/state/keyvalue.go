@@ -39,11 +39,11 @@ type stateKey struct {
 type keyValues struct {
 	known map[string]*stateKey
 	due   heap.Heap[*stateKey] // keys that expire
-	most  int
+	limit int
 }
 
 func newKeyValues() keyValues {
-	return keyValues{known: map[string]*stateKey{}, most: maxStateKeys, due: heap.New(func(a, b *stateKey) bool {
+	return keyValues{known: map[string]*stateKey{}, limit: maxStateKeys, due: heap.New(func(a, b *stateKey) bool {
 		return cmp.Or(cmp.Compare(a.expires, b.expires), cmp.Compare(a.stored, b.stored)) < 0
 	}, func(k *stateKey) *int32 { return &k.place })}
 }
@@ -115,7 +115,7 @@ func (m *Machine) planState(namespace, task string, changes []queue.StateChange)
 			return nil, refused
 		}
 	}
-	return plan, m.roomForState(namespace, plan)
+	return plan, m.admitState(namespace, plan)
 }
 
 // stateKeyNow returns a key as it is stored, or an empty one if it does not exist or has
@@ -185,8 +185,8 @@ func expiryOf(now, ttl int64) int64 {
 // bytes returns what a key counts for the quota.
 func (k *stateKey) bytes() int64 { return int64(len(k.stored)) + int64(k.size) }
 
-// roomForState refuses changes that exceed a quota or the limit of the cluster.
-func (m *Machine) roomForState(namespace string, plan []plannedKey) *command.Result {
+// admitState refuses changes that exceed a quota or the limit of the cluster.
+func (m *Machine) admitState(namespace string, plan []plannedKey) *command.Result {
 	var keys, bytes int64
 	for i := range plan {
 		p := &plan[i]
@@ -210,8 +210,8 @@ func (m *Machine) roomForState(namespace string, plan []plannedKey) *command.Res
 	if refused := m.overQuota(namespace, command.QuotaStateBytes, used.stateBytes, bytes); refused != nil {
 		return refused
 	}
-	if keys > 0 && len(m.keyValues.known)+int(keys) > m.keyValues.most {
-		return command.Refuse(command.CodeQuota, "too_many_state_keys", m.keyValues.most)
+	if keys > 0 && len(m.keyValues.known)+int(keys) > m.keyValues.limit {
+		return command.Refuse(command.CodeQuota, "too_many_state_keys", m.keyValues.limit)
 	}
 	return nil
 }

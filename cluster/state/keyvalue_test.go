@@ -206,7 +206,7 @@ func TestState_isLimited(t *testing.T) {
 	}
 	r.limits("default", map[command.Quota]int64{command.QuotaStateBytes: 100})
 	refuses(t, Applied{Results: []command.Result{r.change(queue.StateChange{Key: "b", Value: make([]byte, 100)})}}, command.CodeQuota, command.QuotaStateBytes)
-	r.m.keyValues.most = 1
+	r.m.keyValues.limit = 1
 	if x := set("b"); x.Code != command.CodeQuota {
 		t.Errorf("above the cluster's limit: %+v", x)
 	}

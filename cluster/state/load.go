@@ -36,7 +36,7 @@ func (m *Machine) load(scan Scan) error {
 		{kindLimiter, m.loadLimiter},
 		{kindStage, func(_, v []byte) error { return m.loadStage(v) }},
 		{kindSession, func(_, v []byte) error { return m.loadSession(v) }},
-		{kindQueue, m.loadLine},
+		{kindQueue, m.loadQueue},
 		{kindFlow, m.loadFlow},
 		{kindRunQueue, m.loadRunQueue},
 		{kindRun, func(_, v []byte) error { _, err := m.loadRun(v, scan); return err }},
@@ -65,13 +65,13 @@ func (m *Machine) load(scan Scan) error {
 			return fmt.Errorf("load records of kind %q: %w", s.kind, err)
 		}
 	}
-	return m.settleLoad(tasks, sessions, scan)
+	return m.linkLoaded(tasks, sessions, scan)
 }
 
-// settleLoad connects the loaded records, in the order in which the machine
+// linkLoaded connects the loaded records, in the order in which the machine
 // that wrote them had created them. held lists the assigned tasks of each
 // session.
-func (m *Machine) settleLoad(tasks []*task, held map[queue.Fence][]*task, scan Scan) error {
+func (m *Machine) linkLoaded(tasks []*task, held map[queue.Fence][]*task, scan Scan) error {
 	slices.SortFunc(tasks, func(a, b *task) int { return cmp.Compare(a.Seq, b.Seq) })
 	for _, t := range tasks {
 		m.linkTask(t)
@@ -96,7 +96,7 @@ func (m *Machine) settleLoad(tasks []*task, held map[queue.Fence][]*task, scan S
 			m.rateWaits(t.Claim.Rate)
 		}
 	}
-	m.matching.Settle(m.now)
+	m.matching.FinishRestore(m.now)
 	m.loadIdle()
 	m.loadRates()
 	if err := m.loadRuns(tasks, scan); err != nil {
@@ -119,7 +119,7 @@ func (m *Machine) settleLoad(tasks []*task, held map[queue.Fence][]*task, scan S
 		r.dirty = false
 	}
 	m.dirty = newDirty()
-	m.more = len(tasks) > 0
+	m.hasWork = len(tasks) > 0
 	return nil
 }
 
@@ -207,7 +207,7 @@ func (m *Machine) loadMachine(v []byte) error {
 		return command.ErrOlder
 	}
 	m.matching.Virtual, m.sum = r.Int(), uint64(r.Int())
-	if r.More() {
+	if r.HasMore() {
 		m.stopping = stopping{uint64(r.Int()), queue.Fence{Index: uint64(r.Int()), Ord: uint32(r.Int())}}
 	}
 	if err := r.Err("machine"); err != nil {
@@ -238,7 +238,7 @@ func (m *Machine) loadDocument(key, v []byte, scan Scan) error {
 	p := &plan{id: d.Workflow.Plan, shared: true}
 	m.plans[p.id] = p
 	err = m.loadPlan(p, scan, nil)
-	p.settle(d.Workflow)
+	p.complete(d.Workflow)
 	m.countNodes(d.Namespace, p.size())
 	return err
 }
@@ -257,7 +257,7 @@ func (m *Machine) loadLimiter(key, v []byte) error {
 	return nil
 }
 
-func (m *Machine) loadLine(key, v []byte) error {
+func (m *Machine) loadQueue(key, v []byte) error {
 	names, _, ok := namesOf(key, 2)
 	if !ok {
 		return fmt.Errorf("%w: queue key", command.ErrDamaged)

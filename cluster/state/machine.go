@@ -65,52 +65,52 @@ type contents struct {
 	ord     uint32 // ordinal of the next fence in this entry
 	seq     uint64 // last number given to a task
 	jobs    uint64 // last number given to a job
-	more    bool   // the last entry used up its budget
+	hasWork bool   // the last entry used up its budget
 	version uint32
 
-	tasks        map[queue.ID]*task
-	specs        map[string]*spec
-	unique       map[string]*task
-	debounced    map[string]*task // tasks that a newer call with the same key replaces
-	throttles    throttles
-	keyValues    keyValues
-	queues       map[queueName]*taskList
-	dead         map[queue.ID]*task
-	sessions     map[queue.Fence]*session
-	workers      map[string]*session
-	lost         map[string]*lostWorker
-	approvals    map[queue.ID]*task // nodes that wait for an answer
-	stages       map[queue.ID]*stage
-	runs         map[queue.ID]*run
-	plans        map[queue.ID]*plan // plans of workflow versions
-	runQueues    map[runQueueName]*runQueue
-	due          map[*runQueue]bool                // run queues that may start another run
-	planNodes    int                               // number of nodes in all plans
-	usage        map[string]*namespaceUsage        // by namespace
-	inUseBy      map[string]bool                   // namespaces that have modules
-	families     map[queue.ID]*family              // by root
-	ended        heap.Heap[*pastRunStates]         // runs of which nodes have ended that later runs may wait for
-	pasts        map[runQueueName][]*pastRunStates // past runs of workflows with depends_on_past, in order of time
-	assets       map[workflow.AssetName]*asset
-	lastEvent    int64                  // time of the newest asset event
-	reopened     map[queue.ID]*reopened // runs that were reopened or deleted after their end
-	reopenDue    heap.Heap[*reopened]   // the same, ordered by expiry
-	awaiting     map[queue.ID][]*task   // deferred tasks by the run that they wait for
-	crowded      map[string][]*task     // nodes that wait for room, by namespace, in the order of submission
-	starting     *task                  // node for which the current command starts runs
-	deciding     map[queue.ID]*task
-	schedules    map[workflow.ScheduleName]*schedule
-	buffered     map[queue.ID]*schedule // by the run after which the next one starts
-	nextTickRuns map[queue.ID]*schedule // by the run that computes the next tick
-	planBytes    int                    // size of all run templates, in bytes
-	hooks        map[string][]*hook     // by namespace, sorted by name
-	outboxSize   uint64
-	blobs        map[string]int
-	blobUses     map[blobUse]blobCount // references and sizes by namespace
-	unsized      map[blobUse]struct{}  // blobs whose size the leader has not reported
-	holds        heap.Heap[*blobRetention]
-	held         map[queue.ID]*blobRetention // by task id
-	idle         heap.Heap[*taskList]        // queues without tasks and settings
+	tasks           map[queue.ID]*task
+	specs           map[string]*spec
+	unique          map[string]*task
+	debounced       map[string]*task // tasks that a newer call with the same key replaces
+	throttles       throttles
+	keyValues       keyValues
+	queues          map[queueName]*taskList
+	dead            map[queue.ID]*task
+	sessions        map[queue.Fence]*session
+	workers         map[string]*session
+	lost            map[string]*lostWorker
+	approvals       map[queue.ID]*task // nodes that wait for an answer
+	stages          map[queue.ID]*stage
+	runs            map[queue.ID]*run
+	plans           map[queue.ID]*plan // plans of workflow versions
+	runQueues       map[runQueueName]*runQueue
+	due             map[*runQueue]bool                // run queues that may start another run
+	planNodes       int                               // number of nodes in all plans
+	usage           map[string]*namespaceUsage        // by namespace
+	inUseBy         map[string]bool                   // namespaces that have modules
+	families        map[queue.ID]*family              // by root
+	pastsToCheck    heap.Heap[*pastRunStates]         // runs of which nodes have ended that later runs may wait for
+	pasts           map[runQueueName][]*pastRunStates // past runs of workflows with depends_on_past, in order of time
+	assets          map[workflow.AssetName]*asset
+	lastEvent       int64                  // time of the newest asset event
+	reopened        map[queue.ID]*reopened // runs that were reopened or deleted after their end
+	reopenDue       heap.Heap[*reopened]   // the same, ordered by expiry
+	awaiting        map[queue.ID][]*task   // deferred tasks by the run that they wait for
+	waitingForQuota map[string][]*task     // nodes that wait for quota, by namespace, in the order of submission
+	starting        *task                  // node for which the current command starts runs
+	deciding        map[queue.ID]*task
+	schedules       map[workflow.ScheduleName]*schedule
+	buffered        map[queue.ID]*schedule // by the run after which the next one starts
+	nextTickRuns    map[queue.ID]*schedule // by the run that computes the next tick
+	planBytes       int                    // size of all run templates, in bytes
+	hooks           map[string][]*hook     // by namespace, sorted by name
+	outboxSize      uint64
+	blobs           map[string]int
+	blobUses        map[blobUse]blobCount // references and sizes by namespace
+	unsized         map[blobUse]struct{}  // blobs whose size the leader has not reported
+	holds           heap.Heap[*blobRetention]
+	held            map[queue.ID]*blobRetention // by task id
+	idle            heap.Heap[*taskList]        // queues without tasks and settings
 
 	matching *match.Index
 	limits   *limit.Table
@@ -153,7 +153,7 @@ func (m *Machine) reset(shard uint16, sink Sink) {
 		queues: map[queueName]*taskList{}, dead: map[queue.ID]*task{},
 		sessions: map[queue.Fence]*session{}, workers: map[string]*session{}, lost: map[string]*lostWorker{}, approvals: map[queue.ID]*task{},
 		plans: map[queue.ID]*plan{}, runQueues: map[runQueueName]*runQueue{}, due: map[*runQueue]bool{}, assets: map[workflow.AssetName]*asset{}, reopened: map[queue.ID]*reopened{}, reopenDue: newReopened(), pasts: map[runQueueName][]*pastRunStates{},
-		stages: map[queue.ID]*stage{}, runs: map[queue.ID]*run{}, awaiting: map[queue.ID][]*task{}, crowded: map[string][]*task{}, deciding: map[queue.ID]*task{},
+		stages: map[queue.ID]*stage{}, runs: map[queue.ID]*run{}, awaiting: map[queue.ID][]*task{}, waitingForQuota: map[string][]*task{}, deciding: map[queue.ID]*task{},
 		schedules: map[workflow.ScheduleName]*schedule{}, buffered: map[queue.ID]*schedule{}, nextTickRuns: map[queue.ID]*schedule{},
 		hooks: map[string][]*hook{}, outboxSize: maxOutbox, blobs: map[string]int{}, blobUses: map[blobUse]blobCount{}, unsized: map[blobUse]struct{}{},
 		limits: limit.NewTable(), catalog: catalog.New(),
@@ -163,7 +163,7 @@ func (m *Machine) reset(shard uint16, sink Sink) {
 	m.timers = newTimers()
 	m.holds, m.held = newBlobRetentions(), map[queue.ID]*blobRetention{}
 	m.idle = newIdle()
-	m.ended = newPasts()
+	m.pastsToCheck = newPasts()
 	m.idem = newIdempotency()
 	m.throttles = newThrottles()
 	m.keyValues = newKeyValues()
@@ -200,7 +200,7 @@ func (m *Machine) apply(index uint64, batch *command.Batch, skip *Isolation) App
 	out := Applied{Results: make([]command.Result, 0, len(batch.Commands))}
 	m.begin(index, batch.T, &out.Effects)
 	m.isolate(index, skip)
-	m.stalled = skip != nil && skip.Settle
+	m.stalled = skip != nil && skip.FollowUps
 	for i, c := range batch.Commands {
 		m.current = currentStep{kind: partCommand, place: uint32(i)}
 		if skip.command(uint32(i)) {
@@ -209,12 +209,12 @@ func (m *Machine) apply(index uint64, batch *command.Batch, skip *Isolation) App
 		}
 		out.Results = append(out.Results, m.do(c))
 		if skip != nil && skip.searching {
-			m.cutWithinEntry()
+			m.writeWithinEntry()
 		}
 	}
-	m.current = currentStep{kind: partSettle}
+	m.current = currentStep{kind: partFollowUps}
 	if !m.stalled {
-		m.settle(skip)
+		m.runFollowUps(skip)
 	}
 	m.chain()
 	m.effects = nil
@@ -233,22 +233,22 @@ func (m *Machine) begin(index uint64, t int64, e *Effects) {
 	}
 }
 
-// settle does the work that an entry's commands have made possible: due timers,
+// runFollowUps does the work that an entry's commands have made possible: due timers,
 // pending jobs and assignments.
-func (m *Machine) settle(skip *Isolation) {
-	m.more = m.settleFairly(skip)
-	m.giveRoom()
+func (m *Machine) runFollowUps(skip *Isolation) {
+	m.hasWork = m.assignAndRunBacklog(skip)
+	m.grantQuota()
 	m.matching.Prune(m.now)
 	m.enqueueWebhookEvents()
 	_, rest := m.jobsRest()
-	m.more = m.more || len(m.due) > 0 && !rest || m.matching.WakesDue()
+	m.hasWork = m.hasWork || len(m.due) > 0 && !rest || m.matching.WakesDue()
 }
 
-// settleFairly assigns tasks, then works on the backlog. Each has its own
+// assignAndRunBacklog assigns tasks, then works on the backlog. Each has its own
 // budget; the result reports whether one was used up. Tasks that the backlog
 // makes ready are assigned now if the backlog is finished, otherwise by the
 // next entry.
-func (m *Machine) settleFairly(skip *Isolation) (spent bool) {
+func (m *Machine) assignAndRunBacklog(skip *Isolation) (spent bool) {
 	m.wakeRates()
 	m.budget = max(m.max.entryBudget/shareOfPairs, 1)
 	m.pair()
@@ -271,11 +271,11 @@ func (m *Machine) runBacklog(skip *Isolation) {
 		return
 	}
 	m.current = currentStep{kind: partJobs}
-	for m.runWork(); len(m.due)+m.ended.Len() > 0 && m.budget > 0; m.runWork() { // a run that ends can let another one start
+	for m.runWork(); len(m.due)+m.pastsToCheck.Len() > 0 && m.budget > 0; m.runWork() { // a run that ends can let another one start
 		m.startQueuedRuns()
 		m.runPasts()
 	}
-	m.current = currentStep{kind: partSettle}
+	m.current = currentStep{kind: partFollowUps}
 }
 
 func (m *Machine) do(c command.Command) command.Result {
@@ -404,7 +404,7 @@ func (m *Machine) Due() (due int64, ok bool) {
 		return satAdd(m.now, stalledRest), true
 	}
 	until, rest := m.jobsRest()
-	if m.work.pending() && !rest || m.more {
+	if m.work.pending() && !rest || m.hasWork {
 		return 0, true
 	}
 	if due, ok = m.timers.next(); rest && (!ok || until < due) {

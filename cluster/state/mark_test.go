@@ -84,10 +84,10 @@ func TestRun_saysWhyItWasStopped(t *testing.T) {
 			r := newFlowRig(t, c.flow, step("a"), later, step("b"))
 			held := r.start(1)
 			c.stop(r, held)
-			r.settle()
+			r.drain()
 			r.reload()
 			r.complete(r.worker, held[0], failed(queue.ErrRevoked))
-			r.settle()
+			r.drain()
 			for place := range uint32(2) { // a task that ran, and one that never started
 				v, _, err := DecodeTask(r.sink[string(FinishedKey(0, runNo(1).Plus(place+1)))])
 				if err != nil || v.State != queue.Revoked || !strings.Contains(v.Error.Message, c.says) {

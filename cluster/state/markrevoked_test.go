@@ -65,7 +65,7 @@ func TestCancel_keepsWhoRevokedANodeOfAQueuedRun(t *testing.T) {
 	r.start(1)
 	r.do(&command.Revoke{Namespace: "default", ID: runNo(1).Plus(2)})
 	r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
-	r.settle()
+	r.drain()
 	if !r.wasInterrupted(runNo(1).Plus(1)) || r.wasInterrupted(runNo(1).Plus(2)) {
 		t.Error("a mark would run the wrong nodes")
 	}
@@ -76,7 +76,7 @@ func TestCancel_interruptsTheTaskOfALostWorker(t *testing.T) {
 	r.start(1)
 	r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
 	r.do(&command.EndSession{Session: r.worker})
-	r.settle()
+	r.drain()
 	if !r.wasInterrupted(runNo(1).Plus(1)) {
 		t.Error("the task counts as revoked by a user")
 	}

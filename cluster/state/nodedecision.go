@@ -20,15 +20,15 @@ type pendingDecision struct {
 	open              bool           // an approval or a signal ends the wait
 	signal            string         // name of the signal
 	request           string         // digest of the approval request, while a person can answer
-	room              room           // what it waits for, or has reserved
+	quota             quotaShare     // what it waits for, or has reserved
 }
 
 func (d *pendingDecision) waitsForPerson() bool { return d.open && d.signal == "" }
 
 // requestDecision defers a node's task until the leader has decided about it.
 func (m *Machine) requestDecision(t *task) {
-	m.leaveRoom(t)
-	x := t.more()
+	m.releaseQuota(t)
+	x := t.ensureExtra()
 	if x.decision == nil {
 		x.decision = &pendingDecision{}
 	}
@@ -75,7 +75,7 @@ func (m *Machine) decideNode(t *task, c *command.Decide) command.Result {
 	m.spendBudget()
 	switch {
 	case c.Suspend != nil:
-		waits, refused := m.awaitRoom(t, c.Suspend)
+		waits, refused := m.awaitQuota(t, c.Suspend)
 		if !waits && refused == nil {
 			refused = m.suspendNode(t, c.Suspend)
 		}
@@ -96,7 +96,7 @@ func (m *Machine) decideNode(t *task, c *command.Decide) command.Result {
 // beginNode starts a node's task, with the arguments that the leader has
 // computed, if any.
 func (m *Machine) beginNode(t *task, b *command.StartTask) {
-	m.leaveRoom(t)
+	m.releaseQuota(t)
 	delete(m.deciding, t.id)
 	if b.Payload != nil {
 		m.sink.Put(InputKey(m.shard, t.id), b.Payload)
@@ -164,7 +164,7 @@ func (m *Machine) suspendNode(t *task, h *command.Suspend) *command.Result {
 	if refused != nil {
 		return refused
 	}
-	m.leaveRoom(t)
+	m.releaseQuota(t)
 	delete(m.deciding, t.id)
 	x := t.extra
 	d := &deferral{}
@@ -208,7 +208,7 @@ func (m *Machine) startSuspendedRuns(t *task, h *command.Suspend) (made []queue.
 		if g == nil || g.dropped || g.accepted || len(g.tasks) > 0 || g.parts != h.Parts {
 			return nil, command.Refuse(command.CodeStage, "child_runs_incomplete")
 		}
-		if refused := m.roomForDescendants(t, g.runs...); refused != nil {
+		if refused := m.admitDescendants(t, g.runs...); refused != nil {
 			m.drop(g)
 			return nil, refused
 		}
@@ -239,7 +239,7 @@ func (m *Machine) startSuspendedRuns(t *task, h *command.Suspend) (made []queue.
 			m.cancelChildren(made)
 			return nil, refused
 		}
-		if refused := m.roomForDescendants(t, r); refused != nil {
+		if refused := m.admitDescendants(t, r); refused != nil {
 			m.cancelChildren(append(made, r.id))
 			return nil, refused
 		}

@@ -50,10 +50,10 @@ func predecessor(list []*pastRunStates, at int) *pastRunStates {
 	return own.past
 }
 
-// forgives reports whether a cleared node may run although the previous run has
+// clearedAfter reports whether a cleared node may run although the previous run has
 // failed. It may if it was cleared after that failure, because the user knew
 // about it then.
-func (p *pastRunStates) forgives(before *pastRunStates) bool {
+func (p *pastRunStates) clearedAfter(before *pastRunStates) bool {
 	return before.ended != 0 && before.ended < p.cleared
 }
 
@@ -81,7 +81,7 @@ func (p *pastRunStates) unfollow() {
 // a later one.
 func (m *Machine) recheck(p *pastRunStates) {
 	if p.pos < 0 {
-		m.ended.Push(p)
+		m.pastsToCheck.Push(p)
 	}
 }
 
@@ -100,7 +100,7 @@ func (m *Machine) tiePasts() {
 // enterPastAgain records a reopened run again if it was forgotten in the
 // meantime.
 func (m *Machine) enterPastAgain(r *run) {
-	if own, _ := m.pastOf(r); own != nil || !r.plan.looks {
+	if own, _ := m.pastOf(r); own != nil || !r.plan.dependsOnPast {
 		return
 	}
 	m.enterPast(r, false)
@@ -115,7 +115,7 @@ func (m *Machine) enterPastAgain(r *run) {
 // clearPast records that nodes of a run were cleared. Later runs wait until
 // they have ended again.
 func (m *Machine) clearPast(r *run) {
-	if r.workflow == nil || !r.plan.looks {
+	if r.workflow == nil || !r.plan.dependsOnPast {
 		return
 	}
 	own, _ := m.pastOf(r)
@@ -131,7 +131,7 @@ func (m *Machine) clearPast(r *run) {
 
 // reopenPast removes the recorded states of nodes that execute again.
 func (m *Machine) reopenPast(r *run) {
-	if !r.plan.looks {
+	if !r.plan.dependsOnPast {
 		return
 	}
 	own, _ := m.pastOf(r)

@@ -247,7 +247,7 @@ func TestClear_refusesWornOutNodes(t *testing.T) {
 		t.Errorf("%+v, %d tasks killed", x.Results[0], len(x.Effects.Kills))
 	}
 	r.complete(r.worker, a, failed(queue.ErrRevoked))
-	r.settle()
+	r.drain()
 	r.reload()
 }
 

@@ -54,7 +54,7 @@ func TestPause_largeRunTakesSeveralEntries(t *testing.T) {
 		a = append(a, r.do(&command.Continue{}).Effects.Assigned...)
 	}
 	r.defers(s, a[1], queue.Deferral{Wait: []queue.ID{childID(2)}}, childRun(2, 1, "mod"))
-	r.settle()
+	r.drain()
 	for _, action := range []command.RunAction{command.ActionPause, command.ActionResume} {
 		before := r.m.runs[childID(2)].paused
 		r.do(&command.ControlRun{Namespace: "default", ID: run.ID, Action: action})
@@ -62,7 +62,7 @@ func TestPause_largeRunTakesSeveralEntries(t *testing.T) {
 			t.Errorf("%d nodes were looked at in one entry", smallMany)
 		}
 		r.reload()
-		r.settle()
+		r.drain()
 		if r.m.runs[childID(2)].paused == before {
 			t.Errorf("the child run's pause stays %v", before)
 		}

@@ -24,16 +24,16 @@ type plan struct {
 	kinds     uint32 // number of specs
 	// shared is set for workflows. Their specs are stored as given: a module
 	// version of 0 means the newest one when a run starts.
-	shared    bool
-	specs     []queue.Spec
-	uses      []command.DocumentVersion // modules and workflows that the nodes name, sorted
-	deadlines []nodeDeadline            // earliest first
-	pinned    []*runSpec                // specs of the newest run, with module versions
-	names     []string                  // of the nodes
-	sorted    []string                  // the same in alphabetical order, computed on demand
-	places    []uint32                  // position of each node in sorted
-	outlets   map[uint32][]string       // assets that each node produces
-	looks     bool                      // some nodes depend on the previous run
+	shared        bool
+	specs         []queue.Spec
+	uses          []command.DocumentVersion // modules and workflows that the nodes name, sorted
+	deadlines     []nodeDeadline            // earliest first
+	pinned        []*runSpec                // specs of the newest run, with module versions
+	names         []string                  // of the nodes
+	sorted        []string                  // the same in alphabetical order, computed on demand
+	places        []uint32                  // position of each node in sorted
+	outlets       map[uint32][]string       // assets that each node produces
+	dependsOnPast bool                      // some nodes depend on the previous run
 }
 
 // nodeDeadline is the time, in nanoseconds after the start of a run, at which
@@ -62,8 +62,8 @@ func (p *plan) graph() *workflow.Graph {
 	return p.whole
 }
 
-// settle builds the graph of a workflow's plan, after all parts were added.
-func (p *plan) settle(f *command.WorkflowOptions) {
+// complete builds the graph of a workflow's plan, after all parts were added.
+func (p *plan) complete(f *command.WorkflowOptions) {
 	p.build.Leaves, p.build.Prompt = f.Leaves, true
 	slices.SortFunc(p.deadlines, func(a, b nodeDeadline) int { return cmp.Or(cmp.Compare(a.after, b.after), cmp.Compare(a.node, b.node)) })
 	p.graph()
@@ -119,7 +119,7 @@ func (m *Machine) addPart(p *plan, part *command.GraphPart) error {
 		if p.shared {
 			p.names = append(p.names, n.Name)
 			p.use(n.Starts)
-			p.looks = p.looks || n.Past != 0
+			p.dependsOnPast = p.dependsOnPast || n.Past != 0
 			if n.Deadline > 0 {
 				p.deadlines = append(p.deadlines, nodeDeadline{n.Deadline, uint32(len(p.names) - 1)})
 			}

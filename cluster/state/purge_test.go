@@ -18,12 +18,12 @@ func (r *rig) many(n int) {
 		c.Calls.List = append(c.Calls.List, call)
 	}
 	r.do(c)
-	r.settle()
+	r.drain()
 }
 
-// settle continues the machine's work and returns the number of entries that
+// drain continues the machine's work and returns the number of entries that
 // this took.
-func (r *rig) settle() (entries int) {
+func (r *rig) drain() (entries int) {
 	for {
 		if due, ok := r.m.Due(); !ok || due > r.now {
 			return entries
@@ -53,7 +53,7 @@ func TestPurgeOfRunningTasksIsBounded(t *testing.T) {
 	if err := r.m.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)
 	}
-	if n := r.settle(); n < 4*shareOfWork || n > 8*shareOfWork {
+	if n := r.drain(); n < 4*shareOfWork || n > 8*shareOfWork {
 		t.Errorf("%d entries for the rest", n)
 	}
 	if q, _ := r.m.Queue("default", "default"); q.Running != running || q.Pending != 0 {
@@ -65,8 +65,8 @@ func TestPurgeOfRunningTasksIsBounded(t *testing.T) {
 // its Continue allows, and never more than the limit of an entry.
 func TestContinue_budget(t *testing.T) {
 	for _, c := range []struct {
-		budget      uint32
-		least, most int
+		budget       uint32
+		least, limit int
 	}{{0, 1, 2 * maxTransitions / shareOfWork}, {500, 400, 600}, {1<<32 - 1, maxTransitions / 2, maxTransitions + 100}} {
 		r := newRig(t)
 		r.many(3 * maxTransitions)
@@ -74,8 +74,8 @@ func TestContinue_budget(t *testing.T) {
 		before, _ := r.m.Queue("default", "default")
 		r.entry(&command.Continue{Budget: c.budget})
 		after, _ := r.m.Queue("default", "default")
-		if n := before.Pending - after.Pending; n < c.least || n > c.most {
-			t.Errorf("budget %d: %d tasks purged, want %d to %d", c.budget, n, c.least, c.most)
+		if n := before.Pending - after.Pending; n < c.least || n > c.limit {
+			t.Errorf("budget %d: %d tasks purged, want %d to %d", c.budget, n, c.least, c.limit)
 		}
 	}
 }

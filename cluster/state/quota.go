@@ -11,16 +11,16 @@ import (
 // namespaceUsage holds the usage and the limits of a namespace.
 type namespaceUsage struct {
 	name     string
-	tasks    int64 // see command.QuotaTasks
-	bytes    int64 // see command.QuotaBytes; the part for blobs follows from blobUses
-	plans    int64 // size of its schedules' definitions, in bytes
-	nodes    int64 // nodes in its workflows
-	meta     int64 // see queue.MaxOpenMeta
-	assets   int64 // assets with events
-	live     int64 // unfinished tasks, without dead letters
-	blocked  int64 // unfinished tasks that wait for others, see blocks
-	reserved room  // kept free for nodes
-	expiring int64 // results with blobs whose expiry is known
+	tasks    int64      // see command.QuotaTasks
+	bytes    int64      // see command.QuotaBytes; the part for blobs follows from blobUses
+	plans    int64      // size of its schedules' definitions, in bytes
+	nodes    int64      // nodes in its workflows
+	meta     int64      // see queue.MaxOpenMeta
+	assets   int64      // assets with events
+	live     int64      // unfinished tasks, without dead letters
+	blocked  int64      // unfinished tasks that wait for others, see blocks
+	reserved quotaShare // kept free for nodes
+	expiring int64      // results with blobs whose expiry is known
 	limits   command.Limits
 	stopped  bool
 
@@ -51,32 +51,32 @@ func (m *Machine) overQuota(namespace string, q command.Quota, used, more int64)
 	if s := m.usage[namespace]; s != nil {
 		limits = s.limits
 	}
-	most := limits.Of(q)
-	if most == 0 || more <= 0 || used+more <= most {
+	quota := limits.Of(q)
+	if quota == 0 || more <= 0 || used+more <= quota {
 		return nil
 	}
-	return command.Refuse(command.CodeQuota, "quota_exceeded", q, namespace, used, most, more)
+	return command.Refuse(command.CodeQuota, "quota_exceeded", q, namespace, used, quota, more)
 }
 
-// roomForTasks refuses tasks that exceed the namespace's quotas for tasks or
+// admitTasks refuses tasks that exceed the namespace's quotas for tasks or
 // bytes. A task without arguments counts as one byte, because its result needs
 // space too.
-func (m *Machine) roomForTasks(namespace string, tasks, bytes int64) *command.Result {
+func (m *Machine) admitTasks(namespace string, tasks, bytes int64) *command.Result {
 	s := m.usage[namespace]
 	if s == nil {
 		s = &namespaceUsage{}
 	}
-	return m.overRoom(namespace, s.used(), room{tasks, max(bytes, min(tasks, 1))}, m.keptFree(namespace, m.starting))
+	return m.overQuotas(namespace, s.used(), quotaShare{tasks, max(bytes, min(tasks, 1))}, m.keptFree(namespace, m.starting))
 }
 
-// roomForBlob refuses a blob if the namespace has no bytes left. The size of
+// admitBlob refuses a blob if the namespace has no bytes left. The size of
 // the blob is not known yet.
-func (m *Machine) roomForBlob(namespace string) *command.Result {
+func (m *Machine) admitBlob(namespace string) *command.Result {
 	s := m.usage[namespace]
 	if s == nil {
 		return nil
 	}
-	return m.overRoom(namespace, s.used(), room{bytes: 1}, m.keptFree(namespace, nil))
+	return m.overQuotas(namespace, s.used(), quotaShare{bytes: 1}, m.keptFree(namespace, nil))
 }
 
 // admitWork refuses new work if the namespace or a module is stopped, or if it
@@ -94,7 +94,7 @@ func (m *Machine) admitWork(namespace string, calls *command.Calls, runs []comma
 	for i := range calls.List {
 		bytes += len(calls.List[i].Payload)
 	}
-	return m.roomForTasks(namespace, int64(len(calls.List)), int64(bytes))
+	return m.admitTasks(namespace, int64(len(calls.List)), int64(bytes))
 }
 
 func (m *Machine) admitStopped(namespace string, specs []queue.Spec) *command.Result {
@@ -137,20 +137,20 @@ func (m *Machine) measureRun(r *run) *command.Result {
 	if r.plan.shared && r.workflow == nil { // a new workflow version that is not complete
 		return nil
 	}
-	was := room{r.tasks, r.bytes}
-	noRoom := m.roomForMeta(r.namespace, queue.CountedMeta(r.meta)-r.countedMeta)
-	if m.remeasureRun(r, int64(r.plan.build.Tasks()), r.ownBytes(), queue.CountedMeta(r.meta)); noRoom != nil {
-		return noRoom
+	was := quotaShare{r.tasks, r.bytes}
+	refused := m.admitMeta(r.namespace, queue.CountedMeta(r.meta)-r.countedMeta)
+	if m.remeasureRun(r, int64(r.plan.build.Tasks()), r.ownBytes(), queue.CountedMeta(r.meta)); refused != nil {
+		return refused
 	}
-	more := room{r.tasks, r.bytes}.minus(was)
-	var used, kept room
+	more := quotaShare{r.tasks, r.bytes}.minus(was)
+	var used, kept quotaShare
 	if s := m.usage[r.namespace]; s != nil {
 		used = s.used().minus(more)
 	}
-	if r.stage == nil { // otherwise it can belong to a node with reserved room; submitStaged checks the others
+	if r.stage == nil { // otherwise it can belong to a node with reserved quota; submitStaged checks the others
 		kept = m.keptFree(r.namespace, m.starting)
 	}
-	return m.overRoom(r.namespace, used, more, kept)
+	return m.overQuotas(r.namespace, used, more, kept)
 }
 
 func (m *Machine) remeasureRun(r *run, tasks, bytes, meta int64) {
@@ -237,20 +237,20 @@ func (m *Machine) applyModuleStop(namespace, module string) {
 	}
 }
 
-// roomForSchedule refuses a schedule that exceeds the namespace's quota, or if
+// admitScheduleSize refuses a schedule that exceeds the namespace's quota, or if
 // the definitions of its schedules take more than a fourth of the cluster's
 // limit.
-func (m *Machine) roomForSchedule(c *command.PutDocument, s *schedule, newest *command.Document) *command.Result {
+func (m *Machine) admitScheduleSize(c *command.PutDocument, s *schedule, newest *command.Document) *command.Result {
 	schedules, bytes := m.upload.admitted()
 	if s == nil {
 		if refused := m.overQuota(c.Namespace, command.QuotaSchedules, int64(m.catalog.Size(c.Kind, c.Namespace).Documents+schedules), 1); refused != nil {
-			refused.Code = command.CodeScheduleRoom
+			refused.Code = command.CodeTooManySchedules
 			return refused
 		}
 	}
-	more := scheduleSize(c) - scheduleRoom(newest)
+	more := scheduleSize(c) - storedScheduleSize(newest)
 	if of := m.usage[c.Namespace]; of != nil && more > 0 && of.plans+int64(bytes+more) > maxPlans/4 {
-		return command.Refuse(command.CodeScheduleRoom, "schedules_too_large", c.Namespace, maxPlans/4>>20)
+		return command.Refuse(command.CodeTooManySchedules, "schedules_too_large", c.Namespace, maxPlans/4>>20)
 	}
 	return nil
 }
@@ -263,9 +263,9 @@ func (m *Machine) countPlan(namespace string, bytes int) {
 	m.dropEmptyUsage(s)
 }
 
-// roomForNodes refuses a workflow if those of its namespace would have more
+// admitWorkflowNodes refuses a workflow if those of its namespace would have more
 // than half of the nodes that the cluster allows.
-func (m *Machine) roomForNodes(namespace string, more int) *command.Result {
+func (m *Machine) admitWorkflowNodes(namespace string, more int) *command.Result {
 	if s := m.usage[namespace]; s != nil && s.nodes+int64(more) > int64(m.max.planNodes+1)/2 {
 		return command.Refuse(command.CodeQuota, "too_many_namespace_nodes", namespace, s.nodes, (m.max.planNodes+1)/2)
 	}

@@ -122,7 +122,7 @@ func TestQuotas_schedules(t *testing.T) {
 	if a := put("default", "a"); a.Results[0].Code != command.OK {
 		t.Fatalf("%+v", a.Results[0])
 	}
-	refuses(t, put("default", "b"), command.CodeScheduleRoom, command.QuotaSchedules)
+	refuses(t, put("default", "b"), command.CodeTooManySchedules, command.QuotaSchedules)
 	if a := put("other", "b"); a.Results[0].Code != command.OK {
 		t.Errorf("%+v", a.Results[0])
 	}
@@ -132,7 +132,7 @@ func long(s *queue.Spec, _ *command.Call) { s.Timeout = 24 * 3600e9 }
 
 // Tasks that may run for a day leave a slot to other namespaces, if there are
 // any. Short tasks may use all slots.
-func TestSlots_longTasksLeaveRoom(t *testing.T) {
+func TestSlots_longTasksLeaveSlots(t *testing.T) {
 	r := newRig(t)
 	s := r.worker("w", 4)
 	r.module("other", "mod")
@@ -159,7 +159,7 @@ func TestSlots_longTasksLeaveRoom(t *testing.T) {
 // Tasks that loop forever leave a slot to other namespaces, whatever their
 // timeout is and whatever else their namespace runs. Quick tasks may use all
 // slots.
-func TestSlots_slowTasksLeaveRoom(t *testing.T) {
+func TestSlots_slowTasksLeaveSlots(t *testing.T) {
 	r := newRig(t)
 	s := r.worker("w", 8)
 	r.module("other", "mod")

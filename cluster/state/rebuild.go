@@ -27,18 +27,18 @@ func (b Rebuild) Apply(index uint64, entry []byte, skip *Isolation) Applied {
 	return b.m.apply(index, &batch, skip)
 }
 
-// Cut writes all changes like Machine.WriteChanges.
-func (b Rebuild) Cut() {
-	b.m.current = currentStep{kind: partCut}
-	b.m.cut()
+// WriteChanges writes all changes like Machine.WriteChanges.
+func (b Rebuild) WriteChanges() {
+	b.m.current = currentStep{kind: partWrite}
+	b.m.writeChanges()
 }
 
-// cutWithinEntry writes all changes between two commands. Like every cut, it stays
+// writeWithinEntry writes all changes between two commands. Like every checkpoint, it stays
 // out of the checksum.
-func (m *Machine) cutWithinEntry() {
+func (m *Machine) writeWithinEntry() {
 	effects, sum := m.effects, m.entrySum
 	m.effects = nil
-	m.cut()
+	m.writeChanges()
 	m.effects, m.entrySum = effects, sum
 }
 

@@ -357,7 +357,7 @@ func DecodeAttempt(b []byte) (queue.Attempt, error) {
 	}
 	a.Usage = queue.Usage{WallNanos: r.Int(), CPUNanos: r.Int(), MemoryBytes: r.Int()}
 	a.LogLen, a.LogTail, a.LogBlob = r.Int(), r.Bytes(), r.String()
-	if r.More() {
+	if r.HasMore() {
 		a.Progress = r.Bytes()
 	}
 	return a, r.Err("attempt record")

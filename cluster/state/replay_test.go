@@ -55,16 +55,16 @@ func (g *generator) pick(name string, options ...string) string {
 
 // data returns a value that a user sends. It is usually small and sometimes as
 // large as the limit allows.
-func (g *generator) data(name, small string, most int) []byte {
+func (g *generator) data(name, small string, limit int) []byte {
 	if rapid.IntRange(0, 30).Draw(g.t, name+" size") == 30 {
-		return bytes.Repeat([]byte("1"), most)
+		return bytes.Repeat([]byte("1"), limit)
 	}
 	return []byte(small)
 }
 
-func (g *generator) calls(namespace string, most int) command.Calls {
+func (g *generator) calls(namespace string, limit int) command.Calls {
 	var c command.Calls
-	for range rapid.IntRange(1, most).Draw(g.t, "calls") {
+	for range rapid.IntRange(1, limit).Draw(g.t, "calls") {
 		s := queue.DefaultSpec(namespace, "mod", "main")
 		s.Queue = g.pick("queue", "default", "a", "b")
 		s.Priority = uint8(rapid.IntRange(0, 9).Draw(g.t, "priority"))

@@ -63,7 +63,7 @@ func (r *run) endRevokedNode(m *Machine) bool {
 	if r.revoked[0].at++; r.revoked[0].at == r.revoked[0].end {
 		r.revoked = r.revoked[1:]
 	}
-	if r.revokes = len(r.revoked) > 0; !r.revokes { // not at the cut, because forgetRevoked must not depend on its time
+	if r.revokedDirty = len(r.revoked) > 0; !r.revokedDirty { // not at the checkpoint, because forgetRevoked must not depend on its time
 		m.sink.Delete(idKey(m.shard, kindRevoked, r.id))
 	}
 	m.dirty.run(r)
@@ -100,7 +100,7 @@ func (m *Machine) rememberRevoked(r *run, place uint32) *command.Result {
 		list[at-1].end = list[at].end
 		list = slices.Delete(list, at, at+1)
 	}
-	r.revoked, r.revokes = list, true
+	r.revoked, r.revokedDirty = list, true
 	m.dirty.run(r)
 	return nil
 }
@@ -113,7 +113,7 @@ func (m *Machine) keepRevoked(r *run) {
 		w.Uint(uint64(s.end))
 	}
 	m.sink.Put(idKey(m.shard, kindRevoked, r.id), w.Done())
-	r.revokes = false
+	r.revokedDirty = false
 }
 
 // revokedAt finds the range of revoked future tasks that contains a place, or
@@ -132,7 +132,7 @@ func (m *Machine) loadRevoked(key, v []byte) error {
 		return fmt.Errorf("%w: revoked tasks of no run", command.ErrDamaged)
 	}
 	rd := command.NewReader(v)
-	for rd.More() {
+	for rd.HasMore() {
 		r.revoked = append(r.revoked, span{rd.Uint32(), rd.Uint32()})
 	}
 	return rd.Err("revoked tasks")

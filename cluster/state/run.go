@@ -12,34 +12,34 @@ import (
 // run is an unfinished run: one execution of a graph. The ids of its tasks
 // follow its own id, so neither needs a pointer to the other.
 type run struct {
-	id        queue.ID
-	namespace string
-	kind      string
-	meta      []byte
-	ttl       int64
-	keep      int64 // its records are needed until this time, if that is longer than ttl
-	created   int64
-	parent    queue.ID         // the task that started it
-	root      queue.ID         // the task or run from which it descends, see family
-	tasks     int64            // number of tasks that it can create
-	bytes     int64            // size of its graph
-	depth     uint32           // number of tasks above it that have started each other
-	plan      *plan            // the graph that it executes
-	progress  *workflow.Run    // nil until it starts
-	specs     []*runSpec       // the plan's specs, with the module versions that they use
-	holds     []*blobRetention // blobs of its ended tasks
-	due       int64            // when its records expire; 0 until it has ended
-	kept      int              // number of the plan's blobs that are already retained until due
-	stage     *stage           // batch that it belongs to, until that is accepted
-	paused    bool
-	passing   nodeTask     // next task whose child runs are paused or resumed with the run
-	order     uint64       // position among the jobs; 0 if it has nothing to do
-	revoking  span         // tasks of a cancelled run that must still be revoked, by place
-	revoked   []span       // tasks that were revoked before they were created, by place
-	revokes   bool         // revoked has changed since it was written
-	dirty     bool         // must be written at the next cut
-	above     string       // fault of the parent run that has cancelled it
-	workflow  *workflowRun // nil for a canvas run
+	id            queue.ID
+	namespace     string
+	kind          string
+	meta          []byte
+	ttl           int64
+	keepUntil     int64 // its records are needed until this time, if that is longer than ttl
+	created       int64
+	parent        queue.ID         // the task that started it
+	root          queue.ID         // the task or run from which it descends, see family
+	tasks         int64            // number of tasks that it can create
+	bytes         int64            // size of its graph
+	depth         uint32           // number of tasks above it that have started each other
+	plan          *plan            // the graph that it executes
+	progress      *workflow.Run    // nil until it starts
+	specs         []*runSpec       // the plan's specs, with the module versions that they use
+	holds         []*blobRetention // blobs of its ended tasks
+	due           int64            // when its records expire; 0 until it has ended
+	retainedBlobs int              // number of the plan's blobs that are already retained until due
+	stage         *stage           // batch that it belongs to, until that is accepted
+	paused        bool
+	passing       nodeTask     // next task whose child runs are paused or resumed with the run
+	order         uint64       // position among the jobs; 0 if it has nothing to do
+	revoking      span         // tasks of a cancelled run that must still be revoked, by place
+	revoked       []span       // tasks that were revoked before they were created, by place
+	revokedDirty  bool         // revoked has changed since it was written
+	dirty         bool         // must be written at the next checkpoint
+	parentFault   string       // fault of the parent run that has cancelled it
+	workflow      *workflowRun // nil for a canvas run
 
 	countedMeta int64 // its part of namespaceUsage.meta
 }
@@ -91,7 +91,7 @@ func (m *Machine) refuseBuiltin(s *queue.Spec) *command.Result {
 // admitSpecs checks that the queues, modules and pools of calls exist or can be
 // created.
 func (m *Machine) admitSpecs(specs []queue.Spec) *command.Result {
-	if refused := m.roomForQueues(specs); refused != nil {
+	if refused := m.admitQueues(specs); refused != nil {
 		return refused
 	}
 	for i := range specs {

@@ -18,8 +18,8 @@ func (g *generator) runID() queue.ID {
 }
 
 // part returns nodes that continue a graph which already has before nodes.
-func (g *generator) part(namespace string, before uint32, most int) command.GraphPart {
-	calls := g.calls(namespace, most)
+func (g *generator) part(namespace string, before uint32, limit int) command.GraphPart {
+	calls := g.calls(namespace, limit)
 	g.ids = g.ids[:len(g.ids)-len(calls.List)]
 	p := command.GraphPart{Specs: calls.Specs}
 	for i := range calls.List {
@@ -164,7 +164,7 @@ func runsOf(m *Machine, b *strings.Builder) {
 		if r.progress == nil {
 			continue
 		}
-		fmt.Fprintf(b, "  due %d kept %d cancelled %v up to %d revoking %v\n", r.due, r.kept, r.progress.Cancelled(), r.progress.CancelPlace(), r.revoking)
+		fmt.Fprintf(b, "  due %d kept %d cancelled %v up to %d revoking %v\n", r.due, r.retainedBlobs, r.progress.Cancelled(), r.progress.CancelPlace(), r.revoking)
 		if r.order == 0 && (!r.paused || r.progress.Cancelled()) { // any wake-up would do these steps
 			fmt.Fprintf(b, "  has steps left: %v\n", r.progress.Pending())
 		}

@@ -33,9 +33,9 @@ func TestTasksSpawnOneAnotherSoDeep(t *testing.T) {
 func TestPollingTakesItsTime(t *testing.T) {
 	ended := childRun(2, 0, "mod") // an empty run, which ends immediately
 	for name, c := range map[string]struct {
-		wait queue.Deferral
-		runs bool
-		most int64
+		wait  queue.Deferral
+		runs  bool
+		limit int64
 	}{
 		"a nanosecond":       {queue.Deferral{After: 1}, false, pauseUnit << maxDoublings},
 		"nothing":            {queue.Deferral{Wait: []queue.ID{childID(1)}}, false, pauseUnit << maxDoublings},
@@ -75,8 +75,8 @@ func TestPollingTakesItsTime(t *testing.T) {
 				}
 				last = pause
 			}
-			if last != c.most {
-				t.Errorf("the last pause took %d, want %d", last, c.most)
+			if last != c.limit {
+				t.Errorf("the last pause took %d, want %d", last, c.limit)
 			}
 		})
 	}

@@ -21,7 +21,7 @@ func TestCancelGoesOnAtItsPlace(t *testing.T) {
 		a = append(a, r.do(&command.Continue{}).Effects.Assigned...)
 	}
 	r.do(&command.ControlRun{Namespace: "default", ID: run.ID, Action: command.ActionCancel})
-	r.settle()
+	r.drain()
 	r.m.WriteChanges()
 	loaded := New(0, r.sink)
 	if err := loaded.Load(scanOf(r.sink)); err != nil {
@@ -72,7 +72,7 @@ func TestSmallThingsAreCharged(t *testing.T) {
 		r := newRig(t)
 		run := wideRun(nil)
 		r.do(&command.Submit{Namespace: "default", Runs: []command.NewRun{run}})
-		r.settle()
+		r.drain()
 		if v, _ := r.m.Run(run.ID); v.Open != 1 {
 			t.Fatalf("%d nodes are open", v.Open)
 		}
@@ -86,7 +86,7 @@ func TestSmallThingsAreCharged(t *testing.T) {
 		s := r.worker("w", 1)
 		run := wideRun([]uint32{0})
 		r.do(&command.Submit{Namespace: "default", Runs: []command.NewRun{run}})
-		r.settle()
+		r.drain()
 		task, _ := r.m.Task(run.ID.Plus(1))
 		c := &command.Complete{Session: s, Results: []command.TaskResult{{ID: task.ID, Fence: task.Fence, Outcome: done("1")}}}
 		before := r.m.Runs()[0].Open
@@ -142,7 +142,7 @@ func TestManyBlobsOfARun(t *testing.T) {
 		t.Fatalf("%d blobs are referred to", len(r.m.Blobs()))
 	}
 	r.now += run.TTL
-	r.settle()
+	r.drain()
 	for len(r.m.Blobs()) > 1 {
 		r.entry(&command.Continue{})
 		if entries++; entries > 1000 {

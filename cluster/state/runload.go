@@ -56,12 +56,12 @@ func (r *run) record() []byte {
 	w.Bytes(r.meta)
 	w.Int(r.ttl)
 	w.Int(r.created)
-	w.Int(r.keep)
+	w.Int(r.keepUntil)
 	w.ID(r.parent)
 	w.Uint(uint64(r.depth))
 	w.Uint(r.order)
 	w.Int(r.due)
-	w.Uint(uint64(r.kept))
+	w.Uint(uint64(r.retainedBlobs))
 	var cancelled uint32
 	if r.progress != nil {
 		cancelled = r.progress.CancelPlace()
@@ -77,9 +77,9 @@ func (r *run) record() []byte {
 	if r.workflow != nil {
 		r.appendWorkflow(w)
 	}
-	if pausing := r.passing.node != 0; pausing || !r.root.IsZero() || r.above != "" {
+	if pausing := r.passing.node != 0; pausing || !r.root.IsZero() || r.parentFault != "" {
 		w.ID(r.root)
-		if w.String(r.above); pausing {
+		if w.String(r.parentFault); pausing {
 			w.Uint(uint64(r.passing.node))
 			w.Uint(uint64(r.passing.index))
 		}
@@ -91,8 +91,8 @@ func (r *run) record() []byte {
 func (m *Machine) loadRun(v []byte, scan Scan) (*run, error) {
 	rd := command.NewReader(v)
 	flags := rd.Byte()
-	r := &run{id: rd.ID(), namespace: rd.String(), kind: rd.String(), meta: slices.Clone(rd.Bytes()), ttl: rd.Int(), created: rd.Int(), keep: rd.Int(), parent: rd.ID(),
-		depth: rd.Uint32(), order: rd.Uint(), due: rd.Int(), kept: int(rd.Uint32()), paused: flags&runPaused != 0}
+	r := &run{id: rd.ID(), namespace: rd.String(), kind: rd.String(), meta: slices.Clone(rd.Bytes()), ttl: rd.Int(), created: rd.Int(), keepUntil: rd.Int(), parent: rd.ID(),
+		depth: rd.Uint32(), order: rd.Uint(), due: rd.Int(), retainedBlobs: int(rd.Uint32()), paused: flags&runPaused != 0}
 	cancelled := rd.Uint32()
 	r.revoking = span{rd.Uint32(), rd.Uint32()}
 	r.stage = m.stages[rd.ID()]
@@ -100,11 +100,11 @@ func (m *Machine) loadRun(v []byte, scan Scan) (*run, error) {
 	if flags&runWorkflow != 0 {
 		pinned = m.readWorkflow(r, rd)
 	}
-	if rd.More() {
-		if r.root = rd.ID(); rd.More() {
-			r.above = rd.String()
+	if rd.HasMore() {
+		if r.root = rd.ID(); rd.HasMore() {
+			r.parentFault = rd.String()
 		}
-		if rd.More() {
+		if rd.HasMore() {
 			r.passing = nodeTask{rd.Uint32(), rd.Uint32()}
 		}
 		if !r.root.IsZero() {
@@ -127,10 +127,10 @@ func (m *Machine) loadRun(v []byte, scan Scan) (*run, error) {
 	if r.stage != nil {
 		r.stage.addRun(r)
 	}
-	if r.kept > r.ownBlobs() {
+	if r.retainedBlobs > r.ownBlobs() {
 		return nil, fmt.Errorf("run %s: %w", r.id, command.ErrDamaged)
 	}
-	m.unref(r.plan.namespace, r.plan.blobs[:r.kept])
+	m.unref(r.plan.namespace, r.plan.blobs[:r.retainedBlobs])
 	if flags&(runStaged|runWaits) == 0 {
 		r.progress = workflow.NewRun(r.plan.graph())
 		r.progress.RestoreFate(flags&runBroken != 0, flags&runLate != 0)
@@ -177,7 +177,7 @@ func (m *Machine) loadProgress(r *run, scan Scan) error {
 		r.progress.RestoreNode(binary.BigEndian.Uint32(key[19:]), state, cause)
 		return err
 	})
-	r.progress.Settle(cancelled)
+	r.progress.FinishRestore(cancelled)
 	return err
 }
 
@@ -263,8 +263,8 @@ func DecodeRun(b []byte) (workflow.View, error) {
 		FinishedAt: r.Int(), RemovedAt: r.Int(), Meta: r.Bytes(), Nodes: r.Uint32(), Tasks: r.Uint32(), Cause: r.ID()}
 	if r.Uint(); format == 2 {
 		readEndedWorkflow(r, &v)
-	} else if r.More() {
-		if v.Parent = r.ID(); r.More() {
+	} else if r.HasMore() {
+		if v.Parent = r.ID(); r.HasMore() {
 			v.Error = command.ReadError(r)
 		}
 	}

@@ -4,9 +4,9 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 )
 
-// roomForMeta refuses a run whose metadata has no room in memory. The quota for bytes is
+// admitMeta refuses a run whose metadata has no room in memory. The quota for bytes is
 // meant for the disk, and far too large for that.
-func (m *Machine) roomForMeta(namespace string, more int64) *command.Result {
+func (m *Machine) admitMeta(namespace string, more int64) *command.Result {
 	var used int64
 	if s := m.usage[namespace]; s != nil {
 		used = s.meta

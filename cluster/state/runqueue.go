@@ -238,7 +238,7 @@ func (m *Machine) loadRunQueue(key, v []byte) error {
 	var flags int64
 	l.limit, flags, l.failures, l.cancel = uint32(r.Int()), r.Int(), uint32(r.Int()), uint64(r.Int())
 	l.paused, l.ofMap = flags&runQueuePaused != 0, flags&runQueueOfMap != 0
-	if r.More() {
+	if r.HasMore() {
 		l.cancelling = cancelling{order: r.Uint(), next: r.ID()}
 	}
 	m.runQueues[l.runQueueName] = l

@@ -206,9 +206,9 @@ func (r *run) revokedError() *queue.Error {
 		return queue.NewError(queue.ErrRevoked, "stopped_by_timeout")
 	case r.workflow != nil && r.workflow.fault == faultFailFast:
 		return queue.NewError(queue.ErrRevoked, "stopped_by_fail_fast")
-	case r.above == faultTimeout:
+	case r.parentFault == faultTimeout:
 		return queue.NewError(queue.ErrRevoked, "stopped_by_parent_timeout")
-	case r.above == faultFailFast:
+	case r.parentFault == faultFailFast:
 		return queue.NewError(queue.ErrRevoked, "stopped_by_parent_fail_fast")
 	}
 	return queue.NewError(queue.ErrRevoked, "stopped_by_cancel")
@@ -269,7 +269,7 @@ func (r *run) finish(m *Machine) bool {
 	}
 	if r.due == 0 {
 		m.keepFailedMapRun(r)
-		r.due = max(satAdd(m.now, m.runKeepTime(r)), r.keep)
+		r.due = max(satAdd(m.now, m.runKeepTime(r)), r.keepUntil)
 		if r.workflow != nil {
 			m.clearRunTimer(r)
 		}
@@ -282,10 +282,10 @@ func (r *run) finish(m *Machine) bool {
 		m.spendBudget()
 		m.rehold(h, r.due)
 	}
-	for len(r.holds) == 0 && r.kept < r.ownBlobs() && m.budget > 0 {
+	for len(r.holds) == 0 && r.retainedBlobs < r.ownBlobs() && m.budget > 0 {
 		r.holdOwn(m)
 	}
-	if len(r.holds) > 0 || r.kept < r.ownBlobs() {
+	if len(r.holds) > 0 || r.retainedBlobs < r.ownBlobs() {
 		r.later(m)
 		return true
 	}
@@ -358,7 +358,7 @@ func (m *Machine) cancelRun(r *run) bool {
 // the child names that as the reason. parent may be nil.
 func (m *Machine) cancelChild(r, parent *run) {
 	if m.cancelRun(r) && parent != nil {
-		r.above = parent.fault()
+		r.parentFault = parent.fault()
 	}
 }
 
@@ -368,7 +368,7 @@ func (r *run) fault() string {
 	if r.workflow != nil && r.workflow.fault != "" {
 		return r.workflow.fault
 	}
-	return r.above
+	return r.parentFault
 }
 
 // controlRun cancels, pauses or resumes a run.

@@ -18,7 +18,7 @@ func (r *run) view() workflow.View {
 		if _, cause := r.progress.Outcome(); cause != workflow.NoNode {
 			v.Cause = r.id.Plus(cause + 1)
 		}
-		if r.above != "" && r.progress.Cancelled() {
+		if r.parentFault != "" && r.progress.Cancelled() {
 			v.Error = r.revokedError()
 		}
 	}
@@ -61,23 +61,23 @@ func (m *Machine) Runs() []workflow.View {
 	return out
 }
 
-// NewestRuns returns up to most unfinished runs that wanted selects, newest
+// NewestRuns returns up to limit unfinished runs that wanted selects, newest
 // first. wanted must not block, because the machine is locked.
-func (m *Machine) NewestRuns(most int, wanted func(*workflow.View) bool) []workflow.View {
+func (m *Machine) NewestRuns(limit int, wanted func(*workflow.View) bool) []workflow.View {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	var list []*run
 	older := func(a *run, id queue.ID) int { return id.Compare(a.id) }
 	for _, r := range m.runs { // order: by their ids
-		if r.hidden() || len(list) == most && (most == 0 || r.id.Compare(list[most-1].id) < 0) {
+		if r.hidden() || len(list) == limit && (limit == 0 || r.id.Compare(list[limit-1].id) < 0) {
 			continue
 		}
 		if v := r.view(); !wanted(&v) {
 			continue
 		}
 		at, _ := slices.BinarySearchFunc(list, r.id, older)
-		if list = slices.Insert(list, at, r); len(list) > most {
-			list = list[:most]
+		if list = slices.Insert(list, at, r); len(list) > limit {
+			list = list[:limit]
 		}
 	}
 	out := make([]workflow.View, len(list))
@@ -159,9 +159,9 @@ func (m *Machine) IsUpcoming(id queue.ID) bool {
 // has to wait meanwhile.
 const shortVisits = 20_000
 
-// FindShort returns the ids of unfinished tasks or runs with a short id, at most most. If
+// FindShort returns the ids of unfinished tasks or runs with a short id, at most limit. If
 // there are very many tasks, it finds only some: the others are in the store.
-func (m *Machine) FindShort(namespace, text string, runs bool, most int) (ids []queue.ID) {
+func (m *Machine) FindShort(namespace, text string, runs bool, limit int) (ids []queue.ID) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	seen := 0
@@ -170,7 +170,7 @@ func (m *Machine) FindShort(namespace, text string, runs bool, most int) (ids []
 			ids = append(ids, id)
 		}
 		seen++
-		return seen < shortVisits && len(ids) < most
+		return seen < shortVisits && len(ids) < limit
 	}
 	if runs {
 		for id, r := range m.runs { // order: sorted below

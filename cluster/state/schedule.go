@@ -50,8 +50,8 @@ func compareSchedules(a, b *schedule) int {
 	return compareScheduleNames(a.name, b.name)
 }
 
-// scheduleRoom returns the size in bytes of a schedule's document.
-func scheduleRoom(d *command.Document) int {
+// storedScheduleSize returns the size in bytes of a schedule's document.
+func storedScheduleSize(d *command.Document) int {
 	if d == nil {
 		return 0
 	}
@@ -78,12 +78,12 @@ func (m *Machine) admitSchedule(c *command.PutDocument, newest *command.Document
 		return refused
 	}
 	s := m.schedules[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
-	if refused := m.roomForSchedule(c, s, newest); refused != nil {
+	if refused := m.admitScheduleSize(c, s, newest); refused != nil {
 		return refused
 	}
 	schedules, bytes := m.upload.admitted()
-	if s == nil && len(m.schedules)+schedules >= maxSchedules || m.planBytes+bytes-scheduleRoom(newest)+scheduleSize(c) > maxPlans {
-		return command.Refuse(command.CodeScheduleRoom, "too_many_schedules", c.Name, maxSchedules, maxPlans>>20)
+	if s == nil && len(m.schedules)+schedules >= maxSchedules || m.planBytes+bytes-storedScheduleSize(newest)+scheduleSize(c) > maxPlans {
+		return command.Refuse(command.CodeTooManySchedules, "too_many_schedules", c.Name, maxSchedules, maxPlans>>20)
 	}
 	if s != nil && c.Attributes.Next != 0 && c.Attributes.Next <= s.seen {
 		return command.Refuse(command.CodeConflict, "schedule_ticked", c.Name)
@@ -116,7 +116,7 @@ func (m *Machine) applySchedule(d *command.Document) {
 		s = &schedule{name: name, paused: d.Attributes.Paused}
 		m.schedules[name] = s
 	}
-	m.countPlan(name.Namespace, scheduleRoom(d)-scheduleRoom(s.doc))
+	m.countPlan(name.Namespace, storedScheduleSize(d)-storedScheduleSize(s.doc))
 	m.applyScheduleAssets(s, d)
 	s.doc, s.next, s.fault = d, d.Attributes.Next, nil
 	if s.buffered != nil && d.Attributes.Overlap != command.OverlapBuffer {
@@ -133,7 +133,7 @@ func (m *Machine) dropSchedule(name workflow.ScheduleName) {
 	if s == nil {
 		return
 	}
-	m.countPlan(name.Namespace, -scheduleRoom(s.doc))
+	m.countPlan(name.Namespace, -storedScheduleSize(s.doc))
 	m.unbuffer(s)
 	m.unask(s)
 	delete(m.schedules, name)
@@ -401,7 +401,7 @@ func (m *Machine) loadSchedule(key, v []byte) error {
 		s.buffered = &waitingFire{tick: r.Int(), run: r.ID(), meta: slices.Clone(r.Bytes())}
 		m.buffered[s.last] = s
 	}
-	if r.More() {
+	if r.HasMore() {
 		s.heard = r.Int()
 	}
 	s.doc = m.catalog.Get(catalog.Key{Kind: command.KindSchedule, Namespace: name.Namespace, Name: name.Name}).Newest()
@@ -409,6 +409,6 @@ func (m *Machine) loadSchedule(key, v []byte) error {
 		r.Fail()
 	}
 	m.schedules[name] = s
-	m.countPlan(s.name.Namespace, scheduleRoom(s.doc))
+	m.countPlan(s.name.Namespace, storedScheduleSize(s.doc))
 	return r.Err("schedule")
 }

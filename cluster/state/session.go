@@ -120,7 +120,7 @@ func (m *Machine) releaseLostAssignment(t *task, begun bool) {
 		// deferred very often, but the difference of the two uint16 values is
 		// still right.
 		if t.delivery-uint16(t.ended()) >= t.spec.MaxDeliveries {
-			t.more().worker = worker
+			t.ensureExtra().worker = worker
 			m.deadLetter(t, lost)
 			return
 		}
@@ -264,7 +264,7 @@ func (m *Machine) loadSession(b []byte) error {
 			s.ending.begun[f] = true
 		}
 	}
-	if r.More() {
+	if r.HasMore() {
 		s.Namespaces = r.Strings()
 	}
 	if err := r.Err("session"); err != nil {

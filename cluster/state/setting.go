@@ -15,9 +15,9 @@ const (
 	allSettingsBytes = 128 << 20
 )
 
-// roomForSetting refuses a setting that exceeds the limits. newest is the
+// admitSetting refuses a setting that exceeds the limits. newest is the
 // version that it replaces, or nil.
-func (m *Machine) roomForSetting(c *command.PutDocument, newest *command.Document) *command.Result {
+func (m *Machine) admitSetting(c *command.PutDocument, newest *command.Document) *command.Result {
 	counts := countsAsSetting(c.Kind) || c.Kind == command.KindBackfill && newest == nil // one that exists must be able to go on
 	if !command.IsSetting(c.Kind) && !counts {
 		return nil

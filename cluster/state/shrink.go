@@ -3,7 +3,7 @@ package state
 import "maps"
 
 // Go's maps never release memory when elements are deleted, and a list that is
-// consumed from its front keeps the consumed part. So every cut checks whether
+// consumed from its front keeps the consumed part. So every checkpoint checks whether
 // one has become small, and copies it.
 const (
 	shrinkFrom = 4096 // elements; smaller maps are left alone
@@ -41,8 +41,8 @@ func (m *Machine) shrink() {
 }
 
 // shrunk returns the map, or a smaller copy of it.
-func shrunk[K comparable, V any](old map[K]V, most *int) map[K]V {
-	if !shrinks(len(old), most) {
+func shrunk[K comparable, V any](old map[K]V, limit *int) map[K]V {
+	if !shrinks(len(old), limit) {
 		return old
 	}
 	small := make(map[K]V, len(old))
@@ -51,8 +51,8 @@ func shrunk[K comparable, V any](old map[K]V, most *int) map[K]V {
 	return small
 }
 
-func shrunkList[T any](old []T, most *int) []T {
-	if !shrinks(len(old), most) {
+func shrunkList[T any](old []T, limit *int) []T {
+	if !shrinks(len(old), limit) {
 		return old
 	}
 	return append(make([]T, 0, len(old)), old...)
@@ -60,11 +60,11 @@ func shrunkList[T any](old []T, most *int) []T {
 
 // shrinks reports whether n elements are so few, compared with the highest
 // number, that a copy pays. If so, it resets the highest number.
-func shrinks(n int, most *int) bool {
-	*most = max(*most, n)
-	if *most < shrinkFrom || n > *most/8 || n > shrinkCopies {
+func shrinks(n int, limit *int) bool {
+	*limit = max(*limit, n)
+	if *limit < shrinkFrom || n > *limit/8 || n > shrinkCopies {
 		return false
 	}
-	*most = n
+	*limit = n
 	return true
 }

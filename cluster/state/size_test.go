@@ -106,9 +106,9 @@ func TestPastRuns_haveBoundedNames(t *testing.T) {
 			continue
 		}
 		r.start(1)
-		r.settle()
+		r.drain()
 		r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
-		r.settle()
+		r.drain()
 		r.m.WriteChanges()
 	}
 }

@@ -89,7 +89,7 @@ func (m *Machine) stageCalls(g *stage, c *command.Stage) *command.Result {
 		call := &c.Calls.List[i]
 		t := m.newTask(call, m.internSpec(&c.Calls.Specs[call.Spec], docs[call.Spec]))
 		t.list.move(t, func() { t.flags |= flagStaged })
-		t.more().stage = g
+		t.ensureExtra().stage = g
 		g.tasks = append(g.tasks, t)
 		m.spendBudget()
 	}
@@ -135,17 +135,17 @@ func (m *Machine) submitStaged(c *command.SubmitStaged) command.Result {
 	return command.Result{}
 }
 
-// admitStaged refuses runs that would take the room that nodes wait for.
+// admitStaged refuses runs that would take the quota that nodes wait for.
 func (m *Machine) admitStaged(g *stage) *command.Result {
 	kept := m.keptFree(g.namespace, nil)
-	if kept == (room{}) {
+	if kept == (quotaShare{}) {
 		return nil
 	}
-	var more room
+	var more quotaShare
 	for _, r := range g.runs {
 		more.tasks, more.bytes = more.tasks+r.tasks, more.bytes+r.bytes
 	}
-	return m.overRoom(g.namespace, m.usage[g.namespace].used().minus(more), more, kept)
+	return m.overQuotas(g.namespace, m.usage[g.namespace].used().minus(more), more, kept)
 }
 
 // stageRun adds the next part of a run's graph.
@@ -174,7 +174,7 @@ func (m *Machine) admitStagedRun(c *command.NewRun, first bool) *command.Result 
 	if refused := m.admitRunID(c, first); refused != nil {
 		return refused
 	}
-	return m.roomForQueues(c.Part.Specs)
+	return m.admitQueues(c.Part.Specs)
 }
 
 // addRun inserts a run by id, which is also the order after a restart.

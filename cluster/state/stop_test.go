@@ -32,7 +32,7 @@ func TestStop_manyAttemptsTakeSeveralEntries(t *testing.T) {
 		t.Error("an attempt of the stopped namespace starts child tasks")
 	}
 	r.reload()
-	r.settle()
+	r.drain()
 	running := 0
 	for _, a := range held {
 		if x := r.m.tasks[a.ID]; x.assignment != nil && !x.stopped() {
@@ -53,7 +53,7 @@ func TestCancelRuns_manyTakeSeveralEntries(t *testing.T) {
 	for n := range byte(runs) {
 		r.start(n)
 	}
-	r.settle()
+	r.drain()
 	r.do(&command.ControlWorkflowRuns{Namespace: "default", Workflow: "etl", Action: command.ActionCancel})
 	r.start(runs)
 	cancelled := func(x *run) bool { return x.progress != nil && x.progress.Cancelled() }
@@ -67,7 +67,7 @@ func TestCancelRuns_manyTakeSeveralEntries(t *testing.T) {
 		t.Errorf("%d of %d runs were cancelled at once", runs-left, runs)
 	}
 	r.reload()
-	r.settle()
+	r.drain()
 	for _, x := range r.m.runs {
 		if cancelled(x) == (x.id == runNo(runs)) {
 			t.Errorf("run %s is cancelled: %v", x.id, cancelled(x))

@@ -71,7 +71,7 @@ func (m *Machine) newRuns(namespace string, list []command.NewRun) ([]*run, *com
 // resolve sets the module version of each spec. It refuses the calls if a
 // module, task or pool does not exist.
 func (m *Machine) resolve(calls *command.Calls) ([]*command.Document, *command.Result) {
-	if refused := m.roomForQueues(calls.Specs); refused != nil {
+	if refused := m.admitQueues(calls.Specs); refused != nil {
 		return nil, refused
 	}
 	docs := make([]*command.Document, len(calls.Specs))
@@ -254,7 +254,7 @@ func (m *Machine) replay(t *task) bool {
 	if d == nil {
 		return true
 	}
-	d.more().replayedAs = t.id
+	d.ensureExtra().replayedAs = t.id
 	m.expireDeadLetter(d, satAdd(m.now, d.spec.ResultTTL))
 	return true
 }
@@ -279,7 +279,7 @@ func (m *Machine) start(t *task) {
 
 // makeReady puts a task into its ready queue. A timer watches its expiry there.
 func (m *Machine) makeReady(t *task) {
-	m.settleDebounce(t)
+	m.endDebounce(t)
 	if t.expires != 0 && t.expires <= m.now {
 		m.expire(t)
 		return

@@ -35,7 +35,7 @@ func (m *Machine) chain() {
 }
 
 // summing adds the records that an entry writes to the checksum. It leaves out
-// the records of a cut, because each server cuts at other entries.
+// the records of a checkpoint, because each server writes checkpoints at other entries.
 type summing struct {
 	Sink
 	m *Machine

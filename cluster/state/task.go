@@ -39,7 +39,7 @@ const (
 	flagTerminate                            // the running attempt must stop: its task was revoked, or its namespace or module was stopped
 	flagDead                                 // dead-lettered
 	flagStaged                               // part of a stage that is not accepted yet
-	flagDirty                                // must be written at the next cut
+	flagDirty                                // must be written at the next checkpoint
 	flagScheduled                            // waits for its start time, not for a slot
 	flagRun                                  // belongs to a run, see queue.ID.Run
 	flagTaskCheckpoint                       // has a task checkpoint
@@ -183,7 +183,7 @@ func (m *Machine) flowOf(t *task) *match.Flow {
 	return t.spec.readyQueue.Flow(t.extra.fairness)
 }
 
-func (t *task) more() *extra {
+func (t *task) ensureExtra() *extra {
 	if t.extra == nil {
 		t.extra = &extra{}
 	}
@@ -252,7 +252,7 @@ func (m *Machine) linkTask(t *task) {
 func (m *Machine) unlinkTask(t *task) {
 	delete(m.tasks, t.id)
 	delete(m.dead, t.id)
-	m.leaveRoom(t)
+	m.releaseQuota(t)
 	if t.extra != nil && t.extra.blocked {
 		m.usageOf(t.spec.Namespace).blocked--
 	}

@@ -68,7 +68,7 @@ func TestBackfill_waitsForAStoppedModule(t *testing.T) {
 	}
 }
 
-func TestAssets_oneNamespaceLeavesRoomForOthers(t *testing.T) {
+func TestAssets_oneNamespaceCannotUseAll(t *testing.T) {
 	r := newRig(t)
 	r.m.max.assets = 4
 	r.answers(&command.RecordAssetEvent{Namespace: "greedy", Name: "a"}, command.OK)
@@ -91,7 +91,7 @@ func TestAssets_dataCountsAsStoredBytes(t *testing.T) {
 	r.answers(event, command.OK)
 }
 
-func TestKeys_workCanBeEndedWithoutRoomForThem(t *testing.T) {
+func TestKeys_workCanBeEndedAtTheirLimit(t *testing.T) {
 	r := newRig(t)
 	r.limits("default", map[command.Quota]int64{command.QuotaKeys: 1})
 	r.keyed(1, "first")

@@ -30,11 +30,11 @@ type throttles struct {
 	known map[string]*throttle
 	of    map[string]int // number of keys by namespace
 	due   heap.Heap[*throttle]
-	most  int
+	limit int
 }
 
 func newThrottles() throttles {
-	return throttles{known: map[string]*throttle{}, of: map[string]int{}, most: maxThrottles,
+	return throttles{known: map[string]*throttle{}, of: map[string]int{}, limit: maxThrottles,
 		due: heap.New(throttleBefore, func(h *throttle) *int32 { return &h.place })}
 }
 
@@ -61,7 +61,7 @@ func (m *Machine) admitThrottled(namespace string, calls *command.Calls) *comman
 			refused := m.overQuota(namespace, command.QuotaThrottleKeys, int64(m.throttles.of[namespace]+len(seen)), 1)
 			refused.Code = command.CodeThrottleFull
 			return refused
-		case h == nil && len(m.throttles.known)+len(seen) >= m.throttles.most:
+		case h == nil && len(m.throttles.known)+len(seen) >= m.throttles.limit:
 			return command.Refuse(command.CodeThrottleFull, "too_many_throttle_keys", len(m.throttles.known))
 		}
 		seen = append(seen, name)
@@ -92,15 +92,15 @@ func (m *Machine) pace(t *task, call *command.Call) {
 		due = min(due, satAdd(since, d.MaxWait))
 	}
 	t.ready = max(t.ready, due)
-	x := t.more()
+	x := t.ensureExtra()
 	x.debounce, x.since = d.Key, since
 	m.debounced[name] = t
 	m.dirty.task(t)
 }
 
-// settleDebounce releases a task once its debounce time has passed. A newer
+// endDebounce releases a task once its debounce time has passed. A newer
 // call with the same key starts a new wait.
-func (m *Machine) settleDebounce(t *task) {
+func (m *Machine) endDebounce(t *task) {
 	if t.extra == nil || t.extra.debounce == "" {
 		return
 	}

@@ -160,7 +160,7 @@ func TestThrottle(t *testing.T) {
 	if len(p.m.throttles.known) != 0 {
 		t.Fatalf("%d keys are known when their time is over", len(p.m.throttles.known))
 	}
-	p.m.throttles.most = 1
+	p.m.throttles.limit = 1
 	p.submit(0, 5, throttle)
 	if _, r := p.submit(0, 6, func(c *command.Call) { c.Throttle = command.Throttle{Key: "more", Every: 1} }); r.Code != command.CodeThrottleFull {
 		t.Fatalf("with as many keys as there can be: %+v", r)

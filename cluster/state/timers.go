@@ -121,7 +121,7 @@ func (m *Machine) runTimers(skip *Isolation) {
 		}
 	}
 	m.fireRunTimers(skip)
-	m.current = currentStep{kind: partSettle}
+	m.current = currentStep{kind: partFollowUps}
 	m.wakeRates()
 	for len(m.timers.stages) > 0 && m.timers.stages[0].expires <= m.now {
 		g := m.timers.stages[0]

@@ -23,7 +23,7 @@ func (m *Machine) putModule(c *command.PutModule) command.Result {
 	}
 	refused := m.admitVersion(&c.Module, newest)
 	if refused == nil {
-		refused = m.roomForDocument(&c.Module, newest)
+		refused = m.admitDocument(&c.Module, newest)
 	}
 	if refused != nil {
 		return *refused
@@ -118,12 +118,12 @@ func (m *Machine) admitUploadedSchedule(c *command.PutDocument) *command.Result 
 	}
 	refused := m.admitVersion(c, newest)
 	if refused == nil {
-		refused = m.roomForDocument(c, newest)
+		refused = m.admitDocument(c, newest)
 	}
 	if refused != nil {
 		return refused
 	}
-	m.upload.planBytes += scheduleSize(c) - scheduleRoom(newest)
+	m.upload.planBytes += scheduleSize(c) - storedScheduleSize(newest)
 	if newest == nil {
 		m.upload.schedules++
 	}

@@ -200,7 +200,7 @@ func TestPutModule_quota(t *testing.T) {
 	r := newRig(t)
 	r.limits("default", map[command.Quota]int64{command.QuotaSchedules: 1})
 	c := uploadOf("1", 1, childID(1))
-	if got := r.entry(c).Results[0]; got.Code != command.CodeScheduleRoom {
+	if got := r.entry(c).Results[0]; got.Code != command.CodeTooManySchedules {
 		t.Errorf("two schedules: %+v", got)
 	}
 	c.Schedules = c.Schedules[:1]

@@ -64,7 +64,7 @@ func (m *Machine) heldFor(t *task) string {
 		return "the run before"
 	case x.deferral.decide:
 		return queue.WaitsForDecision
-	case x.decision.room != (room{}):
+	case x.decision.quota != (quotaShare{}):
 		return "quota " + m.lacks(t).String()
 	case x.decision.signal != "":
 		return "signal " + x.decision.signal
@@ -263,7 +263,7 @@ func (m *Machine) queueNames() []queueName {
 	return list
 }
 
-// Unwritten returns the tasks that have changed since the last cut. Their
+// Unwritten returns the tasks that have changed since the last checkpoint. Their
 // records in the sink are outdated.
 func (m *Machine) Unwritten() []queue.View {
 	m.mu.RLock()
@@ -280,11 +280,11 @@ func (m *Machine) Unwritten() []queue.View {
 }
 
 // AllTasksIfFew returns all unfinished and dead-lettered tasks, unless there
-// are more than most. A list then needs no records from the store.
-func (m *Machine) AllTasksIfFew(most int) ([]queue.View, bool) {
+// are more than atMost. A list then needs no records from the store.
+func (m *Machine) AllTasksIfFew(atMost int) ([]queue.View, bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	if len(m.tasks) > most {
+	if len(m.tasks) > atMost {
 		return nil, false
 	}
 	out := make([]queue.View, 0, len(m.tasks))

@@ -102,12 +102,12 @@ func (m *Machine) oldestReady(l *taskList) int64 {
 	return 0
 }
 
-// Approvals returns the tasks of nodes that wait for an answer, the oldest first, at most most.
-func (m *Machine) Approvals(namespace string, most int) []queue.ApprovalView {
+// Approvals returns the tasks of nodes that wait for an answer, the oldest first, at most count.
+func (m *Machine) Approvals(namespace string, count int) []queue.ApprovalView {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	out := m.approvalsOf(namespace)
-	return out[:min(len(out), most)]
+	return out[:min(len(out), count)]
 }
 
 func (m *Machine) approvalsOf(namespace string) (out []queue.ApprovalView) {

@@ -77,8 +77,8 @@ func (m *Machine) hook(namespace, name string) *hook {
 	return nil
 }
 
-// roomForHook refuses a new webhook above the limit of the namespace.
-func (m *Machine) roomForHook(namespace, name string) *command.Result {
+// admitHook refuses a new webhook above the limit of the namespace.
+func (m *Machine) admitHook(namespace, name string) *command.Result {
 	if h := m.hook(namespace, name); h != nil && h.doc != nil {
 		return nil
 	}
@@ -189,13 +189,13 @@ func (m *Machine) post(h *hook, o *Outgoing) {
 	if h.pending() > m.outboxSize {
 		m.sink.Delete(OutboxKey(m.shard, h.namespace, h.name, h.first))
 		h.dropped++
-		h.settled(h.first)
+		h.markDone(h.first)
 	}
 	m.hookChanged(h)
 }
 
-// settled removes a pending event from an outbox.
-func (h *hook) settled(seq uint64) {
+// markDone removes a pending event from an outbox.
+func (h *hook) markDone(seq uint64) {
 	at, found := h.slot(seq)
 	if !found {
 		h.slots = slices.Insert(h.slots, at, command.OutboxSlot{Seq: seq})
@@ -229,7 +229,7 @@ func (m *Machine) deliveredHook(c *command.RecordDeliveries) command.Result {
 	return command.Result{}
 }
 
-// attempted records one delivery attempt. It ignores events that are settled
+// attempted records one delivery attempt. It ignores events that are done
 // and attempts that are already recorded, because a leader repeats its report
 // if it gets no response.
 func (m *Machine) attempted(h *hook, a *command.DeliveryAttempt) {
@@ -259,7 +259,7 @@ func (m *Machine) attempted(h *hook, a *command.DeliveryAttempt) {
 		return
 	}
 	m.sink.Delete(OutboxKey(m.shard, h.namespace, h.name, a.Seq))
-	h.settled(a.Seq)
+	h.markDone(a.Seq)
 }
 
 // pingHook adds a test event to a webhook's outbox.

@@ -86,7 +86,7 @@ func (m *Machine) admitWorkflow(c *command.PutDocument) (*plan, *command.Result)
 	if refused != nil {
 		return nil, refused
 	}
-	if refused := m.roomForPlan(c, p); refused != nil {
+	if refused := m.admitPlanSize(c, p); refused != nil {
 		m.dropPlan(p)
 		return nil, refused
 	}
@@ -95,14 +95,14 @@ func (m *Machine) admitWorkflow(c *command.PutDocument) (*plan, *command.Result)
 	return p, nil
 }
 
-func (m *Machine) roomForPlan(c *command.PutDocument, p *plan) *command.Result {
+func (m *Machine) admitPlanSize(c *command.PutDocument, p *plan) *command.Result {
 	if m.planNodes+p.size() > m.max.planNodes {
 		return command.Refuse(command.CodeConflict, "too_many_nodes", c.Name, m.max.planNodes)
 	}
-	if n := p.nameSize(); p.looks && n > queue.MaxNodeNames {
+	if n := p.nameSize(); p.dependsOnPast && n > queue.MaxNodeNames {
 		return command.Refuse(command.CodeTooLarge, "node_names_too_large", c.Name, n>>10, queue.MaxNodeNames>>10)
 	}
-	return m.roomForNodes(c.Namespace, p.size())
+	return m.admitWorkflowNodes(c.Namespace, p.size())
 }
 
 // storeWorkflow stores the version for which admitWorkflow returned the plan.
@@ -110,7 +110,7 @@ func (m *Machine) storeWorkflow(c *command.PutDocument, p *plan) command.Result 
 	if p == nil {
 		return command.Result{Version: m.newestOf(c).Version}
 	}
-	p.settle(c.Workflow)
+	p.complete(c.Workflow)
 	m.charge(p.size())
 	doc, _, _ := m.catalog.Put(c, m.now, false)
 	m.sink.Put(documentKey(m.shard, doc), doc.Append(nil))
@@ -257,10 +257,10 @@ func (m *Machine) admitWorkflowRun(namespace string, p *plan, specs []queue.Spec
 	if refused := m.admitSpecs(specs); refused != nil {
 		return refused
 	}
-	if refused := m.roomForTasks(namespace, int64(p.build.Tasks()), 0); refused != nil {
+	if refused := m.admitTasks(namespace, int64(p.build.Tasks()), 0); refused != nil {
 		return refused
 	}
-	return m.roomForMeta(namespace, queue.CountedMeta(meta))
+	return m.admitMeta(namespace, queue.CountedMeta(meta))
 }
 
 // launch starts a run from its run queue.

@@ -16,8 +16,8 @@ import (
 
 // flowPart returns a part of a workflow's graph. It contains only tasks, and
 // some need decisions by the leader.
-func (g *generator) flowPart(namespace string, before uint32, most int) command.GraphPart {
-	p := g.part(namespace, before, most)
+func (g *generator) flowPart(namespace string, before uint32, limit int) command.GraphPart {
+	p := g.part(namespace, before, limit)
 	p.Items = nil
 	p.Specs = append(p.Specs, queue.DefaultSpec(namespace, queue.Builtin, "branch"))
 	for i := range p.Nodes {

@@ -121,7 +121,7 @@ func readEndedWorkflow(r *command.Reader, v *workflow.View) {
 	if r.Bool() {
 		v.Error = command.ReadError(r)
 	}
-	if r.More() {
+	if r.HasMore() {
 		v.BackfillRuns = r.Uint32()
 	}
 }

@@ -33,8 +33,8 @@ func (l *load) do(c command.Command) Applied {
 	return a
 }
 
-// settle applies entries until nothing is left to do.
-func (l *load) settle() {
+// drain applies entries until nothing is left to do.
+func (l *load) drain() {
 	for due, ok := l.m.Due(); ok && due == 0; due, ok = l.m.Due() {
 		l.do(&command.Continue{Budget: maxTransitions})
 	}
@@ -42,7 +42,7 @@ func (l *load) settle() {
 
 // begin ends the preparation.
 func (l *load) begin() {
-	l.settle()
+	l.drain()
 	l.m.WriteChanges()
 	l.longest = 0
 }
@@ -102,7 +102,7 @@ func BenchmarkWorstEntry(b *testing.B) {
 				l := &load{b: b, m: New(0, nowhere{}), index: 1, now: 1e18}
 				l.m.Apply(1, firstEntry(Version))
 				run(l)
-				l.settle()
+				l.drain()
 				b.ReportMetric(float64(l.longest.Microseconds())/1000, "ms-longest-apply")
 			}
 		})

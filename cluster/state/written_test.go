@@ -27,16 +27,16 @@ type writtenCheck struct {
 	err     error
 }
 
-// deletedSoon returns the keys that the next cut deletes.
+// deletedSoon returns the keys that the next checkpoint deletes.
 func deletedSoon(m *Machine) map[string]bool {
 	d, keys := &m.dirty, map[string]bool{}
-	for _, k := range slices.Concat(d.deletes, d.droppedQ) {
+	for _, k := range slices.Concat(d.deletes, d.droppedQueues) {
 		keys[string(k)] = true
 	}
-	for _, f := range d.droppedF {
+	for _, f := range d.droppedFlows {
 		keys[string(flowKey(m.shard, f))] = true
 	}
-	for _, l := range d.droppedL {
+	for _, l := range d.droppedLimiters {
 		keys[string(limiterKey(m.shard, l.Name))] = true
 	}
 	return keys
@@ -113,9 +113,9 @@ func (w *writtenCheck) queues() {
 	m := w.m
 	for n, q := range m.queues {
 		l := m.matching.ReadyQueue(n.namespace, n.name)
-		w.same(m.dirty.lines[l], lineKey(m.shard, n.namespace, n.name),
+		w.same(m.dirty.queues[l], queueKey(m.shard, n.namespace, n.name),
 			ints(l.Virtual, l.RateNext(), int64(q.purge.to), int64(q.purge.done), int64(q.purge.order), q.idleAt), "queue %v", n)
-		w.number(m.dirty.namespaces[l.Namespace], lineKey(m.shard, n.namespace, ""), l.Namespace.Tag, "namespace %s", n.namespace)
+		w.number(m.dirty.namespaces[l.Namespace], queueKey(m.shard, n.namespace, ""), l.Namespace.Tag, "namespace %s", n.namespace)
 	}
 }
 

@@ -60,7 +60,7 @@ func (s *Store) commitTxn(ops []record, version uint64) error {
 		}
 	}
 	wal, mem := sizes(ops)
-	if !s.awaitRoom(wal) {
+	if !s.awaitSpace(wal) {
 		return ErrClosed
 	}
 	if err := txn.CommitAt(version, nil); err != nil {

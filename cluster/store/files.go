@@ -62,7 +62,7 @@ func (s *Store) openBadger(dir string) error {
 	if err := dropEmptyLogs(dir); err != nil {
 		return err
 	}
-	if err := s.roomToOpen(dir); err != nil {
+	if err := s.spaceToOpen(dir); err != nil {
 		return err
 	}
 	// If the memtable starts in memory that was used before, Go clears all 83 MiB of it, which
@@ -166,7 +166,7 @@ func caught(f func() error) (err error) {
 func (s *Store) closeFiles() error {
 	need := s.wal.filled + openCost
 	free, _, err := diskSpace(s.opt.Dir)
-	if err == nil && free < need && s.room.release() {
+	if err == nil && free < need && s.reserve.release() {
 		free, _, err = diskSpace(s.opt.Dir)
 	}
 	if err == nil && free < need {

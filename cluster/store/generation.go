@@ -31,8 +31,8 @@ type expiry struct {
 const recordCost = 48
 
 // generation holds the newest value of each key that was written between two
-// cuts. It is filled while the store's lock is held, and never changes after
-// the cut.
+// checkpoints. It is filled while the store's lock is held, and never changes after
+// it is closed.
 type generation struct {
 	records  []record
 	at       map[string]int32 // maps keys to indexes in records; the keys alias the arena

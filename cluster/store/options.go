@@ -71,7 +71,7 @@ type Options struct {
 	seam   func(step string)
 }
 
-// Written describes a written checkpoint. Took is the time from its cut until
+// Written describes a written checkpoint. Took is the time from its start until
 // it was synced, including any wait for disk space.
 type Written struct {
 	Took    time.Duration
@@ -123,7 +123,7 @@ func (o *Options) fill() error {
 // Limits for the default free space below which a disk is low.
 const (
 	leastLow = 512 << 20
-	mostLow  = 5 << 30
+	maxLow   = 5 << 30
 )
 
 // low returns the free space in bytes below which a disk of this size is low.
@@ -134,7 +134,7 @@ func (o *Options) low(total int64) int64 {
 	case o.LowPercent > 0:
 		return max(total/100*int64(o.LowPercent), o.MinFree)
 	}
-	return min(max(total/20, leastLow), mostLow)
+	return min(max(total/20, leastLow), maxLow)
 }
 
 func setInt(v *int, def int) {

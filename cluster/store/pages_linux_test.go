@@ -28,7 +28,7 @@ func TestPages_dropped(t *testing.T) {
 		}
 	}
 	// Flushes and compactions would read pages again.
-	s.Settle(t.Context())
+	s.WaitIdle(t.Context())
 	if err := s.db.Flatten(1); err != nil {
 		t.Fatal(err)
 	}

@@ -6,26 +6,26 @@ import (
 	"runtime/debug"
 )
 
-// ErrCut reports a panic while the machine's records were written. The store
+// ErrWriteChanges reports a panic while the machine's records were written. The store
 // writes no checkpoints until Rewind is called.
-var ErrCut = errors.New("writing the state machine's records panicked")
+var ErrWriteChanges = errors.New("writing the state machine's records panicked")
 
-// CutFailed returns nil, or an error that wraps ErrCut, with the panic and its
+// WriteChangesFailed returns nil, or an error that wraps ErrWriteChanges, with the panic and its
 // stack. The applying goroutine checks it after Begin.
-func (s *Store) CutFailed() error {
-	if p := s.cutFault.Load(); p != nil {
+func (s *Store) WriteChangesFailed() error {
+	if p := s.writeFault.Load(); p != nil {
 		return *p
 	}
 	return nil
 }
 
-// callCut calls Options.WriteChanges and reports whether that wrote the last part.
+// callWriteChanges calls Options.WriteChanges and reports whether that wrote the last part.
 // It returns false after a panic.
-func (s *Store) callCut() (last bool) {
+func (s *Store) callWriteChanges() (last bool) {
 	defer func() {
 		if fault := recover(); fault != nil {
-			err := fmt.Errorf("%w: %v\n%s", ErrCut, fault, debug.Stack())
-			s.cutFault.Store(&err)
+			err := fmt.Errorf("%w: %v\n%s", ErrWriteChanges, fault, debug.Stack())
+			s.writeFault.Store(&err)
 		}
 	}()
 	return s.opt.WriteChanges == nil || s.opt.WriteChanges()
@@ -45,7 +45,7 @@ func (s *Store) Rewind() (index uint64, err error) {
 	}
 	s.dropPending()
 	s.rewound = true
-	s.cutFault.Store(nil)
+	s.writeFault.Store(nil)
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.last.index, nil

@@ -3,7 +3,7 @@ package store
 import "time"
 
 // This file moves generations through their life: the holder of the turn fills
-// and cuts them, the flusher writes them, and then they are retired.
+// and closes them, the flusher writes them, and then they are retired.
 
 // publish moves the changes of the turn's holder to the open generation and
 // calls change with it. It returns true if the generation now has its first
@@ -34,7 +34,7 @@ func (s *Store) publish(change func(*generation)) (first bool) {
 func (s *Store) due() bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if s.flight != nil || s.open.opened.IsZero() || s.CutFailed() != nil {
+	if s.flight != nil || s.open.opened.IsZero() || s.WriteChangesFailed() != nil {
 		return false
 	}
 	return s.large() || s.opt.now().Sub(s.open.opened) >= s.opt.Window
@@ -69,8 +69,8 @@ func (s *Store) rotate() {
 	if !idle {
 		return
 	}
-	if !s.callCut() {
-		if s.CutFailed() == nil {
+	if !s.callWriteChanges() {
+		if s.WriteChangesFailed() == nil {
 			s.publish(nil)
 			s.askDirty()
 		}
@@ -94,7 +94,7 @@ func (s *Store) inFlight() <-chan struct{} {
 }
 
 // flusher writes the generations one at a time. If the window of the open
-// generation ends while no entries arrive, it also cuts this generation. It
+// generation ends while no entries arrive, it also closes this generation. It
 // needs the turn for that. While it waits for the turn, it continues its other
 // work, because the turn's holder may wait for a checkpoint.
 func (s *Store) flusher() {
@@ -140,7 +140,7 @@ func (s *Store) flusher() {
 func (s *Store) nextWork() (time.Duration, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if s.flight != nil || s.CutFailed() != nil {
+	if s.flight != nil || s.WriteChangesFailed() != nil {
 		return 0, false
 	}
 	if s.open.opened.IsZero() {

@@ -35,7 +35,7 @@ func (o *Options) FreeSpace() (Space, error) {
 // ReleaseReserve deletes the reserve file, so that other writers on the same
 // disk can finish urgent writes. The file is created again once there is enough
 // space.
-func (s *Store) ReleaseReserve() { s.room.release() }
+func (s *Store) ReleaseReserve() { s.reserve.release() }
 
 // reserve is a file that only reserves disk space.
 type reserve struct {
@@ -73,34 +73,34 @@ func (r *reserve) release() bool {
 
 // refill creates the reserve again when the disk is no longer low.
 func (s *Store) refill() {
-	s.room.mu.Lock()
-	wanted := !s.room.held && s.room.size > 0
-	s.room.mu.Unlock()
+	s.reserve.mu.Lock()
+	wanted := !s.reserve.held && s.reserve.size > 0
+	s.reserve.mu.Unlock()
 	if !wanted {
 		return
 	}
-	if sp, err := s.FreeSpace(); err == nil && !sp.Low && sp.Free > s.opt.MinFree+2*s.room.size {
-		if err := s.room.hold(); err != nil {
-			s.log.Warn("failed to reserve disk space", "path", s.room.path, "error", err)
+	if sp, err := s.FreeSpace(); err == nil && !sp.Low && sp.Free > s.opt.MinFree+2*s.reserve.size {
+		if err := s.reserve.hold(); err != nil {
+			s.log.Warn("failed to reserve disk space", "path", s.reserve.path, "error", err)
 		}
 	}
 }
 
 // Pauses between checks for free space.
 const (
-	leastPause = 50 * time.Millisecond
-	mostPause  = 2 * time.Second
+	minPause = 50 * time.Millisecond
+	maxPause = 2 * time.Second
 )
 
-// awaitRoom waits until a commit of this number of bytes cannot run out of disk
+// awaitSpace waits until a commit of this number of bytes cannot run out of disk
 // space. It returns false if the store closes. In the meantime readers use the
 // overlay, and the applying goroutine continues until it is pressed.
-func (s *Store) awaitRoom(bytes int64) bool {
-	for pause := leastPause; ; pause = min(2*pause, mostPause) {
-		err := s.findRoom(bytes)
-		if err != nil && s.room.release() {
-			s.log.Warn("released the reserved disk space", "path", s.room.path)
-			err = s.findRoom(bytes)
+func (s *Store) awaitSpace(bytes int64) bool {
+	for pause := minPause; ; pause = min(2*pause, maxPause) {
+		err := s.findSpace(bytes)
+		if err != nil && s.reserve.release() {
+			s.log.Warn("released the reserved disk space", "path", s.reserve.path)
+			err = s.findSpace(bytes)
 		}
 		if err == nil {
 			if s.short.Swap(nil) != nil {
@@ -119,11 +119,11 @@ func (s *Store) awaitRoom(bytes int64) bool {
 	}
 }
 
-// findRoom allocates the disk space that a commit may need. If the commit may
+// findSpace allocates the disk space that a commit may need. If the commit may
 // make Badger start a new memtable, the old one is written to a table, and
 // compactions follow. These would also fail on a full disk, so MinFree must be
 // available.
-func (s *Store) findRoom(bytes int64) error {
+func (s *Store) findSpace(bytes int64) error {
 	if err := s.wal.prepare(bytes); err != nil {
 		return fmt.Errorf("%w: %w", ErrNoSpace, err)
 	}
@@ -140,19 +140,19 @@ func (s *Store) findRoom(bytes int64) error {
 	return nil
 }
 
-// roomToOpen returns an error if there is not enough disk space to replay the
+// spaceToOpen returns an error if there is not enough disk space to replay the
 // database's logs, even after deleting the reserve.
-func (s *Store) roomToOpen(dir string) error {
-	s.room = &reserve{path: filepath.Join(s.opt.Dir, reserveName), size: s.opt.Reserve}
-	_, err := os.Stat(s.room.path)
-	s.room.held = err == nil
+func (s *Store) spaceToOpen(dir string) error {
+	s.reserve = &reserve{path: filepath.Join(s.opt.Dir, reserveName), size: s.opt.Reserve}
+	_, err := os.Stat(s.reserve.path)
+	s.reserve.held = err == nil
 	need, err := replayBytes(dir)
 	if err != nil {
 		return err
 	}
 	need += openCost
 	free, _, err := diskSpace(s.opt.Dir)
-	if err == nil && free < need && s.room.release() {
+	if err == nil && free < need && s.reserve.release() {
 		free, _, err = diskSpace(s.opt.Dir)
 	}
 	if err != nil {

@@ -29,13 +29,13 @@ var (
 // Delete and Expire any number of times, and then Applied, or Publish and Wait.
 // All other methods are safe for concurrent use.
 type Store struct {
-	opt  Options
-	log  *slog.Logger
-	db   *badger.DB
-	wal  *walFiles
-	room *reserve
+	opt     Options
+	log     *slog.Logger
+	db      *badger.DB
+	wal     *walFiles
+	reserve *reserve
 
-	// turn separates entries and cuts. The goroutine that has put a token into
+	// turn separates entries and checkpoints. The goroutine that has put a token into
 	// it holds the turn.
 	turn chan struct{}
 	// pending, expiring and arena belong to the holder of the turn. They
@@ -63,10 +63,10 @@ type Store struct {
 	deleted                       atomic.Int64 // number of deleted tasks since the last Compact
 	compacting                    atomic.Bool
 	fault                         atomic.Pointer[error] // permanent error
-	cutFault                      atomic.Pointer[error] // set until Rewind
+	writeFault                    atomic.Pointer[error] // set until Rewind
 	short                         atomic.Pointer[error] // temporary error: not enough disk space
 
-	slot    chan *generation // passes a cut generation to the flusher
+	slot    chan *generation // passes a closed generation to the flusher
 	wake    chan struct{}    // the open generation got its first entry
 	trim    chan struct{}    // requests to reduce the resident memory
 	retired chan struct{}    // a checkpoint has ended
@@ -77,7 +77,7 @@ type Store struct {
 	readers views
 	sweep   sweeper
 	values  largeValues
-	// flushing is what Settle knows about Badger's flushes.
+	// flushing is what WaitIdle knows about Badger's flushes.
 	flushing memtableFlush
 	// swept is the machine time of the last checkpoint, for NextExpiry.
 	swept atomic.Int64
@@ -105,7 +105,7 @@ func Open(opt Options) (*Store, error) {
 	return s, nil
 }
 
-// Begin starts a log entry. No cut happens until Applied. The machine may
+// Begin starts a log entry. No checkpoint starts until Applied. The machine may
 // change only in between.
 func (s *Store) Begin() { s.turn <- struct{}{} }
 
@@ -210,7 +210,7 @@ func (s *Store) Health() error {
 func (s *Store) Checkpoint(ctx context.Context) error {
 	target := s.applied.Load()
 	for s.durable.Load() < target {
-		if err := s.CutFailed(); err != nil {
+		if err := s.WriteChangesFailed(); err != nil {
 			return err
 		}
 		select {

@@ -143,25 +143,25 @@ func TestStore_keepsWhatIsApplied(t *testing.T) {
 
 func TestStore_takesWhatTheMachineHoldsBack(t *testing.T) {
 	var s *Store
-	cuts := 0
+	checkpoints := 0
 	o := small(t.TempDir())
 	o.WriteChanges = func() bool {
-		cuts++
-		s.Put([]byte("live"), fmt.Appendf(nil, "cut %d", cuts))
+		checkpoints++
+		s.Put([]byte("live"), fmt.Appendf(nil, "checkpoint %d", checkpoints))
 		return true
 	}
 	s = mustOpen(t, o)
 	entry(s, 1, "a", "1")
 	expect(t, s, "live", "")
 	mustCheckpoint(t, s)
-	expect(t, s, "live", "cut 1")
+	expect(t, s, "live", "checkpoint 1")
 	mustCheckpoint(t, s)
-	if cuts != 1 {
-		t.Fatalf("%d cuts for one entry", cuts)
+	if checkpoints != 1 {
+		t.Fatalf("%d checkpoints for one entry", checkpoints)
 	}
 }
 
-func TestStore_cutsByWindow(t *testing.T) {
+func TestStore_checkpointsByWindow(t *testing.T) {
 	o := small(t.TempDir())
 	o.Window = time.Millisecond
 	s := mustOpen(t, o)
@@ -172,7 +172,7 @@ func TestStore_cutsByWindow(t *testing.T) {
 	}
 }
 
-func TestStore_cutsByBytes(t *testing.T) {
+func TestStore_checkpointsByBytes(t *testing.T) {
 	o := small(t.TempDir())
 	o.MaxBytes = 100_000
 	s := mustOpen(t, o)

@@ -31,7 +31,7 @@ func (n *Node) openLeader(context.Context) error {
 		Machine: machine, Proposer: proposer, Payloads: n.replica,
 		Submitter: n.submitter, Runs: n.replica, Nodes: n.replica, Values: n.blobs,
 		BlobSize: n.blobs.Size,
-		Settle:   func(ctx context.Context) { n.replica.Store().Settle(ctx) },
+		WaitIdle:   func(ctx context.Context) { n.replica.Store().WaitIdle(ctx) },
 		Awaited:  n.replica.Awaited,
 		Now:      now, Logger: n.log, Traces: n.taskTraces(machine, now),
 		Services: func(log *slog.Logger) []lead.Service {
@@ -142,9 +142,9 @@ func (p currentMachine) RunVersions(task queue.ID) command.Versions {
 	return p.Machine().RunVersions(task)
 }
 
-// LacksRoom implements lead.Machine.
-func (p currentMachine) LacksRoom(node queue.ID, tasks, bytes int64) bool {
-	return p.Machine().LacksRoom(node, tasks, bytes)
+// LacksQuota implements lead.Machine.
+func (p currentMachine) LacksQuota(node queue.ID, tasks, bytes int64) bool {
+	return p.Machine().LacksQuota(node, tasks, bytes)
 }
 
 // UnsizedBlobs implements lead.Machine.

@@ -66,7 +66,7 @@ func (n *Node) observers() []*replica.Observer {
 			Name:    "events",
 			Applied: func(index uint64, e *state.Effects) { n.journal.Append(index, n.replica.Time(), e.Transitions) },
 			Missed:  func(index uint64) { n.journal.Restart(index) },
-			BeforeCut: func() {
+			BeforeCheckpoint: func() {
 				if j := n.journal; j != nil {
 					j.Checkpoint()
 				}

@@ -122,7 +122,7 @@ func (x *Index) Park(i *Item, flow *Flow) {
 }
 
 // Restore returns an item to the place in its stored fields after a restart.
-// Call Settle once all items are restored.
+// Call FinishRestore once all items are restored.
 func (x *Index) Restore(i *Item, flow *Flow, now int64) {
 	if i.From != 0 {
 		x.reserve(i, i.Claim.Of(i.From))
@@ -270,15 +270,15 @@ func (x *Index) Wake(l *limit.Limiter) {
 	}
 }
 
-// WakeDue wakes waiting items that could be served now, up to most. It goes
+// WakeDue wakes waiting items that could be served now, up to budget. It goes
 // through the limiters by name and takes the best items first. Each item
 // returns to its place in its ready queue. It returns the number of woken
 // items.
-func (x *Index) WakeDue(now int64, most int) (woken int) {
+func (x *Index) WakeDue(now int64, budget int) (woken int) {
 	for x.due.Len() > 0 {
 		l := x.due.Top()
 		for i := x.next(l, now); i != nil; i = x.next(l, now) {
-			if woken == most {
+			if woken == budget {
 				return woken
 			}
 			x.wake(i, l, now)
@@ -290,7 +290,7 @@ func (x *Index) WakeDue(now int64, most int) (woken int) {
 }
 
 // Prune unmarks the limiters that cannot wake an item now. What remains follows
-// from the stored state, so Settle marks the same ones after a restart.
+// from the stored state, so FinishRestore marks the same ones after a restart.
 func (x *Index) Prune(now int64) {
 	for _, l := range slices.Clone(x.due.Items()) { // order: each limiter is independent
 		if x.next(l, now) == nil {

@@ -112,13 +112,13 @@ func (x *Index) forget(l *ReadyQueue) {
 	}
 }
 
-// LoadFlow restores a stored flow after a restart. Call Settle once all tasks
+// LoadFlow restores a stored flow after a restart. Call FinishRestore once all tasks
 // are loaded.
 func (l *ReadyQueue) LoadFlow(key string, tag int64) { l.Flow(key).Tag = tag }
 
-// Settle collects the flows without tasks after a restart, and marks the limiters
+// FinishRestore collects the flows without tasks after a restart, and marks the limiters
 // that can wake an item.
-func (x *Index) Settle(now int64) {
+func (x *Index) FinishRestore(now int64) {
 	for l := range x.parked { // order: the heap has its own order
 		if x.next(l, now) != nil {
 			x.Wake(l)

@@ -59,7 +59,7 @@ func (p *naivePool) drain() (order []string) {
 // A pool assigns its slots like a naive model, whatever tasks end, arrive or
 // leave, and whatever its size is.
 func TestPool_likeNaiveModel(t *testing.T) {
-	defer func(most int) { maxBlock = most }(maxBlock)
+	defer func(was int) { maxBlock = was }(maxBlock)
 	maxBlock = 2
 	rapid.Check(t, func(t *rapid.T) {
 		b := newBench()

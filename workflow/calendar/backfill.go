@@ -61,8 +61,8 @@ func (b *Backfill) Skips(last workflow.RunState) bool {
 	return last != 0
 }
 
-// Next returns up to most of the next ticks.
-func (b *Backfill) Next(s Schedule, most int) (ticks []time.Time) {
+// Next returns up to limit of the next ticks.
+func (b *Backfill) Next(s Schedule, limit int) (ticks []time.Time) {
 	step, at, inside := s.Next, b.Start.Add(-1), func(t time.Time) bool { return !t.After(b.End) }
 	if b.Backward {
 		step, at, inside = s.Prev, b.End.Add(1), func(t time.Time) bool { return !t.Before(b.Start) }
@@ -70,7 +70,7 @@ func (b *Backfill) Next(s Schedule, most int) (ticks []time.Time) {
 	if !b.Cursor.IsZero() {
 		at = b.Cursor
 	}
-	for len(ticks) < most {
+	for len(ticks) < limit {
 		t, ok := step(at)
 		if !ok || !inside(t) {
 			break

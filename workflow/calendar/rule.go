@@ -91,9 +91,9 @@ func fault(field, format string, args ...any) error {
 
 // clip shortens values that are quoted in errors.
 func clip(s string) string {
-	const most = 60
-	if len(s) > most {
-		return s[:most] + "…"
+	const limit = 60
+	if len(s) > limit {
+		return s[:limit] + "…"
 	}
 	return s
 }

@@ -120,7 +120,7 @@ func (a *sorter) connect() error {
 			from = a.ends(w.from.group).leaves
 		}
 		if a.edges+len(to)*len(from) > MaxEdges {
-			return a.crowded(w)
+			return a.tooManyEdges(w)
 		}
 		for _, t := range to {
 			for _, f := range from {
@@ -131,7 +131,7 @@ func (a *sorter) connect() error {
 	return nil
 }
 
-func (a *sorter) crowded(w dependency) error {
+func (a *sorter) tooManyEdges(w dependency) error {
 	e := &Error{Field: "after", Reason: fmt.Sprintf("creates more than %d edges: put a node that does nothing between two large groups, such as {\"wait\": {\"for\": 0}}", MaxEdges)}
 	if e.Group = w.to.group != nil; e.Group {
 		e.Name = w.to.group.path

@@ -16,12 +16,12 @@ import (
 const (
 	// MaxItems is the limit of items in a map.
 	MaxItems = 100_000
-	// mostItems is the limit in bytes for the arguments of all tasks of a map
+	// maxItemBytes is the limit in bytes for the arguments of all tasks of a map
 	// together.
-	mostItems = 64 << 20
-	// mostStarts is the limit of workflow runs that a map can start, because
+	maxItemBytes = 64 << 20
+	// maxStarts is the limit of workflow runs that a map can start, because
 	// one command contains all of them.
-	mostStarts = command.MaxSubmit
+	maxStarts = command.MaxSubmit
 )
 
 // mapped starts a run for all items, or ends the node with their results. After
@@ -126,8 +126,8 @@ func mapsWorkflow(do json.RawMessage) *dag.Workflow {
 }
 
 func (q *evaluation) mapWorkflow(m *dag.Map, w *dag.Workflow, items []json.RawMessage) (*Decision, error) {
-	if len(items) > mostStarts {
-		return nil, fault("map.over", fmt.Sprintf("has %d items; the limit is %d if each starts a workflow. Map over pages of them, or use a task", len(items), mostStarts))
+	if len(items) > maxStarts {
+		return nil, fault("map.over", fmt.Sprintf("has %d items; the limit is %d if each starts a workflow. Map over pages of them, or use a task", len(items), maxStarts))
 	}
 	s := &WorkflowRuns{Workflow: w.Name, Version: w.Version, MaxParallel: m.MaxParallel}
 	for i, item := range items {
@@ -201,8 +201,8 @@ func (q *evaluation) spawn(field string, do json.RawMessage, items []json.RawMes
 		if len(text) > queue.MaxInline {
 			return nil, fault(field, fmt.Sprintf("the arguments of item %d are larger than 64 KiB: pass a reference to large data", from+i))
 		}
-		if size += len(text); size > mostItems {
-			return nil, fault(field, fmt.Sprintf("the arguments of the items are larger than %d MiB in total: pass references to large data", mostItems>>20))
+		if size += len(text); size > maxItemBytes {
+			return nil, fault(field, fmt.Sprintf("the arguments of the items are larger than %d MiB in total: pass references to large data", maxItemBytes>>20))
 		}
 		out.Items[i] = text
 	}
@@ -283,7 +283,7 @@ func (q *evaluation) listOf(items []item) (workflow.Result, error) {
 		if all[i], err = q.Lookup.Read(r); err != nil {
 			return r, err
 		}
-		if size += len(all[i]); size > mostItems {
+		if size += len(all[i]); size > maxItemBytes {
 			return workflow.Result{TooLarge: true}, nil
 		}
 	}

@@ -15,8 +15,8 @@ type Programs struct {
 	size  int // size of their texts in bytes
 }
 
-// mostText is the limit in bytes for the texts in the cache.
-const mostText = 4 << 20
+// maxText is the limit in bytes for the texts in the cache.
+const maxText = 4 << 20
 
 func (p *Programs) condition(text string, s expr.Scope) (*expr.Expr, error) {
 	return once(p, "condition", text, s, func() (*expr.Expr, error) { return expr.ParseCondition(text, s) })
@@ -45,7 +45,7 @@ func once[T any](p *Programs, kind, text string, s expr.Scope, parse func() (T, 
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.size += len(name); p.known == nil || p.size > mostText {
+	if p.size += len(name); p.known == nil || p.size > maxText {
 		p.known, p.size = map[string]any{}, len(name)
 	}
 	p.known[name] = made

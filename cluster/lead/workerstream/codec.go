@@ -57,7 +57,7 @@ func open(frame []byte, want kind) *command.Reader {
 }
 
 func finish(r *command.Reader, what string) error {
-	if r.More() {
+	if r.HasMore() {
 		r.Fail()
 	}
 	if err := r.Err(what); err != nil {
@@ -96,7 +96,7 @@ func decodeHello(frame []byte) (h *workerproto.Hello, can skills, err error) {
 	for range r.Count(19) {
 		h.Held = append(h.Held, workerproto.HeldAssignment{ID: r.ID(), Fence: r.Fence(), Begun: r.Bool()})
 	}
-	if r.More() {
+	if r.HasMore() {
 		h.Namespaces = r.Strings()
 	}
 	can = skills{cpuTimeout: slices.Contains(h.Labels, cpuTimeoutLabel), origin: slices.Contains(h.Labels, originLabel)}
@@ -137,7 +137,7 @@ func decodeAttached(frame []byte) (workerproto.HelloReply, error) {
 		return workerproto.HelloReply{}, fmt.Errorf("%w: protocol %d, but this node supports %d", ErrProtocol, p, protocol)
 	}
 	a := workerproto.HelloReply{Session: r.Fence(), Resumed: r.Bool()}
-	if r.More() {
+	if r.HasMore() {
 		a.Concurrency = r.Uint32()
 	}
 	return a, finish(r, "response to hello")
@@ -216,7 +216,7 @@ func writeOrigins(w *command.Writer, list []workerproto.Assignment) {
 }
 
 func readOrigins(r *command.Reader, list []workerproto.Assignment) {
-	for r.More() {
+	for r.HasMore() {
 		i := r.Uint()
 		if i >= uint64(len(list)) {
 			r.Fail()
@@ -253,7 +253,7 @@ func decodePush(frame []byte) (workerproto.Push, error) {
 	for range r.Count(19) {
 		p.Kills = append(p.Kills, workerproto.Kill{ID: r.ID(), Fence: r.Fence(), Terminate: r.Bool()})
 	}
-	if r.More() {
+	if r.HasMore() {
 		switch n := r.Uint(); {
 		case n < sameConcurrency:
 			limit := uint32(n)

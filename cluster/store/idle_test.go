@@ -9,34 +9,34 @@ import (
 	"time"
 )
 
-// Settle writes much, but not each small change.
-func TestSettle_writesLargeChanges(t *testing.T) {
+// WaitIdle writes much, but not each small change.
+func TestWaitIdle_writesLargeChanges(t *testing.T) {
 	s := mustOpen(t, small(t.TempDir()))
 	entry(s, 1, "t1", "a")
-	s.Settle(t.Context())
+	s.WaitIdle(t.Context())
 	if d := s.DurableIndex(); d != 0 {
 		t.Errorf("a small change led to a checkpoint of entry %d", d)
 	}
 	entry(s, 2, "t2", strings.Repeat("a", smallCheckpoint))
-	s.Settle(t.Context())
+	s.WaitIdle(t.Context())
 	if d := s.DurableIndex(); d != 2 {
 		t.Errorf("entry %d is on disk, want 2", d)
 	}
 }
 
-// Settle counts what the state machine still has to write.
-func TestSettle_countsTheMachinesChanges(t *testing.T) {
+// WaitIdle counts what the state machine still has to write.
+func TestWaitIdle_countsTheMachinesChanges(t *testing.T) {
 	o := small(t.TempDir())
 	o.Dirty = func() int { return smallCheckpoint }
 	s := mustOpen(t, o)
 	entry(s, 1, "t1", "a")
-	s.Settle(t.Context())
+	s.WaitIdle(t.Context())
 	if d := s.DurableIndex(); d != 1 {
 		t.Errorf("entry %d is on disk, want 1", d)
 	}
 }
 
-func TestSettle_endsWithItsContext(t *testing.T) {
+func TestWaitIdle_endsWithItsContext(t *testing.T) {
 	s := mustOpen(t, small(t.TempDir()))
 	log := filepath.Join(t.TempDir(), "00001.mem")
 	if err := os.WriteFile(log, nil, 0o600); err != nil {
@@ -45,7 +45,7 @@ func TestSettle_endsWithItsContext(t *testing.T) {
 	s.flushing.begin(log, time.Now().Add(time.Hour))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	s.Settle(ctx) // hangs otherwise
+	s.WaitIdle(ctx) // hangs otherwise
 }
 
 // A flush ends when Badger deletes the log, or after its time limit.
@@ -75,7 +75,7 @@ func TestMemtableFlush_ends(t *testing.T) {
 }
 
 // A full memtable counts as a flush.
-func TestSettle_knowsFullMemtables(t *testing.T) {
+func TestWaitIdle_knowsFullMemtables(t *testing.T) {
 	s := mustOpen(t, small(t.TempDir()))
 	for i := uint64(1); s.flushing.log.Load() == nil; i++ {
 		if i > 100 {
@@ -84,5 +84,5 @@ func TestSettle_knowsFullMemtables(t *testing.T) {
 		entry(s, i, "t", strings.Repeat("a", 500<<10))
 		mustCheckpoint(t, s)
 	}
-	s.Settle(t.Context())
+	s.WaitIdle(t.Context())
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// crowdedRig has a run whose map node asks for four tasks, with a quota that has room for
+// quotaWaitRig has a run whose map node asks for four tasks, with a quota that has room for
 // two.
-func crowdedRig(t *testing.T) (r *flowRig, ask func(*command.Suspend) Applied) {
+func quotaWaitRig(t *testing.T) (r *flowRig, ask func(*command.Suspend) Applied) {
 	node := step("map")
 	node.Decide = command.DecideBeforeTask
 	r = newFlowRig(t, command.WorkflowOptions{}, node)
@@ -32,7 +32,7 @@ func crowdedRig(t *testing.T) (r *flowRig, ask func(*command.Suspend) Applied) {
 
 // A map and a child workflow of an accepted run wait while the quota for tasks is full. New
 // work cannot take the room that they wait for, and they start once there is enough.
-func TestRoom_nodesWaitForTheQuota(t *testing.T) {
+func TestQuotaWait_nodesWaitForTheQuota(t *testing.T) {
 	for name, h := range map[string]func() *command.Suspend{
 		"map":       func() *command.Suspend { return &command.Suspend{Runs: []command.NewRun{mapRun(1, 4)}} },
 		"large map": func() *command.Suspend { return &command.Suspend{Tasks: 4} },
@@ -45,7 +45,7 @@ func TestRoom_nodesWaitForTheQuota(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r, ask := crowdedRig(t)
+			r, ask := quotaWaitRig(t)
 			ask(h())
 			node := runNo(1).Plus(1)
 			if v, ok := r.m.Task(node); !ok || v.WaitsFor != "quota tasks" || len(r.m.Deciding()) > 0 {
@@ -54,13 +54,13 @@ func TestRoom_nodesWaitForTheQuota(t *testing.T) {
 			r.reload()
 			r.do(&command.Revoke{Namespace: "default", ID: id(1)})
 			refuses(t, r.submit(3, nil), command.CodeQuota, command.QuotaTasks)
-			if !r.m.LacksRoom(node, 4, 1) || len(r.m.Deciding()) > 0 {
+			if !r.m.LacksQuota(node, 4, 1) || len(r.m.Deciding()) > 0 {
 				t.Error("the node goes on without room")
 			}
 			r.do(&command.Revoke{Namespace: "default", ID: id(2)})
 			r.reload()
 			refuses(t, r.submit(3, nil), command.CodeQuota, command.QuotaTasks)
-			if r.m.LacksRoom(node, 4, 1) {
+			if r.m.LacksQuota(node, 4, 1) {
 				t.Error("the node has no room though it was given some")
 			}
 			if name == "large map" {
@@ -69,7 +69,7 @@ func TestRoom_nodesWaitForTheQuota(t *testing.T) {
 			} else {
 				ask(h())
 			}
-			if used := r.m.Namespace("default").Used[command.QuotaTasks]; used != 5 || r.m.usage["default"].reserved != (room{}) {
+			if used := r.m.Namespace("default").Used[command.QuotaTasks]; used != 5 || r.m.usage["default"].reserved != (quotaShare{}) {
 				t.Errorf("%d tasks are used and %+v", used, r.m.usage["default"])
 			}
 		})
@@ -77,14 +77,14 @@ func TestRoom_nodesWaitForTheQuota(t *testing.T) {
 }
 
 // A map waits in the same way while the quota for bytes is full.
-func TestRoom_nodesWaitForBytes(t *testing.T) {
+func TestQuotaWait_nodesWaitForBytes(t *testing.T) {
 	large := mapRun(1, 4)
 	large.Part.Nodes[0].Call.Payload = make([]byte, 3000)
 	for name, h := range map[string]*command.Suspend{
 		"map": {Runs: []command.NewRun{large}}, "large map": {Tasks: 4, Bytes: 3200},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r, ask := crowdedRig(t)
+			r, ask := quotaWaitRig(t)
 			r.limits("default", map[command.Quota]int64{command.QuotaBytes: 4000})
 			fill := func(n byte) Applied {
 				return r.submit(n, func(_ *queue.Spec, c *command.Call) { c.Payload, c.Countdown = make([]byte, 1000), 1e12 })
@@ -105,7 +105,7 @@ func TestRoom_nodesWaitForBytes(t *testing.T) {
 				h = &command.Suspend{Stage: id(99), Parts: 1}
 			}
 			ask(h)
-			if v, ok := r.m.Task(node); !ok || v.WaitsFor != "runs" || r.m.usage["default"].reserved != (room{}) {
+			if v, ok := r.m.Task(node); !ok || v.WaitsFor != "runs" || r.m.usage["default"].reserved != (quotaShare{}) {
 				t.Errorf("the node is %s and waits for %q: %+v", v.State, v.WaitsFor, r.m.usage["default"])
 			}
 		})
@@ -114,8 +114,8 @@ func TestRoom_nodesWaitForBytes(t *testing.T) {
 
 // Results with blobs use up the quota for bytes until they expire. A node waits for that, even
 // if no task can end before.
-func TestRoom_nodesWaitForResultsToExpire(t *testing.T) {
-	r, ask := crowdedRig(t)
+func TestQuotaWait_nodesWaitForResultsToExpire(t *testing.T) {
+	r, ask := quotaWaitRig(t)
 	r.do(&command.Revoke{Namespace: "default", ID: id(1)})
 	r.do(&command.Revoke{Namespace: "default", ID: id(2)})
 	a := r.submit(3, func(q *queue.Spec, c *command.Call) { q.ResultTTL, c.Blobs = 60e9, []string{"sha256:07"} }).Effects.Assigned
@@ -137,21 +137,21 @@ func TestRoom_nodesWaitForResultsToExpire(t *testing.T) {
 }
 
 // A higher quota lets a waiting node continue, and a cancelled run leaves nothing behind.
-func TestRoom_endsWithAHigherQuotaOrTheRun(t *testing.T) {
-	r, ask := crowdedRig(t)
+func TestQuotaWait_endsWithAHigherQuotaOrTheRun(t *testing.T) {
+	r, ask := quotaWaitRig(t)
 	ask(&command.Suspend{Tasks: 4})
 	r.limits("default", map[command.Quota]int64{command.QuotaTasks: 7})
 	ask(&command.Suspend{Tasks: 5})
 	r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
 	r.want(1, workflow.Cancelled)
-	if s := r.m.usage["default"]; len(r.m.crowded) > 0 || s.reserved != (room{}) || s.blocked != 0 || s.live != 2 {
+	if s := r.m.usage["default"]; len(r.m.waitingForQuota) > 0 || s.reserved != (quotaShare{}) || s.blocked != 0 || s.live != 2 {
 		t.Errorf("left: %+v", s)
 	}
 }
 
 // A map that no quota could ever hold fails at once.
-func TestRoom_refusesWhatNeverFits(t *testing.T) {
-	r, ask := crowdedRig(t)
+func TestQuotaWait_refusesWhatNeverFits(t *testing.T) {
+	r, ask := quotaWaitRig(t)
 	ask(&command.Suspend{Runs: []command.NewRun{mapRun(1, 6)}})
 	if e := r.stateError(runNo(1).Plus(1)); e != string(command.CodeQuota) {
 		t.Errorf("the node ends with %q", e)
@@ -160,7 +160,7 @@ func TestRoom_refusesWhatNeverFits(t *testing.T) {
 
 // A workflow that starts itself three times fills its namespace with nodes that all wait.
 // They fail one by one, with an error that says why, until all runs have ended.
-func TestRoom_failsNodesThatWaitForEachOther(t *testing.T) {
+func TestQuotaWait_failsNodesThatWaitForEachOther(t *testing.T) {
 	node := step("again")
 	node.Decide = command.DecideBeforeTask
 	r := newFlowRig(t, command.WorkflowOptions{}, node)

@@ -10,22 +10,22 @@ import (
 )
 
 const (
-	// smallCheckpoint is the size in bytes from which Settle writes a checkpoint
+	// smallCheckpoint is the size in bytes from which WaitIdle writes a checkpoint
 	// [about 1,500 records: 5 ms of CPU time; 3 MB: up to 30 ms].
 	smallCheckpoint = 256 << 10
-	// flushLook is the time between two looks at the flush of a memtable.
-	flushLook = 2 * time.Millisecond
+	// flushPoll is the time between two looks at the flush of a memtable.
+	flushPoll = 2 * time.Millisecond
 	// longestFlush limits how long a flush counts [100 to 300 ms]. A reader can
 	// keep the log of a memtable for longer.
 	longestFlush = time.Second
 )
 
-// Settle returns when nothing large is being written, or when ctx ends. If much
+// WaitIdle returns when nothing large is being written, or when ctx ends. If much
 // has changed since the last checkpoint, it writes one. Work that is not urgent
 // calls it between its steps. So checkpoints stay small, and neither Badger nor
 // the next step occupies all processors: Go lets a goroutine that computes run
 // for 10 ms before others, and an urgent task needs a processor many times.
-func (s *Store) Settle(ctx context.Context) {
+func (s *Store) WaitIdle(ctx context.Context) {
 	s.mu.RLock()
 	large := s.open.bytes+int(s.dirty.Load()) >= smallCheckpoint
 	s.mu.RUnlock()
@@ -44,7 +44,7 @@ func (s *Store) Settle(ctx context.Context) {
 	}
 	for s.flushing.active(s.opt.now()) {
 		select {
-		case <-time.After(flushLook):
+		case <-time.After(flushPoll):
 		case <-ctx.Done():
 			return
 		}
