@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -39,11 +39,11 @@ var runTold = map[workflow.RunState]string{
 }
 
 // scheduleTold contains the text of docs/events.md for the events of schedules.
-var scheduleTold = map[state.ScheduleEvent]string{
-	state.EventFired:   "A run started, for a tick or by hand.",
-	state.EventSkipped: "The rule in `overlap` skipped a tick. `run_id` is the run that is still running.",
-	state.EventMissed:  "Ticks were missed, and no runs follow for them.",
-	state.EventFailed:  "The run of a tick could not start. `error` is the error code.",
+var scheduleTold = map[entry.ScheduleEvent]string{
+	entry.EventFired:   "A run started, for a tick or by hand.",
+	entry.EventSkipped: "The rule in `overlap` skipped a tick. `run_id` is the run that is still running.",
+	entry.EventMissed:  "Ticks were missed, and no runs follow for them.",
+	entry.EventFailed:  "The run of a tick could not start. `error` is the error code.",
 }
 
 var silent = map[queue.State]string{
@@ -71,7 +71,7 @@ func TestEventsDoc(t *testing.T) {
 		fmt.Fprintf(&types, "| `run.%s` | %s |\n", s, runTold[s])
 	}
 	fmt.Fprintf(&types, "| `run.%s` | A workflow run missed its `deadline`, and continues. |\n", workflow.EventLate)
-	for e := state.EventFired; e <= state.EventFailed; e++ {
+	for e := entry.EventFired; e <= entry.EventFailed; e++ {
 		fmt.Fprintf(&types, "| `schedule.%s` | %s |\n", e, scheduleTold[e])
 	}
 	fmt.Fprintf(&types, "| `%s` | Events after the requested id are no longer stored. `after` is the id to continue from. |\n", wire.EventReset)

@@ -9,6 +9,7 @@ import (
 	"github.com/windrow-dev/windrow/api/runs"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -21,7 +22,7 @@ type fakeClock struct{ machine *state.Machine }
 type nowhere struct{}
 
 func (nowhere) Put(k, v []byte) {
-	if err := state.CheckRecord(k, v); err != nil {
+	if err := keys.CheckRecord(k, v); err != nil {
 		panic(err)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"os/signal"
 	"time"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -142,17 +142,17 @@ func (l *load) tick(now time.Time) {
 	for range n {
 		l.begun++
 		l.live[l.begun] = struct{}{}
-		l.s.Put(state.InputKey(0, id(l.begun)), filler(l.payload))
+		l.s.Put(keys.Input(0, id(l.begun)), filler(l.payload))
 	}
 	at := now.Add(l.ttl).UnixNano()
 	for l.begun-l.ended > l.lag() {
 		l.ended++
 		delete(l.live, l.ended)
 		task := id(l.ended)
-		l.s.Delete(state.LiveKey(0, task))
-		l.s.Put(state.FinishedKey(0, task), filler(150))
-		l.s.Put(state.ResultKey(0, task), filler(50))
-		l.s.Put(state.AttemptKey(0, task, 1), filler(80))
+		l.s.Delete(keys.Live(0, task))
+		l.s.Put(keys.Finished(0, task), filler(150))
+		l.s.Put(keys.Result(0, task), filler(50))
+		l.s.Put(keys.Attempt(0, task, 1), filler(80))
 		l.s.Expire(0, at, task, 1)
 	}
 	l.lasting = append(l.lasting, ending{ended: l.ended, at: now})
@@ -165,7 +165,7 @@ func (l *load) tick(now time.Time) {
 
 func (l *load) cut() (last bool) {
 	for n := range l.live {
-		l.s.Put(state.LiveKey(0, id(n)), filler(120))
+		l.s.Put(keys.Live(0, id(n)), filler(120))
 	}
 	return true
 }
@@ -180,14 +180,14 @@ func (l *load) read(rep *report, now time.Time) error {
 		return nil
 	}
 	start := time.Now()
-	if _, err := l.s.Get(state.ResultKey(0, id(l.ended-back))); err != nil {
+	if _, err := l.s.Get(keys.Result(0, id(l.ended-back))); err != nil {
 		return fmt.Errorf("result of task %d of %d: %w", l.ended-back, l.ended, err)
 	}
 	rep.gets.add(time.Since(start))
 	if now.UnixNano()/int64(tickEvery)%100 == 0 {
 		start = time.Now()
 		left := 50
-		err := l.s.Scan(state.FinishedKey(0, queue.ID{})[:3], nil, true, func(_, _ []byte) bool {
+		err := l.s.Scan(keys.Finished(0, queue.ID{})[:3], nil, true, func(_, _ []byte) bool {
 			left--
 			return left > 0
 		})

@@ -173,3 +173,21 @@ func (r *Reader) Err(what string) error {
 	}
 	return nil
 }
+
+// Ints encodes a record that consists of numbers.
+func Ints(v ...int64) []byte {
+	w := NewWriter(nil)
+	for _, n := range v {
+		w.Int(n)
+	}
+	return w.Done()
+}
+
+// ReadInts decodes the result of Ints.
+func ReadInts(b []byte, into ...*int64) error {
+	r := NewReader(b)
+	for _, p := range into {
+		*p = r.Int()
+	}
+	return r.Err("numbers")
+}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -38,7 +38,7 @@ func (i ID) after(o ID) bool { return i.Index > o.Index || i.Index == o.Index &&
 type Event struct {
 	ID   ID
 	Time int64 // machine time of the entry, in Unix nanoseconds
-	state.Transition
+	entry.Transition
 }
 
 // Flags of an encoded transition.
@@ -53,7 +53,7 @@ const (
 type batch struct {
 	index uint64
 	time  int64
-	moves []state.Transition
+	moves []entry.Transition
 }
 
 func (b *batch) append(dst []byte) []byte {
@@ -97,7 +97,7 @@ func (b *batch) append(dst []byte) []byte {
 func decodeBatch(raw []byte) (batch, error) {
 	r := command.NewReader(raw)
 	b := batch{index: r.Uint(), time: r.Int()}
-	b.moves = make([]state.Transition, r.Count(22))
+	b.moves = make([]entry.Transition, r.Count(22))
 	for i := range b.moves {
 		m := &b.moves[i]
 		m.ID, m.Namespace, m.Queue, m.Task = r.ID(), r.String(), r.String(), r.String()
@@ -108,7 +108,7 @@ func decodeBatch(raw []byte) (batch, error) {
 			m.Shadow = r.String()
 		}
 		if flags&moveSchedule != 0 {
-			m.Schedule = state.ScheduleEvent(r.Byte())
+			m.Schedule = entry.ScheduleEvent(r.Byte())
 		}
 	}
 	if r.HasMore() {

@@ -19,7 +19,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
 )
 
 // Options configures a journal. Zero values select the defaults.
@@ -147,7 +147,7 @@ func (j *Journal) load() error {
 // Append stores the transitions of an entry, in log order. It blocks only if
 // the disk is far behind. After Close it does nothing, and the next Open
 // detects the missing events from the store's index.
-func (j *Journal) Append(index uint64, now int64, moves []state.Transition) {
+func (j *Journal) Append(index uint64, now int64, moves []entry.Transition) {
 	j.mu.Lock()
 	if index <= j.seen || j.closed {
 		j.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -32,10 +32,10 @@ func shut(t *testing.T, j *Journal) {
 	}
 }
 
-func moves(index uint64, n int) []state.Transition {
-	var out []state.Transition
+func moves(index uint64, n int) []entry.Transition {
+	var out []entry.Transition
 	for k := range n {
-		out = append(out, state.Transition{ID: queue.ID{byte(index), byte(k)}, Namespace: "n", Queue: "q", Task: "m.t", To: queue.Success, Attempt: 1, Schedule: state.ScheduleEvent(k % 3), Shadow: []string{"", "s"}[k%2]})
+		out = append(out, entry.Transition{ID: queue.ID{byte(index), byte(k)}, Namespace: "n", Queue: "q", Task: "m.t", To: queue.Success, Attempt: 1, Schedule: entry.ScheduleEvent(k % 3), Shadow: []string{"", "s"}[k%2]})
 	}
 	return out
 }

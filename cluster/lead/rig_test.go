@@ -15,6 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/lead"
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/webhook"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
@@ -22,7 +23,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/worker"
 )
 
-// records implements state.Sink in memory, and returns the payloads that the
+// records implements keys.Sink in memory, and returns the payloads that the
 // leader reads.
 type records struct {
 	fault func(queue.ID) error // error for a payload; nil means no errors
@@ -31,7 +32,7 @@ type records struct {
 }
 
 func (r *records) Put(k, v []byte) {
-	if err := state.CheckRecord(k, v); err != nil {
+	if err := keys.CheckRecord(k, v); err != nil {
 		panic(err)
 	}
 	r.mu.Lock()
@@ -68,7 +69,7 @@ func (r *records) Payload(id queue.ID) ([]byte, bool, error) {
 			return nil, false, err
 		}
 	}
-	if v, ok := r.get(state.InputKey(0, id)); ok {
+	if v, ok := r.get(keys.Input(0, id)); ok {
 		return v, false, nil
 	}
 	return (&queue.Payload{}).Append(nil), false, nil // the task of a run: the rig does not read its part of the graph
@@ -223,7 +224,7 @@ func taskID(n int) queue.ID {
 
 // ended returns the final state of a task, if it has ended.
 func (c *cluster) ended(id queue.ID) (queue.View, string, bool) {
-	b, ok := c.records.get(state.FinishedKey(0, id))
+	b, ok := c.records.get(keys.Finished(0, id))
 	if !ok {
 		return queue.View{}, "", false
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/lead/decide"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -55,7 +55,7 @@ func (n *runNotifier) watch(of workflowName, task queue.ID, s runSensor) {
 }
 
 // applied receives transitions. It does not block.
-func (n *runNotifier) applied(moves []state.Transition) {
+func (n *runNotifier) applied(moves []entry.Transition) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.waiting.size == 0 {

@@ -13,7 +13,8 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/cluster/webhook"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -36,18 +37,18 @@ func (c *cluster) Webhook(namespace, name string) (w command.Webhook, version ui
 }
 
 // Outgoing implements webhook.Outboxes.
-func (c *cluster) Outgoing(namespace, name string, seq uint64) (state.Outgoing, bool, error) {
-	b, ok := c.records.get(state.OutboxKey(0, namespace, name, seq))
+func (c *cluster) Outgoing(namespace, name string, seq uint64) (outbox.Event, bool, error) {
+	b, ok := c.records.get(outbox.EventKey(0, namespace, name, seq))
 	if !ok {
-		return state.Outgoing{}, false, nil
+		return outbox.Event{}, false, nil
 	}
-	o, err := state.DecodeOutgoing(b)
+	o, err := outbox.DecodeEvent(b)
 	return o, true, err
 }
 
 // Labels implements webhook.Outboxes.
-func (c *cluster) Labels(e *state.Outgoing) (labels map[string]string, err error) {
-	raw, _ := c.records.get(state.InputKey(0, e.ID))
+func (c *cluster) Labels(e *outbox.Event) (labels map[string]string, err error) {
+	raw, _ := c.records.get(keys.Input(0, e.ID))
 	p, err := queue.DecodePayload(raw)
 	if err != nil || p.Labels == nil {
 		return nil, err

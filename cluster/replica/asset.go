@@ -3,7 +3,7 @@ package replica
 import (
 	"slices"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/asset"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
@@ -13,11 +13,11 @@ func (r *Replica) AssetEvents(name workflow.AssetName, limit int) (events []work
 		a, _ := r.machine.Asset(name)
 		events = nil
 		for n := a.Events; n > 0 && len(events) < limit; n-- {
-			raw, err := r.get(state.AssetEventKey(r.opt.Shard, name, state.AssetPlace(n)))
+			raw, err := r.get(asset.EventKey(r.opt.Shard, name, asset.Place(n)))
 			if err != nil || raw == nil {
 				return err
 			}
-			e, err := state.DecodeAssetEvent(slices.Clone(raw))
+			e, err := asset.DecodeEvent(slices.Clone(raw))
 			if err != nil {
 				return err
 			}

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/asset"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
@@ -17,7 +17,7 @@ func TestAssetEvents_endAtADeletedEvent(t *testing.T) {
 	}
 	s := r.Store()
 	s.Begin()
-	s.Delete(state.AssetEventKey(r.opt.Shard, name, state.AssetPlace(1)))
+	s.Delete(asset.EventKey(r.opt.Shard, name, asset.Place(1)))
 	s.Applied(r.AppliedIndex()+1, 1, 0)
 	if events, err := r.AssetEvents(name, 10); err != nil || len(events) != 1 || events[0].Number != 2 {
 		t.Errorf("got %+v, %v", events, err)

@@ -4,7 +4,8 @@ import (
 	"bytes"
 	"errors"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/audit"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 )
 
 // Audit calls take for the entries of the audit log before the given number, newest first,
@@ -16,8 +17,8 @@ func (r *Replica) Audit(before uint64, take func(number uint64, hash, text []byt
 			return nil
 		}
 		var bad error
-		err := r.store.Scan(state.Prefix(r.opt.Shard, state.KindAudit), state.AuditKey(r.opt.Shard, before), true, func(k, v []byte) bool {
-			number, hash, text, err := state.DecodeAudit(bytes.Clone(k), v)
+		err := r.store.Scan(keys.Prefix(r.opt.Shard, keys.KindAudit), audit.Key(r.opt.Shard, before), true, func(k, v []byte) bool {
+			number, hash, text, err := audit.Decode(bytes.Clone(k), v)
 			if err != nil {
 				bad = err
 				return false

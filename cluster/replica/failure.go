@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -24,11 +25,11 @@ func (r *Replica) Failures(ctx context.Context, f queue.FailureFilter, take func
 
 func (r reader) failures(ctx context.Context, f queue.FailureFilter, take func(*queue.FailedTask) bool) (next queue.ID, err error) {
 	s := failureScan{r: r, f: &f, now: r.machine.Now(), runs: map[queue.ID]failedRun{}}
-	zero := state.FailureKey(r.opt.Shard, queue.ID{})
+	zero := keys.Failure(r.opt.Shard, queue.ID{})
 	prefix := zero[:len(zero)-len(queue.ID{})]
 	var from []byte
 	if !f.Before.IsZero() {
-		from = state.FailureKey(r.opt.Shard, f.Before)
+		from = keys.Failure(r.opt.Shard, f.Before)
 	}
 	var retried, by queue.ID // the record of a retry comes before that of its task
 	var bad error
@@ -118,7 +119,7 @@ func (r reader) addRetry(v *queue.View) (err error) {
 
 // retriedAs returns the task that ran a failed one again, or zero.
 func (r reader) retriedAs(id queue.ID) (as queue.ID, err error) {
-	raw, err := r.get(state.RetriedKey(r.opt.Shard, id))
+	raw, err := r.get(keys.Retried(r.opt.Shard, id))
 	copy(as[:], raw)
 	return as, err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -40,7 +41,7 @@ func (r reader) part(plan queue.ID, n int) (*command.GraphPart, error) {
 	if p != nil {
 		return p, nil
 	}
-	raw, err := r.store.Get(state.GraphKey(r.opt.Shard, plan, uint32(n)))
+	raw, err := r.store.Get(keys.Graph(r.opt.Shard, plan, uint32(n)))
 	if err != nil {
 		return nil, fmt.Errorf("part %d of graph %s: %w", n, plan, err)
 	}
@@ -74,7 +75,7 @@ func (r reader) graph(run queue.ID) (state.RunGraph, error) {
 	var raw []byte
 	err := r.atOneIndex(func(r reader) (err error) {
 		if g, live = r.machine.RunGraph(run); !live {
-			raw, err = r.get(state.EndedRunKey(r.opt.Shard, run))
+			raw, err = r.get(keys.EndedRun(r.opt.Shard, run))
 		}
 		return err
 	})
@@ -112,7 +113,7 @@ func (r reader) planGraph(plan queue.ID) (state.RunGraph, error) {
 	}
 	var parts []command.GraphPart
 	var bad error
-	err := r.store.Scan(state.GraphPrefix(r.opt.Shard, plan), nil, false, func(_, v []byte) bool {
+	err := r.store.Scan(keys.GraphPrefix(r.opt.Shard, plan), nil, false, func(_, v []byte) bool {
 		var p command.GraphPart
 		if p, bad = command.DecodeGraphPart(append([]byte(nil), v...)); bad != nil {
 			return false

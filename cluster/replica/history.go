@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/stats"
 	"github.com/windrow-dev/windrow/queue/history"
 )
 
@@ -30,11 +30,11 @@ func (r reader) history(ctx context.Context, q *history.Query) ([]history.Group,
 	}); err != nil {
 		return nil, err
 	}
-	firstMinute := now - (state.HistoryMinutes-1)*minute
+	firstMinute := now - (stats.Minutes-1)*minute
 	if q.Since < firstMinute && q.Step < hour {
 		q.Step = hour
 	}
-	q.Since = max(q.Since, now-(state.HistoryHours-1)*hour)
+	q.Since = max(q.Since, now-(stats.Hours-1)*hour)
 	out := history.NewResult(q)
 	for at := q.Since - q.Since%minute; at < q.Until && at <= now; {
 		if err := ctx.Err(); err != nil {
@@ -69,12 +69,12 @@ func (p *periods) minuteAt(at int64) (*history.Table, error) {
 	if at == p.minute.Start {
 		return p.minute, nil
 	}
-	return p.stored(state.HistoryMinuteKey(p.r.opt.Shard, at), at)
+	return p.stored(stats.MinuteKey(p.r.opt.Shard, at), at)
 }
 
 func (p *periods) hourAt(at int64) (*history.Table, error) {
 	if at != p.hour.Start {
-		return p.stored(state.HistoryHourKey(p.r.opt.Shard, at), at)
+		return p.stored(stats.HourKey(p.r.opt.Shard, at), at)
 	}
 	whole := history.NewTable(at)
 	whole.Merge(p.hour)

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keyvalue"
 	"github.com/windrow-dev/windrow/cluster/store"
 )
 
@@ -15,7 +15,7 @@ import (
 // shared keys.
 func (r *Replica) StateEntry(namespace, task, key string) (e command.StateEntry, ok bool, err error) {
 	err = r.read(func(r reader) (err error) {
-		e, ok, err = r.stateEntry(state.StateKey(r.opt.Shard, namespace, task, key))
+		e, ok, err = r.stateEntry(keyvalue.Key(r.opt.Shard, namespace, task, key))
 		return err
 	})
 	return e, ok, err
@@ -29,10 +29,10 @@ func (r reader) stateEntry(stored []byte) (e command.StateEntry, ok bool, err er
 	if e, ok, err = stateEntryOf(stored, raw, r.machine.Now()); !ok || err != nil || e.Value != nil {
 		return e, ok, err
 	}
-	if raw, err = r.get(state.LargeStateKey(stored)); err != nil {
+	if raw, err = r.get(keyvalue.LargeKey(stored)); err != nil {
 		return e, false, err
 	}
-	if e.Value, ok = state.LargeStateValue(raw, e.Version); !ok {
+	if e.Value, ok = keyvalue.LargeValue(raw, e.Version); !ok {
 		return e, false, errors.New("the value of the state key is missing")
 	}
 	return e, true, nil
@@ -40,11 +40,11 @@ func (r reader) stateEntry(stored []byte) (e command.StateEntry, ok bool, err er
 
 // stateEntryOf decodes a record. ok is false if the key has expired.
 func stateEntryOf(stored, raw []byte, now int64) (e command.StateEntry, ok bool, err error) {
-	v, err := state.DecodeStateValue(slices.Clone(raw))
+	v, err := keyvalue.DecodeValue(slices.Clone(raw))
 	if err != nil || v.Expires != 0 && v.Expires <= now {
 		return e, false, err
 	}
-	task, key, ok := state.StateName(stored)
+	task, key, ok := keyvalue.Name(stored)
 	return command.StateEntry{Task: task, Key: key, Value: v.Value, Size: v.Size, Version: v.Version, Changed: v.Changed, Expires: v.Expires}, ok, nil
 }
 
@@ -53,13 +53,13 @@ func stateEntryOf(stored, raw []byte, now int64) (e command.StateEntry, ok bool,
 func (r *Replica) StateEntries(q *command.StateQuery) (list []command.StateEntry, more bool, err error) {
 	err = r.readInSteps(func(r reader) error {
 		list, more = nil, false
-		prefix := state.StatePrefix(r.opt.Shard, q.Namespace)
+		prefix := keyvalue.Prefix(r.opt.Shard, q.Namespace)
 		if q.Task != "" {
-			prefix = state.StateKey(r.opt.Shard, q.Namespace, q.Task, q.Prefix)
+			prefix = keyvalue.Key(r.opt.Shard, q.Namespace, q.Task, q.Prefix)
 		}
 		var from []byte
 		if q.AfterKey != "" {
-			from = append(state.StateKey(r.opt.Shard, q.Namespace, q.AfterTask, q.AfterKey), 0)
+			from = append(keyvalue.Key(r.opt.Shard, q.Namespace, q.AfterTask, q.AfterKey), 0)
 		}
 		if bytes.Compare(from, prefix) < 0 {
 			from = nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -43,7 +44,7 @@ func (r reader) tasks(ctx context.Context, f queue.Filter) (items []queue.View, 
 			live = r.machine.Unwritten()
 		}
 		return nil
-	}, r.newestFirst(state.LiveKey, f.Before), r.newestFirst(state.FinishedKey, f.Before))
+	}, r.newestFirst(keys.Live, f.Before), r.newestFirst(keys.Finished, f.Before))
 	defer done()
 	if err != nil {
 		return nil, next, err

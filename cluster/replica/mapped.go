@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
@@ -18,7 +19,7 @@ func (r *Replica) Succeeded(run queue.ID) (ok []bool, err error) {
 }
 
 func (r reader) succeeded(run queue.ID) ([]bool, error) {
-	prefix := state.FinishedKey(r.opt.Shard, run)
+	prefix := keys.Finished(r.opt.Shard, run)
 	prefix = prefix[:len(prefix)-4] // the common prefix of all its tasks
 	var v workflow.View
 	var known bool
@@ -64,7 +65,7 @@ func (r reader) isMarkedMap(id queue.ID) (bool, error) {
 	if err != nil || !v.Spec.IsNode() || v.Spec.Task != "map" || v.StartedAt != 0 || v.State != queue.Success && v.State != queue.Failure {
 		return false, err
 	}
-	raw, err := r.get(state.DecisionStateKey(r.opt.Shard, id))
+	raw, err := r.get(keys.DecisionState(r.opt.Shard, id))
 	if raw == nil || err != nil {
 		return false, err
 	}

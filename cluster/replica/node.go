@@ -9,6 +9,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -92,7 +93,7 @@ func (r *Replica) DecisionState(task queue.ID) (note []byte, runs []queue.ID, er
 }
 
 func (r reader) decisionState(task queue.ID) (note []byte, runs []queue.ID, err error) {
-	raw, err := r.get(state.DecisionStateKey(r.opt.Shard, task))
+	raw, err := r.get(keys.DecisionState(r.opt.Shard, task))
 	if raw == nil || err != nil {
 		return nil, nil, err
 	}
@@ -105,7 +106,7 @@ func (r *Replica) Attempt(v *queue.View) (result workflow.Result, err error) {
 	if v.ResultBlob != "" {
 		return workflow.Result{Blob: v.ResultBlob}, nil
 	}
-	err = r.read(func(r reader) (err error) { result.JSON, err = r.get(state.ResultKey(r.opt.Shard, v.ID)); return err })
+	err = r.read(func(r reader) (err error) { result.JSON, err = r.get(keys.Result(r.opt.Shard, v.ID)); return err })
 	return result, err
 }
 
@@ -227,7 +228,7 @@ func (r reader) eachRun(namespace, name string, take func(*workflow.View) bool) 
 			return false
 		})
 		return nil
-	}, r.newestFirst(state.EndedRunKey, queue.ID{}))
+	}, r.newestFirst(keys.EndedRun, queue.ID{}))
 	defer done()
 	if err != nil || slices.ContainsFunc(live, func(v workflow.View) bool { return !take(&v) }) {
 		return err

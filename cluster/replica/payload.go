@@ -8,6 +8,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -58,7 +59,7 @@ func (r reader) payload(id queue.ID) (b []byte, computed bool, err error) {
 // firstPayload returns the payload that a task had before it was ever deferred.
 func (r reader) firstPayload(id queue.ID) (b []byte, computed bool, err error) {
 	if _, inRun := r.machine.RunGraph(id.Run()); !inRun {
-		if v, err := r.store.Get(state.InputKey(r.opt.Shard, id)); err == nil {
+		if v, err := r.store.Get(keys.Input(r.opt.Shard, id)); err == nil {
 			return v, false, nil
 		} else if r.tellsOfNone(id) {
 			return nil, false, err
@@ -96,7 +97,7 @@ func (r reader) computed(id queue.ID) (bool, error) {
 
 // tellsOfNone reports whether a task belongs to no known run.
 func (r reader) tellsOfNone(id queue.ID) bool {
-	v, err := r.get(state.EndedRunKey(r.opt.Shard, id.Run()))
+	v, err := r.get(keys.EndedRun(r.opt.Shard, id.Run()))
 	return v == nil || err != nil
 }
 
@@ -146,7 +147,7 @@ func (r reader) rendered(g state.RunGraph, node uint32, id queue.ID) (p queue.Pa
 	if err != nil || part.Nodes[at].Decide&command.DecideBeforeTask == 0 {
 		return p, false, err
 	}
-	raw, err := r.get(state.InputKey(r.opt.Shard, id))
+	raw, err := r.get(keys.Input(r.opt.Shard, id))
 	if raw == nil || err != nil {
 		return p, false, err
 	}

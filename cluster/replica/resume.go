@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -23,7 +24,7 @@ func (r *Replica) Awaits(id queue.ID) (runs []queue.ID, err error) {
 }
 
 func (r reader) resumePoint(id queue.ID) (kept []byte, runs []queue.ID, err error) {
-	raw, err := r.get(state.ResumeKey(r.opt.Shard, id))
+	raw, err := r.get(keys.Resume(r.opt.Shard, id))
 	if raw == nil && err == nil {
 		err = fmt.Errorf("the checkpoint of task %s is not on this server", id)
 	}
@@ -145,7 +146,7 @@ func (r *Replica) callOf(id queue.ID) (p queue.Payload, err error) {
 }
 
 func (r reader) storedCall(id queue.ID) (p queue.Payload, err error) {
-	if raw, err := r.get(state.InputKey(r.opt.Shard, id)); err != nil {
+	if raw, err := r.get(keys.Input(r.opt.Shard, id)); err != nil {
 		return p, err
 	} else if raw != nil {
 		return queue.DecodePayload(raw)

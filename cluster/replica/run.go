@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -22,7 +23,7 @@ func (r reader) run(id queue.ID) (workflow.View, bool, error) {
 	v, ok, err := r.findRun(id)
 	if ok && err == nil && v.Workflow != "" {
 		var note []byte
-		note, err = r.get(state.DecisionStateKey(r.opt.Shard, id))
+		note, err = r.get(keys.DecisionState(r.opt.Shard, id))
 		v.Note = string(note)
 	}
 	if ok && err == nil {
@@ -53,7 +54,7 @@ func (r reader) findRunNow(id queue.ID) (workflow.View, bool, error) {
 	if v, ok := r.machine.Run(id); ok {
 		return v, true, nil
 	}
-	raw, err := r.get(state.EndedRunKey(r.opt.Shard, id))
+	raw, err := r.get(keys.EndedRun(r.opt.Shard, id))
 	if raw == nil || err != nil {
 		return workflow.View{}, false, err
 	}
@@ -82,7 +83,7 @@ func (r reader) runs(ctx context.Context, f *workflow.Filter) ([]workflow.View, 
 		now = r.machine.Now()
 		live = r.machine.NewestRuns(f.Limit+1, func(v *workflow.View) bool { return takesRun(f, v, now) })
 		return nil
-	}, r.newestFirst(state.EndedRunKey, f.Before))
+	}, r.newestFirst(keys.EndedRun, f.Before))
 	defer done()
 	if err != nil {
 		return nil, queue.ID{}, err

@@ -5,6 +5,8 @@ import (
 	"sync"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -34,7 +36,7 @@ const (
 )
 
 // applied records the runs that an entry has ended.
-func (d *runDates) applied(moves []state.Transition) {
+func (d *runDates) applied(moves []entry.Transition) {
 	d.changed.Lock()
 	defer d.changed.Unlock()
 	if !d.asked || d.lost {
@@ -111,7 +113,7 @@ func newer(a, b queue.ID) queue.ID {
 
 func (r reader) readDates(of workflowName) (map[int64]queue.ID, error) {
 	dates := map[int64]queue.ID{}
-	prefix := state.EndedRunKey(r.opt.Shard, queue.ID{})
+	prefix := keys.EndedRun(r.opt.Shard, queue.ID{})
 	var bad error
 	err := r.store.Scan(prefix[:len(prefix)-16], nil, true, func(_, raw []byte) bool {
 		var v workflow.View

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -20,7 +21,7 @@ func (r reader) runProgress(namespace string, id queue.ID) (c workflow.RunProgre
 	}
 	c.View = v
 	if v.State.Final() {
-		if c.Record, err = r.get(state.EndedRunKey(r.opt.Shard, id)); err != nil {
+		if c.Record, err = r.get(keys.EndedRun(r.opt.Shard, id)); err != nil {
 			return c, false, err
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -31,11 +31,11 @@ func (r reader) findShort(ctx context.Context, namespace, text string, runs bool
 	if len(ids) > 0 || err != nil {
 		return ids, err
 	}
-	keys := []func(uint16, queue.ID) []byte{state.LiveKey, state.FinishedKey}
+	keyFuncs := []func(uint16, queue.ID) []byte{keys.Live, keys.Finished}
 	if runs {
-		keys = []func(uint16, queue.ID) []byte{state.EndedRunKey}
+		keyFuncs = []func(uint16, queue.ID) []byte{keys.EndedRun}
 	}
-	for _, key := range keys {
+	for _, key := range keyFuncs {
 		ids, err := r.scanShort(ctx, namespace, text, runs, key)
 		if len(ids) > 0 || err != nil {
 			return ids, err

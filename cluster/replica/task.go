@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -63,7 +64,7 @@ func (r reader) task(namespace string, id queue.ID) (d queue.Detail, ok bool, er
 
 // input returns the stored payload of a task.
 func (r reader) input(id queue.ID) (p queue.Payload, err error) {
-	raw, err := r.get(state.InputKey(r.opt.Shard, id))
+	raw, err := r.get(keys.Input(r.opt.Shard, id))
 	if raw == nil || err != nil {
 		return p, err
 	}
@@ -79,11 +80,11 @@ var errDeleted = errors.New("it was deleted")
 // longResult returns the result of a finished task whose record does not contain it, or nil if it has
 // none. The store deletes expired tasks without a log entry, so a missing result is not enough to tell.
 func (r reader) longResult(id queue.ID) ([]byte, error) {
-	result, err := r.get(state.ResultKey(r.opt.Shard, id))
+	result, err := r.get(keys.Result(r.opt.Shard, id))
 	if result != nil || err != nil {
 		return result, err
 	}
-	record, err := r.get(state.FinishedKey(r.opt.Shard, id))
+	record, err := r.get(keys.Finished(r.opt.Shard, id))
 	if record == nil && err == nil {
 		err = fmt.Errorf("read the result of task %s: %w", id, errDeleted)
 	}
@@ -100,7 +101,7 @@ func (r reader) findNow(id queue.ID) (queue.View, []byte, bool, error) {
 	if v, ok := r.machine.Task(id); ok {
 		return v, nil, true, nil
 	}
-	raw, err := r.get(state.FinishedKey(r.opt.Shard, id))
+	raw, err := r.get(keys.Finished(r.opt.Shard, id))
 	if raw == nil || err != nil {
 		return queue.View{}, nil, false, err
 	}
@@ -117,7 +118,7 @@ func (r reader) findNow(id queue.ID) (queue.View, []byte, bool, error) {
 func (r reader) attempts(id queue.ID) ([]queue.Attempt, error) {
 	var out []queue.Attempt
 	var bad error
-	err := r.store.Scan(state.AttemptKey(r.opt.Shard, id, 0), nil, false, func(_, v []byte) bool {
+	err := r.store.Scan(keys.Attempt(r.opt.Shard, id, 0), nil, false, func(_, v []byte) bool {
 		var a queue.Attempt
 		if a, bad = state.DecodeAttempt(append([]byte(nil), v...)); bad != nil {
 			return false

@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -14,7 +14,7 @@ func (r *Replica) TaskCheckpoint(id queue.ID, fence queue.Fence) (value []byte, 
 			value = nil
 			return nil
 		}
-		value, err = r.get(state.TaskCheckpointKey(r.opt.Shard, id))
+		value, err = r.get(keys.TaskCheckpoint(r.opt.Shard, id))
 		return err
 	})
 	return value, present, err

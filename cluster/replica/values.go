@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -79,7 +80,7 @@ func (r reader) causeOf(run queue.ID, node uint32) (queue.ID, error) {
 
 // nodeEnd returns the final state of a join or a map, or 0 if it has not ended.
 func (r reader) nodeEnd(run queue.ID, node uint32) (queue.State, queue.ID, error) {
-	raw, err := r.get(state.NodeKey(r.opt.Shard, run, node))
+	raw, err := r.get(keys.Node(r.opt.Shard, run, node))
 	if raw == nil || err != nil {
 		return 0, queue.ID{}, err
 	}
@@ -132,7 +133,7 @@ func (r reader) members(run queue.ID, refs []workflow.Ref) pieces {
 // resultOf returns the result of a finished task. It is null if the task has
 // none or its result is ignored.
 func (r reader) resultOf(id queue.ID) (value, error) {
-	raw, err := r.get(state.FinishedKey(r.opt.Shard, id))
+	raw, err := r.get(keys.Finished(r.opt.Shard, id))
 	if raw == nil || err != nil {
 		return value{}, fmt.Errorf("read the result of task %s: %w", id, cmp.Or(err, errDeleted))
 	}

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -23,7 +24,7 @@ func newWaiters() waiters {
 // ended wakes the callers that wait for tasks and runs that an entry has ended.
 // It costs almost nothing if nobody waits. Open registers it as an observer of
 // applied entries.
-func (w *waiters) ended(moves []state.Transition) {
+func (w *waiters) ended(moves []entry.Transition) {
 	if w.count.Load() == 0 {
 		return
 	}

@@ -7,14 +7,14 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/cluster/store"
 )
 
 // Outgoing returns an event of a webhook's outbox. ok is false if the event is
 // done.
-func (r *Replica) Outgoing(namespace, name string, seq uint64) (o state.Outgoing, ok bool, err error) {
-	key := state.OutboxKey(r.opt.Shard, namespace, name, seq)
+func (r *Replica) Outgoing(namespace, name string, seq uint64) (o outbox.Event, ok bool, err error) {
+	key := outbox.EventKey(r.opt.Shard, namespace, name, seq)
 	err = r.readInSteps(func(r reader) error {
 		b, err := r.store.Get(key)
 		if errors.Is(err, store.ErrNotFound) {
@@ -24,7 +24,7 @@ func (r *Replica) Outgoing(namespace, name string, seq uint64) (o state.Outgoing
 			return fmt.Errorf("read an event of an outbox: %w", err)
 		}
 		ok = true
-		o, err = state.DecodeOutgoing(b)
+		o, err = outbox.DecodeEvent(b)
 		return err
 	})
 	return o, ok && err == nil, err
@@ -34,7 +34,7 @@ func (r *Replica) Outgoing(namespace, name string, seq uint64) (o state.Outgoing
 func (r *Replica) Deliveries(namespace, name string) (list []command.DeliveryAttempt, err error) {
 	err = r.read(func(r reader) error {
 		list = nil
-		for _, key := range state.HookLogKeys(r.opt.Shard, namespace, name) {
+		for _, key := range outbox.LogKeys(r.opt.Shard, namespace, name) {
 			b, err := r.store.Get(key)
 			if errors.Is(err, store.ErrNotFound) {
 				continue

@@ -14,6 +14,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/calendar"
@@ -23,7 +24,7 @@ import (
 type nowhere struct{}
 
 func (nowhere) Put(k, v []byte) {
-	if err := state.CheckRecord(k, v); err != nil {
+	if err := keys.CheckRecord(k, v); err != nil {
 		panic(err)
 	}
 }

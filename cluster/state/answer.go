@@ -22,17 +22,17 @@ const maxSignals = 100
 // answer as its result. A signal for which no node waits yet is stored in the
 // run.
 func (m *Machine) answer(c *command.Answer) command.Result {
-	r := m.runs[c.Run]
+	r := m.runs.byID[c.Run]
 	if r == nil || r.namespace != c.Namespace || r.workflow == nil {
 		return *command.Refuse(command.CodeNotFound, "no_open_workflow_run", c.Run)
 	}
-	t := m.tasks[c.Task]
+	t := m.tasks.byID[c.Task]
 	if c.Signal != "" {
 		t = m.waitsForSignal(r, c.Signal)
 	}
 	switch {
 	case t != nil && t.waitsForAnswer(c.Signal) && t.id.Run() == r.id && t.extra.decision.request == c.Request:
-		m.spendBudget()
+		m.entry.Spend()
 		by := ""
 		if c.Signal == "" {
 			by = c.By
@@ -78,9 +78,9 @@ func (m *Machine) waitsForSignal(r *run, name string) (first *task) {
 // listen adds a node that waits for an answer or a signal to the indexes.
 func (m *Machine) listen(t *task) {
 	if d := t.extra.decision; d != nil && d.waitsForPerson() {
-		m.approvals[t.id] = t
+		m.tasks.approvals[t.id] = t
 	}
-	if r := m.runOf(t); r != nil && r.workflow != nil && t.listens() {
+	if r := m.runs.runOf(t); r != nil && r.workflow != nil && t.listens() {
 		if r.workflow.listeners == nil {
 			r.workflow.listeners = map[string][]*task{}
 		}
@@ -91,8 +91,8 @@ func (m *Machine) listen(t *task) {
 
 // unlisten undoes listen.
 func (m *Machine) unlisten(t *task) {
-	delete(m.approvals, t.id)
-	if r := m.runOf(t); r != nil && r.workflow != nil && t.listens() {
+	delete(m.tasks.approvals, t.id)
+	if r := m.runs.runOf(t); r != nil && r.workflow != nil && t.listens() {
 		name := t.extra.decision.signal
 		list := slices.DeleteFunc(r.workflow.listeners[name], func(o *task) bool { return o == t })
 		if r.workflow.listeners[name] = list; len(list) == 0 {
@@ -108,7 +108,7 @@ func (t *task) listens() bool {
 // takeSignal finishes a node that starts to wait if its signal is already
 // stored. It reports whether it was.
 func (m *Machine) takeSignal(t *task) bool {
-	r := m.runOf(t)
+	r := m.runs.runOf(t)
 	name := t.extra.decision.signal
 	if r == nil || r.workflow == nil || name == "" {
 		return false

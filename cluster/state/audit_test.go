@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/audit"
 )
 
 func (g *generator) auditCommand() command.Command {
@@ -23,14 +24,14 @@ func (g *generator) auditCommand() command.Command {
 func TestAudit_isAChainOfLimitedLength(t *testing.T) {
 	store := memory{}
 	m := New(0, store)
-	m.max.auditEntries = 5
+	m.audit.Limit = 5
 	for i := range 4 {
 		m.Apply(uint64(2+i), entryOf(int64(2+i), &command.AppendAudit{Entries: [][]byte{fmt.Append(nil, 2*i), fmt.Append(nil, 2*i+1)}}))
 	}
 	var before []byte
 	seen := 0
 	for n := range uint64(10) {
-		key := AuditKey(0, n)
+		key := audit.Key(0, n)
 		value, ok := store[string(key)]
 		if ok != (n >= 3 && n < 8) {
 			t.Fatalf("entry %d exists: %v", n, ok)
@@ -38,7 +39,7 @@ func TestAudit_isAChainOfLimitedLength(t *testing.T) {
 		if !ok {
 			continue
 		}
-		number, hash, text, err := DecodeAudit(key, value)
+		number, hash, text, err := audit.Decode(key, value)
 		if err != nil || number != n || string(text) != fmt.Sprint(n) {
 			t.Errorf("entry %d is %d %q, %v", n, number, text, err)
 		}

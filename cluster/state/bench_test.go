@@ -7,15 +7,16 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// nowhere is a Sink that stores nothing. It refuses the same records as the
+// nowhere is a keys.Sink that stores nothing. It refuses the same records as the
 // store.
 type nowhere struct{}
 
 func (nowhere) Put(k, v []byte) {
-	if err := CheckRecord(k, v); err != nil {
+	if err := keys.CheckRecord(k, v); err != nil {
 		panic(err)
 	}
 }

@@ -35,8 +35,7 @@ func TestBlobs_areReadInTheirNamespaces(t *testing.T) {
 		t.Fatal("the task cannot be deleted")
 	}
 	check("after it was deleted", true, true)
-	if len(r.m.blobUses) != len(r.m.blobs) { // those of the modules
-
-		t.Errorf("%v are left", r.m.blobUses)
+	if uses := inside(&r.m.blobs, "uses"); uses.Len() != len(r.m.Blobs()) { // those of the modules
+		t.Errorf("%s are left", describe(uses))
 	}
 }

@@ -1,8 +1,6 @@
 package state
 
 import (
-	"fmt"
-	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -19,22 +17,6 @@ func (g *generator) blobSizes() command.Command {
 		c.Blobs = append(c.Blobs, command.BlobSize{Namespace: g.namespace(), Digest: digest, Size: rapid.Int64Range(-1, 20).Draw(g.t, "size")})
 	}
 	return c
-}
-
-// blobsOf describes which blobs are referenced, by whom, and how large they
-// are.
-func blobsOf(m *Machine, b *strings.Builder) {
-	for _, d := range m.Blobs() {
-		fmt.Fprintf(b, "blob %s referred to %d times\n", d, m.blobs[d])
-	}
-	uses := map[blobUse]bool{}
-	for use := range m.blobUses {
-		uses[use] = true
-	}
-	for _, use := range sortedKeys(uses, func(a, b blobUse) int { return strings.Compare(a.namespace+a.digest, b.namespace+b.digest) }) {
-		fmt.Fprintf(b, "blob %+v %+v\n", use, m.blobUses[use])
-	}
-	fmt.Fprintf(b, "without a size: %+v\n", m.UnsizedBlobs())
 }
 
 // TestQuotas_blobs checks that a blob counts once for each namespace that

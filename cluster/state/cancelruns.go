@@ -45,10 +45,10 @@ func (l *runQueue) step(m *Machine) bool {
 	m.dirty.runQueues[l] = true
 	at, _ := slices.BinarySearchFunc(l.running, l.cancelling.next, compareRunID)
 	for _, r := range l.running[at:] {
-		if l.cancelling.next = r.id; m.budget <= 0 {
+		if l.cancelling.next = r.id; m.entry.Budget <= 0 {
 			return false
 		}
-		m.spendBudget()
+		m.entry.Spend()
 		if r.workflow.ticket <= l.cancel {
 			m.cancelRun(r)
 		}

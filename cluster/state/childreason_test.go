@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -39,17 +40,17 @@ func TestChildRuns_sayWhyTheirParentStoppedThem(t *testing.T) {
 			c.stop(r, other)
 			r.reload()
 			r.drain()
-			if got := r.m.runs[childID(2)].revokedError().Message; !strings.Contains(got, c.want) {
+			if got := r.m.runs.byID[childID(2)].revokedError().Message; !strings.Contains(got, c.want) {
 				t.Errorf("the grandchild says %q", got)
 			}
-			ended, err := DecodeRun(r.sink[string(EndedRunKey(0, childID(1)))])
+			ended, err := DecodeRun(r.sink[string(keys.EndedRun(0, childID(1)))])
 			if err != nil || ended.State != workflow.Cancelled {
 				t.Fatalf("%+v, %v", ended, err)
 			}
 			if e := ended.Error; (e != nil) != (name != "cancelled") || e != nil && !strings.Contains(e.Message, c.want) {
 				t.Errorf("the child run says %+v", e)
 			}
-			task, _, err := DecodeTask(r.sink[string(FinishedKey(0, item.ID))])
+			task, _, err := DecodeTask(r.sink[string(keys.Finished(0, item.ID))])
 			if err != nil || task.Error == nil || !strings.Contains(task.Error.Message, c.want) {
 				t.Errorf("its task says %+v, %v", task.Error, err)
 			}
@@ -66,7 +67,7 @@ func TestCancelChild_leavesEndedRunsUnchanged(t *testing.T) {
 	r.start(1)
 	v := r.m.Deciding()[0]
 	r.do(&command.Decide{ID: v.ID, Resumes: v.Decisions, Suspend: &command.Suspend{Runs: []command.NewRun{childRun(1, 1, "mod")}}})
-	parent, child := r.m.runs[runNo(1)], r.m.runs[childID(1)]
+	parent, child := r.m.runs.byID[runNo(1)], r.m.runs.byID[childID(1)]
 	parent.workflow.fault, child.due = faultFailFast, r.now+1
 	r.m.WriteChanges()
 	before := string(child.record())

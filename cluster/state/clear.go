@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/blobref"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 	"github.com/windrow-dev/windrow/workflow"
@@ -15,7 +17,7 @@ import (
 // clearNodes makes nodes of a workflow run execute again, or sets their final
 // state if the command has a mark. It reopens a run that has ended.
 func (m *Machine) clearNodes(c *command.ClearNodes) command.Result {
-	r := m.runs[c.ID]
+	r := m.runs.byID[c.ID]
 	if r != nil {
 		if refused := wornOut(r.clears(), c); refused != nil {
 			return *refused
@@ -38,7 +40,7 @@ func (m *Machine) clearNodes(c *command.ClearNodes) command.Result {
 	}
 	nodes := slices.DeleteFunc(slices.Clone(c.Nodes), func(n uint32) bool { return n >= uint32(r.plan.size()) })
 	blocked := slices.DeleteFunc(m.blockedBy(r, nodes, c), func(n uint32) bool { return r.progress.Cleared(n) == workflow.MaxClears })
-	old := m.tasksOf(r, slices.Concat(nodes, blocked))
+	old := m.tasks.tasksOf(r, slices.Concat(nodes, blocked))
 	noted := nodes
 	if c.Mark != 0 {
 		noted = r.replacedByMark(slices.Concat(nodes, blocked))
@@ -50,7 +52,7 @@ func (m *Machine) clearNodes(c *command.ClearNodes) command.Result {
 	m.clearPast(r)
 	m.noteCleared(r, noted, c)
 	for _, t := range old {
-		m.spendBudget()
+		m.entry.Spend()
 		if t.assignment != nil { // the others end immediately
 			m.leaveRun(t)
 		}
@@ -61,7 +63,7 @@ func (m *Machine) clearNodes(c *command.ClearNodes) command.Result {
 			break
 		}
 		if s, ok := r.progress.Mark(n, c.Mark); ok {
-			m.spendBudget()
+			m.entry.Spend()
 			m.nodeEnded(r, s)
 		}
 	}
@@ -105,7 +107,7 @@ func (m *Machine) noteCleared(r *run, nodes []uint32, c *command.ClearNodes) {
 	w.IDs(nil)
 	for _, n := range nodes {
 		if state, _, _ := r.progress.State(n); state == 0 && r.plan.calls[n].ask&command.DecideBeforeTask != 0 {
-			m.sink.Put(DecisionStateKey(m.shard, r.id.Plus(r.progress.Place(n)+1)), w.Done())
+			m.entry.Put(keys.DecisionState(m.entry.Shard, r.id.Plus(r.progress.Place(n)+1)), w.Done())
 		}
 	}
 }
@@ -116,7 +118,7 @@ func (m *Machine) blockedBy(r *run, nodes []uint32, c *command.ClearNodes) []uin
 	if c.Mark != queue.Success && c.Mark != queue.Skipped {
 		return nil
 	}
-	m.charge(r.plan.size())
+	m.entry.Charge(r.plan.size())
 	return r.progress.Graph().Blocked(nodes, c.Interrupted, func(n uint32) queue.State {
 		state, _, _ := r.progress.State(n)
 		return state
@@ -126,7 +128,7 @@ func (m *Machine) blockedBy(r *run, nodes []uint32, c *command.ClearNodes) []uin
 // clear resets nodes to pending. If all is set, it also resets the nodes that a
 // branch has skipped. Each cleared node gets a new task id.
 func (m *Machine) clear(r *run, nodes []uint32, all bool) {
-	m.charge(3 * r.plan.size())
+	m.entry.Charge(3 * r.plan.size())
 	failed := r.failedTasks(nodes)
 	r.progress.Clear(nodes, all)
 	m.noteReplaced(r, nodes, failed)
@@ -153,9 +155,9 @@ func (r *run) outdated(t *task) bool {
 }
 
 // tasksOf returns the unfinished tasks of the given nodes.
-func (m *Machine) tasksOf(r *run, nodes []uint32) (list []*task) {
+func (ts *tasks) tasksOf(r *run, nodes []uint32) (list []*task) {
 	for _, n := range nodes {
-		if t := m.tasks[r.id.Plus(r.progress.Place(n)+1)]; t != nil && t.flags&flagDead == 0 {
+		if t := ts.byID[r.id.Plus(r.progress.Place(n)+1)]; t != nil && t.flags&flagDead == 0 {
 			list = append(list, t)
 		}
 	}
@@ -187,14 +189,14 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	if refused := wornOut(v.Clears, c); refused != nil {
 		return nil, refused
 	}
-	if was, ok := m.reopened[v.ID]; ok && was.ended != v.FinishedAt || v.RemovedAt <= m.now {
+	if was, ok := m.runs.reopened[v.ID]; ok && was.ended != v.FinishedAt || v.RemovedAt <= m.entry.Now {
 		return nil, command.Refuse(command.CodeConflict, "run_changed", c.ID)
 	}
 	doc := m.versionOf(v.Namespace, v.Workflow, v.Version)
 	if doc == nil || doc.Workflow.Plan != v.GraphID {
 		return nil, command.Refuse(command.CodeConflict, "workflow_version_deleted", v.Version, v.Workflow, c.ID)
 	}
-	p := m.plans[doc.Workflow.Plan]
+	p := m.runs.plans[doc.Workflow.Plan]
 	if len(c.Ended.Nodes) != p.size() {
 		return nil, command.Refuse(command.CodeConflict, "run_mismatch", c.ID)
 	}
@@ -202,22 +204,22 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	if refused := cmp.Or(refused, m.admitStopped(v.Namespace, p.specs), m.admitWorkflowRun(v.Namespace, p, p.specs, v.Meta)); refused != nil {
 		return nil, refused
 	}
-	l := m.runQueueOf(runQueueName{v.Namespace, v.Workflow, v.Backfill})
+	l := m.runs.runQueueOf(runQueueName{v.Namespace, v.Workflow, v.Backfill})
 	if l.waiting >= maxQueued {
 		return nil, command.Refuse(command.CodeConflict, "run_queue_full", maxQueued, v.Workflow)
 	}
 	r := &run{id: v.ID, namespace: v.Namespace, kind: v.Kind, meta: v.Meta, ttl: doc.Workflow.TTL, keepUntil: v.RemovedAt, created: v.CreatedAt, parent: v.Parent, plan: p}
-	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, logical: v.LogicalDate, began: max(m.now, 1), pos: -1, cancelPos: -1, clears: v.Clears}
+	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, logical: v.LogicalDate, began: max(m.entry.Now, 1), pos: -1, cancelPos: -1, clears: v.Clears}
 	doc.Live++
 	code.retain()
-	m.runs[r.id] = r
+	m.runs.byID[r.id] = r
 	m.measureRun(r)
 	m.pin(r, p.specs)
 	m.restoreEnded(r, c.Ended.Nodes)
 	m.reholdAll(r)
-	m.sink.Delete(EndedRunKey(m.shard, r.id))
+	m.entry.Delete(keys.EndedRun(m.entry.Shard, r.id))
 	m.requeueReopened(r, v.BackfillRuns)
-	m.sink.Put(idKey(m.shard, kindRun, r.id), r.record()) // immediately, because the old record may be about to expire
+	m.entry.Put(keys.ByID(m.entry.Shard, keys.KindRun, r.id), r.record()) // immediately, because the old record may be about to expire
 	return r, nil
 }
 
@@ -234,14 +236,14 @@ func (m *Machine) requeueReopened(r *run, limit uint32) {
 	l.queue = append(l.queue, r)
 	l.waiting++
 	m.updateRunQueue(l)
-	m.enterPastAgain(r)
+	m.runs.enterPastAgain(r)
 	m.recordRunTransition(r, queue.Pending, nil)
 }
 
 // continueReopened resumes a reopened run when its turn has come.
 func (m *Machine) continueReopened(r *run) {
 	r.workflow.again, r.workflow.ticket = false, 0
-	m.reopenPast(r)
+	m.runs.reopenPast(r)
 	m.recordRunTransition(r, queue.Started, nil)
 	m.dirty.run(r)
 	m.wakeRun(r)
@@ -250,7 +252,7 @@ func (m *Machine) continueReopened(r *run) {
 // restoreEnded restores the final states of a run's nodes.
 func (m *Machine) restoreEnded(r *run, nodes []command.NodeEnd) {
 	r.progress = workflow.NewRun(r.plan.graph())
-	m.charge(2 * r.plan.size())
+	m.entry.Charge(2 * r.plan.size())
 	for n, e := range nodes {
 		r.progress.RestoreCleared(uint32(n), e.Clears)
 		r.progress.RestoreTask(r.progress.Place(uint32(n)), e.State, e.Cause)
@@ -262,22 +264,22 @@ func (m *Machine) restoreEnded(r *run, nodes []command.NodeEnd) {
 // ends again.
 func (m *Machine) reholdAll(r *run) {
 	own := m.blobRetentionsOf(r)
-	slices.SortFunc(own, func(a, b *blobRetention) int { return a.id.Compare(b.id) })
+	slices.SortFunc(own, (*blobref.Retention).Compare)
 	for _, h := range own {
-		m.spendBudget()
-		m.rehold(h, never)
+		m.entry.Spend()
+		m.blobs.Reschedule(h, blobref.Never)
 	}
 	r.holds = own
 }
 
 // blobRetentionsOf returns the retention records of a run's tasks, including
 // tasks that were replaced when their node was cleared.
-func (m *Machine) blobRetentionsOf(r *run) (own []*blobRetention) {
-	m.charge(r.plan.size())
+func (m *Machine) blobRetentionsOf(r *run) (own []*blobref.Retention) {
+	m.entry.Charge(r.plan.size())
 	for n := range uint32(r.plan.size()) {
 		base := r.base(n)
 		for clears := range r.progress.Cleared(n) + 1 {
-			if h := m.held[r.id.Plus(workflow.PlaceOf(base, clears)+1)]; h != nil {
+			if h := m.blobs.Retained(r.id.Plus(workflow.PlaceOf(base, clears) + 1)); h != nil {
 				own = append(own, h)
 			}
 		}
@@ -286,45 +288,45 @@ func (m *Machine) blobRetentionsOf(r *run) (own []*blobRetention) {
 }
 
 // noteEnd records when a reopened run has ended again.
-func (m *Machine) noteEnd(r *run, ended int64) {
+func (rs *runs) noteEnd(r *run, ended int64) {
 	if r.workflow.ticket != 0 {
 		return // the run never left its queue
 	}
-	m.keepReopened(&reopened{id: r.id, ended: ended, due: r.due})
+	rs.keepReopened(&reopened{id: r.id, ended: ended, due: r.due})
 }
 
-func (m *Machine) keepReopened(x *reopened) {
-	m.addReopened(x)
-	m.sink.Put(idKey(m.shard, kindReopened, x.id), ints(x.ended, x.due))
+func (rs *runs) keepReopened(x *reopened) {
+	rs.addReopened(x)
+	rs.entry.Put(keys.ByID(rs.entry.Shard, keys.KindReopened, x.id), command.Ints(x.ended, x.due))
 }
 
-func (m *Machine) addReopened(x *reopened) {
-	if old := m.reopened[x.id]; old != nil {
-		m.reopenDue.Remove(old)
+func (rs *runs) addReopened(x *reopened) {
+	if old := rs.reopened[x.id]; old != nil {
+		rs.reopenDue.Remove(old)
 	}
 	x.pos = -1
-	m.reopened[x.id] = x
-	m.reopenDue.Push(x)
+	rs.reopened[x.id] = x
+	rs.reopenDue.Push(x)
 }
 
 // sweepReopened drops the records whose time is over, within the budget.
-func (m *Machine) sweepReopened() {
-	due := &m.reopenDue
-	for due.Len() > 0 && due.Top().due <= m.now && m.budget > 0 {
+func (rs *runs) sweepReopened() {
+	due := &rs.reopenDue
+	for due.Len() > 0 && due.Top().due <= rs.entry.Now && rs.entry.Budget > 0 {
 		x := due.Top()
-		m.spendBudget()
+		rs.entry.Spend()
 		due.Remove(x)
-		delete(m.reopened, x.id)
-		m.sink.Delete(idKey(m.shard, kindReopened, x.id))
+		delete(rs.reopened, x.id)
+		rs.entry.Delete(keys.ByID(rs.entry.Shard, keys.KindReopened, x.id))
 	}
 }
 
-func (m *Machine) loadReopened(key, v []byte) error {
+func (rs *runs) loadReopened(key, v []byte) error {
 	if len(key) != 3+16 {
 		return fmt.Errorf("%w: key of a reopened run", command.ErrDamaged)
 	}
 	x := &reopened{id: queue.ID(key[3:])}
-	err := readInts(v, &x.ended, &x.due)
-	m.addReopened(x)
+	err := command.ReadInts(v, &x.ended, &x.due)
+	rs.addReopened(x)
 	return err
 }

@@ -2,6 +2,8 @@ package state
 
 import (
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/idempotency"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -22,12 +24,12 @@ func clientIDKey(c *queue.ClientID) *command.Idempotency {
 }
 
 func aliasOf(namespace, text string) queue.ID {
-	return queue.AliasID(idemHash(namespace, &command.Idempotency{Route: clientIDRoute, Key: text}))
+	return queue.AliasID(idempotency.HashOf(namespace, &command.Idempotency{Route: clientIDRoute, Key: text}))
 }
 
 // AliasKey returns the key of the record that finds a task by the id that a client chose.
 func AliasKey(shard uint16, namespace, text string) []byte {
-	return idKey(shard, kindAlias, aliasOf(namespace, text))
+	return keys.ByID(shard, keys.KindAlias, aliasOf(namespace, text))
 }
 
 // DecodeAlias decodes the record of an alias. removed is the time at which the task's record
@@ -42,7 +44,7 @@ func (m *Machine) putAlias(namespace, text string, task queue.ID, removed int64)
 	w := command.NewWriter(nil)
 	w.ID(task)
 	w.Int(removed)
-	m.sink.Put(AliasKey(m.shard, namespace, text), w.Done())
+	m.entry.Put(AliasKey(m.entry.Shard, namespace, text), w.Done())
 }
 
 // admitClientIDs refuses calls with ids that are in use, or that occur twice.
@@ -59,7 +61,7 @@ func (m *Machine) admitClientIDs(namespace string, calls *command.Calls, runs []
 			seen = map[string]bool{}
 		}
 		seen[c.Text] = true
-		r, known := m.answered(namespace, clientIDKey(c))
+		r, known := m.idem.Check(namespace, clientIDKey(c))
 		switch {
 		case !known || c.Reuse && m.passesOn(namespace, c):
 			return nil
@@ -89,18 +91,18 @@ func (m *Machine) admitClientIDs(namespace string, calls *command.Calls, runs []
 
 // passesOn reports whether the task that has an id has ended, so that another one can get it.
 func (m *Machine) passesOn(namespace string, c *queue.ClientID) bool {
-	e, known := m.idem.known[idemHash(namespace, clientIDKey(c))]
+	first, known := m.idem.First(namespace, clientIDKey(c))
 	if !known { // refused for another reason
 		return false
 	}
-	if t := m.tasks[e.first]; t != nil {
+	if t := m.tasks.byID[first]; t != nil {
 		return t.flags&flagDead != 0
 	}
-	r := m.runs[e.first.Run()]
+	r := m.runs.byID[first.Run()]
 	if r == nil || !r.begun() {
 		return r == nil
 	}
-	n, _ := r.progress.Graph().At(e.first.Ordinal() - 1)
+	n, _ := r.progress.Graph().At(first.Ordinal() - 1)
 	if n == workflow.NoNode {
 		return true
 	}
@@ -111,7 +113,7 @@ func (m *Machine) passesOn(namespace string, c *queue.ClientID) bool {
 // nameTask makes a task known by the id that a client chose.
 func (m *Machine) nameTask(namespace string, c *queue.ClientID, task queue.ID) {
 	m.putAlias(namespace, c.Text, task, 0)
-	m.remember(namespace, clientIDKey(c), []queue.ID{task})
+	m.idem.Remember(namespace, clientIDKey(c), []queue.ID{task})
 }
 
 // nameNodes does the same for the tasks of a new part of a run, whose first node is given.
@@ -125,30 +127,28 @@ func (m *Machine) nameNodes(r *run, part *command.GraphPart, first int) {
 
 // expireAlias lets an alias expire together with its task, unless a newer task has the id.
 func (m *Machine) expireAlias(namespace string, c *queue.ClientID, task queue.ID, removed int64) {
-	if e, known := m.idem.known[idemHash(namespace, clientIDKey(c))]; known && e.first != task {
+	if first, known := m.idem.First(namespace, clientIDKey(c)); known && first != task {
 		return
 	}
 	m.putAlias(namespace, c.Text, task, removed)
-	m.sink.Expire(m.shard, removed, aliasOf(namespace, c.Text), 0)
+	m.entry.Expire(removed, aliasOf(namespace, c.Text), 0)
 }
 
 // dropAlias forgets the id of a task that was never accepted, so that it can be used again,
 // unless another task has it by now.
 func (m *Machine) dropAlias(namespace string, c *queue.ClientID, task queue.ID) {
-	k := idemHash(namespace, clientIDKey(c))
-	if e, known := m.idem.known[k]; known && e.first != task {
+	if first, known := m.idem.First(namespace, clientIDKey(c)); known && first != task {
 		return
 	}
-	m.idem.forget(k)
-	m.sink.Delete(append(Prefix(m.shard, kindIdem), k[:]...))
-	m.sink.Delete(AliasKey(m.shard, namespace, c.Text))
+	m.idem.Delete(idempotency.HashOf(namespace, clientIDKey(c)))
+	m.entry.Delete(AliasKey(m.entry.Shard, namespace, c.Text))
 }
 
 // eachAlias calls do for the tasks of a run whose ids a client chose.
 func (m *Machine) eachAlias(r *run, do func(c *queue.ClientID, task queue.ID)) {
 	for n := range r.plan.calls {
 		if o := r.plan.calls[n].options; o != nil && o.Client != nil {
-			m.charge(1)
+			m.entry.Charge(1)
 			do(o.Client, r.id.Plus(r.plan.build.Ordinal(uint32(n))+1))
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/keyvalue"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
 )
@@ -18,12 +20,12 @@ func (m *Machine) complete(c *command.Complete) command.Result {
 	var out command.Result
 	for i := range c.Results {
 		r := &c.Results[i]
-		t := m.tasks[r.ID]
+		t := m.tasks.byID[r.ID]
 		if t == nil || t.assignment == nil || t.assignment.fence != r.Fence {
 			out.Refused = append(out.Refused, uint32(i))
 			continue
 		}
-		m.spendBudget()
+		m.entry.Spend()
 		m.applyOutcome(t, r)
 	}
 	return out
@@ -58,13 +60,13 @@ func (m *Machine) applyOutcome(t *task, r *command.TaskResult) {
 	switch {
 	case o.OK && o.Defer != nil:
 		m.deferTask(t, o, worker)
-	case o.OK && m.needsResultDecision(t):
+	case o.OK && m.runs.needsResultDecision(t):
 		m.requestResultDecision(t, o, worker)
 	case o.OK:
 		m.end(t, queue.Success, o, worker)
 	case o.Error.Type == queue.ErrRevoked || t.flags&flagRevoked != 0:
 		if o.Error.Type == queue.ErrRevoked {
-			why := m.whyRevoked(t)
+			why := m.runs.whyRevoked(t)
 			o.Error.Reason, o.Error.Message = why.Reason, why.Message
 		}
 		m.end(t, queue.Revoked, o, worker)
@@ -86,23 +88,23 @@ func (m *Machine) startRequested(t *task, r *command.TaskResult) {
 		m.startFailureCallback(t, r.Runs)
 		return
 	}
-	if t.flags&flagRevoked != 0 && (len(r.Runs) > 0 || o.Defer != nil || m.needsResultDecision(t)) {
-		*o = failedRequest(o, m.whyRevoked(t)) // its child runs must not start, so the task is not finished either
+	if t.flags&flagRevoked != 0 && (len(r.Runs) > 0 || o.Defer != nil || m.runs.needsResultDecision(t)) {
+		*o = failedRequest(o, m.runs.whyRevoked(t)) // its child runs must not start, so the task is not finished either
 	}
 	if o.OK && o.Defer != nil {
-		if e := m.tooMany(o.Defer); e != nil {
+		if e := m.tasks.tooMany(o.Defer); e != nil {
 			*o = failedRequest(o, e)
 		}
 	}
 	if o.OK && len(r.Runs) > 0 {
-		if e := m.tooDeep(t); e != nil {
+		if e := m.runs.tooDeep(t); e != nil {
 			*o = failedRequest(o, e)
 		}
 	}
-	var state []plannedKey
+	var state keyvalue.Transaction
 	if o.OK && len(o.State) > 0 {
 		var refused *command.Result
-		if state, refused = m.planState(t.spec.Namespace, t.spec.name, o.State); refused != nil {
+		if state, refused = m.keyValues.Plan(t.spec.Namespace, t.spec.name, o.State); refused != nil {
 			*o = failedRequest(o, stateError(refused))
 		}
 	}
@@ -119,7 +121,7 @@ func (m *Machine) startRequested(t *task, r *command.TaskResult) {
 // startFailureCallback starts the run that the leader adds to a failed attempt. If it is
 // refused, the result of the attempt still counts.
 func (m *Machine) startFailureCallback(t *task, runs []command.NewRun) {
-	if len(runs) == 0 || t.flags&flagRevoked != 0 || m.tooDeep(t) != nil {
+	if len(runs) == 0 || t.flags&flagRevoked != 0 || m.runs.tooDeep(t) != nil {
 		return
 	}
 	m.beginChildren(t, runs)
@@ -144,7 +146,7 @@ func (m *Machine) scheduleRetry(t *task, o *queue.Outcome, worker string) {
 	x.lastError, x.worker, x.started = cloneError(o.Error), worker, o.Started
 	t.list.move(t, func() {
 		t.state = queue.Retrying
-		t.ready = satAdd(m.now, delay)
+		t.ready = m.entry.After(delay)
 	})
 	m.recordTransition(t, queue.Retrying, o.Error)
 	m.schedule(t)
@@ -153,7 +155,7 @@ func (m *Machine) scheduleRetry(t *task, o *queue.Outcome, worker string) {
 // random returns a pseudo-random number that is the same on every server. It is
 // a SplitMix64 hash of the log index, the task id and the number of retries.
 func (m *Machine) random(t *task) uint64 {
-	x := m.index ^ binary.BigEndian.Uint64(t.id[8:]) ^ uint64(t.retries)<<32
+	x := m.entry.Index ^ binary.BigEndian.Uint64(t.id[8:]) ^ uint64(t.retries)<<32
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb
@@ -163,17 +165,17 @@ func (m *Machine) random(t *task) uint64 {
 // end makes a task final. It writes the task's record and result to the store,
 // and removes the task from memory.
 func (m *Machine) end(t *task, state queue.State, o *queue.Outcome, worker string) {
-	m.matching.Remove(&t.Item, m.now)
+	m.matching.Remove(&t.Item, m.entry.Now)
 	m.unwait(t)
 	v := t.view()
 	v.State = state
-	v.FinishedAt = m.now
+	v.FinishedAt = m.entry.Now
 	if state == queue.UpstreamFailed { // the task depends on the previous run of its workflow
 		v.Cause = t.id
 	}
-	r := m.runOf(t)
+	r := m.runs.runOf(t)
 	if r == nil {
-		v.RemovedAt = satAdd(m.now, m.keepTime(t.spec.ResultTTL, state))
+		v.RemovedAt = m.entry.After(m.keepTime(t.spec.ResultTTL, state))
 	}
 	v.Error, v.Usage, v.LogLen = o.Error, o.Usage, o.LogLen
 	if o.Started != 0 {
@@ -199,17 +201,17 @@ func (m *Machine) end(t *task, state queue.State, o *queue.Outcome, worker strin
 		if len(o.Result) <= inlineResult {
 			rec.result = o.Result
 		} else {
-			m.sink.Put(ResultKey(m.shard, t.id), o.Result)
+			m.entry.Put(keys.Result(m.entry.Shard, t.id), o.Result)
 		}
 	}
 	if t.resumes() > 0 {
-		m.sink.Delete(ResumeKey(m.shard, t.id))
+		m.entry.Delete(keys.Resume(m.entry.Shard, t.id))
 	}
 	if t.flags&flagTaskCheckpoint != 0 {
-		m.sink.Delete(TaskCheckpointKey(m.shard, t.id))
+		m.entry.Delete(keys.TaskCheckpoint(m.entry.Shard, t.id))
 	}
-	m.sink.Delete(LiveKey(m.shard, t.id))
-	m.sink.Put(FinishedKey(m.shard, t.id), rec.append(make([]byte, 0, 192+len(rec.result)), false))
+	m.entry.Delete(keys.Live(m.entry.Shard, t.id))
+	m.entry.Put(keys.Finished(m.entry.Shard, t.id), rec.append(make([]byte, 0, 192+len(rec.result)), false))
 	if r != nil { // a run's records expire together
 		r.hold(m, t)
 		m.unlinkTask(t)
@@ -220,7 +222,7 @@ func (m *Machine) end(t *task, state queue.State, o *queue.Outcome, worker strin
 		m.runTaskEnded(r, t, state)
 		return
 	}
-	m.sink.Expire(m.shard, v.RemovedAt, t.id, t.ended()+1)
+	m.entry.Expire(v.RemovedAt, t.id, t.ended()+1)
 	if v.Client != nil {
 		m.expireAlias(v.Spec.Namespace, v.Client, t.id, v.RemovedAt)
 	}
@@ -245,9 +247,9 @@ func (m *Machine) expire(t *task) {
 func (m *Machine) keepAttempt(t *task, worker string, o *queue.Outcome) {
 	a := queue.Attempt{Number: t.ended() + 1, Worker: worker, StartedAt: o.Started, FinishedAt: o.Finished,
 		Error: o.Error, Usage: o.Usage, LogLen: o.LogLen, LogTail: o.Log, LogBlob: o.LogBlob, Progress: o.Progress}
-	m.sink.Put(AttemptKey(m.shard, t.id, a.Number), attemptRecord(&a))
+	m.entry.Put(keys.Attempt(m.entry.Shard, t.id, a.Number), attemptRecord(&a))
 	if a.Number > queue.MaxAttempts {
-		m.sink.Delete(AttemptKey(m.shard, t.id, a.Number-queue.MaxAttempts))
+		m.entry.Delete(keys.Attempt(m.entry.Shard, t.id, a.Number-queue.MaxAttempts))
 	}
 }
 
@@ -255,15 +257,15 @@ func (m *Machine) keepAttempt(t *task, worker string, o *queue.Outcome) {
 func (m *Machine) handBack(c *command.HandBack) command.Result {
 	var out command.Result
 	for i, h := range c.Items {
-		t := m.tasks[h.ID]
+		t := m.tasks.byID[h.ID]
 		if t == nil || t.assignment == nil || t.assignment.fence != h.Fence {
 			out.Refused = append(out.Refused, uint32(i))
 			continue
 		}
-		m.spendBudget()
+		m.entry.Spend()
 		m.unassign(t)
 		if t.flags&flagRevoked != 0 {
-			m.end(t, queue.Revoked, &queue.Outcome{Error: m.whyRevoked(t)}, "")
+			m.end(t, queue.Revoked, &queue.Outcome{Error: m.runs.whyRevoked(t)}, "")
 			continue
 		}
 		if t.stopped() {

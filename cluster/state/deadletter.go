@@ -3,6 +3,9 @@ package state
 import (
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
 )
@@ -10,16 +13,16 @@ import (
 // deadLetter turns a task into a dead letter. The task has failed, but stays in
 // memory so that it can be replayed until the queue's dead_letter_ttl is over.
 func (m *Machine) deadLetter(t *task, e *queue.Error) {
-	m.matching.Remove(&t.Item, m.now)
+	m.matching.Remove(&t.Item, m.entry.Now)
 	m.unwait(t)
 	m.recordTransition(t, queue.Failure, e)
 	m.countEnd(t, queue.Failure)
 	m.countsOf(t).Count(history.Dead)
-	m.forgetUnique(t)
+	m.tasks.forgetUnique(t)
 	m.dropTaskCheckpoint(t)
-	lapses := satAdd(m.now, m.deadTTL(t.list))
+	lapses := m.entry.After(m.deadTTL(t.list))
 	x := t.ensureExtra()
-	x.lastError, x.finished, x.removedAt = e, m.now, max(lapses, satAdd(m.now, t.spec.ResultTTL))
+	x.lastError, x.finished, x.removedAt = e, m.entry.Now, max(lapses, m.entry.After(t.spec.ResultTTL))
 	removed := x.removedAt
 	if t.flags&flagRun != 0 {
 		removed = 0
@@ -31,11 +34,11 @@ func (m *Machine) deadLetter(t *task, e *queue.Error) {
 	})
 	t.list.skipDead()
 	m.leaveRun(t)
-	m.usageOf(t.spec.Namespace).live--
-	m.dead[t.id] = t
+	m.quotas.Add(t.spec.Namespace, quota.Amounts{Live: -1})
+	m.tasks.dead[t.id] = t
 	m.wait(t, lapses)
-	if r := m.runOf(t); r != nil {
-		r.keepUntil = max(r.keepUntil, satAdd(x.removedAt, deadGrace))
+	if r := m.runs.runOf(t); r != nil {
+		r.keepUntil = max(r.keepUntil, entry.AddTime(x.removedAt, deadGrace))
 		m.dirty.run(r)
 		m.runTaskEnded(r, t, queue.Failure)
 	}
@@ -58,7 +61,7 @@ const deadGrace = int64(3600e9)
 // cannot be replayed. Its record expires at the given time, or with its run.
 func (m *Machine) expireDeadLetter(t *task, removed int64) {
 	m.unwait(t)
-	m.sink.Delete(LiveKey(m.shard, t.id))
+	m.entry.Delete(keys.Live(m.entry.Shard, t.id))
 	v := t.view()
 	if t.flags&flagRun != 0 {
 		m.retireOfRun(t, v)
@@ -66,8 +69,8 @@ func (m *Machine) expireDeadLetter(t *task, removed int64) {
 	}
 	v.RemovedAt = removed
 	r := record{View: v}
-	m.sink.Put(FinishedKey(m.shard, t.id), r.append(nil, false))
-	m.sink.Expire(m.shard, removed, t.id, t.ended()+1)
+	m.entry.Put(keys.Finished(m.entry.Shard, t.id), r.append(nil, false))
+	m.entry.Expire(removed, t.id, t.ended()+1)
 	if v.Client != nil {
 		m.expireAlias(v.Spec.Namespace, v.Client, t.id, removed)
 	}
@@ -79,10 +82,10 @@ func (m *Machine) expireDeadLetter(t *task, removed int64) {
 // needs the task's record to compute its result, so the record stays as long as
 // the run.
 func (m *Machine) retireOfRun(t *task, v queue.View) {
-	kept := satAdd(t.extra.removedAt, deadGrace)
+	kept := entry.AddTime(t.extra.removedAt, deadGrace)
 	v.RemovedAt = 0
-	if r := m.runOf(t); r != nil || m.now < kept {
-		m.sink.Put(FinishedKey(m.shard, t.id), (&record{View: v}).append(nil, false))
+	if r := m.runs.runOf(t); r != nil || m.entry.Now < kept {
+		m.entry.Put(keys.Finished(m.entry.Shard, t.id), (&record{View: v}).append(nil, false))
 		if r != nil {
 			r.hold(m, t)
 		} else {

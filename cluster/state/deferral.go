@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -31,16 +32,16 @@ const (
 )
 
 // depthBelow returns the nesting depth of the runs that a task starts.
-func (m *Machine) depthBelow(t *task) uint32 {
-	if r := m.runOf(t); r != nil {
+func (rs *runs) depthBelow(t *task) uint32 {
+	if r := rs.runOf(t); r != nil {
 		return r.depth + 1
 	}
 	return 1
 }
 
 // tooDeep returns an error if child runs of the task would exceed maxDepth.
-func (m *Machine) tooDeep(t *task) *queue.Error {
-	if m.depthBelow(t) <= maxDepth {
+func (rs *runs) tooDeep(t *task) *queue.Error {
+	if rs.depthBelow(t) <= maxDepth {
 		return nil
 	}
 	return queue.NewError(errTooDeep, "too_deep", maxDepth)
@@ -93,8 +94,8 @@ func (m *Machine) beginChildren(t *task, children []command.NewRun) *command.Res
 		return refused
 	}
 	for _, r := range runs {
-		m.adopt(t, r)
-		m.budget -= (r.plan.size() + 3) / 4
+		m.runs.adopt(t, r)
+		m.entry.Budget -= (r.plan.size() + 3) / 4
 		m.beginRun(r)
 	}
 	return nil
@@ -105,9 +106,9 @@ func (m *Machine) beginChildren(t *task, children []command.NewRun) *command.Res
 const maxAwaiting = 1000
 
 // tooMany returns an error if too many tasks already wait for one of the runs.
-func (m *Machine) tooMany(d *queue.Deferral) *queue.Error {
+func (ts *tasks) tooMany(d *queue.Deferral) *queue.Error {
 	for _, id := range d.Wait {
-		if len(m.awaiting[id]) >= maxAwaiting {
+		if len(ts.awaiting[id]) >= maxAwaiting {
 			return queue.NewError(string(command.CodeConflict), "too_many_waiting_tasks", maxAwaiting, id)
 		}
 	}
@@ -119,9 +120,9 @@ func (m *Machine) tooMany(d *queue.Deferral) *queue.Error {
 func (m *Machine) deferTask(t *task, o *queue.Outcome, worker string) {
 	d := &deferral{replace: o.Defer.Replace}
 	for _, id := range o.Defer.Wait {
-		if r := m.runs[id]; r != nil && r.namespace == t.spec.Namespace && !slices.Contains(d.wait, id) {
+		if r := m.runs.byID[id]; r != nil && r.namespace == t.spec.Namespace && !slices.Contains(d.wait, id) {
 			d.wait = append(d.wait, id)
-			m.awaiting[id] = append(m.awaiting[id], t)
+			m.tasks.awaiting[id] = append(m.tasks.awaiting[id], t)
 			if d.replace {
 				r.outlast(m, decideTime)
 			}
@@ -130,11 +131,11 @@ func (m *Machine) deferTask(t *task, o *queue.Outcome, worker string) {
 	x := t.ensureExtra()
 	x.deferral, x.worker, x.started = d, worker, o.Started
 	x.resumes++
-	d.until = satAdd(m.now, m.minPause(x.resumes, true))
+	d.until = m.entry.After(m.minPause(x.resumes, true))
 	w := command.NewWriter(nil)
 	w.Bytes(o.Defer.State)
 	w.IDs(o.Defer.Wait)
-	m.sink.Put(ResumeKey(m.shard, t.id), w.Done())
+	m.entry.Put(keys.Resume(m.entry.Shard, t.id), w.Done())
 	t.list.move(t, func() {
 		t.state = queue.Deferred
 		t.flags |= flagScheduled
@@ -145,9 +146,9 @@ func (m *Machine) deferTask(t *task, o *queue.Outcome, worker string) {
 	pause := m.minPause(x.resumes, false)
 	switch {
 	case o.Defer.After > 0:
-		m.wait(t, satAdd(m.now, max(o.Defer.After, pause)))
+		m.wait(t, m.entry.After(max(o.Defer.After, pause)))
 	case len(d.wait) == 0 && pause > 0 && !d.replace:
-		m.wait(t, satAdd(m.now, pause))
+		m.wait(t, m.entry.After(pause))
 	case len(d.wait) == 0:
 		m.resume(t)
 	}
@@ -161,7 +162,7 @@ func (m *Machine) goOn(t *task) {
 		m.requestDecision(t)
 		return
 	}
-	if d := t.extra.deferral; m.now < d.until && !d.replace {
+	if d := t.extra.deferral; m.entry.Now < d.until && !d.replace {
 		m.wait(t, d.until)
 		return
 	}
@@ -179,11 +180,11 @@ func (m *Machine) resume(t *task) {
 		m.suspendTimedOut(t)
 		return
 	}
-	m.forgetAwait(t)
+	m.tasks.forgetAwait(t)
 	if d.replace {
 		d.decide = true
 		m.countBlocked(t)
-		m.deciding[t.id] = t
+		m.tasks.deciding[t.id] = t
 		m.effects.Decide = true
 		return
 	}
@@ -194,19 +195,19 @@ func (m *Machine) resume(t *task) {
 	})
 	m.countBlocked(t)
 	m.recordTransition(t, queue.Pending, nil)
-	t.ready = m.now
+	t.ready = m.entry.Now
 	m.makeReady(t)
 }
 
 // forgetAwait removes a task from the lists of those that wait for runs.
-func (m *Machine) forgetAwait(t *task) {
+func (ts *tasks) forgetAwait(t *task) {
 	if t.extra == nil || t.extra.deferral == nil {
 		return
 	}
 	for _, id := range t.extra.deferral.wait {
-		list := slices.DeleteFunc(m.awaiting[id], func(o *task) bool { return o == t })
-		if m.awaiting[id] = list; len(list) == 0 {
-			delete(m.awaiting, id)
+		list := slices.DeleteFunc(ts.awaiting[id], func(o *task) bool { return o == t })
+		if ts.awaiting[id] = list; len(list) == 0 {
+			delete(ts.awaiting, id)
 		}
 	}
 	t.extra.deferral.wait = nil
@@ -216,15 +217,15 @@ func (m *Machine) forgetAwait(t *task) {
 // resume in the order of their submission.
 func (m *Machine) runHasEnded(r *run) {
 	m.scheduleGoesOn(r.id)
-	list := slices.Clone(m.awaiting[r.id])
-	delete(m.awaiting, r.id)
+	list := slices.Clone(m.tasks.awaiting[r.id])
+	delete(m.tasks.awaiting, r.id)
 	slices.SortFunc(list, func(a, b *task) int { return int(a.Seq) - int(b.Seq) })
 	for _, t := range list {
 		d := t.extra.deferral
 		d.wait = slices.DeleteFunc(d.wait, func(id queue.ID) bool { return id == r.id })
 		m.dirty.task(t)
 		if len(d.wait) == 0 {
-			m.spendBudget()
+			m.entry.Spend()
 			m.goOn(t)
 		}
 	}
@@ -240,7 +241,7 @@ func (r *run) outlast(m *Machine, ttl int64) {
 	if r.ttl < ttl {
 		r.ttl = ttl
 		if r.due != 0 {
-			r.due = max(r.due, satAdd(m.now, ttl))
+			r.due = max(r.due, m.entry.After(ttl))
 		}
 		m.dirty.run(r)
 	}
@@ -250,10 +251,10 @@ func (r *run) outlast(m *Machine, ttl int64) {
 // task itself has started; runs that belong to others continue.
 func (m *Machine) dropDeferral(t *task) {
 	wait := slices.Clone(t.extra.deferral.wait)
-	m.forgetAwait(t)
+	m.tasks.forgetAwait(t)
 	for _, id := range wait {
-		if r := m.runs[id]; r != nil && r.parent == t.id {
-			m.cancelChild(r, m.runOf(t))
+		if r := m.runs.byID[id]; r != nil && r.parent == t.id {
+			m.cancelChild(r, m.runs.runOf(t))
 		}
 	}
 }
@@ -261,14 +262,14 @@ func (m *Machine) dropDeferral(t *task) {
 // decide applies a decision of the leader: for a workflow node, or for a task
 // that a child run's result replaces.
 func (m *Machine) decide(c *command.Decide) command.Result {
-	t := m.deciding[c.ID]
+	t := m.tasks.deciding[c.ID]
 	if t != nil && t.held() && t.extra.decision.decisions == c.Resumes {
 		return m.decideNode(t, c)
 	}
 	if t == nil || t.held() || t.extra.resumes != c.Resumes {
 		return *command.Refuse(command.CodeEnded, "no_decision_expected", c.ID)
 	}
-	m.spendBudget()
+	m.entry.Spend()
 	m.blobsOf(t, c.Blobs)
 	state := queue.Success
 	if !c.Outcome.OK {
@@ -293,7 +294,7 @@ func (m *Machine) Deciding() []queue.View {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	var out []queue.View
-	for _, t := range m.deciding { // order: sorted below
+	for _, t := range m.tasks.deciding { // order: sorted below
 		v := t.view()
 		v.WaitsFor = m.waitsFor(t)
 		out = append(out, v)
@@ -306,7 +307,7 @@ func (m *Machine) Deciding() []queue.View {
 func (m *Machine) Resumed(id queue.ID) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	t := m.tasks[id]
+	t := m.tasks.byID[id]
 	return t != nil && t.extra != nil && t.extra.resumes > 0
 }
 
@@ -324,15 +325,15 @@ func (m *Machine) loadDeferral(t *task) {
 		return
 	}
 	for _, id := range t.extra.deferral.wait {
-		m.awaiting[id] = append(m.awaiting[id], t)
+		m.tasks.awaiting[id] = append(m.tasks.awaiting[id], t)
 	}
 	if t.extra.deferral.decide {
-		m.deciding[t.id] = t
+		m.tasks.deciding[t.id] = t
 	}
 	m.listen(t)
 	if reserved := t.reservedQuota(); reserved != (quotaShare{}) {
 		m.reserve(t.spec.Namespace, reserved)
 	} else if t.extra.decision != nil && t.extra.decision.quota != (quotaShare{}) {
-		m.addQuotaWaiter(t)
+		m.tasks.addQuotaWaiter(t)
 	}
 }

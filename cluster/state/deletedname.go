@@ -6,6 +6,8 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/queue/heap"
 )
 
 // nameKept is the time in nanoseconds for which the last version number of a
@@ -31,26 +33,26 @@ func (m *Machine) keepLast(e *catalog.Entry) {
 		m.deletedNames = slices.Delete(m.deletedNames, i, i+1) // a restart finds only one for each name
 	}
 	if e.Newest() != nil {
-		m.sink.Put(lastVersionKey(m.shard, e.Key), ints(int64(e.Last)))
+		m.entry.Put(keys.LastVersion(m.entry.Shard, e.Key), command.Ints(int64(e.Last)))
 		return
 	}
-	e.ForgetAt = satAdd(m.now, nameKept)
-	m.deletedNames = inOrder(m.deletedNames, deletedName{e.ForgetAt, e.Key}, compareDeletedNames)
-	m.sink.Put(lastVersionKey(m.shard, e.Key), ints(int64(e.Last), e.ForgetAt))
+	e.ForgetAt = m.entry.After(nameKept)
+	m.deletedNames = heap.InsertSorted(m.deletedNames, deletedName{e.ForgetAt, e.Key}, compareDeletedNames)
+	m.entry.Put(keys.LastVersion(m.entry.Shard, e.Key), command.Ints(int64(e.Last), e.ForgetAt))
 }
 
 // forgetNames forgets, within the budget, names that are due. They set no
 // timer, so this can happen late.
 func (m *Machine) forgetNames() {
-	for m.budget > 0 && len(m.deletedNames) > 0 && (m.deletedNames[0].due <= m.now || len(m.deletedNames) > m.max.deletedNames) {
+	for m.entry.Budget > 0 && len(m.deletedNames) > 0 && (m.deletedNames[0].due <= m.entry.Now || len(m.deletedNames) > m.max.deletedNames) {
 		n := m.deletedNames[0]
 		m.deletedNames = m.deletedNames[1:]
-		m.spendBudget()
+		m.entry.Spend()
 		if e := m.catalog.Get(n.Key); e != nil && e.Newest() != nil { // the name was used again
 			m.keepLast(e)
 		} else {
 			m.catalog.Forget(n.Key)
-			m.sink.Delete(lastVersionKey(m.shard, n.Key))
+			m.entry.Delete(keys.LastVersion(m.entry.Shard, n.Key))
 		}
 	}
 }

@@ -2,6 +2,7 @@ package state
 
 import (
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -10,13 +11,13 @@ import (
 func (m *Machine) deleteFinished(c *command.DeleteFinished) command.Result {
 	var out command.Result
 	for i := range c.Tasks {
-		m.spendBudget()
+		m.entry.Spend()
 		if !m.deleteTask(c.Namespace, &c.Tasks[i]) {
 			out.Refused = append(out.Refused, uint32(i))
 		}
 	}
 	for i := range c.Runs {
-		m.spendBudget()
+		m.entry.Spend()
 		if !m.deleteRun(&c.Runs[i]) {
 			out.Refused = append(out.Refused, uint32(len(c.Tasks)+i))
 		}
@@ -25,20 +26,20 @@ func (m *Machine) deleteFinished(c *command.DeleteFinished) command.Result {
 }
 
 func (m *Machine) deleteTask(namespace string, f *command.FinishedTask) bool {
-	if m.runs[f.ID.Run()] != nil {
+	if m.runs.byID[f.ID.Run()] != nil {
 		return false // the run still needs the task's record
 	}
-	if t := m.tasks[f.ID]; t != nil {
+	if t := m.tasks.byID[f.ID]; t != nil {
 		if t.flags&flagDead == 0 || t.flags&flagRun != 0 || t.spec.Namespace != namespace {
 			return false
 		}
-		m.expireDeadLetter(t, m.now) // a dead letter is still in memory
+		m.expireDeadLetter(t, m.entry.Now) // a dead letter is still in memory
 	}
-	m.sink.Delete(FinishedKey(m.shard, f.ID))
-	m.sink.Delete(FailureKey(m.shard, f.ID)) // that it was retried expires later, at its own time
-	m.sink.Expire(m.shard, m.now, f.ID, f.Attempts)
-	if h := m.held[f.ID]; h != nil {
-		m.dropBlobRetention(h)
+	m.entry.Delete(keys.Finished(m.entry.Shard, f.ID))
+	m.entry.Delete(keys.Failure(m.entry.Shard, f.ID)) // that it was retried expires later, at its own time
+	m.entry.Expire(m.entry.Now, f.ID, f.Attempts)
+	if h := m.blobs.Retained(f.ID); h != nil {
+		m.blobs.Release(h)
 	}
 	return true
 }
@@ -50,14 +51,14 @@ const deletedFor = int64(600e9)
 
 func (m *Machine) deleteRun(f *command.FinishedRun) bool {
 	id := f.ID.Run()
-	if m.runs[id] != nil || len(m.awaiting[id]) > 0 {
+	if m.runs.byID[id] != nil || len(m.tasks.awaiting[id]) > 0 {
 		return false
 	}
 	if f.Step == 0 {
-		m.sink.Delete(EndedRunKey(m.shard, id))
-		m.sink.ExpireRun(m.shard, m.now, id, f.Tasks)
+		m.entry.Delete(keys.EndedRun(m.entry.Shard, id))
+		m.entry.ExpireRun(m.entry.Now, id, f.Tasks)
 		if f.Workflow {
-			m.noteDeleted(id)
+			m.runs.noteDeleted(id)
 		}
 	}
 	m.dropRunBlobs(f)
@@ -65,29 +66,29 @@ func (m *Machine) deleteRun(f *command.FinishedRun) bool {
 }
 
 // noteDeleted makes the machine refuse to reopen a run that was deleted.
-func (m *Machine) noteDeleted(id queue.ID) {
-	m.keepReopened(&reopened{id: id, ended: -1, due: satAdd(m.now, deletedFor)})
+func (rs *runs) noteDeleted(id queue.ID) {
+	rs.keepReopened(&reopened{id: id, ended: -1, due: rs.entry.After(deletedFor)})
 }
 
 // dropRunBlobs releases the blobs of one step of a run's tasks. With the last
 // step it also releases those of the run's own calls, whose ids follow those of
 // the tasks.
 func (m *Machine) dropRunBlobs(f *command.FinishedRun) {
-	if len(m.held) == 0 {
+	if !m.blobs.RetainsAny() {
 		return
 	}
 	from := uint64(f.Step) * command.DeleteStep
 	to := from + command.DeleteStep
-	m.charge(command.DeleteStep)
+	m.entry.Charge(command.DeleteStep)
 	for n := from; n < to; n++ {
-		if h := m.held[f.ID.Run().Plus(uint32(n))]; h != nil {
-			m.dropBlobRetention(h)
+		if h := m.blobs.Retained(f.ID.Run().Plus(uint32(n))); h != nil {
+			m.blobs.Release(h)
 		}
 	}
 	if f.Step+1 < f.Steps() {
 		return
 	}
-	for n := to; m.held[f.ID.Run().Plus(uint32(n))] != nil; n++ {
-		m.dropBlobRetention(m.held[f.ID.Run().Plus(uint32(n))])
+	for n := to; m.blobs.Retained(f.ID.Run().Plus(uint32(n))) != nil; n++ {
+		m.blobs.Release(m.blobs.Retained(f.ID.Run().Plus(uint32(n))))
 	}
 }

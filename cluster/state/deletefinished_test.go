@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -40,11 +41,11 @@ func TestDeleteFinished_tasks(t *testing.T) {
 	if refused := r.delete(&command.DeleteFinished{Tasks: []command.FinishedTask{{ID: id(1), Attempts: 1}, {ID: id(2), Attempts: 1}}}); !slices.Equal(refused, []uint32{1}) {
 		t.Errorf("refused were %v, want the second, which runs", refused)
 	}
-	if r.stored(FinishedKey(0, id(1))) || r.m.Referenced("sha256:01") || len(r.m.held) > 0 {
+	if r.stored(keys.Finished(0, id(1))) || r.m.Referenced("sha256:01") || r.m.blobs.RetainsAny() {
 		t.Error("the finished task is still there, or its blob")
 	}
 	r.entry(&command.Continue{})
-	if r.stored(ResultKey(0, id(1))) || r.stored(InputKey(0, id(1))) || !r.stored(InputKey(0, id(2))) {
+	if r.stored(keys.Result(0, id(1))) || r.stored(keys.Input(0, id(1))) || !r.stored(keys.Input(0, id(2))) {
 		t.Error("the wrong records are left")
 	}
 }
@@ -52,14 +53,14 @@ func TestDeleteFinished_tasks(t *testing.T) {
 func TestDeleteFinished_deadLetter(t *testing.T) {
 	r := newRig(t)
 	r.kill(1, nil)
-	if len(r.m.dead) != 1 {
+	if len(r.m.tasks.dead) != 1 {
 		t.Fatal("there is no dead letter")
 	}
 	if refused := r.delete(&command.DeleteFinished{Tasks: []command.FinishedTask{{ID: id(1), Attempts: 9}}}); len(refused) > 0 {
 		t.Error("a dead letter cannot be deleted")
 	}
 	r.entry(&command.Continue{})
-	if len(r.m.dead)+len(r.m.tasks) > 0 || r.stored(FinishedKey(0, id(1))) || r.stored(LiveKey(0, id(1))) {
+	if len(r.m.tasks.dead)+len(r.m.tasks.byID) > 0 || r.stored(keys.Finished(0, id(1))) || r.stored(keys.Live(0, id(1))) {
 		t.Error("the dead letter is still there")
 	}
 }
@@ -84,13 +85,13 @@ func TestDeleteFinished_run(t *testing.T) {
 	}
 	r.entry(&command.Continue{})
 	for _, k := range r.left(runNo(1)) {
-		if k[2] != kindReopened && k[2] != kindPast {
+		if k[2] != keys.KindReopened && k[2] != keys.KindPast {
 			t.Errorf("record %q is left", k)
 		}
 	}
 	r.now += deletedFor + 1
 	r.entry(&command.Continue{})
-	if len(r.m.reopened) > 0 {
+	if len(r.m.runs.reopened) > 0 {
 		t.Error("the deleted run is known for ever")
 	}
 }
@@ -107,9 +108,9 @@ func TestDeleteFinished_forgetsInSteps(t *testing.T) {
 	r.delete(c)
 	r.reload()
 	r.now += deletedFor
-	for left := len(r.m.reopened); left > 0; left = len(r.m.reopened) {
+	for left := len(r.m.runs.reopened); left > 0; left = len(r.m.runs.reopened) {
 		r.entry(&command.Continue{})
-		if gone := left - len(r.m.reopened); gone < 1 || gone > r.m.max.entryBudget {
+		if gone := left - len(r.m.runs.reopened); gone < 1 || gone > r.m.max.entryBudget {
 			t.Fatalf("an entry with a budget of %d has forgotten %d runs", r.m.max.entryBudget, gone)
 		}
 	}
@@ -123,7 +124,7 @@ func TestEndedRun_knowsWhoStartedIt(t *testing.T) {
 	x := r.defers(s, r.submit(1, nil).Effects.Assigned[0], queue.Deferral{}, childRun(1, 1, "mod"))
 	r.complete(s, x.Effects.Assigned[0], done("1"))
 	r.drain()
-	v, err := DecodeRun(r.sink[string(EndedRunKey(0, childRun(1, 1, "mod").ID))])
+	v, err := DecodeRun(r.sink[string(keys.EndedRun(0, childRun(1, 1, "mod").ID))])
 	if err != nil || v.Parent != id(1) {
 		t.Errorf("the parent is %s, want %s (%v)", v.Parent, id(1), err)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 )
@@ -43,35 +44,35 @@ func comparePasts(a, b *pastRunStates) int { return cmp.Or(a.of.compare(b.of), a
 
 // enterPast records a new run of a workflow that has nodes with
 // depends_on_past. If alone is set, the run's nodes ignore earlier runs.
-func (m *Machine) enterPast(r *run, alone bool) {
+func (rs *runs) enterPast(r *run, alone bool) {
 	if !r.plan.dependsOnPast {
 		return
 	}
 	p := &pastRunStates{of: runQueueName{r.namespace, r.workflow.doc.Name, ""}, logical: r.workflow.logical, run: r.id, pos: -1}
 	p.start, p.alone = r.workflow.ticket, alone
-	list := m.pasts[p.of]
+	list := rs.pasts[p.of]
 	at, _ := slices.BinarySearchFunc(list, p, (*pastRunStates).compare)
 	list = slices.Insert(list, at, p)
-	if first := list[0]; len(list) > keptPasts && m.runs[first.run] == nil && len(first.followers) == 0 {
+	if first := list[0]; len(list) > keptPasts && rs.byID[first.run] == nil && len(first.followers) == 0 {
 		if first.pos >= 0 { // a restarted server would not have it there
-			m.pastsToCheck.Remove(first)
+			rs.pastsToCheck.Remove(first)
 		}
-		m.dirty.deletes = append(m.dirty.deletes, first.key(m.shard))
-		delete(m.dirty.pasts, first)
+		rs.dirty.deletes = append(rs.dirty.deletes, first.key(rs.entry.Shard))
+		delete(rs.dirty.pasts, first)
 		first.forgotten = true
 		list = list[1:]
 	}
-	m.pasts[p.of] = list
-	m.dirty.pasts[p] = true
+	rs.pasts[p.of] = list
+	rs.dirty.pasts[p] = true
 }
 
 // pastOf returns the record of a run and that of the run before it. Either may
 // be nil.
-func (m *Machine) pastOf(r *run) (own, before *pastRunStates) {
+func (rs *runs) pastOf(r *run) (own, before *pastRunStates) {
 	if r.workflow == nil { // nodes of a canvas never depend on past runs
 		return nil, nil
 	}
-	list := m.pasts[runQueueName{r.namespace, r.workflow.doc.Name, ""}]
+	list := rs.pasts[runQueueName{r.namespace, r.workflow.doc.Name, ""}]
 	at, ok := slices.BinarySearchFunc(list, &pastRunStates{logical: r.workflow.logical, run: r.id}, (*pastRunStates).compare)
 	if !ok {
 		return nil, nil
@@ -83,21 +84,21 @@ func (m *Machine) pastOf(r *run) (own, before *pastRunStates) {
 // too, unless its past dependency waits. It reports false if the task can start. A cleared node can start even if
 // the previous run has failed.
 func (m *Machine) holdBack(r *run, t *task, node uint32) bool {
-	own, before := m.pastOf(r)
+	own, before := m.runs.pastOf(r)
 	if own == nil || before == nil || own.alone {
 		return false
 	}
-	switch ready, failed := m.checkPastRun(r, node, before); {
+	switch ready, failed := m.runs.checkPastRun(r, node, before); {
 	case failed != "" && r.progress.Cleared(node) > 0 && own.clearedAfter(before):
 		return false
 	case failed != "" && !r.plan.calls[node].past.Waits():
-		m.spendBudget()
+		m.entry.Spend()
 		m.end(t, queue.UpstreamFailed, &queue.Outcome{Error: queue.NewError(queue.ErrDependency, "past_failed", failed, before.run)}, "")
 		return true
 	case ready:
 		return false
 	}
-	m.spendBudget()
+	m.entry.Spend()
 	m.recordTransition(t, queue.Pending, nil)
 	t.ensureExtra().decision = &pendingDecision{suspended: true, past: true}
 	t.extra.deferral = &deferral{}
@@ -115,11 +116,11 @@ func (m *Machine) holdBack(r *run, t *task, node uint32) bool {
 // checkPastRun reports whether all nodes have ended that a node depends on in the
 // previous run, and returns the name of one that did not succeed. There may be
 // no previous run (nil), because it was forgotten.
-func (m *Machine) checkPastRun(r *run, node uint32, before *pastRunStates) (ready bool, failed string) {
+func (rs *runs) checkPastRun(r *run, node uint32, before *pastRunStates) (ready bool, failed string) {
 	if before == nil {
 		return true, ""
 	}
-	past := m.runs[before.run]
+	past := rs.byID[before.run]
 	alive := past != nil && !past.reopens() // until a reopened run starts, its old states count
 	ready, failed = before.checkNode(r.plan, node, alive)
 	if r.plan.calls[node].past.Downstream() {
@@ -148,32 +149,32 @@ func (p *pastRunStates) checkNode(plan *plan, node uint32, alive bool) (ready bo
 
 // notePast records that a node has ended, and checks the tasks of the next run
 // that wait for it.
-func (m *Machine) notePast(r *run, node uint32, state queue.State) {
+func (rs *runs) notePast(r *run, node uint32, state queue.State) {
 	if r.workflow == nil || !r.plan.dependsOnPast {
 		return
 	}
-	own, _ := m.pastOf(r)
+	own, _ := rs.pastOf(r)
 	if own == nil {
 		return
 	}
 	own.states.set(r.plan.sortedNames(), r.plan.names[node], state)
-	m.dirty.pasts[own] = true
-	m.recheckFollowers(own)
+	rs.dirty.pasts[own] = true
+	rs.recheckFollowers(own)
 }
 
 // recheckFollowers checks the tasks that wait for a past run.
-func (m *Machine) recheckFollowers(p *pastRunStates) {
+func (rs *runs) recheckFollowers(p *pastRunStates) {
 	for _, w := range p.followers {
-		m.recheck(w)
+		rs.recheck(w)
 	}
 }
 
 // runPasts releases, within the budget, tasks that have waited for the previous
 // run.
 func (m *Machine) runPasts() {
-	for m.budget > 0 && m.pastsToCheck.Len() > 0 {
-		p := m.pastsToCheck.Top()
-		m.pastsToCheck.Remove(p)
+	for m.entry.Budget > 0 && m.runs.pastsToCheck.Len() > 0 {
+		p := m.runs.pastsToCheck.Top()
+		m.runs.pastsToCheck.Remove(p)
 		m.releaseHeld(p, p.before)
 	}
 }
@@ -184,40 +185,40 @@ func (m *Machine) pastEnded(r *run) {
 	if r.workflow == nil || !r.plan.dependsOnPast {
 		return
 	}
-	if own, _ := m.pastOf(r); own != nil {
+	if own, _ := m.runs.pastOf(r); own != nil {
 		own.ended = m.nextJob()
 		m.dirty.pasts[own] = true
-		m.recheckFollowers(own)
+		m.runs.recheckFollowers(own)
 	}
 }
 
 // forgetPasts forgets all past runs of a deleted workflow.
-func (m *Machine) forgetPasts(of runQueueName) {
-	for _, p := range m.pasts[of] {
+func (rs *runs) forgetPasts(of runQueueName) {
+	for _, p := range rs.pasts[of] {
 		if p.pos >= 0 {
-			m.pastsToCheck.Remove(p)
+			rs.pastsToCheck.Remove(p)
 		}
-		delete(m.dirty.pasts, p)
-		m.dirty.deletes = append(m.dirty.deletes, p.key(m.shard))
+		delete(rs.dirty.pasts, p)
+		rs.dirty.deletes = append(rs.dirty.deletes, p.key(rs.entry.Shard))
 	}
-	delete(m.pasts, of)
+	delete(rs.pasts, of)
 }
 
 // releaseHeld resumes those tasks of next that no longer have to wait for p,
 // the run before it. It stays within the budget.
 func (m *Machine) releaseHeld(next, p *pastRunStates) {
-	r := m.runs[next.run]
+	r := m.runs.byID[next.run]
 	list := next.held
 	next.held = nil // holdBack can add tasks again
 	var waiting []*task
 	for i, t := range list {
-		if m.budget <= 0 {
+		if m.entry.Budget <= 0 {
 			waiting = append(waiting, list[i:]...)
-			m.recheck(next)
+			m.runs.recheck(next)
 			break
 		}
 		node, _ := r.progress.Graph().At(t.id.Ordinal() - 1)
-		if ready, failed := m.checkPastRun(r, node, p); !ready && (failed == "" || r.plan.calls[node].past.Waits()) {
+		if ready, failed := m.runs.checkPastRun(r, node, p); !ready && (failed == "" || r.plan.calls[node].past.Waits()) {
 			waiting = append(waiting, t)
 			continue
 		}
@@ -238,23 +239,23 @@ func (m *Machine) releaseHeld(next, p *pastRunStates) {
 }
 
 // releasesHeld reports whether a task of p no longer has to wait for the run before.
-func (m *Machine) releasesHeld(p *pastRunStates) bool {
-	r := m.runs[p.run]
+func (rs *runs) releasesHeld(p *pastRunStates) bool {
+	r := rs.byID[p.run]
 	return slices.ContainsFunc(p.held, func(t *task) bool {
 		node, _ := r.progress.Graph().At(t.id.Ordinal() - 1)
-		ready, failed := m.checkPastRun(r, node, p.before)
+		ready, failed := rs.checkPastRun(r, node, p.before)
 		return ready || failed != "" && !r.plan.calls[node].past.Waits()
 	})
 }
 
 // forgetHeldBack removes a task that ends from those that wait for the previous
 // run.
-func (m *Machine) forgetHeldBack(t *task) {
+func (rs *runs) forgetHeldBack(t *task) {
 	if t.extra == nil || t.extra.decision == nil || !t.extra.decision.past {
 		return
 	}
-	if r := m.runOf(t); r != nil {
-		if own, _ := m.pastOf(r); own != nil {
+	if r := rs.runOf(t); r != nil {
+		if own, _ := rs.pastOf(r); own != nil {
 			own.held = slices.DeleteFunc(own.held, func(o *task) bool { return o == t })
 			own.unfollow()
 		}
@@ -262,7 +263,7 @@ func (m *Machine) forgetHeldBack(t *task) {
 }
 
 func (p *pastRunStates) key(shard uint16) []byte {
-	k := namedKey(shard, kindPast, p.of.namespace, p.of.workflow)
+	k := keys.ByNames(shard, keys.KindPast, p.of.namespace, p.of.workflow)
 	k = binary.BigEndian.AppendUint64(k, uint64(p.logical))
 	return append(k, p.run[:]...)
 }
@@ -274,14 +275,14 @@ func (p *pastRunStates) record() []byte {
 	return w.Done()
 }
 
-func (m *Machine) loadPast(key, v []byte) error {
-	names, rest, ok := namesOf(key, 2)
+func (rs *runs) loadPast(key, v []byte) error {
+	names, rest, ok := keys.Names(key, 2)
 	if !ok || len(rest) != 8+16 {
 		return fmt.Errorf("%w: key of a past run", command.ErrDamaged)
 	}
 	p := &pastRunStates{of: runQueueName{names[0], names[1], ""}, logical: int64(binary.BigEndian.Uint64(rest)), run: queue.ID(rest[8:]), pos: -1}
 	r := command.NewReader(v)
-	list := m.pasts[p.of]
+	list := rs.pasts[p.of]
 	var other *nodeStates
 	if len(list) > 0 {
 		other = &list[len(list)-1].states
@@ -289,19 +290,19 @@ func (m *Machine) loadPast(key, v []byte) error {
 	p.states.read(r, other)
 	p.read(r)
 	at, _ := slices.BinarySearchFunc(list, p, (*pastRunStates).compare) // keys sort negative times last
-	m.pasts[p.of] = slices.Insert(list, at, p)
+	rs.pasts[p.of] = slices.Insert(list, at, p)
 	return r.Err("past run")
 }
 
 // loadHeldBack adds loaded tasks to the runs in which they wait. tasks must be
 // in the order of submission.
-func (m *Machine) loadHeldBack(tasks []*task) {
+func (rs *runs) loadHeldBack(tasks []*task) {
 	for _, t := range tasks {
 		if t.extra != nil && t.extra.decision != nil && t.extra.decision.past {
-			if own, _ := m.pastOf(m.runOf(t)); own != nil {
+			if own, _ := rs.pastOf(rs.runOf(t)); own != nil {
 				own.held = append(own.held, t)
 			}
 		}
 	}
-	m.tiePasts()
+	rs.tiePasts()
 }

@@ -2,8 +2,11 @@ package state
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/queue/match"
 )
@@ -19,7 +22,6 @@ type dirty struct {
 	runQueues       map[*runQueue]bool
 	pasts           map[*pastRunStates]bool
 	schedules       map[*schedule]bool
-	hooks           map[*hook]bool
 	queues          map[*match.ReadyQueue]bool
 	flows           map[*match.Flow]bool
 	namespaces      map[*match.Namespace]bool
@@ -32,7 +34,7 @@ type dirty struct {
 
 func newDirty() dirty {
 	return dirty{
-		sessions: map[*session]bool{}, runQueues: map[*runQueue]bool{}, pasts: map[*pastRunStates]bool{}, schedules: map[*schedule]bool{}, hooks: map[*hook]bool{}, queues: map[*match.ReadyQueue]bool{}, flows: map[*match.Flow]bool{},
+		sessions: map[*session]bool{}, runQueues: map[*runQueue]bool{}, pasts: map[*pastRunStates]bool{}, schedules: map[*schedule]bool{}, queues: map[*match.ReadyQueue]bool{}, flows: map[*match.Flow]bool{},
 		namespaces: map[*match.Namespace]bool{}, limiters: map[*limit.Limiter]bool{},
 	}
 }
@@ -80,13 +82,13 @@ func (m *Machine) ReadyQueueChanged(l *match.ReadyQueue) { m.dirty.queues[l] = t
 // ReadyQueueDropped implements match.Changes.
 func (m *Machine) ReadyQueueDropped(l *match.ReadyQueue) {
 	delete(m.dirty.queues, l)
-	m.dirty.droppedQueues = append(m.dirty.droppedQueues, queueKey(m.shard, l.Namespace.Name, l.Name))
+	m.dirty.droppedQueues = append(m.dirty.droppedQueues, keys.Queue(m.entry.Shard, l.Namespace.Name, l.Name))
 }
 
 // NamespaceDropped implements match.Changes.
 func (m *Machine) NamespaceDropped(n *match.Namespace) {
 	delete(m.dirty.namespaces, n)
-	m.dirty.droppedQueues = append(m.dirty.droppedQueues, queueKey(m.shard, n.Name, ""))
+	m.dirty.droppedQueues = append(m.dirty.droppedQueues, keys.Queue(m.entry.Shard, n.Name, ""))
 }
 
 // NamespaceChanged implements match.Changes.
@@ -134,8 +136,8 @@ func (m *Machine) writeTasks(n int) {
 	d := &m.dirty
 	for _, t := range d.tasks[:n] {
 		t.flags &^= flagDirty
-		if m.tasks[t.id] == t {
-			m.sink.Put(LiveKey(m.shard, t.id), m.liveRecord(t))
+		if m.tasks.byID[t.id] == t {
+			m.entry.Put(keys.Live(m.entry.Shard, t.id), m.liveRecord(t))
 		}
 	}
 	d.tasks = slices.Delete(d.tasks, 0, n)
@@ -146,10 +148,10 @@ func (m *Machine) writeRuns(n int) {
 	d := &m.dirty
 	for _, r := range d.runs[:n] {
 		r.dirty = false
-		if m.runs[r.id] != r {
+		if m.runs.byID[r.id] != r {
 			continue
 		}
-		m.sink.Put(idKey(m.shard, kindRun, r.id), r.record())
+		m.entry.Put(keys.ByID(m.entry.Shard, keys.KindRun, r.id), r.record())
 		if r.revokedDirty {
 			m.keepRevoked(r)
 		}
@@ -164,32 +166,29 @@ func (m *Machine) writeChanges() {
 	d.left = 0
 	m.writeFairness()
 	for _, s := range sortedKeys(d.sessions, func(a, b *session) int { return a.id.Compare(b.id) }) {
-		m.sink.Put(sessionKey(m.shard, s.id), s.record())
+		m.entry.Put(keys.Session(m.entry.Shard, s.id), s.record())
 	}
 	clear(d.sessions)
 	for _, k := range d.deletes {
-		m.sink.Delete(k)
+		m.entry.Delete(k)
 	}
 	d.deletes = d.deletes[:0]
 	for _, s := range sortedKeys(d.schedules, compareSchedules) { // after the deletes, because a new schedule may use a deleted name
-		m.sink.Put(scheduleKey(m.shard, s.name), s.record())
+		m.entry.Put(keys.Schedule(m.entry.Shard, s.name), s.record())
 	}
 	clear(d.schedules)
 	for _, l := range sortedKeys(d.runQueues, compareRunQueues) { // likewise
-		m.sink.Put(runQueueKey(m.shard, l.runQueueName), l.record())
+		m.entry.Put(runQueueKey(m.entry.Shard, l.runQueueName), l.record())
 	}
 	clear(d.runQueues)
 	for _, p := range sortedKeys(d.pasts, comparePasts) {
-		m.sink.Put(p.key(m.shard), p.record())
+		m.entry.Put(p.key(m.entry.Shard), p.record())
 	}
 	clear(d.pasts)
-	for _, h := range sortedKeys(d.hooks, compareHooks) {
-		m.sink.Put(hookKey(m.shard, h.namespace, h.name), h.record())
-	}
-	clear(d.hooks)
-	m.writeHistory()
+	m.hooks.WriteChanges()
+	m.stats.WriteChanges()
 	if d.machine {
-		m.sink.Put(Prefix(m.shard, kindMachine), m.record())
+		m.entry.Put(keys.Prefix(m.entry.Shard, keys.KindMachine), m.record())
 		d.machine = false
 	}
 }
@@ -199,31 +198,31 @@ func (m *Machine) writeChanges() {
 func (m *Machine) writeFairness() {
 	d := &m.dirty
 	for _, l := range d.droppedLimiters {
-		m.sink.Delete(limiterKey(m.shard, l.Name))
+		m.entry.Delete(keys.Limiter(m.entry.Shard, l.Name))
 	}
 	d.droppedLimiters = d.droppedLimiters[:0]
 	for _, f := range d.droppedFlows {
-		m.sink.Delete(flowKey(m.shard, f))
+		m.entry.Delete(keys.Flow(m.entry.Shard, f))
 	}
 	d.droppedFlows = d.droppedFlows[:0]
 	for _, k := range d.droppedQueues {
-		m.sink.Delete(k)
+		m.entry.Delete(k)
 	}
 	d.droppedQueues = nil
 	for _, f := range sortedKeys(d.flows, compareFlows) {
-		m.sink.Put(flowKey(m.shard, f), ints(f.Tag))
+		m.entry.Put(keys.Flow(m.entry.Shard, f), command.Ints(f.Tag))
 	}
 	for _, l := range sortedKeys(d.queues, compareReadyQueues) {
 		q := m.queueList(l.Namespace.Name, l.Name)
 		p := &q.purge
-		m.sink.Put(queueKey(m.shard, l.Namespace.Name, l.Name), ints(l.Virtual, l.RateNext(), int64(p.to), int64(p.done), int64(p.order), q.idleAt))
+		m.entry.Put(keys.Queue(m.entry.Shard, l.Namespace.Name, l.Name), command.Ints(l.Virtual, l.RateNext(), int64(p.to), int64(p.done), int64(p.order), q.idleAt))
 	}
 	for _, n := range sortedKeys(d.namespaces, func(a, b *match.Namespace) int { return cmp.Compare(a.Name, b.Name) }) {
-		m.sink.Put(queueKey(m.shard, n.Name, ""), ints(n.Tag))
+		m.entry.Put(keys.Queue(m.entry.Shard, n.Name, ""), command.Ints(n.Tag))
 		d.machine = true
 	}
 	for _, l := range sortedKeys(d.limiters, func(a, b *limit.Limiter) int { return compareNames(a.Name, b.Name) }) {
-		m.sink.Put(limiterKey(m.shard, l.Name), ints(int64(l.Limit), int64(l.Rate.N), l.Rate.Per, l.Next))
+		m.entry.Put(keys.Limiter(m.entry.Shard, l.Name), command.Ints(int64(l.Limit), int64(l.Rate.N), l.Rate.Per, l.Next))
 	}
 	clear(d.flows)
 	clear(d.queues)
@@ -232,12 +231,7 @@ func (m *Machine) writeFairness() {
 }
 
 func sortedKeys[K comparable](set map[K]bool, compare func(a, b K) int) []K {
-	keys := make([]K, 0, len(set))
-	for k := range set { // order: sorted below
-		keys = append(keys, k)
-	}
-	slices.SortFunc(keys, compare)
-	return keys
+	return slices.SortedFunc(maps.Keys(set), compare)
 }
 
 func compareReadyQueues(a, b *match.ReadyQueue) int {
@@ -250,8 +244,4 @@ func compareFlows(a, b *match.Flow) int {
 
 func compareNames(a, b limit.Name) int {
 	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
-}
-
-func compareHooks(a, b *hook) int {
-	return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.name, b.name))
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -26,7 +27,7 @@ func TestWriteSomeChanges_boundsEachPart(t *testing.T) {
 	const waiting, changing, others, limit = 20_000, 100, 10, 512 // others are records of queues and the like
 	puts := 0
 	r := newRig(t)
-	r.m.sink.Sink = counting{r.sink, &puts}
+	r.m.entry = entry.New(0, counting{r.sink, &puts})
 	r.submitMany(0, waiting)
 	for part, last := 0, false; !last; part++ {
 		if part > waiting/limit+1 {

@@ -7,6 +7,6 @@
 // entry continues it; the leader proposes command.Continue for that.
 //
 // All data that Apply decides from is in memory. Data that must survive a
-// restart goes to the Sink. A machine loaded from there decides exactly as the
+// restart goes to the keys.Sink. A machine loaded from there decides exactly as the
 // machine that wrote it.
 package state

@@ -3,6 +3,7 @@ package state
 import (
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/workflow"
@@ -57,12 +58,12 @@ func (m *Machine) admitDocument(c *command.PutDocument, newest *command.Document
 	case c.Kind == command.KindSchedule:
 		refused = m.admitSchedule(c, newest)
 	case c.Kind == command.KindWebhook:
-		refused = m.admitHook(c.Namespace, c.Name)
+		refused = m.hooks.Admit(c.Namespace, c.Name)
 	case c.Kind == command.KindModule && (newest == nil || newest.Digest != c.Digest):
 		if name, owner := m.catalog.TakenName(c); owner != "" {
 			return command.Refuse(command.CodeNameTaken, "task_name_taken", name, owner)
 		}
-		if refused = m.overQuota(c.Namespace, command.QuotaModules, int64(m.catalog.Size(c.Kind, c.Namespace).Documents), 1); refused == nil {
+		if refused = m.quotas.Admit(c.Namespace, command.QuotaModules, int64(m.catalog.Size(c.Kind, c.Namespace).Documents), 1); refused == nil {
 			refused = m.admitBlob(c.Namespace)
 		}
 	}
@@ -77,21 +78,21 @@ func (m *Machine) storeDocument(c *command.PutDocument) command.Result {
 	// A conditional module upload may change more than the digest, so it always
 	// creates a version.
 	always := c.Kind == command.KindModule && c.IfVersion != 0
-	doc, created, gone := m.catalog.Put(c, m.now, always)
+	doc, created, gone := m.catalog.Put(c, m.entry.Now, always)
 	for _, d := range gone {
-		m.sink.Delete(documentKey(m.shard, d))
-		m.unref(d.Namespace, documentBlobs(d))
+		m.entry.Delete(keys.Document(m.entry.Shard, d))
+		m.blobs.Unref(d.Namespace, documentBlobs(d))
 	}
 	if created || len(gone) > 0 {
-		m.sink.Put(documentKey(m.shard, doc), doc.Append(nil))
-		m.ref(doc.Namespace, documentBlobs(doc))
+		m.entry.Put(keys.Document(m.entry.Shard, doc), doc.Append(nil))
+		m.blobs.Ref(doc.Namespace, documentBlobs(doc))
 	}
 	m.applyDocument(doc)
 	switch c.Kind {
 	case command.KindSchedule:
 		m.applySchedule(doc)
 	case command.KindWebhook:
-		m.applyWebhook(doc)
+		m.hooks.Put(doc)
 	case command.KindBackfill:
 		m.effects.Backfill = true
 	}
@@ -131,12 +132,12 @@ func (m *Machine) applyDocument(d *command.Document) {
 		l.Paused = a.Paused
 		l.SetRate(queue.Rate{N: a.RateN, Per: a.RatePer})
 		if m.effects != nil {
-			l.Rate().Retime(m.now)
+			l.Rate().Retime(m.entry.Now)
 			m.ReadyQueueChanged(l)
 		}
 		m.markQueueUsed(m.queueList(d.Namespace, d.Name))
-		m.matching.Refresh(l, m.now)
-		if l.RateLimited() && l.RateNext() > m.now {
+		m.matching.Refresh(l, m.entry.Now)
+		if l.RateLimited() && l.RateNext() > m.entry.Now {
 			m.startRateTimer(l)
 		}
 	}
@@ -145,7 +146,7 @@ func (m *Machine) applyDocument(d *command.Document) {
 func (m *Machine) deleteDocument(c *command.DeleteDocument) command.Result {
 	k := catalog.Key{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name}
 	e := m.catalog.Get(k)
-	if c.Kind == command.KindAsset && m.dropAsset(workflow.AssetName{Namespace: c.Namespace, Name: c.Name}) && e.Newest() == nil {
+	if c.Kind == command.KindAsset && m.assets.Delete(workflow.AssetName{Namespace: c.Namespace, Name: c.Name}) && e.Newest() == nil {
 		return command.Result{}
 	}
 	if e.Version(c.Version) == nil {
@@ -156,11 +157,11 @@ func (m *Machine) deleteDocument(c *command.DeleteDocument) command.Result {
 	}
 	for _, d := range m.catalog.Delete(k, c.Version) {
 		m.forgetTaskLimits(d)
-		m.sink.Delete(documentKey(m.shard, d))
+		m.entry.Delete(keys.Document(m.entry.Shard, d))
 		if d.Workflow != nil {
 			m.retirePlan(d)
 		}
-		m.unref(d.Namespace, documentBlobs(d))
+		m.blobs.Unref(d.Namespace, documentBlobs(d))
 	}
 	switch c.Kind {
 	case command.KindModule:
@@ -176,9 +177,9 @@ func (m *Machine) deleteDocument(c *command.DeleteDocument) command.Result {
 		m.keepLast(e)
 	}
 	if c.Kind == command.KindWorkflow {
-		l := m.runQueueOf(runQueueName{c.Namespace, c.Name, ""})
+		l := m.runs.runQueueOf(runQueueName{c.Namespace, c.Name, ""})
 		if m.updateRunQueue(l); e.Newest() == nil {
-			m.forgetPasts(l.runQueueName)
+			m.runs.forgetPasts(l.runQueueName)
 			m.deleteScheduleOf(c.Namespace, c.Name)
 		}
 	}
@@ -186,7 +187,7 @@ func (m *Machine) deleteDocument(c *command.DeleteDocument) command.Result {
 		m.dropSchedule(workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name})
 	}
 	if c.Kind == command.KindWebhook && e.Newest() == nil {
-		m.dropHook(c.Namespace, c.Name)
+		m.hooks.Delete(c.Namespace, c.Name)
 	}
 	if c.Kind == command.KindQueue {
 		m.applyDocument(&command.Document{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name})

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -8,19 +9,15 @@ import (
 // Effects lists what one entry has changed, for the code around the machine. It
 // is the same on every server, but only the leader acts on most of it.
 type Effects struct {
+	entry.Notices
 	Assigned     []Assigned
 	Kills        []Kill
 	WorkerLimits []WorkerLimit
 	Opened       []queue.Fence
 	Closed       []queue.Fence
-	Transitions  []Transition
-	Blobs        []string // blobs that nothing referenced before
-	Unsized      bool     // the leader must report the size of a blob
-	Decide       bool     // a task waits for a decision
-	Hooks        bool     // a webhook has events to deliver, or its settings changed
-	// Assets lists the assets that have a new event.
-	Assets   []workflow.AssetName
-	Backfill bool // a backfill was created or changed
+	Transitions  []entry.Transition
+	Decide       bool // a task waits for a decision
+	Backfill     bool // a backfill was created or changed
 	// Schedules lists the schedules that were created, changed or deleted.
 	Schedules []workflow.ScheduleName
 }
@@ -58,30 +55,12 @@ type WorkerLimit struct {
 	Concurrency uint32
 }
 
-// Transition is a committed change of a task's state, a run's state or a
-// schedule.
-type Transition struct {
-	ID        queue.ID
-	Namespace string
-	Queue     string
-	Task      string // MODULE.TASK
-	Shadow    string // display name, if set
-	To        queue.State
-	Attempt   uint32
-	Error     string // error type
-	InRun     bool   // the task belongs to the run ID.Run()
-	Run       bool   // the transition is that of a run, and Task is the run's kind
-	// Schedule is set for an event of a schedule. Task is then the schedule's
-	// name, and ID the run it started, if any.
-	Schedule ScheduleEvent
-}
-
 func (m *Machine) recordTransition(t *task, to queue.State, err *queue.Error) {
 	m.recordTransitionAt(t, to, err, t.attempts())
 }
 
 func (m *Machine) recordTransitionAt(t *task, to queue.State, err *queue.Error, attempt uint32) {
-	mv := Transition{ID: t.id, Namespace: t.spec.Namespace, Queue: t.spec.Queue, Task: t.spec.name, To: to, Attempt: attempt, InRun: t.flags&flagRun != 0}
+	mv := entry.Transition{ID: t.id, Namespace: t.spec.Namespace, Queue: t.spec.Queue, Task: t.spec.name, To: to, Attempt: attempt, InRun: t.flags&flagRun != 0}
 	if t.extra != nil {
 		mv.Shadow = t.extra.shadow
 	}
@@ -93,10 +72,8 @@ func (m *Machine) recordTransitionAt(t *task, to queue.State, err *queue.Error, 
 
 // addTransition adds a transition to the effects. It charges for the webhooks that may
 // receive it.
-func (m *Machine) addTransition(mv Transition) {
-	if len(m.hooks) > 0 {
-		m.charge(8 * len(m.hooks[mv.Namespace]))
-	}
+func (m *Machine) addTransition(mv entry.Transition) {
+	m.entry.Charge(8 * m.hooks.Count(mv.Namespace))
 	m.effects.Transitions = append(m.effects.Transitions, mv)
 }
 
@@ -112,25 +89,7 @@ func (m *Machine) assigned(t *task) Assigned {
 	return a
 }
 
-// ScheduleEvent is the result of a schedule's tick.
-type ScheduleEvent uint8
-
-// The events of schedules.
-const (
-	EventFired   ScheduleEvent = iota + 1 // a run was started
-	EventSkipped                          // the overlap policy allowed no run
-	EventMissed                           // no leader was there in time
-	EventFailed                           // the run could not start
-)
-
-var scheduleEvents = [...]string{"", "fired", "skipped", "missed", "failed"}
-
-// String returns the event's name in the API.
-func (e ScheduleEvent) String() string {
-	return scheduleEvents[min(int(e), len(scheduleEvents)-1)]
-}
-
 // recordScheduleEvent adds a schedule's event to the effects.
-func (m *Machine) recordScheduleEvent(s *schedule, e ScheduleEvent, run queue.ID, fault string) {
-	m.addTransition(Transition{ID: run, Namespace: s.name.Namespace, Task: s.name.Name, Error: fault, Schedule: e})
+func (m *Machine) recordScheduleEvent(s *schedule, e entry.ScheduleEvent, run queue.ID, fault string) {
+	m.addTransition(entry.Transition{ID: run, Namespace: s.name.Namespace, Task: s.name.Name, Error: fault, Schedule: e})
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -30,7 +32,7 @@ func largeFlow(t *testing.T, change func(n *command.GraphNode)) *flowRig {
 
 // checkEntries applies entries until nothing is left to do. Each may have a limited number of
 // transitions, and all together the wanted number of those that count selects.
-func (r *flowRig) checkEntries(a Applied, want int, counts func(*Transition) bool) {
+func (r *flowRig) checkEntries(a Applied, want int, counts func(*entry.Transition) bool) {
 	r.t.Helper()
 	n := 0
 	for entries := 1; ; entries++ {
@@ -60,20 +62,20 @@ func TestDependsOnPast_releasesNodesInSteps(t *testing.T) {
 	r.reload()
 	a := r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
 	const running = 10 // the worker has to end them first
-	r.checkEntries(a, manyNodes-running, func(mv *Transition) bool { return mv.ID.Run() == runNo(2) && mv.To == queue.UpstreamFailed })
+	r.checkEntries(a, manyNodes-running, func(mv *entry.Transition) bool { return mv.ID.Run() == runNo(2) && mv.To == queue.UpstreamFailed })
 }
 
 // Many nodes that become late at the same time are reported in several entries.
 func TestDeadlines_reportNodesInSteps(t *testing.T) {
 	r := largeFlow(t, func(n *command.GraphNode) { n.Deadline = 10e9 })
 	r.now += 11e9
-	r.checkEntries(r.do(&command.Continue{}), manyNodes, func(mv *Transition) bool { return mv.To == queue.LateEvent })
+	r.checkEntries(r.do(&command.Continue{}), manyNodes, func(mv *entry.Transition) bool { return mv.To == queue.LateEvent })
 }
 
 // Webhooks that receive each transition make an entry do less of other work.
 func TestWebhooks_areCharged(t *testing.T) {
 	r := newRig(t)
-	for i := range maxHooks {
+	for i := range outbox.MaxHooks {
 		r.do(&command.PutDocument{Kind: command.KindWebhook, Namespace: "default", Name: strconv.Itoa(i), Body: []byte("{}"),
 			Attributes: command.Attributes{Hook: command.HookFilter{Events: []string{"task."}}}})
 	}
@@ -81,7 +83,7 @@ func TestWebhooks_areCharged(t *testing.T) {
 	r.do(&command.Purge{Namespace: "default", Queue: "default"})
 	a := r.do(&command.Continue{Budget: maxTransitions})
 	if n := len(a.Effects.Transitions); n == 0 || n > maxTransitions/2 {
-		t.Errorf("an entry has %d transitions, each for %d webhooks", n, maxHooks)
+		t.Errorf("an entry has %d transitions, each for %d webhooks", n, outbox.MaxHooks)
 	}
 }
 
@@ -90,7 +92,7 @@ func TestWriteSomeChanges_boundsRuns(t *testing.T) {
 	const runs, limit = 3000, 512
 	puts := 0
 	r := newRig(t)
-	r.m.sink.Sink = counting{r.sink, &puts}
+	r.m.entry = entry.New(0, counting{r.sink, &puts})
 	for n := range runs {
 		run := childRun(1, 1, "mod")
 		run.ID = queue.ID{0, 0, 0, 0, 0, 4, 0x70, 0, 0x80, byte(n >> 8), byte(n)}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -12,31 +13,6 @@ import (
 // them without reading the records of all other tasks. A second record says which task
 // ran the failed one again. The result of a task never changes, so its own record stays
 // as it is.
-
-// FailureKey returns the key of a failure's record.
-func FailureKey(shard uint16, id queue.ID) []byte { return idKey(shard, kindFailure, id) }
-
-// RetriedKey returns the key of the record with the id of the task that ran a failed one
-// again. It follows that of the failure.
-func RetriedKey(shard uint16, id queue.ID) []byte { return append(FailureKey(shard, id), 1) }
-
-// failureVersion is the UUID version of the ids that stand for failure records in lists of
-// expiring tasks.
-const failureVersion = 9
-
-func failureMark(id queue.ID) queue.ID {
-	id[6] = id[6]&0x0f | failureVersion<<4
-	return id
-}
-
-// failureOf undoes failureMark. It returns false for other ids.
-func failureOf(mark queue.ID) (queue.ID, bool) {
-	if mark[6]>>4 != failureVersion {
-		return mark, false
-	}
-	mark[6] = mark[6]&0x0f | 7<<4
-	return mark, true
-}
 
 const (
 	failureExpected = 1 << iota
@@ -64,12 +40,12 @@ func (m *Machine) recordFailure(id queue.ID, s *queue.Spec, e *queue.Error, remo
 	w.String(s.Task)
 	w.Bool(s.FullName)
 	w.String(s.Queue)
-	w.Int(m.now)
+	w.Int(m.entry.Now)
 	w.Int(removed)
 	command.WriteError(w, e)
-	m.sink.Put(FailureKey(m.shard, id), w.Done())
+	m.entry.Put(keys.Failure(m.entry.Shard, id), w.Done())
 	if removed != 0 {
-		m.sink.Expire(m.shard, removed, failureMark(id), 0)
+		m.entry.Expire(removed, keys.FailureMark(id), 0)
 	}
 }
 
@@ -95,16 +71,16 @@ const retriedFor = int64(600e9)
 const keepsRetried = int64(366 * 24 * 3600e9)
 
 // noteRetried records that a new task runs a failed one again.
-func (m *Machine) noteRetried(failed, retry queue.ID) {
-	m.sink.Put(RetriedKey(m.shard, failed), slices.Clone(retry[:]))
-	m.sink.Expire(m.shard, satAdd(m.now, keepsRetried), failureMark(failed), 0)
-	m.keepReopened(&reopened{id: failed, ended: -1, due: satAdd(m.now, retriedFor)})
+func (rs *runs) noteRetried(failed, retry queue.ID) {
+	rs.entry.Put(keys.Retried(rs.entry.Shard, failed), slices.Clone(retry[:]))
+	rs.entry.Expire(rs.entry.After(keepsRetried), keys.FailureMark(failed), 0)
+	rs.keepReopened(&reopened{id: failed, ended: -1, due: rs.entry.After(retriedFor)})
 }
 
 // canRetry reports whether a task can be run again: it is a dead letter, or it has ended
 // and nobody has retried it lately. The proposer has checked that it failed.
 func (m *Machine) canRetry(id queue.ID) bool {
-	return m.reopened[id] == nil && (m.tasks[id] == nil || m.dead[id] != nil)
+	return m.runs.reopened[id] == nil && (m.tasks.byID[id] == nil || m.tasks.dead[id] != nil)
 }
 
 // failedTasks returns the current tasks of those nodes that have failed.
@@ -123,7 +99,7 @@ func (m *Machine) noteReplaced(r *run, nodes []uint32, failed map[uint32]queue.I
 	for _, n := range nodes {
 		old, ok := failed[n]
 		if now := r.id.Plus(r.progress.Place(n) + 1); ok && now != old {
-			m.sink.Put(RetriedKey(m.shard, old), slices.Clone(now[:]))
+			m.entry.Put(keys.Retried(m.entry.Shard, old), slices.Clone(now[:]))
 		}
 	}
 }

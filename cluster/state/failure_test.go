@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -21,7 +22,7 @@ func (r *rig) fail(n byte, change func(*queue.Spec, *command.Call)) {
 
 func (r *rig) failure(n byte) (f queue.FailedTask, ok bool) {
 	r.t.Helper()
-	raw, ok := r.sink[string(FailureKey(0, id(n)))]
+	raw, ok := r.sink[string(keys.Failure(0, id(n)))]
 	if !ok {
 		return f, false
 	}
@@ -67,7 +68,7 @@ func TestRetry_failedTaskRunsAgainOnce(t *testing.T) {
 	if code := retry(2); code != command.OK {
 		t.Fatalf("refused: %s", code)
 	}
-	if as := r.sink[string(RetriedKey(0, id(1)))]; queue.ID(as) != id(2) {
+	if as := r.sink[string(keys.Retried(0, id(1)))]; queue.ID(as) != id(2) {
 		t.Errorf("retried as %x", as)
 	}
 	if v := r.state(2); v.ReplayOf != id(1) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -17,8 +18,8 @@ type family struct {
 
 // rootOf returns the task or run from which a task descends. A task that no
 // other task has started is its own root.
-func (m *Machine) rootOf(t *task) queue.ID {
-	r := m.runOf(t)
+func (rs *runs) rootOf(t *task) queue.ID {
+	r := rs.runOf(t)
 	switch {
 	case r == nil:
 		return t.id
@@ -32,34 +33,34 @@ func (m *Machine) rootOf(t *task) queue.ID {
 // descendants.
 func (m *Machine) admitDescendants(t *task, runs ...*run) *command.Result {
 	var used, more int64
-	if f := m.families[m.rootOf(t)]; f != nil {
+	if f := m.runs.families[m.runs.rootOf(t)]; f != nil {
 		used = f.made
 	}
 	for _, r := range runs {
 		more += max(r.tasks, 1)
 	}
-	return m.overQuota(t.spec.Namespace, command.QuotaDescendants, used, more)
+	return m.quotas.Admit(t.spec.Namespace, command.QuotaDescendants, used, more)
 }
 
 // adopt makes r a child run of the task t.
-func (m *Machine) adopt(t *task, r *run) {
-	r.parent, r.depth = t.id, m.depthBelow(t)
-	m.dirty.run(r)
-	if parent := m.runOf(t); parent != nil && parent.paused {
+func (rs *runs) adopt(t *task, r *run) {
+	r.parent, r.depth = t.id, rs.depthBelow(t)
+	rs.dirty.run(r)
+	if parent := rs.runOf(t); parent != nil && parent.paused {
 		r.paused = true
 	}
-	r.root = m.rootOf(t)
-	f := m.joinFamily(r)
+	r.root = rs.rootOf(t)
+	f := rs.joinFamily(r)
 	f.made += max(r.tasks, 1)
-	m.sink.Put(idKey(m.shard, kindFamily, f.root), ints(f.made))
+	rs.entry.Put(keys.ByID(rs.entry.Shard, keys.KindFamily, f.root), command.Ints(f.made))
 }
 
 // joinFamily adds an unfinished run to its family.
-func (m *Machine) joinFamily(r *run) *family {
-	f := m.families[r.root]
+func (rs *runs) joinFamily(r *run) *family {
+	f := rs.families[r.root]
 	if f == nil {
 		f = &family{root: r.root}
-		m.families[r.root] = f
+		rs.families[r.root] = f
 	}
 	f.runs++
 	return f
@@ -67,24 +68,24 @@ func (m *Machine) joinFamily(r *run) *family {
 
 // leaveFamily removes an ended run from its family, and the family with its
 // last run.
-func (m *Machine) leaveFamily(r *run) {
-	f := m.families[r.root]
+func (rs *runs) leaveFamily(r *run) {
+	f := rs.families[r.root]
 	if r.root.IsZero() || f == nil {
 		return
 	}
 	if f.runs--; f.runs == 0 {
-		delete(m.families, f.root)
-		m.sink.Delete(idKey(m.shard, kindFamily, f.root))
+		delete(rs.families, f.root)
+		rs.entry.Delete(keys.ByID(rs.entry.Shard, keys.KindFamily, f.root))
 	}
 }
 
-func (m *Machine) loadFamily(key, v []byte) error {
+func (rs *runs) loadFamily(key, v []byte) error {
 	if len(key) != 3+16 {
 		return fmt.Errorf("%w: family key", command.ErrDamaged)
 	}
-	f := m.families[queue.ID(key[3:])]
+	f := rs.families[queue.ID(key[3:])]
 	if f == nil {
 		return fmt.Errorf("%w: family without runs", command.ErrDamaged)
 	}
-	return readInts(v, &f.made)
+	return command.ReadInts(v, &f.made)
 }

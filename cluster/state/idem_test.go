@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/idempotency"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -63,7 +64,7 @@ func TestKeysOfWhatMakesNoTasks(t *testing.T) {
 // reload, and that no key is forgotten before its day is over.
 func TestKeysAreBounded(t *testing.T) {
 	r := newRig(t)
-	r.m.idem.limit = 3
+	r.m.idem.Limit = 3
 	for n := range byte(3) {
 		if x := r.keyed(n+1, fmt.Sprint(n)); x.Code != command.OK {
 			t.Fatalf("key %d: %+v", n, x)
@@ -72,7 +73,7 @@ func TestKeysAreBounded(t *testing.T) {
 	}
 	r.m.WriteChanges()
 	loaded := New(0, r.sink)
-	loaded.idem.limit = 3
+	loaded.idem.Limit = 3
 	if err := loaded.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)
 	}
@@ -94,15 +95,15 @@ func TestKeysAreBounded(t *testing.T) {
 		if x := r.submit(8, nil); x.Results[0].Code != command.OK {
 			t.Fatalf("without a key: %+v", x.Results[0])
 		}
-		r.now += idemTTL - 3 // the first key's day is over, but not the second's
+		r.now += idempotency.TTL - 3 // the first key's day is over, but not the second's
 		if x := r.keyed(9, "9"); x.Code != command.OK {
 			t.Fatalf("after a day: %+v", x)
 		}
 		if x := r.keyed(2, "1"); !x.Replayed {
 			t.Fatalf("the second key was forgotten too early: %+v", x)
 		}
-		if m.idem.size != 3 || len(m.idem.known) != 3 {
-			t.Fatalf("%d keys, size %d", len(m.idem.known), m.idem.size)
+		if known, size := inside(&m.idem, "known").Len(), inside(&m.idem, "size").Int(); known != 3 || size != 3 {
+			t.Fatalf("%d keys, size %d", known, size)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 )
@@ -39,15 +40,15 @@ func (m *Machine) admitQueues(specs []queue.Spec) *command.Result {
 	var last queueName
 	for i := range specs {
 		n := queueName{specs[i].Namespace, specs[i].Queue}
-		if n == last || m.queues[n] != nil || made[n] {
+		if n == last || m.tasks.queues[n] != nil || made[n] {
 			last = n
 			continue
 		}
-		if refused := m.overQuota(n.namespace, command.QuotaQueues, int64(m.matching.ReadyQueueCount(n.namespace)+len(made)), 1); refused != nil {
+		if refused := m.quotas.Admit(n.namespace, command.QuotaQueues, int64(m.matching.ReadyQueueCount(n.namespace)+len(made)), 1); refused != nil {
 			refused.Code = command.CodeTooManyQueues
 			return refused
 		}
-		if len(m.queues)+len(made) >= maxAllQueues {
+		if len(m.tasks.queues)+len(made) >= maxAllQueues {
 			return command.Refuse(command.CodeTooManyQueues, "too_many_queues", n.name, maxQueues, maxAllQueues)
 		}
 		if made == nil {
@@ -64,15 +65,15 @@ func (m *Machine) markQueueIdle(l *taskList) {
 	if l.head != nil || l.idleAt != 0 || m.hasSettings(l) {
 		return
 	}
-	l.idleAt = max(m.now, 1)
-	m.idle.Push(l)
+	l.idleAt = max(m.entry.Now, 1)
+	m.tasks.idle.Push(l)
 	m.ReadyQueueChanged(m.matching.ReadyQueue(l.namespace, l.name))
 }
 
 // markQueueUsed reverses markQueueIdle.
 func (m *Machine) markQueueUsed(l *taskList) {
 	if l.idleAt != 0 {
-		m.idle.Remove(l)
+		m.tasks.idle.Remove(l)
 		l.idleAt = 0
 		m.ReadyQueueChanged(m.matching.ReadyQueue(l.namespace, l.name))
 	}
@@ -86,10 +87,10 @@ func (m *Machine) hasSettings(l *taskList) bool {
 // dropIdle deletes, within the budget, queues that have been idle for idleTTL.
 // They set no timer, so this can happen late.
 func (m *Machine) dropIdle() {
-	for m.budget > 0 && m.idle.Len() > 0 && satAdd(m.idle.Top().idleAt, idleTTL) <= m.now {
-		l := m.idle.Top()
-		m.spendBudget()
-		m.idle.Remove(l)
+	for m.entry.Budget > 0 && m.tasks.idle.Len() > 0 && entry.AddTime(m.tasks.idle.Top().idleAt, idleTTL) <= m.entry.Now {
+		l := m.tasks.idle.Top()
+		m.entry.Spend()
+		m.tasks.idle.Remove(l)
 		l.idleAt = 0
 		if l.purge.to != 0 { // a purge is not finished
 			m.markQueueIdle(l)
@@ -100,15 +101,15 @@ func (m *Machine) dropIdle() {
 			m.timers.rates.remove(r)
 		}
 		m.matching.Drop(q)
-		delete(m.queues, l.queueName)
+		delete(m.tasks.queues, l.queueName)
 	}
 }
 
 // loadIdle restores the heap of idle queues.
-func (m *Machine) loadIdle() {
-	for _, n := range m.queueNames() {
-		if l := m.queues[n]; l.idleAt != 0 {
-			m.idle.Push(l)
+func (ts *tasks) loadIdle() {
+	for _, n := range ts.queueNames() {
+		if l := ts.queues[n]; l.idleAt != 0 {
+			ts.idle.Push(l)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -37,7 +38,7 @@ func TestIdleQueuesGo(t *testing.T) {
 	}
 	r.m.WriteChanges()
 	for k := range r.sink {
-		if (k[2] == kindQueue || k[2] == kindFlow) && strings.Contains(k, "gone") {
+		if (k[2] == keys.KindQueue || k[2] == keys.KindFlow) && strings.Contains(k, "gone") {
 			t.Errorf("still stored: %q", k)
 		}
 	}
@@ -50,7 +51,7 @@ func TestIdleQueuesGo(t *testing.T) {
 		t.Errorf("%d queues left", n)
 	}
 	for k := range r.sink {
-		if k[2] == kindQueue || k[2] == kindFlow {
+		if k[2] == keys.KindQueue || k[2] == keys.KindFlow {
 			t.Errorf("still stored: %q", k)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -102,15 +104,15 @@ func (m *Machine) isolate(index uint64, skip *Isolation) {
 	if skip == nil || len(skip.Commands)+len(skip.Tasks)+len(skip.Runs) == 0 && !skip.All && !skip.FollowUps && !skip.Jobs {
 		return
 	}
-	e := IsolatedEntry{Index: index, At: m.now, Isolation: *skip}
+	e := IsolatedEntry{Index: index, At: m.entry.Now, Isolation: *skip}
 	m.isolated = append(m.isolated, e)
-	m.sink.Put(isolatedKey(m.shard, index), e.record())
+	m.entry.Put(isolatedKey(m.entry.Shard, index), e.record())
 	if len(m.isolated) <= maxIsolated {
 		return
 	}
 	// An entry that names runs stays in force as long as they exist.
 	if i := slices.IndexFunc(m.isolated, func(e IsolatedEntry) bool { return len(e.Runs) == 0 }); i >= 0 {
-		m.sink.Delete(isolatedKey(m.shard, m.isolated[i].Index))
+		m.entry.Delete(isolatedKey(m.entry.Shard, m.isolated[i].Index))
 		m.isolated = slices.Delete(m.isolated, i, i+1)
 	}
 }
@@ -126,7 +128,7 @@ func (m *Machine) Isolated() []IsolatedEntry {
 // assignments continue meanwhile.
 func (m *Machine) jobsRest() (until int64, rest bool) {
 	for _, e := range slices.Backward(m.isolated) {
-		if until = satAdd(e.At, stalledRest); until <= m.now {
+		if until = entry.AddTime(e.At, stalledRest); until <= m.entry.Now {
 			break
 		}
 		if e.Jobs {
@@ -141,7 +143,7 @@ func (m *Machine) alarmIsolated(run queue.ID) bool {
 }
 
 func isolatedKey(shard uint16, index uint64) []byte {
-	return binary.BigEndian.AppendUint64(Prefix(shard, kindIsolated), index)
+	return binary.BigEndian.AppendUint64(keys.Prefix(shard, keys.KindIsolated), index)
 }
 
 func (e *IsolatedEntry) record() []byte {
@@ -166,7 +168,7 @@ func (e *IsolatedEntry) record() []byte {
 }
 
 func (m *Machine) loadIsolated(key, v []byte) error {
-	rest := key[len(Prefix(m.shard, kindIsolated)):]
+	rest := key[len(keys.Prefix(m.entry.Shard, keys.KindIsolated)):]
 	if len(rest) != 8 {
 		return fmt.Errorf("%w: key of an isolated entry", command.ErrDamaged)
 	}

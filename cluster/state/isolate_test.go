@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -20,7 +21,7 @@ type refusing struct {
 }
 
 func (s refusing) Put(k, v []byte) {
-	if s.odd != 0 && (k[2] == kindFinished || k[2] == kindEnded) && k[len(k)-1]%s.odd == 1 {
+	if s.odd != 0 && (k[2] == keys.KindFinished || k[2] == keys.KindEnded) && k[len(k)-1]%s.odd == 1 {
 		panic("refused")
 	}
 	s.memory.Put(k, v)
@@ -84,8 +85,8 @@ func (s *survivor) replay(b Rebuild) (at int, out Applied) {
 }
 
 func (s *survivor) flows() []workflow.View {
-	s.m.sink.Sink = s.sink.memory
-	defer func() { s.m.sink.Sink = s.sink }()
+	s.m.sink = s.sink.memory
+	defer func() { s.m.sink = s.sink }()
 	return flowsOf(s.m)
 }
 

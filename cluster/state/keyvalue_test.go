@@ -1,14 +1,14 @@
 package state
 
 import (
-	"fmt"
-	"slices"
+	"reflect"
 	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keyvalue"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -47,19 +47,6 @@ func (g *generator) stateChanges() []queue.StateChange {
 	return list
 }
 
-func keyValuesOf(m *Machine, b *strings.Builder) {
-	var lines []string
-	for _, k := range m.keyValues.known {
-		shown := *k
-		shown.place = min(k.place, 0) // its position in the heap does not matter
-		lines = append(lines, fmt.Sprintf("state key %+v\n", shown))
-	}
-	slices.Sort(lines)
-	for _, l := range lines {
-		b.WriteString(l)
-	}
-}
-
 // state changes the key-value state in each way, also with an attempt and its result.
 func (w *goldenWriter) state(s queue.Fence) {
 	_, a := w.submit()
@@ -80,19 +67,19 @@ func (r *rig) valueOf(shared bool, key string) string {
 	if shared {
 		task = ""
 	}
-	stored := StateKey(0, "default", task, key)
+	stored := keyvalue.Key(0, "default", task, key)
 	raw, ok := r.sink[string(stored)]
 	if !ok {
 		return ""
 	}
-	v, err := DecodeStateValue(raw)
+	v, err := keyvalue.DecodeValue(raw)
 	if err != nil {
 		r.t.Fatal(err)
 	}
 	if v.Value != nil {
 		return string(v.Value)
 	}
-	value, ok := LargeStateValue(r.sink[string(LargeStateKey(stored))], v.Version)
+	value, ok := keyvalue.LargeValue(r.sink[string(keyvalue.LargeKey(stored))], v.Version)
 	if !ok || len(value) != int(v.Size) {
 		r.t.Fatalf("the large value of %s is missing", key)
 	}
@@ -108,12 +95,12 @@ func (r *rig) change(changes ...queue.StateChange) command.Result {
 // everything as it was.
 func TestState_changesAllOrNone(t *testing.T) {
 	r := newRig(t)
-	large := []byte(`"` + strings.Repeat("x", inlineValue) + `"`)
+	large := []byte(`"` + strings.Repeat("x", keyvalue.InlineValue) + `"`)
 	if x := r.change(queue.StateChange{Key: "n", Add: 5}, queue.StateChange{Key: "n", Add: -7}, queue.StateChange{Key: "text", Value: large},
 		queue.StateChange{Key: "n", Shared: true, Value: []byte("9")}); x.Code != command.OK {
 		t.Fatal(x)
 	}
-	version := r.m.keyValues.known[string(StateKey(0, "default", "mod.main", "n"))].version
+	version := r.m.seq
 	for _, c := range []struct {
 		change queue.StateChange
 		code   command.Code
@@ -138,7 +125,7 @@ func TestState_changesAllOrNone(t *testing.T) {
 	if left := r.m.Namespace("default").Used; left[command.QuotaStateKeys] != 1 || r.valueOf(false, "text") != "1" || r.valueOf(false, "n") != "" {
 		t.Errorf("%d keys are left", left[command.QuotaStateKeys])
 	}
-	if _, ok := r.sink[string(LargeStateKey(StateKey(0, "default", "mod.main", "text")))]; ok {
+	if _, ok := r.sink[string(keyvalue.LargeKey(keyvalue.Key(0, "default", "mod.main", "text")))]; ok {
 		t.Error("the large value is still stored")
 	}
 }
@@ -189,7 +176,7 @@ func TestState_expires(t *testing.T) {
 	if x := r.change(queue.StateChange{Key: "n", Checked: true}); x.Code != command.OK {
 		t.Errorf("an expired key exists: %+v", x)
 	}
-	if r.valueOf(false, "n") != "" || len(r.m.keyValues.known) != 0 || r.m.keyValues.due.Len() != 0 {
+	if r.valueOf(false, "n") != "" || describe(reflect.ValueOf(&r.m.keyValues)) != "{known:{} due:0 in a heap}" {
 		t.Error("an expired key is still stored")
 	}
 }
@@ -206,7 +193,7 @@ func TestState_isLimited(t *testing.T) {
 	}
 	r.limits("default", map[command.Quota]int64{command.QuotaStateBytes: 100})
 	refuses(t, Applied{Results: []command.Result{r.change(queue.StateChange{Key: "b", Value: make([]byte, 100)})}}, command.CodeQuota, command.QuotaStateBytes)
-	r.m.keyValues.limit = 1
+	r.m.keyValues.Limit = 1
 	if x := set("b"); x.Code != command.CodeQuota {
 		t.Errorf("above the cluster's limit: %+v", x)
 	}

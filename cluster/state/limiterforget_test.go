@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/limit"
 )
@@ -37,7 +38,7 @@ func TestLimiters_areForgottenWithTheirModule(t *testing.T) {
 	}
 	r.m.WriteChanges()
 	for k := range r.sink {
-		if k[2] == kindLimiter && strings.Contains(k, "gone") {
+		if k[2] == keys.KindLimiter && strings.Contains(k, "gone") {
 			t.Errorf("still stored: %q", k)
 		}
 	}

@@ -1,6 +1,9 @@
 package state
 
-import "github.com/windrow-dev/windrow/queue"
+import (
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/queue"
+)
 
 // limits holds the limits of a machine that tests change, to reach them with little data. They
 // must be the same on all servers.
@@ -11,8 +14,6 @@ type limits struct {
 	idleVisits   int    // nodes or tasks that cost one transition if a cancelled run has nothing to do for them
 	freeResumes  uint32 // deferrals of a task without a minimum pause; a task that polls must leave capacity to others
 	blobsPerHold int    // blobs in one retention record for the calls of a run
-	assets       int    // in the cluster; one namespace can have half of them
-	auditEntries uint64 // the oldest ones are deleted
 	deletedNames int    // the oldest ones are forgotten early
 	planNodes    int    // in all versions of all workflows; a node takes about 400 bytes on every server
 	openMeta     int64  // see queue.MaxOpenMeta
@@ -20,7 +21,7 @@ type limits struct {
 
 func defaultLimits() limits {
 	return limits{
-		version: Version, entryBudget: maxTransitions, runBudget: 500, idleVisits: smallThings, freeResumes: 10, blobsPerHold: 256,
-		assets: 100_000, auditEntries: 100_000, deletedNames: 100_000, planNodes: 1_000_000, openMeta: queue.MaxOpenMeta,
+		version: Version, entryBudget: maxTransitions, runBudget: 500, idleVisits: entry.SmallSteps, freeResumes: 10, blobsPerHold: 256,
+		deletedNames: 100_000, planNodes: 1_000_000, openMeta: queue.MaxOpenMeta,
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/limit"
 )
@@ -30,38 +31,38 @@ func (m *Machine) load(scan Scan) error {
 		kind byte
 		load func(key, value []byte) error
 	}{
-		{kindMachine, func(_, v []byte) error { return m.loadMachine(v) }},
-		{kindIsolated, m.loadIsolated},
-		{kindDocument, func(k, v []byte) error { return m.loadDocument(k, v, scan) }},
-		{kindLimiter, m.loadLimiter},
-		{kindStage, func(_, v []byte) error { return m.loadStage(v) }},
-		{kindSession, func(_, v []byte) error { return m.loadSession(v) }},
-		{kindQueue, m.loadQueue},
-		{kindFlow, m.loadFlow},
-		{kindRunQueue, m.loadRunQueue},
-		{kindRun, func(_, v []byte) error { _, err := m.loadRun(v, scan); return err }},
-		{kindRevoked, m.loadRevoked},
-		{kindFamily, m.loadFamily},
-		{kindPast, m.loadPast},
-		{kindLive, func(_, v []byte) error {
+		{keys.KindMachine, func(_, v []byte) error { return m.loadMachine(v) }},
+		{keys.KindIsolated, m.loadIsolated},
+		{keys.KindDocument, func(k, v []byte) error { return m.loadDocument(k, v, scan) }},
+		{keys.KindLimiter, m.loadLimiter},
+		{keys.KindStage, func(_, v []byte) error { return m.tasks.loadStage(v) }},
+		{keys.KindSession, func(_, v []byte) error { return m.loadSession(v) }},
+		{keys.KindQueue, m.loadQueue},
+		{keys.KindFlow, m.loadFlow},
+		{keys.KindRunQueue, m.runs.loadRunQueue},
+		{keys.KindRun, func(_, v []byte) error { _, err := m.loadRun(v, scan); return err }},
+		{keys.KindRevoked, m.runs.loadRevoked},
+		{keys.KindFamily, m.runs.loadFamily},
+		{keys.KindPast, m.runs.loadPast},
+		{keys.KindLive, func(_, v []byte) error {
 			t, err := m.loadTask(v, sessions)
 			tasks = append(tasks, t)
 			return err
 		}},
-		{kindIdem, m.idem.load},
-		{kindBlob, m.loadBlobRetention},
-		{kindSchedule, m.loadSchedule},
-		{kindThrottle, m.loadThrottle},
-		{kindHook, m.loadHook},
-		{kindReopened, m.loadReopened},
-		{kindAsset, m.loadAsset},
-		{kindStateKey, m.loadStateKey},
-		{kindCurrentHistory, m.loadHistory},
-		{kindLostWorker, m.loadLost},
-		{kindAuditHead, m.loadAudit},
+		{keys.KindIdem, m.idem.Load},
+		{keys.KindBlob, m.loadRetention},
+		{keys.KindSchedule, m.loadSchedule},
+		{keys.KindThrottle, m.throttles.Load},
+		{keys.KindHook, func(k, v []byte) error { return m.hooks.Load(m.catalog, k, v) }},
+		{keys.KindReopened, m.runs.loadReopened},
+		{keys.KindAsset, m.assets.Load},
+		{keys.KindStateKey, m.keyValues.Load},
+		{keys.KindCurrentHistory, m.stats.Load},
+		{keys.KindLostWorker, m.lost.Load},
+		{keys.KindAuditHead, m.audit.Load},
 	}
 	for _, s := range steps {
-		if err := scan(Prefix(m.shard, s.kind), s.load); err != nil {
+		if err := scan(keys.Prefix(m.entry.Shard, s.kind), s.load); err != nil {
 			return fmt.Errorf("load records of kind %q: %w", s.kind, err)
 		}
 	}
@@ -77,7 +78,7 @@ func (m *Machine) linkLoaded(tasks []*task, held map[queue.Fence][]*task, scan S
 		m.linkTask(t)
 		m.loadDeferral(t)
 		if t.flags&flagDead != 0 {
-			m.dead[t.id] = t
+			m.tasks.dead[t.id] = t
 		}
 		if t.timerPos == 0 { // it had a timer
 			due := t.due
@@ -91,31 +92,29 @@ func (m *Machine) linkLoaded(tasks []*task, held map[queue.Fence][]*task, scan S
 	}
 	m.loadHeld(held)
 	for _, t := range tasks {
-		m.matching.Restore(&t.Item, m.flowOf(t), m.now)
+		m.matching.Restore(&t.Item, m.flowOf(t), m.entry.Now)
 		if t.Where != 0 && t.By == limit.Rate {
 			m.rateWaits(t.Claim.Rate)
 		}
 	}
-	m.matching.FinishRestore(m.now)
-	m.loadIdle()
+	m.matching.FinishRestore(m.entry.Now)
+	m.tasks.loadIdle()
 	m.loadRates()
 	if err := m.loadRuns(tasks, scan); err != nil {
 		return fmt.Errorf("load runs: %w", err)
 	}
 	m.loadRunQueues()
-	m.loadHeldBack(tasks)
-	if err := scan(Prefix(m.shard, kindBlobSize), m.loadBlobSize); err != nil { // needs all references to blobs
+	m.runs.loadHeldBack(tasks)
+	if err := scan(keys.Prefix(m.entry.Shard, keys.KindBlobSize), m.blobs.LoadSize); err != nil { // needs all references to blobs
 		return fmt.Errorf("load sizes of blobs: %w", err)
 	}
 	m.loadJobs()
 	slices.SortFunc(m.deletedNames, compareDeletedNames)
-	for _, list := range [][]idemDue{m.idem.day, m.idem.brief} {
-		slices.SortFunc(list, compareIdem)
-	}
+	m.idem.FinishLoad()
 	for _, t := range tasks {
 		t.flags &^= flagDirty
 	}
-	for _, r := range m.runs { // order: runs are independent
+	for _, r := range m.runs.byID { // order: runs are independent
 		r.dirty = false
 	}
 	m.dirty = newDirty()
@@ -126,7 +125,7 @@ func (m *Machine) linkLoaded(tasks []*task, held map[queue.Fence][]*task, scan S
 // loadHeld restores the assignments of worker sessions, in the order in which
 // they were made.
 func (m *Machine) loadHeld(held map[queue.Fence][]*task) {
-	for _, s := range m.sessionsInOrder() {
+	for _, s := range m.sessions.inOrder() {
 		list := held[s.id]
 		slices.SortFunc(list, func(a, b *task) int { return a.assignment.fence.Compare(b.assignment.fence) })
 		for _, t := range list {
@@ -143,15 +142,15 @@ func (m *Machine) loadHeld(held map[queue.Fence][]*task) {
 			}
 		}
 		if s.ending == nil {
-			m.matching.Open(&s.Session, s.queues, m.now)
+			m.matching.Open(&s.Session, s.queues, m.entry.Now)
 		}
 	}
 }
 
 // loadRates starts the timers of queues with a rate limit.
 func (m *Machine) loadRates() {
-	for _, q := range m.queueNames() {
-		if l := m.matching.ReadyQueue(q.namespace, q.name); l.RateLimited() && l.RateNext() > m.now {
+	for _, q := range m.tasks.queueNames() {
+		if l := m.matching.ReadyQueue(q.namespace, q.name); l.RateLimited() && l.RateNext() > m.entry.Now {
 			m.startRateTimer(l)
 		}
 	}
@@ -161,24 +160,24 @@ func (m *Machine) loadJobs() {
 	if m.stopping.order != 0 {
 		m.work.add(&m.stopping)
 	}
-	for _, s := range m.sessionsInOrder() {
+	for _, s := range m.sessions.inOrder() {
 		if s.ending != nil {
 			m.work.add(s.ending)
 		}
 	}
-	for _, g := range m.stages { // order: sorted below
+	for _, g := range m.tasks.stages { // order: sorted below
 		if g.accepted || g.dropped {
 			m.work.add(g)
 		} else {
 			m.timers.stage(g)
 		}
 	}
-	for _, l := range m.runQueues { // order: sorted below
+	for _, l := range m.runs.queues { // order: sorted below
 		if l.cancelling.order != 0 {
 			m.work.add(l)
 		}
 	}
-	for _, l := range m.queues { // order: sorted below
+	for _, l := range m.tasks.queues { // order: sorted below
 		if l.purge.to > 0 {
 			l.purge.load()
 			m.work.add(&l.purge)
@@ -190,15 +189,15 @@ func (m *Machine) loadJobs() {
 func (m *Machine) record() []byte {
 	s := &m.stopping
 	if s.order == 0 {
-		return ints(m.now, int64(m.seq), int64(m.jobs), int64(m.version), m.matching.Virtual, int64(m.sum))
+		return command.Ints(m.entry.Now, int64(m.seq), int64(m.jobs), int64(m.version), m.matching.Virtual, int64(m.sum))
 	}
-	return ints(m.now, int64(m.seq), int64(m.jobs), int64(m.version), m.matching.Virtual, int64(m.sum),
+	return command.Ints(m.entry.Now, int64(m.seq), int64(m.jobs), int64(m.version), m.matching.Virtual, int64(m.sum),
 		int64(s.order), int64(s.next.Index), int64(s.next.Ord))
 }
 
 func (m *Machine) loadMachine(v []byte) error {
 	r := command.NewReader(v)
-	m.now = r.Int()
+	m.entry.Now = r.Int()
 	seq, jobs, version := r.Int(), r.Int(), r.Int()
 	switch {
 	case version > int64(m.max.version):
@@ -218,7 +217,7 @@ func (m *Machine) loadMachine(v []byte) error {
 }
 
 func (m *Machine) loadDocument(key, v []byte, scan Scan) error {
-	names, rest, ok := namesOf(key, 3)
+	names, rest, ok := keys.Names(key, 3)
 	if !ok || len(rest) != 4 {
 		return fmt.Errorf("%w: document key", command.ErrDamaged)
 	}
@@ -230,13 +229,13 @@ func (m *Machine) loadDocument(key, v []byte, scan Scan) error {
 		return err
 	}
 	m.catalog.Load(&d)
-	m.ref(d.Namespace, documentBlobs(&d))
+	m.blobs.Ref(d.Namespace, documentBlobs(&d))
 	m.applyDocument(&d)
 	if d.Workflow == nil {
 		return nil
 	}
 	p := &plan{id: d.Workflow.Plan, shared: true}
-	m.plans[p.id] = p
+	m.runs.plans[p.id] = p
 	err = m.loadPlan(p, scan, nil)
 	p.complete(d.Workflow)
 	m.countNodes(d.Namespace, p.size())
@@ -244,13 +243,13 @@ func (m *Machine) loadDocument(key, v []byte, scan Scan) error {
 }
 
 func (m *Machine) loadLimiter(key, v []byte) error {
-	names, rest, ok := namesOf(key, 2)
+	names, rest, ok := keys.Names(key, 2)
 	if !ok || len(rest) != 1 {
 		return fmt.Errorf("%w: limiter key", command.ErrDamaged)
 	}
 	l := m.limits.Need(limit.Name{Kind: limit.Kind(rest[0]), Namespace: names[0], Name: names[1]})
 	var size, n int64
-	if err := readInts(v, &size, &n, &l.Rate.Per, &l.Next); err != nil {
+	if err := command.ReadInts(v, &size, &n, &l.Rate.Per, &l.Next); err != nil {
 		return err
 	}
 	l.Limit, l.Rate.N = uint32(size), uint32(n)
@@ -258,17 +257,17 @@ func (m *Machine) loadLimiter(key, v []byte) error {
 }
 
 func (m *Machine) loadQueue(key, v []byte) error {
-	names, _, ok := namesOf(key, 2)
+	names, _, ok := keys.Names(key, 2)
 	if !ok {
 		return fmt.Errorf("%w: queue key", command.ErrDamaged)
 	}
 	if names[1] == "" {
-		return readInts(v, &m.matching.Namespace(names[0]).Tag)
+		return command.ReadInts(v, &m.matching.Namespace(names[0]).Tag)
 	}
 	l := m.matching.ReadyQueue(names[0], names[1])
 	q := m.queueList(names[0], names[1])
 	var next, to, done, order int64
-	if err := readInts(v, &l.Virtual, &next, &to, &done, &order, &q.idleAt); err != nil {
+	if err := command.ReadInts(v, &l.Virtual, &next, &to, &done, &order, &q.idleAt); err != nil {
 		return err
 	}
 	l.SetRateNext(next)
@@ -277,12 +276,12 @@ func (m *Machine) loadQueue(key, v []byte) error {
 }
 
 func (m *Machine) loadFlow(key, v []byte) error {
-	names, _, ok := namesOf(key, 3)
+	names, _, ok := keys.Names(key, 3)
 	if !ok {
 		return fmt.Errorf("%w: fairness key", command.ErrDamaged)
 	}
 	var tag int64
-	if err := readInts(v, &tag); err != nil {
+	if err := command.ReadInts(v, &tag); err != nil {
 		return err
 	}
 	m.matching.ReadyQueue(names[0], names[1]).LoadFlow(names[2], tag)
@@ -311,7 +310,7 @@ func (m *Machine) loadTask(v []byte, held map[queue.Fence][]*task) (*task, error
 		r.Shadow != "" || r.DebounceKey != "" || r.Client != nil || r.decision != nil {
 		t.extra = &extra{fairness: r.FairnessKey, unique: r.UniqueKey, key: r.ConcurrencyKey, keyLimit: r.ConcurrencyLimit,
 			blobs: r.blobs, replayOf: r.ReplayOf, replayedAs: r.ReplayedAs, lastError: r.Error, worker: r.Worker,
-			started: r.StartedAt, finished: r.FinishedAt, removedAt: r.RemovedAt, usage: r.Usage, stage: m.stages[r.stage], deferral: r.deferral, decision: r.decision, resumes: r.Resumes,
+			started: r.StartedAt, finished: r.FinishedAt, removedAt: r.RemovedAt, usage: r.Usage, stage: m.tasks.stages[r.stage], deferral: r.deferral, decision: r.decision, resumes: r.Resumes,
 			shadow: r.Shadow, client: r.Client, debounce: r.DebounceKey, since: r.since}
 	}
 	if !r.session.IsZero() {

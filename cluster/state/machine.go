@@ -6,11 +6,20 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/queue"
-	"github.com/windrow-dev/windrow/queue/heap"
+	"github.com/windrow-dev/windrow/cluster/state/asset"
+	"github.com/windrow-dev/windrow/cluster/state/audit"
+	"github.com/windrow-dev/windrow/cluster/state/blobref"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/idempotency"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/keyvalue"
+	"github.com/windrow-dev/windrow/cluster/state/lost"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
+	"github.com/windrow-dev/windrow/cluster/state/quota"
+	"github.com/windrow-dev/windrow/cluster/state/stats"
+	"github.com/windrow-dev/windrow/cluster/state/throttle"
 	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/queue/match"
-	"github.com/windrow-dev/windrow/workflow"
 )
 
 // Versions of the state machine that this program supports. After a release, every change to
@@ -52,124 +61,92 @@ type Machine struct {
 	// there.
 	applying bool
 	max      limits
+	sink     keys.Sink
 	contents
+
+	// The parts of the state answer their own reads.
+	assetReader
+	blobReader
+	idempotencyReader
+	lostReader
+	outboxReader
+	statsReader
 }
+
+type (
+	assetReader       = asset.Reader
+	blobReader        = blobref.Reader
+	idempotencyReader = idempotency.Reader
+	lostReader        = lost.Reader
+	outboxReader      = outbox.Reader
+	statsReader       = stats.Reader
+)
 
 // contents holds everything that Rebuild recreates.
 type contents struct {
-	shard uint16
-	sink  summing
-
-	now     int64  // time of the last entry, in Unix nanoseconds
-	index   uint64 // log index of the current entry
-	ord     uint32 // ordinal of the next fence in this entry
+	entry   entry.Entry
 	seq     uint64 // last number given to a task
 	jobs    uint64 // last number given to a job
 	hasWork bool   // the last entry used up its budget
 	version uint32
+	sum     uint64 // see Checksum
 
-	tasks           map[queue.ID]*task
-	specs           map[string]*spec
-	unique          map[string]*task
-	debounced       map[string]*task // tasks that a newer call with the same key replaces
-	throttles       throttles
-	keyValues       keyValues
-	queues          map[queueName]*taskList
-	dead            map[queue.ID]*task
-	sessions        map[queue.Fence]*session
-	workers         map[string]*session
-	lost            map[string]*lostWorker
-	approvals       map[queue.ID]*task // nodes that wait for an answer
-	stages          map[queue.ID]*stage
-	runs            map[queue.ID]*run
-	plans           map[queue.ID]*plan // plans of workflow versions
-	runQueues       map[runQueueName]*runQueue
-	due             map[*runQueue]bool                // run queues that may start another run
-	planNodes       int                               // number of nodes in all plans
-	usage           map[string]*namespaceUsage        // by namespace
-	inUseBy         map[string]bool                   // namespaces that have modules
-	families        map[queue.ID]*family              // by root
-	pastsToCheck    heap.Heap[*pastRunStates]         // runs of which nodes have ended that later runs may wait for
-	pasts           map[runQueueName][]*pastRunStates // past runs of workflows with depends_on_past, in order of time
-	assets          map[workflow.AssetName]*asset
-	lastEvent       int64                  // time of the newest asset event
-	reopened        map[queue.ID]*reopened // runs that were reopened or deleted after their end
-	reopenDue       heap.Heap[*reopened]   // the same, ordered by expiry
-	awaiting        map[queue.ID][]*task   // deferred tasks by the run that they wait for
-	waitingForQuota map[string][]*task     // nodes that wait for quota, by namespace, in the order of submission
-	starting        *task                  // node for which the current command starts runs
-	deciding        map[queue.ID]*task
-	schedules       map[workflow.ScheduleName]*schedule
-	buffered        map[queue.ID]*schedule // by the run after which the next one starts
-	nextTickRuns    map[queue.ID]*schedule // by the run that computes the next tick
-	planBytes       int                    // size of all run templates, in bytes
-	hooks           map[string][]*hook     // by namespace, sorted by name
-	outboxSize      uint64
-	blobs           map[string]int
-	blobUses        map[blobUse]blobCount // references and sizes by namespace
-	unsized         map[blobUse]struct{}  // blobs whose size the leader has not reported
-	holds           heap.Heap[*blobRetention]
-	held            map[queue.ID]*blobRetention // by task id
-	idle            heap.Heap[*taskList]        // queues without tasks and settings
+	tasks     tasks
+	runs      runs
+	sessions  sessions
+	schedules schedules
 
-	matching *match.Index
-	limits   *limit.Table
-	catalog  *catalog.Catalog
-	// deletedNames lists the names of deleted documents, ordered by expiry.
-	deletedNames []deletedName
+	assets    asset.Store
+	audit     audit.Log
+	blobs     blobref.Table
+	hooks     outbox.Outboxes
+	idem      idempotency.Keys
+	keyValues keyvalue.Store
+	lost      lost.Workers
+	stats     stats.Periods
+	throttles throttle.Keys
+	quotas    *quota.Table
+	matching  *match.Index
+	limits    *limit.Table
+	catalog   *catalog.Catalog
+
+	inUseBy      map[string]bool // namespaces that have modules
+	deletedNames []deletedName   // of documents, ordered by expiry
 	timers       timers
-	idem         idempotency
 	work         work
 	stopping     stopping
 	dirty        dirty
-	history      taskHistory
-	audit        auditLog
 	largest      largest
-	budget       int
-	backlog      int // budget for timers and jobs in this entry
-	effects      *Effects
 
+	backlog  int // budget for timers and jobs in this entry
+	effects  *Effects
 	upload   *upload         // set while a PutModule or PutWorkflow command is checked
 	current  currentStep     // current operation of Apply, for panics
 	isolated []IsolatedEntry // oldest first
 	stalled  bool            // the last entry executed no timers and jobs
-
-	sum      uint64 // see Checksum
-	entrySum uint64 // sum of the current entry
 }
 
 // New creates an empty machine for a shard. It writes its records to sink.
-func New(shard uint16, sink Sink) *Machine {
-	m := &Machine{max: defaultLimits()}
-	m.reset(shard, sink)
+func New(shard uint16, sink keys.Sink) *Machine {
+	m := &Machine{max: defaultLimits(), sink: sink}
+	m.assetReader, m.blobReader = asset.NewReader(&m.mu, &m.assets), blobref.NewReader(&m.mu, &m.blobs)
+	m.idempotencyReader, m.lostReader = idempotency.NewReader(&m.mu, &m.idem), lost.NewReader(&m.mu, &m.lost)
+	m.outboxReader, m.statsReader = outbox.NewReader(&m.mu, &m.hooks), stats.NewReader(&m.mu, &m.stats)
+	m.reset(shard)
 	return m
 }
 
 // reset empties the machine.
-func (m *Machine) reset(shard uint16, sink Sink) {
+func (m *Machine) reset(shard uint16) {
+	e, q := &m.entry, quota.NewTable()
 	m.contents = contents{
-		shard: shard, sink: summing{sink, m}, version: OldestVersion,
-		tasks: map[queue.ID]*task{}, specs: map[string]*spec{}, unique: map[string]*task{}, debounced: map[string]*task{},
-		queues: map[queueName]*taskList{}, dead: map[queue.ID]*task{},
-		sessions: map[queue.Fence]*session{}, workers: map[string]*session{}, lost: map[string]*lostWorker{}, approvals: map[queue.ID]*task{},
-		plans: map[queue.ID]*plan{}, runQueues: map[runQueueName]*runQueue{}, due: map[*runQueue]bool{}, assets: map[workflow.AssetName]*asset{}, reopened: map[queue.ID]*reopened{}, reopenDue: newReopened(), pasts: map[runQueueName][]*pastRunStates{},
-		stages: map[queue.ID]*stage{}, runs: map[queue.ID]*run{}, awaiting: map[queue.ID][]*task{}, waitingForQuota: map[string][]*task{}, deciding: map[queue.ID]*task{},
-		schedules: map[workflow.ScheduleName]*schedule{}, buffered: map[queue.ID]*schedule{}, nextTickRuns: map[queue.ID]*schedule{},
-		hooks: map[string][]*hook{}, outboxSize: maxOutbox, blobs: map[string]int{}, blobUses: map[blobUse]blobCount{}, unsized: map[blobUse]struct{}{},
-		limits: limit.NewTable(), catalog: catalog.New(),
-		usage: map[string]*namespaceUsage{}, inUseBy: map[string]bool{}, families: map[queue.ID]*family{},
+		entry: entry.New(shard, m.sink), version: OldestVersion, quotas: q, inUseBy: map[string]bool{}, timers: newTimers(), dirty: newDirty(),
+		tasks: newTasks(e, &m.dirty), runs: newRuns(e, &m.dirty), sessions: newSessions(), schedules: newSchedules(),
+		assets: asset.New(e, q), audit: audit.New(e), blobs: blobref.New(e, q), idem: idempotency.New(e, q), keyValues: keyvalue.New(e, q),
+		lost: lost.New(e), stats: stats.New(e), throttles: throttle.New(e, q),
+		hooks:    outbox.New(e, m.nextJob, func(h *outbox.Hook) { m.work.add(hookJob{h}) }),
+		matching: match.NewIndex(m), limits: limit.NewTable(), catalog: catalog.New(),
 	}
-	m.matching = match.NewIndex(m)
-	m.timers = newTimers()
-	m.holds, m.held = newBlobRetentions(), map[queue.ID]*blobRetention{}
-	m.idle = newIdle()
-	m.pastsToCheck = newPasts()
-	m.idem = newIdempotency()
-	m.throttles = newThrottles()
-	m.keyValues = newKeyValues()
-	m.dirty = newDirty()
-	m.work = newWork()
-	m.history = newTaskHistory()
 }
 
 // Applied holds the results of one log entry.
@@ -217,18 +194,19 @@ func (m *Machine) apply(index uint64, batch *command.Batch, skip *Isolation) App
 		m.runFollowUps(skip)
 	}
 	m.chain()
-	m.effects = nil
+	m.effects, m.entry.Notices = nil, nil
 	return out
 }
 
 func (m *Machine) begin(index uint64, t int64, e *Effects) {
-	m.index, m.ord, m.budget, m.effects, m.entrySum = index, 0, m.max.entryBudget, e, 0
+	m.entry.Begin(index, m.max.entryBudget, &e.Notices)
+	m.effects = e
 	m.backlog = m.max.entryBudget / shareOfWork
-	if !m.work.pending() && len(m.due) == 0 {
+	if !m.work.pending() && len(m.runs.due) == 0 {
 		m.backlog = m.max.entryBudget / shareOfNewWork
 	}
-	if t > m.now {
-		m.now = t
+	if t > m.entry.Now {
+		m.entry.Now = t
 		m.dirty.machine = true
 	}
 }
@@ -238,10 +216,10 @@ func (m *Machine) begin(index uint64, t int64, e *Effects) {
 func (m *Machine) runFollowUps(skip *Isolation) {
 	m.hasWork = m.assignAndRunBacklog(skip)
 	m.grantQuota()
-	m.matching.Prune(m.now)
-	m.enqueueWebhookEvents()
+	m.matching.Prune(m.entry.Now)
+	m.hooks.Enqueue(m.effects.Transitions)
 	_, rest := m.jobsRest()
-	m.hasWork = m.hasWork || len(m.due) > 0 && !rest || m.matching.WakesDue()
+	m.hasWork = m.hasWork || len(m.runs.due) > 0 && !rest || m.matching.WakesDue()
 }
 
 // assignAndRunBacklog assigns tasks, then works on the backlog. Each has its own
@@ -250,17 +228,17 @@ func (m *Machine) runFollowUps(skip *Isolation) {
 // next entry.
 func (m *Machine) assignAndRunBacklog(skip *Isolation) (spent bool) {
 	m.wakeRates()
-	m.budget = max(m.max.entryBudget/shareOfPairs, 1)
+	m.entry.Budget = max(m.max.entryBudget/shareOfPairs, 1)
 	m.pair()
-	pairs := m.budget
-	m.budget = max(m.backlog, 1)
+	pairs := m.entry.Budget
+	m.entry.Budget = max(m.backlog, 1)
 	m.runBacklog(skip)
-	if m.budget <= 0 {
+	if m.entry.Budget <= 0 {
 		return true
 	}
-	m.budget = max(pairs, 1)
+	m.entry.Budget = max(pairs, 1)
 	m.pair()
-	return m.budget <= 0
+	return m.entry.Budget <= 0
 }
 
 // runBacklog executes, within the budget, due timers and the jobs that earlier
@@ -271,7 +249,7 @@ func (m *Machine) runBacklog(skip *Isolation) {
 		return
 	}
 	m.current = currentStep{kind: partJobs}
-	for m.runWork(); len(m.due)+m.pastsToCheck.Len() > 0 && m.budget > 0; m.runWork() { // a run that ends can let another one start
+	for m.runWork(); len(m.runs.due)+m.runs.pastsToCheck.Len() > 0 && m.entry.Budget > 0; m.runWork() { // a run that ends can let another one start
 		m.startQueuedRuns()
 		m.runPasts()
 	}
@@ -333,12 +311,12 @@ func (m *Machine) do(c command.Command) command.Result {
 	case *command.RecordAssetEvent:
 		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.recordAssetEvent(c) })
 	case *command.NoteRun: // deleted together with the run's records
-		m.sink.Put(DecisionStateKey(m.shard, c.ID.Run()), []byte(c.Text))
+		m.entry.Put(keys.DecisionState(m.entry.Shard, c.ID.Run()), []byte(c.Text))
 		return command.Result{}
 	case *command.DeleteFinished:
 		return m.deleteFinished(c)
 	case *command.SizeBlobs:
-		return m.sizeBlobs(c)
+		return m.blobs.SetSizes(c)
 	case *command.ControlWorkflowRuns:
 		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.controlWorkflowRuns(c) })
 	case *command.Fire:
@@ -352,17 +330,17 @@ func (m *Machine) do(c command.Command) command.Result {
 	case *command.SaveTaskCheckpoint:
 		return m.saveTaskCheckpoint(c)
 	case *command.AppendAudit:
-		return m.appendAudit(c)
+		return m.audit.Append(c)
 	case *command.Reencrypt:
 		return m.reencrypt(c)
 	case *command.ChangeState:
 		return m.changeState(c)
 	case *command.RecordDeliveries:
-		return m.deliveredHook(c)
+		return m.hooks.RecordDeliveries(c)
 	case *command.PingWebhook:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.pingHook(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.hooks.Ping(c) })
 	}
-	panic(fmt.Sprintf("log entry %d: %T has no handler", m.index, c))
+	panic(fmt.Sprintf("log entry %d: %T has no handler", m.entry.Index, c))
 }
 
 func (m *Machine) setVersion(c *command.SetVersion) command.Result {
@@ -373,18 +351,11 @@ func (m *Machine) setVersion(c *command.SetVersion) command.Result {
 	return command.Result{Version: m.version}
 }
 
-// fence returns the next fence of this entry.
-func (m *Machine) fence() queue.Fence {
-	f := queue.Fence{Index: m.index, Ord: m.ord}
-	m.ord++
-	return f
-}
-
 // Now returns the machine's time: that of the last entry, in Unix nanoseconds.
 func (m *Machine) Now() int64 {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return m.now
+	return m.entry.Now
 }
 
 // Version returns the version of the state machine that the cluster uses.
@@ -401,7 +372,7 @@ func (m *Machine) Due() (due int64, ok bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	if m.stalled { // the next entry would fail again
-		return satAdd(m.now, stalledRest), true
+		return m.entry.After(stalledRest), true
 	}
 	until, rest := m.jobsRest()
 	if m.work.pending() && !rest || m.hasWork {

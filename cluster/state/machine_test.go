@@ -7,10 +7,11 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// memory is a Sink that stores records in a map, from which Load can read them.
+// memory is a keys.Sink that stores records in a map, from which Load can read them.
 // Expiring tasks are stored under a separate key that sorts after all shards.
 type memory map[string][]byte
 
@@ -19,7 +20,7 @@ const memoryExpiry = "\xff\xffexpiry"
 // Put refuses records that exceed the limits. The machine must never write one,
 // whatever a test does.
 func (s memory) Put(k, v []byte) {
-	if err := CheckRecord(k, v); err != nil {
+	if err := keys.CheckRecord(k, v); err != nil {
 		panic(err)
 	}
 	s[string(k)] = v
@@ -54,7 +55,7 @@ func (s memory) sweep(now int64) {
 		}
 		id := queue.ID(b[8:])
 		if b[expiryNote-1] == 0 {
-			for _, k := range TaskKeys(0, id, binary.BigEndian.Uint32(b[24:])) {
+			for _, k := range keys.OfTask(0, id, binary.BigEndian.Uint32(b[24:])) {
 				delete(s, string(k))
 			}
 			continue
@@ -62,7 +63,7 @@ func (s memory) sweep(now int64) {
 		if s.staysOn(id, now) {
 			continue
 		}
-		for _, prefix := range RunKeys(0, id) {
+		for _, prefix := range keys.OfRun(0, id) {
 			maps.DeleteFunc(s, func(k string, _ []byte) bool { return strings.HasPrefix(k, string(prefix)) })
 		}
 	}
@@ -73,10 +74,10 @@ func (s memory) sweep(now int64) {
 
 // staysOn reports whether an expiring run was reopened in the meantime.
 func (s memory) staysOn(id queue.ID, now int64) bool {
-	if s[string(LiveRunKey(0, id))] != nil {
+	if s[string(keys.LiveRun(0, id))] != nil {
 		return true
 	}
-	v, err := DecodeRun(s[string(EndedRunKey(0, id))])
+	v, err := DecodeRun(s[string(keys.EndedRun(0, id))])
 	return err == nil && v.RemovedAt > now
 }
 
@@ -100,7 +101,7 @@ func newRig(t *testing.T) *rig {
 
 func (r *rig) entry(cmds ...command.Command) Applied {
 	r.index++
-	r.sink.sweep(r.m.now) // expired since the last entry
+	r.sink.sweep(r.m.entry.Now) // expired since the last entry
 	b := command.AppendBatch(nil, r.now, len(cmds))
 	for _, c := range cmds {
 		b = command.AppendCommand(b, command.Encode(0, c))
@@ -154,7 +155,7 @@ func TestSubmitRunsToSuccess(t *testing.T) {
 	if len(c.Effects.Assigned) != 1 || c.Effects.Assigned[0].ID != id(2) {
 		t.Fatalf("the freed slot went to %+v", c.Effects.Assigned)
 	}
-	v, result, err := DecodeTask(r.sink[string(FinishedKey(0, id(1)))])
+	v, result, err := DecodeTask(r.sink[string(keys.Finished(0, id(1)))])
 	if err != nil || v.State != queue.Success || string(result) != "1" || v.Attempt != 1 || v.Delivery != 1 {
 		t.Fatalf("stored %+v %q %v", v, result, err)
 	}
@@ -191,8 +192,8 @@ func TestLoadGoesOn(t *testing.T) {
 }
 
 // emptyLike returns an empty machine with the limits of m.
-func emptyLike(m *Machine, sink Sink) *Machine {
+func emptyLike(m *Machine, sink keys.Sink) *Machine {
 	empty := New(0, sink)
-	empty.max = m.max
+	empty.max, empty.assets.Limit = m.max, m.assets.Limit
 	return empty
 }

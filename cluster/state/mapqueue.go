@@ -26,7 +26,7 @@ func newMapQueues() mapQueues {
 
 // offerNextRun updates the workflow's queue after a change of the map queue l.
 func (m *Machine) offerNextRun(l *runQueue) {
-	own := m.runQueues[runQueueName{l.namespace, l.workflow, ""}]
+	own := m.runs.queues[runQueueName{l.namespace, l.workflow, ""}]
 	if own == nil { // the workflow was deleted, so l is empty
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -44,7 +45,7 @@ func TestMark_releasesWhatWasBlocked(t *testing.T) {
 			r := newFlowRig(t, command.WorkflowOptions{Leaves: true}, c.nodes...)
 			names := func(list []Assigned) (all []string) {
 				for len(list) > 0 {
-					n, _ := r.m.runs[runNo(1)].progress.Graph().At(list[0].ID.Ordinal() - 1)
+					n, _ := r.m.runs.byID[runNo(1)].progress.Graph().At(list[0].ID.Ordinal() - 1)
 					o := done("1")
 					if n == c.fails && list[0].ID == runNo(1).Plus(c.fails+1) {
 						o = failed(queue.ErrTrap)
@@ -89,7 +90,7 @@ func TestRun_saysWhyItWasStopped(t *testing.T) {
 			r.complete(r.worker, held[0], failed(queue.ErrRevoked))
 			r.drain()
 			for place := range uint32(2) { // a task that ran, and one that never started
-				v, _, err := DecodeTask(r.sink[string(FinishedKey(0, runNo(1).Plus(place+1)))])
+				v, _, err := DecodeTask(r.sink[string(keys.Finished(0, runNo(1).Plus(place+1)))])
 				if err != nil || v.State != queue.Revoked || !strings.Contains(v.Error.Message, c.says) {
 					t.Errorf("task %d is %s: %+v, want %q; %v", place, v.State, v.Error, c.says, err)
 				}

@@ -14,13 +14,13 @@ import (
 func memoryOf(m *Machine) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "checksum %x\n", m.sum)
-	fmt.Fprintf(&b, "now %d seq %d jobs %d virtual %d more %v\n", m.now, m.seq, m.jobs, m.matching.Virtual, m.work.pending())
+	fmt.Fprintf(&b, "now %d seq %d jobs %d virtual %d more %v\n", m.entry.Now, m.seq, m.jobs, m.matching.Virtual, m.work.pending())
 	for _, j := range m.work.jobs {
 		fmt.Fprintf(&b, "job %T %d\n", j, j.place())
 	}
-	for _, n := range m.queueNames() {
+	for _, n := range m.tasks.queueNames() {
 		l := m.matching.ReadyQueue(n.namespace, n.name)
-		q := m.queues[n]
+		q := m.tasks.queues[n]
 		fmt.Fprintf(&b, "queue %v tag %d virtual %d next %d: %d %d %d %d\n", n, l.Namespace.Tag, l.Virtual, l.RateNext(), q.pending, q.scheduled, q.running, q.dead)
 		fmt.Fprintf(&b, "idle since %d, %d deferred, %d parked, first %v\n", q.idleAt, q.deferred, l.Parked(), q.first != nil)
 		if q.purge.to > 0 {
@@ -49,27 +49,21 @@ func memoryOf(m *Machine) string {
 			}
 		}
 	}
-	for _, s := range m.sessionsInOrder() {
+	for _, s := range m.sessions.inOrder() {
 		if s.ending != nil { // it gets no more tasks
 			fmt.Fprintf(&b, "session %s ends with %d\n", s.id, s.Outstanding)
 			continue
 		}
 		fmt.Fprintf(&b, "session %s %d/%d+%d held %v\n", s.id, s.Outstanding, s.Running, s.Prefetch, s.Silent)
 	}
-	fmt.Fprintf(&b, "history of the minute %x\nof the hour %x\n", m.history.minute.Append(nil), m.history.hour.Append(nil))
-	fmt.Fprintf(&b, "audit %+v\n", m.audit)
-	for _, x := range m.lostInOrder() {
-		fmt.Fprintf(&b, "lost %+v\n", *x)
-	}
-	for _, v := range slices.Concat(m.approvalsOf("default"), m.approvalsOf("other")) {
+	for _, v := range slices.Concat(m.tasks.approvalsOf("default"), m.tasks.approvalsOf("other")) {
 		fmt.Fprintf(&b, "approval %+v\n", v)
 	}
 	pacesOf(m, &b)
-	keyValuesOf(m, &b)
 	spacesOf(m, &b)
 	runsOf(m, &b)
 	schedulesOf(m, &b)
 	flowsShown(m, &b)
-	hooksOf(m, &b)
+	partsOf(m, &b)
 	return b.String()
 }

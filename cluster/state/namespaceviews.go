@@ -13,7 +13,7 @@ func (m *Machine) Namespaces() []command.NamespaceView {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	names := m.matching.Namespaces()
-	for n := range m.usage { // order: sorted below
+	for _, n := range m.quotas.Namespaces() {
 		if n != "" { // the module of the built-in tasks belongs to none
 			names = append(names, n)
 		}
@@ -46,14 +46,13 @@ func (m *Machine) namespaceView(name string) command.NamespaceView {
 		set := command.NamespaceOf(d.Body)
 		v.Description, v.Limits, v.Stopped = set.Description, set.Limits, d.Attributes.Paused
 	}
-	if s := m.usage[name]; s != nil {
-		v.Used[command.QuotaTasks], v.Used[command.QuotaBytes] = s.tasks, s.bytes
-		v.Used[command.QuotaStateKeys], v.Used[command.QuotaStateBytes] = s.stateKeys, s.stateBytes
-	}
+	s := m.quotas.Of(name)
+	v.Used[command.QuotaTasks], v.Used[command.QuotaBytes] = s.Tasks, s.Bytes
+	v.Used[command.QuotaStateKeys], v.Used[command.QuotaStateBytes] = s.StateKeys, s.StateBytes
 	v.Used[command.QuotaRunning] = int64(m.matching.Assigned(name))
 	v.Used[command.QuotaSchedules] = int64(m.catalog.Size(command.KindSchedule, name).Documents)
-	v.Used[command.QuotaKeys] = m.idem.owners.count(name)
-	v.Used[command.QuotaThrottleKeys] = int64(m.throttles.of[name])
+	v.Used[command.QuotaKeys] = m.idem.Count(name)
+	v.Used[command.QuotaThrottleKeys] = m.throttles.Count(name)
 	v.Used[command.QuotaQueues] = int64(m.matching.ReadyQueueCount(name))
 	v.Used[command.QuotaModules] = int64(m.catalog.Size(command.KindModule, name).Documents)
 	return v

@@ -11,7 +11,7 @@ import (
 // startNextTickRun starts the run that computes the next tick of a schedule. If
 // the run cannot start, the fault is recorded, and the leader tries again.
 func (m *Machine) startNextTickRun(c *command.RequestNextTick) command.Result {
-	s := m.schedules[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
+	s := m.schedules.byName[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
 	if s == nil || s.doc.Version != c.Version || s.paused || !s.wants || !s.asked.IsZero() {
 		return *command.Refuse(command.CodeConflict, "no_next_tick_needed", c.Name)
 	}
@@ -27,17 +27,17 @@ func (m *Machine) startNextTickRun(c *command.RequestNextTick) command.Result {
 		return command.Result{}
 	}
 	s.asked = c.Run
-	m.nextTickRuns[c.Run] = s
+	m.schedules.nextTickRuns[c.Run] = s
 	return command.Result{IDs: []queue.ID{c.Run}}
 }
 
 // setTick stores the next tick that this run has computed.
 func (m *Machine) setTick(c *command.SetNextTick) command.Result {
-	s := m.schedules[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
+	s := m.schedules.byName[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
 	if s == nil || c.Run.IsZero() || s.asked != c.Run {
 		return *command.Refuse(command.CodeConflict, "no_run_expected", c.Name, c.Run)
 	}
-	m.unask(s)
+	m.schedules.unask(s)
 	m.scheduleChanged(s)
 	switch {
 	case c.Fault != "":
@@ -50,7 +50,7 @@ func (m *Machine) setTick(c *command.SetNextTick) command.Result {
 	return command.Result{}
 }
 
-func (m *Machine) unask(s *schedule) {
-	delete(m.nextTickRuns, s.asked)
+func (ss *schedules) unask(s *schedule) {
+	delete(ss.nextTickRuns, s.asked)
 	s.asked = queue.ID{}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -41,7 +42,7 @@ func (m *Machine) requestDecision(t *task) {
 		t.state = queue.Deferred
 		t.flags |= flagScheduled
 	})
-	m.deciding[t.id] = t
+	m.tasks.deciding[t.id] = t
 	m.effects.Decide = true
 	m.countBlocked(t)
 	m.dirty.task(t)
@@ -49,8 +50,8 @@ func (m *Machine) requestDecision(t *task) {
 
 // needsResultDecision reports whether the leader must evaluate the result of a
 // successful attempt before the task can end.
-func (m *Machine) needsResultDecision(t *task) bool {
-	r := m.runOf(t)
+func (rs *runs) needsResultDecision(t *task) bool {
+	r := rs.runOf(t)
 	if r == nil || !r.plan.shared || r.outdated(t) {
 		return false
 	}
@@ -61,7 +62,7 @@ func (m *Machine) needsResultDecision(t *task) bool {
 // requestResultDecision stores the result of a successful attempt and lets the
 // leader evaluate it.
 func (m *Machine) requestResultDecision(t *task, o *queue.Outcome, worker string) {
-	m.sink.Put(ResultKey(m.shard, t.id), o.Result)
+	m.entry.Put(keys.Result(m.entry.Shard, t.id), o.Result)
 	m.requestDecision(t)
 	x := t.extra
 	x.worker, x.started = worker, o.Started
@@ -72,7 +73,7 @@ func (m *Machine) requestResultDecision(t *task, o *queue.Outcome, worker string
 // decideNode applies the leader's decision about a node: suspend, start or
 // finish it.
 func (m *Machine) decideNode(t *task, c *command.Decide) command.Result {
-	m.spendBudget()
+	m.entry.Spend()
 	switch {
 	case c.Suspend != nil:
 		waits, refused := m.awaitQuota(t, c.Suspend)
@@ -97,9 +98,9 @@ func (m *Machine) decideNode(t *task, c *command.Decide) command.Result {
 // computed, if any.
 func (m *Machine) beginNode(t *task, b *command.StartTask) {
 	m.releaseQuota(t)
-	delete(m.deciding, t.id)
+	delete(m.tasks.deciding, t.id)
 	if b.Payload != nil {
-		m.sink.Put(InputKey(m.shard, t.id), b.Payload)
+		m.entry.Put(keys.Input(m.entry.Shard, t.id), b.Payload)
 		m.blobsOf(t, b.Blobs)
 	}
 	t.extra.deferral, t.extra.decision.ran, t.extra.decision.suspended = nil, nil, false
@@ -108,11 +109,11 @@ func (m *Machine) beginNode(t *task, b *command.StartTask) {
 		t.flags &^= flagScheduled
 	})
 	m.dirty.task(t)
-	if t.ready > m.now {
+	if t.ready > m.entry.Now {
 		m.schedule(t)
 		return
 	}
-	t.ready = m.now
+	t.ready = m.entry.Now
 	m.makeReady(t)
 }
 
@@ -127,7 +128,7 @@ func (m *Machine) endNodeBy(t *task, o *queue.Outcome, worker string) {
 	if ran := t.extra.decision.ran; ran != nil {
 		o.Usage, o.LogLen, o.Started, o.Finished = ran.Usage, ran.LogLen, ran.Started, ran.Finished
 		worker = t.extra.worker
-		m.sink.Delete(ResultKey(m.shard, t.id))
+		m.entry.Delete(keys.Result(m.entry.Shard, t.id))
 	}
 	m.end(t, outcomeState(o), o, worker)
 }
@@ -155,31 +156,31 @@ func outcomeState(o *queue.Outcome) queue.State {
 // suspendNode parks a node, without a worker slot, until the first of its
 // events. It starts the runs that the node waits for.
 func (m *Machine) suspendNode(t *task, h *command.Suspend) *command.Result {
-	if e := m.tooDeep(t); e != nil && len(h.Runs)+len(h.Starts)+int(h.Parts) > 0 {
+	if e := m.runs.tooDeep(t); e != nil && len(h.Runs)+len(h.Starts)+int(h.Parts) > 0 {
 		return command.RefuseFor(command.Code(e.Type), e.Reason)
 	}
-	m.starting = t
+	m.tasks.starting = t
 	made, refused := m.startSuspendedRuns(t, h)
-	m.starting = nil
+	m.tasks.starting = nil
 	if refused != nil {
 		return refused
 	}
 	m.releaseQuota(t)
-	delete(m.deciding, t.id)
+	delete(m.tasks.deciding, t.id)
 	x := t.extra
 	d := &deferral{}
 	x.deferral = d
 	for _, id := range append(made, h.Wait...) {
-		if r := m.runs[id]; r != nil && r.namespace == t.spec.Namespace && !slices.Contains(d.wait, id) {
+		if r := m.runs.byID[id]; r != nil && r.namespace == t.spec.Namespace && !slices.Contains(d.wait, id) {
 			d.wait = append(d.wait, id)
-			m.awaiting[id] = append(m.awaiting[id], t)
+			m.tasks.awaiting[id] = append(m.tasks.awaiting[id], t)
 			r.outlast(m, decideTime)
 		}
 	}
 	w := command.NewWriter(nil)
 	w.Bytes(h.DecisionState)
 	w.IDs(append(made, h.Wait...))
-	m.sink.Put(DecisionStateKey(m.shard, t.id), w.Done())
+	m.entry.Put(keys.DecisionState(m.entry.Shard, t.id), w.Done())
 	x.decision.onTimeout, x.decision.open, x.decision.signal = cloneOutcome(h.OnTimeout), h.Open, h.Signal
 	if x.decision.waitsForPerson() {
 		x.decision.request = command.RequestDigest(h.DecisionState)
@@ -193,7 +194,7 @@ func (m *Machine) suspendNode(t *task, h *command.Suspend) *command.Result {
 	case len(h.Wait) > 0 && len(d.wait) == 0: // they ended after the leader had looked
 		m.requestDecision(t)
 	case h.Until != 0:
-		m.wait(t, max(h.Until, m.now))
+		m.wait(t, max(h.Until, m.entry.Now))
 	case len(d.wait) == 0 && !h.Open:
 		m.requestDecision(t)
 	}
@@ -204,7 +205,7 @@ func (m *Machine) suspendNode(t *task, h *command.Suspend) *command.Result {
 // none.
 func (m *Machine) startSuspendedRuns(t *task, h *command.Suspend) (made []queue.ID, refused *command.Result) {
 	if h.Parts > 0 {
-		g := m.stages[h.Stage]
+		g := m.tasks.stages[h.Stage]
 		if g == nil || g.dropped || g.accepted || len(g.tasks) > 0 || g.parts != h.Parts {
 			return nil, command.Refuse(command.CodeStage, "child_runs_incomplete")
 		}
@@ -215,10 +216,10 @@ func (m *Machine) startSuspendedRuns(t *task, h *command.Suspend) (made []queue.
 		m.timers.unstage(g)
 		for _, r := range g.runs {
 			m.beginRun(r)
-			m.adopt(t, r)
+			m.runs.adopt(t, r)
 			made = append(made, r.id)
 		}
-		m.forgetStage(g)
+		m.tasks.forgetStage(g)
 	}
 	if len(h.Runs) > 0 {
 		if refused := m.beginChildren(t, h.Runs); refused != nil {
@@ -230,7 +231,7 @@ func (m *Machine) startSuspendedRuns(t *task, h *command.Suspend) (made []queue.
 		}
 	}
 	var code runCode
-	if parent := m.runOf(t); parent != nil && parent.workflow != nil {
+	if parent := m.runs.runOf(t); parent != nil && parent.workflow != nil {
 		code = parent.workflow.code
 	}
 	for i := range h.Starts {
@@ -243,7 +244,7 @@ func (m *Machine) startSuspendedRuns(t *task, h *command.Suspend) (made []queue.
 			m.cancelChildren(append(made, r.id))
 			return nil, refused
 		}
-		m.adopt(t, r)
+		m.runs.adopt(t, r)
 		made = append(made, r.id)
 	}
 	return made, nil
@@ -252,7 +253,7 @@ func (m *Machine) startSuspendedRuns(t *task, h *command.Suspend) (made []queue.
 // cancelChildren cancels runs that nothing needs any more.
 func (m *Machine) cancelChildren(ids []queue.ID) {
 	for _, id := range ids {
-		m.cancelRun(m.runs[id])
+		m.cancelRun(m.runs.byID[id])
 	}
 }
 

@@ -14,11 +14,11 @@ type Ancestor struct {
 // originOf returns the first task of the tree that a task belongs to, and the task before it:
 // the last upstream task in its run, or else the task that started the run.
 func (m *Machine) originOf(t *task) (root, parent Ancestor) {
-	r := m.runOf(t)
+	r := m.runs.runOf(t)
 	if r == nil || !r.begun() {
 		return root, parent
 	}
-	first := m.rootOf(t)
+	first := m.runs.rootOf(t)
 	if first == first.Run() {
 		first = first.Plus(1)
 	}
@@ -52,9 +52,9 @@ func lastTask(g *workflow.Graph, ups []uint32) uint32 {
 
 func (m *Machine) ancestor(id queue.ID) Ancestor {
 	a := Ancestor{ID: id}
-	if t := m.tasks[id]; t != nil {
+	if t := m.tasks.byID[id]; t != nil {
 		a.Client = t.clientID()
-	} else if r := m.runs[id.Run()]; r != nil && r.begun() && id.Ordinal() > 0 {
+	} else if r := m.runs.byID[id.Run()]; r != nil && r.begun() && id.Ordinal() > 0 {
 		if n, _ := r.progress.Graph().At(id.Ordinal() - 1); n != workflow.NoNode {
 			if o := r.plan.calls[n].options; o != nil && o.Client != nil {
 				a.Client = o.Client.Text

@@ -79,19 +79,19 @@ func (p *pastRunStates) unfollow() {
 
 // recheck queues a run whose held tasks must be checked again, in this entry or
 // a later one.
-func (m *Machine) recheck(p *pastRunStates) {
+func (rs *runs) recheck(p *pastRunStates) {
 	if p.pos < 0 {
-		m.pastsToCheck.Push(p)
+		rs.pastsToCheck.Push(p)
 	}
 }
 
 // tiePasts finds the runs that held tasks wait for, after a load.
-func (m *Machine) tiePasts() {
-	for _, list := range m.pasts { // order: a heap
+func (rs *runs) tiePasts() {
+	for _, list := range rs.pasts { // order: a heap
 		for at, p := range list {
 			if len(p.held) > 0 {
 				p.follow(predecessor(list, at))
-				m.recheck(p)
+				rs.recheck(p)
 			}
 		}
 	}
@@ -99,12 +99,12 @@ func (m *Machine) tiePasts() {
 
 // enterPastAgain records a reopened run again if it was forgotten in the
 // meantime.
-func (m *Machine) enterPastAgain(r *run) {
-	if own, _ := m.pastOf(r); own != nil || !r.plan.dependsOnPast {
+func (rs *runs) enterPastAgain(r *run) {
+	if own, _ := rs.pastOf(r); own != nil || !r.plan.dependsOnPast {
 		return
 	}
-	m.enterPast(r, false)
-	own, _ := m.pastOf(r)
+	rs.enterPast(r, false)
+	own, _ := rs.pastOf(r)
 	for n, name := range r.plan.names {
 		if state, _, _ := r.progress.State(uint32(n)); state.Final() {
 			own.states.set(r.plan.sortedNames(), name, state)
@@ -118,23 +118,23 @@ func (m *Machine) clearPast(r *run) {
 	if r.workflow == nil || !r.plan.dependsOnPast {
 		return
 	}
-	own, _ := m.pastOf(r)
+	own, _ := m.runs.pastOf(r)
 	if own == nil { // forgotten
 		return
 	}
 	own.cleared = m.nextJob()
 	m.dirty.pasts[own] = true
 	if !r.reopens() {
-		m.reopenPast(r)
+		m.runs.reopenPast(r)
 	}
 }
 
 // reopenPast removes the recorded states of nodes that execute again.
-func (m *Machine) reopenPast(r *run) {
+func (rs *runs) reopenPast(r *run) {
 	if !r.plan.dependsOnPast {
 		return
 	}
-	own, _ := m.pastOf(r)
+	own, _ := rs.pastOf(r)
 	if own == nil {
 		return
 	}
@@ -144,5 +144,5 @@ func (m *Machine) reopenPast(r *run) {
 			own.states.set(r.plan.sortedNames(), name, 0)
 		}
 	}
-	m.dirty.pasts[own] = true
+	rs.dirty.pasts[own] = true
 }

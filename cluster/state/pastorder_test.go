@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -68,7 +69,7 @@ func TestDependsOnPast_looksAtTheRightRun(t *testing.T) {
 			r.finish(r.startFor(1, 3, false), 1)
 			r.finish(r.startFor(2, 4, false))
 			v := r.want(2, workflow.Failed)
-			task, _, _ := DecodeTask(r.sink[string(FinishedKey(0, v.Cause))])
+			task, _, _ := DecodeTask(r.sink[string(keys.Finished(0, v.Cause))])
 			if !strings.Contains(task.Error.Message, runNo(1).String()) {
 				r.t.Fatalf("%+v", task.Error)
 			}
@@ -126,10 +127,10 @@ func TestDependsOnPast_keepsWhatOthersWaitFor(t *testing.T) {
 	}
 	r.m.max.entryBudget = 1
 	r.complete(r.worker, first[0], failed(queue.ErrTrap))
-	for r.m.runs[runNo(1)] != nil {
+	for r.m.runs.byID[runNo(1)] != nil {
 		r.entry(&command.Continue{})
 	}
-	if len(r.m.pasts[of][1].held) == 0 {
+	if len(r.m.runs.pasts[of][1].held) == 0 {
 		t.Fatal("run 2 waits no more")
 	}
 	r.startFor(4, 1000, false)

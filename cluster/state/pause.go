@@ -29,7 +29,7 @@ func (r *run) passPause(m *Machine) bool {
 	if p.node == 0 {
 		return false
 	}
-	m.spendBudget()
+	m.entry.Spend()
 	m.dirty.run(r)
 	for range m.max.idleVisits {
 		n := p.node - 1
@@ -42,7 +42,7 @@ func (r *run) passPause(m *Machine) bool {
 			*p = nodeTask{node: p.node + 1}
 			continue
 		}
-		m.pauseChildren(m.tasks[r.id.Plus(r.progress.Place(n)+p.index+1)], r.paused)
+		m.pauseChildren(m.tasks.byID[r.id.Plus(r.progress.Place(n)+p.index+1)], r.paused)
 		p.index++
 	}
 	return true
@@ -54,8 +54,8 @@ func (m *Machine) pauseChildren(t *task, pause bool) {
 		return
 	}
 	for _, id := range t.extra.deferral.wait {
-		if child := m.runs[id]; child != nil && child.parent == t.id && child.paused != pause {
-			m.spendBudget()
+		if child := m.runs.byID[id]; child != nil && child.parent == t.id && child.paused != pause {
+			m.entry.Spend()
 			m.pauseRun(child, pause)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -83,12 +84,12 @@ func (m *Machine) keepPart(p *plan, part *command.GraphPart) *command.Result {
 	if len(raw) > queue.MaxGraphPart {
 		return command.Refuse(command.CodeConflict, "graph_part_too_large", len(raw), queue.MaxGraphPart)
 	}
-	m.sink.Put(GraphKey(m.shard, p.id, uint32(len(p.parts))), raw)
+	m.entry.Put(keys.Graph(m.entry.Shard, p.id, uint32(len(p.parts))), raw)
 	p.bytes += int64(len(raw))
 	stored := uint32(len(p.parts))
 	if err := m.addPart(p, part); err != nil {
 		// no server could load it
-		m.sink.Delete(GraphKey(m.shard, p.id, stored))
+		m.entry.Delete(keys.Graph(m.entry.Shard, p.id, stored))
 		return command.Refuse(command.CodeConflict, "graph_invalid").Because(err)
 	}
 	for i := range part.Specs { // their idle time starts now, because the first task may come much later
@@ -138,7 +139,7 @@ func (m *Machine) addPart(p *plan, part *command.GraphPart) error {
 		}
 		p.calls = append(p.calls, call)
 		if len(n.Call.Blobs) > 0 {
-			m.ref(p.namespace, n.Call.Blobs)
+			m.blobs.Ref(p.namespace, n.Call.Blobs)
 			p.blobs = append(p.blobs, n.Call.Blobs...)
 		}
 	}
@@ -159,16 +160,16 @@ func optionsOf(c *command.Call) *command.Call {
 // dropPlan deletes a plan and releases its blobs.
 func (m *Machine) dropPlan(p *plan) {
 	for part := range p.parts {
-		m.sink.Delete(GraphKey(m.shard, p.id, uint32(part)))
+		m.entry.Delete(keys.Graph(m.entry.Shard, p.id, uint32(part)))
 	}
-	m.unref(p.namespace, p.blobs)
-	m.charge(len(p.blobs))
+	m.blobs.Unref(p.namespace, p.blobs)
+	m.entry.Charge(len(p.blobs))
 }
 
 // loadPlan loads the stored parts of a plan, and calls each, if it is not nil,
 // for every part.
 func (m *Machine) loadPlan(p *plan, scan Scan, each func(*command.GraphPart)) error {
-	return scan(idKey(m.shard, kindGraph, p.id), func(_, v []byte) error {
+	return scan(keys.ByID(m.entry.Shard, keys.KindGraph, p.id), func(_, v []byte) error {
 		part, err := command.DecodeGraphPart(slices.Clone(v))
 		if err != nil {
 			return err

@@ -21,7 +21,7 @@ func (p *purge) place() uint64 { return p.order }
 
 // purge starts to revoke all tasks that wait in a queue now.
 func (m *Machine) purge(c *command.Purge) command.Result {
-	l := m.queues[queueName{c.Namespace, c.Queue}]
+	l := m.tasks.queues[queueName{c.Namespace, c.Queue}]
 	if l == nil || l.head == nil {
 		return command.Result{}
 	}
@@ -37,10 +37,10 @@ func (m *Machine) purge(c *command.Purge) command.Result {
 
 // step implements job.
 func (p *purge) step(m *Machine) bool {
-	for p.next != nil && p.next.Seq <= p.to && m.budget > 0 {
+	for p.next != nil && p.next.Seq <= p.to && m.entry.Budget > 0 {
 		t := p.next
 		p.next, p.done = t.next, t.Seq
-		m.spendBudget()
+		m.entry.Spend()
 		if t.assignment == nil && t.state != queue.Deferred && t.flags&(flagDead|flagStaged) == 0 {
 			m.end(t, queue.Revoked, &queue.Outcome{Error: revokedError()}, "")
 		}

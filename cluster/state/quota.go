@@ -3,80 +3,23 @@ package state
 import (
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/queue/match"
 )
 
-// namespaceUsage holds the usage and the limits of a namespace.
-type namespaceUsage struct {
-	name     string
-	tasks    int64      // see command.QuotaTasks
-	bytes    int64      // see command.QuotaBytes; the part for blobs follows from blobUses
-	plans    int64      // size of its schedules' definitions, in bytes
-	nodes    int64      // nodes in its workflows
-	meta     int64      // see queue.MaxOpenMeta
-	assets   int64      // assets with events
-	live     int64      // unfinished tasks, without dead letters
-	blocked  int64      // unfinished tasks that wait for others, see blocks
-	reserved quotaShare // kept free for nodes
-	expiring int64      // results with blobs whose expiry is known
-	limits   command.Limits
-	stopped  bool
-
-	stateKeys, stateBytes int64 // see command.QuotaStateKeys
-}
-
-// usageOf returns the usage record of a namespace, and creates it if necessary.
-func (m *Machine) usageOf(name string) *namespaceUsage {
-	s := m.usage[name]
-	if s == nil {
-		s = &namespaceUsage{name: name}
-		m.usage[name] = s
-	}
-	return s
-}
-
-// dropEmptyUsage deletes a usage record that contains only zeros.
-func (m *Machine) dropEmptyUsage(s *namespaceUsage) {
-	if *s == (namespaceUsage{name: s.name}) {
-		delete(m.usage, s.name)
-	}
-}
-
-// overQuota refuses a request that exceeds a quota. used is what the namespace
-// uses now, and more what it requests.
-func (m *Machine) overQuota(namespace string, q command.Quota, used, more int64) *command.Result {
-	var limits command.Limits
-	if s := m.usage[namespace]; s != nil {
-		limits = s.limits
-	}
-	quota := limits.Of(q)
-	if quota == 0 || more <= 0 || used+more <= quota {
-		return nil
-	}
-	return command.Refuse(command.CodeQuota, "quota_exceeded", q, namespace, used, quota, more)
-}
-
 // admitTasks refuses tasks that exceed the namespace's quotas for tasks or
 // bytes. A task without arguments counts as one byte, because its result needs
 // space too.
 func (m *Machine) admitTasks(namespace string, tasks, bytes int64) *command.Result {
-	s := m.usage[namespace]
-	if s == nil {
-		s = &namespaceUsage{}
-	}
-	return m.overQuotas(namespace, s.used(), quotaShare{tasks, max(bytes, min(tasks, 1))}, m.keptFree(namespace, m.starting))
+	return m.overQuotas(namespace, m.used(namespace), quotaShare{tasks, max(bytes, min(tasks, 1))}, m.keptFree(namespace, m.tasks.starting))
 }
 
 // admitBlob refuses a blob if the namespace has no bytes left. The size of
 // the blob is not known yet.
 func (m *Machine) admitBlob(namespace string) *command.Result {
-	s := m.usage[namespace]
-	if s == nil {
-		return nil
-	}
-	return m.overQuotas(namespace, s.used(), quotaShare{bytes: 1}, m.keptFree(namespace, nil))
+	return m.overQuotas(namespace, m.used(namespace), quotaShare{bytes: 1}, m.keptFree(namespace, nil))
 }
 
 // admitWork refuses new work if the namespace or a module is stopped, or if it
@@ -98,7 +41,7 @@ func (m *Machine) admitWork(namespace string, calls *command.Calls, runs []comma
 }
 
 func (m *Machine) admitStopped(namespace string, specs []queue.Spec) *command.Result {
-	if s := m.usage[namespace]; s != nil && s.stopped {
+	if m.quotas.Of(namespace).Stopped {
 		return command.Refuse(command.CodeNamespaceStop, "namespace_stopped", namespace)
 	}
 	for i := range specs {
@@ -119,15 +62,14 @@ func (m *Machine) sizeTask(t *task, payload []byte) {
 
 // countTask adds a task to the usage (by = 1) or removes it (by = -1).
 func (m *Machine) countTask(t *task, by int64) {
-	s := m.usageOf(t.spec.Namespace)
+	var more quota.Amounts
 	if t.flags&flagDead == 0 {
-		s.live += by
+		more.Live = by
 	}
 	if t.flags&flagRun == 0 {
-		s.tasks += by
-		s.bytes += by * int64(t.size)
+		more.Tasks, more.Bytes = by, by*int64(t.size)
 	}
-	m.dropEmptyUsage(s)
+	m.quotas.Add(t.spec.Namespace, more)
 }
 
 // measureRun counts the tasks that a run can create and the size of its graph,
@@ -143,23 +85,16 @@ func (m *Machine) measureRun(r *run) *command.Result {
 		return refused
 	}
 	more := quotaShare{r.tasks, r.bytes}.minus(was)
-	var used, kept quotaShare
-	if s := m.usage[r.namespace]; s != nil {
-		used = s.used().minus(more)
-	}
+	used, kept := m.used(r.namespace).minus(more), quotaShare{}
 	if r.stage == nil { // otherwise it can belong to a node with reserved quota; submitStaged checks the others
-		kept = m.keptFree(r.namespace, m.starting)
+		kept = m.keptFree(r.namespace, m.tasks.starting)
 	}
 	return m.overQuotas(r.namespace, used, more, kept)
 }
 
 func (m *Machine) remeasureRun(r *run, tasks, bytes, meta int64) {
-	s := m.usageOf(r.namespace)
-	s.tasks += tasks - r.tasks
-	s.bytes += bytes - r.bytes
-	s.meta += meta - r.countedMeta
+	m.quotas.Add(r.namespace, quota.Amounts{Tasks: tasks - r.tasks, Bytes: bytes - r.bytes, Meta: meta - r.countedMeta})
 	r.tasks, r.bytes, r.countedMeta = tasks, bytes, meta
-	m.dropEmptyUsage(s)
 }
 
 // ownBytes returns the size of a canvas run's graph. Workflow runs share
@@ -188,17 +123,16 @@ func (m *Machine) countModules(namespace string) {
 // applyNamespace applies the settings of a namespace. nil restores the
 // defaults.
 func (m *Machine) applyNamespace(name string, d *command.Document) {
-	s := m.usageOf(name)
-	was := s.stopped
-	s.stopped, s.limits = false, command.Limits{}
+	was := m.quotas.Of(name).Stopped
+	stopped, limits := false, command.Limits{}
 	if d != nil {
-		s.stopped, s.limits = d.Attributes.Paused, command.NamespaceOf(d.Body).Limits
+		stopped, limits = d.Attributes.Paused, command.NamespaceOf(d.Body).Limits
 	}
-	m.matching.Set(name, match.Settings{Stopped: s.stopped, Running: uint32(min(s.limits.Of(command.QuotaRunning), 1<<32-1))})
-	if stopped := s.stopped && !was; stopped && m.effects != nil {
+	m.quotas.Set(name, limits, stopped)
+	m.matching.Set(name, match.Settings{Stopped: stopped, Running: uint32(min(limits.Of(command.QuotaRunning), 1<<32-1))})
+	if stopped && !was && m.effects != nil {
 		m.stopRunning()
 	}
-	m.dropEmptyUsage(s)
 }
 
 // moduleStopped reports whether a module is stopped, so that none of its tasks
@@ -243,13 +177,13 @@ func (m *Machine) applyModuleStop(namespace, module string) {
 func (m *Machine) admitScheduleSize(c *command.PutDocument, s *schedule, newest *command.Document) *command.Result {
 	schedules, bytes := m.upload.admitted()
 	if s == nil {
-		if refused := m.overQuota(c.Namespace, command.QuotaSchedules, int64(m.catalog.Size(c.Kind, c.Namespace).Documents+schedules), 1); refused != nil {
+		if refused := m.quotas.Admit(c.Namespace, command.QuotaSchedules, int64(m.catalog.Size(c.Kind, c.Namespace).Documents+schedules), 1); refused != nil {
 			refused.Code = command.CodeTooManySchedules
 			return refused
 		}
 	}
 	more := scheduleSize(c) - storedScheduleSize(newest)
-	if of := m.usage[c.Namespace]; of != nil && more > 0 && of.plans+int64(bytes+more) > maxPlans/4 {
+	if more > 0 && m.quotas.Of(c.Namespace).Plans+int64(bytes+more) > maxPlans/4 {
 		return command.Refuse(command.CodeTooManySchedules, "schedules_too_large", c.Namespace, maxPlans/4>>20)
 	}
 	return nil
@@ -257,25 +191,21 @@ func (m *Machine) admitScheduleSize(c *command.PutDocument, s *schedule, newest 
 
 // countPlan changes the recorded size of schedule definitions.
 func (m *Machine) countPlan(namespace string, bytes int) {
-	m.planBytes += bytes
-	s := m.usageOf(namespace)
-	s.plans += int64(bytes)
-	m.dropEmptyUsage(s)
+	m.schedules.planBytes += bytes
+	m.quotas.Add(namespace, quota.Amounts{Plans: int64(bytes)})
 }
 
 // admitWorkflowNodes refuses a workflow if those of its namespace would have more
 // than half of the nodes that the cluster allows.
 func (m *Machine) admitWorkflowNodes(namespace string, more int) *command.Result {
-	if s := m.usage[namespace]; s != nil && s.nodes+int64(more) > int64(m.max.planNodes+1)/2 {
-		return command.Refuse(command.CodeQuota, "too_many_namespace_nodes", namespace, s.nodes, (m.max.planNodes+1)/2)
+	if s := m.quotas.Of(namespace); m.quotas.Has(namespace) && s.Nodes+int64(more) > int64(m.max.planNodes+1)/2 {
+		return command.Refuse(command.CodeQuota, "too_many_namespace_nodes", namespace, s.Nodes, (m.max.planNodes+1)/2)
 	}
 	return nil
 }
 
 // countNodes changes the recorded number of workflow nodes.
 func (m *Machine) countNodes(namespace string, nodes int) {
-	m.planNodes += nodes
-	s := m.usageOf(namespace)
-	s.nodes += int64(nodes)
-	m.dropEmptyUsage(s)
+	m.runs.planNodes += nodes
+	m.quotas.Add(namespace, quota.Amounts{Nodes: int64(nodes)})
 }

@@ -59,7 +59,7 @@ func TestQuotas(t *testing.T) {
 	r.limits("default", map[command.Quota]int64{command.QuotaTasks: 3, command.QuotaQueues: 2, command.QuotaKeys: 1, command.QuotaThrottleKeys: 1, command.QuotaModules: 1})
 	r.submit(1, nil)
 	refuses(t, r.entry(&command.Submit{Namespace: "default", Runs: []command.NewRun{mapOf(1, 3)}}), command.CodeQuota, command.QuotaTasks)
-	if len(r.m.runs) != 0 {
+	if len(r.m.runs.byID) != 0 {
 		t.Error("a refused run is still there")
 	}
 	r.do(&command.Submit{Namespace: "default", Runs: []command.NewRun{mapOf(1, 2)}})
@@ -250,8 +250,8 @@ func TestStop(t *testing.T) {
 			child := mapOf(9, 5)
 			r.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: spawns.ID, Fence: spawns.Fence, Outcome: queue.Outcome{OK: true}, Runs: []command.NewRun{child}}}})
 			r.reload()
-			if a := r.entry(&command.Continue{}); len(a.Effects.Assigned) > 0 || len(r.m.runs) > 0 {
-				t.Fatalf("%d tasks and %d runs begin in a stopped %s", len(a.Effects.Assigned), len(r.m.runs), name)
+			if a := r.entry(&command.Continue{}); len(a.Effects.Assigned) > 0 || len(r.m.runs.byID) > 0 {
+				t.Fatalf("%d tasks and %d runs begin in a stopped %s", len(a.Effects.Assigned), len(r.m.runs.byID), name)
 			}
 			if a := r.in("other", 20, nil); len(a.Effects.Assigned) != 1 {
 				t.Error("another namespace has to wait")
@@ -338,16 +338,13 @@ func (g *generator) spaceCommand() command.Command {
 func spacesOf(m *Machine, b *strings.Builder) {
 	for _, v := range m.Namespaces() {
 		fmt.Fprintf(b, "namespace %+v\n", v)
-		if s := m.usage[v.Name]; s != nil {
-			fmt.Fprintf(b, "  %+v\n", *s)
-		}
 	}
 	roots := map[queue.ID]bool{}
-	for id := range m.families {
+	for id := range m.runs.families {
 		roots[id] = true
 	}
 	for _, id := range sortedKeys(roots, queue.ID.Compare) {
-		fmt.Fprintf(b, "family %+v\n", *m.families[id])
+		fmt.Fprintf(b, "family %+v\n", *m.runs.families[id])
 	}
 }
 
@@ -358,7 +355,7 @@ func TestQuotas_runWithoutTasksUsesNothing(t *testing.T) {
 	r.do(&command.ControlWorkflowRuns{Namespace: "default", Workflow: "etl", Action: command.ActionPause})
 	r.start(1)
 	r.want(1, workflow.Queued)
-	if s := r.m.usage["default"]; s != nil {
+	if s := r.m.quotas.Of("default"); r.m.quotas.Has("default") {
 		t.Errorf("usage %+v", *s)
 	}
 }

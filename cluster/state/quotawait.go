@@ -2,9 +2,11 @@ package state
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -33,12 +35,16 @@ func (r quotaShare) minus(o quotaShare) quotaShare {
 	return quotaShare{r.tasks - o.tasks, r.bytes - o.bytes}
 }
 
-// used returns what the namespace uses now. s may be nil.
-func (s *namespaceUsage) used() quotaShare {
-	if s == nil {
-		return quotaShare{}
-	}
-	return quotaShare{s.tasks, s.bytes}
+// used returns what a namespace uses now.
+func (m *Machine) used(namespace string) quotaShare {
+	u := m.quotas.Of(namespace)
+	return quotaShare{u.Tasks, u.Bytes}
+}
+
+// reserved returns what is reserved for the nodes of a namespace.
+func (m *Machine) reserved(namespace string) quotaShare {
+	u := m.quotas.Of(namespace)
+	return quotaShare{u.ReservedTasks, u.ReservedBytes}
 }
 
 // LacksQuota reports whether a node has to wait for quota before it can start runs
@@ -46,13 +52,13 @@ func (s *namespaceUsage) used() quotaShare {
 func (m *Machine) LacksQuota(id queue.ID, tasks, bytes int64) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	t := m.tasks[id]
+	t := m.tasks.byID[id]
 	return t != nil && m.admitNodeRuns(t, quotaShare{tasks, bytes}) != nil
 }
 
 // admitNodeRuns refuses runs of a node that exceed a quota.
 func (m *Machine) admitNodeRuns(t *task, more quotaShare) *command.Result {
-	return m.overQuotas(t.spec.Namespace, m.usage[t.spec.Namespace].used(), more, m.keptFree(t.spec.Namespace, t))
+	return m.overQuotas(t.spec.Namespace, m.used(t.spec.Namespace), more, m.keptFree(t.spec.Namespace, t))
 }
 
 // overQuotas refuses work that exceeds the quota for tasks or bytes, or that would take
@@ -66,7 +72,7 @@ func (m *Machine) overQuotas(namespace string, used, more, kept quotaShare) *com
 }
 
 func (m *Machine) overKept(namespace string, q command.Quota, used, more, kept int64) *command.Result {
-	refused := m.overQuota(namespace, q, used+kept, more)
+	refused := m.quotas.Admit(namespace, q, used+kept, more)
 	if refused != nil && kept > 0 {
 		return command.Refuse(refused.Code, "quota_reserved", refused.Reason, kept)
 	}
@@ -76,17 +82,13 @@ func (m *Machine) overKept(namespace string, q command.Quota, used, more, kept i
 // keptFree returns the quota that is kept free for nodes other than t, which can be
 // nil. A node with reserved quota comes before those that wait.
 func (m *Machine) keptFree(namespace string, t *task) quotaShare {
-	s := m.usage[namespace]
-	if s == nil {
-		return quotaShare{}
-	}
 	if own := t.reservedQuota(); own != (quotaShare{}) {
-		return s.reserved.minus(own)
+		return m.reserved(namespace).minus(own)
 	}
-	if line := m.waitingForQuota[namespace]; len(line) > 0 {
-		return s.reserved.plus(line[0].extra.decision.quota)
+	if line := m.tasks.waitingForQuota[namespace]; len(line) > 0 {
+		return m.reserved(namespace).plus(line[0].extra.decision.quota)
 	}
-	return s.reserved
+	return m.reserved(namespace)
 }
 
 // reservedQuota returns the quota that the node has reserved. t may be nil.
@@ -114,7 +116,7 @@ func (m *Machine) quotaNeeded(h *command.Suspend) quotaShare {
 	}
 	for i := range h.Starts {
 		if d := m.versionOf(h.Starts[i].Namespace, h.Starts[i].Workflow, h.Starts[i].Version); d != nil {
-			need.tasks += int64(m.plans[d.Workflow.Plan].build.Tasks())
+			need.tasks += int64(m.runs.plans[d.Workflow.Plan].build.Tasks())
 		}
 	}
 	need.bytes = max(need.bytes, min(need.tasks, 1)) // see admitTasks
@@ -132,9 +134,9 @@ func (m *Machine) awaitQuota(t *task, h *command.Suspend) (waits bool, refused *
 		return false, refused
 	}
 	m.releaseQuota(t)
-	delete(m.deciding, t.id)
+	delete(m.tasks.deciding, t.id)
 	t.extra.deferral, t.extra.decision.quota = &deferral{}, need
-	m.addQuotaWaiter(t)
+	m.tasks.addQuotaWaiter(t)
 	m.countBlocked(t)
 	m.dirty.task(t)
 	m.recordTransition(t, queue.Deferred, nil)
@@ -142,10 +144,10 @@ func (m *Machine) awaitQuota(t *task, h *command.Suspend) (waits bool, refused *
 }
 
 // addQuotaWaiter adds a node to those that wait for quota.
-func (m *Machine) addQuotaWaiter(t *task) {
-	line := m.waitingForQuota[t.spec.Namespace]
+func (ts *tasks) addQuotaWaiter(t *task) {
+	line := ts.waitingForQuota[t.spec.Namespace]
 	at, _ := slices.BinarySearchFunc(line, t, compareTasks)
-	m.waitingForQuota[t.spec.Namespace] = slices.Insert(line, at, t)
+	ts.waitingForQuota[t.spec.Namespace] = slices.Insert(line, at, t)
 }
 
 func compareTasks(a, b *task) int { return cmp.Compare(a.Seq, b.Seq) }
@@ -158,36 +160,29 @@ func (m *Machine) releaseQuota(t *task) {
 	if reserved := t.reservedQuota(); reserved != (quotaShare{}) {
 		m.reserve(t.spec.Namespace, quotaShare{}.minus(reserved))
 	} else {
-		m.removeQuotaWaiter(t)
+		m.tasks.removeQuotaWaiter(t)
 	}
 	t.extra.decision.quota = quotaShare{}
 }
 
-func (m *Machine) removeQuotaWaiter(t *task) {
-	line := slices.DeleteFunc(m.waitingForQuota[t.spec.Namespace], func(o *task) bool { return o == t })
-	if m.waitingForQuota[t.spec.Namespace] = line; len(line) == 0 {
-		delete(m.waitingForQuota, t.spec.Namespace)
+func (ts *tasks) removeQuotaWaiter(t *task) {
+	line := slices.DeleteFunc(ts.waitingForQuota[t.spec.Namespace], func(o *task) bool { return o == t })
+	if ts.waitingForQuota[t.spec.Namespace] = line; len(line) == 0 {
+		delete(ts.waitingForQuota, t.spec.Namespace)
 	}
 }
 
 func (m *Machine) reserve(namespace string, more quotaShare) {
-	s := m.usageOf(namespace)
-	s.reserved = s.reserved.plus(more)
-	m.dropEmptyUsage(s)
+	m.quotas.Add(namespace, quota.Amounts{ReservedTasks: more.tasks, ReservedBytes: more.bytes})
 }
 
 // grantQuota lets nodes continue for which there is quota now.
 func (m *Machine) grantQuota() {
-	if len(m.waitingForQuota) == 0 {
+	if len(m.tasks.waitingForQuota) == 0 {
 		return
 	}
 	left := maxQuotaGrants
-	names := make([]string, 0, len(m.waitingForQuota))
-	for n := range m.waitingForQuota { // order: sorted below
-		names = append(names, n)
-	}
-	slices.Sort(names)
-	for _, n := range names {
+	for _, n := range slices.Sorted(maps.Keys(m.tasks.waitingForQuota)) {
 		for left > 0 && m.grantNext(n) {
 			left--
 		}
@@ -198,10 +193,9 @@ func (m *Machine) grantQuota() {
 // grantNext gives quota to the next node of a namespace. If nothing can free quota,
 // it takes any node that fits, or fails the newest one.
 func (m *Machine) grantNext(namespace string) bool {
-	line := m.waitingForQuota[namespace]
+	line := m.tasks.waitingForQuota[namespace]
 	refuses := func(t *task) *command.Result {
-		s := m.usage[namespace]
-		return m.overQuotas(namespace, s.used().plus(s.reserved), t.extra.decision.quota, quotaShare{})
+		return m.overQuotas(namespace, m.used(namespace).plus(m.reserved(namespace)), t.extra.decision.quota, quotaShare{})
 	}
 	fits := func(t *task) bool { return refuses(t) == nil }
 	if len(line) == 0 || !fits(line[0]) && !m.stuck(line[0]) {
@@ -220,10 +214,10 @@ func (m *Machine) grantNext(namespace string) bool {
 // decideAgain reserves quota for a node and lets the leader decide about it as if
 // for the first time.
 func (m *Machine) decideAgain(t *task) {
-	m.removeQuotaWaiter(t)
+	m.tasks.removeQuotaWaiter(t)
 	m.reserve(t.spec.Namespace, t.extra.decision.quota)
 	t.extra.deferral.decide = true
-	m.deciding[t.id] = t
+	m.tasks.deciding[t.id] = t
 	m.effects.Decide = true
 	m.countBlocked(t)
 	m.dirty.task(t)
@@ -233,18 +227,18 @@ func (m *Machine) decideAgain(t *task) {
 // namespace: no unfinished task can end before another one does, and no result expires
 // that may free the bytes that the node lacks.
 func (m *Machine) stuck(first *task) bool {
-	s := m.usage[first.spec.Namespace]
-	if s.live != s.blocked || m.work.pending() || len(m.due) > 0 || slices.ContainsFunc(m.pastsToCheck.Items(), m.releasesHeld) {
+	s := m.quotas.Of(first.spec.Namespace)
+	if s.Live != s.Blocked || m.work.pending() || len(m.runs.due) > 0 || slices.ContainsFunc(m.runs.pastsToCheck.Items(), m.runs.releasesHeld) {
 		return false
 	}
-	return s.expiring == 0 || m.lacks(first) != command.QuotaBytes
+	return s.Expiring == 0 || m.lacks(first) != command.QuotaBytes
 }
 
 // lacks returns the quota that a node waits for.
 func (m *Machine) lacks(t *task) command.Quota {
-	s, need := m.usage[t.spec.Namespace], t.extra.decision.quota
-	if used := s.used().plus(s.reserved); m.overQuota(t.spec.Namespace, command.QuotaTasks, used.tasks, need.tasks) == nil &&
-		m.overQuota(t.spec.Namespace, command.QuotaBytes, used.bytes, need.bytes) != nil {
+	namespace, need := t.spec.Namespace, t.extra.decision.quota
+	if used := m.used(namespace).plus(m.reserved(namespace)); m.quotas.Admit(namespace, command.QuotaTasks, used.tasks, need.tasks) == nil &&
+		m.quotas.Admit(namespace, command.QuotaBytes, used.bytes, need.bytes) != nil {
 		return command.QuotaBytes
 	}
 	return command.QuotaTasks
@@ -268,10 +262,9 @@ func (m *Machine) countBlocked(t *task) {
 	if t.extra == nil || t.extra.blocked == t.blocks() {
 		return
 	}
-	s := m.usageOf(t.spec.Namespace)
+	by := int64(-1)
 	if t.extra.blocked = !t.extra.blocked; t.extra.blocked {
-		s.blocked++
-	} else {
-		s.blocked--
+		by = 1
 	}
+	m.quotas.Add(t.spec.Namespace, quota.Amounts{Blocked: by})
 }

@@ -74,15 +74,15 @@ func (x *rateTimers) remove(r *rateTimer) {
 // sets the timer again if tasks still wait.
 func (m *Machine) wakeRates() {
 	x := &m.timers.rates
-	for x.heap.Len() > 0 && x.heap.Top().due <= m.now {
+	for x.heap.Len() > 0 && x.heap.Top().due <= m.entry.Now {
 		r := x.heap.Top()
-		if r.limiter.Next > m.now { // another task has started since the timer was set
+		if r.limiter.Next > m.entry.Now { // another task has started since the timer was set
 			m.addRate(r.limiter, r.readyQueue)
 			continue
 		}
 		x.remove(r)
 		if r.readyQueue != nil {
-			m.matching.Refresh(r.readyQueue, m.now)
+			m.matching.Refresh(r.readyQueue, m.entry.Now)
 			continue
 		}
 		m.matching.Wake(r.limiter)

@@ -16,7 +16,7 @@ func (m *Machine) Rebuild() Rebuild {
 
 // Load replaces the machine's state with the stored records.
 func (b Rebuild) Load(scan Scan) error {
-	b.m.reset(b.m.shard, b.m.sink.Sink)
+	b.m.reset(b.m.entry.Shard)
 	return b.m.load(scan)
 }
 
@@ -36,10 +36,10 @@ func (b Rebuild) WriteChanges() {
 // writeWithinEntry writes all changes between two commands. Like every checkpoint, it stays
 // out of the checksum.
 func (m *Machine) writeWithinEntry() {
-	effects, sum := m.effects, m.entrySum
-	m.effects = nil
+	notices := m.entry.Notices
+	m.entry.Notices = nil
 	m.writeChanges()
-	m.effects, m.entrySum = effects, sum
+	m.entry.Notices = notices
 }
 
 // Blame adds to skip the step that the machine was executing when it panicked.

@@ -362,19 +362,3 @@ func DecodeAttempt(b []byte) (queue.Attempt, error) {
 	}
 	return a, r.Err("attempt record")
 }
-
-func ints(v ...int64) []byte {
-	w := command.NewWriter(nil)
-	for _, n := range v {
-		w.Int(n)
-	}
-	return w.Done()
-}
-
-func readInts(b []byte, into ...*int64) error {
-	r := command.NewReader(b)
-	for _, p := range into {
-		*p = r.Int()
-	}
-	return r.Err("numbers")
-}

@@ -5,12 +5,13 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 )
 
 // reencrypt replaces the encrypted secrets in documents. A webhook that was disabled stays
 // disabled.
 func (m *Machine) reencrypt(c *command.Reencrypt) command.Result {
-	m.charge(len(c.Documents))
+	m.entry.Charge(len(c.Documents))
 	for i := range c.Documents {
 		d := &c.Documents[i]
 		k := catalog.Key{Kind: d.Kind, Namespace: d.Namespace, Name: d.Name}
@@ -19,10 +20,9 @@ func (m *Machine) reencrypt(c *command.Reencrypt) command.Result {
 			continue
 		}
 		doc := m.catalog.ReplaceBody(k, d.Body)
-		m.sink.Put(documentKey(m.shard, doc), doc.Append(nil))
-		if h := m.hook(d.Namespace, d.Name); d.Kind == command.KindWebhook && h != nil {
-			h.doc = doc
-			m.effects.Hooks = true // the leader sends the secrets
+		m.entry.Put(keys.Document(m.entry.Shard, doc), doc.Append(nil))
+		if d.Kind == command.KindWebhook {
+			m.hooks.Reencrypted(doc)
 		}
 	}
 	return command.Result{}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -20,13 +21,13 @@ func TestStage_refusedRunSurvivesReload(t *testing.T) {
 	}
 	live, sink := r.m, r.sink
 	r.reload()
-	if len(live.runs) != len(r.m.runs) {
-		t.Errorf("%d runs, after a reload %d", len(live.runs), len(r.m.runs))
+	if len(live.runs.byID) != len(r.m.runs.byID) {
+		t.Errorf("%d runs, after a reload %d", len(live.runs.byID), len(r.m.runs.byID))
 	}
 	for range 10 {
 		r.entry(&command.Continue{})
 	}
-	if len(r.m.runs)+len(r.m.tasks)+len(r.m.stages) > 0 || sink[string(LiveRunKey(0, childID(1)))] != nil {
+	if len(r.m.runs.byID)+len(r.m.tasks.byID)+len(r.m.tasks.stages) > 0 || sink[string(keys.LiveRun(0, childID(1)))] != nil {
 		t.Error("something of it is left")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/match"
 	"github.com/windrow-dev/windrow/workflow"
@@ -391,8 +392,8 @@ func replayAndReload(t *testing.T, verbs []string) {
 			g.saw(x)
 			seen.check(rt, a, x)
 			checkOutboxes(rt, a, sinkA)
-			sinkA.sweep(a.now)
-			sinkB.sweep(b.now)
+			sinkA.sweep(a.Now())
+			sinkB.sweep(b.Now())
 		}
 		entries, upgrade := rapid.IntRange(1, 60).Draw(rt, "entries"), -1
 		if rapid.IntRange(0, 3).Draw(rt, "old") == 3 {
@@ -440,7 +441,7 @@ func replayAndReload(t *testing.T, verbs []string) {
 // deadOf returns the dead letters in an order that does not depend on maps.
 func deadOf(m *Machine) []queue.ID {
 	var ids []queue.ID
-	for id := range m.dead {
+	for id := range m.tasks.dead {
 		ids = append(ids, id)
 	}
 	slices.SortFunc(ids, queue.ID.Compare)
@@ -458,7 +459,7 @@ func show(a Applied) string {
 func difference(a, b memory) string {
 	for k, v := range a {
 		if w, ok := b[k]; !ok || !bytes.Equal(v, w) {
-			if len(k) > 2 && (k[2] == kindLive || k[2] == kindFinished) {
+			if len(k) > 2 && (k[2] == keys.KindLive || k[2] == keys.KindFinished) {
 				x, _ := decodeRecord(v)
 				y, _ := decodeRecord(w)
 				return fmt.Sprintf("task:\n%+v\n%+v", x, y)
@@ -493,12 +494,12 @@ func (l *ledger) check(t *rapid.T, m *Machine, a Applied) {
 		}
 	}
 	for _, x := range a.Effects.Assigned {
-		s := m.sessions[x.Session]
+		s := m.sessions.byID[x.Session]
 		if s != nil && s.Outstanding > s.Running+s.Prefetch && s.Running+s.Prefetch > 0 && s.seq == 0 {
 			t.Fatalf("session %s holds %d of %d", x.Session, s.Outstanding, s.Running+s.Prefetch)
 		}
 	}
-	for _, q := range m.queues {
+	for _, q := range m.tasks.queues {
 		sum := 0
 		for x := q.head; x != nil; x = x.next {
 			if x.flags&flagStaged == 0 {
@@ -510,7 +511,7 @@ func (l *ledger) check(t *rapid.T, m *Machine, a Applied) {
 		}
 	}
 	pool, keys := map[string]uint32{}, map[string]uint32{}
-	for _, x := range m.tasks {
+	for _, x := range m.tasks.byID {
 		if x.assignment == nil {
 			continue
 		}

@@ -9,7 +9,7 @@ import (
 // drops it unless the attempt is running. With Terminate the worker stops a
 // running attempt too; the task then ends as the worker reports.
 func (m *Machine) revoke(c *command.Revoke) command.Result {
-	t := m.tasks[c.ID]
+	t := m.tasks.byID[c.ID]
 	if t == nil {
 		if refused := m.revokeUpcoming(c.Namespace, c.ID); refused != nil {
 			return *refused
@@ -30,7 +30,7 @@ func (m *Machine) revoke(c *command.Revoke) command.Result {
 func (m *Machine) revokeMany(c *command.RevokeMany) command.Result {
 	var out command.Result
 	for i, id := range c.IDs {
-		t := m.tasks[id]
+		t := m.tasks.byID[id]
 		if t == nil && m.revokeUpcoming(c.Namespace, id) == nil {
 			continue
 		}
@@ -38,7 +38,7 @@ func (m *Machine) revokeMany(c *command.RevokeMany) command.Result {
 			out.Refused = append(out.Refused, uint32(i))
 			continue
 		}
-		m.spendBudget()
+		m.entry.Spend()
 		m.revokeTask(t, c.Terminate)
 	}
 	return out
@@ -55,7 +55,7 @@ func (m *Machine) revokeTask(t *task, terminate bool) {
 		if t.state == queue.Deferred {
 			m.dropDeferral(t)
 		}
-		m.end(t, queue.Revoked, &queue.Outcome{Error: m.whyRevoked(t)}, "")
+		m.end(t, queue.Revoked, &queue.Outcome{Error: m.runs.whyRevoked(t)}, "")
 		return
 	}
 	t.flags |= flagRevoked

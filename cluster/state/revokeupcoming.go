@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -19,7 +20,7 @@ const maxRevokedSpans = 10_000
 // of a run that has not started, ends later.
 func (m *Machine) revokeUpcoming(namespace string, id queue.ID) *command.Result {
 	notFound := command.Refuse(command.CodeNotFound, "no_open_task", id)
-	r := m.runs[id.Run()]
+	r := m.runs.byID[id.Run()]
 	if r == nil || r.namespace != namespace || r.hidden() || id.Ordinal() == 0 {
 		return notFound
 	}
@@ -40,7 +41,7 @@ func (m *Machine) revokeUpcoming(namespace string, id queue.ID) *command.Result 
 		return m.rememberRevoked(r, place)
 	}
 	if s, ok := r.progress.Mark(n, queue.Revoked); ok {
-		m.spendBudget()
+		m.entry.Spend()
 		m.nodeEnded(r, s)
 		m.wakeRun(r)
 	}
@@ -59,12 +60,12 @@ func (r *run) endRevokedNode(m *Machine) bool {
 	if n == workflow.NoNode || r.progress.Graph().Kind(n) != workflow.Task {
 		return false
 	}
-	m.spendBudget()
+	m.entry.Spend()
 	if r.revoked[0].at++; r.revoked[0].at == r.revoked[0].end {
 		r.revoked = r.revoked[1:]
 	}
 	if r.revokedDirty = len(r.revoked) > 0; !r.revokedDirty { // not at the checkpoint, because forgetRevoked must not depend on its time
-		m.sink.Delete(idKey(m.shard, kindRevoked, r.id))
+		m.entry.Delete(keys.ByID(m.entry.Shard, keys.KindRevoked, r.id))
 	}
 	m.dirty.run(r)
 	if r.progress.Place(n) == place {
@@ -87,7 +88,7 @@ func (m *Machine) rememberRevoked(r *run, place uint32) *command.Result {
 	if ok {
 		return nil
 	}
-	m.spendBudget()
+	m.entry.Spend()
 	if len(r.revoked) >= maxRevokedSpans {
 		return command.Refuse(command.CodeConflict, "too_many_revoked_tasks", r.id, maxRevokedSpans)
 	}
@@ -112,7 +113,7 @@ func (m *Machine) keepRevoked(r *run) {
 		w.Uint(uint64(s.at))
 		w.Uint(uint64(s.end))
 	}
-	m.sink.Put(idKey(m.shard, kindRevoked, r.id), w.Done())
+	m.entry.Put(keys.ByID(m.entry.Shard, keys.KindRevoked, r.id), w.Done())
 	r.revokedDirty = false
 }
 
@@ -123,11 +124,11 @@ func (r *run) revokedAt(place uint32) (at int, ok bool) {
 	return at, at < len(r.revoked) && r.revoked[at].at <= place
 }
 
-func (m *Machine) loadRevoked(key, v []byte) error {
+func (rs *runs) loadRevoked(key, v []byte) error {
 	if len(key) != 3+16 {
 		return fmt.Errorf("%w: key of revoked tasks", command.ErrDamaged)
 	}
-	r := m.runs[queue.ID(key[3:])]
+	r := rs.byID[queue.ID(key[3:])]
 	if r == nil {
 		return fmt.Errorf("%w: revoked tasks of no run", command.ErrDamaged)
 	}
@@ -149,7 +150,7 @@ func (m *Machine) UpcomingTasks(namespace string, next queue.ID, wanted func(*qu
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	var runs []*run
-	for _, r := range m.runs { // order: sorted below
+	for _, r := range m.runs.byID { // order: sorted below
 		if r.namespace == namespace && !r.hidden() && r.id.Compare(next.Run()) >= 0 {
 			runs = append(runs, r)
 		}
@@ -208,7 +209,7 @@ func (r *run) unrevoked(list []queue.Range, of span) []queue.Range {
 func (m *Machine) UpcomingRevoked(id queue.ID) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	r := m.runs[id.Run()]
+	r := m.runs.byID[id.Run()]
 	if r == nil || id.Ordinal() == 0 {
 		return false
 	}
@@ -219,6 +220,6 @@ func (m *Machine) UpcomingRevoked(id queue.ID) bool {
 // forgetRevoked deletes the run's stored ranges.
 func (m *Machine) forgetRevoked(r *run) {
 	if len(r.revoked) > 0 {
-		m.sink.Delete(idKey(m.shard, kindRevoked, r.id))
+		m.entry.Delete(keys.ByID(m.entry.Shard, keys.KindRevoked, r.id))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -13,7 +14,7 @@ func (r *rig) stateOf(id queue.ID) queue.State {
 	if v, ok := r.m.Task(id); ok {
 		return v.State
 	}
-	v, _, err := DecodeTask(r.sink[string(FinishedKey(0, id))])
+	v, _, err := DecodeTask(r.sink[string(keys.Finished(0, id))])
 	if err != nil {
 		return 0
 	}
@@ -89,7 +90,7 @@ func TestRevoke_beforeItsTurn(t *testing.T) {
 					t.Error("the run goes on")
 				}
 				for k := range r.sink {
-					if k[2] == kindRevoked {
+					if k[2] == keys.KindRevoked {
 						t.Error("a record of revoked tasks is left")
 					}
 				}

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/idempotency"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -18,7 +20,7 @@ func (r *rig) state(n byte) queue.View {
 	if v, ok := r.m.Task(id(n)); ok {
 		return v
 	}
-	raw, ok := r.sink[string(FinishedKey(0, id(n)))]
+	raw, ok := r.sink[string(keys.Finished(0, id(n)))]
 	if !ok {
 		r.t.Fatalf("task %d is nowhere", n)
 	}
@@ -202,7 +204,7 @@ func TestIdempotencyKey(t *testing.T) {
 	if x := submit(3, 2); x.Code != command.CodeIdempotency {
 		t.Fatalf("%+v", x)
 	}
-	r.now += idemTTL
+	r.now += idempotency.TTL
 	r.entry(&command.Continue{})
 	if x := submit(4, 2); x.Code != command.OK || x.Replayed {
 		t.Fatalf("a day later: %+v", x)
@@ -286,7 +288,7 @@ func TestStagedRuns(t *testing.T) {
 			t.Fatalf("one entry made %d transitions", moves)
 		}
 	}
-	if q, _ := r.m.Queue("default", "default"); q.Pending != 20+2*(int(runs)-1) || entries < 5 || len(r.m.stages) != 0 {
+	if q, _ := r.m.Queue("default", "default"); q.Pending != 20+2*(int(runs)-1) || entries < 5 || len(r.m.tasks.stages) != 0 {
 		t.Fatalf("%+v after %d entries", q, entries)
 	}
 }
@@ -316,7 +318,7 @@ func TestForgottenStageGoes(t *testing.T) {
 	r.now += command.StageTTL
 	r.entry(&command.Continue{})
 	r.entry(&command.Continue{})
-	if len(r.m.tasks) != 0 || len(r.m.stages) != 0 || len(r.m.unique) != 0 {
+	if len(r.m.tasks.byID) != 0 || len(r.m.tasks.stages) != 0 || len(r.m.tasks.unique) != 0 {
 		t.Fatal("something of it is left")
 	}
 	if x := r.entry(&command.SubmitStaged{Namespace: "default", Stage: queue.ID{9}, Parts: 1}); x.Results[0].Code != command.CodeStage {
@@ -492,7 +494,7 @@ func TestWakesAreBounded(t *testing.T) {
 	for due, ok := r.m.Due(); ok && due <= r.now; due, ok = r.m.Due() {
 		r.entry(&command.Continue{})
 	}
-	r.do(&command.SetLimit{Session: r.m.workers["w"].id, Seq: 2, Running: 10_000})
+	r.do(&command.SetLimit{Session: r.m.sessions.byWorker["w"].id, Seq: 2, Running: 10_000})
 	r.do(pool(5000))
 	held := func() uint32 { return r.m.Workers()[0].Outstanding }
 	if n := held(); n > maxTransitions {
@@ -530,7 +532,7 @@ func TestRefusedSubmitLeavesNothing(t *testing.T) {
 	r := newRig(t)
 	r.submit(1, func(_ *queue.Spec, c *command.Call) { c.UniqueKey = "u" })
 	r.submit(2, func(q *queue.Spec, c *command.Call) { c.UniqueKey, q.Timeout = "u", 12345 })
-	if len(r.m.specs) != 1 {
-		t.Fatalf("%d specs", len(r.m.specs))
+	if len(r.m.tasks.specs) != 1 {
+		t.Fatalf("%d specs", len(r.m.tasks.specs))
 	}
 }

@@ -4,6 +4,9 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/blobref"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/workflow"
@@ -19,18 +22,18 @@ type run struct {
 	ttl           int64
 	keepUntil     int64 // its records are needed until this time, if that is longer than ttl
 	created       int64
-	parent        queue.ID         // the task that started it
-	root          queue.ID         // the task or run from which it descends, see family
-	tasks         int64            // number of tasks that it can create
-	bytes         int64            // size of its graph
-	depth         uint32           // number of tasks above it that have started each other
-	plan          *plan            // the graph that it executes
-	progress      *workflow.Run    // nil until it starts
-	specs         []*runSpec       // the plan's specs, with the module versions that they use
-	holds         []*blobRetention // blobs of its ended tasks
-	due           int64            // when its records expire; 0 until it has ended
-	retainedBlobs int              // number of the plan's blobs that are already retained until due
-	stage         *stage           // batch that it belongs to, until that is accepted
+	parent        queue.ID             // the task that started it
+	root          queue.ID             // the task or run from which it descends, see family
+	tasks         int64                // number of tasks that it can create
+	bytes         int64                // size of its graph
+	depth         uint32               // number of tasks above it that have started each other
+	plan          *plan                // the graph that it executes
+	progress      *workflow.Run        // nil until it starts
+	specs         []*runSpec           // the plan's specs, with the module versions that they use
+	holds         []*blobref.Retention // blobs of its ended tasks
+	due           int64                // when its records expire; 0 until it has ended
+	retainedBlobs int                  // number of the plan's blobs that are already retained until due
+	stage         *stage               // batch that it belongs to, until that is accepted
 	paused        bool
 	passing       nodeTask     // next task whose child runs are paused or resumed with the run
 	order         uint64       // position among the jobs; 0 if it has nothing to do
@@ -41,7 +44,7 @@ type run struct {
 	parentFault   string       // fault of the parent run that has cancelled it
 	workflow      *workflowRun // nil for a canvas run
 
-	countedMeta int64 // its part of namespaceUsage.meta
+	countedMeta int64 // its part of quota.Amounts.Meta
 }
 
 type span struct{ at, end uint32 }
@@ -56,13 +59,13 @@ type runSpec struct {
 
 // admitRun checks whether the next part of a run can be accepted.
 func (m *Machine) admitRun(c *command.NewRun, first bool) *command.Result {
-	if refused := m.admitRunID(c, first); refused != nil {
+	if refused := m.runs.admitRunID(c, first); refused != nil {
 		return refused
 	}
 	if refused := m.admitSpecs(c.Part.Specs); refused != nil {
 		return refused
 	}
-	if r := m.runs[c.ID]; c.Kind == command.KindWorkflow || r != nil && r.plan.shared {
+	if r := m.runs.byID[c.ID]; c.Kind == command.KindWorkflow || r != nil && r.plan.shared {
 		return nil
 	}
 	for i := range c.Part.Specs {
@@ -76,8 +79,8 @@ func (m *Machine) admitRun(c *command.NewRun, first bool) *command.Result {
 	return nil
 }
 
-func (m *Machine) admitRunID(c *command.NewRun, first bool) *command.Result {
-	if c.ID != c.ID.Run() || first && (m.runs[c.ID] != nil || m.plans[c.ID] != nil) {
+func (rs *runs) admitRunID(c *command.NewRun, first bool) *command.Result {
+	if c.ID != c.ID.Run() || first && (rs.byID[c.ID] != nil || rs.plans[c.ID] != nil) {
 		return command.Refuse(command.CodeExists, "run_exists").About(c.ID)
 	}
 	return nil
@@ -115,10 +118,10 @@ func sameTask(a, b *queue.Spec) bool {
 }
 
 // newRun creates a run without a graph. extend adds the parts.
-func (m *Machine) newRun(namespace string, c *command.NewRun) *run {
-	r := &run{id: c.ID, namespace: namespace, kind: c.Kind, meta: slices.Clone(c.Meta), ttl: c.TTL, created: m.now,
+func (rs *runs) newRun(namespace string, c *command.NewRun) *run {
+	r := &run{id: c.ID, namespace: namespace, kind: c.Kind, meta: slices.Clone(c.Meta), ttl: c.TTL, created: rs.entry.Now,
 		plan: &plan{id: c.ID, shared: c.Kind == command.KindWorkflow}}
-	m.runs[r.id] = r
+	rs.byID[r.id] = r
 	return r
 }
 
@@ -175,7 +178,7 @@ func (m *Machine) usePool(s *queue.Spec, by int) {
 func (m *Machine) beginRun(r *run) {
 	r.stage = nil
 	r.progress = workflow.NewRun(r.plan.graph())
-	m.charge(r.plan.size())
+	m.entry.Charge(r.plan.size())
 	m.recordRunTransition(r, queue.Started, nil)
 	m.wakeRun(r)
 }
@@ -204,7 +207,7 @@ func (m *Machine) dropRun(r *run) {
 
 // forgetRun removes a run from memory.
 func (m *Machine) forgetRun(r *run) {
-	m.charge(len(r.plan.parts) + len(r.specs))
+	m.entry.Charge(len(r.plan.parts) + len(r.specs))
 	for _, s := range r.specs {
 		m.usePool(&s.Spec, -1)
 		if s.module != nil {
@@ -215,16 +218,16 @@ func (m *Machine) forgetRun(r *run) {
 		r.workflow.code.release()
 	}
 	m.forgetRevoked(r)
-	m.leaveFamily(r)
+	m.runs.leaveFamily(r)
 	m.remeasureRun(r, 0, 0, 0)
-	delete(m.runs, r.id)
-	m.sink.Delete(idKey(m.shard, kindRun, r.id))
+	delete(m.runs.byID, r.id)
+	m.entry.Delete(keys.ByID(m.entry.Shard, keys.KindRun, r.id))
 }
 
 // recordRunTransition adds a run's transition to the effects. It uses the
 // closest task state; workflow.EventOf translates it.
 func (m *Machine) recordRunTransition(r *run, to queue.State, err *queue.Error) {
-	mv := Transition{ID: r.id, Namespace: r.namespace, Task: r.kind, To: to, Run: true}
+	mv := entry.Transition{ID: r.id, Namespace: r.namespace, Task: r.kind, To: to, Run: true}
 	if err != nil {
 		mv.Error = err.Type
 	}

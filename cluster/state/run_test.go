@@ -152,12 +152,11 @@ type stagedRun struct {
 
 // runsOf describes a machine's state of its runs.
 func runsOf(m *Machine, b *strings.Builder) {
-	blobsOf(m, b)
 	for _, v := range m.Deciding() {
 		fmt.Fprintf(b, "deciding %s\n", v.ID)
 	}
-	for _, r := range m.runsInOrder() {
-		for _, t := range m.awaiting[r.id] {
+	for _, r := range m.runs.inOrder() {
+		for _, t := range m.tasks.awaiting[r.id] {
 			fmt.Fprintf(b, "awaited by %s, which waits for %d\n", t.id, len(t.extra.deferral.wait))
 		}
 		fmt.Fprintf(b, "run %s %s parts %d blobs %d holds %d order %d paused %v\n", r.id, r.kind, len(r.plan.parts), len(r.plan.blobs), len(r.holds), r.order, r.paused)

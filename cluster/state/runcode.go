@@ -96,7 +96,7 @@ func (p *plan) use(v command.DocumentVersion) {
 func (m *Machine) chooseCode(namespace string, p *plan, parent runCode) (code runCode, refused *command.Result) {
 	seen := map[command.DocumentVersion]bool{}
 	for plans := []*plan{p}; len(plans) > 0; plans = plans[1:] {
-		m.charge(len(plans[0].uses))
+		m.entry.Charge(len(plans[0].uses))
 		for _, v := range plans[0].uses {
 			if seen[v] {
 				continue
@@ -109,7 +109,7 @@ func (m *Machine) chooseCode(namespace string, p *plan, parent runCode) (code ru
 				code = append(code, d)
 			}
 			if d != nil && d.Workflow != nil {
-				plans = append(plans, m.plans[d.Workflow.Plan])
+				plans = append(plans, m.runs.plans[d.Workflow.Plan])
 			}
 		}
 	}
@@ -128,9 +128,9 @@ func (m *Machine) RunVersions(id queue.ID) (list command.Versions) {
 			seen[d], list = true, append(list, documentVersion(d))
 		}
 	}
-	for t := m.tasks[id]; t != nil; {
+	for t := m.tasks.byID[id]; t != nil; {
 		add(t.spec.module)
-		r := m.runOf(t)
+		r := m.runs.runOf(t)
 		if r == nil {
 			break
 		}
@@ -143,7 +143,7 @@ func (m *Machine) RunVersions(id queue.ID) (list command.Versions) {
 				add(s.module)
 			}
 		}
-		t = m.tasks[r.parent]
+		t = m.tasks.byID[r.parent]
 	}
 	return list
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -55,13 +57,13 @@ func wideRun(ups []uint32) command.NewRun {
 func (r *rig) spent(c command.Command) int {
 	r.t.Helper()
 	r.do(c)
-	return maxTransitions - r.m.budget
+	return maxTransitions - r.m.entry.Budget
 }
 
 // Lookups and counts of a run are charged, so that the work of an entry is
 // limited.
 func TestSmallThingsAreCharged(t *testing.T) {
-	const atLeast = smallMany / smallThings
+	const atLeast = smallMany / entry.SmallSteps
 	t.Run("begin", func(t *testing.T) {
 		r := newRig(t)
 		if n := r.spent(&command.Submit{Namespace: "default", Runs: []command.NewRun{wideRun([]uint32{0})}}); n < atLeast {
@@ -133,7 +135,7 @@ func TestManyBlobsOfARun(t *testing.T) {
 		t.Error("all in one entry")
 	}
 	for k, v := range r.sink {
-		if k[2] == kindBlob && len(v) > 64<<10 {
+		if k[2] == keys.KindBlob && len(v) > 64<<10 {
 			t.Fatalf("a record of %d bytes", len(v))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -63,7 +64,7 @@ func TestDeadLetterStaysWithItsRun(t *testing.T) {
 			if len(x.Effects.Assigned) != 0 {
 				t.Errorf("after a restart %s runs", x.Effects.Assigned[0].ID)
 			}
-			raw := r.sink[string(EndedRunKey(0, childID(1)))]
+			raw := r.sink[string(keys.EndedRun(0, childID(1)))]
 			if v, err := DecodeRun(raw); err != nil || v.State != workflow.Failed || v.Cause != first.ID {
 				t.Errorf("the run: %+v, %v", v, err)
 			}
@@ -82,23 +83,23 @@ func TestRunOutlastsItsDeadLetters(t *testing.T) {
 	if _, alive := r.m.Run(childID(1)); alive {
 		t.Fatal("the run goes on")
 	}
-	keys := [][]byte{GraphKey(0, childID(1), 0), FinishedKey(0, held[0].ID), EndedRunKey(0, childID(1))}
+	records := [][]byte{keys.Graph(0, childID(1), 0), keys.Finished(0, held[0].ID), keys.EndedRun(0, childID(1))}
 	r.now += queue.DefaultDeadTTL - 1
 	r.reload()
 	r.entry(&command.Continue{})
-	for _, k := range keys {
+	for _, k := range records {
 		if _, dead := r.m.Task(first.ID); !dead || !r.stored(k) {
 			t.Errorf("%q went before the dead letter lapsed (%v)", k, dead)
 		}
 	}
 	r.now++
 	r.entry(&command.Continue{})
-	if _, dead := r.m.Task(first.ID); dead || !r.stored(FinishedKey(0, first.ID)) {
+	if _, dead := r.m.Task(first.ID); dead || !r.stored(keys.Finished(0, first.ID)) {
 		t.Errorf("lapsed, its record: dead %v", dead)
 	}
 	r.now += 3600e9
 	r.entry(&command.Continue{})
-	for _, k := range append(keys, FinishedKey(0, first.ID)) {
+	for _, k := range append(records, keys.Finished(0, first.ID)) {
 		if r.stored(k) {
 			t.Errorf("%q stays for ever", k)
 		}
@@ -115,7 +116,7 @@ func TestLateLapseLeavesNothing(t *testing.T) {
 	r.now += queue.DefaultDeadTTL + 2*3600e9
 	r.sink.sweep(r.now)
 	r.entry(&command.Continue{})
-	if _, dead := r.m.Task(first.ID); dead || r.stored(FinishedKey(0, first.ID)) {
+	if _, dead := r.m.Task(first.ID); dead || r.stored(keys.Finished(0, first.ID)) {
 		t.Errorf("dead %v, or its record stays", dead)
 	}
 }
@@ -185,10 +186,10 @@ func TestRevokeLeavesOthersRuns(t *testing.T) {
 	r.defers(s, a, queue.Deferral{Wait: []queue.ID{childID(1)}}, childRun(2, 1, "mod"))
 	r.reload()
 	r.do(&command.Revoke{Namespace: "default", ID: id(1)})
-	if r.m.runs[childID(1)].progress.Cancelled() {
+	if r.m.runs.byID[childID(1)].progress.Cancelled() {
 		t.Error("a run that somebody else submitted was cancelled")
 	}
-	if own := r.m.runs[childID(2)]; own != nil && !own.progress.Cancelled() {
+	if own := r.m.runs.byID[childID(2)]; own != nil && !own.progress.Cancelled() {
 		t.Error("its own run goes on")
 	}
 }
@@ -205,11 +206,11 @@ func TestResultWaitsForTheDecision(t *testing.T) {
 	r.complete(s, x.Effects.Assigned[0], done("1"))
 	r.now += 3600e9 - 1
 	r.entry(&command.Continue{})
-	if len(r.m.Deciding()) != 1 || !r.stored(FinishedKey(0, childID(1).Plus(1))) || !r.stored(EndedRunKey(0, childID(1))) {
+	if len(r.m.Deciding()) != 1 || !r.stored(keys.Finished(0, childID(1).Plus(1))) || !r.stored(keys.EndedRun(0, childID(1))) {
 		t.Error("the result is gone before it was read")
 	}
 	r.now++
-	if r.stored(EndedRunKey(0, childID(1))) {
+	if r.stored(keys.EndedRun(0, childID(1))) {
 		t.Error("it stays for ever")
 	}
 }

@@ -3,9 +3,11 @@ package state
 import (
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -95,7 +97,7 @@ func (m *Machine) loadRun(v []byte, scan Scan) (*run, error) {
 		depth: rd.Uint32(), order: rd.Uint(), due: rd.Int(), retainedBlobs: int(rd.Uint32()), paused: flags&runPaused != 0}
 	cancelled := rd.Uint32()
 	r.revoking = span{rd.Uint32(), rd.Uint32()}
-	r.stage = m.stages[rd.ID()]
+	r.stage = m.tasks.stages[rd.ID()]
 	var pinned []uint32
 	if flags&runWorkflow != 0 {
 		pinned = m.readWorkflow(r, rd)
@@ -108,7 +110,7 @@ func (m *Machine) loadRun(v []byte, scan Scan) (*run, error) {
 			r.passing = nodeTask{rd.Uint32(), rd.Uint32()}
 		}
 		if !r.root.IsZero() {
-			m.joinFamily(r)
+			m.runs.joinFamily(r)
 		}
 	}
 	if err := rd.Err("run"); err != nil {
@@ -122,7 +124,7 @@ func (m *Machine) loadRun(v []byte, scan Scan) (*run, error) {
 		r.workflow.again = flags&runAgain != 0
 		m.pinAgain(r, pinned)
 	}
-	m.runs[r.id] = r
+	m.runs.byID[r.id] = r
 	m.measureRun(r)
 	if r.stage != nil {
 		r.stage.addRun(r)
@@ -130,7 +132,7 @@ func (m *Machine) loadRun(v []byte, scan Scan) (*run, error) {
 	if r.retainedBlobs > r.ownBlobs() {
 		return nil, fmt.Errorf("run %s: %w", r.id, command.ErrDamaged)
 	}
-	m.unref(r.plan.namespace, r.plan.blobs[:r.retainedBlobs])
+	m.blobs.Unref(r.plan.namespace, r.plan.blobs[:r.retainedBlobs])
 	if flags&(runStaged|runWaits) == 0 {
 		r.progress = workflow.NewRun(r.plan.graph())
 		r.progress.RestoreFate(flags&runBroken != 0, flags&runLate != 0)
@@ -158,10 +160,10 @@ func (m *Machine) loadOwnPlan(r *run, scan Scan) error {
 // unfinished tasks were restored before.
 func (m *Machine) loadProgress(r *run, scan Scan) error {
 	cancelled := r.progress.Cancelled()
-	prefix := FinishedKey(m.shard, r.id)
+	prefix := keys.Finished(m.entry.Shard, r.id)
 	err := scan(prefix[:len(prefix)-4], func(_, v []byte) error {
 		t, _, err := DecodeTask(v)
-		if err == nil && m.tasks[t.ID] == nil {
+		if err == nil && m.tasks.byID[t.ID] == nil {
 			r.progress.RestoreTask(t.ID.Ordinal()-1, t.State, t.Cause.Ordinal()-1)
 		}
 		return err
@@ -169,7 +171,7 @@ func (m *Machine) loadProgress(r *run, scan Scan) error {
 	if err != nil {
 		return err
 	}
-	err = scan(idKey(m.shard, kindNode, r.id), func(key, v []byte) error {
+	err = scan(keys.ByID(m.entry.Shard, keys.KindNode, r.id), func(key, v []byte) error {
 		if len(key) != 3+16+4 {
 			return fmt.Errorf("%w: node key", command.ErrDamaged)
 		}
@@ -185,18 +187,18 @@ func (m *Machine) loadProgress(r *run, scan Scan) error {
 // task that made it fail, or workflow.NoNode.
 func DecodeNode(v []byte) (queue.State, uint32, error) {
 	var state, cause int64
-	err := readInts(v, &state, &cause)
+	err := command.ReadInts(v, &state, &cause)
 	return queue.State(state), uint32(cause), err
 }
 
 // loadRuns restores the progress of the loaded runs.
 func (m *Machine) loadRuns(tasks []*task, scan Scan) error {
 	for _, t := range tasks {
-		if r := m.runs[t.id.Run()]; t.flags&flagRun != 0 && r != nil && r.progress != nil {
+		if r := m.runs.byID[t.id.Run()]; t.flags&flagRun != 0 && r != nil && r.progress != nil {
 			r.progress.RestoreTask(t.id.Ordinal()-1, t.state, workflow.NoNode)
 		}
 	}
-	for _, r := range m.runsInOrder() {
+	for _, r := range m.runs.inOrder() {
 		if r.progress == nil {
 			continue
 		}
@@ -210,16 +212,8 @@ func (m *Machine) loadRuns(tasks []*task, scan Scan) error {
 	return nil
 }
 
-func (m *Machine) runsInOrder() []*run {
-	return sortedKeys(m.runSet(), func(a, b *run) int { return a.id.Compare(b.id) })
-}
-
-func (m *Machine) runSet() map[*run]bool {
-	set := make(map[*run]bool, len(m.runs))
-	for _, r := range m.runs { // order: a set
-		set[r] = true
-	}
-	return set
+func (rs *runs) inOrder() []*run {
+	return slices.SortedFunc(maps.Values(rs.byID), func(a, b *run) int { return a.id.Compare(b.id) })
 }
 
 // appendRun encodes an ended run.

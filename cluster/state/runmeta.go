@@ -7,11 +7,7 @@ import (
 // admitMeta refuses a run whose metadata has no room in memory. The quota for bytes is
 // meant for the disk, and far too large for that.
 func (m *Machine) admitMeta(namespace string, more int64) *command.Result {
-	var used int64
-	if s := m.usage[namespace]; s != nil {
-		used = s.meta
-	}
-	if more <= 0 || used+more <= m.max.openMeta {
+	if more <= 0 || m.quotas.Of(namespace).Meta+more <= m.max.openMeta {
 		return nil
 	}
 	return command.Refuse(command.CodeQuota, "parameters_too_large", namespace, m.max.openMeta>>20)

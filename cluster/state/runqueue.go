@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue/heap"
 )
 
@@ -74,13 +75,13 @@ func (m *Machine) cancelQueuedRun(r *run) bool {
 	return true
 }
 
-func (m *Machine) runQueueOf(n runQueueName) *runQueue {
-	l := m.runQueues[n]
+func (rs *runs) runQueueOf(n runQueueName) *runQueue {
+	l := rs.queues[n]
 	if l == nil {
 		l = newRunQueue(n)
 		l.ofMap = strings.HasPrefix(n.backfill, command.MapQueuePrefix)
-		m.runQueues[n] = l
-		m.dirty.runQueues[l] = true
+		rs.queues[n] = l
+		rs.dirty.runQueues[l] = true
 	}
 	return l
 }
@@ -121,19 +122,19 @@ func (m *Machine) workflowOf(l *runQueue) *command.Document {
 
 // startQueuedRuns starts waiting runs, as far as limits and budget allow.
 func (m *Machine) startQueuedRuns() {
-	if len(m.due) == 0 {
+	if len(m.runs.due) == 0 {
 		return
 	}
-	for _, l := range sortedKeys(m.due, compareRunQueues) {
-		for next := m.startable(l); m.budget > 0 && next != nil; next = m.startable(l) {
-			m.spendBudget()
+	for _, l := range sortedKeys(m.runs.due, compareRunQueues) {
+		for next := m.startable(l); m.entry.Budget > 0 && next != nil; next = m.startable(l) {
+			m.entry.Spend()
 			m.launch(next)
 		}
-		if m.budget <= 0 {
+		if m.entry.Budget <= 0 {
 			return
 		}
 		if m.runQueueUnused(l) {
-			m.dropRunQueue(l)
+			m.runs.dropRunQueue(l)
 		}
 	}
 }
@@ -145,9 +146,9 @@ func (m *Machine) updateRunQueue(l *runQueue) {
 		m.offerNextRun(l)
 	}
 	if m.startable(l) != nil || m.runQueueUnused(l) {
-		m.due[l] = true
+		m.runs.due[l] = true
 	} else {
-		delete(m.due, l)
+		delete(m.runs.due, l)
 	}
 }
 
@@ -157,11 +158,11 @@ func (m *Machine) runQueueUnused(l *runQueue) bool {
 	return len(l.running) == 0 && l.waiting == 0 && l.cancelling.order == 0 && (l.backfill != "" || m.workflowOf(l) == nil)
 }
 
-func (m *Machine) dropRunQueue(l *runQueue) {
-	delete(m.due, l)
-	delete(m.runQueues, l.runQueueName)
-	delete(m.dirty.runQueues, l)
-	m.dirty.deletes = append(m.dirty.deletes, runQueueKey(m.shard, l.runQueueName))
+func (rs *runs) dropRunQueue(l *runQueue) {
+	delete(rs.due, l)
+	delete(rs.queues, l.runQueueName)
+	delete(rs.dirty.runQueues, l)
+	rs.dirty.deletes = append(rs.dirty.deletes, runQueueKey(rs.entry.Shard, l.runQueueName))
 }
 
 // failed sets the number of consecutive failures. Too many of them pause the
@@ -180,7 +181,7 @@ func (l *runQueue) failed(m *Machine, times uint32) {
 // controlWorkflowRuns pauses or resumes a workflow or a backfill, or cancels
 // all of its runs.
 func (m *Machine) controlWorkflowRuns(c *command.ControlWorkflowRuns) command.Result {
-	l := m.runQueues[runQueueName{c.Namespace, c.Workflow, c.Backfill}]
+	l := m.runs.queues[runQueueName{c.Namespace, c.Workflow, c.Backfill}]
 	if l == nil {
 		return *command.Refuse(command.CodeNotFound, "no_open_runs")
 	}
@@ -201,7 +202,7 @@ func (m *Machine) controlWorkflowRuns(c *command.ControlWorkflowRuns) command.Re
 func compareRunQueues(a, b *runQueue) int { return a.compare(b.runQueueName) }
 
 func runQueueKey(shard uint16, n runQueueName) []byte {
-	return namedKey(shard, kindRunQueue, n.namespace, n.workflow, n.backfill)
+	return keys.ByNames(shard, keys.KindRunQueue, n.namespace, n.workflow, n.backfill)
 }
 
 // Flags in the record of a run queue.
@@ -218,7 +219,7 @@ func (l *runQueue) record() []byte {
 	if l.ofMap {
 		flags |= runQueueOfMap
 	}
-	b := ints(int64(l.limit), flags, int64(l.failures), int64(l.cancel))
+	b := command.Ints(int64(l.limit), flags, int64(l.failures), int64(l.cancel))
 	if c := &l.cancelling; c.order != 0 {
 		w := command.NewWriter(b)
 		w.Uint(c.order)
@@ -228,8 +229,8 @@ func (l *runQueue) record() []byte {
 	return b
 }
 
-func (m *Machine) loadRunQueue(key, v []byte) error {
-	names, _, ok := namesOf(key, 3)
+func (rs *runs) loadRunQueue(key, v []byte) error {
+	names, _, ok := keys.Names(key, 3)
 	if !ok {
 		return fmt.Errorf("%w: run queue key", command.ErrDamaged)
 	}
@@ -241,13 +242,13 @@ func (m *Machine) loadRunQueue(key, v []byte) error {
 	if r.HasMore() {
 		l.cancelling = cancelling{order: r.Uint(), next: r.ID()}
 	}
-	m.runQueues[l.runQueueName] = l
+	rs.queues[l.runQueueName] = l
 	return r.Err("run queue")
 }
 
 // loadRunQueues adds the loaded runs to their run queues.
 func (m *Machine) loadRunQueues() {
-	for _, r := range m.runsInOrder() {
+	for _, r := range m.runs.inOrder() {
 		switch {
 		case r.workflow == nil:
 		case !r.begun():
@@ -262,10 +263,10 @@ func (m *Machine) loadRunQueues() {
 			m.setRunTimer(r)
 		}
 	}
-	for _, l := range m.runQueues { // order: a set
+	for _, l := range m.runs.queues { // order: a set
 		slices.SortFunc(l.queue, func(a, b *run) int { return cmp.Compare(a.workflow.ticket, b.workflow.ticket) })
 	}
-	for _, l := range m.runQueues { // order: a map queue updates its workflow's queue again
+	for _, l := range m.runs.queues { // order: a map queue updates its workflow's queue again
 		m.updateRunQueue(l)
 	}
 }

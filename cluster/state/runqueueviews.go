@@ -6,7 +6,7 @@ import "github.com/windrow-dev/windrow/workflow"
 func (m *Machine) RunCounts(namespace, name string) workflow.RunCounts {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	l := m.runQueues[runQueueName{namespace, name, ""}]
+	l := m.runs.queues[runQueueName{namespace, name, ""}]
 	if l == nil {
 		return workflow.RunCounts{}
 	}

@@ -4,6 +4,9 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/blobref"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
 	"github.com/windrow-dev/windrow/workflow"
@@ -22,8 +25,8 @@ func (r *run) step(m *Machine) bool {
 	if r.progress.Cancelled() {
 		m.dirty.run(r) // its position changes
 	}
-	for begin := m.budget; m.budget > 0; {
-		if begin-m.budget >= m.max.runBudget {
+	for begin := m.entry.Budget; m.entry.Budget > 0; {
+		if begin-m.entry.Budget >= m.max.runBudget {
 			r.later(m)
 			return true
 		}
@@ -63,7 +66,7 @@ func (r *run) next(m *Machine) bool {
 	case s.State == 0:
 		m.makeNodeTask(r, s)
 	default:
-		m.spendBudget()
+		m.entry.Spend()
 		m.nodeEnded(r, s)
 	}
 	return true
@@ -73,23 +76,23 @@ func (r *run) next(m *Machine) bool {
 // run.
 func (r *run) nextCancelled(m *Machine) bool {
 	for end := min(r.revoking.at+uint32(m.max.idleVisits), r.revoking.end); r.revoking.at < end; r.revoking.at++ {
-		t := m.tasks[r.id.Plus(r.revoking.at+1)]
+		t := m.tasks.byID[r.id.Plus(r.revoking.at+1)]
 		if t != nil && t.flags&(flagDead|flagRevoked) == 0 {
-			m.spendBudget()
+			m.entry.Spend()
 			r.revoking.at++
 			m.revokeTask(t, true)
 			return true
 		}
 	}
 	if r.revoking.at < r.revoking.end {
-		m.spendBudget()
+		m.entry.Spend()
 		return true
 	}
 	s, ok := r.progress.NextCancelled(m.max.idleVisits)
 	if !ok {
 		return false
 	}
-	m.spendBudget()
+	m.entry.Spend()
 	switch {
 	case s.Node == workflow.NoNode:
 	case s.State != 0:
@@ -112,7 +115,7 @@ func (m *Machine) makeNodeTask(r *run, s workflow.Action) {
 		call = *of.options
 	}
 	call.ID = r.id.Plus(s.Place + 1)
-	taken := call.UniqueKey != "" && m.unique[keyName(r.namespace, call.UniqueKey)] != nil
+	taken := call.UniqueKey != "" && m.tasks.unique[keyName(r.namespace, call.UniqueKey)] != nil
 	if taken {
 		call.UniqueKey = ""
 	}
@@ -121,12 +124,12 @@ func (m *Machine) makeNodeTask(r *run, s workflow.Action) {
 	m.enter(t)
 	m.countsOf(t).Count(history.Submitted)
 	if taken {
-		m.spendBudget()
+		m.entry.Spend()
 		m.end(t, queue.Failure, &queue.Outcome{Error: queue.NewError(string(command.CodeDuplicate), "unique_key_taken", of.options.UniqueKey)}, "")
 		return
 	}
 	if _, revoked := r.revokedAt(s.Place); revoked {
-		m.spendBudget()
+		m.entry.Spend()
 		m.end(t, queue.Revoked, &queue.Outcome{Error: revokedError()}, "")
 		return
 	}
@@ -142,7 +145,7 @@ func (m *Machine) startNode(t *task, of *nodeCall) {
 		m.start(t)
 		return
 	}
-	m.spendBudget()
+	m.entry.Spend()
 	m.recordTransition(t, queue.Pending, nil)
 	m.requestDecision(t)
 }
@@ -154,14 +157,14 @@ func (m *Machine) nodeEnded(r *run, s workflow.Action) { m.nodeEndedWith(r, s, r
 // nodeEndedWith works like nodeEnded. revoked returns the error of a revoked node.
 func (m *Machine) nodeEndedWith(r *run, s workflow.Action, revoked func() *queue.Error) {
 	g := r.progress.Graph()
-	m.charge(g.Downs(s.Node))
-	m.notePast(r, s.Node, s.State)
+	m.entry.Charge(g.Downs(s.Node))
+	m.runs.notePast(r, s.Node, s.State)
 	if g.Kind(s.Node) != workflow.Task {
-		m.sink.Put(NodeKey(m.shard, r.id, s.Node), ints(int64(s.State), int64(s.Cause)))
+		m.entry.Put(keys.Node(m.entry.Shard, r.id, s.Node), command.Ints(int64(s.State), int64(s.Cause)))
 		return
 	}
 	of := r.specs[r.plan.calls[s.Node].spec]
-	v := queue.View{ID: r.id.Plus(s.Place + 1), Run: r.id, Spec: of.Spec, State: s.State, CreatedAt: r.created, ReadyAt: r.created, FinishedAt: m.now}
+	v := queue.View{ID: r.id.Plus(s.Place + 1), Run: r.id, Spec: of.Spec, State: s.State, CreatedAt: r.created, ReadyAt: r.created, FinishedAt: m.entry.Now}
 	if o := r.plan.calls[s.Node].options; o != nil {
 		v.Client = o.Client
 	}
@@ -171,11 +174,11 @@ func (m *Machine) nodeEndedWith(r *run, s workflow.Action, revoked func() *queue
 	if v.Error = NotRun(s.State, v.Cause); s.State == queue.Revoked {
 		v.Error = revoked()
 	}
-	m.sink.Put(FinishedKey(m.shard, v.ID), (&record{View: v}).append(nil, false))
+	m.entry.Put(keys.Finished(m.entry.Shard, v.ID), (&record{View: v}).append(nil, false))
 	if s.State == queue.Failure {
 		m.recordFailure(v.ID, &v.Spec, v.Error, 0)
 	}
-	mv := Transition{ID: v.ID, Namespace: r.namespace, Queue: v.Spec.Queue, Task: of.Name(), To: s.State, InRun: true}
+	mv := entry.Transition{ID: v.ID, Namespace: r.namespace, Queue: v.Spec.Queue, Task: of.Name(), To: s.State, InRun: true}
 	if v.Error != nil {
 		mv.Error = v.Error.Type
 	}
@@ -190,7 +193,7 @@ func (m *Machine) skipNodes(r *run, branch *task, nodes []uint32) {
 	}
 	for _, n := range nodes {
 		if s, ok := r.progress.Skip(n, by); ok {
-			m.spendBudget()
+			m.entry.Spend()
 			m.nodeEnded(r, s)
 		}
 	}
@@ -215,8 +218,8 @@ func (r *run) revokedError() *queue.Error {
 }
 
 // whyRevoked returns the reason why a task was revoked.
-func (m *Machine) whyRevoked(t *task) *queue.Error {
-	return m.runOf(t).revokedError()
+func (rs *runs) whyRevoked(t *task) *queue.Error {
+	return rs.runOf(t).revokedError()
 }
 
 // NotRun returns the error of a task that ended without an attempt, or nil if
@@ -238,11 +241,11 @@ func NotRun(state queue.State, cause queue.ID) *queue.Error {
 }
 
 // runOf returns the unfinished run that a task belongs to, or nil.
-func (m *Machine) runOf(t *task) *run {
+func (rs *runs) runOf(t *task) *run {
 	if t.flags&flagRun == 0 {
 		return nil
 	}
-	return m.runs[t.id.Run()]
+	return rs.byID[t.id.Run()]
 }
 
 // runTaskEnded updates a run after one of its tasks has ended.
@@ -254,8 +257,8 @@ func (m *Machine) runTaskEnded(r *run, t *task, state queue.State) {
 	if g := r.progress.Graph(); g.Kind(s.Node) == workflow.Map {
 		m.nodeEnded(r, s)
 	} else {
-		m.charge(g.Downs(s.Node))
-		m.notePast(r, s.Node, s.State)
+		m.entry.Charge(g.Downs(s.Node))
+		m.runs.notePast(r, s.Node, s.State)
 	}
 	m.applyFailFast(r, s)
 	m.wakeRun(r)
@@ -268,21 +271,21 @@ func (r *run) finish(m *Machine) bool {
 		return true
 	}
 	if r.due == 0 {
-		m.keepFailedMapRun(r)
-		r.due = max(satAdd(m.now, m.runKeepTime(r)), r.keepUntil)
+		m.runs.keepFailedMapRun(r)
+		r.due = max(m.entry.After(m.runKeepTime(r)), r.keepUntil)
 		if r.workflow != nil {
 			m.clearRunTimer(r)
 		}
-		slices.SortFunc(r.holds, func(a, b *blobRetention) int { return a.id.Compare(b.id) })
-		m.charge(len(r.holds))
+		slices.SortFunc(r.holds, (*blobref.Retention).Compare)
+		m.entry.Charge(len(r.holds))
 	}
-	for len(r.holds) > 0 && m.budget > 0 {
+	for len(r.holds) > 0 && m.entry.Budget > 0 {
 		h := r.holds[0]
 		r.holds = r.holds[1:]
-		m.spendBudget()
-		m.rehold(h, r.due)
+		m.entry.Spend()
+		m.blobs.Reschedule(h, r.due)
 	}
-	for len(r.holds) == 0 && r.retainedBlobs < r.ownBlobs() && m.budget > 0 {
+	for len(r.holds) == 0 && r.retainedBlobs < r.ownBlobs() && m.entry.Budget > 0 {
 		r.holdOwn(m)
 	}
 	if len(r.holds) > 0 || r.retainedBlobs < r.ownBlobs() {
@@ -306,8 +309,8 @@ func (m *Machine) runKeepTime(r *run) int64 {
 // keepFailedMapRun keeps a failed map run as long as the workflow run that it
 // belongs to. If the map node is cleared, only the items that did not succeed
 // run again.
-func (m *Machine) keepFailedMapRun(r *run) {
-	parent := m.runs[r.parent.Run()]
+func (rs *runs) keepFailedMapRun(r *run) {
+	parent := rs.byID[r.parent.Run()]
 	if state, _ := r.progress.Outcome(); parent != nil && parent.workflow != nil && state != queue.Success {
 		r.ttl = max(r.ttl, parent.ttl)
 	}
@@ -317,7 +320,7 @@ func (m *Machine) keepFailedMapRun(r *run) {
 // memory.
 func (m *Machine) endRun(r *run) {
 	v := r.view()
-	v.FinishedAt, v.RemovedAt = m.now, r.due
+	v.FinishedAt, v.RemovedAt = m.entry.Now, r.due
 	state, cause := r.progress.Outcome()
 	v.State = map[queue.State]workflow.RunState{queue.Success: workflow.Success, queue.Failure: workflow.Failed, queue.Revoked: workflow.Cancelled}[state]
 	var failed *queue.Error
@@ -328,8 +331,8 @@ func (m *Machine) endRun(r *run) {
 	if r.workflow != nil {
 		m.workflowRunEnded(r, &v)
 	}
-	m.sink.Put(EndedRunKey(m.shard, r.id), appendRun(nil, &v, uint32(len(r.plan.parts))))
-	m.sink.ExpireRun(m.shard, r.due, r.id, v.Tasks)
+	m.entry.Put(keys.EndedRun(m.entry.Shard, r.id), appendRun(nil, &v, uint32(len(r.plan.parts))))
+	m.entry.ExpireRun(r.due, r.id, v.Tasks)
 	m.eachAlias(r, func(c *queue.ClientID, task queue.ID) { m.expireAlias(r.namespace, c, task, r.due) })
 	m.recordRunTransition(r, state, failed)
 	m.forgetRun(r)
@@ -373,7 +376,7 @@ func (r *run) fault() string {
 
 // controlRun cancels, pauses or resumes a run.
 func (m *Machine) controlRun(c *command.ControlRun) command.Result {
-	r := m.runs[c.ID]
+	r := m.runs.byID[c.ID]
 	if r == nil || r.namespace != c.Namespace || r.hidden() {
 		return *command.Refuse(command.CodeNotFound, "no_open_run", c.ID)
 	}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 )
@@ -26,13 +27,13 @@ func (r *run) nextTimer() int64 {
 		return 0
 	}
 	if f.Timeout > 0 {
-		next = satAdd(r.workflow.began, f.Timeout)
+		next = entry.AddTime(r.workflow.began, f.Timeout)
 	}
-	if late := satAdd(r.workflow.began, f.Deadline); f.Deadline > 0 && !r.progress.MissedDeadline() && (next == 0 || late < next) {
+	if late := entry.AddTime(r.workflow.began, f.Deadline); f.Deadline > 0 && !r.progress.MissedDeadline() && (next == 0 || late < next) {
 		next = late
 	}
 	if rest := r.plan.deadlines[min(int(r.workflow.passed), len(r.plan.deadlines)):]; len(rest) > 0 {
-		if late := satAdd(r.workflow.began, rest[0].after); next == 0 || late < next {
+		if late := entry.AddTime(r.workflow.began, rest[0].after); next == 0 || late < next {
 			next = late
 		}
 	}
@@ -43,14 +44,14 @@ func (r *run) nextTimer() int64 {
 // budget is spent, the run's timer fires again in the next entry.
 func (m *Machine) reportLateNodes(r *run) {
 	for _, d := range r.plan.deadlines[r.workflow.passed:] {
-		if satAdd(r.workflow.began, d.after) > m.now || m.budget <= 0 {
+		if entry.AddTime(r.workflow.began, d.after) > m.entry.Now || m.entry.Budget <= 0 {
 			break
 		}
-		m.spendBudget()
+		m.entry.Spend()
 		r.workflow.passed++
 		if state, _, _ := r.progress.State(d.node); !state.Final() {
 			of := r.specs[r.plan.calls[d.node].spec]
-			m.addTransition(Transition{ID: r.id.Plus(r.progress.Place(d.node) + 1), Namespace: r.namespace, Queue: of.Queue,
+			m.addTransition(entry.Transition{ID: r.id.Plus(r.progress.Place(d.node) + 1), Namespace: r.namespace, Queue: of.Queue,
 				Task: of.Name(), To: queue.LateEvent, InRun: true})
 		}
 	}
@@ -73,21 +74,21 @@ func (m *Machine) clearRunTimer(r *run) {
 
 // fireRunTimers handles, within the budget, the timers of runs that are due.
 func (m *Machine) fireRunTimers(skip *Isolation) {
-	for m.budget > 0 && m.timers.runs.Len() > 0 && m.timers.runs.Top().workflow.timer <= m.now {
+	for m.entry.Budget > 0 && m.timers.runs.Len() > 0 && m.timers.runs.Top().workflow.timer <= m.entry.Now {
 		r := m.timers.runs.Top()
-		m.spendBudget()
+		m.entry.Spend()
 		m.current = currentStep{kind: partRun, id: r.id}
 		if skip.run(r.id) {
 			m.clearRunTimer(r) // setRunTimer starts no new one, even after a restart
 			continue
 		}
-		if f := r.workflow.doc.Workflow; f.Timeout > 0 && satAdd(r.workflow.began, f.Timeout) <= m.now {
+		if f := r.workflow.doc.Workflow; f.Timeout > 0 && entry.AddTime(r.workflow.began, f.Timeout) <= m.entry.Now {
 			m.breakRun(r, faultTimeout)
 			m.setRunTimer(r) // an ending run has no timer
 			continue
 		}
 		m.reportLateNodes(r)
-		if d := r.workflow.doc.Workflow.Deadline; d == 0 || r.progress.MissedDeadline() || satAdd(r.workflow.began, d) > m.now {
+		if d := r.workflow.doc.Workflow.Deadline; d == 0 || r.progress.MissedDeadline() || entry.AddTime(r.workflow.began, d) > m.entry.Now {
 			m.setRunTimer(r)
 			continue
 		}

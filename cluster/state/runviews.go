@@ -41,7 +41,7 @@ func (r *run) clears() map[uint32]uint32 {
 func (m *Machine) Run(id queue.ID) (workflow.View, bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	r := m.runs[id]
+	r := m.runs.byID[id]
 	if r == nil || r.hidden() {
 		return workflow.View{}, false
 	}
@@ -53,7 +53,7 @@ func (m *Machine) Runs() []workflow.View {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	var out []workflow.View
-	for _, r := range m.runsInOrder() {
+	for _, r := range m.runs.inOrder() {
 		if !r.hidden() {
 			out = append(out, r.view())
 		}
@@ -68,7 +68,7 @@ func (m *Machine) NewestRuns(limit int, wanted func(*workflow.View) bool) []work
 	defer m.mu.RUnlock()
 	var list []*run
 	older := func(a *run, id queue.ID) int { return id.Compare(a.id) }
-	for _, r := range m.runs { // order: by their ids
+	for _, r := range m.runs.byID { // order: by their ids
 		if r.hidden() || len(list) == limit && (limit == 0 || r.id.Compare(list[limit-1].id) < 0) {
 			continue
 		}
@@ -91,7 +91,7 @@ func (m *Machine) NewestRuns(limit int, wanted func(*workflow.View) bool) []work
 func (m *Machine) RunGraph(id queue.ID) (RunGraph, bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	r := m.runs[id]
+	r := m.runs.byID[id]
 	if r == nil || r.hidden() {
 		return RunGraph{}, false
 	}
@@ -108,7 +108,7 @@ func (m *Machine) RunGraph(id queue.ID) (RunGraph, bool) {
 func (m *Machine) PlanGraph(plan queue.ID) (RunGraph, bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	p := m.plans[plan]
+	p := m.runs.plans[plan]
 	if p == nil {
 		return RunGraph{}, false
 	}
@@ -120,7 +120,7 @@ func (m *Machine) PlanGraph(plan queue.ID) (RunGraph, bool) {
 func (m *Machine) NodeState(id queue.ID, node uint32) (state queue.State, cause queue.ID) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	r := m.runs[id]
+	r := m.runs.byID[id]
 	if r == nil || r.progress == nil || node >= uint32(r.plan.size()) {
 		return 0, queue.ID{}
 	}
@@ -136,7 +136,7 @@ func (m *Machine) NodeState(id queue.ID, node uint32) (state queue.State, cause 
 func (m *Machine) IsUpcoming(id queue.ID) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	r := m.runs[id.Run()]
+	r := m.runs.byID[id.Run()]
 	if r == nil || r.hidden() || id.Ordinal() == 0 {
 		return false
 	}
@@ -173,13 +173,13 @@ func (m *Machine) FindShort(namespace, text string, runs bool, limit int) (ids [
 		return seen < shortVisits && len(ids) < limit
 	}
 	if runs {
-		for id, r := range m.runs { // order: sorted below
+		for id, r := range m.runs.byID { // order: sorted below
 			if !add(id, r.namespace) {
 				break
 			}
 		}
 	} else {
-		for id, t := range m.tasks { // order: sorted below
+		for id, t := range m.tasks.byID { // order: sorted below
 			if !add(id, t.spec.Namespace) {
 				break
 			}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -77,12 +79,12 @@ func (m *Machine) admitSchedule(c *command.PutDocument, newest *command.Document
 	if refused != nil {
 		return refused
 	}
-	s := m.schedules[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
+	s := m.schedules.byName[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
 	if refused := m.admitScheduleSize(c, s, newest); refused != nil {
 		return refused
 	}
 	schedules, bytes := m.upload.admitted()
-	if s == nil && len(m.schedules)+schedules >= maxSchedules || m.planBytes+bytes-storedScheduleSize(newest)+scheduleSize(c) > maxPlans {
+	if s == nil && len(m.schedules.byName)+schedules >= maxSchedules || m.schedules.planBytes+bytes-storedScheduleSize(newest)+scheduleSize(c) > maxPlans {
 		return command.Refuse(command.CodeTooManySchedules, "too_many_schedules", c.Name, maxSchedules, maxPlans>>20)
 	}
 	if s != nil && c.Attributes.Next != 0 && c.Attributes.Next <= s.seen {
@@ -111,10 +113,10 @@ func (m *Machine) admitPlan(namespace string, raw []byte) *command.Result {
 // the counters.
 func (m *Machine) applySchedule(d *command.Document) {
 	name := workflow.ScheduleName{Namespace: d.Namespace, Name: d.Name}
-	s := m.schedules[name]
+	s := m.schedules.byName[name]
 	if s == nil {
 		s = &schedule{name: name, paused: d.Attributes.Paused}
-		m.schedules[name] = s
+		m.schedules.byName[name] = s
 	}
 	m.countPlan(name.Namespace, storedScheduleSize(d)-storedScheduleSize(s.doc))
 	m.applyScheduleAssets(s, d)
@@ -122,30 +124,30 @@ func (m *Machine) applySchedule(d *command.Document) {
 	if s.buffered != nil && d.Attributes.Overlap != command.OverlapBuffer {
 		m.passOver(s)
 	}
-	m.unask(s)
+	m.schedules.unask(s)
 	s.wants = len(d.Attributes.NextTickRun) > 0
 	m.scheduleChanged(s)
 }
 
 // dropSchedule deletes a schedule whose document is gone. Its runs continue.
 func (m *Machine) dropSchedule(name workflow.ScheduleName) {
-	s := m.schedules[name]
+	s := m.schedules.byName[name]
 	if s == nil {
 		return
 	}
 	m.countPlan(name.Namespace, -storedScheduleSize(s.doc))
-	m.unbuffer(s)
-	m.unask(s)
-	delete(m.schedules, name)
+	m.schedules.unbuffer(s)
+	m.schedules.unask(s)
+	delete(m.schedules.byName, name)
 	delete(m.dirty.schedules, s)
-	m.dirty.deletes = append(m.dirty.deletes, scheduleKey(m.shard, name))
+	m.dirty.deletes = append(m.dirty.deletes, keys.Schedule(m.entry.Shard, name))
 	m.effects.Schedules = append(m.effects.Schedules, name)
 }
 
 // deleteScheduleOf deletes the schedule that belongs to a workflow, if there is one. It has the
 // workflow's name and starts its runs.
 func (m *Machine) deleteScheduleOf(namespace, name string) {
-	s := m.schedules[workflow.ScheduleName{Namespace: namespace, Name: name}]
+	s := m.schedules.byName[workflow.ScheduleName{Namespace: namespace, Name: name}]
 	if s == nil {
 		return
 	}
@@ -161,10 +163,10 @@ func (m *Machine) scheduleChanged(s *schedule) {
 
 // fire handles a tick of a schedule, or starts a run by hand.
 func (m *Machine) fire(c *command.Fire) command.Result {
-	if r, done := m.answered(c.Namespace, c.Idem); done {
+	if r, done := m.idem.Check(c.Namespace, c.Idem); done {
 		return r
 	}
-	s := m.schedules[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
+	s := m.schedules.byName[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
 	switch {
 	case s == nil:
 		return *command.Refuse(command.CodeNotFound, "no_schedule", c.Name, c.Namespace)
@@ -182,7 +184,7 @@ func (m *Machine) fire(c *command.Fire) command.Result {
 	s.wants = c.Next == 0 && len(s.doc.Attributes.NextTickRun) > 0
 	s.missed += uint64(c.Missed)
 	if c.Missed > 0 {
-		m.recordScheduleEvent(s, EventMissed, queue.ID{}, "")
+		m.recordScheduleEvent(s, entry.EventMissed, queue.ID{}, "")
 	}
 	if c.Tick == 0 {
 		return command.Result{}
@@ -192,7 +194,7 @@ func (m *Machine) fire(c *command.Fire) command.Result {
 
 // tick starts the run of a tick, or applies the overlap policy.
 func (m *Machine) tick(s *schedule, c *command.Fire) command.Result {
-	alive := m.runs[s.last]
+	alive := m.runs.byID[s.last]
 	switch overlap := s.doc.Attributes.Overlap; {
 	case m.rests(s):
 		m.skip(s)
@@ -202,7 +204,7 @@ func (m *Machine) tick(s *schedule, c *command.Fire) command.Result {
 		m.cancelRun(alive)
 	case overlap == command.OverlapBuffer && s.buffered == nil:
 		s.buffered = &waitingFire{tick: c.Tick, run: c.Run, meta: slices.Clone(c.Meta)}
-		m.buffered[s.last] = s
+		m.schedules.buffered[s.last] = s
 		return command.Result{}
 	default:
 		m.skip(s)
@@ -226,7 +228,7 @@ func (m *Machine) rests(s *schedule) bool {
 	if err != nil || plan.Workflow == "" {
 		return false
 	}
-	l := m.runQueues[runQueueName{s.name.Namespace, plan.Workflow, ""}]
+	l := m.runs.queues[runQueueName{s.name.Namespace, plan.Workflow, ""}]
 	return l != nil && l.paused
 }
 
@@ -236,7 +238,7 @@ func (m *Machine) fireByHand(s *schedule, c *command.Fire) command.Result {
 	if refused := m.admitStopped(s.name.Namespace, nil); refused != nil {
 		return *refused
 	}
-	alive := m.runs[s.last]
+	alive := m.runs.byID[s.last]
 	switch overlap := s.doc.Attributes.Overlap; {
 	case alive == nil || overlap == command.OverlapAllow:
 	case overlap == command.OverlapCancel:
@@ -244,12 +246,12 @@ func (m *Machine) fireByHand(s *schedule, c *command.Fire) command.Result {
 	default:
 		return *command.Refuse(command.CodeRunning, "overlap_refused", s.last, s.name.Name).About(s.last)
 	}
-	if refused := m.beginTick(s, m.now, c.Run, c.Meta); refused != nil {
+	if refused := m.beginTick(s, m.entry.Now, c.Run, c.Meta); refused != nil {
 		return *refused
 	}
 	m.scheduleChanged(s)
 	ids := []queue.ID{c.Run}
-	m.remember(c.Namespace, c.Idem, ids)
+	m.idem.Remember(c.Namespace, c.Idem, ids)
 	return command.Result{IDs: ids}
 }
 
@@ -265,7 +267,7 @@ func (m *Machine) beginTick(s *schedule, tick int64, id queue.ID, meta []byte) *
 	}
 	s.last, s.fault = id, nil
 	s.fired++
-	m.recordScheduleEvent(s, EventFired, id, "")
+	m.recordScheduleEvent(s, entry.EventFired, id, "")
 	return nil
 }
 
@@ -281,7 +283,7 @@ func (m *Machine) beginPlan(s *schedule, plan *command.NewRun, tick int64) *comm
 	if refused != nil {
 		return refused
 	}
-	m.budget -= (len(plan.Part.Nodes) + 3) / 4
+	m.entry.Budget -= (len(plan.Part.Nodes) + 3) / 4
 	m.beginRun(runs[0])
 	return nil
 }
@@ -290,20 +292,20 @@ func (m *Machine) beginPlan(s *schedule, plan *command.NewRun, tick int64) *comm
 func (m *Machine) faulty(s *schedule, refused *command.Result) {
 	s.failed++
 	s.fault = refused.AsError().Clip(maxFault)
-	m.recordScheduleEvent(s, EventFailed, queue.ID{}, string(refused.Code))
+	m.recordScheduleEvent(s, entry.EventFailed, queue.ID{}, string(refused.Code))
 }
 
 // scheduleGoesOn starts the run that waited for the end of another one.
 func (m *Machine) scheduleGoesOn(ended queue.ID) {
-	if s := m.nextTickRuns[ended]; s != nil {
+	if s := m.schedules.nextTickRuns[ended]; s != nil {
 		m.scheduleChanged(s) // the leader reads the next tick from the run's result
 	}
-	s := m.buffered[ended]
+	s := m.schedules.buffered[ended]
 	if s == nil {
 		return
 	}
 	w := s.buffered
-	m.unbuffer(s)
+	m.schedules.unbuffer(s)
 	m.scheduleChanged(s)
 	if refused := m.beginTick(s, w.tick, w.run, w.meta); refused != nil {
 		m.faulty(s, refused)
@@ -312,25 +314,25 @@ func (m *Machine) scheduleGoesOn(ended queue.ID) {
 
 // passOver drops the buffered run and counts it as skipped.
 func (m *Machine) passOver(s *schedule) {
-	m.unbuffer(s)
+	m.schedules.unbuffer(s)
 	m.skip(s)
 }
 
 func (m *Machine) skip(s *schedule) {
 	s.skipped++
-	m.recordScheduleEvent(s, EventSkipped, s.last, "")
+	m.recordScheduleEvent(s, entry.EventSkipped, s.last, "")
 }
 
-func (m *Machine) unbuffer(s *schedule) {
+func (ss *schedules) unbuffer(s *schedule) {
 	if s.buffered != nil {
 		s.buffered = nil
-		delete(m.buffered, s.last)
+		delete(ss.buffered, s.last)
 	}
 }
 
 // controlSchedule pauses or resumes a schedule. A pause drops the buffered run.
 func (m *Machine) controlSchedule(c *command.ControlSchedule) command.Result {
-	s := m.schedules[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
+	s := m.schedules.byName[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
 	switch {
 	case s == nil:
 		return *command.Refuse(command.CodeNotFound, "no_schedule", c.Name, c.Namespace)
@@ -347,7 +349,7 @@ func (m *Machine) controlSchedule(c *command.ControlSchedule) command.Result {
 		s.next = c.Next
 	}
 	if !c.Pause && s.heard != 0 {
-		s.heard = m.lastEvent + 1 // ignore events from the time of the pause
+		s.heard = m.assets.LastEvent() + 1 // ignore events from the time of the pause
 	}
 	m.scheduleChanged(s)
 	return command.Result{}
@@ -382,7 +384,7 @@ func (s *schedule) record() []byte {
 // loadSchedule restores the state of a schedule. Its document is already
 // loaded.
 func (m *Machine) loadSchedule(key, v []byte) error {
-	names, _, ok := namesOf(key, 2)
+	names, _, ok := keys.Names(key, 2)
 	if !ok {
 		return fmt.Errorf("%w: schedule key", command.ErrDamaged)
 	}
@@ -395,11 +397,11 @@ func (m *Machine) loadSchedule(key, v []byte) error {
 	}
 	s.wants, s.asked = r.Bool(), r.ID()
 	if !s.asked.IsZero() {
-		m.nextTickRuns[s.asked] = s
+		m.schedules.nextTickRuns[s.asked] = s
 	}
 	if r.Bool() {
 		s.buffered = &waitingFire{tick: r.Int(), run: r.ID(), meta: slices.Clone(r.Bytes())}
-		m.buffered[s.last] = s
+		m.schedules.buffered[s.last] = s
 	}
 	if r.HasMore() {
 		s.heard = r.Int()
@@ -408,7 +410,7 @@ func (m *Machine) loadSchedule(key, v []byte) error {
 	if s.doc == nil {
 		r.Fail()
 	}
-	m.schedules[name] = s
+	m.schedules.byName[name] = s
 	m.countPlan(s.name.Namespace, storedScheduleSize(s.doc))
 	return r.Err("schedule")
 }

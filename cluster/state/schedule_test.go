@@ -74,7 +74,7 @@ func schedulesOf(m *Machine, b *strings.Builder) {
 	for _, v := range m.Schedules("") {
 		fmt.Fprintf(b, "schedule %+v\n", v)
 	}
-	fmt.Fprintf(b, "plans %d buffered %d asked %d event %d\n", m.planBytes, len(m.buffered), len(m.nextTickRuns), m.lastEvent)
+	fmt.Fprintf(b, "plans %d buffered %d asked %d event %d\n", m.schedules.planBytes, len(m.schedules.buffered), len(m.schedules.nextTickRuns), m.assets.LastEvent())
 }
 
 // planOf returns an encoded run template with one task.
@@ -287,7 +287,7 @@ func TestPutAgainDisturbsNothing(t *testing.T) {
 		t.Fatalf("%+v %+v", x.Results[0], r.view())
 	}
 	r.do(&command.DeleteDocument{Kind: command.KindSchedule, Namespace: "default", Name: "s"})
-	if len(r.m.Schedules("")) != 0 || r.m.planBytes != 0 {
+	if len(r.m.Schedules("")) != 0 || r.m.schedules.planBytes != 0 {
 		t.Fatal("it is still there")
 	}
 }

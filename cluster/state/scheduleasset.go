@@ -19,7 +19,7 @@ func (m *Machine) applyScheduleAssets(s *schedule, d *command.Document) {
 	case len(names) == 0:
 		s.heard = 0
 	case s.doc == nil || !slices.Equal(names, assetsOf(s.doc)):
-		s.heard = m.lastEvent + 1
+		s.heard = m.assets.LastEvent() + 1
 	}
 }
 
@@ -31,7 +31,7 @@ func assetsOf(d *command.Document) []string {
 
 // fireForAssets starts the run for the asset events up to c.Tick.
 func (m *Machine) fireForAssets(s *schedule, c *command.Fire) command.Result {
-	if s.doc.Version != c.Version || s.paused || s.heard != c.EventsSince || c.Tick < c.EventsSince || c.Tick > m.lastEvent {
+	if s.doc.Version != c.Version || s.paused || s.heard != c.EventsSince || c.Tick < c.EventsSince || c.Tick > m.assets.LastEvent() {
 		return *command.Refuse(command.CodeConflict, "no_events_expected", c.Name)
 	}
 	m.scheduleChanged(s)

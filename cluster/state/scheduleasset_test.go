@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/asset"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
@@ -91,7 +92,7 @@ func TestEventsOfAssetsThatCount(t *testing.T) {
 func TestEventsGoOnAfterADrop(t *testing.T) {
 	r := newScheduleRig(t, command.OverlapAllow)
 	var last int64
-	for range 2 * keptEvents {
+	for range 2 * asset.KeptEvents {
 		last = r.tell("a")
 	}
 	drop := &command.DeleteDocument{Kind: command.KindAsset, Namespace: "default", Name: "a"}

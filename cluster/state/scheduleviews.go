@@ -9,7 +9,7 @@ import (
 
 func (m *Machine) scheduleView(s *schedule) workflow.ScheduleView {
 	v := workflow.ScheduleView{ScheduleName: s.name, Version: s.doc.Version, Body: s.doc.Body, CreatedAt: s.doc.CreatedAt, RunTemplate: s.doc.Attributes.RunTemplate,
-		NextTickRun: s.doc.Attributes.NextTickRun, Wants: s.wants, Asked: s.asked, Asking: m.runs[s.asked] != nil, Paused: s.paused, Next: s.next, LastTick: s.seen, LastRun: s.last,
+		NextTickRun: s.doc.Attributes.NextTickRun, Wants: s.wants, Asked: s.asked, Asking: m.runs.byID[s.asked] != nil, Paused: s.paused, Next: s.next, LastTick: s.seen, LastRun: s.last,
 		Fired: s.fired, Skipped: s.skipped, Missed: s.missed, Failed: s.failed, EventsSince: s.heard}
 	if s.fault != nil {
 		v.LastError = queue.ClipText(s.fault.Summary(), maxFault)
@@ -24,7 +24,7 @@ func (m *Machine) scheduleView(s *schedule) workflow.ScheduleView {
 func (m *Machine) Schedule(name workflow.ScheduleName) (workflow.ScheduleView, bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	s := m.schedules[name]
+	s := m.schedules.byName[name]
 	if s == nil {
 		return workflow.ScheduleView{}, false
 	}
@@ -34,7 +34,7 @@ func (m *Machine) Schedule(name workflow.ScheduleName) (workflow.ScheduleView, b
 // Schedules returns the schedules of a namespace, or of all if namespace is
 // empty, ordered by namespace and name.
 func (m *Machine) Schedules(namespace string) []workflow.ScheduleView {
-	return readInParts(m, func() map[workflow.ScheduleName]*schedule { return m.schedules },
+	return readInParts(m, func() map[workflow.ScheduleName]*schedule { return m.schedules.byName },
 		func(n workflow.ScheduleName, _ *schedule) bool { return namespace == "" || n.Namespace == namespace },
 		compareScheduleNames, m.scheduleView)
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -41,14 +42,14 @@ func TestDescendants_boundWorkflowThatStartsItself(t *testing.T) {
 	if made != 48 || refused == 0 {
 		t.Errorf("%d runs were started and %d nodes refused, want 48 runs", made, refused)
 	}
-	if len(r.m.runs) != 0 || len(r.m.families) != 0 {
-		t.Errorf("%d runs and %d families are left", len(r.m.runs), len(r.m.families))
+	if len(r.m.runs.byID) != 0 || len(r.m.runs.families) != 0 {
+		t.Errorf("%d runs and %d families are left", len(r.m.runs.byID), len(r.m.runs.families))
 	}
 }
 
 // stateError returns the error type of a finished task, or "".
 func (r *rig) stateError(id queue.ID) string {
-	v, _, err := DecodeTask(r.sink[string(FinishedKey(0, id))])
+	v, _, err := DecodeTask(r.sink[string(keys.Finished(0, id))])
 	if err != nil || v.Error == nil {
 		return ""
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/match"
 )
@@ -35,32 +36,32 @@ func (e *ending) place() uint64 { return e.order }
 
 // openSession opens a session and closes the worker's older one.
 func (m *Machine) openSession(c *command.OpenSession) command.Result {
-	if old := m.workers[c.Worker]; old != nil {
+	if old := m.sessions.byWorker[c.Worker]; old != nil {
 		m.close(old, c.Begun)
 	}
 	queues := slices.Clone(c.Queues)
 	slices.Sort(queues)
-	s := &session{id: m.fence(), worker: c.Worker, incarnation: c.Incarnation,
-		queues: slices.Compact(queues), labels: c.Labels, opened: m.now}
+	s := &session{id: m.entry.Fence(), worker: c.Worker, incarnation: c.Incarnation,
+		queues: slices.Compact(queues), labels: c.Labels, opened: m.entry.Now}
 	s.ID = s.id
 	s.Namespaces = slices.Compact(slices.Sorted(slices.Values(c.Namespaces)))
-	m.sessions[s.id] = s
-	m.workers[s.worker] = s
-	m.forgetLost(s.worker)
-	m.matching.Open(&s.Session, s.queues, m.now)
+	m.sessions.byID[s.id] = s
+	m.sessions.byWorker[s.worker] = s
+	m.lost.Forget(s.worker)
+	m.matching.Open(&s.Session, s.queues, m.entry.Now)
 	m.dirty.sessions[s] = true
 	m.effects.Opened = append(m.effects.Opened, s.id)
 	return command.Result{Session: s.id}
 }
 
 func (m *Machine) endSession(c *command.EndSession) command.Result {
-	s := m.sessions[c.Session]
+	s := m.sessions.byID[c.Session]
 	if s == nil || s.ending != nil {
 		return *command.Refuse(command.CodeSession, "session_ended", c.Session)
 	}
 	m.close(s, c.Begun)
 	if c.Reason != command.ReasonLeft {
-		m.loseWorker(s)
+		m.lost.Add(&queue.WorkerView{Worker: s.worker, Queues: s.queues, Namespaces: s.Namespaces, Labels: s.labels, RequestedSlots: s.running, OpenedAt: s.opened})
 	}
 	return command.Result{}
 }
@@ -72,8 +73,8 @@ func (m *Machine) close(s *session, begun []queue.Fence) {
 		return
 	}
 	m.matching.Close(&s.Session)
-	if m.workers[s.worker] == s {
-		delete(m.workers, s.worker)
+	if m.sessions.byWorker[s.worker] == s {
+		delete(m.sessions.byWorker, s.worker)
 	}
 	s.ending = &ending{s: s, begun: map[queue.Fence]bool{}, order: m.nextJob()}
 	for _, f := range begun {
@@ -86,17 +87,17 @@ func (m *Machine) close(s *session, begun []queue.Fence) {
 
 // step implements job.
 func (e *ending) step(m *Machine) bool {
-	for e.s.head != nil && m.budget > 0 {
-		m.spendBudget()
+	for e.s.head != nil && m.entry.Budget > 0 {
+		m.entry.Spend()
 		t := e.s.head
 		m.releaseLostAssignment(t, e.begun[t.assignment.fence])
 	}
 	if e.s.head != nil {
 		return false
 	}
-	delete(m.sessions, e.s.id)
+	delete(m.sessions.byID, e.s.id)
 	delete(m.dirty.sessions, e.s)
-	m.dirty.deletes = append(m.dirty.deletes, sessionKey(m.shard, e.s.id))
+	m.dirty.deletes = append(m.dirty.deletes, keys.Session(m.entry.Shard, e.s.id))
 	return true
 }
 
@@ -109,7 +110,7 @@ func (m *Machine) releaseLostAssignment(t *task, begun bool) {
 	lost := queue.NewError(queue.ErrWorkerLost, "worker_lost")
 	switch {
 	case t.flags&flagRevoked != 0:
-		m.end(t, queue.Revoked, &queue.Outcome{Error: m.whyRevoked(t)}, worker)
+		m.end(t, queue.Revoked, &queue.Outcome{Error: m.runs.whyRevoked(t)}, worker)
 	case t.stopped():
 		m.requeueStopped(t, &queue.Outcome{}, worker)
 	case t.spec.AckEarly:
@@ -138,7 +139,7 @@ func (m *Machine) requeue(t *task) {
 }
 
 func (m *Machine) markSessionSilent(c *command.MarkSessionSilent) command.Result {
-	s := m.sessions[c.Session]
+	s := m.sessions.byID[c.Session]
 	if s == nil || s.ending != nil {
 		return *command.Refuse(command.CodeSession, "session_ended", c.Session)
 	}
@@ -151,7 +152,7 @@ func (m *Machine) markSessionSilent(c *command.MarkSessionSilent) command.Result
 }
 
 func (m *Machine) setLimit(c *command.SetLimit) command.Result {
-	s := m.sessions[c.Session]
+	s := m.sessions.byID[c.Session]
 	if s == nil || s.ending != nil {
 		return *command.Refuse(command.CodeSession, "session_ended", c.Session)
 	}
@@ -168,7 +169,7 @@ func (m *Machine) setLimit(c *command.SetLimit) command.Result {
 func (m *Machine) assign(t *task, s *session) {
 	m.unwait(t)
 	t.list.move(t, func() {
-		t.assignment = &assignment{session: s, fence: m.fence(), prev: s.tail}
+		t.assignment = &assignment{session: s, fence: m.entry.Fence(), prev: s.tail}
 		t.state = queue.Received
 	})
 	if s.tail == nil {
@@ -208,13 +209,13 @@ func (m *Machine) unassign(t *task) {
 // pair assigns tasks to sessions until none match or the budget is spent. Package
 // match chooses the task and the session.
 func (m *Machine) pair() {
-	for m.budget > 0 {
-		m.budget -= m.matching.WakeDue(m.now, m.budget)
-		p := m.matching.Pair(m.now)
+	for m.entry.Budget > 0 {
+		m.entry.Budget -= m.matching.WakeDue(m.entry.Now, m.entry.Budget)
+		p := m.matching.Pair(m.entry.Now)
 		if p.Item == nil {
 			return
 		}
-		m.spendBudget()
+		m.entry.Spend()
 		t := taskOf(p.Item)
 		if l := p.Item.Claim; l != nil && l.Rate != nil && m.matching.Waiting(l.Rate) > 0 {
 			m.rateWaits(l.Rate)
@@ -225,7 +226,7 @@ func (m *Machine) pair() {
 		if t.ReadyQueue.RateLimited() {
 			m.startRateTimer(t.ReadyQueue)
 		}
-		m.assign(t, m.sessions[p.Session.ID])
+		m.assign(t, m.sessions.byID[p.Session.ID])
 	}
 }
 
@@ -270,9 +271,9 @@ func (m *Machine) loadSession(b []byte) error {
 	if err := r.Err("session"); err != nil {
 		return err
 	}
-	m.sessions[s.id] = s
+	m.sessions.byID[s.id] = s
 	if s.ending == nil {
-		m.workers[s.worker] = s
+		m.sessions.byWorker[s.worker] = s
 	}
 	return nil
 }

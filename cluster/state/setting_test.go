@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 )
 
 func variable(namespace, key, value, about string) *command.PutDocument {
@@ -38,7 +39,7 @@ func TestVariables(t *testing.T) {
 		}
 	}
 	for k := range r.sink {
-		if k[2] == kindDocument && strings.Contains(k, "\x01c") {
+		if k[2] == keys.KindDocument && strings.Contains(k, "\x01c") {
 			t.Error("a removed variable leaves a record")
 		}
 	}

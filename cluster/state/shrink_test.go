@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/idempotency"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -46,11 +47,11 @@ func TestMachine_finishedTasksLeaveNoMemory(t *testing.T) {
 	for m.work.pending() {
 		entry(&command.Continue{})
 	}
-	now += briefTTL
+	now += idempotency.BriefTTL
 	entry(&command.Continue{})
 	m.WriteChanges()
 	m.WriteChanges() // now the tasks that the first call wrote are forgotten
-	if n := len(m.tasks); n > 0 {
+	if n := len(m.tasks.byID); n > 0 {
 		t.Fatalf("%d tasks have not ended", n)
 	}
 	left := heapBytes() - before

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -60,7 +61,7 @@ func TestAttempts_leaveBoundedRecords(t *testing.T) {
 	}
 	size := func() int {
 		r.m.WriteChanges()
-		return len(r.sink[string(LiveKey(0, a.ID))])
+		return len(r.sink[string(keys.Live(0, a.ID))])
 	}
 	for n := range 2 * queue.MaxTaskBlobs {
 		fail(n)
@@ -74,7 +75,7 @@ func TestAttempts_leaveBoundedRecords(t *testing.T) {
 	}
 	attempts := 0
 	for k := range r.sink {
-		if strings.HasPrefix(k, string(AttemptKey(0, a.ID, 0))) {
+		if strings.HasPrefix(k, string(keys.Attempt(0, a.ID, 0))) {
 			attempts++
 			record, err := DecodeAttempt(r.sink[k])
 			if err != nil || !r.m.Referenced(record.LogBlob) {
@@ -85,7 +86,7 @@ func TestAttempts_leaveBoundedRecords(t *testing.T) {
 	if attempts != queue.MaxAttempts || !r.m.Referenced(input) || r.m.Referenced(fmt.Sprintf("sha256:%064x", 1)) {
 		t.Errorf("%d attempts are kept; input %v, first log %v", attempts, r.m.Referenced(input), r.m.Referenced(fmt.Sprintf("sha256:%064x", 1)))
 	}
-	if n := len(r.m.blobs) - 1; n != queue.MaxTaskBlobs { // one blob is the module
+	if n := len(r.m.Blobs()) - 1; n != queue.MaxTaskBlobs { // one blob is the module
 		t.Errorf("%d blobs are referred to", n)
 	}
 }
@@ -160,7 +161,7 @@ func TestDocuments_areBounded(t *testing.T) {
 // TestRecordKinds_areDocumented checks that DESIGN.md lists the size of every
 // kind of record.
 func TestRecordKinds_areDocumented(t *testing.T) {
-	source, err := os.ReadFile("keys.go")
+	source, err := os.ReadFile("keys/keys.go")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +171,7 @@ func TestRecordKinds_areDocumented(t *testing.T) {
 	}
 	_, table, _ := strings.Cut(string(design), "## Records and their limits")
 	table, _, _ = strings.Cut(table, "\n## ")
-	kinds := regexp.MustCompile(`(?m)^\t(kind\w+) += '(.)'`).FindAllStringSubmatch(string(source), -1)
+	kinds := regexp.MustCompile(`(?m)^\t(Kind\w+) += '(.)'`).FindAllStringSubmatch(string(source), -1)
 	if len(kinds) < 30 {
 		t.Fatalf("found %d kinds of records", len(kinds))
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/idempotency"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -29,17 +31,17 @@ func (g *stage) place() uint64 { return g.order }
 // stage stores the next part of a batch. Parts must arrive in order. A part
 // that was stored before changes nothing.
 func (m *Machine) stage(c *command.Stage) command.Result {
-	g := m.stages[c.Stage]
+	g := m.tasks.stages[c.Stage]
 	if g == nil {
 		if c.Part != 0 {
 			return *command.Refuse(command.CodeStage, "batch_part_late")
 		}
-		if r, done := m.answered(c.Namespace, c.Idem); done {
+		if r, done := m.idem.Check(c.Namespace, c.Idem); done {
 			return r
 		}
 		m.supersede(c)
-		g = &stage{key: keyOf(c.Namespace, c.Idem), id: c.Stage, namespace: c.Namespace, expires: satAdd(m.now, command.StageTTL)}
-		m.stages[g.id] = g
+		g = &stage{key: idempotency.HashOf(c.Namespace, c.Idem), id: c.Stage, namespace: c.Namespace, expires: m.entry.After(command.StageTTL)}
+		m.tasks.stages[g.id] = g
 		m.timers.stage(g)
 	}
 	if c.Part < g.parts {
@@ -64,7 +66,7 @@ func (m *Machine) stage(c *command.Stage) command.Result {
 	g.parts++
 	// the time limit applies to each part, so that a large batch can be completed
 	m.timers.unstage(g)
-	g.expires = satAdd(m.now, command.StageTTL)
+	g.expires = m.entry.After(command.StageTTL)
 	m.timers.stage(g)
 	m.stageChanged(g)
 	return command.Result{}
@@ -91,15 +93,15 @@ func (m *Machine) stageCalls(g *stage, c *command.Stage) *command.Result {
 		t.list.move(t, func() { t.flags |= flagStaged })
 		t.ensureExtra().stage = g
 		g.tasks = append(g.tasks, t)
-		m.spendBudget()
+		m.entry.Spend()
 	}
 	return nil
 }
 
 // submitStaged accepts a complete stage in one step.
 func (m *Machine) submitStaged(c *command.SubmitStaged) command.Result {
-	g := m.stages[c.Stage]
-	if r, done := m.answered(c.Namespace, c.Idem); done {
+	g := m.tasks.stages[c.Stage]
+	if r, done := m.idem.Check(c.Namespace, c.Idem); done {
 		if g != nil && !g.accepted {
 			m.drop(g)
 		}
@@ -125,13 +127,13 @@ func (m *Machine) submitStaged(c *command.SubmitStaged) command.Result {
 	m.timers.unstage(g)
 	if len(ids) == 1 && len(g.runs) == 1 { // a single canvas starts immediately
 		m.beginRun(g.runs[0])
-		m.forgetStage(g)
+		m.tasks.forgetStage(g)
 	} else {
 		g.accepted, g.order = true, m.nextJob()
 		m.stageChanged(g)
 		m.work.add(g)
 	}
-	m.remember(c.Namespace, c.Idem, ids)
+	m.idem.Remember(c.Namespace, c.Idem, ids)
 	return command.Result{}
 }
 
@@ -145,33 +147,33 @@ func (m *Machine) admitStaged(g *stage) *command.Result {
 	for _, r := range g.runs {
 		more.tasks, more.bytes = more.tasks+r.tasks, more.bytes+r.bytes
 	}
-	return m.overQuotas(g.namespace, m.usage[g.namespace].used().minus(more), more, kept)
+	return m.overQuotas(g.namespace, m.used(g.namespace).minus(more), more, kept)
 }
 
 // stageRun adds the next part of a run's graph.
 func (m *Machine) stageRun(g *stage, c *command.NewRun) *command.Result {
-	r := m.runs[c.ID]
+	r := m.runs.byID[c.ID]
 	first := r == nil || r.stage != g
 	if refused := m.admitStagedRun(c, first); refused != nil {
 		return refused
 	}
 	if first {
-		r = m.newRun(g.namespace, c)
+		r = m.runs.newRun(g.namespace, c)
 		r.stage = g
 		g.addRun(r)
 	}
-	m.budget -= (len(c.Part.Nodes) + 3) / 4 // a node costs much less than a transition
+	m.entry.Budget -= (len(c.Part.Nodes) + 3) / 4 // a node costs much less than a transition
 	return m.extend(r, &c.Part)
 }
 
 // admitStagedRun checks a part of a run. The tasks of a workflow
 // are checked when the workflow is stored: its module may be uploaded together with it.
 func (m *Machine) admitStagedRun(c *command.NewRun, first bool) *command.Result {
-	workflow := c.Kind == command.KindWorkflow || !first && m.runs[c.ID].plan.shared
+	workflow := c.Kind == command.KindWorkflow || !first && m.runs.byID[c.ID].plan.shared
 	if !workflow {
 		return m.admitRun(c, first)
 	}
-	if refused := m.admitRunID(c, first); refused != nil {
+	if refused := m.runs.admitRunID(c, first); refused != nil {
 		return refused
 	}
 	return m.admitQueues(c.Part.Specs)
@@ -187,7 +189,7 @@ func (g *stage) addRun(r *run) {
 // somebody controls it.
 func (m *Machine) beginStaged(r *run) {
 	r.stage.runs = slices.DeleteFunc(r.stage.runs, func(o *run) bool { return o == r })
-	m.spendBudget()
+	m.entry.Spend()
 	m.beginRun(r)
 }
 
@@ -196,7 +198,7 @@ func (m *Machine) supersede(c *command.Stage) {
 	if c.Idem == nil {
 		return
 	}
-	key := keyOf(c.Namespace, c.Idem)
+	key := idempotency.HashOf(c.Namespace, c.Idem)
 	for _, g := range slices.Clone(m.timers.stages) {
 		if g.key == key {
 			m.drop(g)
@@ -211,7 +213,7 @@ func (m *Machine) drop(g *stage) {
 		return
 	}
 	for _, t := range g.tasks {
-		m.forgetUnique(t)
+		m.tasks.forgetUnique(t)
 		if t.extra.client != nil {
 			m.dropAlias(g.namespace, t.extra.client, t.id)
 		}
@@ -219,7 +221,7 @@ func (m *Machine) drop(g *stage) {
 	for _, r := range g.runs {
 		m.dropAliases(r)
 	}
-	m.charge(len(g.tasks))
+	m.entry.Charge(len(g.tasks))
 	g.dropped, g.order = true, m.nextJob()
 	m.timers.unstage(g)
 	m.stageChanged(g)
@@ -230,28 +232,28 @@ func (m *Machine) drop(g *stage) {
 // was dropped, it deletes them instead. It reports whether the stage is
 // finished.
 func (g *stage) step(m *Machine) bool {
-	for g.done < len(g.tasks) && m.budget > 0 {
+	for g.done < len(g.tasks) && m.entry.Budget > 0 {
 		t := g.tasks[g.done]
 		g.tasks[g.done] = nil
 		g.done++
 		if g.dropped {
-			m.spendBudget()
+			m.entry.Spend()
 			m.unlinkTask(t)
-			m.sink.Delete(InputKey(m.shard, t.id))
-			m.sink.Delete(LiveKey(m.shard, t.id))
+			m.entry.Delete(keys.Input(m.entry.Shard, t.id))
+			m.entry.Delete(keys.Live(m.entry.Shard, t.id))
 			continue
 		}
 		t.extra.stage = nil
 		t.trim()
 		t.list.move(t, func() { t.flags &^= flagStaged })
-		t.ready = max(t.ready, m.now)
+		t.ready = max(t.ready, m.entry.Now)
 		m.dirty.task(t)
 		m.start(t)
 	}
-	for len(g.runs) > 0 && m.budget > 0 {
+	for len(g.runs) > 0 && m.entry.Budget > 0 {
 		r := g.runs[0]
 		g.runs = g.runs[1:]
-		m.spendBudget()
+		m.entry.Spend()
 		if g.dropped {
 			m.dropRun(r)
 		} else {
@@ -261,17 +263,17 @@ func (g *stage) step(m *Machine) bool {
 	if g.done < len(g.tasks) || len(g.runs) > 0 {
 		return false
 	}
-	m.forgetStage(g)
+	m.tasks.forgetStage(g)
 	return true
 }
 
-func (m *Machine) forgetStage(g *stage) {
-	delete(m.stages, g.id)
-	m.dirty.deletes = append(m.dirty.deletes, idKey(m.shard, kindStage, g.id))
+func (ts *tasks) forgetStage(g *stage) {
+	delete(ts.stages, g.id)
+	ts.dirty.deletes = append(ts.dirty.deletes, keys.ByID(ts.entry.Shard, keys.KindStage, g.id))
 }
 
 func (m *Machine) stageChanged(g *stage) {
-	m.sink.Put(idKey(m.shard, kindStage, g.id), g.record())
+	m.entry.Put(keys.ByID(m.entry.Shard, keys.KindStage, g.id), g.record())
 }
 
 func (g *stage) record() []byte {
@@ -287,13 +289,13 @@ func (g *stage) record() []byte {
 	return w.Done()
 }
 
-func (m *Machine) loadStage(b []byte) error {
+func (ts *tasks) loadStage(b []byte) error {
 	r := command.NewReader(b)
 	g := &stage{id: r.ID(), namespace: r.String(), parts: r.Uint32(), accepted: r.Bool(), dropped: r.Bool(), expires: r.Int(), order: r.Uint()}
 	copy(g.key[:], r.Bytes())
 	if err := r.Err("stage"); err != nil {
 		return err
 	}
-	m.stages[g.id] = g
+	ts.stages[g.id] = g
 	return nil
 }

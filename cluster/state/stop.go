@@ -29,13 +29,13 @@ func (m *Machine) stopRunning() {
 // step implements job.
 func (s *stopping) step(m *Machine) bool {
 	m.dirty.machine = true
-	list := m.sessionsInOrder()
+	list := m.sessions.inOrder()
 	at, _ := slices.BinarySearchFunc(list, s.next, func(x *session, id queue.Fence) int { return x.id.Compare(id) })
 	for _, x := range list[at:] {
-		if s.next = x.id; m.budget <= 0 {
+		if s.next = x.id; m.entry.Budget <= 0 {
 			return false
 		}
-		m.spendBudget()
+		m.entry.Spend()
 		m.stopSession(x)
 	}
 	s.order = 0
@@ -52,7 +52,7 @@ func (m *Machine) stopSession(s *session) {
 		if !m.mustStop(t) || t.flags&(flagRevoked|flagTerminate) != 0 {
 			continue
 		}
-		m.spendBudget()
+		m.entry.Spend()
 		t.flags |= flagTerminate
 		m.dirty.task(t)
 		m.effects.Kills = append(m.effects.Kills, Kill{Session: s.id, Fence: t.assignment.fence, ID: t.id, Terminate: true})
@@ -61,8 +61,7 @@ func (m *Machine) stopSession(s *session) {
 
 // mustStop reports whether the task's namespace or module is stopped.
 func (m *Machine) mustStop(t *task) bool {
-	s := m.usage[t.spec.Namespace]
-	return s != nil && s.stopped || t.spec.claim.Module.Limit == 0
+	return m.quotas.Of(t.spec.Namespace).Stopped || t.spec.claim.Module.Limit == 0
 }
 
 // stopped reports whether the task's attempt was stopped without revoking the

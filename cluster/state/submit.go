@@ -6,15 +6,15 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
-	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/queue/match"
 )
 
 // submit creates all tasks and runs of a command, or none.
 func (m *Machine) submit(c *command.Submit) command.Result {
-	if r, done := m.answered(c.Namespace, c.Idem); done {
+	if r, done := m.idem.Check(c.Namespace, c.Idem); done {
 		return r
 	}
 	docs, refused := m.resolve(&c.Calls)
@@ -48,7 +48,7 @@ func (m *Machine) submit(c *command.Submit) command.Result {
 	for _, r := range runs {
 		m.beginRun(r)
 	}
-	m.remember(c.Namespace, c.Idem, idsOf(c))
+	m.idem.Remember(c.Namespace, c.Idem, idsOf(c))
 	return command.Result{}
 }
 
@@ -56,7 +56,7 @@ func (m *Machine) submit(c *command.Submit) command.Result {
 func (m *Machine) newRuns(namespace string, list []command.NewRun) ([]*run, *command.Result) {
 	var runs []*run
 	for i := range list {
-		r := m.newRun(namespace, &list[i])
+		r := m.runs.newRun(namespace, &list[i])
 		runs = append(runs, r)
 		if refused := m.extend(r, &list[i].Part); refused != nil {
 			for _, r := range runs {
@@ -147,14 +147,14 @@ func (m *Machine) checkPool(s *queue.Spec) *command.Result {
 // unique key is in use, its throttle key blocks it, or the task that it replays
 // is not dead-lettered.
 func (m *Machine) admit(namespace string, calls *command.Calls) *command.Result {
-	if refused := m.admitThrottled(namespace, calls); refused != nil {
+	if refused := m.throttles.Admit(namespace, calls); refused != nil {
 		return refused
 	}
 	var seen map[string]bool
 	ids, replays := map[queue.ID]bool{}, map[queue.ID]bool{}
 	for i := range calls.List {
 		call := &calls.List[i]
-		if m.tasks[call.ID] != nil || ids[call.ID] {
+		if m.tasks.byID[call.ID] != nil || ids[call.ID] {
 			return command.Refuse(command.CodeExists, "task_exists").About(call.ID)
 		}
 		ids[call.ID] = true
@@ -168,7 +168,7 @@ func (m *Machine) admit(namespace string, calls *command.Calls) *command.Result 
 			continue
 		}
 		name := keyName(namespace, call.UniqueKey)
-		if t := m.unique[name]; t != nil {
+		if t := m.tasks.unique[name]; t != nil {
 			return command.Refuse(command.CodeDuplicate, "unique_key_in_use", t.id, call.UniqueKey).About(t.id)
 		}
 		if seen == nil {
@@ -186,7 +186,7 @@ func (m *Machine) admit(namespace string, calls *command.Calls) *command.Result 
 func (m *Machine) newTask(call *command.Call, s *spec) *task {
 	t := m.makeTask(call, s)
 	m.sizeTask(t, call.Payload)
-	m.sink.Put(InputKey(m.shard, t.id), call.Payload)
+	m.entry.Put(keys.Input(m.entry.Shard, t.id), call.Payload)
 	if call.Client != nil {
 		m.nameTask(s.Namespace, call.Client, t.id)
 	}
@@ -198,14 +198,14 @@ func (m *Machine) newTask(call *command.Call, s *spec) *task {
 func (m *Machine) makeTask(call *command.Call, s *spec) *task {
 	m.seq++
 	m.dirty.machine = true
-	t := &task{id: call.ID, spec: s, created: m.now, ready: m.now, state: queue.Pending, timerPos: -1}
+	t := &task{id: call.ID, spec: s, created: m.entry.Now, ready: m.entry.Now, state: queue.Pending, timerPos: -1}
 	t.Owner, t.Seq = t, m.seq
-	t.ready = max(m.now, call.ETA, satAdd(m.now, call.Countdown))
+	t.ready = max(m.entry.Now, call.ETA, m.entry.After(call.Countdown))
 	switch {
 	case call.ExpiresAt != 0:
 		t.expires = call.ExpiresAt
 	case call.ExpiresIn != 0:
-		t.expires = satAdd(m.now, call.ExpiresIn)
+		t.expires = m.entry.After(call.ExpiresIn)
 	}
 	if call.FairnessKey != "" || call.UniqueKey != "" || call.ConcurrencyKey != "" || len(call.Blobs) > 0 || !call.Replays.IsZero() || call.Shadow != "" || call.Client != nil {
 		t.extra = &extra{fairness: call.FairnessKey, unique: call.UniqueKey, key: call.ConcurrencyKey,
@@ -234,7 +234,7 @@ func (m *Machine) newest(t *task) {
 	}
 	if r := t.Claim.Rate; r != nil && r.Rate != t.spec.Rate {
 		r.Rate = t.spec.Rate
-		r.Retime(m.now)
+		r.Retime(m.entry.Now)
 		m.LimiterChanged(r)
 		m.rateWaits(r)
 	}
@@ -249,19 +249,19 @@ func (m *Machine) replay(t *task) bool {
 	if !m.canRetry(t.extra.replayOf) {
 		return false
 	}
-	m.noteRetried(t.extra.replayOf, t.id)
-	d := m.dead[t.extra.replayOf]
+	m.runs.noteRetried(t.extra.replayOf, t.id)
+	d := m.tasks.dead[t.extra.replayOf]
 	if d == nil {
 		return true
 	}
 	d.ensureExtra().replayedAs = t.id
-	m.expireDeadLetter(d, satAdd(m.now, d.spec.ResultTTL))
+	m.expireDeadLetter(d, m.entry.After(d.spec.ResultTTL))
 	return true
 }
 
 // start makes a new task wait for its start time or for a slot.
 func (m *Machine) start(t *task) {
-	m.spendBudget()
+	m.entry.Spend()
 	m.recordTransition(t, queue.Pending, nil)
 	if t.flags&flagRun == 0 {
 		m.countsOf(t).Count(history.Submitted)
@@ -270,7 +270,7 @@ func (m *Machine) start(t *task) {
 		m.end(t, queue.Revoked, &queue.Outcome{Error: revokedError()}, "")
 		return
 	}
-	if t.ready > m.now {
+	if t.ready > m.entry.Now {
 		m.schedule(t)
 		return
 	}
@@ -279,8 +279,8 @@ func (m *Machine) start(t *task) {
 
 // makeReady puts a task into its ready queue. A timer watches its expiry there.
 func (m *Machine) makeReady(t *task) {
-	m.endDebounce(t)
-	if t.expires != 0 && t.expires <= m.now {
+	m.tasks.endDebounce(t)
+	if t.expires != 0 && t.expires <= m.entry.Now {
 		m.expire(t)
 		return
 	}
@@ -288,25 +288,12 @@ func (m *Machine) makeReady(t *task) {
 		m.wait(t, t.expires)
 	}
 	t.Rank = rankOf(t)
-	m.matching.Push(&t.Item, m.flowOf(t), m.now)
+	m.matching.Push(&t.Item, m.flowOf(t), m.entry.Now)
 	m.dirty.task(t)
 }
 
 // rankOf returns a task's rank among the tasks with its fairness key.
 func rankOf(t *task) int64 { return match.RankOf(t.ready, t.spec.Priority) }
-
-func (m *Machine) spendBudget() { m.budget-- }
-
-// charge subtracts the cost of n small operations, such as a lookup, from the
-// budget.
-func (m *Machine) charge(n int) { m.budget -= n / smallThings }
-
-// smallThings is the number of small operations that cost as much as one
-// transition.
-const smallThings = 64
-
-// needRate returns a rate limiter by name.
-func (m *Machine) needRate(n limit.Name) *limit.Limiter { return m.limits.Need(n) }
 
 // idsOf returns the ids of the tasks and runs that a command creates.
 func idsOf(c *command.Submit) []queue.ID {
@@ -318,12 +305,4 @@ func idsOf(c *command.Submit) []queue.ID {
 		ids = append(ids, c.Runs[i].ID)
 	}
 	return ids
-}
-
-// satAdd adds without overflow: the result is at most the largest int64.
-func satAdd(a, b int64) int64 {
-	if b > 0 && a > (1<<63-1)-b {
-		return 1<<63 - 1
-	}
-	return a + b
 }

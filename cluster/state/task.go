@@ -2,6 +2,8 @@ package state
 
 import (
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/quota"
+	"github.com/windrow-dev/windrow/cluster/state/stats"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
 	"github.com/windrow-dev/windrow/queue/limit"
@@ -89,8 +91,7 @@ type spec struct {
 	claim      *limit.Claim // shared by tasks without a concurrency key
 	pace       *limit.Limiter
 	module     *command.Document
-	counts     *history.Counts // for the minute countedIn, see countsOf
-	countedIn  int64
+	series     stats.Series
 }
 
 func (m *Machine) internSpec(s *queue.Spec, doc *command.Document) *spec {
@@ -99,10 +100,11 @@ func (m *Machine) internSpec(s *queue.Spec, doc *command.Document) *spec {
 
 // specOf works like internSpec for a spec whose encoding is known.
 func (m *Machine) specOf(enc string, s *queue.Spec, doc *command.Document) *spec {
-	if known := m.specs[enc]; known != nil {
+	if known := m.tasks.specs[enc]; known != nil {
 		return known
 	}
 	made := &spec{Spec: *s, key: enc, name: s.Name(), module: doc}
+	made.series.Name = history.Name{Namespace: s.Namespace, Task: made.name, Queue: s.Queue}
 	task := s.Module + "." + s.Task // also if the task has a full name, because the limits are deleted with the module
 	made.readyQueue = m.matching.ReadyQueue(s.Namespace, s.Queue)
 	made.flow = made.readyQueue.Flow("")
@@ -111,11 +113,11 @@ func (m *Machine) specOf(enc string, s *queue.Spec, doc *command.Document) *spec
 		made.claim.Pool = m.limits.Need(limit.Name{Kind: limit.Pool, Namespace: s.Namespace, Name: s.Pool})
 	}
 	if s.Rate.N > 0 {
-		made.claim.Rate = m.needRate(limit.Name{Kind: limit.Rate, Namespace: s.Namespace, Name: task})
+		made.claim.Rate = m.limits.Need(limit.Name{Kind: limit.Rate, Namespace: s.Namespace, Name: task})
 	}
 	made.pace = m.limits.Need(paceOf(s.Namespace, task))
 	made.claim.Module.Refs++
-	m.specs[enc] = made
+	m.tasks.specs[enc] = made
 	return made
 }
 
@@ -142,7 +144,7 @@ func (m *Machine) releaseSpec(s *spec) {
 		if l.Refs--; l.Refs == 0 {
 			m.limits.Forget(l.Name)
 		}
-		delete(m.specs, s.key)
+		delete(m.tasks.specs, s.key)
 	}
 }
 
@@ -164,7 +166,7 @@ func (m *Machine) claimOf(t *task) *limit.Claim {
 
 // runLimit returns the limiter for concurrent tasks of a workflow run, or nil.
 func (m *Machine) runLimit(t *task) *limit.Limiter {
-	r := m.runOf(t)
+	r := m.runs.runOf(t)
 	if r == nil || r.workflow == nil || r.workflow.doc.Workflow.MaxTasks == 0 || t.spec.IsNode() || t.flags&flagDead != 0 || r.outdated(t) {
 		return nil
 	}
@@ -220,7 +222,7 @@ func (t *task) ended() uint32 {
 
 // linkTask adds a new or loaded task to all indexes and counters.
 func (m *Machine) linkTask(t *task) {
-	m.tasks[t.id] = t
+	m.tasks.byID[t.id] = t
 	m.holdSpec(t.spec)
 	t.list = m.queueList(t.spec.Namespace, t.spec.Queue)
 	m.markQueueUsed(t.list)
@@ -230,12 +232,12 @@ func (m *Machine) linkTask(t *task) {
 	if t.extra != nil {
 		dropped := t.extra.stage != nil && t.extra.stage.dropped
 		if t.extra.unique != "" && t.flags&flagDead == 0 && !dropped {
-			m.unique[keyName(t.spec.Namespace, t.extra.unique)] = t
+			m.tasks.unique[keyName(t.spec.Namespace, t.extra.unique)] = t
 		}
 		if t.extra.debounce != "" {
-			m.debounced[keyName(t.spec.Namespace, t.extra.debounce)] = t
+			m.tasks.debounced[keyName(t.spec.Namespace, t.extra.debounce)] = t
 		}
-		m.ref(t.spec.Namespace, t.extra.blobs)
+		m.blobs.Ref(t.spec.Namespace, t.extra.blobs)
 	}
 	t.Claim = m.claimOf(t)
 	if t.Claim != nil {
@@ -250,22 +252,22 @@ func (m *Machine) linkTask(t *task) {
 
 // unlinkTask undoes linkTask.
 func (m *Machine) unlinkTask(t *task) {
-	delete(m.tasks, t.id)
-	delete(m.dead, t.id)
+	delete(m.tasks.byID, t.id)
+	delete(m.tasks.dead, t.id)
 	m.releaseQuota(t)
 	if t.extra != nil && t.extra.blocked {
-		m.usageOf(t.spec.Namespace).blocked--
+		m.quotas.Add(t.spec.Namespace, quota.Amounts{Blocked: -1})
 	}
 	m.countTask(t, -1)
 	t.list.remove(t)
-	m.forgetUnique(t)
-	m.forgetDebounce(t)
-	m.forgetAwait(t)
-	m.forgetHeldBack(t)
+	m.tasks.forgetUnique(t)
+	m.tasks.forgetDebounce(t)
+	m.tasks.forgetAwait(t)
+	m.runs.forgetHeldBack(t)
 	m.unlisten(t)
-	delete(m.deciding, t.id)
+	delete(m.tasks.deciding, t.id)
 	if t.extra != nil {
-		m.unref(t.spec.Namespace, t.extra.blobs)
+		m.blobs.Unref(t.spec.Namespace, t.extra.blobs)
 	}
 	if t.Claim != nil {
 		m.unclaim(t.Claim.Key)
@@ -302,13 +304,13 @@ func (m *Machine) leaveRun(t *task) {
 	t.Claim = m.claimOf(t)
 }
 
-func (m *Machine) forgetUnique(t *task) {
+func (ts *tasks) forgetUnique(t *task) {
 	if t.extra == nil || t.extra.unique == "" {
 		return
 	}
 	name := keyName(t.spec.Namespace, t.extra.unique)
-	if m.unique[name] == t {
-		delete(m.unique, name)
+	if ts.unique[name] == t {
+		delete(ts.unique, name)
 	}
 }
 

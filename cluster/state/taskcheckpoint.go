@@ -2,6 +2,7 @@ package state
 
 import (
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -9,7 +10,7 @@ import (
 // Only the current attempt may save one, so that a lost attempt changes
 // nothing.
 func (m *Machine) saveTaskCheckpoint(c *command.SaveTaskCheckpoint) command.Result {
-	t := m.tasks[c.ID]
+	t := m.tasks.byID[c.ID]
 	if t == nil || t.assignment == nil || t.assignment.fence != c.Fence {
 		return *command.Refuse(command.CodeSession, "attempt_outdated")
 	}
@@ -17,7 +18,7 @@ func (m *Machine) saveTaskCheckpoint(c *command.SaveTaskCheckpoint) command.Resu
 		m.dropTaskCheckpoint(t)
 		return command.Result{}
 	}
-	m.sink.Put(TaskCheckpointKey(m.shard, t.id), c.Value)
+	m.entry.Put(keys.TaskCheckpoint(m.entry.Shard, t.id), c.Value)
 	if t.flags&flagTaskCheckpoint == 0 {
 		t.flags |= flagTaskCheckpoint
 		m.dirty.task(t)
@@ -32,7 +33,7 @@ func (m *Machine) dropTaskCheckpoint(t *task) {
 		return
 	}
 	t.flags &^= flagTaskCheckpoint
-	m.sink.Delete(TaskCheckpointKey(m.shard, t.id))
+	m.entry.Delete(keys.TaskCheckpoint(m.entry.Shard, t.id))
 	m.dirty.task(t)
 }
 
@@ -41,7 +42,7 @@ func (m *Machine) dropTaskCheckpoint(t *task) {
 func (m *Machine) HasTaskCheckpoint(id queue.ID, fence queue.Fence) (keeps, present bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	t := m.tasks[id]
+	t := m.tasks.byID[id]
 	if t == nil || t.assignment == nil || t.assignment.fence != fence {
 		return false, false
 	}

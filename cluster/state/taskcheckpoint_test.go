@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -13,7 +14,7 @@ func TestWhatATaskKeeps(t *testing.T) {
 	first := r.submit(1, func(q *queue.Spec, _ *command.Call) {
 		q.Retry = queue.Retry{Given: true, Max: 2, Backoff: 1e9, FactorMil: 1000, MaxBackoff: 1e9, Jitter: queue.JitterNone}
 	}).Effects.Assigned[0]
-	kept := func() string { return string(r.sink[string(TaskCheckpointKey(0, id(1)))]) }
+	kept := func() string { return string(r.sink[string(keys.TaskCheckpoint(0, id(1)))]) }
 	r.do(&command.SaveTaskCheckpoint{ID: id(1), Fence: first.Fence, Value: []byte("1")})
 	r.do(&command.SaveTaskCheckpoint{ID: id(1), Fence: first.Fence, Value: []byte("2")})
 	r.complete(s, first, failed(queue.ErrTrap))

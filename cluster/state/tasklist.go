@@ -19,11 +19,11 @@ type taskList struct {
 
 func (m *Machine) queueList(namespace, name string) *taskList {
 	n := queueName{namespace, name}
-	l := m.queues[n]
+	l := m.tasks.queues[n]
 	if l == nil {
 		l = &taskList{queueName: n}
 		l.purge.list = l
-		m.queues[n] = l
+		m.tasks.queues[n] = l
 		m.ReadyQueueChanged(m.matching.ReadyQueue(namespace, name)) // store it, so that a restart keeps the queue
 	}
 	return l

@@ -70,7 +70,7 @@ func TestBackfill_waitsForAStoppedModule(t *testing.T) {
 
 func TestAssets_oneNamespaceCannotUseAll(t *testing.T) {
 	r := newRig(t)
-	r.m.max.assets = 4
+	r.m.assets.Limit = 4
 	r.answers(&command.RecordAssetEvent{Namespace: "greedy", Name: "a"}, command.OK)
 	r.answers(&command.RecordAssetEvent{Namespace: "greedy", Name: "b"}, command.OK)
 	r.reload()

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -29,11 +30,8 @@ func (g *generator) pace(call *command.Call) {
 
 func pacesOf(m *Machine, b *strings.Builder) {
 	var lines []string
-	for name, t := range m.debounced {
+	for name, t := range m.tasks.debounced {
 		lines = append(lines, fmt.Sprintf("debounce %q %s\n", name, t.id))
-	}
-	for name, h := range m.throttles.known {
-		lines = append(lines, fmt.Sprintf("throttle %q until %d by %s\n", name, h.until, h.id))
 	}
 	slices.Sort(lines)
 	for _, l := range lines {
@@ -96,7 +94,7 @@ func TestDebounce(t *testing.T) {
 			if _, alive := p.m.Task(before); alive {
 				t.Fatalf("call %d waits on", n-1)
 			}
-			v, _, err := DecodeTask(p.sink[string(FinishedKey(0, before))])
+			v, _, err := DecodeTask(p.sink[string(keys.Finished(0, before))])
 			if err != nil || v.State != queue.Revoked || v.Error.Type != queue.ErrReplaced || !strings.Contains(v.Error.Message, id.String()) {
 				t.Fatalf("the one before ended as %+v, %v", v, err)
 			}
@@ -126,8 +124,8 @@ func TestDebounce(t *testing.T) {
 	if v, _ := p.m.Task(after); v.ReadyAt != p.now+10e9 {
 		t.Fatalf("after one that was revoked it waits %d", v.ReadyAt-p.now)
 	}
-	if len(p.m.debounced) != 1 {
-		t.Fatalf("%d keys are known", len(p.m.debounced))
+	if len(p.m.tasks.debounced) != 1 {
+		t.Fatalf("%d keys are known", len(p.m.tasks.debounced))
 	}
 }
 
@@ -141,7 +139,7 @@ func TestThrottle(t *testing.T) {
 		t.Fatal(r)
 	}
 	p.reload()
-	if _, r := p.submit(9e9, 2, throttle); r.Code != command.CodeThrottled || len(r.IDs) != 1 || r.IDs[0] != first || len(p.m.tasks) != 1 {
+	if _, r := p.submit(9e9, 2, throttle); r.Code != command.CodeThrottled || len(r.IDs) != 1 || r.IDs[0] != first || len(p.m.tasks.byID) != 1 {
 		t.Fatalf("the second within the period: %+v", r)
 	}
 	if _, r := p.submit(0, 3, func(c *command.Call) { c.Throttle = command.Throttle{Key: "other", Every: 20e9} }); r.Code != command.OK {
@@ -153,14 +151,14 @@ func TestThrottle(t *testing.T) {
 	p.now += 30e9
 	p.apply(&command.Continue{})
 	for k := range p.sink {
-		if k[2] == kindThrottle {
+		if k[2] == keys.KindThrottle {
 			t.Fatalf("the record %q is left", k)
 		}
 	}
-	if len(p.m.throttles.known) != 0 {
-		t.Fatalf("%d keys are known when their time is over", len(p.m.throttles.known))
+	if inside(&p.m.throttles, "known").Len() != 0 {
+		t.Fatalf("%d keys are known when their time is over", inside(&p.m.throttles, "known").Len())
 	}
-	p.m.throttles.limit = 1
+	p.m.throttles.Limit = 1
 	p.submit(0, 5, throttle)
 	if _, r := p.submit(0, 6, func(c *command.Call) { c.Throttle = command.Throttle{Key: "more", Every: 1} }); r.Code != command.CodeThrottleFull {
 		t.Fatalf("with as many keys as there can be: %+v", r)

@@ -101,15 +101,15 @@ func (m *Machine) unwait(t *task) {
 
 // runTimers handles all due timers within the budget.
 func (m *Machine) runTimers(skip *Isolation) {
-	for m.budget > 0 && m.timers.tasks.Len() > 0 && m.timers.tasks.Top().due <= m.now {
+	for m.entry.Budget > 0 && m.timers.tasks.Len() > 0 && m.timers.tasks.Top().due <= m.entry.Now {
 		t := m.timers.tasks.Top()
-		m.spendBudget()
+		m.entry.Spend()
 		m.current = currentStep{kind: partTask, id: t.id}
 		m.unwait(t)
 		switch {
 		case skip.timer(t.id):
 		case t.flags&flagDead != 0:
-			m.expireDeadLetter(t, max(m.now, t.extra.removedAt))
+			m.expireDeadLetter(t, max(m.entry.Now, t.extra.removedAt))
 		case t.state == queue.Deferred:
 			m.resume(t)
 		case t.Where == match.Out:
@@ -123,16 +123,16 @@ func (m *Machine) runTimers(skip *Isolation) {
 	m.fireRunTimers(skip)
 	m.current = currentStep{kind: partFollowUps}
 	m.wakeRates()
-	for len(m.timers.stages) > 0 && m.timers.stages[0].expires <= m.now {
+	for len(m.timers.stages) > 0 && m.timers.stages[0].expires <= m.entry.Now {
 		g := m.timers.stages[0]
 		m.timers.unstage(g)
 		m.drop(g)
 	}
-	m.dropBlobRetentions()
+	m.blobs.Sweep()
 	m.dropIdle()
-	m.idem.sweep(m)
-	m.sweepThrottles()
-	m.sweepStateKeys()
+	m.idem.Sweep()
+	m.throttles.Sweep()
+	m.keyValues.Sweep()
 	m.forgetNames()
-	m.sweepReopened()
+	m.runs.sweepReopened()
 }

@@ -6,10 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
-	"pgregory.net/rapid"
 )
 
 // uploadOf returns a module with the tasks main and new. Its workflow "flow" and its schedule
@@ -55,7 +57,7 @@ func (g *generator) upload() command.Command {
 // records returns all records except the machine's own, which has the time.
 func (r *rig) records() memory {
 	all := maps.Clone(r.sink)
-	maps.DeleteFunc(all, func(k string, _ []byte) bool { return k[2] == kindMachine })
+	maps.DeleteFunc(all, func(k string, _ []byte) bool { return k[2] == keys.KindMachine })
 	return all
 }
 
@@ -115,7 +117,7 @@ func TestPutModule_storesNothingOfARefusedUpload(t *testing.T) {
 		first.Workflows[0].Name = "older" // so that no schedule can use an older version of flow
 		first.Schedules = first.Schedules[:1]
 		r.do(first)
-		before, nodes := r.records(), r.m.planNodes
+		before, nodes := r.records(), r.m.runs.planNodes
 		upload := uploadOf("2", 2, childID(2))
 		c.spoil(upload)
 		got := r.entry(upload).Results[0]
@@ -128,8 +130,8 @@ func TestPutModule_storesNothingOfARefusedUpload(t *testing.T) {
 				t.Errorf("%s: record %q changed", name, k)
 			}
 		}
-		if len(after) != len(before) || r.m.planNodes != nodes || r.m.upload != nil {
-			t.Errorf("%s: %d records, %d nodes; before %d and %d", name, len(after), r.m.planNodes, len(before), nodes)
+		if len(after) != len(before) || r.m.runs.planNodes != nodes || r.m.upload != nil {
+			t.Errorf("%s: %d records, %d nodes; before %d and %d", name, len(after), r.m.runs.planNodes, len(before), nodes)
 		}
 		r.do(uploadOf("2", 2, childID(2))) // the same is accepted once it is right
 	}
@@ -146,8 +148,8 @@ func TestPutWorkflow_keepsScheduleInStep(t *testing.T) {
 	late := scheduleOf("default", "flow")
 	late.Attributes.Overlap = 9
 	before := r.records()
-	if got := r.entry(put(childID(1), late)).Results[0]; got.Code == command.OK || len(r.records()) != len(before) || r.m.planNodes != 0 || r.m.upload != nil {
-		t.Errorf("a wrong schedule: %+v, %d records, before %d, %d nodes", got, len(r.records()), len(before), r.m.planNodes)
+	if got := r.entry(put(childID(1), late)).Results[0]; got.Code == command.OK || len(r.records()) != len(before) || r.m.runs.planNodes != 0 || r.m.upload != nil {
+		t.Errorf("a wrong schedule: %+v, %d records, before %d, %d nodes", got, len(r.records()), len(before), r.m.runs.planNodes)
 	}
 	for i, c := range []struct {
 		cmd    command.Command
@@ -189,8 +191,8 @@ func TestPutModule_stagedGraph(t *testing.T) {
 			r.do(c)
 			continue
 		}
-		if got := r.entry(flow).Results[0]; got.Code != command.CodeTaskNotFound || len(r.m.stages)+r.m.planNodes != 0 {
-			t.Errorf("without its module: %+v, %d stages, %d nodes", got, len(r.m.stages), r.m.planNodes)
+		if got := r.entry(flow).Results[0]; got.Code != command.CodeTaskNotFound || len(r.m.tasks.stages)+r.m.runs.planNodes != 0 {
+			t.Errorf("without its module: %+v, %d stages, %d nodes", got, len(r.m.tasks.stages), r.m.runs.planNodes)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 )
 
 // The machine of this test belongs to the next release, which supports one more version.
@@ -26,8 +27,8 @@ func TestSetVersion_isStoredAndRefusedByOlderPrograms(t *testing.T) {
 }
 
 func TestLoad_refusesDevelopmentVersions(t *testing.T) {
-	for version, record := range map[int][]byte{1: ints(1e18, 0, 0, 1, 0), 2: ints(1e18, 0, 0, 2, 0, 77)} {
-		sink := memory{string(Prefix(0, kindMachine)): record}
+	for version, record := range map[int][]byte{1: command.Ints(1e18, 0, 0, 1, 0), 2: command.Ints(1e18, 0, 0, 2, 0, 77)} {
+		sink := memory{string(keys.Prefix(0, keys.KindMachine)): record}
 		if err := New(0, sink).Load(scanOf(sink)); !errors.Is(err, command.ErrOlder) {
 			t.Errorf("version %d: %v", version, err)
 		}

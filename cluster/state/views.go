@@ -1,6 +1,7 @@
 package state
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
@@ -15,7 +16,7 @@ import (
 func (m *Machine) Task(id queue.ID) (queue.View, bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	t := m.tasks[id]
+	t := m.tasks.byID[id]
 	if t == nil || t.hidden() {
 		return queue.View{}, false
 	}
@@ -33,7 +34,7 @@ func (t *task) hidden() bool {
 func (m *Machine) Alive(id queue.ID) bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	t := m.tasks[id]
+	t := m.tasks.byID[id]
 	return t != nil && t.flags&flagDead == 0
 }
 
@@ -89,14 +90,14 @@ func (m *Machine) AllQueues() []queue.QueueView {
 
 // queueViews reads the queues in parts.
 func (m *Machine) queueViews(wanted func(queueName) bool) []queue.QueueView {
-	return readInParts(m, func() map[queueName]*taskList { return m.queues }, func(n queueName, _ *taskList) bool { return wanted(n) }, queueName.compare, m.queueView)
+	return readInParts(m, func() map[queueName]*taskList { return m.tasks.queues }, func(n queueName, _ *taskList) bool { return wanted(n) }, queueName.compare, m.queueView)
 }
 
 // Queue returns one queue, and false if nothing has used it yet.
 func (m *Machine) Queue(namespace, name string) (queue.QueueView, bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	l := m.queues[queueName{namespace, name}]
+	l := m.tasks.queues[queueName{namespace, name}]
 	if l == nil {
 		return queue.QueueView{}, false
 	}
@@ -121,7 +122,7 @@ func (m *Machine) Dead(namespace, name string, before queue.ID, limit int) []que
 	defer m.mu.RUnlock()
 	var out []queue.View
 	for _, id := range ids[:min(limit, len(ids))] {
-		if t := m.dead[id]; t != nil {
+		if t := m.tasks.dead[id]; t != nil {
 			out = append(out, t.view())
 		}
 	}
@@ -131,10 +132,10 @@ func (m *Machine) Dead(namespace, name string, before queue.ID, limit int) []que
 func (m *Machine) keysOfDead(namespace, name string, before queue.ID) (ids []queue.ID) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	if l := m.queues[queueName{namespace, name}]; l == nil || l.dead == 0 {
+	if l := m.tasks.queues[queueName{namespace, name}]; l == nil || l.dead == 0 {
 		return nil
 	}
-	for id, t := range m.dead { // order: the caller sorts
+	for id, t := range m.tasks.dead { // order: the caller sorts
 		if (before.IsZero() || id.Compare(before) < 0) && t.spec.Namespace == namespace && t.spec.Queue == name {
 			ids = append(ids, id)
 		}
@@ -147,7 +148,7 @@ func (m *Machine) Workers() []queue.WorkerView {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	var out []queue.WorkerView
-	for _, s := range m.sessionsInOrder() {
+	for _, s := range m.sessions.inOrder() {
 		if s.ending == nil {
 			out = append(out, queue.WorkerView{Session: s.id, Worker: s.worker, Incarnation: s.incarnation, Queues: s.queues, Namespaces: s.Namespaces,
 				Labels: s.labels, Running: s.Running, Prefetch: s.Prefetch, Outstanding: s.Outstanding, Silent: s.Silent, OpenedAt: s.opened,
@@ -162,7 +163,7 @@ func (m *Machine) Workers() []queue.WorkerView {
 func (m *Machine) Outstanding(id queue.Fence) ([]Assigned, []Kill) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	s := m.sessions[id]
+	s := m.sessions.byID[id]
 	if s == nil || s.ending != nil {
 		return nil, nil
 	}
@@ -245,22 +246,12 @@ func copies(docs []*command.Document) []command.Document {
 	return out
 }
 
-func (m *Machine) sessionsInOrder() []*session {
-	list := make([]*session, 0, len(m.sessions))
-	for _, s := range m.sessions { // order: sorted below
-		list = append(list, s)
-	}
-	slices.SortFunc(list, func(a, b *session) int { return a.id.Compare(b.id) })
-	return list
+func (ss *sessions) inOrder() []*session {
+	return slices.SortedFunc(maps.Values(ss.byID), func(a, b *session) int { return a.id.Compare(b.id) })
 }
 
-func (m *Machine) queueNames() []queueName {
-	list := make([]queueName, 0, len(m.queues))
-	for n := range m.queues { // order: sorted below
-		list = append(list, n)
-	}
-	slices.SortFunc(list, queueName.compare)
-	return list
+func (ts *tasks) queueNames() []queueName {
+	return slices.SortedFunc(maps.Keys(ts.queues), queueName.compare)
 }
 
 // Unwritten returns the tasks that have changed since the last checkpoint. Their
@@ -270,7 +261,7 @@ func (m *Machine) Unwritten() []queue.View {
 	defer m.mu.RUnlock()
 	out := make([]queue.View, 0, len(m.dirty.tasks))
 	for _, t := range m.dirty.tasks {
-		if m.tasks[t.id] == t && !t.hidden() {
+		if m.tasks.byID[t.id] == t && !t.hidden() {
 			v := t.view()
 			v.WaitsFor = m.waitsFor(t)
 			out = append(out, v)
@@ -284,11 +275,11 @@ func (m *Machine) Unwritten() []queue.View {
 func (m *Machine) AllTasksIfFew(atMost int) ([]queue.View, bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	if len(m.tasks) > atMost {
+	if len(m.tasks.byID) > atMost {
 		return nil, false
 	}
-	out := make([]queue.View, 0, len(m.tasks))
-	for _, t := range m.tasks { // order: the reader sorts
+	out := make([]queue.View, 0, len(m.tasks.byID))
+	for _, t := range m.tasks.byID { // order: the reader sorts
 		if !t.hidden() {
 			v := t.view()
 			v.WaitsFor = m.waitsFor(t)

@@ -20,7 +20,7 @@ func (m *Machine) Waits(namespace string) []queue.WaitView {
 			out = append(out, parkedView(l, first, count))
 		}
 	})
-	for n, l := range m.queues { // order: sorted below
+	for n, l := range m.tasks.queues { // order: sorted below
 		if n.namespace != namespace {
 			continue
 		}
@@ -73,14 +73,14 @@ func parkedView(l *limit.Limiter, first *match.Item, count int) queue.WaitView {
 
 // closedBy returns the reason why the ready tasks of a queue do not start.
 func (m *Machine) closedBy(l *match.ReadyQueue) string {
-	switch u := m.usage[l.Namespace.Name]; {
-	case u != nil && u.stopped:
+	switch {
+	case m.quotas.Of(l.Namespace.Name).Stopped:
 		return queue.WaitsForNamespace
 	case l.Paused:
 		return queue.WaitsForQueue
 	case !l.Served():
 		return queue.WaitsForWorker
-	case l.RateLimited() && l.RateNext() > m.now:
+	case l.RateLimited() && l.RateNext() > m.entry.Now:
 		return queue.WaitsForRate
 	}
 	return queue.WaitsForSlot
@@ -106,12 +106,12 @@ func (m *Machine) oldestReady(l *taskList) int64 {
 func (m *Machine) Approvals(namespace string, count int) []queue.ApprovalView {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	out := m.approvalsOf(namespace)
+	out := m.tasks.approvalsOf(namespace)
 	return out[:min(len(out), count)]
 }
 
-func (m *Machine) approvalsOf(namespace string) (out []queue.ApprovalView) {
-	for id, t := range m.approvals { // order: sorted below
+func (ts *tasks) approvalsOf(namespace string) (out []queue.ApprovalView) {
+	for id, t := range ts.approvals { // order: sorted below
 		if t.spec.Namespace != namespace {
 			continue
 		}

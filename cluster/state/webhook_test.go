@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -19,19 +20,6 @@ func outboxes(m *Machine) []command.Outbox {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
 	return list
-}
-
-// hooksOf describes all webhooks, including those that are being deleted.
-func hooksOf(m *Machine, b *strings.Builder) {
-	for _, ns := range []string{"default", "other"} {
-		for _, h := range m.hooks[ns] {
-			fmt.Fprintf(b, "webhook %s/%s there %v: %v %d %q", ns, h.name, h.doc != nil, h.slots, h.done, h.disabled)
-			for _, n := range h.numbers() {
-				fmt.Fprintf(b, " %d", *n)
-			}
-			b.WriteByte('\n')
-		}
-	}
 }
 
 func putHook(namespace, name string, f command.HookFilter) *command.PutDocument {
@@ -73,24 +61,25 @@ func (g *generator) hookCommand() command.Command {
 func checkOutboxes(t *rapid.T, m *Machine, s memory) {
 	stored := map[string]int{}
 	for k := range s {
-		if k[2] == kindOutbox {
-			names, _, _ := namesOf([]byte(k), 2)
+		if k[2] == keys.KindOutbox {
+			names, _, _ := keys.Names([]byte(k), 2)
 			stored[names[0]+"/"+names[1]]++
 		}
 	}
 	for _, v := range m.Outboxes() {
-		h := m.hook(v.Namespace, v.Name)
+		h := hooksIn(m)[v.Namespace+"/"+v.Name].Elem()
+		trash := h.FieldByName("trash").Uint() - h.FieldByName("low").Uint()
 		for seq := v.First; seq < v.Next; seq++ {
-			at, tried := h.slot(seq)
-			_, there := s[string(OutboxKey(0, v.Namespace, v.Name, seq))]
-			if want := !tried || !v.Slots[at].Done; want != there {
+			at := slices.IndexFunc(v.Slots, func(s command.OutboxSlot) bool { return s.Seq == seq })
+			_, there := s[string(outbox.EventKey(0, v.Namespace, v.Name, seq))]
+			if want := at < 0 || !v.Slots[at].Done; want != there {
 				t.Fatalf("event %d of webhook %s: pending %v, stored %v", seq, v.Name, want, there)
 			}
 		}
 		// Some of the events to delete were delivered before their webhook was
 		// deleted.
-		if n := stored[v.Namespace+"/"+v.Name]; n < int(v.Pending) || n > int(v.Pending)+int(h.trash-h.low) {
-			t.Fatalf("webhook %s has %d events stored, %d pending and %d to go at the most", v.Name, n, v.Pending, h.trash-h.low)
+		if n := stored[v.Namespace+"/"+v.Name]; n < int(v.Pending) || n > int(v.Pending)+int(trash) {
+			t.Fatalf("webhook %s has %d events stored, %d pending and %d to go at the most", v.Name, n, v.Pending, trash)
 		}
 	}
 }
@@ -112,7 +101,7 @@ func submitOne(n byte) *command.Submit {
 
 func TestOutboxDropsTheOldest(t *testing.T) {
 	m, sink, index := hooked(t)
-	m.outboxSize = 3
+	m.hooks.Limit = 3
 	apply := func(c command.Command) Applied {
 		*index++
 		return m.Apply(*index, entryOf(1e18, c))
@@ -128,7 +117,7 @@ func TestOutboxDropsTheOldest(t *testing.T) {
 	if v.Pending != 3 || v.Dropped != 2 || v.First != before.First+2 {
 		t.Errorf("after five events with room for three: %+v", v)
 	}
-	o, err := DecodeOutgoing(sink[string(OutboxKey(0, "default", "h", v.First))])
+	o, err := outbox.DecodeEvent(sink[string(outbox.EventKey(0, "default", "h", v.First))])
 	if err != nil || o.Type() != "task.pending" || o.Index != *index-2 || o.Task != "mod.main" {
 		t.Errorf("the oldest that is left is %+v, %v", o, err)
 	}
@@ -144,7 +133,7 @@ func TestRemovedWebhookIsNotTakenForItsSuccessor(t *testing.T) {
 	apply(submitOne(1))
 	old, _ := m.Outbox("default", "h")
 	apply(&command.DeleteDocument{Kind: command.KindWebhook, Namespace: "default", Name: "h"})
-	if len(m.hooks) != 0 {
+	if len(hooksIn(m)) != 0 {
 		t.Fatal("a removed webhook is still there")
 	}
 	apply(putHook("default", "h", command.HookFilter{Events: []string{"task."}}))
@@ -158,10 +147,10 @@ func TestRemovedWebhookIsNotTakenForItsSuccessor(t *testing.T) {
 
 func TestNoMoreWebhooksThanANamespaceMayHave(t *testing.T) {
 	m, _, index := hooked(t)
-	for n := range maxHooks + 1 {
+	for n := range outbox.MaxHooks + 1 {
 		*index++
 		a := m.Apply(*index, entryOf(1e18, putHook("default", fmt.Sprint("h", n), command.HookFilter{Events: []string{"run."}})))
-		if refused := a.Results[0].Code == command.CodeTooManyWebhooks; refused != (n == maxHooks) {
+		if refused := a.Results[0].Code == command.CodeTooManyWebhooks; refused != (n == outbox.MaxHooks) {
 			t.Errorf("webhook %d: %+v", n+1, a.Results[0])
 		}
 	}
@@ -178,7 +167,7 @@ func TestLargeOutboxGoesInSteps(t *testing.T) {
 	}
 	count := func() (n int) {
 		for k := range sink {
-			if k[2] == kindOutbox {
+			if k[2] == keys.KindOutbox {
 				n++
 			}
 		}
@@ -219,7 +208,7 @@ func TestLargeOutboxGoesInSteps(t *testing.T) {
 	apply(&command.DeleteDocument{Kind: command.KindWebhook, Namespace: "default", Name: "h"})
 	m.WriteChanges()
 	for k := range sink {
-		if k[2] == kindHook || k[2] == kindOutbox || k[2] == kindHookLog {
+		if k[2] == keys.KindHook || k[2] == keys.KindOutbox || k[2] == keys.KindHookLog {
 			t.Errorf("%q is left", k)
 		}
 	}

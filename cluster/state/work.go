@@ -1,5 +1,9 @@
 package state
 
+import (
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
+)
+
 // job is work that may be too much for one Apply. It runs in steps, each within
 // the budget of an entry.
 type job interface {
@@ -12,8 +16,6 @@ type job interface {
 
 // work holds the jobs in the order of their creation.
 type work struct{ jobs []job }
-
-func newWork() work { return work{} }
 
 // add adds a job that is not among the jobs yet.
 func (w *work) add(j job) { w.jobs = append(w.jobs, j) }
@@ -28,7 +30,7 @@ func (m *Machine) nextJob() uint64 {
 func (w *work) pending() bool { return len(w.jobs) > 0 }
 
 func (m *Machine) runWork() {
-	for m.budget > 0 && len(m.work.jobs) > 0 {
+	for m.entry.Budget > 0 && len(m.work.jobs) > 0 {
 		j := m.work.jobs[0]
 		if !j.step(m) {
 			return
@@ -37,3 +39,9 @@ func (m *Machine) runWork() {
 		m.work.jobs = m.work.jobs[1:]
 	}
 }
+
+// hookJob is the job that deletes the events of a deleted webhook.
+type hookJob struct{ hook *outbox.Hook }
+
+func (j hookJob) step(*Machine) bool { return j.hook.Step() }
+func (j hookJob) place() uint64      { return j.hook.Place() }

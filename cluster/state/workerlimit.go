@@ -35,7 +35,7 @@ func (m *Machine) grant(s *session) {
 // worker holds more tasks than its new credit, it is asked to return those that
 // have not started.
 func (m *Machine) applyWorkerSettings(name string) {
-	s := m.workers[name]
+	s := m.sessions.byWorker[name]
 	if s == nil {
 		return
 	}
@@ -47,7 +47,7 @@ func (m *Machine) applyWorkerSettings(name string) {
 		return
 	}
 	for t := s.head; t != nil; t = t.assignment.next {
-		m.spendBudget()
+		m.entry.Spend()
 		m.effects.Kills = append(m.effects.Kills, Kill{Session: s.id, Fence: t.assignment.fence, ID: t.id})
 	}
 }

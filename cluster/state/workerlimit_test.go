@@ -17,7 +17,7 @@ func TestWorkerSettings(t *testing.T) {
 		seq++
 		p.apply(&command.SetLimit{Session: session, Seq: seq, Running: running, Prefetch: prefetch})
 	}
-	held := func() int { return int(p.m.sessions[session].Outstanding) }
+	held := func() int { return int(p.m.sessions.byID[session].Outstanding) }
 	n := uint32(0)
 	submit := func(count int) {
 		for range count {
@@ -70,7 +70,7 @@ func TestWorkerSettings(t *testing.T) {
 	if held() != 12 {
 		t.Fatalf("free again it holds %d of 8+4", held())
 	}
-	for _, x := range p.m.tasks {
+	for _, x := range p.m.tasks.byID {
 		if x.state == queue.Revoked {
 			t.Fatal("a task was revoked")
 		}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -75,7 +77,7 @@ func (m *Machine) admitWorkflowVersion(c *command.PutDocument) (*plan, *command.
 // version has the same content.
 func (m *Machine) admitWorkflow(c *command.PutDocument) (*plan, *command.Result) {
 	newest := m.newestOf(c)
-	staged := m.stages[c.Stage]
+	staged := m.tasks.stages[c.Stage]
 	if newest != nil && newest.Digest == c.Digest {
 		if staged != nil {
 			m.drop(staged)
@@ -90,13 +92,13 @@ func (m *Machine) admitWorkflow(c *command.PutDocument) (*plan, *command.Result)
 		m.dropPlan(p)
 		return nil, refused
 	}
-	m.plans[p.id] = p
+	m.runs.plans[p.id] = p
 	m.countNodes(c.Namespace, p.size())
 	return p, nil
 }
 
 func (m *Machine) admitPlanSize(c *command.PutDocument, p *plan) *command.Result {
-	if m.planNodes+p.size() > m.max.planNodes {
+	if m.runs.planNodes+p.size() > m.max.planNodes {
 		return command.Refuse(command.CodeConflict, "too_many_nodes", c.Name, m.max.planNodes)
 	}
 	if n := p.nameSize(); p.dependsOnPast && n > queue.MaxNodeNames {
@@ -111,10 +113,10 @@ func (m *Machine) storeWorkflow(c *command.PutDocument, p *plan) command.Result 
 		return command.Result{Version: m.newestOf(c).Version}
 	}
 	p.complete(c.Workflow)
-	m.charge(p.size())
-	doc, _, _ := m.catalog.Put(c, m.now, false)
-	m.sink.Put(documentKey(m.shard, doc), doc.Append(nil))
-	m.updateRunQueue(m.runQueueOf(runQueueName{c.Namespace, c.Name, ""}))
+	m.entry.Charge(p.size())
+	doc, _, _ := m.catalog.Put(c, m.entry.Now, false)
+	m.entry.Put(keys.Document(m.entry.Shard, doc), doc.Append(nil))
+	m.updateRunQueue(m.runs.runQueueOf(runQueueName{c.Namespace, c.Name, ""}))
 	m.pruneVersions(catalog.Key{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name})
 	return command.Result{Version: doc.Version, Created: true}
 }
@@ -124,9 +126,9 @@ func (m *Machine) releasePlan(namespace string, p *plan) {
 	if p == nil {
 		return
 	}
-	delete(m.plans, p.id)
+	delete(m.runs.plans, p.id)
 	m.countNodes(namespace, -p.size())
-	m.charge(p.size())
+	m.entry.Charge(p.size())
 	m.dropPlan(p)
 }
 
@@ -152,7 +154,7 @@ func (m *Machine) planOf(c *command.PutDocument, staged *stage) (*plan, *command
 	p := staged.runs[0].plan
 	m.forgetRun(staged.runs[0])
 	m.timers.unstage(staged)
-	m.forgetStage(staged)
+	m.tasks.forgetStage(staged)
 	// stageRun has left this to the end, because the module may be uploaded together with the workflow
 	if refused := m.admitSpecs(p.specs); refused != nil {
 		m.dropPlan(p)
@@ -168,10 +170,10 @@ func (m *Machine) pruneVersions(k catalog.Key) {
 	list := slices.Clone(m.catalog.Get(k).Versions)
 	slices.Reverse(list) // newest first
 	for i, d := range list {
-		nodes += m.plans[d.Workflow.Plan].size()
+		nodes += m.runs.plans[d.Workflow.Plan].size()
 		if d.Live == 0 && i > 0 && (i >= keptVersions || nodes > keptNodes) {
 			m.catalog.Delete(k, d.Version)
-			m.sink.Delete(documentKey(m.shard, d))
+			m.entry.Delete(keys.Document(m.entry.Shard, d))
 			m.retirePlan(d)
 		}
 	}
@@ -179,25 +181,25 @@ func (m *Machine) pruneVersions(k catalog.Key) {
 
 // retirePlan lets the graph of a deleted version expire after its last run.
 func (m *Machine) retirePlan(d *command.Document) {
-	p := m.plans[d.Workflow.Plan]
+	p := m.runs.plans[d.Workflow.Plan]
 	if p == nil {
 		return
 	}
-	delete(m.plans, p.id)
+	delete(m.runs.plans, p.id)
 	m.countNodes(d.Namespace, -p.size())
-	m.charge(p.size())
-	m.unref(p.namespace, p.blobs)
-	m.sink.ExpireRun(m.shard, satAdd(m.now, satAdd(d.Workflow.TTL, planGrace)), p.id, 0)
+	m.entry.Charge(p.size())
+	m.blobs.Unref(p.namespace, p.blobs)
+	m.entry.ExpireRun(m.entry.After(entry.AddTime(d.Workflow.TTL, planGrace)), p.id, 0)
 }
 
 // startRun creates a run of a workflow. It starts once its run queue has room.
 func (m *Machine) startRun(c *command.StartRun) command.Result {
-	if r, done := m.answered(c.Namespace, c.Idem); done {
+	if r, done := m.idem.Check(c.Namespace, c.Idem); done {
 		return r
 	}
 	var specs []queue.Spec
 	if doc := m.versionOf(c.Namespace, c.Workflow, c.Version); doc != nil && c.Backfill == "" { // a backfill would lose the tick
-		specs = m.plans[doc.Workflow.Plan].specs
+		specs = m.runs.plans[doc.Workflow.Plan].specs
 	}
 	if refused := m.admitStopped(c.Namespace, specs); refused != nil {
 		return *refused
@@ -206,7 +208,7 @@ func (m *Machine) startRun(c *command.StartRun) command.Result {
 		return *refused
 	}
 	ids := []queue.ID{c.ID}
-	m.remember(c.Namespace, c.Idem, ids)
+	m.idem.Remember(c.Namespace, c.Idem, ids)
 	return command.Result{IDs: ids}
 }
 
@@ -218,24 +220,24 @@ func (m *Machine) enqueue(c *command.StartRun, parent runCode) (*run, *command.R
 		return nil, command.Refuse(command.CodeNotFound, "no_workflow_version", c.Version, c.Workflow, c.Namespace)
 	case doc == nil:
 		return nil, command.Refuse(command.CodeNotFound, "no_workflow", c.Workflow, c.Namespace)
-	case c.ID != c.ID.Run() || m.runs[c.ID] != nil || m.plans[c.ID] != nil:
+	case c.ID != c.ID.Run() || m.runs.byID[c.ID] != nil || m.runs.plans[c.ID] != nil:
 		return nil, command.Refuse(command.CodeExists, "run_exists").About(c.ID)
 	}
-	p := m.plans[doc.Workflow.Plan]
+	p := m.runs.plans[doc.Workflow.Plan]
 	specs := parent.apply(p.specs)
 	code, refused := m.chooseCode(c.Namespace, p, parent)
 	if refused = cmp.Or(refused, m.admitWorkflowRun(c.Namespace, p, specs, c.Meta)); refused != nil {
 		return nil, refused
 	}
-	l := m.runQueueOf(runQueueName{c.Namespace, c.Workflow, c.Backfill})
+	l := m.runs.runQueueOf(runQueueName{c.Namespace, c.Workflow, c.Backfill})
 	if l.waiting >= maxQueued {
 		return nil, command.Refuse(command.CodeConflict, "run_queue_full", maxQueued, c.Workflow)
 	}
-	r := &run{id: c.ID, namespace: c.Namespace, kind: command.KindWorkflow, meta: slices.Clone(c.Meta), ttl: doc.Workflow.TTL, created: m.now, plan: p}
+	r := &run{id: c.ID, namespace: c.Namespace, kind: command.KindWorkflow, meta: slices.Clone(c.Meta), ttl: doc.Workflow.TTL, created: m.entry.Now, plan: p}
 	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, ticket: m.nextJob(), logical: c.LogicalDate, pos: -1, cancelPos: -1}
 	doc.Live++
 	code.retain()
-	m.runs[r.id] = r
+	m.runs.byID[r.id] = r
 	m.measureRun(r)
 	m.pin(r, specs)
 	if c.Backfill != "" && l.limit != c.BackfillRuns {
@@ -244,10 +246,10 @@ func (m *Machine) enqueue(c *command.StartRun, parent runCode) (*run, *command.R
 	}
 	l.queue = append(l.queue, r)
 	l.waiting++
-	m.enterPast(r, c.Alone)
+	m.runs.enterPast(r, c.Alone)
 	m.updateRunQueue(l)
 	m.dirty.run(r)
-	m.spendBudget()
+	m.entry.Spend()
 	m.recordRunTransition(r, queue.Pending, nil)
 	return r, nil
 }
@@ -272,7 +274,7 @@ func (m *Machine) launch(r *run) {
 	}
 	l.waiting--
 	l.start(r)
-	r.workflow.began = max(m.now, 1)
+	r.workflow.began = max(m.entry.Now, 1)
 	if r.reopens() {
 		m.continueReopened(r)
 	} else {
@@ -291,7 +293,7 @@ func (m *Machine) workflowRunEnded(r *run, v *workflow.View) {
 	f := r.workflow
 	f.doc.Live--
 	m.clearRunTimer(r)
-	m.noteEnd(r, v.FinishedAt)
+	m.runs.noteEnd(r, v.FinishedAt)
 	l := f.runQueue
 	v.BackfillRuns = l.limit
 	l.end(r)

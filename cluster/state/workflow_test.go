@@ -10,6 +10,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -185,9 +186,9 @@ func (g *generator) hold(v *queue.View) *command.Suspend {
 
 // flowsOf returns the runs of workflows, including ended ones, by id.
 func flowsOf(m *Machine) []workflow.View {
-	sink := m.sink.Sink.(memory)
+	sink := m.sink.(memory)
 	all := slices.DeleteFunc(m.Runs(), func(v workflow.View) bool { return v.Workflow == "" })
-	prefix := string(Prefix(0, kindEnded))
+	prefix := string(keys.Prefix(0, keys.KindEnded))
 	for k, raw := range sink {
 		if strings.HasPrefix(k, prefix) {
 			if v, err := DecodeRun(raw); err == nil && v.Workflow != "" {
@@ -202,7 +203,7 @@ func flowsOf(m *Machine) []workflow.View {
 // endedOf reads an ended run as a server does before it clears some of its
 // nodes.
 func endedOf(s memory, m *Machine, id queue.ID) *command.EndedRun {
-	raw := s[string(EndedRunKey(0, id))]
+	raw := s[string(keys.EndedRun(0, id))]
 	v, err := DecodeRun(raw)
 	if raw == nil || err != nil {
 		return nil
@@ -210,7 +211,7 @@ func endedOf(s memory, m *Machine, id queue.ID) *command.EndedRun {
 	e := &command.EndedRun{Record: raw}
 	for n := range v.Nodes {
 		end := command.NodeEnd{Clears: v.Clears[n], Cause: workflow.NoNode}
-		t, _, err := DecodeTask(s[string(FinishedKey(0, id.Plus(workflow.PlaceOf(n, end.Clears)+1)))])
+		t, _, err := DecodeTask(s[string(keys.Finished(0, id.Plus(workflow.PlaceOf(n, end.Clears)+1)))])
 		if err != nil {
 			live, _ := m.Task(id.Plus(workflow.PlaceOf(n, end.Clears) + 1)) // a dead letter
 			t = live
@@ -223,7 +224,7 @@ func endedOf(s memory, m *Machine, id queue.ID) *command.EndedRun {
 
 // flowsShown describes a machine's state of workflow runs.
 func flowsShown(m *Machine, b *strings.Builder) {
-	for _, r := range m.runsInOrder() {
+	for _, r := range m.runs.inOrder() {
 		if f := r.workflow; f != nil {
 			fmt.Fprintf(b, "flow %s of %s %d lane %v ticket %d began %d alarm %d at %v fault %q clears %v signals %v\n", r.id, f.doc.Name, f.doc.Version, f.runQueue.runQueueName, f.ticket, f.began, f.timer, f.pos >= 0, f.fault, f.clears, f.signals)
 		}
@@ -233,8 +234,8 @@ func flowsShown(m *Machine, b *strings.Builder) {
 		fmt.Fprintf(b, "  cancelling %+v\n", l.cancelling)
 		fmt.Fprintf(b, "  of a map %v; maps: running %d waiting %d offers %d\n", l.ofMap, l.maps.running, l.maps.waiting, l.maps.offers.Len())
 	}
-	for _, key := range slices.SortedFunc(maps.Keys(m.pasts), runQueueName.compare) {
-		for _, p := range m.pasts[key] {
+	for _, key := range slices.SortedFunc(maps.Keys(m.runs.pasts), runQueueName.compare) {
+		for _, p := range m.runs.pasts[key] {
 			fmt.Fprintf(b, "past %v %d %s %v", key, p.logical, p.run, &p.states)
 			for _, t := range p.held {
 				fmt.Fprintf(b, " %s", t.id)
@@ -247,10 +248,10 @@ func flowsShown(m *Machine, b *strings.Builder) {
 		}
 	}
 	fmt.Fprintf(b, "assets %+v\n", m.Assets(""))
-	fmt.Fprintf(b, "nodes %d\n", m.planNodes)
-	fmt.Fprintf(b, "plans %d due %d\n", len(m.plans), len(m.due))
-	for _, id := range slices.SortedFunc(maps.Keys(m.reopened), queue.ID.Compare) {
-		fmt.Fprintf(b, "reopened %s ended %d until %d\n", id, m.reopened[id].ended, m.reopened[id].due)
+	fmt.Fprintf(b, "nodes %d\n", m.runs.planNodes)
+	fmt.Fprintf(b, "plans %d due %d\n", len(m.runs.plans), len(m.runs.due))
+	for _, id := range slices.SortedFunc(maps.Keys(m.runs.reopened), queue.ID.Compare) {
+		fmt.Fprintf(b, "reopened %s ended %d until %d\n", id, m.runs.reopened[id].ended, m.runs.reopened[id].due)
 	}
 	for _, d := range m.catalog.List(command.KindWorkflow, "default", "", 100) {
 		for _, d := range m.catalog.Get(keyOfDocument(d)).Versions {
@@ -261,7 +262,7 @@ func flowsShown(m *Machine, b *strings.Builder) {
 
 func laneSet(m *Machine) map[*runQueue]bool {
 	set := map[*runQueue]bool{}
-	for _, l := range m.runQueues {
+	for _, l := range m.runs.queues {
 		set[l] = true
 	}
 	return set

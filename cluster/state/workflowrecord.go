@@ -53,8 +53,8 @@ func (m *Machine) readWorkflow(r *run, rd *command.Reader) (pinned []uint32) {
 		rd.Fail()
 		return nil
 	}
-	r.workflow, r.plan = f, m.plans[f.doc.Workflow.Plan]
-	f.runQueue = m.runQueueOf(runQueueName{r.namespace, name, backfill})
+	r.workflow, r.plan = f, m.runs.plans[f.doc.Workflow.Plan]
+	f.runQueue = m.runs.runQueueOf(runQueueName{r.namespace, name, backfill})
 	f.doc.Live++
 	f.code.retain()
 	return pinned

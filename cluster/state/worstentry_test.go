@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -138,7 +139,7 @@ func dependsOnPast(l *load) {
 
 // lateNodes lets all nodes miss their deadline at the same time, and all webhooks receive that.
 func lateNodes(l *load) {
-	for i := range maxHooks {
+	for i := range outbox.MaxHooks {
 		l.do(&command.PutDocument{Kind: command.KindWebhook, Namespace: "default", Name: fmt.Sprint(i), Body: []byte("{}"),
 			Attributes: command.Attributes{Hook: command.HookFilter{Events: []string{"task."}}}})
 	}

@@ -2,9 +2,13 @@ package state
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue/limit"
 )
 
@@ -17,6 +21,7 @@ func checkWritten(m *Machine, stored memory) error {
 	w.runs()
 	w.queues()
 	w.others()
+	w.parts()
 	return w.err
 }
 
@@ -29,17 +34,17 @@ type writtenCheck struct {
 
 // deletedSoon returns the keys that the next checkpoint deletes.
 func deletedSoon(m *Machine) map[string]bool {
-	d, keys := &m.dirty, map[string]bool{}
+	d, deleted := &m.dirty, map[string]bool{}
 	for _, k := range slices.Concat(d.deletes, d.droppedQueues) {
-		keys[string(k)] = true
+		deleted[string(k)] = true
 	}
 	for _, f := range d.droppedFlows {
-		keys[string(flowKey(m.shard, f))] = true
+		deleted[string(keys.Flow(m.entry.Shard, f))] = true
 	}
 	for _, l := range d.droppedLimiters {
-		keys[string(limiterKey(m.shard, l.Name))] = true
+		deleted[string(keys.Limiter(m.entry.Shard, l.Name))] = true
 	}
-	return keys
+	return deleted
 }
 
 func (w *writtenCheck) get(key []byte) (record []byte, ok bool) {
@@ -59,8 +64,8 @@ func (w *writtenCheck) same(dirty bool, key, record []byte, of string, args ...a
 
 func (w *writtenCheck) tasks() {
 	m := w.m
-	for id, t := range m.tasks {
-		w.same(t.flags&flagDirty != 0, LiveKey(m.shard, id), m.liveRecord(t), "task %s (%s)", id, t.state)
+	for id, t := range m.tasks.byID {
+		w.same(t.flags&flagDirty != 0, keys.Live(m.entry.Shard, id), m.liveRecord(t), "task %s (%s)", id, t.state)
 		w.limiter(t.spec.pace)
 		if c := t.Claim; c != nil {
 			w.limiter(c.Key)
@@ -68,7 +73,7 @@ func (w *writtenCheck) tasks() {
 			w.limiter(c.Run)
 		}
 		f := m.flowOf(t)
-		w.number(m.dirty.flows[f], flowKey(m.shard, f), f.Tag, "fairness key %q", f.Key)
+		w.number(m.dirty.flows[f], keys.Flow(m.entry.Shard, f), f.Tag, "fairness key %q", f.Key)
 	}
 }
 
@@ -77,69 +82,89 @@ func (w *writtenCheck) limiter(l *limit.Limiter) {
 	if l == nil {
 		return
 	}
-	key := limiterKey(w.m.shard, l.Name)
+	key := keys.Limiter(w.m.entry.Shard, l.Name)
 	if _, ok := w.get(key); !ok && *l == (limit.Limiter{Name: l.Name, Used: l.Used, Woken: l.Woken, Refs: l.Refs, Place: l.Place}) {
 		return
 	}
-	w.same(w.m.dirty.limiters[l], key, ints(int64(l.Limit), int64(l.Rate.N), l.Rate.Per, l.Next), "limiter %v", l.Name)
+	w.same(w.m.dirty.limiters[l], key, command.Ints(int64(l.Limit), int64(l.Rate.N), l.Rate.Per, l.Next), "limiter %v", l.Name)
 }
 
 // number checks a record of one number that is missing while it is 0.
 func (w *writtenCheck) number(dirty bool, key []byte, n int64, of string, args ...any) {
 	if _, ok := w.get(key); ok || n != 0 {
-		w.same(dirty, key, ints(n), of, args...)
+		w.same(dirty, key, command.Ints(n), of, args...)
 	}
 }
 
 func (w *writtenCheck) runs() {
 	m := w.m
-	for id, r := range m.runs {
-		w.same(r.dirty, LiveRunKey(m.shard, id), r.record(), "run %s", id)
+	for id, r := range m.runs.byID {
+		w.same(r.dirty, keys.LiveRun(m.entry.Shard, id), r.record(), "run %s", id)
 	}
-	for _, l := range m.runQueues {
-		w.same(m.dirty.runQueues[l], runQueueKey(m.shard, l.runQueueName), l.record(), "run queue %v", l.runQueueName)
+	for _, l := range m.runs.queues {
+		w.same(m.dirty.runQueues[l], runQueueKey(m.entry.Shard, l.runQueueName), l.record(), "run queue %v", l.runQueueName)
 	}
-	for _, list := range m.pasts {
+	for _, list := range m.runs.pasts {
 		for _, p := range list {
-			w.same(m.dirty.pasts[p], p.key(m.shard), p.record(), "past run %s", p.run)
+			w.same(m.dirty.pasts[p], p.key(m.entry.Shard), p.record(), "past run %s", p.run)
 		}
 	}
-	for root, f := range m.families {
-		w.same(false, idKey(m.shard, kindFamily, root), ints(f.made), "family of %s", root)
+	for root, f := range m.runs.families {
+		w.same(false, keys.ByID(m.entry.Shard, keys.KindFamily, root), command.Ints(f.made), "family of %s", root)
 	}
 }
 
 func (w *writtenCheck) queues() {
 	m := w.m
-	for n, q := range m.queues {
+	for n, q := range m.tasks.queues {
 		l := m.matching.ReadyQueue(n.namespace, n.name)
-		w.same(m.dirty.queues[l], queueKey(m.shard, n.namespace, n.name),
-			ints(l.Virtual, l.RateNext(), int64(q.purge.to), int64(q.purge.done), int64(q.purge.order), q.idleAt), "queue %v", n)
-		w.number(m.dirty.namespaces[l.Namespace], queueKey(m.shard, n.namespace, ""), l.Namespace.Tag, "namespace %s", n.namespace)
+		w.same(m.dirty.queues[l], keys.Queue(m.entry.Shard, n.namespace, n.name),
+			command.Ints(l.Virtual, l.RateNext(), int64(q.purge.to), int64(q.purge.done), int64(q.purge.order), q.idleAt), "queue %v", n)
+		w.number(m.dirty.namespaces[l.Namespace], keys.Queue(m.entry.Shard, n.namespace, ""), l.Namespace.Tag, "namespace %s", n.namespace)
 	}
 }
 
 func (w *writtenCheck) others() {
 	m := w.m
-	w.same(m.dirty.machine || len(m.dirty.namespaces) > 0, Prefix(m.shard, kindMachine), m.record(), "the machine")
-	for id, s := range m.sessions {
-		w.same(m.dirty.sessions[s], sessionKey(m.shard, id), s.record(), "session %s", id)
+	w.same(m.dirty.machine || len(m.dirty.namespaces) > 0, keys.Prefix(m.entry.Shard, keys.KindMachine), m.record(), "the machine")
+	for id, s := range m.sessions.byID {
+		w.same(m.dirty.sessions[s], keys.Session(m.entry.Shard, id), s.record(), "session %s", id)
 	}
-	for n, s := range m.schedules {
-		w.same(m.dirty.schedules[s], scheduleKey(m.shard, n), s.record(), "schedule %v", n)
+	for n, s := range m.schedules.byName {
+		w.same(m.dirty.schedules[s], keys.Schedule(m.entry.Shard, n), s.record(), "schedule %v", n)
 	}
-	for _, list := range m.hooks {
-		for _, h := range list {
-			w.same(m.dirty.hooks[h], hookKey(m.shard, h.namespace, h.name), h.record(), "webhook %s", h.name)
+	for id, g := range m.tasks.stages {
+		w.same(false, keys.ByID(m.entry.Shard, keys.KindStage, id), g.record(), "stage %s", id)
+	}
+	for id, x := range m.runs.reopened {
+		w.same(false, keys.ByID(m.entry.Shard, keys.KindReopened, id), command.Ints(x.ended, x.due), "reopened run %s", id)
+	}
+}
+
+// parts compares the assets and webhooks with those that their records lead to.
+func (w *writtenCheck) parts() {
+	m, loaded := w.m, New(0, memory{})
+	for key, value := range w.stored {
+		switch key[2] {
+		case keys.KindAsset:
+			w.err = cmp.Or(w.err, loaded.assets.Load([]byte(key), value))
+		case keys.KindHook:
+			w.err = cmp.Or(w.err, loaded.hooks.Load(m.catalog, []byte(key), value))
 		}
 	}
-	for id, g := range m.stages {
-		w.same(false, idKey(m.shard, kindStage, id), g.record(), "stage %s", id)
+	same := func(now, stored reflect.Value) {
+		if a, b := describe(now), describe(stored); w.err == nil && a != b {
+			w.err = fmt.Errorf("it has changed but will not be written:\nstored %s\nnow    %s", b, a)
+		}
 	}
-	for n, a := range m.assets {
-		w.same(false, AssetKey(m.shard, n), a.record(), "asset %v", n)
+	same(reflect.ValueOf(&m.assets), reflect.ValueOf(&loaded.assets))
+	stored, dirty := hooksIn(loaded), map[uintptr]bool{}
+	for h := range inside(&m.hooks, "dirty").Seq() {
+		dirty[h.Pointer()] = true
 	}
-	for id, x := range m.reopened {
-		w.same(false, idKey(m.shard, kindReopened, id), ints(x.ended, x.due), "reopened run %s", id)
+	for name, h := range hooksIn(m) {
+		if !dirty[h.Pointer()] {
+			same(h, stored[name])
+		}
 	}
 }

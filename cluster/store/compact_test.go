@@ -3,7 +3,7 @@ package store
 import (
 	"testing"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 )
 
 // TestCompact_givesSpaceBack lets many tasks expire in an idle store. Most of
@@ -16,7 +16,7 @@ func TestCompact_givesSpaceBack(t *testing.T) {
 	for from := 0; from < tasks; from += 500 {
 		s.Begin()
 		for i := from; i < from+500; i++ {
-			s.Put(state.FinishedKey(0, taskID(i)), make([]byte, value))
+			s.Put(keys.Finished(0, taskID(i)), make([]byte, value))
 			s.Expire(0, 60*sec, taskID(i), 1)
 		}
 		s.Applied(s.AppliedIndex()+1, 1, sec)

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -208,7 +209,7 @@ func (s *Store) addRun(b *batch, x expiry, head *sweepHead, limit int) (whole bo
 	if head.last == nil && s.staysOn(x, head.at.minute) {
 		return true
 	}
-	prefixes := state.RunKeys(x.shard, x.id)
+	prefixes := keys.OfRun(x.shard, x.id)
 	if i := slices.IndexFunc(prefixes, func(p []byte) bool { return bytes.HasPrefix(head.last, p) }); i > 0 {
 		prefixes = prefixes[i:]
 	}
@@ -235,10 +236,10 @@ func (s *Store) addRun(b *batch, x expiry, head *sweepHead, limit int) (whole bo
 // scheduled for that minute. It is then unfinished again, or has ended again
 // and expires later.
 func (s *Store) staysOn(x expiry, minute int64) bool {
-	if _, err := s.Get(state.LiveRunKey(x.shard, x.id)); err == nil {
+	if _, err := s.Get(keys.LiveRun(x.shard, x.id)); err == nil {
 		return true
 	}
-	raw, err := s.Get(state.EndedRunKey(x.shard, x.id))
+	raw, err := s.Get(keys.EndedRun(x.shard, x.id))
 	if err != nil {
 		return false
 	}
@@ -248,7 +249,7 @@ func (s *Store) staysOn(x expiry, minute int64) bool {
 
 // aliasStays reports whether a newer task has the id that a client chose for an expired one.
 func (s *Store) aliasStays(x expiry, minute int64) bool {
-	raw, err := s.Get(state.TaskKeys(x.shard, x.id, 0)[0])
+	raw, err := s.Get(keys.OfTask(x.shard, x.id, 0)[0])
 	if err != nil {
 		return false
 	}
@@ -265,7 +266,7 @@ func (s *Store) addTask(b *batch, x expiry, head *sweepHead, limit int) (whole b
 		return true, nil
 	}
 	if x.attempts > manyAttempts {
-		it := s.iterate(s.version, bounds{prefix: state.AttemptKey(x.shard, x.id, 0)})
+		it := s.iterate(s.version, bounds{prefix: keys.Attempt(x.shard, x.id, 0)})
 		defer it.Close()
 		for ; it.Valid(); it.Next() {
 			if len(b.ops) >= limit {
@@ -275,7 +276,7 @@ func (s *Store) addTask(b *batch, x expiry, head *sweepHead, limit int) (whole b
 		}
 		x.attempts = 0
 	}
-	for _, key := range state.TaskKeys(x.shard, x.id, x.attempts) {
+	for _, key := range keys.OfTask(x.shard, x.id, x.attempts) {
 		b.delete(key)
 	}
 	return true, nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -24,7 +25,7 @@ func taskID(n int) queue.ID {
 func finish(s *Store, now, at int64, from, n int) {
 	s.Begin()
 	for i := from; i < from+n; i++ {
-		for _, k := range state.TaskKeys(0, taskID(i), 1) {
+		for _, k := range keys.OfTask(0, taskID(i), 1) {
 			s.Put(k, fmt.Append(nil, i))
 		}
 		s.Expire(0, at, taskID(i), 1)
@@ -172,9 +173,9 @@ func TestExpiry_largeRunGoesOn(t *testing.T) {
 	run := taskID(0).Run()
 	const tasks = 2*sweepKeys + 500
 	s.Begin()
-	s.Put(state.EndedRunKey(0, run), []byte("run"))
+	s.Put(keys.EndedRun(0, run), []byte("run"))
 	for i := range uint32(tasks) {
-		s.Put(state.FinishedKey(0, run.Plus(i+1)), []byte("task"))
+		s.Put(keys.Finished(0, run.Plus(i+1)), []byte("task"))
 	}
 	s.ExpireRun(0, minute, run, 1)
 	s.Applied(s.AppliedIndex()+1, 1, 0)
@@ -184,7 +185,7 @@ func TestExpiry_largeRunGoesOn(t *testing.T) {
 		t.Fatalf("%d keys after one sweep", n)
 	}
 	s.Begin()
-	s.Put(state.FinishedKey(0, run.Plus(1)), []byte("a mark")) // a sweep that started again at the run's first key would find it
+	s.Put(keys.Finished(0, run.Plus(1)), []byte("a mark")) // a sweep that started again at the run's first key would find it
 	s.Applied(s.AppliedIndex()+1, 1, 2*minute)
 	mustClose(t, s)
 	s = mustOpen(t, small(dir))
@@ -221,9 +222,9 @@ func TestExpiry_ofATaskWithManyAttempts(t *testing.T) {
 	const attempts = sweepKeys + 2000
 	s.Begin()
 	for n := uint32(1); n <= attempts; n++ {
-		s.Put(state.AttemptKey(0, taskID(1), n), []byte("x"))
+		s.Put(keys.Attempt(0, taskID(1), n), []byte("x"))
 	}
-	s.Put(state.FinishedKey(0, taskID(1)), []byte("x"))
+	s.Put(keys.Finished(0, taskID(1)), []byte("x"))
 	s.Expire(0, minute, taskID(1), 4_000_000_000)
 	s.Applied(1, 1, 0)
 	mustCheckpoint(t, s)

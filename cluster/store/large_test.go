@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 )
 
 // pieces returns the number of records for large values in Badger.
@@ -115,8 +115,8 @@ func TestLarge_expiresWithItsTask(t *testing.T) {
 	s := mustOpen(t, small(t.TempDir()))
 	id := taskID(1)
 	s.Begin()
-	s.Put(state.FinishedKey(0, id), make([]byte, 1<<20))
-	s.Put(state.ResultKey(0, id), make([]byte, 2<<20))
+	s.Put(keys.Finished(0, id), make([]byte, 1<<20))
+	s.Put(keys.Result(0, id), make([]byte, 2<<20))
 	s.Expire(0, minute, id, 0)
 	s.Applied(1, 1, 1)
 	mustCheckpoint(t, s)

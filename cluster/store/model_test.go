@@ -12,7 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 )
 
 // history is a log of entries that can be applied again.
@@ -73,7 +73,7 @@ func (e logEntry) each(put func(k, v string), del func(k string)) {
 		del(k)
 	}
 	for _, x := range e.tasks {
-		for _, k := range state.TaskKeys(0, taskID(x.n), uint32(x.attempts)) {
+		for _, k := range keys.OfTask(0, taskID(x.n), uint32(x.attempts)) {
 			put(string(k), fmt.Sprintf("task %d", x.n))
 		}
 	}
@@ -91,7 +91,7 @@ func (h *history) at(index uint64) (content map[string]string, optional map[stri
 	for _, e := range h.entries[:index] {
 		for _, x := range e.tasks {
 			if x.at <= now {
-				for _, k := range state.TaskKeys(0, taskID(x.n), uint32(x.attempts)) {
+				for _, k := range keys.OfTask(0, taskID(x.n), uint32(x.attempts)) {
 					optional[string(k)] = true
 				}
 			}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -83,7 +83,7 @@ type Store struct {
 	swept atomic.Int64
 }
 
-var _ state.Sink = (*Store)(nil)
+var _ keys.Sink = (*Store)(nil)
 
 // Open opens the store in a directory or creates one. If it cannot read an
 // existing store, it does not change it.
@@ -109,26 +109,26 @@ func Open(opt Options) (*Store, error) {
 // change only in between.
 func (s *Store) Begin() { s.turn <- struct{}{} }
 
-// Put implements state.Sink. It copies its arguments. It accepts values of any
+// Put implements keys.Sink. It copies its arguments. It accepts values of any
 // size, because everything in the log must be stored.
 func (s *Store) Put(key, value []byte) {
 	mustBeForeign(key)
 	s.pending = append(s.pending, record{key: s.arena.copy(key), value: s.arena.copy(value)})
 }
 
-// Delete implements state.Sink. It copies its argument.
+// Delete implements keys.Sink. It copies its argument.
 func (s *Store) Delete(key []byte) {
 	mustBeForeign(key)
 	s.pending = append(s.pending, record{key: s.arena.copy(key), deleted: true})
 }
 
-// Expire implements state.Sink. It cannot be undone: the keys are deleted even
+// Expire implements keys.Sink. It cannot be undone: the keys are deleted even
 // if they are written again in the meantime.
 func (s *Store) Expire(shard uint16, at int64, id queue.ID, attempts uint32) {
 	s.expiring = append(s.expiring, expiry{minute: dueMinute(at), shard: shard, attempts: attempts, id: id})
 }
 
-// ExpireRun implements state.Sink. A run that was reopened is kept.
+// ExpireRun implements keys.Sink. A run that was reopened is kept.
 func (s *Store) ExpireRun(shard uint16, at int64, id queue.ID, tasks uint32) {
 	s.expiring = append(s.expiring, expiry{minute: dueMinute(at), shard: shard, attempts: tasks, id: id, run: true})
 }

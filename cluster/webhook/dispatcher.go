@@ -10,6 +10,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/cluster/submit"
 )
 
@@ -21,10 +22,10 @@ type Outboxes interface {
 	Webhook(namespace, name string) (command.Webhook, uint32, bool)
 	// Outgoing returns an event of an outbox. It returns false if the event is
 	// settled.
-	Outgoing(namespace, name string, seq uint64) (state.Outgoing, bool, error)
+	Outgoing(namespace, name string, seq uint64) (outbox.Event, bool, error)
 	// Labels returns the labels of an event's task or run. It returns none if
 	// the task or run was deleted.
-	Labels(e *state.Outgoing) (map[string]string, error)
+	Labels(e *outbox.Event) (map[string]string, error)
 }
 
 // Sender makes one attempt to deliver an event. It must return soon after ctx
@@ -38,7 +39,7 @@ type Delivery struct {
 	Namespace string
 	Name      string // of the webhook
 	Webhook   command.Webhook
-	Event     state.Outgoing
+	Event     outbox.Event
 	Attempt   uint32
 }
 

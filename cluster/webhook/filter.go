@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 )
 
 // filterBatch is the number of events that are checked in a row before the
@@ -73,4 +73,4 @@ func (r *webhookLoop) wants(hook *command.Webhook, seq uint64) (bool, error) {
 }
 
 // labelled reports whether the object of an event can have labels.
-func labelled(e *state.Outgoing) bool { return !e.Ping && e.Schedule == 0 }
+func labelled(e *outbox.Event) bool { return !e.Ping && e.Schedule == 0 }

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
@@ -88,7 +88,7 @@ func NewWebhookBody(p *Delivery) ([]byte, error) {
 }
 
 // EventID returns the id of an event, which is the same on every server.
-func EventID(e *state.Outgoing) string { return fmt.Sprintf("%d-%d", e.Index, e.N) }
+func EventID(e *outbox.Event) string { return fmt.Sprintf("%d-%d", e.Index, e.N) }
 
 // Send implements Sender.
 func (m *HTTPSender) Send(ctx context.Context, p *Delivery) DeliveryResult {

@@ -14,7 +14,8 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -32,7 +33,7 @@ func parcel(url, secret string) *Delivery {
 	sealed, _ := json.Marshal(command.WebhookSecrets{Secret: secret, Headers: map[string]string{"Authorization": "Bearer x", "Webhook-Signature": "v1,forged"}})
 	id := queue.ID{1, 15: 3}
 	return &Delivery{Namespace: "default", Name: "h", Webhook: command.Webhook{URL: url, Sealed: string(sealed)}, Attempt: 2,
-		Event: state.Outgoing{Index: 42, N: 1, Time: 1e18, Transition: state.Transition{ID: id, Namespace: "default", Queue: "q", Task: "mod.main", To: queue.Failure, Attempt: 3, Error: "trap"}}}
+		Event: outbox.Event{Index: 42, N: 1, Time: 1e18, Transition: entry.Transition{ID: id, Namespace: "default", Queue: "q", Task: "mod.main", To: queue.Failure, Attempt: 3, Error: "trap"}}}
 }
 
 func TestHTTPSender_signs(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 )
 
 const (
@@ -55,7 +55,7 @@ type pendingEvent struct {
 // attemptResult is the result of a finished attempt.
 type attemptResult struct {
 	*pendingEvent
-	event   state.Outgoing
+	event   outbox.Event
 	hook    command.Webhook
 	version uint32
 	at      int64

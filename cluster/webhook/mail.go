@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/internal/mail"
 )
 
@@ -31,7 +31,7 @@ type MailServers interface {
 type EventDetailSource interface {
 	// Account returns the known details. They are empty if the task or run was
 	// deleted.
-	Account(e *state.Outgoing) EventDetails
+	Account(e *outbox.Event) EventDetails
 }
 
 // EventDetails holds details of an event's task or run.

@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/internal/mail"
 	"github.com/windrow-dev/windrow/internal/testnode/mailbox"
@@ -30,12 +31,12 @@ func (d desk) Relay(_, connection string) (*mail.Server, string, error) {
 	return d.server, "windrow@example.com", nil
 }
 
-func (d desk) Account(*state.Outgoing) EventDetails { return d.known }
+func (d desk) Account(*outbox.Event) EventDetails { return d.known }
 
 func mailParcel(n uint32, change func(*Delivery)) *Delivery {
 	p := &Delivery{Namespace: "default", Name: "ops", Attempt: 1,
 		Webhook: command.Webhook{URL: "mailto:ops@example.com", Connection: "mail", Timeout: int64(time.Minute), Concurrency: 100},
-		Event: state.Outgoing{Index: 42, N: n, Time: 1795599000e9, Transition: state.Transition{ID: queue.ID{1, 15: byte(n)}, Namespace: "default", Queue: "q", Task: "mod.main",
+		Event: outbox.Event{Index: 42, N: n, Time: 1795599000e9, Transition: entry.Transition{ID: queue.ID{1, 15: byte(n)}, Namespace: "default", Queue: "q", Task: "mod.main",
 			To: queue.Failure, Attempt: 3, Error: "trap"}}}
 	if change != nil {
 		change(p)
@@ -63,10 +64,10 @@ func TestWhatMailSays(t *testing.T) {
 		})}, EventDetails{},
 			"[windrow] Run of a chain succeeded", nil},
 		"a schedule": {[]*Delivery{mailParcel(1, func(p *Delivery) {
-			p.Event.ID, p.Event.Schedule, p.Event.Task, p.Event.Error = queue.ID{}, state.EventMissed, "nightly", ""
+			p.Event.ID, p.Event.Schedule, p.Event.Task, p.Event.Error = queue.ID{}, entry.EventMissed, "nightly", ""
 		})}, EventDetails{},
 			"[windrow] Schedule nightly missed ticks", nil},
-		"a test": {[]*Delivery{mailParcel(1, func(p *Delivery) { p.Event = state.Outgoing{Ping: true} })}, EventDetails{}, "[windrow] This webhook works", nil},
+		"a test": {[]*Delivery{mailParcel(1, func(p *Delivery) { p.Event = outbox.Event{Ping: true} })}, EventDetails{}, "[windrow] This webhook works", nil},
 		"several": {[]*Delivery{mailParcel(1, func(p *Delivery) { p.Event.To = queue.Revoked }), mailParcel(2, nil), mailParcel(3, nil)}, EventDetails{},
 			"[windrow] 2 tasks failed, 1 task revoked", []string{"Task mod.main revoked\n", "Task mod.main failed\n"}},
 		"too much": {[]*Delivery{mailParcel(1, func(p *Delivery) { p.Event.Error = strings.Repeat("ü", 5000) })}, EventDetails{}, "[windrow] Task mod.main failed: " + strings.Repeat("ü", 64) + "…", nil},

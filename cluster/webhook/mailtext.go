@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -58,7 +58,7 @@ func (m *MailSender) write(deliveries []*Delivery) (subject, text string) {
 	return "[" + from + "] " + clipped(subject, mostSubject), b.String()
 }
 
-func what(e *state.Outgoing) string {
+func what(e *outbox.Event) string {
 	typ := e.Type()
 	if text, ok := happened[typ]; ok {
 		return text
@@ -68,7 +68,7 @@ func what(e *state.Outgoing) string {
 }
 
 // headline describes an event in one line.
-func headline(e *state.Outgoing, a *EventDetails) string {
+func headline(e *outbox.Event, a *EventDetails) string {
 	switch {
 	case e.Ping:
 		return "This webhook works"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -18,7 +18,7 @@ type TaskSender struct {
 	Submitter *submit.Submitter
 	Proposer  submit.Proposer
 	// Labels returns the labels of the task or run that an event is about.
-	Labels func(e *state.Outgoing) (map[string]string, error)
+	Labels func(e *outbox.Event) (map[string]string, error)
 }
 
 // senderLabel marks the tasks that a TaskSender starts. Their own events are not delivered to

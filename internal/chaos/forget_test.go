@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
@@ -41,7 +42,7 @@ func TestAlteredStore_serverRebuildsItself(t *testing.T) {
 			t.Fatal(err)
 		}
 		if number%2 == 0 {
-			forgotten[string(state.LiveKey(0, id))] = true
+			forgotten[string(keys.Live(0, id))] = true
 		}
 	}
 	forget(t, n, forgotten)

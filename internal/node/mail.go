@@ -4,7 +4,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/cluster/webhook"
 	"github.com/windrow-dev/windrow/internal/mail"
 	"github.com/windrow-dev/windrow/queue"
@@ -30,7 +30,7 @@ func (n *Node) page() string {
 
 // Account implements webhook.EventDetailSource. It leaves out details that it
 // cannot read, because an incomplete mail is better than none.
-func (p currentMachine) Account(e *state.Outgoing) (a webhook.EventDetails) {
+func (p currentMachine) Account(e *outbox.Event) (a webhook.EventDetails) {
 	if e.Ping || e.ID.IsZero() {
 		return a
 	}

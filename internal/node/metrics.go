@@ -5,13 +5,13 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/internal/metrics"
 	"github.com/windrow-dev/windrow/queue"
 )
 
 // count counts the transitions of a log entry.
-func (n *Node) count(moves []state.Transition) {
+func (n *Node) count(moves []entry.Transition) {
 	for i := range moves {
 		if !moves[i].Run && moves[i].Schedule == 0 {
 			n.metrics.Moved(moves[i].To, moves[i].Error)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/cluster/webhook"
 	"github.com/windrow-dev/windrow/internal/egress"
@@ -38,7 +38,7 @@ func (p currentMachine) Webhook(namespace, name string) (w command.Webhook, vers
 }
 
 // Labels implements webhook.Outboxes.
-func (p currentMachine) Labels(e *state.Outgoing) (labels map[string]string, err error) {
+func (p currentMachine) Labels(e *outbox.Event) (labels map[string]string, err error) {
 	if !e.Run {
 		raw, err := p.State.Labels(e.ID)
 		if err != nil || raw == nil {

@@ -4,6 +4,8 @@
 // rebuilt from disk makes the same choices as the others.
 package heap
 
+import "slices"
+
 // Heap is a binary heap. New creates one.
 type Heap[T any] struct {
 	items []T
@@ -95,4 +97,20 @@ func (h *Heap[T]) down(i int) bool {
 	}
 	h.set(i, v)
 	return i > start
+}
+
+// InsertSorted inserts d into a sorted list, after all that compare equal. New
+// elements usually belong at the end. Elements with the same time are ordered
+// by key, because their order of arrival is lost in a restart.
+func InsertSorted[T any](list []T, d T, compare func(a, b T) int) []T {
+	if n := len(list); n == 0 || compare(list[n-1], d) <= 0 {
+		return append(list, d)
+	}
+	at, _ := slices.BinarySearchFunc(list, d, func(a, d T) int { // finds the first element after d
+		if compare(a, d) > 0 {
+			return 1
+		}
+		return -1
+	})
+	return slices.Insert(list, at, d)
 }

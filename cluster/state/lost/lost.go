@@ -1,0 +1,108 @@
+// Package lost is the part of the state machine that remembers workers which stopped sending heartbeats.
+package lost
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/queue"
+)
+
+// Workers holds the workers that were lost.
+type Workers struct {
+	entry *entry.Entry
+	known map[string]*worker
+}
+
+// New creates an empty list.
+func New(e *entry.Entry) Workers { return Workers{e, map[string]*worker{}} }
+
+// worker is a worker whose session ended because it sent no heartbeats. People can see it
+// for a day, or until it returns.
+type worker struct {
+	worker             string
+	queues, namespaces []string
+	labels             []string
+	running            uint32
+	opened, lost       int64
+}
+
+const (
+	// lostFor is the time in nanoseconds for which readers see a lost worker.
+	lostFor = int64(24 * 3600e9)
+	// maxLost limits the lost workers. A new one replaces the oldest, so that nothing has to
+	// delete them at a certain time.
+	maxLost = 100
+)
+
+// Add remembers the worker of a session that ends.
+func (x *Workers) Add(s *queue.WorkerView) {
+	if _, known := x.known[s.Worker]; !known && len(x.known) >= maxLost {
+		x.Forget(x.inOrder()[0].worker)
+	}
+	l := &worker{worker: s.Worker, queues: s.Queues, namespaces: s.Namespaces, labels: s.Labels, running: s.RequestedSlots, opened: s.OpenedAt, lost: x.entry.Now}
+	x.known[s.Worker] = l
+	w := command.NewWriter(nil)
+	for _, list := range [...][]string{l.queues, l.namespaces, l.labels} {
+		w.Strings(list)
+	}
+	w.Uint(uint64(l.running))
+	w.Int(l.opened)
+	w.Int(l.lost)
+	x.entry.Put(keys.ByNames(x.entry.Shard, keys.KindLostWorker, l.worker), w.Done())
+}
+
+// Forget removes a worker, if it is in the list.
+func (x *Workers) Forget(worker string) {
+	if x.known[worker] != nil {
+		delete(x.known, worker)
+		x.entry.Delete(keys.ByNames(x.entry.Shard, keys.KindLostWorker, worker))
+	}
+}
+
+// Load restores a worker from its record.
+func (x *Workers) Load(key, v []byte) error {
+	names, _, ok := keys.Names(key, 1)
+	if !ok {
+		return fmt.Errorf("%w: key of a lost worker", command.ErrDamaged)
+	}
+	r := command.NewReader(v)
+	l := &worker{worker: names[0], queues: r.Strings(), namespaces: r.Strings(), labels: r.Strings(), running: r.Uint32(), opened: r.Int(), lost: r.Int()}
+	x.known[l.worker] = l
+	return r.Err("lost worker")
+}
+
+// inOrder returns the lost workers, the first lost one first.
+func (x *Workers) inOrder() []*worker {
+	return slices.SortedFunc(maps.Values(x.known), func(a, b *worker) int {
+		return cmp.Or(cmp.Compare(a.lost, b.lost), cmp.Compare(a.worker, b.worker))
+	})
+}
+
+// Reader has the methods that are safe for concurrent use.
+type Reader struct {
+	mu *sync.RWMutex
+	of *Workers
+}
+
+// NewReader creates a Reader. Whoever changes of must hold mu.
+func NewReader(mu *sync.RWMutex, of *Workers) Reader { return Reader{mu, of} }
+
+// LostWorkers returns the workers that were lost during the last day and have not returned.
+func (r Reader) LostWorkers() []queue.WorkerView {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	var out []queue.WorkerView
+	for _, l := range r.of.inOrder() {
+		if entry.AddTime(l.lost, lostFor) > r.of.entry.Now {
+			out = append(out, queue.WorkerView{Worker: l.worker, Queues: l.queues, Namespaces: l.namespaces, Labels: l.labels, RequestedSlots: l.running, OpenedAt: l.opened, LostAt: l.lost})
+		}
+	}
+	return out
+}
