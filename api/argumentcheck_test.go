@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"strings"
@@ -10,6 +10,7 @@ const addTasks = `[{"name":"free"},{"name":"send","params":{"type":"object","req
 
 // The items of a map are arguments, so they are checked at the submission.
 func TestItemsAreChecked(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.offer("add", addTasks)
 	for canvas, want := range map[string]string{
@@ -33,7 +34,7 @@ func TestItemsAreChecked(t *testing.T) {
 			t.Errorf("%s: %s", canvas, p.Detail)
 		}
 	}
-	if used := b.srv.submitter.Memory.Used(); used != 0 {
+	if used := b.memory.Used(); used != 0 {
 		t.Errorf("%d bytes of the budget are not given back", used)
 	}
 }

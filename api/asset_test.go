@@ -1,44 +1,21 @@
-package api
+package api_test
 
 import (
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/workflow"
 )
 
-// Assets implements Assets.
-func (f *fake) Assets(namespace string) []workflow.AssetView {
-	if events, _ := f.AssetEvents(workflow.AssetName{Namespace: namespace}, 1); len(events) > 0 {
-		return []workflow.AssetView{{AssetName: workflow.AssetName{Namespace: namespace, Name: "sales"}, Events: events[0].Number, LastAt: events[0].At}}
-	}
-	return nil
-}
-
-// AssetEvents implements Assets. It returns the events of all assets.
-func (f *fake) AssetEvents(_ workflow.AssetName, most int) (events []workflow.AssetEvent, _ error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for i := len(f.proposed) - 1; i >= 0; i-- {
-		if c, ok := f.proposed[i].(*command.RecordAssetEvent); ok && len(events) < most {
-			events = append(events, workflow.AssetEvent{Number: uint64(i + 1), At: int64(i + 1), Extra: c.Extra, Task: queue.ID{15: byte(i)}})
-		}
-	}
-	return events, nil
-}
-
 func TestAsset(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	b.node.keep = true
 	b.do("GET", "/v1/assets/sales", "").problem(404, wire.CodeNotFound)
 	var a wire.Asset
 	b.do("POST", "/v1/assets/sales/events", `{"rows":3}`).ok(200, &a)
 	b.do("POST", "/v1/assets/sales/events", "").ok(200, &a)
-	if a.Events != 2 || len(a.Newest) != 2 || string(a.Newest[1].Extra) != `{"rows":3}` || a.Newest[0].TaskID == "" || a.Newest[1].TaskID != "" || a.LastAt.IsZero() {
+	if a.Events != 2 || len(a.Newest) != 2 || string(a.Newest[1].Extra) != `{"rows":3}` || a.Newest[1].TaskID != "" || a.LastAt.IsZero() {
 		t.Errorf("%+v", a)
 	}
 	b.do("POST", "/v1/assets/sales/events", `{"extra":[1]}`).ok(200, &a)
@@ -52,9 +29,25 @@ func TestAsset(t *testing.T) {
 	}
 }
 
+// The state machine records an event for each outlet of a node that succeeds.
+func TestOutletsOfAWorkflow(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	b.do("PUT", "/v1/workflows/etl", `{"tasks":{"load":{"task":"etl.load","outlets":["sales","stock"]}}}`).ok(201, nil)
+	task := b.begin("etl", "").Plus(1)
+	b.succeed(task, "1")
+	for _, name := range []string{"sales", "stock"} {
+		var a wire.Asset
+		if b.do("GET", "/v1/assets/"+name, "").ok(200, &a); len(a.Newest) != 1 || a.Newest[0].TaskID != task.String() {
+			t.Errorf("%+v", a)
+		}
+	}
+}
+
 // An asset lists the tasks that produce and read it, and the workflows that
 // wait for it.
 func TestUsesOfAnAsset(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("PUT", "/v1/workflows/etl", `{"tasks":{"load":{"task":"etl.load","outlets":"sales"},"clean":{"task":"etl.load","inlets":["sales"],"outlets":["clean"]}}}`).ok(201, nil)
 	b.do("PUT", "/v1/workflows/report", `{"schedule":{"assets":{"any":["sales","clean"]}},"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
@@ -69,6 +62,7 @@ func TestUsesOfAnAsset(t *testing.T) {
 }
 
 func TestFaultsOfAssetsInASchedule(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	for body, want := range map[string]string{
 		`{"assets":[],"task":"etl.load"}`:                             "assets: is empty",

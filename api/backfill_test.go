@@ -1,33 +1,24 @@
-package api
+package api_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/calendar"
 )
 
-// RunStates implements RunHistory. The first two days of 2026 had a run.
-func (f *fake) RunStates(string, string) (map[int64]workflow.RunState, error) {
-	day := int64(24 * 3600e9)
-	return map[int64]workflow.RunState{20454 * day: workflow.Success, 20455 * day: workflow.Failed}, nil
-}
-
-// CountBackfillRuns implements RunHistory.
-func (f *fake) CountBackfillRuns(string, int64) (map[string]map[workflow.RunState]int, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.tallies, nil
-}
-
 func TestBackfill(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("PUT", "/v1/workflows/etl", `{"schedule":"@daily","params":{"type":"object","properties":{"n":{"default":7}}},"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
 	const path = "/v1/workflows/etl/backfill"
+	b.succeed(b.begin("etl", `{"logical_date":"2026-01-01"}`).Plus(1), "1")
+	b.fail(b.begin("etl", `{"logical_date":"2026-01-02"}`).Plus(1), "x", "")
 	var dry wire.Backfill
 	b.do("POST", path, `{"start":"2026-01-01T00:00:00Z","end":"2026-01-04T00:00:00Z","reprocess":"failed","order":"backward","dry_run":true}`).ok(200, &dry)
 	if dry.ID != "" || dry.Ticks != 4 || dry.Skipped != 1 || len(dry.LogicalDates) != 3 || dry.LogicalDates[0].Day() != 4 || dry.LogicalDates[2].Day() != 2 {
@@ -40,19 +31,18 @@ func TestBackfill(t *testing.T) {
 	if made.ID == "" || made.State != "running" || made.MaxActiveRuns != 10 || made.ID != again.ID {
 		t.Errorf("%+v, and again %+v", made, again)
 	}
-	d, _ := b.node.Document(command.KindBackfill, "", made.ID, 0)
+	d, _ := b.node.Server().Document(command.KindBackfill, "", made.ID, 0)
 	var kept calendar.Backfill
-	if err := json.Unmarshal(d.Body, &kept); err != nil || string(kept.Meta) != `{"workflow":"etl","type":"backfill","params":{"n":7}}` || kept.Namespace != "default" {
+	if err := json.Unmarshal(d.Body, &kept); err != nil || string(kept.Meta) != `{"workflow":"etl","type":"backfill","params":{"n":7}}` || kept.Namespace != b.ns {
 		t.Errorf("it keeps %s, %v", d.Body, err)
 	}
-	b.node.mu.Lock()
-	b.node.tallies = map[string]map[workflow.RunState]int{made.ID: {workflow.Success: 3, workflow.Running: 1}}
-	b.node.mu.Unlock()
 	one := "/v1/backfills/" + made.ID
-	b.do("GET", one, "").ok(200, &made)
-	if made.Runs != (wire.BackfillRuns{Running: 1, Success: 3}) {
-		t.Errorf("%+v", made)
+	counts := func(want wire.BackfillRuns) func() bool {
+		return func() bool { b.do("GET", one, "").ok(200, &made); return made.Runs == want }
 	}
+	b.until(counts(wire.BackfillRuns{Running: 2})) // the first two days had a run
+	b.succeed(b.find(func(v *queue.View) bool { return v.State == queue.Pending }), "1")
+	b.until(counts(wire.BackfillRuns{Running: 1, Success: 1}))
 	b.do("POST", one+"/pause", "").ok(200, &made)
 	if !made.Paused {
 		t.Errorf("%+v", made)
@@ -79,6 +69,7 @@ func TestBackfill(t *testing.T) {
 }
 
 func TestBackfillRefused(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("PUT", "/v1/workflows/etl", `{"schedule":{"every":"1m"},"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
 	b.do("PUT", "/v1/workflows/bare", `{"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
@@ -102,7 +93,8 @@ func TestBackfillRefused(t *testing.T) {
 }
 
 func TestBackfill_hasRoomInMemory(t *testing.T) {
-	b := start(t)
+	t.Parallel()
+	b := startOn(t, &crowded)
 	b.do("PUT", "/v1/workflows/etl", `{"schedule":{"every":"1m"},"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
 	const path = "/v1/workflows/etl/backfill"
 	large := func(end string) string {
@@ -110,16 +102,21 @@ func TestBackfill_hasRoomInMemory(t *testing.T) {
 	}
 	b.do("POST", path, large("2026-01-31")).problem(413, wire.CodeTooLarge)
 
+	defer func() { // the room is that of the whole node
+		for _, d := range b.node.Server().Documents(command.KindBackfill, "", "", 100) {
+			b.apply(&command.DeleteDocument{Kind: d.Kind, Name: d.Name})
+		}
+	}()
 	var first wire.Backfill
 	b.do("POST", path, large("2026-01-02")).ok(202, &first)
-	// Another backfill takes all the room that is left.
-	other, err := json.Marshal(calendar.Backfill{Namespace: "default", Ticks: 1, Meta: []byte(`"` + strings.Repeat("x", 4<<20-100<<10) + `"`)})
-	if err != nil {
-		t.Fatal(err)
+	// Other backfills take all the room that is left.
+	for i := range 6 {
+		other, err := json.Marshal(calendar.Backfill{Namespace: b.ns, Ticks: 1, Paused: true, Meta: []byte(`"` + strings.Repeat("x", (4<<20-100<<10)/6) + `"`)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.apply(&command.PutDocument{Kind: command.KindBackfill, Name: fmt.Sprint("other-", i), Body: other})
 	}
-	b.node.mu.Lock()
-	b.node.apply(&command.PutDocument{Kind: command.KindBackfill, Name: "other", Body: other})
-	b.node.mu.Unlock()
 	var small wire.Backfill // deleting it would not make enough room
 	b.do("POST", path, `{"start":"2025-01-01T00:00:00Z","end":"2025-01-01T00:05:00Z"}`).ok(202, &small)
 	b.do("POST", "/v1/backfills/"+small.ID+"/cancel", "").ok(200, nil)
@@ -131,8 +128,9 @@ func TestBackfill_hasRoomInMemory(t *testing.T) {
 }
 
 func TestBackfill_isRefusedInAStoppedNamespace(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("PUT", "/v1/workflows/etl", `{"schedule":"@daily","tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
-	b.do("POST", "/v1/namespaces/default/stop", "").ok(200, nil)
+	b.do("POST", "/v1/namespaces/"+b.ns+"/stop", "").ok(200, nil)
 	b.do("POST", "/v1/workflows/etl/backfill", `{"start":"2026-01-01","end":"2026-01-04"}`).problem(409, wire.CodeNamespaceStopped)
 }

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"fmt"
@@ -14,11 +14,12 @@ import (
 const ndjson = "Content-Type: application/x-ndjson"
 
 func TestBatch(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var ids wire.Batch
 	b.do("POST", "/v1/tasks/batch", `[{"task":"etl.load","args":[0]},{"task":"etl.main","args":[1]}]`).ok(202, &ids)
 	b.do("POST", "/v1/tasks/batch", "{\"task\":\"etl.load\",\"args\":[0]}\n\n{\"task\":\"etl.main\",\"args\":[1]}\n", ndjson).ok(202, &ids)
-	if len(ids.IDs) != 2 || len(b.node.tasks) != 4 {
+	if len(ids.IDs) != 2 || len(b.tasks()) != 4 {
 		t.Fatal(ids)
 	}
 	for i, text := range ids.IDs {
@@ -32,8 +33,8 @@ func TestBatch(t *testing.T) {
 // TestLargeBatch submits a batch that needs several commands. The tasks keep
 // their order, and their ids are consecutive.
 func TestLargeBatch(t *testing.T) {
-	b := start(t)
-	b.node.keep = true
+	t.Parallel()
+	b := startOn(t, &crowded)
 	var body strings.Builder
 	for i := range wire.MaxBatch {
 		fmt.Fprintf(&body, `{"task":"etl.load","args":[%d],"queue":"q%d","priority":%d}`+"\n", i, i%3, i%10)
@@ -53,15 +54,16 @@ func TestLargeBatch(t *testing.T) {
 	if task := b.task(id); string(task.Args) != "[7777]" || task.Queue != "q1" || task.Priority != 7 {
 		t.Fatalf("%+v", task)
 	}
-	for _, c := range b.node.proposed {
+	for _, c := range b.spy.proposed() {
 		if s, ok := c.(*command.Stage); ok {
 			if n := len(command.Encode(0, s)); n > command.MaxCommand+4096 || len(s.Calls.List) > command.MaxSubmit || len(s.Calls.Specs) > 30 {
 				t.Fatalf("a part has %d calls, %d specs, %d bytes", len(s.Calls.List), len(s.Calls.Specs), n)
 			}
 		}
 	}
+	b.until(func() bool { return b.queued() == wire.MaxBatch })
 	a := b.do("POST", "/v1/tasks/batch", body.String(), ndjson, "Idempotency-Key: k").ok(202, &again)
-	if !slices.Equal(ids.IDs, again.IDs) || a.header.Get(wire.HeaderReplayed) != "true" || len(b.node.tasks) != wire.MaxBatch {
+	if !slices.Equal(ids.IDs, again.IDs) || a.header.Get(wire.HeaderReplayed) != "true" || b.queued() != wire.MaxBatch {
 		t.Fatal("the repeat made tasks")
 	}
 	body.WriteString(`{"task":"etl.load"}`)
@@ -70,12 +72,12 @@ func TestLargeBatch(t *testing.T) {
 
 // The size of the parts in bytes is limited, too.
 func TestBatchOfLargeCalls(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	b.node.keep = true
 	call := `{"task":"etl.load","input":"` + strings.Repeat("x", 60_000) + `"}`
 	b.do("POST", "/v1/tasks/batch", "["+strings.Repeat(call+",", 19)+call+"]").ok(202, nil)
 	stages := 0
-	for _, c := range b.node.proposed {
+	for _, c := range b.spy.proposed() {
 		if s, ok := c.(*command.Stage); ok {
 			stages++
 			if n := len(command.Encode(0, s)); n > command.MaxCommand+4096 {
@@ -83,16 +85,17 @@ func TestBatchOfLargeCalls(t *testing.T) {
 			}
 		}
 	}
-	if stages != 5 || len(b.node.tasks) != 20 {
-		t.Fatalf("%d parts, %d tasks", stages, len(b.node.tasks))
+	b.until(func() bool { return b.queued() == 20 })
+	if stages != 5 || len(b.tasks()) != 20 {
+		t.Fatalf("%d parts, %d tasks", stages, len(b.tasks()))
 	}
 }
 
 // TestBatch_countsOptions submits calls whose options are much larger than
 // their arguments.
 func TestBatch_countsOptions(t *testing.T) {
-	b := start(t)
-	b.node.keep = true
+	t.Parallel()
+	b := startOn(t, &crowded)
 	var body, canvas strings.Builder
 	for i := range 300 {
 		types := make([]string, 100)
@@ -108,7 +111,7 @@ func TestBatch_countsOptions(t *testing.T) {
 	}
 	b.do("POST", "/v1/tasks/batch", body.String(), ndjson).ok(202, nil)
 	b.do("POST", "/v1/canvas", `{"group":[`+canvas.String()+`]}`).ok(202, nil)
-	for _, c := range b.node.proposed {
+	for _, c := range b.spy.proposed() {
 		if n := command.SizeOf(c); n > queue.MaxProposal/2 {
 			t.Errorf("%T has %d bytes", c, n)
 		}
@@ -116,6 +119,7 @@ func TestBatch_countsOptions(t *testing.T) {
 }
 
 func TestBadBatches(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	for body, want := range map[string]struct {
 		code string
@@ -134,7 +138,7 @@ func TestBadBatches(t *testing.T) {
 		}
 	}
 	b.do("POST", "/v1/tasks/batch", `[{"task":"etl.load"},{"task":"nope.load"}]`).problem(404, "module_not_found")
-	if len(b.node.tasks) != 0 {
-		t.Fatalf("%d tasks were made", len(b.node.tasks))
+	if len(b.tasks()) != 0 {
+		t.Fatalf("%d tasks were made", len(b.tasks()))
 	}
 }

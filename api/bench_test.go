@@ -1,8 +1,7 @@
-package api
+package api_test
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"io"
 	"net"
@@ -12,32 +11,29 @@ import (
 	"testing"
 
 	"github.com/valyala/fasthttp"
+	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/tasks"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// quick is a node that accepts every command immediately, so that the benchmark
-// measures the API alone.
-type quick struct{ *fake }
-
-func (quick) Propose(context.Context, command.Command) (command.Result, uint64, error) {
-	return command.Result{}, 12345, nil
-}
-func (quick) Index() uint64 { return 12345 }
+// quick accepts every command immediately, so that a benchmark measures the API alone.
+func quick(c *api.Config) { proposeTo(func(command.Command) error { return nil })(c) }
 
 const usualCall = `{"task":"etl.load","args":[12345,"some text",{"key":"value"}],"queue":"fast","priority":7,"timeout":"30s"}`
 
 // BenchmarkSubmit measures POST /v1/tasks without a socket.
 func BenchmarkSubmit(b *testing.B) {
-	s := start(b, func(c *Config) { c.Backends = partsOf(quick{newFake()}) }).srv
-	handler := s.app.Server().Handler
+	s := start(b, quick)
+	handler := s.srv.App().Server().Handler
 	b.ReportAllocs()
 	for b.Loop() {
 		var c fasthttp.RequestCtx
 		c.Init(&c.Request, nil, nil)
 		c.Request.Header.SetMethod("POST")
 		c.Request.SetRequestURI("/v1/tasks")
+		c.Request.Header.Set(wire.HeaderNamespace, s.ns)
 		c.Request.Header.SetHost("127.0.0.1:8080")
 		c.Request.Header.SetContentType("application/json")
 		c.Request.SetBodyStream(strings.NewReader(usualCall), len(usualCall))
@@ -51,9 +47,10 @@ func BenchmarkSubmit(b *testing.B) {
 // BenchmarkSubmitHTTP measures the same over 64 loopback connections. The
 // client and the server share the cores.
 func BenchmarkSubmitHTTP(b *testing.B) {
-	s := start(b, func(c *Config) { c.Backends = partsOf(quick{newFake()}) })
+	s := start(b, quick)
 	addr := strings.TrimPrefix(s.url, "http://")
-	request := fmt.Appendf(nil, "POST /v1/tasks HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", addr, len(usualCall), usualCall)
+	request := fmt.Appendf(nil, "POST /v1/tasks?namespace=%s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
+		s.ns, addr, len(usualCall), usualCall)
 	var left atomic.Int64
 	left.Store(int64(b.N))
 	done := make(chan error, 64)
@@ -94,11 +91,11 @@ func hammer(addr string, request []byte, left *atomic.Int64) error {
 
 // BenchmarkBatchHTTP submits 10,000 calls at a time.
 func BenchmarkBatchHTTP(b *testing.B) {
-	s := start(b, func(c *Config) { c.Backends = partsOf(quick{newFake()}) })
+	s := start(b, quick)
 	body := strings.Repeat(usualCall+"\n", 10_000)
 	b.ReportAllocs()
 	for b.Loop() {
-		resp, err := http.Post(s.url+"/v1/tasks/batch", "application/x-ndjson", strings.NewReader(body))
+		resp, err := http.Post(s.urlOf("/v1/tasks/batch?"), "application/x-ndjson", strings.NewReader(body))
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -1,17 +1,20 @@
-package api
+package api_test
 
 import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // TestDeleteTasks deletes finished tasks, page by page, and no others.
 func TestDeleteTasks(t *testing.T) {
-	b := start(t)
+	t.Parallel()
+	b := startOn(t, &busy)
 	b.do("POST", "/v1/tasks/batch", "["+strings.Repeat(`{"task":"etl.load","labels":{"a":"1"}},`, 1200)+`{"task":"etl.load","labels":{"a":"2"}}]`).ok(202, nil)
+	b.until(func() bool { return b.queued() == 1201 })
 	b.do("POST", "/v1/tasks/revoke", `{"labels":{"a":"1"},"limit":1100}`).ok(200, nil)
 	remove := func(body string) (out wire.Deleted) {
 		b.do("POST", "/v1/tasks/delete", body).ok(200, &out)
@@ -23,9 +26,7 @@ func TestDeleteTasks(t *testing.T) {
 	if got := remove(`{"labels":{"a":"1"},"states":["revoked"]}`); got != (wire.Deleted{Deleted: 400}) {
 		t.Errorf("the rest: %+v", got)
 	}
-	b.node.mu.Lock()
-	left := len(b.node.tasks)
-	b.node.mu.Unlock()
+	left := len(b.tasks())
 	if left != 101 {
 		t.Errorf("%d tasks are left, want the 101 that have not finished", left)
 	}
@@ -46,25 +47,23 @@ func TestDeleteTasks(t *testing.T) {
 
 // Tasks that are deleted with their run need no commands of their own.
 func TestDeleteTasks_behindRuns(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	b.do("POST", "/v1/tasks/batch", "["+strings.Repeat(`{"task":"etl.load"},`, 20)+`{"task":"etl.load"}]`).ok(202, nil)
+	b.submit(`{"task":"etl.load"}`)
+	b.canvas(`{"group":[` + strings.Repeat(`{"task":"etl.load"},`, 19) + `{"task":"etl.load"}]}`)
 	b.do("POST", "/v1/tasks/revoke", `{"task":"etl.load"}`).ok(200, nil)
-	b.node.mu.Lock()
-	for _, id := range b.node.order[1:] {
-		b.node.tasks[id].Run = id.Run()
-	}
-	b.node.keep = true
-	b.node.mu.Unlock()
+	b.spy.proposed()
 	var out wire.Deleted
 	b.do("POST", "/v1/tasks/delete", `{"task":"etl.load","limit":1}`).ok(200, &out)
-	if out != (wire.Deleted{Deleted: 1}) || len(b.node.proposed) != 1 {
-		t.Errorf("%+v took %d commands, want 1", out, len(b.node.proposed))
+	if n := len(b.spy.proposed()); out != (wire.Deleted{Deleted: 1}) || n != 1 {
+		t.Errorf("%+v took %d commands, want 1", out, n)
 	}
 }
 
 // Tasks have the result_ttl of their queue, unless the call or the module sets
 // one.
 func TestQueue_resultTTL(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var q wire.Queue
 	b.do("PUT", "/v1/queues/mail", `{"result_ttl":"10s"}`).ok(200, &q)
@@ -78,9 +77,7 @@ func TestQueue_resultTTL(t *testing.T) {
 	}
 	ttl := func(call string) int64 {
 		id := b.submit(call)
-		b.node.mu.Lock()
-		defer b.node.mu.Unlock()
-		return b.node.tasks[id].Spec.ResultTTL
+		return b.stored(id).Spec.ResultTTL
 	}
 	for call, want := range map[string]int64{
 		`{"task":"etl.load","queue":"mail"}`:                    10e9,
@@ -101,8 +98,10 @@ func TestQueue_resultTTL(t *testing.T) {
 // A node with little free disk space still answers 200, because it still
 // accepts results.
 func TestReady_tellsOfALowDisk(t *testing.T) {
-	b := start(t)
-	b.node.lowDisk = "the disk of node n1 has 1 MiB free"
+	t.Parallel()
+	b := start(t, func(c *api.Config) {
+		c.Backends.Probes = unwell{Probes: c.Backends.Probes, lowDisk: "the disk of node n1 has 1 MiB free"}
+	})
 	if a := b.do("GET", "/readyz", ""); a.status != 200 || !strings.Contains(a.body, "1 MiB free") {
 		t.Errorf("%d %s", a.status, a.body)
 	}

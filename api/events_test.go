@@ -1,17 +1,19 @@
-package api
+package api_test
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/streams"
-	"github.com/windrow-dev/windrow/queue"
 )
 
-// readEvents reads n server-sent events.
+// readEvents reads n server-sent events, and returns "ID TYPE" of each.
 func readEvents(t *testing.T, url, last string, n int) (events []string) {
 	t.Helper()
 	req, err := http.NewRequest(http.MethodGet, url, nil)
@@ -44,32 +46,52 @@ func readEvents(t *testing.T, url, last string, n int) (events []string) {
 	return events
 }
 
-func TestEvents(t *testing.T) {
-	b := start(t)
-	one, two := queue.ID{1}, queue.ID{2}
-	b.node.events = []streams.Event{
-		{ID: "5-0", Namespace: "default", TaskID: one, Task: "m.main", Queue: "q", To: queue.Pending},
-		{ID: "5-1", Namespace: "other", TaskID: two, Task: "m.main", Queue: "q", To: queue.Pending},
-		{ID: "6-0", Namespace: "default", TaskID: two, Task: "m.two", Queue: "r", To: queue.Pending},
-		{ID: "7-0", Namespace: "default", TaskID: one, Task: "m.main", Queue: "q", To: queue.Success},
+// forgetful is a node that no longer has the events after 1-0.
+type forgetful struct{ streams.Backend }
+
+func (f forgetful) FollowEvents(ctx context.Context, after string, fn func(*streams.Event) error, idle func() error) error {
+	if after == "1-0" {
+		return streams.ErrEventsGone
 	}
-	b.node.gone = "1-0"
+	return f.Backend.FollowEvents(ctx, after, fn, idle)
+}
+
+func TestEvents(t *testing.T) {
+	t.Parallel()
+	b, other := start(t, func(c *api.Config) { c.Backends.Streams = forgetful{c.Backends.Streams} }), start(t)
+	after := "/v1/events?after=" + b.node.Backends().Streams.NewestEvent()
+	one := b.submit(`{"task":"etl.main","queue":"q"}`)
+	other.submit(`{"task":"etl.main","queue":"q"}`)
+	b.submit(`{"task":"etl.load","queue":"r"}`)
+	b.do("POST", "/v1/tasks/"+one.String()+"/revoke", "").ok(200, nil)
+	all := readEvents(t, b.urlOf(after), "", 3)
+	var ids, types []string
+	for _, e := range all {
+		id, kind, _ := strings.Cut(e, " ")
+		ids, types = append(ids, id), append(types, kind)
+	}
+	if fmt.Sprint(types) != "[task.pending task.pending task.revoked]" {
+		t.Fatal(all)
+	}
 	for name, c := range map[string]struct {
 		query, last string
-		want        string
+		want        []string
 	}{
-		"from an id":          {"?after=4-0", "", "[5-0 task.pending 6-0 task.pending 7-0 task.success]"},
-		"the header beats":    {"?after=4-0", "6-0", "[7-0 task.success]"},
-		"one task":            {"?after=4-0&task=" + one.String(), "", "[5-0 task.pending 7-0 task.success]"},
-		"a task's name":       {"?after=4-0&task=m.two", "", "[6-0 task.pending]"},
-		"a queue":             {"?after=4-0&queue=r", "", "[6-0 task.pending]"},
-		"a type":              {"?after=4-0&type=task.success,task.failure", "", "[7-0 task.success]"},
-		"all types of a kind": {"?after=4-0&type=task.", "", "[5-0 task.pending 6-0 task.pending 7-0 task.success]"},
-		"another namespace":   {"?after=4-0&namespace=other", "", "[5-1 task.pending]"},
-		"too old":             {"", "1-0", "[7-0 reset]"},
+		"the header beats":    {"", ids[1], all[2:]},
+		"one task":            {"&task=" + one.String(), "", []string{all[0], all[2]}},
+		"a task's name":       {"&task=etl.load", "", all[1:2]},
+		"a queue":             {"&queue=r", "", all[1:2]},
+		"a type":              {"&type=task.revoked,task.failure", "", all[2:]},
+		"all types of a kind": {"&type=task.", "", all},
 	} {
-		if got := readEvents(t, b.url+"/v1/events"+c.query, c.last, strings.Count(c.want, "-")); fmt.Sprint(got) != c.want {
-			t.Errorf("%s: %v, want %s", name, got, c.want)
+		if got := readEvents(t, b.urlOf(after+c.query), c.last, len(c.want)); !slices.Equal(got, c.want) {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
+	}
+	if got := readEvents(t, other.urlOf(after), "", 1); len(got) != 1 || slices.Contains(all, got[0]) {
+		t.Errorf("another namespace: %v", got)
+	}
+	if got := readEvents(t, b.urlOf("/v1/events?"), "1-0", 1); len(got) != 1 || !strings.HasSuffix(got[0], " reset") {
+		t.Errorf("too old: %v", got)
 	}
 }

@@ -1,16 +1,15 @@
-package api
+package api_test
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
-	"log/slog"
 	"net"
 	"net/url"
 	"strings"
 	"testing"
 
 	"github.com/valyala/fasthttp"
+	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -19,51 +18,46 @@ import (
 // direct calls the handler without a socket.
 type direct struct {
 	handler fasthttp.RequestHandler
-	node    *fuzzNode
+	ns      string
+	t       testing.TB
 	conn    net.Conn
 }
 
-// fuzzNode accepts all commands that can be encoded and decoded.
-type fuzzNode struct {
-	*fake
-	t testing.TB
-}
-
-func (n *fuzzNode) Propose(_ context.Context, c command.Command) (command.Result, uint64, error) {
+// accept accepts all commands that can be encoded and decoded.
+func (d *direct) accept(c command.Command) error {
 	b := command.Encode(0, c)
 	again, err := command.Decode(bytes.Clone(b))
 	if err != nil {
-		n.t.Fatalf("%T does not survive its encoding: %v", c, err)
+		d.t.Fatalf("%T does not survive its encoding: %v", c, err)
 	}
 	if !bytes.Equal(command.Encode(0, again), b) {
-		n.t.Fatalf("%T changes in its encoding", c)
+		d.t.Fatalf("%T changes in its encoding", c)
 	}
-	return command.Result{}, 1, nil
+	return nil
 }
 
 func newDirect(f *testing.F) *direct {
-	node := &fuzzNode{fake: newFake()}
-	node.index = 10
-	s, err := New(Config{Backends: partsOf(node), Submitter: newSubmitter(node, submit.Limits{Value: 1 << 20}), Log: slog.New(slog.DiscardHandler), Limits: Limits{Batch: 1 << 20}})
-	if err != nil {
-		f.Fatal(err)
-	}
+	d := &direct{}
+	b := newBench(f, &shared, limit(submit.Limits{Value: 1 << 20}), proposeTo(d.accept), new(members).replace,
+		func(c *api.Config) { c.Limits.Batch = 1 << 20 })
 	conn, other := net.Pipe()
 	f.Cleanup(func() { conn.Close(); other.Close() })
-	return &direct{handler: s.app.Server().Handler, node: node, conn: conn}
+	d.handler, d.ns, d.conn = b.srv.App().Server().Handler, b.ns, conn
+	return d
 }
 
 // ask sends a request and checks the answer. There must be no server error, and
 // every error must be a problem that tells the client what to do.
 func (d *direct) ask(t *testing.T, method, uri string, body []byte, headers ...string) *fasthttp.Response {
 	t.Helper()
-	d.node.t = t
+	d.t = t
 	var c fasthttp.RequestCtx
 	c.Init2(d.conn, nil, true)
 	c.Request.Header.SetMethod(method)
 	c.Request.SetRequestURI(uri)
 	c.Request.Header.SetHost("127.0.0.1")
 	c.Request.Header.SetContentType("application/json")
+	c.Request.Header.Set(wire.HeaderNamespace, d.ns)
 	for _, h := range headers {
 		name, value, _ := strings.Cut(h, ": ")
 		c.Request.Header.Set(name, value)
@@ -201,7 +195,7 @@ func FuzzURI(f *testing.F) {
 	}
 	d := newDirect(f)
 	f.Fuzz(func(t *testing.T, uri string) {
-		// The fake node would wait for an index or a task that never comes.
+		// The node would wait for an index or a task that never comes.
 		if !strings.HasPrefix(uri, "/") || strings.Contains(uri, "wait") || strings.Contains(uri, "min") || strings.Contains(uri, "readyz") {
 			return
 		}

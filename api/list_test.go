@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"fmt"
@@ -9,13 +9,14 @@ import (
 )
 
 func TestListTasks(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var ids []queue.ID
 	for i := range 25 {
 		ids = append(ids, b.submit(fmt.Sprintf(`{"task":"etl.%s","queue":"q%d"}`, []string{"load", "main"}[i%2], i%5)))
 	}
-	b.node.finish(ids[3], queue.Success, "1")
-	b.node.finish(ids[4], queue.Failure, "1")
+	b.succeed(ids[3], "1")
+	b.fail(ids[4], "x", "")
 	count := func(query string) int {
 		var list wire.List[wire.Task]
 		b.do("GET", "/v1/tasks"+query, "").ok(200, &list)
@@ -24,7 +25,7 @@ func TestListTasks(t *testing.T) {
 	for query, want := range map[string]int{
 		"": 25, "?limit=7": 7, "?state=success": 1, "?state=success,failure": 2, "?state=success&state=failure": 2,
 		"?task=etl.load": 13, "?task=etl": 25, "?task=etl.": 25, "?queue=q1": 5, "?queue=q1&task=etl.main": 3, "?queue=none": 0,
-		"?namespace=other": 0, "?since=1h": 0, "?until=1h": 25, "?since=2020-01-01T00:00:00Z": 25, "?until=2020-01-01T00:00:00Z": 0,
+		"?namespace=other": 0, "?since=1h": 25, "?until=1h": 0, "?since=2020-01-01T00:00:00Z": 25, "?until=2020-01-01T00:00:00Z": 0,
 	} {
 		if got := count(query); got != want {
 			t.Errorf("%s: got %d, want %d", query, got, want)

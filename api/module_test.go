@@ -1,8 +1,10 @@
-package api
+package api_test
 
 import (
 	"bytes"
 	"compress/gzip"
+	"crypto/sha256"
+	"fmt"
 	"io"
 	"net/http"
 	"runtime"
@@ -19,11 +21,12 @@ import (
 const wasmType = "Content-Type: application/wasm"
 
 func TestModules(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	bytes1, bytes2 := "\x00asm\x01\x00\x00\x00", "\x00asm\x01\x00\x00\x00more"
+	bytes1, bytes2 := wasm(""), wasm("more")
 	var m wire.Module
 	a := b.do("PUT", "/v1/modules/mail", bytes1, wasmType).ok(201, &m)
-	if m.Name != "mail" || m.Version != 1 || m.Kind != "command" || m.Size != 8 || len(m.Tasks) != 1 || m.Workflows == nil || !submit.IsDigest(m.Digest) || m.CreatedAt.IsZero() {
+	if m.Name != "mail" || m.Version != 1 || m.Kind != "command" || m.Size != int64(len(bytes1)) || len(m.Tasks) != 1 || m.Workflows == nil || !submit.IsDigest(m.Digest) || m.CreatedAt.IsZero() {
 		t.Fatalf("%s", a.body)
 	}
 	b.do("PUT", "/v1/modules/mail", bytes1, wasmType).ok(200, &m)
@@ -36,7 +39,7 @@ func TestModules(t *testing.T) {
 		t.Fatalf("%+v", m)
 	}
 	b.do("GET", "/v1/modules/mail?version=1", "").ok(200, &m)
-	if m.Version != 1 || m.Size != 8 {
+	if m.Version != 1 || m.Size != int64(len(bytes1)) {
 		t.Fatalf("%+v", m)
 	}
 	if a := b.do("GET", "/v1/modules/mail/wasm?version=1", "").ok(200, nil); a.body != bytes1 || a.header.Get("Content-Type") != wire.TypeWasm {
@@ -62,12 +65,13 @@ func TestModules(t *testing.T) {
 }
 
 func TestPutModule_defaultArgv(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	const wasm = "\x00asm\x01\x00\x00\x00"
+	module := wasm("")
 	put := func(query string, status int, version uint32, argv string) {
 		t.Helper()
 		var m wire.Module
-		b.do("PUT", "/v1/modules/jq"+query, wasm, wasmType).ok(status, &m)
+		b.do("PUT", "/v1/modules/jq"+query, module, wasmType).ok(status, &m)
 		if m.Version != version || string(m.Tasks[0].Defaults) != argv {
 			t.Errorf("%s: version %d with %s, want %d with %s", query, m.Version, m.Tasks[0].Defaults, version, argv)
 		}
@@ -82,7 +86,6 @@ func TestPutModule_defaultArgv(t *testing.T) {
 	put("", 201, 1, "")
 	put("?argv=-c&argv=.x", 201, 2, `{"argv":["-c",".x"]}`)
 	put("?argv=-c&argv=.x", 200, 2, `{"argv":["-c",".x"]}`)
-	b.node.keep = true
 	call(`{"task":"jq.main"}`, "-c .x")
 	call(`{"task":"jq.main","version":1}`, "")
 	call(`{"task":"jq.main","argv":["-r","ü"]}`, "-r ü")
@@ -92,7 +95,7 @@ func TestPutModule_defaultArgv(t *testing.T) {
 	call(`{"task":"jq.main"}`, "")
 	b.do("PUT", "/v1/routes", `{"routes":[{"match":"jq.*","argv":["-s"]}]}`).ok(200, nil)
 	call(`{"task":"jq.main"}`, "-s")
-	b.do("PUT", "/v1/modules/jq?argv=%00", wasm, wasmType).problem(400, "invalid_field")
+	b.do("PUT", "/v1/modules/jq?argv=%00", module, wasmType).problem(400, "invalid_field")
 	b.do("POST", "/v1/tasks", `{"task":"jq.main","argv":["a\u0000b"]}`).problem(400, "invalid_field")
 	b.do("POST", "/v1/tasks", `{"task":"jq.main","argv":["`+strings.Repeat("x", queue.MaxArgvBytes)+`"]}`).problem(400, "invalid_field")
 }
@@ -127,19 +130,20 @@ func zs(t testing.TB, r io.Reader, opts ...zstd.EOption) string {
 }
 
 func TestCompressedBodies(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	wasm := "\x00asm\x01\x00\x00\x00" + strings.Repeat("a", 100_000)
+	module := wasm(strings.Repeat("a", 100_000))
 	var m wire.Module
-	b.do("PUT", "/v1/modules/a", gz(t, strings.NewReader(wasm)), wasmType, "Content-Encoding: gzip").ok(201, &m)
-	b.do("PUT", "/v1/modules/a", zs(t, strings.NewReader(wasm)), wasmType, "Content-Encoding: zstd").ok(200, &m)
-	b.do("PUT", "/v1/modules/a", wasm, wasmType, "Content-Encoding: identity").ok(200, &m)
-	if m.Size != int64(len(wasm)) {
+	b.do("PUT", "/v1/modules/a", gz(t, strings.NewReader(module)), wasmType, "Content-Encoding: gzip").ok(201, &m)
+	b.do("PUT", "/v1/modules/a", zs(t, strings.NewReader(module)), wasmType, "Content-Encoding: zstd").ok(200, &m)
+	b.do("PUT", "/v1/modules/a", module, wasmType, "Content-Encoding: identity").ok(200, &m)
+	if m.Size != int64(len(module)) {
 		t.Fatal(m.Size)
 	}
-	b.do("PUT", "/v1/modules/a", wasm, wasmType, "Content-Encoding: br").problem(415, "unsupported_media_type")
-	b.do("PUT", "/v1/modules/a", wasm, wasmType, "Content-Encoding: gzip").problem(400, "bad_request")
-	b.do("PUT", "/v1/modules/a", wasm, wasmType, "Content-Encoding: zstd").problem(400, "bad_request")
-	whole := gz(t, strings.NewReader(wasm))
+	b.do("PUT", "/v1/modules/a", module, wasmType, "Content-Encoding: br").problem(415, "unsupported_media_type")
+	b.do("PUT", "/v1/modules/a", module, wasmType, "Content-Encoding: gzip").problem(400, "bad_request")
+	b.do("PUT", "/v1/modules/a", module, wasmType, "Content-Encoding: zstd").problem(400, "bad_request")
+	whole := gz(t, strings.NewReader(module))
 	b.do("PUT", "/v1/modules/a", whole[:len(whole)/2], wasmType, "Content-Encoding: gzip").problem(400, "bad_request")
 	b.do("POST", "/v1/tasks", gz(t, strings.NewReader(`{"task":"etl.load"}`)), "Content-Encoding: gzip").ok(202, nil)
 	b.do("POST", "/v1/tasks/batch", zs(t, strings.NewReader(`[{"task":"etl.load"}]`)), "Content-Encoding: zstd").ok(202, nil)
@@ -171,12 +175,12 @@ func TestBombs(t *testing.T) {
 			b.do("POST", "/v1/tasks/batch", bomb, "Content-Encoding: "+encoding).problem(413, "too_large")
 			b.do("POST", "/v1/tasks/01890a5d-ac96-774b-bcce-b302099a8057/revoke", bomb, "Content-Encoding: "+encoding).problem(413, "too_large")
 		})
-		// The fake node reads up to 64 MiB into a slice whose capacity doubles.
+		// The node reads a module of up to 64 MiB into a slice whose capacity doubles.
 		if peak > 600<<20 {
 			t.Errorf("%s: the heap grew by %d MiB", encoding, peak>>20)
 		}
 	}
-	if b.srv.submitter.Memory.Used() != 0 {
+	if b.memory.Used() != 0 {
 		t.Fatal("budget was not given back")
 	}
 }
@@ -224,6 +228,7 @@ func TestHugeModule(t *testing.T) {
 }
 
 func TestBadUploads(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("PUT", "/v1/modules/text", "this is text", wasmType).problem(422, "invalid_module")
 	b.do("PUT", "/v1/modules/empty", "", wasmType).problem(400, "bad_request")
@@ -233,10 +238,12 @@ func TestBadUploads(t *testing.T) {
 	b.do("PUT", "/v1/modules/none", "\x00asm", "Content-Type: ").problem(415, "unsupported_media_type")
 }
 
+func digestOf(content string) string { return fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(content))) }
+
 func TestBlobs(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	digest := b.node.keepBlob([]byte("hello"))
-	delete(b.node.blobs, digest)
+	digest := digestOf("hello")
 	var blob wire.Blob
 	bin := "Content-Type: application/octet-stream"
 	b.do("PUT", "/v1/blobs/"+digest, "hello", bin).ok(201, &blob)
@@ -247,7 +254,10 @@ func TestBlobs(t *testing.T) {
 	if a.body != "hello" || a.header.Get("X-Content-Type-Options") != "nosniff" {
 		t.Fatal(a)
 	}
-	b.do("GET", "/v1/blobs/"+digest+"?namespace=stranger", "").problem(404, "not_found")
+	var m wire.Module
+	b.do("GET", "/v1/modules/etl", "").ok(200, &m)
+	b.do("GET", "/v1/blobs/"+m.Digest, "").ok(200, nil)
+	b.do("GET", "/v1/blobs/"+m.Digest+"?namespace=stranger", "").problem(404, "not_found")
 	b.do("PUT", "/v1/blobs/"+digest, "other", bin).problem(400, "digest_mismatch")
 	b.do("PUT", "/v1/blobs/sha256:xyz", "other", bin).problem(400, "bad_request")
 	b.do("GET", "/v1/blobs/sha256:"+strings.Repeat("a", 64), "").problem(404, "not_found")

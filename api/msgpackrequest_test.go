@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
@@ -30,6 +31,7 @@ func pairs(keysValues ...string) string {
 }
 
 func TestPackedCall(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	args := "\x94\xcf\xff\xff\xff\xff\xff\xff\xff\xff\xc4\x02\x00\xff\xd6\xff\x00\x00\x00\x01\xc0"
 	for _, name := range endpoint.MsgpackTypes {
@@ -56,6 +58,7 @@ func TestPackedCall(t *testing.T) {
 }
 
 func TestPackedBatchAndCanvas(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	one, two := packedCall("\x91\x00"), packedCall("\x91\x01")
 	for _, body := range []string{one + two, "\x92" + one + two} {
@@ -79,10 +82,8 @@ func TestPackedBatchAndCanvas(t *testing.T) {
 }
 
 func TestBadPacked(t *testing.T) {
-	b := start(t, func(c *Config) {
-		c.Limits.Batch = 1 << 20
-		c.Submitter = newSubmitter(c.Backends.State.(*fake), submit.Limits{Value: 1 << 20})
-	})
+	t.Parallel()
+	b := start(t, limit(submit.Limits{Value: 1 << 20}), func(c *api.Config) { c.Limits.Batch = 1 << 20 })
 	long := "\xdb\x00\x08\x00\x00" + strings.Repeat("\x00", 1<<19) // JSON needs six times as many bytes
 	for _, tc := range []struct {
 		body, code string
@@ -106,7 +107,7 @@ func TestBadPacked(t *testing.T) {
 		}
 	}
 	b.do("PUT", "/v1/queues/q", "\x80", msgpackType).problem(415, "unsupported_media_type")
-	if len(b.node.tasks) != 0 || b.srv.submitter.Memory.Used() != 0 {
-		t.Fatalf("%d tasks, %d bytes are held", len(b.node.tasks), b.srv.submitter.Memory.Used())
+	if len(b.tasks()) != 0 || b.memory.Used() != 0 {
+		t.Fatalf("%d tasks, %d bytes are held", len(b.tasks()), b.memory.Used())
 	}
 }

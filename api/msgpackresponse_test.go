@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"encoding/json"
@@ -30,10 +30,11 @@ func value(t testing.TB, text string) (v any) {
 }
 
 func TestPackedAnswers(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	small := b.submit(`{"task":"etl.load","input":{"n":[1,-2.5,"ä\n"]},"labels":{"a":"1"}}`)
 	large := b.submit(`{"task":"etl.load","input":"` + strings.Repeat("x", 100_000) + `"}`) // stored as a blob, which is streamed
-	for _, path := range []string{"/v1/tasks/" + small.String(), "/v1/tasks/" + large.String(), "/v1/tasks", "/v1/modules/etl", "/v1/cluster"} {
+	for _, path := range []string{"/v1/tasks/" + small.String(), "/v1/tasks/" + large.String(), "/v1/tasks", "/v1/modules/etl", "/v1/queues/default/dead"} {
 		plain := b.do("GET", path, "")
 		for _, accept := range []string{"application/msgpack", "application/vnd.msgpack", "application/json;q=0.5, application/x-msgpack"} {
 			a := b.do("GET", path, "", "Accept: "+accept, "Accept-Encoding: identity")
@@ -53,7 +54,7 @@ func TestPackedAnswers(t *testing.T) {
 	if got, ok := a.unpacked().(map[string]any); a.status != 202 || !ok || got["task"] != "etl.load" {
 		t.Errorf("%d %q", a.status, a.body)
 	}
-	if used := b.srv.submitter.Memory.Used(); used != 0 {
+	if used := b.memory.Used(); used != 0 {
 		t.Errorf("%d bytes of the budget are not given back", used)
 	}
 }

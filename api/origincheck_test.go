@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bufio"
@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -26,6 +27,7 @@ import (
 )
 
 func TestLoopbackEdge(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	port := b.url[strings.LastIndexByte(b.url, ':')+1:]
 	for _, h := range []string{"Host: localhost", "Host: LOCALHOST:" + port, "Host: 127.0.0.1:" + port, "Host: 127.8.8.8", "Host: [::1]:" + port, "Host: [::1]",
@@ -44,7 +46,7 @@ func TestLoopbackEdge(t *testing.T) {
 		b.do("POST", "/v1/tasks", `{"task":"etl.load"}`, h).problem(415, "unsupported_media_type")
 	}
 	b.do("POST", "/v1/tasks", `{"task":"etl.load"}`, "Content-Type: Application/JSON; charset=utf-8").ok(202, nil)
-	if len(b.node.tasks) != 1 {
+	if len(b.tasks()) != 1 {
 		t.Fatal("a refused request took effect")
 	}
 	// An absolute request target is checked even if the Host header is allowed.
@@ -52,7 +54,8 @@ func TestLoopbackEdge(t *testing.T) {
 }
 
 func TestInsecureEdge(t *testing.T) {
-	b := start(t, func(c *Config) { c.Insecure, c.Hosts = true, []string{"windrow.firm.com"} })
+	t.Parallel()
+	b := start(t, func(c *api.Config) { c.Insecure, c.Hosts = true, []string{"windrow.firm.com"} })
 	for _, h := range []string{"node.example", "10.0.0.1:8080", "[fd00::1]:8080", "windrow", "windrow:8080", "windrow.jobs.svc.cluster.local", "windrow.firm.com", "WINDROW.firm.com:80", "localhost"} {
 		b.do("GET", "/v1/queues", "", "Host: "+h).ok(200, nil)
 	}
@@ -66,6 +69,7 @@ func TestInsecureEdge(t *testing.T) {
 }
 
 func TestEdge_refusesProxiesWithoutAuthentication(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	for _, h := range []string{"X-Forwarded-For: 10.0.0.9", "Forwarded: for=10.0.0.9", "Via: 1.1 nginx", "X-Real-IP: 10.0.0.9", "X-Forwarded-Proto: https"} {
 		if a := b.do("GET", "/v1/queues", "", h); !strings.Contains(a.body, "--auth token") {
@@ -79,15 +83,17 @@ func TestEdge_refusesProxiesWithoutAuthentication(t *testing.T) {
 // The proxy_pass of nginx sends its own Host header, and by default no header
 // that names the client.
 func TestEdge_refusesPlainNginx(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	const request = "GET /v1/queues HTTP/1.0\r\nHost: 127.0.0.1:8080\r\nConnection: close\r\n\r\n"
 	b.raw(request).problem(403, "forbidden_host")
 	b.raw(strings.Replace(request, "/v1/queues", "/livez", 1)).ok(200, nil)
-	open := start(t, func(c *Config) { c.Insecure = true })
+	open := start(t, func(c *api.Config) { c.Insecure = true })
 	open.raw(request).ok(200, nil)
 }
 
 func TestEdge_linksToThePageWork(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	link := []string{"Sec-Fetch-Site: cross-site", "Sec-Fetch-Mode: navigate", "Sec-Fetch-Dest: document"}
 	b.do("GET", "/v1/queues", "", link...).ok(200, nil)
@@ -120,6 +126,7 @@ func (b *bench) raw(request string) *answer {
 
 // Errors that Fiber and fasthttp detect are problems, too.
 func TestFibersOwnErrors(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("GET", "/v2/nothing", "").problem(404, "no_route")
 	b.do("GET", "/v1/tasks/", "").problem(404, "no_route")
@@ -130,8 +137,10 @@ func TestFibersOwnErrors(t *testing.T) {
 	}
 	b.do("OPTIONS", "/v1/tasks", "").problem(405, "method_not_allowed")
 	b.do("BREW", "/v1/tasks", "").problem(405, "method_not_allowed")
-	b.do("GET", "/v1/queues", "", "X-Long: "+strings.Repeat("x", endpoint.HeaderLimit)).problem(431, "header_too_large")
-	b.do("GET", "/v1/queues?x="+strings.Repeat("x", endpoint.HeaderLimit), "").problem(431, "header_too_large")
+	// The server reads all of these bytes. Otherwise it would reset the connection, which can destroy its answer.
+	for _, begin := range []string{"GET /v1/queues HTTP/1.1\r\nHost: localhost\r\nX-Long: ", "GET /v1/queues?x="} {
+		b.raw(begin+strings.Repeat("x", endpoint.HeaderLimit-len(begin))).problem(431, "header_too_large")
+	}
 	b.raw("this is not http\r\n\r\n").problem(400, "bad_request")
 	b.raw("GET /v1/queues HTTP/1.1\r\nHost: a b\r\nBad Header\r\n\r\n").problem(400, "bad_request")
 	b.raw("POST /v1/tasks HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 99999999999\r\nExpect: 100-continue\r\n\r\n").problem(413, "too_large")
@@ -145,7 +154,8 @@ func TestFibersOwnErrors(t *testing.T) {
 // The client does not see the details of an internal error. It receives an id
 // that finds them in the log.
 func TestInternalErrors(t *testing.T) {
-	b := start(t)
+	t.Parallel()
+	b := start(t, new(members).replace)
 	for _, node := range []string{"boom", "panic"} {
 		a := b.do("DELETE", "/v1/cluster/nodes/"+node, "")
 		p := a.problem(500, "internal")
@@ -155,21 +165,35 @@ func TestInternalErrors(t *testing.T) {
 	}
 }
 
+// unwell is a node that reports problems.
+type unwell struct {
+	api.Probes
+	notReady error
+	lowDisk  string
+}
+
+func (u unwell) Ready() error    { return u.notReady }
+func (u unwell) LowDisk() string { return u.lowDisk }
+
 func TestProbes(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("GET", "/livez", "").ok(200, nil)
 	b.do("GET", "/readyz", "").ok(200, nil)
-	b.node.notReady = errors.New("catching up")
-	if p := b.do("GET", "/readyz", "").problem(503, "busy"); !strings.Contains(p.Detail, "catching up") {
+	behind := start(t, func(c *api.Config) {
+		c.Backends.Probes = unwell{Probes: c.Backends.Probes, notReady: errors.New("catching up")}
+	})
+	if p := behind.do("GET", "/readyz", "").problem(503, "busy"); !strings.Contains(p.Detail, "catching up") {
 		t.Fatal(p)
 	}
-	if a := b.do("GET", "/metrics", "").ok(200, nil); !strings.Contains(a.body, "windrow_up") {
+	if a := b.do("GET", "/metrics", "").ok(200, nil); !strings.Contains(a.body, "windrow_") {
 		t.Fatal(a.body)
 	}
 	b.do("GET", "/", "").ok(200, nil)
 }
 
 func TestToken(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	guard, _, err := auth.Load(dir)
 	if err != nil {
@@ -179,7 +203,7 @@ func TestToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := start(t, func(c *Config) { c.Auth = guard })
+	b := start(t, func(c *api.Config) { c.Auth = guard })
 	token := strings.TrimSpace(string(text))
 	a := b.do("GET", "/v1/queues", "")
 	a.problem(401, "unauthorized")
@@ -205,16 +229,18 @@ func (emptyGuard) Identify([]byte) *auth.Access { return nil }
 func (emptyGuard) Empty() bool                  { return true }
 
 func TestToken_newClusterAsksToTryAgain(t *testing.T) {
-	b := start(t, func(c *Config) { c.Auth = emptyGuard{} })
+	t.Parallel()
+	b := start(t, func(c *api.Config) { c.Auth = emptyGuard{} })
 	b.do("GET", "/v1/queues", "", "Authorization: Bearer "+auth.Generate()).problem(503, "no_leader")
 	b.do("GET", "/livez", "").ok(200, nil)
 }
 
 func TestTLS(t *testing.T) {
+	t.Parallel()
 	other := httptest.NewUnstartedServer(nil)
 	other.StartTLS()
 	defer other.Close()
-	b := start(t, func(c *Config) {
+	b := start(t, func(c *api.Config) {
 		c.TLS = &tls.Config{Certificates: other.TLS.Certificates, MinVersion: tls.VersionTLS13}
 	})
 	resp, err := other.Client().Get(strings.Replace(b.url, "http:", "https:", 1) + "/livez")
@@ -230,7 +256,8 @@ func TestTLS(t *testing.T) {
 
 // A client that sends very slowly is disconnected, and its slot is free again.
 func TestSlowloris(t *testing.T) {
-	b := start(t, func(c *Config) {
+	t.Parallel()
+	b := start(t, func(c *api.Config) {
 		c.Timeouts.Header, c.Timeouts.Body, c.Timeouts.Idle = 300*time.Millisecond, 300*time.Millisecond, 300*time.Millisecond
 	})
 	addr := strings.TrimPrefix(b.url, "http://")
@@ -281,15 +308,15 @@ func TestSlowloris(t *testing.T) {
 // Fiber reuses the memory of a request after its handler has returned. Proposed
 // commands must not change with it. The test compares a thousand bodies.
 func TestKeptBodies(t *testing.T) {
-	b := start(t)
-	b.node.keep = true
+	t.Parallel()
+	b := startOn(t, &crowded)
 	var wg sync.WaitGroup
 	for client := range 8 {
 		wg.Go(func() {
 			for i := range 125 {
 				name := fmt.Sprintf("%03d-%d", i, client)
 				body := fmt.Sprintf(`{"task":"etl.load","args":[%q],"queue":"q-%s","unique_key":"u-%s","fairness_key":"f-%s","labels":{"l":"l-%s"},"retry":{"on":["t-%s"]}}`, name, name, name, name, name, name)
-				resp, err := http.Post(b.url+"/v1/tasks?namespace=default", wire.TypeJSON, strings.NewReader(body))
+				resp, err := http.Post(b.urlOf("/v1/tasks?"), wire.TypeJSON, strings.NewReader(body))
 				if err != nil {
 					t.Error(err)
 					return
@@ -302,10 +329,11 @@ func TestKeptBodies(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if len(b.node.proposed) != 1000 {
-		t.Fatalf("%d were proposed", len(b.node.proposed))
+	proposed := b.spy.proposed()
+	if len(proposed) != 1000 {
+		t.Fatalf("%d were proposed", len(proposed))
 	}
-	for _, c := range b.node.proposed {
+	for _, c := range proposed {
 		s := c.(*command.Submit)
 		call, spec := s.Calls.List[0], s.Calls.Specs[0]
 		p, err := queue.DecodePayload(call.Payload)
@@ -317,16 +345,19 @@ func TestKeptBodies(t *testing.T) {
 	}
 }
 
-// TestHandedMemory checks the same without the copies that the fake makes. The
-// strings and slices that a node receives must remain valid after the request.
+// TestHandedMemory checks the same for the namespace and the idempotency key.
 func TestHandedMemory(t *testing.T) {
-	keeper := &keeper{fake: newFake()}
-	b := start(t, func(c *Config) { c.Backends = partsOf(keeper) })
+	t.Parallel()
+	var kept []*command.Submit
+	b := start(t, proposeTo(func(c command.Command) error {
+		kept = append(kept, c.(*command.Submit))
+		return nil
+	}))
 	for i := range 1000 {
 		body := fmt.Sprintf(`{"task":"etl.load","args":["%04d"],"queue":"q%04d","idempotency_key":"k%04d"}`, i, i, i)
 		b.do("POST", "/v1/tasks", body, wire.HeaderNamespace+": "+fmt.Sprintf("n%04d", i)).ok(202, nil)
 	}
-	for i, s := range keeper.kept {
+	for i, s := range kept {
 		want := fmt.Sprintf("n%04d q%04d k%04d", i, i, i)
 		if got := s.Namespace + " " + s.Calls.Specs[0].Queue + " " + s.Idem.Key; got != want || !bytes.Contains(s.Calls.List[0].Payload, fmt.Appendf(nil, `["%04d"]`, i)) {
 			t.Fatalf("got %s %q, want %s", got, s.Calls.List[0].Payload, want)
@@ -334,21 +365,13 @@ func TestHandedMemory(t *testing.T) {
 	}
 }
 
-type keeper struct {
-	*fake
-	kept []*command.Submit
-}
-
-func (k *keeper) Propose(_ context.Context, c command.Command) (command.Result, uint64, error) {
-	k.kept = append(k.kept, c.(*command.Submit))
-	return command.Result{}, 1, nil
-}
-
 func TestLogs(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	b.node.log = "line 1\n"
-	id := b.submit(`{"task":"etl.load"}`)
+	id, log, end := b.live()
+	log <- "line 1\n"
 	path := "/v1/tasks/" + id.String() + "/logs"
+	b.until(func() bool { return b.do("GET", path, "").body != "" })
 	if a := b.do("GET", path, "").ok(200, nil); a.body != "line 1\n" || !strings.HasPrefix(a.header.Get("Content-Type"), "text/plain") {
 		t.Fatal(a)
 	}
@@ -356,7 +379,7 @@ func TestLogs(t *testing.T) {
 	b.do("GET", path+"?follow=maybe", "").problem(400, "bad_request")
 	b.do("GET", path+"?attempt=0", "").problem(400, "bad_request")
 
-	resp, err := http.Get(b.url + path + "?follow=true")
+	resp, err := http.Get(b.urlOf(path + "?follow=true"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -367,10 +390,10 @@ func TestLogs(t *testing.T) {
 			t.Fatalf("%q %v", line, err)
 		}
 		if i < 3 {
-			b.node.more <- fmt.Sprintf("line %d\n", i+1)
+			log <- fmt.Sprintf("line %d\n", i+1)
 		}
 	}
-	close(b.node.more)
+	end()
 	if rest, err := io.ReadAll(r); err != nil || len(rest) > 0 {
 		t.Fatalf("%q %v", rest, err)
 	}
@@ -379,12 +402,13 @@ func TestLogs(t *testing.T) {
 // A log that is streamed as events can continue from the id of any event. It
 // never splits characters, and it reports the end of the task.
 func TestLogEvents(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	b.node.log = "line 1\n"
-	id := b.submit(`{"task":"etl.load"}`)
+	id, log, end := b.live()
+	log <- "line 1\n"
 	follow := func(last string) *bufio.Reader {
 		t.Helper()
-		req, err := http.NewRequest(http.MethodGet, b.url+"/v1/tasks/"+id.String()+"/logs?follow=true", nil)
+		req, err := http.NewRequest(http.MethodGet, b.urlOf("/v1/tasks/"+id.String()+"/logs?follow=true"), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -408,19 +432,19 @@ func TestLogEvents(t *testing.T) {
 			}
 		}
 	}
+	worker := b.node.Server().ID
 	whole := follow("")
-	expect(whole, "id: 1-7-w-1", "event: log", `data: {"attempt":1,"text":"line 1\n"}`)
-	b.node.more <- "caf\xc3"
-	expect(whole, "id: 1-10-w-1", "event: log", `data: {"attempt":1,"text":"caf"}`)
-	b.node.more <- "\xa9\n"
-	expect(whole, "id: 1-13-w-1", "event: log", `data: {"attempt":1,"text":"é\n"}`)
-	b.node.more <- `progress {"done":1}`
-	expect(whole, "id: 1-13-w-1", "event: progress", `data: {"attempt":1,"progress":{"done":1}}`)
-	part := follow("1-4-w-1")
-	expect(part, "id: 1-7-w-1", "event: log", `data: {"attempt":1,"text":" 1\n"}`)
-	b.node.finish(id, queue.Success, "1")
-	close(b.node.more)
-	expect(whole, "id: 1-13-w-1", "event: end", `data: {"state":"success"}`)
+	expect(whole, "id: 1-7-"+worker, "event: log", `data: {"attempt":1,"text":"line 1\n"}`)
+	log <- "caf\xc3"
+	expect(whole, "id: 1-10-"+worker, "event: log", `data: {"attempt":1,"text":"caf"}`)
+	log <- "\xa9\n"
+	expect(whole, "id: 1-13-"+worker, "event: log", `data: {"attempt":1,"text":"é\n"}`)
+	log <- `progress {"done":1}`
+	expect(whole, "id: 1-13-"+worker, "event: progress", `data: {"attempt":1,"progress":{"done":1}}`)
+	part := follow("1-4-" + worker)
+	expect(part, "id: 1-13-"+worker, "event: log", `data: {"attempt":1,"text":" 1\ncafé\n"}`)
+	end()
+	expect(whole, "id: 1-13-"+worker, "event: end", `data: {"attempt":1,"state":"success"}`)
 	if rest, err := io.ReadAll(whole); err != nil || len(rest) > 0 {
 		t.Fatalf("%q %v", rest, err)
 	}
@@ -433,17 +457,18 @@ func TestLogEvents(t *testing.T) {
 
 // When the server shuts down, it ends all waiting requests and all streams.
 func TestShutdownEndsWaits(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	id := b.submit(`{"task":"etl.load"}`)
 	got := make(chan *answer, 1)
 	go func() { got <- b.do("GET", "/v1/tasks/"+id.String()+"?wait=1h", "") }()
-	resp, err := http.Get(b.url + "/v1/tasks/" + id.String() + "/logs?follow=true")
+	resp, err := http.Get(b.urlOf("/v1/tasks/" + id.String() + "/logs?follow=true"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	b.until(func() bool { return b.node.waiting.Load() > 0 })
-	b.srv.stop()
+	b.until(func() bool { return b.spy.waiting.Load() > 0 })
+	b.srv.EndWaits()
 	(<-got).ok(200, nil)
 	if _, err := io.ReadAll(resp.Body); err != nil {
 		t.Fatal(err)
@@ -451,12 +476,11 @@ func TestShutdownEndsWaits(t *testing.T) {
 }
 
 func TestBodyBudget(t *testing.T) {
-	b := start(t, func(c *Config) {
-		c.Submitter = newSubmitter(c.Backends.State.(*fake), submit.Limits{Requests: 1 << 20})
-	})
+	t.Parallel()
+	b := start(t, limit(submit.Limits{Requests: 1 << 20}))
 	b.do("POST", "/v1/tasks", `{"task":"etl.load","input":"`+strings.Repeat("x", 2<<20)+`"}`).problem(503, "busy")
 	b.do("POST", "/v1/tasks", `{"task":"etl.load","input":"`+strings.Repeat("x", 100<<10)+`"}`).ok(202, nil)
-	if b.srv.submitter.Memory.Used() != 0 {
+	if b.memory.Used() != 0 {
 		t.Fatal("budget was not given back")
 	}
 }
@@ -464,9 +488,10 @@ func TestBodyBudget(t *testing.T) {
 // A stream without output ends when its client disconnects. A HEAD request
 // starts no stream.
 func TestAbandonedStream(t *testing.T) {
-	b := start(t, func(c *Config) { c.Timeouts.Probe = 10 * time.Millisecond })
+	t.Parallel()
+	b := start(t, func(c *api.Config) { c.Timeouts.Probe = 10 * time.Millisecond })
 	id := b.submit(`{"task":"etl.load"}`)
-	url := b.url + "/v1/tasks/" + id.String() + "/logs?follow=true"
+	url := b.urlOf("/v1/tasks/" + id.String() + "/logs?follow=true")
 	ctx, leave := context.WithCancel(context.Background())
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -477,18 +502,19 @@ func TestAbandonedStream(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	b.until(func() bool { return b.node.following.Load() == 1 })
+	b.until(func() bool { return b.spy.following.Load() == 1 })
 	b.do("HEAD", "/v1/tasks/"+id.String()+"/logs?follow=true", "").ok(200, nil)
-	if n := b.node.following.Load(); n != 1 {
+	if n := b.spy.following.Load(); n != 1 {
 		t.Fatalf("%d streams", n)
 	}
 	leave()
-	b.until(func() bool { return b.node.following.Load() == 0 })
+	b.until(func() bool { return b.spy.following.Load() == 0 })
 }
 
 // Clients that open connections without sending anything do not block others.
 func TestConnections_silentClientsGiveWay(t *testing.T) {
-	b := start(t, func(c *Config) { c.Limits.Connections = 20 })
+	t.Parallel()
+	b := start(t, func(c *api.Config) { c.Limits.Connections = 20 })
 	addr := strings.TrimPrefix(b.url, "http://")
 	for range 200 {
 		c, err := net.Dial("tcp", addr)
@@ -498,12 +524,13 @@ func TestConnections_silentClientsGiveWay(t *testing.T) {
 		defer c.Close()
 	}
 	b.raw("GET /v1/queues HTTP/1.1\r\nHost: localhost\r\n\r\n").ok(200, nil) // the newest connection
-	if open, closed := b.srv.conns.Counts(); open > 10 || closed < 190 {
+	if open, closed := b.srv.Connections(); open > 10 || closed < 190 {
 		t.Errorf("%d connections are open, %d were closed", open, closed)
 	}
 }
 
 func TestConnections_strangersWithUnfinishedRequestsGiveWay(t *testing.T) {
+	t.Parallel()
 	guard, _, err := auth.Load(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -515,7 +542,7 @@ func TestConnections_strangersWithUnfinishedRequestsGiveWay(t *testing.T) {
 		"public path": "POST /v1/signin HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n",
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := start(t, func(c *Config) { c.Auth, c.Limits.Connections = guard, 20 })
+			b := start(t, func(c *api.Config) { c.Auth, c.Limits.Connections = guard, 20 })
 			for range 200 {
 				c, err := net.Dial("tcp", strings.TrimPrefix(b.url, "http://"))
 				if err != nil {

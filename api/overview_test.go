@@ -1,32 +1,41 @@
-package api
+package api_test
 
 import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/overview"
 	"github.com/windrow-dev/windrow/queue"
-	"github.com/windrow-dev/windrow/queue/history"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/workflow"
 )
 
+// troubled is a cluster with a backlog and a lost worker.
+type troubled struct{ overview.StateReader }
+
+func (troubled) Waits(string) []queue.WaitView {
+	return []queue.WaitView{{Reason: queue.WaitsForRate, Name: "mail", Queue: "mail", Count: 582, Rate: queue.Rate{N: 60, Per: 60e9}}}
+}
+
+func (troubled) LostWorkers() []queue.WorkerView {
+	return []queue.WorkerView{{Worker: "n7", LostAt: time.Now().UnixNano()}}
+}
+
 func TestOverview_answersWhatIsWrong(t *testing.T) {
-	b := start(t)
-	b.node.failWith = nil
+	t.Parallel()
+	b := start(t, func(c *api.Config) { c.Backends.Overview.StateReader = troubled{c.Backends.Overview.StateReader} })
+	b.do("PUT", "/v1/workflows/nightly", `{"tasks":{"check":{"task":"etl.load"},"ok":{"approve":{"subject":"Publish?"}}}}`).ok(201, nil)
+	b.succeed(b.submit(`{"task":"etl.load"}`), "1")
 	first := b.failed(`{"task":"etl.load"}`, "217 rows of orders have no total")
-	second := b.failed(`{"task":"etl.load"}`, "3 rows of orders have no total")
+	run := b.begin("nightly", "")
+	second := run.Plus(1)
+	b.fail(second, "http", "3 rows of orders have no total")
+	b.awaitRequest(run.Plus(2))
 	b.failed(`{"task":"etl.main"}`, "no such table")
 	b.do("POST", "/v1/tasks/"+first.String()+"/retry", "").ok(202, nil)
-	o := &b.node.overview
-	run := queue.ID{1}
-	o.nodes = map[queue.ID]workflow.NodeName{second: {Run: run, Workflow: "nightly", Node: "check"}}
-	o.groups = []history.Group{{Total: history.Counts{Events: [6]uint64{9, 7, 2}}}}
-	o.waits = []queue.WaitView{{Reason: queue.WaitsForRate, Name: "mail", Queue: "mail", Count: 582, Rate: queue.Rate{N: 60, Per: 60e9}}}
-	o.approvals = []workflow.Approval{{NodeName: workflow.NodeName{Run: run, Workflow: "nightly", Node: "ok"}, Request: []byte(`{"subject":"Publish?"}`), Since: b.node.now}}
-	o.lost = []queue.WorkerView{{Worker: "n7", LostAt: b.node.now}}
 	var got wire.Overview
 	b.do("GET", "/v1/overview?since=2020-01-01T00:00:00Z", "").ok(200, &got)
-	if got.Ended.Success != 7 || got.Ended.Failure != 2 || got.FailuresTruncated {
+	if got.Ended.Success != 1 || got.Ended.Failure != 3 || got.FailuresTruncated {
 		t.Errorf("%+v", got)
 	}
 	var rows wire.FailureGroup
@@ -38,7 +47,7 @@ func TestOverview_answersWhatIsWrong(t *testing.T) {
 	if len(got.Failures) != 2 || rows.Count != 2 || rows.Retryable != 1 || rows.Error == nil {
 		t.Errorf("failures %+v", got.Failures)
 	}
-	if rows.TaskID == second.String() && (rows.Workflow != "nightly" || rows.Node != "check") {
+	if rows.TaskID != second.String() || rows.Workflow != "nightly" || rows.Node != "check" {
 		t.Errorf("the node is missing: %+v", rows)
 	}
 	if len(got.Waits) != 1 || got.Waits[0].Text != "582 tasks wait for the rate limit of queue mail (60/m), which takes about 9m42s." {
@@ -61,6 +70,7 @@ func TestOverview_answersWhatIsWrong(t *testing.T) {
 }
 
 func TestStats_choosesTheStep(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	for query, want := range map[string]time.Duration{"": time.Minute, "?since=2h": time.Minute, "?since=8h": 5 * time.Minute, "?since=24h": time.Hour, "?since=7d": 6 * time.Hour,
 		"?since=60d": 24 * time.Hour, "?since=24h&step=5m": 5 * time.Minute} {
@@ -76,21 +86,20 @@ func TestStats_choosesTheStep(t *testing.T) {
 }
 
 func TestStats_returnsGroups(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	var c history.Counts
-	c.Count(history.Success)
-	c.Attempt(1e6, 2e9)
-	b.node.overview.groups = []history.Group{{Name: "etl.load", Total: c, Buckets: []history.Bucket{{At: 60e9, Counts: c}}}}
+	b.offer("other", `[{"name":"load"}]`)
+	b.succeed(b.submit(`{"task":"other.load"}`), "1")
+	id := b.submit(`{"task":"etl.load"}`)
+	started := b.stored(id).ReadyAt + 1e6
+	b.node.Assign(t, id).Complete(queue.Outcome{OK: true, Started: started, Finished: started + 2e9, Usage: queue.Usage{WallNanos: 2e9}})
 	var got wire.Stats
 	b.do("GET", "/v1/stats?by=task&task=etl", "").ok(200, &got)
-	if q := b.node.overview.query; q.By != history.ByTask || q.Task != "etl" || q.Namespace != "default" {
-		t.Errorf("queried %+v", q)
-	}
-	if len(got.Groups) != 1 || len(got.Groups[0].Buckets) != 1 {
+	if len(got.Groups) != 1 || got.Groups[0].Name != "etl.load" || len(got.Groups[0].Buckets) != 1 {
 		t.Fatalf("%+v", got)
 	}
 	x := got.Groups[0].Buckets[0]
-	if x.Success != 1 || x.RunMS == nil || x.RunMS.Max != 2000 || x.BusyMS != 2000 || x.WaitMS.P50 > 1.07 || !x.At.Equal(time.Unix(60, 0)) || !got.Groups[0].Total.At.IsZero() {
+	if x.Success != 1 || x.RunMS == nil || x.RunMS.Max != 2000 || x.BusyMS != 2000 || x.WaitMS.P50 > 1.07 || x.At.IsZero() || x.At.Second() != 0 || !got.Groups[0].Total.At.IsZero() {
 		t.Errorf("%+v", x)
 	}
 }

@@ -1,15 +1,20 @@
-package api
+package api_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/nodes"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func TestQueues(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var q wire.Queue
 	b.do("GET", "/v1/queues/default", "").ok(200, &q)
@@ -68,12 +73,12 @@ func TestQueues(t *testing.T) {
 }
 
 func TestDeadLetters(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var ids []queue.ID
 	for i := range 3 {
-		id := b.submit(fmt.Sprintf(`{"task":"etl.load","args":[%d],"fairness_key":"f"}`, i))
-		b.node.finish(id, queue.Failure, "")
-		b.node.tasks[id].Dead = true
+		id := b.submit(fmt.Sprintf(`{"task":"etl.load","args":[%d],"fairness_key":"f","max_deliveries":1}`, i))
+		b.node.Assign(t, id).Lose()
 		ids = append(ids, id)
 	}
 	var list wire.List[wire.Task]
@@ -114,6 +119,7 @@ func TestDeadLetters(t *testing.T) {
 }
 
 func TestPools(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var p wire.Pool
 	b.do("GET", "/v1/pools/db", "").problem(404, "pool_not_found")
@@ -132,12 +138,51 @@ func TestPools(t *testing.T) {
 		t.Fatalf("%+v", list)
 	}
 	b.do("DELETE", "/v1/pools/db", "").ok(204, nil)
-	b.do("DELETE", "/v1/pools/db", "").problem(404, "pool_not_found")
+	b.do("DELETE", "/v1/pools/db", "").problem(404, "not_found")
+}
+
+// members records changes of the members instead of making them, because the node is shared.
+type members struct {
+	nodes.Backend
+	changes []string
+}
+
+func (m *members) replace(c *api.Config) { m.Backend, c.Backends.Cluster = c.Backends.Cluster, m }
+
+func (*members) Workers() []queue.WorkerView {
+	return []queue.WorkerView{{Worker: "n1", Running: 8, Silent: true}, {Worker: "n2", Running: 8, Queues: []string{"a"}}, {Worker: "n3"}}
+}
+
+func (*members) LostWorkers() []queue.WorkerView { return nil }
+
+func (m *members) Join(ctx context.Context, j wire.Join) (wire.Cluster, error) {
+	m.changes = append(m.changes, "join "+j.ID)
+	return m.Status(ctx)
+}
+
+func (m *members) Transfer(_ context.Context, to string) error {
+	if to == "nobody" {
+		return api.ErrNotFound
+	}
+	m.changes = append(m.changes, "transfer "+to)
+	return nil
+}
+
+func (m *members) Remove(_ context.Context, node string) error {
+	switch node {
+	case "boom":
+		return errors.New("secret of the node")
+	case "panic":
+		panic("secret of the node")
+	}
+	m.changes = append(m.changes, "remove "+node)
+	return nil
 }
 
 func TestCluster(t *testing.T) {
-	b := start(t)
-	b.node.workers = []queue.WorkerView{{Worker: "n1", Running: 8, Silent: true}, {Worker: "n2", Running: 8, Queues: []string{"a"}}, {Worker: "n3"}}
+	t.Parallel()
+	var m members
+	b := start(t, m.replace)
 	var workers wire.List[wire.Worker]
 	b.do("GET", "/v1/workers", "").ok(200, &workers)
 	if len(workers.Items) != 3 || workers.Items[0].State != "silent" || workers.Items[1].State != "ready" || workers.Items[2].State != "draining" {
@@ -145,22 +190,22 @@ func TestCluster(t *testing.T) {
 	}
 	var st wire.Cluster
 	b.do("GET", "/v1/cluster", "").ok(200, &st)
-	if st.Leader != "n1" || len(st.Nodes) != 1 {
+	if st.Leader != b.node.Server().ID || len(st.Nodes) != 1 {
 		t.Fatalf("%+v", st)
 	}
 	b.do("POST", "/v1/cluster/join", `{"id":"n2","raft_addr":"127.0.0.1:1"}`).ok(200, &st)
 	b.do("POST", "/v1/cluster/join", `{"id":"n2"}`).problem(400, "invalid_field")
-	b.do("POST", "/v1/cluster/transfer", `{"to":"n2"}`, "Idempotency-Key: t").ok(200, &st)
-	b.do("POST", "/v1/cluster/transfer", `{"to":"n2"}`, "Idempotency-Key: t").ok(200, &st)
+	b.do("POST", "/v1/cluster/transfer", `{"to":"n2"}`, "Idempotency-Key: t"+b.ns).ok(200, &st)
+	b.do("POST", "/v1/cluster/transfer", `{"to":"n2"}`, "Idempotency-Key: t"+b.ns).ok(200, &st)
 	for range 2 { // a request that failed does not use up its key
-		b.do("POST", "/v1/cluster/transfer", `{"to":"nobody"}`, "Idempotency-Key: f").problem(404, "not_found")
+		b.do("POST", "/v1/cluster/transfer", `{"to":"nobody"}`, "Idempotency-Key: f"+b.ns).problem(404, "not_found")
 	}
-	b.do("POST", "/v1/cluster/transfer", `{"to":"n1"}`, "Idempotency-Key: t").problem(409, "idempotency_conflict")
+	b.do("POST", "/v1/cluster/transfer", `{"to":"n1"}`, "Idempotency-Key: t"+b.ns).problem(409, "idempotency_conflict")
 	b.do("POST", "/v1/tokens/admin/rotate", `{"token":"short"}`).problem(400, "invalid_field")
-	b.do("POST", "/v1/tokens/admin/rotate", `{"token":"wrt_`+strings.Repeat("x", 43)+`"}`, "Idempotency-Key: r").ok(204, nil)
-	b.do("POST", "/v1/tokens/admin/rotate", `{"token":"wrt_`+strings.Repeat("x", 43)+`"}`, "Idempotency-Key: r").ok(204, nil)
+	b.do("POST", "/v1/tokens/admin/rotate", `{"token":"wrt_`+strings.Repeat("x", 43)+`"}`, "Idempotency-Key: r"+b.ns).ok(204, nil)
+	b.do("POST", "/v1/tokens/admin/rotate", `{"token":"wrt_`+strings.Repeat("x", 43)+`"}`, "Idempotency-Key: r"+b.ns).ok(204, nil)
 	b.do("DELETE", "/v1/cluster/nodes/n2", "").ok(204, nil)
-	if len(b.node.joined) != 1 || len(b.node.moved) != 1 || b.node.removed[0] != "n2" {
-		t.Fatalf("%+v", b.node)
+	if got := strings.Join(m.changes, ", "); got != "join n2, transfer n2, remove n2" {
+		t.Fatal(got)
 	}
 }

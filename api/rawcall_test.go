@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"encoding/base64"
@@ -21,12 +21,11 @@ func (b *bench) direct(query, body string, headers ...string) (queue.ID, queue.P
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	b.node.mu.Lock()
-	defer b.node.mu.Unlock()
-	return id, b.node.tasks[id].Payload
+	return id, b.stored(id).Payload
 }
 
 func TestInputByContentType(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	bytes := "\x00\xff\"\n" + strings.Repeat("\x01\x02\x03\x04", 5000)
 	encoded := `"` + base64.StdEncoding.EncodeToString([]byte(bytes)) + `"`
@@ -46,7 +45,7 @@ func TestInputByContentType(t *testing.T) {
 		id, p := b.direct("task=etl.load", tc.body, "Content-Type: "+tc.contentType)
 		input := string(p.Input)
 		if p.Blob != "" {
-			input = string(b.node.blobs[p.Blob])
+			input = b.do("GET", "/v1/blobs/"+p.Blob, "").ok(200, nil).body
 		}
 		if input != tc.input || p.Raw != tc.raw || p.Bytes != tc.bytes {
 			t.Errorf("%s: got %.60s raw %v bytes %v, want %.60s", tc.contentType, input, p.Raw, p.Bytes, tc.input)
@@ -67,14 +66,13 @@ func TestInputByContentType(t *testing.T) {
 }
 
 func TestOptionsInTheQuery(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	q := url.Values{"task": {"etl.load"}, "queue": {"7"}, "priority": {"9"}, "timeout": {"30s"}, "countdown": {"1.5"}, "expires": {"90"}, "retry.max": {"3"},
 		"retry.backoff": {"2s"}, "retry.on": {"timeout", "5"}, "labels.customer": {"4711"}, "labels.a.b": {"c"}, "concurrency_key.key": {"1"}, "concurrency_key.limit": {"2"},
-		"unique_key": {"17"}, "fairness_key": {"true"}, "redact": {"input"}, "headers": {`{"x":1}`}, "memory": {"32MiB"}, "ignore_result": {""}, "rate_limit": {"10/s"}, "namespace": {"default"}}
+		"unique_key": {"17"}, "fairness_key": {"true"}, "redact": {"input"}, "headers": {`{"x":1}`}, "memory": {"32MiB"}, "ignore_result": {""}, "rate_limit": {"10/s"}, "namespace": {b.ns}}
 	id, p := b.direct(q.Encode(), "x", "Content-Type: image/png")
-	b.node.mu.Lock()
-	v := b.node.tasks[id]
-	b.node.mu.Unlock()
+	v := b.stored(id)
 	s := &v.Spec
 	if s.Queue != "7" || s.Priority != 9 || s.Timeout != 30e9 || s.Retry.Max != 3 || s.Retry.Backoff != 2e9 || fmt.Sprint(s.Retry.On) != "[timeout 5]" || !s.IgnoreResult ||
 		s.Memory != 32<<20 || s.Rate.N != 10 || v.UniqueKey != "17" || v.FairnessKey != "true" || v.ConcurrencyKey != "1" || v.ConcurrencyLimit != 2 ||
@@ -90,7 +88,8 @@ func TestOptionsInTheQuery(t *testing.T) {
 }
 
 func TestDirectRefused(t *testing.T) {
-	b := start(t, func(c *Config) { c.Submitter = newSubmitter(c.Backends.State.(*fake), submit.Limits{Value: 100 << 10}) })
+	t.Parallel()
+	b := start(t, limit(submit.Limits{Value: 100 << 10}))
 	png := "Content-Type: image/png"
 	for _, tc := range []struct{ query, body, header, code, says string }{
 		{"task=etl.load&quue=x", "x", png, "invalid_field", `queue`},
@@ -122,7 +121,7 @@ func TestDirectRefused(t *testing.T) {
 		b.do("POST", "/v1/tasks", `{"task":"etl.load","stdin":"base64","input":`+input+`}`).problem(400, "invalid_field")
 	}
 	b.do("POST", "/v1/tasks", `{"task":"etl.load","stdin":"base64","input":"\/+8="}`).ok(202, nil)
-	if used := b.srv.submitter.Memory.Used(); used != 0 {
+	if used := b.memory.Used(); used != 0 {
 		t.Errorf("%d bytes of the budget are not given back", used)
 	}
 }
@@ -130,6 +129,7 @@ func TestDirectRefused(t *testing.T) {
 // An idempotency key covers the task, its options and its body. The order of
 // the options does not matter.
 func TestDirectTwice(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	key, png := "Idempotency-Key: k", "Content-Type: image/png"
 	first, _ := b.direct("task=etl.load&queue=q", "x", png, key)

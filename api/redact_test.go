@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"strings"
@@ -12,8 +12,8 @@ import (
 // Readers see only the permitted part of the arguments. The task receives all
 // of them.
 func TestRedact(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	b.node.keep = true
 	for _, c := range []struct{ call, args, kwargs, input string }{
 		{`{"task":"etl.load","args":["secret",{"k":["a","secret"]}],"kwargs":{"password":"secret","user":"u"},"redact":["args.0","args.1.k.1","kwargs.password","kwargs.none","args.7"]}`,
 			`["***",{"k":["a","***"]}]`, `{"password":"***","user":"u"}`, ``},
@@ -24,7 +24,7 @@ func TestRedact(t *testing.T) {
 		{`{"task":"etl.load","args":["secret` + strings.Repeat("x", queue.MaxInline) + `"],"redact":["args.0"]}`, `["***"]`, `{}`, ``},
 	} {
 		id := b.submit(c.call)
-		p := b.node.proposed[len(b.node.proposed)-1].(*command.Submit).Calls.List[0].Payload
+		p := b.spy.proposed()[0].(*command.Submit).Calls.List[0].Payload
 		if kept, err := queue.DecodePayload(p); err != nil || kept.Blob == "" && !strings.Contains(string(p), "secret") {
 			t.Errorf("%.80s: the task is not given what was sent: %s %v", c.call, p, err)
 		}
@@ -43,12 +43,11 @@ func TestRedact(t *testing.T) {
 // TestShadowAndExpected checks that a task and the lists contain shadow and
 // expected.
 func TestShadowAndExpected(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	id := b.submit(`{"task":"etl.load","shadow":"import of \"May\"","expected":["not_found"]}`)
-	b.node.mu.Lock()
-	b.node.tasks[id].State, b.node.tasks[id].Error = queue.Failure, &queue.Error{Type: "not_found", Message: "none"}
-	b.node.tasks[id].Attempts = []queue.Attempt{{Number: 1, Error: &queue.Error{Type: "other"}}, {Number: 2, Error: &queue.Error{Type: "not_found"}}}
-	b.node.mu.Unlock()
+	id := b.submit(`{"task":"etl.load","shadow":"import of \"May\"","expected":["not_found"],"retry":{"max":1,"backoff":"1ms"}}`)
+	b.fail(id, "other", "")
+	b.fail(id, "not_found", "none")
 	var list wire.List[wire.Task]
 	b.do("GET", "/v1/tasks", "").ok(200, &list)
 	got := b.task(id)
@@ -60,11 +59,12 @@ func TestShadowAndExpected(t *testing.T) {
 // The state machine receives the keys of debounce and throttle. Its refusals
 // name the task that was accepted.
 func TestPace(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	b.node.keep = true
 	b.submit(`{"task":"etl.load","debounce":{"key":"d","wait":"5s","max_wait":"1m"}}`)
 	b.submit(`{"task":"etl.load","throttle":{"key":"t","every":60}}`)
-	first, second := b.node.proposed[0].(*command.Submit).Calls.List[0], b.node.proposed[1].(*command.Submit).Calls.List[0]
+	proposed := b.spy.proposed()
+	first, second := proposed[0].(*command.Submit).Calls.List[0], proposed[1].(*command.Submit).Calls.List[0]
 	if first.Debounce != (command.Debounce{Key: "d", Wait: 5e9, MaxWait: 60e9}) || second.Throttle != (command.Throttle{Key: "t", Every: 60e9}) {
 		t.Errorf("%+v, %+v", first, second)
 	}

@@ -1,9 +1,10 @@
-package api
+package api_test
 
 import (
 	"fmt"
 	"testing"
 
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -11,12 +12,12 @@ import (
 // failed submits a task and lets it fail.
 func (b *bench) failed(call, message string) queue.ID {
 	id := b.submit(call)
-	b.node.tasks[id].Error = &queue.Error{Type: "http", Message: message}
-	b.node.finish(id, queue.Failure, "")
+	b.fail(id, "http", message)
 	return id
 }
 
 func TestRetryTask_createsANewTask(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	old := b.failed(`{"task":"etl.load","args":[1],"labels":{"a":"b"}}`, "timeout")
 	var done wire.TaskRetry
@@ -35,6 +36,7 @@ func TestRetryTask_createsANewTask(t *testing.T) {
 }
 
 func TestRetryTasks_selectsFailures(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var ids []queue.ID
 	for i := range 6 {
@@ -66,6 +68,7 @@ func TestRetryTasks_selectsFailures(t *testing.T) {
 }
 
 func TestShortID_findsTasks(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	id := b.submit(`{"task":"etl.load"}`)
 	var got wire.Task
@@ -75,8 +78,8 @@ func TestShortID_findsTasks(t *testing.T) {
 	}
 	b.do("GET", "/v1/tasks/00000001", "").problem(404, "not_found")
 	second := id
-	second[0]++
-	b.node.tasks[second] = b.node.tasks[id]
-	b.node.order = append(b.node.order, second)
+	second[5]++
+	calls := command.Calls{Specs: []queue.Spec{queue.DefaultSpec(b.ns, "etl", "load")}, List: []command.Call{{ID: second}}}
+	b.apply(&command.Submit{Namespace: b.ns, Calls: calls})
 	b.do("GET", "/v1/tasks/"+wire.ShortID(id.String()), "").problem(409, "ambiguous_id")
 }

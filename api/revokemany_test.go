@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"strings"
@@ -11,8 +11,10 @@ import (
 // TestRevokeTasks revokes tasks on several pages, up to a limit. A request
 // without any filter is refused.
 func TestRevokeTasks(t *testing.T) {
-	b := start(t)
+	t.Parallel()
+	b := startOn(t, &busy)
 	b.do("POST", "/v1/tasks/batch", "["+strings.Repeat(`{"task":"etl.load","labels":{"a":"1"}},`, 1200)+`{"task":"etl.load","labels":{"a":"2"}}]`).ok(202, nil)
+	b.until(func() bool { return b.queued() == 1201 })
 	revoke := func(body string, headers ...string) (out wire.RevokedMany) {
 		b.do("POST", "/v1/tasks/revoke", body, headers...).ok(200, &out)
 		return out
@@ -27,24 +29,21 @@ func TestRevokeTasks(t *testing.T) {
 	if got := revoke(`{"labels":{"a":"1"},"states":["pending"]}`, "Idempotency-Key: k"); got.Revoked != 0 {
 		t.Errorf("the same request again revokes what has come since: %+v", got)
 	}
-	b.node.mu.Lock()
-	b.node.ahead = []queue.Range{{First: b.node.order[len(b.node.order)-1], N: 1}, {First: queue.ID{1}, N: 600}} // the last range contains no known task
-	b.node.mu.Unlock()
+	b.canvas(`{"chain":[{"task":"etl.load"},{"map":{"task":{"task":"etl.load","labels":{"a":"3"}},"items":[` + strings.Repeat("1,", 599) + `1]}}]}`)
+	b.until(func() bool { return b.queued() == 3 })
 	if got := revoke(`{"labels":{"a":"3"},"states":["retry"]}`); got.Revoked != 0 || got.More {
 		t.Errorf("tasks ahead do not wait for a retry: %+v", got)
 	}
-	if got := revoke(`{"labels":{"a":"3"}}`); got.Revoked != 1 || got.More {
-		t.Errorf("a task whose turn has not come: %+v", got)
+	if got := revoke(`{"labels":{"a":"3"}}`); got.Revoked != 600 || got.More {
+		t.Errorf("tasks whose turn has not come: %+v", got)
 	}
 	left := 0
-	b.node.mu.Lock()
-	for _, task := range b.node.tasks {
+	for _, task := range b.tasks() {
 		if task.State != queue.Revoked {
 			left++
 		}
 	}
-	b.node.mu.Unlock()
-	if left != 1 {
+	if left != 3 { // one with another label, one that came later, and the start of the chain
 		t.Errorf("%d are left", left)
 	}
 	for body, field := range map[string]string{

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"fmt"
@@ -32,6 +32,7 @@ func (b *bench) run(id queue.ID) wire.Run {
 }
 
 func TestCanvas(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var s wire.Started
 	b.do("POST", "/v1/canvas", `{"chain":[{"task":"etl.load","args":[1]},{"group":[{"task":"etl.load"},{"map":{"task":{"task":"etl.main"},"items":[1,2]}}]}],
@@ -50,11 +51,11 @@ func TestCanvas(t *testing.T) {
 	if task := b.task(id.Plus(1)); task.RunID != s.ID {
 		t.Errorf("%+v", task)
 	}
-	b.node.finish(id.Plus(1), queue.Success, "1")
+	b.succeed(id.Plus(1), "1")
 	for n := uint32(2); n <= 4; n++ {
-		b.node.finish(id.Plus(n), queue.Success, fmt.Sprint(n))
+		b.succeed(id.Plus(n), fmt.Sprint(n))
 	}
-	b.node.finish(id.Plus(5), queue.Failure, "")
+	b.fail(id.Plus(5), "x", "")
 	b.do("GET", "/v1/runs/"+s.ID+"?wait=30s", "").ok(200, &r)
 	if r.State != "success" || string(r.Result) != "[2,[3,4]]" || r.FinishedAt.IsZero() || r.Open != 0 {
 		t.Errorf("%+v %s", r, r.Result)
@@ -68,17 +69,19 @@ func TestCanvas(t *testing.T) {
 }
 
 func TestCanvasFails(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	id := b.canvas(`{"chain":[{"task":"etl.load"},{"task":"etl.main"}]}`)
-	b.node.finish(id.Plus(1), queue.Failure, "")
+	b.fail(id.Plus(1), "x", "")
 	r := b.run(id)
-	if r.State != "failed" || r.Result != nil || r.Error == nil || r.Error.Type != "dependency" || r.Cause != id.Plus(1).String() || r.Tasks["chain-1"].State != "upstream_failed" ||
+	if r.State != "failed" || r.Result != nil || r.Error == nil || r.Error.Type != "x" || r.Cause != id.Plus(1).String() || r.Tasks["chain-1"].State != "upstream_failed" ||
 		r.Tasks["chain-1"].Error.Type != "dependency" {
 		t.Errorf("%+v", r)
 	}
 }
 
 func TestCanvasWait(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var s wire.Run
 	b.do("POST", "/v1/canvas?wait=1ms", `{"task":"etl.load"}`).ok(202, &s)
@@ -91,8 +94,8 @@ func TestCanvasWait(t *testing.T) {
 		b.do("POST", "/v1/canvas?wait=1m", `{"group":[{"task":"etl.load"}]}`).ok(200, &r)
 		done <- r
 	}()
-	b.until(func() bool { return b.node.waiting.Load() == 2 })
-	b.node.finish(b.find(func(v *queue.View) bool { return v.ID.Run().String() != s.ID }), queue.Success, "7")
+	b.until(func() bool { return b.spy.waiting.Load() == 2 })
+	b.succeed(b.find(func(v *queue.View) bool { return v.ID.Run().String() != s.ID }), "7")
 	if r := <-done; string(r.Result) != "[7]" || r.State != "success" {
 		t.Errorf("%+v", r)
 	}
@@ -105,11 +108,11 @@ func TestCanvasWait(t *testing.T) {
 
 // The command contains all options of the canvas.
 func TestCanvasCommand(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	b.node.keep = true
 	b.canvas(`{"chain":[{"task":"etl.load","args":[],"labels":{"b":"own"},"result_ttl":"48h"},{"task":"etl.main","link_error":[{"task":"etl.load","kwargs":{}}],"stdin":"raw","countdown":5},
 		{"starmap":{"task":{"task":"etl.load","labels":{"c":"4"}},"items":[[1],[]]}},{"chunks":{"task":{"task":"etl.load"},"items":[[1],[2],[3]],"size":2}}],"labels":{"a":"1","b":"2"}}`)
-	run := b.node.proposed[0].(*command.Submit).Runs[0]
+	run := b.spy.proposed()[0].(*command.Submit).Runs[0]
 	if run.Kind != "chain" || run.TTL != 48*3600e9 || string(run.Meta) != `{"labels":{"a":"1","b":"2"},"calls":["etl.load","etl.main"]}` || run.ID.Ordinal() != 0 {
 		t.Errorf("%+v %s", run, run.Meta)
 	}
@@ -140,6 +143,7 @@ func TestCanvasCommand(t *testing.T) {
 }
 
 func TestCanvasRefusals(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	deep := strings.Repeat(`{"chain":[`, 64) + `{"task":"etl.load"}` + strings.Repeat("]}", 64)
 	for _, tc := range []struct{ body, code, detail string }{
@@ -163,16 +167,17 @@ func TestCanvasRefusals(t *testing.T) {
 	}
 	b.do("POST", "/v1/canvas", `{"chain":[{"task":"etl.nothing"}]}`).problem(404, "task_not_found")
 	b.do("POST", "/v1/canvas", `{"chain":[{"task":"nothing.main"}]}`).problem(404, "module_not_found")
-	if n := len(b.node.runs); n != 0 {
-		t.Errorf("%d runs", n)
+	var list wire.List[wire.Run]
+	if b.do("GET", "/v1/runs", "").ok(200, &list); len(list.Items) != 0 {
+		t.Errorf("%d runs", len(list.Items))
 	}
 }
 
 // A large canvas needs several commands. A repeated request with the same key
 // is answered immediately.
 func TestLargeCanvas(t *testing.T) {
-	b := start(t)
-	b.node.keep = true
+	t.Parallel()
+	b := startOn(t, &crowded)
 	var body strings.Builder
 	body.WriteString(`{"chain":[{"map":{"task":{"task":"etl.load"},"items":[`)
 	for i := range 20_000 {
@@ -185,7 +190,7 @@ func TestLargeCanvas(t *testing.T) {
 	body.WriteString(`{"task":"etl.main"}]}]}`)
 	id := b.canvas(body.String(), "Idempotency-Key: k")
 	parts := 0
-	for _, c := range b.node.proposed {
+	for _, c := range b.spy.proposed() {
 		s, ok := c.(*command.Stage)
 		if !ok {
 			continue
@@ -217,6 +222,7 @@ func TestLargeCanvas(t *testing.T) {
 // The answer for a call with callbacks contains the first task of its run. The
 // same applies in a batch.
 func TestLinkedCalls(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	const call = `{"task":"etl.load","link":[{"task":"etl.main"}],"link_error":[{"chain":[{"task":"etl.main"}]}],"idempotency_key":"k"}`
 	id := b.submit(call)
@@ -244,8 +250,8 @@ func TestLinkedCalls(t *testing.T) {
 // A batch can contain as many calls with callbacks as without. All of them are
 // accepted together, in parts that each fit a command.
 func TestLargeBatchOfLinkedCalls(t *testing.T) {
-	b := start(t)
-	b.node.keep = true
+	t.Parallel()
+	b := startOn(t, &crowded)
 	var body strings.Builder
 	for i := range wire.MaxBatch {
 		fmt.Fprintf(&body, `{"task":"etl.load","args":[%d],"queue":"q%d"`, i, i%3)
@@ -270,7 +276,7 @@ func TestLargeBatchOfLinkedCalls(t *testing.T) {
 		}
 	}
 	parts := 0
-	for _, c := range b.node.proposed {
+	for _, c := range b.spy.proposed() {
 		if s, ok := c.(*command.Stage); ok {
 			parts++
 			if n := len(command.Encode(0, s)); n > command.MaxCommand+64<<10 || len(s.Calls.List)+len(s.Runs) > command.MaxSubmit {
@@ -283,12 +289,13 @@ func TestLargeBatchOfLinkedCalls(t *testing.T) {
 	}
 	held := strings.Replace(body.String(), `"args":[0]`, `"args":[0],"debounce":{"key":"d","wait":1}`, 1)
 	b.do("POST", "/v1/tasks/batch", held, ndjson).problem(400, "invalid_field")
-	if used := b.srv.submitter.Memory.Used(); used != 0 {
+	if used := b.memory.Used(); used != 0 {
 		t.Errorf("%d bytes of the budget are not given back", used)
 	}
 }
 
 func TestListRuns(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var made []string
 	for i := range 5 {
@@ -307,8 +314,9 @@ func TestListRuns(t *testing.T) {
 			}
 		}
 	}
+	third := b.run(mustID(t, made[2])).CreatedAt.String()
 	for query, want := range map[string][]int{"": {4, 3, 2, 1, 0}, "&state=success": {4, 2, 0}, "&state=running,failed": {3, 1}, "&kind=chain": {3, 1},
-		"&since=2023-11-14T22:13:20.003Z": {4, 3, 2}, "&until=2023-11-14T22:13:20.003Z": {1, 0}, "&namespace=other": {}} {
+		"&since=" + third: {4, 3, 2}, "&until=" + third: {1, 0}, "&namespace=other": {}} {
 		var ids []string
 		for _, i := range want {
 			ids = append(ids, made[i])
@@ -317,13 +325,13 @@ func TestListRuns(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", query, got, ids)
 		}
 	}
-	b.node.mu.Lock()
-	b.node.runs[1].Parent = b.node.runs[0].ID.Plus(1)
-	b.node.mu.Unlock()
-	if got := list("&top_level=true&until=2023-11-14T22:13:20.003Z"); len(got) != 1 || got[0] != made[0] {
-		t.Errorf("runs that no task has started: %v, want %v", got, made[:1])
+	b.do("PUT", "/v1/workflows/w", `{"tasks":{"a":{"map":{"over":[1],"do":{"task":"etl.load"}}}}}`).ok(201, nil)
+	parent := b.begin("w", "")
+	b.until(func() bool { return len(list("&kind=map")) == 1 })
+	if got := list("&top_level=true"); len(got) != 6 || got[0] != parent.String() {
+		t.Errorf("runs that no task has started: %v", got)
 	}
-	if r := b.run(b.node.runs[1].ID); r.Parent != b.node.runs[0].ID.Plus(1).String() {
+	if r := b.run(mustID(t, list("&kind=map")[0])); r.Parent != parent.Plus(1).String() {
 		t.Errorf("the parent is %q", r.Parent)
 	}
 	for _, query := range []string{"state=success,x", "kind=x", "top_level=x", "since=x", "until=x", "limit=0", "cursor=AAAA", "namespace=X"} {
@@ -332,9 +340,10 @@ func TestListRuns(t *testing.T) {
 }
 
 func TestRunTasks(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	id := b.canvas(`{"group":[{"task":"etl.load"},{"map":{"task":{"task":"etl.main"},"items":[1,2,3]}},{"task":"etl.load"}]}`)
-	b.node.finish(id.Plus(3), queue.Success, `{"x":1}`)
+	b.succeed(id.Plus(3), `{"x":1}`)
 	var nodes []string
 	for next := ""; ; {
 		var page wire.List[wire.RunTask]
@@ -358,6 +367,7 @@ func TestRunTasks(t *testing.T) {
 }
 
 func TestControlRun(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	id := b.canvas(`{"chain":[{"task":"etl.load"},{"task":"etl.main"}]}`)
 	path := "/v1/runs/" + id.String()

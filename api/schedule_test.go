@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"encoding/json"
@@ -6,69 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/api/runs"
-	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state"
-	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// fakeClock holds a real state machine, which stores only schedules.
-type fakeClock struct{ machine *state.Machine }
-
-type nowhere struct{}
-
-func (nowhere) Put(k, v []byte) {
-	if err := keys.CheckRecord(k, v); err != nil {
-		panic(err)
-	}
-}
-func (nowhere) Delete([]byte)                             {}
-func (nowhere) Expire(uint16, int64, queue.ID, uint32)    {}
-func (nowhere) ExpireRun(uint16, int64, queue.ID, uint32) {}
-
-func (k *fakeClock) apply(index uint64, now int64, c command.Command) (command.Result, bool) {
-	switch c := c.(type) {
-	case *command.Fire, *command.ControlSchedule, *command.PingWebhook, *command.RecordDeliveries:
-	case *command.PutDocument:
-		if c.Kind != command.KindSchedule && c.Kind != command.KindModule && c.Kind != command.KindWebhook && c.Kind != command.KindWorkflow {
-			return command.Result{}, false
-		}
-	case *command.DeleteDocument:
-		if c.Kind != command.KindSchedule && c.Kind != command.KindWebhook {
-			return command.Result{}, false
-		}
-	default:
-		return command.Result{}, false
-	}
-	if k.machine == nil {
-		k.machine = state.New(0, nowhere{})
-		k.apply(1, now, &command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "etl", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"load", "main"}}})
-	}
-	b := command.AppendCommand(command.AppendBatch(nil, now, 1), command.Encode(0, c))
-	r := k.machine.Apply(index, b).Results[0]
-	put, ok := c.(*command.PutDocument)
-	return r, !ok || !versioned(put.Kind)
-}
-
-func (f *fake) Schedules(namespace string) []workflow.ScheduleView {
-	if f.clock.machine == nil {
-		return nil
-	}
-	return f.clock.machine.Schedules(namespace)
-}
-
-func (f *fake) Schedule(name workflow.ScheduleName) (workflow.ScheduleView, bool) {
-	if f.clock.machine == nil {
-		return workflow.ScheduleView{}, false
-	}
-	return f.clock.machine.Schedule(name)
-}
-
 func TestSchedules(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	const path = "/v1/schedules/nightly"
 	b.do("GET", path, "").problem(404, "not_found")
@@ -119,6 +64,7 @@ func TestSchedules(t *testing.T) {
 }
 
 func TestTrigger(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var s wire.Schedule
 	b.do("PUT", "/v1/schedules/s", `{"every":"1h","task":"etl.load","overlap":"skip"}`).ok(201, &s)
@@ -135,8 +81,7 @@ func TestTrigger(t *testing.T) {
 	if s.LastRun != first.ID || s.Fired != 1 {
 		t.Fatalf("%+v", s)
 	}
-	r, _ := b.node.clock.machine.Run(mustID(t, first.ID))
-	if out := runs.View(&r); out.Schedule != "s" || !out.Tick.IsZero() || out.Calls[0] != "etl.load" {
+	if out := b.run(mustID(t, first.ID)); out.Schedule != "s" || !out.Tick.IsZero() || out.Calls[0] != "etl.load" {
 		t.Fatalf("%+v", out)
 	}
 }
@@ -151,6 +96,7 @@ func mustID(t *testing.T, text string) queue.ID {
 }
 
 func TestScheduleRefused(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	for _, x := range []struct{ body, field, says string }{
 		{`{"every":"15m"}`, "task", "required"},
@@ -197,6 +143,7 @@ func TestScheduleRefused(t *testing.T) {
 }
 
 func TestCatchupBeginsAtStart(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var s wire.Schedule
 	begin := time.Now().Add(-3 * time.Hour).UTC().Truncate(time.Hour)
@@ -211,13 +158,14 @@ func TestCatchupBeginsAtStart(t *testing.T) {
 }
 
 func TestNextIsATask(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var s wire.Schedule
 	b.do("PUT", "/v1/schedules/s", `{"next":{"task":"etl.main","timeout":"10s"},"task":"etl.load"}`).ok(201, &s)
 	if len(s.NextFires) != 0 {
 		t.Fatalf("%+v", s)
 	}
-	v, _ := b.node.clock.machine.Schedule(workflow.ScheduleName{Namespace: "default", Name: "s"})
+	v, _ := b.node.Server().Schedule(workflow.ScheduleName{Namespace: b.ns, Name: "s"})
 	if !v.Wants || len(v.NextTickRun) == 0 {
 		t.Fatalf("%+v", v)
 	}
@@ -234,6 +182,7 @@ func TestNextIsATask(t *testing.T) {
 // Users often pass the present time. Therefore a schedule whose time was up to
 // one minute ago runs immediately.
 func TestSchedule_runsWhatIsDueNow(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	at := func(ago time.Duration) string { return time.Now().Add(-ago).UTC().Format(time.RFC3339) }
 	for name, c := range map[string]struct {
@@ -246,8 +195,8 @@ func TestSchedule_runsWhatIsDueNow(t *testing.T) {
 		"every-past": {`{"every":"100d","start":"` + at(2*time.Second) + `","task":"etl.load"}`, true},
 	} {
 		b.do("PUT", "/v1/schedules/"+name, c.body).ok(201, nil)
-		v, ok := b.node.Schedule(workflow.ScheduleName{Namespace: "default", Name: name})
-		if due := ok && v.Next != 0 && v.Next <= time.Now().UnixNano(); due != c.due {
+		v, _ := b.node.Server().Schedule(workflow.ScheduleName{Namespace: b.ns, Name: name})
+		if due := v.Fired > 0 || v.Next != 0 && v.Next <= time.Now().UnixNano(); due != c.due {
 			t.Errorf("%s: due now: %v, want %v", name, due, c.due)
 		}
 	}
@@ -256,6 +205,7 @@ func TestSchedule_runsWhatIsDueNow(t *testing.T) {
 // A run that is started by hand for a scheduled date has the same data interval
 // as the run of the schedule.
 func TestStartWorkflow_hasTheIntervalOfItsDate(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("PUT", "/v1/workflows/nightly", `{"schedule":{"cron":"0 2 * * *","timezone":"Europe/Berlin"},"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
 	b.do("PUT", "/v1/workflows/bare", `{"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
@@ -269,7 +219,7 @@ func TestStartWorkflow_hasTheIntervalOfItsDate(t *testing.T) {
 		{"bare", "2026-03-07", "2026-03-07T00 2026-03-07T00 2026-03-07T00"},
 	} {
 		id := b.begin(c.workflow, `{"logical_date":"`+c.date+`"}`)
-		v, _, _ := b.node.Run("default", id)
+		v, _, _ := b.node.Server().Run(b.ns, id)
 		var m submit.WorkflowRunMeta
 		if err := json.Unmarshal(v.Meta, &m); err != nil {
 			t.Fatal(err)
@@ -283,6 +233,7 @@ func TestStartWorkflow_hasTheIntervalOfItsDate(t *testing.T) {
 
 // Backfill dates without a time mean whole days in the schedule's time zone.
 func TestBackfill_takesDates(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("PUT", "/v1/workflows/tokyo", `{"schedule":{"cron":"0 0,12 * * *","timezone":"Asia/Tokyo"},"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
 	var dry wire.Backfill

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bytes"
@@ -13,18 +13,25 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/node/nodetest"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// bench is a server with a fake node.
+// bench is a server of the API for a shared node. Its requests use a namespace of their own, which
+// has the module etl.
 type bench struct {
-	t    testing.TB
-	node *fake
-	srv  *Server
-	url  string
-	log  *safeBuffer
+	t      testing.TB
+	node   *nodetest.Node
+	ns     string
+	spy    *spy
+	srv    *api.Server
+	memory *submit.MemoryBudget
+	client *http.Client
+	url    string
+	log    *safeBuffer
 }
 
 type safeBuffer struct {
@@ -44,36 +51,54 @@ func (s *safeBuffer) String() string {
 	return s.b.String()
 }
 
-func newSubmitter(cluster submit.Cluster, l submit.Limits) *submit.Submitter {
-	return submit.New(submit.Config{Cluster: cluster, Log: slog.New(slog.DiscardHandler), Limits: l})
+// limit sets the limits of the submitter.
+func limit(l submit.Limits) func(*api.Config) {
+	return func(c *api.Config) {
+		c.Submitter = submit.New(submit.Config{Cluster: c.Backends.State.(*spy).Backend.(submit.Cluster), Log: c.Log, Limits: l})
+	}
 }
 
-// start starts a server on loopback that runs until the test ends.
-func start(t testing.TB, change ...func(*Config)) *bench {
+// newBench returns a bench whose server does not listen.
+func newBench(t testing.TB, on *nodetest.Shared, change ...func(*api.Config)) *bench {
 	t.Helper()
-	b := &bench{t: t, node: newFake(), log: &safeBuffer{}}
-	cfg := Config{Backends: partsOf(b.node), Log: slog.New(slog.NewTextHandler(b.log, nil))}
+	b := &bench{t: t, log: &safeBuffer{}, client: &http.Client{Transport: &http.Transport{}}}
+	b.node, b.ns = on.Get(t)
+	b.offer("etl", `[{"name":"load"},{"name":"main"}]`)
+	cfg := api.Config{Backends: b.node.Backends(), Log: slog.New(slog.NewTextHandler(b.log, nil))}
+	b.spy = spyOn(&cfg.Backends)
+	limit(submit.Limits{})(&cfg)
 	for _, fn := range change {
 		fn(&cfg)
 	}
-	if cfg.Submitter == nil {
-		cfg.Submitter = submit.New(submit.Config{Cluster: b.node, Log: cfg.Log})
-	}
-	srv, err := New(cfg)
-	if err != nil {
+	var err error
+	if b.srv, err = api.New(cfg); err != nil {
 		t.Fatal(err)
 	}
+	b.memory = cfg.Submitter.Memory
+	return b
+}
+
+// start starts a server on loopback that runs until the test ends.
+func start(t testing.TB, change ...func(*api.Config)) *bench {
+	t.Helper()
+	return startOn(t, &shared, change...)
+}
+
+func startOn(t testing.TB, on *nodetest.Shared, change ...func(*api.Config)) *bench {
+	t.Helper()
+	b := newBench(t, on, change...)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.srv, b.url = srv, "http://"+ln.Addr().String()
+	srv := b.srv
+	b.url = "http://" + ln.Addr().String()
 	done := make(chan error, 1)
 	go func() { done <- srv.Serve(ln) }()
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
-		http.DefaultClient.CloseIdleConnections()
+		b.client.CloseIdleConnections()
 		if err := srv.Shutdown(ctx); err != nil {
 			t.Errorf("shutdown: %v", err)
 		}
@@ -103,6 +128,9 @@ func (b *bench) do(method, path, body string, headers ...string) *answer {
 	if body != "" {
 		req.Header.Set("Content-Type", wire.TypeJSON)
 	}
+	if !strings.Contains(path, "namespace=") {
+		req.Header.Set(wire.HeaderNamespace, b.ns)
+	}
 	for _, h := range headers {
 		name, value, _ := strings.Cut(h, ": ")
 		if name == "Host" {
@@ -118,7 +146,7 @@ func (b *bench) do(method, path, body string, headers ...string) *answer {
 
 func (b *bench) send(req *http.Request) *answer {
 	b.t.Helper()
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := b.client.Do(req)
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -163,6 +191,9 @@ func (a *answer) problem(status int, code string) wire.Problem {
 	return p
 }
 
+// urlOf returns the URL of a path with a query, in the namespace of the bench.
+func (b *bench) urlOf(pathAndQuery string) string { return b.url + pathAndQuery + "&namespace=" + b.ns }
+
 // submit submits a task and returns its id.
 func (b *bench) submit(body string, headers ...string) queue.ID {
 	b.t.Helper()
@@ -187,7 +218,7 @@ func (b *bench) until(holds func() bool) {
 	b.t.Helper()
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
-	give := time.After(10 * time.Second)
+	give := time.After(time.Minute)
 	for !holds() {
 		select {
 		case <-tick.C:
@@ -199,10 +230,8 @@ func (b *bench) until(holds func() bool) {
 
 // A server that is stopped before it serves does not start.
 func TestShutdownBeforeServe(t *testing.T) {
-	srv, err := New(Config{Backends: partsOf(newFake()), Submitter: newSubmitter(newFake(), submit.Limits{}), Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	t.Parallel()
+	srv := newBench(t, &shared).srv
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"strings"
@@ -10,6 +10,7 @@ import (
 )
 
 func TestVariables(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	const path = "/v1/variables/limits"
 	b.do("GET", path, "").problem(404, "not_found")
@@ -44,6 +45,7 @@ func TestVariables(t *testing.T) {
 }
 
 func TestSecretsAreNotReadBack(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	const path = "/v1/secrets/github"
 	put := b.do("PUT", path, `{"value":"hunter2","description":"the robot's"}`)
@@ -66,15 +68,23 @@ func TestSecretsAreNotReadBack(t *testing.T) {
 // opened returns the decrypted secrets of a connection.
 func opened(t *testing.T, b *bench, name string) string {
 	t.Helper()
-	d, _ := b.node.Document(command.KindConnection, "default", name, 0)
+	d, _ := b.node.Server().Document(command.KindConnection, b.ns, name, 0)
 	body, err := settings.ReadConnection(&d)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return strings.TrimPrefix(body.Sealed, "connection/default/"+name+":")
+	if body.Sealed == "" {
+		return ""
+	}
+	secrets, err := b.node.Backends().Settings.Unseal(body.Sealed, command.KindConnection, b.ns, name, body.Target())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(secrets)
 }
 
 func TestConnections(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	const path = "/v1/connections/api"
 	var c wire.Connection
@@ -82,7 +92,7 @@ func TestConnections(t *testing.T) {
 	if c.Type != "http" || c.Token != "***" || c.Password != "" || c.Headers["X-Key"] != "***" || string(c.Extra["region"]) != `"eu"` || string(c.Extra["api_key"]) != `"***"` || string(c.Extra["nested"]) != `"***"` || len(c.Modules) != 1 {
 		t.Errorf("%+v", c)
 	}
-	d, _ := b.node.Document(command.KindConnection, "default", "api", 0)
+	d, _ := b.node.Server().Document(command.KindConnection, b.ns, "api", 0)
 	open, _, _ := strings.Cut(string(d.Body), `"sealed"`)
 	for _, p := range []string{path, "/v1/connections"} {
 		open += b.do("GET", p, "").body
@@ -112,6 +122,7 @@ func TestConnections(t *testing.T) {
 }
 
 func TestConnectionForms(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	for body, want := range map[string]string{
 		`{"host":"example.com"}`:                                            "http://example.com",
@@ -171,6 +182,7 @@ func TestConnectionForms(t *testing.T) {
 // TestConnectionTypes verifies that aliases are normalised, and that secrets are not kept if
 // the connection becomes less safe.
 func TestConnectionTypes(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	const path = "/v1/connections/warehouse"
 	var c wire.Connection
@@ -186,8 +198,9 @@ func TestConnectionTypes(t *testing.T) {
 	b.do("PUT", path, `{"type":"postgres","host":"db.example.com","login":"etl","password":"p4ss","extra":{"tls":"off"}}`).ok(200, nil)
 
 	var result wire.ConnectionTest
-	b.do("POST", path+"/test", "").ok(200, &result)
-	if !result.OK || result.ServerVersion != "warehouse 1.0" || !result.TLS {
+	b.do("PUT", "/v1/connections/local", `{"uri":"postgresql://etl@127.0.0.1:4/shop"}`).ok(201, nil)
+	b.do("POST", "/v1/connections/local/test", "").ok(200, &result)
+	if result.OK || !strings.Contains(result.Error, "refused") {
 		t.Errorf("%+v", result)
 	}
 	b.do("POST", "/v1/connections/missing/test", "").problem(404, "not_found")

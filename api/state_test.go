@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"strings"
@@ -8,6 +8,7 @@ import (
 )
 
 func TestState_isSetAndRead(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	const path = "/v1/state/customer%2F42%20%C3%BC"
 	b.do("GET", path, "").problem(404, wire.CodeNotFound)
@@ -32,6 +33,7 @@ func TestState_isSetAndRead(t *testing.T) {
 }
 
 func TestStateTransaction_changesAllOrNone(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("POST", "/v1/state?task=etl.load", `{"changes": [{"key": "n", "add": 2}, {"key": "n", "add": 3}, {"key": "s", "value": "x"}, {"key": "n", "shared": true, "add": 1}]}`).ok(204, nil)
 	b.do("POST", "/v1/state?task=etl.load", `{"changes": [{"key": "n", "delete": true}, {"key": "s", "add": 1}]}`).problem(409, wire.CodeNotNumber)

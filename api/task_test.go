@@ -1,22 +1,29 @@
-package api
+package api_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
+	"github.com/windrow-dev/windrow/api/tasks"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func TestSubmit(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var sub wire.Submitted
 	a := b.do("POST", "/v1/tasks", `{"task":"etl.load","args":[1,{"a":"b"}],"queue":"fast","priority":9}`).ok(202, &sub)
-	if sub.State != "pending" || sub.Task != "etl.load" || sub.Queue != "fast" || a.header.Get(wire.HeaderIndex) != "1" {
+	if sub.State != "pending" || sub.Task != "etl.load" || sub.Queue != "fast" || a.header.Get(wire.HeaderIndex) == "0" {
 		t.Fatalf("%+v %v", sub, a.header)
 	}
 	id, err := queue.ParseID(sub.ID)
@@ -32,22 +39,24 @@ func TestSubmit(t *testing.T) {
 // The command contains all options of the call, with defaults for the missing
 // ones.
 func TestCallOptions(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	b.node.keep = true
+	b.do("PUT", "/v1/pools/p", `{"slots":2}`).ok(201, nil)
+	b.spy.proposed()
 	b.submit(`{"task":"etl.load"}`)
 	b.submit(`{"task":"etl.load","kwargs":{"k":1},"queue":"q","priority":0,"eta":"2030-01-01T00:00:00Z","expires":"2031-01-01T00:00:00Z",
 		"timeout":"1h","soft_timeout":60,"cpu_timeout":10,"memory":"128MiB","retry":{"max":3,"backoff":"2s","factor":1.5,"max_backoff":"1m","jitter":"equal","on":["trap"],"not_on":["x"]},
 		"ack":"early","max_deliveries":7,"unique_key":"u","concurrency_key":{"key":"c","limit":3},"fairness_key":"f","rate_limit":"10/m",
 		"pool":"p","pool_slots":2,"ignore_result":true,"result_ttl":"2h","version":1,"labels":{"b":"2","a":"1"},"headers":{"h":[1]},"output":"text"}`)
 	b.submit(`{"task":"etl.main","input":"text","stdin":"raw","countdown":1.5,"expires":90,"concurrency_key":"solo"}`)
-	first := b.node.proposed[0].(*command.Submit)
-	plain := queue.DefaultSpec("default", "etl", "load")
-	plain.Version = 1 // the fake sets the version when it creates the task
+	proposed := b.spy.proposed()
+	first := proposed[0].(*command.Submit)
+	plain := queue.DefaultSpec(b.ns, "etl", "load")
 	if got, want := fmt.Sprintf("%+v", first.Calls.Specs[0]), fmt.Sprintf("%+v", plain); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	second := b.node.proposed[1].(*command.Submit)
-	want := queue.Spec{Namespace: "default", Module: "etl", Version: 1, Task: "load", Queue: "q", AckEarly: true, IgnoreResult: true,
+	second := proposed[1].(*command.Submit)
+	want := queue.Spec{Namespace: b.ns, Module: "etl", Version: 1, Task: "load", Queue: "q", AckEarly: true, IgnoreResult: true,
 		MaxDeliveries: 7, Timeout: 3600e9, SoftTimeout: 60e9, CPUTimeout: 10e9, ResultTTL: 7200e9, Pool: "p", PoolSlots: 2, Rate: queue.Rate{N: 10, Per: 60e9},
 		Memory: 128 << 20, Output: queue.OutputText, Retry: queue.Retry{Given: true, Max: 3, Backoff: 2e9, FactorMil: 1500, MaxBackoff: 60e9,
 			Jitter: queue.JitterEqual, On: []string{"trap"}, NotOn: []string{"x"}}}
@@ -63,7 +72,7 @@ func TestCallOptions(t *testing.T) {
 	if err != nil || string(p.Labels) != `{"a":"1","b":"2"}` || string(p.Headers) != `{"h":[1]}` || string(p.Kwargs) != `{"k":1}` || p.Args != nil {
 		t.Errorf("%+v %v", p, err)
 	}
-	c = b.node.proposed[2].(*command.Submit).Calls.List[0]
+	c = proposed[2].(*command.Submit).Calls.List[0]
 	p, err = queue.DecodePayload(c.Payload)
 	if err != nil || !p.Raw || string(p.Input) != `"text"` || c.Countdown != 15e8 || c.ExpiresIn != 90e9 || c.ConcurrencyLimit != 1 {
 		t.Errorf("%+v %+v %v", c, p, err)
@@ -71,6 +80,7 @@ func TestCallOptions(t *testing.T) {
 }
 
 func TestBadCalls(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	deep := strings.Repeat("[", 300) + strings.Repeat("]", 300)
 	for _, tc := range []struct {
@@ -84,11 +94,11 @@ func TestBadCalls(t *testing.T) {
 		{`not json`, 400, "invalid_json", "want null"},
 		{`[]`, 400, "invalid_field", "must be a call"},
 		{`{}`, 400, "invalid_field", `task: required: use "MODULE.TASK"`},
-		{`{"task":"nope"}`, 400, "invalid_field", `neither the full name of a task in namespace default nor a command module`},
+		{`{"task":"nope"}`, 400, "invalid_field", "neither the full name of a task in namespace " + b.ns},
 		{`{"task":"ETL.load"}`, 400, "invalid_field", "does not start with a valid module name"},
 		{`{"task":"etl.9"}`, 400, "invalid_field", "does not end with a valid task name"},
-		{`{"task":"nope.load"}`, 404, "module_not_found", "no module nope"},
-		{`{"task":"etl.nope"}`, 404, "task_not_found", "no task nope"},
+		{`{"task":"nope.load"}`, 404, "module_not_found", `no module "nope"`},
+		{`{"task":"etl.nope"}`, 404, "task_not_found", `no task "nope"`},
 		{`{"task":"etl.load","argz":[]}`, 400, "invalid_field", `did you mean "args"?`},
 		{`{"task":"etl.load","input":1,"args":[]}`, 400, "invalid_field", "cannot be used together with args or kwargs"},
 		{`{"task":"etl.load","countdown":1,"eta":"2030-01-01T00:00:00Z"}`, 400, "invalid_field", "together with eta"},
@@ -134,12 +144,13 @@ func TestBadCalls(t *testing.T) {
 			}
 		})
 	}
-	if len(b.node.tasks) != 0 {
-		t.Fatalf("%d tasks were made", len(b.node.tasks))
+	if len(b.tasks()) != 0 {
+		t.Fatalf("%d tasks were made", len(b.tasks()))
 	}
 }
 
 func TestWait(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	// When the time is over, the answer is 202 with the present state of the
 	// task.
@@ -157,8 +168,8 @@ func TestWait(t *testing.T) {
 		got <- b.do("POST", "/v1/tasks?wait=1m", `{"task":"etl.main","unique_key":"w"}`)
 	}()
 	other := b.find(func(v *queue.View) bool { return v.UniqueKey == "w" })
-	b.node.finish(id, queue.Success, `{"n":1}`)
-	b.node.finish(other, queue.Success, `{"n":1}`)
+	b.succeed(id, `{"n":1}`)
+	b.succeed(other, `{"n":1}`)
 	for range 2 {
 		(<-got).ok(200, &task)
 		if task.State != "success" || string(task.Result) != `{"n":1}` {
@@ -170,34 +181,16 @@ func TestWait(t *testing.T) {
 	}
 }
 
-// find waits for a task that matches.
-func (b *bench) find(fits func(*queue.View) bool) (id queue.ID) {
-	b.t.Helper()
-	b.until(func() bool {
-		b.node.mu.Lock()
-		defer b.node.mu.Unlock()
-		for _, t := range b.node.tasks {
-			if fits(&t.View) {
-				id = t.ID
-				return true
-			}
-		}
-		return false
-	})
-	return id
-}
-
 // Any node answers for a finished task immediately. For other tasks the state
 // must be current. Lists come from the applied state of the node.
 func TestConsistency(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	id := b.submit(`{"task":"etl.load"}`)
 	levels := func(path string) string {
-		b.node.mu.Lock()
-		b.node.synced = nil
-		b.node.mu.Unlock()
+		b.spy.synced()
 		b.do("GET", path, "").ok(200, nil)
-		return fmt.Sprint(b.node.synced)
+		return fmt.Sprint(b.spy.synced())
 	}
 	alive := "/v1/tasks/" + id.String()
 	for path, want := range map[string]string{
@@ -208,16 +201,18 @@ func TestConsistency(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", path, got, want)
 		}
 	}
-	b.node.finish(id, queue.Success, "1")
+	b.succeed(id, "1")
 	if got := levels(alive); got != "[]" {
 		t.Errorf("ended: got %s", got)
 	}
-	b.do("GET", alive+"?min_index=999", "").problem(503, "busy")
+	hasty := start(t, func(c *api.Config) { c.Timeouts.Answer = 10 * time.Millisecond })
+	hasty.do("GET", "/v1/tasks?min_index=999999999", "").problem(503, "busy")
 	b.do("GET", alive+"?min_index=-1", "").problem(400, "bad_request")
 	b.do("GET", alive+"?consistency=strong", "").problem(400, "bad_request")
 }
 
 func TestGetTask(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("GET", "/v1/tasks/01890a5d-ac96-774b-bcce-b302099a8057", "").problem(404, "not_found")
 	b.do("GET", "/v1/tasks/xyz", "").problem(404, "not_found")
@@ -230,18 +225,31 @@ func TestGetTask(t *testing.T) {
 	b.do("GET", "/v1/tasks/"+id.String()+"?namespace=A", "").problem(400, "bad_request")
 }
 
+// oneTask shows a task that has more fields than any real one has at a time.
+type oneTask struct {
+	tasks.Backend
+	d *queue.Detail
+}
+
+func (o oneTask) Task(string, queue.ID) (queue.Detail, bool, error) { return *o.d, true, nil }
+
+func (o oneTask) Tasks(context.Context, queue.Filter) (tasks.Page, error) {
+	return tasks.Page{Items: []queue.View{o.d.View}}, nil
+}
+
 // The handwritten view has the same fields as wire.Task.
 func TestViewIsWire(t *testing.T) {
-	b := start(t)
+	t.Parallel()
+	var d queue.Detail
+	b := start(t, func(c *api.Config) { c.Backends.Tasks = oneTask{c.Backends.Tasks, &d} })
+	b.do("PUT", "/v1/pools/p", `{"slots":1}`).ok(201, nil)
 	id := b.submit(`{"task":"etl.load","args":[1],"labels":{"a":"<b>"},"headers":{"x":1},"pool":"p","unique_key":"ü\"","fairness_key":"f","concurrency_key":"c"}`)
-	b.node.mu.Lock()
-	d := &b.node.tasks[id].Detail
+	d = b.stored(id)
 	e := &queue.Error{Type: "exit_code", Message: "line 1\nline \"2\" \x01", ExitCode: 3, Trace: "main.go:1"}
 	d.View = queue.View{ID: id, Spec: d.Spec, State: queue.Failure, Dead: true, ReplayOf: id, ReplayedAs: id, Attempt: 2, Delivery: 3, CreatedAt: 1, ReadyAt: 2,
 		ExpiresAt: 3, StartedAt: 4, FinishedAt: 5, RemovedAt: 6, Worker: "w1", FairnessKey: "f", UniqueKey: "ü\"", ConcurrencyKey: "c", ConcurrencyLimit: 4,
 		Error: e, Usage: queue.Usage{WallNanos: 1_234_567, CPUNanos: 5, MemoryBytes: 65536}, LogLen: 10, WaitsFor: "slot"}
 	d.Attempts = []queue.Attempt{{Number: 1, Worker: "w1", StartedAt: 1, FinishedAt: 2, Error: e, Usage: d.Usage, LogLen: 3}, {Number: 2}}
-	b.node.mu.Unlock()
 	a := b.do("GET", "/v1/tasks/"+id.String(), "")
 	var task wire.Task
 	a.ok(200, &task)
@@ -266,25 +274,39 @@ func TestViewIsWire(t *testing.T) {
 	}
 }
 
+// lostBlob does not find the blob with a digest.
+type lostBlob struct {
+	tasks.Backend
+	digest *atomic.Value
+}
+
+func (l lostBlob) Open(ctx context.Context, digest string) (io.ReadCloser, int64, error) {
+	if l.digest.Load() == digest {
+		return nil, 0, api.ErrNotFound
+	}
+	return l.Backend.Open(ctx, digest)
+}
+
 // Clients see large values like small ones, although they are stored as blobs.
 func TestLargeValues(t *testing.T) {
-	b := start(t)
+	t.Parallel()
+	var lost atomic.Value
+	b := start(t, func(c *api.Config) { c.Backends.Tasks = lostBlob{c.Backends.Tasks, &lost} })
 	big := `"` + strings.Repeat("x", 3<<20) + `"`
 	id := b.submit(`{"task":"etl.load","input":` + big + `}`)
-	d := b.node.tasks[id]
+	d := b.stored(id)
 	if d.Payload.Blob == "" || d.Payload.Input != nil {
 		t.Fatal("the input went into the log")
 	}
 	result := `["` + strings.Repeat("y", 1<<20) + `"]`
-	d.ResultBlob = b.node.keepBlob([]byte(result))
-	b.node.finish(id, queue.Success, "")
-	d.Result = nil
+	d.ResultBlob = b.keepBlob(result)
+	b.node.Assign(t, id).Complete(queue.Outcome{OK: true, Blob: d.ResultBlob})
 	task := b.task(id)
 	if string(task.Input) != big || string(task.Result) != result || task.ResultDigest != d.ResultBlob || task.InputDigest != d.Payload.Blob {
 		t.Fatalf("%d %d %s", len(task.Input), len(task.Result), task.ResultDigest)
 	}
 	id2 := b.submit(`{"task":"etl.load","args":[` + big + `],"kwargs":{"k":1}}`)
-	if d := b.node.tasks[id2]; len(d.Payload.Args) > 2 || d.Payload.Blob == "" {
+	if d := b.stored(id2); len(d.Payload.Args) > 2 || d.Payload.Blob == "" {
 		t.Fatal("the arguments went into the log")
 	}
 	if task := b.task(id2); string(task.Args) != "["+big+"]" || string(task.Kwargs) != `{"k":1}` || task.Input != nil {
@@ -294,16 +316,17 @@ func TestLargeValues(t *testing.T) {
 	if task := b.task(id2); string(task.Args) != "[]" || string(task.Kwargs) != `{"k":`+big+`}` {
 		t.Fatalf("%s %d", task.Args, len(task.Kwargs))
 	}
-	delete(b.node.blobs, d.ResultBlob)
+	lost.Store(d.ResultBlob)
 	if task := b.task(id); task.Result != nil || string(task.Input) != big {
 		t.Fatal("a lost blob")
 	}
-	if b.srv.submitter.Memory.Used() != 0 {
+	if b.memory.Used() != 0 {
 		t.Fatal("budget was not given back")
 	}
 }
 
 func TestIdempotency(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	body := `{"task":"etl.load"}`
 	first := b.do("POST", "/v1/tasks", body, "Idempotency-Key: k").ok(202, nil)
@@ -318,7 +341,7 @@ func TestIdempotency(t *testing.T) {
 	var sub wire.Submitted
 	first.ok(202, &sub)
 	id, _ := queue.ParseID(sub.ID)
-	b.node.finish(id, queue.Success, "1")
+	b.succeed(id, "1")
 	// The answer contains the present state, and a repeated wait waits again.
 	b.do("POST", "/v1/tasks", body, "Idempotency-Key: k").ok(202, &sub)
 	if sub.State != "success" {
@@ -349,6 +372,7 @@ func TestIdempotency(t *testing.T) {
 }
 
 func TestUniqueKey(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	id := b.submit(`{"task":"etl.load","unique_key":"u"}`)
 	p := b.do("POST", "/v1/tasks", `{"task":"etl.load","unique_key":"u"}`).problem(409, "duplicate")
@@ -358,17 +382,21 @@ func TestUniqueKey(t *testing.T) {
 }
 
 func TestRevoke(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	id := b.submit(`{"task":"etl.load"}`)
 	path := "/v1/tasks/" + id.String() + "/revoke"
-	b.node.tasks[id].State = queue.Received
-	b.do("POST", path, "").problem(409, "running")
+	running := b.node.Assign(t, id)
+	if b.do("POST", path, "").ok(200, nil); wire.Final(b.task(id).State) {
+		t.Fatal("a running task has ended without terminate")
+	}
 	b.do("POST", path, `{"terminate":1}`).problem(400, "invalid_field")
 	b.do("POST", path, `{"terminat":true}`).problem(400, "invalid_field")
 	var sub wire.Submitted
 	b.do("POST", path, `{"terminate":true}`, "Idempotency-Key: r").ok(200, &sub)
-	if sub.State != "revoked" {
-		t.Fatal(sub)
+	running.Complete(queue.Outcome{Error: &queue.Error{Type: queue.ErrRevoked}})
+	if task := b.task(id); sub.ID != task.ID || task.State != "revoked" {
+		t.Fatal(sub, task)
 	}
 	a := b.do("POST", path, `{"terminate":true}`, "Idempotency-Key: r").ok(200, nil)
 	if a.header.Get(wire.HeaderReplayed) != "true" {
@@ -376,34 +404,44 @@ func TestRevoke(t *testing.T) {
 	}
 	b.do("POST", path, `{}`, "Idempotency-Key: r").problem(409, "idempotency_conflict")
 	done := b.submit(`{"task":"etl.load"}`)
-	b.node.finish(done, queue.Success, "1")
+	b.succeed(done, "1")
 	b.do("POST", "/v1/tasks/"+done.String()+"/revoke", "").problem(409, "already_ended")
 	b.do("POST", "/v1/tasks/01890a5d-ac96-774b-bcce-b302099a8057/revoke", "").problem(404, "not_found")
 }
 
 func TestNodeErrors(t *testing.T) {
-	b := start(t)
+	t.Parallel()
 	for err, want := range map[error]struct {
 		status int
 		code   string
 	}{
 		fmt.Errorf("p: %w", command.ErrNoLeader):       {503, "no_leader"},
 		fmt.Errorf("p: %w", command.ErrUnknownOutcome): {504, "unknown_outcome"},
-		fmt.Errorf("p: %w", ErrDiskFull):               {507, "disk_full"},
-		fmt.Errorf("p: %w", ErrBusy):                   {503, "busy"},
-		&Error{Code: "conflict", Detail: "d"}:          {409, "conflict"},
+		fmt.Errorf("p: %w", api.ErrDiskFull):           {507, "disk_full"},
+		fmt.Errorf("p: %w", api.ErrBusy):               {503, "busy"},
+		&api.Error{Code: "conflict", Detail: "d"}:      {409, "conflict"},
 	} {
-		b.node.failWith = err
+		b := start(t, proposeTo(func(command.Command) error { return err }))
 		b.do("POST", "/v1/tasks", `{"task":"etl.load"}`).problem(want.status, want.code)
 	}
+}
+
+// lagging is a node that never reaches the index for which it waits.
+type lagging struct{ endpoint.Backend }
+
+func (l lagging) Sync(ctx context.Context, minIndex uint64, level api.Consistency) (uint64, error) {
+	if minIndex > 0 {
+		return 0, context.DeadlineExceeded
+	}
+	return l.Backend.Sync(ctx, 0, level)
 }
 
 // A committed command has taken effect. Therefore a node that cannot reach the
 // index of the leader must not answer with an error.
 func TestCommittedIsNeverAnError(t *testing.T) {
-	b := start(t)
-	b.node.lags = true
-	b.do("PUT", "/v1/modules/mail", "\x00asm\x01\x00\x00\x00", wasmType).ok(201, nil)
+	t.Parallel()
+	b := start(t, func(c *api.Config) { c.Backends.State = lagging{c.Backends.State} })
+	b.do("PUT", "/v1/modules/mail", wasm(""), wasmType).ok(201, nil)
 	var sub wire.Submitted
 	b.do("POST", "/v1/tasks?wait=5s", `{"task":"etl.load"}`).ok(202, &sub)
 	if sub.State != "pending" || sub.ID == "" {

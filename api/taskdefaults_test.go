@@ -1,27 +1,18 @@
-package api
+package api_test
 
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/node/nodetest"
 	"github.com/windrow-dev/windrow/queue"
+	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
-
-// offer stores a module with the tasks of its manifest.
-func (b *bench) offer(name, tasks string) {
-	b.t.Helper()
-	put := &command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: name, Digest: "sha256:" + name + tasks,
-		Body: []byte(`{"kind":"reactor","tasks":` + tasks + `}`), Attributes: command.Attributes{Tasks: []string{"send", "free"}}}
-	b.node.mu.Lock()
-	defer b.node.mu.Unlock()
-	if r := b.node.put(put); r.Code != command.OK {
-		b.t.Fatal(r)
-	}
-}
 
 const mailTasks = `[{"name":"free"},{"name":"send",
 	"params":{"type":"object","required":["to"],"properties":{"to":{"type":"array","items":{"type":"object","properties":{"email":{"type":"string","format":"email"}}}}}},
@@ -29,8 +20,10 @@ const mailTasks = `[{"name":"free"},{"name":"send",
 		"rate_limit":"10/s","max_deliveries":2,"memory":"32MiB","ack":"early","result_ttl":"1h","ignore_result":true,"expires":"1d","concurrency_key":{"key":"k","limit":2}}}]`
 
 func TestArgumentsAreChecked(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.offer("mail", mailTasks)
+	b.do("PUT", "/v1/pools/smtp", `{"slots":2}`).ok(201, nil)
 	b.do("POST", "/v1/tasks", `{"task":"mail.send","input":{"to":[{"email":"a@b.c"}]}}`).ok(202, nil)
 	p := b.do("POST", "/v1/tasks", `{"task":"mail.send","input":{"to":[{"email":"a@b.c"},{"email":"nobody"}]}}`).problem(400, "invalid_field")
 	if p.Field != "input.to[1].email" || !strings.Contains(p.Detail, "it must have the format email") {
@@ -52,23 +45,18 @@ func TestArgumentsAreChecked(t *testing.T) {
 	if p := b.do("POST", "/v1/tasks", large).problem(400, "invalid_field"); p.Field != "input.to[1].email" {
 		t.Errorf("%+v", p)
 	}
-	if b.srv.submitter.Memory.Used() != 0 {
+	if b.memory.Used() != 0 {
 		t.Error("memory of the check was not given back")
 	}
 }
 
 func TestDefaultsApply(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.offer("mail", mailTasks)
-	spec := func(call string) queue.Spec {
-		b.node.mu.Lock()
-		n := len(b.node.order)
-		b.node.mu.Unlock()
-		b.do("POST", "/v1/tasks", call).ok(202, nil)
-		b.node.mu.Lock()
-		defer b.node.mu.Unlock()
-		return b.node.tasks[b.node.order[n]].Spec
-	}
+	b.do("PUT", "/v1/pools/smtp", `{"slots":2}`).ok(201, nil)
+	b.do("PUT", "/v1/pools/other", `{"slots":1}`).ok(201, nil)
+	spec := func(call string) queue.Spec { return b.stored(b.submit(call)).Spec }
 	s := spec(`{"task":"mail.send","input":{"to":[]}}`)
 	if s.Queue != "mail" || s.Priority != 7 || s.Timeout != 20e9 || s.SoftTimeout != 10e9 || s.Retry.Max != 4 || s.Pool != "smtp" || s.PoolSlots != 2 ||
 		s.Rate.N != 10 || s.MaxDeliveries != 2 || s.Memory != 32<<20 || !s.AckEarly || s.ResultTTL != 3600e9 || !s.IgnoreResult {
@@ -84,17 +72,17 @@ func TestDefaultsApply(t *testing.T) {
 	if s = spec(`{"task":"mail.free"}`); s.Queue != "default" || s.Pool != "" {
 		t.Errorf("%+v", s)
 	}
-	b.node.mu.Lock()
-	defer b.node.mu.Unlock()
-	if d := b.node.tasks[b.node.order[0]]; string(d.Payload.Labels) != `{"a":"1","b":"2"}` || d.ConcurrencyKey != "k" || d.ConcurrencyLimit != 2 {
+	if d := b.stored(b.submit(`{"task":"mail.send","input":{"to":[]}}`)); string(d.Payload.Labels) != `{"a":"1","b":"2"}` || d.ConcurrencyKey != "k" || d.ConcurrencyLimit != 2 {
 		t.Errorf("%s %+v", d.Payload.Labels, d.View)
 	}
 }
 
 // Invalid defaults that an older version has accepted are ignored and logged.
 func TestTaskDefaults_brokenAreIgnored(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	b.offer("mail", `[{"name":"send","params":{"type":"nonsense"}}]`)
+	b.apply(&command.PutDocument{Kind: command.KindModule, Namespace: b.ns, Name: "mail", Digest: b.keepBlob(wasm("")),
+		Body: []byte(`{"kind":"reactor","tasks":[{"name":"send","params":{"type":"nonsense"}}]}`), Attributes: command.Attributes{Tasks: []string{"send"}}})
 	b.do("POST", "/v1/tasks", `{"task":"mail.send"}`).ok(202, nil)
 	if !strings.Contains(b.log.String(), "task schema and defaults ignored") {
 		t.Error(b.log.String())
@@ -103,8 +91,9 @@ func TestTaskDefaults_brokenAreIgnored(t *testing.T) {
 
 // An upload with an invalid manifest creates no version.
 func TestUploadIsRefused(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	for i, c := range []struct {
+	for _, c := range []struct {
 		offered []wire.ModuleTask
 		want    string
 	}{
@@ -113,8 +102,10 @@ func TestUploadIsRefused(t *testing.T) {
 		{[]wire.ModuleTask{{Name: "send", Defaults: []byte(`{"memory":"1TiB"}`)}}, "memory"},
 		{slices.Repeat([]wire.ModuleTask{{Name: "send", Params: []byte(`{"title":"` + strings.Repeat("x", 60<<10) + `"}`)}}, 20), "in total"},
 	} {
-		b.node.offered = c.offered
-		p := b.do("PUT", "/v1/modules/bad", fmt.Sprintf("\x00asm\x01\x00\x00\x00%d", i), wasmType).problem(422, "invalid_module")
+		for i := range c.offered {
+			c.offered[i].Name += strconv.Itoa(i)
+		}
+		p := b.do("PUT", "/v1/modules/bad", string(nodetest.Module(`"tasks":`+string(windrow.JSON(c.offered)))), wasmType).problem(422, "invalid_module")
 		if !strings.Contains(p.Detail, c.want) {
 			t.Errorf("got %s, want %s", p.Detail, c.want)
 		}

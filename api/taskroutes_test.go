@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"strings"
@@ -10,9 +10,9 @@ import (
 // Routes set the options that calls and modules leave out. The first matching
 // route applies, from its creation until its deletion.
 func TestRoutes(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	b.node.offered = []wire.ModuleTask{{Name: "heavy", Defaults: []byte(`{"queue":"own"}`)}}
-	b.do("PUT", "/v1/modules/mod", "\x00asm\x01\x00\x00\x00", "Content-Type: application/wasm").ok(201, nil)
+	b.offer("mod", `[{"name":"main"},{"name":"heavy","defaults":{"queue":"own"}}]`)
 	b.do("PUT", "/v1/routes", `{"routes":[{"match":"etl.lo?d","queue":"first","priority":7,"labels":{"by":"route"}},{"match":"*","queue":"rest","retry":{"max":4},"timeout":"7s"}]}`).ok(200, nil)
 	for _, c := range []struct{ call, queue string }{
 		{`{"task":"etl.load"}`, "first"},
@@ -56,6 +56,7 @@ func TestRoutes(t *testing.T) {
 }
 
 func TestBadRoutes(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	for body, field := range map[string]string{
 		`{}`:                                     "routes",

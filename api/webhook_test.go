@@ -1,70 +1,26 @@
-package api
+package api_test
 
 import (
-	"cmp"
-	"context"
-	"errors"
-	"net/url"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Outboxes implements Webhooks.
-func (f *fake) Outboxes(namespace string) []command.Outbox {
-	if f.clock.machine == nil {
-		return nil
-	}
-	list := slices.DeleteFunc(f.clock.machine.Outboxes(), func(o command.Outbox) bool { return o.Namespace != namespace })
-	slices.SortFunc(list, func(a, b command.Outbox) int { return cmp.Compare(a.Name, b.Name) })
-	return list
-}
-
-// Outbox implements Webhooks.
-func (f *fake) Outbox(namespace, name string) (command.Outbox, bool) {
-	if f.clock.machine == nil {
-		return command.Outbox{}, false
-	}
-	return f.clock.machine.Outbox(namespace, name)
-}
-
-// Deliveries implements Webhooks.
-func (f *fake) Deliveries(string, string) ([]command.DeliveryAttempt, error) {
-	return []command.DeliveryAttempt{{Index: 7, N: 1, Type: "task.failure", Attempt: 2, End: command.DeliveryDone, At: 1e18, Took: 1_500_000, Status: 204}}, nil
-}
-
-// TestConnection implements settings.Backend.
-func (f *fake) TestConnection(_ context.Context, _, name string) wire.ConnectionTest {
-	return wire.ConnectionTest{OK: true, TookMS: 1.5, ServerVersion: name + " 1.0", TLS: true}
-}
-
-// Seal implements SecretSealer.
-func (f *fake) Seal(secret []byte, to ...string) (string, error) {
-	return strings.Join(to, "/") + ":" + string(secret), nil
-}
-
-// Unseal implements SecretSealer.
-func (f *fake) Unseal(sealed string, to ...string) ([]byte, error) {
-	secret, ok := strings.CutPrefix(sealed, strings.Join(to, "/")+":")
-	if !ok {
-		return nil, errors.New("it belongs elsewhere")
-	}
-	return []byte(secret), nil
-}
-
-// Reachable implements SecretSealer.
-func (f *fake) Reachable(u *url.URL) error {
-	if u.Hostname() == "10.0.0.1" {
-		return errors.New("is refused")
-	}
-	return nil
-}
-
 func TestWebhooks(t *testing.T) {
+	t.Parallel()
 	b := start(t)
+	respond := make(chan struct{})
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		select {
+		case <-respond:
+		case <-r.Context().Done():
+		}
+	}))
+	defer receiver.Close()
 	const path = "/v1/webhooks/h"
 	b.do("GET", path, "").problem(404, "not_found")
 	var w, bare wire.Webhook
@@ -90,13 +46,15 @@ func TestWebhooks(t *testing.T) {
 	if bare.Signed || len(bare.Headers) != 0 {
 		t.Errorf("%+v", bare)
 	}
+	b.do("PUT", path, `{"url":"`+receiver.URL+`","events":["task."]}`).ok(200, nil)
 	b.do("POST", path+"/test", "").ok(202, &w)
+	close(respond)
 	if w.Pending != 1 {
 		t.Errorf("%+v", w)
 	}
 	var log wire.List[wire.WebhookDelivery]
-	b.do("GET", path+"/deliveries", "").ok(200, &log)
-	if len(log.Items) != 1 || log.Items[0].Event != "7-1" || log.Items[0].State != "delivered" || log.Items[0].TookMS != 1.5 {
+	b.until(func() bool { b.do("GET", path+"/deliveries", "").ok(200, &log); return len(log.Items) > 0 })
+	if len(log.Items) != 1 || log.Items[0].Event == "" || log.Items[0].State != "delivered" || log.Items[0].TookMS <= 0 {
 		t.Errorf("%+v", log)
 	}
 	b.do("PUT", path, `{"url":"https://evil.example/","events":["task."],"active":false}`).ok(200, &w)
@@ -110,6 +68,7 @@ func TestWebhooks(t *testing.T) {
 }
 
 func TestWebhookForms(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	for body, field := range map[string]string{
 		`{"events":["task."]}`:                                                                             "url",
@@ -143,6 +102,7 @@ func TestWebhookForms(t *testing.T) {
 }
 
 func TestMailWebhooks(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	const path = "/v1/webhooks/ops"
 	b.do("PUT", "/v1/connections/mail", `{"type":"smtp","host":"smtp.example.com","extra":{"from_email":"windrow@example.com"}}`).ok(201, nil)

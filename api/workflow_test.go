@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"encoding/json"
@@ -8,7 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/auth"
+	"github.com/windrow-dev/windrow/api/runs"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -31,6 +33,7 @@ func (b *bench) begin(name, body string) queue.ID {
 }
 
 func TestWorkflow(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var w wire.Workflow
 	b.do("PUT", "/v1/workflows/etl?dry_run=true", etl).ok(200, &w)
@@ -79,6 +82,7 @@ func TestWorkflow(t *testing.T) {
 
 // A node name in a description does not create an edge.
 func TestWorkflow_upstreamNodes(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	var w wire.Workflow
 	b.do("PUT", "/v1/workflows/etl", `{"tasks":{"load":{"task":"etl.load"},"check":{"task":"etl.main","input":"${tasks.load.result}"},
@@ -100,8 +104,8 @@ func TestWorkflow_upstreamNodes(t *testing.T) {
 
 // A run keeps its version of the workflow.
 func TestRunWorkflow(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	b.node.keep = true
 	b.do("PUT", "/v1/workflows/etl", etl).ok(201, nil)
 	id := b.begin("etl", "")
 	b.do("PUT", "/v1/workflows/etl", `{"tasks":{"load":{"task":"etl.main"}}}`).ok(201, nil)
@@ -117,6 +121,7 @@ func TestRunWorkflow(t *testing.T) {
 }
 
 func TestWorkflowRefused(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	for body, want := range map[string]string{
 		`{"tasks":{"a":{"task":"etl.none"}}}`:                                                 wire.CodeTaskNotFound + " tasks.a.task",
@@ -137,8 +142,8 @@ func TestWorkflowRefused(t *testing.T) {
 }
 
 func TestWorkflowRun(t *testing.T) {
+	t.Parallel()
 	b := start(t)
-	b.node.keep = true
 	b.do("PUT", "/v1/workflows/etl", etl).ok(201, nil)
 	b.do("POST", "/v1/workflows/etl/runs", `{"params":{"day":1}}`).problem(400, wire.CodeInvalidField)
 	id := b.begin("etl", `{"labels":{"a":"b"},"note":"n","logical_date":"2027-01-31T00:00:00Z"}`)
@@ -152,12 +157,12 @@ func TestWorkflowRun(t *testing.T) {
 	if b.do("GET", "/v1/runs?workflow=other", "").ok(200, &none); len(none.Items) != 0 || len(list.Items) != 1 {
 		t.Errorf("%+v", list)
 	}
-	b.node.finish(id.Plus(1), queue.Success, "1")
-	b.node.finish(id.Plus(2), queue.Failure, "")
+	b.succeed(id.Plus(1), "1")
+	b.fail(id.Plus(2), "x", "")
 	if r = b.run(id); r.Tasks["report"].State != "upstream_failed" || r.Tasks["check-link_error-0"].State != "pending" {
 		t.Errorf("%+v", r)
 	}
-	b.node.finish(id.Plus(4), queue.Success, "1")
+	b.succeed(id.Plus(4), "1")
 	if r = b.run(id); r.State != "failed" {
 		t.Errorf("%+v", r)
 	}
@@ -183,7 +188,8 @@ func (b *bench) clear(id queue.ID) {
 	if strings.Join(c.Nodes, " ") != "check report" || c.State != "running" {
 		b.t.Errorf("%+v", c)
 	}
-	last, _ := b.node.proposed[len(b.node.proposed)-1].(*command.ClearNodes)
+	proposed := b.spy.proposed()
+	last, _ := proposed[len(proposed)-1].(*command.ClearNodes)
 	if last == nil || last.Ended == nil || len(last.Ended.Nodes) != 4 || last.Ended.Nodes[1].State != queue.Failure {
 		b.t.Errorf("%+v", last)
 	}
@@ -210,25 +216,23 @@ func (senders) Empty() bool { return false }
 
 // TestAnswer_tellsTokensFromPeople answers with a token that has the name of an assignee.
 func TestAnswer_tellsTokensFromPeople(t *testing.T) {
+	t.Parallel()
 	grants := auth.Admin().Grants
-	b := start(t, func(c *Config) {
+	b := start(t, func(c *api.Config) {
 		c.Auth = senders{"": auth.Admin(), "ann": {ID: "1", Name: "ann", Person: true, Grants: grants},
 			"token ann": {ID: "2", Name: "ann", Grants: grants}, "token ci": {ID: "3", Name: "ci", Grants: grants}}
 	})
-	b.do("PUT", "/v1/workflows/a", `{"tasks":{"ok":{"approve":{"subject":"Go?"}}}}`).ok(201, nil)
-	b.node.keep = true
+	b.do("PUT", "/v1/workflows/a", `{"tasks":{"ok":{"approve":{"subject":"Go?","assignees":["ann","token:ci"]}}}}`).ok(201, nil)
 	send := func(sender string) *answer {
 		id := b.begin("a", "")
-		b.node.mu.Lock()
-		b.node.flows.notes[id.Plus(1)] = []byte(`{"assignees":["ann","token:ci"]}`)
-		b.node.mu.Unlock()
+		b.awaitRequest(id.Plus(1))
 		return b.do("POST", "/v1/runs/"+id.String()+"/tasks/ok/answer", `{}`, "Authorization: "+sender)
 	}
 	send("token ann").problem(403, wire.CodeNotAssigned)
 	send("ann").ok(200, nil)
 	send("token ci").ok(200, nil)
 	var by []string
-	for _, c := range b.node.proposed {
+	for _, c := range b.spy.proposed() {
 		if a, ok := c.(*command.Answer); ok {
 			by = append(by, a.By)
 		}
@@ -238,20 +242,42 @@ func TestAnswer_tellsTokensFromPeople(t *testing.T) {
 	}
 }
 
+// awaitRequest waits until an approval has its request.
+func (b *bench) awaitRequest(task queue.ID) {
+	b.t.Helper()
+	b.until(func() bool {
+		v, _ := b.node.Server().Machine().Task(task)
+		return v.WaitsFor == "answer"
+	})
+}
+
+// noRequest is a node that has not seen an approval request yet.
+type noRequest struct{ runs.GraphReader }
+
+func (noRequest) DecisionState(queue.ID) ([]byte, []queue.ID, error) { return nil, nil, nil }
+
+func TestAnswer_isRefusedWithoutACheck(t *testing.T) {
+	t.Parallel()
+	b := start(t, func(c *api.Config) { c.Backends.Runs.GraphReader = noRequest{c.Backends.Runs.GraphReader} })
+	b.do("PUT", "/v1/workflows/a", `{"tasks":{"ok":{"approve":{"subject":"Go?","assignees":["ann"]}}}}`).ok(201, nil)
+	id := b.begin("a", "")
+	b.awaitRequest(id.Plus(1))
+	b.do("POST", "/v1/runs/"+id.String()+"/tasks/ok/answer", `{}`, wire.HeaderUser+": stranger").problem(409, wire.CodeConflict)
+}
+
 func TestAnswer(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("PUT", "/v1/workflows/a", `{"tasks":{"ok":{"approve":{"subject":"Go?","form":{"type":"object"},"assignees":["ann"]}},"go":{"signal":{"name":"go"}}}}`).ok(201, nil)
 	id := b.begin("a", "")
-	b.node.mu.Lock()
-	b.node.flows.notes[id.Plus(1)] = []byte(`{"form":{"type":"object"},"assignees":["ann"]}`)
-	b.node.flows.notes[id.Plus(2)] = []byte(`go`)
-	b.node.mu.Unlock()
+	b.awaitRequest(id.Plus(1))
 	path := "/v1/runs/" + id.String()
 	b.do("POST", path+"/tasks/ok/answer", `{}`).problem(403, wire.CodeNotAssigned)
 	b.do("POST", path+"/tasks/ok/answer", `1`, wire.HeaderUser+": ann").problem(400, wire.CodeInvalidField)
 	b.do("POST", path+"/tasks/ok/answer", `{"yes":true}`, wire.HeaderUser+": ann").ok(200, nil)
 	b.do("POST", path+"/signals/go", `5`).ok(200, nil)
-	if r := b.run(id); r.State != "success" || string(r.Tasks["go"].Result) != "5" {
+	var r wire.Run
+	if b.do("GET", path+"?wait=1m", "").ok(200, &r); r.State != "success" || string(r.Tasks["go"].Result) != "5" {
 		t.Errorf("%+v", r)
 	}
 }
@@ -259,11 +285,12 @@ func TestAnswer(t *testing.T) {
 // The schedule of a workflow is created, changed and deleted with its
 // definition.
 func TestWorkflowSchedule(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("PUT", "/v1/workflows/etl", `{"schedule":{"every":"1h"},"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
 	var s wire.Schedule
 	b.do("GET", "/v1/schedules/etl", "").ok(200, &s)
-	v, _ := b.node.Schedule(workflow.ScheduleName{Namespace: "default", Name: "etl"})
+	v, _ := b.node.Server().Schedule(workflow.ScheduleName{Namespace: b.ns, Name: "etl"})
 	if plan, err := command.DecodeRunTemplate(v.RunTemplate); err != nil || plan.Workflow != "etl" || !strings.Contains(string(plan.Meta), `"type":"scheduled"`) {
 		t.Errorf("%+v %v", plan, err)
 	}
@@ -282,6 +309,7 @@ func TestWorkflowSchedule(t *testing.T) {
 // Runs are cleared in the order of their dates, because later runs may depend
 // on earlier ones.
 func TestClearPastAndFuture_goesByDate(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("PUT", "/v1/workflows/etl", `{"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
 	ids := map[int]string{}
@@ -289,6 +317,7 @@ func TestClearPastAndFuture_goesByDate(t *testing.T) {
 		var run wire.Started
 		b.do("POST", "/v1/workflows/etl/runs", fmt.Sprintf(`{"logical_date":"2026-01-0%dT00:00:00Z"}`, day)).ok(202, &run)
 		ids[day] = run.ID
+		b.succeed(mustID(t, run.ID).Plus(1), "1")
 	}
 	var c wire.Cleared
 	b.do("POST", "/v1/runs/"+ids[3]+"/tasks/a/clear", `{"past":true,"future":true}`).ok(200, &c)
@@ -298,6 +327,7 @@ func TestClearPastAndFuture_goesByDate(t *testing.T) {
 }
 
 func TestWorkflowRun_rerunOfCopiesLabels(t *testing.T) {
+	t.Parallel()
 	b := start(t)
 	b.do("PUT", "/v1/workflows/etl", `{"tasks":{"load":{"task":"etl.load"}}}`).ok(201, nil)
 	var first wire.Started

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"reflect"
 	"testing"
 	"time"
@@ -19,10 +20,8 @@ import (
 // finished tasks keep their state, and all others are revoked. In addition,
 // nothing new starts, including callbacks.
 func TestCancelledCanvases(t *testing.T) {
-	r := newRoom(t, t.TempDir())
-	defer func() { r.close() }()
-	r.controlled = true
-	r.serve()
+	t.Parallel()
+	r := startGated(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
@@ -31,10 +30,8 @@ func TestCancelledCanvases(t *testing.T) {
 		if err != nil {
 			rt.Fatalf("%s: %v", show(c), err)
 		}
-		next := func(n int) int { return rapid.IntRange(0, n-1).Draw(rt, "next") }
-		for range rapid.IntRange(0, 20).Draw(rt, "steps") {
-			r.step(next)
-		}
+		order := drawOrder(rt)
+		r.advance(ctx, order, rapid.IntRange(0, 20).Draw(rt, "steps"), started.ID)
 		paused := rapid.IntRange(0, 3).Draw(rt, "pause") == 0
 		if paused {
 			_, err = r.client.PauseRun(ctx, started.ID)
@@ -45,11 +42,10 @@ func TestCancelledCanvases(t *testing.T) {
 		} else if err != nil {
 			rt.Fatal(err)
 		}
-		if rapid.IntRange(0, 20).Draw(rt, "reload") == 0 {
-			r.reload()
+		if drawRestart(rt) {
+			r.restart(order)
 		}
-		for r.step(next) {
-		}
+		r.advance(ctx, order, math.MaxInt, started.ID)
 		if ended {
 			if err := checkRun(ctx, r.client, started.ID, &c); err != nil {
 				rt.Fatal(err)
@@ -104,25 +100,22 @@ func checkCancelled(ctx context.Context, c *windrow.Client, id string, of *windr
 // TestLabels verifies that all tasks in a canvas inherit its labels, including
 // callbacks. A task's own labels take precedence.
 func TestLabels(t *testing.T) {
-	r := newRoom(t, t.TempDir())
-	defer func() { r.close() }()
-	r.serve()
+	t.Parallel()
+	client := newClient(t)
 	own := windrow.Sig(windrow.Call{Task: "echo.main", Labels: map[string]string{"a": "own", "b": "2"}, Link: []windrow.Canvas{echo}})
 	c := link(chain(group(own, windrow.Map(echo, []int{1})), echo), echo)
 	c.Labels = map[string]string{"a": "1"}
-	started, err := r.client.Canvas(t.Context(), c)
+	started, err := client.CanvasWait(t.Context(), c)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for r.step(func(int) int { return 0 }) {
-	}
 	outer, inner := map[string]string{"a": "1"}, map[string]string{"a": "own", "b": "2"}
 	want := map[string]map[string]string{"chain-0-group-0": inner, "chain-0-group-0-link-0": inner, "chain-0-group-1-map-0": outer, "chain-1": outer, "chain-link-0": outer}
-	for x, err := range r.client.RunTasks(t.Context(), started.ID) {
+	for x, err := range client.RunTasks(t.Context(), started.ID) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		task, err := r.client.Task(t.Context(), x.TaskID)
+		task, err := client.Task(t.Context(), x.TaskID)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -138,9 +131,8 @@ func TestLabels(t *testing.T) {
 
 // TestRefusals submits invalid canvases.
 func TestRefusals(t *testing.T) {
-	r := newRoom(t, t.TempDir())
-	defer func() { r.close() }()
-	r.serve()
+	t.Parallel()
+	client := newClient(t)
 	deep := one
 	for range 70 {
 		deep = group(deep)
@@ -155,7 +147,7 @@ func TestRefusals(t *testing.T) {
 		"callbacks of a map's own": windrow.Map(link(echo, echo), []int{1}),
 		"too deep a nesting":       deep,
 	} {
-		_, err := r.client.Canvas(t.Context(), c)
+		_, err := client.Canvas(t.Context(), c)
 		var e *windrow.APIError
 		if !errors.As(err, &e) || e.Status/100 != 4 {
 			t.Errorf("%s: %v", name, err)

@@ -33,14 +33,10 @@ func randomScene(seed int) scene {
 	return scene{name: fmt.Sprintf("random canvas %d", seed), canvas: drawn.Example(seed)}
 }
 
-// TestRandomCanvasesOnANode runs random canvases on a real node.
+// TestRandomCanvasesOnANode runs random canvases with real modules.
 func TestRandomCanvasesOnANode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a node")
-	}
-	n := testnode.Start(t)
-	c := n.Client()
-	testnode.Push(t, c, modules...)
+	t.Parallel()
+	c := newClient(t)
 	cases := make([]scene, times(200))
 	for i := range cases {
 		cases[i] = randomScene(i)

@@ -3,6 +3,8 @@ package conformance
 import (
 	"context"
 	"fmt"
+	"math"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -139,13 +141,20 @@ func flaky(fails, retries int) windrow.Call {
 		Retry: &wire.Retry{Max: retries, Backoff: duration(time.Millisecond), Jitter: "none"}}
 }
 
-// TestRandomCanvases runs several random canvases concurrently on a state
-// machine. Their tasks end in random order, and the machine is saved and loaded
-// in between.
+// drawOrder returns a source for the order of attempts. Its draws are not those of rapid, because
+// their number depends on timing.
+func drawOrder(t *rapid.T) *rand.Rand {
+	return rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "order"), 0))
+}
+
+// drawRestart reports whether to restart the node. It is rare, because it takes time.
+func drawRestart(t *rapid.T) bool { return rapid.IntRange(0, 20).Draw(t, "restart") == 7 }
+
+// TestRandomCanvases runs several random canvases concurrently. Their tasks end
+// in random order, and the node restarts in between.
 func TestRandomCanvases(t *testing.T) {
-	r := newRoom(t, t.TempDir())
-	defer func() { r.close() }()
-	r.serve()
+	t.Parallel()
+	r := startGated(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
@@ -159,12 +168,12 @@ func TestRandomCanvases(t *testing.T) {
 			}
 			canvases, ids = append(canvases, c), append(ids, s.ID)
 		}
-		reload := rapid.IntRange(0, 400).Draw(rt, "reload")
-		for n := 0; r.step(func(n int) int { return rapid.IntRange(0, n-1).Draw(rt, "next") }); n++ {
-			if n == reload {
-				r.reload()
-			}
+		order := drawOrder(rt)
+		if drawRestart(rt) {
+			r.advance(ctx, order, rapid.IntRange(0, 40).Draw(rt, "steps"), ids...)
+			r.restart(order)
 		}
+		r.advance(ctx, order, math.MaxInt, ids...)
 		for i := range canvases {
 			if err := checkRun(ctx, r.client, ids[i], &canvases[i]); err != nil {
 				rt.Fatal(err)

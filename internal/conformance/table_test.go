@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
@@ -105,38 +104,6 @@ func nest(kind string, task, inner func() windrow.Canvas) windrow.Canvas {
 
 func all() []scene { return append(scenes(), pairs()...) }
 
-// TestTable runs all cases on a state machine in this process.
-func TestTable(t *testing.T) {
-	r := newRoom(t, t.TempDir())
-	defer func() { r.close() }()
-	r.serve()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	for _, s := range all() {
-		started, err := r.client.Canvas(ctx, s.canvas)
-		if err != nil {
-			t.Errorf("%s: %v", s.name, err)
-			continue
-		}
-		revoke := s.revoke
-		for len(r.assigned) > 0 || len(revoke) == 0 {
-			if !r.step(func(n int) int { return n - 1 }) {
-				break
-			}
-		}
-		for _, node := range revoke {
-			if err := revokeNode(ctx, r.client, started.ID, node); err != nil {
-				t.Errorf("%s: %v", s.name, err)
-			}
-		}
-		for r.step(func(int) int { return 0 }) {
-		}
-		if err := checkRun(ctx, r.client, started.ID, &s.canvas, s.revoke...); err != nil {
-			t.Errorf("%s: %v", s.name, err)
-		}
-	}
-}
-
 // revokeNode revokes a task that waits for its time.
 func revokeNode(ctx context.Context, c *windrow.Client, run, node string) error {
 	for t, err := range c.RunTasks(ctx, run) {
@@ -151,13 +118,10 @@ func revokeNode(ctx context.Context, c *windrow.Client, run, node string) error 
 	return errors.New("no task " + node)
 }
 
-// TestTableOnANode runs all cases concurrently on a real node with real
-// modules.
-func TestTableOnANode(t *testing.T) {
-	n := testnode.Start(t)
-	c := n.Client()
-	testnode.Push(t, c, modules...)
-	playOn(t, c, all())
+// TestTable runs all cases concurrently, with real modules.
+func TestTable(t *testing.T) {
+	t.Parallel()
+	playOn(t, newClient(t), all())
 }
 
 // playOn runs cases on nodes, several of them concurrently.
