@@ -371,6 +371,21 @@ func TestIdempotency(t *testing.T) {
 	b.do("POST", "/v1/tasks", body, "Idempotency-Key: "+strings.Repeat("k", 513)).problem(400, "bad_request")
 }
 
+// Two namespaces can use the same key, also for work that is not one command of their own.
+func TestIdempotency_isPerNamespace(t *testing.T) {
+	t.Parallel()
+	for range 2 {
+		b := start(t)
+		b.submit(`{"task":"etl.load"}`)
+		var out wire.RevokedMany
+		if b.do("POST", "/v1/tasks/revoke", `{"task":"etl.load"}`, "Idempotency-Key: same").ok(200, &out); out.Revoked != 1 {
+			t.Errorf("%s: %+v", b.ns, out)
+		}
+		b.do("PUT", "/v1/workflows/etl", `{"schedule":"@daily","tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
+		b.do("POST", "/v1/workflows/etl/backfill", `{"start":"2026-01-01","end":"2026-01-01"}`, "Idempotency-Key: same").ok(202, nil)
+	}
+}
+
 func TestUniqueKey(t *testing.T) {
 	t.Parallel()
 	b := start(t)

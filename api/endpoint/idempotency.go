@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"strings"
 	"time"
@@ -83,7 +84,7 @@ func (req *Request) Done() (bool, error) {
 	if err := req.Refresh(0); err != nil {
 		return false, err
 	}
-	r, ok := req.service.Backend.Answered(queue.DefaultNamespace, req.Idempotency)
+	r, ok := req.service.Backend.Answered(req.keyNamespace(), req.Idempotency)
 	if !ok {
 		return false, nil
 	}
@@ -98,7 +99,11 @@ func (req *Request) SaveKey() {
 	if i == nil {
 		return
 	}
-	if r, _, err := req.service.Backend.Propose(req.Context, &command.Submit{Namespace: queue.DefaultNamespace, Idem: i}); err != nil || r.Code != command.OK {
+	r, _, err := req.service.Backend.Propose(req.Context, &command.Submit{Namespace: req.keyNamespace(), Idem: i})
+	if err != nil || r.Code != command.OK {
 		req.service.Log.Warn("failed to save an idempotency key", "route", i.Route, "code", string(r.Code), "err", err)
 	}
 }
+
+// keyNamespace returns the namespace in which SaveKey saves a key. Endpoints of the cluster use the default one.
+func (req *Request) keyNamespace() string { return cmp.Or(req.Namespace, queue.DefaultNamespace) }

@@ -54,7 +54,8 @@ func (h *Handlers) startBackfill(req *endpoint.Request) error {
 			return err
 		}
 	}
-	r, index, err := req.Propose(&command.PutDocument{Kind: command.KindBackfill, Name: id.String(), Body: body, Idem: req.Idempotency})
+	idem := req.Idempotency.In("backfills/" + id.String()) // the document has no namespace, but its id depends on it
+	r, index, err := req.Propose(&command.PutDocument{Kind: command.KindBackfill, Name: id.String(), Body: body, Idem: idem})
 	if err != nil {
 		return err
 	}
