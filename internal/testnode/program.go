@@ -21,7 +21,7 @@ const OverlayEnv = compiled.OverlayEnv
 // Binary returns the path of windrowd, which has the hooks of the build tag testhooks.
 func Binary(t testing.TB) string {
 	t.Helper()
-	dir, args := checkout.Shared(t, "programs"), []string{"-tags", "testhooks"}
+	dir, args := checkout.Shared(t, "programs"), []string{"-tags", "testhooks", "-ldflags=-s -w " + compiled.LinkerFlag}
 	if change := os.Getenv(OverlayEnv); change != "" {
 		flag := "-overlay"
 		if strings.HasSuffix(change, ".mod") {

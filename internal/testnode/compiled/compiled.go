@@ -30,6 +30,10 @@ import (
 // Mutation tests use it to build a windrowd that breaks a promise. Its nodes share no code.
 const OverlayEnv = "WINDROW_TEST_OVERLAY"
 
+// LinkerFlag gives a program the version of wazero that test binaries have, because Go does not tell them
+// the real one. Compiled code is valid for one version only.
+const LinkerFlag = "-X github.com/tetratelabs/wazero/internal/version.version=dev"
+
 const (
 	// minShared is the size in bytes from which modules are shared.
 	minShared = 512 << 10
@@ -78,7 +82,7 @@ func open(root, all string) (Cache, error) {
 // compilerVersion returns a digest of everything but the module on which compiled code depends.
 func compilerVersion(root string) (string, error) {
 	sum := sha256.New()
-	fmt.Fprintln(sum, runtime.Version(), runtime.GOOS, runtime.GOARCH, cpu.X86, cpu.ARM64)
+	fmt.Fprintln(sum, runtime.Version(), runtime.GOOS, runtime.GOARCH, cpu.X86, cpu.ARM64, LinkerFlag)
 	for _, pattern := range []string{"go.mod", "runtime/frame/*.go", "runtime/host/*.go", "runtime/module/*.go", "runtime/sandbox/*.go"} {
 		files, _ := fs.Glob(os.DirFS(root), pattern) // the pattern is valid
 		if len(files) == 0 {
