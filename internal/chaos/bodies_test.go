@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"time"
+
+	"github.com/windrow-dev/windrow/cluster/state"
 )
 
 // Random values rarely form a valid workflow, canvas or schedule. These bodies
@@ -168,9 +170,9 @@ func prepared(r *rand.Rand, op string, s size) (body string, ok bool) {
 	case "post_tokens_admin_rotate":
 		return `{"token":"wrt_` + strings.Repeat("t", []int{43, 60, 1000}[s]) + `"}`, true
 	case "post_restore_check":
-		return `{"backup":{"created_at":"2026-12-24T03:00:00Z","node":"n1","state_machine_version":1},"replace":true}`, true
+		return `{` + restorable + `}`, true
 	case "post_restore": // other requests upload this blob, which is not a backup
-		return `{"backup":{"created_at":"2026-12-24T03:00:00Z","node":"n1","state_machine_version":1},"replace":true,"state":["` + digest(blob(r, s)) + `"]}`, r.IntN(4) > 0
+		return `{` + restorable + `,"state":["` + digest(blob(r, s)) + `"]}`, r.IntN(4) > 0
 	case "post_tokens":
 		return fmt.Sprintf(`{"token":"wrt_%043d","name":"t%d","role":"viewer","namespaces":["n1"]}`, r.Int64(), r.Int64()), true
 	case "post_cluster_join":
@@ -178,3 +180,6 @@ func prepared(r *rand.Rand, op string, s size) (body string, ok bool) {
 	}
 	return "", false
 }
+
+// restorable has the fields of a request that this cluster accepts for a restore.
+var restorable = fmt.Sprintf(`"backup":{"created_at":"2026-12-24T03:00:00Z","node":"n1","state_machine_version":%d},"replace":true`, state.Version)

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
@@ -72,19 +73,17 @@ func TestBackup_hasEveryAcknowledgedTask(t *testing.T) {
 				t.Fatal(err)
 			}
 			testnode.CommandLine(t) // not while the load runs
-			load := testnode.NewLoad(t, 8, 6000, old.ClientFrom)
+			load := testnode.NewLoad(t, 8, 1500, old.ClientFrom)
+			backedUp := prolong(t, load, 1000)
 			load.Start()
 			load.WaitAcked(1000)
 			acked := load.IDs()
 			if out := mustCLI(t, old.Nodes, "backup", file); !strings.Contains(out, "secrets-key-file") {
 				t.Errorf("it does not mention the key: %s", out)
 			}
-			during := load.Acked() < load.Total
+			backedUp()
 			load.Wait()
 			old.Kill()
-			if !during {
-				t.Error("the load ended before the backup")
-			}
 			mustCLI(t, nil, "backup", "verify", file)
 
 			fresh := testnode.NewCluster(t, k.into, "--secrets-key-file", key)
@@ -121,6 +120,24 @@ func TestBackup_hasEveryAcknowledgedTask(t *testing.T) {
 			}
 		})
 	}
+}
+
+// prolong slows a load down after some tasks, and holds back the last one, until release is called.
+func prolong(t *testing.T, load *testnode.Load, after int) (release func()) {
+	ctx, release := context.WithCancel(t.Context())
+	pace, call := time.Tick(5*time.Millisecond), load.Call
+	load.Call = func(n int) windrow.Call {
+		if n == load.Total {
+			<-ctx.Done()
+		} else if n > after {
+			select {
+			case <-ctx.Done():
+			case <-pace:
+			}
+		}
+		return call(n)
+	}
+	return release
 }
 
 // TestBackup_continuationHasOnlyWhatIsMissing continues a backup whose blobs have arrived.

@@ -15,7 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
-// parentSource is a module whose tasks start other tasks of the module.
+// parentSource is a part of sharedGuest whose tasks start other tasks.
 const parentSource = `package main
 
 import (
@@ -149,13 +149,11 @@ var _ = guest.Handle("again", func(ctx *guest.Context, _ any) (int, error) {
 	}
 	return 10*before + ctx.Attempt(), nil
 })
-
-func main() { guest.Main() }
 `
 
 func parents(t *testing.T, c *windrow.Client) {
 	t.Helper()
-	if _, _, err := c.PushModuleFile(t.Context(), "kids", buildGuest(t, parentSource, "-buildmode=c-shared")); err != nil {
+	if _, _, err := c.PushModuleFile(t.Context(), "kids", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
-// callerSource is a module that sends requests through connections. It declares
+// callerSource is a part of sharedGuest that sends requests through connections. It declares
 // all of them except one.
 const callerSource = `package main
 
@@ -32,8 +32,6 @@ var _ = guest.Handle("post", func(ctx *guest.Context, c call) (string, error) {
 	}
 	return string(r.Body), nil
 }, guest.Connections("api", "private", "other", "missing", "server", "worker"))
-
-func main() { guest.Main() }
 `
 
 // TestConnections sends requests from a guest on a worker to an external
@@ -74,7 +72,7 @@ func TestConnections(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, _, err := c.PushModuleFile(ctx, "caller", buildGuest(t, callerSource, "-buildmode=c-shared")); err != nil {
+	if _, _, err := c.PushModuleFile(ctx, "caller", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
 	for _, x := range []struct{ connection, path, want string }{

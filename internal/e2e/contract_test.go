@@ -21,6 +21,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	windrow "github.com/windrow-dev/windrow/sdk"
 
+	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
 	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
@@ -274,6 +275,8 @@ func (c *contract) request(op operation, round int) *request {
 		r.path.Set("digest", digest(r.body))
 	case op.id == "post_canvas" && round%2 == 1: // a run that continues while it is paused and resumed
 		r.body = []byte(`{"chain":[{"task":"sleep.main","input":2000},{"task":"echo.main"}]}`)
+	case op.id == "post_restore_check" && round == 0: // few random backups can be restored
+		r.body = fmt.Appendf(nil, `{"backup":{"created_at":"2026-12-24T03:00:00Z","node":"n1","state_machine_version":%d},"replace":true}`, state.Version)
 	case media["x-line"] != nil:
 		for range 1 + c.rand.IntN(3) {
 			r.body = append(append(r.body, encode(c.value(op, "", media["x-line"], 0))...), '\n')

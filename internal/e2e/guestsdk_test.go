@@ -182,10 +182,27 @@ type builtGuest struct {
 // buildGuest builds a guest from one source file, once for all tests.
 func buildGuest(t testing.TB, source string, flags ...string) string {
 	t.Helper()
-	kept, _ := built.LoadOrStore(strings.Join(flags, " ")+"\n"+source, new(builtGuest))
+	return buildFiles(t, map[string]string{"main.go": source}, flags...)
+}
+
+// sharedGuest returns one guest with the tasks of many tests, because each guest takes seconds to compile.
+func sharedGuest(t testing.TB) string {
+	t.Helper()
+	return buildFiles(t, map[string]string{
+		"main.go": guestHead, "children.go": parentSource, "connection.go": callerSource, "keep.go": keepSource,
+		"namespace.go": bombSource, "progress.go": reporter, "trace.go": shopSource,
+	}, "-buildmode=c-shared")
+}
+
+// guestHead is a guest without tasks.
+const guestHead = "package main\n\nimport \"github.com/windrow-dev/windrow/sdk/guest\"\n\nfunc main() { guest.Main() }\n\n"
+
+func buildFiles(t testing.TB, files map[string]string, flags ...string) string {
+	t.Helper()
+	kept, _ := built.LoadOrStore(fmt.Sprint(flags, files), new(builtGuest))
 	g, _ := kept.(*builtGuest)
 	g.once.Do(func() {
-		b, err := os.ReadFile(buildWasm(t, guestFolder(t, map[string]string{"main.go": source}), flags...))
+		b, err := os.ReadFile(buildWasm(t, guestFolder(t, files), flags...))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -365,15 +382,21 @@ func TestGuestWrongModules(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	c := inprocess.Start(t).Client()
-	const head = "package main\n\nimport \"github.com/windrow-dev/windrow/sdk/guest\"\n\nfunc main() { guest.Main() }\n\n"
-	for name, m := range map[string]struct{ source, want string }{
-		"empty":   {head, "this module has no tasks: call guest.Handle"},
-		"twice":   {head + "func f(*guest.Context, int) (int, error) { return 0, nil }\n\nvar _, _ = guest.Handle(\"f\", f), guest.Handle(\"f\", f)\n", `task "f": another task of this module has the same name`},
-		"channel": {head + "var _ = guest.Handle(\"f\", func(*guest.Context, struct{ C chan int }) (int, error) { return 0, nil })\n", "field C: chan int: chan cannot be encoded as JSON"},
+	const twoMistakes = `
+func f(*guest.Context, int) (int, error) { return 0, nil }
+
+var _, _ = guest.Handle("f", f), guest.Handle("f", f)
+var _ = guest.Handle("g", func(*guest.Context, struct{ C chan int }) (int, error) { return 0, nil })
+`
+	for source, wants := range map[string][]string{
+		guestHead:               {"this module has no tasks: call guest.Handle"},
+		guestHead + twoMistakes: {`task "f": another task of this module has the same name`, "field C: chan int: chan cannot be encoded as JSON"},
 	} {
-		_, _, err := c.PushModuleFile(ctx, name, buildGuest(t, m.source, "-buildmode=c-shared"))
-		if err == nil || !strings.Contains(err.Error(), m.want) {
-			t.Errorf("%s: got %v, want %s", name, err, m.want)
+		_, _, err := c.PushModuleFile(ctx, "wrong", buildGuest(t, source, "-buildmode=c-shared"))
+		for _, want := range wants {
+			if err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want %s", err, want)
+			}
 		}
 	}
 	// Built as a command, its tasks cannot be called, so the upload is refused.

@@ -66,15 +66,13 @@ var _ = guest.Handle("limits", func(ctx *guest.Context, _ any) (string, error) {
 	}
 	return "", guest.Retry(errors.New("once more"), 0)
 })
-
-func main() { guest.Main() }
 `
 
 // counting starts a long job and waits until it has reported some progress. It
 // returns that progress.
 func counting(t *testing.T, c *windrow.Client) (id, worker string, told int) {
 	t.Helper()
-	if _, _, err := c.PushModuleFile(t.Context(), "keeper", buildGuest(t, keepSource, "-buildmode=c-shared")); err != nil {
+	if _, _, err := c.PushModuleFile(t.Context(), "keeper", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
 	s, err := c.Submit(t.Context(), windrow.Call{Task: "keeper.count"})

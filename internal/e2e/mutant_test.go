@@ -87,7 +87,7 @@ var mutants = []mutant{
 		"	if !command.IsNewWork(c) || isOfAttempt(c) {\n		return command.Result{}", "	if true || !command.IsNewWork(c) {\n		return command.Result{}"}},
 		"TestFullDisk", "new work to be refused"},
 	{"damage is not read", []change{{"cluster/checksum.go",
-		"	if len(l.Extensions) == 0 {\n		return nil\n	}\n	if len(l.Extensions) != 4", "	if true {\n		return nil\n	}\n	if len(l.Extensions) != 4"}},
+		"	if len(l.Extensions) == 0 {\n		return nil\n	}\n	if at :=", "	if true {\n		return nil\n	}\n	if at :="}},
 		"TestDamagedServer", "did not end by itself|exit code|acknowledged task"},
 	{"what cannot be a module is refused", []change{{"runtime/module/module.go",
 		"	if r.c.err != nil {\n		r.nameFunction()", "	if r.c.err != nil && r.lim.ModuleBytes < 0 {\n		r.nameFunction()"}},

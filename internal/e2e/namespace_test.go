@@ -12,7 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// bombSource is a module whose task creates many more tasks of the same kind.
+// bombSource is a part of sharedGuest whose task creates many more tasks of the same kind.
 const bombSource = `package main
 
 import (
@@ -28,8 +28,6 @@ var _ = guest.Handle("bomb", func(ctx *guest.Context, _ int) (int, error) {
 	_, err := ctx.Spawn(canvas.Group(all...))
 	return 0, err
 })
-
-func main() { guest.Main() }
 `
 
 // TestNamespace_stopsRunawayTasks runs a task that multiplies itself. A stop of
@@ -40,7 +38,7 @@ func TestNamespace_stopsRunawayTasks(t *testing.T) {
 	n := testnode.Start(t)
 	c := n.Client()
 	bad := c.WithNamespace("bad")
-	if _, _, err := bad.PushModuleFile(t.Context(), "bomb", buildGuest(t, bombSource, "-buildmode=c-shared")); err != nil {
+	if _, _, err := bad.PushModuleFile(t.Context(), "bomb", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
 	testnode.Push(t, c, guests.Noop)

@@ -13,7 +13,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
-// reporter is a module that reports progress every 20 ms. Its last report
+// reporter is a part of sharedGuest that reports progress every 20 ms. Its last report
 // immediately follows another one.
 const reporter = `package main
 
@@ -22,8 +22,6 @@ import (
 
 	"github.com/windrow-dev/windrow/sdk/guest"
 )
-
-func main() { guest.Main() }
 
 var _ = guest.Handle("steps", func(ctx *guest.Context, n int) (int, error) {
 	for i := range n {
@@ -47,7 +45,7 @@ func TestProgressIsSeenEverywhere(t *testing.T) {
 	t.Parallel()
 	cluster := inprocess.NewCluster(t, 3)
 	c := cluster.Client()
-	if _, _, err := c.PushModuleFile(t.Context(), "reporter", buildGuest(t, reporter, "-buildmode=c-shared")); err != nil {
+	if _, _, err := c.PushModuleFile(t.Context(), "reporter", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
 	// This one does not end before every node has shown it.
@@ -118,7 +116,7 @@ func TestFollowOutlivesItsNode(t *testing.T) {
 	cluster := testnode.NewCluster(t, 3, "--role", "server")
 	cluster.AddWorker()
 	c := cluster.Client()
-	if _, _, err := c.PushModuleFile(t.Context(), "reporter", buildGuest(t, reporter, "-buildmode=c-shared")); err != nil {
+	if _, _, err := c.PushModuleFile(t.Context(), "reporter", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
 	// Three servers tolerate the loss of one, so each is restarted before the

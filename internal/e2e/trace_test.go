@@ -15,7 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/testnode"
 )
 
-// shopSource is a module whose task fails once, asks an external system, and starts another task.
+// shopSource is a part of sharedGuest whose task fails once, asks an external system, and starts another task.
 const shopSource = `package main
 
 import (
@@ -47,8 +47,6 @@ var _ = guest.Handle("order", func(ctx *guest.Context, _ struct{}) (json.RawMess
 }, guest.Connections("bank"))
 
 var _ = guest.Handle("mail", func(*guest.Context, int) (int, error) { return 1, nil })
-
-func main() { guest.Main() }
 `
 
 // TestTrace_connectsCallerAndTasks follows a call from its caller to the requests and the child tasks
@@ -72,7 +70,7 @@ func TestTrace_connectsCallerAndTasks(t *testing.T) {
 	if _, err := plain.PutConnection(t.Context(), "bank", windrow.ConnectionSettings{BaseURL: bank.URL}); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := plain.PushModuleFile(t.Context(), "shop", buildGuest(t, shopSource, "-buildmode=c-shared")); err != nil {
+	if _, _, err := plain.PushModuleFile(t.Context(), "shop", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
 	from := caller{strings.Repeat("ab", 16), strings.Repeat("cd", 8)}

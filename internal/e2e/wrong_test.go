@@ -27,8 +27,6 @@ type wrong struct {
 	says []string // parts of the advice
 }
 
-const wrongHead = "package main\n\nimport \"github.com/windrow-dev/windrow/sdk/guest\"\n\nfunc main() { guest.Main() }\n\n"
-
 // program is a Go program without dependencies.
 const program = "package main\n\nfunc main() { println(\"hello\") }\n"
 
@@ -38,7 +36,7 @@ var wrongModules = []wrong{
 	{"a Go program, built with `GOOS=js`", raw(importing("gojs", "runtime.scheduleTimeoutEvent")), "module_javascript_host", []string{"GOOS=wasip1"}},
 	{"tasks of the Go SDK, built without `-buildmode=c-shared`", goFile(guestSource, wasip1), "module_bad_entry", []string{"-buildmode=c-shared", "windrow dev"}},
 	{"a Go program without tasks, built with `-buildmode=c-shared`", goFile(program, wasip1, "-buildmode=c-shared"), "module_no_entry", []string{"without -buildmode=c-shared", "SDK"}},
-	{"the Go SDK, and no call of `guest.Handle`", goFile(wrongHead, wasip1, "-buildmode=c-shared"), "invalid_module", []string{"guest.Handle"}},
+	{"the Go SDK, and no call of `guest.Handle`", goFile(guestHead, wasip1, "-buildmode=c-shared"), "invalid_module", []string{"guest.Handle"}},
 	{"an import that does not exist (`//go:wasmimport env magic`, a C function that is only declared)",
 		goFile("package main\n\n//go:wasmimport env magic\nfunc magic()\n\nfunc main() { magic() }\n", wasip1), "module_unknown_import", []string{"env.magic", "link the library", "//go:wasmimport"}},
 	{"a host function that does not exist", raw(importing("windrow", "http_get")), "module_unknown_import", []string{"windrow has call, read"}},

@@ -105,8 +105,7 @@ func (n *Node) launchProcess(args []string) (wait func() int) {
 	args = slices.Concat(n.Wrap, []string{program}, args)
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir = n.Dir
-	// Compiling the language runtimes would slow down all other tests.
-	cmd.Env = slices.Concat(os.Environ(), []string{"WINDROW_PREPARE_LANGUAGES=false", "WINDROW_TEST_COMPILED=" + string(compiled.Open(n.t))}, n.Env)
+	cmd.Env = slices.Concat(os.Environ(), Env(n.t), n.Env)
 	cmd.Stdout, cmd.Stderr = n.log, n.log
 	if err := cmd.Start(); err != nil {
 		n.t.Fatalf("start windrowd: %v", err)
@@ -116,6 +115,12 @@ func (n *Node) launchProcess(args []string) (wait func() int) {
 		_ = cmd.Wait()
 		return cmd.ProcessState.ExitCode()
 	}
+}
+
+// Env returns the variables with which Binary compiles only what it needs and no other test has compiled.
+func Env(t testing.TB) []string {
+	t.Helper()
+	return []string{"WINDROW_PREPARE_LANGUAGES=false", "WINDROW_TEST_COMPILED=" + string(compiled.Open(t))}
 }
 
 // launchHere is like launchProcess, with Run.
@@ -234,7 +239,7 @@ func (n *Node) Wait() int {
 	select {
 	case <-n.done:
 	case <-time.After(patience):
-		n.t.Fatalf("windrowd did not end:\n%s", n.Log())
+		n.t.Fatalf("windrowd did not end by itself:\n%s", n.Log())
 	}
 	return n.exitCode
 }
@@ -336,21 +341,23 @@ func (n *Node) cleanup() {
 	}
 }
 
-// Poll calls try until it returns no error.
+// Poll calls try until it returns no error. It asks less often as time passes, because each call
+// takes processor time from the nodes.
 func Poll(t testing.TB, what string, try func() error) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
-	tick := time.NewTicker(5 * time.Millisecond)
+	const minPause, maxPause = 5 * time.Millisecond, 50 * time.Millisecond
+	tick := time.NewTicker(minPause)
 	defer tick.Stop()
-	for {
+	for began := time.Now(); ; <-tick.C {
 		err := try()
 		if err == nil {
 			return
 		}
-		if time.Now().After(deadline) {
+		waited := time.Since(began)
+		if waited > patience {
 			t.Fatalf("waited %v for %s: %v", patience, what, err)
 		}
-		<-tick.C
+		tick.Reset(min(max(waited/10, minPause), maxPause))
 	}
 }
 
