@@ -20,6 +20,7 @@ type logStore struct {
 	// durably elsewhere.
 	dispensable func(index uint64) error
 	grown       chan struct{} // signals that the log has grown by markEvery
+	markEvery   int64         // distance between two marks in bytes
 	stored      func(last uint64)
 	damaged     func(error) // called with the error for a damaged entry
 	full        func()      // called when the disk is full
@@ -45,14 +46,14 @@ type logMark struct {
 	total int64
 }
 
-// markEvery is the distance between two marks in bytes.
-const markEvery = 1 << 20
+// marksPerSnapshot is the number of marks between two snapshots.
+const marksPerSnapshot = 16
 
 // entryOverhead is the approximate size of an entry without its data.
 const entryOverhead = 64
 
-func newLogStore(disk raft.LogStore, limit int) (*logStore, error) {
-	s := &logStore{LogStore: disk, limit: limit, grown: make(chan struct{}, 1)}
+func newLogStore(disk raft.LogStore, sizes LogSizes) (*logStore, error) {
+	s := &logStore{LogStore: disk, limit: sizes.CacheBytes, markEvery: sizes.SnapshotBytes / marksPerSnapshot, grown: make(chan struct{}, 1)}
 	first, err := disk.FirstIndex()
 	if err != nil {
 		return nil, fmt.Errorf("read log: %w", err)
@@ -163,7 +164,7 @@ func (s *logStore) keep(l *raft.Log) {
 	}
 	s.recent = s.recent[drop:]
 	s.total += int64(size)
-	if s.total-s.marks[len(s.marks)-1].total >= markEvery {
+	if s.total-s.marks[len(s.marks)-1].total >= s.markEvery {
 		s.marks = append(s.marks, logMark{index: l.Index, total: s.total})
 		select {
 		case s.grown <- struct{}{}:

@@ -9,7 +9,7 @@ import (
 // TestLogStore_trimKeepsEntries reads entries from the disk that were removed
 // from memory.
 func TestLogStore_trimKeepsEntries(t *testing.T) {
-	s, err := newLogStore(raft.NewInmemStore(), 1<<20)
+	s, err := newLogStore(raft.NewInmemStore(), LogSizes{CacheBytes: 1 << 20, SnapshotBytes: 16 << 20})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -127,7 +127,7 @@ func (l *failsOnce) DeleteRange(from, to uint64) error {
 }
 
 func TestLogStore_stopsAfterAFailedDeletionOfItsEnd(t *testing.T) {
-	s, err := newLogStore(&failsOnce{LogStore: raft.NewInmemStore()}, 1<<20)
+	s, err := newLogStore(&failsOnce{LogStore: raft.NewInmemStore()}, LogSizes{CacheBytes: 1 << 20, SnapshotBytes: 16 << 20})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -137,7 +137,7 @@ func (n *Node) open() error {
 	if n.cfg.wrapLog != nil {
 		disk = n.cfg.wrapLog(n.ID(), disk)
 	}
-	if n.logs, err = newLogStore(disk, n.cfg.CacheBytes); err != nil {
+	if n.logs, err = newLogStore(disk, n.cfg.LogSizes); err != nil {
 		return err
 	}
 	n.logs.dispensable, n.logs.stored, n.logs.full = n.dispensable, n.hints.logged, n.cfg.NoSpace
@@ -205,6 +205,14 @@ func (n *Node) alignLog() error {
 	}
 	n.log.Info("delete a log that ends before the snapshot", "last", last, "snapshot", meta.Index)
 	return n.logs.DeleteRange(first, last)
+}
+
+// snapshotIndex returns the last index of the snapshot that the state contains, or 0.
+func (n *Node) snapshotIndex() uint64 {
+	if meta, ok := n.snapshots.newest(); ok && meta.File == "" {
+		return meta.Index
+	}
+	return 0
 }
 
 // dispensable returns an error unless the log up to an entry can be deleted

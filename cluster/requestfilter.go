@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"io"
 	"sync"
 	"sync/atomic"
 
@@ -16,18 +17,20 @@ import (
 const maxTermJump = 1 << 32
 
 // requestFilter refuses Raft requests that no correct server would send, and
-// passes on all others.
+// passes on all others. It also keeps late requests from harming Raft.
 type requestFilter struct {
 	raft atomic.Pointer[raft.Raft] // nil while Raft starts
 	logs raft.LogStore
-	out  chan raft.RPC
-	stop chan struct{}
-	once sync.Once
-	done sync.WaitGroup
+	// snapshot returns the last index of the snapshot that the state contains, or 0.
+	snapshot func() uint64
+	out      chan raft.RPC
+	stop     chan struct{}
+	once     sync.Once
+	done     sync.WaitGroup
 }
 
-func newRequestFilter(logs raft.LogStore) *requestFilter {
-	return &requestFilter{logs: logs, out: make(chan raft.RPC), stop: make(chan struct{})}
+func newRequestFilter(logs raft.LogStore, snapshot func() uint64) *requestFilter {
+	return &requestFilter{logs: logs, snapshot: snapshot, out: make(chan raft.RPC), stop: make(chan struct{})}
 }
 
 var errStarting = errors.New("this server is starting")
@@ -41,14 +44,57 @@ func (p *requestFilter) pass(in <-chan raft.RPC) {
 				rpc.Respond(nil, err)
 				continue
 			}
-			select {
-			case p.out <- rpc:
-			case <-p.stop:
-				return
+			switch request := rpc.Command.(type) {
+			case *raft.InstallSnapshotRequest:
+				if p.answerIfRedundant(rpc, request) {
+					continue
+				}
+			case *raft.AppendEntriesRequest:
+				skipSnapshot(request, p.snapshot())
 			}
+			p.send(rpc)
 		case <-p.stop:
 			return
 		}
+	}
+}
+
+// send returns when Raft has finished the previous request and takes this one.
+func (p *requestFilter) send(rpc raft.RPC) {
+	select {
+	case p.out <- rpc:
+	case <-p.stop:
+	}
+}
+
+// answerIfRedundant confirms a snapshot whose entries this server already has, without installing it.
+// hashicorp/raft 1.8.0 would delete all later entries, which the server has acknowledged, and then panic.
+// A leader sends such a snapshot when it tries one last time to reach the previous server at this address.
+func (p *requestFilter) answerIfRedundant(rpc raft.RPC, request *raft.InstallSnapshotRequest) bool {
+	// Raft ignores a request of term 0. After it, no earlier request can change the log any more.
+	p.send(raft.RPC{Command: &raft.AppendEntriesRequest{RPCHeader: request.RPCHeader}, RespChan: make(chan raft.RPCResponse, 1)})
+	var own raft.Log
+	has := request.LastLogIndex <= p.snapshot() || p.logs.GetLog(request.LastLogIndex, &own) == nil && own.Term == request.LastLogTerm
+	if !has || request.Term < p.raft.Load().CurrentTerm() {
+		return false
+	}
+	go func() { // it ends with the connection at the latest
+		_, err := io.Copy(io.Discard, rpc.Reader)
+		rpc.Respond(&raft.InstallSnapshotResponse{Term: request.Term, Success: err == nil}, err)
+	}()
+	return true
+}
+
+// skipSnapshot removes the entries of a snapshot from a request. They are committed, so they equal the
+// leader's. Raft could not compare them, and would ask for a snapshot again and again.
+func skipSnapshot(a *raft.AppendEntriesRequest, snapshot uint64) {
+	if len(a.Entries) == 0 || a.PrevLogEntry > snapshot {
+		return
+	}
+	a.Entries = a.Entries[min(snapshot-a.PrevLogEntry, uint64(len(a.Entries))):]
+	a.PrevLogEntry, a.PrevLogTerm = 0, 0
+	if len(a.Entries) == 0 { // the request says nothing about the entries after the snapshot
+		a.LeaderCommitIndex = 0
 	}
 }
 

@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"math"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -14,7 +16,7 @@ func TestRaft_forgedRequestsAreRefused(t *testing.T) {
 	_, index := s.mustPropose("kept")
 	term := s.raft.CurrentTerm()
 	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("x"), Addr: []byte("127.0.0.1:1")}
-	target := raft.ServerAddress(s.cfg.RaftAddr)
+	target := raft.ServerAddress(s.Node.cfg.RaftAddr)
 	entries := func(q raft.AppendEntriesRequest) func() error {
 		q.RPCHeader = header
 		return func() error {
@@ -32,8 +34,8 @@ func TestRaft_forgedRequestsAreRefused(t *testing.T) {
 		"gap": entries(raft.AppendEntriesRequest{Term: term + 2, PrevLogEntry: index, PrevLogTerm: term,
 			Entries: []*raft.Log{{Index: math.MaxUint64 - 1, Term: term + 1}}}),
 	} {
-		if err := send(); err == nil {
-			t.Errorf("%s: accepted", name)
+		if err := send(); err == nil || !strings.Contains(err.Error(), "rejected") {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 	if now := s.raft.CurrentTerm(); now != term {
@@ -42,5 +44,61 @@ func TestRaft_forgedRequestsAreRefused(t *testing.T) {
 	s.mustPropose("goes on")
 	if got := s.shard.all(); len(got) != 2 {
 		t.Errorf("the log has %q", got)
+	}
+}
+
+// A snapshot can arrive long after it was sent, or be meant for an earlier server at the same address.
+func TestRaft_lateSnapshotDeletesNoEntries(t *testing.T) {
+	t.Parallel()
+	c := mustCluster(t, 3, Config{})
+	leader, follower := c.leader(), c.follower()
+	_, early := leader.mustPropose("early")
+	var entry raft.Log
+	if err := leader.logs.GetLog(early, &entry); err != nil {
+		t.Fatal(err)
+	}
+	_, last := leader.mustPropose("acknowledged")
+	c.same()
+	const data = "not even a snapshot"
+	request := &raft.InstallSnapshotRequest{
+		RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader.id), Addr: []byte(leader.Node.cfg.RaftAddr)},
+		SnapshotVersion: raft.SnapshotVersionMax, Term: follower.raft.CurrentTerm(), LastLogIndex: early, LastLogTerm: entry.Term, Size: int64(len(data)),
+		Configuration: raft.EncodeConfiguration(leader.raft.GetConfiguration().Configuration()),
+	}
+	var response raft.InstallSnapshotResponse
+	err := leader.transport.InstallSnapshot(follower.id, raft.ServerAddress(follower.Node.cfg.RaftAddr), request, &response, strings.NewReader(data))
+	if err != nil || !response.Success {
+		t.Fatalf("%+v, %v", response, err)
+	}
+	if err := follower.logs.GetLog(last, &entry); err != nil {
+		t.Errorf("the follower has lost entry %d: %v", last, err)
+	}
+	c.leader().mustPropose("later")
+	c.same()
+}
+
+func TestSkipSnapshot_leavesTheEntriesAfterIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		previous, entries, wantPrevious, wantCommit uint64
+		want                                        []uint64
+	}{
+		"after the snapshot":  {11, 2, 11, 99, []uint64{12, 13}},
+		"right after it":      {10, 2, 0, 99, []uint64{11, 12}},
+		"across its end":      {8, 3, 0, 99, []uint64{11}},
+		"inside of it":        {3, 2, 0, 0, nil},
+		"without any entries": {10, 0, 10, 99, nil},
+	} {
+		a := &raft.AppendEntriesRequest{PrevLogEntry: c.previous, LeaderCommitIndex: 99}
+		for i := range c.entries {
+			a.Entries = append(a.Entries, &raft.Log{Index: c.previous + 1 + i})
+		}
+		skipSnapshot(a, 10)
+		var got []uint64
+		for _, e := range a.Entries {
+			got = append(got, e.Index)
+		}
+		if a.PrevLogEntry != c.wantPrevious || a.LeaderCommitIndex != c.wantCommit || !slices.Equal(got, c.want) {
+			t.Errorf("%s: entries %v after %d, commit %d", name, got, a.PrevLogEntry, a.LeaderCommitIndex)
+		}
 	}
 }

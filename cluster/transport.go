@@ -35,7 +35,7 @@ func newTransport(n *Node, logger hclog.Logger) *transport {
 		Logger: logger, Stream: &dialOnly{streamLayer: stream, closed: make(chan struct{})}, Timeout: snapshotTimeout,
 	})
 	snapshots.TimeoutScale = snapshotScale
-	return &transport{NetworkTransport: t, node: n, stream: stream, guard: newRequestFilter(n.logs), snapshots: snapshots}
+	return &transport{NetworkTransport: t, node: n, stream: stream, guard: newRequestFilter(n.logs, n.snapshotIndex), snapshots: snapshots}
 }
 
 // Consumer implements raft.Transport. Raft calls it once.
