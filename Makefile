@@ -28,6 +28,8 @@ FUZZTIME   ?= 10m
 CHAOSTIME  ?= 10m
 ATTEMPTS   ?= 1000000
 SEED       ?=
+SEEDS      ?= 100
+SIMFLAGS   ?=
 # For make upgrade. The default is the newest tag, or HEAD if there is none.
 UPGRADEFROM ?=
 BENCHTIME  ?= 1s
@@ -281,6 +283,10 @@ dashboard-image: programs ## draw the dashboard with data of a real cluster and 
 .PHONY: fuzz
 fuzz: ## run every fuzz target for FUZZTIME (10m)
 	@for m in $(MODULES); do ./scripts/fuzz.sh "$$m" $(FUZZTIME); done
+
+.PHONY: simulate
+simulate: ## simulate a cluster with faults in virtual time, for SEEDS (100) seeds from SEED (1) on
+	@go test ./internal/simulation -count 1 -v -timeout 24h -args -seed $(or $(SEED),1) -seeds $(SEEDS) $(SIMFLAGS) | grep -v '^=== '
 
 .PHONY: chaos
 chaos: page ## send random requests and cause faults on a real cluster for CHAOSTIME (10m)

@@ -134,7 +134,7 @@ func (s *segment) read(from int64, fn func(*batch) bool) (int64, error) {
 	if _, err := f.Seek(from, io.SeekStart); err != nil {
 		return from, err
 	}
-	r := bufio.NewReaderSize(f, 64<<10)
+	r := bufio.NewReader(f) // a small buffer: a reader that follows the journal calls this for each entry
 	for {
 		raw, err := readFramed(r)
 		if err != nil { // the end, or a batch that is being written

@@ -31,7 +31,7 @@ func (n *Node) openLeader(context.Context) error {
 		Machine: machine, Proposer: proposer, Payloads: n.replica,
 		Submitter: n.submitter, Runs: n.replica, Nodes: n.replica, Values: n.blobs,
 		BlobSize: n.blobs.Size,
-		WaitIdle:   func(ctx context.Context) { n.replica.Store().WaitIdle(ctx) },
+		WaitIdle: func(ctx context.Context) { n.replica.Store().WaitIdle(ctx) },
 		Awaited:  n.replica.Awaited,
 		Now:      now, Logger: n.log, Traces: n.taskTraces(machine, now),
 		Services: func(log *slog.Logger) []lead.Service {

@@ -34,7 +34,8 @@ type Proxy struct {
 
 // Forward makes the proxy ready to serve. It sends requests with the transport.
 func (p *Proxy) Forward(transport http.RoundTripper) *Proxy {
-	p.rest = httputil.ReverseProxy{Transport: transport, FlushInterval: -1, Rewrite: p.rewrite, ErrorHandler: p.failed}
+	p.rest = httputil.ReverseProxy{Transport: transport, FlushInterval: -1, Rewrite: p.rewrite, ErrorHandler: p.failed,
+		ErrorLog: slog.NewLogLogger(p.Log.Handler(), slog.LevelDebug)}
 	return p
 }
 
