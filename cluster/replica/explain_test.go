@@ -70,7 +70,7 @@ func TestFailedRun_hasTheErrorOfItsTask(t *testing.T) {
 	if err != nil || len(list) != 1 || list[0].Error == nil || list[0].Error.Message != "sold out" {
 		t.Errorf("the list is %+v, %v", list, err)
 	}
-	if x, _, err := g.reader().resumedRun("default", run, maxResume); err != nil || x.Error == nil || x.Error.Message != "sold out" {
+	if x, _, err := (assembler{g.reader()}).resumedRun("default", run, maxResume); err != nil || x.Error == nil || x.Error.Message != "sold out" {
 		t.Errorf("a waiting task gets %+v, %v", x.Error, err)
 	}
 }

@@ -15,11 +15,11 @@ const maxInCallback = queue.MaxInline / 2
 // task. It is that of a link_error callback, with the number of earlier retries. If the arguments
 // are too long, the largest ones are null.
 func (r *Replica) FailedAttempt(task *queue.View, e *queue.Error) (input json.RawMessage, err error) {
-	err = r.readInSteps(func(r reader) (err error) { input, err = r.failedAttempt(task, e); return err })
+	err = r.assemble(func(r assembler) (err error) { input, err = r.failedAttempt(task, e); return err })
 	return input, permanentIfDamaged(err)
 }
 
-func (r reader) failedAttempt(task *queue.View, e *queue.Error) (json.RawMessage, error) {
+func (r assembler) failedAttempt(task *queue.View, e *queue.Error) (json.RawMessage, error) {
 	raw, _, err := r.payload(task.ID)
 	if err != nil {
 		return nil, err

@@ -33,6 +33,15 @@ const (
 	maxValue = 64 << 20
 )
 
+// assembler builds payloads and results from records that never change. It opens and writes blobs,
+// so it must not run inside of atOneIndex.
+type assembler struct{ reader }
+
+// assemble is readInSteps for an assembler.
+func (r *Replica) assemble(read func(assembler) error) error {
+	return r.readInSteps(func(r reader) error { return read(assembler{r}) })
+}
+
 // value is a JSON text, or the digest of one.
 type value struct {
 	json []byte
@@ -78,7 +87,7 @@ func each(n int, of func(i int) ([]value, error)) pieces {
 // time, and only a part of it if it is a blob. It returns an error before the
 // text exceeds its limit.
 type concatReader struct {
-	r         reader
+	r         assembler
 	ctx       context.Context
 	next      pieces
 	remaining int64
@@ -156,7 +165,7 @@ func tooLarge(limit int64) error {
 		Message: fmt.Sprintf("the values are larger than %d MiB in total: return references to large data", limit>>20)}}
 }
 
-func (r reader) maxValue() int64 {
+func (r assembler) maxValue() int64 {
 	if r.opt.MaxValue > 0 {
 		return r.opt.MaxValue
 	}
@@ -165,7 +174,7 @@ func (r reader) maxValue() int64 {
 
 // put assembles a value from pieces. If it has more than above bytes, it is
 // stored as a blob. With -1 it always is.
-func (r reader) put(above int, next pieces) (value, error) {
+func (r assembler) put(above int, next pieces) (value, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), valuePatience)
 	defer cancel()
 	limit := r.maxValue()
@@ -187,7 +196,7 @@ func (r reader) put(above int, next pieces) (value, error) {
 
 // load reads a large value into memory. The caller must call free when it no
 // longer needs the value.
-func (r reader) load(digest string) (b []byte, free func(), err error) {
+func (r assembler) load(digest string) (b []byte, free func(), err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), valuePatience)
 	defer cancel()
 	f, size, err := r.opt.Values.OpenValue(ctx, digest)
@@ -211,7 +220,7 @@ func (r reader) load(digest string) (b []byte, free func(), err error) {
 }
 
 // sizeOf returns the size of a value in bytes.
-func (r reader) sizeOf(v value) (int64, error) {
+func (r assembler) sizeOf(v value) (int64, error) {
 	if v.blob == "" {
 		return int64(len(v.json)), nil
 	}

@@ -75,7 +75,7 @@ func (r reader) isMarkedMap(id queue.ID) (bool, error) {
 
 // ListOf returns the list of the results of some tasks. A zero id becomes null.
 func (r *Replica) ListOf(tasks []queue.ID) (result workflow.Result, err error) {
-	err = r.readInSteps(func(r reader) error {
+	err = r.assemble(func(r assembler) error {
 		v, err := r.put(queue.MaxInline, each(len(tasks)+1, func(i int) ([]value, error) {
 			comma := ","
 			switch i {

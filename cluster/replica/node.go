@@ -65,7 +65,7 @@ func (r reader) nodeState(run queue.ID, node uint32) (queue.State, *queue.Error,
 // or has no result. A failed map still returns the results of its successful
 // items.
 func (r *Replica) NodeResult(run queue.ID, node uint32) (result workflow.Result, err error) {
-	err = r.readInSteps(func(r reader) error {
+	err = r.assemble(func(r assembler) error {
 		var s queue.State
 		var g state.RunGraph
 		err := r.atOneIndex(func(r reader) (err error) {

@@ -18,7 +18,7 @@ import (
 // contain any, so that nobody has checked them yet. If the payload can never be built, the
 // error is a queue.PermanentError.
 func (r *Replica) Payload(id queue.ID) (payload []byte, computed bool, err error) {
-	err = r.readInSteps(func(r reader) (err error) { payload, computed, err = r.payload(id); return err })
+	err = r.assemble(func(r assembler) (err error) { payload, computed, err = r.payload(id); return err })
 	return payload, computed, permanentIfDamaged(err)
 }
 
@@ -32,7 +32,7 @@ func permanentIfDamaged(err error) error {
 // Arguments returns the arguments with which a run's task started, assembled
 // again. Large values are stored as blobs on this node.
 func (r *Replica) Arguments(id queue.ID) (p queue.Payload, err error) {
-	err = r.readInSteps(func(r reader) (err error) {
+	err = r.assemble(func(r assembler) (err error) {
 		if p, err = r.arguments(id); err == nil {
 			err = r.moveOut(&p)
 		}
@@ -41,7 +41,7 @@ func (r *Replica) Arguments(id queue.ID) (p queue.Payload, err error) {
 	return p, err
 }
 
-func (r reader) payload(id queue.ID) (b []byte, computed bool, err error) {
+func (r assembler) payload(id queue.ID) (b []byte, computed bool, err error) {
 	b, computed, err = r.firstPayload(id)
 	if err != nil || !r.machine.Resumed(id) {
 		return b, computed, err
@@ -57,11 +57,11 @@ func (r reader) payload(id queue.ID) (b []byte, computed bool, err error) {
 }
 
 // firstPayload returns the payload that a task had before it was ever deferred.
-func (r reader) firstPayload(id queue.ID) (b []byte, computed bool, err error) {
+func (r assembler) firstPayload(id queue.ID) (b []byte, computed bool, err error) {
 	if _, inRun := r.machine.RunGraph(id.Run()); !inRun {
 		if v, err := r.store.Get(keys.Input(r.opt.Shard, id)); err == nil {
 			return v, false, nil
-		} else if r.tellsOfNone(id) {
+		} else if r.belongsToNoRun(id) {
 			return nil, false, err
 		}
 	}
@@ -80,7 +80,7 @@ func (r reader) firstPayload(id queue.ID) (b []byte, computed bool, err error) {
 
 // computed reports whether the arguments of a run's task contain results of other tasks or
 // values of expressions.
-func (r reader) computed(id queue.ID) (bool, error) {
+func (r assembler) computed(id queue.ID) (bool, error) {
 	g, err := r.graph(id.Run())
 	if err != nil {
 		return false, err
@@ -95,15 +95,15 @@ func (r reader) computed(id queue.ID) (bool, error) {
 	return mode != workflow.InputNone || part.Nodes[at].Decide&command.DecideBeforeTask != 0, nil
 }
 
-// tellsOfNone reports whether a task belongs to no known run.
-func (r reader) tellsOfNone(id queue.ID) bool {
+// belongsToNoRun reports whether a task belongs to no known run.
+func (r assembler) belongsToNoRun(id queue.ID) bool {
 	v, err := r.get(keys.EndedRun(r.opt.Shard, id.Run()))
 	return v == nil || err != nil
 }
 
 // arguments returns the arguments of a run's task. All are inline, except blobs
 // that are passed on unchanged.
-func (r reader) arguments(id queue.ID) (queue.Payload, error) {
+func (r assembler) arguments(id queue.ID) (queue.Payload, error) {
 	g, err := r.graph(id.Run())
 	if err != nil {
 		return queue.Payload{}, err
@@ -141,7 +141,7 @@ func (r reader) arguments(id queue.ID) (queue.Payload, error) {
 // rendered returns the arguments that the leader has rendered for a workflow's
 // node. ok is false if the leader does not decide about this node before its
 // task.
-func (r reader) rendered(g state.RunGraph, node uint32, id queue.ID) (p queue.Payload, ok bool, err error) {
+func (r assembler) rendered(g state.RunGraph, node uint32, id queue.ID) (p queue.Payload, ok bool, err error) {
 	n, at := g.NodePart(node)
 	part, err := r.part(g.Plan, n)
 	if err != nil || part.Nodes[at].Decide&command.DecideBeforeTask == 0 {
@@ -158,7 +158,7 @@ func (r reader) rendered(g state.RunGraph, node uint32, id queue.ID) (p queue.Pa
 // knownPayload returns the arguments of a run's task as far as they are known.
 // While the task waits, or if an upstream node has failed, these are the
 // arguments of its own call.
-func (r reader) knownPayload(id queue.ID) queue.Payload {
+func (r assembler) knownPayload(id queue.ID) queue.Payload {
 	p, err := r.arguments(id)
 	if err == nil {
 		return p
@@ -183,7 +183,7 @@ func (r reader) nodePayload(g state.RunGraph, node uint32) (queue.Payload, error
 	return queue.DecodePayload(part.Nodes[at].Call.Payload)
 }
 
-func (r reader) item(run queue.ID, g state.RunGraph, node, index uint32) ([]byte, error) {
+func (r assembler) item(run queue.ID, g state.RunGraph, node, index uint32) ([]byte, error) {
 	n, list, at, ok := g.ItemPart(node, index)
 	if !ok {
 		return nil, fmt.Errorf("run %s has no item %d of node %d", run, index, node)
@@ -197,7 +197,7 @@ func (r reader) item(run queue.ID, g state.RunGraph, node, index uint32) ([]byte
 
 // placeValue adds a value to the arguments in the place that the input mode
 // selects.
-func (r reader) placeValue(p *queue.Payload, v value, as workflow.InputMode) error {
+func (r assembler) placeValue(p *queue.Payload, v value, as workflow.InputMode) error {
 	switch as {
 	case workflow.InputWhole:
 		p.Input, p.Blob = v.json, v.blob
@@ -228,7 +228,7 @@ func (r reader) placeValue(p *queue.Payload, v value, as workflow.InputMode) err
 
 // before puts a value before the arguments of a call. A large value becomes a part of their
 // blob.
-func (r reader) before(p *queue.Payload, v value, as workflow.InputMode) error {
+func (r assembler) before(p *queue.Payload, v value, as workflow.InputMode) error {
 	if v.blob == "" {
 		if as != workflow.InputSpreadArgs {
 			v.json = slices.Concat([]byte("["), v.json, []byte("]"))
@@ -256,7 +256,7 @@ func (r reader) before(p *queue.Payload, v value, as workflow.InputMode) error {
 }
 
 // loadArguments takes arguments out of their blob. They are in memory until free is called.
-func (r reader) loadArguments(p *queue.Payload) (free func(), err error) {
+func (r assembler) loadArguments(p *queue.Payload) (free func(), err error) {
 	b, free, err := r.load(p.Blob)
 	if err != nil {
 		return nil, err
@@ -269,7 +269,7 @@ func (r reader) loadArguments(p *queue.Payload) (free func(), err error) {
 }
 
 // moveOut stores an input or arguments that are too large for an assignment as a blob.
-func (r reader) moveOut(p *queue.Payload) error {
+func (r assembler) moveOut(p *queue.Payload) error {
 	parts := p.ExtractLarge()
 	if parts == nil {
 		return nil

@@ -48,7 +48,7 @@ const unknownRun = "unknown"
 
 // resume adds the state and the run results with which a task continues to its
 // payload.
-func (r reader) resume(id queue.ID, p *queue.Payload) error {
+func (r assembler) resume(id queue.ID, p *queue.Payload) error {
 	v, ok := r.machine.Task(id)
 	if !ok {
 		return fmt.Errorf("task %s has finished", id)
@@ -95,7 +95,7 @@ func (x *resumed) pieces() []value {
 
 // resumedRun returns the result of a run for a resumed task. remaining is the
 // remaining space in bytes.
-func (r reader) resumedRun(namespace string, id queue.ID, remaining int64) (x resumed, size int64, err error) {
+func (r assembler) resumedRun(namespace string, id queue.ID, remaining int64) (x resumed, size int64, err error) {
 	x = resumed{ID: id, State: unknownRun}
 	var v workflow.View
 	var g state.RunGraph

@@ -232,7 +232,7 @@ func (r *Replica) RunResult(namespace string, id queue.ID) (workflow.Result, err
 
 // RunDetail returns a run with its result. It includes the tasks if there are at most maxTasks.
 func (r *Replica) RunDetail(namespace string, id queue.ID, maxTasks int) (d workflow.RunDetail, ok bool, err error) {
-	err = r.readInSteps(func(r reader) error {
+	err = r.assemble(func(r assembler) error {
 		var g state.RunGraph
 		err := r.atOneIndex(func(r reader) (err error) {
 			d = workflow.RunDetail{}
@@ -269,7 +269,7 @@ func asResult(v value, err error) (workflow.Result, error) {
 	return workflow.Result{JSON: v.json, Blob: v.blob}, err
 }
 
-func (r reader) resultOfRun(id queue.ID, g state.RunGraph) (value, error) {
+func (r assembler) resultOfRun(id queue.ID, g state.RunGraph) (value, error) {
 	if g.Plan == id {
 		return r.valueOf(id, g, g.Exit())
 	}
@@ -282,7 +282,7 @@ func (r reader) resultOfRun(id queue.ID, g state.RunGraph) (value, error) {
 
 // byName returns the result of a workflow run with several last nodes: an
 // object with the result of each.
-func (r reader) byName(run queue.ID, g state.RunGraph, nodes []uint32) (value, error) {
+func (r assembler) byName(run queue.ID, g state.RunGraph, nodes []uint32) (value, error) {
 	return r.put(queue.MaxInline, each(len(nodes)+1, func(i int) ([]value, error) {
 		if i == len(nodes) {
 			return []value{inline("}")}, nil

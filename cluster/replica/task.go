@@ -30,7 +30,7 @@ func (r reader) taskState(namespace string, id queue.ID) (queue.View, []byte, bo
 
 // Task returns a task with its payload, its result and its attempts.
 func (r *Replica) Task(namespace string, id queue.ID) (d queue.Detail, ok bool, err error) {
-	err = r.readInSteps(func(r reader) error {
+	err = r.assemble(func(r assembler) error {
 		err := r.atOneIndex(func(r reader) (err error) { d, ok, err = r.task(namespace, id); return err })
 		if ok && !d.Run.IsZero() {
 			d.Payload = r.knownPayload(id)

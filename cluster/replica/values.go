@@ -13,7 +13,7 @@ import (
 
 // failure returns the input of a link_error callback: the id, name, error and
 // arguments of the task that made a node fail.
-func (r reader) failure(run queue.ID, node uint32) (value, error) {
+func (r assembler) failure(run queue.ID, node uint32) (value, error) {
 	cause, err := r.causeOf(run, node)
 	if err != nil {
 		return value{}, err
@@ -63,7 +63,7 @@ func or(b []byte, none string) json.RawMessage {
 }
 
 // causeOf returns the task that made a node fail.
-func (r reader) causeOf(run queue.ID, node uint32) (queue.ID, error) {
+func (r assembler) causeOf(run queue.ID, node uint32) (queue.ID, error) {
 	if _, cause := r.machine.NodeState(run, node); !cause.IsZero() {
 		return cause, nil
 	}
@@ -92,7 +92,7 @@ func (r reader) nodeEnd(run queue.ID, node uint32) (queue.State, queue.ID, error
 }
 
 // valueOf returns the value of a node that has ended.
-func (r reader) valueOf(run queue.ID, g state.RunGraph, node uint32) (value, error) {
+func (r assembler) valueOf(run queue.ID, g state.RunGraph, node uint32) (value, error) {
 	if g.Kind(node) == workflow.Task {
 		task, err := r.resultTask(run, g, node)
 		if err != nil {
@@ -106,7 +106,7 @@ func (r reader) valueOf(run queue.ID, g state.RunGraph, node uint32) (value, err
 }
 
 // members returns the pieces of a list of results.
-func (r reader) members(run queue.ID, refs []workflow.Ref) pieces {
+func (r assembler) members(run queue.ID, refs []workflow.Ref) pieces {
 	open, comma := true, false // open: the next element is the first of its list; comma: the comma before it was written
 	return func() (value, bool, error) {
 		if len(refs) == 0 {

@@ -163,7 +163,7 @@ func TestLinkErrorIsToldLargeArguments(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newGraphRig(t)
-			if err := g.reader().moveOut(&p); err != nil || p.Blob == "" {
+			if err := (assembler{g.reader()}).moveOut(&p); err != nil || p.Blob == "" {
 				t.Fatalf("%+v, %v", p, err)
 			}
 			broken := task(workflow.NoNode, 0)
@@ -198,11 +198,11 @@ func TestOnlySoMuchIsLoaded(t *testing.T) {
 	if !g.Replica.loaded.take(maxLoaded - 2999) {
 		t.Fatal("the budget is used up")
 	}
-	if _, _, err := g.reader().load("d"); !errors.Is(err, ErrBusy) {
+	if _, _, err := (assembler{g.reader()}).load("d"); !errors.Is(err, ErrBusy) {
 		t.Errorf("loaded: %v", err)
 	}
 	g.Replica.loaded.give(1)
-	b, free, err := g.reader().load("d")
+	b, free, err := (assembler{g.reader()}).load("d")
 	if err != nil || len(b) != 1000 {
 		t.Fatal(err)
 	}

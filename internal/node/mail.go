@@ -13,19 +13,19 @@ import (
 // mailSender returns the sender that delivers webhooks by mail while this node
 // leads.
 func (n *Node) mailSender() *webhook.MailSender {
-	return &webhook.MailSender{Sender: &mail.Sender{Guard: n.egress}, Relays: n.secrets, Accounts: n.currentMachine(), Page: n.page()}
+	return &webhook.MailSender{Sender: &mail.Sender{Guard: n.egress}, Relays: n.secrets, Accounts: n.currentMachine(), Page: n.cfg.pageURL()}
 }
 
-// page returns the URL of the web UI if the operator has configured it. The
+// pageURL returns the URL of the web UI if the operator has configured it. The
 // address that the node listens on is often not reachable for users.
-func (n *Node) page() string {
+func (c *Config) pageURL() string {
 	switch {
-	case n.cfg.AdvertiseHTTP == "", strings.Contains(n.cfg.AdvertiseHTTP, "://"):
-		return n.cfg.AdvertiseHTTP
-	case n.cfg.TLSCert != "":
-		return (&url.URL{Scheme: "https", Host: n.cfg.AdvertiseHTTP}).String()
+	case c.AdvertiseHTTP == "", strings.Contains(c.AdvertiseHTTP, "://"):
+		return c.AdvertiseHTTP
+	case c.TLSCert != "":
+		return (&url.URL{Scheme: "https", Host: c.AdvertiseHTTP}).String()
 	}
-	return (&url.URL{Scheme: "http", Host: n.cfg.AdvertiseHTTP}).String()
+	return (&url.URL{Scheme: "http", Host: c.AdvertiseHTTP}).String()
 }
 
 // Account implements webhook.EventDetailSource. It leaves out details that it
