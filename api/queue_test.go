@@ -94,7 +94,7 @@ func TestDeadLetters(t *testing.T) {
 	}
 	id, _ := queue.ParseID(done.Replayed[0])
 	task := b.task(id)
-	if task.ReplayOf != ids[0].String() || string(task.Args) != "[0]" || task.FairnessKey != "f" || b.task(ids[0]).ReplayedAs != id.String() {
+	if task.RetryOf != ids[0].String() || string(task.Args) != "[0]" || task.FairnessKey != "f" || b.task(ids[0]).RetriedAs != id.String() {
 		t.Fatalf("%+v", task)
 	}
 	a := b.do("POST", "/v1/queues/default/dead/replay", body, "Idempotency-Key: k").ok(200, &again)

@@ -57,7 +57,7 @@ func TestCanvas(t *testing.T) {
 	}
 	b.fail(id.Plus(5), "x", "")
 	b.do("GET", "/v1/runs/"+s.ID+"?wait=30s", "").ok(200, &r)
-	if r.State != "success" || string(r.Result) != "[2,[3,4]]" || r.FinishedAt.IsZero() || r.Open != 0 {
+	if r.State != "success" || string(r.Result) != "[2,[3,4]]" || r.FinishedAt.IsZero() || r.UnfinishedNodes != 0 {
 		t.Errorf("%+v %s", r, r.Result)
 	}
 	if x := r.Tasks["chain-1-group-1-map-1"]; x.State != "success" || string(x.Result) != "4" || x.Callback {

@@ -337,8 +337,8 @@ func TestWorkflowRun_rerunOfCopiesLabels(t *testing.T) {
 		b.do("POST", "/v1/workflows/etl/runs", `{"`+field+`":"`+first.ID+`"}`).ok(202, &second)
 		var r wire.Run
 		b.do("GET", "/v1/runs/"+second.ID, "").ok(200, &r)
-		if r.UnfinishedNodes != 1 || r.Open != 1 {
-			t.Errorf("%d unfinished nodes, open %d", r.UnfinishedNodes, r.Open)
+		if r.UnfinishedNodes != 1 {
+			t.Errorf("%d unfinished nodes", r.UnfinishedNodes)
 		}
 		if r.Labels["customer"] != "4711" {
 			t.Errorf("%s: labels %v", field, r.Labels)

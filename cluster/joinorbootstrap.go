@@ -155,7 +155,7 @@ func (n *Node) joinAt(addr string) error {
 		return err
 	}
 	if answer.Server != string(n.id) {
-		return errors.New("the leader runs an older version: upgrade all servers before a new one joins")
+		return fmt.Errorf("%w: the leader admitted %q instead of %q", errWire, answer.Server, n.id)
 	}
 	var cluster peer.ClusterID
 	if k, err := hex.Decode(cluster[:], []byte(answer.Cluster)); err != nil || k != len(cluster) {

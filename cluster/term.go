@@ -3,12 +3,9 @@ package cluster
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/windrow-dev/windrow/cluster/peer"
 )
 
 // confirmTerm returns nil if no server has led in a newer term before the call. For this,
@@ -51,10 +48,6 @@ func (n *Node) confirmTerm(term uint64) error {
 // askTerm returns nil if a voter has not voted in a newer term.
 func (n *Node) askTerm(ctx context.Context, s raft.Server, term uint64) error {
 	b, err := n.cfg.Net.Call(ctx, string(s.Address), callTerm, nil)
-	var answer *peer.Error
-	if errors.As(err, &answer) && answer.Code == peer.CodeUnknownMethod { // an older version, during an upgrade
-		return n.raft.VerifyLeader().Error()
-	}
 	if err != nil {
 		return err
 	}

@@ -143,7 +143,7 @@ func (h *Handlers) addApprovals(namespace string, out *wire.Overview) error {
 			Subject json.RawMessage `json:"subject"`
 		}
 		if json.Unmarshal(a.Request, &asks) == nil {
-			v.Asks = a.Request
+			v.Approval = a.Request
 			if json.Unmarshal(asks.Subject, &v.Subject) != nil { // an expression can return any JSON
 				v.Subject = string(asks.Subject)
 			}

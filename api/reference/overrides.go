@@ -110,7 +110,7 @@ func fields() map[string]*openapi.Schema {
 		"NamespaceSettings.quotas": {Additional: &openapi.Schema{Type: []string{"integer", "null"}, Minimum: new(-1.0)}},
 		"Module.versions":          {Items: &openapi.Schema{Type: "integer"}},
 	}
-	for _, name := range []string{"Task.id", "Submitted.id", "Task.replay_of", "Task.replayed_as", "Task.retry_of", "Task.retried_as", "TaskRetry.id", "TaskRetry.retry_of", "Event.task_id", "Run.id", "Run.cause", "Schedule.last_run", "Started.id", "RunTask.task_id", "Task.run_id", "Task.cause", "Cleared.id"} {
+	for _, name := range []string{"Task.id", "Submitted.id", "Task.retry_of", "Task.retried_as", "TaskRetry.id", "TaskRetry.retry_of", "Event.task_id", "Run.id", "Run.cause", "Schedule.last_run", "Started.id", "RunTask.task_id", "Task.run_id", "Task.cause", "Cleared.id"} {
 		f[name] = id
 	}
 	for _, name := range []string{"Task.state", "Submitted.state", "Event.state", "TaskUpdate.state", "RunTask.state"} {

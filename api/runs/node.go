@@ -89,7 +89,7 @@ func (h *Handlers) addWaitDetails(t *wire.RunTask, v *queue.View) error {
 		t.Runs = append(t.Runs, id.String())
 	}
 	if v.Spec.Task == "approve" && v.State == queue.Deferred && json.Valid(note) {
-		t.Asks, t.Approval = note, note
+		t.Approval = note
 	}
 	return nil
 }

@@ -82,11 +82,9 @@ func AppendView(b []byte, v *queue.View) []byte {
 	}
 	if !v.ReplayOf.IsZero() {
 		b = endpoint.AppendOptional(b, `,"retry_of":`, v.ReplayOf.String())
-		b = endpoint.AppendOptional(b, `,"replay_of":`, v.ReplayOf.String())
 	}
 	if !v.ReplayedAs.IsZero() {
 		b = endpoint.AppendOptional(b, `,"retried_as":`, v.ReplayedAs.String())
-		b = endpoint.AppendOptional(b, `,"replayed_as":`, v.ReplayedAs.String())
 	}
 	return appendOptions(b, v)
 }

@@ -1,3 +1,4 @@
+import { readdirSync, readFileSync } from 'node:fs';
 import { svelte } from '@sveltejs/vite-plugin-svelte';
 import { defineConfig } from 'vite';
 
@@ -33,6 +34,35 @@ const icons = {
   },
 };
 
+// licenses.txt has the notices of all packages whose code or files are in the bundle. packaging/sbom
+// reads its lines "package NAME VERSION - LICENSE". Vite's own list lacks workers and fonts.
+const bundled = new Set();
+const collect = () => ({
+  name: 'windrow-bundled',
+  generateBundle(_, files) {
+    for (const id of Object.values(files).flatMap((f) => f.moduleIds ?? f.originalFileNames)) {
+      const folder = id.replaceAll('\\', '/').match(/^[^\0]*node_modules\/(@[^/]+\/)?[^/]+/);
+      if (folder) bundled.add(folder[0]);
+    }
+  },
+});
+const notice = (folder) => {
+  const { name, version, license } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8'));
+  const texts = readdirSync(folder).filter((f) => /^(licen[cs]e|notice)/i.test(f)).sort().map((f) => readFileSync(`${folder}/${f}`, 'utf8'));
+  if (!texts.length) throw new Error(`${name} has no license file`);
+  return `package ${name} ${version} - ${license ?? UNDECLARED[name]}\n\n${texts.join('\n').split('# Licenses of bundled dependencies')[0].trim()}\n`; // Vite's own dependencies follow
+};
+const UNDECLARED = { 'svelte-toolbelt': 'MIT', runed: 'MIT' }; // they have only the text
+// dagre's file contains graphlib, and the two tools add helpers of their own.
+const INLINED = ['@dagrejs/graphlib', 'vite', 'rolldown'].map((name) => `node_modules/${name}`);
+const licenses = {
+  name: 'windrow-licenses',
+  generateBundle() {
+    const notices = [...new Set([...bundled, ...INLINED].map(notice))].sort();
+    this.emitFile({ type: 'asset', fileName: 'licenses.txt', source: ['The web UI of Windrow contains these packages.\n', ...notices].join('\n') });
+  },
+};
+
 // What all places use is one script. Most places have another one, so that the
 // first view needs only its own, and so do the libraries for charts and graphs.
 // Tasks, runs and workflows share so much that they have one script together: a
@@ -44,10 +74,10 @@ const WORK = /src[\\/](tasks|run|workflows)[\\/]/;
 
 // All names contain a hash.
 export default defineConfig({
-  plugins: [icons, svelte(), imports],
+  plugins: [icons, svelte(), imports, collect(), licenses],
   experimental: { renderBuiltUrl: (name) => `?f=${name}` },
   // The layout of graphs.
-  worker: { format: 'es', rolldownOptions: { output: { entryFileNames: 'app-[hash].js', chunkFileNames: 'app-[hash].js' } } },
+  worker: { format: 'es', plugins: () => [collect()], rolldownOptions: { output: { entryFileNames: 'app-[hash].js', chunkFileNames: 'app-[hash].js' } } },
   build: {
     target: 'es2022',
     cssTarget: ['chrome123', 'firefox121', 'safari17.5'], // for light-dark()

@@ -21,7 +21,7 @@ func (h *Handlers) workflowOf(d *command.Document) (wire.Workflow, submit.Workfl
 		return wire.Workflow{}, doc, err
 	}
 	w := wire.Workflow{Name: d.Name, Version: d.Version, Description: doc.Description, Tags: doc.Tags, Module: doc.Module, TaskCount: doc.Tasks,
-		Live: d.Live, InUseBy: d.Live, CreatedAt: endpoint.TimeAt(d.CreatedAt)}
+		InUseBy: d.Live, CreatedAt: endpoint.TimeAt(d.CreatedAt)}
 	stand := h.backend.RunCounts(d.Namespace, d.Name)
 	w.Paused, w.Running, w.Queued = stand.Paused, stand.Running, stand.Queued
 	if v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: d.Namespace, Name: d.Name}); ok && submit.BelongsToWorkflow(&v) {

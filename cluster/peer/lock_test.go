@@ -3,6 +3,8 @@ package peer_test
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"io"
 	"net"
@@ -147,8 +149,7 @@ func strangerAt(t *testing.T, serve func(net.Conn)) string {
 	return ln.Addr().String()
 }
 
-// greeting returns the start of a connection from a version without peer
-// secrets.
+// greeting returns the start of a connection without a proof of the peer secret.
 func greeting(kind byte, cluster peer.ClusterID) []byte {
 	return append(append([]byte{kind, 1}, cluster[:]...), 1, 'x')
 }
@@ -170,46 +171,57 @@ func answerTo(t *testing.T, addr string, greeting []byte) byte {
 	return answer[0]
 }
 
-func TestSecret_oldVersionsNeedAllowOld(t *testing.T) {
-	const welcome, otherCluster, otherProtocol = 0, 1, 2
-	strict := mustListen(t, "a", peer.Config{Cluster: inCluster(1)})
-	open := mustListen(t, "b", peer.Config{Cluster: inCluster(1), AllowOld: true})
+func TestSecret_callersWithoutProofAreRefused(t *testing.T) {
+	const otherProtocol = 2
+	a := mustListen(t, "a", peer.Config{Cluster: inCluster(1)})
 	for _, kind := range []byte("RP") {
-		if got := answerTo(t, strict.Addr().String(), greeting(kind, peer.ClusterID{1})); got != otherProtocol {
+		if got := answerTo(t, a.Addr().String(), greeting(kind, peer.ClusterID{1})); got != otherProtocol {
 			t.Errorf("%c: a caller without a proof got answer %d", kind, got)
 		}
-		if got := answerTo(t, open.Addr().String(), greeting(kind, peer.ClusterID{1})); got != welcome {
-			t.Errorf("%c: an old node got answer %d in spite of AllowOld", kind, got)
-		}
 	}
-	if got := answerTo(t, open.Addr().String(), greeting('R', peer.ClusterID{})); got != otherCluster {
-		t.Errorf("a caller without a cluster spoke for Raft: %d", got)
+	b := mustListen(t, "b", peer.Config{})
+	if conn, err := b.DialRaft(a.Addr().String(), time.Second); err == nil {
+		_ = conn.Close()
+		t.Error("a caller without a cluster spoke for Raft")
 	}
 }
 
-// TestSecret_callsOldVersionsWithAllowOld uses a listener that answers like a
-// version without peer secrets.
-func TestSecret_callsOldVersionsWithAllowOld(t *testing.T) {
-	old := strangerAt(t, func(c net.Conn) {
-		head := make([]byte, 2+16+1+1)
-		if _, err := io.ReadFull(c, head); err != nil {
-			return
-		}
-		if head[1] != 1 {
-			_, _ = c.Write([]byte{2})
-			return
-		}
-		_, _ = c.Write([]byte{0})
-		_, _ = io.Copy(io.Discard, c)
-	})
-	for allow, want := range map[bool]bool{true: true, false: false} {
-		a := mustListen(t, "a", peer.Config{AllowOld: allow})
-		conn, err := a.DialRaft(old, time.Second)
-		if (err == nil) != want {
-			t.Errorf("AllowOld %v: %v", allow, err)
+func TestRoles_certificatesWithoutRoleAreRefused(t *testing.T) {
+	ca := peertest.NewAuthority(t)
+	files := ca.Issue("127.0.0.1", "spiffe://other")
+	if _, err := listen("a", peer.Config{TLS: files, Role: peer.RoleWorker}); err == nil || !strings.Contains(err.Error(), "has no role") {
+		t.Errorf("a node started without a role: %v", err)
+	}
+	cert, err := tls.LoadX509KeyPair(files.Cert, files.Key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := mustListen(t, "b", peer.Config{TLS: ca.Issue("127.0.0.1"), Cluster: inCluster(1)})
+	conn, err := tls.Dial("tcp", b.Addr().String(), &tls.Config{Certificates: []tls.Certificate{cert}, InsecureSkipVerify: true}) //nolint:gosec // the caller is the stranger
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	_, _ = conn.Write(greeting('P', peer.ClusterID{1})) // fails if the listener has closed the connection already
+	if n, _ := conn.Read(make([]byte, 1)); n > 0 {
+		t.Error("a caller without a role got an answer")
+	}
+}
+
+func TestRoles_commonNameCountsOnlyWithoutURIs(t *testing.T) {
+	ca := peertest.NewAuthority(t)
+	for _, withURI := range []bool{false, true} {
+		files := ca.IssueAs("127.0.0.1", func(c *x509.Certificate) {
+			if c.Subject.CommonName = "windrow://server"; !withURI {
+				c.URIs = nil
+			}
+		}, "windrow://worker")
+		n, err := listen("a", peer.Config{TLS: files})
+		if (err != nil) != withURI {
+			t.Errorf("with a worker's URI: %v, start as a server: %v", withURI, err)
 		}
 		if err == nil {
-			_ = conn.Close()
+			_ = n.Close()
 		}
 	}
 }
@@ -246,20 +258,15 @@ func TestRoles_limitAccess(t *testing.T) {
 	const server, worker = "windrow://server", "windrow://worker"
 	for _, c := range []struct {
 		name          string
-		own, caller   []string
-		allowOld      bool
+		caller        []string
 		serves, talks bool // serves: all calls; talks: Raft connections
 	}{
-		{"server", []string{server}, []string{server}, false, true, true},
-		{"worker", []string{server}, []string{worker}, false, false, false},
-		{"no role in a cluster with roles", []string{server}, nil, false, false, false},
-		{"no role while roles are introduced", []string{server}, nil, true, true, true},
-		{"no role in a cluster without", nil, nil, false, true, true},
-		{"worker in a cluster without roles", nil, []string{worker}, false, false, false},
-		{"both roles", []string{server}, []string{worker, server}, false, true, true},
+		{"server", []string{server}, true, true},
+		{"worker", []string{worker}, false, false},
+		{"both roles", []string{worker, server}, true, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b := mustListen(t, "b", peer.Config{TLS: ca.Issue("127.0.0.1", c.own...), Cluster: inCluster(1), AllowOld: c.allowOld})
+			b := mustListen(t, "b", peer.Config{TLS: ca.Issue("127.0.0.1", server), Cluster: inCluster(1)})
 			echo(b)
 			b.HandleCall("work", func(context.Context, []byte) ([]byte, error) { return nil, nil })
 			b.Serve(peer.ToWorkers, "work")

@@ -25,10 +25,6 @@ type Config struct {
 	// they know, and accepts all. It is called for each connection, so that secrets can
 	// be replaced while the node runs.
 	Secrets func() [][]byte
-	// AllowOld accepts nodes of versions that had no peer secrets and roles
-	// yet: callers without a proof, and servers whose certificates have no
-	// role.
-	AllowOld bool
 	// Role is this node's role. Its certificate must allow it.
 	Role    Role
 	Log     *slog.Logger
@@ -132,7 +128,7 @@ func (n *Net) openLock() error {
 	if err := n.checkTLS(); err != nil {
 		return err
 	}
-	creds, err := openCredentials(n.cfg.TLS, n.cfg.AllowOld)
+	creds, err := openCredentials(n.cfg.TLS)
 	if err != nil {
 		return err
 	}
@@ -241,7 +237,7 @@ func (n *Net) serve(raw net.Conn) {
 // identifyCaller performs the handshake and returns the caller's preamble and
 // role.
 func (n *Net) identifyCaller(raw net.Conn) (net.Conn, preamble, Role, error) {
-	rules := rules{own: n.cfg.Cluster(), old: n.cfg.AllowOld}
+	rules := rules{own: n.cfg.Cluster()}
 	if n.creds == nil {
 		rules.secrets = n.cfg.Secrets()
 		hello, err := receive(raw, rules)
@@ -260,7 +256,7 @@ func (n *Net) identifyCaller(raw net.Conn) (net.Conn, preamble, Role, error) {
 // logs a warning, at most once in warnEvery.
 func (n *Net) logRefusal(remote, node string, err error) {
 	advice := map[error]string{
-		errNoProof:      "start this node with --allow-old-peers while you upgrade the others",
+		errNoRole:       "give every node a certificate with the name windrow://server or windrow://worker",
 		errCallerSecret: "start all nodes with the same --peer-secret-file",
 		errRaftWorker:   "give servers certificates with the name windrow://server",
 	}
@@ -299,10 +295,6 @@ func (n *Net) connect(ctx context.Context, addr string, kind byte, limit time.Du
 	err := ErrOtherSecret
 	for i := 0; i < len(secrets) && errors.Is(err, ErrOtherSecret); i++ {
 		conn, role, err = n.greet(ctx, addr, hello, secrets[i], limit)
-	}
-	if errors.Is(err, errProtocol) && n.creds == nil && n.cfg.AllowOld {
-		hello.version = protocol
-		conn, role, err = n.greet(ctx, addr, hello, nil, limit)
 	}
 	if errors.Is(err, ErrOtherSecret) && n.mayWarn() {
 		n.log.Warn("failed to connect to another node", "addr", addr, "err", err)

@@ -17,7 +17,7 @@ const (
 
 // Protocol versions. With TLS, certificates authenticate both ends, and the
 // first version is used. Without TLS, both ends prove the peer secret with the
-// second one. Nodes from before the peer secret use the first one.
+// second one.
 const (
 	protocol       = 1
 	protocolSecret = 2
@@ -38,7 +38,7 @@ const (
 var ErrOtherCluster = errors.New("the node at this address belongs to another cluster")
 
 // errProtocol reports that the node at an address refused the protocol version.
-var errProtocol = errors.New("the node at this address rejected the protocol: run the same version on all nodes, and during an upgrade start them with --allow-old-peers")
+var errProtocol = errors.New("the node at this address rejected the protocol: run the same version on all nodes")
 
 // ClusterID identifies a cluster. It is zero for a node that has not joined one
 // yet.
@@ -131,7 +131,6 @@ func greet(conn net.Conn, p preamble, secret []byte, limit time.Duration) error 
 type rules struct {
 	own     ClusterID
 	secrets [][]byte // the caller must prove one of them; nil if TLS has authenticated it
-	old     bool     // accept callers from before the peer secret
 	role    Role     // of the caller
 }
 
@@ -152,7 +151,7 @@ func receive(conn net.Conn, r rules) (preamble, error) {
 			return p, err
 		}
 		verdict = proof.verdict
-	case r.secrets != nil && p.version == protocol && !r.old:
+	case r.secrets != nil && p.version == protocol:
 		_, _ = conn.Write([]byte{otherProtocol}) // the caller is refused in any case
 		return p, errNoProof
 	case p.version != protocol:
@@ -169,8 +168,8 @@ func receive(conn net.Conn, r rules) (preamble, error) {
 	return p, conn.SetDeadline(time.Time{})
 }
 
-// errNoProof reports that a caller uses the protocol without a peer secret.
-var errNoProof = errors.New("the caller sent no proof of the peer secret: it is an older version or not a member")
+// errNoProof reports that a caller has not proved the peer secret.
+var errNoProof = errors.New("the caller sent no proof of the peer secret")
 
 var errRaftWorker = errors.New("a worker certificate was used for Raft")
 

@@ -23,20 +23,18 @@ func (f Files) Given() bool { return f != Files{} }
 // credentials holds the loaded files.
 type credentials struct {
 	files Files
-	old   bool // treat certificates without a role as servers'
 
 	mu      sync.Mutex
 	changed [3]time.Time
 	cert    tls.Certificate
 	ca      *x509.CertPool
-	marked  bool // this node's own certificate has the server role
 }
 
-func openCredentials(f Files, old bool) (*credentials, error) {
+func openCredentials(f Files) (*credentials, error) {
 	if f.Cert == "" || f.Key == "" || f.CA == "" {
 		return nil, errors.New("TLS between nodes needs all three of --tls-cert, --tls-key and --tls-ca")
 	}
-	c := &credentials{files: f, old: old}
+	c := &credentials{files: f}
 	_, _, err := c.load()
 	return c, err
 }
@@ -62,8 +60,6 @@ func (c *credentials) load() (tls.Certificate, *x509.CertPool, error) {
 	}
 	if err == nil {
 		c.cert, c.ca, c.changed = cert, ca, now
-		role, marked, _ := markedRole(cert.Leaf)
-		c.marked = marked && role == RoleServer
 	}
 	return c.cert, c.ca, nil
 }
@@ -122,6 +118,6 @@ func (c *credentials) handshake(conn *tls.Conn, limit time.Duration) (net.Conn, 
 	if err := conn.Handshake(); err != nil {
 		return nil, 0, err
 	}
-	role, err := c.role(conn.ConnectionState().PeerCertificates[0])
+	role, err := roleOf(conn.ConnectionState().PeerCertificates[0])
 	return conn, role, err
 }

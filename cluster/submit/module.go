@@ -166,7 +166,7 @@ func ReadModule(d *command.Document) (wire.Module, error) {
 	if err := json.Unmarshal(d.Body, &m); err != nil {
 		return m, fmt.Errorf("read document of module %s version %d: %w", d.Name, d.Version, err)
 	}
-	m.Name, m.Version, m.Digest, m.Live, m.InUseBy, m.CreatedAt = d.Name, d.Version, d.Digest, d.Live, d.Live, wire.At(d.CreatedAt)
+	m.Name, m.Version, m.Digest, m.InUseBy, m.CreatedAt = d.Name, d.Version, d.Digest, d.Live, wire.At(d.CreatedAt)
 	if m.Tasks == nil {
 		m.Tasks = []wire.ModuleTask{}
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 )
 
 // synonyms are commands that users may call by either name.
@@ -29,17 +28,4 @@ func addAliases(parent *cobra.Command) {
 		}
 		addAliases(cmd)
 	}
-}
-
-// flagName accepts the former names of flags.
-func flagName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-	switch name {
-	case "again":
-		name = "rerun"
-	case "expected":
-		name = "expected-errors"
-	case "shadow":
-		name = "display-name"
-	}
-	return pflag.NormalizedName(name)
 }

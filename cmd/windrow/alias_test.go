@@ -24,21 +24,3 @@ func TestAliases_bothNamesFindTheCommand(t *testing.T) {
 		}
 	}
 }
-
-func TestFlagName_formerNamesAreAccepted(t *testing.T) {
-	root := newRoot(newApp(strings.NewReader(""), io.Discard, io.Discard))
-	for _, x := range []struct{ command, former, name string }{
-		{"workflow run", "again", "rerun"}, {"task submit", "expected", "expected-errors"}, {"task run", "shadow", "display-name"},
-	} {
-		cmd, _, err := root.Find(strings.Fields(x.command))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := cmd.ParseFlags([]string{"--" + x.former, "x"}); err != nil {
-			t.Error(err)
-		}
-		if f := cmd.Flags().Lookup(x.name); f == nil || !f.Changed {
-			t.Errorf("%s: --%s does not set --%s", x.command, x.former, x.name)
-		}
-	}
-}

@@ -123,8 +123,8 @@ func (a *app) moduleFields(f *fields, m *wire.Module) {
 		f.add("Memory", "starts with "+size(int64(m.MemoryMin)))
 	}
 	f.add("Features", strings.Join(m.Features, ", "))
-	if m.Live > 0 {
-		f.add("Used by", fmt.Sprintf("%d unfinished tasks", m.Live))
+	if m.InUseBy > 0 {
+		f.add("Used by", fmt.Sprintf("%d unfinished tasks", m.InUseBy))
 	}
 }
 

@@ -208,7 +208,7 @@ func queueDead(a *app) *cobra.Command {
 			}
 			t := newTable("TASK", "?>DELIVERIES", "?CREATED", "ENDED", "ID", "REPLAYED AS", "ERROR")
 			return showList(a, c.DeadLetters(cmd.Context(), args[0]), limit, t, func(t wire.Task) []string {
-				return []string{t.Task, fmt.Sprint(t.Delivery), ago(a.now(), t.CreatedAt.Time), ago(a.now(), t.FinishedAt.Time), a.id(t.ID), a.id(t.ReplayedAs),
+				return []string{t.Task, fmt.Sprint(t.Delivery), ago(a.now(), t.CreatedAt.Time), ago(a.now(), t.FinishedAt.Time), a.id(t.ID), a.id(t.RetriedAs),
 					errorLine(t.Error)}
 			})
 		},

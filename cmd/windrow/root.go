@@ -75,7 +75,6 @@ Exit codes: 0 success, 1 the task or a check failed, 2 usage, 3 not found, 4 rej
 		versionCommand(a),
 	)
 	addAliases(root)
-	root.SetGlobalNormalizationFunc(flagName)
 	return root
 }
 

@@ -69,8 +69,8 @@ func (a *app) runFields(f *fields, r *windrow.CanvasRun) {
 	f.add("Note", r.Note)
 	f.add("Note by", r.NoteBy)
 	f.add("Tasks", fmt.Sprint(r.TaskCount))
-	if r.Open > 0 {
-		f.add("Unfinished nodes", fmt.Sprint(r.Open))
+	if r.UnfinishedNodes > 0 {
+		f.add("Unfinished nodes", fmt.Sprint(r.UnfinishedNodes))
 	}
 	f.add("Created", a.moment(r.CreatedAt))
 	f.add("Finished", a.moment(r.FinishedAt))

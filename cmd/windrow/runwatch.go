@@ -78,7 +78,7 @@ func runPicture(r *windrow.CanvasRun, now time.Time, s screen) string {
 	name := strings.TrimSpace(clean(runs(r)) + " " + logicalDate(r.LogicalDate))
 	fmt.Fprintf(&b, "%s  %s  %s\n", name, s.paint(stateColour(state), state), span(max(end.Sub(begin), 0).Truncate(100*time.Millisecond)))
 	if r.TasksTruncated {
-		fmt.Fprintf(&b, "%d unfinished nodes of %d\n", r.Open, r.TaskCount)
+		fmt.Fprintf(&b, "%d unfinished nodes of %d\n", r.UnfinishedNodes, r.TaskCount)
 		return b.String()
 	}
 	rows := newRunTree(r)
@@ -151,9 +151,9 @@ type runLog struct {
 
 func (l *runLog) show(r *windrow.CanvasRun) error {
 	var b strings.Builder
-	if r.TasksTruncated && r.Open != l.open {
-		l.open = r.Open
-		fmt.Fprintf(&b, "%s  %d unfinished nodes\n", clock(l.now()), r.Open)
+	if r.TasksTruncated && r.UnfinishedNodes != l.open {
+		l.open = r.UnfinishedNodes
+		fmt.Fprintf(&b, "%s  %d unfinished nodes\n", clock(l.now()), r.UnfinishedNodes)
 	}
 	width := 0
 	var changed []string

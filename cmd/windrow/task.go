@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -76,7 +75,7 @@ func (a *app) taskFields(f *fields, t *wire.Task) {
 	f.add("Worker", t.Worker)
 	f.add("Trace ID", t.TraceID)
 	for _, k := range [][2]string{{"Pool", t.Pool}, {"Unique key", t.UniqueKey}, {"Concurrency key", t.ConcurrencyKey},
-		{"Fairness key", t.FairnessKey}, {"Retry of", cmp.Or(t.RetryOf, t.ReplayOf)}, {"Retried as", cmp.Or(t.RetriedAs, t.ReplayedAs)}} {
+		{"Fairness key", t.FairnessKey}, {"Retry of", t.RetryOf}, {"Retried as", t.RetriedAs}} {
 		f.add(k[0], k[1])
 	}
 	f.add("Labels", labels(t.Labels))

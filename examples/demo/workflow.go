@@ -81,7 +81,7 @@ func (d *demo) question(ctx context.Context, run, node string) error {
 		return err
 	}
 	var asks struct{ Subject string }
-	if err := json.Unmarshal(n.Asks, &asks); err != nil {
+	if err := json.Unmarshal(n.Approval, &asks); err != nil {
 		return err
 	}
 	d.say("  → %s asks: %s", node, asks.Subject)

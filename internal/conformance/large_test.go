@@ -130,7 +130,7 @@ func playLarge(t *testing.T, c *windrow.Client, l *large, kill func()) {
 			if err != nil {
 				return err
 			}
-			if int(r.Open) > l.n*2/3 {
+			if int(r.UnfinishedNodes) > l.n*2/3 {
 				return errors.New("not yet")
 			}
 			break

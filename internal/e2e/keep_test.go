@@ -28,13 +28,13 @@ type done struct{ Steps int }
 // continues.
 var _ = guest.Handle("count", func(ctx *guest.Context, _ any) (int, error) {
 	var d done
-	if ok, err := ctx.Kept(&d); ok || err != nil {
+	if ok, err := ctx.LoadCheckpoint(&d); ok || err != nil {
 		return d.Steps, err
 	}
 	for {
 		time.Sleep(time.Millisecond)
 		d.Steps++
-		if err := ctx.Keep(d); err != nil {
+		if err := ctx.Checkpoint(d); err != nil {
 			return 0, err
 		}
 		if err := ctx.Progress(d); err != nil {
@@ -46,22 +46,22 @@ var _ = guest.Handle("count", func(ctx *guest.Context, _ any) (int, error) {
 // limits finds out what may be kept, and forgets it.
 var _ = guest.Handle("limits", func(ctx *guest.Context, _ any) (string, error) {
 	var text string
-	switch ok, err := ctx.Kept(&text); {
+	switch ok, err := ctx.LoadCheckpoint(&text); {
 	case err != nil:
 		return "", err
 	case ok:
-		if err := ctx.Keep(nil); err != nil {
+		if err := ctx.Checkpoint(nil); err != nil {
 			return "", err
 		}
-		if ok, err := ctx.Kept(&text); ok || err != nil {
+		if ok, err := ctx.LoadCheckpoint(&text); ok || err != nil {
 			return "", errors.New("it is not forgotten")
 		}
 		return text, nil
 	}
-	if err := ctx.Keep(strings.Repeat("x", 64<<10)); !errors.Is(err, guest.ErrTooLarge) {
+	if err := ctx.Checkpoint(strings.Repeat("x", 64<<10)); !errors.Is(err, guest.ErrTooLarge) {
 		return "", guest.Fatal(errors.New("too much is kept"))
 	}
-	if err := ctx.Keep("small"); err != nil {
+	if err := ctx.Checkpoint("small"); err != nil {
 		return "", err
 	}
 	return "", guest.Retry(errors.New("once more"), 0)

@@ -103,8 +103,8 @@ func checkNodes(t *testing.T, c *windrow.Client, run string) {
 		t.Errorf("a node that did not run has started: %+v", shown.Tasks["after"])
 	}
 	var asks struct{ Subject string }
-	if err := json.Unmarshal(shown.Tasks["ask"].Asks, &asks); err != nil || asks.Subject != "Publish?" {
-		t.Errorf("the approval asks %s, %v", shown.Tasks["ask"].Asks, err)
+	if err := json.Unmarshal(shown.Tasks["ask"].Approval, &asks); err != nil || asks.Subject != "Publish?" {
+		t.Errorf("the approval asks %s, %v", shown.Tasks["ask"].Approval, err)
 	}
 	items := shown.Tasks["each"].Runs
 	if len(items) != 1 {

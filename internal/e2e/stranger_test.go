@@ -72,10 +72,8 @@ func TestStranger_workerCertificateCannotJoinAsServer(t *testing.T) {
 	w := testnode.New(t)
 	ca.Secure(w, "127.0.0.1", "windrow://worker")
 	c.Join(w)
-	// In this cluster, a certificate without a role belongs to a worker. The
-	// node itself does not know this.
 	rogue := testnode.New(t, "--role", "server", "--node-id", "rogue", "--join", n.RaftAddr)
-	ca.Secure(rogue, "127.0.0.1")
+	ca.Secure(rogue, "127.0.0.1", "windrow://worker")
 	rogue.Launch()
 	testnode.Poll(t, "the refusal", func() error {
 		if !strings.Contains(rogue.Log(), "windrow://server") {

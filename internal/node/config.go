@@ -50,7 +50,6 @@ type Config struct {
 	TLSKey          string
 	TLSCA           string
 	PeerSecretFile  string
-	AllowOldPeers   bool
 
 	AllowWeakSandbox bool
 	PrepareLanguages bool

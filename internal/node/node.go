@@ -292,7 +292,7 @@ func (n *Node) openNet(context.Context) (err error) {
 		role = peer.RoleWorker
 	}
 	n.net, err = peer.Listen(peer.Config{
-		Network: n.parts.Network, Secrets: secrets, AllowOld: n.cfg.AllowOldPeers, Role: role,
+		Network: n.parts.Network, Secrets: secrets, Role: role,
 		Addr: n.cfg.RaftAddr, Advertise: n.cfg.AdvertiseRaft, NodeID: n.folder.NodeID(), Log: n.log, Cluster: n.folder.Cluster,
 		TLS: peer.Files{Cert: n.cfg.TLSCert, Key: n.cfg.TLSKey, CA: n.cfg.TLSCA},
 	})

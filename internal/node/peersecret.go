@@ -39,7 +39,7 @@ func (n *Node) peerSecrets() (func() [][]byte, error) {
 	}
 	list := parsePeerSecrets(text)
 	if list == nil {
-		return nil, fmt.Errorf("the peer secret in %s has %d characters, but at least %d are required: create one with `head -c 32 /dev/urandom | base64 > FILE`", name, len(bytes.TrimSpace(text)), peer.MinSecret)
+		return nil, fmt.Errorf("each line of %s must be a peer secret of at least %d characters: create one with `head -c 32 /dev/urandom | base64 > FILE`", name, peer.MinSecret)
 	}
 	f := &peerSecretFile{name: name, last: list}
 	return f.read, nil
@@ -64,20 +64,16 @@ func (f *peerSecretFile) read() [][]byte {
 	return f.last
 }
 
-// parsePeerSecrets returns the secrets in a file, which has one per line. If a line is too
-// short, the whole text is one secret, as for earlier versions. It returns nothing if that
-// is too short, too.
+// parsePeerSecrets returns the secrets in a file, which has one per line. It returns nothing
+// if a secret is too short.
 func parsePeerSecrets(text []byte) (list [][]byte) {
-	text = bytes.TrimSpace(text)
-	if len(text) < peer.MinSecret {
-		return nil
-	}
 	for line := range bytes.Lines(text) {
-		line = bytes.TrimSpace(line)
-		if len(line) < peer.MinSecret {
-			return [][]byte{text}
+		switch line = bytes.TrimSpace(line); {
+		case len(line) >= peer.MinSecret:
+			list = append(list, line)
+		case len(line) > 0:
+			return nil
 		}
-		list = append(list, line)
 	}
 	return list
 }

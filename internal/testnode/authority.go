@@ -55,9 +55,12 @@ func (a *Authority) template(name string) *x509.Certificate {
 
 // Secure creates a certificate for a node with an IP address. It sets the
 // node's flags, and makes its clients trust the authority. URIs such as
-// windrow://server become names in the certificate.
+// windrow://server become names in the certificate; that one is the default.
 func (a *Authority) Secure(n *Node, ip string, uris ...string) {
 	a.t.Helper()
+	if len(uris) == 0 {
+		uris = []string{"windrow://server"}
+	}
 	cert, key := a.Issue(ip, uris...)
 	n.Flags = append(n.Flags, "--tls-cert", cert, "--tls-key", key, "--tls-ca", a.File)
 	n.Scheme, n.CAFile = "https", a.File

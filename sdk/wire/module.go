@@ -27,9 +27,7 @@ type Module struct {
 	Imports   []string `json:"imports,omitempty"`  // such as "wasi_snapshot_preview1.fd_write"
 	MemoryMin Size     `json:"memory_min,omitempty"`
 	MemoryMax Size     `json:"memory_max,omitempty"`
-	// Live counts unfinished tasks that need this version.
-	Live uint32 `json:"live,omitempty"`
-	// InUseBy is another name for Live.
+	// InUseBy counts unfinished tasks that need this version.
 	InUseBy uint32 `json:"in_use_by,omitempty"`
 	// Stopped reports whether the module is stopped, so that none of its tasks
 	// run. Lists omit it.

@@ -73,8 +73,8 @@ type OpenApproval struct {
 	Workflow string `json:"workflow"`
 	Node     string `json:"node"`
 	Subject  string `json:"subject"`
-	// Asks is the approval request: subject, form, default and assignees.
-	Asks      json.RawMessage `json:"asks,omitempty"`
+	// Approval is the approval request: subject, form, default and assignees.
+	Approval  json.RawMessage `json:"approval,omitempty"`
 	Since     Time            `json:"since,omitzero"`
 	ExpiresAt Time            `json:"expires_at,omitzero"`
 }

@@ -40,11 +40,9 @@ type Run struct {
 	// FailedNode is the node of a workflow that made the run fail.
 	FailedNode string `json:"failed_node,omitempty"`
 
-	// TaskCount is the maximum number of tasks in the run. Open is the number
-	// of unfinished nodes.
+	// TaskCount is the maximum number of tasks in the run.
 	TaskCount uint32 `json:"task_count"`
-	Open      uint32 `json:"open"`
-	// UnfinishedNodes is another name for Open.
+	// UnfinishedNodes is the number of nodes that have not finished.
 	UnfinishedNodes uint32 `json:"unfinished_nodes"`
 	// Tasks contains the tasks by node, including every item of a map. If the
 	// run has more than 1,000 tasks or their JSON is too large, they are
@@ -116,10 +114,8 @@ type WorkflowTaskFields struct {
 	// run", "paused run" or "paused workflow".
 	WaitsFor string   `json:"waits_for,omitempty"`
 	Upstream []string `json:"upstream,omitempty"` // nodes that it waits for, at most ten
-	// Asks is the approval request of a node that waits for a person: subject,
+	// Approval is the approval request of a node that waits for a person: subject,
 	// form, default and assignees.
-	Asks json.RawMessage `json:"asks,omitempty"`
-	// Approval is another name for Asks.
 	Approval json.RawMessage `json:"approval,omitempty"`
 	// Runs lists the child runs of a map, a loop or a child workflow.
 	Runs []string `json:"runs,omitempty"`

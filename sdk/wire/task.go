@@ -87,9 +87,6 @@ type Task struct {
 	// is the task that ran this one again.
 	RetryOf   string `json:"retry_of,omitempty"`
 	RetriedAs string `json:"retried_as,omitempty"`
-	// ReplayOf and ReplayedAs are other names for RetryOf and RetriedAs.
-	ReplayOf   string `json:"replay_of,omitempty"`
-	ReplayedAs string `json:"replayed_as,omitempty"`
 
 	UniqueKey        string `json:"unique_key,omitempty"`
 	DebounceKey      string `json:"debounce_key,omitempty"` // set while a newer call can replace this one

@@ -19,9 +19,7 @@ type Workflow struct {
 	// for which it would exceed 4 MiB.
 	Upstream  map[string][]string `json:"upstream,omitzero"`
 	CreatedAt Time                `json:"created_at,omitzero"`
-	// Live counts the unfinished runs of this version.
-	Live uint32 `json:"live,omitempty"`
-	// InUseBy is another name for Live.
+	// InUseBy counts the unfinished runs of this version.
 	InUseBy uint32 `json:"in_use_by,omitempty"`
 	// Running counts the running runs, Queued those that wait because of
 	// max_active_runs.

@@ -108,7 +108,7 @@ describe('A run', () => {
 test('a result shows all digits of a long number', async (t) => {
   const at = new Date().toISOString();
   // The text itself, since JavaScript would round the number.
-  const run = `{"id":"r1","kind":"task","state":"success","created_at":"${at}","finished_at":"${at}","task_count":1,"open":0,"tasks":{},"result":12345678901234567}`;
+  const run = `{"id":"r1","kind":"task","state":"success","created_at":"${at}","finished_at":"${at}","task_count":1,"unfinished_nodes":0,"tasks":{},"result":12345678901234567}`;
   const fixture = await startFixture({ 'GET runs/:id': run });
   t.after(fixture.close);
   const { page, close } = await open(fixture.origin, { path: '#/runs/r1?view=details' });

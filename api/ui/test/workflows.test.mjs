@@ -118,7 +118,7 @@ test('a graph of 1,000 nodes is quick to look at', async (t) => {
   const large = { name: 'large', version: 1, task_count: 1000, definition: { tasks }, upstream, versions: [1] };
   const at = new Date().toISOString();
   const ran = Object.fromEntries(Object.keys(tasks).map((n, i) => [n, { task_id: `t${i}`, task: 'm.t', state: i === 700 ? 'failure' : 'success', attempt: 1, started_at: at, finished_at: at }]));
-  const run = { id: 'r1', kind: 'workflow', workflow: 'large', version: 1, state: 'failed', created_at: at, started_at: at, finished_at: at, task_count: 1000, open: 0 };
+  const run = { id: 'r1', kind: 'workflow', workflow: 'large', version: 1, state: 'failed', created_at: at, started_at: at, finished_at: at, task_count: 1000, unfinished_nodes: 0 };
   const fixture = await startFixture({ 'GET runs/:id/workflow': large, 'GET runs': { items: [run] }, 'GET runs/:id': ({ params }) => (params.id === 'r1' ? { ...run, tasks: ran, upstream } : { ...run, id: 'r2', state: 'success', tasks: { ...ran, n700: ran.n1 }, upstream }) });
   t.after(() => fixture.close());
   const { page, faults, close } = await open(fixture.origin, { path: '#/runs/r1?view=graph', width: 1440, height: 900 });

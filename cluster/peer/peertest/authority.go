@@ -61,8 +61,12 @@ func (a *Authority) Issue(ip string, uris ...string) peer.Files {
 }
 
 // IssueAs works like Issue and lets the caller change the certificate first.
+// Without uris, the certificate is a server's.
 func (a *Authority) IssueAs(ip string, change func(*x509.Certificate), uris ...string) peer.Files {
 	a.t.Helper()
+	if len(uris) == 0 {
+		uris = []string{"windrow://server"}
+	}
 	a.next++
 	key := a.newKey()
 	template := &x509.Certificate{

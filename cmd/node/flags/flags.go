@@ -60,7 +60,6 @@ func New() *pflag.FlagSet {
 	f.String("tls-key", "", "private key of the certificate (PEM)")
 	f.String("tls-ca", "", "certificate authority that signs the nodes' certificates (PEM)")
 	f.String("peer-secret-file", "", "file with the secret that nodes without TLS share (default: one file for all nodes of this user)")
-	f.Bool("allow-old-peers", false, "during an upgrade: accept nodes without a peer secret, and treat certificates without a role as those of servers")
 	f.String("auth", "off", "off (loopback only, unless --insecure) or token")
 	f.String("admin-token-hash", "", "SHA-256 of the administrator's token for a new cluster (default: the first leader creates a token in its data directory)")
 	f.String("metrics-token-file", "", "file with a token that can only read this node's metrics, for Prometheus")
@@ -149,7 +148,7 @@ func read(k *koanf.Koanf) (node.Config, error) {
 		Concurrency: k.Int("concurrency"), MaxConcurrency: k.Int("max_concurrency"), ModuleLimits: k.Int("module_limits"), Queues: k.Strings("queues"), Namespaces: k.Strings("namespaces"), Labels: k.Strings("labels"),
 		LogLevel: k.String("log_level"), LogFormat: k.String("log_format"),
 		TLSCert: k.String("tls_cert"), TLSKey: k.String("tls_key"), TLSCA: k.String("tls_ca"),
-		PeerSecretFile: k.String("peer_secret_file"), AllowOldPeers: k.Bool("allow_old_peers"), AllowWeakSandbox: k.Bool("allow_weak_sandbox"),
+		PeerSecretFile: k.String("peer_secret_file"), AllowWeakSandbox: k.Bool("allow_weak_sandbox"),
 		PrepareLanguages: k.Bool("prepare_languages"),
 		Auth:             k.String("auth"), AdminTokenHash: k.String("admin_token_hash"), MetricsTokenFile: k.String("metrics_token_file"), Insecure: k.Bool("insecure"), SecretsKeyFile: k.String("secrets_key_file"), EgressAllow: k.Strings("egress_allow"),
 		BackupDir: k.String("backup_dir"), BackupKeep: k.Int("backup_keep"), OIDCSecretFile: k.String("oidc_client_secret_file"),

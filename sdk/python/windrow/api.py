@@ -373,10 +373,9 @@ class _Run(TypedDict):
     """`workflow`, or for a canvas `task`, `chain`, `group`, `chord`, `map`, `starmap` or `chunks`"""
     state: Literal["queued", "running", "success", "failed", "cancelled"]
     task_count: int
-    """`task_count` is the maximum number of tasks in the run. `open` is the number of unfinished nodes."""
-    open: int
+    """`task_count` is the maximum number of tasks in the run."""
     unfinished_nodes: int
-    """`unfinished_nodes` is another name for `open`."""
+    """`unfinished_nodes` is the number of nodes that have not finished."""
     created_at: Time
 
 
@@ -484,10 +483,8 @@ class RunTask(_RunTask, total=False):
     """`waits_for` is the reason why the node waits: one of a task's reasons, or `upstream`, `decision`, `answer`, `signal NAME`, `quota tasks`, `quota bytes`, `turn of the run`, `paused run` or `paused workflow`."""
     upstream: list[str]
     """nodes that it waits for, at most ten"""
-    asks: Any
-    """`asks` is the approval request of a node that waits for a person: subject, form, default and assignees."""
     approval: Any
-    """`approval` is another name for `asks`."""
+    """`approval` is the approval request of a node that waits for a person: subject, form, default and assignees."""
     runs: list[str]
     """`runs` lists the child runs of a map, a loop or a child workflow."""
 
@@ -583,9 +580,6 @@ class Task(_Task, total=False):
     retry_of: str
     """`retry_of` is the failed task or dead letter that this task runs again. `retried_as` is the task that ran this one again."""
     retried_as: str
-    replay_of: str
-    """`replay_of` and `replayed_as` are other names for `retry_of` and `retried_as`."""
-    replayed_as: str
     unique_key: str
     debounce_key: str
     """set while a newer call can replace this one"""

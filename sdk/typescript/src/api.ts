@@ -718,9 +718,7 @@ export interface Module {
   imports?: string[];
   memory_min?: Size;
   memory_max?: Size;
-  /** `live` counts unfinished tasks that need this version. */
-  live?: number;
-  /** `in_use_by` is another name for `live`. */
+  /** `in_use_by` counts unfinished tasks that need this version. */
   in_use_by?: number;
   /** `stopped` reports whether the module is stopped, so that none of its tasks run. Lists omit it. */
   stopped?: boolean;
@@ -826,8 +824,8 @@ export interface OpenApproval {
   workflow: string;
   node: string;
   subject: string;
-  /** `asks` is the approval request: subject, form, default and assignees. */
-  asks?: unknown;
+  /** `approval` is the approval request: subject, form, default and assignees. */
+  approval?: unknown;
   since?: Time;
   expires_at?: Time;
 }
@@ -1139,10 +1137,9 @@ export interface Run {
   cause?: string;
   /** `failed_node` is the node of a workflow that made the run fail. */
   failed_node?: string;
-  /** `task_count` is the maximum number of tasks in the run. `open` is the number of unfinished nodes. */
+  /** `task_count` is the maximum number of tasks in the run. */
   task_count: number;
-  open: number;
-  /** `unfinished_nodes` is another name for `open`. */
+  /** `unfinished_nodes` is the number of nodes that have not finished. */
   unfinished_nodes: number;
   /** `tasks` contains the tasks by node, including every item of a map. If the run has more than 1,000 tasks or their JSON is too large, they are omitted and `tasks_truncated` is true. */
   tasks?: Record<string, RunTask>;
@@ -1208,9 +1205,7 @@ export interface RunNode {
   waits_for?: string;
   /** nodes that it waits for, at most ten */
   upstream?: string[];
-  /** `asks` is the approval request of a node that waits for a person: subject, form, default and assignees. */
-  asks?: unknown;
-  /** `approval` is another name for `asks`. */
+  /** `approval` is the approval request of a node that waits for a person: subject, form, default and assignees. */
   approval?: unknown;
   /** `runs` lists the child runs of a map, a loop or a child workflow. */
   runs?: string[];
@@ -1262,9 +1257,7 @@ export interface RunTask {
   waits_for?: string;
   /** nodes that it waits for, at most ten */
   upstream?: string[];
-  /** `asks` is the approval request of a node that waits for a person: subject, form, default and assignees. */
-  asks?: unknown;
-  /** `approval` is another name for `asks`. */
+  /** `approval` is the approval request of a node that waits for a person: subject, form, default and assignees. */
   approval?: unknown;
   /** `runs` lists the child runs of a map, a loop or a child workflow. */
   runs?: string[];
@@ -1741,9 +1734,6 @@ export interface Task {
   /** `retry_of` is the failed task or dead letter that this task runs again. `retried_as` is the task that ran this one again. */
   retry_of?: string;
   retried_as?: string;
-  /** `replay_of` and `replayed_as` are other names for `retry_of` and `retried_as`. */
-  replay_of?: string;
-  replayed_as?: string;
   unique_key?: string;
   /** set while a newer call can replace this one */
   debounce_key?: string;
@@ -2059,9 +2049,7 @@ export interface Workflow {
   /** `upstream` lists the upstream nodes of each node that has some, by name. Callbacks are nodes, too. Lists of workflows omit it, and so does a workflow for which it would exceed 4 MiB. */
   upstream?: Record<string, string[]>;
   created_at?: Time;
-  /** `live` counts the unfinished runs of this version. */
-  live?: number;
-  /** `in_use_by` is another name for `live`. */
+  /** `in_use_by` counts the unfinished runs of this version. */
   in_use_by?: number;
   /** `running` counts the running runs, `queued` those that wait because of max_active_runs. */
   running?: number;

@@ -23,7 +23,7 @@
       <p class="soft small">
         <a class="quiet" href={route.href('runs', a.run_id, { node: a.node })}>{a.workflow} · {a.node}</a>, asked <Time at={a.since} />{#if a.expires_at}, expires <Time at={a.expires_at} />{/if}
       </p>
-      <Answer bare asks={a.asks} path={path(a)} ondone={() => done(a)} />
+      <Answer bare asks={a.approval} path={path(a)} ondone={() => done(a)} />
     </li>
   {/each}
 </ul>

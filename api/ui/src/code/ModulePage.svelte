@@ -84,7 +84,7 @@
   ]);
 </script>
 
-<Page title={name} up={{ text: 'Code', href: route.href('code') }} text={m && [`Version ${m.version}`, languageOf(m), bytes(m.size), m.live && `${many(m.live, 'unfinished task')}`].filter(Boolean).join(' · ')}>
+<Page title={name} up={{ text: 'Code', href: route.href('code') }} text={m && [`Version ${m.version}`, languageOf(m), bytes(m.size), m.in_use_by && `${many(m.in_use_by, 'unfinished task')}`].filter(Boolean).join(' · ')}>
   {#snippet actions()}
     <button onclick={onupload}><UploadIcon />Upload a new version</button>
     {#if m}<Menu label="Actions of the module" items={menu} />{/if}

@@ -53,7 +53,7 @@
   });
 
   const signal = $derived(node?.waits_for?.startsWith('signal ') ? node.waits_for.slice(7) : undefined);
-  const asks = $derived(node?.asks || signal);
+  const asks = $derived(node?.approval || signal);
   const to = (other) => route.href(route.section, route.id, { node: other });
 
   function answered() {
@@ -88,7 +88,7 @@
   {#if node}
     {#if asks && !ended(node.state)}
       {#key node.task_id}
-        <Answer asks={node.asks ?? {}} {signal} path={signal ? `runs/${encodeURIComponent(run.id)}/signals/${encodeURIComponent(signal)}` : `${path}/answer`} ondone={answered} />
+        <Answer asks={node.approval ?? {}} {signal} path={signal ? `runs/${encodeURIComponent(run.id)}/signals/${encodeURIComponent(signal)}` : `${path}/answer`} ondone={answered} />
       {/key}
     {:else if node.waits_for === 'upstream' && node.upstream?.length}
       <p>Waits for {#each node.upstream as n, i (n)}{i ? ', ' : ''}<a href={to(n)}>{n}</a>{/each}.</p>

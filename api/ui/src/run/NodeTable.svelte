@@ -17,7 +17,7 @@
 
   function outcome(r) {
     if (r.error) return r.error.message || r.error.type;
-    if (r.asks) return r.asks.subject ?? 'Waits for an answer';
+    if (r.approval) return r.approval.subject ?? 'Waits for an answer';
     if (r.waits_for) return r.upstream?.length ? `Waits for ${r.upstream.join(', ')}` : `Waits for ${r.waits_for}`;
     if (r.result_digest) return 'A large value';
     return r.state === 'success' && 'result' in r ? JSON.stringify(r.result).slice(0, 160) : '';
@@ -36,7 +36,7 @@
     {#each sorted.slice(0, want) as r (r.node)}
       <tr aria-current={r.node === node ? 'true' : undefined}>
         <td><a class="quiet" href={href(r)}>{r.node}</a>{#if bundles?.get(r.node)?.count}<span class="tag">×{count(bundles.get(r.node).count)}</span>{/if}{#if r.callback}<span class="tag">callback</span>{/if}</td>
-        <td data-label="State"><State state={r.asks ? 'asks' : r.state} /></td>
+        <td data-label="State"><State state={r.approval ? 'asks' : r.state} /></td>
         <td class="soft" data-label="Task">{r.task?.startsWith('windrow.') ? r.task.slice('windrow.'.length) : r.task}</td>
         <td class="soft" data-label="Started" title={times.exact(r.from)}>{r.from === undefined ? '' : r.from > start ? `+${span(r.from - start)}` : '0 s'}</td>
         <td class="n" data-label="Duration">{tookText(r)}</td>

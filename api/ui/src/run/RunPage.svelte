@@ -37,7 +37,7 @@
   const over = $derived(run && runEnded(run.state));
   const timeline = $derived(run && timelineOf(run, view.tasks, over ? Date.parse(run.finished_at) : Math.max(times.now, Date.now())));
   const said = $derived(run && sentence(run, timeline.rows, Math.max(times.now, Date.now())));
-  const asked = $derived(over ? [] : view.tasks.filter((t) => t.asks));
+  const asked = $derived(over ? [] : view.tasks.filter((t) => t.approval));
   const failed = $derived(view.tasks.some((t) => t.state === 'failure' || t.state === 'upstream_failed'));
   const name = $derived(run?.workflow ?? (run ? `A ${run.kind}` : 'Run'));
 
@@ -92,7 +92,7 @@
         <h1 class="t-{run.state === 'failed' ? 'failure' : run.state === 'success' ? 'success' : 'running'}">{said.text}</h1>
         {#if said.reason}<p class="reason">{said.reason}</p>{/if}
         {#each asked as t (t.task_id)}
-          <div class="ask"><Answer asks={t.asks} path="runs/{encodeURIComponent(id)}/tasks/{encodeURIComponent(t.node)}/answer" ondone={() => answered(t.node)} /></div>
+          <div class="ask"><Answer asks={t.approval} path="runs/{encodeURIComponent(id)}/tasks/{encodeURIComponent(t.node)}/answer" ondone={() => answered(t.node)} /></div>
         {/each}
         {#if view.fault}<p class="fault" role="alert">{view.fault}</p>{/if}
         <Tabs label="Views" {tabs} current={shown} />

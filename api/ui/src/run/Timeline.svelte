@@ -38,7 +38,7 @@
   const free = (t) => !axis.breaks.some((b) => Math.abs(b.x - t.x) * width < 60);
   const percent = (x) => `${(x * 100).toFixed(3)}%`;
   const wide = (from, to) => percent(Math.max(0, axis.at(to) - axis.at(from)));
-  const unseen = (r) => [label(r.asks ? 'asks' : r.state), r.critical && 'on the critical path'].filter(Boolean).join(', ');
+  const unseen = (r) => [label(r.approval ? 'asks' : r.state), r.critical && 'on the critical path'].filter(Boolean).join(', ');
 
   // A map with many items shows some of them, evenly.
   function lines(items) {
@@ -71,7 +71,7 @@
         {@const bundle = bundles?.get(r.node)}
         <a class="row t-{r.idle ? 'asks' : tone(r.state)}" href={href(r)} aria-current={r.node === node ? 'true' : undefined} style:height="{ROW}px" style:transform="translateY({(first + i) * ROW}px)">
           <span class="name">
-            <i class="dot t-{tone(r.asks ? 'asks' : r.state)}" class:hollow={!r.from}></i><b class="cut" class:critical={r.critical} title={r.node}>{r.node}</b>
+            <i class="dot t-{tone(r.approval ? 'asks' : r.state)}" class:hollow={!r.from}></i><b class="cut" class:critical={r.critical} title={r.node}>{r.node}</b>
             <span class="unseen">{unseen(r)}</span>
             {#if bundle?.count}<span class="tag">×{count(bundle.count)}</span>{/if}
             {#if r.attempt > 1}<span class="tag" title="{r.attempt} attempts">{r.attempt} tries</span>{/if}

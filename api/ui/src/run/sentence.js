@@ -24,8 +24,8 @@ export function sentence(run, rows, now) {
 }
 
 function activity(run, rows) {
-  const asked = rows.filter((r) => r.asks).map((r) => r.node);
+  const asked = rows.filter((r) => r.approval).map((r) => r.node);
   if (asked.length) return `Waits for an answer to ${list(asked)}.`;
   const busy = rows.filter((r) => r.state === 'started' || r.state === 'received').map((r) => r.node);
-  return busy.length ? `Now in ${list(busy)}.` : `${many(run.open, 'node')} left.`;
+  return busy.length ? `Now in ${list(busy)}.` : `${many(run.unfinished_nodes, 'node')} left.`;
 }

@@ -94,7 +94,7 @@
         ].filter(([, v]) => v)
       : [],
   );
-  const related = $derived(task ? [['Retry of', task.retry_of ?? task.replay_of], ['Retried as', task.retried_as ?? task.replayed_as], ['Not run because of', task.cause]].filter(([, v]) => v) : []);
+  const related = $derived(task ? [['Retry of', task.retry_of], ['Retried as', task.retried_as], ['Not run because of', task.cause]].filter(([, v]) => v) : []);
 </script>
 
 {#if fault}<p class="fault" role="alert">{fault}</p>{/if}

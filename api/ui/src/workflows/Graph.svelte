@@ -51,7 +51,7 @@
   const far = $derived(zoom < FAR);
   const known = $derived(new Map(rows.map((r) => [r.node, r])));
   const course = $derived(new Map(rows.map((r) => [r.node, r.state])));
-  const stateOf = (b) => (b.group ? worst(course, b.names) : known.get(b.name)?.asks ? 'asks' : course.get(b.name));
+  const stateOf = (b) => (b.group ? worst(course, b.names) : known.get(b.name)?.approval ? 'asks' : course.get(b.name));
   const placed = $derived(new Map((drawn?.boxes ?? []).map((b) => [b.id, b])));
 
   const seen = $derived.by(() => {
@@ -90,7 +90,7 @@
     if (b.group) return `${count(b.names.length)} nodes`;
     const r = known.get(b.name);
     const items = bundles?.get(b.name)?.count;
-    const what = !r ? (b.kind === 'task' ? '' : b.kind.replace('_', ' ')) : r.to && !r.idle ? tookText(r) : r.asks ? 'Needs you' : word(r.state);
+    const what = !r ? (b.kind === 'task' ? '' : b.kind.replace('_', ' ')) : r.to && !r.idle ? tookText(r) : r.approval ? 'Needs you' : word(r.state);
     return [what, items && `×${count(items)}`].filter(Boolean).join('  ');
   }
 

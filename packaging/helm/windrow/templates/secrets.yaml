@@ -57,7 +57,7 @@ data:
   {{- if $old }}
   {{- toYaml $old | nindent 2 }}
   {{- else }}
-  {{- $cert := genSignedCert $name nil $hosts 3650 $ca }}
+  {{- $cert := genSignedCert (printf "windrow://%s" $role) nil $hosts 3650 $ca }}
   ca.crt: {{ $ca.Cert | b64enc }}
   tls.crt: {{ $cert.Cert | b64enc }}
   tls.key: {{ $cert.Key | b64enc }}
