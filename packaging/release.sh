@@ -5,7 +5,7 @@
 #   release.sh [OS/ARCH...]           build for these systems, by default for all
 #   release.sh -verify [OS/ARCH...]   build again from a fresh clone, and compare
 #
-# VERSION sets the version; the default comes from git. Needed: Go, git and GNU tar.
+# VERSION sets the version; the default comes from git. Needed: Go, git, GNU tar, and pip for the source of psycopg.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -66,6 +66,8 @@ build_texts() {
 	cp packaging/monitoring/{alerts.yaml,dashboard.json} "$texts/monitoring"
 	gzip -9n "$texts"/man/man?/* "$texts/CHANGELOG.md"
 	cp runtime/language/python/licenses/* "$texts/licenses/python"
+	cp LICENSE NOTICE "$texts/licenses"
+	cp api/ui/dist/licenses.txt "$texts/licenses/web-ui.txt"
 	cp runtime/language/javascript/LICENSE "$texts/licenses/quickjs.txt"
 	cp "$(go env GOROOT)/LICENSE" "$texts/licenses/go.txt"
 	local target programs=()
@@ -75,13 +77,27 @@ build_texts() {
 	go run ./packaging/sbom -version "$version" -o "$out/windrow_$number.sbom.cdx.json" -licenses "$texts/licenses" "${programs[@]}"
 }
 
+# pack NAME writes a folder of the work folder to an archive.
+pack() {
+	tar --create --format=ustar --sort=name --owner=0 --group=0 --numeric-owner --mode=u+rw,go+r,go-w \
+		--mtime="@$SOURCE_DATE_EPOCH" -C "$out/work" "$1" | gzip -9n >"$out/$1.tar.gz"
+}
+
+# lgpl_source writes the source of psycopg with Windrow's changes, as its license demands.
+lgpl_source() {
+	local name=windrow_${number}_lgpl-source python=runtime/language/python
+	mkdir -p "$out/work/$name"
+	$python/download.sh "$out/work/$name" 'psycopg*'
+	cp -r NOTICE $python/{README.md,build.sh,sources.sha256,libpq} $python/licenses/{gpl,lgpl}-3.0.txt "$out/work/$name"
+	pack "$name"
+}
+
 # archive OS ARCH
 archive() {
 	local name=windrow_${number}_$1_$2
 	mkdir -p "$out/work/$name"
 	cp -r "$out/work/$1/$2"/* "$out/work/texts"/* "$out/work/$name"
-	tar --create --format=ustar --sort=name --owner=0 --group=0 --numeric-owner --mode=u+rw,go+r,go-w \
-		--mtime="@$SOURCE_DATE_EPOCH" -C "$out/work" "$name" | gzip -9n >"$out/$name.tar.gz"
+	pack "$name"
 }
 
 # debian_package ARCH
@@ -111,6 +127,7 @@ for target in "${targets[@]}"; do
 	build_programs "${target%/*}" "${target#*/}" "$out/work/$target"
 done
 build_texts
+lgpl_source
 for target in "${targets[@]}"; do
 	archive "${target%/*}" "${target#*/}"
 	[ "${target%/*}" != linux ] || debian_package "${target#*/}"

@@ -11,7 +11,7 @@ description: |
   Windrow runs tasks as sandboxed WebAssembly modules, survives crashes without
   losing tasks, and needs no broker or database.
 homepage: https://github.com/windrow-dev/windrow
-license: Apache-2.0
+license: Apache-2.0 AND LGPL-3.0-only AND LGPL-3.0-or-later AND MPL-2.0 # and permissive ones: see NOTICE
 depends: [adduser]
 recommends: [ca-certificates]
 suggests: [bash-completion]

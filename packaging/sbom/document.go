@@ -29,6 +29,18 @@ type component struct {
 	PURL    string `json:"purl"`
 	CPE     string `json:"cpe,omitempty"` // for scanners that do not know the purl
 	Hashes  []hash `json:"hashes,omitempty"`
+	// Licenses has one item, because CycloneDX allows only one expression.
+	Licenses []license `json:"licenses"`
+}
+
+type license struct {
+	Expression string `json:"expression"` // in the syntax of SPDX
+}
+
+// under returns the component with a license.
+func (c component) under(expression string) component {
+	c.Licenses = []license{{expression}}
+	return c
 }
 
 type hash struct {
@@ -39,7 +51,7 @@ type hash struct {
 const goPrefix = "pkg:golang/"
 
 func newDocument(version string, parts []component) document {
-	own := library(goPrefix+"github.com/windrow-dev/", "windrow", version)
+	own := library(goPrefix+"github.com/windrow-dev/", "windrow", version).under("Apache-2.0")
 	own.Type = "application"
 	return document{Format: "CycloneDX", SpecVersion: "1.5", Version: 1, Metadata: metadata{own}, Components: parts}
 }
@@ -53,7 +65,7 @@ func library(prefix, name, version string) component {
 // goModules lists Go's standard library and the modules in a program. Modules of this
 // repository have no version of their own and are left out.
 func goModules(info *debug.BuildInfo) []component {
-	parts := []component{library(goPrefix, "stdlib", strings.TrimPrefix(info.GoVersion, "go"))}
+	parts := []component{library(goPrefix, "stdlib", strings.TrimPrefix(info.GoVersion, "go")).under("BSD-3-Clause")}
 	for _, m := range info.Deps {
 		if m.Replace != nil {
 			m = m.Replace

@@ -1,20 +1,22 @@
 package main
 
 import (
-	"encoding/json"
+	"archive/zip"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 )
 
-// embeddedParts lists what windrowd embeds besides Go code: the interpreters, the shell of
-// the built-in tasks and the libraries of the web UI. The versions come from the files
+// embeddedParts lists what windrowd embeds besides Go code: the interpreters, the shell and the packages of
+// the built-in tasks, and the libraries of the web UI. The versions come from the files
 // that build these parts.
 func embeddedParts(root string) ([]component, error) {
 	var all []component
-	for _, read := range []func(string) ([]component, error){pythonParts, rustParts, javascriptParts, shellParts, webParts} {
+	for _, read := range []func(string) ([]component, error){pythonParts, rustParts, javascriptParts, shellParts, wheelParts, webParts} {
 		parts, err := read(root)
 		if err != nil {
 			return nil, err
@@ -35,6 +37,15 @@ var upstreams = map[string]string{
 	"sqlite3": "sqlite:sqlite", "xz-utils": "tukaani:xz", "zlib": "zlib:zlib", "wasi-libc": "",
 }
 
+// archiveLicenses repeats runtime/language/python/licenses/README.md, because the archives are not in the repository.
+var archiveLicenses = map[string]string{
+	"annotated_types": "MIT", "bzip2": "bzip2-1.0.6", "numpy": "BSD-3-Clause", "pandas": "BSD-3-Clause", "postgresql-18": "PostgreSQL",
+	"psycopg": "LGPL-3.0-only", "psycopg2": "LGPL-3.0-or-later", "psycopg_c": "LGPL-3.0-only", "pydantic": "MIT", "pydantic_core": "MIT",
+	"python3.13": "PSF-2.0", "python_dateutil": "Apache-2.0 OR BSD-3-Clause", "pytz": "MIT", "six": "MIT", "sqlite3": "blessing",
+	"typing_extensions": "PSF-2.0", "typing_inspection": "MIT", "tzdata": "Apache-2.0", "wasi-libc": "MIT AND BSD-2-Clause AND CC0-1.0",
+	"xz-utils": "LicenseRef-public-domain", "zlib": "Zlib",
+}
+
 // buildOnly lists archives that only the build needs.
 var buildOnly = map[string]bool{"cython": true}
 
@@ -50,9 +61,14 @@ func pythonParts(root string) ([]component, error) {
 			return nil, fmt.Errorf("%s: understood only %d of %d lines", name, len(found), lines)
 		}
 		for _, m := range found {
-			if !buildOnly[m[2]] {
-				parts = append(parts, archivePart(m[2], m[3], m[1]))
+			if buildOnly[m[2]] {
+				continue
 			}
+			expression, ok := archiveLicenses[m[2]]
+			if !ok {
+				return nil, fmt.Errorf("the license of %s is unknown: add it to archiveLicenses", m[2])
+			}
+			parts = append(parts, archivePart(m[2], m[3], m[1]).under(expression))
 		}
 	}
 	return parts, nil
@@ -75,7 +91,7 @@ func archivePart(name, version, digest string) component {
 	return c
 }
 
-var rustPackage = regexp.MustCompile(`(?m)^(\S+) (\d\S+) - `)
+var rustPackage = regexp.MustCompile(`(?m)^(\S+) (\d\S+) - (.+)$`)
 
 // rustParts lists the packages in the compiled part of pydantic, which archivePart lists itself.
 func rustParts(root string) ([]component, error) {
@@ -86,7 +102,7 @@ func rustParts(root string) ([]component, error) {
 	var parts []component
 	for _, m := range rustPackage.FindAllStringSubmatch(string(text), -1) {
 		if m[1] != "pydantic-core" {
-			parts = append(parts, library("pkg:cargo/", m[1], m[2]))
+			parts = append(parts, library("pkg:cargo/", m[1], m[2]).under(m[3]))
 		}
 	}
 	return parts, nil
@@ -104,7 +120,7 @@ func javascriptParts(root string) ([]component, error) {
 	if m == nil {
 		return nil, fmt.Errorf("%s has no line version=…", name)
 	}
-	c := library("pkg:generic/", "quickjs", string(m[1]))
+	c := library("pkg:generic/", "quickjs", string(m[1])).under("MIT")
 	c.CPE = "cpe:2.3:a:quickjs_project:quickjs:" + c.Version + ":*:*:*:*:*:*:*"
 	return []component{c}, nil
 }
@@ -126,28 +142,53 @@ func shellParts(root string) ([]component, error) {
 	return parts, nil
 }
 
-// webLibraries lists the packages whose code is in the web UI. All others in its lock file
-// are tools.
-var webLibraries = []string{"svelte", "@dagrejs/dagre", "@dagrejs/graphlib"}
+// wheels matches the Python packages of the built-in tasks.
+const wheels = "runtime/builtin/tasks/*.whl"
 
+// eachWheel calls do with the name, the version and the folder of licenses of each package of the built-in tasks.
+func eachWheel(root string, do func(name, version string, info fs.FS) error) error {
+	files, err := filepath.Glob(filepath.Join(root, wheels))
+	if err != nil {
+		return err
+	}
+	for _, file := range files {
+		name, rest, _ := strings.Cut(filepath.Base(file), "-")
+		version, _, _ := strings.Cut(rest, "-")
+		wheel, err := zip.OpenReader(file)
+		if err != nil {
+			return err
+		}
+		info, err := fs.Sub(wheel, name+"-"+version+".dist-info/licenses")
+		if err == nil {
+			err = do(name, version, info)
+		}
+		if err := errors.Join(err, wheel.Close()); err != nil {
+			return fmt.Errorf("read %s: %w", file, err)
+		}
+	}
+	return nil
+}
+
+func wheelParts(root string) (parts []component, err error) {
+	err = eachWheel(root, func(name, version string, info fs.FS) error {
+		expression, err := identify(info)
+		parts = append(parts, library("pkg:pypi/", name, version).under(expression))
+		return err
+	})
+	return parts, err
+}
+
+var webPackage = regexp.MustCompile(`(?m)^package (\S+) (\d\S+) - (.+)$`)
+
+// webParts lists the packages that the build of the web UI has found in its bundle.
 func webParts(root string) ([]component, error) {
-	text, err := os.ReadFile(filepath.Join(root, "api/ui/package-lock.json"))
+	text, err := os.ReadFile(filepath.Join(root, "api/ui/dist/licenses.txt"))
 	if err != nil {
 		return nil, err
 	}
-	var lock struct {
-		Packages map[string]struct{ Version string }
-	}
-	if err := json.Unmarshal(text, &lock); err != nil {
-		return nil, fmt.Errorf("read the web UI's package-lock.json: %w", err)
-	}
 	var parts []component
-	for _, name := range webLibraries {
-		p, ok := lock.Packages["node_modules/"+name]
-		if !ok {
-			return nil, fmt.Errorf("%s is not in the web UI's package-lock.json", name)
-		}
-		parts = append(parts, library("pkg:npm/", name, p.Version))
+	for _, m := range webPackage.FindAllStringSubmatch(string(text), -1) {
+		parts = append(parts, library("pkg:npm/", m[1], m[2]).under(m[3]))
 	}
 	return parts, nil
 }

@@ -1,22 +1,31 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/google/licensecheck"
 )
 
 var licenseFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents|copyright)`)
 
-// copyLicenses writes the license texts of all Go modules to a folder, as most licenses
-// require for programs that contain the code.
-func copyLicenses(folder string, parts []component) error {
+// chosenLicenses has the license that Windrow uses where a module offers a choice with the GPL.
+var chosenLicenses = map[string]string{"kernel.org/pub/linux/libs/security/libcap/psx": "BSD-3-Clause"}
+
+// moduleFolders returns the folders of the Go modules among the parts, by purl.
+func moduleFolders(parts []component) (map[string]string, error) {
 	args := []string{"mod", "download", "-json"}
 	for _, c := range parts {
 		if strings.HasPrefix(c.PURL, goPrefix) && c.Name != "stdlib" {
@@ -27,45 +36,95 @@ func copyLicenses(folder string, parts []component) error {
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return fmt.Errorf("find the Go modules: %w", err)
+		return nil, fmt.Errorf("find the Go modules: %w", err)
 	}
-	for decoder := json.NewDecoder(strings.NewReader(string(out))); ; {
+	folders := map[string]string{}
+	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
 		var module struct{ Path, Version, Dir string }
 		if err := decoder.Decode(&module); errors.Is(err, io.EOF) {
-			return nil
+			return folders, nil
 		} else if err != nil {
-			return fmt.Errorf("read the list of Go modules: %w", err)
+			return nil, fmt.Errorf("read the list of Go modules: %w", err)
 		}
-		if err := copyTexts(module.Dir, filepath.Join(folder, module.Path)); err != nil {
-			return fmt.Errorf("copy the license of %s: %w", module.Path, err)
-		}
+		folders[library(goPrefix, module.Path, module.Version).PURL] = module.Dir
 	}
 }
 
-func copyTexts(from, to string) error {
-	files, err := os.ReadDir(from)
+// licenseModules sets the licenses of the Go modules among the parts. If folder is set, it also
+// copies their texts there, as most licenses require for programs that contain the code.
+func licenseModules(parts []component, folder string) error {
+	folders, err := moduleFolders(parts)
 	if err != nil {
 		return err
 	}
-	found := false
+	for i, c := range parts {
+		from, ok := folders[c.PURL]
+		if !ok {
+			continue
+		}
+		expression, err := identify(os.DirFS(from))
+		if err == nil && folder != "" {
+			err = copyTexts(os.DirFS(from), filepath.Join(folder, c.Name))
+		}
+		if err != nil {
+			return fmt.Errorf("license of %s: %w", c.Name, err)
+		}
+		parts[i] = c.under(cmp.Or(chosenLicenses[c.Name], expression))
+	}
+	return nil
+}
+
+// licenseTexts returns the license files at the top of a folder, by name.
+func licenseTexts(from fs.FS) (map[string][]byte, error) {
+	files, err := fs.ReadDir(from, ".")
+	if err != nil {
+		return nil, err
+	}
+	texts := map[string][]byte{}
 	for _, f := range files {
 		if f.IsDir() || !licenseFile.MatchString(f.Name()) {
 			continue
 		}
-		found = true
-		text, err := os.ReadFile(filepath.Join(from, f.Name()))
-		if err != nil {
-			return err
-		}
-		if err := os.MkdirAll(to, 0o755); err != nil {
-			return err
-		}
-		if err := os.WriteFile(filepath.Join(to, f.Name()), text, 0o644); err != nil {
-			return err
+		if texts[f.Name()], err = fs.ReadFile(from, f.Name()); err != nil {
+			return nil, err
 		}
 	}
-	if !found {
-		return errors.New("it has none")
+	return texts, nil
+}
+
+// identify returns an expression with all licenses whose texts are in a folder. It cannot tell
+// whether an author offers a choice, so it joins them with AND.
+func identify(from fs.FS) (string, error) {
+	texts, err := licenseTexts(from)
+	if err != nil {
+		return "", err
+	}
+	found := map[string]bool{}
+	for _, text := range texts {
+		for _, m := range licensecheck.Scan(text).Match {
+			if !strings.HasPrefix(m.ID, "GooglePatent") { // a grant of patents, for which SPDX has no id
+				found[m.ID] = true
+			}
+		}
+	}
+	if len(found) == 0 {
+		return "", errors.New("found no known license")
+	}
+	return strings.Join(slices.Sorted(maps.Keys(found)), " AND "), nil
+}
+
+func copyTexts(from fs.FS, to string) error {
+	texts, err := licenseTexts(from)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(to, 0o755); err != nil {
+		return err
+	}
+	for name, text := range texts {
+		if err := os.WriteFile(filepath.Join(to, name), text, 0o644); err != nil {
+			return err
+		}
 	}
 	return nil
 }

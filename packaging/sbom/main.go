@@ -1,5 +1,5 @@
 // Command sbom writes the software bill of materials of a program, in the format of
-// CycloneDX, and the licenses of the Go modules in it. `make release` runs it in the root
+// CycloneDX, and the licenses of the Go modules and wheels in it. `make release` runs it in the root
 // of the repository.
 package main
 
@@ -10,6 +10,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 )
@@ -26,7 +27,7 @@ func run(args []string, stderr io.Writer) error {
 	flags.SetOutput(stderr)
 	version := flags.String("version", "", "version of the programs")
 	bom := flags.String("o", "sbom.cdx.json", "`file` for the bill of materials")
-	licenses := flags.String("licenses", "", "`folder` for the licenses of the Go modules")
+	licenses := flags.String("licenses", "", "`folder` for the licenses of the Go modules and wheels")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -46,6 +47,9 @@ func run(args []string, stderr io.Writer) error {
 		return err
 	}
 	parts = unique(append(parts, embedded...))
+	if err := licenseModules(parts, *licenses); err != nil {
+		return err
+	}
 	text, err := json.MarshalIndent(newDocument(*version, parts), "", "  ")
 	if err != nil {
 		return err
@@ -56,5 +60,5 @@ func run(args []string, stderr io.Writer) error {
 	if *licenses == "" {
 		return nil
 	}
-	return copyLicenses(filepath.Clean(*licenses), parts)
+	return eachWheel(".", func(name, _ string, info fs.FS) error { return copyTexts(info, filepath.Join(*licenses, name)) })
 }

@@ -2,8 +2,12 @@ package main
 
 import (
 	"encoding/json"
+	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -34,14 +38,87 @@ func TestRun_listsEverything(t *testing.T) {
 		if version == "" || found[name] {
 			t.Errorf("%s has no version, or is listed twice", c.PURL)
 		}
+		if len(c.Licenses) != 1 || c.Licenses[0].Expression == "" || c.Licenses[0].Expression == "undefined" {
+			t.Errorf("%s has the licenses %q", c.PURL, c.Licenses)
+		}
 		found[name] = true
 	}
-	for _, part := range []string{"golang/stdlib", "golang/mvdan.cc/sh/v3", "generic/python3.13", "generic/quickjs", "generic/zlib", "pypi/numpy", "pypi/psycopg2", "pypi/pydantic-core", "cargo/pyo3", "npm/svelte"} {
+	for _, part := range append(webImports(t), "golang/stdlib", "golang/mvdan.cc/sh/v3", "generic/python3.13", "generic/quickjs", "generic/zlib",
+		"pypi/numpy", "pypi/psycopg2", "pypi/pydantic-core", "pypi/pymysql", "cargo/pyo3", "npm/%40floating-ui/dom", "npm/%40dagrejs/graphlib") {
 		if !found[part] {
 			t.Errorf("%s is missing", part)
 		}
 	}
 	if found["pypi/cython"] {
 		t.Error("cython is listed, but only the build needs it")
+	}
+}
+
+// webImports returns the packages that the sources of the web UI refer to.
+func webImports(t *testing.T) (names []string) {
+	reference := regexp.MustCompile(`(?:from |import |import\(|url\()['"]((?:@[\w-]+/)?\w[\w-]*)['"/]`)
+	err := filepath.WalkDir("api/ui/src", func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		for _, m := range reference.FindAllStringSubmatch(string(text), -1) {
+			names = append(names, "npm/"+strings.ReplaceAll(m[1], "@", "%40"))
+		}
+		return err
+	})
+	if err != nil || len(names) == 0 {
+		t.Fatalf("found %d imports: %v", len(names), err)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// TestEmbeddedParts_coverAllEmbeddedFiles fails if the repository has a runtime or a package that embeddedParts does not read.
+func TestEmbeddedParts_coverAllEmbeddedFiles(t *testing.T) {
+	t.Chdir(filepath.Join("..", ".."))
+	known := regexp.MustCompile(`^runtime/(builtin/(bash\.wasm\.zst|tasks/[^/]+\.whl)|language/\w+/(javascript|python|python-data)\.wasm\.zst)$`)
+	foreign := regexp.MustCompile(`\.(wasm|zst|whl|zip|gz|min\.js|woff2)$`)
+	out, err := exec.Command("go", "list", "-deps", "-f", `{{range .EmbedFiles}}{{$.ImportPath}}/{{.}} {{end}}`, "./cmd/...").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range strings.Fields(string(out)) {
+		name, own := strings.CutPrefix(file, "github.com/windrow-dev/windrow/")
+		if own && foreign.MatchString(name) && !known.MatchString(name) && !strings.HasPrefix(name, "api/ui/dist/") {
+			t.Errorf("%s is embedded, but embeddedParts does not list its contents", name)
+		}
+	}
+}
+
+// TestNotice_namesAllPartsWithCopyleft covers the modules that the programs are built from.
+func TestNotice_namesAllPartsWithCopyleft(t *testing.T) {
+	t.Chdir(filepath.Join("..", ".."))
+	parts, err := embeddedParts(".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, err := exec.Command("go", "list", "-deps", "-f", `{{with .Module}}{{.Path}}@{{.Version}}{{end}}`, "./cmd/...").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, module := range strings.Fields(string(out)) {
+		if name, version, _ := strings.Cut(module, "@"); !strings.HasPrefix(name, "github.com/windrow-dev/") {
+			parts = append(parts, library(goPrefix, name, version))
+		}
+	}
+	parts = unique(parts)
+	if err := licenseModules(parts, ""); err != nil {
+		t.Fatal(err)
+	}
+	notice, err := os.ReadFile("NOTICE")
+	if err != nil {
+		t.Fatal(err)
+	}
+	copyleft := regexp.MustCompile(`GPL|MPL|EPL|CDDL|EUPL|SSPL|BUSL`)
+	for _, c := range parts {
+		if expression := c.Licenses[0].Expression; copyleft.MatchString(expression) && !slices.Contains(strings.Fields(string(notice)), c.Name) {
+			t.Errorf("NOTICE does not name %s, which is under %s", c.Name, expression)
+		}
 	}
 }

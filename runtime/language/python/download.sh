@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# download.sh FOLDER downloads the Python packages that sources.sha256 and data/sources.sha256 list.
+# download.sh FOLDER [PATTERN] downloads the Python packages that sources.sha256 and data/sources.sha256 list,
+# or only those whose files match a pattern.
 # pip builds source packages to read their names and dependencies, which takes ten minutes for numpy.
 # So this script replaces their build systems by one that only copies this information.
 set -euo pipefail
@@ -31,6 +32,8 @@ done
 
 wheels=() archives=()
 while read -r _ file; do
+	# shellcheck disable=SC2053 # the right side is a pattern
+	[[ $file == ${2:-*} ]] || continue
 	case $file in
 	*.deb | *.orig.tar.*) ;; # of Debian
 	*.whl)
