@@ -27,7 +27,7 @@ func (c *ChangeState) write(w *Writer) {
 func (c *ChangeState) read(r *Reader) {
 	c.Namespace, c.Task, c.ID, c.Fence = r.String(), r.String(), r.ID(), r.Fence()
 	c.Changes = readStateChanges(r)
-	c.Idem = readLastIdem(r)
+	c.Idem = readIdem(r)
 }
 
 func writeStateChanges(w *Writer, list []queue.StateChange) {

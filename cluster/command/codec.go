@@ -71,7 +71,7 @@ type Reader struct {
 
 func (r *Reader) Fail() { r.bad, r.b = true, nil }
 
-// HasMore reports whether more fields follow, which older versions did not write.
+// HasMore reports whether more fields follow. A later version adds its fields at the end, and reads them only then.
 func (r *Reader) HasMore() bool { return !r.bad && len(r.b) > 0 }
 
 func (r *Reader) Uint() uint64 {

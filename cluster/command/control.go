@@ -62,7 +62,7 @@ func (c *Revoke) write(w *Writer) {
 
 func (c *Revoke) read(r *Reader) {
 	c.Namespace, c.ID, c.Terminate = r.String(), r.ID(), r.Bool()
-	c.Idem = readLastIdem(r)
+	c.Idem = readIdem(r)
 }
 
 func (c *PutDocument) write(w *Writer) {
@@ -94,7 +94,7 @@ func (c *PutDocument) read(r *Reader) {
 	c.Kind, c.Namespace, c.Name, c.Digest = r.String(), r.String(), r.String(), r.String()
 	c.Body, c.IfVersion, c.Blobs = r.Bytes(), r.Uint32(), r.Strings()
 	c.Attributes.read(r)
-	c.Idem = readLastIdem(r)
+	c.Idem = readIdem(r)
 	if c.Kind == KindModule {
 		c.Attributes.readFullNames(r)
 	}
@@ -129,7 +129,7 @@ func (c *Purge) write(w *Writer) {
 
 func (c *Purge) read(r *Reader) {
 	c.Namespace, c.Queue = r.String(), r.String()
-	c.Idem = readLastIdem(r)
+	c.Idem = readIdem(r)
 }
 
 func (c *SetVersion) write(w *Writer) { w.Uint(uint64(c.Version)) }

@@ -56,9 +56,6 @@ func (c *Decide) write(w *Writer) {
 	w.Uint(uint64(c.Resumes))
 	writeOutcome(w, &c.Outcome)
 	w.Strings(c.Blobs)
-	if c.StartTask == nil && c.Suspend == nil {
-		return
-	}
 	w.Bool(c.StartTask != nil)
 	if c.StartTask != nil {
 		w.Bool(c.StartTask.Payload != nil)
@@ -75,9 +72,6 @@ func (c *Decide) read(r *Reader) {
 	c.ID, c.Resumes = r.ID(), r.Uint32()
 	readOutcome(r, &c.Outcome)
 	c.Blobs = r.Strings()
-	if !r.HasMore() {
-		return
-	}
 	if r.Bool() {
 		c.StartTask = &StartTask{}
 		given := r.Bool()
@@ -109,12 +103,8 @@ func (h *Suspend) write(w *Writer) {
 	w.Uint(uint64(h.Parts))
 	w.IDs(h.Wait)
 	w.Bytes(h.DecisionState)
-	if h.Tasks > 0 || h.Bytes > 0 {
-		w.Uint(uint64(h.Tasks))
-	}
-	if h.Bytes > 0 {
-		w.Uint(h.Bytes)
-	}
+	w.Uint(uint64(h.Tasks))
+	w.Uint(h.Bytes)
 }
 
 // minStart is the length of the shortest encoded StartRun.
@@ -132,10 +122,6 @@ func (h *Suspend) read(r *Reader) {
 		h.Starts[i].readChild(r)
 	}
 	h.Stage, h.Parts, h.Wait, h.DecisionState = r.ID(), r.Uint32(), r.IDs(), r.Bytes()
-	if r.HasMore() {
-		h.Tasks = r.Uint32()
-	}
-	if r.HasMore() {
-		h.Bytes = r.Uint()
-	}
+	h.Tasks = r.Uint32()
+	h.Bytes = r.Uint()
 }

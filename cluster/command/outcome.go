@@ -187,3 +187,18 @@ func ReadError(r *Reader) *queue.Error {
 	}
 	return e
 }
+
+// WriteOptionalError works like WriteError for an error that may be nil.
+func WriteOptionalError(w *Writer, e *queue.Error) {
+	if w.Bool(e != nil); e != nil {
+		WriteError(w, e)
+	}
+}
+
+// ReadOptionalError decodes the result of WriteOptionalError.
+func ReadOptionalError(r *Reader) *queue.Error {
+	if !r.Bool() {
+		return nil
+	}
+	return ReadError(r)
+}

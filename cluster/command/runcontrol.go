@@ -29,5 +29,5 @@ func (c *ControlRun) write(w *Writer) {
 
 func (c *ControlRun) read(r *Reader) {
 	c.Namespace, c.ID, c.Action = r.String(), r.ID(), RunAction(r.Byte())
-	c.Idem = readLastIdem(r)
+	c.Idem = readIdem(r)
 }

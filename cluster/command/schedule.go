@@ -88,19 +88,15 @@ func (c *Fire) write(w *Writer) {
 	w.ID(c.Run)
 	w.Bytes(c.Meta)
 	c.Idem.write(w)
-	if c.EventsSince != 0 {
-		w.Int(c.EventsSince)
-	}
+	w.Int(c.EventsSince)
 }
 
 func (c *Fire) read(r *Reader) {
 	c.Namespace, c.Name, c.Version = r.String(), r.String(), r.Uint32()
 	c.Expected, c.Tick, c.Next, c.Missed = r.Int(), r.Int(), r.Int(), r.Uint32()
 	c.Manual, c.Run, c.Meta = r.Bool(), r.ID(), r.Bytes()
-	c.Idem = readLastIdem(r)
-	if r.HasMore() {
-		c.EventsSince = r.Int()
-	}
+	c.Idem = readIdem(r)
+	c.EventsSince = r.Int()
 }
 
 func (c *ControlSchedule) write(w *Writer) {
@@ -115,7 +111,7 @@ func (c *ControlSchedule) write(w *Writer) {
 func (c *ControlSchedule) read(r *Reader) {
 	c.Namespace, c.Name = r.String(), r.String()
 	c.Pause, c.Next, c.Keep = r.Bool(), r.Int(), r.Bool()
-	c.Idem = readLastIdem(r)
+	c.Idem = readIdem(r)
 }
 
 func (c *RequestNextTick) write(w *Writer) {
@@ -149,12 +145,8 @@ func (c *SetNextTick) read(r *Reader) {
 func (x *NewRun) Append(dst []byte) []byte {
 	w := &Writer{b: dst}
 	x.write(w)
-	if x.Workflow != "" || len(x.Assets) > 0 {
-		w.String(x.Workflow)
-	}
-	if len(x.Assets) > 0 {
-		w.Strings(x.Assets)
-	}
+	w.String(x.Workflow)
+	w.Strings(x.Assets)
 	return w.b
 }
 
@@ -163,12 +155,7 @@ func DecodeRunTemplate(b []byte) (NewRun, error) {
 	r := &Reader{b: b}
 	var x NewRun
 	x.read(r)
-	if r.HasMore() {
-		x.Workflow = r.String()
-	}
-	if r.HasMore() {
-		x.Assets = r.Strings()
-	}
+	x.Workflow, x.Assets = r.String(), r.Strings()
 	if r.HasMore() {
 		r.Fail()
 	}

@@ -73,18 +73,14 @@ func (c *OpenSession) write(w *Writer) {
 	w.Strings(c.Queues)
 	w.Strings(c.Labels)
 	w.Fences(c.Begun)
-	if len(c.Namespaces) > 0 {
-		w.Strings(c.Namespaces)
-	}
+	w.Strings(c.Namespaces)
 }
 
 func (c *OpenSession) read(r *Reader) {
 	c.Worker, c.Incarnation = r.String(), r.Uint()
 	c.Queues, c.Labels = r.Strings(), r.Strings()
 	c.Begun = r.Fences()
-	if r.HasMore() {
-		c.Namespaces = r.Strings()
-	}
+	c.Namespaces = r.Strings()
 }
 
 func (c *EndSession) write(w *Writer) {

@@ -22,14 +22,6 @@ func AppendSpec(dst []byte, s *queue.Spec) []byte {
 	return w.b
 }
 
-// DecodeSpec decodes the result of AppendSpec and returns the bytes after it.
-func DecodeSpec(b []byte) (queue.Spec, []byte, error) {
-	r := &Reader{b: b}
-	var s queue.Spec
-	ReadSpec(r, &s)
-	return s, r.b, r.Err("spec")
-}
-
 // WriteSpec encodes a spec.
 func WriteSpec(w *Writer, s *queue.Spec) {
 	var flags byte

@@ -131,9 +131,7 @@ func (c *Submit) write(w *Writer) {
 	w.String(c.Namespace)
 	c.Calls.write(w)
 	c.Idem.write(w)
-	if len(c.Runs) > 0 {
-		writeRuns(w, c.Runs)
-	}
+	writeRuns(w, c.Runs)
 }
 
 func writeRuns(w *Writer, runs []NewRun) {
@@ -159,9 +157,7 @@ func (c *Submit) read(r *Reader) {
 	c.Namespace = r.String()
 	c.Calls.read(r)
 	c.Idem = readIdem(r)
-	if r.HasMore() {
-		c.Runs = readRuns(r)
-	}
+	c.Runs = readRuns(r)
 }
 
 // minRun is the length of the shortest encoded run.
@@ -181,7 +177,7 @@ func (c *Stage) write(w *Writer) {
 func (c *Stage) read(r *Reader) {
 	c.Namespace, c.Stage, c.Part = r.String(), r.ID(), r.Uint32()
 	c.Calls.read(r)
-	c.Idem = readLastIdem(r)
+	c.Idem = readIdem(r)
 	for r.HasMore() {
 		c.Runs = append(c.Runs, NewRun{})
 		c.Runs[len(c.Runs)-1].read(r)
@@ -201,15 +197,11 @@ func (c *SubmitStaged) read(r *Reader) {
 }
 
 func (c *Continue) write(w *Writer) {
-	if c.Budget > 0 {
-		w.Uint(uint64(c.Budget))
-	}
+	w.Uint(uint64(c.Budget))
 }
 
 func (c *Continue) read(r *Reader) {
-	if r.HasMore() {
-		c.Budget = r.Uint32()
-	}
+	c.Budget = r.Uint32()
 }
 
 func (i *Idempotency) write(w *Writer) {
@@ -229,15 +221,6 @@ func readIdem(r *Reader) *Idempotency {
 	i := &Idempotency{Route: r.String(), Key: r.String()}
 	i.Body, i.Brief = r.ID(), r.Bool()
 	return i
-}
-
-// readLastIdem reads a key at the end of a body. Older versions did not write
-// one.
-func readLastIdem(r *Reader) *Idempotency {
-	if !r.HasMore() {
-		return nil
-	}
-	return readIdem(r)
 }
 
 func (c *Calls) write(w *Writer) {

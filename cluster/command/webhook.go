@@ -197,7 +197,7 @@ func (c *PingWebhook) write(w *Writer) {
 
 func (c *PingWebhook) read(r *Reader) {
 	c.Namespace, c.Name = r.String(), r.String()
-	c.Idem = readLastIdem(r)
+	c.Idem = readIdem(r)
 }
 
 // SecretPrefix is the prefix of secrets in the format of Standard Webhooks.

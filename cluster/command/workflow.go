@@ -161,14 +161,12 @@ func (f *WorkflowOptions) read(r *Reader) {
 
 func (c *StartRun) write(w *Writer) {
 	c.writeChild(w)
-	if c.Alone {
-		w.Bool(true)
-	}
+	w.Bool(c.Alone)
 }
 
 func (c *StartRun) read(r *Reader) {
 	c.readChild(r)
-	c.Alone = r.HasMore() && r.Bool()
+	c.Alone = r.Bool()
 }
 
 // writeChild encodes the fields that a StartRun also has as part of another
@@ -207,12 +205,8 @@ func (c *ClearNodes) write(w *Writer) {
 		}
 	}
 	c.Idem.write(w)
-	if len(c.DecisionState)+len(c.Interrupted) > 0 {
-		w.Bytes(c.DecisionState)
-	}
-	if len(c.Interrupted) > 0 {
-		w.Numbers(c.Interrupted)
-	}
+	w.Bytes(c.DecisionState)
+	w.Numbers(c.Interrupted)
 }
 
 func (c *ClearNodes) read(r *Reader) {
@@ -224,12 +218,8 @@ func (c *ClearNodes) read(r *Reader) {
 		}
 	}
 	c.Idem = readIdem(r)
-	if r.HasMore() {
-		c.DecisionState = r.Bytes()
-	}
-	if r.HasMore() {
-		c.Interrupted = r.Numbers()
-	}
+	c.DecisionState = r.Bytes()
+	c.Interrupted = r.Numbers()
 }
 
 func (c *Answer) write(w *Writer) {

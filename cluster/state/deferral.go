@@ -136,10 +136,7 @@ func (m *Machine) deferTask(t *task, o *queue.Outcome, worker string) {
 	w.Bytes(o.Defer.State)
 	w.IDs(o.Defer.Wait)
 	m.entry.Put(keys.Resume(m.entry.Shard, t.id), w.Done())
-	t.list.move(t, func() {
-		t.state = queue.Deferred
-		t.flags |= flagScheduled
-	})
+	t.setDeferred()
 	m.dirty.task(t)
 	m.recordTransition(t, queue.Deferred, nil)
 	m.countBlocked(t)
@@ -189,10 +186,7 @@ func (m *Machine) resume(t *task) {
 		return
 	}
 	t.extra.deferral = nil
-	t.list.move(t, func() {
-		t.state = queue.Pending
-		t.flags &^= flagScheduled
-	})
+	t.setPending()
 	m.countBlocked(t)
 	m.recordTransition(t, queue.Pending, nil)
 	t.ready = m.entry.Now

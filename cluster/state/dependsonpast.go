@@ -102,10 +102,7 @@ func (m *Machine) holdBack(r *run, t *task, node uint32) bool {
 	m.recordTransition(t, queue.Pending, nil)
 	t.ensureExtra().decision = &pendingDecision{suspended: true, past: true}
 	t.extra.deferral = &deferral{}
-	t.list.move(t, func() {
-		t.state = queue.Deferred
-		t.flags |= flagScheduled
-	})
+	t.setDeferred()
 	own.held = append(own.held, t)
 	own.follow(before)
 	m.countBlocked(t)
@@ -225,10 +222,7 @@ func (m *Machine) releaseHeld(next, p *pastRunStates) {
 		t.extra.decision, t.extra.deferral = nil, nil
 		m.countBlocked(t)
 		t.trim()
-		t.list.move(t, func() {
-			t.state = queue.Pending
-			t.flags &^= flagScheduled
-		})
+		t.setPending()
 		m.dirty.task(t)
 		if !m.holdBack(r, t, node) {
 			m.startNode(t, &r.plan.calls[node])

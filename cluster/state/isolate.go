@@ -161,9 +161,7 @@ func (e *IsolatedEntry) record() []byte {
 			w.ID(id)
 		}
 	}
-	if e.Jobs {
-		w.Bool(true)
-	}
+	w.Bool(e.Jobs)
 	return w.Done()
 }
 
@@ -183,7 +181,7 @@ func (m *Machine) loadIsolated(key, v []byte) error {
 			*ids = append(*ids, r.ID())
 		}
 	}
-	e.Jobs = r.HasMore() && r.Bool()
+	e.Jobs = r.Bool()
 	m.isolated = append(m.isolated, e)
 	return r.Err("isolated entry")
 }

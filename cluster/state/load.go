@@ -188,9 +188,6 @@ func (m *Machine) loadJobs() {
 
 func (m *Machine) record() []byte {
 	s := &m.stopping
-	if s.order == 0 {
-		return command.Ints(m.entry.Now, int64(m.seq), int64(m.jobs), int64(m.version), m.matching.Virtual, int64(m.sum))
-	}
 	return command.Ints(m.entry.Now, int64(m.seq), int64(m.jobs), int64(m.version), m.matching.Virtual, int64(m.sum),
 		int64(s.order), int64(s.next.Index), int64(s.next.Ord))
 }
@@ -206,9 +203,7 @@ func (m *Machine) loadMachine(v []byte) error {
 		return command.ErrOlder
 	}
 	m.matching.Virtual, m.sum = r.Int(), uint64(r.Int())
-	if r.HasMore() {
-		m.stopping = stopping{uint64(r.Int()), queue.Fence{Index: uint64(r.Int()), Ord: uint32(r.Int())}}
-	}
+	m.stopping = stopping{uint64(r.Int()), queue.Fence{Index: uint64(r.Int()), Ord: uint32(r.Int())}}
 	if err := r.Err("machine"); err != nil {
 		return err
 	}

@@ -38,10 +38,7 @@ func (m *Machine) requestDecision(t *task) {
 	x.decision.suspended, x.decision.onTimeout, x.decision.open, x.decision.signal = true, nil, false, ""
 	x.decision.request = ""
 	x.deferral = &deferral{decide: true}
-	t.list.move(t, func() {
-		t.state = queue.Deferred
-		t.flags |= flagScheduled
-	})
+	t.setDeferred()
 	m.tasks.deciding[t.id] = t
 	m.effects.Decide = true
 	m.countBlocked(t)
@@ -104,10 +101,7 @@ func (m *Machine) beginNode(t *task, b *command.StartTask) {
 		m.blobsOf(t, b.Blobs)
 	}
 	t.extra.deferral, t.extra.decision.ran, t.extra.decision.suspended = nil, nil, false
-	t.list.move(t, func() {
-		t.state = queue.Pending
-		t.flags &^= flagScheduled
-	})
+	t.setPending()
 	m.dirty.task(t)
 	if t.ready > m.entry.Now {
 		m.schedule(t)

@@ -332,19 +332,14 @@ func attemptRecord(a *queue.Attempt) []byte {
 	w.String(a.Worker)
 	w.Int(a.StartedAt)
 	w.Int(a.FinishedAt)
-	w.Bool(a.Error != nil)
-	if a.Error != nil {
-		command.WriteError(w, a.Error)
-	}
+	command.WriteOptionalError(w, a.Error)
 	w.Int(a.Usage.WallNanos)
 	w.Int(a.Usage.CPUNanos)
 	w.Int(a.Usage.MemoryBytes)
 	w.Int(a.LogLen)
 	w.Bytes(a.LogTail)
 	w.String(a.LogBlob)
-	if len(a.Progress) > 0 {
-		w.Bytes(a.Progress)
-	}
+	w.Bytes(a.Progress)
 	return w.Done()
 }
 
@@ -352,13 +347,9 @@ func attemptRecord(a *queue.Attempt) []byte {
 func DecodeAttempt(b []byte) (queue.Attempt, error) {
 	r := command.NewReader(b)
 	a := queue.Attempt{Number: r.Uint32(), Worker: r.String(), StartedAt: r.Int(), FinishedAt: r.Int()}
-	if r.Bool() {
-		a.Error = command.ReadError(r)
-	}
+	a.Error = command.ReadOptionalError(r)
 	a.Usage = queue.Usage{WallNanos: r.Int(), CPUNanos: r.Int(), MemoryBytes: r.Int()}
 	a.LogLen, a.LogTail, a.LogBlob = r.Int(), r.Bytes(), r.String()
-	if r.HasMore() {
-		a.Progress = r.Bytes()
-	}
+	a.Progress = r.Bytes()
 	return a, r.Err("attempt record")
 }

@@ -79,13 +79,10 @@ func (r *run) record() []byte {
 	if r.workflow != nil {
 		r.appendWorkflow(w)
 	}
-	if pausing := r.passing.node != 0; pausing || !r.root.IsZero() || r.parentFault != "" {
-		w.ID(r.root)
-		if w.String(r.parentFault); pausing {
-			w.Uint(uint64(r.passing.node))
-			w.Uint(uint64(r.passing.index))
-		}
-	}
+	w.ID(r.root)
+	w.String(r.parentFault)
+	w.Uint(uint64(r.passing.node))
+	w.Uint(uint64(r.passing.index))
 	return w.Done()
 }
 
@@ -102,16 +99,9 @@ func (m *Machine) loadRun(v []byte, scan Scan) (*run, error) {
 	if flags&runWorkflow != 0 {
 		pinned = m.readWorkflow(r, rd)
 	}
-	if rd.HasMore() {
-		if r.root = rd.ID(); rd.HasMore() {
-			r.parentFault = rd.String()
-		}
-		if rd.HasMore() {
-			r.passing = nodeTask{rd.Uint32(), rd.Uint32()}
-		}
-		if !r.root.IsZero() {
-			m.runs.joinFamily(r)
-		}
+	r.root, r.parentFault, r.passing = rd.ID(), rd.String(), nodeTask{rd.Uint32(), rd.Uint32()}
+	if !r.root.IsZero() {
+		m.runs.joinFamily(r)
 	}
 	if err := rd.Err("run"); err != nil {
 		return nil, err
@@ -217,13 +207,8 @@ func (rs *runs) inOrder() []*run {
 }
 
 // appendRun encodes an ended run.
-func appendRun(dst []byte, v *workflow.View, parts uint32) []byte {
+func appendRun(dst []byte, v *workflow.View) []byte {
 	w := command.NewWriter(dst)
-	if v.Workflow == "" {
-		w.Byte(1)
-	} else {
-		w.Byte(2)
-	}
 	w.ID(v.ID)
 	w.String(v.Namespace)
 	w.String(v.Kind)
@@ -235,13 +220,10 @@ func appendRun(dst []byte, v *workflow.View, parts uint32) []byte {
 	w.Uint(uint64(v.Nodes))
 	w.Uint(uint64(v.Tasks))
 	w.ID(v.Cause)
-	w.Uint(uint64(parts))
-	if v.Workflow != "" {
+	w.ID(v.Parent)
+	command.WriteOptionalError(w, v.Error)
+	if w.String(v.Workflow); v.Workflow != "" {
 		appendEndedWorkflow(w, v)
-	} else if !v.Parent.IsZero() {
-		if w.ID(v.Parent); v.Error != nil {
-			command.WriteError(w, v.Error)
-		}
 	}
 	return w.Done()
 }
@@ -249,18 +231,11 @@ func appendRun(dst []byte, v *workflow.View, parts uint32) []byte {
 // DecodeRun decodes an ended run. Meta aliases b.
 func DecodeRun(b []byte) (workflow.View, error) {
 	r := command.NewReader(b)
-	format := r.Byte()
-	if format != 1 && format != 2 {
-		r.Fail()
-	}
 	v := workflow.View{ID: r.ID(), Namespace: r.String(), Kind: r.String(), State: workflow.RunState(r.Byte()), CreatedAt: r.Int(),
 		FinishedAt: r.Int(), RemovedAt: r.Int(), Meta: r.Bytes(), Nodes: r.Uint32(), Tasks: r.Uint32(), Cause: r.ID()}
-	if r.Uint(); format == 2 {
+	v.Parent, v.Error = r.ID(), command.ReadOptionalError(r)
+	if v.Workflow = r.String(); v.Workflow != "" {
 		readEndedWorkflow(r, &v)
-	} else if r.HasMore() {
-		if v.Parent = r.ID(); r.HasMore() {
-			v.Error = command.ReadError(r)
-		}
 	}
 	return v, r.Err("run")
 }

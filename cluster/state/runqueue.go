@@ -219,14 +219,10 @@ func (l *runQueue) record() []byte {
 	if l.ofMap {
 		flags |= runQueueOfMap
 	}
-	b := command.Ints(int64(l.limit), flags, int64(l.failures), int64(l.cancel))
-	if c := &l.cancelling; c.order != 0 {
-		w := command.NewWriter(b)
-		w.Uint(c.order)
-		w.ID(c.next)
-		b = w.Done()
-	}
-	return b
+	w := command.NewWriter(command.Ints(int64(l.limit), flags, int64(l.failures), int64(l.cancel)))
+	w.Uint(l.cancelling.order)
+	w.ID(l.cancelling.next)
+	return w.Done()
 }
 
 func (rs *runs) loadRunQueue(key, v []byte) error {
@@ -239,9 +235,7 @@ func (rs *runs) loadRunQueue(key, v []byte) error {
 	var flags int64
 	l.limit, flags, l.failures, l.cancel = uint32(r.Int()), r.Int(), uint32(r.Int()), uint64(r.Int())
 	l.paused, l.ofMap = flags&runQueuePaused != 0, flags&runQueueOfMap != 0
-	if r.HasMore() {
-		l.cancelling = cancelling{order: r.Uint(), next: r.ID()}
-	}
+	l.cancelling = cancelling{order: r.Uint(), next: r.ID()}
 	rs.queues[l.runQueueName] = l
 	return r.Err("run queue")
 }

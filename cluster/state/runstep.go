@@ -331,7 +331,7 @@ func (m *Machine) endRun(r *run) {
 	if r.workflow != nil {
 		m.workflowRunEnded(r, &v)
 	}
-	m.entry.Put(keys.EndedRun(m.entry.Shard, r.id), appendRun(nil, &v, uint32(len(r.plan.parts))))
+	m.entry.Put(keys.EndedRun(m.entry.Shard, r.id), appendRun(nil, &v))
 	m.entry.ExpireRun(r.due, r.id, v.Tasks)
 	m.eachAlias(r, func(c *queue.ClientID, task queue.ID) { m.expireAlias(r.namespace, c, task, r.due) })
 	m.recordRunTransition(r, state, failed)

@@ -364,9 +364,7 @@ func (s *schedule) record() []byte {
 	for _, n := range [...]uint64{s.fired, s.skipped, s.missed, s.failed} {
 		w.Uint(n)
 	}
-	if w.Bool(s.fault != nil); s.fault != nil {
-		command.WriteError(w, s.fault)
-	}
+	command.WriteOptionalError(w, s.fault)
 	w.Bool(s.wants)
 	w.ID(s.asked)
 	w.Bool(s.buffered != nil)
@@ -375,9 +373,7 @@ func (s *schedule) record() []byte {
 		w.ID(s.buffered.run)
 		w.Bytes(s.buffered.meta)
 	}
-	if s.heard != 0 {
-		w.Int(s.heard)
-	}
+	w.Int(s.heard)
 	return w.Done()
 }
 
@@ -392,10 +388,7 @@ func (m *Machine) loadSchedule(key, v []byte) error {
 	name := workflow.ScheduleName{Namespace: names[0], Name: names[1]}
 	s := &schedule{name: name, paused: r.Bool(), next: r.Int(), seen: r.Int(), last: r.ID(),
 		fired: r.Uint(), skipped: r.Uint(), missed: r.Uint(), failed: r.Uint()}
-	if r.Bool() {
-		s.fault = command.ReadError(r)
-	}
-	s.wants, s.asked = r.Bool(), r.ID()
+	s.fault, s.wants, s.asked = command.ReadOptionalError(r), r.Bool(), r.ID()
 	if !s.asked.IsZero() {
 		m.schedules.nextTickRuns[s.asked] = s
 	}
@@ -403,9 +396,7 @@ func (m *Machine) loadSchedule(key, v []byte) error {
 		s.buffered = &waitingFire{tick: r.Int(), run: r.ID(), meta: slices.Clone(r.Bytes())}
 		m.schedules.buffered[s.last] = s
 	}
-	if r.HasMore() {
-		s.heard = r.Int()
-	}
+	s.heard = r.Int()
 	s.doc = m.catalog.Get(catalog.Key{Kind: command.KindSchedule, Namespace: name.Namespace, Name: name.Name}).Newest()
 	if s.doc == nil {
 		r.Fail()

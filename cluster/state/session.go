@@ -247,9 +247,7 @@ func (s *session) record() []byte {
 		w.Uint(s.ending.order)
 		w.Fences(sortedKeys(s.ending.begun, queue.Fence.Compare))
 	}
-	if len(s.Namespaces) > 0 {
-		w.Strings(s.Namespaces)
-	}
+	w.Strings(s.Namespaces)
 	return w.Done()
 }
 
@@ -265,9 +263,7 @@ func (m *Machine) loadSession(b []byte) error {
 			s.ending.begun[f] = true
 		}
 	}
-	if r.HasMore() {
-		s.Namespaces = r.Strings()
-	}
+	s.Namespaces = r.Strings()
 	if err := r.Err("session"); err != nil {
 		return err
 	}

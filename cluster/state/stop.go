@@ -38,7 +38,7 @@ func (s *stopping) step(m *Machine) bool {
 		m.entry.Spend()
 		m.stopSession(x)
 	}
-	s.order = 0
+	*s = stopping{}
 	return true
 }
 

@@ -98,3 +98,10 @@ func (l *taskList) move(t *task, change func()) {
 	change()
 	l.count(t, 1)
 }
+
+func (t *task) setDeferred() {
+	t.list.move(t, func() { t.state, t.flags = queue.Deferred, t.flags|flagScheduled })
+}
+func (t *task) setPending() {
+	t.list.move(t, func() { t.state, t.flags = queue.Pending, t.flags&^flagScheduled })
+}

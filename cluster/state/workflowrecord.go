@@ -96,32 +96,18 @@ func readClears(rd *command.Reader) map[uint32]uint32 {
 // appendEndedWorkflow encodes the fields that only ended runs of workflows
 // have.
 func appendEndedWorkflow(w *command.Writer, v *workflow.View) {
-	w.String(v.Workflow)
 	w.Uint(uint64(v.Version))
 	w.String(v.Backfill)
 	w.Int(v.LogicalDate)
 	w.Int(v.BeganAt)
 	w.Bool(v.Late)
 	w.ID(v.GraphID)
-	w.ID(v.Parent)
 	appendClears(w, v.Clears)
-	w.Bool(v.Error != nil)
-	if v.Error != nil {
-		command.WriteError(w, v.Error)
-	}
-	if v.BackfillRuns != 0 {
-		w.Uint(uint64(v.BackfillRuns))
-	}
+	w.Uint(uint64(v.BackfillRuns))
 }
 
 func readEndedWorkflow(r *command.Reader, v *workflow.View) {
-	v.Workflow, v.Version, v.Backfill = r.String(), r.Uint32(), r.String()
+	v.Version, v.Backfill = r.Uint32(), r.String()
 	v.LogicalDate, v.BeganAt, v.Late = r.Int(), r.Int(), r.Bool()
-	v.GraphID, v.Parent, v.Clears = r.ID(), r.ID(), readClears(r)
-	if r.Bool() {
-		v.Error = command.ReadError(r)
-	}
-	if r.HasMore() {
-		v.BackfillRuns = r.Uint32()
-	}
+	v.GraphID, v.Clears, v.BackfillRuns = r.ID(), readClears(r), r.Uint32()
 }

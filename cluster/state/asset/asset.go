@@ -46,13 +46,6 @@ type asset struct {
 // bytes returns an upper bound for the data of the stored events.
 func (a *asset) bytes() int64 { return a.largest * int64(min(a.count, KeptEvents)) }
 
-func (a *asset) record() []byte {
-	if a.largest == 0 {
-		return command.Ints(int64(a.count), a.last)
-	}
-	return command.Ints(int64(a.count), a.last, a.largest)
-}
-
 // KeptEvents is the number of events stored for each asset.
 const KeptEvents = 100
 
@@ -100,7 +93,7 @@ func (x *Store) Record(name workflow.AssetName, by queue.ID, extra []byte) {
 	w.Int(a.last)
 	w.ID(by)
 	w.Bytes(extra)
-	x.entry.Put(counterKey(x.entry.Shard, name), a.record())
+	x.entry.Put(counterKey(x.entry.Shard, name), command.Ints(int64(a.count), a.last, a.largest))
 	x.entry.Put(EventKey(x.entry.Shard, name, a.count%KeptEvents), w.Done())
 	x.entry.Notices.Assets = append(x.entry.Notices.Assets, name)
 }
@@ -120,7 +113,7 @@ func (x *Store) Delete(name workflow.AssetName) bool {
 		x.entry.Delete(EventKey(x.entry.Shard, name, Place(a.count-n)))
 	}
 	if a.last == x.lastEvent { // keep the time, so that the next event still gets a later one
-		x.entry.Put(counterKey(x.entry.Shard, workflow.AssetName{}), command.Ints(0, a.last))
+		x.entry.Put(counterKey(x.entry.Shard, workflow.AssetName{}), command.Ints(0, a.last, 0))
 	}
 	return true
 }
@@ -190,10 +183,7 @@ func (x *Store) Load(key, v []byte) error {
 		return fmt.Errorf("%w: asset key", command.ErrDamaged)
 	}
 	r := command.NewReader(v)
-	a := &asset{count: uint64(r.Int()), last: r.Int()}
-	if r.HasMore() {
-		a.largest = r.Int()
-	}
+	a := &asset{count: uint64(r.Int()), last: r.Int(), largest: r.Int()}
 	x.lastEvent = max(x.lastEvent, a.last)
 	if a.count > 0 { // otherwise it was deleted, and is stored only for its time
 		x.known[workflow.AssetName{Namespace: names[0], Name: names[1]}] = a
