@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/peer"
+	"github.com/windrow-dev/windrow/internal/durable"
 )
 
 // Folder is a node's data directory. It contains the node's identity, and this
@@ -148,7 +149,7 @@ func (f *Folder) save(id identity) error {
 	if err != nil {
 		return err
 	}
-	if err := writeFile(f.Path(identityName), append(b, '\n')); err != nil {
+	if err := durable.WriteFile(f.Path(identityName), append(b, '\n')); err != nil {
 		return fmt.Errorf("write node identity: %w", err)
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 
 	"github.com/windrow-dev/windrow/cluster/peer"
+	"github.com/windrow-dev/windrow/internal/durable"
 )
 
 // recoveryName is a file in the raft folder. With it, an operator gives a
@@ -35,7 +36,7 @@ func RecoverAlone(f *Folder, addr string) error {
 	if err := os.MkdirAll(f.Path("raft"), 0o700); err != nil { // the state may be all that is left
 		return err
 	}
-	return writeFile(f.Path("raft", recoveryName), append(b, '\n'))
+	return durable.WriteFile(f.Path("raft", recoveryName), append(b, '\n'))
 }
 
 // LastEntry returns the term and the index of the newest log entry of a stopped

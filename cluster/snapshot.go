@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/windrow-dev/windrow/internal/durable"
 )
 
 // snapshotMeta describes the node's only snapshot. It is stored in a file.
@@ -134,7 +136,7 @@ func (s *snapshotStore) commit(meta *snapshotMeta) error {
 	if err != nil {
 		return err
 	}
-	if err := writeFile(filepath.Join(s.dir, metaName), append(b, '\n')); err != nil {
+	if err := durable.WriteFile(filepath.Join(s.dir, metaName), append(b, '\n')); err != nil {
 		return fmt.Errorf("write snapshot: %w", err)
 	}
 	s.meta = meta

@@ -1,9 +1,12 @@
 package queue
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
+	"fmt"
+	"strings"
 )
 
 // ID identifies a task or a run. It is a UUIDv7, so ids sort by the time of
@@ -98,4 +101,64 @@ func (id ID) Run() ID {
 // Ordinal returns the difference between a task's id and the id of its run.
 func (id ID) Ordinal() uint32 {
 	return uint32(id[12])<<24 | uint32(id[13])<<16 | uint32(id[14])<<8 | uint32(id[15])
+}
+
+// ShortLength is the smallest number of characters of a short id.
+const ShortLength = 8
+
+// shortPart is the smallest part of an id that IsShort accepts.
+const shortPart = 6
+
+// IsShort reports whether a text identifies the task or run, without being its whole id. The
+// text is the beginning or the end of the id. For runs, it is the end before the final zeros,
+// and "9c41e07b.3" is the third task of run 9c41e07b. wire.ShortID returns this form.
+func (id ID) IsShort(text string) bool {
+	if len(text) < shortPart || len(text) > 36 {
+		return false
+	}
+	var digits [32]byte
+	hex.Encode(digits[:], id[:])
+	all := string(digits[:])
+	text = strings.ToLower(strings.ReplaceAll(text, "-", ""))
+	if run, number, ok := strings.Cut(text, "."); ok {
+		return number != "" && all[16:24] == run && strings.TrimLeft(all[24:], "0") == strings.TrimLeft(number, "0")
+	}
+	return strings.HasPrefix(all, text) || strings.HasSuffix(all, text) || id.Ordinal() == 0 && strings.HasSuffix(all[:24], text)
+}
+
+// Fence identifies an assignment of a task, or a session of a worker, by its
+// place in the log. A result with any other fence than that of the current
+// assignment is refused.
+type Fence struct {
+	Index uint64
+	Ord   uint32
+}
+
+// AssignmentRef identifies an assignment of a task.
+type AssignmentRef struct {
+	ID    ID
+	Fence Fence
+}
+
+// IsZero reports whether the fence is zero, which stands for none.
+func (f Fence) IsZero() bool { return f == Fence{} }
+
+// Compare orders fences by their creation.
+func (f Fence) Compare(o Fence) int {
+	if c := cmp.Compare(f.Index, o.Index); c != 0 {
+		return c
+	}
+	return cmp.Compare(f.Ord, o.Ord)
+}
+
+// String returns "INDEX-ORDINAL", the format of event ids.
+func (f Fence) String() string { return fmt.Sprintf("%d-%d", f.Index, f.Ord) }
+
+// ParseFence parses the result of String.
+func ParseFence(s string) (Fence, error) {
+	var f Fence
+	if n, err := fmt.Sscanf(s, "%d-%d", &f.Index, &f.Ord); err != nil || n != 2 || f.String() != s {
+		return Fence{}, fmt.Errorf("%q is not of the form INDEX-ORDINAL", s)
+	}
+	return f, nil
 }

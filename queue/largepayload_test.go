@@ -38,7 +38,8 @@ func TestPayload_largePartsMoveToABlobAndBack(t *testing.T) {
 		if err == nil {
 			err = decoded.RestoreLarge(blob)
 		}
-		if err != nil || decoded.Blob != "" || string(decoded.Input) != c.input || c.args != "" && string(decoded.Args) != c.args || c.kwargs != "" && string(decoded.Kwargs) != c.kwargs {
+		if err != nil || decoded.Blob != "" || string(decoded.Input) != c.input || c.args != "" && string(decoded.Args) != c.args || c.kwargs != "" &&
+			string(decoded.Kwargs) != c.kwargs {
 			t.Errorf("%s: it does not come back: %v", name, err)
 		}
 	}
@@ -57,7 +58,8 @@ func text(s string) []byte {
 
 func TestJoinLists_concatenatesJSON(t *testing.T) {
 	for _, c := range [][3]string{
-		{"[1]", "[2,3]", "[1,2,3]"}, {" [ 1 ] ", "[ 2 ]", "[1,2]"}, {"[]", "[2]", "[2]"}, {"[1]", "[ ]", "[1]"}, {"[1]", "", "[1]"}, {"", "", "[]"}, {`["]"]`, `["["]`, `["]","["]`},
+		{"[1]", "[2,3]", "[1,2,3]"}, {" [ 1 ] ", "[ 2 ]", "[1,2]"}, {"[]", "[2]", "[2]"}, {"[1]", "[ ]", "[1]"}, {"[1]", "", "[1]"}, {"", "", "[]"},
+		{`["]"]`, `["["]`, `["]","["]`},
 	} {
 		if got := queue.JoinLists([]byte(c[0]), []byte(c[1])); string(got) != c[2] {
 			t.Errorf("%s and %s: got %s, want %s", c[0], c[1], got, c[2])

@@ -1,5 +1,7 @@
 package queue
 
+import "strconv"
+
 // Outcome is the outcome of an attempt, as reported by the worker.
 type Outcome struct {
 	OK     bool
@@ -96,3 +98,61 @@ func (e *Error) IsFromOutside() bool { return fromOutside[e.Type] }
 // ExitTempFail is EX_TEMPFAIL, the exit code with which a command asks for a
 // retry.
 const ExitTempFail = 75
+
+// PermanentError reports that retrying cannot help. An attempt that runs into
+// it fails with Err.
+type PermanentError struct{ Err *Error }
+
+// Error implements error.
+func (l *PermanentError) Error() string { return l.Err.Type + ": " + l.Err.Message }
+
+// Deferral ends an attempt but not its task. The task waits without a worker
+// slot and continues in a new instance after the first of these events.
+type Deferral struct {
+	// State is passed to the next instance: one JSON text of at most MaxInline
+	// bytes.
+	State []byte
+	// Wait lists the runs that must all have ended.
+	Wait []ID
+	// After is the longest wait in nanoseconds, 0 for no limit.
+	After int64
+	// Replace makes the result of the only run in Wait the task's own result,
+	// as Celery's replace does. No further instance starts.
+	Replace bool
+}
+
+// ChildRun is a canvas that a guest submits. Its run starts when the result of
+// the attempt is accepted. If the result is refused, it never starts.
+type ChildRun struct {
+	ID     ID // id of the run, chosen by the worker
+	Canvas []byte
+}
+
+// LogQuery selects the parts of a task's log.
+type LogQuery struct {
+	Attempt uint32 // 0 selects all attempts
+	Follow  bool   // continue until the task has ended
+	After   LogPosition
+}
+
+// LogPosition is a position in a task's log: after a number of bytes of an attempt's
+// log. If another worker repeats the attempt, its log starts again.
+type LogPosition struct {
+	Attempt uint32 // 0 is the start of the log
+	Offset  int64
+	Worker  string
+}
+
+// String returns the position as the id of an event.
+func (p LogPosition) String() string {
+	return strconv.FormatUint(uint64(p.Attempt), 10) + "-" + strconv.FormatInt(p.Offset, 10) + "-" + p.Worker
+}
+
+// LogSink receives a task's log. An error ends it.
+type LogSink interface {
+	// Log receives the next bytes, which end at p.
+	Log(p LogPosition, b []byte) error
+	// Progress receives the newest progress of an attempt, one JSON text. It can skip
+	// values that follow each other quickly.
+	Progress(attempt uint32, b []byte) error
+}

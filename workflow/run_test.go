@@ -137,7 +137,8 @@ func (l *life) restored() *Run {
 // false.
 func (r *Run) due(n uint32) bool {
 	p := &r.nodes[n]
-	return !(r.cancelled && r.cancel < uint32(len(r.nodes))) && slices.Contains(r.ready, n) && (p.state == 0 && r.evaluate(n) != Wait || p.state == queue.Pending && p.made < r.g.nodes[n].size)
+	return !(r.cancelled && r.cancel < uint32(len(r.nodes))) && slices.Contains(r.ready, n) &&
+		(p.state == 0 && r.evaluate(n) != Wait || p.state == queue.Pending && p.made < r.g.nodes[n].size)
 }
 
 func same(t *rapid.T, a, b *Run) {

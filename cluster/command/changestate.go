@@ -57,3 +57,36 @@ func readStateChanges(r *Reader) []queue.StateChange {
 	}
 	return list
 }
+
+// StateEntry is a key of the key-value state as readers see it.
+type StateEntry struct {
+	Task, Key        string // Task is empty for a shared key
+	Value            []byte // JSON; nil in lists if it is large
+	Size             uint32 // of the value in bytes
+	Version          uint64
+	Changed, Expires int64 // in Unix nanoseconds; Expires is 0 for never
+}
+
+// StateQuery selects keys of a namespace.
+type StateQuery struct {
+	Namespace           string
+	Task                string // empty for shared keys and those of all tasks
+	Prefix              string // of the keys
+	AfterTask, AfterKey string // the list starts after this key
+	Limit               int
+}
+
+// SaveTaskCheckpoint saves a task checkpoint during an attempt.
+type SaveTaskCheckpoint struct {
+	ID    queue.ID
+	Fence queue.Fence // fence of the attempt's assignment
+	Value []byte      // JSON; empty deletes the checkpoint
+}
+
+func (c *SaveTaskCheckpoint) write(w *Writer) {
+	w.ID(c.ID)
+	w.Fence(c.Fence)
+	w.Bytes(c.Value)
+}
+
+func (c *SaveTaskCheckpoint) read(r *Reader) { c.ID, c.Fence, c.Value = r.ID(), r.Fence(), r.Bytes() }

@@ -55,13 +55,6 @@ func (w *Writer) Bool(v bool) {
 	}
 }
 
-func (w *Writer) Strings(v []string) {
-	w.Uint(uint64(len(v)))
-	for _, s := range v {
-		w.String(s)
-	}
-}
-
 // Reader decodes the fields that a Writer encoded. After the first error, all
 // values are zero and Err returns the error. Byte slices alias the input.
 type Reader struct {
@@ -155,18 +148,6 @@ func (r *Reader) Count(size int) int {
 	return int(n)
 }
 
-func (r *Reader) Strings() []string {
-	n := r.Count(1)
-	if n == 0 {
-		return nil
-	}
-	v := make([]string, n)
-	for i := range v {
-		v[i] = r.String()
-	}
-	return v
-}
-
 func (r *Reader) Err(what string) error {
 	if r.bad {
 		return fmt.Errorf("%w: %s", ErrDamaged, what)
@@ -190,4 +171,32 @@ func ReadInts(b []byte, into ...*int64) error {
 		*p = r.Int()
 	}
 	return r.Err("numbers")
+}
+
+func (w *Writer) Strings(v []string)     { writeList(w, v, w.String) }
+func (w *Writer) IDs(v []queue.ID)       { writeList(w, v, w.ID) }
+func (w *Writer) Fences(v []queue.Fence) { writeList(w, v, w.Fence) }
+func (w *Writer) Numbers(v []uint32)     { writeList(w, v, func(n uint32) { w.Uint(uint64(n)) }) }
+
+func (r *Reader) Strings() []string     { return readList(r, 1, r.String) }
+func (r *Reader) IDs() []queue.ID       { return readList(r, 16, r.ID) }
+func (r *Reader) Fences() []queue.Fence { return readList(r, 2, r.Fence) }
+func (r *Reader) Numbers() []uint32     { return readList(r, 1, r.Uint32) }
+
+func writeList[T any](w *Writer, list []T, write func(T)) {
+	w.Uint(uint64(len(list)))
+	for _, item := range list {
+		write(item)
+	}
+}
+
+// readList decodes a list whose items take at least size bytes each. An empty list is nil.
+func readList[T any](r *Reader, size int, read func() T) (list []T) {
+	if n := r.Count(size); n > 0 {
+		list = make([]T, n)
+	}
+	for i := range list {
+		list[i] = read()
+	}
+	return list
 }

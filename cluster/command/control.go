@@ -134,3 +134,96 @@ func (c *Purge) read(r *Reader) {
 
 func (c *SetVersion) write(w *Writer) { w.Uint(uint64(c.Version)) }
 func (c *SetVersion) read(r *Reader)  { c.Version = r.Uint32() }
+
+// RevokeMany revokes several tasks. The result lists the indexes of tasks that
+// no longer exist. It has at most MaxSubmit ids.
+type RevokeMany struct {
+	Namespace string
+	IDs       []queue.ID
+	Terminate bool
+}
+
+func (c *RevokeMany) write(w *Writer) {
+	w.String(c.Namespace)
+	w.Bool(c.Terminate)
+	w.IDs(c.IDs)
+}
+
+func (c *RevokeMany) read(r *Reader) {
+	c.Namespace, c.Terminate, c.IDs = r.String(), r.Bool(), r.IDs()
+}
+
+// RunAction is a control action on runs.
+type RunAction uint8
+
+// Control actions.
+const (
+	ActionCancel RunAction = iota + 1
+	ActionPause            // start no new tasks
+	ActionResume
+)
+
+// ControlRun cancels, pauses or resumes an unfinished run.
+type ControlRun struct {
+	Namespace string
+	ID        queue.ID
+	Action    RunAction
+	Idem      *Idempotency
+}
+
+func (c *ControlRun) write(w *Writer) {
+	w.String(c.Namespace)
+	w.ID(c.ID)
+	w.Byte(byte(c.Action))
+	c.Idem.write(w)
+}
+
+func (c *ControlRun) read(r *Reader) {
+	c.Namespace, c.ID, c.Action = r.String(), r.ID(), RunAction(r.Byte())
+	c.Idem = readIdem(r)
+}
+
+// SizeBlobs records the sizes of blobs that namespaces reference, so that they
+// count towards QuotaBytes. The state machine itself sees only their digests.
+// Blobs that are no longer referenced are ignored.
+type SizeBlobs struct{ Blobs []BlobSize }
+
+// BlobSize is the uncompressed size of a blob in bytes.
+type BlobSize struct {
+	Namespace, Digest string
+	Size              int64
+}
+
+// MaxBlobSizes is the limit of sizes in one command.
+const MaxBlobSizes = 500
+
+func (c *SizeBlobs) write(w *Writer) {
+	w.Uint(uint64(len(c.Blobs)))
+	for i := range c.Blobs {
+		w.String(c.Blobs[i].Namespace)
+		w.String(c.Blobs[i].Digest)
+		w.Int(c.Blobs[i].Size)
+	}
+}
+
+func (c *SizeBlobs) read(r *Reader) {
+	c.Blobs = readList(r, 3, func() BlobSize { return BlobSize{Namespace: r.String(), Digest: r.String(), Size: r.Int()} })
+}
+
+// AppendAudit appends entries to the audit log. The proposer writes their text, and limits its
+// length.
+type AppendAudit struct{ Entries [][]byte }
+
+// Limits of an AppendAudit command.
+const (
+	MaxAuditEntries = 200
+	MaxAuditEntry   = 4 << 10 // bytes
+)
+
+func (c *AppendAudit) write(w *Writer) {
+	writeList(w, c.Entries, w.Bytes)
+}
+
+func (c *AppendAudit) read(r *Reader) {
+	c.Entries = readList(r, 1, r.Bytes)
+}

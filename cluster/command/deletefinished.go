@@ -54,16 +54,8 @@ func (c *DeleteFinished) write(w *Writer) {
 
 func (c *DeleteFinished) read(r *Reader) {
 	c.Namespace = r.String()
-	if n := r.Count(17); n > 0 {
-		c.Tasks = make([]FinishedTask, n)
-	}
-	for i := range c.Tasks {
-		c.Tasks[i] = FinishedTask{ID: r.ID(), Attempts: r.Uint32()}
-	}
-	if n := r.Count(19); n > 0 {
-		c.Runs = make([]FinishedRun, n)
-	}
-	for i := range c.Runs {
-		c.Runs[i] = FinishedRun{ID: r.ID(), Tasks: r.Uint32(), Step: r.Uint32(), Workflow: r.Bool()}
-	}
+	c.Tasks = readList(r, 17, func() FinishedTask { return FinishedTask{ID: r.ID(), Attempts: r.Uint32()} })
+	c.Runs = readList(r, 19, func() FinishedRun {
+		return FinishedRun{ID: r.ID(), Tasks: r.Uint32(), Step: r.Uint32(), Workflow: r.Bool()}
+	})
 }

@@ -1,6 +1,9 @@
 package command
 
-import "slices"
+import (
+	"bytes"
+	"slices"
+)
 
 // Kinds of documents.
 const (
@@ -141,4 +144,93 @@ func DecodeDocument(b []byte) (Document, error) {
 		d.Workflow.read(r)
 	}
 	return d, r.Err("document")
+}
+
+// Variable is the content of a variable's document.
+type Variable struct {
+	Value       []byte // JSON without white space between its tokens
+	Description string
+}
+
+// Body encodes the variable: the value, and if there is a description, a line
+// break and the description. JSON without white space contains no line break,
+// so readers can find the value without a parser.
+func (v *Variable) Body() []byte {
+	if v.Description == "" {
+		return v.Value
+	}
+	return append(append(append(make([]byte, 0, len(v.Value)+1+len(v.Description)), v.Value...), '\n'), v.Description...)
+}
+
+// VariableOf decodes the result of Body. The value aliases body.
+func VariableOf(body []byte) Variable {
+	value, about, _ := bytes.Cut(body, []byte{'\n'})
+	return Variable{Value: value, Description: string(about)}
+}
+
+// DocumentVersion names a version of a module or a workflow.
+type DocumentVersion struct {
+	Kind, Name string
+	Version    uint32 // 0 for the newest
+}
+
+// Versions lists the code that a run keeps. If a name occurs twice, the first entry counts.
+type Versions []DocumentVersion
+
+// Of returns the version of a module or a workflow, or 0 if it is not in the list.
+func (list Versions) Of(kind, name string) uint32 {
+	for _, v := range list {
+		if v.Kind == kind && v.Name == name {
+			return v.Version
+		}
+	}
+	return 0
+}
+
+// Write encodes the version.
+func (v *DocumentVersion) Write(w *Writer) {
+	w.String(v.Kind)
+	w.String(v.Name)
+	w.Uint(uint64(v.Version))
+}
+
+// Read decodes what Write has encoded.
+func (v *DocumentVersion) Read(r *Reader) {
+	v.Kind, v.Name, v.Version = r.String(), r.String(), r.Uint32()
+}
+
+// Reencrypt replaces the encrypted secrets in documents, after the key of the
+// cluster has changed. The documents keep their versions, because their content
+// stays the same. It ignores documents that have changed in the meantime.
+type Reencrypt struct{ Documents []Reencrypted }
+
+// Reencrypted is the new body of a secret, connection or webhook.
+type Reencrypted struct {
+	Kind, Namespace, Name string
+	Version               uint32
+	Body                  []byte // JSON
+}
+
+// MaxReencrypted is the limit of documents in one Reencrypt.
+const MaxReencrypted = 100
+
+// KindsWithSecrets are the kinds of documents that can contain encrypted secrets.
+var KindsWithSecrets = []string{KindSecret, KindConnection, KindWebhook}
+
+func (c *Reencrypt) write(w *Writer) {
+	w.Uint(uint64(len(c.Documents)))
+	for i := range c.Documents {
+		d := &c.Documents[i]
+		w.String(d.Kind)
+		w.String(d.Namespace)
+		w.String(d.Name)
+		w.Uint(uint64(d.Version))
+		w.Bytes(d.Body)
+	}
+}
+
+func (c *Reencrypt) read(r *Reader) {
+	c.Documents = readList(r, 5, func() Reencrypted {
+		return Reencrypted{Kind: r.String(), Namespace: r.String(), Name: r.String(), Version: r.Uint32(), Body: r.Bytes()}
+	})
 }

@@ -102,36 +102,18 @@ func (x *Result) Append(dst []byte) []byte {
 	w.String(string(x.Code))
 	w.String(x.Detail)
 	w.Bool(x.Replayed)
-	w.Uint(uint64(len(x.IDs)))
-	for _, id := range x.IDs {
-		w.ID(id)
-	}
+	w.IDs(x.IDs)
 	w.Fence(x.Session)
 	w.Uint(uint64(x.Version))
 	w.Bool(x.Created)
-	w.Uint(uint64(len(x.Refused)))
-	for _, n := range x.Refused {
-		w.Uint(uint64(n))
-	}
+	w.Numbers(x.Refused)
 	return w.b
 }
 
 // DecodeResult decodes the result of Append.
 func DecodeResult(b []byte) (Result, error) {
 	r := &Reader{b: b}
-	x := Result{Code: Code(r.String()), Detail: r.String(), Replayed: r.Bool()}
-	if n := r.Count(16); n > 0 {
-		x.IDs = make([]queue.ID, n)
-		for i := range x.IDs {
-			x.IDs[i] = r.ID()
-		}
-	}
-	x.Session, x.Version, x.Created = r.Fence(), r.Uint32(), r.Bool()
-	if n := r.Count(1); n > 0 {
-		x.Refused = make([]uint32, n)
-		for i := range x.Refused {
-			x.Refused[i] = r.Uint32()
-		}
-	}
+	x := Result{Code: Code(r.String()), Detail: r.String(), Replayed: r.Bool(), IDs: r.IDs()}
+	x.Session, x.Version, x.Created, x.Refused = r.Fence(), r.Uint32(), r.Bool(), r.Numbers()
 	return x, r.Err("result")
 }

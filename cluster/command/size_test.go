@@ -15,7 +15,8 @@ func TestSize_isAnUpperBound(t *testing.T) {
 	number := rapid.Int64()
 	rapid.Check(t, func(rt *rapid.T) {
 		bytes := func(what string) []byte { return make([]byte, size.Draw(rt, what)) }
-		o := queue.Outcome{OK: rapid.Bool().Draw(rt, "ok"), Result: bytes("result"), Blob: string(bytes("blob")), Log: bytes("log"), LogBlob: string(bytes("log blob")),
+		o := queue.Outcome{OK: rapid.Bool().Draw(rt, "ok"), Result: bytes("result"), Blob: string(bytes("blob")), Log: bytes("log"),
+			LogBlob:  string(bytes("log blob")),
 			Progress: bytes("progress"), LogLen: number.Draw(rt, "log length"), Started: number.Draw(rt, "started"), Finished: number.Draw(rt, "finished"),
 			Usage: queue.Usage{WallNanos: number.Draw(rt, "wall"), CPUNanos: number.Draw(rt, "cpu"), MemoryBytes: number.Draw(rt, "memory")}}
 		for range rapid.IntRange(0, 3).Draw(rt, "children") {
@@ -28,7 +29,8 @@ func TestSize_isAnUpperBound(t *testing.T) {
 			o.Skip = append(o.Skip, rapid.Uint32().Draw(rt, "skip"))
 		}
 		if !o.OK {
-			o.Error = &queue.Error{Type: string(bytes("type")), Message: string(bytes("message")), Trace: string(bytes("trace")), ExitCode: -1 << 31, After: number.Draw(rt, "after")}
+			o.Error = &queue.Error{Type: string(bytes("type")), Message: string(bytes("message")), Trace: string(bytes("trace")), ExitCode: -1 << 31,
+				After: number.Draw(rt, "after")}
 		}
 		if n := len(AppendOutcome(nil, &o)); n > o.Size() {
 			rt.Fatalf("an outcome of %d bytes says %d", n, o.Size())

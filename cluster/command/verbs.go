@@ -3,6 +3,9 @@ package command
 import (
 	"fmt"
 	"reflect"
+	"slices"
+
+	"github.com/windrow-dev/windrow/queue"
 )
 
 // verb identifies the type of a command in the log. It is the command's index
@@ -94,3 +97,21 @@ const FirstVersion = 3
 // server would stop at an unknown command, and apply one with an unknown field differently. So a
 // new field needs a case here.
 func Since(c Command) uint32 { return verbs[verbOf(c)].since }
+
+// controls lists the kinds of documents with which users control existing work.
+// They can be changed even if the disk is nearly full: pausing a queue may
+// help.
+var controls = map[string]bool{KindQueue: true, KindPool: true, KindWorker: true, KindToken: true, KindNamespace: true, KindModuleStop: true}
+
+// IsNewWork reports whether a command brings new work or new data.
+func IsNewWork(c Command) bool {
+	switch c := c.(type) {
+	case *Submit: // an empty one only stores an idempotency key, for a request that may end work
+		return len(c.Calls.List)+len(c.Runs) > 0
+	case *PutDocument:
+		return !controls[c.Kind] && (c.Kind != KindBackfill || c.IfVersion == 0) // later versions pause or cancel it
+	case *ChangeState:
+		return slices.ContainsFunc(c.Changes, func(x queue.StateChange) bool { return !x.Delete })
+	}
+	return verbs[verbOf(c)].newWork
+}

@@ -270,24 +270,3 @@ func (c *NoteRun) write(w *Writer) {
 }
 
 func (c *NoteRun) read(r *Reader) { c.ID, c.Text = r.ID(), r.String() }
-
-// Numbers appends a list of numbers.
-func (w *Writer) Numbers(v []uint32) {
-	w.Uint(uint64(len(v)))
-	for _, n := range v {
-		w.Uint(uint64(n))
-	}
-}
-
-// Numbers reads a list of numbers.
-func (r *Reader) Numbers() []uint32 {
-	n := r.Count(1)
-	if n == 0 {
-		return nil
-	}
-	v := make([]uint32, n)
-	for i := range v {
-		v[i] = r.Uint32()
-	}
-	return v
-}

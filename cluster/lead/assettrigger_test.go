@@ -19,7 +19,8 @@ func (f *flows) waitFor(name, flow, rule string, overlap command.Overlap) {
 	if err := json.Unmarshal([]byte(rule), &r); err != nil {
 		f.t.Fatal(err)
 	}
-	plan := command.NewRun{Kind: command.KindWorkflow, Workflow: flow, Meta: []byte(`{"workflow":"` + flow + `","type":"scheduled","params":{"n":9007199254740993}}`), Assets: r.Names()}
+	plan := command.NewRun{Kind: command.KindWorkflow, Workflow: flow,
+		Meta: []byte(`{"workflow":"` + flow + `","type":"scheduled","params":{"n":9007199254740993}}`), Assets: r.Names()}
 	body := `{"workflow":"` + flow + `","assets":` + rule + `}`
 	f.do(&command.PutDocument{Kind: command.KindSchedule, Namespace: "default", Name: name, Digest: body, Body: []byte(body),
 		Attributes: command.Attributes{Overlap: overlap, RunTemplate: plan.Append(nil)}})
@@ -88,7 +89,8 @@ func TestAssetsBeginARunAfterAChangeOfLeader(t *testing.T) {
 	until(t, "run", func() bool { runs, _ := f.begun("report"); return len(runs) == 1 })
 	runs, events := f.begun("report")
 	m := runs[0]
-	if m.Type != "asset" || string(m.Params) != `{"n":9007199254740993}` || m.DataIntervalStart.Equal(m.DataIntervalEnd) || !m.LogicalDate.Equal(m.DataIntervalEnd) || len(events[0]) != 3 {
+	if m.Type != "asset" || string(m.Params) != `{"n":9007199254740993}` || m.DataIntervalStart.Equal(m.DataIntervalEnd) ||
+		!m.LogicalDate.Equal(m.DataIntervalEnd) || len(events[0]) != 3 {
 		t.Errorf("%+v %+v", m, events)
 	}
 	v, _ := f.replica.Machine().Schedule(workflow.ScheduleName{Namespace: "default", Name: "both"})

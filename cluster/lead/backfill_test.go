@@ -60,7 +60,9 @@ func (f *flows) over(name string) (b calendar.Backfill, runs map[int64][]workflo
 // change. It has a second run only if the backfill asks for it.
 func TestBackfillOfAYear(t *testing.T) {
 	f := newFlows(t)
-	f.put("etl", step{name: "a", own: true, rules: `{"when":"run.logical_date.getHours('Europe/Berlin') == 6","call":{"input":{"fail":"${run.logical_date.getDate('Europe/Berlin') == 1 ? 'first' : ''}"}}}`})
+	f.put("etl", step{name: "a", own: true,
+		rules: `{"when":"run.logical_date.getHours('Europe/Berlin') == 6","call":{"input":{"fail":"${run.logical_date.getDate('Europe/Berlin') == 1 ? ` +
+			`'first' : ''}"}}}`})
 	year := calendar.Backfill{Workflow: "etl", Schedule: "etl", Rule: calendar.Rule{Cron: "0 6 * * *", Timezone: "Europe/Berlin"}, MaxRuns: 20,
 		Start: time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC), End: time.Date(2025, 12, 31, 23, 0, 0, 0, time.UTC)}
 	f.backfill("one", year)
@@ -104,7 +106,8 @@ func TestBackfill_beginsNoTickTwice(t *testing.T) {
 	id := f.runID()
 	f.do(&command.StartRun{Namespace: "default", Workflow: "etl", ID: id, LogicalDate: start.UnixNano(), Meta: []byte("{}"), Backfill: "one", BackfillRuns: 1})
 	f.await(id)
-	f.backfill("one", calendar.Backfill{Workflow: "etl", Schedule: "etl", Rule: calendar.Rule{Cron: "0 0 * * *"}, MaxRuns: 1, Start: start, End: start.AddDate(0, 0, 2), Reprocess: calendar.ReprocessCompleted})
+	f.backfill("one", calendar.Backfill{Workflow: "etl", Schedule: "etl", Rule: calendar.Rule{Cron: "0 0 * * *"}, MaxRuns: 1, Start: start,
+		End: start.AddDate(0, 0, 2), Reprocess: calendar.ReprocessCompleted})
 	b, runs := f.over("one")
 	if b.Begun != 3 || len(runs) != 3 || len(runs[start.UnixNano()]) != 1 {
 		t.Errorf("%d begun, %d dates, %d runs of the first", b.Begun, len(runs), len(runs[start.UnixNano()]))

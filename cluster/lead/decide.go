@@ -89,7 +89,8 @@ const (
 )
 
 func newDecider(cfg *Config, log *slog.Logger) *decider {
-	d := &decider{cfg: cfg, log: log, wake: make(chan struct{}, 1), assetNotifier: newAssetNotifier(cfg, log), notifier: newRunNotifier(cfg, log), lists: make(chan struct{}, 1), busy: map[decisionKey]bool{}, rests: map[decisionKey]*retryDelay{}}
+	d := &decider{cfg: cfg, log: log, wake: make(chan struct{}, 1), assetNotifier: newAssetNotifier(cfg, log), notifier: newRunNotifier(cfg, log),
+		lists: make(chan struct{}, 1), busy: map[decisionKey]bool{}, rests: map[decisionKey]*retryDelay{}}
 	d.drained = sync.NewCond(&d.mu)
 	d.wakeUp() // to continue the work of the previous leader
 	return d
@@ -276,7 +277,8 @@ func limitSize(c *command.Decide) preparedDecision {
 	size := command.SizeOf(c)
 	if size > queue.MaxProposal {
 		c = &command.Decide{ID: c.ID, Resumes: c.Resumes, Outcome: queue.Outcome{Error: &queue.Error{Type: queue.ErrOutputTooLarge,
-			Message: fmt.Sprintf("the node needs a log entry of %d KiB; the limit is %d KiB: pass smaller values or references to them", size>>10, queue.MaxProposal>>10)}}}
+			Message: fmt.Sprintf("the node needs a log entry of %d KiB; the limit is %d KiB: pass smaller values or references to them", size>>10,
+				queue.MaxProposal>>10)}}}
 		size = command.SizeOf(c)
 	}
 	return preparedDecision{c, size}

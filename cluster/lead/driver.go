@@ -55,7 +55,8 @@ const (
 )
 
 func newDriver(cfg *Config) *driver {
-	d := &driver{machine: cfg.Machine, proposer: cfg.Proposer, now: cfg.Now, log: cfg.Logger, wake: make(chan struct{}, 1), waitIdle: cfg.WaitIdle, awaited: cfg.Awaited}
+	d := &driver{machine: cfg.Machine, proposer: cfg.Proposer, now: cfg.Now, log: cfg.Logger, wake: make(chan struct{}, 1), waitIdle: cfg.WaitIdle,
+		awaited: cfg.Awaited}
 	if d.awaited == nil {
 		d.awaited = func() bool { return false }
 	}

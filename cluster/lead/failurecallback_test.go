@@ -20,7 +20,8 @@ func TestFailureCallback_runsAfterKilledAttempts(t *testing.T) {
 	f.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "shop", Digest: "sha256:01",
 		Body:       []byte(`{"tasks":[{"name":"price","on_retry":".again","on_failure":".alert"}]}`),
 		Attributes: command.Attributes{Tasks: []string{"price", "again", "alert"}}})
-	f.put("day", step{name: "prices", rules: `{"map":{"over":[{"fail":"timeout"},{"add":[1]},{"fail":"sold_out"}],"do":{"task":"shop.price","retry":{"max":1,"backoff":"1ms"}}}}`})
+	f.put("day", step{name: "prices",
+		rules: `{"map":{"over":[{"fail":"timeout"},{"add":[1]},{"fail":"sold_out"}],"do":{"task":"shop.price","retry":{"max":1,"backoff":"1ms"}}}}`})
 	id := f.start("day", "{}")
 	if state, nodes := f.await(id); state != workflow.Failed {
 		t.Errorf("the run is %v: %s", state, nodes)

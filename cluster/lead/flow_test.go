@@ -58,9 +58,11 @@ func newFlows(t testing.TB) *flows {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Body: []byte("{}"), Attributes: command.Attributes{Tasks: []string{"main"}}})
+	f.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Body: []byte("{}"),
+		Attributes: command.Attributes{Tasks: []string{"main"}}})
 	f.begin()
-	w := worker.New(worker.Config{Name: "w", Incarnation: 1, Concurrency: 64, Cores: 2, Leader: f, Host: functions{}, Modules: atHand{}, Blobs: f.values, Logger: logger(t)})
+	w := worker.New(worker.Config{Name: "w", Incarnation: 1, Concurrency: 64, Cores: 2, Leader: f, Host: functions{}, Modules: atHand{}, Blobs: f.values,
+		Logger: logger(t)})
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { defer close(done); _ = w.Run(ctx) }()
@@ -75,7 +77,8 @@ func newFlows(t testing.TB) *flows {
 
 // begin starts a new leader.
 func (f *flows) begin() {
-	l := lead.New(lead.Config{Machine: f.replica.Machine(), Proposer: f, Payloads: f.replica, Submitter: newSubmitter(f.t, f.replica.Machine()), Runs: f.replica, Nodes: f.replica,
+	l := lead.New(lead.Config{Machine: f.replica.Machine(), Proposer: f, Payloads: f.replica, Submitter: newSubmitter(f.t, f.replica.Machine()),
+		Runs: f.replica, Nodes: f.replica,
 		Values: f.values, Now: now, Logger: logger(f.t), Services: func(log *slog.Logger) []lead.Service {
 			cfg := &scheduler.Config{Machine: f.replica.Machine(), Runs: f.replica, Proposer: f, Now: now}
 			return []lead.Service{scheduler.New(cfg, log), scheduler.NewBackfiller(cfg, log)}
@@ -141,7 +144,8 @@ type step struct {
 // put creates a workflow.
 func (f *flows) put(name string, steps ...step) {
 	f.t.Helper()
-	p := &command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main"), queue.DefaultSpec("default", queue.Builtin, "node"), queue.DefaultSpec("default", queue.Builtin, "map")}}
+	p := &command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main"), queue.DefaultSpec("default", queue.Builtin, "node"),
+		queue.DefaultSpec("default", queue.Builtin, "map")}}
 	at := map[string]uint32{}
 	for i, s := range steps {
 		n := command.GraphNode{Node: workflow.Node{Name: s.name, From: workflow.NoNode, Rule: s.rule}, Logic: []byte(s.rules), Decide: s.ask}
@@ -168,7 +172,8 @@ func (f *flows) put(name string, steps ...step) {
 		at[s.name] = uint32(i)
 		p.Nodes = append(p.Nodes, n)
 	}
-	f.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: "default", Name: name, Digest: fmt.Sprint(sha256.Sum256(p.Append(nil))), Body: []byte("{}"), Graph: p,
+	f.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: "default", Name: name, Digest: fmt.Sprint(sha256.Sum256(p.Append(nil))),
+		Body: []byte("{}"), Graph: p,
 		Workflow: &command.WorkflowOptions{Plan: f.runID(), TTL: 3600e9, Leaves: true}})
 }
 

@@ -15,7 +15,8 @@ func (f *flows) change(run queue.ID, mark queue.State, nodes ...uint32) string {
 	if err != nil || !ok {
 		f.t.Fatal(ok, err)
 	}
-	c := &command.ClearNodes{Namespace: "default", ID: run, Nodes: nodes, Mark: mark, DecisionState: (&dag.Repeat{FailedOnly: true}).DecisionState(), Ended: &command.EndedRun{Record: v.Record}}
+	c := &command.ClearNodes{Namespace: "default", ID: run, Nodes: nodes, Mark: mark, DecisionState: (&dag.Repeat{FailedOnly: true}).DecisionState(),
+		Ended: &command.EndedRun{Record: v.Record}}
 	for _, n := range v.Nodes {
 		c.Ended.Nodes = append(c.Ended.Nodes, command.NodeEnd{State: n.State, Cause: n.Cause, Clears: n.Clears})
 	}

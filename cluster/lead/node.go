@@ -90,8 +90,10 @@ func (d *decider) question(ctx context.Context, v *queue.View) (*decide.Input, e
 	if err != nil {
 		return nil, err
 	}
-	q := &decide.Input{Task: v.ID, Decisions: v.Decisions, Node: at, Rule: n.Rule, Graph: g.Graph, Since: v.CreatedAt, Now: d.cfg.Now(), ResultReady: v.ResultPending,
-		Run: decide.Run{ID: run.ID, Namespace: run.Namespace, Version: run.Version, CreatedAt: run.CreatedAt, State: run.State, Cause: run.Cause, Error: run.Error}}
+	q := &decide.Input{Task: v.ID, Decisions: v.Decisions, Node: at, Rule: n.Rule, Graph: g.Graph, Since: v.CreatedAt, Now: d.cfg.Now(),
+		ResultReady: v.ResultPending,
+		Run: decide.Run{ID: run.ID, Namespace: run.Namespace, Version: run.Version, CreatedAt: run.CreatedAt, State: run.State, Cause: run.Cause,
+			Error: run.Error}}
 	q.Lookup = &nodeLookup{decider: d, ctx: ctx, task: v.ID, run: &q.Run, graph: &g}
 	if len(n.Logic) > 0 {
 		if err := json.Unmarshal(n.Logic, &q.Rules); err != nil {

@@ -27,12 +27,15 @@ func TestNodesOfWorkflows(t *testing.T) {
 		{"when", []step{{name: "a", input: "5"}, {name: "b", after: "a", input: "1", rules: `{"when":"tasks.a.result > 5"}`, own: true},
 			{name: "c", after: "a", rules: `{"when":"tasks.a.result == 5","call":{"input":{"add":["${tasks.a.result}","${params.n}"]}}}`, own: true}},
 			"success: a success 5; b skipped skipped; c success 7"},
-		{"branch", []step{{name: "a", rules: `{"branch":{"choose":"params.n == 2 ? 'c' : 'b'"}}`}, {name: "b", after: "a", input: "1"}, {name: "c", after: "a", input: "2"},
+		{"branch", []step{{name: "a", rules: `{"branch":{"choose":"params.n == 2 ? 'c' : 'b'"}}`}, {name: "b", after: "a", input: "1"},
+			{name: "c", after: "a", input: "2"},
 			{name: "d", after: "b c", input: "3", rule: workflow.NoneFailedMinOneSuccess}},
 			`success: a success "c"; b skipped skipped; c success 2; d success 3`},
-		{"short", []step{{name: "a", input: "0", own: true, ask: command.DecideAfterTask, rules: `{"branch":{"short":true}}`}, {name: "b", after: "a"}, {name: "c", after: "b", rule: workflow.AllDone}},
+		{"short", []step{{name: "a", input: "0", own: true, ask: command.DecideAfterTask, rules: `{"branch":{"short":true}}`}, {name: "b", after: "a"},
+			{name: "c", after: "b", rule: workflow.AllDone}},
 			`success: a success 0; b skipped skipped; c skipped skipped`},
-		{"map", []step{{name: "a", rules: `{"map":{"over":[1,2,3],"do":{"task":"mod.main","input":{"add":["${item}","${index}"]}}}}`}, {name: "b", after: "a", own: true, rules: `{"call":{"input":"${tasks.a.result.size()}"}}`}},
+		{"map", []step{{name: "a", rules: `{"map":{"over":[1,2,3],"do":{"task":"mod.main","input":{"add":["${item}","${index}"]}}}}`},
+			{name: "b", after: "a", own: true, rules: `{"call":{"input":"${tasks.a.result.size()}"}}`}},
 			`success: a success [1,3,5]; b success 3`},
 		{"empty map", []step{{name: "a", rules: `{"map":{"over":[],"do":{"task":"mod.main"}}}`}, {name: "b", after: "a"}},
 			`success: a skipped skipped; b skipped`},
@@ -44,10 +47,13 @@ func TestNodesOfWorkflows(t *testing.T) {
 		{"loop", []step{{name: "a", rules: `{"loop":{"do":{"task":"mod.main","input":{"add":["${index}",10]}},"until":"result > 11","max":5}}`}},
 			`success: a success 12`},
 		{"wait", []step{{name: "a", rules: `{"wait":{"for":1000000}}`}, {name: "b", after: "a", input: "1"}}, `success: a success; b success 1`},
-		{"sensor", []step{{name: "a", own: true, ask: command.DecideBeforeTask | command.DecideAfterTask, rules: `{"poll":{"every":1000000},"call":{"input":"${int(run.id.size()) / 36}"}}`}}, `success: a success 1`},
-		{"late sensor", []step{{name: "a", own: true, input: "0", ask: command.DecideAfterTask, rules: `{"poll":{"every":1000000,"timeout":5000000}}`}}, `failed: a failure timeout`},
+		{"sensor", []step{{name: "a", own: true, ask: command.DecideBeforeTask | command.DecideAfterTask,
+			rules: `{"poll":{"every":1000000},"call":{"input":"${int(run.id.size()) / 36}"}}`}}, `success: a success 1`},
+		{"late sensor", []step{{name: "a", own: true, input: "0", ask: command.DecideAfterTask, rules: `{"poll":{"every":1000000,"timeout":5000000}}`}},
+			`failed: a failure timeout`},
 		{"workflow", []step{{name: "a", rules: `{"workflow":{"name":"wait"}}`}}, `success: a success 1`},
-		{"map of workflows", []step{{name: "a", rules: `{"map":{"over":[1,2,3],"max_parallel":1,"do":{"workflow":{"name":"sub","params":{"n":"${item}"}}}}}`}}, `success: a success [2,4,6]`},
+		{"map of workflows", []step{{name: "a", rules: `{"map":{"over":[1,2,3],"max_parallel":1,"do":{"workflow":{"name":"sub","params":{"n":"${item}"}}}}}`}},
+			`success: a success [2,4,6]`},
 		{"other run", []step{{name: "a", rules: `{"poll":{"every":1000000,"run":{"workflow":"wait","node":"b"}}}`}}, `success: a success "success"`},
 		{"event", []step{{name: "a", rules: `{"poll":{"asset":"sales","every":60000000000}}`}}, `success: a success {"rows":3}`},
 		{"nobody", []step{{name: "a", rules: `{"answer":{"subject":"?","default":{"ok":true},"timeout":1000000}}`}}, `success: a success {"ok":true}`},
@@ -167,7 +173,8 @@ func TestUndecidable(t *testing.T) {
 // BenchmarkDecision measures the time that a decision adds to a chain of two
 // tasks. Its commits take no time.
 func BenchmarkDecision(b *testing.B) {
-	for name, rules := range map[string]string{"none": "", "when": `{"when":"tasks.a.result == 1"}`, "call": `{"call":{"input":{"n":"${tasks.a.result}","p":"${params.x}"}}}`} {
+	for name, rules := range map[string]string{"none": "", "when": `{"when":"tasks.a.result == 1"}`,
+		"call": `{"call":{"input":{"n":"${tasks.a.result}","p":"${params.x}"}}}`} {
 		b.Run(name, func(b *testing.B) {
 			f := newFlows(b)
 			f.put("x", step{name: "a", input: "1"}, step{name: "b", after: "a", rules: rules, own: true})
@@ -192,7 +199,8 @@ func TestClearedMap_repeatsFailures(t *testing.T) {
 	if err != nil || !ok {
 		t.Fatal(ok, err)
 	}
-	clears := &command.ClearNodes{Namespace: "default", ID: id, Nodes: []uint32{0, 1}, DecisionState: (&dag.Repeat{FailedOnly: true}).DecisionState(), Ended: &command.EndedRun{Record: c.Record}}
+	clears := &command.ClearNodes{Namespace: "default", ID: id, Nodes: []uint32{0, 1}, DecisionState: (&dag.Repeat{FailedOnly: true}).DecisionState(),
+		Ended: &command.EndedRun{Record: c.Record}}
 	for _, n := range c.Nodes {
 		clears.Ended.Nodes = append(clears.Ended.Nodes, command.NodeEnd{State: n.State, Cause: n.Cause, Clears: n.Clears})
 	}
@@ -233,7 +241,8 @@ func TestChildRun_hasItsOwnInterval(t *testing.T) {
 	f.put("daily", step{name: "a", input: "1"})
 	plan := command.NewRun{Kind: command.KindWorkflow, Workflow: "daily", Meta: []byte(`{"workflow":"daily"}`)}
 	body := []byte(`{"workflow":"daily","cron":"0 0 * * *"}`)
-	f.do(&command.PutDocument{Kind: command.KindSchedule, Namespace: "default", Name: "daily", Digest: "1", Body: body, Attributes: command.Attributes{RunTemplate: plan.Append(nil)}})
+	f.do(&command.PutDocument{Kind: command.KindSchedule, Namespace: "default", Name: "daily", Digest: "1", Body: body,
+		Attributes: command.Attributes{RunTemplate: plan.Append(nil)}})
 	f.put("outer", step{name: "run", rules: `{"workflow":{"name":"daily"}}`})
 	for given, want := range map[string]string{
 		"": "2026-04-03T00:00:00Z 2026-04-04T00:00:00Z",

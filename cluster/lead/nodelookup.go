@@ -93,7 +93,8 @@ func (w *nodeLookup) close() {
 }
 
 func tooLongToMap(size string) error {
-	return &expr.Fault{Field: "map.over", Reason: fmt.Sprintf("the list has %s; the limit is %d MiB. Return references to large data, or map over pages", size, maxWhole>>20)}
+	return &expr.Fault{Field: "map.over",
+		Reason: fmt.Sprintf("the list has %s; the limit is %d MiB. Return references to large data, or map over pages", size, maxWhole>>20)}
 }
 
 // RunResult implements decide.Lookup.
@@ -126,7 +127,8 @@ func (w *nodeLookup) Read(r workflow.Result) ([]byte, error) {
 }
 
 func tooLong(size string) error {
-	return &expr.Fault{Reason: fmt.Sprintf("result too large for an expression: %s (limit %d MiB each, %d MiB in total). Pass it on unchanged as ${tasks.NODE.result}",
+	return &expr.Fault{Reason: fmt.Sprintf("result too large for an expression: "+
+		"%s (limit %d MiB each, %d MiB in total). Pass it on unchanged as ${tasks.NODE.result}",
 		size, maxText>>20, maxRead>>20)}
 }
 

@@ -117,5 +117,6 @@ const maxResult = queue.MaxProposal - queue.CommandSize
 func tooLarge(r *command.TaskResult, size int) command.TaskResult {
 	o := &r.Outcome
 	return command.TaskResult{ID: r.ID, Fence: r.Fence, Outcome: queue.Outcome{Usage: o.Usage, Started: o.Started, Finished: o.Finished,
-		Error: &queue.Error{Type: queue.ErrOutputTooLarge, Message: fmt.Sprintf("the outcome of the attempt is too large: %d KiB, the limit is %d KiB", size>>10, maxResult>>10)}}}
+		Error: &queue.Error{Type: queue.ErrOutputTooLarge,
+			Message: fmt.Sprintf("the outcome of the attempt is too large: %d KiB, the limit is %d KiB", size>>10, maxResult>>10)}}}
 }

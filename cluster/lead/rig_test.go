@@ -115,7 +115,8 @@ func now() int64 { return time.Now().UnixNano() }
 // lead starts another leader.
 func (c *cluster) lead() *lead.Leader {
 	c.depose()
-	l := lead.New(lead.Config{Machine: olderMachine{c.machine, &c.behind}, Proposer: c, Payloads: c.records, Submitter: newSubmitter(c.t, c.machine), Runs: &c.runs, Values: &c.runs, BlobSize: c.sizes, Now: now, Logger: logger(c.t),
+	l := lead.New(lead.Config{Machine: olderMachine{c.machine, &c.behind}, Proposer: c, Payloads: c.records, Submitter: newSubmitter(c.t, c.machine),
+		Runs: &c.runs, Values: &c.runs, BlobSize: c.sizes, Now: now, Logger: logger(c.t),
 		Services: func(log *slog.Logger) []lead.Service {
 			return []lead.Service{webhook.NewDispatcher(&webhook.Config{Outboxes: c, Sender: c.sender, Proposer: c, Now: now}, log)}
 		}})

@@ -67,7 +67,8 @@ func (c *cluster) hook(name string, change func(*command.Webhook)) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	put := &command.PutDocument{Kind: command.KindWebhook, Namespace: "default", Name: name, Body: body, Attributes: command.Attributes{Hook: command.HookFilter{Events: []string{"task.pending"}}}}
+	put := &command.PutDocument{Kind: command.KindWebhook, Namespace: "default", Name: name, Body: body,
+		Attributes: command.Attributes{Hook: command.HookFilter{Events: []string{"task.pending"}}}}
 	for {
 		if _, err := c.Propose(context.Background(), put); err == nil {
 			return

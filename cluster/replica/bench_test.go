@@ -23,7 +23,8 @@ func BenchmarkOverview(b *testing.B) {
 		index++
 		return r.Apply(index, 1, command.AppendCommand(command.AppendBatch(nil, 1e18, 1), command.Encode(0, c)))[0]
 	}
-	do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}})
+	do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00",
+		Attributes: command.Attributes{Tasks: []string{"main"}}})
 	next := queue.ID{6: 0x70}
 	submit := func() {
 		calls := command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}}
@@ -54,7 +55,8 @@ func BenchmarkOverview(b *testing.B) {
 	}
 	for b.Loop() {
 		causes := map[string]int{}
-		if _, err := r.Failures(b.Context(), queue.FailureFilter{Namespace: "default"}, func(x *queue.FailedTask) bool { causes[x.Cause()]++; return true }); err != nil || len(causes) != 1 {
+		if _, err := r.Failures(b.Context(), queue.FailureFilter{Namespace: "default"},
+			func(x *queue.FailedTask) bool { causes[x.Cause()]++; return true }); err != nil || len(causes) != 1 {
 			b.Fatal(causes, err)
 		}
 		if _, err := r.History(b.Context(), &history.Query{Namespace: "default", Since: 1e18 - 24*hour, Until: 1e18 + minute, Step: 24 * hour}); err != nil {

@@ -58,7 +58,8 @@ func (r assembler) failedAttempt(task *queue.View, e *queue.Error) (json.RawMess
 	for i, name := range names {
 		kwargs[name] = values[i]
 	}
-	return json.Marshal(map[string]any{"id": task.ID, "task": task.Spec.Name(), "retries": task.Retries, "error": e, "args": args, "kwargs": kwargs, "input": input})
+	return json.Marshal(map[string]any{"id": task.ID, "task": task.Spec.Name(), "retries": task.Retries, "error": e, "args": args, "kwargs": kwargs,
+		"input": input})
 }
 
 // omitLargest replaces the largest values with null if all together exceed maxInCallback.

@@ -13,17 +13,20 @@ func failedID(n int) queue.ID { return queue.ID{6: 0x70, 14: byte(n >> 8), 15: b
 // fail lets n tasks fail.
 func (r *rig) fail(n int) {
 	r.t.Helper()
-	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}})
+	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00",
+		Attributes: command.Attributes{Tasks: []string{"main"}}})
 	session := r.at(1e18, &command.OpenSession{Worker: "w"}).Session
 	r.do(&command.SetLimit{Session: session, Seq: 1, Running: uint32(n)})
 	for i := range n {
 		payload := (&queue.Payload{Labels: fmt.Appendf(nil, `{"customer":"c%d"}`, i%2)}).Append(nil)
-		r.do(&command.Submit{Namespace: "default", Calls: command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, List: []command.Call{{ID: failedID(i + 1), Payload: payload}}}})
+		r.do(&command.Submit{Namespace: "default",
+			Calls: command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, List: []command.Call{{ID: failedID(i + 1), Payload: payload}}}})
 	}
 	assigned, _ := r.Machine().Outstanding(session)
 	done := &command.Complete{Session: session}
 	for i, a := range assigned {
-		done.Results = append(done.Results, command.TaskResult{ID: a.ID, Fence: a.Fence, Outcome: queue.Outcome{Error: &queue.Error{Type: "http", Message: fmt.Sprintf("customer %d timed out", i)}}})
+		done.Results = append(done.Results, command.TaskResult{ID: a.ID, Fence: a.Fence,
+			Outcome: queue.Outcome{Error: &queue.Error{Type: "http", Message: fmt.Sprintf("customer %d timed out", i)}}})
 	}
 	r.do(done)
 }
@@ -32,14 +35,17 @@ func TestTasks_findsFailuresByTheirRecords(t *testing.T) {
 	r := newRig(t)
 	r.fail(30)
 	retry := command.Call{ID: failedID(500), Replays: failedID(7), Payload: (&queue.Payload{}).Append(nil)}
-	r.do(&command.Submit{Namespace: "default", Calls: command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, List: []command.Call{retry}}})
+	r.do(&command.Submit{Namespace: "default",
+		Calls: command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, List: []command.Call{retry}}})
 	cause := queue.CauseOf("mod.main", "http", "customer 99 timed out")
 	for name, c := range map[string]struct {
 		f    queue.Filter
 		want int
 	}{
-		"state": {queue.Filter{States: []queue.State{queue.Failure}}, 30}, "cause": {queue.Filter{Cause: cause}, 30}, "other cause": {queue.Filter{Cause: "0123456789abcdef"}, 0},
-		"error": {queue.Filter{Error: "CUSTOMER 12 "}, 1}, "text": {queue.Filter{Text: "customer 12 "}, 1}, "label": {queue.Filter{Text: "c1"}, 15}, "name": {queue.Filter{Text: "mod.m"}, 31},
+		"state": {queue.Filter{States: []queue.State{queue.Failure}}, 30}, "cause": {queue.Filter{Cause: cause}, 30},
+		"other cause": {queue.Filter{Cause: "0123456789abcdef"}, 0},
+		"error":       {queue.Filter{Error: "CUSTOMER 12 "}, 1}, "text": {queue.Filter{Text: "customer 12 "}, 1}, "label": {queue.Filter{Text: "c1"}, 15},
+		"name":            {queue.Filter{Text: "mod.m"}, 31},
 		"state and label": {queue.Filter{States: []queue.State{queue.Failure}, Labels: map[string]string{"customer": "c0"}}, 15},
 	} {
 		c.f.Namespace, c.f.Limit = "default", 7
@@ -68,7 +74,8 @@ func TestTasks_findsFailuresByTheirRecords(t *testing.T) {
 		}
 	}
 	open := 0
-	if _, err := r.Failures(t.Context(), queue.FailureFilter{Namespace: "default", Open: true}, func(*queue.FailedTask) bool { open++; return true }); err != nil || open != 29 {
+	if _, err := r.Failures(t.Context(), queue.FailureFilter{Namespace: "default", Open: true},
+		func(*queue.FailedTask) bool { open++; return true }); err != nil || open != 29 {
 		t.Errorf("%d failures can be retried, %v", open, err)
 	}
 }

@@ -1,11 +1,18 @@
 package replica
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
+	"github.com/windrow-dev/windrow/cluster/state/asset"
+	"github.com/windrow-dev/windrow/cluster/state/audit"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/stats"
 	"github.com/windrow-dev/windrow/queue/history"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 const (
@@ -96,4 +103,52 @@ func (p *periods) stored(key []byte, start int64) (*history.Table, error) {
 		return nil, nil //nolint:nilnil // nothing happened in the period
 	}
 	return t, nil
+}
+
+// AssetEvents returns up to limit events of an asset, newest first.
+func (r *Replica) AssetEvents(name workflow.AssetName, limit int) (events []workflow.AssetEvent, err error) {
+	err = r.read(func(r reader) error {
+		a, _ := r.machine.Asset(name)
+		events = nil
+		for n := a.Events; n > 0 && len(events) < limit; n-- {
+			raw, err := r.get(asset.EventKey(r.opt.Shard, name, asset.Place(n)))
+			if err != nil || raw == nil {
+				return err
+			}
+			e, err := asset.DecodeEvent(slices.Clone(raw))
+			if err != nil {
+				return err
+			}
+			if e.Number != n { // overwritten by a newer event
+				return nil
+			}
+			events = append(events, e)
+		}
+		return nil
+	})
+	return events, err
+}
+
+// Audit calls take for the entries of the audit log before the given number, newest first,
+// until take returns false. The slices are valid only during the call.
+func (r *Replica) Audit(before uint64, take func(number uint64, hash, text []byte) bool) error {
+	more := true
+	return r.readInSteps(func(r reader) error {
+		if !more {
+			return nil
+		}
+		var bad error
+		err := r.store.Scan(keys.Prefix(r.opt.Shard, keys.KindAudit), audit.Key(r.opt.Shard, before), true, func(k, v []byte) bool {
+			number, hash, text, err := audit.Decode(bytes.Clone(k), v)
+			if err != nil {
+				bad = err
+				return false
+			}
+			if number < before { // after a restore, it continues with the next entry
+				before, more = number, take(number, hash, text)
+			}
+			return more
+		})
+		return errors.Join(err, bad)
+	})
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/internal/durable"
 )
 
 // IsolatedEntry is a log entry that made the state machine panic. It is saved
@@ -131,7 +132,7 @@ func (x *isolatedEntries) save(e *IsolatedEntry) error {
 		return err
 	}
 	name := filepath.Join(x.dir, fmt.Sprintf("entry-%020d.json", e.Index))
-	if err := writeFile(name, append(b, '\n')); err != nil {
+	if err := durable.WriteFile(name, append(b, '\n')); err != nil {
 		return err
 	}
 	x.mu.Lock()
@@ -152,27 +153,6 @@ func (x *isolatedEntries) trim(checkpoint uint64) (err error) {
 		x.list = slices.Delete(x.list, 0, 1)
 	}
 	return err
-}
-
-// writeFile replaces a file atomically: a crash leaves either the old or the
-// new content.
-func writeFile(name string, b []byte) error {
-	f, err := os.OpenFile(name+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(b)
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(name+".tmp", name); err != nil {
-		return err
-	}
-	dir, err := os.Open(filepath.Dir(name))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }
 
 // Isolated returns the entries that made this server panic, oldest first.
@@ -205,11 +185,11 @@ func (r *Replica) Skips(from uint64) json.RawMessage {
 
 // Follow implements cluster.Shard.
 func (r *Replica) Follow(term uint64, skips ...json.RawMessage) (err error) {
-	x, durable := r.isolated, r.DurableIndex()
+	x, stored := r.isolated, r.DurableIndex()
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.foreign[term] = true
-	maps.DeleteFunc(x.followed, func(index uint64, _ state.Isolation) bool { return index <= durable })
+	maps.DeleteFunc(x.followed, func(index uint64, _ state.Isolation) bool { return index <= stored })
 	for _, b := range skips {
 		if len(b) > 0 && string(b) != "null" {
 			err = errors.Join(err, json.Unmarshal(b, &x.followed))

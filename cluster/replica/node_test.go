@@ -58,7 +58,8 @@ func TestReadsOfNodes(t *testing.T) {
 	if r, err := g.NodeResult(run, 1); err != nil || r.JSON != nil {
 		t.Errorf("a node that waits gives %s, %v", r.JSON, err)
 	}
-	g.do(&command.Decide{ID: b, Resumes: 1, Suspend: &command.Suspend{Open: true, Signal: "go", Until: 2e18, DecisionState: []byte(`{"n":1}`), Wait: []queue.ID{run}}})
+	g.do(&command.Decide{ID: b, Resumes: 1,
+		Suspend: &command.Suspend{Open: true, Signal: "go", Until: 2e18, DecisionState: []byte(`{"n":1}`), Wait: []queue.ID{run}}})
 	if note, runs, err := g.DecisionState(b); err != nil || string(note) != `{"n":1}` || !slices.Equal(runs, []queue.ID{run}) {
 		t.Errorf("%s %v %v", note, runs, err)
 	}

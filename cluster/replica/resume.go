@@ -116,7 +116,8 @@ func (r assembler) resumedRun(namespace string, id queue.ID, remaining int64) (x
 	}
 	if isTooLarge(err) || err == nil && size > remaining {
 		x.Result, size, err = value{}, 0, nil
-		x.Error = &queue.Error{Type: queue.ErrInputTooLarge, Message: fmt.Sprintf("the results are larger than %d MiB in total: store large results elsewhere, or pass them to another task", maxResume>>20)}
+		x.Error = &queue.Error{Type: queue.ErrInputTooLarge,
+			Message: fmt.Sprintf("the results are larger than %d MiB in total: store large results elsewhere, or pass them to another task", maxResume>>20)}
 	}
 	return x, size, err
 }

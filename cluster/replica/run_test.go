@@ -57,7 +57,8 @@ func TestReadsWhileARunEnds(t *testing.T) {
 // many other runs are in memory.
 func TestPagesOfRuns(t *testing.T) {
 	g := newGraphRig(t)
-	g.do(&command.PutDocument{Kind: command.KindModule, Namespace: "other", Name: "mod", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}})
+	g.do(&command.PutDocument{Kind: command.KindModule, Namespace: "other", Name: "mod", Digest: "sha256:00",
+		Attributes: command.Attributes{Tasks: []string{"main"}}})
 	var want []queue.ID
 	for n := range 40 {
 		r := asked(queue.ID{4: byte(n), 6: 0x70, 8: 0x80}, 1, "")

@@ -23,7 +23,8 @@ func TestItemsThatAreCalls(t *testing.T) {
 			t.Fatal(err)
 		}
 		p, err := queue.DecodePayload(raw)
-		if err != nil || string(p.Args) != string(want.Args) || string(p.Kwargs) != string(want.Kwargs) || string(p.Input) != string(want.Input) || string(p.Labels) != `{"a":"b"}` {
+		if err != nil || string(p.Args) != string(want.Args) || string(p.Kwargs) != string(want.Kwargs) || string(p.Input) != string(want.Input) ||
+			string(p.Labels) != `{"a":"b"}` {
 			t.Errorf("item %d: %+v, %v", i, p, err)
 		}
 	}

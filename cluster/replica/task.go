@@ -7,6 +7,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // TaskState returns a task with only the fields of its record.
@@ -127,4 +128,63 @@ func (r reader) attempts(id queue.ID) ([]queue.Attempt, error) {
 		return true
 	})
 	return out, errors.Join(err, bad)
+}
+
+// ClientTask finds a task by the id that a client chose. It returns the fields of the task's
+// record.
+func (r *Replica) ClientTask(namespace, text string) (v queue.View, ok bool, err error) {
+	err = r.read(func(r reader) (err error) { v, ok, err = r.clientTask(namespace, text); return err })
+	return v, ok, err
+}
+
+func (r reader) clientTask(namespace, text string) (queue.View, bool, error) {
+	raw, err := r.get(state.AliasKey(r.opt.Shard, namespace, text))
+	if raw == nil || err != nil {
+		return queue.View{}, false, err
+	}
+	id, removed, err := state.DecodeAlias(raw)
+	if err != nil || removed != 0 && removed <= r.machine.Now() {
+		return queue.View{}, false, err
+	}
+	v, _, ok, err := r.taskState(namespace, id)
+	if !ok || v.Client == nil || v.Client.Text != text {
+		return queue.View{}, false, err
+	}
+	return v, true, nil
+}
+
+// upcomingTask returns a task of a run that does not exist yet. Only the run's
+// graph contains it. Clients may already know its id from the run or from a
+// batch.
+func (r reader) upcomingTask(id queue.ID) (queue.View, bool, error) {
+	run, ok := r.machine.Run(id.Run())
+	if !ok || id.Ordinal() == 0 {
+		return queue.View{}, false, nil
+	}
+	g, err := r.graph(run.ID)
+	if err != nil {
+		return queue.View{}, false, err
+	}
+	node, index := g.At(id.Ordinal() - 1)
+	if node == workflow.NoNode || g.Task(run.ID, node).Plus(index) != id {
+		return queue.View{}, false, nil
+	}
+	base, _ := g.Ordinals(node)
+	v, err := r.nodeView(&run, g, base+index)
+	return v.Task, err == nil, err
+}
+
+// TaskCheckpoint returns the checkpoint of a task as JSON, or nil. present
+// reports whether fence belongs to the task's current attempt.
+func (r *Replica) TaskCheckpoint(id queue.ID, fence queue.Fence) (value []byte, present bool, err error) {
+	err = r.read(func(r reader) (err error) {
+		var keeps bool
+		if keeps, present = r.machine.HasTaskCheckpoint(id, fence); !keeps {
+			value = nil
+			return nil
+		}
+		value, err = r.get(keys.TaskCheckpoint(r.opt.Shard, id))
+		return err
+	})
+	return value, present, err
 }

@@ -69,7 +69,8 @@ func TestPayload_computed(t *testing.T) {
 
 func TestUpcomingTasks_matchTheFilter(t *testing.T) {
 	g := newGraphRig(t)
-	g.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mail", Digest: "sha256:01", Attributes: command.Attributes{Tasks: []string{"send"}}})
+	g.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mail", Digest: "sha256:01",
+		Attributes: command.Attributes{Tasks: []string{"send"}}})
 	slow := queue.DefaultSpec("default", "mod", "main")
 	slow.Queue = "slow"
 	p := command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main"), slow, queue.DefaultSpec("default", "mail", "send")}}

@@ -2,9 +2,13 @@ package replica
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // maxUpstream is the limit of Upstream, in bytes of names.
@@ -60,4 +64,81 @@ func (r reader) nodeNames(g state.RunGraph) ([]string, error) {
 		}
 	}
 	return names, nil
+}
+
+// maxBlockers is the limit of upstream nodes in a task's description.
+const maxBlockers = 10
+
+// blocked returns the reason why a node has not started: its run, or unfinished
+// upstream nodes.
+func (r reader) blocked(run *workflow.View, g state.RunGraph, node uint32) (by string, names []string, err error) {
+	obeysWorkflow := run.Backfill == "" || strings.HasPrefix(run.Backfill, command.MapQueuePrefix)
+	switch {
+	case run.State == workflow.Queued && obeysWorkflow && r.machine.RunCounts(run.Namespace, run.Workflow).Paused:
+		return "paused workflow", nil, nil
+	case run.State == workflow.Queued:
+		return "turn of the run", nil, nil
+	case run.Paused:
+		return "paused run", nil, nil
+	}
+	for _, up := range g.Ups(node) {
+		if len(names) == maxBlockers {
+			break
+		}
+		if s, _ := r.machine.NodeState(run.ID, up); s.Final() {
+			continue
+		}
+		n, err := r.node(&g, up)
+		if err != nil {
+			return "", nil, err
+		}
+		names = append(names, n.Name)
+	}
+	return "upstream", names, nil
+}
+
+// explain adds the name of the responsible node to the error of a task that did
+// not run. The state machine knows only the id of that node's task. If the name
+// is not known, the error stays as it is.
+func (r reader) explain(v *queue.View) {
+	if v.Error == nil || v.Cause.IsZero() || v.Cause == v.ID || v.Run.IsZero() {
+		return
+	}
+	var text string
+	switch v.State {
+	case queue.UpstreamFailed:
+		text = "not run because %s did not succeed (task %s)"
+	case queue.Skipped:
+		text = "not chosen by %s (task %s)"
+	default:
+		return
+	}
+	name, err := r.nodeName(v.Cause)
+	if err != nil {
+		return
+	}
+	e := *v.Error
+	e.Message = fmt.Sprintf(text, name, v.Cause)
+	v.Error = &e
+}
+
+// nodeName describes the node of a task. For a map it includes the item's
+// index.
+func (r reader) nodeName(task queue.ID) (string, error) {
+	g, err := r.graph(task.Run())
+	if err != nil {
+		return "", err
+	}
+	node, index := g.At(task.Ordinal() - 1)
+	if node == workflow.NoNode {
+		return "", errNoRun
+	}
+	n, err := r.node(&g, node)
+	if err != nil {
+		return "", err
+	}
+	if n.Kind == workflow.Map {
+		return fmt.Sprintf("item %d of node %s", index, n.Name), nil
+	}
+	return "node " + n.Name, nil
 }

@@ -137,7 +137,8 @@ func BenchmarkManyQueues(b *testing.B) {
 						s.Queue = strconv.Itoa(i)
 						c.Specs = append(c.Specs, s)
 						for range 2 {
-							c.List = append(c.List, command.Call{ID: queue.ID{6: 0x70, 8: 0x80}.Plus(uint32(len(c.List) + 2*from + 1)), Spec: uint32(i - from), Payload: []byte{1, 0}})
+							c.List = append(c.List, command.Call{ID: queue.ID{6: 0x70, 8: 0x80}.Plus(uint32(len(c.List) + 2*from + 1)), Spec: uint32(i - from),
+								Payload: []byte{1, 0}})
 						}
 					}
 					index++

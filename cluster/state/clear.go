@@ -208,7 +208,8 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	if l.waiting >= maxQueued {
 		return nil, command.Refuse(command.CodeConflict, "run_queue_full", maxQueued, v.Workflow)
 	}
-	r := &run{id: v.ID, namespace: v.Namespace, kind: v.Kind, meta: v.Meta, ttl: doc.Workflow.TTL, keepUntil: v.RemovedAt, created: v.CreatedAt, parent: v.Parent, plan: p}
+	r := &run{id: v.ID, namespace: v.Namespace, kind: v.Kind, meta: v.Meta, ttl: doc.Workflow.TTL, keepUntil: v.RemovedAt, created: v.CreatedAt,
+		parent: v.Parent, plan: p}
 	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, logical: v.LogicalDate, began: max(m.entry.Now, 1), pos: -1, cancelPos: -1, clears: v.Clears}
 	doc.Live++
 	code.retain()

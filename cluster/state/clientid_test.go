@@ -40,7 +40,8 @@ func TestClientID_passesOnAfterTheEnd(t *testing.T) {
 	again := func(_ *queue.Spec, c *command.Call) { c.Client = &queue.ClientID{Text: "mine", Reuse: true} }
 	first := r.submit(1, again).Effects.Assigned[0]
 	c := command.Call{ID: id(2), Payload: []byte{1, 0}, Client: &queue.ClientID{Text: "mine", Reuse: true}}
-	submit := &command.Submit{Namespace: "default", Calls: command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, List: []command.Call{c}}}
+	submit := &command.Submit{Namespace: "default",
+		Calls: command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, List: []command.Call{c}}}
 	if got := r.entry(submit).Results[0]; got.Code != command.CodeExists {
 		t.Errorf("while the first task runs: %+v", got)
 	}

@@ -38,7 +38,8 @@ func TestDeleteFinished_tasks(t *testing.T) {
 	if !r.m.Referenced("sha256:01") {
 		t.Fatal("the blob of a finished task goes before it")
 	}
-	if refused := r.delete(&command.DeleteFinished{Tasks: []command.FinishedTask{{ID: id(1), Attempts: 1}, {ID: id(2), Attempts: 1}}}); !slices.Equal(refused, []uint32{1}) {
+	if refused := r.delete(&command.DeleteFinished{Tasks: []command.FinishedTask{{ID: id(1), Attempts: 1}, {ID: id(2), Attempts: 1}}}); !slices.Equal(refused,
+		[]uint32{1}) {
 		t.Errorf("refused were %v, want the second, which runs", refused)
 	}
 	if r.stored(keys.Finished(0, id(1))) || r.m.Referenced("sha256:01") || r.m.blobs.RetainsAny() {

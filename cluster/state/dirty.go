@@ -7,6 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/shrink"
 	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/queue/match"
 )
@@ -34,7 +35,8 @@ type dirty struct {
 
 func newDirty() dirty {
 	return dirty{
-		sessions: map[*session]bool{}, runQueues: map[*runQueue]bool{}, pasts: map[*pastRunStates]bool{}, schedules: map[*schedule]bool{}, queues: map[*match.ReadyQueue]bool{}, flows: map[*match.Flow]bool{},
+		sessions: map[*session]bool{}, runQueues: map[*runQueue]bool{}, pasts: map[*pastRunStates]bool{}, schedules: map[*schedule]bool{},
+		queues: map[*match.ReadyQueue]bool{}, flows: map[*match.Flow]bool{},
 		namespaces: map[*match.Namespace]bool{}, limiters: map[*limit.Limiter]bool{},
 	}
 }
@@ -244,4 +246,27 @@ func compareFlows(a, b *match.Flow) int {
 
 func compareNames(a, b limit.Name) int {
 	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+}
+
+// largest holds the highest number of elements of each map since it was
+// created.
+type largest struct {
+	tasks, specs, unique, debounced, dead, runs, reopened, awaiting, deciding int
+}
+
+// shrink releases memory. It is called for each checkpoint.
+func (m *Machine) shrink() {
+	l := &m.largest
+	m.tasks.byID = shrink.Map(m.tasks.byID, &l.tasks)
+	m.tasks.specs = shrink.Map(m.tasks.specs, &l.specs)
+	m.tasks.unique = shrink.Map(m.tasks.unique, &l.unique)
+	m.tasks.debounced = shrink.Map(m.tasks.debounced, &l.debounced)
+	m.tasks.dead = shrink.Map(m.tasks.dead, &l.dead)
+	m.runs.byID = shrink.Map(m.runs.byID, &l.runs)
+	m.runs.reopened = shrink.Map(m.runs.reopened, &l.reopened)
+	m.tasks.awaiting = shrink.Map(m.tasks.awaiting, &l.awaiting)
+	m.tasks.deciding = shrink.Map(m.tasks.deciding, &l.deciding)
+	m.blobs.Shrink()
+	m.idem.Shrink()
+	m.throttles.Shrink()
 }

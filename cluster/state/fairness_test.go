@@ -16,7 +16,8 @@ func TestApply_largeRunDoesNotDelayOthers(t *testing.T) {
 	spec := queue.DefaultSpec("default", "mod", "main")
 	spec.Queue = "nobody-waits-for"
 	r.do(&command.Submit{Namespace: "default", Runs: []command.NewRun{{ID: runNo(1), Kind: "group", TTL: 1e12, Part: command.GraphPart{
-		Specs: []queue.Spec{spec}, Nodes: []command.GraphNode{{Node: workflow.Node{Name: "all", Kind: workflow.Map, Size: size, From: workflow.NoNode}, Call: command.Call{Payload: payload}}},
+		Specs: []queue.Spec{spec}, Nodes: []command.GraphNode{{Node: workflow.Node{Name: "all", Kind: workflow.Map, Size: size, From: workflow.NoNode},
+			Call: command.Call{Payload: payload}}},
 		Items: []command.GraphItems{{Node: 0, Values: make([][]byte, size)}}}}}})
 	a := r.submit(1, func(q *queue.Spec, _ *command.Call) { q.Priority = 9 })
 	if len(a.Effects.Assigned) == 0 {

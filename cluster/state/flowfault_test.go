@@ -68,7 +68,8 @@ func TestTimeoutWhileFinishing(t *testing.T) {
 	r.put("1", command.WorkflowOptions{Timeout: 100e9}, nodes...)
 	as := r.start(1)
 	for _, a := range as[:19] {
-		x := &command.Complete{Session: r.worker, Results: []command.TaskResult{{ID: a.ID, Fence: a.Fence, Outcome: done("1"), Blobs: []string{"sha256:" + a.ID.String()}}}}
+		x := &command.Complete{Session: r.worker,
+			Results: []command.TaskResult{{ID: a.ID, Fence: a.Fence, Outcome: done("1"), Blobs: []string{"sha256:" + a.ID.String()}}}}
 		r.do(x)
 	}
 	r.m.max.entryBudget = 5
@@ -113,7 +114,8 @@ func TestTicksOfAPausedWorkflow(t *testing.T) {
 	r.do(&command.PutDocument{Kind: command.KindSchedule, Namespace: "default", Name: "s", Body: []byte("{}"), Digest: "1",
 		Attributes: command.Attributes{RunTemplate: plan.Append(nil), Next: 10}})
 	for n := byte(1); n <= 2; n++ {
-		r.do(&command.Fire{Namespace: "default", Name: "s", Version: 1, Expected: int64(n) * 10, Tick: int64(n) * 10, Next: int64(n+1) * 10, Run: runNo(n), Meta: []byte("{}")})
+		r.do(&command.Fire{Namespace: "default", Name: "s", Version: 1, Expected: int64(n) * 10, Tick: int64(n) * 10, Next: int64(n+1) * 10, Run: runNo(n),
+			Meta: []byte("{}")})
 		r.do(&command.ControlWorkflowRuns{Namespace: "default", Workflow: "etl", Action: command.ActionPause})
 	}
 	if v, _ := r.m.Schedule(workflow.ScheduleName{Namespace: "default", Name: "s"}); v.Fired != 1 || v.Skipped != 1 || len(r.m.Runs()) != 1 {

@@ -266,7 +266,8 @@ func TestTeardownRunsThoughCancelled(t *testing.T) {
 	r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
 	r.drain()
 	v, _ := r.m.Task(runNo(1).Plus(2))
-	a := r.entry(&command.Complete{Session: r.worker, Results: []command.TaskResult{{ID: v.ID, Fence: v.Fence, Outcome: failed(queue.ErrRevoked)}}}).Effects.Assigned
+	a := r.entry(&command.Complete{Session: r.worker,
+		Results: []command.TaskResult{{ID: v.ID, Fence: v.Fence, Outcome: failed(queue.ErrRevoked)}}}).Effects.Assigned
 	if len(a) != 1 || a[0].ID != runNo(1).Plus(3) {
 		t.Fatalf("%+v", a)
 	}

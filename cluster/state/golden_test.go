@@ -96,7 +96,8 @@ func unzipped(b []byte) ([]byte, error) {
 func TestGoldenLog_coversEveryCommand(t *testing.T) {
 	_, seen := replayGolden(readGolden(t, Version))
 	if l := missing(t, seen); len(l) > 0 {
-		t.Errorf("the golden log lacks %q: run make golden. If it does not help, add them to tellStory in goldenstory_test.go, or to uncovered if they are impossible", l)
+		t.Errorf("the golden log lacks %q: run make golden. If it does not help, add them to tellStory in goldenstory_test.go, or to uncovered if "+
+			"they are impossible", l)
 	}
 }
 

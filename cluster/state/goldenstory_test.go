@@ -72,9 +72,12 @@ func (w *goldenWriter) idem(key string) *command.Idempotency {
 // documents creates a document of each kind and deletes those that are not
 // needed.
 func (w *goldenWriter) documents() {
-	w.do(&command.PutDocument{Kind: command.KindModule, Namespace: storySpace, Name: "mod", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}})
-	for _, kind := range []string{command.KindModule, command.KindQueue, command.KindPool, command.KindToken, command.KindRoutes, command.KindWorker, command.KindAsset,
-		command.KindBackfill, command.KindNamespace, command.KindModuleStop, command.KindVariable, command.KindSecret, command.KindConnection, command.KindSecretsKey} {
+	w.do(&command.PutDocument{Kind: command.KindModule, Namespace: storySpace, Name: "mod", Digest: "sha256:00",
+		Attributes: command.Attributes{Tasks: []string{"main"}}})
+	for _, kind := range []string{command.KindModule, command.KindQueue, command.KindPool, command.KindToken, command.KindRoutes, command.KindWorker,
+		command.KindAsset,
+		command.KindBackfill, command.KindNamespace, command.KindModuleStop, command.KindVariable, command.KindSecret, command.KindConnection,
+		command.KindSecretsKey} {
 		d := &command.PutDocument{Kind: kind, Namespace: storySpace, Name: "short", Digest: "sha256:09", Body: []byte("{}")}
 		if kind == command.KindNamespace {
 			d.Body = (&command.Namespace{Description: "short"}).Body()
@@ -101,7 +104,8 @@ func (w *goldenWriter) ticks(s queue.Fence) {
 		said.Namespace, said.Name, said.Run = storySpace, "asked", w.id()
 		at := w.do(&command.RequestNextTick{Namespace: storySpace, Name: "asked", Version: 1, Run: said.Run, Meta: []byte("{}"),
 			Payload: []byte{1, 0}}).Effects.Assigned[0]
-		w.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: at.ID, Fence: at.Fence, Outcome: queue.Outcome{OK: true, Result: []byte("1"), Started: 1, Finished: 2}}}})
+		w.do(&command.Complete{Session: s,
+			Results: []command.TaskResult{{ID: at.ID, Fence: at.Fence, Outcome: queue.Outcome{OK: true, Result: []byte("1"), Started: 1, Finished: 2}}}})
 		w.do(&said)
 	}
 	w.do(&command.DeleteDocument{Kind: command.KindSchedule, Namespace: storySpace, Name: "asked"})
@@ -113,7 +117,8 @@ func (w *goldenWriter) checkpoint(s queue.Fence) {
 	_, a := w.submit()
 	at := a.Effects.Assigned[0]
 	w.do(&command.SaveTaskCheckpoint{ID: at.ID, Fence: at.Fence, Value: []byte("1")}, &command.Continue{Budget: 100})
-	w.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: at.ID, Fence: at.Fence, Outcome: queue.Outcome{OK: true, Result: []byte("1"), Started: 1, Finished: 2}}}})
+	w.do(&command.Complete{Session: s,
+		Results: []command.TaskResult{{ID: at.ID, Fence: at.Fence, Outcome: queue.Outcome{OK: true, Result: []byte("1"), Started: 1, Finished: 2}}}})
 }
 
 // children lets an attempt start a run.
@@ -169,7 +174,8 @@ func (w *goldenWriter) names(s queue.Fence) {
 		c.Calls.Specs[0].Module, c.Calls.Specs[0].Task, c.Calls.Specs[0].FullName = "mail", "send_email", true
 		c.Calls.List[0].Client = &queue.ClientID{Text: "letter", Reuse: true}
 		at := w.do(c).Effects.Assigned[0]
-		w.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: at.ID, Fence: at.Fence, Outcome: queue.Outcome{OK: true, Result: []byte("1"), Started: 1, Finished: 2}}}})
+		w.do(&command.Complete{Session: s,
+			Results: []command.TaskResult{{ID: at.ID, Fence: at.Fence, Outcome: queue.Outcome{OK: true, Result: []byte("1"), Started: 1, Finished: 2}}}})
 	}
 }
 
@@ -214,7 +220,8 @@ func (w *goldenWriter) blobs() {
 	c := w.calls(1)
 	c.Calls.List[0].Blobs = []string{"sha256:0a"}
 	w.do(c)
-	w.do(&command.SizeBlobs{Blobs: []command.BlobSize{{Namespace: storySpace, Digest: "sha256:00", Size: 4000}, {Namespace: storySpace, Digest: "sha256:0a", Size: 6000}}},
+	w.do(&command.SizeBlobs{Blobs: []command.BlobSize{{Namespace: storySpace, Digest: "sha256:00", Size: 4000},
+		{Namespace: storySpace, Digest: "sha256:0a", Size: 6000}}},
 		&command.AppendAudit{Entries: [][]byte{[]byte("{}"), []byte("{}")}})
 	w.attempt(w.calls(1)) // above the quota
 	w.do(&command.Revoke{Namespace: storySpace, ID: c.Calls.List[0].ID})
@@ -284,7 +291,8 @@ func (w *goldenWriter) uploads() {
 func (w *goldenWriter) refusals() {
 	key := w.idem("revoke")
 	key.Body = [16]byte{2}
-	w.attempt(&command.HandBack{Items: []queue.AssignmentRef{{ID: w.id()}}}, &command.RecordDeliveries{Namespace: storySpace, Name: "none"}, &command.SaveTaskCheckpoint{ID: w.id()}, &command.ControlSchedule{Namespace: storySpace, Name: "none"},
+	w.attempt(&command.HandBack{Items: []queue.AssignmentRef{{ID: w.id()}}}, &command.RecordDeliveries{Namespace: storySpace, Name: "none"},
+		&command.SaveTaskCheckpoint{ID: w.id()}, &command.ControlSchedule{Namespace: storySpace, Name: "none"},
 		&command.Purge{Namespace: storySpace, Queue: "default", Idem: key}, &command.RecordAssetEvent{Namespace: storySpace, Name: "a", Idem: key},
 		&command.PutWorkflow{Workflow: command.PutDocument{Kind: command.KindWorkflow, Namespace: storySpace, Name: "none", IfVersion: 9}})
 }

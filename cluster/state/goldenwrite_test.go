@@ -122,7 +122,8 @@ func (w *goldenWriter) write() {
 // goldenVerbs lists the commands of the random part. Settings of namespaces are
 // left to the story, because a stopped namespace would stop everything else. So are
 // uploads and the audit log, which leave less room for the rest.
-var goldenVerbs = append([]string{"map", "control", "control", "note"}, slices.DeleteFunc(slices.Clone(allVerbs), func(v string) bool { return v == "space" || v == "upload" || v == "audit" || v == "reencrypt" })...)
+var goldenVerbs = append([]string{"map", "control", "control", "note"},
+	slices.DeleteFunc(slices.Clone(allVerbs), func(v string) bool { return v == "space" || v == "upload" || v == "audit" || v == "reencrypt" })...)
 
 func (w *goldenWriter) generator(rt *rapid.T) *generator {
 	return &generator{t: rt, verbs: goldenVerbs, parts: map[queue.ID]uint32{},

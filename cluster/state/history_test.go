@@ -37,7 +37,8 @@ func TestHistory_countsByMinuteAndHour(t *testing.T) {
 	}
 	first := r.now - 4*stats.Minute
 	minute := r.storedHistory(stats.MinuteKey(0, first))
-	if c := minute.Counts(seriesOfMain); minute.Start != first || c.Events[history.Submitted] != 1 || c.Events[history.Failure] != 1 || c.Wait.Max != 2e6 || c.Run.Sum != 1e6 {
+	if c := minute.Counts(seriesOfMain); minute.Start != first || c.Events[history.Submitted] != 1 || c.Events[history.Failure] != 1 || c.Wait.Max != 2e6 ||
+		c.Run.Sum != 1e6 {
 		t.Errorf("the first minute at %d has %+v", minute.Start, c)
 	}
 	hour := r.storedHistory(stats.HourKey(0, first))
@@ -64,7 +65,8 @@ func TestHistory_idleClusterWritesNothing(t *testing.T) {
 	r.now += 3 * stats.Hour
 	r.entry(&command.Continue{})
 	r.m.WriteChanges()
-	if after := string(r.sink[string(append(keys.Prefix(0, keys.KindCurrentHistory), 'm'))]); before == "" || after != before || r.sink[string(stats.MinuteKey(0, 1e18))] != nil {
+	if after := string(r.sink[string(append(keys.Prefix(0, keys.KindCurrentHistory), 'm'))]); before == "" || after != before ||
+		r.sink[string(stats.MinuteKey(0, 1e18))] != nil {
 		t.Error("the history was written although nothing happened")
 	}
 }

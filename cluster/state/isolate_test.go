@@ -108,7 +108,10 @@ func TestIsolation_sameOnAllServers(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		odd := byte(rapid.IntRange(2, 5).Draw(rt, "odd"))
 		a, b := newSurvivor(rt, odd), newSurvivor(rt, odd)
-		g := &generator{t: rt, verbs: allVerbs, parts: map[queue.ID]uint32{}, dead: func() []queue.ID { return deadOf(a.m) }, deciding: func() []queue.View { return a.m.Deciding() }, schedules: func() []workflow.ScheduleView { return a.m.Schedules("") }, hooks: func() []command.Outbox { return outboxes(a.m) }, flows: func() []workflow.View { return a.flows() }, ended: func(id queue.ID) *command.EndedRun { return endedOf(a.sink.memory, a.m, id) }}
+		g := &generator{t: rt, verbs: allVerbs, parts: map[queue.ID]uint32{}, dead: func() []queue.ID { return deadOf(a.m) },
+			deciding: func() []queue.View { return a.m.Deciding() }, schedules: func() []workflow.ScheduleView { return a.m.Schedules("") },
+			hooks: func() []command.Outbox { return outboxes(a.m) }, flows: func() []workflow.View { return a.flows() },
+			ended: func(id queue.ID) *command.EndedRun { return endedOf(a.sink.memory, a.m, id) }}
 		now := int64(1e18)
 		entry := firstEntry(Version)
 		for range rapid.IntRange(1, 60).Draw(rt, "entries") {

@@ -52,7 +52,8 @@ func (w *goldenWriter) state(s queue.Fence) {
 	_, a := w.submit()
 	at := a.Effects.Assigned[0]
 	w.do(&command.ChangeState{Namespace: storySpace, Task: "mod.main", Idem: w.idem("state"),
-		Changes: []queue.StateChange{{Key: "a", Value: []byte("1")}, {Key: "a", Add: 2}, {Key: "b", Shared: true, Value: []byte("2"), TTL: 1e9}, {Key: "none", Checked: true}}})
+		Changes: []queue.StateChange{{Key: "a", Value: []byte("1")}, {Key: "a", Add: 2}, {Key: "b", Shared: true, Value: []byte("2"), TTL: 1e9},
+			{Key: "none", Checked: true}}})
 	version := w.m.seq
 	w.do(&command.ChangeState{ID: at.ID, Fence: at.Fence, Changes: []queue.StateChange{{Key: "a", Checked: true, Version: version, Delete: true}}})
 	w.attempt(&command.ChangeState{Namespace: storySpace, Changes: []queue.StateChange{{Key: "b", Checked: true}}})
@@ -121,7 +122,8 @@ func TestState_changesAllOrNone(t *testing.T) {
 	if n, text, shared := r.valueOf(false, "n"), r.valueOf(false, "text"), r.valueOf(true, "n"); n != "-2" || text != string(large) || shared != "9" {
 		t.Errorf("stored: n %s, text %.10s, shared n %s", n, text, shared)
 	}
-	r.change(queue.StateChange{Key: "n", Checked: true, Version: version, Delete: true}, queue.StateChange{Key: "text", Value: []byte("1")}, queue.StateChange{Key: "n", Shared: true, Delete: true})
+	r.change(queue.StateChange{Key: "n", Checked: true, Version: version, Delete: true}, queue.StateChange{Key: "text", Value: []byte("1")},
+		queue.StateChange{Key: "n", Shared: true, Delete: true})
 	if left := r.m.Namespace("default").Used; left[command.QuotaStateKeys] != 1 || r.valueOf(false, "text") != "1" || r.valueOf(false, "n") != "" {
 		t.Errorf("%d keys are left", left[command.QuotaStateKeys])
 	}

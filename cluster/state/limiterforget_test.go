@@ -30,7 +30,8 @@ func TestLimiters_areForgottenWithTheirModule(t *testing.T) {
 	for _, kind := range []string{command.KindModule, command.KindPool, command.KindModuleStop} {
 		r.do(&command.DeleteDocument{Kind: kind, Namespace: "default", Name: "gone"})
 	}
-	for _, n := range []limit.Name{{Kind: limit.Rate, Name: "gone.main"}, {Kind: limit.Pace, Name: "gone.main"}, {Kind: limit.Module, Name: "gone"}, {Kind: limit.Pool, Name: "gone"}} {
+	for _, n := range []limit.Name{{Kind: limit.Rate, Name: "gone.main"}, {Kind: limit.Pace, Name: "gone.main"}, {Kind: limit.Module, Name: "gone"},
+		{Kind: limit.Pool, Name: "gone"}} {
 		n.Namespace = "default"
 		if r.m.limits.Get(n) != nil {
 			t.Errorf("still in memory: %+v", n)
@@ -50,8 +51,10 @@ func TestLimiters_outlastAVersion(t *testing.T) {
 	s := r.worker("w", 1)
 	rate := limit.Name{Kind: limit.Rate, Namespace: "default", Name: "mod.main"}
 	r.complete(s, r.submit(1, func(q *queue.Spec, _ *command.Call) { q.Rate = queue.Rate{N: 1, Per: 3600e9} }).Effects.Assigned[0], done("1"))
-	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:01", Attributes: command.Attributes{Tasks: []string{"main"}}})
-	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:02", Attributes: command.Attributes{Tasks: []string{"other"}}})
+	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:01",
+		Attributes: command.Attributes{Tasks: []string{"main"}}})
+	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:02",
+		Attributes: command.Attributes{Tasks: []string{"other"}}})
 	r.do(&command.DeleteDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Version: 1})
 	if r.m.limits.Get(rate) == nil {
 		t.Error("the rate is forgotten while a version has the task")

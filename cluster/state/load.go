@@ -305,7 +305,8 @@ func (m *Machine) loadTask(v []byte, held map[queue.Fence][]*task) (*task, error
 		r.Shadow != "" || r.DebounceKey != "" || r.Client != nil || r.decision != nil {
 		t.extra = &extra{fairness: r.FairnessKey, unique: r.UniqueKey, key: r.ConcurrencyKey, keyLimit: r.ConcurrencyLimit,
 			blobs: r.blobs, replayOf: r.ReplayOf, replayedAs: r.ReplayedAs, lastError: r.Error, worker: r.Worker,
-			started: r.StartedAt, finished: r.FinishedAt, removedAt: r.RemovedAt, usage: r.Usage, stage: m.tasks.stages[r.stage], deferral: r.deferral, decision: r.decision, resumes: r.Resumes,
+			started: r.StartedAt, finished: r.FinishedAt, removedAt: r.RemovedAt, usage: r.Usage, stage: m.tasks.stages[r.stage], deferral: r.deferral,
+			decision: r.decision, resumes: r.Resumes,
 			shadow: r.Shadow, client: r.Client, debounce: r.DebounceKey, since: r.since}
 	}
 	if !r.session.IsZero() {

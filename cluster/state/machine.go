@@ -18,6 +18,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/cluster/state/stats"
 	"github.com/windrow-dev/windrow/cluster/state/throttle"
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/queue/match"
 )
@@ -382,4 +383,47 @@ func (m *Machine) Due() (due int64, ok bool) {
 		return until, true
 	}
 	return due, ok
+}
+
+// limits holds the limits of a machine that tests change, to reach them with little data. They
+// must be the same on all servers.
+type limits struct {
+	version      uint32 // newest version that the machine supports
+	entryBudget  int    // transitions of one Apply
+	runBudget    int    // transitions of a run, before other jobs have their turn
+	idleVisits   int    // nodes or tasks that cost one transition if a cancelled run has nothing to do for them
+	freeResumes  uint32 // deferrals of a task without a minimum pause; a task that polls must leave capacity to others
+	blobsPerHold int    // blobs in one retention record for the calls of a run
+	deletedNames int    // the oldest ones are forgotten early
+	planNodes    int    // in all versions of all workflows; a node takes about 400 bytes on every server
+	openMeta     int64  // see queue.MaxOpenMeta
+}
+
+func defaultLimits() limits {
+	return limits{
+		version: Version, entryBudget: maxTransitions, runBudget: 500, idleVisits: entry.SmallSteps, freeResumes: 10, blobsPerHold: 256,
+		deletedNames: 100_000, planNodes: 1_000_000, openMeta: queue.MaxOpenMeta,
+	}
+}
+
+// once executes a command that creates no tasks, unless its key is known. The
+// key is only stored if the command succeeds.
+func (m *Machine) once(c command.Command, namespace string, i *command.Idempotency, do func() command.Result) command.Result {
+	r, done := m.idem.Check(namespace, i)
+	if runsWithoutKey(c, &r) {
+		return do()
+	}
+	if done {
+		return r
+	}
+	if r = do(); r.Code == command.OK {
+		m.idem.Remember(namespace, i, nil)
+	}
+	return r
+}
+
+// runsWithoutKey reports whether a command is executed although its key has no room. Otherwise
+// users could not pause, revoke or purge the work that has used up their keys.
+func runsWithoutKey(c command.Command, answer *command.Result) bool {
+	return answer.Code == command.CodeIdempotencyFull && !command.IsNewWork(c)
 }

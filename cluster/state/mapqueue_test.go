@@ -11,7 +11,8 @@ import (
 // startItem starts run n for an item of a map with max_parallel.
 func (r *flowRig) startItem(n byte, node string, maxParallel uint32) []Assigned {
 	r.t.Helper()
-	return r.do(&command.StartRun{Namespace: "default", Workflow: "etl", ID: runNo(n), Meta: []byte("{}"), Backfill: "map of " + node, BackfillRuns: maxParallel}).Effects.Assigned
+	return r.do(&command.StartRun{Namespace: "default", Workflow: "etl", ID: runNo(n), Meta: []byte("{}"), Backfill: "map of " + node,
+		BackfillRuns: maxParallel}).Effects.Assigned
 }
 
 func TestMapQueue_sharesMaxActiveRuns(t *testing.T) {

@@ -38,7 +38,8 @@ func TestMark_releasesWhatWasBlocked(t *testing.T) {
 		{"nothing, if it is the last", []command.GraphNode{step("a"), step("b", 0)}, 1, queue.Success, "", workflow.Success},
 		{"nothing, if it is marked as failed", []command.GraphNode{step("a"), step("b", 0)}, 0, queue.Failure, "", workflow.Failed},
 		{"skipped passes on", []command.GraphNode{step("a"), step("b", 0), rule(step("c", 0), workflow.NoneFailed)}, 0, queue.Skipped, "c", workflow.Success},
-		{"what has run for the failure stays", []command.GraphNode{step("a"), rule(step("alarm", 0), workflow.OneFailed), step("b", 0)}, 0, queue.Success, "b", workflow.Success},
+		{"what has run for the failure stays", []command.GraphNode{step("a"), rule(step("alarm", 0), workflow.OneFailed), step("b", 0)}, 0, queue.Success, "b",
+			workflow.Success},
 		{"with the setup that it needs", []command.GraphNode{up, step("a", 0), inside, down}, 1, queue.Success, "up b down", workflow.Success},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -79,7 +80,8 @@ func TestRun_saysWhyItWasStopped(t *testing.T) {
 		"cancel": {command.WorkflowOptions{}, func(r *flowRig, _ []Assigned) {
 			r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
 		}, "cancelled", 0},
-		"fail fast": {command.WorkflowOptions{FailFast: true}, func(r *flowRig, held []Assigned) { r.complete(r.worker, held[1], failed(queue.ErrTrap)) }, "fail_fast", 2},
+		"fail fast": {command.WorkflowOptions{FailFast: true}, func(r *flowRig, held []Assigned) { r.complete(r.worker, held[1], failed(queue.ErrTrap)) },
+			"fail_fast", 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newFlowRig(t, c.flow, step("a"), later, step("b"))

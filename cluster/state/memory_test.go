@@ -34,7 +34,8 @@ func memoryOf(m *Machine) string {
 			if t.timerPos < 0 {
 				due = 0
 			}
-			fmt.Fprintf(&b, "  %s %s where %d by %d from %d rank %d tag %d due %d timer %v\n", t.id, t.state, t.Where, t.By, t.From, rank, m.flowOf(t).Tag, due, t.timerPos >= 0)
+			fmt.Fprintf(&b, "  %s %s where %d by %d from %d rank %d tag %d due %d timer %v\n", t.id, t.state, t.Where, t.By, t.From, rank, m.flowOf(t).Tag, due,
+				t.timerPos >= 0)
 			if x := t.extra; x != nil {
 				fmt.Fprintf(&b, "    shadow %q debounce %q since %d\n", x.shadow, x.debounce, x.since)
 			}

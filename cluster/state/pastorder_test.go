@@ -180,7 +180,8 @@ func TestMaxActiveRuns_marksNeedNoTurn(t *testing.T) {
 func TestBackfill_keepsItsLimitForClearedRuns(t *testing.T) {
 	r := pastRig(t, 0)
 	start := func(n byte) []Assigned {
-		return r.do(&command.StartRun{Namespace: "default", Workflow: "etl", ID: runNo(n), LogicalDate: int64(n), Meta: []byte("{}"), Backfill: "b", BackfillRuns: 1}).Effects.Assigned
+		return r.do(&command.StartRun{Namespace: "default", Workflow: "etl", ID: runNo(n), LogicalDate: int64(n), Meta: []byte("{}"), Backfill: "b",
+			BackfillRuns: 1}).Effects.Assigned
 	}
 	r.finish(append(start(1), start(2)...))
 	r.want(2, workflow.Success)

@@ -23,7 +23,8 @@ func (r *rig) limits(namespace string, set map[command.Quota]int64) {
 
 // module uploads a module to a namespace.
 func (r *rig) module(namespace, name string) Applied {
-	return r.entry(&command.PutDocument{Kind: command.KindModule, Namespace: namespace, Name: name, Digest: "sha256:" + name, Attributes: command.Attributes{Tasks: []string{"main"}}})
+	return r.entry(&command.PutDocument{Kind: command.KindModule, Namespace: namespace, Name: name, Digest: "sha256:" + name,
+		Attributes: command.Attributes{Tasks: []string{"main"}}})
 }
 
 // in submits a task to a namespace.
@@ -47,7 +48,8 @@ func refuses(t *testing.T, a Applied, code command.Code, quota command.Quota) {
 func mapOf(n byte, size uint32) command.NewRun {
 	return command.NewRun{ID: runNo(n), Kind: "map", TTL: 1e12, Part: command.GraphPart{
 		Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")},
-		Nodes: []command.GraphNode{{Node: workflow.Node{Name: "all", Kind: workflow.Map, Size: size, From: workflow.NoNode}, Call: command.Call{Payload: []byte{1, 0}}}},
+		Nodes: []command.GraphNode{{Node: workflow.Node{Name: "all", Kind: workflow.Map, Size: size, From: workflow.NoNode},
+			Call: command.Call{Payload: []byte{1, 0}}}},
 		Items: []command.GraphItems{{Node: 0, Values: make([][]byte, size)}}}}
 }
 
@@ -56,7 +58,8 @@ func mapOf(n byte, size uint32) command.NewRun {
 func TestQuotas(t *testing.T) {
 	r := newRig(t)
 	r.module("other", "mod")
-	r.limits("default", map[command.Quota]int64{command.QuotaTasks: 3, command.QuotaQueues: 2, command.QuotaKeys: 1, command.QuotaThrottleKeys: 1, command.QuotaModules: 1})
+	r.limits("default", map[command.Quota]int64{command.QuotaTasks: 3, command.QuotaQueues: 2, command.QuotaKeys: 1, command.QuotaThrottleKeys: 1,
+		command.QuotaModules: 1})
 	r.submit(1, nil)
 	refuses(t, r.entry(&command.Submit{Namespace: "default", Runs: []command.NewRun{mapOf(1, 3)}}), command.CodeQuota, command.QuotaTasks)
 	if len(r.m.runs.byID) != 0 {
@@ -163,7 +166,8 @@ func TestSlots_slowTasksLeaveSlots(t *testing.T) {
 	r := newRig(t)
 	s := r.worker("w", 8)
 	r.module("other", "mod")
-	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "quick", Digest: "sha256:q", Attributes: command.Attributes{Tasks: []string{"main"}}})
+	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "quick", Digest: "sha256:q",
+		Attributes: command.Attributes{Tasks: []string{"main"}}})
 	used := func() uint32 { return r.m.Workers()[0].Outstanding }
 	quick := func(s *queue.Spec, _ *command.Call) { s.Module = "quick" }
 	r.complete(s, r.submit(1, quick).Effects.Assigned[0], done("1"))
@@ -220,7 +224,8 @@ func TestSlots_quota(t *testing.T) {
 func TestStop(t *testing.T) {
 	stops := map[string]func(r *rig, stopped bool){
 		"namespace": func(r *rig, stopped bool) {
-			r.do(&command.PutDocument{Kind: command.KindNamespace, Name: "default", Attributes: command.Attributes{Paused: stopped}, Body: (&command.Namespace{}).Body()})
+			r.do(&command.PutDocument{Kind: command.KindNamespace, Name: "default", Attributes: command.Attributes{Paused: stopped},
+				Body: (&command.Namespace{}).Body()})
 		},
 		"module": func(r *rig, stopped bool) {
 			r.do(&command.PutDocument{Kind: command.KindModuleStop, Namespace: "default", Name: "mod", Attributes: command.Attributes{Paused: stopped}})
@@ -248,7 +253,8 @@ func TestStop(t *testing.T) {
 			}
 			r.complete(s, ran, queue.Outcome{Error: &queue.Error{Type: queue.ErrRevoked}})
 			child := mapOf(9, 5)
-			r.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: spawns.ID, Fence: spawns.Fence, Outcome: queue.Outcome{OK: true}, Runs: []command.NewRun{child}}}})
+			r.do(&command.Complete{Session: s,
+				Results: []command.TaskResult{{ID: spawns.ID, Fence: spawns.Fence, Outcome: queue.Outcome{OK: true}, Runs: []command.NewRun{child}}}})
 			r.reload()
 			if a := r.entry(&command.Continue{}); len(a.Effects.Assigned) > 0 || len(r.m.runs.byID) > 0 {
 				t.Fatalf("%d tasks and %d runs begin in a stopped %s", len(a.Effects.Assigned), len(r.m.runs.byID), name)
@@ -322,7 +328,8 @@ func (g *generator) spaceCommand() command.Command {
 		if g.pick("gone", "no", "yes") == "yes" {
 			return &command.DeleteDocument{Kind: command.KindModule, Namespace: "third", Name: name}
 		}
-		return &command.PutDocument{Kind: command.KindModule, Namespace: "third", Name: name, Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}}
+		return &command.PutDocument{Kind: command.KindModule, Namespace: "third", Name: name, Digest: "sha256:00",
+			Attributes: command.Attributes{Tasks: []string{"main"}}}
 	}
 	n := command.Namespace{}
 	for _, q := range []command.Quota{command.QuotaTasks, command.QuotaRunning, command.QuotaBytes, command.QuotaKeys, command.QuotaDescendants} {

@@ -51,53 +51,29 @@ const (
 	recClient
 )
 
-func (r *record) flagsOf(live bool) (f uint64) {
-	if r.Dead {
-		f |= recDead
+func (r *record) flagsOf(live bool) uint64 {
+	return flagIf(recDead, r.Dead) |
+		flagIf(recKeys, r.FairnessKey != "" || r.UniqueKey != "" || r.ConcurrencyKey != "") |
+		flagIf(recReplay, !r.ReplayOf.IsZero() || !r.ReplayedAs.IsZero()) |
+		flagIf(recAssigned, !r.Fence.IsZero()) |
+		flagIf(recError, r.Error != nil) |
+		flagIf(recMachine, live) |
+		flagIf(recResult, len(r.result) > 0) |
+		flagIf(recRun, !r.Run.IsZero()) |
+		flagIf(recDefer, r.Resumes > 0) |
+		flagIf(recNamed, r.Shadow != "" || r.DebounceKey != "") |
+		flagIf(recDecision, r.decision != nil) |
+		flagIf(recSized, r.size > 0) |
+		flagIf(recLong, r.long) |
+		flagIf(recClient, r.Client != nil) |
+		flagIf(recRan, r.StartedAt != 0 || r.FinishedAt != 0 || r.Worker != "")
+}
+
+func flagIf(flag uint64, set bool) uint64 {
+	if set {
+		return flag
 	}
-	if r.FairnessKey != "" || r.UniqueKey != "" || r.ConcurrencyKey != "" {
-		f |= recKeys
-	}
-	if !r.ReplayOf.IsZero() || !r.ReplayedAs.IsZero() {
-		f |= recReplay
-	}
-	if !r.Fence.IsZero() {
-		f |= recAssigned
-	}
-	if r.Error != nil {
-		f |= recError
-	}
-	if live {
-		f |= recMachine
-	}
-	if len(r.result) > 0 {
-		f |= recResult
-	}
-	if !r.Run.IsZero() {
-		f |= recRun
-	}
-	if r.Resumes > 0 {
-		f |= recDefer
-	}
-	if r.Shadow != "" || r.DebounceKey != "" {
-		f |= recNamed
-	}
-	if r.decision != nil {
-		f |= recDecision
-	}
-	if r.size > 0 {
-		f |= recSized
-	}
-	if r.long {
-		f |= recLong
-	}
-	if r.Client != nil {
-		f |= recClient
-	}
-	if r.StartedAt != 0 || r.FinishedAt != 0 || r.Worker != "" {
-		f |= recRan
-	}
-	return f
+	return 0
 }
 
 func (r *record) append(dst []byte, live bool) []byte {

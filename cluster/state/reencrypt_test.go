@@ -23,7 +23,8 @@ func TestReencrypt_changesNothingElse(t *testing.T) {
 	put := func(kind, body string) *command.PutDocument {
 		return &command.PutDocument{Kind: kind, Namespace: "default", Name: "a", Body: []byte(body)}
 	}
-	for _, c := range []*command.PutDocument{put(command.KindSecret, "old"), put(command.KindSecret, "new"), variable("default", "a", "1", ""), put(command.KindWebhook, "old")} {
+	for _, c := range []*command.PutDocument{put(command.KindSecret, "old"), put(command.KindSecret, "new"), variable("default", "a", "1", ""),
+		put(command.KindWebhook, "old")} {
 		r.do(c)
 	}
 	r.do(&command.RecordDeliveries{Namespace: "default", Name: "a", Version: 1, Disable: "410"})

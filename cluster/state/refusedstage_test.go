@@ -15,7 +15,8 @@ func TestStage_refusedRunSurvivesReload(t *testing.T) {
 	r.limits("default", map[command.Quota]int64{command.QuotaTasks: 5})
 	r.m.max.entryBudget = 1
 	c := &command.Stage{Namespace: "default", Stage: id(99), Runs: []command.NewRun{mapRun(1, 50)}, Calls: command.Calls{
-		Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, List: []command.Call{{ID: id(1), Payload: []byte{1, 0}}, {ID: id(2), Payload: []byte{1, 0}}}}}
+		Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")},
+		List:  []command.Call{{ID: id(1), Payload: []byte{1, 0}}, {ID: id(2), Payload: []byte{1, 0}}}}}
 	if x := r.entry(c); x.Results[0].Code == command.OK {
 		t.Fatal("the quota did not refuse it")
 	}

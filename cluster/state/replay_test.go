@@ -125,10 +125,12 @@ func (g *generator) session() queue.Fence {
 
 // allVerbs lists the generator's commands. Frequent ones appear several times.
 var allVerbs = []string{"submit", "submit", "submit", "complete", "complete", "complete", "complete", "open", "limit", "limit",
-	"end", "hold", "worker", "handback", "decide", "revoke", "purge", "pool", "queue", "stage", "staged", "continue", "run", "run", "run", "flow", "flow", "flow", "flow", "node", "node", "node", "schedule", "schedule", "hook", "hook", "keep", "delete", "space", "sizes", "upload", "state", "audit", "reencrypt"}
+	"end", "hold", "worker", "handback", "decide", "revoke", "purge", "pool", "queue", "stage", "staged", "continue", "run", "run", "run", "flow", "flow",
+	"flow", "flow", "node", "node", "node", "schedule", "schedule", "hook", "hook", "keep", "delete", "space", "sizes", "upload", "state", "audit", "reencrypt"}
 
 // flowVerbs lets workflow runs make a lot of progress.
-var flowVerbs = []string{"flow", "flow", "node", "node", "node", "node", "complete", "complete", "complete", "open", "limit", "continue", "revoke", "end", "schedule", "sizes"}
+var flowVerbs = []string{"flow", "flow", "node", "node", "node", "node", "complete", "complete", "complete", "open", "limit", "continue", "revoke", "end",
+	"schedule", "sizes"}
 
 // mapVerbs cancels, pauses and resumes runs while their maps create tasks.
 var mapVerbs = []string{"map", "control", "control", "control", "complete", "limit", "limit", "continue"}
@@ -341,7 +343,8 @@ func (g *generator) saw(a Applied) {
 func firstEntry(version uint32) []byte {
 	return entryOf(1e18,
 		&command.SetVersion{Version: version},
-		&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}},
+		&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00",
+			Attributes: command.Attributes{Tasks: []string{"main"}}},
 		&command.PutDocument{Kind: command.KindModule, Namespace: "other", Name: "mod", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}},
 		&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "p", Attributes: command.Attributes{Slots: 2}},
 		&command.PutDocument{Kind: command.KindPool, Namespace: "other", Name: "p", Attributes: command.Attributes{Slots: 2}},
@@ -373,7 +376,10 @@ func replayAndReload(t *testing.T, verbs []string) {
 		sinkA, sinkB := memory{}, memory{}
 		a, b := New(0, sinkA), New(0, sinkB)
 		a.max, b.max = small, small
-		g := &generator{t: rt, verbs: verbs, parts: map[queue.ID]uint32{}, dead: func() []queue.ID { return deadOf(a) }, deciding: func() []queue.View { return a.Deciding() }, schedules: func() []workflow.ScheduleView { return a.Schedules("") }, unfinished: func() []workflow.View { return a.Runs() }, hooks: func() []command.Outbox { return outboxes(a) }, flows: func() []workflow.View { return flowsOf(a) }, ended: func(id queue.ID) *command.EndedRun { return endedOf(sinkA, a, id) }}
+		g := &generator{t: rt, verbs: verbs, parts: map[queue.ID]uint32{}, dead: func() []queue.ID { return deadOf(a) },
+			deciding: func() []queue.View { return a.Deciding() }, schedules: func() []workflow.ScheduleView { return a.Schedules("") },
+			unfinished: func() []workflow.View { return a.Runs() }, hooks: func() []command.Outbox { return outboxes(a) },
+			flows: func() []workflow.View { return flowsOf(a) }, ended: func(id queue.ID) *command.EndedRun { return endedOf(sinkA, a, id) }}
 		now := int64(1e18)
 		seen := newLedger()
 		check := func(index uint64, entry []byte) {

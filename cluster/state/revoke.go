@@ -65,3 +65,59 @@ func (m *Machine) revokeTask(t *task, terminate bool) {
 	m.dirty.task(t)
 	m.effects.Kills = append(m.effects.Kills, Kill{Session: t.assignment.session.id, Fence: t.assignment.fence, ID: t.id, Terminate: terminate})
 }
+
+// purge is the progress of purging a queue. It visits the tasks in the order of
+// their submission, in steps within the budget. Tasks that it must not revoke
+// cost budget too, because a queue can contain any number of running tasks and
+// dead letters.
+type purge struct {
+	list  *taskList
+	next  *task  // next task to visit; nil at the end and if no purge is running
+	done  uint64 // Seq of the last visited task
+	to    uint64 // Seq of the last task to visit; 0 if no purge is running
+	order uint64 // position among the jobs
+}
+
+func (p *purge) place() uint64 { return p.order }
+
+// purge starts to revoke all tasks that wait in a queue now.
+func (m *Machine) purge(c *command.Purge) command.Result {
+	l := m.tasks.queues[queueName{c.Namespace, c.Queue}]
+	if l == nil || l.head == nil {
+		return command.Result{}
+	}
+	p := &l.purge
+	if p.to == 0 {
+		p.order = m.nextJob()
+		m.work.add(p)
+	}
+	p.next, p.done, p.to = l.head, 0, m.seq
+	m.ReadyQueueChanged(m.matching.ReadyQueue(l.namespace, l.name))
+	return command.Result{}
+}
+
+// step implements job.
+func (p *purge) step(m *Machine) bool {
+	for p.next != nil && p.next.Seq <= p.to && m.entry.Budget > 0 {
+		t := p.next
+		p.next, p.done = t.next, t.Seq
+		m.entry.Spend()
+		if t.assignment == nil && t.state != queue.Deferred && t.flags&(flagDead|flagStaged) == 0 {
+			m.end(t, queue.Revoked, &queue.Outcome{Error: revokedError()}, "")
+		}
+	}
+	m.ReadyQueueChanged(m.matching.ReadyQueue(p.list.namespace, p.list.name))
+	if p.next != nil && p.next.Seq <= p.to {
+		return false
+	}
+	p.next, p.done, p.to = nil, 0, 0
+	return true
+}
+
+// load finds the position of a stored purge.
+func (p *purge) load() {
+	p.next = p.list.head
+	for p.next != nil && p.next.Seq <= p.done {
+		p.next = p.next.next
+	}
+}

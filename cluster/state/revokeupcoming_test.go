@@ -45,7 +45,8 @@ func TestRevoke_beforeItsTurn(t *testing.T) {
 			[]queue.State{queue.Success, queue.Revoked, queue.UpstreamFailed}},
 		{"last of a chain", []command.GraphNode{canvasNode(task, 1), canvasNode(task, 1, 0), canvasNode(task, 1, 1)}, []uint32{2},
 			[]queue.State{queue.Success, queue.Success, queue.Revoked}},
-		{"one of a group in a chain", []command.GraphNode{canvasNode(task, 1), canvasNode(task, 1, 0), canvasNode(task, 1, 0), canvasNode(join, 0, 1, 2), canvasNode(task, 1, 3)}, []uint32{2},
+		{"one of a group in a chain", []command.GraphNode{canvasNode(task, 1), canvasNode(task, 1, 0), canvasNode(task, 1, 0), canvasNode(join, 0, 1, 2),
+			canvasNode(task, 1, 3)}, []uint32{2},
 			[]queue.State{queue.Success, queue.Success, queue.Revoked, queue.UpstreamFailed}},
 		{"the body of a chord", []command.GraphNode{canvasNode(task, 1), canvasNode(task, 1), canvasNode(join, 0, 0, 1), canvasNode(task, 1, 2)}, []uint32{2},
 			[]queue.State{queue.Success, queue.Success, queue.Revoked}},
@@ -106,7 +107,8 @@ func TestRevoke_inQueuedRun(t *testing.T) {
 	r.start(2)
 	r.do(&command.Revoke{Namespace: "default", ID: runNo(2).Plus(2)})
 	list, next := r.m.UpcomingTasks("default", queue.ID{}, func(*queue.Spec) bool { return true })
-	if want := []queue.Range{{First: runNo(1).Plus(2), N: 1}, {First: runNo(2).Plus(1), N: 1}}; len(list) != 2 || list[0] != want[0] || list[1] != want[1] || !next.IsZero() {
+	if want := []queue.Range{{First: runNo(1).Plus(2), N: 1}, {First: runNo(2).Plus(1), N: 1}}; len(list) != 2 || list[0] != want[0] || list[1] != want[1] ||
+		!next.IsZero() {
 		t.Errorf("ahead are %+v, want %+v", list, want)
 	}
 	r.reload()

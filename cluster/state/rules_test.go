@@ -284,7 +284,8 @@ func TestStagedRuns(t *testing.T) {
 		if due, ok := r.m.Due(); !ok || due > r.now {
 			break
 		}
-		if moves := len(r.entry(&command.Continue{}).Effects.Transitions); moves > maxTransitions+1 { // the end of a run is recorded together with that of its last task
+		// the end of a run is recorded together with that of its last task
+		if moves := len(r.entry(&command.Continue{}).Effects.Transitions); moves > maxTransitions+1 {
 			t.Fatalf("one entry made %d transitions", moves)
 		}
 	}
@@ -347,7 +348,8 @@ func TestModuleInUseStays(t *testing.T) {
 func TestPutModule_ifVersionMakesNewVersionOfSameBytes(t *testing.T) {
 	r := newRig(t)
 	put := func(body string, ifVersion uint32) command.Result {
-		return r.entry(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Body: []byte(body), IfVersion: ifVersion}).Results[0]
+		return r.entry(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Body: []byte(body),
+			IfVersion: ifVersion}).Results[0]
 	}
 	if x := put("1", 0); x.Created || x.Version != 1 {
 		t.Fatalf("the same bytes again: %+v", x)
@@ -436,7 +438,8 @@ func TestReplayByStages(t *testing.T) {
 	a := r.submit(1, func(q *queue.Spec, _ *command.Call) { q.MaxDeliveries = 1 }).Effects.Assigned[0]
 	r.do(&command.EndSession{Session: s, Begun: []queue.Fence{a.Fence}})
 	calls := func(n byte) command.Calls {
-		return command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, List: []command.Call{{ID: id(n), Replays: id(1), Payload: []byte{1, 0}}}}
+		return command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")},
+			List: []command.Call{{ID: id(n), Replays: id(1), Payload: []byte{1, 0}}}}
 	}
 	for n := byte(2); n <= 3; n++ {
 		r.do(&command.Stage{Namespace: "default", Stage: queue.ID{n}, Calls: calls(n)})

@@ -71,7 +71,8 @@ func (g *generator) runCommand() command.Command {
 	if len(g.runs) == 0 {
 		return &command.Continue{}
 	}
-	return &command.ControlRun{Namespace: g.namespace(), ID: rapid.SampledFrom(g.runs).Draw(g.t, "run"), Action: command.RunAction(rapid.IntRange(1, 3).Draw(g.t, "do"))}
+	return &command.ControlRun{Namespace: g.namespace(), ID: rapid.SampledFrom(g.runs).Draw(g.t, "run"),
+		Action: command.RunAction(rapid.IntRange(1, 3).Draw(g.t, "do"))}
 }
 
 // mapCommand submits a run with a map of up to 40 items and other nodes.
@@ -159,7 +160,8 @@ func runsOf(m *Machine, b *strings.Builder) {
 		for _, t := range m.tasks.awaiting[r.id] {
 			fmt.Fprintf(b, "awaited by %s, which waits for %d\n", t.id, len(t.extra.deferral.wait))
 		}
-		fmt.Fprintf(b, "run %s %s parts %d blobs %d holds %d order %d paused %v\n", r.id, r.kind, len(r.plan.parts), len(r.plan.blobs), len(r.holds), r.order, r.paused)
+		fmt.Fprintf(b, "run %s %s parts %d blobs %d holds %d order %d paused %v\n", r.id, r.kind, len(r.plan.parts), len(r.plan.blobs), len(r.holds), r.order,
+			r.paused)
 		if r.progress == nil {
 			continue
 		}

@@ -90,8 +90,9 @@ func (r *run) record() []byte {
 func (m *Machine) loadRun(v []byte, scan Scan) (*run, error) {
 	rd := command.NewReader(v)
 	flags := rd.Byte()
-	r := &run{id: rd.ID(), namespace: rd.String(), kind: rd.String(), meta: slices.Clone(rd.Bytes()), ttl: rd.Int(), created: rd.Int(), keepUntil: rd.Int(), parent: rd.ID(),
-		depth: rd.Uint32(), order: rd.Uint(), due: rd.Int(), retainedBlobs: int(rd.Uint32()), paused: flags&runPaused != 0}
+	r := &run{id: rd.ID(), namespace: rd.String(), kind: rd.String(), meta: slices.Clone(rd.Bytes()), ttl: rd.Int(), created: rd.Int(), keepUntil: rd.Int(),
+		parent: rd.ID(),
+		depth:  rd.Uint32(), order: rd.Uint(), due: rd.Int(), retainedBlobs: int(rd.Uint32()), paused: flags&runPaused != 0}
 	cancelled := rd.Uint32()
 	r.revoking = span{rd.Uint32(), rd.Uint32()}
 	r.stage = m.tasks.stages[rd.ID()]

@@ -8,7 +8,9 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // runQueueName identifies a run queue: that of a workflow, or of one of its
@@ -263,4 +265,117 @@ func (m *Machine) loadRunQueues() {
 	for _, l := range m.runs.queues { // order: a map queue updates its workflow's queue again
 		m.updateRunQueue(l)
 	}
+}
+
+// RunCounts returns how many runs of a workflow are running and waiting.
+func (m *Machine) RunCounts(namespace, name string) workflow.RunCounts {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	l := m.runs.queues[runQueueName{namespace, name, ""}]
+	if l == nil {
+		return workflow.RunCounts{}
+	}
+	return workflow.RunCounts{Paused: l.paused, Running: uint32(len(l.running) + l.maps.running), Queued: uint32(l.waiting + l.maps.waiting), Failures: l.failures}
+}
+
+// cancelling is the progress of cancelling the running runs of a run queue.
+type cancelling struct {
+	order uint64   // position among the jobs; 0 if it has nothing to do
+	next  queue.ID // next run to visit
+}
+
+// place implements job.
+func (l *runQueue) place() uint64 { return l.cancelling.order }
+
+// start adds a run to those that are running.
+func (l *runQueue) start(r *run) {
+	at, _ := slices.BinarySearchFunc(l.running, r.id, compareRunID)
+	l.running = slices.Insert(l.running, at, r)
+}
+
+// end removes a run from those that are running.
+func (l *runQueue) end(r *run) {
+	at, _ := slices.BinarySearchFunc(l.running, r.id, compareRunID)
+	l.running = slices.Delete(l.running, at, at+1)
+}
+
+func compareRunID(r *run, id queue.ID) int { return r.id.Compare(id) }
+
+// cancelRunQueue cancels all runs of a run queue: the running ones in steps,
+// and waiting ones when startQueuedRuns starts them.
+func (m *Machine) cancelRunQueue(l *runQueue) {
+	l.cancel = m.nextJob()
+	l.cancelling.next = queue.ID{}
+	if l.cancelling.order == 0 {
+		l.cancelling.order = m.nextJob()
+		m.work.add(l)
+	}
+}
+
+// step implements job.
+func (l *runQueue) step(m *Machine) bool {
+	m.dirty.runQueues[l] = true
+	at, _ := slices.BinarySearchFunc(l.running, l.cancelling.next, compareRunID)
+	for _, r := range l.running[at:] {
+		if l.cancelling.next = r.id; m.entry.Budget <= 0 {
+			return false
+		}
+		m.entry.Spend()
+		if r.workflow.ticket <= l.cancel {
+			m.cancelRun(r)
+		}
+	}
+	l.cancelling = cancelling{}
+	m.updateRunQueue(l)
+	return true
+}
+
+// A map with max_parallel puts the runs that it starts into a run queue of its own, a map
+// queue. These runs also count towards max_active_runs, and wait while their workflow is
+// paused. So a map queue only offers its next run, and the workflow's queue starts it.
+
+// mapShare is the part that a map queue has in its workflow's queue. It is not stored:
+// offerNextRun derives it.
+type mapShare struct {
+	running, waiting int    // runs that the workflow's queue has counted
+	ticket           uint64 // of the offered run
+	pos              int32  // among the offers, -1 for none
+}
+
+// mapQueues sums up the map queues of a workflow.
+type mapQueues struct {
+	running, waiting int
+	offers           heap.Heap[*runQueue] // by the ticket of the offered run
+}
+
+func newMapQueues() mapQueues {
+	return mapQueues{offers: heap.New(func(a, b *runQueue) bool { return a.share.ticket < b.share.ticket }, func(l *runQueue) *int32 { return &l.share.pos })}
+}
+
+// offerNextRun updates the workflow's queue after a change of the map queue l.
+func (m *Machine) offerNextRun(l *runQueue) {
+	own := m.runs.queues[runQueueName{l.namespace, l.workflow, ""}]
+	if own == nil { // the workflow was deleted, so l is empty
+		return
+	}
+	if l.share.pos >= 0 {
+		own.maps.offers.Remove(l)
+	}
+	own.maps.running += len(l.running) - l.share.running
+	own.maps.waiting += l.waiting - l.share.waiting
+	l.share.running, l.share.waiting = len(l.running), l.waiting
+	if next := l.next(); next != nil && m.belowLimit(l) {
+		l.share.ticket = next.workflow.ticket
+		own.maps.offers.Push(l)
+	}
+	m.updateRunQueue(own)
+}
+
+// olderOffer returns the oldest run that a map queue offers if it is older than next, which
+// may be nil. Otherwise it returns next.
+func (q *mapQueues) olderOffer(next *run) *run {
+	if q.offers.Len() > 0 && (next == nil || q.offers.Top().share.ticket < next.workflow.ticket) {
+		return q.offers.Top().next()
+	}
+	return next
 }

@@ -392,3 +392,129 @@ func (m *Machine) controlRun(c *command.ControlRun) command.Result {
 	m.dirty.run(r)
 	return command.Result{}
 }
+
+// nodeTask is a position among the tasks of a run's nodes. The zero value is no
+// position.
+type nodeTask struct {
+	node  uint32 // from 1 on
+	index uint32 // of the task, for a map
+}
+
+// pauseRun pauses or resumes a run. It includes the
+// child runs that its tasks wait for, such as map runs. passPause does this in
+// steps, because a run can have hundreds of thousands of tasks.
+func (m *Machine) pauseRun(r *run, pause bool) {
+	m.dirty.run(r)
+	r.paused = pause
+	if r.progress == nil {
+		return
+	}
+	r.passing = nodeTask{node: 1}
+	m.wakeRun(r)
+}
+
+// passPause pauses or resumes the child runs of the next tasks, at the cost of a
+// transition. It returns false if nothing is left to do.
+func (r *run) passPause(m *Machine) bool {
+	p := &r.passing
+	if p.node == 0 {
+		return false
+	}
+	m.entry.Spend()
+	m.dirty.run(r)
+	for range m.max.idleVisits {
+		n := p.node - 1
+		if n >= uint32(r.plan.size()) {
+			*p = nodeTask{}
+			return true
+		}
+		state, made, _ := r.progress.State(n)
+		if state != queue.Pending || p.index >= made {
+			*p = nodeTask{node: p.node + 1}
+			continue
+		}
+		m.pauseChildren(m.tasks.byID[r.id.Plus(r.progress.Place(n)+p.index+1)], r.paused)
+		p.index++
+	}
+	return true
+}
+
+// pauseChildren pauses or resumes the child runs that a task waits for.
+func (m *Machine) pauseChildren(t *task, pause bool) {
+	if t == nil || t.extra == nil || t.extra.deferral == nil {
+		return
+	}
+	for _, id := range t.extra.deferral.wait {
+		if child := m.runs.byID[id]; child != nil && child.parent == t.id && child.paused != pause {
+			m.entry.Spend()
+			m.pauseRun(child, pause)
+		}
+	}
+}
+
+// Ancestor is a task from which another one comes. It is empty if there is none.
+type Ancestor struct {
+	ID     queue.ID
+	Client string // the id that the client chose, if the machine still knows it
+}
+
+// originOf returns the first task of the tree that a task belongs to, and the task before it:
+// the last upstream task in its run, or else the task that started the run.
+func (m *Machine) originOf(t *task) (root, parent Ancestor) {
+	r := m.runs.runOf(t)
+	if r == nil || !r.begun() {
+		return root, parent
+	}
+	first := m.runs.rootOf(t)
+	if first == first.Run() {
+		first = first.Plus(1)
+	}
+	if first != t.id {
+		root = m.ancestor(first)
+	}
+	before := r.parent
+	g := r.progress.Graph()
+	if n, _ := g.At(t.id.Ordinal() - 1); n != workflow.NoNode {
+		if up := lastTask(g, g.Ups(n)); up != workflow.NoNode {
+			before = r.id.Plus(r.progress.Place(up) + 1)
+		}
+	}
+	if !before.IsZero() {
+		parent = m.ancestor(before)
+	}
+	return root, parent
+}
+
+// lastTask returns the last task among upstream nodes. It is the last one of the group if they are joins.
+func lastTask(g *workflow.Graph, ups []uint32) uint32 {
+	for len(ups) > 0 {
+		last := ups[len(ups)-1]
+		if g.Kind(last) == workflow.Task {
+			return last
+		}
+		ups = g.Ups(last)
+	}
+	return workflow.NoNode
+}
+
+func (m *Machine) ancestor(id queue.ID) Ancestor {
+	a := Ancestor{ID: id}
+	if t := m.tasks.byID[id]; t != nil {
+		a.Client = t.clientID()
+	} else if r := m.runs.byID[id.Run()]; r != nil && r.begun() && id.Ordinal() > 0 {
+		if n, _ := r.progress.Graph().At(id.Ordinal() - 1); n != workflow.NoNode {
+			if o := r.plan.calls[n].options; o != nil && o.Client != nil {
+				a.Client = o.Client.Text
+			}
+		}
+	}
+	return a
+}
+
+// clientID returns the id that the client chose, or nothing.
+func (t *task) clientID() string {
+	if t.extra == nil || t.extra.client == nil {
+		return ""
+	}
+	return t.extra.client.Text
+}

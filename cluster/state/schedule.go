@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -404,4 +405,89 @@ func (m *Machine) loadSchedule(key, v []byte) error {
 	m.schedules.byName[name] = s
 	m.countPlan(s.name.Namespace, storedScheduleSize(s.doc))
 	return r.Err("schedule")
+}
+
+func (m *Machine) scheduleView(s *schedule) workflow.ScheduleView {
+	v := workflow.ScheduleView{ScheduleName: s.name, Version: s.doc.Version, Body: s.doc.Body, CreatedAt: s.doc.CreatedAt,
+		RunTemplate: s.doc.Attributes.RunTemplate,
+		NextTickRun: s.doc.Attributes.NextTickRun, Wants: s.wants, Asked: s.asked, Asking: m.runs.byID[s.asked] != nil, Paused: s.paused, Next: s.next,
+		LastTick: s.seen, LastRun: s.last,
+		Fired: s.fired, Skipped: s.skipped, Missed: s.missed, Failed: s.failed, EventsSince: s.heard}
+	if s.fault != nil {
+		v.LastError = queue.ClipText(s.fault.Summary(), maxFault)
+	}
+	if s.buffered != nil {
+		v.Buffered = s.buffered.tick
+	}
+	return v
+}
+
+// Schedule returns one schedule, and false if there is none with this name.
+func (m *Machine) Schedule(name workflow.ScheduleName) (workflow.ScheduleView, bool) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	s := m.schedules.byName[name]
+	if s == nil {
+		return workflow.ScheduleView{}, false
+	}
+	return m.scheduleView(s), true
+}
+
+// Schedules returns the schedules of a namespace, or of all if namespace is
+// empty, ordered by namespace and name.
+func (m *Machine) Schedules(namespace string) []workflow.ScheduleView {
+	return readInParts(m, func() map[workflow.ScheduleName]*schedule { return m.schedules.byName },
+		func(n workflow.ScheduleName, _ *schedule) bool { return namespace == "" || n.Namespace == namespace },
+		compareScheduleNames, m.scheduleView)
+}
+
+func compareScheduleNames(a, b workflow.ScheduleName) int {
+	return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+}
+
+// startNextTickRun starts the run that computes the next tick of a schedule. If
+// the run cannot start, the fault is recorded, and the leader tries again.
+func (m *Machine) startNextTickRun(c *command.RequestNextTick) command.Result {
+	s := m.schedules.byName[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
+	if s == nil || s.doc.Version != c.Version || s.paused || !s.wants || !s.asked.IsZero() {
+		return *command.Refuse(command.CodeConflict, "no_next_tick_needed", c.Name)
+	}
+	plan, err := command.DecodeRunTemplate(s.doc.Attributes.NextTickRun)
+	if err != nil || len(plan.Part.Nodes) != 1 {
+		return *command.Refuse(command.CodeConflict, "next_tick_task_damaged", c.Name).Because(err)
+	}
+	m.scheduleChanged(s)
+	plan.ID, plan.Meta = c.Run, slices.Clone(c.Meta)
+	plan.Part.Nodes[0].Call.Payload = c.Payload
+	if refused := m.beginPlan(s, &plan, 0); refused != nil {
+		m.faulty(s, refused)
+		return command.Result{}
+	}
+	s.asked = c.Run
+	m.schedules.nextTickRuns[c.Run] = s
+	return command.Result{IDs: []queue.ID{c.Run}}
+}
+
+// setTick stores the next tick that this run has computed.
+func (m *Machine) setTick(c *command.SetNextTick) command.Result {
+	s := m.schedules.byName[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}]
+	if s == nil || c.Run.IsZero() || s.asked != c.Run {
+		return *command.Refuse(command.CodeConflict, "no_run_expected", c.Name, c.Run)
+	}
+	m.schedules.unask(s)
+	m.scheduleChanged(s)
+	switch {
+	case c.Fault != "":
+		m.faulty(s, &command.Result{Code: command.CodeNextTick, Detail: c.Fault}) // the words of the leader or the guest
+	case c.Next != 0 && c.Next <= s.seen:
+		m.faulty(s, command.Refuse(command.CodeNextTick, "next_tick_not_later"))
+	default:
+		s.next, s.wants = c.Next, false
+	}
+	return command.Result{}
+}
+
+func (ss *schedules) unask(s *schedule) {
+	delete(ss.nextTickRuns, s.asked)
+	s.asked = queue.ID{}
 }

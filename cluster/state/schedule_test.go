@@ -36,7 +36,8 @@ func (g *generator) scheduleCommand() command.Command {
 	v := rapid.SampledFrom(all).Draw(g.t, "which")
 	switch verb {
 	case "control":
-		return &command.ControlSchedule{Namespace: v.Namespace, Name: v.Name, Pause: g.pick("pause", "no", "yes") == "yes", Next: v.LastTick + 1, Keep: g.pick("keep", "no", "yes") == "yes"}
+		return &command.ControlSchedule{Namespace: v.Namespace, Name: v.Name, Pause: g.pick("pause", "no", "yes") == "yes", Next: v.LastTick + 1,
+			Keep: g.pick("keep", "no", "yes") == "yes"}
 	case "ask":
 		c := &command.RequestNextTick{Namespace: v.Namespace, Name: v.Name, Version: v.Version, Run: g.runID(), Payload: []byte{1, 0}}
 		g.runs = append(g.runs, c.Run)
@@ -74,7 +75,8 @@ func schedulesOf(m *Machine, b *strings.Builder) {
 	for _, v := range m.Schedules("") {
 		fmt.Fprintf(b, "schedule %+v\n", v)
 	}
-	fmt.Fprintf(b, "plans %d buffered %d asked %d event %d\n", m.schedules.planBytes, len(m.schedules.buffered), len(m.schedules.nextTickRuns), m.assets.LastEvent())
+	fmt.Fprintf(b, "plans %d buffered %d asked %d event %d\n", m.schedules.planBytes, len(m.schedules.buffered), len(m.schedules.nextTickRuns),
+		m.assets.LastEvent())
 }
 
 // planOf returns an encoded run template with one task.
@@ -244,7 +246,8 @@ func TestFireWithoutItsModule(t *testing.T) {
 	if x := r.put("2", 30, command.OverlapAllow); x.Results[0].Code != command.CodeModuleNotFound {
 		t.Fatalf("a schedule of no module was taken: %+v", x.Results[0])
 	}
-	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:01", Attributes: command.Attributes{Tasks: []string{"main"}}})
+	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:01",
+		Attributes: command.Attributes{Tasks: []string{"main"}}})
 	if _, run := r.fire(nil); !r.alive(run) || r.view().LastError != "" {
 		t.Fatalf("it does not go on: %+v", r.view())
 	}
@@ -311,7 +314,8 @@ func TestATaskSaysWhenItIsDue(t *testing.T) {
 		Attributes: command.Attributes{RunTemplate: planOf("mod"), NextTickRun: planOf("mod")}})
 	ask := func() queue.ID {
 		r.runs++
-		c := &command.RequestNextTick{Namespace: "default", Name: "s", Version: r.view().Version, Run: queue.ID{0, 0, 0, 0, 0, 2, 0x70, 0, 0x80, 0, 0, r.runs}, Payload: []byte{1, 0}}
+		c := &command.RequestNextTick{Namespace: "default", Name: "s", Version: r.view().Version, Run: queue.ID{0, 0, 0, 0, 0, 2, 0x70, 0, 0x80, 0, 0, r.runs},
+			Payload: []byte{1, 0}}
 		if x := r.entry(c).Results[0]; x.Code != command.OK {
 			t.Fatalf("%+v", x)
 		}

@@ -28,7 +28,8 @@ func TestVariables(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, m := range []*Machine{r.m, loaded} {
-		for at, want := range map[[2]string]string{{"default", "a"}: `{"x":2}`, {"default", "b"}: "null", {"other", "a"}: "7", {"other", "b"}: "", {"default", "c"}: ""} {
+		for at, want := range map[[2]string]string{{"default", "a"}: `{"x":2}`, {"default", "b"}: "null", {"other", "a"}: "7", {"other", "b"}: "",
+			{"default", "c"}: ""} {
 			if got, ok := m.Variable(at[0], at[1]); string(got) != want || ok != (want != "") {
 				t.Errorf("%v is %s, %v", at, got, ok)
 			}

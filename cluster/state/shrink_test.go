@@ -27,7 +27,8 @@ func TestMachine_finishedTasksLeaveNoMemory(t *testing.T) {
 		return m.Apply(index, command.AppendCommand(command.AppendBatch(nil, now, 1), command.Encode(0, c)))
 	}
 	entry(&command.SetVersion{Version: Version})
-	entry(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}})
+	entry(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00",
+		Attributes: command.Attributes{Tasks: []string{"main"}}})
 	m.WriteChanges()
 	before := heapBytes()
 	for n := range batches {

@@ -132,7 +132,8 @@ func (r *flowRig) putNames(nodes, name int) command.Result {
 		parts++
 	}
 	f := command.WorkflowOptions{Plan: plan, TTL: 3600e9}
-	x := r.entry(&command.PutDocument{Kind: command.KindWorkflow, Namespace: "default", Name: "etl", Digest: "2", Body: []byte("{}"), Workflow: &f, Stage: stage, Parts: parts})
+	x := r.entry(&command.PutDocument{Kind: command.KindWorkflow, Namespace: "default", Name: "etl", Digest: "2", Body: []byte("{}"), Workflow: &f,
+		Stage: stage, Parts: parts})
 	return x.Results[0]
 }
 

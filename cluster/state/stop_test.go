@@ -21,13 +21,15 @@ func TestStop_manyAttemptsTakeSeveralEntries(t *testing.T) {
 	for len(held) < workers {
 		held = append(held, r.do(&command.Continue{}).Effects.Assigned...)
 	}
-	kills := len(r.do(&command.PutDocument{Kind: command.KindNamespace, Name: "default", Attributes: command.Attributes{Paused: true}, Body: (&command.Namespace{}).Body()}).Effects.Kills)
+	kills := len(r.do(&command.PutDocument{Kind: command.KindNamespace, Name: "default", Attributes: command.Attributes{Paused: true},
+		Body: (&command.Namespace{}).Body()}).Effects.Kills)
 	if kills == 0 || kills > maxTransitions/shareOfNewWork {
 		t.Errorf("the first entry stops %d attempts", kills)
 	}
 	last := held[len(held)-1]
 	v, _ := r.m.Task(last.ID)
-	r.do(&command.Complete{Session: r.m.tasks.byID[last.ID].assignment.session.id, Results: []command.TaskResult{{ID: last.ID, Fence: v.Fence, Outcome: queue.Outcome{OK: true}, Runs: []command.NewRun{childRun(2, 1, "mod")}}}})
+	r.do(&command.Complete{Session: r.m.tasks.byID[last.ID].assignment.session.id,
+		Results: []command.TaskResult{{ID: last.ID, Fence: v.Fence, Outcome: queue.Outcome{OK: true}, Runs: []command.NewRun{childRun(2, 1, "mod")}}}})
 	if len(r.m.runs.byID) != 1 || r.m.tasks.byID[last.ID] == nil {
 		t.Error("an attempt of the stopped namespace starts child tasks")
 	}

@@ -52,7 +52,8 @@ type paced struct {
 func newPaced(t *testing.T) *paced {
 	p := &paced{t: t, sink: memory{}, now: 1e18}
 	p.m = New(0, p.sink)
-	p.apply(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}})
+	p.apply(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00",
+		Attributes: command.Attributes{Tasks: []string{"main"}}})
 	return p
 }
 
@@ -67,7 +68,8 @@ func (p *paced) submit(after int64, n uint32, change func(*command.Call)) (queue
 	p.now += after
 	call := command.Call{ID: queue.ID{0, 0, 0, 0, 0, 1, 0x70, 0, 0x80}.Plus(n), Payload: []byte{1, 0}}
 	change(&call)
-	return call.ID, p.apply(&command.Submit{Namespace: "default", Calls: command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, List: []command.Call{call}}})
+	return call.ID, p.apply(&command.Submit{Namespace: "default",
+		Calls: command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, List: []command.Call{call}}})
 }
 
 func (p *paced) reload() {

@@ -38,7 +38,8 @@ func uploadOf(digest string, previous uint32, plan queue.ID) *command.PutModule 
 // scheduleOf returns a schedule that runs the workflow of the same name.
 func scheduleOf(namespace, name string) *command.PutDocument {
 	run := &command.NewRun{Kind: command.KindWorkflow, Workflow: name}
-	return &command.PutDocument{Kind: command.KindSchedule, Namespace: namespace, Name: name, Digest: "1", Body: []byte("{}"), Attributes: command.Attributes{RunTemplate: run.Append(nil), Next: 2e18}}
+	return &command.PutDocument{Kind: command.KindSchedule, Namespace: namespace, Name: name, Digest: "1", Body: []byte("{}"),
+		Attributes: command.Attributes{RunTemplate: run.Append(nil), Next: 2e18}}
 }
 
 // upload puts another module with a workflow and schedules. Some uploads are refused: they come
@@ -81,7 +82,8 @@ func TestPutModule_storesEverything(t *testing.T) {
 	// has a run, so it stays.
 	again := uploadOf("1", 2, childID(3))
 	again.Schedules = again.Schedules[:1]
-	again.Delete = []command.DeleteDocument{{Kind: command.KindSchedule, Namespace: "default", Name: "nightly"}, {Kind: command.KindWorkflow, Namespace: "default", Name: "flow"}}
+	again.Delete = []command.DeleteDocument{{Kind: command.KindSchedule, Namespace: "default", Name: "nightly"},
+		{Kind: command.KindWorkflow, Namespace: "default", Name: "flow"}}
 	if got := r.do(again).Results[0]; got.Version != 2 || got.Created {
 		t.Errorf("the same module: %+v", got)
 	}
@@ -148,7 +150,8 @@ func TestPutWorkflow_keepsScheduleInStep(t *testing.T) {
 	late := scheduleOf("default", "flow")
 	late.Attributes.Overlap = 9
 	before := r.records()
-	if got := r.entry(put(childID(1), late)).Results[0]; got.Code == command.OK || len(r.records()) != len(before) || r.m.runs.planNodes != 0 || r.m.upload != nil {
+	if got := r.entry(put(childID(1), late)).Results[0]; got.Code == command.OK || len(r.records()) != len(before) || r.m.runs.planNodes != 0 ||
+		r.m.upload != nil {
 		t.Errorf("a wrong schedule: %+v, %d records, before %d, %d nodes", got, len(r.records()), len(before), r.m.runs.planNodes)
 	}
 	for i, c := range []struct {

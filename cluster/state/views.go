@@ -90,7 +90,8 @@ func (m *Machine) AllQueues() []queue.QueueView {
 
 // queueViews reads the queues in parts.
 func (m *Machine) queueViews(wanted func(queueName) bool) []queue.QueueView {
-	return readInParts(m, func() map[queueName]*taskList { return m.tasks.queues }, func(n queueName, _ *taskList) bool { return wanted(n) }, queueName.compare, m.queueView)
+	return readInParts(m, func() map[queueName]*taskList { return m.tasks.queues }, func(n queueName, _ *taskList) bool { return wanted(n) },
+		queueName.compare, m.queueView)
 }
 
 // Queue returns one queue, and false if nothing has used it yet.
@@ -291,3 +292,91 @@ func (m *Machine) AllTasksIfFew(atMost int) ([]queue.View, bool) {
 
 // DirtyBytes estimates how many bytes Cut would write now.
 func (m *Machine) DirtyBytes() int { return len(m.dirty.tasks)*220 + len(m.dirty.runs)*512 }
+
+// viewsAtOnce is the number of objects that are read under one lock. Apply has to
+// wait for readers.
+const viewsAtOnce = 100
+
+// readInParts returns the views of the selected objects in a map of the machine, in the
+// order of their keys. Entries may be applied between two parts, so it can miss objects that
+// are new or just deleted. The machine is locked while it calls the functions, so they must not
+// block.
+func readInParts[K comparable, V, View any](m *Machine, all func() map[K]V, wanted func(K, V) bool, compare func(a, b K) int, view func(V) View) (out []View) {
+	m.mu.RLock()
+	keys := make([]K, 0, len(all()))
+	for k, v := range all() { // order: sorted below
+		if wanted(k, v) {
+			keys = append(keys, k)
+		}
+	}
+	m.mu.RUnlock()
+	slices.SortFunc(keys, compare)
+	for part := range slices.Chunk(keys, viewsAtOnce) {
+		m.mu.RLock()
+		for _, k := range part {
+			if v, ok := all()[k]; ok {
+				out = append(out, view(v))
+			}
+		}
+		m.mu.RUnlock()
+	}
+	return out
+}
+
+// Namespaces returns all namespaces that have modules, queues or settings,
+// ordered by name.
+func (m *Machine) Namespaces() []command.NamespaceView {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	names := m.matching.Namespaces()
+	for _, n := range m.quotas.Namespaces() {
+		if n != "" { // the module of the built-in tasks belongs to none
+			names = append(names, n)
+		}
+	}
+	for n := range m.inUseBy { // order: sorted below
+		names = append(names, n)
+	}
+	for _, d := range m.catalog.List(command.KindNamespace, "", "", 1<<30) {
+		names = append(names, d.Name)
+	}
+	slices.Sort(names)
+	var out []command.NamespaceView
+	for _, n := range slices.Compact(names) {
+		out = append(out, m.namespaceView(n))
+	}
+	return out
+}
+
+// Namespace returns the limits and the usage of a namespace. An unknown
+// namespace has the default limits.
+func (m *Machine) Namespace(name string) command.NamespaceView {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.namespaceView(name)
+}
+
+func (m *Machine) namespaceView(name string) command.NamespaceView {
+	v := command.NamespaceView{Name: name}
+	if d := m.catalog.Get(catalog.Key{Kind: command.KindNamespace, Name: name}).Newest(); d != nil {
+		set := command.NamespaceOf(d.Body)
+		v.Description, v.Limits, v.Stopped = set.Description, set.Limits, d.Attributes.Paused
+	}
+	s := m.quotas.Of(name)
+	v.Used[command.QuotaTasks], v.Used[command.QuotaBytes] = s.Tasks, s.Bytes
+	v.Used[command.QuotaStateKeys], v.Used[command.QuotaStateBytes] = s.StateKeys, s.StateBytes
+	v.Used[command.QuotaRunning] = int64(m.matching.Assigned(name))
+	v.Used[command.QuotaSchedules] = int64(m.catalog.Size(command.KindSchedule, name).Documents)
+	v.Used[command.QuotaKeys] = m.idem.Count(name)
+	v.Used[command.QuotaThrottleKeys] = m.throttles.Count(name)
+	v.Used[command.QuotaQueues] = int64(m.matching.ReadyQueueCount(name))
+	v.Used[command.QuotaModules] = int64(m.catalog.Size(command.KindModule, name).Documents)
+	return v
+}
+
+// ModuleStopped reports whether a module is stopped.
+func (m *Machine) ModuleStopped(namespace, module string) bool {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.moduleStopped(namespace, module)
+}

@@ -30,7 +30,8 @@ func (g *generator) hookCommand() command.Command {
 	all := g.hooks()
 	verb := g.pick("hook", "put", "deliver", "deliver", "deliver", "deliver", "ping", "delete")
 	if verb == "put" || len(all) == 0 {
-		c := putHook(g.namespace(), g.pick("name", "h", "i"), command.HookFilter{Events: []string{g.pick("events", "task.", "task.failure", "run.", "schedule.")}, Tasks: g.pick("tasks", "", "mod.*", "other.*")})
+		c := putHook(g.namespace(), g.pick("name", "h", "i"),
+			command.HookFilter{Events: []string{g.pick("events", "task.", "task.failure", "run.", "schedule.")}, Tasks: g.pick("tasks", "", "mod.*", "other.*")})
 		if g.pick("queues", "all", "a") == "a" {
 			c.Attributes.Hook.Queues = []string{"a"}
 		}
@@ -96,7 +97,8 @@ func hooked(t *testing.T) (*Machine, memory, *uint64) {
 
 func submitOne(n byte) *command.Submit {
 	spec := queue.DefaultSpec("default", "mod", "main")
-	return &command.Submit{Namespace: "default", Calls: command.Calls{Specs: []queue.Spec{spec}, List: []command.Call{{ID: queue.ID{1, 2, 3, 4, 5, 6, 0x70, 0, 0x80, n}, Payload: []byte{1, 0}}}}}
+	return &command.Submit{Namespace: "default",
+		Calls: command.Calls{Specs: []queue.Spec{spec}, List: []command.Call{{ID: queue.ID{1, 2, 3, 4, 5, 6, 0x70, 0, 0x80, n}, Payload: []byte{1, 0}}}}}
 }
 
 func TestOutboxDropsTheOldest(t *testing.T) {

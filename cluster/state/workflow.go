@@ -148,7 +148,8 @@ func (m *Machine) planOf(c *command.PutDocument, staged *stage) (*plan, *command
 			return nil, refused
 		}
 		return p, nil
-	case staged == nil || staged.dropped || staged.accepted || staged.parts != c.Parts || len(staged.runs) != 1 || staged.runs[0].id != c.Workflow.Plan || !staged.runs[0].plan.shared:
+	case staged == nil || staged.dropped || staged.accepted || staged.parts != c.Parts || len(staged.runs) != 1 || staged.runs[0].id != c.Workflow.Plan ||
+		!staged.runs[0].plan.shared:
 		return nil, command.Refuse(command.CodeStage, "workflow_incomplete")
 	}
 	p := staged.runs[0].plan

@@ -59,7 +59,8 @@ func (g *generator) flowCommand() command.Command {
 	switch verb {
 	case "put":
 		part := g.flowPart(ns, 0, 6)
-		c := &command.PutDocument{Kind: command.KindWorkflow, Namespace: ns, Name: name, Digest: g.pick("digest", "1", "2", "3", "4"), Body: []byte("{}"), Graph: &part,
+		c := &command.PutDocument{Kind: command.KindWorkflow, Namespace: ns, Name: name, Digest: g.pick("digest", "1", "2", "3", "4"), Body: []byte("{}"),
+			Graph:    &part,
 			Workflow: &command.WorkflowOptions{Plan: g.runID(), TTL: rapid.Int64Range(1e9, 60e9).Draw(g.t, "ttl"), Leaves: true}}
 		c.Workflow.MaxTasks = uint32(rapid.IntRange(0, 2).Draw(g.t, "maxtasks"))
 		c.Workflow.MaxRuns = uint32(rapid.IntRange(0, 2).Draw(g.t, "maxruns"))
@@ -70,7 +71,8 @@ func (g *generator) flowCommand() command.Command {
 		}
 		return g.withSchedule(c)
 	case "start":
-		c := &command.StartRun{Namespace: ns, Workflow: name, ID: g.runID(), Meta: g.data("meta", "{}", queue.MaxRunMeta), LogicalDate: int64(rapid.IntRange(0, 5).Draw(g.t, "logical"))}
+		c := &command.StartRun{Namespace: ns, Workflow: name, ID: g.runID(), Meta: g.data("meta", "{}", queue.MaxRunMeta),
+			LogicalDate: int64(rapid.IntRange(0, 5).Draw(g.t, "logical"))}
 		if other := g.pick("backfill", "", "", "", "b", "b", command.MapQueuePrefix+"a", command.MapQueuePrefix+"b"); other != "" {
 			c.Backfill, c.BackfillRuns = other, uint32(rapid.IntRange(1, 2).Draw(g.t, "laneruns"))
 		}
@@ -81,7 +83,8 @@ func (g *generator) flowCommand() command.Command {
 	case "asset":
 		return &command.RecordAssetEvent{Namespace: ns, Name: g.pick("asset", "a", "b"), Extra: g.data("extra", "1", queue.MaxInline)}
 	case "lane":
-		return &command.ControlWorkflowRuns{Namespace: ns, Workflow: name, Backfill: g.pick("backfill", "", "", "b"), Action: command.RunAction(rapid.IntRange(1, 3).Draw(g.t, "do"))}
+		return &command.ControlWorkflowRuns{Namespace: ns, Workflow: name, Backfill: g.pick("backfill", "", "", "b"),
+			Action: command.RunAction(rapid.IntRange(1, 3).Draw(g.t, "do"))}
 	case "delete":
 		return &command.DeleteDocument{Kind: command.KindWorkflow, Namespace: ns, Name: name, Version: uint32(rapid.IntRange(0, 3).Draw(g.t, "version"))}
 	}
@@ -226,11 +229,13 @@ func endedOf(s memory, m *Machine, id queue.ID) *command.EndedRun {
 func flowsShown(m *Machine, b *strings.Builder) {
 	for _, r := range m.runs.inOrder() {
 		if f := r.workflow; f != nil {
-			fmt.Fprintf(b, "flow %s of %s %d lane %v ticket %d began %d alarm %d at %v fault %q clears %v signals %v\n", r.id, f.doc.Name, f.doc.Version, f.runQueue.runQueueName, f.ticket, f.began, f.timer, f.pos >= 0, f.fault, f.clears, f.signals)
+			fmt.Fprintf(b, "flow %s of %s %d lane %v ticket %d began %d alarm %d at %v fault %q clears %v signals %v\n", r.id, f.doc.Name, f.doc.Version,
+				f.runQueue.runQueueName, f.ticket, f.began, f.timer, f.pos >= 0, f.fault, f.clears, f.signals)
 		}
 	}
 	for _, l := range sortedKeys(laneSet(m), compareRunQueues) {
-		fmt.Fprintf(b, "lane %v limit %d active %d waiting %d doomed %d paused %v failures %d cancel %d\n", l.runQueueName, l.limit, len(l.running), l.waiting, l.cancelled.Len(), l.paused, l.failures, l.cancel)
+		fmt.Fprintf(b, "lane %v limit %d active %d waiting %d doomed %d paused %v failures %d cancel %d\n", l.runQueueName, l.limit, len(l.running), l.waiting,
+			l.cancelled.Len(), l.paused, l.failures, l.cancel)
 		fmt.Fprintf(b, "  cancelling %+v\n", l.cancelling)
 		fmt.Fprintf(b, "  of a map %v; maps: running %d waiting %d offers %d\n", l.ofMap, l.maps.running, l.maps.waiting, l.maps.offers.Len())
 	}

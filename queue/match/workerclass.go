@@ -37,7 +37,8 @@ type classEntry struct {
 }
 
 func newClass(x *Index, queues, namespaces []string) *WorkerClass {
-	c := &WorkerClass{Queues: queues, Namespaces: namespaces, index: x, long: map[*Namespace]uint32{}, byNS: map[*Namespace]*turn{}, entries: map[*ReadyQueue]*classEntry{}}
+	c := &WorkerClass{Queues: queues, Namespaces: namespaces, index: x, long: map[*Namespace]uint32{}, byNS: map[*Namespace]*turn{},
+		entries: map[*ReadyQueue]*classEntry{}}
 	c.sessions = heap.New(sessionBefore, func(s *Session) *int32 { return &s.pos })
 	c.turns = heap.New(turnBefore, func(t *turn) *int32 { return &t.pos })
 	return c

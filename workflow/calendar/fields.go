@@ -22,11 +22,12 @@ type column struct {
 }
 
 var (
-	seconds  = column{name: "second", max: 59}
-	minutes  = column{name: "minute", max: 59}
-	hours    = column{name: "hour", max: 23}
-	days     = column{name: "day of month", min: 1, max: 31}
-	months   = column{name: "month", min: 1, max: 12, names: []string{"january", "february", "march", "april", "may", "june", "july", "august", "september", "october", "november", "december"}}
+	seconds = column{name: "second", max: 59}
+	minutes = column{name: "minute", max: 59}
+	hours   = column{name: "hour", max: 23}
+	days    = column{name: "day of month", min: 1, max: 31}
+	months  = column{name: "month", min: 1, max: 12,
+		names: []string{"january", "february", "march", "april", "may", "june", "july", "august", "september", "october", "november", "december"}}
 	weekdays = column{name: "day of week", max: 6, names: []string{"sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"}}
 )
 
@@ -62,7 +63,8 @@ func parseCron(text string) (fields, error) {
 		words = append([]string{"0"}, words...)
 	case 6:
 	default:
-		return fields{}, fault("cron", "%q has %d fields: use five (minute, hour, day of month, month, day of week), or six with the second first", clip(text), len(words))
+		return fields{}, fault("cron", "%q has %d fields: use five (minute, hour, day of month, month, day of week), or six with the second first", clip(text),
+			len(words))
 	}
 	var counted special
 	var err error

@@ -151,7 +151,8 @@ func parseTime(field, text string, zone *time.Location) (time.Time, error) {
 		t, err = time.ParseInLocation(time.DateOnly, text, zone)
 	}
 	if err != nil {
-		return t, fault(field, `%q is not a valid time: use an offset, such as "2027-01-31T09:00:00+01:00" or "2027-01-31T08:00:00Z", or a date such as "2027-01-31"`, clip(text))
+		return t, fault(field, `%q is not a valid time: use an offset, such as "2027-01-31T09:00:00+01:00" or "2027-01-31T08:00:00Z", or a date such `+
+			`as "2027-01-31"`, clip(text))
 	}
 	if t.Before(dawn) || !t.Before(dusk) {
 		return t, fault(field, "%q is out of range: use a year from %d to %d", clip(text), dawn.Year(), dusk.Year()-1)

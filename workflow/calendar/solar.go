@@ -45,7 +45,8 @@ func parseSolar(s Solar) (source, error) {
 		return nil, fault("solar.longitude", "%v is out of range: use -180 (west) to 180 (east)", s.Longitude)
 	}
 	if math.Abs(s.Latitude) > 89 && events[i].side != 0 {
-		return nil, fault("solar.latitude", "%v is less than one degree from a pole, where the sun rises and sets at most once a year: move it away from the pole, or use solar_noon", s.Latitude)
+		return nil, fault("solar.latitude",
+			"%v is less than one degree from a pole, where the sun rises and sets at most once a year: move it away from the pole, or use solar_noon", s.Latitude)
 	}
 	return sun{event: events[i], latitude: s.Latitude, longitude: s.Longitude}, nil
 }

@@ -30,7 +30,8 @@ func parseSpan(field string, s Span, min, max time.Duration) (time.Duration, err
 	}
 	d, ok := spanOf(string(s))
 	if !ok {
-		return 0, fault(field, `%q is not a valid duration: use a number with a unit (ns, us, ms, s, m, h, d) such as "250ms", "1h30m" or "7d", or a number of seconds`, clip(string(s)))
+		return 0, fault(field, `%q is not a valid duration: use a number with a unit (ns, us, ms, s, m, h, d) such as "250ms", `+
+			`"1h30m" or "7d", or a number of seconds`, clip(string(s)))
 	}
 	if d < min || d > max {
 		return 0, fault(field, "%s is out of range: use at least %s and at most %s", clip(string(s)), min, max)

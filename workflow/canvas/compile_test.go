@@ -58,7 +58,8 @@ func text(n *workflow.Node) string {
 	for _, f := range []struct {
 		on   bool
 		text string
-	}{{n.InputMode == workflow.InputWhole, "input"}, {n.InputMode == workflow.InputFirstArg, "first"}, {n.InputMode == workflow.InputSpreadArgs, "spread"}, {n.Error, "error"},
+	}{{n.InputMode == workflow.InputWhole, "input"}, {n.InputMode == workflow.InputFirstArg, "first"}, {n.InputMode == workflow.InputSpreadArgs, "spread"},
+		{n.Error, "error"},
 		{n.Callback, "callback"}, {n.Whole, fmt.Sprintf("whole%d", n.First)}, {n.Kind == workflow.Join && !n.Whole, fmt.Sprintf("listed%d", n.Listed)}} {
 		if f.on {
 			s += " " + f.text
@@ -82,15 +83,18 @@ func TestCompile_createsGraph(t *testing.T) {
 		"linked task": {linked, []string{"task", "task-link-0 after[0] from=0 input callback", "task-link-1-chain-0 after[0] from=0 first callback",
 			"task-link-1-chain-1 after[2] from=2 input callback", "task-link_error-0 own_failed after[0] from=0 input error callback"}},
 		"chain": {chain(leaf(0), immutable, first), []string{"chain-0", "chain-1 after[0]", "chain-2 after[1] from=1 first"}},
-		"group": {group(leaf(0), chain(leaf(1), leaf(2))), []string{"group-0", "group-1-chain-0", "group-1-chain-1 after[1] from=1 input", "group kind=2 after[0 2] listed2"}},
+		"group": {group(leaf(0), chain(leaf(1), leaf(2))),
+			[]string{"group-0", "group-1-chain-0", "group-1-chain-1 after[1] from=1 input", "group kind=2 after[0 2] listed2"}},
 		"empty": {chain(leaf(0), group(), leaf(1)), []string{"chain-0", "chain-1-group kind=2 after[0] listed0", "chain-2 after[1] from=1 input"}},
 		"chord": {chord(chord(leaf(3), leaf(2)), leaf(0), leaf(1)), []string{"chord-header-0", "chord-header-1", "chord-header kind=2 after[0 1] listed2",
 			"chord-body-chord-header-0 after[2] from=2 input", "chord-body-chord-header kind=2 after[3] listed1", "chord-body-chord-body after[4] from=4 input"}},
-		"whole": {whole, []string{"chain-0", "chain-1-group-0 after[0] from=0 input", "chain-1-group-1 after[0] from=0 input", "chain-1-group kind=2 after[1 2] listed2",
+		"whole": {whole, []string{"chain-0", "chain-1-group-0 after[0] from=0 input", "chain-1-group-1 after[0] from=0 input",
+			"chain-1-group kind=2 after[1 2] listed2",
 			"chain-2 after[3] from=3 input", "chain-end kind=2 all_done after[1 2 4] whole0", "chain-link-0 after[4 5] from=4 input callback",
 			"chain-link_error-0 own_failed after[5] from=5 first error callback", "chain-link_error-1 own_failed after[5] callback"}},
 		"maps": {chain(leaf(0), Tree{Kind: Map, ResultUse: TakesFirst, Size: 2}, Tree{Kind: Starmap, Size: 1}, Tree{Kind: Chunks, Size: 5, Chunk: 2}, leaf(2)),
-			[]string{"chain-0", "chain-1-map kind=1 after[0] first", "chain-2-starmap kind=1 after[1] spread", "chain-3-chunks kind=1 after[2] spread", "chain-4 after[3] from=3 input"}},
+			[]string{"chain-0", "chain-1-map kind=1 after[0] first", "chain-2-starmap kind=1 after[1] spread", "chain-3-chunks kind=1 after[2] spread",
+				"chain-4 after[3] from=3 input"}},
 		"linked map": {mapped, []string{"map kind=1 input", "map-end kind=2 all_done after[0] whole0", "map-link-0 after[0 1] from=0 input callback"}},
 	} {
 		b, err := compile(&c.tree)

@@ -45,7 +45,8 @@ func TestArrange_findsEdges(t *testing.T) {
 	}{
 		"a group waits at its roots and is waited for at its leaves": {
 			Definition{Groups: []Group{{"g", []string{"a"}}, {"g.in", []string{"b"}}},
-				Nodes: []Node{{Name: "a"}, {Name: "b", Group: "g"}, {Name: "c", Group: "g.in"}, {Name: "d", Group: "g.in", After: []string{"c"}}, {Name: "e", After: []string{"g"}}}},
+				Nodes: []Node{{Name: "a"}, {Name: "b", Group: "g"}, {Name: "c", Group: "g.in"}, {Name: "d", Group: "g.in", After: []string{"c"}},
+					{Name: "e", After: []string{"g"}}}},
 			map[string]string{"a": "", "b": "a", "c": "b", "d": "c", "e": "d"}},
 		"what an expression names is waited for": {
 			Definition{Nodes: []Node{{Name: "b", Refs: []string{"a"}, After: []string{"a"}}, {Name: "a"}}},
@@ -76,13 +77,19 @@ func TestArrange_findsEdges(t *testing.T) {
 
 func TestArrange_namesErrors(t *testing.T) {
 	for want, d := range map[string]Definition{
-		`tasks.a.after: is part of a cycle: a → b → c → a`:                                             {Nodes: []Node{{Name: "a", After: []string{"c"}}, {Name: "b", After: []string{"a"}}, {Name: "c", After: []string{"b"}}}},
-		`tasks.a.after[1]: there is no node or group "x"`:                                              {Nodes: []Node{{Name: "a", After: []string{"b", "x"}}, {Name: "b"}}},
-		`groups.g.after[0]: there is no node or group "x"`:                                             {Nodes: []Node{{Name: "a", Group: "g"}}, Groups: []Group{{"g", []string{"x"}}}},
-		`tasks.a.after[0]: "g" is inside the other group: only nodes outside a group can wait for it`:  {Nodes: []Node{{Name: "a", Group: "g", After: []string{"g"}}}},
-		`groups.g.after[0]: "a" is inside the other group: only nodes outside a group can wait for it`: {Nodes: []Node{{Name: "a", Group: "g.h"}}, Groups: []Group{{"g", []string{"a"}}}},
-		`tasks.g.group: "g" is both a node and a group: rename one of them`:                            {Nodes: []Node{{Name: "a", Group: "g"}, {Name: "g"}}},
-		`tasks.t.teardown_of[0]: "a" is not a setup: set "setup": true on it`:                          {Nodes: []Node{{Name: "a"}, {Name: "t", Teardown: []string{"a"}}}},
+		`tasks.a.after: is part of a cycle: a → b → c → a`: {Nodes: []Node{{Name: "a", After: []string{"c"}},
+			{Name: "b", After: []string{"a"}}, {Name: "c", After: []string{"b"}}}},
+		`tasks.a.after[1]: there is no node or group "x"`: {Nodes: []Node{{Name: "a", After: []string{"b", "x"}},
+			{Name: "b"}}},
+		`groups.g.after[0]: there is no node or group "x"`: {Nodes: []Node{{Name: "a", Group: "g"}},
+			Groups: []Group{{"g", []string{"x"}}}},
+		`tasks.a.after[0]: "g" is inside the other group: only nodes outside a group can wait for it`: {Nodes: []Node{{Name: "a", Group: "g",
+			After: []string{"g"}}}},
+		`groups.g.after[0]: "a" is inside the other group: only nodes outside a group can wait for it`: {Nodes: []Node{{Name: "a", Group: "g.h"}},
+			Groups: []Group{{"g", []string{"a"}}}},
+		`tasks.g.group: "g" is both a node and a group: rename one of them`: {Nodes: []Node{{Name: "a", Group: "g"}, {Name: "g"}}},
+		`tasks.t.teardown_of[0]: "a" is not a setup: set "setup": true on it`: {Nodes: []Node{{Name: "a"},
+			{Name: "t", Teardown: []string{"a"}}}},
 	} {
 		if _, err := Sort(&d); err == nil || err.Error() != want {
 			t.Errorf("got  %v\nwant %s", err, want)

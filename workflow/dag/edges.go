@@ -132,7 +132,8 @@ func (a *sorter) connect() error {
 }
 
 func (a *sorter) tooManyEdges(w dependency) error {
-	e := &Error{Field: "after", Reason: fmt.Sprintf("creates more than %d edges: put a node that does nothing between two large groups, such as {\"wait\": {\"for\": 0}}", MaxEdges)}
+	e := &Error{Field: "after", Reason: fmt.Sprintf("creates more than %d edges: "+
+		"put a node that does nothing between two large groups, such as {\"wait\": {\"for\": 0}}", MaxEdges)}
 	if e.Group = w.to.group != nil; e.Group {
 		e.Name = w.to.group.path
 	} else {

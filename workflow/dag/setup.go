@@ -96,7 +96,8 @@ func (a *sorter) guards() ([][]int32, error) {
 				continue
 			}
 			if count++; count > maxGuards {
-				return nil, &Error{Name: a.d.Nodes[i].Name, Field: "setup", Reason: fmt.Sprintf("has too many setups upstream: the limit is %d for all nodes together", maxGuards)}
+				return nil, &Error{Name: a.d.Nodes[i].Name, Field: "setup",
+					Reason: fmt.Sprintf("has too many setups upstream: the limit is %d for all nodes together", maxGuards)}
 			}
 			guards[n] = append(guards[n], s)
 		}

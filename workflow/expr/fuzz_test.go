@@ -44,7 +44,8 @@ func FuzzExpr(f *testing.F) {
 
 // FuzzTemplate does the same for templates.
 func FuzzTemplate(f *testing.F) {
-	for _, text := range []string{`"${params.n}"`, `{"a":["$${b} ${tasks.a.result}","x"]}`, `"${'}'}${r'\\'}"`, `"${"`, `{"$${":1e9}`, `"\u0024{1}"`, `[[],{}," "]`} {
+	for _, text := range []string{`"${params.n}"`, `{"a":["$${b} ${tasks.a.result}","x"]}`, `"${'}'}${r'\\'}"`, `"${"`, `{"$${":1e9}`, `"\u0024{1}"`,
+		`[[],{}," "]`} {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {

@@ -56,7 +56,8 @@ func (q *evaluation) arguments(path string, c *dag.Arguments, v *expr.Values, s 
 		to    *json.RawMessage
 		begin byte
 		want  string
-	}{{"input", c.Input, &out.Input, 0, ""}, {"args", c.Args, &out.Args, '[', "a list"}, {"kwargs", c.Kwargs, &out.Kwargs, '{', "an object"}, {"argv", c.Argv, &out.Argv, '[', "a list"}} {
+	}{{"input", c.Input, &out.Input, 0, ""}, {"args", c.Args, &out.Args, '[', "a list"}, {"kwargs", c.Kwargs, &out.Kwargs, '{', "an object"},
+		{"argv", c.Argv, &out.Argv, '[', "a list"}} {
 		s.Field = path + x.field
 		made, err := q.renderWith(s, x.text, v)
 		if err != nil {

@@ -127,7 +127,8 @@ func mapsWorkflow(do json.RawMessage) *dag.Workflow {
 
 func (q *evaluation) mapWorkflow(m *dag.Map, w *dag.Workflow, items []json.RawMessage) (*Decision, error) {
 	if len(items) > maxStarts {
-		return nil, fault("map.over", fmt.Sprintf("has %d items; the limit is %d if each starts a workflow. Map over pages of them, or use a task", len(items), maxStarts))
+		return nil, fault("map.over",
+			fmt.Sprintf("has %d items; the limit is %d if each starts a workflow. Map over pages of them, or use a task", len(items), maxStarts))
 	}
 	s := &WorkflowRuns{Workflow: w.Name, Version: w.Version, MaxParallel: m.MaxParallel}
 	for i, item := range items {

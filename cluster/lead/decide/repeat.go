@@ -146,14 +146,16 @@ func (q *evaluation) itemsToRepeat(note *mapState, workflows bool) (again []bool
 	case !same:
 		return nil, nil, nil, nil
 	case len(was.Layers) >= maxLayers:
-		return nil, nil, failed(queue.ErrDependency, fmt.Sprintf("items of this map were cleared %d times, which is the limit: clear the node with all_items", maxLayers)), nil
+		return nil, nil, failed(queue.ErrDependency,
+			fmt.Sprintf("items of this map were cleared %d times, which is the limit: clear the node with all_items", maxLayers)), nil
 	}
 	before, gone, err := q.itemsOfRuns(&was, q.Before.Children, workflows)
 	if err != nil {
 		return nil, nil, nil, err
 	}
 	if gone != nil {
-		return nil, nil, failed(queue.ErrDependency, "the earlier results of this map are no longer stored, so single items cannot run again: clear the node with all_items"), nil
+		return nil, nil, failed(queue.ErrDependency,
+			"the earlier results of this map are no longer stored, so single items cannot run again: clear the node with all_items"), nil
 	}
 	again = make([]bool, len(before))
 	for i := range before {

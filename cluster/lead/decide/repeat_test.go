@@ -78,9 +78,11 @@ func TestMap_repeatsSomeItems(t *testing.T) {
 		"an item that there is not":    {fourItems, &dag.Repeat{Items: []uint32{4}, Node: "self"}, all, "no item 4"},
 		"items of another node":        {fourItems, &dag.Repeat{Items: []uint32{4}, Node: "a"}, all, `[{"input":0},{"input":1},{"input":2},{"input":3}]`},
 		"failed items of another node": {fourItems, &dag.Repeat{FailedOnly: true, Node: "a"}, all, `[{"input":0},{"input":1},{"input":2},{"input":3}]`},
-		"another list":                 {strings.Replace(fourItems, "0,", "5,", 1), &dag.Repeat{FailedOnly: true}, all, `[{"input":5},{"input":1},{"input":2},{"input":3}]`},
-		"a run that is gone":           {fourItems, &dag.Repeat{FailedOnly: true}, &PreviousMap{note, []Child{third, second, {ID: id(7)}}}, "clear the node with all_items"},
-		"nothing has failed":           {fourItems, &dag.Repeat{FailedOnly: true}, all, "ok"},
+		"another list": {strings.Replace(fourItems, "0,", "5,", 1), &dag.Repeat{FailedOnly: true}, all,
+			`[{"input":5},{"input":1},{"input":2},{"input":3}]`},
+		"a run that is gone": {fourItems, &dag.Repeat{FailedOnly: true}, &PreviousMap{note, []Child{third, second, {ID: id(7)}}},
+			"clear the node with all_items"},
+		"nothing has failed": {fourItems, &dag.Repeat{FailedOnly: true}, all, "ok"},
 	} {
 		if got, _ := repeated(t, w, c.rules, c.repeat, c.before); !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s, want %s", name, got, c.want)

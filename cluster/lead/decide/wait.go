@@ -70,7 +70,8 @@ func (q *evaluation) awaitAnswer(r *dag.ExternalInput) (*Decision, error) {
 		return nil, err
 	}
 	if len(note) > queue.MaxDecisionState {
-		return nil, fault("approve.subject", fmt.Sprintf("has %d KiB with the form; the limit is %d KiB: show a reference to large data", len(note)>>10, queue.MaxDecisionState>>10))
+		return nil, fault("approve.subject",
+			fmt.Sprintf("has %d KiB with the form; the limit is %d KiB: show a reference to large data", len(note)>>10, queue.MaxDecisionState>>10))
 	}
 	h := &command.Suspend{Open: true, Signal: r.Signal, DecisionState: note}
 	if r.Timeout > 0 {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
@@ -377,3 +378,21 @@ func decodeAnswer(frame []byte) (uint64, workerproto.ReportReply, error) {
 	a := workerproto.ReportReply{Refused: r.Fences(), Later: r.Fences()}
 	return n, a, finish(r, "answer")
 }
+
+// Kind is the kind of stream between nodes that uses this protocol.
+const Kind = "worker"
+
+// Stream transfers frames in both directions. Frames arrive complete and in
+// order, or the stream fails permanently. A frame has at most 4 MiB. Several
+// goroutines may call Send, but only one may call Recv. After Close both return
+// errors.
+type Stream interface {
+	Send(frame []byte) error
+	Recv() ([]byte, error)
+	SetReadDeadline(t time.Time) error
+	Close() error
+}
+
+// helloWithin is the time limit for the first message of the other side. The
+// leader's answer needs a commit.
+const helloWithin = 5 * time.Second

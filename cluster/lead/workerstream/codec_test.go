@@ -7,9 +7,10 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
-	"pgregory.net/rapid"
 )
 
 var fences = rapid.Custom(func(t *rapid.T) queue.Fence {
@@ -89,7 +90,8 @@ func TestPushComesBack(t *testing.T) {
 				Attempt: rapid.Uint32().Draw(t, "attempt"), Delivery: rapid.Uint32().Draw(t, "delivery"),
 				Payload: rapid.SliceOf(rapid.Byte()).Draw(t, "payload"), Fault: rapid.String().Draw(t, "fault")})
 			if rapid.Bool().Draw(t, "has an origin") {
-				p.Assignments[len(p.Assignments)-1].Origin = workerproto.Origin{ClientID: rapid.String().Draw(t, "client id"), Root: rapid.String().Draw(t, "root"), Parent: rapid.String().Draw(t, "parent"), Retries: rapid.Uint32().Draw(t, "retries")}
+				p.Assignments[len(p.Assignments)-1].Origin = workerproto.Origin{ClientID: rapid.String().Draw(t, "client id"), Root: rapid.String().Draw(t, "root"),
+					Parent: rapid.String().Draw(t, "parent"), Retries: rapid.Uint32().Draw(t, "retries")}
 			}
 		}
 		for range rapid.IntRange(0, 3).Draw(t, "kills") {
@@ -133,7 +135,8 @@ func TestOldWorker_getsWhatItCanRead(t *testing.T) {
 func TestReportComesBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.Uint64().Draw(t, "number")
-		r := &workerproto.Report{Limit: workerproto.Limit{Seq: rapid.Uint64().Draw(t, "seq"), Running: rapid.Uint32().Draw(t, "running"), Prefetch: rapid.Uint32().Draw(t, "prefetch")}}
+		r := &workerproto.Report{Limit: workerproto.Limit{Seq: rapid.Uint64().Draw(t, "seq"), Running: rapid.Uint32().Draw(t, "running"),
+			Prefetch: rapid.Uint32().Draw(t, "prefetch")}}
 		for range rapid.IntRange(0, 4).Draw(t, "backs") {
 			r.HandBacks = append(r.HandBacks, queue.AssignmentRef{ID: ids.Draw(t, "id"), Fence: fences.Draw(t, "fence")})
 		}
@@ -158,7 +161,8 @@ func TestSmallMessagesComeBack(t *testing.T) {
 		n := rapid.Uint64().Draw(t, "number")
 		b := workerproto.Heartbeat{Seq: rapid.Uint64().Draw(t, "seq")}
 		for range rapid.IntRange(0, 4).Draw(t, "begun") {
-			b.Begun = append(b.Begun, workerproto.Begun{ID: ids.Draw(t, "id"), Fence: fences.Draw(t, "fence"), At: rapid.Int64().Draw(t, "at"), Progress: rapid.SampledFrom([][]byte{nil, []byte("7")}).Draw(t, "progress")})
+			b.Begun = append(b.Begun, workerproto.Begun{ID: ids.Draw(t, "id"), Fence: fences.Draw(t, "fence"), At: rapid.Int64().Draw(t, "at"),
+				Progress: rapid.SampledFrom([][]byte{nil, []byte("7")}).Draw(t, "progress")})
 		}
 		m, got, err := decodeBeat(encodeBeat(n, &b))
 		same(t, got, b, err)
@@ -188,9 +192,11 @@ func FuzzDecode(f *testing.F) {
 	f.Add(encodeHello(&workerproto.Hello{Worker: "w", Incarnation: 7, Queues: []string{"a"}, Held: []workerproto.HeldAssignment{{Begun: true}}}))
 	f.Add(encodeAttached(workerproto.HelloReply{Session: queue.Fence{Index: 1}, Resumed: true}))
 	f.Add(encodeRefused("why"))
-	f.Add(encodePush(&workerproto.Push{Seq: 1, Assignments: []workerproto.Assignment{{Spec: &spec, Payload: []byte("p"), Origin: workerproto.Origin{Retries: 1}}}, Kills: []workerproto.Kill{{}}}, skills{origin: true}))
+	f.Add(encodePush(&workerproto.Push{Seq: 1, Assignments: []workerproto.Assignment{{Spec: &spec, Payload: []byte("p"),
+		Origin: workerproto.Origin{Retries: 1}}}, Kills: []workerproto.Kill{{}}}, skills{origin: true}))
 	f.Add(encodeBeat(1, &workerproto.Heartbeat{Seq: 2, Begun: []workerproto.Begun{{At: 3}}}))
-	f.Add(encodeReport(1, &workerproto.Report{Limit: workerproto.Limit{Seq: 1}, HandBacks: []queue.AssignmentRef{{}}, Results: []workerproto.Result{{Outcome: queue.Outcome{OK: true}}}}))
+	f.Add(encodeReport(1, &workerproto.Report{Limit: workerproto.Limit{Seq: 1}, HandBacks: []queue.AssignmentRef{{}},
+		Results: []workerproto.Result{{Outcome: queue.Outcome{OK: true}}}}))
 	f.Add(encodeEnd(1, []queue.Fence{{Index: 5}}))
 	f.Add(encodeAnswer(1, workerproto.ReportReply{Refused: []queue.Fence{{Index: 5}}}))
 	f.Fuzz(func(t *testing.T, frame []byte) {

@@ -199,10 +199,7 @@ func (x *Keys) Remember(namespace string, i *command.Idempotency, ids []queue.ID
 	w.Uint(uint64(e.count))
 	w.Int(e.due)
 	w.Bool(e.brief)
-	w.Uint(uint64(len(rest)))
-	for _, id := range rest {
-		w.ID(id)
-	}
+	w.IDs(rest)
 	w.String(namespace)
 	x.entry.Put(keys.ByID(x.entry.Shard, keys.KindIdem, k), w.Done())
 }
@@ -242,16 +239,10 @@ func (x *Keys) forget(k [16]byte) {
 func (x *Keys) Load(key, b []byte) error {
 	r := command.NewReader(b)
 	var e request
-	var rest []queue.ID
 	copy(e.body[:], r.Bytes())
 	e.first, e.count, e.due = r.ID(), r.Uint32(), r.Int()
 	e.brief = r.Bool()
-	if n := r.Count(16); n > 0 {
-		rest = make([]queue.ID, n)
-		for i := range rest {
-			rest[i] = r.ID()
-		}
-	}
+	rest := r.IDs()
 	e.owner = x.owners.number(r.String())
 	var k [16]byte
 	copy(k[:], key[3:])

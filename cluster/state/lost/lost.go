@@ -101,7 +101,8 @@ func (r Reader) LostWorkers() []queue.WorkerView {
 	var out []queue.WorkerView
 	for _, l := range r.of.inOrder() {
 		if entry.AddTime(l.lost, lostFor) > r.of.entry.Now {
-			out = append(out, queue.WorkerView{Worker: l.worker, Queues: l.queues, Namespaces: l.namespaces, Labels: l.labels, RequestedSlots: l.running, OpenedAt: l.opened, LostAt: l.lost})
+			out = append(out, queue.WorkerView{Worker: l.worker, Queues: l.queues, Namespaces: l.namespaces, Labels: l.labels, RequestedSlots: l.running,
+				OpenedAt: l.opened, LostAt: l.lost})
 		}
 	}
 	return out
