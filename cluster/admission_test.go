@@ -294,7 +294,7 @@ func TestIdentify_lostIdentityIsInTheLog(t *testing.T) {
 	s.mustPropose("x")
 	s.name = s.ID()
 	s.stop()
-	if err := os.Remove(filepath.Join(s.dir, identityName)); err != nil {
+	if err := os.Remove(filepath.Join(s.dir, "node.json")); err != nil {
 		t.Fatal(err)
 	}
 	s.mustRestart()

@@ -9,11 +9,13 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/windrow-dev/windrow/cluster/raftstore"
 )
 
 // authorID identifies the program of the leader that wrote a log entry. DESIGN.md explains why
 // only this program may skip a part of the entry.
-type authorID [8]byte
+type authorID [raftstore.AuthorSize]byte
 
 func authorIDOf(program string) authorID {
 	sum := sha256.Sum256([]byte(program))

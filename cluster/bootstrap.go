@@ -1,11 +1,13 @@
 package cluster
 
 import (
+	"crypto/rand"
 	"fmt"
 	"slices"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/windrow-dev/windrow/cluster/folder"
 	"github.com/windrow-dev/windrow/cluster/peer"
 )
 
@@ -14,11 +16,11 @@ import (
 // join.
 func (n *Node) bootstrapAlone(conf *raft.Config) error {
 	others := slices.ContainsFunc(n.cfg.Join, func(target string) bool { return target != n.cfg.RaftAddr })
-	if n.admitted.Load() || n.cfg.Folder.wasMember() || others || n.cfg.BootstrapExpect > 1 {
+	if n.admitted.Load() || n.cfg.Folder.WasMember() || others || n.cfg.BootstrapExpect > 1 {
 		return nil
 	}
 	// the stored set distinguishes an interrupted start from a lost log
-	if err := n.cfg.Folder.saveBootstrapServers([]bootstrapServer{n.bootstrapSelf()}); err != nil {
+	if err := n.cfg.Folder.SaveBootstrapServers([]folder.BootstrapServer{n.bootstrapSelf()}); err != nil {
 		return err
 	}
 	if err := n.adopt(peer.ClusterID(random(len(peer.ClusterID{})))); err != nil {
@@ -30,12 +32,12 @@ func (n *Node) bootstrapAlone(conf *raft.Config) error {
 		return fmt.Errorf("create cluster: %w", err)
 	}
 	n.admitted.Store(true)
-	return n.cfg.Folder.forgetFounders()
+	return n.cfg.Folder.ForgetFounders()
 }
 
 // adopt makes this node a member of a cluster. A node without a log may replace
 // the cluster id of an earlier attempt that did not create a cluster.
-func (n *Node) adopt(id peer.ClusterID) error { return n.cfg.Folder.adopt(id, !n.admitted.Load()) }
+func (n *Node) adopt(id peer.ClusterID) error { return n.cfg.Folder.Adopt(id, !n.admitted.Load()) }
 
 // server returns this node's entry in Raft's configuration.
 func (n *Node) server(s raft.ServerSuffrage) raft.Server {
@@ -65,3 +67,9 @@ func (n *Node) electAlone() {
 
 // servers returns the servers in Raft's newest configuration.
 func (n *Node) servers() []raft.Server { return n.raft.GetConfiguration().Configuration().Servers }
+
+func random(n int) []byte {
+	b := make([]byte, n)
+	_, _ = rand.Read(b) // cannot fail
+	return b
+}

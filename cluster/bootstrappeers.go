@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"github.com/windrow-dev/windrow/cluster/folder"
 )
 
 // Several servers create a cluster in two steps. First, each tells the others
@@ -20,19 +22,12 @@ import (
 // A server that knows of an existing cluster takes no part in this. It fixes no
 // set, confirms none to the others, and writes no first configuration.
 
-// bootstrapServer is a server that waits for a cluster.
-type bootstrapServer struct {
-	ID          string `json:"id"`
-	Addr        string `json:"addr"`
-	Incarnation string `json:"nonce"` // of its data directory
-}
-
 // bootstrapMessage is exchanged between a server without a cluster and other
 // servers.
 type bootstrapMessage struct {
-	Self   bootstrapServer   `json:"self"`
-	Expect int               `json:"expect"` // 0 to accept the number that the others expect
-	Known  []bootstrapServer `json:"known"`
+	Self   folder.BootstrapServer   `json:"self"`
+	Expect int                      `json:"expect"` // 0 to accept the number that the others expect
+	Known  []folder.BootstrapServer `json:"known"`
 	// Fixed identifies the set in Known once it is fixed. It becomes the
 	// cluster's id.
 	Fixed string `json:"fixed,omitempty"`
@@ -42,28 +37,28 @@ type bootstrapMessage struct {
 
 // bootstrapper holds what a server without a cluster knows about the others.
 type bootstrapper struct {
-	store func(set []bootstrapServer) error // stores a fixed set; called before other servers can learn of it
+	store func(set []folder.BootstrapServer) error // stores a fixed set; called before other servers can learn of it
 
 	searched atomic.Bool // this server has asked all its addresses for an existing cluster
 	existing atomic.Bool // this server knows of an existing cluster; never reset
 
 	mu     sync.Mutex
-	self   bootstrapServer
+	self   folder.BootstrapServer
 	expect int
-	known  map[string]bootstrapServer // servers that have contacted this one themselves, by id
+	known  map[string]folder.BootstrapServer // servers that have contacted this one themselves, by id
 	fixed  string
 	others []string // addresses learned from other servers
 }
 
-func (n *Node) bootstrapSelf() bootstrapServer {
-	return bootstrapServer{ID: n.ID(), Addr: n.cfg.RaftAddr, Incarnation: n.cfg.Folder.Incarnation()}
+func (n *Node) bootstrapSelf() folder.BootstrapServer {
+	return folder.BootstrapServer{ID: n.ID(), Addr: n.cfg.RaftAddr, Incarnation: n.cfg.Folder.Incarnation()}
 }
 
 func (n *Node) newBootstrapper() *bootstrapper {
 	self := n.bootstrapSelf()
-	g := &bootstrapper{self: self, expect: n.cfg.BootstrapExpect, known: map[string]bootstrapServer{self.ID: self}, store: n.cfg.Folder.saveBootstrapServers}
-	g.existing.Store(n.cfg.Folder.wasMember())
-	if set := n.cfg.Folder.bootstrapServers(); len(set) > 0 {
+	g := &bootstrapper{self: self, expect: n.cfg.BootstrapExpect, known: map[string]folder.BootstrapServer{self.ID: self}, store: n.cfg.Folder.SaveBootstrapServers}
+	g.existing.Store(n.cfg.Folder.WasMember())
+	if set := n.cfg.Folder.BootstrapServers(); len(set) > 0 {
 		for _, f := range set {
 			g.known[f.ID] = f
 		}
@@ -80,12 +75,12 @@ func (g *bootstrapper) message() bootstrapMessage {
 }
 
 // set returns the known servers, sorted. The caller holds g.mu.
-func (g *bootstrapper) set() []bootstrapServer {
-	list := make([]bootstrapServer, 0, len(g.known))
+func (g *bootstrapper) set() []folder.BootstrapServer {
+	list := make([]folder.BootstrapServer, 0, len(g.known))
 	for _, f := range g.known {
 		list = append(list, f)
 	}
-	sortBy(list, func(f bootstrapServer) string { return f.ID })
+	sortBy(list, func(f folder.BootstrapServer) string { return f.ID })
 	return list
 }
 
@@ -151,11 +146,11 @@ func (g *bootstrapper) fixAlone() error {
 	if g.fixed != "" || g.existing.Load() {
 		return nil
 	}
-	return g.fix([]bootstrapServer{g.self})
+	return g.fix([]folder.BootstrapServer{g.self})
 }
 
 // fix stores a set permanently. The caller holds g.mu.
-func (g *bootstrapper) fix(set []bootstrapServer) error {
+func (g *bootstrapper) fix(set []folder.BootstrapServer) error {
 	if err := g.store(set); err != nil {
 		return err
 	}
@@ -168,7 +163,7 @@ func (g *bootstrapper) fix(set []bootstrapServer) error {
 }
 
 // fixedName returns a hash of the set, which becomes the cluster's id.
-func fixedName(set []bootstrapServer) string {
+func fixedName(set []folder.BootstrapServer) string {
 	var text strings.Builder
 	for _, f := range set {
 		fmt.Fprintf(&text, "%s %s %s\n", f.ID, f.Addr, f.Incarnation)

@@ -20,7 +20,7 @@ const finalSnapshot = 256 << 10
 func (n *Node) compact() {
 	for {
 		select {
-		case <-n.logs.grown:
+		case <-n.logs.Grown():
 		case <-n.ctx.Done():
 			return
 		}
@@ -38,8 +38,8 @@ func (n *Node) compact() {
 // snapshot takes a snapshot if the log has grown by at least this number of
 // bytes since the last one.
 func (n *Node) snapshot(grown int64) error {
-	meta, _ := n.snapshots.newest()
-	if n.logs.bytesAfter(meta.Index) < grown {
+	meta, _ := n.snapshots.Newest()
+	if n.logs.BytesAfter(meta.Index) < grown {
 		return nil
 	}
 	last, err := n.logs.LastIndex()
@@ -47,7 +47,7 @@ func (n *Node) snapshot(grown int64) error {
 		return err
 	}
 	conf := n.raft.ReloadableConfig()
-	conf.TrailingLogs = n.logs.trailing(last, n.cfg.TrailingBytes)
+	conf.TrailingLogs = n.logs.Trailing(last, n.cfg.TrailingBytes)
 	if err := n.raft.ReloadConfig(conf); err != nil {
 		return fmt.Errorf("set trailing logs: %w", err)
 	}

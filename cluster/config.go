@@ -8,14 +8,16 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/windrow-dev/windrow/cluster/clock"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/folder"
 	"github.com/windrow-dev/windrow/cluster/peer"
 )
 
 // Config configures a node. Folder, Net, Shard and Log are required. The caller
 // must close Folder and Net after the node.
 type Config struct {
-	Folder *Folder
+	Folder *folder.Folder
 	Net    *peer.Net
 	Shard  Shard
 	Log    *slog.Logger
@@ -65,7 +67,7 @@ type Config struct {
 	ClockJumped func()
 
 	// Clocks reads the clocks. Nil means those of this machine.
-	Clocks func() ClockReading
+	Clocks func() clock.Reading
 	// WriteFault is called before each write to the log, which fails with its error. It may be nil.
 	WriteFault func() error
 	LogSizes
@@ -134,7 +136,7 @@ func (c *Config) defaults() error {
 		c.ClockJumped = func() {}
 	}
 	if c.Clocks == nil {
-		c.Clocks = readClocks
+		c.Clocks = clock.System
 	}
 	if c.diskLimit == 0 {
 		c.diskLimit = diskLimit

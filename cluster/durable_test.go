@@ -14,7 +14,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/raftstore"
 )
 
 // crash stops a node as if its process had been killed: it transfers no
@@ -86,7 +88,7 @@ func TestSnapshotsBoundTheLog(t *testing.T) {
 	s.waitLead()
 	s.fill("a", 100, 40<<10)
 	eventually(t, "the log has been cut", func() bool { first, err := s.logs.FirstIndex(); return err == nil && first > 40 })
-	meta, ok := s.snapshots.newest()
+	meta, ok := s.snapshots.Newest()
 	if !ok || meta.ShardIndex == 0 || s.shard.DurableIndex() < meta.ShardIndex {
 		t.Fatalf("snapshot %+v, durable %d", meta, s.shard.DurableIndex())
 	}
@@ -131,7 +133,7 @@ func TestInstallSnapshot(t *testing.T) {
 		t.Fatalf("%d commands", len(got))
 	}
 	eventually(t, "it was given a snapshot, not entries", func() bool {
-		meta, ok := c[2].snapshots.newest()
+		meta, ok := c[2].snapshots.Newest()
 		return ok && meta.Index > behind && meta.File == ""
 	})
 	// It continues and survives a crash, and a new server also receives a
@@ -232,7 +234,7 @@ func TestRestoreCutShort(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	store, err := openSnapshots(t.Context(), filepath.Join(s.dir, "raft", "snapshots"), empty)
+	store, err := raftstore.OpenSnapshots(t.Context(), filepath.Join(s.dir, "raft", "snapshots"), empty)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -276,7 +278,7 @@ func TestLogIsNotCutPastTheStore(t *testing.T) {
 	if err := s.snapshot(0); err != nil {
 		t.Fatal(err)
 	}
-	meta, _ := s.snapshots.newest()
+	meta, _ := s.snapshots.Newest()
 	s.fill("b", 5, 10)
 	if err := s.logs.DeleteRange(1, meta.Index+2); err == nil {
 		t.Fatal("cut past the snapshot")
@@ -294,7 +296,7 @@ func TestLogIsNotCutPastTheStore(t *testing.T) {
 func TestSnapshotIsNewest(t *testing.T) {
 	shard := &list{path: filepath.Join(t.TempDir(), "list")}
 	shard.applied.Store(9)
-	store, err := openSnapshots(t.Context(), t.TempDir(), shard)
+	store, err := raftstore.OpenSnapshots(t.Context(), t.TempDir(), shard)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -318,7 +320,7 @@ func TestSnapshotIsNewest(t *testing.T) {
 	if err != nil || meta.Index != 9 {
 		t.Fatalf("%+v, %v", meta, err)
 	}
-	size, err := r.(*lazySnapshot).write()
+	size, err := r.(*raftstore.LazySnapshot).Prepare()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -341,4 +343,40 @@ func TestSnapshotIsNewest(t *testing.T) {
 	if _, err := io.ReadAll(r); err == nil {
 		t.Fatal("gave a state older than the snapshot")
 	}
+}
+
+// TestDamagedEntry changes a byte of a log entry that must be applied again.
+func TestDamagedEntry(t *testing.T) {
+	t.Parallel()
+	s := mustStart(t, t.TempDir(), Config{})
+	s.waitLead()
+	s.fill("a", 5, 10)
+	s.mustPropose("the one that is hit")
+	s.fill("b", 5, 10)
+	s.crash()
+	hurt := 0
+	files, err := filepath.Glob(filepath.Join(s.dir, "raft", "*.wal"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range files {
+		b, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if at := bytes.Index(b, []byte("is hit")); at >= 0 {
+			hurt++
+			b[at] = 'I'
+			if err := os.WriteFile(name, b, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	if hurt != 1 {
+		t.Fatalf("%d of %q hold the entry", hurt, files)
+	}
+	if err := s.start(); !errors.Is(err, raftstore.ErrDamaged) || !strings.Contains(err.Error(), "empty the data directory") {
+		t.Fatalf("started with a damaged log: %v", err)
+	}
+	s.Node = nil
 }

@@ -9,13 +9,14 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/raftstore"
 )
 
 // fsm connects Raft to the shard. Raft calls all its methods from one
 // goroutine, except Persist.
 type fsm struct {
 	shard     Shard
-	snapshots *snapshotStore
+	snapshots *raftstore.Snapshots
 	// prepare, if set, is called before each entry is applied. It may block.
 	prepare func(l *raft.Log) error
 	// applied is called after each applied entry, with its results.
@@ -102,7 +103,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	if err := f.shard.Restore(r); err != nil {
 		return fmt.Errorf("restore snapshot: %w", err)
 	}
-	if err := f.snapshots.restored(f.shard.AppliedIndex()); err != nil {
+	if err := f.snapshots.Restored(f.shard.AppliedIndex()); err != nil {
 		return err
 	}
 	f.restored()
@@ -118,19 +119,7 @@ type checkpoint struct {
 
 // Persist implements raft.FSMSnapshot.
 func (c *checkpoint) Persist(sink raft.SnapshotSink) error {
-	own, ok := sink.(*snapshotSink)
-	if !ok {
-		return fmt.Errorf("unexpected snapshot sink %T", sink)
-	}
-	if err := c.fsm.shard.Checkpoint(c.fsm.snapshots.ctx); err != nil {
-		return fmt.Errorf("checkpoint: %w", err)
-	}
-	if durable := c.fsm.shard.DurableIndex(); durable < c.index {
-		return fmt.Errorf("checkpoint contains entries up to %d instead of %d", durable, c.index)
-	}
-	own.meta.ShardIndex = c.index
-	own.local = true
-	return nil
+	return c.fsm.snapshots.Checkpoint(sink, c.index)
 }
 
 // Release implements raft.FSMSnapshot.

@@ -3,7 +3,6 @@ package cluster
 import (
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 )
 
@@ -12,45 +11,20 @@ import (
 // forever.
 const diskLimit = 10 * time.Second
 
-// writeWatch observes the writes to the log.
-type writeWatch struct {
-	began atomic.Int64 // start of the current write in Unix nanoseconds; 0 for none
-	err   atomic.Pointer[error]
-}
-
-func (w *writeWatch) begin() { w.began.Store(time.Now().UnixNano()) }
-
-func (w *writeWatch) end(err error) {
-	w.began.Store(0)
-	if err == nil {
-		w.err.Store(nil)
-	} else {
-		w.err.Store(&err)
-	}
-}
-
-// stuck returns how long the current write has taken so far.
-func (w *writeWatch) stuck() time.Duration {
-	if began := w.began.Load(); began != 0 {
-		return time.Since(time.Unix(0, began))
-	}
-	return 0
-}
-
 // watchDisk stops the node if its log can no longer be written, so that another
 // server can lead.
 func (n *Node) watchDisk() {
 	slow := false
 	for n.ctx.Err() == nil {
 		n.rest(time.Second)
-		if was := slow; n.logs.writes.stuck() > slowWrite {
+		if was := slow; n.logs.WriteTime() > slowWrite {
 			if slow = true; !was {
-				n.log.Warn("the log's disk does not respond", "for", n.logs.writes.stuck().Round(time.Second))
+				n.log.Warn("the log's disk does not respond", "for", n.logs.WriteTime().Round(time.Second))
 			}
 		} else {
 			slow = false
 		}
-		if took := n.logs.writes.stuck(); took > n.cfg.diskLimit {
+		if took := n.logs.WriteTime(); took > n.cfg.diskLimit {
 			n.fail(fmt.Errorf("the log's disk has not responded for %v", took.Round(time.Second)))
 			if err := n.transport.mute(); err != nil {
 				n.log.Warn("failed to close Raft's connections", "error", err)
@@ -72,14 +46,14 @@ func (n *Node) Health() error {
 	if n.ctx.Err() != nil {
 		return ErrClosed
 	}
-	if took := n.logs.writes.stuck(); took > slowWrite {
+	if took := n.logs.WriteTime(); took > slowWrite {
 		return errors.New("the log's disk does not respond")
 	}
-	if err := n.terms.err.Load(); err != nil {
-		return *err
+	if err := n.terms.Err(); err != nil {
+		return err
 	}
-	if err := n.logs.writes.err.Load(); err != nil {
-		return fmt.Errorf("write log: %w", *err)
+	if err := n.logs.WriteErr(); err != nil {
+		return fmt.Errorf("write log: %w", err)
 	}
 	return nil
 }
@@ -90,7 +64,7 @@ const restBytes = 1 << 20
 
 // TrimLog removes all but the newest log entries from memory. If a follower
 // needs older ones, they are read from the disk.
-func (n *Node) TrimLog() { n.logs.trim(restBytes) }
+func (n *Node) TrimLog() { n.logs.Trim(restBytes) }
 
 // Stats holds figures of the log for metrics.
 type Stats struct {
@@ -104,18 +78,16 @@ type Stats struct {
 
 // Stats returns the current figures.
 func (n *Node) Stats() Stats {
-	meta, _ := n.snapshots.newest()
+	meta, _ := n.snapshots.Newest()
 	s := Stats{
 		Term: n.raft.CurrentTerm(), Committed: n.raft.CommitIndex(),
 		Applied: n.shard.AppliedIndex(), Durable: n.shard.DurableIndex(),
-		Last: n.raft.LastIndex(), SnapshotIndex: meta.Index, BytesSinceSnapshot: n.logs.bytesAfter(meta.Index),
+		Last: n.raft.LastIndex(), SnapshotIndex: meta.Index, BytesSinceSnapshot: n.logs.BytesAfter(meta.Index),
 	}
 	if first, err := n.logs.FirstIndex(); err == nil { // Health reports errors
 		s.First = first
 	}
-	n.logs.mu.Lock()
-	s.CacheBytes = n.logs.bytes
-	n.logs.mu.Unlock()
+	s.CacheBytes = n.logs.CacheBytes()
 	n.proposer.mu.Lock()
 	s.Queued, s.InFlight = n.proposer.queue.count, len(n.proposer.inflight)
 	n.proposer.mu.Unlock()

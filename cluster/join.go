@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/windrow-dev/windrow/cluster/folder"
 	"github.com/windrow-dev/windrow/cluster/peer"
 )
 
@@ -234,7 +235,7 @@ func (n *Node) admit(ctx context.Context, q joinRequest) (joinResponse, error) {
 
 // admissible refuses requests that would harm the cluster.
 func (n *Node) admissible(q joinRequest) error {
-	if !nodeIDForm().MatchString(q.ID) {
+	if !folder.ValidNodeID(q.ID) {
 		return refuse("node id %q", q.ID)
 	}
 	if _, _, err := net.SplitHostPort(q.RaftAddr); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/windrow-dev/windrow/cluster/folder"
 	"github.com/windrow-dev/windrow/cluster/peer"
 )
 
@@ -164,7 +165,7 @@ func (n *Node) joinAt(addr string) error {
 	if err := n.adopt(cluster); err != nil {
 		return refuse("%v", err)
 	}
-	if err := n.cfg.Folder.forgetFounders(); err != nil { // it may have fixed a set before it found this cluster
+	if err := n.cfg.Folder.ForgetFounders(); err != nil { // it may have fixed a set before it found this cluster
 		return refuse("%v", err)
 	}
 	n.admitted.Store(true)
@@ -191,7 +192,7 @@ func (n *Node) writeBootstrapEntry(g bootstrapMessage) error {
 	if err := n.raft.BootstrapCluster(conf).Error(); err != nil {
 		return fmt.Errorf("create cluster: %w", err)
 	}
-	if err := n.cfg.Folder.forgetFounders(); err != nil {
+	if err := n.cfg.Folder.ForgetFounders(); err != nil {
 		return err
 	}
 	n.admitted.Store(true)
@@ -206,7 +207,7 @@ func (n *Node) serveBootstrap(_ context.Context, b []byte) ([]byte, error) {
 	}
 	if n.admitted.Load() {
 		cluster := n.cfg.Folder.Cluster()
-		return json.Marshal(bootstrapMessage{Self: bootstrapServer{ID: n.ID()}, Member: hex.EncodeToString(cluster[:])})
+		return json.Marshal(bootstrapMessage{Self: folder.BootstrapServer{ID: n.ID()}, Member: hex.EncodeToString(cluster[:])})
 	}
 	n.mu.Lock()
 	g := n.bootstrapper

@@ -134,7 +134,7 @@ const caughtUpPoll = 50 * time.Millisecond
 // caughtUp waits until all entries committed so far are applied. It returns
 // false if the leadership is lost before that.
 func (n *Node) caughtUp(ctx context.Context, term uint64) bool {
-	index, err := n.logs.lastCommand(n.raft.CommitIndex(), n.shard.AppliedIndex())
+	index, err := n.logs.LastCommand(n.raft.CommitIndex(), n.shard.AppliedIndex())
 	for err == nil {
 		wait, cancel := context.WithTimeout(ctx, caughtUpPoll)
 		waited := n.applied.wait(wait, index)

@@ -6,15 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
-	wal "github.com/hashicorp/raft-wal"
 
+	"github.com/windrow-dev/windrow/cluster/clock"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/raftstore"
 )
 
 // Node is this process's node in the cluster.
@@ -24,17 +24,17 @@ type Node struct {
 	log   *slog.Logger
 	shard Shard
 
-	wal       *wal.WAL
-	logs      *logStore
-	terms     *termStore
-	snapshots *snapshotStore
+	wal       raftstore.Disk
+	logs      *raftstore.Log
+	terms     *raftstore.Terms
+	snapshots *raftstore.Snapshots
 	transport *transport
 	raft      *raft.Raft
 	machine   *fsm
 	authors   *authors
 	notify    chan bool // receives Raft's notifications about this node's leadership
 
-	clock    *Clock
+	clock    *clock.Clock
 	proposer *proposer
 	applied  *watermark
 	reads    *readRounds // for the callers on this node
@@ -75,7 +75,7 @@ func Start(cfg Config) (*Node, error) {
 	n := &Node{
 		cfg: cfg, log: cfg.Log, shard: cfg.Shard,
 		notify:  make(chan bool, 16),
-		clock:   newClock(cfg.Clocks),
+		clock:   clock.New(cfg.Clocks),
 		applied: &watermark{current: cfg.Shard.AppliedIndex},
 		changed: make(chan struct{}),
 		failed:  make(chan struct{}),
@@ -112,22 +112,14 @@ func Start(cfg Config) (*Node, error) {
 func (n *Node) open() error {
 	logger := newRaftLogger(n.log)
 	dir := n.cfg.Folder.Path("raft")
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("create log directory: %w", err)
-	}
 	var err error
-	if err = checkTail(dir); err != nil {
-		return fmt.Errorf("open log: %w: %s", err, damagedAdvice)
-	}
-	if n.wal, err = openLog(dir, n.cfg.SegmentBytes, logger); isFull(err) {
-		return fmt.Errorf("open log %s: %w: free some disk space", dir, err)
-	} else if err != nil {
-		return fmt.Errorf("open log %s: %w; if it is damaged, %s", dir, err, damagedAdvice)
-	}
-	if n.snapshots, err = openSnapshots(n.ctx, n.cfg.Folder.Path("raft", "snapshots"), n.shard); err != nil {
+	if n.wal, err = raftstore.OpenDisk(dir, n.cfg.SegmentBytes, logger); err != nil {
 		return err
 	}
-	if err := n.snapshots.recover(); err != nil {
+	if n.snapshots, err = raftstore.OpenSnapshots(n.ctx, n.cfg.Folder.Path("raft", "snapshots"), n.shard); err != nil {
+		return err
+	}
+	if err := n.snapshots.Recover(); err != nil {
 		return err
 	}
 	disk := raft.LogStore(n.wal)
@@ -137,15 +129,15 @@ func (n *Node) open() error {
 	if n.cfg.wrapLog != nil {
 		disk = n.cfg.wrapLog(n.ID(), disk)
 	}
-	if n.logs, err = newLogStore(disk, n.cfg.LogSizes); err != nil {
+	if n.logs, err = raftstore.NewLog(disk, n.cfg.CacheBytes, n.cfg.SnapshotBytes); err != nil {
 		return err
 	}
-	n.logs.dispensable, n.logs.stored, n.logs.full = n.dispensable, n.hints.logged, n.cfg.NoSpace
-	n.logs.applied, n.logs.damaged = n.shard.AppliedIndex, func(error) {} // errors are returned until Raft runs
+	n.logs.Dispensable, n.logs.Stored, n.logs.Full = n.dispensable, n.hints.logged, n.cfg.NoSpace
+	n.logs.Applied, n.logs.Damaged = n.shard.AppliedIndex, func(error) {} // errors are returned until Raft runs
 	if n.hints.stored, err = n.logs.LastIndex(); err != nil {
 		return fmt.Errorf("read log: %w", err)
 	}
-	n.shard.UseLog(n.logs.command)
+	n.shard.UseLog(n.logs.Command)
 	if err := n.alignLog(); err != nil {
 		return err
 	}
@@ -175,10 +167,10 @@ func (n *Node) open() error {
 	if err := n.recoverServers(conf, n.machine); err != nil {
 		return err
 	}
-	n.logs.damaged, n.machine.prepare = n.fail, n.authors.prepare
+	n.logs.Damaged, n.machine.prepare = n.fail, n.authors.prepare
 	// Raft reads all entries after the snapshot here, which detects damaged
 	// ones
-	n.raft, err = guarded(func() (*raft.Raft, error) {
+	n.raft, err = raftstore.Guarded(func() (*raft.Raft, error) {
 		return raft.NewRaft(conf, n.machine, n.logs, n.terms, n.snapshots, n.transport)
 	})
 	if err != nil {
@@ -188,13 +180,23 @@ func (n *Node) open() error {
 	return nil
 }
 
+// openTerms prepares the store of Raft's term and vote.
+func (n *Node) openTerms() {
+	store := raft.StableStore(n.wal)
+	if n.cfg.wrapTerms != nil {
+		store = n.cfg.wrapTerms(n.ID(), store)
+	}
+	n.terms = &raftstore.Terms{StableStore: store, Log: n.log, Ctx: n.ctx, Full: n.cfg.NoSpace, Fail: n.fail,
+		Leave: func() { _ = n.transport.mute() }}
+}
+
 // neverInterval disables Raft's own snapshot timer.
 const neverInterval = 10 * 365 * 24 * time.Hour
 
 // alignLog empties a log that ends before the snapshot. This happens if a crash
 // interrupts the installation of a snapshot. The log does not allow gaps.
 func (n *Node) alignLog() error {
-	meta, ok := n.snapshots.newest()
+	meta, ok := n.snapshots.Newest()
 	last, err := n.logs.LastIndex()
 	if err != nil || !ok || last == 0 || last >= meta.Index {
 		return err
@@ -209,7 +211,7 @@ func (n *Node) alignLog() error {
 
 // snapshotIndex returns the last index of the snapshot that the state contains, or 0.
 func (n *Node) snapshotIndex() uint64 {
-	if meta, ok := n.snapshots.newest(); ok && meta.File == "" {
+	if meta, ok := n.snapshots.Newest(); ok && meta.File == "" {
 		return meta.Index
 	}
 	return 0
@@ -218,7 +220,7 @@ func (n *Node) snapshotIndex() uint64 {
 // dispensable returns an error unless the log up to an entry can be deleted
 // without loss.
 func (n *Node) dispensable(index uint64) error {
-	meta, ok := n.snapshots.newest()
+	meta, ok := n.snapshots.Newest()
 	if !ok || meta.File != "" {
 		return errors.New("there is no snapshot")
 	}
@@ -241,7 +243,7 @@ func (n *Node) applyLog(data []byte) raft.ApplyFuture {
 func (n *Node) onApplied(l *raft.Log, results []command.Result) {
 	if len(l.Data) > 1 {
 		if t, size := binary.Varint(l.Data[1:]); size > 0 { // T follows the format byte
-			n.clock.seen(t)
+			n.clock.Seen(t)
 		}
 	}
 	if n.proposer.applied(l, results) {
@@ -258,7 +260,7 @@ func (n *Node) halt(err error) {
 
 // onRestored is called after a restore of the state, on the applying goroutine.
 func (n *Node) onRestored() {
-	n.clock.seen(n.shard.Time())
+	n.clock.Seen(n.shard.Time())
 	n.applied.advance()
 }
 
@@ -269,7 +271,7 @@ func (n *Node) AppliedIndex() uint64 { return n.shard.AppliedIndex() }
 func (n *Node) ID() string { return n.cfg.Folder.NodeID() }
 
 // Clock returns the clock of the machine's time.
-func (n *Node) Clock() *Clock { return n.clock }
+func (n *Node) Clock() *clock.Clock { return n.clock }
 
 // Failed returns a channel that is closed when the node cannot continue. Err
 // returns the reason.

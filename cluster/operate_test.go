@@ -16,6 +16,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/windrow-dev/windrow/cluster/clock"
 	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/cluster/peer/peertest"
 )
@@ -128,7 +129,7 @@ func TestForgedCommit(t *testing.T) {
 	if err := f.commitUpTo(commitHint{term: 99, index: last + 5}); err == nil {
 		t.Error("a commit of an entry that is not here was passed on")
 	}
-	if err := f.logs.LogStore.StoreLog(&raft.Log{Index: last + 1, Term: 2, Type: raft.LogCommand}); err != nil {
+	if err := f.logs.StoreLog(&raft.Log{Index: last + 1, Term: 2, Type: raft.LogCommand}); err != nil {
 		t.Fatal(err)
 	}
 	if err := f.commitUpTo(commitHint{term: 3, index: last + 1}); !errors.Is(err, errHintTerm) {
@@ -305,9 +306,9 @@ func TestHungDiskLeadsNoLonger(t *testing.T) {
 }
 
 // clocksOf returns the clocks of server i, whose wall clock a test can set.
-func clocksOf(offsets []*atomic.Int64, i int) func() ClockReading {
-	return func() ClockReading {
-		r := readClocks()
+func clocksOf(offsets []*atomic.Int64, i int) func() clock.Reading {
+	return func() clock.Reading {
+		r := clock.System()
 		r.Wall += offsets[i].Load()
 		return r
 	}
@@ -317,11 +318,11 @@ func clocksOf(offsets []*atomic.Int64, i int) func() ClockReading {
 func TestClusterTime_ofANewClusterIsTheDate(t *testing.T) {
 	t.Parallel()
 	var ready atomic.Bool
-	c := mustFoundWith(t, 3, Config{Clocks: func() ClockReading {
+	c := mustFoundWith(t, 3, Config{Clocks: func() clock.Reading {
 		if !ready.Load() {
 			<-time.After(clockAtStart)
 		}
-		return readClocks()
+		return clock.System()
 	}})
 	lead := c.leader()
 	ready.Store(true)
@@ -355,7 +356,7 @@ func TestClusterTime(t *testing.T) {
 	}
 	i := slices.Index(c, lead)
 	offsets[i].Store(int64(time.Hour))
-	if lead.checkClock(t.Context(), patience, jumpWhileUp) {
+	if lead.checkClock(t.Context(), patience, clock.JumpWhileUp) {
 		t.Fatal("one server's clock was taken for a majority's")
 	}
 	if a := ahead(); a > time.Minute {

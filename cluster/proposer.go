@@ -6,6 +6,8 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/windrow-dev/windrow/cluster/clock"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -104,7 +106,7 @@ type entry struct {
 // goroutine wakes the caller directly with the result.
 type proposer struct {
 	apply func(data []byte) raft.ApplyFuture
-	clock *Clock
+	clock *clock.Clock
 
 	wake chan struct{}
 	reap chan *entry
@@ -116,8 +118,8 @@ type proposer struct {
 	unreaped int
 }
 
-func newProposer(apply func([]byte) raft.ApplyFuture, clock *Clock) *proposer {
-	return &proposer{apply: apply, clock: clock, wake: make(chan struct{}, 1), reap: make(chan *entry, unreaped)}
+func newProposer(apply func([]byte) raft.ApplyFuture, c *clock.Clock) *proposer {
+	return &proposer{apply: apply, clock: c, wake: make(chan struct{}, 1), reap: make(chan *entry, unreaped)}
 }
 
 // open accepts commands, because this node leads in a term and has applied all

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/windrow-dev/windrow/cluster/clock"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -54,7 +56,7 @@ func (l *fakeLog) commit(i int) {
 func withProposer(t *testing.T, test func(t *testing.T, p *proposer, l *fakeLog, propose func(ctx context.Context, text string) chan error)) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &fakeLog{}
-		p := newProposer(l.apply, newClock(func() ClockReading { return ClockReading{1, 1} }))
+		p := newProposer(l.apply, clock.New(func() clock.Reading { return clock.Reading{Boot: 1, Wall: 1} }))
 		l.p = p
 		node := &Node{}
 		ctx, cancel := context.WithCancel(t.Context())

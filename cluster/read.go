@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
 	"github.com/windrow-dev/windrow/cluster/command"
 )
 
@@ -68,7 +69,7 @@ func (n *Node) confirmed() (uint64, error) {
 	if n.raft.State() != raft.Leader || n.raft.CurrentTerm() != l.Term {
 		return 0, ErrNotLeader
 	}
-	return n.logs.lastCommand(commit, n.shard.AppliedIndex())
+	return n.logs.LastCommand(commit, n.shard.AppliedIndex())
 }
 
 // readIndex requests the read index from the current leader.

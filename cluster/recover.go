@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,9 +9,10 @@ import (
 	"os"
 
 	"github.com/hashicorp/raft"
-	wal "github.com/hashicorp/raft-wal"
 
+	"github.com/windrow-dev/windrow/cluster/folder"
 	"github.com/windrow-dev/windrow/cluster/peer"
+	"github.com/windrow-dev/windrow/cluster/raftstore"
 	"github.com/windrow-dev/windrow/internal/durable"
 )
 
@@ -28,7 +28,7 @@ const recoveryName = "peers.json"
 
 // RecoverAlone makes a stopped server the only one of its cluster when it starts
 // next. addr is its Raft address.
-func RecoverAlone(f *Folder, addr string) error {
+func RecoverAlone(f *folder.Folder, addr string) error {
 	b, err := json.Marshal([]map[string]string{{"id": f.NodeID(), "address": addr}})
 	if err != nil {
 		return err
@@ -41,39 +41,8 @@ func RecoverAlone(f *Folder, addr string) error {
 
 // LastEntry returns the term and the index of the newest log entry of a stopped
 // server. Both are 0 if it has no log.
-func LastEntry(f *Folder, log *slog.Logger) (term, index uint64, err error) {
-	dir := f.Path("raft")
-	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
-		return 0, 0, nil
-	}
-	if err := checkTail(dir); err != nil {
-		return 0, 0, fmt.Errorf("open log: %w", err)
-	}
-	w, err := guarded(func() (*wal.WAL, error) { return wal.Open(dir, wal.WithLogger(newRaftLogger(log))) })
-	if err != nil {
-		return 0, 0, fmt.Errorf("open log: %w", err)
-	}
-	defer func() { err = errors.Join(err, w.Close()) }()
-	snapshots, err := openSnapshots(context.Background(), f.Path("raft", "snapshots"), nil)
-	if err != nil {
-		return 0, 0, err
-	}
-	return newestEntry(w, snapshots)
-}
-
-// newestEntry returns the term and the index of the newest entry in the log or
-// the snapshot.
-func newestEntry(logs raft.LogStore, snapshots *snapshotStore) (term, index uint64, err error) {
-	meta, _ := snapshots.newest()
-	last, err := logs.LastIndex()
-	if err != nil || last <= meta.Index {
-		return meta.Term, meta.Index, err
-	}
-	var l raft.Log
-	if err := logs.GetLog(last, &l); err != nil {
-		return 0, 0, fmt.Errorf("read log entry %d: %w", last, err)
-	}
-	return l.Term, last, nil
+func LastEntry(f *folder.Folder, log *slog.Logger) (term, index uint64, err error) {
+	return raftstore.LastEntry(f.Path("raft"), newRaftLogger(log))
 }
 
 // recoverServers applies the recovery file once.
@@ -99,11 +68,6 @@ func (n *Node) recoverServers(conf *raft.Config, machine *fsm) error {
 	return os.Rename(name, name+".done")
 }
 
-// rebuildAdvice tells the operator what to do about a server whose state cannot
-// be right.
-const rebuildAdvice = "empty the data directory and start the server again; it gets all data from the other servers. " +
-	"If no other server has the data, see \"Recover a lost majority\" in docs/cluster.md"
-
 // checkState refuses a state that is ahead of the log. In that case the log was
 // lost or replaced, and the cluster may have replaced entries that the state
 // contains.
@@ -112,7 +76,7 @@ func (n *Node) checkState() error {
 	if err != nil {
 		return fmt.Errorf("read log: %w", err)
 	}
-	meta, _ := n.snapshots.newest()
+	meta, _ := n.snapshots.Newest()
 	have, known := n.shard.AppliedIndex(), max(last, meta.Index, meta.ShardIndex)
 	if have <= known {
 		return nil
@@ -125,7 +89,7 @@ func (n *Node) checkState() error {
 	} else if len(conf.Servers) == 1 && conf.Servers[0].ID == n.id {
 		return nil // no other server can have replaced them
 	}
-	return fmt.Errorf("the state contains entries up to %d, but the log ends at %d: %s", have, known, rebuildAdvice)
+	return fmt.Errorf("the state contains entries up to %d, but the log ends at %d: %s", have, known, raftstore.RebuildAdvice)
 }
 
 // recoverLog starts a new log after the state. The operator requests this with
@@ -148,7 +112,7 @@ func (n *Node) recoverLog(applied uint64) error {
 			return err
 		}
 	}
-	if err := n.snapshots.begin(applied, max(term, 1), known); err != nil {
+	if err := n.snapshots.Begin(applied, max(term, 1), known); err != nil {
 		return err
 	}
 	n.admitted.Store(true)
@@ -196,7 +160,7 @@ func (n *Node) storedConfiguration() (raft.Configuration, error) {
 			return raft.DecodeConfiguration(l.Data), nil
 		}
 	}
-	meta, _ := n.snapshots.newest()
+	meta, _ := n.snapshots.Newest()
 	return meta.Configuration, nil
 }
 

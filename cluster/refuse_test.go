@@ -77,7 +77,7 @@ func TestShutdownEndsInTime(t *testing.T) {
 	s.fill("x", 3, 100<<10) // a snapshot is due, too
 	disk.hang.Store(true)
 	go func() { _, _, _ = s.Propose(within(t), []byte("stuck")) }()
-	eventually(t, "the write hangs", func() bool { return s.logs.writes.stuck() > 0 })
+	eventually(t, "the write hangs", func() bool { return s.logs.WriteTime() > 0 })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	begun := time.Now()
@@ -88,7 +88,7 @@ func TestShutdownEndsInTime(t *testing.T) {
 		t.Errorf("it took %v", took)
 	}
 	close(disk.free)
-	eventually(t, "the write is over", func() bool { return s.logs.writes.stuck() == 0 })
+	eventually(t, "the write is over", func() bool { return s.logs.WriteTime() == 0 })
 	s.work.Wait()
 	err := errors.Join(s.closeFiles(), s.net.Close(), s.folder.Close())
 	s.Node = nil
@@ -133,5 +133,17 @@ func TestJoin_refusesTooOldServers(t *testing.T) {
 		}
 	case <-time.After(patience):
 		t.Error("the old server was not refused")
+	}
+}
+
+// TestAnotherClustersFolder checks that a cluster refuses a node whose folder
+// belongs to another cluster.
+func TestAnotherClustersFolder(t *testing.T) {
+	a := mustStart(t, t.TempDir(), Config{})
+	b := mustStart(t, t.TempDir(), Config{})
+	a.waitLead()
+	b.waitLead()
+	if _, err := b.net.Call(within(t), a.addr, callWhoami, nil); err == nil || !strings.Contains(err.Error(), "another cluster") {
+		t.Fatalf("b talks to a: %v", err)
 	}
 }

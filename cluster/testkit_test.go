@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/folder"
 	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/internal/testnode"
 )
@@ -238,7 +239,7 @@ type server struct {
 	tls     peer.Files
 	addr    string
 	net     *peer.Net
-	folder  *Folder
+	folder  *folder.Folder
 	shard   *list
 	void    *void // replaces shard if set
 	program Shard // likewise
@@ -259,7 +260,7 @@ func testLog(name string) *slog.Logger {
 // address.
 func (s *server) start() error {
 	var err error
-	if s.folder, err = OpenFolder(s.dir, s.name); err != nil {
+	if s.folder, err = folder.Open(s.dir, s.name); err != nil {
 		return err
 	}
 	s.warnings = &logText{}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/windrow-dev/windrow/cluster/clock"
 )
 
 // clockEvery is the interval at which the leader checks whether its wall clock
@@ -34,18 +36,18 @@ func (n *Node) keepTime() {
 			return
 		}
 		l, _ := n.Leadership()
-		if !l.Self || n.clock.behind() < time.Millisecond {
+		if !l.Self || n.clock.Behind() < time.Millisecond {
 			continue
 		}
 		text := "the wall clock is ahead of the cluster's time, and no majority of servers agrees with it"
 		if n.alone() {
 			text = unconfirmedLogText
 		}
-		if n.checkClock(n.ctx, clockLimit, jumpWhileUp) {
+		if n.checkClock(n.ctx, clockLimit, clock.JumpWhileUp) {
 			n.cfg.ClockJumped()
 		} else if time.Since(warned) > clockWarn {
 			warned = time.Now()
-			n.log.Warn(text, "ahead", n.clock.behind()) //nolint:sloglint // the text is one of few constants
+			n.log.Warn(text, "ahead", n.clock.Behind()) //nolint:sloglint // the text is one of few constants
 		}
 	}
 }
@@ -57,9 +59,9 @@ func (n *Node) startTime() {
 	if last == 0 {
 		limit = clockAtBootstrap
 	}
-	n.clock.seen(last)
-	if n.clock.behind() > 0 {
-		n.checkClock(n.ctx, limit, jumpAtStart)
+	n.clock.Seen(last)
+	if n.clock.Behind() > 0 {
+		n.checkClock(n.ctx, limit, clock.JumpAtStart)
 	}
 }
 
@@ -82,13 +84,13 @@ func (n *Node) checkClock(ctx context.Context, limit, jump time.Duration) bool {
 		asked++
 		n.work.Go(func() { answers <- n.difference(ctx, string(s.Address)) })
 	}
-	if voters == 1 && !n.clock.trusts(jump) {
+	if voters == 1 && !n.clock.Trusts(jump) {
 		return false
 	}
 	differ := make([]int64, 0, asked)
 	for {
-		if majority(differ, voters) {
-			n.clock.agreed(n.clock.read())
+		if clock.Majority(differ, voters) {
+			n.clock.Agreed(n.clock.Read())
 			return true
 		}
 		if len(differ) == asked {
@@ -98,21 +100,20 @@ func (n *Node) checkClock(ctx context.Context, limit, jump time.Duration) bool {
 	}
 }
 
-// noAnswer stands for a wall clock that could not be read.
-const noAnswer = int64(1) << 62
-
 // difference returns how far another node's wall clock is ahead of this one's,
 // in nanoseconds.
 func (n *Node) difference(ctx context.Context, addr string) int64 {
-	before := n.clock.read().Wall
+	before := n.clock.Read().Wall
 	b, err := n.cfg.Net.Call(ctx, addr, callClock, nil)
-	after := n.clock.read().Wall
+	after := n.clock.Read().Wall
 	if err != nil || len(b) != 8 {
-		return noAnswer
+		return clock.NoAnswer
 	}
 	return int64(binary.BigEndian.Uint64(b)) - (before + (after-before)/2)
 }
 
 func (n *Node) serveClock(context.Context, []byte) ([]byte, error) {
-	return binary.BigEndian.AppendUint64(nil, uint64(n.clock.read().Wall)), nil
+	return binary.BigEndian.AppendUint64(nil, uint64(n.clock.Read().Wall)), nil
 }
+
+const unconfirmedLogText = "the date is far ahead of the cluster's time and not synchronized; it will be used after ten minutes"

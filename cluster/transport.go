@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/windrow-dev/windrow/cluster/raftstore"
 )
 
 // transport is Raft's network transport. It uses the node's single listener,
@@ -101,7 +103,7 @@ func (t *transport) mute() error {
 // Otherwise each attempt to reach a stopped follower would copy the state.
 func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest,
 	resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	lazy, ok := data.(*lazySnapshot)
+	lazy, ok := data.(*raftstore.LazySnapshot)
 	if !ok {
 		return t.snapshots.InstallSnapshot(id, target, args, resp, data)
 	}
@@ -113,7 +115,7 @@ func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 		return err
 	}
 	began := time.Now()
-	if args.Size, err = lazy.write(); err != nil {
+	if args.Size, err = lazy.Prepare(); err != nil {
 		return err
 	}
 	t.node.log.Info("sending a snapshot", "to", nodeOf(id), "index", args.LastLogIndex,

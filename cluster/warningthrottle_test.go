@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/windrow-dev/windrow/cluster/folder"
 )
 
 // TestRepeats_deadPeerCostsFewLines repeats Raft's three messages about a dead
@@ -72,11 +74,11 @@ func TestBrief_leavesOutWhatDiffers(t *testing.T) {
 // TestBootstrapper_agreesOnOneSet passes the messages of other servers to one
 // server, in order.
 func TestBootstrapper_agreesOnOneSet(t *testing.T) {
-	f := func(id, incarnation string) bootstrapServer {
-		return bootstrapServer{ID: id, Addr: id + ":1", Incarnation: incarnation}
+	f := func(id, incarnation string) folder.BootstrapServer {
+		return folder.BootstrapServer{ID: id, Addr: id + ":1", Incarnation: incarnation}
 	}
 	one, two, three, four := f("n1", "a"), f("n2", "b"), f("n3", "c"), f("n4", "d")
-	all := []bootstrapServer{one, two, three}
+	all := []folder.BootstrapServer{one, two, three}
 	for name, c := range map[string]struct {
 		expect int
 		hears  []bootstrapMessage
@@ -89,17 +91,17 @@ func TestBootstrapper_agreesOnOneSet(t *testing.T) {
 		"hearsay does not count":   {3, []bootstrapMessage{{Self: two, Known: all}}, false, ""},
 		"expects nothing, follows": {0, []bootstrapMessage{{Self: two, Expect: 3}, {Self: three, Expect: 3, Known: all, Fixed: fixedName(all)}}, true, ""},
 		"expects nothing, alone":   {0, []bootstrapMessage{{Self: two}, {Self: three}}, false, ""},
-		"others without it":        {3, []bootstrapMessage{{Self: two, Known: []bootstrapServer{two, three, four}, Fixed: "x"}}, false, ""},
+		"others without it":        {3, []bootstrapMessage{{Self: two, Known: []folder.BootstrapServer{two, three, four}, Fixed: "x"}}, false, ""},
 		"one too many":             {2, []bootstrapMessage{{Self: two}, {Self: three}}, true, ""},
 		"other numbers":            {3, []bootstrapMessage{{Self: two, Expect: 5}}, false, "--bootstrap-expect 5"},
 		"a new disk before":        {3, []bootstrapMessage{{Self: two}, {Self: f("n2", "z")}, {Self: three}}, true, ""},
 		"a new disk after":         {2, []bootstrapMessage{{Self: two}, {Self: f("n2", "z")}}, true, "lost its data directory"},
 		"two sets":                 {2, []bootstrapMessage{{Self: two}, {Self: two, Fixed: "other"}}, true, "already agreed"},
-		"one name twice":           {3, []bootstrapMessage{{Self: two}, {Self: bootstrapServer{ID: "n2", Addr: "n5:1", Incarnation: "e"}}}, false, "two servers"},
+		"one name twice":           {3, []bootstrapMessage{{Self: two}, {Self: folder.BootstrapServer{ID: "n2", Addr: "n5:1", Incarnation: "e"}}}, false, "two servers"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var stored []bootstrapServer
-			g := bootstrapper{self: one, expect: c.expect, known: map[string]bootstrapServer{"n1": one}, store: func(set []bootstrapServer) error { stored = set; return nil }}
+			var stored []folder.BootstrapServer
+			g := bootstrapper{self: one, expect: c.expect, known: map[string]folder.BootstrapServer{"n1": one}, store: func(set []folder.BootstrapServer) error { stored = set; return nil }}
 			var err error
 			for _, said := range c.hears {
 				if err = g.merge(said); err != nil {

@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/windrow-dev/windrow/cluster"
+	"github.com/windrow-dev/windrow/cluster/folder"
 	"github.com/windrow-dev/windrow/cmd/node/flags"
 	"github.com/windrow-dev/windrow/internal/node"
 )
@@ -20,14 +21,14 @@ func recoverServer(cfg *node.Config, name string, out io.Writer, log *slog.Logge
 	if _, err := os.Stat(cfg.DataDir); err != nil {
 		return fmt.Errorf("there is no data to recover: %w. Use the same options as for a normal start", err)
 	}
-	folder, err := cluster.OpenFolder(cfg.DataDir, cfg.NodeID)
+	dir, err := folder.Open(cfg.DataDir, cfg.NodeID)
 	if err != nil {
 		return fmt.Errorf("open the data directory: %w", err)
 	}
-	defer func() { err = errors.Join(err, folder.Close()) }()
-	own := folder.NodeID()
+	defer func() { err = errors.Join(err, dir.Close()) }()
+	own := dir.NodeID()
 	if name == flags.ShowData {
-		term, index, err := cluster.LastEntry(folder, log)
+		term, index, err := cluster.LastEntry(dir, log)
 		if err != nil {
 			return err
 		}
@@ -41,7 +42,7 @@ To continue with this server alone, stop all others and add --recover=%s to this
 		return fmt.Errorf("this is server %s: run the command on %s. Then start this server with an empty data directory", own, name)
 	}
 	addr := cfg.RaftAddrForPeers()
-	if err := cluster.RecoverAlone(folder, addr); err != nil {
+	if err := cluster.RecoverAlone(dir, addr); err != nil {
 		return fmt.Errorf("prepare the recovery: %w", err)
 	}
 	fmt.Fprintf(out, `Server %s will continue alone at %s. Start it as usual.

@@ -19,7 +19,9 @@ import (
 	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cluster/blob"
 	"github.com/windrow-dev/windrow/cluster/blob/transfer"
+	"github.com/windrow-dev/windrow/cluster/clock"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/folder"
 	"github.com/windrow-dev/windrow/cluster/journal"
 	"github.com/windrow-dev/windrow/cluster/lead"
 	"github.com/windrow-dev/windrow/cluster/peer"
@@ -51,7 +53,7 @@ type Parts struct {
 	// Network carries HTTP and the connections between nodes.
 	Network peer.Network
 	// Clocks reads the boot clock and the wall clock, from which the cluster's time follows.
-	Clocks func() cluster.ClockReading
+	Clocks func() clock.Reading
 	// Sandboxes compiles modules and runs attempts. The node closes it.
 	Sandboxes Sandboxes
 	// FreeSpace reads the free space of the disk.
@@ -77,7 +79,7 @@ type Node struct {
 	log   *slog.Logger
 
 	// Every node has these parts.
-	folder    *cluster.Folder
+	folder    *folder.Folder
 	disk      *resources.Disk
 	net       *peer.Net
 	blobs     *blobs.Store
@@ -273,7 +275,7 @@ func (n *Node) runUntilClose(ctx context.Context, what string, f func(context.Co
 }
 
 func (n *Node) openFolder(context.Context) (err error) {
-	n.folder, err = cluster.OpenFolder(n.cfg.DataDir, n.cfg.NodeID)
+	n.folder, err = folder.Open(n.cfg.DataDir, n.cfg.NodeID)
 	if err != nil {
 		return fmt.Errorf("open the data directory %s: %w", n.cfg.DataDir, err)
 	}

@@ -3,7 +3,7 @@ package node
 import (
 	"testing"
 
-	"github.com/windrow-dev/windrow/cluster"
+	"github.com/windrow-dev/windrow/cluster/folder"
 )
 
 func TestSecretsKey(t *testing.T) {
@@ -18,16 +18,16 @@ func TestSecretsKey(t *testing.T) {
 		{"a new server that joins others has none", t.TempDir(), Config{Join: []string{"10.0.0.1:8090"}}, false},
 		{"a server of a new cluster has none", t.TempDir(), Config{BootstrapExpect: 3}, false},
 	} {
-		folder, err := cluster.OpenFolder(c.dir, "")
+		dir, err := folder.Open(c.dir, "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		n := &Node{cfg: c.cfg, folder: folder}
+		n := &Node{cfg: c.cfg, folder: dir}
 		ring, err := n.loadKeys()
 		if err != nil || (ring.Encrypting() != "") != c.want {
 			t.Errorf("%s: %v, %v", c.name, (ring.Encrypting() != ""), err)
 		}
-		if err := folder.Close(); err != nil {
+		if err := dir.Close(); err != nil {
 			t.Error(err)
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/windrow-dev/windrow/cluster"
+	"github.com/windrow-dev/windrow/cluster/clock"
 	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/cmd/node/flags"
 	"github.com/windrow-dev/windrow/internal/node"
@@ -85,8 +86,8 @@ func (m *machine) parts(p *process) node.Parts {
 	booted := time.Now().Add(-time.Hour)
 	return node.Parts{
 		Network: p.sockets, Sandboxes: p.sandboxes,
-		Clocks: func() cluster.ClockReading {
-			return cluster.ClockReading{Boot: int64(time.Since(booted)), Wall: time.Now().UnixNano() + m.wallAhead.Load()}
+		Clocks: func() clock.Reading {
+			return clock.Reading{Boot: int64(time.Since(booted)), Wall: time.Now().UnixNano() + m.wallAhead.Load()}
 		},
 		FreeSpace: func() (store.Space, error) {
 			if m.diskFull.Load() {

@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"encoding/binary"
@@ -8,18 +8,19 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/windrow-dev/windrow/cluster/folder"
 )
 
 // Each log entry has its own checksum. The leader computes it in memory, and it
 // is verified wherever the entry is read. The log on disk verifies only its
-// newest write and accepts damaged older ones.
+// Newest write and accepts damaged older ones.
 
 // ErrDamaged reports that a log entry differs from what was written.
 var ErrDamaged = errors.New("the log is damaged")
 
-// damagedAdvice tells the operator what to do about damaged files.
-const damagedAdvice = "empty the data directory and start the server again; it gets all data from the other servers. " +
-	"For a single server, restore a backup"
+// AuthorSize is the size of the id of an entry's author, which precedes the checksum.
+const AuthorSize = 8
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -34,28 +35,24 @@ func checksum(l *raft.Log, author []byte) uint32 {
 
 // sign adds a checksum to an entry, after the id of its author, or verifies the existing one.
 func sign(l *raft.Log) error {
-	if n := len(l.Extensions); n != 0 && n != len(authorID{}) {
+	if n := len(l.Extensions); n != 0 && n != AuthorSize {
 		return verify(l)
 	}
 	l.Extensions = binary.LittleEndian.AppendUint32(slices.Clip(l.Extensions), checksum(l, l.Extensions))
 	return nil
 }
 
-// verify returns an error if an entry differs from what its leader wrote. Old
-// entries without a checksum are accepted.
+// verify returns an error if an entry differs from what its leader wrote.
 func verify(l *raft.Log) error {
-	if len(l.Extensions) == 0 {
-		return nil
-	}
 	if at := len(l.Extensions) - 4; at < 0 || binary.LittleEndian.Uint32(l.Extensions[at:]) != checksum(l, l.Extensions[:at]) {
 		return fmt.Errorf("%w: entry %d of term %d does not match its checksum", ErrDamaged, l.Index, l.Term)
 	}
 	return nil
 }
 
-// guarded calls open and converts a panic to an error that wraps ErrDamaged.
+// Guarded calls open and converts a panic to an error that wraps ErrDamaged.
 // The libraries panic if their files are damaged.
-func guarded[T any](open func() (T, error)) (v T, err error) {
+func Guarded[T any](open func() (T, error)) (v T, err error) {
 	defer func() {
 		fault := recover()
 		if fault == nil {
@@ -68,7 +65,7 @@ func guarded[T any](open func() (T, error)) (v T, err error) {
 		if !errors.Is(why, ErrDamaged) {
 			why = fmt.Errorf("%w: %w", ErrDamaged, why)
 		}
-		err = fmt.Errorf("%w: %s", why, damagedAdvice)
+		err = fmt.Errorf("%w: %s", why, folder.DamagedAdvice)
 	}()
 	return open()
 }

@@ -1,4 +1,4 @@
-package cluster
+package folder
 
 import (
 	"fmt"
@@ -13,7 +13,7 @@ import (
 
 func TestFolder(t *testing.T) {
 	dir := t.TempDir()
-	f, err := OpenFolder(dir, "")
+	f, err := Open(dir, "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -21,22 +21,22 @@ func TestFolder(t *testing.T) {
 	if id == "" || f.Cluster() != (peer.ClusterID{}) {
 		t.Fatalf("a new folder is %q of %x", id, f.Cluster())
 	}
-	if _, err := OpenFolder(dir, ""); err == nil || !strings.Contains(err.Error(), fmt.Sprint("in use by pid ", os.Getpid())) {
+	if _, err := Open(dir, ""); err == nil || !strings.Contains(err.Error(), fmt.Sprint("in use by pid ", os.Getpid())) {
 		t.Fatalf("opened twice: %v", err)
 	}
-	if err := f.adopt(peer.ClusterID{1}, true); err != nil {
+	if err := f.Adopt(peer.ClusterID{1}, true); err != nil {
 		t.Fatal(err)
 	}
-	if err := f.adopt(peer.ClusterID{2}, false); err == nil || !strings.Contains(err.Error(), "belongs to cluster 01") {
+	if err := f.Adopt(peer.ClusterID{2}, false); err == nil || !strings.Contains(err.Error(), "belongs to cluster 01") {
 		t.Fatalf("joined a second cluster: %v", err)
 	}
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := OpenFolder(dir, "other"); err == nil || !strings.Contains(err.Error(), id) {
+	if _, err := Open(dir, "other"); err == nil || !strings.Contains(err.Error(), id) {
 		t.Fatalf("opened under another id: %v", err)
 	}
-	again, err := OpenFolder(dir, id)
+	again, err := Open(dir, id)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ func TestFolder(t *testing.T) {
 		t.Fatalf("reopened as %q of %x", again.NodeID(), again.Cluster())
 	}
 	for _, bad := range []string{"a b", "-x", strings.Repeat("x", 64), "ä"} {
-		if _, err := OpenFolder(t.TempDir(), bad); err == nil {
+		if _, err := Open(t.TempDir(), bad); err == nil {
 			t.Errorf("node id %q was taken", bad)
 		}
 	}
@@ -59,7 +59,7 @@ func TestLockOfTheDead(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	f, err := OpenFolder(dir, "n1")
+	f, err := Open(dir, "n1")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func TestLockOfTheDead(t *testing.T) {
 	}
 	opened := make(chan error)
 	go func() {
-		again, err := OpenFolder(dir, "n1")
+		again, err := Open(dir, "n1")
 		if err == nil {
 			err = again.Close()
 		}
@@ -84,17 +84,5 @@ func TestLockOfTheDead(t *testing.T) {
 	}
 	if err := <-opened; err != nil {
 		t.Fatal(err)
-	}
-}
-
-// TestAnotherClustersFolder checks that a cluster refuses a node whose folder
-// belongs to another cluster.
-func TestAnotherClustersFolder(t *testing.T) {
-	a := mustStart(t, t.TempDir(), Config{})
-	b := mustStart(t, t.TempDir(), Config{})
-	a.waitLead()
-	b.waitLead()
-	if _, err := b.net.Call(within(t), a.addr, callWhoami, nil); err == nil || !strings.Contains(err.Error(), "another cluster") {
-		t.Fatalf("b talks to a: %v", err)
 	}
 }

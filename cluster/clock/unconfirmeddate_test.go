@@ -1,4 +1,4 @@
-package cluster
+package clock
 
 import (
 	"testing"
@@ -24,15 +24,15 @@ func TestDoubt_loneServerAndItsDate(t *testing.T) {
 		"set by hand, without a server": {3 * 24 * time.Hour, time.Hour, false, 3 * 24 * time.Hour, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := ClockReading{Boot: 1e9, Wall: 1.8e18}
-			clock := newClock(func() ClockReading { return r })
+			r := Reading{Boot: 1e9, Wall: 1.8e18}
+			clock := New(func() Reading { return r })
 			clock.synchronized = func() bool { return c.synchronized }
 			run := func(d time.Duration) {
 				for ; d > 0; d -= time.Second {
 					r.Boot += int64(time.Second)
 					r.Wall += int64(time.Second)
-					if clock.trusts(jumpWhileUp) {
-						clock.agreed(r)
+					if clock.Trusts(JumpWhileUp) {
+						clock.Agreed(r)
 					}
 					clock.Now()
 				}
@@ -63,7 +63,7 @@ func TestDoubt_atStart(t *testing.T) {
 		"new cluster": {0, true}, "a weekend": {now - int64(60*time.Hour), true}, "ten years": {now - int64(10*year), false},
 	} {
 		var d unconfirmedDate
-		if got := d.mayFollow(ClockReading{Boot: 1, Wall: now}, c.last, false, jumpAtStart); got != c.want {
+		if got := d.mayFollow(Reading{Boot: 1, Wall: now}, c.last, false, JumpAtStart); got != c.want {
 			t.Errorf("%s: followed %v", name, got)
 		}
 	}

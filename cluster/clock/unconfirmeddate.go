@@ -1,4 +1,4 @@
-package cluster
+package clock
 
 import "time"
 
@@ -10,11 +10,10 @@ import "time"
 // it has followed a wrong date, it would run at half speed for as long as the
 // date was ahead.
 const (
-	jumpAtStart        = 30 * 24 * time.Hour // after the server was stopped
-	jumpWhileUp        = time.Hour
-	confirmAfter       = 10 * time.Minute
-	leastT             = int64(365 * 24 * time.Hour) // an earlier T means that the cluster is new
-	unconfirmedLogText = "the date is far ahead of the cluster's time and not synchronized; it will be used after ten minutes"
+	JumpAtStart  = 30 * 24 * time.Hour // after the server was stopped
+	JumpWhileUp  = time.Hour
+	confirmAfter = 10 * time.Minute
+	leastT       = int64(365 * 24 * time.Hour) // an earlier T means that the cluster is new
 )
 
 // unconfirmedDate stores since when the wall clock has shown a date that is not
@@ -26,7 +25,7 @@ type unconfirmedDate struct {
 
 // mayFollow reports whether a single server may follow a reading that is ahead
 // of t.
-func (d *unconfirmedDate) mayFollow(r ClockReading, t int64, synchronized bool, jump time.Duration) bool {
+func (d *unconfirmedDate) mayFollow(r Reading, t int64, synchronized bool, jump time.Duration) bool {
 	if synchronized || t < leastT || r.Wall-t <= int64(jump) {
 		d.since = 0
 		return true
@@ -37,9 +36,9 @@ func (d *unconfirmedDate) mayFollow(r ClockReading, t int64, synchronized bool, 
 	return r.Boot-d.since >= int64(confirmAfter)
 }
 
-// trusts reports whether this server, as the only voter, may follow its wall
+// Trusts reports whether this server, as the only voter, may follow its wall
 // clock now.
-func (c *Clock) trusts(jump time.Duration) bool {
+func (c *Clock) Trusts(jump time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r := c.read()

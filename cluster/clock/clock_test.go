@@ -1,4 +1,4 @@
-package cluster
+package clock
 
 import (
 	"fmt"
@@ -11,7 +11,7 @@ import (
 
 // TestTimeline runs scenarios with two clocks in seconds. "+n" lets both run,
 // "wall+n" and "wall-n" set the wall clock, "agree" is the agreement of a
-// majority, and "seen n" is a T from the log. "= n" is the expected T since the
+// Majority, and "seen n" is a T from the log. "= n" is the expected T since the
 // start, which is at 1000.
 func TestTimeline(t *testing.T) {
 	for name, story := range map[string]string{
@@ -33,12 +33,12 @@ func TestTimeline(t *testing.T) {
 
 func tell(t *testing.T, story string) {
 	const start = int64(1000e9)
-	r := ClockReading{Boot: 5e9, Wall: start}
+	r := Reading{Boot: 5e9, Wall: start}
 	line := timeline{t: start}
 	if !strings.HasPrefix(story, "agree") { // on a new leader, T comes from the log alone
 		line.t = start - int64(1000e9)
 	}
-	line.now(ClockReading{Boot: r.Boot, Wall: 0})
+	line.now(Reading{Boot: r.Boot, Wall: 0})
 	words := strings.Fields(story)
 	for i := 0; i < len(words); i++ {
 		var n float64
@@ -74,7 +74,7 @@ func tell(t *testing.T, story string) {
 // may run faster than the boot clock only after an agreement.
 func TestTimelineHolds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		r := ClockReading{Boot: 1e9, Wall: 1000e9}
+		r := Reading{Boot: 1e9, Wall: 1000e9}
 		var line timeline
 		line.seen(rapid.Int64Range(0, 2000e9).Draw(t, "last"))
 		last := line.now(r)
@@ -119,20 +119,20 @@ func TestMajority(t *testing.T) {
 		{[]int64{-s}, 3, true},
 		{[]int64{s + 1}, 3, false},
 		{[]int64{s + 1, 5}, 3, true},
-		{[]int64{noAnswer, noAnswer}, 3, false},
+		{[]int64{NoAnswer, NoAnswer}, 3, false},
 		{[]int64{0}, 5, false},
 		{[]int64{0, 0}, 5, true},
 		{[]int64{0, 2 * s, 2 * s, 2 * s}, 5, false},
 	} {
-		if got := majority(c.differ, c.servers); got != c.want {
+		if got := Majority(c.differ, c.servers); got != c.want {
 			t.Errorf("%v of %d: %v", c.differ, c.servers, got)
 		}
 	}
 }
 
 func TestReadClocks(t *testing.T) {
-	a := readClocks()
-	b := readClocks()
+	a := System()
+	b := System()
 	if a.Boot <= 0 || b.Boot < a.Boot || b.Wall == 0 {
 		t.Fatalf("%+v then %+v", a, b)
 	}
@@ -146,7 +146,7 @@ func TestReadingsApart(t *testing.T) {
 		now := int64(1000e9)
 		pass := func() { now += rapid.Int64Range(1, 40e6).Draw(t, "passes") }
 		line := timeline{}
-		line.agreed(ClockReading{Boot: now - 900e9, Wall: now})
+		line.agreed(Reading{Boot: now - 900e9, Wall: now})
 		for range rapid.IntRange(2, 20).Draw(t, "readings") {
 			r := readBoth(func() int64 { w := now; pass(); return w }, func() int64 { b := now - 900e9; pass(); return b })
 			if at := line.now(r); at > now {

@@ -1,4 +1,4 @@
-package cluster
+package clock
 
 import (
 	"time"
@@ -6,9 +6,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// readClocks reads the boot-time clock, which keeps running while the system is
+// System reads the boot-time clock, which keeps running while the system is
 // suspended.
-func readClocks() ClockReading {
+func System() Reading {
 	return readBoth(func() int64 { return time.Now().UnixNano() }, readBoot)
 }
 

@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"bytes"
@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/metadb"
@@ -33,7 +34,7 @@ func logEntryOf(index uint64, size int) *raft.Log {
 // fullLog writes entries of which the last one fills the first file, and returns that file.
 func fullLog(t *testing.T, dir string, entries uint64) string {
 	t.Helper()
-	w, err := wal.Open(dir, wal.WithSegmentSize(testSegment), wal.WithMetaStore(&unrotated{}), wal.WithLogger(newRaftLogger(testLog("n"))))
+	w, err := wal.Open(dir, wal.WithSegmentSize(testSegment), wal.WithMetaStore(&unrotated{}), wal.WithLogger(hclog.NewNullLogger()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +79,7 @@ func TestOpenLog_continuesAfterAnInterruptedRotation(t *testing.T) {
 // appendAfterOpen opens a log, reads all its entries and adds one.
 func appendAfterOpen(t *testing.T, dir string, want uint64) {
 	t.Helper()
-	w, err := openLog(dir, testSegment, newRaftLogger(testLog("n")))
+	w, err := openLog(dir, testSegment, hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +108,7 @@ func TestOpenLog_erasesNothingBeforeACompleteWrite(t *testing.T) {
 	if err := os.WriteFile(file, b, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openLog(dir, testSegment, newRaftLogger(testLog("n"))); !errors.Is(err, ErrDamaged) {
+	if _, err := openLog(dir, testSegment, hclog.NewNullLogger()); !errors.Is(err, ErrDamaged) {
 		t.Errorf("got %v, want ErrDamaged", err)
 	}
 }
@@ -127,12 +128,12 @@ func (l *failsOnce) DeleteRange(from, to uint64) error {
 }
 
 func TestLogStore_stopsAfterAFailedDeletionOfItsEnd(t *testing.T) {
-	s, err := newLogStore(&failsOnce{LogStore: raft.NewInmemStore()}, LogSizes{CacheBytes: 1 << 20, SnapshotBytes: 16 << 20})
+	s, err := NewLog(&failsOnce{LogStore: raft.NewInmemStore()}, 1<<20, 16<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
 	stopped := false
-	s.stored, s.applied, s.damaged = func(uint64) {}, func() uint64 { return 0 }, func(error) { stopped = true }
+	s.Stored, s.Applied, s.Damaged = func(uint64) {}, func() uint64 { return 0 }, func(error) { stopped = true }
 	if err := s.StoreLogs([]*raft.Log{logEntryOf(1, 1), logEntryOf(2, 1)}); err != nil {
 		t.Fatal(err)
 	}

@@ -1,10 +1,12 @@
-package cluster
+package raftstore
 
 import (
 	"errors"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 // TestTail damages each group of eight bytes of a log in turn. If the head of a
@@ -12,11 +14,17 @@ import (
 // be reported, except in the last write, which a crash may have interrupted.
 func TestTail(t *testing.T) {
 	t.Parallel()
-	s := mustStart(t, t.TempDir(), Config{})
-	s.waitLead()
-	s.fill("a", 30, 200)
-	s.crash()
-	dir := filepath.Join(s.dir, "raft")
+	dir := t.TempDir()
+	disk, err := OpenDisk(dir, testSegment, hclog.NewNullLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range uint64(32) {
+		err = errors.Join(err, disk.StoreLog(logEntryOf(i+1, 200)))
+	}
+	if err := errors.Join(err, disk.Close()); err != nil {
+		t.Fatal(err)
+	}
 	names, err := filepath.Glob(filepath.Join(dir, "*.wal"))
 	if err != nil || len(names) != 1 {
 		t.Fatal(names, err)

@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"errors"
@@ -6,26 +6,27 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// logStore wraps the log on disk. It keeps the newest entries in memory, up to
+// Log wraps the log on disk. It keeps the newest entries in memory, up to
 // a limit in bytes. It counts the written bytes, which triggers snapshots. And
 // it refuses to delete entries whose effects the shard has not stored durably.
-type logStore struct {
+type Log struct {
 	raft.LogStore
-	// dispensable returns an error unless everything up to an entry is stored
+	// Dispensable returns an error unless everything up to an entry is stored
 	// durably elsewhere.
-	dispensable func(index uint64) error
+	Dispensable func(index uint64) error
 	grown       chan struct{} // signals that the log has grown by markEvery
 	markEvery   int64         // distance between two marks in bytes
-	stored      func(last uint64)
-	damaged     func(error) // called with the error for a damaged entry
-	full        func()      // called when the disk is full
-	// applied returns the newest entry that the state contains.
-	applied func() uint64
+	Stored      func(last uint64)
+	Damaged     func(error) // called with the error for a damaged entry
+	Full        func()      // called when the disk is full
+	// Applied returns the newest entry that the state contains.
+	Applied func() uint64
 	writes  writeWatch
 	// broken is set after the end of the log could not be deleted. raft-wal would let a
 	// second try succeed without writing its index, and entries would be lost.
@@ -38,6 +39,11 @@ type logStore struct {
 	marks  []logMark
 	total  int64 // estimated number of bytes ever stored
 }
+
+// RebuildAdvice tells the operator what to do about a server whose state cannot
+// be right.
+const RebuildAdvice = "empty the data directory and start the server again; it gets all data from the other servers. " +
+	"If no other server has the data, see \"Recover a lost majority\" in docs/cluster.md"
 
 // logMark holds the number of bytes that were stored up to and including an
 // entry.
@@ -52,8 +58,10 @@ const marksPerSnapshot = 16
 // entryOverhead is the approximate size of an entry without its data.
 const entryOverhead = 64
 
-func newLogStore(disk raft.LogStore, sizes LogSizes) (*logStore, error) {
-	s := &logStore{LogStore: disk, limit: sizes.CacheBytes, markEvery: sizes.SnapshotBytes / marksPerSnapshot, grown: make(chan struct{}, 1)}
+// NewLog wraps a log. It keeps cacheBytes in memory, and expects a snapshot every snapshotBytes.
+// The caller sets the callbacks before the first use.
+func NewLog(disk raft.LogStore, cacheBytes int, snapshotBytes int64) (*Log, error) {
+	s := &Log{LogStore: disk, limit: cacheBytes, markEvery: snapshotBytes / marksPerSnapshot, grown: make(chan struct{}, 1)}
 	first, err := disk.FirstIndex()
 	if err != nil {
 		return nil, fmt.Errorf("read log: %w", err)
@@ -76,7 +84,7 @@ func newLogStore(disk raft.LogStore, sizes LogSizes) (*logStore, error) {
 const samples = 64
 
 // estimate estimates the size of an existing log in bytes.
-func (s *logStore) estimate(first, last uint64) (int64, error) {
+func (s *Log) estimate(first, last uint64) (int64, error) {
 	step := max((last-first+1)/samples, 1)
 	var sum, n int64
 	for i := first; i <= last; i += step {
@@ -92,10 +100,10 @@ func (s *logStore) estimate(first, last uint64) (int64, error) {
 
 // IsMonotonic implements raft.MonotonicLogStore. The log on disk does not allow
 // gaps, so Raft must empty it after it has installed a snapshot.
-func (s *logStore) IsMonotonic() bool { return true }
+func (s *Log) IsMonotonic() bool { return true }
 
 // GetLog implements raft.LogStore.
-func (s *logStore) GetLog(index uint64, l *raft.Log) error {
+func (s *Log) GetLog(index uint64, l *raft.Log) error {
 	s.mu.Lock()
 	if n := len(s.recent); n > 0 {
 		if first := s.recent[0].Index; index >= first && index < first+uint64(n) {
@@ -109,17 +117,17 @@ func (s *logStore) GetLog(index uint64, l *raft.Log) error {
 		return err
 	}
 	err := verify(l)
-	if err != nil && s.damaged != nil {
-		s.damaged(err)
+	if err != nil && s.Damaged != nil {
+		s.Damaged(err)
 	}
 	return err
 }
 
 // StoreLog implements raft.LogStore.
-func (s *logStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
+func (s *Log) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
 
 // StoreLogs implements raft.LogStore.
-func (s *logStore) StoreLogs(logs []*raft.Log) error {
+func (s *Log) StoreLogs(logs []*raft.Log) error {
 	if err := s.broken.Load(); err != nil {
 		return *err
 	}
@@ -132,10 +140,10 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	err := s.LogStore.StoreLogs(logs)
 	s.writes.end(err)
 	if isFull(err) {
-		s.full() // Raft retries
+		s.Full() // Raft retries
 	}
 	if errors.Is(err, types.ErrSealed) { // only finishRotation helps
-		s.damaged(fmt.Errorf("the log could not start its next file: check the disk and restart the server: %w", err))
+		s.Damaged(fmt.Errorf("the log could not start its next file: check the disk and restart the server: %w", err))
 	}
 	if err != nil {
 		return err
@@ -145,11 +153,11 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 		s.keep(l)
 	}
 	s.mu.Unlock()
-	s.stored(logs[len(logs)-1].Index)
+	s.Stored(logs[len(logs)-1].Index)
 	return nil
 }
 
-func (s *logStore) keep(l *raft.Log) {
+func (s *Log) keep(l *raft.Log) {
 	size := len(l.Data) + entryOverhead
 	if n := len(s.recent); n > 0 && s.recent[n-1].Index+1 != l.Index {
 		s.recent, s.bytes = nil, 0
@@ -173,9 +181,9 @@ func (s *logStore) keep(l *raft.Log) {
 	}
 }
 
-// trim removes the oldest entries from memory until at most this number of
+// Trim removes the oldest entries from memory until at most this number of
 // bytes is left. They remain on disk.
-func (s *logStore) trim(bytes int) {
+func (s *Log) Trim(bytes int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	drop := 0
@@ -187,7 +195,7 @@ func (s *logStore) trim(bytes int) {
 
 // DeleteRange implements raft.LogStore. Raft deletes the start of the log after
 // a snapshot, and the end if it conflicts with the leader's log.
-func (s *logStore) DeleteRange(from, to uint64) error {
+func (s *Log) DeleteRange(from, to uint64) error {
 	if err := s.broken.Load(); err != nil {
 		return *err
 	}
@@ -200,25 +208,25 @@ func (s *logStore) DeleteRange(from, to uint64) error {
 		return err
 	}
 	if from <= first {
-		if err := s.dispensable(min(to, last)); err != nil {
+		if err := s.Dispensable(min(to, last)); err != nil {
 			return fmt.Errorf("drop log entries up to %d: %w", to, err)
 		}
-	} else if have := s.applied(); from <= have {
-		err := fmt.Errorf("the leader's log differs from entry %d on, but the state here contains entries up to %d: %s", from, have, rebuildAdvice)
-		s.damaged(err)
+	} else if have := s.Applied(); from <= have {
+		err := fmt.Errorf("the leader's log differs from entry %d on, but the state here contains entries up to %d: %s", from, have, RebuildAdvice)
+		s.Damaged(err)
 		return err
 	}
 	s.forget(from, to, from <= first)
 	if err = s.LogStore.DeleteRange(from, to); err != nil && from > first {
 		err = fmt.Errorf("delete the log from entry %d on: %w: check the disk and restart the server", from, err)
 		s.broken.Store(&err)
-		s.damaged(err)
+		s.Damaged(err)
 	}
 	return err
 }
 
 // forget removes a range of entries from memory.
-func (s *logStore) forget(from, to uint64, prefix bool) {
+func (s *Log) forget(from, to uint64, prefix bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var kept []*raft.Log
@@ -239,8 +247,8 @@ func (s *logStore) forget(from, to uint64, prefix bool) {
 	}
 }
 
-// bytesAfter estimates the size in bytes of all entries after index.
-func (s *logStore) bytesAfter(index uint64) int64 {
+// BytesAfter estimates the size in bytes of all entries after index.
+func (s *Log) BytesAfter(index uint64) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i := len(s.marks) - 1; i >= 0; i-- {
@@ -251,9 +259,9 @@ func (s *logStore) bytesAfter(index uint64) int64 {
 	return s.total - s.marks[0].total
 }
 
-// trailing returns the number of newest entries up to last that have about this
+// Trailing returns the number of newest entries up to last that have about this
 // size in bytes.
-func (s *logStore) trailing(last uint64, bytes int64) uint64 {
+func (s *Log) Trailing(last uint64, bytes int64) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i := len(s.marks) - 1; i >= 0; i-- {
@@ -264,10 +272,10 @@ func (s *logStore) trailing(last uint64, bytes int64) uint64 {
 	return last - min(s.marks[0].index, last)
 }
 
-// lastCommand returns the newest entry at or below index that reaches the
+// LastCommand returns the newest entry at or below index that reaches the
 // shard, or applied if there is none after it. Raft's own entries never reach
 // the shard, so waiting for them would never end.
-func (s *logStore) lastCommand(index, applied uint64) (uint64, error) {
+func (s *Log) LastCommand(index, applied uint64) (uint64, error) {
 	for i := index; i > applied; i-- {
 		var l raft.Log
 		switch err := s.GetLog(i, &l); {
@@ -282,9 +290,9 @@ func (s *logStore) lastCommand(index, applied uint64) (uint64, error) {
 	return min(index, applied), nil
 }
 
-// command returns the commands of an entry, or nil for one of Raft's own
+// Command returns the commands of an entry, or nil for one of Raft's own
 // entries.
-func (s *logStore) command(index uint64) (entry []byte, term uint64, err error) {
+func (s *Log) Command(index uint64) (entry []byte, term uint64, err error) {
 	var l raft.Log
 	if err := s.GetLog(index, &l); err != nil {
 		return nil, 0, err
@@ -293,4 +301,50 @@ func (s *logStore) command(index uint64) (entry []byte, term uint64, err error) 
 		return nil, l.Term, nil
 	}
 	return l.Data, l.Term, nil
+}
+
+// Grown returns a channel that signals when the log has grown by a part of the distance between two snapshots.
+func (s *Log) Grown() <-chan struct{} { return s.grown }
+
+// CacheBytes returns the size of the entries in memory.
+func (s *Log) CacheBytes() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.bytes
+}
+
+// WriteTime returns how long the current write has taken so far, or 0 if there is none.
+func (s *Log) WriteTime() time.Duration { return s.writes.stuck() }
+
+// WriteErr returns the error of the last write.
+func (s *Log) WriteErr() error {
+	if err := s.writes.err.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// writeWatch observes the writes to the log.
+type writeWatch struct {
+	began atomic.Int64 // start of the current write in Unix nanoseconds; 0 for none
+	err   atomic.Pointer[error]
+}
+
+func (w *writeWatch) begin() { w.began.Store(time.Now().UnixNano()) }
+
+func (w *writeWatch) end(err error) {
+	w.began.Store(0)
+	if err == nil {
+		w.err.Store(nil)
+	} else {
+		w.err.Store(&err)
+	}
+}
+
+// stuck returns how long the current write has taken so far.
+func (w *writeWatch) stuck() time.Duration {
+	if began := w.began.Load(); began != 0 {
+		return time.Since(time.Unix(0, began))
+	}
+	return 0
 }

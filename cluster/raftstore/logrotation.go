@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"encoding/binary"
@@ -26,7 +26,7 @@ import (
 
 // openLog opens the log for writing. Its files have about segmentBytes each.
 func openLog(dir string, segmentBytes int, log hclog.Logger) (*wal.WAL, error) {
-	return guarded(func() (*wal.WAL, error) {
+	return Guarded(func() (*wal.WAL, error) {
 		if err := finishRotation(dir); err != nil {
 			return nil, err
 		}

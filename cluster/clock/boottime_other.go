@@ -1,17 +1,17 @@
 //go:build !linux
 
-package cluster
+package clock
 
 import "time"
 
 var processStart = time.Now()
 
-// readClocks reads the runtime's monotonic clock, which may stop while the
+// System reads the runtime's monotonic clock, which may stop while the
 // system is suspended. The wall clock is then ahead, and T follows it once the
 // servers agree.
-func readClocks() ClockReading {
+func System() Reading {
 	now := time.Now()
-	return ClockReading{Boot: int64(now.Sub(processStart)) + 1, Wall: now.UnixNano()}
+	return Reading{Boot: int64(now.Sub(processStart)) + 1, Wall: now.UnixNano()}
 }
 
 // synchronized returns true, because the boot clock may stop while the system

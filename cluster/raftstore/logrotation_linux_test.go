@@ -1,8 +1,10 @@
-package cluster
+package raftstore
 
 import (
 	"errors"
 	"testing"
+
+	"github.com/hashicorp/go-hclog"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
 )
@@ -10,7 +12,7 @@ import (
 func TestOpenLog_continuesAfterARotationOnAFullDisk(t *testing.T) {
 	const size = 4 << 20
 	d := testnode.NewDisk(t, 32)
-	w, err := openLog(d.Dir, size, newRaftLogger(testLog("n")))
+	w, err := openLog(d.Dir, size, hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}

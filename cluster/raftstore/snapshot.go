@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"bufio"
@@ -14,11 +14,21 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/windrow-dev/windrow/cluster/folder"
 	"github.com/windrow-dev/windrow/internal/durable"
 )
 
-// snapshotMeta describes the node's only snapshot. It is stored in a file.
-type snapshotMeta struct {
+// Shard is the state of which snapshots are taken. cluster.Shard describes the methods.
+type Shard interface {
+	AppliedIndex() uint64
+	DurableIndex() uint64
+	Checkpoint(ctx context.Context) error
+	WriteSnapshot(ctx context.Context, w io.Writer) (index, term uint64, err error)
+	Restore(r io.Reader) error
+}
+
+// SnapshotMeta describes the node's only snapshot. It is stored in a file.
+type SnapshotMeta struct {
 	ID                 string             `json:"id"`
 	Index              uint64             `json:"index"`
 	Term               uint64             `json:"term"`
@@ -31,41 +41,42 @@ type snapshotMeta struct {
 	File string `json:"file,omitempty"`
 }
 
-func (m *snapshotMeta) raft(size int64) *raft.SnapshotMeta {
+func (m *SnapshotMeta) raft(size int64) *raft.SnapshotMeta {
 	return &raft.SnapshotMeta{
 		Version: raft.SnapshotVersionMax, ID: m.ID, Index: m.Index, Term: m.Term,
 		Configuration: m.Configuration, ConfigurationIndex: m.ConfigurationIndex, Size: size,
 	}
 }
 
-// snapshotStore implements raft.SnapshotStore without copies of the state: the
+// Snapshots implements raft.SnapshotStore without copies of the state: the
 // shard itself is the snapshot. A file is written only to send a snapshot to a
 // follower. Its state may be newer than the snapshot's index, because a shard
 // skips entries that it already has. A received snapshot is first written to a
 // file, which is deleted once the shard has restored it.
-type snapshotStore struct {
+type Snapshots struct {
 	ctx   context.Context // cancels writing when the node closes
 	dir   string
 	shard Shard
 
 	mu   sync.Mutex
-	meta *snapshotMeta // nil if there is none
+	meta *SnapshotMeta // nil if there is none
 }
 
 const metaName = "snapshot.json"
 
-func openSnapshots(ctx context.Context, dir string, shard Shard) (*snapshotStore, error) {
+// OpenSnapshots opens a folder of snapshots, and creates it if necessary.
+func OpenSnapshots(ctx context.Context, dir string, shard Shard) (*Snapshots, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create snapshot directory: %w", err)
 	}
-	s := &snapshotStore{ctx: ctx, dir: dir, shard: shard}
+	s := &Snapshots{ctx: ctx, dir: dir, shard: shard}
 	b, err := os.ReadFile(filepath.Join(dir, metaName))
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 	case err != nil:
 		return nil, fmt.Errorf("read snapshot: %w", err)
 	default:
-		s.meta = &snapshotMeta{}
+		s.meta = &SnapshotMeta{}
 		if err := json.Unmarshal(b, s.meta); err != nil {
 			return nil, fmt.Errorf("read snapshot: %w", err)
 		}
@@ -74,7 +85,7 @@ func openSnapshots(ctx context.Context, dir string, shard Shard) (*snapshotStore
 }
 
 // sweep deletes files that remained after a crash.
-func (s *snapshotStore) sweep() error {
+func (s *Snapshots) sweep() error {
 	names, err := filepath.Glob(filepath.Join(s.dir, "*.data"))
 	if err != nil {
 		return err
@@ -90,9 +101,9 @@ func (s *snapshotStore) sweep() error {
 	return nil
 }
 
-// recover completes a restore that a crash has interrupted. It returns an error
+// Recover completes a restore that a crash has interrupted. It returns an error
 // if the shard lacks entries that the log no longer has.
-func (s *snapshotStore) recover() error {
+func (s *Snapshots) Recover() error {
 	if s.meta == nil {
 		return nil
 	}
@@ -105,17 +116,17 @@ func (s *snapshotStore) recover() error {
 		if err := s.shard.Restore(bufio.NewReaderSize(f, 1<<20)); err != nil {
 			return fmt.Errorf("restore received snapshot: %w", err)
 		}
-		return s.restored(s.shard.AppliedIndex())
+		return s.Restored(s.shard.AppliedIndex())
 	}
 	if have := s.shard.AppliedIndex(); have < s.meta.ShardIndex {
 		return fmt.Errorf("the store contains entries up to %d, but the log starts after %d: "+
-			"the store's directory was lost or replaced; "+damagedAdvice, have, s.meta.ShardIndex)
+			"the store's directory was lost or replaced; %s", have, s.meta.ShardIndex, folder.DamagedAdvice)
 	}
 	return nil
 }
 
-// restored records that the shard contains the newest snapshot.
-func (s *snapshotStore) restored(index uint64) error {
+// Restored records that the shard contains the newest snapshot.
+func (s *Snapshots) Restored(index uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.meta == nil || s.meta.File == "" {
@@ -131,7 +142,7 @@ func (s *snapshotStore) restored(index uint64) error {
 }
 
 // commit durably makes meta the node's snapshot. The caller holds s.mu.
-func (s *snapshotStore) commit(meta *snapshotMeta) error {
+func (s *Snapshots) commit(meta *SnapshotMeta) error {
 	b, err := json.MarshalIndent(meta, "", "  ")
 	if err != nil {
 		return err
@@ -143,31 +154,48 @@ func (s *snapshotStore) commit(meta *snapshotMeta) error {
 	return nil
 }
 
-// begin makes the shard's state the node's snapshot, as if the log had produced
+// Begin makes the shard's state the node's snapshot, as if the log had produced
 // it.
-func (s *snapshotStore) begin(index, term uint64, servers raft.Configuration) error {
+func (s *Snapshots) Begin(index, term uint64, servers raft.Configuration) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.commit(&snapshotMeta{
+	return s.commit(&SnapshotMeta{
 		ID: fmt.Sprintf("%d-%d-begin", term, index), Index: index, Term: term, ShardIndex: index,
 		Configuration: servers, ConfigurationIndex: 1,
 	})
 }
 
-// newest returns a copy of the node's snapshot metadata, or false if there is
+// Newest returns a copy of the node's snapshot metadata, or false if there is
 // no snapshot.
-func (s *snapshotStore) newest() (snapshotMeta, bool) {
+func (s *Snapshots) Newest() (SnapshotMeta, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.meta == nil {
-		return snapshotMeta{}, false
+		return SnapshotMeta{}, false
 	}
 	return *s.meta, true
 }
 
+// Checkpoint makes the sink a local snapshot, once the shard has stored everything up to index durably.
+func (s *Snapshots) Checkpoint(sink raft.SnapshotSink, index uint64) error {
+	own, ok := sink.(*snapshotSink)
+	if !ok {
+		return fmt.Errorf("unexpected snapshot sink %T", sink)
+	}
+	if err := s.shard.Checkpoint(s.ctx); err != nil {
+		return fmt.Errorf("checkpoint: %w", err)
+	}
+	if durable := s.shard.DurableIndex(); durable < index {
+		return fmt.Errorf("checkpoint contains entries up to %d instead of %d", durable, index)
+	}
+	own.meta.ShardIndex = index
+	own.local = true
+	return nil
+}
+
 // List implements raft.SnapshotStore.
-func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
-	m, ok := s.newest()
+func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
+	m, ok := s.Newest()
 	if !ok {
 		return nil, nil
 	}
@@ -175,9 +203,9 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 }
 
 // Create implements raft.SnapshotStore.
-func (s *snapshotStore) Create(_ raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
+func (s *Snapshots) Create(_ raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
 	configurationIndex uint64, _ raft.Transport) (raft.SnapshotSink, error) {
-	return &snapshotSink{store: s, meta: snapshotMeta{
+	return &snapshotSink{store: s, meta: SnapshotMeta{
 		ID:    fmt.Sprintf("%d-%d-%d", term, index, time.Now().UnixMilli()),
 		Index: index, Term: term, Configuration: configuration, ConfigurationIndex: configurationIndex,
 	}}, nil
@@ -185,13 +213,13 @@ func (s *snapshotStore) Create(_ raft.SnapshotVersion, index, term uint64, confi
 
 // Open implements raft.SnapshotStore. A local snapshot is written on the first
 // read, so its size is not known before.
-func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
-	m, ok := s.newest()
+func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	m, ok := s.Newest()
 	if !ok || m.ID != id {
 		return nil, nil, fmt.Errorf("open snapshot %s: deleted", id)
 	}
 	if m.File == "" {
-		return m.raft(0), &lazySnapshot{store: s, atLeast: m.ShardIndex}, nil
+		return m.raft(0), &LazySnapshot{store: s, atLeast: m.ShardIndex}, nil
 	}
 	f, err := os.Open(filepath.Join(s.dir, m.File))
 	if err != nil {
@@ -204,16 +232,16 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	return m.raft(st.Size()), f, nil
 }
 
-// lazySnapshot writes a consistent state to a temporary file on first use.
+// LazySnapshot writes a consistent state to a temporary file on first use.
 // Close deletes the file.
-type lazySnapshot struct {
-	store   *snapshotStore
+type LazySnapshot struct {
+	store   *Snapshots
 	atLeast uint64
 	f       *os.File
 }
 
-// write creates the file if necessary and returns its size.
-func (z *lazySnapshot) write() (int64, error) {
+// Prepare creates the file if necessary and returns its size.
+func (z *LazySnapshot) Prepare() (int64, error) {
 	if z.f == nil {
 		f, err := os.CreateTemp(z.store.dir, "send-*.data")
 		if err != nil {
@@ -231,7 +259,7 @@ func (z *lazySnapshot) write() (int64, error) {
 	return st.Size(), nil
 }
 
-func (z *lazySnapshot) fill(f *os.File) error {
+func (z *LazySnapshot) fill(f *os.File) error {
 	w := bufio.NewWriterSize(f, 1<<20)
 	index, _, err := z.store.shard.WriteSnapshot(z.store.ctx, w)
 	if err != nil {
@@ -248,9 +276,9 @@ func (z *lazySnapshot) fill(f *os.File) error {
 }
 
 // Read implements io.Reader.
-func (z *lazySnapshot) Read(b []byte) (int, error) {
+func (z *LazySnapshot) Read(b []byte) (int, error) {
 	if z.f == nil {
-		if _, err := z.write(); err != nil {
+		if _, err := z.Prepare(); err != nil {
 			return 0, err
 		}
 	}
@@ -258,7 +286,7 @@ func (z *lazySnapshot) Read(b []byte) (int, error) {
 }
 
 // Close implements io.Closer.
-func (z *lazySnapshot) Close() error {
+func (z *LazySnapshot) Close() error {
 	if z.f == nil {
 		return nil
 	}
@@ -268,8 +296,8 @@ func (z *lazySnapshot) Close() error {
 // snapshotSink receives either a local checkpoint, which has no data, or a
 // snapshot from another server.
 type snapshotSink struct {
-	store *snapshotStore
-	meta  snapshotMeta
+	store *Snapshots
+	meta  SnapshotMeta
 	local bool
 	f     *os.File
 	ended bool

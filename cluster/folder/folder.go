@@ -1,7 +1,6 @@
-package cluster
+package folder
 
 import (
-	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -33,12 +32,15 @@ type Folder struct {
 type identity struct {
 	NodeID    string `json:"node_id"`
 	ClusterID string `json:"cluster_id,omitempty"` // hex; empty until the node belongs to a cluster
-	// Incarnation identifies the contents of the folder. Folders of older
-	// versions have none.
+	// Incarnation identifies the contents of the folder.
 	Incarnation string `json:"incarnation,omitempty"`
 	// Founders is set while this server creates a cluster.
-	Founders []bootstrapServer `json:"founders,omitempty"`
+	Founders []BootstrapServer `json:"founders,omitempty"`
 }
+
+// DamagedAdvice tells the operator what to do about damaged files.
+const DamagedAdvice = "empty the data directory and start the server again; it gets all data from the other servers. " +
+	"For a single server, restore a backup"
 
 const (
 	identityName = "node.json"
@@ -48,11 +50,14 @@ const (
 // nodeIDForm is compiled on first use, because sandbox processes never need it.
 var nodeIDForm = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$`) })
 
-// OpenFolder locks a data directory and creates it if necessary. If nodeID is
+// ValidNodeID reports whether a text can be the id of a node.
+func ValidNodeID(id string) bool { return nodeIDForm().MatchString(id) }
+
+// Open locks a data directory and creates it if necessary. If nodeID is
 // empty, it uses the stored id or creates one. The id of a folder never
 // changes.
-func OpenFolder(dir, nodeID string) (*Folder, error) {
-	if nodeID != "" && !nodeIDForm().MatchString(nodeID) {
+func Open(dir, nodeID string) (*Folder, error) {
+	if nodeID != "" && !ValidNodeID(nodeID) {
 		return nil, fmt.Errorf("invalid node id %q: use up to 63 letters, digits, '-', '_' and '.'", nodeID)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -128,7 +133,7 @@ func (f *Folder) identify(want string) error {
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		if want == "" {
-			want = "node-" + hex.EncodeToString(random(4))
+			want = "node-" + randomHex(4)
 		}
 		f.id.NodeID, f.id.Incarnation = want, newIncarnation()
 		return f.save(f.id)
@@ -136,7 +141,7 @@ func (f *Folder) identify(want string) error {
 		return fmt.Errorf("read node identity: %w", err)
 	}
 	if err := json.Unmarshal(b, &f.id); err != nil {
-		return fmt.Errorf("read node identity %s: %w: it is damaged. %s", f.Path(identityName), err, damagedAdvice)
+		return fmt.Errorf("read node identity %s: %w: it is damaged. %s", f.Path(identityName), err, DamagedAdvice)
 	}
 	if want != "" && want != f.id.NodeID {
 		return fmt.Errorf("data directory %s belongs to node %q, not %q", f.dir, f.id.NodeID, want)
@@ -172,13 +177,13 @@ func (f *Folder) Cluster() peer.ClusterID {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var id peer.ClusterID
-	_, _ = hex.Decode(id[:], []byte(f.id.ClusterID)) // cannot fail: adopt has written it
+	_, _ = hex.Decode(id[:], []byte(f.id.ClusterID)) // cannot fail: Adopt has written it
 	return id
 }
 
-// adopt makes the node a member of a cluster. This is permanent unless fresh is
+// Adopt makes the node a member of a cluster. This is permanent unless fresh is
 // set.
-func (f *Folder) adopt(cluster peer.ClusterID, fresh bool) error {
+func (f *Folder) Adopt(cluster peer.ClusterID, fresh bool) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	text := hex.EncodeToString(cluster[:])
@@ -204,9 +209,3 @@ func (f *Folder) change(next identity) error {
 
 // Close releases the folder's lock.
 func (f *Folder) Close() error { return f.lock.Close() }
-
-func random(n int) []byte {
-	b := make([]byte, n)
-	_, _ = rand.Read(b) // cannot fail
-	return b
-}

@@ -1,20 +1,20 @@
-package cluster
+package clock
 
 import (
 	"sync"
 	"time"
 )
 
-// ClockReading holds the values of both clocks at one moment, in nanoseconds.
+// Reading holds the values of both clocks at one moment, in nanoseconds.
 // Boot runs evenly, even while the system is suspended. Wall can be set.
-type ClockReading struct{ Boot, Wall int64 }
+type Reading struct{ Boot, Wall int64 }
 
 // readBoth reads the wall clock first. The process may be interrupted between
 // the two reads. In the other order, T would then be advanced from an outdated
 // boot time.
-func readBoth(wall, boot func() int64) ClockReading {
+func readBoth(wall, boot func() int64) Reading {
 	w := wall()
-	return ClockReading{Boot: boot(), Wall: w}
+	return Reading{Boot: boot(), Wall: w}
 }
 
 // timeline computes the machine's time T from clock readings alone. T normally
@@ -35,7 +35,7 @@ type timeline struct {
 const slack = int64(50 * time.Millisecond)
 
 // now advances T to a reading and returns it.
-func (l *timeline) now(r ClockReading) int64 {
+func (l *timeline) now(r Reading) int64 {
 	passed := max(r.Boot-l.boot, 0)
 	if l.boot == 0 {
 		passed = 0
@@ -53,12 +53,12 @@ func (l *timeline) now(r ClockReading) int64 {
 }
 
 // follows reports whether T may jump to a wall clock that is ahead of it.
-func (l *timeline) follows(r ClockReading) bool {
+func (l *timeline) follows(r Reading) bool {
 	return l.given && r.Wall-r.Boot <= l.agree+slack
 }
 
 // agreed records that the servers agree with this reading's wall clock.
-func (l *timeline) agreed(r ClockReading) { l.agree, l.given = r.Wall-r.Boot, true }
+func (l *timeline) agreed(r Reading) { l.agree, l.given = r.Wall-r.Boot, true }
 
 // seen raises T to a time from the log.
 func (l *timeline) seen(t int64) { l.t = max(l.t, t) }
@@ -66,7 +66,7 @@ func (l *timeline) seen(t int64) { l.t = max(l.t, t) }
 // Clock computes the machine's time on this node. The leader uses it for the
 // time of log entries. On other nodes it is an estimate that follows the log.
 type Clock struct {
-	read         func() ClockReading
+	read         func() Reading
 	synchronized func() bool // reports whether a time service synchronizes the wall clock
 
 	mu          sync.Mutex
@@ -74,7 +74,11 @@ type Clock struct {
 	unconfirmed unconfirmedDate
 }
 
-func newClock(read func() ClockReading) *Clock { return &Clock{read: read, synchronized: synchronized} }
+// New returns a clock that takes its readings from read, which is System except in tests.
+func New(read func() Reading) *Clock { return &Clock{read: read, synchronized: synchronized} }
+
+// Read returns the current values of the node's own clocks.
+func (c *Clock) Read() Reading { return c.read() }
 
 // Now returns the machine's time in Unix nanoseconds. It never goes back.
 func (c *Clock) Now() int64 {
@@ -83,21 +87,23 @@ func (c *Clock) Now() int64 {
 	return c.line.now(c.read())
 }
 
-func (c *Clock) seen(t int64) {
+// Seen raises T to a time from the log.
+func (c *Clock) Seen(t int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.line.now(c.read())
 	c.line.seen(t)
 }
 
-func (c *Clock) agreed(r ClockReading) {
+// Agreed records that the servers agree with this reading's wall clock.
+func (c *Clock) Agreed(r Reading) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.line.agreed(r)
 }
 
-// behind returns how far the wall clock is ahead of T.
-func (c *Clock) behind() time.Duration {
+// Behind returns how far the wall clock is ahead of T.
+func (c *Clock) Behind() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r := c.read()
@@ -112,10 +118,13 @@ func (c *Clock) behind() time.Duration {
 // that agree.
 const tolerance = int64(time.Second)
 
-// majority reports whether a majority of the servers agree with this server's
+// NoAnswer stands for the difference to a wall clock that could not be read.
+const NoAnswer = int64(1) << 62
+
+// Majority reports whether a majority of the servers agree with this server's
 // wall clock. differ holds the differences of the other servers that have
 // answered. This server is not in differ and counts as agreeing.
-func majority(differ []int64, servers int) bool {
+func Majority(differ []int64, servers int) bool {
 	agree := 1
 	for _, d := range differ {
 		if -tolerance <= d && d <= tolerance {

@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"testing"
@@ -9,18 +9,18 @@ import (
 // TestLogStore_trimKeepsEntries reads entries from the disk that were removed
 // from memory.
 func TestLogStore_trimKeepsEntries(t *testing.T) {
-	s, err := newLogStore(raft.NewInmemStore(), LogSizes{CacheBytes: 1 << 20, SnapshotBytes: 16 << 20})
+	s, err := NewLog(raft.NewInmemStore(), 1<<20, 16<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.stored = func(uint64) {}
+	s.Stored = func(uint64) {}
 	const entries = 100
 	for i := range uint64(entries) {
 		if err := s.StoreLog(&raft.Log{Index: i + 1, Term: 1, Data: make([]byte, 100)}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	s.trim(1000)
+	s.Trim(1000)
 	if s.bytes > 1000 || len(s.recent) == 0 || len(s.recent) == entries {
 		t.Fatalf("%d entries of %d bytes are in memory", len(s.recent), s.bytes)
 	}

@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 // TestSnapshotStore_keepsTheNewest lets a local snapshot end after a newer one
 // was received.
 func TestSnapshotStore_keepsTheNewest(t *testing.T) {
-	s, err := openSnapshots(context.Background(), t.TempDir(), &list{})
+	s, err := OpenSnapshots(context.Background(), t.TempDir(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +32,7 @@ func TestSnapshotStore_keepsTheNewest(t *testing.T) {
 	if err := local.Close(); err == nil {
 		t.Error("an outdated snapshot was taken")
 	}
-	if m, _ := s.newest(); m.Index != 50 || m.File == "" {
+	if m, _ := s.Newest(); m.Index != 50 || m.File == "" {
 		t.Errorf("newest snapshot: %+v", m)
 	}
 }
