@@ -49,12 +49,14 @@ func TestOutletsOfAWorkflow(t *testing.T) {
 func TestUsesOfAnAsset(t *testing.T) {
 	t.Parallel()
 	b := start(t)
-	b.do("PUT", "/v1/workflows/etl", `{"tasks":{"load":{"task":"etl.load","outlets":"sales"},"clean":{"task":"etl.load","inlets":["sales"],"outlets":["clean"]}}}`).ok(201, nil)
+	b.do("PUT", "/v1/workflows/etl",
+		`{"tasks":{"load":{"task":"etl.load","outlets":"sales"},"clean":{"task":"etl.load","inlets":["sales"],"outlets":["clean"]}}}`).ok(201, nil)
 	b.do("PUT", "/v1/workflows/report", `{"schedule":{"assets":{"any":["sales","clean"]}},"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
 	b.do("PUT", "/v1/schedules/task", `{"assets":["sales"],"cron":"@daily","task":"etl.load"}`).ok(201, nil)
 	var a wire.Asset
 	b.do("PUT", "/v1/assets/sales", `{"description":"a table"}`).ok(200, &a)
-	if a.Description != "a table" || !slices.Equal(a.MadeBy, []string{"etl.load"}) || !slices.Equal(a.ReadBy, []string{"etl.clean"}) || !slices.Equal(a.Schedules, []string{"report", "task"}) {
+	if a.Description != "a table" || !slices.Equal(a.MadeBy, []string{"etl.load"}) || !slices.Equal(a.ReadBy, []string{"etl.clean"}) ||
+		!slices.Equal(a.Schedules, []string{"report", "task"}) {
 		t.Errorf("%+v", a)
 	}
 	b.do("GET", "/v1/assets/none", "").problem(404, wire.CodeNotFound)

@@ -15,7 +15,8 @@ import (
 func TestBackfill(t *testing.T) {
 	t.Parallel()
 	b := start(t)
-	b.do("PUT", "/v1/workflows/etl", `{"schedule":"@daily","params":{"type":"object","properties":{"n":{"default":7}}},"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
+	b.do("PUT", "/v1/workflows/etl",
+		`{"schedule":"@daily","params":{"type":"object","properties":{"n":{"default":7}}},"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
 	const path = "/v1/workflows/etl/backfill"
 	b.succeed(b.begin("etl", `{"logical_date":"2026-01-01"}`).Plus(1), "1")
 	b.fail(b.begin("etl", `{"logical_date":"2026-01-02"}`).Plus(1), "x", "")

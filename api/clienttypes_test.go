@@ -93,7 +93,8 @@ func (n *typeNames) of(s *openapi.Schema) string {
 
 func typescriptTypes(d *openapi.Document) string {
 	n := &typeNames{
-		names: map[any]string{"string": "string", "integer": "number", "number": "number", "boolean": "boolean", "null": "null", "array": "unknown[]", nil: "unknown"},
+		names: map[any]string{"string": "string", "integer": "number", "number": "number", "boolean": "boolean", "null": "null", "array": "unknown[]",
+			nil: "unknown"},
 		list: func(items string) string {
 			if strings.ContainsAny(items, " ") {
 				items = "(" + items + ")"
@@ -125,7 +126,8 @@ func typescriptTypes(d *openapi.Document) string {
 		}
 		b.WriteString("}\n")
 	}
-	b.WriteString("\n" + typescriptComment("", "Endpoints lists the endpoints that exchange JSON, with the types of their parameters, bodies and responses.") + "export interface Endpoints {\n")
+	b.WriteString("\n" + typescriptComment("",
+		"Endpoints lists the endpoints that exchange JSON, with the types of their parameters, bodies and responses.") + "export interface Endpoints {\n")
 	for _, path := range d.Paths {
 		for _, op := range path.Value.Operations {
 			if e := typescriptEndpoint(n, d, op.Value); e != "" {
@@ -208,7 +210,8 @@ func typescriptEndpoint(n *typeNames, d *openapi.Document, op *openapi.Operation
 
 // pythonRoots are the types that the Python client uses itself. The file has them and
 // those that they refer to.
-var pythonRoots = []string{"Call", "Canvas", "Clear", "Cleared", "Cluster", "Event", "Replay", "Replayed", "RetriedMany", "RetryMany", "RevokeMany", "RevokedMany", "Run", "RunTask",
+var pythonRoots = []string{"Call", "Canvas", "Clear", "Cleared", "Cluster", "Event", "Replay", "Replayed", "RetriedMany", "RetryMany", "RevokeMany",
+	"RevokedMany", "Run", "RunTask",
 	"Started", "Submitted", "Task", "TaskRetry", "TaskUpdate", "WorkflowStart"}
 
 func pythonTypes(t *testing.T, d *openapi.Document) string {

@@ -16,8 +16,9 @@ import (
 
 func TestEncodingOf(t *testing.T) {
 	t.Parallel()
-	for accept, want := range map[string]string{"": "", "identity": "", "br, deflate": "", "*": "", "gzip": "gzip", "GZIP": "gzip", "gzip, deflate, br, zstd": "zstd",
-		"zstd;q=0, gzip": "gzip", "zstd;q=0.5,gzip; q=0.8": "gzip", "gzip;q=0": "", "zstd;q=NaN": "", "zstd;q=2, gzip;q=0.1": "gzip", "gzip, zstd": "zstd"} {
+	for accept, want := range map[string]string{"": "", "identity": "", "br, deflate": "", "*": "", "gzip": "gzip", "GZIP": "gzip",
+		"gzip, deflate, br, zstd": "zstd",
+		"zstd;q=0, gzip":          "gzip", "zstd;q=0.5,gzip; q=0.8": "gzip", "gzip;q=0": "", "zstd;q=NaN": "", "zstd;q=2, gzip;q=0.1": "gzip", "gzip, zstd": "zstd"} {
 		if got := api.EncodingOf(accept); got != want {
 			t.Errorf("%q: got %q, want %q", accept, got, want)
 		}

@@ -37,10 +37,14 @@ func (s *Server) endpoints() []endpoint.Endpoint {
 	queue := queues.New(n.Queues, sub)
 	member := nodes.New(n.Cluster, s.cfg.TokenRotated, s.cfg.SignIn != nil)
 	stream := streams.New(n.Streams, task, s.service, limits.Streams)
-	return slices.Concat(task.Endpoints(), run.RetryEndpoints(), stream.LogEndpoints(), run.Endpoints(), flow.Endpoints(), flow.BackfillEndpoints(), assets.New(n.Assets).Endpoints(),
-		schedule.Endpoints(), webhooks.New(n.Webhooks, setting).Endpoints(), module.Endpoints(), namespaces.New(n.Namespaces, task).Endpoints(), module.BlobEndpoints(),
-		overview.New(n.Overview).Endpoints(), queue.QueueEndpoints(), task.DeadEndpoints(), queue.PoolEndpoints(), setting.Endpoints(), keyvalue.New(n.KeyValues).Endpoints(), queue.RouteEndpoints(), stream.EventEndpoints(),
-		member.Endpoints(), member.TokenEndpoints(), signin.New(n.Cluster, s.cfg.SignIn).Endpoints(), backups.New(n.Backups, sub, limits.Module).Endpoints(), s.nodeEndpoints())
+	return slices.Concat(task.Endpoints(), run.RetryEndpoints(), stream.LogEndpoints(), run.Endpoints(), flow.Endpoints(), flow.BackfillEndpoints(),
+		assets.New(n.Assets).Endpoints(),
+		schedule.Endpoints(), webhooks.New(n.Webhooks, setting).Endpoints(), module.Endpoints(), namespaces.New(n.Namespaces, task).Endpoints(),
+		module.BlobEndpoints(),
+		overview.New(n.Overview).Endpoints(), queue.QueueEndpoints(), task.DeadEndpoints(), queue.PoolEndpoints(), setting.Endpoints(),
+		keyvalue.New(n.KeyValues).Endpoints(), queue.RouteEndpoints(), stream.EventEndpoints(),
+		member.Endpoints(), member.TokenEndpoints(), signin.New(n.Cluster, s.cfg.SignIn).Endpoints(), backups.New(n.Backups, sub, limits.Module).Endpoints(),
+		s.nodeEndpoints())
 }
 
 // tags are the groups of endpoints in the documentation.

@@ -17,7 +17,8 @@ import (
 // told contains the text of docs/events.md for the event of each task state.
 // silent contains the reason for each state without an event.
 var told = map[queue.State]string{
-	queue.Pending:        "The task waits for its start time, its turn, a limit or a slot. Sent after the submission, after the delay before a retry, and if a worker was lost or returned the task.",
+	queue.Pending: "The task waits for its start time, its turn, a limit or a slot. " +
+		"Sent after the submission, after the delay before a retry, and if a worker was lost or returned the task.",
 	queue.Received:       "The task was assigned to a worker.",
 	queue.Retrying:       "An attempt failed, and another one follows. `error` is the error type.",
 	queue.Success:        "The task succeeded, and its result is available.",

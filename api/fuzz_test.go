@@ -125,7 +125,8 @@ func FuzzPacked(f *testing.F) {
 // type.
 func FuzzDirect(f *testing.F) {
 	for _, s := range [][3]string{{"queue=q&retry.max=3&labels.a=b", "image/png", "\x00\xff"}, {"retry=1&retry.max=2&link=[]", "text/plain", "é"},
-		{"concurrency_key={&redact=a&redact=b", "application/json", "1,2"}, {"args=[1]&headers.a.b=1&.=&eta..=1", "", ""}, {"stdin=json&output=base64&timeout=1e9", "a/b;c", "x"}} {
+		{"concurrency_key={&redact=a&redact=b", "application/json", "1,2"}, {"args=[1]&headers.a.b=1&.=&eta..=1", "", ""},
+		{"stdin=json&output=base64&timeout=1e9", "a/b;c", "x"}} {
 		f.Add(s[0], s[1], []byte(s[2]))
 	}
 	d := newDirect(f)
@@ -139,7 +140,8 @@ func FuzzDirect(f *testing.F) {
 }
 
 func FuzzCanvasBody(f *testing.F) {
-	for _, s := range []string{usualCall, `{"chain":[` + usualCall + `,{"group":[{"task":"etl.main"}]}],"link":[{"task":"a.b"}]}`, `{"chord":{"header":[{"task":"a.b"}],"body":{"task":"a.b","args":[]}}}`,
+	for _, s := range []string{usualCall, `{"chain":[` + usualCall + `,{"group":[{"task":"etl.main"}]}],"link":[{"task":"a.b"}]}`,
+		`{"chord":{"header":[{"task":"a.b"}],"body":{"task":"a.b","args":[]}}}`,
 		`{"map":{"task":{"task":"a.b"},"items":[1,{"a":[]}]}}`, `{"chunks":{"task":{"task":"a.b"},"items":[[1]],"size":1},"labels":{"a":"b"}}`, `{"chain":[]}`} {
 		f.Add([]byte(s))
 	}
@@ -153,8 +155,10 @@ func FuzzCanvasBody(f *testing.F) {
 }
 
 func FuzzScheduleBody(f *testing.F) {
-	for _, s := range []string{`{"every":"15m","task":"etl.load","args":[1]}`, `{"cron":"0 9 * * mon-fri","timezone":"Europe/Berlin","jitter":"1m","canvas":{"chain":[{"task":"etl.main"}]},"labels":{"a":"b"}}`,
-		`{"at":["2027-01-01T00:00:00Z"],"task":"etl.main","overlap":"skip","misfire":"once","misfire_grace":1}`, `{"solar":{"event":"sunset","latitude":1,"longitude":2},"task":"etl.main","start":"2026-01-01T00:00:00Z","catchup":true}`} {
+	for _, s := range []string{`{"every":"15m","task":"etl.load","args":[1]}`,
+		`{"cron":"0 9 * * mon-fri","timezone":"Europe/Berlin","jitter":"1m","canvas":{"chain":[{"task":"etl.main"}]},"labels":{"a":"b"}}`,
+		`{"at":["2027-01-01T00:00:00Z"],"task":"etl.main","overlap":"skip","misfire":"once","misfire_grace":1}`,
+		`{"solar":{"event":"sunset","latitude":1,"longitude":2},"task":"etl.main","start":"2026-01-01T00:00:00Z","catchup":true}`} {
 		f.Add([]byte(s))
 	}
 	d := newDirect(f)
@@ -170,14 +174,16 @@ func FuzzScheduleBody(f *testing.F) {
 
 // FuzzSmall sends bodies to all other routes that accept one.
 func FuzzSmall(f *testing.F) {
-	for _, s := range []string{`{"terminate":true}`, `{"paused":true,"rate_limit":"1/s"}`, `{"slots":3}`, `{"ids":["01890a5d-ac96-774b-bcce-b302099a8057"],"limit":3}`,
+	for _, s := range []string{`{"terminate":true}`, `{"paused":true,"rate_limit":"1/s"}`, `{"slots":3}`,
+		`{"ids":["01890a5d-ac96-774b-bcce-b302099a8057"],"limit":3}`,
 		`{"id":"n","raft_addr":"a","http_addr":"b"}`, `{"to":"n"}`, `{`, `null`, `[]`} {
 		f.Add([]byte(s), "gzip")
 	}
 	d := newDirect(f)
 	f.Fuzz(func(t *testing.T, body []byte, encoding string) {
 		for _, r := range []string{"POST /v1/tasks/01890a5d-ac96-774b-bcce-b302099a8057/revoke", "PUT /v1/queues/q", "PUT /v1/pools/p",
-			"POST /v1/queues/q/dead/replay", "POST /v1/cluster/join", "POST /v1/cluster/transfer", "POST /v1/queues/q/purge", "POST /v1/runs/01890a5d-ac96-774b-bcce-b30200000000/cancel"} {
+			"POST /v1/queues/q/dead/replay", "POST /v1/cluster/join", "POST /v1/cluster/transfer", "POST /v1/queues/q/purge",
+			"POST /v1/runs/01890a5d-ac96-774b-bcce-b30200000000/cancel"} {
 			method, uri, _ := strings.Cut(r, " ")
 			d.ask(t, method, uri, body)
 			d.ask(t, method, uri, body, "Content-Encoding: "+encoding)

@@ -48,7 +48,8 @@ func TestListTasks(t *testing.T) {
 	if n != 25 {
 		t.Fatalf("%d tasks", n)
 	}
-	for _, query := range []string{"?limit=0", "?limit=1001", "?limit=x", "?state=done", "?task=9", "?cause=1", "?min_duration=x", "?queue=a%20b", "?since=yesterday",
+	for _, query := range []string{"?limit=0", "?limit=1001", "?limit=x", "?state=done", "?task=9", "?cause=1", "?min_duration=x", "?queue=a%20b",
+		"?since=yesterday",
 		"?cursor=%25", "?cursor=AAAA", "?consistency=x", "?namespace=%2F"} {
 		b.do("GET", "/v1/tasks"+query, "").problem(400, "bad_request")
 	}

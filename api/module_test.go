@@ -26,7 +26,8 @@ func TestModules(t *testing.T) {
 	bytes1, bytes2 := wasm(""), wasm("more")
 	var m wire.Module
 	a := b.do("PUT", "/v1/modules/mail", bytes1, wasmType).ok(201, &m)
-	if m.Name != "mail" || m.Version != 1 || m.Kind != "command" || m.Size != int64(len(bytes1)) || len(m.Tasks) != 1 || m.Workflows == nil || !submit.IsDigest(m.Digest) || m.CreatedAt.IsZero() {
+	if m.Name != "mail" || m.Version != 1 || m.Kind != "command" || m.Size != int64(len(bytes1)) || len(m.Tasks) != 1 || m.Workflows == nil ||
+		!submit.IsDigest(m.Digest) || m.CreatedAt.IsZero() {
 		t.Fatalf("%s", a.body)
 	}
 	b.do("PUT", "/v1/modules/mail", bytes1, wasmType).ok(200, &m)
@@ -162,13 +163,15 @@ func TestBombs(t *testing.T) {
 	}
 	b := start(t)
 	const size = 1 << 30
-	bombs := map[string]string{"gzip": gz(t, io.LimitReader(zeros{}, size)), "zstd": zs(t, io.LimitReader(zeros{}, size), zstd.WithEncoderLevel(zstd.SpeedFastest))}
+	bombs := map[string]string{"gzip": gz(t, io.LimitReader(zeros{}, size)),
+		"zstd": zs(t, io.LimitReader(zeros{}, size), zstd.WithEncoderLevel(zstd.SpeedFastest))}
 	for encoding, bomb := range bombs {
 		if len(bomb) > 8<<20 {
 			t.Fatalf("%s: %d bytes", encoding, len(bomb))
 		}
 		peak := b.peak(func() {
-			if p := b.do("PUT", "/v1/modules/bomb", bomb, wasmType, "Content-Encoding: "+encoding).problem(413, "too_large"); !strings.Contains(p.Detail, "--max-module") {
+			if p := b.do("PUT", "/v1/modules/bomb", bomb, wasmType, "Content-Encoding: "+encoding).problem(413, "too_large"); !strings.Contains(p.Detail,
+				"--max-module") {
 				t.Errorf("no word of what to do: %s", p.Detail)
 			}
 			b.do("POST", "/v1/tasks", bomb, "Content-Encoding: "+encoding).problem(413, "too_large")

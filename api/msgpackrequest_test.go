@@ -71,7 +71,8 @@ func TestPackedBatchAndCanvas(t *testing.T) {
 			}
 		}
 	}
-	if p := b.do("POST", "/v1/tasks/batch", one+pairs("task", pstr("etl.load"), "timeout", pstr("-5s")), msgpackType).problem(400, "invalid_field"); p.Line != 2 || p.Field != "timeout" {
+	if p := b.do("POST", "/v1/tasks/batch", one+pairs("task", pstr("etl.load"), "timeout", pstr("-5s")), msgpackType).problem(400,
+		"invalid_field"); p.Line != 2 || p.Field != "timeout" {
 		t.Fatalf("%+v", p)
 	}
 	var started wire.Started

@@ -39,7 +39,8 @@ func TestPackedAnswers(t *testing.T) {
 		for _, accept := range []string{"application/msgpack", "application/vnd.msgpack", "application/json;q=0.5, application/x-msgpack"} {
 			a := b.do("GET", path, "", "Accept: "+accept, "Accept-Encoding: identity")
 			kind := a.header.Get("Content-Type")
-			if a.status != 200 || !strings.Contains(accept, kind) || !strings.Contains(kind, "msgpack") || a.header.Get("Vary") == "" || !reflect.DeepEqual(a.unpacked(), value(t, plain.body)) {
+			if a.status != 200 || !strings.Contains(accept, kind) || !strings.Contains(kind, "msgpack") || a.header.Get("Vary") == "" ||
+				!reflect.DeepEqual(a.unpacked(), value(t, plain.body)) {
 				t.Errorf("%s %s: %d %s %.200q", path, accept, a.status, kind, a.body)
 			}
 		}

@@ -34,7 +34,8 @@ func TestLoopbackEdge(t *testing.T) {
 		"Origin: http://127.0.0.1:" + port, "Sec-Fetch-Site: same-origin", "Sec-Fetch-Site: none"} {
 		b.do("GET", "/v1/queues", "", h).ok(200, nil)
 	}
-	for _, h := range []string{"Host: evil.example", "Host: 127.0.0.1.evil.example", "Host: localhost.evil.example", "Host: 10.0.0.1:" + port, "Host: 0.0.0.0", "Host: [::]"} {
+	for _, h := range []string{"Host: evil.example", "Host: 127.0.0.1.evil.example", "Host: localhost.evil.example", "Host: 10.0.0.1:" + port, "Host: 0.0.0.0",
+		"Host: [::]"} {
 		b.do("GET", "/v1/queues", "", h).problem(403, "forbidden_host")
 	}
 	for _, h := range []string{"Origin: https://evil.example", "Origin: null", "Origin: http://127.0.0.1:1", "Origin: http://localhost.evil.example",
@@ -42,7 +43,8 @@ func TestLoopbackEdge(t *testing.T) {
 		b.do("POST", "/v1/tasks", `{"task":"etl.load"}`, h).problem(403, "forbidden_origin")
 		b.do("GET", "/v1/queues", "", h).problem(403, "forbidden_origin")
 	}
-	for _, h := range []string{"Content-Type: text/plain", "Content-Type: application/x-www-form-urlencoded", "Content-Type: multipart/form-data; boundary=x", "Content-Type: "} {
+	for _, h := range []string{"Content-Type: text/plain", "Content-Type: application/x-www-form-urlencoded", "Content-Type: multipart/form-data; boundary=x",
+		"Content-Type: "} {
 		b.do("POST", "/v1/tasks", `{"task":"etl.load"}`, h).problem(415, "unsupported_media_type")
 	}
 	b.do("POST", "/v1/tasks", `{"task":"etl.load"}`, "Content-Type: Application/JSON; charset=utf-8").ok(202, nil)
@@ -56,7 +58,8 @@ func TestLoopbackEdge(t *testing.T) {
 func TestInsecureEdge(t *testing.T) {
 	t.Parallel()
 	b := start(t, func(c *api.Config) { c.Insecure, c.Hosts = true, []string{"windrow.firm.com"} })
-	for _, h := range []string{"node.example", "10.0.0.1:8080", "[fd00::1]:8080", "windrow", "windrow:8080", "windrow.jobs.svc.cluster.local", "windrow.firm.com", "WINDROW.firm.com:80", "localhost"} {
+	for _, h := range []string{"node.example", "10.0.0.1:8080", "[fd00::1]:8080", "windrow", "windrow:8080", "windrow.jobs.svc.cluster.local", "windrow.firm.com",
+		"WINDROW.firm.com:80", "localhost"} {
 		b.do("GET", "/v1/queues", "", "Host: "+h).ok(200, nil)
 	}
 	for _, h := range []string{"evil.com", "10.0.0.1.evil.com", "windrow.firm.com.evil.com:8080", "other.firm.com"} {
@@ -143,7 +146,8 @@ func TestFibersOwnErrors(t *testing.T) {
 	}
 	b.raw("this is not http\r\n\r\n").problem(400, "bad_request")
 	b.raw("GET /v1/queues HTTP/1.1\r\nHost: a b\r\nBad Header\r\n\r\n").problem(400, "bad_request")
-	b.raw("POST /v1/tasks HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 99999999999\r\nExpect: 100-continue\r\n\r\n").problem(413, "too_large")
+	b.raw("POST /v1/tasks HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 99999999999\r\nExpect: "+
+		"100-continue\r\n\r\n").problem(413, "too_large")
 	b.raw("POST /v1/tasks HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: -5\r\n\r\n").problem(400, "bad_request")
 	b.raw("POST /v1/tasks HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n").problem(408, "timeout")
 	if a := b.do("HEAD", "/v1/queues", ""); a.status != 200 || a.body != "" {
@@ -159,7 +163,8 @@ func TestInternalErrors(t *testing.T) {
 	for _, node := range []string{"boom", "panic"} {
 		a := b.do("DELETE", "/v1/cluster/nodes/"+node, "")
 		p := a.problem(500, "internal")
-		if strings.Contains(a.body, "secret") || p.Incident == "" || !strings.Contains(b.log.String(), p.Incident) || !strings.Contains(b.log.String(), "secret of the node") {
+		if strings.Contains(a.body, "secret") || p.Incident == "" || !strings.Contains(b.log.String(), p.Incident) ||
+			!strings.Contains(b.log.String(), "secret of the node") {
 			t.Fatalf("%s\n%s", a.body, b.log)
 		}
 	}
@@ -315,7 +320,8 @@ func TestKeptBodies(t *testing.T) {
 		wg.Go(func() {
 			for i := range 125 {
 				name := fmt.Sprintf("%03d-%d", i, client)
-				body := fmt.Sprintf(`{"task":"etl.load","args":[%q],"queue":"q-%s","unique_key":"u-%s","fairness_key":"f-%s","labels":{"l":"l-%s"},"retry":{"on":["t-%s"]}}`, name, name, name, name, name, name)
+				body := fmt.Sprintf(`{"task":"etl.load","args":[%q],"queue":"q-%s","unique_key":"u-%s","fairness_key":"f-%s","labels":{"l":"l-%s"},`+
+					`"retry":{"on":["t-%s"]}}`, name, name, name, name, name, name)
 				resp, err := http.Post(b.urlOf("/v1/tasks?"), wire.TypeJSON, strings.NewReader(body))
 				if err != nil {
 					t.Error(err)
@@ -359,7 +365,8 @@ func TestHandedMemory(t *testing.T) {
 	}
 	for i, s := range kept {
 		want := fmt.Sprintf("n%04d q%04d k%04d", i, i, i)
-		if got := s.Namespace + " " + s.Calls.Specs[0].Queue + " " + s.Idem.Key; got != want || !bytes.Contains(s.Calls.List[0].Payload, fmt.Appendf(nil, `["%04d"]`, i)) {
+		if got := s.Namespace + " " + s.Calls.Specs[0].Queue + " " + s.Idem.Key; got != want ||
+			!bytes.Contains(s.Calls.List[0].Payload, fmt.Appendf(nil, `["%04d"]`, i)) {
 			t.Fatalf("got %s %q, want %s", got, s.Calls.List[0].Payload, want)
 		}
 	}

@@ -72,7 +72,8 @@ func TestOverview_answersWhatIsWrong(t *testing.T) {
 func TestStats_choosesTheStep(t *testing.T) {
 	t.Parallel()
 	b := start(t)
-	for query, want := range map[string]time.Duration{"": time.Minute, "?since=2h": time.Minute, "?since=8h": 5 * time.Minute, "?since=24h": time.Hour, "?since=7d": 6 * time.Hour,
+	for query, want := range map[string]time.Duration{"": time.Minute, "?since=2h": time.Minute, "?since=8h": 5 * time.Minute, "?since=24h": time.Hour,
+		"?since=7d":  6 * time.Hour,
 		"?since=60d": 24 * time.Hour, "?since=24h&step=5m": 5 * time.Minute} {
 		var got wire.Stats
 		b.do("GET", "/v1/stats"+query, "").ok(200, &got)
@@ -99,7 +100,8 @@ func TestStats_returnsGroups(t *testing.T) {
 		t.Fatalf("%+v", got)
 	}
 	x := got.Groups[0].Buckets[0]
-	if x.Success != 1 || x.RunMS == nil || x.RunMS.Max != 2000 || x.BusyMS != 2000 || x.WaitMS.P50 > 1.07 || x.At.IsZero() || x.At.Second() != 0 || !got.Groups[0].Total.At.IsZero() {
+	if x.Success != 1 || x.RunMS == nil || x.RunMS.Max != 2000 || x.BusyMS != 2000 || x.WaitMS.P50 > 1.07 || x.At.IsZero() || x.At.Second() != 0 ||
+		!got.Groups[0].Total.At.IsZero() {
 		t.Errorf("%+v", x)
 	}
 }

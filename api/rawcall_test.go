@@ -69,12 +69,15 @@ func TestOptionsInTheQuery(t *testing.T) {
 	t.Parallel()
 	b := start(t)
 	q := url.Values{"task": {"etl.load"}, "queue": {"7"}, "priority": {"9"}, "timeout": {"30s"}, "countdown": {"1.5"}, "expires": {"90"}, "retry.max": {"3"},
-		"retry.backoff": {"2s"}, "retry.on": {"timeout", "5"}, "labels.customer": {"4711"}, "labels.a.b": {"c"}, "concurrency_key.key": {"1"}, "concurrency_key.limit": {"2"},
-		"unique_key": {"17"}, "fairness_key": {"true"}, "redact": {"input"}, "headers": {`{"x":1}`}, "memory": {"32MiB"}, "ignore_result": {""}, "rate_limit": {"10/s"}, "namespace": {b.ns}}
+		"retry.backoff": {"2s"}, "retry.on": {"timeout", "5"}, "labels.customer": {"4711"}, "labels.a.b": {"c"}, "concurrency_key.key": {"1"},
+		"concurrency_key.limit": {"2"},
+		"unique_key":            {"17"}, "fairness_key": {"true"}, "redact": {"input"}, "headers": {`{"x":1}`}, "memory": {"32MiB"}, "ignore_result": {""},
+		"rate_limit": {"10/s"}, "namespace": {b.ns}}
 	id, p := b.direct(q.Encode(), "x", "Content-Type: image/png")
 	v := b.stored(id)
 	s := &v.Spec
-	if s.Queue != "7" || s.Priority != 9 || s.Timeout != 30e9 || s.Retry.Max != 3 || s.Retry.Backoff != 2e9 || fmt.Sprint(s.Retry.On) != "[timeout 5]" || !s.IgnoreResult ||
+	if s.Queue != "7" || s.Priority != 9 || s.Timeout != 30e9 || s.Retry.Max != 3 || s.Retry.Backoff != 2e9 || fmt.Sprint(s.Retry.On) != "[timeout 5]" ||
+		!s.IgnoreResult ||
 		s.Memory != 32<<20 || s.Rate.N != 10 || v.UniqueKey != "17" || v.FairnessKey != "true" || v.ConcurrencyKey != "1" || v.ConcurrencyLimit != 2 ||
 		string(p.Labels) != `{"a.b":"c","customer":"4711"}` || string(p.Redact) != `["input"]` || string(p.Headers) != `{"x":1}` {
 		t.Errorf("%+v\n%s %s %s", v, p.Labels, p.Redact, p.Headers)

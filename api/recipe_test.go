@@ -29,7 +29,8 @@ func TestEndpoints_haveAllSteps(t *testing.T) {
 			}
 		}
 		missing("Summary: describe it in the …endpoints.go of its package", e.Summary == "")
-		missing("known Tag: use one of the tags in api/endpoints.go, or add it there", !slices.ContainsFunc(tags, func(t openapi.Tag) bool { return t.Name == e.Tag }))
+		missing("known Tag: use one of the tags in api/endpoints.go, or add it there",
+			!slices.ContainsFunc(tags, func(t openapi.Tag) bool { return t.Name == e.Tag }))
 		missing("Replies: list the responses in the …endpoints.go of its package", len(e.Replies) == 0)
 		missing("Example of its body: add it with WithExample, for the documentation and for random tests",
 			e.Body != nil && !e.Body.Optional && slices.Contains(e.Body.Types, wire.TypeJSON) && e.Body.JSON != nil && e.Body.Example == nil)

@@ -15,7 +15,8 @@ func TestRedact(t *testing.T) {
 	t.Parallel()
 	b := start(t)
 	for _, c := range []struct{ call, args, kwargs, input string }{
-		{`{"task":"etl.load","args":["secret",{"k":["a","secret"]}],"kwargs":{"password":"secret","user":"u"},"redact":["args.0","args.1.k.1","kwargs.password","kwargs.none","args.7"]}`,
+		{`{"task":"etl.load","args":["secret",{"k":["a","secret"]}],"kwargs":{"password":"secret","user":"u"},"redact":["args.0","args.1.k.1","kwargs.password",` +
+			`"kwargs.none","args.7"]}`,
 			`["***",{"k":["a","***"]}]`, `{"password":"***","user":"u"}`, ``},
 		{`{"task":"etl.load","args":["secret"],"kwargs":{"a":"secret"},"redact":["args","kwargs"]}`, `["***"]`, `{"***":"***"}`, ``},
 		{`{"task":"etl.load","input":{"token":"secret","n":12345678901234567890},"redact":["input.token"]}`, ``, ``, `{"n":12345678901234567890,"token":"***"}`},
@@ -51,7 +52,8 @@ func TestShadowAndExpected(t *testing.T) {
 	var list wire.List[wire.Task]
 	b.do("GET", "/v1/tasks", "").ok(200, &list)
 	got := b.task(id)
-	if got.Shadow != `import of "May"` || list.Items[0].Shadow != got.Shadow || !got.Error.Expected || got.Attempts[0].Error.Expected || !got.Attempts[1].Error.Expected {
+	if got.Shadow != `import of "May"` || list.Items[0].Shadow != got.Shadow || !got.Error.Expected || got.Attempts[0].Error.Expected ||
+		!got.Attempts[1].Error.Expected {
 		t.Errorf("shown %+v and %+v", got, list.Items[0])
 	}
 }
@@ -84,7 +86,8 @@ func TestPace(t *testing.T) {
 			t.Errorf("%.90s blames %q, want %q", body, p.Field, field)
 		}
 	}
-	if p := b.do("POST", "/v1/tasks/batch", "["+strings.Repeat(`{"task":"etl.load"},`, 600)+`{"task":"etl.load","debounce":{"key":"k","wait":1}}]`).problem(400, wire.CodeInvalidField); p.Field != "debounce" {
+	if p := b.do("POST", "/v1/tasks/batch", "["+strings.Repeat(`{"task":"etl.load"},`, 600)+`{"task":"etl.load","debounce":{"key":"k","wait":1}}]`).problem(400,
+		wire.CodeInvalidField); p.Field != "debounce" {
 		t.Errorf("a large batch: %+v", p)
 	}
 }

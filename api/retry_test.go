@@ -49,7 +49,8 @@ func TestRetryTasks_selectsFailures(t *testing.T) {
 		return out
 	}
 	cause := queue.CauseOf("etl.load", "http", "customer 17 timed out")
-	for body, want := range map[string]int{`{"cause":"` + cause + `"`: 6, `{"task":"etl.main"`: 1, `{"queue":"q1"`: 3, `{"error":"TIMED"`: 6, `{"error_type":"http"`: 7, `{"ids":["` + other.String() + `"]`: 1} {
+	for body, want := range map[string]int{`{"cause":"` + cause + `"`: 6, `{"task":"etl.main"`: 1, `{"queue":"q1"`: 3, `{"error":"TIMED"`: 6,
+		`{"error_type":"http"`: 7, `{"ids":["` + other.String() + `"]`: 1} {
 		if out := retry(body + `,"dry_run":true}`); out.Retried != want || len(out.IDs) != want || len(out.NewIDs) != 0 {
 			t.Errorf("%s: %+v", body, out)
 		}

@@ -42,7 +42,8 @@ func TestCanvas(t *testing.T) {
 	}
 	id, _ := queue.ParseID(s.ID)
 	r := b.run(id)
-	if r.State != "running" || r.TaskCount != 5 || len(r.Tasks) != 5 || r.Result != nil || r.Labels["team"] != "a" || strings.Join(r.Calls, " ") != "etl.load etl.main" {
+	if r.State != "running" || r.TaskCount != 5 || len(r.Tasks) != 5 || r.Result != nil || r.Labels["team"] != "a" ||
+		strings.Join(r.Calls, " ") != "etl.load etl.main" {
 		t.Fatalf("%+v", r)
 	}
 	if first := r.Tasks["chain-0"]; first.TaskID != id.Plus(1).String() || first.Task != "etl.load" || first.State != "pending" {
@@ -74,7 +75,8 @@ func TestCanvasFails(t *testing.T) {
 	id := b.canvas(`{"chain":[{"task":"etl.load"},{"task":"etl.main"}]}`)
 	b.fail(id.Plus(1), "x", "")
 	r := b.run(id)
-	if r.State != "failed" || r.Result != nil || r.Error == nil || r.Error.Type != "x" || r.Cause != id.Plus(1).String() || r.Tasks["chain-1"].State != "upstream_failed" ||
+	if r.State != "failed" || r.Result != nil || r.Error == nil || r.Error.Type != "x" || r.Cause != id.Plus(1).String() ||
+		r.Tasks["chain-1"].State != "upstream_failed" ||
 		r.Tasks["chain-1"].Error.Type != "dependency" {
 		t.Errorf("%+v", r)
 	}
@@ -110,8 +112,10 @@ func TestCanvasWait(t *testing.T) {
 func TestCanvasCommand(t *testing.T) {
 	t.Parallel()
 	b := start(t)
-	b.canvas(`{"chain":[{"task":"etl.load","args":[],"labels":{"b":"own"},"result_ttl":"48h"},{"task":"etl.main","link_error":[{"task":"etl.load","kwargs":{}}],"stdin":"raw","countdown":5},
-		{"starmap":{"task":{"task":"etl.load","labels":{"c":"4"}},"items":[[1],[]]}},{"chunks":{"task":{"task":"etl.load"},"items":[[1],[2],[3]],"size":2}}],"labels":{"a":"1","b":"2"}}`)
+	b.canvas(`{"chain":[{"task":"etl.load","args":[],"labels":{"b":"own"},"result_ttl":"48h"},
+		{"task":"etl.main","link_error":[{"task":"etl.load","kwargs":{}}],"stdin":"raw","countdown":5},
+		{"starmap":{"task":{"task":"etl.load","labels":{"c":"4"}},"items":[[1],[]]}},
+		{"chunks":{"task":{"task":"etl.load"},"items":[[1],[2],[3]],"size":2}}],"labels":{"a":"1","b":"2"}}`)
 	run := b.spy.proposed()[0].(*command.Submit).Runs[0]
 	if run.Kind != "chain" || run.TTL != 48*3600e9 || string(run.Meta) != `{"labels":{"a":"1","b":"2"},"calls":["etl.load","etl.main"]}` || run.ID.Ordinal() != 0 {
 		t.Errorf("%+v %s", run, run.Meta)
@@ -159,7 +163,8 @@ func TestCanvasRefusals(t *testing.T) {
 		{`{"group":[{"task":"etl.load","idempotency_key":"k"}]}`, "invalid_field", "group[0].idempotency_key: not allowed inside a canvas"},
 		{`{"group":[{"task":"etl.load","labels":{"":""}}]}`, "invalid_field", "group[0].labels: a name must have 1 to 256 bytes"},
 		{deep, "invalid_field", "is nested deeper than 64 canvases"},
-		{`{"group":[{"map":{"task":{"task":"etl.load"},"items":[` + strings.Repeat("0,", 249_999) + `0]}},{"task":"etl.load"}]}`, "invalid_field", "has more than 250000 calls and canvases"},
+		{`{"group":[{"map":{"task":{"task":"etl.load"},"items":[` + strings.Repeat("0,", 249_999) + `0]}},{"task":"etl.load"}]}`, "invalid_field",
+			"has more than 250000 calls and canvases"},
 	} {
 		if p := b.do("POST", "/v1/canvas", tc.body).problem(400, tc.code); !strings.Contains(p.Detail, tc.detail) {
 			t.Errorf("%.60s: got %q, want %q", tc.body, p.Detail, tc.detail)
@@ -233,7 +238,8 @@ func TestLinkedCalls(t *testing.T) {
 	if r.Kind != "task" || len(r.Tasks) != 3 || r.Tasks["task"].TaskID != id.String() || r.Tasks["task-link_error-0-chain-0"].Task != "etl.main" {
 		t.Errorf("%+v", r)
 	}
-	body := `[{"task":"etl.load","args":[0],"link":[{"task":"etl.main"}]},{"task":"etl.load","args":[1]},{"task":"etl.load","args":[2],"link":[{"task":"etl.main"}]}]`
+	body := `[{"task":"etl.load","args":[0],"link":[{"task":"etl.main"}]},{"task":"etl.load","args":[1]},{"task":"etl.load","args":[2],` +
+		`"link":[{"task":"etl.main"}]}]`
 	var ids, again wire.Batch
 	b.do("POST", "/v1/tasks/batch", body, "Idempotency-Key: b").ok(202, &ids)
 	b.do("POST", "/v1/tasks/batch", body, "Idempotency-Key: b").ok(202, &again)

@@ -139,7 +139,8 @@ func TestScheduleRefused(t *testing.T) {
 	b.do("PUT", "/v1/schedules/s", `{"every":"1m","task":"etl.load","pool":"p"}`).problem(404, "pool_not_found")
 	b.do("PUT", "/v1/schedules/s", ``).problem(400, "invalid_json")
 	b.do("PUT", "/v1/schedules/s", `{"every":"1m","task":"etl.load","input":"`+strings.Repeat("x", 300_000)+`"}`).problem(413, "too_large")
-	b.do("PUT", "/v1/schedules/s", `{"every":"1m","canvas":{"map":{"task":{"task":"etl.load"},"items":[`+strings.Repeat("1,", 600)+`1]}}}`).problem(413, "too_large")
+	b.do("PUT", "/v1/schedules/s", `{"every":"1m","canvas":{"map":{"task":{"task":"etl.load"},"items":[`+strings.Repeat("1,", 600)+`1]}}}`).problem(413,
+		"too_large")
 }
 
 func TestCatchupBeginsAtStart(t *testing.T) {

@@ -118,7 +118,8 @@ func New(cfg Config) (*Server, error) {
 	s.conns = connlimit.New(cfg.Limits.Connections, max(cfg.Limits.Connections/2, 1))
 	s.running, s.stop = context.WithCancel(context.Background())
 	s.service = &endpoint.Service{Backend: s.backends.State, Log: s.log, Memory: s.submitter.Memory, Uploads: endpoint.NewUploadSlots(cfg.Limits.Uploads),
-		Timeouts: cfg.Timeouts, Running: s.running, Auth: cfg.Auth, Audit: endpoint.NewAudit(s.backends.State, cfg.Auth, s.log), SessionCookie: cfg.SignIn.SessionCookie(), Tracer: cfg.Tracer, TraceURL: cfg.TraceURL}
+		Timeouts: cfg.Timeouts, Running: s.running, Auth: cfg.Auth, Audit: endpoint.NewAudit(s.backends.State, cfg.Auth, s.log),
+		SessionCookie: cfg.SignIn.SessionCookie(), Tracer: cfg.Tracer, TraceURL: cfg.TraceURL}
 	s.app = fiber.New(fiber.Config{
 		Immutable:                    true,
 		StrictRouting:                true,

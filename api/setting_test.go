@@ -88,8 +88,10 @@ func TestConnections(t *testing.T) {
 	b := start(t)
 	const path = "/v1/connections/api"
 	var c wire.Connection
-	b.do("PUT", path, `{"base_url":"https://example.com/v1","token":"t0ken","headers":{"X-Key":"k3y"},"extra":{"region":"eu","api_key":"s3cret","nested":{"deep":[{"password":"p4ss"}]}},"modules":["etl"]}`).ok(201, &c)
-	if c.Type != "http" || c.Token != "***" || c.Password != "" || c.Headers["X-Key"] != "***" || string(c.Extra["region"]) != `"eu"` || string(c.Extra["api_key"]) != `"***"` || string(c.Extra["nested"]) != `"***"` || len(c.Modules) != 1 {
+	b.do("PUT", path, `{"base_url":"https://example.com/v1","token":"t0ken","headers":{"X-Key":"k3y"},"extra":{"region":"eu","api_key":"s3cret",`+
+		`"nested":{"deep":[{"password":"p4ss"}]}},"modules":["etl"]}`).ok(201, &c)
+	if c.Type != "http" || c.Token != "***" || c.Password != "" || c.Headers["X-Key"] != "***" || string(c.Extra["region"]) != `"eu"` ||
+		string(c.Extra["api_key"]) != `"***"` || string(c.Extra["nested"]) != `"***"` || len(c.Modules) != 1 {
 		t.Errorf("%+v", c)
 	}
 	d, _ := b.node.Server().Document(command.KindConnection, b.ns, "api", 0)
@@ -106,10 +108,12 @@ func TestConnections(t *testing.T) {
 	// An answer of GET can be sent with PUT. Secrets that the request leaves
 	// out remain.
 	b.do("PUT", path, `{"base_url":"https://example.com/v2","token":"***","extra":{"api_key":"***","region":"us"}}`).ok(200, &c)
-	if got := opened(t, b, "api"); !strings.Contains(got, "t0ken") || !strings.Contains(got, "k3y") || !strings.Contains(got, "s3cret") || strings.Contains(got, "p4ss") {
+	if got := opened(t, b, "api"); !strings.Contains(got, "t0ken") || !strings.Contains(got, "k3y") || !strings.Contains(got, "s3cret") ||
+		strings.Contains(got, "p4ss") {
 		t.Errorf("kept %s", got)
 	}
-	for _, thief := range []string{`{"base_url":"https://evil.example/"}`, `{"base_url":"http://example.com/"}`, `{"base_url":"https://evil.example/","token":"","headers":{"X-Key":"***"}}`,
+	for _, thief := range []string{`{"base_url":"https://evil.example/"}`, `{"base_url":"http://example.com/"}`,
+		`{"base_url":"https://evil.example/","token":"","headers":{"X-Key":"***"}}`,
 		`{"base_url":"https://evil.example/","token":"","headers":{},"extra":{"api_key":"***"}}`, `{"type":"postgres","host":"evil.example"}`} {
 		b.do("PUT", path, thief).problem(400, "invalid_field")
 	}

@@ -35,7 +35,8 @@ func TestState_isSetAndRead(t *testing.T) {
 func TestStateTransaction_changesAllOrNone(t *testing.T) {
 	t.Parallel()
 	b := start(t)
-	b.do("POST", "/v1/state?task=etl.load", `{"changes": [{"key": "n", "add": 2}, {"key": "n", "add": 3}, {"key": "s", "value": "x"}, {"key": "n", "shared": true, "add": 1}]}`).ok(204, nil)
+	b.do("POST", "/v1/state?task=etl.load",
+		`{"changes": [{"key": "n", "add": 2}, {"key": "n", "add": 3}, {"key": "s", "value": "x"}, {"key": "n", "shared": true, "add": 1}]}`).ok(204, nil)
 	b.do("POST", "/v1/state?task=etl.load", `{"changes": [{"key": "n", "delete": true}, {"key": "s", "add": 1}]}`).problem(409, wire.CodeNotNumber)
 	var list wire.List[wire.StateEntry]
 	b.do("GET", "/v1/state?limit=2", "").ok(200, &list)
@@ -50,7 +51,8 @@ func TestStateTransaction_changesAllOrNone(t *testing.T) {
 	if len(list.Items) != 1 {
 		t.Errorf("%+v", list)
 	}
-	for _, body := range []string{`{"changes": []}`, `{"changes": [{"key": ""}]}`, `{"changes": [{"key": "n", "add": 1, "delete": true}]}`, `{"changes": [{"key": "n", "add": 0.5}]}`} {
+	for _, body := range []string{`{"changes": []}`, `{"changes": [{"key": ""}]}`, `{"changes": [{"key": "n", "add": 1, "delete": true}]}`,
+		`{"changes": [{"key": "n", "add": 0.5}]}`} {
 		b.do("POST", "/v1/state", body).problem(400, wire.CodeInvalidField)
 	}
 }

@@ -45,7 +45,8 @@ func TestCallOptions(t *testing.T) {
 	b.spy.proposed()
 	b.submit(`{"task":"etl.load"}`)
 	b.submit(`{"task":"etl.load","kwargs":{"k":1},"queue":"q","priority":0,"eta":"2030-01-01T00:00:00Z","expires":"2031-01-01T00:00:00Z",
-		"timeout":"1h","soft_timeout":60,"cpu_timeout":10,"memory":"128MiB","retry":{"max":3,"backoff":"2s","factor":1.5,"max_backoff":"1m","jitter":"equal","on":["trap"],"not_on":["x"]},
+		"timeout":"1h","soft_timeout":60,"cpu_timeout":10,"memory":"128MiB",
+		"retry":{"max":3,"backoff":"2s","factor":1.5,"max_backoff":"1m","jitter":"equal","on":["trap"],"not_on":["x"]},
 		"ack":"early","max_deliveries":7,"unique_key":"u","concurrency_key":{"key":"c","limit":3},"fairness_key":"f","rate_limit":"10/m",
 		"pool":"p","pool_slots":2,"ignore_result":true,"result_ttl":"2h","version":1,"labels":{"b":"2","a":"1"},"headers":{"h":[1]},"output":"text"}`)
 	b.submit(`{"task":"etl.main","input":"text","stdin":"raw","countdown":1.5,"expires":90,"concurrency_key":"solo"}`)
@@ -65,7 +66,8 @@ func TestCallOptions(t *testing.T) {
 	}
 	c := second.Calls.List[0]
 	at := func(s string) int64 { v, _ := time.Parse(time.RFC3339, s); return v.UnixNano() }
-	if c.ETA != at("2030-01-01T00:00:00Z") || c.ExpiresAt != at("2031-01-01T00:00:00Z") || c.UniqueKey != "u" || c.ConcurrencyKey != "c" || c.ConcurrencyLimit != 3 || c.FairnessKey != "f" {
+	if c.ETA != at("2030-01-01T00:00:00Z") || c.ExpiresAt != at("2031-01-01T00:00:00Z") || c.UniqueKey != "u" || c.ConcurrencyKey != "c" ||
+		c.ConcurrencyLimit != 3 || c.FairnessKey != "f" {
 		t.Errorf("%+v", c)
 	}
 	p, err := queue.DecodePayload(c.Payload)

@@ -15,9 +15,11 @@ import (
 )
 
 const mailTasks = `[{"name":"free"},{"name":"send",
-	"params":{"type":"object","required":["to"],"properties":{"to":{"type":"array","items":{"type":"object","properties":{"email":{"type":"string","format":"email"}}}}}},
+	"params":{"type":"object","required":["to"],
+		"properties":{"to":{"type":"array","items":{"type":"object","properties":{"email":{"type":"string","format":"email"}}}}}},
 	"defaults":{"queue":"mail","priority":7,"timeout":"20s","soft_timeout":"10s","retry":{"max":4},"pool":"smtp","pool_slots":2,"labels":{"a":"1","b":"2"},
-		"rate_limit":"10/s","max_deliveries":2,"memory":"32MiB","ack":"early","result_ttl":"1h","ignore_result":true,"expires":"1d","concurrency_key":{"key":"k","limit":2}}}]`
+		"rate_limit":"10/s","max_deliveries":2,"memory":"32MiB","ack":"early","result_ttl":"1h","ignore_result":true,
+		"expires":"1d","concurrency_key":{"key":"k","limit":2}}}]`
 
 func TestArgumentsAreChecked(t *testing.T) {
 	t.Parallel()
@@ -72,7 +74,8 @@ func TestDefaultsApply(t *testing.T) {
 	if s = spec(`{"task":"mail.free"}`); s.Queue != "default" || s.Pool != "" {
 		t.Errorf("%+v", s)
 	}
-	if d := b.stored(b.submit(`{"task":"mail.send","input":{"to":[]}}`)); string(d.Payload.Labels) != `{"a":"1","b":"2"}` || d.ConcurrencyKey != "k" || d.ConcurrencyLimit != 2 {
+	if d := b.stored(b.submit(`{"task":"mail.send","input":{"to":[]}}`)); string(d.Payload.Labels) != `{"a":"1","b":"2"}` || d.ConcurrencyKey != "k" ||
+		d.ConcurrencyLimit != 2 {
 		t.Errorf("%s %+v", d.Payload.Labels, d.View)
 	}
 }

@@ -13,7 +13,8 @@ func TestRoutes(t *testing.T) {
 	t.Parallel()
 	b := start(t)
 	b.offer("mod", `[{"name":"main"},{"name":"heavy","defaults":{"queue":"own"}}]`)
-	b.do("PUT", "/v1/routes", `{"routes":[{"match":"etl.lo?d","queue":"first","priority":7,"labels":{"by":"route"}},{"match":"*","queue":"rest","retry":{"max":4},"timeout":"7s"}]}`).ok(200, nil)
+	b.do("PUT", "/v1/routes", `{"routes":[{"match":"etl.lo?d","queue":"first","priority":7,"labels":{"by":"route"}},{"match":"*","queue":"rest",`+
+		`"retry":{"max":4},"timeout":"7s"}]}`).ok(200, nil)
 	for _, c := range []struct{ call, queue string }{
 		{`{"task":"etl.load"}`, "first"},
 		{`{"task":"etl.load","queue":"asked"}`, "asked"},

@@ -24,9 +24,11 @@ func TestWebhooks(t *testing.T) {
 	const path = "/v1/webhooks/h"
 	b.do("GET", path, "").problem(404, "not_found")
 	var w, bare wire.Webhook
-	put := b.do("PUT", path, `{"url":"https://example.com/a?b","events":["task.failure","run."],"tasks":"etl.*","queues":["q"],"secret":"0123456789abcdef","headers":{"Authorization":"Bearer t0ken"},"max_attempts":5,"concurrency":4,"timeout":"3s"}`)
+	put := b.do("PUT", path, `{"url":"https://example.com/a?b","events":["task.failure","run."],"tasks":"etl.*","queues":["q"],"secret":"0123456789abcdef",`+
+		`"headers":{"Authorization":"Bearer t0ken"},"max_attempts":5,"concurrency":4,"timeout":"3s"}`)
 	put.ok(201, &w)
-	if !w.Signed || !w.Active || !slices.Equal(w.Headers, []string{"Authorization"}) || w.MaxAttempts != 5 || w.Concurrency != 4 || w.Timeout.String() != "3s" || w.MaxAge.Std().Hours() != 24 || w.Tasks != "etl.*" || w.Version != 1 {
+	if !w.Signed || !w.Active || !slices.Equal(w.Headers, []string{"Authorization"}) || w.MaxAttempts != 5 || w.Concurrency != 4 || w.Timeout.String() != "3s" ||
+		w.MaxAge.Std().Hours() != 24 || w.Tasks != "etl.*" || w.Version != 1 {
 		t.Errorf("%+v", w)
 	}
 	for _, secret := range []string{"0123456789abcdef", "t0ken"} {
@@ -112,7 +114,8 @@ func TestMailWebhooks(t *testing.T) {
 	b.do("PUT", path, `{"url":"https://example.com/","events":["run."],"secret":"0123456789abcdef","headers":{"X":"y"}}`).ok(201, nil)
 	var w wire.Webhook
 	b.do("PUT", path, `{"url":"mailto:ops@example.com,team@example.com","connection":"mail","events":["task.failure"]}`).ok(200, &w)
-	if w.URL != "mailto:ops@example.com,team@example.com" || w.Connection != "mail" || w.Signed || w.Headers != nil || w.Timeout.String() != "30s" || w.Concurrency != 100 {
+	if w.URL != "mailto:ops@example.com,team@example.com" || w.Connection != "mail" || w.Signed || w.Headers != nil || w.Timeout.String() != "30s" ||
+		w.Concurrency != 100 {
 		t.Errorf("%+v", w)
 	}
 	for body, field := range map[string]string{

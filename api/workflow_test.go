@@ -148,7 +148,8 @@ func TestWorkflowRun(t *testing.T) {
 	b.do("POST", "/v1/workflows/etl/runs", `{"params":{"day":1}}`).problem(400, wire.CodeInvalidField)
 	id := b.begin("etl", `{"labels":{"a":"b"},"note":"n","logical_date":"2027-01-31T00:00:00Z"}`)
 	r := b.run(id)
-	if r.Workflow != "etl" || r.Version != 1 || r.Type != "manual" || string(r.Params) != `{"day":"today"}` || r.LogicalDate.Year() != 2027 || r.Note != "n" || r.Labels["a"] != "b" || len(r.Tasks) != 4 {
+	if r.Workflow != "etl" || r.Version != 1 || r.Type != "manual" || string(r.Params) != `{"day":"today"}` || r.LogicalDate.Year() != 2027 || r.Note != "n" ||
+		r.Labels["a"] != "b" || len(r.Tasks) != 4 {
 		t.Errorf("%+v", r)
 	}
 	var list wire.List[wire.Run]
@@ -175,7 +176,8 @@ func (b *bench) clear(id queue.ID) {
 	path := "/v1/runs/" + id.String()
 	var all wire.RunStates
 	b.do("GET", path+"/states", "").ok(200, &all)
-	if all.State != "failed" || all.Version != 1 || strings.Join(all.Nodes["failure"], " ") != "check" || strings.Join(all.Nodes["upstream_failed"], " ") != "report" {
+	if all.State != "failed" || all.Version != 1 || strings.Join(all.Nodes["failure"], " ") != "check" ||
+		strings.Join(all.Nodes["upstream_failed"], " ") != "report" {
 		b.t.Errorf("%+v", all)
 	}
 	var c wire.Cleared
@@ -268,7 +270,8 @@ func TestAnswer_isRefusedWithoutACheck(t *testing.T) {
 func TestAnswer(t *testing.T) {
 	t.Parallel()
 	b := start(t)
-	b.do("PUT", "/v1/workflows/a", `{"tasks":{"ok":{"approve":{"subject":"Go?","form":{"type":"object"},"assignees":["ann"]}},"go":{"signal":{"name":"go"}}}}`).ok(201, nil)
+	b.do("PUT", "/v1/workflows/a",
+		`{"tasks":{"ok":{"approve":{"subject":"Go?","form":{"type":"object"},"assignees":["ann"]}},"go":{"signal":{"name":"go"}}}}`).ok(201, nil)
 	id := b.begin("a", "")
 	b.awaitRequest(id.Plus(1))
 	path := "/v1/runs/" + id.String()

@@ -28,7 +28,8 @@ func accessOf(c *fiber.Ctx) *auth.Access {
 
 // Unauthorized refuses a request without a valid token.
 func Unauthorized() error {
-	return submit.Refuse(wire.CodeUnauthorized, "send the header Authorization: Bearer TOKEN, with a token that is neither revoked nor expired. windrow token create creates one. The administrator's token is in the data directory of the node that was started first")
+	return submit.Refuse(wire.CodeUnauthorized, "send the header Authorization: Bearer TOKEN, with a token that is neither revoked nor expired. "+
+		"windrow token create creates one. The administrator's token is in the data directory of the node that was started first")
 }
 
 // authorize decides whether the token allows the request. Only this method does. It runs
@@ -47,7 +48,8 @@ func (req *Request) authorize() error {
 	case len(allowed.Grants) == 0:
 		return submit.Refuse(wire.CodeForbidden, "%s has the role %s, which lacks the right %q: %s", senderOf(a), a.Roles(), e.Needs, adviceFor(a))
 	case namespace != "" && !a.Sees(namespace):
-		return submit.Refuse(wire.CodeForbidden, "%s gives no access to namespace %q, only to %s: %s", senderOf(a), Clip(namespace), Clip(strings.Join(a.Namespaces(), ", ")), adviceFor(a))
+		return submit.Refuse(wire.CodeForbidden, "%s gives no access to namespace %q, only to %s: %s", senderOf(a), Clip(namespace),
+			Clip(strings.Join(a.Namespaces(), ", ")), adviceFor(a))
 	case namespace != "" && !allowed.Sees(namespace):
 		return submit.Refuse(wire.CodeForbidden, "%s lacks the right %q in namespace %q: %s", senderOf(a), e.Needs, Clip(namespace), adviceFor(a))
 	case namespace == "" && !e.has(Filters) && !allowed.SeesAll():

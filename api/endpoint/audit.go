@@ -82,7 +82,8 @@ func (a *Audit) Refused(c *fiber.Ctx, err error) {
 }
 
 func auditEntryOf(c *fiber.Ctx, err error) wire.AuditEntry {
-	e := wire.AuditEntry{At: wire.At(time.Now().UnixNano()), From: c.Context().RemoteIP().String(), Method: strings.Clone(c.Method()), Path: Clip(strings.ToValidUTF8(c.Path(), "?")), Status: c.Response().StatusCode()}
+	e := wire.AuditEntry{At: wire.At(time.Now().UnixNano()), From: c.Context().RemoteIP().String(), Method: strings.Clone(c.Method()),
+		Path: Clip(strings.ToValidUTF8(c.Path(), "?")), Status: c.Response().StatusCode()}
 	if err != nil {
 		p := ProblemOf(err)
 		e.Status, e.Code = p.Status, p.Code

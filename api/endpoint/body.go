@@ -236,7 +236,8 @@ func (req *Request) uploadSlot() (release func(), err error) {
 	slots := req.service.Uploads
 	release, ok := slots.take(ctx, req.HTTP.Context().RemoteIP().String())
 	if !ok {
-		return nil, submit.Refuse(wire.CodeBusy, "too many uploads at the same time (limit %d, and %d per client): try again in a few seconds", cap(slots.all), slots.perClient)
+		return nil, submit.Refuse(wire.CodeBusy, "too many uploads at the same time (limit %d, and %d per client): try again in a few seconds", cap(slots.all),
+			slots.perClient)
 	}
 	return release, nil
 }

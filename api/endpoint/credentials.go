@@ -36,7 +36,8 @@ func (s *Service) credentials(c *fiber.Ctx) ([]byte, error) {
 		return nil, nil
 	}
 	if !fromOwnPage(head) {
-		return nil, submit.Refuse(wire.CodeForbiddenOrigin, "pages of other sites cannot use your sign-in: send a token. If this is the web UI behind a proxy, let the proxy pass on the Host header")
+		return nil, submit.Refuse(wire.CodeForbiddenOrigin,
+			"pages of other sites cannot use your sign-in: send a token. If this is the web UI behind a proxy, let the proxy pass on the Host header")
 	}
 	return append([]byte("Bearer "), token...), nil
 }

@@ -131,7 +131,8 @@ func (req *Request) wait() (wait time.Duration, given bool, err error) {
 		return 0, false, submit.Refuse(wire.CodeBadRequest, "?wait: %v", err)
 	}
 	if d.Std() > MaxWait {
-		return 0, false, submit.Refuse(wire.CodeBadRequest, "?wait=%s is too long: the limit is %s. Repeat the request to wait longer", Clip(text), wire.Duration(MaxWait))
+		return 0, false, submit.Refuse(wire.CodeBadRequest, "?wait=%s is too long: the limit is %s. Repeat the request to wait longer", Clip(text),
+			wire.Duration(MaxWait))
 	}
 	return d.Std(), true, nil
 }

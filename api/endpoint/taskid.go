@@ -44,7 +44,8 @@ func (req *Request) FindTask(text string) (id queue.ID, ok bool, err error) {
 
 // findShort finds a task or run by its short id. kind is "task" or "run".
 func (req *Request) findShort(text, kind string) (id queue.ID, ok bool, err error) {
-	if len(text) < queue.ShortLength || len(text) >= len("01890a5d-ac96-774b-bcce-b302099a8057") || strings.Trim(strings.ToLower(text), "0123456789abcdef-.") != "" {
+	if len(text) < queue.ShortLength || len(text) >= len("01890a5d-ac96-774b-bcce-b302099a8057") ||
+		strings.Trim(strings.ToLower(text), "0123456789abcdef-.") != "" {
 		return id, false, nil
 	}
 	ctx, cancel := context.WithTimeout(req.service.Running, req.service.Timeouts.Answer)

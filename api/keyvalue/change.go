@@ -75,7 +75,8 @@ func (h *Handlers) change(req *endpoint.Request) error {
 func propose(req *endpoint.Request, task string, changes ...queue.StateChange) error {
 	c := &command.ChangeState{Namespace: req.Namespace, Task: task, Changes: changes, Idem: req.Idempotency}
 	if size := command.SizeOf(c); size > queue.CommandSize {
-		return submit.Refuse(wire.CodeTooLarge, "the changes have %d KiB together; the limit is %d KiB: send them in several requests", size>>10, queue.CommandSize>>10)
+		return submit.Refuse(wire.CodeTooLarge, "the changes have %d KiB together; the limit is %d KiB: send them in several requests", size>>10,
+			queue.CommandSize>>10)
 	}
 	_, index, err := req.Propose(c)
 	if err != nil {

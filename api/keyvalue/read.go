@@ -49,7 +49,8 @@ func (h *Handlers) send(req *endpoint.Request, task, key string) error {
 	case err != nil:
 		return err
 	case !ok && task == "":
-		return submit.Refuse(wire.CodeNotFound, "no shared state key %q in namespace %q. For a key of a task, add ?task=MODULE.TASK", endpoint.Clip(key), req.Namespace)
+		return submit.Refuse(wire.CodeNotFound, "no shared state key %q in namespace %q. For a key of a task, add ?task=MODULE.TASK", endpoint.Clip(key),
+			req.Namespace)
 	case !ok:
 		return submit.Refuse(wire.CodeNotFound, "task %s has no state key %q in namespace %q", task, endpoint.Clip(key), req.Namespace)
 	}

@@ -101,7 +101,8 @@ func (h *Handlers) moduleTooLarge(err error) error {
 	if !errors.As(err, &e) || e.Code != wire.CodeTooLarge {
 		return err
 	}
-	return submit.Refuse(wire.CodeTooLarge, "the module is larger than %d MiB. Strip its debug information (Go: -ldflags='-s -w'; C: -s; Rust: strip = true; any: wasm-strip), pass embedded data as input, or start windrowd with a larger --max-module", h.maxModule>>20)
+	return submit.Refuse(wire.CodeTooLarge, "the module is larger than %d MiB. Strip its debug information (Go: -ldflags='-s -w'; C: -s; Rust: strip = true; "+
+		"any: wasm-strip), pass embedded data as input, or start windrowd with a larger --max-module", h.maxModule>>20)
 }
 
 // listModules lists the newest version of each module by name.
@@ -124,7 +125,8 @@ func (h *Handlers) requestedModule(req *endpoint.Request) (command.Document, err
 		return none, submit.Refuse(wire.CodeModuleNotFound, "no module %q in namespace %q: upload it with PUT /v1/modules/%s", req.Name, req.Namespace, req.Name)
 	}
 	if !ok {
-		return none, submit.Refuse(wire.CodeModuleNotFound, "module %q in namespace %q has no version %d: GET /v1/modules/%s lists its versions", req.Name, req.Namespace, version, req.Name)
+		return none, submit.Refuse(wire.CodeModuleNotFound, "module %q in namespace %q has no version %d: GET /v1/modules/%s lists its versions", req.Name,
+			req.Namespace, version, req.Name)
 	}
 	return d, nil
 }

@@ -237,7 +237,8 @@ func plain(v any) any {
 // FuzzReader verifies that any input becomes valid JSON, line by line. The
 // result does not depend on the size of the reads, and its length is limited.
 func FuzzReader(f *testing.F) {
-	for _, s := range []string{"\x82\xa4task\xa9etl.load\xa4args\x93\x01\xcb\x3f\xb9\x99\x99\x99\x99\x99\x9a\xc4\x02ab", "\x91\x80\x90", "\xd6\xff\x00\x00\x00\x01\xc1", "\xdf\xff\xff\xff\xff\xa0"} {
+	for _, s := range []string{"\x82\xa4task\xa9etl.load\xa4args\x93\x01\xcb\x3f\xb9\x99\x99\x99\x99\x99\x9a\xc4\x02ab", "\x91\x80\x90",
+		"\xd6\xff\x00\x00\x00\x01\xc1", "\xdf\xff\xff\xff\xff\xa0"} {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -159,7 +159,8 @@ const cancelMost = 1000
 // revokeNamespace cancels runs and revokes tasks of a stopped namespace, up to
 // a limit. more reports whether some may remain.
 func (h *Handlers) revokeNamespace(req *endpoint.Request, name string) (more bool, err error) {
-	runs, _, err := h.backend.Runs(req.Context, workflow.Filter{Namespace: name, States: []workflow.RunState{workflow.Queued, workflow.Running}, Limit: cancelMost})
+	runs, _, err := h.backend.Runs(req.Context,
+		workflow.Filter{Namespace: name, States: []workflow.RunState{workflow.Queued, workflow.Running}, Limit: cancelMost})
 	if err != nil {
 		return false, err
 	}

@@ -103,7 +103,8 @@ func (h *Handlers) createToken(req *endpoint.Request) error {
 	req.AuditDetail = "token " + t.access.ID + " " + t.access.Name + " with the role " + t.record.Role
 	if req.Access != nil {
 		if !req.Access.Covers(t.access) {
-			return submit.Refuse(wire.CodeForbidden, "a token cannot create one that allows more than itself: choose a lower role, or namespaces that your token gives access to")
+			return submit.Refuse(wire.CodeForbidden,
+				"a token cannot create one that allows more than itself: choose a lower role, or namespaces that your token gives access to")
 		}
 		t.record.CreatedBy = req.Access.User()
 	}

@@ -16,7 +16,8 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 		{Method: "GET", Path: "/v1/stats", Do: h.getStats, Tag: "overview", Needs: auth.Read, Summary: "Get statistics of tasks over time",
 			About: "Counts tasks by state, and measures how long they waited and ran. Every server returns the same numbers, also after restarts. " +
 				"Minutes are kept for 2 days and hours for 60 days, so the step can be longer than requested. Steps start at full hours and days in UTC.",
-			Traits: endpoint.Reads | endpoint.AnyNode | endpoint.Namespaced, Query: append([]string{"stats_since", "stats_until", "step", "by", "task", "queue"}, endpoint.Freshness...),
+			Traits:  endpoint.Reads | endpoint.AnyNode | endpoint.Namespaced,
+			Query:   append([]string{"stats_since", "stats_until", "step", "by", "task", "queue"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "The statistics.", endpoint.Of[wire.Stats]())},
 	}
 }

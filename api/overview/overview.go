@@ -32,7 +32,8 @@ func (h *Handlers) getOverview(req *endpoint.Request) error {
 	}
 	problems := make(chan []wire.SystemProblem, 1) // a server that does not answer takes some time
 	go func() { problems <- h.problems(req) }()
-	out := wire.Overview{Since: endpoint.TimeAt(since), Until: endpoint.TimeAt(until), Waits: []wire.WaitGroup{}, Approvals: []wire.OpenApproval{}, Next: h.next(req.Namespace)}
+	out := wire.Overview{Since: endpoint.TimeAt(since), Until: endpoint.TimeAt(until), Waits: []wire.WaitGroup{}, Approvals: []wire.OpenApproval{},
+		Next: h.next(req.Namespace)}
 	err = h.count(req.Context, req.Namespace, &out, since, until)
 	if err == nil {
 		err = h.addFailures(req.Context, req.Namespace, &out, since, before)

@@ -20,7 +20,8 @@ func canvasSchema() *openapi.Schema {
 	object := func(required []string, properties openapi.Members[*openapi.Schema]) *openapi.Schema {
 		return &openapi.Schema{Type: "object", Additional: false, Required: required, Properties: properties}
 	}
-	items, lists := &openapi.Schema{Type: "array", MaxItems: wire.MaxCanvas}, &openapi.Schema{Type: "array", MaxItems: wire.MaxCanvas, Items: &openapi.Schema{Type: "array"}}
+	items, lists := &openapi.Schema{Type: "array", MaxItems: wire.MaxCanvas},
+		&openapi.Schema{Type: "array", MaxItems: wire.MaxCanvas, Items: &openapi.Schema{Type: "array"}}
 	size := whole(1, wire.MaxCanvas, nil)
 	links := &openapi.Schema{Type: []string{"array", "null"}, Items: openapi.RefTo("Canvas"), MaxItems: 1000}
 	labels := &openapi.Schema{Type: []string{"object", "null"}, MaxMembers: 64, Additional: &openapi.Schema{Type: "string", MaxLength: submit.MaxLabel}}
@@ -32,5 +33,6 @@ func canvasSchema() *openapi.Schema {
 		one("chunks", object([]string{"task", "items", "size"}, members(one("task", openapi.RefTo("Call")), one("items", lists), one("size", size))))) {
 		kinds = append(kinds, object([]string{k.Name}, members(k, one("link", links), one("link_error", links), one("labels", labels))))
 	}
-	return &openapi.Schema{AnyOf: kinds, Examples: []any{endpoint.Object{"chain": []any{endpoint.Object{"task": "etl.load", "args": []any{}}, endpoint.Object{"task": "etl.report"}}}}}
+	return &openapi.Schema{AnyOf: kinds,
+		Examples: []any{endpoint.Object{"chain": []any{endpoint.Object{"task": "etl.load", "args": []any{}}, endpoint.Object{"task": "etl.report"}}}}}
 }

@@ -65,7 +65,8 @@ func Document(endpoints []endpoint.Endpoint, tags []openapi.Tag, descriptions []
 	d.Components = openapi.Components{Schemas: schemas.List, Parameters: parameters(), Responses: problems,
 		Headers: openapi.Members[*openapi.Header]{
 			{Name: "Index", Value: &openapi.Header{Description: "The log index up to which the response includes all changes.", Schema: whole(0, 1<<53, nil)}},
-			{Name: "Replayed", Value: &openapi.Header{Description: "true if this is the response to an earlier request with the same Idempotency-Key.", Schema: openapi.Texts("true")}},
+			{Name: "Replayed", Value: &openapi.Header{Description: "true if this is the response to an earlier request with the same Idempotency-Key.",
+				Schema: openapi.Texts("true")}},
 		},
 		SecuritySchemes: openapi.Members[*openapi.Security]{{Name: "token", Value: &openapi.Security{Type: "http", Scheme: "bearer",
 			Description: "Required if the node was started with --auth token."}}},

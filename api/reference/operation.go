@@ -13,7 +13,8 @@ import (
 
 // Error codes by the properties of a route.
 var (
-	anyCodes   = []string{wire.CodeBadRequest, wire.CodeUnauthorized, wire.CodeForbiddenHost, wire.CodeForbiddenOrigin, wire.CodeTimeout, wire.CodeHeaderTooLarge, wire.CodeTooLarge, wire.CodeInternal, wire.CodeBusy}
+	anyCodes = []string{wire.CodeBadRequest, wire.CodeUnauthorized, wire.CodeForbiddenHost, wire.CodeForbiddenOrigin, wire.CodeTimeout, wire.CodeHeaderTooLarge,
+		wire.CodeTooLarge, wire.CodeInternal, wire.CodeBusy}
 	bodyCodes  = []string{wire.CodeUnsupportedType}
 	jsonCodes  = []string{wire.CodeInvalidJSON, wire.CodeInvalidField}
 	readCodes  = []string{wire.CodeNoLeader}

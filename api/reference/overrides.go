@@ -100,8 +100,9 @@ func fields() map[string]*openapi.Schema {
 		"QueueSettings.rate_limit": {Pattern: patternRate + `|^$`, Examples: []any{"100/m", ""}},
 		"SecretSettings.value":     {MinLength: 1, MaxLength: settings.MaxSize}, "ConnectionSettings.port": within(0, 1<<16-1, nil),
 		"ConnectionSettings.type": {Pattern: patternName, Default: wire.ConnectionHTTP, Examples: []any{wire.ConnectionHTTP, wire.ConnectionPostgres}},
-		"PoolSettings.slots":      within(0, 1<<32-1, nil), "Replay.limit": within(1, wire.MaxBatch, 1000), "RetryMany.limit": within(1, wire.MaxBatch, 1000), "RetryMany.ids": {MaxItems: wire.MaxBatch},
-		"Join.id": {MinLength: 1, MaxLength: 255}, "Join.raft_addr": {MinLength: 1, MaxLength: 255}, "Join.role": openapi.Texts("all", "server", "worker"),
+		"PoolSettings.slots":      within(0, 1<<32-1, nil), "Replay.limit": within(1, wire.MaxBatch, 1000), "RetryMany.limit": within(1, wire.MaxBatch, 1000),
+		"RetryMany.ids": {MaxItems: wire.MaxBatch},
+		"Join.id":       {MinLength: 1, MaxLength: 255}, "Join.raft_addr": {MinLength: 1, MaxLength: 255}, "Join.role": openapi.Texts("all", "server", "worker"),
 		"Module.kind": openapi.Texts("command", "reactor", "script"), "ModuleTask.params": {Type: []string{"object", "boolean"}}, "ModuleTask.defaults": object,
 		"Worker.state": openapi.Texts("ready", "silent", "draining", "drained", "lost"), "Node.role": openapi.Texts("all", "server", "worker", ""),
 		"Node.state": openapi.Texts("leader", "follower", "joining", "unreachable", "left"),
@@ -110,7 +111,8 @@ func fields() map[string]*openapi.Schema {
 		"NamespaceSettings.quotas": {Additional: &openapi.Schema{Type: []string{"integer", "null"}, Minimum: new(-1.0)}},
 		"Module.versions":          {Items: &openapi.Schema{Type: "integer"}},
 	}
-	for _, name := range []string{"Task.id", "Submitted.id", "Task.retry_of", "Task.retried_as", "TaskRetry.id", "TaskRetry.retry_of", "Event.task_id", "Run.id", "Run.cause", "Schedule.last_run", "Started.id", "RunTask.task_id", "Task.run_id", "Task.cause", "Cleared.id"} {
+	for _, name := range []string{"Task.id", "Submitted.id", "Task.retry_of", "Task.retried_as", "TaskRetry.id", "TaskRetry.retry_of", "Event.task_id", "Run.id",
+		"Run.cause", "Schedule.last_run", "Started.id", "RunTask.task_id", "Task.run_id", "Task.cause", "Cleared.id"} {
 		f[name] = id
 	}
 	for _, name := range []string{"Task.state", "Submitted.state", "Event.state", "TaskUpdate.state", "RunTask.state"} {

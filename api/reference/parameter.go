@@ -20,7 +20,8 @@ func whole(lowest, highest float64, usual any) *openapi.Schema {
 
 // since returns the schema of a time, or of a duration before now.
 func since() *openapi.Schema {
-	return &openapi.Schema{Type: "string", AnyOf: []*openapi.Schema{{Format: "date-time"}, {Pattern: patternSpan, MaxLength: 64}}, Examples: []any{"1h", "2026-01-31T09:30:00Z"}}
+	return &openapi.Schema{Type: "string", AnyOf: []*openapi.Schema{{Format: "date-time"}, {Pattern: patternSpan, MaxLength: 64}},
+		Examples: []any{"1h", "2026-01-31T09:30:00Z"}}
 }
 
 func named(in, name, about string, s *openapi.Schema) *openapi.Parameter {
@@ -37,7 +38,8 @@ func parameters() openapi.Members[*openapi.Parameter] {
 	span := text(patternSpan+"|^$", "30s", "1m")
 	span.MaxLength = 64
 	taskStates := strings.Join(append(slices.Clone(states), wire.RunFailed), "|")
-	states := &openapi.Schema{Type: "string", Pattern: "^(" + taskStates + ")(,(" + taskStates + "))*$", Examples: []any{queue.Pending.String(), "success,failure"}}
+	states := &openapi.Schema{Type: "string", Pattern: "^(" + taskStates + ")(,(" + taskStates + "))*$",
+		Examples: []any{queue.Pending.String(), "success,failure"}}
 	ofRuns := strings.Join(append(slices.Clone(runStates), wire.StateFailure), "|")
 	runStateParam := &openapi.Schema{Type: "string", Pattern: "^(" + ofRuns + ")(,(" + ofRuns + "))*$", Examples: []any{wire.RunFailed}}
 	kinds := openapi.Texts(runs.Kinds()...)
@@ -46,59 +48,76 @@ func parameters() openapi.Members[*openapi.Parameter] {
 	idem := &openapi.Schema{Type: "string", MaxLength: submit.MaxKey, Examples: []any{"order-4711"}}
 	list := openapi.Members[*openapi.Parameter]{}
 	for name, p := range map[string]*openapi.Parameter{
-		"direct": named("query", "task", "MODULE.TASK. With this parameter, the body is the task's input instead of a call, and can have any content type. JSON and MessagePack are passed as values, text as a string. "+
-			"All other bytes reach a command unchanged on its stdin, and a reactor as base64. The other fields of a call are parameters, too; write nested fields with a dot, such as retry.max=3.",
+		"direct": named("query", "task", "MODULE.TASK. With this parameter, the body is the task's input instead of a call, and can have any content type. "+
+			"JSON and MessagePack are passed as values, text as a string. "+
+			"All other bytes reach a command unchanged on its stdin, and a reactor as base64. The other fields of a call are parameters, too; "+
+			"write nested fields with a dot, such as retry.max=3.",
 			text(patternTask, "echo.main")),
 
-		"namespace":        named("query", "namespace", "The namespace; default if not given. The header "+wire.HeaderNamespace+" has the same meaning; if both are given, they must be equal.", text(patternName+"|^$", queue.DefaultNamespace)),
-		"header":           named("header", wire.HeaderNamespace, "The namespace. ?namespace= has the same meaning.", text(patternName+"|^$", queue.DefaultNamespace)),
-		"idempotency":      named("header", wire.HeaderIdempotencyKey, "Makes the request safe to repeat for 24 hours. The same key and body get the same response. The same key with another body fails with 409 idempotency_conflict.", idem),
-		"min_index":        named("query", "min_index", "Waits until the node has applied this log index, the value of "+wire.HeaderIndex+" in an earlier response.", whole(0, 1<<53, nil)),
-		"consistency":      named("query", "consistency", "stale reads the node's current data; linearizable reads data at least as new as the request. The default is stale for lists and linearizable for single objects.", level),
-		"wait":             named("query", "wait", "How long to wait until it has finished, at most 1h; 30s without a value.", span),
-		"limit":            named("query", "limit", "The maximum number of items in a page.", whole(1, 1000, 100)),
-		"cursor":           named("query", "cursor", "The next_cursor value from the previous page.", token),
-		"state":            named("query", "state", "One or more states, separated by commas or as repeated parameters.", states),
-		"run_state":        named("query", "state", "One or more states, separated by commas or as repeated parameters.", runStateParam),
-		"kind":             named("query", "kind", "The kind of run.", kinds),
-		"top_level":        named("query", "top_level", "Omit runs that a task has started, such as those of maps, loops and child workflows.", flag),
-		"task":             named("query", "task", "The name of a task, or of a module for all of its tasks.", text(patternTask+"|^$", "echo.main", "echo")),
-		"queue":            named("query", "queue", "The name of the queue.", text(patternLine+"|^$", "default")),
-		"worker":           named("query", "worker", "The worker that has the task, or had it last.", &openapi.Schema{Type: "string", MaxLength: 255}),
-		"Name.workers":     named("path", "id", "The id of a worker, which is the id of its node.", &openapi.Schema{Type: "string", MinLength: 1, MaxLength: 255}),
-		"label":            named("query", "label", "A label of the task, as NAME=VALUE. Repeat it to require several labels.", text("^[^=]{1,256}=.{0,256}$", "customer=4711")),
-		"since":            named("query", "since", "Only those accepted at or after this time. A duration such as 1h means that long ago.", since()),
-		"until":            named("query", "until", "Only those accepted before this time. A duration such as 1h means that long ago.", since()),
-		"module_argv":      named("query", "argv", "A default argument for the program of a command module, after the program's name. Repeat it for several arguments. The default is no arguments.", &openapi.Schema{Type: "string", MaxLength: queue.MaxArgvBytes, Examples: []any{"-c"}}),
-		"version":          named("query", "version", "The version; the newest if not given.", whole(1, 1<<31-1, nil)),
-		"follow":           named("query", "follow", "Keep the response open and stream new text.", flag),
-		"attempt":          named("query", "attempt", "Only the log of this attempt.", whole(1, 1<<31-1, nil)),
-		"after":            named("query", "after", "The id of the last event received; Last-Event-ID takes precedence. An id that is not valid starts at the present, after the event reset.", text("", "4711-0")),
-		"last_event_id":    named("header", "Last-Event-ID", "The id of the last event received.", text("", "4711-0")),
-		"log_after":        named("query", "after", "The id of the last event received; Last-Event-ID takes precedence.", text(`^([1-9][0-9]{0,8}-[0-9]{1,15}-[ -~]{0,255})?$`, "1-512-n1")),
-		"log_event_id":     named("header", "Last-Event-ID", "The id of the last event received.", text(`^([1-9][0-9]{0,8}-[0-9]{1,15}-[ -~]{0,255})?$`, "1-512-n1")),
-		"event_task":       named("query", "task", "The id of a task, or its name.", &openapi.Schema{Type: "string"}),
-		"event_queue":      named("query", "queue", "Events of tasks in this queue.", &openapi.Schema{Type: "string"}),
-		"event_type":       named("query", "type", "Event types, separated by commas: full types such as task.success, or prefixes such as task.", &openapi.Schema{Type: "string", Examples: []any{"task.success,task.failure"}}),
-		"event_run":        named("query", "run", "Events of this run and of its tasks.", &openapi.Schema{Type: "string"}),
-		"Name.id":          named("path", "id", "The id of the task. Its short form also works, such as the last 8 characters.", &openapi.Schema{Type: "string", Format: "uuid"}),
-		"Name.run":         named("path", "id", "The id of the run. Its short form also works: the 8 characters before the final zeros.", &openapi.Schema{Type: "string", Format: "uuid"}),
-		"Name.node":        named("path", "id", "The id of the node.", &openapi.Schema{Type: "string", MinLength: 1, MaxLength: 255}),
-		"Name.digest":      named("path", "digest", "The digest of the blob: sha256: and 64 hexadecimal digits.", text(patternDigest)),
-		"Name.modules":     named("path", "name", "The name of the module.", text(patternName, "echo")),
-		"Name.namespaces":  named("path", "name", "The name of the namespace.", text(patternName, "default")),
-		"Name.queues":      named("path", "name", "The name of the queue.", text(patternLine, "default")),
-		"Name.schedules":   named("path", "name", "The name of the schedule.", text(patternLine, "nightly")),
-		"Name.webhooks":    named("path", "name", "The name of the webhook.", text(patternLine, "alerts")),
-		"reuse_ids":        named("query", "reuse_ids", "Pass the ids that the calls choose on to the new tasks, if the earlier tasks with these ids have ended.", flag),
+		"namespace": named("query", "namespace", "The namespace; default if not given. The header "+wire.HeaderNamespace+
+			" has the same meaning; if both are given, they must be equal.", text(patternName+"|^$", queue.DefaultNamespace)),
+		"header": named("header", wire.HeaderNamespace, "The namespace. ?namespace= has the same meaning.",
+			text(patternName+"|^$", queue.DefaultNamespace)),
+		"idempotency": named("header", wire.HeaderIdempotencyKey, "Makes the request safe to repeat for 24 hours. "+
+			"The same key and body get the same response. The same key with another body fails with 409 idempotency_conflict.", idem),
+		"min_index": named("query", "min_index", "Waits until the node has applied this log index, the value of "+wire.HeaderIndex+" in an earlier response.",
+			whole(0, 1<<53, nil)),
+		"consistency": named("query", "consistency", "stale reads the node's current data; linearizable reads data at least as new as the request. "+
+			"The default is stale for lists and linearizable for single objects.", level),
+		"wait":         named("query", "wait", "How long to wait until it has finished, at most 1h; 30s without a value.", span),
+		"limit":        named("query", "limit", "The maximum number of items in a page.", whole(1, 1000, 100)),
+		"cursor":       named("query", "cursor", "The next_cursor value from the previous page.", token),
+		"state":        named("query", "state", "One or more states, separated by commas or as repeated parameters.", states),
+		"run_state":    named("query", "state", "One or more states, separated by commas or as repeated parameters.", runStateParam),
+		"kind":         named("query", "kind", "The kind of run.", kinds),
+		"top_level":    named("query", "top_level", "Omit runs that a task has started, such as those of maps, loops and child workflows.", flag),
+		"task":         named("query", "task", "The name of a task, or of a module for all of its tasks.", text(patternTask+"|^$", "echo.main", "echo")),
+		"queue":        named("query", "queue", "The name of the queue.", text(patternLine+"|^$", "default")),
+		"worker":       named("query", "worker", "The worker that has the task, or had it last.", &openapi.Schema{Type: "string", MaxLength: 255}),
+		"Name.workers": named("path", "id", "The id of a worker, which is the id of its node.", &openapi.Schema{Type: "string", MinLength: 1, MaxLength: 255}),
+		"label": named("query", "label", "A label of the task, as NAME=VALUE. Repeat it to require several labels.",
+			text("^[^=]{1,256}=.{0,256}$", "customer=4711")),
+		"since": named("query", "since", "Only those accepted at or after this time. A duration such as 1h means that long ago.", since()),
+		"until": named("query", "until", "Only those accepted before this time. A duration such as 1h means that long ago.", since()),
+		"module_argv": named("query", "argv", "A default argument for the program of a command module, after the program's name. "+
+			"Repeat it for several arguments. The default is no arguments.", &openapi.Schema{Type: "string", MaxLength: queue.MaxArgvBytes, Examples: []any{"-c"}}),
+		"version": named("query", "version", "The version; the newest if not given.", whole(1, 1<<31-1, nil)),
+		"follow":  named("query", "follow", "Keep the response open and stream new text.", flag),
+		"attempt": named("query", "attempt", "Only the log of this attempt.", whole(1, 1<<31-1, nil)),
+		"after": named("query", "after", "The id of the last event received; Last-Event-ID takes precedence. "+
+			"An id that is not valid starts at the present, after the event reset.", text("", "4711-0")),
+		"last_event_id": named("header", "Last-Event-ID", "The id of the last event received.", text("", "4711-0")),
+		"log_after": named("query", "after", "The id of the last event received; Last-Event-ID takes precedence.",
+			text(`^([1-9][0-9]{0,8}-[0-9]{1,15}-[ -~]{0,255})?$`, "1-512-n1")),
+		"log_event_id": named("header", "Last-Event-ID", "The id of the last event received.", text(`^([1-9][0-9]{0,8}-[0-9]{1,15}-[ -~]{0,255})?$`, "1-512-n1")),
+		"event_task":   named("query", "task", "The id of a task, or its name.", &openapi.Schema{Type: "string"}),
+		"event_queue":  named("query", "queue", "Events of tasks in this queue.", &openapi.Schema{Type: "string"}),
+		"event_type": named("query", "type", "Event types, separated by commas: full types such as task.success, or prefixes such as task.",
+			&openapi.Schema{Type: "string", Examples: []any{"task.success,task.failure"}}),
+		"event_run": named("query", "run", "Events of this run and of its tasks.", &openapi.Schema{Type: "string"}),
+		"Name.id": named("path", "id", "The id of the task. Its short form also works, such as the last 8 characters.",
+			&openapi.Schema{Type: "string", Format: "uuid"}),
+		"Name.run": named("path", "id", "The id of the run. Its short form also works: the 8 characters before the final zeros.",
+			&openapi.Schema{Type: "string", Format: "uuid"}),
+		"Name.node":       named("path", "id", "The id of the node.", &openapi.Schema{Type: "string", MinLength: 1, MaxLength: 255}),
+		"Name.digest":     named("path", "digest", "The digest of the blob: sha256: and 64 hexadecimal digits.", text(patternDigest)),
+		"Name.modules":    named("path", "name", "The name of the module.", text(patternName, "echo")),
+		"Name.namespaces": named("path", "name", "The name of the namespace.", text(patternName, "default")),
+		"Name.queues":     named("path", "name", "The name of the queue.", text(patternLine, "default")),
+		"Name.schedules":  named("path", "name", "The name of the schedule.", text(patternLine, "nightly")),
+		"Name.webhooks":   named("path", "name", "The name of the webhook.", text(patternLine, "alerts")),
+		"reuse_ids": named("query", "reuse_ids", "Pass the ids that the calls choose on to the new tasks, if the earlier tasks with these ids have ended.",
+			flag),
 		"dry_run":          named("query", "dry_run", "Only check the definition and show the result, without saving it.", flag),
 		"Name.variables":   named("path", "name", "The name of the variable.", text(patternLine, "limits")),
 		"Name.secrets":     named("path", "name", "The name of the secret.", text(patternLine, "github")),
 		"Name.connections": named("path", "name", "The name of the connection.", text(patternLine, "github")),
-		"Name.key":         named("path", "key", "The key. Encode / as %2F.", &openapi.Schema{Type: "string", MinLength: 1, MaxLength: queue.MaxStateKey, Examples: []any{"cursor"}}),
-		"state_task":       named("query", "task", "The task that the key belongs to. Without it, the key is shared by all tasks of the namespace. Lists then contain the keys of all tasks.", text("", "orders.sync")),
-		"prefix":           named("query", "prefix", "Only keys that start with this text.", text("", "customer/")),
-		"Name.pools":       named("path", "name", "The name of the pool.", text(patternLine, "database")),
+		"Name.key": named("path", "key", "The key. Encode / as %2F.",
+			&openapi.Schema{Type: "string", MinLength: 1, MaxLength: queue.MaxStateKey, Examples: []any{"cursor"}}),
+		"state_task": named("query", "task", "The task that the key belongs to. Without it, the key is shared by all tasks of the namespace. "+
+			"Lists then contain the keys of all tasks.", text("", "orders.sync")),
+		"prefix":     named("query", "prefix", "Only keys that start with this text.", text("", "customer/")),
+		"Name.pools": named("path", "name", "The name of the pool.", text(patternLine, "database")),
 	} {
 		p.AllowEmpty = name == "wait" || name == "follow" || name == "dry_run" || name == "reuse_ids" || name == "top_level"
 		list.Add(name, p)
@@ -115,12 +134,14 @@ func parameters() openapi.Members[*openapi.Parameter] {
 // clusterParameters returns the parameters of backups, tokens and the audit log.
 func clusterParameters() map[string]*openapi.Parameter {
 	return map[string]*openapi.Parameter{
-		"backup_after": named("query", "after", "Continues an interrupted download: the digest of the last complete blob. Append the response to the file after this blob. Also needs since.", text(patternDigest)),
+		"backup_after": named("query", "after", "Continues an interrupted download: the digest of the last complete blob. "+
+			"Append the response to the file after this blob. Also needs since.", text(patternDigest)),
 		"backup_since": named("query", "since", "The created_at of the interrupted backup.", since()),
-		"audit_q":      named("query", "q", "Only entries that contain this text: the name of a token, an address, or a part of the path.", &openapi.Schema{Type: "string"}),
-		"audit_since":  named("query", "since", "Only entries at or after this time. A duration such as 1h means that long ago.", since()),
-		"audit_until":  named("query", "until", "Only entries before this time. A duration such as 1h means that long ago.", since()),
-		"Name.tokens":  named("path", "id", "The id of the token.", text("^([0-9a-f]{16}|admin)$", "0123456789abcdef")),
+		"audit_q": named("query", "q", "Only entries that contain this text: the name of a token, an address, or a part of the path.",
+			&openapi.Schema{Type: "string"}),
+		"audit_since": named("query", "since", "Only entries at or after this time. A duration such as 1h means that long ago.", since()),
+		"audit_until": named("query", "until", "Only entries before this time. A duration such as 1h means that long ago.", since()),
+		"Name.tokens": named("path", "id", "The id of the token.", text("^([0-9a-f]{16}|admin)$", "0123456789abcdef")),
 	}
 }
 

@@ -24,7 +24,8 @@ func scheduleSchema(f openapi.Overrides) (*openapi.Schema, error) {
 		s.Type = "string"
 		return s
 	}
-	s := &openapi.Schema{Type: "object", Additional: false, AnyOf: []*openapi.Schema{{Required: []string{"task"}}, {Required: []string{"canvas"}}, {Required: []string{"workflow"}}}}
+	s := &openapi.Schema{Type: "object", Additional: false,
+		AnyOf: []*openapi.Schema{{Required: []string{"task"}}, {Required: []string{"canvas"}}, {Required: []string{"workflow"}}}}
 	for _, p := range []openapi.Member[*openapi.Schema]{
 		{Name: "cron", Value: text("", "0 9 * * mon-fri", "@daily")},
 		{Name: "days", Value: choice("either", "either", "both")},

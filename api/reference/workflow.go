@@ -13,7 +13,8 @@ import (
 // workflowOverrides adds the overrides for workflow definitions and for
 // requests that control runs.
 func workflowOverrides(f *openapi.Overrides) {
-	for _, name := range []string{"WorkflowDefinition", "WorkflowGroup", "WorkflowNode", "WorkflowStart", "BackfillStart", "AssetSettings", "Clear", "Mark", "RunNote", "DynamicMap", "MapBody", "Branch", "ShortCircuit",
+	for _, name := range []string{"WorkflowDefinition", "WorkflowGroup", "WorkflowNode", "WorkflowStart", "BackfillStart", "AssetSettings", "Clear", "Mark",
+		"RunNote", "DynamicMap", "MapBody", "Branch", "ShortCircuit",
 		"Sensor", "OtherRun", "Wait", "Approval", "Signal", "ChildWorkflow", "Loop"} {
 		f.Requests[name] = true
 	}
@@ -26,12 +27,14 @@ func workflowOverrides(f *openapi.Overrides) {
 	}
 	f.Fields["WorkflowNode.trigger_rule"], f.Fields["WorkflowGroup.trigger_rule"] = usually("all_success", rules...), openapi.Texts(rules...)
 	f.Fields["WorkflowDefinition.schedule"] = openapi.RefTo("WorkflowSchedule")
-	f.Fields["WorkflowDefinition.params"], f.Fields["WorkflowStart.params"], f.Fields["Approval.form"] = &openapi.Schema{Type: "object"}, &openapi.Schema{Type: "object"}, &openapi.Schema{Type: "object"}
+	f.Fields["WorkflowDefinition.params"], f.Fields["WorkflowStart.params"], f.Fields["Approval.form"] = &openapi.Schema{Type: "object"},
+		&openapi.Schema{Type: "object"}, &openapi.Schema{Type: "object"}
 	f.Fields["WorkflowDefinition.run_state"] = usually("leaves", "leaves", "any_failed")
 	f.Fields["WorkflowDefinition.priority_rule"] = usually("absolute", "absolute", "downstream", "upstream")
 	f.Fields["DynamicMap.mode"] = usually("expand", "expand", "product", "zip", "concat")
 	f.Fields["BackfillStart.params"] = &openapi.Schema{Type: "object"}
-	f.Fields["BackfillStart.reprocess"], f.Fields["BackfillStart.order"] = usually("none", "none", "failed", "completed"), usually("forward", "forward", "backward")
+	f.Fields["BackfillStart.reprocess"], f.Fields["BackfillStart.order"] = usually("none", "none", "failed", "completed"),
+		usually("forward", "forward", "backward")
 	f.Fields["BackfillStart.max_active_runs"] = whole(1, workflows.MaxTicks, workflows.UsualRuns)
 	f.Fields["Clear.items"] = &openapi.Schema{MaxItems: runs.MaxItems}
 	f.Fields["Backfill.state"] = openapi.Texts("running", "success", "failed", "cancelled")
@@ -51,11 +54,13 @@ func workflowSchemas(schemas *openapi.Schemas) error {
 	for _, p := range whole.Properties {
 		switch p.Name {
 		case "canvas", "workflow":
-		case "cron", "days", "every", "at", "solar", "next", "assets", "timezone", "start", "end", "jitter", "overlap", "misfire", "misfire_grace", "catchup", "start_paused", "params":
+		case "cron", "days", "every", "at", "solar", "next", "assets", "timezone", "start", "end", "jitter", "overlap", "misfire", "misfire_grace", "catchup",
+			"start_paused", "params":
 			when.Properties.Add(p.Name, p.Value)
 		}
 	}
-	schemas.List.Add("WorkflowSchedule", &openapi.Schema{AnyOf: []*openapi.Schema{{Type: "string", Description: "A cron expression.", Examples: []any{"@daily"}}, when}})
+	schemas.List.Add("WorkflowSchedule",
+		&openapi.Schema{AnyOf: []*openapi.Schema{{Type: "string", Description: "A cron expression.", Examples: []any{"@daily"}}, when}})
 	return nil
 }
 

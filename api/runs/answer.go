@@ -60,7 +60,8 @@ func checkAnswer(task queue.ID, note []byte, who string, body []byte) error {
 		}
 	}
 	if len(q.Assignees) > 0 && !slices.Contains(q.Assignees, who) {
-		return submit.Refuse(wire.CodeNotAssigned, "only an assignee can answer this: sign in as one, or use a token that is on the list as token:NAME. With the administrator's token or none, set the header %s", wire.HeaderUser)
+		return submit.Refuse(wire.CodeNotAssigned, "only an assignee can answer this: sign in as one, or use a token that is on the list as token:NAME. "+
+			"With the administrator's token or none, set the header %s", wire.HeaderUser)
 	}
 	if len(q.Form) == 0 {
 		return nil

@@ -59,7 +59,8 @@ func (h *Handlers) clearNode(req *endpoint.Request) error {
 				return nil, endpoint.FieldError("all_items", "cannot be used together with items")
 			}
 			if len(in.Items) > MaxItems {
-				return nil, endpoint.FieldError("items", fmt.Sprintf("has %d entries; the limit is %d: leave it out to repeat all that failed, or use all_items", len(in.Items), MaxItems))
+				return nil, endpoint.FieldError("items",
+					fmt.Sprintf("has %d entries; the limit is %d: leave it out to repeat all that failed, or use all_items", len(in.Items), MaxItems))
 			}
 			if err := h.isMap(v, n); err != nil {
 				return nil, err

@@ -10,7 +10,8 @@ import (
 
 // Clearing a failed map does not repeat its successful items.
 func TestClear_repeatsFailedItems(t *testing.T) {
-	v := workflow.RunProgress{Nodes: []workflow.NodeStatus{{Name: "mails", State: queue.Failure}, {Name: "stopped", State: queue.Revoked}, {Name: "done", State: queue.Success}}}
+	v := workflow.RunProgress{Nodes: []workflow.NodeStatus{{Name: "mails", State: queue.Failure}, {Name: "stopped", State: queue.Revoked},
+		{Name: "done", State: queue.Success}}}
 	for _, c := range []struct {
 		node string
 		in   wire.Clear

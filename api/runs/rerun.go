@@ -58,7 +58,8 @@ const mostOthers = 1000
 // clearOthers clears the same nodes in other runs of a workflow. It starts with
 // the earliest run, because later runs may depend on it. Nodes that have not
 // run there stay unchanged.
-func (h *Handlers) clearOthers(req *endpoint.Request, v *workflow.RunProgress, nodes []uint32, in *wire.Clear, others []queue.ID, idem *command.Idempotency) (done []string, err error) {
+func (h *Handlers) clearOthers(req *endpoint.Request, v *workflow.RunProgress, nodes []uint32, in *wire.Clear, others []queue.ID,
+	idem *command.Idempotency) (done []string, err error) {
 	names := map[string]bool{}
 	for _, n := range nodes {
 		names[v.Nodes[n].Name] = true
@@ -77,7 +78,8 @@ func (h *Handlers) clearOthers(req *endpoint.Request, v *workflow.RunProgress, n
 		if same = chosen(&other, same, in.FailedOnly); len(same) == 0 {
 			continue
 		}
-		if _, err := h.setNodes(req, &other, &command.ClearNodes{Nodes: same, DecisionState: repeatOf(req.Param("node"), &other, in).DecisionState(), Idem: idem.In("runs/" + id.String() + "/clear from " + v.ID.String())}); err != nil {
+		if _, err := h.setNodes(req, &other, &command.ClearNodes{Nodes: same, DecisionState: repeatOf(req.Param("node"), &other, in).DecisionState(),
+			Idem: idem.In("runs/" + id.String() + "/clear from " + v.ID.String())}); err != nil {
 			return nil, err
 		}
 		done = append(done, id.String())

@@ -255,8 +255,10 @@ func (h *Handlers) appendRunTask(b []byte, n *workflow.NodeView, named bool) ([]
 func runOfWorkflow(v *workflow.View) wire.WorkflowRunFields {
 	var m submit.WorkflowRunMeta
 	_ = json.Unmarshal(v.Meta, &m) // invalid metadata is not shown
-	r := wire.WorkflowRunFields{Workflow: v.Workflow, Version: v.Version, Type: m.Type, Params: m.Params, LogicalDate: m.LogicalDate, DataIntervalStart: m.DataIntervalStart,
-		DataIntervalEnd: m.DataIntervalEnd, StartedAt: endpoint.TimeAt(v.BeganAt), StartedBy: m.StartedBy, Note: m.Note, NoteBy: noteAtStart(&m), Backfill: v.Backfill, Late: v.Late, Events: m.Events}
+	r := wire.WorkflowRunFields{Workflow: v.Workflow, Version: v.Version, Type: m.Type, Params: m.Params, LogicalDate: m.LogicalDate,
+		DataIntervalStart: m.DataIntervalStart,
+		DataIntervalEnd:   m.DataIntervalEnd, StartedAt: endpoint.TimeAt(v.BeganAt), StartedBy: m.StartedBy, Note: m.Note, NoteBy: noteAtStart(&m),
+		Backfill: v.Backfill, Late: v.Late, Events: m.Events}
 	if v.Note != "" {
 		r.Note, r.NoteBy = readNote(v.Note)
 	}

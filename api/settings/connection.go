@@ -180,7 +180,8 @@ func keeps(ask *wire.ConnectionSettings, old *command.Connection) bool {
 func (h *Handlers) CheckSecrets(namespace, field, text string) error {
 	for _, name := range command.SecretsNamed(text) {
 		if _, ok := h.backend.Document(command.KindSecret, namespace, name, 0); !ok {
-			return endpoint.FieldError(field, fmt.Sprintf("secret %q does not exist in namespace %q: create it with PUT /v1/secrets/%s", endpoint.Clip(name), namespace, endpoint.Clip(name)))
+			return endpoint.FieldError(field,
+				fmt.Sprintf("secret %q does not exist in namespace %q: create it with PUT /v1/secrets/%s", endpoint.Clip(name), namespace, endpoint.Clip(name)))
 		}
 	}
 	return nil

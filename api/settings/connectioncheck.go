@@ -149,7 +149,8 @@ func splitExtra(ask *wire.ConnectionSettings, had *command.ConnectionSecrets) (o
 
 // openTexts lists the members of extra whose texts are public. A text under any
 // other name may be a secret.
-var openTexts = []string{"application_name", "charset", "cleartext_password", "client_encoding", "database", "dialect", "driver", "endpoint_url", "from_email", "location", "project", "region",
+var openTexts = []string{"application_name", "charset", "cleartext_password", "client_encoding", "database", "dialect", "driver", "endpoint_url", "from_email",
+	"location", "project", "region",
 	"region_name", "schema", "server_name", "ssl_mode", "sslmode", "timezone", "tls", "warehouse"}
 
 // secretText finds secrets in texts with a harmless name: a URL with a

@@ -7,7 +7,8 @@ import (
 
 func TestExtra_isSecretUnlessKnownToBeOpen(t *testing.T) {
 	for member, open := range map[string]bool{
-		`{"pwd":"x"}`: false, `{"auth":"x"}`: false, `{"sas":"x"}`: false, `{"conn":"x"}`: false, `{"dsn":"x"}`: false, `{"password":1}`: false, `{"code":"x"}`: false,
+		`{"pwd":"x"}`: false, `{"auth":"x"}`: false, `{"sas":"x"}`: false, `{"conn":"x"}`: false, `{"dsn":"x"}`: false, `{"password":1}`: false,
+		`{"code":"x"}`:                       false,
 		`{"database":"postgres://u:p@db/x"}`: false, `{"text":"AccountName=a;AccountKey=b"}`: false, `{"hook":"https://hooks.example/services/T0/B0/abc"}`: false,
 		`{"region":"-----BEGIN PRIVATE KEY-----"}`: false, `{"a":[{"b":"x"}]}`: false, `{"region":["eu","us"],"other":["x"]}`: false,
 		`{"endpoint_url":"https://a:b@minio"}`: false, `{"ca":"-----BEGIN PRIVATE KEY-----"}`: false, `{"endpoint_url":"https://minio:9000"}`: true,

@@ -29,7 +29,8 @@ func BadHeader(name, value string) string {
 	switch {
 	case name == "" || len(name) > 128:
 		return "not a valid header name"
-	case slices.Contains([]string{"host", "content-length", "content-type", "transfer-encoding", "connection", "te", "trailer", "upgrade", "user-agent", "keep-alive", "proxy-connection"}, small),
+	case slices.Contains([]string{"host", "content-length", "content-type", "transfer-encoding", "connection", "te", "trailer", "upgrade", "user-agent",
+		"keep-alive", "proxy-connection"}, small),
 		strings.HasPrefix(small, "webhook-"), strings.HasPrefix(small, "windrow-"):
 		return "set by Windrow: leave it out"
 	case len(value) > maxHeader:

@@ -40,7 +40,8 @@ func (h *Handlers) start(req *endpoint.Request) error {
 			return "", err
 		}
 		// The provider leads back to the public address, and the cookie must be there, too.
-		if public, err := url.Parse(h.provider.cfg.PublicURL); err == nil && public.Host != "" && public.Host != string(req.HTTP.Request().Header.Host()) && !req.Has("moved") {
+		if public, err := url.Parse(h.provider.cfg.PublicURL); err == nil && public.Host != "" && public.Host != string(req.HTTP.Request().Header.Host()) &&
+			!req.Has("moved") {
 			query := url.Values{"moved": {"1"}} // a proxy may change the Host header
 			for name, value := range req.HTTP.Queries() {
 				query.Set(name, value)

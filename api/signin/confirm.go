@@ -32,7 +32,8 @@ var codePage = template.Must(template.New("").Parse(pageStart + `
 <input type="hidden" name="token_sha256" value="{{.Program.Token}}">
 <input type="hidden" name="state" value="{{.Program.State}}">
 <input type="hidden" name="code" value="{{.Code}}">
-<p><input name="user_code" aria-label="Code" inputmode="numeric" pattern="[0-9]{6}" title="6 digits" maxlength="6" size="8" autocomplete="off" required autofocus> <button>Sign in</button></p>
+<p><input name="user_code" aria-label="Code" inputmode="numeric" pattern="[0-9]{6}" title="6 digits"
+  maxlength="6" size="8" autocomplete="off" required autofocus> <button>Sign in</button></p>
 </form>
 <p>If you did not run this command, close this page. Never enter a code that somebody has sent to you: this person could then use your account.</p>
 </main>
@@ -85,7 +86,8 @@ func (h *Handlers) confirm(req *endpoint.Request) error {
 // it, and this function refuses them.
 func readForm(req *endpoint.Request) (url.Values, error) {
 	if !req.FromOwnPage() {
-		return nil, submit.Refuse(wire.CodeForbiddenOrigin, "pages of other sites cannot sign you in. If this is a page of Windrow behind a proxy, let the proxy pass on the Host header")
+		return nil, submit.Refuse(wire.CodeForbiddenOrigin,
+			"pages of other sites cannot sign you in. If this is a page of Windrow behind a proxy, let the proxy pass on the Host header")
 	}
 	body, err := req.Body(endpoint.SmallLimit, fiber.MIMEApplicationForm)
 	if err != nil {

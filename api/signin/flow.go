@@ -109,7 +109,8 @@ func (h *Handlers) resume(req *endpoint.Request) (*flow, error) {
 
 // setCookie sets a cookie that scripts cannot read. Without a time, it deletes it.
 func (h *Handlers) setCookie(req *endpoint.Request, name, value string, expires time.Duration, sameSite string) {
-	c := &fiber.Cookie{Name: h.provider.cfg.cookie(name), Value: value, Path: "/", MaxAge: int(expires.Seconds()), HTTPOnly: true, Secure: h.provider.cfg.secure(), SameSite: sameSite}
+	c := &fiber.Cookie{Name: h.provider.cfg.cookie(name), Value: value, Path: "/", MaxAge: int(expires.Seconds()), HTTPOnly: true,
+		Secure: h.provider.cfg.secure(), SameSite: sameSite}
 	if expires == 0 {
 		c.Expires = time.Unix(1, 0)
 	}

@@ -18,7 +18,8 @@ const pageStart = `<!doctype html>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width">
 <meta name="color-scheme" content="light dark">
-<style>body{font:16px/1.5 system-ui,sans-serif;max-width:32rem;margin:14vh auto 0;padding:0 1rem;overflow-wrap:anywhere}a{margin-right:1.5rem}input,button{font:inherit;padding:.25rem .5rem}</style>`
+<style>body{font:16px/1.5 system-ui,sans-serif;max-width:32rem;margin:14vh auto 0;padding:0 1rem;overflow-wrap:anywhere}
+a{margin-right:1.5rem}input,button{font:inherit;padding:.25rem .5rem}</style>`
 
 // problemPage tells a person why the sign-in failed.
 var problemPage = template.Must(template.New("").Parse(pageStart + `

@@ -78,7 +78,8 @@ func (c *Config) checkEmail(all claims) error {
 	email := all.text(emailClaim)
 	switch {
 	case !all.verified():
-		return failed("the provider has not verified the e-mail address %s, so anybody could claim it. Ask an administrator to verify it there, or to set --oidc-name-claim to another claim, such as preferred_username", endpoint.Clip(email))
+		return failed("the provider has not verified the e-mail address %s, so anybody could claim it. "+
+			"Ask an administrator to verify it there, or to set --oidc-name-claim to another claim, such as preferred_username", endpoint.Clip(email))
 	case !c.isCurrent(email, all):
 		return failed("%s is the address of a personal Google account: sign in with the Google account of your organization", endpoint.Clip(email))
 	}
@@ -96,7 +97,8 @@ func (c *Config) personOf(all claims) (*person, error) {
 	case c.NameClaim == emailClaim && p.name != "" && wrong != nil:
 		return nil, wrong
 	case !validName(p.name):
-		return nil, failed("the provider sent no usable name in the claim %q. An administrator can choose another one with --oidc-name-claim, or add a scope with --oidc-scopes", c.NameClaim)
+		return nil, failed("the provider sent no usable name in the claim %q. "+
+			"An administrator can choose another one with --oidc-name-claim, or add a scope with --oidc-scopes", c.NameClaim)
 	case p.name == auth.AdminID:
 		return nil, failed("the name %s is that of the administrator's token: an administrator can choose another claim with --oidc-name-claim", p.name)
 	}

@@ -62,14 +62,16 @@ func (h *Handlers) startDevice(req *endpoint.Request) error {
 	var reply *wire.DeviceSignIn
 	err := h.provider.use(req.Context, func(ctx context.Context, found *oidc.Provider) error {
 		if found.Endpoint().DeviceAuthURL == "" {
-			return submit.Refuse(wire.CodeUnsupported, "the provider %s does not support the sign-in with a code on another device: run windrow login without --device", h.provider.cfg.Issuer)
+			return submit.Refuse(wire.CodeUnsupported, "the provider %s does not support the sign-in with a code on another device: run windrow login without --device",
+				h.provider.cfg.Issuer)
 		}
 		verifier := oauth2.GenerateVerifier() // Keycloak can require PKCE here, too
 		d, err := h.provider.oauth(found, "").DeviceAuth(ctx, append(h.provider.authenticated(), oauth2.S256ChallengeOption(verifier))...)
 		if err != nil {
 			return h.provider.broken(err)
 		}
-		reply = &wire.DeviceSignIn{UserCode: d.UserCode, URL: d.VerificationURI, FullURL: d.VerificationURIComplete, DeviceCode: verifier + verifierEnd + d.DeviceCode, Interval: wire.Duration(max(d.Interval, 1)) * wire.Duration(time.Second)}
+		reply = &wire.DeviceSignIn{UserCode: d.UserCode, URL: d.VerificationURI, FullURL: d.VerificationURIComplete,
+			DeviceCode: verifier + verifierEnd + d.DeviceCode, Interval: wire.Duration(max(d.Interval, 1)) * wire.Duration(time.Second)}
 		return nil
 	})
 	if err != nil {
@@ -93,7 +95,8 @@ func (h *Handlers) completeDevice(req *endpoint.Request, token *auth.Token, code
 	}
 	var p *person
 	err := h.provider.use(req.Context, func(ctx context.Context, found *oidc.Provider) (err error) {
-		p, err = h.provider.exchange(ctx, found, "", "", "", oauth2.SetAuthURLParam("grant_type", deviceGrant), oauth2.SetAuthURLParam("device_code", code), oauth2.VerifierOption(verifier))
+		p, err = h.provider.exchange(ctx, found, "", "", "", oauth2.SetAuthURLParam("grant_type", deviceGrant), oauth2.SetAuthURLParam("device_code", code),
+			oauth2.VerifierOption(verifier))
 		return err
 	})
 	if waits, ok := errors.AsType[*waitingError](err); ok {

@@ -95,7 +95,8 @@ func (p *Provider) broken(err error) error {
 	if last := p.logged.Load(); now-last >= logEvery && p.logged.CompareAndSwap(last, now) {
 		p.log.Error("the provider of the sign-in cannot be used; tokens work as usual", "issuer", p.cfg.Issuer, "err", err)
 	}
-	return submit.Refuse(wire.CodeProviderFailed, "the provider %s does not work at the moment: try again later, or use a token. The log of the node has the reason", p.cfg.Issuer)
+	return submit.Refuse(wire.CodeProviderFailed,
+		"the provider %s does not work at the moment: try again later, or use a token. The log of the node has the reason", p.cfg.Issuer)
 }
 
 // oauth returns the client of the provider.

@@ -37,7 +37,8 @@ func (h *Handlers) create(req *endpoint.Request, token *auth.Token, p *person, c
 	req.Access = &auth.Access{ID: token.ID(), Name: p.name, Person: true} // for the audit log, also if this fails
 	roles := rolesOf(h.provider.cfg.Rules, p)
 	if len(roles) == 0 {
-		return nil, submit.Refuse(wire.CodeNoRole, "%s has no role in this cluster: ask an administrator to add you to a group that has one, or to add a rule to --oidc-roles", p.name)
+		return nil, submit.Refuse(wire.CodeNoRole,
+			"%s has no role in this cluster: ask an administrator to add you to a group that has one, or to add a rule to --oidc-roles", p.name)
 	}
 	if _, used := h.backend.Document(command.KindToken, queue.DefaultNamespace, token.ID(), 0); used {
 		return nil, submit.Refuse(wire.CodeConflict, "this token is already in use: sign in again")

@@ -85,7 +85,8 @@ func eventsOf(req *endpoint.Request) (f eventFilter, err error) {
 }
 
 func (f *eventFilter) takes(e *Event, kind string) bool {
-	if e.Namespace != f.namespace || !f.task.IsZero() && e.TaskID != f.task || !f.run.IsZero() && e.RunID != f.run || f.name != "" && (e.Task != f.name && e.Task != f.name+"."+queue.MainTask || e.Schedule != "") ||
+	if e.Namespace != f.namespace || !f.task.IsZero() && e.TaskID != f.task || !f.run.IsZero() && e.RunID != f.run || f.name != "" &&
+		(e.Task != f.name && e.Task != f.name+"."+queue.MainTask || e.Schedule != "") ||
 		f.queue != "" && e.Queue != f.queue {
 		return false
 	}

@@ -14,7 +14,9 @@ func (h *Handlers) DeadEndpoints() []endpoint.Endpoint {
 			Replies: endpoint.Replies(200, "A page of tasks.", endpoint.Of[wire.List[wire.Task]]())},
 		{Method: "POST", Path: "/v1/queues/:name/dead/replay", Do: h.replayDead, Tag: "queues", Needs: auth.Submit, Summary: "Replay dead-lettered tasks",
 			About:  "Replays the given tasks, or the newest ones. Each becomes a new task with a new id.",
-			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: endpoint.Freshness, Body: endpoint.Of[wire.Replay]().AsOptional().WithExample(endpoint.Object{"limit": 10}),
-			Replies: endpoint.Replies(200, "The replayed tasks and their new ids.", endpoint.Of[wire.Replayed]()), Codes: append([]string{wire.CodeNotFound, "stage_expired"}, endpoint.SubmitCodes...)},
+			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: endpoint.Freshness,
+			Body:    endpoint.Of[wire.Replay]().AsOptional().WithExample(endpoint.Object{"limit": 10}),
+			Replies: endpoint.Replies(200, "The replayed tasks and their new ids.", endpoint.Of[wire.Replayed]()),
+			Codes:   append([]string{wire.CodeNotFound, "stage_expired"}, endpoint.SubmitCodes...)},
 	}
 }

@@ -126,7 +126,8 @@ const DeleteWithin = 5 * time.Second
 
 // DeleteFound proposes the commands of each page until the limit is reached. It
 // counts each task, and each run at its first step.
-func DeleteFound(req *endpoint.Request, limit int, page func(ctx context.Context, room int, end time.Time) (cmds []command.Command, more bool, err error)) error {
+func DeleteFound(req *endpoint.Request, limit int,
+	page func(ctx context.Context, room int, end time.Time) (cmds []command.Command, more bool, err error)) error {
 	var out wire.Deleted
 	var last uint64
 	for end := time.Now().Add(DeleteWithin); ; {

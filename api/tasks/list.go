@@ -130,7 +130,8 @@ func statesOf(req *endpoint.Request) ([]queue.State, error) {
 		for name := range strings.SplitSeq(raw, ",") {
 			named := StatesNamed(name)
 			if named == nil {
-				return nil, submit.Refuse(wire.CodeBadRequest, "invalid state %q: use pending, received, started, retry, success, failure, revoked, skipped, upstream_failed, deferred or removed", endpoint.Clip(name))
+				return nil, submit.Refuse(wire.CodeBadRequest,
+					"invalid state %q: use pending, received, started, retry, success, failure, revoked, skipped, upstream_failed, deferred or removed", endpoint.Clip(name))
 			}
 			states = append(states, named...)
 		}

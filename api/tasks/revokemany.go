@@ -65,7 +65,8 @@ func revokeFilter(namespace string, ask *wire.RevokeMany) (queue.Filter, error) 
 	for _, name := range ask.States {
 		states := StatesNamed(name)
 		if len(states) == 0 || states[0].Final() {
-			return f, endpoint.FieldError("states", endpoint.Clip(name)+" is not possible here: only tasks that are pending, received, started, retry or deferred can be revoked")
+			return f, endpoint.FieldError("states",
+				endpoint.Clip(name)+" is not possible here: only tasks that are pending, received, started, retry or deferred can be revoked")
 		}
 		f.States = append(f.States, states...)
 	}

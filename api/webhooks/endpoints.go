@@ -17,10 +17,13 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: endpoint.Freshness,
 			Replies: endpoint.Replies(200, "The webhook.", endpoint.Of[wire.Webhook]()), Codes: []string{wire.CodeNotFound}},
 		{Method: "PUT", Path: "/v1/webhooks/:name", Do: h.putWebhook, Tag: "webhooks", Needs: auth.Connections, Summary: "Create or update a webhook",
-			About: "Every matching event is sent to the URL at least once. An update restarts a stopped webhook. The secret and the headers are encrypted on the node that receives the request, " +
+			About: "Every matching event is sent to the URL at least once. An update restarts a stopped webhook. " +
+				"The secret and the headers are encrypted on the node that receives the request, " +
 				"which requires --secrets-key-file. If the URL's host changes, send them again.",
-			Traits: endpoint.Reads | endpoint.Writes | endpoint.Namespaced, Body: endpoint.Of[wire.WebhookSettings]().WithExample(endpoint.Object{"url": "https://example.com/windrow", "events": []string{"task.failure", "run."}}),
-			Replies: []endpoint.Reply{{Status: 201, About: "A new webhook.", Body: endpoint.Of[wire.Webhook]()}, {Status: 200, About: "Updated.", Body: endpoint.Of[wire.Webhook]()}}, Codes: []string{wire.CodeConflict, wire.CodeTooManyWebhooks, wire.CodeNoSecretsKey}},
+			Traits: endpoint.Reads | endpoint.Writes | endpoint.Namespaced,
+			Body:   endpoint.Of[wire.WebhookSettings]().WithExample(endpoint.Object{"url": "https://example.com/windrow", "events": []string{"task.failure", "run."}}),
+			Replies: []endpoint.Reply{{Status: 201, About: "A new webhook.", Body: endpoint.Of[wire.Webhook]()},
+				{Status: 200, About: "Updated.", Body: endpoint.Of[wire.Webhook]()}}, Codes: []string{wire.CodeConflict, wire.CodeTooManyWebhooks, wire.CodeNoSecretsKey}},
 		{Method: "DELETE", Path: "/v1/webhooks/:name", Do: h.deleteWebhook, Tag: "webhooks", Needs: auth.Connections, Summary: "Delete a webhook",
 			About:   "Also drops events that are not delivered yet.",
 			Traits:  endpoint.Writes | endpoint.Namespaced,

@@ -19,7 +19,8 @@ func webhookOf(d *command.Document, o *command.Outbox) wire.Webhook {
 	var body command.Webhook
 	_ = json.Unmarshal(d.Body, &body) // valid, because putWebhook wrote it
 	f := &d.Attributes.Hook
-	return wire.Webhook{Name: d.Name, Version: d.Version, URL: body.URL, Connection: body.Connection, Events: f.Events, Tasks: f.Tasks, Queues: f.Queues, Labels: body.Labels, Signed: body.Signed,
+	return wire.Webhook{Name: d.Name, Version: d.Version, URL: body.URL, Connection: body.Connection, Events: f.Events, Tasks: f.Tasks, Queues: f.Queues,
+		Labels: body.Labels, Signed: body.Signed,
 		Headers: body.Headers, Active: !d.Attributes.Paused && o.Disabled == "", Disabled: o.Disabled, Timeout: wire.Duration(body.Timeout),
 		MaxAttempts: body.MaxAttempts, MaxAge: wire.Duration(body.MaxAge), Concurrency: body.Concurrency,
 		Pending: o.Pending, Delivered: o.Delivered, GivenUp: o.GivenUp, Dropped: o.Dropped, UpdatedAt: endpoint.TimeAt(d.CreatedAt)}
@@ -97,7 +98,8 @@ func (h *Handlers) putWebhook(req *endpoint.Request) error {
 func (h *Handlers) checkMailConnection(namespace, name string) error {
 	d, ok := h.backend.Document(command.KindConnection, namespace, name, 0)
 	if !ok {
-		return endpoint.FieldError("connection", fmt.Sprintf("connection %q does not exist in namespace %q: create it with PUT /v1/connections/%s", endpoint.Clip(name), namespace, endpoint.Clip(name)))
+		return endpoint.FieldError("connection",
+			fmt.Sprintf("connection %q does not exist in namespace %q: create it with PUT /v1/connections/%s", endpoint.Clip(name), namespace, endpoint.Clip(name)))
 	}
 	b, err := settings.ReadConnection(&d)
 	if err != nil {
@@ -122,7 +124,8 @@ func (h *Handlers) sealWebhook(namespace, name string, ask *wire.WebhookSettings
 	var secrets command.WebhookSecrets
 	if old.Sealed != "" && (ask.Secret == nil && old.Signed || ask.Headers == nil && len(old.Headers) > 0) {
 		if old.Target() != body.Target() {
-			return endpoint.FieldError("url", "the host has changed, and secrets are never sent to a new host: set secret and headers again, or \"\" and {} to remove them")
+			return endpoint.FieldError("url",
+				"the host has changed, and secrets are never sent to a new host: set secret and headers again, or \"\" and {} to remove them")
 		}
 		raw, err := h.backend.Unseal(old.Sealed, command.KindWebhook, namespace, name, old.Target())
 		if err != nil {

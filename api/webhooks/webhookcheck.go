@@ -192,7 +192,8 @@ func hookSecrets(ask *wire.WebhookSettings) error {
 			}
 		}
 		if prefixed > 0 && prefixed < len(parts) {
-			return endpoint.FieldError("secret", fmt.Sprintf("all parts must start with %s: for a plain one, add its text in base64 to this prefix", command.SecretPrefix))
+			return endpoint.FieldError("secret",
+				fmt.Sprintf("all parts must start with %s: for a plain one, add its text in base64 to this prefix", command.SecretPrefix))
 		}
 		keys, err := command.SigningKeys(*s)
 		if err != nil {

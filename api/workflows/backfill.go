@@ -85,13 +85,16 @@ func (h *Handlers) backfillOf(namespace, name string, in *wire.BackfillStart) (*
 	}
 	v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: namespace, Name: name})
 	if !ok || !submit.BelongsToWorkflow(&v) {
-		return nil, rule, submit.Refuse(wire.CodeConflict, "workflow %q has no schedule, so there is nothing to backfill: add a schedule, or start runs with a logical_date", name)
+		return nil, rule, submit.Refuse(wire.CodeConflict,
+			"workflow %q has no schedule, so there is nothing to backfill: add a schedule, or start runs with a logical_date", name)
 	}
 	rule, when, ok := submit.RuleOf(&v)
 	if !ok || len(v.NextTickRun) > 0 {
-		return nil, rule, submit.Refuse(wire.CodeConflict, "cannot backfill workflow %q: a task computes its schedule, so past ticks are unknown. Start runs with a logical_date instead", name)
+		return nil, rule, submit.Refuse(wire.CodeConflict,
+			"cannot backfill workflow %q: a task computes its schedule, so past ticks are unknown. Start runs with a logical_date instead", name)
 	}
-	b := &calendar.Backfill{Namespace: namespace, Workflow: name, Schedule: v.Name, Rule: when.Rule, Start: in.Start.InZone(rule.Zone()).UTC(), End: endOf(in.End, rule.Zone()),
+	b := &calendar.Backfill{Namespace: namespace, Workflow: name, Schedule: v.Name, Rule: when.Rule, Start: in.Start.InZone(rule.Zone()).UTC(),
+		End:       endOf(in.End, rule.Zone()),
 		Reprocess: cmp.Or(in.Reprocess, calendar.ReprocessNone), MaxRuns: uint32(cmp.Or(in.MaxActiveRuns, UsualRuns)), CreatedAt: time.Now().UTC()}
 	switch {
 	case in.Start.IsZero() || in.End.IsZero():
@@ -115,7 +118,8 @@ func (h *Handlers) backfillOf(namespace, name string, in *wire.BackfillStart) (*
 	ticks, more := rule.Missed(b.Start.Add(-1), b.End, MaxTicks)
 	switch {
 	case more:
-		return nil, rule, submit.Refuse(wire.CodeTooLarge, "the schedule has more than %d ticks between start and end: split the time into several backfills", MaxTicks)
+		return nil, rule, submit.Refuse(wire.CodeTooLarge, "the schedule has more than %d ticks between start and end: split the time into several backfills",
+			MaxTicks)
 	case len(ticks) == 0:
 		return nil, rule, endpoint.FieldError("start", "the schedule has no ticks between start and end")
 	}
@@ -172,9 +176,12 @@ func (h *Handlers) dryBackfill(req *endpoint.Request, b *calendar.Backfill, rule
 }
 
 func backfillWire(id string, b *calendar.Backfill, runs map[workflow.RunState]int) wire.Backfill {
-	w := wire.Backfill{ID: id, Workflow: b.Workflow, State: workflow.Running.String(), Paused: b.Paused, Start: wire.Time{Time: b.Start.UTC()}, End: wire.Time{Time: b.End.UTC()},
-		Reprocess: b.Reprocess, Order: "forward", MaxActiveRuns: int(b.MaxRuns), Ticks: b.Ticks, Skipped: b.Skipped, Refused: b.Refused, Error: b.Fault, CreatedAt: wire.Time{Time: b.CreatedAt.UTC()},
-		Runs: wire.BackfillRuns{Queued: runs[workflow.Queued], Running: runs[workflow.Running], Success: runs[workflow.Success], Failed: runs[workflow.Failed], Cancelled: runs[workflow.Cancelled]}}
+	w := wire.Backfill{ID: id, Workflow: b.Workflow, State: workflow.Running.String(), Paused: b.Paused, Start: wire.Time{Time: b.Start.UTC()},
+		End:       wire.Time{Time: b.End.UTC()},
+		Reprocess: b.Reprocess, Order: "forward", MaxActiveRuns: int(b.MaxRuns), Ticks: b.Ticks, Skipped: b.Skipped, Refused: b.Refused, Error: b.Fault,
+		CreatedAt: wire.Time{Time: b.CreatedAt.UTC()},
+		Runs: wire.BackfillRuns{Queued: runs[workflow.Queued], Running: runs[workflow.Running], Success: runs[workflow.Success], Failed: runs[workflow.Failed],
+			Cancelled: runs[workflow.Cancelled]}}
 	if b.Backward {
 		w.Order = "backward"
 	}
@@ -262,7 +269,8 @@ func (h *Handlers) controlBackfill(req *endpoint.Request, do command.RunAction) 
 		if err != nil {
 			return err
 		}
-		r, _, err := h.backend.Propose(req.Context, &command.PutDocument{Kind: command.KindBackfill, Name: id.String(), Body: body, IfVersion: version, Idem: req.Idempotency})
+		r, _, err := h.backend.Propose(req.Context,
+			&command.PutDocument{Kind: command.KindBackfill, Name: id.String(), Body: body, IfVersion: version, Idem: req.Idempotency})
 		if err != nil {
 			return err
 		}

@@ -10,9 +10,12 @@ import (
 func (h *Handlers) BackfillEndpoints() []endpoint.Endpoint {
 	return []endpoint.Endpoint{
 		{Method: "POST", Path: "/v1/workflows/:name/backfill", Do: h.startBackfill, Tag: "workflows", Needs: auth.Submit, Summary: "Backfill a workflow",
-			About:  "Starts a run for each tick of the schedule between start and end that has no run yet. The backfill has its own max_active_runs. With dry_run, the response is 200 and only lists the ticks.",
-			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Body: endpoint.Of[wire.BackfillStart]().WithExample(endpoint.Object{"start": "2027-01-01T00:00:00Z", "end": "2027-01-31T00:00:00Z", "dry_run": true}),
-			Replies: []endpoint.Reply{{Status: 202, About: "Accepted.", Body: endpoint.Of[wire.Backfill]()}, {Status: 200, About: "A dry run.", Body: endpoint.Of[wire.Backfill]()}}, Codes: []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeNamespaceStopped, wire.CodeSettingsFull}},
+			About: "Starts a run for each tick of the schedule between start and end that has no run yet. The backfill has its own max_active_runs. " +
+				"With dry_run, the response is 200 and only lists the ticks.",
+			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
+			Body:   endpoint.Of[wire.BackfillStart]().WithExample(endpoint.Object{"start": "2027-01-01T00:00:00Z", "end": "2027-01-31T00:00:00Z", "dry_run": true}),
+			Replies: []endpoint.Reply{{Status: 202, About: "Accepted.", Body: endpoint.Of[wire.Backfill]()}, {Status: 200, About: "A dry run.",
+				Body: endpoint.Of[wire.Backfill]()}}, Codes: []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeNamespaceStopped, wire.CodeSettingsFull}},
 		{Method: "GET", Path: "/v1/backfills", Do: h.listBackfills, Tag: "workflows", Needs: auth.Read, Summary: "List backfills, newest first",
 			Traits: endpoint.Reads | endpoint.Namespaced | endpoint.Paged, Query: endpoint.Freshness,
 			Replies: endpoint.Replies(200, "A page of backfills.", endpoint.Of[wire.List[wire.Backfill]]())},

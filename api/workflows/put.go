@@ -38,7 +38,8 @@ func (h *Handlers) putWorkflow(req *endpoint.Request) error {
 		return err
 	}
 	if d.Name != "" && d.Name != req.Name {
-		return endpoint.FieldError("name", "is "+strconv.Quote(endpoint.Clip(d.Name))+", but the path has "+strconv.Quote(req.Name)+": leave it out, or use the same name")
+		return endpoint.FieldError("name",
+			"is "+strconv.Quote(endpoint.Clip(d.Name))+", but the path has "+strconv.Quote(req.Name)+": leave it out, or use the same name")
 	}
 	if err := req.Start(""); err != nil {
 		return err

@@ -110,7 +110,8 @@ func (h *Handlers) controlWorkflow(req *endpoint.Request, do command.RunAction) 
 	if _, err := h.submitter.FindWorkflow(req.Namespace, req.Name, 0); err != nil {
 		return err
 	}
-	if v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: req.Namespace, Name: req.Name}); ok && submit.BelongsToWorkflow(&v) && v.Paused != (do == command.ActionPause) {
+	if v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: req.Namespace, Name: req.Name}); ok && submit.BelongsToWorkflow(&v) &&
+		v.Paused != (do == command.ActionPause) {
 		if err := h.schedules.Control(req, &command.ControlSchedule{Namespace: req.Namespace, Name: req.Name, Pause: do == command.ActionPause}); err != nil {
 			return err
 		}

@@ -68,7 +68,8 @@ const (
 // globalFlags adds the flags that every command has.
 func (a *app) globalFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
-	f.StringSliceVar(&a.servers, "server", nil, "`URL` of a node; repeat it for more nodes, which are used if the first one is unreachable (WINDROW_SERVER, else "+windrow.DefaultServer+")")
+	f.StringSliceVar(&a.servers, "server", nil,
+		"`URL` of a node; repeat it for more nodes, which are used if the first one is unreachable (WINDROW_SERVER, else "+windrow.DefaultServer+")")
 	f.StringVar(&a.namespace, "namespace", "", "`NAMESPACE` to use (WINDROW_NAMESPACE, else default)")
 	f.StringVar(&a.token, "token", "", "access `TOKEN` (WINDROW_TOKEN)")
 	f.StringVar(&a.tokenFile, "token-file", "", "`FILE` with the access token")

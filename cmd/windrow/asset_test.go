@@ -9,8 +9,10 @@ import (
 )
 
 func TestAssetCommands(t *testing.T) {
-	x := wire.Asset{Name: "sales", Description: "a table", MadeBy: []string{"etl.load"}, Schedules: []string{"report"}, LastAt: before(time.Hour), Events: 7, Newest: []wire.AssetEvent{{Number: 7, At: before(time.Hour), Extra: json.RawMessage(`{"rows":3}`)}, {Number: 6, At: before(2 * time.Hour), TaskID: idA}}}
-	canned{"POST /v1/assets/sales/events": x, "GET /v1/assets": list(x), "GET /v1/assets/sales": x, "PUT /v1/assets/sales": x, "DELETE /v1/assets/sales": nil}.serve(t)
+	x := wire.Asset{Name: "sales", Description: "a table", MadeBy: []string{"etl.load"}, Schedules: []string{"report"}, LastAt: before(time.Hour), Events: 7,
+		Newest: []wire.AssetEvent{{Number: 7, At: before(time.Hour), Extra: json.RawMessage(`{"rows":3}`)}, {Number: 6, At: before(2 * time.Hour), TaskID: idA}}}
+	canned{"POST /v1/assets/sales/events": x, "GET /v1/assets": list(x), "GET /v1/assets/sales": x, "PUT /v1/assets/sales": x,
+		"DELETE /v1/assets/sales": nil}.serve(t)
 	for name, args := range map[string][]string{
 		"asset-tell":     {"asset", "tell", "sales", `{"rows": 3}`},
 		"asset-wrong":    {"asset", "tell", "sales", `{rows}`},

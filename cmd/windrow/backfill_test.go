@@ -13,8 +13,9 @@ import (
 
 func TestBackfillCommands(t *testing.T) {
 	day := wire.Time{Time: time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)}
-	b := wire.Backfill{ID: idA, Workflow: "etl", State: "running", Start: day, End: before(0), Reprocess: "none", Order: "forward", MaxActiveRuns: 10, Ticks: 24, Skipped: 2,
-		Runs: wire.BackfillRuns{Queued: 12, Running: 3, Success: 6, Failed: 1}, CreatedAt: before(time.Minute)}
+	b := wire.Backfill{ID: idA, Workflow: "etl", State: "running", Start: day, End: before(0), Reprocess: "none", Order: "forward", MaxActiveRuns: 10, Ticks: 24,
+		Skipped: 2,
+		Runs:    wire.BackfillRuns{Queued: 12, Running: 3, Success: 6, Failed: 1}, CreatedAt: before(time.Minute)}
 	paused, dry := b, b
 	paused.Paused = true
 	dry.ID, dry.State, dry.Runs, dry.LogicalDates = "", "", wire.BackfillRuns{}, []wire.Time{day}
@@ -45,7 +46,8 @@ func TestBackfill_parameters(t *testing.T) {
 	}))
 	defer s.Close()
 	t.Setenv("WINDROW_SERVER", s.URL)
-	invoke(t, `{"region": "eu", "rows": 1}`, "workflow", "backfill", "etl", "--from", "2027-01-01", "--to", "2027-01-31", "--params", "-", "--param", "rows=100", "--param", "day=x")
+	invoke(t, `{"region": "eu", "rows": 1}`, "workflow", "backfill", "etl", "--from", "2027-01-01", "--to", "2027-01-31", "--params", "-", "--param", "rows=100",
+		"--param", "day=x")
 	if want := `{"day":"x","region":"eu","rows":100}`; string(got.Params) != want {
 		t.Errorf("got %s, want %s", got.Params, want)
 	}

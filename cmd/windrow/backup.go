@@ -27,8 +27,9 @@ connection breaks, the backup continues, from another server if necessary.
 Secrets stay encrypted. The backup does not contain their key, so keep a copy of the
 --secrets-key-file in another place, or of secrets.key in the data directory of a server if
 you have none or have replaced the key.`,
-		Example: "  windrow backup windrow.backup\n  windrow backup - | ssh nas 'cat > windrow.backup'\n  windrow backup s3://backups/windrow/\n  windrow backup verify windrow.backup",
-		Args:    want(1, 1),
+		Example: "  windrow backup windrow.backup\n  windrow backup - | ssh nas 'cat > windrow.backup'\n  windrow backup s3://backups/windrow/\n  windrow " +
+			"backup verify windrow.backup",
+		Args: want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			client, err := a.connect()
 			if err != nil {
@@ -83,7 +84,8 @@ func backupVerify(a *app) *cobra.Command {
 				return &checkFailed{fmt.Errorf("%s: %w", args[0], err)}
 			}
 			if n := len(s.Backup.MissingBlobs); n > 0 {
-				return &checkFailed{fmt.Errorf("%s is undamaged, but lacks %d blobs that no server had any more, such as %s. Keep an older backup that has them", args[0], n, s.Backup.MissingBlobs[0])}
+				return &checkFailed{fmt.Errorf("%s is undamaged, but lacks %d blobs that no server had any more, such as %s. Keep an older backup that has them", args[0],
+					n, s.Backup.MissingBlobs[0])}
 			}
 			return a.say(s, "%s is complete: %s", args[0], s.text())
 		},
@@ -99,9 +101,10 @@ type listedBackup struct {
 
 func backupList(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use:     "list FOLDER",
-		Short:   "List the backups in a folder, oldest first",
-		Long:    "List the backups in a folder or in a bucket of an S3 server, oldest first. These are all files whose names end with .backup. Unfinished ones are not among them.",
+		Use:   "list FOLDER",
+		Short: "List the backups in a folder, oldest first",
+		Long: "List the backups in a folder or in a bucket of an S3 server, oldest first. These are all files whose names end with .backup. " +
+			"Unfinished ones are not among them.",
 		Example: "  windrow backup list s3://backups/windrow\n  windrow backup list /mnt/backups",
 		Args:    want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -148,7 +151,8 @@ func (s *backupSummary) add(e *backup.Entry, size int64) {
 
 // title says which backup it is.
 func (s *backupSummary) title() string {
-	return fmt.Sprintf("backup of %s by %s, with %d blobs and %s of data", s.Backup.CreatedAt.UTC().Format("2006-01-02 15:04:05 UTC"), s.Backup.Node, s.Blobs, size(s.Size))
+	return fmt.Sprintf("backup of %s by %s, with %d blobs and %s of data", s.Backup.CreatedAt.UTC().Format("2006-01-02 15:04:05 UTC"), s.Backup.Node, s.Blobs,
+		size(s.Size))
 }
 
 // text also says what is needed to restore the backup.

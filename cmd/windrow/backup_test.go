@@ -135,7 +135,8 @@ func TestBackup_listsFoldersAndBuckets(t *testing.T) {
 		invoke(t, "", "backup", folder).want(t, exitOK)
 		out := invoke(t, "", "backup", "list", folder, "-o", "json").want(t, exitOK)
 		var list []listedBackup
-		if err := json.Unmarshal([]byte(out.stdout), &list); err != nil || len(list) != 1 || list[0].Name != backup.Name(noon) || list[0].Size != int64(len(file)) || list[0].WrittenAt.IsZero() {
+		if err := json.Unmarshal([]byte(out.stdout), &list); err != nil || len(list) != 1 || list[0].Name != backup.Name(noon) || list[0].Size != int64(len(file)) ||
+			list[0].WrittenAt.IsZero() {
 			t.Errorf("%s: %s, %v", folder, out.stdout, err)
 		}
 		invoke(t, "", "backup", "verify", folder+backup.Name(noon)).want(t, exitOK)

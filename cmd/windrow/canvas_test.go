@@ -20,7 +20,8 @@ func TestCanvasRun(t *testing.T) {
 		t.Error(got)
 	}
 	var r wire.Run
-	if err := json.Unmarshal([]byte(invoke(t, goodCanvas, "canvas", "run", "-", "-o", "json").want(t, exitOK).stdout), &r); err != nil || r.State != "success" || len(r.Tasks) != 3 {
+	if err := json.Unmarshal([]byte(invoke(t, goodCanvas, "canvas", "run", "-", "-o", "json").want(t, exitOK).stdout), &r); err != nil || r.State != "success" ||
+		len(r.Tasks) != 3 {
 		t.Errorf("%+v, %v", r, err)
 	}
 	first := invoke(t, goodCanvas, "canvas", "run", "-", "--wait=false", "--idempotency-key", "k").want(t, exitOK).stdout
@@ -60,7 +61,8 @@ func TestRunCommands(t *testing.T) {
 		t.Error(list)
 	}
 	var runs []wire.Run
-	if err := json.Unmarshal([]byte(invoke(t, "", "run", "list", "--kind", "chain", "--limit", "1", "-o", "json").want(t, exitOK).stdout), &runs); err != nil || len(runs) != 1 || runs[0].ID != done {
+	if err := json.Unmarshal([]byte(invoke(t, "", "run", "list", "--kind", "chain", "--limit", "1", "-o", "json").want(t, exitOK).stdout), &runs); err != nil ||
+		len(runs) != 1 || runs[0].ID != done {
 		t.Errorf("%+v, %v", runs, err)
 	}
 	invoke(t, "", "run", "cancel", id).want(t, exitRefused).says(t, "already_ended")
@@ -73,7 +75,8 @@ func TestRunCommands(t *testing.T) {
 
 func TestRunControl(t *testing.T) {
 	useGuests(t, "echo", "fail", "sleep")
-	id := strings.TrimSpace(invoke(t, `{"chain": [{"task": "sleep.main", "input": 600000}, {"task": "echo.main"}]}`, "canvas", "run", "-", "--wait=false").want(t, exitOK).stdout)
+	id := strings.TrimSpace(invoke(t, `{"chain": [{"task": "sleep.main", "input": 600000}, {"task": "echo.main"}]}`, "canvas", "run", "-", "--wait=false").want(t,
+		exitOK).stdout)
 	if got := invoke(t, "", "run", "pause", id).want(t, exitOK).stdout; got != "run "+id+": running, paused\n" {
 		t.Error(got)
 	}

@@ -75,7 +75,8 @@ options at the end of each windrowd.yaml.`,
 			if err := plan.write(a.certificateTime(), time.Duration(days)*24*time.Hour); err != nil {
 				return err
 			}
-			return a.say(map[string]any{"dir": dir, "nodes": plan.names()}, "wrote the folder %s. Copy the files in its folders %s to /etc/windrow on these nodes, and keep it in a safe place: it contains the keys of the cluster",
+			return a.say(map[string]any{"dir": dir, "nodes": plan.names()},
+				"wrote the folder %s. Copy the files in its folders %s to /etc/windrow on these nodes, and keep it in a safe place: it contains the keys of the cluster",
 				dir, strings.Join(plan.names(), ", "))
 		},
 	}

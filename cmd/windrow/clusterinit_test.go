@@ -63,8 +63,10 @@ func TestClusterInit_configuresAllNodes(t *testing.T) {
 			t.Errorf("the secrets key of %s: %v", node, err)
 		}
 	}
-	out, err := exec.CommandContext(t.Context(), "sh", "-c", `. "$1" && cat "$WINDROW_TLS_CA" && echo "$WINDROW_TOKEN $WINDROW_SERVER"`, "sh", filepath.Join(dir, adminEnvName)).Output()
-	if want := clusterFile(t, dir, caCertName) + token + " https://10.0.0.1:8080,https://10.0.0.2:8080,https://[fd00::3]:8080\n"; err != nil || string(out) != want {
+	out, err := exec.CommandContext(t.Context(), "sh", "-c", `. "$1" && cat "$WINDROW_TLS_CA" && echo "$WINDROW_TOKEN $WINDROW_SERVER"`, "sh",
+		filepath.Join(dir, adminEnvName)).Output()
+	if want := clusterFile(t, dir, caCertName) + token + " https://10.0.0.1:8080,https://10.0.0.2:8080,https://[fd00::3]:8080\n"; err != nil ||
+		string(out) != want {
 		t.Errorf("%s: %v, %s", adminEnvName, err, out)
 	}
 }

@@ -155,7 +155,8 @@ func exported(c *wire.Connection) map[string]any {
 		}
 	}
 	raw, _ := json.Marshal(extra) // JSON can always be encoded again
-	fields := map[string]any{"conn_type": c.Type, "description": c.Description, "host": host, "schema": c.Schema, "login": c.Login, "password": nil, "port": nil, "extra": string(raw)}
+	fields := map[string]any{"conn_type": c.Type, "description": c.Description, "host": host, "schema": c.Schema, "login": c.Login, "password": nil, "port": nil,
+		"extra": string(raw)}
 	if c.Port != 0 {
 		fields["port"] = c.Port
 	}

@@ -105,7 +105,8 @@ func (a *app) printEvent(e *windrow.Event) error {
 		text += " (" + e.Error + ")"
 	}
 	if e.TaskID == "" { // an event of a run or a schedule
-		_, err := fmt.Fprintf(a.out, "%s  %s  %-24s  %s\n", e.Time.UTC().Format("15:04:05.000"), clean(fmt.Sprintf("%-36s", e.RunID)), clean(text), clean(e.Kind+e.Schedule))
+		_, err := fmt.Fprintf(a.out, "%s  %s  %-24s  %s\n", e.Time.UTC().Format("15:04:05.000"), clean(fmt.Sprintf("%-36s", e.RunID)), clean(text),
+			clean(e.Kind+e.Schedule))
 		return err
 	}
 	_, err := fmt.Fprintf(a.out, "%s  %s  %-24s  %s  attempt %d  %s\n", e.Time.UTC().Format("15:04:05.000"), clean(e.TaskID),

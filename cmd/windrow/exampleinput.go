@@ -122,7 +122,8 @@ func (s *inputSchema) exampleObject(defs map[string]*inputSchema, depth int) str
 }
 
 // exampleNumber matches the names of parameters without a type that are probably numbers.
-var exampleNumber = regexp.MustCompile(`^[a-z]$|(^|_)(id|pk|count|number|num|total|amount|price|size|limit|length|seconds|minutes|hours|days|year|times|quantity|factor|index)$`)
+var exampleNumber = regexp.MustCompile(`^[a-z]$|(^|_)(id|pk|count|number|num|total|amount|price|size|limit|length|` +
+	`seconds|minutes|hours|days|year|times|quantity|factor|index)$`)
 
 // exampleByName returns a value for a parameter whose schema says nothing about its type.
 func exampleByName(name string) string {

@@ -202,7 +202,8 @@ func hintFor(e *windrow.APIError) string {
 		return "`windrow task submit --batch FILE` sends many calls under one key; keys expire after 24 hours"
 	}
 	if windrow.IsUnauthorized(e) {
-		return "sign in with `windrow login`, or set a token with --token, --token-file or WINDROW_TOKEN; the first start of windrowd --auth token writes one into its data directory"
+		return "sign in with `windrow login`, or set a token with --token, --token-file or WINDROW_TOKEN; " +
+			"the first start of windrowd --auth token writes one into its data directory"
 	}
 	return ""
 }

@@ -47,7 +47,8 @@ its last part is the module's name. The folder must be new or empty.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			next, ok := firstSteps[lang]
 			if !ok {
-				return usagef("--lang %s: use python, javascript, go or c. For other languages, any program that is built for wasm32-wasip1 is a module: see docs/modules.md", lang)
+				return usagef("--lang %s: use python, javascript, go or c. For other languages, any program that is built for wasm32-wasip1 is a module: "+
+					"see docs/modules.md", lang)
 			}
 			dir := filepath.Clean(args[0])
 			name := filepath.Base(dir)

@@ -89,7 +89,8 @@ func TestRunLocalReactor(t *testing.T) {
 	}
 	o = local(t, wasm, "--task", "hello.summarize", "--kwarg", "marks=[1,3]", "-o", "json").want(t, exitOK)
 	var task wire.Task
-	if err := json.Unmarshal([]byte(o.stdout), &task); err != nil || task.Task != "hello.summarize" || string(task.Result) != `{"count":2,"mean":2,"best":3}` || task.Usage.WallMS <= 0 {
+	if err := json.Unmarshal([]byte(o.stdout), &task); err != nil || task.Task != "hello.summarize" || string(task.Result) != `{"count":2,"mean":2,"best":3}` ||
+		task.Usage.WallMS <= 0 {
 		t.Errorf("got %s, %v", o.stdout, err)
 	}
 	local(t, wasm, "--task", "greet", "--input", `{"name": ""}`).want(t, exitFailed).says(t, "invalid_arguments", "name")

@@ -25,8 +25,9 @@ func TestLogin_storesTheTokenForItsServer(t *testing.T) {
 	ann := wire.Token{ID: "0123456789abcdef", Name: "ann@example.com", Person: true, Role: "developer", Namespaces: []string{"sales"},
 		MoreRoles: []wire.GivenRole{{Role: "viewer", Namespaces: []string{"*"}}}, ExpiresAt: wire.Time{Time: noon.Add(time.Hour)}}
 	replies := canned{"GET /v1/signin/provider": wire.SignInOptions{Provider: "https://login.example.com"},
-		"POST /v1/signin/device": wire.DeviceSignIn{URL: "https://login.example.com/device", UserCode: "WDJB-MJHT", DeviceCode: "x", Interval: wire.Duration(time.Millisecond)},
-		"POST /v1/signin":        wire.SignIn{Token: &ann}, "POST /v1/signout": nil,
+		"POST /v1/signin/device": wire.DeviceSignIn{URL: "https://login.example.com/device", UserCode: "WDJB-MJHT", DeviceCode: "x",
+			Interval: wire.Duration(time.Millisecond)},
+		"POST /v1/signin": wire.SignIn{Token: &ann}, "POST /v1/signout": nil,
 		"GET /v1/whoami": wire.Identity{Name: ann.Name, Person: true, Roles: []wire.GivenRole{{Role: "viewer", Namespaces: []string{"*"}}}}}
 	var mu sync.Mutex
 	var sent string

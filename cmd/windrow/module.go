@@ -202,9 +202,10 @@ func moduleDownload(a *app) *cobra.Command {
 	var version uint32
 	var file string
 	cmd := &cobra.Command{
-		Use:               "download NAME",
-		Short:             "Download a module and verify its digest",
-		Example:           "  windrow module download sums\n  windrow module download sums --version 1 --file old.wasm\n  windrow module download sums --file - | wasm-tools print",
+		Use:   "download NAME",
+		Short: "Download a module and verify its digest",
+		Example: "  windrow module download sums\n  windrow module download sums --version 1 --file old.wasm\n  windrow module download sums --file - " +
+			"| wasm-tools print",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
 		RunE: func(cmd *cobra.Command, args []string) error {

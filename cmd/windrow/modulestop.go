@@ -11,7 +11,8 @@ import (
 func moduleStop(a *app) *cobra.Command {
 	cmd := moduleControl(a, "stop", (*windrow.Client).StopModule, "module %s is stopped")
 	cmd.Short = "Stop a module, including its running tasks"
-	cmd.Long = "Stop the running tasks of a module, and start no new ones until you resume it. New\ncalls are rejected. Waiting tasks are kept. Stopped tasks wait again, unless they run at\nmost once."
+	cmd.Long = "Stop the running tasks of a module, and start no new ones until you resume it. New\ncalls are rejected. Waiting tasks are kept. " +
+		"Stopped tasks wait again, unless they run at\nmost once."
 	return cmd
 }
 

@@ -35,7 +35,8 @@ func namespaceList(a *app) *cobra.Command {
 			}
 			t := newTable("NAME", "STATE", ">TASKS", ">RUNNING", ">BYTES", "?>SCHEDULES")
 			return showList(a, c.Namespaces(cmd.Context()), 0, t, func(n wire.Namespace) []string {
-				return []string{n.Name, namespaceState(&n), quotaUsed(n.Quotas["tasks"]), quotaUsed(n.Quotas["running"]), quotaUsed(n.Quotas["bytes"]), quotaUsed(n.Quotas["schedules"])}
+				return []string{n.Name, namespaceState(&n), quotaUsed(n.Quotas["tasks"]), quotaUsed(n.Quotas["running"]), quotaUsed(n.Quotas["bytes"]),
+					quotaUsed(n.Quotas["schedules"])}
 			})
 		},
 	}
@@ -104,9 +105,10 @@ func namespaceSet(a *app) *cobra.Command {
 	var quotas []string
 	var about string
 	cmd := &cobra.Command{
-		Use:               "set NAME",
-		Short:             "Set the quotas of a namespace",
-		Long:              "Set quotas of a namespace. The others stay unchanged. A quota is NAME=N,\nNAME=none for no limit, or NAME=default. `windrow namespace show NAME` lists the quotas. A new\nlimit applies only to new work.",
+		Use:   "set NAME",
+		Short: "Set the quotas of a namespace",
+		Long: "Set quotas of a namespace. The others stay unchanged. A quota is NAME=N,\nNAME=none for no limit, or NAME=default. " +
+			"`windrow namespace show NAME` lists the quotas. A new\nlimit applies only to new work.",
 		Example:           "  windrow namespace set batch --quota tasks=500000 --quota running=8\n  windrow namespace set batch --quota running=default",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
@@ -186,9 +188,10 @@ func namespaceRemove(a *app) *cobra.Command {
 func namespaceStop(a *app) *cobra.Command {
 	var revoke bool
 	cmd := &cobra.Command{
-		Use:               "stop NAME",
-		Short:             "Stop a namespace, including its running tasks",
-		Long:              "Stop the running tasks of a namespace, and start no new ones until you resume it. New\nwork is rejected. Waiting tasks are kept. Stopped tasks wait again, unless they run at\nmost once. With --revoke, revoke all tasks and cancel all runs.",
+		Use:   "stop NAME",
+		Short: "Stop a namespace, including its running tasks",
+		Long: "Stop the running tasks of a namespace, and start no new ones until you resume it. New\nwork is rejected. Waiting tasks are kept. " +
+			"Stopped tasks wait again, unless they run at\nmost once. With --revoke, revoke all tasks and cancel all runs.",
 		Example:           "  windrow namespace stop batch\n  windrow namespace stop batch --revoke",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),

@@ -15,12 +15,14 @@ const exampleParams = `{"$defs":{"To":{"type":"string","format":"email"}},"type"
 
 // TestHelp_showsTheParametersOfATask checks --help after the name of a task or workflow.
 func TestHelp_showsTheParametersOfATask(t *testing.T) {
-	mail := wire.Module{Name: "mail", Tasks: []wire.ModuleTask{{Name: "render", Description: "Fills a\ntemplate.", Params: json.RawMessage(exampleParams)}, {Name: "ping"}}}
+	mail := wire.Module{Name: "mail",
+		Tasks: []wire.ModuleTask{{Name: "render", Description: "Fills a\ntemplate.", Params: json.RawMessage(exampleParams)}, {Name: "ping"}}}
 	celery := wire.Module{Name: "proj", Tasks: []wire.ModuleTask{{Name: "send_email", FullName: true}}}
 	canned{
-		"GET /v1/modules/mail":  mail,
-		"GET /v1/modules":       list(mail, celery),
-		"GET /v1/workflows/etl": wire.Workflow{Name: "etl", Definition: json.RawMessage(`{"params":{"required":["day"],"properties":{"day":{"type":"string","format":"date"}}}}`)},
+		"GET /v1/modules/mail": mail,
+		"GET /v1/modules":      list(mail, celery),
+		"GET /v1/workflows/etl": wire.Workflow{Name: "etl",
+			Definition: json.RawMessage(`{"params":{"required":["day"],"properties":{"day":{"type":"string","format":"date"}}}}`)},
 	}.serve(t)
 	for name, args := range map[string][]string{
 		"help-task":      {"task", "run", "mail.render", "--help"},

@@ -30,7 +30,8 @@ func TestPush_sourceCode(t *testing.T) {
 	}
 	t.Chdir(dir)
 	invoke(t, "", "module", "download", "job").want(t, exitOK)
-	if o := invoke(t, "", "module", "inspect", "job.tar.gz").want(t, exitOK); !strings.Contains(o.stdout, "script, python") || !strings.Contains(o.stdout, "25 B  job.py") {
+	if o := invoke(t, "", "module", "inspect", "job.tar.gz").want(t, exitOK); !strings.Contains(o.stdout, "script, python") ||
+		!strings.Contains(o.stdout, "25 B  job.py") {
 		t.Errorf("printed %s", o.stdout)
 	}
 	invoke(t, "", "push", filepath.Join(dir, "none.py")).want(t, exitUsage).says(t, "no such file")
@@ -52,7 +53,8 @@ func TestScriptRefused_showsTraceback(t *testing.T) {
 	a := newApp(nil, nil, &strings.Builder{})
 	a.started = true
 	code, text, next := a.explain(t.Context(), &scriptRefused{"job.py", script,
-		"ModuleNotFoundError: No module named 'scipy'\nTraceback (most recent call last):\n  File \"/app/job.py\", line 1\nModuleNotFoundError: No module named 'scipy'"})
+		"ModuleNotFoundError: No module named 'scipy'\nTraceback (most recent call last):\n  File \"/app/job.py\", line 1\nModuleNotFoundError: " +
+			"No module named 'scipy'"})
 	if want := "cannot load job.py: ModuleNotFoundError: No module named 'scipy'"; code != exitRefused || text != want {
 		t.Errorf("got %d, %s", code, text)
 	}
@@ -63,14 +65,19 @@ func TestScriptRefused_showsTraceback(t *testing.T) {
 
 func TestExampleInput(t *testing.T) {
 	for schema, want := range map[string]string{
-		`{"type":"object","properties":{"a":{"type":"string"}}}`:                                                                                                           "",
-		`{"required":["a","b"],"properties":{"a":{"type":["null","integer"],"minimum":3},"b":{"type":"string","enum":["x","y"]}}}`:                                         `{"a": 3, "b": "x"}`,
-		`{"$defs":{"O":{"type":"object","required":["d"],"properties":{"d":{"type":"string","format":"date"}}}},"required":["o"],"properties":{"o":{"$ref":"#/$defs/O"}}}`: `{"o": {"d": "2027-01-31"}}`,
-		`{"required":["a"],"properties":{"a":{"type":"array","items":{"anyOf":[{"type":"boolean"},{"type":"null"}]}}}}`:                                                    `{"a": [true]}`,
-		`{"$defs":{"T":{"type":"array","items":{"$ref":"#/$defs/T"}}},"required":["t"],"properties":{"t":{"$ref":"#/$defs/T"}}}`:                                           `{"t": [[[[null]]]]}`,
-		`{"required":["a","name","order_id","to_email"],"properties":{"name":{}}}`:                                                                                         `{"a": 1, "name": "text", "order_id": 1, "to_email": "ada@example.com"}`,
+		`{"type":"object","properties":{"a":{"type":"string"}}}`: "",
+		`{"required":["a","b"],"properties":{"a":{"type":["null","integer"],"minimum":3},"b":{"type":"string","enum":["x",` +
+			`"y"]}}}`: `{"a": 3, "b": "x"}`,
+		`{"$defs":{"O":{"type":"object","required":["d"],"properties":{"d":{"type":"string","format":"date"}}}},"required":["o"],` +
+			`"properties":{"o":{"$ref":"#/$defs/O"}}}`: `{"o": {"d": "2027-01-31"}}`,
+		`{"required":["a"],"properties":{"a":{"type":"array","items":{"anyOf":[{"type":"boolean"},` +
+			`{"type":"null"}]}}}}`: `{"a": [true]}`,
+		`{"$defs":{"T":{"type":"array","items":{"$ref":"#/$defs/T"}}},"required":["t"],` +
+			`"properties":{"t":{"$ref":"#/$defs/T"}}}`: `{"t": [[[[null]]]]}`,
+		`{"required":["a","name","order_id","to_email"],"properties":{"name":{}}}`: `{"a": 1, "name": "text", "order_id": 1, "to_email": "ada@example.com"}`,
 		`true`: "",
-		`{"required":["a"],"properties":{"a":{"type":"object","properties":{"unitPrice":{"type":"number"},"unit_price":{"type":"number"}},"allOf":[{"anyOf":[{"required":["unitPrice"]},{"required":["unit_price"]}]}]}}}`: `{"a": {"unitPrice": 1}}`,
+		`{"required":["a"],"properties":{"a":{"type":"object","properties":{"unitPrice":{"type":"number"},"unit_price":{"type":"number"}},` +
+			`"allOf":[{"anyOf":[{"required":["unitPrice"]},{"required":["unit_price"]}]}]}}}`: `{"a": {"unitPrice": 1}}`,
 		`{"required":["a"],"properties":{"a":{"oneOf":[{"const":"x"},{"const":"y"}]}}}`: `{"a": "x"}`,
 	} {
 		if got := exampleInput([]byte(schema)); got != want {
@@ -158,7 +165,8 @@ func TestModuleName(t *testing.T) {
 	if err := os.Mkdir(folder, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	for path, want := range map[string]string{"shop.celery:app": "shop", "config.celery:app": "club", "config:app": "club", "app.worker:celery_app": "club", "": "club"} {
+	for path, want := range map[string]string{"shop.celery:app": "shop", "config.celery:app": "club", "config:app": "club", "app.worker:celery_app": "club",
+		"": "club"} {
 		if got := moduleName(filepath.Join(folder, path)); got != want {
 			t.Errorf("%s: %s, want %s", path, got, want)
 		}

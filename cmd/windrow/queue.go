@@ -146,8 +146,10 @@ func queueSet(a *app) *cobra.Command {
 			return a.show(q, func(f *fields) { queueFields(f, q) })
 		},
 	}
-	cmd.Flags().StringVar(&limit, "rate-limit", "", "start its tasks at most at this `RATE` in the whole cluster, such as 10/s, 100/m or 5000/h; none removes the limit")
-	cmd.Flags().StringVar(&kept, "result-ttl", "", "keep finished tasks for this `TIME`, such as 10m, unless the call, module or route sets result_ttl; 0 restores the default, 24h")
+	cmd.Flags().StringVar(&limit, "rate-limit", "",
+		"start its tasks at most at this `RATE` in the whole cluster, such as 10/s, 100/m or 5000/h; none removes the limit")
+	cmd.Flags().StringVar(&kept, "result-ttl", "",
+		"keep finished tasks for this `TIME`, such as 10m, unless the call, module or route sets result_ttl; 0 restores the default, 24h")
 	cmd.Flags().StringVar(&dead, "dead-letter-ttl", "", "keep new dead letters for this `TIME`, such as 12h or 30d; 0 restores the default, 7d")
 	return cmd
 }
@@ -195,9 +197,10 @@ func queuePause(a *app) *cobra.Command {
 func queueDead(a *app) *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
-		Use:               "dead QUEUE",
-		Short:             "List the dead letters of a queue",
-		Long:              "List the dead letters of a queue: tasks that were given up because too many workers were\nlost while they ran. `windrow queue replay` submits them again.",
+		Use:   "dead QUEUE",
+		Short: "List the dead letters of a queue",
+		Long: "List the dead letters of a queue: tasks that were given up because too many workers were\nlost while they ran. " +
+			"`windrow queue replay` submits them again.",
 		Example:           "  windrow queue dead default",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),

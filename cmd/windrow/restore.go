@@ -33,8 +33,9 @@ it breaks off, repeat it: it continues where it stopped.
 Start the servers of the new cluster with the --secrets-key-file of the old one, because
 the backup does not contain that key. After the restore, the tokens of the old cluster
 are valid.`,
-		Example: "  windrow restore windrow.backup\n  windrow restore s3://backups/windrow/windrow-2026-12-24T03-00-00Z.backup\n  windrow restore --replace windrow.backup",
-		Args:    want(1, 1),
+		Example: "  windrow restore windrow.backup\n  windrow restore s3://backups/windrow/windrow-2026-12-24T03-00-00Z.backup\n  windrow restore --replace " +
+			"windrow.backup",
+		Args: want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if r.client, err = a.connect(); err != nil {
 				return err
@@ -56,7 +57,8 @@ are valid.`,
 		},
 	}
 	cmd.Flags().BoolVar(&r.replace, "replace", false, "restore into a cluster that is in use, and delete all its data")
-	cmd.Flags().BoolVar(&r.withoutKey, "without-secrets-key", false, "restore although the servers lack the key of the backup's secrets; set all secrets again afterwards")
+	cmd.Flags().BoolVar(&r.withoutKey, "without-secrets-key", false,
+		"restore although the servers lack the key of the backup's secrets; set all secrets again afterwards")
 	return cmd
 }
 

@@ -16,7 +16,8 @@ func routeCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:   "route",
 		Short: "Set default options for tasks by name",
-		Long: "Set default options for tasks by name. Windrow uses the first route whose pattern matches.\nA route sets only options that neither the call nor the module's defaults set.\n" +
+		Long: "Set default options for tasks by name. " +
+			"Windrow uses the first route whose pattern matches.\nA route sets only options that neither the call nor the module's defaults set.\n" +
 			"In a pattern, * matches any text, ? one character, and [a-z] one character of a range.",
 		Example: "  windrow route set 'etl.*' --queue heavy\n  windrow route list",
 	})
@@ -88,7 +89,8 @@ func otherOptions(r *windrow.Route) []string {
 }
 
 // routeOptions lists the flags of a call that also exist for a route.
-var routeOptions = []string{"queue", "priority", "timeout", "soft-timeout", "cpu-timeout", "memory", "retry", "retry-backoff", "retry-factor", "retry-max-backoff",
+var routeOptions = []string{"queue", "priority", "timeout", "soft-timeout", "cpu-timeout", "memory", "retry", "retry-backoff", "retry-factor",
+	"retry-max-backoff",
 	"retry-jitter", "retry-on", "retry-not-on", "max-deliveries", "rate-limit", "pool", "pool-slots", "result-ttl", "label"}
 
 // routeFlags contains the flags of `route set`.
@@ -108,7 +110,8 @@ func (f *routeFlags) add(cmd *cobra.Command) {
 
 func (f *routeFlags) route(match string, set *pflag.FlagSet) (windrow.Route, error) {
 	c, err := f.call.call("any.task", set, nil)
-	return windrow.Route{Match: match, Queue: c.Queue, Priority: c.Priority, Timeout: c.Timeout, SoftTimeout: c.SoftTimeout, CPUTimeout: c.CPUTimeout, Memory: c.Memory, Retry: c.Retry,
+	return windrow.Route{Match: match, Queue: c.Queue, Priority: c.Priority, Timeout: c.Timeout, SoftTimeout: c.SoftTimeout, CPUTimeout: c.CPUTimeout,
+		Memory: c.Memory, Retry: c.Retry,
 		MaxDeliveries: c.MaxDeliveries, RateLimit: c.RateLimit, Pool: c.Pool, PoolSlots: c.PoolSlots, ResultTTL: c.ResultTTL, Argv: c.Argv, Labels: c.Labels}, err
 }
 

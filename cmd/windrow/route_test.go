@@ -14,7 +14,8 @@ func TestRouteFlags_everyOption(t *testing.T) {
 	cmd := &cobra.Command{Args: want(0, 0), RunE: func(*cobra.Command, []string) error { return nil }}
 	f.add(cmd)
 	f.call.takeArgv(cmd)
-	cmd.SetArgs([]string{"--queue", "q", "--priority", "3", "--timeout", "1m", "--soft-timeout", "30s", "--cpu-timeout", "10s", "--memory", "32MiB", "--retry", "2", "--max-deliveries", "2",
+	cmd.SetArgs([]string{"--queue", "q", "--priority", "3", "--timeout", "1m", "--soft-timeout", "30s", "--cpu-timeout", "10s", "--memory", "32MiB", "--retry",
+		"2", "--max-deliveries", "2",
 		"--rate-limit", "10/s", "--pool", "p", "--pool-slots", "2", "--result-ttl", "10s", "--label", "a=b", "--", "-v"})
 	if err := cmd.Execute(); err != nil {
 		t.Fatal(err)

@@ -11,10 +11,14 @@ import (
 
 func TestWithCommands(t *testing.T) {
 	for text, want := range map[string]string{
-		`no workflow "etl" in namespace "default": create it with PUT /v1/workflows/etl`:     "no workflow \"etl\" in namespace \"default\": create it with `windrow workflow apply FILE`",
-		`task 1 is not a dead letter of queue "mail": GET /v1/queues/mail/dead lists them`:   "task 1 is not a dead letter of queue \"mail\": `windrow queue dead mail` lists them",
-		`no asset "a/b" in namespace "default": POST /v1/assets/a%2Fb/events creates it`:     "no asset \"a/b\" in namespace \"default\": `windrow asset emit a%2Fb` creates it",
-		`module "m" in namespace "x" has no version 3: GET /v1/modules/m lists its versions`: "module \"m\" in namespace \"x\" has no version 3: `windrow module show m` lists its versions",
+		`no workflow "etl" in namespace "default": create it with PUT /v1/workflows/etl`: "no workflow \"etl\" in namespace \"default\": " +
+			"create it with `windrow workflow apply FILE`",
+		`task 1 is not a dead letter of queue "mail": GET /v1/queues/mail/dead lists them`: "task 1 is not a dead letter of queue \"mail\": " +
+			"`windrow queue dead mail` lists them",
+		`no asset "a/b" in namespace "default": POST /v1/assets/a%2Fb/events creates it`: "no asset \"a/b\" in namespace \"default\": " +
+			"`windrow asset emit a%2Fb` creates it",
+		`module "m" in namespace "x" has no version 3: GET /v1/modules/m lists its versions`: "module \"m\" in namespace \"x\" has no version 3: " +
+			"`windrow module show m` lists its versions",
 		`nothing to replace`: `nothing to replace`,
 	} {
 		if got := withCommands(text); got != want {

@@ -24,12 +24,15 @@ func nightlyRun() *windrow.CanvasRun {
 	r.Workflow, r.Version, r.LogicalDate = "nightly", 3, wire.Time{Time: time.Date(2026, 11, 23, 2, 0, 0, 0, time.UTC)}
 	r.Upstream = map[string][]string{"clean": {"extract"}, "check": {"clean"}, "load": {"check"}, "count": {"clean"}, "report": {"load", "count"}}
 	r.Tasks = map[string]wire.RunTask{
-		"extract": {TaskID: nodeID(1), Task: "etl.extract", State: wire.StateSuccess, Attempt: 1, StartedAt: at(0), FinishedAt: at(12), Result: json.RawMessage(`{"rows":9000}`)},
-		"clean":   {TaskID: nodeID(2), Task: "etl.clean", State: wire.StateSuccess, Attempt: 2, StartedAt: at(15), FinishedAt: at(30)},
-		"check":   {TaskID: nodeID(3), Task: "etl.check", State: wire.StateFailure, Attempt: 1, StartedAt: at(30), FinishedAt: at(31), Error: &wire.Error{Type: "quality", Message: "217 rows have no total"}},
-		"load":    {TaskID: nodeID(4), Task: "etl.load", State: wire.StateUpstreamFailed, Error: &wire.Error{Type: "dependency", Message: "not run because task " + nodeID(3) + " failed"}},
-		"count":   {TaskID: nodeID(5), Task: "etl.count", State: wire.StateStarted, Attempt: 1, StartedAt: at(40)},
-		"report":  {TaskID: nodeID(6), Task: "etl.report", State: wire.StatePending},
+		"extract": {TaskID: nodeID(1), Task: "etl.extract", State: wire.StateSuccess, Attempt: 1, StartedAt: at(0), FinishedAt: at(12),
+			Result: json.RawMessage(`{"rows":9000}`)},
+		"clean": {TaskID: nodeID(2), Task: "etl.clean", State: wire.StateSuccess, Attempt: 2, StartedAt: at(15), FinishedAt: at(30)},
+		"check": {TaskID: nodeID(3), Task: "etl.check", State: wire.StateFailure, Attempt: 1, StartedAt: at(30), FinishedAt: at(31),
+			Error: &wire.Error{Type: "quality", Message: "217 rows have no total"}},
+		"load": {TaskID: nodeID(4), Task: "etl.load", State: wire.StateUpstreamFailed,
+			Error: &wire.Error{Type: "dependency", Message: "not run because task " + nodeID(3) + " failed"}},
+		"count":  {TaskID: nodeID(5), Task: "etl.count", State: wire.StateStarted, Attempt: 1, StartedAt: at(40)},
+		"report": {TaskID: nodeID(6), Task: "etl.report", State: wire.StatePending},
 	}
 	report := r.Tasks["report"]
 	report.Upstream = []string{"count"}
@@ -48,7 +51,8 @@ func TestRunViews(t *testing.T) {
 	short := *r
 	short.Tasks, short.Upstream = nil, nil
 	short.FailedNode, short.Error = "check", r.Tasks["check"].Error // lists contain the error of the node
-	chain := wire.Run{ID: idB, Kind: "chain", State: wire.RunRunning, Paused: true, CreatedAt: before(time.Hour), TaskCount: 2, Calls: []string{"mail.render", "mail.send"}}
+	chain := wire.Run{ID: idB, Kind: "chain", State: wire.RunRunning, Paused: true, CreatedAt: before(time.Hour), TaskCount: 2,
+		Calls: []string{"mail.render", "mail.send"}}
 	canned{
 		"GET /v1/runs?limit=51":            list(short, chain),
 		"GET /v1/runs/" + runID:            r,

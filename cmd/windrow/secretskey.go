@@ -84,14 +84,16 @@ was replaced.`,
 			if keys, err = a.awaitKey(cmd.Context(), c, keys); err != nil {
 				return err
 			}
-			if err := a.say(keys, "key %s encrypts all secrets. Copy the file secrets.key in the data directory of a server to the place where you keep it", keys.Active); err != nil {
+			if err := a.say(keys, "key %s encrypts all secrets. Copy the file secrets.key in the data directory of a server to the place where you keep it",
+				keys.Active); err != nil {
 				return err
 			}
 			for _, k := range keys.Keys {
 				switch {
 				case k.ID == keys.Active:
 				case k.Secrets > 0:
-					a.remark("No server has key %s, which encrypts %d secrets: start the servers with a --secrets-key-file that contains it, or set these secrets again", k.ID, k.Secrets)
+					a.remark("No server has key %s, which encrypts %d secrets: start the servers with a --secrets-key-file that contains it, or set these secrets again",
+						k.ID, k.Secrets)
 				default:
 					a.remark("To delete the old key, run windrow secrets-key delete %s", k.ID)
 				}

@@ -20,14 +20,17 @@ func troubled() wire.Overview {
 			{Severity: "warning", Text: "Webhook alerts has 12 pending events.", About: "webhook", Name: "alerts"},
 		},
 		Failures: []wire.FailureGroup{
-			{Cause: cause, Task: "crm.sync_contact", Error: &wire.Error{Type: "HTTPError", Message: "502 Bad Gateway"}, Count: 103, Retryable: 103, LastAt: before(5 * time.Minute), TaskID: idA},
+			{Cause: cause, Task: "crm.sync_contact", Error: &wire.Error{Type: "HTTPError", Message: "502 Bad Gateway"}, Count: 103, Retryable: 103,
+				LastAt: before(5 * time.Minute), TaskID: idA},
 			{Cause: "00000000000000aa", Task: "etl.check", Error: &wire.Error{Type: "quality", Message: "217 rows of orders have no total"}, Count: 1, Retryable: 1,
 				LastAt: before(10 * time.Hour), TaskID: idB, Workflow: "nightly", Node: "check", RunID: idB},
 		},
 		Waits: []wire.WaitGroup{{Reason: "rate_limit", Name: "mail", Queue: "mail", Count: 582, Since: before(10 * time.Minute),
 			Text: "582 tasks wait for the rate limit of queue mail (60/m), for about 10 more minutes."}},
-		Approvals: []wire.OpenApproval{{RunID: idB, Workflow: "news", Node: "publish", Subject: "Publish issue 12?", Since: before(time.Hour), ExpiresAt: before(-time.Hour)}},
-		Next:      []wire.NextStart{{At: before(-10 * time.Minute), Schedule: "hourly", Workflow: "digest"}, {At: before(-14 * time.Hour), Schedule: "poll", Task: "crm.poll"}},
+		Approvals: []wire.OpenApproval{{RunID: idB, Workflow: "news", Node: "publish", Subject: "Publish issue 12?", Since: before(time.Hour),
+			ExpiresAt: before(-time.Hour)}},
+		Next: []wire.NextStart{{At: before(-10 * time.Minute), Schedule: "hourly", Workflow: "digest"},
+			{At: before(-14 * time.Hour), Schedule: "poll", Task: "crm.poll"}},
 	}
 }
 
@@ -78,12 +81,17 @@ func exampleLoad() *load {
 	wait, run := &wire.StatsTimes{P50: 1, P95: 8200, Max: 9000}, &wire.StatsTimes{P50: 3, P95: 90, Max: 120}
 	return &load{
 		Stats: &wire.Stats{Since: before(loadTime), Until: before(0), Step: wire.Duration(time.Minute), Groups: []wire.StatsGroup{
-			{Name: "mail", Total: wire.StatsBucket{WaitMS: wait, RunMS: run}, Buckets: []wire.StatsBucket{{At: before(3 * time.Minute), Submitted: 9999}, {At: minute, Submitted: 7200, Success: 60, Failure: 2, Retries: 90}}},
+			{Name: "mail", Total: wire.StatsBucket{WaitMS: wait, RunMS: run},
+				Buckets: []wire.StatsBucket{{At: before(3 * time.Minute), Submitted: 9999}, {At: minute, Submitted: 7200, Success: 60, Failure: 2, Retries: 90}}},
 		}},
-		Queues: []wire.Queue{{Name: "default", Running: 3}, {Name: "mail", Pending: 916, Running: 11, OldestSeconds: 75, RateLimit: &wire.Rate{N: 60, Per: time.Minute}}, {Name: "old", Paused: true}},
-		Workers: []wire.Worker{{ID: "node-1", State: "ready", Concurrency: 16, Outstanding: 10, ConnectedAt: before(time.Hour), MachineUsage: wire.MachineUsage{CPUPercent: 71.6, MemoryBytes: 3 << 30, DiskFreeBytes: 40 << 30, DiskTotalBytes: 100 << 30}}, {ID: "node-2", State: "draining", Queues: []string{"mail"}, Concurrency: 8, Outstanding: 4, ConnectedAt: before(time.Minute)},
+		Queues: []wire.Queue{{Name: "default", Running: 3},
+			{Name: "mail", Pending: 916, Running: 11, OldestSeconds: 75, RateLimit: &wire.Rate{N: 60, Per: time.Minute}}, {Name: "old", Paused: true}},
+		Workers: []wire.Worker{{ID: "node-1", State: "ready", Concurrency: 16, Outstanding: 10, ConnectedAt: before(time.Hour),
+			MachineUsage: wire.MachineUsage{CPUPercent: 71.6, MemoryBytes: 3 << 30, DiskFreeBytes: 40 << 30, DiskTotalBytes: 100 << 30}},
+			{ID: "node-2", State: "draining", Queues: []string{"mail"}, Concurrency: 8, Outstanding: 4, ConnectedAt: before(time.Minute)},
 			{ID: "node-3", State: "lost", Concurrency: 8, LostAt: before(2 * time.Hour)}},
-		Failures: []wire.Task{{ID: idA, Task: "crm.sync_contact", State: wire.StateFailure, FinishedAt: before(9 * time.Second), Error: &wire.Error{Type: "HTTPError", Message: "502 Bad Gateway\nof the proxy"}}},
+		Failures: []wire.Task{{ID: idA, Task: "crm.sync_contact", State: wire.StateFailure, FinishedAt: before(9 * time.Second),
+			Error: &wire.Error{Type: "HTTPError", Message: "502 Bad Gateway\nof the proxy"}}},
 	}
 }
 

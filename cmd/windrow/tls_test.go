@@ -149,7 +149,8 @@ func TestTLSRotate_ofAClusterFolder(t *testing.T) {
 
 func TestTLSInit_refusesWrongNodes(t *testing.T) {
 	dir := t.TempDir()
-	for _, args := range [][]string{{"n1=10.0.0.1:8090"}, {"n1="}, {"../n1=10.0.0.1"}, {"ca=10.0.0.1"}, {"n1=a", "n1=b"}, {"n1=a", "--worker", "n1=b"}, {"n1=a", "--days", "0"}} {
+	for _, args := range [][]string{{"n1=10.0.0.1:8090"}, {"n1="}, {"../n1=10.0.0.1"}, {"ca=10.0.0.1"}, {"n1=a", "n1=b"}, {"n1=a", "--worker", "n1=b"},
+		{"n1=a", "--days", "0"}} {
 		invoke(t, "", append([]string{"tls", "init", "--dir", dir}, args...)...).want(t, exitUsage)
 	}
 	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {

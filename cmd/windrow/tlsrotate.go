@@ -36,8 +36,9 @@ authority: all steps need the same --dir.
 
 The old certificates are valid until the third step. --finish refuses to continue while the
 folder contains certificates of the old authority.`,
-		Example: "  windrow tls rotate --dir windrow-cluster\n  windrow cluster init n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3\n  windrow tls rotate --dir windrow-cluster --finish",
-		Args:    want(0, 0),
+		Example: "  windrow tls rotate --dir windrow-cluster\n  windrow cluster init n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3\n  windrow tls rotate --dir " +
+			"windrow-cluster --finish",
+		Args: want(0, 0),
 		RunE: func(*cobra.Command, []string) error {
 			path := filepath.Join(dir, caCertName)
 			text, err := os.ReadFile(path)
@@ -63,12 +64,14 @@ folder contains certificates of the old authority.`,
 				}
 				return a.say(map[string]string{"file": path}, "%s contains only the new authority: copy it to all nodes and clients", path)
 			case next != nil:
-				return usagef("%s already contains a new and an old authority: run %s with all nodes, copy their certificates, and run windrow tls rotate --finish", path, renewWith(dir))
+				return usagef("%s already contains a new and an old authority: run %s with all nodes, copy their certificates, and run windrow tls rotate --finish", path,
+					renewWith(dir))
 			}
 			if err := replaceAuthority(dir, text, a.certificateTime()); err != nil {
 				return err
 			}
-			return a.say(map[string]string{"file": path}, "%s contains the new and the old authority: copy it to all nodes and clients. Then run %s with all nodes", path, renewWith(dir))
+			return a.say(map[string]string{"file": path}, "%s contains the new and the old authority: copy it to all nodes and clients. Then run %s with all nodes",
+				path, renewWith(dir))
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", ".", "`FOLDER` with the authority")
@@ -107,7 +110,8 @@ func checkRenewed(dir string, authority []byte) error {
 			if err != nil || cert.IsCA || cert.CheckSignatureFrom(old) != nil {
 				continue // the folder can contain other files
 			}
-			return usagef("%s is a certificate of the old authority: run %s with all nodes, and copy their new certificates. If the node no longer exists, delete the file", path, renewWith(dir))
+			return usagef("%s is a certificate of the old authority: run %s with all nodes, and copy their new certificates. "+
+				"If the node no longer exists, delete the file", path, renewWith(dir))
 		}
 	}
 	return nil

@@ -60,10 +60,12 @@ func TestTokenRotate_tellsTheTokenIfTheResponseIsLost(t *testing.T) {
 }
 
 func TestToken_createsListsAndRevokes(t *testing.T) {
-	ci := wire.Token{ID: "0123456789abcdef", Name: "ci", Role: "developer", Rights: []string{"connections"}, Namespaces: []string{"sales"}, CreatedAt: before(time.Hour)}
+	ci := wire.Token{ID: "0123456789abcdef", Name: "ci", Role: "developer", Rights: []string{"connections"}, Namespaces: []string{"sales"},
+		CreatedAt: before(time.Hour)}
 	canned{"POST /v1/tokens": ci, "GET /v1/tokens": list(ci), "DELETE /v1/tokens/" + ci.ID: nil,
 		"DELETE /v1/tokens/none": &wire.Problem{Status: 404, Code: wire.CodeNotFound, Title: "Not found"}}.serve(t)
-	if o := invoke(t, "", "token", "create", "ci", "--role", "developer", "--namespaces", "sales", "--expires", "90d").want(t, exitOK); len(o.stdout) != len("wrt_\n")+43 {
+	if o := invoke(t, "", "token", "create", "ci", "--role", "developer", "--namespaces", "sales", "--expires", "90d").want(t,
+		exitOK); len(o.stdout) != len("wrt_\n")+43 {
 		t.Errorf("printed %q", o.stdout)
 	}
 	invoke(t, "", "token", "create", "ci").want(t, exitUsage)

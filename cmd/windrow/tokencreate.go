@@ -88,7 +88,8 @@ func tokenList(a *app) *cobra.Command {
 				for _, more := range k.MoreRoles {
 					role, namespaces = role+","+more.Role, append(namespaces, more.Namespaces...)
 				}
-				return []string{k.Name, k.ID, role, short(strings.Join(namespaces, ","), 40), ago(a.now(), k.LastUsedAt.Time), ago(a.now(), k.ExpiresAt.Time), ago(a.now(), k.CreatedAt.Time)}
+				return []string{k.Name, k.ID, role, short(strings.Join(namespaces, ","), 40), ago(a.now(), k.LastUsedAt.Time), ago(a.now(), k.ExpiresAt.Time),
+					ago(a.now(), k.CreatedAt.Time)}
 			})
 		},
 	}

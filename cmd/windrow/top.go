@@ -197,7 +197,8 @@ func (l *load) queueTable(now time.Time) *table {
 			group = &wire.StatsGroup{}
 		}
 		recent := lastMinutes(group, now)
-		t.row(q.Name, queueState(&q), count(q.Pending), count(q.Running), frequency(recent.Submitted, now), frequency(recent.Success, now), frequency(recent.Failure, now),
+		t.row(q.Name, queueState(&q), count(q.Pending), count(q.Running), frequency(recent.Submitted, now), frequency(recent.Success, now),
+			frequency(recent.Failure, now),
 			p95(group.Total.WaitMS), p95(group.Total.RunMS), oldest(&q), rate(&q))
 	}
 	return t
@@ -206,7 +207,8 @@ func (l *load) queueTable(now time.Time) *table {
 func (l *load) workerTable(now time.Time) *table {
 	t := newTable("WORKER", "STATE", ">BUSY", ">SLOTS", ">CPU", ">MEMORY", "?DISK FREE", "?QUEUES")
 	for _, w := range l.Workers {
-		t.row(w.ID, workerState(&w, now), fmt.Sprint(w.Outstanding), fmt.Sprint(w.Concurrency), cpuUse(&w.MachineUsage), memoryUse(&w.MachineUsage), diskFree(&w.MachineUsage),
+		t.row(w.ID, workerState(&w, now), fmt.Sprint(w.Outstanding), fmt.Sprint(w.Concurrency), cpuUse(&w.MachineUsage), memoryUse(&w.MachineUsage),
+			diskFree(&w.MachineUsage),
 			servedQueues(&w))
 	}
 	return t

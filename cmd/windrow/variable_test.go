@@ -44,7 +44,8 @@ func TestSettings(t *testing.T) {
 	}
 	ok("hunter2\n", "", "secret", "put", "github")
 	ok("", "github", "secret", "list")
-	ok("t0ken\n", "https://api.github.com", "connection", "put", "github", "https://api.github.com", "--token-file", "-", "--header", "X-A=b", "--extra", `{"a":1}`)
+	ok("t0ken\n", "https://api.github.com", "connection", "put", "github", "https://api.github.com", "--token-file", "-", "--header", "X-A=b", "--extra",
+		`{"a":1}`)
 	ok("", `"token":"***"`, "connection", "get", "github", "-o", "json")
 	ok("", "", "connection", "delete", "github")
 
@@ -62,7 +63,8 @@ func TestSettings(t *testing.T) {
 	ok("", "imported", "connection", "import", copied, "--namespace", other)
 	ok("", `"schema":"shop"`, "connection", "get", "warehouse", "-o", "json", "--namespace", other)
 	ok("AIRFLOW_CONN_WAREHOUSE=mysql://db\n", "exists", "connection", "import", "-", "--existing", "skip")
-	if o := invoke(t, `{"cloud":{"conn_type":"google_cloud_platform"},"shop":"mysql://db"}`, "connection", "import", "-"); o.code != exitFailed || !strings.Contains(o.stdout, "tasks cannot use the type") ||
+	if o := invoke(t, `{"cloud":{"conn_type":"google_cloud_platform"},"shop":"mysql://db"}`, "connection", "import", "-"); o.code != exitFailed ||
+		!strings.Contains(o.stdout, "tasks cannot use the type") ||
 		!strings.Contains(o.stderr, "1 of 2") {
 		t.Errorf("%+v", o)
 	}

@@ -48,7 +48,8 @@ func TestWatched(t *testing.T) {
 	say := func(kind, text, progress string) *windrow.TaskUpdate {
 		return &windrow.TaskUpdate{Type: kind, TaskUpdate: wire.TaskUpdate{Text: text, Progress: json.RawMessage(progress)}}
 	}
-	list := []*windrow.TaskUpdate{say("log", "one\n\x1b[31mtw", ""), say("progress", "", "1"), say("log", "o\n", ""), say("progress", "", "2"), say("log", "three", "")}
+	list := []*windrow.TaskUpdate{say("log", "one\n\x1b[31mtw", ""), say("progress", "", "1"), say("log", "o\n", ""), say("progress", "", "2"),
+		say("log", "three", "")}
 	for _, c := range []struct {
 		terminal, log bool
 		want          string

@@ -27,13 +27,15 @@ type webhookFlags struct {
 func (w *webhookFlags) add(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.StringSliceVar(&w.events, "events", []string{"task.failure", "run.failed"}, "only events of these `TYPES`; a prefix up to a dot, such as run., matches all that start with it")
+	f.StringSliceVar(&w.events, "events", []string{"task.failure", "run.failed"},
+		"only events of these `TYPES`; a prefix up to a dot, such as run., matches all that start with it")
 	f.StringVar(&w.tasks, "tasks", "", "only tasks whose MODULE.TASK matches this `PATTERN`, where * is any text")
 	f.StringSliceVar(&w.queues, "queues", nil, "only tasks of these `QUEUES`")
 	f.StringToStringVar(&w.labels, "label", nil, "only tasks and runs with this label, `NAME=VALUE`; repeatable")
 	f.Lookup("label").DefValue = "" // help would otherwise show "[]"
 	f.StringVar(&w.connection, "connection", "", "`CONNECTION` of type smtp that sends the mail, for a mailto: URL")
-	f.StringVar(&w.secretFile, "secret-file", "", "sign events with the secret in this `FILE`: whsec_ and base64, or a text of 16 to 256 bytes (default unchanged)")
+	f.StringVar(&w.secretFile, "secret-file", "",
+		"sign events with the secret in this `FILE`: whsec_ and base64, or a text of 16 to 256 bytes (default unchanged)")
 	f.BoolVar(&w.noSecret, "no-secret", false, "stop signing events")
 	f.StringArrayVar(&w.headers, "header", nil, "header `NAME=VALUE` to send; repeatable (default unchanged)")
 	f.BoolVar(&w.noHeaders, "no-headers", false, "stop sending headers")
@@ -41,11 +43,13 @@ func (w *webhookFlags) add(cmd *cobra.Command) {
 	f.StringVar(&w.timeout, "timeout", "", "time limit of one attempt, a `DURATION` (default 10s)")
 	f.Uint32Var(&w.maxAttempts, "max-attempts", 0, "drop an event after `N` failed attempts (default no limit but --max-age)")
 	f.StringVar(&w.maxAge, "max-age", "", "drop an event that is not delivered after this `DURATION` (default 24h)")
-	f.Uint32Var(&w.concurrency, "concurrency", 0, "send up to `N` events at the same time; more than 1 gives up their order (default 1). For mail: put up to `N` events into one message (default 100)")
+	f.Uint32Var(&w.concurrency, "concurrency", 0,
+		"send up to `N` events at the same time; more than 1 gives up their order (default 1). For mail: put up to `N` events into one message (default 100)")
 }
 
 func (w *webhookFlags) settings(url string) (windrow.WebhookSettings, error) {
-	s := windrow.WebhookSettings{URL: url, Connection: w.connection, Events: w.events, Tasks: w.tasks, Queues: w.queues, Labels: w.labels, MaxAttempts: &w.maxAttempts}
+	s := windrow.WebhookSettings{URL: url, Connection: w.connection, Events: w.events, Tasks: w.tasks, Queues: w.queues, Labels: w.labels,
+		MaxAttempts: &w.maxAttempts}
 	if w.concurrency > 0 {
 		s.Concurrency = &w.concurrency
 	}

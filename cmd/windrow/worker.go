@@ -105,9 +105,10 @@ func workerVerb(a *app, verb, about string, do func(*windrow.Client, context.Con
 
 func workerConcurrency(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use:               "concurrency NODE N",
-		Short:             "Set a worker's concurrency (0 restores its --concurrency)",
-		Long:              "Set how many attempts a worker runs at the same time, up to its --max-concurrency and\nwhat its --memory allows. The setting survives restarts, until you set 0.",
+		Use:   "concurrency NODE N",
+		Short: "Set a worker's concurrency (0 restores its --concurrency)",
+		Long: "Set how many attempts a worker runs at the same time, up to its --max-concurrency and\nwhat its --memory allows. " +
+			"The setting survives restarts, until you set 0.",
 		Example:           "  windrow worker concurrency node-2 4",
 		Args:              want(2, 2),
 		ValidArgsFunction: a.completeFirst(workerNames),

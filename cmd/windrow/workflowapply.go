@@ -129,7 +129,8 @@ func workflowRun(a *app) *cobra.Command {
 		Short: "Start a run of a workflow",
 		Long: `Start a run of a workflow and print its id. Set parameters one by one with --param, as
 JSON or as text, or all together with --params. WORKFLOW --help shows the parameters.`,
-		Example:           "  windrow workflow run etl --param day=2027-01-31 --param rows=100 --wait\n  windrow workflow run etl --params '{\"day\": \"2027-01-31\"}'",
+		Example: "  windrow workflow run etl --param day=2027-01-31 --param rows=100 --wait\n  windrow workflow run etl --params '{\"day\": " +
+			"\"2027-01-31\"}'",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -215,7 +216,8 @@ func runClear(a *app) *cobra.Command {
 		Long: `Clear a node and everything downstream so that they run again. Without NODE, clear the
 whole run. A finished run continues. If a map NODE has failed, only the items that did not
 succeed run again.`,
-		Example:           "  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 --failed\n  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 load --dry-run\n  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 mails --item 17",
+		Example: "  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 --failed\n  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 load " +
+			"--dry-run\n  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 mails --item 17",
 		Args:              want(1, 2),
 		ValidArgsFunction: a.completeNode(),
 		RunE: func(cmd *cobra.Command, args []string) error {

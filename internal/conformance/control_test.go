@@ -110,7 +110,8 @@ func TestLabels(t *testing.T) {
 		t.Fatal(err)
 	}
 	outer, inner := map[string]string{"a": "1"}, map[string]string{"a": "own", "b": "2"}
-	want := map[string]map[string]string{"chain-0-group-0": inner, "chain-0-group-0-link-0": inner, "chain-0-group-1-map-0": outer, "chain-1": outer, "chain-link-0": outer}
+	want := map[string]map[string]string{"chain-0-group-0": inner, "chain-0-group-0-link-0": inner, "chain-0-group-1-map-0": outer, "chain-1": outer,
+		"chain-link-0": outer}
 	for x, err := range client.RunTasks(t.Context(), started.ID) {
 		if err != nil {
 			t.Fatal(err)

@@ -81,7 +81,8 @@ func (s *suite) states(r *windrow.CanvasRun, want map[string]string) {
 func (s *suite) failures() {
 	t := s.T
 	r := s.play(windrow.Chain(echoOf(1), windrow.Group(fails, echoes), echoes))
-	s.states(r, map[string]string{"chain-0": wire.StateSuccess, "chain-1-group-0": wire.StateFailure, "chain-1-group-1": wire.StateSuccess, "chain-2": wire.StateUpstreamFailed})
+	s.states(r, map[string]string{"chain-0": wire.StateSuccess, "chain-1-group-0": wire.StateFailure, "chain-1-group-1": wire.StateSuccess,
+		"chain-2": wire.StateUpstreamFailed})
 	if r.State != wire.RunFailed || r.Error == nil || r.Cause != r.Tasks["chain-1-group-0"].TaskID || r.Result != nil {
 		t.Errorf("%+v", r)
 	}
@@ -95,7 +96,8 @@ func (s *suite) failures() {
 func (s *suite) callbacks() {
 	t := s.T
 	good := s.play(windrow.Link(windrow.LinkError(windrow.Group(echoOf(1), echoOf(2)), echoes), echoes))
-	s.states(good, map[string]string{"group-0": wire.StateSuccess, "group-1": wire.StateSuccess, "group-link-0": wire.StateSuccess, "group-link_error-0": wire.StateSkipped})
+	s.states(good, map[string]string{"group-0": wire.StateSuccess, "group-1": wire.StateSuccess, "group-link-0": wire.StateSuccess,
+		"group-link_error-0": wire.StateSkipped})
 	jsonEqual(t, string(good.Tasks["group-link-0"].Result), `[1,2]`)
 	bad := s.play(windrow.LinkError(windrow.Link(windrow.Chain(windrow.LinkError(fails, echoes), echoes), echoes), echoes))
 	s.states(bad, map[string]string{"chain-0": wire.StateFailure, "chain-0-link_error-0": wire.StateSuccess, "chain-1": wire.StateUpstreamFailed,
@@ -105,7 +107,8 @@ func (s *suite) callbacks() {
 			ID, Task string
 			Error    wire.Error
 		}
-		if err := json.Unmarshal(bad.Tasks[name].Result, &told); err != nil || told.ID != bad.Tasks["chain-0"].TaskID || told.Task != "suite-fail.main" || told.Error.Type != "exit_code" {
+		if err := json.Unmarshal(bad.Tasks[name].Result, &told); err != nil || told.ID != bad.Tasks["chain-0"].TaskID || told.Task != "suite-fail.main" ||
+			told.Error.Type != "exit_code" {
 			t.Errorf("%s was given %s", name, bad.Tasks[name].Result)
 		}
 	}

@@ -132,7 +132,8 @@ var goCalls = map[string]goCall{
 		return windrow.Collect(c.Results(ctx, argument[[]string](s, 0)), 0)
 	},
 	"events": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
-		filter := windrow.EventFilter{Queue: option[string](s, "queue"), Run: option[string](s, "run"), Types: option[[]string](s, "types"), After: option[string](s, "after")}
+		filter := windrow.EventFilter{Queue: option[string](s, "queue"), Run: option[string](s, "run"), Types: option[[]string](s, "types"),
+			After: option[string](s, "after")}
 		return windrow.Collect(c.Events(ctx, filter), s.Take)
 	},
 }

@@ -14,7 +14,8 @@ func (s *suite) labels() {
 	later := new(wire.Duration(3600e9))
 	var ids []string
 	for _, size := range []string{"small", "small", "large"} {
-		made := must[*windrow.Submitted](t)(s.c.Submit(ctx, windrow.Call{Task: "suite-echo.main", Countdown: later, Labels: map[string]string{"mark": mark, "size": size}}))
+		made := must[*windrow.Submitted](t)(s.c.Submit(ctx,
+			windrow.Call{Task: "suite-echo.main", Countdown: later, Labels: map[string]string{"mark": mark, "size": size}}))
 		ids = append(ids, made.ID)
 	}
 	slices.Sort(ids[:2]) // ids of the same millisecond have no defined order

@@ -37,7 +37,8 @@ func (s *suite) connections() {
 	t, ctx := s.T, bounded(s.T)
 	name := "suite-" + strings.ToLower(windrow.NewIdempotencyKey())
 	c := must[*windrow.Connection](t)(s.c.PutConnection(ctx, name, windrow.ConnectionSettings{URI: "postgresql://etl@localhost:1/shop?sslmode=disable"}))
-	if c.Type != wire.ConnectionPostgres || c.Host != "localhost" || c.Port != 1 || c.Schema != "shop" || c.Login != "etl" || string(c.Extra["sslmode"]) != `"disable"` {
+	if c.Type != wire.ConnectionPostgres || c.Host != "localhost" || c.Port != 1 || c.Schema != "shop" || c.Login != "etl" ||
+		string(c.Extra["sslmode"]) != `"disable"` {
 		t.Errorf("made %+v", c)
 	}
 	if result := must[*windrow.ConnectionTest](t)(s.c.TestConnection(ctx, name)); result.OK || result.Error == "" {

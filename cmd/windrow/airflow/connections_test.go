@@ -26,17 +26,22 @@ func shown(t *testing.T, list []Connection) string {
 	return b.String()
 }
 
-const warehouse = `warehouse {"type":"postgres","host":"db.example.com","port":5432,"schema":"shop","login":"etl","password":"p@ss","extra":{"sslmode":"require"}}` + "\n"
+const warehouse = `warehouse {"type":"postgres","host":"db.example.com","port":5432,"schema":"shop","login":"etl","password":"p@ss",` +
+	`"extra":{"sslmode":"require"}}` + "\n"
 
 func TestRead_readsEveryFormat(t *testing.T) {
 	for name, text := range map[string]string{
-		"JSON":                      `{"warehouse": {"conn_type": "postgres", "description": null, "login": "etl", "password": "p@ss", "host": "db.example.com", "port": 5432, "schema": "shop", "extra": "{\"sslmode\": \"require\"}"}}`,
-		"YAML":                      "warehouse:\n  conn_type: postgresql\n  description: null\n  extra: '{\"sslmode\": \"require\"}'\n  host: db.example.com\n  login: etl\n  password: p@ss\n  port: 5432\n  schema: shop\n",
+		"JSON": `{"warehouse": {"conn_type": "postgres", "description": null, "login": "etl", "password": "p@ss", "host": ` +
+			`"db.example.com", "port": 5432, "schema": "shop", "extra": "{\"sslmode\": \"require\"}"}}`,
+		"YAML": "warehouse:\n  conn_type: postgresql\n  description: null\n  extra: '{\"sslmode\": \"require\"}'\n  host: " +
+			"db.example.com\n  login: etl\n  password: p@ss\n  port: 5432\n  schema: shop\n",
 		"JSON with a URL":           `{"warehouse": "postgres://etl:p%40ss@db.example.com:5432/shop?sslmode=require"}`,
 		"YAML of a secrets backend": "warehouse:\n- conn_uri: postgres://etl:p%40ss@db.example.com:5432/shop\n  extra_dejson: {sslmode: require}\n",
 		"env":                       "warehouse=postgres://etl:p%40ss@db.example.com:5432/shop?sslmode=require\n",
-		"env with JSON":             `warehouse={"conn_type": "postgres", "login": "etl", "password": "p@ss", "host": "db.example.com", "port": "5432", "schema": "shop", "extra": {"sslmode": "require"}}`,
-		"variables":                 "# Airflow\nPATH=/bin\nSHELL=a\nb\nexport AIRFLOW_CONN_WAREHOUSE='postgresql://etl:p%40ss@db.example.com:5432/shop?sslmode=require'\n",
+		"env with JSON": `warehouse={"conn_type": "postgres", "login": "etl", "password": "p@ss", "host": "db.example.com", "port": "5432", ` +
+			`"schema": "shop", "extra": {"sslmode": "require"}}`,
+		"variables": "# Airflow\nPATH=/bin\nSHELL=a\nb\nexport " +
+			"AIRFLOW_CONN_WAREHOUSE='postgresql://etl:p%40ss@db.example.com:5432/shop?sslmode=require'\n",
 	} {
 		list, err := Read([]byte(text))
 		if got := shown(t, list); err != nil || got != warehouse {
@@ -51,13 +56,15 @@ func TestRead_readsEveryFormat(t *testing.T) {
 }
 
 func TestRead_explainsProblems(t *testing.T) {
-	list, err := Read([]byte(`{"cloud": {"conn_type": "google_cloud_platform", "extra": "{}"}, "odd": 7, "text": {"conn_type": "mysql", "extra": "secret"}, "url": "postgres:secret",
+	list, err := Read([]byte(`{"cloud": {"conn_type": "google_cloud_platform", "extra": "{}"}, "odd": 7,
+		"text": {"conn_type": "mysql", "extra": "secret"}, "url": "postgres:secret",
 		"web": {"conn_type": "http", "host": "https://api.example.com", "extra": "{\"X-Key\": \"k\", \"timeout\": 5}"}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	got := strings.Split(shown(t, list), "\n")
-	for i, want := range []string{`cloud: tasks cannot use the type "google_cloud_platform"`, "odd: it is neither", "text: its extra is not a JSON object", "url: uri: not a valid URL", `web {"type":"http","host":"https://api.example.com","headers":{"X-Key":"k"},"extra":{"timeout":5}}`} {
+	for i, want := range []string{`cloud: tasks cannot use the type "google_cloud_platform"`, "odd: it is neither", "text: its extra is not a JSON object",
+		"url: uri: not a valid URL", `web {"type":"http","host":"https://api.example.com","headers":{"X-Key":"k"},"extra":{"timeout":5}}`} {
 		if !strings.HasPrefix(got[i], want) || strings.Contains(got[i], "secret") {
 			t.Errorf("got %s, want %s", got[i], want)
 		}

@@ -51,7 +51,8 @@ func (f *connectionFields) settings() (wire.ConnectionSettings, error) {
 }
 
 // sessionOptions are members of extra that Airflow does not send as headers.
-var sessionOptions = []string{"timeout", "allow_redirects", "proxies", "proxy", "verify", "cert", "stream", "check_response", "max_redirects", "trust_env", "content-type", "user-agent"}
+var sessionOptions = []string{"timeout", "allow_redirects", "proxies", "proxy", "verify", "cert", "stream", "check_response", "max_redirects", "trust_env",
+	"content-type", "user-agent"}
 
 // readHeaders moves the members of extra to the headers, because Airflow sends them with each
 // HTTP request.
