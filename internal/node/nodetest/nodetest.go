@@ -75,7 +75,10 @@ func New(t testing.TB, args ...string) *Node {
 		t.Fatal(err)
 	}
 	n.Config.Release = "dev"
-	n.Parts = node.Parts{Network: n.bound, LogSizes: cluster.LogSizes{SegmentBytes: 1 << 20}, Reserve: -1, ShareCode: compiled.Open(t).Share}
+	n.Parts = node.Parts{
+		Network: n.bound, LogSizes: cluster.LogSizes{SegmentBytes: 1 << 20}, Reserve: -1,
+		SandboxProgram: sandboxProgram(t), ShareCode: compiled.Open(t).Share,
+	}
 	return n
 }
 
