@@ -117,7 +117,7 @@ func TestInitJavaScript(t *testing.T) {
 		t.Errorf("it would upload %s", o.stdout)
 	}
 	if _, err := exec.LookPath("node"); err != nil {
-		t.Skip("there is no Node.js on this machine")
+		t.Skip("needs Node.js: apt-get install nodejs")
 	}
 	if err := os.Mkdir(filepath.Join(dir, "node_modules"), 0o700); err != nil { // as npm install does
 		t.Fatal(err)

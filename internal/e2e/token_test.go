@@ -82,7 +82,8 @@ func TestToken_configuredBeforeTheFirstStart(t *testing.T) {
 	if err := os.WriteFile(file, []byte(metrics+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	n := inprocess.Start(t, "--auth", "token", "--role", "server", "--admin-token-hash", fmt.Sprintf("%x", sha256.Sum256([]byte(admin))), "--metrics-token-file", file)
+	n := inprocess.Start(t, "--auth", "token", "--role", "server",
+		"--admin-token-hash", fmt.Sprintf("%x", sha256.Sum256([]byte(admin))), "--metrics-token-file", file)
 	n.Token = admin
 	if _, err := n.Client().Cluster(t.Context()); err != nil { // tries again until the token is stored
 		t.Fatal(err)

@@ -71,7 +71,8 @@ func TestGuests_areValidModules(t *testing.T) {
 // files.
 func TestGuests_matchTheirSources(t *testing.T) {
 	if why, err := exec.Command("bash", "build.sh", "-check").CombinedOutput(); err != nil {
-		t.Skipf("%s: apt-get install clang lld wasi-libc libclang-rt-14-dev-wasm32 rustc libstd-rust-dev-wasm32 wabt", bytes.TrimSpace(why))
+		const packages = "clang lld wasi-libc libclang-rt-14-dev-wasm32 rustc libstd-rust-dev-wasm32 wabt"
+		t.Skipf("needs compilers: apt-get install %s (%s)", packages, bytes.TrimSpace(why))
 	}
 	failingOptimizer(t)
 	out := t.TempDir()

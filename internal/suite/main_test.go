@@ -34,7 +34,7 @@ func TestGoClient(t *testing.T) {
 func TestServer(t *testing.T) {
 	servers := os.Getenv("WINDROW_SERVER")
 	if servers == "" {
-		t.Skip("set WINDROW_SERVER to run the suite against a real server")
+		t.Skip("run WINDROW_SERVER=URL go test ./internal/suite, for a cluster of your own")
 	}
 	exercise(t, newClient(t, windrow.Config{Servers: strings.Split(servers, ","), Token: os.Getenv("WINDROW_TOKEN"),
 		CAFile: os.Getenv("WINDROW_TLS_CA"), Namespace: os.Getenv("WINDROW_NAMESPACE")}))

@@ -24,7 +24,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "testsummary:", err)
 		os.Exit(1)
 	}
-	if !s.print(*strict) {
+	if !s.report(*strict) {
 		os.Exit(1)
 	}
 }

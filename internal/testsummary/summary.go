@@ -150,14 +150,14 @@ func isSuite(reason string) bool   { return strings.HasPrefix(reason, "run ") }
 func isSystem(reason string) bool  { return strings.HasPrefix(reason, "this system ") }
 func isMissing(reason string) bool { return !isSuite(reason) && !isSystem(reason) }
 
-// print writes the summary, and reports whether the run was a success.
-func (s *summary) print(strict bool) bool {
+// report writes the summary, and reports whether the run was a success.
+func (s *summary) report(strict bool) bool {
 	for _, f := range s.failed {
 		fmt.Fprintf(s.out, "\nFAILED: %s\n%s", f.test, strings.Join(f.output, ""))
 	}
-	skipped := s.printSkipped("they belong to long suites with their own commands", isSuite)
-	skipped += s.printSkipped("this system cannot run them", isSystem)
-	missing := s.printSkipped("something is not installed", isMissing)
+	skipped := s.listSkipped("they belong to long suites with their own commands", isSuite)
+	skipped += s.listSkipped("this system cannot run them", isSystem)
+	missing := s.listSkipped("something is not installed", isMissing)
 	fmt.Fprintln(s.out)
 	for _, f := range s.failed {
 		fmt.Fprintln(s.out, "FAILED:", f.test)
@@ -170,8 +170,8 @@ func (s *summary) print(strict bool) bool {
 	return s.passed > 0 && len(s.failed) == 0 && !incomplete
 }
 
-// printSkipped lists the skipped tests of one kind by their reasons, and returns their number.
-func (s *summary) printSkipped(title string, match func(reason string) bool) (count int) {
+// listSkipped lists the skipped tests of one kind by their reasons, and returns their number.
+func (s *summary) listSkipped(title string, match func(reason string) bool) (count int) {
 	for _, why := range slices.Sorted(maps.Keys(s.skipped)) {
 		if !match(why) {
 			continue

@@ -53,7 +53,7 @@ func TestSummary(t *testing.T) {
 			if err := s.read(strings.NewReader(events(t, c.lines...))); err != nil {
 				t.Fatal(err)
 			}
-			if ok := s.print(c.strict); ok != c.ok || !strings.Contains(out.String(), c.says) || !strings.HasSuffix(out.String(), "\n"+c.last+"\n") {
+			if ok := s.report(c.strict); ok != c.ok || !strings.Contains(out.String(), c.says) || !strings.HasSuffix(out.String(), "\n"+c.last+"\n") {
 				t.Errorf("success is %v, and the output:\n%s", ok, &out)
 			}
 		})

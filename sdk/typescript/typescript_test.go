@@ -12,7 +12,7 @@ import (
 func TestTypeScript(t *testing.T) {
 	node, err := exec.LookPath("node")
 	if err != nil {
-		t.Skip("there is no Node.js on this machine")
+		t.Skip("needs Node.js: apt-get install nodejs")
 	}
 	if compiled, err := filepath.Glob("dist/index.js"); err != nil || compiled == nil {
 		t.Skip("needs the compiled client: install npm, then run make client")

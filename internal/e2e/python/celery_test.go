@@ -38,7 +38,10 @@ func checkCelery(t *testing.T, n *testnode.Node) {
 	for _, c := range []struct {
 		dir  string
 		args []string
-	}{{"testdata/celery", []string{"calls.py"}}, {"../../../sdk/python", []string{"-m", "unittest", "discover", "-t", ".", "-s", "tests", "-p", "test_celery*.py"}}} {
+	}{
+		{"testdata/celery", []string{"calls.py"}},
+		{"../../../sdk/python", []string{"-m", "unittest", "discover", "-t", ".", "-s", "tests", "-p", "test_celery*.py"}},
+	} {
 		cmd := exec.CommandContext(t.Context(), "python3", c.args...)
 		cmd.Dir = c.dir
 		cmd.Env = append(pythonEnv(t, packages[0]), "WINDROW_SERVER="+n.URL(), "CELERY_LOADER=windrow.celery.Loader")

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/internal/testnode"
 	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/internal/testnode/docs"
 	"github.com/windrow-dev/windrow/runtime/source/project"
@@ -29,6 +30,7 @@ func TestMain(m *testing.M) {
 	if err != nil {
 		panic(err)
 	}
+	testnode.SetParallel(2)
 	os.Exit(m.Run())
 }
 

@@ -29,6 +29,11 @@ func Check(t *testing.T, n *testnode.Node, file, from, to string) {
 	if strings.Count(script, "\n") < 4 {
 		t.Fatalf("%s has next to no commands: %q", file, script)
 	}
+	for _, program := range []string{"curl", "python3"} {
+		if _, err := exec.LookPath(program); err != nil && strings.Contains("\n"+script, "\n"+program+" ") {
+			t.Skipf("needs %s: apt-get install %[1]s", program)
+		}
+	}
 	out := run(t, n, script)
 	for _, p := range promised {
 		if !strings.Contains(out, p) {

@@ -71,7 +71,7 @@ END`,
 func TestScripts_behaveAsInBash(t *testing.T) {
 	bash, err := exec.LookPath("bash")
 	if err != nil {
-		t.Skip("bash is not installed")
+		t.Skip("needs bash: apt-get install bash")
 	}
 	for _, text := range scripts {
 		var want bytes.Buffer
