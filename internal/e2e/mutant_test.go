@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,6 +59,10 @@ var mutants = []mutant{
 		{"cluster/state/complete.go", "t == nil || t.assignment == nil || t.assignment.fence != r.Fence {\n			out.Refused = append(out.Refused, uint32(i))\n			continue\n		}\n		m.entry.Spend()\n		m.applyOutcome",
 			"t == nil || t.assignment == nil {\n			out.Refused = append(out.Refused, uint32(i))\n			continue\n		}\n		m.entry.Spend()\n		m.applyOutcome"},
 	}, "TestNewIncarnationEndsTheOldSession ./cluster/state", "was accepted"},
+	{"a read sees one index", []change{{"cluster/replica/read.go", "	if r.fixed {", "	if true {"}},
+		"TestReads_seeOneIndex ./cluster/replica -stories 200", "read from index"},
+	{"a late snapshot deletes no entries", []change{{"cluster/requestfilter.go", "	if !has || request.Term", "	if has || !has || request.Term"}},
+		"TestRaft_lateSnapshotDeletesNoEntries ./cluster", "has lost entry|Success:false"},
 	{"sessions outlive a change of leader", []change{{"cluster/lead/attach.go",
 		"	if !open || v.Incarnation != h.Incarnation {", "	if !open || v.Incarnation != h.Incarnation || h.Session != (queue.Fence{}) {"}},
 		"TestLeaderChangeInFlight", "the session was|deliveries"},
@@ -109,6 +114,31 @@ var mutants = []mutant{
 		"TestBadRequests", "forbidden"},
 }
 
+// simulated has the promises that the simulation must notice, too, with a part of its finding. The others need real
+// sandboxes, files, certificates or power cuts.
+var simulated = map[string]string{
+	"an acknowledged task is on a majority":              "not_found|not linearizable|has failed|panic",
+	"an idempotency key makes one task":                  "has created",
+	"an unknown outcome is said to be unknown":           "nothing was done|not linearizable",
+	"a lost worker's tasks go to others":                 "still waits",
+	"a task that may run once runs once":                 "with ack early has run",
+	"a worker that is cut off stops before others begin": "runs in two places",
+	"a tick fires once":                                  "schedule",
+	"missed ticks are made up for":                       "schedule has",
+	"reads are never of the past":                        "not_found|not linearizable|went back|two ends",
+	"a stream of events goes on where it was":            "after event",
+	"a follower that was away catches up":                "still waits|has failed|differs|not_found",
+}
+
+func simulatedMutants() (list []mutant) {
+	for _, m := range mutants {
+		if says, ok := simulated[m.promise]; ok {
+			list = append(list, mutant{"simulation " + m.promise, m.changes, "TestSimulation ./internal/simulation -failfast -seeds 40", says})
+		}
+	}
+	return list
+}
+
 // TestMutants breaks each promise and verifies that its test fails. It builds a
 // node for each promise, so it only runs in the long form. To run a single one,
 // use -run TestMutants/NAME.
@@ -121,7 +151,7 @@ func TestMutants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, m := range mutants {
+	for _, m := range slices.Concat(mutants, simulatedMutants()) {
 		t.Run(strings.ReplaceAll(m.promise, " ", "-"), func(t *testing.T) {
 			began := time.Now()
 			out, failed := m.run(t, root)
@@ -161,7 +191,7 @@ func (m *mutant) run(t *testing.T, root string) (out string, failed bool) {
 		args = append(args, "-overlay", changed)
 	}
 	if beside {
-		args = append(args, pkg)
+		args = append(args, strings.Fields(pkg)...)
 	}
 	cmd := exec.Command("go", args...)
 	if beside {

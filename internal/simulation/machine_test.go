@@ -63,6 +63,9 @@ func (m *machine) start() {
 	cfg, err := flags.Parse(args...)
 	must(err)
 	m.starts++
+	if w.seed%3 == 0 { // machines change between two versions of the program, as during upgrades
+		cfg.Release = fmt.Sprint("v", (m.starts+int(m.name[1]))%2)
+	}
 	p := &process{sockets: &sockets{net: w.net, machine: m.name}, sandboxes: &sandboxes{all: w.attempts, machine: m.name}}
 	level := slog.LevelInfo
 	if *showLogs {

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -41,6 +42,7 @@ func TestSimulation(t *testing.T) {
 	if testing.Short() {
 		*seeds, *length = 1, 20*time.Second
 	}
+	var failed atomic.Bool
 	var mu sync.Mutex
 	total := map[string]int{}
 	t.Cleanup(func() {
@@ -51,6 +53,10 @@ func TestSimulation(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
+			if failed.Load() && flag.Lookup("test.failfast").Value.String() == "true" { // parallel tests ignore this flag
+				t.Skip("another seed has failed")
+			}
+			defer func() { failed.CompareAndSwap(false, t.Failed()) }()
 			counts := runChild(t, seed)
 			mu.Lock()
 			defer mu.Unlock()
