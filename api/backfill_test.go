@@ -93,7 +93,7 @@ func TestBackfillRefused(t *testing.T) {
 	}
 }
 
-func TestBackfill_hasRoomInMemory(t *testing.T) {
+func TestBackfill_fitsInMemory(t *testing.T) {
 	t.Parallel()
 	b := startOn(t, &crowded)
 	b.do("PUT", "/v1/workflows/etl", `{"schedule":{"every":"1m"},"tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)

@@ -16,16 +16,16 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// plainMost is the size in bytes up to which a response is not compressed. It
+// maxUncompressed is the size in bytes up to which a response is not compressed. It
 // fits one packet, so that compression would save no time.
-const plainMost = 1 << 10
+const maxUncompressed = 1 << 10
 
 // compress compresses a response if the client accepts it. It leaves out
 // streams, because compression would delay their parts. It also leaves out
 // responses with an ETag, which names one encoding of the bytes.
 func compress(c *fiber.Ctx) error {
 	resp := c.Response()
-	if resp.IsBodyStream() || len(resp.Body()) <= plainMost || len(resp.Header.ContentEncoding()) > 0 ||
+	if resp.IsBodyStream() || len(resp.Body()) <= maxUncompressed || len(resp.Header.ContentEncoding()) > 0 ||
 		len(resp.Header.Peek(fiber.HeaderETag)) > 0 || !isText(string(resp.Header.ContentType())) {
 		return nil
 	}
@@ -53,7 +53,7 @@ func isText(contentType string) bool {
 // encodingOf chooses an encoding from the Accept-Encoding header. It prefers
 // zstd if the client ranks both equally, and returns "" without a header.
 func encodingOf(accept string) string {
-	best, most := "", 0.0
+	best, highest := "", 0.0
 	for part := range strings.SplitSeq(accept, ",") {
 		name, params, _ := strings.Cut(part, ";")
 		name = strings.ToLower(strings.TrimSpace(name))
@@ -68,8 +68,8 @@ func encodingOf(accept string) string {
 			}
 			weight = q
 		}
-		if weight > most || weight == most && weight > 0 && name == "zstd" {
-			best, most = name, weight
+		if weight > highest || weight == highest && weight > 0 && name == "zstd" {
+			best, highest = name, weight
 		}
 	}
 	return best

@@ -49,14 +49,14 @@ func (s *Server) wholeAnswer(resp *fasthttp.Response) (text []byte, free func(),
 	if !resp.IsBodyStream() {
 		return resp.Body(), func() {}, nil
 	}
-	room := int64(max(resp.Header.ContentLength(), 0))
-	if !s.submitter.Memory.Take(2 * room) { // for the text and for the packed result
+	size := int64(max(resp.Header.ContentLength(), 0))
+	if !s.submitter.Memory.Take(2 * size) { // for the text and for the packed result
 		return nil, nil, submit.Refuse(wire.CodeBusy, "the node has no memory left for large responses: try again in a few seconds, or accept JSON")
 	}
-	text = make([]byte, room)
+	text = make([]byte, size)
 	if _, err := io.ReadFull(resp.BodyStream(), text); err != nil {
-		s.submitter.Memory.Give(2 * room)
+		s.submitter.Memory.Give(2 * size)
 		return nil, nil, fmt.Errorf("read the response: %w", err)
 	}
-	return text, func() { s.submitter.Memory.Give(2 * room) }, nil
+	return text, func() { s.submitter.Memory.Give(2 * size) }, nil
 }

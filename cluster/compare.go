@@ -87,7 +87,7 @@ func (n *Node) compareAt(index uint64) bool {
 		n.disputed.Store(nil)
 		return complete
 	}
-	n.settleDispute(index, all, right)
+	n.resolveDispute(index, all, right)
 	return false
 }
 
@@ -120,9 +120,9 @@ func majorityChecksum(all []serverChecksum) (right uint64, differ, complete bool
 	return right, differ, complete
 }
 
-// settleDispute tells the servers with a wrong state to rebuild it. Without a
+// resolveDispute tells the servers with a wrong state to rebuild it. Without a
 // majority nobody knows which state is right, so all keep theirs.
-func (n *Node) settleDispute(index uint64, all []serverChecksum, right uint64) {
+func (n *Node) resolveDispute(index uint64, all []serverChecksum, right uint64) {
 	var good []string
 	for _, o := range all {
 		if right != 0 && o.sum == right {

@@ -19,7 +19,7 @@ func (n *Node) Complete() error {
 // watchComplete sets complete, once.
 func (n *Node) watchComplete() {
 	for n.ctx.Err() == nil {
-		if n.settled() {
+		if n.hasFinalSuffrage() {
 			if _, err := n.ReadIndex(n.ctx); err == nil {
 				n.complete.Store(true)
 				return
@@ -29,8 +29,8 @@ func (n *Node) watchComplete() {
 	}
 }
 
-// settled reports whether this server votes, or is not needed as a voter.
-func (n *Node) settled() bool {
+// hasFinalSuffrage reports whether this server votes, or is not needed as a voter.
+func (n *Node) hasFinalSuffrage() bool {
 	s, ok := n.find(n.ID())
 	return ok && s.ID == n.id && (s.Suffrage == raft.Voter || !n.mayVote(n.ID()))
 }

@@ -157,7 +157,7 @@ func (p *proposer) propose(ctx context.Context, c *call) error {
 // flush sends entries while calls are waiting and the limits allow it. The
 // caller holds p.mu, so the times T have the same order as the entries.
 func (p *proposer) flush() {
-	for p.term != 0 && p.room() && p.unreaped < unreaped {
+	for p.term != 0 && p.maySend() && p.unreaped < unreaped {
 		calls, count, size := p.queue.take(entryCommands, entryBytes)
 		if count == 0 {
 			return
@@ -176,8 +176,8 @@ func (p *proposer) flush() {
 	}
 }
 
-// room reports whether another entry may be sent now.
-func (p *proposer) room() bool {
+// maySend reports whether another entry may be sent now.
+func (p *proposer) maySend() bool {
 	if len(p.inflight) == 0 {
 		return true
 	}

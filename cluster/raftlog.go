@@ -73,7 +73,7 @@ func subject(args []any) string {
 
 // logThrottle reduces messages that Raft repeats several times a second while a
 // server is away. The first one is logged immediately and the next one after a
-// minute. The pause then doubles up to mostRepeatPause.
+// minute. The pause then doubles up to maxRepeatPause.
 type logThrottle struct {
 	mu   sync.Mutex
 	seen map[string]*repeatedMessage
@@ -87,9 +87,9 @@ type repeatedMessage struct {
 }
 
 const (
-	leastRepeatPause = time.Minute
-	mostRepeatPause  = 15 * time.Minute
-	mostRepeats      = 1000
+	minRepeatPause = time.Minute
+	maxRepeatPause = 15 * time.Minute
+	maxRepeats     = 1000
 )
 
 // due reports whether to log a message, and how many were dropped before it.
@@ -97,11 +97,11 @@ func (r *logThrottle) due(now time.Time, key string) (left int, due bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	m := r.seen[key]
-	if m == nil || now.Sub(m.last) > leastRepeatPause { // the problem had ended
-		if len(r.seen) >= mostRepeats {
+	if m == nil || now.Sub(m.last) > minRepeatPause { // the problem had ended
+		if len(r.seen) >= maxRepeats {
 			clear(r.seen)
 		}
-		r.seen[key] = &repeatedMessage{last: now, logged: now, pause: leastRepeatPause}
+		r.seen[key] = &repeatedMessage{last: now, logged: now, pause: minRepeatPause}
 		return 0, true
 	}
 	m.last = now
@@ -110,7 +110,7 @@ func (r *logThrottle) due(now time.Time, key string) (left int, due bool) {
 		return 0, false
 	}
 	left, m.left = m.left, 0
-	m.logged, m.pause = now, min(2*m.pause, mostRepeatPause)
+	m.logged, m.pause = now, min(2*m.pause, maxRepeatPause)
 	return left, true
 }
 

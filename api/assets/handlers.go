@@ -11,7 +11,7 @@ type Backend interface {
 	// Assets lists the assets of a namespace by name.
 	Assets(namespace string) []workflow.AssetView
 	// AssetEvents returns the latest events of an asset, newest first.
-	AssetEvents(name workflow.AssetName, most int) ([]workflow.AssetEvent, error)
+	AssetEvents(name workflow.AssetName, limit int) ([]workflow.AssetEvent, error)
 	Schedules(namespace string) []workflow.ScheduleView
 	Documents(kind, namespace, after string, limit int) []command.Document
 }

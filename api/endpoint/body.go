@@ -324,10 +324,10 @@ func cutShort(err error) error {
 	return submit.Refuse(wire.CodeTimeout, "the body ended early or arrived too slowly: send it again (%v)", err)
 }
 
-// drainMost and drainTime limit the part of a refused body that is read.
+// maxDrainBytes and drainTime limit the part of a refused body that is read.
 const (
-	drainMost = 5 << 28
-	drainTime = 10 * time.Second
+	maxDrainBytes = 5 << 28
+	drainTime     = 10 * time.Second
 )
 
 // Drain reads the rest of a body that was refused. If the server closed the
@@ -340,7 +340,7 @@ func Drain(c *fiber.Ctx) {
 	if err := c.Context().SetReadDeadline(time.Now().Add(drainTime)); err != nil {
 		return
 	}
-	_, _ = io.CopyN(io.Discard, stream, drainMost) // the answer is sent in any case
+	_, _ = io.CopyN(io.Discard, stream, maxDrainBytes) // the answer is sent in any case
 }
 
 // maxDescription is the limit of descriptions, in bytes.

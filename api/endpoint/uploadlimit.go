@@ -24,9 +24,9 @@ type clientSlots struct {
 	users int
 }
 
-// NewUploadSlots returns slots for most concurrent uploads.
-func NewUploadSlots(most int) *UploadSlots {
-	return &UploadSlots{all: make(chan struct{}, most), perClient: max(most-1, 1), clients: map[string]*clientSlots{}}
+// NewUploadSlots returns slots for limit concurrent uploads.
+func NewUploadSlots(limit int) *UploadSlots {
+	return &UploadSlots{all: make(chan struct{}, limit), perClient: max(limit-1, 1), clients: map[string]*clientSlots{}}
 }
 
 // take waits for a slot until ctx ends. ok reports whether it got one.

@@ -17,7 +17,7 @@ import (
 // putModule uploads a module. It answers 201 for a new version, and 200 if the
 // newest version has the same bytes.
 func (h *Handlers) putModule(req *endpoint.Request) error {
-	if err := h.submitter.UploadQuota.CheckRoom(req.Namespace); err != nil {
+	if err := h.submitter.UploadQuota.CheckUpload(req.Namespace); err != nil {
 		return err
 	}
 	if !submit.IsModule(req.Name) {

@@ -107,9 +107,9 @@ func TestRefused(t *testing.T) {
 // pack encodes a value like other programs do. With wide, it uses longer forms
 // than necessary.
 func pack(dst []byte, v any, wide bool) []byte {
-	size := func(n int, short byte, most int, codes ...byte) {
+	size := func(n int, short byte, limit int, codes ...byte) {
 		switch {
-		case n <= most && !wide:
+		case n <= limit && !wide:
 			dst = append(dst, short|byte(n))
 		case n < 1<<16 && !wide:
 			dst = binary.BigEndian.AppendUint16(append(dst, codes[0]), uint16(n))

@@ -112,9 +112,9 @@ func (w *packer) word(word string, code byte) error {
 
 // head writes a size in the shortest form: in the code, or in one, two or four
 // bytes after it. Some types have no code for one byte.
-func (w *packer) head(n uint32, short byte, most uint32, one, two byte) {
+func (w *packer) head(n uint32, short byte, limit uint32, one, two byte) {
 	switch {
-	case n <= most:
+	case n <= limit:
 		w.out = append(w.out, short|byte(n))
 	case n <= math.MaxUint8 && one != 0:
 		w.out = append(w.out, one, byte(n))

@@ -17,8 +17,8 @@ func namespaceShown(v *command.NamespaceView) wire.Namespace {
 	n := wire.Namespace{Name: v.Name, Description: v.Description, Stopped: v.Stopped, Quotas: map[string]wire.Quota{}}
 	for q := range command.Quotas {
 		shown := wire.Quota{Set: v.Limits[q] != 0}
-		if most := v.Limits.Of(q); most > 0 {
-			shown.Limit = &most
+		if limit := v.Limits.Of(q); limit > 0 {
+			shown.Limit = &limit
 		}
 		if q != command.QuotaDescendants {
 			shown.Used = &v.Used[q]
@@ -153,14 +153,14 @@ func (h *Handlers) controlNamespace(req *endpoint.Request, stop, revoke bool) er
 	return h.sendNamespace(req, req.Name, more)
 }
 
-// cancelMost limits the runs that one request cancels.
-const cancelMost = 1000
+// maxCancelledRuns limits the runs that one request cancels.
+const maxCancelledRuns = 1000
 
 // revokeNamespace cancels runs and revokes tasks of a stopped namespace, up to
 // a limit. more reports whether some may remain.
 func (h *Handlers) revokeNamespace(req *endpoint.Request, name string) (more bool, err error) {
 	runs, _, err := h.backend.Runs(req.Context,
-		workflow.Filter{Namespace: name, States: []workflow.RunState{workflow.Queued, workflow.Running}, Limit: cancelMost})
+		workflow.Filter{Namespace: name, States: []workflow.RunState{workflow.Queued, workflow.Running}, Limit: maxCancelledRuns})
 	if err != nil {
 		return false, err
 	}
@@ -174,5 +174,5 @@ func (h *Handlers) revokeNamespace(req *endpoint.Request, name string) (more boo
 		}
 	}
 	out, err := h.tasks.RevokeFound(req, queue.Filter{Namespace: name, States: tasks.Unfinished}, &wire.RevokeMany{Limit: tasks.MaxRevoked, Terminate: true})
-	return out.More || len(runs) == cancelMost, err
+	return out.More || len(runs) == maxCancelledRuns, err
 }

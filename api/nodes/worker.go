@@ -55,15 +55,15 @@ const MissingLayersLabel = "windrow/missing-layers="
 
 // rangeOf parses the ConcurrencyLabel of a worker. It returns 0 and 0 if there
 // is none.
-func rangeOf(v *queue.WorkerView) (base, most uint32) {
+func rangeOf(v *queue.WorkerView) (base, limit uint32) {
 	for _, l := range v.Labels {
 		if text, ok := strings.CutPrefix(l, ConcurrencyLabel); ok {
-			if _, err := fmt.Sscanf(text, "%d-%d", &base, &most); err != nil {
+			if _, err := fmt.Sscanf(text, "%d-%d", &base, &limit); err != nil {
 				return 0, 0
 			}
 		}
 	}
-	return base, most
+	return base, limit
 }
 
 // listWorkers returns all workers with an open session, and those that were lost lately.
@@ -146,8 +146,8 @@ func (h *Handlers) waitForWorkerLimit(req *endpoint.Request) (queue.WorkerView, 
 	defer tick.Stop()
 	for {
 		v, err := h.findWorker(req)
-		base, most := rangeOf(&v)
-		if err != nil || most == 0 || v.RequestedSlots == max(base, min(v.Limit, most)) {
+		base, limit := rangeOf(&v)
+		if err != nil || limit == 0 || v.RequestedSlots == max(base, min(v.Limit, limit)) {
 			return v, err
 		}
 		select {

@@ -25,7 +25,7 @@ type TaskReader interface {
 	// Failures is that of runs.Backend.
 	Failures(ctx context.Context, f queue.FailureFilter, take func(*queue.FailedTask) bool) (next queue.ID, err error)
 	// Approvals returns the nodes that wait for an answer, the oldest first.
-	Approvals(namespace string, most int) ([]workflow.Approval, error)
+	Approvals(namespace string, limit int) ([]workflow.Approval, error)
 	// NodeOf returns the node of a workflow run to which a task belongs, and false if there
 	// is none.
 	NodeOf(task queue.ID) (workflow.NodeName, bool, error)

@@ -105,8 +105,8 @@ func (h *Handlers) deleteRunsFound(req *endpoint.Request) error {
 		}
 		f.States = append(f.States, state)
 	}
-	return tasks.DeleteFound(req, ask.Limit, func(ctx context.Context, room int, end time.Time) (cmds []command.Command, more bool, err error) {
-		f.Limit = min(room, runsAtOnce)
+	return tasks.DeleteFound(req, ask.Limit, func(ctx context.Context, remaining int, end time.Time) (cmds []command.Command, more bool, err error) {
+		f.Limit = min(remaining, runsAtOnce)
 		items, next, err := h.backend.Runs(ctx, f)
 		if err != nil {
 			return nil, false, err

@@ -52,8 +52,8 @@ func (h *Handlers) CopyFrom(namespace, name string, in *wire.WorkflowStart) erro
 	return nil
 }
 
-// mostOthers limits the other runs in which one request clears nodes.
-const mostOthers = 1000
+// maxOtherRuns limits the other runs in which one request clears nodes.
+const maxOtherRuns = 1000
 
 // clearOthers clears the same nodes in other runs of a workflow. It starts with
 // the earliest run, because later runs may depend on it. Nodes that have not
@@ -106,8 +106,8 @@ func (h *Handlers) otherRuns(ctx context.Context, v *workflow.RunProgress, in *w
 				found = append(found, workflow.View{ID: x.ID, LogicalDate: x.LogicalDate})
 			}
 		}
-		if len(found) > mostOthers {
-			return nil, nil, submit.Refuse(wire.CodeTooLarge, "more than %d runs match: clear them in parts, starting from several runs", mostOthers)
+		if len(found) > maxOtherRuns {
+			return nil, nil, submit.Refuse(wire.CodeTooLarge, "more than %d runs match: clear them in parts, starting from several runs", maxOtherRuns)
 		}
 		if next.IsZero() {
 			break

@@ -20,11 +20,11 @@ func (h *Handlers) postBatch(req *endpoint.Request) error {
 		return err
 	}
 	if bytes.Contains(body.Bytes, []byte(`"link`)) {
-		room, err := h.ReserveMemory(body.Bytes)
+		reserved, err := h.ReserveMemory(body.Bytes)
 		if err != nil {
 			return err
 		}
-		defer h.submitter.Memory.Give(room)
+		defer h.submitter.Memory.Give(reserved)
 	}
 	batch, err := h.submitter.Batch(req.Context, req.Namespace, body.Bytes)
 	if err != nil {

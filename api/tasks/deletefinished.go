@@ -58,8 +58,8 @@ func (h *Handlers) deleteTasks(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	return DeleteFound(req, ask.Limit, func(ctx context.Context, room int, _ time.Time) (cmds []command.Command, more bool, err error) {
-		f.Limit = min(room, command.MaxSubmit)
+	return DeleteFound(req, ask.Limit, func(ctx context.Context, remaining int, _ time.Time) (cmds []command.Command, more bool, err error) {
+		f.Limit = min(remaining, command.MaxSubmit)
 		page, err := h.backend.Tasks(ctx, f)
 		if err != nil {
 			return nil, false, err
@@ -127,7 +127,7 @@ const DeleteWithin = 5 * time.Second
 // DeleteFound proposes the commands of each page until the limit is reached. It
 // counts each task, and each run at its first step.
 func DeleteFound(req *endpoint.Request, limit int,
-	page func(ctx context.Context, room int, end time.Time) (cmds []command.Command, more bool, err error)) error {
+	page func(ctx context.Context, remaining int, end time.Time) (cmds []command.Command, more bool, err error)) error {
 	var out wire.Deleted
 	var last uint64
 	for end := time.Now().Add(DeleteWithin); ; {

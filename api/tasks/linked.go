@@ -13,21 +13,21 @@ import (
 // processed, in bytes.
 const signatureOverhead = 640
 
-// smallRoom is the size in bytes up to which signatures do not use the memory
+// unreservedBytes is the size in bytes up to which signatures do not use the memory
 // budget.
-const smallRoom = 64 << 10
+const unreservedBytes = 64 << 10
 
 // ReserveMemory reserves memory for the signatures of a body and returns the
 // number of bytes. The caller returns them to the budget.
 func (h *Handlers) ReserveMemory(body []byte) (int64, error) {
-	room := min(signatures(body), wire.MaxCanvas) * signatureOverhead
-	if room <= smallRoom {
+	size := min(signatures(body), wire.MaxCanvas) * signatureOverhead
+	if size <= unreservedBytes {
 		return 0, nil
 	}
-	if !h.submitter.Memory.Take(room) {
+	if !h.submitter.Memory.Take(size) {
 		return 0, submit.Refuse(wire.CodeBusy, "the node has no memory left for large requests: try again in a few seconds")
 	}
-	return room, nil
+	return size, nil
 }
 
 // signatures estimates the number of calls and canvases in a body.

@@ -131,15 +131,15 @@ func (r *Replicator) fetchFrom(ctx context.Context, peer, digest string) error {
 
 // fetcher fetches wanted blobs one after the other until Close.
 func (r *Replicator) fetcher() {
-	pause := r.pause.least
+	pause := r.pause.min
 	for {
 		list := r.Wanted()
 		var again <-chan time.Time
 		if len(list) > 0 {
 			if r.fetchAll(list) {
-				pause = r.pause.least
+				pause = r.pause.min
 			} else {
-				pause = min(2*pause, r.pause.most)
+				pause = min(2*pause, r.pause.max)
 			}
 			if len(r.Wanted()) > 0 {
 				again = time.After(pause)

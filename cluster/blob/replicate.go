@@ -48,15 +48,15 @@ type Replicator struct {
 	wake      chan struct{}
 }
 
-// pauses configures retries. The pause between attempts grows from least to
-// most. late is the time for which pushes continue after a majority has the
+// pauses configures retries. The pause between attempts grows from min to
+// max. late is the time for which pushes continue after a majority has the
 // blob.
-type pauses struct{ least, most, late time.Duration }
+type pauses struct{ min, max, late time.Duration }
 
 // NewReplicator returns a Replicator that fetches missing blobs in the
 // background until Close. limit is the largest size of a blob in bytes.
 func NewReplicator(local *Store, peers Peers, limit int64, log *slog.Logger) *Replicator {
-	return newReplicator(local, peers, limit, log, pauses{least: 50 * time.Millisecond, most: 5 * time.Second, late: 30 * time.Second})
+	return newReplicator(local, peers, limit, log, pauses{min: 50 * time.Millisecond, max: 5 * time.Second, late: 30 * time.Second})
 }
 
 func newReplicator(local *Store, peers Peers, limit int64, log *slog.Logger, p pauses) *Replicator {
@@ -153,7 +153,7 @@ func await(ctx, closed context.Context, held <-chan error, asked, need int) erro
 
 // push sends a blob to a server and retries until the context ends.
 func (r *Replicator) push(ctx context.Context, peer string, info Info) error {
-	for pause := r.pause.least; ; pause = min(2*pause, r.pause.most) {
+	for pause := r.pause.min; ; pause = min(2*pause, r.pause.max) {
 		err := r.pushOnce(ctx, peer, info)
 		if err == nil || errors.Is(err, ErrNotFound) || errors.Is(err, ErrTooLarge) || errors.Is(err, ErrMismatch) {
 			return err

@@ -111,7 +111,7 @@ func (p seat) Fetch(_ context.Context, peer, digest string) (io.ReadCloser, erro
 func (g *group) replicator(t *testing.T, self string) *Replicator {
 	t.Helper()
 	r := newReplicator(g.stores[self], seat{g, self}, 1<<20, slog.New(slog.DiscardHandler),
-		pauses{least: time.Millisecond, most: 10 * time.Millisecond, late: 50 * time.Millisecond})
+		pauses{min: time.Millisecond, max: 10 * time.Millisecond, late: 50 * time.Millisecond})
 	t.Cleanup(r.Close)
 	return r
 }

@@ -14,7 +14,7 @@ func TestDoubt_loneServerAndItsDate(t *testing.T) {
 		jump         time.Duration // of the wall clock, while the server runs
 		lasts        time.Duration // until the date is right again
 		synchronized bool
-		most         time.Duration // how far T may be ahead at the end
+		limit        time.Duration // how far T may be ahead at the end
 		follows      bool          // T follows by the end of the jump
 	}{
 		"a wrong date for a moment":     {10 * year, time.Minute, false, 0, false},
@@ -45,7 +45,7 @@ func TestDoubt_loneServerAndItsDate(t *testing.T) {
 			}
 			r.Wall -= int64(c.jump)
 			run(time.Minute)
-			if ahead := time.Duration(clock.Now() - r.Wall); ahead > c.most {
+			if ahead := time.Duration(clock.Now() - r.Wall); ahead > c.limit {
 				t.Errorf("T is %v ahead", ahead)
 			}
 		})

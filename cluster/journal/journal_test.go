@@ -45,11 +45,11 @@ var errEnough = errors.New("enough")
 
 // collect returns the ids of the events after one, until there are no more for
 // now.
-func collect(j *Journal, after ID, most int) (ids []string, err error) {
+func collect(j *Journal, after ID, limit int) (ids []string, err error) {
 	j.Flush()
 	err = j.Follow(context.Background(), after, func(e *Event) error {
 		ids = append(ids, e.ID.String())
-		if len(ids) == most {
+		if len(ids) == limit {
 			return errEnough
 		}
 		return nil

@@ -455,7 +455,7 @@ type node struct {
 
 func startWorker(t testing.TB, name string, incarnation uint64, a workerproto.Connector, h *sandboxes) *node {
 	n := &node{host: h, done: make(chan struct{})}
-	n.Worker = worker.New(worker.Config{Name: name, Incarnation: incarnation, Concurrency: h.concurrency, Most: 3 * h.concurrency, Cores: 2,
+	n.Worker = worker.New(worker.Config{Name: name, Incarnation: incarnation, Concurrency: h.concurrency, MaxConcurrency: 3 * h.concurrency, Cores: 2,
 		Leader: a, Host: h, Modules: atHand{}, Blobs: atHand{}, Logger: logger(t)})
 	ctx, cancel := context.WithCancel(context.Background())
 	n.kill = cancel

@@ -87,7 +87,7 @@ func Listen(cfg Config) (*Net, error) {
 	if cfg.Network == nil {
 		cfg.Network = TCP{}
 	}
-	most := min(maxGreeting, connlimit.OpenFiles()/8)
+	limit := min(maxGreeting, connlimit.OpenFiles()/8)
 	n := &Net{
 		cfg: cfg, log: cfg.Log,
 		streams: map[string]func(context.Context, Stream){},
@@ -95,9 +95,9 @@ func Listen(cfg Config) (*Net, error) {
 		access:  map[string]Access{callKind: ToWorkers}, byWorkers: map[string]bool{callKind: true},
 		conns:     map[net.Conn]struct{}{},
 		peerConns: map[string]*peerConn{},
-		greeting:  connlimit.New(most, most/2),
+		greeting:  connlimit.New(limit, limit/2),
 	}
-	if err := n.openLock(); err != nil {
+	if err := n.loadCredentials(); err != nil {
 		return nil, err
 	}
 	ln, err := cfg.Network.Listen(cfg.Addr)
@@ -112,8 +112,8 @@ func Listen(cfg Config) (*Net, error) {
 	return n, nil
 }
 
-// openLock checks the peer secret or loads the TLS certificates.
-func (n *Net) openLock() error {
+// loadCredentials checks the peer secret or loads the TLS certificates.
+func (n *Net) loadCredentials() error {
 	if !n.cfg.TLS.Given() {
 		if n.cfg.Secrets == nil || len(n.cfg.Secrets()) == 0 {
 			return errors.New("nodes without TLS need a peer secret")

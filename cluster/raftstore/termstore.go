@@ -35,8 +35,8 @@ const keyTerm = "CurrentTerm"
 
 // Pauses between two attempts to save a term.
 const (
-	leastTermPause = 10 * time.Millisecond
-	mostTermPause  = time.Second
+	minTermPause = 10 * time.Millisecond
+	maxTermPause = time.Second
 )
 
 // SetUint64 implements raft.StableStore. It returns an error for other values
@@ -63,7 +63,7 @@ func (s *Terms) Err() error {
 // awaitSpace repeats save until it succeeds. If the node stops first, it returns
 // nil for a term that was not saved. Then no other server may hear of the term.
 func (s *Terms) awaitSpace(err error, save func() error) error {
-	for pause := leastTermPause; ; pause = min(2*pause, mostTermPause) {
+	for pause := minTermPause; ; pause = min(2*pause, maxTermPause) {
 		why := fmt.Errorf("save Raft's term: %w", err) // of its own, because Health reads it later
 		if first := s.err.Swap(&why) == nil; !isFull(err) {
 			s.Fail(why)

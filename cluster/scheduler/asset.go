@@ -119,9 +119,9 @@ func (t *assetTrigger) read(since int64, runs Runs) ([]runAssetEvent, error) {
 	}
 	slices.SortFunc(all, func(a, b runAssetEvent) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Asset, b.Asset)) })
 	all = all[max(0, len(all)-maxRunEvents):]
-	room := maxRunExtra
+	remaining := maxRunExtra
 	for i := len(all) - 1; i >= 0; i-- {
-		if room -= len(all[i].Extra); room < 0 {
+		if remaining -= len(all[i].Extra); remaining < 0 {
 			all[i].Extra = nil // users can read it from the asset
 		}
 	}

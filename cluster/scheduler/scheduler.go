@@ -144,17 +144,17 @@ func (s *Scheduler) read(v workflow.ScheduleView) {
 // If there are none, due is the time of the next one.
 func (s *Scheduler) collectDue(now int64) (cmds []command.Command, due int64) {
 	due = math.MaxInt64
-	room := maxNodes
+	remaining := maxNodes
 	for _, c := range s.schedules {
 		at := c.due(now)
 		if at > now {
 			due = min(due, at)
 			continue
 		}
-		more := s.commands(c, now, min(command.MaxFires-len(cmds), room/c.nodes))
+		more := s.commands(c, now, min(command.MaxFires-len(cmds), remaining/c.nodes))
 		cmds = append(cmds, more...)
-		room -= len(more) * c.nodes
-		if len(cmds) >= command.MaxFires || room < c.nodes {
+		remaining -= len(more) * c.nodes
+		if len(cmds) >= command.MaxFires || remaining < c.nodes {
 			if len(cmds) > 0 {
 				return cmds, now
 			}

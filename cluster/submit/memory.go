@@ -7,7 +7,7 @@ import (
 
 // MemoryBudget limits the memory of all large requests together.
 type MemoryBudget struct {
-	most int64
+	max  int64
 	used atomic.Int64
 
 	mu      sync.Mutex
@@ -18,7 +18,7 @@ type MemoryBudget struct {
 func (b *MemoryBudget) TakeFor(client string, n int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.clients[client]+n > b.most*3/4 && b.clients[client] > 0 || !b.Take(n) {
+	if b.clients[client]+n > b.max*3/4 && b.clients[client] > 0 || !b.Take(n) {
 		return false
 	}
 	if b.clients == nil {
@@ -40,7 +40,7 @@ func (b *MemoryBudget) GiveFor(client string, n int64) {
 
 // Take takes n bytes of the budget. It reports false if they are not left.
 func (b *MemoryBudget) Take(n int64) bool {
-	if b.used.Add(n) <= b.most {
+	if b.used.Add(n) <= b.max {
 		return true
 	}
 	b.used.Add(-n)

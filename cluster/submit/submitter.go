@@ -94,7 +94,7 @@ func New(cfg Config) *Submitter {
 		cfg.Builtin = func(context.Context, string) (bool, error) { return false, nil }
 	}
 	return &Submitter{cluster: cfg.Cluster, log: cfg.Log, limits: cfg.Limits, builtin: cfg.Builtin, checking: make(chan struct{}, 1),
-		UploadQuota: &UploadQuota{quotas: cfg.Cluster}, Memory: &MemoryBudget{most: cfg.Limits.Requests}}
+		UploadQuota: &UploadQuota{quotas: cfg.Cluster}, Memory: &MemoryBudget{max: cfg.Limits.Requests}}
 }
 
 // Limits returns the limits with their defaults.

@@ -60,18 +60,18 @@ func (l *uploadLedger) add(namespace, digest string, size int64, now time.Time, 
 	}
 }
 
-// room reports whether a namespace has uploaded less than most bytes, which its quota leaves.
-func (l *uploadLedger) room(namespace string, most int64, now time.Time, counted func(digest string) bool) bool {
+// isBelow reports whether a namespace has uploaded less than limit bytes, which its quota leaves.
+func (l *uploadLedger) isBelow(namespace string, limit int64, now time.Time, counted func(digest string) bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	u := l.of[namespace]
-	if u == nil || u.bytes < most {
-		return most > 0
+	if u == nil || u.bytes < limit {
+		return limit > 0
 	}
 	if len(u.blobs) <= quickTidy || now.Sub(u.tidied) >= time.Second {
 		l.tidy(namespace, now, counted)
 	}
-	return u.bytes < most
+	return u.bytes < limit
 }
 
 // sweep removes namespaces without uploads in the last hour.

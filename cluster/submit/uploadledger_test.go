@@ -16,35 +16,35 @@ func TestUploadLedger(t *testing.T) {
 	now := time.Unix(1, 0)
 	counted := map[string]bool{}
 	is := func(digest string) bool { return counted[digest] }
-	room := func(when string, want bool) {
+	expect := func(when string, want bool) {
 		t.Helper()
-		if got := l.room("n", 2*large, now, is); got != want {
-			t.Errorf("%s: room %v", when, got)
+		if got := l.isBelow("n", 2*large, now, is); got != want {
+			t.Errorf("%s: below the limit: %v", when, got)
 		}
 	}
-	room("at first", true)
-	if l.room("n", 0, now, is) {
+	expect("at first", true)
+	if l.isBelow("n", 0, now, is) {
 		t.Error("a namespace that has used up its quota has room")
 	}
 	l.add("n", "a", large, now, is)
 	l.add("n", "a", large, now, is)
-	room("after the same upload twice", true)
+	expect("after the same upload twice", true)
 	now = now.Add(time.Minute)
 	l.add("n", "b", large, now, is)
-	room("after two uploads", false)
-	if !l.room("other", 1, now, is) {
+	expect("after two uploads", false)
+	if !l.isBelow("other", 1, now, is) {
 		t.Error("another namespace has no room")
 	}
 	counted["b"] = true
-	room("once the quota counts one of them", true)
+	expect("once the quota counts one of them", true)
 	for n := range 10 {
 		l.add("n", string(rune('0'+n)), 1, now, is)
 	}
-	room("after ten small uploads", false)
+	expect("after ten small uploads", false)
 	now = now.Add(unusedFor)
-	room("once the first one was removed", true)
+	expect("once the first one was removed", true)
 	now = now.Add(time.Second)
-	room("once all were removed", true)
+	expect("once all were removed", true)
 	now = now.Add(unusedFor)
 	l.add("other", "a", large, now, is)
 	if len(l.of) != 1 {

@@ -14,21 +14,21 @@ type UploadQuota struct {
 	ledger uploadLedger
 }
 
-// CheckRoom refuses any upload of a namespace that has used up its bytes.
-func (u *UploadQuota) CheckRoom(namespace string) error {
+// CheckUpload refuses any upload of a namespace that has used up its bytes.
+func (u *UploadQuota) CheckUpload(namespace string) error {
 	v := u.quotas.Namespace(namespace)
-	most, used := v.Limits.Of(command.QuotaBytes), v.Used[command.QuotaBytes]
-	if most == 0 || u.ledger.room(namespace, most-used, time.Now(), u.countedIn(namespace)) {
+	limit, used := v.Limits.Of(command.QuotaBytes), v.Used[command.QuotaBytes]
+	if limit == 0 || u.ledger.isBelow(namespace, limit-used, time.Now(), u.countedIn(namespace)) {
 		return nil
 	}
 	return Refuse(wire.CodeQuota, "quota %s of namespace %q is used up: %d of %d are used, unused uploads of the last hour not included: delete finished tasks, or raise the quota with: windrow namespace set %s --quota %s=N",
-		command.QuotaBytes, namespace, used, most, namespace, command.QuotaBytes)
+		command.QuotaBytes, namespace, used, limit, namespace, command.QuotaBytes)
 }
 
-// Admit is CheckRoom for one blob. It accepts a blob that already exists, such as that of a
+// Admit is CheckUpload for one blob. It accepts a blob that already exists, such as that of a
 // repeated request. digest is called only if that matters.
 func (u *UploadQuota) Admit(namespace string, digest func() string) error {
-	refused := u.CheckRoom(namespace)
+	refused := u.CheckUpload(namespace)
 	if refused == nil {
 		return nil
 	}

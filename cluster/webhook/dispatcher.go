@@ -21,7 +21,7 @@ type Outboxes interface {
 	// Webhook returns the body of a webhook's document and its version.
 	Webhook(namespace, name string) (command.Webhook, uint32, bool)
 	// Outgoing returns an event of an outbox. It returns false if the event is
-	// settled.
+	// finished.
 	Outgoing(namespace, name string, seq uint64) (outbox.Event, bool, error)
 	// Labels returns the labels of an event's task or run. It returns none if
 	// the task or run was deleted.
@@ -232,13 +232,13 @@ func (c *Dispatcher) propose(ctx context.Context) (more bool) {
 func (c *Dispatcher) take() (cmds []*command.RecordDeliveries) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	room := 4 * reportAt
+	remaining := 4 * reportAt
 	for name, r := range c.reports {
-		if len(r.Attempts) <= min(room, reportAt) {
+		if len(r.Attempts) <= min(remaining, reportAt) {
 			delete(c.reports, name)
 			cmds = append(cmds, r)
 		} else {
-			n := min(room, reportAt)
+			n := min(remaining, reportAt)
 			part := *r
 			part.Attempts = r.Attempts[:n:n]
 			r.Attempts, r.Disable = r.Attempts[n:], ""
@@ -246,7 +246,7 @@ func (c *Dispatcher) take() (cmds []*command.RecordDeliveries) {
 		}
 		n := len(cmds[len(cmds)-1].Attempts)
 		c.count -= n
-		if room -= n; room == 0 {
+		if remaining -= n; remaining == 0 {
 			break
 		}
 	}

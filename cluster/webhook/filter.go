@@ -15,11 +15,11 @@ const filterBatch = command.MaxDelivered
 // labels. The machine cannot do this, because it does not hold labels in
 // memory.
 type labelFilter struct {
-	until   uint64 // all events before this number are matching or settled
+	until   uint64 // all events before this number are matching or finished
 	version uint32 // version of the webhook whose labels were used
 }
 
-// filterByLabels settles the events whose labels do not match. It checks events
+// filterByLabels finishes the events whose labels do not match. It checks events
 // up to the end of the range that may be sent. It returns the time after which
 // it must continue if it did not reach that end.
 func (r *webhookLoop) filterByLabels(v *command.Outbox, hook *command.Webhook, version uint32, done map[uint64]bool) (rest time.Duration) {
@@ -34,7 +34,7 @@ func (r *webhookLoop) filterByLabels(v *command.Outbox, hook *command.Webhook, v
 	r.sifted.until = max(r.sifted.until, v.First)
 	for looked := 0; r.sifted.until < end; r.sifted.until++ {
 		seq := r.sifted.until
-		if d := r.open[seq]; done[seq] || r.settled[seq] || d != nil && d.flying {
+		if d := r.open[seq]; done[seq] || r.finished[seq] || d != nil && d.flying {
 			continue
 		}
 		if looked++; looked > filterBatch {
@@ -47,7 +47,7 @@ func (r *webhookLoop) filterByLabels(v *command.Outbox, hook *command.Webhook, v
 		}
 		if !wanted {
 			delete(r.open, seq)
-			r.settled[seq] = true
+			r.finished[seq] = true
 			r.c.queueReport(r.name, &command.DeliveryAttempt{Seq: seq, End: command.DeliveryFiltered}, version, "")
 		}
 	}

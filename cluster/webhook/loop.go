@@ -28,7 +28,7 @@ const (
 )
 
 // webhookLoop delivers the events of one webhook. It starts them in order, up
-// to the webhook's concurrency. With a concurrency of 1, each event is settled
+// to the webhook's concurrency. With a concurrency of 1, each event is finished
 // before the next one starts.
 type webhookLoop struct {
 	c       *Dispatcher
@@ -39,12 +39,12 @@ type webhookLoop struct {
 	dropped uint64 // number of dropped events that were already logged; used by the dispatcher
 
 	// Only the loop's goroutine uses the following fields.
-	open    map[uint64]*pendingEvent // being sent, or waiting for another attempt
-	settled map[uint64]bool          // settled, but the machine may not know it yet
-	sifted  labelFilter
+	open     map[uint64]*pendingEvent // being sent, or waiting for another attempt
+	finished map[uint64]bool          // finished, but the machine may not know it yet
+	sifted   labelFilter
 }
 
-// pendingEvent is an event that is not settled yet.
+// pendingEvent is an event that is not finished yet.
 type pendingEvent struct {
 	seq    uint64
 	tries  uint32
@@ -64,7 +64,7 @@ type attemptResult struct {
 }
 
 func newWebhookLoop(c *Dispatcher, name hookName) *webhookLoop {
-	return &webhookLoop{c: c, name: name, wake: make(chan struct{}, 1), ended: make(chan attemptResult), open: map[uint64]*pendingEvent{}, settled: map[uint64]bool{}}
+	return &webhookLoop{c: c, name: name, wake: make(chan struct{}, 1), ended: make(chan attemptResult), open: map[uint64]*pendingEvent{}, finished: map[uint64]bool{}}
 }
 
 func (r *webhookLoop) run(ctx context.Context) {
@@ -94,7 +94,7 @@ func (r *webhookLoop) begin(ctx context.Context) time.Duration {
 	done, tries := r.catchUp(&v)
 	next := r.filterByLabels(&v, &hook, version, done)
 	for seq := v.First; seq < r.sifted.until && len(r.open) < int(max(hook.Concurrency, 1)); seq++ {
-		if !done[seq] && !r.settled[seq] && r.open[seq] == nil {
+		if !done[seq] && !r.finished[seq] && r.open[seq] == nil {
 			r.open[seq] = &pendingEvent{seq: seq, tries: tries[seq]}
 		}
 	}
@@ -113,7 +113,7 @@ func (r *webhookLoop) begin(ctx context.Context) time.Duration {
 }
 
 // catchUp compares the loop's events with the machine's outbox. It removes
-// those that are settled there, and returns the state of the others.
+// those that are finished there, and returns the state of the others.
 func (r *webhookLoop) catchUp(v *command.Outbox) (done map[uint64]bool, tries map[uint64]uint32) {
 	done, tries = map[uint64]bool{}, map[uint64]uint32{}
 	for _, s := range v.Slots {
@@ -121,13 +121,13 @@ func (r *webhookLoop) catchUp(v *command.Outbox) (done map[uint64]bool, tries ma
 			done[s.Seq] = true
 		}
 	}
-	for seq := range r.settled {
+	for seq := range r.finished {
 		if seq < v.First || done[seq] {
-			delete(r.settled, seq)
+			delete(r.finished, seq)
 		}
 	}
 	for seq, d := range r.open {
-		if !d.flying && (seq < v.First || done[seq]) { // settled or dropped by the machine
+		if !d.flying && (seq < v.First || done[seq]) { // finished or dropped by the machine
 			delete(r.open, seq)
 		}
 	}
@@ -141,7 +141,7 @@ func (r *webhookLoop) send(ctx context.Context, d *pendingEvent, hook command.We
 		if err != nil {
 			r.c.log.Warn("failed to read an event for a webhook, retrying", "webhook", r.name.name, "error", err)
 		}
-		d.again = time.Now().Add(firstRest) // by then the outbox shows whether the event is settled
+		d.again = time.Now().Add(firstRest) // by then the outbox shows whether the event is finished
 		return
 	}
 	d.flying = true
@@ -189,7 +189,7 @@ func (r *webhookLoop) end(o *attemptResult) {
 	switch {
 	case a.End != command.DeliveryFailed:
 		delete(r.open, d.seq)
-		r.settled[d.seq] = true
+		r.finished[d.seq] = true
 	case disable != "":
 		d.again = time.Now().Add(longRest)
 	default:
@@ -210,7 +210,7 @@ func rest(tries uint32) time.Duration {
 
 // said returns the error text for the delivery log.
 func said(r *DeliveryResult) string {
-	const most = 300
+	const limit = 300
 	var text string
 	switch {
 	case errors.Is(r.Err, context.DeadlineExceeded):
@@ -222,5 +222,5 @@ func said(r *DeliveryResult) string {
 	case r.Status/100 != 2:
 		text = fmt.Sprintf("returned %d", r.Status)
 	}
-	return text[:min(len(text), most)]
+	return text[:min(len(text), limit)]
 }

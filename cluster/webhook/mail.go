@@ -123,8 +123,8 @@ func (m *MailSender) deliver(ctx context.Context, parcels []*Delivery) (r Delive
 	p := parcels[0]
 	defer func() {
 		if r.Err != nil {
-			most := slices.MaxFunc(parcels, func(a, b *Delivery) int { return cmp.Compare(a.Attempt, b.Attempt) }).Attempt
-			r.After = min(firstRest<<min(max(most, 1)-1, 12), longRest)
+			highest := slices.MaxFunc(parcels, func(a, b *Delivery) int { return cmp.Compare(a.Attempt, b.Attempt) }).Attempt
+			r.After = min(firstRest<<min(max(highest, 1)-1, 12), longRest)
 		}
 	}()
 	to, err := command.MailTo(p.Webhook.URL)

@@ -21,8 +21,8 @@ var happened = map[string]string{
 
 // Limits for quoted texts in a mail.
 const (
-	mostSubject = 150
-	mostError   = 2000
+	maxSubject   = 150
+	maxErrorText = 2000
 )
 
 // write returns the subject and text of a mail. The subject names a single
@@ -55,7 +55,7 @@ func (m *MailSender) write(deliveries []*Delivery) (subject, text string) {
 		from += "/" + p.Namespace
 	}
 	fmt.Fprintf(&b, "-- \nSent by the webhook %s in namespace %s.\n", p.Name, p.Namespace)
-	return "[" + from + "] " + clipped(subject, mostSubject), b.String()
+	return "[" + from + "] " + clipped(subject, maxSubject), b.String()
 }
 
 func what(e *outbox.Event) string {
@@ -111,7 +111,7 @@ func (m *MailSender) facts(b *strings.Builder, p *Delivery, a *EventDetails) {
 	e := &p.Event
 	row := func(name, value string) {
 		if value != "" {
-			fmt.Fprintf(b, "  %-9s %s\n", name, strings.ReplaceAll(clipped(value, mostError), "\n", "\n            "))
+			fmt.Fprintf(b, "  %-9s %s\n", name, strings.ReplaceAll(clipped(value, maxErrorText), "\n", "\n            "))
 		}
 	}
 	fault := e.Error
@@ -151,9 +151,9 @@ func (m *MailSender) link(section, id, namespace string) string {
 	return to
 }
 
-func clipped(text string, most int) string {
-	if len(text) <= most {
+func clipped(text string, limit int) string {
+	if len(text) <= limit {
 		return text
 	}
-	return strings.ToValidUTF8(text[:most], "") + "…"
+	return strings.ToValidUTF8(text[:limit], "") + "…"
 }

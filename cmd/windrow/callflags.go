@@ -174,7 +174,7 @@ func (c *callFlags) call(task string, set *pflag.FlagSet, stdin io.Reader) (wind
 // pace sets the call's debounce and throttle.
 func (c *callFlags) pace(p *flagParser, call *windrow.Call) {
 	wait := optional(p, "debounce-wait", c.debounceWait, wire.ParseDuration)
-	most := optional(p, "debounce-max-wait", c.debounceMaxWait, wire.ParseDuration)
+	limit := optional(p, "debounce-max-wait", c.debounceMaxWait, wire.ParseDuration)
 	every := optional(p, "throttle-every", c.throttleEvery, wire.ParseDuration)
 	switch {
 	case (c.debounce == "") != (c.debounceWait == ""):
@@ -186,7 +186,7 @@ func (c *callFlags) pace(p *flagParser, call *windrow.Call) {
 		p.fail("throttle-key", errors.New("must be used together with --throttle-every"))
 	}
 	if wait != nil {
-		call.Debounce = &wire.Debounce{Key: c.debounce, Wait: *wait, MaxWait: most}
+		call.Debounce = &wire.Debounce{Key: c.debounce, Wait: *wait, MaxWait: limit}
 	}
 	if every != nil {
 		call.Throttle = &wire.Throttle{Key: c.throttle, Every: *every}

@@ -162,12 +162,12 @@ func shrink(widths, some []int, limit int) {
 	}
 }
 
-// lineWidth returns the width of a line if no column is wider than most.
-func lineWidth(widths []int, most int) int {
+// lineWidth returns the width of a line if no column is wider than limit.
+func lineWidth(widths []int, limit int) int {
 	sum := -len(columnGap)
 	for _, w := range widths {
 		if w > 0 {
-			sum += min(w, most) + len(columnGap)
+			sum += min(w, limit) + len(columnGap)
 		}
 	}
 	return sum

@@ -137,8 +137,8 @@ func (a *app) await(ctx context.Context, c *windrow.Client, id string, logs, raw
 	return failed
 }
 
-// settle waits a short time for the goroutines that follow a finished task.
-func (a *app) settle(work *sync.WaitGroup, cancel context.CancelFunc) {
+// awaitFollowers waits a short time for the goroutines that follow a finished task.
+func (a *app) awaitFollowers(work *sync.WaitGroup, cancel context.CancelFunc) {
 	late := time.AfterFunc(logTime, cancel)
 	work.Wait()
 	late.Stop()

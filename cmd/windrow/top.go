@@ -142,9 +142,9 @@ func (l *load) picture(s screen) string {
 	}
 	if s.terminal {
 		_, rows := s.size()
-		room := rows - strings.Count(b.String(), "\n") - len(l.Failures) - 8 // headings and blank lines
-		workers.limit(max(room/3, 1))
-		queues.limit(max(room-len(workers.rows), 1))
+		remaining := rows - strings.Count(b.String(), "\n") - len(l.Failures) - 8 // headings and blank lines
+		workers.limit(max(remaining/3, 1))
+		queues.limit(max(remaining-len(workers.rows), 1))
 	}
 	for _, t := range []*table{queues, workers, failures} {
 		if len(t.rows) > 0 {

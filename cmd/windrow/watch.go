@@ -108,5 +108,5 @@ func (a *app) watch(ctx context.Context, c *windrow.Client, id string, logs bool
 			fmt.Fprintln(a.errs, "windrow: the log stream ended: "+clean(err.Error()))
 		}
 	})
-	return func() { a.settle(&work, cancel) }
+	return func() { a.awaitFollowers(&work, cancel) }
 }

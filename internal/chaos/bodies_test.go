@@ -36,9 +36,9 @@ var nodeKinds = []string{
 const lastingWorkflow = `{"schedule":"@daily","params":{"text":{"default":"t"},"flag":{"default":true},"items":{"default":[1,2,3]}},` +
 	`"tasks":{"n0":{"task":"echo.main","input":1},"ask":{"approve":{"subject":"Continue?"}}}}`
 
-// workflowBody returns a definition with up to most nodes in random order.
-func workflowBody(r *rand.Rand, most int) string {
-	count := 1 + r.IntN(most)
+// workflowBody returns a definition with up to limit nodes in random order.
+func workflowBody(r *rand.Rand, limit int) string {
+	count := 1 + r.IntN(limit)
 	nodes := make([]string, count)
 	for i := range nodes {
 		kind := nodeKinds[r.IntN(len(nodeKinds))]
@@ -56,7 +56,7 @@ func workflowBody(r *rand.Rand, most int) string {
 }
 
 // canvasBody returns a canvas that is nested at most depth levels deep.
-func canvasBody(r *rand.Rand, depth, most int) string {
+func canvasBody(r *rand.Rand, depth, limit int) string {
 	calls := []string{`{"task":"echo.main","input":{"a":1}}`, `{"task":"noop.main"}`, `{"task":"fail.main"}`, `{"task":"sleep.main","input":50}`,
 		`{"task":"flaky.main","retry":{"max":3,"backoff":"10ms"}}`, `{"task":"logger.main","input":200}`}
 	if depth == 0 {
@@ -64,12 +64,12 @@ func canvasBody(r *rand.Rand, depth, most int) string {
 	}
 	list := func() string {
 		var parts []string
-		for range 1 + r.IntN(most) {
-			parts = append(parts, canvasBody(r, depth-1, max(most/4, 1)))
+		for range 1 + r.IntN(limit) {
+			parts = append(parts, canvasBody(r, depth-1, max(limit/4, 1)))
 		}
 		return "[" + strings.Join(parts, ",") + "]"
 	}
-	items := "[" + strings.TrimSuffix(strings.Repeat("[1],", 1+r.IntN(most*10)), ",") + "]"
+	items := "[" + strings.TrimSuffix(strings.Repeat("[1],", 1+r.IntN(limit*10)), ",") + "]"
 	switch r.IntN(6) {
 	case 0:
 		return `{"chain":` + list() + `}`

@@ -121,15 +121,15 @@ func bound(s object, key string, usual int) int {
 	return usual
 }
 
-// length returns a random length of at most most for a text or list.
-func (m *maker) length(most int) int {
+// length returns a random length of at most limit for a text or list.
+func (m *maker) length(limit int) int {
 	switch m.size {
 	case small:
-		return m.rand.IntN(min(most, 3) + 1)
+		return m.rand.IntN(min(limit, 3) + 1)
 	case typical:
-		return m.rand.IntN(min(most, 60) + 1)
+		return m.rand.IntN(min(limit, 60) + 1)
 	default:
-		return most
+		return limit
 	}
 }
 

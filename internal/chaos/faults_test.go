@@ -111,9 +111,9 @@ func (f *faults) pauseWorker() { f.pause(f.worker(), 7*time.Second) }
 
 // pause stops a process for a while. Other nodes lose the connection to it, but
 // the process itself does not notice.
-func (f *faults) pause(n *testnode.Node, most time.Duration) {
+func (f *faults) pause(n *testnode.Node, limit time.Duration) {
 	n.Pause()
-	<-time.After(200*time.Millisecond + time.Duration(f.rand.Int64N(int64(most)))) // the duration of the fault
+	<-time.After(200*time.Millisecond + time.Duration(f.rand.Int64N(int64(limit)))) // the duration of the fault
 	n.Resume()
 }
 
@@ -227,4 +227,4 @@ func (f *faults) checkLog(n *testnode.Node) {
 	}
 }
 
-func tail(s string, most int) string { return s[max(len(s)-most, 0):] }
+func tail(s string, limit int) string { return s[max(len(s)-limit, 0):] }

@@ -205,9 +205,9 @@ func module(r *rand.Rand, s size) []byte {
 		return wasm
 	}
 	const head = 1 + 4 // kind of the section, and its length in four bytes
-	room := maxModule - len(wasm) - head
-	length := []byte{byte(room) | 0x80, byte(room>>7) | 0x80, byte(room>>14) | 0x80, byte(room >> 21)}
-	section := make([]byte, room) // an empty name, and zeros
+	remaining := maxModule - len(wasm) - head
+	length := []byte{byte(remaining) | 0x80, byte(remaining>>7) | 0x80, byte(remaining>>14) | 0x80, byte(remaining >> 21)}
+	section := make([]byte, remaining) // an empty name, and zeros
 	return slices.Concat(wasm, []byte{0}, length, section)
 }
 

@@ -12,7 +12,7 @@ import (
 // Limiter counts the open connections of a server. The server must report every
 // change. Several goroutines can use it.
 type Limiter struct {
-	most      int // maximum number of connections
+	max       int // maximum number of connections
 	perClient int // maximum number of connections from one address
 
 	mu      sync.Mutex
@@ -38,8 +38,8 @@ type entry struct {
 
 // New returns a Limiter for the given number of connections, in total and for
 // each client.
-func New(most, perClient int) *Limiter {
-	return &Limiter{most: most, perClient: perClient, conns: map[net.Conn]*entry{}, clients: map[netip.Addr]*client{}}
+func New(limit, perClient int) *Limiter {
+	return &Limiter{max: limit, perClient: perClient, conns: map[net.Conn]*entry{}, clients: map[netip.Addr]*client{}}
 }
 
 // Opened counts a new connection, which is idle at first. If there are too
@@ -60,7 +60,7 @@ func (l *Limiter) Opened(conn net.Conn) {
 	switch {
 	case c.open > l.perClient:
 		l.closeOldest(&c.waiting, e)
-	case len(l.conns) > l.most:
+	case len(l.conns) > l.max:
 		l.closeOldest(&l.waiting, e)
 	}
 	if l.conns[conn] == e {

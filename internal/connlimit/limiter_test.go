@@ -58,8 +58,8 @@ func TestLimiter_closesTheOldestThatWaits(t *testing.T) {
 
 func TestLimiter_holdsItsLimits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		most := rapid.IntRange(1, 8).Draw(t, "most")
-		l := New(most, rapid.IntRange(1, most).Draw(t, "per client"))
+		limit := rapid.IntRange(1, 8).Draw(t, "limit")
+		l := New(limit, rapid.IntRange(1, limit).Draw(t, "per client"))
 		var conns []*fakeConn
 		for i := range rapid.IntRange(1, 100).Draw(t, "steps") {
 			if len(conns) == 0 || rapid.Bool().Draw(t, "open") {
@@ -70,8 +70,8 @@ func TestLimiter_holdsItsLimits(t *testing.T) {
 				c := rapid.SampledFrom(conns).Draw(t, "conn")
 				rapid.SampledFrom([]func(net.Conn){l.Busy, l.Waits, l.Closed, func(c net.Conn) { _ = c.Close(); l.Closed(c) }}).Draw(t, "change")(c)
 			}
-			if len(l.conns) > l.most || l.waiting.Len() > len(l.conns) {
-				t.Fatalf("%d connections, %d wait, the limit is %d", len(l.conns), l.waiting.Len(), l.most)
+			if len(l.conns) > l.max || l.waiting.Len() > len(l.conns) {
+				t.Fatalf("%d connections, %d wait, the limit is %d", len(l.conns), l.waiting.Len(), l.max)
 			}
 			for _, c := range l.clients {
 				if c.open > l.perClient || c.open < 1 {

@@ -90,7 +90,7 @@ func (d *disks) behindAndEmpty(full, behind, emptied *testnode.Node) {
 		return nil
 	})
 	full.Launch()
-	d.settle()
+	d.awaitCaughtUp()
 }
 
 // underLoad replaces the disk of a running server while tasks are submitted.
@@ -101,7 +101,7 @@ func (d *disks) underLoad(a, b, emptied *testnode.Node) {
 	d.replace(emptied)
 	emptied.Launch()
 	work.Wait()
-	d.settle()
+	d.awaitCaughtUp()
 }
 
 func (d *disks) leaderUnderLoad(_, _, _ *testnode.Node) {
@@ -131,8 +131,8 @@ func (d *disks) replace(n *testnode.Node) {
 	}
 }
 
-// settle waits until all three servers run, vote and have caught up.
-func (d *disks) settle() {
+// awaitCaughtUp waits until all three servers run, vote and have caught up.
+func (d *disks) awaitCaughtUp() {
 	d.t.Helper()
 	for _, n := range d.c.Nodes {
 		n.WaitReady()

@@ -160,7 +160,7 @@ func (r *eventReader) run(ctx context.Context) {
 
 // connect reads at most the given number of events, or all if it is 0, and
 // disconnects. It ignores errors because the node is down or disconnects.
-func (r *eventReader) connect(ctx context.Context, n *testnode.Node, most int) error {
+func (r *eventReader) connect(ctx context.Context, n *testnode.Node, limit int) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.URL()+"/v1/events", nil)
@@ -178,7 +178,7 @@ func (r *eventReader) connect(ctx context.Context, n *testnode.Node, most int) e
 	in := bufio.NewScanner(resp.Body)
 	in.Buffer(nil, 1<<20)
 	var data string
-	for taken := 0; (most == 0 || taken < most) && !r.ended && in.Scan(); {
+	for taken := 0; (limit == 0 || taken < limit) && !r.ended && in.Scan(); {
 		line := in.Text()
 		switch {
 		case line == "event: "+wire.EventReset:

@@ -42,8 +42,8 @@ func TestNamespace_stopsRunawayTasks(t *testing.T) {
 		t.Fatal(err)
 	}
 	testnode.Push(t, c, guests.Noop)
-	const most = 600
-	if _, err := c.SetNamespace(t.Context(), "bad", windrow.NamespaceSettings{Quotas: map[string]*int64{"descendants": new(int64(most))}}); err != nil {
+	const limit = 600
+	if _, err := c.SetNamespace(t.Context(), "bad", windrow.NamespaceSettings{Quotas: map[string]*int64{"descendants": new(int64(limit))}}); err != nil {
 		t.Fatal(err)
 	}
 	call := windrow.Call{Task: "bomb.bomb", Input: windrow.JSON(1)}
@@ -92,8 +92,8 @@ func TestNamespace_stopsRunawayTasks(t *testing.T) {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "the end of the tasks at their quota", func() error {
-		if n := tasks(); n > most+1 {
-			t.Fatalf("%d tasks, though the quota is %d", n, most)
+		if n := tasks(); n > limit+1 {
+			t.Fatalf("%d tasks, though the quota is %d", n, limit)
 		} else if n > 0 {
 			return fmt.Errorf("%d tasks", n)
 		}

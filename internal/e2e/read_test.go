@@ -74,7 +74,7 @@ func TestUnknownOutcomes(t *testing.T) {
 	s := &unsureClients{t: t, c: c, outcome: map[string]string{}}
 	for range 6 {
 		s.run(size(3, 60))
-		if s.settle() > 0 || t.Failed() {
+		if s.compareWithTasks() > 0 || t.Failed() {
 			return
 		}
 	}
@@ -140,9 +140,9 @@ func (s *unsureClients) run(kills int) {
 	}
 }
 
-// settle compares the responses with the existing tasks. It returns the number
+// compareWithTasks compares the responses with the existing tasks. It returns the number
 // of tasks that exist although they were not acknowledged.
-func (s *unsureClients) settle() (unacknowledged int) {
+func (s *unsureClients) compareWithTasks() (unacknowledged int) {
 	s.t.Helper()
 	s.c.WaitCaughtUp(s.c.Nodes[0]) // a list reflects what the responding node has applied
 	found := map[string]int{}

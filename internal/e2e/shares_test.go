@@ -66,10 +66,10 @@ func TestTenantsTakeTurns(t *testing.T) {
 		ahead = append(ahead, before(s.StartedAt.Time)-before(s.CreatedAt.Time))
 	}
 	slices.Sort(ahead)
-	median, most := ahead[len(ahead)/2], ahead[len(ahead)-1]
-	t.Logf("of %d waiting tasks %d began before a single one (median), %d at the most", total, median, most)
-	if median > 4*concurrency || most > 20*concurrency {
-		t.Errorf("with %d slots %d tasks of the other tenant (median), %d at the most, began before a single one", concurrency, median, most)
+	median, highest := ahead[len(ahead)/2], ahead[len(ahead)-1]
+	t.Logf("of %d waiting tasks %d began before a single one (median), %d at the most", total, median, highest)
+	if median > 4*concurrency || highest > 20*concurrency {
+		t.Errorf("with %d slots %d tasks of the other tenant (median), %d at the most, began before a single one", concurrency, median, highest)
 	}
 }
 

@@ -178,9 +178,9 @@ func TestWebhookRefusesPrivateAddresses(t *testing.T) {
 	if !refusedAs(err, "invalid_field") {
 		t.Errorf("a loopback address is taken: %v", err)
 	}
-	most := uint32(1)
+	highest := uint32(1)
 	named := strings.Replace(url, "127.0.0.1", "localhost", 1)
-	if _, err := cl.PutWebhook(t.Context(), "named", windrow.WebhookSettings{URL: named, Events: []string{"task."}, MaxAttempts: &most}); err != nil {
+	if _, err := cl.PutWebhook(t.Context(), "named", windrow.WebhookSettings{URL: named, Events: []string{"task."}, MaxAttempts: &highest}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := cl.TestWebhook(t.Context(), "named"); err != nil {

@@ -34,7 +34,7 @@ func (n *Node) openWorker(ctx context.Context) error {
 	labels = append(labels, n.missingLabel()...)
 	w := worker.New(worker.Config{
 		Name: n.folder.NodeID(), Incarnation: uint64(time.Now().UnixNano()), Queues: n.cfg.Queues, Namespaces: n.cfg.Namespaces,
-		Labels: append(labels, n.cfg.Labels...), Concurrency: n.cfg.Concurrency, Most: limit, Leader: leader, Host: n.host,
+		Labels: append(labels, n.cfg.Labels...), Concurrency: n.cfg.Concurrency, MaxConcurrency: limit, Leader: leader, Host: n.host,
 		Modules: n.modules, Blobs: blobs.Values{Store: n.blobs}, HostCalls: n.hostCalls, Streams: n.hostCalls,
 		Logs: n.live, MaxLog: n.cfg.MaxLog, MaxResult: n.cfg.MaxValue, Logger: n.log, Tracer: n.tracer,
 	})

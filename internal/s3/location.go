@@ -30,7 +30,7 @@ const awsEndpoint = "https://s3.amazonaws.com"
 const (
 	usualPart = 16
 	leastPart = 5
-	mostPart  = 5 << 10
+	maxPart   = 5 << 10
 	maxParts  = 10_000
 )
 
@@ -118,8 +118,8 @@ func partSize(text string) (int, error) {
 		return usualPart << 20, nil
 	}
 	n, err := strconv.Atoi(strings.TrimSuffix(text, "MiB"))
-	if err != nil || n < leastPart || n > mostPart {
-		return 0, fmt.Errorf("part_size %q: must be a size from %dMiB to %dMiB", text, leastPart, mostPart)
+	if err != nil || n < leastPart || n > maxPart {
+		return 0, fmt.Errorf("part_size %q: must be a size from %dMiB to %dMiB", text, leastPart, maxPart)
 	}
 	return n << 20, nil
 }

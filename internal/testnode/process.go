@@ -58,7 +58,7 @@ func NoOrphans(t testing.TB, nodes ...*Node) {
 // given processor time.
 func (n *Node) Computes(least time.Duration) error {
 	n.t.Helper()
-	most := time.Duration(0)
+	peak := time.Duration(0)
 	for _, pid := range n.Children() {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if err != nil {
@@ -72,10 +72,10 @@ func (n *Node) Computes(least time.Duration) error {
 		if err != nil {
 			return err
 		}
-		most = max(most, time.Duration(ticks)*10*time.Millisecond)
+		peak = max(peak, time.Duration(ticks)*10*time.Millisecond)
 	}
-	if most < least {
-		return fmt.Errorf("the busiest has used %v", most)
+	if peak < least {
+		return fmt.Errorf("the busiest has used %v", peak)
 	}
 	return nil
 }

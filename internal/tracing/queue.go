@@ -15,7 +15,7 @@ import (
 type spanQueue struct {
 	sdktrace.SpanProcessor
 	exporter sdktrace.SpanExporter
-	most     int64
+	max      int64
 	held     atomic.Int64
 	exported func(sent, dropped int)
 	log      *slog.Logger
@@ -28,12 +28,12 @@ type spanQueue struct {
 // warnEvery limits the warnings about a collector that does not accept spans.
 const warnEvery = 10 * time.Minute
 
-func newQueue(exporter sdktrace.SpanExporter, most int, cfg *Config) *spanQueue {
-	q := &spanQueue{exporter: exporter, most: int64(most), exported: cfg.Exported, log: cfg.Log}
+func newQueue(exporter sdktrace.SpanExporter, limit int, cfg *Config) *spanQueue {
+	q := &spanQueue{exporter: exporter, max: int64(limit), exported: cfg.Exported, log: cfg.Log}
 	if q.exported == nil {
 		q.exported = func(int, int) {}
 	}
-	q.SpanProcessor = sdktrace.NewBatchSpanProcessor(exporterOf{q}, sdktrace.WithMaxQueueSize(most))
+	q.SpanProcessor = sdktrace.NewBatchSpanProcessor(exporterOf{q}, sdktrace.WithMaxQueueSize(limit))
 	return q
 }
 
@@ -42,7 +42,7 @@ func (q *spanQueue) OnEnd(s sdktrace.ReadOnlySpan) {
 	if !s.SpanContext().IsSampled() {
 		return
 	}
-	if q.held.Add(1) > q.most {
+	if q.held.Add(1) > q.max {
 		q.held.Add(-1)
 		q.drop(1, nil)
 		return

@@ -11,7 +11,7 @@ import (
 // three times as much as is left: three quarters if it is alone, and less with others. So
 // one namespace never takes everything.
 type Budget struct {
-	most int64
+	max int64
 
 	mu    sync.Mutex
 	used  int64
@@ -23,7 +23,7 @@ type Budget struct {
 const unitsPerFree = 3
 
 // NewBudget returns a budget of some units, such as bytes.
-func NewBudget(most int64) *Budget { return &Budget{most: most, held: map[string]int64{}} }
+func NewBudget(limit int64) *Budget { return &Budget{max: limit, held: map[string]int64{}} }
 
 // Take takes n units for a namespace. It returns false if it cannot have so many now.
 func (b *Budget) Take(namespace string, n int64) bool {
@@ -33,7 +33,7 @@ func (b *Budget) Take(namespace string, n int64) bool {
 }
 
 func (b *Budget) take(namespace string, n int64) bool {
-	if b.held[namespace]+n > unitsPerFree*(b.most-b.used-n) {
+	if b.held[namespace]+n > unitsPerFree*(b.max-b.used-n) {
 		return false
 	}
 	b.used += n
@@ -88,21 +88,21 @@ const (
 // ErrBusy reports that the large bodies of a namespace use too much memory.
 var ErrBusy = &Error{Unreachable, "the node has no memory left for large bodies of this namespace: try again later, or run fewer of its tasks concurrently"}
 
-// ReadAll reads a body with up to most bytes for a namespace. A large one waits until the
+// ReadAll reads a body with up to limit bytes for a namespace. A large one waits until the
 // budget has room for it. The caller must call free when it no longer needs the body.
-func (b *Budget) ReadAll(ctx context.Context, namespace string, r io.Reader, most int64) (body []byte, free func(), err error) {
+func (b *Budget) ReadAll(ctx context.Context, namespace string, r io.Reader, limit int64) (body []byte, free func(), err error) {
 	free = func() {}
-	small := min(most, SmallBody)
+	small := min(limit, SmallBody)
 	body, err = io.ReadAll(io.LimitReader(r, small))
-	if err != nil || int64(len(body)) < small || most == small {
+	if err != nil || int64(len(body)) < small || limit == small {
 		return body, free, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, budgetWait)
 	defer cancel()
-	if !b.wait(ctx, namespace, most) {
+	if !b.wait(ctx, namespace, limit) {
 		return nil, free, ErrBusy
 	}
-	free = sync.OnceFunc(func() { b.Give(namespace, most) })
-	rest, err := io.ReadAll(io.LimitReader(r, most-small))
+	free = sync.OnceFunc(func() { b.Give(namespace, limit) })
+	rest, err := io.ReadAll(io.LimitReader(r, limit-small))
 	return append(body, rest...), free, err
 }

@@ -17,8 +17,8 @@ import (
 
 func TestBudget_neverGivesEverythingToOne(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		const most = 1000
-		b := connect.NewBudget(most)
+		const limit = 1000
+		b := connect.NewBudget(limit)
 		held, used := map[string]int64{}, int64(0)
 		for range rapid.IntRange(1, 100).Draw(t, "steps") {
 			who := rapid.SampledFrom([]string{"a", "b", "c", "d"}).Draw(t, "namespace")
@@ -29,10 +29,10 @@ func TestBudget_neverGivesEverythingToOne(t *testing.T) {
 				used -= n
 				continue
 			}
-			n := rapid.Int64Range(1, most).Draw(t, "n")
-			taken, fair := b.Take(who, n), held[who]+n <= 3*(most-used-n)
+			n := rapid.Int64Range(1, limit).Draw(t, "n")
+			taken, fair := b.Take(who, n), held[who]+n <= 3*(limit-used-n)
 			if taken != fair {
-				t.Fatalf("%s has %d, and gets %d of %d: %v", who, held[who], n, most-used, taken)
+				t.Fatalf("%s has %d, and gets %d of %d: %v", who, held[who], n, limit-used, taken)
 			}
 			if taken {
 				held[who] += n
@@ -42,7 +42,7 @@ func TestBudget_neverGivesEverythingToOne(t *testing.T) {
 		for who, n := range held {
 			b.Give(who, n)
 		}
-		if !b.Take("a", most*3/4) {
+		if !b.Take("a", limit*3/4) {
 			t.Fatal("something was not given back")
 		}
 	})
@@ -96,12 +96,12 @@ func TestBudget_largeBodiesWait(t *testing.T) {
 func TestBudget_readsUpToItsLimit(t *testing.T) {
 	b := connect.NewBudget(1 << 20)
 	for _, size := range []int{0, 1, connect.SmallBody - 1, connect.SmallBody, connect.SmallBody + 1, 200_000} {
-		for _, most := range []int{1, connect.SmallBody, 100_000, 200_000} {
+		for _, limit := range []int{1, connect.SmallBody, 100_000, 200_000} {
 			text := bytes.Repeat([]byte("x"), size)
-			body, free, err := b.ReadAll(t.Context(), "a", iotest.HalfReader(bytes.NewReader(text)), int64(most))
+			body, free, err := b.ReadAll(t.Context(), "a", iotest.HalfReader(bytes.NewReader(text)), int64(limit))
 			free()
-			if err != nil || !bytes.Equal(body, text[:min(size, most)]) {
-				t.Errorf("%d bytes with the limit %d: got %d, %v", size, most, len(body), err)
+			if err != nil || !bytes.Equal(body, text[:min(size, limit)]) {
+				t.Errorf("%d bytes with the limit %d: got %d, %v", size, limit, len(body), err)
 			}
 		}
 	}

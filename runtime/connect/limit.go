@@ -10,7 +10,7 @@ import (
 type Limit struct{ open *Budget }
 
 // NewLimit returns a limit for a number of sessions, which namespaces share.
-func NewLimit(most int) *Limit { return &Limit{NewBudget(int64(most))} }
+func NewLimit(limit int) *Limit { return &Limit{NewBudget(int64(limit))} }
 
 // Open opens a session for a namespace with a function, unless there are too many. The
 // session counts until its Serve has returned.

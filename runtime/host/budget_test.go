@@ -44,8 +44,8 @@ func TestBudget(t *testing.T) {
 // the other. Finished attempts wait in their children, even beyond their
 // deadlines, and succeed.
 func TestLargeOutputsWait(t *testing.T) {
-	const size, many, room = 700 << 10, 4, 2
-	h := newHost(t, func(c *Config) { c.Concurrency = many; c.Outputs = room * copies * (size + 1000) })
+	const size, many, fitting = 700 << 10, 4, 2
+	h := newHost(t, func(c *Config) { c.Concurrency = many; c.Outputs = fitting * copies * (size + 1000) })
 	m := guest(t, "acts", KindCommand)
 	run(t, h, attempt(m, "count"))
 	type kept struct {
@@ -58,11 +58,11 @@ func TestLargeOutputsWait(t *testing.T) {
 		h.Submit(within(timeout, attempt(m, "out 716800")), func(r Result) { results <- kept{r, r.Hold()} })
 	}
 	eventually(t, "some are here, the others wait", func() bool {
-		return answering(h) == many-room && len(results) == room
+		return answering(h) == many-fitting && len(results) == fitting
 	})
 	tick := time.Tick(10 * time.Millisecond)
 	for until := time.Now().Add(timeout + 500*time.Millisecond); time.Now().Before(until); <-tick {
-		if len(results) != room {
+		if len(results) != fitting {
 			t.Fatalf("%d results are held", len(results))
 		}
 	}

@@ -67,10 +67,10 @@ type child struct {
 	hostile bool   // the child broke the protocol, so all its messages are ignored
 	damaged bool   // the child reported that it cannot load its compiled code
 
-	out    []byte // frame that is being written
-	writes bool   // the writer goroutine owns out
-	room   chan struct{}
-	killed chan struct{} // closed by the loop when it expects no more messages
+	out        []byte // frame that is being written
+	writes     bool   // the writer goroutine owns out
+	frameSlots chan struct{}
+	killed     chan struct{} // closed by the loop when it expects no more messages
 }
 
 // last returns the highest number that was sent.
@@ -131,7 +131,7 @@ func (c *child) readFrames(h *Host) error {
 			e.claim.release()
 			return err
 		}
-		c.room <- struct{}{}
+		c.frameSlots <- struct{}{}
 		h.post(e)
 	}
 }

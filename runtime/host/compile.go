@@ -83,7 +83,7 @@ func newCompiler(h *Host) *compiler {
 	c := &compiler{
 		h: h, turns: make(chan struct{}, compilesAtOnce), own: make(chan struct{}, compilesAtOnce), imports: make(chan struct{}, importsAtOnce(&h.cfg, runtime.NumCPU())),
 		running: map[string]*compilation{}, languages: map[string]*language{},
-		images:     &imageCache{dir: h.cfg.CacheDir, most: h.cfg.Images, uses: map[string]*imageUse{}},
+		images:     &imageCache{dir: h.cfg.CacheDir, max: h.cfg.Images, uses: map[string]*imageUse{}},
 		namespaces: namespaceTurns{turns: map[string]*namespaceTurn{}}, refused: refusals{recent: map[string]recentRefusal{}},
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())

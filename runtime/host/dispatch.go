@@ -15,8 +15,8 @@ const (
 	// the child busy, but is small enough that other children can take over
 	// waiting work.
 	ahead = 5 * time.Millisecond
-	// mostAhead limits the number of attempts that a child receives in advance.
-	mostAhead = 512
+	// maxAhead limits the number of attempts that a child receives in advance.
+	maxAhead = 512
 	// fullFrame is the number of jobs that justify a frame to a child that
 	// still has enough work.
 	fullFrame = 32
@@ -39,8 +39,8 @@ const (
 	// linear memory, in bytes. The deepest stack of a guest takes 170 MiB, and
 	// the largest input and output three times 64 MiB.
 	mapSlack = 512 << 20
-	// mostIdle limits the number of idle children, however much memory is free.
-	mostIdle = 64
+	// maxIdle limits the number of idle children, however much memory is free.
+	maxIdle = 64
 )
 
 // dispatchAll assigns waiting jobs to children. Modules without a busy child
@@ -107,7 +107,7 @@ func (l *loop) pick(m *module, yield bool) *child {
 			if idle == nil || c.ready && !idle.ready {
 				idle = c
 			}
-		case !yield && l.hasRoom(c) && (busy == nil || len(c.sent) < len(busy.sent)):
+		case !yield && l.acceptsMore(c) && (busy == nil || len(c.sent) < len(busy.sent)):
 			busy = c
 		}
 	}
@@ -120,8 +120,8 @@ func (l *loop) pick(m *module, yield bool) *child {
 	return busy
 }
 
-// hasRoom reports whether a busy child should get more jobs.
-func (l *loop) hasRoom(c *child) bool {
+// acceptsMore reports whether a busy child should get more jobs.
+func (l *loop) acceptsMore(c *child) bool {
 	have := len(c.sent)
 	if have >= window(c.m) || c.recalled >= c.first {
 		return false
@@ -137,7 +137,7 @@ func window(m *module) int {
 	if m.mean <= 0 {
 		return 1
 	}
-	return int(min(max(int64(ahead)/m.mean, 1), mostAhead))
+	return int(min(max(int64(ahead)/m.mean, 1), maxAhead))
 }
 
 // headTime returns how long a child's current attempt has been running, as far

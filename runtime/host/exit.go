@@ -40,7 +40,7 @@ func (e exitEvent) apply(l *loop) {
 		}
 	}
 	c.close()
-	l.settle(m, c, back, hit, reason)
+	l.requeueOrFail(m, c, back, hit, reason)
 }
 
 // usage returns the resources that an attempt had used when its child died: its
@@ -65,8 +65,8 @@ func (c *child) saveLog(j *job, seq uint64) {
 	if j.a.OnLog == nil || c.hostile || len(end) == 0 || c.logOf(seq).ended {
 		return
 	}
-	most := max(0, j.a.maxLog()-c.logOf(seq).bytes)
-	cut := max(0, int64(len(end))-most)
+	limit := max(0, j.a.maxLog()-c.logOf(seq).bytes)
+	cut := max(0, int64(len(end))-limit)
 	c.logOf(seq).end(j.a, &frame.LogEnd{Missing: before + cut, Data: end[cut:]})
 }
 
@@ -86,8 +86,8 @@ func (l *loop) failBegun(j *job, used queue.Usage, at int64, errType, reason str
 	l.finish(j, r)
 }
 
-// settle decides what happens to the jobs that a dead child had not started.
-func (l *loop) settle(m *module, c *child, back []*job, hit bool, reason string) {
+// requeueOrFail decides what happens to the jobs that a dead child had not started.
+func (l *loop) requeueOrFail(m *module, c *child, back []*job, hit bool, reason string) {
 	if l.closing != nil {
 		select {
 		case <-l.closing.now:

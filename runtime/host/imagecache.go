@@ -20,8 +20,8 @@ const defaultImages = 4 << 30
 // imageCache limits the disk space of the images of script modules. It does not
 // count base images, because they belong to language runtimes.
 type imageCache struct {
-	dir  string
-	most int64 // bytes
+	dir string
+	max int64 // bytes
 
 	mu   sync.Mutex // held while images are deleted
 	uses map[string]*imageUse
@@ -81,7 +81,7 @@ func (c *imageCache) trim() error {
 		total += i.size
 	}
 	for _, i := range images {
-		if total <= c.most {
+		if total <= c.max {
 			break
 		}
 		if u := c.uses[i.dir]; u != nil && u.users.Load() > 0 {

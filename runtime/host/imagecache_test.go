@@ -17,7 +17,7 @@ func TestImages_leastRecentlyUsedAreDeletedFirst(t *testing.T) {
 	if err != nil || len(found) != 1 {
 		t.Fatal(found, err)
 	}
-	images.most = found[0].size * 5 / 2
+	images.max = found[0].size * 5 / 2
 	images.mu.Unlock()
 	for _, text := range []string{"two", "six"} {
 		if err := h.Compile(t.Context(), program(t, text)); err != nil {

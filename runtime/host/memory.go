@@ -29,7 +29,7 @@ func (l *loop) mayBegin(more int64, keep *child) bool {
 // fits reports whether the given amount of memory is available, in bytes. It
 // retires idle children other than keep to make room.
 func (l *loop) fits(more int64, keep *child) bool {
-	out, ok := l.room(more, keep)
+	out, ok := l.evictable(more, keep)
 	if ok {
 		for _, c := range out {
 			l.retire(c)
@@ -38,9 +38,9 @@ func (l *loop) fits(more int64, keep *child) bool {
 	return ok
 }
 
-// room returns the idle children that must end to free the given amount of
+// evictable returns the idle children that must end to free the given amount of
 // memory, longest idle first. It also reports whether that is enough.
-func (l *loop) room(more int64, keep *child) (out []*child, ok bool) {
+func (l *loop) evictable(more int64, keep *child) (out []*child, ok bool) {
 	total := more + int64(l.starting)*(DefaultMemoryLimit+childOverhead)
 	var idle []*child
 	for _, c := range l.children {
@@ -50,7 +50,7 @@ func (l *loop) room(more int64, keep *child) (out []*child, ok bool) {
 		}
 	}
 	slices.SortFunc(idle, func(a, b *child) int { return cmp.Compare(a.idle, b.idle) })
-	for total > l.memory || len(idle) > mostIdle {
+	for total > l.memory || len(idle) > maxIdle {
 		if len(idle) == 0 {
 			return nil, false
 		}

@@ -10,7 +10,7 @@ import (
 
 func (e messageEvent) apply(l *loop) {
 	c := e.c
-	<-c.room
+	<-c.frameSlots
 	if e.claim != nil {
 		c.answering = false
 	}
@@ -70,7 +70,7 @@ func (l *loop) rest(c *child) {
 	}
 	c.idle = l.now
 	c.logged = nil
-	if c.resident > c.loaded+mostGrown {
+	if c.resident > c.loaded+maxGrowth {
 		l.retire(c)
 	}
 }

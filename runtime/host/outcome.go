@@ -191,9 +191,9 @@ var errLong = errors.New("the result is too large")
 
 // render converts the guest's output to the JSON text of a result, with at most
 // the given number of bytes.
-func render(mode string, out []byte, most int64) ([]byte, error) {
+func render(mode string, out []byte, limit int64) ([]byte, error) {
 	if mode == OutputBase64 {
-		return encode(out, most)
+		return encode(out, limit)
 	}
 	if !utf8.Valid(out) {
 		return nil, fmt.Errorf("the output is not valid UTF-8: for binary output, call the task with output: \"base64\"")
@@ -224,13 +224,13 @@ func render(mode string, out []byte, most int64) ([]byte, error) {
 	if len(out) == 0 {
 		return nil, nil
 	}
-	return quote(bytes.TrimSuffix(out, []byte{'\n'}), most)
+	return quote(bytes.TrimSuffix(out, []byte{'\n'}), limit)
 }
 
 // encode encodes bytes as a JSON string in base64.
-func encode(b []byte, most int64) ([]byte, error) {
+func encode(b []byte, limit int64) ([]byte, error) {
 	size := base64.StdEncoding.EncodedLen(len(b)) + 2
-	if int64(size) > most {
+	if int64(size) > limit {
 		return nil, errLong
 	}
 	out := base64.StdEncoding.AppendEncode(append(make([]byte, 0, size), '"'), b)
@@ -242,8 +242,8 @@ func encode(b []byte, most int64) ([]byte, error) {
 const quotePiece = 64 << 10
 
 // quote encodes UTF-8 text as a JSON string, without escaping HTML characters.
-func quote(b []byte, most int64) ([]byte, error) {
-	out := make([]byte, 0, min(int64(len(b)+len(b)/32+16), most))
+func quote(b []byte, limit int64) ([]byte, error) {
+	out := make([]byte, 0, min(int64(len(b)+len(b)/32+16), limit))
 	out = append(out, '"')
 	var piece bytes.Buffer
 	enc := json.NewEncoder(&piece)
@@ -260,7 +260,7 @@ func quote(b []byte, most int64) ([]byte, error) {
 		b = b[n:]
 		said := piece.Bytes()
 		said = said[1 : len(said)-2] // without quotes and line break
-		if int64(len(out)+len(said)) >= most {
+		if int64(len(out)+len(said)) >= limit {
 			return nil, errLong
 		}
 		out = append(out, said...)

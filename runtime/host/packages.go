@@ -27,8 +27,8 @@ const (
 	sourceFile    = "app/windrow.json"
 	// leastPackages is the size of Python code in bytes from which an image is worth it.
 	leastPackages = 300 << 10
-	// mostSource limits the bytes of a file in which imports are searched.
-	mostSource = 1 << 20
+	// maxSource limits the bytes of a file in which imports are searched.
+	maxSource = 1 << 20
 )
 
 // packagesImage returns the image with the compiled packages of a module, and an archive with its
@@ -149,7 +149,7 @@ func (w *splitter) copy(h *tar.Header, from io.Reader) error {
 			w.size += h.Size
 			w.modules[strings.ReplaceAll(strings.TrimSuffix(module, "/__init__"), "/", ".")] = true
 		}
-	case isPython && h.Size <= mostSource:
+	case isPython && h.Size <= maxSource:
 		text, err := io.ReadAll(from)
 		if err != nil {
 			return err

@@ -12,16 +12,16 @@ import (
 func TestSizes(t *testing.T) {
 	const longer = 3 // an invalid byte becomes three bytes of UTF-8
 	for _, c := range []struct {
-		what        string
-		least, most int
+		what     string
+		min, max int
 	}{
 		{"the tail of a log", frame.MaxTail, queue.LogTail},
 		{"canvases and state", frame.MaxRequests, queue.MaxRequests},
 		{"the state of a deferral", frame.MaxState, queue.MaxInline},
 		{"an error", longer*(frame.MaxMessage+frame.MaxTrace) + 300, queue.MaxError},
 	} {
-		if c.least > c.most {
-			t.Errorf("%s: a sandbox may say %d bytes, an outcome has %d", c.what, c.least, c.most)
+		if c.min > c.max {
+			t.Errorf("%s: a sandbox may say %d bytes, an outcome has %d", c.what, c.min, c.max)
 		}
 	}
 }

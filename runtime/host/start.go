@@ -93,7 +93,7 @@ func (e startedEvent) apply(l *loop) {
 	}
 	c := &child{
 		proc: e.p, m: m, language: e.language, memory: e.memory, first: 1, started: l.now, idle: l.now,
-		room: make(chan struct{}, framesAhead), killed: make(chan struct{}),
+		frameSlots: make(chan struct{}, framesAhead), killed: make(chan struct{}),
 	}
 	l.children = append(l.children, c)
 	m.children = append(m.children, c)

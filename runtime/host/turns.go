@@ -64,8 +64,8 @@ type recentRefusal struct {
 const (
 	// rememberRefusal is the time after which a refused import can run again.
 	rememberRefusal = 5 * time.Minute
-	// mostRefusals limits the memory for refusals, whose texts can be long.
-	mostRefusals = 256
+	// maxRefusals limits the memory for refusals, whose texts can be long.
+	maxRefusals = 256
 )
 
 // find returns the error of a recent import, or nil.
@@ -88,7 +88,7 @@ func (r *refusals) add(dir string, err error) {
 	defer r.mu.Unlock()
 	now := time.Now()
 	for old, found := range r.recent {
-		if len(r.recent) >= mostRefusals || now.After(found.until) {
+		if len(r.recent) >= maxRefusals || now.After(found.until) {
 			delete(r.recent, old)
 		}
 	}

@@ -22,9 +22,9 @@ const (
 	// startTries is the number of consecutive children that can end before any
 	// result.
 	startTries = 3
-	// mostGrown is the memory in bytes that an idle child can use in addition to what
+	// maxGrowth is the memory in bytes that an idle child can use in addition to what
 	// it used after it had loaded its module.
-	mostGrown = 72 << 20
+	maxGrowth = 72 << 20
 	// lookEvery is the minimum interval between two checks of an idle child's
 	// memory, in nanoseconds.
 	lookEvery = int64(time.Second)
@@ -79,7 +79,7 @@ func (l *loop) saturated(working int) bool {
 	if working >= l.concurrency {
 		return true
 	}
-	_, ok := l.room(DefaultMemoryLimit+childOverhead, nil)
+	_, ok := l.evictable(DefaultMemoryLimit+childOverhead, nil)
 	return !ok
 }
 

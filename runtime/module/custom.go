@@ -82,12 +82,12 @@ func (r *reader) nameMap(sum *int) {
 // informational, so an invalid section is ignored.
 func (r *reader) producers(from, to int) {
 	c := cursor{b: r.c.b, pos: from, end: to}
-	const most = 64
-	fields := c.count("fields", most, 2)
+	const limit = 64
+	fields := c.count("fields", limit, 2)
 	for i := 0; i < fields && c.err == nil; i++ {
 		field := string(c.name("a field", 100))
-		values := c.count("producers", most, 2)
-		for j := 0; j < values && c.err == nil && len(r.info.Producers) < most; j++ {
+		values := c.count("producers", limit, 2)
+		for j := 0; j < values && c.err == nil && len(r.info.Producers) < limit; j++ {
 			name := string(c.name("a producer", 200))
 			version := string(c.name("a version", 200))
 			if c.err == nil {

@@ -172,7 +172,7 @@ func (r *reader) tableSizes(at int) {
 }
 
 // bounds reads the limits of a table or memory.
-func (r *reader) bounds(what string) (least, most uint32, bounded bool) {
+func (r *reader) bounds(what string) (least, limit uint32, bounded bool) {
 	c := &r.c
 	at := c.pos
 	switch flag := c.u8(); {
@@ -189,11 +189,11 @@ func (r *reader) bounds(what string) (least, most uint32, bounded bool) {
 	}
 	least = c.u32()
 	if bounded {
-		if most = c.u32(); most < least {
-			c.invalid(at, "a %s's minimum, %s, is greater than its maximum, %s", what, thousands(int(least)), thousands(int(most)))
+		if limit = c.u32(); limit < least {
+			c.invalid(at, "a %s's minimum, %s, is greater than its maximum, %s", what, thousands(int(least)), thousands(int(limit)))
 		}
 	}
-	return least, most, bounded
+	return least, limit, bounded
 }
 
 func (r *reader) memorySection() {
@@ -208,14 +208,14 @@ func (r *reader) memorySection() {
 	}
 	r.memories = 1
 	at = c.pos
-	least, most, bounded := r.bounds("memory")
-	if least > 65536 || most > 65536 {
+	least, limit, bounded := r.bounds("memory")
+	if least > 65536 || limit > 65536 {
 		c.invalid(at, "a memory can have at most 65,536 pages (4 GiB)")
 	}
 	if int64(least) > int64(r.lim.MemoryPages) {
 		c.fail(CodeLimit, at, "the initial memory is %s pages of 64 KiB (%s MiB); the limit is %s MiB. Lower the initial memory (LLVM: -Wl,--initial-memory=BYTES) and grow it when needed", thousands(int(least)), thousands(int(least)/16), thousands(r.lim.MemoryPages/16))
 	}
-	r.info.MemoryMin, r.info.MemoryMax, r.info.MemoryBounded = least, most, bounded
+	r.info.MemoryMin, r.info.MemoryMax, r.info.MemoryBounded = least, limit, bounded
 }
 
 const mutableGlobal = 0x80

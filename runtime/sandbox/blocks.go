@@ -26,8 +26,8 @@ func (b *blocks) slot(n uint32) int64 { return b.top/blockSize - 1 - int64(n) }
 // peak returns the maximum number of bytes that files used since reset.
 func (b *blocks) peak() int64 { return b.top - b.lowest }
 
-// hasRoom reports whether files can use n more blocks.
-func (m *memory) hasRoom(n int64) bool {
+// canAllocate reports whether files can use n more blocks.
+func (m *memory) canAllocate(n int64) bool {
 	return n <= m.blocks.free+(m.blocks.low-m.size)/blockSize
 }
 

@@ -229,7 +229,7 @@ func (f *files) resize(n *node, size int64) wazerosys.Errno {
 	}
 	need := int((size + blockSize - 1) / blockSize)
 	if more := need - len(n.blocks); more > 0 {
-		if !f.memory.hasRoom(int64(more)) {
+		if !f.memory.canAllocate(int64(more)) {
 			f.memory.refused = true
 			return wazerosys.EIO
 		}

@@ -403,11 +403,11 @@ func (f *files) setTimes(n *node, atim, mtim int64) {
 
 // list returns at most the given number of entries that are newer than the
 // given age.
-func (n *node) list(after uint64, most int) []*entry {
+func (n *node) list(after uint64, limit int) []*entry {
 	var found []*entry
 	from := sort.Search(len(n.order), func(i int) bool { return n.order[i].age > after })
 	for _, e := range n.order[from:] {
-		if len(found) == most {
+		if len(found) == limit {
 			break
 		}
 		if e.node != nil {

@@ -50,7 +50,7 @@ func (a *parentWriter) result(r *frame.Result, now time.Time, flush bool) {
 	if a.progress.Data != nil {
 		a.addProgress() // the last report is always sent, even if the previous one is recent
 	}
-	a.room(r.Size())
+	a.flushIfFull(r.Size())
 	a.buf = r.Append(a.buf)
 	a.added(now)
 	// The parent may delay a long frame. It must not count that time for the
@@ -67,7 +67,7 @@ func (a *parentWriter) chunk(seq uint64, p []byte) {
 	defer a.mu.Unlock()
 	for len(p) > 0 {
 		c := frame.Chunk{Seq: seq, Data: p[:min(len(p), frame.MaxChunk)]}
-		a.room(len(c.Data) + 16)
+		a.flushIfFull(len(c.Data) + 16)
 		a.buf = c.AppendLog(a.buf)
 		a.added(time.Now())
 		p = p[len(c.Data):]
@@ -79,7 +79,7 @@ func (a *parentWriter) chunk(seq uint64, p []byte) {
 func (a *parentWriter) logEnd(e *frame.LogEnd) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.room(len(e.Data) + 32)
+	a.flushIfFull(len(e.Data) + 32)
 	a.buf = e.Append(a.buf)
 	a.added(time.Now())
 	a.sendSoon()
@@ -89,7 +89,7 @@ func (a *parentWriter) logEnd(e *frame.LogEnd) {
 func (a *parentWriter) ask(q *frame.HostCall) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.room(len(q.Data) + 32)
+	a.flushIfFull(len(q.Data) + 32)
 	a.buf = q.Append(a.buf)
 	a.added(time.Now())
 	a.send()
@@ -114,7 +114,7 @@ func (a *parentWriter) report(seq uint64, p []byte) {
 }
 
 func (a *parentWriter) addProgress() {
-	a.room(len(a.progress.Data) + 16)
+	a.flushIfFull(len(a.progress.Data) + 16)
 	a.buf = a.progress.AppendProgress(a.buf)
 	now := time.Now()
 	a.progress, a.progressSent = frame.Chunk{}, now
@@ -166,9 +166,9 @@ func (a *parentWriter) sendSoon() {
 	}
 }
 
-// room sends the collected messages if another one would make the frame too
+// flushIfFull sends the collected messages if another one would make the frame too
 // long. The caller holds the lock.
-func (a *parentWriter) room(n int) {
+func (a *parentWriter) flushIfFull(n int) {
 	if a.n > 0 && (len(a.buf)+n > frame.SoftFrame || a.n == frame.MaxFrameMessages) {
 		a.send()
 	}

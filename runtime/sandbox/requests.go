@@ -22,13 +22,13 @@ type sideRequests struct {
 	state    stateChanges
 }
 
-// room returns how many bytes are left for further requests.
-func (a *sideRequests) room() int {
-	return frame.MaxRequests - asksRoom - len(a.children) - len(a.wait) - a.state.size
+// bytesLeft returns how many bytes are left for further requests.
+func (a *sideRequests) bytesLeft() int {
+	return frame.MaxRequests - requestsOverhead - len(a.children) - len(a.wait) - a.state.size
 }
 
-// asksRoom is the size in bytes of the JSON around the parts of frame.Requests.
-const asksRoom = 64
+// requestsOverhead is the size in bytes of the JSON around the parts of frame.Requests.
+const requestsOverhead = 64
 
 // errAsks reports that the requests of one attempt exceed their limit.
 var errAsks = fmt.Errorf("an attempt can request at most %d KiB of canvases and state in total: pass large values as blobs, or request less", frame.MaxRequests>>10)
@@ -46,7 +46,7 @@ func (a *sideRequests) spawn(canvas []byte) (id string, err error) {
 	}
 	b = append(append(append(b, `{"id":"`...), id...), `","canvas":`...)
 	b = append(append(b, canvas...), '}')
-	if len(b)-len(a.children) > a.room() {
+	if len(b)-len(a.children) > a.bytesLeft() {
 		return "", errAsks
 	}
 	a.children = b
@@ -118,7 +118,7 @@ func (a *sideRequests) keepWait(w *frame.Deferral) error {
 	if err := e.Encode(w); err != nil {
 		return err
 	}
-	if b.Len()-len(a.wait) > a.room() {
+	if b.Len()-len(a.wait) > a.bytesLeft() {
 		return errAsks
 	}
 	a.wait = bytes.TrimSpace(b.Bytes())
@@ -156,7 +156,7 @@ func (a *sideRequests) text() []byte {
 	if a.children == nil && a.wait == nil && len(a.state.list) == 0 {
 		return nil
 	}
-	b := make([]byte, 0, len(a.children)+len(a.wait)+a.state.size+asksRoom)
+	b := make([]byte, 0, len(a.children)+len(a.wait)+a.state.size+requestsOverhead)
 	b = append(b, `{"children":[`...)
 	b = append(append(b, a.children...), ']')
 	if a.wait != nil {

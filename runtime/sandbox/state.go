@@ -30,8 +30,8 @@ type stateName struct {
 // maxStateReads limits the versions that are remembered for an attempt.
 const maxStateReads = 10_000
 
-// jsonRoom is an upper bound for the member names and numbers of a change as JSON.
-const jsonRoom = 160
+// jsonOverhead is an upper bound for the member names and numbers of a change as JSON.
+const jsonOverhead = 160
 
 var errStateSize = fmt.Errorf("the changes of the state are larger than %d KiB or more than %d: commit some of them earlier", maxStateSize>>10, queue.MaxStateChanges)
 
@@ -90,7 +90,7 @@ func (s *stateChanges) change(arg []byte) error {
 func (s *stateChanges) put(old, c *queue.StateChange, isNew bool) error {
 	size := s.size - changeSize(old) + changeSize(c)
 	if isNew {
-		size += jsonRoom
+		size += jsonOverhead
 	}
 	if size > maxStateSize || isNew && len(s.list) == queue.MaxStateChanges {
 		return errStateSize

@@ -179,9 +179,9 @@ func isPlain(h *tar.Header) bool {
 
 // short limits the length of a name in an error message.
 func short(name string) string {
-	const most = 100
-	if len(name) <= most {
+	const limit = 100
+	if len(name) <= limit {
 		return name
 	}
-	return strings.ToValidUTF8(name[:most], "") + "…"
+	return strings.ToValidUTF8(name[:limit], "") + "…"
 }

@@ -1,10 +1,10 @@
 package worker
 
-// setConcurrency applies the concurrency that an operator has set, up to Most. It is
+// setConcurrency applies the concurrency that an operator has set, up to MaxConcurrency. It is
 // never below the initial one: the leader itself assigns fewer tasks then. 0 restores
 // the initial value.
 func (w *Worker) setConcurrency(wanted uint32) {
-	n := max(w.cfg.Concurrency, min(int(wanted), w.cfg.Most))
+	n := max(w.cfg.Concurrency, min(int(wanted), w.cfg.MaxConcurrency))
 	w.mu.Lock()
 	changed := w.credit.resize(uint32(n))
 	w.mu.Unlock()
@@ -22,8 +22,8 @@ func (c *credit) resize(n uint32) bool {
 	if n == c.concurrency {
 		return false
 	}
-	if c.most == c.concurrency || c.most > n {
-		c.most = n
+	if c.hostLimit == c.concurrency || c.hostLimit > n {
+		c.hostLimit = n
 	}
 	c.concurrency = n
 	return true

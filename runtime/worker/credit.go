@@ -7,8 +7,8 @@ const (
 	// horizon is the work to prefetch for each core. It covers the time of a commit, but
 	// is little enough to hand back.
 	horizon = 8 * time.Millisecond
-	// mostPrefetch limits the prefetched tasks if attempts are very short.
-	mostPrefetch = 512
+	// maxPrefetch limits the prefetched tasks if attempts are very short.
+	maxPrefetch = 512
 	// firstPause is the time for which a worker asks for no more than its host could
 	// begin, after the host has handed work back. It doubles while asking for more has
 	// no success.
@@ -28,11 +28,11 @@ type credit struct {
 	concurrency uint32
 	cores       int64
 
-	mean   int64  // mean duration of recent attempts in nanoseconds, 0 if unknown
-	most   uint32 // attempts that the host can begin, as far as known
-	pause  time.Duration
-	raised time.Time // when most was last raised
-	bounce time.Time // when the host last handed work back
+	mean      int64  // mean duration of recent attempts in nanoseconds, 0 if unknown
+	hostLimit uint32 // attempts that the host can begin, as far as known
+	pause     time.Duration
+	raised    time.Time // when hostLimit was last raised
+	bounce    time.Time // when the host last handed work back
 
 	rest   time.Duration // duration of the last rest, 0 if a task has begun since
 	rested time.Time     // end of the rest, zero for none
@@ -45,7 +45,7 @@ type credit struct {
 }
 
 func newCredit(concurrency, cores int) credit {
-	return credit{concurrency: uint32(concurrency), cores: int64(cores), most: uint32(concurrency), pause: firstPause}
+	return credit{concurrency: uint32(concurrency), cores: int64(cores), hostLimit: uint32(concurrency), pause: firstPause}
 }
 
 // learn updates the mean duration of attempts.
@@ -69,7 +69,7 @@ func (c *credit) bounced(now time.Time, keeps int) {
 		c.pause = firstPause
 	}
 	c.bounce = now
-	c.most = min(c.most, max(uint32(keeps), 1))
+	c.hostLimit = min(c.hostLimit, max(uint32(keeps), 1))
 }
 
 // unable is called when a task could not begin here. Tasks that arrive during a rest
@@ -102,8 +102,8 @@ func (c *credit) relax(now time.Time, handed int) {
 			c.trial = uint32(handed) + 1
 		}
 	}
-	if c.most < c.concurrency && now.Sub(c.bounce) >= c.pause && now.Sub(c.raised) >= c.pause {
-		c.most = min(2*c.most, c.concurrency)
+	if c.hostLimit < c.concurrency && now.Sub(c.bounce) >= c.pause && now.Sub(c.raised) >= c.pause {
+		c.hostLimit = min(2*c.hostLimit, c.concurrency)
 		c.raised = now
 	}
 }
@@ -117,7 +117,7 @@ func (c *credit) want() (running, prefetch uint32, changed bool) {
 		running = min(c.trial, c.concurrency)
 		return running, 0, !c.asked || running != c.running || c.prefetch > 0
 	}
-	running = min(c.most, c.concurrency)
+	running = min(c.hostLimit, c.concurrency)
 	prefetch = c.prefetch
 	switch n := c.ahead(); {
 	case n == 0, n >= 2*max(prefetch, 1), 2*n < prefetch:
@@ -131,7 +131,7 @@ func (c *credit) ahead() uint32 {
 	if c.mean == 0 {
 		return 0
 	}
-	return uint32(min(int64(horizon)*c.cores/c.mean, mostPrefetch))
+	return uint32(min(int64(horizon)*c.cores/c.mean, maxPrefetch))
 }
 
 // ask records the credit that was sent.

@@ -7,9 +7,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// settleAt teaches a credit a constant duration and returns the number of
+// requestsAt teaches a credit a constant duration and returns the number of
 // requests.
-func settleAt(c *credit, d time.Duration) (asked int) {
+func requestsAt(c *credit, d time.Duration) (asked int) {
 	for range 100 {
 		c.learn(int64(d))
 		if running, prefetch, changed := c.want(); changed {
@@ -25,7 +25,7 @@ func TestPrefetch(t *testing.T) {
 		mean          time.Duration
 		least, mostly uint32
 	}{
-		{10 * time.Microsecond, mostPrefetch, mostPrefetch},
+		{10 * time.Microsecond, maxPrefetch, maxPrefetch},
 		{100 * time.Microsecond, 80, 160},
 		{time.Millisecond, 8, 16},
 		{6 * time.Millisecond, 1, 2},
@@ -33,14 +33,14 @@ func TestPrefetch(t *testing.T) {
 		{time.Second, 0, 0},
 	} {
 		c := newCredit(4, 2)
-		settleAt(&c, x.mean)
+		requestsAt(&c, x.mean)
 		if c.prefetch < x.least || c.prefetch > x.mostly || c.running != 4 {
 			t.Errorf("at %s it asks for %d + %d, want %d to %d ahead", x.mean, c.running, c.prefetch, x.least, x.mostly)
 		}
-		if asked := settleAt(&c, x.mean); asked != 0 {
+		if asked := requestsAt(&c, x.mean); asked != 0 {
 			t.Errorf("at a steady %s it asked %d times more", x.mean, asked)
 		}
-		if asked := settleAt(&c, x.mean*5/4); asked != 0 {
+		if asked := requestsAt(&c, x.mean*5/4); asked != 0 {
 			t.Errorf("a quarter more than %s made it ask %d times", x.mean, asked)
 		}
 	}
@@ -48,7 +48,7 @@ func TestPrefetch(t *testing.T) {
 
 func TestBounces(t *testing.T) {
 	c := newCredit(8, 2)
-	settleAt(&c, 50*time.Microsecond)
+	requestsAt(&c, 50*time.Microsecond)
 	now := time.Unix(1000, 0)
 	for keeps := 7; keeps >= 3; keeps-- {
 		c.bounced(now, keeps)
@@ -64,7 +64,7 @@ func TestBounces(t *testing.T) {
 	for range 60 * 100 {
 		now = now.Add(10 * time.Millisecond)
 		c.relax(now, 0)
-		if c.most > 3 {
+		if c.hostLimit > 3 {
 			tries++
 			c.bounced(now.Add(5*time.Millisecond), 3)
 		}
@@ -76,8 +76,8 @@ func TestBounces(t *testing.T) {
 		now = now.Add(10 * time.Millisecond)
 		c.relax(now, 0)
 	}
-	if c.most != 8 {
-		t.Errorf("a minute without a bounce leaves %d", c.most)
+	if c.hostLimit != 8 {
+		t.Errorf("a minute without a bounce leaves %d", c.hostLimit)
 	}
 }
 
@@ -102,7 +102,7 @@ func TestCreditStaysInBounds(t *testing.T) {
 				c.able(now.Add(time.Duration(rapid.Int64Range(-1e9, 0).Draw(t, "ago"))).UnixNano())
 			}
 			running, prefetch, changed := c.want()
-			if running < 1 && c.rested.IsZero() || running > uint32(n) || prefetch > mostPrefetch {
+			if running < 1 && c.rested.IsZero() || running > uint32(n) || prefetch > maxPrefetch {
 				t.Fatalf("asks for %d + %d", running, prefetch)
 			}
 			if !changed && (running != c.running || prefetch != c.prefetch) {

@@ -358,7 +358,7 @@ func playing(t *testing.T, test func(t *testing.T, p *play)) {
 			stage: &stage{on: map[queue.ID]*played{}},
 			depot: &depot{local: true, blobs: map[string][]byte{}},
 		}
-		p.w = New(Config{Name: "w", Incarnation: 7, Concurrency: 4, Most: 12, Cores: 2, Leader: p.boss, Host: p.stage,
+		p.w = New(Config{Name: "w", Incarnation: 7, Concurrency: 4, MaxConcurrency: 12, Cores: 2, Leader: p.boss, Host: p.stage,
 			Modules: p.depot, Blobs: p.depot, Logger: slog.New(slog.DiscardHandler)})
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan struct{})

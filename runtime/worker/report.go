@@ -14,10 +14,10 @@ import (
 // next one. A second one is sent if it is full, or if so few attempts run that waiting
 // gains nothing.
 const (
-	reporters  = 2
-	fullReport = 64
-	mostReport = 256
-	fewHanded  = 16
+	reporters        = 2
+	fullReport       = 64
+	maxReportResults = 256
+	fewHanded        = 16
 )
 
 // report sends results and credit until the connection ends.
@@ -36,7 +36,7 @@ func (w *Worker) report(ctx context.Context, l *activeConn, t *session) error {
 			}
 		}
 		a, err := l.Report(ctx, r)
-		w.settle(t, jobs, r, &a, err)
+		w.applyReply(t, jobs, r, &a, err)
 		if err != nil {
 			return err
 		}
@@ -82,7 +82,7 @@ func (w *Worker) gather(t *session) ([]*job, *workerproto.Report, bool) {
 func (t *session) takeOut(r *workerproto.Report) []*job {
 	size, n := 0, 0
 	for _, j := range t.out {
-		if n > 0 && (n >= mostReport || size+sizeOf(j) > queue.ReportSize) {
+		if n > 0 && (n >= maxReportResults || size+sizeOf(j) > queue.ReportSize) {
 			break
 		}
 		n++
@@ -113,8 +113,8 @@ func sizeOf(j *job) int {
 	return n
 }
 
-// settle removes the committed results. It keeps the others for the next connection.
-func (w *Worker) settle(t *session, jobs []*job, r *workerproto.Report, a *workerproto.ReportReply, err error) {
+// applyReply removes the committed results. It keeps the others for the next connection.
+func (w *Worker) applyReply(t *session, jobs []*job, r *workerproto.Report, a *workerproto.ReportReply, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	t.sending -= len(jobs)
@@ -146,7 +146,7 @@ func (w *Worker) settle(t *session, jobs []*job, r *workerproto.Report, a *worke
 	if w.draining {
 		signal(w.quiet)
 	}
-	w.settled()
+	w.noteDrained()
 }
 
 // postpone reports a result again after a pause. The caller holds the lock.
@@ -169,8 +169,8 @@ func (w *Worker) postpone(t *session, j *job) {
 	})
 }
 
-// settled records when a stopping worker has reported everything.
-func (w *Worker) settled() {
+// noteDrained records when a stopping worker has reported everything.
+func (w *Worker) noteDrained() {
 	if !w.draining || len(w.session.jobs) > 0 {
 		return
 	}

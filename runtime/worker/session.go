@@ -113,16 +113,16 @@ func (t *session) held() []workerproto.HeldAssignment {
 // running lists the attempts for a heartbeat.
 func (t *session) running() []workerproto.Begun {
 	var list []workerproto.Begun
-	room := beatProgress
+	remaining := beatProgress
 	for _, j := range t.jobs {
 		if !j.begun() {
 			continue
 		}
 		j.told = true
 		b := workerproto.Begun{ID: j.id, Fence: j.fence, At: j.beganAt}
-		if j.untold && room > 0 {
+		if j.untold && remaining > 0 {
 			b.Progress, j.untold = j.progress, false
-			room -= len(b.Progress)
+			remaining -= len(b.Progress)
 		}
 		list = append(list, b)
 	}

@@ -11,10 +11,10 @@ import (
 // cannot start, and asks for less (see credit). A task only fails if it returns again
 // and again.
 const (
-	// A task is handed back at least mostTrials times, and for at least trialTime,
+	// A task is handed back at least maxTrials times, and for at least trialTime,
 	// before it fails.
-	mostTrials = 5
-	trialTime  = 5 * time.Second
+	maxTrials = 5
+	trialTime = 5 * time.Second
 	// trialKept is the time for which a task that went to another worker is remembered.
 	trialKept = 10 * time.Minute
 	// warnEvery is the shortest time between two warnings.
@@ -52,7 +52,7 @@ func (s *startFailures) again(id queue.ID, now time.Time) bool {
 	}
 	x.n++
 	x.last = now
-	if x.n > mostTrials && now.Sub(x.first) >= trialTime {
+	if x.n > maxTrials && now.Sub(x.first) >= trialTime {
 		delete(s.of, id)
 		return false
 	}

@@ -100,7 +100,7 @@ func TestUnableForLong(t *testing.T) {
 		if len(got) != 1 || got[0].ID != taskID(1) || got[0].Outcome.Error.Type != queue.ErrUnavailable || got[0].Outcome.Error.Message != "the disk is full" {
 			t.Errorf("reported %+v", got)
 		}
-		if asked <= mostTrials || took < trialTime || took > time.Minute {
+		if asked <= maxTrials || took < trialTime || took > time.Minute {
 			t.Errorf("failed after %d tries in %s", asked, took)
 		}
 		if n := strings.Count(said.String(), "failed to start assigned tasks"); n < 1 || n > 1+int(took/warnEvery) {

@@ -21,7 +21,7 @@ const (
 	fenceAfter = 4 * time.Second // since the last acknowledged heartbeat was sent
 )
 
-// Config describes a worker. Queues, Labels, Most and Cores are optional.
+// Config describes a worker. Queues, Labels, MaxConcurrency and Cores are optional.
 type Config struct {
 	Name string
 	// Incarnation must be higher than that of any earlier process of this worker. It
@@ -30,7 +30,7 @@ type Config struct {
 	Queues, Labels []string
 	Namespaces     []string // empty: all
 	Concurrency    int      // number of concurrent attempts
-	Most           int      // limit for a higher concurrency; default: Concurrency
+	MaxConcurrency int      // limit for a higher concurrency; default: Concurrency
 	Cores          int      // CPU cores for the attempts; default: all
 	Leader         workerproto.Connector
 	Host           Host
@@ -155,7 +155,7 @@ func (w *Worker) Drain(ctx context.Context) error {
 	w.draining = true
 	w.credit.none = true
 	started := w.cancel != nil
-	w.settled()
+	w.noteDrained()
 	w.mu.Unlock()
 	if !started {
 		return nil

@@ -97,7 +97,7 @@ func TestReportsAreBounded(t *testing.T) {
 			for _, x := range r.Results {
 				size += x.Outcome.Size()
 			}
-			if len(r.Results) > mostReport || size > queue.ReportSize {
+			if len(r.Results) > maxReportResults || size > queue.ReportSize {
 				t.Errorf("a report of %d results, %d bytes", len(r.Results), size)
 			}
 		}

@@ -47,9 +47,9 @@ type Call struct {
 	// waited.
 	Resume *Resumed
 
-	kwargs json.RawMessage
-	strict bool               // refuse unknown properties in the input
-	room   [4]json.RawMessage // the memory of short Args
+	kwargs    json.RawMessage
+	strict    bool               // refuse unknown properties in the input
+	shortArgs [4]json.RawMessage // the memory of short Args
 }
 
 // readCall decodes a valid envelope without copying the arguments. If a name occurs
@@ -74,7 +74,7 @@ func readCall(envelope []byte) (*Call, error) {
 		case "input":
 			c.Input = value
 		case "args":
-			c.Args = c.room[:0]
+			c.Args = c.shortArgs[:0]
 			for _, arg := range scan.Elements(value) {
 				c.Args = append(c.Args, arg)
 			}

@@ -167,8 +167,8 @@ func readResume(text []byte) (*Resumed, error) {
 	return r, nil
 }
 
-// settle reports to the host what the task waits for.
-func (w *waiting) settle(h Host) error {
+// report reports to the host what the task waits for.
+func (w *waiting) report(h Host) error {
 	// The handler has returned, so the soft time limit cannot interrupt it. The
 	// host still refuses a guest that has not asked for the remaining time.
 	_, _ = h.Call(OpRemaining, nil)

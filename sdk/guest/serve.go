@@ -46,7 +46,7 @@ func serve(h Host, envelope []byte, strict bool) int32 {
 	ctx.Log = newLogger(h, t.settings().level)
 	out, err := recovered(t, ctx)
 	if w := waits(err); w != nil {
-		if err = w.settle(h); err == nil {
+		if err = w.report(h); err == nil {
 			return 0
 		}
 	}

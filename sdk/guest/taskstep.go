@@ -64,8 +64,8 @@ func (t *Task[In, Out]) Poll(w *WorkflowBuilder, in Of[In]) Step[Out] {
 // Loop repeats the task until an expression over result and index is true, at
 // most the given number of times. In the input, Expr("result") is the result of
 // the previous iteration.
-func (t *Task[In, Out]) Loop(w *WorkflowBuilder, in Of[In], until string, most int) Step[Out] {
-	return step[Out](w, t.stepName(), func(n *wire.WorkflowNode) { n.Loop = &wire.Loop{Do: *t.call(w, in), Until: until, Max: most} })
+func (t *Task[In, Out]) Loop(w *WorkflowBuilder, in Of[In], until string, limit int) Step[Out] {
+	return step[Out](w, t.stepName(), func(n *wire.WorkflowNode) { n.Loop = &wire.Loop{Do: *t.call(w, in), Until: until, Max: limit} })
 }
 
 // stepName returns the default name of a step: the task's name without its

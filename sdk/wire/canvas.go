@@ -116,7 +116,7 @@ func (s *scanner) canvas(c *Canvas, depth int) error {
 			return err
 		}
 		if !ok {
-			return s.settle(c, call, seen)
+			return s.finish(c, call, seen)
 		}
 		place, err := s.canvasField(c, call, name, depth+1)
 		if err != nil {
@@ -132,9 +132,9 @@ func (s *scanner) canvas(c *Canvas, depth int) error {
 	}
 }
 
-// settle validates the combination of fields and stores the call in c if c is a
+// finish validates the combination of fields and stores the call in c if c is a
 // signature.
-func (s *scanner) settle(c *Canvas, call *Call, seen uint64) error {
+func (s *scanner) finish(c *Canvas, call *Call, seen uint64) error {
 	kinds := seen >> kindPlace & (1<<len(canvasFields) - 1)
 	switch {
 	case kinds == 0:
@@ -200,7 +200,7 @@ func (s *scanner) canvasField(c *Canvas, call *Call, name []byte, depth int) (pl
 }
 
 // canvases decodes a list of canvases. An empty list is not nil.
-func (s *scanner) canvases(depth, most int) ([]Canvas, error) {
+func (s *scanner) canvases(depth, limit int) ([]Canvas, error) {
 	if s.peek() != '[' {
 		return nil, s.want("a list of calls and canvases")
 	}
@@ -211,8 +211,8 @@ func (s *scanner) canvases(depth, most int) ([]Canvas, error) {
 		if err != nil || !ok {
 			return list, err
 		}
-		if len(list) == most {
-			return nil, reason("has more than %d entries", most)
+		if len(list) == limit {
+			return nil, reason("has more than %d entries", limit)
 		}
 		list = append(list, Canvas{})
 		if err := s.canvas(&list[len(list)-1], depth+1); err != nil {

@@ -103,14 +103,14 @@ func (s *scanner) schedule(d *ScheduleDefinition, own bool) error {
 	case err != nil:
 		return err
 	case own:
-		return d.settleOwn()
+		return d.validateOwn()
 	}
-	return d.settle(call, seen)
+	return d.finish(call, seen)
 }
 
-// settleOwn returns an error for fields that a workflow's own schedule cannot
+// validateOwn returns an error for fields that a workflow's own schedule cannot
 // have.
-func (d *ScheduleDefinition) settleOwn() error {
+func (d *ScheduleDefinition) validateOwn() error {
 	switch {
 	case d.Canvas != nil:
 		return &FieldError{Field: "canvas", Reason: "not allowed in a workflow's schedule, which always runs the workflow: leave it out"}
@@ -120,9 +120,9 @@ func (d *ScheduleDefinition) settleOwn() error {
 	return nil
 }
 
-// settle validates the combination of fields and stores the call if the
+// finish validates the combination of fields and stores the call if the
 // schedule runs one.
-func (d *ScheduleDefinition) settle(call *Call, seen uint64) error {
+func (d *ScheduleDefinition) finish(call *Call, seen uint64) error {
 	switch {
 	case d.Canvas != nil && d.Workflow != "":
 		return &FieldError{Field: "workflow", Reason: "cannot be used together with canvas"}

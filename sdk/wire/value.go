@@ -87,7 +87,7 @@ func (s *scanner) float(lowest, highest float64) (float64, error) {
 }
 
 // strings decodes a list of strings with at most the given number of entries.
-func (s *scanner) strings(most int) ([]string, error) {
+func (s *scanner) strings(limit int) ([]string, error) {
 	if s.peek() != '[' {
 		return nil, s.want("a list of strings")
 	}
@@ -98,8 +98,8 @@ func (s *scanner) strings(most int) ([]string, error) {
 		if err != nil || !ok {
 			return list, err
 		}
-		if len(list) == most {
-			return nil, reason("has more than %d entries", most)
+		if len(list) == limit {
+			return nil, reason("has more than %d entries", limit)
 		}
 		v, err := s.string()
 		if err != nil {
@@ -218,7 +218,7 @@ func (s *scanner) object(depth int) ([]byte, error) {
 }
 
 // labels decodes an object whose values are strings.
-func (s *scanner) labels(most int) (map[string]string, error) {
+func (s *scanner) labels(limit int) (map[string]string, error) {
 	if s.peek() != '{' {
 		return nil, s.want("an object of strings")
 	}
@@ -229,8 +229,8 @@ func (s *scanner) labels(most int) (map[string]string, error) {
 		if err != nil || !ok {
 			return m, err
 		}
-		if len(m) == most {
-			return nil, reason("has more than %d entries", most)
+		if len(m) == limit {
+			return nil, reason("has more than %d entries", limit)
 		}
 		key := string(name)
 		v, err := s.string()

@@ -16,8 +16,8 @@ type connKey struct{}
 
 // NewHTTPServer returns a server with at most so many connections. A worker cannot check
 // tokens, so any connection gives way to new ones until its whole request has arrived.
-func NewHTTPServer(h http.Handler, most int) *http.Server {
-	conns := connlimit.New(most, max(most/2, 1))
+func NewHTTPServer(h http.Handler, limit int) *http.Server {
+	conns := connlimit.New(limit, max(limit/2, 1))
 	return &http.Server{
 		ReadHeaderTimeout: 15 * time.Second, IdleTimeout: 2 * time.Minute,
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },

@@ -157,7 +157,7 @@ func (b *builder) property(object *Schema, f *field, args map[int]string) (*Sche
 			}
 		}
 	}
-	if err := p.settled(); err != nil {
+	if err := p.validateExamples(); err != nil {
 		return nil, err
 	}
 	if p.Default != nil {

@@ -216,8 +216,8 @@ func (s *Schema) value(text string) (json.RawMessage, error) {
 	return v, nil
 }
 
-// settled validates defaults and examples with their own schema.
-func (s *Schema) settled() error {
+// validateExamples validates defaults and examples with their own schema.
+func (s *Schema) validateExamples() error {
 	values := s.Examples
 	if s.Default != nil {
 		values = append(slices.Clip(values), s.Default)

@@ -29,12 +29,12 @@ func (h *Handlers) admitBackfill(req *endpoint.Request, b *calendar.Backfill) er
 		return submit.Refuse(wire.CodeTooLarge, "the parameters of %d runs have more than %d MiB in total: "+
 			"split the time into several backfills, or pass references to large data", b.Ticks, queue.MaxOpenMeta/2>>20)
 	}
-	return h.makeRoom(req, b)
+	return h.deleteOldest(req, b)
 }
 
-// makeRoom deletes the oldest finished backfills of a namespace until a new one fits.
+// deleteOldest deletes the oldest finished backfills of a namespace until a new one fits.
 // If it cannot fit, nothing is deleted.
-func (h *Handlers) makeRoom(req *endpoint.Request, b *calendar.Backfill) error {
+func (h *Handlers) deleteOldest(req *endpoint.Request, b *calendar.Backfill) error {
 	all, ids := h.backfills(b.Namespace)
 	count, bytes := len(all)+1, len(b.Meta)
 	for i := range all {
