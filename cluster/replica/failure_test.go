@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -92,5 +93,37 @@ func TestFindShort_findsTasksAnywhere(t *testing.T) {
 	}
 	if ids, _ := r.FindShort(t.Context(), "other", "12345678", false); len(ids) != 0 {
 		t.Errorf("found in another namespace: %v", ids)
+	}
+}
+
+// With very many unfinished tasks, the machine does not look at all of them.
+func TestFindShort_findsAllMatchesAmongManyTasks(t *testing.T) {
+	r := newRig(t)
+	r.ended(queue.ID{1})
+	submit := func(ids ...queue.ID) {
+		calls := command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}}
+		for _, id := range ids {
+			calls.List = append(calls.List, command.Call{ID: id, Payload: (&queue.Payload{}).Append(nil)})
+		}
+		r.do(&command.Submit{Namespace: "default", Calls: calls})
+	}
+	const parts, size = 160, 250
+	twin := func(kind, n byte) queue.ID { return queue.ID{0: kind, 6: 0x70, 12: 0x12, 13: 0x34, 14: n} }
+	for n := range byte(parts) {
+		ids := []queue.ID{twin(2, n)}
+		for i := range byte(size) {
+			ids = append(ids, queue.ID{0: 3, 6: 0x70, 14: n, 15: i})
+		}
+		submit(ids...)
+	}
+	if err := r.Checkpoint(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for n := range byte(10) {
+		submit(twin(4, n))
+		ids, err := r.FindShort(t.Context(), "default", fmt.Sprintf("1234%02x00", n), false)
+		if want := []queue.ID{twin(2, n), twin(4, n)}; err != nil || !slices.Equal(ids, want) {
+			t.Errorf("found %v instead of %v, %v", ids, want, err)
+		}
 	}
 }

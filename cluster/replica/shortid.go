@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
@@ -26,22 +27,24 @@ func (r *Replica) FindShort(ctx context.Context, namespace, text string, runs bo
 }
 
 func (r reader) findShort(ctx context.Context, namespace, text string, runs bool) ([]queue.ID, error) {
-	var ids []queue.ID // if memory has none at an index, the store has them at all later ones
-	err := r.atOneIndex(func(r reader) error { ids = r.machine.FindShort(namespace, text, runs, shortMatches); return nil })
-	if len(ids) > 0 || err != nil {
-		return ids, err
-	}
-	keyFuncs := []func(uint16, queue.ID) []byte{keys.Live, keys.Finished}
+	live, finished := keys.Live, keys.Finished
 	if runs {
-		keyFuncs = []func(uint16, queue.ID) []byte{keys.EndedRun}
+		live, finished = keys.LiveRun, keys.EndedRun
 	}
-	for _, key := range keyFuncs {
-		ids, err := r.scanShort(ctx, namespace, text, runs, key)
-		if len(ids) > 0 || err != nil {
-			return ids, err
+	var ids []queue.ID // the store has the others at all later indexes
+	var all bool
+	_ = r.atOneIndex(func(r reader) error { ids, all = r.machine.FindShort(namespace, text, runs, shortMatches); return nil })
+	if !all {
+		stored, err := r.scanShort(ctx, namespace, text, runs, live)
+		if err != nil {
+			return nil, err
 		}
+		ids = slices.Compact(slices.SortedFunc(slices.Values(append(ids, stored...)), queue.ID.Compare))
 	}
-	return nil, nil
+	if len(ids) > 0 {
+		return ids, nil
+	}
+	return r.scanShort(ctx, namespace, text, runs, finished)
 }
 
 func (r reader) scanShort(ctx context.Context, namespace, text string, runs bool, key func(uint16, queue.ID) []byte) (ids []queue.ID, err error) {

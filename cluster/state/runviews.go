@@ -1,6 +1,7 @@
 package state
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/windrow-dev/windrow/queue"
@@ -160,31 +161,32 @@ func (m *Machine) IsUpcoming(id queue.ID) bool {
 const shortVisits = 20_000
 
 // FindShort returns the ids of unfinished tasks or runs with a short id, at most limit. If
-// there are very many tasks, it finds only some: the others are in the store.
-func (m *Machine) FindShort(namespace, text string, runs bool, limit int) (ids []queue.ID) {
+// there are very many, all is false, and it looks only at those that the store may not have yet.
+func (m *Machine) FindShort(namespace, text string, runs bool, limit int) (ids []queue.ID, all bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	seen := 0
-	add := func(id queue.ID, in string) (more bool) {
-		if in == namespace && id.IsShort(text) {
+	add := func(id queue.ID, in string, unfinished bool) {
+		if unfinished && len(ids) < limit && in == namespace && id.IsShort(text) {
 			ids = append(ids, id)
 		}
-		seen++
-		return seen < shortVisits && len(ids) < limit
 	}
 	if runs {
-		for id, r := range m.runs.byID { // order: sorted below
-			if !add(id, r.namespace) {
-				break
-			}
+		list := slices.Values(m.dirty.runs)
+		if all = len(m.runs.byID) <= shortVisits; all {
+			list = maps.Values(m.runs.byID) // order: sorted below
+		}
+		for r := range list {
+			add(r.id, r.namespace, all || m.runs.byID[r.id] == r)
 		}
 	} else {
-		for id, t := range m.tasks.byID { // order: sorted below
-			if !add(id, t.spec.Namespace) {
-				break
-			}
+		list := slices.Values(m.dirty.tasks)
+		if all = len(m.tasks.byID) <= shortVisits; all {
+			list = maps.Values(m.tasks.byID) // order: sorted below
+		}
+		for t := range list {
+			add(t.id, t.spec.Namespace, all || m.tasks.byID[t.id] == t)
 		}
 	}
 	slices.SortFunc(ids, queue.ID.Compare)
-	return ids
+	return ids, all
 }
