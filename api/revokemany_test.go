@@ -1,9 +1,12 @@
 package api_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/tasks"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -56,5 +59,40 @@ func TestRevokeTasks(t *testing.T) {
 	}
 	for _, query := range []string{"label=", "label=a", "label==b"} {
 		b.do("GET", "/v1/tasks?"+query, "").problem(400, wire.CodeBadRequest)
+	}
+}
+
+// A revoked task that is still running is listed again, but only its termination counts once more.
+func TestRevokeTasks_countsEachTaskOnce(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	b.node.Assign(t, b.submit(`{"task":"etl.load"}`))
+	for i, c := range []struct {
+		terminate string
+		want      int
+	}{{"false", 1}, {"false", 0}, {"true", 1}, {"true", 0}} {
+		var out wire.RevokedMany
+		if b.do("POST", "/v1/tasks/revoke", `{"task":"etl.load","terminate":`+c.terminate+`}`).ok(200, &out); out.Revoked != c.want {
+			t.Errorf("request %d: %+v, want %d", i, out, c.want)
+		}
+	}
+}
+
+// outdatedTasks lists one upcoming task too many, as if it had finished since.
+type outdatedTasks struct{ tasks.Backend }
+
+func (o outdatedTasks) UpcomingTasks(ctx context.Context, f queue.Filter, next queue.ID) ([]queue.Range, queue.ID, error) {
+	list, rest, err := o.Backend.UpcomingTasks(ctx, f, next)
+	return []queue.Range{{First: list[0].First.Run().Plus(1), N: list[0].First.Ordinal() + list[0].N - 1}}, rest, err
+}
+
+func TestRevokeTasks_skipsNoUpcomingTaskAfterARefusal(t *testing.T) {
+	t.Parallel()
+	b := start(t, func(c *api.Config) { c.Backends.Tasks = outdatedTasks{c.Backends.Tasks} })
+	b.canvas(`{"chain":[{"task":"etl.main"},{"task":"etl.main"},{"map":{"task":{"task":"etl.load"},"items":[1,2,3,4,5,6,7,8,9]}}]}`)
+	b.succeed(b.find(func(*queue.View) bool { return true }), "1")
+	var out wire.RevokedMany
+	if b.do("POST", "/v1/tasks/revoke", `{"task":"etl.load","limit":1}`).ok(200, &out); out != (wire.RevokedMany{Revoked: 1, More: true}) {
+		t.Errorf("%+v", out)
 	}
 }

@@ -81,14 +81,14 @@ func (h *Handlers) revokeUpcoming(req *endpoint.Request, f queue.Filter, ask *wi
 			return out, err
 		}
 		for _, x := range list {
-			for from := uint32(0); from < x.N; from += command.MaxSubmit {
+			for from := uint32(0); from < x.N; {
 				if out.Revoked >= ask.Limit {
 					out.More = true
 					return out, nil
 				}
 				cmd := &command.RevokeMany{Namespace: f.Namespace, Terminate: ask.Terminate}
-				for i := from; i < min(x.N, from+command.MaxSubmit) && out.Revoked+len(cmd.IDs) < ask.Limit; i++ {
-					cmd.IDs = append(cmd.IDs, x.First.Plus(i))
+				for ; from < x.N && len(cmd.IDs) < min(command.MaxSubmit, ask.Limit-out.Revoked); from++ {
+					cmd.IDs = append(cmd.IDs, x.First.Plus(from))
 				}
 				r, _, err := req.Propose(cmd)
 				if err != nil {

@@ -26,7 +26,8 @@ func (m *Machine) revoke(c *command.Revoke) command.Result {
 	return command.Result{}
 }
 
-// revokeMany revokes the unfinished tasks of a list.
+// revokeMany revokes the unfinished tasks of a list. A revoked task stays unfinished while it runs,
+// or while its batch starts. It counts as refused unless this command is the first to terminate it.
 func (m *Machine) revokeMany(c *command.RevokeMany) command.Result {
 	var out command.Result
 	for i, id := range c.IDs {
@@ -37,6 +38,9 @@ func (m *Machine) revokeMany(c *command.RevokeMany) command.Result {
 		if t == nil || t.spec.Namespace != c.Namespace || t.flags&flagDead != 0 || t.hidden() {
 			out.Refused = append(out.Refused, uint32(i))
 			continue
+		}
+		if t.flags&flagRevoked != 0 && (!c.Terminate || t.assignment == nil || t.flags&flagTerminate != 0) {
+			out.Refused = append(out.Refused, uint32(i))
 		}
 		m.entry.Spend()
 		m.revokeTask(t, c.Terminate)
