@@ -80,7 +80,8 @@ func (p *requestFilter) answerIfRedundant(rpc raft.RPC, request *raft.InstallSna
 	}
 	go func() { // it ends with the connection at the latest
 		_, err := io.Copy(io.Discard, rpc.Reader)
-		rpc.Respond(&raft.InstallSnapshotResponse{Term: request.Term, Success: err == nil}, err)
+		// The leader takes the response as a confirmation for reads, and this server can have voted for another one meanwhile.
+		rpc.Respond(&raft.InstallSnapshotResponse{Term: max(request.Term, p.raft.Load().CurrentTerm()), Success: err == nil}, err)
 	}()
 	return true
 }

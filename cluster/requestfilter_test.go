@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"errors"
+	"io"
 	"math"
 	"slices"
 	"strings"
@@ -75,6 +77,26 @@ func TestRaft_lateSnapshotDeletesNoEntries(t *testing.T) {
 	}
 	c.leader().mustPropose("later")
 	c.same()
+}
+
+func TestRaft_lateSnapshotConfirmsNoFormerLeader(t *testing.T) {
+	t.Parallel()
+	s := mustCluster(t, 1, Config{}).leader()
+	_, index := s.mustPropose("kept")
+	term := s.raft.CurrentTerm()
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("x"), Addr: []byte("127.0.0.1:1")}
+	data, sender := io.Pipe()
+	response := make(chan raft.RPCResponse, 1)
+	request := &raft.InstallSnapshotRequest{RPCHeader: header, Term: term, LastLogIndex: index, LastLogTerm: term}
+	if !s.transport.guard.answerIfRedundant(raft.RPC{Reader: data, RespChan: response}, request) {
+		t.Fatal("the snapshot is not redundant")
+	}
+	if err := errors.Join(s.transport.toSelf(&raft.AppendEntriesRequest{RPCHeader: header, Term: term + 1}), sender.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if got := (<-response).Response.(*raft.InstallSnapshotResponse); got.Term <= term {
+		t.Errorf("confirmed term %d after a later one had begun", got.Term)
+	}
 }
 
 func TestSkipSnapshot_leavesTheEntriesAfterIt(t *testing.T) {
