@@ -348,3 +348,17 @@ func TestWorkflowRun_rerunOfCopiesLabels(t *testing.T) {
 		}
 	}
 }
+
+// deletedRun has no tasks, like a run that was deleted between two reads.
+type deletedRun struct{ runs.TaskReader }
+
+func (deletedRun) RunTasks(string, queue.ID, uint32, int) ([]workflow.NodeView, bool, error) {
+	return nil, false, nil
+}
+
+func TestRunNode_isNotFoundAfterItsRunWasDeleted(t *testing.T) {
+	t.Parallel()
+	b := start(t, func(c *api.Config) { c.Backends.Runs.TaskReader = deletedRun{c.Backends.Runs.TaskReader} })
+	b.do("PUT", "/v1/workflows/etl", etl).ok(201, nil)
+	b.do("GET", "/v1/runs/"+b.begin("etl", "{}").String()+"/tasks/check", "").problem(404, wire.CodeNotFound)
+}

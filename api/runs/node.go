@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
 
@@ -23,8 +24,8 @@ func (h *Handlers) getRunTask(req *endpoint.Request) error {
 	}
 	base, _ := v.Graph.Ordinals(n)
 	nodes, _, err := h.backend.RunTasks(req.Namespace, req.ID, base, 1)
-	if err != nil || len(nodes) == 0 {
-		return err
+	if err != nil || len(nodes) == 0 { // deleted meanwhile
+		return cmp.Or(err, noRun(req.Namespace, req.ID))
 	}
 	out := wire.RunNode{RunTask: runTaskOf(&nodes[0]), After: namesOf(&v, v.Graph.Ups(n)), Before: namesOf(&v, v.Graph.After(n))}
 	if out.Node = nodes[0].Name; nodes[0].Task.State == queue.Success && nodes[0].Task.ResultBlob == "" {
