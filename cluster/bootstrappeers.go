@@ -56,7 +56,8 @@ func (n *Node) bootstrapSelf() folder.BootstrapServer {
 
 func (n *Node) newBootstrapper() *bootstrapper {
 	self := n.bootstrapSelf()
-	g := &bootstrapper{self: self, expect: n.cfg.BootstrapExpect, known: map[string]folder.BootstrapServer{self.ID: self}, store: n.cfg.Folder.SaveBootstrapServers}
+	g := &bootstrapper{self: self, expect: n.cfg.BootstrapExpect,
+		known: map[string]folder.BootstrapServer{self.ID: self}, store: n.cfg.Folder.SaveBootstrapServers}
 	g.existing.Store(n.cfg.Folder.WasMember())
 	if set := n.cfg.Folder.BootstrapServers(); len(set) > 0 {
 		for _, f := range set {
@@ -131,9 +132,11 @@ func (g *bootstrapper) checkConflict(o bootstrapMessage) error {
 	case !ok:
 		return nil // it joins later
 	case mine.Incarnation != o.Self.Incarnation:
-		return fmt.Errorf("server %q lost its data directory while the cluster was created: empty the data directories of all %d servers and start them again", o.Self.ID, len(g.known))
+		return fmt.Errorf("server %q lost its data directory while the cluster was created: empty the data directories of all %d servers and start them again",
+			o.Self.ID, len(g.known))
 	case o.Fixed != "" && o.Fixed != g.fixed:
-		return fmt.Errorf("server %q has already agreed to create a cluster with other servers: set --bootstrap-expect to the number of servers, empty their data directories and start them again", o.Self.ID)
+		return fmt.Errorf("server %q has already agreed to create a cluster with other servers: "+
+			"set --bootstrap-expect to the number of servers, empty their data directories and start them again", o.Self.ID)
 	}
 	return nil
 }

@@ -133,7 +133,8 @@ func (n *Node) resolveDispute(index uint64, all []serverChecksum, right uint64) 
 		text := fmt.Sprintf("the servers' states differ at log entry %d, and no state has a majority", index)
 		if old := n.disputed.Swap(&text); old == nil {
 			n.differences.Add(1)
-			n.log.Error("the servers' states differ, and no state has a majority: the leader's is used. Remove the wrong server from the cluster, then let it join with an empty data directory",
+			n.log.Error("the servers' states differ, and no state has a majority: the leader's is used. "+
+				"Remove the wrong server from the cluster, then let it join with an empty data directory",
 				"index", index, "checksums", fmt.Sprint(checksums(all)))
 		}
 		return

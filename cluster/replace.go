@@ -23,7 +23,8 @@ func (n *Node) freeAddress(ctx context.Context, q joinRequest) error {
 		return refuse("address %s belongs to server %q: remove it from the cluster first", q.RaftAddr, nodeOf(old.ID))
 	}
 	if !n.answers(ctx, raft.Server{ID: memberID(q.ID, q.Incarnation), Address: old.Address}) {
-		return fmt.Errorf("address %s belongs to server %q, and the leader cannot reach the new server there: check --advertise-raft and the firewall", q.RaftAddr, nodeOf(old.ID))
+		return fmt.Errorf(
+			"address %s belongs to server %q, and the leader cannot reach the new server there: check --advertise-raft and the firewall", q.RaftAddr, nodeOf(old.ID))
 	}
 	n.log.Warn("a new server has the address of a member: removing the member", "id", nodeOf(old.ID), "new_id", q.ID, "raft_addr", q.RaftAddr)
 	return n.awaitChange(n.raft.RemoveServer(old.ID, 0, changeLimit))

@@ -270,7 +270,8 @@ func (s *server) start() error {
 	if addr == "" {
 		addr = testnode.FreeAddr(s.t) // no other test takes it while the server is stopped
 	}
-	if s.net, err = peer.Listen(peer.Config{Addr: addr, NodeID: s.folder.NodeID(), Log: log, Cluster: s.folder.Cluster, TLS: s.tls, Secrets: func() [][]byte { return [][]byte{make([]byte, peer.MinSecret)} }}); err != nil {
+	if s.net, err = peer.Listen(
+		peer.Config{Addr: addr, NodeID: s.folder.NodeID(), Log: log, Cluster: s.folder.Cluster, TLS: s.tls, Secrets: func() [][]byte { return [][]byte{make([]byte, peer.MinSecret)} }}); err != nil {
 		return errors.Join(err, s.folder.Close())
 	}
 	s.addr = s.net.Addr().String()

@@ -31,7 +31,8 @@ func TestChart_passesOptions(t *testing.T) {
 		t.Skip("needs helm: " + install["helm"])
 	}
 	values := filepath.Join(t.TempDir(), "values.yaml")
-	if err := os.WriteFile(values, []byte("workers: {options: {max_module: 100000000, queues: [mail, reports], insecure: false, log_level: debug}, env: [{name: OTEL_TRACES_SAMPLER, value: always_off}]}\n"), 0o600); err != nil {
+	if err := os.WriteFile(values,
+		[]byte("workers: {options: {max_module: 100000000, queues: [mail, reports], insecure: false, log_level: debug}, env: [{name: OTEL_TRACES_SAMPLER, value: always_off}]}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	out, err := exec.CommandContext(t.Context(), "helm", "template", "helm/windrow", "--values", values).CombinedOutput()

@@ -45,7 +45,8 @@ func Start(ctx context.Context, python string, script []byte, env ...string) (*W
 	if err := os.WriteFile(filepath.Join(dir, "script.py"), script, 0o600); err != nil {
 		return nil, err
 	}
-	w.redis = exec.Command("redis-server", "--port", "0", "--unixsocket", "redis.sock", "--dir", dir, "--appendonly", "yes", "--appendfsync", "always", "--save", "")
+	w.redis = exec.Command("redis-server", "--port", "0", "--unixsocket", "redis.sock",
+		"--dir", dir, "--appendonly", "yes", "--appendfsync", "always", "--save", "")
 	w.redis.Dir = dir
 	if err := w.redis.Start(); err != nil {
 		return nil, err

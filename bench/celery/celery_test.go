@@ -105,7 +105,8 @@ func fill(t *testing.T, address string) {
 		t.Fatal(err)
 	}
 	defer func() { _ = c.Close(context.Background()) }()
-	if _, err := c.Exec(t.Context(), "CREATE TABLE customers AS SELECT id, 'customer ' || id AS name FROM generate_series(1, 10000) AS id; ALTER TABLE customers ADD PRIMARY KEY (id)").ReadAll(); err != nil {
+	if _, err := c.Exec(t.Context(),
+		"CREATE TABLE customers AS SELECT id, 'customer ' || id AS name FROM generate_series(1, 10000) AS id; ALTER TABLE customers ADD PRIMARY KEY (id)").ReadAll(); err != nil {
 		t.Fatal(err)
 	}
 }

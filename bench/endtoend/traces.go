@@ -29,7 +29,8 @@ func traces(ctx context.Context, b *bench) error {
 		for _, share := range []string{"0", "0.1", "1"} {
 			name, env := "no traces", []string(nil)
 			if share != "0" {
-				name, env = share+" of the requests traced", []string{"OTEL_EXPORTER_OTLP_ENDPOINT=" + collector.URL, "OTEL_TRACES_SAMPLER=parentbased_traceidratio", "OTEL_TRACES_SAMPLER_ARG=" + share}
+				name, env = share+" of the requests traced", []string{"OTEL_EXPORTER_OTLP_ENDPOINT=" + collector.URL,
+					"OTEL_TRACES_SAMPLER=parentbased_traceidratio", "OTEL_TRACES_SAMPLER_ARG=" + share}
 			}
 			received.Store(0)
 			if err := b.traced(ctx, name, env); err != nil {

@@ -35,7 +35,8 @@ func shut(t *testing.T, j *Journal) {
 func moves(index uint64, n int) []entry.Transition {
 	var out []entry.Transition
 	for k := range n {
-		out = append(out, entry.Transition{ID: queue.ID{byte(index), byte(k)}, Namespace: "n", Queue: "q", Task: "m.t", To: queue.Success, Attempt: 1, Schedule: entry.ScheduleEvent(k % 3), Shadow: []string{"", "s"}[k%2]})
+		out = append(out, entry.Transition{ID: queue.ID{byte(index), byte(k)}, Namespace: "n", Queue: "q", Task: "m.t",
+			To: queue.Success, Attempt: 1, Schedule: entry.ScheduleEvent(k % 3), Shadow: []string{"", "s"}[k%2]})
 	}
 	return out
 }

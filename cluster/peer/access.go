@@ -72,7 +72,8 @@ func (n *Net) permit(name string, who identity) error {
 	case to == ToWorkers, who.role == RoleServer && (member || to == ToServers && who.cluster == ClusterID{}):
 		return nil
 	case who.role == RoleWorker:
-		return &Error{Code: CodeForbidden, Message: fmt.Sprintf("%s is not allowed for workers: node %q needs a certificate with the name windrow://server", name, who.node)}
+		return &Error{Code: CodeForbidden,
+			Message: fmt.Sprintf("%s is not allowed for workers: node %q needs a certificate with the name windrow://server", name, who.node)}
 	}
 	return &Error{Code: CodeForbidden, Message: fmt.Sprintf("%s is only for members of the cluster, and node %q has not joined it", name, who.node)}
 }

@@ -80,7 +80,8 @@ func checkName(cert *x509.Certificate, file, addr string) error {
 	if len(names) > 0 {
 		has = "is for " + strings.Join(names, ", ")
 	}
-	return fmt.Errorf("--tls-cert %s %s, but other nodes connect to %s: issue it with subjectAltName=%s:%s, or change --advertise-raft", file, has, host, kind, host)
+	return fmt.Errorf(
+		"--tls-cert %s %s, but other nodes connect to %s: issue it with subjectAltName=%s:%s, or change --advertise-raft", file, has, host, kind, host)
 }
 
 // ExpiresSoon is the remaining time from which a node warns about its
@@ -116,7 +117,8 @@ func (n *Net) checkTLS() error {
 		return fmt.Errorf("%w\n`windrow tls init` creates certificates with everything that nodes need", err)
 	}
 	if time.Until(expires) < ExpiresSoon {
-		n.log.Warn("this node's certificate expires soon", "file", n.cfg.TLS.Cert, "expires", expires.Format(time.DateTime), "fix", "renew it with windrow tls init; no restart is necessary")
+		n.log.Warn("this node's certificate expires soon", "file", n.cfg.TLS.Cert, "expires", expires.Format(time.DateTime),
+			"fix", "renew it with windrow tls init; no restart is necessary")
 	}
 	return nil
 }

@@ -41,7 +41,8 @@ func (d documents) Documents(kind, namespace, _ string, _ int) (list []command.D
 
 func TestStore_ForTask(t *testing.T) {
 	docs := documents{
-		command.KindModule + "/etl":        map[string]any{"tasks": []any{map[string]any{"name": "load", "capabilities": []string{"http:crm", "connection:other", "http:mail", "connection:none", "connection:api"}}}},
+		command.KindModule +
+			"/etl": map[string]any{"tasks": []any{map[string]any{"name": "load", "capabilities": []string{"http:crm", "connection:other", "http:mail", "connection:none", "connection:api"}}}},
 		command.KindConnection + "/crm":    command.Connection{Type: "http", BaseURL: "https://crm.example", Modules: []string{"etl"}},
 		command.KindConnection + "/api":    command.Connection{Type: "http", BaseURL: "https://crm.example"},
 		command.KindConnection + "/other":  command.Connection{Type: "http", Modules: []string{"report"}},

@@ -130,7 +130,8 @@ func (s *Store) open(task *queue.Spec, name string) (*Target, error) {
 		return nil, notAllowed(task.Module, name)
 	}
 	if _, ok := wire.FindConnectionType(body.Type); !ok {
-		return nil, fmt.Errorf("connection %s has type %s, but tasks can use only %s: to open a plain TCP connection, change the type to tcp", name, body.Type, wire.ConnectionTypeNames())
+		return nil, fmt.Errorf("connection %s has type %s, but tasks can use only %s: to open a plain TCP connection, change the type to tcp",
+			name, body.Type, wire.ConnectionTypeNames())
 	}
 	return s.Target(task.Namespace, name)
 }

@@ -39,7 +39,8 @@ func (s *Store) ForStream(task *queue.Spec, host string, port int) (*Target, err
 	case wanted.isAWS():
 		return nil, fmt.Errorf("connections %s lead to AWS: choose one with endpoint_url=%q", strings.Join(found, " and "), "http://"+found[0])
 	}
-	return nil, fmt.Errorf("the task names several connections for %s (%s): choose one by using its name as the host, such as %q", wanted, strings.Join(found, ", "), found[0])
+	return nil, fmt.Errorf("the task names several connections for %s (%s): choose one by using its name as the host, such as %q",
+		wanted, strings.Join(found, ", "), found[0])
 }
 
 // matching returns the names of the connections that a task names for an address.
@@ -82,7 +83,8 @@ func (s *Store) openHost(task *queue.Spec, wanted address) (*Target, error) {
 func (s *Store) openNamed(task *queue.Spec, g *grants, name string) (*Target, error) {
 	t, err := s.open(task, name)
 	if err == nil && !g.names(name) && t.Type != wire.ConnectionHTTP {
-		return nil, fmt.Errorf("the module has the capability http:%s, but connection %s has type %s: build the module again with the current SDK, which writes connection:%s", name, name, t.Type, name)
+		return nil, fmt.Errorf("the module has the capability http:%s, but connection %s has type %s: "+
+			"build the module again with the current SDK, which writes connection:%s", name, name, t.Type, name)
 	}
 	return t, err
 }

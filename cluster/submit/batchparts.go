@@ -48,7 +48,8 @@ func callSize(c *command.Call) int {
 	if c.Client != nil {
 		client = len(c.Client.Text) + len(c.Client.Call) + 2
 	}
-	return callOverhead + client + len(c.Payload) + len(c.UniqueKey) + len(c.FairnessKey) + len(c.ConcurrencyKey) + len(c.Shadow) + len(c.Debounce.Key) + len(c.Throttle.Key) + 72*len(c.Blobs)
+	return callOverhead + client + len(c.Payload) + len(c.UniqueKey) + len(c.FairnessKey) +
+		len(c.ConcurrencyKey) + len(c.Shadow) + len(c.Debounce.Key) + len(c.Throttle.Key) + 72*len(c.Blobs)
 }
 
 // taskParts divides the tasks of a batch into parts that each fit one command. Each part has

@@ -100,7 +100,8 @@ func (s *Submitter) childCanvas(ctx context.Context, parent *queue.View, version
 // TooLarge returns the error of an attempt whose child runs do not fit one command. They start
 // together with the acceptance of its result, or not at all.
 func TooLarge() *queue.Error {
-	return &queue.Error{Type: ErrCanvasTooLarge, Message: fmt.Sprintf("an attempt can start at most %d child tasks, items and joins (%d KiB): start fewer, or submit them through the API", command.MaxSubmit, command.MaxCommand>>10)}
+	return &queue.Error{Type: ErrCanvasTooLarge, Message: fmt.Sprintf("an attempt can start at most %d child tasks, items and joins (%d KiB): "+
+		"start fewer, or submit them through the API", command.MaxSubmit, command.MaxCommand>>10)}
 }
 
 // inheritLabels adds the labels of the parent task, except those that the canvas sets itself.

@@ -68,7 +68,8 @@ func (s *Submitter) earlier(namespace string, clients []*queue.ClientID, unnamed
 		ids = append(ids, v.ID)
 	}
 	if ids != nil && (len(ids) != len(clients) || unnamed) {
-		return nil, Refuse(wire.CodeIdempotency, "a task with the id %q exists, but not for all calls of this request: choose new ids, and give every call one", known)
+		return nil, Refuse(wire.CodeIdempotency,
+			"a task with the id %q exists, but not for all calls of this request: choose new ids, and give every call one", known)
 	}
 	return ids, nil
 }

@@ -28,7 +28,8 @@ type MapRun struct {
 // MapRun checks the run of a node and returns its parts. Its tasks inherit the labels of the
 // node. If fits is set, there is one part, and one command can create the run. failed says
 // what is wrong with the call or an item; after any other error, try again.
-func (s *Submitter) MapRun(ctx context.Context, node *queue.View, labels []byte, m *MapRun) (parts []command.NewRun, fits bool, failed *queue.Error, err error) {
+func (s *Submitter) MapRun(ctx context.Context, node *queue.View, labels []byte,
+	m *MapRun) (parts []command.NewRun, fits bool, failed *queue.Error, err error) {
 	r, err := s.mapRun(ctx, node, labels, m)
 	if err != nil {
 		failed, err = taskError(ErrInvalidCanvas, err)

@@ -85,7 +85,8 @@ func (s *Submitter) Module(ctx context.Context, namespace string, module *wire.M
 		m.schedules = append(m.schedules, p)
 	}
 	if s.limits.TaskTimeout < defaultTaskTimeout && usesLongestTimeout(module) {
-		m.Info.Warnings = append(slices.Clip(m.Info.Warnings), "tasks without a time limit end after "+wire.Duration(s.limits.TaskTimeout).String()+", which is the --max-timeout of the cluster")
+		m.Info.Warnings = append(slices.Clip(m.Info.Warnings),
+			"tasks without a time limit end after "+wire.Duration(s.limits.TaskTimeout).String()+", which is the --max-timeout of the cluster")
 	}
 	return m, nil
 }
@@ -122,7 +123,8 @@ func (s *Submitter) manifestWorkflow(ctx context.Context, in scope, x *wire.Modu
 			return nil, err
 		}
 		if doc.Module != module {
-			return nil, Refuse(wire.CodeNameTaken, "workflow %q already exists and does not belong to module %s: delete it, or rename the module's workflow", x.Name, module)
+			return nil, Refuse(wire.CodeNameTaken,
+				"workflow %q already exists and does not belong to module %s: delete it, or rename the module's workflow", x.Name, module)
 		}
 	}
 	qualifyDefinition(&d, module+".")
@@ -146,7 +148,8 @@ func (s *Submitter) manifestSchedule(ctx context.Context, in scope, x *wire.Modu
 	}
 	module := in.upload.Info.Name
 	if _, exists := s.cluster.Schedule(workflow.ScheduleName{Namespace: in.namespace, Name: x.Name}); exists && !contains(in.upload.old.Schedules, x.Name) {
-		return nil, Refuse(wire.CodeNameTaken, "schedule %q already exists and does not belong to module %s: delete it, or rename the module's schedule", x.Name, module)
+		return nil, Refuse(wire.CodeNameTaken,
+			"schedule %q already exists and does not belong to module %s: delete it, or rename the module's schedule", x.Name, module)
 	}
 	var d wire.ScheduleDefinition
 	if err := wire.DecodeSchedule(x.Definition, &d); err != nil {

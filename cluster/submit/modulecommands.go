@@ -59,7 +59,8 @@ func (m *Module) command() (upload *command.PutModule, stages []*command.Stage, 
 	}
 	upload.Delete = m.dropped()
 	if size := command.SizeOf(upload); size > queue.MaxProposal-uploadOverhead {
-		return nil, nil, Refuse(wire.CodeTooLarge, "the manifest is too large: with its %d workflows and %d schedules it needs %d KiB; the limit is %d KiB. Create some of them with PUT /v1/workflows and PUT /v1/schedules instead",
+		return nil, nil, Refuse(wire.CodeTooLarge, "the manifest is too large: with its %d workflows and %d schedules it needs %d KiB; the limit is %d KiB. "+
+			"Create some of them with PUT /v1/workflows and PUT /v1/schedules instead",
 			len(upload.Workflows), len(upload.Schedules), size>>10, (queue.MaxProposal-uploadOverhead)>>10)
 	}
 	return upload, stages, nil

@@ -54,7 +54,8 @@ func TestModule_uploadIsOneCommand(t *testing.T) {
 		exist                string // "workflows | schedules"
 	}{
 		{nil, nil, "*command.PutDocument", "|"},
-		{map[string]string{"w": `{"schedule":"@daily",` + graph + `}`, "x": "{" + graph + "}"}, map[string]string{"s": `{"every":"1m","task":".main"}`, "r": `{"every":"1m","workflow":"x"}`}, "*command.PutModule", "w x | w s r"},
+		{map[string]string{"w": `{"schedule":"@daily",` + graph + `}`, "x": "{" + graph + "}"},
+			map[string]string{"s": `{"every":"1m","task":".main"}`, "r": `{"every":"1m","workflow":"x"}`}, "*command.PutModule", "w x | w s r"},
 		{map[string]string{"w": "{" + graph + "}"}, map[string]string{"s": `{"every":"1m","task":".main"}`}, "*command.PutModule", "w | s"},
 		{nil, nil, "*command.PutModule", "|"},
 	} {
@@ -135,7 +136,8 @@ func TestModule_refusesWrongManifests(t *testing.T) {
 		{map[string]string{"w": flow}, map[string]string{"w": `{"every":"1m","task":".main"}`}, wire.CodeInvalidModule, `schedule "w": name: used by the schedule of a workflow`},
 		{map[string]string{"taken": flow}, nil, wire.CodeNameTaken, "does not belong to module shop"},
 		{nil, map[string]string{"s": `{"every":"1m","workflow":"none"}`}, wire.CodeInvalidModule, `schedule "s": no workflow "none"`},
-		{map[string]string{"w": `{"params":{"type":"object","required":["n"]},"tasks":{"a":{"task":".main"}}}`}, map[string]string{"s": `{"every":"1m","workflow":"w"}`}, wire.CodeInvalidModule, `schedule "s": params.n`},
+		{map[string]string{"w": `{"params":{"type":"object","required":["n"]},"tasks":{"a":{"task":".main"}}}`},
+			map[string]string{"s": `{"every":"1m","workflow":"w"}`}, wire.CodeInvalidModule, `schedule "s": params.n`},
 	} {
 		_, err := s.Module(t.Context(), "default", moduleWith("sha256:1", x.workflows, x.schedules))
 		var e *Error

@@ -93,7 +93,8 @@ func (s *Submitter) newSchedule(ctx context.Context, in scope, name string, d *w
 		return nil, err
 	}
 	if len(p.template)+len(p.nextTick)+len(p.Body) > command.MaxCommand {
-		return nil, Refuse(wire.CodeTooLarge, "the schedule is too large: the limit is %d KiB. Pass large arguments as a reference, such as a URL", command.MaxCommand>>10/2)
+		return nil, Refuse(wire.CodeTooLarge,
+			"the schedule is too large: the limit is %d KiB. Pass large arguments as a reference, such as a URL", command.MaxCommand>>10/2)
 	}
 	return p, nil
 }
@@ -125,7 +126,8 @@ func checkWithoutClock(d *wire.ScheduleDefinition, with string) error {
 		name  string
 		given bool
 	}{{"cron", d.Cron != ""}, {"days", d.Days != ""}, {"every", d.Every != nil}, {"at", d.At != nil}, {"solar", d.Solar != nil}, {"timezone", d.Timezone != ""},
-		{"start", d.Start != nil}, {"end", d.End != nil}, {"jitter", d.Jitter != nil}, {"misfire", d.Misfire != ""}, {"misfire_grace", d.MisfireGrace != nil}, {"catchup", d.Catchup}} {
+		{"start", d.Start != nil}, {"end", d.End != nil}, {"jitter", d.Jitter != nil},
+		{"misfire", d.Misfire != ""}, {"misfire_grace", d.MisfireGrace != nil}, {"catchup", d.Catchup}} {
 		if f.given {
 			return fieldError(f.name, "cannot be used together with "+with)
 		}
@@ -158,7 +160,8 @@ func (p *Schedule) Command(lastTick int64) *command.PutDocument {
 	sum.Write(p.Body)
 	sum.Write(p.template)
 	sum.Write(p.nextTick)
-	return &command.PutDocument{Kind: command.KindSchedule, Namespace: p.namespace, Name: p.Name, Body: p.Body, Digest: "sha256:" + hex.EncodeToString(sum.Sum(nil)),
+	return &command.PutDocument{Kind: command.KindSchedule, Namespace: p.namespace,
+		Name: p.Name, Body: p.Body, Digest: "sha256:" + hex.EncodeToString(sum.Sum(nil)),
 		Attributes: command.Attributes{Paused: p.startPaused, Overlap: p.overlap, RunTemplate: p.template, NextTickRun: p.nextTick, Next: p.Next(lastTick)}}
 }
 

@@ -65,7 +65,8 @@ func (s *Submitter) canvasTemplate(ctx context.Context, in scope, canvas *wire.C
 		}
 	}
 	if !r.parts.small() {
-		return nil, Refuse(wire.CodeTooLarge, "the run is too large for a schedule: the limit is %d tasks and joins, with %d KiB in total. Start more tasks from inside a task", command.MaxSubmit, command.MaxCommand>>10)
+		return nil, Refuse(wire.CodeTooLarge, "the run is too large for a schedule: the limit is %d tasks and joins, with %d KiB in total. "+
+			"Start more tasks from inside a task", command.MaxSubmit, command.MaxCommand>>10)
 	}
 	run, err := r.part(0)
 	run.ID = queue.ID{}

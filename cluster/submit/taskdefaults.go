@@ -95,7 +95,8 @@ func (s *Submitter) checkDeclarations(m *wire.Module) error {
 		}
 	}
 	if size > maxManifest {
-		return Refuse(wire.CodeInvalidModule, "the descriptions, params and defaults of the module's tasks have %d bytes in total; the limit is %d", size, maxManifest)
+		return Refuse(wire.CodeInvalidModule,
+			"the descriptions, params and defaults of the module's tasks have %d bytes in total; the limit is %d", size, maxManifest)
 	}
 	return nil
 }

@@ -80,7 +80,8 @@ func checkTaskName(name string) error {
 	case name == "":
 		return fieldError("task", `required: use "MODULE.TASK"`)
 	case !IsLowerName(module):
-		return fieldError("task", `"`+clip(name)+`" is not the full name of a task, and does not start with a valid module name: use "MODULE.TASK", where MODULE is a lower-case letter followed by up to 62 of a-z, 0-9, _ and -`)
+		return fieldError("task", `"`+clip(name)+`" is not the full name of a task, and does not start with a valid module name: `+
+			`use "MODULE.TASK", where MODULE is a lower-case letter followed by up to 62 of a-z, 0-9, _ and -`)
 	case dotted && !IsTask(task):
 		return fieldError("task", `"`+clip(name)+`" does not end with a valid task name: use a letter or _, followed by A-Z, a-z, 0-9, _, . and -`)
 	}

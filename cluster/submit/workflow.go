@@ -58,7 +58,8 @@ func (s *Submitter) workflow(ctx context.Context, in scope, name string, text []
 	w.options = optionsOf(d)
 	w.options.Plan = w.graph.ID
 	w.Doc = WorkflowDoc{Description: d.Description, Tags: d.Tags, Params: d.Params, Tasks: uint32(len(d.Tasks)),
-		Outlets: nodesByAsset(d, func(n *wire.WorkflowNode) []string { return n.Outlets }), Inlets: nodesByAsset(d, func(n *wire.WorkflowNode) []string { return n.Inlets })}
+		Outlets: nodesByAsset(d, func(n *wire.WorkflowNode) []string { return n.Outlets }),
+		Inlets:  nodesByAsset(d, func(n *wire.WorkflowNode) []string { return n.Inlets })}
 	if err := w.Doc.setDefinition(text); err != nil {
 		return nil, fmt.Errorf("compress the definition: %w", err)
 	}
@@ -243,10 +244,12 @@ func (w *Workflow) put(ifVersion uint32, inline bool) (put *command.PutDocument,
 		return nil, nil, err
 	}
 	if len(body) > command.MaxCommand {
-		return nil, nil, Refuse(wire.CodeTooLarge, "the definition is too large: %d KiB compressed; the limit is %d. Move parts into workflows of their own (nodes of kind workflow), and pass large inputs as references", len(body)>>10, command.MaxCommand>>10)
+		return nil, nil, Refuse(wire.CodeTooLarge, "the definition is too large: %d KiB compressed; the limit is %d. "+
+			"Move parts into workflows of their own (nodes of kind workflow), and pass large inputs as references", len(body)>>10, command.MaxCommand>>10)
 	}
 	g := w.graph
-	put = &command.PutDocument{Kind: command.KindWorkflow, Namespace: g.namespace, Name: w.Name, Body: body, Digest: w.digest(body), IfVersion: ifVersion, Workflow: &w.options}
+	put = &command.PutDocument{Kind: command.KindWorkflow, Namespace: g.namespace, Name: w.Name,
+		Body: body, Digest: w.digest(body), IfVersion: ifVersion, Workflow: &w.options}
 	if inline && g.parts.small() && g.parts.size+len(body) <= command.MaxCommand {
 		put.Graph = &g.parts.list[0]
 		return put, nil, nil

@@ -51,7 +51,8 @@ func (s *Submitter) StartRun(ctx context.Context, d *command.Document, in *wire.
 	if err != nil {
 		return nil, err
 	}
-	m := WorkflowRunMeta{Workflow: d.Name, Type: "manual", StartedBy: user, Labels: in.Labels, Note: in.Note, LogicalDate: wire.Time{Time: time.Now().UTC()}, Trace: tracing.Of(ctx).Headers()}
+	m := WorkflowRunMeta{Workflow: d.Name, Type: "manual", StartedBy: user, Labels: in.Labels,
+		Note: in.Note, LogicalDate: wire.Time{Time: time.Now().UTC()}, Trace: tracing.Of(ctx).Headers()}
 	if m.Params, err = schema.Check(doc.Params, in.Params); err != nil {
 		return nil, err
 	}
@@ -65,7 +66,8 @@ func (s *Submitter) StartRun(ctx context.Context, d *command.Document, in *wire.
 		return nil, fieldError("labels", "more than "+strconv.Itoa(MaxLabels))
 	}
 	meta, err := m.encode()
-	return &command.StartRun{Namespace: d.Namespace, Workflow: d.Name, Version: uint32(in.Version), ID: NewRunID(), LogicalDate: m.LogicalDate.UnixNano(), Meta: meta}, err
+	return &command.StartRun{Namespace: d.Namespace, Workflow: d.Name, Version: uint32(in.Version),
+		ID: NewRunID(), LogicalDate: m.LogicalDate.UnixNano(), Meta: meta}, err
 }
 
 // setDates sets the logical date, and the data interval that belongs to it by the schedule

@@ -64,7 +64,8 @@ type attemptResult struct {
 }
 
 func newWebhookLoop(c *Dispatcher, name hookName) *webhookLoop {
-	return &webhookLoop{c: c, name: name, wake: make(chan struct{}, 1), ended: make(chan attemptResult), open: map[uint64]*pendingEvent{}, finished: map[uint64]bool{}}
+	return &webhookLoop{c: c, name: name, wake: make(chan struct{}, 1),
+		ended: make(chan attemptResult), open: map[uint64]*pendingEvent{}, finished: map[uint64]bool{}}
 }
 
 func (r *webhookLoop) run(ctx context.Context) {

@@ -13,7 +13,8 @@ import (
 
 // happened maps event types to readable texts. Other types use their names.
 var happened = map[string]string{
-	"task.pending": "queued", "task.received": "received by a worker", "task.retry": "failed, will be retried", "task.success": "succeeded", "task.failure": "failed",
+	"task.pending": "queued", "task.received": "received by a worker",
+	"task.retry": "failed, will be retried", "task.success": "succeeded", "task.failure": "failed",
 	"task.upstream_failed": "not run because an upstream task failed", "task.deferred": "waiting for other runs",
 	"run.running": "started", "run.success": "succeeded",
 	"schedule.skipped": "skipped a tick", "schedule.missed": "missed ticks", "schedule.failed": "failed to start its run",

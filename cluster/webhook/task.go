@@ -60,7 +60,8 @@ func (t *TaskSender) submit(ctx context.Context, d *Delivery) error {
 		return &queue.PermanentError{Err: failed}
 	}
 	key := d.Name + "/" + EventID(&d.Event)
-	results, err := t.Proposer.Propose(ctx, &command.Submit{Namespace: d.Namespace, Runs: []command.NewRun{run}, Idem: &command.Idempotency{Route: "webhooks", Key: key}})
+	results, err := t.Proposer.Propose(
+		ctx, &command.Submit{Namespace: d.Namespace, Runs: []command.NewRun{run}, Idem: &command.Idempotency{Route: "webhooks", Key: key}})
 	if err == nil && results[0].Code != command.OK {
 		err = fmt.Errorf("%s: %s", results[0].Code, results[0].Detail)
 	}

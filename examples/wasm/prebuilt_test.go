@@ -75,8 +75,9 @@ func TestWordCount(t *testing.T) {
 	for in, want := range map[string]string{
 		``:   `{"lines":0,"words":0,"different":0,"characters":0,"bytes":0,"top":[]}`,
 		`""`: `{"lines":0,"words":0,"different":0,"characters":0,"bytes":0,"top":[]}`,
-		`"It's \"so-called\" - W\u00d6RLD\ud83d\ude00 \u00d6\n\ud83d it's"`: `{"lines":1,"words":6,"different":5,"characters":34,"bytes":41,"top":[{"word":"it's","count":2},{"word":"so-called","count":1},{"word":"wÖrld😀","count":1},{"word":"Ö","count":1},{"word":"�","count":1}]}`,
-		strings.Repeat("x", 100) + " y":                                     `{"lines":0,"words":2,"different":2,"characters":102,"bytes":102,"top":[{"word":"y","count":1}]}`,
+		`"It's \"so-called\" - W\u00d6RLD\ud83d\ude00 \u00d6\n\ud83d it's"`: `{"lines":1,"words":6,"different":5,"characters":34,"bytes":41,"top":[{"word":"it's","count":2},{"word":"so-called",` +
+			`"count":1},{"word":"wÖrld😀","count":1},{"word":"Ö","count":1},{"word":"�","count":1}]}`,
+		strings.Repeat("x", 100) + " y": `{"lines":0,"words":2,"different":2,"characters":102,"bytes":102,"top":[{"word":"y","count":1}]}`,
 	} {
 		same(t, m.run(t, []byte(in)), []byte(want))
 	}
@@ -129,7 +130,8 @@ func TestStats(t *testing.T) {
 	}
 	same(t, m.run(t, []byte(" [ 7 ] ")), []byte(`{"count":1,"min":7,"max":7,"mean":7,"median":7,"p90":7,"p99":7,"stddev":0}`))
 	same(t, m.run(t, []byte("[-1.5e1,\n15E0]")), []byte(`{"count":2,"min":-15,"max":15,"mean":0,"median":0,"p90":12,"p99":14.7,"stddev":15}`))
-	for in, want := range map[string]string{``: "give a list", `{}`: "give a list", `[]`: "the list is empty", `[1,"2"]`: "element 1 is not a number", `[1e999]`: "element 0 is not a number", `[[1]]`: "element 0"} {
+	for in, want := range map[string]string{``: "give a list", `{}`: "give a list", `[]`: "the list is empty",
+		`[1,"2"]`: "element 1 is not a number", `[1e999]`: "element 0 is not a number", `[[1]]`: "element 0"} {
 		m.fails(t, in, want)
 	}
 }

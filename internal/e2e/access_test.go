@@ -322,7 +322,8 @@ func (a *accessTest) checkFilters() {
 		if op.method != "GET" || strings.Contains(op.path, "{") || !hasNamespace(op) || op.id == "get_events" {
 			continue
 		}
-		for _, o := range []string{"task=" + a.foreign.task, "task=echo", "queue=" + a.foreign.name, "q=" + secretText, "q=" + a.foreign.task[:8], "label=team%3D" + secretText, "error=" + secretText, "cursor=" + a.foreignCursor(op)} {
+		for _, o := range []string{"task=" + a.foreign.task, "task=echo", "queue=" + a.foreign.name, "q=" + secretText,
+			"q=" + a.foreign.task[:8], "label=team%3D" + secretText, "error=" + secretText, "cursor=" + a.foreignCursor(op)} {
 			if r := a.do(op, "namespace_admin", op.path+"?"+o); r.status >= 500 {
 				a.t.Errorf("%s?%s: %d %s", op.path, o, r.status, r.body)
 			}

@@ -20,8 +20,9 @@ func TestAssetsBetweenWorkflows(t *testing.T) {
 	c := n.Client()
 	testnode.Push(t, c, guests.Noop)
 	for name, text := range map[string]string{
-		"load":   `{"tasks": {"load": {"task": "noop.main", "outlets": ["sales"]}}}`,
-		"report": `{"schedule": {"assets": {"all": ["sales", "prices"]}}, "tasks": {"report": {"task": "noop.main", "inlets": "sales", "when": "run.events.exists(e, e.asset == 'prices' && e.extra.rows == 3)"}}}`,
+		"load": `{"tasks": {"load": {"task": "noop.main", "outlets": ["sales"]}}}`,
+		"report": `{"schedule": {"assets": {"all": ["sales", "prices"]}}, "tasks": {"report": {"task": "noop.main", "inlets": "sales", "when": ` +
+			`"run.events.exists(e, e.asset == 'prices' && e.extra.rows == 3)"}}}`,
 	} {
 		if _, err := c.PutWorkflowText(t.Context(), name, []byte(text), false, false); err != nil {
 			t.Fatal(err)

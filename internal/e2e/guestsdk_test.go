@@ -236,7 +236,8 @@ func TestGuestSDK(t *testing.T) {
 		return got
 	}
 	for _, call := range []windrow.Call{
-		{Input: json.RawMessage(`{"x":1,"y":2}`)}, {Args: json.RawMessage(`[1,2]`)}, {Kwargs: json.RawMessage(`{"x":1,"y":2}`)}, {Args: json.RawMessage(`[1]`), Kwargs: json.RawMessage(`{"y":2}`)}, {Args: json.RawMessage(`[-7]`)},
+		{Input: json.RawMessage(`{"x":1,"y":2}`)}, {Args: json.RawMessage(`[1,2]`)}, {Kwargs: json.RawMessage(`{"x":1,"y":2}`)},
+		{Args: json.RawMessage(`[1]`), Kwargs: json.RawMessage(`{"y":2}`)}, {Args: json.RawMessage(`[-7]`)},
 	} {
 		call.Task = "g.add"
 		if got := run(call); got.State != wire.StateSuccess || string(got.Result) != "3" {
@@ -248,7 +249,8 @@ func TestGuestSDK(t *testing.T) {
 	checkOutcomes(t, run)
 	checkLogs(t, c, run)
 	checkLimits(t, run)
-	for how, want := range map[string][2]string{"goroutine": {"trap", "panic: elsewhere\n"}, "deadlock": {"trap", "fatal error: all goroutines are asleep"}, "exit": {"exit_code", ""}, "leave": {"", ""}} {
+	for how, want := range map[string][2]string{"goroutine": {"trap", "panic: elsewhere\n"},
+		"deadlock": {"trap", "fatal error: all goroutines are asleep"}, "exit": {"exit_code", ""}, "leave": {"", ""}} {
 		got := run(windrow.Call{Task: "g.die", Input: json.RawMessage(`"` + how + `"`)})
 		kind := ""
 		if got.Error != nil {

@@ -25,7 +25,8 @@ import (
 const keycloakRealm = `{
   "realm": "company", "enabled": true, "groups": [{"name": "sales-team"}],
   "users": [
-    {"username": "ann", "email": "ann@example.com", "emailVerified": true, "firstName": "Ann", "lastName": "A", "enabled": true, "groups": ["/sales-team"], "credentials": [{"type": "password", "value": "secret"}]},
+    {"username": "ann", "email": "ann@example.com", "emailVerified": true, "firstName": "Ann", "lastName": "A", "enabled": true, "groups": ["/sales-team"],
+     "credentials": [{"type": "password", "value": "secret"}]},
     {"username": "bob", "email": "bob@example.com", "emailVerified": true, "firstName": "Bob", "lastName": "B", "enabled": true, "credentials": [{"type": "password", "value": "secret"}]}
   ],
   "clients": [{
@@ -145,7 +146,8 @@ func TestKeycloak(t *testing.T) {
 	if err := os.WriteFile(secret, []byte("client secret"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	n.Flags = []string{"--auth", "token", "--public-url", n.URL(), "--oidc-issuer", issuer, "--oidc-client-id", "windrow", "--oidc-client-secret-file", secret, "--oidc-roles", "sales-team=developer:sales"}
+	n.Flags = []string{"--auth", "token", "--public-url", n.URL(), "--oidc-issuer", issuer, "--oidc-client-id",
+		"windrow", "--oidc-client-secret-file", secret, "--oidc-roles", "sales-team=developer:sales"}
 	n.Start()
 	person := func() *browser {
 		jar, err := cookiejar.New(nil)

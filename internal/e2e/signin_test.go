@@ -194,7 +194,8 @@ func TestSignIn_verifiesWhoAnswers(t *testing.T) {
 	if p := bob.do("PUT", n.URL()+"/v1/runs/"+second.ID+"/note?namespace=sales", `{"note":"too expensive"}`); p.status != 204 {
 		t.Errorf("bob cannot write a note: %d %s", p.status, p.text)
 	}
-	if p := ann.do("GET", n.URL()+"/v1/runs/"+second.ID+"?namespace=sales", ""); !strings.Contains(p.text, `"started_by":"ann@example.com"`) || !strings.Contains(p.text, `"note":"too expensive","note_by":"bob@example.com"`) {
+	if p := ann.do("GET", n.URL()+"/v1/runs/"+second.ID+"?namespace=sales", ""); !strings.Contains(p.text, `"started_by":"ann@example.com"`) ||
+		!strings.Contains(p.text, `"note":"too expensive","note_by":"bob@example.com"`) {
 		t.Errorf("the run does not say who did what: %s", p.text)
 	}
 	var log bytes.Buffer

@@ -87,7 +87,8 @@ func Load(name string) (*Keyring, error) {
 	}
 	k, err := Parse(text)
 	if err != nil {
-		return nil, fmt.Errorf("%s is damaged or not a key file: %w. Restore it from a backup, or copy the file from another server; without this key, stored secrets cannot be read", name, err)
+		return nil, fmt.Errorf("%s is damaged or not a key file: %w. "+
+			"Restore it from a backup, or copy the file from another server; without this key, stored secrets cannot be read", name, err)
 	}
 	return k, nil
 }

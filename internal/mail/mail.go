@@ -110,7 +110,8 @@ func options(to *Server, within time.Duration, line *line, config *tls.Config) [
 	if to.Security == Clear {
 		policy = mail.NoTLS
 	}
-	o := []mail.Option{mail.WithPort(to.Port), mail.WithTimeout(within), mail.WithTLSConfig(config), mail.WithTLSPolicy(policy), mail.WithDialContextFunc(line.dial)}
+	o := []mail.Option{mail.WithPort(to.Port), mail.WithTimeout(within),
+		mail.WithTLSConfig(config), mail.WithTLSPolicy(policy), mail.WithDialContextFunc(line.dial)}
 	if to.Login != "" || to.Password != "" {
 		o = append(o, mail.WithSMTPAuth(mail.SMTPAuthAutoDiscover), mail.WithUsername(to.Login), mail.WithPassword(to.Password))
 	}

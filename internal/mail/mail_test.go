@@ -73,7 +73,8 @@ func TestSend_supportsEveryServer(t *testing.T) {
 			if err != nil || status != 250 || len(got) != 1 {
 				t.Fatalf("%d, %v, %d mails", status, err, len(got))
 			}
-			if m := got[0]; m.From != "windrow@example.com" || !slices.Equal(m.To, letter().To) || strings.TrimSpace(m.Text) != letter().Text || m.Header.Get("Message-Id") != "<windrow.1@example.com>" || m.Header.Get("Auto-Submitted") != "auto-generated" {
+			if m := got[0]; m.From != "windrow@example.com" || !slices.Equal(m.To, letter().To) || strings.TrimSpace(m.Text) != letter().Text ||
+				m.Header.Get("Message-Id") != "<windrow.1@example.com>" || m.Header.Get("Auto-Submitted") != "auto-generated" {
 				t.Errorf("%+v", m)
 			}
 		})

@@ -15,9 +15,11 @@ type Metric struct {
 // have their own values.
 var (
 	moves    = Metric{"windrow_task_transitions_total", "Committed task transitions that this node has applied, by new state.", "counter", []string{"state"}}
-	failures = Metric{"windrow_task_failures_total", "Task transitions with an error, by error type. Types that guests choose count as guest.", "counter", []string{"type"}}
+	failures = Metric{"windrow_task_failures_total",
+		"Task transitions with an error, by error type. Types that guests choose count as guest.", "counter", []string{"type"}}
 	requests = Metric{"windrow_http_requests_total", "HTTP responses, by route and status code.", "counter", []string{"method", "route", "code"}}
-	seconds  = Metric{"windrow_http_request_seconds", "Time until the response started, by route. Includes the time spent waiting for results.", "histogram", []string{"method", "route"}}
+	seconds  = Metric{"windrow_http_request_seconds",
+		"Time until the response started, by route. Includes the time spent waiting for results.", "histogram", []string{"method", "route"}}
 
 	pending   = Metric{"windrow_queue_pending", "Tasks that wait for a slot.", "gauge", []string{"namespace", "queue"}}
 	scheduled = Metric{"windrow_queue_scheduled", "Tasks that wait for their start time.", "gauge", []string{"namespace", "queue"}}
@@ -28,13 +30,16 @@ var (
 	quotaUsed  = Metric{"windrow_quota_used", "Used amount of a namespace's quota.", "gauge", []string{"namespace", "quota"}}
 	quotaLimit = Metric{"windrow_quota_limit", "Limit of a namespace's quota. Left out if there is none.", "gauge", []string{"namespace", "quota"}}
 
-	attempts    = Metric{"windrow_webhook_attempts_total", "Webhook deliveries that this node attempted as leader, by result: delivered, failed (will be retried) or given_up.", "counter", []string{"result"}}
+	attempts = Metric{"windrow_webhook_attempts_total",
+		"Webhook deliveries that this node attempted as leader, by result: delivered, failed (will be retried) or given_up.", "counter", []string{"result"}}
 	delivery    = Metric{"windrow_webhook_delivery_seconds", "Time from a transition until its delivery to a webhook, measured by the leader.", "histogram", nil}
 	undelivered = Metric{"windrow_webhook_pending", "Webhook events that are not delivered yet.", "gauge", []string{"namespace", "webhook"}}
 
-	spans = Metric{"windrow_trace_spans_total", "Spans of OpenTelemetry traces, by result: sent, or dropped because the collector does not accept them.", "counter", []string{"result"}}
+	spans = Metric{"windrow_trace_spans_total",
+		"Spans of OpenTelemetry traces, by result: sent, or dropped because the collector does not accept them.", "counter", []string{"result"}}
 
-	panics = Metric{"windrow_observer_panics_total", "Panics of parts that follow applied log entries, such as metrics and events. Each one is a bug; tasks are not affected.", "counter", []string{"observer"}}
+	panics = Metric{"windrow_observer_panics_total",
+		"Panics of parts that follow applied log entries, such as metrics and events. Each one is a bug; tasks are not affected.", "counter", []string{"observer"}}
 
 	leader    = Metric{"windrow_leader", "1 on the leader, otherwise 0.", "gauge", nil}
 	term      = Metric{"windrow_raft_term", "Raft term.", "gauge", nil}
@@ -47,9 +52,11 @@ var (
 	taken     = Metric{"windrow_worker_slots_taken", "Tasks that are assigned to workers.", "gauge", nil}
 	free      = Metric{"windrow_disk_free_bytes", "Free disk space for the data directory.", "gauge", nil}
 	needed    = Metric{"windrow_disk_min_free_bytes", "Free disk space that the node needs to accept new work.", "gauge", nil}
-	differs   = Metric{"windrow_state_differences", "How often this node has found a difference between the servers' states since it started. Alert above 0.", "gauge", nil}
-	weak      = Metric{"windrow_sandbox_missing_layers", "Essential sandbox layers (Landlock, seccomp) that this node lacks. Alert above 0.", "gauge", nil}
-	isolated  = Metric{"windrow_isolated_entries", "Log entries that were applied only in part, because the rest made the state machine panic. Alert above 0.", "gauge", nil}
+	differs   = Metric{"windrow_state_differences",
+		"How often this node has found a difference between the servers' states since it started. Alert above 0.", "gauge", nil}
+	weak     = Metric{"windrow_sandbox_missing_layers", "Essential sandbox layers (Landlock, seccomp) that this node lacks. Alert above 0.", "gauge", nil}
+	isolated = Metric{"windrow_isolated_entries",
+		"Log entries that were applied only in part, because the rest made the state machine panic. Alert above 0.", "gauge", nil}
 )
 
 // List contains all metrics in the order of the documentation.

@@ -71,7 +71,8 @@ func TestMetrics_areAllWritten(t *testing.T) {
 	}
 	for _, line := range []string{`windrow_task_transitions_total{state="failure"} 2`, `windrow_task_failures_total{type="guest"} 1`,
 		`windrow_http_requests_total{code="202",method="POST",route="/v1/tasks"} 1`, "windrow_leader 1",
-		`windrow_trace_spans_total{result="dropped"} 2`, `windrow_webhook_attempts_total{result="failed"} 1`, "windrow_webhook_delivery_seconds_sum 2", `windrow_webhook_pending{namespace="n",webhook="w0000"} 2`,
+		`windrow_trace_spans_total{result="dropped"} 2`, `windrow_webhook_attempts_total{result="failed"} 1`,
+		"windrow_webhook_delivery_seconds_sum 2", `windrow_webhook_pending{namespace="n",webhook="w0000"} 2`,
 		`windrow_quota_used{namespace="n0000",quota="running"} 1`, `windrow_quota_limit{namespace="n0000",quota="tasks"} 9`} {
 		if !strings.Contains(out, line) {
 			t.Errorf("no line %s", line)
@@ -115,7 +116,9 @@ func TestQuotasOfManyNamespaces_areBounded(t *testing.T) {
 // -update, it writes the file.
 func TestDocs_areCurrent(t *testing.T) {
 	var b strings.Builder
-	b.WriteString("# Metrics\n\nEach node provides metrics for Prometheus at `/metrics`:\n\n```sh\ncurl -s http://127.0.0.1:8080/metrics | grep windrow_queue\n```\n\nExisting names and labels do not change; new ones can be added. The usual metrics of Go and of the process\n(`go_…`, `process_…`) are included, too.\n\n| Metric | Kind | Labels | Meaning |\n| --- | --- | --- | --- |\n")
+	b.WriteString("# Metrics\n\nEach node provides metrics for Prometheus at `/metrics`:\n\n```sh\ncurl -s http://127.0.0.1:8080/metrics | grep windrow_queue\n```\n\n" +
+		"Existing names and labels do not change; new ones can be added. " +
+		"The usual metrics of Go and of the process\n(`go_…`, `process_…`) are included, too.\n\n| Metric | Kind | Labels | Meaning |\n| --- | --- | --- | --- |\n")
 	for _, m := range List {
 		labels := "–"
 		if len(m.Labels) > 0 {

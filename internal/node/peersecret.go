@@ -39,7 +39,8 @@ func (n *Node) peerSecrets() (func() [][]byte, error) {
 	}
 	list := parsePeerSecrets(text)
 	if list == nil {
-		return nil, fmt.Errorf("each line of %s must be a peer secret of at least %d characters: create one with `head -c 32 /dev/urandom | base64 > FILE`", name, peer.MinSecret)
+		return nil, fmt.Errorf(
+			"each line of %s must be a peer secret of at least %d characters: create one with `head -c 32 /dev/urandom | base64 > FILE`", name, peer.MinSecret)
 	}
 	f := &peerSecretFile{name: name, last: list}
 	return f.read, nil
@@ -104,7 +105,8 @@ func (n *Node) protectSecrets() error {
 		n.log.Warn("the administrator's token is sent unencrypted: everyone on the network can read it",
 			"http_addr", n.cfg.HTTPAddr, "fix", "set --tls-cert, --tls-key and --tls-ca")
 	}
-	for _, name := range []string{n.cfg.TLSKey, n.cfg.SecretsKeyFile, n.cfg.MetricsTokenFile, n.cfg.OIDCSecretFile, n.folder.Path(keys.FileName), n.folder.Path(auth.FileName)} {
+	for _, name := range []string{n.cfg.TLSKey, n.cfg.SecretsKeyFile, n.cfg.MetricsTokenFile,
+		n.cfg.OIDCSecretFile, n.folder.Path(keys.FileName), n.folder.Path(auth.FileName)} {
 		if name == "" {
 			continue
 		}

@@ -140,7 +140,8 @@ func checkSandboxLayers(missing []string, system string, allowed bool) error {
 	if allowed || system != "linux" {
 		return nil
 	}
-	return fmt.Errorf("the sandbox for guests lacks %s: this needs Linux 5.13 or newer, a container runtime that permits it, and a windrowd built with CGO_ENABLED=0. To run trusted modules anyway, start windrowd with --allow-weak-sandbox",
+	return fmt.Errorf("the sandbox for guests lacks %s: this needs Linux 5.13 or newer, a container runtime that permits it, "+
+		"and a windrowd built with CGO_ENABLED=0. To run trusted modules anyway, start windrowd with --allow-weak-sandbox",
 		strings.Join(missing, " and "))
 }
 

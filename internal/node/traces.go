@@ -15,7 +15,8 @@ const flushWithin = 2 * time.Second
 
 // openTracer starts to record traces if a collector is configured.
 func (n *Node) openTracer(ctx context.Context) (err error) {
-	n.tracer, err = tracing.New(ctx, tracing.Config{Endpoint: n.cfg.OTLPEndpoint, Version: n.cfg.Release, Node: n.folder.NodeID(), Log: n.log, Exported: n.metrics.SpansExported})
+	n.tracer, err = tracing.New(
+		ctx, tracing.Config{Endpoint: n.cfg.OTLPEndpoint, Version: n.cfg.Release, Node: n.folder.NodeID(), Log: n.log, Exported: n.metrics.SpansExported})
 	if err != nil {
 		return fmt.Errorf("send traces (--otlp-endpoint): %w", err)
 	}

@@ -164,7 +164,8 @@ func (l *Location) Object(name string) *Location {
 
 // errNoCredentials is what users read instead of a refusal by the server, which
 // would also accept requests without credentials.
-var errNoCredentials = errors.New("no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, create ~/.aws/credentials, or give this machine a role that can use the bucket")
+var errNoCredentials = errors.New(
+	"no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, create ~/.aws/credentials, or give this machine a role that can use the bucket")
 
 // required returns credentials from the first place that has some.
 type required struct{ credentials.Chain }

@@ -71,7 +71,8 @@ func (u *Upload) Write(p []byte) (int, error) {
 func (u *Upload) send() error {
 	k := len(u.sent)
 	if k == maxParts {
-		return u.to.explain("write", fmt.Errorf("the backup has more than %d parts of %d MiB: add part_size=%dMiB to the URL", maxParts, u.to.partSize>>20, u.to.partSize>>18))
+		return u.to.explain(
+			"write", fmt.Errorf("the backup has more than %d parts of %d MiB: add part_size=%dMiB to the URL", maxParts, u.to.partSize>>20, u.to.partSize>>18))
 	}
 	sum := sha256.Sum256(u.part) // the server refuses a part that was damaged on its way
 	part, err := u.to.core.PutObjectPart(u.ctx, u.to.Bucket, u.to.Key, u.id, k+1, bytes.NewReader(u.part), int64(len(u.part)),

@@ -47,7 +47,8 @@ func (c *Cluster) Join(w *Node) {
 func (c *Cluster) Found(flags ...string) {
 	c.t.Helper()
 	for i, n := range c.Nodes {
-		n.Flags = append(append([]string{"--node-id", fmt.Sprintf("n%d", i+1), "--bootstrap-expect", fmt.Sprint(len(c.Nodes)), "--join", c.join()}, flags...), n.Flags...)
+		n.Flags = append(
+			append([]string{"--node-id", fmt.Sprintf("n%d", i+1), "--bootstrap-expect", fmt.Sprint(len(c.Nodes)), "--join", c.join()}, flags...), n.Flags...)
 	}
 	c.Start()
 }

@@ -95,7 +95,8 @@ func (p *SignInProvider) authorize(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	p.codes[code] = signInCode{query.Get("redirect_uri"), query.Get("nonce"), query.Get("code_challenge")}
 	p.mu.Unlock()
-	http.Redirect(w, r, query.Get("redirect_uri")+"?"+url.Values{"code": {code}, "state": {query.Get("state")}}.Encode(), http.StatusFound) //nolint:gosec // only tests can reach it
+	answer := url.Values{"code": {code}, "state": {query.Get("state")}}
+	http.Redirect(w, r, query.Get("redirect_uri")+"?"+answer.Encode(), http.StatusFound) //nolint:gosec // only tests can reach it
 }
 
 // token exchanges a code, which works once.
@@ -119,7 +120,8 @@ func (p *SignInProvider) token(w http.ResponseWriter, r *http.Request) {
 		reply(w, 400, map[string]any{"error": "invalid_grant"})
 		return
 	}
-	claims := map[string]any{"iss": p.URL, "aud": SignInClient, "sub": "person", "iat": time.Now().Unix(), "exp": time.Now().Add(time.Minute).Unix(), "nonce": code.nonce}
+	claims := map[string]any{"iss": p.URL, "aud": SignInClient, "sub": "person",
+		"iat": time.Now().Unix(), "exp": time.Now().Add(time.Minute).Unix(), "nonce": code.nonce}
 	maps.Copy(claims, p.person)
 	if p.change != nil {
 		p.change(claims)

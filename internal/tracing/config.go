@@ -85,7 +85,8 @@ func newTracer(ctx context.Context, cfg Config, exporter sdktrace.SpanExporter) 
 	about, err := resource.New(ctx,
 		resource.WithTelemetrySDK(),
 		resource.WithHost(),
-		resource.WithAttributes(attribute.String("service.name", "windrow"), attribute.String("service.version", cfg.Version), attribute.String("service.instance.id", cfg.Node)),
+		resource.WithAttributes(attribute.String("service.name", "windrow"),
+			attribute.String("service.version", cfg.Version), attribute.String("service.instance.id", cfg.Node)),
 		resource.WithFromEnv()) // the last one takes precedence
 	if errors.Is(err, resource.ErrPartialResource) {
 		cfg.Log.Warn("some attributes of this node are missing in traces: correct OTEL_RESOURCE_ATTRIBUTES", "err", err)

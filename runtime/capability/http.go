@@ -198,7 +198,8 @@ func notForGuests(name, value string) string {
 	switch {
 	case name == "":
 		return "is not a valid header name"
-	case slices.Contains([]string{"host", "content-length", "transfer-encoding", "connection", "te", "trailer", "upgrade", "keep-alive", "accept-encoding", "range", "expect"}, small),
+	case slices.Contains(
+		[]string{"host", "content-length", "transfer-encoding", "connection", "te", "trailer", "upgrade", "keep-alive", "accept-encoding", "range", "expect"}, small),
 		strings.HasPrefix(small, "proxy-"):
 		return "is set by the host: leave it out"
 	}

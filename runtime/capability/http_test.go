@@ -109,8 +109,10 @@ func TestHostileRequests(t *testing.T) {
 	}
 	for _, ask := range []string{
 		`{"method":"GET","path":"/../admin"}`, `{"method":"GET","path":"/%2e%2E/admin"}`, `{"method":"GET","path":"/a%2f..%2f..%2fadmin"}`, `{"method":"GET","path":"/..\\admin"}`,
-		`{"method":"GET","path":"/a b"}`, `{"method":"GET","path":"/a\r\nX: y"}`, `{"method":"GET","path":"/%zz"}`, `{"method":"GET","path":"/a#b"}`, `{"method":"get","path":"/a"}`, `{"method":"CONNECT","path":"/a"}`,
-		`{"method":"GET HTTP/1.1\r\nX: y"}`, `{"method":"GET","headers":{"X":"y\r\nZ: 1"}}`, `{"method":"GET","headers":{"X\r\nZ":"y"}}`, `{"method":"GET","headers":{"Host":"inner"}}`, `{"method":"GET","headers":{"Transfer-Encoding":"chunked"}}`,
+		`{"method":"GET","path":"/a b"}`, `{"method":"GET","path":"/a\r\nX: y"}`,
+		`{"method":"GET","path":"/%zz"}`, `{"method":"GET","path":"/a#b"}`, `{"method":"get","path":"/a"}`, `{"method":"CONNECT","path":"/a"}`,
+		`{"method":"GET HTTP/1.1\r\nX: y"}`, `{"method":"GET","headers":{"X":"y\r\nZ: 1"}}`,
+		`{"method":"GET","headers":{"X\r\nZ":"y"}}`, `{"method":"GET","headers":{"Host":"inner"}}`, `{"method":"GET","headers":{"Transfer-Encoding":"chunked"}}`,
 		`{"method":"GET","path":"/long"}`, `{"method":"GET","url":"http://a"}`, `[]`, ``,
 	} {
 		if a, _, err := do(t, local(t), c, ask, ""); err == nil {

@@ -16,7 +16,8 @@ func NewLimit(limit int) *Limit { return &Limit{NewBudget(int64(limit))} }
 // session counts until its Serve has returned.
 func (l *Limit) Open(namespace string, open func() (Session, error)) (Session, error) {
 	if !l.open.Take(namespace, 1) {
-		return nil, &Error{Unreachable, fmt.Sprintf("namespace %s has too many open connections on this node: try again later, or run fewer of its tasks concurrently", namespace)}
+		return nil, &Error{Unreachable,
+			fmt.Sprintf("namespace %s has too many open connections on this node: try again later, or run fewer of its tasks concurrently", namespace)}
 	}
 	s, err := open()
 	if err != nil {

@@ -81,7 +81,8 @@ const tmpPrefix = "tmp-"
 
 func newCompiler(h *Host) *compiler {
 	c := &compiler{
-		h: h, turns: make(chan struct{}, compilesAtOnce), own: make(chan struct{}, compilesAtOnce), imports: make(chan struct{}, importsAtOnce(&h.cfg, runtime.NumCPU())),
+		h: h, turns: make(chan struct{}, compilesAtOnce), own: make(chan struct{}, compilesAtOnce),
+		imports: make(chan struct{}, importsAtOnce(&h.cfg, runtime.NumCPU())),
 		running: map[string]*compilation{}, languages: map[string]*language{},
 		images:     &imageCache{dir: h.cfg.CacheDir, max: h.cfg.Images, uses: map[string]*imageUse{}},
 		namespaces: namespaceTurns{turns: map[string]*namespaceTurn{}}, refused: refusals{recent: map[string]recentRefusal{}},
@@ -328,7 +329,8 @@ func (c *compiler) child(file, tmp string, args []string) error {
 	case ctx.Err() != nil:
 		return ErrClosed
 	case outOfMemory(said):
-		return refusal(fmt.Sprintf("compiling the module needs more than %d GiB of memory. An administrator can raise this limit with windrowd --module-limits", 2*max(c.h.cfg.CompileLimits, 1)))
+		return refusal(fmt.Sprintf("compiling the module needs more than %d GiB of memory. An administrator can raise this limit with windrowd --module-limits",
+			2*max(c.h.cfg.CompileLimits, 1)))
 	case werr != nil:
 		return fmt.Errorf("compile: %w", werr)
 	}

@@ -82,7 +82,8 @@ func TestGoGuest(t *testing.T) {
 		if err := json.Unmarshal(o.Result, &got); err != nil {
 			t.Fatalf("%v: %s %+v", err, o.Result, o.Error)
 		}
-		if got.In != "hello" || got.Slept < 25 || !got.NoFiles || len(got.Env) != 2 || got.Width != 80 || !slices.Equal(got.Args, []string{"printer", "-width", "80"}) || seen[got.Random] || string(o.Log) != "slept\n" {
+		if got.In != "hello" || got.Slept < 25 || !got.NoFiles || len(got.Env) != 2 || got.Width != 80 ||
+			!slices.Equal(got.Args, []string{"printer", "-width", "80"}) || seen[got.Random] || string(o.Log) != "slept\n" {
 			t.Errorf("%s, log %q", o.Result, o.Log)
 		}
 		seen[got.Random] = true

@@ -220,7 +220,8 @@ func hostileHost(t *testing.T, script string, change ...func(*Config)) *Host {
 func TestHostileChild(t *testing.T) {
 	for _, c := range []struct{ script, want string }{
 		{"garbage", queue.ErrCrashed}, {"kind", queue.ErrCrashed}, {"huge", queue.ErrCrashed}, {"seq", queue.ErrCrashed},
-		{"skip", queue.ErrCrashed}, {"long", queue.ErrCrashed}, {"unasked", queue.ErrCrashed}, {"question", queue.ErrCrashed}, {"stream", queue.ErrCrashed}, {"leave", queue.ErrCrashed}, {"future", queue.ErrCrashed},
+		{"skip", queue.ErrCrashed}, {"long", queue.ErrCrashed}, {"unasked", queue.ErrCrashed}, {"question", queue.ErrCrashed},
+		{"stream", queue.ErrCrashed}, {"leave", queue.ErrCrashed}, {"future", queue.ErrCrashed},
 		{"late", queue.ErrTimeout}, {"crash", queue.ErrCrashed}, {"memory", queue.ErrOutOfMemory}, {"nothing", queue.ErrCrashed},
 		{"stall", queue.ErrCrashed}, {"chatter", queue.ErrCrashed},
 		{"early", queue.ErrUnavailable}, {"die", queue.ErrUnavailable},

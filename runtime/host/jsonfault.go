@@ -25,7 +25,8 @@ func notJSON(body []byte, fault *json.SyntaxError) error {
 		return fmt.Errorf("the output is not valid JSON: byte %d starts %s, which JSON does not support. Use null instead", fault.Offset, name)
 	}
 	if at(body, fault) == '\'' {
-		return fmt.Errorf("the output is not valid JSON: byte %d starts a string in single quotes, but JSON requires double quotes. In Python, use json.dumps", fault.Offset)
+		return fmt.Errorf(
+			"the output is not valid JSON: byte %d starts a string in single quotes, but JSON requires double quotes. In Python, use json.dumps", fault.Offset)
 	}
 	return fmt.Errorf("the output is not valid JSON: %w (byte %d)", fault, fault.Offset)
 }

@@ -67,7 +67,8 @@ func failure(a *Attempt, r *frame.Result) *queue.Error {
 	case frame.ExitStack:
 		return &queue.Error{Type: queue.ErrStackOverflow, Message: "stack overflow in the guest"}
 	case frame.ExitMemory:
-		return &queue.Error{Type: queue.ErrOutOfMemory, Message: fmt.Sprintf("the guest exceeded its limit of %s for memory and files", size(a.memory())), Trace: text(r.Trace)}
+		return &queue.Error{Type: queue.ErrOutOfMemory,
+			Message: fmt.Sprintf("the guest exceeded its limit of %s for memory and files", size(a.memory())), Trace: text(r.Trace)}
 	case frame.ExitOutput:
 		return tooLong(a)
 	case frame.ExitSoft:

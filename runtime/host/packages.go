@@ -64,7 +64,8 @@ func (c *compiler) storedPackages(l *language, m *Module, s *archiveParts, tmp s
 	if err := c.refused.find(dir); err != nil {
 		return nil, err
 	}
-	b := &imageBuild{code: l.dir, from: []*storedImage{l.base}, archive: s.packages, dir: filepath.Join(tmp, "packages"), within: c.h.cfg.importWithin, cpu: importCPU, silent: true}
+	b := &imageBuild{code: l.dir, from: []*storedImage{l.base}, archive: s.packages,
+		dir: filepath.Join(tmp, "packages"), within: c.h.cfg.importWithin, cpu: importCPU, silent: true}
 	if err := os.Mkdir(b.dir, 0o700); err != nil {
 		return nil, err
 	}

@@ -146,7 +146,8 @@ func TestStream_operations(t *testing.T) {
 		}, []operation{openCache, op(abi.OpPoll, -1, 1), read, read, op(abi.OpClose, 1), openCache}, []string{secure, "\x01", "half", "-13", "", secure}},
 		"closed": {echo, []operation{openCache, op(abi.OpClose, 1), op(abi.OpClose, 1), read, op(abi.OpSend, 1, "x"), op(abi.OpPoll, 0, 1)},
 			[]string{secure, "", "-5", "-5", "-5", "-5"}},
-		"wrong arguments": {echo, []operation{op(abi.OpClose), op(abi.OpSend, 0, "x"), op(abi.OpSend, 33, "x"), op(abi.OpSend, -1, "x"), op(abi.OpPoll), op(abi.OpPoll, "abc"), openCache, op(abi.OpReceive, 1), op(abi.OpReceive, 1, 0, 0)},
+		"wrong arguments": {echo, []operation{op(abi.OpClose), op(abi.OpSend, 0, "x"), op(abi.OpSend, 33, "x"),
+			op(abi.OpSend, -1, "x"), op(abi.OpPoll), op(abi.OpPoll, "abc"), openCache, op(abi.OpReceive, 1), op(abi.OpReceive, 1, 0, 0)},
 			[]string{"-5", "-5", "-5", "-5", "-5", "-5", secure, "-5", "-5"}},
 		"unreachable": {echo, []operation{op(abi.OpConnect, `{"host":"other"}`), openCache}, []string{"-9", secure}},
 	} {

@@ -74,7 +74,8 @@ func (f *walker) locals() {
 		f.valueType(at, c.u8())
 	}
 	if c.err == nil && sum > uint64(f.lim.Locals) {
-		c.limit(at, "the function has %s locals including parameters; the limit is %s. Split it, or keep its variables in memory", thousands(int(min(sum, 1<<40))), thousands(f.lim.Locals))
+		c.limit(at, "the function has %s locals including parameters; the limit is %s. Split it, or keep its variables in memory",
+			thousands(int(min(sum, 1<<40))), thousands(f.lim.Locals))
 		return
 	}
 	f.nlocals = uint32(sum)

@@ -15,9 +15,11 @@ func (f *walker) account(at int) {
 	f.work += work
 	switch {
 	case memory > f.lim.CompileMemory:
-		c.limit(at, "the engine might need %s MiB to compile the function; the limit is %s MiB. Split it%s", thousands(memory>>20), thousands(f.lim.CompileMemory>>20), w.why())
+		c.limit(at, "the engine might need %s MiB to compile the function; the limit is %s MiB. Split it%s",
+			thousands(memory>>20), thousands(f.lim.CompileMemory>>20), w.why())
 	case f.work > f.lim.CompileTime:
-		c.limit(at, "the engine might need %s to compile the module up to this function, and %s for the function alone; the limit is %s. Split it%s", f.work.Round(time.Millisecond), work.Round(time.Millisecond), f.lim.CompileTime, w.why())
+		c.limit(at, "the engine might need %s to compile the module up to this function, and %s for the function alone; the limit is %s. Split it%s",
+			f.work.Round(time.Millisecond), work.Round(time.Millisecond), f.lim.CompileTime, w.why())
 	case f.targets > f.lim.TotalTargets:
 		c.limit(at, "the br_tables up to here have %s targets; the limit is %s per module. Split the module", thousands(f.targets), thousands(f.lim.TotalTargets))
 	}

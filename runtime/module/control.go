@@ -147,7 +147,8 @@ func (f *walker) branchTable(at int) {
 	f.weight.Blocks += n + 1
 	f.weight.Targets += n + 1
 	if f.weight.Targets > f.lim.TableTargets {
-		c.limit(at, "the br_tables of the function have more than %s targets in total: split the function, or turn a large switch into a lookup in memory", thousands(f.lim.TableTargets))
+		c.limit(at, "the br_tables of the function have more than %s targets in total: split the function, or turn a large switch into a lookup in memory",
+			thousands(f.lim.TableTargets))
 	}
 }
 

@@ -37,7 +37,8 @@ func (r *reader) nameSection() {
 		at := c.pos
 		size := c.u32()
 		if c.err == nil && uint64(size) > uint64(c.left()) {
-			c.invalid(at, "a list of names claims %s bytes, but only %s are left in the section: strip the module (wasm-strip)", thousands(int(size)), thousands(c.left()))
+			c.invalid(at, "a list of names claims %s bytes, but only %s are left in the section: strip the module (wasm-strip)",
+				thousands(int(size)), thousands(c.left()))
 		}
 		if c.err != nil {
 			return

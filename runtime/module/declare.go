@@ -158,13 +158,15 @@ func (r *reader) tableSizes(at int) {
 		size := t.min
 		if t.grown {
 			if !t.bounded {
-				r.c.limit(at, "table %d can grow but declares no maximum: declare a maximum of up to %s elements (for LLVM leave out --growable-table)", i, thousands(r.lim.TableElements))
+				r.c.limit(at, "table %d can grow but declares no maximum: declare a maximum of up to %s elements (for LLVM leave out --growable-table)",
+					i, thousands(r.lim.TableElements))
 				return
 			}
 			size = t.max
 		}
 		if sum += int(size); sum > r.lim.TableElements {
-			r.c.limit(at, "the tables can have %s elements or more; the limit is %s. Declare a smaller minimum, and a smaller maximum if the code uses table.grow", thousands(sum), thousands(r.lim.TableElements))
+			r.c.limit(at, "the tables can have %s elements or more; the limit is %s. Declare a smaller minimum, and a smaller maximum if the code uses table.grow",
+				thousands(sum), thousands(r.lim.TableElements))
 			return
 		}
 	}
@@ -213,7 +215,8 @@ func (r *reader) memorySection() {
 		c.invalid(at, "a memory can have at most 65,536 pages (4 GiB)")
 	}
 	if int64(least) > int64(r.lim.MemoryPages) {
-		c.fail(CodeLimit, at, "the initial memory is %s pages of 64 KiB (%s MiB); the limit is %s MiB. Lower the initial memory (LLVM: -Wl,--initial-memory=BYTES) and grow it when needed", thousands(int(least)), thousands(int(least)/16), thousands(r.lim.MemoryPages/16))
+		c.fail(CodeLimit, at, "the initial memory is %s pages of 64 KiB (%s MiB); the limit is %s MiB. Lower the initial memory (LLVM: "+
+			"-Wl,--initial-memory=BYTES) and grow it when needed", thousands(int(least)), thousands(int(least)/16), thousands(r.lim.MemoryPages/16))
 	}
 	r.info.MemoryMin, r.info.MemoryMax, r.info.MemoryBounded = least, limit, bounded
 }

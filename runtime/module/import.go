@@ -92,7 +92,8 @@ func (r *reader) importSection() {
 	n := c.count("imports", math.MaxInt32, 4)
 	for i := 0; i < n && c.err == nil; i++ {
 		if i == r.lim.Imports && r.unknownImport == nil {
-			c.fail(CodeLimit, c.pos, "%s imports; the limit is %s. The host has fewer functions than that: import each only once", thousands(n), thousands(r.lim.Imports))
+			c.fail(CodeLimit, c.pos, "%s imports; the limit is %s. The host has fewer functions than that: import each only once",
+				thousands(n), thousands(r.lim.Imports))
 			return
 		}
 		r.oneImport()
@@ -173,21 +174,26 @@ func (r *reader) refuseImport(at int, module, name string, kind byte) {
 func unknownImport(module, name string, kind byte) string {
 	shown := quote(module) + "." + quote(name)
 	if kind != 0 {
-		return fmt.Sprintf("the module imports the %s %s, but it must define its own memory, tables and globals: export the memory as \"memory\" and import only functions (LLVM: without -Wl,--import-memory and --import-table; AssemblyScript: without --importMemory)", importKinds[kind], shown)
+		return fmt.Sprintf("the module imports the %s %s, but it must define its own memory, tables and globals: export the memory as \"memory\" and import only "+
+			"functions (LLVM: without -Wl,--import-memory and --import-table; AssemblyScript: without --importMemory)", importKinds[kind], shown)
 	}
 	if functions, ok := hostFunctions[module]; ok {
 		if near := nearest(name, functions); near != "" {
 			return fmt.Sprintf("there is no host function %s; did you mean %s.%s?", shown, module, near)
 		}
-		return fmt.Sprintf("there is no host function %s; %s has %s. Remove the import, or use a newer windrowd", shown, module, strings.Join(sortedNames(functions), ", "))
+		return fmt.Sprintf("there is no host function %s; %s has %s. Remove the import, or use a newer windrowd",
+			shown, module, strings.Join(sortedNames(functions), ", "))
 	}
 	if near := nearest(module, hostFunctions); near != "" {
 		return fmt.Sprintf("there is no host module %s (imported for %s); did you mean %q?", quote(module), quote(name), near)
 	}
 	if module == "env" { // LLVM puts undefined functions here if it is allowed to
-		return fmt.Sprintf("the host does not provide the import %s: modules can import only from %q and %q. Define the function %s, or link the library that has it (C, C++, Rust: \"env\" contains functions that are declared but not defined; link without --allow-undefined to see them as linker errors. Go: remove its //go:wasmimport)", shown, wasiModule, windrowModule, quote(name))
+		return fmt.Sprintf("the host does not provide the import %s: modules can import only from %q and %q. Define the function %s, "+
+			"or link the library that has it (C, C++, Rust: \"env\" contains functions that are declared but not defined; "+
+			"link without --allow-undefined to see them as linker errors. Go: remove its //go:wasmimport)", shown, wasiModule, windrowModule, quote(name))
 	}
-	return fmt.Sprintf("the host does not provide the import %s: modules can import only from %q and %q. Build for wasm32-wasip1, without the library or //go:wasmimport that needs %s", shown, wasiModule, windrowModule, quote(module))
+	return fmt.Sprintf("the host does not provide the import %s: modules can import only from %q and %q. "+
+		"Build for wasm32-wasip1, without the library or //go:wasmimport that needs %s", shown, wasiModule, windrowModule, quote(module))
 }
 
 var importKinds = [...]string{"function", "table", "memory", "global", "tag"}

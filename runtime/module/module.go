@@ -103,7 +103,8 @@ func Read(b []byte, lim Limits) (*Info, error) {
 	r.c = cursor{b: b, end: len(b), function: -1}
 	r.info.Size = len(b)
 	if len(b) > r.lim.ModuleBytes {
-		r.c.fail(CodeTooLarge, r.lim.ModuleBytes, "the module is too large: %s bytes, the limit is %s. Strip its debug information (wasm-strip, -ldflags=\"-s -w\", strip = true), or pass its data to the task as input", thousands(len(b)), thousands(r.lim.ModuleBytes))
+		r.c.fail(CodeTooLarge, r.lim.ModuleBytes, "the module is too large: %s bytes, the limit is %s. Strip its debug information (wasm-strip, "+
+			"-ldflags=\"-s -w\", strip = true), or pass its data to the task as input", thousands(len(b)), thousands(r.lim.ModuleBytes))
 		return nil, r.c.err
 	}
 	r.header()

@@ -141,7 +141,8 @@ func (r *reader) sectionSize(at, file int) int {
 	}
 	size := c.u32()
 	if uint64(size) > uint64(c.left()) {
-		c.fail(CodeTruncated, at, "the %s section of %s bytes starts here, but the file ends after %s: it is incomplete, so send it again", c.section, thousands(int(size)), thousands(c.left()))
+		c.fail(CodeTruncated, at, "the %s section of %s bytes starts here, but the file ends after %s: it is incomplete, so send it again",
+			c.section, thousands(int(size)), thousands(c.left()))
 	}
 	if c.err != nil {
 		return 0

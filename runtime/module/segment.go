@@ -114,7 +114,8 @@ func (r *reader) elementSegment() {
 	at = c.pos
 	n := r.elementItems(exprs)
 	if c.err == nil && active && offset >= 0 && offset+int64(n) > int64(r.tables[target].min) {
-		c.invalid(at, "an element segment ends at %s, beyond table %d's initial %s elements: the module would trap at the start", thousands(int(offset)+n), target, thousands(int(r.tables[target].min)))
+		c.invalid(at, "an element segment ends at %s, beyond table %d's initial %s elements: the module would trap at the start",
+			thousands(int(offset)+n), target, thousands(int(r.tables[target].min)))
 	}
 }
 
@@ -167,6 +168,7 @@ func (r *reader) dataSegment(i int) {
 	data := c.bytes("a data segment", r.lim.ModuleBytes)
 	r.info.DataBytes += len(data)
 	if c.err == nil && offset >= 0 && offset+int64(len(data)) > int64(r.info.MemoryMin)<<16 {
-		c.invalid(at, "data segment %d ends at byte %s, beyond the memory's initial %s pages: the module would trap at the start", i, thousands(int(offset)+len(data)), thousands(int(r.info.MemoryMin)))
+		c.invalid(at, "data segment %d ends at byte %s, beyond the memory's initial %s pages: the module would trap at the start",
+			i, thousands(int(offset)+len(data)), thousands(int(r.info.MemoryMin)))
 	}
 }

@@ -33,7 +33,8 @@ var magics = []struct {
 	{"data:application/wasm", "a data URL", "decode it first, and upload the bytes"},
 }
 
-const buildAdvice = "build a module for wasm32-wasip1 (Go: GOOS=wasip1 GOARCH=wasm go build; Rust: cargo build --target wasm32-wasip1; C: clang --target=wasm32-wasip1) and upload that .wasm file"
+const buildAdvice = "build a module for wasm32-wasip1 (Go: GOOS=wasip1 GOARCH=wasm go build; Rust: cargo build --target wasm32-wasip1; C: " +
+	"clang --target=wasm32-wasip1) and upload that .wasm file"
 
 // uploadAdvice is for files that do not show what the user wants to run.
 const uploadAdvice = "upload Python or JavaScript code as a .py or .js file with windrow push, or a .wasm file that was built for wasm32-wasip1"
@@ -91,9 +92,12 @@ func (c *cursor) sniff() {
 	case len(b) < 8:
 		c.fail(CodeTruncated, len(b), "the file ends after %d bytes, within its header: it is incomplete, so send it again", len(b))
 	case b[6] == 1 && b[7] == 0:
-		c.fail(CodeComponent, 4, "this is a component (component model, WASI preview 2), but only core modules are supported. Build for wasm32-wasip1: Rust --target wasm32-wasip1, not wasm32-wasip2 or cargo component; TinyGo -target=wasip1; C clang --target=wasm32-wasip1; JavaScript: windrow push FILE.js, not jco. wasm-tools component unbundle may show the core module inside")
+		c.fail(CodeComponent, 4, "this is a component (component model, WASI preview 2), but only core modules are supported. "+
+			"Build for wasm32-wasip1: Rust --target wasm32-wasip1, not wasm32-wasip2 or cargo component; TinyGo -target=wasip1; C clang --target=wasm32-wasip1; "+
+			"JavaScript: windrow push FILE.js, not jco. wasm-tools component unbundle may show the core module inside")
 	case !bytes.Equal(b[4:8], []byte{1, 0, 0, 0}):
-		c.fail(CodeInvalid, 4, "version %d of the binary format is not supported; the version must be 1", uint32(b[4])|uint32(b[5])<<8|uint32(b[6])<<16|uint32(b[7])<<24)
+		c.fail(CodeInvalid, 4, "version %d of the binary format is not supported; the version must be 1",
+			uint32(b[4])|uint32(b[5])<<8|uint32(b[6])<<16|uint32(b[7])<<24)
 	}
 }
 

@@ -31,7 +31,8 @@ func (a *sideRequests) bytesLeft() int {
 const requestsOverhead = 64
 
 // errAsks reports that the requests of one attempt exceed their limit.
-var errAsks = fmt.Errorf("an attempt can request at most %d KiB of canvases and state in total: pass large values as blobs, or request less", frame.MaxRequests>>10)
+var errAsks = fmt.Errorf(
+	"an attempt can request at most %d KiB of canvases and state in total: pass large values as blobs, or request less", frame.MaxRequests>>10)
 
 // spawn adds a child run. It creates the id here, because the guest needs it
 // immediately.

@@ -33,7 +33,8 @@ const maxStateReads = 10_000
 // jsonOverhead is an upper bound for the member names and numbers of a change as JSON.
 const jsonOverhead = 160
 
-var errStateSize = fmt.Errorf("the changes of the state are larger than %d KiB or more than %d: commit some of them earlier", maxStateSize>>10, queue.MaxStateChanges)
+var errStateSize = fmt.Errorf(
+	"the changes of the state are larger than %d KiB or more than %d: commit some of them earlier", maxStateSize>>10, queue.MaxStateChanges)
 
 // maxStateSize is the limit for all changes that take effect together.
 const maxStateSize = frame.MaxHostCall - 4<<10

@@ -22,10 +22,11 @@ func TestStateChanges_areCombined(t *testing.T) {
 		"set after add":        {[]string{`{"key":"a","add":1}`, `{"key":"a","value":"<é>"}`}, `[{"key":"a","value":"<é>"}]`},
 		"set what was read":    {[]string{`{"key":"read","value":1}`}, `[{"key":"read","value":1,"checked":true,"version":7}]`},
 		"add to what was read": {[]string{`{"key":"read","add":1}`}, `[{"key":"read","add":1}]`},
-		"shared keys":          {[]string{`{"key":"read","shared":true,"value":1}`, `{"key":"read","delete":true}`}, `[{"key":"read","shared":true,"value":1},{"key":"read","delete":true,"checked":true,"version":7}]`},
-		"two operations":       {[]string{`{"key":"a","value":1,"add":1}`}, "only one of"},
-		"no key":               {[]string{`{"value":1}`}, "1 to 256 bytes"},
-		"unknown member":       {[]string{`{"key":"a","set":1}`}, "CHANGE accepts"},
+		"shared keys": {[]string{`{"key":"read","shared":true,"value":1}`, `{"key":"read","delete":true}`},
+			`[{"key":"read","shared":true,"value":1},{"key":"read","delete":true,"checked":true,"version":7}]`},
+		"two operations": {[]string{`{"key":"a","value":1,"add":1}`}, "only one of"},
+		"no key":         {[]string{`{"value":1}`}, "1 to 256 bytes"},
+		"unknown member": {[]string{`{"key":"a","set":1}`}, "CHANGE accepts"},
 	} {
 		s := stateChanges{read: map[stateName]uint64{{Key: "read"}: 7}}
 		var err error

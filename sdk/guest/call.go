@@ -151,7 +151,8 @@ func arguments(c *Call, s *schema.Schema) ([]byte, error) {
 		}
 		return []byte("null"), nil
 	case len(c.Kwargs) > 0:
-		return nil, fmt.Errorf("args and kwargs are both set, but this task accepts only one of them: tag a field of its input with arg=N to make it a positional argument")
+		return nil, fmt.Errorf(
+			"args and kwargs are both set, but this task accepts only one of them: tag a field of its input with arg=N to make it a positional argument")
 	}
 	return nil, fmt.Errorf("there are %d args, but this task accepts one, or an input", len(c.Args))
 }

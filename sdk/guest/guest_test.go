@@ -178,7 +178,8 @@ func TestInput(t *testing.T) {
 		{"buy", nil, []guesttest.Option{kwargs(kw{"item": "tea", "count": 2})}, `{"item":"tea","count":2}`, ``},
 		{"buy", nil, []guesttest.Option{args(order{"tea", 2})}, `{"item":"tea","count":2}`, ``},
 		{"buy", nil, []guesttest.Option{args(order{"tea", 2}, 1)}, ``, `there are 2 args, but this task accepts one, or an input`},
-		{"buy", nil, []guesttest.Option{args(order{"tea", 2}), kwargs(kw{"count": 1})}, ``, `args and kwargs are both set, but this task accepts only one of them: tag a field of its input with arg=N to make it a positional argument`},
+		{"buy", nil, []guesttest.Option{args(order{"tea", 2}), kwargs(kw{"count": 1})}, ``,
+			`args and kwargs are both set, but this task accepts only one of them: tag a field of its input with arg=N to make it a positional argument`},
 		{"buy", order{"", 0}, nil, ``, `item has 0 characters; the minimum is 1; count is 0; the minimum is 1`},
 		{"buy", order{"unicorn", 1}, nil, ``, `item: there are no unicorns`},
 		{"total", []float64{1, 2.5}, nil, `3.5`, ``},
@@ -360,7 +361,8 @@ func TestTime(t *testing.T) {
 	// At the deadline itself, there is no soft time limit.
 	deadline := time.Now().Add(20 * time.Millisecond).UTC()
 	h := &recorder{left: "20"}
-	if code := guest.Serve(h, fmt.Appendf(nil, `{"task":"wait","input":"done","deadline":%q}`, deadline.Format(time.RFC3339Nano))); code != 1 || !strings.Contains(h.said[guest.OpFail], `"deadline_exceeded"`) {
+	if code := guest.Serve(h, fmt.Appendf(nil, `{"task":"wait","input":"done","deadline":%q}`, deadline.Format(time.RFC3339Nano))); code != 1 ||
+		!strings.Contains(h.said[guest.OpFail], `"deadline_exceeded"`) {
 		t.Errorf("returned %d: %v", code, h.said)
 	}
 	// If the host reports no time, the context has no deadline.

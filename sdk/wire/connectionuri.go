@@ -52,7 +52,8 @@ var tlsSchemes = map[string]string{"rediss": ConnectionRedis, "valkeys": Connect
 // airflowExtra is the parameter that contains a whole JSON object in Airflow's URLs.
 const airflowExtra = "__extra__"
 
-const badURI = "not a valid URL: use TYPE://LOGIN:PASSWORD@HOST:PORT/DATABASE, and encode special characters in it as %XX (# is %23, / is %2F, ? is %3F, @ is %40)"
+const badURI = "not a valid URL: " +
+	"use TYPE://LOGIN:PASSWORD@HOST:PORT/DATABASE, and encode special characters in it as %XX (# is %23, / is %2F, ? is %3F, @ is %40)"
 
 var (
 	schemePattern  = regexp.MustCompile(`^[a-z][a-z0-9_-]*(\+[a-z0-9_-]+)?$`)

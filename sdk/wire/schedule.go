@@ -98,7 +98,8 @@ func (s *scanner) schedule(d *ScheduleDefinition, own bool) error {
 	if own {
 		call = nil
 	}
-	seen, err := s.record(`a schedule such as {"every": "15m", "task": "MODULE.TASK"}`, scheduleFields, call, func(name string) error { return s.scheduleField(d, name) })
+	seen, err := s.record(`a schedule such as {"every": "15m", "task": "MODULE.TASK"}`,
+		scheduleFields, call, func(name string) error { return s.scheduleField(d, name) })
 	switch {
 	case err != nil:
 		return err

@@ -25,7 +25,8 @@ const allOfIt = `{"name":"etl","description":"d","tags":["a"],"params":{"type":"
 "w":{"wait":{"for":"1s"},"setup":true},"u":{"wait":{"until":"${run.data_interval_end}"},"teardown_of":["w"]},
 "h":{"approve":{"subject":"Go?","form":{"type":"object"},"default":{"ok":true},"timeout":"1d","assignees":["ann"]}},
 "g":{"signal":{"name":"go","timeout":"1h"}},"k":{"workflow":{"name":"other","params":{"n":1},"version":2}},
-"o":{"loop":{"do":{"task":"m.turn"},"until":"result.done","max":10,"every":"1s"},"when":"params.n > 0","depends_on_past":true,"wait_for_downstream":true,"wait_for_past":true,"outlets":["sales"],"inlets":["stock"]}}}`
+"o":{"loop":{"do":{"task":"m.turn"},"until":"result.done","max":10,"every":"1s"},"when":"params.n > 0",` +
+	`"depends_on_past":true,"wait_for_downstream":true,"wait_for_past":true,"outlets":["sales"],"inlets":["stock"]}}}`
 
 // TestWorkflowRoundTrip verifies that decoding and encoding a definition does
 // not change it.

@@ -80,17 +80,18 @@ func (s *scanner) branch(b *Branch) error {
 }
 
 func (s *scanner) shortCircuit(b *ShortCircuit) error {
-	return s.callOr(`{"if": "…"}, {"latest": true}, or a call such as {"task": "MODULE.TASK"}`, []string{"if", "latest", "direct"}, 2, &b.Call, func(name string) (err error) {
-		switch name {
-		case "if":
-			b.If, err = s.expression()
-		case "latest":
-			b.Latest, err = s.bool()
-		case "direct":
-			b.Direct, err = s.bool()
-		}
-		return err
-	})
+	return s.callOr(`{"if": "…"}, {"latest": true}, or a call such as {"task": "MODULE.TASK"}`,
+		[]string{"if", "latest", "direct"}, 2, &b.Call, func(name string) (err error) {
+			switch name {
+			case "if":
+				b.If, err = s.expression()
+			case "latest":
+				b.Latest, err = s.bool()
+			case "direct":
+				b.Direct, err = s.bool()
+			}
+			return err
+		})
 }
 
 // callOr decodes an object that is a call or has one of the first count names

@@ -13,7 +13,8 @@ import (
 // caller's context.
 func TestSilentServer(t *testing.T) {
 	listen := func(id string) *peer.Net {
-		net, err := peer.Listen(peer.Config{Addr: "127.0.0.1:0", NodeID: id, Secrets: func() [][]byte { return [][]byte{make([]byte, peer.MinSecret)} }, Log: slog.New(slog.DiscardHandler), Cluster: func() peer.ClusterID { return peer.ClusterID{} }})
+		net, err := peer.Listen(peer.Config{Addr: "127.0.0.1:0", NodeID: id, Secrets: func() [][]byte { return [][]byte{make([]byte, peer.MinSecret)} },
+			Log: slog.New(slog.DiscardHandler), Cluster: func() peer.ClusterID { return peer.ClusterID{} }})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -21,7 +21,8 @@ func (c *compiler) callbacks(steps []Node) ([]Node, error) {
 		field string
 		calls []wire.Call
 		rule  workflow.Rule
-	}{{"on_success", c.d.OnSuccess, workflow.RunSucceeded}, {"on_failure", c.d.OnFailure, workflow.RunFailed}, {"on_deadline", c.d.OnDeadline, workflow.DeadlineMissed}} {
+	}{{"on_success", c.d.OnSuccess, workflow.RunSucceeded}, {"on_failure", c.d.OnFailure, workflow.RunFailed},
+		{"on_deadline", c.d.OnDeadline, workflow.DeadlineMissed}} {
 		if x.rule == workflow.DeadlineMissed && len(x.calls) > 0 && c.d.Deadline == nil {
 			return nil, wrong(x.field, "needs a deadline: set after how long a run is late")
 		}

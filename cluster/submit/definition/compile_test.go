@@ -116,8 +116,9 @@ func TestDefaults(t *testing.T) {
 
 func TestFaults(t *testing.T) {
 	for body, want := range map[string]string{
-		`{"tasks":{"1a":{"task":"m.t"}}}`:                                                                                              "tasks.1a: is not a valid node name",
-		`{"tasks":{"a":{"task":"m.t","after":["extrat"]},"extract":{"task":"m.t"}}}`:                                                   `tasks.a.after[0]: there is no node or group "extrat"; did you mean "extract"?`,
+		`{"tasks":{"1a":{"task":"m.t"}}}`: "tasks.1a: is not a valid node name",
+		`{"tasks":{"a":{"task":"m.t","after":["extrat"]},"extract":{"task":"m.t"}}}`: `tasks.a.after[0]: ` +
+			`there is no node or group "extrat"; did you mean "extract"?`,
 		`{"tasks":{"a":{"task":"m.t","input":"${tasks.x.result}"}}}`:                                                                   `tasks.a: there is no node "x"`,
 		`{"tasks":{"a":{"task":"m.t","input":{"q":["${tasks.x"]}}}}`:                                                                   "tasks.a.input.q[0]: ",
 		`{"tasks":{"a":{"task":"m.t","when":"1 +"}}}`:                                                                                  "tasks.a.when: ",

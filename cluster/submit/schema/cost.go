@@ -50,7 +50,8 @@ func bounded(root *jsonschema.Schema) error {
 		}
 	}
 	if m.total[root] > maxCost {
-		return fmt.Errorf("the schema may be evaluated more than %d times for each part of a value: use fewer allOf, anyOf, oneOf and $ref that apply to the same part", maxCost)
+		return fmt.Errorf(
+			"the schema may be evaluated more than %d times for each part of a value: use fewer allOf, anyOf, oneOf and $ref that apply to the same part", maxCost)
 	}
 	return nil
 }

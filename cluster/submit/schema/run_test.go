@@ -20,7 +20,8 @@ const sales = `{"type":"object","required":["day"],"additionalProperties":false,
 func TestRun(t *testing.T) {
 	for given, want := range map[string]string{
 		`{"day":"2026-01-02"}`: `{"day":"2026-01-02","limit":null,"mail":{"to":[{"how":"mail","name":"<Ada>"}],"when":"always"},"region":"eu"}`,
-		`{"day":"2026-01-02","region":"us","limit":9007199254740993,"note":"a\nb","mail":{"to":[{"name":"Bo","how":"sms"}],"when":null}}`: `{"day":"2026-01-02","limit":9007199254740993,"mail":{"to":[{"how":"sms","name":"Bo"}],"when":null},"note":"a\nb","region":"us"}`,
+		`{"day":"2026-01-02","region":"us","limit":9007199254740993,"note":"a\nb","mail":{"to":[{"name":"Bo","how":"sms"}],"when":null}}`: `{"day":"2026-01-02","limit":9007199254740993,` +
+			`"mail":{"to":[{"how":"sms","name":"Bo"}],"when":null},"note":"a\nb","region":"us"}`,
 		``:                                   `params.day: is required`,
 		`null`:                               `params.day: is required`,
 		`{"day":"2. 1."}`:                    `params.day: is "2. 1."; it must have the format date`,

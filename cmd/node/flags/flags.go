@@ -65,13 +65,17 @@ func New() *pflag.FlagSet {
 	f.String("metrics-token-file", "", "file with a token that can only read this node's metrics, for Prometheus")
 	f.Bool("insecure", false, "allow --auth off beyond loopback and behind a proxy")
 	f.Bool("allow-weak-sandbox", false, "run guests although this system lacks sandbox layers (Landlock, seccomp)")
-	f.Bool("prepare-languages", true, "compile the runtimes of Python and JavaScript, and the shell, in the background after the first start, so that the first push is quick")
-	f.String("secrets-key-file", "", "file with the keys that encrypt secrets (32 bytes, base64, one per line), the same on every server; servers also use the keys in secrets.key in their data directory, which a new single node creates")
+	f.Bool("prepare-languages", true,
+		"compile the runtimes of Python and JavaScript, and the shell, in the background after the first start, so that the first push is quick")
+	f.String("secrets-key-file", "", "file with the keys that encrypt secrets (32 bytes, base64, one per line), the same on every server; "+
+		"servers also use the keys in secrets.key in their data directory, which a new single node creates")
 	f.StringSlice("egress-allow", nil, "private addresses and CIDRs that webhooks and connections may reach")
-	f.String("backup-dir", "", "folder for scheduled backups of the cluster, which the leader writes: a network drive, or s3://BUCKET/FOLDER; the same on every server")
+	f.String("backup-dir", "",
+		"folder for scheduled backups of the cluster, which the leader writes: a network drive, or s3://BUCKET/FOLDER; the same on every server")
 	f.String("backup-every", "24h", "time between scheduled backups")
 	f.Int("backup-keep", 7, "number of scheduled backups that are kept in the folder")
-	f.String("otlp-endpoint", "", "URL of an OpenTelemetry collector that receives traces, such as http://localhost:4318 (default: OTEL_EXPORTER_OTLP_ENDPOINT; without it, no traces)")
+	f.String("otlp-endpoint", "",
+		"URL of an OpenTelemetry collector that receives traces, such as http://localhost:4318 (default: OTEL_EXPORTER_OTLP_ENDPOINT; without it, no traces)")
 	f.String("trace-url", "", "page of your tracing system for a trace, such as http://localhost:16686/trace/{trace_id}; the web UI links to it")
 	signInFlags(f)
 	f.String("recover", "", "after the loss of most servers: show this server's newest data, or with =NAME, continue with server NAME alone; see docs/cluster.md")
@@ -145,12 +149,14 @@ func read(k *koanf.Koanf) (node.Config, error) {
 		DataDir: k.String("data_dir"), HTTPAddr: k.String("http_addr"), RaftAddr: k.String("raft_addr"),
 		AdvertiseHTTP: k.String("advertise_http"), AdvertiseRaft: k.String("advertise_raft"), NodeID: k.String("node_id"),
 		Join: k.Strings("join"), BootstrapExpect: k.Int("bootstrap_expect"), Role: k.String("role"),
-		Concurrency: k.Int("concurrency"), MaxConcurrency: k.Int("max_concurrency"), ModuleLimits: k.Int("module_limits"), Queues: k.Strings("queues"), Namespaces: k.Strings("namespaces"), Labels: k.Strings("labels"),
+		Concurrency: k.Int("concurrency"), MaxConcurrency: k.Int("max_concurrency"), ModuleLimits: k.Int("module_limits"),
+		Queues: k.Strings("queues"), Namespaces: k.Strings("namespaces"), Labels: k.Strings("labels"),
 		LogLevel: k.String("log_level"), LogFormat: k.String("log_format"),
 		TLSCert: k.String("tls_cert"), TLSKey: k.String("tls_key"), TLSCA: k.String("tls_ca"),
 		PeerSecretFile: k.String("peer_secret_file"), AllowWeakSandbox: k.Bool("allow_weak_sandbox"),
 		PrepareLanguages: k.Bool("prepare_languages"),
-		Auth:             k.String("auth"), AdminTokenHash: k.String("admin_token_hash"), MetricsTokenFile: k.String("metrics_token_file"), Insecure: k.Bool("insecure"), SecretsKeyFile: k.String("secrets_key_file"), EgressAllow: k.Strings("egress_allow"),
+		Auth:             k.String("auth"), AdminTokenHash: k.String("admin_token_hash"), MetricsTokenFile: k.String("metrics_token_file"),
+		Insecure: k.Bool("insecure"), SecretsKeyFile: k.String("secrets_key_file"), EgressAllow: k.Strings("egress_allow"),
 		BackupDir: k.String("backup_dir"), BackupKeep: k.Int("backup_keep"), OIDCSecretFile: k.String("oidc_client_secret_file"),
 		OTLPEndpoint: k.String("otlp_endpoint"), TraceURL: k.String("trace_url"),
 	}

@@ -15,7 +15,8 @@ import (
 
 // signInFlags adds the options for people who sign in with OpenID Connect.
 func signInFlags(f *pflag.FlagSet) {
-	f.String("public-url", "", "URL at which people open the web UI, such as https://windrow.example.com; needed behind a proxy (default: the address that they use)")
+	f.String("public-url", "",
+		"URL at which people open the web UI, such as https://windrow.example.com; needed behind a proxy (default: the address that they use)")
 	f.String("oidc-issuer", "", "URL of the OpenID Connect provider at which people sign in; needs --auth token")
 	f.String("oidc-client-id", "", "id of Windrow at the provider")
 	f.String("oidc-client-secret-file", "", "file with the client secret from the provider; not needed for public clients")

@@ -151,7 +151,8 @@ func TestUselessInput(t *testing.T) {
 	for _, c := range []struct{ task, input, kind, message string }{
 		{"outline", `{"syllabus":{"title":"t","modules":[]}}`, "invalid_arguments", "syllabus.modules has 0 elements; the minimum is 1"},
 		{"outline", `{"syllabus":{"title":"t","modules":[{"id":"A","title":"a","topics":[{"title":"x","minutes":1,"kind":"nap"}]}]}}`, "invalid_arguments",
-			`syllabus.modules[0].id is "A", but must match ^[a-z][a-z0-9-]*$; syllabus.modules[0].topics[0].minutes is 1; the minimum is 5; syllabus.modules[0].topics[0].kind is "nap", but must be one of "lecture", "lab", "reading", "exam"`},
+			`syllabus.modules[0].id is "A", but must match ^[a-z][a-z0-9-]*$; syllabus.modules[0].topics[0].minutes is 1; the minimum is 5; ` +
+				`syllabus.modules[0].topics[0].kind is "nap", but must be one of "lecture", "lab", "reading", "exam"`},
 		{"order", `{"title":"t","minutes":0,"modules":[]}`, "invalid_arguments", "modules has 0 elements"},
 		{"schedule", `{"outline":` + long + `,"start":"2026-02-30","days":["mon"]}`, "invalid_arguments", `"2026-02-30" is not a day`},
 		{"schedule", `{"outline":` + long + `,"start":"2026-02-01","days":["monday"]}`, "invalid_arguments", `days[0] is "monday", but must be one of`},

@@ -48,15 +48,17 @@ func (s *Service) CheckRestore(ctx context.Context, c *wire.RestoreCheck) (missi
 // delete data by mistake.
 func (s *Service) restorable(ctx context.Context, b *wire.Backup, replace bool) error {
 	if b.StateMachineVersion > state.Version {
-		return submit.Refuse(wire.CodeConflict, "the backup was written by windrowd %s, which is newer than this one, %s: upgrade all servers first", b.Version, s.cfg.Release)
+		return submit.Refuse(wire.CodeConflict,
+			"the backup was written by windrowd %s, which is newer than this one, %s: upgrade all servers first", b.Version, s.cfg.Release)
 	}
 	if b.StateMachineVersion < state.OldestVersion {
 		return submit.Refuse(wire.CodeConflict, "the backup was written by windrowd %s, which is no longer supported: restore it with that version", b.Version)
 	}
 	for _, id := range b.SecretsKeys {
 		if !s.keys.Has(id) {
-			return submit.Refuse(wire.CodeNoSecretsKey, "the backup's secrets are encrypted with key %s, which server %s lacks: start all servers with a --secrets-key-file that contains it. "+
-				"If the key is lost, add --without-secrets-key, and set all secrets again after the restore", id, s.server.ID)
+			return submit.Refuse(wire.CodeNoSecretsKey,
+				"the backup's secrets are encrypted with key %s, which server %s lacks: start all servers with a --secrets-key-file that contains it. "+
+					"If the key is lost, add --without-secrets-key, and set all secrets again after the restore", id, s.server.ID)
 		}
 	}
 	if replace {
@@ -64,7 +66,8 @@ func (s *Service) restorable(ctx context.Context, b *wire.Backup, replace bool) 
 	}
 	found, err := s.findData(ctx)
 	if err == nil && found != "" {
-		err = submit.Refuse(wire.CodeConflict, "nothing was changed: this cluster is in use, because it has %s. Restore into a new cluster, or add --replace to delete all its data", found)
+		err = submit.Refuse(wire.CodeConflict,
+			"nothing was changed: this cluster is in use, because it has %s. Restore into a new cluster, or add --replace to delete all its data", found)
 	}
 	return err
 }
@@ -163,7 +166,8 @@ func (s *Service) fetchState(ctx context.Context, parts []string) error {
 	}
 	free, err := s.server.Store().FreeSpace()
 	if need := restoreCopies*size + resources.MinFree; err == nil && free.Free < need {
-		return submit.Refuse(wire.CodeDiskFull, "nothing was changed: the restore needs %s of free disk space on server %s, which has %s", resources.MiB(need), s.server.ID, resources.MiB(free.Free))
+		return submit.Refuse(wire.CodeDiskFull, "nothing was changed: the restore needs %s of free disk space on server %s, which has %s",
+			resources.MiB(need), s.server.ID, resources.MiB(free.Free))
 	}
 	return err
 }

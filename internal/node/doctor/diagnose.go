@@ -102,17 +102,20 @@ func diagnoseCluster(status *wire.Cluster, workers int) (list []wire.Finding) {
 			voters++
 		}
 		if m.State == string(cluster.MemberUnreachable) {
-			add(wire.SeverityError, m.ID, "Start the server, or check the network. If it is lost for good, run windrow cluster remove "+m.ID+".", "The server does not answer at %s.", m.RaftAddr)
+			add(wire.SeverityError, m.ID, "Start the server, or check the network. If it is lost for good, run windrow cluster remove "+m.ID+".",
+				"The server does not answer at %s.", m.RaftAddr)
 		}
 		if m.Problem != "" {
-			add(wire.SeverityError, m.ID, "If this does not end within a minute, empty the data directory of the server and start it again.", "The state of the server is wrong: %s.", m.Problem)
+			add(wire.SeverityError, m.ID, "If this does not end within a minute, empty the data directory of the server and start it again.",
+				"The state of the server is wrong: %s.", m.Problem)
 		}
 	}
 	if voters == 2 {
 		add(wire.SeverityWarning, "", "Add a third server.", "The cluster has two servers, so it stops if one of them fails.")
 	}
 	if k := len(status.IsolatedEntries); k > 0 {
-		add(wire.SeverityWarning, "", "Report them with the files that windrow cluster status names.", "The state machine panicked at %d log entries, and left out a part of each.", k)
+		add(wire.SeverityWarning, "", "Report them with the files that windrow cluster status names.",
+			"The state machine panicked at %d log entries, and left out a part of each.", k)
 	}
 	return list
 }

@@ -89,9 +89,11 @@ const (
 func (d *Doctor) examineDisk(e *Report) {
 	switch s := d.Disk.Space(); {
 	case s.Low:
-		e.Add(wire.SeverityError, "disk", "Free some space, or lower --min-free-disk.", "The node refuses new work, because only %s of disk space are free. It needs %s.", resources.MiB(s.Free), resources.MiB(s.Limit))
+		e.Add(wire.SeverityError, "disk", "Free some space, or lower --min-free-disk.",
+			"The node refuses new work, because only %s of disk space are free. It needs %s.", resources.MiB(s.Free), resources.MiB(s.Limit))
 	case s.Free < 2*s.Limit:
-		e.Add(wire.SeverityWarning, "disk", "Free some space, or use a larger disk.", "The disk is almost full: %s are free. Below %s, the node refuses new work.", resources.MiB(s.Free), resources.MiB(s.Limit))
+		e.Add(wire.SeverityWarning, "disk", "Free some space, or use a larger disk.",
+			"The disk is almost full: %s are free. Below %s, the node refuses new work.", resources.MiB(s.Free), resources.MiB(s.Limit))
 	}
 	if d.Server == nil {
 		return // a worker syncs nothing

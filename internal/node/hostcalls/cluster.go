@@ -154,7 +154,8 @@ func (c clusterCalls) user(ctx context.Context, task queue.ID, fence queue.Fence
 }
 
 // errNoStarter refuses a built-in task if its rights are unknown.
-var errNoStarter = errors.New("the task that started this one was deleted, so its connections are unknown: let it wait for this task, or increase its result_ttl")
+var errNoStarter = errors.New(
+	"the task that started this one was deleted, so its connections are unknown: let it wait for this task, or increase its result_ttl")
 
 // starter returns the task that has started a built-in task. It returns nil if a user or a
 // stored workflow has done so.

@@ -88,7 +88,8 @@ func (m *Manager) reencryptOnce(ctx context.Context, report bool) error {
 		m.server.Log.Info("encrypted secrets with the new key", "secrets", changed)
 	}
 	if unreadable > 0 && report {
-		m.server.Log.Error("some secrets cannot be encrypted with the new key, because their old key is missing", "secrets", unreadable, "fix", "start all servers with a --secrets-key-file that contains the old key, or set these secrets again")
+		m.server.Log.Error("some secrets cannot be encrypted with the new key, because their old key is missing",
+			"secrets", unreadable, "fix", "start all servers with a --secrets-key-file that contains the old key, or set these secrets again")
 	}
 	return nil
 }

@@ -64,7 +64,8 @@ func (m *Manager) reachableServers(ctx context.Context) ([]wire.Node, error) {
 	status.Nodes = slices.DeleteFunc(status.Nodes, func(s wire.Node) bool { return lost(s) && !s.Voter })
 	if i := slices.IndexFunc(status.Nodes, lost); i >= 0 {
 		id := status.Nodes[i].ID
-		return nil, submit.Refuse(wire.CodeConflict, "nothing was changed: server %s does not answer. Start it, or run windrow cluster remove %s if it is lost", id, id)
+		return nil, submit.Refuse(wire.CodeConflict,
+			"nothing was changed: server %s does not answer. Start it, or run windrow cluster remove %s if it is lost", id, id)
 	}
 	own := slices.IndexFunc(status.Nodes, func(s wire.Node) bool { return s.ID == m.server.ID })
 	if own < 0 {
@@ -151,7 +152,8 @@ func (m *Manager) fetchKeys(ctx context.Context, servers []wire.Node) error {
 		lacks = slices.DeleteFunc(lacks, m.secrets.Keys.Has)
 	}
 	if len(lacks) > 0 {
-		m.server.Log.Error("no server has some keys for secrets", "keys", lacks, "fix", "start a server with a --secrets-key-file that contains them, or set the secrets again")
+		m.server.Log.Error("no server has some keys for secrets", "keys", lacks,
+			"fix", "start a server with a --secrets-key-file that contains them, or set the secrets again")
 	}
 	return nil
 }
@@ -209,7 +211,8 @@ func (m *Manager) deletableKey(ctx context.Context, id string) error {
 		return submit.Refuse(wire.CodeConflict, "key %s encrypts new secrets: run windrow secrets-key rotate first", id)
 	}
 	if used := m.secretsByKey()[id]; used > 0 {
-		return submit.Refuse(wire.CodeConflict, "key %s still encrypts %d secrets: wait until the leader has encrypted them again. windrow secrets-key list shows the progress", id, used)
+		return submit.Refuse(wire.CodeConflict,
+			"key %s still encrypts %d secrets: wait until the leader has encrypted them again. windrow secrets-key list shows the progress", id, used)
 	}
 	return nil
 }

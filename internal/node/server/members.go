@@ -21,7 +21,8 @@ func (s *Server) Status(ctx context.Context) (wire.Cluster, error) {
 	for _, m := range s.cluster.Members(ctx) {
 		out.Nodes = append(out.Nodes, wire.Node{ID: m.ID, Role: m.Role, State: string(m.State), Voter: m.Voter,
 			HTTPAddr: m.HTTPAddr, RaftAddr: m.RaftAddr, Version: m.Program, StateMachineVersion: m.Version, Index: m.Applied, Problem: m.Problem,
-			MachineUsage: wire.MachineUsage{CPUPercent: m.Usage.CPUPercent, MemoryBytes: m.Usage.MemoryBytes, DiskFreeBytes: m.Usage.DiskFree, DiskTotalBytes: m.Usage.DiskTotal}})
+			MachineUsage: wire.MachineUsage{CPUPercent: m.Usage.CPUPercent, MemoryBytes: m.Usage.MemoryBytes,
+				DiskFreeBytes: m.Usage.DiskFree, DiskTotalBytes: m.Usage.DiskTotal}})
 	}
 	return out, nil
 }

@@ -48,7 +48,8 @@ func APIError(err error) error {
 	case errors.Is(err, cluster.ErrNotLeader), errors.Is(err, cluster.ErrClosed):
 		return fmt.Errorf("%w: %w", command.ErrNoLeader, err)
 	case errors.Is(err, cluster.ErrTooLarge):
-		return &api.Error{Code: wire.CodeTooLarge, Detail: fmt.Sprintf("the request is too large: %v; the limit is %d KiB. Send less, or pass large values as blobs", err, queue.MaxProposal>>10)}
+		return &api.Error{Code: wire.CodeTooLarge,
+			Detail: fmt.Sprintf("the request is too large: %v; the limit is %d KiB. Send less, or pass large values as blobs", err, queue.MaxProposal>>10)}
 	case errors.As(err, &refusal) && refusal.Code == "refused":
 		return &api.Error{Code: wire.CodeConflict, Detail: "rejected by the cluster: " + refusal.Message}
 	}

@@ -58,7 +58,8 @@ func supported(members []cluster.Member) (version uint32, less []string) {
 func (s *Server) CheckVersion(c command.Command) command.Result {
 	if need := command.Since(c); need > s.Machine().Version() {
 		return command.Result{Code: wire.CodeConflict,
-			Detail: fmt.Sprintf("nothing was changed: some servers run an older windrowd that does not support this. Upgrade all servers first (required: state machine version %d, see windrow cluster status)", need)}
+			Detail: fmt.Sprintf("nothing was changed: some servers run an older windrowd that does not support this. "+
+				"Upgrade all servers first (required: state machine version %d, see windrow cluster status)", need)}
 	}
 	return command.Result{}
 }

@@ -82,7 +82,8 @@ func (p *Proxy) allowed(ctx context.Context) error {
 		p.Log.Error("the servers require no token, so this node forwards no requests: start the servers with --auth token, or this node with --insecure")
 	})
 	return &api.Error{Code: wire.CodeBusy,
-		Detail: "nothing was changed: this worker node is reachable from other machines, but its servers require no token. Start the servers with --auth token, or this node with --insecure to give everyone on the network full access"}
+		Detail: "nothing was changed: this worker node is reachable from other machines, but its servers require no token. " +
+			"Start the servers with --auth token, or this node with --insecure to give everyone on the network full access"}
 }
 
 // sentKey is the context key for whether the request may have been sent.

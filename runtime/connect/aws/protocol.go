@@ -61,7 +61,8 @@ type session struct {
 }
 
 func newSession(to *connect.Target) (*session, error) {
-	s := &session{namespace: to.Namespace, name: to.Name, key: aws.Credentials{AccessKeyID: to.Login, SecretAccessKey: to.Password, SessionToken: sessionToken(to)}}
+	s := &session{namespace: to.Namespace, name: to.Name,
+		key: aws.Credentials{AccessKeyID: to.Login, SecretAccessKey: to.Password, SessionToken: sessionToken(to)}}
 	for _, name := range []string{"role_arn", "assume_role_method"} {
 		if to.Extra[name] != nil {
 			return nil, denied("extra." + name + " is not supported: use the access key of a user with the necessary permissions")

@@ -124,7 +124,8 @@ func TestProtocol_signsAgain(t *testing.T) {
 func TestProtocol_acceptsPresignedURLs(t *testing.T) {
 	s := testservice.S3(t)
 	c := guest(t, &connect.Target{Name: "archive", Login: s.AccessKey, Password: s.SecretKey, Extra: texts("endpoint_url", s.URL)})
-	for _, signature := range []string{"X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=windrow%2F20260101%2Feu-west-1%2Fs3%2Faws4_request&X-Amz-Date=x&X-Amz-Expires=3600&X-Amz-SignedHeaders=host&X-Amz-Signature=ab",
+	for _, signature := range []string{"X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=windrow%2F20260101%2Feu-west-1%2Fs3%2Faws4_request" +
+		"&X-Amz-Date=x&X-Amz-Expires=3600&X-Amz-SignedHeaders=host&X-Amz-Signature=ab",
 		"AWSAccessKeyId=windrow&Signature=ab&Expires=1"} {
 		resp, err := c.Get("http://archive/reports?max-keys=1&" + signature)
 		if err != nil {
@@ -313,7 +314,8 @@ func TestOpen_refusesWrongSettings(t *testing.T) {
 // FuzzChunks verifies that the content does not depend on how the body is divided, and
 // that no body makes the reader panic.
 func FuzzChunks(f *testing.F) {
-	for _, s := range []string{"5\r\nhello\r\n0\r\n\r\n", "5;chunk-signature=ab\r\nhello\r\n0;chunk-signature=cd\r\nx-amz-checksum-crc32:ab\r\n\r\n", "-1\r\n", "ffffffffffffffff\r\n", "0\r\n", "1\r\nab\r\n"} {
+	for _, s := range []string{"5\r\nhello\r\n0\r\n\r\n", "5;chunk-signature=ab\r\nhello\r\n0;chunk-signature=cd\r\nx-amz-checksum-crc32:ab\r\n\r\n",
+		"-1\r\n", "ffffffffffffffff\r\n", "0\r\n", "1\r\nab\r\n"} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, body string) {

@@ -80,7 +80,8 @@ func (s *session) route(r *http.Request, signed scope) (*destination, error) {
 	signed.region = cmp.Or(signed.region, regionOf(host), region)
 	switch {
 	case signed.region == "":
-		return nil, &httpproxy.Refusal{Status: http.StatusBadRequest, Message: "connection " + s.name + ` has no region: set it, for example {"extra": {"region": "eu-central-1"}}`}
+		return nil, &httpproxy.Refusal{Status: http.StatusBadRequest, Message: "connection " + s.name +
+			` has no region: set it, for example {"extra": {"region": "eu-central-1"}}`}
 	case !isAWS(host):
 		return nil, s.misdirected(host)
 	}

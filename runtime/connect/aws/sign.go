@@ -124,7 +124,8 @@ func (s *session) hashBody(out *http.Request) (string, error) {
 	if size < 0 {
 		size = maxHashed + 1
 	}
-	tooLarge := &httpproxy.Refusal{Status: http.StatusRequestEntityTooLarge, Message: fmt.Sprintf("the request is larger than %d MiB, which only S3 supports", maxHashed>>20)}
+	tooLarge := &httpproxy.Refusal{Status: http.StatusRequestEntityTooLarge,
+		Message: fmt.Sprintf("the request is larger than %d MiB, which only S3 supports", maxHashed>>20)}
 	if out.ContentLength > maxHashed {
 		return "", tooLarge
 	}
@@ -162,7 +163,8 @@ func (s *session) allowIdentity(out *http.Request, u *url.URL) error {
 		out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 	}
 	if err != nil || len(actions) != 1 || actions[0] != "GetCallerIdentity" {
-		return &httpproxy.Refusal{Status: http.StatusForbidden, Message: "connection " + s.name + ": tasks cannot create keys. Of the service STS, only GetCallerIdentity is available"}
+		return &httpproxy.Refusal{Status: http.StatusForbidden, Message: "connection " + s.name +
+			": tasks cannot create keys. Of the service STS, only GetCallerIdentity is available"}
 	}
 	return nil
 }

@@ -24,7 +24,8 @@ func (p *Protocol) Test(ctx context.Context, to *connect.Target) (connect.Status
 		return connect.Status{}, err
 	}
 	region := cmp.Or(s.region, defaultRegion)
-	ask := &destination{scope{"sts", region}, &url.URL{Scheme: "https", Host: "sts." + region + domains[0], Path: "/", RawQuery: "Action=GetCallerIdentity&Version=2011-06-15"}}
+	ask := &destination{scope{"sts", region},
+		&url.URL{Scheme: "https", Host: "sts." + region + domains[0], Path: "/", RawQuery: "Action=GetCallerIdentity&Version=2011-06-15"}}
 	if s.endpoint != nil {
 		ask = &destination{scope{storage, region}, s.endpoint.JoinPath("/")}
 	}

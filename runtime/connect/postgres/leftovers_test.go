@@ -43,8 +43,10 @@ var leftovers = []leftover{
 	{name: "header without its end", raw: []pgproto3.FrontendMessage{&pgproto3.Sync{}}, cut: 2, look: "SELECT 'fine'", clean: "fine", closed: true},
 	{name: "unread result", raw: []pgproto3.FrontendMessage{&pgproto3.Query{String: wait + "SELECT 'secret'"}}, look: "SELECT 'fine'", clean: "fine", closed: true},
 	{name: "query in a pipeline", raw: []pgproto3.FrontendMessage{&pgproto3.Query{String: wait}, &pgproto3.Query{String: "SELECT 'secret'"}}, look: "SELECT 'fine'", clean: "fine", closed: true},
-	{name: "series without its end", raw: []pgproto3.FrontendMessage{&pgproto3.Parse{Query: "INSERT INTO log VALUES ('series')"}, &pgproto3.Bind{}, &pgproto3.Execute{}}, look: "SELECT count(*) FROM log", clean: "0", closed: true},
-	{name: "copy", raw: []pgproto3.FrontendMessage{&pgproto3.Query{String: "COPY log FROM STDIN"}, &pgproto3.CopyData{Data: []byte("copied\n")}}, look: "SELECT count(*) FROM log", clean: "0", closed: true},
+	{name: "series without its end",
+		raw: []pgproto3.FrontendMessage{&pgproto3.Parse{Query: "INSERT INTO log VALUES ('series')"}, &pgproto3.Bind{}, &pgproto3.Execute{}}, look: "SELECT count(*) FROM log", clean: "0", closed: true},
+	{name: "copy", raw: []pgproto3.FrontendMessage{&pgproto3.Query{String: "COPY log FROM STDIN"}, &pgproto3.CopyData{Data: []byte("copied\n")}},
+		look: "SELECT count(*) FROM log", clean: "0", closed: true},
 	{name: "unknown message", raw: []pgproto3.FrontendMessage{unknown{}}, look: "SELECT 'fine'", clean: "fine", closed: true},
 }
 

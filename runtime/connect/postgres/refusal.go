@@ -46,7 +46,8 @@ func loginError(to *connect.Target, err error) error {
 	case strings.Contains(text, "server refused TLS connection"):
 		return &connect.Error{Kind: connect.Denied, Message: `the database does not support TLS: set extra.tls to "off" if the network is private`}
 	case strings.Contains(text, "requested password authentication"):
-		return &connect.Error{Kind: connect.Denied, Message: `the database asks for the password in clear text: let it use scram-sha-256, or set extra.cleartext_password to true and use TLS`}
+		return &connect.Error{Kind: connect.Denied,
+			Message: `the database asks for the password in clear text: let it use scram-sha-256, or set extra.cleartext_password to true and use TLS`}
 	}
 	e, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok {

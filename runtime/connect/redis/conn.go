@@ -112,7 +112,8 @@ func explain(to *connect.Target, answer string) error {
 	return refused("the server refused the login: " + strings.ToValidUTF8(answer[1:], "?"))
 }
 
-var errNoRedis = &connect.Error{Kind: connect.Unreachable, Message: "the system does not speak the Redis protocol: check the host and the port of the connection"}
+var errNoRedis = &connect.Error{Kind: connect.Unreachable,
+	Message: "the system does not speak the Redis protocol: check the host and the port of the connection"}
 
 // Alive implements pool.Conn.
 func (c *conn) Alive() bool { return pool.Alive(c.Conn) }

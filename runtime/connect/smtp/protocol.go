@@ -85,7 +85,8 @@ func (p *Protocol) login(ctx context.Context, to *connect.Target) (*relay, error
 		return nil, &connect.Error{Kind: connect.Refused, Message: fmt.Sprintf("wrong password for user %s, or none: the mail server says %q", to.Login, answer)}
 	}
 	if mail.LacksTLS(err) {
-		return nil, &connect.Error{Kind: connect.Denied, Message: "the mail server does not offer STARTTLS: set tls to off in the extra settings of the connection, or to implicit"}
+		return nil, &connect.Error{Kind: connect.Denied,
+			Message: "the mail server does not offer STARTTLS: set tls to off in the extra settings of the connection, or to implicit"}
 	}
 	if err != nil {
 		return nil, err

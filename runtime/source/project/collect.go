@@ -170,5 +170,6 @@ func tooLarge(problem string, files map[string]string) error {
 			largest = append(largest, fmt.Sprintf("%s (%d MiB in %d files)", p.name, p.size>>20, p.files))
 		}
 	}
-	return fmt.Errorf("%s. Most of it is in %s. Push a smaller folder, or remove packages that the tasks do not need. In a Git repository, you can list other files in .gitignore", problem, strings.Join(largest, ", "))
+	return fmt.Errorf("%s. Most of it is in %s. Push a smaller folder, or remove packages that the tasks do not need. "+
+		"In a Git repository, you can list other files in .gitignore", problem, strings.Join(largest, ", "))
 }

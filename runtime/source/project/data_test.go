@@ -40,12 +40,14 @@ func TestBuild_choosesTheRuntime(t *testing.T) {
 		"an own module":         {files: map[string]string{"tasks.py": task + "import numpy\n", "numpy.py": ""}},
 		"a requirement":         {files: map[string]string{"tasks.py": task, "requirements.txt": "pandas\n"}, runtime: dataRuntime},
 		"a range":               {files: map[string]string{"tasks.py": task, "requirements.txt": "Pandas >=2.1, <3 # why\nnumpy~=2.0\n"}, runtime: dataRuntime},
-		"an older patch":        {files: map[string]string{"tasks.py": task, "requirements.txt": "pandas==2.0.1 --hash=sha256:00 --hash=sha256:01"}, runtime: dataRuntime, note: "using pandas " + dataPackages["pandas"] + " instead of pandas==2.0.1"},
-		"an older major":        {files: map[string]string{"tasks.py": task, "requirements.txt": "numpy==1.26.4"}, fail: "requirements.txt needs numpy==1.26.4, but the Python of your nodes contains numpy " + dataPackages["numpy"]},
-		"a newer version":       {files: map[string]string{"tasks.py": task, "requirements.txt": "pandas>=3"}, fail: "such as pandas>=2"},
-		"extras":                {files: map[string]string{"tasks.py": task, "requirements.txt": "pandas[excel]"}, fail: "needs uv or pip"},
-		"another package":       {files: map[string]string{"tasks.py": task, "requirements.txt": "numpy-financial==1.0"}, fail: "needs uv or pip"},
-		"a file":                {files: map[string]string{"tasks.py": "# /// script\n# dependencies = ['numpy']\n# ///\n" + task}, path: "tasks.py", runtime: dataRuntime},
+		"an older patch": {files: map[string]string{"tasks.py": task, "requirements.txt": "pandas==2.0.1 --hash=sha256:00 --hash=sha256:01"},
+			runtime: dataRuntime, note: "using pandas " + dataPackages["pandas"] + " instead of pandas==2.0.1"},
+		"an older major": {files: map[string]string{"tasks.py": task, "requirements.txt": "numpy==1.26.4"},
+			fail: "requirements.txt needs numpy==1.26.4, but the Python of your nodes contains numpy " + dataPackages["numpy"]},
+		"a newer version": {files: map[string]string{"tasks.py": task, "requirements.txt": "pandas>=3"}, fail: "such as pandas>=2"},
+		"extras":          {files: map[string]string{"tasks.py": task, "requirements.txt": "pandas[excel]"}, fail: "needs uv or pip"},
+		"another package": {files: map[string]string{"tasks.py": task, "requirements.txt": "numpy-financial==1.0"}, fail: "needs uv or pip"},
+		"a file":          {files: map[string]string{"tasks.py": "# /// script\n# dependencies = ['numpy']\n# ///\n" + task}, path: "tasks.py", runtime: dataRuntime},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var notes []string

@@ -143,7 +143,8 @@ func TestArchive_explainsMissingModules(t *testing.T) {
 	dir := write(t, map[string]string{"job.py": "", "requirements.txt": "", "test_a.py": ""})
 	a := &Archive{root: dir, files: map[string]string{"job.py": filepath.Join(dir, "job.py"), "site-packages/x.py": "/cache/x.py"}}
 	a.Language, a.Entry = Python, "job"
-	for module, want := range map[string]string{"yaml": "add it to the dependencies", "asyncpg": "use psycopg, which is built in", "bcrypt": "move its import into the function", "MySQLdb": "use pymysql", "test_a": "was not uploaded", "sklearn": "scikit-learn needs compiled code"} {
+	for module, want := range map[string]string{"yaml": "add it to the dependencies", "asyncpg": "use psycopg, which is built in",
+		"bcrypt": "move its import into the function", "MySQLdb": "use pymysql", "test_a": "was not uploaded", "sklearn": "scikit-learn needs compiled code"} {
 		if got := a.Explain("No module named '" + module + ".x'"); !strings.Contains(got, want) {
 			t.Errorf("%s: %s", module, got)
 		}
@@ -160,7 +161,8 @@ func TestArchive_explainsMissingModules(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 	t.Chdir(filepath.Dir(dir))
-	if got, want := a.LocalPaths(`File "job.py", line 1, File "/app/site-packages/x.py", at job.py:3, other.py`), `File "shop/job.py", line 1, File "site-packages/x.py", at shop/job.py:3, other.py`; got != want {
+	if got, want := a.LocalPaths(`File "job.py", line 1, File "/app/site-packages/x.py", at job.py:3, other.py`),
+		`File "shop/job.py", line 1, File "site-packages/x.py", at shop/job.py:3, other.py`; got != want {
 		t.Errorf("got %s", got)
 	}
 }
@@ -174,8 +176,10 @@ func TestWithoutBuiltIn_keepsExtras(t *testing.T) {
 
 func TestPoetryRequirements(t *testing.T) {
 	dir := write(t, map[string]string{
-		"pyproject.toml": "[tool.poetry.dependencies]\npython = '^3.11'\nIdna = '^3.1'\ncelery = {extras = ['redis', 'sqs'], version = '*'}\npytest = {version = '8', optional = true}\npsycopg = '^3'\npydantic-settings = '^2'",
-		"poetry.lock":    "[[package]]\nname = 'pydantic'\nversion = '2.9.2'\n[[package]]\nname = 'pydantic_settings'\nversion = '2.6.1'\n[[package]]\nname = 'idna'\nversion = '3.4'\n[[package]]\nname = 'celery'\nversion = '5.5.3'\n[[package]]\nname = 'psycopg'\nversion = '3.2.3'\n[[package]]\nname = 'mine'\nversion = '1'\n[package.source]\ntype = 'git'",
+		"pyproject.toml": "[tool.poetry.dependencies]\npython = '^3.11'\nIdna = '^3.1'\ncelery = {extras = ['redis', 'sqs'], version = '*'}\npytest = {version = '8', optional = true}\npsycopg = '^3'\n" +
+			"pydantic-settings = '^2'",
+		"poetry.lock": "[[package]]\nname = 'pydantic'\nversion = '2.9.2'\n[[package]]\nname = 'pydantic_settings'\nversion = '2.6.1'\n[[package]]\nname = 'idna'\nversion = '3.4'\n[[package]]\n" +
+			"name = 'celery'\nversion = '5.5.3'\n[[package]]\nname = 'psycopg'\nversion = '3.2.3'\n[[package]]\nname = 'mine'\nversion = '1'\n[package.source]\ntype = 'git'",
 	})
 	p, err := readPyproject(dir)
 	if err != nil {
@@ -227,7 +231,8 @@ markers = "sys_platform == \"win32\""
 files = [{file = "pywin32-312-cp311-cp311-win32.whl", hash = "sha256:9"}]
 `
 	for pyproject, want := range map[string]string{
-		"[tool.poetry.dependencies]\npython = '^3.11'\nanyio = '^4'\ntomli = {version = '^2', python = '<3.11'}\npywin32 = {version = '*', platform = 'win32'}": `anyio==4.16.0 pywin32==312 ; sys_platform == "win32"`,
+		"[tool.poetry.dependencies]\npython = '^3.11'\nanyio = '^4'\ntomli = {version = '^2', python = '<3.11'}\npywin32 = {version = '*', platform = 'win32'}": `anyio==4.16.0 pywin32==312 ; ` +
+			`sys_platform == "win32"`,
 		"[project]\ndependencies = ['httpx (>=0.27,<0.28)']": "httpx (>=0.27,<0.28)",
 	} {
 		dir := write(t, map[string]string{"pyproject.toml": pyproject, "poetry.lock": lock})

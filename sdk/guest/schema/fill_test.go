@@ -42,9 +42,11 @@ func TestFill(t *testing.T) {
 	for in, want := range map[string]string{
 		`{}`:    `{"size":7,"unit":"cm",` + rest + `}`,
 		` { } `: `{"size":7,"unit":"cm",` + rest + ` }`,
-		`{"size" : 1,"name":"","list":[],"opt":{"size":2},"p":null,"unit":"m"}`:                           `{"size" : 1,"name":"","list":[],"opt":{"size":2},"p":null,"unit":"m"}`,
-		`{ "deep" : {"in":{ } } , "map":{"a":null,"b":{}},"size":1, "any":{"deep":{}},"unit":"","x":{} }`: `{ "deep" : {"in":{"size":7 } } , "map":{"a":null,"b":{"size":7}},"size":1, "any":{"deep":{}},"unit":"","x":{},` + rest + ` }`,
-		`{"tree":{"next":[{},null,{"kind":"x","next":[{}]}]},"size":1,"unit":""}`:                         `{"tree":{"next":[{"kind":"leaf"},null,{"kind":"x","next":[{"kind":"leaf"}]}],"kind":"leaf"},"size":1,"unit":"",` + rest + `}`,
+		`{"size" : 1,"name":"","list":[],"opt":{"size":2},"p":null,"unit":"m"}`: `{"size" : 1,"name":"","list":[],"opt":{"size":2},"p":null,"unit":"m"}`,
+		`{ "deep" : {"in":{ } } , "map":{"a":null,"b":{}},"size":1, "any":{"deep":{}},"unit":"","x":{} }`: `{ "deep" : {"in":{"size":7 } } , "map":{"a":null,"b":{"size":7}},"size":1, ` +
+			`"any":{"deep":{}},"unit":"","x":{},` + rest + ` }`,
+		`{"tree":{"next":[{},null,{"kind":"x","next":[{}]}]},"size":1,"unit":""}`: `{"tree":{"next":[{"kind":"leaf"},null,{"kind":"x","next":[{"kind":"leaf"}]}],"kind":"leaf"},` +
+			`"size":1,"unit":"",` + rest + `}`,
 	} {
 		if got := string(s.Fill([]byte(in))); got != want {
 			t.Errorf("%s:\ngot  %s\nwant %s", in, got, want)

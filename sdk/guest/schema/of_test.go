@@ -115,8 +115,11 @@ func TestTypes(t *testing.T) {
 			S int `json:",string"`
 			P *int
 			O time.Time `json:",omitzero"`
-		}], `{"type":"object","properties":{"id":{"type":"string"},"note":{"type":"string"},"-":{"type":"integer"},"S":{"type":"string"},"P":{"type":["integer","null"]},"O":{"type":"string","format":"date-time"}},"required":["-","S"],"additionalProperties":false}`},
-		{of[tree], `{"$ref":"#/$defs/tree","$defs":{"tree":{"type":"object","properties":{"name":{"type":"string"},"parent":{"anyOf":[{"$ref":"#/$defs/tree"},{"type":"null"}]},"children":{"type":"array","items":{"$ref":"#/$defs/tree"}},"index":{"type":"object","additionalProperties":{"anyOf":[{"$ref":"#/$defs/tree"},{"type":"null"}]}}},"required":["name"],"additionalProperties":false}}}`},
+		}], `{"type":"object","properties":{"id":{"type":"string"},"note":{"type":"string"},"-":{"type":"integer"},"S":{"type":"string"},"P":{"type":["integer","null"]},"O":{"type":"string",` +
+			`"format":"date-time"}},"required":["-","S"],"additionalProperties":false}`},
+		{of[tree], `{"$ref":"#/$defs/tree","$defs":{"tree":{"type":"object","properties":{"name":{"type":"string"},"parent":{"anyOf":[{"$ref":"#/$defs/tree"},{"type":"null"}]},` +
+			`"children":{"type":"array","items":{"$ref":"#/$defs/tree"}},"index":{"type":"object","additionalProperties":{"anyOf":[{"$ref":"#/$defs/tree"},{"type":"null"}]}}},"required":["name"],` +
+			`"additionalProperties":false}}}`},
 	}
 	for _, c := range cases {
 		if got := text(t, c.of(t)); got != c.want {

@@ -109,7 +109,8 @@ func (s *Schema) apply(k setting) error {
 	case "example":
 		return s.setValue(k, func(v json.RawMessage) { s.Examples = append(s.Examples, v) })
 	default:
-		return fmt.Errorf("there is no setting %q: use arg, default, desc, enum, example, format, gt, items.…, lt, max, min, optional, pattern, required, title or unique", k.key)
+		return fmt.Errorf(
+			"there is no setting %q: use arg, default, desc, enum, example, format, gt, items.…, lt, max, min, optional, pattern, required, title or unique", k.key)
 	}
 	return nil
 }
