@@ -35,6 +35,7 @@ linters:
     - godox              # no markers for later: do it, or file it
     - interfacebloat     # an interface belongs to its reader and is small
     - intrange
+    - lll                # see below
     - misspell
     - modernize
     - nakedret
@@ -91,6 +92,8 @@ linters:
         - unusedwrite
     interfacebloat:
       max: 12
+    lll:
+      line-length: 160
     modernize:
       disable: [slicesbackward, stditerators] # no clearer than what they replace
     nolintlint:
@@ -104,6 +107,8 @@ linters:
       rules:
         - name: file-length-limit # a file is one noun
           arguments: [{max: 600, skipComments: false, skipBlankLines: false}]
+        - name: line-length-limit # also for tests, whose tables lll leaves out
+          arguments: [200]
         - name: exported
           arguments: [disableStutteringCheck, disableChecksOnConstants, disableChecksOnVariables]
         - name: package-comments
@@ -133,12 +138,15 @@ linters:
     rules:
       # Tests may panic by a type assertion, shell out, and be long lists.
       - path: _test\.go$
-        linters: [forcetypeassert, funlen, gosec, unparam, bodyclose, exhaustive, usestdlibvars]
+        linters: [forcetypeassert, funlen, gosec, lll, unparam, bodyclose, exhaustive, usestdlibvars]
       # A test that is its own child process talks to its parent by printing.
       - path: _test\.go$
         text: use of `fmt.Print
       - path: _test\.go$
         text: file-length-limit
+      # A change of the shell needs a new build of its committed module.
+      - path: (^|/)(jq|programs|bash_test)\.go$
+        text: line is|line-length-limit
       # Named after the type of the field that they write and read.
       - path: ^cluster/command/
         text: exported method (Writer|Reader)\.\w+ should have comment

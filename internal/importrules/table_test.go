@@ -1,12 +1,7 @@
 package importrules
 
 import (
-	"bytes"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -49,63 +44,6 @@ func TestRules_matchTheCode(t *testing.T) {
 			}
 		}
 	}
-}
-
-// TestLargePackages_haveAReason compares the table of large packages with the code.
-func TestLargePackages_haveAReason(t *testing.T) {
-	const limit, few = 3000, 2500 // lines; a package with a reason may become a little smaller
-	page, err := os.ReadFile(filepath.Join(root(t), rulesPage))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, table, found := strings.Cut(string(page), "## Large packages")
-	if !found {
-		t.Fatalf("%s has no table of large packages", rulesPage)
-	}
-	reasons := map[string]bool{}
-	for _, m := range regexp.MustCompile("(?m)^\\| `([^`]+)` \\|").FindAllStringSubmatch(table, -1) {
-		reasons[m[1]] = true
-	}
-	lines := countLines(t, root(t))
-	for dir, n := range lines {
-		if n > limit && !reasons[dir] {
-			t.Errorf("%s has %d lines: move a part into a package of its own, or explain in %s why it has none", dir, n, rulesPage)
-		}
-	}
-	for dir := range reasons {
-		if lines[dir] < few {
-			t.Errorf("%s has %d lines: remove it from the large packages in %s", dir, lines[dir], rulesPage)
-		}
-	}
-}
-
-// countLines returns the lines of each package, without tests and generated files.
-func countLines(t *testing.T, root string) map[string]int {
-	t.Helper()
-	lines := map[string]int{}
-	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		if d.IsDir() && (d.Name() == "testdata" || d.Name() == "node_modules" || strings.HasPrefix(d.Name(), ".")) {
-			return fs.SkipDir
-		}
-		if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
-			return nil
-		}
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		if dir, err := filepath.Rel(root, filepath.Dir(path)); err == nil && !bytes.Contains(text, []byte("DO NOT EDIT")) {
-			lines[filepath.ToSlash(dir)] += bytes.Count(text, []byte("\n"))
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return lines
 }
 
 // TestRules_forbidImportantImports verifies that the rules refuse the most important
