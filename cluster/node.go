@@ -171,7 +171,7 @@ func (n *Node) open() error {
 	// Raft reads all entries after the snapshot here, which detects damaged
 	// ones
 	n.raft, err = raftstore.Guarded(func() (*raft.Raft, error) {
-		return raft.NewRaft(conf, n.machine, n.logs, n.terms, n.snapshots, n.transport)
+		return raft.NewRaft(conf, n.machine, raftLog{n.logs, n.snapshotIndex}, n.terms, n.snapshots, n.transport)
 	})
 	if err != nil {
 		return fmt.Errorf("start raft on %s: %w", dir, err)

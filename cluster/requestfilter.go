@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/windrow-dev/windrow/cluster/raftstore"
 )
 
 // maxTermJump is the limit by which another server's term may be ahead. Each
@@ -97,6 +99,24 @@ func skipSnapshot(a *raft.AppendEntriesRequest, snapshot uint64) {
 	if len(a.Entries) == 0 { // the request says nothing about the entries after the snapshot
 		a.LeaderCommitIndex = 0
 	}
+}
+
+// raftLog is the log as Raft sees it. hashicorp/raft 1.8.0 empties the log after it has installed a snapshot,
+// but remembers its end. If that was after the snapshot, Raft would refuse all entries up to there.
+type raftLog struct {
+	*raftstore.Log
+	snapshot func() uint64
+}
+
+// GetLog implements raft.LogStore. The deleted entries have term 0, so Raft replaces them with the leader's.
+func (s raftLog) GetLog(index uint64, l *raft.Log) error {
+	err := s.Log.GetLog(index, l)
+	if errors.Is(err, raft.ErrLogNotFound) && index > s.snapshot() {
+		if last, lastErr := s.LastIndex(); last == 0 {
+			*l, err = raft.Log{Index: index}, lastErr
+		}
+	}
+	return err
 }
 
 func (p *requestFilter) close() {

@@ -99,6 +99,41 @@ func TestRaft_lateSnapshotConfirmsNoFormerLeader(t *testing.T) {
 	}
 }
 
+// A former leader can have uncommitted entries beyond the end of the snapshot that it receives.
+func TestRaft_snapshotReplacesALongerLog(t *testing.T) {
+	t.Parallel()
+	c := mustCluster(t, 3, small())
+	c.leader().mustPropose("before")
+	c.same()
+	behind := c.follower()
+	others := servers(slices.DeleteFunc(slices.Clone(c), func(s *server) bool { return s == behind }))
+	term := behind.raft.CurrentTerm()
+	behind.stop()
+	old := others.leader()
+	old.stop()
+	old.mustRestart()
+	others.leader().fill("a", 100, 40<<10)
+	for _, s := range others {
+		eventually(t, "the log has been cut", func() bool { first, err := s.logs.FirstIndex(); return err == nil && first > 40 })
+	}
+	for _, s := range others {
+		s.stop()
+	}
+	behind.mustRestart()
+	last := behind.raft.LastIndex()
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("x"), Addr: []byte("127.0.0.1:1")}
+	tail := &raft.AppendEntriesRequest{RPCHeader: header, Term: term, PrevLogEntry: last, PrevLogTerm: term}
+	for i := range uint64(500) {
+		tail.Entries = append(tail.Entries, &raft.Log{Index: last + 1 + i, Term: term, Type: raft.LogNoop})
+	}
+	eventually(t, "the tail is stored", func() bool { return behind.transport.toSelf(tail) == nil && behind.raft.LastIndex() == last+500 })
+	for _, s := range others {
+		s.mustRestart()
+	}
+	others.leader().mustPropose("after")
+	c.same()
+}
+
 func TestSkipSnapshot_leavesTheEntriesAfterIt(t *testing.T) {
 	for name, c := range map[string]struct {
 		previous, entries, wantPrevious, wantCommit uint64

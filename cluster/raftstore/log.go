@@ -200,7 +200,7 @@ func (s *Log) DeleteRange(from, to uint64) error {
 		return *err
 	}
 	last, err := s.LogStore.LastIndex()
-	if err != nil {
+	if err != nil || last == 0 {
 		return err
 	}
 	first, err := s.LogStore.FirstIndex()
