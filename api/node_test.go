@@ -239,7 +239,7 @@ func (b *bench) tasks() (list []queue.View) {
 // queued counts the pending tasks. Those of a large batch join their queues in several steps.
 func (b *bench) queued() (n int) {
 	for _, q := range b.node.Server().Queues(b.ns) {
-		n += int(q.Pending)
+		n += q.Pending
 	}
 	return n
 }

@@ -11,7 +11,7 @@ func TestSentences_useTheirDetails(t *testing.T) {
 	seen := map[string]bool{}
 	for _, s := range Sentences {
 		var details []any
-		for range strings.Fields(s.Details) {
+		for range strings.FieldsSeq(s.Details) {
 			details = append(details, "x")
 		}
 		text := regexp.MustCompile(`%!d\(string=x\)`).ReplaceAllString(NewReason(s.Code, details...).String(), "1")

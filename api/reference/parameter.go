@@ -64,17 +64,16 @@ func parameters() openapi.Members[*openapi.Parameter] {
 			whole(0, 1<<53, nil)),
 		"consistency": named("query", "consistency", "stale reads the node's current data; linearizable reads data at least as new as the request. "+
 			"The default is stale for lists and linearizable for single objects.", level),
-		"wait":         named("query", "wait", "How long to wait until it has finished, at most 1h; 30s without a value.", span),
-		"limit":        named("query", "limit", "The maximum number of items in a page.", whole(1, 1000, 100)),
-		"cursor":       named("query", "cursor", "The next_cursor value from the previous page.", token),
-		"state":        named("query", "state", "One or more states, separated by commas or as repeated parameters.", states),
-		"run_state":    named("query", "state", "One or more states, separated by commas or as repeated parameters.", runStateParam),
-		"kind":         named("query", "kind", "The kind of run.", kinds),
-		"top_level":    named("query", "top_level", "Omit runs that a task has started, such as those of maps, loops and child workflows.", flag),
-		"task":         named("query", "task", "The name of a task, or of a module for all of its tasks.", text(patternTask+"|^$", "echo.main", "echo")),
-		"queue":        named("query", "queue", "The name of the queue.", text(patternLine+"|^$", "default")),
-		"worker":       named("query", "worker", "The worker that has the task, or had it last.", &openapi.Schema{Type: "string", MaxLength: 255}),
-		"Name.workers": named("path", "id", "The id of a worker, which is the id of its node.", &openapi.Schema{Type: "string", MinLength: 1, MaxLength: 255}),
+		"wait":      named("query", "wait", "How long to wait until it has finished, at most 1h; 30s without a value.", span),
+		"limit":     named("query", "limit", "The maximum number of items in a page.", whole(1, 1000, 100)),
+		"cursor":    named("query", "cursor", "The next_cursor value from the previous page.", token),
+		"state":     named("query", "state", "One or more states, separated by commas or as repeated parameters.", states),
+		"run_state": named("query", "state", "One or more states, separated by commas or as repeated parameters.", runStateParam),
+		"kind":      named("query", "kind", "The kind of run.", kinds),
+		"top_level": named("query", "top_level", "Omit runs that a task has started, such as those of maps, loops and child workflows.", flag),
+		"task":      named("query", "task", "The name of a task, or of a module for all of its tasks.", text(patternTask+"|^$", "echo.main", "echo")),
+		"queue":     named("query", "queue", "The name of the queue.", text(patternLine+"|^$", "default")),
+		"worker":    named("query", "worker", "The worker that has the task, or had it last.", &openapi.Schema{Type: "string", MaxLength: 255}),
 		"label": named("query", "label", "A label of the task, as NAME=VALUE. Repeat it to require several labels.",
 			text("^[^=]{1,256}=.{0,256}$", "customer=4711")),
 		"since": named("query", "since", "Only those accepted at or after this time. A duration such as 1h means that long ago.", since()),
@@ -95,40 +94,47 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		"event_type": named("query", "type", "Event types, separated by commas: full types such as task.success, or prefixes such as task.",
 			&openapi.Schema{Type: "string", Examples: []any{"task.success,task.failure"}}),
 		"event_run": named("query", "run", "Events of this run and of its tasks.", &openapi.Schema{Type: "string"}),
-		"Name.id": named("path", "id", "The id of the task. Its short form also works, such as the last 8 characters.",
-			&openapi.Schema{Type: "string", Format: "uuid"}),
-		"Name.run": named("path", "id", "The id of the run. Its short form also works: the 8 characters before the final zeros.",
-			&openapi.Schema{Type: "string", Format: "uuid"}),
-		"Name.node":       named("path", "id", "The id of the node.", &openapi.Schema{Type: "string", MinLength: 1, MaxLength: 255}),
-		"Name.digest":     named("path", "digest", "The digest of the blob: sha256: and 64 hexadecimal digits.", text(patternDigest)),
-		"Name.modules":    named("path", "name", "The name of the module.", text(patternName, "echo")),
-		"Name.namespaces": named("path", "name", "The name of the namespace.", text(patternName, "default")),
-		"Name.queues":     named("path", "name", "The name of the queue.", text(patternLine, "default")),
-		"Name.schedules":  named("path", "name", "The name of the schedule.", text(patternLine, "nightly")),
-		"Name.webhooks":   named("path", "name", "The name of the webhook.", text(patternLine, "alerts")),
 		"reuse_ids": named("query", "reuse_ids", "Pass the ids that the calls choose on to the new tasks, if the earlier tasks with these ids have ended.",
 			flag),
-		"dry_run":          named("query", "dry_run", "Only check the definition and show the result, without saving it.", flag),
-		"Name.variables":   named("path", "name", "The name of the variable.", text(patternLine, "limits")),
-		"Name.secrets":     named("path", "name", "The name of the secret.", text(patternLine, "github")),
-		"Name.connections": named("path", "name", "The name of the connection.", text(patternLine, "github")),
-		"Name.key": named("path", "key", "The key. Encode / as %2F.",
-			&openapi.Schema{Type: "string", MinLength: 1, MaxLength: queue.MaxStateKey, Examples: []any{"cursor"}}),
+		"dry_run": named("query", "dry_run", "Only check the definition and show the result, without saving it.", flag),
 		"state_task": named("query", "task", "The task that the key belongs to. Without it, the key is shared by all tasks of the namespace. "+
 			"Lists then contain the keys of all tasks.", text("", "orders.sync")),
-		"prefix":     named("query", "prefix", "Only keys that start with this text.", text("", "customer/")),
-		"Name.pools": named("path", "name", "The name of the pool.", text(patternLine, "database")),
+		"prefix": named("query", "prefix", "Only keys that start with this text.", text("", "customer/")),
 	} {
 		p.AllowEmpty = name == "wait" || name == "follow" || name == "dry_run" || name == "reuse_ids" || name == "top_level"
 		list.Add(name, p)
 	}
-	for _, more := range []map[string]*openapi.Parameter{workflowParameters(), summaryParameters(), clusterParameters()} {
+	for _, more := range []map[string]*openapi.Parameter{nameParameters(), workflowParameters(), summaryParameters(), clusterParameters()} {
 		for name, p := range more { // order: sorted below
 			list.Add(name, p)
 		}
 	}
 	list.Sort()
 	return list
+}
+
+// nameParameters returns the parameters that name an object in a path.
+func nameParameters() map[string]*openapi.Parameter {
+	return map[string]*openapi.Parameter{
+		"Name.workers": named("path", "id", "The id of a worker, which is the id of its node.", &openapi.Schema{Type: "string", MinLength: 1, MaxLength: 255}),
+		"Name.id": named("path", "id", "The id of the task. Its short form also works, such as the last 8 characters.",
+			&openapi.Schema{Type: "string", Format: "uuid"}),
+		"Name.run": named("path", "id", "The id of the run. Its short form also works: the 8 characters before the final zeros.",
+			&openapi.Schema{Type: "string", Format: "uuid"}),
+		"Name.node":        named("path", "id", "The id of the node.", &openapi.Schema{Type: "string", MinLength: 1, MaxLength: 255}),
+		"Name.digest":      named("path", "digest", "The digest of the blob: sha256: and 64 hexadecimal digits.", text(patternDigest)),
+		"Name.modules":     named("path", "name", "The name of the module.", text(patternName, "echo")),
+		"Name.namespaces":  named("path", "name", "The name of the namespace.", text(patternName, "default")),
+		"Name.queues":      named("path", "name", "The name of the queue.", text(patternLine, "default")),
+		"Name.schedules":   named("path", "name", "The name of the schedule.", text(patternLine, "nightly")),
+		"Name.webhooks":    named("path", "name", "The name of the webhook.", text(patternLine, "alerts")),
+		"Name.variables":   named("path", "name", "The name of the variable.", text(patternLine, "limits")),
+		"Name.secrets":     named("path", "name", "The name of the secret.", text(patternLine, "github")),
+		"Name.connections": named("path", "name", "The name of the connection.", text(patternLine, "github")),
+		"Name.key": named("path", "key", "The key. Encode / as %2F.",
+			&openapi.Schema{Type: "string", MinLength: 1, MaxLength: queue.MaxStateKey, Examples: []any{"cursor"}}),
+		"Name.pools": named("path", "name", "The name of the pool.", text(patternLine, "database")),
+	}
 }
 
 // clusterParameters returns the parameters of backups, tokens and the audit log.

@@ -8,7 +8,7 @@ import (
 
 // Endpoints are the endpoints of runs.
 func (h *Handlers) Endpoints() []endpoint.Endpoint {
-	return []endpoint.Endpoint{
+	return append([]endpoint.Endpoint{
 		{Method: "POST", Path: "/v1/canvas", Do: h.postCanvas, Tag: "runs", Needs: auth.Submit, Summary: "Submit a canvas",
 			About: "A canvas is a call, or a nested combination of chain, group, chord, map, starmap and chunks with up to 250,000 tasks. " +
 				"It is accepted as a whole and becomes a run. " +
@@ -65,6 +65,12 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Traits:  endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
 			Body:    endpoint.Of[wire.Clear]().AsOptional().WithExample(endpoint.Object{"failed_only": true}),
 			Replies: endpoint.Replies(200, "The cleared nodes.", endpoint.Of[wire.Cleared]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
+	}, h.nodeEndpoints()...)
+}
+
+// nodeEndpoints returns the endpoints for the nodes of workflow runs.
+func (h *Handlers) nodeEndpoints() []endpoint.Endpoint {
+	return []endpoint.Endpoint{
 		{Method: "GET", Path: "/v1/runs/:id/states", Do: h.getRunStates, Tag: "runs", Needs: auth.Read, Summary: "Get the state of every node of a workflow run",
 			About:  "Returns only node names, grouped by state, so that the response stays small for large runs.",
 			Traits: endpoint.Reads | endpoint.AnyNode | endpoint.Namespaced, Query: endpoint.Freshness,

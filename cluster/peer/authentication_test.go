@@ -197,11 +197,11 @@ func TestRoles_certificatesWithoutRoleAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := mustListen(t, "b", peer.Config{TLS: ca.Issue("127.0.0.1"), Cluster: inCluster(1)})
-	conn, err := tls.Dial("tcp", b.Addr().String(), &tls.Config{Certificates: []tls.Certificate{cert}, InsecureSkipVerify: true}) //nolint:gosec // the caller is the stranger
+	conn, err := tls.Dial("tcp", b.Addr().String(), &tls.Config{Certificates: []tls.Certificate{cert}, InsecureSkipVerify: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	_, _ = conn.Write(greeting('P', peer.ClusterID{1})) // fails if the listener has closed the connection already
 	if n, _ := conn.Read(make([]byte, 1)); n > 0 {
 		t.Error("a caller without a role got an answer")

@@ -185,7 +185,11 @@ func (m *Machine) apply(index uint64, batch *command.Batch, skip *Isolation) App
 			out.Results = append(out.Results, *command.Refuse(command.CodeIsolated, "isolated", index))
 			continue
 		}
-		out.Results = append(out.Results, m.do(c))
+		var r command.Result
+		if m.Fault == nil || !m.Fault(c) {
+			r = m.do(c)
+		}
+		out.Results = append(out.Results, r)
 		if skip != nil && skip.searching {
 			m.writeWithinEntry()
 		}
@@ -258,9 +262,6 @@ func (m *Machine) runBacklog(skip *Isolation) {
 }
 
 func (m *Machine) do(c command.Command) command.Result {
-	if m.Fault != nil && m.Fault(c) {
-		return command.Result{}
-	}
 	switch c := c.(type) {
 	case *command.Submit:
 		return m.submit(c)

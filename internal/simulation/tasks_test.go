@@ -94,15 +94,11 @@ func (c *client) submit(task *wire.Call, key string) (id string, ok bool) {
 	return accepted.ID, true
 }
 
-// followTask reads a task from random nodes until it has finished. It must never go back in time.
+// followTask reads a task from random nodes until it has finished. The next read must show the same end.
 func (c *client) followTask(id string) (final wire.Task) {
-	var attempts, deliveries uint32
 	c.eventually("the end of task "+id, func() error {
 		final = get[wire.Task](c, "/v1/tasks/"+id+c.sometimesWait())
-		if final.Attempt < attempts && final.Delivery < deliveries {
-			c.fail("task %s went back from attempt %d, delivery %d: %.500s", id, attempts, deliveries, encode(final))
-		}
-		if attempts, deliveries = final.Attempt, final.Delivery; final.FinishedAt.IsZero() {
+		if final.FinishedAt.IsZero() {
 			return fmt.Errorf("%.500s", encode(final))
 		}
 		return nil

@@ -241,7 +241,6 @@ func (w *world) abort(format string, args ...any) {
 	panic(fmt.Sprintf(format, args...))
 }
 
-
 // pause lets virtual time pass.
 func pause(d time.Duration) { <-time.After(d) }
 

@@ -105,7 +105,7 @@ func (s *faultyServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // pass sends a request to the server and the response to the client. With cut,
 // it closes the connection after the first message of a stream.
 func (s *faultyServer) pass(w http.ResponseWriter, r *http.Request, cut bool) {
-	ask, err := http.NewRequestWithContext(r.Context(), r.Method, s.target+r.URL.RequestURI(), r.Body) //nolint:gosec // the server is that of the test
+	ask, err := http.NewRequestWithContext(r.Context(), r.Method, s.target+r.URL.RequestURI(), r.Body)
 	if err != nil {
 		panic(err)
 	}

@@ -74,6 +74,7 @@ var environment = os.Environ()
 
 // build inherits GOFLAGS, so that it finds the packages of the tests in Go's cache.
 func build(source, path string, args ...string) error {
+	//nolint:gosec // whoever sets OverlayEnv runs the tests, too
 	cmd := exec.Command("go", append([]string{"build", "-buildvcs=false", "-ldflags=-s -w", "-o", path}, args...)...)
 	cmd.Dir, cmd.Env = source, append(slices.Clone(environment), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {

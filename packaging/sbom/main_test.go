@@ -83,7 +83,7 @@ func TestEmbeddedParts_coverAllEmbeddedFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, file := range strings.Fields(string(out)) {
+	for file := range strings.FieldsSeq(string(out)) {
 		name, own := strings.CutPrefix(file, "github.com/windrow-dev/windrow/")
 		if own && foreign.MatchString(name) && !known.MatchString(name) && !strings.HasPrefix(name, "api/ui/dist/") {
 			t.Errorf("%s is embedded, but embeddedParts does not list its contents", name)
@@ -102,7 +102,7 @@ func TestNotice_namesAllPartsWithCopyleft(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, module := range strings.Fields(string(out)) {
+	for module := range strings.FieldsSeq(string(out)) {
 		if name, version, _ := strings.Cut(module, "@"); !strings.HasPrefix(name, "github.com/windrow-dev/") {
 			parts = append(parts, library(goPrefix, name, version))
 		}
