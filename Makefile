@@ -38,6 +38,8 @@ TESTFLAGS  ?=
 RACEFLAGS  ?=
 # STRICT=1 lets make test fail if a test is skipped because a program is missing.
 STRICT     ?=
+# FULL=1 adds the slow tests that follow the examples and guides step by step.
+FULL       ?=
 # The version for make airflow-examples.
 AIRFLOW    ?= 3.4.1
 # The version for make signin-test.
@@ -110,7 +112,7 @@ image: ## build the container image windrow:latest from bin/release/ (ENGINE=pod
 # One go test includes the module sdk, so that its packages are compiled once. It uses no cached results,
 # because Go does not know which files the programs that tests start have read.
 .PHONY: test
-test: page client ## run all tests of all Go modules, and print a summary
+test: page client ## run the tests of all Go modules, and print a summary; FULL=1 adds the examples and guides
 	@go build -o bin/test/summary ./internal/testsummary
 	@{ status=0; \
 		$(GOTEST) $(LONGEST) ./... github.com/windrow-dev/windrow/sdk/... || status=1; \
@@ -118,7 +120,7 @@ test: page client ## run all tests of all Go modules, and print a summary
 		exit $$status; \
 	} | tee bin/test/events.json | bin/test/summary $(if $(STRICT),-strict)
 
-GOTEST = $(BESIDESANDBOXES) go test -json -vet=off -count 1 -p $(TESTPROCS) -timeout 30m $(TESTFLAGS)
+GOTEST = WINDROW_FULL=$(FULL) $(BESIDESANDBOXES) go test -json -vet=off -count 1 -p $(TESTPROCS) -timeout 30m $(TESTFLAGS)
 # These packages take longest, so they start first.
 LONGEST := ./internal/e2e ./internal/e2e/python ./runtime/host
 # The number of packages that are built or tested at the same time. Some of them mostly wait.

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
+	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
 // buildReactor builds an example that uses the SDK, with the flags of the
@@ -28,6 +28,7 @@ func buildReactor(t *testing.T, name string) string {
 // TestReactors runs the examples that use the SDK on a node, as in their
 // READMEs.
 func TestReactors(t *testing.T) {
+	checkout.OnlyFull(t)
 	c := testnode.Start(t).Client()
 	for _, name := range []string{"bulk-email", "course-structure"} {
 		if _, _, err := c.PushModuleFile(t.Context(), name, buildReactor(t, name)); err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 	"github.com/tetratelabs/wazero/sys"
 
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	wasmmodule "github.com/windrow-dev/windrow/runtime/module"
 )
 
@@ -24,6 +25,7 @@ import (
 const memoryPages = 64 << 20 >> 16
 
 func TestLogETL(t *testing.T) {
+	checkout.OnlyFull(t)
 	m := build(t, "log-etl")
 	log, err := os.ReadFile("log-etl/data/access.log")
 	if err != nil {
@@ -43,6 +45,7 @@ func TestLogETL(t *testing.T) {
 }
 
 func TestGradeUpdates(t *testing.T) {
+	checkout.OnlyFull(t)
 	m := build(t, "grade-updates")
 	calls, err := exec.Command("go", "run", "./grade-updates/split", "-data", "grade-updates/data").Output()
 	if err != nil {

@@ -5,14 +5,15 @@ import (
 	"testing"
 	"time"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
+	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
 // TestWorkflows runs the workflows of the examples on a node. Their results
 // must match the same files as those of the individual tasks.
 func TestWorkflows(t *testing.T) {
+	checkout.OnlyFull(t)
 	c := testnode.Start(t).Client()
 	for _, name := range []string{"course-structure", "sales-etl", "dropout-risk", "social-feed"} {
 		if _, _, err := c.PushModuleFile(t.Context(), name, buildReactor(t, name)); err != nil {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/internal/testnode/docs"
 	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
@@ -30,6 +31,7 @@ func TestDocs(t *testing.T) {
 
 // TestDemo runs the same program as `make demo`.
 func TestDemo(t *testing.T) {
+	checkout.OnlyFull(t)
 	t.Parallel()
 	bin := t.TempDir()
 	for _, program := range []string{testnode.Binary(t), testnode.CommandLine(t)} {

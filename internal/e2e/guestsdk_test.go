@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -423,6 +424,7 @@ func guestLog(t *testing.T, c *windrow.Client, id string) string {
 
 // TestGuestDocs runs the example in docs/guest-go.md.
 func TestGuestDocs(t *testing.T) {
+	checkout.OnlyFull(t)
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/guest-go.md")
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/internal/testnode/docs"
 	"github.com/windrow-dev/windrow/internal/testservice"
 )
@@ -35,6 +36,7 @@ func TestBookshop_changesFewLines(t *testing.T) {
 // checkBookshop runs all commands in the README of the bookshop and in the guide for users of Celery: the
 // shop first runs with Celery, Redis and PostgreSQL, then side by side with Windrow, and then without Redis.
 func checkBookshop(t *testing.T, n *testnode.Node) {
+	checkout.OnlyFull(t)
 	db, redis := testservice.Postgres(t), testservice.Redis(t)
 	cache := packageCache(t, fmt.Sprintf("bookshop-%.4x", sha256.Sum256([]byte(docs.Read(t, bookshop+"/requirements.txt")))))
 	packages, pinned := installBookshop(t, cache)

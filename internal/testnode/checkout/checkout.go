@@ -76,3 +76,10 @@ func Lock(ctx context.Context, path string) (unlock func(), err error) {
 		return nil, fmt.Errorf("lock %s: %w", path, err)
 	}
 }
+
+// OnlyFull skips a slow test of an example or a guide, unless all tests run, as in CI.
+func OnlyFull(t testing.TB) {
+	if os.Getenv("WINDROW_FULL") == "" {
+		t.Skip("run make test FULL=1, as make ci does")
+	}
+}
