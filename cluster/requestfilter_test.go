@@ -106,7 +106,7 @@ func TestRaft_snapshotReplacesALongerLog(t *testing.T) {
 	c.leader().mustPropose("before")
 	c.same()
 	behind := c.follower()
-	others := servers(slices.DeleteFunc(slices.Clone(c), func(s *server) bool { return s == behind }))
+	others := slices.DeleteFunc(slices.Clone(c), func(s *server) bool { return s == behind })
 	term := behind.raft.CurrentTerm()
 	behind.stop()
 	old := others.leader()

@@ -199,7 +199,8 @@ func TestEveryTickOfAYear(t *testing.T) {
 	if missed == 0 || jumps == 0 || w.leaders < 10 || w.lost == 0 {
 		t.Errorf("nothing went wrong: %d missed, %d jumps, %d leaders, %d answers lost", missed, jumps, w.leaders, w.lost)
 	}
-	t.Logf("%d schedules in a year: %d ticks fired, each once; %d counted as missed, none of a schedule that makes up for all; %d leaders, %d jumps of the clock by an hour, %d entries without an answer",
+	t.Logf("%d schedules in a year: "+
+		"%d ticks fired, each once; %d counted as missed, none of a schedule that makes up for all; %d leaders, %d jumps of the clock by an hour, %d entries without an answer",
 		len(rules), fired, missed, w.leaders, jumps, w.lost)
 }
 

@@ -24,7 +24,8 @@ func streamStore() *Store {
 		command.KindModule + "/etl": withTasks(map[string][]string{
 			"load": {"connection:warehouse", "connection:billing", "connection:cache", "connection:mail", "connection:crm", "http:old", "connection:minio", "connection:odd"},
 			"copy": {"connection:s3", "connection:minio"}, "both": {"connection:s3", "connection:Lake"},
-			"twin": {"connection:warehouse", "connection:replica"}, "bare": nil, "late": {"connection:missing"}, "hosts": {"connection:db.example.com", "connection:alone.example"}, "star": {"connection:*"},
+			"twin": {"connection:warehouse", "connection:replica"}, "bare": nil, "late": {"connection:missing"},
+			"hosts": {"connection:db.example.com", "connection:alone.example"}, "star": {"connection:*"},
 		}),
 		command.KindModule + "/" + queue.Builtin: withTasks(map[string][]string{"sql": {"connection:*"}}),
 	}

@@ -23,7 +23,8 @@ func TestCheckArguments(t *testing.T) {
 		}
 	}
 	var lasting *queue.PermanentError
-	if err := check("send", `{"a":"1"}`); !errors.As(err, &lasting) || lasting.Err.Type != "invalid_arguments" || !strings.Contains(lasting.Err.Message, "input.a: must be a whole number, not a string") {
+	if err := check("send", `{"a":"1"}`); !errors.As(err, &lasting) || lasting.Err.Type != "invalid_arguments" ||
+		!strings.Contains(lasting.Err.Message, "input.a: must be a whole number, not a string") {
 		t.Errorf("%v", err)
 	}
 }

@@ -53,7 +53,8 @@ func TestWhatMailSays(t *testing.T) {
 		text    []string
 	}{
 		"a task": {[]*Delivery{mailParcel(1, nil)}, EventDetails{Error: "unreachable\nat main"}, "[windrow] Task mod.main failed: trap",
-			[]string{"Task mod.main failed\n\n  Error     trap: unreachable\n            at main\n  Task      " + task.String() + "\n  Queue     q\n  Attempt   3\n  Time      2026-11-25 09:30:00 UTC\n",
+			[]string{"Task mod.main failed\n\n  Error     trap: unreachable\n            at main\n  Task      " + task.String() +
+				"\n  Queue     q\n  Attempt   3\n  Time      2026-11-25 09:30:00 UTC\n",
 				"More      https://there/#/tasks/" + task.String() + "\n", "Sent by the webhook ops in namespace default."}},
 		"a task with a name, of a workflow elsewhere": {[]*Delivery{mailParcel(1, func(p *Delivery) { p.Namespace, p.Event.InRun = "team a", true })}, EventDetails{Name: "nightly", Workflow: "etl"},
 			"[windrow/team a] Task nightly failed: trap", []string{"Workflow  etl\n", "Run       " + task.Run().String(), "Calls     mod.main\n", task.String() + "?ns=team+a\n"}},
@@ -70,7 +71,8 @@ func TestWhatMailSays(t *testing.T) {
 		"a test": {[]*Delivery{mailParcel(1, func(p *Delivery) { p.Event = outbox.Event{Ping: true} })}, EventDetails{}, "[windrow] This webhook works", nil},
 		"several": {[]*Delivery{mailParcel(1, func(p *Delivery) { p.Event.To = queue.Revoked }), mailParcel(2, nil), mailParcel(3, nil)}, EventDetails{},
 			"[windrow] 2 tasks failed, 1 task revoked", []string{"Task mod.main revoked\n", "Task mod.main failed\n"}},
-		"too much": {[]*Delivery{mailParcel(1, func(p *Delivery) { p.Event.Error = strings.Repeat("ü", 5000) })}, EventDetails{}, "[windrow] Task mod.main failed: " + strings.Repeat("ü", 64) + "…", nil},
+		"too much": {[]*Delivery{mailParcel(1, func(p *Delivery) { p.Event.Error = strings.Repeat("ü", 5000) })}, EventDetails{},
+			"[windrow] Task mod.main failed: " + strings.Repeat("ü", 64) + "…", nil},
 	} {
 		m := &MailSender{Accounts: desk{known: x.account}, Page: "https://there/"}
 		subject, text := m.write(x.parcels)

@@ -166,7 +166,8 @@ func rightOf(op operation) string {
 
 // path fills the parameters of an operation's path.
 func (o *accessObjects) path(op operation) string {
-	id := map[string]string{"tasks": o.task, "runs": o.run, "backfills": o.backfill, "tokens": o.token, "cluster": o.name, "workers": o.name, "secrets-keys": o.name}[strings.Split(op.path+"/", "/")[2]]
+	id := map[string]string{"tasks": o.task, "runs": o.run, "backfills": o.backfill, "tokens": o.token,
+		"cluster": o.name, "workers": o.name, "secrets-keys": o.name}[strings.Split(op.path+"/", "/")[2]]
 	blob := o.blob
 	return strings.NewReplacer("{id}", id, "{digest}", url.PathEscape(blob), "{node}", "ask", "{name}", o.name, "{key}", o.name).Replace(op.path)
 }

@@ -57,7 +57,8 @@ var mutants = []mutant{
 		"TestScheduleOutlivesKills", "has no run"},
 	{"a stale result is refused", []change{
 		{"cluster/state/complete.go",
-			"t == nil || t.assignment == nil || t.assignment.fence != r.Fence {\n			out.Refused = append(out.Refused, uint32(i))\n			continue\n		}\n		m.entry.Spend()\n		m.applyOutcome",
+			"t == nil || t.assignment == nil || t.assignment.fence != r.Fence {\n			out.Refused = append(out.Refused, uint32(i))\n			continue\n		}\n		m.entry.Spend()\n" +
+				"		m.applyOutcome",
 			"t == nil || t.assignment == nil {\n			out.Refused = append(out.Refused, uint32(i))\n			continue\n		}\n		m.entry.Spend()\n		m.applyOutcome"},
 	}, "TestNewIncarnationEndsTheOldSession ./cluster/state", "was accepted"},
 	{"a read sees one index", []change{{"cluster/replica/read.go", "	if r.fixed {", "	if true {"}},

@@ -260,7 +260,8 @@ func TestWebhookOfLabels(t *testing.T) {
 		t.Errorf("was told of %d tasks and %d runs", tasks, runs)
 	}
 	found := string(n.Do("GET", "/metrics", nil).Body)
-	for _, line := range []string{`windrow_webhook_attempts_total{result="delivered"} 4`, "windrow_webhook_delivery_seconds_count 4", `windrow_webhook_pending{namespace="default",webhook="seven"} 0`} {
+	for _, line := range []string{`windrow_webhook_attempts_total{result="delivered"} 4`,
+		"windrow_webhook_delivery_seconds_count 4", `windrow_webhook_pending{namespace="default",webhook="seven"} 0`} {
 		if !strings.Contains(found, line) {
 			t.Errorf("the metrics have no line %s", line)
 		}

@@ -29,7 +29,8 @@ func TestStart_answersCallersBeforeItHasACluster(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	caller, err := peer.Listen(peer.Config{Addr: "127.0.0.1:0", NodeID: "w", Secrets: func() [][]byte { return [][]byte{secret} }, Log: n.log, Cluster: func() peer.ClusterID { return peer.ClusterID{} }})
+	caller, err := peer.Listen(
+		peer.Config{Addr: "127.0.0.1:0", NodeID: "w", Secrets: func() [][]byte { return [][]byte{secret} }, Log: n.log, Cluster: func() peer.ClusterID { return peer.ClusterID{} }})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -79,7 +79,8 @@ func TestRender_namesTheFault(t *testing.T) {
 	for _, c := range []struct{ mode, out, want string }{
 		{"auto", `{"x": NaN}`, `the output is not valid JSON: byte 7 starts NaN, which JSON does not support. Use null instead. If the output is text, set output: "text"`},
 		{"json", `[1, -Infinity]`, `the output is not valid JSON: byte 6 starts Infinity, which JSON does not support. Use null instead`},
-		{"auto", `{'x': 1}`, `the output is not valid JSON: byte 2 starts a string in single quotes, but JSON requires double quotes. In Python, use json.dumps. If the output is text, set output: "text"`},
+		{"auto", `{'x': 1}`,
+			`the output is not valid JSON: byte 2 starts a string in single quotes, but JSON requires double quotes. In Python, use json.dumps. If the output is text, set output: "text"`},
 		{"json", `{"x": 1`, `the output is not valid JSON: unexpected end of JSON input (byte 7)`},
 		{"json", "1\n2", `the output is not valid JSON: invalid character '2' after top-level value (byte 3)`},
 	} {

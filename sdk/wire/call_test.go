@@ -56,7 +56,8 @@ func TestCallFields(t *testing.T) {
 
 func TestCall_secondNamesOfFields(t *testing.T) {
 	var c Call
-	if err := json.Unmarshal([]byte(`{"task":"a.b","display_name":"shown","expected_errors":["not_found"]}`), &c); err != nil || c.Shadow != "shown" || !slices.Equal(c.Expected, []string{"not_found"}) {
+	if err := json.Unmarshal([]byte(`{"task":"a.b","display_name":"shown","expected_errors":["not_found"]}`), &c); err != nil ||
+		c.Shadow != "shown" || !slices.Equal(c.Expected, []string{"not_found"}) {
 		t.Errorf("%+v, %v", c, err)
 	}
 	if err := json.Unmarshal([]byte(`{"task":"a.b","display_name":null,"expected_errors":null}`), &c); err != nil {

@@ -8,7 +8,8 @@ import (
 
 func TestConnectionSettings_ReadURI(t *testing.T) {
 	for uri, want := range map[string]string{
-		"postgresql://etl:p%40ss@db.example.com:5433/shop?sslmode=require&connect_timeout=10": `{"type":"postgres","host":"db.example.com","port":5433,"schema":"shop","login":"etl","password":"p@ss",` +
+		"postgresql://etl:p%40ss@db.example.com:5433/shop?sslmode=require&connect_timeout=10": `{"type":"postgres","host":"db.example.com","port":5433,"schema":"shop","login":"etl",` +
+			`"password":"p@ss",` +
 			`"extra":{"connect_timeout":10,"sslmode":"require"}}`,
 		"postgres://db.example.com":                `{"type":"postgres","host":"db.example.com"}`,
 		"postgresql+psycopg2://u:a+b:c@[::1]/x/":   `{"type":"postgres","host":"::1","schema":"x","login":"u","password":"a+b:c"}`,

@@ -94,7 +94,8 @@ func checkBuiltinTasks(t *testing.T, c *windrow.Client) {
 			run(t, "sql", `{"connection": "warehouse", "query": "INSERT INTO sales VALUES (%s, 1.5), ('tea', 2)", "parameters": ["cup"]}`, "2")
 			run(t, "sql", `{"connection": "warehouse", "query": ["DELETE FROM sales", "SELECT nothing"]}`, "nothing")
 			run(t, "sql", `{"connection": "warehouse", "query": "SELECT * FROM sales ORDER BY item"}`, `[{"item":"cup","count":1.5},{"item":"tea","count":2}]`)
-			run(t, "wait_for_row", `{"connection": "warehouse", "query": "SELECT count(*) FROM sales WHERE item = %(item)s", "parameters": {"item": "jug"}, "every": 0.01, "timeout": 0.03}`, "timed_out")
+			run(t, "wait_for_row",
+				`{"connection": "warehouse", "query": "SELECT count(*) FROM sales WHERE item = %(item)s", "parameters": {"item": "jug"}, "every": 0.01, "timeout": 0.03}`, "timed_out")
 			checkDailyReport(ctx, t, c, post)
 			if name == "postgres" {
 				run(t, "sql", `{"connection": "warehouse", "query": "SELECT repeat('x', 40000) AS x"}`, `[{"x":"`+strings.Repeat("x", 40000)+`"}]`)

@@ -19,7 +19,8 @@ import (
 func serversAt(t *testing.T, addr string) *Servers {
 	t.Helper()
 	link, err := peer.Listen(
-		peer.Config{Addr: "127.0.0.1:0", NodeID: "w", Secrets: func() [][]byte { return [][]byte{make([]byte, peer.MinSecret)} }, Log: discard, Cluster: func() peer.ClusterID { return peer.ClusterID{} }})
+		peer.Config{Addr: "127.0.0.1:0", NodeID: "w", Secrets: func() [][]byte { return [][]byte{make([]byte, peer.MinSecret)} },
+			Log: discard, Cluster: func() peer.ClusterID { return peer.ClusterID{} }})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -176,7 +176,8 @@ func TestWithoutBuiltIn_keepsExtras(t *testing.T) {
 
 func TestPoetryRequirements(t *testing.T) {
 	dir := write(t, map[string]string{
-		"pyproject.toml": "[tool.poetry.dependencies]\npython = '^3.11'\nIdna = '^3.1'\ncelery = {extras = ['redis', 'sqs'], version = '*'}\npytest = {version = '8', optional = true}\npsycopg = '^3'\n" +
+		"pyproject.toml": "[tool.poetry.dependencies]\npython = '^3.11'\nIdna = '^3.1'\ncelery = {extras = ['redis', 'sqs'], version = '*'}\npytest = {version = '8', optional = true}\n" +
+			"psycopg = '^3'\n" +
 			"pydantic-settings = '^2'",
 		"poetry.lock": "[[package]]\nname = 'pydantic'\nversion = '2.9.2'\n[[package]]\nname = 'pydantic_settings'\nversion = '2.6.1'\n[[package]]\nname = 'idna'\nversion = '3.4'\n[[package]]\n" +
 			"name = 'celery'\nversion = '5.5.3'\n[[package]]\nname = 'psycopg'\nversion = '3.2.3'\n[[package]]\nname = 'mine'\nversion = '1'\n[package.source]\ntype = 'git'",
