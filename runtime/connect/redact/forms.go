@@ -26,8 +26,17 @@ func formsOf(secret string) []string {
 			forms = append(forms, inner, strings.ReplaceAll(inner, "/", `\/`)) // PHP escapes slashes
 		}
 	}
+	// A stream passes on each line at once, so the lines of a key must be found alone.
+	for line := range strings.FieldsFuncSeq(secret, func(c rune) bool { return strings.ContainsRune(lineEnds, c) }) {
+		if line == strings.TrimSpace(secret) && len(line) >= least || len(line) >= leastLine && !strings.Contains(line, " ") {
+			forms = append(forms, line)
+		}
+	}
 	return forms
 }
+
+// leastLine is the minimum length of a line of a credential that is removed alone.
+const leastLine = 16
 
 // within64 returns a secret as it appears in the base64 of a longer text, such
 // as a whole header. The result depends on the position of the secret in a

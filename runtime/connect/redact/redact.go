@@ -1,10 +1,16 @@
 // Package redact keeps credentials from tasks, in case an external system returns
 // them. It finds a credential in plain text and in common encodings, in upper and
 // lower case. It cannot find one that is compressed, encrypted or divided.
+//
+// A task can choose the text that a system returns. So nothing that the task can observe may
+// depend on whether a part of that text resembles a credential: neither the time of the search,
+// nor the pieces in which a stream arrives.
 package redact
 
 import (
 	"bytes"
+	"crypto/subtle"
+	"math/rand/v2"
 	"net/http"
 	"slices"
 )
@@ -14,136 +20,112 @@ import (
 const least = 6
 
 // Redactor finds credentials. It can be used concurrently.
+//
+// It compares a rolling hash at each position (Rabin and Karp's algorithm). Faster algorithms skip
+// text that cannot match, so their time would show how many characters of a guess are right.
 type Redactor struct {
-	forms   [][]byte // in lower case, longest first
+	forms   []form
 	longest int
-	// ends contains, for two consecutive bytes, the last place in the first block
-	// of a form where they occur, and 0 for none. The search can skip the bytes up
-	// to the end of the block (Wu and Manber's algorithm).
-	ends *[1 << 16]uint8
+	base    uint32 // of the hash: random and odd
 }
 
-// block is the number of bytes at the start of each form that ends covers. No
-// form is shorter.
-const block = least
+// form is a credential in one encoding.
+type form struct {
+	text  []byte // in lower case
+	hash  uint32
+	shift uint32 // base to the power of the length
+}
 
 // New returns a Redactor for credentials.
 func New(secrets ...string) *Redactor {
-	r := &Redactor{}
+	r := &Redactor{base: rand.Uint32() | 1}
 	for _, secret := range secrets {
 		if len(secret) < least {
 			continue
 		}
-		for _, form := range formsOf(secret) {
-			r.forms = append(r.forms, lower([]byte(form)))
+		for _, text := range formsOf(secret) {
+			f := form{text: lower([]byte(text)), shift: 1}
+			for _, c := range f.text {
+				f.hash, f.shift = f.hash*r.base+fold(c), f.shift*r.base
+			}
+			if !slices.ContainsFunc(r.forms, func(other form) bool { return bytes.Equal(other.text, f.text) }) {
+				r.forms, r.longest = append(r.forms, f), max(r.longest, len(f.text))
+			}
 		}
-	}
-	slices.SortFunc(r.forms, func(a, b []byte) int {
-		if len(a) != len(b) {
-			return len(b) - len(a)
-		}
-		return bytes.Compare(a, b)
-	})
-	r.forms = slices.CompactFunc(r.forms, bytes.Equal)
-	if len(r.forms) > 0 {
-		r.longest = len(r.forms[0])
-		r.ends = blockEnds(r.forms)
 	}
 	return r
 }
 
-func blockEnds(forms [][]byte) *[1 << 16]uint8 {
-	table := &[1 << 16]uint8{}
-	for _, form := range forms {
-		for i := 1; i < block; i++ {
-			for _, a := range cases(form[i-1]) {
-				for _, b := range cases(form[i]) {
-					at := int(a)<<8 | int(b)
-					table[at] = max(table[at], uint8(i))
+// fold returns the same number for both cases of a letter, without a branch.
+func fold(c byte) uint32 { return uint32(c | 0x20) }
+
+// block is the number of positions whose hashes a search holds at once.
+const block = 8 << 10
+
+// search looks for the forms of a Redactor. It reuses its memory.
+type search struct {
+	*Redactor
+	hashes []uint32 // of each start of a part of the text
+}
+
+// each calls found for each form in b, in any order. They can overlap.
+func (s *search) each(b []byte, found func(start, end int)) {
+	for at := 0; at < len(b) && len(s.forms) > 0; at += block {
+		part := b[at:min(len(b), at+block+s.longest-1)]
+		s.hashes = slices.Grow(s.hashes[:0], len(part)+1)[:len(part)+1]
+		hash, rest := uint32(0), s.hashes[1:]
+		for i, c := range part {
+			hash = hash*s.base + fold(c)
+			rest[i] = hash
+		}
+		for _, f := range s.forms {
+			n := len(f.text)
+			ends := s.hashes[min(n, len(s.hashes)):min(n+block, len(s.hashes))]
+			for i := f.next(s.hashes, ends, 0); i < len(ends); i = f.next(s.hashes, ends, i+1) {
+				if subtle.ConstantTimeCompare(lower(part[i:i+n]), f.text) == 1 {
+					found(at+i, at+i+n)
 				}
 			}
 		}
 	}
-	return table
 }
 
-// cases returns a lower-case byte in both cases.
-func cases(c byte) []byte {
-	if 'a' <= c && c <= 'z' {
-		return []byte{c, c - 'a' + 'A'}
-	}
-	return []byte{c}
-}
-
-// next returns the first text from offset from that must be hidden. Forms that
-// overlap are one text. It returns len(b), len(b) if there is none.
-func (r *Redactor) next(b []byte, from int) (start, end int) {
-	start, end = len(b), len(b)
-	if r.ends == nil {
-		return start, end
-	}
-	found := false
-	for i := from + block - 1; i < len(b); {
-		at := i - block + 1
-		if found && at >= end {
-			break
-		}
-		if last := int(r.ends[int(b[i-1])<<8|int(b[i])]); last < block-1 {
-			i += block - 1 - last
-			continue
-		}
-		if n := r.match(b[at:]); n > 0 {
-			if !found {
-				found, start, end = true, at, at
-			}
-			end = max(end, at+n)
-		}
+// next returns the first position, from i on, at which a text has the hash of the form, or len(ends).
+func (f *form) next(starts, ends []uint32, i int) int {
+	starts = starts[:len(ends)]
+	for hash, shift := f.hash, f.shift; i < len(ends) && ends[i]-starts[i]*shift != hash; {
 		i++
 	}
-	return start, end
-}
-
-// match returns the length of the longest form at the start of b, or 0.
-func (r *Redactor) match(b []byte) int {
-	for _, form := range r.forms {
-		if len(form) <= len(b) && hasPrefix(b, form) {
-			return len(form)
-		}
-	}
-	return 0
-}
-
-// hasPrefix compares without regard to the case of ASCII letters. form is in
-// lower case and not longer than b.
-func hasPrefix(b, form []byte) bool {
-	for i, c := range form {
-		if x := b[i]; x != c && (x < 'A' || x > 'Z' || x+'a'-'A' != c) {
-			return false
-		}
-	}
-	return true
+	return i
 }
 
 // Contains reports whether b contains a credential.
-func (r *Redactor) Contains(b []byte) bool {
-	start, _ := r.next(b, 0)
-	return start < len(b)
+func (r *Redactor) Contains(b []byte) (found bool) {
+	(&search{Redactor: r}).each(b, func(int, int) { found = true })
+	return found
 }
 
 // Bytes returns a text with *** in place of credentials.
 func (r *Redactor) Bytes(b []byte) []byte {
-	start, end := r.next(b, 0)
-	if start == len(b) {
+	var hidden []byte // * for each byte of a credential
+	(&search{Redactor: r}).each(b, func(start, end int) {
+		if hidden == nil {
+			hidden = make([]byte, len(b))
+		}
+		hide(hidden, start, end)
+	})
+	if hidden == nil {
 		return b
 	}
 	var out []byte
-	from := 0
-	for start < len(b) {
-		out = append(append(out, b[from:start]...), "***"...)
-		from = end
-		start, end = r.next(b, from)
+	for i, c := range b {
+		if hidden[i] == 0 {
+			out = append(out, c)
+		} else if i == 0 || hidden[i-1] == 0 {
+			out = append(out, "***"...)
+		}
 	}
-	return append(out, b[from:]...)
+	return out
 }
 
 // Header removes credentials from the names and values of headers.

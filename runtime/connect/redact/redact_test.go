@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -55,7 +56,8 @@ func TestReader_findsDividedSecrets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		letters := rapid.StringMatching(`[abAB]{0,40}`)
 		secrets := rapid.SliceOfN(rapid.StringMatching(`[ab]{6,9}`), 1, 2).Draw(t, "secrets")
-		text := letters.Draw(t, "before") + secrets[0] + letters.Draw(t, "after")
+		filler := rapid.SampledFrom([]string{"", "\n", strings.Repeat("x", leastHeld)})
+		text := filler.Draw(t, "start") + letters.Draw(t, "before") + secrets[0] + letters.Draw(t, "after") + filler.Draw(t, "end")
 		r := New(secrets...)
 		want, err := io.ReadAll(r.Reader(io.NopCloser(strings.NewReader(text))))
 		if err != nil || len(want) != len(text) {
@@ -95,6 +97,49 @@ func TestReader_passesOnWhatItHas(t *testing.T) {
 	b := make([]byte, 100)
 	if n, err := New("dadada-secret").Reader(in).Read(b); string(b[:n]) != "data: 1\n\n" || err != nil {
 		t.Errorf("%q, %v", b[:n], err)
+	}
+}
+
+// TestReader_piecesShowNothing verifies that the pieces of a stream are the same for all credentials. A task
+// could otherwise learn one from texts that it lets the system return.
+func TestReader_piecesShowNothing(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		pieces := rapid.SliceOfN(rapid.StringMatching(`(k7f3q|k7|~{50}|\n){1,12}`), 1, 20).Draw(t, "pieces")
+		sizes := func(read func(io.ReadCloser) io.ReadCloser) (all []int) {
+			var parts []io.Reader
+			for _, piece := range pieces {
+				parts = append(parts, strings.NewReader(piece))
+			}
+			for r := read(io.NopCloser(io.MultiReader(parts...))); ; {
+				n, err := r.Read(make([]byte, 1000))
+				if all = append(all, n); err != nil {
+					return all
+				}
+			}
+		}
+		near, far := New("k7f3q9x2m5"), New("another, much longer credential")
+		if !slices.Equal(sizes(near.Reader), sizes(far.Reader)) || !slices.Equal(sizes(near.StrictReader), sizes(far.Reader)) {
+			t.Fatalf("pieces of %v bytes, and of %v with another credential", sizes(near.Reader), sizes(far.Reader))
+		}
+	})
+}
+
+func TestRedactor_findsSecretsAtEachPosition(t *testing.T) {
+	const secret = "k7f3q9x2m5"
+	r := New(secret)
+	for before := block - 2*len(secret); before < block+len(secret); before++ {
+		start := strings.Repeat("x", before)
+		if got := string(r.Bytes([]byte(start + secret))); got != start+"***" {
+			t.Errorf("after %d bytes: %s", before, got[before:])
+		}
+	}
+}
+
+func TestReader_findsLinesOfSecrets(t *testing.T) {
+	const key = "-----BEGIN PRIVATE KEY-----\nMC4CAQAwBQYDK2VwBCIEIHs3\n-----END PRIVATE KEY-----\n"
+	got, err := io.ReadAll(New(key, "sesame\n").Reader(io.NopCloser(iotest.OneByteReader(strings.NewReader(key + "sesame.")))))
+	if err != nil || strings.Contains(string(got), "MC4C") || strings.Contains(string(got), "sesame") {
+		t.Errorf("%s, %v", got, err)
 	}
 }
 
