@@ -134,7 +134,8 @@ func TestConnectionForms(t *testing.T) {
 		`{"host":"https://example.com/a","port":444}`:                       "https://example.com:444/a",
 		`{"type":"postgres","host":"db","port":5432,"login":"me"}`:          "",
 		`{"uri":"https://me:secret@a.example/v1"}`:                          "https://a.example/v1",
-		`{"type":"gcpcloud","extra":{"pool_size":0}}`:                       "",
+		`{"type":"gcpcloud","extra":{"pool_size":-1}}`:                      "",
+		`{"type":"redis","host":"db","extra":{"pool_size":0}}`:              "",
 		`{"base_url":"https://a.example","token":"x ${secrets.nothing"}`:    "https://a.example",
 		`{"base_url":"https://a.example","login":"me","password":"secret"}`: "https://a.example",
 	} {
@@ -163,7 +164,7 @@ func TestConnectionForms(t *testing.T) {
 		`{"type":"postgres","host":"10.0.0.1"}`:                              "host",
 		`{"type":"mysql","host":"db","extra":{"tls":"prefer"}}`:              "extra.tls",
 		`{"type":"mysql","host":"db","extra":{"ca":"x"}}`:                    "extra.ca",
-		`{"type":"redis","host":"db","extra":{"pool_size":0}}`:               "extra.pool_size",
+		`{"type":"redis","host":"db","extra":{"pool_size":-1}}`:              "extra.pool_size",
 		`{"type":"tcp","host":"db"}`:                                         "port: required",
 		`{"uri":"postgres:secret"}`:                                          "uri: not a valid URL",
 		`{"type":"A"}`:                                                       "type",

@@ -96,8 +96,8 @@ func checkExtra(kind string, extra map[string]json.RawMessage) error {
 	}
 	if raw, ok := extra["pool_size"]; ok {
 		var size int
-		if json.Unmarshal(raw, &size) != nil || size < 1 || size > maxPoolSize {
-			return endpoint.FieldError("extra.pool_size", fmt.Sprintf("must be a number from 1 to %d", maxPoolSize))
+		if json.Unmarshal(raw, &size) != nil || size < 0 || size > maxPoolSize {
+			return endpoint.FieldError("extra.pool_size", fmt.Sprintf("must be a number from 0 to %d", maxPoolSize))
 		}
 	}
 	return nil

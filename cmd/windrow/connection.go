@@ -96,7 +96,11 @@ the reason and exits with code 1.`,
 			if result.TLS {
 				tls = "with TLS"
 			}
-			return a.say(result, "connection %s works: %s %s, %.0f ms", args[0], cmp.Or(result.ServerVersion, "connected"), tls, result.TookMS)
+			err = a.say(result, "connection %s works: %s %s, %.0f ms", args[0], cmp.Or(result.ServerVersion, "connected"), tls, result.TookMS)
+			if !a.json() {
+				showFindings(a.out, result.Warnings)
+			}
+			return err
 		},
 	}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -52,11 +53,15 @@ func (a *app) showDiagnosis(d *windrow.Diagnosis) {
 	if len(d.Findings) == 0 {
 		fmt.Fprintln(a.out, "No problems found")
 	}
-	for _, f := range d.Findings {
+	showFindings(a.out, d.Findings)
+}
+
+func showFindings(out io.Writer, findings []wire.Finding) {
+	for _, f := range findings {
 		title := f.Severity
 		if f.Node != "" {
 			title += " on " + f.Node
 		}
-		fmt.Fprintf(a.out, "\n%s: %s\n  %s\n", clean(title), clean(f.Text), clean(f.Fix))
+		fmt.Fprintf(out, "\n%s: %s\n  %s\n", clean(title), clean(f.Text), clean(f.Fix))
 	}
 }

@@ -71,9 +71,11 @@ func TestSettings(t *testing.T) {
 	ok("", "mysql", "connection", "get", "shop")
 }
 
-func TestConnectionTest_showsTLS(t *testing.T) {
-	canned{"POST /v1/connections/warehouse/test": wire.ConnectionTest{OK: true, ServerVersion: "PostgreSQL 17", TLS: true}}.serve(t)
-	if o := invoke(t, "", "connection", "test", "warehouse").want(t, exitOK); !strings.Contains(o.stdout, "with TLS") {
+func TestConnectionTest_showsTLSAndWarnings(t *testing.T) {
+	warnings := []wire.Finding{{Severity: wire.SeverityWarning, Text: "The login is a superuser.", Fix: "Use another."}}
+	canned{"POST /v1/connections/warehouse/test": wire.ConnectionTest{OK: true, ServerVersion: "PostgreSQL 17", TLS: true, Warnings: warnings}}.serve(t)
+	o := invoke(t, "", "connection", "test", "warehouse").want(t, exitOK)
+	if !strings.Contains(o.stdout, "with TLS") || !strings.HasSuffix(o.stdout, "warning: The login is a superuser.\n  Use another.\n") {
 		t.Errorf("printed %q", o.stdout)
 	}
 }

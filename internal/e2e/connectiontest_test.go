@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -53,8 +54,14 @@ func TestConnectionTests(t *testing.T) {
 		right, wrong := s.Password, "wr0ng-passw0rd"
 		set := windrow.ConnectionSettings{Type: "postgresql", Host: s.Host, Port: uint32(s.Port), Schema: s.Database, Login: s.Login, Password: &right,
 			Extra: map[string]json.RawMessage{"tls": json.RawMessage(`"verify"`), "ca": jsonString(t, authority)}}
-		if r := test(t, set); !r.OK || !r.TLS || !strings.HasPrefix(r.ServerVersion, "PostgreSQL ") {
+		if r := test(t, set); !r.OK || !r.TLS || !strings.HasPrefix(r.ServerVersion, "PostgreSQL ") || len(r.Warnings) != 2 {
 			t.Errorf("%+v", r)
+		}
+		d, err := c.Diagnose(ctx)
+		for _, want := range []string{"postgres in namespace default: A task can set a new password", "closed in namespace default: Its test has failed"} {
+			if err != nil || !strings.Contains(fmt.Sprint(d.Findings), want) {
+				t.Errorf("the doctor finds %+v, %v, not %q", d, err, want)
+			}
 		}
 		set.Password = &wrong
 		if r := test(t, set); r.OK || !strings.Contains(r.Error, "password") || strings.Contains(r.Error, wrong) {

@@ -384,6 +384,7 @@ func (n *Node) openDoctor(context.Context) error {
 	}
 	if n.server != nil {
 		n.doctor.Parts = []func(*doctor.Report){n.keys.Examine, n.backups.Examine}
+		n.doctor.Connections = n.calls.ExamineConnections
 	}
 	n.doctor.Serve()
 	return nil

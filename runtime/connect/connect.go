@@ -32,6 +32,10 @@ type Target struct {
 	HostTLS bool
 	// Attempt names the attempt that opens a session.
 	Attempt string
+	// Module is the module of that attempt. Modules do not share kept connections.
+	Module string
+	// Parameters contains what its driver has chosen for the login. A kept connection has the same.
+	Parameters map[string]string
 }
 
 // Options contains what a protocol needs of its node.

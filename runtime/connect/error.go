@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"syscall"
+	"time"
 
 	"github.com/windrow-dev/windrow/internal/egress"
 )
@@ -32,6 +33,22 @@ type Error struct {
 
 // Error returns the message.
 func (e *Error) Error() string { return e.Message }
+
+// IsDown reports whether an error says that a system cannot be found, or accepts no connection. A direct
+// connect fails then. So Open should, too: the task then gets the error that it knows.
+func IsDown(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && op.Op == "dial" && !op.Timeout() && !errors.Is(err, context.Canceled)
+}
+
+// IsClosed reports whether an error says that the other side has closed a connection.
+func IsClosed(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+}
+
+// DownWithin limits how long Open waits to find out whether a system is down. The guest cannot end this
+// wait, so its own time limits would not count.
+const DownWithin = time.Second
 
 // unexplained is the message for errors that Explain does not know.
 const unexplained = "the system is unreachable: see the log of the servers"
@@ -60,7 +77,7 @@ func Explain(err error) *Error {
 		return &Error{Refused, "the system refused the connection: check the host and the port of the connection"}
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &timeout) && timeout.Timeout():
 		return &Error{TimedOut, "the system did not respond in time: check the host and the port of the connection"}
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+	case IsClosed(err):
 		return &Error{Unreachable, "the system closed the connection: see its log"}
 	}
 	return &Error{Unreachable, unexplained}

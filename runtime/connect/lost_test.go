@@ -4,7 +4,10 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,6 +41,7 @@ var loopback = egress.Guard{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0
 // learn this at once, with a reason if the protocol can carry one.
 func TestProtocols_reportLostSystems(t *testing.T) {
 	to := brokenSystem(t, func(c net.Conn) { _ = c.Close() })
+	silent := []string{"aws", "http", "tcp"} // the guest sees the same end as with a direct connection
 	for name, p := range protocols(t, loopback) {
 		server := &connect.Server{Protocols: map[string]connect.Protocol{"": p}, Log: slog.New(slog.DiscardHandler)}
 		s, err := server.Open(t.Context(), to)
@@ -46,9 +50,39 @@ func TestProtocols_reportLostSystems(t *testing.T) {
 			continue
 		}
 		const reason = "the system closed the connection"
-		if answer := converse(t.Context(), s, requests[name], reason); name != "tcp" && !strings.Contains(answer, reason) {
+		if answer := converse(t.Context(), s, requests[name], reason); !strings.Contains(answer, reason) != slices.Contains(silent, name) {
 			t.Errorf("%s: %q", name, answer)
 		}
+	}
+}
+
+// TestProtocols_reportSystemsThatAreDown verifies that a task gets what its driver takes for a connection
+// error: either its connect fails, or the protocol has a code for this.
+func TestProtocols_reportSystemsThatAreDown(t *testing.T) {
+	codes := map[string]string{"aws": "windrow: connection", "mysql": "\xff\xd3\x07", "postgres": "C08001", "redis": "-LOADING"}
+	for name, p := range protocols(t, loopback) {
+		s, err := p.Open(t.Context(), target("127.0.0.1", 1))
+		if err != nil || codes[name] == "" {
+			if codes[name] != "" || err == nil || connect.Explain(err).Kind != connect.Refused {
+				t.Errorf("%s: %v", name, err)
+			}
+			continue
+		}
+		if answer := converse(t.Context(), s, requests[name], "refused"); !strings.Contains(answer, codes[name]) || strings.Contains(answer, "HTTP/") {
+			t.Errorf("%s: %q", name, answer)
+		}
+	}
+}
+
+func TestAWS_keepsNamesOfMetadata(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header()["x-amz-meta-order-id"] = []string{"7"} }))
+	defer s.Close()
+	session, err := protocols(t, loopback)["aws"].Open(t.Context(), target("127.0.0.1", s.Listener.Addr().(*net.TCPAddr).Port))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if answer := converse(t.Context(), session, requests["aws"], "\r\n\r\n"); !strings.Contains(answer, "x-amz-meta-order-id: 7") {
+		t.Error(answer)
 	}
 }
 

@@ -99,8 +99,8 @@ type Diagnosis struct {
 type Finding struct {
 	Severity string `json:"severity"`       // "error" if something fails or data is at risk, else "warning"
 	Node     string `json:"node,omitempty"` // empty for the whole cluster
-	// About is "backup", "certificate", "clock", "cluster", "disk", "limits", "sandbox",
-	// "secrets", "security" or "version".
+	// About is "backup", "certificate", "clock", "cluster", "connection", "disk", "limits",
+	// "sandbox", "secrets", "security" or "version".
 	About string `json:"about"`
 	Text  string `json:"text"`
 	Fix   string `json:"fix"`

@@ -101,4 +101,6 @@ type ConnectionTest struct {
 	// ServerVersion is the version that the external system reports, if it does.
 	ServerVersion string `json:"server_version,omitempty"`
 	TLS           bool   `json:"tls"` // whether the connection was encrypted, with a verified certificate
+	// Warnings lists what tasks can do with the login, although they should not. Only the external system can prevent it.
+	Warnings []Finding `json:"warnings,omitempty"`
 }

@@ -34,6 +34,8 @@ func (d *Doctor) Diagnose(ctx context.Context) wire.Diagnosis {
 	if err != nil { // it has no reason to fail
 		status = wire.Cluster{}
 	}
+	connections := make(chan []wire.Finding)
+	go func() { connections <- d.Connections(ctx) }()
 	nodes := d.examineAll(ctx, &status)
 	out := wire.Diagnosis{Findings: append([]wire.Finding{}, diagnoseCluster(&status, len(d.Server.Workers()))...)} // never null
 	versions := map[string][]string{}
@@ -43,6 +45,7 @@ func (d *Doctor) Diagnose(ctx context.Context) wire.Diagnosis {
 		versions[e.Version] = append(versions[e.Version], e.Node)
 	}
 	out.Findings = append(append(out.Findings, compareClocks(nodes)...), compareVersions(versions)...)
+	out.Findings = append(out.Findings, <-connections...)
 	slices.SortStableFunc(out.Findings, func(a, b wire.Finding) int { return cmp.Compare(a.Severity, b.Severity) }) // "error" precedes "warning"
 	return out
 }

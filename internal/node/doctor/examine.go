@@ -30,6 +30,8 @@ type Doctor struct {
 	Server            *server.Server // nil on a worker node
 	// Parts add the findings of other parts of the node.
 	Parts []func(*Report)
+	// Connections returns the findings about the connections of the cluster. It is nil on a worker node.
+	Connections func(context.Context) []wire.Finding
 }
 
 // Serve starts to answer the doctors of other nodes.

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/redact"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -24,7 +27,43 @@ func (l *Local) TestConnection(ctx context.Context, namespace, name string) wire
 	if err != nil {
 		result.Error = connect.Describe(err)
 	}
+	for _, w := range status.Warnings {
+		result.Warnings = append(result.Warnings, wire.Finding{Severity: wire.SeverityWarning, About: "connection", Text: w.Text, Fix: w.Fix})
+	}
 	return result
+}
+
+// examinedTypes lists the types of connections whose tests can warn.
+var examinedTypes = []string{wire.ConnectionMySQL, wire.ConnectionPostgres, wire.ConnectionRedis}
+
+// concurrentTests limits the connections that ExamineConnections tests at the same time.
+const concurrentTests = 16
+
+// ExamineConnections tests the connections to databases in all namespaces until ctx ends, and returns the warnings.
+func (l *Local) ExamineConnections(ctx context.Context) []wire.Finding {
+	all := l.server.Machine().DocumentsOfKind(command.KindConnection)
+	found := make([][]wire.Finding, len(all))
+	running := make(chan struct{}, concurrentTests)
+	var work sync.WaitGroup
+	for i, d := range all {
+		if to, err := l.secrets.Target(d.Namespace, d.Name); err != nil || !slices.Contains(examinedTypes, to.Type) {
+			continue // the examination of the keys reports secrets that cannot be decrypted
+		}
+		running <- struct{}{}
+		work.Go(func() {
+			defer func() { <-running }()
+			result := l.TestConnection(ctx, d.Namespace, d.Name)
+			if found[i] = result.Warnings; !result.OK {
+				found[i] = []wire.Finding{{Severity: wire.SeverityWarning, About: "connection", Text: "Its test has failed, or has taken too long.",
+					Fix: fmt.Sprintf("Run windrow connection test %s --namespace %s.", d.Name, d.Namespace)}}
+			}
+			for j, f := range found[i] {
+				found[i][j].Text = fmt.Sprintf("Connection %s in namespace %s: %s", d.Name, d.Namespace, f.Text)
+			}
+		})
+	}
+	work.Wait()
+	return slices.Concat(found...)
 }
 
 func (l *Local) testConnection(ctx context.Context, namespace, name string) (connect.Status, error) {

@@ -130,7 +130,7 @@ func (l *Local) openStream(ctx context.Context, q *worker.HostCall) (connect.Ses
 		return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
 	}
 	target := targetOf(found)
-	target.HostTLS, target.Attempt = to.HostTLS, fmt.Sprint(q.ID, q.Fence)
+	target.HostTLS, target.Attempt, target.Module = to.HostTLS, fmt.Sprint(q.ID, q.Fence), task.Module
 	return l.sessions.Open(target.Namespace, func() (connect.Session, error) { return l.connect.Open(ctx, target) })
 }
 

@@ -135,7 +135,7 @@ func (s *session) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		httpproxy.Refuse(w, err)
 		return
 	}
-	s.up.Forward(w, r, &httpproxy.Exchange{
+	s.up.Forward(metadataWriter{w}, r, &httpproxy.Exchange{
 		// The system receives a signature instead of the secret key. Errors can contain the
 		// session token.
 		Whole:   true,

@@ -43,11 +43,12 @@ func (u *Upstream) Forward(w http.ResponseWriter, r *http.Request, x *Exchange) 
 	_ = http.NewResponseController(w).EnableFullDuplex() // HTTP/1 supports it
 	t := &trip{Upstream: u, x: x, guest: r}
 	proxy := httputil.ReverseProxy{
-		Rewrite:       func(p *httputil.ProxyRequest) { p.Out.URL.RawQuery = p.In.URL.RawQuery },
+		Rewrite:       keepRequest,
 		Transport:     t,
 		FlushInterval: -1, // pass on what arrives
 		ErrorLog:      slog.NewLogLogger(u.log.Handler(), slog.LevelDebug),
 		ModifyResponse: func(resp *http.Response) error {
+			w.Header()["Content-Type"] = nil // or the server guesses one if the system has sent none
 			if x.Adapt != nil {
 				x.Adapt(resp)
 			}
@@ -63,6 +64,16 @@ func (u *Upstream) Forward(w http.ResponseWriter, r *http.Request, x *Exchange) 
 	}
 	defer t.explainAbort(w) // the proxy panics if it cannot read the body
 	proxy.ServeHTTP(w, r)
+}
+
+// keepRequest restores what a reverse proxy removes from a request.
+func keepRequest(p *httputil.ProxyRequest) {
+	p.Out.URL.RawQuery = p.In.URL.RawQuery
+	for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Proto"} { // X-Forwarded-Host could lead to another host
+		if values, ok := p.In.Header[name]; ok {
+			p.Out.Header[name] = values
+		}
+	}
 }
 
 // closeAfter ends the stream after a response that comes before the end of the request.
@@ -165,10 +176,12 @@ func Refuse(w http.ResponseWriter, err error) {
 // system closed a new connection.
 const closedIdle = "http: server closed idle connection"
 
-// fail answers a request to which the system did not respond.
+// fail ends the stream of a request to which the system did not respond, so that the guest's client
+// reports a connection error. Unless the system has closed the connection itself, the reason takes the
+// place of the status line, which most clients quote in their error.
 func (u *Upstream) fail(w http.ResponseWriter, r *http.Request, err error) {
-	closeAfter(w.Header())
 	if _, ok := errors.AsType[*Refusal](err); ok {
+		closeAfter(w.Header())
 		Refuse(w, err)
 		return
 	}
@@ -176,13 +189,12 @@ func (u *Upstream) fail(w http.ResponseWriter, r *http.Request, err error) {
 		panic(http.ErrAbortHandler) // the guest has left
 	}
 	u.log.Warn("the connection's system is unreachable", "connection", u.name, "err", err)
-	if strings.HasSuffix(err.Error(), closedIdle) {
-		err = io.EOF
+	guest, _, hijackErr := http.NewResponseController(w).Hijack()
+	if hijackErr != nil {
+		panic(http.ErrAbortHandler)
 	}
-	e := connect.Explain(err)
-	status := http.StatusBadGateway
-	if e.Kind == connect.TimedOut {
-		status = http.StatusGatewayTimeout
+	defer guest.Close()
+	if !connect.IsClosed(err) && !strings.HasSuffix(err.Error(), closedIdle) {
+		_, _ = fmt.Fprintf(guest, "windrow: connection %s: %s\r\n\r\n", u.name, connect.Explain(err).Message)
 	}
-	Refuse(w, refusal(status, "connection %s: %s", u.name, e.Message))
 }

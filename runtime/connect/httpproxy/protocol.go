@@ -27,8 +27,8 @@ func (p *Protocol) Close() error {
 	return nil
 }
 
-// Open implements connect.Protocol. The first request connects to the system.
-func (p *Protocol) Open(_ context.Context, to *connect.Target) (connect.Session, error) {
+// Open implements connect.Protocol. It fails if the system is down.
+func (p *Protocol) Open(ctx context.Context, to *connect.Target) (connect.Session, error) {
 	base, err := url.Parse(to.BaseURL)
 	if err != nil || base.Host == "" {
 		return nil, &connect.Error{Kind: connect.Denied, Message: "the base_url of the connection is not a valid URL"}
@@ -37,17 +37,23 @@ func (p *Protocol) Open(_ context.Context, to *connect.Target) (connect.Session,
 	if err != nil {
 		return nil, err
 	}
-	return &session{to: to, base: base, up: up}, nil
+	release, err := up.early.reach(ctx, base)
+	if err != nil {
+		return nil, err
+	}
+	return &session{to: to, base: base, up: up, release: release}, nil
 }
 
 type session struct {
-	to   *connect.Target
-	base *url.URL
-	up   *Upstream
+	to      *connect.Target
+	base    *url.URL
+	up      *Upstream
+	release func() // ends what Open has prepared
 }
 
 // Serve implements connect.Session.
 func (s *session) Serve(ctx context.Context, guest net.Conn) error {
+	defer s.release()
 	return Serve(ctx, guest, s, s.up.log)
 }
 

@@ -3,6 +3,7 @@ package httpproxy
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +17,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"go.uber.org/goleak"
@@ -185,11 +187,56 @@ func TestProtocol_refusesHostileRequests(t *testing.T) {
 	}
 }
 
-func TestProtocol_explainsUnreachableSystems(t *testing.T) {
-	s, to := system(t, "", nil)
-	s.Close()
-	if resp, body := get(t, client(t, to), "http://crm/"); resp.StatusCode != http.StatusBadGateway || !strings.Contains(body, "connection crm") || strings.Contains(body, "127.0.0.1") {
-		t.Errorf("%d %s", resp.StatusCode, body)
+// TestProtocol_failsLikeADirectConnection verifies that a client gets an error from a system that is
+// down, not a response.
+func TestProtocol_failsLikeADirectConnection(t *testing.T) {
+	s, to := system(t, "", func(_ http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/crash" {
+			panic(http.ErrAbortHandler)
+		}
+	})
+	dial := dialer(t, to, loopback(t))
+	for _, x := range []struct{ path, want string }{{"/crash", ""}, {"/down", "windrow: connection crm: the system refused the connection"}} {
+		conn, err := dial(t.Context(), "", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		in := bufio.NewReader(conn)
+		if x.path == "/down" {
+			fmt.Fprint(conn, "GET / HTTP/1.1\r\nHost: crm\r\n\r\n")
+			for line := ""; line != "\r\n" && err == nil; line, err = in.ReadString('\n') {
+			}
+			s.Close()
+		}
+		fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: crm\r\n\r\n", x.path)
+		if got, _ := io.ReadAll(in); !strings.HasPrefix(string(got), x.want) || strings.Contains(string(got), "HTTP/") || strings.Contains(string(got), "127.0.0.1") {
+			t.Errorf("%s: %q", x.path, got)
+		}
+	}
+	if _, err := dial(t.Context(), "", ""); connect.Explain(err).Kind != connect.Refused {
+		t.Errorf("a connect gives %v", err)
+	}
+}
+
+func TestProtocol_opensNoNeedlessConnections(t *testing.T) {
+	for size, want := range map[string]int32{"10": 1, "0": 3} {
+		var opened atomic.Int32
+		s := httptest.NewUnstartedServer(http.NotFoundHandler())
+		s.Config.ConnState = func(_ net.Conn, state http.ConnState) {
+			if state == http.StateNew {
+				opened.Add(1)
+			}
+		}
+		s.Start()
+		t.Cleanup(s.Close)
+		c := client(t, &connect.Target{Name: "crm", BaseURL: s.URL, Extra: map[string]json.RawMessage{"pool_size": json.RawMessage(size)}})
+		for range 3 {
+			get(t, c, "http://crm/")
+			c.CloseIdleConnections()
+		}
+		if opened.Load() != want {
+			t.Errorf("pool_size %s: %d connections, want %d", size, opened.Load(), want)
+		}
 	}
 }
 

@@ -29,6 +29,7 @@ type Upstream struct {
 	version   uint64
 	used      time.Time // protected by Upstreams.mu
 	transport *http.Transport
+	early     *earlyDialer
 	hidden    *redact.Redactor
 	log       *slog.Logger
 }
@@ -70,7 +71,7 @@ func (u *Upstreams) Get(to *connect.Target) (*Upstream, error) {
 	if old != nil {
 		old.transport.CloseIdleConnections()
 	}
-	up := &Upstream{name: to.Name, version: to.Version, used: now, transport: transport, hidden: u.hidden(to), log: u.log}
+	up := &Upstream{name: to.Name, version: to.Version, used: now, transport: transport, early: dialEarly(transport), hidden: u.hidden(to), log: u.log}
 	u.kept[key] = up
 	return up, nil
 }
@@ -112,6 +113,7 @@ func (u *Upstreams) newTransport(to *connect.Target) (*http.Transport, error) {
 		if t.MaxConnsPerHost, err = pool.Size(to); err != nil {
 			return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
 		}
+		t.DisableKeepAlives = t.MaxConnsPerHost == 0
 	}
 	return t, nil
 }

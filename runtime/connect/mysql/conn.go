@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/tls"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -35,6 +36,7 @@ type conn struct {
 	login    *options // nil before the login
 	identity identity // after the login
 	place    place
+	status   uint16 // flags of the session, from which drivers learn how to commit and to quote
 }
 
 // open connects to a server and reads its greeting.
@@ -129,11 +131,15 @@ func (c *conn) restore() []byte {
 	if c.login.database != "" {
 		b = appendPacket(b, 0, append([]byte{mysql.COM_INIT_DB}, c.login.database...)...)
 	}
-	return b
+	return appendPacket(b, 0, query("SET @used = IF("+unlikeNew+", 1, @used)")...)
 }
 
+// unlikeNew is true for a session that must not be kept. A reset does not stop the profiler, and does
+// not run init_connect. After a failover, a new login can reach a server that accepts writes.
+const unlikeNew = "@@profiling OR @@init_connect <> '' OR @@read_only OR @@innodb_read_only"
+
 // identity is what a session must be for each task: a row of the server.
-type identity [6]string
+type identity [7]string
 
 // place says which session of which server it is.
 type place struct{ host, thread string }
@@ -141,7 +147,7 @@ type place struct{ host, thread string }
 // whoami asks for the identity and the place. MariaDB and MySQL 8 have roles, and each reads
 // one of the comments.
 const whoami = "SELECT '%s' AS marker, @@character_set_client, @@collation_connection, CURRENT_USER(), DATABASE(), @used, " +
-	"CONCAT('' /*M! , CURRENT_ROLE() */ /*!80000 , CURRENT_ROLE() */), @@hostname, CONNECTION_ID()"
+	"CONCAT('' /*M! , CURRENT_ROLE() */ /*!80000 , CURRENT_ROLE() */), CRC32(CONCAT(@@sql_mode, @@wait_timeout)), @@hostname, CONNECTION_ID()"
 
 // identify sends commands, and then asks for the identity. It ignores all answers before
 // that, also those that the last task has not read.
@@ -155,16 +161,20 @@ func (c *conn) identify(commands []byte) (id identity, at place, err error) {
 		return id, at, err
 	}
 	r := io.MultiReader(bytes.NewReader(rest), c)
-	for _, column := range []*string{&id[0], &id[1], &id[2], &id[3], &id[4], &id[5], &at.host, &at.thread} {
+	for _, column := range []*string{&id[0], &id[1], &id[2], &id[3], &id[4], &id[5], &id[6], &at.host, &at.thread} {
 		if *column, err = readColumn(r); err != nil {
 			return id, at, err
 		}
 	}
 	end, _, err := readPacket(r)
-	if err == nil && end[0] != answerEOF {
-		err = errMalformed
+	if err != nil {
+		return id, at, err
 	}
-	return id, at, err
+	if end[0] != answerEOF || len(end) < 5 {
+		return id, at, errMalformed
+	}
+	c.status = binary.LittleEndian.Uint16(end[3:]) & sessionStatus
+	return id, at, nil
 }
 
 // readColumn reads a short text of a row, or "" for NULL.

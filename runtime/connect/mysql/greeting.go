@@ -14,12 +14,14 @@ const (
 	always = mysql.CLIENT_LONG_PASSWORD | mysql.CLIENT_LONG_FLAG | mysql.CLIENT_PROTOCOL_41 | mysql.CLIENT_TRANSACTIONS |
 		mysql.CLIENT_SECURE_CONNECTION | mysql.CLIENT_MULTI_RESULTS | mysql.CLIENT_PS_MULTI_RESULTS | mysql.CLIENT_PLUGIN_AUTH
 	// chosen has the capabilities that the driver of the task decides about.
-	chosen = mysql.CLIENT_FOUND_ROWS | mysql.CLIENT_LOCAL_FILES | mysql.CLIENT_MULTI_STATEMENTS
+	chosen = mysql.CLIENT_FOUND_ROWS | mysql.CLIENT_LOCAL_FILES | mysql.CLIENT_MULTI_STATEMENTS | mysql.CLIENT_IGNORE_SPACE | mysql.CLIENT_INTERACTIVE
 	// offered has the capabilities that only concern the driver's login.
 	offered = mysql.CLIENT_CONNECT_WITH_DB | mysql.CLIENT_CONNECT_ATTRS | mysql.CLIENT_PLUGIN_AUTH_LENENC_CLIENT_DATA
 
-	statusAutocommit = 2
-	saltBytes        = 20
+	// sessionStatus has the flags that describe a session, not its last query. The last one is ANSI_QUOTES in MariaDB.
+	sessionStatus = mysql.SERVER_STATUS_AUTOCOMMIT | mysql.SERVER_STATUS_NO_BACKSLASH_ESCAPED | 1<<15
+
+	saltBytes = 20
 )
 
 // greeting is the first packet of a server.
@@ -28,6 +30,7 @@ type greeting struct {
 	thread       uint32
 	capabilities uint32
 	charset      byte
+	status       uint16
 	method       string // to log in
 	salt         []byte
 }
@@ -46,7 +49,7 @@ func parseGreeting(packet []byte) (*greeting, error) {
 	f.take(1)
 	low := binary.LittleEndian.Uint16(f.take(2))
 	g.charset = f.take(1)[0]
-	f.take(2) // status
+	g.status = binary.LittleEndian.Uint16(f.take(2))
 	g.capabilities = uint32(low) | uint32(binary.LittleEndian.Uint16(f.take(2)))<<16
 	salt := int(f.take(1)[0])
 	f.take(10) // reserved
@@ -85,7 +88,7 @@ func (g *greeting) payload(hostTLS bool) []byte {
 	b = binary.LittleEndian.AppendUint32(append(b, 0), g.thread)
 	b = append(append(b, g.salt[:8]...), 0)
 	b = binary.LittleEndian.AppendUint16(b, uint16(capabilities&0xffff))
-	b = binary.LittleEndian.AppendUint16(append(b, g.charset), statusAutocommit)
+	b = binary.LittleEndian.AppendUint16(append(b, g.charset), g.status)
 	b = binary.LittleEndian.AppendUint16(b, uint16(capabilities>>16))
 	b = append(append(b, saltBytes+1), make([]byte, 10)...)
 	b = append(append(b, g.salt[8:saltBytes]...), 0)

@@ -2,6 +2,7 @@ package mysql
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"io"
 	"net"
@@ -19,13 +20,14 @@ import (
 // raw is a driver that sends what it likes.
 type raw struct {
 	net.Conn
-	t testing.TB
+	t      testing.TB
+	status uint16 // after the login
 }
 
 // raw returns a stream after the login, with these capabilities.
 func (a *attempt) raw(capabilities uint32) *raw {
 	a.t.Helper()
-	r := &raw{a.dial(), a.t}
+	r := &raw{Conn: a.dial(), t: a.t}
 	if _, _, err := readPacket(r); err != nil {
 		a.t.Fatal(err)
 	}
@@ -33,9 +35,11 @@ func (a *attempt) raw(capabilities uint32) *raw {
 	if err := writePacket(r, 1, login...); err != nil {
 		a.t.Fatal(err)
 	}
-	if got := r.answer(); got[0] != answerOK {
+	got := r.answer()
+	if got[0] != answerOK {
 		a.t.Fatalf("%q", got)
 	}
+	r.status = binary.LittleEndian.Uint16(got[3:])
 	return r
 }
 
@@ -199,7 +203,7 @@ func testLostServer(t *testing.T, s *testservice.Server) {
 		_, _ = io.Copy(c, server)
 	}()
 	p := protocol(t)
-	for _, want := range []string{"1", "the system refused the connection"} {
+	for _, want := range []string{"1", "Error 2003 (HY000): connection warehouse: the system refused the connection"} {
 		a := begin(t, p, to)
 		// Other options need another connection.
 		db := a.db(func(c *driver.Config) { c.ClientFoundRows = want != "1" })

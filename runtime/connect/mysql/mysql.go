@@ -48,5 +48,14 @@ func (p *Protocol) Test(ctx context.Context, to *connect.Target) (connect.Status
 	if err != nil {
 		return connect.Status{}, err
 	}
-	return connect.Status{Version: c.server.name(), TLS: c.tls != nil}, nil
+	status := connect.Status{Version: c.server.name(), TLS: c.tls != nil}
+	if to.HasOnlyPassword(c.RemoteAddr()) {
+		status.Warnings = []connect.Warning{{
+			Text: "A task can set a new password for the login with SET PASSWORD, and its author can then log in from elsewhere. " +
+				"In MariaDB, SHOW GRANTS also shows the hash of the password.",
+			Fix: "Require a client certificate for " + c.identity[2] + " (ALTER USER … REQUIRE X509), or create the user only for the addresses of the servers. " +
+				"Use a long random password.",
+		}}
+	}
+	return status, nil
 }

@@ -2,7 +2,10 @@ package mysql
 
 import (
 	"database/sql"
+	"strings"
 	"testing"
+
+	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"github.com/windrow-dev/windrow/internal/testservice"
 )
@@ -30,6 +33,7 @@ var leftovers = []struct {
 	{"unreadable answers", []string{"SET character_set_results = utf16"}, "SELECT @@character_set_results"},
 	{"inserted number", []string{"SELECT LAST_INSERT_ID(77)"}, "SELECT LAST_INSERT_ID()"},
 	{"role", []string{"SET ROLE reader"}, "SELECT CURRENT_ROLE()"},
+	{"profiler", []string{"SET profiling = 1"}, "SELECT @@profiling"},
 	{"handler", []string{"HANDLER goods OPEN AS h"}, "HANDLER h READ FIRST"},
 }
 
@@ -74,7 +78,7 @@ func testLeftovers(t *testing.T, s *testservice.Server) {
 		if got := ask(t, db, test.query); got != want {
 			t.Errorf("%s: got %s, want %s", test.name, got, want)
 		}
-		if got := value(t, db, "SELECT CONNECTION_ID()"); got != id && test.name != "role" {
+		if got := value(t, db, "SELECT CONNECTION_ID()"); got != id && test.name != "role" && test.name != "profiler" {
 			t.Errorf("%s: the connection was not kept", test.name)
 		}
 		if _, err := db.ExecContext(t.Context(), "DELETE FROM goods WHERE n = 9"); err != nil {
@@ -82,5 +86,71 @@ func testLeftovers(t *testing.T, s *testservice.Server) {
 		}
 		_ = db.Close()
 		second.wait()
+	}
+}
+
+// once runs statements in an attempt of their own, and returns the answer to the last one.
+func once(t *testing.T, p *Protocol, s *testservice.Server, statements ...string) (answer string) {
+	t.Helper()
+	a := begin(t, p, target(s))
+	defer a.wait()
+	db := a.db()
+	defer func() { _ = db.Close() }()
+	for _, statement := range statements {
+		answer = ask(t, db, statement)
+	}
+	return answer
+}
+
+// testSwitches turns over each switch that a session has. The next task must not notice it.
+func testSwitches(t *testing.T, s *testservice.Server) {
+	p := protocol(t)
+	const from = " FROM information_schema.system_variables WHERE variable_type = 'BOOLEAN' AND variable_scope LIKE 'SESSION%' AND read_only = 'NO'"
+	const show = "SELECT GROUP_CONCAT(variable_name, '=', session_value ORDER BY variable_name)" + from
+	fresh := once(t, p, s, show)
+	if !strings.Contains(fresh, "FOREIGN_KEY_CHECKS=ON") {
+		t.Fatal(fresh)
+	}
+	for setting := range strings.SplitSeq(fresh, ",") {
+		name, _, _ := strings.Cut(setting, "=")
+		once(t, p, s, "SET "+name+" = NOT @@"+name)
+		if got := once(t, p, s, "SELECT CONCAT('"+name+"=', IF(@@"+name+", 'ON', 'OFF'))"); got != setting {
+			t.Errorf("the next task has %s", got)
+		}
+	}
+	const seed = "SET rand_seed1 = 1, rand_seed2 = 2"
+	known := once(t, p, s, seed, "SELECT RAND()")
+	if once(t, p, s, seed); once(t, p, s, "SELECT RAND()") == known {
+		t.Error("the seed of a task counts in the next one")
+	}
+}
+
+// testServerSettings verifies that no session is kept that differs from a new one because of the server.
+func testServerSettings(t *testing.T, s *testservice.Server) {
+	p := protocol(t)
+	for name, value := range map[string]string{"read_only": "1", "init_connect": "'SET @a = 1'"} {
+		first := once(t, p, s, "SET GLOBAL "+name+" = "+value, "SELECT CONNECTION_ID()")
+		if once(t, p, s, "SET GLOBAL "+name+" = DEFAULT", "SELECT CONNECTION_ID()") == first {
+			t.Errorf("%s: the connection was kept", name)
+		}
+	}
+	// Drivers commit and quote as these flags say.
+	once(t, p, s, "SET GLOBAL autocommit = 0, GLOBAL sql_mode = 'NO_BACKSLASH_ESCAPES'")
+	defer once(t, p, s, "SET GLOBAL autocommit = 1, GLOBAL sql_mode = DEFAULT")
+	for range 2 {
+		a := begin(t, p, target(s))
+		r := a.raw(0)
+		if r.status != mysql.SERVER_STATUS_NO_BACKSLASH_ESCAPED {
+			t.Errorf("the driver is told the status %#x", r.status)
+		}
+		_ = r.Close()
+		a.wait()
+	}
+}
+
+func testWarnings(t *testing.T, s *testservice.Server) {
+	status, err := protocol(t).Test(t.Context(), target(s))
+	if err != nil || len(status.Warnings) != 1 || !strings.Contains(status.Warnings[0].Fix, "windrow@127.0.0.1") {
+		t.Errorf("%+v, %v", status, err)
 	}
 }

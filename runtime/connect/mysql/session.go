@@ -73,7 +73,7 @@ func (s *session) accept(ctx context.Context, c *conn, guest net.Conn, in io.Rea
 	if err := c.ready(ctx, w.options); err != nil {
 		return report(guest, sequence, s.explain(err))
 	}
-	return writePacket(guest, sequence, answerOK, 0, 0, statusAutocommit, 0, 0, 0)
+	return writePacket(guest, sequence, answerOK, 0, 0, byte(c.status), byte(c.status>>8), 0, 0)
 }
 
 // errReported says that the driver has received the error.
@@ -96,6 +96,9 @@ func otherDatabase(to *connect.Target) string {
 	return "connection " + to.Name + " is for database " + to.Schema + ": create another connection"
 }
 
+// cannotConnect is the code that drivers themselves use for a server that is down.
+const cannotConnect = 2003
+
 // explain returns an error for a driver. It never contains the password.
 func (s *session) explain(err error) *serverError {
 	if busy, ok := errors.AsType[*pool.BusyError](err); ok {
@@ -106,7 +109,7 @@ func (s *session) explain(err error) *serverError {
 		own = own.hide(s.to)
 		err = own
 	} else {
-		own = &serverError{1105, "HY000", connect.Explain(err).Message}
+		own = &serverError{cannotConnect, "HY000", connect.Explain(err).Message}
 	}
 	s.log.Warn("failed to log in to a database for a task", "namespace", s.to.Namespace, "connection", s.to.Name, "err", err)
 	return &serverError{own.code, own.state, "connection " + s.to.Name + ": " + own.message}

@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// idleCheck is the time between two searches for old connections.
+const idleCheck = 15 * time.Second
+
 // closeIdle closes unused connections until the pool is closed.
 func (p *Pool[C]) closeIdle() {
 	ticker := time.NewTicker(idleCheck)
@@ -21,25 +24,15 @@ func (p *Pool[C]) closeIdle() {
 	}
 }
 
-// closeUnused closes connections without recent use, and forgets groups without
+// closeUnused closes unused connections that are old or dead, and forgets groups without
 // connections.
 func (p *Pool[C]) closeUnused() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.closed {
-		return
-	}
-	for key, g := range p.groups {
-		for _, r := range g.conns.AcquireAllIdle() {
-			if r.IdleDuration() >= idleLimit || !r.Value().Conn.Alive() {
-				r.Destroy()
-			} else {
-				r.ReleaseUnused()
-			}
-		}
-		if g.conns.Stat().TotalResources() == 0 {
-			delete(p.groups, key)
-			p.tasks.Go(g.conns.Close)
+	for _, g := range p.groups {
+		p.discard(g, func(l *Lease[C]) bool { return l.isOld() || !l.Conn.Alive() })
+		if g.used+len(g.idle) == 0 {
+			p.retire(g)
 		}
 	}
 }

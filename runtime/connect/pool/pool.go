@@ -1,16 +1,19 @@
 // Package pool keeps logged-in connections to external systems, so that an attempt
 // does not wait for a login. Each connection of a namespace has its own limit.
+//
+// A kept connection must be like a new one, but no system can reset everything. So only
+// the module that has used a connection gets it again, and only for a short time.
 package pool
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
-
-	"github.com/jackc/puddle/v2"
 
 	"github.com/windrow-dev/windrow/internal/tracing"
 	"github.com/windrow-dev/windrow/runtime/connect"
@@ -25,13 +28,12 @@ const (
 	// resetLimit is the longest time to reset a connection. Connections that take
 	// longer are closed.
 	resetLimit = 5 * time.Second
-	// idleLimit is the time after which unused connections are closed.
-	idleLimit = 5 * time.Minute
-	// ageLimit is the age at which a connection is closed instead of kept. Servers slowly
-	// need more memory for old ones, and a name can lead to another server later.
-	ageLimit = time.Hour
-	// idleCheck is the time between two searches for unused connections.
-	idleCheck = time.Minute
+	// ageLimit is the age after which a connection is not used again. A new login can lead
+	// to another server, have other settings, or be refused.
+	ageLimit = time.Minute
+	// checkAfter is the time without use after which a connection must answer before it is
+	// used again. In a failover, a server can vanish or become read-only without closing it.
+	checkAfter = time.Second
 )
 
 // Conn is a logged-in connection to a system.
@@ -39,8 +41,8 @@ type Conn interface {
 	// Alive reports whether a kept connection can be used. It must not wait for the
 	// system. The function Alive of this package is usually enough.
 	Alive() bool
-	// Reset deletes everything that an attempt has left on the connection. The
-	// connection is closed if Reset returns an error.
+	// Reset deletes everything that an attempt has left on the connection, and waits for
+	// the answer of the system. The connection is closed if Reset returns an error.
 	Reset(ctx context.Context) error
 	Close() error
 }
@@ -55,7 +57,7 @@ type Pool[C Conn] struct {
 	closed bool
 
 	stop  chan struct{}
-	tasks sync.WaitGroup
+	tasks sync.WaitGroup // goroutines, and connections in use
 }
 
 // id identifies a connection that users created.
@@ -69,10 +71,20 @@ type user struct {
 
 // group has all connections with the same credentials and settings.
 type group[C Conn] struct {
-	to    connect.Target
-	size  int
-	conns *puddle.Pool[*Lease[C]]
+	to   connect.Target
+	size int // 0 means that there is no limit, and no connection is kept
+	// turns has an element for each caller that can use a connection. Others wait in order.
+	turns   chan struct{}
+	retired chan struct{} // closed when the pool no longer has the group
+
+	// Pool.mu protects the following. Together, they do not exceed size.
+	used int
+	idle []*Lease[C] // the one that was used last is at the end
 }
+
+// ErrReadOnly is the error of Reset for a server that accepts no writes. During a failover, a login can
+// reach such a server, and the next one the new primary.
+var ErrReadOnly = errors.New("the server is read-only")
 
 // ErrClosed reports that the pool is closed, because the node stops.
 var ErrClosed = errors.New("the node is shutting down: try again")
@@ -92,8 +104,7 @@ func (e *BusyError) Error() string {
 	return fmt.Sprintf("all %d connections of %q are in use: increase its pool_size, or run fewer of its tasks concurrently", e.Size, e.Name)
 }
 
-// New returns a pool that creates connections with login. An attempt can end while
-// login runs, but its context does not: login must limit its own time.
+// New returns a pool that creates connections with login, which must limit its own time.
 func New[C Conn](login func(context.Context, *connect.Target) (C, error)) *Pool[C] {
 	p := &Pool[C]{login: login, groups: map[id]*group[C]{}, users: map[user]int{}, stop: make(chan struct{})}
 	p.tasks.Go(p.closeIdle)
@@ -111,40 +122,113 @@ func (p *Pool[C]) Get(ctx context.Context, to *connect.Target) (lease *Lease[C],
 		}
 		span.EndWith(err)
 	}()
-	ctx, cancel := context.WithTimeout(ctx, waitLimit)
-	defer cancel()
-	u := user{id{to.Namespace, to.Name}, to.Attempt}
-	early := time.AfterFunc(ownWaitLimit, func() {
-		if size, _ := Size(to); p.uses(u, 0) >= size {
-			cancel()
-		}
-	})
-	defer early.Stop()
-	for replace := true; ; replace = false {
+	g, err := p.enter(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+	l := &Lease[C]{pool: p, group: g, to: g.to}
+	l.to.Attempt, l.to.Module, l.to.Parameters = to.Attempt, to.Module, to.Parameters
+	p.uses(userOf(to), 1)
+	if l.kept = p.reuse(ctx, l); l.kept {
+		return l, nil
+	}
+	l.opened = time.Now()
+	if l.Conn, err = p.login(ctx, &l.to); err != nil {
+		l.end(false)
+		return nil, err
+	}
+	return l, nil
+}
+
+// enter waits until the caller can use a connection, and returns its group.
+func (p *Pool[C]) enter(ctx context.Context, to *connect.Target) (*group[C], error) {
+	own, all := time.NewTimer(ownWaitLimit), time.NewTimer(waitLimit)
+	defer own.Stop()
+	defer all.Stop()
+	for replace := true; ctx.Err() == nil; replace = false {
 		g, err := p.group(to, replace)
 		if err != nil {
 			return nil, err
 		}
-		r, err := g.conns.Acquire(ctx)
-		switch {
-		case errors.Is(err, puddle.ErrClosedPool):
-			continue // its settings have just changed, or it was unused
-		case err != nil && ctx.Err() != nil && int(g.conns.Stat().AcquiredResources()) >= g.size:
-			return nil, &BusyError{Name: to.Name, Size: g.size, Own: p.uses(u, 0) >= g.size}
-		case err != nil:
-			return nil, err
+		if err := p.wait(ctx, g, to, own.C, all.C); !errors.Is(err, errRetired) {
+			return g, err
 		}
-		l := r.Value()
-		if l.kept && !l.Conn.Alive() {
-			r.Destroy()
-			continue
+	}
+	return nil, ctx.Err()
+}
+
+// errRetired reports that the settings of a group have changed, or that it was unused.
+var errRetired = errors.New("the group is retired")
+
+// wait takes a turn in a group. The channels signal the ends of ownWaitLimit and waitLimit.
+func (p *Pool[C]) wait(ctx context.Context, g *group[C], to *connect.Target, own, all <-chan time.Time) error {
+	for waiting := g.size > 0; waiting; {
+		select {
+		case g.turns <- struct{}{}:
+			waiting = false
+		case <-g.retired:
+			return errRetired
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-own:
+			if p.uses(userOf(to), 0) >= g.size {
+				return &BusyError{Name: to.Name, Size: g.size, Own: true}
+			}
+		case <-all:
+			return &BusyError{Name: to.Name, Size: g.size}
 		}
-		l.resource = r
-		p.uses(u, 1)
-		l.end = func() { p.uses(u, -1) }
-		return l, nil
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.has(g) {
+		return errRetired
+	}
+	g.used++
+	p.tasks.Add(1)
+	return nil
+}
+
+// reuse gives a lease a kept connection, and reports whether there was one.
+func (p *Pool[C]) reuse(ctx context.Context, l *Lease[C]) bool {
+	for {
+		kept, fits := p.take(l)
+		if kept == nil {
+			return false
+		}
+		if fits && !kept.isOld() && kept.Conn.Alive() {
+			if time.Since(kept.returned) < checkAfter || kept.reset(ctx) == nil {
+				l.Conn, l.opened = kept.Conn, kept.opened
+				return true
+			}
+			// The others probably lead to the same server, and each could take long to fail.
+			p.mu.Lock()
+			p.discard(l.group, func(*Lease[C]) bool { return true })
+			p.mu.Unlock()
+		}
+		_ = kept.Conn.Close()
 	}
 }
+
+// take removes an unused connection from the group of a lease: the newest one that fits the lease, or
+// else the oldest one if a login would exceed the limit.
+func (p *Pool[C]) take(l *Lease[C]) (kept *Lease[C], fits bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	g := l.group
+	for i, kept := range slices.Backward(g.idle) {
+		if kept.to.Module == l.to.Module && maps.Equal(kept.to.Parameters, l.to.Parameters) {
+			g.idle = slices.Delete(g.idle, i, i+1)
+			return kept, true
+		}
+	}
+	if len(g.idle) > 0 && g.used+len(g.idle) > g.size {
+		kept = g.idle[0]
+		g.idle = slices.Delete(g.idle, 0, 1)
+	}
+	return kept, false
+}
+
+func userOf(to *connect.Target) user { return user{id{to.Namespace, to.Name}, to.Attempt} }
 
 // uses changes the number of connections that an attempt uses, and returns it.
 func (p *Pool[C]) uses(u user, change int) int {
@@ -178,23 +262,32 @@ func (p *Pool[C]) group(to *connect.Target, replace bool) (*group[C], error) {
 	if err != nil {
 		return nil, err
 	}
-	g := &group[C]{to: *to, size: size}
-	g.conns, err = puddle.NewPool(&puddle.Config[*Lease[C]]{
-		Constructor: func(ctx context.Context) (*Lease[C], error) {
-			c, err := p.login(ctx, &g.to)
-			return &Lease[C]{Conn: c}, err
-		},
-		Destructor: func(l *Lease[C]) { _ = l.Conn.Close() },
-		MaxSize:    int32(size),
-	})
-	if err != nil {
-		return nil, err
-	}
-	p.groups[key] = g
 	if old != nil {
-		p.tasks.Go(old.conns.Close)
+		p.retire(old)
 	}
-	return g, nil
+	p.groups[key] = &group[C]{to: *to, size: size, turns: make(chan struct{}, size), retired: make(chan struct{})}
+	return p.groups[key], nil
+}
+
+// has reports whether a group is not retired. The caller holds p.mu.
+func (p *Pool[C]) has(g *group[C]) bool { return p.groups[id{g.to.Namespace, g.to.Name}] == g }
+
+// retire forgets a group, and closes its unused connections. The caller holds p.mu.
+func (p *Pool[C]) retire(g *group[C]) {
+	delete(p.groups, id{g.to.Namespace, g.to.Name})
+	close(g.retired)
+	p.discard(g, func(*Lease[C]) bool { return true })
+}
+
+// discard closes some unused connections of a group in the background. The caller holds p.mu.
+func (p *Pool[C]) discard(g *group[C], which func(*Lease[C]) bool) {
+	g.idle = slices.DeleteFunc(g.idle, func(l *Lease[C]) bool {
+		if !which(l) {
+			return false
+		}
+		p.tasks.Go(func() { _ = l.Conn.Close() })
+		return true
+	})
 }
 
 // same compares everything that matters for a login. The version is not enough, because
@@ -202,7 +295,7 @@ func (p *Pool[C]) group(to *connect.Target, replace bool) (*group[C], error) {
 func same(a, b *connect.Target) bool {
 	x, y := *a, *b
 	x.Hide, y.Hide = nil, nil // in any order
-	x.Attempt, x.HostTLS = y.Attempt, y.HostTLS
+	x.Attempt, x.Module, x.Parameters, x.HostTLS = y.Attempt, y.Module, y.Parameters, y.HostTLS
 	return reflect.DeepEqual(x, y)
 }
 
@@ -213,7 +306,7 @@ func (p *Pool[C]) Close() error {
 		p.closed = true
 		close(p.stop)
 		for _, g := range p.groups {
-			p.tasks.Go(g.conns.Close)
+			p.retire(g)
 		}
 	}
 	p.mu.Unlock()

@@ -150,11 +150,12 @@ func TestPool_limitsConnections(t *testing.T) {
 		}()
 		synctest.Wait()
 		_ = a.Keep()
-		if l := <-waited; l == nil || l.Conn != a.Conn {
-			t.Error("a waiting caller did not get the free connection")
+		l := <-waited
+		if l == nil || l.Conn != a.Conn {
+			t.Fatal("a waiting caller did not get the free connection")
 		}
+		l.Drop()
 		b.Drop()
-		a.Drop()
 	})
 }
 
@@ -236,7 +237,7 @@ func TestPool_closesUnusedConnections(t *testing.T) {
 	run(t, func(t *testing.T, p *Pool[*fakeConn]) {
 		l := get(t, p, target("db", "ann", ""))
 		_ = l.Keep()
-		time.Sleep(idleLimit - time.Second) //nolint:forbidigo // in a bubble
+		time.Sleep(ageLimit - time.Second) //nolint:forbidigo // in a bubble
 		synctest.Wait()
 		if l.Conn.closed.Load() {
 			t.Error("closed too early")
@@ -265,6 +266,61 @@ func TestLease_closesOldConnections(t *testing.T) {
 	})
 }
 
+func TestPool_keepsConnectionsForTheirModule(t *testing.T) {
+	run(t, func(t *testing.T, p *Pool[*fakeConn]) {
+		use := func(module, zone string) *fakeConn {
+			to := target("db", "ann", "2")
+			to.Module, to.Parameters = module, map[string]string{"TimeZone": zone}
+			l := get(t, p, to)
+			_ = l.Keep()
+			return l.Conn
+		}
+		shop, payroll := use("shop", "UTC"), use("payroll", "UTC")
+		if shop == payroll || use("payroll", "UTC") != payroll || use("shop", "UTC") != shop {
+			t.Error("the modules do not have a connection each")
+		}
+		if tokyo := use("shop", "Asia/Tokyo"); tokyo == shop || tokyo == payroll {
+			t.Error("got a connection with other parameters")
+		}
+		if !payroll.closed.Load() || shop.closed.Load() {
+			t.Error("the connection that was unused longest has not made room for the third")
+		}
+	})
+}
+
+func TestPool_sizeZeroLogsInEachTime(t *testing.T) {
+	run(t, func(t *testing.T, p *Pool[*fakeConn]) {
+		var all []*Lease[*fakeConn]
+		for range defaultSize + 1 {
+			all = append(all, get(t, p, target("db", "ann", "0")))
+		}
+		for _, l := range all {
+			if err := l.Keep(); err != nil || !l.Conn.closed.Load() || l.Conn.resets.Load() > 0 {
+				t.Errorf("kept or reset: %v", err)
+			}
+		}
+	})
+}
+
+func TestPool_noticesFailovers(t *testing.T) {
+	for _, fault := range []error{ErrReadOnly, context.DeadlineExceeded} {
+		run(t, func(t *testing.T, p *Pool[*fakeConn]) {
+			to := target("db", "ann", "")
+			a, b := get(t, p, to), get(t, p, to)
+			_, _ = a.Keep(), b.Keep()
+			a.Conn.resetErr, b.Conn.resetErr = fault, fault
+			time.Sleep(checkAfter) //nolint:forbidigo // in a bubble
+			began := time.Now()
+			next := get(t, p, to)
+			defer next.Drop()
+			synctest.Wait()
+			if !a.Conn.closed.Load() || !b.Conn.closed.Load() || next.Conn.closed.Load() || time.Since(began) > resetLimit {
+				t.Errorf("%v: connections to the former server are open, or were checked for %s", fault, time.Since(began))
+			}
+		})
+	}
+}
+
 func TestPool_Close(t *testing.T) {
 	run(t, func(t *testing.T, p *Pool[*fakeConn]) {
 		l := get(t, p, target("db", "ann", ""))
@@ -277,8 +333,8 @@ func TestPool_Close(t *testing.T) {
 }
 
 func TestSize(t *testing.T) {
-	for raw, want := range map[string]int{"": 10, "null": 10, "3": 3, `"4"`: 4, "0": 0, "-1": 0, "1001": 0, "1.5": 0, "true": 0, "{}": 0} {
-		if got, err := Size(target("db", "ann", raw)); got != want || (err == nil) != (want > 0) {
+	for raw, want := range map[string]int{"": 10, "null": 10, "3": 3, `"4"`: 4, "0": 0, "-1": -1, "1001": -1, "1.5": -1, "true": -1, "{}": -1} {
+		if got, err := Size(target("db", "ann", raw)); got != max(want, 0) || (err == nil) != (want >= 0) {
 			t.Errorf("%q: %d, %v", raw, got, err)
 		}
 	}

@@ -3,20 +3,22 @@ package postgres
 import (
 	"context"
 	"crypto/rand"
-	"encoding/binary"
 	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/windrow-dev/windrow/runtime/connect"
 )
 
 const cancelLimit = 5 * time.Second
 
-// cancelKey is what a guest needs to cancel a query of its own. It is not the key of the
-// real server.
+// cancelKey is what a guest needs to cancel a query of its own. The process is that of the real
+// server, because listeners compare it with the senders of notifications. The secret is not.
 type cancelKey struct {
-	process uint32
-	secret  [4]byte
+	namespace string
+	process   uint32
+	secret    [4]byte
 }
 
 // user is the attempt that uses a connection.
@@ -26,11 +28,9 @@ type user struct {
 }
 
 // register returns a key with which the attempt can cancel its queries.
-func (p *Protocol) register(c *conn) cancelKey {
-	var random [8]byte
-	_, _ = rand.Read(random[:])                                        // never fails
-	key := cancelKey{process: binary.BigEndian.Uint32(random[:]) >> 1} // drivers expect a positive number
-	copy(key.secret[:], random[4:])
+func (p *Protocol) register(to *connect.Target, c *conn) cancelKey {
+	key := cancelKey{namespace: to.Namespace, process: c.server.PID()}
+	_, _ = rand.Read(key.secret[:]) // never fails
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.users[key] = &user{conn: c}
@@ -51,8 +51,8 @@ func (p *Protocol) unregister(key cancelKey) {
 
 // cancel carries out the request of a guest. Like PostgreSQL, it does not report whether
 // there was anything to cancel.
-func (p *Protocol) cancel(m *pgproto3.CancelRequest) {
-	key := cancelKey{process: m.ProcessID}
+func (p *Protocol) cancel(to *connect.Target, m *pgproto3.CancelRequest) {
+	key := cancelKey{namespace: to.Namespace, process: m.ProcessID}
 	if copy(key.secret[:], m.SecretKey) != len(m.SecretKey) {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	mathrand "math/rand/v2"
 	"net"
 	"time"
 
@@ -21,10 +22,9 @@ const closeLimit = time.Second
 // conn is a connection to a database, after the login.
 type conn struct {
 	net.Conn
-	server     *pgconn.PgConn // only to cancel queries
-	frontend   *pgproto3.Frontend
-	parameters map[string]string // as the server reported them at the login
-	traffic    *traffic          // of the attempt that uses it
+	server   *pgconn.PgConn // only to cancel queries
+	frontend *pgproto3.Frontend
+	traffic  *traffic // of the attempt that uses it
 }
 
 // Read implements net.Conn. It also follows the traffic.
@@ -57,7 +57,9 @@ func (c *conn) Reset(ctx context.Context) error {
 	steps := []struct{ query, tag string }{
 		{"ROLLBACK", "ROLLBACK"},
 		{"DISCARD ALL", "DISCARD ALL"},
-		{"SELECT '" + nonce + "'", "SELECT 1"},
+		// DISCARD ALL keeps the seed. In older servers, it also forgets a role that the login has set.
+		{fmt.Sprintf("RESET ROLE; SELECT pg_catalog.setseed(%.16f)", 2*mathrand.Float64()-1), "SELECT 1"},
+		{"SELECT '" + nonce + "' || pg_catalog.current_setting('transaction_read_only')", "SELECT 1"},
 	}
 	if c.traffic.status == idle {
 		steps = steps[1:] // the server would log a warning
@@ -79,10 +81,13 @@ func (c *conn) Reset(ctx context.Context) error {
 		}
 		value = v
 	}
-	if value != nonce || c.frontend.ReadBufferLen() > 0 {
+	if value == nonce+"on" {
+		return pool.ErrReadOnly
+	}
+	if value != nonce+"off" || c.frontend.ReadBufferLen() > 0 {
 		return errUnexpectedAnswer
 	}
-	c.traffic = &traffic{status: idle}
+	c.traffic = &traffic{status: idle, parameters: c.traffic.parameters}
 	return nil
 }
 
@@ -103,22 +108,11 @@ func (c *conn) result() (tag, value string, err error) {
 				value = string(m.Values[len(m.Values)-1])
 			}
 		case *pgproto3.ParameterStatus:
-			c.remember(m)
+			c.traffic.remember(m)
 		case *pgproto3.ErrorResponse:
 			fault = pgconn.ErrorResponseToPgError(m)
 		case *pgproto3.ReadyForQuery:
 			return tag, value, fault
 		}
-	}
-}
-
-// maxParameter limits the values of parameters that the host stores, in bytes.
-const maxParameter = 4 << 10
-
-// remember stores a changed parameter for the greeting of the next driver. It ignores new
-// and very long ones, because a hostile server could send any number.
-func (c *conn) remember(m *pgproto3.ParameterStatus) {
-	if _, known := c.parameters[m.Name]; known && len(m.Value) <= maxParameter {
-		c.parameters[m.Name] = m.Value
 	}
 }

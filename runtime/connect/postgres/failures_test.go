@@ -182,7 +182,7 @@ func testRefusals(t *testing.T, server *testservice.Server) {
 		"no TLS":   {func(to *connect.Target) { to.Extra["tls"] = json.RawMessage(`"off"`) }, "28000", "no encryption"},
 		"ca":       {func(to *connect.Target) { delete(to.Extra, "ca") }, codeUnreachable, "certificate"},
 		"address":  {func(to *connect.Target) { to.Host = "127.0.0.2" }, codeUnreachable, "not allowed"},
-		"size":     {func(to *connect.Target) { to.Extra["pool_size"] = json.RawMessage("0") }, codeUnreachable, "pool_size"},
+		"size":     {func(to *connect.Target) { to.Extra["pool_size"] = json.RawMessage("-1") }, codeUnreachable, "pool_size"},
 	} {
 		to := targetOf(t, server)
 		test.change(to)

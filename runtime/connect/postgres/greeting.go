@@ -92,7 +92,8 @@ func welcome(m *pgproto3.StartupMessage, parameters map[string]string, key cance
 		}
 	}
 	if m.ProtocolVersion > pgproto3.ProtocolVersion30 || len(extensions) > 0 {
-		all = append(all, &pgproto3.NegotiateProtocolVersion{UnrecognizedOptions: extensions})
+		// Despite the name of the field, servers send the whole version, and libpq insists on that.
+		all = append(all, &pgproto3.NegotiateProtocolVersion{NewestMinorProtocol: pgproto3.ProtocolVersion30, UnrecognizedOptions: extensions})
 	}
 	all = append(all, &pgproto3.AuthenticationOk{})
 	for name, value := range parameters {

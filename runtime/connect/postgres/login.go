@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -73,7 +74,7 @@ func takeOver(ctx context.Context, server *pgconn.PgConn) (*conn, error) {
 	}
 	return &conn{
 		Conn: raw.Conn, server: server, frontend: newFrontend(raw.Conn, raw.Conn),
-		parameters: raw.ParameterStatuses, traffic: &traffic{status: idle},
+		traffic: &traffic{status: idle, parameters: raw.ParameterStatuses},
 	}, nil
 }
 
@@ -100,7 +101,10 @@ func (p *Protocol) config(to *connect.Target, first net.Conn) (*pgconn.Config, e
 	config.Host, config.Port = address.IP.String(), uint16(address.Port)
 	config.User, config.Password, config.Database = to.Login, to.Password, to.Schema
 	config.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend { return newFrontend(io.LimitReader(r, maxLogin), w) }
-	config.Fallbacks, config.RuntimeParams = nil, map[string]string{"application_name": "windrow"}
+	config.Fallbacks = nil
+	if config.RuntimeParams, err = loginParameters(to); err != nil {
+		return nil, err
+	}
 	if config.TLSConfig, err = to.TLS(address); err != nil {
 		return nil, err
 	}
@@ -127,5 +131,23 @@ func (p *Protocol) Test(ctx context.Context, to *connect.Target) (connect.Status
 	}
 	defer func() { _ = c.Close() }()
 	_, encrypted := c.Conn.(*tls.Conn)
-	return connect.Status{Version: "PostgreSQL " + c.parameters["server_version"], TLS: encrypted}, nil
+	return connect.Status{Version: "PostgreSQL " + c.traffic.parameters["server_version"], TLS: encrypted, Warnings: c.warnings(to)}, nil
+}
+
+// warnings returns what tasks can do with a login, although the host hides its password.
+func (c *conn) warnings(to *connect.Target) (list []connect.Warning) {
+	role := `"` + strings.ReplaceAll(to.Login, `"`, `""`) + `"`
+	if c.traffic.parameters["is_superuser"] == "on" {
+		list = append(list, connect.Warning{
+			Text: "The login is a superuser, so tasks can read all databases and run programs on the database server.",
+			Fix:  "Use a login with few rights, or run ALTER ROLE " + role + " NOSUPERUSER.",
+		})
+	}
+	if to.HasOnlyPassword(c.RemoteAddr()) {
+		list = append(list, connect.Warning{
+			Text: "A task can set a new password for the login with ALTER ROLE, and its author can then log in from elsewhere.",
+			Fix:  "In pg_hba.conf, require a client certificate for " + role + " (clientcert=verify-full), or accept it only from the addresses of the servers.",
+		})
+	}
+	return list
 }

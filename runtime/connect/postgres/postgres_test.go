@@ -2,7 +2,10 @@ package postgres
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -16,6 +19,9 @@ func TestSession(t *testing.T) {
 		"anyone logs in":                testLogin,
 		"parameters of a driver":        testParameters,
 		"nothing left for the next one": testLeftovers,
+		"like a new one":                testLikeNew,
+		"failover":                      testFailover,
+		"warnings":                      testWarnings,
 		"cancel":                        testCancel,
 		"killed task":                   testKill,
 		"lost server":                   testLostServer,
@@ -75,12 +81,14 @@ func testParameters(t *testing.T, server *testservice.Server) {
 			t.Errorf("%s is %q, not %q", asked[i], got, want)
 		}
 	}
-	pid := text(first, "SELECT pg_backend_pid()")
+	if got := text(first, "SET search_path = other; RESET ALL; SHOW search_path"); got != "sales" {
+		t.Errorf("RESET returns to %q", got)
+	}
+	if pid := text(first, "SELECT pg_backend_pid()"); pid != fmt.Sprint(first.PID()) {
+		t.Errorf("the driver was told of process %d, not %s", first.PID(), pid)
+	}
 	_ = first.Close(context.Background())
 	next := g.mustConnect("")
-	if text(next, "SELECT pg_backend_pid()") != pid {
-		t.Error("the connection was not kept")
-	}
 	for i, want := range []string{"windrow", `"$user", public`, "0", "4MB", "on"} {
 		if got := text(next, "SHOW "+asked[i]); got != want {
 			t.Errorf("%s is %q in the next attempt, not %q", asked[i], got, want)
@@ -90,4 +98,70 @@ func testParameters(t *testing.T, server *testservice.Server) {
 		t.Errorf("the next driver was told of %q", next.ParameterStatus("application_name"))
 	}
 	_ = next.Close(context.Background())
+}
+
+// once runs queries in an attempt of their own. It returns the driver, and the value of the last query.
+func (g *gateway) once(options string, queries ...string) (c *pgconn.PgConn, value string) {
+	g.t.Helper()
+	c = g.mustConnect(options)
+	defer func() { _ = c.Close(context.Background()) }()
+	for _, query := range queries {
+		value = text(c, query)
+	}
+	return c, value
+}
+
+func testLikeNew(t *testing.T, server *testservice.Server) {
+	to := targetOf(t, server)
+	to.Extra["options"] = json.RawMessage(`"-c statement_timeout=50s"`)
+	g := newGateway(t, to)
+	if _, got := g.once("", "CREATE ROLE clerk", "SHOW statement_timeout"); got != "50s" {
+		t.Errorf("the options of the connection give %q", got)
+	}
+	for name, value := range map[string]string{"TimeZone": "Asia/Tokyo", "application_name": "first", "standard_conforming_strings": "off", "client_encoding": "LATIN1"} {
+		_, usual := g.once("", "SHOW "+name)
+		options := fmt.Sprintf("options='-c %s=%s'", name, value)
+		first, _ := g.once(options, "RESET "+name, fmt.Sprintf("SET %s = '%s'", name, usual))
+		if next, got := g.once(options, "SHOW "+name); got != value || next.ParameterStatus(name) != value || next.PID() != first.PID() {
+			t.Errorf("%s: a driver with the same options is told %q, and has %q", name, next.ParameterStatus(name), got)
+		}
+		if next, got := g.once("", "SHOW "+name); got != usual || next.ParameterStatus(name) != usual {
+			t.Errorf("%s: a driver without options is told %q, and has %q", name, next.ParameterStatus(name), got)
+		}
+	}
+	for range 2 {
+		if _, got := g.once("role=clerk", "SELECT current_user"); got != "clerk" {
+			t.Errorf("the role of the login is %q", got)
+		}
+	}
+	_, known := g.once("", "SELECT setseed(0.5)", "SELECT random()")
+	g.once("", "SELECT setseed(0.5)")
+	if _, got := g.once("", "SELECT random()"); got == known {
+		t.Error("the seed of an attempt counts in the next one")
+	}
+}
+
+// testFailover verifies that tasks can write again after a time in which logins were read-only.
+func testFailover(t *testing.T, server *testservice.Server) {
+	g := newGateway(t, targetOf(t, server))
+	g.once("", "ALTER ROLE CURRENT_USER SET default_transaction_read_only = on", "SELECT pg_terminate_backend(pg_backend_pid())")
+	if _, got := g.once("", "BEGIN READ WRITE; ALTER ROLE CURRENT_USER RESET ALL; COMMIT", "CREATE TEMP TABLE t ()"); got != "25006" {
+		t.Errorf("during the failover: %q", got)
+	}
+	if _, got := g.once("", "CREATE TEMP TABLE t ()"); got != "" {
+		t.Errorf("after the failover: %q", got)
+	}
+}
+
+func testWarnings(t *testing.T, server *testservice.Server) {
+	to := targetOf(t, server)
+	g := newGateway(t, to)
+	g.once("", "CREATE ROLE few LOGIN PASSWORD '"+to.Password+"'")
+	for login, want := range map[string]int{to.Login: 2, "few": 1} {
+		to.Login = login
+		status, err := g.protocol.Test(t.Context(), to)
+		if err != nil || len(status.Warnings) != want || !strings.Contains(status.Warnings[want-1].Fix, "pg_hba.conf") {
+			t.Errorf("%s: %+v, %v", login, status, err)
+		}
+	}
 }

@@ -31,15 +31,15 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 	case err != nil:
 		return err
 	case first.cancel != nil:
-		s.protocol.cancel(first.cancel)
+		s.protocol.cancel(s.to, first.cancel)
 		return nil
 	}
 	lease, err := s.connect(ctx, first.start)
 	if err != nil {
 		return send(guest, errorFor(s.to, err))
 	}
-	key := s.protocol.register(lease.Conn)
-	if send(guest, welcome(first.start, lease.Conn.parameters, key)...) == nil { // otherwise, the guest has left
+	key := s.protocol.register(s.to, lease.Conn)
+	if send(guest, welcome(first.start, lease.Conn.traffic.parameters, key)...) == nil { // otherwise, the guest has left
 		err = r.Run(ctx, lease.Conn, func() error { return lease.Conn.traffic.forward(r) })
 	}
 	s.protocol.unregister(key)
@@ -49,19 +49,13 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 
 // connect returns a connection to the database with the parameters that a driver wants.
 func (s *session) connect(ctx context.Context, m *pgproto3.StartupMessage) (*pool.Lease[*conn], error) {
-	settings, err := settingsOf(s.to, m.Parameters)
+	parameters, err := askedParameters(s.to, m.Parameters)
 	if err != nil {
 		return nil, err
 	}
-	lease, err := s.protocol.conns.Get(ctx, s.to)
-	if err != nil {
-		return nil, err
-	}
-	if err := lease.Conn.apply(ctx, settings); err != nil {
-		_ = lease.Keep()
-		return nil, err
-	}
-	return lease, nil
+	to := *s.to
+	to.Parameters = parameters
+	return s.protocol.conns.Get(ctx, &to)
 }
 
 // release keeps a connection whose server has answered everything, and closes others.

@@ -1,31 +1,34 @@
 package postgres
 
 import (
-	"reflect"
+	"encoding/json"
+	"maps"
 	"testing"
 
 	"github.com/windrow-dev/windrow/runtime/connect"
 )
 
-func TestSettingsOf(t *testing.T) {
-	to := &connect.Target{Name: "warehouse", Schema: "sales", Login: "etl"}
+func TestLoginParameters(t *testing.T) {
+	type texts = map[string]string
+	own := texts{"application_name": "windrow", "options": "-c a=1"}
 	for _, test := range []struct {
-		asked map[string]string
-		want  []setting // nil if it is refused
+		asked, want texts // want is nil if it is refused
 	}{
-		{map[string]string{"user": "ann", "database": "sales"}, []setting{}},
-		{map[string]string{"user": "ann", "database": "ann"}, []setting{}},
-		{map[string]string{"user": "ann", "database": "etl"}, nil},
-		{map[string]string{"DateStyle": "ISO", "application_name": "a", "options": `-c  a=1 --b-c=x\ y -cd=`},
-			[]setting{{"a", "1"}, {"b_c", "x y"}, {"d", ""}, {"DateStyle", "ISO"}, {"application_name", "a"}}},
-		{map[string]string{"options": "-c"}, nil},
-		{map[string]string{"options": "-c a"}, nil},
-		{map[string]string{"options": "-d 5"}, nil},
-		{map[string]string{"replication": "off"}, []setting{}},
-		{map[string]string{"replication": "true"}, nil},
+		{texts{"user": "ann", "database": "sales"}, own},
+		{texts{"user": "ann", "database": "ann", "_pq_.x": "1"}, own},
+		{texts{"user": "ann", "database": "etl"}, nil},
+		{texts{"DateStyle": "ISO", "application_name": "a", "options": `--b=x\ y`}, texts{"DateStyle": "ISO", "application_name": "a", "options": `-c a=1 --b=x\ y`}},
+		{texts{"options": "-c application_name=a"}, texts{"options": "-c a=1 -c application_name=a"}},
+		{texts{"replication": "off"}, own},
+		{texts{"replication": "true"}, nil},
 	} {
-		got, err := settingsOf(to, test.asked)
-		if (err == nil) != (test.want != nil) || len(got)+len(test.want) > 0 && !reflect.DeepEqual(got, test.want) {
+		to := &connect.Target{Name: "warehouse", Schema: "sales", Login: "etl", Extra: map[string]json.RawMessage{"options": json.RawMessage(`"-c a=1"`)}}
+		var got texts
+		var err error
+		if to.Parameters, err = askedParameters(to, test.asked); err == nil {
+			got, err = loginParameters(to)
+		}
+		if (err == nil) != (test.want != nil) || !maps.Equal(got, test.want) {
 			t.Errorf("%v: %v, %v", test.asked, got, err)
 		}
 	}

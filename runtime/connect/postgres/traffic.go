@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync/atomic"
 
+	"github.com/jackc/pgx/v5/pgproto3"
+
 	"github.com/windrow-dev/windrow/runtime/connect/relay"
 )
 
@@ -19,6 +21,7 @@ const (
 	copyDone      = 'c'
 	copyFail      = 'f'
 	readyForQuery = 'Z'
+	newParameter  = 'S' // from the server
 )
 
 const (
@@ -26,10 +29,12 @@ const (
 	headerBytes = 5
 	// idle is the status of a session without a transaction.
 	idle = 'I'
+	// maxParameter limits the parameters that the host stores, in bytes.
+	maxParameter = 4 << 10
 )
 
 // traffic follows the messages between a guest and a server, to know whether they have
-// finished. It reads only headers.
+// finished. It reads only headers and parameters.
 type traffic struct {
 	unanswered atomic.Int64 // number of readyForQuery messages that are still to come
 	// Only the goroutine that sends to the server uses these.
@@ -42,6 +47,9 @@ type traffic struct {
 	have   int                   // bytes of the header
 	left   int                   // bytes of the message after the header
 	broken bool
+	// parameters contains what the server has reported last, for the greeting of the next driver.
+	parameters map[string]string
+	parameter  []byte // the message that arrives, if it reports one
 }
 
 // finished reports whether a server has answered all messages, and waits for nothing.
@@ -88,6 +96,9 @@ func (t *traffic) received(p []byte) {
 		if t.left > 0 {
 			n := min(t.left, len(p))
 			t.left -= n
+			if t.header[0] == newParameter {
+				t.receivedParameter(p[:n])
+			}
 			p = p[n:]
 			continue
 		}
@@ -109,5 +120,26 @@ func (t *traffic) received(p []byte) {
 			t.status = t.header[headerBytes]
 			t.unanswered.Add(-1)
 		}
+	}
+}
+
+// receivedParameter reads the next part of a message that reports a parameter.
+func (t *traffic) receivedParameter(p []byte) {
+	t.parameter = append(t.parameter, p[:min(len(p), maxParameter-len(t.parameter))]...)
+	if t.left > 0 {
+		return
+	}
+	var m pgproto3.ParameterStatus
+	if m.Decode(t.parameter) == nil { // it fails for one that was cut
+		t.remember(&m)
+	}
+	t.parameter = t.parameter[:0]
+}
+
+// remember stores a changed parameter. It ignores new and very long ones, because a hostile server
+// could send any number.
+func (t *traffic) remember(m *pgproto3.ParameterStatus) {
+	if _, known := t.parameters[m.Name]; known && len(m.Value) <= maxParameter {
+		t.parameters[m.Name] = m.Value
 	}
 }

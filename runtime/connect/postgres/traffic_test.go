@@ -3,6 +3,8 @@ package postgres
 import (
 	"bytes"
 	"net"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -44,6 +46,19 @@ func TestTraffic_notesEndOfAnswer(t *testing.T) {
 	tr.received(answer[5:])
 	if !tr.finished() || tr.status != 'T' {
 		t.Errorf("not finished, or in status %q", tr.status)
+	}
+}
+
+func TestTraffic_remembersParameters(t *testing.T) {
+	tr := traffic{parameters: map[string]string{"TimeZone": "UTC"}}
+	for _, m := range []pgproto3.ParameterStatus{{Name: "TimeZone", Value: "Asia/Tokyo"}, {Name: "new", Value: "1"}, {Name: "TimeZone", Value: strings.Repeat("x", maxParameter)}} {
+		message, _ := m.Encode(nil)
+		for part := range slices.Chunk(message, 3) {
+			tr.received(part)
+		}
+	}
+	if len(tr.parameters) != 1 || tr.parameters["TimeZone"] != "Asia/Tokyo" {
+		t.Errorf("%.40q", tr.parameters)
 	}
 }
 

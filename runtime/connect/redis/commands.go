@@ -14,6 +14,7 @@ type rule func(s *state, args [][]byte) (instead [][]byte, refused string)
 type state struct {
 	database string // its number
 	used     bool   // the driver has sent more than its login
+	changed  bool   // the session has a setting that RESET keeps
 }
 
 const (
@@ -23,8 +24,8 @@ const (
 	showsOthers   = "it shows the commands of others"
 )
 
-// rules has the commands that need a decision, in capitals. All others pass. Scripts can
-// still select another database: only the server's ACL can prevent that.
+// rules has the commands that need a decision, in capitals. All others pass. The rules do not
+// see what scripts do: only the server's ACL can limit that, see scriptWarnings.
 var rules = map[string]rule{
 	"AUTH":   login,
 	"HELLO":  hello,
@@ -49,6 +50,7 @@ var rules = map[string]rule{
 	"MONITOR":  refuse(showsOthers),
 	"SLOWLOG":  refuse(showsOthers),
 	"CLIENT":   client,
+	"SCRIPT":   script,
 	"CONFIG":   config,
 	"ACL":      only("WHOAMI", "CAT", "USERS", "GENPASS", "DRYRUN", "LOG", "HELP"),
 	"MODULE":   only("LIST", "HELP"),
@@ -135,8 +137,15 @@ func client(s *state, args [][]byte) ([][]byte, string) {
 	switch wordOf(args[1]) {
 	case "KILL", "PAUSE", "UNPAUSE", "UNBLOCK":
 		return nil, "it concerns the connections of others"
-	case "SETINFO":
-		return s.succeed(), "" // the next task would see it
+	case "NO-EVICT", "NO-TOUCH":
+		s.changed = true
+	}
+	return args, ""
+}
+
+func script(_ *state, args [][]byte) ([][]byte, string) {
+	if len(args) == 3 && wordOf(args[1]) == "DEBUG" && wordOf(args[2]) != "NO" {
+		return nil, "the debugger forks or stops the server"
 	}
 	return args, ""
 }

@@ -124,6 +124,7 @@ func (c *conn) Reset(ctx context.Context) error {
 	defer release()
 	marker := rand.Text()
 	b := append(appendCommand(nil, "RESET"), c.login...)
+	b = appendCommand(appendCommand(b, "ECHO", marker), "HELLO", "2")
 	if _, err := c.Write(appendCommand(b, "ECHO", marker)); err != nil {
 		return err
 	}
@@ -132,15 +133,30 @@ func (c *conn) Reset(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	answers := appendNumber([]byte("+RESET\r\n"+c.answers), '$', len(marker))
-	var end [2]byte
-	if _, err := io.ReadFull(io.MultiReader(bytes.NewReader(after), c), end[:]); err != nil {
-		return err
+	if !bytes.HasSuffix(before, appendNumber([]byte("+RESET\r\n"+c.answers), '$', len(marker))) {
+		return errNoReset
 	}
-	if !bytes.HasSuffix(before, answers) || len(after) > len(end) {
-		return errors.New("the server did not reset the connection")
+	return readHello(io.MultiReader(bytes.NewReader(after), io.LimitReader(c, maxHeld)), marker)
+}
+
+var errNoReset = errors.New("the server did not reset the connection")
+
+// readHello reads the answer to HELLO, up to a marker that must be the end of all answers.
+func readHello(r io.Reader, marker string) error {
+	in := bufio.NewReaderSize(r, maxLine)
+	for {
+		switch line, err := readLine(in); {
+		case err != nil:
+			return err
+		case string(line) == "replica":
+			return pool.ErrReadOnly
+		case string(line) != marker:
+		case in.Buffered() > 0:
+			return errNoReset
+		default:
+			return nil
+		}
 	}
-	return nil
 }
 
 // version returns the name and the version of the server, or "" if the user may not know.

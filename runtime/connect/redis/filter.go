@@ -54,27 +54,31 @@ func (f *filter) command() error {
 	}
 	key := wordOf(name)
 	f.Expect()
-	if rule := rules[key]; rule != nil {
-		args := [][]byte{name}
-		for held := 0; len(args) < count; {
-			arg, err := readArg(f.In, maxHeld-held)
-			if err != nil {
-				return err
-			}
-			held += len(arg) + 32
-			if held > maxHeld {
-				return errMalformed
-			}
-			args = append(args, arg)
+	args, rule := [][]byte{name}, rules[key]
+	for held := 0; rule != nil && len(args) < count; {
+		arg, err := readArg(f.In, maxHeld-held)
+		if err != nil {
+			return err
 		}
+		if held += len(arg) + 32; held > maxHeld {
+			return errMalformed
+		}
+		if args = append(args, arg); key == "SCRIPT" && wordOf(args[1]) == "LOAD" {
+			rule = nil // a script can have any size
+		}
+	}
+	if rule != nil {
 		return f.decide(rule, args)
 	}
 	f.used = f.used || !logins[key]
-	f.line = appendArg(appendNumber(f.line[:0], '*', count), name)
+	f.line = appendNumber(f.line[:0], '*', count)
+	for _, arg := range args {
+		f.line = appendArg(f.line, arg)
+	}
 	if _, err := f.Out.Write(f.line); err != nil {
 		return err
 	}
-	return f.copyArgs(count - 1)
+	return f.copyArgs(count - len(args))
 }
 
 // copyArgs sends the next n arguments.

@@ -58,7 +58,7 @@ func readCommand(r *bufio.Reader) ([][]byte, error) {
 	n, err := readNumber(r, '*', maxArgs)
 	var args [][]byte
 	for range n {
-		arg, argErr := readArg(r, maxArg)
+		arg, argErr := readArg(r, 1<<20)
 		if argErr != nil {
 			return nil, io.ErrUnexpectedEOF
 		}

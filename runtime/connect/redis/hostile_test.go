@@ -19,7 +19,6 @@ func testRefusals(t *testing.T, s *testservice.Server) {
 		{"SELECT 0", "+OK"},
 		{"SELECT 1", "this connection is for database 0"},
 		{"CLIENT GETNAME", "me"},
-		{"CLIENT SETINFO LIB-NAME me", "+OK"},
 		{"SET key 1", "+OK"},
 		{"AUTH default anything", "the user of a connection cannot change"},
 		{"HELLO 3 AUTH any one", "the user of a connection cannot change"},
@@ -45,6 +44,10 @@ func testRefusals(t *testing.T, s *testservice.Server) {
 		{"CONFIG GET requirepass", "can show passwords"},
 		{"CONFIG\x00x GET requirepass", "can show passwords"},
 		{"CLIENT KILL\x00x TYPE normal", "connections of others"},
+		{"SCRIPT DEBUG YES", "the debugger"},
+		{"script debug\x00x sync", "the debugger"},
+		{"SCRIPT DEBUG NO", "+OK"},
+		{"SCRIPT LOAD return(1)", "930269f31393d0be681588b6ab08dccee7d6bb67"},
 		{"MONITOR", "the commands of others"},
 		{"SLOWLOG GET", "the commands of others"},
 		{"CONFIG GET *", "can show passwords"},
@@ -98,7 +101,7 @@ func TestServe_wrongServers(t *testing.T) {
 		addr := l.Addr().(*net.TCPAddr)
 		a := begin(t, protocol(t), &connect.Target{Namespace: "default", Name: "cache", Host: addr.IP.String(), Port: addr.Port, Password: "secret"})
 		c := a.client()
-		if err := c.Get(a.ctx, "key").Err(); err == nil || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "secret") {
+		if err := c.Get(a.ctx, "key").Err(); err == nil || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "secret") || !strings.HasPrefix(err.Error(), "LOADING ") {
 			t.Errorf("%s: got %v", name, err)
 		}
 		_ = c.Close()

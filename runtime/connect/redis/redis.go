@@ -61,6 +61,10 @@ func (p *Protocol) Test(ctx context.Context, to *connect.Target) (connect.Status
 	}
 	defer func() { _ = c.Close() }()
 	version, err := c.version(ctx)
+	if err != nil {
+		return connect.Status{}, err
+	}
+	warnings, err := c.scriptWarnings(ctx, to)
 	_, secure := c.Conn.(*tls.Conn)
-	return connect.Status{Version: version, TLS: secure}, err
+	return connect.Status{Version: version, TLS: secure, Warnings: warnings}, err
 }

@@ -24,6 +24,8 @@ func TestServer(t *testing.T) {
 		"driver":           testDriver,
 		"TLS":              testTLS,
 		"reset leftovers":  testLeftovers,
+		"unlike a new one": testUnlikeNew,
+		"scripts":          testScripts,
 		"refused commands": testRefusals,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, s) })

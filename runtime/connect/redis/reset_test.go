@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/internal/testservice"
+	"github.com/windrow-dev/windrow/runtime/connect"
 )
 
 // raw is a driver that sends what it likes.
@@ -112,5 +113,84 @@ func testLeftovers(t *testing.T, s *testservice.Server) {
 		r.answer() // of SET
 		_ = r.Close()
 		second.wait()
+	}
+}
+
+// once sends commands in an attempt of their own, and returns the answer to the last one.
+func once(t *testing.T, p *Protocol, to *connect.Target, commands ...string) (answer string) {
+	t.Helper()
+	a := begin(t, p, to)
+	defer a.wait()
+	r := a.raw()
+	defer r.Close()
+	for _, command := range commands {
+		answer = r.ask(strings.Fields(command)...)
+	}
+	return answer
+}
+
+// administer runs a command directly on a server.
+func administer(t *testing.T, s *testservice.Server, command string) {
+	t.Helper()
+	c, err := net.Dial("tcp", s.Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	r := &raw{c, bufio.NewReader(c), t}
+	if got := r.ask("AUTH", s.Password) + r.ask(strings.Fields(command)...); got != "+OK+OK" {
+		t.Fatalf("%s: %s", command, got)
+	}
+}
+
+// testUnlikeNew verifies that no session is kept that differs from a new one after its reset.
+func testUnlikeNew(t *testing.T, s *testservice.Server) {
+	p, to := protocol(t), target(s)
+	if once(t, p, to, "CLIENT NO-EVICT ON", "CLIENT ID") == once(t, p, to, "CLIENT ID") {
+		t.Error("a connection with NO-EVICT was kept")
+	}
+	administer(t, s, "REPLICAOF 127.0.0.1 1")
+	first := once(t, p, to, "CLIENT ID")
+	administer(t, s, "REPLICAOF NO ONE")
+	if once(t, p, to, "CLIENT ID") == first {
+		t.Error("a connection to a replica was kept")
+	}
+}
+
+// testScripts verifies that the test of a connection warns of scripts, and that its advice works.
+func testScripts(t *testing.T, s *testservice.Server) {
+	p, to := protocol(t), target(s)
+	to.Login = "few"
+	warnings := func(rules string) []connect.Warning {
+		administer(t, s, "ACL SETUSER few "+rules)
+		status, err := p.Test(t.Context(), to)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return status.Warnings
+	}
+	all := "on >" + s.Password + " ~* &* +@all"
+	if got := warnings(all + " -@scripting"); len(got) > 0 {
+		t.Errorf("without scripts: %+v", got)
+	}
+	if got := warnings(all + " -eval"); len(got) != 1 {
+		t.Errorf("without EVAL: %+v", got)
+	}
+	got := warnings(all)
+	if len(got) != 1 || !strings.Contains(got[0].Text, "MIGRATE, FLUSHALL, SWAPDB, MOVE, COPY, SELECT, SLOWLOG, CLUSTER") {
+		t.Fatalf("with all rights: %+v", got)
+	}
+	advice, _, _ := strings.Cut(strings.TrimPrefix(got[0].Fix, "Run ACL SETUSER few "), ".")
+	if got := warnings(advice); len(got) > 0 {
+		t.Errorf("after %s: %+v", advice, got)
+	}
+	const script = "EVAL return(redis.call(unpack(ARGV))) 0 "
+	for _, command := range []string{"MIGRATE 127.0.0.1 1 key 0 100", "FLUSHALL", "SLOWLOG GET", "SELECT 1"} {
+		if got := once(t, p, to, script+command); !strings.HasPrefix(got, "-") {
+			t.Errorf("%s in a script: %s", command, got)
+		}
+	}
+	if got := once(t, p, to, script+"ECHO fine"); got != "fine" {
+		t.Errorf("an ordinary script: %s", got)
 	}
 }

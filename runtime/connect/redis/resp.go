@@ -4,12 +4,14 @@ import (
 	"bufio"
 	"errors"
 	"io"
+	"math"
 	"strconv"
 )
 
 const (
-	maxArgs = 1 << 20 // as the server
-	maxArg  = 512 << 20
+	// Arguments are streamed, so the limits of the server count.
+	maxArgs = math.MaxInt32
+	maxArg  = math.MaxInt32
 	// maxLine limits lines: numbers, and commands in the format for people.
 	maxLine = 4 << 10
 	// maxHeld limits the arguments that a rule sees.

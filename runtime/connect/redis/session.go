@@ -31,7 +31,7 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 		return s.fail(r, guest, err)
 	}
 	f := &filter{Relay: r, state: state{database: lease.Conn.database}}
-	if err := r.Run(ctx, lease.Conn, f.run); err != nil {
+	if err := r.Run(ctx, lease.Conn, f.run); err != nil || f.changed {
 		lease.Drop()
 		return relay.Fault(err)
 	}
@@ -42,14 +42,15 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 }
 
 // fail answers every command with the reason why there is no connection, because drivers
-// ignore the errors of some commands.
+// ignore the errors of some commands. LOADING says that a server is not ready. For this code, unlike
+// for ERR, drivers report a connection error, and try again if they do so for a server that is down.
 func (s *session) fail(r *relay.Relay, guest net.Conn, why error) error {
 	if _, busy := errors.AsType[*pool.BusyError](why); !busy {
 		s.log.Warn("failed to connect to Redis for a task", "namespace", s.to.Namespace, "connection", s.to.Name, "err", why)
 		why = connect.Explain(why)
 	}
 	text := strings.NewReplacer("\r", " ", "\n", " ").Replace(why.Error())
-	answer := []byte("-ERR connection " + s.to.Name + ": " + text + "\r\n")
+	answer := []byte("-LOADING connection " + s.to.Name + ": " + text + "\r\n")
 	f := &filter{Relay: r} // which sends the commands nowhere
 	for {
 		if more, err := f.Next(); !more {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/textproto"
 	"strings"
 
 	"github.com/windrow-dev/windrow/runtime/connect"
@@ -37,9 +36,10 @@ func newConversation(guest net.Conn, s *session) *conversation {
 var errQuit = errors.New("the guest has said QUIT")
 
 func (c *conversation) serve(ctx context.Context) error {
-	if err := c.acquire(ctx); err != nil {
-		return c.reply(421, "windrow: connection "+c.to.Name+": "+c.explain(err))
+	if c.failed != nil {
+		return c.reply(421, "windrow: connection "+c.to.Name+": "+c.explain(c.failed))
 	}
+	c.use(ctx, c.first)
 	if err := c.reply(220, "windrow ESMTP"); err != nil {
 		return err
 	}
@@ -57,15 +57,10 @@ func (c *conversation) serve(ctx context.Context) error {
 	}
 }
 
-// acquire takes a connection to the mail server.
-func (c *conversation) acquire(ctx context.Context) error {
-	lease, err := c.relays.Get(ctx, c.to)
-	if err != nil {
-		return err
-	}
+// use continues with a connection to the mail server.
+func (c *conversation) use(ctx context.Context, lease *pool.Lease[*relay]) {
 	c.lease, c.broken = lease, false
 	c.stop = context.AfterFunc(ctx, func() { _ = lease.Conn.Close() })
-	return nil
 }
 
 // leave returns the connection to the mail server.
@@ -217,10 +212,12 @@ func (c *conversation) begin(ctx context.Context, line string) error {
 		}
 		c.broken = true
 		c.leave()
-		if err := c.acquire(ctx); err != nil {
+		lease, err := c.relays.Get(ctx, c.to)
+		if err != nil {
 			_ = c.reply(421, "windrow: connection "+c.to.Name+": "+c.explain(err))
 			return errQuit
 		}
+		c.use(ctx, lease)
 	}
 }
 
@@ -253,36 +250,16 @@ func (c *conversation) data() error {
 		c.broken = true
 		return err
 	}
-	text := c.lease.Conn.Text()
-	to := text.DotWriter()
-	from := &lines{textproto.NewReader(c.in).DotReader()}
-	if _, err := io.Copy(to, from); err != nil {
+	to := c.lease.Conn.Text().W
+	if err := copyMessage(to, c.in); err != nil {
 		c.broken = true // the mail server has an unfinished message
-		if _, left := io.Copy(io.Discard, from); left != nil {
-			return left // of the guest
-		}
-		return c.forward(answer{}, err)
+		return err
 	}
-	err = to.Close()
+	err = to.Flush()
 	if err == nil {
 		a, err = c.lease.Conn.response()
 	}
 	c.broken = c.broken || err != nil || a.code == 421
 	c.begun = false
 	return c.forward(a, err)
-}
-
-// lines replaces each \r without \n by a line end. Some mail servers would see one there,
-// and others not.
-type lines struct{ r io.Reader }
-
-// Read implements io.Reader.
-func (l *lines) Read(p []byte) (int, error) {
-	n, err := l.r.Read(p)
-	for i, c := range p[:n] {
-		if c == '\r' {
-			p[i] = '\n'
-		}
-	}
-	return n, err
 }

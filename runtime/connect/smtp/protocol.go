@@ -39,12 +39,26 @@ func (p *Protocol) Close() error {
 	return p.relays.Close()
 }
 
-// Open implements connect.Protocol.
-func (p *Protocol) Open(_ context.Context, to *connect.Target) (connect.Session, error) {
+// Open implements connect.Protocol. It starts the login, and fails if the mail server is down.
+func (p *Protocol) Open(ctx context.Context, to *connect.Target) (connect.Session, error) {
 	if _, err := serverOf(to); err != nil {
 		return nil, err
 	}
-	return &session{p, to}, nil
+	s := &session{Protocol: p, to: to, ready: make(chan struct{})}
+	ctx, s.abandon = context.WithCancel(ctx)
+	go func() { // Serve waits for it
+		defer close(s.ready)
+		s.first, s.failed = p.relays.Get(ctx, to)
+	}()
+	select {
+	case <-s.ready:
+		if connect.IsDown(s.failed) {
+			s.abandon()
+			return nil, s.failed
+		}
+	case <-time.After(connect.DownWithin):
+	}
+	return s, nil
 }
 
 // securities contains the values of the setting tls.
@@ -97,12 +111,21 @@ func (p *Protocol) login(ctx context.Context, to *connect.Target) (*relay, error
 type session struct {
 	*Protocol
 	to *connect.Target
+
+	// Open starts the first login.
+	abandon func()        // ends it
+	ready   chan struct{} // closed when first or failed is set
+	first   *pool.Lease[*relay]
+	failed  error
 }
 
 // Serve implements connect.Session.
 func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 	defer guest.Close()
 	defer context.AfterFunc(ctx, func() { _ = guest.Close() })()
+	defer s.abandon()
+	defer context.AfterFunc(ctx, s.abandon)()
+	<-s.ready
 	c := newConversation(guest, s)
 	defer c.leave()
 	return c.serve(ctx)

@@ -418,6 +418,8 @@ export interface ConnectionTest {
   server_version?: string;
   /** whether the connection was encrypted, with a verified certificate */
   tls: boolean;
+  /** `warnings` lists what tasks can do with the login, although they should not. Only the external system can prevent it. */
+  warnings?: Finding[];
 }
 
 /** Debounce delays a call by `wait`. A newer call with the same key replaces it and restarts the delay, up to `max_wait` after the first call. */
@@ -569,7 +571,7 @@ export interface Finding {
   severity: string;
   /** empty for the whole cluster */
   node?: string;
-  /** `about` is "backup", "certificate", "clock", "cluster", "disk", "limits", "sandbox", "secrets", "security" or "version". */
+  /** `about` is "backup", "certificate", "clock", "cluster", "connection", "disk", "limits", "sandbox", "secrets", "security" or "version". */
   about: string;
   text: string;
   fix: string;
