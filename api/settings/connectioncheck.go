@@ -41,13 +41,8 @@ func checkConnection(ask *wire.ConnectionSettings) (*command.Connection, error) 
 	if ask.Port > 1<<16-1 {
 		return nil, endpoint.FieldError("port", "must be at most 65535")
 	}
-	if len(ask.Modules) > MaxList {
-		return nil, endpoint.FieldError("modules", fmt.Sprintf("the limit is %d", MaxList))
-	}
-	for i, m := range ask.Modules {
-		if !submit.IsLowerName(m) {
-			return nil, endpoint.FieldError(fmt.Sprintf("modules[%d]", i), "not a valid module name: "+submit.NameRules["module"])
-		}
+	if err := checkModules(ask.Modules); err != nil {
+		return nil, err
 	}
 	if b.Type != wire.ConnectionHTTP {
 		if ask.BaseURL != "" {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -118,7 +119,7 @@ func secretOf(d *command.Document) (wire.Secret, error) {
 	if err := json.Unmarshal(d.Body, &body); err != nil {
 		return wire.Secret{}, fmt.Errorf("read secret %s: %w", d.Name, err)
 	}
-	return wire.Secret{Name: d.Name, Description: body.Description, Version: d.Version, UpdatedAt: endpoint.TimeAt(d.CreatedAt)}, nil
+	return wire.Secret{Name: d.Name, Description: body.Description, Modules: body.Modules, Version: d.Version, UpdatedAt: endpoint.TimeAt(d.CreatedAt)}, nil
 }
 
 // putSecret creates (201) or changes (200) a secret.
@@ -136,19 +137,40 @@ func (h *Handlers) putSecret(req *endpoint.Request) error {
 	if err := endpoint.CheckDescription(ask.Description); err != nil {
 		return err
 	}
-	body := command.Secret{Description: ask.Description}
-	var err error
-	if body.Sealed, err = h.backend.Seal([]byte(ask.Value), command.KindSecret, req.Namespace, req.Name); err != nil {
+	if err := checkModules(ask.Modules, command.AllModules); err != nil {
 		return err
 	}
-	raw, err := json.Marshal(&body)
+	sealed, err := h.backend.Seal([]byte(ask.Value), command.KindSecret, req.Namespace, req.Name)
 	if err != nil {
 		return err
 	}
-	r, index, err := req.Propose(&command.PutDocument{Kind: command.KindSecret, Namespace: req.Namespace, Name: req.Name, Body: raw})
+	put := &command.PutDocument{Kind: command.KindSecret, Namespace: req.Namespace, Name: req.Name}
+	status, err := req.Replace(put, func(old *command.Document) ([]byte, error) {
+		body := command.Secret{Description: ask.Description, Modules: ask.Modules, Sealed: sealed}
+		if old != nil && ask.Modules == nil {
+			had, err := secretOf(old)
+			if err != nil {
+				return nil, err
+			}
+			body.Modules = had.Modules
+		}
+		return json.Marshal(&body)
+	})
 	if err != nil {
 		return err
 	}
-	req.CatchUp(index)
-	return h.secrets().send(req, statusOf(&r))
+	return h.secrets().send(req, status)
+}
+
+// checkModules checks the list of the modules that can use a setting. It can also contain the given texts.
+func checkModules(list []string, also ...string) error {
+	if len(list) > MaxList {
+		return endpoint.FieldError("modules", fmt.Sprintf("the limit is %d", MaxList))
+	}
+	for i, m := range list {
+		if !submit.IsLowerName(m) && !slices.Contains(also, m) {
+			return endpoint.FieldError(fmt.Sprintf("modules[%d]", i), "not a valid module name: "+submit.NameRules["module"])
+		}
+	}
+	return nil
 }

@@ -10,9 +10,13 @@ import (
 
 // Secret is the body of a secret's document as JSON.
 type Secret struct {
-	Description string `json:"description,omitempty"`
-	Sealed      string `json:"sealed"` // the encrypted value, as the keyring returns it
+	Description string   `json:"description,omitempty"`
+	Modules     []string `json:"modules,omitempty"` // whose code can read the value, or AllModules
+	Sealed      string   `json:"sealed"`            // the encrypted value, as the keyring returns it
 }
+
+// AllModules lets the code of all modules in a namespace read a secret.
+const AllModules = "*"
 
 // Connection is the body of a connection's document as JSON. It stores the
 // address and credentials of an external system. Everything secret is

@@ -45,13 +45,12 @@ func (g *grants) find(host string) (name string, ok bool) {
 
 // grants returns the connections that a task names.
 func (s *Store) grants(task *queue.Spec) (*grants, error) {
-	key := documentKey{command.KindModule, task.Namespace, task.Module, task.Version}
-	manifest, err := s.manifests.get(s.Documents, key, readManifest(key))
+	m, err := s.manifest(task)
 	if err != nil {
 		return nil, err
 	}
 	g := &grants{}
-	for _, capability := range manifest[task.Task] {
+	for _, capability := range m.capabilities[task.Task] {
 		if name, ok := strings.CutPrefix(capability, anyCapability); ok {
 			g.any = append(g.any, name)
 			g.all = g.all || name == "*" && task.Module == queue.Builtin
@@ -62,22 +61,36 @@ func (s *Store) grants(task *queue.Spec) (*grants, error) {
 	return g, nil
 }
 
-func readManifest(key documentKey) func(*reader) (map[string][]string, error) {
-	return func(r *reader) (map[string][]string, error) {
-		d, ok := r.document(key)
-		if !ok {
-			return nil, fmt.Errorf("module %s was deleted", key.name)
-		}
-		var m wire.Module
-		if err := json.Unmarshal(d.Body, &m); err != nil {
-			return nil, errors.New("the module's manifest cannot be read")
-		}
-		capabilities := map[string][]string{}
-		for i := range m.Tasks {
-			capabilities[m.Tasks[i].Name] = m.Tasks[i].Capabilities
-		}
-		return capabilities, nil
+// manifest is what a version of a module asks for.
+type manifest struct {
+	capabilities map[string][]string // by task
+	env          map[string]string
+}
+
+// manifest returns the manifest of a task's module.
+func (s *Store) manifest(task *queue.Spec) (*manifest, error) {
+	key := moduleOf(task)
+	return s.manifests.get(s.Documents, key, func(r *reader) (*manifest, error) { return readManifest(r, key) })
+}
+
+func moduleOf(task *queue.Spec) documentKey {
+	return documentKey{command.KindModule, task.Namespace, task.Module, task.Version}
+}
+
+func readManifest(r *reader, key documentKey) (*manifest, error) {
+	d, ok := r.document(key)
+	if !ok {
+		return nil, fmt.Errorf("module %s was deleted", key.name)
 	}
+	var stored wire.Module
+	if err := json.Unmarshal(d.Body, &stored); err != nil {
+		return nil, errors.New("the module's manifest cannot be read")
+	}
+	m := &manifest{capabilities: map[string][]string{}, env: stored.Env}
+	for i := range stored.Tasks {
+		m.capabilities[stored.Tasks[i].Name] = stored.Tasks[i].Capabilities
+	}
+	return m, nil
 }
 
 // ForTask returns a connection for HTTP requests of a task. The task must name the

@@ -1,5 +1,5 @@
 // Package secret reads secrets and connections with their credentials. It decides which
-// connections a task can use. It runs on servers, which have the key; values leave them
+// of them a task can use. It runs on servers, which have the key; values leave them
 // only with the requests that need them.
 package secret
 
@@ -29,7 +29,7 @@ type Store struct {
 	Keys      *keyring.Keyring
 	Log       *slog.Logger
 
-	manifests   cache[map[string][]string] // capabilities by task
+	manifests   cache[*manifest]
 	connections cache[*command.Connection]
 	targets     cache[*Target]
 }
@@ -40,14 +40,26 @@ func (s *Store) Value(namespace, name string) (string, error) {
 }
 
 func (s *Store) value(r *reader, namespace, name string) (string, error) {
+	body, err := readSecret(r, namespace, name)
+	if err != nil {
+		return "", err
+	}
+	return s.decryptSecret(body, namespace, name)
+}
+
+func readSecret(r *reader, namespace, name string) (*command.Secret, error) {
 	d, ok := r.document(documentKey{kind: command.KindSecret, namespace: namespace, name: name})
 	if !ok {
-		return "", fmt.Errorf("no secret %s in namespace %q", name, namespace)
+		return nil, fmt.Errorf("no secret %.255s in namespace %q", name, namespace)
 	}
 	var body command.Secret
 	if err := json.Unmarshal(d.Body, &body); err != nil {
-		return "", fmt.Errorf("secret %s cannot be read", name)
+		return nil, fmt.Errorf("secret %s cannot be read", name)
 	}
+	return &body, nil
+}
+
+func (s *Store) decryptSecret(body *command.Secret, namespace, name string) (string, error) {
 	raw, err := s.Keys.Open(body.Sealed, command.KindSecret, namespace, name)
 	if err != nil {
 		return "", fmt.Errorf("secret %s cannot be decrypted: run windrow secrets-key rotate, which gives all servers the same keys", name)

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -38,6 +39,9 @@ func (a *app) runLocal(ctx context.Context, l *localRun) error {
 	}
 	if script != nil {
 		defer func() { _ = os.Remove(m.Path) }() // the system deletes it later
+		if m.Env, err = localEnvironment(script.References()); err != nil {
+			return err
+		}
 	}
 	h, closeHost, err := startLocalHost()
 	if err != nil {
@@ -70,6 +74,23 @@ func (a *app) runLocal(ctx context.Context, l *localRun) error {
 		return err
 	}
 	return a.tellLocal(l, attempt, &r)
+}
+
+// localEnvironment takes the environment variables that refer to secrets or variables from this
+// process, because there is no cluster.
+func localEnvironment(references map[string]string) (*host.Environment, error) {
+	if len(references) == 0 {
+		return nil, nil //nolint:nilnil // the module needs none
+	}
+	values := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(references)) {
+		value, ok := os.LookupEnv(name)
+		if !ok {
+			return nil, usagef("the environment variable %q is %q, which only a cluster knows: set it in your shell for a local run", name, references[name])
+		}
+		values[name] = value
+	}
+	return host.NewEnvironment(values, true), nil
 }
 
 // startLocalHost starts a host with one sandbox on this machine. The caller must

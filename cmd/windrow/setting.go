@@ -6,6 +6,7 @@ import (
 	"io"
 	"iter"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -100,20 +101,21 @@ func (a *app) secretFrom(flag, file string) (string, error) {
 func secretCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:     "secret",
-		Short:   "Store secrets that connections use and nobody can read back",
+		Short:   "Store secrets for connections and tasks",
 		Example: "  windrow secret put github --file token\n  windrow connection put github https://api.github.com --header 'Authorization=Bearer ${secrets.github}'",
 	})
 	k := &settingCommands[wire.Secret]{
 		kind: "secret", example: "github", short: "Show a secret without its value",
 		list: (*windrow.Client).Secrets, get: (*windrow.Client).Secret, remove: (*windrow.Client).RemoveSecret,
-		heads: []string{"NAME", "?>VERSION", "UPDATED", "DESCRIPTION"},
+		heads: []string{"NAME", "?>VERSION", "UPDATED", "MODULES", "DESCRIPTION"},
 		row: func(a *app, s wire.Secret) []string {
-			return settingRow(a, s.Name, s.Version, s.UpdatedAt, s.Description)
+			return settingRow(a, s.Name, s.Version, s.UpdatedAt, strings.Join(s.Modules, ","), s.Description)
 		},
 		show: func(a *app, s *wire.Secret) error {
 			return a.show(s, func(f *fields) {
 				f.add("Name", s.Name)
 				f.add("Description", s.Description)
+				f.add("Modules", strings.Join(s.Modules, ", "))
 				f.add("Updated", ago(a.now(), s.UpdatedAt.Time))
 			})
 		},
@@ -125,10 +127,11 @@ func secretCommand(a *app) *cobra.Command {
 
 func secretPut(a *app, known names) *cobra.Command {
 	var file, about string
+	var modules []string
 	cmd := &cobra.Command{
 		Use:               "put NAME",
 		Short:             "Create or update a secret from a file or standard input",
-		Example:           "  windrow secret put github --file token\n  pass show github | windrow secret put github",
+		Example:           "  windrow secret put github --file token\n  pass show signing | windrow secret put signing --module shop",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(known),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -140,7 +143,7 @@ func secretPut(a *app, known names) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s, err := c.PutSecret(cmd.Context(), args[0], windrow.SecretSettings{Value: value, Description: about})
+			s, err := c.PutSecret(cmd.Context(), args[0], windrow.SecretSettings{Value: value, Description: about, Modules: modules})
 			if err != nil {
 				return err
 			}
@@ -148,6 +151,7 @@ func secretPut(a *app, known names) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&file, "file", "-", "`FILE` with the secret, - for standard input; a final line break is removed")
+	cmd.Flags().StringSliceVar(&modules, "module", nil, "`MODULES` whose code may read the secret, * for all, '' for none (default unchanged)")
 	cmd.Flags().StringVar(&about, "description", "", "description `TEXT`")
 	return cmd
 }

@@ -102,7 +102,7 @@ func (n *Node) Backends() api.Backends {
 		Assets:     s,
 		Backups:    n.backups,
 		KeyValues:  s,
-		Modules:    uploads{s, upload.Receiver{Blobs: n.blobs, Host: n.host, Limits: n.cfg.moduleLimits()}},
+		Modules:    uploads{s, upload.Receiver{Blobs: n.blobs, Host: n.host, Limits: n.cfg.moduleLimits(), Environment: n.calls.UploadEnvironment}},
 		Namespaces: s,
 		Overview:   overview.Backend{TaskReader: s, StateReader: s},
 		Queues:     s,

@@ -43,6 +43,16 @@ type Cluster interface {
 	Connection(ctx context.Context, task queue.ID, fence queue.Fence, name string) (*connect.Target, error)
 }
 
+// Settings reads the secrets and variables of a task's namespace, with the rules of Cluster.
+type Settings interface {
+	// Secret returns the value of a secret that the task may read.
+	Secret(ctx context.Context, task queue.ID, fence queue.Fence, name string) ([]byte, error)
+	// Variable returns the value of a variable as JSON, nil if it does not exist.
+	Variable(ctx context.Context, task queue.ID, fence queue.Fence, name string) ([]byte, error)
+	// Environment returns a worker.Environment for the task's module as JSON.
+	Environment(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error)
+}
+
 // Reply is the result of a host call.
 type Reply struct {
 	Code int64  `json:"code"` // an error of the guest ABI, 0 for success
@@ -54,9 +64,10 @@ func Refused(why string) Reply { return Reply{Code: abi.CodeRefused, Data: []byt
 
 // Server handles host calls on a server.
 type Server struct {
-	Cluster Cluster
-	HTTP    *HTTP
-	Log     *slog.Logger
+	Cluster  Cluster
+	Settings Settings
+	HTTP     *HTTP
+	Log      *slog.Logger
 }
 
 // Handle performs a host call. If retry is set, the same call may succeed later or on
@@ -99,6 +110,12 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 		data, err = s.startRun(ctx, c)
 	case abi.OpEvents:
 		data, err = s.Cluster.AssetEvents(ctx, c.ID, c.Fence, string(c.Data))
+	case abi.OpSecret:
+		data, err = s.Settings.Secret(ctx, c.ID, c.Fence, string(c.Data))
+	case abi.OpVariable:
+		data, err = s.Settings.Variable(ctx, c.ID, c.Fence, string(c.Data))
+	case abi.OpEnv: // from the worker, before the attempt
+		data, err = s.Settings.Environment(ctx, c.ID, c.Fence)
 	case abi.OpGet:
 		data, err = s.readState(ctx, c)
 	case abi.OpCommit:

@@ -24,6 +24,8 @@ type imageBuild struct {
 	within  time.Duration  // time limit
 	cpu     time.Duration  // limit of the processor time; 0 for none
 	silent  bool           // the image has no manifest
+	env     *Environment   // for the import
+	key     *imageKey      // nil unless env has secrets
 }
 
 const (
@@ -47,10 +49,10 @@ func (c *compiler) script(ctx context.Context, m Module) (*language, *storedImag
 		return nil, nil, err
 	}
 	use := c.images.use(dir)
-	image, err := openStored(dir, l.base.id)
+	image, err := openEncrypted(dir, l.base.id, c.keyFor(&m))
 	if err != nil {
 		if err = c.once(ctx, dir, func() error { return c.importScript(l, m, dir) }); err == nil {
-			image, err = openStored(dir, l.base.id)
+			image, err = openEncrypted(dir, l.base.id, c.keyFor(&m))
 		}
 	}
 	if err != nil {
@@ -63,7 +65,7 @@ func (c *compiler) script(ctx context.Context, m Module) (*language, *storedImag
 
 // importScript creates the image of a script module when it is its turn.
 func (c *compiler) importScript(l *language, m Module, dir string) error {
-	if image, err := openStored(dir, l.base.id); err == nil {
+	if image, err := openEncrypted(dir, l.base.id, c.keyFor(&m)); err == nil {
 		image.close()
 		return nil
 	}
@@ -106,6 +108,7 @@ func (c *compiler) createImage(l *language, m Module, dir string) error {
 	}
 	defer os.RemoveAll(tmp) //nolint:errcheck // a complete image has moved away; sweepCache deletes the rest
 	b := &imageBuild{code: l.dir, from: []*storedImage{l.base}, archive: archive, dir: filepath.Join(tmp, "image"), within: c.h.cfg.importWithin, cpu: importCPU}
+	b.env, b.key = m.Env, c.keyFor(&m)
 	if err := os.Mkdir(b.dir, 0o700); err != nil {
 		return err
 	}
@@ -131,7 +134,7 @@ func (c *compiler) createImage(l *language, m Module, dir string) error {
 
 // buildImage runs a sandbox that loads an archive and stores its memory.
 func (c *compiler) buildImage(b *imageBuild) error {
-	out, err := os.OpenFile(filepath.Join(b.dir, imageFile), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	out, err := b.key.create(b.dir)
 	if err != nil {
 		return fmt.Errorf("create an image: %w", err)
 	}
@@ -150,7 +153,7 @@ func (c *compiler) buildImage(b *imageBuild) error {
 	if err != nil {
 		return err
 	}
-	return index.store(b.dir, out)
+	return index.store(b.dir, out, b.key)
 }
 
 // withChild starts a sandbox for a language runtime, and ends it after the
@@ -202,7 +205,7 @@ func (p *proc) load(b *imageBuild, out *os.File) ([]byte, error) {
 	if err := errors.Join(p.pass(b.archive), p.pass(out)); err != nil {
 		return nil, err
 	}
-	r, err := p.attempt(text, frame.Attempt{Seq: 1, Load: true, Timeout: int64(b.within), CPU: int64(b.cpu), MaxOutput: frame.SoftFrame / 2})
+	r, err := p.attempt(text, frame.Attempt{Seq: 1, Load: true, Input: b.env.JSON(), Timeout: int64(b.within), CPU: int64(b.cpu), MaxOutput: frame.SoftFrame / 2})
 	if err != nil {
 		return nil, err
 	}

@@ -35,6 +35,7 @@ type compiler struct {
 	own     chan struct{} // the same for language runtimes, so that modules need not wait for them
 	imports chan struct{} // limits concurrent imports of script modules
 	images  *imageCache
+	key     *imageKey
 	work    sync.WaitGroup
 
 	namespaces namespaceTurns
@@ -83,7 +84,7 @@ func newCompiler(h *Host) *compiler {
 	c := &compiler{
 		h: h, turns: make(chan struct{}, compilesAtOnce), own: make(chan struct{}, compilesAtOnce),
 		imports: make(chan struct{}, importsAtOnce(&h.cfg, runtime.NumCPU())),
-		running: map[string]*compilation{}, languages: map[string]*language{},
+		running: map[string]*compilation{}, languages: map[string]*language{}, key: newImageKey(),
 		images:     &imageCache{dir: h.cfg.CacheDir, max: h.cfg.Images, uses: map[string]*imageUse{}},
 		namespaces: namespaceTurns{turns: map[string]*namespaceTurn{}}, refused: refusals{recent: map[string]recentRefusal{}},
 	}
@@ -110,13 +111,16 @@ func isDigestName(s string) bool {
 
 // imageDirectory returns the directory for the image of a script module. Each
 // namespace has its own image, because the import may create secrets, such as
-// random keys.
+// random keys. So has each environment.
 func (c *compiler) imageDirectory(m *Module) (string, error) {
 	dir, err := c.directory(m.Digest)
-	if err != nil || m.Namespace == "" {
+	if err != nil || m.Namespace == "" && m.Env == nil {
 		return dir, err
 	}
-	sum := sha256.Sum256([]byte(m.Namespace))
+	if key := c.keyFor(m); key != nil {
+		return filepath.Join(c.h.cfg.CacheDir, key.directory(m)), nil
+	}
+	sum := sha256.Sum256([]byte(m.Namespace + m.Env.identity()))
 	return strings.TrimSuffix(dir, revision) + "." + hex.EncodeToString(sum[:16]) + revision, nil
 }
 

@@ -111,9 +111,13 @@ type Module struct {
 	// namespace. So a guest that breaks out of its engine cannot reach attempts
 	// of others.
 	Namespace string
+	// NeedsEnv reports that the environment of a script module refers to secrets or variables. The
+	// caller then sets Env, because the image depends on their values.
+	NeedsEnv bool
+	Env      *Environment
 }
 
-func (m *Module) key() string { return m.Kind + ":" + m.Digest + ":" + m.Namespace }
+func (m *Module) key() string { return m.Kind + ":" + m.Digest + ":" + m.Namespace + m.Env.identity() }
 
 // Kinds of modules.
 const (

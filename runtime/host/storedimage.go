@@ -30,6 +30,7 @@ type imageIndex struct {
 	Image    []byte `json:"image"`
 	Manifest []byte `json:"manifest,omitempty"`
 	Checksum uint32 `json:"checksum"`
+	Salt     string `json:"salt,omitempty"` // of an encrypted image
 }
 
 // Names of the files of an image in its directory.
@@ -40,7 +41,10 @@ const (
 
 // openStored opens an image and checks that it is complete. An image without a
 // base has the base "".
-func openStored(dir, base string) (*storedImage, error) {
+func openStored(dir, base string) (*storedImage, error) { return openEncrypted(dir, base, nil) }
+
+// openEncrypted is like openStored, for an image that can have a key.
+func openEncrypted(dir, base string, key *imageKey) (*storedImage, error) {
 	text, err := os.ReadFile(filepath.Join(dir, indexFile))
 	if err != nil {
 		return nil, err
@@ -56,7 +60,7 @@ func openStored(dir, base string) (*storedImage, error) {
 	if index.Base != base || m.Base != (base == "") {
 		return nil, errors.New("the image belongs to another base image")
 	}
-	file, err := os.Open(filepath.Join(dir, imageFile))
+	file, err := key.open(dir, &index)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +114,7 @@ func (s *storedImage) close() {
 
 // store describes a complete image. A crash of the machine can damage the files,
 // which the checksum shows.
-func (x *imageIndex) store(dir string, file *os.File) error {
+func (x *imageIndex) store(dir string, file *os.File, key *imageKey) error {
 	if x.Base == "" {
 		id, err := newID()
 		if err != nil {
@@ -124,6 +128,9 @@ func (x *imageIndex) store(dir string, file *os.File) error {
 	var err error
 	if x.Checksum, _, err = x.checksum(file); err != nil {
 		return err
+	}
+	if err := key.encrypt(dir, x, file); err != nil {
+		return fmt.Errorf("encrypt an image: %w", err)
 	}
 	text, err := json.Marshal(x)
 	if err != nil {

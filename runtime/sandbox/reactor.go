@@ -59,7 +59,7 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 		if r.attempt.Progress {
 			r.out.report(r.attempt.Seq, arg)
 		}
-	case abi.OpKeep, abi.OpKept, abi.OpHTTP, abi.OpDescribe, abi.OpEvents:
+	case abi.OpKeep, abi.OpKept, abi.OpHTTP, abi.OpDescribe, abi.OpEvents, abi.OpSecret, abi.OpVariable:
 		return r.ask(op, arg)
 	case abi.OpEmit: // the id makes the call safe to repeat for the node
 		return r.ask(op, append([]byte(runID(r.began).String()+"\n"), arg...))
@@ -84,6 +84,11 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 		archive := r.host.archive
 		r.host.archive = nil
 		return r.answer(archive)
+	case abi.OpEnv:
+		if !r.attempt.Load {
+			return r.refuse(abi.CodeMoment, "available only while the module is loaded")
+		}
+		return r.answer(r.attempt.Input)
 	case abi.OpRemaining:
 		// Rounded up, because 0 tells the guest that the limit has passed.
 		return r.answer(strconv.AppendInt(nil, (r.remaining() + time.Millisecond - 1).Milliseconds(), 10))

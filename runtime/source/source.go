@@ -16,6 +16,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/klauspost/compress/gzip"
 )
@@ -50,6 +51,17 @@ type Manifest struct {
 	// Report makes windrow_describe return a report for `windrow import` instead of the
 	// module's manifest: what runs as it is, and what does not. A node refuses the upload, because a report is no manifest.
 	Report bool `json:"report,omitempty"`
+	// Env contains the environment variables of the module. Values can refer to ${secrets.NAME} and ${vars.NAME}.
+	Env map[string]string `json:"env,omitempty"`
+}
+
+// References returns the part of Env that refers to secrets or variables, which only a cluster has.
+func (m *Manifest) References() map[string]string {
+	found := maps.Clone(m.Env)
+	maps.DeleteFunc(found, func(_, value string) bool {
+		return !strings.Contains(value, "${secrets.") && !strings.Contains(value, "${vars.")
+	})
+	return found
 }
 
 // RuntimeName returns the name of the language runtime that loads the code.
@@ -83,6 +95,9 @@ func write(w io.Writer, m Manifest, names []string, open func(name string) (fs.F
 	text, err := json.Marshal(m)
 	if err != nil {
 		return err
+	}
+	if len(text) > maxManifest {
+		return fmt.Errorf("the environment variables are larger than %d KiB: put large values into files", maxManifest>>10)
 	}
 	if err := writeHeader(out, manifestName, int64(len(text))); err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strconv"
 	"strings"
 	"testing"
@@ -32,13 +33,13 @@ func TestWrite_isDeterministicAndValid(t *testing.T) {
 	if !bytes.Equal(first.Bytes(), second.Bytes()) {
 		t.Error("the same files have different bytes")
 	}
-	if got, err := Check(first.Bytes()); err != nil || got != want || !Is(first.Bytes()) {
+	if got, err := Check(first.Bytes()); err != nil || !reflect.DeepEqual(got, want) || !Is(first.Bytes()) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 	if list, err := Files(first.Bytes()); err != nil || len(list) != 3 || list[1] != (File{"job.py", 6}) {
 		t.Errorf("got %v, %v", list, err)
 	}
-	if got, err := ReadManifest(&first); err != nil || got != want {
+	if got, err := ReadManifest(&first); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }
@@ -160,7 +161,7 @@ func FuzzCheck(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if got, err := ReadManifest(bytes.NewReader(b)); err != nil || got != m {
+		if got, err := ReadManifest(bytes.NewReader(b)); err != nil || !reflect.DeepEqual(got, m) {
 			t.Errorf("got %+v, %v; want %+v", got, err, m)
 		}
 	})

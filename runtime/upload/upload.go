@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/connect/redact"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/module"
 	"github.com/windrow-dev/windrow/runtime/source"
@@ -40,6 +41,9 @@ type Receiver struct {
 	Blobs  Blobs
 	Host   Host
 	Limits module.Limits
+	// Environment replaces the references in the environment variables of a module. It also returns
+	// the secrets in them.
+	Environment func(ctx context.Context, namespace, module string, env map[string]string) (values map[string]string, secrets []string, err error)
 }
 
 // InvalidError says what is wrong with a module.
@@ -65,6 +69,14 @@ func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.
 	if err != nil {
 		return wire.Module{}, &InvalidError{err}
 	}
+	var secrets *redact.Exact
+	if m.NeedsEnv {
+		values, found, err := r.Environment(ctx, namespace, name, out.Env)
+		if err != nil {
+			return wire.Module{}, err
+		}
+		m.Env, secrets = host.NewEnvironment(values, len(found) > 0), secrets.With(found...)
+	}
 	if out.Digest, out.Size, err = r.Blobs.Put(ctx, bytes.NewReader(b), ""); err != nil {
 		return wire.Module{}, fmt.Errorf("store the module: %w", err)
 	}
@@ -73,7 +85,7 @@ func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.
 		return wire.Module{}, fmt.Errorf("store the module: %w", err)
 	}
 	if err := r.Host.Compile(ctx, m); err != nil {
-		return wire.Module{}, hostError(err)
+		return wire.Module{}, hostError(err, secrets)
 	}
 	if m.Kind == host.KindCommand {
 		out.Tasks = []wire.ModuleTask{{Name: queue.MainTask}}
@@ -81,7 +93,10 @@ func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.
 	}
 	manifest, err := r.Host.Describe(ctx, m)
 	if err != nil {
-		return wire.Module{}, hostError(fmt.Errorf("windrow_describe: %w", err))
+		return wire.Module{}, hostError(fmt.Errorf("windrow_describe: %w", err), secrets)
+	}
+	if secrets.Contains(manifest) {
+		return wire.Module{}, &InvalidError{errSecretInManifest}
 	}
 	if err := readManifest(manifest, name, &out); err != nil {
 		return wire.Module{}, &InvalidError{err}
@@ -89,13 +104,20 @@ func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.
 	return out, nil
 }
 
+// errSecretInManifest refuses a module that would publish a secret of its environment.
+var errSecretInManifest = errors.New("the definition of a task, workflow or schedule contains the value of a secret, which would be stored in the clear: " +
+	"read it inside the task instead of in a default or an argument, or change the secret if it is an ordinary word")
+
 // hostError returns an *InvalidError only if the module is at fault. Other errors have
 // their cause in this node, such as a full disk.
-func hostError(err error) error {
-	if host.IsModuleFault(err) {
-		return &InvalidError{err}
+func hostError(err error, secrets *redact.Exact) error {
+	if !host.IsModuleFault(err) {
+		return err
 	}
-	return err
+	if secrets != nil {
+		err = errors.New(secrets.Masked(err.Error()))
+	}
+	return &InvalidError{err}
 }
 
 // Read validates a module and returns it for the host, without its name, digest and path.
@@ -108,8 +130,8 @@ func Read(b []byte, limits module.Limits) (host.Module, error) {
 func read(b []byte, limits module.Limits) (host.Module, wire.Module, error) {
 	if source.Is(b) {
 		man, err := source.Check(b)
-		out := wire.Module{Kind: host.KindScript, Language: man.Language, Runtime: man.Runtime, Workflows: []wire.ModuleWorkflow{}}
-		return host.Module{Kind: host.KindScript, Language: man.RuntimeName()}, out, err
+		out := wire.Module{Kind: host.KindScript, Language: man.Language, Runtime: man.Runtime, Env: man.References(), Workflows: []wire.ModuleWorkflow{}}
+		return host.Module{Kind: host.KindScript, Language: man.RuntimeName(), NeedsEnv: len(out.Env) > 0}, out, err
 	}
 	info, err := module.Read(b, limits)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 // take handles a push: it passes new assignments to the host and drops killed ones.
 func (w *Worker) take(t *session, p *workerproto.Push) {
 	jobs := w.admit(t, p.Assignments)
+	var needEnv []prepared
 	for i, j := range jobs {
 		if j == nil {
 			continue
@@ -19,19 +20,31 @@ func (w *Worker) take(t *session, p *workerproto.Push) {
 		if w.cfg.Tracer != nil {
 			j.trace = w.traceOf(a)
 		}
-		made, f, done := w.prepare(w.ctx, a, false)
-		if done {
+		switch made, f, done := w.prepare(w.ctx, a, false); {
+		case !done:
+			w.slow.Go(func() { w.fetch(j, a) })
+		case f == nil && made.Module.NeedsEnv:
+			needEnv = append(needEnv, prepared{j, made})
+		default:
 			w.ready(j, made, f)
-			continue
 		}
-		w.slow.Go(func() {
-			made, f, _ := w.prepare(w.ctx, a, true)
-			w.ready(j, made, f)
-		})
+	}
+	if list := needEnv; len(list) > 0 {
+		w.slow.Go(func() { w.startWithEnvironments(list) })
 	}
 	if len(p.Kills) > 0 {
 		w.kill(t, p.Kills)
 	}
+}
+
+// fetch loads what a job needs and is not available here, and then passes the job on.
+func (w *Worker) fetch(j *job, a *workerproto.Assignment) {
+	made, f, _ := w.prepare(w.ctx, a, true)
+	if f == nil && made.Module.NeedsEnv {
+		w.startWithEnvironments([]prepared{{j, made}})
+		return
+	}
+	w.ready(j, made, f)
 }
 
 // admit creates the jobs of assignments. The job is nil if the worker already has the
@@ -158,11 +171,26 @@ func (w *Worker) kill(t *session, kills []workerproto.Kill) {
 
 // done is called by the host with the result of a job. It does not block.
 func (w *Worker) done(j *job, r *host.Result) {
-	now := time.Now()
-	w.endLog(j)
 	if j.endStreams != nil {
 		j.endStreams()
 	}
+	if j.secrets.Load() == nil {
+		w.finish(j, r)
+		return
+	}
+	release := r.Hold()
+	w.slow.Go(func() { // the search can take long
+		j.removeSecrets(&r.Outcome)
+		if w.finish(j, r); j.release == nil {
+			release()
+		}
+	})
+}
+
+// finish ends the log of a job, and keeps its result.
+func (w *Worker) finish(j *job, r *host.Result) {
+	now := time.Now()
+	w.endLog(j)
 	if w.keepOutcome(j, r, now) {
 		j.trace.end(&r.Outcome)
 	}

@@ -61,7 +61,7 @@ func (w *Worker) answer(j *job, a *host.Attempt) {
 			ctx, cancel := context.WithTimeout(j.trace.in(w.ctx), limit)
 			defer cancel()
 			pause(ctx, wait)
-			reply(w.cfg.HostCalls.HandleHostCall(ctx, &HostCall{ID: j.id, Fence: j.fence, Op: op, Data: data, Namespace: a.Module.Namespace}))
+			reply(w.performHostCall(ctx, j, &HostCall{ID: j.id, Fence: j.fence, Op: op, Data: data, Namespace: a.Module.Namespace}))
 		})
 	}
 }

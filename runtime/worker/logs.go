@@ -24,16 +24,27 @@ func (w *Worker) listen(j *job, a *host.Attempt) {
 	a.MaxLog, a.MaxOutput = w.cfg.MaxLog, w.cfg.MaxResult
 	a.OnLog = func(b []byte) {
 		j.log = append(j.log, b...)
-		if w.cfg.Logs != nil {
-			w.cfg.Logs.Log(j.id, uint32(a.Number), b)
+		if j.secrets.Load() == nil || bytes.IndexByte(b, '\n') >= 0 {
+			w.sendLog(j, false)
 		}
 	}
 	j.number = uint32(a.Number)
 	a.OnProgress = func(b []byte) { w.progressed(j, j.number, b) }
 }
 
+// sendLog passes the new part of a job's log to followers.
+func (w *Worker) sendLog(j *job, ended bool) {
+	if w.cfg.Logs == nil {
+		return
+	}
+	if b := j.unsentLog(ended); len(b) > 0 {
+		w.cfg.Logs.Log(j.id, j.number, b)
+	}
+}
+
 // endLog reports the end of a job's attempt to followers.
 func (w *Worker) endLog(j *job) {
+	w.sendLog(j, true)
 	if w.cfg.Logs != nil && len(j.log)+len(j.progress) > 0 {
 		w.cfg.Logs.Ended(j.id, j.number)
 	}

@@ -23,6 +23,7 @@ const (
 // progressed stores an attempt's progress. It drops text that is not valid JSON, because
 // responses contain it unchanged.
 func (w *Worker) progressed(j *job, attempt uint32, b []byte) {
+	j.secrets.Load().Mask(b)
 	var compact bytes.Buffer
 	if json.Compact(&compact, b) != nil {
 		return

@@ -2,10 +2,12 @@ package worker
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
+	"github.com/windrow-dev/windrow/runtime/connect/redact"
 )
 
 // session is a session with its assignments. The worker's mutex protects it.
@@ -57,11 +59,13 @@ type job struct {
 	streams    context.Context
 	endStreams context.CancelFunc
 	log        []byte // its log; only the host's goroutine writes it until done
+	logSent    int    // bytes of log that followers have received
 	trace      *trace // nil if the attempt belongs to no recorded trace
 	// progress is the attempt's newest progress. untold means that no heartbeat on this
 	// connection has carried it.
 	progress []byte
 	untold   bool
+	secrets  atomic.Pointer[redact.Exact] // that the attempt has received; nil for none
 }
 
 // stop marks a job as killed. If the host already has it, its id is added to the list of

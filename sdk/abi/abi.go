@@ -34,6 +34,9 @@ const (
 	OpEmit      int32 = 25 // {asset, extra}: reports a change of an asset; it is stored durably when the call returns
 	OpEvents    int32 = 26 // the name of an asset: returns its newest events as JSON, oldest first
 	OpStart     int32 = 27 // a canvas to run now, also if the attempt fails; returns the id of its run. It is stored durably when the call returns
+	OpSecret    int32 = 28 // the name of a secret that the task declares: returns its value
+	OpVariable  int32 = 29 // the name of a variable: returns its value as JSON, or nothing
+	OpEnv       int32 = 30 // only for language runtimes, in windrow_load: returns the environment variables that contain secrets or variables, as JSON
 )
 
 // StreamSecure is a flag in the answer of CONNECT. The link to the external system is

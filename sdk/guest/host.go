@@ -33,6 +33,8 @@ const (
 	OpEmit      = abi.OpEmit
 	OpEvents    = abi.OpEvents
 	OpStart     = abi.OpStart
+	OpSecret    = abi.OpSecret
+	OpVariable  = abi.OpVariable
 )
 
 // Host is the environment of an attempt: the sandbox of a node, or a test.

@@ -9,13 +9,7 @@ import (
 // Connections allows a task to use connections of its namespace, for example
 // with [Context.HTTP]. It adds the capabilities connection:NAME to the module's
 // manifest.
-func Connections(names ...string) Option {
-	all := make([]string, len(names))
-	for i, n := range names {
-		all[i] = "connection:" + n
-	}
-	return Capabilities(all...)
-}
+func Connections(names ...string) Option { return prefixed("connection:", names) }
 
 // HTTP is a connection to an external system. The cluster makes the requests
 // and adds the address and the credentials. The task never sees them.

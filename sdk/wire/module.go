@@ -27,6 +27,9 @@ type Module struct {
 	Imports   []string `json:"imports,omitempty"`  // such as "wasi_snapshot_preview1.fd_write"
 	MemoryMin Size     `json:"memory_min,omitempty"`
 	MemoryMax Size     `json:"memory_max,omitempty"`
+	// Env contains the environment variables of a script module that refer to
+	// secrets or variables, with the references instead of the values.
+	Env map[string]string `json:"env,omitempty"`
 	// InUseBy counts unfinished tasks that need this version.
 	InUseBy uint32 `json:"in_use_by,omitempty"`
 	// Stopped reports whether the module is stopped, so that none of its tasks

@@ -25,14 +25,19 @@ type Variable struct {
 type SecretSettings struct {
 	Value       string `json:"value"` // text of 1 byte to 64 KiB; responses never contain it
 	Description string `json:"description,omitempty"`
+	// Modules lists the modules whose code can read the value; "*" means all. If
+	// it is omitted, the secret keeps its list. Without one, only connections and
+	// webhooks can use the secret.
+	Modules []string `json:"modules,omitzero"`
 }
 
 // Secret describes a secret without its value.
 type Secret struct {
-	Name        string `json:"name"`
-	Description string `json:"description,omitempty"`
-	Version     uint32 `json:"version"`
-	UpdatedAt   Time   `json:"updated_at,omitzero"`
+	Name        string   `json:"name"`
+	Description string   `json:"description,omitempty"`
+	Modules     []string `json:"modules,omitempty"` // whose code can read the value; "*" means all
+	Version     uint32   `json:"version"`
+	UpdatedAt   Time     `json:"updated_at,omitzero"`
 }
 
 // ConnectionSettings is the body of PUT /v1/connections/{name}: the address and

@@ -45,7 +45,7 @@ func NewLocal(s *server.Server, submitter *submit.Submitter, secrets *secret.Sto
 		cluster: clusterCalls{server: s, submitter: submitter, secrets: secrets},
 		server:  s, secrets: secrets, tracer: tracer, http: capability.NewHTTP(guard), sessions: connect.NewLimit(sessionLimit()),
 	}
-	l.calls = &capability.Server{Cluster: l.cluster, HTTP: l.http, Log: s.Log}
+	l.calls = &capability.Server{Cluster: l.cluster, Settings: l.cluster, HTTP: l.http, Log: s.Log}
 	l.connect = &connect.Server{Protocols: protocols(connect.Options{Guard: guard, Log: connect.QuietLog(s.Log)}), Log: connect.QuietLog(s.Log)}
 	s.Net.Serve(peer.ToWorkers, callHostCall, remote.Kind)
 	s.Net.HandleCall(callHostCall, l.serveHostCall)

@@ -105,6 +105,9 @@ func Build(ctx context.Context, path string, o Options) (*Archive, error) {
 		return nil, err
 	}
 	c.manifest.Report = o.Report
+	if err := addSettings(&c.manifest, root); err != nil {
+		return nil, err
+	}
 	if err := checkSize(c.files); err != nil {
 		return nil, err
 	}

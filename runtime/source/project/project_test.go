@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -45,7 +46,7 @@ func TestBuild_findsCodeAndEntry(t *testing.T) {
 		"a file": {files: map[string]string{"job.py": task + "import os, helpers as h\n", "helpers.py": "from lib.deep import x\nimport job\n",
 			"lib/deep.py": "", "lib/data.json": "", "lib/test_deep.py": "", "other.py": ""}, path: "job.py",
 			entry: "job", want: "helpers.py job.py lib/data.json lib/deep.py"},
-		"a file with variables": {files: map[string]string{"job.py": task, "pyproject.toml": "[tool.windrow.env]\nREGION = 'eu'"}, path: "job.py", entry: "job", want: "job.py pyproject.toml"},
+		"a file with variables": {files: map[string]string{"job.py": task, "pyproject.toml": "[tool.windrow.env]\nREGION = 'eu'"}, path: "job.py", entry: "job", want: "job.py"},
 		"a file in a project":   {files: map[string]string{"job.py": task, "pyproject.toml": "[project]"}, path: "job.py", entry: "job", want: "job.py"},
 		"a folder with tasks.py": {files: map[string]string{"tasks.py": "", "shop.py": "", "data.csv": "", ".env": "", "tests/a.py": "", "conftest.py": "",
 			"env/pyvenv.cfg": "", "env/a.py": "", "__pycache__/a.pyc": "", "node_modules/a.js": ""}, entry: "tasks", want: "data.csv shop.py tasks.py"},
@@ -90,7 +91,7 @@ func TestBuild_findsCodeAndEntry(t *testing.T) {
 			if a.Entry != x.entry || names(a) != x.want {
 				t.Errorf("got entry %q and %s", a.Entry, names(a))
 			}
-			if m, err := source.Check(a.Bytes); err != nil || m != a.Manifest {
+			if m, err := source.Check(a.Bytes); err != nil || !reflect.DeepEqual(m, a.Manifest) {
 				t.Errorf("got %+v, %v", m, err)
 			}
 		})

@@ -41,13 +41,6 @@ func pythonFile(ctx context.Context, file string, o Options) (*contents, error) 
 		return nil, err
 	}
 	addNamedFiles(files, filepath.Dir(file), text)
-	p, err := readPyproject(filepath.Dir(file))
-	if err != nil {
-		return nil, err
-	}
-	if len(p.Tool.Windrow.Env) > 0 {
-		files[pyprojectFile] = filepath.Join(filepath.Dir(file), pyprojectFile)
-	}
 	entry := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
 	return pythonContents(ctx, entry, files, req, filepath.Dir(file), o)
 }

@@ -29,8 +29,8 @@ type pyproject struct {
 	} `toml:"project"`
 	Tool struct {
 		Windrow struct {
-			Entry string         `toml:"entry"`
-			Env   map[string]any `toml:"env"`
+			Entry string `toml:"entry"`
+			moduleSettings
 		} `toml:"windrow"`
 		Poetry struct {
 			Dependencies map[string]any `toml:"dependencies"`

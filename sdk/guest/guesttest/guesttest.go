@@ -66,6 +66,7 @@ func Run(t testing.TB, task string, input any, options ...Option) *Attempt {
 	h := &host{call: map[string]any{"task": task, "id": DefaultID, "attempt": 1}, time: DefaultTimeout}
 	h.attempt.State, h.attempt.Shared = map[string]json.RawMessage{}, map[string]json.RawMessage{}
 	h.events, h.attempt.Events = map[string][]json.RawMessage{}, map[string][]json.RawMessage{}
+	h.capabilities, h.secrets, h.variables = manifest.Task(task).Capabilities, map[string]string{}, map[string]json.RawMessage{}
 	if input != nil {
 		h.call["input"] = input
 	}
@@ -210,6 +211,10 @@ type host struct {
 	end     func() // frees what the attempt has used; can be nil
 	changes []stateChange
 	events  map[string][]json.RawMessage // extra data by asset
+
+	capabilities []string // of the task
+	secrets      map[string]string
+	variables    map[string]json.RawMessage
 }
 
 // Limits of the operations, the same as on a node.
@@ -256,6 +261,10 @@ func (h *host) Call(op int32, arg []byte) ([]byte, error) {
 		h.commit()
 	case guest.OpEmit, guest.OpEvents:
 		return h.asset(op, arg)
+	case guest.OpSecret:
+		return h.secret(string(arg))
+	case guest.OpVariable:
+		return bytes.Clone(h.variables[string(arg)]), nil
 	case guest.OpDiscard:
 		h.changes = nil
 	case guest.OpDescribe:

@@ -53,6 +53,8 @@ export interface TaskOptions<S = unknown> extends CallOptions {
   params?: S;
   /** The HTTP connections that the task uses. */
   connections?: string[];
+  /** The secrets that the task reads. */
+  secrets?: string[];
   capabilities?: string[];
 }
 
@@ -180,6 +182,12 @@ export function emit(asset: string, extra?: unknown): void;
 
 /** Returns the newest 100 events of an asset, oldest first. */
 export function assetEvents(asset: string): { number: number; at: string; extra?: any; task_id?: string }[];
+
+/** Returns the value of a secret that the task names in its option secrets. */
+export function secret(name: string): string;
+
+/** Returns the value of a variable, or undefined if it does not exist. */
+export function variable(name: string): any;
 
 /** Returns a function that works like fetch. Its paths are relative to the connection's URL. */
 export function http(connection: string): (path: string | URL, init?: RequestInit) => Promise<Response>;

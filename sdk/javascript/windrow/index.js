@@ -7,6 +7,7 @@ export { http } from "./src/http.js";
 export { defer, replace, sleep } from "./src/run.js";
 export * as schema from "./src/schema.js";
 export { schedule } from "./src/schedule.js";
+export { secret, variable } from "./src/setting.js";
 export { state } from "./src/state.js";
 export { external, task } from "./src/task.js";
 export { workflow } from "./src/workflow.js";

@@ -34,6 +34,9 @@ export interface Settings {
   http?: Record<string, (request: Request) => unknown>;
   /** The data of earlier asset events, by asset. */
   events?: Record<string, unknown[]>;
+  /** The values of the namespace, by name. */
+  secrets?: Record<string, string>;
+  variables?: Record<string, unknown>;
   /** A function for each task of another module, by its full name. */
   tasks?: Record<string, (...args: any[]) => unknown>;
 }

@@ -25,8 +25,8 @@ for (const method of ["debug", "error", "info", "log", "warn"]) {
 
 /** A node with settings of the test. */
 export class Node {
-  constructor({ attempt = 1, checkpoint = null, state = {}, sharedState = {}, timeout = 300_000, taskId = "01940000-0000-7000-8000-000000000000", http = {}, events = {}, tasks: others = {} } = {}) {
-    this.settings = { attempt, checkpoint, state: { ...state }, sharedState: { ...sharedState }, timeout, taskId, http, events, tasks: others };
+  constructor({ attempt = 1, checkpoint = null, state = {}, sharedState = {}, timeout = 300_000, taskId = "01940000-0000-7000-8000-000000000000", http = {}, events = {}, secrets = {}, variables = {}, tasks: others = {} } = {}) {
+    this.settings = { attempt, checkpoint, state: { ...state }, sharedState: { ...sharedState }, timeout, taskId, http, events, secrets, variables, tasks: others };
   }
   /** Runs a task until it ends. A failed attempt is not repeated. */
   run(task, ...args) {

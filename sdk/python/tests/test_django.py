@@ -51,13 +51,9 @@ if django:
 class Environment(unittest.TestCase):
     def test_variables_of_the_project(self):
         missing = mock.patch.dict(_environment._missing)  # in a sandbox, PORT is added
-        with missing, tempfile.TemporaryDirectory() as folder, mock.patch.dict(os.environ, HERE="kept"):
-            _environment.load(folder)
-            with open(os.path.join(folder, "pyproject.toml"), "w") as file:
-                file.write('[tool.windrow.env]\nHERE = "new"\nPORT = 5432\n')
-            if sys.version_info >= (3, 11):
-                _environment.load(folder)
-                self.assertEqual((os.environ["HERE"], os.environ["PORT"]), ("kept", "5432"))
+        with missing, mock.patch.dict(os.environ, HERE="kept", KEY="placeholder"):
+            _environment.load({"HERE": "new", "PORT": "5432", "KEY": "${secrets.key}"}, {"KEY": "value"})
+            self.assertEqual([os.environ[name] for name in ("HERE", "PORT", "KEY")], ["kept", "5432", "value"])
 
 
 @unittest.skipIf(django is None, "Django 6 is not installed")

@@ -33,6 +33,7 @@ from ._tasks._host import HostError
 from ._tasks._http import HTTPError, Response, http
 from ._tasks._result import Run
 from ._tasks._schedule import schedule
+from ._tasks._setting import secret, variable
 from ._tasks._state import State, state
 from ._tasks._task import Task, external, task
 from ._tasks._workflow import Workflow, workflow
@@ -70,6 +71,5 @@ __all__ = [
     "Field", "HTTPError", "HostError", "InvalidArguments", "InvalidResult", "Response", "Result", "Retry", "Run", "RunError",
     "Skip", "SoftTimeout", "State", "Task", "TaskError", "Workflow", "asset_events", "chain", "chord", "connection",
     "connection_info", "context", "defer", "emit", "external", "group", "http", "load_checkpoint", "progress", "replace",
-    "save_checkpoint", "schedule", "send_signal", "sleep",
-    "state", "task", "workflow",
+    "save_checkpoint", "schedule", "secret", "send_signal", "sleep", "state", "task", "variable", "workflow",
 ]  # fmt: skip

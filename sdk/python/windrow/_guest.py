@@ -40,7 +40,7 @@ def load() -> int:
     if "packages" in source:
         _packages.compile_all(source["packages"])
         return 0
-    _environment.load(os.path.dirname(_SOURCE))
+    _environment.load(source.get("env", {}), json.loads(_host.call(_host.ENV, b"") or b"{}"))
     _packages.use()
     if source.get("report"):
         return _load_report(source["entry"])

@@ -720,6 +720,8 @@ export interface Module {
   imports?: string[];
   memory_min?: Size;
   memory_max?: Size;
+  /** `env` contains the environment variables of a script module that refer to secrets or variables, with the references instead of the values. */
+  env?: Record<string, string>;
   /** `in_use_by` counts unfinished tasks that need this version. */
   in_use_by?: number;
   /** `stopped` reports whether the module is stopped, so that none of its tasks run. Lists omit it. */
@@ -1391,6 +1393,8 @@ export interface ScheduleList {
 export interface Secret {
   name: string;
   description?: string;
+  /** whose code can read the value; "*" means all */
+  modules?: string[];
   version: number;
   updated_at?: Time;
 }
@@ -1405,6 +1409,8 @@ export interface SecretSettings {
   /** text of 1 byte to 64 KiB; responses never contain it */
   value: string;
   description?: string;
+  /** `modules` lists the modules whose code can read the value; "*" means all. If it is omitted, the secret keeps its list. Without one, only connections and webhooks can use the secret. */
+  modules?: string[];
 }
 
 /** SecretsKey is a key that encrypts secrets. */

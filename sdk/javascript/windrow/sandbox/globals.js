@@ -25,7 +25,7 @@ export function restartClock() {
 
 const performance = { now: () => now() - start, timeOrigin: Date.now(), mark() {}, measure() {} };
 
-// Many packages read these. There is no environment, and this is not Node.js.
+// Many packages read these. This is not Node.js.
 const process = {
   argv: [], env: { NODE_ENV: "production" }, pid: 1, platform: "windrow", version: "", versions: {},
   cwd: () => "/app",

@@ -5,7 +5,7 @@ import { call, decode, exists, install, read } from "_windrow";
 import { clearTimers, reject, settle } from "./timers.js";
 import { meta, source } from "./modules.js";
 import { Attempt, fail } from "../src/attempt.js";
-import { ask, OUTPUT } from "../src/host.js";
+import { ask, ENV, OUTPUT } from "../src/host.js";
 import { formatErrors } from "./inspect.js";
 import { manifest } from "../src/manifest.js";
 import { read as readFile } from "./paths.js";
@@ -42,7 +42,8 @@ function warmUp() {
 function load() {
   if (exists(MANIFEST) !== "file") return guarded(warmUp);
   return guarded(() => {
-    const { entry } = JSON.parse(readFile(MANIFEST));
+    const { entry, env } = JSON.parse(readFile(MANIFEST));
+    Object.assign(process.env, env, JSON.parse(ask(host, ENV, "") || "{}"));
     settle(import(`/app/${entry}`));
     clearTimers();
   });

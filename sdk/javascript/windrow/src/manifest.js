@@ -14,9 +14,11 @@ export function manifest() {
   };
 }
 
+const prefixed = (kind, names) => [names].flat().map((name) => `${kind}:${name}`);
+
 function entry({ name, options }) {
-  const { description, params, capabilities = [], connections = [], ...defaults } = options;
-  const needs = [...capabilities, ...connections.map((connection) => "connection:" + connection)];
+  const { description, params, capabilities = [], connections = [], secrets = [], ...defaults } = options;
+  const needs = [...capabilities, ...prefixed("connection", connections), ...prefixed("secret", secrets)];
   try {
     return {
       name,

@@ -1,5 +1,5 @@
 // The host of tasks in tests. It records what a task reports, and runs its children at once.
-import { CHANGE, COMMIT, DEFER, DISCARD, EMIT, EVENTS, FAIL, GET, KEEP, KEPT, LOG, OUTPUT, PROGRESS, REMAINING, REPLACE, SPAWN } from "./host.js";
+import { CHANGE, COMMIT, DEFER, DISCARD, EMIT, EVENTS, FAIL, GET, KEEP, KEPT, LOG, OUTPUT, PROGRESS, REMAINING, REPLACE, SECRET, SPAWN, VARIABLE } from "./host.js";
 import { runCanvas } from "./eager.js";
 
 const encoder = new TextEncoder(), decoder = new TextDecoder();
@@ -67,6 +67,8 @@ export class TestHost {
       case COMMIT: return this.commit();
       case EMIT: return this.#emit(JSON.parse(text));
       case EVENTS: return JSON.stringify(this.#events(text).map((extra, i) => ({ number: i + 1, extra })));
+      case SECRET: return this.#secret(text);
+      case VARIABLE: return JSON.stringify(this.settings.variables[text]);
       case DISCARD: this.#changes.clear(); return;
       case SPAWN: return this.#start(JSON.parse(text));
       case DEFER: this.deferred = JSON.parse(text); return;
@@ -74,6 +76,12 @@ export class TestHost {
     }
     this.#message = `a test has no operation ${operation}`;
     return -1;
+  }
+
+  #secret(name) {
+    if (Object.hasOwn(this.settings.secrets, name)) return this.settings.secrets[name];
+    this.#message = `no secret ${name} in this test: pass new Node({ secrets: { ${name}: … } })`;
+    return -7;
   }
 
   #emit({ asset, extra }) {

@@ -15,19 +15,13 @@ _missing: dict[str, str] = {}
 _find = os._Environ.__getitem__
 
 
-def load(folder: str) -> None:
-    """Sets the variables in ``[tool.windrow.env]``. A variable that exists keeps its value."""
-    try:
-        with open(os.path.join(folder, "pyproject.toml"), "rb") as file:
-            text = file.read()
-    except FileNotFoundError:
-        return
-    if b"tool.windrow" not in text:
-        return
-    import tomllib  # type: ignore[import-not-found, unused-ignore]
-
-    for name, value in tomllib.loads(text.decode()).get("tool", {}).get("windrow", {}).get("env", {}).items():
-        os.environ.setdefault(name, str(value))
+def load(declared: dict[str, str], filled: dict[str, str]) -> None:
+    """Sets the variables of the module. ``filled`` has those that refer to secrets and variables, with their values. The others
+    do not replace a variable that exists.
+    """
+    for name, value in declared.items():
+        os.environ.setdefault(name, value)
+    os.environ.update(filled)
 
 
 def watch() -> None:

@@ -24,7 +24,7 @@ tasks: dict[str, Task[Any, Any]] = {}
 clashes: list[tuple[Task[Any, Any], Task[Any, Any]]] = []
 """Different tasks with the same name. A test can import several modules, but one module cannot have them."""
 
-_DESCRIPTIVE = ("name", "description", "connections", "capabilities", "log_level")
+_DESCRIPTIVE = ("name", "description", "connections", "secrets", "capabilities", "log_level")
 
 
 class Task(Generic[P, R]):
@@ -41,7 +41,8 @@ class Task(Generic[P, R]):
         )[0].replace("\n", " ")
         self.capabilities: list[str] = [
             *(options.get("capabilities") or ()),
-            *(f"connection:{name}" for name in options.get("connections") or ()),
+            *capabilities("connection", options.get("connections")),
+            *capabilities("secret", options.get("secrets")),
         ]
         self.callbacks: dict[str, str] = {}
         """The tasks for attempts that were ended from outside, by their fields in the manifest."""
@@ -139,6 +140,11 @@ class Task(Generic[P, R]):
     def where(self) -> str:
         code = getattr(inspect.unwrap(self.function), "__code__", None)
         return f"{code.co_filename.removeprefix('/app/')}:{code.co_firstlineno}" if code else "another place"
+
+
+def capabilities(kind: str, names: str | Iterable[str] | None) -> list[str]:
+    """Returns the capabilities of the manifest for an option such as ``secrets``."""
+    return [f"{kind}:{name}" for name in ([names] if isinstance(names, str) else names or ())]
 
 
 def external(name: str) -> Task[Any, Any]:

@@ -12,6 +12,7 @@ from celery.schedules import crontab, schedule, solar
 from .._errors import DefinitionError
 from .._schema import _signature
 from .._standins import _sentry
+from .._tasks._task import capabilities
 from .._traceback import position
 from ..django import _databases
 from . import _beside, _failure, _options
@@ -106,9 +107,14 @@ def _describe(app: Any, task: Any) -> dict[str, Any]:
         found["params"] = params
     if secrets:
         defaults["redact"] = secrets
-    if names := connections(app, task):
-        found["capabilities"] = [f"connection:{name}" for name in names]
+    if needs := [*capabilities("connection", connections(app, task)), *capabilities("secret", _declared(app, task, "secrets"))]:
+        found["capabilities"] = needs
     return found
+
+
+def _declared(app: Any, task: Any, option: str) -> Any:
+    """Returns an option of Windrow in the task's decorator, or otherwise in the application's settings."""
+    return getattr(task, option, None) or app.conf.get(f"windrow_{option}")
 
 
 def _params(task: Any) -> tuple[dict[str, Any] | None, list[str]]:
@@ -136,7 +142,7 @@ def _params(task: Any) -> tuple[dict[str, Any] | None, list[str]]:
 
 def connections(app: Any, task: Any) -> list[str]:
     """Returns the names and hosts to which a task can connect. If the project lists none, these are the hosts in its code."""
-    listed = getattr(task, "connections", None) or app.conf.get("windrow_connections")
+    listed = _declared(app, task, "connections")
     hosts = _hosts(app) if listed is None else ()
     return list(dict.fromkeys([*_listed(listed or ()), *_databases.hosts, *_sentry.hosts, *hosts]))
 

@@ -85,8 +85,8 @@ class Node:
         outcome = node.run(order, "tea")
 
     ``http`` has a function for each connection. It receives a Request, and returns a Response, or the JSON of one with status
-    200. ``connections`` has the fields of other connections. ``tasks`` has a function for each task of another module, by its full name. ``events`` has the data of earlier asset events, by asset. ``echo`` is a file
-    that also receives the log, such as sys.stdout.
+    200. ``connections`` has the fields of other connections. ``tasks`` has a function for each task of another module, by its full name. ``events`` has the data of earlier asset events, by asset. ``secrets`` and
+    ``variables`` have the values of the namespace. ``echo`` is a file that also receives the log, such as sys.stdout.
     """
 
     def __init__(
@@ -102,11 +102,14 @@ class Node:
         connections: Mapping[str, Mapping[str, Any]] | None = None,
         tasks: Mapping[str, Callable[..., Any]] | None = None,
         events: Mapping[str, list[Any]] | None = None,
+        secrets: Mapping[str, str] | None = None,
+        variables: Mapping[str, Any] | None = None,
         echo: TextIO | None = None,
     ) -> None:
         self.attempt, self.checkpoint, self.timeout, self.task_id = attempt, checkpoint, timeout, task_id
         self.http, self.tasks, self.echo = http or {}, tasks or {}, echo
         self.connections, self.events = connections or {}, events or {}
+        self.secrets, self.variables = secrets or {}, variables or {}
         self.state, self.shared_state = dict(state or {}), dict(shared_state or {})
 
     def run(self, task: Task[Any, Any] | str, /, *args: Any, **kwargs: Any) -> Outcome:
@@ -134,9 +137,10 @@ class Node:
     def _call(self, parent: Task[Any, Any], name: str, arguments: dict[str, Any]) -> Any:
         """Runs a child task."""
         if name.startswith("."):
-            outcome = Node(timeout=self.timeout, http=self.http, tasks=self.tasks, echo=self.echo)._run(
-                _find(parent.neighbour(name[1:]) or name), arguments
+            node = Node(
+                timeout=self.timeout, http=self.http, tasks=self.tasks, secrets=self.secrets, variables=self.variables, echo=self.echo
             )
+            outcome = node._run(_find(parent.neighbour(name[1:]) or name), arguments)
             if not outcome.error:
                 return outcome._result
             error = {"type": outcome.error.type, "message": outcome.error.message}
@@ -221,6 +225,10 @@ class _Host:
             return b"" if outcome.checkpoint is None else _json.encode(outcome.checkpoint)
         elif operation == _host.DESCRIBE:
             return self._describe(data.decode())
+        elif operation == _host.SECRET:
+            return self._secret(data.decode())
+        elif operation == _host.VARIABLE:
+            return _json.encode(self.node.variables[data.decode()]) if data.decode() in self.node.variables else b""
         elif operation == _host.HTTP:
             return self._http(data)
         elif operation == _host.GET:
@@ -269,6 +277,13 @@ class _Host:
         if name in self.node.http:
             return b'{"type":"http"}'
         raise _host.HostError(_host.REFUSED, f"no connection {name} in this test")
+
+    def _secret(self, name: str) -> bytes:
+        if f"secret:{name}" not in self.task.capabilities:
+            raise _host.HostError(_host.REFUSED, f'the task does not name secret "{name}": add secrets=["{name}"] to it')
+        if name not in self.node.secrets:
+            raise _host.HostError(_host.REFUSED, f'no secret {name} in this test: pass testing.Node(secrets={{"{name}": …}})')
+        return self.node.secrets[name].encode()
 
     def _stored(self, name: dict[str, Any]) -> bytes | None:
         """Returns the value of a state key as the task sees it."""

@@ -1,0 +1,68 @@
+package project
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strconv"
+
+	"github.com/windrow-dev/windrow/runtime/source"
+)
+
+// moduleSettings applies to all tasks of a module. It is [tool.windrow] in pyproject.toml, and
+// "windrow" in package.json.
+type moduleSettings struct {
+	Env map[string]any `json:"env" toml:"env"`
+}
+
+// addSettings adds the settings of the project in a folder to its manifest.
+func addSettings(m *source.Manifest, dir string) error {
+	s, file, err := readSettings(m.Language, dir)
+	if err != nil {
+		return err
+	}
+	for name, value := range s.Env { // order: a fault of any will do
+		if m.Env == nil {
+			m.Env = map[string]string{}
+		}
+		switch value := value.(type) {
+		case string, int64, float64:
+			m.Env[name] = envText(value)
+		case bool:
+			if m.Env[name] = envText(value); m.Language == Python {
+				m.Env[name] = map[bool]string{true: "True", false: "False"}[value]
+			}
+		default:
+			return fmt.Errorf("%s: the environment variable %s must be a text, a number, true or false", file, name)
+		}
+	}
+	return nil
+}
+
+// envText formats a value, and numbers without an exponent.
+func envText(value any) string {
+	if number, ok := value.(float64); ok {
+		return strconv.FormatFloat(number, 'f', -1, 64)
+	}
+	return fmt.Sprint(value)
+}
+
+func readSettings(language, dir string) (s moduleSettings, file string, err error) {
+	if language == Python {
+		p, err := readPyproject(dir)
+		return p.Tool.Windrow.moduleSettings, pyprojectFile, err
+	}
+	var p struct {
+		Windrow moduleSettings `json:"windrow"`
+	}
+	text, err := readSmall(filepath.Join(dir, packageFile))
+	if err == nil {
+		err = json.Unmarshal(text, &p)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return s, packageFile, fmt.Errorf("%s: %w", packageFile, err)
+	}
+	return p.Windrow, packageFile, nil
+}

@@ -1,0 +1,38 @@
+package project
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/windrow-dev/windrow/runtime/source"
+)
+
+func manifestWith(t *testing.T, language, file, text string) (source.Manifest, error) {
+	t.Helper()
+	dir, m := t.TempDir(), source.Manifest{Language: language}
+	if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	err := addSettings(&m, dir)
+	return m, err
+}
+
+func TestAddSettings_readsTheEnvironment(t *testing.T) {
+	m, err := manifestWith(t, Python, pyprojectFile, "[tool.windrow.env]\nKEY = '${secrets.key}'\nPORT = 5432\nDEBUG = false\nHOME = '${HOME}'")
+	if want := map[string]string{"KEY": "${secrets.key}", "PORT": "5432", "DEBUG": "False", "HOME": "${HOME}"}; err != nil || !maps.Equal(m.Env, want) {
+		t.Errorf("got %v, %v", m.Env, err)
+	}
+	if got := m.References(); len(got) != 1 || got["KEY"] == "" {
+		t.Errorf("the references are %v", got)
+	}
+	m, err = manifestWith(t, JavaScript, packageFile, `{"windrow": {"env": {"LIMIT": 100000000000000000000000, "DEBUG": true}}}`)
+	if want := map[string]string{"LIMIT": "100000000000000000000000", "DEBUG": "true"}; err != nil || !maps.Equal(m.Env, want) {
+		t.Errorf("got %v, %v", m.Env, err)
+	}
+	if _, err := manifestWith(t, Python, pyprojectFile, "[tool.windrow.env]\nHOSTS = ['a']"); err == nil || !strings.Contains(err.Error(), "HOSTS must be a text") {
+		t.Errorf("a list gives %v", err)
+	}
+}

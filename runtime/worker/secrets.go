@@ -1,0 +1,98 @@
+package worker
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/connect/redact"
+	"github.com/windrow-dev/windrow/sdk/abi"
+)
+
+// The cluster must not store the secrets that an attempt has received. The worker masks them in
+// texts for people: logs, errors and progress. It never changes data, but refuses it.
+
+// maxSecrets limits the secrets of an attempt, because each one makes searches slower.
+const maxSecrets = 100
+
+// storingCalls contains the host calls whose argument the cluster stores, with its name for people.
+var storingCalls = map[int32]string{
+	abi.OpKeep: "the checkpoint", abi.OpCommit: "the state", abi.OpEmit: "the asset event", abi.OpStart: "a call of another task",
+}
+
+func containsSecret(what string) string {
+	return what + " contains the value of a secret, which would be stored in the clear: " +
+		"leave it out and let each task read the secret, or change the secret if it is an ordinary word"
+}
+
+// performHostCall performs a host call of a job, and remembers the secrets that it returns.
+func (w *Worker) performHostCall(ctx context.Context, j *job, q *HostCall) (code int64, data []byte) {
+	known := j.secrets.Load()
+	if what := storingCalls[q.Op]; what != "" && known.Contains(q.Data) {
+		return abi.CodeRefused, []byte(containsSecret(what))
+	}
+	code, data = w.cfg.HostCalls.HandleHostCall(ctx, q)
+	if q.Op == abi.OpSecret && code == 0 {
+		if known = known.With(string(data)); known.Len() > maxSecrets {
+			return abi.CodeRefused, fmt.Appendf(nil, "too many secrets: the limit is %d for each attempt", maxSecrets)
+		}
+		j.secrets.Store(known) // an attempt makes one call at a time
+	}
+	return code, data
+}
+
+// unsentLog returns the next part of a job's log for its followers. With secrets, it withholds an
+// end in which one can continue.
+func (j *job) unsentLog(ended bool) []byte {
+	secrets, rest := j.secrets.Load(), j.log[j.logSent:]
+	n := len(rest)
+	switch span := secrets.Multiline(); {
+	case secrets == nil, ended:
+	case span == 0:
+		n = bytes.LastIndexByte(rest, '\n') + 1
+	case n < 2*span: // so that no byte is searched more than twice
+		n = 0
+	default:
+		n = bytes.LastIndexByte(rest[:n-span], '\n') + 1
+	}
+	if n == 0 {
+		return nil
+	}
+	secrets.Mask(rest)
+	j.logSent += n
+	return bytes.Clone(rest[:n])
+}
+
+// removeSecrets removes secrets from the log and the outcome of a job.
+func (j *job) removeSecrets(o *queue.Outcome) {
+	secrets := j.secrets.Load()
+	secrets.Mask(j.log)
+	if len(o.Log) <= len(j.log) { // the end alone can start in the middle of a secret
+		o.Log = j.log[len(j.log)-len(o.Log):]
+	}
+	o.Log = []byte(secrets.Masked(string(o.Log)))
+	if e := o.Error; e != nil {
+		e.Message, e.Trace = secrets.Masked(e.Message), secrets.Masked(e.Trace)
+	}
+	if what := dataWithSecret(secrets, o); what != "" {
+		o.OK, o.Result, o.Children, o.Defer, o.State = false, nil, nil, nil, nil
+		o.Error = &queue.Error{Type: queue.ErrInvalidOutput, Message: containsSecret(what)}
+	}
+}
+
+// dataWithSecret names the part of an outcome that contains a secret, if there is one.
+func dataWithSecret(secrets *redact.Exact, o *queue.Outcome) string {
+	switch {
+	case secrets.Contains(o.Result):
+		return "the result"
+	case slices.ContainsFunc(o.Children, func(c queue.ChildRun) bool { return secrets.Contains(c.Canvas) }):
+		return storingCalls[abi.OpStart]
+	case slices.ContainsFunc(o.State, func(c queue.StateChange) bool { return secrets.Contains(c.Value) || secrets.Contains([]byte(c.Key)) }):
+		return storingCalls[abi.OpCommit]
+	case o.Defer != nil && secrets.Contains(o.Defer.State):
+		return "the state of the waiting task"
+	}
+	return ""
+}
