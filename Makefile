@@ -347,6 +347,10 @@ runtimes: ## build the language runtimes from SOURCES and compare them with the 
 		echo "the build and the committed $$name.wasm are identical"; \
 	done
 
+.PHONY: wheelhouse
+wheelhouse: ## build the wheels in wheelhouse/, or only WHEELS, and compare them with the committed ones (needs micromamba and apt)
+	WINDROW_REBUILD_WHEELS=1 go test ./runtime/source/wheel -run 'TestWheelhouse/$(WHEELS)' -v -count 1 -timeout 3h
+
 .PHONY: golden
 golden: ## write the golden log of an unreleased state machine version
 	go test ./cluster/state -run TestGoldenLog -count 1 -v -golden

@@ -58,6 +58,7 @@ Exit codes: 0 success, 1 the task or a check failed, 2 usage, 3 not found, 4 rej
 		initCommand(a),
 		devCommand(a),
 		importCommand(a),
+		wheelCommand(a),
 		workerCommand(a),
 		clusterCommand(a),
 		doctorCommand(a),

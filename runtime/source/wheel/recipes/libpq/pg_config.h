@@ -1,0 +1,50 @@
+// What configure would find out about the sandbox, as far as PostgreSQL's client needs it.
+#define PG_MAJORVERSION "18"
+#define PG_VERSION "18.6"
+#define PG_VERSION_NUM 180006
+#define DEF_PGPORT 5432
+#define DEF_PGPORT_STR "5432"
+#define PG_KRB_SRVNAM "postgres"
+#define DLSUFFIX ".so"
+#define BLCKSZ 8192
+#define XLOG_BLCKSZ 8192
+#define MEMSET_LOOP_LIMIT 1024
+#define USE_SSL 1 // see tls.c
+
+#define SIZEOF_LONG 4
+#define SIZEOF_LONG_LONG 8
+#define SIZEOF_SIZE_T 4
+#define SIZEOF_VOID_P 4
+#define ALIGNOF_SHORT 2
+#define ALIGNOF_INT 4
+#define ALIGNOF_LONG 4
+#define ALIGNOF_INT64_T 8
+#define ALIGNOF_DOUBLE 8
+#define MAXIMUM_ALIGNOF 8
+
+#define pg_restrict __restrict
+#define PG_C_PRINTF_ATTRIBUTE printf
+#define HAVE__BUILTIN_BSWAP16 1
+#define HAVE__BUILTIN_BSWAP32 1
+#define HAVE__BUILTIN_BSWAP64 1
+#define HAVE__BUILTIN_CLZ 1
+#define HAVE__BUILTIN_CONSTANT_P 1
+#define HAVE__BUILTIN_OP_OVERFLOW 1
+#define HAVE__BUILTIN_TYPES_COMPATIBLE_P 1
+#define HAVE__BUILTIN_UNREACHABLE 1
+#define HAVE__STATIC_ASSERT 1
+#define HAVE_VISIBILITY_ATTRIBUTE 1
+
+#define HAVE_DECL_FDATASYNC 1
+#define HAVE_DECL_MEMSET_S 0
+#define HAVE_DECL_POSIX_FADVISE 0
+#define HAVE_DECL_STRCHRNUL 0
+#define HAVE_DECL_STRLCAT 1
+#define HAVE_DECL_STRLCPY 1
+#define HAVE_DECL_STRNLEN 1
+#define HAVE_DECL_STRSEP 1
+#define HAVE_DECL_TIMINGSAFE_BCMP 0
+#define HAVE_EXPLICIT_BZERO 1
+#define HAVE_INET_ATON 1
+#define HAVE_SOCKLEN_T 1
+#define HAVE_STRINGS_H 1
