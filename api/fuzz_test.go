@@ -12,6 +12,10 @@ import (
 	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/cluster/submit/schema"
+	"github.com/windrow-dev/windrow/internal/peakmem"
+	"github.com/windrow-dev/windrow/internal/testnode/hostile"
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -38,7 +42,11 @@ func (d *direct) accept(c command.Command) error {
 
 func newDirect(f *testing.F) *direct {
 	d := &direct{}
-	b := newBench(f, &shared, limit(submit.Limits{Value: 1 << 20}), proposeTo(d.accept), new(members).replace,
+	return d.open(f, proposeTo(d.accept))
+}
+
+func (d *direct) open(f testing.TB, change func(*api.Config)) *direct {
+	b := newBench(f, &shared, limit(submit.Limits{Value: 1 << 20}), change, new(members).replace,
 		func(c *api.Config) { c.Limits.Batch = 1 << 20 })
 	conn, other := net.Pipe()
 	f.Cleanup(func() { conn.Close(); other.Close() })
@@ -47,8 +55,19 @@ func newDirect(f *testing.F) *direct {
 }
 
 // ask sends a request and checks the answer. There must be no server error, and
-// every error must be a problem that tells the client what to do.
-func (d *direct) ask(t *testing.T, method, uri string, body []byte, headers ...string) *fasthttp.Response {
+// every error must be a problem that tells the client what to do. The request must stay
+// within its budget of memory.
+func (d *direct) ask(t *testing.T, method, uri string, body []byte, headers ...string) (resp *fasthttp.Response) {
+	t.Helper()
+	size := int64(queue.DecodedSize)
+	if method == "PUT" && strings.HasPrefix(uri, "/v1/workflows/") {
+		size = submit.DefinitionSize
+	}
+	peakmem.Check(t, schema.MaxMemory+size*int64(len(body)), func() { resp = d.send(t, method, uri, body, headers) })
+	return resp
+}
+
+func (d *direct) send(t *testing.T, method, uri string, body []byte, headers []string) *fasthttp.Response {
 	t.Helper()
 	d.t = t
 	var c fasthttp.RequestCtx
@@ -170,6 +189,30 @@ func FuzzScheduleBody(f *testing.F) {
 			}
 		}
 	})
+}
+
+func FuzzWorkflowBody(f *testing.F) {
+	f.Add([]byte(`{"params":{"properties":{"n":{"default":1}}},"defaults":{"queue":"q"},"tasks":{"a":{"task":"etl.load","input":"${params.n}"}}}`))
+	f.Add([]byte("tasks:\n  a: &a {task: etl.load}\n  b: *a\n"))
+	d := newDirect(f)
+	f.Fuzz(func(t *testing.T, body []byte) {
+		for _, kind := range []string{wire.TypeJSON, wire.TypeYAML} {
+			d.ask(t, "PUT", "/v1/workflows/w?dry_run=true", body, "Content-Type: "+kind)
+		}
+	})
+}
+
+func TestHostileRequests_stayWithinTheirBudget(t *testing.T) {
+	d := new(direct).open(t, func(*api.Config) {})
+	for _, r := range hostile.Requests("etl.load") {
+		t.Run(r.Name, func(t *testing.T) {
+			resp := d.ask(t, r.Method, r.Path, []byte(r.Body), "Content-Type: "+r.Type)
+			t.Logf("%d %.200s", resp.StatusCode(), resp.Body())
+			if accepted := resp.StatusCode() < 300; accepted != strings.HasSuffix(r.Name, "defined") {
+				t.Errorf("status %d", resp.StatusCode())
+			}
+		})
+	}
 }
 
 // FuzzSmall sends bodies to all other routes that accept one.

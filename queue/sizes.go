@@ -64,6 +64,9 @@ const (
 	ReportSize = EntrySize
 )
 
+// DecodedSize is the memory that a byte of JSON can need once it is decoded, in bytes.
+const DecodedSize = 48
+
 // Limits in entries for lists that are stored in a record of their own.
 const (
 	// MaxAttempts is the number of stored attempts of a task. Older ones are

@@ -99,6 +99,20 @@ func (req *Request) VisibleWorkers(all []queue.WorkerView) []queue.WorkerView {
 	return seen
 }
 
+// Tenant returns whose share of a node's limits a request uses: that of its namespace, or else of its
+// token. Without authentication, clients could choose any namespace, so it is their address.
+func Tenant(req *Request) string {
+	switch a := req.Access; {
+	case a == nil:
+		return req.HTTP.Context().RemoteIP().String()
+	case req.Namespace != "" && a.Sees(req.Namespace):
+		return req.Namespace
+	case len(a.Grants) > 0 && !a.SeesAll():
+		return a.Grants[0].Namespaces[0]
+	}
+	return auth.AllNamespaces + req.Access.Name
+}
+
 // usualNamespace returns the namespace of a request that names none: that of the token, if
 // it has only one.
 func (req *Request) usualNamespace() string {

@@ -33,25 +33,48 @@ type Body struct {
 	Bytes  []byte
 	taken  int64
 	from   *submit.MemoryBudget
-	client string
+	tenant string
 }
 
 // Free returns the memory of the body to the budget. It may be called again.
 func (h *Body) Free() {
 	if h.taken > 0 {
-		h.from.GiveFor(h.client, h.taken)
+		h.from.GiveFor(h.tenant, h.taken)
 		h.taken = 0
 	}
+}
+
+// smallWork is the memory in bytes up to which work on a body does not use the budget.
+const smallWork = 4 << 20
+
+// Reserve takes the memory for work on the body from the budget, until Free. If that is more than
+// the tenant's share, the request takes all of it, and so runs alone.
+func (h *Body) Reserve(bytes int64) error {
+	if bytes <= smallWork {
+		return nil
+	}
+	return h.take(min(bytes, h.from.Share()))
+}
+
+// take increases the memory that the body has taken to size bytes.
+func (h *Body) take(size int64) error {
+	if size <= h.taken {
+		return nil
+	}
+	if !h.from.TakeFor(h.tenant, size-h.taken) {
+		return submit.Refuse(wire.CodeBusy, "the node has no memory left for large requests: try again in a few seconds")
+	}
+	h.taken = size
+	return nil
 }
 
 // grow makes space for at least one more byte.
 func (h *Body) grow(limit int64) error {
 	size := min(max(int64(cap(h.Bytes))*2, smallBody), limit+1)
 	if size > smallBody {
-		if !h.from.TakeFor(h.client, size-h.taken) {
-			return submit.Refuse(wire.CodeBusy, "the node has no memory left for large requests: try again in a few seconds")
+		if err := h.take(size); err != nil {
+			return err
 		}
-		h.taken = size
 	}
 	bigger := make([]byte, len(h.Bytes), size)
 	copy(bigger, h.Bytes)
@@ -66,7 +89,10 @@ func (req *Request) Decode(v any) error {
 	if err != nil {
 		return err
 	}
-	defer body.Free()
+	req.releases = append(req.releases, body.Free) // v stays in memory
+	if err := body.Reserve(queue.DecodedSize * int64(len(body.Bytes))); err != nil {
+		return err
+	}
 	if len(body.Bytes) > 0 {
 		if err := wire.Decode(body.Bytes, v); err != nil {
 			return err
@@ -94,6 +120,9 @@ func (req *Request) Value() ([]byte, error) {
 		return nil, err
 	}
 	defer body.Free()
+	if len(body.Bytes) > queue.MaxInline {
+		return nil, submit.Refuse(wire.CodeTooLarge, "the answer is larger than 64 KiB: pass a reference to large data, such as a URL")
+	}
 	value := []byte("null")
 	if len(body.Bytes) > 0 {
 		var v any
@@ -101,9 +130,6 @@ func (req *Request) Value() ([]byte, error) {
 			return nil, err
 		}
 		value = slices.Clone(body.Bytes)
-	}
-	if len(value) > queue.MaxInline {
-		return nil, submit.Refuse(wire.CodeTooLarge, "the answer is larger than 64 KiB: pass a reference to large data, such as a URL")
 	}
 	return value, req.Start("", value)
 }
@@ -147,7 +173,7 @@ func (req *Request) Body(limit int64, types ...string) (Body, error) {
 // while it is read. An empty body stays empty.
 func (req *Request) BodyAs(limit int64, convert func(io.Reader) io.Reader) (Body, error) {
 	ctx, head := req.HTTP.Context(), &req.HTTP.Request().Header
-	h := Body{from: req.service.Memory, client: ctx.RemoteIP().String()}
+	h := Body{from: req.service.Memory, tenant: Tenant(req)}
 	stream, n := ctx.RequestBodyStream(), int64(head.ContentLength())
 	if stream == nil || n == 0 {
 		return h, nil

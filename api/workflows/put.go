@@ -29,7 +29,15 @@ func (h *Handlers) putWorkflow(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	text, err := readDefinition(req)
+	body, err := req.Body(maxDefinition, append([]string{wire.TypeJSON}, yamlTypes...)...)
+	if err != nil {
+		return err
+	}
+	defer body.Free()
+	text, err := readDefinition(&body, strings.HasSuffix(req.Media(), "yaml"))
+	if err == nil {
+		err = body.Reserve(submit.DefinitionSize * int64(len(text)))
+	}
 	if err != nil {
 		return err
 	}
@@ -62,18 +70,15 @@ func (h *Handlers) putWorkflow(req *endpoint.Request) error {
 	return h.sendWorkflow(req, status, req.Namespace, req.Name, r.Version)
 }
 
-// readDefinition reads a JSON or YAML body and returns it as JSON without
-// spaces.
-func readDefinition(req *endpoint.Request) ([]byte, error) {
-	body, err := req.Body(maxDefinition, append([]string{wire.TypeJSON}, yamlTypes...)...)
-	if err != nil {
-		return nil, err
-	}
-	defer body.Free()
+// readDefinition returns a body as JSON without spaces.
+func readDefinition(body *endpoint.Body, isYAML bool) ([]byte, error) {
 	if len(body.Bytes) == 0 {
 		return nil, submit.Refuse(wire.CodeInvalidJSON, `the body is empty: send a definition such as {"tasks": {"load": {"task": "MODULE.TASK"}}}`)
 	}
-	if strings.HasSuffix(req.Media(), "yaml") {
+	if isYAML {
+		if err := body.Reserve(definition.YAMLSize * int64(min(len(body.Bytes), definition.MaxYAML))); err != nil {
+			return nil, err
+		}
 		return definition.JSON(body.Bytes)
 	}
 	var plain bytes.Buffer

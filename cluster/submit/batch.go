@@ -52,7 +52,7 @@ func (b *Batch) read(ctx context.Context, call *wire.Call) error {
 	if !Linked(call) {
 		return b.add(ctx, call)
 	}
-	run, err := b.submitter.Canvas(ctx, b.namespace, &wire.Canvas{Call: call})
+	run, err := b.submitter.singleCanvas(ctx, b.scope, &wire.Canvas{Call: call})
 	if err == nil {
 		b.runs = append(b.runs, run)
 		b.clients, b.unnamed = append(b.clients, run.clients...), b.unnamed || run.unnamed

@@ -61,12 +61,13 @@ const maxCalls = 10
 
 // Canvas checks a canvas.
 func (s *Submitter) Canvas(ctx context.Context, namespace string, c *wire.Canvas) (*Run, error) {
-	return s.singleCanvas(ctx, namespace, nil, c)
+	return s.singleCanvas(ctx, scope{namespace: namespace}, c)
 }
 
-// singleCanvas checks a canvas that runs once. It calls the given versions of modules, or else the newest.
-func (s *Submitter) singleCanvas(ctx context.Context, namespace string, versions command.Versions, c *wire.Canvas) (*Run, error) {
-	r, err := s.canvas(ctx, scope{namespace: namespace, once: true, versions: versions}, c)
+// singleCanvas checks a canvas that runs once.
+func (s *Submitter) singleCanvas(ctx context.Context, in scope, c *wire.Canvas) (*Run, error) {
+	in.once = true
+	r, err := s.canvas(ctx, in, c)
 	if err == nil {
 		r.meta.Trace = tracing.Of(ctx).Headers()
 	}

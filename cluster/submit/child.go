@@ -90,7 +90,7 @@ func (s *Submitter) childCanvas(ctx context.Context, parent *queue.View, version
 	if err := inheritLabels(&canvas, labels); err != nil {
 		return nil, err
 	}
-	r, err := s.singleCanvas(ctx, parent.Spec.Namespace, versions, &canvas)
+	r, err := s.singleCanvas(ctx, scope{namespace: parent.Spec.Namespace, versions: versions}, &canvas)
 	if err == nil {
 		r.ID = c.ID
 	}

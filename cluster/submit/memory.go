@@ -11,30 +11,33 @@ type MemoryBudget struct {
 	used atomic.Int64
 
 	mu      sync.Mutex
-	clients map[string]int64 // bytes by client, without zeros
+	tenants map[string]int64 // bytes by tenant, without zeros
 }
 
-// TakeFor is Take for a client. A client can have three quarters of the budget.
-func (b *MemoryBudget) TakeFor(client string, n int64) bool {
+// Share returns the bytes that one tenant can have: three quarters of the budget.
+func (b *MemoryBudget) Share() int64 { return b.max * 3 / 4 }
+
+// TakeFor is Take for a tenant. Only its first request can exceed its share.
+func (b *MemoryBudget) TakeFor(tenant string, n int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.clients[client]+n > b.max*3/4 && b.clients[client] > 0 || !b.Take(n) {
+	if b.tenants[tenant]+n > b.Share() && b.tenants[tenant] > 0 || !b.Take(n) {
 		return false
 	}
-	if b.clients == nil {
-		b.clients = map[string]int64{}
+	if b.tenants == nil {
+		b.tenants = map[string]int64{}
 	}
-	b.clients[client] += n
+	b.tenants[tenant] += n
 	return true
 }
 
 // GiveFor returns n bytes that TakeFor has taken.
-func (b *MemoryBudget) GiveFor(client string, n int64) {
+func (b *MemoryBudget) GiveFor(tenant string, n int64) {
 	b.Give(n)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.clients[client] -= n; b.clients[client] == 0 {
-		delete(b.clients, client)
+	if b.tenants[tenant] -= n; b.tenants[tenant] == 0 {
+		delete(b.tenants, tenant)
 	}
 }
 

@@ -66,7 +66,7 @@ func (s *Submitter) Module(ctx context.Context, namespace string, module *wire.M
 			return nil, err
 		}
 	}
-	in := scope{namespace: namespace, upload: m}
+	in := scope{namespace: namespace, upload: m, inherited: &inheritance{}}
 	for i := range module.Workflows {
 		w, err := s.manifestWorkflow(ctx, in, &module.Workflows[i])
 		if err != nil {

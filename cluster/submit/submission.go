@@ -25,6 +25,25 @@ type scope struct {
 	once bool
 	// versions has the modules of the run that makes the calls. They come before the newest.
 	versions command.Versions
+	// inherited is shared by all submissions of a request. If it is nil, each has its own.
+	inherited *inheritance
+}
+
+// inheritance limits what calls get from elsewhere: labels of a canvas, and defaults. Without it, a
+// small request with many calls would multiply these.
+type inheritance struct{ bytes int }
+
+// The calls of a request can inherit inheritedEach bytes on average, and maxInherited more.
+const (
+	inheritedEach = 512
+	maxInherited  = 16 << 20
+)
+
+func (i *inheritance) add(bytes int) error {
+	if i.bytes += bytes; i.bytes > maxInherited {
+		return Refuse(wire.CodeTooLarge, "labels and defaults add more than %d MiB to the calls: use smaller ones, or fewer calls", maxInherited>>20)
+	}
+	return nil
 }
 
 // submission collects checked calls and their distinct specs for commands.
@@ -60,6 +79,9 @@ type submission struct {
 }
 
 func (s *Submitter) newSubmission(in scope) *submission {
+	if in.inherited == nil {
+		in.inherited = &inheritance{}
+	}
 	return &submission{scope: in, submitter: s, first: NewID()}
 }
 
@@ -94,6 +116,10 @@ func (b *submission) resolve(ctx context.Context, c *wire.Call, known argsKnown)
 	if err != nil {
 		return command.Call{}, err
 	}
+	own := inheritedEach
+	if b.once { // otherwise the call has the defaults of its workflow
+		own += min(len(c.Args)+len(c.Kwargs)+len(c.Input), queue.MaxInline) + len(c.Headers)
+	}
 	if err := b.applyDefaults(ctx, c, known == argsComplete); err != nil {
 		return command.Call{}, err
 	}
@@ -122,14 +148,17 @@ func (b *submission) resolve(ctx context.Context, c *wire.Call, known argsKnown)
 	if call.Blobs, err = b.storeLargeArguments(ctx, &p); err != nil {
 		return call, err
 	}
-	call.Spec = b.addSpec(&spec)
+	specs := len(b.calls.Specs)
+	if call.Spec = b.addSpec(&spec); len(b.calls.Specs) > specs {
+		own -= len(b.last)
+	}
 	call.Payload = encodePayload(&p)
 	if call.Client = client; client == nil {
 		b.unnamed = true
 	} else {
 		b.clients = append(b.clients, client)
 	}
-	return call, nil
+	return call, b.inherited.add(callSize(&call) - own)
 }
 
 func encodePayload(p *queue.Payload) []byte {

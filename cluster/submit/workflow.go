@@ -30,6 +30,9 @@ type Workflow struct {
 	options command.WorkflowOptions
 }
 
+// DefinitionSize is the memory that a byte of a definition can need while it is checked, in bytes.
+const DefinitionSize = 256
+
 // defaultRunTTL is how long finished runs of workflows are kept by default.
 const defaultRunTTL = int64(30 * 24 * time.Hour)
 
@@ -131,7 +134,7 @@ func (w *Workflow) addNode(ctx context.Context, s *definition.Node) error {
 	}
 	g.parts.node(n)
 	g.leaves = g.leaves[:at]
-	return nil
+	return g.inherited.add(len(n.Logic))
 }
 
 // startedBy returns the module or the workflow of the runs that a node starts.

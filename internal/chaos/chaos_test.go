@@ -62,8 +62,10 @@ func TestChaos(t *testing.T) {
 	for i := range clients {
 		work.Go(func() { tr.run(ctx, seed+uint64(i)) })
 	}
+	work.Go(func() { sendHostile(ctx, t, c.Nodes, seed) })
 	f.run(ctx)
 	work.Wait()
+	checkMemory(t, f.all()...)
 	// The last random requests may have drained both workers.
 	testnode.Poll(t, "the workers to resume", func() error { return resumeWorkers(c.Leader()) })
 	close(end)

@@ -83,6 +83,7 @@ func (f *faults) killServer() { f.kill(f.server()) }
 func (f *faults) killWorker() { f.kill(f.worker()) }
 
 func (f *faults) kill(n *testnode.Node) {
+	checkMemory(f.t, n)
 	n.Kill()
 	f.checkLog(n)
 	n.Start()
@@ -90,6 +91,7 @@ func (f *faults) kill(n *testnode.Node) {
 
 // killServers simulates a power failure: only the data on disk remain.
 func (f *faults) killServers() {
+	checkMemory(f.t, f.cluster.Nodes...)
 	f.cluster.Kill()
 	for _, n := range f.cluster.Nodes {
 		f.checkLog(n)
@@ -99,6 +101,7 @@ func (f *faults) killServers() {
 
 func (f *faults) restartServer() {
 	n := f.server()
+	checkMemory(f.t, n)
 	n.Stop()
 	f.checkLog(n)
 	n.Start()
@@ -129,6 +132,7 @@ func (f *faults) replaceDisk() {
 	for _, other := range f.cluster.Others(n) {
 		f.cluster.WaitCaughtUp(other)
 	}
+	checkMemory(f.t, n)
 	n.Kill()
 	f.checkLog(n)
 	if err := os.RemoveAll(n.DataDir()); err != nil {

@@ -29,6 +29,10 @@ const (
 	leastPackages = 300 << 10
 	// maxSource limits the bytes of a file in which imports are searched.
 	maxSource = 1 << 20
+	// maxImports limits the number of names that are found, and maxImportName the bytes of each.
+	// Python compiles further modules during the import.
+	maxImports    = 50_000
+	maxImportName = 200
 )
 
 // packagesImage returns the image with the compiled packages of a module, and an archive with its
@@ -190,22 +194,28 @@ var (
 
 // addImports adds the names of modules that a file may import. Some do not exist.
 func addImports(names map[string]bool, text string) {
-	for _, m := range importLine.FindAllStringSubmatch(text, -1) {
+	add := func(prefix, name string) {
+		if len(prefix)+len(name) <= maxImportName && len(names) < maxImports {
+			names[strings.Clone(prefix+name)] = true // it must not keep the text in memory
+		}
+	}
+	for _, m := range importLine.FindAllStringSubmatch(text, maxImports) {
 		from := ""
 		if m[1] != "" {
-			names[m[1]] = true
+			add("", m[1])
 			from = m[1] + "."
 		}
 		for name := range strings.SplitSeq(m[2], ",") {
-			if words := strings.Fields(name); len(words) > 0 {
-				names[from+words[0]] = true
+			for word := range strings.FieldsSeq(name) {
+				add(from, word)
+				break // the rest is "as NAME"
 			}
 		}
 	}
-	for _, m := range moduleText.FindAllStringSubmatch(text, -1) {
-		above := m[1][:strings.LastIndexByte(m[1], '.')] // of a class
-		for _, name := range [...]string{m[1], above, m[1] + ".apps", m[1] + ".models"} {
-			names[name] = true
+	for _, m := range moduleText.FindAllStringSubmatch(text, maxImports) {
+		add(m[1][:strings.LastIndexByte(m[1], '.')], "") // the module of a class
+		for _, below := range [...]string{"", ".apps", ".models"} {
+			add(m[1], below)
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/windrow-dev/windrow/internal/peakmem"
 )
 
 // FuzzRead verifies that Read never panics or changes its input, that its
@@ -30,6 +32,7 @@ func FuzzRead(f *testing.F) {
 	f.Add([]byte("(module)"))
 	f.Add([]byte("\x00asm\x0d\x00\x01\x00"))
 	f.Fuzz(func(t *testing.T, b []byte) {
+		peakmem.Check(t, 16<<20+16*int64(len(b)), func() { _, _ = Read(b, Limits{}) })
 		before := string(b)
 		info, err := Read(b, Limits{})
 		if string(b) != before {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/gzip"
+	"github.com/windrow-dev/windrow/internal/peakmem"
 )
 
 func TestWrite_isDeterministicAndValid(t *testing.T) {
@@ -157,8 +158,9 @@ func FuzzCheck(f *testing.F) {
 	f.Add(archive(f, manifest, file("app/job.py", "import windrow")))
 	f.Add(archive(f, manifest, file("app/a/b/c.py", strings.Repeat("x", 600))))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		m, err := Check(b)
-		if err != nil {
+		var m Manifest
+		var err error
+		if peakmem.Check(t, 32<<20, func() { m, err = Check(b) }); err != nil {
 			return
 		}
 		if got, err := ReadManifest(bytes.NewReader(b)); err != nil || !reflect.DeepEqual(got, m) {

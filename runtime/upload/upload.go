@@ -165,7 +165,7 @@ const maxName = 255
 // manifest is the result of windrow_describe.
 type manifest struct {
 	ABI       int               `json:"abi"`
-	Tasks     []wire.ModuleTask `json:"tasks"`
+	Tasks     []json.RawMessage `json:"tasks"`
 	Workflows []json.RawMessage `json:"workflows"`
 	Schedules []json.RawMessage `json:"schedules"`
 	Warnings  []string          `json:"warnings"`
@@ -177,18 +177,25 @@ const (
 	maxWarningLength = 500 // in bytes
 )
 
+// maxDefinitions limits the workflows of a manifest, and its schedules. No more fit into one command.
+const maxDefinitions = 10_000
+
 // readDefinitions reads a list of workflows or schedules with their names.
 func readDefinitions(kind string, list []json.RawMessage) ([]wire.ModuleWorkflow, error) {
-	out := make([]wire.ModuleWorkflow, 0, len(list))
+	if len(list) > maxDefinitions {
+		return nil, fmt.Errorf("the manifest has more than %d %ss: split the module", maxDefinitions, kind)
+	}
+	out, seen := make([]wire.ModuleWorkflow, 0, len(list)), map[string]bool{}
 	for i, raw := range list {
 		var fields map[string]json.RawMessage
 		var name string
 		if json.Unmarshal(raw, &fields) != nil || json.Unmarshal(fields["name"], &name) != nil || name == "" {
 			return nil, fmt.Errorf("%s %d of the manifest is not an object with a name", kind, i)
 		}
-		if slices.ContainsFunc(out, func(o wire.ModuleWorkflow) bool { return o.Name == name }) {
+		if seen[name] {
 			return nil, fmt.Errorf("%s %q appears twice in the manifest", kind, name)
 		}
+		seen[name] = true
 		if kind == "schedule" {
 			delete(fields, "name")
 			var err error
@@ -244,25 +251,30 @@ func readManifest(raw []byte, module string, out *wire.Module) (err error) {
 		return errors.New("windrow_describe returned no tasks")
 	}
 	seen := map[string]bool{}
-	for _, t := range man.Tasks {
+	var tasks []wire.ModuleTask
+	for _, text := range man.Tasks { // one at a time, because a task needs much more memory than {}
+		var t wire.ModuleTask
+		if err := json.Unmarshal(text, &t); err != nil {
+			return fmt.Errorf("windrow_describe returned no valid manifest: %w", err)
+		}
 		if len(t.Name) > maxName || !taskName.MatchString(t.Name) {
 			return fmt.Errorf("task name %q: use [A-Za-z_][A-Za-z0-9_.-]*", t.Name)
 		}
 		if seen[t.Name] {
 			return fmt.Errorf("task %q appears twice in the manifest", t.Name)
 		}
-		seen[t.Name] = true
+		seen[t.Name], tasks = true, append(tasks, t)
 	}
-	if err := checkCallbacks(man.Tasks, seen); err != nil {
+	if err := checkCallbacks(tasks, seen); err != nil {
 		return err
 	}
 	if len(man.Warnings) > maxWarnings || slices.ContainsFunc(man.Warnings, func(w string) bool { return len(w) > maxWarningLength }) {
 		return fmt.Errorf("the manifest has more than %d warnings, or one with more than %d bytes", maxWarnings, maxWarningLength)
 	}
-	if err := checkFullNames(man.Tasks, module, seen); err != nil {
+	if err := checkFullNames(tasks, module, seen); err != nil {
 		return err
 	}
-	out.Tasks, out.Warnings = man.Tasks, man.Warnings
+	out.Tasks, out.Warnings = tasks, man.Warnings
 	if out.Workflows, err = readDefinitions("workflow", man.Workflows); err != nil {
 		return err
 	}

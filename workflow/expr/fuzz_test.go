@@ -14,6 +14,7 @@ import (
 
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
+	"github.com/windrow-dev/windrow/internal/peakmem"
 	"pgregory.net/rapid"
 )
 
@@ -62,7 +63,9 @@ func FuzzTemplate(f *testing.F) {
 
 func try(t *testing.T, text string, eval func(context.Context, *Values) ([]byte, error)) {
 	start := time.Now()
-	got, err := eval(t.Context(), given().At([]byte(`{"id":7}`), 0))
+	var got []byte
+	var err error
+	peakmem.Check(t, 4*MaxResult, func() { got, err = eval(t.Context(), given().At([]byte(`{"id":7}`), 0)) })
 	if took := time.Since(start); took > 20*time.Second {
 		t.Errorf("%q took %s", text, took)
 	}

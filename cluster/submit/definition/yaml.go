@@ -12,13 +12,21 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// maxYAML limits the number of values in a YAML text. An alias counts as all
-// values that it repeats.
-const maxYAML = 2_000_000
+// Limits of YAML, in bytes. The library builds a tree of the whole text before anything can be checked.
+const (
+	MaxYAML = 1 << 20
+	// YAMLSize is the memory that a byte of text can need during the conversion.
+	YAMLSize = 256
+	// aliasGrowth limits how many times larger than the text the JSON can be.
+	aliasGrowth = 16
+)
 
 // JSON converts YAML to JSON and keeps the order of the fields. Dates remain
 // strings.
 func JSON(text []byte) ([]byte, error) {
+	if len(text) > MaxYAML {
+		return nil, &wire.FieldError{Reason: fmt.Sprintf("the body has more than %d KiB of YAML: send a larger definition as JSON", MaxYAML>>10)}
+	}
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil {
 		return nil, &wire.FieldError{Reason: "the body is not valid YAML: " + strings.TrimPrefix(err.Error(), "yaml: ")}
@@ -26,7 +34,7 @@ func JSON(text []byte) ([]byte, error) {
 	if len(doc.Content) == 0 {
 		return nil, &wire.FieldError{Reason: "the body is empty"}
 	}
-	w := yamlWriter{left: maxYAML}
+	w := yamlWriter{limit: aliasGrowth*len(text) + 64<<10}
 	if err := w.value(doc.Content[0], 0); err != nil {
 		return nil, err
 	}
@@ -35,13 +43,13 @@ func JSON(text []byte) ([]byte, error) {
 
 type yamlWriter struct {
 	bytes.Buffer
-	left int
+	limit int // of the JSON, in bytes
 }
 
 var errYAML = errors.New("cannot be written as JSON")
 
 func (w *yamlWriter) value(n *yaml.Node, depth int) error {
-	if w.left--; w.left < 0 || depth > wire.MaxDepth {
+	if w.Len() > w.limit || depth > wire.MaxDepth {
 		return &wire.FieldError{Reason: fmt.Sprintf("the body is too deeply nested, or its aliases repeat too much, at line %d", n.Line)}
 	}
 	switch n.Kind {

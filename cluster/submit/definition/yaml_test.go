@@ -2,7 +2,10 @@ package definition
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/internal/peakmem"
 )
 
 func TestJSON(t *testing.T) {
@@ -29,9 +32,14 @@ func TestJSON(t *testing.T) {
 func FuzzJSON(f *testing.F) {
 	f.Add("a: [1, {b: c}]")
 	f.Add("a: &a {b: c}\nd: *a")
+	f.Add("a: &x " + strings.Repeat("x", 100_000) + "\nb: [" + strings.Repeat("*x,", 2000) + "]")
+	f.Add("{" + strings.Repeat("a,", 30_000) + "}")
+	f.Add("[" + strings.Repeat("0,", 2*MaxYAML) + "]")
 	f.Fuzz(func(t *testing.T, text string) {
-		if got, err := JSON([]byte(text)); err == nil && !json.Valid(got) {
-			t.Errorf("%q is %q", text, got)
-		}
+		peakmem.Check(t, YAMLSize*int64(min(len(text), MaxYAML))+8<<20, func() {
+			if got, err := JSON([]byte(text)); err == nil && !json.Valid(got) {
+				t.Errorf("%q is %q", text, got)
+			}
+		})
 	})
 }

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/santhosh-tekuri/jsonschema/v6"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -20,10 +19,19 @@ const MaxChecked = 4 << 20
 // value as the guest SDK: the input, or the args that the schema names together
 // with kwargs, or kwargs alone, or the single argument, or else an empty object
 // or null. The error is a *wire.FieldError with the path of the invalid field.
+// Arguments whose check is too expensive are left to the task.
 func (s *Schema) Check(c *wire.Call) error {
 	if s.describes || len(c.Input)+len(c.Args)+len(c.Kwargs) > MaxChecked {
 		return nil
 	}
+	err := s.arguments(c)
+	if f, ok := errors.AsType[*wire.FieldError](err); ok && f.Reason == tooExpensive {
+		return nil
+	}
+	return err
+}
+
+func (s *Schema) arguments(c *wire.Call) error {
 	if c.Input != nil {
 		return s.whole(c.Input)
 	}
@@ -152,18 +160,4 @@ func (s *Schema) Value(field string, raw []byte) error {
 		return wrong(field, "%v", err)
 	}
 	return s.check(field, v)
-}
-
-func (s *Schema) check(field string, v any) error {
-	err := s.compiled.Validate(v)
-	var fault *jsonschema.ValidationError
-	if err == nil || !errors.As(err, &fault) {
-		return err
-	}
-	if s.lenient {
-		if fault = allowing(fault); fault == nil {
-			return nil
-		}
-	}
-	return explain(fault, v, field)
 }

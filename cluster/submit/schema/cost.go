@@ -24,16 +24,16 @@ type meter struct {
 	open  map[*jsonschema.Schema]bool
 }
 
-// bounded returns an error if a schema costs too much for each part of a value.
-func bounded(root *jsonschema.Schema) error {
+// costOf returns the most evaluations for each part of a value, or an error if they are too many.
+func costOf(root *jsonschema.Schema) (int, error) {
 	m := &meter{own: map[*jsonschema.Schema]int{}, open: map[*jsonschema.Schema]bool{}}
 	var order []*jsonschema.Schema
 	if err := collect(root, map[*jsonschema.Schema]bool{}, &order); err != nil {
-		return err
+		return 0, err
 	}
 	for _, s := range order {
 		if _, err := m.itself(s); err != nil {
-			return err
+			return 0, err
 		}
 	}
 	m.total = m.own
@@ -50,18 +50,24 @@ func bounded(root *jsonschema.Schema) error {
 		}
 	}
 	if m.total[root] > maxCost {
-		return fmt.Errorf(
+		return 0, fmt.Errorf(
 			"the schema may be evaluated more than %d times for each part of a value: use fewer allOf, anyOf, oneOf and $ref that apply to the same part", maxCost)
 	}
-	return nil
+	return m.total[root], nil
 }
 
-var errDynamic = errors.New("the schema uses $dynamicRef, which is not supported: use $ref")
+var (
+	errDynamic = errors.New("the schema uses $dynamicRef, which is not supported: use $ref")
+	errDialect = errors.New("a part of the schema has another $schema: use " + dialect + ", or leave it out")
+)
 
 // collect lists all schemas that s refers to, directly or indirectly.
 func collect(s *jsonschema.Schema, seen map[*jsonschema.Schema]bool, order *[]*jsonschema.Schema) error {
 	if s == nil || seen[s] {
 		return nil
+	}
+	if s.DraftVersion < 2020 {
+		return errDialect
 	}
 	if s.DynamicRef != nil || s.RecursiveRef != nil {
 		return errDynamic
@@ -120,6 +126,14 @@ func (m *meter) itself(s *jsonschema.Schema) (int, error) {
 	m.open[s] = true
 	defer delete(m.open, s)
 	n := 1 + len(s.Required)/8
+	for _, names := range s.DependentRequired {
+		n += 1 + len(names)/8
+	}
+	for _, d := range s.Dependencies {
+		if names, ok := d.([]string); ok {
+			n += 1 + len(names)/8
+		}
+	}
 	if s.Enum != nil {
 		n += len(s.Enum.Values) / 8
 	}

@@ -2,6 +2,7 @@ package schema
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/big"
 	"slices"
@@ -156,6 +157,9 @@ func reason(k jsonschema.ErrorKind) string {
 	case *kind.Const:
 		return fmt.Sprintf("is %s; it must be %s", shown(k.Got), shown(k.Want))
 	case *kind.Format:
+		if errors.Is(k.Err, errLargePattern) {
+			return k.Err.Error()
+		}
 		return fmt.Sprintf("is %s; it must have the format %s", shown(k.Got), k.Want)
 	case *kind.Pattern:
 		return fmt.Sprintf("is %s; it must match %s", shown(k.Got), clip(k.Want))

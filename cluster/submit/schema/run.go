@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+
+	"github.com/windrow-dev/windrow/queue"
 )
 
 // Check checks the parameters of a run against the schema of its workflow. It
@@ -28,10 +30,13 @@ func CompileParams(schema []byte) (*Schema, error) {
 	return Compile(schema)
 }
 
+// maxParams limits the text of parameters, in bytes. A run stores even less.
+const maxParams = queue.MaxProposal
+
 // Complete is like Check, for a compiled schema.
 func (s *Schema) Complete(params []byte) ([]byte, error) {
-	if len(params) > MaxChecked {
-		return nil, wrong("params", "has %d bytes; the limit is %d. Pass references to large data", len(params), MaxChecked)
+	if len(params) > maxParams {
+		return nil, wrong("params", "has %d bytes; the limit is %d. Pass references to large data", len(params), maxParams)
 	}
 	var given any
 	if len(params) > 0 {

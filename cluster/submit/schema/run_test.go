@@ -32,7 +32,7 @@ func TestRun(t *testing.T) {
 		`{"day":"2026-01-02","mail":"to"}`:        `params.mail: must be an object, not a string`,
 		`["2026-01-02"]`:                          `params: must be an object with a field for each parameter`,
 		`{"day"`:                                  `params: unexpected EOF`,
-		`{"day":"` + long(MaxChecked) + `"}`:      `params: has 4194314 bytes; the limit is 4194304. Pass references to large data`,
+		`{"day":"` + long(maxParams) + `"}`:       `params: has 1048586 bytes; the limit is 1048576. Pass references to large data`,
 	} {
 		got, err := Check([]byte(sales), []byte(given))
 		text := string(got)

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
@@ -19,6 +21,10 @@ const (
 	MaxSchema = 64 << 10
 	// maxCost limits the evaluations of schemas for one part of a value.
 	maxCost = 1000
+	// maxWeight limits the weight of a schema, and smallWeight is that up to which compiling it
+	// needs little memory.
+	maxWeight   = 8 << 20
+	smallWeight = 256 << 10
 	// maxDigits and maxExponent limit numbers, because they are compared
 	// exactly.
 	maxDigits   = 400
@@ -31,6 +37,9 @@ const dialect = "https://json-schema.org/draft/2020-12/schema"
 // Schema is a compiled schema.
 type Schema struct {
 	compiled *jsonschema.Schema
+	raw      []byte
+	cost     int        // see costOf
+	limiters *sync.Pool // of *limiter
 	// args contains the names of the properties for positional arguments.
 	args []string
 	// input is the name of the property that an input sets if it is not an
@@ -67,7 +76,13 @@ func Compile(raw []byte) (*Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Schema{}
+	switch w := weight(doc, 0); {
+	case w > maxWeight:
+		return nil, errors.New("the schema has too many parts, or they are nested too deeply: share parts with $defs and $ref")
+	case w > smallWeight:
+		defer takeSlot()()
+	}
+	s := &Schema{raw: bytes.Clone(raw), limiters: &sync.Pool{}}
 	if object, ok := doc.(map[string]any); ok {
 		if d, given := object["$schema"]; given && d != dialect {
 			return nil, fmt.Errorf("$schema is %v: use %s, or leave it out", d, dialect)
@@ -76,22 +91,50 @@ func Compile(raw []byte) (*Schema, error) {
 		s.input, _ = object["x-windrow-input"].(string)
 		s.describes = object["x-windrow-check"] == false
 	}
+	if s.compiled, err = compile(doc); err != nil {
+		return nil, err
+	}
+	if s.cost, err = costOf(s.compiled); err != nil {
+		return nil, err
+	}
+	s.object = takesObject(s.compiled)
+	return s, nil
+}
+
+// weight measures the memory that the library needs for a schema, which is up to ten times as many
+// bytes. It stores the path of each part, also in each of its errors.
+func weight(v any, path int) int {
+	n := 200 + path
+	switch v := v.(type) {
+	case []any:
+		for _, e := range v {
+			n += weight(e, path+20)
+		}
+	case map[string]any:
+		for name, e := range v {
+			n += weight(e, path+16+len(name))
+		}
+	}
+	return n
+}
+
+func compile(doc any) (*jsonschema.Schema, error) {
+	p := &patterns{known: map[string]*regexp.Regexp{}}
+	defer func() { *p = patterns{} }()
 	c := jsonschema.NewCompiler()
 	c.UseLoader(noLoader{})
+	c.UseRegexpEngine(p.compile)
 	c.DefaultDraft(jsonschema.Draft2020)
 	c.AssertFormat()
 	const name = "params:///schema"
 	if err := c.AddResource(name, doc); err != nil {
 		return nil, plainly(err, doc)
 	}
-	if s.compiled, err = c.Compile(name); err != nil {
+	compiled, err := c.Compile(name)
+	if err != nil {
 		return nil, plainly(err, doc)
 	}
-	if err := bounded(s.compiled); err != nil {
-		return nil, err
-	}
-	s.object = takesObject(s.compiled)
-	return s, nil
+	return compiled, nil
 }
 
 // plainly converts an error of the library about an invalid schema to a

@@ -1,0 +1,50 @@
+// Package hostile has small requests that would make a node allocate gigabytes, if it did not limit
+// what it computes from them.
+package hostile
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Request is one request to the API.
+type Request struct {
+	Name, Method, Path, Type, Body string
+}
+
+// Requests returns the requests for a namespace that has a task. Some need those before them.
+func Requests(task string) []Request {
+	const nothing, json, yaml = `"tasks":{"a":{"wait":{"for":0}}}`, "application/json", "application/yaml"
+	var all []Request
+	define := func(name, kind, body string) {
+		all = append(all, Request{name, "PUT", "/v1/workflows/hostile", kind, body})
+	}
+	run := func(name, items, rows string) {
+		define(name+", defined", json, `{"params":{"properties":{"rows":{"items":`+items+`}}},`+nothing+`}`)
+		all = append(all, Request{name, "POST", "/v1/workflows/hostile/runs", json, `{"params":{"rows":[` + rows + `]}}`})
+	}
+	run("large defaults", `{"properties":{"pad":{"default":[`+repeat("{}", 20_000)+`]}}}`, repeat("{}", 400))
+	run("many errors for each item", `{"allOf":[`+repeat(`{"type":"string"}`, 900)+`]}`, repeat("0", 2000))
+	run("many wrong items", `{"type":"string"}`, repeat("0", 200_000))
+	define("aliases of a long text", yaml, "a: &x "+strings.Repeat("x", 100_000)+"\nb: ["+repeat("*x", 5000)+"]")
+	define("a long list in YAML", yaml, "a: ["+repeat("0", 1<<20)+"]")
+	call := `{"task":"` + task + `"}`
+	headers := `"defaults":{"headers":{"a":"` + strings.Repeat("x", 16_000) + `"}}`
+	define("defaults of many steps", json, `{`+headers+`,"tasks":{`+numbered(`"s%d":`+call, 10_000)+`}}`)
+	define("defaults of many maps", json, `{`+headers+`,"tasks":{`+numbered(`"s%d":{"task":"`+task+`","map":{"over":[1]}}`, 5000)+`}}`)
+	labels := numbered(`"%0250d":"`+strings.Repeat("x", 250)+`"`, 64)
+	all = append(all, Request{"labels of many calls", "POST", "/v1/canvas", json, `{"labels":{` + labels + `},"group":[` + repeat(call, 20_000) + `]}`})
+	return all
+}
+
+// repeat returns n copies of a text, separated by commas.
+func repeat(text string, n int) string { return strings.Repeat(text+",", n-1) + text }
+
+// numbered is like repeat, but each copy has its number.
+func numbered(format string, n int) string {
+	list := make([]string, n)
+	for i := range list {
+		list[i] = fmt.Sprintf(format, i)
+	}
+	return strings.Join(list, ",")
+}
