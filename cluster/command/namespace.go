@@ -5,18 +5,19 @@ type Quota uint8
 
 // Quotas. Their numbers are stored.
 const (
-	QuotaTasks        Quota = iota // unfinished tasks, and all tasks of unfinished runs
-	QuotaRunning                   // concurrent attempts
-	QuotaBytes                     // size of the arguments and graphs of unfinished tasks and runs, and of all blobs
-	QuotaSchedules                 // schedules
-	QuotaKeys                      // known idempotency keys
-	QuotaThrottleKeys              // known throttle keys
-	QuotaQueues                    // queues
-	QuotaModules                   // versions of modules
-	QuotaDescendants               // tasks that one task or run starts, directly or indirectly
-	QuotaStateKeys                 // keys of the key-value state
-	QuotaStateBytes                // size of these keys and their values
-	Quotas                         // number of quotas
+	QuotaTasks           Quota = iota // unfinished tasks, and all tasks of unfinished runs
+	QuotaRunning                      // concurrent attempts
+	QuotaBytes                        // size of the arguments and graphs of unfinished tasks and runs, and of all blobs
+	QuotaSchedules                    // schedules
+	QuotaKeys                         // known idempotency keys
+	QuotaThrottleKeys                 // known throttle keys
+	QuotaQueues                       // queues
+	QuotaModules                      // versions of modules
+	QuotaDescendants                  // tasks that one task or run starts, directly or indirectly
+	QuotaStateKeys                    // keys of the key-value state
+	QuotaStateBytes                   // size of these keys and their values
+	QuotaDefinitionBytes              // size of all versions of workflows, and of the manifests of modules
+	Quotas                            // number of quotas
 )
 
 // quotas holds the names that users see and the default limits. 0 means no
@@ -25,17 +26,18 @@ var quotas = [Quotas]struct {
 	name     string
 	standard int64
 }{
-	QuotaTasks:        {"tasks", 2_000_000},
-	QuotaRunning:      {"running", 0},
-	QuotaBytes:        {"bytes", 128 << 30},
-	QuotaSchedules:    {"schedules", 5_000},
-	QuotaKeys:         {"idempotency_keys", 4_500_000},
-	QuotaThrottleKeys: {"throttle_keys", 900_000},
-	QuotaQueues:       {"queues", 10_000},
-	QuotaModules:      {"module_versions", 5_000},
-	QuotaDescendants:  {"descendants", 250_000},
-	QuotaStateKeys:    {"state_keys", 100_000},
-	QuotaStateBytes:   {"state_bytes", 1 << 30},
+	QuotaTasks:           {"tasks", 2_000_000},
+	QuotaRunning:         {"running", 0},
+	QuotaBytes:           {"bytes", 128 << 30},
+	QuotaSchedules:       {"schedules", 5_000},
+	QuotaKeys:            {"idempotency_keys", 4_500_000},
+	QuotaThrottleKeys:    {"throttle_keys", 900_000},
+	QuotaQueues:          {"queues", 10_000},
+	QuotaModules:         {"module_versions", 5_000},
+	QuotaDescendants:     {"descendants", 250_000},
+	QuotaStateKeys:       {"state_keys", 100_000},
+	QuotaStateBytes:      {"state_bytes", 1 << 30},
+	QuotaDefinitionBytes: {"definition_bytes", 256 << 20},
 }
 
 // String returns the name that users see.

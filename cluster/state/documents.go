@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
@@ -66,7 +67,8 @@ func (m *Machine) admitDocument(c *command.PutDocument, newest *command.Document
 			return command.Refuse(command.CodeNameTaken, "task_name_taken", name, owner)
 		}
 		if refused = m.quotas.Admit(c.Namespace, command.QuotaModules, int64(m.catalog.Size(c.Kind, c.Namespace).Documents), 1); refused == nil {
-			refused = m.admitBlob(c.Namespace)
+			refused = cmp.Or(m.admitBlob(c.Namespace),
+				m.quotas.AdmitDefinition(c.Namespace, definitionBytes(m.catalog, m.quotas, c.Namespace), int64(len(c.Body))))
 		}
 	}
 	if refused != nil {

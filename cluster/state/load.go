@@ -233,7 +233,7 @@ func (m *Machine) loadDocument(key, v []byte, scan Scan) error {
 	m.runs.plans[p.id] = p
 	err = m.loadPlan(p, scan, nil)
 	p.complete(d.Workflow)
-	m.countNodes(d.Namespace, p.size())
+	m.countNodes(d.Namespace, p, 1)
 	return err
 }
 

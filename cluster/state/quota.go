@@ -204,10 +204,19 @@ func (m *Machine) admitWorkflowNodes(namespace string, more int) *command.Result
 	return nil
 }
 
-// countNodes changes the recorded number of workflow nodes.
-func (m *Machine) countNodes(namespace string, nodes int) {
-	m.runs.planNodes += nodes
-	m.quotas.Add(namespace, quota.Amounts{Nodes: int64(nodes)})
+// countNodes adds the plan of a workflow to the usage (by = 1) or removes it (by = -1).
+func (m *Machine) countNodes(namespace string, p *plan, by int) {
+	m.runs.planNodes += by * p.size()
+	m.quotas.Add(namespace, quota.Amounts{Nodes: int64(by * p.size()), GraphBytes: int64(by) * p.bytes})
+}
+
+// definitionBytes returns what a namespace uses of command.QuotaDefinitionBytes.
+func definitionBytes(documents *catalog.Catalog, quotas *quota.Table, namespace string) int64 {
+	if namespace == "" { // the built-in tasks
+		return 0
+	}
+	bodies := documents.Size(command.KindModule, namespace).Bytes + documents.Size(command.KindWorkflow, namespace).Bytes
+	return int64(bodies) + quotas.Of(namespace).GraphBytes
 }
 
 // admitMeta refuses a run whose metadata has no room in memory. The quota for bytes is

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -355,14 +356,14 @@ func spacesOf(m *Machine, b *strings.Builder) {
 	}
 }
 
-// A waiting run of a workflow without nodes uses nothing, so its namespace has no usage
-// record.
+// A waiting run of a workflow without nodes uses nothing, so its namespace uses only
+// the definition.
 func TestQuotas_runWithoutTasksUsesNothing(t *testing.T) {
 	r := newFlowRig(t, command.WorkflowOptions{})
 	r.do(&command.ControlWorkflowRuns{Namespace: "default", Workflow: "etl", Action: command.ActionPause})
 	r.start(1)
 	r.want(1, workflow.Queued)
-	if s := r.m.quotas.Of("default"); r.m.quotas.Has("default") {
+	if s := r.m.quotas.Of("default"); s.Amounts != (quota.Amounts{GraphBytes: s.GraphBytes}) {
 		t.Errorf("usage %+v", *s)
 	}
 }

@@ -103,3 +103,26 @@ func TestKeys_workCanBeEndedAtTheirLimit(t *testing.T) {
 		t.Error("the task was not revoked")
 	}
 }
+
+func TestQuota_limitsStoredDefinitions(t *testing.T) {
+	for _, q := range []command.Quota{command.QuotaDefinitionBytes, command.QuotaBytes} {
+		r := newRig(t)
+		r.limits("default", map[command.Quota]int64{q: 25_000})
+		put := func(kind string, n byte) Applied {
+			c := &command.PutDocument{Kind: kind, Namespace: "default", Name: string('a' + rune(n)), Digest: "sha256:01", Body: make([]byte, 10_000)}
+			if kind == command.KindWorkflow {
+				c.Workflow = &command.WorkflowOptions{Plan: queue.ID{0, 0, 0, 0, 0, 9, 0x70, 0, 0x80, 0, 0, n}}
+				c.Graph = &command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, Nodes: []command.GraphNode{step("a")}}
+			}
+			return r.entry(c)
+		}
+		put(command.KindWorkflow, 1)
+		put(command.KindModule, 2)
+		refuses(t, put(command.KindWorkflow, 3), command.CodeQuota, q)
+		refuses(t, put(command.KindModule, 3), command.CodeQuota, q)
+		r.do(&command.DeleteDocument{Kind: command.KindWorkflow, Namespace: "default", Name: "b"})
+		if got := put(command.KindWorkflow, 3).Results[0]; got.Code != command.OK {
+			t.Errorf("after a workflow was deleted: %+v", got)
+		}
+	}
+}

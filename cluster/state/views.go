@@ -367,6 +367,7 @@ func (m *Machine) namespaceView(name string) command.NamespaceView {
 	v.Used[command.QuotaStateKeys], v.Used[command.QuotaStateBytes] = s.StateKeys, s.StateBytes
 	v.Used[command.QuotaRunning] = int64(m.matching.Assigned(name))
 	v.Used[command.QuotaSchedules] = int64(m.catalog.Size(command.KindSchedule, name).Documents)
+	v.Used[command.QuotaDefinitionBytes] = definitionBytes(m.catalog, m.quotas, name)
 	v.Used[command.QuotaKeys] = m.idem.Count(name)
 	v.Used[command.QuotaThrottleKeys] = m.throttles.Count(name)
 	v.Used[command.QuotaQueues] = int64(m.matching.ReadyQueueCount(name))

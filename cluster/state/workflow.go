@@ -93,7 +93,7 @@ func (m *Machine) admitWorkflow(c *command.PutDocument) (*plan, *command.Result)
 		return nil, refused
 	}
 	m.runs.plans[p.id] = p
-	m.countNodes(c.Namespace, p.size())
+	m.countNodes(c.Namespace, p, 1)
 	return p, nil
 }
 
@@ -104,7 +104,8 @@ func (m *Machine) admitPlanSize(c *command.PutDocument, p *plan) *command.Result
 	if n := p.nameSize(); p.dependsOnPast && n > queue.MaxNodeNames {
 		return command.Refuse(command.CodeTooLarge, "node_names_too_large", c.Name, n>>10, queue.MaxNodeNames>>10)
 	}
-	return m.admitWorkflowNodes(c.Namespace, p.size())
+	return cmp.Or(m.admitWorkflowNodes(c.Namespace, p.size()),
+		m.quotas.AdmitDefinition(c.Namespace, definitionBytes(m.catalog, m.quotas, c.Namespace), int64(len(c.Body))+p.bytes))
 }
 
 // storeWorkflow stores the version for which admitWorkflow returned the plan.
@@ -127,7 +128,7 @@ func (m *Machine) releasePlan(namespace string, p *plan) {
 		return
 	}
 	delete(m.runs.plans, p.id)
-	m.countNodes(namespace, -p.size())
+	m.countNodes(namespace, p, -1)
 	m.entry.Charge(p.size())
 	m.dropPlan(p)
 }
@@ -187,7 +188,7 @@ func (m *Machine) retirePlan(d *command.Document) {
 		return
 	}
 	delete(m.runs.plans, p.id)
-	m.countNodes(d.Namespace, -p.size())
+	m.countNodes(d.Namespace, p, -1)
 	m.entry.Charge(p.size())
 	m.blobs.Unref(p.namespace, p.blobs)
 	m.entry.ExpireRun(m.entry.After(entry.AddTime(d.Workflow.TTL, planGrace)), p.id, 0)

@@ -7,7 +7,7 @@ type Namespace struct {
 	Stopped     bool   `json:"stopped"`
 	// Quotas are keyed by name: tasks, running, bytes, schedules,
 	// idempotency_keys, throttle_keys, queues, module_versions, descendants,
-	// state_keys, state_bytes.
+	// state_keys, state_bytes, definition_bytes.
 	Quotas map[string]Quota `json:"quotas"`
 	// More reports that a stop with revoke left unfinished work. Repeat the
 	// request.

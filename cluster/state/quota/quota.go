@@ -15,7 +15,7 @@ type Amounts struct {
 	ReservedTasks, ReservedBytes int64 // kept free for nodes
 	StateKeys, StateBytes        int64 // see command.QuotaStateKeys
 	Plans                        int64 // size of its schedules' definitions, in bytes
-	Nodes                        int64 // nodes in its workflows
+	Nodes, GraphBytes            int64 // of its workflows
 	Meta                         int64 // see queue.MaxOpenMeta
 	Assets                       int64 // assets with events
 	Live                         int64 // unfinished tasks, without dead letters
@@ -55,6 +55,7 @@ func (t *Table) Add(namespace string, by Amounts) {
 		u.ReservedTasks, u.ReservedBytes = u.ReservedTasks+by.ReservedTasks, u.ReservedBytes+by.ReservedBytes
 		u.StateKeys, u.StateBytes = u.StateKeys+by.StateKeys, u.StateBytes+by.StateBytes
 		u.Plans, u.Nodes, u.Meta, u.Assets = u.Plans+by.Plans, u.Nodes+by.Nodes, u.Meta+by.Meta, u.Assets+by.Assets
+		u.GraphBytes += by.GraphBytes
 		u.Live, u.Blocked, u.Expiring = u.Live+by.Live, u.Blocked+by.Blocked, u.Expiring+by.Expiring
 	})
 }
@@ -83,4 +84,10 @@ func (t *Table) Admit(namespace string, q command.Quota, used, more int64) *comm
 		return nil
 	}
 	return command.Refuse(command.CodeQuota, "quota_exceeded", q, namespace, used, limit, more)
+}
+
+// AdmitDefinition is Admit for a version of a workflow or a module. Definitions are stored, too, so
+// they cannot exceed a lower quota for bytes either.
+func (t *Table) AdmitDefinition(namespace string, used, more int64) *command.Result {
+	return cmp.Or(t.Admit(namespace, command.QuotaDefinitionBytes, used, more), t.Admit(namespace, command.QuotaBytes, used, more))
 }

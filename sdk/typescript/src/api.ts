@@ -763,7 +763,7 @@ export interface Namespace {
   name: string;
   description?: string;
   stopped: boolean;
-  /** `quotas` are keyed by name: tasks, running, bytes, schedules, idempotency_keys, throttle_keys, queues, module_versions, descendants, state_keys, state_bytes. */
+  /** `quotas` are keyed by name: tasks, running, bytes, schedules, idempotency_keys, throttle_keys, queues, module_versions, descendants, state_keys, state_bytes, definition_bytes. */
   quotas: Record<string, Quota>;
   /** `more` reports that a stop with revoke left unfinished work. Repeat the request. */
   more?: boolean;
