@@ -13,6 +13,7 @@ var Sentences = []Sentence{
 	{"cancelled_before_start", "", "the run was cancelled before this task started"},
 	{"child_run_refused", "cause", "cannot start a child run: %s"},
 	{"debounced", "task key", "replaced by task %s, a newer call with debounce key %q"},
+	{"ends_the_leader", "", "the leader crashed while it worked on this task, and would crash again: pass smaller values, and report this as a bug"},
 	{"expired", "", "expired before it started"},
 	{"marked_failed", "", "marked as failed by a user"},
 	{"not_chosen", "task", "not chosen by task %s"},

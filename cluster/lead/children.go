@@ -2,9 +2,11 @@ package lead
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/lead/poison"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/tracing"
 	"github.com/windrow-dev/windrow/queue"
@@ -19,7 +21,11 @@ func (t *term) taskResults(ctx context.Context, results []workerproto.Result) (o
 	for i := range results {
 		r := command.TaskResult{ID: results[i].ID, Fence: results[i].Fence, Outcome: results[i].Outcome, Blobs: results[i].Blobs}
 		if len(r.Outcome.Children) > 0 {
-			err := t.addChildren(ctx, &r)
+			err := t.cfg.Poison.Run("children-"+r.ID.String(), false, func() error { return t.addChildren(ctx, &r) })
+			if errors.Is(err, poison.ErrPoison) {
+				r.Outcome.Children, err = nil, nil
+				fail(&r, poisonError())
+			}
 			if ctx.Err() != nil {
 				return nil, nil, ctx.Err()
 			}

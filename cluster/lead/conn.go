@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/lead/poison"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
@@ -351,5 +352,9 @@ func (t *term) payload(a *state.Assigned) ([]byte, error) {
 	if err != nil || p.Blob != "" {
 		return raw, err
 	}
-	return raw, t.cfg.Submitter.CheckArguments(t.ctx, a.Spec, &p)
+	err = t.cfg.Poison.Run("arguments-"+a.ID.String(), false, func() error { return t.cfg.Submitter.CheckArguments(t.ctx, a.Spec, &p) })
+	if errors.Is(err, poison.ErrPoison) {
+		err = &queue.PermanentError{Err: poisonError()}
+	}
+	return raw, err
 }

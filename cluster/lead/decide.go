@@ -2,6 +2,7 @@ package lead
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/lead/decide"
+	"github.com/windrow-dev/windrow/cluster/lead/poison"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -43,6 +45,7 @@ type decider struct {
 	notifier      *runNotifier
 	lists         chan struct{} // permits one large list of a map node
 	work          sync.WaitGroup
+	inherited     map[decisionKey]bool // open at the start of the term; it does not change afterwards
 
 	mu        sync.Mutex
 	drained   *sync.Cond // signals that made has room
@@ -105,6 +108,10 @@ func (d *decider) wakeUp() {
 
 func (d *decider) run(ctx context.Context) {
 	defer d.work.Wait()
+	d.inherited = map[decisionKey]bool{}
+	for _, v := range d.cfg.Machine.Deciding() {
+		d.inherited[turnOf(&v)] = true
+	}
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	for {
@@ -193,11 +200,20 @@ func (d *decider) decide(ctx context.Context) {
 	}
 }
 
-func (d *decider) decision(ctx context.Context, v *queue.View) (*command.Decide, error) {
-	if asked(v) {
-		return d.node(ctx, v)
+func (d *decider) decision(ctx context.Context, v *queue.View) (c *command.Decide, err error) {
+	t := turnOf(v)
+	err = d.cfg.Poison.Run(fmt.Sprintf("decision-%s-%d", t.id, t.n), d.inherited[t], func() (err error) {
+		if asked(v) {
+			c, err = d.node(ctx, v)
+		} else {
+			c, err = d.replaced(ctx, v)
+		}
+		return err
+	})
+	if errors.Is(err, poison.ErrPoison) {
+		return &command.Decide{ID: t.id, Resumes: t.n, Outcome: queue.Outcome{Error: poisonError()}}, nil
 	}
-	return d.replaced(ctx, v)
+	return c, err
 }
 
 // propose proposes all prepared decisions. Decisions that are made meanwhile wait for

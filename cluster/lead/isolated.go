@@ -46,3 +46,6 @@ func failedDecision(c *command.Decide, r *command.Result) (preparedDecision, boo
 	d := &command.Decide{ID: c.ID, Resumes: c.Resumes, Outcome: isolatedError(r.Detail)}
 	return limitSize(d), true
 }
+
+// poisonError is the error of a task on which the leader cannot work without dying.
+func poisonError() *queue.Error { return queue.NewError(queue.ErrFatal, "ends_the_leader") }

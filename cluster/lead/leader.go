@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/lead/poison"
 	"github.com/windrow-dev/windrow/cluster/lead/tasktrace"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -64,7 +65,7 @@ type Payloads interface {
 	FailedAttempt(task *queue.View, e *queue.Error) (json.RawMessage, error)
 }
 
-// Config holds what a leader works with. BlobSize, WaitIdle, Awaited, Services and Traces are optional.
+// Config holds what a leader works with. BlobSize, WaitIdle, Awaited, Services, Poison and Traces are optional.
 type Config struct {
 	Machine   Machine
 	Proposer  submit.Proposer
@@ -87,6 +88,8 @@ type Config struct {
 	Now    func() int64
 	Logger *slog.Logger
 	Traces *tasktrace.Recorder
+	// Poison runs everything that the leader computes from the data of one task.
+	Poison *poison.Detector
 }
 
 // Leader does the work of a leader while its node leads.

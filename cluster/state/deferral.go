@@ -289,6 +289,9 @@ func (m *Machine) Deciding() []queue.View {
 	defer m.mu.RUnlock()
 	var out []queue.View
 	for _, t := range m.tasks.deciding { // order: sorted below
+		if m.quotas.Of(t.spec.Namespace).Stopped {
+			continue // so that operators can stop decisions that harm the leader
+		}
 		v := t.view()
 		v.WaitsFor = m.waitsFor(t)
 		out = append(out, v)

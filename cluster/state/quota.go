@@ -133,6 +133,9 @@ func (m *Machine) applyNamespace(name string, d *command.Document) {
 	if stopped && !was && m.effects != nil {
 		m.stopRunning()
 	}
+	if was && !stopped && m.effects != nil {
+		m.effects.Decide = true
+	}
 }
 
 // moduleStopped reports whether a module is stopped, so that none of its tasks

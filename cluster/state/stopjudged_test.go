@@ -10,7 +10,7 @@ import (
 
 // If a namespace is stopped after a node's attempt has succeeded, the node
 // keeps its result. This also applies if the leader still has to evaluate the
-// result.
+// result, which it does once the namespace is resumed.
 func TestStop_keepsResultsOfDecidedNodes(t *testing.T) {
 	a := step("a")
 	a.Decide = command.DecideAfterTask
@@ -19,6 +19,7 @@ func TestStop_keepsResultsOfDecidedNodes(t *testing.T) {
 	r.do(&command.PutDocument{Kind: command.KindNamespace, Name: "default", Attributes: command.Attributes{Paused: true}, Body: (&command.Namespace{}).Body()})
 	r.complete(r.worker, held, done("1"))
 	r.reload()
+	r.do(&command.DeleteDocument{Kind: command.KindNamespace, Name: "default"})
 	asked := r.m.Deciding()
 	if len(asked) != 1 {
 		t.Fatalf("the leader is not asked about the result: the task is %s", r.stateOf(held.ID))

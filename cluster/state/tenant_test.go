@@ -126,3 +126,25 @@ func TestQuota_limitsStoredDefinitions(t *testing.T) {
 		}
 	}
 }
+
+// gate stores a workflow with one node that waits for a decision, and starts a run.
+func (r *rig) gate(assignees ...string) (run queue.ID) {
+	node := step("gate")
+	node.Decide = command.DecideBeforeTask
+	r.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: "default", Name: "gated", Digest: "1", Body: []byte("{}"),
+		Workflow: &command.WorkflowOptions{Plan: runNo(1), TTL: 1e12},
+		Graph:    &command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, Nodes: []command.GraphNode{node}}})
+	r.do(&command.StartRun{Namespace: "default", Workflow: "gated", ID: runNo(2)})
+	return runNo(2)
+}
+
+func TestDecisions_waitWhileTheNamespaceIsStopped(t *testing.T) {
+	r := newRig(t)
+	r.gate()
+	for _, stopped := range []bool{true, false} {
+		a := r.do(&command.PutDocument{Kind: command.KindNamespace, Name: "default", Attributes: command.Attributes{Paused: stopped}})
+		if open := r.m.Deciding(); (len(open) == 0) != stopped || a.Effects.Decide == stopped {
+			t.Errorf("stopped is %v: %d decisions, and the leader is woken: %v", stopped, len(open), a.Effects.Decide)
+		}
+	}
+}

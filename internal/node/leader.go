@@ -3,11 +3,13 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/lead"
+	"github.com/windrow-dev/windrow/cluster/lead/poison"
 	"github.com/windrow-dev/windrow/cluster/lead/workerstream"
 	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/cluster/scheduler"
@@ -22,6 +24,10 @@ import (
 // openLeader creates the leader, which works only while this node leads. It must exist
 // before the cluster node, which passes all log entries to it.
 func (n *Node) openLeader(context.Context) error {
+	detector, err := poison.Open(n.folder.Path("leader"), n.log)
+	if err != nil {
+		return fmt.Errorf("read what the leader was working on: %w", err)
+	}
 	machine, proposer, sender := n.currentMachine(), n.server.AsLeader(), n.httpSender()
 	now := func() int64 { return n.cluster.Clock().Now() }
 	schedules := &scheduler.Config{Machine: machine, Runs: n.replica, Proposer: proposer, Now: now, Tracer: n.tracer}
@@ -33,7 +39,7 @@ func (n *Node) openLeader(context.Context) error {
 		BlobSize: n.blobs.Size,
 		WaitIdle: func(ctx context.Context) { n.replica.Store().WaitIdle(ctx) },
 		Awaited:  n.replica.Awaited,
-		Now:      now, Logger: n.log, Traces: n.taskTraces(machine, now),
+		Now:      now, Logger: n.log, Traces: n.taskTraces(machine, now), Poison: detector,
 		Services: func(log *slog.Logger) []lead.Service {
 			return []lead.Service{scheduler.New(schedules, log), scheduler.NewBackfiller(schedules, log), webhook.NewDispatcher(webhooks, log)}
 		},
