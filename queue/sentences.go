@@ -58,6 +58,7 @@ var Sentences = []Sentence{
 	{"idempotency_key_reused", "", "this Idempotency-Key was used for another request: use a new key for a new request"},
 	{"isolated", "index", "the command made the state machine panic and was not carried out: log entry %d is isolated"},
 	{"manifest_refused", "kind name cause", "%s %q: %s"},
+	{"mark_not_assigned", "node", "only an assignee can mark approval %s: ask one to answer it, or cancel the run"},
 	{"module_changed", "module", "module %q was changed by another upload; upload it again"},
 	{"module_in_use", "tasks module", "%d unfinished tasks use module %q: wait for them or revoke them first"},
 	{"module_stopped", "module", "module %q is stopped and accepts no new work: resume it with: windrow module resume %[1]s"},

@@ -86,10 +86,11 @@ func (h *Handlers) nodeEndpoints() []endpoint.Endpoint {
 			Body:    endpoint.Of[wire.Clear]().AsOptional().WithExample(endpoint.Object{"downstream": true}),
 			Replies: endpoint.Replies(200, "The cleared nodes.", endpoint.Of[wire.Cleared]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
 		{Method: "POST", Path: "/v1/runs/:id/tasks/:node/mark", Do: h.markNode, Tag: "runs", Needs: auth.Operate, Summary: "Set the state of a node",
-			About:   "Overrides the node's state. Downstream nodes use the new state.",
+			About:   "Overrides the node's state. Downstream nodes use the new state. Only an assignee can mark an approval that has assignees.",
 			Traits:  endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
 			Body:    endpoint.Of[wire.Mark]().WithExample(endpoint.Object{"state": "success"}),
-			Replies: endpoint.Replies(200, "The node, and the state of the run.", endpoint.Of[wire.Cleared]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
+			Replies: endpoint.Replies(200, "The node, and the state of the run.", endpoint.Of[wire.Cleared]()),
+			Codes:   []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeNotAssigned}},
 		{Method: "POST", Path: "/v1/runs/:id/tasks/:node/answer", Do: h.answerNode, Tag: "runs", Needs: auth.Submit, Summary: "Answer an approval",
 			About: "The body is the answer: any JSON that matches the approval's form. It becomes the node's result. If the approval has assignees, " +
 				"only they can answer. With the administrator's token or without authentication, the header X-Windrow-User must name one of them.",

@@ -245,7 +245,8 @@ func (h *Handlers) markNode(req *endpoint.Request) error {
 		return err
 	}
 	repeat := dag.Repeat{FailedOnly: true} // a mark never makes a map repeat its successful items
-	mark := &command.ClearNodes{Nodes: []uint32{n}, Mark: state, DecisionState: repeat.DecisionState(), Interrupted: v.Interrupted(), Idem: req.Idempotency}
+	mark := &command.ClearNodes{Nodes: []uint32{n}, Mark: state, DecisionState: repeat.DecisionState(), Interrupted: v.Interrupted(), Idem: req.Idempotency,
+		By: req.User()}
 	out, err := h.setNodes(req, &v, mark)
 	if err != nil {
 		return err

@@ -54,6 +54,8 @@ type GraphNode struct {
 	// Starts names the module whose task a map or a loop repeats, or the workflow that the node
 	// starts. It is zero for other nodes.
 	Starts DocumentVersion
+	// Assignees lists the only users who can mark the node, because only they can answer it.
+	Assignees []string
 }
 
 // DecisionPoint selects when the leader decides about a node.
@@ -108,6 +110,7 @@ const (
 	moreSetup = 1 << iota
 	moreTeardown
 	moreStarts
+	moreAssignees
 )
 
 // minNode is the length of the shortest encoded node.
@@ -207,7 +210,7 @@ func (n *GraphNode) write(w *Writer) {
 	if n.From != workflow.NoNode {
 		flags |= nodeFrom
 	}
-	if n.Decide != 0 || n.Setup || n.Teardown || n.Past != 0 || len(n.RequiredSetups)+len(n.Logic)+len(n.Outlets) > 0 ||
+	if n.Decide != 0 || n.Setup || n.Teardown || n.Past != 0 || len(n.RequiredSetups)+len(n.Logic)+len(n.Outlets)+len(n.Assignees) > 0 ||
 		n.Deadline != 0 || n.Starts != (DocumentVersion{}) {
 		flags |= nodeMore
 	}
@@ -280,6 +283,9 @@ func (n *GraphNode) writeMore(w *Writer) {
 	if n.Starts != (DocumentVersion{}) {
 		flags |= moreStarts
 	}
+	if len(n.Assignees) > 0 {
+		flags |= moreAssignees
+	}
 	w.Byte(flags)
 	w.Byte(byte(n.Decide))
 	w.Byte(byte(n.Past))
@@ -290,6 +296,9 @@ func (n *GraphNode) writeMore(w *Writer) {
 	if flags&moreStarts != 0 {
 		n.Starts.Write(w)
 	}
+	if flags&moreAssignees != 0 {
+		w.Strings(n.Assignees)
+	}
 }
 
 func (n *GraphNode) readMore(r *Reader) {
@@ -299,5 +308,8 @@ func (n *GraphNode) readMore(r *Reader) {
 	n.Outlets, n.Deadline = r.Strings(), r.Int()
 	if flags&moreStarts != 0 {
 		n.Starts.Read(r)
+	}
+	if flags&moreAssignees != 0 {
+		n.Assignees = r.Strings()
 	}
 }

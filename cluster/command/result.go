@@ -37,6 +37,7 @@ const (
 	CodeQuota            Code = "quota_exceeded"
 	CodeNamespaceStop    Code = "namespace_stopped"
 	CodeModuleStop       Code = "module_stopped"
+	CodeNotAssigned      Code = "not_assigned"
 	CodeNotNumber        Code = "not_a_number"
 	// CodeIsolated reports that the command made the state machine panic. It
 	// changed nothing.

@@ -62,6 +62,8 @@ type ClearNodes struct {
 	// Interrupted lists the nodes that are revoked although no user has revoked
 	// their task, in ascending order. A mark releases no other revoked nodes.
 	Interrupted []uint32
+	// By is the name of the person or the token that marks the nodes.
+	By string
 }
 
 // EndedRun holds the data that the machine does not keep for an ended run.
@@ -207,6 +209,7 @@ func (c *ClearNodes) write(w *Writer) {
 	c.Idem.write(w)
 	w.Bytes(c.DecisionState)
 	w.Numbers(c.Interrupted)
+	w.String(c.By)
 }
 
 func (c *ClearNodes) read(r *Reader) {
@@ -219,7 +222,7 @@ func (c *ClearNodes) read(r *Reader) {
 	}
 	c.Idem = readIdem(r)
 	c.DecisionState = r.Bytes()
-	c.Interrupted = r.Numbers()
+	c.Interrupted, c.By = r.Numbers(), r.String()
 }
 
 func (c *Answer) write(w *Writer) {

@@ -18,8 +18,8 @@ import (
 // state if the command has a mark. It reopens a run that has ended.
 func (m *Machine) clearNodes(c *command.ClearNodes) command.Result {
 	r := m.runs.byID[c.ID]
-	if r != nil {
-		if refused := wornOut(r.clears(), c); refused != nil {
+	if r != nil && r.namespace == c.Namespace {
+		if refused := cmp.Or(wornOut(r.clears(), c), r.plan.admitMark(c)); refused != nil {
 			return *refused
 		}
 	}
@@ -81,6 +81,16 @@ func wornOut(clears map[uint32]uint32, c *command.ClearNodes) *command.Result {
 	for _, n := range c.Nodes {
 		if clears[n] >= workflow.MaxClears {
 			return command.Refuse(command.CodeConflict, "too_many_clears", c.ID, workflow.MaxClears)
+		}
+	}
+	return nil
+}
+
+// admitMark refuses to mark an approval for somebody who could not answer it.
+func (p *plan) admitMark(c *command.ClearNodes) *command.Result {
+	for _, n := range c.Nodes {
+		if assignees := p.assignees[n]; c.Mark != 0 && len(assignees) > 0 && !slices.Contains(assignees, c.By) {
+			return command.Refuse(command.CodeNotAssigned, "mark_not_assigned", p.names[n])
 		}
 	}
 	return nil
@@ -201,7 +211,7 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 		return nil, command.Refuse(command.CodeConflict, "run_mismatch", c.ID)
 	}
 	code, refused := m.chooseCode(v.Namespace, p, nil)
-	if refused := cmp.Or(refused, m.admitStopped(v.Namespace, p.specs), m.admitWorkflowRun(v.Namespace, p, p.specs, v.Meta)); refused != nil {
+	if refused := cmp.Or(p.admitMark(c), refused, m.admitStopped(v.Namespace, p.specs), m.admitWorkflowRun(v.Namespace, p, p.specs, v.Meta)); refused != nil {
 		return nil, refused
 	}
 	l := m.runs.runQueueOf(runQueueName{v.Namespace, v.Workflow, v.Backfill})

@@ -139,6 +139,7 @@ func (w *goldenWriter) children(s queue.Fence) {
 func (w *goldenWriter) suspension() {
 	node := step("a")
 	node.Decide, node.Starts = command.DecideBeforeTask, command.DocumentVersion{Kind: command.KindModule, Name: "mod", Version: 1}
+	node.Assignees = []string{"ann"}
 	specs := []queue.Spec{queue.DefaultSpec(storySpace, "mod", "main")}
 	w.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: storySpace, Name: "waits", Digest: "1", Body: []byte("{}"),
 		Workflow: &command.WorkflowOptions{Plan: w.id(), TTL: 1e9}, Graph: &command.GraphPart{Specs: specs, Nodes: []command.GraphNode{node}}})
@@ -159,6 +160,12 @@ func (w *goldenWriter) suspension() {
 	run = w.id() // the leader's errors can have reasons, too
 	w.do(&command.StartRun{Namespace: storySpace, Workflow: "waits", ID: run})
 	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Outcome: queue.Outcome{Error: queue.NewError(queue.ErrDependency, "replacement_cancelled", run)}})
+	run = w.id()
+	w.do(&command.StartRun{Namespace: storySpace, Workflow: "waits", ID: run})
+	w.attempt(&command.ClearNodes{Namespace: storySpace, ID: run, Nodes: []uint32{0}, Mark: queue.Success, By: "bob"})
+	w.do(&command.ClearNodes{Namespace: storySpace, ID: run, Nodes: []uint32{0}, Mark: queue.Success, By: "ann"})
+	w.do(&command.ClearNodes{Namespace: storySpace, ID: run, Nodes: []uint32{0}, Ended: endedOf(w.sink, w.m, run), DecisionState: []byte("{}")})
+	w.do(&command.ControlRun{Namespace: storySpace, ID: run, Action: command.ActionCancel})
 }
 
 // names calls a task by its full name, and passes its id on to a second one.

@@ -35,6 +35,7 @@ type plan struct {
 	sorted        []string                  // the same in alphabetical order, computed on demand
 	places        []uint32                  // position of each node in sorted
 	outlets       map[uint32][]string       // assets that each node produces
+	assignees     map[uint32][]string       // of the approvals that have some
 	dependsOnPast bool                      // some nodes depend on the previous run
 }
 
@@ -130,6 +131,12 @@ func (m *Machine) addPart(p *plan, part *command.GraphPart) error {
 					p.outlets = map[uint32][]string{}
 				}
 				p.outlets[uint32(len(p.names)-1)] = n.Outlets
+			}
+			if len(n.Assignees) > 0 {
+				if p.assignees == nil {
+					p.assignees = map[uint32][]string{}
+				}
+				p.assignees[uint32(len(p.names)-1)] = n.Assignees
 			}
 		}
 		if n.Kind == workflow.Map || p.shared { // it has several tasks

@@ -130,7 +130,7 @@ func TestQuota_limitsStoredDefinitions(t *testing.T) {
 // gate stores a workflow with one node that waits for a decision, and starts a run.
 func (r *rig) gate(assignees ...string) (run queue.ID) {
 	node := step("gate")
-	node.Decide = command.DecideBeforeTask
+	node.Decide, node.Assignees = command.DecideBeforeTask, assignees
 	r.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: "default", Name: "gated", Digest: "1", Body: []byte("{}"),
 		Workflow: &command.WorkflowOptions{Plan: runNo(1), TTL: 1e12},
 		Graph:    &command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, Nodes: []command.GraphNode{node}}})
@@ -146,5 +146,23 @@ func TestDecisions_waitWhileTheNamespaceIsStopped(t *testing.T) {
 		if open := r.m.Deciding(); (len(open) == 0) != stopped || a.Effects.Decide == stopped {
 			t.Errorf("stopped is %v: %d decisions, and the leader is woken: %v", stopped, len(open), a.Effects.Decide)
 		}
+	}
+}
+
+func TestMark_ofAnApprovalNeedsAnAssignee(t *testing.T) {
+	r := newRig(t)
+	mark := &command.ClearNodes{Namespace: "default", ID: r.gate("ann"), Nodes: []uint32{0}}
+	for range 2 { // the second time, the run has ended
+		for _, mark.Mark = range []queue.State{queue.Success, queue.Skipped, queue.Failure} {
+			mark.By = "bob"
+			r.answers(mark, command.CodeNotAssigned)
+		}
+		if _, open := r.m.runs.byID[mark.ID]; open != (mark.Ended == nil) {
+			t.Fatal("a refused mark has ended or reopened the run")
+		}
+		mark.By = "ann"
+		r.answers(mark, command.OK)
+		r.m.WriteChanges()
+		mark.Ended = endedOf(r.sink, r.m, mark.ID)
 	}
 }

@@ -2,6 +2,7 @@ package submit
 
 import (
 	"encoding/json"
+	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
@@ -40,7 +41,7 @@ func (c *partSplitter) last(size int) *command.GraphPart {
 func (c *partSplitter) node(g command.GraphNode) uint32 {
 	call := &g.Call
 	size := nodeOverhead + len(g.Name) + 2*len(g.Ups) + len(g.Logic) + len(g.Starts.Name) + 5*len(g.RequiredSetups) + callSize(call)
-	for _, name := range g.Outlets {
+	for _, name := range slices.Concat(g.Outlets, g.Assignees) {
 		size += len(name) + 2
 	}
 	p := c.last(size)

@@ -131,6 +131,9 @@ func (w *Workflow) addNode(ctx context.Context, s *definition.Node) error {
 		if n.Logic, err = json.Marshal(s.Rules); err != nil {
 			return err
 		}
+		if s.Rules.Answer != nil {
+			n.Assignees = s.Rules.Answer.Assignees
+		}
 	}
 	g.parts.node(n)
 	g.leaves = g.leaves[:at]
