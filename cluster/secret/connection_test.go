@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/keyring"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -110,4 +111,22 @@ func testKeys(t *testing.T) *keyring.Keyring {
 		t.Fatal(err)
 	}
 	return k
+}
+
+func TestStore_workflowsOfAModuleGetOnlyItsConnections(t *testing.T) {
+	s := &Store{Log: slog.New(slog.DiscardHandler), Documents: documents{
+		command.KindConnection + "/payroll": command.Connection{Type: "http", Modules: []string{"windrow", "salaries"}},
+		command.KindWorkflow + "/own":       submit.WorkflowDoc{Module: "salaries"},
+		command.KindWorkflow + "/foreign":   submit.WorkflowDoc{Module: "stranger"},
+		command.KindWorkflow + "/stored":    submit.WorkflowDoc{},
+	}}
+	for name, allowed := range map[string]bool{"own": true, "stored": true, "foreign": false, "deleted": false} {
+		by, err := s.WorkflowStarter("default", name, 1)
+		if by != nil {
+			err = s.CheckStarter("default", by, "payroll")
+		}
+		if (err == nil) != allowed {
+			t.Errorf("workflow %s: %v", name, err)
+		}
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -115,9 +116,33 @@ func notNamed(name string) error {
 	return fmt.Errorf(`the task does not name connection %q: add connections=["%s"] to it`, name, name)
 }
 
-// CheckStarter returns an error if a task cannot use a connection itself. Built-in tasks that
+// WorkflowStarter returns the module that has declared a workflow, or nil if a user has stored it.
+func (s *Store) WorkflowStarter(namespace, name string, version uint32) (*submit.Starter, error) {
+	key := documentKey{command.KindWorkflow, namespace, name, version}
+	return s.starters.get(s.Documents, key, func(r *reader) (*submit.Starter, error) {
+		d, ok := r.document(key)
+		if !ok {
+			return nil, fmt.Errorf("workflow %s was deleted", name)
+		}
+		doc, err := submit.ReadWorkflow(&d)
+		if err != nil || doc.Module == "" {
+			return nil, err
+		}
+		return &submit.Starter{Module: doc.Module}, nil
+	})
+}
+
+// CheckStarter returns an error if code cannot use a connection itself. Built-in tasks that
 // it starts cannot use the connection either.
-func (s *Store) CheckStarter(starter *queue.Spec, name string) error {
+func (s *Store) CheckStarter(namespace string, by *submit.Starter, name string) error {
+	starter := &queue.Spec{Namespace: namespace, Module: by.Module, Task: by.Task, Version: by.Version}
+	switch {
+	case by.Module == queue.Builtin:
+		return errors.New("a built-in task has started this one without waiting for it, so its connections are unknown")
+	case by.Task == "": // the definition of the workflow or schedule names the connection
+		_, err := s.open(starter, name)
+		return err
+	}
 	g, err := s.grants(starter)
 	if err != nil {
 		return err

@@ -31,6 +31,7 @@ type Store struct {
 
 	manifests   cache[*manifest]
 	connections cache[*command.Connection]
+	starters    cache[*submit.Starter] // of workflows
 	targets     cache[*Target]
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -201,7 +202,7 @@ func TestStore_CheckStarter(t *testing.T) {
 		{"load", "billing", "not allowed"},
 		{"late", "missing", "no connection"},
 	} {
-		err := s.CheckStarter(&queue.Spec{Namespace: "default", Module: "etl", Version: 1, Task: x.task}, x.name)
+		err := s.CheckStarter("default", &submit.Starter{Module: "etl", Version: 1, Task: x.task}, x.name)
 		if x.want == "" && err != nil || x.want != "" && (err == nil || !strings.Contains(err.Error(), x.want)) {
 			t.Errorf("%s, %s: got %v, want %q", x.task, x.name, err, x.want)
 		}

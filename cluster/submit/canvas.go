@@ -42,9 +42,28 @@ type RunMeta struct {
 	// Trace is the place in a trace that the run's tasks continue, as their headers have it.
 	Trace json.RawMessage `json:"trace,omitempty"`
 
+	// Starter is set if code has started the run, and no parent task tells which.
+	Starter *Starter `json:"starter,omitempty"`
+
 	// Schedule and Tick are set by calendar.Schedule's Stamp in runs of schedules.
 	Schedule string    `json:"schedule,omitempty"`
 	Tick     wire.Time `json:"tick,omitzero"`
+}
+
+// Starter is the code that has started a run. Built-in tasks of the run get only its connections.
+type Starter struct {
+	Module  string `json:"module"`
+	Task    string `json:"task,omitempty"` // empty if the module's manifest has declared the run
+	Version uint32 `json:"version,omitempty"`
+}
+
+// StarterOfRun returns the starter in a RunMeta, or nil.
+func StarterOfRun(meta []byte) (*Starter, error) {
+	var m RunMeta
+	if err := json.Unmarshal(meta, &m); err != nil {
+		return nil, fmt.Errorf("read the starter of a run: %w", err)
+	}
+	return m.Starter, nil
 }
 
 // LabelsOfRun returns the labels in a RunMeta.
@@ -79,6 +98,9 @@ func (s *Submitter) canvas(ctx context.Context, in scope, c *wire.Canvas) (*Run,
 	tree, err := r.tree(ctx, c, canvasScope{root: true})
 	if err != nil {
 		return nil, err
+	}
+	if in.upload != nil {
+		r.meta.Starter = &Starter{Module: in.upload.Info.Name}
 	}
 	r.kind = tree.Kind
 	r.meta.Labels = c.Labels

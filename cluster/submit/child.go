@@ -47,6 +47,7 @@ func (s *Submitter) Child(ctx context.Context, parent *queue.View, versions comm
 func (s *Submitter) Detached(ctx context.Context, task *queue.View, labels []byte, c *queue.ChildRun) (*Run, error) {
 	r, err := s.childCanvas(ctx, task, nil, labels, c)
 	if err == nil {
+		r.meta.Starter = &Starter{Module: task.Spec.Module, Task: task.Spec.Task, Version: task.Spec.Version}
 		r.ReuseIDs()
 		var earlier []queue.ID
 		if earlier, err = r.Earlier(); earlier != nil {

@@ -107,6 +107,7 @@ func checkBuiltinTasks(t *testing.T, c *windrow.Client) {
 
 // starters is a module that starts a built-in task.
 const starters = `from windrow import external, task
+from windrow._tasks import _children, _host
 
 def read() -> str:
     return external("windrow.http").delay(connection="api", path="items").get()["query"]
@@ -118,6 +119,17 @@ def without():
 @task(connections=["api"])
 def having():
     return read()
+
+def start() -> str:  # as delay() does in a Celery application
+    return _children.start(external("windrow.http").s(connection="api", path="items"), _host.START).id
+
+@task
+def detached_without():
+    return start()
+
+@task(connections=["api"])
+def detached_having():
+    return start()
 `
 
 // checkStarters verifies that a task cannot use more connections by starting built-in tasks.
@@ -133,6 +145,15 @@ func checkStarters(t *testing.T, c *windrow.Client) {
 	got, err = c.SubmitWait(t.Context(), windrow.Call{Task: "starters.without"})
 	if err != nil || got.Error == nil || !strings.Contains(got.Error.Message, "starters.without has started this one") {
 		t.Errorf("without it: %s, %+v, %v", got.Result, got.Error, err)
+	}
+	for task, state := range map[string]string{"detached_having": "success", "detached_without": "failed"} {
+		var id string
+		if got, err = c.SubmitWait(t.Context(), windrow.Call{Task: "starters." + task}); err != nil || json.Unmarshal(got.Result, &id) != nil {
+			t.Fatalf("%s: %+v, %v", task, got, err)
+		}
+		if r, err := c.WaitRun(t.Context(), id); err != nil || r.State != state || r.Error != nil && !strings.Contains(r.Error.Message, "has started this one") {
+			t.Errorf("the run of %s: %+v, %v", task, r, err)
+		}
 	}
 }
 

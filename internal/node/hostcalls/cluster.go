@@ -134,7 +134,7 @@ func (c clusterCalls) Connection(ctx context.Context, task queue.ID, fence queue
 }
 
 // user returns the task of an attempt that uses a connection. A built-in task can use all
-// connections. If another task has started it, it can use only those of that task.
+// connections. If the code of a module has started it, it can use only those of that code.
 func (c clusterCalls) user(ctx context.Context, task queue.ID, fence queue.Fence, connection string) (*queue.Spec, error) {
 	if _, err := c.server.Sync(ctx, fence.Index, api.Stale); err != nil {
 		return nil, capability.ErrUnavailable
@@ -148,7 +148,7 @@ func (c clusterCalls) user(ctx context.Context, task queue.ID, fence queue.Fence
 	}
 	starter, err := c.starter(&t)
 	if err == nil && starter != nil {
-		err = c.secrets.CheckStarter(starter, connection)
+		err = c.secrets.CheckStarter(t.Spec.Namespace, starter, connection)
 	}
 	return &t.Spec, err
 }
@@ -157,25 +157,27 @@ func (c clusterCalls) user(ctx context.Context, task queue.ID, fence queue.Fence
 var errNoStarter = errors.New(
 	"the task that started this one was deleted, so its connections are unknown: let it wait for this task, or increase its result_ttl")
 
-// starter returns the task that has started a built-in task. It returns nil if a user or a
-// stored workflow has done so.
-func (c clusterCalls) starter(t *queue.View) (*queue.Spec, error) {
+// starter returns the code that has started a built-in task. It returns nil if a user has done
+// so, or a workflow or schedule that a user has stored.
+func (c clusterCalls) starter(t *queue.View) (*submit.Starter, error) {
 	for !t.Run.IsZero() {
 		run, ok, err := c.server.Run(t.Spec.Namespace, t.Run)
-		if err != nil || !ok {
+		switch {
+		case err != nil || !ok:
 			return nil, errNoStarter
-		}
-		if run.Parent.IsZero() || run.Workflow != "" {
-			return nil, nil //nolint:nilnil // no task has started it
+		case run.Workflow != "":
+			return c.secrets.WorkflowStarter(run.Namespace, run.Workflow, run.Version)
+		case run.Parent.IsZero():
+			return submit.StarterOfRun(run.Meta)
 		}
 		parent, ok, err := c.server.TaskState(t.Spec.Namespace, run.Parent)
 		if err != nil || !ok {
 			return nil, errNoStarter
 		}
-		if parent.Spec.Module != queue.Builtin {
-			return &parent.Spec, nil
+		if s := &parent.Spec; s.Module != queue.Builtin {
+			return &submit.Starter{Module: s.Module, Task: s.Task, Version: s.Version}, nil
 		}
 		t = &parent
 	}
-	return nil, nil //nolint:nilnil // as above
+	return nil, nil //nolint:nilnil // a user has called it
 }
