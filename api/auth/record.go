@@ -14,6 +14,7 @@ type Record struct {
 	Rights     []string  `json:"rights,omitempty"` // in addition to those of the role
 	Namespaces []string  `json:"namespaces"`
 	CreatedBy  string    `json:"created_by,omitempty"` // see Access.User
+	CreatorID  string    `json:"creator_id,omitempty"` // empty for the administrator's token
 	CreatedAt  time.Time `json:"created_at"`
 	ExpiresAt  time.Time `json:"expires_at,omitzero"`
 	LastUsedAt time.Time `json:"last_used_at,omitzero"`

@@ -160,6 +160,9 @@ func (req *Request) TokenCheck() TokenCheck {
 	return TokenCheck{req.service.Auth, bytes.Clone(credentials)}
 }
 
+// isRevoked reports whether the token has been revoked or has expired since the request was accepted.
+func isRevoked(req *Request) bool { return !req.endpoint.has(Open) && !req.TokenCheck().Valid() }
+
 // Valid reports whether the token still gives access.
 func (t TokenCheck) Valid() bool { return t.guard == nil || t.guard.Identify(t.credentials) != nil }
 

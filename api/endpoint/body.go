@@ -253,6 +253,7 @@ func (req *Request) Upload(limit int64, types ...string) (io.Reader, error) {
 	}
 	req.releases = append(req.releases, r.close)
 	req.startTime(req.service.Timeouts.Upload)
+	req.uploaded = true
 	return r, nil
 }
 

@@ -40,6 +40,7 @@ type Request struct {
 	endpoint *Endpoint
 	path     path
 	releases []func()
+	uploaded bool            // the body came by Upload, which does not call Start
 	fresh    bool            // Start has waited for the newest state
 	running  context.Context // done when the server stops; carries the trace of the request
 	span     *tracing.Span   // nil if the request is not traced
@@ -157,6 +158,9 @@ func BadName(kind, name string) error {
 // state is new enough. A repeated request with the same key must have the same
 // body.
 func (req *Request) Start(key string, body ...[]byte) (err error) {
+	if req.endpoint.Body != nil && isRevoked(req) { // a client can take minutes to send the body
+		return Unauthorized()
+	}
 	if req.endpoint.has(Idempotent) {
 		if req.Idempotency, err = req.idempotency(key, body...); err != nil {
 			return err
@@ -240,6 +244,9 @@ func (req *Request) CatchUp(index uint64) bool {
 // Propose proposes one command. It returns an error if the state machine
 // refuses it.
 func (req *Request) Propose(cmd command.Command) (command.Result, uint64, error) {
+	if req.uploaded && isRevoked(req) {
+		return command.Result{}, 0, Unauthorized()
+	}
 	r, index, err := req.service.Backend.Propose(req.Context, cmd)
 	if err != nil {
 		return r, 0, err

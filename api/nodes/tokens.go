@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"math"
 	"net/http"
 	"regexp"
 	"slices"
@@ -17,9 +18,6 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
-
-// MaxTokens limits the tokens of a cluster.
-const MaxTokens = 10_000
 
 var tokenName = regexp.MustCompile(`^[A-Za-z0-9_.:@+-]{1,128}$`)
 
@@ -58,7 +56,7 @@ func ReadToken(d *command.Document) (*auth.Access, *auth.Record, error) {
 // tokens returns the tokens that the sender of the request may know about, by name.
 func (h *Handlers) tokens(req *endpoint.Request) ([]storedToken, error) {
 	var list []storedToken
-	for _, d := range h.backend.Documents(command.KindToken, queue.DefaultNamespace, "", MaxTokens+1) {
+	for _, d := range h.backend.Documents(command.KindToken, queue.DefaultNamespace, "", math.MaxInt) {
 		access, record, err := ReadToken(&d)
 		if err != nil {
 			return nil, err
@@ -102,11 +100,9 @@ func (h *Handlers) createToken(req *endpoint.Request) error {
 	}
 	req.AuditDetail = "token " + t.access.ID + " " + t.access.Name + " with the role " + t.record.Role
 	if req.Access != nil {
-		if !req.Access.Covers(t.access) {
-			return submit.Refuse(wire.CodeForbidden,
-				"a token cannot create one that allows more than itself: choose a lower role, or namespaces that your token gives access to")
+		if err := t.setCreator(req.Access); err != nil {
+			return err
 		}
-		t.record.CreatedBy = req.Access.User()
 	}
 	known, err := h.tokens(req)
 	if err != nil {
@@ -119,19 +115,35 @@ func (h *Handlers) createToken(req *endpoint.Request) error {
 			return submit.Refuse(wire.CodeConflict, "there is already a token with the name %q: choose another name, or revoke that token first", t.access.Name)
 		}
 	}
-	if err := h.putToken(req, t, token); err != nil {
+	if err := putToken(req, t, token); err != nil {
 		return err
 	}
 	return req.Send(http.StatusCreated, new(t.shown()))
 }
 
-func (h *Handlers) putToken(req *endpoint.Request, t *storedToken, token *auth.Token) error {
-	if len(h.backend.Documents(command.KindToken, queue.DefaultNamespace, "", MaxTokens)) == MaxTokens {
-		return submit.Refuse(wire.CodeConflict, "the cluster has %d tokens, which is the limit: revoke tokens that are not used or have expired", MaxTokens)
+// setCreator refuses a token that allows more than its creator. It expires with a token that creates
+// it, but not with the sign-in of a person.
+func (t *storedToken) setCreator(by *auth.Access) error {
+	if !by.Covers(t.access) {
+		return submit.Refuse(wire.CodeForbidden,
+			"a token cannot create one that allows more than itself: choose a lower role, or namespaces that your token gives access to")
 	}
-	if _, ok := h.backend.Document(command.KindToken, queue.DefaultNamespace, t.access.ID, 0); ok {
-		return submit.Refuse(wire.CodeConflict, "this token is already in use: create another random one")
+	r := t.record
+	if r.CreatedBy = by.User(); by.ID != auth.AdminID {
+		r.CreatorID = by.ID
 	}
+	switch {
+	case by.Person || by.ExpiresAt.IsZero():
+	case r.ExpiresAt.IsZero():
+		r.ExpiresAt = by.ExpiresAt
+	case r.ExpiresAt.After(by.ExpiresAt):
+		return submit.Refuse(wire.CodeForbidden, "a token cannot create one that expires later than itself: set expires to %s or earlier, or leave it out",
+			by.ExpiresAt.Format(time.RFC3339))
+	}
+	return nil
+}
+
+func putToken(req *endpoint.Request, t *storedToken, token *auth.Token) error {
 	put, err := TokenDocument(t.access.ID, token.Sum(), t.record)
 	if err != nil {
 		return err
@@ -152,6 +164,10 @@ func TokenDocument(id string, sum [32]byte, r *auth.Record) (*command.PutDocumen
 	}
 	put := PutToken(sum)
 	put.Name, put.Body = id, body
+	put.Attributes.Token = command.TokenAttributes{Name: r.Name, Namespaces: r.Namespaces, SignIn: r.Person, Creator: r.CreatorID}
+	if r.CreatorID != "" && !strings.HasPrefix(r.CreatedBy, auth.TokenUser) {
+		put.Attributes.Token.CreatorPerson = r.CreatedBy
+	}
 	return put, nil
 }
 
@@ -205,22 +221,27 @@ func requestedNamespaces(names []string, role auth.Role) ([]string, error) {
 	return slices.Compact(names), nil
 }
 
-// revokeToken deletes a token. Every node refuses it as soon as it has applied that.
+// revokeToken deletes a token with all that it has created. Every node refuses them as soon as it has
+// applied that.
 func (h *Handlers) revokeToken(req *endpoint.Request) error {
 	id := req.Param("id")
-	known, err := h.tokens(req)
+	unknown := submit.Refuse(wire.CodeNotFound, "no token with the id %q: GET /v1/tokens lists all tokens", endpoint.Clip(id))
+	d, ok := h.backend.Document(command.KindToken, queue.DefaultNamespace, id, 0)
+	if !ok {
+		return unknown
+	}
+	access, _, err := ReadToken(&d)
 	if err != nil {
 		return err
 	}
-	at := slices.IndexFunc(known, func(t storedToken) bool { return t.access.ID == id })
-	if at < 0 {
-		return submit.Refuse(wire.CodeNotFound, "no token with the id %q: GET /v1/tokens lists all tokens", endpoint.Clip(id))
+	if req.Access != nil && !req.Access.Covers(access) {
+		return unknown
 	}
-	req.AuditDetail = "token " + known[at].access.Name
+	req.AuditDetail = "token " + access.Name
 	if id == auth.AdminID {
 		return submit.Refuse(wire.CodeConflict, "the administrator's token cannot be revoked, only replaced: POST /v1/tokens/admin/rotate")
 	}
-	if _, _, err := req.Propose(&command.DeleteDocument{Kind: command.KindToken, Namespace: queue.DefaultNamespace, Name: id}); err != nil {
+	if _, _, err := req.Propose(&command.RevokeToken{ID: id}); err != nil {
 		return err
 	}
 	return req.SendNothing()

@@ -3,6 +3,7 @@ package signin
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"math"
 	"slices"
 	"time"
 
@@ -39,9 +40,6 @@ func (h *Handlers) create(req *endpoint.Request, token *auth.Token, p *person, c
 	if len(roles) == 0 {
 		return nil, submit.Refuse(wire.CodeNoRole,
 			"%s has no role in this cluster: ask an administrator to add you to a group that has one, or to add a rule to --oidc-roles", p.name)
-	}
-	if _, used := h.backend.Document(command.KindToken, queue.DefaultNamespace, token.ID(), 0); used {
-		return nil, submit.Refuse(wire.CodeConflict, "this token is already in use: sign in again")
 	}
 	if err := h.removeOld(req, p.name); err != nil {
 		return nil, err
@@ -123,7 +121,7 @@ func (h *Handlers) removeOld(req *endpoint.Request, name string) error {
 	now := time.Now()
 	var old []string
 	var own []session
-	for _, d := range h.backend.Documents(command.KindToken, queue.DefaultNamespace, "", nodes.MaxTokens+1) {
+	for _, d := range h.backend.Documents(command.KindToken, queue.DefaultNamespace, "", math.MaxInt) {
 		if d.Name == auth.AdminID {
 			continue
 		}

@@ -212,6 +212,11 @@ func mendFlow(c *PutDocument) {
 	} else {
 		c.Attributes.FullNames = nil // only modules have them
 	}
+	if c.Kind != KindModule && c.Attributes.Token.SignIn {
+		c.Kind = KindToken
+	} else {
+		c.Attributes.Token = TokenAttributes{} // only tokens have them
+	}
 	if c.Graph != nil {
 		x := NewRun{Part: *c.Graph}
 		mendRun(&x)

@@ -75,9 +75,7 @@ func (c *PutDocument) write(w *Writer) {
 	w.Strings(c.Blobs)
 	c.Attributes.write(w)
 	c.Idem.write(w)
-	if c.Kind == KindModule {
-		c.Attributes.writeFullNames(w)
-	}
+	c.Attributes.writeOwn(w, c.Kind)
 	if c.Workflow == nil {
 		return
 	}
@@ -95,9 +93,7 @@ func (c *PutDocument) read(r *Reader) {
 	c.Body, c.IfVersion, c.Blobs = r.Bytes(), r.Uint32(), r.Strings()
 	c.Attributes.read(r)
 	c.Idem = readIdem(r)
-	if c.Kind == KindModule {
-		c.Attributes.readFullNames(r)
-	}
+	c.Attributes.readOwn(r, c.Kind)
 	if !r.HasMore() {
 		return
 	}

@@ -72,6 +72,8 @@ type Attributes struct {
 	NextTickRun []byte  // schedule: the encoded run that computes the next tick, if it has one
 
 	Hook HookFilter // webhook; Paused also stops it
+
+	Token TokenAttributes // token
 }
 
 // HasFullName reports whether callers name a task without the module.
@@ -98,16 +100,22 @@ func (a *Attributes) read(r *Reader) {
 	a.Hook.read(r)
 }
 
-// writeFullNames writes a field that earlier versions do not have. It is at the end of documents.
-func (a *Attributes) writeFullNames(w *Writer) {
-	if len(a.FullNames) > 0 {
+// writeOwn writes the fields that only one kind has. They are at the end of documents.
+func (a *Attributes) writeOwn(w *Writer, kind string) {
+	switch {
+	case kind == KindModule && len(a.FullNames) > 0:
 		w.Strings(a.FullNames)
+	case kind == KindToken:
+		a.Token.write(w)
 	}
 }
 
-func (a *Attributes) readFullNames(r *Reader) {
-	if r.HasMore() {
+func (a *Attributes) readOwn(r *Reader, kind string) {
+	switch {
+	case kind == KindModule && r.HasMore():
 		a.FullNames = r.Strings()
+	case kind == KindToken:
+		a.Token.read(r)
 	}
 }
 
@@ -122,10 +130,9 @@ func (d *Document) Append(dst []byte) []byte {
 	w.Bytes(d.Body)
 	d.Attributes.write(w)
 	w.Int(d.CreatedAt)
+	d.Attributes.writeOwn(w, d.Kind)
 	if d.Workflow != nil {
 		d.Workflow.write(w)
-	} else if d.Kind == KindModule {
-		d.Attributes.writeFullNames(w)
 	}
 	return w.b
 }
@@ -137,9 +144,8 @@ func DecodeDocument(b []byte) (Document, error) {
 		Digest: r.String(), Body: r.Bytes()}
 	d.Attributes.read(r)
 	d.CreatedAt = r.Int()
-	if d.Kind == KindModule {
-		d.Attributes.readFullNames(r)
-	} else if r.HasMore() {
+	d.Attributes.readOwn(r, d.Kind)
+	if r.HasMore() {
 		d.Workflow = &WorkflowOptions{}
 		d.Workflow.read(r)
 	}

@@ -61,6 +61,7 @@ var verbs = [...]struct {
 	36: {blank[ChangeState], true, FirstVersion},
 	37: {blank[AppendAudit], false, FirstVersion}, // the log has a limited size
 	38: {blank[Reencrypt], false, FirstVersion},   // the documents stay as large as they are
+	39: {blank[RevokeToken], false, FirstVersion},
 }
 
 func blank[T any, C interface {

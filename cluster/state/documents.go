@@ -7,6 +7,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/token"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/workflow"
@@ -60,6 +61,8 @@ func (m *Machine) admitDocument(c *command.PutDocument, newest *command.Document
 		refused = m.admitQueues([]queue.Spec{{Namespace: c.Namespace, Queue: c.Name}})
 	case c.Kind == command.KindSchedule:
 		refused = m.admitSchedule(c, newest)
+	case c.Kind == command.KindToken:
+		refused = token.Admit(&m.entry, m.catalog, c)
 	case c.Kind == command.KindWebhook:
 		refused = m.hooks.Admit(c.Namespace, c.Name)
 	case c.Kind == command.KindModule && (newest == nil || newest.Digest != c.Digest):

@@ -26,6 +26,15 @@ func (w *goldenWriter) tellStory() {
 	w.uploads()
 	w.refusals()
 	w.suspension()
+	w.tokens()
+}
+
+// tokens revokes a sign-in with the token that its person has created.
+func (w *goldenWriter) tokens() {
+	w.do(tokenDocument("1", command.TokenAttributes{Name: "ann", Namespaces: []string{storySpace}, SignIn: true}),
+		tokenDocument("2", command.TokenAttributes{Name: "ci", Namespaces: []string{storySpace}, Creator: "1", CreatorPerson: "ann"}))
+	w.do(&command.RevokeToken{ID: "1"})
+	w.attempt(&command.RevokeToken{ID: "2"})
 }
 
 // do adds an entry of commands that must be accepted.
@@ -133,6 +142,8 @@ func (w *goldenWriter) children(s queue.Fence) {
 	run.Part.Specs[0].Namespace = storySpace
 	o := queue.Outcome{OK: true, Result: []byte("1"), Started: 1, Finished: 2, Children: []queue.ChildRun{{ID: run.ID, Canvas: []byte("{}")}}}
 	w.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: at.ID, Fence: at.Fence, Outcome: o, Runs: []command.NewRun{run}}}})
+	replace := queue.Outcome{OK: true, Defer: &queue.Deferral{Wait: []queue.ID{run.ID}, Replace: true}}
+	w.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: at.ID, Fence: at.Fence, Outcome: replace}}}) // too late
 }
 
 // suspension lets a node wait for runs, until a person answers it or a signal arrives.

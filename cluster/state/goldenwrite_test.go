@@ -123,7 +123,9 @@ func (w *goldenWriter) write() {
 // left to the story, because a stopped namespace would stop everything else. So are
 // uploads and the audit log, which leave less room for the rest.
 var goldenVerbs = append([]string{"map", "control", "control", "note"},
-	slices.DeleteFunc(slices.Clone(allVerbs), func(v string) bool { return v == "space" || v == "upload" || v == "audit" || v == "reencrypt" })...)
+	slices.DeleteFunc(slices.Clone(allVerbs), func(v string) bool {
+		return v == "space" || v == "upload" || v == "audit" || v == "reencrypt" || v == "token"
+	})...)
 
 func (w *goldenWriter) generator(rt *rapid.T) *generator {
 	return &generator{t: rt, verbs: goldenVerbs, parts: map[queue.ID]uint32{},

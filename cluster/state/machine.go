@@ -18,6 +18,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/cluster/state/stats"
 	"github.com/windrow-dev/windrow/cluster/state/throttle"
+	"github.com/windrow-dev/windrow/cluster/state/token"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/queue/match"
@@ -296,6 +297,8 @@ func (m *Machine) do(c command.Command) command.Result {
 		return m.putScheduledWorkflow(c)
 	case *command.DeleteDocument:
 		return m.deleteDocument(c)
+	case *command.RevokeToken:
+		return token.Revoke(&m.entry, m.catalog, c.ID, m.deleteDocument)
 	case *command.Purge:
 		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.purge(c) })
 	case *command.SetVersion:

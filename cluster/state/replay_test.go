@@ -126,7 +126,8 @@ func (g *generator) session() queue.Fence {
 // allVerbs lists the generator's commands. Frequent ones appear several times.
 var allVerbs = []string{"submit", "submit", "submit", "complete", "complete", "complete", "complete", "open", "limit", "limit",
 	"end", "hold", "worker", "handback", "decide", "revoke", "purge", "pool", "queue", "stage", "staged", "continue", "run", "run", "run", "flow", "flow",
-	"flow", "flow", "node", "node", "node", "schedule", "schedule", "hook", "hook", "keep", "delete", "space", "sizes", "upload", "state", "audit", "reencrypt"}
+	"flow", "flow", "node", "node", "node", "schedule", "schedule", "hook", "hook", "keep", "delete", "space", "sizes", "upload", "state", "audit", "reencrypt",
+	"token"}
 
 // flowVerbs lets workflow runs make a lot of progress.
 var flowVerbs = []string{"flow", "flow", "node", "node", "node", "node", "complete", "complete", "complete", "open", "limit", "continue", "revoke", "end",
@@ -146,6 +147,8 @@ func (g *generator) command() command.Command {
 		}
 	case "audit":
 		return g.auditCommand()
+	case "token":
+		return g.tokenCommand()
 	case "reencrypt":
 		return g.reencryptCommand()
 	case "state":

@@ -104,7 +104,10 @@ func tokenRevoke(a *app) *cobra.Command {
 		Use:   "revoke TOKEN",
 		Short: "Revoke a token by its name or id",
 		Long: `Revoke a token by its name or id. All nodes refuse it within a second, and end its open streams.
-With the name of a person, this ends all their sign-ins. They can sign in again until the provider refuses them.`,
+This also revokes the tokens that it has created.
+
+With the name of a person, this ends all their sign-ins and the tokens that they have created.
+They can sign in again until the provider refuses them.`,
 		Example:           "  windrow token revoke ci\n  windrow token revoke ann@example.com",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(tokenNames),
@@ -128,9 +131,9 @@ With the name of a person, this ends all their sign-ins. They can sign in again 
 }
 
 // findTokens returns the id of the token with a name or id. Only a person can have several
-// tokens with one name: one for each sign-in.
+// tokens with one name: one for each sign-in. If these have ended, it finds the tokens that the person has created.
 func findTokens(ctx context.Context, c *windrow.Client, text string) ([]string, error) {
-	var ids []string
+	var ids, created []string
 	people := true
 	for t, err := range c.Tokens(ctx) {
 		switch {
@@ -140,9 +143,13 @@ func findTokens(ctx context.Context, c *windrow.Client, text string) ([]string, 
 			return []string{t.ID}, nil
 		case t.Name == text:
 			ids, people = append(ids, t.ID), people && t.Person
+		case t.CreatedBy == text && text != "admin" && !strings.HasPrefix(text, "token:"):
+			created = append(created, t.ID)
 		}
 	}
 	switch {
+	case len(ids) == 0 && len(created) > 0:
+		return created, nil
 	case len(ids) == 0:
 		return []string{text}, nil // the server says that there is none
 	case len(ids) == 1 || people:

@@ -1,8 +1,10 @@
 package e2e
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -103,6 +106,46 @@ func TestToken_configuredBeforeTheFirstStart(t *testing.T) {
 	}
 	if _, err := os.Stat(filepath.Join(n.DataDir(), "admin.token")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the server has created a token: %v", err)
+	}
+}
+
+func TestToken_endsWithItsCreator(t *testing.T) {
+	t.Parallel()
+	n := inprocess.Start(t, "--auth", "token", "--role", "server")
+	shareToken(t, []*testnode.Node{n})
+	create := func(by, name, more string) (header string, k windrow.Token, status int) {
+		text := windrow.NewToken()
+		a := n.Do("POST", "/v1/tokens", strings.NewReader(`{"token":"`+text+`","name":"`+name+`","role":"namespace_admin","namespaces":["team"]`+more+`}`),
+			"Content-Type: application/json", by)
+		_ = json.Unmarshal(a.Body, &k) // the status tells if it is a problem
+		return "Authorization: Bearer " + text, k, a.Status
+	}
+	parent, first, _ := create("Authorization: Bearer "+n.Token, "parent", `,"expires":"1h"`)
+	if _, _, status := create(parent, "longer", `,"expires":"2h"`); status != http.StatusForbidden {
+		t.Errorf("a token that expires later: %d", status)
+	}
+	child, second, _ := create(parent, "child", "")
+	if !second.ExpiresAt.Equal(first.ExpiresAt.Time) || first.ExpiresAt.IsZero() {
+		t.Errorf("it expires at %v, its creator at %v", second.ExpiresAt, first.ExpiresAt)
+	}
+
+	// The server reads more than the buffers of the connection hold, so it has accepted the token.
+	body, send := io.Pipe()
+	var revoking sync.WaitGroup
+	defer revoking.Wait()
+	revoking.Go(func() {
+		defer send.Close()
+		_, _ = send.Write(bytes.Repeat([]byte(" "), 15<<20)) // the answer shows an error
+		if err := n.Client().RevokeToken(t.Context(), first.ID); err != nil {
+			t.Error(err)
+		}
+		_, _ = send.Write([]byte(`{"tasks":{"a":{"wait":{"for":0}}}}`))
+	})
+	if a := n.Do("PUT", "/v1/workflows/w", body, "Content-Type: application/json", child); a.Status != http.StatusUnauthorized {
+		t.Errorf("a request whose body ends after the revocation: %d %s", a.Status, a.Body)
+	}
+	if a := n.Do("GET", "/v1/whoami", nil, child); a.Status != http.StatusUnauthorized {
+		t.Errorf("after its creator was revoked: %d", a.Status)
 	}
 }
 
