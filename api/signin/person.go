@@ -57,6 +57,20 @@ func (c claims) list(name string) []string {
 	return texts
 }
 
+// add adds the claims that are missing. Whether an address is verified counts only together with it.
+func (c claims) add(more claims) {
+	if c[emailClaim] == nil {
+		delete(c, verifiedClaim)
+	} else if c.text(emailClaim) != more.text(emailClaim) {
+		delete(more, verifiedClaim)
+	}
+	for name, value := range more { // order: each name is set once
+		if _, known := c[name]; !known {
+			c[name] = value
+		}
+	}
+}
+
 // verified reports whether the provider has verified the e-mail address. Some send a text.
 func (c claims) verified() bool {
 	v := c[verifiedClaim]
@@ -69,8 +83,8 @@ const googleIssuer = "https://accounts.google.com"
 // other providers only once, when somebody creates a personal account with them, so a former employee keeps
 // the address. It manages only its own domains, and those of organizations, which are in the claim hd.
 func (c *Config) isCurrent(email string, all claims) bool {
-	_, domain, _ := strings.Cut(strings.ToLower(email), "@")
-	return c.Issuer != googleIssuer || domain == "gmail.com" || domain == "googlemail.com" || domain != "" && domain == strings.ToLower(all.text("hd"))
+	_, domain, _ := strings.Cut(lowerASCII(email), "@")
+	return c.Issuer != googleIssuer || domain == "gmail.com" || domain == "googlemail.com" || domain != "" && domain == lowerASCII(all.text("hd"))
 }
 
 // checkEmail returns an error if the e-mail address does not prove who the person is.

@@ -170,7 +170,8 @@ func (p *Provider) refused(e *oauth2.RetrieveError) error {
 	return p.broken(e)
 }
 
-// addUserInfo adds claims that some providers do not put into the ID token.
+// addUserInfo adds claims that some providers do not put into the ID token. If the user info cannot be
+// read, that matters only if the person lacks a name or a role without it.
 func (p *Provider) addUserInfo(ctx context.Context, found *oidc.Provider, token *oauth2.Token, subject string, all claims) error {
 	missing := func(name string) bool { return all.find(name) == nil }
 	if found.UserInfoEndpoint() == "" || !slices.ContainsFunc([]string{p.cfg.NameClaim, p.cfg.GroupsClaim, verifiedClaim}, missing) {
@@ -178,6 +179,10 @@ func (p *Provider) addUserInfo(ctx context.Context, found *oidc.Provider, token 
 	}
 	info, err := found.UserInfo(ctx, oauth2.StaticTokenSource(token))
 	if err != nil {
+		if known, wrong := p.cfg.personOf(all); wrong == nil && len(rolesOf(p.cfg.Rules, known)) > 0 {
+			p.log.Warn("failed to read the user info, so only the ID token gives roles", "issuer", p.cfg.Issuer, "err", err)
+			return nil
+		}
 		return fmt.Errorf("read the user info: %w", err)
 	}
 	if info.Subject != subject {
@@ -187,11 +192,7 @@ func (p *Provider) addUserInfo(ctx context.Context, found *oidc.Provider, token 
 	if err := info.Claims(&more); err != nil {
 		return fmt.Errorf("read the user info: %w", err)
 	}
-	for name, value := range more { // order: each name is set once
-		if _, known := all[name]; !known {
-			all[name] = value
-		}
-	}
+	all.add(more)
 	return nil
 }
 

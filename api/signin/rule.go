@@ -12,7 +12,7 @@ import (
 
 // Rule gives a role to some people.
 type Rule struct {
-	// who is a group, an e-mail address, *@DOMAIN, or * for everybody.
+	// who is a group, group:GROUP, an e-mail address, *@DOMAIN, or * for everybody.
 	who       string
 	role      string
 	namespace string
@@ -42,13 +42,30 @@ func ParseRule(text string) (Rule, error) {
 	return r, nil
 }
 
-// matches reports whether a rule concerns a person.
+// matches reports whether a rule concerns a person. People can often name their own groups, so a
+// group never matches the rule for an address.
 func (r *Rule) matches(p *person) bool {
+	if group, ok := strings.CutPrefix(r.who, "group:"); ok {
+		return slices.Contains(p.groups, group)
+	}
 	if domain, ok := strings.CutPrefix(r.who, "*@"); ok {
 		_, own, _ := strings.Cut(p.email, "@")
-		return own != "" && strings.EqualFold(own, domain)
+		return own != "" && lowerASCII(own) == lowerASCII(domain)
 	}
-	return r.who == "*" || slices.Contains(p.groups, r.who) || p.email != "" && strings.EqualFold(p.email, r.who)
+	if strings.Contains(r.who, "@") {
+		return lowerASCII(p.email) == lowerASCII(r.who)
+	}
+	return r.who == "*" || slices.Contains(p.groups, r.who)
+}
+
+// lowerASCII changes only A to Z. Unicode would also turn the Kelvin sign into k.
+func lowerASCII(s string) string {
+	return strings.Map(func(r rune) rune {
+		if 'A' <= r && r <= 'Z' {
+			return r + 'a' - 'A'
+		}
+		return r
+	}, s)
 }
 
 // rolesOf returns all roles of a person, each with its namespaces.

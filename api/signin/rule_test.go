@@ -2,15 +2,21 @@ package signin
 
 import (
 	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
 )
 
 func TestRule_givesRolesToGroupsAndAddresses(t *testing.T) {
 	var rules []Rule
 	for _, text := range []string{"cn=sales,ou=groups=developer:sales", "ops=operator:ops", "ops=operator:sales", "ops=viewer:*", "ops=viewer:hr",
-		"Ann@Example.com=submitter:sales", "*@example.com=viewer:default", "root=cluster_admin"} {
+		"Ann@Example.com=submitter:sales", "*@example.com=viewer:default", "root=cluster_admin", "kim@k.example=cluster_admin", "group:team@k.example=viewer:team"} {
 		r, err := ParseRule(text)
 		if err != nil {
 			t.Fatal(text, err)
@@ -28,6 +34,10 @@ func TestRule_givesRolesToGroupsAndAddresses(t *testing.T) {
 		{person{groups: []string{"cn=sales,ou=groups"}}, "[{developer [sales]}]"},
 		{person{groups: []string{"ops"}}, "[{operator [ops sales]} {viewer [*]}]"},
 		{person{groups: []string{"root", "OPS"}}, "[{cluster_admin [*]}]"},
+		{person{groups: []string{"kim@k.example", "ann@example.com"}}, "[]"},
+		{person{email: "\u212aim@k.example"}, "[]"},
+		{person{email: "team@k.example"}, "[]"},
+		{person{groups: []string{"team@k.example"}}, "[{viewer [team]}]"},
 		{person{email: "*@example.com"}, "[{viewer [default]}]"},
 	} {
 		if got := fmt.Sprint(rolesOf(rules, &x.p)); got != x.want {
@@ -126,5 +136,43 @@ func TestConfig_protectsCookies(t *testing.T) {
 	}
 	if c := (&Config{PublicURL: "https://windrow.example.com"}); !c.secure() {
 		t.Error("cookies are sent without TLS behind a proxy")
+	}
+}
+
+// TestProvider_addsTheUserInfo answers with status 401 where a case has none.
+func TestProvider_addsTheUserInfo(t *testing.T) {
+	rule, err := ParseRule("sales=viewer:sales")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, x := range []struct {
+		token       claims
+		info, email string
+		fails       bool
+	}{
+		{token: claims{"email": "kim@a"}, info: `{"sub":"1","email":"kim@a","email_verified":true}`, email: "kim@a"},
+		{token: claims{}, info: `{"sub":"1","email":"kim@a","email_verified":true}`, email: "kim@a"},
+		{token: claims{"email": "kim@a"}, info: `{"sub":"1","email":"eve@b","email_verified":true}`},
+		{token: claims{"email": "kim@a"}, info: `{"sub":"1","email_verified":true}`},
+		{token: claims{"email_verified": true}, info: `{"sub":"1","email":"kim@a"}`},
+		{token: claims{"groups": "sales"}},
+		{token: claims{}, fails: true},
+	} {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if x.info == "" {
+				w.WriteHeader(http.StatusUnauthorized)
+			}
+			fmt.Fprint(w, x.info)
+		}))
+		defer s.Close()
+		p := NewProvider(Config{NameClaim: "name", GroupsClaim: "groups", Rules: []Rule{rule}}, slog.New(slog.DiscardHandler))
+		x.token["name"] = "kim"
+		found := (&oidc.ProviderConfig{UserInfoURL: s.URL}).NewProvider(t.Context())
+		if err := p.addUserInfo(t.Context(), found, &oauth2.Token{AccessToken: "a"}, "1", x.token); (err != nil) != x.fails {
+			t.Errorf("%+v: %v", x, err)
+		}
+		if got, err := p.cfg.personOf(x.token); err != nil || got.email != x.email {
+			t.Errorf("%+v: %+v, %v", x, got, err)
+		}
 	}
 }
