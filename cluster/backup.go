@@ -64,8 +64,8 @@ func (n *Node) Backup(ctx context.Context, w io.Writer) error {
 // can do this; other nodes return ErrNotLeader. Afterwards the leadership is
 // published again, because nothing that was known about the old state is still
 // true. Indexes may be lower than before, so reads that wait for an old index
-// may wait long.
-func (n *Node) Restore(ctx context.Context, r io.Reader) error {
+// may wait long. edit can be nil, or write a changed copy of the backup's snapshot.
+func (n *Node) Restore(ctx context.Context, r io.Reader, edit func(to io.Writer, snapshot io.Reader) error) error {
 	if l, _ := n.Leadership(); !l.Self {
 		return ErrNotLeader
 	}
@@ -78,10 +78,14 @@ func (n *Node) Restore(ctx context.Context, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if _, err := f.Seek(int64(len(backupHead)), io.SeekStart); err != nil {
-		return err
+	snapshot := io.NewSectionReader(f, int64(len(backupHead)), meta.Size)
+	if edit != nil {
+		if snapshot, err = appendEdited(f, snapshot, edit); err != nil {
+			return fmt.Errorf("prepare backup: %w", err)
+		}
+		meta.Size = snapshot.Size()
 	}
-	if err := n.raft.Restore(meta, io.LimitReader(bufio.NewReaderSize(f, 1<<20), meta.Size), restoreLimit(ctx)); err != nil {
+	if err := n.raft.Restore(meta, bufio.NewReaderSize(snapshot, 1<<20), restoreLimit(ctx)); err != nil {
 		return fmt.Errorf("restore backup: %w", err)
 	}
 	n.log.Info("restored a backup", "index", meta.Index)
@@ -93,6 +97,19 @@ func (n *Node) Restore(ctx context.Context, r io.Reader) error {
 		}
 	}
 	return nil
+}
+
+// appendEdited appends a changed copy of a snapshot to a file, and returns it.
+func appendEdited(f *os.File, snapshot io.Reader, edit func(io.Writer, io.Reader) error) (*io.SectionReader, error) {
+	start, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
+		return nil, err
+	}
+	if err := edit(f, snapshot); err != nil {
+		return nil, err
+	}
+	end, err := f.Seek(0, io.SeekCurrent)
+	return io.NewSectionReader(f, start, end-start), err
 }
 
 // restoreLimit returns the time in which Raft must start the restore.

@@ -155,10 +155,10 @@ func TestBackupAndRestore(t *testing.T) {
 			prepare(c)
 			c[0].mustPropose("gone after the restore")
 			c.same()
-			if err := c.follower().Restore(within(t), bytes.NewReader(image.Bytes())); !errors.Is(err, ErrNotLeader) {
+			if err := c.follower().Restore(within(t), bytes.NewReader(image.Bytes()), nil); !errors.Is(err, ErrNotLeader) {
 				t.Fatalf("a follower restored: %v", err)
 			}
-			if err := c.leader().Restore(within(t), bytes.NewReader(image.Bytes())); err != nil {
+			if err := c.leader().Restore(within(t), bytes.NewReader(image.Bytes()), nil); err != nil {
 				t.Fatal(err)
 			}
 			c.leader().mustPropose("after")
@@ -178,14 +178,14 @@ func TestBackupAndRestore(t *testing.T) {
 		for _, at := range []int{0, len(backupHead) + 1, image.Len() - backupTail, image.Len() - 1} {
 			bad := bytes.Clone(image.Bytes())
 			bad[at] ^= 1
-			if err := old.Restore(within(t), bytes.NewReader(bad)); !errors.Is(err, ErrBackup) {
+			if err := old.Restore(within(t), bytes.NewReader(bad), nil); !errors.Is(err, ErrBackup) {
 				t.Errorf("byte %d changed: %v", at, err)
 			}
 		}
-		if err := old.Restore(within(t), bytes.NewReader(image.Bytes()[:image.Len()-1])); err == nil {
+		if err := old.Restore(within(t), bytes.NewReader(image.Bytes()[:image.Len()-1]), nil); err == nil {
 			t.Error("a short backup was restored")
 		}
-		if err := old.Restore(within(t), strings.NewReader("no backup")); !errors.Is(err, ErrBackup) {
+		if err := old.Restore(within(t), strings.NewReader("no backup"), nil); !errors.Is(err, ErrBackup) {
 			t.Errorf("no backup: %v", err)
 		}
 		if len(old.shard.all()) != 7 {

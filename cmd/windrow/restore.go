@@ -31,8 +31,9 @@ The command first verifies the whole backup, and uploads it before it changes an
 it breaks off, repeat it: it continues where it stopped.
 
 Start the servers of the new cluster with the --secrets-key-file of the old one, because
-the backup does not contain that key. After the restore, the tokens of the old cluster
-are valid.`,
+the backup does not contain that key. After the restore, the tokens of the backup
+are valid, also those that you have revoked since. With --replace, the cluster keeps its
+own tokens and its audit log instead.`,
 		Example: "  windrow restore windrow.backup\n  windrow restore s3://backups/windrow/windrow-2026-12-24T03-00-00Z.backup\n  windrow restore --replace " +
 			"windrow.backup",
 		Args: want(1, 1),
@@ -53,10 +54,13 @@ are valid.`,
 			if err != nil {
 				return err
 			}
-			return a.say(s, "restored the %s", s.title())
+			if r.replace {
+				return a.say(s, "restored the %s. The cluster has kept its tokens and its audit log", s.title())
+			}
+			return a.say(s, "restored the %s. If you have revoked tokens since then, revoke them again", s.title())
 		},
 	}
-	cmd.Flags().BoolVar(&r.replace, "replace", false, "restore into a cluster that is in use, and delete all its data")
+	cmd.Flags().BoolVar(&r.replace, "replace", false, "restore into a cluster that is in use, and delete all its data except tokens and the audit log")
 	cmd.Flags().BoolVar(&r.withoutKey, "without-secrets-key", false,
 		"restore although the servers lack the key of the backup's secrets; set all secrets again afterwards")
 	return cmd

@@ -270,6 +270,29 @@ func TestRestore_makesTheOldTokensValid(t *testing.T) {
 	mustCLI(t, fresh, "cluster", "status")
 }
 
+func TestRestore_withReplaceKeepsTokensAndAuditLog(t *testing.T) {
+	t.Parallel()
+	n := inprocess.Start(t, "--auth", "token", "--role", "server")
+	nodes, a := []*testnode.Node{n}, &accessTest{t: t, node: n}
+	shareToken(t, nodes)
+	leaked := a.createToken("leaked", "viewer", "default")
+	file := filepath.Join(t.TempDir(), "windrow.backup")
+	mustCLI(t, nodes, "backup", file)
+	mustCLI(t, nodes, "token", "revoke", "leaked")
+	mustCLI(t, nodes, "variable", "set", "later", "1")
+	fresh := a.createToken("fresh", "viewer", "default")
+	mustCLI(t, nodes, "restore", "--replace", file)
+	for token, status := range map[string]int{leaked.text: 401, fresh.text: 404} {
+		if got := n.Do("GET", "/v1/variables/later", nil, "Authorization: Bearer "+token); got.Status != status {
+			t.Errorf("got %d %s, want %d", got.Status, got.Body, status)
+		}
+	}
+	mustCLI(t, nodes, "audit", "verify")
+	if log := n.Do("GET", "/v1/audit", nil); !strings.Contains(string(log.Body), "/v1/variables/later") {
+		t.Errorf("the audit log has lost an entry: %s", log.Body)
+	}
+}
+
 // TestScheduledBackup_isWrittenByTheLeader starts servers that share a folder for backups.
 func TestScheduledBackup_isWrittenByTheLeader(t *testing.T) {
 	t.Parallel()

@@ -12,6 +12,8 @@ import (
 	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/node/blobs"
 	"github.com/windrow-dev/windrow/internal/node/resources"
@@ -139,16 +141,27 @@ func (s *Service) restoreHere(ctx context.Context, r *wire.Restore) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restoreWithin)
 	defer cancel()
 	s.server.Log.Warn("restoring a backup, which replaces all data of the cluster", "created", r.Backup.CreatedAt, "by", r.Backup.Node)
-	err := s.server.Cluster().Restore(ctx, &joinedBlobs{ctx: ctx, open: s.server.Blobs.Open, rest: r.State})
-	if errors.Is(err, cluster.ErrBackup) {
+	var edit func(io.Writer, io.Reader) error
+	if r.Replace {
+		edit = s.keepAccess
+	}
+	err := s.server.Cluster().Restore(ctx, &joinedBlobs{ctx: ctx, open: s.server.Blobs.Open, rest: r.State}, edit)
+	if errors.Is(err, cluster.ErrBackup) || errors.Is(err, store.ErrSnapshot) {
 		return submit.Refuse(wire.CodeBadRequest, "the state of the backup is damaged: %v", err)
 	}
 	return server.APIError(err)
 }
 
+// keepAccess copies the state of a backup, with the tokens and the audit log that the cluster has now.
+// Otherwise, a restore would undo revocations and hide what has happened since the backup.
+func (s *Service) keepAccess(to io.Writer, snapshot io.Reader) error {
+	return store.Overlay(to, snapshot, s.server.Store(), keys.ByNames(server.Shard, keys.KindDocument, command.KindToken),
+		keys.Prefix(server.Shard, keys.KindAudit), keys.Prefix(server.Shard, keys.KindAuditHead))
+}
+
 // restoreCopies is the number of copies of the state that exist on the disk during a
 // restore.
-const restoreCopies = 3
+const restoreCopies = 4
 
 // fetchState fetches the parts of the state that this node lacks. It also checks the disk
 // space, because a full disk would stop the leader in the middle of the restore.
