@@ -3,6 +3,7 @@ package lead
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -19,7 +20,8 @@ func (t *term) attach(ctx context.Context, h *workerproto.Hello) (*conn, error) 
 	}
 	defer t.giveTurn(h.Worker)
 	v, open := t.openOf(h.Worker)
-	if !open || v.Incarnation != h.Incarnation {
+	set := func(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
+	if !open || v.Incarnation != h.Incarnation || !slices.Equal(set(v.Namespaces), set(h.Namespaces)) { // its certificate may allow fewer now
 		id, err := t.open(ctx, h, v.Session)
 		if err != nil {
 			return nil, fmt.Errorf("open a worker session: %w", err)

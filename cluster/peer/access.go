@@ -57,6 +57,7 @@ type identity struct {
 	node    string
 	cluster ClusterID // at the time when the node connected
 	role    Role
+	scope   *Scope
 }
 
 // permit refuses a caller that may not use a call or a kind of stream. It also

@@ -231,7 +231,7 @@ func (n *Net) serve(raw net.Conn) {
 		n.raft.offer(conn)
 		return
 	}
-	n.serveSession(conn, identity{node: hello.node, cluster: hello.cluster, role: role})
+	n.serveSession(conn, identity{node: hello.node, cluster: hello.cluster, role: role, scope: callerScope(conn)})
 }
 
 // identifyCaller performs the handshake and returns the caller's preamble and

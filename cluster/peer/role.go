@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/url"
+	"slices"
 )
 
 // roleScheme is the scheme of the URI in a certificate that names the node's
@@ -14,23 +15,27 @@ const roleScheme = "windrow"
 
 var errNoRole = errors.New("the certificate has no role: issue one with the URI name windrow://server or windrow://worker")
 
-// roleOf returns the role in a certificate. One with both roles is a server's.
-// Helm cannot put URIs into certificates, so one without URIs can have the role as its common name.
-func roleOf(cert *x509.Certificate) (Role, error) {
-	uris := cert.URIs
+// roleNames returns the names with a role in a certificate. Helm cannot put URIs into certificates,
+// so one without URIs can have the role as its common name.
+func roleNames(cert *x509.Certificate) []*url.URL {
+	uris := slices.Clone(cert.URIs)
 	if name, err := url.Parse(cert.Subject.CommonName); err == nil && len(uris) == 0 {
 		uris = []*url.URL{name}
 	}
+	return slices.DeleteFunc(uris, func(uri *url.URL) bool { return uri.Scheme != roleScheme })
+}
+
+// roleOf returns the role in a certificate. One with both roles is a server's.
+func roleOf(cert *x509.Certificate) (Role, error) {
 	err := errNoRole
-	for _, uri := range uris {
-		if uri.Scheme != roleScheme {
-			continue
-		}
+	for _, uri := range roleNames(cert) {
 		switch uri.Host {
 		case "server":
 			return RoleServer, nil
 		case "worker":
-			err = nil
+			if _, err = parseScope(uri); err != nil {
+				return RoleWorker, err
+			}
 		default:
 			return RoleWorker, fmt.Errorf("the certificate has the unknown role %s: use windrow://server or windrow://worker", uri)
 		}

@@ -80,7 +80,7 @@ func (n *Net) serveStream(s *framed) {
 		n.log.Warn("rejected a stream from another node", "kind", string(kind), "node", s.who.node, "err", err)
 		return
 	}
-	serve(n.ctx, s)
+	serve(context.WithValue(n.ctx, scopeKey{}, s.who.scope), s)
 }
 
 // peerConn is the only outgoing session to an address. It is opened on first

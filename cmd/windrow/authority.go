@@ -86,6 +86,9 @@ func (ca *authority) issue(n certifiedNode, path string, from time.Time, valid t
 	template.KeyUsage = x509.KeyUsageDigitalSignature
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 	template.URIs = []*url.URL{{Scheme: "windrow", Host: n.role}}
+	if n.namespaces != "" {
+		template.URIs[0].Path, template.URIs[0].RawQuery = "/"+n.name, "namespaces="+n.namespaces
+	}
 	for _, host := range append(n.hosts, "localhost", "127.0.0.1", "::1") { // for clients on the same machine
 		if ip := net.ParseIP(host); ip != nil {
 			template.IPAddresses = append(template.IPAddresses, ip)

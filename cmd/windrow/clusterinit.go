@@ -35,9 +35,9 @@ const (
 
 func clusterInit(a *app) *cobra.Command {
 	var (
-		workers []string
-		dir     string
-		days    int
+		workers, limits []string
+		dir             string
+		days            int
 	)
 	cmd := &cobra.Command{
 		Use:   "init SERVER=HOST ...",
@@ -62,7 +62,7 @@ options at the end of each windrowd.yaml.`,
 			if err := checkDays(days); err != nil {
 				return err
 			}
-			nodes, err := parseNodes(servers, workers)
+			nodes, err := parseNodes(servers, workers, limits)
 			if err != nil {
 				return err
 			}
@@ -82,6 +82,7 @@ options at the end of each windrowd.yaml.`,
 	}
 	f := cmd.Flags()
 	f.StringArrayVar(&workers, "worker", nil, "`NAME=HOST` of a node that only runs tasks; repeatable")
+	workerNamespacesFlag(cmd, &limits)
 	f.StringVar(&dir, "dir", "windrow-cluster", "`FOLDER` for the files")
 	f.IntVar(&days, "days", 365, "number of `DAYS` for which the nodes' certificates are valid")
 	return cmd

@@ -23,9 +23,9 @@ func tlsCommand(a *app) *cobra.Command {
 
 func tlsInit(a *app) *cobra.Command {
 	var (
-		workers []string
-		dir     string
-		days    int
+		workers, limits []string
+		dir             string
+		days            int
 	)
 	cmd := &cobra.Command{
 		Use:   "init [SERVER=HOST ...]",
@@ -47,7 +47,7 @@ ca.key offline: everybody who has it can join the cluster.`,
 			if err := checkDays(days); err != nil {
 				return err
 			}
-			nodes, err := parseNodes(servers, workers)
+			nodes, err := parseNodes(servers, workers, limits)
 			if err != nil {
 				return err
 			}
@@ -76,6 +76,7 @@ ca.key offline: everybody who has it can join the cluster.`,
 	}
 	f := cmd.Flags()
 	f.StringArrayVar(&workers, "worker", nil, "`NAME=HOST` of a node with --role worker; repeatable")
+	workerNamespacesFlag(cmd, &limits)
 	f.StringVar(&dir, "dir", ".", "`FOLDER` for the files")
 	f.IntVar(&days, "days", 365, "number of `DAYS` for which the nodes' certificates are valid")
 	return cmd
@@ -94,12 +95,13 @@ func (a *app) certificateTime() time.Time { return a.now().Add(-time.Hour) }
 
 // certifiedNode is a node that needs a certificate.
 type certifiedNode struct {
-	name  string
-	role  string
-	hosts []string
+	name       string
+	role       string
+	hosts      []string
+	namespaces string // to which a worker is limited, separated by commas; empty for all
 }
 
-func parseNodes(servers, workers []string) (nodes []certifiedNode, err error) {
+func parseNodes(servers, workers, limits []string) (nodes []certifiedNode, err error) {
 	names := map[string]bool{"ca": true}
 	for i, text := range slices.Concat(servers, workers) {
 		n := certifiedNode{role: "server"}
@@ -123,5 +125,22 @@ func parseNodes(servers, workers []string) (nodes []certifiedNode, err error) {
 		names[name] = true
 		nodes = append(nodes, n)
 	}
-	return nodes, nil
+	return nodes, limitWorkers(nodes, limits)
+}
+
+func workerNamespacesFlag(cmd *cobra.Command, limits *[]string) {
+	cmd.Flags().StringArrayVar(limits, "worker-namespaces", nil, "`NAME=A,B` limits the certificate of a worker to its name and these namespaces; repeatable")
+}
+
+// limitWorkers applies the values of --worker-namespaces.
+func limitWorkers(nodes []certifiedNode, limits []string) error {
+	for _, text := range limits {
+		name, list, _ := strings.Cut(text, "=")
+		i := slices.IndexFunc(nodes, func(n certifiedNode) bool { return n.name == name && n.role == "worker" && n.namespaces == "" })
+		if i < 0 || slices.ContainsFunc(strings.Split(list, ","), func(n string) bool { return !moduleNamePattern.MatchString(n) }) {
+			return usagef("--worker-namespaces %q: use NAME=NAMESPACE,NAMESPACE once for a name in --worker", text)
+		}
+		nodes[i].namespaces = list
+	}
+	return nil
 }

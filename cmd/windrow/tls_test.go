@@ -21,7 +21,8 @@ func certificate(t *testing.T, dir, name string) *x509.Certificate {
 
 func TestTLSInit_createsCertificatesThatNodesAccept(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "certs")
-	invoke(t, "", "tls", "init", "--dir", dir, "n1=10.0.0.1,n1.example", "n2.example", "--worker", "w1=fd00::1").want(t, exitOK)
+	invoke(t, "", "tls", "init", "--dir", dir, "n1=10.0.0.1,n1.example", "n2.example", "--worker", "w1=fd00::1",
+		"--worker", "w2=10.0.0.2", "--worker-namespaces", "w2=sales,hr").want(t, exitOK)
 	ca := certificate(t, dir, "ca")
 	roots := x509.NewCertPool()
 	roots.AddCert(ca)
@@ -32,6 +33,7 @@ func TestTLSInit_createsCertificatesThatNodesAccept(t *testing.T) {
 		"n1":         {"windrow://server", []string{"10.0.0.1", "n1.example", "localhost", "127.0.0.1"}},
 		"n2.example": {"windrow://server", []string{"n2.example"}},
 		"w1":         {"windrow://worker", []string{"fd00::1"}},
+		"w2":         {"windrow://worker/w2?namespaces=sales,hr", []string{"10.0.0.2"}},
 	} {
 		cert := certificate(t, dir, name)
 		if len(cert.URIs) != 1 || cert.URIs[0].String() != c.role {
@@ -150,7 +152,7 @@ func TestTLSRotate_ofAClusterFolder(t *testing.T) {
 func TestTLSInit_refusesWrongNodes(t *testing.T) {
 	dir := t.TempDir()
 	for _, args := range [][]string{{"n1=10.0.0.1:8090"}, {"n1="}, {"../n1=10.0.0.1"}, {"ca=10.0.0.1"}, {"n1=a", "n1=b"}, {"n1=a", "--worker", "n1=b"},
-		{"n1=a", "--days", "0"}} {
+		{"n1=a", "--days", "0"}, {"n1=a", "--worker-namespaces", "n1=sales"}, {"--worker", "w1=a", "--worker-namespaces", "w1="}} {
 		invoke(t, "", append([]string{"tls", "init", "--dir", dir}, args...)...).want(t, exitUsage)
 	}
 	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {

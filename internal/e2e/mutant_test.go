@@ -66,7 +66,7 @@ var mutants = []mutant{
 	{"a late snapshot deletes no entries", []change{{"cluster/requestfilter.go", "	if !has || request.Term", "	if has || !has || request.Term"}},
 		"TestRaft_lateSnapshotDeletesNoEntries ./cluster", "has lost entry|Success:false"},
 	{"sessions outlive a change of leader", []change{{"cluster/lead/attach.go",
-		"	if !open || v.Incarnation != h.Incarnation {", "	if !open || v.Incarnation != h.Incarnation || h.Session != (queue.Fence{}) {"}},
+		"	if !open || v.Incarnation != h.Incarnation ||", "	if !open || v.Incarnation != h.Incarnation || h.Session != (queue.Fence{}) ||"}},
 		"TestLeaderChangeInFlight", "the session was|deliveries"},
 	{"reads are never of the past", []change{{"internal/node/server/server.go",
 		"	if level == api.Linearizable {", "	if level == api.Linearizable && false {"}},

@@ -26,6 +26,13 @@ func (n *Node) openWorker(ctx context.Context) error {
 	if n.servers != nil {
 		leader = n.servers
 	}
+	scope, namespaces := n.net.Scope(), n.cfg.Namespaces
+	if scope != nil && len(namespaces) == 0 {
+		namespaces = scope.Namespaces
+	}
+	if err := scope.Check(n.folder.NodeID(), namespaces); err != nil {
+		return fmt.Errorf("--tls-cert: %w", err)
+	}
 	limit := n.cfg.concurrencyLimit()
 	labels := []string{fmt.Sprintf("%s%d-%d", nodes.ConcurrencyLabel, n.cfg.Concurrency, limit), server.AddrLabel + n.cfg.RaftAddrForPeers()}
 	if n.cfg.Role == RoleWorker {
@@ -33,7 +40,7 @@ func (n *Node) openWorker(ctx context.Context) error {
 	}
 	labels = append(labels, n.missingLabel()...)
 	w := worker.New(worker.Config{
-		Name: n.folder.NodeID(), Incarnation: uint64(time.Now().UnixNano()), Queues: n.cfg.Queues, Namespaces: n.cfg.Namespaces,
+		Name: n.folder.NodeID(), Incarnation: uint64(time.Now().UnixNano()), Queues: n.cfg.Queues, Namespaces: namespaces,
 		Labels: append(labels, n.cfg.Labels...), Concurrency: n.cfg.Concurrency, MaxConcurrency: limit, Leader: leader, Host: n.host,
 		Modules: n.modules, Blobs: blobs.Values{Store: n.blobs}, HostCalls: n.hostCalls, Streams: n.hostCalls,
 		Logs: n.live, MaxLog: n.cfg.MaxLog, MaxResult: n.cfg.MaxValue, Logger: n.log, Tracer: n.tracer,

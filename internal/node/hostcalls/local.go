@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/cluster/secret"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -119,6 +120,9 @@ func (l *Local) openStream(ctx context.Context, q *worker.HostCall) (connect.Ses
 		return nil, &connect.Error{Kind: connect.Denied, Message: `CONNECT accepts {"host": NAME, "port": NUMBER}`}
 	}
 	task, err := l.cluster.user(ctx, q.ID, q.Fence, to.Host)
+	if err == nil {
+		err = l.checkScope(ctx, q)
+	}
 	if errors.Is(err, capability.ErrUnavailable) {
 		return nil, err
 	}
@@ -149,9 +153,29 @@ func (l *Local) serveHostCall(ctx context.Context, raw []byte) ([]byte, error) {
 	if err := json.Unmarshal(raw, &q); err != nil {
 		return nil, err
 	}
+	if err := l.checkScope(ctx, &q); errors.Is(err, capability.ErrUnavailable) {
+		return nil, &peer.Error{Code: codeRetry, Message: err.Error()}
+	} else if err != nil {
+		return nil, &peer.Error{Code: peer.CodeForbidden, Message: err.Error()}
+	}
 	out, again := l.calls.Handle(l.tracer.In(ctx, tracing.FromHeaders(q.Trace)), &q)
 	if again {
 		return nil, &peer.Error{Code: codeRetry, Message: string(out.Data)}
 	}
 	return json.Marshal(&out)
+}
+
+// checkScope refuses the host call of a worker whose certificate does not allow the task's namespace.
+func (l *Local) checkScope(ctx context.Context, q *worker.HostCall) error {
+	scope := peer.ScopeFrom(ctx)
+	if scope == nil {
+		return nil
+	}
+	if _, err := l.server.Sync(ctx, q.Fence.Index, api.Stale); err != nil {
+		return capability.ErrUnavailable
+	}
+	if t, ok := l.cluster.attempt(q.ID, q.Fence); !ok || !scope.Allows(t.Spec.Namespace) {
+		return errNotCurrent
+	}
+	return nil
 }
