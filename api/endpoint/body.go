@@ -45,7 +45,7 @@ func (h *Body) Free() {
 }
 
 // smallWork is the memory in bytes up to which work on a body does not use the budget.
-const smallWork = 4 << 20
+const smallWork = 1 << 20
 
 // Reserve takes the memory for work on the body from the budget, until Free. If that is more than
 // the tenant's share, the request takes all of it, and so runs alone.
@@ -89,8 +89,8 @@ func (req *Request) Decode(v any) error {
 	if err != nil {
 		return err
 	}
-	req.releases = append(req.releases, body.Free) // v stays in memory
-	if err := body.Reserve(queue.DecodedSize * int64(len(body.Bytes))); err != nil {
+	req.decoded = body // v needs its memory until the request ends or waits
+	if err := req.decoded.Reserve(queue.DecodedSize * int64(len(body.Bytes))); err != nil {
 		return err
 	}
 	if len(body.Bytes) > 0 {
@@ -232,13 +232,14 @@ type bodyReader struct {
 }
 
 // Upload waits for an upload slot and returns the body, which is never whole in memory.
-// It also starts the time of Context, which is longer for uploads.
-func (req *Request) Upload(limit int64, types ...string) (io.Reader, error) {
-	release, err := req.uploadSlot()
+// It also starts the time of Context, which is longer for uploads. Closing the body
+// passes the slot on to other tenants before the request ends.
+func (req *Request) Upload(limit int64, types ...string) (io.ReadCloser, error) {
+	slot, err := req.uploadSlot()
 	if err != nil {
 		return nil, err
 	}
-	req.releases = append(req.releases, release)
+	req.releases = append(req.releases, slot.ended)
 	if err := req.checkType(types...); err != nil {
 		return nil, err
 	}
@@ -254,19 +255,28 @@ func (req *Request) Upload(limit int64, types ...string) (io.Reader, error) {
 	req.releases = append(req.releases, r.close)
 	req.startTime(req.service.Timeouts.Upload)
 	req.uploaded = true
-	return r, nil
+	return upload{r, slot}, nil
 }
 
-func (req *Request) uploadSlot() (release func(), err error) {
+// upload is the body of an upload.
+type upload struct {
+	io.Reader
+	slot uploadSlot
+}
+
+// Close implements io.Closer.
+func (u upload) Close() error { u.slot.stored(); return nil }
+
+func (req *Request) uploadSlot() (uploadSlot, error) {
 	ctx, cancel := context.WithTimeout(req.service.Running, req.service.Timeouts.Answer)
 	defer cancel()
 	slots := req.service.Uploads
-	release, ok := slots.take(ctx, req.HTTP.Context().RemoteIP().String())
+	slot, ok := slots.take(ctx, Tenant(req))
 	if !ok {
-		return nil, submit.Refuse(wire.CodeBusy, "too many uploads at the same time (limit %d, and %d per client): try again in a few seconds", cap(slots.all),
-			slots.perClient)
+		return slot, submit.Refuse(wire.CodeBusy, "too many uploads at the same time (limit %d, and %d per namespace): try again in a few seconds",
+			cap(slots.all), slots.perTenant)
 	}
-	return release, nil
+	return slot, nil
 }
 
 func newBodyReader(in io.Reader, length int64, encoding string, limit int64) (*bodyReader, error) {

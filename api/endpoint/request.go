@@ -40,6 +40,7 @@ type Request struct {
 	endpoint *Endpoint
 	path     path
 	releases []func()
+	decoded  Body            // what Decode has read
 	uploaded bool            // the body came by Upload, which does not call Start
 	fresh    bool            // Start has waited for the newest state
 	running  context.Context // done when the server stops; carries the trace of the request
@@ -69,6 +70,7 @@ func pathOf(e *Endpoint) path {
 }
 
 func (req *Request) release() {
+	req.decoded.Free()
 	for i := len(req.releases) - 1; i >= 0; i-- {
 		req.releases[i]()
 	}
@@ -193,6 +195,7 @@ func (req *Request) TakeLong() { req.startTime(req.service.Timeouts.Upload) }
 func (req *Request) AwaitEnd(wait func(ctx context.Context) error) error {
 	ctx, cancel := context.WithTimeout(req.service.Running, req.Wait)
 	defer cancel()
+	req.decoded.Free()
 	token := req.TokenCheck()
 	token.Watch(ctx, cancel)
 	_ = wait(ctx) // an error means that the time is over

@@ -7,64 +7,69 @@ import (
 	"time"
 )
 
-// UploadSlots limits the number of simultaneous large uploads. One client can
+// UploadSlots limits the number of simultaneous large uploads. One tenant can
 // occupy all slots but one, so that its slow uploads do not block others.
 type UploadSlots struct {
 	all       chan struct{}
-	perClient int
+	perTenant int
 
 	mu      sync.Mutex
-	clients map[string]*clientSlots
+	tenants map[string]*tenantSlots
 }
 
-// clientSlots holds the slots of one client. It exists only while the client
+// tenantSlots holds the slots of one tenant. It exists only while the tenant
 // uploads or waits for a slot.
-type clientSlots struct {
+type tenantSlots struct {
 	taken chan struct{}
 	users int
 }
 
 // NewUploadSlots returns slots for limit concurrent uploads.
 func NewUploadSlots(limit int) *UploadSlots {
-	return &UploadSlots{all: make(chan struct{}, limit), perClient: max(limit-1, 1), clients: map[string]*clientSlots{}}
+	return &UploadSlots{all: make(chan struct{}, limit), perTenant: max(limit-1, 1), tenants: map[string]*tenantSlots{}}
 }
 
+// uploadSlot is a slot that was taken. Others can use it once the body is stored, but it counts
+// for its tenant until the request ends. So an import that takes minutes delays only that tenant.
+type uploadSlot struct{ stored, ended func() }
+
 // take waits for a slot until ctx ends. ok reports whether it got one.
-func (p *UploadSlots) take(ctx context.Context, client string) (release func(), ok bool) {
-	own := p.enter(client)
+func (p *UploadSlots) take(ctx context.Context, tenant string) (slot uploadSlot, ok bool) {
+	own := p.enter(tenant)
 	select {
 	case own.taken <- struct{}{}:
 	case <-ctx.Done():
-		p.leave(client, own)
-		return nil, false
+		p.leave(tenant, own)
+		return slot, false
 	}
 	select {
 	case p.all <- struct{}{}:
-		return func() { <-p.all; <-own.taken; p.leave(client, own) }, true
+		stored := sync.OnceFunc(func() { <-p.all })
+		return uploadSlot{stored, func() { stored(); <-own.taken; p.leave(tenant, own) }}, true
 	case <-ctx.Done():
 		<-own.taken
-		p.leave(client, own)
-		return nil, false
+		p.leave(tenant, own)
+		return slot, false
 	}
 }
 
-func (p *UploadSlots) enter(client string) *clientSlots {
+func (p *UploadSlots) enter(tenant string) *tenantSlots {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	own := p.clients[client]
+	own := p.tenants[tenant]
 	if own == nil {
-		own = &clientSlots{taken: make(chan struct{}, p.perClient)}
-		p.clients[client] = own
+		own = &tenantSlots{taken: make(chan struct{}, p.perTenant)}
+		p.tenants[tenant] = own
 	}
 	own.users++
 	return own
 }
 
-func (p *UploadSlots) leave(client string, own *clientSlots) {
+func (p *UploadSlots) leave(tenant string, own *tenantSlots) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if own.users--; own.users == 0 {
-		delete(p.clients, client)
+		delete(p.tenants, tenant)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestUploadSlots_oneClientLeavesOneForOthers(t *testing.T) {
+func TestUploadSlots_oneTenantLeavesOneForOthers(t *testing.T) {
 	p := NewUploadSlots(4)
 	now, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -20,7 +20,7 @@ func TestUploadSlots_oneClientLeavesOneForOthers(t *testing.T) {
 		if !ok {
 			t.Fatalf("no place %d", i)
 		}
-		free = append(free, release)
+		free = append(free, release.ended)
 	}
 	if _, ok := p.take(now, "slow"); ok {
 		t.Error("one client has all places")
@@ -29,11 +29,16 @@ func TestUploadSlots_oneClientLeavesOneForOthers(t *testing.T) {
 	if !ok {
 		t.Fatal("no place for another client")
 	}
-	for _, f := range append(free, release) {
+	release.stored()
+	third, ok := p.take(t.Context(), "third")
+	if !ok {
+		t.Fatal("no place after a body was stored")
+	}
+	for _, f := range append(free, release.ended, third.ended) {
 		f()
 	}
-	if len(p.clients)+len(p.all) > 0 {
-		t.Errorf("left behind: %v, %d places", p.clients, len(p.all))
+	if len(p.tenants)+len(p.all) > 0 {
+		t.Errorf("left behind: %v, %d places", p.tenants, len(p.all))
 	}
 }
 

@@ -20,11 +20,9 @@ func (h *Handlers) postCanvas(req *endpoint.Request) error {
 	if len(body.Bytes) == 0 {
 		return submit.Refuse(wire.CodeInvalidJSON, `the body is empty: send a canvas such as {"chain": [{"task": "MODULE.TASK"}]}`)
 	}
-	reserved, err := h.tasks.ReserveMemory(body.Bytes)
-	if err != nil {
+	if err := tasks.ReserveSignatures(&body); err != nil {
 		return err
 	}
-	defer h.submitter.Memory.Give(reserved)
 	var canvas wire.Canvas
 	if err := wire.DecodeCanvas(body.Bytes, &canvas); err != nil {
 		return err

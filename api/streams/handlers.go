@@ -43,22 +43,22 @@ type Handlers struct {
 	backend Backend
 	tasks   Tasks
 	service *endpoint.Service
-	slots   chan struct{} // one for each open stream
+	slots   *slots
 }
 
 // New returns the handlers of a node, which keep up to limit streams open.
 func New(backend Backend, tasks Tasks, service *endpoint.Service, limit int) *Handlers {
-	return &Handlers{backend, tasks, service, make(chan struct{}, limit)}
+	return &Handlers{backend, tasks, service, &slots{limit: limit, open: map[string]int{}}}
 }
 
 // open responds with what write sends, until it returns, the client has gone or the time
 // of a stream is over. write runs after the handler has returned, so it must not use the
 // request.
 func (h *Handlers) open(req *endpoint.Request, contentType string, write func(context.Context, *flushed) error) error {
-	select {
-	case h.slots <- struct{}{}:
-	default:
-		return submit.Refuse(wire.CodeBusy, "too many open streams on this node (limit %d): try again later", cap(h.slots))
+	release, ok := h.slots.take(endpoint.Tenant(req))
+	if !ok {
+		return submit.Refuse(wire.CodeBusy, "too many open streams on this node (limit %d, of which one namespace can have three quarters): try again later",
+			h.slots.limit)
 	}
 	head := &req.HTTP.Response().Header
 	head.SetContentType(contentType)
@@ -69,7 +69,7 @@ func (h *Handlers) open(req *endpoint.Request, contentType string, write func(co
 	token := req.TokenCheck()
 	conn, limits, path := req.HTTP.Context().Conn(), h.service.Timeouts, strings.Clone(req.HTTP.Path())
 	req.HTTP.Context().SetBodyStreamWriter(func(w *bufio.Writer) {
-		defer func() { <-h.slots }()
+		defer release()
 		ctx, cancel := context.WithTimeout(h.service.Running, limits.Stream)
 		var watch sync.WaitGroup
 		watch.Go(func() { cancelWhenGone(ctx, cancel, conn, limits.Probe) })

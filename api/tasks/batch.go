@@ -19,18 +19,19 @@ func (h *Handlers) postBatch(req *endpoint.Request) error {
 	if err := req.Start("", body.Bytes); err != nil {
 		return err
 	}
-	if bytes.Contains(body.Bytes, []byte(`"link`)) {
-		reserved, err := h.ReserveMemory(body.Bytes)
-		if err != nil {
+	linked := bytes.Contains(body.Bytes, []byte(`"link`))
+	if linked {
+		if err := ReserveSignatures(&body); err != nil {
 			return err
 		}
-		defer h.submitter.Memory.Give(reserved)
 	}
 	batch, err := h.submitter.Batch(req.Context, req.Namespace, body.Bytes)
 	if err != nil {
 		return err
 	}
-	body.Free()
+	if !linked {
+		body.Free()
+	}
 	ids, _, _, err := h.SubmitBatch(req, batch)
 	if err != nil {
 		return err

@@ -13,21 +13,9 @@ import (
 // processed, in bytes.
 const signatureOverhead = 640
 
-// unreservedBytes is the size in bytes up to which signatures do not use the memory
-// budget.
-const unreservedBytes = 64 << 10
-
-// ReserveMemory reserves memory for the signatures of a body and returns the
-// number of bytes. The caller returns them to the budget.
-func (h *Handlers) ReserveMemory(body []byte) (int64, error) {
-	size := min(signatures(body), wire.MaxCanvas) * signatureOverhead
-	if size <= unreservedBytes {
-		return 0, nil
-	}
-	if !h.submitter.Memory.Take(size) {
-		return 0, submit.Refuse(wire.CodeBusy, "the node has no memory left for large requests: try again in a few seconds")
-	}
-	return size, nil
+// ReserveSignatures reserves memory for the signatures of a body, until it is freed.
+func ReserveSignatures(body *endpoint.Body) error {
+	return body.Reserve(int64(cap(body.Bytes)) + min(signatures(body.Bytes), wire.MaxCanvas)*signatureOverhead)
 }
 
 // signatures estimates the number of calls and canvases in a body.

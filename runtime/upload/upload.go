@@ -59,7 +59,8 @@ func (e *InvalidError) Unwrap() error { return e.Err }
 // The result lacks name, version and time. If the module is not valid, the error is an *InvalidError.
 //
 // The module is validated before it is stored, because some modules would take the
-// compiler too much time or memory.
+// compiler too much time or memory. If body is an io.Closer, Receive closes it as soon
+// as the module is no longer in memory.
 func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.Reader) (wire.Module, error) {
 	b, err := io.ReadAll(body)
 	if err != nil {
@@ -79,6 +80,9 @@ func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.
 	}
 	if out.Digest, out.Size, err = r.Blobs.Put(ctx, bytes.NewReader(b), ""); err != nil {
 		return wire.Module{}, fmt.Errorf("store the module: %w", err)
+	}
+	if c, ok := body.(io.Closer); ok {
+		_ = c.Close() // it was only read
 	}
 	m.Namespace, m.Name, m.Digest = namespace, name, out.Digest
 	if m.Path, err = r.Blobs.File(ctx, out.Digest); err != nil {
