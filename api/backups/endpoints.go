@@ -14,6 +14,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			About: "Contains everything that was acknowledged before the request: tasks, runs, modules, settings and blobs. " +
 				"Secrets stay encrypted, and their key is not included. " +
 				"If the response breaks off, the file is incomplete: check it with `windrow backup verify`.",
+			Traits:  endpoint.Audited,
 			Query:   []string{"backup_after", "backup_since"},
 			Replies: endpoint.Replies(200, "The backup, in the format of `windrow backup`.", endpoint.Raw(wire.TypeBinary))},
 		{Method: "POST", Path: "/v1/restore/check", Do: h.checkRestore, Tag: "cluster", Needs: auth.Cluster, Summary: "Check if a backup can be restored",

@@ -17,29 +17,44 @@ import (
 
 // Audit records changes and refused requests in the audit log of the cluster, before their
 // response is sent. Requests that bring work are frequent, and refused ones can be. Of each
-// kind, only the first in an hour is recorded at once, and then how many followed.
+// kind, only the first in an hour is recorded at once, and then how many followed. The same
+// applies to all requests of a tenant that has used up its entries of the hour, because the log keeps
+// entries for a time and must not fill the disk.
 type Audit struct {
 	node Proposer
 	log  *slog.Logger
 
-	mu    sync.Mutex
-	kinds map[auditKind]*auditCount
+	mu      sync.Mutex
+	tenants map[string]*auditHour
+}
+
+// auditHour counts the requests of a tenant during one hour.
+type auditHour struct {
+	until   time.Time
+	entries int
+	kinds   map[auditKind]*auditCount
 }
 
 // auditKind identifies frequent requests that are counted together.
-type auditKind struct{ token, from, method, route, namespace, code string }
+type auditKind struct {
+	token, from, method, route, namespace, code string
+	dry                                         bool
+}
+
+// dryRun is the detail of requests that have changed nothing.
+const dryRun = "dry run"
 
 type auditCount struct {
 	entry wire.AuditEntry // the first one
 	more  int
-	until time.Time
 }
 
 const (
 	countRequestsFor = time.Hour
-	// maxAuditKinds limits the kinds of an hour. The address of further requests is left out.
-	maxAuditKinds = 1000
-	auditTimeout  = 5 * time.Second
+	// maxAuditEntries limits the entries of a tenant in an hour. Further requests are counted
+	// by token, and after twice as many entries only by endpoint.
+	maxAuditEntries = 1000
+	auditTimeout    = 5 * time.Second
 )
 
 // NewAudit returns a recorder. Without authentication, nobody is known, so guard can be nil
@@ -48,7 +63,7 @@ func NewAudit(node Proposer, guard auth.Guard, log *slog.Logger) *Audit {
 	if guard == nil {
 		return nil
 	}
-	return &Audit{node: node, log: log, kinds: map[auditKind]*auditCount{}}
+	return &Audit{node: node, log: log, tenants: map[string]*auditHour{}}
 }
 
 // record records a request that an endpoint has handled.
@@ -58,7 +73,7 @@ func (a *Audit) record(req *Request, err error) {
 	}
 	e := auditEntryOf(req.HTTP, err)
 	refused := e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden
-	if !refused && !req.endpoint.has(Writes) || err != nil && !refused && e.Code != wire.CodeUnknownOutcome {
+	if !refused && !req.endpoint.has(Writes|Audited) || err != nil && !refused && e.Code != wire.CodeUnknownOutcome {
 		return // nothing has changed
 	}
 	e.Token, e.TokenID, e.Person, e.Namespace, e.Detail = req.Access.Name, req.Access.ID, req.Access.Person, req.Namespace, req.AuditDetail
@@ -71,13 +86,21 @@ func (a *Audit) record(req *Request, err error) {
 	if req.Access.ID == auth.AdminID {
 		e.User = Clip(req.Header(wire.HeaderUser))
 	}
-	a.add(e, req.endpoint.Path, refused || req.endpoint.has(Frequent))
+	tenant := Tenant(req)
+	if req.Access.SeesAll() { // it could name any number of namespaces
+		tenant = auth.AllNamespaces + req.Access.Name
+	}
+	dry, _ := req.Flag("dry_run") // the handler has refused an invalid value
+	if dry = dry && req.endpoint.takes("dry_run"); dry {
+		e.Detail = dryRun
+	}
+	a.add(tenant, e, req.endpoint.Path, refused || dry || req.endpoint.has(Frequent))
 }
 
 // Refused records a request without a valid token.
 func (a *Audit) Refused(c *fiber.Ctx, err error) {
 	if a != nil {
-		a.add(auditEntryOf(c, err), "", true)
+		a.add("", auditEntryOf(c, err), "", true)
 	}
 }
 
@@ -91,31 +114,39 @@ func auditEntryOf(c *fiber.Ctx, err error) wire.AuditEntry {
 	return e
 }
 
-func (a *Audit) add(e wire.AuditEntry, route string, frequent bool) {
-	if frequent && !a.first(auditKind{e.TokenID, e.From, e.Method, route, e.Namespace, e.Code}, &e) {
-		return
+func (a *Audit) add(tenant string, e wire.AuditEntry, route string, frequent bool) {
+	if a.admit(tenant, &e, route, frequent) {
+		a.append([]wire.AuditEntry{e})
 	}
-	a.append([]wire.AuditEntry{e})
 }
 
-// first reports whether a request is the first of its kind in an hour. Others are counted.
-func (a *Audit) first(k auditKind, e *wire.AuditEntry) bool {
+// admit reports whether a request gets an entry of its own. Otherwise it is counted.
+func (a *Audit) admit(tenant string, e *wire.AuditEntry, route string, frequent bool) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.kinds[k] == nil && len(a.kinds) >= maxAuditKinds {
-		k.from, e.From = "", ""
+	h := a.tenants[tenant]
+	if h == nil {
+		h = &auditHour{until: time.Now().Add(countRequestsFor), kinds: map[auditKind]*auditCount{}}
+		a.tenants[tenant] = h
 	}
-	if n := a.kinds[k]; n != nil {
+	k, first := auditKind{e.TokenID, e.From, e.Method, route, e.Namespace, e.Code, e.Detail == dryRun}, *e
+	if h.kinds[k] == nil && h.entries >= maxAuditEntries {
+		frequent, k.from, first.From = true, "", ""
+	}
+	if h.kinds[k] == nil && h.entries >= 2*maxAuditEntries {
+		k.token, k.namespace, first.Token, first.TokenID, first.Person, first.Namespace = "", "", "", "", false, ""
+	}
+	if n := h.kinds[k]; n != nil {
 		n.more++
 		return false
 	}
-	if len(a.kinds) < 2*maxAuditKinds {
-		a.kinds[k] = &auditCount{entry: *e, until: time.Now().Add(countRequestsFor)}
+	if h.entries++; frequent {
+		h.kinds[k] = &auditCount{entry: first}
 	}
 	return true
 }
 
-// WriteCounts records how many requests followed the first of each kind, once its hour is
+// WriteCounts records how many requests followed the first of each kind, once the hour is
 // over, or now if all is set.
 func (a *Audit) WriteCounts(all bool) {
 	if a == nil {
@@ -124,14 +155,16 @@ func (a *Audit) WriteCounts(all bool) {
 	var list []wire.AuditEntry
 	now := time.Now()
 	a.mu.Lock()
-	for k, n := range a.kinds { // order: does not matter to readers
-		if !all && now.Before(n.until) {
+	for tenant, h := range a.tenants { // order: does not matter to readers
+		if !all && now.Before(h.until) {
 			continue
 		}
-		delete(a.kinds, k)
-		if n.more > 0 {
-			n.entry.At, n.entry.Count = wire.At(now.UnixNano()), n.more
-			list = append(list, n.entry)
+		delete(a.tenants, tenant)
+		for _, n := range h.kinds { // order: as above
+			if n.more > 0 {
+				n.entry.At, n.entry.Count = wire.At(now.UnixNano()), n.more
+				list = append(list, n.entry)
+			}
 		}
 	}
 	a.mu.Unlock()

@@ -38,6 +38,7 @@ const (
 	SyncsItself                   // the handler calls Sync, because it often needs no fresh state
 	Frequent                      // brings work, so the audit log counts most of its requests
 	Filters                       // belongs to no namespace, and the handler hides what Sees refuses
+	Audited                       // is in the audit log, although it changes nothing
 )
 
 // Content is a body of one or several content types.

@@ -25,7 +25,7 @@ func (h *Handlers) TokenEndpoints() []endpoint.Endpoint {
 			Traits:  endpoint.Reads | endpoint.Writes | endpoint.Filters,
 			Replies: endpoint.Replies(204, "Revoked.", nil), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
 		{Method: "GET", Path: "/v1/audit", Do: h.listAudit, Tag: "tokens", Needs: auth.Manage, Summary: "List the audit log, newest first",
-			About: "Contains changes and refused requests, with the token that sent them. The log keeps the newest 100,000 entries. " +
+			About: "Contains changes and refused requests, with the token that sent them. The log keeps 90 days, and at least 100,000 entries. " +
 				"Tokens of some namespaces see only the entries of these.",
 			Traits: endpoint.Reads | endpoint.Paged | endpoint.Filters, Query: append([]string{"audit_q", "audit_since", "audit_until"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "A page of entries.", endpoint.Of[wire.List[wire.AuditRecord]]())},

@@ -20,13 +20,30 @@ func (g *generator) auditCommand() command.Command {
 	return c
 }
 
+const aDay = 24 * 3600e9
+
+func TestAudit_keepsRecentEntriesAboveItsLimit(t *testing.T) {
+	store := memory{}
+	m := New(0, store)
+	m.audit.Limit = 1
+	for i, date := range []int64{0, 0, 1, 90, 91} {
+		m.Apply(uint64(2+i), entryOf(date*aDay, &command.AppendAudit{Entries: [][]byte{[]byte("a")}}))
+		if _, kept := store[string(audit.Key(0, 0))]; kept != (date <= 90) {
+			t.Errorf("on day %d, the first entry exists: %v", date, kept)
+		}
+	}
+	if _, kept := store[string(audit.Key(0, 2))]; !kept {
+		t.Error("the entry of the second day is gone")
+	}
+}
+
 // TestAudit_isAChainOfLimitedLength also checks the hashes as a client does.
 func TestAudit_isAChainOfLimitedLength(t *testing.T) {
 	store := memory{}
 	m := New(0, store)
 	m.audit.Limit = 5
 	for i := range 4 {
-		m.Apply(uint64(2+i), entryOf(int64(2+i), &command.AppendAudit{Entries: [][]byte{fmt.Append(nil, 2*i), fmt.Append(nil, 2*i+1)}}))
+		m.Apply(uint64(2+i), entryOf(int64(i)*100*aDay, &command.AppendAudit{Entries: [][]byte{fmt.Append(nil, 2*i), fmt.Append(nil, 2*i+1)}}))
 	}
 	var before []byte
 	seen := 0
