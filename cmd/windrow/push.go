@@ -21,11 +21,13 @@ type push struct {
 	path, name string
 	argv       []string
 	upgrade    bool
+	runScript  bool
 }
 
 func (p *push) flags(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&p.argv, "argv", nil, "default argument `ARG` of a command module's program; repeatable")
 	cmd.Flags().BoolVar(&p.upgrade, "upgrade", false, "install the newest versions of the dependencies")
+	cmd.Flags().BoolVar(&p.runScript, "run-build-script", false, "run the build.sh of the folder on this machine")
 }
 
 func pushCommand(a *app) *cobra.Command {
@@ -39,8 +41,8 @@ function price in job.py becomes the task job.price.
 
 A Python file can import the files beside it. Its dependencies come from the block
 "# /// script" at its top, those of a folder from requirements.txt or pyproject.toml.
-They are installed with your uv or pip. A folder with a program in Go, or with a
-build.sh, is compiled first.
+They are installed with your uv or pip. A folder with a program in Go is compiled first.
+So is one with a build.sh, if you add --run-build-script.
 
 A name such as proj.celery:app is a Celery application in the current folder, as for
 "celery -A". The module has the name of its top package.`,
@@ -67,6 +69,9 @@ func (a *app) push(ctx context.Context, p *push) (err error) {
 		return usagef("standard input has no file name: set one with --name")
 	case !moduleNamePattern.MatchString(name):
 		return usagef("%q is not a valid module name: set one with --name. %s", name, moduleNameRule)
+	}
+	if needsCompiler(p.path) && !holds(p.path, "*.go") && !p.runScript {
+		return usagef("%s would run on this machine, with your rights: add --run-build-script if you trust it", filepath.Join(p.path, buildScript))
 	}
 	tmp, err := os.MkdirTemp("", "windrow-push")
 	if err != nil {

@@ -172,3 +172,17 @@ func TestModuleName(t *testing.T) {
 		}
 	}
 }
+
+func TestPush_runsABuildScriptOnlyOnRequest(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, buildScript), []byte("#!/bin/sh\ntouch ran\nexit 1\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	invoke(t, "", "push", dir, "--name", "m").want(t, exitUsage).says(t, "--run-build-script")
+	if holds(dir, "ran") {
+		t.Error("it ran without the flag")
+	}
+	if invoke(t, "", "push", dir, "--name", "m", "--run-build-script"); !holds(dir, "ran") {
+		t.Error("it did not run with the flag")
+	}
+}

@@ -108,10 +108,11 @@ func isTest(name string) bool {
 }
 
 // ignoredByGit returns the paths in a folder that Git ignores. Without Git, or outside a
-// repository, there are none.
+// repository, there are none. The repository can come from a stranger, and its configuration
+// can name programs that watch files or fetch objects. Git must not start them.
 func ignoredByGit(ctx context.Context, dir string) map[string]bool {
-	cmd := exec.CommandContext(ctx, "git", "ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory")
-	cmd.Dir = dir
+	cmd := exec.CommandContext(ctx, "git", "-c", "core.fsmonitor=", "ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GIT_NO_LAZY_FETCH=1", "GIT_ALLOW_PROTOCOL=none")
 	out, err := cmd.Output()
 	if err != nil {
 		return nil

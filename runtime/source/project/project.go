@@ -108,6 +108,9 @@ func Build(ctx context.Context, path string, o Options) (*Archive, error) {
 	if err := addSettings(&c.manifest, root); err != nil {
 		return nil, err
 	}
+	if err := checkLinks(root, path, c.files); err != nil {
+		return nil, err
+	}
 	if err := checkSize(c.files); err != nil {
 		return nil, err
 	}
