@@ -46,7 +46,8 @@ type app struct {
 }
 
 func newApp(in io.Reader, out, errs io.Writer) *app {
-	return &app{in: in, out: out, errs: errs, screen: newScreen(out), errScreen: newScreen(errs), now: time.Now}
+	s, errScreen := newScreen(out), newScreen(errs)
+	return &app{in: in, out: s.guard(out), errs: errScreen.guard(errs), screen: s, errScreen: errScreen, now: time.Now}
 }
 
 func (a *app) run(ctx context.Context, args []string) int {

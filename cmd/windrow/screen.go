@@ -1,9 +1,11 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"strings"
+	"sync"
 
 	"github.com/mattn/go-isatty"
 	"github.com/mattn/go-runewidth"
@@ -40,6 +42,54 @@ func newScreen(w io.Writer) screen {
 		return columns, rows
 	}
 	return screen{terminal: true, colours: os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb", size: size}
+}
+
+// guard returns the writer for all output to a stream.
+func (s screen) guard(w io.Writer) io.Writer {
+	if !s.terminal {
+		return w
+	}
+	return &terminalWriter{to: w}
+}
+
+// terminalWriter is the last defence for text that nobody has cleaned, and the only one for JSON.
+// It writes the control characters that this program never uses as escapes of JSON, such as \u009b.
+// Only sequences that begin with ESC [ pass.
+type terminalWriter struct {
+	to io.Writer
+
+	mu      sync.Mutex
+	pending byte // ESC or the first byte of a C1 character, until the next byte is known
+}
+
+// Write implements io.Writer.
+func (w *terminalWriter) Write(p []byte) (int, error) {
+	const escape, c1 = 0x1b, 0xc2
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	out := make([]byte, 0, len(p)+1)
+	for _, b := range p {
+		before := w.pending
+		w.pending = 0
+		switch {
+		case before == c1 && b >= 0x80 && b < 0xa0:
+			out = fmt.Appendf(out, `\u%04x`, b)
+			continue
+		case before == escape && b != '[':
+			out = append(out, `\u001b`...)
+		case before != 0:
+			out = append(out, before)
+		}
+		if b == escape || b == c1 {
+			w.pending = b
+		} else {
+			out = append(out, b)
+		}
+	}
+	if _, err := w.to.Write(out); err != nil {
+		return 0, err
+	}
+	return len(p), nil
 }
 
 // width returns the number of columns, or 0 if there is no limit.

@@ -186,8 +186,9 @@ func (f *fields) add(name, value string) {
 // write prints the properties with aligned values.
 func (f *fields) write(w io.Writer, s screen) error {
 	width := 0
-	for _, l := range f.lines {
-		width = max(width, len(l[0]))
+	for i := range f.lines {
+		f.lines[i][0] = clean(f.lines[i][0]) // users choose some names
+		width = max(width, len(f.lines[i][0]))
 	}
 	var b strings.Builder
 	for _, l := range f.lines {

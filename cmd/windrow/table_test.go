@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -65,5 +66,23 @@ func TestTable_coloursStates(t *testing.T) {
 		if !strings.Contains(b.String(), part) {
 			t.Errorf("lacks %q:\n%q", part, b.String())
 		}
+	}
+}
+
+func TestTerminal_getsNoForeignControlCharacters(t *testing.T) {
+	const text, want = "\x1b[1m£\"\u009b2J\"\x1b]0;title\x1b\x1b[0m", "\x1b[1m£\"\\u009b2J\"\\u001b]0;title\\u001b\x1b[0m"
+	for cut := range len(text) {
+		var b strings.Builder
+		w := screen{terminal: true}.guard(&b)
+		fmt.Fprint(w, text[:cut])
+		if fmt.Fprint(w, text[cut:]); b.String() != want {
+			t.Errorf("cut after %d bytes: %q", cut, b.String())
+		}
+	}
+	var b strings.Builder
+	f := &fields{}
+	f.add("\x1b[2Jname", "value")
+	if err := f.write(&b, screen{}); err != nil || b.String() != "[2Jname  value\n" {
+		t.Errorf("%q, %v", b.String(), err)
 	}
 }
