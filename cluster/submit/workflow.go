@@ -165,6 +165,9 @@ func (w *Workflow) checkTask(ctx context.Context, c *wire.Call) (taskName, error
 	return found, g.submitter.checkTask(ctx, g.scope, &queue.Spec{Module: found.module, Task: found.task, Version: uint32(c.Version)}, "task")
 }
 
+// maxCallbacks limits the callbacks of all nodes. Defaults could multiply them.
+const maxCallbacks = 2 * wire.MaxWorkflowNodes
+
 // addCallbacks adds the link and link_error of a node. They are canvases after it.
 func (w *Workflow) addCallbacks(ctx context.Context, node uint32, s *definition.Node) error {
 	if s.Call.Link == nil && s.Call.LinkError == nil {
@@ -180,6 +183,9 @@ func (w *Workflow) addCallbacks(ctx context.Context, node uint32, s *definition.
 			return node
 		}
 		return base + n - 1
+	}
+	if len(w.graph.leaves) > maxCallbacks {
+		return fieldError("link", fmt.Sprintf("the nodes have more than %d callbacks in total, including those from defaults", maxCallbacks))
 	}
 	return canvas.Compile(&tree, func(leaf uint32, n *workflow.Node) error {
 		if own {

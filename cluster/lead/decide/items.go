@@ -23,10 +23,11 @@ func itemsOf(over []byte, mode string) ([]json.RawMessage, error) {
 	if over[0] != '[' && over[0] != '{' {
 		return nil, fault("map.over", "the result is "+clip(over)+"; it must be a list")
 	}
+	s := &splitter{}
 	if mode == "" || mode == "expand" {
-		return expand(over)
+		return s.expand(over)
 	}
-	lists, err := listsOf(over)
+	lists, err := s.lists(over)
 	if err != nil {
 		return nil, err
 	}
@@ -56,21 +57,54 @@ func tooMany(n int) error {
 	return fault("map.over", fmt.Sprintf("has %d items; the limit is %d. Map over pages of them", n, MaxItems))
 }
 
+// maxParts limits the elements of all lists and objects of a map. Each needs much more memory than
+// the shortest JSON.
+const maxParts = 5 * MaxItems
+
+// splitter splits the value of one map into its parts, which share its memory.
+type splitter struct{ parts int }
+
+// split calls each for every element of a list, or member of an object, in the written order.
+func (s *splitter) split(text []byte, each func(name string, value json.RawMessage) error) error {
+	d := json.NewDecoder(bytes.NewReader(text))
+	if _, err := d.Token(); err != nil {
+		return err
+	}
+	var value json.RawMessage
+	for d.More() {
+		if s.parts++; s.parts > maxParts {
+			return fault("map.over", fmt.Sprintf("has more than %d elements; the limit is %d items. Map over pages of them", maxParts, MaxItems))
+		}
+		name := ""
+		if text[0] == '{' {
+			t, err := d.Token()
+			if err != nil {
+				return err
+			}
+			name, _ = t.(string)
+		}
+		if err := d.Decode(&value); err != nil {
+			return err
+		}
+		end := int(d.InputOffset())
+		if err := each(name, text[end-len(value):end:end]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // expand returns the elements of a list, or the pairs of name and value of an
 // object.
-func expand(over []byte) ([]json.RawMessage, error) {
-	if over[0] == '[' {
-		var items []json.RawMessage
-		if err := json.Unmarshal(over, &items); err != nil {
-			return nil, err
-		}
-		return bounded(items)
-	}
+func (s *splitter) expand(over []byte) ([]json.RawMessage, error) {
 	var items []json.RawMessage
-	err := members(over, func(name string, value json.RawMessage) error {
-		key, err := json.Marshal(name)
-		items = append(items, listed([]json.RawMessage{key, value}))
-		return err
+	err := s.split(over, func(name string, value json.RawMessage) error {
+		if over[0] == '{' {
+			key, _ := json.Marshal(name) // strings always encode
+			value = listed([]json.RawMessage{key, value})
+		}
+		items = append(items, value)
+		return nil
 	})
 	if err != nil {
 		return nil, err
@@ -78,53 +112,35 @@ func expand(over []byte) ([]json.RawMessage, error) {
 	return bounded(items)
 }
 
-// members calls each for every member of an object, in the written order.
-func members(object []byte, each func(name string, value json.RawMessage) error) error {
-	d := json.NewDecoder(bytes.NewReader(object))
-	if _, err := d.Token(); err != nil {
+// lists decodes an object or a list whose values are lists.
+func (s *splitter) lists(over []byte) ([]named, error) {
+	var lists []named
+	err := s.split(over, func(name string, list json.RawMessage) error {
+		if list[0] != '[' {
+			return fault("map.over", fmt.Sprintf("has %s instead of a list", clip(list)))
+		}
+		l := named{name: name}
+		err := s.split(list, func(_ string, item json.RawMessage) error { l.items = append(l.items, item); return nil })
+		lists = append(lists, l)
 		return err
-	}
-	for d.More() {
-		t, err := d.Token()
-		if err != nil {
-			return err
-		}
-		name, _ := t.(string)
-		var value json.RawMessage
-		if err := d.Decode(&value); err != nil {
-			return err
-		}
-		if err := each(name, value); err != nil {
-			return err
-		}
-	}
-	return nil
+	})
+	return lists, err
 }
 
-// listsOf decodes an object or a list whose values are lists.
-func listsOf(over []byte) ([]named, error) {
-	var lists []named
-	add := func(name string, value json.RawMessage) error {
-		l := named{name: name}
-		if json.Unmarshal(value, &l.items) != nil || value[0] != '[' {
-			return fault("map.over", fmt.Sprintf("has %s instead of a list", clip(value)))
-		}
-		lists = append(lists, l)
-		return nil
-	}
-	if over[0] == '{' {
-		return lists, members(over, add)
-	}
-	var all []json.RawMessage
-	if err := json.Unmarshal(over, &all); err != nil {
-		return nil, err
-	}
-	for _, value := range all {
-		if err := add("", value); err != nil {
-			return nil, err
+// combine returns n items. Each can repeat large elements or names, so their size is limited.
+func combine(n int, item func(i int) json.RawMessage) ([]json.RawMessage, error) {
+	out, size := make([]json.RawMessage, n), 0
+	for i := range out {
+		out[i] = item(i)
+		if size += len(out[i]); size > maxItemBytes {
+			return nil, tooLarge("map.over", "items")
 		}
 	}
-	return lists, nil
+	return out, nil
+}
+
+func tooLarge(field, what string) error {
+	return fault(field, fmt.Sprintf("the %s are larger than %d MiB in total: pass references to large data", what, maxItemBytes>>20))
 }
 
 // product combines all elements with each other. The last list varies fastest.
@@ -135,15 +151,13 @@ func product(lists []named) ([]json.RawMessage, error) {
 			return nil, tooMany(n)
 		}
 	}
-	out := make([]json.RawMessage, n)
-	for i := range out {
-		at, rest := make([]int, len(lists)), i
+	at := make([]int, len(lists))
+	return combine(n, func(rest int) json.RawMessage {
 		for k := len(lists) - 1; k >= 0; k-- {
 			at[k], rest = rest%len(lists[k].items), rest/len(lists[k].items)
 		}
-		out[i] = together(lists, func(k int) json.RawMessage { return lists[k].items[at[k]] })
-	}
-	return out, nil
+		return together(lists, func(k int) json.RawMessage { return lists[k].items[at[k]] })
+	})
 }
 
 // zip combines the first elements, the second elements, and so on, up to the
@@ -159,11 +173,9 @@ func zip(lists []named) ([]json.RawMessage, error) {
 	if n > MaxItems {
 		return nil, tooMany(n)
 	}
-	out := make([]json.RawMessage, n)
-	for i := range out {
-		out[i] = together(lists, func(k int) json.RawMessage { return lists[k].items[i] })
-	}
-	return out, nil
+	return combine(n, func(i int) json.RawMessage {
+		return together(lists, func(k int) json.RawMessage { return lists[k].items[i] })
+	})
 }
 
 // together builds an item from one element of each list.

@@ -131,6 +131,7 @@ func (q *evaluation) mapWorkflow(m *dag.Map, w *dag.Workflow, items []json.RawMe
 			fmt.Sprintf("has %d items; the limit is %d if each starts a workflow. Map over pages of them, or use a task", len(items), maxStarts))
 	}
 	s := &WorkflowRuns{Workflow: w.Name, Version: w.Version, MaxParallel: m.MaxParallel}
+	size := 0
 	for i, item := range items {
 		params := item
 		if w.Params != nil {
@@ -142,6 +143,9 @@ func (q *evaluation) mapWorkflow(m *dag.Map, w *dag.Workflow, items []json.RawMe
 		}
 		if params[0] != '{' {
 			return nil, fault("map.do.workflow.params", "the result is "+clip(params)+"; it must be an object")
+		}
+		if size += len(params); size > maxItemBytes {
+			return nil, tooLarge("map.do.workflow.params", "parameters of the items")
 		}
 		s.Params = append(s.Params, params)
 	}
@@ -203,7 +207,7 @@ func (q *evaluation) spawn(field string, do json.RawMessage, items []json.RawMes
 			return nil, fault(field, fmt.Sprintf("the arguments of item %d are larger than 64 KiB: pass a reference to large data", from+i))
 		}
 		if size += len(text); size > maxItemBytes {
-			return nil, fault(field, fmt.Sprintf("the arguments of the items are larger than %d MiB in total: pass references to large data", maxItemBytes>>20))
+			return nil, tooLarge(field, "arguments of the items")
 		}
 		out.Items[i] = text
 	}

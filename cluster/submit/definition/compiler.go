@@ -18,13 +18,14 @@ import (
 
 // compiler compiles one definition.
 type compiler struct {
-	ctx   context.Context
-	d     *wire.WorkflowDefinition
-	steps []Node
-	paths []string          // of the groups, in order
-	names []string          // of the parameters; nil allows all names
-	given map[string]string // nodes whose input is the unchanged result of another node, with that node
-	known map[string]*reference
+	ctx      context.Context
+	d        *wire.WorkflowDefinition
+	steps    []Node
+	paths    []string          // of the groups, in order
+	names    []string          // of the parameters; nil allows all names
+	given    map[string]string // nodes whose input is the unchanged result of another node, with that node
+	known    map[string]*reference
+	repeated int // bytes, see maxRepeated
 }
 
 // step compiles one node.

@@ -111,8 +111,15 @@ func (r *reader) repeated(c *wire.Call, s expr.Scope) (json.RawMessage, error) {
 	r.fill(&call)
 	call.Link, call.LinkError = nil, nil
 	r.s.Repeats = &call
-	return json.Marshal(&call)
+	text, err := json.Marshal(&call)
+	if r.c.repeated += len(text); r.c.repeated > maxRepeated {
+		return nil, wrong("do", fmt.Sprintf("the calls of all maps and loops have more than %d MiB with their defaults: use smaller ones", maxRepeated>>20))
+	}
+	return text, err
 }
+
+// maxRepeated limits the calls that the maps and loops of a definition repeat, in bytes.
+const maxRepeated = 16 << 20
 
 func (r *reader) branch(b *wire.Branch) error {
 	r.rules().Branch = &dag.Branch{Choose: b.Choose}

@@ -29,10 +29,13 @@ func Requests(task string) []Request {
 	define("aliases of a long text", yaml, "a: &x "+strings.Repeat("x", 100_000)+"\nb: ["+repeat("*x", 5000)+"]")
 	define("a long list in YAML", yaml, "a: ["+repeat("0", 1<<20)+"]")
 	call := `{"task":"` + task + `"}`
-	headers := `"defaults":{"headers":{"a":"` + strings.Repeat("x", 16_000) + `"}}`
-	define("defaults of many steps", json, `{`+headers+`,"tasks":{`+numbered(`"s%d":`+call, 10_000)+`}}`)
-	define("defaults of many maps", json, `{`+headers+`,"tasks":{`+numbered(`"s%d":{"task":"`+task+`","map":{"over":[1]}}`, 5000)+`}}`)
 	labels := numbered(`"%0250d":"`+strings.Repeat("x", 250)+`"`, 64)
+	steps := func(name, defaults, step string) {
+		define(name, json, `{"defaults":{`+defaults+`},"tasks":{`+numbered(`"s%d":`+step, 10_000)+`}}`)
+	}
+	steps("labels of many steps", `"labels":{`+labels+`}`, call)
+	steps("labels of many maps", `"labels":{`+labels+`}`, `{"map":{"over":[1],"do":`+call+`}}`)
+	steps("callbacks of many steps", `"link":[`+repeat(call, 1000)+`]`, call)
 	all = append(all, Request{"labels of many calls", "POST", "/v1/canvas", json, `{"labels":{` + labels + `},"group":[` + repeat(call, 20_000) + `]}`})
 	return all
 }
