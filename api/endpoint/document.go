@@ -28,7 +28,7 @@ func (req *Request) Change(kind, name string, fn func(*command.PutDocument)) (*c
 		if err := req.Refresh(try); err != nil {
 			return nil, err
 		}
-		put := &command.PutDocument{Kind: kind, Namespace: req.Namespace, Name: name, Body: []byte("{}"), Idem: req.Idempotency}
+		put := &command.PutDocument{Kind: kind, Namespace: req.Namespace, Name: name, Body: []byte("{}"), IfVersion: command.NoVersion, Idem: req.Idempotency}
 		if d, ok := req.service.Backend.Document(kind, req.Namespace, name, 0); ok {
 			put.Attributes, put.Body, put.IfVersion = d.Attributes, d.Body, d.Version
 		}
@@ -57,7 +57,7 @@ func (req *Request) Replace(put *command.PutDocument, build func(old *command.Do
 			return 0, err
 		}
 		var old *command.Document
-		put.IfVersion = 0
+		put.IfVersion = command.NoVersion
 		if d, ok := req.service.Backend.Document(put.Kind, put.Namespace, put.Name, 0); ok {
 			old, put.IfVersion = &d, d.Version
 		}

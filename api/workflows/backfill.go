@@ -55,7 +55,8 @@ func (h *Handlers) startBackfill(req *endpoint.Request) error {
 		}
 	}
 	idem := req.Idempotency.In("backfills/" + id.String()) // the document has no namespace, but its id depends on it
-	r, index, err := req.Propose(&command.PutDocument{Kind: command.KindBackfill, Name: id.String(), Body: body, Idem: idem})
+	r, index, err := req.Propose(&command.PutDocument{Kind: command.KindBackfill, Name: id.String(), Body: body, Idem: idem,
+		Attributes: command.Attributes{Owner: req.Namespace}})
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,8 @@ import (
 )
 
 // Every server holds all backfills in memory. These limits apply to a namespace, so
-// that it cannot use up those of the cluster.
+// that it cannot use up those of the cluster. Concurrent requests can exceed them, up to the
+// limits of the state machine for settings.
 const (
 	maxBackfills     = 1000
 	maxBackfillBytes = 4 << 20 // of their parameters and labels

@@ -74,8 +74,8 @@ func (c *Catalog) Size(kind, namespace string) Size { return c.sizes[owner{kind,
 
 // weigh updates the sizes for an added (by = 1) or removed (by = -1) document.
 func (c *Catalog) weigh(d *command.Document, by int) {
-	keys := []owner{{d.Kind, d.Namespace}, {d.Kind, ""}}
-	if d.Namespace == "" {
+	keys := []owner{{d.Kind, cmp.Or(d.Namespace, d.Attributes.Owner)}, {d.Kind, ""}}
+	if keys[0] == keys[1] {
 		keys = keys[:1]
 	}
 	for _, k := range keys {
@@ -115,6 +115,9 @@ func (c *Catalog) Put(p *command.PutDocument, now int64, always bool) (doc *comm
 		Body: slices.Clone(p.Body), Attributes: p.Attributes, CreatedAt: now, Workflow: p.Workflow,
 	}
 	doc.Attributes.RunTemplate, doc.Attributes.NextTickRun = slices.Clone(doc.Attributes.RunTemplate), slices.Clone(doc.Attributes.NextTickRun)
+	if newest != nil {
+		doc.Attributes.Owner = newest.Attributes.Owner
+	}
 	if !versioned(p.Kind) {
 		gone = e.Versions
 		e.Versions = nil

@@ -212,6 +212,11 @@ func mendFlow(c *PutDocument) {
 	} else {
 		c.Attributes.FullNames = nil // only modules have them
 	}
+	if c.Kind != KindModule && !c.Attributes.Token.SignIn && c.Attributes.Owner != "" {
+		c.Kind = KindBackfill
+	} else {
+		c.Attributes.Owner = "" // only backfills have one
+	}
 	if c.Kind != KindModule && c.Attributes.Token.SignIn {
 		c.Kind = KindToken
 	} else {

@@ -35,6 +35,9 @@ type PutDocument struct {
 	Parts    uint32
 }
 
+// NoVersion is the IfVersion of a command that expects no document with its name.
+const NoVersion = 1<<32 - 1
+
 // DeleteDocument deletes a document, or only one version of it.
 type DeleteDocument struct {
 	Kind      string

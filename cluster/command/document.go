@@ -74,6 +74,7 @@ type Attributes struct {
 	Hook HookFilter // webhook; Paused also stops it
 
 	Token TokenAttributes // token
+	Owner string          // backfill: the namespace whose limits apply. Later versions keep it
 }
 
 // HasFullName reports whether callers name a task without the module.
@@ -107,6 +108,8 @@ func (a *Attributes) writeOwn(w *Writer, kind string) {
 		w.Strings(a.FullNames)
 	case kind == KindToken:
 		a.Token.write(w)
+	case kind == KindBackfill:
+		w.String(a.Owner)
 	}
 }
 
@@ -116,6 +119,8 @@ func (a *Attributes) readOwn(r *Reader, kind string) {
 		a.FullNames = r.Strings()
 	case kind == KindToken:
 		a.Token.read(r)
+	case kind == KindBackfill:
+		a.Owner = r.String()
 	}
 }
 

@@ -40,7 +40,11 @@ func (m *Machine) admitVersion(c *command.PutDocument, newest *command.Document)
 	if size := c.Size(); size > queue.MaxDocument {
 		return command.Refuse(command.CodeTooLarge, "document_too_large", c.Kind, c.Name, size>>10, queue.MaxDocument>>10)
 	}
-	if c.IfVersion != 0 && (newest == nil || newest.Version != c.IfVersion) {
+	current := uint32(command.NoVersion)
+	if newest != nil {
+		current = newest.Version
+	}
+	if c.IfVersion != 0 && c.IfVersion != current {
 		return command.Refuse(command.CodeConflict, "version_outdated", c.IfVersion)
 	}
 	return nil
@@ -284,8 +288,8 @@ func (m *Machine) admitSetting(c *command.PutDocument, newest *command.Document)
 	over := func(l catalog.Size, documents, bytes int) bool {
 		return more.Documents > 0 && l.Documents >= documents || l.Bytes+more.Bytes > bytes
 	}
-	switch {
-	case c.Namespace != "" && over(m.catalog.Size(c.Kind, c.Namespace), maxSettings, maxSettingBytes):
+	switch namespace := cmp.Or(c.Namespace, c.Attributes.Owner); {
+	case namespace != "" && over(m.catalog.Size(c.Kind, namespace), maxSettings, maxSettingBytes):
 		return command.Refuse(command.CodeSettingsFull, "too_many_namespace_settings", maxSettings, c.Kind, maxSettingBytes>>20)
 	case over(m.catalog.Size(c.Kind, ""), allSettings, allSettingsBytes):
 		return command.Refuse(command.CodeSettingsFull, "too_many_settings", allSettings, c.Kind, allSettingsBytes>>20)

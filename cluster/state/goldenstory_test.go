@@ -88,6 +88,9 @@ func (w *goldenWriter) documents() {
 		command.KindBackfill, command.KindNamespace, command.KindModuleStop, command.KindVariable, command.KindSecret, command.KindConnection,
 		command.KindSecretsKey} {
 		d := &command.PutDocument{Kind: kind, Namespace: storySpace, Name: "short", Digest: "sha256:09", Body: []byte("{}")}
+		if kind == command.KindBackfill {
+			d.Attributes.Owner, d.IfVersion = storySpace, command.NoVersion
+		}
 		if kind == command.KindNamespace {
 			d.Body = (&command.Namespace{Description: "short"}).Body()
 		}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -165,4 +166,25 @@ func TestMark_ofAnApprovalNeedsAnAssignee(t *testing.T) {
 		r.m.WriteChanges()
 		mark.Ended = endedOf(r.sink, r.m, mark.ID)
 	}
+}
+
+func TestBackfills_oneNamespaceCannotUseAll(t *testing.T) {
+	r := newRig(t)
+	put := func(n int, owner string) *command.PutDocument {
+		return &command.PutDocument{Kind: command.KindBackfill, Name: fmt.Sprint(n), Body: make([]byte, maxSettingBytes/32), Attributes: command.Attributes{Owner: owner}}
+	}
+	for n := range 32 {
+		r.do(put(n, "greedy"))
+	}
+	r.do(put(0, "")) // the leader stores its progress
+	r.answers(put(32, "greedy"), command.CodeSettingsFull)
+	r.answers(put(32, "other"), command.OK)
+}
+
+// Otherwise, a namespace's administrator who resumes it could erase the quotas that it is just getting.
+func TestPutDocument_firstVersionReplacesNone(t *testing.T) {
+	r := newRig(t)
+	first := &command.PutDocument{Kind: command.KindNamespace, Name: "team", IfVersion: command.NoVersion}
+	r.answers(first, command.OK)
+	r.answers(first, command.CodeConflict)
 }
