@@ -14,7 +14,7 @@ import (
 )
 
 func namespaceShown(v *command.NamespaceView) wire.Namespace {
-	n := wire.Namespace{Name: v.Name, Description: v.Description, Stopped: v.Stopped, Quotas: map[string]wire.Quota{}}
+	n := wire.Namespace{Name: v.Name, Description: v.Description, Stopped: v.Stopped, Network: v.Network, NodeIdentity: v.NodeIdentity, Quotas: map[string]wire.Quota{}}
 	for q := range command.Quotas {
 		shown := wire.Quota{Set: v.Limits[q] != 0}
 		if limit := v.Limits.Of(q); limit > 0 {
@@ -46,7 +46,7 @@ func (h *Handlers) sendNamespace(req *endpoint.Request, name string, more bool) 
 	return req.Send(http.StatusOK, &n)
 }
 
-// putNamespace sets the description and the quotas of a namespace.
+// putNamespace sets the description, the quotas and the access of a namespace.
 func (h *Handlers) putNamespace(req *endpoint.Request) error {
 	var ask wire.NamespaceSettings
 	if err := req.Decode(&ask); err != nil {
@@ -61,9 +61,18 @@ func (h *Handlers) putNamespace(req *endpoint.Request) error {
 			return err
 		}
 	}
+	if err := wire.CheckNetwork(ask.Network); err != nil {
+		return endpoint.FieldError("network", err.Error())
+	}
 	err = h.changeNamespace(req, req.Name, func(_ *command.Attributes, n *command.Namespace) {
 		if ask.Description != nil {
 			n.Description = *ask.Description
+		}
+		if ask.Network != nil {
+			n.Network = ask.Network
+		}
+		if ask.NodeIdentity != nil {
+			n.NodeIdentity = *ask.NodeIdentity
 		}
 		for q, limit := range set {
 			n.Limits[q] = limit

@@ -53,6 +53,13 @@ type Limits [Quotas]int64
 type Namespace struct {
 	Description string
 	Limits      Limits // 0 for the default, -1 for no limit
+	Access
+}
+
+// Access is what the administrator of the cluster allows a namespace outside of it.
+type Access struct {
+	Network      []string // hosts of the public internet; see wire.NetworkAllows
+	NodeIdentity bool     // connections can use the servers' own identity at AWS
 }
 
 // Of returns the limit for a quota, 0 for none.
@@ -74,6 +81,10 @@ func (n *Namespace) Body() []byte {
 	for _, v := range n.Limits {
 		w.Int(v)
 	}
+	if len(n.Network) > 0 || n.NodeIdentity {
+		w.Strings(n.Network)
+		w.Bool(n.NodeIdentity)
+	}
 	return w.b
 }
 
@@ -86,6 +97,9 @@ func NamespaceOf(body []byte) Namespace {
 		if v := r.Int(); i < len(n.Limits) {
 			n.Limits[i] = v
 		}
+	}
+	if r.HasMore() {
+		n.Access = Access{Network: r.Strings(), NodeIdentity: r.Bool()}
 	}
 	if r.Err("namespace") != nil {
 		return Namespace{}
@@ -100,4 +114,5 @@ type NamespaceView struct {
 	Stopped     bool
 	Limits      Limits // as they were set; see Limits.Of
 	Used        Limits // 0 for descendants, which are counted for each task and run separately
+	Access
 }

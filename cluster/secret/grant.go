@@ -66,6 +66,7 @@ func (s *Store) grants(task *queue.Spec) (*grants, error) {
 type manifest struct {
 	capabilities map[string][]string // by task
 	env          map[string]string
+	network      []string // of all tasks
 }
 
 // manifest returns the manifest of a task's module.
@@ -87,7 +88,7 @@ func readManifest(r *reader, key documentKey) (*manifest, error) {
 	if err := json.Unmarshal(d.Body, &stored); err != nil {
 		return nil, errors.New("the module's manifest cannot be read")
 	}
-	m := &manifest{capabilities: map[string][]string{}, env: stored.Env}
+	m := &manifest{capabilities: map[string][]string{}, env: stored.Env, network: stored.Network}
 	for i := range stored.Tasks {
 		m.capabilities[stored.Tasks[i].Name] = stored.Tasks[i].Capabilities
 	}

@@ -17,7 +17,7 @@ const maxSearched = 200
 // ForStream returns the connection for a stream that a task opens. The guest asks for
 // the name of a connection (the port does not matter then), or for a host and a port. The
 // task must name the connection or its host, and the connection must list the task's module,
-// or none.
+// or none. The error is ErrPublic if the task needs no connection.
 func (s *Store) ForStream(task *queue.Spec, host string, port int) (*Target, error) {
 	g, err := s.grants(task)
 	if err != nil {
@@ -33,7 +33,7 @@ func (s *Store) ForStream(task *queue.Spec, host string, port int) (*Target, err
 	found := s.matching(task, g, wanted)
 	switch {
 	case len(found) == 0:
-		return nil, s.noneFor(task, g, host, wanted)
+		return nil, s.withoutConnection(task, wanted, func() error { return s.noneFor(task, g, host, wanted) })
 	case len(found) == 1:
 		return s.openNamed(task, g, found[0])
 	case wanted.isAWS():
@@ -72,7 +72,9 @@ func (s *Store) openHost(task *queue.Spec, wanted address) (*Target, error) {
 	found := s.usable(task, wanted)
 	switch len(found) {
 	case 0:
-		return nil, fmt.Errorf("no connection for %s that module %s can use: create one (windrow connection put NAME URL)", wanted, task.Module)
+		return nil, s.withoutConnection(task, wanted, func() error {
+			return fmt.Errorf("no connection for %s that module %s can use: create one (windrow connection put NAME URL)", wanted, task.Module)
+		})
 	case 1:
 		return s.open(task, found[0])
 	}

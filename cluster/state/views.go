@@ -360,7 +360,7 @@ func (m *Machine) namespaceView(name string) command.NamespaceView {
 	v := command.NamespaceView{Name: name}
 	if d := m.catalog.Get(catalog.Key{Kind: command.KindNamespace, Name: name}).Newest(); d != nil {
 		set := command.NamespaceOf(d.Body)
-		v.Description, v.Limits, v.Stopped = set.Description, set.Limits, d.Attributes.Paused
+		v.Description, v.Limits, v.Access, v.Stopped = set.Description, set.Limits, set.Access, d.Attributes.Paused
 	}
 	s := m.quotas.Of(name)
 	v.Used[command.QuotaTasks], v.Used[command.QuotaBytes] = s.Tasks, s.Bytes

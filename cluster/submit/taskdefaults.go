@@ -87,8 +87,14 @@ const maxManifest = queue.MaxDocument
 
 // checkDeclarations refuses a module whose tasks have invalid schemas or defaults.
 func (s *Submitter) checkDeclarations(m *wire.Module) error {
+	if err := wire.CheckNetwork(m.Network); err != nil {
+		return Refuse(wire.CodeInvalidModule, "network: %v", err)
+	}
 	size := 0
 	for i := range m.Tasks {
+		if err := wire.CheckNetwork(m.Tasks[i].Network()); err != nil {
+			return Refuse(wire.CodeInvalidModule, "task %q: network: %v", m.Tasks[i].Name, err)
+		}
 		size += len(m.Tasks[i].Description) + len(m.Tasks[i].Params) + len(m.Tasks[i].Defaults)
 		if _, err := parseTaskDefaults(&m.Tasks[i], &s.limits); err != nil {
 			return Refuse(wire.CodeInvalidModule, "%v", err)

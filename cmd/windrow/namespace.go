@@ -75,6 +75,10 @@ func namespaceFields(f *fields, n *wire.Namespace) {
 	f.add("Name", n.Name)
 	f.add("Description", n.Description)
 	f.add("State", namespaceState(n))
+	f.add("Network", strings.Join(n.Network, ", "))
+	if n.NodeIdentity {
+		f.add("Node identity", "allowed")
+	}
 	for _, name := range slices.Sorted(maps.Keys(n.Quotas)) {
 		f.add(name, quotaText(n.Quotas[name]))
 	}
@@ -102,14 +106,15 @@ func namespaceShow(a *app) *cobra.Command {
 }
 
 func namespaceSet(a *app) *cobra.Command {
-	var quotas []string
+	var quotas, network []string
 	var about string
+	var nodeIdentity bool
 	cmd := &cobra.Command{
 		Use:   "set NAME",
-		Short: "Set the quotas of a namespace",
+		Short: "Set the quotas and access of a namespace",
 		Long: "Set quotas of a namespace. The others stay unchanged. A quota is NAME=N,\nNAME=none for no limit, or NAME=default. " +
 			"`windrow namespace show NAME` lists the quotas. A new\nlimit applies only to new work.",
-		Example:           "  windrow namespace set batch --quota tasks=500000 --quota running=8\n  windrow namespace set batch --quota running=default",
+		Example:           "  windrow namespace set batch --quota tasks=500000 --quota running=8\n  windrow namespace set shop --network public",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -117,12 +122,15 @@ func namespaceSet(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			settings := windrow.NamespaceSettings{Quotas: set}
+			settings := windrow.NamespaceSettings{Quotas: set, Network: network}
 			if cmd.Flags().Changed("description") {
 				settings.Description = &about
 			}
-			if len(set) == 0 && settings.Description == nil {
-				return usagef("nothing to set: give --quota NAME=N or --description TEXT")
+			if cmd.Flags().Changed("node-identity") {
+				settings.NodeIdentity = &nodeIdentity
+			}
+			if len(set) == 0 && settings.Description == nil && network == nil && settings.NodeIdentity == nil {
+				return usagef("nothing to set: give --quota NAME=N, --network HOSTS or --description TEXT")
 			}
 			c, err := a.connect()
 			if err != nil {
@@ -136,6 +144,8 @@ func namespaceSet(a *app) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringArrayVar(&quotas, "quota", nil, "limit `NAME=N`; repeatable")
+	cmd.Flags().StringSliceVar(&network, "network", nil, "`HOSTS` that tasks can ask for: public for the whole internet, names, *.example.com, or '' for none")
+	cmd.Flags().BoolVar(&nodeIdentity, "node-identity", false, "let connections to AWS use the identity of the servers; =false to stop that")
 	cmd.Flags().StringVar(&about, "description", "", "description `TEXT`")
 	return cmd
 }

@@ -51,7 +51,7 @@ func TestSettings(t *testing.T) {
 
 	ok("postgresql://etl:p4ss@db.example.com/shop\n", "connection warehouse: db.example.com", "connection", "put", "warehouse", "-")
 	ok("", "", "connection", "put", "closed", "postgresql://etl@localhost:4/shop")
-	invoke(t, "", "connection", "test", "closed").want(t, exitFailed).says(t, "--egress-allow")
+	invoke(t, "", "connection", "test", "closed").want(t, exitFailed).says(t, "refused the connection") // a single node on loopback reaches its machine
 	if o := invoke(t, "", "connection", "put", "cache", "redis://:p4ss@cache"); o.code != exitOK || !strings.Contains(o.stderr, "history") {
 		t.Errorf("%+v", o)
 	}

@@ -167,12 +167,12 @@ func eventBefore(t *testing.T, a, b string) bool {
 	return i < j || i == j && n < k
 }
 
-// TestWebhookRefusesPrivateAddresses verifies that a node without an allow list
+// TestWebhookRefusesPrivateAddresses verifies that a node with an empty allow list
 // only connects to the public internet, by address and by name.
 func TestWebhookRefusesPrivateAddresses(t *testing.T) {
 	t.Parallel()
 	r, url := newHookReceiver(t, false)
-	n := inprocess.Start(t)
+	n := inprocess.Start(t, "--egress-allow", "none")
 	cl := n.Client()
 	_, err := cl.PutWebhook(t.Context(), "literal", windrow.WebhookSettings{URL: url, Events: []string{"task."}})
 	if !refusedAs(err, "invalid_field") {

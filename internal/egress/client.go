@@ -1,6 +1,7 @@
 package egress
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"net/netip"
 	"net/url"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -25,6 +27,8 @@ type Options struct {
 	Redirects int
 	// Body is the maximum number of bytes of a response body that can be read.
 	Body int64
+	// Tunnel connects with Guard.Tunnel, for URLs that strangers choose.
+	Tunnel bool
 }
 
 const (
@@ -36,20 +40,30 @@ const (
 	unreadBytes = 512 << 10
 )
 
-// Dialer returns a dialer that only connects to allowed addresses, for any
-// protocol.
-func (g *Guard) Dialer() *net.Dialer {
-	return &net.Dialer{Timeout: connectWithin, Control: g.Control}
+// DialContext connects to an allowed address over TCP, without a proxy.
+func (g *Guard) DialContext(ctx context.Context, _, address string) (net.Conn, error) {
+	return g.dial(ctx, address, g.Control)
 }
 
-// Transport returns an HTTP transport that only connects to allowed addresses. It ignores
-// proxies from the environment, because nothing would check the addresses that a proxy
-// connects to.
+func (g *Guard) dial(ctx context.Context, address string, control func(string, string, syscall.RawConn) error) (net.Conn, error) {
+	d := &net.Dialer{Timeout: connectWithin, Resolver: g.Resolver, Control: control}
+	if g.Dial != nil {
+		return g.Dial(ctx, d, address)
+	}
+	return d.DialContext(ctx, "tcp", address)
+}
+
+// TLS returns the settings with which a server's certificate is verified.
+func (g *Guard) TLS(serverName string) *tls.Config {
+	return &tls.Config{ServerName: serverName, RootCAs: g.Roots, MinVersion: tls.VersionTLS12}
+}
+
+// Transport returns an HTTP transport that only connects to allowed addresses, and to the proxy.
 func (g *Guard) Transport() *http.Transport {
 	return &http.Transport{
-		Proxy:                  nil,
-		DialContext:            g.Dialer().DialContext,
-		TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12},
+		Proxy:                  g.proxyForRequest,
+		DialContext:            g.dialSystemOrProxy,
+		TLSClientConfig:        g.TLS(""),
 		TLSHandshakeTimeout:    connectWithin,
 		MaxResponseHeaderBytes: headerBytes,
 		IdleConnTimeout:        idleFor,
@@ -64,6 +78,9 @@ func (g *Guard) Transport() *http.Transport {
 func Client(o Options) *http.Client {
 	transport := o.Guard.Transport()
 	transport.ResponseHeaderTimeout = o.Timeout
+	if o.Tunnel {
+		transport.Proxy, transport.DialContext = nil, o.Guard.Tunnel
+	}
 	return &http.Client{
 		Transport: bounded{transport, o.Body},
 		Timeout:   o.Timeout,

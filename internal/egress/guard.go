@@ -5,8 +5,11 @@
 package egress
 
 import (
+	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"syscall"
 )
@@ -21,7 +24,7 @@ var special = func() (list []reserved) {
 		"0.0.0.0/8": "this network", "10.0.0.0/8": "private", "100.64.0.0/10": "shared (CGNAT)", "127.0.0.0/8": "loopback",
 		"169.254.0.0/16": "link-local", "172.16.0.0/12": "private", "192.0.0.0/24": "reserved", "192.0.2.0/24": "documentation",
 		"192.88.99.0/24": "6to4 relay", "192.168.0.0/16": "private", "198.18.0.0/15": "benchmarks", "198.51.100.0/24": "documentation",
-		"203.0.113.0/24": "documentation", "224.0.0.0/4": "multicast", "240.0.0.0/4": "reserved",
+		"203.0.113.0/24": "documentation", "224.0.0.0/4": "multicast", "240.0.0.0/4": "reserved", "168.63.129.16/32": "the platform of Azure",
 		"::/96": "unspecified, loopback or IPv4-compatible", "::ffff:0:0:0/96": "IPv4-translated", "64:ff9b::/96": "NAT64", "64:ff9b:1::/48": "NAT64",
 		"100::/64": "discarded", "2001::/23": "reserved, Teredo", "2001:db8::/32": "documentation", "2002::/16": "6to4", "3fff::/20": "documentation",
 		"5f00::/16": "reserved", "fc00::/7": "private (ULA)", "fe80::/10": "link-local", "fec0::/10": "site-local", "ff00::/8": "multicast",
@@ -47,12 +50,29 @@ type Guard struct {
 	// Own reports whether an address belongs to the cluster itself. Such an
 	// address is refused even if Allow contains it. Own can be nil.
 	Own func(to netip.AddrPort) bool
+	// Loopback reports whether this machine itself can be reached at the moment. It can be nil.
+	Loopback func() bool
+	// Proxy can be nil.
+	Proxy *Proxy
+	Network
 }
 
-// ParseAllow parses prefixes such as 10.1.0.0/16, or single addresses.
+// Network replaces the internet in tests. The zero value is the real one.
+type Network struct {
+	Resolver *net.Resolver
+	// Dial replaces d.DialContext.
+	Dial func(ctx context.Context, d *net.Dialer, address string) (net.Conn, error)
+	// Roots replaces the certificate authorities of the operating system.
+	Roots *x509.CertPool
+}
+
+// ParseAllow parses prefixes such as 10.1.0.0/16, or single addresses. The word none adds nothing.
 func ParseAllow(list []string) ([]netip.Prefix, error) {
 	var out []netip.Prefix
 	for _, s := range list {
+		if s == "none" {
+			continue
+		}
 		if a, err := netip.ParseAddr(s); err == nil && a.Zone() == "" {
 			a = a.Unmap()
 			out = append(out, netip.PrefixFrom(a, a.BitLen()))
@@ -79,6 +99,9 @@ func (g *Guard) Check(a netip.Addr) error {
 	if !a.IsValid() || a.Zone() != "" {
 		return fmt.Errorf("%w: %s belongs to a local network", ErrRefused, a)
 	}
+	if a.IsLoopback() && g.Loopback != nil && g.Loopback() {
+		return nil
+	}
 	for i := range special {
 		if special[i].Contains(a) {
 			return fmt.Errorf("%w: %s is %s: allow it with --egress-allow %s", ErrRefused, a, special[i].why, a)
@@ -102,6 +125,11 @@ func (g *Guard) Control(network, address string, _ syscall.RawConn) error {
 	if err != nil {
 		return fmt.Errorf("%w: %q is not an address", ErrRefused, address)
 	}
+	return g.checkPort(to)
+}
+
+// checkPort is like Check, and also refuses the nodes of the cluster.
+func (g *Guard) checkPort(to netip.AddrPort) error {
 	if err := g.Check(to.Addr()); err != nil {
 		return err
 	}

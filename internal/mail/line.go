@@ -22,7 +22,7 @@ type line struct {
 // dial connects to the server. It ignores the address of the library, which is wrong for
 // IPv6.
 func (l *line) dial(ctx context.Context, network, _ string) (net.Conn, error) {
-	conn, err := l.sender.Guard.Dialer().DialContext(ctx, network, net.JoinHostPort(l.server.Host, strconv.Itoa(l.server.Port)))
+	conn, err := l.sender.Guard.DialContext(ctx, network, net.JoinHostPort(l.server.Host, strconv.Itoa(l.server.Port)))
 	if err != nil {
 		return nil, err
 	}

@@ -48,6 +48,7 @@ func (n *Node) openHTTP(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("listen for HTTP (--http-addr): %w", err)
 	}
+	n.own.add(ln.Addr())
 	n.run(func() {
 		if err := srv.Serve(ln); err != nil {
 			n.fail(err)

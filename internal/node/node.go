@@ -52,6 +52,8 @@ import (
 type Parts struct {
 	// Network carries HTTP and the connections between nodes.
 	Network peer.Network
+	// Internet carries the connections to external systems.
+	Internet egress.Network
 	// Clocks reads the boot clock and the wall clock, from which the cluster's time follows.
 	Clocks func() clock.Reading
 	// Sandboxes compiles modules and runs attempts. The node closes it.
@@ -90,7 +92,10 @@ type Node struct {
 	doctor    *doctor.Doctor
 	host      Sandboxes
 	opening   chan openedHost
-	missing   []string // essential sandbox layers that this system lacks
+	missing   []string     // essential sandbox layers that this system lacks
+	egress    egress.Guard // for connections and webhooks
+	public    egress.Guard // for tasks without a connection
+	own       ownAddresses
 	hostCalls interface {
 		worker.HostCallHandler
 		worker.StreamOpener
@@ -108,8 +113,6 @@ type Node struct {
 	submitter *submit.Submitter
 	leader    *lead.Leader
 	secrets   *secret.Store
-	egress    egress.Guard
-	own       ownAddresses
 	calls     *hostcalls.Local
 	keys      *keys.Manager
 	backups   *backups.Service
@@ -164,7 +167,7 @@ func (n *Node) open(ctx context.Context) error {
 
 // steps returns the functions that open the parts, each after those that it needs.
 func (n *Node) steps() []func(context.Context) error {
-	steps := []func(context.Context) error{n.openFolder, n.openTracer, n.beginHost, n.openNet}
+	steps := []func(context.Context) error{n.openFolder, n.openTracer, n.beginHost, n.openEgress, n.openNet}
 	if n.cfg.Role == RoleWorker {
 		steps = append(steps, n.openServers, n.openBlobs, n.sweepBlobs, n.awaitHost, n.openDoctor, n.openProxy)
 	} else {
@@ -302,6 +305,7 @@ func (n *Node) openNet(context.Context) (err error) {
 		return fmt.Errorf("listen for the other nodes (--raft-addr): %w", err)
 	}
 	// Worker nodes use external systems through this listener, so it must close first.
+	n.own.add(n.net.Addr())
 	n.onClose("connections", func() error {
 		if n.calls == nil {
 			return nil

@@ -13,18 +13,15 @@ import (
 	"github.com/windrow-dev/windrow/internal/node/server"
 )
 
-// openSecrets reads the cluster's keys for secrets, and the allowed addresses of external
-// systems.
-func (n *Node) openSecrets(context.Context) (err error) {
+// openSecrets reads the cluster's keys for secrets.
+func (n *Node) openSecrets(context.Context) error {
 	ring, err := n.loadKeys()
 	if err != nil {
 		return err
 	}
 	ring.Active = func() string { return n.replica.Machine().SecretsKey() }
 	n.secrets = &secret.Store{Documents: n.server, Keys: ring, Log: n.log}
-	n.egress.Own = n.ownAddress
-	n.egress.Allow, err = egress.ParseAllow(n.cfg.EgressAllow)
-	return err
+	return nil
 }
 
 // loadKeys reads the keys for secrets. It creates one if this node starts for the first time, and

@@ -22,7 +22,7 @@ import (
 // openServers finds the servers of the cluster.
 func (n *Node) openServers(ctx context.Context) error {
 	n.servers = workernode.NewServers(workernode.Config{Net: n.net, Log: n.log, Join: n.cfg.Join, Resolve: n.resolve, Explain: n.explain})
-	n.hostCalls = hostcalls.NewRemote(n.net, n.servers)
+	n.hostCalls = hostcalls.NewRemote(n.net, n.servers, n.public)
 	if err := n.servers.Refresh(ctx); err != nil {
 		n.log.Info("the cluster is not reachable yet", "err", err)
 	}

@@ -43,7 +43,7 @@ type Cluster interface {
 	Connection(ctx context.Context, task queue.ID, fence queue.Fence, name string) (*connect.Target, error)
 }
 
-// Settings reads the secrets and variables of a task's namespace, with the rules of Cluster.
+// Settings reads the settings of a task's namespace, with the rules of Cluster.
 type Settings interface {
 	// Secret returns the value of a secret that the task may read.
 	Secret(ctx context.Context, task queue.ID, fence queue.Fence, name string) ([]byte, error)
@@ -51,6 +51,8 @@ type Settings interface {
 	Variable(ctx context.Context, task queue.ID, fence queue.Fence, name string) ([]byte, error)
 	// Environment returns a worker.Environment for the task's module as JSON.
 	Environment(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error)
+	// CheckPublic returns an error unless the task may reach a host of the public internet.
+	CheckPublic(ctx context.Context, task queue.ID, fence queue.Fence, host string) (namespace string, err error)
 }
 
 // Reply is the result of a host call.
@@ -134,6 +136,9 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 
 // request makes an HTTP request through a connection.
 func (s *Server) request(ctx context.Context, c *worker.HostCall, r *Request, body []byte) ([]byte, error) {
+	if r.URL != "" {
+		return s.requestPublic(ctx, c, r, body)
+	}
 	conn, err := s.Cluster.Connection(ctx, c.ID, c.Fence, r.Connection)
 	if err != nil {
 		return nil, err

@@ -40,6 +40,8 @@ type Request struct {
 	Method     string            `json:"method"`
 	Path       string            `json:"path"` // relative to the connection's URL, with an optional query
 	Headers    map[string]string `json:"headers"`
+	// URL replaces Connection and Path in a request to the public internet.
+	URL string `json:"url"`
 }
 
 // Response is the JSON description of a response for the guest. A line break
@@ -65,16 +67,24 @@ func ReadRequest(raw []byte) (a Request, body []byte, err error) {
 // redirect.
 type HTTP struct {
 	client *http.Client
+	public *http.Client    // for requests without a connection
 	memory *connect.Budget // for response bodies
 }
 
-// NewHTTP returns an HTTP that can reach the addresses that the guard allows.
-func NewHTTP(guard egress.Guard) *HTTP {
-	return &HTTP{egress.Client(egress.Options{Guard: guard, Timeout: MaxTime, Body: MaxBody}), connect.NewBudget(maxMemory)}
+// NewHTTP returns an HTTP with one guard for connections, and one for the public internet.
+func NewHTTP(guard, public egress.Guard) *HTTP {
+	return &HTTP{
+		client: egress.Client(egress.Options{Guard: guard, Timeout: MaxTime, Body: MaxBody}),
+		public: egress.Client(egress.Options{Guard: public, Timeout: MaxTime, Body: MaxBody, Tunnel: true}),
+		memory: connect.NewBudget(maxMemory),
+	}
 }
 
 // Close closes idle connections.
-func (h *HTTP) Close() { h.client.CloseIdleConnections() }
+func (h *HTTP) Close() {
+	h.client.CloseIdleConnections()
+	h.public.CloseIdleConnections()
+}
 
 // UnreachableError reports that the external system sent no response or only a
 // part of one. Its text is for guests. The cause can contain addresses and
@@ -100,12 +110,21 @@ func (e *UnreachableError) Unwrap() error { return e.Cause }
 // Do makes a request through a connection. The text of an error is for the
 // guest.
 func (h *HTTP) Do(ctx context.Context, to *connect.Target, a *Request, body []byte) ([]byte, error) {
-	r, err := request(ctx, to, a, body)
+	target, err := httpproxy.Below(to.BaseURL, a.Path)
 	if err != nil {
 		return nil, err
 	}
+	r, err := newRequest(ctx, to, target, a, body)
+	if err != nil {
+		return nil, err
+	}
+	return h.send(h.client, r, to)
+}
+
+// send sends a request, and returns the response for the guest.
+func (h *HTTP) send(client *http.Client, r *http.Request, to *connect.Target) ([]byte, error) {
 	ctx, span := httpproxy.StartSpan(r)
-	resp, err := h.client.Do(r.WithContext(ctx))
+	resp, err := client.Do(r.WithContext(ctx))
 	span.End(resp, err)
 	if err != nil {
 		if fault, ok := errors.AsType[*url.Error](err); ok {
@@ -148,17 +167,13 @@ func joined(all http.Header) map[string]string {
 
 var methods = []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"}
 
-func request(ctx context.Context, to *connect.Target, a *Request, body []byte) (*http.Request, error) {
+func newRequest(ctx context.Context, to *connect.Target, target *url.URL, a *Request, body []byte) (*http.Request, error) {
 	if !slices.Contains(methods, a.Method) {
 		return nil, fmt.Errorf("invalid method %q: use %s", a.Method, strings.Join(methods, ", "))
 	}
-	target, err := httpproxy.Below(to.BaseURL, a.Path)
+	r, err := http.NewRequestWithContext(ctx, a.Method, target.String(), bytes.NewReader(body))
 	if err != nil {
-		return nil, err
-	}
-	r, err := http.NewRequestWithContext(ctx, a.Method, to.BaseURL, bytes.NewReader(body))
-	if err != nil {
-		return nil, errors.New("the connection's URL is not valid")
+		return nil, errors.New("the URL is not valid")
 	}
 	r.URL = target
 	if len(body) == 0 {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 
@@ -22,7 +23,7 @@ func local(t testing.TB) *HTTP {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return NewHTTP(egress.Guard{Allow: allow})
+	return NewHTTP(egress.Guard{Allow: allow}, egress.Guard{})
 }
 
 // echo returns the whole request as its response, which is an error except for the path /data.
@@ -124,7 +125,7 @@ func TestHostileRequests(t *testing.T) {
 	if _, _, err := do(t, local(t), c, `{"method":"GET","path":"/broken"}`, ""); err == nil || err.Error() != (&UnreachableError{Begun: true}).Error() {
 		t.Errorf("a broken response gives %v", err)
 	}
-	if _, _, err := do(t, NewHTTP(egress.Guard{}), c, `{"method":"GET","path":"/away"}`, ""); !errors.Is(err, egress.ErrRefused) || strings.Contains(err.Error(), "127.0.0") {
+	if _, _, err := do(t, NewHTTP(egress.Guard{}, egress.Guard{}), c, `{"method":"GET","path":"/away"}`, ""); !errors.Is(err, egress.ErrRefused) || strings.Contains(err.Error(), "127.0.0") {
 		t.Errorf("a private address is reached: %v", err)
 	}
 }
@@ -132,7 +133,7 @@ func TestHostileRequests(t *testing.T) {
 func TestRequest_refusesTwinsOfTheConnectionsHeaders(t *testing.T) {
 	c := &connect.Target{BaseURL: "https://x.example", Headers: map[string]string{"X-Sign": "secret"}}
 	for header, fine := range map[string]bool{"X_Sign": false, "x_sign": false, "AUTHORIZATION": true, "X_Other": true, "X-Other": true} {
-		_, err := request(t.Context(), c, &Request{Method: "GET", Path: "/", Headers: map[string]string{header: "forged"}}, nil)
+		_, err := newRequest(t.Context(), c, &url.URL{Scheme: "https", Host: "x.example"}, &Request{Method: "GET", Path: "/", Headers: map[string]string{header: "forged"}}, nil)
 		if (err == nil) != fine {
 			t.Errorf("%s: %v", header, err)
 		}

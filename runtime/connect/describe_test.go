@@ -12,7 +12,7 @@ import (
 
 func TestDescribe(t *testing.T) {
 	var guard egress.Guard
-	_, refused := guard.Dialer().DialContext(t.Context(), "tcp", "127.0.0.1:5432")
+	_, refused := guard.DialContext(t.Context(), "tcp", "127.0.0.1:5432")
 	for want, err := range map[string]error{
 		"address not allowed: 127.0.0.1 is loopback: allow it with --egress-allow 127.0.0.1": fmt.Errorf("connect: %w", refused),
 		"the host name db.example.com is unknown: check the host of the connection":          &net.OpError{Op: "dial", Err: &net.DNSError{Name: "db.example.com", IsNotFound: true}},

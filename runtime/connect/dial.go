@@ -20,7 +20,7 @@ func Dial(ctx context.Context, guard *egress.Guard, to *Target, defaultPort int)
 	if port == 0 {
 		port = defaultPort
 	}
-	return guard.Dialer().DialContext(ctx, "tcp", net.JoinHostPort(to.Host, strconv.Itoa(port)))
+	return guard.DialContext(ctx, "tcp", net.JoinHostPort(to.Host, strconv.Itoa(port)))
 }
 
 // Text returns a text of the connection's extra settings, or "" if it is not set.

@@ -22,6 +22,8 @@ const (
 	Refused                     // the system refused the connection or the login
 	TimedOut                    // the system did not respond in time
 	Denied                      // the task may not use the connection, or its settings are wrong
+	// Public is not a failure. The task may reach the host without a connection, so its own node connects.
+	Public
 )
 
 // Error is an error for the guest. The message says what to do, and contains no
@@ -81,4 +83,27 @@ func Explain(err error) *Error {
 		return &Error{Unreachable, "the system closed the connection: see its log"}
 	}
 	return &Error{Unreachable, unexplained}
+}
+
+// ExplainPublic is like Explain, for a host of the public internet. The message contains no address of the
+// node's network.
+func ExplainPublic(host string, err error) *Error {
+	e := Explain(err)
+	_, unknown := errors.AsType[*net.DNSError](err)
+	certificate, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	switch {
+	case errors.Is(err, egress.ErrRefused):
+		return &Error{Denied, host + " is not a public address: a system in a private network needs a connection"}
+	case errors.Is(err, egress.ErrProxy):
+		return &Error{Unreachable, host + ": " + err.Error()}
+	case untrusted:
+		return &Error{Denied, "the certificate of " + host + " cannot be verified: " + certificate.Err.Error()}
+	case e.Kind == Refused:
+		return &Error{Refused, host + " refused the connection"}
+	case e.Kind == TimedOut:
+		return &Error{TimedOut, host + " did not respond in time"}
+	case unknown:
+		return &Error{Unreachable, "the host name " + host + " is unknown"}
+	}
+	return &Error{Unreachable, host + " is unreachable"}
 }

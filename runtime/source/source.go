@@ -53,6 +53,8 @@ type Manifest struct {
 	Report bool `json:"report,omitempty"`
 	// Env contains the environment variables of the module. Values can refer to ${secrets.NAME} and ${vars.NAME}.
 	Env map[string]string `json:"env,omitempty"`
+	// Network lists the hosts of the public internet that all tasks ask for.
+	Network []string `json:"network,omitempty"`
 }
 
 // References returns the part of Env that refers to secrets or variables, which only a cluster has.

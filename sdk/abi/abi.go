@@ -44,6 +44,19 @@ const (
 // the guest needs no TLS.
 const StreamSecure = 1
 
+// A guest can let the host start TLS on a stream without the flag StreamSecure. Its first bytes are
+// then one line: TLSRequest, TLSVerify or TLSRequire, a space, and the name of the server. The host
+// answers with one line: TLSAnswer and TLSDone, or TLSAnswer, another word, a space and a message.
+const (
+	TLSRequest     = "\x16windrow-tls "
+	TLSVerify      = "verify"  // verify the server's certificate
+	TLSRequire     = "require" // accept any certificate
+	TLSAnswer      = "\x17windrow-tls "
+	TLSDone        = "ok"
+	TLSCertificate = "certificate" // the certificate cannot be verified
+	TLSFailed      = "failed"
+)
+
 // PollSend is added to a stream's number in POLL to wait until the stream accepts bytes.
 const PollSend = 1 << 31
 

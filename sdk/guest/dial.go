@@ -41,6 +41,26 @@ func (c *Context) DialContext(ctx context.Context, network, address string) (net
 	return conn, nil
 }
 
+// DialTLSContext is like DialContext, and the host encrypts the connection and verifies the
+// server's certificate. HTTPS needs it, because a task knows no certificate authorities:
+//
+//	transport := &http.Transport{DialContext: ctx.DialContext, DialTLSContext: ctx.DialTLSContext}
+func (c *Context) DialTLSContext(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := c.DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	if err = stream.StartTLS(conn); !stop() {
+		err = ctx.Err()
+	}
+	if err != nil {
+		_ = conn.Close()
+		return nil, &net.OpError{Op: "dial", Net: network, Addr: stream.Addr(address), Err: err}
+	}
+	return conn, nil
+}
+
 // errAgain matches the error of RECEIVE without new bytes.
 var errAgain error = &HostError{Code: abi.CodeAgain}
 

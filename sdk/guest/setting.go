@@ -1,10 +1,18 @@
 package guest
 
-import "encoding/json"
+import (
+	"encoding/json"
+
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
 
 // Secrets allows a task to read secrets of its namespace with [Context.Secret]. Each secret must
 // also list the task's module.
 func Secrets(names ...string) Option { return prefixed("secret:", names) }
+
+// Network allows a task to reach hosts of the public internet with [Context.DialContext]: "public"
+// for all, names, and patterns such as *.example.com. Its namespace must allow them, too.
+func Network(hosts ...string) Option { return prefixed(wire.NetworkCapability, hosts) }
 
 // prefixed returns the capabilities of one kind.
 func prefixed(kind string, names []string) Option {

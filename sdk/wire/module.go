@@ -30,6 +30,8 @@ type Module struct {
 	// Env contains the environment variables of a script module that refer to
 	// secrets or variables, with the references instead of the values.
 	Env map[string]string `json:"env,omitempty"`
+	// Network lists the public hosts that all tasks of the module ask for.
+	Network []string `json:"network,omitempty"`
 	// InUseBy counts unfinished tasks that need this version.
 	InUseBy uint32 `json:"in_use_by,omitempty"`
 	// Stopped reports whether the module is stopped, so that none of its tasks

@@ -9,6 +9,10 @@ type Namespace struct {
 	// idempotency_keys, throttle_keys, queues, module_versions, descendants,
 	// state_keys, state_bytes, definition_bytes.
 	Quotas map[string]Quota `json:"quotas"`
+	// Network lists the public hosts that its tasks can ask for.
+	Network []string `json:"network,omitempty"`
+	// NodeIdentity reports whether its connections to AWS can use the identity of the servers.
+	NodeIdentity bool `json:"node_identity,omitempty"`
 	// More reports that a stop with revoke left unfinished work. Repeat the
 	// request.
 	More bool `json:"more,omitempty"`
@@ -28,6 +32,13 @@ type NamespaceSettings struct {
 	// Quotas sets limits by name: null restores the default, -1 removes the
 	// limit.
 	Quotas map[string]*int64 `json:"quotas,omitempty"`
+	// Network sets the hosts of the public internet that tasks can ask for: "public"
+	// for all, names, and patterns such as *.example.com. [] allows none, which is
+	// the default.
+	Network []string `json:"network,omitzero"`
+	// NodeIdentity lets connections to AWS use the identity of the servers, such as
+	// the role of their instance.
+	NodeIdentity *bool `json:"node_identity,omitempty"`
 }
 
 // NamespaceStop is the body of POST /v1/namespaces/{name}/stop.

@@ -18,6 +18,7 @@ import (
 	"github.com/knadh/koanf/v2"
 	"github.com/spf13/pflag"
 
+	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/internal/node"
 	"github.com/windrow-dev/windrow/internal/node/backups"
 	"github.com/windrow-dev/windrow/internal/node/resources"
@@ -69,7 +70,8 @@ func New() *pflag.FlagSet {
 		"compile the runtimes of Python and JavaScript, and the shell, in the background after the first start, so that the first push is quick")
 	f.String("secrets-key-file", "", "file with the keys that encrypt secrets (32 bytes, base64, one per line), the same on every server; "+
 		"servers also use the keys in secrets.key in their data directory, which a new single node creates")
-	f.StringSlice("egress-allow", nil, "private addresses and CIDRs that webhooks and connections may reach")
+	f.StringSlice("egress-allow", nil,
+		"private addresses and CIDRs that webhooks and connections may reach, or none (default: loopback for a single node that listens only there)")
 	f.String("backup-dir", "",
 		"folder for scheduled backups of the cluster, which the leader writes: a network drive, or s3://BUCKET/FOLDER; the same on every server")
 	f.String("backup-every", "24h", "time between scheduled backups")
@@ -158,7 +160,7 @@ func read(k *koanf.Koanf) (node.Config, error) {
 		Auth:             k.String("auth"), AdminTokenHash: k.String("admin_token_hash"), MetricsTokenFile: k.String("metrics_token_file"),
 		Insecure: k.Bool("insecure"), SecretsKeyFile: k.String("secrets_key_file"), EgressAllow: k.Strings("egress_allow"),
 		BackupDir: k.String("backup_dir"), BackupKeep: k.Int("backup_keep"), OIDCSecretFile: k.String("oidc_client_secret_file"),
-		OTLPEndpoint: k.String("otlp_endpoint"), TraceURL: k.String("trace_url"),
+		OTLPEndpoint: k.String("otlp_endpoint"), TraceURL: k.String("trace_url"), Proxy: egress.ProxyFromEnvironment(),
 	}
 	var faults []error
 	size := func(key string, into *int64) {

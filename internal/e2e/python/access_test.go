@@ -1,13 +1,38 @@
 package python
 
 import (
+	"bytes"
+	"os"
+	"path/filepath"
 	"testing"
 
+	"github.com/windrow-dev/windrow/internal/egress/egresstest"
 	"github.com/windrow-dev/windrow/internal/node/nodetest"
+	"github.com/windrow-dev/windrow/runtime/source/project"
+	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
-// TestAccess tests what tasks can ask for, on one node.
+// TestAccess tests what tasks can ask for, on one node without options.
 func TestAccess(t *testing.T) {
-	n := nodetest.Start(t)
+	internet := egresstest.New(t)
+	serveCustomer(internet)
+	n := nodetest.New(t)
+	n.Parts.Internet = internet.Network()
+	n.Start()
+	n.WaitReady()
 	t.Run("secrets", func(t *testing.T) { checkSecrets(t, n) })
+	t.Run("public", func(t *testing.T) { checkPublic(t, n) })
+}
+
+// pushWithPackages uploads a Python file with the packages in its inline metadata.
+func pushWithPackages(t *testing.T, c *windrow.Client, name, code string) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "job.py")
+	if err := os.WriteFile(file, []byte(code), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	archive := withPackages(t, file, project.Options{CacheDir: packageCache(t, name)})
+	if _, _, err := c.PushModule(t.Context(), name, bytes.NewReader(archive.Bytes)); err != nil {
+		t.Fatal(err)
+	}
 }

@@ -37,14 +37,15 @@ type Local struct {
 	calls    *capability.Server
 	connect  *connect.Server
 	sessions *connect.Limit
+	public   egress.Guard
 }
 
 // NewLocal returns the host calls of a started server, and answers worker nodes from then on.
-// The tracer may be nil.
-func NewLocal(s *server.Server, submitter *submit.Submitter, secrets *secret.Store, guard egress.Guard, tracer *tracing.Tracer) *Local {
+// guard applies to connections, and public to tasks without one. The tracer may be nil.
+func NewLocal(s *server.Server, submitter *submit.Submitter, secrets *secret.Store, guard, public egress.Guard, tracer *tracing.Tracer) *Local {
 	l := &Local{
 		cluster: clusterCalls{server: s, submitter: submitter, secrets: secrets},
-		server:  s, secrets: secrets, tracer: tracer, http: capability.NewHTTP(guard), sessions: connect.NewLimit(sessionLimit()),
+		server:  s, secrets: secrets, tracer: tracer, http: capability.NewHTTP(guard, public), sessions: connect.NewLimit(sessionLimit()), public: public,
 	}
 	l.calls = &capability.Server{Cluster: l.cluster, Settings: l.cluster, HTTP: l.http, Log: s.Log}
 	l.connect = &connect.Server{Protocols: protocols(connect.Options{Guard: guard, Log: connect.QuietLog(s.Log)}), Log: connect.QuietLog(s.Log)}
@@ -67,7 +68,11 @@ func (l *Local) HandleHostCall(ctx context.Context, q *worker.HostCall) (int64, 
 
 // OpenStream implements worker.StreamOpener.
 func (l *Local) OpenStream(ctx context.Context, q *worker.HostCall) (connect.Session, error) {
-	return open(ctx, func() (connect.Session, error) { return l.openStream(ctx, q) })
+	session, err := open(ctx, func() (connect.Session, error) { return l.openStream(ctx, q) })
+	if isPublic(err) {
+		return openPublic(ctx, &l.public, l.sessions, q)
+	}
+	return session, err
 }
 
 // protocols returns the protocols that connect tasks to external systems, by the type of
@@ -111,13 +116,9 @@ func (l *Local) serveStream(ctx context.Context, s peer.Stream) {
 
 // openStream connects a task to the system that its CONNECT names.
 func (l *Local) openStream(ctx context.Context, q *worker.HostCall) (connect.Session, error) {
-	var to struct {
-		Host    string `json:"host"`
-		Port    int    `json:"port"`
-		HostTLS bool   `json:"host_tls"`
-	}
-	if err := json.Unmarshal(q.Data, &to); err != nil || to.Host == "" {
-		return nil, &connect.Error{Kind: connect.Denied, Message: `CONNECT accepts {"host": NAME, "port": NUMBER}`}
+	to, err := readDestination(q)
+	if err != nil {
+		return nil, err
 	}
 	task, err := l.cluster.user(ctx, q.ID, q.Fence, to.Host)
 	if err == nil {
@@ -130,6 +131,9 @@ func (l *Local) openStream(ctx context.Context, q *worker.HostCall) (connect.Ses
 		return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
 	}
 	found, err := l.secrets.ForStream(task, to.Host, to.Port)
+	if errors.Is(err, secret.ErrPublic) {
+		return nil, &connect.Error{Kind: connect.Public, Message: err.Error()}
+	}
 	if err != nil {
 		return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/peer"
+	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/internal/node/workernode"
 	"github.com/windrow-dev/windrow/internal/tracing"
 	"github.com/windrow-dev/windrow/runtime/capability"
@@ -21,11 +22,12 @@ type Remote struct {
 	net      *peer.Net
 	servers  *workernode.Servers
 	sessions *connect.Limit
+	public   egress.Guard
 }
 
-// NewRemote returns the host calls of a worker node.
-func NewRemote(net *peer.Net, servers *workernode.Servers) *Remote {
-	return &Remote{net: net, servers: servers, sessions: connect.NewLimit(sessionLimit())}
+// NewRemote returns the host calls of a worker node. The guard applies to streams without a connection.
+func NewRemote(net *peer.Net, servers *workernode.Servers, public egress.Guard) *Remote {
+	return &Remote{net: net, servers: servers, sessions: connect.NewLimit(sessionLimit()), public: public}
 }
 
 // HandleHostCall implements worker.HostCallHandler.
@@ -35,9 +37,13 @@ func (r *Remote) HandleHostCall(ctx context.Context, q *worker.HostCall) (int64,
 
 // OpenStream implements worker.StreamOpener.
 func (r *Remote) OpenStream(ctx context.Context, q *worker.HostCall) (connect.Session, error) {
-	return open(ctx, func() (connect.Session, error) {
+	session, err := open(ctx, func() (connect.Session, error) {
 		return r.sessions.Open(q.Namespace, func() (connect.Session, error) { return r.dialServers(ctx, q) })
 	})
+	if isPublic(err) {
+		return openPublic(ctx, &r.public, r.sessions, q)
+	}
+	return session, err
 }
 
 // callHostCall forwards a host call from a worker node to a server.

@@ -118,7 +118,7 @@ func (p *Protocol) config(to *connect.Target, first net.Conn) (*pgconn.Config, e
 			first = nil
 			return c, nil
 		}
-		return p.Guard.Dialer().DialContext(ctx, network, address) // to cancel a query
+		return p.Guard.DialContext(ctx, network, address) // to cancel a query
 	}
 	return config, nil
 }

@@ -22,7 +22,9 @@ func (e *Exact) With(secrets ...string) *Exact {
 		}
 		more := &Exact{secrets: []string{secret}}
 		for _, form := range slices.Compact(slices.Sorted(slices.Values(formsOf(secret)))) {
-			more.forms = append(more.forms, []byte(form))
+			if isPart := len(form) < len(strings.TrimSpace(secret)) && strings.Contains(secret, form); !isPart { // there can be thousands of lines
+				more.forms = append(more.forms, []byte(form))
+			}
 		}
 		if e != nil {
 			more.secrets, more.forms = append(more.secrets, e.secrets...), append(more.forms, e.forms...)

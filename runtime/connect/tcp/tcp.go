@@ -1,5 +1,6 @@
 // Package tcp connects tasks to systems whose protocol Windrow does not know. It carries
 // the bytes unchanged. With TLS, it encrypts them and verifies the system's certificate.
+// It also connects tasks to the public internet.
 package tcp
 
 import (
@@ -8,6 +9,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"os"
 	"sync"
 	"time"
 
@@ -71,8 +73,10 @@ func (p *Protocol) open(ctx context.Context, to *connect.Target) (*session, erro
 // unknown, so there is no TLS by default.
 func secure(ctx context.Context, conn net.Conn, to *connect.Target) (*session, error) {
 	mode, err := to.Text("tls")
-	if err != nil || mode == "" {
-		return &session{conn: conn}, err
+	if err == nil && mode == "" {
+		config := &tls.Config{ServerName: to.Host, MinVersion: tls.VersionTLS12}
+		config.RootCAs, err = to.Roots()
+		return &session{conn: conn, offered: config}, err
 	}
 	config, err := to.TLS(conn.RemoteAddr())
 	if err != nil || config == nil {
@@ -93,6 +97,8 @@ func secure(ctx context.Context, conn net.Conn, to *connect.Target) (*session, e
 type session struct {
 	conn   net.Conn
 	secure bool
+	// offered contains the settings with which the guest can start TLS. It is nil if it cannot.
+	offered *tls.Config
 }
 
 // Secure reports whether the connection uses TLS. Otherwise, the guest can do so.
@@ -106,11 +112,19 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 	})
 	defer stop()
 	var work sync.WaitGroup
+	start := &tlsStart{asked: make(chan tlsRequest, 1), done: make(chan net.Conn, 1)}
 	work.Go(func() {
-		_, _ = io.Copy(s.conn, guest) // the other direction notices an error, too
-		_ = s.conn.Close()
+		defer s.conn.Close()
+		if to := s.sendFirst(guest, start); to != nil {
+			_, _ = io.Copy(to, guest) // the other direction notices an error, too
+			_ = to.Close()
+		}
 	})
 	_, err := io.Copy(guest, s.conn)
+	if errors.Is(err, os.ErrDeadlineExceeded) { // sendFirst has interrupted it
+		err = s.continueWithTLS(ctx, guest, start)
+	}
+	close(start.done)
 	if errors.Is(err, net.ErrClosed) {
 		err = nil // the guest has closed the stream
 	}

@@ -465,6 +465,7 @@ def errors():
         assert received == BODY
         plain.settimeout(0.01)
         fails(TimeoutError, "", plain.recv, 1)
+        plain.settimeout(None)
         fails(ssl.SSLError, "is not encrypted", encrypt, plain)
     fails(ssl.SSLError, "is not encrypted", asyncio.run, encrypt_later())
     fails(psycopg2.OperationalError, "is not encrypted", psycopg2.connect, "host=plain sslmode=require sslnegotiation=direct")

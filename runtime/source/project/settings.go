@@ -14,7 +14,8 @@ import (
 // moduleSettings applies to all tasks of a module. It is [tool.windrow] in pyproject.toml, and
 // "windrow" in package.json.
 type moduleSettings struct {
-	Env map[string]any `json:"env" toml:"env"`
+	Env     map[string]any `json:"env" toml:"env"`
+	Network any            `json:"network" toml:"network"` // a text, or a list of them
 }
 
 // addSettings adds the settings of the project in a folder to its manifest.
@@ -22,6 +23,13 @@ func addSettings(m *source.Manifest, dir string) error {
 	s, file, err := readSettings(m.Language, dir)
 	if err != nil {
 		return err
+	}
+	hosts, isList := s.Network.([]any)
+	if !isList && s.Network != nil {
+		hosts = []any{s.Network}
+	}
+	for _, host := range hosts {
+		m.Network = append(m.Network, fmt.Sprint(host)) // the upload checks it
 	}
 	for name, value := range s.Env { // order: a fault of any will do
 		if m.Env == nil {

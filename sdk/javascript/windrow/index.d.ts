@@ -55,6 +55,8 @@ export interface TaskOptions<S = unknown> extends CallOptions {
   connections?: string[];
   /** The secrets that the task reads. */
   secrets?: string[];
+  /** The hosts that fetch can reach: "public" for the whole internet, or names such as "*.example.com". */
+  network?: string | string[];
   capabilities?: string[];
 }
 

@@ -19,7 +19,7 @@ from ._checks import _environment, _settings
 from ._errors import DefinitionError
 from ._sandbox import _drivers, _failure, _log, _manifest, _packages, _renew, _run
 from ._schema import _json
-from ._standins import _compiled, _libpq, _sentry, _system, _tls
+from ._standins import _compiled, _libpq, _sentry, _starttls, _system, _tls
 from ._tasks import _host
 from ._tasks._task import Task, tasks
 
@@ -99,6 +99,7 @@ def _load_runtime() -> int:
     _log.install()
     os._exit = _exit
     _tls.complete()
+    _starttls.install()
     _system.install()
     _compiled.install()
     _libpq.install()

@@ -37,6 +37,7 @@ type conn struct {
 	host   *Host
 	number uint32
 	addr   Addr
+	secure bool // the host protects it
 	waits  *Waits
 
 	mu                    sync.Mutex
@@ -68,7 +69,31 @@ func Dial(host *Host, address string, waits *Waits) (net.Conn, error) {
 	if len(answer) != 8 {
 		return nil, fmt.Errorf("the host returned %d bytes", len(answer))
 	}
-	return &conn{host: host, number: binary.LittleEndian.Uint32(answer), addr: Addr(address), waits: waits}, nil
+	secure := binary.LittleEndian.Uint32(answer[4:])&abi.StreamSecure != 0
+	return &conn{host: host, number: binary.LittleEndian.Uint32(answer), addr: Addr(address), secure: secure, waits: waits}, nil
+}
+
+// StartTLS lets the host encrypt a new stream, unless it protects the stream already.
+func StartTLS(stream net.Conn) error {
+	if c, ok := stream.(*conn); ok && c.secure {
+		return nil
+	}
+	if _, err := io.WriteString(stream, abi.TLSRequest+abi.TLSVerify+" \n"); err != nil {
+		return err
+	}
+	var line []byte
+	for next := []byte{0}; next[0] != '\n'; line = append(line, next...) { // what follows the line is the server's
+		if _, err := io.ReadFull(stream, next); err != nil {
+			return err
+		}
+		if len(line) < len(abi.TLSAnswer) && next[0] != abi.TLSAnswer[len(line)] {
+			return errors.New("the connection is not encrypted: set tls to verify in its extra settings")
+		}
+	}
+	if answer := string(line[len(abi.TLSAnswer) : len(line)-1]); answer != abi.TLSDone {
+		return errors.New("TLS: " + answer)
+	}
+	return nil
 }
 
 // maxPiece is the maximum number of bytes of one operation.

@@ -1,5 +1,6 @@
-// Headers, Request and Response, for requests through connections.
+// Headers, Request and Response, and fetch.
 import { bytesOf } from "./bytes.js";
+import { send } from "../src/http.js";
 
 const nameOf = (name) => {
   if (!/^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/.test(name)) throw new TypeError(`${name} is not a name for a header`);
@@ -87,12 +88,13 @@ class Body {
 const upper = new Set(["DELETE", "GET", "HEAD", "OPTIONS", "POST", "PUT"]);
 
 export class Request extends Body {
-  constructor(from, { method, headers, body, signal } = {}) {
+  constructor(from, { method, headers, body, signal, redirect } = {}) {
     const other = from instanceof Request ? from : undefined;
     super(body ?? other?.copy(), headers ?? other?.headers);
     this.url = other ? other.url : new URL(from).href;
     method ??= other?.method ?? "GET";
     this.method = upper.has(method.toUpperCase()) ? method.toUpperCase() : method;
+    this.redirect = redirect ?? other?.redirect ?? "follow";
     this.signal = signal ?? other?.signal ?? new AbortController().signal;
     if (body !== undefined && body !== null && (this.method === "GET" || this.method === "HEAD")) {
       throw new TypeError("Request with GET/HEAD method cannot have body");
@@ -119,6 +121,31 @@ export class Response extends Body {
   }
 }
 
-export async function fetch(target) {
-  throw new TypeError(`cannot fetch ${target?.url ?? target}: a task reaches other systems only through connections. Use http("CONNECTION")("/path")`);
+const REDIRECTS = [301, 302, 303, 307, 308], MAX_REDIRECTS = 20;
+
+/** Sends a request to the public internet. The node checks each host, also after a redirect. */
+export async function fetch(target, init) {
+  let request = new Request(target, init);
+  for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+    request.signal.throwIfAborted();
+    const { username, password } = new URL(request.url);
+    if (username || password) throw new TypeError("fetch failed: the URL contains credentials");
+    const response = await send(undefined, request.clone()), location = response.headers.get("location");
+    if (!REDIRECTS.includes(response.status) || location === null || request.redirect === "manual") {
+      return Object.assign(response, { url: request.url, redirected: redirects > 0 });
+    }
+    if (request.redirect === "error") throw new TypeError("fetch failed: unexpected redirect");
+    request = redirected(request, response.status, new URL(location, request.url));
+  }
+  throw new TypeError("fetch failed: too many redirects");
+}
+
+/** Returns the request that follows a redirect, as the Fetch standard defines it. */
+function redirected(request, status, to) {
+  const headers = new Headers(request.headers);
+  const toGet = status === 303 ? request.method !== "HEAD" : status < 303 && request.method === "POST";
+  if (toGet) for (const name of ["content-encoding", "content-language", "content-location", "content-type"]) headers.delete(name);
+  if (to.origin !== new URL(request.url).origin) for (const name of ["authorization", "cookie"]) headers.delete(name);
+  const body = toGet || !request.copy().length ? undefined : request.copy();
+  return new Request(to.href, { method: toGet ? "GET" : request.method, headers, body, signal: request.signal });
 }

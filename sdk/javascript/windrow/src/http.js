@@ -11,9 +11,10 @@ export const http = (connection) => async (path, init) => {
   return host.fetch ? host.fetch(connection, request) : send(connection, request);
 };
 
-async function send(connection, request) {
-  const { pathname, search } = new URL(request.url);
-  const head = { connection, method: request.method, path: pathname + search, headers: Object.fromEntries(request.headers) };
+/** Sends a request through a connection, or without one to the public internet. */
+export async function send(connection, request) {
+  const { origin, pathname, search } = new URL(request.url), path = pathname + search;
+  const head = { ...(connection ? { connection, path } : { url: origin + path }), method: request.method, headers: Object.fromEntries(request.headers) };
   const line = new TextEncoder().encode(JSON.stringify(head) + "\n"), body = new Uint8Array(await request.arrayBuffer());
   const message = new Uint8Array(line.length + body.length);
   message.set(line);
@@ -29,6 +30,6 @@ function exchange(connection, message) {
     return askBytes(current().host, HTTP, message);
   } catch (error) {
     if (!(error instanceof HostError)) throw error;
-    throw new TypeError(`connection ${connection}: ${error.message}`, { cause: error });
+    throw new TypeError(`${connection ? `connection ${connection}` : "fetch failed"}: ${error.message}`, { cause: error });
   }
 }

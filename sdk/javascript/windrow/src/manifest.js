@@ -17,8 +17,8 @@ export function manifest() {
 const prefixed = (kind, names) => [names].flat().map((name) => `${kind}:${name}`);
 
 function entry({ name, options }) {
-  const { description, params, capabilities = [], connections = [], secrets = [], ...defaults } = options;
-  const needs = [...capabilities, ...prefixed("connection", connections), ...prefixed("secret", secrets)];
+  const { description, params, capabilities = [], connections = [], secrets = [], network = [], ...defaults } = options;
+  const needs = [...capabilities, ...prefixed("connection", connections), ...prefixed("secret", secrets), ...prefixed("network", network)];
   try {
     return {
       name,

@@ -24,7 +24,7 @@ tasks: dict[str, Task[Any, Any]] = {}
 clashes: list[tuple[Task[Any, Any], Task[Any, Any]]] = []
 """Different tasks with the same name. A test can import several modules, but one module cannot have them."""
 
-_DESCRIPTIVE = ("name", "description", "connections", "secrets", "capabilities", "log_level")
+_DESCRIPTIVE = ("name", "description", "connections", "secrets", "network", "capabilities", "log_level")
 
 
 class Task(Generic[P, R]):
@@ -43,6 +43,7 @@ class Task(Generic[P, R]):
             *(options.get("capabilities") or ()),
             *capabilities("connection", options.get("connections")),
             *capabilities("secret", options.get("secrets")),
+            *capabilities("network", options.get("network")),
         ]
         self.callbacks: dict[str, str] = {}
         """The tasks for attempts that were ended from outside, by their fields in the manifest."""

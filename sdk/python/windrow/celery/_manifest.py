@@ -107,7 +107,12 @@ def _describe(app: Any, task: Any) -> dict[str, Any]:
         found["params"] = params
     if secrets:
         defaults["redact"] = secrets
-    if needs := [*capabilities("connection", connections(app, task)), *capabilities("secret", _declared(app, task, "secrets"))]:
+    needs = [
+        *capabilities("connection", connections(app, task)),
+        *capabilities("secret", _declared(app, task, "secrets")),
+        *capabilities("network", _declared(app, task, "network")),
+    ]
+    if needs:
         found["capabilities"] = needs
     return found
 

@@ -1,0 +1,33 @@
+package capability
+
+import (
+	"context"
+	"errors"
+	"net/url"
+
+	"github.com/windrow-dev/windrow/internal/egress"
+	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/runtime/worker"
+)
+
+// requestPublic makes an HTTP request to the public internet, for guests that have no streams.
+func (s *Server) requestPublic(ctx context.Context, c *worker.HostCall, a *Request, body []byte) ([]byte, error) {
+	u, err := url.Parse(a.URL)
+	if err != nil || egress.CheckURL(u) != nil || a.Connection != "" || a.Path != "" {
+		return nil, errors.New("the URL must start with https:// or http:// and a host, without a password")
+	}
+	namespace, err := s.Settings.CheckPublic(ctx, c.ID, c.Fence, u.Hostname())
+	if err != nil {
+		return nil, err
+	}
+	nobody := &connect.Target{Namespace: namespace}
+	r, err := newRequest(ctx, nobody, u, a, body)
+	if err != nil {
+		return nil, err
+	}
+	answer, err := s.HTTP.send(s.HTTP.public, r, nobody)
+	if fault, ok := errors.AsType[*UnreachableError](err); ok {
+		return nil, connect.ExplainPublic(u.Hostname(), fault.Cause)
+	}
+	return answer, err
+}
