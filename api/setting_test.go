@@ -147,34 +147,41 @@ func TestConnectionForms(t *testing.T) {
 	}
 	b.do("DELETE", "/v1/connections/c", "")
 	for body, field := range map[string]string{
-		`{}`:                                                                 "base_url",
-		`{"base_url":"ftp://a"}`:                                             "base_url",
-		`{"base_url":"http://u:p@a"}`:                                        "base_url",
-		`{"base_url":"http://a?b=c"}`:                                        "base_url",
-		`{"base_url":"http://10.0.0.1"}`:                                     "base_url",
-		`{"host":"a/../b:1","port":3}`:                                       "",
-		`{"type":"aws","base_url":"http://a"}`:                               "base_url",
-		`{"type":"aws","extra":{"endpoint_url":"http://a/b"}}`:               "extra.endpoint_url: must be a URL without a path",
-		`{"type":"aws","extra":{"endpoint_url":"http://10.0.0.1"}}`:          "extra.endpoint_url",
-		`{"type":"postgres"}`:                                                "host: required",
-		`{"type":"postgres","host":"postgres://db"}`:                         `use the field "uri"`,
-		`{"type":"postgres","host":"/var/run/postgresql"}`:                   "Unix sockets",
-		`{"type":"postgres","host":"a,b"}`:                                   "one host name",
-		`{"type":"postgres","host":"a b"}`:                                   "host: not a valid",
-		`{"type":"postgres","host":"10.0.0.1"}`:                              "host",
-		`{"type":"mysql","host":"db","extra":{"tls":"prefer"}}`:              "extra.tls",
-		`{"type":"mysql","host":"db","extra":{"ca":"x"}}`:                    "extra.ca",
-		`{"type":"redis","host":"db","extra":{"pool_size":-1}}`:              "extra.pool_size",
-		`{"type":"tcp","host":"db"}`:                                         "port: required",
-		`{"uri":"postgres:secret"}`:                                          "uri: not a valid URL",
-		`{"type":"A"}`:                                                       "type",
-		`{"base_url":"http://a","headers":{"Host":"b"}}`:                     "headers.Host",
-		`{"base_url":"http://a","headers":{"a":"b\r\nc: d"}}`:                "headers.a",
-		`{"base_url":"http://a","token":"b\r\nc: d"}`:                        "token",
-		`{"base_url":"http://a","token":"b","login":"c"}`:                    "more than one way",
-		`{"base_url":"http://a","token":"b","headers":{"authorization":""}}`: "more than one way",
-		`{"base_url":"http://a","token":"${secrets.nothing}"}`:               "nothing",
-		`{"base_url":"http://a","modules":["A"]}`:                            "modules[0]",
+		`{}`:                                                                          "base_url",
+		`{"base_url":"ftp://a"}`:                                                      "base_url",
+		`{"base_url":"http://u:p@a"}`:                                                 "base_url",
+		`{"base_url":"http://a?b=c"}`:                                                 "base_url",
+		`{"base_url":"http://10.0.0.1"}`:                                              "base_url",
+		`{"host":"a/../b:1","port":3}`:                                                "",
+		`{"type":"aws","base_url":"http://a"}`:                                        "base_url",
+		`{"type":"aws","extra":{"endpoint_url":"http://a/b"}}`:                        "extra.endpoint_url: must be a URL without a path",
+		`{"type":"aws","extra":{"endpoint_url":"http://10.0.0.1"}}`:                   "extra.endpoint_url",
+		`{"type":"postgres"}`:                                                         "host: required",
+		`{"type":"postgres","host":"postgres://db"}`:                                  `use the field "uri"`,
+		`{"type":"postgres","host":"/var/run/postgresql"}`:                            "Unix sockets",
+		`{"type":"postgres","host":"a,b"}`:                                            "one host name",
+		`{"type":"postgres","host":"a b"}`:                                            "host: not a valid",
+		`{"type":"postgres","host":"10.0.0.1"}`:                                       "host",
+		`{"type":"redis","host":"db","extra":{"tls":"prefer"}}`:                       "extra.tls",
+		`{"uri":"postgresql://db/shop?sslmode=requrie"}`:                              "extra.tls",
+		`{"uri":"postgresql://db/shop?sslcert=/etc/me.pem"}`:                          "extra.client_cert",
+		`{"base_url":"http://a","extra":{"client_key":"x"}}`:                          "set both",
+		`{"base_url":"http://a","extra":{"query":"a=b"}}`:                             "extra.query",
+		`{"base_url":"http://a","extra":{"token_url":"http://b"}}`:                    "login: required",
+		`{"base_url":"http://a","login":"c","extra":{"token_url":"http://10.0.0.1"}}`: "extra.token_url",
+		`{"type":"mysql","host":"db","extra":{"tls":7}}`:                              "extra.tls",
+		`{"type":"mysql","host":"db","extra":{"ca":"x"}}`:                             "extra.ca",
+		`{"type":"redis","host":"db","extra":{"pool_size":-1}}`:                       "extra.pool_size",
+		`{"type":"tcp","host":"db"}`:                                                  "port: required",
+		`{"uri":"postgres:secret"}`:                                                   "uri: not a valid URL",
+		`{"type":"A"}`:                                                                "type",
+		`{"base_url":"http://a","headers":{"Host":"b"}}`:                              "headers.Host",
+		`{"base_url":"http://a","headers":{"a":"b\r\nc: d"}}`:                         "headers.a",
+		`{"base_url":"http://a","token":"b\r\nc: d"}`:                                 "token",
+		`{"base_url":"http://a","token":"b","login":"c"}`:                             "more than one way",
+		`{"base_url":"http://a","token":"b","headers":{"authorization":""}}`:          "more than one way",
+		`{"base_url":"http://a","token":"${secrets.nothing}"}`:                        "nothing",
+		`{"base_url":"http://a","modules":["A"]}`:                                     "modules[0]",
 	} {
 		if p := b.do("PUT", "/v1/connections/c", body).problem(400, "invalid_field"); !strings.Contains(p.Detail, field) {
 			t.Errorf("%s: %s, which does not tell of %s", body, p.Detail, field)
@@ -195,7 +202,8 @@ func TestConnectionTypes(t *testing.T) {
 	if c.Type != "postgres" || c.Host != "db.example.com" || c.Schema != "shop" || c.Login != "etl" || c.Password != "***" || string(c.Extra["pool_size"]) != "5" {
 		t.Errorf("%+v", c)
 	}
-	b.do("PUT", path, `{"type":"postgresql","host":"db.example.com","login":"etl"}`).ok(200, &c)
+	b.do("PUT", path, `{"type":"postgres","host":"db.example.com","login":"etl"}`).problem(400, "invalid_field") // a private address is not verified then
+	b.do("PUT", path, `{"type":"postgresql","host":"db.example.com","login":"etl","extra":{"tls":"verify"}}`).ok(200, &c)
 	if got := opened(t, b, "warehouse"); c.Type != "postgres" || !strings.Contains(got, "p4ss") {
 		t.Errorf("%+v, kept %s", c, got)
 	}

@@ -151,7 +151,9 @@ func movedFrom(old, body *command.Connection) string {
 	switch {
 	case was.Target() != body.Target():
 		return "the address has changed, and secrets are never sent to a new address"
-	case body.TLSSetting() == command.TLSOff && was.TLSSetting() != command.TLSOff, body.Extra["ca"] != nil && !bytes.Equal(body.Extra["ca"], was.Extra["ca"]):
+	case !bytes.Equal(body.Extra["token_url"], was.Extra["token_url"]):
+		return "token_url has changed, and secrets are never sent to a new address"
+	case weakensTLS(&was, body):
 		return "the new TLS settings could send the secrets to another system"
 	}
 	return ""

@@ -88,7 +88,7 @@ func baseURL(b *command.Connection) error {
 	case u.User != nil:
 		return endpoint.FieldError("base_url", `must not contain a password, because everyone can read it: use "login" and "password"`)
 	case u.RawQuery != "" || u.ForceQuery || u.Fragment != "":
-		return endpoint.FieldError("base_url", "must not contain ? or #: tasks add the rest of the URL")
+		return endpoint.FieldError("base_url", "must not contain ? or #: tasks add the rest of the URL. Set a key in extra.query")
 	}
 	return nil
 }
@@ -133,7 +133,7 @@ func splitExtra(ask *wire.ConnectionSettings, had *command.ConnectionSecrets) (o
 		switch {
 		case kept && string(value) == mask:
 			secret[name] = old
-		case isOpen(name, value):
+		case isOpen(name, value) && !slices.Contains(parameterLists, name):
 			open[name] = value
 		default:
 			secret[name] = value
@@ -145,8 +145,8 @@ func splitExtra(ask *wire.ConnectionSettings, had *command.ConnectionSecrets) (o
 // openTexts lists the members of extra whose texts are public. A text under any
 // other name may be a secret.
 var openTexts = []string{"application_name", "charset", "cleartext_password", "client_encoding", "database", "dialect", "driver", "endpoint_url", "from_email",
-	"location", "project", "region",
-	"region_name", "schema", "server_name", "ssl_mode", "sslmode", "timezone", "tls", "warehouse"}
+	"location", "project", "region", "region_name", "role_arn", "schema", "scopes", "server_name", "services", "ssl_cert_reqs", "ssl_context", "ssl_mode",
+	"sslmode", "sslrootcert", "subject", "timezone", "tls", "token_url", "warehouse"}
 
 // secretText finds secrets in texts with a harmless name: a URL with a
 // password, a connection string, a signed URL, a PEM key, or a JSON Web Token.
@@ -161,7 +161,7 @@ func isOpen(name string, value json.RawMessage) bool {
 	var text string
 	switch {
 	case json.Unmarshal(value, &text) == nil && text != "":
-		return slices.Contains(openTexts, strings.ToLower(name)) && !secretText.MatchString(text) || name == "ca" && isCertificates(value)
+		return slices.Contains(openTexts, strings.ToLower(name)) && !secretText.MatchString(text) || (name == "ca" || name == "client_cert") && isCertificates(value)
 	case json.Unmarshal(value, &members) == nil && len(members) > 0:
 		for member, v := range members {
 			if !isOpen(member, v) {
@@ -186,8 +186,10 @@ func authorization(b *command.Connection, now *command.ConnectionSecrets) error 
 		header = header || strings.EqualFold(name, "Authorization")
 	}
 	basic := b.Login != "" || now.Password != ""
-	if now.Token != "" && (basic || header) || basic && header {
-		return endpoint.FieldError("", `more than one way to authenticate: use only one of "token", "login" with "password", or a header "Authorization"`)
+	ways := slices.DeleteFunc([]bool{now.Token != "", basic, header, now.Extra["keyfile_dict"] != nil}, func(used bool) bool { return !used })
+	if len(ways) > 1 {
+		return endpoint.FieldError("",
+			`more than one way to authenticate: use only one of "token", "login" with "password", a header "Authorization", or extra.keyfile_dict`)
 	}
 	return nil
 }

@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/url"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -43,7 +42,15 @@ func (h *Handlers) checkSystem(c *command.Connection, extra map[string]json.RawM
 	if err != nil {
 		return err
 	}
-	return checkExtra(c.Type, extra)
+	if err := checkTLS(c, extra); err != nil {
+		return err
+	}
+	if t.Name == wire.ConnectionHTTP {
+		if err := h.checkHTTPLogin(c, extra); err != nil {
+			return err
+		}
+	}
+	return checkPoolSize(extra)
 }
 
 // checkHost checks the host and the port of a connection.
@@ -86,14 +93,7 @@ func (h *Handlers) checkEndpoint(extra map[string]json.RawMessage) error {
 	return h.CheckReachable(field, text)
 }
 
-// checkExtra checks the members of extra that configure how the server connects.
-func checkExtra(kind string, extra map[string]json.RawMessage) error {
-	if why := badTLS(kind, extra["tls"]); why != "" {
-		return endpoint.FieldError("extra.tls", why)
-	}
-	if raw, ok := extra["ca"]; ok && !isCertificates(raw) {
-		return endpoint.FieldError("extra.ca", "must be the certificate of an authority as PEM text, which starts with -----BEGIN CERTIFICATE-----")
-	}
+func checkPoolSize(extra map[string]json.RawMessage) error {
 	if raw, ok := extra["pool_size"]; ok {
 		var size int
 		if json.Unmarshal(raw, &size) != nil || size < 0 || size > maxPoolSize {
@@ -101,25 +101,6 @@ func checkExtra(kind string, extra map[string]json.RawMessage) error {
 		}
 	}
 	return nil
-}
-
-// badTLS returns what is wrong with extra.tls, if anything.
-func badTLS(kind string, raw json.RawMessage) string {
-	if raw == nil || kind == wire.ConnectionHTTP || kind == wire.ConnectionAWS { // the URL decides
-		return ""
-	}
-	var mode string
-	modes := []string{command.TLSVerify, command.TLSOff}
-	if kind == wire.ConnectionSMTP {
-		modes = append(modes, command.TLSStart, command.TLSImplicit, command.TLSNone)
-	}
-	switch {
-	case json.Unmarshal(raw, &mode) == nil && slices.Contains(modes, mode):
-		return ""
-	case mode == "prefer":
-		return `"prefer" is not offered, because it can fall back to clear text: use "verify" or "off"`
-	}
-	return `must be "verify" (TLS with a verified certificate) or "off"`
 }
 
 // isCertificates reports whether a JSON string contains only PEM certificates.

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/url"
@@ -108,26 +109,63 @@ func FillSecrets(text string, get func(name string) (string, error)) (string, er
 	}
 }
 
-// Values of extra.tls. Connections to mail servers have more: see MailServer.
+// Values of extra.tls, with the meanings of PostgreSQL's sslmode. Connections to mail servers have
+// more: see MailServer.
 const (
-	TLSVerify = "verify" // TLS with a verified certificate
-	TLSOff    = "off"
+	TLSOff      = "off"
+	TLSAllow    = "allow"     // only if the system insists
+	TLSPrefer   = "prefer"    // if the system offers it
+	TLSRequire  = "require"   // with any certificate
+	TLSVerifyCA = "verify-ca" // with a certificate of the authority, for any name
+	TLSVerify   = "verify"    // with a certificate for the host
 )
 
-// TLSSetting returns extra.tls, or the value that follows from the names that Airflow
-// uses. If it is empty, the type of the connection decides.
+// TLSModes lists these values, the weakest first.
+var TLSModes = []string{TLSOff, TLSAllow, TLSPrefer, TLSRequire, TLSVerifyCA, TLSVerify}
+
+// sslModes maps PostgreSQL's sslmode and MySQL's ssl_mode, in lower case, to these values.
+var sslModes = map[string]string{
+	"disable": TLSOff, "allow": TLSAllow, "prefer": TLSPrefer, "require": TLSRequire, "verify-ca": TLSVerifyCA, "verify-full": TLSVerify,
+	"disabled": TLSOff, "preferred": TLSPrefer, "required": TLSRequire, "verify_ca": TLSVerifyCA, "verify_identity": TLSVerify,
+}
+
+// TLSSetting returns extra.tls, or the value that follows from the names that drivers and Airflow
+// use. If it is empty, the type of the connection decides. An unknown value stays as it is.
 func (c *Connection) TLSSetting() string {
-	if mode := c.extraText("tls"); mode != "" {
+	mode := cmp.Or(c.extraText("tls"), c.driverTLS())
+	encrypts := slices.Contains([]string{TLSVerify, TLSVerifyCA, TLSStart, TLSImplicit}, mode) ||
+		mode == "" && slices.Contains([]string{HTTPConnection, AWSConnection, SMTPConnection}, c.Type)
+	switch {
+	case encrypts && c.skipsVerification():
+		return TLSRequire
+	case mode == TLSVerify && c.extraFalse("ssl_check_hostname"):
+		return TLSVerifyCA
+	}
+	return mode
+}
+
+// driverTLS returns the mode that the settings of a driver ask for.
+func (c *Connection) driverTLS() string {
+	text := cmp.Or(c.extraText("sslmode"), c.extraText("ssl_mode"))
+	switch mode := cmp.Or(sslModes[strings.ToLower(text)], text); {
+	case c.extraTrue("ssl_disabled"), c.extraTrue("disable_ssl") && c.extraTrue("disable_tls"):
+		return TLSOff
+	case mode == TLSRequire && c.Extra["ca"] != nil: // as in both databases
+		return TLSVerifyCA
+	case mode == "" && c.extraTrue("ssl"):
+		return TLSVerify
+	default:
 		return mode
 	}
-	switch mode := c.extraText("sslmode") + c.extraText("ssl_mode"); {
-	case slices.Contains([]string{"disable", "DISABLED"}, mode), c.extraTrue("ssl_disabled"), c.extraTrue("disable_ssl") && c.extraTrue("disable_tls"):
-		return TLSOff
-	case slices.Contains([]string{"require", "verify-ca", "verify-full", "REQUIRED", "VERIFY_CA", "VERIFY_IDENTITY"}, mode), c.extraTrue("ssl"):
-		return TLSVerify
-	}
-	return ""
 }
+
+// skipsVerification reports whether a setting of requests, boto3, PyMySQL, redis-py or Airflow's mail accepts any certificate.
+func (c *Connection) skipsVerification() bool {
+	requirement := strings.TrimPrefix(strings.ToLower(c.extraText("ssl_cert_reqs")), "cert_")
+	return c.extraFalse("verify") || c.extraFalse("ssl_verify_cert") || requirement == "none" || c.extraText("ssl_context") == "none"
+}
+
+func (c *Connection) extraFalse(name string) bool { return string(c.Extra[name]) == "false" }
 
 func (c *Connection) extraText(name string) (text string) {
 	_ = json.Unmarshal(c.Extra[name], &text) // another type means no text

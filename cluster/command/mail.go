@@ -114,6 +114,9 @@ func (c *Connection) MailTransport() (port uint32, mode string, err error) {
 			return 0, "", fmt.Errorf("extra.%s has the wrong type: tls must be a string, disable_ssl and disable_tls true or false", name)
 		}
 	}
+	if mode == TLSRequire {
+		mode = TLSVerify // it differs only in the check of the certificate
+	}
 	switch {
 	case mode == TLSOff, mode == "" && noSSL && noTLS:
 		mode = TLSNone

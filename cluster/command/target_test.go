@@ -26,8 +26,11 @@ func TestTarget_namesTheSystem(t *testing.T) {
 func TestConnection_TLSSetting(t *testing.T) {
 	for extra, want := range map[string]string{
 		`{}`: "", `{"tls":"off","sslmode":"require"}`: TLSOff, `{"sslmode":"disable"}`: TLSOff, `{"sslmode":"verify-full"}`: TLSVerify,
-		`{"sslmode":"prefer"}`: "", `{"ssl":true}`: TLSVerify, `{"ssl":{"ca":"x"}}`: "", `{"ssl_mode":"DISABLED"}`: TLSOff,
+		`{"sslmode":"prefer"}`: TLSPrefer, `{"ssl":true}`: TLSVerify, `{"ssl":{"ca":"x"}}`: "", `{"ssl_mode":"DISABLED"}`: TLSOff,
 		`{"disable_ssl":true}`: "", `{"disable_ssl":true,"disable_tls":true}`: TLSOff,
+		`{"sslmode":"allow"}`: TLSAllow, `{"sslmode":"require"}`: TLSRequire, `{"sslmode":"require","ca":"x"}`: TLSVerifyCA, `{"sslmode":"typo"}`: "typo",
+		`{"ssl_mode":"VERIFY_CA"}`: TLSVerifyCA, `{"ssl":true,"ssl_cert_reqs":"CERT_NONE"}`: TLSRequire, `{"ssl":true,"ssl_check_hostname":false}`: TLSVerifyCA,
+		`{"ssl_cert_reqs":"none"}`: "", `{"tls":"starttls","ssl_context":"none"}`: TLSRequire, `{"tls":"off","verify":false}`: TLSOff,
 	} {
 		var c Connection
 		if err := json.Unmarshal([]byte(extra), &c.Extra); err != nil {

@@ -28,6 +28,7 @@ func readAirflowNames(t *Target, c *command.Connection) {
 		if port, mode, err := c.MailTransport(); err == nil {
 			t.Port = int(port)
 			t.Extra["tls"], _ = json.Marshal(mode)
+			t.Extra["verify"], _ = json.Marshal(c.TLSSetting() != command.TLSRequire)
 		}
 	case t.Type == wire.ConnectionAWS && t.Login == "":
 		t.Login, t.Password = text("aws_access_key_id"), text("aws_secret_access_key")

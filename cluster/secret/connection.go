@@ -26,6 +26,8 @@ type Target struct {
 	Extra           map[string]json.RawMessage // partly secret
 	// Hide lists the credentials in Headers and Extra, and the values of all secrets that the connection refers to.
 	Hide []string
+	// Others lists further connections for the same address, among which the driver's login chooses.
+	Others []*Target
 }
 
 // read returns a connection without its secrets.
@@ -119,10 +121,18 @@ func (s *Store) fill(r *reader, t *Target, own *command.ConnectionSecrets) (err 
 	}
 	for name, value := range own.Extra {
 		var text string
-		if json.Unmarshal(value, &text) == nil && text != "" {
+		var parameters map[string]string
+		switch {
+		case json.Unmarshal(value, &text) == nil && text != "":
 			text = fill(text)
 			t.Hide = append(t.Hide, credentialsIn(name, text)...)
 			value, _ = json.Marshal(text) // a string can always be encoded
+		case (name == "query" || name == "token_params") && json.Unmarshal(value, &parameters) == nil:
+			for parameter, text := range parameters {
+				parameters[parameter] = fill(text)
+				t.Hide = append(t.Hide, credentialsInQuery(parameter, parameters[parameter])...)
+			}
+			value, _ = json.Marshal(parameters)
 		}
 		t.Extra[name] = value
 	}

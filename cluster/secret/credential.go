@@ -56,6 +56,14 @@ func isCredential(name, value string) bool {
 // wordsOf returns the words of a name in lower case, such as "x api key" for X-Api-Key and xApiKey.
 func wordsOf(name string) string { return strings.ToLower(wordBreak.ReplaceAllString(name, "$1 $2")) }
 
+// credentialsInQuery is like credentialsIn, for a parameter of a URL. Some APIs have other names for their keys there.
+func credentialsInQuery(name, value string) []string {
+	if slices.Contains([]string{"app_id", "appid", "code"}, strings.ToLower(name)) {
+		return []string{value}
+	}
+	return credentialsIn(name, value)
+}
+
 // looksGenerated reports whether a text contains a long random word, or a URL with a password.
 func looksGenerated(text string) bool {
 	return urlPassword.MatchString(text) || slices.ContainsFunc(longWord.FindAllString(text, -1), randomPart.MatchString)

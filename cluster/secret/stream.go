@@ -39,6 +39,9 @@ func (s *Store) ForStream(task *queue.Spec, host string, port int) (*Target, err
 	case wanted.isAWS():
 		return nil, fmt.Errorf("connections %s lead to AWS: choose one with endpoint_url=%q", strings.Join(found, " and "), "http://"+found[0])
 	}
+	if t := openDatabases(found, func(name string) (*Target, error) { return s.openNamed(task, g, name) }); t != nil {
+		return t, nil
+	}
 	return nil, fmt.Errorf("the task names several connections for %s (%s): choose one by using its name as the host, such as %q",
 		wanted, strings.Join(found, ", "), found[0])
 }
@@ -78,7 +81,35 @@ func (s *Store) openHost(task *queue.Spec, wanted address) (*Target, error) {
 	case 1:
 		return s.open(task, found[0])
 	}
+	if t := openDatabases(found, func(name string) (*Target, error) { return s.open(task, name) }); t != nil {
+		return t, nil
+	}
 	return nil, fmt.Errorf("there are several connections for %s (%s): choose one by using its name as the host", wanted, strings.Join(found, ", "))
+}
+
+// openDatabases returns the first of several connections to one server, with the others. It returns nil
+// unless all of them can be used, and a driver says which one it means.
+func openDatabases(names []string, open func(name string) (*Target, error)) *Target {
+	var all []*Target
+	for _, name := range names {
+		t, err := open(name)
+		if err != nil || len(all) > 0 && !canChoose(all[0], t) {
+			return nil
+		}
+		all = append(all, t)
+	}
+	first := *all[0]
+	first.Others = all[1:]
+	return &first
+}
+
+// canChoose reports whether a driver chooses between two connections. With Redis, it selects the
+// database after the login, so the login cannot differ.
+func canChoose(a, b *Target) bool {
+	if a.Type == wire.ConnectionRedis {
+		return b.Type == a.Type && a.Login == b.Login && a.Password == b.Password
+	}
+	return b.Type == a.Type && (a.Type == wire.ConnectionPostgres || a.Type == wire.ConnectionMySQL)
 }
 
 // openNamed returns a connection that the task names.

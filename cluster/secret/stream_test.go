@@ -26,7 +26,7 @@ func streamStore() *Store {
 			"load": {"connection:warehouse", "connection:billing", "connection:cache", "connection:mail", "connection:crm", "http:old", "connection:minio", "connection:odd"},
 			"copy": {"connection:s3", "connection:minio"}, "both": {"connection:s3", "connection:Lake"},
 			"twin": {"connection:warehouse", "connection:replica"}, "bare": nil, "late": {"connection:missing"},
-			"hosts": {"connection:db.example.com", "connection:alone.example"}, "star": {"connection:*"},
+			"hosts": {"connection:db.example.com", "connection:alone.example", "connection:crm.example"}, "apis": {"connection:crm", "connection:crm2"}, "star": {"connection:*"},
 		}),
 		command.KindModule + "/" + queue.Builtin: withTasks(map[string][]string{"sql": {"connection:*"}}),
 	}
@@ -37,6 +37,7 @@ func streamStore() *Store {
 		"cache":     {Type: "valkey", Host: "::1", Port: 7000},
 		"mail":      {Type: "smtp", Host: "smtp.example.com"},
 		"crm":       {Type: "http", BaseURL: "https://crm.example/api"},
+		"crm2":      {Type: "http", BaseURL: "https://crm.example/api2"},
 		"old":       {Type: "mysql", Host: "old.example"},
 		"s3":        {Type: "aws"},
 		"minio":     {Type: "s3", Extra: map[string]json.RawMessage{"endpoint_url": json.RawMessage(`"http://minio.example:9000"`)}},
@@ -81,6 +82,19 @@ func TestStore_ForStream_findsTheConnection(t *testing.T) {
 	}
 }
 
+func TestStore_ForStream_returnsAllDatabasesOfAServer(t *testing.T) {
+	s := streamStore()
+	for _, task := range []string{"twin", "hosts"} {
+		got, err := s.ForStream(&queue.Spec{Namespace: "default", Module: "etl", Task: task}, "db.example.com", 5432)
+		if err != nil || len(got.Others) != 1 || got.Others[0].Name == got.Name {
+			t.Errorf("%s: %+v, %v", task, got, err)
+		}
+	}
+	if got, err := s.ForStream(&queue.Spec{Namespace: "default", Module: "etl", Task: "load"}, "db.example.com", 5432); err != nil || got.Others != nil {
+		t.Errorf("a task with one of them: %+v, %v", got, err)
+	}
+}
+
 func TestStore_ForStream_explainsRefusals(t *testing.T) {
 	s := streamStore()
 	for _, x := range []struct {
@@ -92,14 +106,14 @@ func TestStore_ForStream_explainsRefusals(t *testing.T) {
 		{"bare", "db.example.com", 3307, `windrow connection put`}, // exists, but not for this module
 		{"bare", "warehouse", 5432, `add connections=["warehouse"] to it`},
 		{"star", "alone", 99, `add connections=["alone"] to it`},
-		{"twin", "db.example.com", 5432, `choose one by using its name as the host, such as "warehouse"`},
+		{"apis", "crm.example", 443, `choose one by using its name as the host, such as "crm"`},
 		{"both", "s3.amazonaws.com", 443, `connections s3 and Lake lead to AWS: choose one with endpoint_url="http://s3"`},
 		{"load", "billing", 0, "module etl is not allowed to use connection billing"},
 		{"load", "old", 0, "build the module again"},
 		{"load", "old.example", 3306, "build the module again"},
 		{"load", "odd", 0, "change the type to tcp"},
 		{"load", "crm.example", 80, "connection crm is for another port of crm.example, not for 80"},
-		{"hosts", "db.example.com", 5432, "several connections for db.example.com:5432 (replica, warehouse)"},
+		{"hosts", "crm.example", 443, "several connections for crm.example:443 (crm, crm2)"},
 		{"hosts", "db.example.com", 3307, "no connection for db.example.com:3307 that module etl can use"},
 		{"late", "db.other.example", 5432, `no connection "missing"`},
 		{"load", "amazonaws.com.evil.example", 443, "no connection for amazonaws.com.evil.example:443"},

@@ -18,9 +18,18 @@ import (
 type connectionFlags struct {
 	set                     windrow.ConnectionSettings
 	passwordFile, tokenFile string
-	headers                 []string
+	headers, query          []string
+	extraFiles              [len(extraFiles)]string
 	extra                   string
 	noSecrets, askPassword  bool
+}
+
+// extraFiles lists the flags that read a member of extra from a file.
+var extraFiles = [...]struct{ flag, member, about string }{
+	{"ca-file", "ca", "the certificate of a private authority (PEM)"},
+	{"client-cert-file", "client_cert", "a client certificate (PEM)"},
+	{"client-key-file", "client_key", "the key of the client certificate (PEM)"},
+	{"google-key-file", "keyfile_dict", "the JSON key of a service account at Google"},
 }
 
 func (f *connectionFlags) add(cmd *cobra.Command) {
@@ -35,6 +44,10 @@ func (f *connectionFlags) add(cmd *cobra.Command) {
 	s.StringVar(&f.passwordFile, "password-file", "", "`FILE` with the password, - for standard input (default unchanged)")
 	s.StringVar(&f.tokenFile, "token-file", "", "`FILE` with a bearer token, - for standard input (default unchanged)")
 	s.StringArrayVar(&f.headers, "header", nil, "header `NAME=VALUE` to send; repeatable (default unchanged)")
+	s.StringArrayVar(&f.query, "query", nil, "parameter `NAME=VALUE` to add to each URL, such as an API key; repeatable")
+	for i, file := range extraFiles {
+		s.StringVar(&f.extraFiles[i], file.flag, "", "`FILE` with "+file.about)
+	}
 	s.BoolVar(&f.noSecrets, "no-secrets", false, "delete the stored password, token and headers")
 	s.StringVar(&f.extra, "extra", "", "additional settings as a `JSON` object, @FILE to read it from a file")
 	s.StringSliceVar(&f.set.Modules, "module", nil, "`MODULES` that may use the connection (default all)")
@@ -85,7 +98,39 @@ func (f *connectionFlags) settings(a *app) (windrow.ConnectionSettings, error) {
 			return s, usagef("--extra is not a valid JSON object: %v", err)
 		}
 	}
-	return s, nil
+	return s, f.addExtra(a, &s)
+}
+
+// addExtra adds the members of extra that have flags of their own.
+func (f *connectionFlags) addExtra(a *app, s *windrow.ConnectionSettings) error {
+	set := func(member string, value any) {
+		if s.Extra == nil {
+			s.Extra = map[string]json.RawMessage{}
+		}
+		s.Extra[member] = windrow.JSON(value)
+	}
+	for i, file := range extraFiles {
+		if f.extraFiles[i] == "" {
+			continue
+		}
+		text, err := a.secretFrom(file.flag, f.extraFiles[i])
+		if err != nil {
+			return err
+		}
+		set(file.member, text)
+	}
+	query := map[string]string{}
+	for _, parameter := range f.query {
+		name, value, ok := strings.Cut(parameter, "=")
+		if !ok {
+			return usagef("--query %q: use NAME=VALUE", parameter)
+		}
+		query[name] = value
+	}
+	if len(query) > 0 {
+		set("query", query)
+	}
+	return nil
 }
 
 func connectionPut(a *app, known names) *cobra.Command {

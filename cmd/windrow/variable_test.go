@@ -47,6 +47,8 @@ func TestSettings(t *testing.T) {
 	ok("t0ken\n", "https://api.github.com", "connection", "put", "github", "https://api.github.com", "--token-file", "-", "--header", "X-A=b", "--extra",
 		`{"a":1}`)
 	ok("", `"token":"***"`, "connection", "get", "github", "-o", "json")
+	ok("{}", "", "connection", "put", "github", "https://api.github.com", "--no-secrets", "--query", "project=k3y", "--google-key-file", "-")
+	ok("", `"extra":{"keyfile_dict":"***","query":"***"}`, "connection", "get", "github", "-o", "json")
 	ok("", "", "connection", "delete", "github")
 
 	ok("postgresql://etl:p4ss@db.example.com/shop\n", "connection warehouse: db.example.com", "connection", "put", "warehouse", "-")

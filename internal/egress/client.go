@@ -124,6 +124,9 @@ func (g *Guard) CheckTarget(u *url.URL) error {
 	return g.Check(a)
 }
 
+// Bounded returns a transport whose response bodies fail with ErrTooLarge after a number of bytes.
+func Bounded(t *http.Transport, body int64) http.RoundTripper { return bounded{t, body} }
+
 // bounded limits the size of response bodies.
 type bounded struct {
 	*http.Transport

@@ -32,7 +32,8 @@ type Server struct {
 	Host            string
 	Port            int
 	Security        Security
-	Login, Password string // empty if the server needs no login
+	Login, Password string      // empty if the server needs no login
+	TLS             *tls.Config // nil verifies the certificate with the roots of the Sender
 }
 
 // Message is an e-mail.
@@ -99,6 +100,9 @@ func (s *Sender) Send(ctx context.Context, to *Server, m *Message) (status int, 
 }
 
 func (s *Sender) config(to *Server) *tls.Config {
+	if to.TLS != nil {
+		return to.TLS
+	}
 	return &tls.Config{ServerName: to.Host, MinVersion: tls.VersionTLS12, RootCAs: s.Roots}
 }
 

@@ -53,6 +53,8 @@ type Settings interface {
 	Environment(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error)
 	// CheckPublic returns an error unless the task may reach a host of the public internet.
 	CheckPublic(ctx context.Context, task queue.ID, fence queue.Fence, host string) (namespace string, err error)
+	// Presign answers abi.OpPresign.
+	Presign(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) ([]byte, error)
 }
 
 // Reply is the result of a host call.
@@ -116,6 +118,8 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 		data, err = s.Settings.Secret(ctx, c.ID, c.Fence, string(c.Data))
 	case abi.OpVariable:
 		data, err = s.Settings.Variable(ctx, c.ID, c.Fence, string(c.Data))
+	case abi.OpPresign:
+		data, err = s.Settings.Presign(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpEnv: // from the worker, before the attempt
 		data, err = s.Settings.Environment(ctx, c.ID, c.Fence)
 	case abi.OpGet:
@@ -136,7 +140,7 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 
 // request makes an HTTP request through a connection.
 func (s *Server) request(ctx context.Context, c *worker.HostCall, r *Request, body []byte) ([]byte, error) {
-	if r.URL != "" {
+	if r.URL != "" && r.Connection == "" {
 		return s.requestPublic(ctx, c, r, body)
 	}
 	conn, err := s.Cluster.Connection(ctx, c.ID, c.Fence, r.Connection)

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
@@ -66,23 +67,23 @@ func ReadRequest(raw []byte) (a Request, body []byte, err error) {
 // are only sent to the host of the connection. The guest sees the target of a
 // redirect.
 type HTTP struct {
-	client *http.Client
-	public *http.Client    // for requests without a connection
-	memory *connect.Budget // for response bodies
+	systems *httpproxy.Upstreams[*httpproxy.Login]
+	public  *http.Client    // for requests without a connection
+	memory  *connect.Budget // for response bodies
 }
 
 // NewHTTP returns an HTTP with one guard for connections, and one for the public internet.
 func NewHTTP(guard, public egress.Guard) *HTTP {
 	return &HTTP{
-		client: egress.Client(egress.Options{Guard: guard, Timeout: MaxTime, Body: MaxBody}),
-		public: egress.Client(egress.Options{Guard: public, Timeout: MaxTime, Body: MaxBody, Tunnel: true}),
-		memory: connect.NewBudget(maxMemory),
+		systems: httpproxy.NewUpstreams(guard, slog.New(slog.DiscardHandler), httpproxy.NewHTTPLogin), // only streams log
+		public:  egress.Client(egress.Options{Guard: public, Timeout: MaxTime, Body: MaxBody, Tunnel: true}),
+		memory:  connect.NewBudget(maxMemory),
 	}
 }
 
 // Close closes idle connections.
 func (h *HTTP) Close() {
-	h.client.CloseIdleConnections()
+	h.systems.Close()
 	h.public.CloseIdleConnections()
 }
 
@@ -110,6 +111,9 @@ func (e *UnreachableError) Unwrap() error { return e.Cause }
 // Do makes a request through a connection. The text of an error is for the
 // guest.
 func (h *HTTP) Do(ctx context.Context, to *connect.Target, a *Request, body []byte) ([]byte, error) {
+	if a.URL != "" {
+		return nil, errors.New("a request through a connection has a path, not a URL")
+	}
 	target, err := httpproxy.Below(to.BaseURL, a.Path)
 	if err != nil {
 		return nil, err
@@ -118,13 +122,31 @@ func (h *HTTP) Do(ctx context.Context, to *connect.Target, a *Request, body []by
 	if err != nil {
 		return nil, err
 	}
-	return h.send(h.client, r, to)
+	system, login, err := h.systems.Get(to)
+	if err != nil {
+		return nil, err
+	}
+	hidden, err := login.Authorize(r)
+	if _, refused := errors.AsType[*httpproxy.Refusal](err); refused {
+		return nil, err
+	} else if err != nil {
+		return nil, &UnreachableError{Cause: err}
+	}
+	return h.send(r, to.Namespace, hidden, func(r *http.Request) (*http.Response, error) {
+		resp, err := system.Send(r)
+		if err == nil {
+			login.Observe(resp)
+		}
+		return resp, err
+	})
 }
 
-// send sends a request, and returns the response for the guest.
-func (h *HTTP) send(client *http.Client, r *http.Request, to *connect.Target) ([]byte, error) {
+// send sends a request with a function, and returns the response for the guest.
+func (h *HTTP) send(r *http.Request, namespace string, hidden *redact.Redactor, do func(*http.Request) (*http.Response, error)) ([]byte, error) {
 	ctx, span := httpproxy.StartSpan(r)
-	resp, err := client.Do(r.WithContext(ctx))
+	ctx, cancel := context.WithTimeout(ctx, MaxTime)
+	defer cancel()
+	resp, err := do(r.WithContext(ctx))
 	span.End(resp, err)
 	if err != nil {
 		if fault, ok := errors.AsType[*url.Error](err); ok {
@@ -133,10 +155,10 @@ func (h *HTTP) send(client *http.Client, r *http.Request, to *connect.Target) ([
 		return nil, &UnreachableError{Cause: err}
 	}
 	defer resp.Body.Close()
-	text, free, err := h.memory.ReadAll(ctx, to.Namespace, resp.Body, MaxBody+1)
+	text, free, err := h.memory.ReadAll(ctx, namespace, resp.Body, MaxBody+1)
 	defer free()
 	switch {
-	case errors.Is(err, egress.ErrTooLarge):
+	case errors.Is(err, egress.ErrTooLarge), len(text) > MaxBody:
 		return nil, fmt.Errorf("the response is larger than %d KiB", MaxBody>>10)
 	case errors.Is(err, connect.ErrBusy):
 		return nil, err
@@ -144,7 +166,6 @@ func (h *HTTP) send(client *http.Client, r *http.Request, to *connect.Target) ([
 	if err != nil {
 		return nil, &UnreachableError{Cause: err, Begun: true}
 	}
-	hidden := httpproxy.Redactor(to)
 	if httpproxy.IsData(resp) && hidden.Contains(text) {
 		return nil, redact.ErrFound
 	}
@@ -191,7 +212,6 @@ func newRequest(ctx context.Context, to *connect.Target, target *url.URL, a *Req
 	if r.Header.Get("User-Agent") == "" {
 		r.Header.Set("User-Agent", "windrow")
 	}
-	httpproxy.Authorize(r.Header, to)
 	return r, nil
 }
 

@@ -41,6 +41,7 @@ func do(t *testing.T, h *HTTP, c *connect.Target, ask, body string) (Response, s
 	if err != nil {
 		return Response{}, "", err
 	}
+	c.Version++ // tests change their connections
 	raw, err := h.Do(t.Context(), c, &a, rest)
 	if err != nil {
 		return Response{}, "", err

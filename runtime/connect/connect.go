@@ -27,6 +27,10 @@ type Target struct {
 	Extra           map[string]json.RawMessage // partly secret
 	// Hide lists texts that no answer may contain, beside the credentials above.
 	Hide []string
+	// Others lists further connections of the task for the same address. See Choose.
+	Others []*Target
+	// NodeIdentity reports that the namespace may use the server's own identity.
+	NodeIdentity bool
 	// HostTLS reports that TLS in the guest has no effect, because its host does TLS. A
 	// protocol can then offer TLS without a handshake.
 	HostTLS bool

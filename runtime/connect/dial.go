@@ -2,13 +2,10 @@ package connect
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
-	"fmt"
 	"net"
-	"net/netip"
 	"strconv"
+	"strings"
 
 	"github.com/windrow-dev/windrow/internal/egress"
 )
@@ -39,44 +36,12 @@ func (t *Target) Text(setting string) (string, error) {
 	return *text, nil
 }
 
-// TLS returns the settings for TLS to a system at an address, or nil if the connection
-// does not use TLS. Without the extra setting tls, connections use TLS only to public
-// addresses: few systems in private networks have a certificate that can be verified.
-func (t *Target) TLS(addr net.Addr) (*tls.Config, error) {
-	mode, err := t.Text("tls")
-	if err != nil {
-		return nil, err
+// List returns the words of an extra setting, which is a list or a text with commas or spaces.
+func (t *Target) List(setting string) ([]string, error) {
+	var list []string
+	if json.Unmarshal(t.Extra[setting], &list) == nil {
+		return list, nil
 	}
-	switch {
-	case mode == "off", mode == "" && !isPublic(addr):
-		return nil, nil //nolint:nilnil // no TLS is not an error
-	case mode != "verify" && mode != "":
-		return nil, &Error{Denied, fmt.Sprintf("the extra setting tls is %q, not verify or off", mode)}
-	}
-	roots, err := t.Roots()
-	if err != nil {
-		return nil, err
-	}
-	return &tls.Config{ServerName: t.Host, RootCAs: roots, MinVersion: tls.VersionTLS12}, nil
-}
-
-// Roots returns the certificate authorities in the extra setting ca, or nil for those of
-// the operating system.
-func (t *Target) Roots() (*x509.CertPool, error) {
-	authority, err := t.Text("ca")
-	if err != nil || authority == "" {
-		return nil, err
-	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM([]byte(authority)) {
-		return nil, &Error{Denied, "the extra setting ca contains no certificate in PEM format"}
-	}
-	return roots, nil
-}
-
-// isPublic reports whether an address belongs to the public internet.
-func isPublic(addr net.Addr) bool {
-	to, err := netip.ParseAddrPort(addr.String())
-	var public egress.Guard
-	return err == nil && public.Check(to.Addr()) == nil
+	text, err := t.Text(setting)
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }), err
 }

@@ -21,7 +21,8 @@ func TestTarget_TLS(t *testing.T) {
 		{`{"tls": null}`, public, true, ""},
 		{`{"tls": "verify"}`, private, true, ""},
 		{`{"tls": "off"}`, public, false, ""},
-		{`{"tls": "prefer"}`, public, false, `"prefer", not verify or off`},
+		{`{"tls": "prefer"}`, public, false, ""}, // only for protocols that can ask
+		{`{"tls": "perhaps"}`, public, false, `"perhaps", not one of`},
 		{`{"tls": {}}`, public, false, "must be a text"},
 		{`{"ca": "nothing"}`, public, false, "no certificate"},
 		{`{"ca": 7}`, public, false, "must be a text"},

@@ -63,7 +63,7 @@ func Explain(err error) *Error {
 	}
 	if certificate, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return &Error{Denied, "the certificate of the system cannot be verified (" + certificate.Err.Error() +
-			"): set ca in the extra settings of the connection, or tls to off"}
+			"): set ca in the extra settings of the connection, or tls to require, which accepts any certificate"}
 	}
 	if name, ok := errors.AsType[*net.DNSError](err); ok && !name.IsTimeout {
 		return &Error{Unreachable, "the host name " + name.Name + " is unknown: check the host of the connection"}

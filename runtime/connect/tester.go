@@ -15,7 +15,7 @@ type Tester interface {
 // Status describes a system that a test has reached.
 type Status struct {
 	Version  string // as the system reports it, such as "PostgreSQL 16.4"; can be empty
-	TLS      bool   // whether the connection was encrypted, with a verified certificate
+	TLS      bool   // whether the connection was encrypted
 	Warnings []Warning
 }
 

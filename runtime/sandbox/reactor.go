@@ -59,7 +59,7 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 		if r.attempt.Progress {
 			r.out.report(r.attempt.Seq, arg)
 		}
-	case abi.OpKeep, abi.OpKept, abi.OpHTTP, abi.OpDescribe, abi.OpEvents, abi.OpSecret, abi.OpVariable:
+	case abi.OpKeep, abi.OpKept, abi.OpHTTP, abi.OpDescribe, abi.OpEvents, abi.OpSecret, abi.OpVariable, abi.OpPresign:
 		return r.ask(op, arg)
 	case abi.OpEmit: // the id makes the call safe to repeat for the node
 		return r.ask(op, append([]byte(runID(r.began).String()+"\n"), arg...))

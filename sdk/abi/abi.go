@@ -37,10 +37,11 @@ const (
 	OpSecret    int32 = 28 // the name of a secret that the task declares: returns its value
 	OpVariable  int32 = 29 // the name of a variable: returns its value as JSON, or nothing
 	OpEnv       int32 = 30 // only for language runtimes, in windrow_load: returns the environment variables that contain secrets or variables, as JSON
+	OpPresign   int32 = 31 // {method, url, headers, expires}: signs a URL of S3 with the key of a connection; returns {url}
 )
 
 // StreamSecure is a flag in the answer of CONNECT. The link to the external system is
-// encrypted and its certificate was verified, or the host speaks the protocol itself. So
+// encrypted as its connection says, or the host speaks the protocol itself. So
 // the guest needs no TLS.
 const StreamSecure = 1
 

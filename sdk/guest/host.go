@@ -35,6 +35,7 @@ const (
 	OpStart     = abi.OpStart
 	OpSecret    = abi.OpSecret
 	OpVariable  = abi.OpVariable
+	OpPresign   = abi.OpPresign
 )
 
 // Host is the environment of an attempt: the sandbox of a node, or a test.

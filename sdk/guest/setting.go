@@ -2,7 +2,9 @@ package guest
 
 import (
 	"encoding/json"
+	"time"
 
+	"github.com/windrow-dev/windrow/sdk/abi"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -37,4 +39,25 @@ func (c *Context) Variable(name string, value any) (found bool, err error) {
 		return false, err
 	}
 	return true, json.Unmarshal(raw, value)
+}
+
+// Presign returns a URL of S3 with which somebody without a key can send one request until it expires.
+// The address has the host of a connection of type aws, such as http://lake/BUCKET/KEY.
+func (c *Context) Presign(method, address string, expires time.Duration) (string, error) {
+	arg, err := encode(map[string]any{"method": method, "url": address, "expires": int64(expires.Seconds())})
+	if err != nil {
+		return "", err
+	}
+	raw, err := c.host.Call(OpPresign, arg)
+	if err != nil {
+		return "", err
+	}
+	var answer struct {
+		URL          string `json:"url"`
+		NoConnection string `json:"no_connection"`
+	}
+	if err = json.Unmarshal(raw, &answer); err == nil && answer.URL == "" {
+		err = &HostError{Code: abi.CodeRefused, Message: answer.NoConnection}
+	}
+	return answer.URL, err
 }

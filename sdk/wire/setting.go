@@ -105,7 +105,7 @@ type ConnectionTest struct {
 	TookMS float64 `json:"took_ms"`
 	// ServerVersion is the version that the external system reports, if it does.
 	ServerVersion string `json:"server_version,omitempty"`
-	TLS           bool   `json:"tls"` // whether the connection was encrypted, with a verified certificate
+	TLS           bool   `json:"tls"` // whether the connection was encrypted
 	// Warnings lists what tasks can do with the login, although they should not. Only the external system can prevent it.
 	Warnings []Finding `json:"warnings,omitempty"`
 }

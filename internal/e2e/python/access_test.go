@@ -22,6 +22,8 @@ func TestAccess(t *testing.T) {
 	n.WaitReady()
 	t.Run("secrets", func(t *testing.T) { checkSecrets(t, n) })
 	t.Run("public", func(t *testing.T) { checkPublic(t, n) })
+	t.Run("logins", func(t *testing.T) { checkLogins(t, n) })
+	t.Run("presigned", func(t *testing.T) { checkPresigned(t, n) })
 }
 
 // pushWithPackages uploads a Python file with the packages in its inline metadata.

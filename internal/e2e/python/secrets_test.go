@@ -66,7 +66,9 @@ func answer(t *testing.T, c *windrow.Client, task string, args ...any) string {
 	if got.Error != nil {
 		return got.Error.Type + ": " + got.Error.Message
 	}
-	return strings.Trim(string(got.Result), `"`)
+	text := string(got.Result)
+	_ = json.Unmarshal(got.Result, &text) // other values stay JSON
+	return text
 }
 
 // expect checks that a text contains another one.

@@ -14,6 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/capability"
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/runtime/connect/aws"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -22,6 +23,7 @@ type clusterCalls struct {
 	server    *server.Server
 	submitter *submit.Submitter
 	secrets   *secret.Store
+	aws       *aws.Protocol
 }
 
 // errNotCurrent refuses an attempt that was given up.
@@ -130,7 +132,7 @@ func (c clusterCalls) Connection(ctx context.Context, task queue.ID, fence queue
 	if err != nil {
 		return nil, err
 	}
-	return targetOf(conn), nil
+	return c.targetOf(conn), nil
 }
 
 // user returns the task of an attempt that uses a connection. A built-in task can use all

@@ -75,7 +75,7 @@ func (l *Local) testConnection(ctx context.Context, namespace, name string) (con
 	if !ok {
 		return connect.Status{}, fmt.Errorf("connections of type %s cannot be tested: tasks can use %s", target.Type, wire.ConnectionTypeNames())
 	}
-	status, err := tester.Test(ctx, targetOf(target))
+	status, err := tester.Test(ctx, l.cluster.targetOf(target))
 	if err != nil {
 		// Some systems repeat what they have received.
 		hidden := redact.New(append([]string{target.Password, target.Token}, target.Hide...)...)

@@ -25,6 +25,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/connect/smtp"
 	"github.com/windrow-dev/windrow/runtime/connect/tcp"
 	"github.com/windrow-dev/windrow/runtime/worker"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // Local performs host calls on a server, for its own worker and for worker nodes.
@@ -43,12 +44,13 @@ type Local struct {
 // NewLocal returns the host calls of a started server, and answers worker nodes from then on.
 // guard applies to connections, and public to tasks without one. The tracer may be nil.
 func NewLocal(s *server.Server, submitter *submit.Submitter, secrets *secret.Store, guard, public egress.Guard, tracer *tracing.Tracer) *Local {
+	options := connect.Options{Guard: guard, Log: connect.QuietLog(s.Log)}
 	l := &Local{
-		cluster: clusterCalls{server: s, submitter: submitter, secrets: secrets},
+		cluster: clusterCalls{server: s, submitter: submitter, secrets: secrets, aws: aws.New(options)},
 		server:  s, secrets: secrets, tracer: tracer, http: capability.NewHTTP(guard, public), sessions: connect.NewLimit(sessionLimit()), public: public,
 	}
 	l.calls = &capability.Server{Cluster: l.cluster, Settings: l.cluster, HTTP: l.http, Log: s.Log}
-	l.connect = &connect.Server{Protocols: protocols(connect.Options{Guard: guard, Log: connect.QuietLog(s.Log)}), Log: connect.QuietLog(s.Log)}
+	l.connect = &connect.Server{Protocols: protocols(options, l.cluster.aws), Log: connect.QuietLog(s.Log)}
 	s.Net.Serve(peer.ToWorkers, callHostCall, remote.Kind)
 	s.Net.HandleCall(callHostCall, l.serveHostCall)
 	s.Net.Handle(remote.Kind, l.serveStream)
@@ -77,9 +79,9 @@ func (l *Local) OpenStream(ctx context.Context, q *worker.HostCall) (connect.Ses
 
 // protocols returns the protocols that connect tasks to external systems, by the type of
 // the connection.
-func protocols(o connect.Options) map[string]connect.Protocol {
+func protocols(o connect.Options, cloud *aws.Protocol) map[string]connect.Protocol {
 	return map[string]connect.Protocol{
-		"aws":      aws.New(o),
+		"aws":      cloud,
 		"http":     httpproxy.New(o),
 		"mysql":    mysql.New(o),
 		"postgres": postgres.New(o),
@@ -137,18 +139,25 @@ func (l *Local) openStream(ctx context.Context, q *worker.HostCall) (connect.Ses
 	if err != nil {
 		return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
 	}
-	target := targetOf(found)
-	target.HostTLS, target.Attempt, target.Module = to.HostTLS, fmt.Sprint(q.ID, q.Fence), task.Module
+	target := l.cluster.targetOf(found)
+	for _, t := range append([]*connect.Target{target}, target.Others...) {
+		t.HostTLS, t.Attempt, t.Module = to.HostTLS, fmt.Sprint(q.ID, q.Fence), task.Module
+	}
 	return l.sessions.Open(target.Namespace, func() (connect.Session, error) { return l.connect.Open(ctx, target) })
 }
 
 // targetOf converts a connection for the protocols that connect tasks.
-func targetOf(t *secret.Target) *connect.Target {
-	return &connect.Target{
+func (c clusterCalls) targetOf(t *secret.Target) *connect.Target {
+	to := &connect.Target{
 		Namespace: t.Namespace, Name: t.Name, Version: t.Version, Type: t.Type,
 		BaseURL: t.BaseURL, Host: t.Host, Port: t.Port, Schema: t.Schema,
 		Login: t.Login, Password: t.Password, Token: t.Token, Headers: t.Headers, Extra: t.Extra, Hide: t.Hide,
+		NodeIdentity: t.Type == wire.ConnectionAWS && c.secrets.Access(t.Namespace).NodeIdentity,
 	}
+	for _, other := range t.Others {
+		to.Others = append(to.Others, c.targetOf(other))
+	}
+	return to
 }
 
 // serveHostCall performs the host call of a worker node.

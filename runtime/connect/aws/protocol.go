@@ -11,25 +11,25 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-
-	"github.com/aws/aws-sdk-go-v2/aws"
+	"sync"
 
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/httpproxy"
-	"github.com/windrow-dev/windrow/runtime/connect/redact"
 )
 
 // Protocol implements connect.Protocol.
 type Protocol struct {
-	upstreams *httpproxy.Upstreams
+	upstreams *httpproxy.Upstreams[*keys]
 	log       *slog.Logger
 	memory    *connect.Budget // for bodies
 }
 
 // New returns a Protocol.
 func New(o connect.Options) *Protocol {
-	return &Protocol{httpproxy.NewUpstreams(o.Guard, o.Log, secrets), o.Log, connect.NewBudget(maxMemory)}
+	node := sync.OnceValues(nodeIdentity)
+	login := func(to *connect.Target, sts *http.Client) (*keys, error) { return newKeys(to, sts, node) }
+	return &Protocol{httpproxy.NewUpstreams(o.Guard, o.Log, login), o.Log, connect.NewBudget(maxMemory)}
 }
 
 // Close implements connect.Protocol.
@@ -40,12 +40,20 @@ func (p *Protocol) Close() error {
 
 // Open implements connect.Protocol. The first request connects to the system.
 func (p *Protocol) Open(_ context.Context, to *connect.Target) (connect.Session, error) {
+	s, err := p.open(to)
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+func (p *Protocol) open(to *connect.Target) (*session, error) {
 	s, err := newSession(to)
 	if err != nil {
 		return nil, err
 	}
 	s.log, s.memory = p.log, p.memory
-	s.up, err = p.upstreams.Get(to)
+	s.up, s.keys, err = p.upstreams.Get(to)
 	return s, err
 }
 
@@ -54,24 +62,25 @@ type session struct {
 	namespace, name string
 	endpoint        *url.URL // nil for AWS itself
 	region          string
-	key             aws.Credentials
+	services        []string // that tasks can use
+	keys            *keys
 	up              *httpproxy.Upstream
 	memory          *connect.Budget
 	log             *slog.Logger
 }
 
 func newSession(to *connect.Target) (*session, error) {
-	s := &session{namespace: to.Namespace, name: to.Name,
-		key: aws.Credentials{AccessKeyID: to.Login, SecretAccessKey: to.Password, SessionToken: sessionToken(to)}}
-	for _, name := range []string{"role_arn", "assume_role_method"} {
-		if to.Extra[name] != nil {
-			return nil, denied("extra." + name + " is not supported: use the access key of a user with the necessary permissions")
-		}
-	}
-	if (to.Login == "") != (to.Password == "") {
-		return nil, denied("set the access key as login and the secret key as password")
+	s := &session{namespace: to.Namespace, name: to.Name}
+	if err := checkKeys(to); err != nil {
+		return nil, err
 	}
 	var err error
+	if s.services, err = to.List("services"); err != nil {
+		return nil, err
+	}
+	if len(s.services) == 0 {
+		s.services = []string{storage}
+	}
 	if s.region, err = to.Text("region"); err != nil {
 		return nil, err
 	}
@@ -108,20 +117,6 @@ func denied(message string) error {
 	return &connect.Error{Kind: connect.Denied, Message: message}
 }
 
-// sessionToken returns the token that belongs to a temporary access key.
-func sessionToken(to *connect.Target) string {
-	for _, name := range []string{"session_token", "aws_session_token"} {
-		if token, err := to.Text(name); err == nil && token != "" {
-			return token
-		}
-	}
-	return ""
-}
-
-func secrets(to *connect.Target) *redact.Redactor {
-	return redact.New(append([]string{to.Password, sessionToken(to)}, to.Hide...)...)
-}
-
 // Serve implements connect.Session.
 func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 	return httpproxy.Serve(ctx, guest, s, s.log)
@@ -135,10 +130,13 @@ func (s *session) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		httpproxy.Refuse(w, err)
 		return
 	}
-	s.up.Forward(metadataWriter{w}, r, &httpproxy.Exchange{
-		// The system receives a signature instead of the secret key. Errors can contain the
-		// session token.
-		Whole:   true,
-		Prepare: func(out *http.Request) error { return s.sign(out, to) },
-	})
+	// The system receives a signature instead of the secret key. Errors can contain the
+	// session token.
+	x := &httpproxy.Exchange{Whole: true}
+	x.Prepare = func(out *http.Request) error {
+		err := s.sign(out, to)
+		x.Hidden = s.keys.redactor(out.Header.Get(tokenHeader))
+		return err
+	}
+	s.up.Forward(metadataWriter{w}, r, x)
 }

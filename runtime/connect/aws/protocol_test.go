@@ -159,7 +159,7 @@ func TestProtocol_signsOtherServices(t *testing.T) {
 		}
 	}))
 	defer s.Close()
-	to := &connect.Target{Name: "queue", Login: key.AccessKeyID, Password: key.SecretAccessKey, Extra: texts("endpoint_url", s.URL, "session_token", key.SessionToken, "region", "eu-central-1")}
+	to := &connect.Target{Name: "queue", Login: key.AccessKeyID, Password: key.SecretAccessKey, Extra: texts("endpoint_url", s.URL, "services", "sqs", "session_token", key.SessionToken, "region", "eu-central-1")}
 	c := guest(t, to)
 	header := http.Header{"X-Amz-Target": {"AmazonSQS.SendMessage"}}
 	for _, size := range []int{0, 10, 100 << 10} {
@@ -181,7 +181,7 @@ func TestProtocol_signsOtherServices(t *testing.T) {
 func TestProtocol_limitsMemoryOfBodies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := New(connect.Options{Log: slog.New(slog.DiscardHandler)})
-		s, err := p.Open(t.Context(), &connect.Target{Name: "queue", Login: "AKIA", Password: "secret-key", Extra: texts("endpoint_url", "http://127.0.0.1:1")})
+		s, err := p.Open(t.Context(), &connect.Target{Name: "queue", Login: "AKIA", Password: "secret-key", Extra: texts("endpoint_url", "http://127.0.0.1:1", "services", "sqs")})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -203,7 +203,7 @@ func TestProtocol_limitsMemoryOfBodies(t *testing.T) {
 func TestProtocol_freesMemoryOfBodies(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) }))
 	defer s.Close()
-	c := guest(t, &connect.Target{Name: "queue", Login: "AKIA", Password: "secret-key", Extra: texts("endpoint_url", s.URL)})
+	c := guest(t, &connect.Target{Name: "queue", Login: "AKIA", Password: "secret-key", Extra: texts("endpoint_url", s.URL, "services", "sqs")})
 	for range maxMemory/maxHashed + 1 {
 		body := io.MultiReader(bytes.NewReader(make([]byte, 100<<10)))
 		if status, text := send(t, c, http.MethodPost, "http://queue/", "sqs", "", http.Header{}, body); status != http.StatusOK {

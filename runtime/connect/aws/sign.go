@@ -11,6 +11,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +25,7 @@ import (
 
 const (
 	payloadHeader = "X-Amz-Content-Sha256"
+	tokenHeader   = "X-Amz-Security-Token"
 	lengthHeader  = "X-Amz-Decoded-Content-Length"
 
 	unsigned = "UNSIGNED-PAYLOAD"
@@ -52,13 +54,15 @@ func (s *session) sign(out *http.Request, to *destination) error {
 	if out.Header.Get("Accept-Encoding") == "" {
 		out.Header.Set("Accept-Encoding", "identity") // or the transport would unpack stored gzip files
 	}
-	if to.service == "sts" {
-		if err := s.allowIdentity(out, to.url); err != nil {
-			return err
-		}
+	if err := s.allow(out, to); err != nil {
+		return err
 	}
 	payload, err := s.payload(out, to.service)
-	if err != nil || s.key.AccessKeyID == "" {
+	if err != nil {
+		return err
+	}
+	key, err := s.keys.get(out.Context())
+	if err != nil || key.AccessKeyID == "" {
 		return err
 	}
 	// Some proxies change headers, so only those are signed that must be.
@@ -68,7 +72,7 @@ func (s *session) sign(out *http.Request, to *destination) error {
 			signed.Header[name] = values
 		}
 	}
-	err = v4.NewSigner().SignHTTP(out.Context(), s.key, signed, payload, to.service, to.region, time.Now(), func(o *v4.SignerOptions) {
+	err = v4.NewSigner().SignHTTP(out.Context(), key, signed, payload, to.service, to.region, time.Now(), func(o *v4.SignerOptions) {
 		o.DisableURIPathEscaping = to.service == storage
 	})
 	if err != nil {
@@ -143,6 +147,25 @@ func (s *session) hashBody(out *http.Request) (string, error) {
 	out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 	return hash(body), nil
 }
+
+// allow refuses requests to services that the connection does not list, because many can create keys that
+// work outside of the task. A service accepts only signatures with its own name.
+func (s *session) allow(out *http.Request, to *destination) error {
+	service := to.service
+	switch {
+	case service == "sts":
+		return s.allowIdentity(out, to.url)
+	case service == storage && strings.HasPrefix(to.url.Host[len(bucketOf(to.url.Host)):], storageControl): // it is signed like S3, and issues keys
+		service = storageControl
+	}
+	if !slices.Contains(s.services, service) {
+		return &httpproxy.Refusal{Status: http.StatusForbidden,
+			Message: fmt.Sprintf("connection %s does not allow the service %.50s: add it to extra.services", s.name, service)}
+	}
+	return nil
+}
+
+const storageControl = "s3-control"
 
 // maxQuery is the maximum size of a request to STS.
 const maxQuery = 64 << 10

@@ -23,17 +23,20 @@ func (p *Protocol) Test(ctx context.Context, to *connect.Target) (connect.Status
 	if err != nil {
 		return connect.Status{}, err
 	}
+	if s.up, s.keys, err = p.upstreams.ForTest(to); err != nil {
+		return connect.Status{}, err
+	}
 	region := cmp.Or(s.region, defaultRegion)
 	ask := &destination{scope{"sts", region},
 		&url.URL{Scheme: "https", Host: "sts." + region + domains[0], Path: "/", RawQuery: "Action=GetCallerIdentity&Version=2011-06-15"}}
 	if s.endpoint != nil {
-		ask = &destination{scope{storage, region}, s.endpoint.JoinPath("/")}
+		ask, s.services = &destination{scope{storage, region}, s.endpoint.JoinPath("/")}, []string{storage}
 	}
 	r := (&http.Request{Method: http.MethodGet, Header: http.Header{}}).WithContext(ctx)
 	if err := s.sign(r, ask); err != nil {
 		return connect.Status{}, err
 	}
-	resp, err := p.upstreams.Once(to, r)
+	resp, err := s.up.Send(r)
 	if err != nil {
 		return connect.Status{}, err
 	}

@@ -2,7 +2,10 @@ package httpproxy
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"net/http"
+	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/windrow-dev/windrow/runtime/connect"
@@ -11,9 +14,41 @@ import (
 
 const authorization = "Authorization"
 
-// Authorize adds the headers and the credentials of a connection to a request. They
-// replace those of the guest.
-func Authorize(h http.Header, to *connect.Target) {
+// Login adds the credentials of a connection of type http to requests.
+type Login struct {
+	to     *connect.Target
+	query  url.Values
+	tokens *tokens // nil unless the server fetches tokens
+	hidden *redact.Redactor
+}
+
+// NewHTTPLogin implements NewLogin.
+func NewHTTPLogin(to *connect.Target, issuer *http.Client) (l *Login, err error) {
+	l = &Login{to: to, hidden: redactor(to)}
+	if l.query, err = parameters(to, "query"); err != nil {
+		return nil, err
+	}
+	l.tokens, err = newTokens(to, issuer)
+	return l, err
+}
+
+// parameters returns an extra setting that is an object with texts.
+func parameters(to *connect.Target, setting string) (url.Values, error) {
+	var texts map[string]string
+	if raw := to.Extra[setting]; raw != nil && json.Unmarshal(raw, &texts) != nil {
+		return nil, &connect.Error{Kind: connect.Denied, Message: "the extra setting " + setting + " must be an object with texts"}
+	}
+	values := url.Values{}
+	for name, text := range texts { // order: Encode sorts them
+		values.Set(name, text)
+	}
+	return values, nil
+}
+
+// Authorize adds the headers and the credentials of the connection to a request. They replace those of
+// the guest. It returns a filter for the credentials, in case the system returns them.
+func (l *Login) Authorize(r *http.Request) (*redact.Redactor, error) {
+	to, h := l.to, r.Header
 	for name := range h { // order: each header is checked alone
 		if IsTwin(to, name) {
 			delete(h, name)
@@ -22,12 +57,41 @@ func Authorize(h http.Header, to *connect.Target) {
 	for name, value := range to.Headers { // order: each header is set alone
 		h.Set(name, value)
 	}
-	switch {
+	r.URL.RawQuery = withParameters(r.URL.RawQuery, l.query)
+	switch scheme, _, _ := strings.Cut(h.Get(authorization), " "); {
+	case l.tokens != nil:
+		t, err := l.tokens.get(r.Context())
+		if err != nil {
+			return l.hidden, err
+		}
+		t.SetAuthHeader(r)
+		return t.hidden, nil
 	case to.Token != "":
 		h.Set(authorization, "Bearer "+to.Token)
-	case to.Login != "" || to.Password != "":
+	case basic(to) != "" && !strings.EqualFold(scheme, "Bearer"): // otherwise, the task has used the login to get a token
 		h.Set(authorization, "Basic "+basic(to))
 	}
+	return l.hidden, nil
+}
+
+// Observe notices whether the system has refused a token before it has expired.
+func (l *Login) Observe(resp *http.Response) {
+	if l.tokens != nil && resp.StatusCode == http.StatusUnauthorized {
+		l.tokens.refused()
+	}
+}
+
+// withParameters adds parameters to a query. It removes those with the same names, and changes no others.
+func withParameters(query string, own url.Values) string {
+	if len(own) == 0 {
+		return query
+	}
+	pairs := slices.DeleteFunc(strings.Split(query, "&"), func(pair string) bool {
+		name, _, _ := strings.Cut(pair, "=")
+		name, _ = url.QueryUnescape(name) // a wrong name is none of the connection
+		return pair == "" || own.Has(name)
+	})
+	return strings.Join(append(pairs, own.Encode()), "&")
 }
 
 // IsTwin reports whether a header name with "_" matches a header of the connection with
@@ -54,8 +118,7 @@ func basic(to *connect.Target) string {
 	return base64.StdEncoding.EncodeToString([]byte(to.Login + ":" + to.Password))
 }
 
-// Redactor returns a filter for the credentials of a connection, in case the system
-// returns them.
-func Redactor(to *connect.Target) *redact.Redactor {
-	return redact.New(append([]string{to.Password, to.Token, basic(to)}, to.Hide...)...)
+// redactor returns a filter for the credentials of a connection, and for further ones.
+func redactor(to *connect.Target, more ...string) *redact.Redactor {
+	return redact.New(slices.Concat([]string{to.Password, to.Token, basic(to)}, to.Hide, more)...)
 }

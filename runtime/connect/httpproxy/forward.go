@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/runtime/connect/redact"
 )
 
 // repeatable is the maximum size of a request body that the host reads before it sends
@@ -29,11 +30,13 @@ type Exchange struct {
 	Adapt func(*http.Response)
 	// Whole lets the bodies of successful responses pass unchanged.
 	Whole bool
+	// Hidden finds the credentials that responses can contain. Prepare sets it.
+	Hidden *redact.Redactor
 }
 
 // Forward sends a guest's request to the system, and the response to the guest.
 func (u *Upstream) Forward(w http.ResponseWriter, r *http.Request, x *Exchange) {
-	if r.Method == http.MethodConnect || r.Method == http.MethodTrace {
+	if strings.EqualFold(r.Method, http.MethodConnect) || strings.EqualFold(r.Method, http.MethodTrace) {
 		Refuse(w, refusal(http.StatusMethodNotAllowed, "connections do not support the method %s", r.Method))
 		return
 	}
@@ -100,7 +103,7 @@ func (t *trip) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	hints := &httptrace.ClientTrace{Got1xxResponse: func(_ int, h textproto.MIMEHeader) error {
-		t.hidden.Header(http.Header(h)) // before the proxy passes them on
+		t.x.Hidden.Header(http.Header(h)) // before the proxy passes them on
 		return nil
 	}}
 	ctx, span := StartSpan(r)

@@ -1,6 +1,7 @@
 package httpproxy
 
 import (
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/url"
@@ -45,7 +46,7 @@ var overlong = strings.NewReplacer("\xc0\xae", ".", "\xc0\xaf", "/", "\xc1\x9c",
 // Some servers decode a path more than once. Others ignore the text after a
 // semicolon or a control character, or spaces and dots at the end.
 func hasDotSegments(path string) bool {
-	for {
+	for range maxDecodings {
 		path = overlong.Replace(path)
 		for _, segment := range strings.FieldsFunc(path, func(r rune) bool { return r == '/' || r == '\\' }) {
 			end := strings.IndexFunc(segment, func(r rune) bool { return r == ';' || r <= ' ' || r == 0x7f })
@@ -56,10 +57,36 @@ func hasDotSegments(path string) bool {
 				return true
 			}
 		}
-		next, err := url.PathUnescape(path)
-		if err != nil || next == path {
+		next := decodeLeniently(path)
+		if next == path {
 			return false
 		}
 		path = next
+	}
+	return true
+}
+
+// maxDecodings limits how often a path can be encoded.
+const maxDecodings = 8
+
+// decodeLeniently decodes %XX and IIS's %u00XX, and keeps wrong escapes, as many servers do.
+func decodeLeniently(path string) string {
+	var out strings.Builder
+	for {
+		before, rest, found := strings.Cut(path, "%")
+		if out.WriteString(before); !found {
+			return out.String()
+		}
+		digits := rest
+		if len(rest) > 3 && strings.EqualFold(rest[:3], "u00") {
+			digits = rest[3:]
+		}
+		if b, err := hex.DecodeString(digits[:min(len(digits), 2)]); err == nil && len(b) == 1 {
+			out.Write(b)
+			path = digits[2:]
+		} else {
+			out.WriteByte('%')
+			path = rest
+		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 func TestBelow_refusesHiddenDots(t *testing.T) {
 	for _, path := range []string{"/..;/admin", "/..;x=y/admin", "/%252e%252e/admin", "/%25252e%25252e/admin", "/a/%2e%2e;/b",
 		"/.;/x", "/a%255c..%255cb", "/..%00/admin", "/..%20/admin", "/.../admin", "/..%09;x/admin", "/%c0%ae%c0%ae/admin",
-		"/a%c0%af..%c0%afadmin"} {
+		"/a%c0%af..%c0%afadmin", "/%25zz/%252e%252e/%252e%252e/admin", "/%25u002e%25U002E/admin", "/%" + strings.Repeat("25", 30_000) + "2e"} {
 		if u, err := Below("https://x.example/v1", path); err == nil {
 			t.Errorf("%s leads to %s", path, u)
 		}

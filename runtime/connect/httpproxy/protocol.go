@@ -14,11 +14,11 @@ import (
 )
 
 // Protocol implements connect.Protocol.
-type Protocol struct{ upstreams *Upstreams }
+type Protocol struct{ upstreams *Upstreams[*Login] }
 
 // New returns a Protocol.
 func New(o connect.Options) *Protocol {
-	return &Protocol{NewUpstreams(o.Guard, o.Log, Redactor)}
+	return &Protocol{NewUpstreams(o.Guard, o.Log, NewHTTPLogin)}
 }
 
 // Close implements connect.Protocol.
@@ -33,7 +33,7 @@ func (p *Protocol) Open(ctx context.Context, to *connect.Target) (connect.Sessio
 	if err != nil || base.Host == "" {
 		return nil, &connect.Error{Kind: connect.Denied, Message: "the base_url of the connection is not a valid URL"}
 	}
-	up, err := p.upstreams.Get(to)
+	up, login, err := p.upstreams.Get(to)
 	if err != nil {
 		return nil, err
 	}
@@ -41,13 +41,14 @@ func (p *Protocol) Open(ctx context.Context, to *connect.Target) (connect.Sessio
 	if err != nil {
 		return nil, err
 	}
-	return &session{to: to, base: base, up: up, release: release}, nil
+	return &session{to: to, base: base, up: up, login: login, release: release}, nil
 }
 
 type session struct {
 	to      *connect.Target
 	base    *url.URL
 	up      *Upstream
+	login   *Login
 	release func() // ends what Open has prepared
 }
 
@@ -64,24 +65,25 @@ func (s *session) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Refuse(w, err)
 		return
 	}
-	s.up.Forward(w, r, &Exchange{
-		Prepare: func(out *http.Request) error {
-			out.URL, out.Host = target, ""
-			acceptEncoding(out.Header)
-			Authorize(out.Header, s.to)
-			for name := range out.Trailer { // order: each trailer is checked alone
-				if isSet(s.to, name) {
-					delete(out.Trailer, name)
-				}
+	x := &Exchange{}
+	x.Prepare = func(out *http.Request) (err error) {
+		out.URL, out.Host = new(*target), ""
+		acceptEncoding(out.Header)
+		for name := range out.Trailer { // order: each trailer is checked alone
+			if isSet(s.to, name) {
+				delete(out.Trailer, name)
 			}
-			return nil
-		},
-		Adapt: func(resp *http.Response) {
-			if byName {
-				s.relocate(resp.Header, target)
-			}
-		},
-	})
+		}
+		x.Hidden, err = s.login.Authorize(out)
+		return err
+	}
+	x.Adapt = func(resp *http.Response) {
+		s.login.Observe(resp)
+		if byName {
+			s.relocate(resp.Header, target)
+		}
+	}
+	s.up.Forward(w, r, x)
 }
 
 // locate returns the URL in the system that a request is for. A guest that uses the name

@@ -429,14 +429,14 @@ func TestForward_continuesAfterUnreadBodies(t *testing.T) {
 		_, _ = w.Write(body)
 	})
 	log := slog.New(slog.NewTextHandler(panics{t}, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	upstreams := NewUpstreams(loopback(t), log, Redactor)
+	upstreams := NewUpstreams(loopback(t), log, NewHTTPLogin)
 	defer upstreams.Close()
-	up, err := upstreams.Get(to)
+	up, login, err := upstreams.Get(to)
 	if err != nil {
 		t.Fatal(err)
 	}
 	forward := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		up.Forward(w, r, &Exchange{Prepare: func(out *http.Request) (err error) {
+		up.Forward(w, r, &Exchange{Hidden: login.hidden, Prepare: func(out *http.Request) (err error) {
 			out.URL, err = url.Parse(s.URL)
 			out.Body, out.ContentLength, out.TransferEncoding = io.NopCloser(io.LimitReader(out.Body, 4)), 4, nil
 			return err

@@ -24,7 +24,7 @@ func IsData(resp *http.Response) bool { return resp.StatusCode < http.StatusMult
 // redact keeps credentials from the guest. It overwrites them in headers and messages, and refuses
 // data that contains one. In the body, it only looks at text.
 func (t *trip) redact(resp *http.Response) error {
-	t.hidden.Header(resp.Header)
+	t.x.Hidden.Header(resp.Header)
 	if resp.StatusCode == http.StatusSwitchingProtocols {
 		return nil
 	}
@@ -33,12 +33,12 @@ func (t *trip) redact(resp *http.Response) error {
 	switch {
 	case !isText(resp.Header) || t.x.Whole && resp.StatusCode < http.StatusBadRequest:
 	case !IsData(resp):
-		body.Reader = t.hidden.Reader(body.origin)
+		body.Reader = t.x.Hidden.Reader(body.origin)
 	case resp.ContentLength < 0 || resp.ContentLength > readAhead || !t.ended.Load():
-		body.Reader = t.hidden.StrictReader(body.origin)
+		body.Reader = t.x.Hidden.StrictReader(body.origin)
 	default:
 		text, err := io.ReadAll(body.origin)
-		if t.hidden.Contains(text) {
+		if t.x.Hidden.Contains(text) {
 			return refusal(http.StatusBadGateway, "connection %s: %v", t.name, redact.ErrFound)
 		}
 		body.Reader = bytes.NewReader(text)
@@ -67,7 +67,7 @@ func (b *responseBody) Read(p []byte) (int, error) {
 // Close implements io.Closer. The trailers are complete after it.
 func (b *responseBody) Close() error {
 	err := b.origin.Close()
-	b.t.hidden.Header(b.resp.Trailer)
+	b.t.x.Hidden.Header(b.resp.Trailer)
 	return err
 }
 

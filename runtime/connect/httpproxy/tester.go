@@ -15,8 +15,14 @@ func (p *Protocol) Test(ctx context.Context, to *connect.Target) (connect.Status
 	if err != nil {
 		return connect.Status{}, errors.New("base_url is not a valid URL")
 	}
-	Authorize(r.Header, to)
-	resp, err := p.upstreams.Once(to, r)
+	up, login, err := p.upstreams.ForTest(to)
+	if err == nil {
+		_, err = login.Authorize(r)
+	}
+	if err != nil {
+		return connect.Status{}, err
+	}
+	resp, err := up.Send(r)
 	if err != nil {
 		return connect.Status{}, err
 	}
@@ -28,14 +34,4 @@ func (p *Protocol) Test(ctx context.Context, to *connect.Target) (connect.Status
 		return connect.Status{}, fmt.Errorf("the system responds with status %s", resp.Status)
 	}
 	return connect.Status{Version: resp.Proto + ", status " + resp.Status, TLS: resp.TLS != nil}, nil
-}
-
-// Once sends a request over a new network connection. It does not follow redirects.
-func (u *Upstreams) Once(to *connect.Target, r *http.Request) (*http.Response, error) {
-	t, err := u.newTransport(to)
-	if err != nil {
-		return nil, err
-	}
-	t.DisableKeepAlives = true
-	return t.RoundTrip(r)
 }

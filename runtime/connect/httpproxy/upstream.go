@@ -1,6 +1,8 @@
 package httpproxy
 
 import (
+	"cmp"
+	"crypto/tls"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -9,12 +11,13 @@ import (
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/pool"
-	"github.com/windrow-dev/windrow/runtime/connect/redact"
 )
 
 const (
 	// keptFor is the time for which unused connections to a system are kept.
 	keptFor = 90 * time.Second
+	// loginKeptFor is the same for tokens, because some services limit how many they issue.
+	loginKeptFor = time.Hour
 	// idlePerHost is the number of unused connections that are kept for each host.
 	idlePerHost = 10
 	// continueWithin is how long the host waits for a system's permission to send a body
@@ -26,34 +29,41 @@ const (
 // tasks that use the connection, and by no others.
 type Upstream struct {
 	name      string
-	version   uint64
-	used      time.Time // protected by Upstreams.mu
 	transport *http.Transport
 	early     *earlyDialer
-	hidden    *redact.Redactor
 	log       *slog.Logger
 }
 
-// Upstreams keeps network connections to the systems of all connections.
-type Upstreams struct {
-	guard  egress.Guard
-	log    *slog.Logger
-	hidden func(*connect.Target) *redact.Redactor
+// NewLogin returns what a protocol keeps of a connection's credentials, such as a token. The client is
+// for the service that issues them.
+type NewLogin[L any] func(to *connect.Target, issuer *http.Client) (L, error)
+
+// Upstreams keeps network connections to the systems of all connections, each with its login.
+type Upstreams[L any] struct {
+	guard    egress.Guard
+	log      *slog.Logger
+	newLogin NewLogin[L]
 
 	mu      sync.Mutex
-	kept    map[[2]string]*Upstream // by namespace and name of the connection
+	kept    map[[2]string]*kept[L] // by namespace and name of the connection
 	cleaned time.Time
 }
 
-// NewUpstreams returns an empty set. hidden returns the filter for the credentials that
-// responses can contain.
-func NewUpstreams(guard egress.Guard, log *slog.Logger, hidden func(*connect.Target) *redact.Redactor) *Upstreams {
-	return &Upstreams{guard: guard, log: log, hidden: hidden, kept: map[[2]string]*Upstream{}}
+type kept[L any] struct {
+	up      *Upstream
+	login   L
+	version uint64
+	used    time.Time
+}
+
+// NewUpstreams returns an empty set.
+func NewUpstreams[L any](guard egress.Guard, log *slog.Logger, newLogin NewLogin[L]) *Upstreams[L] {
+	return &Upstreams[L]{guard: guard, log: log, newLogin: newLogin, kept: map[[2]string]*kept[L]{}}
 }
 
 // Get returns the system of a connection. After a change of the connection, it returns a
-// new one, which does not use the old network connections.
-func (u *Upstreams) Get(to *connect.Target) (*Upstream, error) {
+// new one, which uses neither the old network connections nor the old login.
+func (u *Upstreams[L]) Get(to *connect.Target) (*Upstream, L, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	now := time.Now()
@@ -62,53 +72,76 @@ func (u *Upstreams) Get(to *connect.Target) (*Upstream, error) {
 	old := u.kept[key]
 	if old != nil && old.version == to.Version {
 		old.used = now
-		return old, nil
+		return old.up, old.login, nil
 	}
-	transport, err := u.newTransport(to)
+	up, login, err := u.create(to)
 	if err != nil {
-		return nil, err
+		return nil, login, err
 	}
 	if old != nil {
-		old.transport.CloseIdleConnections()
+		old.up.transport.CloseIdleConnections()
 	}
-	up := &Upstream{name: to.Name, version: to.Version, used: now, transport: transport, early: dialEarly(transport), hidden: u.hidden(to), log: u.log}
-	u.kept[key] = up
-	return up, nil
+	u.kept[key] = &kept[L]{up: up, login: login, version: to.Version, used: now}
+	return up, login, nil
 }
+
+// ForTest is like Get, but uses and keeps no network connection and no login.
+func (u *Upstreams[L]) ForTest(to *connect.Target) (*Upstream, L, error) {
+	up, login, err := u.create(to)
+	if err == nil {
+		up.transport.DisableKeepAlives = true
+	}
+	return up, login, err
+}
+
+// Send sends a request as it is. It does not follow redirects.
+func (u *Upstream) Send(r *http.Request) (*http.Response, error) { return u.transport.RoundTrip(r) }
 
 // clean forgets the systems that were not used for some time. Their network connections
 // are closed by then.
-func (u *Upstreams) clean(now time.Time) {
+func (u *Upstreams[L]) clean(now time.Time) {
 	if now.Sub(u.cleaned) < keptFor {
 		return
 	}
 	u.cleaned = now
-	for key, up := range u.kept { // order: each entry is checked alone
-		if now.Sub(up.used) > 2*keptFor {
-			up.transport.CloseIdleConnections()
+	for key, k := range u.kept { // order: each entry is checked alone
+		if now.Sub(k.used) > loginKeptFor {
+			k.up.transport.CloseIdleConnections()
 			delete(u.kept, key)
 		}
 	}
 }
 
 // Close closes unused network connections.
-func (u *Upstreams) Close() {
+func (u *Upstreams[L]) Close() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	for _, up := range u.kept { // order: each is closed alone
-		up.transport.CloseIdleConnections()
+	for _, k := range u.kept { // order: each is closed alone
+		k.up.transport.CloseIdleConnections()
 	}
 	clear(u.kept)
 }
 
-func (u *Upstreams) newTransport(to *connect.Target) (*http.Transport, error) {
+func (u *Upstreams[L]) create(to *connect.Target) (up *Upstream, login L, err error) {
+	t, err := u.newTransport(to)
+	if err != nil {
+		return nil, login, err
+	}
+	login, err = u.newLogin(to, u.newIssuerClient(t.TLSClientConfig))
+	return &Upstream{name: to.Name, transport: t, early: dialEarly(t), log: u.log}, login, err
+}
+
+func (u *Upstreams[L]) newTransport(to *connect.Target) (*http.Transport, error) {
 	t := u.guard.Transport()
 	t.IdleConnTimeout, t.MaxIdleConnsPerHost, t.ExpectContinueTimeout = keptFor, idlePerHost, continueWithin
-	roots, err := to.Roots()
+	mode, err := to.TLSMode(nil)
 	if err != nil {
 		return nil, err
 	}
-	t.TLSClientConfig.RootCAs = roots
+	if t.TLSClientConfig, err = to.TLSConfig(mode); err != nil { // the URL decides whether TLS is used
+		return nil, err
+	}
+	t.TLSClientConfig.ServerName, t.TLSClientConfig.RootCAs = "", cmp.Or(t.TLSClientConfig.RootCAs, u.guard.Roots)
 	if to.Extra["pool_size"] != nil {
 		if t.MaxConnsPerHost, err = pool.Size(to); err != nil {
 			return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
@@ -116,4 +149,19 @@ func (u *Upstreams) newTransport(to *connect.Target) (*http.Transport, error) {
 		t.DisableKeepAlives = t.MaxConnsPerHost == 0
 	}
 	return t, nil
+}
+
+// Limits of a request for temporary credentials.
+const (
+	issueWithin = 30 * time.Second
+	maxIssued   = 256 << 10 // bytes of the response
+)
+
+// newIssuerClient returns the client for the service that issues temporary credentials. It follows no
+// redirects, so that secrets reach only that service. Its requests are rare, so it keeps no connection.
+func (u *Upstreams[L]) newIssuerClient(system *tls.Config) *http.Client {
+	t := u.guard.Transport()
+	t.DisableKeepAlives, t.TLSClientConfig = true, system.Clone()
+	return &http.Client{Transport: egress.Bounded(t, maxIssued), Timeout: issueWithin,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 }

@@ -32,6 +32,7 @@ type conn struct {
 	guard    *egress.Guard
 	to       *connect.Target
 	tls      *tls.Config // nil for none
+	verified bool        // TLS proves who the server is
 	server   *greeting
 	login    *options // nil before the login
 	identity identity // after the login
@@ -50,22 +51,30 @@ func open(ctx context.Context, guard *egress.Guard, to *connect.Target) (*conn, 
 	release := relay.Limit(ctx, plain)
 	defer release()
 	c := &conn{Conn: plain, guard: guard, to: to}
-	if c.tls, err = to.TLS(plain.RemoteAddr()); err == nil {
-		err = c.greet()
-	}
-	if err != nil {
+	if err := c.greet(); err != nil {
 		_ = plain.Close()
 		return nil, err
 	}
 	return c, nil
 }
 
+// greet reads the greeting, and decides about TLS. A server never says that it insists on TLS, so allow is the same as prefer.
 func (c *conn) greet() error {
+	mode, err := c.to.TLSMode(c.RemoteAddr())
+	if err != nil {
+		return err
+	}
 	packet, _, err := readPacket(c)
 	if err != nil {
 		return err
 	}
-	c.server, err = parseGreeting(packet)
+	if c.server, err = parseGreeting(packet); err != nil {
+		return err
+	}
+	if mode != connect.TLSOff && (!mode.IsOptional() || c.server.capabilities&mysql.CLIENT_SSL != 0) {
+		c.tls, err = c.to.TLSConfig(mode)
+		c.verified = mode.Verifies()
+	}
 	return err
 }
 

@@ -26,6 +26,7 @@ const maxLogin = 10
 type credentials struct {
 	user, password string
 	encrypted      bool // the connection uses TLS
+	verified       bool // with a verified certificate
 	method         string
 	salt           []byte
 }
@@ -37,7 +38,7 @@ func (c *conn) logIn(want options) error {
 	if want.database != "" {
 		capabilities |= mysql.CLIENT_CONNECT_WITH_DB
 	}
-	who := credentials{user: c.to.Login, password: c.to.Password, method: c.server.method, salt: c.server.salt, encrypted: c.tls != nil}
+	who := credentials{user: c.to.Login, password: c.to.Password, method: c.server.method, salt: c.server.salt, encrypted: c.tls != nil, verified: c.verified}
 	if c.tls != nil {
 		if c.server.capabilities&mysql.CLIENT_SSL == 0 {
 			return denied("the server offers no TLS: turn it on there, or set the extra setting tls to off")
@@ -145,7 +146,7 @@ func (who *credentials) prove() ([]byte, error) {
 		}
 		return []byte{1}, nil // asks for the server's key
 	case mysql.AUTH_CLEAR_PASSWORD:
-		if who.encrypted {
+		if who.verified {
 			return append(password, 0), nil
 		}
 		return nil, denied("the server asks for the password in clear text: set the extra setting tls to verify")

@@ -35,6 +35,7 @@ func TestServer(t *testing.T) {
 		"refused commands":     testRefusals,
 		"large data":           testLargeData,
 		"commands in files":    testCommandsInFiles,
+		"several databases":    testSeveralDatabases,
 		"lost server":          testLostServer,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, s) })
@@ -160,10 +161,12 @@ func testTLS(t *testing.T, s *testservice.Server) {
 		to   *connect.Target
 		want string
 	}{
-		"own authority": {extra(map[string]string{"tls": "verify", "ca": string(authority)}), "TLS to shop"},
-		"unknown":       {extra(map[string]string{"tls": "verify"}), "certificate"},
-		"off":           {extra(map[string]string{"tls": "off"}), "plain to shop"},
-		"wrong setting": {extra(map[string]string{"tls": "maybe"}), "not verify or off"},
+		"own authority":   {extra(map[string]string{"tls": "verify", "ca": string(authority)}), "TLS to shop"},
+		"unknown":         {extra(map[string]string{"tls": "verify"}), "certificate"},
+		"off":             {extra(map[string]string{"tls": "off"}), "plain to shop"},
+		"wrong setting":   {extra(map[string]string{"tls": "maybe"}), "not one of"},
+		"any certificate": {extra(map[string]string{"tls": "require"}), "TLS to shop"},
+		"no setting":      {extra(nil), "TLS to shop"},
 	} {
 		a := begin(t, p, test.to)
 		for range 2 { // the second connection was kept
@@ -179,5 +182,18 @@ func testTLS(t *testing.T, s *testservice.Server) {
 		if (err == nil) != strings.HasSuffix(test.want, "shop") || status.TLS != strings.HasPrefix(test.want, "TLS") {
 			t.Errorf("%s: %+v, %v", name, status, err)
 		}
+	}
+}
+
+func testSeveralDatabases(t *testing.T, s *testservice.Server) {
+	both, other := target(s), target(s)
+	other.Name, other.Schema, both.Others = "system", "mysql", []*connect.Target{other}
+	a := begin(t, protocol(t), both)
+	for name, want := range map[string]string{"shop": "shop", "mysql": "mysql", "sys": "do not choose one of the connections"} {
+		db := a.db(func(c *driver.Config) { c.DBName = name })
+		if got := ask(t, db, "SELECT DATABASE()"); !strings.Contains(got, want) {
+			t.Errorf("%s: %s", name, got)
+		}
+		_ = db.Close()
 	}
 }

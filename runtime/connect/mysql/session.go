@@ -32,9 +32,11 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 		return writePacket(guest, 0, s.explain(err).payload(false)...)
 	}
 	r := relay.New(guest)
-	if err := s.accept(ctx, lease.Conn, guest, r.In); err != nil {
+	if lease, err = s.accept(ctx, lease, guest, r.In); err != nil {
 		_ = guest.Close()
-		_ = lease.Keep() // closes it if it is not logged in
+		if lease != nil {
+			_ = lease.Keep() // closes it if it is not logged in
+		}
 		if errors.Is(err, errReported) {
 			return nil
 		}
@@ -55,15 +57,30 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 
 // accept lets the driver log in with any password, and logs in to the server with the same
 // options. The driver gets the server's error as if it had logged in itself.
-func (s *session) accept(ctx context.Context, c *conn, guest net.Conn, in io.Reader) error {
+// If the driver means another connection of the task, it returns a lease of that one, or nil.
+func (s *session) accept(ctx context.Context, lease *pool.Lease[*conn], guest net.Conn, in io.Reader) (*pool.Lease[*conn], error) {
 	limited, cancel := context.WithTimeout(ctx, acceptLimit)
 	defer cancel()
 	release := relay.Limit(limited, guest)
 	defer release()
-	w, sequence, err := accept(guest, in, c.server, s.to.HostTLS)
+	w, sequence, err := accept(guest, in, lease.Conn.server, s.to.HostTLS)
 	if err != nil {
-		return err
+		return lease, err
 	}
+	chosen, err := s.to.Choose(w.database, w.user)
+	if err == nil && chosen != s.to {
+		_ = lease.Keep()
+		s.to = chosen
+		lease, err = s.pool.Get(ctx, chosen)
+	}
+	if err != nil {
+		return lease, report(guest, sequence, s.explain(err))
+	}
+	return lease, s.welcome(ctx, lease.Conn, guest, w, sequence)
+}
+
+// welcome logs in to the server, and answers the driver's login.
+func (s *session) welcome(ctx context.Context, c *conn, guest net.Conn, w *wish, sequence byte) error {
 	if s.to.Schema != "" && !isDatabaseOf(s.to, w.database) && w.database != w.user {
 		return report(guest, sequence, &serverError{1044, "42000", otherDatabase(s.to)})
 	}

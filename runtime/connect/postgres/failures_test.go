@@ -147,7 +147,7 @@ func testSlowLogin(t *testing.T, server *testservice.Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	config, err := p.config(to, first)
+	config, err := p.config(to, first, connect.TLSVerify, true)
 	if err != nil {
 		t.Fatal(err)
 	}

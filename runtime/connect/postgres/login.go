@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -44,7 +45,43 @@ func (p *Protocol) connect(ctx context.Context, to *connect.Target) (*conn, erro
 	if err != nil {
 		return nil, err
 	}
-	config, err := p.config(to, first)
+	mode, err := to.TLSMode(first.RemoteAddr())
+	if err != nil {
+		_ = first.Close()
+		return nil, err
+	}
+	encrypt := mode != connect.TLSOff && mode != connect.TLSAllow
+	c, err := p.connectOnce(ctx, to, first, mode, encrypt)
+	if !mode.IsOptional() || !refusesTransport(err) {
+		return c, err
+	}
+	// Like libpq, try the other way. The same address has the same default.
+	second, failed := p.Guard.DialContext(ctx, "tcp", first.RemoteAddr().String())
+	if failed == nil {
+		c, failed = p.connectOnce(ctx, to, second, mode, !encrypt)
+	}
+	if lacksTLS(failed) {
+		return nil, err
+	}
+	return c, failed
+}
+
+// codeNoRule is the error of a login that no line of pg_hba.conf accepts.
+const codeNoRule = "28000"
+
+// refusesTransport reports whether a login could work with TLS instead of without, or the other way round.
+func refusesTransport(err error) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && e.Code == codeNoRule || lacksTLS(err)
+}
+
+func lacksTLS(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "server refused TLS connection") // pgconn has no error value for it
+}
+
+// connectOnce logs in over a network connection, which it closes after an error.
+func (p *Protocol) connectOnce(ctx context.Context, to *connect.Target, first net.Conn, mode connect.TLSMode, encrypt bool) (*conn, error) {
+	config, err := p.config(to, first, mode, encrypt)
 	if err != nil {
 		_ = first.Close()
 		return nil, err
@@ -87,7 +124,7 @@ func newFrontend(r io.Reader, w io.Writer) *pgproto3.Frontend {
 
 // config returns the settings of a login. It uses a connection that exists already,
 // because the address decides whether TLS is needed.
-func (p *Protocol) config(to *connect.Target, first net.Conn) (*pgconn.Config, error) {
+func (p *Protocol) config(to *connect.Target, first net.Conn, mode connect.TLSMode, encrypt bool) (*pgconn.Config, error) {
 	// Everything is set, so that the environment of the node has no effect.
 	config, err := pgconn.ParseConfig("host=localhost user=none dbname=none sslmode=disable sslnegotiation=postgres " +
 		"target_session_attrs=any min_protocol_version=3.0 max_protocol_version=3.0 channel_binding=prefer require_auth=!password")
@@ -105,12 +142,14 @@ func (p *Protocol) config(to *connect.Target, first net.Conn) (*pgconn.Config, e
 	if config.RuntimeParams, err = loginParameters(to); err != nil {
 		return nil, err
 	}
-	if config.TLSConfig, err = to.TLS(address); err != nil {
-		return nil, err
+	if encrypt {
+		if config.TLSConfig, err = to.TLSConfig(mode); err != nil {
+			return nil, err
+		}
 	}
 	// A server that asks for the password itself could show it to tasks that control the
 	// server.
-	if string(to.Extra["cleartext_password"]) == "true" && config.TLSConfig != nil {
+	if string(to.Extra["cleartext_password"]) == "true" && mode.Verifies() {
 		config.RequireAuth = ""
 	}
 	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {

@@ -43,11 +43,11 @@ func errorFor(to *connect.Target, err error) *pgproto3.ErrorResponse {
 // loginError explains an error of a login. Its text contains no credentials.
 func loginError(to *connect.Target, err error) error {
 	switch text := err.Error(); {
-	case strings.Contains(text, "server refused TLS connection"):
+	case lacksTLS(err):
 		return &connect.Error{Kind: connect.Denied, Message: `the database does not support TLS: set extra.tls to "off" if the network is private`}
 	case strings.Contains(text, "requested password authentication"):
 		return &connect.Error{Kind: connect.Denied,
-			Message: `the database asks for the password in clear text: let it use scram-sha-256, or set extra.cleartext_password to true and use TLS`}
+			Message: `the database asks for the password in clear text: let it use scram-sha-256, or set extra.cleartext_password to true and verify TLS`}
 	}
 	e, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok {

@@ -49,6 +49,11 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 
 // connect returns a connection to the database with the parameters that a driver wants.
 func (s *session) connect(ctx context.Context, m *pgproto3.StartupMessage) (*pool.Lease[*conn], error) {
+	chosen, err := s.to.Choose(m.Parameters["database"], m.Parameters["user"])
+	if err != nil {
+		return nil, err
+	}
+	s.to = chosen
 	parameters, err := askedParameters(s.to, m.Parameters)
 	if err != nil {
 		return nil, err

@@ -3,6 +3,7 @@ package redis
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -13,8 +14,12 @@ type rule func(s *state, args [][]byte) (instead [][]byte, refused string)
 // state is what the rules know about a session.
 type state struct {
 	database string // its number
-	used     bool   // the driver has sent more than its login
-	changed  bool   // the session has a setting that RESET keeps
+	// others lists the databases of all connections if the task has several for this server.
+	others []string
+	// undecided reports that the driver expects database 0, but the session has another.
+	undecided bool
+	used      bool // the driver has sent more than its login
+	changed   bool // the session has a setting that RESET keeps
 }
 
 const (
@@ -115,10 +120,22 @@ func hello(s *state, args [][]byte) ([][]byte, string) {
 }
 
 func selectDatabase(s *state, args [][]byte) ([][]byte, string) {
-	if len(args) == 2 && string(args[1]) != s.database {
+	switch {
+	case len(args) != 2:
+	case slices.Contains(s.others, string(args[1])):
+		s.database, s.undecided = string(args[1]), false
+	case string(args[1]) != s.database:
 		return nil, fmt.Sprintf("this connection is for database %s", s.database)
 	}
 	return args, ""
+}
+
+// ruleFor returns the rule for a command, or nil.
+func (s *state) ruleFor(name string) rule {
+	if s.undecided && !logins[name] {
+		return refuse("the task has several connections for this server: select the database of one")
+	}
+	return rules[name]
 }
 
 func copyKey(s *state, args [][]byte) ([][]byte, string) {

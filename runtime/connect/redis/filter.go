@@ -54,7 +54,7 @@ func (f *filter) command() error {
 	}
 	key := wordOf(name)
 	f.Expect()
-	args, rule := [][]byte{name}, rules[key]
+	args, rule := [][]byte{name}, f.ruleFor(key)
 	for held := 0; rule != nil && len(args) < count; {
 		arg, err := readArg(f.In, maxHeld-held)
 		if err != nil {
@@ -124,7 +124,7 @@ func (f *filter) typed() error {
 	}
 	f.Expect()
 	name := wordOf(args[0])
-	if rule := rules[name]; rule != nil {
+	if rule := f.ruleFor(name); rule != nil {
 		return f.decide(rule, args)
 	}
 	f.used = f.used || !logins[name]

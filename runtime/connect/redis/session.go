@@ -26,11 +26,12 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 	if more, err := r.Next(); !more {
 		return err
 	}
+	others := s.chooseFirst()
 	lease, err := s.pool.Get(ctx, s.to)
 	if err != nil {
 		return s.fail(r, guest, err)
 	}
-	f := &filter{Relay: r, state: state{database: lease.Conn.database}}
+	f := &filter{Relay: r, state: state{database: lease.Conn.database, others: others, undecided: others != nil && lease.Conn.database != "0"}}
 	if err := r.Run(ctx, lease.Conn, f.run); err != nil || f.changed {
 		lease.Drop()
 		return relay.Fault(err)
@@ -39,6 +40,22 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 		s.log.Debug("closed a connection that cannot be reset", "connection", s.to.Name, "err", err)
 	}
 	return nil
+}
+
+// chooseFirst returns the databases of all connections if the task has several for the server. They have the
+// same login. A driver starts in database 0, so the session uses that connection if it exists.
+func (s *session) chooseFirst() (databases []string) {
+	if len(s.to.Others) == 0 {
+		return nil
+	}
+	for _, to := range append([]*connect.Target{s.to}, s.to.Others...) {
+		if database, err := databaseOf(to); err == nil {
+			if databases = append(databases, database); database == "0" {
+				s.to = to
+			}
+		}
+	}
+	return databases
 }
 
 // fail answers every command with the reason why there is no connection, because drivers

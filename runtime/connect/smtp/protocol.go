@@ -87,13 +87,16 @@ func (p *Protocol) login(ctx context.Context, to *connect.Target) (*relay, error
 	if err != nil {
 		return nil, err
 	}
-	roots, err := to.Roots()
-	if err != nil {
+	check := connect.TLSVerify
+	if string(to.Extra["verify"]) == "false" {
+		check = connect.TLSRequire
+	}
+	if server.TLS, err = to.TLSConfig(check); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginLimit)
 	defer cancel()
-	s, err := (&mail.Sender{Guard: p.guard, Roots: roots}).Connect(ctx, server)
+	s, err := (&mail.Sender{Guard: p.guard}).Connect(ctx, server)
 	if answer := mail.RefusedLogin(err); answer != "" {
 		answer = string(redact.New(append([]string{to.Password}, to.Hide...)...).Bytes([]byte(answer)))
 		return nil, &connect.Error{Kind: connect.Refused, Message: fmt.Sprintf("wrong password for user %s, or none: the mail server says %q", to.Login, answer)}

@@ -74,8 +74,7 @@ func (p *Protocol) open(ctx context.Context, to *connect.Target) (*session, erro
 func secure(ctx context.Context, conn net.Conn, to *connect.Target) (*session, error) {
 	mode, err := to.Text("tls")
 	if err == nil && mode == "" {
-		config := &tls.Config{ServerName: to.Host, MinVersion: tls.VersionTLS12}
-		config.RootCAs, err = to.Roots()
+		config, err := to.TLSConfig(connect.TLSVerify)
 		return &session{conn: conn, offered: config}, err
 	}
 	config, err := to.TLS(conn.RemoteAddr())

@@ -269,6 +269,8 @@ func (h *host) Call(op int32, arg []byte) ([]byte, error) {
 		h.changes = nil
 	case guest.OpDescribe:
 		return nil, &guest.HostError{Code: abi.CodeRefused, Message: "this test has no connection " + string(arg) + ": answer guest.OpDescribe with guesttest.Answer"}
+	case guest.OpPresign:
+		return nil, &guest.HostError{Code: abi.CodeRefused, Message: "this test has no key: answer guest.OpPresign with guesttest.Answer"}
 	case guest.OpRemaining:
 		h.over()
 		return fmt.Append(nil, h.left().Milliseconds()), nil

@@ -19,7 +19,7 @@ from ._checks import _environment, _settings
 from ._errors import DefinitionError
 from ._sandbox import _drivers, _failure, _log, _manifest, _packages, _renew, _run
 from ._schema import _json
-from ._standins import _compiled, _libpq, _sentry, _starttls, _system, _tls
+from ._standins import _botocore, _compiled, _libpq, _sentry, _starttls, _system, _tls
 from ._tasks import _host
 from ._tasks._task import Task, tasks
 
@@ -102,6 +102,7 @@ def _load_runtime() -> int:
     _starttls.install()
     _system.install()
     _compiled.install()
+    _botocore.install()
     _libpq.install()
     if importlib.util.find_spec("_windrow_data"):
         importlib.import_module("_windrow_data")  # prepares numpy and pandas, if the runtime has them

@@ -416,7 +416,7 @@ export interface ConnectionTest {
   took_ms: number;
   /** `server_version` is the version that the external system reports, if it does. */
   server_version?: string;
-  /** whether the connection was encrypted, with a verified certificate */
+  /** whether the connection was encrypted */
   tls: boolean;
   /** `warnings` lists what tasks can do with the login, although they should not. Only the external system can prevent it. */
   warnings?: Finding[];
@@ -722,6 +722,8 @@ export interface Module {
   memory_max?: Size;
   /** `env` contains the environment variables of a script module that refer to secrets or variables, with the references instead of the values. */
   env?: Record<string, string>;
+  /** `network` lists the public hosts that all tasks of the module ask for. */
+  network?: string[];
   /** `in_use_by` counts unfinished tasks that need this version. */
   in_use_by?: number;
   /** `stopped` reports whether the module is stopped, so that none of its tasks run. Lists omit it. */
@@ -765,6 +767,10 @@ export interface Namespace {
   stopped: boolean;
   /** `quotas` are keyed by name: tasks, running, bytes, schedules, idempotency_keys, throttle_keys, queues, module_versions, descendants, state_keys, state_bytes, definition_bytes. */
   quotas: Record<string, Quota>;
+  /** `network` lists the public hosts that its tasks can ask for. */
+  network?: string[];
+  /** `node_identity` reports whether its connections to AWS can use the identity of the servers. */
+  node_identity?: boolean;
   /** `more` reports that a stop with revoke left unfinished work. Repeat the request. */
   more?: boolean;
 }
@@ -779,6 +785,10 @@ export interface NamespaceSettings {
   description?: string;
   /** `quotas` sets limits by name: null restores the default, -1 removes the limit. */
   quotas?: Record<string, number | null>;
+  /** `network` sets the hosts of the public internet that tasks can ask for: "public" for all, names, and patterns such as *.example.com. [] allows none, which is the default. */
+  network?: string[];
+  /** `node_identity` lets connections to AWS use the identity of the servers, such as the role of their instance. */
+  node_identity?: boolean;
 }
 
 /** NamespaceStop is the body of POST /v1/namespaces/{name}/stop. */
@@ -2452,7 +2462,7 @@ export interface Endpoints {
   "GET /v1/namespaces": { query?: { consistency?: "stale" | "linearizable"; limit?: number; cursor?: string }; response: NamespaceList };
   /** Get a namespace with its quotas */
   "GET /v1/namespaces/{name}": { query?: { consistency?: "stale" | "linearizable" }; response: Namespace };
-  /** Set the quotas of a namespace */
+  /** Set the quotas and access of a namespace */
   "PUT /v1/namespaces/{name}": { body: NamespaceSettings; response: Namespace };
   /** Reset the settings of a namespace */
   "DELETE /v1/namespaces/{name}": { response: void };

@@ -1,0 +1,85 @@
+package settings
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windrow-dev/windrow/api/endpoint"
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+// tlsFiles lists the settings with which drivers name files, by the member of extra that contains the text instead.
+var tlsFiles = map[string][]string{
+	"ca":          {"sslrootcert", "ssl_ca", "ssl_ca_certs", "verify"},
+	"client_cert": {"sslcert", "ssl_cert", "ssl_certfile"},
+	"client_key":  {"sslkey", "ssl_key", "ssl_keyfile"},
+}
+
+// checkTLS checks the settings for TLS. extra also has the secret members.
+func checkTLS(c *command.Connection, extra map[string]json.RawMessage) error {
+	var text string
+	mode, modes := c.TLSSetting(), tlsModesOf(c.Type)
+	if raw := extra["tls"]; raw != nil && (c.Extra["tls"] == nil || json.Unmarshal(raw, &text) != nil) || mode != "" && !slices.Contains(modes, mode) {
+		return endpoint.FieldError("extra.tls", fmt.Sprintf("this mode of TLS, or of sslmode, is not available for type %s: use one of %s", c.Type,
+			strings.Join(modes, ", ")))
+	}
+	for _, name := range []string{"ca", "client_cert"} {
+		if raw, ok := extra[name]; ok && !isCertificates(raw) {
+			return endpoint.FieldError("extra."+name, "must be a certificate as PEM text, which starts with -----BEGIN CERTIFICATE-----")
+		}
+	}
+	if (extra["client_cert"] == nil) != (extra["client_key"] == nil) {
+		return endpoint.FieldError("extra.client_key", "set both client_cert and client_key")
+	}
+	for _, instead := range SortedNames(tlsFiles) {
+		for _, name := range tlsFiles[instead] {
+			if text = ""; json.Unmarshal(extra[name], &text) == nil && text != "" && text != "system" && extra[instead] == nil {
+				return endpoint.FieldError("extra."+name, "servers do not read files: put the PEM text into extra."+instead)
+			}
+		}
+	}
+	return nil
+}
+
+// tlsModesOf returns the values of extra.tls for a type of connection.
+func tlsModesOf(kind string) []string {
+	switch kind {
+	case wire.ConnectionPostgres, wire.ConnectionMySQL:
+		return command.TLSModes
+	case wire.ConnectionSMTP:
+		return []string{command.TLSOff, command.TLSRequire, command.TLSVerify, command.TLSStart, command.TLSImplicit, command.TLSNone}
+	}
+	return []string{command.TLSOff, command.TLSRequire, command.TLSVerifyCA, command.TLSVerify} // these protocols cannot negotiate it
+}
+
+// weakensTLS reports whether new settings let another system pose as that of a connection.
+func weakensTLS(old, now *command.Connection) bool {
+	if now.Extra["ca"] != nil && !bytes.Equal(now.Extra["ca"], old.Extra["ca"]) {
+		return true
+	}
+	was, is := old.TLSSetting(), now.TLSSetting()
+	if was == "" && is == "" { // a certificate turns on verification
+		return old.Extra["ca"] != nil && now.Extra["ca"] == nil || old.Extra["client_cert"] != nil && now.Extra["client_cert"] == nil
+	}
+	// Without a setting, the address decides. So assume the best before, and the worst from now on.
+	worst := command.TLSOff
+	if slices.Contains([]string{wire.ConnectionHTTP, wire.ConnectionAWS, wire.ConnectionSMTP}, now.Type) {
+		worst = command.TLSVerify
+	}
+	return strength(is, worst) < strength(was, command.TLSVerify)
+}
+
+// strength orders the modes of TLS.
+func strength(mode, ifEmpty string) int {
+	switch mode {
+	case "":
+		mode = ifEmpty
+	case command.TLSStart, command.TLSImplicit:
+		mode = command.TLSVerify
+	}
+	return max(slices.Index(command.TLSModes, mode), 0)
+}
