@@ -14,7 +14,8 @@ import (
 )
 
 func namespaceShown(v *command.NamespaceView) wire.Namespace {
-	n := wire.Namespace{Name: v.Name, Description: v.Description, Stopped: v.Stopped, Network: v.Network, NodeIdentity: v.NodeIdentity, Quotas: map[string]wire.Quota{}}
+	n := wire.Namespace{Name: v.Name, Description: v.Description, Stopped: v.Stopped, Network: v.Network, NodeIdentity: v.NodeIdentity,
+		Quotas: map[string]wire.Quota{}}
 	for q := range command.Quotas {
 		shown := wire.Quota{Set: v.Limits[q] != 0}
 		if limit := v.Limits.Of(q); limit > 0 {

@@ -29,7 +29,7 @@ func (s *Store) CheckPublic(task *queue.Spec, host string) error {
 		return fmt.Errorf(`%w: add network="public" or network=[%.255q] to it`, errNotAsked, host)
 	}
 	if allowed := s.Access(task.Namespace).Network; !wire.NetworkAllows(allowed, host) {
-		return fmt.Errorf("namespace %s does not allow %s: an administrator can allow it with windrow namespace set %s --network '%s', or with --network public",
+		return fmt.Errorf("namespace %s does not allow %s: an administrator can allow it with windrow namespace set %s --network '%s', or --network public",
 			task.Namespace, host, task.Namespace, strings.Join(append(allowed, host), ","))
 	}
 	return nil

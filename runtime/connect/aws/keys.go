@@ -123,7 +123,7 @@ func (k *keys) get(ctx context.Context) (aws.Credentials, error) {
 	if refused, ok := errors.AsType[smithy.APIError](err); ok {
 		code := k.redactor(sessionToken(k.to)).Bytes([]byte(refused.ErrorCode()))
 		err = &httpproxy.Refusal{Status: http.StatusForbidden,
-			Message: fmt.Sprintf("connection %s: cannot assume the role: STS says %.50q. Check role_arn, external_id and the role's trust policy", k.to.Name, code)}
+			Message: fmt.Sprintf("connection %s: cannot assume the role: STS says %.50q. Check role_arn, external_id and the trust policy", k.to.Name, code)}
 	}
 	return key, err
 }

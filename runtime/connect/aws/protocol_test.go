@@ -159,7 +159,8 @@ func TestProtocol_signsOtherServices(t *testing.T) {
 		}
 	}))
 	defer s.Close()
-	to := &connect.Target{Name: "queue", Login: key.AccessKeyID, Password: key.SecretAccessKey, Extra: texts("endpoint_url", s.URL, "services", "sqs", "session_token", key.SessionToken, "region", "eu-central-1")}
+	to := &connect.Target{Name: "queue", Login: key.AccessKeyID, Password: key.SecretAccessKey,
+		Extra: texts("endpoint_url", s.URL, "services", "sqs", "session_token", key.SessionToken, "region", "eu-central-1")}
 	c := guest(t, to)
 	header := http.Header{"X-Amz-Target": {"AmazonSQS.SendMessage"}}
 	for _, size := range []int{0, 10, 100 << 10} {

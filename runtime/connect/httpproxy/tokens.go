@@ -77,7 +77,8 @@ func googleAccount(to *connect.Target, scopes []string) (*jwt.Config, error) {
 		scopes = []string{googleScope}
 	}
 	subject, err := to.Text("subject")
-	return &jwt.Config{Email: file.Email, PrivateKey: []byte(file.Key), PrivateKeyID: file.KeyID, TokenURL: file.TokenURL, Scopes: scopes, Subject: subject}, err
+	return &jwt.Config{Email: file.Email, PrivateKey: []byte(file.Key), PrivateKeyID: file.KeyID, TokenURL: file.TokenURL,
+		Scopes: scopes, Subject: subject}, err
 }
 
 // get returns a token that has not expired.
