@@ -115,6 +115,9 @@ func (t *trip) RoundTrip(r *http.Request) (*http.Response, error) {
 // readBody reads a small body, and lets the trailers of others follow.
 func (t *trip) readBody(r *http.Request) error {
 	if r.Body == nil {
+		if r.Header.Get("Content-Length") != "" { // net/http would leave it out for methods such as DELETE
+			r.Body, r.TransferEncoding = http.NoBody, []string{"identity"}
+		}
 		t.ended.Store(true)
 		return nil
 	}
