@@ -42,6 +42,8 @@ STRICT     ?=
 FULL       ?=
 # The version for make airflow-examples.
 AIRFLOW    ?= 3.4.1
+# For make driver-suites: Python 3.12 or newer, with pip.
+PYTHON     ?= python3
 # The version for make signin-test.
 KEYCLOAK   ?= 26.7.3
 # The programs for make kubernetes-test.
@@ -301,6 +303,10 @@ isolation: ## run ATTEMPTS (1000000) tasks in each language that leave marks for
 .PHONY: drivers
 drivers: ## test the usual Go drivers in tasks, against real databases
 	@WINDROW_TEST_DRIVERS=1 go test ./internal/e2e/... -run TestDrivers -count 1 -v -timeout 30m
+
+.PHONY: driver-suites
+driver-suites: ## run the test suites of Python's drivers directly and through a connection, and compare; SUITES and PARTS select some
+	@WINDROW_DRIVER_SUITES=$(PYTHON) WINDROW_DRIVER_PARTS='$(PARTS)' go test ./internal/e2e/drivers -run 'TestDriverSuites/($(SUITES))' -count 1 -v -timeout 6h
 
 .PHONY: signin-test
 signin-test: ## sign in with a real Keycloak (needs Java and Maven, and downloads 200 MB once)
