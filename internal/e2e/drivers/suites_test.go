@@ -106,6 +106,7 @@ var (
 	}
 	redisReasons = []reason{
 		{`is refused for tasks`, "the command is refused"},
+		{`::test_auth: .*DID NOT RAISE`, "every password is accepted"},
 	}
 )
 
