@@ -294,7 +294,8 @@ func (p *Pool[C]) discard(g *group[C], which func(*Lease[C]) bool) {
 // a secret that the connection refers to can change alone.
 func same(a, b *connect.Target) bool {
 	x, y := *a, *b
-	x.Hide, y.Hide = nil, nil // in any order
+	x.Hide, y.Hide = nil, nil     // in any order
+	x.Others, y.Others = nil, nil // they depend on the task
 	x.Attempt, x.Module, x.Parameters, x.HostTLS = y.Attempt, y.Module, y.Parameters, y.HostTLS
 	return reflect.DeepEqual(x, y)
 }

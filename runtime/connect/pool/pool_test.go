@@ -170,7 +170,7 @@ func TestPool_limitsOneAttempt(t *testing.T) {
 			t.Errorf("got %v after %s", err, time.Since(began))
 		}
 		other := *to
-		other.Attempt, other.HostTLS = "second", true
+		other.Attempt, other.HostTLS, other.Others = "second", true, []*connect.Target{target("archive", "ann", "")}
 		if _, err := p.Get(t.Context(), &other); !errors.As(err, &busy) || busy.Own || time.Since(began) != ownWaitLimit+waitLimit {
 			t.Errorf("another attempt: got %v after %s", err, time.Since(began))
 		}
