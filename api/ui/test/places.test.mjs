@@ -124,6 +124,20 @@ describe('The web UI', () => {
       assert.deepEqual([body.port, body.modules, 'password' in body], [5433, ['warehouse'], false]);
     });
 
+    test('let modules read a secret', async () => {
+      const { page } = view;
+      await go('settings/secrets');
+      await page.getByRole('button', { name: 'Actions of hubspot' }).click();
+      await page.getByRole('menuitem', { name: 'Replace' }).click();
+      const dialog = page.getByRole('dialog');
+      await dialog.locator('input[type=password]').fill('a new token');
+      await dialog.getByLabel('Modules').fill('crm, billing');
+      await dialog.getByLabel('Modules').press('Enter');
+      await row('hubspot').getByText('crm, billing').waitFor();
+      assert.deepEqual(fixture.calls.findLast((c) => c.method === 'PUT').body.modules, ['crm', 'billing']);
+      await go('settings');
+    });
+
     test('undo the deletion of a variable', async () => {
       const { page } = view;
       await go('settings/variables');

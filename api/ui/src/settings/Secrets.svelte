@@ -12,7 +12,15 @@
   $effect(() => list.start());
   let dialog = $state();
 
-  const schema = () => ({ required: ['value'], properties: { value: { title: 'Secret', type: 'string', format: 'password', description: 'It is stored encrypted, and nobody can read it again.' }, description: { title: 'Description', type: 'string' } } });
+  const schema = () => ({
+    required: ['value'],
+    properties: {
+      value: { title: 'Secret', type: 'string', format: 'password', description: 'It is stored encrypted, and this page never shows it again.' },
+      modules: { title: 'Modules', type: 'string', description: 'whose code may read it, separated by commas; * for all, none if empty' },
+      description: { title: 'Description', type: 'string' },
+    },
+  });
+  const bodyOf = (values) => ({ ...values, modules: (values.modules ?? '').split(',').map((m) => m.trim()).filter(Boolean) });
   // The former value is not known, so that a change cannot be undone.
   const edit = (s) =>
     dialog.ask({
@@ -21,21 +29,22 @@
       name: s?.name,
       pattern: NAME,
       schema,
-      initial: s && { description: s.description },
+      initial: s && { description: s.description, modules: s.modules?.join(', ') },
       command: (name) => `windrow secret put ${name} --file FILE`,
-      run: (name, values) => put('secrets', name, values, s ? null : undefined, list.refresh),
+      run: (name, values) => put('secrets', name, bodyOf(values), s ? null : undefined, list.refresh),
     });
   const menu = (s) => [
     { text: 'Replace', icon: Pencil, run: () => edit(s) },
-    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'secrets', kind: 'secret', name: s.name, text: 'Connections that use this secret fail from then on.', done: list.refresh }) },
+    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'secrets', kind: 'secret', name: s.name, text: 'Connections and tasks that use this secret fail from then on.', done: list.refresh }) },
   ];
 </script>
 
-<Listed {list} title="Secrets" add="New secret" onadd={() => edit()} icon={Key} about="Connections can contain secrets as {"${secrets.NAME}"}. Nobody can read them again." heads={['Name', 'Description', 'Updated']}>
+<Listed {list} title="Secrets" add="New secret" onadd={() => edit()} icon={Key} about="Connections can contain secrets as {"${secrets.NAME}"}. Tasks can read those that list their module." heads={['Name', 'Description', 'Modules', 'Updated']}>
   {#snippet row(s)}
     <tr>
       <td><b>{s.name}</b></td>
       <td class="soft" data-label="Description">{s.description || '–'}</td>
+      <td class="soft" data-label="Modules">{s.modules?.join(', ') || '–'}</td>
       <td class="soft" data-label="Updated"><Time at={s.updated_at} /></td>
       <td class="menu-cell"><Menu label="Actions of {s.name}" items={menu(s)} /></td>
     </tr>

@@ -8,18 +8,23 @@ const host = text('Host', { pattern: '\\S' });
 const port = (usual) => number('Port', 1, 65535, usual && `${usual} if empty`);
 const login = text('Login');
 const password = text('Password', { format: 'password' });
-const encryption = (usual) => ({
-  'extra.tls': { enum: ['verify', 'off'], title: 'TLS', description: `verify: encrypted, with a verified certificate. ${usual}` },
-  'extra.ca': text('Certificate of the authority', { format: 'textarea', description: 'PEM text; only for a private authority' }),
+const pem = (title, description) => text(title, { format: 'textarea', description });
+const encryption = (modes, usual) => ({
+  'extra.tls': { enum: modes, title: 'TLS', description: `verify: encrypted, with a verified certificate. require: with any certificate. ${usual}` },
+  'extra.ca': pem('Certificate of the authority', 'PEM text; only for a private authority'),
+  'extra.client_cert': pem('Client certificate', 'PEM text'),
+  'extra.client_key': pem('Key of the client certificate', 'PEM text; it is stored encrypted'),
 });
-const tls = encryption('If empty, connections to public addresses use TLS.');
-const pool = { 'extra.pool_size': number('Pool size', 1, 1000, 'connections that each server keeps; 10 if empty') };
+const CHECKS = ['verify', 'verify-ca', 'require'];
+const negotiated = encryption([...CHECKS, 'prefer', 'allow', 'off'], 'If empty, public addresses use verify, and private ones prefer.');
+const tls = encryption([...CHECKS, 'off'], 'If empty, connections to public addresses use TLS.');
+const pool = { 'extra.pool_size': number('Pool size', 0, 1000, 'connections that each server keeps; 10 if empty') };
 const json = (title, description) => ({ type: 'object', title, description });
 
 /** TYPES lists the types of connections that tasks can use, with their fields. */
 export const TYPES = {
-  postgres: { title: 'PostgreSQL', required: ['host'], fields: { host, port: port(5432), schema: text('Database'), login, password, ...tls, ...pool } },
-  mysql: { title: 'MySQL, MariaDB', required: ['host'], fields: { host, port: port(3306), schema: text('Database'), login, password, ...tls, ...pool } },
+  postgres: { title: 'PostgreSQL', required: ['host'], fields: { host, port: port(5432), schema: text('Database'), login, password, ...negotiated, ...pool } },
+  mysql: { title: 'MySQL, MariaDB', required: ['host'], fields: { host, port: port(3306), schema: text('Database'), login, password, ...negotiated, ...pool } },
   redis: { title: 'Redis, Valkey', required: ['host'], fields: { host, port: port(6379), schema: text('Database number'), login, password, ...tls, ...pool } },
   http: {
     title: 'HTTP',
@@ -30,24 +35,33 @@ export const TYPES = {
       password,
       token: text('Bearer token', { format: 'password', description: 'instead of login and password' }),
       headers: json('Headers', 'such as {"X-Api-Key": "…"}'),
+      'extra.query': json('Parameters of each request', 'such as {"api_key": "…"}'),
+      'extra.token_url': text('OAuth 2 token endpoint', { format: 'uri', description: 'for client credentials: the login is the client id, and the password its secret' }),
+      'extra.keyfile_dict': text('Service account of Google', { format: 'textarea', description: 'the content of its JSON key file' }),
+      'extra.scopes': json('Scopes', 'of the token, such as ["orders.read"]'),
+      ...encryption(CHECKS, 'If empty, HTTPS uses verify.'),
     },
   },
   aws: {
     title: 'AWS, S3',
-    required: ['login'],
+    required: [],
     fields: {
       login: text('Access key ID'),
       password: text('Secret access key', { format: 'password' }),
       'extra.region': text('Region', { description: 'such as eu-west-1' }),
       'extra.endpoint_url': text('Endpoint', { format: 'uri', description: 'only for other systems with the API of S3, such as MinIO' }),
+      'extra.services': json('Services', 'that tasks may use, such as ["s3", "sqs"]; only S3 if empty'),
+      'extra.role_arn': text('Role', { description: 'the ARN of a role to assume' }),
+      'extra.external_id': text('External ID', { description: 'if the role needs one' }),
+      'extra.node_identity': { enum: [true, false], title: 'Identity of the servers', description: 'instead of an access key, if an administrator allows it for the namespace' },
     },
   },
   smtp: {
     title: 'SMTP',
     required: ['host'],
-    fields: { host, port: port(587), login, password, 'extra.from_email': text('Sender', { format: 'email', description: 'for webhooks that send mail' }), ...encryption('If empty, connections use TLS.') },
+    fields: { host, port: port(587), login, password, 'extra.from_email': text('Sender', { format: 'email', description: 'for webhooks that send mail' }), ...encryption(['verify', 'require', 'off'], 'If empty, connections use TLS.') },
   },
-  tcp: { title: 'TCP', required: ['host', 'port'], fields: { host, port: port(), ...encryption('If empty, the server adds no encryption.') } },
+  tcp: { title: 'TCP', required: ['host', 'port'], fields: { host, port: port(), ...encryption([...CHECKS, 'off'], 'If empty, the task decides.') } },
 };
 
 const stored = { title: '', required: [], fields: { host, port: port(), schema: text('Schema'), login, password } };
