@@ -103,6 +103,29 @@ func TestSnapshot_ofAnEmptyStore(t *testing.T) {
 	expect(t, r, "a", "1")
 }
 
+func TestOverlay_takesPrefixesFromTheStore(t *testing.T) {
+	s := mustOpen(t, small(t.TempDir()))
+	empty := snapshotOf(t, s)
+	entry(s, 1, "a", "old", "b1", "old", "b2", "old", "c", "old")
+	old := snapshotOf(t, s)
+	entry(s, 2, "a", "new", "b1", "", "b2", "new", "c", "new", "d1", "new")
+	for _, x := range []struct {
+		snapshot []byte
+		want     map[string]string
+	}{
+		{empty, map[string]string{"b2": "new", "d1": "new"}},
+		{old, map[string]string{"a": "old", "b2": "new", "c": "old", "d1": "new"}},
+	} {
+		var mixed bytes.Buffer
+		if err := Overlay(&mixed, bytes.NewReader(x.snapshot), s, []byte("d"), []byte("b")); err != nil {
+			t.Fatal(err)
+		}
+		dir := t.TempDir()
+		mustRestore(t, dir, mixed.Bytes())
+		sameContent(t, mustOpen(t, small(dir)), x.want)
+	}
+}
+
 func TestRestore_replacesUnderAnOpenStore(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, small(dir))
