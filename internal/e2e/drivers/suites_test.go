@@ -98,7 +98,9 @@ func redisParts() (parts []string) {
 
 var (
 	postgresReasons = []reason{
+		{`test connection needs no password`, "every password is accepted"},
 		{`does not exist in this connection`, "other databases are refused"},
+		{`::test_(nodb_cursor|create_test_db):`, "other databases are refused"}, // Django asks for the database postgres
 	}
 	mysqlReasons = []reason{
 		{`test_issue_36`, "the id of a session can be that of a former one"},
