@@ -76,6 +76,7 @@ nav:
       - The sandbox: sandbox.md
   - Guides:
       - Tasks in Python: guest-python.md
+      - Python packages: python-packages.md
       - Tasks in JavaScript: guest-javascript.md
       - Tasks in Go: guest-go.md
       - Clients: clients.md
