@@ -26,7 +26,7 @@ license() { install -D --mode=644 --target-directory="$work/licenses/$1" "${@:2}
 
 # cmake_library FOLDER OPTION... builds a static library, and installs it in $prefix.
 cmake_library() {
-	cmake -S "$1" -B "$1.build" -G Ninja -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=wasm32 -DCMAKE_BUILD_TYPE=Release -DBUILD_SHARED_LIBS=OFF \
+	LDFLAGS='' cmake -S "$1" -B "$1.build" -G Ninja -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=wasm32 -DCMAKE_BUILD_TYPE=Release -DBUILD_SHARED_LIBS=OFF \
 		-DCMAKE_C_FLAGS=-fvisibility=hidden "-DCMAKE_AR=$cache/tools/bin/llvm-ar" "-DCMAKE_RANLIB=$cache/tools/bin/llvm-ranlib" \
 		"-DCMAKE_INSTALL_PREFIX=$prefix" -DCMAKE_INSTALL_LIBDIR:PATH=lib "-DCMAKE_PREFIX_PATH=$prefix" -DCMAKE_FIND_USE_CMAKE_SYSTEM_PATH=OFF \
 		-DCMAKE_FIND_USE_SYSTEM_ENVIRONMENT_PATH=OFF "-DCMAKE_MAKE_PROGRAM=$cache/tools/bin/ninja" "${@:2}"
