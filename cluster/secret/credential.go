@@ -13,8 +13,8 @@ var (
 	// The last word of a name says what the value is: a token_url is a URL, and an X-Auth-Type a type.
 	credentialName = regexp.MustCompile(`(authori[sz]ation|authentication|bearer|cookie|credentials?|jwt|pass(code|phrase|word|wd)|pwd|secret|signature|token|` +
 		`(^| )(auth|dsn|pass|pin|sas|sig|sign)|` +
-		`(access|account|admin|api|app|application|auth|client|consumer|developer|functions|licen[sc]e|master|private|secret|service|shared|signing|` +
-		`subscription|user) ?key)( (v?[0-9]+|value))?$`)
+		`(access|account|admin|api|app|application|auth|client|consumer|developer|functions|licen[sc]e|master|private|` +
+		`secret|service|shared|signing|subscription|user) ?key)( (v?[0-9]+|value))?$`)
 	// dataKeyName matches keys that say where data is.
 	dataKeyName    = regexp.MustCompile(`(cache|idempotency|issue|object|partition|primary|routing|row|shard|sort|space) ?key$`)
 	doubtfulName   = regexp.MustCompile(`auth($|[^o])|credential|key|pass|private|secret|session|token`)

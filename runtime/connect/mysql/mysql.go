@@ -53,8 +53,8 @@ func (p *Protocol) Test(ctx context.Context, to *connect.Target) (connect.Status
 		status.Warnings = []connect.Warning{{
 			Text: "A task can set a new password for the login with SET PASSWORD, and its author can then log in from elsewhere. " +
 				"In MariaDB, SHOW GRANTS also shows the hash of the password.",
-			Fix: "Require a client certificate for " + c.identity[2] + " (ALTER USER … REQUIRE X509), or create the user only for the addresses of the servers. " +
-				"Use a long random password.",
+			Fix: "Require a client certificate for " + c.identity[2] + " (ALTER USER … REQUIRE X509), " +
+				"or create the user only for the addresses of the servers. Use a long random password.",
 		}}
 	}
 	return status, nil

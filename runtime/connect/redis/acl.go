@@ -49,7 +49,8 @@ func (c *conn) scriptWarnings(ctx context.Context, to *connect.Target) ([]connec
 		_, err := c.Write(appendCommand(nil, args...))
 		answer, readErr := readLine(in)
 		failed = cmp.Or(failed, err, readErr)
-		return slices.ContainsFunc([]string{"$-1", "-NOPERM", "-ERR unknown command"}, func(start string) bool { return strings.HasPrefix(string(answer), start) })
+		denials := []string{"$-1", "-NOPERM", "-ERR unknown command"}
+		return slices.ContainsFunc(denials, func(start string) bool { return strings.HasPrefix(string(answer), start) })
 	}
 	const unknown = "windrow-has-no-such-script"
 	// If the user can run scripts, but not with EVAL, any command may be possible.
