@@ -82,8 +82,8 @@ func readDefinition(body *endpoint.Body, isYAML bool) ([]byte, error) {
 		return definition.JSON(body.Bytes)
 	}
 	var plain bytes.Buffer
-	if json.Compact(&plain, body.Bytes) != nil { // the parser of the definition reports what is wrong
-		return bytes.Clone(body.Bytes), nil
+	if json.Compact(&plain, body.Bytes) != nil {
+		return bytes.Clone(body.Bytes), nil //nolint:nilerr // the parser of the definition reports what is wrong
 	}
 	return plain.Bytes(), nil
 }

@@ -134,7 +134,7 @@ func TestToken_endsWithItsCreator(t *testing.T) {
 	var revoking sync.WaitGroup
 	defer revoking.Wait()
 	revoking.Go(func() {
-		defer send.Close()
+		defer func() { _ = send.Close() }()
 		_, _ = send.Write(bytes.Repeat([]byte(" "), 15<<20)) // the answer shows an error
 		if err := n.Client().RevokeToken(t.Context(), first.ID); err != nil {
 			t.Error(err)

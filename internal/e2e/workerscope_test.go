@@ -39,7 +39,7 @@ func TestWorkerCertificate_limitsNameAndNamespaces(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer rogue.Close()
+	defer func() { _ = rogue.Close() }()
 
 	leader := workerstream.Client{Dial: func(ctx context.Context) (workerstream.Stream, error) {
 		return rogue.Dial(ctx, addr, workerstream.Kind)

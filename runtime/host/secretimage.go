@@ -53,7 +53,7 @@ func (k *imageKey) stream(salt string) (cipher.Stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	return cipher.NewCTR(block, make([]byte, aes.BlockSize)), nil
+	return cipher.NewCTR(block, make([]byte, aes.BlockSize)), nil //nolint:gosec // each key is used once
 }
 
 // create returns the empty file into which a sandbox writes an image.

@@ -54,7 +54,7 @@ func (c clusterCalls) Environment(ctx context.Context, task queue.ID, fence queu
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(worker.Environment(*e)) //nolint:gosec // the worker needs the secrets
+	return json.Marshal(worker.Environment(*e))
 }
 
 // UploadEnvironment returns the environment with which an upload is imported. See upload.Receiver.

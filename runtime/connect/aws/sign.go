@@ -25,7 +25,7 @@ import (
 
 const (
 	payloadHeader = "X-Amz-Content-Sha256"
-	tokenHeader   = "X-Amz-Security-Token"
+	tokenHeader   = "X-Amz-Security-Token" //nolint:gosec // only its name
 	lengthHeader  = "X-Amz-Decoded-Content-Length"
 
 	unsigned = "UNSIGNED-PAYLOAD"

@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"golang.org/x/oauth2/jws"
+	"golang.org/x/oauth2/jws" //nolint:staticcheck // the code under test signs with it
 
 	"github.com/windrow-dev/windrow/internal/egress/egresstest"
 	"github.com/windrow-dev/windrow/runtime/connect"

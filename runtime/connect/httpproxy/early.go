@@ -68,7 +68,7 @@ func (d *earlyDialer) reach(ctx context.Context, to *url.URL) (release func(), e
 	case connect.IsDown(err):
 		return nil, err
 	case err != nil:
-		return release, nil //nolint:nilerr // a request waits longer, and reports it
+		return release, nil // a request waits longer, and reports it
 	}
 	if other := d.spare.Swap(c); other != nil {
 		_ = other.Close()

@@ -18,7 +18,7 @@ func TestLogin_modesOfTLSAndSeveralDatabases(t *testing.T) {
 	t.Parallel()
 	s := testservice.Postgres(t)
 	admin := newGateway(t, targetOf(t, s)).mustConnect("")
-	defer admin.Close(t.Context())
+	defer func() { _ = admin.Close(t.Context()) }()
 	certificate, key := egresstest.PEM(t, egresstest.Certificate(t, "certified"))
 	rules := "hostnossl all plain 127.0.0.1/32 trust\nhost all either 127.0.0.1/32 trust\nhostssl all certified 127.0.0.1/32 cert\n" +
 		"hostssl all windrow 127.0.0.1/32 scram-sha-256\n"
@@ -37,7 +37,7 @@ func TestLogin_modesOfTLSAndSeveralDatabases(t *testing.T) {
 		if err != nil {
 			return err.Error()
 		}
-		defer c.Close(t.Context())
+		defer func() { _ = c.Close(t.Context()) }()
 		return text(c, sql)
 	}
 	encrypted := func(login string, settings ...string) string {

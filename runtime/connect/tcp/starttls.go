@@ -62,7 +62,7 @@ func (s *session) sendFirst(guest net.Conn, start *tlsStart) net.Conn {
 func (s *session) continueWithTLS(ctx context.Context, guest net.Conn, start *tlsStart) error {
 	r := <-start.asked
 	config := s.offered.Clone()
-	config.ServerName, config.InsecureSkipVerify = cmp.Or(r.serverName, config.ServerName), !r.verify //nolint:gosec // the task's own choice
+	config.ServerName, config.InsecureSkipVerify = cmp.Or(r.serverName, config.ServerName), !r.verify // the task's own choice
 	_ = s.conn.SetReadDeadline(time.Time{})                                                           // the handshake notices a closed connection
 	secure := tls.Client(s.conn, config)
 	ctx, cancel := context.WithTimeout(ctx, connectWithin)

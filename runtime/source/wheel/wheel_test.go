@@ -144,7 +144,7 @@ func record(t *testing.T, path string) (lines []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer z.Close()
+	defer func() { _ = z.Close() }()
 	for _, f := range z.File {
 		data, err := fs.ReadFile(z, f.Name)
 		if err != nil {
