@@ -168,7 +168,7 @@ func TestHostCalls_reachTheNode(t *testing.T) {
 		switch op {
 		case abi.OpHTTP:
 			head, body, _ := strings.Cut(string(data), "\n")
-			if head != `{"connection":"shop","method":"POST","path":"/orders?a=%C3%A9","headers":{"content-type":"text/plain;charset=UTF-8"}}` {
+			if head != `{"connection":"shop","path":"/orders?a=%C3%A9","method":"POST","headers":{"content-type":"text/plain;charset=UTF-8"}}` {
 				t.Errorf("the request is %s", head)
 			}
 			reply(0, []byte(`{"status":201,"headers":{"X-A":"b"}}`+"\n"+body))

@@ -65,7 +65,7 @@ task("web", async () => {
   const request = new Request(url, { method: "post", headers: { "X-A": "1" }, body: new URLSearchParams({ a: "é" }) });
   equal([request.method, request.headers.get("x-a"), await request.text()], ["POST", "1", "a=%C3%A9"]);
   equal(await Response.json({ a: 1 }).json(), { a: 1 });
-  throws(await fetch("https://example.com").catch((error) => () => { throw error; }), "only through connections");
+  throws(await fetch("https://example.com").catch((error) => () => { throw error; }), "available only on a node");
 });
 
 task("randomness", () => {
