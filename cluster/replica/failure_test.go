@@ -121,6 +121,11 @@ func TestFindShort_findsAllMatchesAmongManyTasks(t *testing.T) {
 	}
 	for n := range byte(10) {
 		submit(twin(4, n))
+		if n%2 == 1 { // then the store has both, far apart
+			if err := r.Checkpoint(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
 		ids, err := r.FindShort(t.Context(), "default", fmt.Sprintf("1234%02x00", n), false)
 		if want := []queue.ID{twin(2, n), twin(4, n)}; err != nil || !slices.Equal(ids, want) {
 			t.Errorf("found %v instead of %v, %v", ids, want, err)

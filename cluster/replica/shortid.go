@@ -12,9 +12,6 @@ import (
 const (
 	// shortVisits limits the finished tasks or runs among which a short id is looked up.
 	shortVisits = 200_000
-	// shortAfter is the number of further ids that are checked after the first match, because
-	// ids with the same beginning are neighbours.
-	shortAfter = 1000
 	// shortMatches limits the ids that are returned.
 	shortMatches = 5
 )
@@ -50,7 +47,7 @@ func (r reader) findShort(ctx context.Context, namespace, text string, runs bool
 func (r reader) scanShort(ctx context.Context, namespace, text string, runs bool, key func(uint16, queue.ID) []byte) (ids []queue.ID, err error) {
 	zero := key(r.opt.Shard, queue.ID{})
 	prefix := zero[:len(zero)-len(queue.ID{})]
-	seen, last := 0, shortVisits
+	seen := 0
 	var bad error
 	err = r.store.Scan(prefix, nil, true, func(k, _ []byte) bool {
 		var id queue.ID
@@ -59,11 +56,10 @@ func (r reader) scanShort(ctx context.Context, namespace, text string, runs bool
 			var ok bool
 			if ok, bad = r.isIn(namespace, id, runs); ok {
 				ids = append(ids, id)
-				last = min(last, seen+shortAfter)
 			}
 		}
 		seen++
-		return seen < last && len(ids) < shortMatches && bad == nil && ctx.Err() == nil
+		return seen < shortVisits && len(ids) < shortMatches && bad == nil && ctx.Err() == nil
 	})
 	return ids, errors.Join(err, bad, ctx.Err())
 }
