@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/windrow-dev/windrow/cluster/command"
 )
 
 // TestCompare_serverThatDiffersRebuildsItself changes the state of a follower
@@ -19,16 +21,21 @@ func TestCompare_serverThatDiffersRebuildsItself(t *testing.T) {
 		bad := pick()
 		bad.shard.corrupt()
 		for i := range 200 {
-			if _, _, err := c[i%3].Propose(t.Context(), fmt.Appendf(nil, "%d-%d", round, i)); err != nil {
-				t.Fatal(err)
-			}
+			// On a busy machine, the leader can change. A command then has an unknown outcome, and can arrive twice.
+			eventually(t, "a command is applied", func() bool {
+				_, _, err := c[i%3].Propose(t.Context(), fmt.Appendf(nil, "%d-%d", round, i))
+				if err != nil && !errors.Is(err, command.ErrUnknownOutcome) {
+					t.Fatal(err)
+				}
+				return err == nil
+			})
 		}
 		eventually(t, "all lists are equal", func() bool {
 			want := c[0].shard.all()
 			return !slices.Contains(want, "corrupt") && slices.Equal(want, c[1].shard.all()) && slices.Equal(want, c[2].shard.all())
 		})
 		eventually(t, "it answers again", func() bool { return bad.Intact() == nil })
-		if n := len(c[0].shard.all()); n != 200*(round+1) {
+		if n := len(slices.Compact(slices.Sorted(slices.Values(c[0].shard.all())))); n != 200*(round+1) {
 			t.Errorf("%d commands, want %d", n, 200*(round+1))
 		}
 	}

@@ -367,10 +367,7 @@ func TestClusterTime(t *testing.T) {
 	eventually(t, "the jump is told", func() bool { return jumps.Load() > 0 })
 	lead.mustPropose("an hour ahead")
 	// The next leader's clock is right, but T does not go back.
-	if err := lead.Transfer(within(t), fmt.Sprint("n", (i+2)%3)); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "the third leads", func() bool { l, _ := c[(i+2)%3].Leadership(); return l.Self })
+	c.transferTo(c[(i+2)%3])
 	c.leader().mustPropose("y")
 	c.same()
 	if a := ahead(); a < 50*time.Minute {

@@ -14,10 +14,7 @@ func TestConfirmTerm_refusesAnOldTerm(t *testing.T) {
 	if err := old.confirmTerm(before.Term); err != nil {
 		t.Fatal(err)
 	}
-	if err := old.Transfer(within(t), ""); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "another leads", func() bool { return c.leader() != old })
+	c.transferTo(c.follower())
 	if err := old.confirmTerm(before.Term); !errors.Is(err, ErrNotLeader) {
 		t.Errorf("the old leader confirms itself: %v", err)
 	}

@@ -337,6 +337,18 @@ func eventually(t testing.TB, what string, ok func() bool) {
 	}
 }
 
+// transferTo makes a server the leader. Raft gives up after an election timeout, which a busy machine can exceed.
+func (c servers) transferTo(s *server) {
+	s.t.Helper()
+	eventually(s.t, s.name+" leads", func() bool {
+		if lead := c.leader(); lead != s {
+			_ = lead.Transfer(within(s.t), s.name)
+			return false
+		}
+		return true
+	})
+}
+
 // mustPropose proposes a command until it is in the log exactly once. On a busy
 // machine the leader may change at any time. The next leader's state then shows
 // whether the command was accepted.
