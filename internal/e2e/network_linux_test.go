@@ -182,8 +182,14 @@ func TestPartitionedWorker(t *testing.T) {
 	})
 	began := time.Now()
 	h.net.Pull(4)
-	testnode.NoOrphans(t, cut)
-	killed := time.Now()
+	var killed time.Time // not before this; a busy machine can delay the next look
+	testnode.Poll(t, "its sandboxes to be gone", func() error {
+		if now, left := time.Now(), cut.Children(); len(left) > 0 {
+			killed = now
+			return fmt.Errorf("pids %v are there", left)
+		}
+		return nil
+	})
 	t.Logf("its sandboxes were gone after %v", killed.Sub(began).Round(time.Millisecond))
 	orphaned.until("its tasks to be another's", func(task *windrow.Task) bool { return task.Worker == "w2" && started(task) })
 	promised(t, "worker cut off to its tasks started elsewhere", time.Since(began), lost)
