@@ -72,7 +72,7 @@ var mutants = []mutant{
 		"	if level == api.Linearizable {", "	if level == api.Linearizable && false {"}},
 		"TestReadsNeverGoBack|TestPartitionedLeader", "further before|404|revoked by now"},
 	{"a guest ends at its deadline", []change{{"runtime/host/watch.go",
-		"		l.killFor(c, c.began, queue.ErrTimeout,", "		_ = fmt.Sprint(c.began, queue.ErrTimeout,"}},
+		"		l.killFor(c, c.began, queue.ErrTimeout,", "		_ = min(queue.ErrTimeout,"}},
 		"TestHostileModules", "doubling"},
 	{"no sandbox outlives its node", []change{
 		{"runtime/host/spawn_linux.go", "Setsid: true, Pdeathsig: syscall.SIGKILL}", "Setsid: true}"},
@@ -109,7 +109,7 @@ var mutants = []mutant{
 		"	if !ok {\n		return nil\n	}\n	if admin", "	if !ok {\n		return adminAccess\n	}\n	if admin"}},
 		"TestSelfHosted", "answers 200"},
 	{"nodes prove who they are", []change{{"cluster/peer/tls.go",
-		"tls.RequireAndVerifyClientCert", "tls.NoClientCert"}},
+		"tls.RequireAndVerifyClientCert", "tls.RequireAnyClientCert"}},
 		"TestSelfHosted", "stranger|sessions"},
 	{"no web page drives a node", []change{{"api/origincheck.go",
 		"func (s *Server) checkWithoutAuth(c *fiber.Ctx) error {", "func (s *Server) checkWithoutAuth(c *fiber.Ctx) error {\n	if true {\n		return nil\n	}"}},
@@ -119,7 +119,7 @@ var mutants = []mutant{
 // simulated has the promises that the simulation must notice, too, with a part of its finding. The others need real
 // sandboxes, files, certificates or power cuts.
 var simulated = map[string]string{
-	"an acknowledged task is on a majority":              "not_found|not linearizable|has failed|panic",
+	"an acknowledged task is on a majority":              "not_found|not linearizable|differs between nodes|has failed|panic",
 	"an idempotency key makes one task":                  "has created",
 	"an unknown outcome is said to be unknown":           "nothing was done|not linearizable",
 	"a lost worker's tasks go to others":                 "still waits",
