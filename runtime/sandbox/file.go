@@ -132,10 +132,10 @@ func (h *handle) Seek(offset position, whence int) (position, wazerosys.Errno) {
 
 // Truncate implements File.
 func (h *handle) Truncate(size int64) wazerosys.Errno {
-	if errno := h.check(h.writes); errno != 0 {
+	if errno := h.check(true); errno != 0 {
 		return errno
 	}
-	if size < 0 {
+	if size < 0 || !h.writes {
 		return wazerosys.EINVAL
 	}
 	return h.files.resize(h.node, size)

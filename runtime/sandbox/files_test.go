@@ -170,6 +170,9 @@ func TestFiles_likeTheSystems(t *testing.T) {
 		}()
 		for range rapid.IntRange(1, 40).Draw(rt, "steps") {
 			s := drawStep(rt)
+			if s.what == "rename" && strings.HasSuffix(s.other, "/") && strings.HasPrefix(s.path, s.other) {
+				continue // it has two faults, and systems differ in which one they report
+			}
 			if got, want := s.on(ours, open), s.on(native, realOpen); got != want {
 				rt.Fatalf("%s %s %s flags %d at %d: %.100s, the system says %.100s", s.what, s.path, s.other, s.flags, s.at, got, want)
 			}
