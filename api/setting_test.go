@@ -155,6 +155,7 @@ func TestConnectionForms(t *testing.T) {
 		`{"host":"a/../b:1","port":3}`:                                                "",
 		`{"type":"aws","base_url":"http://a"}`:                                        "base_url",
 		`{"type":"aws","extra":{"endpoint_url":"http://a/b"}}`:                        "extra.endpoint_url: must be a URL without a path",
+		`{"type":"aws","extra":{"endpoint_url":"http://a/#key="}}`:                    "extra.endpoint_url: must be a URL without a path",
 		`{"type":"aws","extra":{"endpoint_url":"http://10.0.0.1"}}`:                   "extra.endpoint_url",
 		`{"type":"postgres"}`:                                                         "host: required",
 		`{"type":"postgres","host":"postgres://db"}`:                                  `use the field "uri"`,
