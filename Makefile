@@ -66,8 +66,12 @@ build: page programs wasm ## build bin/windrowd, bin/windrow and the examples in
 page: ## build the web UI if its sources have changed
 	@api/ui/build.sh
 
+.PHONY: python
+python: ## fetch Python's interpreter, which the programs embed
+	@runtime/language/python/core/fetch.sh
+
 .PHONY: programs
-programs:
+programs: python
 	@mkdir -p bin
 	$(GOBUILD) -o bin/windrowd ./cmd/node
 	$(GOBUILD) -o bin/windrow ./cmd/windrow
@@ -102,7 +106,7 @@ clean: ## delete all build results
 	rm -rf bin
 
 .PHONY: release
-release: page ## build archives, Debian packages, checksums and an SBOM in bin/release/; TARGETS="linux/amd64" selects systems
+release: python page ## build archives, Debian packages, checksums and an SBOM in bin/release/; TARGETS="linux/amd64" selects systems
 	@VERSION=$(VERSION) packaging/release.sh $(TARGETS)
 
 .PHONY: image
@@ -114,7 +118,7 @@ image: ## build the container image windrow:latest from bin/release/ (ENGINE=pod
 # One go test includes the module sdk, so that its packages are compiled once. It uses no cached results,
 # because Go does not know which files the programs that tests start have read.
 .PHONY: test
-test: page client ## run the tests of all Go modules, and print a summary; FULL=1 adds the examples and guides
+test: python page client ## run the tests of all Go modules, and print a summary; FULL=1 adds the examples and guides
 	@go build -o bin/test/summary ./internal/testsummary
 	@{ status=0; \
 		$(GOTEST) $(LONGEST) ./... github.com/windrow-dev/windrow/sdk/... || status=1; \
@@ -135,23 +139,23 @@ BESIDESANDBOXES := $(if $(filter 0,$(shell nice 2>/dev/null)),nice -n 7)
 LONG = WINDROW_LONG=1 go test -count 1 -v -timeout 3h
 
 .PHONY: long
-long: page ## run the long forms of all end-to-end tests (hours)
+long: python page ## run the long forms of all end-to-end tests (hours)
 	@$(LONG) -p 1 -skip TestMutants ./internal/e2e/...
 
 .PHONY: kills
-kills: page ## run the long forms of the tests that kill and stop processes
+kills: python page ## run the long forms of the tests that kill and stop processes
 	@$(LONG) -run 'Kill|TestDeadWorker|TestStoppedWorker|TestReplacedDisk' ./internal/e2e
 
 .PHONY: partitions
-partitions: page ## run the long forms of the tests that cut the network (needs root)
+partitions: python page ## run the long forms of the tests that cut the network (needs root)
 	@$(LONG) -run TestPartitioned ./internal/e2e
 
 .PHONY: power-cuts
-power-cuts: page ## run the long forms of the tests that cut the power of a disk (needs root)
+power-cuts: python page ## run the long forms of the tests that cut the power of a disk (needs root)
 	@$(LONG) -p 1 -run TestPowerLoss ./internal/e2e ./cluster/store
 
 .PHONY: mutants
-mutants: page ## break each promise on purpose, and check that its test notices; MUTANT selects some
+mutants: python page ## break each promise on purpose, and check that its test notices; MUTANT selects some
 	@$(LONG) -run '^TestMutants$$/$(MUTANT)' ./internal/e2e
 
 # Packages to test without the race detector. The nodes in end-to-end tests are
@@ -168,11 +172,11 @@ SEQUENTIAL := /bench/ /cmd/windrow /queue /workflow /cluster/command /cluster/ca
 LONGESTRACED := ./cluster/store ./runtime/host ./cluster ./api
 
 .PHONY: race
-race: compiler ## run all tests with the race detector (needs a C compiler)
+race: compiler python ## run all tests with the race detector (needs a C compiler)
 	@$(call race,$(UNRACED))
 
 .PHONY: race-short
-race-short: compiler ## run the short tests of concurrent packages with the race detector, like CI
+race-short: compiler python ## run the short tests of concurrent packages with the race detector, like CI
 	@$(call race,$(UNRACED) $(SEQUENTIAL),-short)
 
 # CI compiles for the race detector while other tests wait.
@@ -200,11 +204,11 @@ ui-test: page programs client ## test the web UI in a headless Chromium
 	@api/ui/test/run.sh
 
 .PHONY: ui-images
-ui-images: page ## take the screenshots in docs/images/
+ui-images: python page ## take the screenshots in docs/images/
 	@WINDROW_IMAGES=1 api/ui/test/run.sh
 
 .PHONY: airflow-examples
-airflow-examples: ## run Airflow's own example DAGs (needs pip)
+airflow-examples: python ## run Airflow's own example DAGs (needs pip)
 	@tmp=$$(mktemp -d); trap 'rm -rf "$$tmp"' EXIT; \
 	pip download --quiet --no-deps --dest "$$tmp" apache-airflow-core==$(AIRFLOW); \
 	python3 -m zipfile -e "$$tmp"/*.whl "$$tmp"; \
@@ -258,7 +262,7 @@ cross: ## build for other operating systems
 	done
 
 .PHONY: release-verify
-release-verify: page ## build TARGETS twice, and compare the results
+release-verify: python page ## build TARGETS twice, and compare the results
 	@VERSION=$(VERSION) packaging/release.sh -verify $(TARGETS)
 
 .PHONY: package-test
@@ -293,15 +297,19 @@ simulate: ## simulate a cluster with faults in virtual time, for SEEDS (100) see
 	@go test ./internal/simulation -count 1 -v -timeout 24h -args -seed $(or $(SEED),1) -seeds $(SEEDS) $(SIMFLAGS) | grep -v '^=== '
 
 .PHONY: chaos
-chaos: page ## send random requests and cause faults on a real cluster for CHAOSTIME (10m)
+chaos: python page ## send random requests and cause faults on a real cluster for CHAOSTIME (10m)
 	@WINDROW_CHAOS_SEED=$(SEED) WINDROW_CHAOS_TIME=$(CHAOSTIME) go test ./internal/chaos -run TestChaos -count 1 -v -timeout 3h
 
 .PHONY: isolation
-isolation: ## run ATTEMPTS (1000000) tasks in each language that leave marks for the next one
+isolation: python ## run ATTEMPTS (1000000) tasks in each language that leave marks for the next one
 	@go test ./runtime/host -run TestMarks -count 1 -v -timeout 24h -args -attempts $(ATTEMPTS)
 
+.PHONY: python-packages
+python-packages: python ## install common Python packages with compiled code, and use each in a task (needs pip)
+	@$(LONG) -run TestPackages ./internal/e2e/python
+
 .PHONY: drivers
-drivers: ## test the usual Go drivers in tasks, against real databases
+drivers: python ## test the usual Go drivers in tasks, against real databases
 	@WINDROW_TEST_DRIVERS=1 go test ./internal/e2e/... -run TestDrivers -count 1 -v -timeout 30m
 
 .PHONY: driver-suites
@@ -315,7 +323,7 @@ signin-test: ## sign in with a real Keycloak (needs Java and Maven, and download
 	@WINDROW_TEST_KEYCLOAK=$(CURDIR)/bin/keycloak/keycloak-$(KEYCLOAK) go test ./internal/e2e -run TestKeycloak -count 1 -v -timeout 20m
 
 .PHONY: upgrade
-upgrade: page ## test a rolling upgrade from UPGRADEFROM under load
+upgrade: python page ## test a rolling upgrade from UPGRADEFROM under load
 	@WINDROW_UPGRADE_FROM=$(UPGRADEFROM) WINDROW_UPGRADE_TASKS=20000 go test ./internal/chaos -run TestUpgrade -count 1 -v -timeout 30m
 
 .PHONY: bench
@@ -345,13 +353,8 @@ guests: ## build the test guests in internal/guests/wasm/ from C, Rust and WAT
 	internal/guests/build.sh
 
 .PHONY: runtimes
-runtimes: ## build the language runtimes from SOURCES and compare them with the committed ones
+runtimes: ## build the JavaScript runtime from SOURCES, and compare it with the committed one
 	SOURCES="$(SOURCES)" runtime/language/javascript/build.sh -verify
-	runtime/language/python/data.sh "$(SOURCES)"
-	@for name in python python-data; do \
-		zstd -qdc runtime/language/python/$$name.wasm.zst | cmp - runtime/language/python/build/$$name.wasm; \
-		echo "the build and the committed $$name.wasm are identical"; \
-	done
 
 .PHONY: wheelhouse
 wheelhouse: ## build the wheels in wheelhouse/, or only WHEELS, and compare them with the committed ones (needs micromamba and apt)

@@ -115,7 +115,7 @@ func TestBadCalls(t *testing.T) {
 		{`{"task":"etl.load","soft_timeout":"5m"}`, 400, "invalid_field", "less than timeout, 5m"},
 		{`{"task":"etl.load","cpu_timeout":"0s"}`, 400, "invalid_field", "cpu_timeout"},
 		{`{"task":"etl.load","expires":0}`, 400, "invalid_field", "would expire before it starts"},
-		{`{"task":"etl.load","memory":"1TiB"}`, 400, "invalid_field", "between 64KiB and 512MiB"},
+		{`{"task":"etl.load","memory":"1TiB"}`, 400, "invalid_field", "between 64KiB and 2048MiB"},
 		{`{"task":"etl.load","memory":1}`, 400, "invalid_field", "memory"},
 		{`{"task":"etl.load","result_ttl":0}`, 400, "invalid_field", "ignore_result"},
 		{`{"task":"etl.load","max_deliveries":0}`, 400, "invalid_field", "max_deliveries"},

@@ -5,7 +5,7 @@
 #   release.sh [OS/ARCH...]           build for these systems, by default for all
 #   release.sh -verify [OS/ARCH...]   build again from a fresh clone, and compare
 #
-# VERSION sets the version; the default comes from git. Needed: Go, git, GNU tar, and pip for the source of psycopg.
+# VERSION sets the version; the default comes from git. Needed: Go, Node.js, git, GNU tar, and pip for the source of psycopg.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -83,12 +83,15 @@ pack() {
 		--mtime="@$SOURCE_DATE_EPOCH" -C "$out/work" "$1" | gzip -9n >"$out/$1.tar.gz"
 }
 
-# lgpl_source writes the source of psycopg with Windrow's changes, as its license demands.
+# lgpl_source writes the source of the wheels of psycopg with Windrow's changes, as its license demands.
 lgpl_source() {
-	local name=windrow_${number}_lgpl-source python=runtime/language/python
+	local name=windrow_${number}_lgpl-source wheel=runtime/source/wheel file package release
 	mkdir -p "$out/work/$name"
-	$python/download.sh "$out/work/$name" 'psycopg*'
-	cp -r NOTICE $python/{README.md,build.sh,sources.sha256,libpq} $python/licenses/{gpl,lgpl}-3.0.txt "$out/work/$name"
+	for file in wheelhouse/psycopg*.whl; do
+		IFS=- read -r package release _ <<<"${file##*/}"
+		packaging/download.sh "$out/work/$name" "$package==$release"
+	done
+	cp -r NOTICE $wheel/{README.md,recipes,scripts} "$out/work/$name"
 	pack "$name"
 }
 
@@ -96,7 +99,7 @@ lgpl_source() {
 archive() {
 	local name=windrow_${number}_$1_$2
 	mkdir -p "$out/work/$name"
-	cp -r "$out/work/$1/$2"/* "$out/work/texts"/* "$out/work/$name"
+	cp -r "$out/work/$1/$2"/* "$out/work/texts"/* wheelhouse "$out/work/$name"
 	pack "$name"
 }
 
@@ -120,6 +123,7 @@ compare() {
 }
 
 number=$(package_version)
+runtime/language/python/core/fetch.sh
 rm -rf "$out"
 mkdir -p "$out/work"
 for target in "${targets[@]}"; do

@@ -109,6 +109,7 @@ const (
 	DefaultFailureTTL    = int64(7 * 24 * 3600e9) // for failed tasks, unless their result_ttl is set
 	DefaultDeadTTL       = int64(7 * 24 * 3600e9) // for the dead letters of a queue
 	DefaultMemory        = int64(64 << 20)
+	DefaultPythonMemory  = int64(512 << 20)
 )
 
 // DefaultSpec returns the options of a call that sets none.

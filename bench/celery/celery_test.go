@@ -126,7 +126,7 @@ func startWindrow(t *testing.T, db *testservice.Server) func(measure string) flo
 	}); err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{"app.py": string(app), "requirements.txt": "celery\n"} {
+	for name, text := range map[string]string{"app.py": string(app), "requirements.txt": "celery\npsycopg2\n"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -1,3 +1,6 @@
+# /// script
+# dependencies = ["psycopg2"]
+# ///
 """A task with one query. It connects each time; the host keeps the real connections."""
 
 import psycopg2

@@ -49,7 +49,7 @@ type Config struct {
 // Limits holds the limits that operators can change. A value of 0 stands for the default.
 type Limits struct {
 	Value       int64         // bytes of an input or a blob; 64 MiB by default
-	Memory      int64         // bytes of memory for an attempt; 512 MiB by default
+	Memory      int64         // bytes of memory for an attempt; 2 GiB by default
 	TaskTimeout time.Duration // timeout of an attempt; 24 h by default
 	Requests    int64         // bytes of all large requests in memory; 256 MiB by default
 }
@@ -58,7 +58,7 @@ const defaultTaskTimeout = 24 * time.Hour
 
 func (l *Limits) defaults() {
 	orDefault(&l.Value, 64<<20)
-	orDefault(&l.Memory, 512<<20)
+	orDefault(&l.Memory, 2<<30)
 	orDefault(&l.TaskTimeout, defaultTaskTimeout)
 	orDefault(&l.Requests, 256<<20)
 }

@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -27,7 +28,7 @@ func (d *taskDefaults) apply(c *wire.Call) {
 	}
 }
 
-func parseTaskDefaults(t *wire.ModuleTask, l *Limits) (*taskDefaults, error) {
+func parseTaskDefaults(t *wire.ModuleTask, language string, l *Limits) (*taskDefaults, error) {
 	d := &taskDefaults{onRetry: t.OnRetry, onFailure: t.OnFailure}
 	var err error
 	if len(t.Params) > 0 && string(t.Params) != "null" {
@@ -39,6 +40,10 @@ func parseTaskDefaults(t *wire.ModuleTask, l *Limits) (*taskDefaults, error) {
 		if d.defaults, err = parseDefaults(t.Defaults, l); err != nil {
 			return nil, fmt.Errorf("task %q: defaults: %w", t.Name, err)
 		}
+	}
+	if language == "python" {
+		d.defaults = cmp.Or(d.defaults, &wire.Call{})
+		d.defaults.Memory = cmp.Or(d.defaults.Memory, new(wire.Size(min(queue.DefaultPythonMemory, l.Memory))))
 	}
 	if *d == (taskDefaults{}) {
 		return nil, nil
@@ -96,7 +101,7 @@ func (s *Submitter) checkDeclarations(m *wire.Module) error {
 			return Refuse(wire.CodeInvalidModule, "task %q: network: %v", m.Tasks[i].Name, err)
 		}
 		size += len(m.Tasks[i].Description) + len(m.Tasks[i].Params) + len(m.Tasks[i].Defaults)
-		if _, err := parseTaskDefaults(&m.Tasks[i], &s.limits); err != nil {
+		if _, err := parseTaskDefaults(&m.Tasks[i], m.Language, &s.limits); err != nil {
 			return Refuse(wire.CodeInvalidModule, "%v", err)
 		}
 	}
@@ -125,7 +130,7 @@ func (s *Submitter) findTaskDefaults(in scope, module, task string, version uint
 	if m := in.upload.module(module, version); m != nil {
 		for i := range m.Tasks {
 			if m.Tasks[i].Name == task {
-				return parseTaskDefaults(&m.Tasks[i], &s.limits)
+				return parseTaskDefaults(&m.Tasks[i], m.Language, &s.limits)
 			}
 		}
 		return nil, nil
@@ -158,7 +163,7 @@ func (s *Submitter) loadTaskDefaults(d *command.Document, task string) (t *taskD
 			continue
 		}
 		cost += textCost * (len(x.Params) + len(x.Defaults))
-		if t, err = parseTaskDefaults(x, &s.limits); err != nil {
+		if t, err = parseTaskDefaults(x, doc.Language, &s.limits); err != nil {
 			// The rules were less strict when the module was uploaded.
 			s.log.Warn("task schema and defaults ignored: they are not valid", slog.String("module", d.Name), slog.Any("error", err))
 		}

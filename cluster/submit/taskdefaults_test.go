@@ -24,9 +24,21 @@ func TestParseTaskDefaults(t *testing.T) {
 		{``, `{"labels":{"":"a"}}`, `labels`},
 		{``, `[]`, `must be a call`},
 	} {
-		_, err := parseTaskDefaults(&wire.ModuleTask{Name: "send", Params: []byte(c.params), Defaults: []byte(c.defaults)}, &l)
+		_, err := parseTaskDefaults(&wire.ModuleTask{Name: "send", Params: []byte(c.params), Defaults: []byte(c.defaults)}, "", &l)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s %s: got %v, want %s", c.params, c.defaults, err, c.want)
+		}
+	}
+}
+
+func TestTaskDefaults_memoryOfPython(t *testing.T) {
+	for _, c := range []struct {
+		defaults   string
+		most, want int64
+	}{{"", 2 << 30, 512 << 20}, {`{"queue":"a"}`, 2 << 30, 512 << 20}, {`{"memory":"8MiB"}`, 2 << 30, 8 << 20}, {"", 100 << 20, 100 << 20}} {
+		d, err := parseTaskDefaults(&wire.ModuleTask{Defaults: []byte(c.defaults)}, "python", &Limits{Memory: c.most})
+		if err != nil || int64(*d.defaults.Memory) != c.want {
+			t.Errorf("%+v: got %+v, %v", c, d, err)
 		}
 	}
 }

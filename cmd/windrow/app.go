@@ -32,6 +32,9 @@ type app struct {
 	format    string
 	retryFor  time.Duration
 
+	// packages has the flags of the commands that install dependencies.
+	packages packageFlags
+
 	// loggedIn reports that token is that of windrow login.
 	loggedIn bool
 

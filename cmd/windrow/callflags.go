@@ -69,7 +69,7 @@ func (c *callFlags) add(cmd *cobra.Command) {
 	f.StringVar(&c.timeout, "timeout", "", "time limit of one attempt, a `DURATION` (default 5m)")
 	f.StringVar(&c.softTimeout, "soft-timeout", "", "ask the task to finish after this `DURATION`")
 	f.StringVar(&c.cpuTimeout, "cpu-timeout", "", "limit of the processor time of one attempt, a `DURATION`")
-	f.StringVar(&c.memory, "memory", "", "memory limit of one attempt, a `SIZE` (default 64MiB)")
+	f.StringVar(&c.memory, "memory", "", "memory limit of one attempt, a `SIZE` (default 64MiB, in Python 512MiB)")
 	f.IntVar(&c.retry, "retry", 0, "retry a failed attempt up to `N` times")
 	f.StringVar(&c.backoff, "retry-backoff", "", "delay before the first retry, a `DURATION` (default 1s)")
 	f.Float64Var(&c.factor, "retry-factor", 2, "factor by which the delay grows with each retry, a `NUMBER`")

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/spf13/cobra"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -36,6 +39,17 @@ type codeOptions struct {
 	buildIn string
 	// report packs Python code for `windrow import`, see source.Manifest.
 	report bool
+}
+
+// packageFlags says where the wheels of Python packages can come from.
+type packageFlags struct {
+	build []string
+	index string
+}
+
+func (p *packageFlags) add(cmd *cobra.Command) {
+	cmd.Flags().StringSliceVar(&p.build, "build", nil, "build the Python `PACKAGE` if it has no wheel, which runs its code on this machine; repeatable")
+	cmd.Flags().StringVar(&p.index, "wheel-index", "", "`URL` or path of more wheels: pyodide-lock.json, an index or a folder (WINDROW_WHEEL_INDEX)")
 }
 
 // openCode opens a Wasm file, or packs source code with its dependencies. A
@@ -63,7 +77,8 @@ func (a *app) openCode(ctx context.Context, path string, o codeOptions) (*code, 
 		}
 		return &code{Reader: f, path: path, close: func() { f.Close() }}, nil
 	}
-	script, err := project.Build(ctx, dir, project.Options{Entry: entry, Upgrade: o.upgrade, Report: o.report, Progress: a.note})
+	script, err := project.Build(ctx, dir, project.Options{Entry: entry, Upgrade: o.upgrade, Report: o.report, Progress: a.note,
+		Build: a.packages.build, WheelIndex: cmp.Or(a.packages.index, os.Getenv("WINDROW_WHEEL_INDEX"))})
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -124,11 +139,7 @@ func (a *app) pushCode(ctx context.Context, client *windrow.Client, c *code, nam
 		return client.PushModule(ctx, name, c, options...)
 	}
 	slow := time.AfterFunc(patience, func() {
-		if c.script.Runtime == "" {
-			a.note("the node is importing the code. This takes longer with large packages, and for the first module in a language")
-			return
-		}
-		a.note("the node is loading the code. The first module with numpy or pandas takes up to a minute longer than others")
+		a.note("the node is importing the code. This takes longer with large packages, and for the first module in a language")
 	})
 	m, created, err := client.PushModule(ctx, name, c, options...)
 	slow.Stop()
@@ -137,11 +148,6 @@ func (a *app) pushCode(ctx context.Context, client *windrow.Client, c *code, nam
 	}
 	if err != nil {
 		return nil, false, err
-	}
-	for _, missing := range c.script.Compiled {
-		if missing.Advice != "" {
-			a.note(missing.String())
-		}
 	}
 	for _, warning := range m.Warnings {
 		a.note(c.script.LocalPaths(warning))

@@ -72,6 +72,7 @@ file as its argument. After an error, the command waits for the next change. Wit
 	cmd.Flags().BoolVar(&once, "once", false, "build, upload and run once")
 	a.addCallFlags(cmd, &flags)
 	addAwaitFlags(cmd, &d.logs, &d.raw)
+	a.packages.add(cmd)
 	return cmd
 }
 

@@ -69,7 +69,7 @@ windrow push.`,
 }
 
 func (a *app) importKind(kind, argument, short, example, long string) *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:     kind + " " + argument,
 		Short:   short,
 		Long:    long,
@@ -90,6 +90,8 @@ func (a *app) importKind(kind, argument, short, example, long string) *cobra.Com
 			return err
 		},
 	}
+	a.packages.add(cmd)
+	return cmd
 }
 
 // text returns the report for people.

@@ -148,7 +148,6 @@ type sourceInspection struct {
 	Size     int            `json:"size"`
 	Kind     string         `json:"kind"`
 	Language string         `json:"language"`
-	Runtime  string         `json:"runtime,omitempty"`
 	Entry    string         `json:"entry"`
 	Files    []archive.File `json:"files"`
 }
@@ -159,14 +158,13 @@ func (a *app) inspectSource(name string, b []byte) error {
 	if err != nil {
 		return &rejected{err}
 	}
-	v := &sourceInspection{Name: name, Digest: module.Digest(b), Size: len(b), Kind: "script", Language: m.Language, Runtime: m.Runtime, Entry: m.Entry}
+	v := &sourceInspection{Name: name, Digest: module.Digest(b), Size: len(b), Kind: "script", Language: m.Language, Entry: m.Entry}
 	if v.Files, err = archive.Files(b); err != nil {
 		return &rejected{err}
 	}
 	return a.show(v, func(f *fields) {
 		f.add("Name", v.Name)
 		f.add("Kind", v.Kind+", "+v.Language)
-		f.add("Runtime", v.Runtime)
 		f.add("Digest", v.Digest)
 		f.add("Size", size(int64(v.Size)))
 		f.add("Entry", v.Entry)

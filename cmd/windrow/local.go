@@ -132,7 +132,7 @@ func (a *app) localModule(ctx context.Context, file, name string, o codeOptions)
 	}
 	m = host.Module{Digest: module.Digest(b), Path: file, Name: name}
 	if c.script != nil {
-		m.Kind, m.Language = host.KindScript, c.script.RuntimeName()
+		m.Kind, m.Language = host.KindScript, c.script.Language
 		m.Path, err = writeTemporary(b)
 		return m, c.script, err
 	}
@@ -230,6 +230,8 @@ func (l *localRun) attempt(ctx context.Context, h *host.Host, m host.Module) (*h
 	}
 	if memory != nil {
 		at.MemoryLimit = int64(*memory)
+	} else if m.Language == "python" {
+		at.MemoryLimit = queue.DefaultPythonMemory
 	}
 	var err error
 	at.Input, err = localInput(m.Kind, &l.call)

@@ -45,6 +45,7 @@ the bytes nor --argv have changed, no new version is created.`,
 		},
 	}
 	p.flags(cmd)
+	a.packages.add(cmd)
 	return cmd
 }
 
@@ -106,7 +107,6 @@ func (a *app) moduleFields(f *fields, m *wire.Module) {
 	f.add("Kind", m.Kind)
 	if m.Kind == "script" {
 		f.add("Language", m.Language)
-		f.add("Runtime", m.Runtime)
 	}
 	f.add("Digest", m.Digest)
 	f.add("Size", size(m.Size))

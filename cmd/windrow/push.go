@@ -41,8 +41,9 @@ function price in job.py becomes the task job.price.
 
 A Python file can import the files beside it. Its dependencies come from the block
 "# /// script" at its top, those of a folder from requirements.txt or pyproject.toml.
-They are installed with your uv or pip. A folder with a program in Go is compiled first.
-So is one with a build.sh, if you add --run-build-script.
+They are installed with your uv or pip, as wheels for WebAssembly. None of their code
+runs on this machine, unless you name a package with --build. A folder with a program
+in Go is compiled first. So is one with a build.sh, if you add --run-build-script.
 
 A name such as proj.celery:app is a Celery application in the current folder, as for
 "celery -A". The module has the name of its top package.`,
@@ -55,6 +56,7 @@ A name such as proj.celery:app is a Celery application in the current folder, as
 	}
 	cmd.Flags().StringVar(&p.name, "name", "", "`NAME` of the module (default that of the file or folder)")
 	p.flags(cmd)
+	a.packages.add(cmd)
 	return cmd
 }
 

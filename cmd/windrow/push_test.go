@@ -58,7 +58,7 @@ func TestScriptRefused_showsTraceback(t *testing.T) {
 	if want := "cannot load job.py: ModuleNotFoundError: No module named 'scipy'"; code != exitRefused || text != want {
 		t.Errorf("got %d, %s", code, text)
 	}
-	if got := strings.Join(next, "\n"); !strings.HasPrefix(got, "Traceback (most recent call last):\n  File \"job.py\", line 1\nscipy needs compiled code") {
+	if got := strings.Join(next, "\n"); !strings.HasPrefix(got, "Traceback (most recent call last):\n  File \"job.py\", line 1\nif scipy is a package") {
 		t.Errorf("got %s", got)
 	}
 }

@@ -18,7 +18,7 @@ func wheelCommand(a *app) *cobra.Command {
 		Use:   "build PACKAGE",
 		Short: "Build a wheel from a source archive",
 		Long: `Build a Python package for WebAssembly, keep the wheel in your cache, and print its path.
-PACKAGE is a requirement, or the path of a source archive.
+PACKAGE is a requirement, or the path of a source archive. windrow push then uses the wheel.
 
 The build runs the package's code on this machine, outside any sandbox. It needs Linux,
 and micromamba, mamba or conda, with which it installs its compilers in your cache.`,

@@ -20,17 +20,18 @@ func (n *Node) installBuiltin(ctx context.Context, task string) (known bool, err
 	if !builtin.Has(task) {
 		return false, nil
 	}
-	if d, ok := n.server.Document(command.KindModule, "", queue.Builtin, 0); ok && d.Attributes.Slots >= builtin.Read().Revision {
+	driver, revision := builtin.Driver()
+	if d, ok := n.server.Document(command.KindModule, "", queue.Builtin, 0); ok && d.Attributes.Slots >= revision {
 		return true, nil
 	}
-	if err := n.putBuiltin(ctx); err != nil {
+	if err := n.putBuiltin(ctx, driver, revision); err != nil {
 		return true, fmt.Errorf("store the built-in tasks: %w", err)
 	}
 	return true, nil
 }
 
-func (n *Node) putBuiltin(ctx context.Context) error {
-	archive, err := builtin.Archive()
+func (n *Node) putBuiltin(ctx context.Context, driver string, revision uint32) error {
+	archive, err := builtin.Archive(driver)
 	if err != nil {
 		return err
 	}
@@ -38,7 +39,7 @@ func (n *Node) putBuiltin(ctx context.Context) error {
 	if _, _, err := n.server.Put(ctx, bytes.NewReader(archive), info.Digest); err != nil {
 		return err
 	}
-	put := &command.PutDocument{Kind: command.KindModule, Name: queue.Builtin, Digest: info.Digest, Attributes: command.Attributes{Slots: builtin.Read().Revision}}
+	put := &command.PutDocument{Kind: command.KindModule, Name: queue.Builtin, Digest: info.Digest, Attributes: command.Attributes{Slots: revision}}
 	if put.Body, err = json.Marshal(&info); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -14,7 +15,6 @@ import (
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/internal/node/backups"
 	"github.com/windrow-dev/windrow/internal/tracing"
-	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/module"
 )
 
@@ -158,17 +158,9 @@ func (c *Config) Check() error {
 	return errors.Join(faults...)
 }
 
-// concurrencyLimit is the limit for raising the worker's concurrency while it runs. If
-// the memory is limited, its attempts must fit into it.
+// concurrencyLimit is the limit for raising the worker's concurrency while it runs.
 func (c *Config) concurrencyLimit() int {
-	limit := c.MaxConcurrency
-	if limit == 0 {
-		limit = 4 * c.Concurrency
-	}
-	if c.Memory > 0 {
-		limit = min(limit, int(c.Memory/host.Reserve))
-	}
-	return max(limit, c.Concurrency)
+	return max(cmp.Or(c.MaxConcurrency, 4*c.Concurrency), c.Concurrency)
 }
 
 // moduleLimits returns the limits of modules.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/api/nodes"
+	"github.com/windrow-dev/windrow/internal/node/resources"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/builtin"
 	"github.com/windrow-dev/windrow/runtime/host"
@@ -52,7 +53,7 @@ func (n *Node) beginHost(context.Context) error {
 		}
 		h, err := host.New(host.Config{
 			Executable: cmp.Or(n.parts.SandboxProgram, program), SandboxArgs: []string{self.RunArg}, CompileArgs: []string{self.CompileArg},
-			CacheDir: n.folder.Path("compiled"), Concurrency: n.cfg.Concurrency, Memory: n.cfg.Memory,
+			CacheDir: n.folder.Path("compiled"), Concurrency: n.cfg.Concurrency, Memory: cmp.Or(n.cfg.Memory, resources.TotalMemory(os.DirFS("/"))/2),
 			HandBack: handBack, CompileLimits: n.cfg.ModuleLimits, CheckDisk: n.disk.CheckSpace, Logger: n.log, ShareCode: n.parts.ShareCode,
 		})
 		opened <- openedHost{h, err}
@@ -99,7 +100,7 @@ func (n *Node) prepareLanguages(context.Context) error {
 		return nil
 	}
 	n.run(func() {
-		for _, name := range language.Common() {
+		for _, name := range language.Names() {
 			err := n.host.PrepareLanguage(context.Background(), name) // it ends when the host closes
 			if errors.Is(err, host.ErrClosed) {
 				return

@@ -13,11 +13,12 @@ archives=(bin/release/windrow_*_linux_"$arch".tar.gz)
 
 context=$(mktemp -d)
 trap 'rm -rf "$context"' EXIT
-mkdir -p "$context"/{data,files/usr/bin,files/usr/share/doc,files/etc/ssl/certs}
+mkdir -p "$context"/{data,files/usr/bin,files/usr/share/{doc,windrow},files/etc/ssl/certs}
 tar -xzf "${archives[0]}" -C "$context"
 release=$(echo "$context"/windrow_*)
 mv "$release"/{windrowd,windrow} "$context/files/usr/bin"
 mv "$release/licenses" "$context/files/usr/share/doc/windrow"
+mv "$release/wheelhouse" "$context/files/usr/share/windrow"
 rm -r "$release"
 go run ./packaging/container/roots >"$context/files/etc/ssl/certs/ca-certificates.crt"
 "${ENGINE:-docker}" build --quiet --platform "linux/$arch" --file packaging/container/Dockerfile --tag "${IMAGE:-windrow:latest}" "$context"

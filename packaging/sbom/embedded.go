@@ -16,7 +16,7 @@ import (
 // that build these parts.
 func embeddedParts(root string) ([]component, error) {
 	var all []component
-	for _, read := range []func(string) ([]component, error){pythonParts, rustParts, javascriptParts, shellParts, wheelParts, webParts} {
+	for _, read := range []func(string) ([]component, error){pythonParts, wheelhouseParts, javascriptParts, shellParts, wheelParts, webParts} {
 		parts, err := read(root)
 		if err != nil {
 			return nil, err
@@ -26,86 +26,63 @@ func embeddedParts(root string) ([]component, error) {
 	return all, nil
 }
 
-// sourceArchive matches a line of a file with checksums, such as
-// "<sha256>  numpy-2.2.6.tar.gz" or "<sha256>  xz-utils_5.4.1.orig.tar.xz".
-var sourceArchive = regexp.MustCompile(`(?m)^([0-9a-f]{64})  (.+?)[-_]v?([0-9][^-_]*?)(-[0-9]+_all\.deb|-py[23].*|(\.orig)?\.tar\..*)$`)
+// pyodideVersion matches the version of the npm package in its lock file.
+var pyodideVersion = regexp.MustCompile(`"node_modules/pyodide": \{\s+"version": "([^"]+)"`)
 
-// upstreams contains the CPE names of source packages from Debian, for which scanners know no
-// purl.
-var upstreams = map[string]string{
-	"bzip2": "bzip:bzip2", "postgresql-18": "postgresql:postgresql", "python3.13": "python:python",
-	"sqlite3": "sqlite:sqlite", "xz-utils": "tukaani:xz", "zlib": "zlib:zlib", "wasi-libc": "",
+// inPyodide lists the larger parts of one version of Pyodide's core, with their CPE names. They are what the interpreter reports.
+var inPyodide = map[string][]struct{ name, version, cpe, license string }{
+	"314.0.8": {
+		{"python", "3.14.2", "python:python", "PSF-2.0"},
+		{"emscripten", "5.0.3", "emscripten:emscripten", "MIT"},
+		{"sqlite3", "3.39.0", "sqlite:sqlite", "blessing"},
+		{"zlib", "1.3.1", "zlib:zlib", "Zlib"},
+		{"bzip2", "1.0.6", "bzip:bzip2", "bzip2-1.0.6"},
+		{"xz-utils", "5.2.2", "tukaani:xz", "LicenseRef-public-domain"},
+		{"zstd", "1.5.7", "facebook:zstandard", "BSD-3-Clause"},
+		{"expat", "2.7.3", "libexpat_project:libexpat", "MIT"},
+	},
 }
-
-// archiveLicenses repeats runtime/language/python/licenses/README.md, because the archives are not in the repository.
-var archiveLicenses = map[string]string{
-	"annotated_types": "MIT", "bzip2": "bzip2-1.0.6", "numpy": "BSD-3-Clause", "pandas": "BSD-3-Clause", "postgresql-18": "PostgreSQL",
-	"psycopg": "LGPL-3.0-only", "psycopg2": "LGPL-3.0-or-later", "psycopg_c": "LGPL-3.0-only", "pydantic": "MIT", "pydantic_core": "MIT",
-	"python3.13": "PSF-2.0", "python_dateutil": "Apache-2.0 OR BSD-3-Clause", "pytz": "MIT", "six": "MIT", "sqlite3": "blessing",
-	"typing_extensions": "PSF-2.0", "typing_inspection": "MIT", "tzdata": "Apache-2.0", "wasi-libc": "MIT AND BSD-2-Clause AND CC0-1.0",
-	"xz-utils": "LicenseRef-public-domain", "zlib": "Zlib",
-}
-
-// buildOnly lists archives that only the build needs.
-var buildOnly = map[string]bool{"cython": true}
 
 func pythonParts(root string) ([]component, error) {
-	var parts []component
-	for _, name := range []string{"sources.sha256", "data/sources.sha256"} {
-		text, err := os.ReadFile(filepath.Join(root, "runtime/language/python", name))
-		if err != nil {
-			return nil, err
-		}
-		found := sourceArchive.FindAllStringSubmatch(string(text), -1)
-		if lines := strings.Count(string(text), "\n"); len(found) != lines {
-			return nil, fmt.Errorf("%s: understood only %d of %d lines", name, len(found), lines)
-		}
-		for _, m := range found {
-			if buildOnly[m[2]] {
-				continue
-			}
-			expression, ok := archiveLicenses[m[2]]
-			if !ok {
-				return nil, fmt.Errorf("the license of %s is unknown: add it to archiveLicenses", m[2])
-			}
-			parts = append(parts, archivePart(m[2], m[3], m[1]).under(expression))
-		}
-	}
-	return parts, nil
-}
-
-func archivePart(name, version, digest string) component {
-	prefix := "pkg:pypi/"
-	upstream, fromDebian := upstreams[name]
-	if fromDebian {
-		prefix = "pkg:generic/"
-		if _, later, repacked := strings.Cut(version, "+really"); repacked {
-			version = later
-		}
-	}
-	c := library(prefix, strings.ReplaceAll(name, "_", "-"), version)
-	if upstream != "" {
-		c.CPE = "cpe:2.3:a:" + upstream + ":" + version + ":*:*:*:*:*:*:*"
-	}
-	c.Hashes = []hash{{Algorithm: "SHA-256", Content: digest}}
-	return c
-}
-
-var rustPackage = regexp.MustCompile(`(?m)^(\S+) (\d\S+) - (.+)$`)
-
-// rustParts lists the packages in the compiled part of pydantic, which archivePart lists itself.
-func rustParts(root string) ([]component, error) {
-	text, err := os.ReadFile(filepath.Join(root, "runtime/language/python/licenses/pydantic-core.txt"))
+	text, err := os.ReadFile(filepath.Join(root, "runtime/language/python/core/package-lock.json"))
 	if err != nil {
 		return nil, err
 	}
-	var parts []component
-	for _, m := range rustPackage.FindAllStringSubmatch(string(text), -1) {
-		if m[1] != "pydantic-core" {
-			parts = append(parts, library("pkg:cargo/", m[1], m[2]).under(m[3]))
-		}
+	m := pyodideVersion.FindSubmatch(text)
+	if m == nil || inPyodide[string(m[1])] == nil {
+		return nil, errors.New("the version of Pyodide has changed: update inPyodide")
+	}
+	parts := []component{library("pkg:npm/", "pyodide", string(m[1])).under("MPL-2.0")}
+	for _, p := range inPyodide[string(m[1])] {
+		c := library("pkg:generic/", p.name, p.version).under(p.license)
+		c.CPE = "cpe:2.3:a:" + p.cpe + ":" + p.version + ":*:*:*:*:*:*:*"
+		parts = append(parts, c)
 	}
 	return parts, nil
+}
+
+// licenseExpression matches the license in the metadata of a wheel.
+var licenseExpression = regexp.MustCompile(`(?m)^License-Expression: (.+)$`)
+
+// wheelLicenses has the licenses of the wheels whose metadata has no expression.
+var wheelLicenses = map[string]string{"psycopg2": "LGPL-3.0-or-later", "pyyaml": "MIT", "bcrypt": "Apache-2.0", "nh3": "MIT", "lxml": "BSD-3-Clause",
+	"pandas": "BSD-3-Clause"}
+
+// wheelhouseParts lists the wheels beside the programs. Each one names what is linked into it.
+func wheelhouseParts(root string) (parts []component, err error) {
+	err = eachWheel(root, "wheelhouse/*.whl", func(name, version string, info fs.FS) error {
+		text, err := fs.ReadFile(info, "METADATA")
+		expression := wheelLicenses[name]
+		if m := licenseExpression.FindSubmatch(text); m != nil {
+			expression = strings.TrimSpace(string(m[1]))
+		}
+		if err == nil && expression == "" {
+			err = errors.New("its license is unknown: add it to wheelLicenses")
+		}
+		parts = append(parts, library("pkg:pypi/", strings.ReplaceAll(name, "_", "-"), version).under(expression))
+		return err
+	})
+	return parts, err
 }
 
 var quickJSVersion = regexp.MustCompile(`(?m)^version=(\S+)$`)
@@ -145,9 +122,9 @@ func shellParts(root string) ([]component, error) {
 // wheels matches the Python packages of the built-in tasks.
 const wheels = "runtime/builtin/tasks/*.whl"
 
-// eachWheel calls do with the name, the version and the folder of licenses of each package of the built-in tasks.
-func eachWheel(root string, do func(name, version string, info fs.FS) error) error {
-	files, err := filepath.Glob(filepath.Join(root, wheels))
+// eachWheel calls do with the name, the version and the folder of metadata of each wheel that matches a pattern.
+func eachWheel(root, pattern string, do func(name, version string, info fs.FS) error) error {
+	files, err := filepath.Glob(filepath.Join(root, pattern))
 	if err != nil {
 		return err
 	}
@@ -158,7 +135,7 @@ func eachWheel(root string, do func(name, version string, info fs.FS) error) err
 		if err != nil {
 			return err
 		}
-		info, err := fs.Sub(wheel, name+"-"+version+".dist-info/licenses")
+		info, err := fs.Sub(wheel, name+"-"+version+".dist-info")
 		if err == nil {
 			err = do(name, version, info)
 		}
@@ -169,9 +146,14 @@ func eachWheel(root string, do func(name, version string, info fs.FS) error) err
 	return nil
 }
 
+func licensesIn(info fs.FS) fs.FS {
+	licenses, _ := fs.Sub(info, "licenses") // the name is valid
+	return licenses
+}
+
 func wheelParts(root string) (parts []component, err error) {
-	err = eachWheel(root, func(name, version string, info fs.FS) error {
-		expression, err := identify(info)
+	err = eachWheel(root, wheels, func(name, version string, info fs.FS) error {
+		expression, err := identify(licensesIn(info))
 		parts = append(parts, library("pkg:pypi/", name, version).under(expression))
 		return err
 	})

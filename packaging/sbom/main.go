@@ -60,5 +60,7 @@ func run(args []string, stderr io.Writer) error {
 	if *licenses == "" {
 		return nil
 	}
-	return eachWheel(".", func(name, _ string, info fs.FS) error { return copyTexts(info, filepath.Join(*licenses, name)) })
+	return eachWheel(".", wheels, func(name, _ string, info fs.FS) error {
+		return copyTexts(licensesIn(info), filepath.Join(*licenses, name))
+	})
 }

@@ -43,14 +43,11 @@ func TestRun_listsEverything(t *testing.T) {
 		}
 		found[name] = true
 	}
-	for _, part := range append(webImports(t), "golang/stdlib", "golang/mvdan.cc/sh/v3", "generic/python3.13", "generic/quickjs", "generic/zlib",
-		"pypi/numpy", "pypi/psycopg2", "pypi/pydantic-core", "pypi/pymysql", "cargo/pyo3", "npm/%40floating-ui/dom", "npm/%40dagrejs/graphlib") {
+	for _, part := range append(webImports(t), "golang/stdlib", "golang/mvdan.cc/sh/v3", "generic/python", "npm/pyodide", "generic/quickjs", "generic/zlib",
+		"pypi/numpy", "pypi/psycopg2", "pypi/pymysql", "npm/%40floating-ui/dom", "npm/%40dagrejs/graphlib") {
 		if !found[part] {
 			t.Errorf("%s is missing", part)
 		}
-	}
-	if found["pypi/cython"] {
-		t.Error("cython is listed, but only the build needs it")
 	}
 }
 
@@ -77,7 +74,7 @@ func webImports(t *testing.T) (names []string) {
 // TestEmbeddedParts_coverAllEmbeddedFiles fails if the repository has a runtime or a package that embeddedParts does not read.
 func TestEmbeddedParts_coverAllEmbeddedFiles(t *testing.T) {
 	t.Chdir(filepath.Join("..", ".."))
-	known := regexp.MustCompile(`^runtime/(builtin/(bash\.wasm\.zst|tasks/[^/]+\.whl)|language/\w+/(javascript|python|python-data)\.wasm\.zst)$`)
+	known := regexp.MustCompile(`^runtime/(builtin/(bash\.wasm\.zst|tasks/[^/]+\.whl)|language/(javascript/javascript\.wasm\.zst|python/core/dist/.+))$`)
 	foreign := regexp.MustCompile(`\.(wasm|zst|whl|zip|gz|min\.js|woff2)$`)
 	out, err := exec.Command("go", "list", "-deps", "-f", `{{range .EmbedFiles}}{{$.ImportPath}}/{{.}} {{end}}`, "./cmd/...").Output()
 	if err != nil {

@@ -3,6 +3,7 @@
 package builtin
 
 import (
+	"archive/zip"
 	"bytes"
 	"crypto/sha256"
 	"embed"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/source"
+	"github.com/windrow-dev/windrow/runtime/source/wheel"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -53,16 +55,37 @@ func Has(task string) bool {
 // entry is the Python module that contains the tasks.
 const entry = "builtin"
 
-// Archive returns the source archive of the module.
-func Archive() ([]byte, error) {
+// Archive returns the source archive of the module. driver is the wheel of psycopg2, or "" if this node has none. It is not part of the
+// program, so that users can replace it, as its license demands.
+func Archive(driver string) ([]byte, error) {
 	files, err := fs.Sub(tasks, "tasks")
 	if err != nil {
 		return nil, err
 	}
+	all := []fs.FS{files}
+	if driver != "" {
+		packed, err := zip.OpenReader(driver)
+		if err != nil {
+			return nil, err
+		}
+		defer func() { _ = packed.Close() }() // it was only read
+		all = append(all, packed)
+	}
 	var b bytes.Buffer
-	err = source.WriteFS(&b, source.Manifest{Language: "python", Entry: entry}, files)
+	err = source.WriteFS(&b, source.Manifest{Language: "python", Entry: entry}, all...)
 	return b.Bytes(), err
 }
+
+// Driver returns the wheel of psycopg2 in the wheelhouse of this program, or "". It also returns the revision of the module, which
+// is higher with the wheel. So a node that has it repairs the module that another one has stored.
+var Driver = sync.OnceValues(func() (path string, revision uint32) {
+	for _, f := range (wheel.Store{Wheelhouse: wheel.DefaultStore().Wheelhouse}).List() {
+		if f.Name == "psycopg2" {
+			return f.Path, 2*Read().Revision + 1
+		}
+	}
+	return "", 2 * Read().Revision
+})
 
 // Document returns the description of the module that a cluster stores.
 func Document(archive []byte) wire.Module {

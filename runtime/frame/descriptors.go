@@ -1,7 +1,10 @@
 package frame
 
 import (
+	"bytes"
+	"encoding/binary"
 	"slices"
+	"strconv"
 	"time"
 )
 
@@ -9,7 +12,7 @@ import (
 const CompileCPU = time.Minute
 
 // CompileCPUTimes returns how many times the usual processor time a compile child with
-// these arguments gets. The runtime python-data needs more than a minute on slow machines.
+// these arguments gets. A language runtime can need more than a minute on slow machines.
 func CompileCPUTimes(args []string) int {
 	if slices.Contains(args, ArgLanguage) {
 		return 10
@@ -25,6 +28,32 @@ const ArgLimits = "limits="
 // child then also writes the file InitialFile.
 const ArgLanguage = "language"
 
+// ArgLibrary tells a compile child that its input is a pair of a language runtime's SymbolsFile and
+// a library for it. The child then also writes the file LibraryFile.
+const ArgLibrary = "library"
+
+// pairMark begins a pair of files.
+const pairMark = "pair"
+
+// BeginPair returns the start of an input for a compile child that consists of two files. The second one follows it.
+func BeginPair(first []byte) []byte {
+	return append(binary.LittleEndian.AppendUint32([]byte(pairMark), uint32(len(first))), first...)
+}
+
+// CutPair returns the files of a pair.
+func CutPair(b []byte) (first, second []byte, ok bool) {
+	b, ok = bytes.CutPrefix(b, []byte(pairMark))
+	if !ok || len(b) < 4 || uint64(binary.LittleEndian.Uint32(b)) > uint64(len(b)-4) {
+		return nil, nil, false
+	}
+	n := 4 + int(binary.LittleEndian.Uint32(b))
+	return b[4:n], b[n:], true
+}
+
+// OfLibrary returns the name that ModuleFile or CodeFile of a library has in the directory of a run child.
+// Libraries are numbered from 0.
+func OfLibrary(number int, file string) string { return strconv.Itoa(number) + "." + file }
+
 // Files that a compile child writes beside the compiled code.
 const (
 	// ModuleFile contains the module without code. A run child loads it instead of
@@ -36,6 +65,10 @@ const (
 	// CodeFile contains only the compiled code, if it is large, so that run children can
 	// map it. It begins at the start of a page.
 	CodeFile = "code"
+	// SymbolsFile lists what a language runtime offers to libraries, if it can have some.
+	SymbolsFile = "symbols"
+	// LibraryFile contains what the guest reads instead of a library's own file.
+	LibraryFile = "library"
 )
 
 // File descriptors of a run child.

@@ -33,7 +33,7 @@ const (
 	ImagePage = 4096
 	// MaxParts limits the parts of an image. Each one is a mapping of the child.
 	MaxParts   = 8192
-	maxGlobals = 1024
+	maxGlobals = 4096
 	maxImage   = 4 << 30
 )
 

@@ -17,15 +17,16 @@ import (
 
 // imageBuild creates an image in a sandbox that does nothing else.
 type imageBuild struct {
-	code    string         // directory with the compiled language runtime
-	from    []*storedImage // images to start from
-	archive *os.File       // files for the guest
-	dir     string         // directory for the new image
-	within  time.Duration  // time limit
-	cpu     time.Duration  // limit of the processor time; 0 for none
-	silent  bool           // the image has no manifest
-	env     *Environment   // for the import
-	key     *imageKey      // nil unless env has secrets
+	libraries []string       // names of the directories of the libraries in code
+	code      string         // directory with the compiled language runtime
+	from      []*storedImage // images to start from
+	archive   *os.File       // files for the guest
+	dir       string         // directory for the new image
+	within    time.Duration  // time limit
+	cpu       time.Duration  // limit of the processor time; 0 for none
+	silent    bool           // the image has no manifest
+	env       *Environment   // for the import
+	key       *imageKey      // nil unless env has secrets
 }
 
 const (
@@ -35,7 +36,9 @@ const (
 	importCPU    = time.Minute
 	// importSlack is the address space for the new image and its archive, beside
 	// that of an attempt.
-	importSlack = mapSlack + 2*MaxMemoryLimit
+	importSlack = mapSlack + 2*maxImport
+	// maxImport limits the memory of an import, and so the size of an image, in bytes.
+	maxImport = 512 << 20
 )
 
 // script returns the image of a script module, and creates it first if needed.
@@ -49,10 +52,10 @@ func (c *compiler) script(ctx context.Context, m Module) (*language, *storedImag
 		return nil, nil, err
 	}
 	use := c.images.use(dir)
-	image, err := openEncrypted(dir, l.base.id, c.keyFor(&m))
+	linked, image, err := c.openScript(l, &m, dir)
 	if err != nil {
 		if err = c.once(ctx, dir, func() error { return c.importScript(l, m, dir) }); err == nil {
-			image, err = openEncrypted(dir, l.base.id, c.keyFor(&m))
+			linked, image, err = c.openScript(l, &m, dir)
 		}
 	}
 	if err != nil {
@@ -60,12 +63,25 @@ func (c *compiler) script(ctx context.Context, m Module) (*language, *storedImag
 		return nil, nil, err
 	}
 	image.use = use
+	return linked, image, nil
+}
+
+// openScript opens the image of a script module, and returns the language runtime with its libraries.
+func (c *compiler) openScript(l *language, m *Module, dir string) (*language, *storedImage, error) {
+	image, err := openEncrypted(dir, l.base.id, c.keyFor(m))
+	if err != nil {
+		return nil, nil, err
+	}
+	if l, err = c.withLibraries(l, image.libraries); err != nil {
+		image.close()
+		return nil, nil, err
+	}
 	return l, image, nil
 }
 
 // importScript creates the image of a script module when it is its turn.
 func (c *compiler) importScript(l *language, m Module, dir string) error {
-	if image, err := openEncrypted(dir, l.base.id, c.keyFor(&m)); err == nil {
+	if _, image, err := c.openScript(l, &m, dir); err == nil {
 		image.close()
 		return nil
 	}
@@ -77,12 +93,6 @@ func (c *compiler) importScript(l *language, m Module, dir string) error {
 		return err
 	}
 	defer release()
-	select {
-	case c.imports <- struct{}{}:
-		defer func() { <-c.imports }()
-	case <-c.ctx.Done():
-		return ErrClosed
-	}
 	if !c.wanted(dir) {
 		return errUnwanted
 	}
@@ -107,12 +117,31 @@ func (c *compiler) createImage(l *language, m Module, dir string) error {
 		return fmt.Errorf("import a module: %w", err)
 	}
 	defer os.RemoveAll(tmp) //nolint:errcheck // a complete image has moved away; sweepCache deletes the rest
-	b := &imageBuild{code: l.dir, from: []*storedImage{l.base}, archive: archive, dir: filepath.Join(tmp, "image"), within: c.h.cfg.importWithin, cpu: importCPU}
+	b := &imageBuild{from: []*storedImage{l.base}, archive: archive, dir: filepath.Join(tmp, "image"), within: c.h.cfg.importWithin, cpu: importCPU}
+	if l.symbols != "" {
+		if b.archive, b.libraries, err = c.unpack(l, archive, tmp); err != nil {
+			return err
+		}
+		defer b.archive.Close()
+	}
+	if l, err = c.withLibraries(l, b.libraries); err != nil {
+		return err
+	}
+	select { // only now, because compiling libraries can take minutes
+	case c.imports <- struct{}{}:
+		defer func() { <-c.imports }()
+	case <-c.ctx.Done():
+		return ErrClosed
+	}
+	if !c.wanted(dir) {
+		return errUnwanted
+	}
+	b.code = l.dir
 	b.env, b.key = m.Env, c.keyFor(&m)
 	if err := os.Mkdir(b.dir, 0o700); err != nil {
 		return err
 	}
-	image, own, err := c.packagesImage(l, &m, archive, tmp)
+	image, own, err := c.packagesImage(l, &m, b.archive, tmp)
 	if err != nil {
 		c.h.log.Warn("failed to compile the packages of a module ahead, importing it without", "digest", m.Digest, "error", err)
 	}
@@ -120,7 +149,7 @@ func (c *compiler) createImage(l *language, m Module, dir string) error {
 		defer image.close()
 		defer own.Close()
 		b.from, b.archive = append(b.from, image), own
-	} else if _, err := archive.Seek(0, io.SeekStart); err != nil {
+	} else if _, err := b.archive.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
 	if err := c.buildImage(b); err != nil {
@@ -139,10 +168,10 @@ func (c *compiler) buildImage(b *imageBuild) error {
 		return fmt.Errorf("create an image: %w", err)
 	}
 	defer out.Close()
-	if err := out.Truncate(MaxMemoryLimit); err != nil { // the sandbox cannot change the length
+	if err := out.Truncate(maxImport); err != nil { // the sandbox cannot change the length
 		return fmt.Errorf("create an image: %w", err)
 	}
-	index := imageIndex{Base: b.from[0].id}
+	index := imageIndex{Base: b.from[0].id, Libraries: b.libraries}
 	err = c.withChild(b, func(p *proc) error {
 		if index.Image, err = p.load(b, out); err != nil || index.Base == "" || b.silent {
 			return err
@@ -194,7 +223,7 @@ const errImportTime = refusal("importing the module takes too long: do slow work
 // load lets a child load an archive, and returns the description of the image
 // that it has stored in out.
 func (p *proc) load(b *imageBuild, out *os.File) ([]byte, error) {
-	load := frame.Load{Reactor: true, Script: true, Memory: 2 * MaxMemoryLimit, Slack: importSlack}
+	load := frame.Load{Reactor: true, Script: true, Memory: 2 * maxImport, Slack: importSlack}
 	text := frame.End(load.Append(frame.Begin(nil, frame.KindLoad)))
 	for _, s := range b.from {
 		if err := p.passImage(s); err != nil {
@@ -213,7 +242,7 @@ func (p *proc) load(b *imageBuild, out *os.File) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m.Bytes() > MaxMemoryLimit || !m.Initialized || m.Base != (b.from[0].id == "") {
+	if m.Bytes() > maxImport || !m.Initialized || m.Base != (b.from[0].id == "") {
 		return nil, fmt.Errorf("%w: unexpected image", frame.ErrProtocol)
 	}
 	return m.Append(nil), out.Truncate(m.Bytes())
@@ -237,7 +266,7 @@ func (p *proc) describe(s *storedImage) ([]byte, error) {
 
 // attempt sends frames and an attempt to a child, and waits for its result.
 func (p *proc) attempt(frames []byte, a frame.Attempt) (*frame.Result, error) {
-	a.Number, a.Memory, a.MaxLog = 1, MaxMemoryLimit, DefaultMaxLog
+	a.Number, a.Memory, a.MaxLog = 1, maxImport, DefaultMaxLog
 	if _, err := p.toChild.Write(append(frames, frame.End(a.Append(frame.Begin(nil, frame.KindAttempts)))...)); err != nil {
 		return nil, err
 	}
@@ -278,7 +307,7 @@ func importError(r *frame.Result) error {
 	if r.Exit == frame.ExitTimeout || r.Exit == frame.ExitCPU {
 		return errImportTime
 	}
-	e := failure(&Attempt{MemoryLimit: MaxMemoryLimit}, r)
+	e := failure(&Attempt{MemoryLimit: maxImport}, r)
 	if e.Type == queue.ErrUnavailable {
 		return errors.New(e.Message)
 	}

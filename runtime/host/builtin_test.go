@@ -16,7 +16,8 @@ var updateBuiltin = flag.Bool("builtin", false, "write the manifest of the built
 // TestBuiltin_matchesItsManifest loads the built-in tasks in a sandbox, and compares them with
 // their manifest, which nodes read without a sandbox.
 func TestBuiltin_matchesItsManifest(t *testing.T) {
-	archive, err := builtin.Archive()
+	driver, _ := builtin.Driver()
+	archive, err := builtin.Archive(driver)
 	if err != nil {
 		t.Fatal(err)
 	}

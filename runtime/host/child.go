@@ -19,6 +19,7 @@ type job struct {
 	done     func(Result)
 	describe bool
 	since    int64 // time of submission
+	needs    int64 // memory to reserve after a lack of it has ended the job, in bytes
 }
 
 // child is a child process that runs attempts. The loop owns all fields except
@@ -33,6 +34,7 @@ type child struct {
 	started  int64 // time of its start
 	idle     int64 // last time at which it became idle
 	resident int64 // resident memory in bytes at the last check; 0 before the first
+	expected int64 // memory that was reserved when it became busy, in bytes
 	loaded   int64 // resident memory in bytes after it had loaded its module; 0 before that
 
 	// sent lists the unanswered jobs in order. The first one has the number
@@ -61,11 +63,13 @@ type child struct {
 	reply      *frame.HostCallReply    // reply that waits for the pipe
 	streams    [abi.MaxStreams]*stream // of the running attempt, by number minus 1
 
-	dying   string // error type for the running attempt after a kill; empty while the child lives
-	reason  string // explanation of the kill for people
-	blame   uint64 // number of the attempt that caused the kill; 0 means any
-	hostile bool   // the child broke the protocol, so all its messages are ignored
-	damaged bool   // the child reported that it cannot load its compiled code
+	dying  string // error type for the running attempt after a kill; empty while the child lives
+	reason string // explanation of the kill for people
+	blame  uint64 // number of the attempt that caused the kill; 0 means any
+	// preempted reports that the kill was to free memory, so that the running attempt starts again.
+	preempted bool
+	hostile   bool // the child broke the protocol, so all its messages are ignored
+	damaged   bool // the child reported that it cannot load its compiled code
 
 	out        []byte // frame that is being written
 	writes     bool   // the writer goroutine owns out

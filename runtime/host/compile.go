@@ -1,7 +1,6 @@
 package host
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -71,10 +70,9 @@ func IsModuleFault(err error) bool {
 const compilesAtOnce = 1
 
 // importsAtOnce returns the maximum number of concurrent imports. Each can need a
-// core and MaxMemoryLimit. All together get as much memory as the attempts.
+// core and maxImport. All together get as much memory as the attempts.
 func importsAtOnce(c *Config, cores int) int {
-	memory := cmp.Or(c.Memory, int64(c.Concurrency)*memoryEach)
-	return int(max(1, min(memory/MaxMemoryLimit, int64(cores))))
+	return int(max(1, min(c.Memory/maxImport, int64(cores))))
 }
 
 // tmpPrefix is the prefix of incomplete directories.

@@ -107,14 +107,14 @@ func (l *loop) pick(m *module, yield bool) *child {
 			if idle == nil || c.ready && !idle.ready {
 				idle = c
 			}
-		case !yield && l.acceptsMore(c) && (busy == nil || len(c.sent) < len(busy.sent)):
+		case !yield && l.acceptsMore(c) && c.hasRoomFor(m.waiting[0]) && (busy == nil || len(c.sent) < len(busy.sent)):
 			busy = c
 		}
 	}
 	if busy != nil && (m.mean > 0 && m.mean < int64(quick) || idle == nil) {
 		return busy
 	}
-	if idle != nil && l.mayBegin(idle.memory+overhead(idle.loaded)-idle.reserve(), idle) {
+	if idle != nil && l.mayBegin(m.expected(m.waiting[0])-idle.reserve(), idle) {
 		return idle
 	}
 	return busy
@@ -154,13 +154,13 @@ func (l *loop) give(c *child) {
 	m := c.m
 	n := min(len(m.waiting), frame.MaxAttempts, max(1, window(m)-len(c.sent)))
 	if len(c.sent) == 0 {
-		c.beganAt = l.now
+		c.beganAt, c.expected = l.now, m.expected(m.waiting[0])
 	}
 	c.out = frame.Begin(c.out, frame.KindAttempts)
 	sent := 0
 	for _, j := range m.waiting[:n] {
 		msg := message(j)
-		if sent > 0 && (len(c.out)+msg.Size() > frame.SoftFrame || j.a.memory() > c.memory) {
+		if sent > 0 && (len(c.out)+msg.Size() > frame.SoftFrame || !c.hasRoomFor(j)) {
 			break
 		}
 		msg.Seq = c.first + uint64(len(c.sent))

@@ -27,6 +27,8 @@ func (e exitEvent) apply(l *loop) {
 		seq := c.first + uint64(i)
 		switch {
 		case j == nil:
+		case c.preempted:
+			hit, back = true, append(back, j)
 		case seq == cmp.Or(c.blame, begun):
 			hit = true
 			if seq == begun {

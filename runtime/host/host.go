@@ -23,13 +23,15 @@ import (
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
+	languages "github.com/windrow-dev/windrow/runtime/language"
 )
 
 // Default limits and maximum values.
 const (
 	DefaultTimeout     = 5 * time.Minute
 	DefaultMemoryLimit = 64 << 20
-	MaxMemoryLimit     = 512 << 20
+	MaxMemoryLimit     = 2 << 30
+	DefaultMemory      = 4 << 30
 	DefaultMaxOutput   = 64 << 20
 	MaxInput           = 64 << 20
 	DefaultMaxLog      = 256 << 10
@@ -51,10 +53,9 @@ type Config struct {
 	// Concurrency is the maximum number of concurrent attempts, until
 	// SetConcurrency changes it. The default is 4 for each core.
 	Concurrency int
-	// Memory limits the memory of all children in bytes. A busy child counts
-	// with its limit, an idle one with what it uses. The default is 128 MiB for
-	// each attempt of Concurrency. Imports of script modules do not count, but
-	// together have the same limit. One import is always possible.
+	// Memory limits the memory that all children use, in bytes. If they need more, an
+	// attempt ends and starts again later. The default is 4 GiB. Imports of script
+	// modules do not count, but together have the same limit. One import is always possible.
 	Memory int64
 	// Outputs limits the memory of this process for large results, in bytes.
 	// Each result counts twice its length, until done returns or the function
@@ -80,7 +81,7 @@ type Config struct {
 	CheckDisk func() error
 	// Language returns the language runtime with a name, such as "python". The
 	// default is that of package runtime/language.
-	Language func(name string) (Language, error)
+	Language func(name string) (*Language, error)
 	Logger   *slog.Logger
 	// ShareCode lets the hosts of tests share compiled code. Released programs never set it.
 	ShareCode ShareCode
@@ -157,7 +158,7 @@ type Attempt struct {
 	Output            string
 	MaxOutput, MaxLog int64
 	// AtMostOnce prevents a second run of the attempt. Other attempts run again
-	// if their child dies before it has sent their result.
+	// if their child dies before it has sent their result, or if memory is short.
 	AtMostOnce bool
 	// OnLog and OnProgress are called from the host's goroutine, before done.
 	// They must not block, and can keep the slice.
@@ -268,6 +269,7 @@ func (c *Config) complete() error {
 	if err := os.Chmod(dir, 0o700); err != nil {
 		return err
 	}
+	c.Memory = or(c.Memory, DefaultMemory)
 	if c.Concurrency <= 0 {
 		c.Concurrency = 4 * runtime.NumCPU()
 	}
@@ -290,7 +292,7 @@ func (c *Config) complete() error {
 		c.CheckDisk = func() error { return nil }
 	}
 	if c.Language == nil {
-		c.Language = languageOf
+		c.Language = languages.Get
 	}
 	if c.ShareCode == nil {
 		c.ShareCode = func(_ context.Context, _, _, _ string, compile func() error) error { return compile() }
@@ -454,3 +456,7 @@ func (h *Host) signal() {
 type wakeEvent struct{}
 
 func (wakeEvent) apply(*loop) {}
+
+// SetConcurrency changes the maximum number of concurrent attempts. Running
+// attempts beyond the new limit continue.
+func (h *Host) SetConcurrency(n int) { h.post(concurrencyEvent(n)) }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/windrow-dev/windrow/runtime/frame"
 	languages "github.com/windrow-dev/windrow/runtime/language"
@@ -14,28 +15,15 @@ import (
 
 // Language is an interpreter that runs script modules, compiled to Wasm. Package
 // runtime/language has those of the program; tests can use others.
-type Language struct {
-	// Digest identifies the interpreter and its SDK. It is the name of their
-	// directory in the cache.
-	Digest string
-	// Wasm returns the interpreter.
-	Wasm func() ([]byte, error)
-	// SDK returns a tar archive with the SDK.
-	SDK func() []byte
-}
+type Language = languages.Runtime
 
-func languageOf(name string) (Language, error) {
-	r, err := languages.Get(name)
-	if err != nil {
-		return Language{}, err
-	}
-	return Language{Digest: r.Digest, Wasm: r.Wasm, SDK: r.SDK}, nil
-}
-
-// language is a compiled language runtime. It is open as long as the host.
+// language is a compiled language runtime, with the libraries of a module. Its base image is open as long as the host.
 type language struct {
-	dir  string
-	base *storedImage
+	dir       string // with all the compiled code
+	own       string // directory of the runtime alone
+	base      *storedImage
+	symbols   string // content of frame.SymbolsFile; empty if it can have no libraries
+	libraries string // names of their directories, separated by spaces
 }
 
 // PrepareLanguage compiles a language runtime, unless this node has done so before.
@@ -65,7 +53,7 @@ func (c *compiler) language(ctx context.Context, name string) (*language, error)
 		if err := os.RemoveAll(dir); err != nil { // it is damaged
 			return err
 		}
-		return c.compileLanguage(&l, dir)
+		return c.compileLanguage(l, dir)
 	})
 	if errors.Is(err, errCompileTime) { // the user's module is not at fault
 		return nil, fmt.Errorf("prepare %s: this machine is too slow to compile it in time: raise the limit with windrowd --module-limits", name)
@@ -90,7 +78,12 @@ func (c *compiler) openLanguage(dir string) *language {
 	if err != nil {
 		return nil
 	}
-	l := &language{dir: dir, base: base}
+	symbols, err := os.ReadFile(filepath.Join(dir, frame.SymbolsFile))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		base.close()
+		return nil
+	}
+	l := &language{dir: dir, own: dir, base: base, symbols: string(symbols)}
 	c.languages[dir] = l
 	return l
 }
@@ -100,10 +93,18 @@ func (c *compiler) openLanguage(dir string) *language {
 func (c *compiler) forgetLanguage(l *language) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.languages[l.dir] == l {
-		delete(c.languages, l.dir)
-		_ = os.RemoveAll(l.dir) // openLanguage checks what remains
+	if known := c.languages[l.own]; known == nil || known.base != l.base {
+		return
 	}
+	delete(c.languages, l.own)
+	for _, name := range append(strings.Fields(l.libraries), filepath.Base(l.dir), filepath.Base(l.own)) {
+		_ = os.RemoveAll(filepath.Join(c.h.cfg.CacheDir, name)) // the next use checks what remains
+	}
+}
+
+// sameCode reports whether a sandbox for one can serve the other.
+func (l *language) sameCode(other *language) bool {
+	return l != nil && other != nil && l.dir == other.dir && l.base == other.base
 }
 
 // compileLanguage compiles a language runtime and creates its base image.
@@ -124,7 +125,11 @@ func (c *compiler) compileLanguage(l *Language, dir string) error {
 			return err
 		}
 		defer initial.close()
-		sdk, err := temporary(c.h.cfg.CacheDir, l.SDK())
+		files, err := l.SDK()
+		if err != nil {
+			return err
+		}
+		sdk, err := temporary(c.h.cfg.CacheDir, files)
 		if err != nil {
 			return err
 		}

@@ -35,14 +35,11 @@ func BenchmarkLanguages(b *testing.B) {
 		{"python", "add", func(t testing.TB) Module {
 			return sourceModule(t, source.Manifest{Language: "python", Entry: "small"}, map[string]string{"small.py": "testdata/small.py"})
 		}},
-		{"pandas", "add", func(t testing.TB) Module {
-			return sourceModule(t, source.Manifest{Language: "python", Runtime: "python-data", Entry: "frame"}, map[string]string{"frame.py": "testdata/frame.py"})
-		}},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			m := c.module(b)
 			m.Name = filepath.Base(c.name)
-			if err := h.Compile(b.Context(), m); err != nil { // pandas can take longer than an attempt may
+			if err := h.Compile(b.Context(), m); err != nil { // it can take longer than an attempt may
 				b.Fatal(err)
 			}
 			if o := run(b, h, call(m, c.task, `{"args":[1,2]}`)); !o.OK {
@@ -94,7 +91,7 @@ func BenchmarkPythonQuery(b *testing.B) {
 	s := newSystems(b)
 	s.add("warehouse", "postgres", testservice.Postgres(b))
 	h := newLanguageHost(b)
-	m := sourceModule(b, source.Manifest{Language: "python", Entry: "query"}, map[string]string{"query.py": "testdata/query.py"})
+	m := sourceModule(b, source.Manifest{Language: "python", Entry: "query"}, driverFiles(b, "query.py"))
 	if err := h.Compile(b.Context(), m); err != nil {
 		b.Fatal(err)
 	}

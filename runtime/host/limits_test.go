@@ -333,11 +333,6 @@ func TestSetConcurrency(t *testing.T) {
 	if r := await(t, second); !r.Outcome.OK {
 		t.Errorf("beside a long one: %+v", r)
 	}
-	look(h, func(l *loop) {
-		if l.memory != 2*memoryEach {
-			t.Errorf("two attempts may have %d bytes", l.memory)
-		}
-	})
 	h.SetConcurrency(1)
 	third := submit(h, attempt(m, "count"))
 	h.TakeBack(0)
@@ -346,13 +341,6 @@ func TestSetConcurrency(t *testing.T) {
 	}
 	h.KillAll(queue.ErrRevoked)
 	await(t, long)
-	given := newHost(t, func(c *Config) { c.Concurrency, c.Memory = 1, 1<<30 })
-	given.SetConcurrency(20)
-	look(given, func(l *loop) {
-		if l.memory != 1<<30 || l.concurrency != 20 {
-			t.Errorf("%d attempts may have %d bytes", l.concurrency, l.memory)
-		}
-	})
 }
 
 func TestTakeBack(t *testing.T) {

@@ -50,6 +50,8 @@ type module struct {
 	failures int   // consecutive children that ended before any result
 	memory   int64 // highest memory limit that was requested, in bytes
 	loaded   int64 // memory of its last child after loading, in bytes
+
+	peaks map[string]int64 // by task: the memory that its recent attempts have used at most, in bytes
 }
 
 type moduleState int
@@ -64,9 +66,8 @@ const (
 const tickEvery = 5 * time.Millisecond
 
 func newLoop(h *Host) *loop {
-	l := &loop{h: h, modules: map[string]*module{}, timer: time.NewTimer(time.Hour)}
+	l := &loop{h: h, concurrency: h.cfg.Concurrency, memory: h.cfg.Memory, modules: map[string]*module{}, timer: time.NewTimer(time.Hour)}
 	l.timer.Stop()
-	l.resize(h.cfg.Concurrency)
 	return l
 }
 
@@ -140,7 +141,7 @@ func (l *loop) module(mod Module) *module {
 	key := mod.key()
 	m := l.modules[key]
 	if m == nil {
-		m = &module{}
+		m = &module{peaks: map[string]int64{}}
 		l.modules[key] = m
 	}
 	m.Module = mod
@@ -246,6 +247,11 @@ func (l *loop) close() bool {
 	return true
 }
 
+// concurrencyEvent changes the maximum number of concurrent attempts.
+type concurrencyEvent int
+
+func (e concurrencyEvent) apply(l *loop) { l.concurrency = int(e) }
+
 // killEvent kills attempts.
 type killEvent struct {
 	match   func(*Attempt) bool
@@ -289,6 +295,13 @@ func (l *loop) withdraw(match func(*Attempt) bool, end func(*job)) (had []*child
 			continue
 		}
 		had = append(had, c)
+		for i, j := range c.sent { // the end of a dying child would let these wait again
+			begun, _ := c.page.Begun()
+			if c.dying != "" && j != nil && match(j.a) && (c.preempted || c.first+uint64(i) > begun) {
+				c.sent[i], c.live = nil, c.live-1
+				end(j)
+			}
+		}
 		var others []*job
 		for _, j := range l.recall(c) {
 			if match(j.a) {

@@ -56,7 +56,7 @@ func sourceModule(t testing.TB, m source.Manifest, files map[string]string) Modu
 		t.Fatal(err)
 	}
 	sum := sha256.Sum256(b.Bytes())
-	return Module{Digest: hex.EncodeToString(sum[:]), Path: path, Kind: KindScript, Language: m.RuntimeName()}
+	return Module{Digest: hex.EncodeToString(sum[:]), Path: path, Kind: KindScript, Language: m.Language}
 }
 
 // markCheck checks the results of attempts that leave marks.
@@ -87,7 +87,7 @@ func (m *markCheck) check(i int, r Result) {
 	} else if state != m.first {
 		m.t.Fatalf("attempt %d found\n%s instead of\n%s", i, state, m.first)
 	}
-	if since, _ := got[1].(float64); since < -1 || since > 5 { // JavaScript's clock starts again with each attempt
+	if since, _ := got[1].(float64); since < -1 || since > 5 { // JavaScript's clock starts again with each attempt, and Python's follows the wall clock
 		m.t.Errorf("attempt %d: the module was loaded %v s ago", i, since)
 	}
 	for _, v := range got[2:] {

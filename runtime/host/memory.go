@@ -2,9 +2,13 @@ package host
 
 import (
 	"cmp"
+	"fmt"
 	"runtime"
 	"slices"
 )
+
+// idleEach limits the memory of all idle children, in bytes for each unit of the concurrency.
+const idleEach = 128 << 20
 
 // mayBegin reports whether another attempt can start in a child that adds the
 // given amount of memory, in bytes. It retires idle children to make room, but
@@ -41,23 +45,74 @@ func (l *loop) fits(more int64, keep *child) bool {
 // evictable returns the idle children that must end to free the given amount of
 // memory, longest idle first. It also reports whether that is enough.
 func (l *loop) evictable(more int64, keep *child) (out []*child, ok bool) {
-	total := more + int64(l.starting)*(DefaultMemoryLimit+childOverhead)
+	total, unused := more+int64(l.starting)*childOverhead, int64(0)
 	var idle []*child
 	for _, c := range l.children {
 		total += c.reserve()
 		if len(c.sent) == 0 && c.ready && c.dying == "" && c != keep {
-			idle = append(idle, c)
+			idle, unused = append(idle, c), unused+c.reserve()
 		}
 	}
 	slices.SortFunc(idle, func(a, b *child) int { return cmp.Compare(a.idle, b.idle) })
-	for total > l.memory || len(idle) > maxIdle {
+	for total > l.memory || len(idle) > maxIdle || unused > int64(l.concurrency)*idleEach {
 		if len(idle) == 0 {
 			return nil, false
 		}
-		total -= idle[0].reserve()
+		total, unused = total-idle[0].reserve(), unused-idle[0].reserve()
 		out, idle = append(out, idle[0]), idle[1:]
 	}
 	return out, true
+}
+
+// enforceMemory ends an attempt if all children together use more than the node has for them.
+func (l *loop) enforceMemory() {
+	total := int64(0)
+	for _, c := range l.children {
+		if c.dying == "" {
+			total += c.resident
+		}
+	}
+	if total <= l.memory {
+		return
+	}
+	var busy []*child
+	for _, c := range slices.Clone(l.children) {
+		switch {
+		case c.dying != "":
+		case len(c.sent) > 0:
+			busy = append(busy, c)
+		case c.ready && total > l.memory:
+			total -= c.resident
+			l.retire(c)
+		}
+	}
+	if total <= l.memory || len(busy) == 0 {
+		return
+	}
+	slices.SortFunc(busy, func(a, b *child) int { return cmp.Compare(b.resident, a.resident) })
+	// A guest's stack and tables have limits of their own, which are higher than that of the attempt.
+	if i := slices.IndexFunc(busy, func(c *child) bool { return c.resident > c.memory+overhead(c.loaded) }); i >= 0 {
+		l.kill(busy[i], errOutOfMemory, "killed because the node ran out of sandbox memory and this attempt exceeded its share")
+		return
+	}
+	i := slices.IndexFunc(busy, (*child).mayRunAgain)
+	if i < 0 || busy[0].resident > l.memory {
+		l.kill(busy[0], errOutOfMemory, fmt.Sprintf("the node has %s for all sandboxes, which is not enough: start it with a larger --memory", size(l.memory)))
+		return
+	}
+	c := busy[i]
+	l.h.log.Warn("memory is short, so an attempt starts again later", "module", c.m.Name, "namespace", c.m.Namespace, "bytes", c.resident)
+	if j := c.at(c.began); j != nil { // twice as much each time, so that it cannot start again for ever
+		j.needs = min(2*(c.resident-c.loaded), j.a.memory())
+		c.m.peaks[j.a.Task] = j.needs
+	}
+	l.kill(c, errOutOfMemory, "the node ran out of sandbox memory")
+	c.preempted = true
+}
+
+// mayRunAgain reports whether all attempts that a child has received can start a second time.
+func (c *child) mayRunAgain() bool {
+	return !slices.ContainsFunc(c.sent, func(j *job) bool { return j != nil && j.a.AtMostOnce })
 }
 
 // overhead returns the memory of a child in addition to the linear memory of its
@@ -65,10 +120,32 @@ func (l *loop) evictable(more int64, keep *child) (out []*child, ok bool) {
 // compiled code of a large module has more than 60 MiB.
 func overhead(loaded int64) int64 { return max(childOverhead, loaded) }
 
+// expected returns the memory that a child will probably use for a job of m, in bytes. A job that
+// cannot start again counts with its limit until its task has run here.
+func (m *module) expected(j *job) int64 {
+	peak, known := m.peaks[j.a.Task]
+	if !known && j.a.AtMostOnce {
+		peak = j.a.memory()
+	}
+	return max(peak, j.needs) + overhead(m.loaded)
+}
+
+// learnMemory records what an attempt of a task has used, in bytes.
+func (m *module) learnMemory(task string, used int64) {
+	if peak, known := m.peaks[task]; !known || used != peak {
+		m.peaks[task] = max(peak-peak/16, used)
+	}
+}
+
+// hasRoomFor reports whether a busy child can get a job without more memory being reserved.
+func (c *child) hasRoomFor(j *job) bool {
+	return j.a.memory() <= c.memory && c.m.expected(j) <= c.expected+childOverhead/2
+}
+
 // reserve returns the memory that counts for a child, in bytes.
 func (c *child) reserve() int64 {
 	if len(c.sent) > 0 {
-		return c.memory + overhead(c.loaded)
+		return max(c.resident, c.expected)
 	}
 	if c.dying != "" {
 		return 0

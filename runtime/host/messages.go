@@ -109,6 +109,7 @@ func (l *loop) result(c *child, r *frame.Result, cl *claim) bool {
 	}
 	plausible(r, l.now-c.started)
 	l.learn(c.m, r)
+	c.m.learnMemory(j.a.Task, min(r.Memory, j.a.memory()))
 	c.beganAt = l.now
 	c.m.failures = 0
 	if cl != nil {

@@ -2,6 +2,7 @@ package host
 
 import (
 	"archive/tar"
+	"bufio"
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
@@ -14,8 +15,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/klauspost/compress/gzip"
 )
 
 // Python compiles the packages of a module in most of the time of an import. So the host keeps
@@ -38,7 +37,7 @@ const (
 // packagesImage returns the image with the compiled packages of a module, and an archive with its
 // other files. Both are nil if it has few packages.
 func (c *compiler) packagesImage(l *language, m *Module, archive *os.File, tmp string) (*storedImage, *os.File, error) {
-	if !strings.HasPrefix(m.Language, "python") {
+	if m.Language != "python" {
 		return nil, nil, nil
 	}
 	s, err := splitArchive(archive, tmp)
@@ -56,7 +55,8 @@ func (c *compiler) packagesImage(l *language, m *Module, archive *os.File, tmp s
 
 // storedPackages opens the image of the packages, and creates it first if needed.
 func (c *compiler) storedPackages(l *language, m *Module, s *archiveParts, tmp string) (*storedImage, error) {
-	dir, err := c.imageDirectory(&Module{Digest: s.digest, Namespace: m.Namespace})
+	sum := sha256.Sum256([]byte(s.digest + l.libraries)) // the image has the globals of all libraries
+	dir, err := c.imageDirectory(&Module{Digest: hex.EncodeToString(sum[:]), Namespace: m.Namespace})
 	if err != nil {
 		return nil, err
 	}
@@ -91,13 +91,10 @@ type archiveParts struct {
 	digest        string // of packages
 }
 
-// splitArchive returns the parts of an archive, or nil if it has few packages or imports none. The
+// splitArchive returns the parts of an uncompressed archive, or nil if it has few packages or imports none. The
 // files are in the folder tmp.
 func splitArchive(archive *os.File, tmp string) (*archiveParts, error) {
-	z, err := gzip.NewReader(archive)
-	if err != nil {
-		return nil, err
-	}
+	var err error
 	s := &archiveParts{}
 	if s.packages, err = os.Create(filepath.Join(tmp, "packages.tar")); err != nil {
 		return nil, err
@@ -107,7 +104,7 @@ func splitArchive(archive *os.File, tmp string) (*archiveParts, error) {
 	}
 	hash := sha256.New()
 	w := splitter{packages: tar.NewWriter(io.MultiWriter(s.packages, hash)), own: tar.NewWriter(s.own), modules: map[string]bool{}, names: map[string]bool{}}
-	if err = w.copyAll(tar.NewReader(z)); err == nil {
+	if err = w.copyAll(tar.NewReader(bufio.NewReader(archive))); err == nil {
 		err = w.finish()
 	}
 	s.digest = "sha256:" + hex.EncodeToString(hash.Sum(nil))

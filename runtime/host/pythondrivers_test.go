@@ -10,12 +10,14 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/windrow-dev/windrow/internal/egress"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/internal/testnode/mailbox"
 	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/connect"
@@ -26,6 +28,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/connect/redis"
 	"github.com/windrow-dev/windrow/runtime/connect/smtp"
 	"github.com/windrow-dev/windrow/runtime/source"
+	"github.com/windrow-dev/windrow/runtime/source/project"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
@@ -117,11 +120,10 @@ func (s *systems) addStorage() {
 	s.targets["amazonaws.com"] = s.targets["storage"]
 }
 
-// TestPythonDrivers runs the tests of testdata/drivers.py. psycopg2 and the standard library
-// are built in. With WINDROW_PYTHON_PACKAGES, it also tests the packages in that folder.
+// TestPythonDrivers runs the tests of testdata/drivers.py, as far as their packages are installed.
 func TestPythonDrivers(t *testing.T) {
 	h := newLanguageHost(t)
-	m := sourceModule(t, source.Manifest{Language: "python", Entry: "drivers"}, driverFiles(t))
+	m := sourceModule(t, source.Manifest{Language: "python", Entry: "drivers"}, driverFiles(t, "drivers.py"))
 	if err := h.Compile(t.Context(), m); err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +150,7 @@ func TestPythonDrivers(t *testing.T) {
 func TestPythonDrivers_refuseToConnectDuringImport(t *testing.T) {
 	h := newLanguageHost(t)
 	file := filepath.Join(t.TempDir(), "early.py")
-	if err := os.WriteFile(file, []byte("import psycopg\npsycopg.connect(host='warehouse')\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("import socket\nsocket.create_connection(('warehouse', 5432))\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	m := sourceModule(t, source.Manifest{Language: "python", Entry: "early"}, map[string]string{"early.py": file})
@@ -157,21 +159,28 @@ func TestPythonDrivers_refuseToConnectDuringImport(t *testing.T) {
 	}
 }
 
-// driverFiles returns the files of a module with the packages that are to be tested.
-func driverFiles(t *testing.T) map[string]string {
-	files := map[string]string{"drivers.py": "testdata/drivers.py"}
-	folder := os.Getenv("WINDROW_PYTHON_PACKAGES")
-	if folder == "" {
-		return files
+// driverFiles returns a job with the drivers for PostgreSQL, and with the packages in the folder WINDROW_PYTHON_PACKAGES.
+func driverFiles(t testing.TB, job string) map[string]string {
+	if exec.CommandContext(t.Context(), "python3", "-m", "pip", "--version").Run() != nil {
+		t.Skip("needs pip: apt-get install python3-pip")
 	}
-	err := fs.WalkDir(os.DirFS(folder), ".", func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.Type().IsRegular() && !strings.HasSuffix(name, ".so") {
-			files["site-packages/"+name] = filepath.Join(folder, name)
-		}
-		return err
-	})
-	if err != nil {
+	t.Setenv("PIP_CONSTRAINT", filepath.Join(checkout.Root(t), "scripts", "constraints.txt"))
+	cache := checkout.Shared(t, "python/drivers")
+	if _, err := project.Build(t.Context(), "testdata/drivers.py", project.Options{CacheDir: cache}); err != nil {
 		t.Fatal(err)
+	}
+	folders, _ := filepath.Glob(filepath.Join(cache, "*", "site"))
+	files := map[string]string{job: "testdata/" + job}
+	for _, folder := range append(folders, strings.Fields(os.Getenv("WINDROW_PYTHON_PACKAGES"))...) {
+		err := fs.WalkDir(os.DirFS(folder), ".", func(name string, entry fs.DirEntry, err error) error {
+			if err == nil && entry.Type().IsRegular() {
+				files["site-packages/"+name] = filepath.Join(folder, name)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
 	return files
 }

@@ -2,14 +2,14 @@ package host
 
 import "slices"
 
-// A child of a language runtime serves all script modules of one namespace, one
-// after the other. To change the module, it receives the image of the new one.
+// A child of a language runtime serves all script modules of one namespace that have the same
+// libraries, one after the other. To change the module, it receives the image of the new one.
 
 // reassignable returns an idle child that can change to m, or nil. It prefers the one
 // that has been idle for longest.
 func (l *loop) reassignable(m *module) (found *child) {
 	for _, c := range l.children {
-		if c.language == nil || c.language != m.ready.language || c.m.Namespace != m.Namespace {
+		if !c.language.sameCode(m.ready.language) || c.m.Namespace != m.Namespace {
 			continue
 		}
 		idle := len(c.sent) == 0 && c.ready && c.dying == "" && !c.writes

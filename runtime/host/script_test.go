@@ -16,14 +16,14 @@ import (
 
 // withScripts lets a host run programs of testdata/language.c.
 func withScripts(c *Config) {
-	c.Language = func(name string) (Language, error) {
+	c.Language = func(name string) (*Language, error) {
 		if name != "test" {
-			return Language{}, errors.New("no such language")
+			return nil, errors.New("no such language")
 		}
-		return Language{
+		return &Language{
 			Digest: "language",
 			Wasm:   func() ([]byte, error) { return os.ReadFile("testdata/language.wasm") },
-			SDK:    func() []byte { return []byte("sdk ") },
+			SDK:    func() ([]byte, error) { return []byte("sdk "), nil },
 		}, nil
 	}
 }

@@ -39,13 +39,13 @@ func (l *loop) maybeStart(m *module, yield bool) {
 		return
 	}
 	if c := l.reassignable(m); c != nil {
-		if l.mayBegin(m.memory+overhead(c.loaded)-c.reserve(), c) {
+		if l.mayBegin(m.expected(m.waiting[0])-c.reserve(), c) {
 			l.reassign(c, m)
 			l.dispatch(m, yield)
 		}
 		return
 	}
-	if l.mayBegin(m.memory+overhead(m.loaded), nil) {
+	if l.mayBegin(m.expected(m.waiting[0]), nil) {
 		l.start(m)
 	}
 }
@@ -99,7 +99,7 @@ func (e startedEvent) apply(l *loop) {
 	m.children = append(m.children, c)
 	load := frame.Load{Reactor: m.Kind == KindReactor, Reusable: m.Reusable, Memory: c.memory, Slack: mapSlack + MaxMemoryLimit - c.memory}
 	if c.language != nil {
-		load = frame.Load{Reactor: true, Script: true, Memory: 2 * MaxMemoryLimit, Slack: mapSlack} // image and attempt
+		load = frame.Load{Reactor: true, Script: true, Memory: maxImport + MaxMemoryLimit, Slack: mapSlack}
 	}
 	c.out = frame.End(load.Append(frame.Begin(c.out, frame.KindLoad)))
 	if c.language != nil {

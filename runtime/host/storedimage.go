@@ -16,21 +16,23 @@ import (
 // storedImage is an image in the cache: the memory of a language runtime, or the
 // pages in which a script module differs from it.
 type storedImage struct {
-	file     *os.File
-	id       string
-	info     []byte    // encoded frame.Image
-	manifest []byte    // of a script module
-	use      *imageUse // nil for a base image
+	file      *os.File
+	id        string
+	info      []byte    // encoded frame.Image
+	manifest  []byte    // of a script module
+	libraries []string  // of a script module: the names of their directories
+	use       *imageUse // nil for a base image
 }
 
 // imageIndex is the file that describes an image. It is written last.
 type imageIndex struct {
-	ID       string `json:"id"`   // random name of a base image
-	Base     string `json:"base"` // ID of the base image that the image needs
-	Image    []byte `json:"image"`
-	Manifest []byte `json:"manifest,omitempty"`
-	Checksum uint32 `json:"checksum"`
-	Salt     string `json:"salt,omitempty"` // of an encrypted image
+	ID        string   `json:"id"`   // random name of a base image
+	Base      string   `json:"base"` // ID of the base image that the image needs
+	Image     []byte   `json:"image"`
+	Manifest  []byte   `json:"manifest,omitempty"`
+	Libraries []string `json:"libraries,omitempty"`
+	Checksum  uint32   `json:"checksum"`
+	Salt      string   `json:"salt,omitempty"` // of an encrypted image
 }
 
 // Names of the files of an image in its directory.
@@ -73,20 +75,21 @@ func openEncrypted(dir, base string, key *imageKey) (*storedImage, error) {
 		return nil, err
 	}
 	markUsed(filepath.Join(dir, indexFile))
-	return &storedImage{file: file, id: index.ID, info: index.Image, manifest: index.Manifest}, nil
+	return &storedImage{file: file, id: index.ID, info: index.Image, manifest: index.Manifest, libraries: index.Libraries}, nil
 }
 
 // keepImages is the time for which unused images and language runtimes remain in
 // the cache.
 const keepImages = 30 * 24 * time.Hour
 
-// sweepImages deletes the images that no host has used for a long time.
+// sweepImages deletes the images and libraries that no host has used for a long time.
 func sweepImages(dir string) error {
-	files, err := filepath.Glob(filepath.Join(dir, "*", indexFile))
+	images, err := filepath.Glob(filepath.Join(dir, "*", indexFile))
 	if err != nil {
 		return err
 	}
-	for _, file := range files {
+	libraries, _ := filepath.Glob(filepath.Join(dir, "*", frame.LibraryFile)) // the pattern is as valid as the first
+	for _, file := range append(images, libraries...) {
 		st, err := os.Stat(file)
 		if err == nil && time.Since(st.ModTime()) > keepImages {
 			err = os.RemoveAll(filepath.Dir(file))

@@ -68,19 +68,9 @@ func TestImports_refusalsAreRemembered(t *testing.T) {
 }
 
 func TestImportsAtOnce(t *testing.T) {
-	for _, c := range []struct {
-		memory      int64
-		concurrency int
-		want        int
-	}{
-		{memory: 256 << 20, concurrency: 100, want: 1},
-		{memory: 1600 << 20, concurrency: 1, want: 3},
-		{memory: 1 << 40, concurrency: 1, want: 8},
-		{concurrency: 4, want: 1},
-		{concurrency: 8, want: 2},
-	} {
-		if got := importsAtOnce(&Config{Memory: c.memory, Concurrency: c.concurrency}, 8); got != c.want {
-			t.Errorf("%+v: got %d", c, got)
+	for memory, want := range map[int64]int{256 << 20: 1, 1600 << 20: 3, 1 << 40: 8} {
+		if got := importsAtOnce(&Config{Memory: memory}, 8); got != want {
+			t.Errorf("%d bytes: got %d", memory, got)
 		}
 	}
 }

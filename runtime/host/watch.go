@@ -52,35 +52,16 @@ func (l *loop) tick() {
 	}
 }
 
-// enforceMemory kills a child if all children together exceed the memory limit.
-// It chooses the one that exceeds its own share the most. A guest's stack and
-// tables have limits of their own, but these do not fit into the share of a
-// child.
-func (l *loop) enforceMemory() {
-	total := int64(0)
-	var worst *child
-	for _, c := range l.children {
-		total += c.resident
-		if c.dying == "" && len(c.sent) > 0 && (worst == nil || c.excess() > worst.excess()) {
-			worst = c
-		}
-	}
-	if total > l.memory && worst != nil && worst.excess() > 0 {
-		l.kill(worst, errOutOfMemory, "killed because the node ran out of sandbox memory and this attempt exceeded its share")
-	}
-}
-
-// excess returns the memory that a child uses beyond its share, in bytes.
-func (c *child) excess() int64 { return c.resident - c.reserve() }
-
 // saturated reports whether no waiting attempt could start in addition to the
 // running ones.
 func (l *loop) saturated(working int) bool {
-	if working >= l.concurrency {
-		return true
-	}
-	_, ok := l.evictable(DefaultMemoryLimit+childOverhead, nil)
-	return !ok
+	return working >= l.concurrency || !slices.ContainsFunc(l.waitingModules, func(m *module) bool {
+		if len(m.waiting) == 0 {
+			return false
+		}
+		_, ok := l.evictable(m.expected(m.waiting[0]), nil)
+		return ok
+	})
 }
 
 // look checks the status page of a child: its current attempt, the start of

@@ -8,12 +8,31 @@ import (
 	"strings"
 )
 
-// archive packs all files of an SDK that scripts can import into a tar archive, below
-// the folder at. It leaves out tests and Go files. The same files give the same bytes.
-func archive(files fs.FS, at string) ([]byte, error) {
+// folder is a file system with its place in an archive.
+type folder struct {
+	files fs.FS
+	at    string
+}
+
+// archiveEnd is the number of zeros with which a tar archive ends.
+const archiveEnd = 1024
+
+// archive packs all files that scripts can import into a tar archive. It leaves out tests and
+// Go files. The same files give the same bytes.
+func archive(folders ...folder) ([]byte, error) {
 	var b bytes.Buffer
 	w := tar.NewWriter(&b)
-	err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
+	for _, f := range folders {
+		if err := addFolder(w, f.files, f.at); err != nil {
+			return nil, err
+		}
+	}
+	err := w.Close()
+	return b.Bytes(), err
+}
+
+func addFolder(w *tar.Writer, files fs.FS, at string) error {
+	return fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -37,9 +56,4 @@ func archive(files fs.FS, at string) ([]byte, error) {
 		_, err = w.Write(content)
 		return err
 	})
-	if err != nil {
-		return nil, err
-	}
-	err = w.Close()
-	return b.Bytes(), err
 }

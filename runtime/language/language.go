@@ -9,32 +9,24 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"io/fs"
 	"maps"
 	"slices"
 	"strings"
-	"sync"
-
-	"github.com/klauspost/compress/zstd"
 )
 
-// Runtime is an interpreter with its SDK. It never changes.
+// Runtime is an interpreter with its SDK. It never changes. The caller should keep the results of its
+// functions only while it prepares the runtime, because they are large.
 type Runtime struct {
-	Name   string
-	Digest string // of the interpreter and the SDK, such as "sha256:9f86…"
-
-	compressed []byte
-	sdk        []byte
+	// Digest identifies the interpreter and the SDK, such as "sha256:9f86…".
+	Digest string
+	// Wasm returns the interpreter: a module, or a pair of a core and its system library (frame.BeginPair).
+	Wasm func() ([]byte, error)
+	// SDK returns a tar archive with the SDK's files below sdk/, and the interpreter's own files.
+	SDK func() ([]byte, error)
 }
 
 // Names returns the names of all language runtimes, sorted.
 func Names() []string { return slices.Sorted(maps.Keys(runtimes)) }
-
-// Common returns the names of the language runtimes that a node should prepare before
-// a module needs them.
-func Common() []string {
-	return slices.DeleteFunc(Names(), func(name string) bool { return rare[name] })
-}
 
 // Get returns the language runtime with this name.
 func Get(name string) (*Runtime, error) {
@@ -45,38 +37,11 @@ func Get(name string) (*Runtime, error) {
 	return load()
 }
 
-// Wasm decompresses the interpreter's module. The caller should keep it only while
-// compiling it, because it is several times larger than the compressed one.
-func (r *Runtime) Wasm() ([]byte, error) {
-	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1))
-	if err != nil {
-		return nil, fmt.Errorf("decompress the language runtime %s: %w", r.Name, err)
+func digest(parts ...[]byte) string {
+	h := sha256.New()
+	for _, part := range parts {
+		sum := sha256.Sum256(part)
+		h.Write(sum[:])
 	}
-	defer d.Close()
-	wasm, err := d.DecodeAll(r.compressed, nil)
-	if err != nil {
-		return nil, fmt.Errorf("decompress the language runtime %s: %w", r.Name, err)
-	}
-	return wasm, nil
-}
-
-// SDK returns a tar archive with the SDK's files below sdk/. The caller must not
-// change it.
-func (r *Runtime) SDK() []byte { return r.sdk }
-
-// loader returns a function that creates a runtime when it is first called.
-func loader(name string, compressed []byte, sdk fs.FS) func() (*Runtime, error) {
-	return sync.OnceValues(func() (*Runtime, error) {
-		archive, err := archive(sdk, "sdk")
-		if err != nil {
-			return nil, fmt.Errorf("pack the SDK of the language runtime %s: %w", name, err)
-		}
-		h := sha256.New()
-		for _, part := range [][]byte{compressed, archive} {
-			sum := sha256.Sum256(part)
-			h.Write(sum[:])
-		}
-		digest := "sha256:" + hex.EncodeToString(h.Sum(nil))
-		return &Runtime{Name: name, Digest: digest, compressed: compressed, sdk: archive}, nil
-	})
+	return "sha256:" + hex.EncodeToString(h.Sum(nil))
 }

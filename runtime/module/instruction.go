@@ -1,5 +1,24 @@
 package module
 
+import (
+	"errors"
+	"fmt"
+)
+
+// InstructionLength returns the length in bytes of the first instruction in code. The error says why it is not one of
+// Wasm 2.0.
+func InstructionLength(code []byte) (int, error) {
+	c := cursor{b: code, end: len(code), function: -1}
+	op := c.u8()
+	if p, ok := reservedBy(op); ok {
+		return 0, fmt.Errorf("it uses the instruction 0x%02x of the proposal for %s, which is not supported", op, p.name)
+	}
+	if c.immediate(op); c.err != nil {
+		return 0, errors.New(c.err.Message)
+	}
+	return c.pos, nil
+}
+
 // immediate skips the data after an opcode. The code must have passed Read.
 func (c *cursor) immediate(op byte) {
 	switch immediates[op] {

@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// Revision changes whenever Prepare returns something else for the same module.
+// Revision changes whenever Prepare or package link return something else for the same module.
 // It belongs into the key of stored results, such as compiled code.
-const Revision = 1
+const Revision = 2
 
 // reservedPrefix begins the names of the exports that Prepare adds. Read refuses
 // modules that use it.

@@ -9,7 +9,7 @@ import (
 
 // leastShared is the size in bytes from which the sandboxes of a module share its compiled
 // code. For less, a further file is not worthwhile.
-const leastShared = 1 << 20
+const leastShared = 128 << 10
 
 // storeCode copies the compiled code from wazero's file to one that sandboxes can map, unless
 // it is small. The copy is on disk when storeCode returns, because sandboxes do not check it.

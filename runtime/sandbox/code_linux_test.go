@@ -36,7 +36,7 @@ func TestShareCode(t *testing.T) {
 	if err := os.WriteFile(file, code, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := shareCode(file); err != nil {
+	if err := shareCode(e.mod, file); err != nil {
 		t.Fatal(err)
 	}
 	if maps, err := os.ReadFile("/proc/self/maps"); err != nil || !strings.Contains(string(maps), " r-xp ") || !strings.Contains(string(maps), file) {
@@ -50,10 +50,10 @@ func TestShareCode(t *testing.T) {
 	}
 
 	other := filepath.Join(t.TempDir(), "other")
-	if err := os.WriteFile(other, append([]byte{^code[0]}, code[1:]...), 0o600); err != nil {
+	if err := os.WriteFile(other, code[1:], 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if shareCode(other) == nil {
+	if shareCode(e.mod, other) == nil {
 		t.Error("other code was accepted")
 	}
 }

@@ -2,7 +2,11 @@
 
 package sandbox
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/tetratelabs/wazero"
+)
 
 // shareCode only exists on Linux. On other systems, each sandbox has its own copy.
-func shareCode(string) error { return errors.ErrUnsupported }
+func shareCode(wazero.CompiledModule, string) error { return errors.ErrUnsupported }

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/runtime/link"
 	"github.com/windrow-dev/windrow/runtime/module"
 )
 
@@ -65,13 +66,37 @@ func compile(skip []string) error {
 	}
 	hardenCompilerAfterLoad(skip)
 	dir := directoryPath(frame.FDCompileOut)
+	if wasm, err = rewriteInput(wasm, dir); err != nil {
+		return err
+	}
 	if slices.Contains(os.Args, frame.ArgLanguage) {
 		if wasm, err = takeData(wasm, filepath.Join(dir, frame.InitialFile)); err != nil {
 			return err
 		}
 	}
-	wasm = rewrite(wasm)
 	return compileWithOutline(context.Background(), wasm, module.Outline(wasm), dir)
+}
+
+// rewriteInput returns the module to compile, and writes the files that belong to it. A language runtime that can have
+// libraries is a pair of its core and its system library.
+func rewriteInput(input []byte, dir string) (wasm []byte, err error) {
+	first, second, isPair := frame.CutPair(input)
+	var name string
+	var file []byte
+	switch {
+	case isPair && slices.Contains(os.Args, frame.ArgLibrary):
+		name = frame.LibraryFile
+		wasm, file, err = link.Library(second, first)
+	case isPair && slices.Contains(os.Args, frame.ArgLanguage):
+		name = frame.SymbolsFile
+		wasm, file, err = link.Runtime(first, second)
+	default:
+		return rewrite(input), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return wasm, os.WriteFile(filepath.Join(dir, name), file, 0o600)
 }
 
 // compileWithOutline compiles a module, and stores the code as that of its
@@ -92,8 +117,10 @@ func compileWithOutline(ctx context.Context, wasm, outline []byte, dir string) e
 	if err != nil {
 		return err
 	}
-	if err := e.link(ctx, &runner{engine: e}); err != nil {
-		return err
+	if !slices.Contains(os.Args, frame.ArgLibrary) { // it imports only from its runtime
+		if err := e.link(ctx, &runner{engine: e, script: slices.Contains(os.Args, frame.ArgLanguage)}); err != nil {
+			return err
+		}
 	}
 	code, err := codeFile(dir)
 	if err != nil {
@@ -108,9 +135,11 @@ func compileWithOutline(ctx context.Context, wasm, outline []byte, dir string) e
 	return os.WriteFile(filepath.Join(dir, frame.ModuleFile), outline, 0o600)
 }
 
+func codeFiles(dir string) ([]string, error) { return filepath.Glob(filepath.Join(dir, "*", "*")) }
+
 // codeFile returns the only file with compiled code in a cache directory.
 func codeFile(dir string) (string, error) {
-	files, err := filepath.Glob(filepath.Join(dir, "*", "*"))
+	files, err := codeFiles(dir)
 	if err == nil && len(files) != 1 {
 		err = fmt.Errorf("there are %d files with compiled code instead of one", len(files))
 	}

@@ -22,6 +22,8 @@ type engine struct {
 	rt    wazero.Runtime
 	cache wazero.CompilationCache
 	mod   wazero.CompiledModule
+	// libraries contains those of a language runtime, by number.
+	libraries []wazero.CompiledModule
 }
 
 // rewrite returns a validated module in the form in which it runs. Only the
@@ -79,6 +81,9 @@ func (e *engine) link(ctx context.Context, r *runner) error {
 	w.NewFunctionBuilder().
 		WithGoModuleFunction(api.GoModuleFunc(r.hostRead), repeat(api.ValueTypeI32, 2), repeat(api.ValueTypeI32, 1)).
 		Export("read")
+	if r.script {
+		w.NewFunctionBuilder().WithGoModuleFunction(api.GoModuleFunc(r.threads.hostSwitch), repeat(api.ValueTypeI32, 1), nil).Export("switch")
+	}
 	if _, err := w.Instantiate(ctx); err != nil {
 		return fmt.Errorf("set up the windrow functions: %w", err)
 	}

@@ -58,7 +58,7 @@ func (e *entries) returned() {
 // field for it. The engine has no option for this. If its version has other fields,
 // replaceStack changes nothing and returns nil.
 func replaceStack(fn api.Function, with []byte) *[]byte {
-	engine := reflect.Indirect(reflect.ValueOf(fn))
+	engine := reflect.ValueOf(fn)
 	stack, top, bottom := field[[]byte](engine, "stack"), field[uintptr](engine, "stackTop"), field[*byte](engine, "execCtx", "stackBottomPtr")
 	if stack == nil || top == nil || bottom == nil {
 		return nil
@@ -69,15 +69,23 @@ func replaceStack(fn api.Function, with []byte) *[]byte {
 	return stack
 }
 
-// field returns the address of a field in nested structs, or nil if none of this type exists.
-func field[T any](v reflect.Value, path ...string) *T {
+// member returns a field in nested structs and pointers to them. The result is not valid if there is none.
+func member(v reflect.Value, path ...string) reflect.Value {
 	for _, name := range path {
+		for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
+			v = v.Elem()
+		}
 		if v.Kind() != reflect.Struct {
-			return nil
+			return reflect.Value{}
 		}
 		v = v.FieldByName(name)
 	}
-	if !v.CanAddr() || v.Type() != reflect.TypeFor[T]() {
+	return v
+}
+
+// field returns the address of a member, or nil if none of this type exists.
+func field[T any](v reflect.Value, path ...string) *T {
+	if v = member(v, path...); !v.CanAddr() || v.Type() != reflect.TypeFor[T]() {
 		return nil
 	}
 	return (*T)(v.Addr().UnsafePointer())

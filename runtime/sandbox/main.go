@@ -101,7 +101,6 @@ func prepare(load *frame.Load, in *parentReader, out *parentWriter, pages *pages
 	if err != nil {
 		return nil, err
 	}
-	_ = shareCode(filepath.Join(dir, frame.CodeFile)) // the own copy is as good
 	if !load.Script && (!load.Reactor || !load.Reusable || pages.reserve() != nil) {
 		pages.close()
 		pages = nil
@@ -119,10 +118,10 @@ func prepare(load *frame.Load, in *parentReader, out *parentWriter, pages *pages
 	return run, nil
 }
 
-// loadEngine loads the compiled code of a module from its directory. The code is
+// loadEngine loads the compiled code of a module and of its libraries from its directory. The code is
 // missing there after an upgrade of the engine, or for another processor.
 func loadEngine(ctx context.Context, outline []byte, dir string) (*engine, error) {
-	code, err := codeFile(dir)
+	before, err := codeFiles(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -130,8 +129,12 @@ func loadEngine(ctx context.Context, outline []byte, dir string) (*engine, error
 	if err != nil {
 		return nil, err
 	}
-	// If it was missing, the engine has compiled the outline, which has no code.
-	if now, err := codeFile(dir); err != nil || now != code {
+	_ = shareCode(e.mod, filepath.Join(dir, frame.CodeFile)) // the own copy is as good
+	if err := e.loadLibraries(ctx, dir); err != nil {
+		return nil, err
+	}
+	// If it was missing, the engine has compiled an outline, which has no code.
+	if now, err := codeFiles(dir); err != nil || len(before) == 0 || !slices.Equal(now, before) {
 		return nil, errors.New("the module was compiled for another engine or processor")
 	}
 	return e, nil

@@ -226,6 +226,10 @@ func (r *runner) envelope() []byte {
 	b = strconv.AppendInt(b, a.Number, 10)
 	b = append(b, `,"memory":`...)
 	b = strconv.AppendInt(b, a.Memory, 10)
+	if a.Soft > 0 {
+		b = append(b, `,"soft_deadline":"`...)
+		b = append(r.began.Add(time.Duration(a.Soft)).UTC().AppendFormat(b, time.RFC3339Nano), '"')
+	}
 	b = append(b, `,"deadline":"`...)
 	b = r.began.Add(time.Duration(a.Timeout)).UTC().AppendFormat(b, time.RFC3339Nano)
 	b = append(b, `"}`...)

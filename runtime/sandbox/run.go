@@ -50,6 +50,8 @@ type runner struct {
 	host    hostState
 	streams streams
 	entries entries
+	threads threads
+	linked  libraries
 	text    []byte // buffer for envelope
 }
 
@@ -225,6 +227,7 @@ func (r *runner) limit() int64 {
 // close closes an instance and forgets its image.
 func (r *runner) close(mod api.Module) error {
 	r.image.drop(&r.memory)
+	r.linked.close(r.ctx)
 	return mod.Close(r.ctx)
 }
 
@@ -246,8 +249,14 @@ func (r *runner) instantiate() (mod api.Module, err error) {
 		}
 		cfg = cfg.WithEnv(envTask, queue.ID(r.attempt.ID).String())
 	}
-	if mod, err = r.engine.rt.InstantiateModule(r.ctx, r.engine.mod, cfg); err == nil && r.script {
-		err = r.image.resume(mod, r.memory.region.current().Image)
+	if mod, err = r.engine.rt.InstantiateModule(r.ctx, r.engine.mod, cfg); err != nil || !r.script {
+		return mod, err
+	}
+	if err = r.linked.attach(r, mod); err == nil {
+		err = r.image.resume(mod, r.linked.globals(mod), r.memory.region.current().Image)
+	}
+	if err != nil {
+		_ = r.close(mod) // the first error is the cause
 	}
 	return mod, err
 }
@@ -333,6 +342,7 @@ func (r *runner) enter(mod api.Module, entry string) error {
 	}
 	var stack [1]uint64
 	err = fn.CallWithStack(r.ctx, stack[:])
+	r.threads.end()
 	r.entries.returned()
 	if err != nil {
 		return err

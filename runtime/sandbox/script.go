@@ -70,7 +70,7 @@ func (r *runner) useImage(body []byte) error {
 	r.image.pages.forget()
 	r.memory.initial = m.Size
 	if err == nil && mod != nil {
-		err = r.image.resume(mod, m) // the next reset restores what it has written
+		err = r.image.resume(mod, r.image.globals, m) // the next reset restores what it has written
 	}
 	return err
 }
@@ -79,17 +79,18 @@ func (r *runner) useImage(body []byte) error {
 func (r *region) current() *storedImage { return r.images[len(r.images)-1] }
 
 // resume gives a new instance the state of the image outside the memory.
-func (m *image) resume(mod api.Module, from *frame.Image) error {
+func (m *image) resume(mod api.Module, globals []global, from *frame.Image) error {
 	if !from.Initialized {
 		return nil
 	}
-	m.globals = mutableGlobals(mod)
-	if len(m.globals) != len(from.Globals) {
+	// A base image has no values for the globals of libraries. They keep those of a new instance.
+	if len(globals) < len(from.Globals) || len(globals) > len(from.Globals) && !from.Base {
 		return errors.New("the image does not belong to this language runtime")
 	}
-	for i := range m.globals {
-		m.globals[i].initial = from.Globals[i]
-		m.globals[i].Set(from.Globals[i])
+	m.globals = globals
+	for i, value := range from.Globals {
+		m.globals[i].initial = value
+		m.globals[i].Set(value)
 	}
 	m.mod, m.size, m.taken, m.begun, m.restored = mod, from.Size, from.Clock, true, false
 	m.continueClock()
@@ -119,7 +120,7 @@ func (r *runner) load(mod api.Module) error {
 		return err
 	}
 	m := frame.Image{Base: !from.Initialized, Initialized: true, Size: r.memory.size, Clock: r.image.now()}
-	for _, g := range mutableGlobals(mod) {
+	for _, g := range r.linked.globals(mod) {
 		m.Globals = append(m.Globals, g.initial)
 	}
 	if err := r.memory.region.store(&m, out); err != nil {

@@ -126,9 +126,6 @@ func readManifest(in *tar.Reader) (m Manifest, err error) {
 	if m.Language == "" || m.Entry == "" {
 		return m, fmt.Errorf("%s: set language and entry", manifestName)
 	}
-	if m.Runtime != "" && !strings.HasPrefix(m.Runtime, m.Language+"-") {
-		return m, fmt.Errorf("%s: the runtime %q is not for %s", manifestName, short(m.Runtime), short(m.Language))
-	}
 	return m, nil
 }
 

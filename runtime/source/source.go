@@ -8,7 +8,6 @@ package source
 
 import (
 	"archive/tar"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -42,9 +41,9 @@ const manifestName = Root + "windrow.json"
 type Manifest struct {
 	// Language is the language of the code, such as "python".
 	Language string `json:"language"`
-	// Runtime is the language runtime, if the code needs another one than the language's
-	// usual one: "python-data" also contains numpy and pandas.
-	Runtime string `json:"runtime,omitempty"`
+	// OptionalPackages names the packages without which the tasks of a Python module can do. If one of them
+	// cannot work, an attempt that catches the error of using it still succeeds.
+	OptionalPackages []string `json:"optional_packages,omitempty"`
 	// Entry is the module to import ("shop.tasks") in Python, and the path of the file to
 	// load ("src/index.js") in JavaScript.
 	Entry string `json:"entry"`
@@ -66,29 +65,27 @@ func (m *Manifest) References() map[string]string {
 	return found
 }
 
-// RuntimeName returns the name of the language runtime that loads the code.
-func (m *Manifest) RuntimeName() string { return cmp.Or(m.Runtime, m.Language) }
-
 // Write writes a source archive. files maps the names of its files below Root to their
 // paths on this machine.
 func Write(w io.Writer, m Manifest, files map[string]string) error {
 	return write(w, m, slices.Sorted(maps.Keys(files)), func(name string) (fs.File, error) { return os.Open(files[name]) })
 }
 
-// WriteFS writes a source archive with all files of a file system.
-func WriteFS(w io.Writer, m Manifest, files fs.FS) error {
-	var names []string
-	err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && !entry.IsDir() {
-			names = append(names, name)
+// WriteFS writes a source archive with all files of some file systems.
+func WriteFS(w io.Writer, m Manifest, systems ...fs.FS) error {
+	owners := map[string]fs.FS{}
+	for _, files := range systems {
+		err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
+			if err == nil && !entry.IsDir() {
+				owners[name] = files
+			}
+			return err
+		})
+		if err != nil {
+			return err
 		}
-		return err
-	})
-	if err != nil {
-		return err
 	}
-	slices.Sort(names)
-	return write(w, m, names, files.Open)
+	return write(w, m, slices.Sorted(maps.Keys(owners)), func(name string) (fs.File, error) { return owners[name].Open(name) })
 }
 
 func write(w io.Writer, m Manifest, names []string, open func(name string) (fs.File, error)) error {

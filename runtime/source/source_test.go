@@ -84,7 +84,6 @@ func TestCheck_refusesHostileArchives(t *testing.T) {
 		"":                       {manifest, job},
 		"but gzip data":          {job, manifest},
 		"set language and entry": {file(manifestName, `{"language":"python"}`)},
-		"is not for javascript":  {file(manifestName, `{"language":"javascript","runtime":"python-data","entry":"a.js"}`)},
 		"not a valid path":       {manifest, file("app/../etc/passwd", "")},
 		`"/app/job.py" is not`:   {manifest, file("/app/job.py", "")},
 		`"job.py" is not`:        {manifest, file("job.py", "")},

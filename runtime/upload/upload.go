@@ -134,9 +134,9 @@ func Read(b []byte, limits module.Limits) (host.Module, error) {
 func read(b []byte, limits module.Limits) (host.Module, wire.Module, error) {
 	if source.Is(b) {
 		man, err := source.Check(b)
-		out := wire.Module{Kind: host.KindScript, Language: man.Language, Runtime: man.Runtime, Workflows: []wire.ModuleWorkflow{}}
+		out := wire.Module{Kind: host.KindScript, Language: man.Language, Workflows: []wire.ModuleWorkflow{}}
 		out.Env, out.Network = man.References(), man.Network
-		return host.Module{Kind: host.KindScript, Language: man.RuntimeName(), NeedsEnv: len(out.Env) > 0}, out, err
+		return host.Module{Kind: host.KindScript, Language: man.Language, NeedsEnv: len(out.Env) > 0}, out, err
 	}
 	info, err := module.Read(b, limits)
 	if err != nil {

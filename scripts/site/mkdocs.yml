@@ -77,6 +77,7 @@ nav:
   - Guides:
       - Tasks in Python: guest-python.md
       - Python packages: python-packages.md
+      - Which packages work: which-packages.md
       - Tasks in JavaScript: guest-javascript.md
       - Tasks in Go: guest-go.md
       - Clients: clients.md

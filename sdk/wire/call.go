@@ -32,7 +32,7 @@ type Call struct {
 	Timeout     *Duration `json:"timeout,omitempty"`
 	SoftTimeout *Duration `json:"soft_timeout,omitempty"`
 	CPUTimeout  *Duration `json:"cpu_timeout,omitempty"` // processor time of an attempt
-	Memory      *Size     `json:"memory,omitempty"`      // of an attempt; the default is 64 MiB
+	Memory      *Size     `json:"memory,omitempty"`      // of an attempt; the default is 64 MiB, in Python 512 MiB
 	Retry       *Retry    `json:"retry,omitempty"`
 
 	Ack           string `json:"ack,omitempty"` // "late" or "early"

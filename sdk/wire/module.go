@@ -18,10 +18,7 @@ type Module struct {
 	CreatedAt Time     `json:"created_at,omitzero"`
 	// Language is the language of a script module, such as "python". For others,
 	// Language and Toolchain come from the module's producers section.
-	Language string `json:"language,omitempty"`
-	// Runtime is the language runtime of a script module, if it is not the usual one.
-	// "python-data" contains numpy and pandas.
-	Runtime   string   `json:"runtime,omitempty"`
+	Language  string   `json:"language,omitempty"`
 	Toolchain string   `json:"toolchain,omitempty"`
 	Features  []string `json:"features,omitempty"` // proposals beyond Wasm 1.0 that the module uses
 	Imports   []string `json:"imports,omitempty"`  // such as "wasi_snapshot_preview1.fd_write"

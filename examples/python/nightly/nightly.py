@@ -17,7 +17,7 @@ REPORT = """
 sql, mail = external("windrow.sql"), external("windrow.mail")
 
 
-@task(connections=["shop"], memory="512MB", timeout="10m")
+@task(connections=["shop"], timeout="10m")
 def fetch(day: str) -> list[str]:
     """Downloads the orders of a day, and divides them into parts."""
     with urllib.request.urlopen(f"http://shop/orders/{day}.csv") as response:

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -35,6 +36,13 @@ func checkCelery(t *testing.T, n *testnode.Node) {
 	if err != nil || len(packages) == 0 {
 		t.Fatalf("no packages in %s: %v", cache, err)
 	}
+	native := filepath.Join(packageCache(t, "native"), "pydantic") // the upload has the compiled part for the sandbox
+	if _, err := os.Stat(native); err != nil {
+		pip := exec.CommandContext(t.Context(), "python3", "-m", "pip", "install", "--quiet", "--no-compile", "--no-deps", "--target", native, "pydantic-core")
+		if out, err := pip.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+	}
 	for _, c := range []struct {
 		dir  string
 		args []string
@@ -44,7 +52,7 @@ func checkCelery(t *testing.T, n *testnode.Node) {
 	} {
 		cmd := exec.CommandContext(t.Context(), "python3", c.args...)
 		cmd.Dir = c.dir
-		cmd.Env = append(pythonEnv(t, packages[0]), "WINDROW_SERVER="+n.URL(), "CELERY_LOADER=windrow.celery.Loader")
+		cmd.Env = append(pythonEnv(t, native+string(os.PathListSeparator)+packages[0]), "WINDROW_SERVER="+n.URL(), "CELERY_LOADER=windrow.celery.Loader")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("%v: %v\n%s", c.args, err, out)
 		}

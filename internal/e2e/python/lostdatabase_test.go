@@ -16,6 +16,9 @@ import (
 )
 
 const drafts = `
+# /// script
+# dependencies = ["psycopg2"]
+# ///
 import psycopg2
 from windrow import context, task
 

@@ -145,7 +145,7 @@ func (p *nightly) connect() {
 func (p *nightly) push(old, text string) {
 	p.t.Helper()
 	files := map[string]string{}
-	for _, name := range []string{"nightly.py", "orders.py"} {
+	for _, name := range []string{"nightly.py", "orders.py", "requirements.txt"} {
 		b, err := os.ReadFile(filepath.Join("../../../examples/python/nightly", name))
 		if err != nil {
 			p.t.Fatal(err)

@@ -9,13 +9,10 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
-// checkPydantic runs tasks with types of pydantic 2, which is built in. So the upload installs nothing.
+// checkPydantic runs tasks with types of pydantic 2, which publishes a wheel for the sandbox.
 func checkPydantic(t *testing.T, c *windrow.Client) {
 	t.Helper()
-	archive, err := project.Build(t.Context(), "testdata/pydantic/orders.py", project.Options{CacheDir: t.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
+	archive := withPackages(t, "testdata/pydantic/orders.py", project.Options{CacheDir: packageCache(t, "pydantic")})
 	if _, _, err := c.PushModule(t.Context(), "orders", bytes.NewReader(archive.Bytes)); err != nil {
 		t.Fatal(err)
 	}

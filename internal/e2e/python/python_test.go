@@ -74,10 +74,10 @@ func TestPython(t *testing.T) {
 	if now, err := c.Module(t.Context(), "job", 0); err != nil || now.Version != m.Version {
 		t.Errorf("after it, the module is %+v, %v", now, err)
 	}
-	checkPythonSDK(t, c)
-	checkAirflow(t, c)
-	checkBuiltinTasks(t, c)
-	checkPydantic(t, c)
+	t.Run("SDK", func(t *testing.T) { checkPythonSDK(t, c) })
+	t.Run("Airflow", func(t *testing.T) { checkAirflow(t, c) })
+	t.Run("built-in", func(t *testing.T) { checkBuiltinTasks(t, c) })
+	t.Run("pydantic", func(t *testing.T) { checkPydantic(t, c) })
 	t.Run("nightly", func(t *testing.T) { checkNightlyPipeline(t, n) }) // it kills the node
 	for name, check := range map[string]func(*testing.T){               // order: they run in parallel
 		"bookshop": func(t *testing.T) { checkBookshop(t, n) },

@@ -1,7 +1,9 @@
 package resources
 
 import (
+	"io/fs"
 	"os"
+	"path"
 	"strconv"
 	"strings"
 	"sync"
@@ -66,15 +68,38 @@ func cpuTicks(stat string) (busy, all uint64) {
 
 // usedMemory returns the memory that the kernel cannot give to new processes, in bytes.
 func usedMemory() int64 {
-	info, err := os.ReadFile("/proc/meminfo")
-	if err != nil {
-		return 0
-	}
+	values := memoryInfo(os.DirFS("/"))
+	return values["MemTotal:"] - values["MemAvailable:"]
+}
+
+// memoryInfo returns the sizes in /proc/meminfo, in bytes.
+func memoryInfo(root fs.FS) map[string]int64 {
+	info, _ := fs.ReadFile(root, "proc/meminfo") // only Linux has it
 	values := map[string]int64{}
 	for line := range strings.Lines(string(info)) {
 		if f := strings.Fields(line); len(f) >= 2 {
-			values[f[0]], _ = strconv.ParseInt(f[1], 10, 64)
+			kib, _ := strconv.ParseInt(f[1], 10, 64)
+			values[f[0]] = kib << 10
 		}
 	}
-	return (values["MemTotal:"] - values["MemAvailable:"]) << 10
+	return values
+}
+
+// TotalMemory returns the memory of the machine in bytes, or the lowest limit of this process's
+// control groups. root is the root of the file system. Outside of Linux, the result is 0.
+func TotalMemory(root fs.FS) int64 {
+	total := memoryInfo(root)["MemTotal:"]
+	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
+	for line := range strings.Lines(string(groups)) {
+		_, rest, _ := strings.Cut(strings.TrimSpace(line), ":")
+		controller, group, _ := strings.Cut(rest, ":")
+		file, ok := map[string]string{"": "memory.max", "memory": "memory.limit_in_bytes"}[controller] // versions 2 and 1
+		for ; ok; group, ok = path.Dir(group), len(group) > 1 {
+			text, _ := fs.ReadFile(root, path.Join("sys/fs/cgroup", controller, group, file))
+			if limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil {
+				total = min(total, limit)
+			}
+		}
+	}
+	return total
 }

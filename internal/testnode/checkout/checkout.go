@@ -29,6 +29,13 @@ var findRoot = sync.OnceValues(func() (string, error) {
 	return "", fmt.Errorf("%s is not in the repository", start)
 })
 
+// Tests and their programs are not beside the wheelhouse, so they could not find it.
+func init() { //nolint:gochecknoinits // some tests only start programs
+	if root, err := findRoot(); err == nil && os.Getenv("WINDROW_WHEELHOUSE") == "" {
+		_ = os.Setenv("WINDROW_WHEELHOUSE", filepath.Join(root, "wheelhouse")) // the name is valid
+	}
+}
+
 // Root returns the folder of the repository.
 func Root(t testing.TB) string {
 	t.Helper()

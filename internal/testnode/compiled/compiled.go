@@ -83,7 +83,7 @@ func open(root, all string) (Cache, error) {
 func compilerVersion(root string) (string, error) {
 	sum := sha256.New()
 	fmt.Fprintln(sum, runtime.Version(), runtime.GOOS, runtime.GOARCH, cpu.X86, cpu.ARM64, LinkerFlag)
-	for _, pattern := range []string{"go.mod", "runtime/frame/*.go", "runtime/host/*.go", "runtime/module/*.go", "runtime/sandbox/*.go"} {
+	for _, pattern := range []string{"go.mod", "runtime/frame/*.go", "runtime/host/*.go", "runtime/link/*.go", "runtime/module/*.go", "runtime/sandbox/*.go"} {
 		files, _ := fs.Glob(os.DirFS(root), pattern) // the pattern is valid
 		if len(files) == 0 {
 			return "", fmt.Errorf("%s has moved: update compilerVersion", pattern)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/runtime/source/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
@@ -24,7 +25,7 @@ func Push(t testing.TB, c *windrow.Client, name, path string, files map[string]s
 			t.Fatal(err)
 		}
 	}
-	a, err := project.Build(t.Context(), filepath.Join(dir, path), project.Options{})
+	a, err := project.Build(t.Context(), filepath.Join(dir, path), project.Options{CacheDir: checkout.Shared(t, "python/pushed")})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -77,6 +77,7 @@ EXPORT(_start) void start(void) {
 	else if (is(in, "recurse")) say_number(deeper(0));
 	else if (is(in, "hog")) hog();
 	else if (is(in, "dirty")) dirty(number_after(in));
+	else if (is(in, "hold")) { dirty(number_after(in)); sleep_for(3600000000000ull, 0, 1); }
 	else if (is(in, "flood")) for (;;) fill(1, 1 << 20);
 	else if (is(in, "out")) fill(1, number_after(in));
 	else if (is(in, "log")) { fill(2, number_after(in)); put(2, "end", 3); }

@@ -1,3 +1,6 @@
+# /// script
+# dependencies = ["psycopg2", "psycopg"]
+# ///
 """Uses real systems through connections. Drivers that are not installed are left out."""
 
 import asyncio

@@ -21,7 +21,7 @@ from pathlib import Path
 
 from windrow import task
 
-loaded = time.monotonic()
+loaded = time.monotonic() - time.time()
 calls = 0
 kept = []
 local = threading.local()
@@ -71,7 +71,7 @@ def leave(number: int) -> list:
     """Returns the state before any change, and random values."""
     global calls
     before = state()
-    since = time.monotonic() - loaded
+    since = time.monotonic() - time.time() - loaded
     values = [random.getrandbits(60), secrets.randbits(60), uuid.uuid4().int & (1 << 60) - 1, int.from_bytes(os.urandom(7), "little")]
     calls += 1
     kept.append(bytearray(number % 50 * 10_000))

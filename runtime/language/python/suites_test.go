@@ -34,16 +34,16 @@ func TestMain(m *testing.M) {
 }
 
 // suite is a job that runs tests in a folder of its archive.
-type suite struct{ variable, runtime, job, at string }
+type suite struct{ variable, job, at string }
 
 // TestPythonSuites runs the suites of the jobs in testdata in a sandbox. They need
 // files that are not in the repository; README.md says how to run them.
 func TestPythonSuites(t *testing.T) {
 	for _, suite := range []suite{
-		{"WINDROW_CPYTHON_TESTS", "", "testdata/cpython.py", "test"},
-		{"WINDROW_PYTHON_PACKAGES", "", "testdata/packages.py", "site-packages"},
-		{"WINDROW_DATA_TESTS", "python-data", "testdata/data.py", "site-packages"},
-		{"WINDROW_PYDANTIC_TESTS", "", "testdata/validation.py", "site-packages"},
+		{"WINDROW_CPYTHON_TESTS", "testdata/cpython.py", "test"},
+		{"WINDROW_PYTHON_PACKAGES", "testdata/packages.py", "site-packages"},
+		{"WINDROW_DATA_TESTS", "testdata/data.py", "site-packages"},
+		{"WINDROW_PYDANTIC_TESTS", "testdata/validation.py", "site-packages"},
 	} {
 		t.Run(filepath.Base(suite.job), func(t *testing.T) {
 			folder := os.Getenv(suite.variable)
@@ -168,7 +168,7 @@ func newHost(t *testing.T) *host.Host {
 func scriptModule(t *testing.T, s suite, folder string) host.Module {
 	files := map[string]string{"job.py": s.job, "results.py": "testdata/results.py"}
 	err := filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.Type().IsRegular() && !strings.HasSuffix(path, ".pyc") && !strings.HasSuffix(path, ".so") {
+		if err == nil && entry.Type().IsRegular() && !strings.HasSuffix(path, ".pyc") {
 			files[s.at+strings.TrimPrefix(filepath.ToSlash(path), filepath.ToSlash(folder))] = path
 		}
 		return err
@@ -177,7 +177,7 @@ func scriptModule(t *testing.T, s suite, folder string) host.Module {
 		t.Fatal(err)
 	}
 	var b bytes.Buffer
-	manifest := source.Manifest{Language: "python", Runtime: s.runtime, Entry: "job"}
+	manifest := source.Manifest{Language: "python", Entry: "job"}
 	if err := source.Write(&b, manifest, files); err != nil {
 		t.Fatal(err)
 	}
@@ -185,7 +185,7 @@ func scriptModule(t *testing.T, s suite, folder string) host.Module {
 	if err := os.WriteFile(path, b.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return host.Module{Digest: module.Digest(b.Bytes()), Path: path, Kind: host.KindScript, Language: manifest.RuntimeName()}
+	return host.Module{Digest: module.Digest(b.Bytes()), Path: path, Kind: host.KindScript, Language: manifest.Language}
 }
 
 func runTask(t *testing.T, h *host.Host, m host.Module, task, args string) (json.RawMessage, *queue.Error) {

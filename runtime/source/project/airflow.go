@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 )
 
 // airflowPackages lists packages that come with Airflow, with what the files that need them
@@ -17,6 +16,10 @@ var airflowPackages = map[string]*regexp.Regexp{
 	"pendulum": pendulumUse,
 	"requests": regexp.MustCompile(`(?m)^\s*(?:from|import)\s+requests\b`),
 	"httpx":    regexp.MustCompile(`(?m)^\s*(?:from|import)\s+httpx\b`),
+	"numpy":    regexp.MustCompile(`(?m)^\s*(?:from|import)\s+numpy\b`),
+	"pandas":   regexp.MustCompile(`(?m)^\s*(?:from|import)\s+pandas\b|\.get_(?:pandas_)?df\(`),
+	"psycopg2": regexp.MustCompile(`(?m)^\s*(?:from|import)\s+psycopg2\b|\bPostgresHook\b`),
+	"pydantic": regexp.MustCompile(`(?m)^\s*(?:from|import)\s+pydantic\b`),
 	"httpx2":   regexp.MustCompile(`(?m)^\s*(?:from|import)\s+httpx2\b`),
 }
 
@@ -35,10 +38,7 @@ var (
 
 // add adds a dependency, unless the user has listed its package.
 func (r *requirements) add(line string) {
-	name := func(line string) string {
-		return strings.ToLower(strings.NewReplacer("_", "-", ".", "-").Replace(requirementName.FindString(line)))
-	}
-	if !slices.ContainsFunc(r.lines, func(other string) bool { return name(other) == name(line) }) {
+	if !slices.ContainsFunc(r.lines, func(other string) bool { return sourceName(nameOf(other)) == sourceName(nameOf(line)) }) {
 		r.lines = append(slices.Clip(r.lines), line)
 	}
 }

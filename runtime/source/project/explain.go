@@ -51,27 +51,24 @@ func (a *Archive) Explain(text string) string {
 		return ""
 	}
 	module, _, _ := strings.Cut(text[last+len(sitePackages):], "/")
-	if c := a.compiledWith(strings.TrimSuffix(module, ".py")); c != nil {
-		return c.Name + " has compiled code, which the sandbox cannot load: use a package in pure Python instead"
-	}
-	return ""
+	return a.explainUnavailable(strings.TrimSuffix(module, ".py"))
 }
 
-// compiledWith returns the dependency with compiled code that contains a module, or nil.
-func (a *Archive) compiledWith(module string) *Compiled {
-	i := slices.IndexFunc(a.Compiled, func(c Compiled) bool { return slices.Contains(c.Modules, module) })
+// explainUnavailable says why the package that contains a module cannot work, or returns "".
+func (a *Archive) explainUnavailable(module string) string {
+	i := slices.IndexFunc(a.Unavailable, func(u Unavailable) bool { return slices.Contains(u.Modules, module) })
 	if i < 0 {
-		return nil
+		return ""
 	}
-	return &a.Compiled[i]
+	return a.Unavailable[i].String()
 }
 
 // unneeded is advice about a package that only other parts of a program use, such as its web server.
 const unneeded = ". If your tasks do not need it, move its import into the function that does"
 
 func (a *Archive) explainMissing(module string) string {
-	if c := a.compiledWith(module); c != nil {
-		return c.String() + unneeded
+	if advice := a.explainUnavailable(module); advice != "" {
+		return advice + unneeded
 	}
 	if a.files[module+".py"] != "" || hasFolder(a.files, module) {
 		return "" // a standard module with the same name hides it, and the SDK says so
@@ -85,9 +82,6 @@ func (a *Archive) explainMissing(module string) string {
 	if name == "" {
 		name = module
 	}
-	if advice := replacements[name]; advice != "" {
-		return Compiled{Name: name, Advice: advice}.String() + unneeded
-	}
 	file, hasProject := a.Entry+".py", exists(a.root, pyprojectFile) || exists(a.root, "requirements.txt")
 	if a.single || !hasProject && a.files[file] != "" {
 		advice := fmt.Sprintf("if %s is a package, add these lines at the top of %s:\n# /// script\n# dependencies = [%q]\n# ///", name, file, name)
@@ -97,12 +91,4 @@ func (a *Archive) explainMissing(module string) string {
 		return advice
 	}
 	return fmt.Sprintf("if %s is a package, add it to the dependencies in requirements.txt or pyproject.toml", name)
-}
-
-// String says what to use instead of the package.
-func (c Compiled) String() string {
-	if c.Advice == "" {
-		return c.Name + " has compiled code, which the sandbox cannot load"
-	}
-	return c.Name + " needs compiled code, which the sandbox cannot load: " + c.Advice
 }

@@ -1,32 +1,49 @@
 package project
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
 
-// pythonVersion is the version of the runtime python.
-const pythonVersion = "3.13"
-
-// installed are the dependencies of a Python project.
-type installed struct {
-	files    map[string]string // paths by their names below site-packages
-	compiled []Compiled
-	pydantic string // its version, see pruned
-	data     bool   // they need a package of dataPackages, whose files are missing
+// Unavailable is a dependency that cannot work in the sandbox. The archive has its Python files, if a wheel has them.
+type Unavailable struct {
+	Package string `json:"package"`
+	// Version is empty if the package has only source archives, and the requirements accept several.
+	Version string `json:"version"`
+	// Modules lists the top-level names under which programs import it.
+	Modules []string `json:"modules"`
+	// Reason says why, and what to do. It can follow "NAME cannot work: ".
+	Reason string `json:"reason"`
 }
+
+// String names the package and the reason.
+func (u Unavailable) String() string {
+	return strings.TrimSpace(u.Package+" "+u.Version) + " cannot work: " + u.Reason
+}
+
+// unavailableFile is the file of an archive that lists its Unavailable packages, if there are any.
+const unavailableFile = ".windrow/unavailable.json"
+
+// installed holds the dependencies of a Python project. Its folder in the cache has it as installedFile, and its files in site.
+type installed struct {
+	Unavailable []Unavailable `json:"unavailable"`
+	Notes       []string      `json:"notes"` // for each push
+
+	files map[string]string // paths by their names in the archive
+}
+
+const installedFile = "installed.json"
 
 // install installs dependencies with the user's uv or pip, or takes them from the cache.
 func install(ctx context.Context, req requirements, dir string, o Options) (installed, error) {
@@ -34,59 +51,141 @@ func install(ctx context.Context, req requirements, dir string, o Options) (inst
 	if err != nil {
 		return installed{}, err
 	}
-	key, reusable := req.key(dir)
+	if o.Wheels == (wheel.Store{}) {
+		o.Wheels = wheel.DefaultStore()
+	}
+	s := &supply{options: req.options(), store: o.Wheels, local: o.Wheels.List()}
+	key, reusable := req.key(s.local, o)
 	final := filepath.Join(cache, key)
 	if reusable && !o.Upgrade {
 		if site, err := readInstalled(final); err == nil {
 			now := time.Now()
-			return site, os.Chtimes(final, now, now) // see forgetOld
+			return site, os.Chtimes(final, now, now) // see cacheAge
 		}
 	}
-	tool, err := findInstaller(ctx)
-	if err != nil {
-		return installed{}, fmt.Errorf("%s has dependencies: %w", req.from, err)
-	}
-	o.note("installing the dependencies in " + req.from + " with " + tool.name)
 	tmp, err := os.MkdirTemp(cache, "tmp-")
 	if err != nil {
 		return installed{}, err
 	}
-	defer func() { _ = os.RemoveAll(tmp) }() // fails after a success, because the folder was renamed
-	if err := tool.run(ctx, req, dir, filepath.Join(tmp, "site"), o.Upgrade); err != nil {
+	defer func() { _ = os.RemoveAll(tmp) }() // otherwise openCache deletes it later
+	s.tool = &installer{project: dir, tmp: tmp, from: req.from, refresh: o.Upgrade}
+	if err := s.tool.find(ctx); err != nil {
+		return installed{}, fmt.Errorf("%s has dependencies: %w", req.from, err)
+	}
+	o.note("installing the dependencies in " + req.from + " with " + s.tool.name)
+	if o.WheelIndex != "" {
+		if s.index, err = openIndex(ctx, s.tool, o.WheelIndex); err != nil {
+			return installed{}, fmt.Errorf("read the index of wheels: %w", err)
+		}
+	}
+	r, err := newResolver(s, req, o)
+	if err != nil {
 		return installed{}, err
 	}
-	if err := prune(tmp); err != nil {
+	if err := r.run(ctx); err != nil {
+		return installed{}, err
+	}
+	result := filepath.Join(tmp, "result")
+	if err := writeInstalled(result, r); err != nil {
 		return installed{}, fmt.Errorf("prepare the dependencies: %w", err)
 	}
 	if err := os.RemoveAll(final); err != nil {
 		return installed{}, err
 	}
-	if err := os.Rename(tmp, final); err != nil && !exists(final, compiledFile) { // or another push was faster
+	if err := os.Rename(result, final); err != nil && !exists(final, installedFile) { // or another push was faster
 		return installed{}, err
 	}
 	return readInstalled(final)
 }
 
-// compiledFile says what prune has removed, beside the folder of the dependencies.
-const compiledFile = "compiled.json"
+// integerNote warns of a numpy without our patch, because larger results are wrong without an error.
+const integerNote = "the whole numbers of this numpy have 32 bits: for results above 2,147,483,647, use dtype=np.int64, or the numpy that comes with Windrow"
+
+// writeInstalled moves the packages that a resolver has chosen to a folder.
+func writeInstalled(dir string, r *resolver) error {
+	if err := os.MkdirAll(filepath.Join(dir, "site"), 0o700); err != nil {
+		return err
+	}
+	var site installed
+	for _, d := range r.sorted() {
+		if old := r.wanted[d.name]; old != nil && old.version != d.version {
+			reason := "because another package has changed"
+			if r.found[old.pin()] == nil {
+				reason = "which has no wheel for the sandbox"
+			}
+			replaced := cmp.Or(old.knownVersion(), "the required version")
+			site.Notes = append(site.Notes, fmt.Sprintf("using %s %s instead of %s, %s", d.name, d.version, replaced, reason))
+		}
+		files := r.found[d.pin()]
+		if files == nil {
+			files = d
+			reason := whyUnavailable(d, r.rejected[d.pin()], r.supply.local)
+			site.Unavailable = append(site.Unavailable, Unavailable{d.name, d.knownVersion(), d.modules(), reason})
+		} else if library := systemLibraries[d.name]; library != "" {
+			site.Unavailable = append(site.Unavailable, Unavailable{d.name, d.knownVersion(), d.modules(), "it loads the system's library " + library})
+		} else if d.name == "numpy" && !files.local {
+			site.Notes = append(site.Notes, integerNote)
+		}
+		if err := files.move(filepath.Join(dir, "site")); err != nil {
+			return err
+		}
+	}
+	for name, value := range map[string]any{installedFile: site, filepath.Base(unavailableFile): site.Unavailable} {
+		text, err := json.Marshal(value)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, name), text, 0o600)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// systemLibraries lists packages in pure Python that cannot be imported without a library of the operating system.
+var systemLibraries = map[string]string{
+	"weasyprint": "Pango", "cairocffi": "Cairo", "cairosvg": "Cairo", "python-magic": "libmagic", "pyvips": "libvips", "wand": "MagickWand",
+	"pyzbar": "zbar", "pyenchant": "Enchant",
+}
+
+// replacements says what to use instead of packages that no build can repair.
+var replacements = map[string]string{
+	"asyncpg": "use psycopg. SQLAlchemy does so automatically", "mysqlclient": "use pymysql", "grpcio": "use the service's HTTP interface",
+	"gevent": "use async def", "uvloop": "use asyncio", "psutil": "the sandbox has no processes to inspect",
+}
+
+// whyUnavailable returns the reason for a package without a wheel. rejected is another version, which conflicts with the requirements.
+func whyUnavailable(d *distribution, rejected string, local []wheel.File) string {
+	const problem = "it has no wheel for the sandbox"
+	build := "add --build " + d.name + " to build it on this machine"
+	i := slices.IndexFunc(local, func(f wheel.File) bool { return f.Name == sourceName(d.name) })
+	switch {
+	case replacements[d.name] != "":
+		return problem + ": " + replacements[d.name]
+	case rejected != "":
+		return fmt.Sprintf("%s. Version %s has one, but conflicts with your requirements: allow that version, or %s", problem, rejected, build)
+	case i >= 0:
+		return fmt.Sprintf("%s. Version %s has one, but its results can differ: require that version, or %s", problem, local[i].Version, build)
+	case len(d.files) == 0:
+		return problem + ": " + build
+	}
+	return problem + ": name an index that has one with --wheel-index, or " + build
+}
 
 func readInstalled(dir string) (site installed, err error) {
-	text, err := os.ReadFile(filepath.Join(dir, compiledFile))
+	text, err := os.ReadFile(filepath.Join(dir, installedFile))
 	if err != nil {
 		return site, err
 	}
-	var p pruned
-	if err := json.Unmarshal(text, &p); err != nil {
+	if err := json.Unmarshal(text, &site); err != nil {
 		return site, err
 	}
-	site.compiled, site.pydantic = p.Compiled, p.Pydantic
-	all := len(site.compiled)
-	site.compiled = slices.DeleteFunc(site.compiled, func(c Compiled) bool { return dataPackages[c.Name] != "" })
-	site.data = len(site.compiled) < all
 	c := collector{files: map[string]string{}, skip: func(string, bool) bool { return false }}
-	err = c.add(filepath.Join(dir, "site"), "")
+	if len(site.Unavailable) > 0 {
+		c.files[unavailableFile] = filepath.Join(dir, filepath.Base(unavailableFile))
+	}
 	site.files = c.files
-	return site, err
+	return site, c.add(filepath.Join(dir, "site"), sitePackages)
 }
 
 // cacheAge is the time after which unused dependencies are deleted from the cache.
@@ -100,6 +199,10 @@ func openCache(dir string) (string, error) {
 			base = os.TempDir()
 		}
 		dir = filepath.Join(base, "windrow", "python")
+	}
+	dir, err := filepath.Abs(dir) // installers run in other folders
+	if err != nil {
+		return "", err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
@@ -118,123 +221,13 @@ func openCache(dir string) (string, error) {
 
 // key names the dependencies in the cache. Those with files of the project cannot be reused,
 // because the files can change.
-func (r *requirements) key(dir string) (key string, reusable bool) {
+func (r *requirements) key(local []wheel.File, o Options) (key string, reusable bool) {
 	h := sha256.New()
-	fmt.Fprintln(h, 6, pythonVersion, constraints(), r.limits) // increase the number if prune changes
-	reusable = true
-	for _, line := range r.lines {
-		fmt.Fprintln(h, line)
-		if file, ok := strings.CutPrefix(line, "-c "); ok {
-			text, err := readSmall(file)
-			reusable = reusable && err == nil
-			h.Write(text)
-			continue
-		}
-		if strings.HasPrefix(line, "-e") || strings.HasPrefix(line, "--editable") || strings.Contains(line, "file:") || exists(dir, line) {
-			reusable = false
+	fmt.Fprintf(h, "%d %s %q %q %q %q\n", 7, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex) // increase the number if the result changes
+	for _, f := range local {
+		if info, err := os.Stat(f.Path); err == nil {
+			fmt.Fprintln(h, info.Name(), info.Size())
 		}
 	}
-	return hex.EncodeToString(h.Sum(nil))[:32], reusable
-}
-
-// installer is a program that installs Python packages.
-type installer struct {
-	name string
-	args []string // the program with its first arguments
-}
-
-// findInstaller returns uv, or a pip that works.
-func findInstaller(ctx context.Context) (installer, error) {
-	if _, err := exec.LookPath("uv"); err == nil {
-		return installer{"uv", []string{"uv", "pip"}}, nil
-	}
-	for _, args := range [][]string{{"python3", "-m", "pip"}, {"python", "-m", "pip"}, {"pip3"}, {"pip"}} {
-		if exec.CommandContext(ctx, args[0], append(args[1:len(args):len(args)], "--version")...).Run() == nil {
-			return installer{"pip", args}, nil
-		}
-	}
-	return installer{}, errors.New("installing them needs uv or pip, and neither is in PATH. Install uv: https://docs.astral.sh/uv/")
-}
-
-// platforms lists the wheels that can be installed, the best first. Their compiled code is removed
-// afterwards, so all users get the same files, whatever machine they have.
-var platforms = []string{"manylinux_2_28_x86_64", "manylinux_2_17_x86_64", "manylinux2014_x86_64", "manylinux_2_12_x86_64",
-	"manylinux2010_x86_64", "manylinux_2_5_x86_64", "manylinux1_x86_64", "any"}
-
-// run installs packages into a folder. The working directory is dir, because requirements can name
-// local folders.
-func (i installer) run(ctx context.Context, req requirements, dir, target string, upgrade bool) error {
-	file := target + ".txt"
-	if err := os.WriteFile(file, []byte(strings.Join(req.lines, "\n")+"\n"), 0o600); err != nil {
-		return err
-	}
-	fixed := target + ".constraints"
-	if err := os.WriteFile(fixed, []byte(constraints()+strings.Join(req.limits, "\n")+"\n"), 0o600); err != nil {
-		return err
-	}
-	args := []string{"install", "--target", target, "-r", file, "-c", fixed}
-	if i.name == "uv" {
-		args = append(args, "--python-version", pythonVersion, "--python-platform", "x86_64-manylinux_2_28", "--link-mode", "copy", "--no-progress")
-		if upgrade {
-			args = append(args, "--refresh")
-		}
-		return i.start(ctx, req, dir, args)
-	}
-	args = append(args, "--no-compile", "--quiet")
-	wheels := append(slices.Clone(args), "--only-binary=:all:", "--python-version", pythonVersion, "--implementation", "cp")
-	for _, p := range platforms {
-		wheels = append(wheels, "--platform", p)
-	}
-	err := i.start(ctx, req, dir, wheels)
-	var failed *installFailed
-	if errors.As(err, &failed) && otherPython.MatchString(failed.output) {
-		// pip compares with its own version, not with --python-version.
-		err = i.start(ctx, req, dir, append(wheels, "--ignore-requires-python"))
-	}
-	if !errors.As(err, &failed) || ctx.Err() != nil || !strings.Contains(failed.output, "No matching distribution") {
-		return err
-	}
-	// A package without wheels can only be installed for this machine.
-	if err := os.RemoveAll(target); err != nil {
-		return err
-	}
-	return i.start(ctx, req, dir, args)
-}
-
-// otherPython matches pip's message for one or more packages that need another version of Python.
-var otherPython = regexp.MustCompile(`requires? a different Python`)
-
-// start runs the installer with arguments.
-func (i installer) start(ctx context.Context, req requirements, dir string, args []string) error {
-	var out bytes.Buffer
-	cmd := exec.CommandContext(ctx, i.args[0], append(slices.Clone(i.args[1:]), args...)...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = dir, &out, &out, time.Second
-	cmd.Env = append(os.Environ(), "PIP_DISABLE_PIP_VERSION_CHECK=1", "PIP_ROOT_USER_ACTION=ignore", "NO_COLOR=1")
-	err := cmd.Run()
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case err != nil:
-		return &installFailed{req.from, i.name, requirementsFile.ReplaceAllString(strings.TrimSpace(out.String()), req.from)}
-	}
-	return nil
-}
-
-// requirementsFile matches the path of the file that run writes.
-var requirementsFile = regexp.MustCompile(`\S*tmp-\d+/site\.txt`)
-
-// installFailed reports that uv or pip has refused to install the dependencies.
-type installFailed struct{ from, tool, output string }
-
-func (e *installFailed) Error() string {
-	text := fmt.Sprintf("%s cannot install the dependencies in %s:\n%s", e.tool, e.from, e.output)
-	for name, version := range dataPackages { // order: the note is the same for each of them
-		if strings.Contains(e.output, name+"=="+version) {
-			return text + "\n" + dataNote() + ", so the dependencies must work with these versions"
-		}
-	}
-	if strings.Contains(e.output, "pydantic<="+pydanticVersion) {
-		return text + "\nthe Python of your nodes contains pydantic " + pydanticVersion + ", so the dependencies must work with this version"
-	}
-	return text
+	return hex.EncodeToString(h.Sum(nil))[:32], !slices.ContainsFunc(r.lines, isLocal)
 }

@@ -1,254 +1,323 @@
 package project
 
 import (
+	"archive/tar"
+	"archive/zip"
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
+	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
 
-// fakeTools replaces uv by a script that installs three packages and counts its calls.
-func fakeTools(t *testing.T, script string) (calls func() int) {
+// These tests run the real uv or pip, with folders as indexes. WINDROW_TEST_UV names a uv that is not in PATH.
+
+// Tags of wheels.
+const (
+	pure     = "py3-none-any"
+	linux    = "cp314-cp314-manylinux_2_28_x86_64"
+	oldLinux = "cp311-cp311-manylinux_2_17_x86_64.manylinux2014_x86_64"
+	wasm     = "cp314-cp314-" + wheel.Platform
+)
+
+func zipped(t *testing.T, files map[string]string) []byte {
 	t.Helper()
-	bin := t.TempDir()
-	if err := os.WriteFile(filepath.Join(bin, "uv"), []byte("#!/bin/sh\necho call >>"+bin+"/calls\n"+script), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("PATH", bin+":/usr/bin:/bin")
-	return func() int {
-		text, _ := os.ReadFile(filepath.Join(bin, "calls"))
-		return strings.Count(string(text), "call")
-	}
-}
-
-const installThree = `
-while [ "$1" != --target ]; do shift; done
-mkdir -p "$2/yaml/tests" "$2/yaml/.icons" "$2/pyyaml-6.0.dist-info" "$2/numpy" "$2/numpy-2.0.dist-info" "$2/bin" "$2/idna" "$2/idna-3.dist-info" && cd "$2" || exit 1
-touch yaml/__init__.py yaml/.icons/a.svg yaml/_yaml.so yaml/tests/a.py yaml/a.pyi numpy/__init__.py numpy/core.so bin/idna idna/__init__.py .lock
-echo "yaml/__init__.py,,
-yaml/_yaml.so,," >pyyaml-6.0.dist-info/RECORD
-echo "numpy/__init__.py,,
-numpy/core.so,," >numpy-2.0.dist-info/RECORD
-echo "../bin/idna,,
-idna/__init__.py,," >idna-3.dist-info/RECORD
-touch idna-3.dist-info/METADATA
-`
-
-const script = `# /// script
-# requires-python = ">=3.11"
-# dependencies = [
-#   "pyyaml",  # reads YAML
-#   "windrow>=1",
-#   "numpy",
-# ]
-# ///
-import yaml
-`
-
-func TestBuild_installsDependenciesOnce(t *testing.T) {
-	calls := fakeTools(t, installThree)
-	dir := write(t, map[string]string{"job.py": script})
-	o := Options{CacheDir: t.TempDir()}
-	var first string
-	for i, want := range []int{1, 1, 2} {
-		o.Upgrade = i == 2
-		a, err := Build(t.Context(), filepath.Join(dir, "job.py"), o)
+	var b bytes.Buffer
+	z := zip.NewWriter(&b)
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		w, err := z.Create(name)
+		if err == nil {
+			_, err = io.WriteString(w, files[name])
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		if calls() != want {
-			t.Errorf("push %d: the installer ran %d times", i, calls())
-		}
-		if first == "" {
-			first = string(a.Bytes)
-		}
-		if got := names(a); string(a.Bytes) != first || got != "job.py site-packages/idna-3.dist-info/METADATA site-packages/idna/__init__.py site-packages/yaml/__init__.py" {
-			t.Errorf("push %d has %s", i, got)
-		}
-		if a.Runtime != dataRuntime {
-			t.Errorf("push %d has the runtime %q", i, a.Runtime)
-		}
-		if len(a.Compiled) != 1 || !strings.Contains(a.Explain(`File "/app/site-packages/yaml/a.py"`), "pyyaml has compiled code") || a.Explain("ValueError") != "" {
-			t.Errorf("compiled packages: %+v", a.Compiled)
-		}
 	}
-}
-
-// TestBuild_ignoresPythonOfPip installs a package for the node's Python with an older one.
-func TestBuild_ignoresPythonOfPip(t *testing.T) {
-	for _, message := range []string{
-		"Packages require a different Python. 3.11.7 not in: '>=3.12'",
-		"Package 'django' requires a different Python: 3.11.7 not in '>=3.12'",
-	} {
-		bin := t.TempDir()
-		pip := `#!/bin/sh
-case "$*" in
-*--version|*--ignore-requires-python) ;;
-*) echo "ERROR: ` + message + `"; exit 1 ;;
-esac
-`
-		if err := os.WriteFile(filepath.Join(bin, "python3"), []byte(pip), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		t.Setenv("PATH", bin)
-		file := filepath.Join(write(t, map[string]string{"job.py": script}), "job.py")
-		if _, err := Build(t.Context(), file, Options{CacheDir: t.TempDir()}); err != nil {
-			t.Error(err)
-		}
-	}
-}
-
-func TestBuild_reportsInstallErrors(t *testing.T) {
-	fakeTools(t, "echo \"no such package: pyyaml (from $6)\"; exit 1")
-	file := filepath.Join(write(t, map[string]string{"job.py": script}), "job.py")
-	o := Options{CacheDir: t.TempDir()}
-	if _, err := Build(t.Context(), file, o); err == nil || err.Error() != "uv cannot install the dependencies in job.py:\nno such package: pyyaml (from job.py)" {
-		t.Errorf("got %v", err)
-	}
-	t.Setenv("PATH", t.TempDir())
-	if _, err := Build(t.Context(), file, o); err == nil || !strings.Contains(err.Error(), "needs uv or pip") {
-		t.Errorf("got %v", err)
-	}
-}
-
-func TestRequirements_areRead(t *testing.T) {
-	dir := write(t, map[string]string{
-		"requirements.txt": "# comment\nrequests==2.0 \\\n  --hash=sha256:00  # why\n-r more.txt\nwindrow\nwindrow[test]>=1 ; python_version>'3'\npsycopg2-binary==2.9\n-c pins.txt\nwindrow-other\n",
-		"more.txt":         "idna\r\n", "pins.txt": "idna==3",
-	})
-	r, err := folderRequirements(t.Context(), dir, pyproject{})
-	if want := []string{"requests==2.0    --hash=sha256:00", "idna", "-c " + filepath.Join(dir, "pins.txt"), "windrow-other"}; err != nil || !slices.Equal(r.lines, want) {
-		t.Errorf("got %q, %v", r.lines, err)
-	}
-	before, reusable := r.key(dir)
-	if err := os.WriteFile(filepath.Join(dir, "pins.txt"), []byte("idna==4"), 0o600); err != nil {
+	if err := z.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if after, _ := r.key(dir); !reusable || before == after {
-		t.Error("other constraints have the same key")
-	}
-	if _, reusable := (&requirements{lines: []string{"./" + "more.txt"}}).key(dir); reusable {
-		t.Error("a local package can change")
-	}
-	if err := os.WriteFile(filepath.Join(dir, "more.txt"), []byte("-r requirements.txt"), 0o600); err != nil {
+	return b.Bytes()
+}
+
+func save(t *testing.T, dir, name string, data []byte) (digest string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := folderRequirements(t.Context(), dir, pyproject{}); err == nil || !strings.Contains(err.Error(), "include each other") {
-		t.Errorf("got %v", err)
-	}
-}
-
-func TestArchive_explainsMissingModules(t *testing.T) {
-	dir := write(t, map[string]string{"job.py": "", "requirements.txt": "", "test_a.py": ""})
-	a := &Archive{root: dir, files: map[string]string{"job.py": filepath.Join(dir, "job.py"), "site-packages/x.py": "/cache/x.py"}}
-	a.Language, a.Entry = Python, "job"
-	for module, want := range map[string]string{"yaml": "add it to the dependencies", "asyncpg": "use psycopg, which is built in",
-		"bcrypt": "move its import into the function", "MySQLdb": "use pymysql", "test_a": "was not uploaded", "sklearn": "scikit-learn needs compiled code"} {
-		if got := a.Explain("No module named '" + module + ".x'"); !strings.Contains(got, want) {
-			t.Errorf("%s: %s", module, got)
-		}
-	}
-	a.single = true
-	if got := a.Explain("No module named 'yaml'"); !strings.Contains(got, "Upload the folder instead") || !strings.Contains(got, "pyyaml") {
-		t.Errorf("got %s", got)
-	}
-	a.single = false
-	if err := os.Remove(filepath.Join(dir, "requirements.txt")); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, name), data, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if got := a.Explain("No module named 'yaml'"); !strings.Contains(got, "# dependencies = [\"pyyaml\"]") {
-		t.Errorf("got %s", got)
-	}
-	t.Chdir(filepath.Dir(dir))
-	if got, want := a.LocalPaths(`File "job.py", line 1, File "/app/site-packages/x.py", at job.py:3, other.py`),
-		`File "shop/job.py", line 1, File "site-packages/x.py", at shop/job.py:3, other.py`; got != want {
-		t.Errorf("got %s", got)
-	}
+	return fmt.Sprintf("%x", sha256.Sum256(data))
 }
 
-func TestWithoutBuiltIn_keepsExtras(t *testing.T) {
-	got := withoutBuiltIn([]string{"psycopg[binary,pool]>=3", "psycopg[pool]==3 --hash=sha256:00", "psycopg[binary]", "psycopg-pool==3"})
-	if want := []string{"psycopg-pool", "psycopg-pool==3"}; !slices.Equal(got, want) {
-		t.Errorf("got %q", got)
+// wheelData returns a wheel whose __init__.py says where it comes from.
+func wheelData(t *testing.T, origin, release, tag string, needs ...string) []byte {
+	t.Helper()
+	name, version, _ := strings.Cut(release, "-")
+	metadata := "Metadata-Version: 2.1\nName: " + name + "\nVersion: " + version + "\nRequires-Python: >=3.11\n"
+	if strings.HasPrefix(tag, "cp314") {
+		metadata = strings.Replace(metadata, ">=3.11", ">=3.14", 1)
 	}
+	for _, need := range needs {
+		metadata += "Requires-Dist: " + need + "\n"
+	}
+	info := release + ".dist-info/"
+	files := map[string]string{name + "/__init__.py": version + " " + origin, name + "/tests/a.py": "", name + "/a.pyi": "",
+		info + "METADATA": metadata, info + "WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: false\nTag: " + tag + "\n", info + "RECORD": ""}
+	if tag != pure {
+		files[name+"/_c.so"] = map[bool]string{true: "\x00asm", false: "\x7fELF"}[tag == wasm]
+	}
+	files[info+"RECORD"] = strings.Join(slices.Sorted(maps.Keys(files)), ",,\n") + ",,\n"
+	return zipped(t, files)
 }
 
-func TestPoetryRequirements(t *testing.T) {
-	dir := write(t, map[string]string{
-		"pyproject.toml": "[tool.poetry.dependencies]\npython = '^3.11'\nIdna = '^3.1'\ncelery = {extras = ['redis', 'sqs'], version = '*'}\npytest = {version = '8', optional = true}\n" +
-			"psycopg = '^3'\n" +
-			"pydantic-settings = '^2'",
-		"poetry.lock": "[[package]]\nname = 'pydantic'\nversion = '2.9.2'\n[[package]]\nname = 'pydantic_settings'\nversion = '2.6.1'\n[[package]]\nname = 'idna'\nversion = '3.4'\n[[package]]\n" +
-			"name = 'celery'\nversion = '5.5.3'\n[[package]]\nname = 'psycopg'\nversion = '3.2.3'\n[[package]]\nname = 'mine'\nversion = '1'\n[package.source]\ntype = 'git'",
-	})
-	p, err := readPyproject(dir)
+// shop is a project with an index and a wheelhouse.
+type shop struct {
+	t                      *testing.T
+	dir, index, wheelhouse string
+	o                      Options
+	notes                  []string
+}
+
+// withEachInstaller runs a test with pip and with uv.
+func withEachInstaller(t *testing.T, test func(t *testing.T, s *shop)) {
+	python, err := exec.Command("python3", "-c", "import pip, sys; print(sys.executable, end='')").Output()
 	if err != nil {
-		t.Fatal(err)
+		t.Skip("needs Python with pip: apt-get install python3-pip")
 	}
-	r, err := folderRequirements(t.Context(), dir, p)
-	if got := strings.Join(r.lines, " "); err != nil || got != "Idna==3.4 celery[redis,sqs]==5.5.3 pydantic-settings==2.6.1" {
-		t.Errorf("got %s, %v", got, err)
-	}
-	if len(r.limits) > 0 {
-		t.Errorf("limits %q", r.limits)
-	}
-	p.Tool.Poetry.Dependencies["mine"] = map[string]any{"git": "https://example.com/mine"}
-	if _, err := folderRequirements(t.Context(), dir, p); err == nil || !strings.Contains(err.Error(), "no version of mine") {
-		t.Errorf("got %v", err)
+	for _, tool := range []string{"pip", "uv"} {
+		t.Run(tool, func(t *testing.T) {
+			if tool == "pip" && !strings.Contains(t.Name(), "Catalog") {
+				checkout.OnlyFull(t) // each start of pip takes most of a second
+			}
+			bin := t.TempDir()
+			save(t, bin, "python3", []byte("#!/bin/sh\nexec "+string(python)+` "$@"`))
+			if tool == "uv" {
+				uv, err := exec.LookPath(cmp.Or(os.Getenv("WINDROW_TEST_UV"), "uv"))
+				if err != nil {
+					t.Skip("run the test with uv in PATH or in WINDROW_TEST_UV")
+				}
+				save(t, bin, "uv", []byte("#!/bin/sh\nexec "+uv+` "$@"`))
+			}
+			t.Setenv("PATH", bin)
+			t.Setenv("UV_CACHE_DIR", t.TempDir())
+			t.Setenv("PYTHONDONTWRITEBYTECODE", "")
+			s := &shop{t: t, dir: write(t, map[string]string{"tasks.py": task}), index: t.TempDir(), wheelhouse: t.TempDir()}
+			s.o = Options{CacheDir: t.TempDir(), Wheels: wheel.Store{Wheelhouse: s.wheelhouse, Cache: t.TempDir()},
+				Progress: func(line string) { s.notes = append(s.notes, line) }}
+			test(t, s)
+		})
 	}
 }
 
-// TestPoetryRequirements_currentFormat verifies that the versions of poetry.lock also hold for indirect dependencies.
-func TestPoetryRequirements_currentFormat(t *testing.T) {
-	const lock = `
-[[package]]
-name = "anyio"
-version = "4.14.2"
-markers = "python_version == \"3.11\""
-files = [{file = "anyio-4.14.2-py3-none-any.whl", hash = "sha256:9"}]
+// publish adds a wheel to the index, and returns its SHA-256.
+func (s *shop) publish(release, tag string, needs ...string) string {
+	origin := map[string]string{pure: "pure", wasm: "published", linux: "linux", oldLinux: "linux"}[tag]
+	return save(s.t, s.index, release+"-"+tag+".whl", wheelData(s.t, origin, release, tag, needs...))
+}
 
-[[package]]
-name = "anyio"
-version = "4.16.0"
-markers = "python_version >= \"3.12\""
-files = [{file = "anyio-4.16.0-py3-none-any.whl", hash = "sha256:9"}]
+// ship adds a wheel to the wheelhouse.
+func (s *shop) ship(release string, needs ...string) {
+	save(s.t, s.wheelhouse, release+"-"+wasm+".whl", wheelData(s.t, "wheelhouse", release, wasm, needs...))
+}
 
-[[package]]
-name = "greenlet"
-version = "2.0.2"
-markers = {main = "python_version == \"3.11\""}
-files = [{file = "greenlet-2.0.2-cp311-cp311-manylinux_2_24_x86_64.whl", hash = "sha256:9"}]
+func (s *shop) push(requirements ...string) (*Archive, error) {
+	save(s.t, s.dir, "requirements.txt", []byte("--no-index\n--find-links "+s.index+"\n"+strings.Join(requirements, "\n")))
+	s.notes = nil
+	return Build(s.t.Context(), s.dir, s.o)
+}
 
-[[package]]
-name = "pydantic"
-version = "2.9.2"
-files = [{file = "pydantic-2.9.2-py3-none-any.whl", hash = "sha256:9"}]
+// expect pushes the project, and compares the version and origin of all packages. A star marks those with a library.
+func (s *shop) expect(want string, requirements ...string) *Archive {
+	s.t.Helper()
+	a, err := s.push(requirements...)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	var got []string
+	for _, name := range slices.Sorted(maps.Keys(a.files)) {
+		if folder, ok := strings.CutSuffix(name, "/__init__.py"); ok {
+			text, _ := os.ReadFile(a.files[name])
+			got = append(got, strings.TrimPrefix(folder, sitePackages)+" "+string(text)+map[bool]string{true: "*"}[a.files[folder+"/_c.so"] != ""])
+		}
+	}
+	if strings.Join(got, ", ") != want {
+		s.t.Errorf("got  %s\nwant %s", strings.Join(got, ", "), want)
+	}
+	return a
+}
 
-[[package]]
-name = "pywin32"
-version = "312"
-markers = "sys_platform == \"win32\""
-files = [{file = "pywin32-312-cp311-cp311-win32.whl", hash = "sha256:9"}]
-`
-	for pyproject, want := range map[string]string{
-		"[tool.poetry.dependencies]\npython = '^3.11'\nanyio = '^4'\ntomli = {version = '^2', python = '<3.11'}\npywin32 = {version = '*', platform = 'win32'}": `anyio==4.16.0 pywin32==312 ; ` +
-			`sys_platform == "win32"`,
-		"[project]\ndependencies = ['httpx (>=0.27,<0.28)']": "httpx (>=0.27,<0.28)",
-	} {
-		dir := write(t, map[string]string{"pyproject.toml": pyproject, "poetry.lock": lock})
-		p, err := readPyproject(dir)
-		if err != nil {
+// expectNotes compares the starts of all notes that follow the installer's.
+func (s *shop) expectNotes(want ...string) {
+	s.t.Helper()
+	got := slices.DeleteFunc(slices.Clone(s.notes), func(line string) bool { return strings.HasPrefix(line, "installing") })
+	if !slices.EqualFunc(got, want, strings.HasPrefix) {
+		s.t.Errorf("got the notes\n%s", strings.Join(got, "\n"))
+	}
+}
+
+func TestInstall_findsWheelsInOrder(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		for _, release := range []string{"first-1", "second-1", "third-1", "fourth-1", "grpcio-1"} {
+			s.publish(release, linux)
+		}
+		s.publish("pyyaml-5", oldLinux)
+		s.publish("first-1", wasm)
+		s.publish("second-1", pure)
+		s.publish("third-1", pure)
+		s.ship("first-1")
+		s.ship("second-1")
+		s.ship("pyyaml-6")
+		s.o.WheelIndex = t.TempDir()
+		for _, release := range []string{"third-1", "fourth-1"} {
+			save(t, s.o.WheelIndex, release+"-"+wasm+".whl", wheelData(t, "other", release, wasm))
+		}
+		s.publish("app-1", pure, "first; python_version >= '3.14' and sys_platform == 'linux'", "absent; python_version < '3.14' or sys_platform != 'linux'")
+		const want = "app 1 pure, first 1 published*, fourth 1 other*, grpcio 1 linux, pyyaml 5 linux, second 1 wheelhouse*, third 1 pure"
+		lines := []string{"app", "second", "third", "fourth", "pyyaml==5", "grpcio"}
+		a := s.expect(want, lines...)
+		s.expectNotes("grpcio 1 cannot work: it has no wheel for the sandbox: use the service's HTTP interface")
+		var listed []map[string]any
+		if text, err := os.ReadFile(a.files[unavailableFile]); err != nil || json.Unmarshal(text, &listed) != nil ||
+			!strings.HasPrefix(fmt.Sprint(listed), "[map[modules:[grpcio] package:grpcio reason:it has no") || listed[0]["version"] != "1" {
+			t.Errorf("%s has %s, %v", unavailableFile, text, err)
+		}
+		if got := names(a); strings.Contains(got, "tests/") || strings.Contains(got, ".pyi") || strings.Contains(got, "RECORD") {
+			t.Errorf("the archive has %s", got)
+		}
+
+		t.Setenv("PATH", "")
+		if again := s.expect(want, lines...); !bytes.Equal(again.Bytes, a.Bytes) {
+			t.Error("the cache gives another archive")
+		}
+		s.expectNotes("grpcio 1 cannot work")
+		s.o.Upgrade = true
+		if _, err := s.push(lines...); err == nil || !strings.Contains(err.Error(), "needs uv or pip") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestInstall_namesEachReplacedVersion(t *testing.T) {
+	withEachInstaller(t, func(_ *testing.T, s *shop) {
+		hash := func(line, digest string) string { return line + " --hash=sha256:" + digest }
+		s.publish("pydantic-2.14", pure, "pydantic-core==2.50", "helper>=2")
+		s.publish("pydantic_core-2.50", linux)
+		s.publish("pydantic_core-2.50", wasm)
+		s.publish("helper-2", pure)
+		s.publish("other-2", pure)
+		s.publish("psycopg-3.3", pure)
+		s.publish("psycopg-3.4", pure)
+		s.ship("psycopg_c-3.3")
+		s.ship("psycopg2-2.9")
+		s.expect("helper 2 pure, other 1 pure, psycopg 3.3 pure, psycopg2 2.9 wheelhouse*, psycopg_c 3.3 wheelhouse*, pydantic 2.14 pure, pydantic_core 2.50 published*",
+			hash("pydantic==2.9", s.publish("pydantic-2.9", pure, "pydantic-core==2.23", "helper", "other")),
+			hash("pydantic-core==2.23", s.publish("pydantic_core-2.23", oldLinux)),
+			hash("helper==1", s.publish("helper-1", pure)), hash("other==1", s.publish("other-1", pure)),
+			hash("psycopg==3.2", s.publish("psycopg-3.2", pure)), hash("psycopg2-binary==2.9", s.publish("psycopg2_binary-2.9", linux)))
+		s.expectNotes("using helper 2 instead of 1, because", "using psycopg 3.3 instead of 3.2", "using psycopg-c 3.3 instead of 3.2",
+			"using pydantic 2.14 instead of 2.9", "using pydantic-core 2.50 instead of 2.23, which has no wheel")
+	})
+}
+
+func TestInstall_keepsVersionsThatMustStay(t *testing.T) {
+	withEachInstaller(t, func(_ *testing.T, s *shop) {
+		s.publish("pandas-2.2", linux)
+		s.ship("pandas-3.1")
+		s.publish("pillow-14", linux)
+		s.ship("pillow-13")
+		s.publish("lxml-7", linux)
+		s.ship("lxml-6")
+		s.publish("numpy-2.6", linux)
+		s.publish("numpy-2.6", wasm)
+		s.expect("lxml 6 wheelhouse*, numpy 2.6 published*, pandas 2.2 linux, pillow 14 linux", "pandas==2.2", "pillow>=14", "lxml", "numpy")
+		s.expectNotes("using lxml 6 instead of 7", integerNote, "pandas 2.2 cannot work: it has no wheel for the sandbox. Version 3.1 has one, but its results",
+			"pillow 14 cannot work: it has no wheel for the sandbox. Version 13 has one, but conflicts")
+	})
+}
+
+func TestInstall_readsPyodidesCatalog(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		dir := t.TempDir()
+		server := httptest.NewServer(http.FileServer(http.Dir(dir)))
+		defer server.Close()
+		file := "scipy-1.18-" + wasm + ".whl"
+		save(t, dir, "pyodide-lock.json", fmt.Appendf(nil, `{"info": {"abi_version": "2026_0"}, "packages": {
+			"scipy": {"version": "1.18", "package_type": "package", "depends": ["libopenblas"], "file_name": %q, "sha256": %q},
+			"libopenblas": {"version": "1", "package_type": "shared_library", "file_name": "blas.zip", "sha256": %q}}}`,
+			file, save(t, dir, file, wheelData(t, "catalog", "scipy-1.18", wasm)), save(t, dir, "blas.zip", zipped(t, map[string]string{"libopenblas.so": "\x00asm"}))))
+		s.publish("scipy-1.18", linux)
+		s.o.WheelIndex = server.URL + "/pyodide-lock.json"
+		if a := s.expect("scipy 1.18 catalog*", "scipy"); a.files[sitePackages+"libopenblas.libs/libopenblas.so"] == "" {
+			t.Errorf("the archive has %s", names(a))
+		}
+		save(t, dir, file, wheelData(t, "changed", "scipy-1.18", wasm))
+		s.o.WheelIndex = filepath.Join(dir, "pyodide-lock.json")
+		if _, err := s.push("scipy"); err == nil || !strings.Contains(err.Error(), "does not have the checksum") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestInstall_runsForeignCodeOnlyOnRequest(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		traces := t.TempDir()
+		trap := fmt.Sprintf("open(%q, 'w')\n", filepath.Join(traces, "ran"))
+		save(t, s.dir, "built.bin", wheelData(t, "built", "tea-1", pure))
+		source := map[string]string{
+			"pyproject.toml": "[build-system]\nrequires = []\nbuild-backend = 'backend'\nbackend-path = ['.']",
+			"backend.py": trap + fmt.Sprintf("import shutil\ndef build_wheel(out, *more, **named):\n    shutil.copy(%q, out + '/tea-1-%s.whl')\n    return 'tea-1-%[2]s.whl'\n",
+				filepath.Join(s.dir, "built.bin"), pure),
+		}
+		var archive bytes.Buffer
+		gz := gzip.NewWriter(&archive)
+		w := tar.NewWriter(gz)
+		for name, text := range source {
+			save(t, s.dir, "lib/"+name, []byte(text))
+			if err := w.WriteHeader(&tar.Header{Name: "tea-1/" + name, Size: int64(len(text)), Mode: 0o644}); err != nil {
+				t.Fatal(err)
+			}
+			_, _ = io.WriteString(w, text) // Close reports errors
+		}
+		if err := errors.Join(w.Close(), gz.Close()); err != nil {
 			t.Fatal(err)
 		}
-		r, err := folderRequirements(t.Context(), dir, p)
-		r.takePydantic(func(string) {})
-		if got := strings.Join(r.lines, " "); err != nil || got != want || strings.Join(r.limits, " ") != "anyio==4.16.0 pydantic<="+pydanticVersion {
-			t.Errorf("got %s with %s, %v", got, r.limits, err)
+		save(t, s.index, "tea-1.tar.gz", archive.Bytes())
+		save(t, s.dir, "pip.py", []byte(trap))
+		save(t, s.dir, "uv.toml", []byte("[pip]\nno-binary = ['tea']\npython = '.venv/bin/python'"))
+		save(t, s.dir, ".venv/pyvenv.cfg", nil)
+		save(t, s.dir, ".venv/bin/python", []byte("#!/bin/sh\n: >"+traces+"/venv"))
+		save(t, s.dir, "cup-1-"+pure+".whl", wheelData(t, "", "cup-1", pure, "tea @ "+fileURL(filepath.Join(s.dir, "lib"))))
+		t.Chdir(s.dir)
+
+		s.expect("", "--no-binary tea", "tea==1")
+		s.expectNotes("tea 1 cannot work: it has no wheel for the sandbox: add --build tea")
+		for line, want := range map[string]string{"./lib": "allow it with --build ./lib", "./cup-1-" + pure + ".whl": "cannot install", "tee==1": "tee",
+			"--no-index --no-binary tea": "not supported", "--no-index-e ./lib": "not supported", "tea\r--no-binary tea": "not supported"} {
+			if _, err := s.push(line); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%s: got %v", line, err)
+			}
 		}
-	}
-	dir := write(t, map[string]string{"pyproject.toml": "[project]\ndependencies = ['fastapi']", "poetry.lock": strings.ReplaceAll(lock, "2.9.2", "1.10.9")})
-	if r, err := folderRequirements(t.Context(), dir, pyproject{}); err != nil || !slices.Contains(r.limits, "pydantic==1.10.9") {
-		t.Errorf("got %s, %v", r.limits, err)
-	}
+		if ran, _ := os.ReadDir(traces); len(ran) > 0 {
+			t.Errorf("foreign code has run: %v", ran)
+		}
+		s.o.Build = []string{"Tea", "./lib"}
+		s.expect("tea 1 built", "tea==1")
+		s.expect("tea 1 built", "-e ./lib")
+	})
 }

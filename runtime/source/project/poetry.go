@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/BurntSushi/toml"
+
+	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
 
 // poetryLock is the file with the versions that Poetry has chosen.
@@ -24,9 +26,6 @@ type lockedPackage struct {
 	Source  struct {
 		Type string `toml:"type"`
 	} `toml:"source"`
-	Files []struct {
-		File string `toml:"file"`
-	} `toml:"files"`
 }
 
 // poetryRequirements returns the dependencies of a project with their versions in poetry.lock. The
@@ -42,13 +41,9 @@ func poetryRequirements(dir string, p pyproject) (r requirements, err error) {
 			return r, err
 		}
 	}
-	r.lines = withoutBuiltIn(r.lines)
+	r.lines = withoutUnneeded(r.lines)
 	for _, name := range slices.Sorted(maps.Keys(locked)) {
-		l := locked[name]
-		isBuiltIn := dataPackages[name] != "" || pydanticNeeds[name] != "" || name == "pydantic" && acceptsBuiltInPydantic("=="+l.Version)
-		if l.isPure() && !isBuiltIn {
-			r.limits = append(r.limits, name+"=="+l.Version)
-		}
+		r.limits = append(r.limits, name+"=="+locked[name].Version)
 	}
 	return r, nil
 }
@@ -69,21 +64,10 @@ func readPoetryLock(dir string) (map[string]lockedPackage, error) {
 	locked := map[string]lockedPackage{}
 	for _, p := range lock.Package {
 		if p.Source.Type == "" || p.Source.Type == "legacy" { // not from Git or a folder
-			locked[normalName(p.Name)] = p
+			locked[wheel.NormalName(p.Name)] = p
 		}
 	}
 	return locked, nil
-}
-
-// isPure reports whether a version works with each version of Python. Others can lack a wheel for that
-// of the runtimes.
-func (p *lockedPackage) isPure() bool {
-	for _, f := range p.Files {
-		if strings.HasSuffix(f.File, "-none-any.whl") {
-			return true
-		}
-	}
-	return false
 }
 
 // poetryLines converts dependencies from Poetry's own format to that of requirements.txt.
@@ -93,7 +77,7 @@ func poetryLines(dependencies map[string]any, locked map[string]lockedPackage) (
 		if name == "python" || details["optional"] == true {
 			continue
 		}
-		p, ok := locked[normalName(name)]
+		p, ok := locked[wheel.NormalName(name)]
 		if !ok && (details["python"] != nil || details["markers"] != nil || details["platform"] != nil) {
 			continue // Poetry omits what the project's version of Python never needs
 		}
@@ -102,7 +86,7 @@ func poetryLines(dependencies map[string]any, locked map[string]lockedPackage) (
 		}
 		line := name + extrasOf(details) + "==" + p.Version
 		marker, _ := cmp.Or(details["markers"], p.Markers).(string)
-		if strings.Contains(marker, "platform") { // pip compares others with its own version of Python
+		if strings.Contains(marker, "platform") { // others only choose between the versions in the file
 			line += " ; " + marker
 		}
 		lines = append(lines, line)

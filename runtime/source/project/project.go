@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/runtime/source"
+	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
 
 // Languages of script modules.
@@ -38,6 +39,12 @@ type Options struct {
 	Progress func(line string)
 	// CacheDir contains installed dependencies. The default is a folder in the user's cache.
 	CacheDir string
+	// Wheels holds the wheels of this machine. The default is wheel.DefaultStore.
+	Wheels wheel.Store
+	// WheelIndex is the URL or path of more wheels for the sandbox: pyodide-lock.json, an index, or a folder.
+	WheelIndex string
+	// Build names the packages that may be built from their source, which runs their code on this machine.
+	Build []string
 }
 
 // note passes a line to Progress.
@@ -51,8 +58,8 @@ func (o *Options) note(line string) {
 type Archive struct {
 	source.Manifest
 	Bytes []byte
-	// Compiled lists dependencies with compiled code, which the archive lacks.
-	Compiled []Compiled
+	// Unavailable lists the dependencies that cannot work.
+	Unavailable []Unavailable
 
 	root   string            // folder of the user's files
 	single bool              // the user has chosen a file, not a folder
@@ -61,9 +68,9 @@ type Archive struct {
 
 // contents are the files of an archive before they are packed.
 type contents struct {
-	manifest source.Manifest
-	files    map[string]string
-	compiled []Compiled
+	manifest    source.Manifest
+	files       map[string]string
+	unavailable []Unavailable
 }
 
 // IsSource reports whether a path is source code and not a Wasm module.
@@ -121,7 +128,7 @@ func Build(ctx context.Context, path string, o Options) (*Archive, error) {
 	if _, err := source.Check(b.Bytes()); err != nil {
 		return nil, err
 	}
-	return &Archive{Manifest: c.manifest, Bytes: b.Bytes(), Compiled: c.compiled, root: root, single: !info.IsDir(), files: c.files}, nil
+	return &Archive{Manifest: c.manifest, Bytes: b.Bytes(), Unavailable: c.unavailable, root: root, single: !info.IsDir(), files: c.files}, nil
 }
 
 // FilesOf returns a source file and the local files that it imports.

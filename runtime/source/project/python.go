@@ -97,31 +97,20 @@ func withoutSrcFolder(dir string, files map[string]string) map[string]string {
 func pythonContents(ctx context.Context, entry string, files map[string]string, req requirements, dir string, o Options) (*contents, error) {
 	c := &contents{manifest: source.Manifest{Language: Python, Entry: entry}, files: files}
 	req = withAirflowPackages(req, files)
-	data, err := req.takeData(o.note)
+	if len(req.lines) == 0 {
+		return c, nil
+	}
+	site, err := install(ctx, req, dir, o)
 	if err != nil {
 		return nil, err
 	}
-	if imports(files, "numpy") {
-		o.note(integerNote)
+	maps.Copy(files, site.files)
+	c.unavailable = site.Unavailable
+	for _, line := range site.Notes {
+		o.note(line)
 	}
-	data = data || imports(files, slices.Collect(maps.Keys(dataPackages))...)
-	req.takePydantic(o.note)
-	if len(req.lines) > 0 {
-		site, err := install(ctx, req, dir, o)
-		if err != nil {
-			return nil, err
-		}
-		data = data || site.data
-		c.compiled = site.compiled
-		if site.pydantic != "" && site.pydantic != pydanticVersion {
-			o.note(pydanticNote("pydantic " + site.pydantic))
-		}
-		for name, file := range site.files {
-			files[sitePackages+name] = file
-		}
-	}
-	if data {
-		c.manifest.Runtime = dataRuntime
+	for _, u := range site.Unavailable {
+		o.note(u.String())
 	}
 	return c, nil
 }

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/BurntSushi/toml"
@@ -32,6 +33,7 @@ type pyproject struct {
 			Entry string `toml:"entry"`
 			moduleSettings
 		} `toml:"windrow"`
+		UV     map[string]any `toml:"uv"`
 		Poetry struct {
 			Dependencies map[string]any `toml:"dependencies"`
 		} `toml:"poetry"`
@@ -59,17 +61,23 @@ func readPyproject(dir string) (p pyproject, err error) {
 func folderRequirements(ctx context.Context, dir string, p pyproject) (requirements, error) {
 	switch {
 	case exists(dir, "requirements.txt"):
-		lines, err := readRequirements(filepath.Join(dir, "requirements.txt"), 0)
-		return requirements{from: "requirements.txt", lines: withoutBuiltIn(lines)}, err
+		lines, limits, err := readRequirements(filepath.Join(dir, "requirements.txt"), 0)
+		if i := slices.IndexFunc(lines, projectItself.MatchString); i >= 0 && len(p.Project.Dependencies) > 0 { // its files are uploaded anyway
+			lines = slices.Replace(lines, i, i+1, p.Project.Dependencies...)
+		}
+		return requirements{from: "requirements.txt", lines: withoutUnneeded(lines), limits: limits}, err
 	case exists(dir, poetryLock), len(p.Project.Dependencies) == 0 && len(p.Tool.Poetry.Dependencies) > 1: // python itself is one of them
 		return poetryRequirements(dir, p)
 	case exists(dir, "uv.lock"):
 		if lines, err := lockedRequirements(ctx, dir); err == nil {
-			return requirements{from: "uv.lock", lines: withoutBuiltIn(unlockData(lines, p.Project.Dependencies))}, nil
+			return requirements{from: "uv.lock", lines: withoutUnneeded(lines)}, nil
 		}
 	}
-	return requirements{from: pyprojectFile, lines: withoutBuiltIn(p.Project.Dependencies)}, nil
+	return requirements{from: pyprojectFile, lines: withoutUnneeded(p.Project.Dependencies)}, nil
 }
+
+// projectItself matches the requirement of the folder that contains requirements.txt.
+var projectItself = regexp.MustCompile(`^(?:(?:-e|--editable)[ =]\s*)?\./?$`)
 
 // lockedRequirements returns the exact versions in uv.lock.
 func lockedRequirements(ctx context.Context, dir string) ([]string, error) {
@@ -77,22 +85,6 @@ func lockedRequirements(ctx context.Context, dir string) ([]string, error) {
 	cmd.Dir = dir
 	out, err := cmd.Output()
 	return requirementLines(out), err
-}
-
-// unlockData replaces the exact versions of packages in dataPackages by what the project itself needs.
-func unlockData(locked, needed []string) (lines []string) {
-	isData := func(line string) bool { return dataPackages[normalName(requirementName.FindString(line))] != "" }
-	for _, line := range locked {
-		if !isData(line) {
-			lines = append(lines, line)
-		}
-	}
-	for _, line := range needed {
-		if isData(line) {
-			lines = append(lines, line)
-		}
-	}
-	return lines
 }
 
 // requirementName matches the name of a package at the start of a requirement.
@@ -104,34 +96,40 @@ const maxIncludes = 8
 // includeLine matches a line that includes another file.
 var includeLine = regexp.MustCompile(`^(-r|--requirement|-c|--constraint)[ =]?\s*(.+)$`)
 
-// readRequirements reads a requirements.txt with the files that it includes.
-func readRequirements(file string, depth int) ([]string, error) {
+// readRequirements reads a requirements.txt with the files that it includes. limits are the lines of its constraints.
+func readRequirements(file string, depth int) (lines, limits []string, err error) {
 	text, err := readSmall(file)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if depth > maxIncludes {
-		return nil, fmt.Errorf("%s: requirements files include each other", file)
+		return nil, nil, fmt.Errorf("%s: requirements files include each other", file)
 	}
-	var out []string
 	for _, line := range requirementLines(text) {
 		m := includeLine.FindStringSubmatch(line)
 		if m == nil {
-			out = append(out, line)
+			lines = append(lines, line)
 			continue
 		}
-		other := filepath.Join(filepath.Dir(file), m[2])
-		if strings.HasPrefix(m[1], "-c") || strings.HasPrefix(m[1], "--c") {
-			out = append(out, "-c "+other)
-			continue
+		other := m[2]
+		if isRemote(other) {
+			return nil, nil, fmt.Errorf("%s includes %s: download that file into the project", filepath.Base(file), other)
 		}
-		inner, err := readRequirements(other, depth+1)
+		if !filepath.IsAbs(other) {
+			other = filepath.Join(filepath.Dir(file), other)
+		}
+		innerLines, innerLimits, err := readRequirements(other, depth+1)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		out = append(out, inner...)
+		limits = append(limits, innerLimits...)
+		if strings.HasPrefix(m[1], "-c") || strings.HasPrefix(m[1], "--c") {
+			limits = append(limits, withoutUnneeded(innerLines)...)
+		} else {
+			lines = append(lines, innerLines...)
+		}
 	}
-	return out, nil
+	return lines, limits, nil
 }
 
 // requirementLines returns the lines of a requirements file without comments. It joins lines that
@@ -147,23 +145,11 @@ func requirementLines(text []byte) (lines []string) {
 	return lines
 }
 
-// builtInLine matches a requirement of a package that the runtime contains.
-var builtInLine = regexp.MustCompile(`(?i)^(` + sdkPackage + `|` + strings.Join(builtIn, "|") + `)\s*([\[<>=!~;@ ].*)?$`)
+// unneededLine matches a requirement of the SDK, which is part of the runtime, and the options that choose between wheels and builds.
+var unneededLine = regexp.MustCompile(`(?i)^` + sdkPackage + `\s*([\[<>=!~;@ ].*)?$|^--(no|only)-binary\b`)
 
-// poolExtra matches the extra of psycopg with its connection pools, which the runtime lacks.
-var poolExtra = regexp.MustCompile(`^psycopg\s*\[[^\]]*\bpool\b`)
-
-// withoutBuiltIn removes packages from a list of requirements that the runtime contains.
-func withoutBuiltIn(lines []string) (out []string) {
-	for _, line := range lines {
-		switch {
-		case !builtInLine.MatchString(line):
-			out = append(out, line)
-		case poolExtra.MatchString(line) && !strings.Contains(line, "--hash"): // files with hashes also list the pools
-			out = append(out, "psycopg-pool")
-		}
-	}
-	return out
+func withoutUnneeded(lines []string) []string {
+	return slices.DeleteFunc(slices.Clone(lines), unneededLine.MatchString)
 }
 
 // scriptBlock matches the inline metadata of a Python file, as its standard defines it:
@@ -189,5 +175,5 @@ func scriptRequirements(name string, text []byte) (requirements, error) {
 	if err := toml.Unmarshal([]byte(content.String()), &meta); err != nil {
 		return requirements{}, fmt.Errorf("%s: the block `# /// script`: %w", name, err)
 	}
-	return requirements{from: name, lines: withoutBuiltIn(meta.Dependencies)}, nil
+	return requirements{from: name, lines: withoutUnneeded(meta.Dependencies)}, nil
 }

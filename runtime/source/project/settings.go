@@ -9,13 +9,15 @@ import (
 	"strconv"
 
 	"github.com/windrow-dev/windrow/runtime/source"
+	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
 
 // moduleSettings applies to all tasks of a module. It is [tool.windrow] in pyproject.toml, and
 // "windrow" in package.json.
 type moduleSettings struct {
-	Env     map[string]any `json:"env" toml:"env"`
-	Network any            `json:"network" toml:"network"` // a text, or a list of them
+	Env              map[string]any `json:"env" toml:"env"`
+	Network          any            `json:"network" toml:"network"` // a text, or a list of them
+	OptionalPackages []string       `json:"-" toml:"optional-packages"`
 }
 
 // addSettings adds the settings of the project in a folder to its manifest.
@@ -30,6 +32,9 @@ func addSettings(m *source.Manifest, dir string) error {
 	}
 	for _, host := range hosts {
 		m.Network = append(m.Network, fmt.Sprint(host)) // the upload checks it
+	}
+	for _, name := range s.OptionalPackages {
+		m.OptionalPackages = append(m.OptionalPackages, wheel.NormalName(name))
 	}
 	for name, value := range s.Env { // order: a fault of any will do
 		if m.Env == nil {

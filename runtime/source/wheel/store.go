@@ -65,7 +65,10 @@ var fileName = regexp.MustCompile(`^([\w.]+)-([^-]+)-.+-(?:any|` + Platform + `)
 
 // List returns all wheels, the newest version first. Of equal versions, the one that the user has built is first.
 func (s Store) List() []File {
-	files := append(list(s.built()), list(s.Wheelhouse)...)
+	files := list(s.Wheelhouse)
+	if s.Cache != "" {
+		files = append(list(s.built()), files...)
+	}
 	slices.SortStableFunc(files, func(a, b File) int { return CompareVersions(b.Version, a.Version) })
 	return files
 }

@@ -23,12 +23,12 @@ if importlib.util.find_spec("celery") is None:
 
 from celery import Celery, chain, chord, group, signals
 from celery.canvas import xstarmap
-from celery.exceptions import Ignore, SoftTimeLimitExceeded
+from celery.exceptions import Ignore
 from celery.schedules import crontab
 
 from windrow import DefinitionError
 from windrow._tasks import _host
-from windrow.celery import _backend, _failure, _manifest, _patch, _plan, _preload, _sandbox, _server, _sleep
+from windrow.celery import _backend, _failure, _manifest, _patch, _plan, _preload, _sandbox, _server
 
 app = Celery("proj", set_as_current=False)
 
@@ -60,17 +60,6 @@ def stops(self, state, meta):
 @app.task(name="tells", bind=True)
 def tells(self, value):
     return [self.request.argsrepr, self.request.kwargsrepr, value]
-
-
-@app.task(name="sleeps")
-def sleeps():
-    try:
-        time.sleep(30)
-        time.sleep(30)  # the exception comes once
-        return "slept"
-    except SoftTimeLimitExceeded:
-        time.sleep(30)
-        return "interrupted"
 
 
 def short(form):
@@ -481,12 +470,6 @@ class Attempts(unittest.TestCase):
             _preload.preload([module.task])
             self.assertIn("xml.sax.saxutils", sys.modules)
             self.assertIn("xml.dom", sys.modules)
-
-    def test_sleep_ends_at_the_soft_limit(self):
-        later = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(minutes=1)
-        for left, want in (("0", {_host.OUTPUT: "interrupted"}), ("60000", {_host.OUTPUT: "slept"})):
-            with mock.patch.object(_sleep, "_real"), mock.patch.object(time, "sleep", _sleep.Sleep()):
-                self.assertEqual(self.run_attempt("sleeps", deadline=later.isoformat(), remaining=left), want)
 
     def test_retry_with_other_arguments(self):
         seen = self.run_attempt("double", -2, headers={"trace": "7"})

@@ -18,6 +18,7 @@ STAND_IN = """
         calls.append((operation, bytes(data)))
         return b"1000" if operation == 5 else b""
     host.call, host.read, host.make_immortal = call, lambda: envelope, lambda: None
+    host.set_timer = lambda *_: None
     sys.modules["_windrow"] = host
     from windrow import _guest, testing
     results = [_guest.load()]
@@ -39,7 +40,9 @@ def guest(source: str, program: str, entry: str = "job", **others: str) -> dict:
     with tempfile.TemporaryDirectory() as folder:
         pathlib.Path(folder, "windrow.json").write_text(json.dumps({"language": "python", "entry": entry}))
         for name, text in {entry: source, **others}.items():
-            pathlib.Path(folder, name + ".py").write_text(textwrap.dedent(text))
+            path = pathlib.Path(folder, name if "." in name else name + ".py")
+            path.parent.mkdir(exist_ok=True)
+            path.write_text(textwrap.dedent(text))
         program = textwrap.dedent(STAND_IN) + textwrap.dedent(program) + "\nsys.__stdout__.write(json.dumps(out))"
         done = subprocess.run(
             [sys.executable, "-B", "-c", program],
@@ -367,29 +370,3 @@ class Guest(unittest.TestCase):
             "out = [results, run(task='one', id='1', attempt=1, args=[])]",
         )
         self.assertEqual(out, [[0, 0, 0], 1])
-
-    def test_libraries_can_import_what_controls_processes(self):
-        out = guest(
-            """
-            import _billiard, getpass, grp, os, pwd
-            from windrow import task
-
-            @task
-            def user() -> str:
-                try:
-                    os.kill(1, 0)
-                except ProcessLookupError:
-                    pass
-                os.environ.clear()
-                try:
-                    getpass.getuser()
-                except (KeyError, OSError):  # KeyError before Python 3.13
-                    return os.path.expanduser("~nobody")
-            """,
-            "out = run(task='user', id='1', attempt=1, args=[])",
-        )
-        self.assertEqual(out, "~nobody")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -5,7 +5,6 @@ import errno
 import logging
 import multiprocessing
 import os
-import signal
 import sys
 import unittest
 import warnings
@@ -121,8 +120,6 @@ def broken(how: str):
         save_checkpoint("a" * 70000)
     if how == "os":
         os.system("ls")
-    if how == "signal":
-        signal.alarm(1)
     if how == "multiprocessing":
         multiprocessing.Pool(2)
 
@@ -260,9 +257,9 @@ class Errors(unittest.TestCase):
 
     @unittest.skipUnless(sys.platform == "wasi", "only a sandbox has no processes")
     def test_no_processes(self):
-        for how in ("os", "signal", "multiprocessing"):
+        for how in ("os", "multiprocessing"):
             with self.subTest(how):
-                self.assertRegex(testing.run(broken, how).error.message, "the sandbox has no processes")
+                self.assertRegex(testing.run(broken, how).error.message, "a task cannot start pro")
 
     def test_long_texts_fit(self):
         for message, trace in (("é" * 9000, "x" * 3), ("a" * 10, "\n\u20ac" * 9000), ('"' * 5000, "")):

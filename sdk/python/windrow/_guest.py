@@ -17,9 +17,9 @@ import _windrow
 from . import _entry
 from ._checks import _environment, _settings
 from ._errors import DefinitionError
-from ._sandbox import _drivers, _failure, _log, _manifest, _packages, _renew, _run
+from ._sandbox import _drivers, _failure, _log, _manifest, _packages, _process, _renew, _run
 from ._schema import _json
-from ._standins import _botocore, _compiled, _libpq, _sentry, _starttls, _system, _tls
+from ._standins import _botocore, _compiled, _sentry, _unavailable
 from ._tasks import _host
 from ._tasks._task import Task, tasks
 
@@ -42,6 +42,7 @@ def load() -> int:
         return 0
     _environment.load(source.get("env", {}), json.loads(_host.call(_host.ENV, b"") or b"{}"))
     _packages.use()
+    _unavailable.install(os.path.dirname(_SOURCE), source.get("optional_packages", []))
     if source.get("report"):
         return _load_report(source["entry"])
     _environment.watch()
@@ -58,6 +59,8 @@ def load() -> int:
         return _failure.report(_settings.explain(e) or e)
     finally:
         _packages.forget()
+        _process.end_import()
+        _unavailable.failure = None  # that of a warm-up
         _renew.find()
         _environment.stop_watching()
     _drivers.warm()
@@ -98,18 +101,13 @@ def _load_runtime() -> int:
     )
     _log.install()
     os._exit = _exit
-    _tls.complete()
-    _starttls.install()
-    _system.install()
     _compiled.install()
     _botocore.install()
-    _libpq.install()
-    if importlib.util.find_spec("_windrow_data"):
-        importlib.import_module("_windrow_data")  # prepares numpy and pandas, if the runtime has them
+    _process.install()
     _warm()
     asyncio = sys.modules.get("asyncio")
     if asyncio is not None:  # the runtime has called asyncio.run, after which get_event_loop would create no loop
-        asyncio.set_event_loop_policy(None)
+        asyncio.events._event_loop_policy = None
     _renew.find()
     _freeze_objects()
     return 0
@@ -184,7 +182,14 @@ def describe() -> int:
 
 def run() -> int:
     """Runs one attempt."""
+    envelope = _windrow.read()
     _renew.renew()
-    status = int(_runner.run(_windrow.read()))
+    _process.begin_attempt()
+    _unavailable.in_attempt = True
+    status = int(_runner.run(envelope))
+    if status == 0:
+        _process.end_attempt()
+    if _unavailable.failure:
+        status = _failure.report(_unavailable.failure)
     _sentry.flush()
     return status

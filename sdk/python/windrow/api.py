@@ -50,7 +50,7 @@ class Call(_Call, total=False):
     cpu_timeout: Duration
     """processor time of an attempt"""
     memory: Size
-    """of an attempt; the default is 64 MiB"""
+    """of an attempt; the default is 64 MiB, in Python 512 MiB"""
     retry: Retry
     ack: Literal["late", "early"]
     """`late` or `early`"""

@@ -195,7 +195,7 @@ export interface Branch {
   soft_timeout?: Duration;
   /** processor time of an attempt */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB */
+  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
   memory?: Size;
   retry?: Retry;
   /** "late" or "early" */
@@ -258,7 +258,7 @@ export interface Call {
   soft_timeout?: Duration;
   /** processor time of an attempt */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB */
+  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
   memory?: Size;
   retry?: Retry;
   /** "late" or "early" */
@@ -647,7 +647,7 @@ export interface MapBody {
   soft_timeout?: Duration;
   /** processor time of an attempt */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB */
+  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
   memory?: Size;
   retry?: Retry;
   /** "late" or "early" */
@@ -711,8 +711,6 @@ export interface Module {
   created_at?: Time;
   /** `language` is the language of a script module, such as "python". For others, `language` and `toolchain` come from the module's producers section. */
   language?: string;
-  /** `runtime` is the language runtime of a script module, if it is not the usual one. "python-data" contains numpy and pandas. */
-  runtime?: string;
   toolchain?: string;
   /** proposals beyond Wasm 1.0 that the module uses */
   features?: string[];
@@ -1355,7 +1353,7 @@ export interface ScheduleDefinition {
   soft_timeout?: Duration;
   /** processor time of an attempt */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB */
+  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
   memory?: Size;
   retry?: Retry;
   /** "late" or "early" */
@@ -1483,7 +1481,7 @@ export interface ShortCircuit {
   soft_timeout?: Duration;
   /** processor time of an attempt */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB */
+  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
   memory?: Size;
   retry?: Retry;
   /** "late" or "early" */
@@ -2163,7 +2161,7 @@ export interface WorkflowGroup {
   soft_timeout?: Duration;
   /** processor time of an attempt */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB */
+  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
   memory?: Size;
   retry?: Retry;
   /** "late" or "early" */
@@ -2231,7 +2229,7 @@ export interface WorkflowNode {
   soft_timeout?: Duration;
   /** processor time of an attempt */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB */
+  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
   memory?: Size;
   retry?: Retry;
   /** "late" or "early" */

@@ -7,13 +7,13 @@ from decimal import Decimal
 from typing import Any
 
 import pymysql
-from windrow import Fatal, Retry, connection_info, task
+from windrow import Fatal, connection_info, task
 
 from ._waiting import DAY, MINUTE, wait_until
 
 try:
     import psycopg2
-except ImportError:  # on a worker that is older than these tasks
+except ImportError:  # the server that has stored these tasks had no wheelhouse
     psycopg2 = None
 
 
@@ -75,7 +75,7 @@ def _connect(name: str) -> Any:
     kind = connection_info(name).type
     if kind == "postgres":
         if psycopg2 is None:
-            raise Retry("this worker cannot connect to PostgreSQL: upgrade its windrowd", after="1m")
+            raise Fatal("the driver for PostgreSQL is missing: put the folder wheelhouse of the release beside a server's windrowd, and restart it")
         return _closing(psycopg2.connect(host=name))
     if kind == "mysql":
         return _closing(pymysql.connect(host=name, user="windrow", password="", charset="utf8mb4"))

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../guest/archive.h"
-#include "../guest/tree.h"
+#include "../system/archive.h"
+#include "../system/tree.h"
 
 #define FILES 4
 #define MAX_SIZE 4096

@@ -12,5 +12,5 @@ echo 1 >"$work/files/$(printf 'x%.0s' {1..90})/$(printf 'y%.0s' {1..90})"
 for format in gnu pax ustar; do
 	{ printf '\2'; tar -C "$work/files" --format=$format -c .; } >"$work/corpus/$format"
 done
-clang-19 -g -O1 -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all -o "$work/fuzz" fuzz.c ../guest/tree.c ../guest/archive.c
+clang-19 -g -O1 -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all -o "$work/fuzz" fuzz.c ../system/tree.c ../system/archive.c
 "$work/fuzz" -max_total_time="${1:-60}" -max_len=16384 -print_final_stats=1 "$work/corpus"

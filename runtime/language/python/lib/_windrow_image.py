@@ -4,6 +4,8 @@ import importlib
 import os
 import sys
 
+import _windrow_system
+
 _warm = False
 
 # The host signs requests to AWS with the credentials and the region of the connection. But boto3 sends none without these.
@@ -23,14 +25,15 @@ _ENVIRONMENT = {
 def prepare():
     """Called by windrow_load after it has mounted files, and before the SDK imports any. Returns 0."""
     global _warm
-    importlib.invalidate_caches()
-    if os.path.isdir("/app"):
-        os.chdir("/app")
     if not _warm:
+        _windrow_system.install()
         sys.stdout.reconfigure(line_buffering=True)  # so that the log has lines in order, also of killed attempts
         os.environ.update(_ENVIRONMENT)
         _warm_up()
         _warm = True
+    importlib.invalidate_caches()
+    if os.path.isdir("/app"):
+        os.chdir("/app")
     return 0
 
 
@@ -40,7 +43,7 @@ def _warm_up():
     import inspect, itertools, math, operator, pathlib, random, secrets, statistics, string, struct, tempfile, textwrap
     import typing, urllib.parse, urllib.request, uuid, zlib
 
-    import asyncio, dataclasses, datetime, json, logging, re, traceback
+    import _windrow_loader, asyncio, concurrent.futures.thread, dataclasses, datetime, json, logging, re, traceback
 
     try:
         raise ValueError("é")

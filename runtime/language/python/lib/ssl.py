@@ -1,6 +1,6 @@
 """ssl for the sandbox. The host encrypts connections and verifies certificates, so keys never enter the sandbox.
 
-TLS has nothing to do here: data passes unchanged, and only on connections that the host protects. Names are those of
+Data passes unchanged. If the host does not protect a stream yet, this module asks it to (docs/abi.md). Names are those of
 CPython's ssl, which HTTP and database packages import. Options for ciphers, protocols and certificates have no effect.
 """
 
@@ -158,9 +158,31 @@ class SSLContext:
         return SSLObject(incoming, outgoing, self, server_hostname)
 
 
-def _unprotected(name):
-    """Returns the error of a connection without TLS."""
-    return SSLError(1, f'the connection to {name} is not encrypted: set "tls" to "verify" in its extra fields')
+_REQUEST, _ANSWER = b"\x16windrow-tls ", b"\x17windrow-tls "
+
+
+def _request(context, name):
+    """Returns the bytes that let the host start TLS."""
+    mode = b"require " if context.verify_mode == CERT_NONE else b"verify "
+    return _REQUEST + mode + (name.encode("idna") if isinstance(name, str) else name or b"") + b"\n"
+
+
+def _is_complete(answer):
+    """Reports whether the host has answered, or somebody else."""
+    return answer.endswith(b"\n") or not _ANSWER.startswith(answer[: len(_ANSWER)])
+
+
+def _check(answer, name):
+    word, _, message = answer.removeprefix(_ANSWER).decode(errors="replace").strip().partition(" ")
+    if not answer.startswith(_ANSWER):
+        advice = 'TLS can start only before any data. In a connection, set "tls" to "verify" in its extra fields'
+        raise SSLError(1, f"the connection to {name} is not encrypted: {advice}")
+    if word == "certificate":
+        error = SSLCertVerificationError(1, f"[SSL: CERTIFICATE_VERIFY_FAILED] certificate verify failed: {message}")
+        error.reason, error.verify_message = "CERTIFICATE_VERIFY_FAILED", message
+        raise error
+    if word != "ok":
+        raise SSLError(1, message)
 
 
 class _Session:
@@ -194,14 +216,21 @@ class SSLSocket(_Session, socket):
     @classmethod
     def _wrap(cls, sock, context, server_hostname):
         timeout = sock.gettimeout()
-        server_hostname = server_hostname or sock.getpeername()[0]
         self = cls(family=sock.family, type=sock.type, proto=sock.proto, fileno=sock.detach())
-        self.settimeout(timeout)
         self.context = context
-        self.server_hostname = server_hostname
-        if not _windrow.is_secure(self.fileno()):
+        try:
+            self.server_hostname = server_hostname or self.getpeername()[0]
+            if not _windrow.is_secure(self.fileno()):
+                self.settimeout(timeout or None)
+                self.sendall(_request(context, server_hostname))
+                answer = bytearray()
+                while not _is_complete(answer) and (byte := self.recv(1)):  # what follows is the server's
+                    answer += byte
+                _check(answer, server_hostname)
+            self.settimeout(timeout)
+        except BaseException:
             self.close()
-            raise _unprotected(server_hostname)
+            raise
         return self
 
     @property
@@ -266,10 +295,20 @@ class SSLObject(_Session):
             server_hostname = server_hostname.decode("ascii")
         self._incoming, self._outgoing = incoming, outgoing
         self.context, self.server_hostname = context, server_hostname
+        self._answer = None
 
     def do_handshake(self):
-        if not _windrow.is_host_secure(self.server_hostname or ""):
-            raise _unprotected(self.server_hostname)
+        """Is called again until it raises no SSLWantReadError."""
+        if self._answer is None:
+            if _windrow.is_host_secure(self.server_hostname or ""):
+                return
+            self._answer = bytearray()
+            self._outgoing.write(_request(self.context, self.server_hostname))
+        while not _is_complete(self._answer) and not self._incoming.eof:
+            if not self._incoming.pending:
+                raise SSLWantReadError(2, "The operation did not complete (read)")
+            self._answer += self._incoming.read(1)
+        _check(self._answer, self.server_hostname)
 
     def read(self, size=1024, buffer=None):
         if not self._incoming.pending and not self._incoming.eof:
@@ -306,7 +345,8 @@ _create_default_https_context = _create_stdlib_context = _create_unverified_cont
 
 
 class DefaultVerifyPaths(tuple):
-    cafile = capath = openssl_cafile = openssl_capath = None
+    cafile = capath = None
+    openssl_cafile = openssl_capath = ""
 
 
 def get_default_verify_paths():

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
+import time
 import types
 from typing import Any
 
@@ -22,6 +23,8 @@ def load(declared: dict[str, str], filled: dict[str, str]) -> None:
     for name, value in declared.items():
         os.environ.setdefault(name, value)
     os.environ.update(filled)
+    if "TZ" in os.environ:
+        time.tzset()
 
 
 def watch() -> None:

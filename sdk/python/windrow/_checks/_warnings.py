@@ -6,11 +6,12 @@ import collections
 import dis
 import importlib.util
 import sys
+import re
 import types
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from .._standins._system import NO_PROCESSES, PROCESSES
+from .._standins import _unavailable
 from .._traceback import position
 from . import _environment, _missing, _reachable
 
@@ -21,11 +22,9 @@ _COUNTS = ("+", "+=", "-", "-=")
 _LOAD_LOCAL = ("LOAD_FAST", "LOAD_FAST_BORROW", "LOAD_DEREF")
 _CALLABLE = (types.FunctionType, types.BuiltinFunctionType, types.MethodType, type)
 
-_DIFFERENT = {
-    "billiard.exceptions.SoftTimeLimitExceeded": "SoftTimeLimitExceeded is raised only by time.sleep, update_state, delay and other calls"
-    " of Celery: nothing interrupts code in a sandbox",
-}
-"""What to know about names of other packages."""
+_NO_PROCESSES = "the sandbox has no processes. To work in parallel, start other tasks"
+_PROCESSES = re.compile(r"(subprocess|_posixsubprocess|_?multiprocessing)\..*|os\.(system|popen|fork|exec|spawn|posix_spawn|wait).*")
+"""Names that fail in the sandbox, because it has no processes."""
 
 
 def warnings(tasks: Iterable[Any]) -> list[str]:
@@ -42,10 +41,33 @@ def warnings(tasks: Iterable[Any]) -> list[str]:
         for code in _reachable.codes(function.__code__)
         for line, text in _all(code, function.__globals__, code in bound)
     }
-    lines = [_short(text) for text in _environment.warnings()]
+    lines = [_short(text) for text in (*_environment.warnings(), *_unavailable_packages(tasks))]
     lines += [_short(f"{position(file, line)}: {text}") for file, line, text in sorted(found)]
     omitted = len(lines) - _MAX_WARNINGS
     return lines if omitted <= 0 else [*lines[:_MAX_WARNINGS], f"there are {omitted} more lines like these"]
+
+
+def _unavailable_packages(tasks: list[Any]) -> Iterator[str]:
+    """Yields a line for each package that cannot work, with the tasks that use it or a package that imports it."""
+    if not _unavailable.packages:
+        return
+    used = [(getattr(task, "__name__", "?"), set(_used_packages(task))) for task in tasks]
+    for package in {package.package: package for package in _unavailable.packages.values()}.values():
+        leading = package.importers | {module.partition(".")[0] for module in package.modules}
+        if names := sorted({name for name, packages in used if packages & leading}):
+            yield f"{package}. {'These tasks can reach it' if package.optional else 'These tasks fail if they use it'}: {', '.join(names)}"
+
+
+def _used_packages(task: Any) -> Iterator[str]:
+    """Yields the packages whose names the user's functions of a task contain."""
+    for function in _reachable.functions([task]):
+        for code in _reachable.codes(function.__code__):
+            for name in code.co_names:
+                value = function.__globals__.get(name)
+                kind = type(value)  # unlike isinstance, this does not load lazy objects
+                owner = value if issubclass(kind, _CALLABLE) else kind
+                module = name if value is None else value.__name__ if issubclass(kind, types.ModuleType) else getattr(owner, "__module__", "")
+                yield str(module).partition(".")[0]
 
 
 def _short(text: str) -> str:
@@ -81,8 +103,8 @@ def _faults(code: types.CodeType, steps: list[dis.Instruction], names: dict[str,
             yield line, _lost(name)
         elif step.opname == "STORE_GLOBAL" and not (name in read and names.get(name) is None):
             yield line, _lost(name)  # without those that are created when they are first needed, which does no harm
-        elif step.opname == "IMPORT_NAME" and PROCESSES.fullmatch(f"{name}."):
-            yield line, NO_PROCESSES
+        elif step.opname == "IMPORT_NAME" and _PROCESSES.fullmatch(f"{name}."):
+            yield line, _NO_PROCESSES
 
 
 def _counters(steps: list[dis.Instruction], names: dict[str, Any], task: str | None) -> Iterator[tuple[int, str]]:
@@ -106,7 +128,7 @@ def _missing_packages(code: types.CodeType, steps: list[dis.Instruction]) -> Ite
         if step.opname != "IMPORT_NAME" or level.argval != 0 or _missing.is_caught(code, step.offset):
             continue
         package = str(step.argval).partition(".")[0]
-        if package not in sys.modules and not importlib.util.find_spec(package):
+        if package not in sys.modules and not _unavailable.find(package) and not importlib.util.find_spec(package):
             where = getattr(step, "positions", None)
             yield (
                 (where and where.lineno) or code.co_firstlineno,
@@ -122,9 +144,9 @@ def _about(value: Any, member: str) -> str:
         name = f"{value.__module__}.{value.__name__}"
     else:
         return ""
-    if PROCESSES.fullmatch(name) and not member.isupper():  # constants exist
-        return NO_PROCESSES
-    return _DIFFERENT.get(name, "")
+    if _PROCESSES.fullmatch(name) and not member.isupper():  # constants exist
+        return _NO_PROCESSES
+    return ""
 
 
 def _is_empty_container(value: Any) -> bool:

@@ -11,7 +11,6 @@ from typing import Any
 from .. import _duration, _traceback
 from .._checks import _environment, _settings
 from .._errors import Fatal, InvalidArguments, InvalidResult, Retry, Skip, SoftTimeout, type_of
-from .._standins._system import NO_PROCESSES, PROCESSES
 from .._tasks import _host
 from .._tasks._task import Task
 from . import _user_module
@@ -24,22 +23,9 @@ def _advice(error: BaseException) -> str:
     if sys.platform != "wasi":
         return ""
     if isinstance(error, OSError) and error.errno == errno.EDEADLK:
-        return (
-            "nothing can end this wait, because a task has no threads or signals, and no other coroutine can continue. To wait"
-            " for another task, use get"
-        )
-    name = ""
+        return "nothing can end this wait, because no other thread or coroutine can continue. To wait for another task, use get"
     if isinstance(error, ImportError):
-        name = f"{error.name}."
-    elif isinstance(error, AttributeError):
-        name = f"{getattr(error.obj, '__name__', '')}.{error.name}"
-    if PROCESSES.fullmatch(name):
-        return NO_PROCESSES
-    if isinstance(error, ImportError):
-        return (
-            "add the package to requirements.txt, pyproject.toml or the block at the top of the file, and push again. A package"
-            " with compiled code works only if the node's Python contains it"
-        )
+        return "add the package to requirements.txt, pyproject.toml or the block at the top of the file, and push again"
     return ""
 
 
@@ -83,7 +69,7 @@ def report(error: BaseException, task: Task[Any, Any] | None = None) -> int:
     if isinstance(error, MemoryError):
         if sys.platform == "wasi":
             with contextlib.suppress(MemoryError):
-                bytearray(1 << 30)  # more than any limit, so that the host records the type out_of_memory
+                _ = [bytearray(1 << 30) for _ in range(3)]  # more than any limit, so that the host records the type out_of_memory
         return 1
     _host.call(_host.FAIL, _fitting(failure))
     return 1

@@ -25,6 +25,7 @@ _CELERY = (
 _IMPORT, _CONSTANT, _EXTENDED, _NAME, _ATTRIBUTE = (
     opcode.opmap[name] for name in ("IMPORT_NAME", "LOAD_CONST", "EXTENDED_ARG", "LOAD_NAME", "LOAD_ATTR")
 )
+_SMALL = opcode.opmap.get("LOAD_SMALL_INT")  # since Python 3.14
 _JUMPS = {number for name, number in opcode.opmap.items() if re.fullmatch("POP_JUMP_(FORWARD_)?IF_FALSE", name)}
 _FUNCTION = 0x02  # a flag of code that a class does not have
 
@@ -96,6 +97,8 @@ def _constants_before(code: types.CodeType, at: int) -> list[Any]:
         at -= 1
         if code.co_code[2 * at] == _CONSTANT:
             found.insert(0, code.co_consts[_argument(code, at)])
+        elif code.co_code[2 * at] == _SMALL:
+            found.insert(0, _argument(code, at))
     return found if len(found) == 2 and isinstance(found[0], int) else [0, None]
 
 

@@ -6,12 +6,12 @@ import logging
 from collections.abc import Coroutine
 from typing import Any
 
-from .._errors import Fatal, InvalidArguments
+from .._errors import Fatal, InvalidArguments, SoftTimeout
 from .._schema import _json
 from .._tasks import _host
 from .._tasks._journal import Suspension, suspension
 from .._tasks._task import Task, tasks
-from . import _failure
+from . import _failure, _soft_limit
 
 
 def run(envelope: bytes, task: Task[Any, Any] | None = None) -> int:
@@ -24,9 +24,14 @@ def run(envelope: bytes, task: Task[Any, Any] | None = None) -> int:
         if task.log_level is not None:
             logging.getLogger().setLevel(task.log_level)
         args, kwargs = task.signature.bind(call)
-        result = task.function(*args, **kwargs)
-        if task.is_async:
-            result = wait(result)
+        if "soft_deadline" in call:
+            _soft_limit.start(lambda: SoftTimeout("the soft time limit has passed: finish now"))
+        try:
+            result = task.function(*args, **kwargs)
+            if task.is_async:
+                result = wait(result)
+        finally:
+            _soft_limit.stop()
         if result is not None and not suspension():
             _host.call(_host.OUTPUT, _json.encode(result))
     except BaseException as e:  # also SystemExit

@@ -1,4 +1,4 @@
-"""Stands in for SQLAlchemy's dialect for asyncpg, which is compiled code. It uses psycopg, which the runtime contains."""
+"""Stands in for SQLAlchemy's dialect for asyncpg, which is compiled code. It uses psycopg."""
 
 from __future__ import annotations
 

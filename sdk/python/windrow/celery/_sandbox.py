@@ -9,6 +9,7 @@ import os
 import sys
 from typing import Any
 
+from billiard.exceptions import SoftTimeLimitExceeded
 from celery import signals, states
 from celery._state import _set_task_join_will_block
 from celery.app import trace
@@ -23,13 +24,13 @@ from .. import _duration, _errors
 from .._checks import _warnings
 from .._sandbox import _failure as _sdk_failure
 from .._sandbox import _manifest as _sdk_manifest
-from .._sandbox import _run
+from .._sandbox import _run, _soft_limit
 from .._standins import _sentry
 from .._tasks import _host
 from .._tasks._state import state as state_keys
 from .._tasks._task import tasks as sdk_tasks
 from ..django import _databases
-from . import _beside, _children, _failure, _manifest, _models, _patch, _retry, _shortcuts, _signals, _sleep, _version
+from . import _beside, _children, _failure, _manifest, _models, _patch, _retry, _shortcuts, _signals, _version
 from ._plan import ERRBACK, GROUP
 from ._preload import preload
 
@@ -71,8 +72,7 @@ def _ask(operation: int, value: Any) -> bytes:
     try:
         return _host.ask(operation, json.dumps(value).encode())
     except _errors.SoftTimeout:
-        from billiard.exceptions import SoftTimeLimitExceeded
-
+        _soft_limit.stop()
         raise SoftTimeLimitExceeded() from None
 
 
@@ -88,6 +88,8 @@ class Backend(BaseBackend):  # type: ignore[misc]
         if task_id != attempt.id:
             raise NotImplementedError("a task can only set its own state and result")
         attempt.last = (state, result)
+        if state in states.READY_STATES:
+            _soft_limit.stop()
         if state in states.EXCEPTION_STATES:
             attempt.traceback = traceback
         elif state == states.SUCCESS:
@@ -134,7 +136,6 @@ def load(entry: str) -> None:
     _patch.attempt = Attempt()
     _patch.install()
     _databases.install_drivers()
-    _sleep.install()
     app = _app = find_app(entry, imp=importlib.import_module)
     app.set_default()
     app.set_current()
@@ -233,11 +234,14 @@ def _trace(call: dict[str, Any]) -> int:
     request = _request(call, checkpoint, args, kwargs)
     request["retries"] += earlier.get("retries", 0)
     attempt = _patch.attempt = Attempt(request["id"])
+    if "soft_deadline" in call:
+        _soft_limit.start(SoftTimeLimitExceeded)
     try:
         traced = trace.trace_task(_app.tasks[call["task"]], request["id"], args, kwargs, request, app=_app)
     except Reject as e:
         return _reject(checkpoint, e)
     finally:
+        _soft_limit.stop()
         for stream in (sys.stdout, sys.stderr):
             stream.flush()
     state, reason = (traced.info.state, traced.info.retval) if traced.info else (states.SUCCESS, None)

@@ -1,5 +1,5 @@
 # /// script
-# dependencies = ["pydantic==2.9.2"]
+# dependencies = ["pydantic"]
 # ///
 """Tasks whose parameters are types of pydantic."""
 

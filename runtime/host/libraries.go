@@ -1,0 +1,236 @@
+package host
+
+import (
+	"archive/tar"
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/klauspost/compress/gzip"
+
+	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/runtime/link"
+	"github.com/windrow-dev/windrow/runtime/source"
+)
+
+// The compiled parts of Python's packages are libraries: Wasm modules in the source archive. A node compiles
+// each one once, whichever modules contain it. A sandbox gets one directory with links to the code of its
+// language runtime and of all libraries of its module.
+
+// libraryList is the file in which the guest finds the path of each library.
+const libraryList = source.Root + ".windrow/libraries"
+
+// unpacking copies a source archive, and replaces each library by what the guest needs of it.
+type unpacking struct {
+	c       *compiler
+	ctx     context.Context
+	symbols []byte // of the language runtime
+	tmp     string
+	out     *tar.Writer
+	size    int64    // of the replacements, in bytes
+	names   []string // of the libraries' directories
+	paths   bytes.Buffer
+}
+
+// unpack compiles the libraries in a source archive. It returns an uncompressed archive for the guest in the
+// folder tmp, and the names of the libraries.
+func (c *compiler) unpack(l *language, archive io.Reader, tmp string) (unpacked *os.File, libraries []string, err error) {
+	ctx, cancel := context.WithTimeoutCause(c.ctx, c.h.cfg.CompileTimeout, ErrBusy)
+	defer cancel()
+	z, err := gzip.NewReader(archive)
+	if err != nil {
+		return nil, nil, err
+	}
+	if unpacked, err = os.Create(filepath.Join(tmp, "unpacked.tar")); err != nil {
+		return nil, nil, err
+	}
+	buffer := bufio.NewWriter(unpacked)
+	u := unpacking{c: c, ctx: ctx, symbols: []byte(l.symbols), tmp: tmp, out: tar.NewWriter(buffer)}
+	if err = u.copyAll(tar.NewReader(z)); err == nil {
+		err = errors.Join(u.out.Close(), buffer.Flush())
+	}
+	if err == nil {
+		_, err = unpacked.Seek(0, io.SeekStart)
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, unpacked.Close())
+	}
+	return unpacked, u.names, nil
+}
+
+func (u *unpacking) copyAll(in *tar.Reader) error {
+	content := bufio.NewReader(in)
+	for {
+		h, err := in.Next()
+		if errors.Is(err, io.EOF) {
+			return u.add(&tar.Header{Typeflag: tar.TypeReg, Name: libraryList, Mode: 0o644}, int64(u.paths.Len()), &u.paths)
+		}
+		if err != nil {
+			return err
+		}
+		content.Reset(in)
+		if isLibrary(h.Name, content) {
+			err = u.replace(h, content)
+		} else {
+			err = u.add(h, h.Size, content)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// isLibrary reports whether a file is a library for Wasm, such as _speedups.abi3.so or libpq.so.5.
+func isLibrary(name string, content *bufio.Reader) bool {
+	if !strings.Contains(path.Base(name)+".", ".so.") {
+		return false
+	}
+	start, _ := content.Peek(4) // a shorter file is none
+	return string(start) == "\x00asm"
+}
+
+func (u *unpacking) add(h *tar.Header, size int64, content io.Reader) error {
+	h.Size = size
+	if err := u.out.WriteHeader(h); err != nil {
+		return err
+	}
+	_, err := io.Copy(u.out, content)
+	return err
+}
+
+// replace adds a line with the number of a library, and the file that the compile child has written for it.
+func (u *unpacking) replace(h *tar.Header, content io.Reader) error {
+	if len(u.names) == link.MaxLibraries {
+		return refusal(fmt.Sprintf("the module has more than %d libraries: remove packages that the tasks do not need", link.MaxLibraries))
+	}
+	dir, err := u.compile(content)
+	if IsModuleFault(err) {
+		return refusal(fmt.Sprintf("the library %s cannot be used: %v", strings.TrimPrefix(h.Name, source.Root), err))
+	}
+	if err != nil {
+		return err
+	}
+	file, err := os.Open(filepath.Join(dir, frame.LibraryFile))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	st, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	if u.size += st.Size(); u.size > source.MaxUnpacked {
+		return refusal("the libraries of the module have too much data: remove packages that the tasks do not need")
+	}
+	number := strconv.Itoa(len(u.names)) + "\n"
+	u.names = append(u.names, filepath.Base(dir))
+	u.paths.WriteString("/" + h.Name + "\n")
+	return u.add(h, int64(len(number))+st.Size(), io.MultiReader(strings.NewReader(number), file))
+}
+
+// compile returns the directory with the code of a library, and fills it first if needed.
+func (u *unpacking) compile(library io.Reader) (string, error) {
+	input, err := os.CreateTemp(u.c.h.cfg.CacheDir, tmpPrefix)
+	if err != nil {
+		return "", err
+	}
+	defer os.Remove(input.Name()) //nolint:errcheck // sweepCache tries again
+	sum := sha256.New()
+	_, err = io.Copy(io.MultiWriter(input, sum), io.MultiReader(bytes.NewReader(frame.BeginPair(u.symbols)), library))
+	if err = errors.Join(err, input.Close()); err != nil {
+		return "", err
+	}
+	dir := filepath.Join(u.c.h.cfg.CacheDir, "library-"+hex.EncodeToString(sum.Sum(nil))+revision)
+	if err := u.c.refused.find(dir); err != nil {
+		return "", err
+	}
+	if u.ctx.Err() != nil { // those that are compiled remain for the next try
+		return "", context.Cause(u.ctx)
+	}
+	return dir, u.c.once(u.c.ctx, dir, func() error {
+		if _, err := os.Stat(dir); err == nil {
+			return nil
+		}
+		err := u.c.compileInto(u.c.turns, input.Name(), dir, nil, frame.ArgLibrary)
+		u.c.refused.add(dir, err)
+		return err
+	})
+}
+
+// withLibraries returns a language runtime with compiled libraries. It fails if one of them has been deleted.
+func (c *compiler) withLibraries(l *language, names []string) (*language, error) {
+	if len(names) == 0 {
+		return l, nil
+	}
+	linked := *l
+	linked.libraries = strings.Join(names, " ")
+	sum := sha256.Sum256([]byte(l.base.id + linked.libraries))
+	linked.dir = filepath.Join(c.h.cfg.CacheDir, "linked-"+hex.EncodeToString(sum[:])+revision)
+	for _, name := range append(slices.Clip(names), filepath.Base(linked.dir)) {
+		markUsed(filepath.Join(c.h.cfg.CacheDir, name, frame.LibraryFile))
+	}
+	return &linked, c.once(c.ctx, linked.dir, func() error {
+		if _, err := os.Stat(linked.dir); err == nil {
+			return nil
+		}
+		tmp, err := os.MkdirTemp(c.h.cfg.CacheDir, tmpPrefix)
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(tmp) //nolint:errcheck // a complete directory has moved away; sweepCache deletes the rest
+		err = errors.Join(os.WriteFile(filepath.Join(tmp, frame.LibraryFile), nil, 0o600), linkCode(l.dir, tmp, func(file string) string { return file }))
+		for number, name := range names {
+			err = errors.Join(err, linkCode(filepath.Join(c.h.cfg.CacheDir, name), tmp, func(file string) string { return frame.OfLibrary(number, file) }))
+		}
+		if err = errors.Join(err, seal(tmp)); err != nil {
+			return fmt.Errorf("link libraries: %w", err)
+		}
+		return os.Rename(tmp, linked.dir)
+	})
+}
+
+// linkCode adds links to the compiled code in a directory to another one.
+func linkCode(from, to string, rename func(file string) string) error {
+	if err := linkOrCopy(filepath.Join(from, frame.ModuleFile), filepath.Join(to, rename(frame.ModuleFile))); err != nil {
+		return err
+	}
+	if err := linkOrCopy(filepath.Join(from, frame.CodeFile), filepath.Join(to, rename(frame.CodeFile))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	stored, err := fs.Glob(os.DirFS(from), "*/*") // the engine's own files
+	for _, file := range stored {
+		if err = os.MkdirAll(filepath.Join(to, path.Dir(file)), 0o700); err == nil {
+			err = linkOrCopy(filepath.Join(from, file), filepath.Join(to, file))
+		}
+		if errors.Is(err, fs.ErrExist) { // the module has this library twice
+			err = nil
+		}
+	}
+	return err
+}
+
+// linkOrCopy copies a file that has too many links. Otherwise one namespace could make a library unusable for all.
+func linkOrCopy(from, to string) error {
+	err := os.Link(from, to)
+	if !errors.Is(err, syscall.EMLINK) {
+		return err
+	}
+	data, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(to, data, 0o600)
+}

@@ -1,0 +1,131 @@
+package host
+
+import (
+	"runtime"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/windrow-dev/windrow/queue"
+)
+
+// holder is an attempt that uses some MiB and then waits.
+type holder struct {
+	*Attempt
+	result <-chan Result
+	starts atomic.Int32
+}
+
+// hold submits a holder in a namespace of its own, whose task has needed little so far.
+func hold(t *testing.T, h *Host, mib string, atMostOnce bool) *holder {
+	m := guest(t, "acts", KindCommand)
+	m.Namespace = mib
+	run(t, h, attempt(m, "count"))
+	a := &holder{Attempt: within(time.Hour, attempt(m, "hold "+mib))}
+	a.MemoryLimit, a.AtMostOnce, a.OnBegin = MaxMemoryLimit, atMostOnce, func(time.Time) { a.starts.Add(1) }
+	a.result = submit(h, a.Attempt)
+	return a
+}
+
+// await waits until the attempt uses a number of MiB.
+func (a *holder) await(t *testing.T, h *Host, mib int64) {
+	t.Helper()
+	eventually(t, "the use of memory", func() (uses bool) {
+		look(h, func(l *loop) {
+			for _, c := range l.children {
+				uses = uses || c.m.Namespace == a.Module.Namespace && c.dying == "" && c.resident >= mib<<20
+			}
+		})
+		return uses
+	})
+}
+
+// awaitReturn waits until the attempt has started and waits again.
+func (a *holder) awaitReturn(t *testing.T, h *Host) {
+	t.Helper()
+	eventually(t, "the return of an attempt", func() (waits bool) {
+		look(h, func(l *loop) { waits = a.starts.Load() > 0 && len(l.module(a.Module).waiting) == 1 })
+		return waits
+	})
+}
+
+// revoke ends the attempt, and verifies that nothing else has ended it.
+func (a *holder) revoke(t *testing.T, h *Host) {
+	t.Helper()
+	h.Kill(a.ID, queue.ErrRevoked)
+	if e := await(t, a.result).Outcome.Error; e == nil || e.Type != queue.ErrRevoked {
+		t.Errorf("%s ended with %+v", a.Input, e)
+	}
+}
+
+func newHostWith200MiB(t *testing.T) *Host {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux reports the memory of a sandbox")
+	}
+	return newHost(t, func(c *Config) { c.Memory = 200 << 20 })
+}
+
+func TestMemory_countsUseNotLimits(t *testing.T) {
+	h := newHostWith200MiB(t)
+	all := []*holder{hold(t, h, "4", false), hold(t, h, "5", false), hold(t, h, "6", true)}
+	for _, a := range all {
+		a.await(t, h, 4)
+	}
+	for _, a := range all {
+		a.revoke(t, h)
+	}
+}
+
+func TestMemory_largestAttemptStartsAgainLater(t *testing.T) {
+	h := newHostWith200MiB(t)
+	small := hold(t, h, "60", false)
+	small.await(t, h, 60)
+	large := hold(t, h, "150", false)
+	large.awaitReturn(t, h)
+	small.revoke(t, h)
+	large.await(t, h, 150)
+	large.revoke(t, h)
+	if small.starts.Load() != 1 || large.starts.Load() != 2 {
+		t.Errorf("they started %d and %d times", small.starts.Load(), large.starts.Load())
+	}
+}
+
+func TestMemory_neverRepeatsAtMostOnce(t *testing.T) {
+	h := newHostWith200MiB(t)
+	small := hold(t, h, "60", false)
+	small.await(t, h, 60)
+	large := hold(t, h, "150", true)
+	small.awaitReturn(t, h)
+	small.revoke(t, h)
+	large.revoke(t, h)
+
+	first := hold(t, h, "61", true)
+	first.await(t, h, 61)
+	if e := await(t, hold(t, h, "151", true).result).Outcome.Error; e == nil || e.Type != queue.ErrOutOfMemory {
+		t.Errorf("beside another one that must run at most once: %+v", e)
+	}
+	first.revoke(t, h)
+}
+
+func TestMemory_attemptLargerThanNodeFails(t *testing.T) {
+	h := newHostWith200MiB(t)
+	if e := await(t, hold(t, h, "300", false).result).Outcome.Error; e == nil || !strings.Contains(e.Message, "--memory") {
+		t.Errorf("got %+v", e)
+	}
+}
+
+func TestMemory_unknownAtMostOnceCountsWithItsLimit(t *testing.T) {
+	h := newHostWith200MiB(t)
+	var results []<-chan Result
+	for range 3 {
+		a := attempt(guest(t, "acts", KindCommand), "dirty 120")
+		a.MemoryLimit, a.AtMostOnce = 150<<20, true
+		results = append(results, submit(h, a))
+	}
+	for _, r := range results {
+		if o := await(t, r).Outcome; !o.OK {
+			t.Errorf("%+v", o.Error)
+		}
+	}
+}

@@ -1,0 +1,85 @@
+"""Completes the standard library, which Pyodide has built for browsers. Where a task cannot do something, the error says what to use."""
+
+import _socket
+import errno
+import os
+import posix
+import sys
+import time
+
+import _windrow
+import _windrow_threads
+import _windrow_time
+
+NO_PROCESSES = "a task cannot start processes: call other tasks instead, which run in parallel"
+NO_PROGRAMS = "a task cannot start programs: use a Python package, or a task that is a command module"
+
+_NOBODY = 65534
+
+
+def _refusal(message):
+    def refuse(*args, **options):
+        raise OSError(errno.ENOTSUP, message)
+
+    return refuse
+
+
+def _kill(pid, number):
+    import signal
+
+    if pid != os.getpid():
+        raise ProcessLookupError(errno.ESRCH, os.strerror(errno.ESRCH))
+    if number and signal.getsignal(number) == signal.SIG_DFL:
+        raise SystemExit(f"the task has sent itself the signal {signal.Signals(number).name}")
+    if number:
+        signal.raise_signal(number)
+
+
+def _complete_os():
+    functions = {"getpid": _windrow.getpid, "kill": _kill, "fork": _refusal(NO_PROCESSES)}
+    functions |= dict.fromkeys(("getuid", "geteuid", "getgid", "getegid"), lambda: _NOBODY)
+    functions |= dict.fromkeys(("system", "execv", "execve"), _refusal(NO_PROGRAMS))
+    vars(posix).update(functions)
+    vars(os).update(functions)
+    if not hasattr(time, "thread_time"):
+        time.thread_time, time.thread_time_ns = time.process_time, time.process_time_ns
+
+
+def _socketpair(family=_socket.AF_INET, type=_socket.SOCK_STREAM, proto=0):
+    return tuple(_socket.socket(family, type, proto, fd) for fd in _windrow.socketpair())
+
+
+def _complete_socket():
+    _socket.socketpair = _socketpair
+    import socket
+
+    def connect(self, address):
+        try:
+            _socket.socket.connect(self, address)
+        except OSError as e:
+            reason = _windrow.connect_problem()  # the host says what to do
+            if not reason:
+                raise
+            raise OSError(e.errno, reason) from None
+
+    socket.socket.connect = connect
+
+
+def install():
+    """Must be called before most of the standard library is imported."""
+    _windrow_threads.install()
+    _windrow_time.install()
+    _complete_os()
+    import sysconfig
+
+    sysconfig.get_config_vars()  # the name of its file depends on sys.platform
+    sys.platform = "wasi"  # with "emscripten", packages such as urllib3 expect JavaScript
+    _complete_socket()
+    import multiprocessing.process
+    import subprocess
+
+    import _windrow_hashes
+
+    _windrow_hashes.install()
+    subprocess.Popen.__init__ = _refusal(NO_PROGRAMS)
+    multiprocessing.process.BaseProcess.start = _refusal(NO_PROCESSES)

@@ -1,4 +1,0 @@
-// Folders in which PostgreSQL's client looks for files of configuration. A task has none.
-#define SYSCONFDIR "/etc"
-#define LOCALEDIR "/locale"
-#define PKGLIBDIR "/lib"

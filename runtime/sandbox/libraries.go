@@ -1,0 +1,81 @@
+package sandbox
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/tetratelabs/wazero"
+	"github.com/tetratelabs/wazero/api"
+	"github.com/tetratelabs/wazero/experimental"
+
+	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/runtime/link"
+)
+
+// loadLibraries loads the compiled code of the libraries in a directory. The process cannot add
+// code later, so it serves only modules with the same ones.
+func (e *engine) loadLibraries(ctx context.Context, dir string) error {
+	for number := range link.MaxLibraries {
+		outline, err := os.ReadFile(filepath.Join(dir, frame.OfLibrary(number, frame.ModuleFile)))
+		if errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+		if err != nil {
+			return err
+		}
+		library, err := e.rt.CompileModule(ctx, outline)
+		if err != nil {
+			return fmt.Errorf("load library %d: %w", number, err)
+		}
+		_ = shareCode(library, filepath.Join(dir, frame.OfLibrary(number, frame.CodeFile))) // the own copy is as good
+		e.libraries = append(e.libraries, library)
+	}
+	return nil
+}
+
+// libraries contains the instances of the libraries that belong to the instance of a language runtime.
+type libraries []api.Module
+
+// attach creates them. That runs none of their code and writes nothing to the memory, so the table is
+// the same for the import and for each attempt.
+func (l *libraries) attach(r *runner, runtime api.Module) error {
+	ctx := experimental.WithImportResolver(r.ctx, func(name string) api.Module {
+		if name == link.RuntimeModule {
+			return runtime
+		}
+		return nil
+	})
+	config := wazero.NewModuleConfig().WithName("").WithStartFunctions().WithRandSource(&r.image)
+	for number, code := range r.engine.libraries {
+		mod, err := r.engine.rt.InstantiateModule(ctx, code, config)
+		if err != nil {
+			return fmt.Errorf("link library %d: %w", number, err)
+		}
+		*l = append(*l, mod)
+		if _, err := mod.ExportedFunction(link.AttachExport).Call(ctx, uint64(number)); err != nil {
+			return errors.New("the libraries of the module have too many functions")
+		}
+	}
+	return nil
+}
+
+// globals returns the mutable globals of the runtime, and those of the libraries after them.
+func (l *libraries) globals(runtime api.Module) []global {
+	list := mutableGlobals(runtime)
+	for _, mod := range *l {
+		list = append(list, mutableGlobals(mod)...)
+	}
+	return list
+}
+
+func (l *libraries) close(ctx context.Context) {
+	for _, mod := range slices.Backward(*l) {
+		_ = mod.Close(ctx) // it has no files
+	}
+	*l = nil
+}

@@ -1,0 +1,172 @@
+package project
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestRequirements_areRead(t *testing.T) {
+	dir := write(t, map[string]string{
+		"requirements.txt": "# comment\nrequests==2.0 \\\n  --hash=sha256:00  # why\n-r more.txt\nwindrow\nwindrow[test]>=1 ; python_version>'3'\n--no-binary :all:\n-c pins.txt\nwindrow-other\n",
+		"more.txt":         "idna\r\n", "pins.txt": "idna==3",
+	})
+	r, err := folderRequirements(t.Context(), dir, pyproject{})
+	if want := []string{"requests==2.0    --hash=sha256:00", "idna", "windrow-other"}; err != nil || !slices.Equal(r.lines, want) || !slices.Equal(r.limits, []string{"idna==3"}) {
+		t.Errorf("got %q, %v", r, err)
+	}
+	before, reusable := r.key(nil, Options{})
+	r.limits = []string{"idna==4"}
+	if after, _ := r.key(nil, Options{}); !reusable || before == after {
+		t.Error("other constraints have the same key")
+	}
+	if _, reusable := (&requirements{lines: []string{"./more"}}).key(nil, Options{}); reusable {
+		t.Error("a local package can change")
+	}
+	if err := os.WriteFile(filepath.Join(dir, "more.txt"), []byte("-r requirements.txt"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := folderRequirements(t.Context(), dir, pyproject{}); err == nil || !strings.Contains(err.Error(), "include each other") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestArchive_explainsMissingModules(t *testing.T) {
+	dir := write(t, map[string]string{"job.py": "", "requirements.txt": "", "test_a.py": ""})
+	a := &Archive{root: dir, files: map[string]string{"job.py": filepath.Join(dir, "job.py"), "site-packages/x.py": "/cache/x.py"}}
+	a.Language, a.Entry = Python, "job"
+	a.Unavailable = []Unavailable{{"mysqlclient", "2.2", []string{"MySQLdb"}, "use pymysql"}}
+	for module, want := range map[string]string{"yaml": "add it to the dependencies",
+		"MySQLdb": "mysqlclient 2.2 cannot work: use pymysql. If", "test_a": "was not uploaded", "sklearn": "if scikit-learn is a package"} {
+		if got := a.Explain("No module named '" + module + ".x'"); !strings.Contains(got, want) {
+			t.Errorf("%s: %s", module, got)
+		}
+	}
+	a.single = true
+	if got := a.Explain("No module named 'yaml'"); !strings.Contains(got, "Upload the folder instead") || !strings.Contains(got, "pyyaml") {
+		t.Errorf("got %s", got)
+	}
+	a.single = false
+	if err := os.Remove(filepath.Join(dir, "requirements.txt")); err != nil {
+		t.Fatal(err)
+	}
+	if got := a.Explain("No module named 'yaml'"); !strings.Contains(got, "# dependencies = [\"pyyaml\"]") {
+		t.Errorf("got %s", got)
+	}
+	t.Chdir(filepath.Dir(dir))
+	if got, want := a.LocalPaths(`File "job.py", line 1, File "/app/site-packages/x.py", at job.py:3, other.py`),
+		`File "shop/job.py", line 1, File "site-packages/x.py", at shop/job.py:3, other.py`; got != want {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestRequirements_replaceTheProjectByItsDependencies(t *testing.T) {
+	dir := write(t, map[string]string{"requirements.txt": "-e .\nidna", "pyproject.toml": "[project]\ndependencies = ['tea']"})
+	p, err := readPyproject(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r, err := folderRequirements(t.Context(), dir, p); err != nil || !slices.Equal(r.lines, []string{"tea", "idna"}) {
+		t.Errorf("got %q, %v", r.lines, err)
+	}
+}
+
+func TestParseSource(t *testing.T) {
+	for line, want := range map[string]sourceRequirement{
+		"./lib": {"./lib", "./lib", "", ""}, "-e .[a]": {".", ".", "[a]", ""}, "lib/x ; os_name == 'posix'": {"lib/x", "lib/x", "", "; os_name == 'posix'"},
+		"/opt/lib": {"/opt/lib", "/opt/lib", "", ""}, "tea-1.0.tar.gz --hash=sha256:00": {"tea-1.0.tar.gz", "tea-1.0.tar.gz", "", ""},
+		"tea[a] @ git+https://example.com/tea@v1": {"tea", "git+https://example.com/tea@v1", "[a]", ""},
+		"-e git+ssh://git@example.com/t#egg=tea":  {"git+ssh://git@example.com/t#egg=tea", "git+ssh://git@example.com/t#egg=tea", "", ""},
+		"tea==1":                                  {}, "tea.cup[a]>=1; os_name == 'a/b'": {}, "./tea-1-py3-none-any.whl": {}, "tea @ https://example.com/t.whl#sha256=00": {},
+		"--index-url https://example.com/simple": {}, "--find-links=./wheels": {},
+	} {
+		if got, ok := parseSource(line); ok != (want != sourceRequirement{}) || ok && got != want {
+			t.Errorf("%s: got %q, %t", line, got, ok)
+		}
+	}
+}
+
+func TestRequirements_relaxKeepsExtrasAndMarkers(t *testing.T) {
+	asked := requirements{lines: []string{"Tea_Pot[a] (>=1,<2) ; os_name == 'posix' --hash=sha256:00 --hash=sha256:01", "tea==1 --hash=sha256:02"}, limits: []string{"tea.pot==1"}}
+	r := asked.withoutHashes()
+	r.relax("tea-pot", "1.5")
+	if got := strings.Join(append(r.lines, r.limits...), "|"); got != "Tea_Pot[a]>=1.5; os_name == 'posix'|tea==1|tea.pot>=1.5" {
+		t.Errorf("got %s", got)
+	}
+	if got := asked.withHashes("tea", "==1") + "|" + asked.withHashes("tea", "==2"); got != "tea==1 --hash=sha256:02|tea==2" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestPoetryRequirements(t *testing.T) {
+	dir := write(t, map[string]string{
+		"pyproject.toml": "[tool.poetry.dependencies]\npython = '^3.11'\nIdna = '^3.1'\ncelery = {extras = ['redis', 'sqs'], version = '*'}\npytest = {version = '8', optional = true}\n" +
+			"psycopg = '^3'\n" +
+			"pydantic-settings = '^2'",
+		"poetry.lock": "[[package]]\nname = 'pydantic'\nversion = '2.9.2'\n[[package]]\nname = 'pydantic_settings'\nversion = '2.6.1'\n[[package]]\nname = 'idna'\nversion = '3.4'\n[[package]]\n" +
+			"name = 'celery'\nversion = '5.5.3'\n[[package]]\nname = 'psycopg'\nversion = '3.2.3'\n[[package]]\nname = 'mine'\nversion = '1'\n[package.source]\ntype = 'git'",
+	})
+	p, err := readPyproject(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := folderRequirements(t.Context(), dir, p)
+	if got := strings.Join(r.lines, " "); err != nil || got != "Idna==3.4 celery[redis,sqs]==5.5.3 psycopg==3.2.3 pydantic-settings==2.6.1" {
+		t.Errorf("got %s, %v", got, err)
+	}
+	p.Tool.Poetry.Dependencies["mine"] = map[string]any{"git": "https://example.com/mine"}
+	if _, err := folderRequirements(t.Context(), dir, p); err == nil || !strings.Contains(err.Error(), "no version of mine") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// TestPoetryRequirements_currentFormat verifies that the versions of poetry.lock also hold for indirect dependencies.
+func TestPoetryRequirements_currentFormat(t *testing.T) {
+	const lock = `
+[[package]]
+name = "anyio"
+version = "4.14.2"
+markers = "python_version == \"3.11\""
+files = [{file = "anyio-4.14.2-py3-none-any.whl", hash = "sha256:9"}]
+
+[[package]]
+name = "anyio"
+version = "4.16.0"
+markers = "python_version >= \"3.12\""
+files = [{file = "anyio-4.16.0-py3-none-any.whl", hash = "sha256:9"}]
+
+[[package]]
+name = "greenlet"
+version = "2.0.2"
+markers = {main = "python_version == \"3.11\""}
+files = [{file = "greenlet-2.0.2-cp311-cp311-manylinux_2_24_x86_64.whl", hash = "sha256:9"}]
+
+[[package]]
+name = "pydantic"
+version = "2.9.2"
+files = [{file = "pydantic-2.9.2-py3-none-any.whl", hash = "sha256:9"}]
+
+[[package]]
+name = "pywin32"
+version = "312"
+markers = "sys_platform == \"win32\""
+files = [{file = "pywin32-312-cp311-cp311-win32.whl", hash = "sha256:9"}]
+`
+	for pyproject, want := range map[string]string{
+		"[tool.poetry.dependencies]\npython = '^3.11'\nanyio = '^4'\ntomli = {version = '^2', python = '<3.11'}\npywin32 = {version = '*', platform = 'win32'}": `anyio==4.16.0 pywin32==312 ; ` +
+			`sys_platform == "win32"`,
+		"[project]\ndependencies = ['httpx (>=0.27,<0.28)']": "httpx (>=0.27,<0.28)",
+	} {
+		dir := write(t, map[string]string{"pyproject.toml": pyproject, "poetry.lock": lock})
+		p, err := readPyproject(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := folderRequirements(t.Context(), dir, p)
+		if got := strings.Join(r.lines, " "); err != nil || got != want || strings.Join(r.limits, " ") != "anyio==4.16.0 greenlet==2.0.2 pydantic==2.9.2 pywin32==312" {
+			t.Errorf("got %s with %s, %v", got, r.limits, err)
+		}
+	}
+}

@@ -1,0 +1,314 @@
+package project
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/windrow-dev/windrow/runtime/source/wheel"
+)
+
+// resolver chooses the versions of a project's packages, and their files for the sandbox. DESIGN.md explains the steps.
+type resolver struct {
+	supply  *supply
+	o       Options
+	asked   requirements // as the user has written them
+	req     requirements // with the pins that were relaxed so far
+	decided []string     // limits for the versions that have replaced others
+
+	placeholders string                   // their folder
+	represented  map[string]*distribution // the packages of placeholders, by pin
+	wanted       map[string]*distribution // the versions that the user would get on Linux, by name
+	chosen       map[string]*distribution // by name
+	found        map[string]*distribution // files for the sandbox by pin, or nil if there are none
+	rejected     map[string]string        // by pin: another version that conflicts with the requirements, or "" if there is none
+}
+
+func newResolver(s *supply, req requirements, o Options) (*resolver, error) {
+	dir, err := os.MkdirTemp(s.tool.tmp, "placeholders-")
+	if err != nil {
+		return nil, err
+	}
+	r := &resolver{supply: s, o: o, asked: req, req: req.clone(), placeholders: dir,
+		represented: map[string]*distribution{}, found: map[string]*distribution{}, rejected: map[string]string{}}
+	for _, f := range slices.Backward(s.local) { // so that the first of equal versions counts
+		d, err := readMetadata(f)
+		if err == nil {
+			err = r.represent(&r.req, d)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return r, nil
+}
+
+// represent lets the installer choose a package without a wheel for Linux.
+func (r *resolver) represent(req *requirements, d *distribution) error {
+	digest, err := writePlaceholder(r.placeholders, d)
+	r.represented[d.pin()] = d
+	req.allowHash(d.name, digest)
+	return err
+}
+
+// run fills chosen and found.
+func (r *resolver) run(ctx context.Context) (err error) {
+	if err := r.buildSources(ctx); err != nil {
+		return err
+	}
+	if r.wanted, err = r.resolve(ctx, r.req, nil); err != nil {
+		return err
+	}
+	r.chosen = r.wanted
+	if r.chosen["asyncpg"] != nil && r.chosen["sqlalchemy"] != nil && r.chosen["psycopg"] == nil { // it takes the place of asyncpg
+		r.req.lines = append(r.req.lines, "psycopg")
+		if err := r.try(ctx, nil); err != nil {
+			return err
+		}
+	}
+	for {
+		if err := r.findWheels(ctx); err != nil {
+			return err
+		}
+		changes, err := r.changes(ctx)
+		if err != nil || len(changes) == 0 {
+			return err
+		}
+		if err := r.apply(ctx, changes); err != nil {
+			return err
+		}
+	}
+}
+
+// mayBuild reports whether the user has allowed to run the code of a package, which has this name or is at this place.
+func (r *resolver) mayBuild(name string) bool {
+	return slices.ContainsFunc(r.o.Build, func(allowed string) bool { return wheel.NormalName(allowed) == wheel.NormalName(name) })
+}
+
+// buildSources replaces requirements of folders, repositories and source archives by the packages that they contain.
+func (r *resolver) buildSources(ctx context.Context) error {
+	for i, line := range r.req.lines {
+		s, ok := parseSource(line)
+		if !ok {
+			continue
+		}
+		if !r.mayBuild(s.name) {
+			return fmt.Errorf("%s needs %s, which must be built. That runs its code on this machine: allow it with --build %s", r.req.from, s.place, s.name)
+		}
+		r.o.note("building " + s.name)
+		d, err := r.supply.tool.fetch(ctx, job{lines: append(slices.Clip(r.supply.options), s.place), target: fromSource})
+		if d == nil {
+			return cmp.Or(err, fmt.Errorf("%s: cannot build %s", r.req.from, s.place))
+		}
+		r.req.lines[i] = d.name + s.extras + "==" + d.version + s.marker
+		if err := r.represent(&r.req, d); err != nil {
+			return err
+		}
+		r.found[d.pin()] = d // an index can have other code with this name
+	}
+	return nil
+}
+
+// resolve installs requirements for Linux, within more limits. It adds a placeholder for each package that has no wheel.
+func (r *resolver) resolve(ctx context.Context, req requirements, limits []string) (map[string]*distribution, error) {
+	req = req.clone()
+	req.lines = append(req.lines, "--find-links "+fileURL(r.placeholders))
+	tried := map[string]bool{}
+	for {
+		all, failed := r.supply.tool.run(ctx, job{lines: req.lines, limits: slices.Concat(req.limits, limits)})
+		if failed == nil {
+			return r.complete(all), nil
+		}
+		name, specifier := withoutWheel(failed)
+		if name == "" || tried[name] {
+			return nil, failed
+		}
+		tried[name] = true
+		d, err := r.substitute(ctx, name, specifier)
+		if d == nil {
+			return nil, cmp.Or(err, failed)
+		}
+		if err := r.represent(&req, d); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// complete replaces placeholders by their packages. It adds the compiled part of psycopg, which would otherwise look for the system's libpq.
+func (r *resolver) complete(all map[string]*distribution) map[string]*distribution {
+	for name, d := range all {
+		if d.compiled && len(d.machineCode) == 0 {
+			all[name] = cmp.Or(r.represented[d.pin()], d)
+		}
+	}
+	if d := all["psycopg"]; d != nil && all["psycopg-c"] == nil && all["psycopg-binary"] == nil {
+		all["psycopg-c"] = &distribution{name: "psycopg-c", version: d.version, compiled: true}
+	}
+	return all
+}
+
+// lowestVersion matches the lower limit in a specifier.
+var lowestVersion = regexp.MustCompile(`(==|>=|~=)(\d(?:[\w.]*\w)?)(\.\*)?`)
+
+// substitute returns a package that has no wheel for Linux and the sandbox's Python, or nil if it does not exist.
+func (r *resolver) substitute(ctx context.Context, name, specifier string) (*distribution, error) {
+	tool, lines := r.supply.tool, append(slices.Clip(r.supply.options), r.asked.withHashes(name, specifier))
+	jobs := []job{{lines: lines, target: forSandbox}}
+	if tool.name == "uv" { // run_pip.py has accepted them already
+		for _, python := range []string{"3.13", "3.12", "3.11", "3.10", "3.9", "3.8"} {
+			jobs = append(jobs, job{lines: lines, python: python})
+		}
+	}
+	for _, j := range jobs {
+		if d, err := tool.fetch(ctx, j); d != nil || err != nil {
+			return d, err
+		}
+	}
+	if r.mayBuild(name) {
+		r.o.note("building " + name + specifier)
+		d, err := tool.fetch(ctx, job{lines: lines, target: fromSource})
+		if d == nil || d.compiled { // it needs a compiler
+			d, err = r.supply.build(ctx, name+specifier)
+		}
+		if err == nil {
+			r.found[d.pin()] = d
+		}
+		return d, err
+	}
+	d := &distribution{name: name, version: "0", compiled: true, guessed: true}
+	if m := lowestVersion.FindStringSubmatch(specifier); m != nil {
+		d.version, d.guessed = m[2], m[1] != "==" || m[3] != ""
+	}
+	if !tool.exists(ctx, slices.Clip(r.supply.options), name, d.knownVersion()) {
+		return nil, nil
+	}
+	d.metadata = fmt.Appendf(nil, "Metadata-Version: 2.1\nName: %s\nVersion: %s\n", name, d.version)
+	return d, nil
+}
+
+// sorted returns the chosen packages in the order of their names.
+func (r *resolver) sorted() []*distribution {
+	return slices.SortedFunc(maps.Values(r.chosen), func(a, b *distribution) int { return cmp.Compare(a.name, b.name) })
+}
+
+// parallelInstallers limits how many processes of the installer run at the same time.
+const parallelInstallers = 4
+
+// findWheels looks for the files of the chosen versions. It builds those that the user has asked for.
+func (r *resolver) findWheels(ctx context.Context) error {
+	all := slices.DeleteFunc(r.sorted(), func(d *distribution) bool { _, known := r.found[d.pin()]; return known })
+	found, errs := make([]*distribution, len(all)), make([]error, len(all))
+	var group sync.WaitGroup
+	slots := make(chan struct{}, parallelInstallers)
+	for i, d := range all {
+		slots <- struct{}{}
+		group.Go(func() {
+			defer func() { <-slots }()
+			found[i], errs[i] = r.supply.find(ctx, d, r.asked.withHashes(d.name, "=="+d.version))
+		})
+	}
+	group.Wait()
+	err := cmp.Or(errs...)
+	for i, d := range all {
+		if err == nil && found[i] == nil && r.mayBuild(d.name) {
+			r.o.note("building " + d.pin())
+			found[i], err = r.supply.build(ctx, sourceName(d.name)+"=="+d.version)
+		}
+		r.found[d.pin()] = found[i]
+	}
+	return err
+}
+
+// change replaces a version without a wheel.
+type change struct {
+	old       *distribution
+	version   string
+	specifier string
+}
+
+// changes returns other versions for the packages without a wheel. It considers each version once.
+func (r *resolver) changes(ctx context.Context) (list []change, err error) {
+	for _, d := range r.sorted() {
+		if _, considered := r.rejected[d.pin()]; considered || r.found[d.pin()] != nil {
+			continue
+		}
+		r.rejected[d.pin()] = ""
+		version, published, err := r.supply.otherVersion(ctx, d)
+		switch {
+		case err != nil:
+			return nil, err
+		case published && partners[d.name] != "": // not each of its versions belongs to a release of the partner
+			list = append(list, change{d, version, ">" + d.version + ",<=" + version})
+		case version != "":
+			list = append(list, change{d, version, "==" + version})
+		}
+	}
+	return list, nil
+}
+
+// partners maps compiled packages to the package that works with exactly one of their versions.
+var partners = map[string]string{"pydantic-core": "pydantic", "psycopg-c": "psycopg", "psycopg-binary": "psycopg"}
+
+// apply makes all changes that the other requirements allow.
+func (r *resolver) apply(ctx context.Context, changes []change) error {
+	err := r.try(ctx, changes)
+	if unsatisfied(err) == "" {
+		return err
+	}
+	if len(changes) == 1 {
+		r.rejected[changes[0].old.pin()] = changes[0].version
+		return nil
+	}
+	for _, c := range changes {
+		if err := r.apply(ctx, []change{c}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// try resolves the requirements with changes. A newer version replaces the user's pin, and those of its dependencies that
+// conflict with it. An older one must satisfy all requirements.
+func (r *resolver) try(ctx context.Context, changes []change) error {
+	req, decided := r.req.withoutHashes(), slices.Clone(r.decided)
+	var dependencies []string
+	for _, c := range changes {
+		partner := r.chosen[partners[c.old.name]]
+		for _, d := range []*distribution{c.old, partner} {
+			if d != nil && wheel.CompareVersions(c.version, c.old.version) > 0 {
+				req.relax(d.name, d.version)
+				dependencies = append(dependencies, d.needs()...)
+			}
+		}
+		decided = append(decided, c.old.name+c.specifier)
+		if partner != nil && partner.name == "psycopg" { // it needs its partner only with an extra
+			decided = append(decided, partner.name+c.specifier)
+		}
+	}
+	for {
+		all, err := r.resolve(ctx, req, decided)
+		if err == nil {
+			for name, d := range all {
+				if old := r.wanted[name]; old != nil && old.version == d.version {
+					all[name] = old // its hashes are verified
+				}
+			}
+			r.req, r.decided, r.chosen = req, decided, all
+			return nil
+		}
+		conflict := wheel.NormalName(unsatisfied(err))
+		i := slices.IndexFunc(dependencies, func(name string) bool { return r.chosen[name] != nil && strings.Contains(conflict, name) })
+		if i < 0 {
+			return err
+		}
+		name := dependencies[i]
+		req.relax(name, r.chosen[name].version)
+		dependencies = slices.DeleteFunc(dependencies, func(other string) bool { return other == name })
+	}
+}

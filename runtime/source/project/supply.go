@@ -1,0 +1,152 @@
+package project
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windrow-dev/windrow/runtime/source/wheel"
+)
+
+// supply finds the wheels of compiled packages for the sandbox. Its methods can run at the same time, except for build.
+type supply struct {
+	tool    *installer
+	options []string // the lines of the requirements that name indexes
+	store   wheel.Store
+	local   []wheel.File
+	index   wheelIndex // nil unless the user has named one
+}
+
+// wheelIndex is a source of wheels besides the index of the requirements.
+type wheelIndex interface {
+	// fetch installs a version of a package, or its newest if version is "". It returns nil if it has none.
+	fetch(ctx context.Context, name, version string) (*distribution, error)
+}
+
+// sourceNames maps packages that are only builds of another package to that one.
+var sourceNames = map[string]string{"psycopg2-binary": "psycopg2", "psycopg-binary": "psycopg-c"}
+
+func sourceName(name string) string { return cmp.Or(sourceNames[name], name) }
+
+// find returns the files of a package's version for the sandbox, or nil. requirement is its pin, with the user's hashes.
+func (s *supply) find(ctx context.Context, d *distribution, requirement string) (*distribution, error) {
+	published := d
+	if d.compiled {
+		var err error
+		if published, err = s.published(ctx, requirement); err != nil {
+			return nil, err
+		}
+	}
+	if published != nil && published.wasm {
+		return published, nil
+	}
+	name := sourceName(d.name)
+	if i := slices.IndexFunc(s.local, func(f wheel.File) bool { return f.Name == name && f.Version == d.version }); i >= 0 {
+		return s.unpack(ctx, s.local[i])
+	}
+	switch {
+	case published != nil: // it is pure
+		return published, nil
+	case d.hasFallback():
+		return d, nil
+	case s.index != nil:
+		return s.index.fetch(ctx, name, d.version)
+	}
+	return nil, nil
+}
+
+// published installs a wheel for the sandbox from the index of the requirements. It returns nil if there is none.
+func (s *supply) published(ctx context.Context, requirement string) (*distribution, error) {
+	return s.tool.fetch(ctx, job{lines: append(slices.Clip(s.options), requirement), target: forSandbox})
+}
+
+func (s *supply) unpack(ctx context.Context, f wheel.File) (*distribution, error) {
+	d, err := s.tool.unpack(ctx, f.Path)
+	if err == nil {
+		d.local = true
+	}
+	return d, err
+}
+
+// unpack installs a wheel from a file.
+func (i *installer) unpack(ctx context.Context, file string) (*distribution, error) {
+	found, err := i.run(ctx, job{lines: []string{fileURL(file)}, target: forSandbox, alone: true})
+	for _, d := range found {
+		return d, nil
+	}
+	return nil, cmp.Or(err, fmt.Errorf("%s contains no package", file))
+}
+
+// build builds a wheel from a source archive, and installs it.
+func (s *supply) build(ctx context.Context, requirement string) (*distribution, error) {
+	var log bytes.Buffer
+	f, err := s.store.Build(ctx, requirement, &log)
+	if err != nil {
+		const shown = 30
+		lines := strings.Split(strings.TrimSpace(log.String()), "\n")
+		return nil, fmt.Errorf("%w\n%s", err, strings.Join(lines[max(len(lines)-shown, 0):], "\n"))
+	}
+	return s.unpack(ctx, f)
+}
+
+// sameMajor lists packages whose results can change with the major version, without an error. Others do not replace the user's choice.
+var sameMajor = []string{"numpy", "pandas"}
+
+// finalVersion matches a version that is not a preview.
+var finalVersion = regexp.MustCompile(`^\d+(\.\d+)*(\.post\d+)?$`)
+
+// otherVersion returns a version that can replace one without a wheel, or "". published reports that the index of the requirements has it.
+func (s *supply) otherVersion(ctx context.Context, d *distribution) (version string, published bool, err error) {
+	fits := func(version string) bool {
+		major, _, _ := strings.Cut(d.version, ".")
+		laterMajor := wheel.CompareVersions(version, d.version) > 0 && !strings.HasPrefix(version, major+".")
+		return finalVersion.MatchString(version) && !(laterMajor && slices.Contains(sameMajor, d.name))
+	}
+	name := sourceName(d.name)
+	if i := slices.IndexFunc(s.local, func(f wheel.File) bool { return f.Name == name && fits(f.Version) }); i >= 0 {
+		return s.local[i].Version, false, nil
+	}
+	other, err := s.published(ctx, d.name+">"+d.version)
+	if other != nil && other.wasm && fits(other.version) {
+		return other.version, true, nil
+	}
+	if err != nil || s.index == nil {
+		return "", false, err
+	}
+	if other, err = s.index.fetch(ctx, name, ""); other != nil && fits(other.version) {
+		return other.version, false, nil
+	}
+	return "", false, err
+}
+
+// openIndex returns the index at a URL or path: Pyodide's catalog, a folder with wheels, or an index like that of the requirements.
+func openIndex(ctx context.Context, tool *installer, place string) (wheelIndex, error) {
+	if strings.HasSuffix(place, ".json") {
+		return openCatalog(ctx, tool, place)
+	}
+	if isRemote(place) {
+		return &simpleIndex{tool, []string{"--index-url " + place}}, nil
+	}
+	if _, err := os.ReadDir(place); err != nil {
+		return nil, err
+	}
+	return &simpleIndex{tool, []string{"--no-index", "--find-links " + fileURL(place)}}, nil
+}
+
+// simpleIndex is an index that the installer can read.
+type simpleIndex struct {
+	tool    *installer
+	options []string
+}
+
+func (s *simpleIndex) fetch(ctx context.Context, name, version string) (*distribution, error) {
+	if version != "" {
+		name += "==" + version
+	}
+	return s.tool.fetch(ctx, job{lines: append(slices.Clip(s.options), name), target: forSandbox})
+}

@@ -1,0 +1,106 @@
+"""Packages that cannot work in the sandbox."""
+
+import json
+import sys
+import unittest
+
+from .test_guest import guest
+
+JOB = """
+    import grpc
+    import reports
+    from grpc.aio import Channel, intercept
+    from windrow import task
+
+    try:
+        import grpc as optional
+    except ImportError:
+        optional = None
+    CHANNEL = grpc.insecure_channel("a")
+
+    class Client(Channel):
+        pass
+
+    @intercept
+    def decorated():
+        return "ran"
+
+    @task
+    def plain():
+        try:
+            return [grpc.__version__, optional, reports.FAST]
+        except grpc.RpcError:
+            pass
+
+    @task
+    def caught(use: str):
+        try:
+            eval(use)
+        except Exception:
+            return "without its PDF"
+
+    @task
+    def late():
+        try:
+            import grpc.late
+            grpc.late.call()
+        except Exception:
+            return "without its PDF"
+
+    @task
+    def unrelated():
+        return 1
+"""
+
+REPORTS = """
+    try:
+        from grpc import aio
+        FAST = True
+    except Exception:
+        FAST = False
+"""
+
+USES = ("grpc.connect()", "CHANNEL.close()", "Client()", "decorated()", "str(CHANNEL)", "int(CHANNEL)", "list(CHANNEL)", "not CHANNEL", "CHANNEL + 1")
+USES += ("CHANNEL == 'a'", "CHANNEL != 1", "__import__('script')")
+
+
+def run(program: str, optional: bool = False, job: str = JOB, **files: str) -> dict:
+    listed = [{"package": "grpcio", "version": "1.2", "modules": ["grpc"], "reason": "it needs threads"}]
+    manifest = {"language": "python", "entry": "job", "optional_packages": ["grpcio"] * optional}
+    files |= {".windrow/unavailable.json": json.dumps(listed), "windrow.json": json.dumps(manifest)}
+    return guest(job, program, **{"reports": REPORTS, "grpc": "import _compiled_grpc", "script": "import grpc; grpc.send()", **files})
+
+
+@unittest.skipIf(sys.platform == "wasi", "a sandbox cannot start processes")
+class Unavailable(unittest.TestCase):
+    def test_other_tasks_work_and_fallbacks_are_used(self):
+        self.assertEqual(run("out = [results, run(task='plain')]"), [[0, 0, 0], ["1.2", None, False]])
+
+    def test_use_fails_the_attempt_although_it_is_caught(self):
+        failures = run(f"""
+            from windrow._standins import _unavailable
+            out = []
+            for given in [dict(task="caught", args=[use]) for use in {USES!r}] + [dict(task="late")]:
+                run(**given)
+                out.append([results[-1], json.loads(calls[-1][1])])
+                _unavailable.failure = None
+        """)
+        for status, failure in failures:
+            self.assertEqual((status, failure["type"], failure["retry"]), (1, "unavailable_package", False))
+            self.assertIn("grpcio 1.2 cannot work in the sandbox: it needs threads", failure["message"])
+
+    def test_project_can_do_without_it(self):
+        self.assertEqual(run("out = [run(task='late'), results[-1]]", optional=True), ["without its PDF", 0])
+
+    def test_package_with_a_fallback_of_its_own_is_not_replaced(self):
+        job = "import grpc, windrow\n@windrow.task\ndef f(): return grpc.f()"
+        self.assertEqual(run("out = run(task='f')", job=job, grpc="def f(): return 7"), 7)
+
+    def test_package_whose_first_module_works_is_replaced_later(self):
+        job = "import windrow\n@windrow.task\ndef f():\n try:\n  from grpc import inner\n  inner.f()\n except Exception: pass"
+        failure = run("run(task='f'); out = json.loads(calls[-1][1])", job=job, **{"grpc/__init__.py": "", "grpc/inner.py": "import grpc._compiled"})
+        self.assertEqual(failure["type"], "unavailable_package")
+
+    def test_upload_names_the_tasks(self):
+        warnings = run("_guest.describe(); out = json.loads(calls[-1][1])['warnings']")
+        self.assertEqual(warnings, ["grpcio 1.2 cannot work in the sandbox: it needs threads. These tasks fail if they use it: late, plain"])

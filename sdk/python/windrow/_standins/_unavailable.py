@@ -1,0 +1,266 @@
+"""Stands in for packages that cannot work in the sandbox, so that they do not stop the tasks that do without them.
+
+Importing such a package succeeds, unless the importer has a fallback. While a module is imported, its members can be called,
+inherited and used as decorators. In a task, each use raises an error and fails the attempt, also if the error is caught.
+"""
+
+from __future__ import annotations
+
+import abc
+import ast
+import builtins
+import dataclasses
+import functools
+import importlib.abc
+import importlib.machinery
+import importlib.util
+import json
+import os
+import sys
+import types
+from collections.abc import Iterator
+from typing import Any, NoReturn
+
+from .._errors import Fatal
+from .._traceback import package as package_of
+
+
+@dataclasses.dataclass
+class Package:
+    """An entry of the file that ``windrow push`` writes."""
+
+    package: str
+    version: str
+    modules: list[str]
+    reason: str
+    optional: bool
+    """The project has said that its tasks can do without it."""
+    importers: set[str] = dataclasses.field(default_factory=set)
+    """The other packages that have imported it."""
+    tried: bool = False
+    """Its Python files have been imported, and could not do without its compiled code."""
+
+    def __str__(self) -> str:
+        return f"{self.package} {self.version} cannot work in the sandbox: {self.reason}"
+
+
+packages: dict[str, Package] = {}
+"""By the names of their modules."""
+
+_with_fallback: dict[str, Package] = {}
+"""Those whose Python files have worked so far."""
+
+in_attempt = False
+
+failure: Fatal | None = None
+"""The first use of a package that the project needs."""
+
+_import = builtins.__import__
+_FOR_IMPORTS = {"ImportError", "ModuleNotFoundError"}
+
+
+def _frames() -> Iterator[types.FrameType]:
+    """Yields the callers, without this SDK and the import system."""
+    frame: types.FrameType | None = sys._getframe(1)
+    while frame:
+        if package_of(frame.f_code.co_filename) != "":
+            yield frame
+        frame = frame.f_back
+
+
+def _is_importing() -> bool:
+    frame: types.FrameType | None = sys._getframe(1)
+    while frame and not frame.f_code.co_filename.startswith("<frozen importlib"):
+        frame = frame.f_back
+    return frame is not None
+
+
+def _is_defining() -> bool:
+    """Reports whether a member is used for a definition. A file of the user that a task imports can do the task's work."""
+    return _is_importing() and not (in_attempt and package_of(next(_frames()).f_code.co_filename) is None)
+
+
+def _refuse(member: Any, *_: Any) -> NoReturn:
+    global failure
+    package = member.__unavailable__
+    advice = "" if package.optional else f'. If the task can do without it, add "{package.package}" to optional-packages in [tool.windrow]'
+    error = Fatal(f"{member.__qualname__} was used, but {package}{advice}", type="unavailable_package")
+    if not package.optional and not _is_defining():
+        failure = failure or error
+    raise error
+
+
+class _Member(abc.ABCMeta):
+    """The class of everything that such a package contains. Members are classes of exceptions, so that they can follow ``except``."""
+
+    __unavailable__: Package
+
+    def __getattr__(cls, name: str) -> Any:
+        if name.startswith(("__", "_abc_")):
+            raise AttributeError(name)
+        return _member(cls.__unavailable__, f"{cls.__qualname__}.{name}")
+
+    def __call__(cls, *args: Any, **options: Any) -> Any:
+        if _is_importing() and len(args) == 1 and isinstance(args[0], types.FunctionType):  # a decorator
+            return functools.wraps(args[0])(lambda *_, **__: _refuse(cls))
+        return cls._derive()
+
+    def _derive(cls, *_: Any) -> Any:
+        return cls if _is_defining() else _refuse(cls)
+
+    def __bool__(cls) -> bool:
+        return bool(_is_defining() or _refuse(cls))
+
+    def __eq__(cls, other: object) -> bool:
+        if isinstance(other, str | bytes | int | float | tuple | list | dict) and not _is_defining():
+            _refuse(cls)
+        return cls is other
+
+    __hash__ = type.__hash__
+
+    __getitem__ = __or__ = __ror__ = __and__ = __add__ = __radd__ = __sub__ = __mul__ = __rmul__ = __enter__ = _derive
+    # Any value would be wrong, also during an import.
+    __str__ = __format__ = __int__ = __float__ = __index__ = __len__ = __iter__ = __contains__ = _refuse
+    __lt__ = __le__ = __gt__ = __ge__ = _refuse
+
+    def __exit__(cls, *_: object) -> None:
+        pass
+
+
+def _member(package: Package, name: str) -> Any:
+    return _Member(name, (Exception,), {"__unavailable__": package, "__module__": package.modules[0]})
+
+
+class _Module(types.ModuleType):
+    def __getattr__(self, name: str) -> Any:
+        package = find(self.__name__)
+        if name.startswith("__") or package is None:
+            raise AttributeError(name)
+        member = vars(self)[name] = _member(package, f"{self.__name__}.{name}")
+        return member
+
+
+def find(module: str) -> Package | None:
+    """Returns the package that contains a module, if it cannot work."""
+    while module and module not in packages:
+        module = module.rpartition(".")[0]
+    return packages.get(module)
+
+
+@functools.cache
+def _guarded_lines(file: str) -> list[tuple[range, set[str]]]:
+    """Returns the lines of each try in a file, with the names of the exceptions that it catches. "" stands for all."""
+    try:
+        with open(file, "rb") as source:
+            tree = ast.parse(source.read())
+    except (OSError, SyntaxError, ValueError):
+        return []
+    found = []
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Try):
+            caught = [handler.type or ast.Name("") for handler in node.handlers if not isinstance(handler.body[-1], ast.Raise)]
+        elif isinstance(node, ast.With):
+            caught = [item.context_expr for item in node.items if "suppress" in ast.unparse(item.context_expr)]
+        else:
+            continue
+        names = {part.id for expression in caught for part in ast.walk(expression) if isinstance(part, ast.Name)}
+        found.append((range(node.lineno, (node.body[-1].end_lineno or 0) + 1), names))
+    return found
+
+
+def _has_fallback() -> bool:
+    """Reports whether the running import, or one that has led to it, is prepared for a missing package. A function that catches
+    all exceptions is not: it also hides other errors.
+    """
+    for frame in _frames():
+        code = frame.f_code
+        if code is importlib.import_module.__code__:
+            continue
+        in_function = code.co_name != "<module>"
+        wanted = _FOR_IMPORTS if in_function else {*_FOR_IMPORTS, "Exception", "BaseException", ""}
+        if any(frame.f_lineno in lines and names & wanted for lines, names in _guarded_lines(code.co_filename)):
+            return True
+        if in_function:
+            return False
+    return False
+
+
+def _has_own_fallback(package: Package, name: str) -> bool:
+    """Imports a package's Python files once, and forgets the package if that succeeds. For many, compiled code is only faster."""
+    if package.tried:
+        return False
+    package.tried = True
+    top = next(module for module in package.modules if f"{name}.".startswith(f"{module}."))
+    for module in package.modules:
+        _with_fallback[module] = packages.pop(module)
+    try:
+        if getattr(importlib.import_module(top), "__file__", None):  # not only a folder
+            return True
+    except Exception:  # the upload has named the reason
+        pass
+    _replace(package)
+    return False
+
+
+def _replace(package: Package) -> None:
+    for module in package.modules:
+        _with_fallback.pop(module, None)
+        packages[module] = package
+    for module in [module for module in sys.modules if find(module) is package]:
+        del sys.modules[module]
+
+
+def _is_replaced(name: str) -> bool:
+    package = find(name)
+    return package is not None and not _has_own_fallback(package, name)
+
+
+def _check_import(name: str) -> Package | None:
+    """Returns the package if a stand-in must replace a module, or raises the error that an importer with a fallback expects."""
+    package = find(name) if _is_replaced(name) else None
+    if package and _has_fallback():
+        raise ModuleNotFoundError(str(package), name=name)
+    if package:
+        package.importers.update(filter(None, (package_of(frame.f_code.co_filename) for frame in _frames() if frame.f_code.co_name == "<module>")))
+    return package
+
+
+def _checked_import(name: str, globals: Any = None, locals: Any = None, fromlist: Any = (), level: int = 0) -> Any:
+    """Replaces __import__, because a module that is already imported would not reach the finder."""
+    if level:
+        return _import(name, globals, locals, fromlist, level)
+    _check_import(name)
+    try:
+        return _import(name, globals, locals, fromlist)
+    except Exception:  # in PyNaCl, only the modules below the first one need compiled code
+        top = name.partition(".")[0]
+        is_inside = str((globals or {}).get("__name__")).partition(".")[0] == top
+        if top not in _with_fallback or is_inside or _has_fallback():
+            raise
+    _replace(_with_fallback[top])
+    return _checked_import(name, globals, locals, fromlist)
+
+
+class _Finder(importlib.abc.MetaPathFinder, importlib.abc.Loader):
+    def find_spec(self, name: str, path: Any, target: Any = None) -> Any:
+        return importlib.machinery.ModuleSpec(name, self, is_package=True) if _check_import(name) else None
+
+    def create_module(self, spec: importlib.machinery.ModuleSpec) -> types.ModuleType:
+        return _Module(spec.name)
+
+    def exec_module(self, module: types.ModuleType) -> None:
+        vars(module)["__version__"] = getattr(find(module.__name__), "version", "")
+
+
+def install(folder: str, optional: list[str]) -> None:
+    """Replaces the packages that the upload in a folder lists. The project can do without the optional ones."""
+    path = os.path.join(folder, ".windrow", "unavailable.json")
+    if not os.path.exists(path):
+        return
+    with open(path, encoding="utf-8") as file:
+        listed = [Package(**entry, optional=entry["package"] in optional) for entry in json.load(file)]
+    packages.update((module, package) for package in listed for module in package.modules)
+    find_spec = importlib.util.find_spec
+    importlib.util.find_spec = lambda name, package=None: None if _is_replaced(name) else find_spec(name, package)  # libraries choose with it
+    builtins.__import__ = _checked_import
+    sys.meta_path.insert(1, _Finder())  # after the replacements that work
