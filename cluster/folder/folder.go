@@ -69,7 +69,7 @@ func Open(dir, nodeID string) (*Folder, error) {
 	}
 	f := &Folder{dir: dir, lock: lock}
 	if err := f.identify(nodeID); err != nil {
-		return nil, errors.Join(err, lock.Close())
+		return nil, errors.Join(err, f.Close())
 	}
 	return f, nil
 }
@@ -208,4 +208,4 @@ func (f *Folder) change(next identity) error {
 }
 
 // Close releases the folder's lock.
-func (f *Folder) Close() error { return f.lock.Close() }
+func (f *Folder) Close() error { return errors.Join(unlock(f.lock), f.lock.Close()) }

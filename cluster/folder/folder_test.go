@@ -86,3 +86,32 @@ func TestLockOfTheDead(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// A node starts sandboxes, and each holds all of its open files from fork until exec.
+func TestClose_releasesALockThatAChildHasInherited(t *testing.T) {
+	dir := t.TempDir()
+	f, err := Open(dir, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	child := exec.Command("cat")
+	child.ExtraFiles = []*os.File{f.lock}
+	input, err := child.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := child.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _, _ = input.Close(), child.Wait() }()
+	if err := f.Close(); err != nil {
+		t.Fatal(err)
+	}
+	again, err := Open(dir, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := again.Close(); err != nil {
+		t.Fatal(err)
+	}
+}

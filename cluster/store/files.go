@@ -19,6 +19,7 @@ import (
 func badgerOptions(dir string, o *Options) badger.Options {
 	return badger.DefaultOptions(dir).
 		WithSyncWrites(!o.nosync).
+		WithBypassLockGuard(true). // the data directory is locked; Badger's lock would outlast Close while a sandbox starts
 		WithDetectConflicts(false).
 		WithNumVersionsToKeep(1).
 		WithCompression(options.None).
