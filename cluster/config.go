@@ -70,6 +70,8 @@ type Config struct {
 	Clocks func() clock.Reading
 	// WriteFault is called before each write to the log, which fails with its error. It may be nil.
 	WriteFault func() error
+	// TimeoutFactor multiplies the times after which a silent leader or majority counts as lost. 0 means 1.
+	TimeoutFactor int
 	LogSizes
 
 	// Only tests set the following fields.

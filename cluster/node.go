@@ -152,8 +152,9 @@ func (n *Node) open() error {
 	conf := raft.DefaultConfig()
 	conf.LocalID = n.id
 	conf.Logger = logger
-	conf.HeartbeatTimeout, conf.ElectionTimeout = heartbeatTimeout, electionTimeout
-	conf.LeaderLeaseTimeout, conf.CommitTimeout = leaseTimeout, n.cfg.commitTimeout
+	factor := time.Duration(max(n.cfg.TimeoutFactor, 1))
+	conf.HeartbeatTimeout, conf.ElectionTimeout = factor*heartbeatTimeout, factor*electionTimeout
+	conf.LeaderLeaseTimeout, conf.CommitTimeout = factor*leaseTimeout, n.cfg.commitTimeout
 	conf.MaxAppendEntries, conf.BatchApplyCh = appendEntries, true
 	conf.NoSnapshotRestoreOnStart = true
 	conf.SnapshotThreshold, conf.SnapshotInterval = ^uint64(0), neverInterval // compact takes the snapshots instead

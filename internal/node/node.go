@@ -68,6 +68,8 @@ type Parts struct {
 	SandboxProgram string
 	// ShareCode lets nodes use the code that others have compiled.
 	ShareCode host.ShareCode
+	// TimeoutFactor lengthens Raft's timeouts, for servers that share a process with busy tests.
+	TimeoutFactor int
 
 	// LogSizes, MemTable and Reserve make files smaller. See cluster.Config and store.Options.
 	LogSizes          cluster.LogSizes

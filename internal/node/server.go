@@ -91,7 +91,7 @@ func (n *Node) openCluster(context.Context) (err error) {
 		Folder: n.folder, RaftAddr: n.cfg.AdvertiseRaft, HTTPAddr: n.cfg.httpAddr(), Role: n.cfg.Role, Program: n.cfg.Release,
 		Join: n.cfg.Join, BootstrapExpect: n.cfg.BootstrapExpect, Resolve: n.resolve, Explain: n.explain,
 		Usage: func() cluster.Usage { return machine.Usage(n.disk) }, ClockJumped: n.leader.ClockChanged,
-		Clocks: n.parts.Clocks, WriteFault: n.parts.WriteFault, LogSizes: n.parts.LogSizes,
+		Clocks: n.parts.Clocks, WriteFault: n.parts.WriteFault, LogSizes: n.parts.LogSizes, TimeoutFactor: n.parts.TimeoutFactor,
 	})
 	if err != nil {
 		return err

@@ -26,6 +26,8 @@ func New(t testing.TB, args ...string) *testnode.Node {
 		SandboxProgram: testnode.Binary(t), // a test binary with cgo cannot create all layers of a sandbox
 		ShareCode:      compiled.Open(t).Share,
 		LogSizes:       cluster.LogSizes{SegmentBytes: 1 << 20}, Reserve: -1,
+		// The goroutines of parallel tests can keep those of Raft waiting for longer than a leader's lease.
+		TimeoutFactor: 8,
 	}
 	n := testnode.New(t, args...)
 	n.Run = func(ctx context.Context, args []string, log io.Writer) error { return run(ctx, args, parts, log) }
