@@ -71,9 +71,13 @@ var mutants = []mutant{
 	{"reads are never of the past", []change{{"internal/node/server/server.go",
 		"	if level == api.Linearizable {", "	if level == api.Linearizable && false {"}},
 		"TestReadsNeverGoBack|TestPartitionedLeader", "further before|404|revoked by now"},
-	{"a guest ends at its deadline", []change{{"runtime/host/watch.go",
-		"		l.killFor(c, c.began, queue.ErrTimeout,", "		_ = min(queue.ErrTimeout,"}},
+	{"a guest ends at its deadline", []change{
+		{"runtime/sandbox/stop.go", "	case !now.Before(s.deadline):", "	case !now.Before(s.deadline):\n		return\n	case false:"},
+		{"runtime/host/watch.go", "		l.killFor(c, c.began, queue.ErrTimeout,", "		_ = min(queue.ErrTimeout,"}},
 		"TestHostileModules", "doubling"},
+	{"a sandbox that ignores a deadline is killed", []change{{"runtime/host/watch.go",
+		"		l.killFor(c, c.began, queue.ErrTimeout,", "		_ = min(queue.ErrTimeout,"}},
+		"TestHostileChild ./runtime/host", "TestHostileChild/late"},
 	{"no sandbox outlives its node", []change{
 		{"runtime/host/spawn_linux.go", "Setsid: true, Pdeathsig: syscall.SIGKILL}", "Setsid: true}"},
 		{"runtime/sandbox/harden_linux.go", "			return unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0)", "			return nil"},
