@@ -62,7 +62,7 @@ func (g *Guard) TLS(serverName string) *tls.Config {
 func (g *Guard) Transport() *http.Transport {
 	return &http.Transport{
 		Proxy:                  g.proxyForRequest,
-		DialContext:            g.dialSystemOrProxy,
+		DialContext:            g.dialForRequest,
 		TLSClientConfig:        g.TLS(""),
 		TLSHandshakeTimeout:    connectWithin,
 		MaxResponseHeaderBytes: headerBytes,

@@ -54,6 +54,8 @@ type Guard struct {
 	Loopback func() bool
 	// Proxy can be nil.
 	Proxy *Proxy
+	// TrustProxy lets the proxy resolve the hosts of HTTP requests. It must then refuse private addresses itself.
+	TrustProxy bool
 	Network
 }
 

@@ -59,14 +59,14 @@ func (p *Proxy) listensOn(address string) bool {
 	return p != nil && slices.ContainsFunc(p.addresses, func(own string) bool { return strings.EqualFold(own, address) })
 }
 
-// proxyForRequest returns the proxy for a request, or nil. The proxy resolves the host's name, so the
-// guard can check only the addresses that this node finds for it. Many nodes that need a proxy find none.
+// proxyForRequest returns the proxy to which a request goes with the name of its host, or nil. The
+// guard cannot see what the proxy finds for that name, so only a trusted proxy receives one.
 func (g *Guard) proxyForRequest(r *http.Request) (*url.URL, error) {
-	if g.Proxy == nil {
-		return nil, nil //nolint:nilnil // as http.Transport expects it
-	}
 	if g.Proxy.listensOn(addressOf(r.URL)) {
 		return nil, fmt.Errorf("%w: %s is the proxy", ErrRefused, r.URL.Host)
+	}
+	if g.Proxy == nil || !g.TrustProxy {
+		return nil, nil //nolint:nilnil // as http.Transport expects it
 	}
 	proxy, err := g.Proxy.choose(r.URL)
 	if proxy == nil || err != nil {
@@ -80,16 +80,24 @@ func (g *Guard) proxyForRequest(r *http.Request) (*url.URL, error) {
 	return proxy, nil
 }
 
-// lookUpWithin limits how long a request through a proxy waits for DNS, which may never answer.
+// lookUpWithin limits how long a request through a trusted proxy waits for DNS, which may never answer.
+// That lookup only finds mistakes.
 const lookUpWithin = 200 * time.Millisecond
 
-// dialSystemOrProxy also connects to a proxy, which usually has a private address. proxyForRequest
-// refuses requests to that address.
-func (g *Guard) dialSystemOrProxy(ctx context.Context, network, address string) (net.Conn, error) {
-	if g.Proxy.listensOn(address) {
+// dialForRequest connects to what proxyForRequest has chosen. The proxy usually has a private address,
+// and proxyForRequest refuses requests for it.
+func (g *Guard) dialForRequest(ctx context.Context, network, address string) (net.Conn, error) {
+	switch {
+	case g.Proxy.listensOn(address):
 		return g.dial(ctx, address, nil)
+	case g.TrustProxy:
+		return g.DialContext(ctx, network, address)
 	}
-	return g.DialContext(ctx, network, address)
+	conn, err := g.Tunnel(ctx, network, address)
+	if errors.Is(err, ErrProxy) {
+		err = fmt.Errorf("%w. If it needs host names, start the servers with --egress-trust-proxy", err)
+	}
+	return conn, err
 }
 
 // lookUp resolves an address, and checks all answers.
@@ -145,6 +153,9 @@ func (g *Guard) Tunnel(ctx context.Context, network, address string) (net.Conn, 
 	ctx, cancel := context.WithTimeout(ctx, connectWithin)
 	defer cancel()
 	list, err := g.lookUp(ctx, address)
+	if _, unresolved := errors.AsType[*net.DNSError](err); unresolved {
+		return nil, fmt.Errorf("%w: the node finds no address for %s", ErrProxy, target.Hostname())
+	}
 	for _, to := range list {
 		var conn net.Conn
 		if conn, err = g.openTunnel(ctx, proxy, to); err == nil {

@@ -1,11 +1,14 @@
 package egress_test
 
 import (
+	"context"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -74,10 +77,11 @@ func get(c *http.Client, url string) (string, error) {
 
 var hello = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "hello") })
 
-func TestClient_usesTheProxyButReachesNoPrivateAddress(t *testing.T) {
+func TestClient_sendsNamesToATrustedProxy(t *testing.T) {
 	internet := egresstest.New(t)
 	internet.Serve("direct.example", hello)
 	proxy, guard := newCompanyProxy(t, internet)
+	guard.TrustProxy = true
 	c := egress.Client(egress.Options{Guard: guard, Body: 100})
 	for url, want := range map[string]string{"http://unknown.example/orders": "from the proxy", "https://direct.example": "hello"} {
 		if got, err := get(c, url); err != nil || got != want {
@@ -92,24 +96,34 @@ func TestClient_usesTheProxyButReachesNoPrivateAddress(t *testing.T) {
 	proxy.saw(t, "GET http://unknown.example/orders")
 }
 
-func TestTunnel_asksTheProxyForTheCheckedAddress(t *testing.T) {
-	internet := egresstest.New(t)
-	public := internet.Serve("shop.example", hello)
-	internet.Name("shop.example", public, "10.0.0.1")
-	internet.Name("down.example", "93.184.1.1")
-	proxy, guard := newCompanyProxy(t, internet)
-	c := egress.Client(egress.Options{Guard: guard, Body: 100, Tunnel: true})
-	if got, err := get(c, "https://shop.example"); err != nil || got != "hello" {
-		t.Errorf("%q, %v", got, err)
+// TestClient_asksTheProxyForTheCheckedAddress verifies that a tenant's DNS server cannot lead the proxy to a
+// private address: neither with a second answer, nor by failing. Trust does not count for the public internet.
+func TestClient_asksTheProxyForTheCheckedAddress(t *testing.T) {
+	for _, public := range []bool{false, true} {
+		internet := egresstest.New(t)
+		shop := internet.Serve("shop.example", hello)
+		internet.Name("shop.example", shop, "10.0.0.1")
+		internet.Name("down.example", "93.184.1.1")
+		proxy, guard := newCompanyProxy(t, internet)
+		guard.TrustProxy = public
+		c := egress.Client(egress.Options{Guard: guard, Body: 100, Tunnel: public})
+		if got, err := get(c, "https://shop.example"); err != nil || got != "hello" {
+			t.Errorf("%q, %v", got, err)
+		}
+		for _, url := range []string{"https://shop.example", "http://169.254.169.254", "http://0xa9.254.169.254", proxy.URL} {
+			if _, err := get(c, url); !errors.Is(err, egress.ErrRefused) {
+				t.Errorf("%s: %v", url, err)
+			}
+		}
+		for _, url := range []string{"https://unknown.example", "http://unknown.example", "http://down.example"} {
+			if _, err := get(c, url); !errors.Is(err, egress.ErrProxy) || strings.Contains(err.Error(), "--egress-trust-proxy") == public {
+				t.Errorf("%s: %v", url, err)
+			}
+		}
+		guard.Resolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) { return nil, os.ErrDeadlineExceeded }}
+		if _, err := get(egress.Client(egress.Options{Guard: guard, Tunnel: public}), "http://slow.example"); !errors.Is(err, egress.ErrProxy) {
+			t.Errorf("without an answer of DNS: %v", err)
+		}
+		proxy.saw(t, "CONNECT "+shop+":443", "CONNECT 93.184.1.1:80")
 	}
-	if _, err := get(c, "https://shop.example"); !errors.Is(err, egress.ErrRefused) {
-		t.Errorf("after the DNS answer has changed: %v", err)
-	}
-	if _, err := get(c, "https://unknown.example"); err == nil {
-		t.Error("a name that only the proxy knows is reached")
-	}
-	if _, err := get(c, "http://down.example"); !errors.Is(err, egress.ErrProxy) {
-		t.Errorf("a host that is down: %v", err)
-	}
-	proxy.saw(t, "CONNECT "+public+":443", "CONNECT 93.184.1.1:80")
 }

@@ -59,6 +59,7 @@ type Config struct {
 	Insecure         bool
 	SecretsKeyFile   string
 	EgressAllow      []string
+	EgressTrustProxy bool
 	Proxy            egress.ProxyConfig // from the environment
 	// New work needs MinFreeBytes or MinFreePercent of free disk space. If both are 0,
 	// the store decides.

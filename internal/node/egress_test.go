@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/internal/egress/egresstest"
 	"github.com/windrow-dev/windrow/internal/node/nodetest"
 	"github.com/windrow-dev/windrow/queue"
@@ -65,6 +66,24 @@ func TestSingleNode_reachesItsMachineButNotItself(t *testing.T) {
 		n.WaitReady()
 		if why := reaches(t, n, local); !strings.Contains(why, "--egress-allow") {
 			t.Errorf("with %v: %q", flags, why)
+		}
+	}
+}
+
+func TestNode_trustsItsProxyOnlyOnRequest(t *testing.T) {
+	t.Parallel()
+	proxy := httptest.NewServer(http.NotFoundHandler())
+	defer proxy.Close()
+	for flags, trusted := range map[string]bool{"": true, "--insecure": false, "--insecure --egress-trust-proxy": true} {
+		n := nodetest.New(t, strings.Fields(flags)...).UseScript(nil)
+		n.Config.Proxy, n.Parts.Internet = egress.ProxyConfig{HTTPProxy: proxy.URL}, egresstest.New(t).Network()
+		n.Start()
+		n.WaitReady()
+		if _, err := n.Client().PutConnection(t.Context(), "api", windrow.ConnectionSettings{BaseURL: "http://unknown.example"}); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := n.Client().TestConnection(t.Context(), "api"); err != nil || got.OK != trusted || strings.Contains(got.Error, "--egress-trust-proxy") == trusted {
+			t.Errorf("with %q: %+v, %v", flags, got, err)
 		}
 	}
 }

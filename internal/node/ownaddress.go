@@ -19,6 +19,8 @@ func (n *Node) openEgress(context.Context) error {
 	n.own.lookUp = n.lookUpOwn
 	n.public = egress.Guard{Own: n.own.isMachine, Proxy: egress.NewProxy(n.cfg.Proxy), Network: n.parts.Internet}
 	n.egress = egress.Guard{Own: n.own.isNode, Proxy: n.public.Proxy, Network: n.parts.Internet, Allow: allow}
+	// Without a login, all users are on this machine, and can use the proxy themselves.
+	n.egress.TrustProxy = n.cfg.EgressTrustProxy || n.cfg.Auth == "off" && !n.cfg.Insecure
 	if n.cfg.servesOnlyThisMachine() {
 		n.egress.Loopback = func() bool { return n.own.current().servers == 1 }
 	}

@@ -12,7 +12,7 @@ func Describe(err error) string {
 	if errors.Is(err, egress.ErrRefused) {
 		return refusedAddress(err)
 	}
-	if known := Explain(err); known.Message != unexplained {
+	if known := Explain(err); known.Message != unexplained && !errors.Is(err, egress.ErrProxy) {
 		return known.Message
 	}
 	return err.Error()

@@ -73,6 +73,8 @@ func Explain(err error) *Error {
 	switch {
 	case errors.Is(err, egress.ErrRefused):
 		return &Error{Denied, "the address of the system is not allowed: start the servers with --egress-allow"}
+	case errors.Is(err, egress.ErrProxy):
+		return &Error{Unreachable, "the servers do not reach the system through their proxy: windrow connection test shows why"}
 	case errors.As(err, &header):
 		return &Error{Denied, "the system does not use TLS on this port: set tls to off in the extra settings of the connection"}
 	case errors.Is(err, syscall.ECONNREFUSED):

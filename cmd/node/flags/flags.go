@@ -72,6 +72,8 @@ func New() *pflag.FlagSet {
 		"servers also use the keys in secrets.key in their data directory, which a new single node creates")
 	f.StringSlice("egress-allow", nil,
 		"private addresses and CIDRs that webhooks and connections may reach, or none (default: loopback for a single node that listens only there)")
+	f.Bool("egress-trust-proxy", false,
+		"let the proxy in HTTP_PROXY and HTTPS_PROXY resolve the hosts of webhooks and connections; it must then refuse private addresses itself")
 	f.String("backup-dir", "",
 		"folder for scheduled backups of the cluster, which the leader writes: a network drive, or s3://BUCKET/FOLDER; the same on every server")
 	f.String("backup-every", "24h", "time between scheduled backups")
@@ -160,7 +162,8 @@ func read(k *koanf.Koanf) (node.Config, error) {
 		Auth:             k.String("auth"), AdminTokenHash: k.String("admin_token_hash"), MetricsTokenFile: k.String("metrics_token_file"),
 		Insecure: k.Bool("insecure"), SecretsKeyFile: k.String("secrets_key_file"), EgressAllow: k.Strings("egress_allow"),
 		BackupDir: k.String("backup_dir"), BackupKeep: k.Int("backup_keep"), OIDCSecretFile: k.String("oidc_client_secret_file"),
-		OTLPEndpoint: k.String("otlp_endpoint"), TraceURL: k.String("trace_url"), Proxy: egress.ProxyFromEnvironment(),
+		OTLPEndpoint: k.String("otlp_endpoint"), TraceURL: k.String("trace_url"),
+		Proxy: egress.ProxyFromEnvironment(), EgressTrustProxy: k.Bool("egress_trust_proxy"),
 	}
 	var faults []error
 	size := func(key string, into *int64) {
