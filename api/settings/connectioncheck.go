@@ -162,7 +162,7 @@ func isOpen(name string, value json.RawMessage) bool {
 	switch {
 	case json.Unmarshal(value, &text) == nil && text != "":
 		return slices.Contains(openTexts, strings.ToLower(name)) && !secretText.MatchString(text) ||
-			(name == "ca" || name == "client_cert") && isCertificates(value)
+			slices.Contains(certificateSettings, name) && isCertificates(value)
 	case json.Unmarshal(value, &members) == nil && len(members) > 0:
 		for member, v := range members {
 			if !isOpen(member, v) {

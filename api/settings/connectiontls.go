@@ -19,6 +19,9 @@ var tlsFiles = map[string][]string{
 	"client_key":  {"sslkey", "ssl_key", "ssl_keyfile"},
 }
 
+// certificateSettings lists the members of extra that contain certificates.
+var certificateSettings = []string{"ca", "client_cert", "token_ca"}
+
 // checkTLS checks the settings for TLS. extra also has the secret members.
 func checkTLS(c *command.Connection, extra map[string]json.RawMessage) error {
 	var text string
@@ -27,7 +30,7 @@ func checkTLS(c *command.Connection, extra map[string]json.RawMessage) error {
 		return endpoint.FieldError("extra.tls", fmt.Sprintf("this mode of TLS, or of sslmode, is not available for type %s: use one of %s", c.Type,
 			strings.Join(modes, ", ")))
 	}
-	for _, name := range []string{"ca", "client_cert"} {
+	for _, name := range certificateSettings {
 		if raw, ok := extra[name]; ok && !isCertificates(raw) {
 			return endpoint.FieldError("extra."+name, "must be a certificate as PEM text, which starts with -----BEGIN CERTIFICATE-----")
 		}
@@ -58,7 +61,7 @@ func tlsModesOf(kind string) []string {
 
 // weakensTLS reports whether new settings let another system pose as that of a connection.
 func weakensTLS(old, now *command.Connection) bool {
-	if now.Extra["ca"] != nil && !bytes.Equal(now.Extra["ca"], old.Extra["ca"]) {
+	if now.Extra["ca"] != nil && !bytes.Equal(now.Extra["ca"], old.Extra["ca"]) || !bytes.Equal(now.Extra["token_ca"], old.Extra["token_ca"]) {
 		return true
 	}
 	was, is := old.TLSSetting(), now.TLSSetting()

@@ -23,6 +23,7 @@ func TestMovedFrom_needsTheSecretsAgainIfTheyCanLeak(t *testing.T) {
 		{"smtp", `{}`, `{"tls":"none"}`, true},
 		{"smtp", `{"tls":"implicit"}`, `{}`, false},
 		{"http", `{}`, `{"verify":false}`, true},
+		{"http", `{}`, `{"token_ca":"a"}`, true},
 		{"http", `{"token_url":"https://a"}`, `{"token_url":"https://b"}`, true},
 		{"http", `{"token_url":"https://a"}`, `{}`, true},
 	} {

@@ -45,6 +45,8 @@ func usesNodeIdentity(to *connect.Target) bool { return string(to.Extra["node_id
 
 // checkKeys checks the settings for keys. A namespace can lose its grant while its keys are kept.
 func checkKeys(to *connect.Target) error {
+	endpoint, _ := to.Text("endpoint_url")
+	mode, _ := to.TLSMode(nil)
 	method, _ := to.Text("assume_role_method")
 	switch node := usesNodeIdentity(to); {
 	case (to.Login == "") != (to.Password == ""):
@@ -54,6 +56,8 @@ func checkKeys(to *connect.Target) error {
 			to.Namespace + " --node-identity")
 	case node && to.Login != "":
 		return denied("use either extra.node_identity or an access key")
+	case node && (endpoint != "" || to.Host != "" || to.Extra["ca"] != nil || !mode.Verifies()):
+		return denied("the identity of the servers is only sent to AWS itself: remove the host, extra.endpoint_url and the settings for TLS, or use an access key")
 	case to.Extra["role_arn"] != nil && !node && to.Login == "":
 		return denied("extra.role_arn needs an identity that assumes the role: set an access key, or extra.node_identity")
 	case method != "" && method != "assume_role", to.Extra["assume_role_kwargs"] != nil:

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/egress"
+	"github.com/windrow-dev/windrow/internal/egress/egresstest"
 	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/connect"
 )
@@ -83,14 +85,20 @@ func TestKeys_ofTheNodeNeedAGrant(t *testing.T) {
 	t.Setenv("AWS_CONFIG_FILE", t.TempDir()+"/none")
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", t.TempDir()+"/none")
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", metadata.URL)
-	s := newCloud(t)
-	to := &connect.Target{Namespace: "shop", Name: "lake", NodeIdentity: true, Extra: texts("endpoint_url", s.URL)}
-	if got := listBucket(t, guest(t, to)); got != "key  token \n" {
+	s, internet := newCloud(t), egresstest.New(t)
+	internet.Serve("s3.us-east-1.amazonaws.com", s.Config.Handler)
+	internet.Serve("sts.us-east-1.amazonaws.com", s.Config.Handler)
+	to := &connect.Target{Namespace: "shop", Name: "lake", NodeIdentity: true}
+	list := func() string { return listBucket(t, guardedGuest(t, to, egress.Guard{Network: internet.Network()})) }
+	if got := list(); got != "key  token \n" {
 		t.Errorf("a connection that does not ask for it gets %s", got)
 	}
-	to.Extra["node_identity"] = json.RawMessage("true")
-	if got := listBucket(t, guest(t, to)); !strings.HasPrefix(got, "key NODE token ***") {
-		t.Errorf("got %s", got)
+	for want, extra := range map[string][]string{"key NODE token ***": nil, "key ROLE1 token ***": {"role_arn", role, "external_id", "4711"}} {
+		to.Extra = texts(extra...)
+		to.Extra["node_identity"] = json.RawMessage("true")
+		if got := list(); !strings.HasPrefix(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
 	}
 	p := New(connect.Options{})
 	if _, err := p.Open(t.Context(), to); err != nil {
@@ -100,6 +108,23 @@ func TestKeys_ofTheNodeNeedAGrant(t *testing.T) {
 	revoked.NodeIdentity = false
 	if _, err := p.Open(t.Context(), &revoked); err == nil || !strings.Contains(err.Error(), "--node-identity") {
 		t.Errorf("without the grant: %v", err)
+	}
+}
+
+func TestKeys_ofTheNodeGoOnlyToAWS(t *testing.T) {
+	const evil = "https://evil.example"
+	p := New(connect.Options{Log: slog.New(slog.DiscardHandler)})
+	for _, to := range []*connect.Target{
+		{Extra: texts("endpoint_url", evil)}, {Extra: texts("endpoint_url", evil, "role_arn", role)}, {Host: "evil.example", Extra: texts()},
+		{Extra: texts("tls", "require")}, {Extra: texts("ca", "any")},
+	} {
+		to.NodeIdentity, to.Extra["node_identity"] = true, json.RawMessage("true")
+		_, opened := p.Open(t.Context(), to)
+		_, tested := p.Test(t.Context(), to)
+		_, signed := p.Presign(t.Context(), to, &Presigning{Method: http.MethodGet, URL: evil, Expires: 1})
+		if got := fmt.Sprint(opened, tested, signed); strings.Count(got, "only sent to AWS") != 3 {
+			t.Errorf("%s %s: %s", to.Host, to.Extra, got)
+		}
 	}
 }
 

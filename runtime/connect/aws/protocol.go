@@ -28,7 +28,13 @@ type Protocol struct {
 // New returns a Protocol.
 func New(o connect.Options) *Protocol {
 	node := sync.OnceValues(nodeIdentity)
-	login := func(to *connect.Target, sts *http.Client) (*keys, error) { return newKeys(to, sts, node) }
+	login := func(to *connect.Target, issuers httpproxy.Issuers) (*keys, error) {
+		sts, err := issuers(to) // it is a part of the same system
+		if err != nil {
+			return nil, err
+		}
+		return newKeys(to, sts, node)
+	}
 	return &Protocol{httpproxy.NewUpstreams(o.Guard, o.Log, login), o.Log, connect.NewBudget(maxMemory)}
 }
 
@@ -92,6 +98,9 @@ func newSession(to *connect.Target) (*session, error) {
 		endpoint = address(to)
 	}
 	if endpoint == "" {
+		if s.region != "" && !regionName.MatchString(s.region) { // it becomes a part of host names
+			return nil, denied("extra.region is not a region of AWS, such as eu-central-1")
+		}
 		return s, nil
 	}
 	s.endpoint, err = url.Parse(endpoint)

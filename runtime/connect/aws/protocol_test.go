@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -20,6 +21,7 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
 	"github.com/windrow-dev/windrow/internal/egress"
+	"github.com/windrow-dev/windrow/internal/peakmem"
 	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/connect"
 )
@@ -39,7 +41,11 @@ func guest(t testing.TB, to *connect.Target) *http.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := New(connect.Options{Guard: egress.Guard{Allow: allow}, Log: slog.New(slog.DiscardHandler)})
+	return guardedGuest(t, to, egress.Guard{Allow: allow})
+}
+
+func guardedGuest(t testing.TB, to *connect.Target, guard egress.Guard) *http.Client {
+	p := New(connect.Options{Guard: guard, Log: slog.New(slog.DiscardHandler)})
 	transport := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
 		s, err := p.Open(t.Context(), to)
 		if err != nil {
@@ -229,11 +235,22 @@ func TestProtocol_refusesNewKeys(t *testing.T) {
 		{"Action=GetSessionToken", "", http.StatusForbidden},
 		{"Action=GetCallerIdentity", "Action=GetSessionToken", http.StatusForbidden},
 		{"", "Action=GetCallerIdentity;Action=GetSessionToken", http.StatusForbidden},
+		{"Action=GetCallerIdentity", "Operation=GetSessionToken", http.StatusForbidden},
+		{"Action=GetCallerIdentity", "{}", http.StatusForbidden},
 		{"", "", http.StatusForbidden},
 	} {
 		status, text := send(t, c, http.MethodPost, "http://sts.from-connection.amazonaws.com/?"+x.query, "sts", "", header, strings.NewReader(x.body))
 		if status != x.want || status == http.StatusOK && text != x.body {
 			t.Errorf("%+v: %d %s", x, status, text)
+		}
+	}
+	const harmless = "Action=GetCallerIdentity"
+	if status, _ := send(t, c, http.MethodPost, "http://lake/?"+harmless, "sts", "", http.Header{"X-Amz-Target": {"Sts.GetSessionToken"}}, nil); status != http.StatusForbidden {
+		t.Errorf("an action in a header gives %d", status)
+	}
+	for signed, want := range map[string]int{harmless: http.StatusOK, "Action=GetSessionToken": http.StatusBadRequest} {
+		if status, _ := send(t, c, http.MethodPost, "http://lake/", "sts", hash([]byte(signed)), header, strings.NewReader(harmless)); status != want {
+			t.Errorf("the hash of %s gives %d", signed, status)
 		}
 	}
 }
@@ -280,6 +297,13 @@ func TestSession_route(t *testing.T) {
 		{"evil-1.eu-west-1.elb.amazonaws.com", "us-east-1/s3", "", "leads to AWS", ""},
 		{"b.s3.evil-1.elb.amazonaws.com", "us-east-1/s3", "", "leads to AWS", ""},
 		{"ec2-1-2-3-4.compute-1.amazonaws.com", "us-east-1/s3", "", "leads to AWS", ""},
+		{"abcdefghij.execute-api.eu-west-1.amazonaws.com", "us-east-1/s3", "", "leads to AWS", ""},
+		{"abcdefghijklmnopqrstuvwxyz.appsync-api.eu-west-1.amazonaws.com", "us-east-1/s3", "", "leads to AWS", ""},
+		{"0a1b.gr7.eu-west-1.eks.amazonaws.com", "us-east-1/s3", "", "leads to AWS", ""},
+		{"s3-0a1b.elb.eu-west-1.amazonaws.com", "us-east-1/s3", "", "leads to AWS", ""},
+		{"rds.eu-west-1.amazonaws.com", "eu-west-1/rds", "", "https://rds.eu-west-1.amazonaws.com/k", "eu-west-1"},
+		{"api.ecr.eu-west-1.amazonaws.com", "eu-west-1/ecr", "", "https://api.ecr.eu-west-1.amazonaws.com/k", "eu-west-1"},
+		{"b.s3.dualstack.eu-west-1.amazonaws.com", "eu-west-1/s3", "", "https://b.s3.dualstack.eu-west-1.amazonaws.com/k", "eu-west-1"},
 		{"archive", "us-east-1/@evil.example#", "", "https://s3.us-east-1.amazonaws.com/k", "us-east-1"},
 		{"a@b.amazonaws.com", "us-east-1/s3", "", "leads to AWS", ""},
 	} {
@@ -305,6 +329,7 @@ func TestSession_route(t *testing.T) {
 func TestOpen_refusesWrongSettings(t *testing.T) {
 	for _, to := range []*connect.Target{
 		{Login: "AKIA"}, {Extra: texts("endpoint_url", "ftp://x")}, {Extra: texts("endpoint_url", "https://me:pw@x")}, {Extra: texts("role_arn", "arn:aws:iam::1:role/x")}, {Host: "a b"},
+		{Extra: texts("region", "evil.elb")},
 	} {
 		if _, err := newSession(to); err == nil {
 			t.Errorf("%+v is accepted", to)
@@ -320,9 +345,33 @@ func FuzzChunks(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, body string) {
-		all, err := io.ReadAll(newChunkReader(io.NopCloser(strings.NewReader(body))))
-		if len(all) > len(body) || err == nil && !strings.Contains(body, "0") {
-			t.Errorf("%q contains %q, %v", body, all, err)
+		peakmem.Check(t, 1<<20+4*int64(len(body)), func() {
+			all, err := io.ReadAll(newChunkReader(io.NopCloser(strings.NewReader(body))))
+			if len(all) > len(body) || err == nil && !strings.Contains(body, "0") {
+				t.Errorf("%q contains %q, %v", body, all, err)
+			}
+		})
+	})
+}
+
+// FuzzRoute verifies that no host, scope or path leads a signed request out of AWS.
+func FuzzRoute(f *testing.F) {
+	f.Add("b.s3.from-connection.amazonaws.com", "k/20270131/eu-west-1/s3/aws4_request", "/k?X-Amz-Signature=1")
+	f.Add("b.archive", "k/20270131/a.elb/sts/aws4_request", "//evil.example/?Action=GetCallerIdentity")
+	s, err := New(connect.Options{}).open(&connect.Target{Name: "archive", Login: "AKIA", Password: "secret-key"})
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Fuzz(func(t *testing.T, host, credential, target string) {
+		u, err := url.ParseRequestURI(target)
+		if err != nil {
+			return
 		}
+		peakmem.Check(t, 1<<20+256*int64(len(host)+len(credential)+len(target)), func() {
+			r := &http.Request{Method: http.MethodGet, URL: u, Host: host, Header: http.Header{"Authorization": {"Credential=" + credential}}}
+			if to, err := s.route(r, readScope(r)); err == nil && s.sign(r, to) == nil && (r.URL.Scheme != "https" || !hostName.MatchString(r.URL.Host) || !isAWS(r.URL.Host)) {
+				t.Errorf("the request goes to %s", r.URL)
+			}
+		})
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/windrow-dev/windrow/runtime/connect/httpproxy"
@@ -24,9 +23,13 @@ const storage = "s3"
 // domains lists the domains of AWS's services.
 var domains = []string{".amazonaws.com", ".amazonaws.com.cn", ".api.aws"}
 
-// customers lists parts of host names in these domains that lead to the programs of AWS's
-// customers. They must not receive signed requests.
-var customers = []string{"elb", "compute", "compute-1", "execute-api", "rds", "cache", "redshift", "es", "aoss", "elasticbeanstalk"}
+// serviceHost matches the part before these domains in the host names of AWS's own services. Other names, such as
+// ID.execute-api.REGION or NAME.REGION.elb, lead to the programs of its customers, which must not receive signed requests.
+var serviceHost = regexp.MustCompile(`^(` + servicePart + `\.)?[a-z0-9-]+(\.dualstack)?(\.(` + anyRegion + `|` + fromConnection + `|us-gov|global))?$`)
+
+// servicePart matches what can precede the name of a service: an account, a region, or a word that is no customer's id.
+const servicePart = `([0-9]{12}|` + anyRegion + `|(api|api\.tunneling|catalog|cn|data|data\.jobs|edge|entitlement|featurestore-runtime|fips|global|greengrass|` +
+	`ingest|metering|metrics|models|participant|portal|query|runtime|streams|verification)(-ats|-fips|-cell[0-9])?)`
 
 // scope says for which service and region the guest has signed a request.
 type scope struct{ service, region string }
@@ -139,15 +142,17 @@ var hostName = regexp.MustCompile(`^[a-z0-9._-]+$`)
 // isAWS reports whether a host name belongs to a service of AWS.
 func isAWS(host string) bool {
 	for _, domain := range domains {
-		if service, ok := strings.CutSuffix(host[len(bucketOf(host)):], domain); ok && service != "" {
-			return !slices.ContainsFunc(strings.Split(service, "."), func(label string) bool { return slices.Contains(customers, label) })
+		if service, ok := strings.CutSuffix(host[len(bucketOf(host)):], domain); ok {
+			return serviceHost.MatchString(service)
 		}
 	}
 	return false
 }
 
-// regionName matches regions such as eu-central-1 and us-gov-west-1.
-var regionName = regexp.MustCompile(`^[a-z]{2,4}(-[a-z]+)+-[0-9]$`)
+// anyRegion matches regions such as eu-central-1 and us-gov-west-1.
+const anyRegion = `[a-z]{2,4}(-[a-z]+)+-[0-9]`
+
+var regionName = regexp.MustCompile(`^` + anyRegion + `$`)
 
 // regionOf returns the region in a host name such as sqs.eu-central-1.amazonaws.com.
 func regionOf(host string) string {

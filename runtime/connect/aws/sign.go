@@ -2,6 +2,7 @@ package aws
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -103,22 +104,31 @@ func removeSignature(out *http.Request, u *url.URL) {
 	u.RawQuery = query.Encode()
 }
 
-// payload returns what the signature says about the body.
-func (s *session) payload(out *http.Request, service string) (string, error) {
-	payload := out.Header.Get(payloadHeader)
+// payload returns what the signature says about the body. S3 compares the guest's hash with the body. For other
+// services, the host does: or it would sign a body that it has not seen.
+func (s *session) payload(out *http.Request, service string) (payload string, err error) {
+	claimed := out.Header.Get(payloadHeader)
 	switch {
-	case strings.HasPrefix(payload, chunked) && (payload != unsignedChunk || s.endpoint != nil):
+	case service != storage:
+	case strings.HasPrefix(claimed, chunked) && (claimed != unsignedChunk || s.endpoint != nil):
 		// The guest has signed the chunks, or the system may not know this new format.
 		return unsigned, decodeBody(out)
-	case payload != "":
+	default:
+		payload = cmp.Or(claimed, unsigned)
+		out.Header.Set(payloadHeader, payload)
 		return payload, nil
-	case service == storage:
-		out.Header.Set(payloadHeader, unsigned)
-		return unsigned, nil
-	case out.Body == nil:
-		return hash(nil), nil
 	}
-	return s.hashBody(out)
+	if payload = hash(nil); out.Body != nil {
+		payload, err = s.hashBody(out)
+	}
+	if err != nil || claimed == "" {
+		return payload, err
+	}
+	if claimed != payload && claimed != unsigned {
+		return "", &httpproxy.Refusal{Status: http.StatusBadRequest, Message: "the header " + payloadHeader + " is not the hash of the body"}
+	}
+	out.Header.Set(payloadHeader, payload)
+	return payload, nil
 }
 
 // hashBody reads the body and returns its hash. The body stays in memory until the guest has
@@ -173,19 +183,19 @@ const maxQuery = 64 << 10
 // allowIdentity refuses all requests to STS (Security Token Service) except the question
 // who owns the access key. Its other answers contain keys that work outside of the task.
 func (s *session) allowIdentity(out *http.Request, u *url.URL) error {
-	query, err := url.ParseQuery(u.RawQuery)
-	actions := query["Action"]
-	if err == nil && out.Body != nil {
-		var body []byte
+	var body []byte
+	if out.Body != nil {
+		var err error
 		if body, err = io.ReadAll(io.LimitReader(out.Body, maxQuery)); err != nil {
 			return err
 		}
-		query, err = url.ParseQuery(string(body))
-		actions = append(actions, query["Action"]...)
 		out.Body, out.ContentLength, out.TransferEncoding = io.NopCloser(bytes.NewReader(body)), int64(len(body)), nil
 		out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 	}
-	if err != nil || len(actions) != 1 || actions[0] != "GetCallerIdentity" {
+	query, err := url.ParseQuery(u.RawQuery + "&" + string(body))
+	query.Del("Version")
+	// The other protocols of AWS name the action in a header, or in the path.
+	if err != nil || query.Encode() != "Action=GetCallerIdentity" || out.Header["X-Amz-Target"] != nil || strings.Contains(u.Path, "/operation/") {
 		return &httpproxy.Refusal{Status: http.StatusForbidden, Message: "connection " + s.name +
 			": tasks cannot create keys. Of the service STS, only GetCallerIdentity is available"}
 	}

@@ -23,12 +23,12 @@ type Login struct {
 }
 
 // NewHTTPLogin implements NewLogin.
-func NewHTTPLogin(to *connect.Target, issuer *http.Client) (l *Login, err error) {
+func NewHTTPLogin(to *connect.Target, issuers Issuers) (l *Login, err error) {
 	l = &Login{to: to, hidden: redactor(to)}
 	if l.query, err = parameters(to, "query"); err != nil {
 		return nil, err
 	}
-	l.tokens, err = newTokens(to, issuer)
+	l.tokens, err = newTokens(to, issuers)
 	return l, err
 }
 

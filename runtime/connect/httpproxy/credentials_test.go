@@ -3,6 +3,7 @@ package httpproxy
 import (
 	"crypto/rand"
 	"crypto/rsa"
+	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
@@ -164,6 +165,39 @@ func TestProtocol_acceptsAnyCertificateOnlyOnRequest(t *testing.T) {
 		setExtra(to, map[string]any{"tls": mode})
 		if status, err := New(connect.Options{Guard: loopback(t)}).Test(t.Context(), to); (err == nil) != works || status.TLS != works {
 			t.Errorf("%q: %+v, %v", mode, status, err)
+		}
+	}
+}
+
+func TestLogin_trustsAnotherIssuerOnlyWithItsOwnAuthority(t *testing.T) {
+	internet, api := egresstest.New(t), &oauthAPI{accepts: isApp}
+	internet.Serve("login.example", http.HandlerFunc(api.serve))
+	internet.Name("appliance.example", "127.0.0.1")
+	internet.Name("private.example", "127.0.0.1")
+	certificate := egresstest.Certificate(t, "private.example")
+	authority, _ := egresstest.PEM(t, certificate)
+	s := egresstest.TLSServer(t, http.HandlerFunc(api.serve), &tls.Config{Certificates: []tls.Certificate{certificate}})
+	at := func(host string) string { return strings.Replace(s.URL, "127.0.0.1", host, 1) + "/token" }
+	guard := loopback(t)
+	guard.Network = internet.Network()
+	for i, x := range []struct {
+		extra map[string]any
+		works bool
+	}{
+		{map[string]any{"token_url": at("appliance.example"), "tls": "require"}, true},
+		{map[string]any{"token_url": at("private.example"), "tls": "require"}, false},
+		{map[string]any{"token_url": at("private.example"), "ca": authority}, false},
+		{map[string]any{"token_url": at("private.example"), "token_ca": authority}, true},
+		{map[string]any{"token_url": "https://login.example/token", "ca": authority}, true},
+	} {
+		to := &connect.Target{BaseURL: at("appliance.example"), Login: "app", Password: "s3cret-of-app"}
+		setExtra(to, x.extra)
+		_, login, err := NewUpstreams(guard, slog.New(slog.DiscardHandler), NewHTTPLogin).ForTest(to)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := login.tokens.get(t.Context()); (err == nil) != x.works || err != nil && !strings.Contains(err.Error(), "certificate") {
+			t.Errorf("case %d: %v", i, err)
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"net/url"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -35,23 +37,41 @@ type accessToken struct {
 }
 
 // newTokens returns nil if the connection needs no tokens.
-func newTokens(to *connect.Target, issuer *http.Client) (*tokens, error) {
+func newTokens(to *connect.Target, issuers Issuers) (*tokens, error) {
 	address, err1 := to.Text("token_url")
 	scopes, err2 := to.List("scopes")
 	more, err3 := parameters(to, "token_params")
-	t := &tokens{to: to, issuer: issuer, turn: make(chan struct{}, 1)}
-	switch err := cmp.Or(err1, err2, err3); {
+	t := &tokens{to: to, turn: make(chan struct{}, 1)}
+	err := cmp.Or(err1, err2, err3)
+	switch {
 	case err != nil:
 		return nil, err
 	case to.Extra["keyfile_dict"] != nil:
 		config, err := googleAccount(to, scopes)
-		t.fetch = func(ctx context.Context) (*oauth2.Token, error) { return config.TokenSource(ctx).Token() }
-		return t, err
+		if err != nil {
+			return nil, err
+		}
+		address, t.fetch = config.TokenURL, func(ctx context.Context) (*oauth2.Token, error) { return config.TokenSource(ctx).Token() }
 	case address != "":
 		t.fetch = (&clientcredentials.Config{ClientID: to.Login, ClientSecret: to.Password, TokenURL: address, Scopes: scopes, EndpointParams: more}).Token
-		return t, nil
+	default:
+		return nil, nil //nolint:nilnil // no tokens are not an error
 	}
-	return nil, nil //nolint:nilnil // no tokens are not an error
+	t.issuer, err = issuers(issuerOf(to, address))
+	return t, err
+}
+
+// issuerOf returns the TLS settings for the token service at an address. The connection's mode and authority
+// are a statement about one host, so they must not let anybody pose as another.
+func issuerOf(to *connect.Target, address string) *connect.Target {
+	system, err1 := url.Parse(to.BaseURL)
+	issuer, err2 := url.Parse(address)
+	if err1 == nil && err2 == nil && strings.EqualFold(system.Hostname(), issuer.Hostname()) && to.Extra["token_ca"] == nil {
+		return to
+	}
+	return &connect.Target{Extra: map[string]json.RawMessage{
+		"ca": to.Extra["token_ca"], "client_cert": to.Extra["client_cert"], "client_key": to.Extra["client_key"],
+	}}
 }
 
 // googleScope allows everything that the roles of a service account allow.

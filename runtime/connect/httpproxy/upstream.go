@@ -2,7 +2,6 @@ package httpproxy
 
 import (
 	"cmp"
-	"crypto/tls"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -34,9 +33,11 @@ type Upstream struct {
 	log       *slog.Logger
 }
 
-// NewLogin returns what a protocol keeps of a connection's credentials, such as a token. The client is
-// for the service that issues them.
-type NewLogin[L any] func(to *connect.Target, issuer *http.Client) (L, error)
+// NewLogin returns what a protocol keeps of a connection's credentials, such as a token.
+type NewLogin[L any] func(to *connect.Target, issuers Issuers) (L, error)
+
+// Issuers returns a client for a service that issues temporary credentials, with the TLS settings of a target.
+type Issuers func(*connect.Target) (*http.Client, error)
 
 // Upstreams keeps network connections to the systems of all connections, each with its login.
 type Upstreams[L any] struct {
@@ -127,7 +128,7 @@ func (u *Upstreams[L]) create(to *connect.Target) (up *Upstream, login L, err er
 	if err != nil {
 		return nil, login, err
 	}
-	login, err = u.newLogin(to, u.newIssuerClient(t.TLSClientConfig))
+	login, err = u.newLogin(to, u.newIssuerClient)
 	return &Upstream{name: to.Name, transport: t, early: dialEarly(t), log: u.log}, login, err
 }
 
@@ -159,9 +160,12 @@ const (
 
 // newIssuerClient returns the client for the service that issues temporary credentials. It follows no
 // redirects, so that secrets reach only that service. Its requests are rare, so it keeps no connection.
-func (u *Upstreams[L]) newIssuerClient(system *tls.Config) *http.Client {
-	t := u.guard.Transport()
-	t.DisableKeepAlives, t.TLSClientConfig = true, system.Clone()
+func (u *Upstreams[L]) newIssuerClient(to *connect.Target) (*http.Client, error) {
+	t, err := u.newTransport(to)
+	if err != nil {
+		return nil, err
+	}
+	t.DisableKeepAlives = true
 	return &http.Client{Transport: egress.Bounded(t, maxIssued), Timeout: issueWithin,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}, nil
 }
