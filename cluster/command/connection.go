@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -85,6 +86,12 @@ func SecretsNamed(text string) (names []string) {
 	return names
 }
 
+// MaxFilled limits what references to secrets become, in bytes. A short text can refer to a long secret many times.
+const MaxFilled = 128 << 10
+
+// ErrTooMuchFilled reports that references exceed MaxFilled.
+var ErrTooMuchFilled = errors.New("the secrets that it refers to are too long: the limit is 128 KiB")
+
 // FillSecrets replaces references to secrets by the values that get returns.
 // References inside these values are not replaced.
 func FillSecrets(text string, get func(name string) (string, error)) (string, error) {
@@ -103,6 +110,9 @@ func FillSecrets(text string, get func(name string) (string, error)) (string, er
 		value, err := get(name)
 		if err != nil {
 			return "", err
+		}
+		if b.Len()+len(value) > MaxFilled {
+			return "", ErrTooMuchFilled
 		}
 		b.WriteString(value)
 		text = after

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"maps"
+	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/internal/mail"
@@ -94,11 +95,18 @@ func (s *Store) decrypt(r *reader, namespace, name string, body *command.Connect
 	return t, s.fill(r, t, &own)
 }
 
+// maxCredentials limits the credentials of a connection, because a server searches responses for each one.
+const maxCredentials = 100
+
 // fill adds the secrets to a target. It replaces references such as ${secrets.NAME}.
 func (s *Store) fill(r *reader, t *Target, own *command.ConnectionSecrets) (err error) {
+	size := 0 // of all values so far
 	fill := func(text string) string {
 		filled, ferr := command.FillSecrets(text, func(secret string) (string, error) {
 			value, err := s.value(r, t.Namespace, secret)
+			if size += len(value); size > command.MaxFilled {
+				return "", fmt.Errorf("connection %s: %w", t.Name, command.ErrTooMuchFilled)
+			}
 			t.Hide = append(t.Hide, value)
 			return value, err
 		})
@@ -135,6 +143,9 @@ func (s *Store) fill(r *reader, t *Target, own *command.ConnectionSecrets) (err 
 			value, _ = json.Marshal(parameters)
 		}
 		t.Extra[name] = value
+	}
+	if t.Hide = slices.Compact(slices.Sorted(slices.Values(t.Hide))); err == nil && len(t.Hide) > maxCredentials {
+		return fmt.Errorf("connection %s has too many credentials: the limit is %d", t.Name, maxCredentials)
 	}
 	return err
 }

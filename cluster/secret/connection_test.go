@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -98,6 +99,30 @@ func TestStore_ForTask_fillsInSecrets(t *testing.T) {
 	s = &Store{Keys: testKeys(t), Log: s.Log, Documents: s.Documents}
 	if _, err := s.ForTask(&queue.Spec{Namespace: "default", Module: "etl", Task: "load"}, "crm"); err == nil || !strings.Contains(err.Error(), "windrow secrets-key rotate") {
 		t.Errorf("with another key: %v", err)
+	}
+}
+
+func TestStore_fill_limitsWhatReferencesBecome(t *testing.T) {
+	keys := testKeys(t)
+	sealed, err := keys.Seal(make([]byte, 60<<10), command.KindSecret, "default", "key")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &Store{Keys: keys, Documents: documents{command.KindSecret + "/key": command.Secret{Sealed: sealed}}}
+	const reference = "${secrets.key}"
+	many := map[string]string{}
+	for i := range maxCredentials + 1 {
+		many[fmt.Sprint("Token-", i)] = fmt.Sprint("sesame-", i)
+	}
+	for i, own := range []command.ConnectionSecrets{
+		{Token: strings.Repeat(reference, 4000)}, {Headers: map[string]string{"A": reference, "B": reference, "C": reference}}, {Headers: many},
+	} {
+		if err := s.fill(&reader{from: s.Documents}, &Target{Namespace: "default"}, &own); err == nil || !strings.Contains(err.Error(), "the limit is") {
+			t.Errorf("case %d: %v", i, err)
+		}
+	}
+	if _, err := command.FillSecrets(strings.Repeat(reference, 100), func(string) (string, error) { return sealed, nil }); err == nil {
+		t.Error("the URL of a webhook can have any size")
 	}
 }
 

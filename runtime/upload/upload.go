@@ -76,7 +76,10 @@ func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.
 		if err != nil {
 			return wire.Module{}, err
 		}
-		m.Env, secrets = host.NewEnvironment(values, len(found) > 0), secrets.With(found...)
+		if secrets, err = secrets.With(found...); err != nil {
+			return wire.Module{}, &InvalidError{err}
+		}
+		m.Env = host.NewEnvironment(values, len(found) > 0)
 	}
 	if out.Digest, out.Size, err = r.Blobs.Put(ctx, bytes.NewReader(b), ""); err != nil {
 		return wire.Module{}, fmt.Errorf("store the module: %w", err)

@@ -73,5 +73,9 @@ func (w *Worker) readEnvironment(ctx context.Context, p prepared) (*knownEnviron
 		return nil, passing("the environment of the module is damaged")
 	}
 	var none *redact.Exact
-	return &knownEnvironment{p.job.fence.Index, host.NewEnvironment(e.Values, len(e.Secrets) > 0), none.With(e.Secrets...)}, nil
+	secrets, err := none.With(e.Secrets...)
+	if err != nil {
+		return nil, &fault{err: &queue.Error{Type: queue.ErrUnavailable, Message: err.Error()}}
+	}
+	return &knownEnvironment{p.job.fence.Index, host.NewEnvironment(e.Values, len(e.Secrets) > 0), secrets}, nil
 }

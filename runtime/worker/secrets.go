@@ -3,7 +3,6 @@ package worker
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/windrow-dev/windrow/queue"
@@ -13,9 +12,6 @@ import (
 
 // The cluster must not store the secrets that an attempt has received. The worker masks them in
 // texts for people: logs, errors and progress. It never changes data, but refuses it.
-
-// maxSecrets limits the secrets of an attempt, because each one makes searches slower.
-const maxSecrets = 100
 
 // storingCalls contains the host calls whose argument the cluster stores, with its name for people.
 var storingCalls = map[int32]string{
@@ -35,10 +31,11 @@ func (w *Worker) performHostCall(ctx context.Context, j *job, q *HostCall) (code
 	}
 	code, data = w.cfg.HostCalls.HandleHostCall(ctx, q)
 	if q.Op == abi.OpSecret && code == 0 {
-		if known = known.With(string(data)); known.Len() > maxSecrets {
-			return abi.CodeRefused, fmt.Appendf(nil, "too many secrets: the limit is %d for each attempt", maxSecrets)
+		more, err := known.With(string(data))
+		if err != nil {
+			return abi.CodeRefused, []byte(err.Error())
 		}
-		j.secrets.Store(known) // an attempt makes one call at a time
+		j.secrets.Store(more) // an attempt makes one call at a time
 	}
 	return code, data
 }
@@ -60,7 +57,7 @@ func (j *job) unsentLog(ended bool) []byte {
 	if n == 0 {
 		return nil
 	}
-	secrets.Mask(rest)
+	secrets.MaskStart(rest, n)
 	j.logSent += n
 	return bytes.Clone(rest[:n])
 }
@@ -75,6 +72,9 @@ func (j *job) removeSecrets(o *queue.Outcome) {
 	o.Log = []byte(secrets.Masked(string(o.Log)))
 	if e := o.Error; e != nil {
 		e.Message, e.Trace = secrets.Masked(e.Message), secrets.Masked(e.Trace)
+		if !e.IsFromOutside() { // the guest has chosen the type
+			e.Type = secrets.Masked(e.Type)
+		}
 	}
 	if what := dataWithSecret(secrets, o); what != "" {
 		o.OK, o.Result, o.Children, o.Defer, o.State = false, nil, nil, nil, nil

@@ -17,12 +17,13 @@ import (
 
 func jobWith(secrets ...string) *job {
 	j := &job{}
-	j.secrets.Store((*redact.Exact)(nil).With(secrets...))
+	known, _ := (*redact.Exact)(nil).With(secrets...)
+	j.secrets.Store(known)
 	return j
 }
 
 func TestUnsentLog_hidesSecretsInAnyPieces(t *testing.T) {
-	for _, secret := range []string{"s3cret-of-one-line", "first line\nsecond line\nthird"} {
+	for _, secret := range []string{"s3cret-of-one-line", "first line\nsecond line\nthird", "-----BEGIN KEY-----\nMC4CAQAwBQYDK2VwBCIEIHs3\n-----END KEY-----\npassword"} {
 		text := strings.Repeat("before\n"+secret+" between "+secret+"\n", 3) + secret
 		want := strings.ReplaceAll(text, secret, strings.Repeat("*", len(secret)))
 		for size := 1; size <= len(text); size++ {
@@ -43,7 +44,13 @@ func TestUnsentLog_hidesSecretsInAnyPieces(t *testing.T) {
 
 func TestRemoveSecrets_masksTextsAndRefusesData(t *testing.T) {
 	const secret = "s3cret-key"
-	j := jobWith(secret)
+	j := jobWith(secret, "sandbox")
+	for kind, want := range map[string]string{secret: "**********", queue.ErrCrashed: queue.ErrCrashed} {
+		o := queue.Outcome{Error: &queue.Error{Type: kind}}
+		if j.removeSecrets(&o); o.Error.Type != want {
+			t.Errorf("the type %s becomes %s", kind, o.Error.Type)
+		}
+	}
 	j.log = []byte("key " + secret + " end")
 	o := queue.Outcome{Log: []byte("cret-key end"), Error: &queue.Error{Message: "bad " + secret, Trace: secret}}
 	j.removeSecrets(&o)

@@ -2,6 +2,9 @@ package redact
 
 import (
 	"bytes"
+	"errors"
+	"iter"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -11,43 +14,99 @@ import (
 // because a tenant chooses both the secrets and the text. A nil Exact finds nothing.
 type Exact struct {
 	secrets []string
-	forms   [][]byte // longest first, because masking one form destroys those that contain it
+	forms   [][]byte        // longest first, because masking one form destroys those that contain it
+	lines   map[string]bool // of keys in PEM format, which programs indent and quote
+	size    int             // of forms and lines in memory
 }
+
+// Limits of an Exact. Each secret makes searches slower.
+const (
+	maxSecrets = 100
+	maxSize    = 4 << 20
+	// lineOverhead is the memory for a line without its text.
+	lineOverhead = 64
+)
+
+// ErrTooMany reports that an Exact cannot find further secrets.
+var ErrTooMany = errors.New("too many secrets, or too long ones: the limits are 100 for each attempt, and 4 MiB for all their encodings")
 
 // With returns an Exact that also finds these secrets.
-func (e *Exact) With(secrets ...string) *Exact {
+func (e *Exact) With(secrets ...string) (*Exact, error) {
+	more := &Exact{lines: map[string]bool{}}
+	if e != nil {
+		more = &Exact{secrets: slices.Clone(e.secrets), forms: slices.Clone(e.forms), lines: maps.Clone(e.lines), size: e.size}
+	}
+	known := len(more.secrets)
 	for _, secret := range secrets {
-		if len(secret) < least || e != nil && slices.Contains(e.secrets, secret) {
+		if len(secret) < least || slices.Contains(more.secrets, secret) {
 			continue
 		}
-		more := &Exact{secrets: []string{secret}}
-		for _, form := range slices.Compact(slices.Sorted(slices.Values(formsOf(secret)))) {
-			if isPart := len(form) < len(strings.TrimSpace(secret)) && strings.Contains(secret, form); !isPart { // there can be thousands of lines
-				more.forms = append(more.forms, []byte(form))
-			}
+		if more.add(secret); len(more.secrets) > maxSecrets || more.size > maxSize {
+			return e, ErrTooMany
 		}
-		if e != nil {
-			more.secrets, more.forms = append(more.secrets, e.secrets...), append(more.forms, e.forms...)
-		}
-		slices.SortStableFunc(more.forms, func(a, b []byte) int { return len(b) - len(a) })
-		e = more
 	}
-	return e
+	if len(more.secrets) == known {
+		return e, nil
+	}
+	slices.SortStableFunc(more.forms, func(a, b []byte) int { return len(b) - len(a) })
+	return more, nil
 }
 
-// Len returns the number of secrets.
-func (e *Exact) Len() int {
-	if e == nil {
-		return 0
+func (e *Exact) add(secret string) {
+	e.secrets = append(e.secrets, secret)
+	for _, variant := range distinct([]string{secret}) {
+		for _, form := range formsOf(variant) {
+			e.forms, e.size = append(e.forms, []byte(form)), e.size+len(form)
+		}
 	}
-	return len(e.secrets)
+	_, key, _ := strings.Cut(secret, "-----BEGIN ")
+	before := 0 // length of the previous word: the last line of a key is shorter
+	for word := range base64Words([]byte(key[:max(0, strings.LastIndex(key, "-----END "))])) {
+		if len(word) >= leastLine || len(word) >= least && before >= leastLine {
+			e.lines[string(word)], e.size = true, e.size+len(word)+lineOverhead
+		}
+		before = len(word)
+	}
+}
+
+// base64Words returns the parts of b that have only characters of base64. It skips escapes such as \n.
+func base64Words(b []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		for start, end := 0, 0; end < len(b); start = end {
+			for end < len(b) && isBase64(b[end]) {
+				end++
+			}
+			if end > start && !yield(b[start:end]) {
+				return
+			}
+			if end++; end < len(b) && b[end-1] == '\\' && (b[end] == 'n' || b[end] == 'r' || b[end] == 't') {
+				end++
+			}
+		}
+	}
+}
+
+func isBase64(c byte) bool {
+	return 'a' <= c|0x20 && c|0x20 <= 'z' || '/' <= c && c <= '9' || c == '+'
+}
+
+// linesIn returns the lines of keys in b.
+func (e *Exact) linesIn(b []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		if len(e.lines) > 0 {
+			base64Words(b)(func(word []byte) bool { return len(word) < least || !e.lines[string(word)] || yield(word) })
+		}
+	}
 }
 
 // Multiline returns the length of the longest secret with a line break, or 0.
 func (e *Exact) Multiline() (longest int) {
-	for i := range e.Len() {
-		if strings.Contains(e.secrets[i], "\n") {
-			longest = max(longest, len(e.secrets[i]))
+	if e == nil {
+		return 0
+	}
+	for _, secret := range e.secrets {
+		if strings.Contains(secret, "\n") {
+			longest = max(longest, len(secret))
 		}
 	}
 	return longest
@@ -55,11 +114,21 @@ func (e *Exact) Multiline() (longest int) {
 
 // Contains reports whether b contains a secret.
 func (e *Exact) Contains(b []byte) bool {
-	return e != nil && slices.ContainsFunc(e.forms, func(form []byte) bool { return bytes.Contains(b, form) })
+	if e == nil {
+		return false
+	}
+	for range e.linesIn(b) {
+		return true
+	}
+	return slices.ContainsFunc(e.forms, func(form []byte) bool { return bytes.Contains(b, form) })
 }
 
 // Mask overwrites each byte of a secret in b with *.
-func (e *Exact) Mask(b []byte) {
+func (e *Exact) Mask(b []byte) { e.MaskStart(b, len(b)) }
+
+// MaskStart is like Mask for the first n bytes of a text that continues. After them, it changes only
+// whole secrets, so that a later call still finds one that is not complete.
+func (e *Exact) MaskStart(b []byte, n int) {
 	if e == nil {
 		return
 	}
@@ -69,11 +138,12 @@ func (e *Exact) Mask(b []byte) {
 			if at < 0 {
 				break
 			}
-			for i := range form {
-				rest[at+i] = '*'
-			}
+			hide(rest, at, at+len(form))
 			rest = rest[at+len(form):]
 		}
+	}
+	for line := range e.linesIn(b[:n]) {
+		hide(line, 0, len(line))
 	}
 }
 

@@ -4,16 +4,21 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"html"
 	"net/url"
 	"slices"
 	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
 )
 
-// formsOf returns a secret as it appears in JSON, URLs, HTML and base64.
+// formsOf returns a secret as it appears in JSON, URLs, HTML and base64, each form once.
 func formsOf(secret string) []string {
-	raw := []byte(secret)
-	forms := []string{secret, url.QueryEscape(secret), url.PathEscape(secret), html.EscapeString(secret),
+	raw, query, markup := []byte(secret), url.QueryEscape(secret), html.EscapeString(secret)
+	strict := strings.ReplaceAll(query, "+", "%20")
+	forms := []string{secret, query, strict, url.PathEscape(secret), markup,
+		strings.ReplaceAll(strict, "%2F", "/"), pythonHTML.Replace(markup), // as Python's quote and escape write them
 		base64.RawStdEncoding.EncodeToString(raw), base64.RawURLEncoding.EncodeToString(raw)}
 	forms = append(forms, within64(raw)...)
 	for _, escapeHTML := range []bool{false, true} {
@@ -23,16 +28,36 @@ func formsOf(secret string) []string {
 		if e.Encode(secret) == nil {
 			quoted := strings.TrimSpace(text.String())
 			inner := quoted[1 : len(quoted)-1]
-			forms = append(forms, inner, strings.ReplaceAll(inner, "/", `\/`)) // PHP escapes slashes
+			forms = append(forms, inner, asASCII(inner), strings.ReplaceAll(inner, "/", `\/`)) // PHP escapes slashes
 		}
 	}
-	// A stream passes on each line at once, so the lines of a key must be found alone.
-	for line := range strings.FieldsFuncSeq(secret, func(c rune) bool { return strings.ContainsRune(lineEnds, c) }) {
-		if line == strings.TrimSpace(secret) && len(line) >= least || len(line) >= leastLine && !strings.Contains(line, " ") {
-			forms = append(forms, line)
+	slices.Sort(forms)
+	return slices.Compact(forms)
+}
+
+var pythonHTML = strings.NewReplacer("&#39;", "&#x27;", "&#34;", "&quot;")
+
+// asASCII escapes the other characters of a JSON text, as Python does by default.
+func asASCII(text string) string {
+	var out []byte
+	for _, unit := range utf16.Encode([]rune(text)) {
+		if unit < utf8.RuneSelf {
+			out = append(out, byte(unit))
+		} else {
+			out = fmt.Appendf(out, `\u%04x`, unit)
 		}
 	}
-	return forms
+	return string(out)
+}
+
+// distinct returns the secrets that are long enough, each once. It adds them without the white space around them,
+// because a secret from a file ends with a line break that programs remove.
+func distinct(secrets []string) (all []string) {
+	for _, secret := range secrets {
+		all = append(all, secret, strings.TrimSpace(secret))
+	}
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(secret string) bool { return len(secret) < least })
 }
 
 // leastLine is the minimum length of a line of a credential that is removed alone.

@@ -8,11 +8,11 @@
 package redact
 
 import (
-	"bytes"
-	"crypto/subtle"
+	"crypto/sha256"
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strings"
 )
 
 // least is the minimum length of a credential that is removed. A shorter text
@@ -29,31 +29,47 @@ type Redactor struct {
 	base    uint32 // of the hash: random and odd
 }
 
-// form is a credential in one encoding.
+// form is a credential in one encoding. It does not keep the text, because all forms together can be fifty times as long as the credential.
 type form struct {
-	text  []byte // in lower case
-	hash  uint32
-	shift uint32 // base to the power of the length
+	size   int
+	digest [sha256.Size]byte // of the text in lower case
+	hash   uint32
+	shift  uint32 // base to the power of the size
 }
+
+// maxLines limits the lines of credentials that a Redactor finds alone, because each one makes searches slower.
+// A large private key has 100.
+const maxLines = 256
 
 // New returns a Redactor for credentials.
 func New(secrets ...string) *Redactor {
-	r := &Redactor{base: rand.Uint32() | 1}
-	for _, secret := range secrets {
-		if len(secret) < least {
-			continue
-		}
+	r, lines := &Redactor{base: rand.Uint32() | 1}, 0
+	for _, secret := range distinct(secrets) {
 		for _, text := range formsOf(secret) {
-			f := form{text: lower([]byte(text)), shift: 1}
-			for _, c := range f.text {
-				f.hash, f.shift = f.hash*r.base+fold(c), f.shift*r.base
-			}
-			if !slices.ContainsFunc(r.forms, func(other form) bool { return bytes.Equal(other.text, f.text) }) {
-				r.forms, r.longest = append(r.forms, f), max(r.longest, len(f.text))
+			r.add(text)
+		}
+		// A stream passes on each line at once, so the lines of a key must be found alone.
+		for line := range strings.FieldsFuncSeq(secret, func(c rune) bool { return strings.ContainsRune(lineEnds, c) }) {
+			if line = strings.TrimSpace(line); lines < maxLines && len(line) >= leastLine && !strings.Contains(line, " ") && r.add(line) {
+				lines++
 			}
 		}
 	}
 	return r
+}
+
+// add adds a form, and reports whether it is new.
+func (r *Redactor) add(text string) bool {
+	small := lower([]byte(text))
+	f := form{size: len(small), digest: sha256.Sum256(small), shift: 1}
+	for _, c := range small {
+		f.hash, f.shift = f.hash*r.base+fold(c), f.shift*r.base
+	}
+	if slices.Contains(r.forms, f) {
+		return false
+	}
+	r.forms, r.longest = append(r.forms, f), max(r.longest, f.size)
+	return true
 }
 
 // fold returns the same number for both cases of a letter, without a branch.
@@ -78,11 +94,11 @@ func (s *search) each(b []byte, found func(start, end int)) {
 			hash = hash*s.base + fold(c)
 			rest[i] = hash
 		}
-		for _, f := range s.forms {
-			n := len(f.text)
+		for k := range s.forms {
+			f, n := &s.forms[k], s.forms[k].size
 			ends := s.hashes[min(n, len(s.hashes)):min(n+block, len(s.hashes))]
 			for i := f.next(s.hashes, ends, 0); i < len(ends); i = f.next(s.hashes, ends, i+1) {
-				if subtle.ConstantTimeCompare(lower(part[i:i+n]), f.text) == 1 {
+				if sha256.Sum256(lower(part[i:i+n])) == f.digest {
 					found(at+i, at+i+n)
 				}
 			}

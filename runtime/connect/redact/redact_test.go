@@ -136,7 +136,7 @@ func TestRedactor_findsSecretsAtEachPosition(t *testing.T) {
 }
 
 func TestReader_findsLinesOfSecrets(t *testing.T) {
-	const key = "-----BEGIN PRIVATE KEY-----\nMC4CAQAwBQYDK2VwBCIEIHs3\n-----END PRIVATE KEY-----\n"
+	const key = "-----BEGIN PRIVATE KEY-----\n  MC4CAQAwBQYDK2VwBCIEIHs3\n-----END PRIVATE KEY-----\n"
 	got, err := io.ReadAll(New(key, "sesame\n").Reader(io.NopCloser(iotest.OneByteReader(strings.NewReader(key + "sesame.")))))
 	if err != nil || strings.Contains(string(got), "MC4C") || strings.Contains(string(got), "sesame") {
 		t.Errorf("%s, %v", got, err)
