@@ -105,10 +105,11 @@ var (
 	mysqlEOF = []byte{0xfe, 0, 0, 2, 0}
 )
 
+const mysqlGreeting = "\x0a8.4.1\x00\x01\x00\x00\x00saltsalt\x00\xff\xf7\x2d\x02\x00\xff\xff\x15\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00" +
+	"saltsaltsalt\x00mysql_native_password\x00"
+
 func acceptMySQL(p *peer) {
-	const greeting = "\x0a8.4.1\x00\x01\x00\x00\x00saltsalt\x00\xff\xf7\x2d\x02\x00\xff\xff\x15\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00" +
-		"saltsaltsalt\x00mysql_native_password\x00"
-	p.send(new(packets).add([]byte(greeting)...).b)
+	p.send(new(packets).add([]byte(mysqlGreeting)...).b)
 	p.readPacket()
 	p.send((&packets{next: 2}).add(mysqlOK...).b)
 	// The host asks who it is. The first column is a text of its query, and nine follow.

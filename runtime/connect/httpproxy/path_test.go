@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/internal/peakmem"
 )
 
 func TestBelow_refusesHiddenDots(t *testing.T) {
@@ -28,17 +30,19 @@ func FuzzBelow(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, path string) {
-		u, err := Below("https://example.com/v1", path)
-		if err != nil {
-			return
-		}
-		r, err := http.NewRequest("GET", u.String(), nil)
-		if err != nil {
-			t.Fatalf("%q makes %q: %v", path, u, err)
-		}
-		clean := r.URL.JoinPath() // resolves dot segments like a server
-		if r.URL.Host != "example.com" || clean.Path != "/v1" && !strings.HasPrefix(clean.Path, "/v1/") {
-			t.Fatalf("%q leads to %s", path, r.URL)
-		}
+		peakmem.Check(t, 1<<20+64*int64(len(path)), func() {
+			u, err := Below("https://example.com/v1", path)
+			if err != nil {
+				return
+			}
+			r, err := http.NewRequest("GET", u.String(), nil)
+			if err != nil {
+				t.Fatalf("%q makes %q: %v", path, u, err)
+			}
+			clean := r.URL.JoinPath() // resolves dot segments like a server
+			if r.URL.Host != "example.com" || clean.Path != "/v1" && !strings.HasPrefix(clean.Path, "/v1/") {
+				t.Fatalf("%q leads to %s", path, r.URL)
+			}
+		})
 	})
 }

@@ -160,6 +160,7 @@ func TestProtocol_refusesHostileRequests(t *testing.T) {
 		"GET /a HTTP/1.1\r\nHost: crm\r\nX : a":                                    "400",
 		"CONNECT evil.example:443 HTTP/1.1\r\nHost: crm":                           "4",
 		"TRACE / HTTP/1.1\r\nHost: crm":                                            "405",
+		"trace / HTTP/1.1\r\nHost: crm":                                            "405",
 		"OPTIONS * HTTP/1.1\r\nHost: crm":                                          "4",
 		"GET /a HTTP/1.1\r\nHost: crm\r\nX: " + strings.Repeat("a", 80<<10):        "431",
 		"POST /a HTTP/1.1\r\nHost: crm\r\nContent-Length: 3\r\nContent-Length: 40": "400",

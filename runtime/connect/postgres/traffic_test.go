@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/windrow-dev/windrow/internal/peakmem"
 )
 
 // FuzzTraffic verifies that the parts in which messages arrive make no difference.
@@ -22,16 +24,18 @@ func FuzzTraffic(f *testing.F) {
 	f.Add(answer[:len(answer)-1], uint8(3))
 	f.Add([]byte{'Z', 0, 0, 0, 0}, uint8(2))
 	f.Fuzz(func(t *testing.T, all []byte, part uint8) {
-		var whole, parts traffic
-		whole.received(all)
-		for rest := all; len(rest) > 0; {
-			n := min(int(part)+1, len(rest))
-			parts.received(rest[:n])
-			rest = rest[n:]
-		}
-		if whole.unanswered.Load() != parts.unanswered.Load() || whole.status != parts.status || whole.left != parts.left || whole.have != parts.have {
-			t.Errorf("%x in parts of %d: %+v, but as a whole %+v", all, part+1, &parts, &whole)
-		}
+		peakmem.Check(t, 1<<20, func() {
+			var whole, parts traffic
+			whole.received(all)
+			for rest := all; len(rest) > 0; {
+				n := min(int(part)+1, len(rest))
+				parts.received(rest[:n])
+				rest = rest[n:]
+			}
+			if whole.unanswered.Load() != parts.unanswered.Load() || whole.status != parts.status || whole.left != parts.left || whole.have != parts.have {
+				t.Errorf("%x in parts of %d: %+v, but as a whole %+v", all, part+1, &parts, &whole)
+			}
+		})
 	})
 }
 
@@ -75,10 +79,12 @@ func FuzzGreet(f *testing.F) {
 	f.Add([]byte{0, 0, 0, 8, 0, 3, 0, 0})
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff})
 	f.Fuzz(func(t *testing.T, said []byte) {
-		g, err := greet(bytes.NewReader(said), quiet{}, true)
-		if err == nil && (g.start == nil) == (g.cancel == nil) {
-			t.Errorf("%x is %+v", said, g)
-		}
+		peakmem.Check(t, 1<<20, func() {
+			g, err := greet(bytes.NewReader(said), quiet{}, true)
+			if err == nil && (g.start == nil) == (g.cancel == nil) {
+				t.Errorf("%x is %+v", said, g)
+			}
+		})
 	})
 }
 

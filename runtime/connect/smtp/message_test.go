@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+
+	"github.com/windrow-dev/windrow/internal/peakmem"
 )
 
 // copied returns what the server receives of a text, and what is left for commands.
@@ -38,15 +40,17 @@ func TestCopyMessage_endsOnlyAtTheProperEnd(t *testing.T) {
 func FuzzCopyMessage(f *testing.F) {
 	f.Add("a\n.\nb\r.\r\n.\r\nc")
 	f.Fuzz(func(t *testing.T, text string) {
-		const end = "\r\n.\r\n"
-		got, rest, err := copied(text)
-		_, want, ends := strings.Cut("\r\n"+text, end)
-		if ends != (err == nil) || ends && rest != want {
-			t.Fatalf("%q leaves %q, %v", text, rest, err)
-		}
-		_, after, found := strings.Cut("\r\n"+got, end)
-		if found != ends || after != "" || strings.ContainsAny(strings.ReplaceAll(got, "\r\n", ""), "\r\n") {
-			t.Fatalf("%q becomes %q", text, got)
-		}
+		peakmem.Check(t, 1<<20+16*int64(len(text)), func() {
+			const end = "\r\n.\r\n"
+			got, rest, err := copied(text)
+			_, want, ends := strings.Cut("\r\n"+text, end)
+			if ends != (err == nil) || ends && rest != want {
+				t.Fatalf("%q leaves %q, %v", text, rest, err)
+			}
+			_, after, found := strings.Cut("\r\n"+got, end)
+			if found != ends || after != "" || strings.ContainsAny(strings.ReplaceAll(got, "\r\n", ""), "\r\n") {
+				t.Fatalf("%q becomes %q", text, got)
+			}
+		})
 	})
 }
