@@ -5,6 +5,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -14,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/internal/backup"
 	"github.com/windrow-dev/windrow/internal/node/nodetest"
 	"github.com/windrow-dev/windrow/internal/testnode/source"
 	windrow "github.com/windrow-dev/windrow/sdk"
@@ -25,6 +27,9 @@ from windrow import progress, save_checkpoint, secret, task, variable
 
 KEY = os.environ["KEY"]  # as Django's settings do
 REGION = os.environ["REGION"]
+if KEY.startswith("broken"):
+    print(KEY)
+    raise ValueError(KEY)
 
 @task
 def sign(body: str) -> str:
@@ -134,6 +139,22 @@ func checkSecrets(t *testing.T, n *nodetest.Node) {
 		t.Fatal(err)
 	}
 	expect(t, answer(t, c, "script.read"), "16,1,14,us")
+
+	production := c
+	c = c.WithNamespace("staging")
+	if _, err := c.SetNamespace(t.Context(), "staging", windrow.NamespaceSettings{}); err != nil {
+		t.Fatal(err)
+	}
+	putRegion(`"us"`)
+	putSecret("key", "staging", "signer")
+	if err := push(signerInPython); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, answer(t, c, "signer.sign", "body"), "in-us "+signed("staging"+mark))
+	c = production
+	expect(t, answer(t, c, "signer.sign", "body"), "in-us "+signed("second"+mark))
+	putSecret("key", "broken")
+	expect(t, answer(t, c, "signer.sign", "body"), "ValueError: ****************")
 	checkNowhere(t, n, mark)
 
 	putSecret("key", "second", []string{}...)
@@ -159,6 +180,7 @@ func checkNowhere(t *testing.T, n *nodetest.Node, text string) {
 		places[path], _ = io.ReadAll(resp.Body)
 		resp.Body.Close()
 	}
+	places["the backup"] = backupContent(t, n)
 	for place, content := range places {
 		if bytes.Contains(content, []byte(text)) {
 			t.Errorf("%s contains a secret", place)
@@ -173,4 +195,23 @@ func checkNowhere(t *testing.T, n *nodetest.Node, text string) {
 		}
 		return nil
 	})
+}
+
+// backupContent returns all entries of a new backup, without their compression.
+func backupContent(t *testing.T, n *nodetest.Node) []byte {
+	t.Helper()
+	var file, content bytes.Buffer
+	if err := n.Client().Backup(t.Context(), &file); err != nil {
+		t.Fatal(err)
+	}
+	r, err := backup.NewReader(&file)
+	for err == nil {
+		if _, err = r.Next(); err == nil {
+			_, err = content.ReadFrom(r)
+		}
+	}
+	if !errors.Is(err, io.EOF) || !bytes.Contains(content.Bytes(), []byte("signer")) {
+		t.Fatalf("read the backup: %v", err)
+	}
+	return content.Bytes()
 }

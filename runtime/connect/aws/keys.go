@@ -57,7 +57,7 @@ func checkKeys(to *connect.Target) error {
 	case node && to.Login != "":
 		return denied("use either extra.node_identity or an access key")
 	case node && (endpoint != "" || to.Host != "" || to.Extra["ca"] != nil || !mode.Verifies()):
-		return denied("the identity of the servers is only sent to AWS itself: remove the host, extra.endpoint_url and the settings for TLS, or use an access key")
+		return denied("the identity of the servers is only sent to AWS itself: remove host, extra.endpoint_url and the TLS settings, or use an access key")
 	case to.Extra["role_arn"] != nil && !node && to.Login == "":
 		return denied("extra.role_arn needs an identity that assumes the role: set an access key, or extra.node_identity")
 	case method != "" && method != "assume_role", to.Extra["assume_role_kwargs"] != nil:

@@ -28,8 +28,8 @@ var domains = []string{".amazonaws.com", ".amazonaws.com.cn", ".api.aws"}
 var serviceHost = regexp.MustCompile(`^(` + servicePart + `\.)?[a-z0-9-]+(\.dualstack)?(\.(` + anyRegion + `|` + fromConnection + `|us-gov|global))?$`)
 
 // servicePart matches what can precede the name of a service: an account, a region, or a word that is no customer's id.
-const servicePart = `([0-9]{12}|` + anyRegion + `|(api|api\.tunneling|catalog|cn|data|data\.jobs|edge|entitlement|featurestore-runtime|fips|global|greengrass|` +
-	`ingest|metering|metrics|models|participant|portal|query|runtime|streams|verification)(-ats|-fips|-cell[0-9])?)`
+const servicePart = `([0-9]{12}|` + anyRegion + `|(api|api\.tunneling|catalog|cn|data|data\.jobs|edge|entitlement|featurestore-runtime|fips|global|` +
+	`greengrass|ingest|metering|metrics|models|participant|portal|query|runtime|streams|verification)(-ats|-fips|-cell[0-9])?)`
 
 // scope says for which service and region the guest has signed a request.
 type scope struct{ service, region string }
