@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"log/slog"
@@ -18,20 +19,28 @@ import (
 // Audit records changes and refused requests in the audit log of the cluster, before their
 // response is sent. Requests that bring work are frequent, and refused ones can be. Of each
 // kind, only the first in an hour is recorded at once, and then how many followed. The same
-// applies to all requests of a tenant that has used up its entries of the hour, because the log keeps
-// entries for a time and must not fill the disk.
+// applies to all requests of a token or an auditShare that has used up its entries of the hour, because
+// the log keeps entries for a time and must not fill the disk.
 type Audit struct {
 	node Proposer
 	log  *slog.Logger
 
-	mu      sync.Mutex
-	tenants map[string]*auditHour
+	mu     sync.Mutex
+	shares map[auditShare]*auditHour
 }
 
-// auditHour counts the requests of a tenant during one hour.
+// auditShare identifies the requests that have one budget of entries. So only those who could make a
+// change themselves can use up the entries for it.
+type auditShare struct {
+	tenant string
+	right  auth.Right // that the change has needed; 0 for requests that have changed nothing
+}
+
+// auditHour counts the requests of a share during one hour.
 type auditHour struct {
 	until   time.Time
 	entries int
+	senders map[string]int // entries by the name of the token or person
 	kinds   map[auditKind]*auditCount
 }
 
@@ -51,8 +60,8 @@ type auditCount struct {
 
 const (
 	countRequestsFor = time.Hour
-	// maxAuditEntries limits the entries of a tenant in an hour. Further requests are counted
-	// by token, and after twice as many entries only by endpoint.
+	// maxAuditEntries limits the entries of a token in a share and an hour. A share has twice as
+	// many. Further requests are counted by token, and after three times as many only by endpoint.
 	maxAuditEntries = 1000
 	auditTimeout    = 5 * time.Second
 )
@@ -63,7 +72,7 @@ func NewAudit(node Proposer, guard auth.Guard, log *slog.Logger) *Audit {
 	if guard == nil {
 		return nil
 	}
-	return &Audit{node: node, log: log, tenants: map[string]*auditHour{}}
+	return &Audit{node: node, log: log, shares: map[auditShare]*auditHour{}}
 }
 
 // record records a request that an endpoint has handled.
@@ -86,21 +95,24 @@ func (a *Audit) record(req *Request, err error) {
 	if req.Access.ID == auth.AdminID {
 		e.User = Clip(req.Header(wire.HeaderUser))
 	}
-	tenant := Tenant(req)
+	share := auditShare{Tenant(req), cmp.Or(req.endpoint.Needs, auth.Cluster)}
 	if req.Access.SeesAll() { // it could name any number of namespaces
-		tenant = auth.AllNamespaces + req.Access.Name
+		share.tenant = auth.AllNamespaces + req.Access.Name
 	}
 	dry, _ := req.Flag("dry_run") // the handler has refused an invalid value
 	if dry = dry && req.endpoint.takes("dry_run"); dry {
 		e.Detail = dryRun
 	}
-	a.add(tenant, e, req.endpoint.Path, refused || dry || req.endpoint.has(Frequent))
+	if refused || dry {
+		share.right = 0
+	}
+	a.add(share, e, req.endpoint.Path, refused || dry || req.endpoint.has(Frequent))
 }
 
 // Refused records a request without a valid token.
 func (a *Audit) Refused(c *fiber.Ctx, err error) {
 	if a != nil {
-		a.add("", auditEntryOf(c, err), "", true)
+		a.add(auditShare{}, auditEntryOf(c, err), "", true)
 	}
 }
 
@@ -114,32 +126,33 @@ func auditEntryOf(c *fiber.Ctx, err error) wire.AuditEntry {
 	return e
 }
 
-func (a *Audit) add(tenant string, e wire.AuditEntry, route string, frequent bool) {
-	if a.admit(tenant, &e, route, frequent) {
+func (a *Audit) add(share auditShare, e wire.AuditEntry, route string, frequent bool) {
+	if a.admit(share, &e, route, frequent) {
 		a.append([]wire.AuditEntry{e})
 	}
 }
 
 // admit reports whether a request gets an entry of its own. Otherwise it is counted.
-func (a *Audit) admit(tenant string, e *wire.AuditEntry, route string, frequent bool) bool {
+func (a *Audit) admit(share auditShare, e *wire.AuditEntry, route string, frequent bool) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	h := a.tenants[tenant]
+	h := a.shares[share]
 	if h == nil {
-		h = &auditHour{until: time.Now().Add(countRequestsFor), kinds: map[auditKind]*auditCount{}}
-		a.tenants[tenant] = h
+		h = &auditHour{until: time.Now().Add(countRequestsFor), senders: map[string]int{}, kinds: map[auditKind]*auditCount{}}
+		a.shares[share] = h
 	}
 	k, first := auditKind{e.TokenID, e.From, e.Method, route, e.Namespace, e.Code, e.Detail == dryRun}, *e
-	if h.kinds[k] == nil && h.entries >= maxAuditEntries {
+	if h.kinds[k] == nil && (h.senders[e.Token] >= maxAuditEntries || h.entries >= 2*maxAuditEntries) {
 		frequent, k.from, first.From = true, "", ""
 	}
-	if h.kinds[k] == nil && h.entries >= 2*maxAuditEntries {
+	if h.kinds[k] == nil && h.entries >= 3*maxAuditEntries {
 		k.token, k.namespace, first.Token, first.TokenID, first.Person, first.Namespace = "", "", "", "", false, ""
 	}
 	if n := h.kinds[k]; n != nil {
 		n.more++
 		return false
 	}
+	h.senders[e.Token]++
 	if h.entries++; frequent {
 		h.kinds[k] = &auditCount{entry: first}
 	}
@@ -155,11 +168,11 @@ func (a *Audit) WriteCounts(all bool) {
 	var list []wire.AuditEntry
 	now := time.Now()
 	a.mu.Lock()
-	for tenant, h := range a.tenants { // order: does not matter to readers
+	for share, h := range a.shares { // order: does not matter to readers
 		if !all && now.Before(h.until) {
 			continue
 		}
-		delete(a.tenants, tenant)
+		delete(a.shares, share)
 		for _, n := range h.kinds { // order: as above
 			if n.more > 0 {
 				n.entry.At, n.entry.Count = wire.At(now.UnixNano()), n.more

@@ -6,7 +6,11 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/gofiber/fiber/v2"
+	"github.com/valyala/fasthttp"
+	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -26,15 +30,15 @@ func (l *auditLog) Propose(_ context.Context, c command.Command) (command.Result
 
 func TestAudit_limitsTheEntriesOfEachTenant(t *testing.T) {
 	const requests = 10 * maxAuditEntries
-	for tokens, limit := range map[int]int{1: maxAuditEntries + 2, requests: 2*maxAuditEntries + 2} {
+	for tokens, limit := range map[int]int{1: maxAuditEntries + 2, requests: 3*maxAuditEntries + 2} {
 		log := &auditLog{}
-		a := &Audit{node: log, tenants: map[string]*auditHour{}}
+		a := &Audit{node: log, shares: map[auditShare]*auditHour{}}
 		for i := range requests {
-			a.add("greedy", wire.AuditEntry{TokenID: fmt.Sprint(i % tokens), From: fmt.Sprint(i)}, "/v1/variables/:name", false)
+			a.add(auditShare{tenant: "greedy"}, wire.AuditEntry{Token: fmt.Sprint(i % tokens), TokenID: fmt.Sprint(i % tokens), From: fmt.Sprint(i)}, "/v1/variables/:name", false)
 		}
 		flood := len(log.entries)
 		for range 2 {
-			a.add("other", wire.AuditEntry{}, "/v1/variables/:name", false)
+			a.add(auditShare{tenant: "other"}, wire.AuditEntry{}, "/v1/variables/:name", false)
 		}
 		if flood > limit || len(log.entries) != flood+2 {
 			t.Errorf("%d tokens have caused %d entries, and another tenant %d", tokens, flood, len(log.entries)-flood)
@@ -46,6 +50,38 @@ func TestAudit_limitsTheEntriesOfEachTenant(t *testing.T) {
 		}
 		if sum != requests+2 {
 			t.Errorf("%d tokens: the log has %d requests, want %d", tokens, sum, requests+2)
+		}
+	}
+}
+
+func TestAudit_keepsTheChangesOfOthersDuringAFlood(t *testing.T) {
+	change := &Endpoint{Path: "/v1/secrets/:name", Needs: auth.Connections, Traits: Writes}
+	for name, flood := range map[string]struct {
+		to     *Endpoint
+		err    error
+		tokens int
+	}{
+		"refused requests":          {change, submit.Refuse(wire.CodeForbidden, "no"), 4 * maxAuditEntries},
+		"changes with a low right":  {&Endpoint{Path: "/v1/runs/:id/cancel", Needs: auth.Submit, Traits: Writes}, nil, 4 * maxAuditEntries},
+		"one token with this right": {change, nil, 1},
+	} {
+		log, app := &auditLog{}, fiber.New()
+		a := &Audit{node: log, shares: map[auditShare]*auditHour{}}
+		send := func(token string, to *Endpoint, err error) {
+			c := app.AcquireCtx(&fasthttp.RequestCtx{})
+			defer app.ReleaseCtx(c)
+			access := &auth.Access{ID: token, Name: token, Grants: []auth.Grant{{Namespaces: []string{"team"}}}}
+			a.record(&Request{HTTP: c, Namespace: "team", Access: access, endpoint: to}, err)
+		}
+		for i := range 4 * maxAuditEntries {
+			send(fmt.Sprint(i%flood.tokens), flood.to, flood.err)
+		}
+		before := len(log.entries)
+		for range 3 {
+			send("ann", change, nil)
+		}
+		if got := len(log.entries) - before; got != 3 {
+			t.Errorf("%s: 3 changes have %d entries", name, got)
 		}
 	}
 }
