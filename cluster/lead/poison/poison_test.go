@@ -2,8 +2,10 @@ package poison
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -79,4 +81,33 @@ func TestDetector_turnsAPanicIntoAnError(t *testing.T) {
 	if err := open(t, t.TempDir()).Run("a", false, func() error { panic("bug") }); !errors.Is(err, ErrPoison) {
 		t.Error(err)
 	}
+}
+
+// The servers share nothing, so the number of deaths depends on who leads. This tries all orders.
+func TestDetector_limitsTheDeathsOfThreeServers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		// worst returns the most deaths until the work is given up. deaths has those that each server knows.
+		var worst func(deaths [3]int, isDecision bool) int
+		known := map[string]int{}
+		worst = func(deaths [3]int, isDecision bool) (most int) {
+			key := fmt.Sprint(slices.Sorted(slices.Values(deaths[:])), isDecision)
+			if n, ok := known[key]; ok {
+				return n
+			}
+			for leader, n := range deaths {
+				d := open(t, t.TempDir())
+				if d.deaths["work"] = n; errors.Is(d.Run("work", false, func() error { return nil }), ErrPoison) {
+					continue
+				}
+				next := deaths
+				next[leader] = die(t, d, isDecision && deaths != [3]int{}, "work").deaths["work"]
+				most = max(most, 1+worst(next, isDecision))
+			}
+			known[key] = most
+			return most
+		}
+		if decision, other := worst([3]int{}, true), worst([3]int{}, false); decision != 4 || other != 6 {
+			t.Errorf("a decision ends %d leaders, and other work %d; docs/namespaces.md says 4 and 6", decision, other)
+		}
+	})
 }
