@@ -15,6 +15,8 @@ import (
 	"testing/iotest"
 
 	"pgregory.net/rapid"
+
+	"github.com/windrow-dev/windrow/internal/peakmem"
 )
 
 func read(s string) (string, error) {
@@ -242,6 +244,7 @@ func FuzzReader(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
+		peakmem.Check(t, 1<<20, func() { _, _ = io.Copy(io.Discard, NewReader(bytes.NewReader(b))) }) // it streams
 		got, err := io.ReadAll(NewReader(bytes.NewReader(b)))
 		again, errAgain := io.ReadAll(iotest.OneByteReader(NewReader(iotest.OneByteReader(bytes.NewReader(b)))))
 		if !bytes.Equal(got, again) || (err == nil) != (errAgain == nil) {

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/windrow-dev/windrow/internal/peakmem"
 )
 
 func TestAppend(t *testing.T) {
@@ -75,7 +77,9 @@ func FuzzAppend(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		packed, err := Append(nil, []byte(text))
+		var packed []byte
+		var err error
+		peakmem.Check(t, 1<<20+48*int64(len(text)), func() { packed, err = Append(nil, []byte(text)) })
 		if !json.Valid([]byte(text)) {
 			return
 		}

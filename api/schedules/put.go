@@ -25,6 +25,9 @@ func (h *Handlers) putSchedule(req *endpoint.Request) error {
 	if len(body.Bytes) == 0 {
 		return submit.Refuse(wire.CodeInvalidJSON, `the body is empty: send a schedule such as {"every": "15m", "task": "MODULE.TASK"}`)
 	}
+	if err := body.Reserve(submit.DefinitionSize * int64(len(body.Bytes))); err != nil {
+		return err
+	}
 	var d wire.ScheduleDefinition
 	if err := wire.DecodeSchedule(body.Bytes, &d); err != nil {
 		return err

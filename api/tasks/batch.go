@@ -1,7 +1,6 @@
 package tasks
 
 import (
-	"bytes"
 	"net/http"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
@@ -19,11 +18,9 @@ func (h *Handlers) postBatch(req *endpoint.Request) error {
 	if err := req.Start("", body.Bytes); err != nil {
 		return err
 	}
-	linked := bytes.Contains(body.Bytes, []byte(`"link`))
-	if linked {
-		if err := ReserveSignatures(&body); err != nil {
-			return err
-		}
+	linked, err := reserveLinks(&body)
+	if err != nil {
+		return err
 	}
 	batch, err := h.submitter.Batch(req.Context, req.Namespace, body.Bytes)
 	if err != nil {

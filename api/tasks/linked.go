@@ -18,9 +18,18 @@ func ReserveSignatures(body *endpoint.Body) error {
 	return body.Reserve(int64(cap(body.Bytes)) + min(signatures(body.Bytes), wire.MaxCanvas)*signatureOverhead)
 }
 
-// signatures estimates the number of calls and canvases in a body.
+// reserveLinks is ReserveSignatures for a body with calls, if they can have callbacks.
+func reserveLinks(body *endpoint.Body) (linked bool, err error) {
+	if !bytes.Contains(body.Bytes, []byte(`"link`)) && !bytes.Contains(body.Bytes, []byte(`\u006`)) {
+		return false, nil
+	}
+	return true, ReserveSignatures(body)
+}
+
+// signatures returns an upper bound for the calls and canvases in a body. Each has one of these
+// fields, whose letters can be escaped.
 func signatures(body []byte) (n int64) {
-	for _, field := range [...]string{`"task"`, `"chain"`, `"group"`, `"chord"`, `"map"`, `"starmap"`, `"chunks"`} {
+	for _, field := range [...]string{`"task"`, `"chain"`, `"group"`, `"chord"`, `"map"`, `"starmap"`, `"chunks"`, `\u006`, `\u007`} {
 		n += int64(bytes.Count(body, []byte(field)))
 	}
 	return n

@@ -28,7 +28,9 @@ func (h *Handlers) readCall(req *endpoint.Request, call *wire.Call) (body endpoi
 			if len(body.Bytes) == 0 {
 				return body, nil, submit.Refuse(wire.CodeInvalidJSON, `the body is empty: send a call such as {"task": "MODULE.TASK", "args": []}`)
 			}
-			err = wire.DecodeCall(body.Bytes, call)
+			if _, err = reserveLinks(&body); err == nil {
+				err = wire.DecodeCall(body.Bytes, call)
+			}
 		}
 	} else if said, err = optionsOf(req); err == nil {
 		if err = wire.DecodeCall(said, call); err == nil {

@@ -3,6 +3,8 @@ package tasks
 import (
 	"encoding/json"
 	"testing"
+
+	"github.com/windrow-dev/windrow/internal/peakmem"
 )
 
 func FuzzHide(f *testing.F) {
@@ -13,7 +15,8 @@ func FuzzHide(f *testing.F) {
 		if !json.Valid([]byte(raw)) {
 			return
 		}
-		if got := hide([]byte(raw), path, mask); !json.Valid(got) {
+		var got []byte
+		if peakmem.Check(t, 1<<20+100*int64(len(raw)+len(path)), func() { got = hide([]byte(raw), path, mask) }); !json.Valid(got) {
 			t.Fatalf("%s without %s became %s", raw, path, got)
 		}
 	})

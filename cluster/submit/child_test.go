@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/submit/schema"
+	"github.com/windrow-dev/windrow/internal/peakmem"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -128,4 +129,18 @@ func TestSubmitter_limitsDefaultsOfParams(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+}
+
+// FuzzChild checks the canvases that tasks send, which no budget of a request covers.
+func FuzzChild(f *testing.F) {
+	f.Add(`{"chain":[{"task":".load"},{"map":{"task":{"task":"etl.main"},"items":[1,2]}}]}`)
+	f.Add(`{"group":[` + strings.Repeat("{},", 80_000) + `{}]}`)
+	f.Add(`{"group":[` + strings.Repeat(`{"task":"etl"},`, 17_000) + `{"task":"etl"}]}`)
+	f.Fuzz(func(t *testing.T, canvas string) {
+		_, s := newTestCluster(t)
+		parent := &queue.View{Spec: queue.DefaultSpec("default", "etl", "main")}
+		peakmem.Check(t, 8<<20+DefinitionSize*int64(len(canvas)), func() {
+			_, _, _ = s.Child(t.Context(), parent, nil, nil, &queue.ChildRun{ID: NewRunID(), Canvas: []byte(canvas)})
+		})
+	})
 }

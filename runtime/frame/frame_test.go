@@ -12,6 +12,8 @@ import (
 	"testing/iotest"
 
 	"pgregory.net/rapid"
+
+	"github.com/windrow-dev/windrow/internal/peakmem"
 )
 
 // frames encodes payloads as frames.
@@ -257,8 +259,9 @@ func FuzzAnswers(f *testing.F) {
 	f.Add(k.AppendProgress(nil))
 	f.Add((&HostCall{Seq: 3, Op: 9, Data: []byte("{}")}).Append(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		got, err := DecodeMessages(b)
-		if err != nil {
+		var got []Message
+		var err error
+		if peakmem.Check(t, 4<<20+int64(len(b)), func() { got, err = DecodeMessages(b) }); err != nil {
 			return
 		}
 		size := 0

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"reflect"
 	"testing"
+
+	"github.com/windrow-dev/windrow/internal/peakmem"
 )
 
 func someImage() *Image {
@@ -45,6 +47,7 @@ func TestImage_refusesPartsOutsideTheMemory(t *testing.T) {
 func FuzzImage(f *testing.F) {
 	f.Add(someImage().Append(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
+		peakmem.Check(t, 1<<20+16*int64(len(b)), func() { _, _ = DecodeImage(b) })
 		m, err := DecodeImage(b)
 		if err != nil {
 			return

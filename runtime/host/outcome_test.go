@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/windrow-dev/windrow/internal/peakmem"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
 )
@@ -198,7 +199,9 @@ func FuzzRender(f *testing.F) {
 	f.Add("json", []byte(`{"a":[1,2]}`))
 	f.Add("text", []byte("\xed\xa0\x80"))
 	f.Fuzz(func(t *testing.T, mode string, out []byte) {
-		got, err := render(mode, out, DefaultMaxOutput)
+		var got []byte
+		var err error
+		peakmem.Check(t, 1<<20+16*int64(len(out)), func() { got, err = render(mode, out, DefaultMaxOutput) })
 		if err != nil || got == nil {
 			return
 		}
@@ -217,7 +220,8 @@ func FuzzRender(f *testing.F) {
 func FuzzGuestFailure(f *testing.F) {
 	f.Add([]byte(`{"type":"no_stock","message":"sold out","retry":true,"after":"90s"}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		e := guestFailure(b)
+		var e *queue.Error
+		peakmem.Check(t, 1<<20+queue.DecodedSize*int64(len(b)), func() { e = guestFailure(b) })
 		if !isTypeName(e.Type) || !utf8.ValidString(e.Message) || e.After < 0 || e.After > int64(maxAfter) {
 			t.Fatalf("%+v", e)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/peakmem"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
 )
@@ -63,7 +64,8 @@ func FuzzAsks(f *testing.F) {
 	f.Add([]byte(`{"children":[],"state":[{"key":"a","value":{"x":1},"ttl":5},{"key":"b","add":-1,"shared":true}]}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		o := queue.Outcome{Started: madeAt}
-		if readRequests(b, &o) != nil {
+		var err error
+		if peakmem.Check(t, 1<<20+queue.DecodedSize*int64(len(b)), func() { err = readRequests(b, &o) }); err != nil {
 			return
 		}
 		wait := o.Defer

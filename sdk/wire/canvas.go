@@ -137,6 +137,8 @@ func (s *scanner) canvas(c *Canvas, depth int) error {
 func (s *scanner) finish(c *Canvas, call *Call, seen uint64) error {
 	kinds := seen >> kindPlace & (1<<len(canvasFields) - 1)
 	switch {
+	case kinds == 0 && call.Task == "": // at once, because a call needs a thousand times the memory of {}
+		return &FieldError{Field: "task", Reason: `required: use "MODULE.TASK"`}
 	case kinds == 0:
 		c.Call = call
 		return s.count(1)

@@ -54,10 +54,11 @@ func TestCanvasRefusals(t *testing.T) {
 		`{"map":{"task":{"task":"a.b"},"items":[],"size":2}}`:    `map.size: unknown field`,
 		`{"chunks":{"task":{"task":"a.b"},"items":[],"size":0}}`: `chunks.size: must be a whole number from 1`,
 		`{"chunks":{"task":{"task":"a.b"},"items":[]}}`:          `chunks.size: required`,
+		`{"group":[{},{"tsk":1}]}`:                               `group[0].task: required`,
 		`{"chain":[],"link":[{"group":[{"tsk":1}]}]}`:            `link[0].group[0].tsk: unknown field`,
 		`{"group":[{"group":[` + strings.Repeat(`{"group":[]},`, MaxCanvas-2) + `{"group":[]}]},{"group":[]}]}`: `group[1]: has more than 250000 calls and canvases`,
 		`{"map":{"task":{"task":"a.b"},"items":[` + strings.Repeat("0,", MaxCanvas) + `0]}}`:                    `map.items: has more than 250000 calls and canvases`,
-		`{"group":[` + strings.Repeat("{},", MaxCanvas) + `{}]}`:                                                `group: has more than 250000 entries`,
+		`{"group":[` + strings.Repeat(`{"task":"a"},`, MaxCanvas) + `{}]}`:                                      `group: has more than 250000 entries`,
 	} {
 		var c Canvas
 		err := DecodeCanvas([]byte(body), &c)

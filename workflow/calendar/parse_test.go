@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/windrow-dev/windrow/internal/peakmem"
 )
 
 func TestParse_namesErrors(t *testing.T) {
@@ -149,8 +151,9 @@ func FuzzParse(f *testing.F) {
 		if json.Unmarshal([]byte(text), &r) != nil {
 			return
 		}
-		s, err := Parse(r)
-		if err != nil {
+		var s Schedule
+		var err error
+		if peakmem.Check(t, 4<<20+48*int64(len(text)), func() { s, err = Parse(r) }); err != nil {
 			var fault *Error
 			if !errors.As(err, &fault) || fault.Reason == "" {
 				t.Fatalf("an error without a reason: %v", err)

@@ -2,10 +2,12 @@ package expr
 
 import (
 	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/cost"
 	"cel.dev/cel-go/common/decls"
 	"cel.dev/cel-go/common/functions"
 	"cel.dev/cel-go/common/operators"
+	"cel.dev/cel-go/common/overloads"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
@@ -38,6 +40,34 @@ const (
 	// of their arguments' sizes.
 	maxSteps = 200_000_000
 )
+
+// untypeVariables gives the type dyn to the variables of macros. Otherwise each .map(x, {x: x})
+// would double the size of a type, and checking twenty of them would never end.
+func untypeVariables(tree *ast.AST) {
+	factory, id := ast.NewExprFactory(), ast.MaxID(tree)
+	untyped := func(e ast.Expr) ast.Expr {
+		for of, ok := e, true; ok; of, _, ok = member(of) {
+			if of.Kind() == ast.IdentKind { // a part of a variable has a small type
+				return e
+			}
+		}
+		id++
+		return factory.NewCall(id, overloads.TypeConvertDyn, e)
+	}
+	ast.PostOrderVisit(tree.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
+		if e.Kind() != ast.ComprehensionKind {
+			return
+		}
+		c := e.AsComprehension()
+		over, first := c.IterRange(), c.AccuInit()
+		if c.IterVar() == "#unused" { // cel.bind and optMap keep their variable in the accumulator
+			first = untyped(first)
+		} else {
+			over = untyped(over)
+		}
+		e.SetKindCase(factory.NewComprehensionTwoVar(e.ID(), over, c.IterVar(), c.IterVar2(), c.AccuVar(), first, c.LoopCondition(), c.LoopStep(), c.Result()))
+	}))
+}
 
 // sizes makes values count in bytes. Otherwise a value that contains itself a
 // hundred times on each of ten levels would count as small, and comparing it

@@ -60,6 +60,7 @@ func parse(text string, s Scope, at place) (*Expr, error) {
 	var checked *cel.Ast
 	fault := found.fault
 	if fault == nil {
+		untypeVariables(tree)
 		if checked, issues = env.Check(parsed); issues.Err() != nil {
 			return nil, worst(issues, text, s, at)
 		}

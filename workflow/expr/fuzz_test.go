@@ -31,8 +31,15 @@ func FuzzExpr(f *testing.F) {
 			f.Add(strings.TrimSpace(text))
 		}
 	}
+	for _, step := range []string{".map(x, {x: x})", ".map(x, {x: {x: x}})", ".transformList(i, x, {x: x})"} { // each doubles a type
+		f.Add("size([1]" + strings.Repeat(step, 30) + ")")
+	}
+	f.Add("optional.of(1)" + strings.Repeat(".optMap(x, {x: x})", 30))
+	f.Add("cel.bind(x, 1, " + strings.Repeat("cel.bind(x, {x: x}, ", 30) + "x" + strings.Repeat(")", 31))
 	f.Fuzz(func(t *testing.T, text string) {
-		e, err := ParseExpr(text, Scope{Mapped: true})
+		var e *Expr
+		var err error
+		peakmem.Check(t, parseBudget(len(text)), func() { e, err = ParseExpr(text, Scope{Mapped: true}) })
 		if err != nil {
 			if !IsFault(err) {
 				t.Fatalf("%q: no fault: %v", text, err)
@@ -50,7 +57,9 @@ func FuzzTemplate(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		e, err := ParseTemplate(text, Scope{Mapped: true})
+		var e *Template
+		var err error
+		peakmem.Check(t, parseBudget(len(text)), func() { e, err = ParseTemplate(text, Scope{Mapped: true}) })
 		if err != nil {
 			if !IsFault(err) {
 				t.Fatalf("%q: no fault: %v", text, err)
@@ -60,6 +69,9 @@ func FuzzTemplate(f *testing.F) {
 		try(t, string(text), e.Eval)
 	})
 }
+
+// parseBudget returns the memory for parsing a text. A node reserves as much for each byte of a definition.
+func parseBudget(size int) int64 { return 32<<20 + 256*int64(size) }
 
 func try(t *testing.T, text string, eval func(context.Context, *Values) ([]byte, error)) {
 	start := time.Now()
@@ -153,7 +165,8 @@ func FuzzValue(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var b bytes.Buffer
-		err := write(&b, opened(value(text)), 0)
+		var err error
+		peakmem.Check(t, parseBudget(len(text)), func() { b.Reset(); err = write(&b, opened(value(text)), 0) })
 		if !json.Valid(text) {
 			return
 		}

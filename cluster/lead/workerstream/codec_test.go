@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/windrow-dev/windrow/internal/peakmem"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
 )
@@ -200,6 +201,12 @@ func FuzzDecode(f *testing.F) {
 	f.Add(encodeEnd(1, []queue.Fence{{Index: 5}}))
 	f.Add(encodeAnswer(1, workerproto.ReportReply{Refused: []queue.Fence{{Index: 5}}}))
 	f.Fuzz(func(t *testing.T, frame []byte) {
+		peakmem.Check(t, 1<<20+queue.DecodedSize*int64(len(frame)), func() { // a tenant can control a worker
+			_, _, _ = decodeHello(frame)
+			_, _, _ = decodeBeat(frame)
+			_, _, _ = decodeReport(frame)
+			_, _, _ = decodeEnd(frame)
+		})
 		stable(t, frame, func(frame []byte) (*workerproto.Hello, error) { h, _, err := decodeHello(frame); return h, err }, encodeHello)
 		stable(t, frame, decodeAttached, encodeAttached)
 		stable(t, frame, decodePush, func(p workerproto.Push) []byte { return encodePush(&p, skills{cpuTimeout: true, origin: true}) })

@@ -37,7 +37,12 @@ func Requests(task string) []Request {
 	steps("labels of many maps", `"labels":{`+labels+`}`, `{"map":{"over":[1],"do":`+call+`}}`)
 	steps("callbacks of many steps", `"link":[`+repeat(call, 1000)+`]`, call)
 	all = append(all, Request{"labels of many calls", "POST", "/v1/canvas", json, `{"labels":{` + labels + `},"group":[` + repeat(call, 20_000) + `]}`})
-	return all
+	define("types that double", json, `{"tasks":{"a":{"when":"size([1]`+strings.Repeat(".map(x,{x:x})", 30)+`) > 'a'","wait":{"for":0}}}}`)
+	empty := `{"group":[` + repeat("{}", 250_000) + `]}`
+	return append(all, Request{"empty calls", "POST", "/v1/canvas", json, empty},
+		Request{"empty callbacks", "POST", "/v1/tasks", json, `{"task":"` + task + `","link":[` + empty + `]}`},
+		Request{"empty calls of a schedule", "PUT", "/v1/schedules/hostile", json, `{"every":"1h","canvas":` + empty + `}`},
+		Request{"empty routes", "PUT", "/v1/routes", json, `{"routes":[` + repeat("{}", 330_000) + `]}`})
 }
 
 // repeat returns n copies of a text, separated by commas.
