@@ -221,8 +221,8 @@ func TestAnswer_tellsTokensFromPeople(t *testing.T) {
 	t.Parallel()
 	grants := auth.Admin().Grants
 	b := start(t, func(c *api.Config) {
-		c.Auth = senders{"": auth.Admin(), "ann": {ID: "1", Name: "ann", Person: true, Grants: grants},
-			"token ann": {ID: "2", Name: "ann", Grants: grants}, "token ci": {ID: "3", Name: "ci", Grants: grants}}
+		c.Auth = senders{"": {Name: "setup", Grants: grants}, "ann": {Name: "ann", Person: true, Grants: grants}, // without ids, which the cluster would not know
+			"token ann": {Name: "ann", Grants: grants}, "token ci": {Name: "ci", Grants: grants}}
 	})
 	b.do("PUT", "/v1/workflows/a", `{"tasks":{"ok":{"approve":{"subject":"Go?","assignees":["ann","token:ci"]}}}}`).ok(201, nil)
 	send := func(sender string) *answer {

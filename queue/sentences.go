@@ -129,6 +129,7 @@ var Sentences = []Sentence{
 	{"token_creator_revoked", "", "the token of this request was revoked, so it cannot create another one"},
 	{"token_exists", "", "this token is already in use: create another random one"},
 	{"token_name_taken", "name", "there is already a token with the name %q: choose another name, or revoke that token first"},
+	{"token_revoked", "", "the token of this request was revoked meanwhile: use another token"},
 	{"too_many_assets", "limit", "too many assets: the limit is %d"},
 	{"too_many_clears", "run limit", "a node of run %s was cleared %d times, which is the limit: start the run again with the same parameters"},
 	{"too_many_idempotency_keys", "limit", "too many idempotency keys (limit %d): for retries send Idempotency-Key-TTL: 5m, or submit calls in one batch"},

@@ -59,6 +59,20 @@ func (req *Request) authorize() error {
 	return nil
 }
 
+// senderFor returns what the cluster must know about the client of an authorized request.
+func senderFor(req *Request) submit.Sender {
+	s := submit.Sender{Namespace: req.Namespace}
+	if a := req.Access; a != nil {
+		s.Token, s.NoBuiltin = a.ID, !a.With(auth.Configure).Sees(req.Namespace)
+	}
+	if s.Token == auth.AdminID {
+		if sent, ok := auth.Sent(req.TokenCheck().credentials); ok {
+			s.Digest = sent.ID()
+		}
+	}
+	return s
+}
+
 // senderOf names the sender of a request in an error.
 func senderOf(a *auth.Access) string {
 	if a.Person {

@@ -254,7 +254,6 @@ func (req *Request) Upload(limit int64, types ...string) (io.ReadCloser, error) 
 	}
 	req.releases = append(req.releases, r.close)
 	req.startTime(req.service.Timeouts.Upload)
-	req.uploaded = true
 	return upload{r, slot}, nil
 }
 

@@ -99,7 +99,8 @@ func (req *Request) SaveKey() {
 	if i == nil {
 		return
 	}
-	r, _, err := req.service.Backend.Propose(req.Context, &command.Submit{Namespace: req.keyNamespace(), Idem: i})
+	ctx := submit.WithSender(req.Context, submit.Sender{}) // the work may have replaced the request's token
+	r, _, err := req.service.Backend.Propose(ctx, &command.Submit{Namespace: req.keyNamespace(), Idem: i})
 	if err != nil || r.Code != command.OK {
 		req.service.Log.Warn("failed to save an idempotency key", "route", i.Route, "code", string(r.Code), "err", err)
 	}

@@ -41,7 +41,6 @@ type Request struct {
 	path     path
 	releases []func()
 	decoded  Body            // what Decode has read
-	uploaded bool            // the body came by Upload, which does not call Start
 	fresh    bool            // Start has waited for the newest state
 	running  context.Context // done when the server stops; carries the trace of the request
 	span     *tracing.Span   // nil if the request is not traced
@@ -86,6 +85,10 @@ func (req *Request) fill() (err error) {
 	}
 	if err := req.authorize(); err != nil { // before anything is looked up
 		return err
+	}
+	if e.has(Writes) && !e.has(Open) {
+		req.running = submit.WithSender(req.running, senderFor(req))
+		req.Context = req.running
 	}
 	if err := req.object(); err != nil {
 		return err
@@ -247,9 +250,6 @@ func (req *Request) CatchUp(index uint64) bool {
 // Propose proposes one command. It returns an error if the state machine
 // refuses it.
 func (req *Request) Propose(cmd command.Command) (command.Result, uint64, error) {
-	if req.uploaded && isRevoked(req) {
-		return command.Result{}, 0, Unauthorized()
-	}
 	r, index, err := req.service.Backend.Propose(req.Context, cmd)
 	if err != nil {
 		return r, 0, err

@@ -111,9 +111,10 @@ func (r *Replicator) Ensure(ctx context.Context, digest string) error {
 		return nil
 	}
 	held := make(chan error, len(others))
-	late, done := context.WithCancel(r.ctx)
+	late, done := context.WithCancel(context.WithoutCancel(ctx)) // Peers can read its values
 	started := r.start(func() {
 		defer done()
+		defer context.AfterFunc(r.ctx, done)()
 		var pushes sync.WaitGroup
 		for _, peer := range others {
 			pushes.Go(func() { held <- r.push(late, peer, info) })

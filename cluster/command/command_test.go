@@ -116,6 +116,9 @@ func fill(t *rapid.T, v reflect.Value) {
 			v.Set(reflect.New(v.Type().Elem()))
 			fill(t, v.Elem())
 		}
+	case reflect.Interface: // a command inside another
+		v.Set(reflect.ValueOf(&RevokeToken{}))
+		fill(t, v.Elem().Elem())
 	case reflect.Slice:
 		n := rapid.IntRange(0, 3).Draw(t, "len")
 		v.Set(reflect.MakeSlice(v.Type(), n, n))
@@ -305,7 +308,8 @@ func FuzzDecodeResult(f *testing.F) {
 
 func TestDecode_refusesInvalidCommands(t *testing.T) {
 	for name, raw := range map[string][]byte{
-		"empty": {}, "unknown verb": {0, 200}, "shard only": {0}, "cut short": Encode(0, &Revoke{Namespace: "n"})[:5],
+		"nested twice": Encode(0, &Authorized{Command: blankAuthorized()}),
+		"empty":        {}, "unknown verb": {0, 200}, "shard only": {0}, "cut short": Encode(0, &Revoke{Namespace: "n"})[:5],
 	} {
 		if _, err := Decode(raw); err == nil {
 			t.Errorf("%s was accepted", name)

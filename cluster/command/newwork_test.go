@@ -21,6 +21,7 @@ func TestIsNewWork_dependsOnCommand(t *testing.T) {
 		"a backfill":     {&PutDocument{Kind: KindBackfill}, true},
 		"its pause":      {&PutDocument{Kind: KindBackfill, IfVersion: 1}, false},
 		"a result":       {&Complete{}, false},
+		"of a token":     {&Authorized{Command: &StartRun{}}, true},
 		"a cancel":       {&ControlRun{}, false},
 	} {
 		if got := IsNewWork(tc.cmd); got != tc.want {

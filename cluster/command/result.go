@@ -38,6 +38,7 @@ const (
 	CodeNamespaceStop    Code = "namespace_stopped"
 	CodeModuleStop       Code = "module_stopped"
 	CodeNotAssigned      Code = "not_assigned"
+	CodeUnauthorized     Code = "unauthorized"
 	CodeNotNumber        Code = "not_a_number"
 	// CodeIsolated reports that the command made the state machine panic. It
 	// changed nothing.

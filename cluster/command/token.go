@@ -31,3 +31,31 @@ type RevokeToken struct{ ID string }
 
 func (c *RevokeToken) write(w *Writer) { w.String(c.ID) }
 func (c *RevokeToken) read(r *Reader)  { c.ID = r.String() }
+
+// Authorized is a command that a token has sent. It is refused if the token was revoked or replaced
+// after the API had accepted the request.
+type Authorized struct {
+	Token string // its id
+	// Digest is the start of the token's digest, if the id does not identify it. That is so for
+	// the administrator's token.
+	Digest  string
+	Command Command // of another type
+}
+
+func (c *Authorized) write(w *Writer) {
+	w.String(c.Token)
+	w.String(c.Digest)
+	w.Byte(byte(verbOf(c.Command)))
+	c.Command.write(w)
+}
+
+func (c *Authorized) read(r *Reader) {
+	c.Token, c.Digest = r.String(), r.String()
+	v := verb(r.Byte())
+	if v == 0 || int(v) >= len(verbs) || v == verbOf(c) {
+		r.Fail()
+		return
+	}
+	c.Command = verbs[v].blank()
+	c.Command.read(r)
+}

@@ -62,7 +62,10 @@ var verbs = [...]struct {
 	37: {blank[AppendAudit], false, FirstVersion}, // the log has a limited size
 	38: {blank[Reencrypt], false, FirstVersion},   // the documents stay as large as they are
 	39: {blank[RevokeToken], false, FirstVersion},
+	40: {blankAuthorized, false, FirstVersion}, // its command decides
 }
+
+func blankAuthorized() Command { return &Authorized{Command: &Continue{}} }
 
 func blank[T any, C interface {
 	*T
@@ -97,7 +100,13 @@ const FirstVersion = 3
 // Since returns the first machine version that supports a command. During an upgrade, an older
 // server would stop at an unknown command, and apply one with an unknown field differently. So a
 // new field needs a case here.
-func Since(c Command) uint32 { return verbs[verbOf(c)].since }
+func Since(c Command) uint32 {
+	since := verbs[verbOf(c)].since
+	if a, ok := c.(*Authorized); ok {
+		return max(since, Since(a.Command))
+	}
+	return since
+}
 
 // controls lists the kinds of documents with which users control existing work.
 // They can be changed even if the disk is nearly full: pausing a queue may
@@ -107,6 +116,8 @@ var controls = map[string]bool{KindQueue: true, KindPool: true, KindWorker: true
 // IsNewWork reports whether a command brings new work or new data.
 func IsNewWork(c Command) bool {
 	switch c := c.(type) {
+	case *Authorized:
+		return IsNewWork(c.Command)
 	case *Submit: // an empty one only stores an idempotency key, for a request that may end work
 		return len(c.Calls.List)+len(c.Runs) > 0
 	case *PutDocument:

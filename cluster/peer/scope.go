@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -16,6 +17,8 @@ import (
 type Scope struct {
 	Node       string
 	Namespaces []string
+	// From is the address from which the worker has connected. It is zero in a node's own scope.
+	From netip.Addr
 }
 
 // parseScope returns the scope in the role of a worker, or nil. It refuses what it does not
@@ -45,10 +48,15 @@ func scopeOf(cert *x509.Certificate) *Scope {
 
 // callerScope returns the scope of the node at the other end of a connection.
 func callerScope(conn net.Conn) *Scope {
-	if secure, ok := conn.(*tls.Conn); ok {
-		return scopeOf(secure.ConnectionState().PeerCertificates[0])
+	secure, ok := conn.(*tls.Conn)
+	if !ok {
+		return nil
 	}
-	return nil
+	s := scopeOf(secure.ConnectionState().PeerCertificates[0])
+	if from, err := netip.ParseAddrPort(conn.RemoteAddr().String()); s != nil && err == nil {
+		s.From = from.Addr()
+	}
+	return s
 }
 
 // Scope returns the scope in this node's certificate.

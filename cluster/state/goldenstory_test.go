@@ -33,7 +33,12 @@ func (w *goldenWriter) tellStory() {
 func (w *goldenWriter) tokens() {
 	w.do(tokenDocument("1", command.TokenAttributes{Name: "ann", Namespaces: []string{storySpace}, SignIn: true}),
 		tokenDocument("2", command.TokenAttributes{Name: "ci", Namespaces: []string{storySpace}, Creator: "1", CreatorPerson: "ann"}))
+	admin := tokenDocument("admin", command.TokenAttributes{})
+	admin.Digest = "aa11"
+	w.do(admin)
+	w.do(&command.Authorized{Token: "admin", Digest: "aa", Command: &command.Continue{}})
 	w.do(&command.RevokeToken{ID: "1"})
+	w.attempt(&command.Authorized{Token: "2", Command: &command.RevokeToken{ID: "admin"}})
 	w.attempt(&command.RevokeToken{ID: "2"})
 }
 
@@ -97,6 +102,9 @@ func (w *goldenWriter) documents() {
 		w.do(d)
 		w.do(&command.DeleteDocument{Kind: kind, Namespace: storySpace, Name: "short"})
 	}
+	w.do(&command.PutDocument{Kind: command.KindWebhook, Namespace: storySpace, Name: "pinged", Body: []byte("{}")},
+		&command.PingWebhook{Namespace: storySpace, Name: "pinged", Idem: w.idem("ping")},
+		&command.DeleteDocument{Kind: command.KindWebhook, Namespace: storySpace, Name: "pinged"})
 	secret := command.Reencrypted{Kind: command.KindSecret, Namespace: storySpace, Name: "key", Version: 1, Body: []byte(`{"sealed":"2"}`)}
 	w.do(&command.PutDocument{Kind: secret.Kind, Namespace: secret.Namespace, Name: secret.Name, Body: []byte(`{"sealed":"1"}`)},
 		&command.Reencrypt{Documents: []command.Reencrypted{secret}})

@@ -265,6 +265,11 @@ func (m *Machine) runBacklog(skip *Isolation) {
 //nolint:funlen // one case for each command
 func (m *Machine) do(c command.Command) command.Result {
 	switch c := c.(type) {
+	case *command.Authorized:
+		if refused := token.Check(m.catalog, c); refused != nil {
+			return *refused
+		}
+		return m.do(c.Command)
 	case *command.Submit:
 		return m.submit(c)
 	case *command.Stage:

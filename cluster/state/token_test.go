@@ -15,8 +15,11 @@ func tokenDocument(id string, t command.TokenAttributes) *command.PutDocument {
 
 func (g *generator) tokenCommand() command.Command {
 	id := g.pick("token", "1", "2", "3")
-	if g.pick("revoke", "no", "no", "yes") == "yes" {
+	switch g.pick("revoke", "no", "no", "yes", "by a token") {
+	case "yes":
 		return &command.RevokeToken{ID: id}
+	case "by a token":
+		return &command.Authorized{Token: g.pick("sender", "1", "2"), Command: &command.RevokeToken{ID: id}}
 	}
 	return tokenDocument(id, command.TokenAttributes{Name: id, Namespaces: []string{g.namespace()}, Creator: g.pick("creator", "", "1", "2")})
 }
@@ -45,6 +48,29 @@ func TestRevokeToken_endsWhatItCreated(t *testing.T) {
 	r.do(&command.RevokeToken{ID: "again"})
 	left("[bob other]")
 	r.answers(tokenDocument("late", command.TokenAttributes{Name: "late", Creator: "ci"}), command.CodeConflict)
+}
+
+func TestAuthorized_needsItsTokenWhenItIsApplied(t *testing.T) {
+	r := newRig(t)
+	admin := tokenDocument("admin", command.TokenAttributes{})
+	admin.Digest = "aa11"
+	r.do(admin)
+	r.do(tokenDocument("1", command.TokenAttributes{Name: "ci"}))
+	send := func(id, digest, variable string, want command.Code) {
+		t.Helper()
+		r.answers(&command.Authorized{Token: id, Digest: digest,
+			Command: &command.PutDocument{Kind: command.KindVariable, Namespace: "team", Name: variable, Body: []byte("1")}}, want)
+		if _, stored := r.m.Variable("team", variable); stored != (want == command.OK) {
+			t.Errorf("variable %s is stored: %t", variable, stored)
+		}
+	}
+	send("1", "", "a", command.OK)
+	send("admin", "aa", "b", command.OK)
+	r.do(&command.RevokeToken{ID: "1"})
+	admin.Digest = "bb22"
+	r.do(admin)
+	send("1", "", "c", command.CodeUnauthorized)
+	send("admin", "aa", "d", command.CodeUnauthorized)
 }
 
 func TestTokens_areLimitedByNamespace(t *testing.T) {

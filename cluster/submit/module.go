@@ -117,6 +117,7 @@ func (s *Submitter) manifestWorkflow(ctx context.Context, in scope, x *wire.Modu
 	if err := wire.DecodeWorkflow(x.Definition, &d); err != nil {
 		return nil, err
 	}
+	checked := s.newestVersion(command.KindWorkflow, in.namespace, x.Name)
 	if old, ok := s.cluster.Document(command.KindWorkflow, in.namespace, x.Name, 0); ok {
 		doc, err := ReadWorkflow(&old)
 		if err != nil {
@@ -134,7 +135,7 @@ func (s *Submitter) manifestWorkflow(ctx context.Context, in scope, x *wire.Modu
 	}
 	w, err := s.workflow(ctx, in, x.Name, text, &d)
 	if err == nil {
-		w.Doc.Module = module
+		w.Doc.Module, w.ifVersion = module, checked
 	}
 	return w, err
 }
@@ -147,6 +148,7 @@ func (s *Submitter) manifestSchedule(ctx context.Context, in scope, x *wire.Modu
 		return nil, fieldError("name", "used by the schedule of a workflow of the module: rename one of them")
 	}
 	module := in.upload.Info.Name
+	checked := s.newestVersion(command.KindSchedule, in.namespace, x.Name)
 	if _, exists := s.cluster.Schedule(workflow.ScheduleName{Namespace: in.namespace, Name: x.Name}); exists && !contains(in.upload.old.Schedules, x.Name) {
 		return nil, Refuse(wire.CodeNameTaken,
 			"schedule %q already exists and does not belong to module %s: delete it, or rename the module's schedule", x.Name, module)
@@ -156,7 +158,11 @@ func (s *Submitter) manifestSchedule(ctx context.Context, in scope, x *wire.Modu
 		return nil, err
 	}
 	qualifyDefinition(&d, module+".")
-	return s.schedule(ctx, in, x.Name, &d)
+	p, err := s.schedule(ctx, in, x.Name, &d)
+	if err == nil {
+		p.ifVersion = checked
+	}
+	return p, err
 }
 
 func contains(list []wire.ModuleWorkflow, name string) bool {

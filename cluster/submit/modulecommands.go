@@ -44,7 +44,7 @@ func (m *Module) command() (upload *command.PutModule, stages []*command.Stage, 
 	graphs := 0 // bytes of the graphs in the command
 	for _, w := range m.workflows {
 		size := w.graph.parts.size
-		put, stage, err := w.put(0, graphs+size <= command.MaxCommand)
+		put, stage, err := w.put(w.ifVersion, graphs+size <= command.MaxCommand)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -158,12 +158,13 @@ func (m *Module) dropped() (list []command.DeleteDocument) {
 	return list
 }
 
-// Outdated reports whether the module or one of its schedules has changed since the upload was
-// checked. If so, a conflict may be gone after checking it again.
+// Outdated reports whether the module, or one of its workflows and schedules, has changed since the
+// upload was checked. If so, a conflict may be gone after checking it again.
 func (m *Module) Outdated() bool {
-	d, _ := m.submitter.cluster.Document(command.KindModule, m.namespace, m.Info.Name, 0)
-	return d.Version != m.old.Version || slices.ContainsFunc(m.schedules, func(p *Schedule) bool {
-		v, _ := m.storedSchedule(p.Name)
-		return v.LastTick != p.lastTick
-	})
+	s := m.submitter
+	d, _ := s.cluster.Document(command.KindModule, m.namespace, m.Info.Name, 0)
+	return d.Version != m.old.Version || slices.ContainsFunc(m.schedules, func(p *Schedule) bool { return p.outdated(s) }) ||
+		slices.ContainsFunc(m.workflows, func(w *Workflow) bool {
+			return w.ifVersion != s.newestVersion(command.KindWorkflow, m.namespace, w.Name)
+		})
 }

@@ -146,3 +146,36 @@ func TestModule_refusesWrongManifests(t *testing.T) {
 		}
 	}
 }
+
+// Two uploads are checked before either is applied.
+func TestModule_cannotTakeANameThatWasFreeWhenItWasChecked(t *testing.T) {
+	workflows := map[string]string{"x": `{"tasks":{"a":{"task":".main"}}}`}
+	scheduled := map[string]string{"x": `{"schedule":"@daily","tasks":{"a":{"task":".main"}}}`}
+	schedules := map[string]string{"x": `{"every":"1m","task":".main"}`}
+	for name, x := range map[string]struct{ early, late *wire.Module }{
+		"workflow":               {moduleWith("sha256:1", workflows, nil), moduleWith("sha256:2", workflows, nil)},
+		"schedule":               {moduleWith("sha256:1", nil, schedules), moduleWith("sha256:2", nil, schedules)},
+		"schedule of a workflow": {moduleWith("sha256:1", nil, schedules), moduleWith("sha256:2", scheduled, nil)},
+	} {
+		c, s := newTestCluster(t)
+		x.late.Name = "late"
+		late, err := s.Module(t.Context(), "default", x.late)
+		if err == nil {
+			_, err = upload(t, c, s, x.early)
+		}
+		if err != nil {
+			t.Fatal(name, err)
+		}
+		for cmd, err := range late.Commands() {
+			if err != nil {
+				t.Fatal(name, err)
+			}
+			if r, err := c.apply(cmd); err != nil || r.Code != command.CodeConflict || !late.Outdated() {
+				t.Errorf("%s: %+v, %v; outdated: %t", name, r, err, late.Outdated())
+			}
+		}
+		if _, err := s.Module(t.Context(), "default", x.late); err == nil || ErrorOf(err).Code != wire.CodeNameTaken {
+			t.Errorf("%s, checked again: %v", name, err)
+		}
+	}
+}

@@ -28,6 +28,8 @@ type Schedule struct {
 	clock *clock
 	// lastTick is the last tick that Command was built for.
 	lastTick int64
+	// ifVersion is the version of the stored schedule whose owner was checked, 0 if any can be replaced.
+	ifVersion uint32
 }
 
 // clock computes the ticks of a schedule.
@@ -60,6 +62,7 @@ func (s *Submitter) workflowSchedule(ctx context.Context, in scope, name string,
 	if err != nil {
 		return nil, wire.InField("schedule", err)
 	}
+	p.ifVersion = s.newestVersion(command.KindSchedule, in.namespace, name)
 	if v, ok := s.cluster.Schedule(workflow.ScheduleName{Namespace: in.namespace, Name: name}); ok && !BelongsToWorkflow(&v) {
 		return nil, Refuse(wire.CodeNameTaken, "schedule %q already exists and runs something else: delete it, or leave out schedule", name)
 	}
@@ -161,8 +164,23 @@ func (p *Schedule) Command(lastTick int64) *command.PutDocument {
 	sum.Write(p.template)
 	sum.Write(p.nextTick)
 	return &command.PutDocument{Kind: command.KindSchedule, Namespace: p.namespace,
-		Name: p.Name, Body: p.Body, Digest: "sha256:" + hex.EncodeToString(sum.Sum(nil)),
+		Name: p.Name, IfVersion: p.ifVersion, Body: p.Body, Digest: "sha256:" + hex.EncodeToString(sum.Sum(nil)),
 		Attributes: command.Attributes{Paused: p.startPaused, Overlap: p.overlap, RunTemplate: p.template, NextTickRun: p.nextTick, Next: p.Next(lastTick)}}
+}
+
+// outdated reports whether the stored schedule has changed, or had a tick, since Command.
+func (p *Schedule) outdated(s *Submitter) bool {
+	v, _ := s.cluster.Schedule(workflow.ScheduleName{Namespace: p.namespace, Name: p.Name})
+	return v.LastTick != p.lastTick || p.ifVersion != s.newestVersion(command.KindSchedule, p.namespace, p.Name)
+}
+
+// newestVersion returns the IfVersion of a command that depends on a check of a document. Call it
+// before the check.
+func (s *Submitter) newestVersion(kind, namespace, name string) uint32 {
+	if d, ok := s.cluster.Document(kind, namespace, name, 0); ok {
+		return d.Version
+	}
+	return command.NoVersion
 }
 
 // RuleOf reads the rule of a stored schedule. It returns false if the schedule has no clock.

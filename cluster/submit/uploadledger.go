@@ -7,7 +7,7 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// uploadLedger lists the blobs that were uploaded through this node and do not count towards
+// uploadLedger lists the blobs that this server has stored and that do not count towards
 // their namespace's quota yet, because nothing refers to them or their size is not replicated.
 // Without it, a namespace could fill the disk with blobs that it never uses.
 type uploadLedger struct {

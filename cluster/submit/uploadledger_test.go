@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -49,5 +50,19 @@ func TestUploadLedger(t *testing.T) {
 	l.add("other", "a", large, now, is)
 	if len(l.of) != 1 {
 		t.Errorf("%d namespaces are known", len(l.of))
+	}
+}
+
+func TestWorkerUploads_areLimitedWhileNothingUsesThem(t *testing.T) {
+	_, s := newTestCluster(t)
+	w := s.UploadQuota.OfWorker("w1", []string{"sales"})
+	if w.Add("sha256:1", 127<<30); w.Admit() != nil {
+		t.Error("refused below the quota")
+	}
+	if w.Add("sha256:2", 1<<30); w.Admit() == nil {
+		t.Error("accepted above the quota")
+	}
+	if err := errors.Join(s.UploadQuota.OfWorker("w2", []string{"sales"}).Admit(), s.UploadQuota.CheckUpload("w1")); err != nil {
+		t.Errorf("others: %v", err)
 	}
 }

@@ -28,6 +28,8 @@ type Workflow struct {
 
 	graph   *Run
 	options command.WorkflowOptions
+	// ifVersion is the version of the stored workflow whose owner an upload has checked.
+	ifVersion uint32
 }
 
 // DefinitionSize is the memory that a byte of a definition can need while it is checked, in bytes.
@@ -244,8 +246,7 @@ func (w *Workflow) storedSchedule() (workflow.ScheduleView, bool) {
 // Outdated reports whether the schedule had a tick since the commands were built. If so, a
 // conflict may be gone after checking the definition again.
 func (w *Workflow) Outdated() bool {
-	v, _ := w.storedSchedule()
-	return w.Schedule != nil && v.LastTick != w.Schedule.lastTick
+	return w.Schedule != nil && w.Schedule.outdated(w.graph.submitter)
 }
 
 // put returns the command for the version. If the graph does not fit it, or inline is false,

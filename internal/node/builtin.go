@@ -10,6 +10,7 @@ import (
 	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/builtin"
 )
@@ -31,6 +32,7 @@ func (n *Node) installBuiltin(ctx context.Context, task string) (known bool, err
 }
 
 func (n *Node) putBuiltin(ctx context.Context, driver string, revision uint32) error {
+	ctx = submit.WithSender(ctx, submit.Sender{}) // they belong to no tenant
 	archive, err := builtin.Archive(driver)
 	if err != nil {
 		return err

@@ -51,7 +51,7 @@ func (n *Node) openLeader(context.Context) error {
 func (n *Node) runLeader(ctx context.Context) error {
 	n.net.Serve(peer.ToWorkers, workerstream.Kind)
 	n.net.Handle(workerstream.Kind, func(ctx context.Context, s peer.Stream) {
-		if err := workerstream.Serve(ctx, s, scopedLeader{n.leader, peer.ScopeFrom(ctx)}); err != nil {
+		if err := workerstream.Serve(ctx, s, n.scopes.Limit(n.leader, peer.ScopeFrom(ctx))); err != nil {
 			n.log.Debug("worker stream ended", "worker", s.Peer(), "err", err)
 		}
 	})
@@ -193,18 +193,4 @@ func (r leaderConnector) Connect(ctx context.Context, h *workerproto.Hello) (wor
 		return r.n.net.Dial(ctx, l.Addr, workerstream.Kind)
 	}}
 	return c.Connect(ctx, h)
-}
-
-// scopedLeader connects a worker only as its certificate allows.
-type scopedLeader struct {
-	leader workerproto.Connector
-	scope  *peer.Scope
-}
-
-// Connect implements workerproto.Connector.
-func (l scopedLeader) Connect(ctx context.Context, h *workerproto.Hello) (workerproto.Conn, error) {
-	if err := l.scope.Check(h.Worker, h.Namespaces); err != nil {
-		return nil, err
-	}
-	return l.leader.Connect(ctx, h)
 }

@@ -42,6 +42,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/node/resources"
 	"github.com/windrow-dev/windrow/internal/node/server"
 	"github.com/windrow-dev/windrow/internal/node/workernode"
+	"github.com/windrow-dev/windrow/internal/node/workerscope"
 	"github.com/windrow-dev/windrow/internal/tracing"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/worker"
@@ -113,6 +114,7 @@ type Node struct {
 	cluster   *cluster.Node
 	voting    atomic.Pointer[cluster.Node] // cluster, for goroutines that run before it is set
 	submitter *submit.Submitter
+	scopes    *workerscope.Guard
 	leader    *lead.Leader
 	secrets   *secret.Store
 	calls     *hostcalls.Local
@@ -332,16 +334,17 @@ func (n *Node) openBlobs(context.Context) error {
 	if err != nil {
 		return err
 	}
-	limit := max(n.cfg.MaxModule, n.cfg.MaxValue, wire.RestorePart)
-	n.blobs = blobs.New(local, &transfer.Peers{Net: n.net, Votes: n.votes, Addrs: n.otherServers}, limit, n.log)
+	uploader := func(ctx context.Context) string { return submit.SenderOf(ctx).Namespace }
+	n.blobs = blobs.New(local, &transfer.Peers{Net: n.net, Votes: n.votes, Addrs: n.otherServers, Namespace: uploader}, n.cfg.maxBlob(), n.log)
 	n.modules = blobs.NewModules(n.blobs, n.cfg.moduleLimits())
-	n.net.Handle(transfer.Kind, func(ctx context.Context, s peer.Stream) { transfer.Serve(ctx, s, local, limit) })
 	n.net.Handle(tasklog.Kind, n.live.Serve)
-	n.net.Serve(peer.ToWorkers, transfer.Kind)
 	n.net.ServedByWorkers(tasklog.Kind, doctor.CallExamine)
 	n.onClose("blobs", func() error { n.blobs.Close(); return nil })
 	return nil
 }
+
+// maxBlob returns the size of the largest blob in bytes.
+func (c *Config) maxBlob() int64 { return max(c.MaxModule, c.MaxValue, wire.RestorePart) }
 
 // sweepBlobs regularly deletes blobs without references. A worker node deletes those that it has not
 // used for a while: the servers still have them, and running attempts have loaded theirs.

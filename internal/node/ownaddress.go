@@ -107,7 +107,7 @@ func (n *Node) lookUpOwn(listening []string) *clusterAddresses {
 			found.servers++
 		}
 		for _, w := range n.server.Workers() { // workers pass requests on to the servers
-			addrs = append(addrs, server.LabelOf(&w, server.AddrLabel), server.LabelOf(&w, server.HTTPLabel))
+			addrs = append(addrs, server.ListenersOf(&w)...)
 		}
 	}
 	for _, addr := range addrs {

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster"
+	"github.com/windrow-dev/windrow/cluster/blob/transfer"
 	"github.com/windrow-dev/windrow/cluster/journal"
+	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/cluster/replica"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/store"
@@ -17,6 +19,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/node/keys"
 	"github.com/windrow-dev/windrow/internal/node/resources"
 	"github.com/windrow-dev/windrow/internal/node/server"
+	"github.com/windrow-dev/windrow/internal/node/workerscope"
 )
 
 func (n *Node) openReplica(context.Context) (err error) {
@@ -45,6 +48,11 @@ func (n *Node) openReplica(context.Context) (err error) {
 	})
 	limits := submit.Limits{Value: n.cfg.MaxValue, Memory: n.cfg.MaxMemory, TaskTimeout: n.cfg.MaxTimeout}
 	n.submitter = submit.New(submit.Config{Cluster: n.server, Log: n.log, Builtin: n.installBuiltin, Limits: limits})
+	n.scopes = workerscope.New(n.server, n.submitter.UploadQuota, n.otherServers)
+	n.net.Serve(peer.ToWorkers, transfer.Kind) // a worker node serves no blobs, because it cannot tell who may read them
+	n.net.Handle(transfer.Kind, func(ctx context.Context, s peer.Stream) {
+		transfer.Serve(ctx, s, n.blobs.Local, n.cfg.maxBlob(), n.scopes)
+	})
 	n.journal, err = journal.Open(journal.Options{Dir: n.folder.Path("events"), Logger: n.log}, n.replica.AppliedIndex())
 	return err
 }

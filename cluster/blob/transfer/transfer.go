@@ -26,6 +26,18 @@ type Peers struct {
 	Votes func() bool
 	// Addrs returns the addresses of the other servers that do.
 	Addrs func() []string
+	// Namespace returns the namespace that uploads a blob, from the context of the upload. It may be nil.
+	Namespace func(context.Context) string
+}
+
+// Policy decides what another node may do. The context is that of its stream.
+type Policy interface {
+	// CanFetch reports whether the node may read a blob.
+	CanFetch(ctx context.Context, digest string) bool
+	// AdmitPush returns an error if the node may store no further blob.
+	AdmitPush(ctx context.Context) error
+	// Pushed records a stored blob, with the namespace that the node has named, if any.
+	Pushed(ctx context.Context, namespace string, stored blob.Info)
 }
 
 // Others implements blob.Peers.
@@ -44,11 +56,17 @@ type header struct {
 	Digest string `json:"digest"`
 	Size   int64  `json:"size"` // of the blob to push
 	Push   bool   `json:"push"`
+	// Namespace has uploaded the blob to push.
+	Namespace string `json:"namespace,omitempty"`
 }
 
 // Push implements blob.Peers.
 func (p *Peers) Push(ctx context.Context, addr, digest string, size int64, r io.Reader) error {
-	s, err := p.open(ctx, addr, header{Digest: digest, Size: size, Push: true})
+	h := header{Digest: digest, Size: size, Push: true}
+	if p.Namespace != nil {
+		h.Namespace = p.Namespace(ctx)
+	}
+	s, err := p.open(ctx, addr, h)
 	if err != nil {
 		return err
 	}
@@ -115,7 +133,7 @@ func (p *Peers) open(ctx context.Context, addr string, h header) (peer.Stream, e
 }
 
 // Serve answers a stream from another node. limit is the largest size of a pushed blob.
-func Serve(ctx context.Context, s peer.Stream, local *blob.Store, limit int64) {
+func Serve(ctx context.Context, s peer.Stream, local *blob.Store, limit int64, policy Policy) {
 	defer func() { _ = s.Close() }()
 	head, err := s.Recv()
 	if err != nil {
@@ -127,8 +145,11 @@ func Serve(ctx context.Context, s peer.Stream, local *blob.Store, limit int64) {
 		return
 	}
 	if h.Push {
-		_, err := local.Put(ctx, &reader{s: s}, h.Digest, limit)
-		_ = s.Send(refusal(err))
+		_ = s.Send(refusal(store(ctx, s, &h, local, limit, policy)))
+		return
+	}
+	if !policy.CanFetch(ctx, h.Digest) { // whether it exists or not
+		_ = s.Send([]byte("the certificate of this worker gives no access to the blob"))
 		return
 	}
 	f, _, err := local.Verified(h.Digest)
@@ -140,6 +161,17 @@ func Serve(ctx context.Context, s peer.Stream, local *blob.Store, limit int64) {
 	if s.Send(nil) == nil {
 		_ = sendAll(s, f) // the reader detects an incomplete blob by its digest
 	}
+}
+
+func store(ctx context.Context, s peer.Stream, h *header, local *blob.Store, limit int64, policy Policy) error {
+	if err := policy.AdmitPush(ctx); err != nil {
+		return err
+	}
+	info, err := local.Put(ctx, &reader{s: s}, h.Digest, limit)
+	if err == nil {
+		policy.Pushed(ctx, h.Namespace, info)
+	}
+	return err
 }
 
 func refusal(err error) []byte {

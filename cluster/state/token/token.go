@@ -5,6 +5,7 @@ package token
 import (
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -26,6 +27,14 @@ func all(e *entry.Entry, c *catalog.Catalog) []*command.Document {
 	list := c.List(command.KindToken, queue.DefaultNamespace, "", math.MaxInt)
 	e.Charge(len(list))
 	return list
+}
+
+// Check refuses the command of a token that was revoked or replaced.
+func Check(c *catalog.Catalog, a *command.Authorized) *command.Result {
+	if d := find(c, a.Token); d == nil || !strings.HasPrefix(d.Digest, a.Digest) {
+		return command.Refuse(command.CodeUnauthorized, "token_revoked")
+	}
+	return nil
 }
 
 // Admit refuses a new token if it exists, if its creator was revoked, or if it exceeds a limit.

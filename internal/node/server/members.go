@@ -1,8 +1,10 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"net"
 	"strings"
 	"time"
 
@@ -81,6 +83,20 @@ const AddrLabel = "windrow/raft-addr="
 
 // HTTPLabel is the label with the HTTP address of a worker node.
 const HTTPLabel = "windrow/http-addr="
+
+// FromLabel is the label with the IP address from which a worker has connected. The leader sets it
+// if the worker's certificate is limited, because its other labels cannot be trusted then.
+const FromLabel = "windrow/from="
+
+// ListenersOf returns the addresses on which the node of a worker listens.
+func ListenersOf(w *queue.WorkerView) (addrs []string) {
+	for _, name := range [...]string{AddrLabel, HTTPLabel} {
+		if host, port, err := net.SplitHostPort(LabelOf(w, name)); err == nil {
+			addrs = append(addrs, net.JoinHostPort(cmp.Or(LabelOf(w, FromLabel), host), port))
+		}
+	}
+	return addrs
+}
 
 // AddrOf returns the address of a worker's node, empty if it is unknown.
 func (s *Server) AddrOf(worker string) string {

@@ -11,6 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/peer"
+	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/tracing"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -20,7 +21,7 @@ import (
 const Shard = 0
 
 // Propose implements endpoint.Proposer. It refuses new work while this node's disk is low.
-// The leader checks its own disk.
+// The leader checks its own disk. The state machine checks the token of the request in ctx.
 func (s *Server) Propose(ctx context.Context, c command.Command) (command.Result, uint64, error) {
 	if r := s.checkDiskSpace(c); r.Code != command.OK {
 		return r, s.AppliedIndex(), nil
@@ -29,7 +30,11 @@ func (s *Server) Propose(ctx context.Context, c command.Command) (command.Result
 		return r, s.AppliedIndex(), nil
 	}
 	ctx, span := tracing.Start(ctx, tracing.Internal, "write to log")
-	r, index, err := s.cluster.Propose(ctx, command.Encode(Shard, c))
+	sent := c
+	if by := submit.SenderOf(ctx); by.Token != "" {
+		sent = &command.Authorized{Token: by.Token, Digest: by.Digest, Command: c}
+	}
+	r, index, err := s.cluster.Propose(ctx, command.Encode(Shard, sent))
 	if span != nil {
 		span.Set(tracing.String(tracing.Command, strings.TrimPrefix(fmt.Sprintf("%T", c), "*command.")), tracing.Int(tracing.LogIndex, index))
 		span.EndWith(err)
