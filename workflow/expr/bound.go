@@ -15,6 +15,7 @@ import (
 	"errors"
 	"math"
 	"regexp"
+	"regexp/syntax"
 	"strings"
 )
 
@@ -27,6 +28,10 @@ const (
 	// the input of a task.
 	MaxResult = 64 << 20
 
+	// maxSize is the limit in bytes for the memory of a parsed expression or template.
+	maxSize = 32 << 20
+	// nodeSize is the memory for a node of the syntax tree, with its part of the program.
+	nodeSize = 500
 	// maxCost is the limit for the work of an evaluation in CEL's cost units.
 	// It allows about a million steps, which take less than a second.
 	maxCost = 2_000_000
@@ -203,6 +208,28 @@ func instructions(pattern string) (int, error) {
 		err = errPattern
 	}
 	return n, err
+}
+
+// patternSize returns an upper bound for the bytes of a valid pattern once it is compiled. An
+// instruction can have thousands of characters, such as that for \pL.
+func patternSize(pattern string) (size int) {
+	tree, err := syntax.Parse(pattern, syntax.Perl)
+	if err != nil {
+		return 0
+	}
+	program, err := syntax.Compile(tree.Simplify())
+	if err != nil {
+		return 0
+	}
+	for i := range program.Inst {
+		size += 128 + 8*len(program.Inst[i].Rune)
+	}
+	return size
+}
+
+// tooLarge returns the error for an expression or a template above maxSize.
+func tooLarge(field string) *Fault {
+	return &Fault{Field: field, Reason: "has too many or too large expressions: shorten them and their patterns, or compute the value in a task"}
 }
 
 var errPattern = errors.New("it is too large")

@@ -2,6 +2,7 @@ package expr
 
 import (
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -88,6 +89,29 @@ func TestEval_endsExpensiveExpressions(t *testing.T) {
 		t.Logf("%6d ms  %.90s: %.30s %v", took.Milliseconds(), text, got, err)
 		if err != nil && !IsFault(err) || took > time.Minute {
 			t.Errorf("%.90s: after %s: %v", text, took, err)
+		}
+	}
+}
+
+// Caches and the limit of a template rely on Size.
+func TestSize_coversTheMemoryOfAnExpression(t *testing.T) {
+	for _, item := range []string{`1`, `[]+[]`, `[].all(x,x)`, `''.matches(r'^\pL{9}$')`} {
+		text := "[" + repeated(item, 2000/len(item)) + "]"
+		var before, after runtime.MemStats
+		if _, err := ParseExpr(item, Scope{}); err != nil { // it creates what all expressions share
+			t.Fatal(err)
+		}
+		runtime.GC()
+		runtime.ReadMemStats(&before)
+		e, err := ParseExpr(text, Scope{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		runtime.GC()
+		runtime.GC() // empties the pools
+		runtime.ReadMemStats(&after)
+		if used := int(after.HeapAlloc) - int(before.HeapAlloc); used > e.Size() {
+			t.Errorf("%s: it uses %d bytes, and its size is %d", item, used, e.Size())
 		}
 	}
 }

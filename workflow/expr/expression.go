@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/cost"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
@@ -25,7 +26,11 @@ type Expr struct {
 	vars    map[string]bool
 	whole   string   // the node whose result it is a part of
 	path    []string // the path to that part; empty for the whole result
+	size    int
 }
+
+// Size returns an estimate of the memory that e uses, in bytes.
+func (e *Expr) Size() int { return e.size }
 
 // ParseExpr parses a bare expression, as in the field choose.
 func ParseExpr(text string, s Scope) (*Expr, error) { return parse(text, s, place{}) }
@@ -70,11 +75,15 @@ func parse(text string, s Scope, at place) (*Expr, error) {
 		l := tree.SourceInfo().GetStartLocation(fault.id)
 		return nil, at.fault(s.Field, l.Line(), max(l.Column(), 0), fault.reason)
 	}
+	size := len(s.Field) + len(text) + nodeSize*int(ast.MaxID(tree)) + found.patterns
+	if size > maxSize {
+		return nil, tooLarge(s.Field)
+	}
 	program, err := env.Program(checked, limits()...)
 	if err != nil {
 		return nil, &Fault{Field: s.Field, Reason: clip(err.Error())}
 	}
-	e := &Expr{field: s.Field, at: at, ast: checked, program: program, nodes: found.nodes, vars: found.vars}
+	e := &Expr{field: s.Field, at: at, ast: checked, program: program, nodes: found.nodes, vars: found.vars, size: size}
 	e.whole, e.path = partOf(tree.Expr())
 	return e, nil
 }

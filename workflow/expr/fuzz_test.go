@@ -34,6 +34,7 @@ func FuzzExpr(f *testing.F) {
 	for _, step := range []string{".map(x, {x: x})", ".map(x, {x: {x: x}})", ".transformList(i, x, {x: x})"} { // each doubles a type
 		f.Add("size([1]" + strings.Repeat(step, 30) + ")")
 	}
+	f.Add("[" + repeated(`''.matches(r'^\pL{900}$')`, 300) + "]")
 	f.Add("optional.of(1)" + strings.Repeat(".optMap(x, {x: x})", 30))
 	f.Add("cel.bind(x, 1, " + strings.Repeat("cel.bind(x, {x: x}, ", 30) + "x" + strings.Repeat(")", 31))
 	f.Fuzz(func(t *testing.T, text string) {
@@ -56,6 +57,8 @@ func FuzzTemplate(f *testing.F) {
 		`[[],{}," "]`} {
 		f.Add([]byte(text))
 	}
+	f.Add([]byte("[" + repeated(`"${''.matches(r'^\\pL{900}$')}"`, 100) + "]"))
+	f.Add([]byte(`{"` + strings.Repeat("k", 1<<20) + `":[` + repeated(`"${1}"`, 900) + "," + repeated("0", 100_000) + "]}"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var e *Template
 		var err error
@@ -70,8 +73,8 @@ func FuzzTemplate(f *testing.F) {
 	})
 }
 
-// parseBudget returns the memory for parsing a text. A node reserves as much for each byte of a definition.
-func parseBudget(size int) int64 { return 32<<20 + 256*int64(size) }
+// parseBudget returns the memory for parsing a text.
+func parseBudget(size int) int64 { return 2*maxSize + 16*int64(size) }
 
 func try(t *testing.T, text string, eval func(context.Context, *Values) ([]byte, error)) {
 	start := time.Now()

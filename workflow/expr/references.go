@@ -16,6 +16,7 @@ import (
 type references struct {
 	scope       Scope
 	nodes, vars map[string]bool
+	patterns    int // memory of the constant patterns, in bytes
 	fault       *wrong
 }
 
@@ -159,7 +160,9 @@ func (r *references) pattern(c ast.CallExpr) {
 	if text, ok := args[0].AsLiteral().(types.String); ok {
 		if _, err := instructions(string(text)); err != nil {
 			r.refuse(args[0], "'%s' is not a valid regular expression: %s", clip(string(text)), strings.TrimPrefix(err.Error(), "error parsing regexp: "))
+			return
 		}
+		r.patterns += patternSize(string(text))
 	}
 }
 

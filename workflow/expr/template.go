@@ -17,6 +17,16 @@ type Template struct {
 	parts []part
 }
 
+// Size returns an estimate of the memory that t uses, in bytes.
+func (t *Template) Size() (size int) {
+	for _, p := range t.parts {
+		if size += len(p.json); p.then != nil {
+			size += p.then.size
+		}
+	}
+	return size
+}
+
 // part is a piece of constant JSON, followed by an expression.
 type part struct {
 	json []byte
@@ -48,6 +58,7 @@ type parser struct {
 	scope Scope
 	json  bytes.Buffer // constant JSON since the last expression
 	parts []part
+	size  int // of their expressions
 }
 
 func (p *parser) value(raw []byte, field string, depth int) error {
@@ -146,6 +157,9 @@ func (p *parser) expression(one piece, field string, text bool) error {
 	if err != nil {
 		return err
 	}
+	if p.size += e.size; p.size > maxSize {
+		return tooLarge(p.scope.Field)
+	}
 	p.parts = append(p.parts, part{json: bytes.Clone(p.json.Bytes()), then: e, text: text})
 	p.json.Reset()
 	return nil
@@ -165,9 +179,9 @@ func path(object, name string) string {
 		return object + "[" + strconv.Quote(clip(name)) + "]"
 	}
 	if object == "" {
-		return name
+		return clip(name)
 	}
-	return object + "." + name
+	return object + "." + clip(name)
 }
 
 // Constant reports whether t has no expressions.

@@ -12,11 +12,11 @@ import (
 type Programs struct {
 	mu    sync.Mutex
 	known map[string]any
-	size  int // size of their texts in bytes
+	size  int // of their texts and programs, in bytes
 }
 
-// maxText is the limit in bytes for the texts in the cache.
-const maxText = 4 << 20
+// maxPrograms is the limit in bytes for the memory of the cache.
+const maxPrograms = 128 << 20
 
 func (p *Programs) condition(text string, s expr.Scope) (*expr.Expr, error) {
 	return once(p, "condition", text, s, func() (*expr.Expr, error) { return expr.ParseCondition(text, s) })
@@ -31,7 +31,7 @@ func (p *Programs) template(text []byte, s expr.Scope) (*expr.Template, error) {
 }
 
 // once returns the cached result for a text, or parses the text.
-func once[T any](p *Programs, kind, text string, s expr.Scope, parse func() (T, error)) (T, error) {
+func once[T interface{ Size() int }](p *Programs, kind, text string, s expr.Scope, parse func() (T, error)) (T, error) {
 	name := fmt.Sprint(kind, s.Mapped, s.Looped) + "\x00" + s.Field + "\x00" + text
 	p.mu.Lock()
 	known, ok := p.known[name].(T)
@@ -45,8 +45,9 @@ func once[T any](p *Programs, kind, text string, s expr.Scope, parse func() (T, 
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.size += len(name); p.known == nil || p.size > maxText {
-		p.known, p.size = map[string]any{}, len(name)
+	size := len(name) + made.Size()
+	if p.size += size; p.known == nil || p.size > maxPrograms {
+		p.known, p.size = map[string]any{}, size
 	}
 	p.known[name] = made
 	return made, nil

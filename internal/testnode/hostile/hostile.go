@@ -38,6 +38,8 @@ func Requests(task string) []Request {
 	steps("callbacks of many steps", `"link":[`+repeat(call, 1000)+`]`, call)
 	all = append(all, Request{"labels of many calls", "POST", "/v1/canvas", json, `{"labels":{` + labels + `},"group":[` + repeat(call, 20_000) + `]}`})
 	define("types that double", json, `{"tasks":{"a":{"when":"size([1]`+strings.Repeat(".map(x,{x:x})", 30)+`) > 'a'","wait":{"for":0}}}}`)
+	patterns := repeat(`"${[`+repeat(`''.matches(r'^\\pL{900}$')`, 3)+`]}"`, 1000)
+	define("large patterns", json, `{"tasks":{"a":{"task":"`+task+`","input":[`+patterns+`]}}}`)
 	empty := `{"group":[` + repeat("{}", 250_000) + `]}`
 	return append(all, Request{"empty calls", "POST", "/v1/canvas", json, empty},
 		Request{"empty callbacks", "POST", "/v1/tasks", json, `{"task":"` + task + `","link":[` + empty + `]}`},
