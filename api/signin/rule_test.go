@@ -176,3 +176,14 @@ func TestProvider_addsTheUserInfo(t *testing.T) {
 		}
 	}
 }
+
+func TestClaims_verificationOfAnotherAddressDoesNotCount(t *testing.T) {
+	for inUserInfo, verified := range map[string]bool{"kim@example.com": true, "eve@evil.test": false} {
+		all := claims{"email": "kim@example.com", "preferred_username": "kim"}
+		all.add(claims{"email": inUserInfo, "email_verified": true})
+		p, err := (&Config{NameClaim: "preferred_username"}).personOf(all)
+		if err != nil || (p.email == "kim@example.com") != verified {
+			t.Errorf("the user info verifies %s: %+v, %v", inUserInfo, p, err)
+		}
+	}
+}
