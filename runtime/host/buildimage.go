@@ -43,7 +43,7 @@ const (
 
 // script returns the image of a script module, and creates it first if needed.
 func (c *compiler) script(ctx context.Context, m Module) (*language, *storedImage, error) {
-	l, err := c.language(ctx, m.Language)
+	l, err := c.languageFor(ctx, &m)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -76,6 +76,9 @@ type Config struct {
 	// Images limits the disk space for the images of script modules in CacheDir, in
 	// bytes. The least recently used ones are deleted first. The default is 4 GiB.
 	Images int64
+	// OwnBases gives each namespace its own base images of the language runtimes, for tenants
+	// that do not trust each other. That of Python takes some seconds to create, and 30 MiB.
+	OwnBases bool
 	// CheckDisk returns an error while the disk with CacheDir is almost full. No
 	// script module is then imported. By default, the disk is never full.
 	CheckDisk func() error

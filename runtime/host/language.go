@@ -21,6 +21,7 @@ type Language = languages.Runtime
 type language struct {
 	dir       string // with all the compiled code
 	own       string // directory of the runtime alone
+	id        string // of the base image in that directory
 	base      *storedImage
 	symbols   string // content of frame.SymbolsFile; empty if it can have no libraries
 	libraries string // names of their directories, separated by spaces
@@ -83,7 +84,7 @@ func (c *compiler) openLanguage(dir string) *language {
 		base.close()
 		return nil
 	}
-	l := &language{dir: dir, own: dir, base: base, symbols: string(symbols)}
+	l := &language{dir: dir, own: dir, id: base.id, base: base, symbols: string(symbols)}
 	c.languages[dir] = l
 	return l
 }
@@ -93,7 +94,7 @@ func (c *compiler) openLanguage(dir string) *language {
 func (c *compiler) forgetLanguage(l *language) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if known := c.languages[l.own]; known == nil || known.base != l.base {
+	if known := c.languages[l.own]; known == nil || known.id != l.id {
 		return
 	}
 	delete(c.languages, l.own)
@@ -119,27 +120,27 @@ func (c *compiler) compileLanguage(l *Language, dir string) error {
 	}
 	defer os.Remove(file.Name()) //nolint:errcheck // sweepCache tries again
 	defer file.Close()
-	return c.compileInto(c.own, file.Name(), dir, func(tmp string) error {
-		initial, err := openInitial(filepath.Join(tmp, frame.InitialFile))
-		if err != nil {
-			return err
-		}
-		defer initial.close()
-		files, err := l.SDK()
-		if err != nil {
-			return err
-		}
-		sdk, err := temporary(c.h.cfg.CacheDir, files)
-		if err != nil {
-			return err
-		}
-		defer os.Remove(sdk.Name()) //nolint:errcheck // sweepCache tries again
-		defer sdk.Close()
-		if err := c.buildImage(&imageBuild{code: tmp, from: []*storedImage{initial}, archive: sdk, dir: tmp, within: compileWithin}); err != nil {
-			return err
-		}
-		return os.Remove(filepath.Join(tmp, frame.InitialFile))
-	}, frame.ArgLanguage)
+	return c.compileInto(c.own, file.Name(), dir, func(tmp string) error { return c.buildBase(l, tmp, tmp) }, frame.ArgLanguage)
+}
+
+// buildBase creates a base image in dir. code is the directory with the compiled language runtime.
+func (c *compiler) buildBase(l *Language, code, dir string) error {
+	initial, err := openInitial(filepath.Join(code, frame.InitialFile))
+	if err != nil {
+		return err
+	}
+	defer initial.close()
+	files, err := l.SDK()
+	if err != nil {
+		return err
+	}
+	sdk, err := temporary(c.h.cfg.CacheDir, files)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(sdk.Name()) //nolint:errcheck // sweepCache tries again
+	defer sdk.Close()
+	return c.buildImage(&imageBuild{code: code, from: []*storedImage{initial}, archive: sdk, dir: dir, within: compileWithin})
 }
 
 // openInitial opens the initial memory of a language runtime as an image.

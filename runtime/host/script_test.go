@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -96,6 +97,34 @@ func shareAProcess(t *testing.T, h *Host) {
 			t.Errorf("%d sandboxes run for two namespaces", len(l.children))
 		}
 	})
+}
+
+func TestScripts_namespacesHaveTheirOwnBaseImages(t *testing.T) {
+	own := func(c *Config) { c.OwnBases = true }
+	bases := func(h *Host) (ids []string) {
+		for _, namespace := range []string{"default", "sales", "hr", "sales"} {
+			m := program(t, "one")
+			m.Namespace = namespace
+			state(t, h, m, "one", "few")
+			look(h, func(l *loop) {
+				for _, c := range l.children {
+					if c.m.Namespace == namespace && !slices.Contains(ids, c.language.base.id) {
+						ids = append(ids, c.language.base.id)
+					}
+				}
+			})
+		}
+		return ids
+	}
+	h := newHost(t, withScripts, own)
+	first := bases(h)
+	if err := h.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	again := bases(newHost(t, withScripts, own, func(c *Config) { c.CacheDir = h.cfg.CacheDir }))
+	if len(first) != 3 || !slices.Equal(first, again) {
+		t.Errorf("three namespaces have the base images %v, and after a restart %v", first, again)
+	}
 }
 
 func TestScripts_memoryLimitDoesNotIncludeTheImage(t *testing.T) {
