@@ -69,7 +69,8 @@ func (j *job) removeSecrets(o *queue.Outcome) {
 	if len(o.Log) <= len(j.log) { // the end alone can start in the middle of a secret
 		o.Log = j.log[len(j.log)-len(o.Log):]
 	}
-	o.Log = []byte(secrets.Masked(string(o.Log)))
+	o.Log = bytes.Clone(o.Log)
+	secrets.Mask(o.Log)
 	if e := o.Error; e != nil {
 		e.Message, e.Trace = secrets.Masked(e.Message), secrets.Masked(e.Trace)
 		if !e.IsFromOutside() { // the guest has chosen the type

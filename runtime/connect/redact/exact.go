@@ -147,9 +147,34 @@ func (e *Exact) MaskStart(b []byte, n int) {
 	}
 }
 
-// Masked returns a text with * in place of each byte of a secret.
+// leastPart is the minimum length of a part of a secret that Masked finds.
+const leastPart = 12
+
+// Masked returns a short text, such as an error, with * in place of each byte of a secret. Such a text can be cut
+// in the middle of one, so it also masks parts of secrets, unless they have spaces or quotes.
 func (e *Exact) Masked(text string) string {
+	if e == nil {
+		return text
+	}
 	b := []byte(text)
 	e.Mask(b)
+	parts := map[string]bool{} // whether a secret contains it
+	for i := range len(text) - leastPart + 1 {
+		if part := text[i : i+leastPart]; !strings.ContainsAny(part, " \n\"'") {
+			parts[part] = false
+		}
+	}
+	for _, secret := range e.secrets {
+		for i := range len(secret) - leastPart + 1 {
+			if _, ok := parts[secret[i:i+leastPart]]; ok {
+				parts[secret[i:i+leastPart]] = true
+			}
+		}
+	}
+	for i := range len(text) - leastPart + 1 {
+		if parts[text[i:i+leastPart]] {
+			hide(b, i, i+leastPart)
+		}
+	}
 	return string(b)
 }

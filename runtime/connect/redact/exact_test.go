@@ -24,7 +24,7 @@ func exact(t *testing.T, secrets ...string) (e *Exact) {
 
 func TestExact_masksAllFormsAndKeepsTheLength(t *testing.T) {
 	var none *Exact
-	e := exact(t, "s3cret/key", "short", "line one\nline two", "s3cret/key", "pä/ss+w 'x'😀", "from/a/file\n")
+	e := exact(t, "s3cret/key", "short", "line one\nline two", "s3cret/key", "pä/ss+w 'x'😀", "from/a/file\n", "{\"it's\":\n1}", "k7f3q9x2m5z8w4v6")
 	for text, want := range map[string]string{
 		"a s3cret/key, s3cret/key": "a **********, **********",
 		"?k=s3cret%2Fkey":          "?k=************",
@@ -36,11 +36,14 @@ func TestExact_masksAllFormsAndKeepsTheLength(t *testing.T) {
 			t.Errorf("%q becomes %q", text, got)
 		}
 	}
-	// These are the results of json.dumps, urllib.parse.quote and html.escape in Python.
-	for _, text := range []string{`p\u00e4/ss+w 'x'\ud83d\ude00`, "p%C3%A4/ss%2Bw%20%27x%27%F0%9F%98%80", "pä/ss+w &#x27;x&#x27;😀", "from%2Fa%2Ffile"} {
+	// These are the results of json.dumps, urllib.parse.quote, html.escape and repr in Python.
+	for _, text := range []string{`p\u00e4/ss+w 'x'\ud83d\ude00`, "p%C3%A4/ss%2Bw%20%27x%27%F0%9F%98%80", "pä/ss+w &#x27;x&#x27;😀", "from%2Fa%2Ffile", `{"it\'s":\n1}`} {
 		if got := e.Masked(text); got != strings.Repeat("*", len(text)) {
 			t.Errorf("%s becomes %s", text, got)
 		}
+	}
+	if got := e.Masked("cut k7f3q9x2m5z8w… k7f3"); got != "cut *************… k7f3" {
+		t.Errorf("parts of a secret become %s", got)
 	}
 	if e.Multiline() != 17 || exact(t, "short") != nil || none.Masked("a") != "a" || none.Contains([]byte("a")) {
 		t.Errorf("the longest secret with a line break has %d bytes", e.Multiline())
@@ -91,7 +94,7 @@ func FuzzSecrets(f *testing.F) {
 			return
 		}
 		text := []byte(around + secret + around)
-		peakmem.Check(t, 4*maxSize+16*int64(len(text)), func() {
+		peakmem.Check(t, 4*maxSize+128*int64(len(text)), func() {
 			if e, err := (*Exact)(nil).With(secret); err == nil && (!e.Contains(text) || len(e.Masked(string(text))) != len(text)) {
 				t.Errorf("Exact does not find %.100q", secret)
 			}

@@ -29,13 +29,21 @@ func formsOf(secret string) []string {
 			quoted := strings.TrimSpace(text.String())
 			inner := quoted[1 : len(quoted)-1]
 			forms = append(forms, inner, asASCII(inner), strings.ReplaceAll(inner, "/", `\/`)) // PHP escapes slashes
+			if !escapeHTML {
+				repr := pythonRepr.Replace(inner)
+				forms = append(forms, repr, strings.ReplaceAll(repr, "'", `\'`))
+			}
 		}
 	}
 	slices.Sort(forms)
 	return slices.Compact(forms)
 }
 
-var pythonHTML = strings.NewReplacer("&#39;", "&#x27;", "&#34;", "&quot;")
+// These turn Go's escapes for HTML and JSON into those of Python's html.escape and repr.
+var (
+	pythonHTML = strings.NewReplacer("&#39;", "&#x27;", "&#34;", "&quot;")
+	pythonRepr = strings.NewReplacer(`\\`, `\\`, `\"`, `"`)
+)
 
 // asASCII escapes the other characters of a JSON text, as Python does by default.
 func asASCII(text string) string {
