@@ -7,8 +7,12 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 )
 
-// maxCached limits the entries of a cache. It is emptied when it is full.
-const maxCached = 4096
+// Limits of a cache, which is emptied when it is full. A value is about as large as the documents that
+// it was made of, and many small connections can refer to the same large secret.
+const (
+	maxCached      = 4096
+	maxCachedBytes = 32 << 20
+)
 
 // documentKey identifies a version of a document.
 type documentKey struct {
@@ -26,6 +30,7 @@ type source struct {
 type cache[T any] struct {
 	mu      sync.Mutex
 	entries map[documentKey]cached[T]
+	bytes   int // of the sources of all values since it was empty
 }
 
 type cached[T any] struct {
@@ -62,8 +67,11 @@ func (c *cache[T]) get(from Documents, key documentKey, read func(*reader) (T, e
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.entries == nil || len(c.entries) >= maxCached {
-		c.entries = map[documentKey]cached[T]{}
+	if c.entries == nil || len(c.entries) >= maxCached || c.bytes > maxCachedBytes {
+		c.entries, c.bytes = map[documentKey]cached[T]{}, 0
+	}
+	for i := range r.sources {
+		c.bytes += len(r.sources[i].body)
 	}
 	c.entries[key] = cached[T]{value, r.sources}
 	return value, nil

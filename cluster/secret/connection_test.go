@@ -155,3 +155,17 @@ func TestStore_workflowsOfAModuleGetOnlyItsConnections(t *testing.T) {
 		}
 	}
 }
+
+func TestCache_limitsItsBytes(t *testing.T) {
+	var c cache[bool]
+	large := source{body: make([]byte, maxCachedBytes/4)}
+	for i := range 20 {
+		_, _ = c.get(documents{}, documentKey{version: uint32(i)}, func(r *reader) (bool, error) {
+			r.sources = []source{large}
+			return true, nil
+		})
+		if len(c.entries) > 5 {
+			t.Fatalf("it has %d entries", len(c.entries))
+		}
+	}
+}

@@ -110,6 +110,10 @@ func (t *Target) roots() (*x509.CertPool, error) {
 	return roots, nil
 }
 
+// MaxPrivateKey limits a private key as PEM text, in bytes. It is enough for RSA with 8,192 bits. One signature
+// with a longer key could take minutes.
+const MaxPrivateKey = 8 << 10
+
 func (t *Target) clientCertificate() ([]tls.Certificate, error) {
 	certificate, err := t.Text("client_cert")
 	if err != nil || certificate == "" {
@@ -118,6 +122,9 @@ func (t *Target) clientCertificate() ([]tls.Certificate, error) {
 	key, err := t.Text("client_key")
 	if err != nil {
 		return nil, err
+	}
+	if len(key) > MaxPrivateKey {
+		return nil, &Error{Denied, "the extra setting client_key is too long: the limit is 8 KiB"}
 	}
 	pair, err := tls.X509KeyPair([]byte(certificate), []byte(key))
 	if err != nil {

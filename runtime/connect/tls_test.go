@@ -30,6 +30,7 @@ func TestTarget_TLSConfig_checksWhatTheModeSays(t *testing.T) {
 		{"other.example", "verify-ca", "", key, "certificate"},
 		{"other.example", "require", "", key, ""},
 		{"db.example", "verify", ca, "", "remote error"},
+		{"db.example", "verify", ca, key + strings.Repeat("\n", MaxPrivateKey), "too long"},
 		{"db.example", "verify", ca, otherKey, "not the key of client_cert"},
 	} {
 		to := &Target{Host: x.host, Extra: map[string]json.RawMessage{}}

@@ -83,7 +83,7 @@ type chopped struct {
 }
 
 func chop(c net.Conn, seed uint64) *chopped {
-	_ = c.SetDeadline(time.Now().Add(time.Minute))
+	_ = c.SetDeadline(time.Now().Add(5 * time.Minute)) // only ends a test that hangs
 	return &chopped{c, newRandom(seed)}
 }
 

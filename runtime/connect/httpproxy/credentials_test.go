@@ -139,6 +139,11 @@ func TestLogin_usesAServiceAccountOfGoogle(t *testing.T) {
 	if _, err := New(connect.Options{Guard: loopback(t)}).Test(t.Context(), to); err == nil || !strings.Contains(err.Error(), "not allowed") {
 		t.Errorf("a private address in the key file gives %v", err)
 	}
+	file["private_key"] += strings.Repeat("\n", connect.MaxPrivateKey)
+	setExtra(to, map[string]any{"keyfile_dict": file})
+	if _, err := NewHTTPLogin(to, nil); err == nil {
+		t.Error("a key of any size is accepted")
+	}
 }
 
 func TestLogin_addsAKeyToTheQuery(t *testing.T) {
@@ -199,5 +204,32 @@ func TestLogin_trustsAnotherIssuerOnlyWithItsOwnAuthority(t *testing.T) {
 		if _, err := login.tokens.get(t.Context()); (err == nil) != x.works || err != nil && !strings.Contains(err.Error(), "certificate") {
 			t.Errorf("case %d: %v", i, err)
 		}
+	}
+}
+
+// TestUpstreams_slowLoginDelaysNoOther would hang if one connection's login held the lock of all.
+func TestUpstreams_slowLoginDelaysNoOther(t *testing.T) {
+	var u *Upstreams[bool]
+	u = NewUpstreams(loopback(t), slog.New(slog.DiscardHandler), func(to *connect.Target, _ Issuers) (_ bool, err error) {
+		if to.Namespace == "slow" {
+			_, _, err = u.Get(&connect.Target{Namespace: "other"})
+		}
+		return true, err
+	})
+	if _, _, err := u.Get(&connect.Target{Namespace: "slow"}); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestUpstreams_limitsEachNamespace(t *testing.T) {
+	u := NewUpstreams(loopback(t), slog.New(slog.DiscardHandler), NewHTTPLogin)
+	first, _, _ := u.Get(&connect.Target{Namespace: "other"})
+	for i := range 2 * maxKept {
+		if _, _, err := u.Get(&connect.Target{Namespace: "many", Name: fmt.Sprint(i)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if again, _, _ := u.Get(&connect.Target{Namespace: "other"}); again != first || len(u.kept) != maxKept+1 {
+		t.Errorf("%d are kept", len(u.kept))
 	}
 }

@@ -90,7 +90,7 @@ func googleAccount(to *connect.Target, scopes []string) (*jwt.Config, error) {
 		KeyID    string `json:"private_key_id"`
 		TokenURL string `json:"token_uri"`
 	}
-	if json.Unmarshal(raw, &file) != nil || file.Type != "service_account" || file.TokenURL == "" {
+	if json.Unmarshal(raw, &file) != nil || file.Type != "service_account" || file.TokenURL == "" || len(file.Key) > connect.MaxPrivateKey {
 		return nil, &connect.Error{Kind: connect.Denied, Message: "the extra setting keyfile_dict must contain the JSON key file of a service account"}
 	}
 	if len(scopes) == 0 {

@@ -3,7 +3,9 @@ package httpproxy
 import (
 	"cmp"
 	"log/slog"
+	"maps"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -17,6 +19,8 @@ const (
 	keptFor = 90 * time.Second
 	// loginKeptFor is the same for tokens, because some services limit how many they issue.
 	loginKeptFor = time.Hour
+	// maxKept limits the connections of a namespace whose logins are kept. Each one can hold long secrets.
+	maxKept = 256
 	// idlePerHost is the number of unused connections that are kept for each host.
 	idlePerHost = 10
 	// continueWithin is how long the host waits for a system's permission to send a body
@@ -65,25 +69,46 @@ func NewUpstreams[L any](guard egress.Guard, log *slog.Logger, newLogin NewLogin
 // Get returns the system of a connection. After a change of the connection, it returns a
 // new one, which uses neither the old network connections nor the old login.
 func (u *Upstreams[L]) Get(to *connect.Target) (*Upstream, L, error) {
+	if k := u.findOrKeep(to, nil); k != nil {
+		return k.up, k.login, nil
+	}
+	up, login, err := u.create(to) // without the lock, because a tenant's keys and credentials decide how long it takes
+	if err != nil {
+		return nil, login, err
+	}
+	k := u.findOrKeep(to, &kept[L]{up: up, login: login, version: to.Version})
+	return k.up, k.login, nil
+}
+
+// findOrKeep returns what is kept for this version of a connection. Otherwise, it keeps and returns fresh, which can be nil.
+func (u *Upstreams[L]) findOrKeep(to *connect.Target, fresh *kept[L]) *kept[L] {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	now := time.Now()
 	u.clean(now)
 	key := [2]string{to.Namespace, to.Name}
-	old := u.kept[key]
-	if old != nil && old.version == to.Version {
+	switch old := u.kept[key]; {
+	case old != nil && old.version == to.Version:
 		old.used = now
-		return old.up, old.login, nil
-	}
-	up, login, err := u.create(to)
-	if err != nil {
-		return nil, login, err
-	}
-	if old != nil {
+		return old
+	case fresh == nil:
+		return nil
+	case old != nil:
 		old.up.transport.CloseIdleConnections()
 	}
-	u.kept[key] = &kept[L]{up: up, login: login, version: to.Version, used: now}
-	return up, login, nil
+	fresh.used, u.kept[key] = now, fresh
+	u.limit(to.Namespace)
+	return fresh
+}
+
+// limit forgets the system that a namespace has not used for the longest time, if it has too many.
+func (u *Upstreams[L]) limit(namespace string) {
+	keys := slices.DeleteFunc(slices.Collect(maps.Keys(u.kept)), func(key [2]string) bool { return key[0] != namespace })
+	if len(keys) > maxKept {
+		oldest := slices.MinFunc(keys, func(a, b [2]string) int { return u.kept[a].used.Compare(u.kept[b].used) })
+		u.kept[oldest].up.transport.CloseIdleConnections()
+		delete(u.kept, oldest)
+	}
 }
 
 // ForTest is like Get, but uses and keeps no network connection and no login.

@@ -156,6 +156,9 @@ func (who *credentials) prove() ([]byte, error) {
 
 func notNil(b []byte) []byte { return append([]byte{}, b...) }
 
+// maxKeyBits limits the key of a server, because the time to encrypt with it grows faster than its size.
+const maxKeyBits = 16 << 10
+
 // proveMore answers a server that wants more than the first proof. It returns nil if the
 // server only has to be waited for.
 func (who *credentials) proveMore(request []byte) ([]byte, error) {
@@ -175,7 +178,7 @@ func (who *credentials) proveMore(request []byte) ([]byte, error) {
 	}
 	key, err := x509.ParsePKIXPublicKey(block.Bytes)
 	public, ok := key.(*rsa.PublicKey)
-	if err != nil || !ok || len(who.salt) < saltBytes {
+	if err != nil || !ok || public.N.BitLen() > maxKeyBits || len(who.salt) < saltBytes {
 		return nil, errMalformed
 	}
 	return mysql.EncryptPassword(who.password, who.salt[:saltBytes], public)

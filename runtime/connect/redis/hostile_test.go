@@ -49,6 +49,7 @@ func testRefusals(t *testing.T, s *testservice.Server) {
 		{"SCRIPT DEBUG NO", "+OK"},
 		{"SCRIPT LOAD return(1)", "930269f31393d0be681588b6ab08dccee7d6bb67"},
 		{"MONITOR", "the commands of others"},
+		{"COMMANDLOG GET 10 slow", "the commands of others"},
 		{"SLOWLOG GET", "the commands of others"},
 		{"CONFIG GET *", "can show passwords"},
 		{"CONFIG GET maxmemory masterauth", "can show passwords"},
