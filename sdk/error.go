@@ -23,6 +23,9 @@ type APIError struct {
 	// ID is the id of the task that the error refers to, if any. With the code
 	// "duplicate" it is the unfinished task that holds the unique key.
 	ID string
+	// Missing lists the digests of the parts that an upload must contain. Only
+	// the code "missing_parts" has it.
+	Missing []string
 	// Incident identifies an internal error in the node's log.
 	Incident string
 }
@@ -48,7 +51,7 @@ func readAPIError(status int, body []byte) *APIError {
 	e := &APIError{Status: status, Title: http.StatusText(status)}
 	if json.Unmarshal(body, &p) == nil && (p.Title != "" || p.Code != "") {
 		*e = APIError{Status: status, Code: p.Code, Title: p.Title, Detail: p.Detail,
-			Field: p.Field, Line: p.Line, ID: p.ID, Incident: p.Incident}
+			Field: p.Field, Line: p.Line, ID: p.ID, Missing: p.Missing, Incident: p.Incident}
 	} else if len(body) > 0 {
 		e.Detail = "the response was no problem document: " + firstLine(body)
 	}

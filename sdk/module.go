@@ -150,12 +150,18 @@ func (c *Client) DownloadModule(ctx context.Context, name string, version uint32
 		return nil, err
 	}
 	defer a.stream.Close()
-	hash := sha256.New()
-	if _, err := io.Copy(io.MultiWriter(w, hash), a.stream); err != nil {
-		return nil, fmt.Errorf("download %s: %w", name, err)
+	head := wire.Blob{Digest: m.Digest, Size: m.Size}
+	for _, p := range m.Parts {
+		head.Size -= p.Size
 	}
-	if got := "sha256:" + hex.EncodeToString(hash.Sum(nil)); got != m.Digest {
-		return nil, fmt.Errorf("download %s: the bytes have the digest %s instead of %s", name, got, m.Digest)
+	for _, piece := range append([]wire.Blob{head}, m.Parts...) {
+		hash := sha256.New()
+		if _, err := io.CopyN(io.MultiWriter(w, hash), a.stream, piece.Size); err != nil {
+			return nil, fmt.Errorf("download %s: %w", name, err)
+		}
+		if got := "sha256:" + hex.EncodeToString(hash.Sum(nil)); got != piece.Digest {
+			return nil, fmt.Errorf("download %s: the bytes have the digest %s instead of %s", name, got, piece.Digest)
+		}
 	}
 	return m, nil
 }

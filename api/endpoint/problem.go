@@ -60,6 +60,7 @@ var Problems = map[string]Problem{
 	wire.CodeAlreadyEnded:     {409, "Already finished"},
 	wire.CodeRunning:          {409, "Still running"},
 	wire.CodeNameTaken:        {409, "Name already in use"},
+	wire.CodeMissingParts:     {409, "Parts of the module are missing"},
 	wire.CodeConflict:         {409, "Conflict with the current state"},
 	wire.CodeNotNumber:        {409, "Not a whole number"},
 	"exists":                  {409, "Already exists"},
@@ -88,7 +89,7 @@ func ProblemOf(err error) wire.Problem {
 	if !ok {
 		p = Problem{500, "Internal error"}
 	}
-	return wire.Problem{Title: p.Title, Status: p.Status, Detail: e.Detail, Code: e.Code, Field: e.Field, Line: e.Line, ID: e.ID}
+	return wire.Problem{Title: p.Title, Status: p.Status, Detail: e.Detail, Code: e.Code, Field: e.Field, Line: e.Line, ID: e.ID, Missing: e.Missing}
 }
 
 func asError(err error) *Error {

@@ -1,7 +1,9 @@
 package modules
 
 import (
+	"context"
 	"errors"
+	"io"
 	"net/http"
 	"net/url"
 
@@ -51,9 +53,7 @@ func (h *Handlers) getBlob(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	// Another namespace may have uploaded a blob that nothing references yet.
-	uploaded := req.SeesAll() || h.submitter.UploadQuota.Has(req.Namespace, digest)
-	if !h.backend.BlobReadable(req.Namespace, digest, uploaded) {
+	if !(Owner{h, req.Namespace}).Has(digest) && !h.backend.BlobReadable(req.Namespace, digest, req.SeesAll()) {
 		return noBlob(digest)
 	}
 	return h.sendBlob(req, digest, wire.TypeBinary)
@@ -63,7 +63,8 @@ func noBlob(digest string) error {
 	return submit.Refuse(wire.CodeNotFound, "no blob %s in this namespace: it was never uploaded, or was deleted because nothing references it", digest)
 }
 
-func (h *Handlers) sendBlob(req *endpoint.Request, digest, contentType string) error {
+// sendBlob sends a blob, followed by its parts.
+func (h *Handlers) sendBlob(req *endpoint.Request, digest, contentType string, parts ...wire.Blob) error {
 	f, size, err := h.backend.Open(req.Context, digest)
 	if errors.Is(err, endpoint.ErrNotFound) {
 		return noBlob(digest)
@@ -75,5 +76,10 @@ func (h *Handlers) sendBlob(req *endpoint.Request, digest, contentType string) e
 	// Browsers must never interpret an uploaded value as a page.
 	req.HTTP.Response().Header.Set(fiber.HeaderXContentTypeOptions, "nosniff")
 	req.HTTP.Response().Header.Set(fiber.HeaderContentDisposition, "attachment")
-	return req.SendStream(http.StatusOK, contentType, f, size, func() { _ = f.Close() })
+	var digests []string
+	for _, p := range parts {
+		digests, size = append(digests, p.Digest), size+p.Size
+	}
+	rest := endpoint.JoinBlobs(context.WithoutCancel(req.Context), h.backend.Open, digests) // the body is sent after the handler has ended
+	return req.SendStream(http.StatusOK, contentType, io.MultiReader(f, rest), size, func() { _, _ = f.Close(), rest.Close() })
 }

@@ -15,11 +15,12 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Replies: endpoint.Replies(200, "A page of modules.", endpoint.Of[wire.List[wire.Module]]())},
 		{Method: "PUT", Path: "/v1/modules/:name", Do: h.putModule, Tag: "modules", Needs: auth.Upload, Summary: "Upload a module",
 			About: "Send a Wasm module, or a source archive with Python or JavaScript code, which windrow push creates. " +
-				"It is validated and compiled before the response. Uploading the newest version again changes nothing.",
+				"It is validated and compiled before the response. Uploading the newest version again changes nothing. " +
+				"A source archive can leave out parts. If the namespace lacks some of them, the error missing_parts lists their digests.",
 			Traits: endpoint.Writes | endpoint.Namespaced, Query: []string{"module_argv"}, Body: endpoint.Raw(wire.TypeWasm, wire.TypeGzip),
 			Replies: []endpoint.Reply{{Status: 201, About: "A new version.", Body: endpoint.Of[wire.Module]()}, {Status: 200,
 				About: "The newest version again: no change.", Body: endpoint.Of[wire.Module]()}},
-			Codes: []string{wire.CodeInvalidModule, wire.CodeConflict, wire.CodeQuota}},
+			Codes: []string{wire.CodeInvalidModule, wire.CodeMissingParts, wire.CodeConflict, wire.CodeQuota}},
 		{Method: "GET", Path: "/v1/modules/:name", Do: h.getModule, Tag: "modules", Needs: auth.Read, Summary: "Get a module",
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: append([]string{"version"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "The module.", endpoint.Of[wire.Module]()), Codes: []string{wire.CodeModuleNotFound}},
@@ -29,7 +30,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Replies: endpoint.Replies(204, "Deleted.", nil), Codes: []string{wire.CodeModuleNotFound, wire.CodeNotFound, wire.CodeModuleInUse}},
 		{Method: "GET", Path: "/v1/modules/:name/wasm", Do: h.getWasm, Tag: "modules", Needs: auth.Read, Summary: "Download a module",
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: append([]string{"version"}, endpoint.Freshness...),
-			Replies: endpoint.Replies(200, "The bytes as they were uploaded.", endpoint.Raw(wire.TypeWasm, wire.TypeGzip)),
+			Replies: endpoint.Replies(200, "The bytes as they were uploaded, with all parts.", endpoint.Raw(wire.TypeWasm, wire.TypeGzip)),
 			Codes:   []string{wire.CodeModuleNotFound, wire.CodeNotFound}},
 		{Method: "POST", Path: "/v1/modules/:name/stop", Do: h.stopModule, Tag: "modules", Needs: auth.Operate, Summary: "Stop a module",
 			About: "Stops its running attempts and starts no new ones. New calls of the module are refused. " +

@@ -14,13 +14,30 @@ import (
 type Backend interface {
 	// Accept reads a module, validates and compiles it, and stores its bytes as a blob. The
 	// returned module has no name, version and time. For an invalid module it returns an
-	// *endpoint.Error with CodeInvalidModule. An error of body passes unchanged.
-	Accept(ctx context.Context, namespace, name string, body io.Reader) (wire.Module, error)
+	// *endpoint.Error with CodeInvalidModule or CodeMissingParts. An error of body passes unchanged.
+	Accept(ctx context.Context, namespace, name string, body io.Reader, owner Owner) (wire.Module, error)
 	ModuleStopped(namespace, module string) bool
 	Document(kind, namespace, name string, version uint32) (command.Document, bool)
 	// Versions lists all versions of a document, oldest first.
 	Versions(kind, namespace, name string) []command.Document
 	Blobs
+}
+
+// Owner is the namespace of a request, as the owner of blobs.
+type Owner struct {
+	of        *Handlers
+	namespace string
+}
+
+// Has reports whether it references a blob, or has uploaded it recently. The answer never depends on
+// other namespaces, so it does not reveal what they store.
+func (o Owner) Has(digest string) bool {
+	return o.of.submitter.UploadQuota.Has(o.namespace, digest) || o.of.backend.BlobReadable(o.namespace, digest, false)
+}
+
+// Add records that it has uploaded a blob, which then counts towards its quota.
+func (o Owner) Add(digest string, size int64) {
+	o.of.submitter.UploadQuota.Add(o.namespace, digest, size)
 }
 
 // Blobs stores large values by their digest, "sha256:" and 64 hexadecimal digits.

@@ -27,11 +27,10 @@ func (h *Handlers) putModule(req *endpoint.Request) error {
 	if err != nil {
 		return h.moduleTooLarge(err)
 	}
-	m, err := h.backend.Accept(req.Context, req.Namespace, req.Name, in)
+	m, err := h.backend.Accept(req.Context, req.Namespace, req.Name, in, Owner{h, req.Namespace})
 	if err != nil {
 		return h.moduleTooLarge(err)
 	}
-	h.submitter.UploadQuota.Add(req.Namespace, m.Digest, m.Size)
 	if err := setArgv(req, &m); err != nil {
 		return err
 	}
@@ -109,6 +108,7 @@ func (h *Handlers) moduleTooLarge(err error) error {
 func (h *Handlers) listModules(req *endpoint.Request) error {
 	return endpoint.SendDocuments(req, command.KindModule, func(d *command.Document) (wire.Module, bool, error) {
 		m, err := submit.ReadModule(d)
+		m.Parts = nil
 		return m, true, err
 	})
 }
@@ -148,7 +148,7 @@ func (h *Handlers) getModule(req *endpoint.Request) error {
 	return req.Send(http.StatusOK, &m)
 }
 
-// getWasm returns the module as it was uploaded.
+// getWasm returns the module as it was uploaded, with all its parts.
 func (h *Handlers) getWasm(req *endpoint.Request) error {
 	d, err := h.requestedModule(req)
 	if err != nil {
@@ -159,7 +159,7 @@ func (h *Handlers) getWasm(req *endpoint.Request) error {
 		return err
 	}
 	if m.Kind == submit.KindScript {
-		return h.sendBlob(req, d.Digest, wire.TypeGzip)
+		return h.sendBlob(req, d.Digest, wire.TypeGzip, m.Parts...)
 	}
 	return h.sendBlob(req, d.Digest, wire.TypeWasm)
 }

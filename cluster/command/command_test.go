@@ -213,7 +213,7 @@ func mendFlow(c *PutDocument) {
 	if c.Workflow == nil && len(c.Attributes.FullNames) > 0 {
 		c.Kind = KindModule
 	} else {
-		c.Attributes.FullNames = nil // only modules have them
+		c.Attributes.FullNames, c.Attributes.Parts = nil, nil // only modules have them
 	}
 	if c.Kind != KindModule && !c.Attributes.Token.SignIn && c.Attributes.Owner != "" {
 		c.Kind = KindBackfill

@@ -60,9 +60,10 @@ type Attributes struct {
 	Tasks []string // module: its tasks, sorted
 	// FullNames lists those tasks of a module that callers name without the module, sorted.
 	FullNames []string
-	Slots     uint32 // pool: its size; worker: limit of concurrent attempts, 0 for none; built-in tasks: their revision
-	Paused    bool   // queue: paused; worker: drained
-	RateN     uint32 // queue: limit of RateN starts in RatePer nanoseconds
+	Parts     []string // module: the digests of the blobs that follow its own
+	Slots     uint32   // pool: its size; worker: limit of concurrent attempts, 0 for none; built-in tasks: their revision
+	Paused    bool     // queue: paused; worker: drained
+	RateN     uint32   // queue: limit of RateN starts in RatePer nanoseconds
 	RatePer   int64
 	DeadTTL   int64 // queue: nanoseconds for which dead letters are stored; 0 for the default
 
@@ -104,6 +105,9 @@ func (a *Attributes) read(r *Reader) {
 // writeOwn writes the fields that only one kind has. They are at the end of documents.
 func (a *Attributes) writeOwn(w *Writer, kind string) {
 	switch {
+	case kind == KindModule && len(a.Parts) > 0:
+		w.Strings(a.FullNames)
+		w.Strings(a.Parts)
 	case kind == KindModule && len(a.FullNames) > 0:
 		w.Strings(a.FullNames)
 	case kind == KindToken:
@@ -116,7 +120,9 @@ func (a *Attributes) writeOwn(w *Writer, kind string) {
 func (a *Attributes) readOwn(r *Reader, kind string) {
 	switch {
 	case kind == KindModule && r.HasMore():
-		a.FullNames = r.Strings()
+		if a.FullNames = r.Strings(); r.HasMore() {
+			a.Parts = r.Strings()
+		}
 	case kind == KindToken:
 		a.Token.read(r)
 	case kind == KindBackfill:

@@ -113,7 +113,7 @@ func (m *Machine) storeDocument(c *command.PutDocument) command.Result {
 func documentBlobs(d *command.Document) []string {
 	switch d.Kind {
 	case command.KindModule:
-		return []string{d.Digest}
+		return append([]string{d.Digest}, d.Attributes.Parts...)
 	case command.KindSchedule:
 		plan, _ := command.DecodeRunTemplate(d.Attributes.RunTemplate) // valid, because admitSchedule has decoded them
 		ask, _ := command.DecodeRunTemplate(d.Attributes.NextTickRun)

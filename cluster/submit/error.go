@@ -16,6 +16,8 @@ type Error struct {
 	Field  string // path of the wrong field
 	Line   int    // line of a batch, from 1
 	ID     string // id of the task with the same unique key
+	// Missing lists the digests of the parts that an upload must contain.
+	Missing []string
 }
 
 // Error implements error.

@@ -78,6 +78,9 @@ func (m *Module) document() (put command.PutDocument, err error) {
 		return put, fmt.Errorf("write module document: %w", err)
 	}
 	put = command.PutDocument{Kind: command.KindModule, Namespace: m.namespace, Name: info.Name, Digest: info.Digest, Body: body, Blobs: []string{info.Digest}}
+	for _, p := range info.Parts {
+		put.Attributes.Parts = append(put.Attributes.Parts, p.Digest)
+	}
 	for _, t := range info.Tasks {
 		put.Attributes.Tasks = append(put.Attributes.Tasks, t.Name)
 		if t.FullName {

@@ -19,6 +19,7 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 
+	archive "github.com/windrow-dev/windrow/runtime/source"
 	"github.com/windrow-dev/windrow/runtime/source/project"
 )
 
@@ -141,7 +142,7 @@ func (a *app) pushCode(ctx context.Context, client *windrow.Client, c *code, nam
 	slow := time.AfterFunc(patience, func() {
 		a.note("the node is importing the code. This takes longer with large packages, and for the first module in a language")
 	})
-	m, created, err := client.PushModule(ctx, name, c, options...)
+	m, created, err := pushArchive(ctx, client, name, c.script.Bytes, options)
 	slow.Stop()
 	if refused, ok := errors.AsType[*windrow.APIError](err); ok && refused.Code == "invalid_module" {
 		return nil, false, &scriptRefused{c.path, c.script, refused.Detail}
@@ -153,6 +154,25 @@ func (a *app) pushCode(ctx context.Context, client *windrow.Client, c *code, nam
 		a.note(c.script.LocalPaths(warning))
 	}
 	return m, created, nil
+}
+
+// pushArchive uploads a source archive without the parts that the namespace has. The first request has no
+// parts, and its error names those that are missing.
+func pushArchive(ctx context.Context, client *windrow.Client, name string, whole []byte, options []windrow.PushOption) (*windrow.Module, bool, error) {
+	pieces, err := archive.Split(whole)
+	if err != nil {
+		return nil, false, err
+	}
+	var missing []string
+	for range 2 {
+		m, created, err := client.PushModule(ctx, name, bytes.NewReader(pieces.With(missing)), options...)
+		refused, ok := errors.AsType[*windrow.APIError](err)
+		if !ok || refused.Code != wire.CodeMissingParts {
+			return m, created, err
+		}
+		missing = refused.Missing
+	}
+	return client.PushModule(ctx, name, bytes.NewReader(whole), options...) // more parts were deleted in the meantime
 }
 
 // sourceError reports that source code cannot be packed.

@@ -158,7 +158,11 @@ func (a *app) inspectSource(name string, b []byte) error {
 	if err != nil {
 		return &rejected{err}
 	}
-	v := &sourceInspection{Name: name, Digest: module.Digest(b), Size: len(b), Kind: "script", Language: m.Language, Entry: m.Entry}
+	pieces, err := archive.Split(b)
+	if err != nil {
+		return &rejected{err}
+	}
+	v := &sourceInspection{Name: name, Digest: module.Digest(pieces.Head), Size: len(b), Kind: "script", Language: m.Language, Entry: m.Entry}
 	if v.Files, err = archive.Files(b); err != nil {
 		return &rejected{err}
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/modules"
 	"github.com/windrow-dev/windrow/api/overview"
 	"github.com/windrow-dev/windrow/api/runs"
 	"github.com/windrow-dev/windrow/api/ui"
@@ -152,11 +153,14 @@ type uploads struct {
 }
 
 // Accept implements modules.Backend.
-func (u uploads) Accept(ctx context.Context, namespace, name string, body io.Reader) (wire.Module, error) {
+func (u uploads) Accept(ctx context.Context, namespace, name string, body io.Reader, owner modules.Owner) (wire.Module, error) {
 	if err := u.CheckSpaceForUpload(ctx); err != nil {
 		return wire.Module{}, err
 	}
-	m, err := u.receiver.Receive(ctx, namespace, name, body)
+	m, err := u.receiver.Receive(ctx, namespace, name, body, owner)
+	if missing, ok := errors.AsType[*upload.MissingError](err); ok {
+		return m, &submit.Error{Code: wire.CodeMissingParts, Detail: missing.Error(), Missing: missing.Digests}
+	}
 	if invalid, ok := errors.AsType[*upload.InvalidError](err); ok {
 		return m, submit.Refuse(wire.CodeInvalidModule, "%v", invalid)
 	}

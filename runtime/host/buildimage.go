@@ -107,16 +107,16 @@ func (c *compiler) importScript(l *language, m Module, dir string) error {
 
 // createImage creates the image of a script module.
 func (c *compiler) createImage(l *language, m Module, dir string) error {
-	archive, err := os.Open(m.Path)
-	if err != nil {
-		return err
-	}
-	defer archive.Close()
 	tmp, err := os.MkdirTemp(c.h.cfg.CacheDir, tmpPrefix)
 	if err != nil {
 		return fmt.Errorf("import a module: %w", err)
 	}
 	defer os.RemoveAll(tmp) //nolint:errcheck // a complete image has moved away; sweepCache deletes the rest
+	archive, err := openArchive(&m, tmp)
+	if err != nil {
+		return err
+	}
+	defer archive.Close()
 	b := &imageBuild{from: []*storedImage{l.base}, archive: archive, dir: filepath.Join(tmp, "image"), within: c.h.cfg.importWithin, cpu: importCPU}
 	if l.symbols != "" {
 		if b.archive, b.libraries, err = c.unpack(l, archive, tmp); err != nil {
@@ -159,6 +159,31 @@ func (c *compiler) createImage(l *language, m Module, dir string) error {
 		return err
 	}
 	return os.Rename(b.dir, dir)
+}
+
+// openArchive opens the source archive of a module. If it has parts, it joins them in the folder tmp.
+func openArchive(m *Module, tmp string) (*os.File, error) {
+	if len(m.Parts) == 0 {
+		return os.Open(m.Path)
+	}
+	whole, err := os.Create(filepath.Join(tmp, "source.tar.gz"))
+	if err != nil {
+		return nil, err
+	}
+	for _, path := range append([]string{m.Path}, m.Parts...) {
+		piece, err := os.Open(path)
+		if err == nil {
+			_, err = io.Copy(whole, piece)
+			err = errors.Join(err, piece.Close())
+		}
+		if err != nil {
+			return nil, errors.Join(err, whole.Close())
+		}
+	}
+	if _, err := whole.Seek(0, io.SeekStart); err != nil {
+		return nil, errors.Join(err, whole.Close())
+	}
+	return whole, nil
 }
 
 // buildImage runs a sandbox that loads an archive and stores its memory.

@@ -103,7 +103,9 @@ type ShareCode func(ctx context.Context, name, module, dir string, compile func(
 type Module struct {
 	Digest string // name of its compiled code
 	Path   string
-	Kind   string // KindCommand, KindReactor or KindScript
+	// Parts contains the paths of the files that follow Path, if a source archive is stored in pieces.
+	Parts []string
+	Kind  string // KindCommand, KindReactor or KindScript
 	// Language is the name of the language runtime of a script module, whose Path
 	// is a source archive.
 	Language string

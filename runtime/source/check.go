@@ -22,6 +22,9 @@ func Is(b []byte) bool { return bytes.HasPrefix(b, []byte{0x1f, 0x8b}) }
 // errNoArchive is the error for other data that is compressed with gzip.
 var errNoArchive = errors.New("not_wasm: not a WebAssembly module but gzip data; decompress it (gunzip), or send it with Content-Encoding: gzip")
 
+// errCompressed is the error for an archive that is too large.
+var errCompressed = fmt.Errorf("the source archive is larger than %d MiB: remove files that the tasks do not need", MaxCompressed>>20)
+
 // errUnpacked is the error for an archive that is too large when unpacked.
 var errUnpacked = fmt.Errorf("the files of the source archive are larger than %d MiB: remove files that the tasks do not need", MaxUnpacked>>20)
 
@@ -29,9 +32,14 @@ var errUnpacked = fmt.Errorf("the files of the source archive are larger than %d
 // is wrong. An archive that passes Check can be unpacked without further checks.
 func Check(b []byte) (Manifest, error) {
 	if len(b) > MaxCompressed {
-		return Manifest{}, fmt.Errorf("the source archive is larger than %d MiB: remove files that the tasks do not need", MaxCompressed>>20)
+		return Manifest{}, errCompressed
 	}
-	gz, err := gzip.NewReader(bytes.NewReader(b))
+	return CheckStream(bytes.NewReader(b))
+}
+
+// CheckStream is Check for an archive whose length the caller has checked.
+func CheckStream(r io.Reader) (Manifest, error) {
+	gz, err := gzip.NewReader(r)
 	if err != nil {
 		return Manifest{}, errNoArchive
 	}
@@ -49,7 +57,7 @@ func Check(b []byte) (Manifest, error) {
 	return m, err
 }
 
-// ReadManifest reads the manifest of a source archive that has passed Check.
+// ReadManifest reads and checks only the manifest of a source archive.
 func ReadManifest(r io.Reader) (Manifest, error) {
 	gz, err := gzip.NewReader(r)
 	if err != nil {
@@ -126,7 +134,7 @@ func readManifest(in *tar.Reader) (m Manifest, err error) {
 	if m.Language == "" || m.Entry == "" {
 		return m, fmt.Errorf("%s: set language and entry", manifestName)
 	}
-	return m, nil
+	return m, checkParts(m.Parts)
 }
 
 // names collects the paths of an archive.

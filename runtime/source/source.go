@@ -4,10 +4,15 @@
 // A source archive is a tar file, compressed with gzip. Its first entry is the manifest.
 // All entries are regular files below app/. They are sorted and have no times or owners,
 // so that the same files always have the same digest.
+//
+// Each installed package is a gzip member of its own, a part. The parts follow the head, whose
+// manifest lists their digests. A cluster stores each piece as a blob, and an upload can leave
+// out the parts that its namespace has. Tools such as tar read the whole archive as usual.
 package source
 
 import (
 	"archive/tar"
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -54,6 +59,8 @@ type Manifest struct {
 	Env map[string]string `json:"env,omitempty"`
 	// Network lists the hosts of the public internet that all tasks ask for.
 	Network []string `json:"network,omitempty"`
+	// Parts lists the parts that follow the head, in their order. Write sets it.
+	Parts []Part `json:"parts,omitempty"`
 }
 
 // References returns the part of Env that refers to secrets or variables, which only a cluster has.
@@ -66,9 +73,37 @@ func (m *Manifest) References() map[string]string {
 }
 
 // Write writes a source archive. files maps the names of its files below Root to their
-// paths on this machine.
-func Write(w io.Writer, m Manifest, files map[string]string) error {
-	return write(w, m, slices.Sorted(maps.Keys(files)), func(name string) (fs.File, error) { return os.Open(files[name]) })
+// paths on this machine. Each list of names in packages becomes a part.
+func Write(w io.Writer, m Manifest, files map[string]string, packages ...[]string) error {
+	open := func(name string) (fs.File, error) { return os.Open(files[name]) }
+	if len(packages) > MaxParts {
+		packages = append(slices.Clip(packages[:MaxParts-1]), slices.Concat(packages[MaxParts-1:]...))
+	}
+	var parts bytes.Buffer
+	own := maps.Clone(files)
+	for _, names := range packages {
+		var taken []string
+		for _, name := range names {
+			if _, ok := own[name]; ok {
+				delete(own, name)
+				taken = append(taken, name)
+			}
+		}
+		if taken == nil {
+			continue
+		}
+		slices.Sort(taken)
+		start := parts.Len()
+		if err := writeMember(&parts, nil, taken, open, false); err != nil {
+			return err
+		}
+		m.Parts = append(m.Parts, partOf(parts.Bytes()[start:]))
+	}
+	if err := write(w, m, slices.Sorted(maps.Keys(own)), open); err != nil {
+		return err
+	}
+	_, err := parts.WriteTo(w)
+	return err
 }
 
 // WriteFS writes a source archive with all files of some file systems.
@@ -88,9 +123,8 @@ func WriteFS(w io.Writer, m Manifest, systems ...fs.FS) error {
 	return write(w, m, slices.Sorted(maps.Keys(owners)), func(name string) (fs.File, error) { return owners[name].Open(name) })
 }
 
+// write writes the head of an archive.
 func write(w io.Writer, m Manifest, names []string, open func(name string) (fs.File, error)) error {
-	gz := gzip.NewWriter(w)
-	out := tar.NewWriter(gz)
 	text, err := json.Marshal(m)
 	if err != nil {
 		return err
@@ -98,18 +132,32 @@ func write(w io.Writer, m Manifest, names []string, open func(name string) (fs.F
 	if len(text) > maxManifest {
 		return fmt.Errorf("the environment variables are larger than %d KiB: put large values into files", maxManifest>>10)
 	}
-	if err := writeHeader(out, manifestName, int64(len(text))); err != nil {
-		return err
-	}
-	if _, err := out.Write(text); err != nil {
-		return err
+	return writeMember(w, text, names, open, len(m.Parts) == 0)
+}
+
+// writeMember writes a gzip member with files, and a manifest before them unless it is nil. Only an archive without parts has
+// tar's optional mark for the end, because each part can be the last one.
+func writeMember(w io.Writer, manifest []byte, names []string, open func(name string) (fs.File, error), end bool) error {
+	gz := gzip.NewWriter(w)
+	out := tar.NewWriter(gz)
+	if manifest != nil {
+		if err := writeHeader(out, manifestName, int64(len(manifest))); err != nil {
+			return err
+		}
+		if _, err := out.Write(manifest); err != nil {
+			return err
+		}
 	}
 	for _, name := range names {
 		if err := writeFile(out, name, open); err != nil {
 			return err
 		}
 	}
-	if err := out.Close(); err != nil {
+	finish := out.Flush
+	if end {
+		finish = out.Close
+	}
+	if err := finish(); err != nil {
 		return err
 	}
 	return gz.Close()

@@ -3,12 +3,12 @@
 package upload
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -57,18 +57,27 @@ func (e *InvalidError) Unwrap() error { return e.Err }
 
 // Receive reads a module to its end, validates, stores and compiles it for a namespace.
 // The result lacks name, version and time. If the module is not valid, the error is an *InvalidError.
+// If it lacks parts, the error is a *MissingError.
 //
 // The module is validated before it is stored, because some modules would take the
 // compiler too much time or memory. If body is an io.Closer, Receive closes it as soon
 // as the module is no longer in memory.
-func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.Reader) (wire.Module, error) {
+func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.Reader, owner Owner) (wire.Module, error) {
 	b, err := io.ReadAll(body)
 	if err != nil {
 		return wire.Module{}, err
 	}
-	m, out, err := read(b, r.Limits)
+	a := &archive{stored: map[string]*os.File{}}
+	defer a.close()
+	if a.Pieces, err = source.Split(b); err != nil {
+		return wire.Module{}, &InvalidError{err}
+	}
+	m, out, err := read(a.Head, r.Limits)
 	if err != nil {
 		return wire.Module{}, &InvalidError{err}
+	}
+	if err := r.complete(ctx, a, owner); err != nil {
+		return wire.Module{}, err
 	}
 	var secrets *redact.Exact
 	if m.NeedsEnv {
@@ -81,14 +90,15 @@ func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.
 		}
 		m.Env = host.NewEnvironment(values, len(found) > 0)
 	}
-	if out.Digest, out.Size, err = r.Blobs.Put(ctx, bytes.NewReader(b), ""); err != nil {
+	if out.Digest, err = r.store(ctx, a, owner); err != nil {
 		return wire.Module{}, fmt.Errorf("store the module: %w", err)
 	}
+	out.Size, a.Pieces = a.Size(), source.Pieces{} // the import can take minutes, and needs only the files
 	if c, ok := body.(io.Closer); ok {
 		_ = c.Close() // it was only read
 	}
 	m.Namespace, m.Name, m.Digest = namespace, name, out.Digest
-	if m.Path, err = r.Blobs.File(ctx, out.Digest); err != nil {
+	if err := locate(ctx, r.Blobs, &m, out.Parts); err != nil {
 		return wire.Module{}, fmt.Errorf("store the module: %w", err)
 	}
 	if err := r.Host.Compile(ctx, m); err != nil {
@@ -133,12 +143,38 @@ func Read(b []byte, limits module.Limits) (host.Module, error) {
 	return m, err
 }
 
+// Load is Read for a stored module, whose blob has a digest and the content b. It also sets the paths, and returns the parts.
+func Load(ctx context.Context, blobs Blobs, digest string, b []byte, limits module.Limits) (host.Module, []wire.Blob, error) {
+	m, out, err := read(b, limits)
+	if err == nil {
+		m.Digest = digest
+		err = locate(ctx, blobs, &m, out.Parts)
+	}
+	return m, out.Parts, err
+}
+
+// locate sets the paths of a module's files.
+func locate(ctx context.Context, blobs Blobs, m *host.Module, parts []wire.Blob) (err error) {
+	for _, p := range parts {
+		path, err := blobs.File(ctx, p.Digest)
+		if err != nil {
+			return err
+		}
+		m.Parts = append(m.Parts, path)
+	}
+	m.Path, err = blobs.File(ctx, m.Digest)
+	return err
+}
+
 // read validates a Wasm module or a source archive.
 func read(b []byte, limits module.Limits) (host.Module, wire.Module, error) {
 	if source.Is(b) {
 		man, err := source.Check(b)
 		out := wire.Module{Kind: host.KindScript, Language: man.Language, Workflows: []wire.ModuleWorkflow{}}
 		out.Env, out.Network = man.References(), man.Network
+		for _, p := range man.Parts {
+			out.Parts = append(out.Parts, wire.Blob{Digest: p.Digest, Size: p.Size})
+		}
 		return host.Module{Kind: host.KindScript, Language: man.Language, NeedsEnv: len(out.Env) > 0}, out, err
 	}
 	info, err := module.Read(b, limits)

@@ -6,6 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"reflect"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -25,6 +28,12 @@ func (node) Put(_ context.Context, r io.Reader, _ string) (string, int64, error)
 func (node) File(context.Context, string) (string, error)            { return "file", nil }
 func (node) Compile(context.Context, host.Module) error              { return nil }
 func (n node) Describe(context.Context, host.Module) ([]byte, error) { return []byte(n.manifest), nil }
+
+// owner has the blobs that it has uploaded.
+type owner map[string]bool
+
+func (o owner) Has(digest string) bool     { return o[digest] }
+func (o owner) Add(digest string, _ int64) { o[digest] = true }
 
 // reactor is the smallest module that exports windrow_describe and windrow_run.
 const reactor = "\x00asm\x01\x00\x00\x00" +
@@ -48,7 +57,7 @@ func TestReceiver_checksManifests(t *testing.T) {
 		`[]`: "manifest",
 	} {
 		r := &Receiver{Blobs: node{}, Host: node{manifest}, Limits: module.Defaults()}
-		m, err := r.Receive(t.Context(), "shop", "etl", strings.NewReader(reactor))
+		m, err := r.Receive(t.Context(), "shop", "etl", strings.NewReader(reactor), owner{})
 		var invalid *InvalidError
 		switch {
 		case want == "" && (err != nil || len(m.Tasks) != 2 || len(m.Workflows) != 1 || m.Digest == ""):
@@ -66,7 +75,7 @@ func (fullNode) Compile(context.Context, host.Module) error { return syscall.ENO
 
 func TestReceiver_doesNotBlameTheModuleForTheNode(t *testing.T) {
 	r := &Receiver{Blobs: node{}, Host: fullNode{}, Limits: module.Defaults()}
-	_, err := r.Receive(t.Context(), "shop", "etl", strings.NewReader(reactor))
+	_, err := r.Receive(t.Context(), "shop", "etl", strings.NewReader(reactor), owner{})
 	var invalid *InvalidError
 	if !errors.Is(err, syscall.ENOSPC) || errors.As(err, &invalid) {
 		t.Errorf("got %T: %v", err, err)
@@ -77,7 +86,7 @@ func TestReceiver_doesNotBlameTheModuleForTheNode(t *testing.T) {
 type scriptNode struct{ node }
 
 func (scriptNode) Compile(_ context.Context, m host.Module) error {
-	if m != (host.Module{Digest: "sha256:00", Path: "file", Kind: host.KindScript, Language: "python", Name: "job", Namespace: "shop"}) {
+	if !reflect.DeepEqual(m, host.Module{Digest: "sha256:00", Path: "file", Kind: host.KindScript, Language: "python", Name: "job", Namespace: "shop"}) {
 		return fmt.Errorf("unexpected module %+v", m)
 	}
 	return nil
@@ -89,13 +98,36 @@ func TestReceiver_acceptsSourceArchives(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := &Receiver{Blobs: node{}, Host: scriptNode{node{`{"abi":1,"tasks":[{"name":"price"}]}`}}, Limits: module.Defaults()}
-	m, err := r.Receive(t.Context(), "shop", "job", bytes.NewReader(b.Bytes()))
+	m, err := r.Receive(t.Context(), "shop", "job", bytes.NewReader(b.Bytes()), owner{})
 	if err != nil || m.Kind != "script" || m.Language != "python" || len(m.Tasks) != 1 {
 		t.Errorf("got %+v, %v", m, err)
 	}
 	r.Blobs = nil // a wrong archive is not stored
 	var invalid *InvalidError
-	if _, err := r.Receive(t.Context(), "shop", "job", bytes.NewReader(b.Bytes()[:b.Len()/2])); !errors.As(err, &invalid) {
+	if _, err := r.Receive(t.Context(), "shop", "job", bytes.NewReader(b.Bytes()[:b.Len()/2]), owner{}); !errors.As(err, &invalid) {
 		t.Errorf("got %v", err)
+	}
+}
+
+// Each piece can be valid alone.
+func TestReceiver_checksThePartsOfAnArchive(t *testing.T) {
+	write := func(packages ...[]string) []byte {
+		var b bytes.Buffer
+		files := map[string]string{"a": "upload_test.go", "a/b": "upload_test.go", "c": "upload.go"}
+		maps.DeleteFunc(files, func(name, _ string) bool { return !slices.Contains(slices.Concat(packages...), name) })
+		if err := source.Write(&b, source.Manifest{Language: "python", Entry: "job"}, files, packages...); err != nil {
+			t.Fatal(err)
+		}
+		return b.Bytes()
+	}
+	for want, c := range map[string]struct {
+		archive []byte
+		limit   int
+	}{"both a file and a folder": {write([]string{"a"}, []string{"a/b"}), 0}, "is larger than": {write([]string{"c"}), 1000}} {
+		r := &Receiver{Blobs: node{}, Host: node{}, Limits: module.Limits{ModuleBytes: c.limit}}
+		stored := owner{}
+		if _, err := r.Receive(t.Context(), "shop", "etl", bytes.NewReader(c.archive), stored); err == nil || !strings.Contains(err.Error(), want) || len(stored) > 0 {
+			t.Errorf("got %v, want %q", err, want)
+		}
 	}
 }

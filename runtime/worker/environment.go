@@ -40,16 +40,18 @@ type knownEnvironment struct {
 func (w *Worker) startWithEnvironments(list []prepared) {
 	ctx, cancel := context.WithTimeout(w.ctx, environmentWithin)
 	defer cancel()
-	known := map[host.Module]*knownEnvironment{}
+	known := map[[3]string]*knownEnvironment{}
 	for _, p := range list {
-		e := known[p.attempt.Module]
+		m := &p.attempt.Module
+		key := [...]string{m.Namespace, m.Name, m.Digest}
+		e := known[key]
 		if e == nil || e.index < p.job.fence.Index {
 			var f *fault
 			if e, f = w.readEnvironment(ctx, p); f != nil {
 				w.refuse(p.job, f)
 				continue
 			}
-			known[p.attempt.Module] = e
+			known[key] = e
 		}
 		p.attempt.Module.Env = e.env
 		p.job.secrets.Store(e.secrets)

@@ -6,9 +6,9 @@ import "encoding/json"
 type Module struct {
 	Name      string           `json:"name"`
 	Version   uint32           `json:"version"`
-	Digest    string           `json:"digest"` // "sha256:…", of the uploaded bytes
-	Size      int64            `json:"size"`
-	Kind      string           `json:"kind"` // "command", "reactor" or "script"
+	Digest    string           `json:"digest"` // "sha256:…", of its bytes without the parts
+	Size      int64            `json:"size"`   // in bytes, with the parts
+	Kind      string           `json:"kind"`   // "command", "reactor" or "script"
 	Tasks     []ModuleTask     `json:"tasks"`
 	Workflows []ModuleWorkflow `json:"workflows"`
 	Schedules []ModuleWorkflow `json:"schedules,omitempty"`
@@ -29,6 +29,9 @@ type Module struct {
 	Env map[string]string `json:"env,omitempty"`
 	// Network lists the public hosts that all tasks of the module ask for.
 	Network []string `json:"network,omitempty"`
+	// Parts lists the installed packages at the end of a source archive. The cluster
+	// stores each one once. Lists of modules omit it.
+	Parts []Blob `json:"parts,omitempty"`
 	// InUseBy counts unfinished tasks that need this version.
 	InUseBy uint32 `json:"in_use_by,omitempty"`
 	// Stopped reports whether the module is stopped, so that none of its tasks

@@ -16,6 +16,8 @@ type Problem struct {
 	Line  int    `json:"line,omitempty"`
 	// ID is the id of the existing task. Only the code "duplicate" has it.
 	ID string `json:"id,omitempty"`
+	// Missing lists the digests of the parts to send. Only the code "missing_parts" has it.
+	Missing []string `json:"missing,omitempty"`
 	// Incident identifies an internal error in the log of the node.
 	Incident string `json:"incident,omitempty"`
 }
@@ -72,6 +74,7 @@ const (
 	CodeConflict         = "conflict"
 	CodeNotNumber        = "not_a_number" // the state key has no whole number to add to
 	CodeDigestMismatch   = "digest_mismatch"
+	CodeMissingParts     = "missing_parts"   // the namespace lacks parts that an upload has left out
 	CodeBusy             = "busy"            // try again soon
 	CodeNoLeader         = "no_leader"       // try again soon
 	CodeUnknownOutcome   = "unknown_outcome" // the request may or may not have taken effect

@@ -9,6 +9,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
@@ -145,7 +146,9 @@ func (s *Service) restoreHere(ctx context.Context, r *wire.Restore) error {
 	if r.Replace {
 		edit = s.keepAccess
 	}
-	err := s.server.Cluster().Restore(ctx, &joinedBlobs{ctx: ctx, open: s.server.Blobs.Open, rest: r.State}, edit)
+	snapshot := endpoint.JoinBlobs(ctx, s.server.Blobs.Open, r.State)
+	defer snapshot.Close()
+	err := s.server.Cluster().Restore(ctx, snapshot, edit)
 	if errors.Is(err, cluster.ErrBackup) || errors.Is(err, store.ErrSnapshot) {
 		return submit.Refuse(wire.CodeBadRequest, "the state of the backup is damaged: %v", err)
 	}
@@ -195,36 +198,4 @@ func (s *Service) readBlob(ctx context.Context, digest string) (*bytes.Reader, e
 	b := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead))
 	_, err = io.Copy(b, r)
 	return bytes.NewReader(b.Bytes()), err
-}
-
-// joinedBlobs reads several blobs as one.
-type joinedBlobs struct {
-	ctx  context.Context //nolint:containedctx // Read has none
-	open func(ctx context.Context, digest string) (io.ReadCloser, int64, error)
-	rest []string
-	now  io.ReadCloser
-}
-
-// Read implements io.Reader.
-func (j *joinedBlobs) Read(p []byte) (int, error) {
-	for {
-		if j.now == nil {
-			if len(j.rest) == 0 {
-				return 0, io.EOF
-			}
-			var err error
-			if j.now, _, err = j.open(j.ctx, j.rest[0]); err != nil {
-				return 0, err
-			}
-			j.rest = j.rest[1:]
-		}
-		n, err := j.now.Read(p)
-		if errors.Is(err, io.EOF) {
-			err = j.now.Close()
-			j.now = nil
-		}
-		if n > 0 || err != nil {
-			return n, err
-		}
-	}
 }

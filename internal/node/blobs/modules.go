@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/module"
 	"github.com/windrow-dev/windrow/runtime/upload"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // Modules loads modules by digest, and caches their kind.
@@ -31,7 +33,8 @@ func NewModules(blobs *Store, limits module.Limits) *Modules {
 // knownModule is a loaded module with the time of its last use.
 type knownModule struct {
 	host.Module
-	used time.Time
+	parts []wire.Blob
+	used  time.Time
 }
 
 // Local implements worker.Modules.
@@ -46,16 +49,21 @@ func (m *Modules) Local(digest string) (host.Module, bool) {
 	return found.Module, true
 }
 
-// Keep reports whether a module was used recently. If not, it removes the module from
-// the cache, because its file will be deleted.
-func (m *Modules) Keep(digest string) bool {
+// Keep reports whether a blob is a module that was used recently, or a part of one. It removes
+// other modules with this blob from the cache, because its file can be deleted.
+func (m *Modules) Keep(digest string) (keep bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if found := m.known[digest]; found != nil && time.Since(found.used) < KeepUnused {
-		return true
+	for key, found := range m.known {
+		switch {
+		case key != digest && !slices.ContainsFunc(found.parts, func(p wire.Blob) bool { return p.Digest == digest }):
+		case time.Since(found.used) < KeepUnused:
+			keep = true
+		default:
+			delete(m.known, key)
+		}
 	}
-	delete(m.known, digest)
-	return false
+	return keep
 }
 
 // Fetch implements worker.Modules.
@@ -63,21 +71,20 @@ func (m *Modules) Fetch(ctx context.Context, digest string) (host.Module, error)
 	if err := m.storeBuiltin(ctx, digest); err != nil {
 		return host.Module{}, err
 	}
-	path, code, err := m.read(ctx, digest)
+	code, err := m.read(ctx, digest)
 	if errors.Is(err, blob.ErrDamaged) { // the file was moved away; load the blob from another server
-		path, code, err = m.read(ctx, digest)
+		code, err = m.read(ctx, digest)
 	}
 	if err != nil {
 		return host.Module{}, err
 	}
-	found, err := upload.Read(code, m.limits)
+	found, parts, err := upload.Load(ctx, touching{m.blobs}, digest, code, m.limits)
 	if err != nil {
 		return host.Module{}, err
 	}
-	found.Digest, found.Path = digest, path
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.known[digest] = &knownModule{found, time.Now()}
+	m.known[digest] = &knownModule{found, parts, time.Now()}
 	return found, nil
 }
 
@@ -93,15 +100,21 @@ func (m *Modules) storeBuiltin(ctx context.Context, digest string) error {
 	return err
 }
 
-// read returns the path of a module's file, and its verified bytes.
-func (m *Modules) read(ctx context.Context, digest string) (string, []byte, error) {
-	_ = m.blobs.Local.Touch(digest) // prevent its deletion
-	path, err := m.blobs.File(ctx, digest)
-	if err != nil {
-		return "", nil, err
+// read returns the verified bytes of a module.
+func (m *Modules) read(ctx context.Context, digest string) ([]byte, error) {
+	if _, err := (touching{m.blobs}).File(ctx, digest); err != nil {
+		return nil, err
 	}
-	code, err := m.blobs.Local.ReadAll(digest, int64(m.limits.ModuleBytes))
-	return path, code, err
+	return m.blobs.Local.ReadAll(digest, int64(m.limits.ModuleBytes))
+}
+
+// touching is a store that prevents the deletion of the files that it returns, until Keep knows them.
+type touching struct{ *Store }
+
+// File implements upload.Blobs.
+func (t touching) File(ctx context.Context, digest string) (string, error) {
+	_ = t.Local.Touch(digest) // a missing file is fetched
+	return t.Store.File(ctx, digest)
 }
 
 // Values implements worker.Blobs.

@@ -145,20 +145,22 @@ func isWasm(file string) bool {
 	return err == nil && string(magic[:]) == "\x00asm"
 }
 
-// move moves its files to a folder. Files that another package has put there stay.
-func (d *distribution) move(dir string) error {
+// move moves its files to a folder, and returns their names in an archive. Files that another package has put there stay.
+func (d *distribution) move(dir string) (moved []string, err error) {
 	for _, name := range d.files {
-		if name = filepath.FromSlash(name); exists(dir, name) {
+		file := filepath.FromSlash(name)
+		if exists(dir, file) {
 			continue
 		}
-		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700); err != nil {
-			return err
+		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, file)), 0o700); err != nil {
+			return nil, err
 		}
-		if err := os.Rename(filepath.Join(d.dir, name), filepath.Join(dir, name)); err != nil {
-			return err
+		if err := os.Rename(filepath.Join(d.dir, file), filepath.Join(dir, file)); err != nil {
+			return nil, err
 		}
+		moved = append(moved, sitePackages+name)
 	}
-	return nil
+	return moved, nil
 }
 
 // needs returns the names of the packages that it can need.

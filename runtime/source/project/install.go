@@ -39,6 +39,8 @@ const unavailableFile = ".windrow/unavailable.json"
 type installed struct {
 	Unavailable []Unavailable `json:"unavailable"`
 	Notes       []string      `json:"notes"` // for each push
+	// Packages contains the names in the archive of the files of each package.
+	Packages [][]string `json:"packages"`
 
 	files map[string]string // paths by their names in the archive
 }
@@ -126,9 +128,11 @@ func writeInstalled(dir string, r *resolver) error {
 		} else if d.name == "numpy" && !files.local {
 			site.Notes = append(site.Notes, integerNote)
 		}
-		if err := files.move(filepath.Join(dir, "site")); err != nil {
+		moved, err := files.move(filepath.Join(dir, "site"))
+		if err != nil {
 			return err
 		}
+		site.Packages = append(site.Packages, moved)
 	}
 	for name, value := range map[string]any{installedFile: site, filepath.Base(unavailableFile): site.Unavailable} {
 		text, err := json.Marshal(value)
@@ -223,7 +227,7 @@ func openCache(dir string) (string, error) {
 // because the files can change.
 func (r *requirements) key(local []wheel.File, o Options) (key string, reusable bool) {
 	h := sha256.New()
-	fmt.Fprintf(h, "%d %s %q %q %q %q\n", 7, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex) // increase the number if the result changes
+	fmt.Fprintf(h, "%d %s %q %q %q %q\n", 8, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex) // increase the number if the result changes
 	for _, f := range local {
 		if info, err := os.Stat(f.Path); err == nil {
 			fmt.Fprintln(h, info.Name(), info.Size())

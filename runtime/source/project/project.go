@@ -70,6 +70,7 @@ type Archive struct {
 type contents struct {
 	manifest    source.Manifest
 	files       map[string]string
+	packages    [][]string // names of the files of each installed package
 	unavailable []Unavailable
 }
 
@@ -122,7 +123,7 @@ func Build(ctx context.Context, path string, o Options) (*Archive, error) {
 		return nil, err
 	}
 	var b bytes.Buffer
-	if err := source.Write(&b, c.manifest, c.files); err != nil {
+	if err := source.Write(&b, c.manifest, c.files, c.packages...); err != nil {
 		return nil, err
 	}
 	if _, err := source.Check(b.Bytes()); err != nil {

@@ -105,7 +105,7 @@ func pythonContents(ctx context.Context, entry string, files map[string]string, 
 		return nil, err
 	}
 	maps.Copy(files, site.files)
-	c.unavailable = site.Unavailable
+	c.packages, c.unavailable = site.Packages, site.Unavailable
 	for _, line := range site.Notes {
 		o.note(line)
 	}

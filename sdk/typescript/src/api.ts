@@ -698,8 +698,9 @@ export interface Mark {
 export interface Module {
   name: string;
   version: number;
-  /** "sha256:…", of the uploaded bytes */
+  /** "sha256:…", of its bytes without the parts */
   digest: string;
+  /** in bytes, with the parts */
   size: number;
   /** "command", "reactor" or "script" */
   kind: "command" | "reactor" | "script";
@@ -722,6 +723,8 @@ export interface Module {
   env?: Record<string, string>;
   /** `network` lists the public hosts that all tasks of the module ask for. */
   network?: string[];
+  /** `parts` lists the installed packages at the end of a source archive. The cluster stores each one once. Lists of modules omit it. */
+  parts?: Blob[];
   /** `in_use_by` counts unfinished tasks that need this version. */
   in_use_by?: number;
   /** `stopped` reports whether the module is stopped, so that none of its tasks run. Lists omit it. */
@@ -908,12 +911,14 @@ export interface Problem {
   title: string;
   status: number;
   detail?: string;
-  code: "already_ended" | "ambiguous_id" | "bad_request" | "busy" | "conflict" | "digest_mismatch" | "disk_full" | "duplicate" | "exists" | "forbidden" | "forbidden_host" | "forbidden_origin" | "header_too_large" | "idempotency_conflict" | "idempotency_full" | "internal" | "invalid_field" | "invalid_json" | "invalid_module" | "method_not_allowed" | "module_in_use" | "module_not_found" | "module_stopped" | "name_taken" | "namespace_stopped" | "no_leader" | "no_role" | "no_route" | "no_secrets_key" | "not_a_number" | "not_assigned" | "not_found" | "pool_not_found" | "pool_too_small" | "provider_failed" | "quota_exceeded" | "running" | "session_ended" | "settings_full" | "signin_failed" | "stage_expired" | "task_not_found" | "throttle_full" | "throttled" | "timeout" | "too_large" | "too_many_queues" | "too_many_schedules" | "too_many_webhooks" | "unauthorized" | "unknown_outcome" | "unsupported" | "unsupported_media_type" | "version";
+  code: "already_ended" | "ambiguous_id" | "bad_request" | "busy" | "conflict" | "digest_mismatch" | "disk_full" | "duplicate" | "exists" | "forbidden" | "forbidden_host" | "forbidden_origin" | "header_too_large" | "idempotency_conflict" | "idempotency_full" | "internal" | "invalid_field" | "invalid_json" | "invalid_module" | "method_not_allowed" | "missing_parts" | "module_in_use" | "module_not_found" | "module_stopped" | "name_taken" | "namespace_stopped" | "no_leader" | "no_role" | "no_route" | "no_secrets_key" | "not_a_number" | "not_assigned" | "not_found" | "pool_not_found" | "pool_too_small" | "provider_failed" | "quota_exceeded" | "running" | "session_ended" | "settings_full" | "signin_failed" | "stage_expired" | "task_not_found" | "throttle_full" | "throttled" | "timeout" | "too_large" | "too_many_queues" | "too_many_schedules" | "too_many_webhooks" | "unauthorized" | "unknown_outcome" | "unsupported" | "unsupported_media_type" | "version";
   /** `field` is the path of the invalid field. `line` is the number of the call in a batch, counted from 1. */
   field?: string;
   line?: number;
   /** `id` is the id of the existing task. Only the code "duplicate" has it. */
   id?: string;
+  /** `missing` lists the digests of the parts to send. Only the code "missing_parts" has it. */
+  missing?: string[];
   /** `incident` identifies an internal error in the log of the node. */
   incident?: string;
 }
