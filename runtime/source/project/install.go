@@ -39,6 +39,8 @@ const unavailableFile = ".windrow/unavailable.json"
 type installed struct {
 	Unavailable []Unavailable `json:"unavailable"`
 	Notes       []string      `json:"notes"` // for each push
+	// OwnNumpy reports that it has a numpy with our patch.
+	OwnNumpy bool `json:"own_numpy"`
 	// Packages contains the names in the archive of the files of each package.
 	Packages [][]string `json:"packages"`
 
@@ -100,9 +102,6 @@ func install(ctx context.Context, req requirements, dir string, o Options) (inst
 	return readInstalled(final)
 }
 
-// integerNote warns of a numpy without our patch, because larger results are wrong without an error.
-const integerNote = "the whole numbers of this numpy have 32 bits: for results above 2,147,483,647, use dtype=np.int64, or the numpy that comes with Windrow"
-
 // writeInstalled moves the packages that a resolver has chosen to a folder.
 func writeInstalled(dir string, r *resolver) error {
 	if err := os.MkdirAll(filepath.Join(dir, "site"), 0o700); err != nil {
@@ -125,7 +124,9 @@ func writeInstalled(dir string, r *resolver) error {
 			site.Unavailable = append(site.Unavailable, Unavailable{d.name, d.knownVersion(), d.modules(), reason})
 		} else if library := systemLibraries[d.name]; library != "" {
 			site.Unavailable = append(site.Unavailable, Unavailable{d.name, d.knownVersion(), d.modules(), "it loads the system's library " + library})
-		} else if d.name == "numpy" && !files.local {
+		} else if d.name == "numpy" && files.local {
+			site.OwnNumpy = true
+		} else if d.name == "numpy" {
 			site.Notes = append(site.Notes, integerNote)
 		}
 		moved, err := files.move(filepath.Join(dir, "site"))

@@ -104,6 +104,11 @@ func pythonContents(ctx context.Context, entry string, files map[string]string, 
 	if err != nil {
 		return nil, err
 	}
+	if site.OwnNumpy {
+		if line := narrowResultNote(files); line != "" {
+			o.note(line)
+		}
+	}
 	maps.Copy(files, site.files)
 	c.packages, c.unavailable = site.Packages, site.Unavailable
 	for _, line := range site.Notes {
