@@ -41,8 +41,8 @@ const (
 	maxImport = 512 << 20
 )
 
-// script returns the image of a script module, and creates it first if needed.
-func (c *compiler) script(ctx context.Context, m Module) (*language, *storedImage, error) {
+// script returns the image of a script module, and creates it first if needed. It adds all its directories to a lease.
+func (c *compiler) script(ctx context.Context, m Module, held *lease) (*language, *storedImage, error) {
 	l, err := c.languageFor(ctx, &m)
 	if err != nil {
 		return nil, nil, err
@@ -51,28 +51,23 @@ func (c *compiler) script(ctx context.Context, m Module) (*language, *storedImag
 	if err != nil {
 		return nil, nil, err
 	}
-	use := c.images.use(dir)
-	linked, image, err := c.openScript(l, &m, dir)
-	if err != nil {
-		if err = c.once(ctx, dir, func() error { return c.importScript(l, m, dir) }); err == nil {
-			linked, image, err = c.openScript(l, &m, dir)
-		}
+	held.keep(dir)
+	if linked, image, err := c.openScript(l, &m, dir, held); err == nil {
+		return linked, image, nil
 	}
-	if err != nil {
-		use.release()
+	if err := c.once(ctx, dir, func() error { return c.importScript(l, m, dir) }); err != nil {
 		return nil, nil, err
 	}
-	image.use = use
-	return linked, image, nil
+	return c.openScript(l, &m, dir, held)
 }
 
 // openScript opens the image of a script module, and returns the language runtime with its libraries.
-func (c *compiler) openScript(l *language, m *Module, dir string) (*language, *storedImage, error) {
+func (c *compiler) openScript(l *language, m *Module, dir string, held *lease) (*language, *storedImage, error) {
 	image, err := openEncrypted(dir, l.base.id, c.keyFor(m))
 	if err != nil {
 		return nil, nil, err
 	}
-	if l, err = c.withLibraries(l, image.libraries); err != nil {
+	if l, err = c.withLibraries(l, image.libraries, held); err != nil {
 		image.close()
 		return nil, nil, err
 	}
@@ -81,7 +76,9 @@ func (c *compiler) openScript(l *language, m *Module, dir string) (*language, *s
 
 // importScript creates the image of a script module when it is its turn.
 func (c *compiler) importScript(l *language, m Module, dir string) error {
-	if _, image, err := c.openScript(l, &m, dir); err == nil {
+	held := c.cache.lease()
+	defer held.release()
+	if _, image, err := c.openScript(l, &m, dir, held); err == nil {
 		image.close()
 		return nil
 	}
@@ -99,14 +96,16 @@ func (c *compiler) importScript(l *language, m Module, dir string) error {
 	if err := c.h.cfg.CheckDisk(); err != nil {
 		return err
 	}
-	defer c.trimImages()
-	err = c.createImage(l, m, dir)
+	if err = c.createImage(l, m, dir, held); IsModuleFault(err) {
+		held.release() // nothing needs its libraries
+	}
 	c.refused.add(dir, err)
+	c.trimCache()
 	return err
 }
 
 // createImage creates the image of a script module.
-func (c *compiler) createImage(l *language, m Module, dir string) error {
+func (c *compiler) createImage(l *language, m Module, dir string, held *lease) error {
 	tmp, err := os.MkdirTemp(c.h.cfg.CacheDir, tmpPrefix)
 	if err != nil {
 		return fmt.Errorf("import a module: %w", err)
@@ -119,12 +118,12 @@ func (c *compiler) createImage(l *language, m Module, dir string) error {
 	defer archive.Close()
 	b := &imageBuild{from: []*storedImage{l.base}, archive: archive, dir: filepath.Join(tmp, "image"), within: c.h.cfg.importWithin, cpu: importCPU}
 	if l.symbols != "" {
-		if b.archive, b.libraries, err = c.unpack(l, archive, tmp); err != nil {
+		if b.archive, b.libraries, err = c.unpack(l, archive, tmp, held); err != nil {
 			return err
 		}
 		defer b.archive.Close()
 	}
-	if l, err = c.withLibraries(l, b.libraries); err != nil {
+	if l, err = c.withLibraries(l, b.libraries, held); err != nil {
 		return err
 	}
 	select { // only now, because compiling libraries can take minutes

@@ -33,9 +33,10 @@ type compiler struct {
 	turns   chan struct{} // limits concurrent compilations of modules
 	own     chan struct{} // the same for language runtimes, so that modules need not wait for them
 	imports chan struct{} // limits concurrent imports of script modules
-	images  *imageCache
+	cache   *diskCache
 	key     *imageKey
 	work    sync.WaitGroup
+	link    func(from, to string) error // os.Link, except in tests
 
 	namespaces namespaceTurns
 	refused    refusals // of imports
@@ -83,7 +84,7 @@ func newCompiler(h *Host) *compiler {
 		h: h, turns: make(chan struct{}, compilesAtOnce), own: make(chan struct{}, compilesAtOnce),
 		imports: make(chan struct{}, importsAtOnce(&h.cfg, runtime.NumCPU())),
 		running: map[string]*compilation{}, languages: map[string]*language{}, key: newImageKey(),
-		images:     &imageCache{dir: h.cfg.CacheDir, max: h.cfg.Images, uses: map[string]*imageUse{}},
+		cache: &diskCache{dir: h.cfg.CacheDir, max: h.cfg.CacheSize, uses: map[string]*directoryUse{}}, link: os.Link,
 		namespaces: namespaceTurns{turns: map[string]*namespaceTurn{}}, refused: refusals{recent: map[string]recentRefusal{}},
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
@@ -136,38 +137,50 @@ func (c *compiler) directory(digest string) (string, error) {
 // host adds to modules, so that all of them are compiled again.
 var revision = ".r" + strconv.Itoa(wasm.Revision)
 
-// ready contains what the children of a script module need. It is empty for
-// other modules.
+// ready contains what the children of a module need.
 type ready struct {
-	language *language
-	image    *storedImage
+	language *language    // nil unless the module is a script
+	image    *storedImage // the same
+	lease    *lease       // of its directories
+}
+
+// close can be called more than once.
+func (r *ready) close() {
+	r.image.close()
+	r.lease.release()
 }
 
 // ensure compiles the module if needed, or creates its image. The caller closes
-// the image.
+// the result.
 func (c *compiler) ensure(ctx context.Context, m Module) (ready, error) {
-	r, err := c.prepare(ctx, m)
-	if err == nil || IsModuleFault(err) {
-		return r, err
+	r := ready{lease: c.cache.lease()}
+	err := c.prepare(ctx, m, &r)
+	if err == nil {
+		return r, nil
+	}
+	if r.close(); IsModuleFault(err) {
+		return ready{}, err
 	}
 	if full := c.h.cfg.CheckDisk(); full != nil { // this can kill a sandbox that writes an image
 		c.h.log.Warn("failed to prepare a module while the disk is almost full", "digest", m.Digest, "error", err)
-		return r, full
+		return ready{}, full
 	}
-	return r, err
+	return ready{}, err
 }
 
-func (c *compiler) prepare(ctx context.Context, m Module) (ready, error) {
+func (c *compiler) prepare(ctx context.Context, m Module, r *ready) (err error) {
 	if m.Kind == KindScript {
-		l, image, err := c.script(ctx, m)
-		return ready{l, image}, err
+		r.language, r.image, err = c.script(ctx, m, r.lease)
+		return err
 	}
 	dir, err := c.directory(m.Digest)
 	if err != nil {
-		return ready{}, err
+		return err
 	}
-	return ready{}, c.once(ctx, dir, func() error {
+	r.lease.keep(dir)
+	return c.once(ctx, dir, func() error {
 		if _, err := os.Stat(dir); err == nil {
+			markUsed(filepath.Join(dir, frame.ModuleFile))
 			return nil
 		}
 		release, err := c.namespaces.take(c.ctx, m.Namespace)
@@ -175,6 +188,7 @@ func (c *compiler) prepare(ctx context.Context, m Module) (ready, error) {
 			return err
 		}
 		defer release()
+		defer c.trimCache()
 		return c.compileInto(c.turns, m.Path, dir, nil)
 	})
 }

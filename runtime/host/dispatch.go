@@ -225,7 +225,7 @@ type compiledEvent struct {
 
 func (e compiledEvent) apply(l *loop) {
 	if e.err == nil {
-		e.m.ready.image.close()
+		e.m.ready.close()
 		e.m.state, e.m.ready = stateCompiled, e.ready
 		l.markWaiting(e.m)
 		return

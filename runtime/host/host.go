@@ -73,9 +73,9 @@ type Config struct {
 	// ErrBusy. The default is 10 minutes. Its processor time is limited to
 	// frame.CompileCPU.
 	CompileTimeout time.Duration
-	// Images limits the disk space for the images of script modules in CacheDir, in
-	// bytes. The least recently used ones are deleted first. The default is 4 GiB.
-	Images int64
+	// CacheSize limits the disk space for images, compiled modules and compiled libraries in
+	// CacheDir, in bytes. The least recently used ones are deleted first. The default is 4 GiB.
+	CacheSize int64
 	// OwnBases gives each namespace its own base images of the language runtimes, for tenants
 	// that do not trust each other. That of Python takes some seconds to create, and 30 MiB.
 	OwnBases bool
@@ -292,7 +292,7 @@ func (c *Config) complete() error {
 	}
 	c.patience = cmp.Or(c.patience, patience)
 	c.importWithin = cmp.Or(c.importWithin, importWithin)
-	c.Images = cmp.Or(c.Images, defaultImages)
+	c.CacheSize = cmp.Or(c.CacheSize, defaultCacheSize)
 	if c.CheckDisk == nil {
 		c.CheckDisk = func() error { return nil }
 	}
@@ -344,7 +344,7 @@ func (h *Host) TakeBack(olderThan time.Duration) {
 // the cache. The error explains to users why this is not possible.
 func (h *Host) Compile(ctx context.Context, m Module) error {
 	r, err := h.compiler.ensure(ctx, m)
-	r.image.close()
+	r.close()
 	return err
 }
 
@@ -355,8 +355,8 @@ func (h *Host) Describe(ctx context.Context, m Module) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer r.close()
 	if r.image != nil {
-		r.image.close()
 		return r.image.manifest, nil
 	}
 	m.Kind = KindReactor

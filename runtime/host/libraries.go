@@ -33,21 +33,29 @@ import (
 // libraryList is the file in which the guest finds the path of each library.
 const libraryList = source.Root + ".windrow/libraries"
 
+// Prefixes of the directories of a library, and of a language runtime with libraries.
+const libraryPrefix, linkedPrefix = "library-", "linked-"
+
+// maxOutlines limits the declarations in all libraries of a module, in bytes. Each of its sandboxes reads them, and needs
+// many times as much memory.
+const maxOutlines = 8 << 20
+
 // unpacking copies a source archive, and replaces each library by what the guest needs of it.
 type unpacking struct {
-	c       *compiler
-	ctx     context.Context
-	symbols []byte // of the language runtime
-	tmp     string
-	out     *tar.Writer
-	size    int64    // of the replacements, in bytes
-	names   []string // of the libraries' directories
-	paths   bytes.Buffer
+	c                    *compiler
+	ctx                  context.Context
+	symbols              []byte // of the language runtime
+	tmp                  string
+	out                  *tar.Writer
+	held                 *lease
+	size, outlines, code int64    // of the replacements, the declarations and the compiled code, in bytes
+	names                []string // of the libraries' directories
+	paths                bytes.Buffer
 }
 
 // unpack compiles the libraries in a source archive. It returns an uncompressed archive for the guest in the
 // folder tmp, and the names of the libraries.
-func (c *compiler) unpack(l *language, archive io.Reader, tmp string) (unpacked *os.File, libraries []string, err error) {
+func (c *compiler) unpack(l *language, archive io.Reader, tmp string, held *lease) (unpacked *os.File, libraries []string, err error) {
 	ctx, cancel := context.WithTimeoutCause(c.ctx, c.h.cfg.CompileTimeout, ErrBusy)
 	defer cancel()
 	z, err := gzip.NewReader(archive)
@@ -58,7 +66,7 @@ func (c *compiler) unpack(l *language, archive io.Reader, tmp string) (unpacked 
 		return nil, nil, err
 	}
 	buffer := bufio.NewWriter(unpacked)
-	u := unpacking{c: c, ctx: ctx, symbols: []byte(l.symbols), tmp: tmp, out: tar.NewWriter(buffer)}
+	u := unpacking{c: c, ctx: ctx, symbols: []byte(l.symbols), tmp: tmp, held: held, out: tar.NewWriter(buffer)}
 	if err = u.copyAll(tar.NewReader(z)); err == nil {
 		err = errors.Join(u.out.Close(), buffer.Flush())
 	}
@@ -132,13 +140,36 @@ func (u *unpacking) replace(h *tar.Header, content io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if u.size += st.Size(); u.size > source.MaxUnpacked {
-		return refusal("the libraries of the module have too much data: remove packages that the tasks do not need")
+	if err := u.count(dir, st.Size()); err != nil {
+		return err
 	}
 	number := strconv.Itoa(len(u.names)) + "\n"
 	u.names = append(u.names, filepath.Base(dir))
 	u.paths.WriteString("/" + h.Name + "\n")
 	return u.add(h, int64(len(number))+st.Size(), io.MultiReader(strings.NewReader(number), file))
+}
+
+// count adds a library with data of a size to the totals of the module. No module can need more than half of the cache, because
+// directories in use are never deleted.
+func (u *unpacking) count(dir string, data int64) error {
+	outline, err := os.Stat(filepath.Join(dir, frame.ModuleFile))
+	if err != nil {
+		return err
+	}
+	code, _ := measure(dir)
+	u.size, u.outlines, u.code = u.size+data, u.outlines+outline.Size(), u.code+code
+	var what string
+	switch {
+	case u.size > source.MaxUnpacked:
+		what = "too much data"
+	case u.outlines > maxOutlines:
+		what = "too many functions and imports"
+	case u.code > u.c.h.cfg.CacheSize/2:
+		what = "too much code"
+	default:
+		return nil
+	}
+	return refusal("the libraries of the module have " + what + ": remove packages that the tasks do not need")
 }
 
 // compile returns the directory with the code of a library, and fills it first if needed.
@@ -153,16 +184,20 @@ func (u *unpacking) compile(library io.Reader) (string, error) {
 	if err = errors.Join(err, input.Close()); err != nil {
 		return "", err
 	}
-	dir := filepath.Join(u.c.h.cfg.CacheDir, "library-"+hex.EncodeToString(sum.Sum(nil))+revision)
+	dir := filepath.Join(u.c.h.cfg.CacheDir, libraryPrefix+hex.EncodeToString(sum.Sum(nil))+revision)
 	if err := u.c.refused.find(dir); err != nil {
 		return "", err
 	}
 	if u.ctx.Err() != nil { // those that are compiled remain for the next try
 		return "", context.Cause(u.ctx)
 	}
+	u.held.keep(dir)
 	return dir, u.c.once(u.c.ctx, dir, func() error {
 		if _, err := os.Stat(dir); err == nil {
 			return nil
+		}
+		if err := u.c.h.cfg.CheckDisk(); err != nil {
+			return err
 		}
 		err := u.c.compileInto(u.c.turns, input.Name(), dir, nil, frame.ArgLibrary)
 		u.c.refused.add(dir, err)
@@ -170,16 +205,17 @@ func (u *unpacking) compile(library io.Reader) (string, error) {
 	})
 }
 
-// withLibraries returns a language runtime with compiled libraries. It fails if one of them has been deleted.
-func (c *compiler) withLibraries(l *language, names []string) (*language, error) {
+// withLibraries returns a language runtime with compiled libraries, and adds their directories to a lease. It fails if one of them has been deleted.
+func (c *compiler) withLibraries(l *language, names []string, held *lease) (*language, error) {
 	if len(names) == 0 {
 		return l, nil
 	}
 	linked := *l
 	linked.libraries = strings.Join(names, " ")
 	sum := sha256.Sum256([]byte(l.base.id + linked.libraries))
-	linked.dir = filepath.Join(c.h.cfg.CacheDir, "linked-"+hex.EncodeToString(sum[:])+revision)
+	linked.dir = filepath.Join(c.h.cfg.CacheDir, linkedPrefix+hex.EncodeToString(sum[:])+revision)
 	for _, name := range append(slices.Clip(names), filepath.Base(linked.dir)) {
+		held.keep(filepath.Join(c.h.cfg.CacheDir, name))
 		markUsed(filepath.Join(c.h.cfg.CacheDir, name, frame.LibraryFile))
 	}
 	return &linked, c.once(c.ctx, linked.dir, func() error {
@@ -191,9 +227,10 @@ func (c *compiler) withLibraries(l *language, names []string) (*language, error)
 			return err
 		}
 		defer os.RemoveAll(tmp) //nolint:errcheck // a complete directory has moved away; sweepCache deletes the rest
-		err = errors.Join(os.WriteFile(filepath.Join(tmp, frame.LibraryFile), nil, 0o600), linkCode(l.dir, tmp, func(file string) string { return file }))
+		err = errors.Join(os.WriteFile(filepath.Join(tmp, frame.LibraryFile), nil, 0o600),
+			c.linkCode(l.dir, tmp, func(file string) string { return file }))
 		for number, name := range names {
-			err = errors.Join(err, linkCode(filepath.Join(c.h.cfg.CacheDir, name), tmp, func(file string) string { return frame.OfLibrary(number, file) }))
+			err = errors.Join(err, c.linkCode(filepath.Join(c.h.cfg.CacheDir, name), tmp, func(file string) string { return frame.OfLibrary(number, file) }))
 		}
 		if err = errors.Join(err, seal(tmp)); err != nil {
 			return fmt.Errorf("link libraries: %w", err)
@@ -203,34 +240,41 @@ func (c *compiler) withLibraries(l *language, names []string) (*language, error)
 }
 
 // linkCode adds links to the compiled code in a directory to another one.
-func linkCode(from, to string, rename func(file string) string) error {
-	if err := linkOrCopy(filepath.Join(from, frame.ModuleFile), filepath.Join(to, rename(frame.ModuleFile))); err != nil {
+func (c *compiler) linkCode(from, to string, rename func(file string) string) error {
+	if err := c.linkOrCopy(filepath.Join(from, frame.ModuleFile), filepath.Join(to, rename(frame.ModuleFile))); err != nil {
 		return err
 	}
-	if err := linkOrCopy(filepath.Join(from, frame.CodeFile), filepath.Join(to, rename(frame.CodeFile))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := c.linkOrCopy(filepath.Join(from, frame.CodeFile), filepath.Join(to, rename(frame.CodeFile))); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	stored, err := fs.Glob(os.DirFS(from), "*/*") // the engine's own files
+	stored, _ := fs.Glob(os.DirFS(from), "*/*") // the engine's own files; the pattern is valid
 	for _, file := range stored {
-		if err = os.MkdirAll(filepath.Join(to, path.Dir(file)), 0o700); err == nil {
-			err = linkOrCopy(filepath.Join(from, file), filepath.Join(to, file))
+		err := os.MkdirAll(filepath.Join(to, path.Dir(file)), 0o700)
+		if err == nil && !hasFile(to, file) { // or the module has this library twice
+			err = c.linkOrCopy(filepath.Join(from, file), filepath.Join(to, file))
 		}
-		if errors.Is(err, fs.ErrExist) { // the module has this library twice
-			err = nil
+		if err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // linkOrCopy copies a file that has too many links. Otherwise one namespace could make a library unusable for all.
-func linkOrCopy(from, to string) error {
-	err := os.Link(from, to)
+func (c *compiler) linkOrCopy(from, to string) error {
+	err := c.link(from, to)
 	if !errors.Is(err, syscall.EMLINK) {
 		return err
 	}
-	data, err := os.ReadFile(from)
+	in, err := os.Open(from)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(to, data, 0o600)
+	defer in.Close()
+	out, err := os.Create(to)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	return errors.Join(err, out.Close())
 }

@@ -208,7 +208,7 @@ func (l *loop) passOn(m *module, why string) {
 func (l *loop) forget(m *module) {
 	if len(m.waiting) == 0 && len(m.children) == 0 && m.starting == 0 && m.state != stateCompiling {
 		delete(l.modules, m.key())
-		m.ready.image.close()
+		m.ready.close()
 	}
 }
 
@@ -242,7 +242,7 @@ func (l *loop) close() bool {
 	l.h.mu.Unlock()
 	l.take() // hand back what has arrived in the meantime
 	for _, m := range l.modules {
-		m.ready.image.close()
+		m.ready.close()
 	}
 	return true
 }

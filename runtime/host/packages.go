@@ -60,8 +60,9 @@ func (c *compiler) storedPackages(l *language, m *Module, s *archiveParts, tmp s
 	if err != nil {
 		return nil, err
 	}
-	use := c.images.use(dir)
-	defer use.release() // an open image can be deleted
+	held := c.cache.lease()
+	held.keep(dir)
+	defer held.release() // an open image can be deleted
 	if image, err := openStored(dir, l.base.id); err == nil {
 		return image, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -121,6 +122,17 @@ func TestLibraries(t *testing.T) {
 		}
 		if err := h.Compile(t.Context(), m); err != nil {
 			t.Error(err)
+		}
+	})
+	t.Run("files with too many links are copied", func(t *testing.T) {
+		h.compiler.link = func(string, string) error { return &os.LinkError{Err: syscall.EMLINK} }
+		defer func() { h.compiler.link = os.Link }()
+		shared, err := os.ReadFile("testdata/libraries/libshared.so")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if o := run(t, h, call(withLibraries(t, map[string]string{"again.so": string(shared)}), "call", `{"args":["uses_other"]}`)); string(o.Result) != "42" {
+			t.Errorf("got %s %+v", o.Result, o.Error)
 		}
 	})
 	t.Run("a damaged library refuses only its own module", func(t *testing.T) {

@@ -241,7 +241,7 @@ func TestScripts_failedStartKeepsTheLanguage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ready.image.close()
+	ready.close()
 	honest := h.cfg.SandboxArgs
 	look(h, func(l *loop) { l.h.cfg.SandboxArgs = []string{"hostile-child", "die"} })
 	if r := await(t, submit(h, call(m, "few", "{}"))); !r.LocalFault {

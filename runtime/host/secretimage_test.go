@@ -37,7 +37,7 @@ func TestImages_withSecretsAreEncrypted(t *testing.T) {
 		if manifest, err := h.Describe(t.Context(), m); err != nil || !bytes.Contains(manifest, []byte(`"tasks"`)) {
 			t.Errorf("the manifest is %q, %v", manifest, err)
 		}
-		if images, err := h.compiler.images.list(); err != nil || len(images) != i+1 {
+		if images, err := h.compiler.cache.list(); err != nil || len(images) != i+1 {
 			t.Errorf("%d environments have the images %v, %v", i+1, images, err)
 		}
 	}
@@ -52,7 +52,7 @@ func TestImages_withSecretsAreEncrypted(t *testing.T) {
 	if err := sweepCache(h.cfg.CacheDir); err != nil {
 		t.Fatal(err)
 	}
-	if images, err := h.compiler.images.list(); err != nil || len(images) != 1 {
+	if images, err := h.compiler.cache.list(); err != nil || len(images) != 1 {
 		t.Errorf("the next process keeps %v, %v", images, err)
 	}
 }

@@ -18,10 +18,9 @@ import (
 type storedImage struct {
 	file      *os.File
 	id        string
-	info      []byte    // encoded frame.Image
-	manifest  []byte    // of a script module
-	libraries []string  // of a script module: the names of their directories
-	use       *imageUse // nil for a base image
+	info      []byte   // encoded frame.Image
+	manifest  []byte   // of a script module
+	libraries []string // of a script module: the names of their directories
 }
 
 // imageIndex is the file that describes an image. It is written last.
@@ -101,17 +100,17 @@ func sweepImages(dir string) error {
 	return nil
 }
 
-// markUsed lets an image remain in the cache.
-func markUsed(index string) {
+// markUsed lets the directory of a file remain in the cache.
+func markUsed(file string) {
 	now := time.Now()
-	if st, err := os.Stat(index); err == nil && now.Sub(st.ModTime()) > time.Hour {
-		_ = os.Chtimes(index, now, now) // the next use tries again
+	if st, err := os.Stat(file); err == nil && now.Sub(st.ModTime()) > time.Hour {
+		_ = os.Chtimes(file, now, now) // the next use tries again
 	}
 }
 
 func (s *storedImage) close() {
-	if s != nil && s.file.Close() == nil && s.use != nil { // the second call has no effect
-		s.use.release()
+	if s != nil {
+		_ = s.file.Close() // it was only read, and a second call has no effect
 	}
 }
 

@@ -6,12 +6,14 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
+
+	"github.com/windrow-dev/windrow/internal/guests"
 )
 
 func TestImages_leastRecentlyUsedAreDeletedFirst(t *testing.T) {
 	h := newHost(t, withScripts)
 	state(t, h, program(t, "one"), "one", "few") // its sandbox continues to use the image
-	images := h.compiler.images
+	images := h.compiler.cache
 	images.mu.Lock()
 	found, err := images.list()
 	if err != nil || len(found) != 1 {
@@ -52,4 +54,35 @@ func TestImages_needDiskSpace(t *testing.T) {
 	}
 	low.Store(false)
 	state(t, h, program(t, "two"), "two", "few")
+}
+
+func TestCache_deletesCompiledCodeThatIsNotInUse(t *testing.T) {
+	h := newLanguageHost(t)
+	wasm := addGuest(t, guests.Add)
+	used, unused := withLibraries(t, nil), withLibraries(t, map[string]string{"more.so": library{}.encode()})
+	held, err := h.compiler.ensure(t.Context(), used)
+	if err = errors.Join(err, h.Compile(t.Context(), unused), h.Compile(t.Context(), wasm)); err != nil {
+		t.Fatal(err)
+	}
+	expect := func(limit int64, libraries, linked, all int) {
+		t.Helper()
+		h.compiler.cache.mu.Lock()
+		h.compiler.cache.max = limit
+		h.compiler.cache.mu.Unlock()
+		h.compiler.trimCache()
+		for pattern, want := range map[string]int{libraryPrefix + "*": libraries, linkedPrefix + "*": linked, "*" + revision: all} {
+			if dirs, _ := filepath.Glob(filepath.Join(h.cfg.CacheDir, pattern)); len(dirs) != want {
+				t.Errorf("with the limit %d, the cache has %v", limit, dirs)
+			}
+		}
+	}
+	expect(defaultCacheSize, 3, 1, 8) // also two images, the Wasm module and the runtime
+	expect(0, 2, 1, 5)
+	held.close()
+	expect(0, 0, 0, 1)
+	for _, a := range []*Attempt{call(unused, "call", `{"args":["jumps"]}`), call(wasm, "add", `{"args":[3,4]}`)} {
+		if o := run(t, h, a); string(o.Result) != "7" {
+			t.Errorf("got %s %+v", o.Result, o.Error)
+		}
+	}
 }

@@ -1,0 +1,169 @@
+package host
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/windrow-dev/windrow/runtime/frame"
+)
+
+// defaultCacheSize is the default of Config.CacheSize.
+const defaultCacheSize = 4 << 30
+
+// leastEntry is the size that a smaller directory counts as, in bytes. This limits their number.
+const leastEntry = 256 << 10
+
+// diskCache limits the disk space of all directories that come from uploads: compiled modules, compiled
+// libraries, and the images of script modules. It does not count language runtimes.
+type diskCache struct {
+	dir string
+	max int64 // bytes
+
+	mu   sync.Mutex // held while directories are deleted
+	uses map[string]*directoryUse
+}
+
+// directoryUse counts the users of a directory.
+type directoryUse struct {
+	users atomic.Int64
+	last  atomic.Int64 // when the last user ended, in Unix nanoseconds
+}
+
+// lease keeps directories in the cache. It is not safe for concurrent use.
+type lease struct {
+	cache *diskCache
+	uses  []*directoryUse
+}
+
+func (c *diskCache) lease() *lease { return &lease{cache: c} }
+
+// keep adds a directory. It may not exist yet.
+func (l *lease) keep(dir string) {
+	c := l.cache
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	u := c.uses[dir]
+	if u == nil {
+		u = &directoryUse{}
+		c.uses[dir] = u
+	}
+	u.users.Add(1)
+	l.uses = append(l.uses, u)
+}
+
+// release ends the lease, which can be nil. It never waits, and a second call has no effect.
+func (l *lease) release() {
+	if l == nil {
+		return
+	}
+	now := time.Now().UnixNano()
+	for _, u := range l.uses {
+		u.last.Store(now)
+		u.users.Add(-1)
+	}
+	l.uses = nil
+}
+
+// trimCache makes room after the cache has grown.
+func (c *compiler) trimCache() {
+	if err := c.cache.trim(); err != nil {
+		c.h.log.Warn("failed to delete old images and compiled code", "error", err) // the next upload tries again
+	}
+}
+
+// cacheEntry is a directory of the cache.
+type cacheEntry struct {
+	dir  string
+	size int64
+	last int64 // when it was last used, in Unix nanoseconds
+	// linked reports that it has only links to the files of other directories. Deleting those frees
+	// nothing while it exists, and creating it again is cheap.
+	linked bool
+}
+
+// trim deletes the least recently used directories while all of them together are too
+// large, and all unused ones with links. Directories in use remain.
+func (c *diskCache) trim() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	entries, err := c.list()
+	if err != nil {
+		return err
+	}
+	slices.SortFunc(entries, func(a, b cacheEntry) int { return cmp.Compare(a.last, b.last) })
+	total := int64(0)
+	for _, e := range entries {
+		total += e.size
+	}
+	for _, e := range entries {
+		if u := c.uses[e.dir]; u != nil && u.users.Load() > 0 || total <= c.max && !e.linked {
+			continue
+		}
+		if err := c.remove(e.dir); err != nil {
+			return err
+		}
+		total -= e.size
+	}
+	for dir, u := range c.uses { // order: each entry is checked alone
+		if _, err := os.Stat(dir); u.users.Load() == 0 && errors.Is(err, fs.ErrNotExist) {
+			delete(c.uses, dir)
+		}
+	}
+	return nil
+}
+
+// remove deletes a directory. It first loses its name, so that a crash leaves no half of it.
+func (c *diskCache) remove(dir string) error {
+	tmp, err := os.MkdirTemp(c.dir, tmpPrefix)
+	if err != nil { // the disk can be full
+		return os.RemoveAll(dir)
+	}
+	if err = os.Rename(dir, filepath.Join(tmp, "old")); errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return errors.Join(err, os.RemoveAll(tmp))
+}
+
+// list returns the complete directories, except those of language runtimes.
+func (c *diskCache) list() (entries []cacheEntry, err error) {
+	all, err := os.ReadDir(c.dir)
+	for _, d := range all {
+		e := cacheEntry{dir: filepath.Join(c.dir, d.Name()), linked: strings.HasPrefix(d.Name(), linkedPrefix)}
+		if !strings.HasSuffix(d.Name(), revision) || hasFile(e.dir, indexFile) && hasFile(e.dir, frame.ModuleFile) {
+			continue
+		}
+		if !e.linked {
+			e.size, e.last = measure(e.dir)
+			e.size = max(e.size, leastEntry)
+		}
+		if u := c.uses[e.dir]; u != nil {
+			e.last = max(e.last, u.last.Load())
+		}
+		entries = append(entries, e)
+	}
+	return entries, err
+}
+
+func hasFile(dir, name string) bool {
+	_, err := os.Stat(filepath.Join(dir, name))
+	return err == nil
+}
+
+// measure returns the size of a directory's files in bytes, and the time of the newest one in Unix nanoseconds.
+func measure(dir string) (size, newest int64) {
+	_ = filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error {
+		if err == nil && !info.IsDir() { // or the compiler is replacing the directory
+			size, newest = size+info.Size(), max(newest, info.ModTime().UnixNano())
+		}
+		return nil
+	})
+	return size, newest
+}
