@@ -17,7 +17,8 @@ echo "$(wc -l <<<"$targets") fuzz targets in $1, $time each"
 failed=()
 while read -r package name; do
 	echo "== $package $name"
-	go test -run '^$' -fuzz "^$name\$" -fuzztime "$time" "$package" </dev/null || failed+=("$package $name")
+	# By default, the fuzzer tries for a minute to shorten each new input. With large inputs, it then does nothing else.
+	go test -run '^$' -fuzz "^$name\$" -fuzztime "$time" -fuzzminimizetime 100x "$package" </dev/null || failed+=("$package $name")
 done <<<"$targets"
 if [ ${#failed[@]} -gt 0 ]; then
 	printf 'FOUND: %s\n' "${failed[@]}"

@@ -9,8 +9,12 @@ import (
 	"github.com/windrow-dev/windrow/runtime/module"
 )
 
-// maxMemory limits a library's part of the memory, in bytes.
-const maxMemory = 256 << 20
+// Limits of one library. A short import or function can become long code, in proportion to its parameters or results.
+const (
+	maxMemory  = 256 << 20 // of its part of the memory, in bytes
+	maxImports = 50_000    // functions
+	maxResults = 8         // of a function; compilers for C, C++ and Rust need one
+)
 
 // description is what the loader in the guest must know of a library.
 type description struct {
@@ -50,12 +54,7 @@ type library struct {
 func Library(so, runtimeSymbols []byte) (wasm, file []byte, err error) {
 	defer recoverInvalid(&err)
 	o := parse(so)
-	if !o.dynamic || o.pages != 0 {
-		refuse("it is a program, not a library")
-	}
-	if o.size > maxMemory {
-		refuse("its variables need more than %d MiB", maxMemory>>20)
-	}
+	checkLimits(o)
 	l := &library{unit: newUnit(o, &builder{}), runtime: decodeSymbols(runtimeSymbols), foreign: map[string]int{}}
 	if l.first != 0 || slices.ContainsFunc(l.uses, func(u uses) bool { return u.tables }) {
 		refuse("it changes the table of functions or uses passive segments, which a reset could not undo")
@@ -74,6 +73,30 @@ func Library(so, runtimeSymbols []byte) (wasm, file []byte, err error) {
 	out.put(sectionCustom)
 	out.bytes(append(name, sum[:]...))
 	return out, l.file(), nil
+}
+
+func checkLimits(o *object) {
+	imports, slots := 0, 0
+	for _, f := range o.functions {
+		if f.body == nil {
+			imports++
+		}
+	}
+	for _, e := range o.elements {
+		slots += len(e.functions)
+	}
+	switch {
+	case !o.dynamic || o.pages != 0:
+		refuse("it is a program, not a library")
+	case o.size > maxMemory:
+		refuse("its variables need more than %d MiB", maxMemory>>20)
+	case imports > maxImports:
+		refuse("it imports more than %d functions", maxImports)
+	case slots > maxSlots:
+		refuse("it has more than %d functions in the table", maxSlots)
+	case slices.ContainsFunc(o.types, func(s signature) bool { return len(s.results) > maxResults }):
+		refuse("a function has more than %d results", maxResults)
+	}
 }
 
 func (l *library) rewrite() {

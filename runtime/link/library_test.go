@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/internal/peakmem"
 )
 
 // The tests of package host run libraries. These look at what is refused.
@@ -54,6 +56,7 @@ func TestLibrary_refusesWhatAResetCouldNotUndo(t *testing.T) {
 		"without -pthread":     handmade(nil, func(b *builder) { b.addImport("env", "m", kindMemory, 3, 1, 1) }),
 		"not a WebAssembly":    []byte("\x7fELF"),
 		"in the middle of an":  []byte(header + "\x01\x05\xff\xff\xff\xff\x0f"),
+		"more than 8 results":  handmade(nil, func(b *builder) { b.function(signature{results: strings.Repeat("\x7b", 255)}, nil) }), // 4 bytes would become 4,600
 		"changes more than 6 gl": handmade(setAll(7), func(b *builder) {
 			for range 7 {
 				b.global(i32, zero)
@@ -89,7 +92,8 @@ func TestLibrary_describesWhatTheLoaderMustFind(t *testing.T) {
 	}
 }
 
-// FuzzLibrary checks what isolation relies on. The engine validates the rest.
+// FuzzLibrary checks what isolation relies on. The engine validates the rest. Run it with -fuzzminimizetime 100x, as
+// make fuzz does: otherwise the fuzzer only shortens the first seed.
 func FuzzLibrary(f *testing.F) {
 	for _, name := range []string{"cases.so", "libshared.so"} {
 		so, err := os.ReadFile("../host/testdata/libraries/" + name)
@@ -100,8 +104,9 @@ func FuzzLibrary(f *testing.F) {
 	}
 	f.Add(handmade([]byte{opTry, void, opLoop, void, opBr, 0, opEnd, opDelegate, 0}, func(b *builder) { b.global(i64, []byte{0x42, 0}) }))
 	f.Fuzz(func(t *testing.T, so []byte) {
-		wasm, file, err := Library(so, testSymbols)
-		if err != nil {
+		var wasm, file []byte
+		var err error
+		if peakmem.Check(t, int64(1<<20+1000*len(so)), func() { wasm, file, err = Library(so, testSymbols) }); err != nil {
 			return
 		}
 		if len(wasm)+len(file) > 1000*len(so) {
