@@ -20,6 +20,13 @@ var dialects = map[string]dialect{
 		accept: func(p *peer) {
 			p.read(max(0, int(binary.BigEndian.Uint32(p.read(4)))-4))
 			p.send(slices.Concat(message('R', make([]byte, 4)), message('K', make([]byte, 8)), []byte(ready)))
+			// After a slow login, the host's client sends pings. No request of the traffic starts like one.
+			for ping := message('Q', []byte("-- ping\x00")); p.err == nil; p.send(append(message('I', nil), ready...)) {
+				if next, _ := p.in.Peek(5); !bytes.Equal(next, ping[:5]) {
+					return
+				}
+				p.expect(ping)
+			}
 		},
 		logIn: func(p *peer) {
 			p.send([]byte(requests["postgres"]))
