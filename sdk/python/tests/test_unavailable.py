@@ -61,7 +61,9 @@ REPORTS = """
 """
 
 USES = ("grpc.connect()", "CHANNEL.close()", "Client()", "decorated()", "str(CHANNEL)", "int(CHANNEL)", "list(CHANNEL)", "not CHANNEL", "CHANNEL + 1")
-USES += ("CHANNEL == 'a'", "CHANNEL != 1", "__import__('script')")
+USES += ("CHANNEL == 'a'", "CHANNEL != 1", "__import__('script')", "-CHANNEL", "round(CHANNEL)", "next(CHANNEL)", "aiter(CHANNEL)")
+USES += tuple(use for sign in "+ - * / // % ** @ & | ^ << >>".split() for use in (f"CHANNEL {sign} 2", f"2 {sign} CHANNEL"))
+USES += ("__import__('operator').setitem(CHANNEL, 1, 2)", "__import__('asyncio').run(__import__('asyncio').wait_for(CHANNEL, None))")
 
 
 def run(program: str, optional: bool = False, job: str = JOB, **files: str) -> dict:

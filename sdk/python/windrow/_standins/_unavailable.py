@@ -118,10 +118,14 @@ class _Member(abc.ABCMeta):
 
     __hash__ = type.__hash__
 
-    __getitem__ = __or__ = __ror__ = __and__ = __add__ = __radd__ = __sub__ = __mul__ = __rmul__ = __enter__ = _derive
+    # Without one of these methods, Python would raise a TypeError, which a task can catch unnoticed.
+    __getitem__ = __setitem__ = __delitem__ = __enter__ = __neg__ = __pos__ = __abs__ = __invert__ = __round__ = _derive
+    __or__ = __and__ = __xor__ = __lshift__ = __rshift__ = __ror__ = __rand__ = __rxor__ = __rlshift__ = __rrshift__ = _derive
+    __add__ = __sub__ = __mul__ = __matmul__ = __truediv__ = __floordiv__ = __mod__ = __divmod__ = __pow__ = _derive
+    __radd__ = __rsub__ = __rmul__ = __rmatmul__ = __rtruediv__ = __rfloordiv__ = __rmod__ = __rdivmod__ = __rpow__ = _derive
     # Any value would be wrong, also during an import.
     __str__ = __format__ = __int__ = __float__ = __index__ = __len__ = __iter__ = __contains__ = _refuse
-    __lt__ = __le__ = __gt__ = __ge__ = _refuse
+    __lt__ = __le__ = __gt__ = __ge__ = __next__ = __await__ = __aiter__ = __aenter__ = __aexit__ = _refuse
 
     def __exit__(cls, *_: object) -> None:
         pass
