@@ -15,6 +15,7 @@ import mmap
 import os
 import pwd
 import queue
+import random
 import resource
 import select
 import shutil
@@ -291,6 +292,14 @@ class Library(unittest.TestCase):
         self.assertGreater(resource.getrusage(resource.RUSAGE_SELF).ru_maxrss, 1000)
         self.assertEqual(socket.getservbyname("https", "tcp"), 443)
         self.assertEqual(mimetypes.guess_type("report.xlsx")[0], "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet")
+
+    def test_types_that_only_the_system_knows(self):
+        if os.path.exists("/etc/mime.types") or sys.platform == "wasi":
+            self.assertEqual(mimetypes.guess_type("invitation.ics")[0], "text/calendar")
+
+    def test_random_draws_from_long_ranges(self):
+        self.assertEqual(random.Random(1).sample(range(10**10), 3), [9167024629, 3280387012, 1095513148])
+        self.assertEqual(random.Random(1).choice(range(10**12, 0, -7)), 856778206628)
 
     def test_modules_that_packages_import(self):
         for name in "dbm fcntl termios grp multiprocessing pydoc shelve webbrowser".split():

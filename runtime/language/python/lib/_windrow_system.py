@@ -65,6 +65,16 @@ def _complete_socket():
     socket.socket.connect = connect
 
 
+def _length(items):
+    """Replaces len in the module random, so that it can draw from a range that is longer than an index."""
+    try:
+        return len(items)
+    except OverflowError:
+        if type(items) is not range:
+            raise
+        return (items[-1] - items[0]) // items.step + 1
+
+
 def install():
     """Must be called before most of the standard library is imported."""
     _windrow_threads.install()
@@ -76,10 +86,12 @@ def install():
     sys.platform = "wasi"  # with "emscripten", packages such as urllib3 expect JavaScript
     _complete_socket()
     import multiprocessing.process
+    import random
     import subprocess
 
     import _windrow_hashes
 
     _windrow_hashes.install()
+    random.len = _length
     subprocess.Popen.__init__ = _refusal(NO_PROGRAMS)
     multiprocessing.process.BaseProcess.start = _refusal(NO_PROCESSES)
