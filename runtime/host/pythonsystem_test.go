@@ -99,13 +99,15 @@ func TestLibraries(t *testing.T) {
 			t.Errorf("got %+v %s", o.Error, o.Log)
 		}
 	})
-	t.Run("attempts have other process ids", func(t *testing.T) {
-		ids := map[string]bool{}
-		for range 20 {
-			ids[string(run(t, h, call(m, "process", `{}`)).Result)] = true
-		}
-		if len(ids) < 19 {
-			t.Errorf("got %v", ids)
+	t.Run("attempts have other process ids and random numbers", func(t *testing.T) {
+		for _, task := range []string{"process", "sqlite_random"} {
+			seen := map[string]bool{}
+			for range 20 {
+				seen[string(run(t, h, call(m, task, `{}`)).Result)] = true
+			}
+			if len(seen) < 19 {
+				t.Errorf("%s: got %v", task, seen)
+			}
 		}
 	})
 	t.Run("deleted code is compiled again", func(t *testing.T) {

@@ -3,6 +3,7 @@
 import concurrent.futures
 import ctypes
 import os
+import sqlite3
 import threading
 import time
 
@@ -11,6 +12,8 @@ from windrow import SoftTimeout, task
 early = ctypes.CDLL("/app/cases.so")
 pool = concurrent.futures.ThreadPoolExecutor()
 importer = pool.submit(os.getpid).result()
+database = sqlite3.connect(":memory:")
+database.execute("select random()").fetchall()
 hooks = []
 os.register_at_fork(before=lambda: hooks.append("before"), after_in_child=lambda: hooks.append("child"))
 
@@ -31,6 +34,11 @@ def forked():
 @task
 def process():
     return os.getpid()
+
+
+@task
+def sqlite_random():
+    return database.execute("select hex(randomblob(8))").fetchone()
 
 
 @task

@@ -9,6 +9,7 @@ import contextlib
 import gc
 import os
 import random
+import sys
 import threading
 from collections.abc import Callable
 
@@ -39,9 +40,20 @@ def install() -> None:
     os.register_at_fork = _register_at_fork
 
 
+def _renew_sqlite() -> None:
+    """Lets each attempt reset the generator behind random() and randomblob(). SQLite notices a fork only when it opens a file."""
+    import ctypes
+
+    reset = ctypes.PyDLL(None).sqlite3_randomness
+    reset.restype, reset.argtypes = None, (ctypes.c_int, ctypes.c_void_p)
+    _in_child.insert(0, lambda: reset(0, None))
+
+
 def end_import() -> None:
     """Ends the threads and the alarm of the import, which a child does not inherit."""
     _windrow.set_timer(0, 0, 0, 0)
+    if "_sqlite3" in sys.modules and sys.platform == "wasi":
+        _renew_sqlite()
     if not _thread._count():
         return
     state = _random.Random.getstate(random._inst)  # the module can have chosen a seed

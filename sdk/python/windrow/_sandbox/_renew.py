@@ -124,7 +124,7 @@ def renew() -> None:
         if hasattr(generator, "set_state"):  # a RandomState also keeps the next normal number
             generator.set_state(fresh.get_state(legacy=False))
         else:
-            bits.state = _bits(fresh).state
+            bits.__setstate__(_bits(fresh).__getstate__())  # with the seed from which spawn derives others
 
 
 class _Start:

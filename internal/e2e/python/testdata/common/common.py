@@ -294,7 +294,7 @@ def draw() -> dict:
     values = [key.public_key().public_bytes(serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo) for key in keys]
     values.append(ec.derive_private_key(1, ec.SECP256R1()).sign(b"", ec.ECDSA(hashes.SHA256())))  # it has a nonce
     values += [bcrypt.gensalt(), bson.ObjectId().binary[4:9], os.urandom(8), secrets.token_bytes(8), uuid.uuid4(), uuid.uuid7().bytes[10:]]
-    values += [random.random(), np.random.rand(), np.random.randn(), FRESH.normal()]
+    values += [random.random(), np.random.rand(), np.random.randn(), FRESH.normal(), FRESH.spawn(1)[0].random()]
     return {"unique": [hashlib.sha256(repr(v).encode()).hexdigest() for v in values], "seeded": SEEDED.normal(), "clock": time.monotonic()}
 
 
