@@ -81,6 +81,9 @@ func TestCache_deletesCompiledCodeThatIsNotInUse(t *testing.T) {
 	held.close()
 	expect(0, 0, 0, 1)
 	for _, a := range []*Attempt{call(unused, "call", `{"args":["jumps"]}`), call(wasm, "add", `{"args":[3,4]}`)} {
+		if err := h.Compile(t.Context(), a.Module); err != nil {
+			t.Fatal(err)
+		}
 		if o := run(t, h, a); string(o.Result) != "7" {
 			t.Errorf("got %s %+v", o.Result, o.Error)
 		}

@@ -2,6 +2,7 @@ package host
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -70,7 +71,7 @@ func TestLibraries_hostileOnesHarmOnlyTheirModule(t *testing.T) {
 	neighbour := withLibraries(t, nil)
 	neighbour.Namespace = "neighbour"
 	runtime, err := h.compiler.language(t.Context(), "python")
-	if err != nil {
+	if err = errors.Join(err, h.Compile(t.Context(), neighbour)); err != nil {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct {

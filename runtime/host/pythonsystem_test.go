@@ -1,6 +1,7 @@
 package host
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -133,8 +134,21 @@ func TestLibraries(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if o := run(t, h, call(withLibraries(t, map[string]string{"again.so": string(shared)}), "call", `{"args":["uses_other"]}`)); string(o.Result) != "42" {
+		other := withLibraries(t, map[string]string{"again.so": string(shared)})
+		if err := h.Compile(t.Context(), other); err != nil {
+			t.Fatal(err)
+		}
+		if o := run(t, h, call(other, "call", `{"args":["uses_other"]}`)); string(o.Result) != "42" {
 			t.Errorf("got %s %+v", o.Result, o.Error)
+		}
+	})
+	t.Run("an archive can be in several files", func(t *testing.T) {
+		whole, err := os.ReadFile(m.Path)
+		pieces := m
+		pieces.Digest, pieces.Path, pieces.Parts = "pieces", filepath.Join(t.TempDir(), "head"), []string{filepath.Join(t.TempDir(), "part")}
+		err = errors.Join(err, os.WriteFile(pieces.Path, whole[:100], 0o600), os.WriteFile(pieces.Parts[0], whole[100:], 0o600))
+		if err = errors.Join(err, h.Compile(t.Context(), pieces)); err != nil {
+			t.Error(err)
 		}
 	})
 	t.Run("a damaged library refuses only its own module", func(t *testing.T) {
