@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # celery-tests.sh [PYTEST ARGUMENTS]: runs Celery's own integration tests against a Windrow node.
 # The tests come with Celery's source package, and need redis-server to count calls.
+# Those that expect a state after a fixed sleep are marked as flaky there, and are repeated as in Celery's own CI.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 version=5.7.0
@@ -13,7 +14,7 @@ if [ ! -d "$work/celery-$version" ]; then
 	mkdir -p "$work"
 	{
 		python3 -m venv "$work/venv" &&
-			"$work/venv/bin/pip" install --quiet "celery==$version" pydantic redis pytest pytest-timeout pytest-subtests &&
+			"$work/venv/bin/pip" install --quiet "celery==$version" pydantic redis pytest pytest-timeout pytest-subtests pytest-rerunfailures &&
 			"$work/venv/bin/pip" download --quiet --no-deps --no-binary celery "celery==$version" --dest "$work"
 	} || { echo "Celery cannot be installed" >&2; exit 1; }
 	tar xzf "$work/celery-$version.tar.gz" -C "$work"
