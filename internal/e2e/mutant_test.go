@@ -121,7 +121,7 @@ var mutants = []mutant{
 }
 
 // simulated has the promises that the simulation must notice, too, with a part of its finding. The others need real
-// sandboxes, files, certificates or power cuts.
+// sandboxes, files, certificates or power cuts. A tick that fires without end keeps the virtual time from passing.
 var simulated = map[string]string{
 	"an acknowledged task is on a majority":              "not_found|not linearizable|differs between nodes|has failed|panic",
 	"an idempotency key makes one task":                  "has created",
@@ -129,7 +129,6 @@ var simulated = map[string]string{
 	"a lost worker's tasks go to others":                 "still waits",
 	"a task that may run once runs once":                 "with ack early has run",
 	"a worker that is cut off stops before others begin": "runs in two places",
-	"a tick fires once":                                  "schedule",
 	"missed ticks are made up for":                       "schedule has",
 	"reads are never of the past":                        "not_found|not linearizable|went back|two ends",
 	"a stream of events goes on where it was":            "after event",

@@ -47,7 +47,9 @@ func (c *client) readEvents(stream *bufio.Reader, last string) string {
 			if event["event"] != "reset" && event["data"] != "" {
 				c.checkEvent(last, id, event["data"])
 			}
-			last = id
+			if last = id; c.random.IntN(50) == 0 { // also between the events of one log entry
+				return last
+			}
 		}
 		clear(event)
 	}

@@ -33,14 +33,8 @@ var faults = []fault{
 	{"kill", true, func(_ *world, m *machine, _ *rand.Rand, length time.Duration) {
 		m.owned(func() { m.kill(); pause(length); m.start() })
 	}},
-	{"power off", true, func(w *world, m *machine, _ *rand.Rand, length time.Duration) { // nobody sees its connections close
-		m.owned(func() {
-			repair := w.net.cut(w.links(m, true, true)...)
-			m.kill()
-			pause(length)
-			repair()
-			m.start()
-		})
+	{"power off", true, func(w *world, m *machine, _ *rand.Rand, length time.Duration) {
+		w.powerOff(m, func() { pause(length) })
 	}},
 	{"kill all servers", false, killServers},
 	{"restart", true, func(w *world, m *machine, _ *rand.Rand, length time.Duration) {
@@ -119,6 +113,32 @@ func (w *world) cutFor(length time.Duration, links ...link) {
 	repair := w.net.cut(links...)
 	pause(length)
 	repair()
+}
+
+// powerOff kills a machine so that nobody sees its connections close. It starts again when meanwhile returns.
+func (w *world) powerOff(m *machine, meanwhile func()) {
+	m.owned(func() {
+		repair := w.net.cut(w.links(m, true, true)...)
+		m.kill()
+		meanwhile()
+		repair()
+		m.start()
+	})
+}
+
+// loseWorker lets a worker vanish that the leader still sends tasks to. Unlike after other faults, they must
+// finish without its return.
+func (w *world) loseWorker(c *client) {
+	w.faultsOver.Store(time.Now().UnixNano())
+	lost := w.machines[3+c.random.IntN(2)]
+	w.log.note("%s is lost", lost.name)
+	w.powerOff(lost, func() {
+		var tasks sync.WaitGroup
+		for range 12 {
+			tasks.Go(w.newClient(w.source(c.random.Uint64())).submitTask)
+		}
+		tasks.Wait()
+	})
 }
 
 func killServers(w *world, _ *machine, r *rand.Rand, length time.Duration) {

@@ -125,6 +125,7 @@ func (w *world) run(length time.Duration) {
 	w.faultsOver.Store(time.Now().UnixNano())
 	w.log.note("the last fault has ended")
 	clients.Wait()
+	w.loseWorker(c)
 	w.eventually("all servers to be ready", w.allReady)
 	w.check(c)
 }
