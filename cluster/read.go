@@ -66,9 +66,6 @@ func (n *Node) confirmed() (uint64, error) {
 	if err := n.confirmTerm(l.Term); err != nil {
 		return 0, err
 	}
-	if n.raft.State() != raft.Leader || n.raft.CurrentTerm() != l.Term {
-		return 0, ErrNotLeader
-	}
 	return n.logs.LastCommand(commit, n.shard.AppliedIndex())
 }
 

@@ -42,6 +42,9 @@ func (n *Node) confirmTerm(term uint64) error {
 			agreed++
 		}
 	}
+	if n.raft.State() != raft.Leader || n.raft.CurrentTerm() != term { // it has counted itself, and may have voted since
+		return ErrNotLeader
+	}
 	return nil
 }
 
