@@ -201,7 +201,8 @@ func (b *submission) find(ctx context.Context, c *wire.Call) error {
 		return err
 	}
 	if found.module == queue.Builtin && SenderOf(ctx).NoBuiltin {
-		return Refuse(wire.CodeForbidden, `calling the built-in task %s needs the right "configure": start a workflow that contains it, or use another token`, c.Task)
+		return Refuse(wire.CodeForbidden,
+			`calling the built-in task %s needs the right "configure": start a workflow that contains it, or use another token`, c.Task)
 	}
 	if b.defaults, err = b.submitter.findTaskDefaults(b.scope, found.module, found.task, found.version); err != nil {
 		return err

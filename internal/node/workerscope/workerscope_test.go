@@ -1,13 +1,18 @@
 package workerscope_test
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -22,13 +27,16 @@ import (
 	"github.com/windrow-dev/windrow/internal/node/server"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
+	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/worker"
+	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
 // rogue is a worker for the namespaces sales and hr that makes no checks of its own.
 type rogue struct {
 	t      *testing.T
+	ca     *peertest.Authority
 	node   *nodetest.Node // the server
 	addr   string
 	net    *peer.Net
@@ -53,7 +61,7 @@ func newRogue(t *testing.T) *rogue {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = net.Close() })
-	r := &rogue{t: t, node: n, addr: n.Server().Net.Addr().String(), net: net, blobs: transfer.Peers{Net: net}}
+	r := &rogue{t: t, ca: ca, node: n, addr: n.Server().Net.Addr().String(), net: net, blobs: transfer.Peers{Net: net}}
 	r.leader.Dial = func(ctx context.Context) (workerstream.Stream, error) {
 		return net.Dial(ctx, r.addr, workerstream.Kind)
 	}
@@ -207,5 +215,33 @@ func TestWorker_readsOnlyTheBlobsOfItsNamespaces(t *testing.T) {
 	}
 	if !r.canFetch(assigned) {
 		t.Error("it cannot fetch the arguments of its tasks")
+	}
+}
+
+func TestWorker_loadsAndStoresTheLargeValuesOfItsTasks(t *testing.T) {
+	r := newRogue(t) // only for its server
+	cert := r.ca.Issue("127.0.0.1", "windrow://worker/w2?namespaces=default")
+	large := fmt.Sprintf("%q", strings.Repeat("x", 2*queue.MaxInline))
+	nodetest.New(t, "--role", "worker", "--node-id", "w2", "--join", r.addr, "--tls-cert", cert.Cert, "--tls-key", cert.Key, "--tls-ca", cert.CA).
+		UseScript(func(_ context.Context, a *host.Attempt) queue.Outcome {
+			return queue.Outcome{OK: true, Result: fmt.Appendf(nil, "[%t,%s]", len(a.Input) >= len(large), large)}
+		}).Start()
+	pem, err := os.ReadFile(cert.CA)
+	roots := x509.NewCertPool()
+	if err != nil || !roots.AppendCertsFromPEM(pem) {
+		t.Fatal(err)
+	}
+	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS13}}
+	defer transport.CloseIdleConnections()
+	c, err := windrow.New(windrow.Config{Servers: []string{r.node.URL()}, Token: r.node.Token(), Transport: transport})
+	if err == nil {
+		_, _, err = c.PushModule(t.Context(), "m", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"copy"}]`)))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	task, err := c.SubmitWait(t.Context(), windrow.Call{Task: "m.copy", Input: []byte(large)})
+	if err != nil || string(task.Result) != "[true,"+large+"]" {
+		t.Errorf("%.300v, %v", task, err)
 	}
 }
