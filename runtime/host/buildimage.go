@@ -43,7 +43,7 @@ const (
 
 // script returns the image of a script module, and creates it first if needed. It adds all its directories to a lease.
 func (c *compiler) script(ctx context.Context, m Module, held *lease) (*language, *storedImage, error) {
-	l, err := c.languageFor(ctx, &m)
+	l, err := c.languageFor(ctx, &m, held)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -76,7 +76,7 @@ func (c *compiler) openScript(l *language, m *Module, dir string, held *lease) (
 
 // importScript creates the image of a script module when it is its turn.
 func (c *compiler) importScript(l *language, m Module, dir string) error {
-	held := c.cache.lease()
+	held := c.cache.lease(m.Namespace)
 	defer held.release()
 	if _, image, err := c.openScript(l, &m, dir, held); err == nil {
 		image.close()

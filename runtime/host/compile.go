@@ -153,7 +153,7 @@ func (r *ready) close() {
 // ensure compiles the module if needed, or creates its image. The caller closes
 // the result.
 func (c *compiler) ensure(ctx context.Context, m Module) (ready, error) {
-	r := ready{lease: c.cache.lease()}
+	r := ready{lease: c.cache.lease(m.Namespace)}
 	err := c.prepare(ctx, m, &r)
 	if err == nil {
 		return r, nil

@@ -33,17 +33,19 @@ type diskCache struct {
 
 // directoryUse counts the users of a directory.
 type directoryUse struct {
+	owner string // the namespace that has used it first
 	users atomic.Int64
 	last  atomic.Int64 // when the last user ended, in Unix nanoseconds
 }
 
 // lease keeps directories in the cache. It is not safe for concurrent use.
 type lease struct {
-	cache *diskCache
-	uses  []*directoryUse
+	cache     *diskCache
+	namespace string
+	uses      []*directoryUse
 }
 
-func (c *diskCache) lease() *lease { return &lease{cache: c} }
+func (c *diskCache) lease(namespace string) *lease { return &lease{cache: c, namespace: namespace} }
 
 // keep adds a directory. It may not exist yet.
 func (l *lease) keep(dir string) {
@@ -52,7 +54,7 @@ func (l *lease) keep(dir string) {
 	defer c.mu.Unlock()
 	u := c.uses[dir]
 	if u == nil {
-		u = &directoryUse{}
+		u = &directoryUse{owner: l.namespace}
 		c.uses[dir] = u
 	}
 	u.users.Add(1)
@@ -81,16 +83,18 @@ func (c *compiler) trimCache() {
 
 // cacheEntry is a directory of the cache.
 type cacheEntry struct {
-	dir  string
-	size int64
-	last int64 // when it was last used, in Unix nanoseconds
+	dir   string
+	size  int64
+	last  int64  // when it was last used, in Unix nanoseconds
+	owner string // empty if nothing has used it since the host started
 	// linked reports that it has only links to the files of other directories. Deleting those frees
 	// nothing while it exists, and creating it again is cheap.
 	linked bool
 }
 
-// trim deletes the least recently used directories while all of them together are too
-// large, and all unused ones with links. Directories in use remain.
+// trim deletes directories while all of them together are too large, and all unused ones with links. It takes
+// the least recently used one of the namespace that has the most, so that none can push out all others.
+// Directories in use remain.
 func (c *diskCache) trim() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -99,18 +103,27 @@ func (c *diskCache) trim() error {
 		return err
 	}
 	slices.SortFunc(entries, func(a, b cacheEntry) int { return cmp.Compare(a.last, b.last) })
-	total := int64(0)
+	total, sizes := int64(0), map[string]int64{}
+	var unused []cacheEntry
 	for _, e := range entries {
-		total += e.size
-	}
-	for _, e := range entries {
-		if u := c.uses[e.dir]; u != nil && u.users.Load() > 0 || total <= c.max && !e.linked {
-			continue
+		total, sizes[e.owner] = total+e.size, sizes[e.owner]+e.size
+		switch u := c.uses[e.dir]; {
+		case u != nil && u.users.Load() > 0:
+		case !e.linked:
+			unused = append(unused, e)
+		default:
+			if err := c.remove(e.dir); err != nil {
+				return err
+			}
 		}
+	}
+	for total > c.max && len(unused) > 0 {
+		e := slices.MaxFunc(unused, func(a, b cacheEntry) int { return cmp.Compare(sizes[a.owner], sizes[b.owner]) }) // the first of equal ones
 		if err := c.remove(e.dir); err != nil {
 			return err
 		}
-		total -= e.size
+		total, sizes[e.owner] = total-e.size, sizes[e.owner]-e.size
+		unused = slices.DeleteFunc(unused, func(other cacheEntry) bool { return other.dir == e.dir })
 	}
 	for dir, u := range c.uses { // order: each entry is checked alone
 		if _, err := os.Stat(dir); u.users.Load() == 0 && errors.Is(err, fs.ErrNotExist) {
@@ -145,7 +158,7 @@ func (c *diskCache) list() (entries []cacheEntry, err error) {
 			e.size = max(e.size, leastEntry)
 		}
 		if u := c.uses[e.dir]; u != nil {
-			e.last = max(e.last, u.last.Load())
+			e.last, e.owner = max(e.last, u.last.Load()), u.owner
 		}
 		entries = append(entries, e)
 	}

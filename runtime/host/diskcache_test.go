@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -33,6 +34,26 @@ func TestImages_leastRecentlyUsedAreDeletedFirst(t *testing.T) {
 		}
 	}
 	state(t, h, program(t, "two"), "two", "few")
+}
+
+func TestCache_oneNamespaceCannotPushOutOthers(t *testing.T) {
+	c := &diskCache{dir: t.TempDir(), max: 4 * leastEntry, uses: map[string]*directoryUse{}}
+	add := func(namespace, name string) {
+		held := c.lease(namespace)
+		defer held.release()
+		dir := filepath.Join(c.dir, name+revision)
+		held.keep(dir)
+		if err := errors.Join(os.Mkdir(dir, 0o700), c.trim()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	add("modest", "oldest")
+	for name := range strings.SplitSeq("abcdefgh", "") {
+		add("greedy", name)
+	}
+	if left, err := c.list(); err != nil || len(left) != 4 || !hasFile(c.dir, "oldest"+revision) {
+		t.Errorf("%v remain, %v", left, err)
+	}
 }
 
 func TestImages_needDiskSpace(t *testing.T) {

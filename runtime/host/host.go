@@ -74,7 +74,7 @@ type Config struct {
 	// frame.CompileCPU.
 	CompileTimeout time.Duration
 	// CacheSize limits the disk space for images, compiled modules and compiled libraries in
-	// CacheDir, in bytes. The least recently used ones are deleted first. The default is 4 GiB.
+	// CacheDir, in bytes. The default is 4 GiB.
 	CacheSize int64
 	// OwnBases gives each namespace its own base images of the language runtimes, for tenants
 	// that do not trust each other. That of Python takes some seconds to create, and 30 MiB.

@@ -12,7 +12,7 @@ import (
 // languageFor returns the language runtime of a module. Python draws the seed of its hashes when it
 // starts, so the seed is a part of the base image. Whoever knows it can choose keys that make the
 // dictionaries of others slow. So with Config.OwnBases, only the default namespace has the node's image.
-func (c *compiler) languageFor(ctx context.Context, m *Module) (*language, error) {
+func (c *compiler) languageFor(ctx context.Context, m *Module, held *lease) (*language, error) {
 	shared, err := c.language(ctx, m.Language)
 	if err != nil || !c.h.cfg.OwnBases || m.Namespace == queue.DefaultNamespace {
 		return shared, err
@@ -21,6 +21,7 @@ func (c *compiler) languageFor(ctx context.Context, m *Module) (*language, error
 	if err != nil {
 		return nil, err
 	}
+	held.keep(dir)
 	if own := c.openOwnBase(shared, dir); own != nil {
 		return own, nil
 	}

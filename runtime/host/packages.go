@@ -60,7 +60,7 @@ func (c *compiler) storedPackages(l *language, m *Module, s *archiveParts, tmp s
 	if err != nil {
 		return nil, err
 	}
-	held := c.cache.lease()
+	held := c.cache.lease(m.Namespace)
 	held.keep(dir)
 	defer held.release() // an open image can be deleted
 	if image, err := openStored(dir, l.base.id); err == nil {
