@@ -21,6 +21,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/blob"
 	"github.com/windrow-dev/windrow/internal/node/nodetest"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/builtin"
 	"github.com/windrow-dev/windrow/runtime/host"
 	archive "github.com/windrow-dev/windrow/runtime/source"
 	windrow "github.com/windrow-dev/windrow/sdk"
@@ -77,8 +78,15 @@ func clientOf(t *testing.T, n *nodetest.Node, namespace string) (*windrow.Client
 	return c, sent
 }
 
+// storedBytes returns the size of a node's blobs, without the shell, which a node can store at any time.
 func storedBytes(t *testing.T, n *nodetest.Node) (size int64) {
-	if err := n.Server().Blobs.Local.List(func(i blob.Info) bool { size += i.Size; return true }); err != nil {
+	err := n.Server().Blobs.Local.List(func(i blob.Info) bool {
+		if i.Digest != builtin.BashDigest() {
+			size += i.Size
+		}
+		return true
+	})
+	if err != nil {
 		t.Fatal(err)
 	}
 	return size
