@@ -121,6 +121,25 @@ def psycopg2_transactions():
 
 
 @needs("psycopg2")
+def psycopg2_threads():
+    """Threads can share a connection. The driver's mutex keeps their queries apart."""
+    from concurrent.futures import ThreadPoolExecutor
+
+    import psycopg2
+
+    db = psycopg2.connect(host="warehouse")
+
+    def echo(number):
+        with db.cursor() as cursor:
+            cursor.execute("select %s from pg_sleep(0.001)", (number,))
+            return cursor.fetchone()[0]
+
+    with ThreadPoolExecutor(4) as pool:
+        got = list(pool.map(echo, range(40)))
+    assert got == list(range(40)), got
+
+
+@needs("psycopg2")
 def psycopg2_copy():
     import io
 
