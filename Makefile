@@ -42,8 +42,10 @@ STRICT     ?=
 FULL       ?=
 # The version for make airflow-examples.
 AIRFLOW    ?= 3.4.1
-# For make driver-suites: Python 3.12 or newer, with pip.
-PYTHON     ?= python3
+# For make driver-suites and make package-suites: the version of Python that tasks have, with pip.
+PYTHON     ?= python3.14
+RUNSUITES   = WINDROW_SUITES_PYTHON=$(PYTHON) WINDROW_SUITES_PARTS='$(PARTS)' WINDROW_SUITES_CASES=$(CASES) \
+              go test ./internal/e2e/suites -count 1 -v -timeout 24h
 # The version for make signin-test.
 KEYCLOAK   ?= 26.7.3
 # The programs for make kubernetes-test.
@@ -313,8 +315,12 @@ drivers: python ## test the usual Go drivers in tasks, against real databases
 	@WINDROW_TEST_DRIVERS=1 go test ./internal/e2e/... -run TestDrivers -count 1 -v -timeout 30m
 
 .PHONY: driver-suites
-driver-suites: ## run the test suites of Python's drivers directly and through a connection, and compare; SUITES and PARTS select some
-	@WINDROW_DRIVER_SUITES=$(PYTHON) WINDROW_DRIVER_PARTS='$(PARTS)' go test ./internal/e2e/drivers -run 'TestDriverSuites/($(SUITES))' -count 1 -v -timeout 6h
+driver-suites: python ## run the test suites of Python's drivers directly and through a connection, and compare; SUITES, PARTS and CASES select some
+	@$(RUNSUITES) -run 'TestDriverSuites/^($(or $(SUITES),.*))$$'
+
+.PHONY: package-suites
+package-suites: python ## run the test suites of Python and its common packages in a sandbox; SUITES, PARTS and CASES select some
+	@$(RUNSUITES) -run 'TestPackageSuites/^($(or $(SUITES),.*))$$'
 
 .PHONY: signin-test
 signin-test: ## sign in with a real Keycloak (needs Java and Maven, and downloads 200 MB once)

@@ -1,12 +1,14 @@
-package drivers
+package suites
 
 import (
 	"cmp"
 	"database/sql"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -18,72 +20,79 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
-// suite is the test suite of a driver.
-type suite struct {
-	name     string
-	source   archive
-	files    []string // files and folders of the archive that the tests need
-	packages []string // scripts/constraints.txt has their versions
-	imports  []string // modules that each part needs
-	prepare  string   // names a function of runner.py
-	args     []string // for pytest
-	parts    []string // patterns of files or folders; each match runs in a process or an attempt of its own
-	// start starts a fresh system. It returns the settings for the tests, and their connections.
-	start func(*testing.T) *system
-	// reasons lists the differences that a connection causes. docs/connections.md explains them.
-	reasons []reason
+// TestDriverSuites prints the counts of each suite, and each test that passes only directly or only in a sandbox.
+// It fails if such a difference has no known reason.
+func TestDriverSuites(t *testing.T) {
+	forEach(t, driverSuites, func(t *testing.T, h *harness) {
+		want, got := h.run(t, directly, nil), h.run(t, inSandbox, nil)
+		t.Logf("%s: %v", directly, want)
+		t.Logf("%s: %v", inSandbox, got)
+		if want.count("passed") == 0 {
+			t.Errorf("no test has passed: %v", slices.Collect(maps.Values(want)))
+		}
+		unknown := explain(t, h.reasons, want.differences(got), func(test string) string {
+			return fmt.Sprintf("%s: %s %v; %s %v", test, directly, want[test], inSandbox, got[test])
+		})
+		if len(unknown) > 0 {
+			tcp := h.run(t, overTCP, unknown)
+			for test := range unknown {
+				t.Errorf("%s differs without a known reason; %s %v", test, overTCP, tcp[test])
+			}
+		}
+	})
 }
 
-// system is what the tests of a suite connect to.
-type system struct {
-	env         map[string]string
-	args        []string // for pytest
-	connections map[string]windrow.ConnectionSettings
-}
+var (
+	djangoArchives = []archive{
+		{name: "django==6.1.4", sha256: "15426d60693e8d1cdeb73cbbb776a2222a6953cf9e16de32e303bd9581e3cbef", files: []string{"tests/backends"}},
+	}
+	djangoArgs = []string{"-o", "python_files=test*.py", "--ignore=tests/backends/oracle", "--ignore=tests/backends/sqlite"}
+)
 
-var django = archive{"django==6.1.4", "15426d60693e8d1cdeb73cbbb776a2222a6953cf9e16de32e303bd9581e3cbef"}
-
-// suites lists the cheap ones first.
-var suites = []suite{
+// driverSuites lists the cheap ones first.
+var driverSuites = []suite{
 	{
-		name: "down", files: []string{"test_down.py"}, parts: []string{"test_down.py"}, start: startNothing,
+		name: "down", archives: []archive{{root: "down", files: []string{"test_down.py"}}}, parts: []string{"test_down.py"}, start: startNothing,
 		packages: []string{"psycopg[binary]", "psycopg2-binary", "pymysql", "redis", "requests"},
 	},
 	{
-		name: "pymysql", source: archive{"p/python-pymysql/python-pymysql_1.1.1.orig.tar.xz", "a501d7580f3db3738272838d01d31701c14cd3f3db804f798f6f3324ef83821e"},
-		files: []string{"pymysql/tests"}, parts: []string{"pymysql/tests"}, prepare: "pymysql", start: startPyMySQL,
+		name: "pymysql", parts: []string{"pymysql/tests"}, prepare: "pymysql", inPackage: true, start: startPyMySQL,
+		archives: []archive{{
+			name: "p/python-pymysql/python-pymysql_1.1.1.orig.tar.xz", sha256: "a501d7580f3db3738272838d01d31701c14cd3f3db804f798f6f3324ef83821e",
+			files: []string{"pymysql/tests"},
+		}},
 		packages: []string{"pymysql"}, imports: []string{"pymysql"}, reasons: mysqlReasons,
 	},
 	{
-		name: "psycopg2", source: archive{"psycopg2==2.9.13", "d36784fc2dae69523ba4b79c7d1d1b4d6e83e87836874f111262f4db940b16a6"},
-		files: []string{"tests"}, parts: []string{"tests"}, start: startPsycopg,
+		name: "psycopg2", archives: []archive{{name: "psycopg2==2.9.13", files: []string{"tests"}}}, parts: []string{"tests"}, start: startPsycopg,
 		packages: []string{"psycopg2-binary"}, imports: []string{"psycopg2.extras"}, reasons: postgresReasons,
 	},
 	{
-		name: "redis", source: archive{"redis==8.2.1", "5006c60d5f9d2e907cd8e6c6c86353cac4e98373a3325f12bbfca8d160c5f9c7"},
-		files: []string{"tests"}, parts: redisParts(), start: startRedis,
+		name: "redis", parts: redisParts(), start: startRedis,
+		archives: []archive{{name: "redis==8.2.1", sha256: "5006c60d5f9d2e907cd8e6c6c86353cac4e98373a3325f12bbfca8d160c5f9c7", files: []string{"tests"}}},
 		args:     []string{"-p", "pytest_asyncio.plugin", "-o", "asyncio_mode=auto", "-m", "not onlycluster and not redismod and not ssl and not cp_integration"},
 		packages: []string{"redis", "pytest-asyncio"}, imports: []string{"redis.asyncio", "pytest_asyncio.plugin"}, reasons: redisReasons,
 	},
 	{
-		name: "psycopg", source: archive{"p/psycopg3/psycopg3_3.3.5.orig.tar.xz", "790b75b29062c289a03de41da4040fdcc19779e2e634c74079b08c399cfddf1f"},
-		files: []string{"tests"}, parts: []string{"tests/pq", "tests/test_*.py", "tests/types/test_*.py"}, start: startPsycopg,
+		name: "psycopg", parts: []string{"tests/pq", "tests/test_*.py", "tests/types/test_*.py"}, start: startPsycopg,
+		archives: []archive{{
+			name: "p/psycopg3/psycopg3_3.3.5.orig.tar.xz", sha256: "790b75b29062c289a03de41da4040fdcc19779e2e634c74079b08c399cfddf1f", files: []string{"tests"},
+		}},
 		args:     []string{"-p", "anyio.pytest_plugin", "-m", "not mypy and not refcount and not timing"}, // they test no connection, or need a quiet machine
+		leftOut:  `test_copy_big_size`,                                                                    // drawing their random data takes minutes; TestPythonDrivers sends large values
 		packages: []string{"psycopg[binary]", "anyio", "tzdata"}, imports: []string{"psycopg", "anyio.pytest_plugin"}, reasons: postgresReasons,
 	},
 	{
-		name: "django-postgresql", source: django, files: []string{"tests/backends"}, parts: []string{"tests/backends"}, args: djangoArgs, prepare: "django",
+		name: "django-postgresql", archives: djangoArchives, parts: []string{"tests/backends"}, args: djangoArgs, prepare: "django",
 		start:    func(t *testing.T) *system { return forDjango("postgresql", "postgres", startPostgres(t)) },
 		packages: []string{"django", "psycopg[binary]", "tzdata"}, imports: []string{"django.test", "psycopg"}, reasons: postgresReasons,
 	},
 	{
-		name: "django-mysql", source: django, files: []string{"tests/backends"}, parts: []string{"tests/backends"}, args: djangoArgs, prepare: "django",
+		name: "django-mysql", archives: djangoArchives, parts: []string{"tests/backends"}, args: djangoArgs, prepare: "django",
 		start:    func(t *testing.T) *system { return forDjango("mysql", "mysql", startMariaDB(t)) },
 		packages: []string{"django", "pymysql", "tzdata"}, imports: []string{"django.test", "pymysql"}, reasons: mysqlReasons,
 	},
 }
-
-var djangoArgs = []string{"-o", "python_files=test*.py", "--ignore=tests/backends/oracle", "--ignore=tests/backends/sqlite"}
 
 // redisParts returns the files that use one ordinary server. The others need a cluster, sentinels or modules, or no server.
 func redisParts() (parts []string) {
@@ -95,22 +104,6 @@ func redisParts() (parts []string) {
 	}
 	return parts
 }
-
-var (
-	postgresReasons = []reason{
-		{`test connection needs no password`, "every password is accepted"},
-		{`does not exist in this connection`, "other databases are refused"},
-		{`::test_(nodb_cursor|create_test_db):`, "other databases are refused"}, // Django asks for the database postgres
-	}
-	mysqlReasons = []reason{
-		{`test_issue_36`, "the id of a session can be that of a former one"},
-		{`is for database`, "other databases are refused"},
-	}
-	redisReasons = []reason{
-		{`is refused for tasks`, "the command is refused"},
-		{`::test_auth: .*DID NOT RAISE`, "every password is accepted"},
-	}
-)
 
 // connectionTo returns a connection to a server. An attempt can open 32 streams, and some tests do not close theirs.
 func connectionTo(s *testservice.Server, kind, database string) windrow.ConnectionSettings {
