@@ -2,7 +2,6 @@ package host
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"os"
 	"os/exec"
@@ -34,9 +33,7 @@ func buildGuest(t testing.TB, name, kind string) Module {
 func TestGoReactor(t *testing.T) {
 	h := newHost(t)
 	m := buildGuest(t, "goreactor", KindReactor)
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	if b, err := h.Describe(ctx, m); err != nil || string(b) != `{"abi":1,"tasks":[{"name":"sum"}]}` {
+	if b, err := h.Describe(t.Context(), m); err != nil || string(b) != `{"abi":1,"tasks":[{"name":"sum"}]}` {
 		t.Errorf("%s, %v", b, err)
 	}
 	for range 3 {

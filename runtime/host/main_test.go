@@ -106,7 +106,7 @@ func await(t testing.TB, c <-chan Result) Result {
 	select {
 	case r := <-c:
 		return r
-	case <-time.After(60 * time.Second):
+	case <-time.After(5 * time.Minute): // it can include a compilation, which gets little of a busy machine
 		t.Fatal("no result")
 		panic("unreachable")
 	}
