@@ -152,9 +152,9 @@ func (n *Node) open() error {
 	conf := raft.DefaultConfig()
 	conf.LocalID = n.id
 	conf.Logger = logger
-	factor := time.Duration(max(n.cfg.TimeoutFactor, 1))
-	conf.HeartbeatTimeout, conf.ElectionTimeout = factor*heartbeatTimeout, factor*electionTimeout
-	conf.LeaderLeaseTimeout, conf.CommitTimeout = factor*leaseTimeout, n.cfg.commitTimeout
+	scaled := func(d time.Duration) time.Duration { return time.Duration(max(n.cfg.TimeoutFactor, 1)) * d }
+	conf.HeartbeatTimeout, conf.ElectionTimeout = scaled(heartbeatTimeout), scaled(electionTimeout)
+	conf.LeaderLeaseTimeout, conf.CommitTimeout = scaled(leaseTimeout), n.cfg.commitTimeout
 	conf.MaxAppendEntries, conf.BatchApplyCh = appendEntries, true
 	conf.NoSnapshotRestoreOnStart = true
 	conf.SnapshotThreshold, conf.SnapshotInterval = ^uint64(0), neverInterval // compact takes the snapshots instead
