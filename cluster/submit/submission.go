@@ -200,7 +200,7 @@ func (b *submission) find(ctx context.Context, c *wire.Call) error {
 	if err != nil {
 		return err
 	}
-	if found.module == queue.Builtin && SenderOf(ctx).NoBuiltin {
+	if found.module == queue.Builtin && SenderOf(ctx).NoBuiltin && b.scope.upload == nil { // uploaded code could call it itself
 		return Refuse(wire.CodeForbidden,
 			`calling the built-in task %s needs the right "configure": start a workflow that contains it, or use another token`, c.Task)
 	}

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -16,10 +17,12 @@ import (
 )
 
 // clientWith returns a client with a new token for the default namespace, and the id of the token.
-func clientWith(t *testing.T, n *nodetest.Node, role string) (*windrow.Client, string) {
+func clientWith(t *testing.T, n *nodetest.Node, role string, rights ...string) (*windrow.Client, string) {
 	t.Helper()
 	text := windrow.NewToken()
-	token, err := n.Client().CreateToken(t.Context(), windrow.TokenSettings{Token: text, Name: role, Role: role, Namespaces: []string{"default"}})
+	token, err := n.Client().CreateToken(t.Context(), windrow.TokenSettings{
+		Token: text, Name: role + strings.Join(rights, ""), Role: role, Rights: rights, Namespaces: []string{"default"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,6 +86,11 @@ func TestBuiltinTask_needsTheRightToConfigure(t *testing.T) {
 	}
 	if _, err := submitter.StartWorkflow(t.Context(), "w", windrow.WorkflowStart{}); err != nil {
 		t.Errorf("a workflow: %v", err)
+	}
+	deployer, _ := clientWith(t, n, "submitter", "upload")
+	module := nodetest.Module(`"tasks":[{"name":"t"}],"workflows":[{"name":"own","tasks":{"a":` + call + `}}]`)
+	if _, _, err := deployer.PushModule(t.Context(), "m", bytes.NewReader(module)); err != nil {
+		t.Errorf("a module with a workflow: %v", err)
 	}
 }
 
