@@ -55,7 +55,8 @@ func (n *Node) beginHost(context.Context) error {
 			Executable: cmp.Or(n.parts.SandboxProgram, program), SandboxArgs: []string{self.RunArg}, CompileArgs: []string{self.CompileArg},
 			CacheDir: n.folder.Path("compiled"), Concurrency: n.cfg.Concurrency, Memory: cmp.Or(n.cfg.Memory, resources.TotalMemory(os.DirFS("/"))/2),
 			HandBack: handBack, CompileLimits: n.cfg.ModuleLimits, CheckDisk: n.disk.CheckSpace, Logger: n.log, ShareCode: n.parts.ShareCode,
-			OwnBases: n.cfg.Auth != "off", // otherwise everybody can use every namespace
+			// Without tokens, everybody can use every namespace. A worker node does not know yet whether its servers have them.
+			OwnBases: n.cfg.Auth != "off" || n.cfg.Role == RoleWorker,
 		})
 		opened <- openedHost{h, err}
 	})

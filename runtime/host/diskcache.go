@@ -34,6 +34,7 @@ type diskCache struct {
 // directoryUse counts the users of a directory.
 type directoryUse struct {
 	owner string // the namespace that has used it first
+	open  bool   // stays open until the host closes, so deleting it would free nothing
 	users atomic.Int64
 	last  atomic.Int64 // when the last user ended, in Unix nanoseconds
 }
@@ -59,6 +60,13 @@ func (l *lease) keep(dir string) {
 	}
 	u.users.Add(1)
 	l.uses = append(l.uses, u)
+}
+
+// exempt takes a leased directory out of the cache, until the process ends.
+func (c *diskCache) exempt(dir string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.uses[dir].open = true
 }
 
 // release ends the lease, which can be nil. It never waits, and a second call has no effect.
@@ -145,7 +153,7 @@ func (c *diskCache) remove(dir string) error {
 	return errors.Join(err, os.RemoveAll(tmp))
 }
 
-// list returns the complete directories, except those of language runtimes.
+// list returns the complete directories, except those of language runtimes and open base images.
 func (c *diskCache) list() (entries []cacheEntry, err error) {
 	all, err := os.ReadDir(c.dir)
 	for _, d := range all {
@@ -157,7 +165,9 @@ func (c *diskCache) list() (entries []cacheEntry, err error) {
 			e.size, e.last = measure(e.dir)
 			e.size = max(e.size, leastEntry)
 		}
-		if u := c.uses[e.dir]; u != nil {
+		if u := c.uses[e.dir]; u != nil && u.open {
+			continue
+		} else if u != nil {
 			e.last, e.owner = max(e.last, u.last.Load()), u.owner
 		}
 		entries = append(entries, e)

@@ -22,6 +22,7 @@ func (c *compiler) languageFor(ctx context.Context, m *Module, held *lease) (*la
 		return nil, err
 	}
 	held.keep(dir)
+	c.cache.exempt(dir)
 	if own := c.openOwnBase(shared, dir); own != nil {
 		return own, nil
 	}
@@ -41,7 +42,7 @@ func (c *compiler) languageFor(ctx context.Context, m *Module, held *lease) (*la
 }
 
 // openOwnBase returns a language runtime with the base image in a directory, or nil. The image
-// stays open, so the cache can delete the directory.
+// stays open.
 func (c *compiler) openOwnBase(shared *language, dir string) *language {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -118,6 +118,12 @@ func TestScripts_namespacesHaveTheirOwnBaseImages(t *testing.T) {
 	}
 	h := newHost(t, withScripts, own)
 	first := bases(h)
+	entries, _ := h.compiler.cache.list()
+	for _, e := range entries {
+		if h.compiler.languages[e.dir] != nil {
+			t.Errorf("the cache can delete %s, which is open", e.dir)
+		}
+	}
 	if err := h.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
