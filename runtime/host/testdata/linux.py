@@ -207,6 +207,14 @@ class Time(unittest.TestCase):
         self.assertEqual(datetime.datetime(2040, 7, 1, tzinfo=zoneinfo.ZoneInfo("America/New_York")).tzname(), "EDT")
         self.assertIn("Asia/Kolkata", zoneinfo.available_timezones())
 
+    @unittest.skipUnless(sys.platform == "wasi", "other systems can have other files")
+    def test_zones_have_version_1(self):
+        """dateutil 2 reads only that part of a file."""
+        with open("/usr/share/zoneinfo/America/New_York", "rb") as file:
+            zone = zoneinfo.ZoneInfo.from_file(io.BytesIO(b"TZif\0" + file.read()[5:]))
+        for year in (1990, 2037):
+            self.assertEqual([datetime.datetime(year, month, 1, tzinfo=zone).strftime("%z%Z") for month in (1, 7)], ["-0500EST", "-0400EDT"])
+
 
 class Files(unittest.TestCase):
     def setUp(self):
