@@ -77,8 +77,12 @@ var (
 		noProcesses,
 		{`::test_(default_dtypes|arrfuncs_zeros\[arg\w+-0\]):|TestArgmaxArgminCommon.*from dtype\('int64'\) to dtype\('int32'\)`, wideIntegers},
 		{`test_ufunc.py::TestUfunc::test_(axis_argument|operand_flags|cumsum_scalar_out_shape_mismatch):`, wideIntegers},
+		{`::test_choice_return_dtype: .*np.long`, wideIntegers},
 	}
-	pandasReasons   = []reason{noProcesses}
+	pandasReasons = []reason{
+		noProcesses,
+		{`"dtype" are different \[left\]: U?[iI]nt64 \[right\]: U?[iI]nt32|XPASS\(strict\).*32bit`, wideIntegers},
+	}
 	pydanticReasons = []reason{noProcesses}
 	pythonReasons   = []reason{
 		noProcesses,
