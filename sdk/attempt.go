@@ -52,6 +52,9 @@ type history struct {
 // only.
 const briefFor = 4 * time.Minute
 
+// queueFor is the time for which the upload of a module waits for its turn. Each one before it can take minutes.
+const queueFor = 10 * time.Minute
+
 // send tries the current server first and moves to the next one after each
 // failure. It returns once a server has answered or [Config.RetryFor] has
 // passed. It pauses only after a full round in which every server failed.
@@ -60,7 +63,7 @@ func (c *Client) send(ctx context.Context, r *request) (*answer, error) {
 		r.key, r.brief = NewIdempotencyKey(), c.config.RetryFor < briefFor
 	}
 	servers := c.config.Servers
-	deadline := time.Now().Add(c.config.RetryFor)
+	began := time.Now()
 	var h history
 	for round := 0; ; round++ {
 		var pause time.Duration
@@ -79,7 +82,11 @@ func (c *Client) send(ctx context.Context, r *request) (*answer, error) {
 			c.current.CompareAndSwap(n, (n+1)%uint32(len(servers)))
 		}
 		pause = max(pause, backoff(round))
-		if h.hopeless == len(servers) || c.config.RetryFor < 0 || time.Now().Add(pause).After(deadline) {
+		limit := c.config.RetryFor
+		if r.slow && r.method == http.MethodPut && HasCode(h.last, wire.CodeBusy) {
+			limit = max(limit, queueFor)
+		}
+		if h.hopeless == len(servers) || c.config.RetryFor < 0 || time.Since(began)+pause > limit {
 			return nil, c.giveUp(r, &h)
 		}
 		if err := c.sleep(ctx, pause); err != nil {

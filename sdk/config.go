@@ -42,6 +42,7 @@ type Config struct {
 	// RetryFor is the time for which a failed request is repeated. 0 means
 	// [DefaultRetryFor]. With a negative value, the client tries every server
 	// once.
+	// The upload of a module waits for up to ten minutes while others keep the servers busy.
 	RetryFor time.Duration
 	// UserAgent is the User-Agent header of the requests. The default is
 	// "windrow-go".
