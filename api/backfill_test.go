@@ -124,7 +124,8 @@ func TestBackfill_fitsInMemory(t *testing.T) {
 	b.do("POST", path, large("2026-01-02")).problem(409, wire.CodeConflict)
 	b.do("GET", "/v1/backfills/"+small.ID, "").ok(200, nil)
 	b.do("POST", "/v1/backfills/"+first.ID+"/cancel", "").ok(200, nil)
-	b.do("POST", path, large("2026-01-02")).ok(202, nil)
+	// A run that starts during the request is cancelled a moment later.
+	b.until(func() bool { return b.do("POST", path, large("2026-01-02")).status == 202 })
 	b.do("GET", "/v1/backfills/"+first.ID, "").problem(404, wire.CodeNotFound)
 }
 
