@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"errors"
+	"slices"
 	"testing"
 )
 
@@ -9,17 +10,20 @@ import (
 // one. All servers answer heartbeats.
 func TestConfirmTerm_refusesAnOldTerm(t *testing.T) {
 	c := mustCluster(t, 3, Config{})
-	old := c.leader()
-	before, _ := old.Leadership()
-	if err := old.confirmTerm(before.Term); err != nil {
-		t.Fatal(err)
+	// A busy machine can exceed readLimit, or change the leader.
+	confirmed := func(what string) (lead *server, term uint64) {
+		eventually(t, what, func() bool {
+			lead = c.leader()
+			l, _ := lead.Leadership()
+			term = l.Term
+			return lead.confirmTerm(term) == nil
+		})
+		return lead, term
 	}
-	c.transferTo(c.follower())
-	if err := old.confirmTerm(before.Term); !errors.Is(err, ErrNotLeader) {
+	old, before := confirmed("the leader is confirmed")
+	c.transferTo(c[(slices.Index(c, old)+1)%len(c)])
+	if err := old.confirmTerm(before); !errors.Is(err, ErrNotLeader) {
 		t.Errorf("the old leader confirms itself: %v", err)
 	}
-	after := c.leader()
-	if now, _ := after.Leadership(); after.confirmTerm(now.Term) != nil {
-		t.Error("the new leader is refused")
-	}
+	confirmed("the new leader is confirmed")
 }

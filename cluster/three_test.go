@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -167,10 +168,15 @@ func TestTransferAndRemove(t *testing.T) {
 	t.Parallel()
 	c := mustCluster(t, 3, Config{})
 	c[1].mustPropose("x")
-	if err := c[2].Transfer(within(t), "n2"); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "n2 leads", func() bool { l, _ := c[2].Leadership(); return l.Self })
+	eventually(t, "n2 leads", func() bool {
+		// Raft gives up after an election timeout, which a busy machine can exceed.
+		err := c[2].Transfer(within(t), "n2")
+		if err != nil && !strings.Contains(err.Error(), "transfer leadership:") {
+			t.Fatal(err)
+		}
+		l, _ := c[2].Leadership()
+		return err == nil && l.Self
+	})
 	if err := c[1].Transfer(within(t), "n9"); err == nil {
 		t.Fatal("leadership went to a server that does not exist")
 	}

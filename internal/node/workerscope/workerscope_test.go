@@ -11,11 +11,14 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"net/http"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/windrow-dev/windrow/cluster/blob"
 	"github.com/windrow-dev/windrow/cluster/blob/transfer"
@@ -25,6 +28,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/peer/peertest"
 	"github.com/windrow-dev/windrow/internal/node/nodetest"
 	"github.com/windrow-dev/windrow/internal/node/server"
+	"github.com/windrow-dev/windrow/internal/testnode"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
 	"github.com/windrow-dev/windrow/runtime/host"
@@ -105,12 +109,36 @@ func (r *rogue) canFetch(digest string) bool {
 	return err == nil
 }
 
+// greet returns the leader's answer to a hello. A server can be ready before it accepts workers.
+func (r *rogue) greet(h *workerproto.Hello) (conn workerproto.Conn, err error) {
+	testnode.Poll(r.t, "the leader", func() error {
+		conn, err = r.leader.Connect(r.t.Context(), h)
+		if err != nil && strings.Contains(err.Error(), workerproto.ErrNotLeader.Error()) {
+			return err
+		}
+		return nil
+	})
+	return conn, err
+}
+
+// connect opens a session and sends its heartbeats. Without them, it gets no tasks after a second.
 func (r *rogue) connect(labels ...string) workerproto.Conn {
-	conn, err := r.leader.Connect(r.t.Context(), &workerproto.Hello{Worker: "w1", Namespaces: []string{"sales"}, Labels: labels})
+	conn, err := r.greet(&workerproto.Hello{Worker: "w1", Namespaces: []string{"sales"}, Labels: labels})
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.t.Cleanup(conn.Close)
+	var beats sync.WaitGroup
+	beats.Go(func() {
+		tick := time.NewTicker(100 * time.Millisecond)
+		defer tick.Stop()
+		for conn.Heartbeat(r.t.Context(), workerproto.Heartbeat{Seq: math.MaxUint64}) == nil { // it acknowledges all pushes
+			<-tick.C
+		}
+	})
+	r.t.Cleanup(func() {
+		conn.Close()
+		beats.Wait()
+	})
 	return conn
 }
 
@@ -131,7 +159,7 @@ func TestWorker_hasOnlyItsNameAndNamespaces(t *testing.T) {
 		{workerproto.Hello{Worker: "w1"}, "only the namespaces"},
 		{workerproto.Hello{Worker: "w1", Namespaces: []string{"hr"}}, ""},
 	} {
-		conn, err := r.leader.Connect(t.Context(), &x.hello)
+		conn, err := r.greet(&x.hello)
 		if err == nil {
 			conn.Close()
 		}
