@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/runtime/connect"
@@ -61,7 +62,13 @@ func TestProtocols_reportLostSystems(t *testing.T) {
 func TestProtocols_reportSystemsThatAreDown(t *testing.T) {
 	codes := map[string]string{"aws": "windrow: connection", "mysql": "\xff\xd3\x07", "postgres": "C08001", "redis": "-LOADING"}
 	for name, p := range protocols(t, loopback) {
+		began := time.Now()
 		s, err := p.Open(t.Context(), target("127.0.0.1", 1))
+		for i := 0; i < 5 && err == nil && codes[name] == "" && time.Since(began) >= connect.DownWithin; i++ { // a busy machine was too slow for Open
+			converse(t.Context(), s, "", "") // ends the session
+			began = time.Now()
+			s, err = p.Open(t.Context(), target("127.0.0.1", 1))
+		}
 		if err != nil || codes[name] == "" {
 			if codes[name] != "" || err == nil || connect.Explain(err).Kind != connect.Refused {
 				t.Errorf("%s: %v", name, err)

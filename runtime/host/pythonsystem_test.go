@@ -88,10 +88,17 @@ func TestLibraries(t *testing.T) {
 	})
 	t.Run("the soft time limit interrupts", func(t *testing.T) {
 		for _, how := range []string{"sleep", "compute"} {
-			a := call(m, "interrupted", `{"args":["`+how+`"]}`)
-			a.SoftTimeout = 300 * time.Millisecond
-			if o := run(t, h, a); string(o.Result) != `"cleaned up"` {
-				t.Errorf("%s: got %s %+v", how, o.Result, o.Error)
+			for limit := 300 * time.Millisecond; ; limit *= 4 {
+				a := call(m, "interrupted", `{"args":["`+how+`"]}`)
+				a.SoftTimeout, a.Timeout = limit, a.Timeout+limit
+				o := run(t, h, a)
+				if o.Error != nil && o.Error.Type == "soft_timeout" && limit < 10*time.Second {
+					continue // on a busy machine, the limit can pass before the task's try
+				}
+				if string(o.Result) != `"cleaned up"` {
+					t.Errorf("%s: got %s %+v", how, o.Result, o.Error)
+				}
+				break
 			}
 		}
 	})

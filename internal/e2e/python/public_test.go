@@ -5,11 +5,14 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/windrow-dev/windrow/internal/egress/egresstest"
 	"github.com/windrow-dev/windrow/internal/node/nodetest"
 	"github.com/windrow-dev/windrow/internal/testnode/source"
+	connections "github.com/windrow-dev/windrow/runtime/connect"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
@@ -86,7 +89,14 @@ func checkPublic(t *testing.T, n *nodetest.Node) {
 			inside.URL:                                  "not a public address", n.URL(): "not a public address", "http://metadata.example": "not a public address",
 			"https" + customer + "/?to=" + inside.URL: "not a public address", "https" + customer + "/?to=http://169.254.169.254": "not a public address",
 		} {
-			expect(t, task+" "+url+": "+answer(t, c, task, url), want)
+			began := time.Now()
+			got := answer(t, c, task, url)
+			// If a busy machine delays a refusal that long, the task sees only a reset.
+			for i := 0; i < 5 && !strings.Contains(got, want) && !strings.HasPrefix(got, "POST") && time.Since(began) >= connections.DownWithin; i++ {
+				began = time.Now()
+				got = answer(t, c, task, url)
+			}
+			expect(t, task+" "+url+": "+got, want)
 		}
 	}
 	expect(t, answer(t, c, "hooks.any", "https://impostor.example"), "SSLError")

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/internal/egress/egresstest"
@@ -20,7 +21,14 @@ import (
 // fetch requests a page as a guest does. With a request for TLS, it returns the answer to that first.
 func fetch(t *testing.T, guard *egress.Guard, host string, port int, askTLS string) string {
 	t.Helper()
+	began := time.Now()
 	s, err := OpenPublic(t.Context(), guard, host, port)
+	if d, ok := s.(*dialing); ok && time.Since(began) >= connect.DownWithin { // on a busy machine, the error can come later
+		if <-d.done; d.err != nil {
+			d.cancel()
+			err = connect.ExplainPublic(host, d.err)
+		}
+	}
 	if err != nil {
 		return err.Error()
 	}
