@@ -23,6 +23,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -33,6 +34,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cmd/node/flags"
 	"github.com/windrow-dev/windrow/internal/node"
+	"github.com/windrow-dev/windrow/internal/testnode"
 	"github.com/windrow-dev/windrow/internal/testnode/compiled"
 	"github.com/windrow-dev/windrow/queue"
 	windrow "github.com/windrow-dev/windrow/sdk"
@@ -46,9 +48,8 @@ type Node struct {
 	Config node.Config
 	Parts  node.Parts
 
-	t     testing.TB
-	bound *boundPorts
-	log   lockedBuffer
+	t   testing.TB
+	log lockedBuffer
 }
 
 // readyWithin limits the wait for a node. Only a test that fails waits so long.
@@ -64,10 +65,10 @@ func New(t testing.TB, args ...string) *Node {
 	if err := os.WriteFile(secret, bytes.Repeat([]byte{'x'}, peer.MinSecret), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	n := &Node{t: t, bound: &boundPorts{}}
+	n := &Node{t: t}
 	t.Cleanup(n.cleanup)
 	defaults := []string{
-		"--data-dir", filepath.Join(dir, "data"), "--http-addr", n.bound.bind(t), "--raft-addr", n.bound.bind(t),
+		"--data-dir", filepath.Join(dir, "data"), "--http-addr", testnode.FreeAddr(t), "--raft-addr", testnode.FreeAddr(t),
 		"--peer-secret-file", secret, "--prepare-languages=false", "--allow-weak-sandbox", "--min-free-disk", "320MiB",
 	}
 	var err error
@@ -76,7 +77,7 @@ func New(t testing.TB, args ...string) *Node {
 	}
 	n.Config.Release = "dev"
 	n.Parts = node.Parts{
-		Network: n.bound, LogSizes: cluster.LogSizes{SegmentBytes: 1 << 20}, Reserve: -1,
+		Network: patientTCP{}, LogSizes: cluster.LogSizes{SegmentBytes: 1 << 20}, Reserve: -1,
 		SandboxProgram: sandboxProgram(t), ShareCode: compiled.Open(t).Share,
 	}
 	return n
@@ -145,7 +146,6 @@ func (n *Node) Stop() {
 
 func (n *Node) cleanup() {
 	n.Stop()
-	n.bound.close()
 	if n.t.Failed() {
 		n.t.Logf("log of the node at %s:\n%s", n.Config.HTTPAddr, n.Log())
 	}
@@ -196,36 +196,17 @@ func (b *lockedBuffer) Write(p []byte) (int, error) {
 	return b.text.Write(p)
 }
 
-// boundPorts is the real network, with listeners that were opened before their addresses were
-// configured. So no other test can take a port in between.
-type boundPorts struct {
-	peer.TCP
-	listeners sync.Map // by address, until the node takes them
-}
-
-func (b *boundPorts) bind(t testing.TB) (addr string) {
-	t.Helper()
-	ln, err := b.TCP.Listen("127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	b.listeners.Store(ln.Addr().String(), ln)
-	return ln.Addr().String()
-}
+// patientTCP is the real network. After a node has stopped, a sandbox that another test starts can hold
+// its port from fork until exec. So Listen waits for the port.
+type patientTCP struct{ peer.TCP }
 
 // Listen implements peer.Network.
-func (b *boundPorts) Listen(addr string) (net.Listener, error) {
-	found, _ := b.listeners.LoadAndDelete(addr)
-	if ln, ok := found.(net.Listener); ok {
-		return ln, nil
-	}
-	return b.TCP.Listen(addr)
-}
-
-func (b *boundPorts) close() {
-	for _, found := range b.listeners.Range {
-		if ln, ok := found.(net.Listener); ok {
-			_ = ln.Close()
+func (p patientTCP) Listen(addr string) (net.Listener, error) {
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for deadline := time.Now().Add(readyWithin); ; <-tick.C {
+		if ln, err := p.TCP.Listen(addr); !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(deadline) {
+			return ln, err
 		}
 	}
 }
