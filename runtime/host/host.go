@@ -90,7 +90,7 @@ type Config struct {
 	ShareCode ShareCode
 
 	// These override the constants of the same names in tests.
-	patience, importWithin time.Duration
+	patience, importWithin, stopWithin time.Duration
 	// compileCPU is the processor time after which a compile child ends.
 	compileCPU time.Duration
 }
@@ -290,7 +290,7 @@ func (c *Config) complete() error {
 		c.CompileTimeout *= time.Duration(c.CompileLimits)
 		c.CompileArgs = append(slices.Clone(c.CompileArgs), frame.ArgLimits+strconv.Itoa(c.CompileLimits))
 	}
-	c.patience = cmp.Or(c.patience, patience)
+	c.patience, c.stopWithin = cmp.Or(c.patience, patience), cmp.Or(c.stopWithin, stopWithin)
 	c.importWithin = cmp.Or(c.importWithin, importWithin)
 	c.CacheSize = cmp.Or(c.CacheSize, defaultCacheSize)
 	if c.CheckDisk == nil {

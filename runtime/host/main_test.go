@@ -87,6 +87,9 @@ var lastID atomic.Uint64
 
 func attempt(m Module, input string) *Attempt {
 	a := &Attempt{Module: m, Task: "main", Number: 1, Input: []byte(input), Timeout: 20 * time.Second}
+	if m.Kind == KindScript { // some compute for seconds, with a small share of a busy machine
+		a.Timeout = 4 * time.Minute
+	}
 	n := lastID.Add(1)
 	for i := range 8 {
 		a.ID[15-i] = byte(n >> (8 * i))

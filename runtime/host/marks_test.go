@@ -36,12 +36,12 @@ func TestMarks_areGoneInTheNextAttempt(t *testing.T) {
 }
 
 // newLanguageHost starts a host for a test that needs a real language runtime.
-func newLanguageHost(t testing.TB) *Host {
+func newLanguageHost(t testing.TB, change ...func(*Config)) *Host {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("compiles a language runtime")
 	}
-	return newHost(t)
+	return newHost(t, change...)
 }
 
 // sourceModule creates a script module from files.

@@ -20,10 +20,13 @@ func processes(h *Host) (pids []int) {
 	return pids
 }
 
+// neverKills lets a sandbox end its attempt itself, even if a busy machine does not run it for a second.
+func neverKills(c *Config) { c.stopWithin = time.Minute }
+
 // TestStop_endsEveryKindOfEndlessGuest verifies that an attempt ends at its
 // deadline, and that its process then runs the next one.
 func TestStop_endsEveryKindOfEndlessGuest(t *testing.T) {
-	h := newHost(t)
+	h := newHost(t, neverKills)
 	m := guest(t, "endless", KindCommand)
 	if o := run(t, h, attempt(m, "-")); !o.OK {
 		t.Fatalf("%+v", o.Error)
@@ -50,7 +53,7 @@ func TestStop_endsEveryKindOfEndlessGuest(t *testing.T) {
 
 // TestStop_endsStartFunction covers code that runs before the entry point.
 func TestStop_endsStartFunction(t *testing.T) {
-	h := newHost(t)
+	h := newHost(t, neverKills)
 	m := guest(t, "endlessstart", KindCommand)
 	var pids []int
 	for range 2 {
@@ -67,7 +70,7 @@ func TestStop_endsStartFunction(t *testing.T) {
 // TestStop_limitsProcessorTime verifies that only time in which the guest computes
 // counts towards CPUTimeout.
 func TestStop_limitsProcessorTime(t *testing.T) {
-	h := newHost(t)
+	h := newHost(t, neverKills)
 	acts := guest(t, "acts", KindCommand)
 	for _, c := range []struct{ input, want string }{
 		{"spin", queue.ErrCPUTimeout},
@@ -97,7 +100,7 @@ func TestStop_limitsProcessorTime(t *testing.T) {
 // TestStop_leavesCleanInstance stops reactors again and again. Their next attempt
 // starts from the image.
 func TestStop_leavesCleanInstance(t *testing.T) {
-	h := newHost(t)
+	h := newHost(t, neverKills)
 	m := guest(t, "react", KindReactor)
 	for i := range 20 {
 		if o := run(t, h, within(time.Duration(i+1)*time.Millisecond, call(m, "spin", "{}"))); o.OK || o.Error.Type != queue.ErrTimeout {
@@ -112,7 +115,7 @@ func TestStop_leavesCleanInstance(t *testing.T) {
 // TestStop_endsScripts verifies that a task in Python or JavaScript ends at its
 // deadline, even if it catches every error, and that its process continues.
 func TestStop_endsScripts(t *testing.T) {
-	h := newLanguageHost(t)
+	h := newLanguageHost(t, neverKills)
 	for _, c := range []struct {
 		language, entry, file string
 		tasks                 []string

@@ -103,7 +103,7 @@ func (l *loop) lookAtHead(c *child, j *job) {
 	if j != nil && ran >= j.a.timeout() {
 		l.endHostCall(c)
 	}
-	if j != nil && ran >= j.a.timeout()+stopWithin && !ended {
+	if j != nil && ran >= j.a.timeout()+l.h.cfg.stopWithin && !ended {
 		l.killFor(c, c.began, queue.ErrTimeout, tooLate(j.a))
 		return
 	}
@@ -112,7 +112,7 @@ func (l *loop) lookAtHead(c *child, j *job) {
 		return
 	}
 	if j != nil {
-		l.soonest = earlier(l.soonest, c.beganAt+int64(j.a.timeout()+stopWithin))
+		l.soonest = earlier(l.soonest, c.beganAt+int64(j.a.timeout()+l.h.cfg.stopWithin))
 	}
 	if ran < slowHead {
 		return

@@ -29,7 +29,7 @@ const wait = "SELECT pg_sleep(0.2); "
 var leftovers = []leftover{
 	{name: "temporary table", before: "CREATE TEMP TABLE t AS SELECT 'secret'", look: "SELECT * FROM t", clean: "42P01"},
 	{name: "session variable", before: "SET my.token = 'secret'", look: "SELECT current_setting('my.token', true)", clean: ""},
-	{name: "setting", before: "SET statement_timeout = 1", look: "SHOW statement_timeout", clean: "0"},
+	{name: "setting", before: "SET statement_timeout = '1h'", look: "SHOW statement_timeout", clean: "0"},
 	{name: "role", before: "SET ROLE reader", look: "SELECT current_user", clean: "windrow"},
 	{name: "session authorization", before: "SET SESSION AUTHORIZATION reader", look: "SELECT session_user", clean: "windrow"},
 	{name: "open transaction", before: "BEGIN; INSERT INTO log VALUES ('open')", look: "SELECT count(*) FROM log", clean: "0"},
