@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 func TestPurePackages(t *testing.T) {
 	folder := os.Getenv("WINDROW_PYTHON_PACKAGES")
 	if folder == "" {
-		t.Skip("set WINDROW_PYTHON_PACKAGES to a folder with the packages that testdata/packages.py imports")
+		t.Skip("run it with WINDROW_PYTHON_PACKAGES, a folder with the packages that testdata/packages.py imports")
 	}
 	h := newHost(t)
 	m := scriptModule(t, folder)
