@@ -82,6 +82,7 @@ var (
 	pandasReasons = []reason{
 		noProcesses,
 		{`"dtype" are different \[left\]: U?[iI]nt64 \[right\]: U?[iI]nt32|XPASS\(strict\).*32bit`, wideIntegers},
+		{`test_construction_interval\[.*expected_subtype`, wideIntegers}, // it expects np.arange to return np.intp
 	}
 	pydanticReasons = []reason{noProcesses}
 	pythonReasons   = []reason{
