@@ -189,7 +189,7 @@ func (c *compiler) prepare(ctx context.Context, m Module, r *ready) (err error) 
 		}
 		defer release()
 		defer c.trimCache()
-		return c.compileInto(c.turns, m.Path, dir, nil)
+		return c.compileInto(m.Path, dir)
 	})
 }
 
@@ -258,9 +258,13 @@ func (c *compiler) forget(m Module, l *language) {
 	}
 }
 
-// compileInto waits for a turn, and compiles a file in a directory with a temporary name.
-// finish can add to it.
-func (c *compiler) compileInto(turns chan struct{}, file, dir string, finish func(tmp string) error, args ...string) (err error) {
+// compileInto compiles a file into a new directory.
+func (c *compiler) compileInto(file, dir string, args ...string) error {
+	return c.create(c.turns, file, dir, func(tmp string) error { return c.fill(file, tmp, args...) })
+}
+
+// create waits for a turn, and lets fill write what is derived from a file. The directory has a temporary name until then.
+func (c *compiler) create(turns chan struct{}, file, dir string, fill func(tmp string) error) (err error) {
 	select {
 	case turns <- struct{}{}:
 		defer func() { <-turns }()
@@ -280,7 +284,7 @@ func (c *compiler) compileInto(turns chan struct{}, file, dir string, finish fun
 		}
 	}()
 	start := time.Now()
-	err = c.h.cfg.ShareCode(c.ctx, filepath.Base(dir), file, tmp, func() error { return c.fill(file, tmp, finish, args) })
+	err = c.h.cfg.ShareCode(c.ctx, filepath.Base(dir), file, tmp, func() error { return fill(tmp) })
 	if err != nil {
 		return err
 	}
@@ -292,7 +296,7 @@ func (c *compiler) compileInto(turns chan struct{}, file, dir string, finish fun
 }
 
 // fill lets a child compile a file in an empty directory, and takes the directory back.
-func (c *compiler) fill(file, tmp string, finish func(tmp string) error, args []string) error {
+func (c *compiler) fill(file, tmp string, args ...string) error {
 	if owner := c.h.spawner.isolation.owner; owner != isolationOwnUser {
 		if err := os.Chown(tmp, owner, owner); err != nil {
 			return fmt.Errorf("compile: %w", err)
@@ -304,10 +308,7 @@ func (c *compiler) fill(file, tmp string, finish func(tmp string) error, args []
 	if err := seal(tmp); err != nil {
 		return fmt.Errorf("compile: %w", err)
 	}
-	if finish == nil {
-		return nil
-	}
-	return finish(tmp)
+	return nil
 }
 
 // child runs a compile child to its end.

@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -120,7 +121,13 @@ func (c *compiler) compileLanguage(l *Language, dir string) error {
 	}
 	defer os.Remove(file.Name()) //nolint:errcheck // sweepCache tries again
 	defer file.Close()
-	return c.compileInto(c.own, file.Name(), dir, func(tmp string) error { return c.buildBase(l, tmp, tmp) }, frame.ArgLanguage)
+	return c.create(c.own, file.Name(), dir, func(tmp string) error {
+		name := fmt.Sprintf("%x%s", sha256.Sum256(wasm), revision) // the code does not depend on the SDK
+		if err := c.h.cfg.ShareCode(c.ctx, name, file.Name(), tmp, func() error { return c.fill(file.Name(), tmp, frame.ArgLanguage) }); err != nil {
+			return err
+		}
+		return c.buildBase(l, tmp, tmp)
+	})
 }
 
 // buildBase creates a base image in dir. code is the directory with the compiled language runtime.

@@ -199,7 +199,7 @@ func (u *unpacking) compile(library io.Reader) (string, error) {
 		if err := u.c.h.cfg.CheckDisk(); err != nil {
 			return err
 		}
-		err := u.c.compileInto(u.c.turns, input.Name(), dir, nil, frame.ArgLibrary)
+		err := u.c.compileInto(input.Name(), dir, frame.ArgLibrary)
 		u.c.refused.add(dir, err)
 		return err
 	})
