@@ -48,7 +48,7 @@
           {#each modules.data.items as m (m.name)}
             {@const failed = sum(m, 'failure')}
             <tr>
-              <td class="name"><a class="quiet" href={route.href('code', m.name)}>{m.name}</a>{#if m.warnings?.length}<span class="tag t-retry">{many(m.warnings.length, 'warning')}</span>{/if}</td>
+              <td class="name"><a class="quiet" href={route.href('code', m.name)}>{m.name}</a>{#if m.import_errors?.length}<span class="tag t-failure">{many(m.import_errors.length, 'import error')}</span>{/if}{#if m.warnings?.length}<span class="tag t-retry">{many(m.warnings.length, 'warning')}</span>{/if}</td>
               <td class="soft" data-label="Language">{languageOf(m)}</td>
               <td class="tasks soft" data-label="Tasks"><span class="cut" title={m.tasks?.map((t) => t.name).join(', ')}>{m.tasks?.map((t) => t.name).join(', ') || '–'}</span></td>
               <td class="n" data-label="Finished"><a class="quiet" href={route.href('tasks', '', { task: m.name })}>{about(sum(m, 'success') + failed)}</a></td>

@@ -14,6 +14,7 @@
   import Section from '../base/Section.svelte';
   import Skeleton from '../base/Skeleton.svelte';
   import { toasts } from '../base/toasts.svelte.js';
+  import ImportErrors from './ImportErrors.svelte';
   import { languageOf, paramsOf } from './params.js';
   import RunTask from './RunTask.svelte';
   import Versions from './Versions.svelte';
@@ -92,6 +93,7 @@
   {#if live.fault}<p class="fault" role="alert">{live.fault}</p>{/if}
   {#if m}
     {#if m.stopped}<p class="note t-retry">This module is stopped. Its tasks wait. <button class="small" onclick={() => steer('resume')}>Resume</button></p>{/if}
+    <ImportErrors module={m} open />
     {#if m.warnings?.length}
       <details class="note t-retry">
         <summary>{many(m.warnings.length, 'line')} of the code may behave differently in a sandbox</summary>

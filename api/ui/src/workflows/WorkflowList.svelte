@@ -12,6 +12,7 @@
   import { route } from '../base/route.svelte.js';
   import Skeleton from '../base/Skeleton.svelte';
   import Time from '../base/Time.svelte';
+  import ImportErrors from '../code/ImportErrors.svelte';
   import { workflowActions } from './actions.js';
   import { usual } from './dates.js';
   import Edit from './Edit.svelte';
@@ -24,6 +25,9 @@
   const tag = $derived(route.query.tag);
   const list = new Live((signal) => client.get('workflows', { tag, limit: MOST }, signal), { wakes: (s) => s.runs?.length });
   $effect(() => list.start());
+
+  const modules = new Live((signal) => client.get('modules', { limit: MOST }, signal), { every: 30_000 });
+  $effect(() => modules.start());
 
   const recent = new Recent();
   $effect(() => {
@@ -57,6 +61,7 @@
     <a class="button" href={route.href('runs', '', { kind: 'workflow' })}>All runs</a>
     <button class="main" onclick={() => edit.ask()}><Plus />New workflow</button>
   {/snippet}
+  {#each modules.data?.items ?? [] as module (module.name)}<ImportErrors {module} />{/each}
   {#if list.data?.items.length || tag}
     <form role="search" aria-label="Filter workflows" onsubmit={(e) => e.preventDefault()}>
       <input type="search" aria-label="Find workflows" placeholder="Find workflows" value={route.query.name ?? ''} oninput={(e) => set({ name: e.target.value })} spellcheck="false" autocomplete="off" />
