@@ -58,7 +58,19 @@ type PushOption func(*request)
 // name. They apply to every call without Argv. An upload without this option
 // clears them.
 func DefaultArgv(argv ...string) PushOption {
-	return func(r *request) { r.query = url.Values{"argv": argv} }
+	return pushQuery("argv", argv...)
+}
+
+// DryRun only checks an upload. The returned module has no version.
+func DryRun() PushOption { return pushQuery("dry_run", "true") }
+
+func pushQuery(name string, values ...string) PushOption {
+	return func(r *request) {
+		if r.query == nil {
+			r.query = url.Values{}
+		}
+		r.query[name] = values
+	}
 }
 
 func wasmBody(wasm io.Reader) (*body, error) {

@@ -16,10 +16,11 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 		{Method: "PUT", Path: "/v1/modules/:name", Do: h.putModule, Tag: "modules", Needs: auth.Upload, Summary: "Upload a module",
 			About: "Send a Wasm module, or a source archive with Python or JavaScript code, which windrow push creates. " +
 				"It is validated and compiled before the response. Uploading the newest version again changes nothing. " +
-				"A source archive can leave out parts. If the namespace lacks some of them, the error missing_parts lists their digests.",
-			Traits: endpoint.Writes | endpoint.Namespaced, Query: []string{"module_argv"}, Body: endpoint.Raw(wire.TypeWasm, wire.TypeGzip),
+				"A source archive can leave out parts. If the namespace lacks some of them, the error missing_parts lists their digests. " +
+				"The broken files of a DAG folder do not refuse the upload: import_errors lists them. With ?dry_run=true, the module is only checked.",
+			Traits: endpoint.Writes | endpoint.Namespaced, Query: []string{"module_argv", "dry_run"}, Body: endpoint.Raw(wire.TypeWasm, wire.TypeGzip),
 			Replies: []endpoint.Reply{{Status: 201, About: "A new version.", Body: endpoint.Of[wire.Module]()}, {Status: 200,
-				About: "The newest version again: no change.", Body: endpoint.Of[wire.Module]()}},
+				About: "The newest version again, or a dry run: no change.", Body: endpoint.Of[wire.Module]()}},
 			Codes: []string{wire.CodeInvalidModule, wire.CodeMissingParts, wire.CodeConflict, wire.CodeQuota}},
 		{Method: "GET", Path: "/v1/modules/:name", Do: h.getModule, Tag: "modules", Needs: auth.Read, Summary: "Get a module",
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: append([]string{"version"}, endpoint.Freshness...),

@@ -23,6 +23,10 @@ func (h *Handlers) putModule(req *endpoint.Request) error {
 	if !submit.IsModule(req.Name) {
 		return endpoint.BadName("module", req.Name)
 	}
+	dry, err := req.Flag("dry_run")
+	if err != nil {
+		return err
+	}
 	in, err := req.Upload(h.maxModule, wire.TypeWasm, wire.TypeGzip)
 	if err != nil {
 		return h.moduleTooLarge(err)
@@ -35,6 +39,12 @@ func (h *Handlers) putModule(req *endpoint.Request) error {
 		return err
 	}
 	m.Name, m.Version = req.Name, 0
+	if dry {
+		if m, err = h.submitter.CheckModule(req.Context, req.Namespace, &m); err != nil {
+			return err
+		}
+		return req.Send(http.StatusOK, &m)
+	}
 	r, err := h.proposeModule(req, &m)
 	if err != nil {
 		return err
@@ -108,7 +118,7 @@ func (h *Handlers) moduleTooLarge(err error) error {
 func (h *Handlers) listModules(req *endpoint.Request) error {
 	return endpoint.SendDocuments(req, command.KindModule, func(d *command.Document) (wire.Module, bool, error) {
 		m, err := submit.ReadModule(d)
-		m.Parts = nil
+		m.Parts, m.Import = nil, nil
 		return m, true, err
 	})
 }

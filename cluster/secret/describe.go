@@ -28,12 +28,16 @@ func (s *Store) Describe(task *queue.Spec, name string) (*Description, error) {
 	if !ok {
 		return nil, notNamed(name)
 	}
-	c, err := s.read(task.Namespace, own)
+	return s.describe(task.Namespace, task.Module, own)
+}
+
+func (s *Store) describe(namespace, module, name string) (*Description, error) {
+	c, err := s.read(namespace, name)
 	if err != nil {
 		return nil, err
 	}
-	if !allows(c, task.Module) {
-		return nil, notAllowed(task.Module, own)
+	if !allows(c, module) {
+		return nil, notAllowed(module, name)
 	}
 	d := &Description{Type: cmp.Or(c.Type, wire.ConnectionHTTP), Host: c.Host, Port: c.Port, Schema: c.Schema, Login: c.Login, Extra: c.Extra}
 	if known, ok := wire.FindConnectionType(c.Type); ok {

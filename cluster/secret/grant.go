@@ -67,6 +67,8 @@ type manifest struct {
 	capabilities map[string][]string // by task
 	env          map[string]string
 	network      []string // of all tasks
+	imported     *wire.ModuleImport
+	checked      []wire.ModuleWorkflow // those with a digest
 }
 
 // manifest returns the manifest of a task's module.
@@ -88,7 +90,8 @@ func readManifest(r *reader, key documentKey) (*manifest, error) {
 	if err := json.Unmarshal(d.Body, &stored); err != nil {
 		return nil, errors.New("the module's manifest cannot be read")
 	}
-	m := &manifest{capabilities: map[string][]string{}, env: stored.Env, network: stored.Network}
+	m := &manifest{capabilities: map[string][]string{}, env: stored.Env, network: stored.Network, imported: stored.Import}
+	m.checked = slices.DeleteFunc(stored.Workflows, func(w wire.ModuleWorkflow) bool { return w.Digest == "" })
 	for i := range stored.Tasks {
 		m.capabilities[stored.Tasks[i].Name] = stored.Tasks[i].Capabilities
 	}

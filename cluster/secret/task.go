@@ -52,6 +52,9 @@ func (s *Store) Variable(namespace, name string) []byte {
 type Environment struct {
 	Values  map[string]string
 	Secrets []string // the values of the secrets in them
+	// ImportID and Settings are set for a DAG folder: wire.ModuleImport.ID, and importSettings as JSON.
+	ImportID string
+	Settings json.RawMessage
 }
 
 // Limits of an environment.
@@ -67,7 +70,12 @@ func (s *Store) EnvironmentForTask(task *queue.Spec) (*Environment, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.Environment(task.Namespace, task.Module, m.env)
+	e, err := s.Environment(task.Namespace, task.Module, m.env)
+	if err == nil && m.imported != nil {
+		e.ImportID = m.imported.ID
+		e.Settings, err = s.importSettings(task.Namespace, task.Module, m.imported, m.checked)
+	}
+	return e, err
 }
 
 // Environment replaces ${secrets.NAME} and ${vars.NAME} in the environment variables of a module.

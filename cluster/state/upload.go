@@ -85,7 +85,7 @@ func newUpload(c *command.PutModule, newest *command.Document) *upload {
 	for i := range c.Workflows {
 		u.workflows[c.Workflows[i].Name] = true
 	}
-	if newest == nil || newest.Digest != c.Module.Digest {
+	if newest == nil || newest.Digest != c.Module.Digest || c.Module.IfVersion != 0 { // see storeDocument
 		u.module = &command.Document{Kind: command.KindModule, Namespace: c.Module.Namespace, Name: c.Module.Name, Attributes: c.Module.Attributes}
 		u.module.Version = c.Previous + 1
 	}

@@ -87,7 +87,7 @@ func (s *Submitter) childCanvas(ctx context.Context, parent *queue.View, version
 	if canvas.Call != nil && canvas.Call.IdempotencyKey != "" {
 		return nil, fieldError("idempotency_key", "not supported for child runs: a task starts each of them once, when its attempt is accepted")
 	}
-	qualifyCanvas(&canvas, parent.Spec.Module+".")
+	changeCanvas(&canvas, qualifier(parent.Spec.Module))
 	if err := inheritLabels(&canvas, labels); err != nil {
 		return nil, err
 	}

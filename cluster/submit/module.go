@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -66,29 +67,49 @@ func (s *Submitter) Module(ctx context.Context, namespace string, module *wire.M
 			return nil, err
 		}
 	}
-	in := scope{namespace: namespace, upload: m, inherited: &inheritance{}}
-	for i := range module.Workflows {
-		w, err := s.manifestWorkflow(ctx, in, &module.Workflows[i])
-		if err != nil {
-			return nil, inManifest("workflow", module.Workflows[i].Name, err)
-		}
-		m.workflows = append(m.workflows, w)
-		if w.Schedule != nil {
-			m.schedules = append(m.schedules, w.Schedule)
-		}
-	}
-	for i := range module.Schedules {
-		p, err := s.manifestSchedule(ctx, in, &module.Schedules[i])
-		if err != nil {
-			return nil, inManifest("schedule", module.Schedules[i].Name, err)
-		}
-		m.schedules = append(m.schedules, p)
+	if err := m.addDefinitions(ctx, module); err != nil {
+		return nil, err
 	}
 	if s.limits.TaskTimeout < defaultTaskTimeout && usesLongestTimeout(module) {
 		m.Info.Warnings = append(slices.Clip(m.Info.Warnings),
 			"tasks without a time limit end after "+wire.Duration(s.limits.TaskTimeout).String()+", which is the --max-timeout of the cluster")
 	}
 	return m, nil
+}
+
+// definitionKind is the workflows or the schedules of a module.
+type definitionKind struct {
+	name     string // of the documents
+	declared []wire.ModuleWorkflow
+	old      []wire.ModuleWorkflow // of the version before
+	stored   *[]wire.ModuleWorkflow
+	add      func(context.Context, scope, *wire.ModuleWorkflow) error
+}
+
+// addDefinitions checks the workflows and schedules of a manifest. In a DAG folder, a refused one becomes an import error.
+func (m *Module) addDefinitions(ctx context.Context, declared *wire.Module) error {
+	in := scope{namespace: m.namespace, upload: m, inherited: &inheritance{}}
+	m.Info.Workflows, m.Info.Schedules, m.Info.ImportErrors = []wire.ModuleWorkflow{}, nil, slices.Clone(declared.ImportErrors)
+	for _, kind := range []definitionKind{
+		{command.KindWorkflow, declared.Workflows, m.old.Workflows, &m.Info.Workflows, m.addWorkflow},
+		{command.KindSchedule, declared.Schedules, m.old.Schedules, &m.Info.Schedules, m.addSchedule},
+	} {
+		for _, x := range kind.declared {
+			err := kind.add(ctx, in, &x)
+			switch refused := permanentError(err); {
+			case err == nil:
+				*kind.stored = append(*kind.stored, x)
+			case refused == nil || x.File == "":
+				return inManifest(kind.name, x.Name, err)
+			default:
+				m.Info.ImportErrors = append(m.Info.ImportErrors, wire.ImportError{File: x.File, Line: x.Line, Workflow: x.Name, Message: refused.Detail})
+			}
+		}
+		if err := m.keepLastGood(ctx, in, &kind); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // longestTimeout matches the timeout of calls that run for as long as the cluster allows.
@@ -108,61 +129,82 @@ func inManifest(kind, name string, err error) error {
 	return Refuse(wire.CodeInvalidModule, "%s %q: %s", kind, name, e.Detail)
 }
 
-func (s *Submitter) manifestWorkflow(ctx context.Context, in scope, x *wire.ModuleWorkflow) (*Workflow, error) {
+func (m *Module) addWorkflow(ctx context.Context, in scope, x *wire.ModuleWorkflow) error {
+	s := m.submitter
 	if !IsName(x.Name) {
-		return nil, fieldError("name", "not a valid workflow name: "+NameRules["workflow"])
+		return fieldError("name", "not a valid workflow name: "+NameRules["workflow"])
 	}
-	module := in.upload.Info.Name
+	module := m.Info.Name
 	var d wire.WorkflowDefinition
 	if err := wire.DecodeWorkflow(x.Definition, &d); err != nil {
-		return nil, err
+		return err
 	}
 	checked := s.newestVersion(command.KindWorkflow, in.namespace, x.Name)
 	if old, ok := s.cluster.Document(command.KindWorkflow, in.namespace, x.Name, 0); ok {
 		doc, err := ReadWorkflow(&old)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if doc.Module != module {
-			return nil, Refuse(wire.CodeNameTaken,
+			return Refuse(wire.CodeNameTaken,
 				"workflow %q already exists and does not belong to module %s: delete it, or rename the module's workflow", x.Name, module)
 		}
 	}
-	qualifyDefinition(&d, module+".")
+	m.bindCalls(&d, x.ModuleVersion)
 	text, err := json.Marshal(&d)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	w, err := s.workflow(ctx, in, x.Name, text, &d)
-	if err == nil {
-		w.Doc.Module, w.ifVersion = module, checked
+	if err == nil && x.File != "" {
+		err = w.checkPools()
 	}
-	return w, err
+	if err != nil {
+		return err
+	}
+	w.Doc.Module, w.ifVersion = module, checked
+	m.workflows = append(m.workflows, w)
+	if w.Schedule != nil {
+		m.schedules = append(m.schedules, w.Schedule)
+	}
+	return nil
 }
 
-func (s *Submitter) manifestSchedule(ctx context.Context, in scope, x *wire.ModuleWorkflow) (*Schedule, error) {
+func (m *Module) addSchedule(ctx context.Context, in scope, x *wire.ModuleWorkflow) error {
+	s := m.submitter
 	if !IsName(x.Name) {
-		return nil, fieldError("name", "not a valid schedule name: "+NameRules["schedule"])
+		return fieldError("name", "not a valid schedule name: "+NameRules["schedule"])
 	}
-	if in.upload.hasSchedule(x.Name) {
-		return nil, fieldError("name", "used by the schedule of a workflow of the module: rename one of them")
+	if m.hasSchedule(x.Name) {
+		return fieldError("name", "used by the schedule of a workflow of the module: rename one of them")
 	}
-	module := in.upload.Info.Name
+	module := m.Info.Name
 	checked := s.newestVersion(command.KindSchedule, in.namespace, x.Name)
-	if _, exists := s.cluster.Schedule(workflow.ScheduleName{Namespace: in.namespace, Name: x.Name}); exists && !contains(in.upload.old.Schedules, x.Name) {
-		return nil, Refuse(wire.CodeNameTaken,
+	if _, exists := s.cluster.Schedule(workflow.ScheduleName{Namespace: in.namespace, Name: x.Name}); exists && !contains(m.old.Schedules, x.Name) {
+		return Refuse(wire.CodeNameTaken,
 			"schedule %q already exists and does not belong to module %s: delete it, or rename the module's schedule", x.Name, module)
 	}
 	var d wire.ScheduleDefinition
 	if err := wire.DecodeSchedule(x.Definition, &d); err != nil {
-		return nil, err
+		return err
 	}
-	qualifyDefinition(&d, module+".")
+	m.bindCalls(&d, x.ModuleVersion)
 	p, err := s.schedule(ctx, in, x.Name, &d)
 	if err == nil {
 		p.ifVersion = checked
+		m.schedules = append(m.schedules, p)
 	}
-	return p, err
+	return err
+}
+
+// bindCalls gives the calls of the module's own tasks their full names, and a version of the module. 0 is the newest.
+func (m *Module) bindCalls(definition any, version uint32) {
+	qualify := qualifier(m.Info.Name)
+	changeCalls(definition, func(call *wire.Call) {
+		if qualify(call); call.Version == 0 && strings.HasPrefix(call.Task, m.Info.Name+".") {
+			call.Version = int(version)
+		}
+	})
 }
 
 func contains(list []wire.ModuleWorkflow, name string) bool {

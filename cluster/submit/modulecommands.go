@@ -2,6 +2,7 @@ package submit
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"iter"
@@ -34,6 +35,23 @@ func (m *Module) Commands() iter.Seq2[command.Command, error] {
 		}
 		yield(upload, nil)
 	}
+}
+
+// CheckModule returns what an upload would store, without a version.
+func (s *Submitter) CheckModule(ctx context.Context, namespace string, module *wire.Module) (wire.Module, error) {
+	m, err := s.Module(ctx, namespace, module)
+	if err != nil {
+		return wire.Module{}, err
+	}
+	_, _, err = m.command()
+	return m.stored(), err
+}
+
+// stored returns the module without the definitions of its workflows and schedules.
+func (m *Module) stored() wire.Module {
+	info := m.Info
+	info.Workflows, info.Schedules = namesOf(info.Workflows), namesOf(info.Schedules)
+	return info
 }
 
 func (m *Module) command() (upload *command.PutModule, stages []*command.Stage, err error) {
@@ -71,8 +89,7 @@ const uploadOverhead = 1 << 10
 
 // document returns the command for the module itself.
 func (m *Module) document() (put command.PutDocument, err error) {
-	info := m.Info
-	info.Workflows, info.Schedules = namesOf(info.Workflows), namesOf(info.Schedules)
+	info := m.stored()
 	body, err := json.Marshal(&info)
 	if err != nil {
 		return put, fmt.Errorf("write module document: %w", err)
@@ -89,7 +106,7 @@ func (m *Module) document() (put command.PutDocument, err error) {
 	}
 	slices.Sort(put.Attributes.Tasks)
 	slices.Sort(put.Attributes.FullNames)
-	if m.changesDefaults() || m.changesTasks() {
+	if m.changesDefaults() || m.changesDeclarations() {
 		put.IfVersion = m.old.Version // creates a new version although the bytes are the same
 	}
 	return put, nil
@@ -110,14 +127,21 @@ const (
 	KindScript  = "script"  // is a source archive
 )
 
-// changesTasks reports whether a script has the same bytes as the newest version, but declares its
-// tasks differently. This happens after an upgrade of windrowd, which contains the SDK.
-func (m *Module) changesTasks() bool {
+// changesDeclarations reports whether a script has the same bytes as the newest version, but declares
+// something else. This happens after an upgrade of windrowd, which contains the SDK, and if DAG files read variables.
+func (m *Module) changesDeclarations() bool {
 	if m.old.Digest != m.Info.Digest || m.Info.Kind != KindScript {
 		return false
 	}
-	before, err1 := json.Marshal(m.old.Tasks)
-	after, err2 := json.Marshal(m.Info.Tasks)
+	declarations := func(x *wire.Module) ([]byte, error) {
+		list := []any{append([]wire.ModuleTask{}, x.Tasks...)}
+		if x.Import != nil {
+			list = append(list, namesOf(slices.Concat(x.Workflows, x.Schedules)), x.ImportErrors, x.Warnings, x.Import.Variables, x.Import.Connections)
+		}
+		return json.Marshal(list)
+	}
+	before, err1 := declarations(&m.old)
+	after, err2 := declarations(&m.Info)
 	return err1 == nil && err2 == nil && !bytes.Equal(before, after)
 }
 

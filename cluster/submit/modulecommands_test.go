@@ -3,6 +3,7 @@ package submit
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -176,6 +177,59 @@ func TestModule_cannotTakeANameThatWasFreeWhenItWasChecked(t *testing.T) {
 		}
 		if _, err := s.Module(t.Context(), "default", x.late); err == nil || ErrorOf(err).Code != wire.CodeNameTaken {
 			t.Errorf("%s, checked again: %v", name, err)
+		}
+	}
+}
+
+func TestModule_brokenDAGFilesKeepTheirLastGoodVersion(t *testing.T) {
+	c, s := newTestCluster(t)
+	const good = `{"schedule":"@daily","on_failure":[{"task":".main"}],"tasks":{"a":{"task":".main"},"b":{"map":{"over":[1],"do":{"task":".main"}}}}}`
+	const cycle, pool = `{"tasks":{"a":{"task":".main","after":["a"]}}}`, `{"tasks":{"a":{"task":".main","pool":"none"}}}`
+	for i, step := range []struct {
+		digest    string
+		workflows map[string]string // each in a file with its name
+		broken    string            // a file that cannot be imported
+		want      string            // the version, the workflows with their kept versions, and the errors with what they keep
+	}{
+		{"1", map[string]string{"a": good, "b": good, "c": cycle}, "", "1 a:0 b:0 | c[]"},
+		{"2", map[string]string{"b": pool, "c": good}, "a", "2 a:1 b:1 c:0 | a[a] b[b]"},
+		{"2", map[string]string{"b": pool, "c": good}, "a", "2 a:1 b:1 c:0 | a[a] b[b]"},
+		{"3", nil, "a", "3 a:1 | a[a]"},
+		{"3", map[string]string{"a": good}, "", "4 a:0 |"}, // a variable has repaired it
+	} {
+		m := moduleWith("sha256:"+step.digest, step.workflows, nil)
+		m.Kind, m.Import = KindScript, &wire.ModuleImport{ID: fmt.Sprint(i)}
+		slices.SortFunc(m.Workflows, func(a, b wire.ModuleWorkflow) int { return strings.Compare(a.Name, b.Name) })
+		for i := range m.Workflows {
+			m.Workflows[i].File = m.Workflows[i].Name
+		}
+		if step.broken != "" {
+			m.ImportErrors = []wire.ImportError{{File: step.broken}}
+		}
+		if step.workflows == nil {
+			m.Tasks = nil
+		}
+		if _, err := upload(t, c, s, m); err != nil {
+			t.Fatal(err)
+		}
+		d, _ := c.Document(command.KindModule, "default", "shop", 0)
+		stored, _ := ReadModule(&d)
+		var got []string
+		for _, w := range stored.Workflows {
+			got = append(got, fmt.Sprint(w.Name, ":", w.ModuleVersion))
+			d, _ := c.Document(command.KindWorkflow, "default", w.Name, 0)
+			text, _ := storedDefinition(&d)
+			if pins := strings.Count(string(text), `"version":1`); pins != 3*int(w.ModuleVersion) || !c.has(command.KindSchedule, w.Name) {
+				t.Errorf("upload %d: %s has no schedule, or wrong versions: %s", i, w.Name, text)
+			}
+		}
+		slices.Sort(got)
+		got = append(got, "|")
+		for _, e := range stored.ImportErrors {
+			got = append(got, fmt.Sprint(e.File, e.Kept))
+		}
+		if got := fmt.Sprint(d.Version, " ", strings.Join(got, " ")); got != step.want {
+			t.Errorf("upload %d: got %s, want %s", i, got, step.want)
 		}
 	}
 }

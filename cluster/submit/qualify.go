@@ -7,74 +7,79 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Modules name their own tasks as ".TASK". The functions of this file put the prefix
-// "MODULE." before such names.
-
-func qualifyCall(call *wire.Call, prefix string) {
-	if name, ok := strings.CutPrefix(call.Task, "."); ok {
-		call.Task = prefix + name
+// qualifier returns a function that puts the prefix "MODULE." before the name of a call's task if it
+// is ".TASK". That is how modules name their own tasks.
+func qualifier(module string) func(*wire.Call) {
+	return func(call *wire.Call) {
+		if strings.HasPrefix(call.Task, ".") {
+			call.Task = module + call.Task
+		}
 	}
-	qualifyAll(prefix, call.Link, call.LinkError)
 }
 
-func qualifyCanvas(c *wire.Canvas, prefix string) {
+func changeCall(call *wire.Call, change func(*wire.Call)) {
+	change(call)
+	changeCanvases(change, call.Link, call.LinkError)
+}
+
+func changeCanvas(c *wire.Canvas, change func(*wire.Call)) {
 	if c.Call != nil {
-		qualifyCall(c.Call, prefix)
+		changeCall(c.Call, change)
 	}
 	for _, m := range [...]*wire.Mapped{c.Map, c.Starmap, c.Chunks} {
 		if m != nil {
-			qualifyCall(&m.Task, prefix)
+			changeCall(&m.Task, change)
 		}
 	}
 	if c.Chord != nil {
-		qualifyAll(prefix, c.Chord.Header)
-		qualifyCanvas(&c.Chord.Body, prefix)
+		changeCanvases(change, c.Chord.Header)
+		changeCanvas(&c.Chord.Body, change)
 	}
-	qualifyAll(prefix, c.Chain, c.Group, c.Link, c.LinkError)
+	changeCanvases(change, c.Chain, c.Group, c.Link, c.LinkError)
 }
 
-func qualifyAll(prefix string, lists ...[]wire.Canvas) {
+func changeCanvases(change func(*wire.Call), lists ...[]wire.Canvas) {
 	for _, list := range lists {
 		for i := range list {
-			qualifyCanvas(&list[i], prefix)
+			changeCanvas(&list[i], change)
 		}
 	}
 }
 
-// qualifyDefinition does this for all calls of a workflow or schedule. definition is a pointer.
-func qualifyDefinition(definition any, prefix string) {
-	qualifyValue(reflect.ValueOf(definition), prefix)
+// changeCalls changes all calls of a workflow or schedule. definition is a pointer.
+func changeCalls(definition any, change func(*wire.Call)) {
+	changeValue(reflect.ValueOf(definition), change)
 }
 
-func qualifyValue(v reflect.Value, prefix string) {
+func changeValue(v reflect.Value, change func(*wire.Call)) {
 	switch v.Kind() {
 	case reflect.Pointer:
 		if !v.IsNil() {
-			qualifyValue(v.Elem(), prefix)
+			changeValue(v.Elem(), change)
 		}
 	case reflect.Slice:
 		for i := range v.Len() {
-			qualifyValue(v.Index(i), prefix)
+			changeValue(v.Index(i), change)
 		}
 	case reflect.Map: // its values cannot be changed in place
 		for _, key := range v.MapKeys() {
 			value := reflect.New(v.Type().Elem()).Elem()
 			value.Set(v.MapIndex(key))
-			qualifyValue(value, prefix)
+			changeValue(value, change)
 			v.SetMapIndex(key, value)
 		}
 	case reflect.Struct:
 		switch x := v.Addr().Interface().(type) {
 		case *wire.Call:
-			qualifyCall(x, prefix)
+			changeCall(x, change)
 			return
 		case *wire.Canvas:
-			qualifyCanvas(x, prefix)
+			changeCanvas(x, change)
 			return
 		}
 		for i := range v.NumField() {
 			if v.Type().Field(i).IsExported() {
-				qualifyValue(v.Field(i), prefix)
+				changeValue(v.Field(i), change)
 			}
 		}
 	}

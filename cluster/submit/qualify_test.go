@@ -24,7 +24,7 @@ func TestQualifyDefinition_findsEveryCall(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), into); err != nil {
 			t.Fatal(err)
 		}
-		qualifyDefinition(into, "m.")
+		changeCalls(into, qualifier("m"))
 		got, err := json.Marshal(into)
 		if err != nil {
 			t.Fatal(err)

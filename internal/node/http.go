@@ -99,12 +99,13 @@ func (n *Node) Backends() api.Backends {
 	s, tasks := n.server, n.taskReader()
 	secrets := sealer{server: s, secrets: n.secrets, egress: n.egress}
 	return api.Backends{
-		State:      s,
-		Probes:     probes{s, n.metrics},
-		Assets:     s,
-		Backups:    n.backups,
-		KeyValues:  s,
-		Modules:    uploads{s, upload.Receiver{Blobs: n.blobs, Host: n.host, Limits: n.cfg.moduleLimits(), Environment: n.calls.UploadEnvironment}},
+		State:     s,
+		Probes:    probes{s, n.metrics},
+		Assets:    s,
+		Backups:   n.backups,
+		KeyValues: s,
+		Modules: uploads{s, upload.Receiver{Blobs: n.blobs, Host: n.host, Limits: n.cfg.moduleLimits(),
+			Environment: n.calls.UploadEnvironment, Settings: n.calls.UploadSettings}},
 		Namespaces: s,
 		Overview:   overview.Backend{TaskReader: s, StateReader: s},
 		Queues:     s,

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -19,6 +20,21 @@ func NewEnvironment(values map[string]string, secret bool) *Environment {
 	text, _ := json.Marshal(values) // strings can always be encoded, and keys are sorted
 	sum := sha256.Sum256(text)
 	return &Environment{text: text, digest: hex.EncodeToString(sum[:]), secret: secret}
+}
+
+// WithImport adds the settings that the files of a DAG folder can read, as the JSON member "=import". The image depends
+// on id, not on the settings: attempts import those files again that have read any.
+func (e *Environment) WithImport(id string, settings json.RawMessage) *Environment {
+	if id == "" {
+		return e
+	}
+	text := append([]byte(`{"=import":`), settings...)
+	if members := bytes.TrimPrefix(e.text, []byte("{")); members[0] == '"' {
+		text = append(append(text, ','), members...)
+	} else {
+		text = append(text, '}')
+	}
+	return &Environment{text: text, digest: e.digest + id, secret: e.secret}
 }
 
 // identity returns a text that differs between environments.

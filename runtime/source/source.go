@@ -59,8 +59,20 @@ type Manifest struct {
 	Env map[string]string `json:"env,omitempty"`
 	// Network lists the hosts of the public internet that all tasks ask for.
 	Network []string `json:"network,omitempty"`
+	// Airflow is set if the archive has Airflow's DAG files.
+	Airflow *Airflow `json:"airflow,omitempty"`
 	// Parts lists the parts that follow the head, in their order. Write sets it.
 	Parts []Part `json:"parts,omitempty"`
+}
+
+// Airflow says where the DAG files of an archive are. The names of the user's files are relative to AIRFLOW_HOME.
+type Airflow struct {
+	// Homes lists the folders in which tasks find the user's files. The first is AIRFLOW_HOME.
+	Homes []string `json:"homes"`
+	// Folder is the DAG folder, such as "dags".
+	Folder string `json:"folder"`
+	// File is set if only this file is imported. Its error then refuses the upload.
+	File string `json:"file,omitempty"`
 }
 
 // References returns the part of Env that refers to secrets or variables, which only a cluster has.

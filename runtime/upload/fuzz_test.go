@@ -14,7 +14,7 @@ func FuzzReadManifest(f *testing.F) {
 	f.Add(`{"abi":1,"tasks":[{"name":"a","on_failure":".a"}],"workflows":[{"name":"w"}],"schedules":[{"name":"s","every":"1s"}]}`)
 	f.Add(`{"abi":1,"tasks":[` + strings.Repeat("{},", 200_000) + `{}]}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		peakmem.Check(t, queue.DecodedSize*int64(len(text))+4<<20, func() { _ = readManifest([]byte(text), "m", &wire.Module{}) })
+		peakmem.Check(t, queue.DecodedSize*int64(len(text))+4<<20, func() { _ = ReadManifest([]byte(text), "m", &wire.Module{}) })
 	})
 }
 
@@ -24,7 +24,7 @@ func TestReadManifest_limitsItsWorkflows(t *testing.T) {
 		for i := range list {
 			list[i] = fmt.Sprintf(`{"name":"w%d"}`, i)
 		}
-		if err := readManifest([]byte(`{"abi":1,"workflows":[`+strings.Join(list, ",")+`]}`), "m", &wire.Module{}); (err == nil) != accepted {
+		if err := ReadManifest([]byte(`{"abi":1,"workflows":[`+strings.Join(list, ",")+`]}`), "m", &wire.Module{}); (err == nil) != accepted {
 			t.Errorf("%d workflows: %v", count, err)
 		}
 	}

@@ -4,6 +4,7 @@ package upload
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -44,6 +45,8 @@ type Receiver struct {
 	// Environment replaces the references in the environment variables of a module. It also returns
 	// the secrets in them.
 	Environment func(ctx context.Context, namespace, module string, env map[string]string) (values map[string]string, secrets []string, err error)
+	// Settings returns the variables and connections for the import of a DAG folder, as JSON. It is called after Environment.
+	Settings func(namespace, module string) (json.RawMessage, error)
 }
 
 // InvalidError says what is wrong with a module.
@@ -90,6 +93,14 @@ func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.
 		}
 		m.Env = host.NewEnvironment(values, len(found) > 0)
 	}
+	if out.Import != nil {
+		settings, err := r.Settings(namespace, name)
+		if err != nil {
+			return wire.Module{}, err
+		}
+		out.Import.ID = rand.Text()
+		m.Env = m.Env.WithImport(out.Import.ID, settings)
+	}
 	if out.Digest, err = r.store(ctx, a, owner); err != nil {
 		return wire.Module{}, fmt.Errorf("store the module: %w", err)
 	}
@@ -112,10 +123,13 @@ func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.
 	if err != nil {
 		return wire.Module{}, hostError(fmt.Errorf("windrow_describe: %w", err), secrets)
 	}
+	if out.Import != nil && secrets != nil {
+		manifest = maskImportErrors(manifest, secrets)
+	}
 	if secrets.Contains(manifest) {
 		return wire.Module{}, &InvalidError{errSecretInManifest}
 	}
-	if err := readManifest(manifest, name, &out); err != nil {
+	if err := ReadManifest(manifest, name, &out); err != nil {
 		return wire.Module{}, &InvalidError{err}
 	}
 	return out, nil
@@ -175,7 +189,10 @@ func read(b []byte, limits module.Limits) (host.Module, wire.Module, error) {
 		for _, p := range man.Parts {
 			out.Parts = append(out.Parts, wire.Blob{Digest: p.Digest, Size: p.Size})
 		}
-		return host.Module{Kind: host.KindScript, Language: man.Language, NeedsEnv: len(out.Env) > 0}, out, err
+		if man.Airflow != nil {
+			out.Import = &wire.ModuleImport{}
+		}
+		return host.Module{Kind: host.KindScript, Language: man.Language, NeedsEnv: len(out.Env) > 0 || out.Import != nil}, out, err
 	}
 	info, err := module.Read(b, limits)
 	if err != nil {
@@ -213,6 +230,8 @@ type manifest struct {
 	Workflows []json.RawMessage `json:"workflows"`
 	Schedules []json.RawMessage `json:"schedules"`
 	Warnings  []string          `json:"warnings"`
+	// Import is read only for DAG folders.
+	Import importReport `json:"import"`
 }
 
 // Limits of the warnings in a manifest, which are stored with the module.
@@ -282,8 +301,8 @@ func checkCallbacks(tasks []wire.ModuleTask, known map[string]bool) error {
 	return nil
 }
 
-// readManifest adds the tasks, workflows and schedules of a manifest to a module.
-func readManifest(raw []byte, module string, out *wire.Module) (err error) {
+// ReadManifest adds the tasks, workflows and schedules of a manifest to a module. For a DAG folder, out.Import must be set.
+func ReadManifest(raw []byte, module string, out *wire.Module) (err error) {
 	var man manifest
 	if err := json.Unmarshal(raw, &man); err != nil {
 		return fmt.Errorf("windrow_describe returned no valid manifest: %w", err)
@@ -291,7 +310,7 @@ func readManifest(raw []byte, module string, out *wire.Module) (err error) {
 	if man.ABI != abi.Version {
 		return fmt.Errorf("windrow_describe returned abi %d, but this node supports only abi %d", man.ABI, abi.Version)
 	}
-	if len(man.Tasks) == 0 && len(man.Workflows) == 0 {
+	if len(man.Tasks) == 0 && len(man.Workflows) == 0 && (out.Import == nil || len(man.Import.Errors) == 0) {
 		return errors.New("windrow_describe returned no tasks")
 	}
 	seen := map[string]bool{}
@@ -322,6 +341,8 @@ func readManifest(raw []byte, module string, out *wire.Module) (err error) {
 	if out.Workflows, err = readDefinitions("workflow", man.Workflows); err != nil {
 		return err
 	}
-	out.Schedules, err = readDefinitions("schedule", man.Schedules)
-	return err
+	if out.Schedules, err = readDefinitions("schedule", man.Schedules); err != nil || out.Import == nil {
+		return err
+	}
+	return man.Import.addTo(out)
 }

@@ -16,6 +16,9 @@ import (
 type Environment struct {
 	Values  map[string]string `json:"values"`
 	Secrets []string          `json:"secrets,omitempty"` // the values of the secrets in them
+	// ImportID and Settings are set for a DAG folder. See host.Environment.WithImport.
+	ImportID string          `json:"import_id,omitempty"`
+	Settings json.RawMessage `json:"settings,omitempty"`
 }
 
 // environmentWithin limits the wait for a server that can read an environment.
@@ -25,6 +28,7 @@ const environmentWithin = 10 * time.Second
 type prepared struct {
 	job     *job
 	attempt *host.Attempt
+	version uint32 // of the module
 }
 
 // knownEnvironment is an environment that is at least as new as an index of the log.
@@ -40,10 +44,14 @@ type knownEnvironment struct {
 func (w *Worker) startWithEnvironments(list []prepared) {
 	ctx, cancel := context.WithTimeout(w.ctx, environmentWithin)
 	defer cancel()
-	known := map[[3]string]*knownEnvironment{}
+	type moduleVersion struct {
+		namespace, name string
+		version         uint32
+	}
+	known := map[moduleVersion]*knownEnvironment{}
 	for _, p := range list {
 		m := &p.attempt.Module
-		key := [...]string{m.Namespace, m.Name, m.Digest}
+		key := moduleVersion{m.Namespace, m.Name, p.version}
 		e := known[key]
 		if e == nil || e.index < p.job.fence.Index {
 			var f *fault
@@ -79,5 +87,5 @@ func (w *Worker) readEnvironment(ctx context.Context, p prepared) (*knownEnviron
 	if err != nil {
 		return nil, &fault{err: &queue.Error{Type: queue.ErrUnavailable, Message: err.Error()}}
 	}
-	return &knownEnvironment{p.job.fence.Index, host.NewEnvironment(e.Values, len(e.Secrets) > 0), secrets}, nil
+	return &knownEnvironment{p.job.fence.Index, host.NewEnvironment(e.Values, len(e.Secrets) > 0).WithImport(e.ImportID, e.Settings), secrets}, nil
 }

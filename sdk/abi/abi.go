@@ -36,7 +36,7 @@ const (
 	OpStart     int32 = 27 // a canvas to run now, also if the attempt fails; returns the id of its run. It is stored durably when the call returns
 	OpSecret    int32 = 28 // the name of a secret that the task declares: returns its value
 	OpVariable  int32 = 29 // the name of a variable: returns its value as JSON, or nothing
-	OpEnv       int32 = 30 // only for language runtimes, in windrow_load: returns the environment variables that contain secrets or variables, as JSON
+	OpEnv       int32 = 30 // only for language runtimes, in windrow_load: returns the environment variables with secrets or variables, and DAGs' settings, as JSON
 	OpPresign   int32 = 31 // {method, url, headers, expires}: signs a URL of S3 with the key of a connection; returns {url}
 )
 

@@ -14,8 +14,14 @@ type Module struct {
 	Schedules []ModuleWorkflow `json:"schedules,omitempty"`
 	// Warnings lists lines of the code that behave differently in a sandbox, such as
 	// "job.py:12: …".
-	Warnings  []string `json:"warnings,omitempty"`
-	CreatedAt Time     `json:"created_at,omitzero"`
+	Warnings []string `json:"warnings,omitempty"`
+	// ImportErrors lists the files of a DAG folder that are broken. The module contains
+	// the workflows of all other files.
+	ImportErrors []ImportError `json:"import_errors,omitempty"`
+	// Import says what the files of a DAG folder have read at the upload. Lists of
+	// modules omit it.
+	Import    *ModuleImport `json:"import,omitempty"`
+	CreatedAt Time          `json:"created_at,omitzero"`
 	// Language is the language of a script module, such as "python". For others,
 	// Language and Toolchain come from the module's producers section.
 	Language  string   `json:"language,omitempty"`
@@ -40,6 +46,27 @@ type Module struct {
 	// Versions lists the existing versions in ascending order. Lists of modules
 	// omit it.
 	Versions []uint32 `json:"versions,omitempty"`
+}
+
+// ImportError says why a file of a DAG folder, or one of its workflows, was not stored.
+type ImportError struct {
+	File string `json:"file"`           // such as "dags/sales.py"
+	Line int    `json:"line,omitempty"` // from 1
+	// Workflow is set if only this workflow or schedule of the file is broken.
+	Workflow string `json:"workflow,omitempty"`
+	Message  string `json:"message"`
+	Trace    string `json:"trace,omitempty"`
+	// Kept lists the workflows and schedules that continue with their last good version.
+	Kept []string `json:"kept,omitempty"`
+}
+
+// ModuleImport describes the import of a DAG folder.
+type ModuleImport struct {
+	// ID differs for each upload, because the same files can then define other workflows.
+	ID string `json:"id"`
+	// Variables and Connections list the names that files read while they are imported.
+	Variables   []string `json:"variables,omitempty"`
+	Connections []string `json:"connections,omitempty"`
 }
 
 // ModuleTask is a task that a module declares.
@@ -70,6 +97,15 @@ func (t *ModuleTask) CallName(module string) string {
 // ModuleWorkflow is a workflow or a schedule that a module contains.
 type ModuleWorkflow struct {
 	Name string `json:"name"`
+	// File and Line say where a DAG folder defines it.
+	File string `json:"file,omitempty"`
+	Line int    `json:"line,omitempty"`
+	// Digest is set if each attempt imports the file again. The attempt fails if the
+	// definition then has another digest.
+	Digest string `json:"digest,omitempty"`
+	// ModuleVersion is set if the file is broken. It is the earlier version of the module
+	// whose tasks the workflow runs.
+	ModuleVersion uint32 `json:"module_version,omitempty"`
 	// Definition is the declaration in the module. Only requests contain it:
 	// GET /v1/workflows/{name} and /v1/schedules/{name} return the resulting
 	// definition.

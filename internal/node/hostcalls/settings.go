@@ -68,3 +68,8 @@ func (l *Local) UploadEnvironment(ctx context.Context, namespace, module string,
 	}
 	return e.Values, e.Secrets, nil
 }
+
+// UploadSettings returns the settings with which a DAG folder is imported. See upload.Receiver.
+func (l *Local) UploadSettings(namespace, module string) (json.RawMessage, error) {
+	return l.secrets.UploadSettings(namespace, module)
+}

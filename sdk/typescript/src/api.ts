@@ -594,6 +594,20 @@ export interface Identity {
   expires_at?: Time;
 }
 
+/** ImportError says why a file of a DAG folder, or one of its workflows, was not stored. */
+export interface ImportError {
+  /** such as "dags/sales.py" */
+  file: string;
+  /** from 1 */
+  line?: number;
+  /** `workflow` is set if only this workflow or schedule of the file is broken. */
+  workflow?: string;
+  message: string;
+  trace?: string;
+  /** `kept` lists the workflows and schedules that continue with their last good version. */
+  kept?: string[];
+}
+
 /** IsolatedEntry is a log entry with a part that made the state machine panic. All servers skip that part. */
 export interface IsolatedEntry {
   index: number;
@@ -709,6 +723,10 @@ export interface Module {
   schedules?: ModuleWorkflow[];
   /** `warnings` lists lines of the code that behave differently in a sandbox, such as "job.py:12: …". */
   warnings?: string[];
+  /** `import_errors` lists the files of a DAG folder that are broken. The module contains the workflows of all other files. */
+  import_errors?: ImportError[];
+  /** `import` says what the files of a DAG folder have read at the upload. Lists of modules omit it. */
+  import?: ModuleImport;
   created_at?: Time;
   /** `language` is the language of a script module, such as "python". For others, `language` and `toolchain` come from the module's producers section. */
   language?: string;
@@ -731,6 +749,15 @@ export interface Module {
   stopped?: boolean;
   /** `versions` lists the existing versions in ascending order. Lists of modules omit it. */
   versions?: number[];
+}
+
+/** ModuleImport describes the import of a DAG folder. */
+export interface ModuleImport {
+  /** `id` differs for each upload, because the same files can then define other workflows. */
+  id: string;
+  /** `variables` and `connections` list the names that files read while they are imported. */
+  variables?: string[];
+  connections?: string[];
 }
 
 export interface ModuleList {
@@ -757,6 +784,13 @@ export interface ModuleTask {
 /** ModuleWorkflow is a workflow or a schedule that a module contains. */
 export interface ModuleWorkflow {
   name: string;
+  /** `file` and `line` say where a DAG folder defines it. */
+  file?: string;
+  line?: number;
+  /** `digest` is set if each attempt imports the file again. The attempt fails if the definition then has another digest. */
+  digest?: string;
+  /** `module_version` is set if the file is broken. It is the earlier version of the module whose tasks the workflow runs. */
+  module_version?: number;
   /** `definition` is the declaration in the module. Only requests contain it: GET /v1/workflows/{name} and /v1/schedules/{name} return the resulting definition. */
   definition?: unknown;
 }
