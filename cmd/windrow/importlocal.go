@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -24,6 +25,11 @@ func (a *app) readProject(ctx context.Context, path string) (*projectReport, err
 		return nil, usagef("%s is not a Python project", path)
 	}
 	defer func() { _ = os.Remove(m.Path) }() // the system deletes it later
+	known := script.References()             // the others get placeholders
+	maps.DeleteFunc(known, func(name, _ string) bool { return os.Getenv(name) == "" })
+	if m.Env, err = localEnvironment(known); err != nil {
+		return nil, err
+	}
 	h, closeHost, err := startLocalHost()
 	if err != nil {
 		return nil, err
@@ -38,14 +44,24 @@ func (a *app) readProject(ctx context.Context, path string) (*projectReport, err
 	}
 	var found struct {
 		projectReport
-		Packages map[string]string `json:"packages"` // missing ones, with the places that import them
+		Packages  map[string]string `json:"packages"` // missing ones, with the places that import them
+		Inventory *inventory        `json:"inventory"`
 	}
 	if err := json.Unmarshal(text, &found); err != nil {
 		return nil, fmt.Errorf("read the report: %w", err)
 	}
+	for i, fault := range found.Faults {
+		if advice := script.Explain(fault); advice != "" {
+			found.Faults[i] += "\n" + advice
+		}
+	}
+	if found.inventory = found.Inventory; found.inventory != nil {
+		found.inventory.env = maps.Clone(script.Env)
+		maps.DeleteFunc(found.inventory.env, func(name, _ string) bool { return script.References()[name] != "" })
+	}
 	for name, place := range found.Packages {
 		advice, _, _ := strings.Cut(script.Explain("No module named '"+name+"'"), "\n")
-		found.Faults = append(found.Faults, place+": "+cmp.Or(advice, "there is no module "+name))
+		found.Faults = append(found.Faults, strings.TrimPrefix(place+": ", ": ")+cmp.Or(advice, "there is no module "+name))
 	}
 	slices.Sort(found.Faults)
 	found.localPaths(script.LocalPaths)

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,6 +21,10 @@ type projectReport struct {
 	Connections []string `json:"connections"`
 	// Services lists the databases and other systems in the code.
 	Services []projectService `json:"services"`
+	// Comparison is the result of --compare.
+	Comparison []comparison `json:"comparison,omitempty"`
+
+	inventory *inventory // nil unless a Celery application has loaded
 }
 
 // projectPart is a task, a DAG or a schedule of a project.
@@ -56,12 +63,15 @@ func importCommand(a *app) *cobra.Command {
 		Short: "Check what of a Celery or Airflow project runs as it is",
 		Long: `Read a project for Celery or Airflow, and print what runs in Windrow as it is, what must
 change, and where. This needs no node and changes nothing. Upload the project with
-windrow push.`,
+windrow push. The exit code is 1 if something must change.`,
 		Example: "  windrow import celery proj.celery:app\n  windrow import airflow dags/",
 	})
 	cmd.AddCommand(
 		a.importKind("celery", "APPLICATION", "Check a Celery application", "windrow import celery proj.celery:app",
-			`Check a Celery application, which is named as for "celery -A".`),
+			`Check a Celery application, which is named as for "celery -A". Its code runs only in a
+sandbox, unless you add --compare. That also loads it as a worker does, in your own Python,
+and prints the differences in tasks, signal receivers, translations, time zones and
+periodic tasks.`),
 		a.importKind("airflow", "PATH", "Check Airflow's DAG files", "windrow import airflow dags/",
 			"Check a folder with Airflow's DAG files, or one of them."),
 	)
@@ -69,6 +79,8 @@ windrow push.`,
 }
 
 func (a *app) importKind(kind, argument, short, example, long string) *cobra.Command {
+	var compare bool
+	var program string
 	cmd := &cobra.Command{
 		Use:     kind + " " + argument,
 		Short:   short,
@@ -76,22 +88,47 @@ func (a *app) importKind(kind, argument, short, example, long string) *cobra.Com
 		Example: "  " + example,
 		Args:    want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if _, entry := celeryApp(args[0]); kind == "celery" && entry == "" {
+			dir, entry := celeryApp(args[0])
+			if kind == "celery" && entry == "" {
 				return usagef("%q does not name a Celery application: write proj.celery:app, as for `celery -A`", args[0])
+			}
+			if compare {
+				program = cmp.Or(program, workerPython(dir))
+				a.note("--compare runs the code of the project on this machine, with your rights, in " + program)
 			}
 			report, err := a.readProject(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			if a.json() {
-				return a.printJSON(report)
+			var failed error
+			if compare && report.inventory != nil {
+				report.Comparison, failed = report.inventory.compare(cmd.Context(), program, dir, entry)
 			}
-			_, err = fmt.Fprint(a.out, cleanLines(report.text(args[0])))
-			return err
+			if a.json() {
+				err = a.printJSON(report)
+			} else {
+				_, err = fmt.Fprint(a.out, cleanLines(report.text(args[0])))
+			}
+			return cmp.Or(err, failed, report.verdict())
 		},
+	}
+	if kind == "celery" {
+		cmd.Flags().BoolVar(&compare, "compare", false, "also load the project in your own Python, and print the differences")
+		cmd.Flags().StringVar(&program, "python", "", "`PATH` of the Python for --compare (default that of the virtual environment)")
 	}
 	a.packages.add(cmd)
 	return cmd
+}
+
+// verdict returns an error if something must change.
+func (r *projectReport) verdict() error {
+	switch {
+	case len(r.Faults) > 0, slices.ContainsFunc(r.Parts, func(p projectPart) bool { return len(p.Faults) > 0 }):
+		return &checkFailed{errors.New("the project needs changes")}
+	case slices.ContainsFunc(r.Comparison, func(c comparison) bool { return c.differs() }):
+		return &checkFailed{errors.New("the project loads differently than in a worker")}
+	}
+	return nil
 }
 
 // text returns the report for people.
@@ -110,14 +147,18 @@ func (r *projectReport) text(path string) string {
 	}
 	var b strings.Builder
 	asIs := "These run as they are:"
-	if len(r.Faults) > 0 { // in files that they share
-		asIs = "These run once the faults below are corrected:"
+	switch {
+	case len(r.Faults) > 0: // in files that they share
+		asIs = "These need the changes below that concern the whole project:"
+	case r.inventory != nil: // reading the code cannot prove more
+		asIs = "No obstacles were found for these:"
 	}
 	section(&b, asIs, ready)
-	section(&b, "Change these first:", append(change, r.Faults...))
+	section(&b, "Change these first:", append(change, strings.FieldsFunc(strings.Join(r.Faults, "\n"), func(c rune) bool { return c == '\n' })...))
 	section(&b, "These lines behave differently:", r.Warnings)
 	section(&b, "Create these connections, unless they exist:", r.connections())
-	if len(change)+len(r.Faults) == 0 {
+	section(&b, "Compared with a worker:", comparisonLines(r.Comparison))
+	if r.verdict() == nil {
 		section(&b, "Upload the project:", []string{"windrow push " + path})
 	}
 	return b.String()

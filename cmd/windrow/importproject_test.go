@@ -16,7 +16,7 @@ func TestImport_needsNoNode(t *testing.T) {
 		good: {"These run as they are:\n  DAG good", "windrow push " + good},
 		bad:  {"Change these first:", "bad.py:2: ZeroDivisionError"},
 	} {
-		o := invoke(t, "", "import", "airflow", file).want(t, exitOK)
+		o := invoke(t, "", "import", "airflow", file).want(t, map[string]int{good: exitOK, bad: exitFailed}[file])
 		for _, part := range want {
 			if !strings.Contains(o.stdout, part) {
 				t.Errorf("the report about %s lacks %q:\n%s", file, part, o.stdout)
@@ -41,7 +41,7 @@ func TestProjectReport_text(t *testing.T) {
 			{Type: "http", Host: "localhost", Port: "8000", Scheme: "http", Place: "shop.py:7"},
 		},
 	}
-	want := `These run once the faults below are corrected:
+	want := `These need the changes below that concern the whole project:
   task shop.add  shop.py:3
 
 Change these first:

@@ -39,7 +39,11 @@ func (r *projectReport) connections() (lines []string) {
 		lines = append(lines, "windrow connection put "+name+" "+s.url(), place)
 	}
 	for _, name := range r.Connections {
-		lines = append(lines, "windrow connection put "+name+" URL")
+		address := "URL"
+		if name == "aws" { // for Django's storages and mail
+			address = "--type aws --login ACCESS_KEY --ask-password"
+		}
+		lines = append(lines, "windrow connection put "+name+" "+address)
 	}
 	return lines
 }

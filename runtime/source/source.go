@@ -61,6 +61,8 @@ type Manifest struct {
 	Network []string `json:"network,omitempty"`
 	// Airflow is set if the archive has Airflow's DAG files.
 	Airflow *Airflow `json:"airflow,omitempty"`
+	// Connections lists the connections and hosts that all tasks of a Python module can use.
+	Connections []string `json:"connections,omitempty"`
 	// Parts lists the parts that follow the head, in their order. Write sets it.
 	Parts []Part `json:"parts,omitempty"`
 }
@@ -87,35 +89,64 @@ func (m *Manifest) References() map[string]string {
 // Write writes a source archive. files maps the names of its files below Root to their
 // paths on this machine. Each list of names in packages becomes a part.
 func Write(w io.Writer, m Manifest, files map[string]string, packages ...[]string) error {
-	open := func(name string) (fs.File, error) { return os.Open(files[name]) }
+	own := maps.Clone(files)
+	packed, err := Pack(TakePackages(own, packages), files)
+	if err != nil {
+		return err
+	}
+	m.Parts = packed.Parts
+	head, err := Head(m, own, nil)
+	if err == nil {
+		_, err = w.Write(append(head, packed.Bytes...))
+	}
+	return err
+}
+
+// TakePackages removes the files of packages from files. It returns the names that it has found, as a sorted list for each part.
+func TakePackages(files map[string]string, packages [][]string) (parts [][]string) {
 	if len(packages) > MaxParts {
 		packages = append(slices.Clip(packages[:MaxParts-1]), slices.Concat(packages[MaxParts-1:]...))
 	}
-	var parts bytes.Buffer
-	own := maps.Clone(files)
 	for _, names := range packages {
 		var taken []string
 		for _, name := range names {
-			if _, ok := own[name]; ok {
-				delete(own, name)
+			if _, ok := files[name]; ok {
+				delete(files, name)
 				taken = append(taken, name)
 			}
 		}
-		if taken == nil {
-			continue
+		if slices.Sort(taken); taken != nil {
+			parts = append(parts, taken)
 		}
-		slices.Sort(taken)
-		start := parts.Len()
-		if err := writeMember(&parts, nil, taken, open, false); err != nil {
-			return err
+	}
+	return parts
+}
+
+// Packed holds the parts that follow the head of an archive.
+type Packed struct {
+	Parts []Part
+	Bytes []byte
+}
+
+// Pack packs each list of names as a part. files has their paths.
+func Pack(parts [][]string, files map[string]string) (p Packed, err error) {
+	var b bytes.Buffer
+	for _, names := range parts {
+		start := b.Len()
+		if err := writeMember(&b, nil, names, func(name string) (fs.File, error) { return os.Open(files[name]) }, false); err != nil {
+			return p, err
 		}
-		m.Parts = append(m.Parts, partOf(parts.Bytes()[start:]))
+		p.Parts = append(p.Parts, partOf(b.Bytes()[start:]))
 	}
-	if err := write(w, m, slices.Sorted(maps.Keys(own)), open); err != nil {
-		return err
-	}
-	_, err := parts.WriteTo(w)
-	return err
+	p.Bytes = b.Bytes()
+	return p, nil
+}
+
+// Head returns the head of an archive, with files from this machine and generated ones.
+func Head(m Manifest, files map[string]string, generated map[string][]byte) ([]byte, error) {
+	var b bytes.Buffer
+	err := write(&b, m, generated, slices.Sorted(maps.Keys(files)), func(name string) (fs.File, error) { return os.Open(files[name]) })
+	return b.Bytes(), err
 }
 
 // WriteFS writes a source archive with all files of some file systems.
@@ -132,31 +163,41 @@ func WriteFS(w io.Writer, m Manifest, systems ...fs.FS) error {
 			return err
 		}
 	}
-	return write(w, m, slices.Sorted(maps.Keys(owners)), func(name string) (fs.File, error) { return owners[name].Open(name) })
+	return write(w, m, nil, slices.Sorted(maps.Keys(owners)), func(name string) (fs.File, error) { return owners[name].Open(name) })
 }
 
 // write writes the head of an archive.
-func write(w io.Writer, m Manifest, names []string, open func(name string) (fs.File, error)) error {
-	text, err := json.Marshal(m)
+func write(w io.Writer, m Manifest, generated map[string][]byte, names []string, open func(name string) (fs.File, error)) error {
+	manifest, err := json.Marshal(m)
 	if err != nil {
 		return err
 	}
-	if len(text) > maxManifest {
+	if len(manifest) > maxManifest {
 		return fmt.Errorf("the environment variables are larger than %d KiB: put large values into files", maxManifest>>10)
 	}
-	return writeMember(w, text, names, open, len(m.Parts) == 0)
+	first := []text{{manifestName, manifest}}
+	for _, name := range slices.Sorted(maps.Keys(generated)) {
+		first = append(first, text{Root + name, generated[name]})
+	}
+	return writeMember(w, first, names, open, len(m.Parts) == 0)
 }
 
-// writeMember writes a gzip member with files, and a manifest before them unless it is nil. Only an archive without parts has
+// text is a file that exists only in the archive.
+type text struct {
+	name    string
+	content []byte
+}
+
+// writeMember writes a gzip member with texts and files. Only an archive without parts has
 // tar's optional mark for the end, because each part can be the last one.
-func writeMember(w io.Writer, manifest []byte, names []string, open func(name string) (fs.File, error), end bool) error {
+func writeMember(w io.Writer, texts []text, names []string, open func(name string) (fs.File, error), end bool) error {
 	gz := gzip.NewWriter(w)
 	out := tar.NewWriter(gz)
-	if manifest != nil {
-		if err := writeHeader(out, manifestName, int64(len(manifest))); err != nil {
+	for _, t := range texts {
+		if err := writeHeader(out, t.name, int64(len(t.content))); err != nil {
 			return err
 		}
-		if _, err := out.Write(manifest); err != nil {
+		if _, err := out.Write(t.content); err != nil {
 			return err
 		}
 	}

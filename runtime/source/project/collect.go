@@ -2,7 +2,6 @@ package project
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -21,16 +20,24 @@ type collector struct {
 	files   map[string]string // paths by name
 	omitted map[string]string // paths of the files and folders that were left out, by name
 	ignored map[string]bool   // paths that Git ignores
-	skip    func(name string, dir bool) bool
-	within  []fs.FileInfo // the folder that is read, and those around it
+	within  []fs.FileInfo     // the folder that is read, and those around it
+	selection
 }
 
 // collect returns the files of a folder that tasks can need, by their slash-separated names. It
 // leaves out hidden files, tests, virtual environments, and everything that Git ignores.
-func collect(ctx context.Context, dir string) (*collector, error) {
-	c := &collector{files: map[string]string{}, omitted: map[string]string{}, ignored: ignoredByGit(ctx, dir), skip: isUnneeded}
-	return c, c.add(dir, "")
+func collect(ctx context.Context, dir string, s selection) (*collector, error) {
+	c := &collector{files: map[string]string{}, omitted: map[string]string{}, ignored: ignoredByGit(ctx, dir), selection: s}
+	if err := c.add(dir, ""); err != nil {
+		return nil, err
+	}
+	c.addGenerated()
+	c.omitTestData()
+	return c, nil
 }
+
+// maxCollected ends the search in a folder that is far too large, such as the user's home.
+const maxCollected = 5 * source.MaxFiles
 
 // add adds a folder. Links are followed, so that the archive needs none.
 func (c *collector) add(dir, prefix string) error {
@@ -56,7 +63,7 @@ func (c *collector) add(dir, prefix string) error {
 		switch {
 		case err != nil && e.Type()&fs.ModeSymlink != 0:
 			continue // a link that leads nowhere, such as the lock file of an editor
-		case c.ignored[file], err == nil && c.skip(name, info.IsDir()):
+		case c.ignored[file], c.excludes(name), err == nil && isUnneeded(name, info.IsDir()) && !isTestsPackage(file):
 			c.omitted[name] = file
 			continue
 		case err != nil:
@@ -71,8 +78,8 @@ func (c *collector) add(dir, prefix string) error {
 		case info.Mode().IsRegular():
 			c.files[name] = file
 		}
-		if len(c.files) > source.MaxFiles {
-			return tooLarge(fmt.Sprintf("there are more than %d files", source.MaxFiles), c.files)
+		if len(c.files) > maxCollected {
+			return tooMany(c.files)
 		}
 	}
 	return nil
@@ -102,6 +109,11 @@ func isUnneeded(name string, dir bool) bool {
 	return strings.HasSuffix(base, "~")
 }
 
+// isTestsPackage reports whether a folder is called tests, and Python can import it.
+func isTestsPackage(dir string) bool {
+	return filepath.Base(dir) == "tests" && (exists(dir, "__init__.py") || exists(filepath.Dir(dir), "__init__.py"))
+}
+
 // isTest reports whether a file has a name that pytest collects.
 func isTest(name string) bool {
 	return path.Ext(name) == ".py" && (strings.HasPrefix(path.Base(name), "test_") || strings.HasSuffix(name, "_test.py"))
@@ -124,53 +136,4 @@ func ignoredByGit(ctx context.Context, dir string) map[string]bool {
 		}
 	}
 	return ignored
-}
-
-// checkSize checks the size of all files before they are read.
-func checkSize(files map[string]string) error {
-	var sum int64
-	for _, file := range files {
-		if info, err := os.Stat(file); err == nil {
-			sum += info.Size()
-		}
-	}
-	if sum > source.MaxUnpacked {
-		return tooLarge(fmt.Sprintf("the files have %d MiB, the limit is %d MiB", sum>>20, source.MaxUnpacked>>20), files)
-	}
-	return nil
-}
-
-// tooLarge returns an error that names the largest folders and files.
-func tooLarge(problem string, files map[string]string) error {
-	type part struct {
-		name  string
-		size  int64
-		files int
-	}
-	parts := map[string]*part{}
-	for name, file := range files {
-		top, _, _ := strings.Cut(strings.TrimPrefix(name, sitePackages), "/")
-		p := parts[top]
-		if p == nil {
-			p = &part{name: top}
-			parts[top] = p
-		}
-		p.files++
-		if info, err := os.Stat(file); err == nil {
-			p.size += info.Size()
-		}
-	}
-	list := make([]*part, 0, len(parts))
-	for _, p := range parts {
-		list = append(list, p)
-	}
-	slices.SortFunc(list, func(a, b *part) int { return cmp.Or(cmp.Compare(b.size, a.size), cmp.Compare(a.name, b.name)) })
-	var largest []string
-	for i, p := range list[:min(3, len(list))] {
-		if i == 0 || p.size >= 1<<20 {
-			largest = append(largest, fmt.Sprintf("%s (%d MiB in %d files)", p.name, p.size>>20, p.files))
-		}
-	}
-	return fmt.Errorf("%s. Most of it is in %s. Push a smaller folder, or remove packages that the tasks do not need. "+
-		"In a Git repository, you can list other files in .gitignore", problem, strings.Join(largest, ", "))
 }

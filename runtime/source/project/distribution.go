@@ -88,8 +88,11 @@ func readDistribution(dir, info string) (*distribution, error) {
 	record := csv.NewReader(bytes.NewReader(texts[2]))
 	record.FieldsPerRecord = -1
 	rows, err := record.ReadAll()
+	forDjango := d.name == "django" || slices.Contains(d.needs(), "django") || bytes.Contains(d.metadata, []byte("Framework :: Django"))
 	for _, row := range rows {
-		d.add(row[0])
+		if !forDjango || !isStatic(row[0]) && path.Ext(row[0]) != ".po" {
+			d.add(row[0])
+		}
 	}
 	d.compiled = bytes.Contains(texts[1], []byte(placeholderMark)) || len(d.machineCode) > 0 && !pureTag.Match(texts[1])
 	return d, err
@@ -99,6 +102,9 @@ func readDistribution(dir, info string) (*distribution, error) {
 func (d *distribution) add(name string) {
 	if !fs.ValidPath(name) || isUseless(name) {
 		return
+	}
+	if folder := testsFolder(name); folder != "" && (path.Ext(name) != ".py" || isTest(name) || !exists(d.dir, folder+"/__init__.py")) {
+		return // other packages can import only the helpers of tests
 	}
 	file := filepath.Join(d.dir, filepath.FromSlash(name))
 	if info, err := os.Lstat(file); err != nil || !info.Mode().IsRegular() {
@@ -115,12 +121,12 @@ func (d *distribution) add(name string) {
 	d.files = append(d.files, name)
 }
 
-// isUseless reports whether a file is a test, a type stub, a static library, a program, hidden, or a note of the installer.
+// isUseless reports whether a file is a type stub, a static library, a program, hidden, or a note of the installer.
 // The latter would make the same packages differ from machine to machine.
 func isUseless(name string) bool {
 	folders := strings.Split(name, "/")
 	top, base := folders[0], path.Base(name)
-	if slices.ContainsFunc(folders[:len(folders)-1], func(f string) bool { return f == "__pycache__" || f == "tests" || strings.HasPrefix(f, ".") }) {
+	if slices.ContainsFunc(folders[:len(folders)-1], func(f string) bool { return f == "__pycache__" || strings.HasPrefix(f, ".") }) {
 		return true
 	}
 	if strings.HasSuffix(top, ".dist-info") {

@@ -1,6 +1,7 @@
 package project
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -18,7 +19,13 @@ var (
 
 // packageNames maps import names to packages with another name.
 var packageNames = map[string]string{"yaml": "pyyaml", "bs4": "beautifulsoup4", "dateutil": "python-dateutil", "dotenv": "python-dotenv",
-	"PIL": "pillow", "cv2": "opencv-python", "sklearn": "scikit-learn", "jwt": "pyjwt", "MySQLdb": "mysqlclient"}
+	"PIL": "pillow", "cv2": "opencv-python", "sklearn": "scikit-learn", "jwt": "pyjwt", "MySQLdb": "mysqlclient", "environ": "django-environ",
+	"rest_framework": "djangorestframework", "decouple": "python-decouple"}
+
+// removedModules maps modules that older installations of Python have to the packages that continue them.
+var removedModules = map[string]string{"cgi": "legacy-cgi", "imghdr": "standard-imghdr", "sndhdr": "standard-sndhdr", "pipes": "standard-pipes",
+	"smtpd": "standard-smtpd", "asyncore": "pyasyncore", "asynchat": "pyasynchat", "telnetlib": "standard-telnetlib", "uu": "standard-uu",
+	"distutils": "standard-distutils", "imp": "zombie-imp", "pkg_resources": "setuptools<81"}
 
 // LocalPaths replaces the names of the user's files in an error by their paths, as seen from the
 // working directory.
@@ -43,8 +50,13 @@ func (a *Archive) Explain(text string) string {
 		return ""
 	}
 	if m := missingModule.FindAllStringSubmatch(text, -1); m != nil {
-		module, _, _ := strings.Cut(m[len(m)-1][1], ".")
-		return a.explainMissing(module)
+		var advice []string
+		for _, found := range m {
+			if line := a.explainMissing(found[1]); line != "" && !slices.Contains(advice, line) {
+				advice = append(advice, line)
+			}
+		}
+		return strings.Join(advice, "\n")
 	}
 	last := strings.LastIndex(text, sitePackages)
 	if last < 0 {
@@ -66,21 +78,30 @@ func (a *Archive) explainUnavailable(module string) string {
 // unneeded is advice about a package that only other parts of a program use, such as its web server.
 const unneeded = ". If your tasks do not need it, move its import into the function that does"
 
-func (a *Archive) explainMissing(module string) string {
+func (a *Archive) explainMissing(fullName string) string {
+	module, _, _ := strings.Cut(fullName, ".")
 	if advice := a.explainUnavailable(module); advice != "" {
 		return advice + unneeded
+	}
+	for _, base := range []string{strings.ReplaceAll(fullName, ".", "/"), module} {
+		for _, name := range []string{base + ".py", base} {
+			if exists(a.root, name) && a.files[name] == "" && !hasFolder(a.files, name) {
+				return fmt.Sprintf("%s exists, but was not uploaded: Git ignores it, or its name is that of a test. To upload such files, %s",
+					filepath.Join(a.root, name), includeAdvice)
+			}
+		}
 	}
 	if a.files[module+".py"] != "" || hasFolder(a.files, module) {
 		return "" // a standard module with the same name hides it, and the SDK says so
 	}
-	for _, name := range []string{module + ".py", module} {
-		if file := filepath.Join(a.root, name); exists(a.root, name) {
-			return fmt.Sprintf("%s exists, but was not uploaded: Git ignores it, or its name is that of a test", file)
-		}
+	if name := removedModules[module]; name != "" {
+		return fmt.Sprintf("tasks run on Python 3.14, which has no %s: add %s to your dependencies", module, name)
 	}
-	name := packageNames[module]
-	if name == "" {
-		name = module
+	name := cmp.Or(packageNames[module], module)
+	if p, err := readPyproject(a.root); err == nil && !a.single {
+		if advice := p.choiceWith(name); advice != "" {
+			return advice
+		}
 	}
 	file, hasProject := a.Entry+".py", exists(a.root, pyprojectFile) || exists(a.root, "requirements.txt")
 	if a.single || !hasProject && a.files[file] != "" {

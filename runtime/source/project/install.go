@@ -1,9 +1,11 @@
 package project
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"encoding/gob"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
@@ -13,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windrow-dev/windrow/runtime/source"
 	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
 
@@ -44,7 +47,27 @@ type installed struct {
 	// Packages contains the names in the archive of the files of each package.
 	Packages [][]string `json:"packages"`
 
+	dir   string
 	files map[string]string // paths by their names in the archive
+}
+
+// pack returns lists of its files as parts of an archive. It keeps them in its folder for the next push.
+func (site *installed) pack(packages [][]string, files map[string]string) (p source.Packed, err error) {
+	if len(packages) == 0 {
+		return p, nil
+	}
+	file := filepath.Join(site.dir, fmt.Sprintf("packed-%x", sha256.Sum256(fmt.Append(nil, packages))))
+	if b, err := os.ReadFile(file); err == nil && gob.NewDecoder(bytes.NewReader(b)).Decode(&p) == nil {
+		return p, nil
+	}
+	if p, err = source.Pack(packages, files); err != nil {
+		return p, err
+	}
+	var b bytes.Buffer
+	if err := gob.NewEncoder(&b).Encode(p); err != nil {
+		return p, err
+	}
+	return p, os.WriteFile(file, b.Bytes(), 0o600) // an incomplete file cannot be decoded
 }
 
 const installedFile = "installed.json"
@@ -185,12 +208,14 @@ func readInstalled(dir string) (site installed, err error) {
 	if err := json.Unmarshal(text, &site); err != nil {
 		return site, err
 	}
-	c := collector{files: map[string]string{}, skip: func(string, bool) bool { return false }}
+	site.dir, site.files = dir, map[string]string{}
 	if len(site.Unavailable) > 0 {
-		c.files[unavailableFile] = filepath.Join(dir, filepath.Base(unavailableFile))
+		site.files[unavailableFile] = filepath.Join(dir, filepath.Base(unavailableFile))
 	}
-	site.files = c.files
-	return site, c.add(filepath.Join(dir, "site"), sitePackages)
+	for _, name := range slices.Concat(site.Packages...) {
+		site.files[name] = filepath.Join(dir, "site", filepath.FromSlash(strings.TrimPrefix(name, sitePackages)))
+	}
+	return site, nil
 }
 
 // cacheAge is the time after which unused dependencies are deleted from the cache.
@@ -228,7 +253,7 @@ func openCache(dir string) (string, error) {
 // because the files can change.
 func (r *requirements) key(local []wheel.File, o Options) (key string, reusable bool) {
 	h := sha256.New()
-	fmt.Fprintf(h, "%d %s %q %q %q %q\n", 8, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex) // increase the number if the result changes
+	fmt.Fprintf(h, "%d %s %q %q %q %q\n", 9, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex) // increase the number if the result changes
 	for _, f := range local {
 		if info, err := os.Stat(f.Path); err == nil {
 			fmt.Fprintln(h, info.Name(), info.Size())

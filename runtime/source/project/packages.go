@@ -135,7 +135,7 @@ func (p *packages) copy(dir, place string) error {
 		}
 		p.files[place+"/"+filepath.ToSlash(rel)] = file
 		if len(p.files) > source.MaxFiles {
-			return tooLarge(fmt.Sprintf("there are more than %d files", source.MaxFiles), p.files)
+			return tooMany(p.files)
 		}
 		return nil
 	})

@@ -3,7 +3,6 @@
 package project
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -68,10 +67,35 @@ type Archive struct {
 
 // contents are the files of an archive before they are packed.
 type contents struct {
-	manifest    source.Manifest
-	files       map[string]string
-	packages    [][]string // names of the files of each installed package
-	unavailable []Unavailable
+	manifest  source.Manifest
+	files     map[string]string // paths by name, also of the installed packages
+	generated map[string][]byte // by name
+	site      installed
+}
+
+// pack returns the archive. It packs the installed packages only once.
+func (c *contents) pack() ([]byte, error) {
+	if err := checkSize(c.files); err != nil {
+		return nil, err
+	}
+	own := maps.Clone(c.files)
+	packed, err := c.site.pack(source.TakePackages(own, c.site.Packages), c.files)
+	if err != nil {
+		return nil, err
+	}
+	m := c.manifest
+	m.Parts = packed.Parts
+	head, err := source.Head(m, own, c.generated)
+	if err != nil {
+		return nil, err
+	}
+	if size := len(head) + len(packed.Bytes); size > source.MaxCompressed {
+		return nil, tooLarge(fmt.Sprintf("the compressed files have %d MiB, the limit is %d MiB", size>>20, source.MaxCompressed>>20), c.files, sizeOf)
+	}
+	if _, err := source.Check(head); err != nil {
+		return nil, err
+	}
+	return append(head, packed.Bytes...), nil
 }
 
 // IsSource reports whether a path is source code and not a Wasm module.
@@ -119,17 +143,11 @@ func Build(ctx context.Context, path string, o Options) (*Archive, error) {
 	if err := checkLinks(root, path, c.files); err != nil {
 		return nil, err
 	}
-	if err := checkSize(c.files); err != nil {
+	b, err := c.pack()
+	if err != nil {
 		return nil, err
 	}
-	var b bytes.Buffer
-	if err := source.Write(&b, c.manifest, c.files, c.packages...); err != nil {
-		return nil, err
-	}
-	if _, err := source.Check(b.Bytes()); err != nil {
-		return nil, err
-	}
-	return &Archive{Manifest: c.manifest, Bytes: b.Bytes(), Unavailable: c.unavailable, root: root, single: !info.IsDir(), files: c.files}, nil
+	return &Archive{Manifest: c.manifest, Bytes: b, Unavailable: c.site.Unavailable, root: root, single: !info.IsDir(), files: c.files}, nil
 }
 
 // FilesOf returns a source file and the local files that it imports.
@@ -161,7 +179,11 @@ func single(ctx context.Context, file string, o Options) (*contents, error) {
 }
 
 func folder(ctx context.Context, dir string, o Options) (*contents, error) {
-	c, err := collect(ctx, dir)
+	p, err := readPyproject(dir)
+	if err != nil {
+		return nil, err
+	}
+	c, err := collect(ctx, dir, selection{newPatterns(p.Tool.Windrow.Include), newPatterns(p.Tool.Windrow.Exclude)})
 	if err != nil {
 		return nil, err
 	}
@@ -176,7 +198,7 @@ func folder(ctx context.Context, dir string, o Options) (*contents, error) {
 	case o.Entry == "" && (exists(dir, "package.json") && !python || javascript && !python):
 		return javascriptFolder(dir, c.files)
 	case exists(dir, pyprojectFile), exists(dir, "requirements.txt"), python, o.Entry != "", firstAirflowFile(c.files) != "":
-		return pythonFolder(ctx, dir, c, o)
+		return pythonFolder(ctx, dir, c, p, o)
 	}
 	return nil, errors.New("there is no Python or JavaScript code in " + dir + ": choose a folder with .py or .js files")
 }

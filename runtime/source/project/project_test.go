@@ -123,7 +123,7 @@ func TestBuild_limitsSize(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := Build(t.Context(), dir, Options{})
-	if want := "the files have 257 MiB, the limit is 256 MiB. Most of it is in data (257 MiB in 2 files)"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := "the files have 257 MiB, the limit is 256 MiB. Most of it is in:\n  data/huge.bin (257 MiB in 1 files)\nRemove"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -47,11 +47,7 @@ func pythonFile(ctx context.Context, file string, o Options) (*contents, error) 
 
 // pythonFolder returns a Python project with the dependencies of its requirements.txt or
 // pyproject.toml.
-func pythonFolder(ctx context.Context, dir string, c *collector, o Options) (*contents, error) {
-	p, err := readPyproject(dir)
-	if err != nil {
-		return nil, err
-	}
+func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o Options) (_ *contents, err error) {
 	maps.DeleteFunc(c.files, func(name, _ string) bool { // a copy of the SDK, for editors and tests
 		return strings.HasPrefix(name, sdkPackage+"/") && exists(dir, sdkPackage+"/_guest.py")
 	})
@@ -69,15 +65,38 @@ func pythonFolder(ctx context.Context, dir string, c *collector, o Options) (*co
 		addOmittedDAGFiles(c, o.note)
 		files = c.files // ignore files need the original paths, so the SDK finds the packages in src/ itself
 	}
+	var static []string
+	top := dir
+	if isApplication(entry) {
+		static, top = c.trimApplication(o.note), repositoryOf(dir)
+		files = withoutSrcFolder(dir, c.files)
+	}
 	if isDjango(files) {
 		delete(files, djangoDatabase)
 	}
-	req, err := folderRequirements(ctx, dir, p)
+	req, err := folderRequirements(ctx, dir, top, p)
 	if err != nil {
 		return nil, err
 	}
-	return pythonContents(ctx, entry, files, req, dir, o)
+	if req.from == "" && isApplication(entry) {
+		o.note(`found no list of packages: name one in [tool.windrow] of pyproject.toml, such as requirements = "deploy/worker.txt" or groups = ["worker"]`)
+	}
+	found, err := pythonContents(ctx, entry, files, req, dir, o)
+	if err != nil {
+		return nil, err
+	}
+	maps.DeleteFunc(found.files, func(name, _ string) bool { return strings.HasPrefix(name, sitePackages) && c.excludes(name) })
+	if len(static) > 0 {
+		found.generated = map[string][]byte{staticList: []byte(strings.Join(static, "\n"))}
+	}
+	return found, nil
 }
+
+// staticList is the file of an archive with the names of the omitted static files.
+const staticList = ".windrow/static"
+
+// isApplication reports whether an entry is a Celery application or a Django project, which usually has a web server beside its tasks.
+func isApplication(entry string) bool { return entry == djangoEntry || strings.Contains(entry, ":") }
 
 // withoutSrcFolder returns the files with those of srcFolder at the top, unless it is a package.
 func withoutSrcFolder(dir string, files map[string]string) map[string]string {
@@ -110,12 +129,14 @@ func pythonContents(ctx context.Context, entry string, files map[string]string, 
 		}
 	}
 	maps.Copy(files, site.files)
-	c.packages, c.unavailable = site.Packages, site.Unavailable
+	c.site = site
 	for _, line := range site.Notes {
 		o.note(line)
 	}
-	for _, u := range site.Unavailable {
-		o.note(u.String())
+	if !isApplication(entry) { // many are only for its web server, so the upload names those that tasks can reach
+		for _, u := range site.Unavailable {
+			o.note(u.String())
+		}
 	}
 	return c, nil
 }
@@ -222,7 +243,7 @@ func addLocalModule(ctx context.Context, files map[string]string, dir, name stri
 	if info, err := os.Stat(filepath.Join(dir, name)); err != nil || !info.IsDir() || hasFolder(files, name) {
 		return nil //nolint:nilerr // it is not a local module
 	}
-	c, err := collect(ctx, filepath.Join(dir, name))
+	c, err := collect(ctx, filepath.Join(dir, name), selection{})
 	if err != nil {
 		return err
 	}

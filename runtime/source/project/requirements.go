@@ -2,15 +2,15 @@ package project
 
 import (
 	"bytes"
-	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf16"
 
 	"github.com/BurntSushi/toml"
 )
@@ -26,16 +26,27 @@ type requirements struct {
 // pyproject is the part of pyproject.toml that Build needs.
 type pyproject struct {
 	Project struct {
-		Dependencies []string `toml:"dependencies"`
+		Name         string              `toml:"name"`
+		Dependencies []string            `toml:"dependencies"`
+		Extras       map[string][]string `toml:"optional-dependencies"`
 	} `toml:"project"`
-	Tool struct {
+	// Groups has requirements, and tables that include other groups.
+	Groups map[string][]any `toml:"dependency-groups"`
+	Tool   struct {
 		Windrow struct {
-			Entry string `toml:"entry"`
+			Entry   string   `toml:"entry"`
+			Include []string `toml:"include"`
+			Exclude []string `toml:"exclude"`
+			choice
 			moduleSettings
 		} `toml:"windrow"`
 		UV     map[string]any `toml:"uv"`
 		Poetry struct {
-			Dependencies map[string]any `toml:"dependencies"`
+			Dependencies map[string]any      `toml:"dependencies"`
+			Extras       map[string][]string `toml:"extras"`
+			Groups       map[string]struct {
+				Dependencies map[string]any `toml:"dependencies"`
+			} `toml:"group"`
 		} `toml:"poetry"`
 	} `toml:"tool"`
 }
@@ -54,37 +65,6 @@ func readPyproject(dir string) (p pyproject, err error) {
 		return p, fmt.Errorf("pyproject.toml: %w", err)
 	}
 	return p, nil
-}
-
-// folderRequirements returns the dependencies of a folder: those of requirements.txt, otherwise
-// the versions in poetry.lock or uv.lock, otherwise those of pyproject.toml.
-func folderRequirements(ctx context.Context, dir string, p pyproject) (requirements, error) {
-	switch {
-	case exists(dir, "requirements.txt"):
-		lines, limits, err := readRequirements(filepath.Join(dir, "requirements.txt"), 0)
-		if i := slices.IndexFunc(lines, projectItself.MatchString); i >= 0 && len(p.Project.Dependencies) > 0 { // its files are uploaded anyway
-			lines = slices.Replace(lines, i, i+1, p.Project.Dependencies...)
-		}
-		return requirements{from: "requirements.txt", lines: withoutUnneeded(lines), limits: limits}, err
-	case exists(dir, poetryLock), len(p.Project.Dependencies) == 0 && len(p.Tool.Poetry.Dependencies) > 1: // python itself is one of them
-		return poetryRequirements(dir, p)
-	case exists(dir, "uv.lock"):
-		if lines, err := lockedRequirements(ctx, dir); err == nil {
-			return requirements{from: "uv.lock", lines: withoutUnneeded(lines)}, nil
-		}
-	}
-	return requirements{from: pyprojectFile, lines: withoutUnneeded(p.Project.Dependencies)}, nil
-}
-
-// projectItself matches the requirement of the folder that contains requirements.txt.
-var projectItself = regexp.MustCompile(`^(?:(?:-e|--editable)[ =]\s*)?\./?$`)
-
-// lockedRequirements returns the exact versions in uv.lock.
-func lockedRequirements(ctx context.Context, dir string) ([]string, error) {
-	cmd := exec.CommandContext(ctx, "uv", "export", "--quiet", "--frozen", "--no-dev", "--no-emit-project", "--no-hashes", "--no-header", "--no-annotate")
-	cmd.Dir = dir
-	out, err := cmd.Output()
-	return requirementLines(out), err
 }
 
 // requirementName matches the name of a package at the start of a requirement.
@@ -135,7 +115,7 @@ func readRequirements(file string, depth int) (lines, limits []string, err error
 // requirementLines returns the lines of a requirements file without comments. It joins lines that
 // end with a backslash.
 func requirementLines(text []byte) (lines []string) {
-	text = bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), []byte("\\\n"), []byte(" "))
+	text = bytes.ReplaceAll(bytes.ReplaceAll(utf8Text(text), []byte("\r\n"), []byte("\n")), []byte("\\\n"), []byte(" "))
 	for line := range strings.Lines(string(text)) {
 		line, _, _ := strings.Cut(" "+line, " #")
 		if line = strings.TrimSpace(line); line != "" {
@@ -143,6 +123,19 @@ func requirementLines(text []byte) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// utf8Text removes a byte order mark. `pip freeze` in PowerShell writes UTF-16.
+func utf8Text(text []byte) []byte {
+	rest, ok := bytes.CutPrefix(text, []byte("\xff\xfe"))
+	if !ok {
+		return bytes.TrimPrefix(text, []byte("\xef\xbb\xbf"))
+	}
+	var units []uint16
+	for ; len(rest) >= 2; rest = rest[2:] {
+		units = append(units, binary.LittleEndian.Uint16(rest))
+	}
+	return []byte(string(utf16.Decode(units)))
 }
 
 // unneededLine matches a requirement of the SDK, which is part of the runtime, and the options that choose between wheels and builds.

@@ -13,7 +13,7 @@ func TestRequirements_areRead(t *testing.T) {
 		"requirements.txt": "# comment\nrequests==2.0 \\\n  --hash=sha256:00  # why\n-r more.txt\nwindrow\nwindrow[test]>=1 ; python_version>'3'\n--no-binary :all:\n-c pins.txt\nwindrow-other\n",
 		"more.txt":         "idna\r\n", "pins.txt": "idna==3",
 	})
-	r, err := folderRequirements(t.Context(), dir, pyproject{})
+	r, err := folderRequirements(t.Context(), dir, dir, pyproject{})
 	if want := []string{"requests==2.0    --hash=sha256:00", "idna", "windrow-other"}; err != nil || !slices.Equal(r.lines, want) || !slices.Equal(r.limits, []string{"idna==3"}) {
 		t.Errorf("got %q, %v", r, err)
 	}
@@ -28,7 +28,7 @@ func TestRequirements_areRead(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "more.txt"), []byte("-r requirements.txt"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := folderRequirements(t.Context(), dir, pyproject{}); err == nil || !strings.Contains(err.Error(), "include each other") {
+	if _, err := folderRequirements(t.Context(), dir, dir, pyproject{}); err == nil || !strings.Contains(err.Error(), "include each other") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -68,7 +68,7 @@ func TestRequirements_replaceTheProjectByItsDependencies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r, err := folderRequirements(t.Context(), dir, p); err != nil || !slices.Equal(r.lines, []string{"tea", "idna"}) {
+	if r, err := folderRequirements(t.Context(), dir, dir, p); err != nil || !slices.Equal(r.lines, []string{"tea", "idna"}) {
 		t.Errorf("got %q, %v", r.lines, err)
 	}
 }
@@ -112,12 +112,12 @@ func TestPoetryRequirements(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := folderRequirements(t.Context(), dir, p)
+	r, err := folderRequirements(t.Context(), dir, dir, p)
 	if got := strings.Join(r.lines, " "); err != nil || got != "Idna==3.4 celery[redis,sqs]==5.5.3 psycopg==3.2.3 pydantic-settings==2.6.1" {
 		t.Errorf("got %s, %v", got, err)
 	}
 	p.Tool.Poetry.Dependencies["mine"] = map[string]any{"git": "https://example.com/mine"}
-	if _, err := folderRequirements(t.Context(), dir, p); err == nil || !strings.Contains(err.Error(), "no version of mine") {
+	if _, err := folderRequirements(t.Context(), dir, dir, p); err == nil || !strings.Contains(err.Error(), "no version of mine") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -164,7 +164,7 @@ files = [{file = "pywin32-312-cp311-cp311-win32.whl", hash = "sha256:9"}]
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := folderRequirements(t.Context(), dir, p)
+		r, err := folderRequirements(t.Context(), dir, dir, p)
 		if got := strings.Join(r.lines, " "); err != nil || got != want || strings.Join(r.limits, " ") != "anyio==4.16.0 greenlet==2.0.2 pydantic==2.9.2 pywin32==312" {
 			t.Errorf("got %s with %s, %v", got, r.limits, err)
 		}

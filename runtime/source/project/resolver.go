@@ -93,13 +93,20 @@ func (r *resolver) mayBuild(name string) bool {
 
 // buildSources replaces requirements of folders, repositories and source archives by the packages that they contain.
 func (r *resolver) buildSources(ctx context.Context) error {
+	var places, names []string
+	for _, line := range r.req.lines {
+		if s, ok := parseSource(line); ok && !r.mayBuild(s.name) {
+			places, names = append(places, s.place), append(names, s.name)
+		}
+	}
+	if len(names) > 0 {
+		return fmt.Errorf("%s needs %s, which must be built. That runs its code on this machine: allow it with --build %s",
+			r.req.from, strings.Join(places, " and "), strings.Join(names, ","))
+	}
 	for i, line := range r.req.lines {
 		s, ok := parseSource(line)
 		if !ok {
 			continue
-		}
-		if !r.mayBuild(s.name) {
-			return fmt.Errorf("%s needs %s, which must be built. That runs its code on this machine: allow it with --build %s", r.req.from, s.place, s.name)
 		}
 		r.o.note("building " + s.name)
 		d, err := r.supply.tool.fetch(ctx, job{lines: append(slices.Clip(r.supply.options), s.place), target: fromSource})

@@ -18,6 +18,7 @@ type moduleSettings struct {
 	Env              map[string]any `json:"env" toml:"env"`
 	Network          any            `json:"network" toml:"network"` // a text, or a list of them
 	OptionalPackages []string       `json:"-" toml:"optional-packages"`
+	Connections      []string       `json:"-" toml:"connections"`
 }
 
 // addSettings adds the settings of the project in a folder to its manifest.
@@ -26,6 +27,7 @@ func addSettings(m *source.Manifest, dir string) error {
 	if err != nil {
 		return err
 	}
+	m.Connections = s.Connections
 	hosts, isList := s.Network.([]any)
 	if !isList && s.Network != nil {
 		hosts = []any{s.Network}

@@ -28,7 +28,7 @@ from celery.schedules import crontab
 
 from windrow import DefinitionError
 from windrow._tasks import _host
-from windrow.celery import _backend, _failure, _manifest, _patch, _plan, _preload, _sandbox, _server
+from windrow.celery import _backend, _failure, _manifest, _patch, _plan, _sandbox, _server
 
 app = Celery("proj", set_as_current=False)
 
@@ -458,18 +458,6 @@ class Attempts(unittest.TestCase):
         self.assertEqual(self.run_attempt("tells", 1, headers={"argsrepr": "hidden"})[_host.OUTPUT], ["hidden", "{}", 1])
         for text in ("tea", 'q"\n', "thé"):
             self.assertEqual(self.run_attempt("proj.tasks.add", text, "s"), {_host.OUTPUT: text + "s"})
-
-    def test_imports_in_functions_run_once(self):
-        code = "def task():\n    import xml.sax.saxutils\n    from xml import dom\n    import no_such_module\n"
-        module = types.ModuleType("lazy")
-        exec(code, vars(module))
-        module.task.__module__ = "lazy"
-        for name in ("xml.sax.saxutils", "xml.dom"):
-            sys.modules.pop(name, None)
-        with mock.patch.dict(sys.modules, lazy=module):
-            _preload.preload([module.task])
-            self.assertIn("xml.sax.saxutils", sys.modules)
-            self.assertIn("xml.dom", sys.modules)
 
     def test_retry_with_other_arguments(self):
         seen = self.run_attempt("double", -2, headers={"trace": "7"})

@@ -37,7 +37,6 @@ class Packages(unittest.TestCase):
                 import shapes  # type: ignore[import-not-found]
 
                 self.assertEqual(shapes.Circle().area(), 3)
-                self.assertEqual(_packages._codes, {})
             finally:
                 _packages.forget()
                 sys.path.remove(folder)

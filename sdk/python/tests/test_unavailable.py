@@ -76,7 +76,13 @@ def run(program: str, optional: bool = False, job: str = JOB, **files: str) -> d
 @unittest.skipIf(sys.platform == "wasi", "a sandbox cannot start processes")
 class Unavailable(unittest.TestCase):
     def test_other_tasks_work_and_fallbacks_are_used(self):
-        self.assertEqual(run("out = [results, run(task='plain')]"), [[0, 0, 0], ["1.2", None, False]])
+        self.assertEqual(run("out = [results, run(task='plain')]", optional=True), [[0, 0, 0], ["1.2", None, False]])
+
+    def test_only_packages_use_their_fallbacks_for_a_needed_package(self):
+        """The project's workers have the package, so its own fallback would skip a part of their work."""
+        job = "import sys; sys.path.append(sys.modules[__name__].__file__[:-6] + 'site-packages')\n"
+        job += "import library, reports, windrow\n@windrow.task\ndef f(): return [library.FAST, reports.FAST]"
+        self.assertEqual(run("out = run(task='f')", job=job, **{"site-packages/library.py": REPORTS}), [False, True])
 
     def test_use_fails_the_attempt_although_it_is_caught(self):
         failures = run(f"""

@@ -7,7 +7,7 @@ import tempfile
 import textwrap
 import unittest
 
-from windrow._checks import _warnings
+from windrow._checks import _reachable, _warnings
 
 
 def load(text: str):
@@ -142,6 +142,36 @@ class Warnings(unittest.TestCase):
             """)
         self.assertEqual(_warnings.warnings([module.job]), [])
         self.assertFalse(module.Lazy.loaded)
+
+    def test_obstacles_belong_to_the_tasks_that_reach_them(self):
+        module = load("""\
+            import subprocess
+
+            class Invoice:
+                def total(self): ...
+                def to_pdf(self):
+                    subprocess.run(["convert"])
+
+            def total():
+                return Invoice().total()
+
+            def send(invoice):
+                from usercode import attach
+                attach(invoice)
+
+            def attach(invoice):
+                invoice.to_pdf()
+            """)
+        total, (send,) = _warnings.obstacles([module.total, module.send])
+        self.assertEqual(total, [])
+        self.assertIn("usercode.py:6: the sandbox has no processes", send)
+
+    def test_imports_in_functions_run_once(self):
+        module = load("def job():\n    helper()\ndef helper():\n    import no_such_module\n    from xml import dom\n")
+        sys.modules.pop("xml.dom", None)
+        vars(sys.modules.get("xml", module)).pop("dom", None)
+        _reachable.Graph([module.job], load=True)
+        self.assertIn("xml.dom", sys.modules)
 
     def test_long_names(self):
         name = "ä" * 500

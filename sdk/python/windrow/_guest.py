@@ -15,7 +15,7 @@ from typing import Any, NoReturn
 import _windrow
 
 from . import _entry
-from ._checks import _environment, _settings
+from ._checks import _blockers, _environment, _missing, _settings
 from ._errors import DefinitionError
 from ._sandbox import _drivers, _failure, _log, _manifest, _packages, _process, _renew, _run
 from ._schema import _json
@@ -30,6 +30,9 @@ _host.call = _windrow.call
 _runner: Any = _run
 """Runs the attempts: this SDK, or the module for Celery applications."""
 
+_for_all_tasks: list[str] = []
+"""The capabilities that the project asks for in pyproject.toml."""
+
 
 def load() -> int:
     """Prepares an image of the memory: first that of the runtime, then that with the user's module."""
@@ -41,6 +44,7 @@ def load() -> int:
         _packages.compile_all(source["packages"])
         return 0
     _environment.load(source.get("env", {}), json.loads(_host.call(_host.ENV, b"") or b"{}"))
+    _for_all_tasks[:] = [f"connection:{name}" for name in source.get("connections", ())]
     _packages.use()
     _unavailable.install(os.path.dirname(_SOURCE), source.get("optional_packages", []))
     if source.get("report"):
@@ -80,14 +84,23 @@ def _load_report(entry: str) -> int:
 
 
 def _load(entry: str) -> None:
-    """Imports a module with tasks. An entry such as proj.celery:app is a Celery application."""
+    """Imports a module with tasks. The error of an application lists all that it lacks."""
+    if not _entry.is_application(entry):
+        _load_once(entry)
+        return
+    search = _blockers.Search()
+    search.run(lambda: _load_once(entry))
+    if search.has_placeholders():
+        missing = [f"{place}: No module named {name!r}".removeprefix(": ") for name, place in _missing.packages.items()]
+        raise _settings.SettingsError("\n".join([*missing, *search.faults()]))
+    if search.error:
+        raise search.error
+
+
+def _load_once(entry: str) -> None:
     global _runner
     if ":" in entry:
-        os.environ.setdefault("USE_FAST_LOCALS", "1")  # Celery then keeps the current task in a threading.local
-        from .celery import _sandbox
-
-        _runner = _sandbox
-        _sandbox.load(entry)
+        _runner = _entry.load_celery(entry)
     else:
         _entry.load(entry, os.path.dirname(_SOURCE))
 
@@ -171,7 +184,10 @@ def _prepare_loop() -> None:
 def describe() -> int:
     """Passes the manifest to the host."""
     try:
-        _host.call(_host.OUTPUT, _json.encode((_manifest if _runner is _run else _runner).manifest()))
+        manifest = (_manifest if _runner is _run else _runner).manifest()
+        for task in manifest.get("tasks", ()) if _for_all_tasks else ():
+            task["capabilities"] = list(dict.fromkeys([*task.get("capabilities", ()), *_for_all_tasks]))
+        _host.call(_host.OUTPUT, _json.encode(manifest))
         return 0
     except DefinitionError as e:  # it names the user's line, so a traceback adds nothing
         _host.call(_host.FAIL, _json.encode({"type": "invalid_task", "message": str(e)[:1000]}))
@@ -189,6 +205,8 @@ def run() -> int:
     status = int(_runner.run(envelope))
     if status == 0:
         _process.end_attempt()
+        for check in _unavailable.final_checks:
+            check()
     if _unavailable.failure:
         status = _failure.report(_unavailable.failure)
     _sentry.flush()

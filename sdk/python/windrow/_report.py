@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
+import os
 from collections.abc import Iterable
 from typing import Any, Protocol
 
-from . import _traceback
-from ._checks import _environment, _missing, _services, _settings, _warnings
-from ._errors import DefinitionError
+from . import _entry
+from ._checks import _blockers, _environment, _missing, _services, _warnings
 
 
 class _Project(Protocol):
@@ -31,43 +32,60 @@ _project: _Project | None = None
 _faults: list[str] = []
 """What ended the import of a file, or belongs to no part."""
 
+_found: dict[str, Any] = {}
+"""Other fields of the report."""
+
 
 def load(entry: str, folder: str) -> None:
     """Imports the project. Whatever fails becomes a part of the report."""
     global _project
+    _environment.watch()
+    for name, value in os.environ.items():
+        if "${secrets." in value or "${vars." in value:  # only a cluster has them
+            os.environ[name] = _environment.placeholder(name)
+    if ":" in entry:
+        _load_celery(entry)
+        return
     from .airflow import _report as airflow  # makes Airflow's module names known
 
     _missing.install()
-    _environment.watch()
+    _project = airflow
     try:
-        if ":" in entry:
-            from .celery import _report as celery
-
-            celery.load(entry)
-            _project = celery
-        else:
-            _project = airflow
-            airflow.load(entry, folder, _add)
+        airflow.load(entry, folder, _add)
     except BaseException as e:  # also SystemExit
         _add(e)
 
 
+def _load_celery(entry: str) -> None:
+    global _project
+    search = _blockers.Search()
+    search.run(lambda: _entry.load_celery(entry))
+    _faults.extend(search.faults())
+    if search.error:
+        with contextlib.suppress(Exception):
+            _found["services"] = [service.describe() for service in _services.find()]
+        return
+    from .celery import _report as celery
+
+    _project = celery
+    _faults.extend(celery.faults())
+    _found.update(warnings=celery.warnings(), inventory=celery.inventory())
+
+
 def _add(error: BaseException) -> None:
     """Adds an exception that ended an import."""
-    error = _settings.explain(error) or error
-    if advice := _environment.advice(error):
-        error.args = (f"{error}: {advice}",)
-    place = "" if isinstance(error, DefinitionError) else _traceback.place(error.__traceback__)
-    _faults.append(f"{place}: {type(error).__name__}: {error}" if place else str(error))
+    _faults.append(_blockers.describe(error))
 
 
 def manifest() -> dict[str, Any]:
     """Returns the report instead of a manifest."""
-    found: dict[str, Any] = {"faults": _faults, "packages": _missing.packages}
+    found: dict[str, Any] = {"faults": _faults, "packages": _missing.packages, **_found}
     if _project:
         found["parts"] = list(_project.parts())
-        found["warnings"] = _warnings.warnings(_project.functions())
+        if "warnings" not in found:
+            found["warnings"] = _warnings.warnings(_project.functions())
         services = _project.services()
         found["services"] = [service.describe() for service in services]
-        found["connections"] = sorted(set(_project.connections()) - {service.host for service in services})
+        hosts = {host for host in _project.connections() if not host.endswith(_environment.PLACEHOLDER_DOMAIN)}
+        found["connections"] = sorted(hosts - {service.host for service in services})
     return found

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import sys
 import time
 import types
@@ -67,13 +68,40 @@ def warnings() -> list[str]:
     ]
 
 
+def place(name: str) -> str:
+    """Returns the line of the user's code that has missed a variable, or ""."""
+    return _missing.get(name, "")
+
+
+def blamed(error: BaseException) -> list[str]:
+    """Returns the missing variables that an error names, or otherwise those that its line has read."""
+    names = [name for name in _missing if name not in os.environ]
+    words, line = set(re.findall(r"\w{3,}", str(error))), _traceback.place(error.__traceback__)
+    return [name for name in names if name in words] or [name for name in names if line and _missing[name] == line and "NoneType" in words]
+
+
 def advice(error: BaseException) -> str:
     """Returns what to do about an import that has failed because of a missing variable, or ""."""
-    text = str(error)
-    names = [name for name in _missing if len(name) > 2 and name in text and name not in os.environ]
-    if not names:
+    if not (names := blamed(error)):
         return ""
     return (
         f"tasks have neither the environment variables of your machine nor those in .env. Set {max(names, key=len)}, and the"
         " others that this code needs, in the section [tool.windrow.env] of pyproject.toml"
     )
+
+
+_PLACEHOLDERS = {
+    r"(DATABASE|DB|POSTGRES).*(URL|URI|DSN)$": "postgresql://user@{0}/name", r"(REDIS|CACHE|BROKER|CELERY).*(URL|URI|BACKEND)$": "redis://{0}/0",
+    r"(MAIL|SMTP)_URL$": "smtp://{0}", r"DSN$": "https://key@{0}/1", r"(URL|URI)$": "https://{0}/", r"(HOST|HOSTNAME|SERVER|DOMAIN)$": "{0}",
+    r"SECRET|PASSWORD|KEY$": "placeholder" * 4, r"EMAIL$": "user@example.com", r"LEVEL$": "INFO", r"TIME_?ZONE$": "UTC",
+    r"(USER|NAME|DB|DATABASE)$": "{1}",
+}  # fmt: skip
+
+PLACEHOLDER_DOMAIN = ".invalid"
+"""Follows the name of the variable in the host of a placeholder."""
+
+
+def placeholder(name: str) -> str:
+    """Returns a value that the reader of a variable probably accepts."""
+    value = next((value for pattern, value in _PLACEHOLDERS.items() if re.search(pattern, name.upper())), "1")
+    return value.format(name.lower() + PLACEHOLDER_DOMAIN, name)

@@ -71,7 +71,7 @@ class _Finder(importlib.abc.MetaPathFinder, importlib.abc.Loader):
         return _Module(spec.name)
 
     def exec_module(self, module: types.ModuleType) -> None:
-        module.__path__ = []
+        module.__path__ = [f"/missing/{module.__name__}"]  # Django needs the folder of each app
 
 
 def _importer() -> str:
@@ -103,4 +103,5 @@ def is_caught(code: types.CodeType, offset: int) -> bool:
 
 def install() -> None:
     """Replaces missing packages from now on."""
-    sys.meta_path.append(_Finder())
+    if not any(isinstance(finder, _Finder) for finder in sys.meta_path):
+        sys.meta_path.append(_Finder())

@@ -13,6 +13,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from .._traceback import package, position
+from ._environment import PLACEHOLDER_DOMAIN
 
 _TYPES = {
     "postgres": "postgres", "postgresql": "postgres", "postgis": "postgres", "mysql": "mysql", "mariadb": "mysql",
@@ -39,7 +40,7 @@ _NAMES = {"host": "host", "hostname": "host", "port": "port", "user": "login", "
 )
 
 
-_MENTION = re.compile(rf"://|ENGINE|BaseSettings|import .*\b({'|'.join(_CLIENTS)})\b|from ({'|'.join(_CLIENTS)})\b")
+_MENTION = re.compile(rf"://|ENGINE|EMAIL_HOST|BaseSettings|import .*\b({'|'.join(_CLIENTS)})\b|from ({'|'.join(_CLIENTS)})\b")
 """What the files with such code have in common. Parsing all files would take long."""
 
 
@@ -51,6 +52,9 @@ class Service:
         self.host, self.port, self.login, self.database, self.variable, self.scheme = (
             str(found.get(name) or "") for name in ("host", "port", "login", "database", "variable", "scheme")
         )
+        if self.host.endswith(PLACEHOLDER_DOMAIN):
+            self.variable = self.host.removesuffix(PLACEHOLDER_DOMAIN).upper()
+            self.host = self.port = self.login = self.database = ""
 
     def describe(self) -> dict[str, str]:
         return {name: value for name, value in vars(self).items() if value}
@@ -108,6 +112,9 @@ class _File:
             elif isinstance(node, (ast.Assign, ast.AnnAssign)):
                 target = node.targets[0] if isinstance(node, ast.Assign) else node.target
                 yield from _in_settings(self._value(target), position(self.name, node.lineno), ignored)
+                if getattr(target, "id", "") == "EMAIL_HOST" and (host := self._value(target)) and isinstance(host, str):  # of Django
+                    port, login = (getattr(self.module, name, None) for name in ("EMAIL_PORT", "EMAIL_HOST_USER"))
+                    yield Service("smtp", position(self.name, node.lineno), host=host, port=port, login=login)
             elif isinstance(node, ast.ClassDef):
                 yield from self._configured(node, ignored)
 
@@ -222,5 +229,5 @@ def _in_settings(value: Any, place: str, ignored: frozenset[str], depth: int = 0
             given = {"host": "HOST", "port": "PORT", "login": "USER", "database": "NAME"}
             yield Service(_TYPES[engine], place, **{name: value.get(key) for name, key in given.items()})
             return
-        for part in list(value.values()):
-            yield from _in_settings(part, place, ignored, depth + 1)
+        for name, part in list(value.items()):
+            yield from _in_settings(part, place, frozenset() if name == "LOCATION" else ignored, depth + 1)  # a cache can be in the broker

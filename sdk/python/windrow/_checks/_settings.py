@@ -30,6 +30,12 @@ def explain(error: BaseException) -> SettingsError | None:
     return None
 
 
+def missing(error: BaseException) -> list[str]:
+    """Returns the variables that a settings class misses, if the error is its own."""
+    settings = _settings(error)
+    return [] if settings is None else variables(error, type(settings))
+
+
 def _settings(error: BaseException) -> Any:
     """Returns the settings object whose creation has failed, or None."""
     if type(error).__name__ != "ValidationError":

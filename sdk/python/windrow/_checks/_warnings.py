@@ -8,7 +8,7 @@ import importlib.util
 import sys
 import re
 import types
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from .._standins import _unavailable
@@ -16,69 +16,109 @@ from .._traceback import position
 from . import _environment, _missing, _reachable
 
 _MAX_WARNINGS = 20
-_MAX_BYTES = 400  # bytes of a warning; a node refuses manifests with longer ones than 500
+_MAX_BYTES = 490  # bytes of a warning; a node refuses manifests with longer ones than 500
 _CHANGES = {"append", "appendleft", "add", "update", "extend", "insert", "setdefault"}
 _COUNTS = ("+", "+=", "-", "-=")
 _LOAD_LOCAL = ("LOAD_FAST", "LOAD_FAST_BORROW", "LOAD_DEREF")
 _CALLABLE = (types.FunctionType, types.BuiltinFunctionType, types.MethodType, type)
+_ALWAYS = {dis.opmap["STORE_GLOBAL"], dis.opmap["IMPORT_NAME"]}
+_STORES = {dis.opmap["STORE_ATTR"], dis.opmap["STORE_SUBSCR"]}
+_SUMS = [bytes([dis.opmap["BINARY_OP"], number]) for number, (_, sign) in enumerate(getattr(dis, "_nb_ops", ())) if sign in _COUNTS]
 
+_LOST = "loses this value when the attempt ends: keep it in a database or in windrow.state"
 _NO_PROCESSES = "the sandbox has no processes. To work in parallel, start other tasks"
 _PROCESSES = re.compile(r"(subprocess|_posixsubprocess|_?multiprocessing)\..*|os\.(system|popen|fork|exec|spawn|posix_spawn|wait).*")
 """Names that fail in the sandbox, because it has no processes."""
 
 
-def warnings(tasks: Iterable[Any]) -> list[str]:
+_Check = Callable[[types.FunctionType], Iterable[tuple[int, str]]]
+"""Yields lines of a function with what fails there."""
+
+
+def warnings(tasks: Iterable[Any], *checks: _Check, with_obstacles: bool = True) -> list[str]:
     """Returns what to know about the functions of tasks, and about the user's code that they can call."""
     tasks = list(tasks)
-    bound = {
-        task.__func__.__code__
-        for task in tasks
-        if type(task) is types.MethodType and hasattr(task.__func__, "__code__")
-    }
+    graph = _reachable.Graph(tasks)
+    bound = {task.__func__ for task in tasks if type(task) is types.MethodType}
     found = {
-        (code.co_filename, line, text)
-        for function in _reachable.functions(tasks)
-        for code in _reachable.codes(function.__code__)
-        for line, text in _all(code, function.__globals__, code in bound)
+        (function.__code__.co_filename, line, text)
+        for function in graph.functions()
+        for line, text in _all(function, function in bound, checks)
+        if with_obstacles or text.endswith(_LOST)
     }
-    lines = [_short(text) for text in (*_environment.warnings(), *_unavailable_packages(tasks))]
-    lines += [_short(f"{position(file, line)}: {text}") for file, line, text in sorted(found)]
-    omitted = len(lines) - _MAX_WARNINGS
-    return lines if omitted <= 0 else [*lines[:_MAX_WARNINGS], f"there are {omitted} more lines like these"]
+    lines = _environment.warnings()
+    for package, users in _unavailable_packages(graph):
+        if with_obstacles or package.optional:
+            names = ", ".join(sorted({getattr(tasks[index], "__name__", "?") for index in graph.tasks(users)}))
+            lines.append(f"{package}. {'These tasks can reach it' if package.optional else 'These tasks fail if they use it'}: {names}")
+    lines += [f"{position(file, line)}: {text}" for file, line, text in sorted(found)]
+    return limited(lines, _MAX_WARNINGS)
 
 
-def _unavailable_packages(tasks: list[Any]) -> Iterator[str]:
-    """Yields a line for each package that cannot work, with the tasks that use it or a package that imports it."""
+def limited(warnings: list[str], count: int = 49) -> list[str]:
+    """Returns different warnings within the limits of a manifest."""
+    lines = list(dict.fromkeys(map(_short, warnings)))
+    return lines if len(lines) <= count else [*lines[:count], f"there are {len(lines) - count} more lines like these"]
+
+
+def obstacles(tasks: list[Any], *checks: _Check) -> list[list[str]]:
+    """Returns for each task the lines at which it would fail. Of those with the same reason, it has only one."""
+    graph = _reachable.Graph(tasks)
+    found = [(function, line, text) for function in graph.functions() for line, text in _all(function, False, checks) if not text.endswith(_LOST)]
+    for package, users in _unavailable_packages(graph):
+        found += [(function, function.__code__.co_firstlineno, str(package)) for function in users if not package.optional]
+    places: list[dict[str, str]] = [{} for _ in tasks]
+    for function, line, text in found:
+        for index in graph.tasks([function]):
+            places[index].setdefault(text, position(function.__code__.co_filename, line))
+    return [[f"{place}: {text}" for text, place in reasons.items()] for reasons in places]
+
+
+def _unavailable_packages(graph: _reachable.Graph) -> Iterator[tuple[_unavailable.Package, list[types.FunctionType]]]:
+    """Yields each package that cannot work, with the functions that use it or a package that imports it."""
     if not _unavailable.packages:
         return
-    used = [(getattr(task, "__name__", "?"), set(_used_packages(task))) for task in tasks]
+    used = [(function, set(_used_packages(function))) for function in graph.functions()]
     for package in {package.package: package for package in _unavailable.packages.values()}.values():
-        leading = package.importers | {module.partition(".")[0] for module in package.modules}
-        if names := sorted({name for name, packages in used if packages & leading}):
-            yield f"{package}. {'These tasks can reach it' if package.optional else 'These tasks fail if they use it'}: {', '.join(names)}"
+        own = [module + "." for module in package.modules]
+        leading = tuple([*own, *(importer + "." for importer in package.importers)])
+        if users := [function for function, modules in used if any(module.startswith(leading) for module in modules)]:
+            yield package, users
 
 
-def _used_packages(task: Any) -> Iterator[str]:
-    """Yields the packages whose names the user's functions of a task contain."""
-    for function in _reachable.functions([task]):
-        for code in _reachable.codes(function.__code__):
-            for name in code.co_names:
-                value = function.__globals__.get(name)
-                kind = type(value)  # unlike isinstance, this does not load lazy objects
-                owner = value if issubclass(kind, _CALLABLE) else kind
-                module = name if value is None else value.__name__ if issubclass(kind, types.ModuleType) else getattr(owner, "__module__", "")
-                yield str(module).partition(".")[0]
+def _used_packages(function: types.FunctionType) -> Iterator[str]:
+    """Yields the modules of what a function uses, each with a dot at its end."""
+    for module, _ in _reachable.imports(function):
+        yield module + "."
+    for name in _reachable.names_of(function) & function.__globals__.keys():
+        value = function.__globals__[name]
+        kind = type(value)  # unlike isinstance, this does not load lazy objects
+        yield f"{value.__name__ if issubclass(kind, types.ModuleType) else getattr(value if issubclass(kind, _CALLABLE) else kind, '__module__', '')}."
 
 
 def _short(text: str) -> str:
-    return text.encode()[:_MAX_BYTES].decode(errors="ignore")
+    return text if len(text.encode()) <= _MAX_BYTES else text.encode()[:_MAX_BYTES].decode(errors="ignore") + " …"
 
 
-def _all(code: types.CodeType, names: dict[str, Any], is_method: bool) -> Iterator[tuple[int, str]]:
-    steps = list(dis.get_instructions(code))
-    yield from _faults(code, steps, names)
-    yield from _counters(steps, names, code.co_varnames[0] if is_method and code.co_argcount else None)
-    yield from _missing_packages(code, steps)
+def _all(function: types.FunctionType, is_method: bool, checks: Iterable[_Check]) -> Iterator[tuple[int, str]]:
+    names = function.__globals__
+    for code in _reachable.codes(function.__code__):
+        if _is_worth_reading(code, names):
+            steps = list(dis.get_instructions(code))
+            yield from _faults(code, steps, names)
+            yield from _counters(steps, names, code.co_varnames[0] if is_method and code.co_argcount else None)
+            yield from _missing_packages(code, steps)
+    for check in checks:
+        yield from check(function)
+
+
+def _is_worth_reading(code: types.CodeType, names: dict[str, Any]) -> bool:
+    """Reports whether code can have a finding. Reading the instructions of all code would take seconds."""
+    operations = set(code.co_code[::2])
+    if operations & _ALWAYS or (operations & _STORES and any(sign in code.co_code for sign in _SUMS)):
+        return True
+    values = [names[name] for name in code.co_names if name in names]
+    return any(_is_empty_container(value) or any(_about(value, name) for name in (code.co_names if type(value) is types.ModuleType else [""])) for value in values)
 
 
 def _faults(code: types.CodeType, steps: list[dis.Instruction], names: dict[str, Any]) -> Iterator[tuple[int, str]]:
@@ -155,4 +195,4 @@ def _is_empty_container(value: Any) -> bool:
 
 
 def _lost(name: str) -> str:
-    return f"{name} loses this value when the attempt ends: keep it in a database or in windrow.state"
+    return f"{name} {_LOST}"

@@ -30,7 +30,7 @@ _JUMPS = {number for name, number in opcode.opmap.items() if re.fullmatch("POP_J
 _FUNCTION = 0x02  # a flag of code that a class does not have
 
 _codes: dict[str, types.CodeType] = {}
-"""The compiled modules by their files. Each is used once."""
+"""The compiled modules by their files."""
 
 
 def compile_all(names: Iterable[str]) -> None:
@@ -117,7 +117,7 @@ def _for_type_checkers(code: types.CodeType) -> Iterator[tuple[int, int]]:
 
 
 def _get_code(self: Any, fullname: str) -> Any:
-    return _codes.pop(self.path, None) or super(importlib.machinery.SourceFileLoader, self).get_code(fullname)
+    return _codes.get(self.path) or super(importlib.machinery.SourceFileLoader, self).get_code(fullname)
 
 
 def use() -> None:

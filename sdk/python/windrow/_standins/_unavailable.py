@@ -18,7 +18,7 @@ import json
 import os
 import sys
 import types
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, NoReturn
 
 from .._errors import Fatal
@@ -53,7 +53,10 @@ _with_fallback: dict[str, Package] = {}
 in_attempt = False
 
 failure: Fatal | None = None
-"""The first use of a package that the project needs."""
+"""The first use of a package that the project needs, or of something else that the sandbox lacks. The attempt fails with it."""
+
+final_checks: list[Callable[[], None]] = []
+"""Functions that can set the failure after a task has succeeded."""
 
 _import = builtins.__import__
 _FOR_IMPORTS = {"ImportError", "ModuleNotFoundError"}
@@ -172,9 +175,15 @@ def _guarded_lines(file: str) -> list[tuple[range, set[str]]]:
     return found
 
 
-def _has_fallback() -> bool:
+def _is_handling(frame: types.FrameType) -> bool:
+    """Reports whether a frame can have a handler, which is much faster than parsing its file."""
+    return bool(getattr(frame.f_code, "co_exceptiontable", True))
+
+
+def _has_fallback(package: Package) -> bool:
     """Reports whether the running import, or one that has led to it, is prepared for a missing package. A function that catches
-    all exceptions is not: it also hides other errors.
+    all exceptions is not: it also hides other errors. The project's own fallbacks count only for optional packages: its workers
+    have the package, so they never use them.
     """
     for frame in _frames():
         code = frame.f_code
@@ -182,7 +191,8 @@ def _has_fallback() -> bool:
             continue
         in_function = code.co_name != "<module>"
         wanted = _FOR_IMPORTS if in_function else {*_FOR_IMPORTS, "Exception", "BaseException", ""}
-        if any(frame.f_lineno in lines and names & wanted for lines, names in _guarded_lines(code.co_filename)):
+        counts = package.optional or package_of(code.co_filename) is not None
+        if counts and _is_handling(frame) and any(frame.f_lineno in lines and names & wanted for lines, names in _guarded_lines(code.co_filename)):
             return True
         if in_function:
             return False
@@ -222,7 +232,7 @@ def _is_replaced(name: str) -> bool:
 def _check_import(name: str) -> Package | None:
     """Returns the package if a stand-in must replace a module, or raises the error that an importer with a fallback expects."""
     package = find(name) if _is_replaced(name) else None
-    if package and _has_fallback():
+    if package and _has_fallback(package):
         raise ModuleNotFoundError(str(package), name=name)
     if package:
         package.importers.update(filter(None, (package_of(frame.f_code.co_filename) for frame in _frames() if frame.f_code.co_name == "<module>")))
@@ -239,7 +249,7 @@ def _checked_import(name: str, globals: Any = None, locals: Any = None, fromlist
     except Exception:  # in PyNaCl, only the modules below the first one need compiled code
         top = name.partition(".")[0]
         is_inside = str((globals or {}).get("__name__")).partition(".")[0] == top
-        if top not in _with_fallback or is_inside or _has_fallback():
+        if top not in _with_fallback or is_inside or _has_fallback(_with_fallback[top]):
             raise
     _replace(_with_fallback[top])
     return _checked_import(name, globals, locals, fromlist)

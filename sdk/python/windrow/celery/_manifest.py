@@ -25,25 +25,25 @@ _DAY = 24 * 3600
 
 
 def tasks(app: Any) -> list[dict[str, Any]]:
-    """Returns the tasks of an application. The error lists all that cannot run."""
-    if not own(app):
-        raise DefinitionError(
-            f"the Celery application {app.main or ''} has no tasks: import the modules with your tasks there, or name"
-            " them in the setting `imports`"
-        )
-    faults, found = [], []
-    for task in own(app):
-        if problem := fault(app, task):
-            if _beside.stays(app, task.name):
-                continue
-            faults.append(f"{where(task)}: {problem}")
-        else:
-            found.append(_describe(app, task))
-    if faults:
-        raise DefinitionError("\n".join(faults))
+    """Returns the tasks of an application that can run. If there are none, the error says why."""
+    found = [_describe(app, task) for task in own(app) if not fault(app, task)]
+    if not found:
+        raise DefinitionError("\n".join(left_out(app)) or no_tasks(app))
     used = sorted({name for task in found for name in task.get("capabilities", ())})  # they call the other tasks
     built_in = {"description": "part of Celery", "defaults": _retry(), "capabilities": used}
     return found + [{"name": name, **built_in} for name in BUILT_IN]
+
+
+def no_tasks(app: Any) -> str:
+    """Returns what to do about an application without tasks."""
+    return f"the Celery application {app.main or ''} has no tasks: import the modules with your tasks there, or name them in the setting `imports`"
+
+
+def left_out(app: Any) -> list[str]:
+    """Returns why tasks and entries of beat_schedule are not uploaded."""
+    faults = [f"{where(task)}: {problem}" for task in own(app) if (problem := fault(app, task)) and not _beside.stays(app, task.name)]
+    faults += filter(None, (entry_fault(app, name, given) for name, given in _entries(app)))
+    return [f"left out: {text}" for text in faults]
 
 
 def own(app: Any) -> list[Any]:
@@ -132,7 +132,10 @@ def _params(task: Any) -> tuple[dict[str, Any] | None, list[str]]:
         signature = _signature.of(task.run, task.name)
         found, secrets = signature.schema(), signature.secrets()
     except Exception:  # annotations can be anything
-        given = inspect.signature(task.run).parameters.values()
+        try:
+            given = inspect.signature(task.run).parameters.values()
+        except Exception:  # a decorator has removed the parameter for the task, or an annotation names what only type checkers import
+            return None, secrets
         if any(p.kind is p.VAR_POSITIONAL for p in given):
             return None, secrets
         named = [p for p in given if p.kind is not p.VAR_KEYWORD]
@@ -170,9 +173,22 @@ def _listed(value: Any) -> Any:
 
 def schedules(app: Any) -> list[dict[str, Any]]:
     """Returns the entries of beat_schedule. Celery's beat sends them while some tasks still use the broker."""
-    if _beside.is_used(app):
-        return []
-    return [entry(app, str(name), given) for name, given in (app.conf.beat_schedule or {}).items()]
+    return [entry(app, name, given) for name, given in _entries(app) if not entry_fault(app, name, given)]
+
+
+def _entries(app: Any) -> list[tuple[str, Any]]:
+    return [] if _beside.is_used(app) else [(str(name), given) for name, given in (app.conf.beat_schedule or {}).items()]
+
+
+def entry_fault(app: Any, name: str, given: dict[str, Any]) -> str:
+    """Returns why an entry of beat_schedule cannot run, or ""."""
+    try:
+        entry(app, name, given)
+    except DefinitionError as e:
+        return str(e)
+    except Exception as e:  # of its options or arguments
+        return f"beat_schedule: {name}: {type(e).__name__}: {e}"
+    return f"beat_schedule: {name}: its task {given['task']} cannot run" if fault(app, app.tasks[given["task"]]) else ""
 
 
 def warnings(app: Any) -> list[str]:

@@ -1,34 +1,45 @@
-"""Tells which tasks and schedules of a Celery application run in Windrow as they are."""
+"""Tells which tasks and schedules of a Celery application have obstacles in Windrow."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import Any
 
-from .._errors import DefinitionError
+from .._checks import _inventory, _warnings
+from ..django import _databases, _files
 from . import _manifest, _sandbox
-from ._sandbox import load as load
 
 
 def parts() -> Iterator[dict[str, Any]]:
     """Yields the tasks and the entries of beat_schedule."""
     app = _sandbox.app()
-    for task in _manifest.own(app):
+    for task, obstacles in zip(_manifest.own(app), _warnings.obstacles(functions(), _files.faults)):
         fault = _manifest.fault(app, task)
         place = _manifest.where(task)
-        yield {"kind": "task", "name": task.name, "place": place, "faults": [f"{place}: {fault}"] if fault else []}
+        yield {"kind": "task", "name": task.name, "place": place, "faults": [f"{place}: {fault}"] * bool(fault) + obstacles}
     for name, entry in (app.conf.beat_schedule or {}).items():
-        try:
-            _manifest.entry(app, str(name), entry)
-            faults = []
-        except DefinitionError as e:
-            faults = [str(e)]
-        yield {"kind": "schedule", "name": str(name), "place": "", "faults": faults}
+        fault = _manifest.entry_fault(app, str(name), entry)
+        yield {"kind": "schedule", "name": str(name), "place": "", "faults": [fault] if fault else []}
 
 
 def functions() -> list[Any]:
     """Returns the functions of the tasks."""
     return [_manifest.function(task) for task in _manifest.own(_sandbox.app())]
+
+
+def faults() -> list[str]:
+    """Returns what must change for all tasks."""
+    return _databases.faults if _manifest.own(_sandbox.app()) else [_manifest.no_tasks(_sandbox.app())]
+
+
+def warnings() -> list[str]:
+    """Returns what behaves differently, and is no obstacle."""
+    return [*_sandbox.warnings(), *_warnings.warnings(functions(), with_obstacles=False)]
+
+
+def inventory() -> dict[str, Any]:
+    """Returns what to compare with a real worker, and the modules that its tasks would import later."""
+    return {"items": _inventory.take(_sandbox.app()), "modules": _sandbox.preloaded}
 
 
 def connections() -> list[str]:

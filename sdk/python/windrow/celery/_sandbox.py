@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import importlib
 import logging
-import os
 import sys
 from typing import Any
 
@@ -21,7 +20,7 @@ from celery.utils.log import get_logger
 from kombu.utils import json
 
 from .. import _duration, _errors
-from .._checks import _warnings
+from .._checks import _reachable, _warnings
 from .._sandbox import _failure as _sdk_failure
 from .._sandbox import _manifest as _sdk_manifest
 from .._sandbox import _run, _soft_limit
@@ -29,13 +28,15 @@ from .._standins import _sentry
 from .._tasks import _host
 from .._tasks._state import state as state_keys
 from .._tasks._task import tasks as sdk_tasks
-from ..django import _databases
+from ..django import _databases, _files, _setup
 from . import _beside, _children, _failure, _manifest, _models, _patch, _retry, _shortcuts, _signals, _version
 from ._plan import ERRBACK, GROUP
-from ._preload import preload
 
 _app: Any = None
 _default_queue = ""  # of the application, whose settings are slow to read
+
+preloaded: list[str] = []
+"""The modules that a worker would import only when its tasks run."""
 
 
 class Attempt:
@@ -132,14 +133,14 @@ def _attempt() -> Attempt:
 def load(entry: str) -> None:
     """Imports an application, and prepares all that its attempts have in common."""
     global _app, _default_queue
-    os.environ.setdefault("CELERY_SKIP_CHECKS", "true")  # of Django, which would ask its database
     _patch.attempt = Attempt()
     _patch.install()
     _databases.install_drivers()
     app = _app = find_app(entry, imp=importlib.import_module)
     app.set_default()
     app.set_current()
-    app.loader.import_default_modules()
+    with _setup.checks_of_worker():
+        app.loader.import_default_modules()
     _signals.start(app)
     _sentry.prepare()
     _databases.prepare()
@@ -147,7 +148,7 @@ def load(entry: str) -> None:
     app.finalize(auto=True)
     _models.install()
     _default_queue = app.conf.task_default_queue
-    preload(list(app.tasks.values()))
+    _preload(app)
     _set_up_logging(app)
     logging.getLogger("celery.app.trace").setLevel(logging.WARNING)  # tools show which tasks have succeeded
     _shortcuts.install()
@@ -157,6 +158,13 @@ def load(entry: str) -> None:
     _warm()
     if _databases.hosts:
         _databases.warm()
+
+
+def _preload(app: Any) -> None:
+    """Imports what the tasks import when they run. Otherwise each attempt would do that again, which can take seconds."""
+    before = set(sys.modules)
+    _reachable.Graph(map(_manifest.function, _manifest.own(app)), load=True)
+    preloaded[:] = [name for name in sys.modules if name not in before]
 
 
 def _set_up_logging(app: Any) -> None:
@@ -204,10 +212,14 @@ def manifest() -> dict[str, Any]:
     if schedules := _manifest.schedules(_app):
         found["schedules"] = [*found.get("schedules", []), *schedules]
     moved = [_manifest.function(task) for task in _manifest.own(_app) if not _beside.stays(_app, task.name)]
-    own = filter(None, [_version.check(), *_manifest.warnings(_app), *_signals.warnings()])
-    if warnings := dict.fromkeys([*own, *found.get("warnings", ()), *_warnings.warnings(moved)]):
-        found["warnings"] = list(warnings)
-    return found
+    own = [*_manifest.left_out(_app), *_databases.faults, *warnings(), *found.get("warnings", ())]
+    found["warnings"] = _warnings.limited([*own, *_warnings.warnings(moved, _files.faults)])
+    return {name: value for name, value in found.items() if value}
+
+
+def warnings() -> list[str]:
+    """Returns what behaves differently in the whole application."""
+    return list(filter(None, [_version.check(), *_manifest.warnings(_app), *_signals.warnings(), *_setup.warnings]))
 
 
 def run(envelope: bytes) -> int:

@@ -6,15 +6,24 @@ import contextlib
 import importlib
 import importlib.util
 import os
+import re
 import sys
 from collections.abc import Iterator
 from typing import Any
 from urllib.parse import urlsplit
 
 from .._errors import DefinitionError
+from . import _files, _setup
 
 hosts: list[str] = []
 """The hosts of the project's databases, caches and mail server, to which its tasks can connect."""
+
+faults: list[str] = []
+"""What the project must change before its tasks can use its databases."""
+
+_AWS = "aws"  # the hosts of AWS depend on the bucket and the region
+_WARM_LANGUAGES = 5  # with more, reading all would slow down each upload
+_NO_FILES = "tasks cannot use the SQLite file of DATABASES[{!r}], because each runs in its own sandbox: use PostgreSQL or MySQL"
 
 
 def install_drivers() -> None:
@@ -30,34 +39,44 @@ def _is_configured() -> bool:
 
 
 def prepare() -> None:
-    """Checks the settings of all databases, and finds their hosts. Without a Django project, there are none."""
+    """Checks the settings of all databases, finds their hosts, and guards the project's files. Without a Django project, there are none."""
     hosts.clear()
+    faults.clear()
     if not _is_configured():
         return
     from django.db import connections
 
+    _setup.repair_templates()
+    _files.guard()
+    without_host = []
     for alias, settings in connections.settings.items():
         engine = settings["ENGINE"]
         if engine.endswith(".sqlite3"):
             _refuse_files()
+            if alias == "default" and "memory" not in str(settings.get("NAME")):
+                faults.append(_NO_FILES.format(alias))
             continue
         if engine.endswith(".dummy"):
             continue
         host = settings.get("HOST") or ""
         if not host or host.startswith("/"):
-            raise DefinitionError(
-                f"DATABASES[{alias!r}] has no HOST: set it to the host name of your database, or to the name of a connection"
-            )
-        if host not in hosts:
+            without_host.append(f"DATABASES[{alias!r}] has no HOST: set it to the host name of your database, or to the name of a connection")
+        elif host not in hosts:
             hosts.append(host)
         settings.get("OPTIONS", {}).pop("pool", None)  # it needs threads, and the servers keep connections open
+    if without_host:
+        raise DefinitionError("\n".join(without_host))
     hosts.extend(host for host in dict.fromkeys(_services()) if host not in hosts)
 
 
 def _services() -> Iterator[str]:
-    """Yields the hosts of the mail server and of caches in Redis."""
+    """Yields the hosts of the mail server and of caches in Redis, and the name of the connection for S3 and SES."""
     from django.conf import settings
 
+    backends = [settings.EMAIL_BACKEND, *(str(storage.get("BACKEND")) for storage in settings.STORAGES.values())]
+    buckets = [getattr(settings, name) for name in dir(settings) if name.startswith("AWS_") and name.endswith("BUCKET_NAME")]
+    if any(buckets) or any(re.search(r"s3|django_ses|amazon_ses", backend, re.IGNORECASE) for backend in backends):
+        yield _AWS
     if settings.is_overridden("EMAIL_HOST") and settings.EMAIL_HOST:
         yield settings.EMAIL_HOST
     for cache in settings.CACHES.values():
@@ -77,10 +96,7 @@ def _refuse_files() -> None:
 
     def get_new_connection(self: Any, parameters: Any) -> Any:
         if not self.is_in_memory_db():
-            raise ImproperlyConfigured(
-                f"tasks cannot use the SQLite file of DATABASES[{self.alias!r}], because each runs in its own sandbox: use"
-                " PostgreSQL or MySQL"
-            )
+            raise ImproperlyConfigured(_NO_FILES.format(self.alias))
         return connect(self, parameters)
 
     DatabaseWrapper.get_new_connection = get_new_connection
@@ -142,6 +158,6 @@ def _warm_services() -> None:
             engine.engine.template_loaders  # noqa: B018 are created when they are used
     if settings.USE_I18N:
         languages = dict(settings.LANGUAGES) if settings.is_overridden("LANGUAGES") else {}
-        for language in {settings.LANGUAGE_CODE, *languages}:
+        for language in {settings.LANGUAGE_CODE, *(languages if len(languages) <= _WARM_LANGUAGES else ())}:
             with contextlib.suppress(Exception), translation.override(language):
                 translation.gettext("Yes")

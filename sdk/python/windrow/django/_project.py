@@ -9,9 +9,10 @@ import os
 import re
 from typing import Any
 
+from .._checks import _blockers
 from .._errors import DefinitionError
 from .._tasks import _task
-from . import _databases
+from . import _databases, _setup
 
 _SETTINGS = re.compile(r"""DJANGO_SETTINGS_MODULE["']\s*,\s*["']([\w.]+)["']""")
 
@@ -20,10 +21,12 @@ def load(folder: str) -> None:
     """Sets up Django, imports the modules with tasks, and prepares what the first query of each attempt needs."""
     if "DJANGO_SETTINGS_MODULE" not in os.environ:
         os.environ["DJANGO_SETTINGS_MODULE"] = _settings(os.path.join(folder, "manage.py"))
+    _blockers.check_versions()
     _databases.install_drivers()
     import django
 
     django.setup()
+    _setup.run_checks()
     _quiet()
     from django.apps import apps
 

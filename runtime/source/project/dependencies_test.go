@@ -1,0 +1,71 @@
+package project
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestFolderRequirements_followTheProject(t *testing.T) {
+	const standard = `
+[project]
+name = "shop"
+dependencies = ["celery"]
+optional-dependencies = {prod = ["boto3", "shop[pdf]"], pdf = ["reportlab"], docs = ["sphinx"]}
+[dependency-groups]
+dev = ["pytest"]
+worker = ["redis", {include-group = "mail"}]
+mail = ["anymail", {include-group = "worker"}]
+`
+	const poetry = `
+[tool.poetry]
+dependencies = {python = "3", celery = "*", Boto3 = {version = "*", optional = true}, mine = {git = "https://example.com/m"}}
+extras = {s3 = ["boto3"]}
+group.worker.dependencies = {redis = "*"}
+[tool.windrow]
+extras = ["s3"]
+groups = ["worker"]
+`
+	const lock = `package = [{name = "celery", version = "5.5"}, {name = "boto3", version = "1"}, {name = "redis", version = "6"},
+	{name = "mine", version = "1", source = {type = "git", url = "https://example.com/m", resolved_reference = "ab"}}]`
+	type files = map[string]string
+	for name, x := range map[string]struct {
+		files        files
+		folder, want string
+	}{
+		"extras for production": {files{"pyproject.toml": standard}, "", "pyproject.toml: celery boto3 reportlab"},
+		"chosen ones":           {files{"pyproject.toml": standard + "[tool.windrow]\nextras = []\ngroups = ['worker']"}, "", "pyproject.toml: celery redis anymail"},
+		"an unknown extra":      {files{"pyproject.toml": standard + "[tool.windrow]\nextras = ['s3']"}, "", `there is no "s3". The project has ["docs" "pdf" "prod"]`},
+		"only groups":           {files{"pyproject.toml": "[dependency-groups]\nmain = ['celery']\ndev = ['pytest']"}, "", "pyproject.toml: celery"},
+		"itself with extras":    {files{"pyproject.toml": standard, "requirements.txt": "-e .[docs]"}, "", "requirements.txt: celery sphinx"},
+		"Poetry": {files{"pyproject.toml": poetry, "poetry.lock": lock}, "",
+			"poetry.lock: Boto3==1 celery==5.5 mine @ git+https://example.com/m@ab redis==6"},
+		"a lock that uv cannot export": {files{"pyproject.toml": standard, "uv.lock": lock}, "", "uv.lock: celery boto3 reportlab | boto3==1 celery==5.5 redis==6"},
+		"Pipenv":                       {files{"Pipfile.lock": `{"default": {"celery": {"version": "==5.5"}, "shop": {"path": "."}}}`}, "", "Pipfile.lock: celery==5.5"},
+		"a folder of requirements":     {files{"requirements/base.txt": "celery", "requirements/prod.txt": "-r base.txt\nredis"}, "", "requirements/prod.txt: celery redis"},
+		"a named file":                 {files{"a/pyproject.toml": "tool.windrow.requirements = '../b.txt'", "b.txt": "celery"}, "a", "../b.txt: celery"},
+		"a folder above":               {files{"src/app.py": "", "requirements.txt": "celery"}, "src", "../requirements.txt: celery"},
+		"UTF-16":                       {files{"requirements.txt": "\xff\xfea\x00\r\x00\n\x00b\x00"}, "", "requirements.txt: a b"},
+	} {
+		top := write(t, x.files)
+		dir := filepath.Join(top, x.folder)
+		p, err := readPyproject(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := folderRequirements(t.Context(), dir, top, p)
+		got := r.from + ": " + strings.Join(r.lines, " ") + " | " + strings.Join(r.limits, " ")
+		if err != nil && !strings.Contains(err.Error(), x.want) || err == nil && got != x.want && !strings.HasPrefix(got, x.want+" | ") {
+			t.Errorf("%s: got %s, %v", name, got, err)
+		}
+	}
+}
+
+func TestArchive_explainsAllMissingModules(t *testing.T) {
+	a := &Archive{root: write(t, map[string]string{"pyproject.toml": "[project.optional-dependencies]\ns3 = ['django-storages']"})}
+	a.Language = Python
+	got := a.Explain("a.py:1: No module named 'storages'\na.py:2: No module named 'cgi'")
+	if !strings.Contains(got, `add "s3" to extras`) || !strings.Contains(got, "add legacy-cgi") {
+		t.Errorf("got %s", got)
+	}
+}

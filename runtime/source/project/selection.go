@@ -1,0 +1,173 @@
+package project
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// selection holds the files that the user has included and excluded in pyproject.toml.
+type selection struct{ include, exclude patterns }
+
+// patterns matches the names of files like the lines of .gitignore: a pattern without a slash matches in all folders, * and ? match
+// within a name, ** matches any folders, and a folder matches with all its files.
+type patterns struct {
+	list []string
+	all  *regexp.Regexp
+}
+
+func newPatterns(list []string) patterns {
+	if len(list) == 0 {
+		return patterns{}
+	}
+	wildcards := strings.NewReplacer(`\*\*/`, `(?:.*/)?`, `\*\*`, `.*`, `\*`, `[^/]*`, `\?`, `[^/]`)
+	parts := make([]string, len(list))
+	for i, p := range list {
+		if p = strings.TrimSuffix(p, "/"); !strings.Contains(p, "/") {
+			p = "**/" + p
+		}
+		parts[i] = wildcards.Replace(regexp.QuoteMeta(strings.TrimPrefix(path.Clean(p), "/")))
+	}
+	return patterns{list, regexp.MustCompile(`^(?:` + strings.Join(parts, "|") + `)(?:/|$)`)}
+}
+
+func (p patterns) match(name string) bool { return p.all != nil && p.all.MatchString(name) }
+
+// excludes reports whether the user does not want a file.
+func (s selection) excludes(name string) bool { return s.exclude.match(name) && !s.include.match(name) }
+
+// addGenerated adds the omitted files that the user has included, and those that programs read without an error if they are
+// missing: compiled translations, and the names of Django's static files.
+func (c *collector) addGenerated() {
+	for _, top := range slices.Sorted(maps.Keys(c.omitted)) {
+		root := c.omitted[top]
+		// What cannot be read was not meant for tasks.
+		_ = filepath.WalkDir(root, func(file string, e fs.DirEntry, err error) error {
+			name := top + filepath.ToSlash(strings.TrimPrefix(file, root))
+			switch {
+			case err != nil:
+			case e.IsDir():
+				if isForTools(file) && !c.include.match(name) && !slices.ContainsFunc(c.include.list, func(p string) bool { return strings.HasPrefix(p, name+"/") }) {
+					return filepath.SkipDir
+				}
+			case !e.Type().IsRegular():
+			case c.include.match(name), (path.Ext(name) == ".mo" || e.Name() == "staticfiles.json") && !c.exclude.match(name):
+				c.files[name] = file
+				delete(c.omitted, name)
+			}
+			return nil
+		})
+	}
+}
+
+// isForTools reports whether a folder is hidden or has installed packages. Only patterns that name it apply there.
+func isForTools(dir string) bool {
+	return strings.HasPrefix(filepath.Base(dir), ".") || filepath.Base(dir) == "node_modules" || exists(dir, "pyvenv.cfg")
+}
+
+// omitTestData leaves only the Python files in packages called tests that contain tests. Other code can import their helpers.
+func (c *collector) omitTestData() {
+	folders := map[string]bool{}
+	for name := range c.omitted {
+		if isTest(name) {
+			folders[testsFolder(name)] = true
+		}
+	}
+	maps.DeleteFunc(c.files, func(name, _ string) bool {
+		folder := testsFolder(name)
+		return folder != "" && folders[folder] && path.Ext(name) != ".py" && !c.include.match(name)
+	})
+}
+
+// testsFolder returns the outermost folder called tests that contains a file, or "".
+func testsFolder(name string) string {
+	if i := strings.Index("/"+name, "/tests/"); i >= 0 {
+		return name[:i+len("tests")]
+	}
+	return ""
+}
+
+// forBrowsers lists the extensions of static files.
+var forBrowsers = []string{".css", ".scss", ".less", ".js", ".mjs", ".ts", ".map", ".png", ".jpg", ".jpeg", ".gif", ".svg", ".ico", ".webp", ".avif",
+	".woff", ".woff2", ".ttf", ".otf", ".eot", ".mp3", ".mp4", ".webm"}
+
+// isStatic reports whether a file is one that a web server sends to browsers.
+func isStatic(name string) bool {
+	return (strings.Contains("/"+name, "/static/") || strings.Contains("/"+name, "/staticfiles/")) && slices.Contains(forBrowsers, strings.ToLower(path.Ext(name)))
+}
+
+// omitStatic removes the static files of a web application, and returns their names. Those stay whose names are in its Python code,
+// such as the logo for a PDF.
+func (s selection) omitStatic(files map[string]string) (omitted []string) {
+	named := map[string]bool{}
+	for name := range files {
+		if isStatic(name) && !s.include.match(name) {
+			omitted = append(omitted, name)
+			named[path.Base(name)] = false
+		}
+	}
+	for name, file := range files {
+		if len(omitted) == 0 || path.Ext(name) != ".py" {
+			continue
+		}
+		text, _ := readSmall(file) // packing reports the error
+		for word := range bytes.FieldsFuncSeq(text, func(r rune) bool { return r == '"' || r == '\'' || r == '/' }) {
+			if _, ok := named[string(word)]; ok {
+				named[string(word)] = true
+			}
+		}
+	}
+	omitted = slices.DeleteFunc(omitted, func(name string) bool { return named[path.Base(name)] })
+	for _, name := range omitted {
+		delete(files, name)
+	}
+	slices.Sort(omitted)
+	return omitted
+}
+
+// omitCatalogs removes the sources of translations, because programs read only the compiled ones. It returns those that are not compiled.
+func (s selection) omitCatalogs(files map[string]string) (uncompiled []string) {
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if base, ok := strings.CutSuffix(name, ".po"); ok && path.Base(path.Dir(name)) == "LC_MESSAGES" && !s.include.match(name) {
+			if files[base+".mo"] == "" {
+				uncompiled = append(uncompiled, name)
+			}
+			delete(files, name)
+		}
+	}
+	return uncompiled
+}
+
+// trimApplication removes what only the web server of an application needs. It notes what would change the results of tasks without an error.
+func (c *collector) trimApplication(note func(string)) (static []string) {
+	if names := c.omitCatalogs(c.files); len(names) > 0 {
+		note("these translations are not compiled, so tasks cannot use them: " + listed(names, 2) + ". Run `django-admin compilemessages`, or your own tool")
+	}
+	var ignored []string
+	for _, name := range slices.Sorted(maps.Keys(c.omitted)) {
+		if c.ignored[c.omitted[name]] && path.Ext(name) == ".py" && !isUnneeded(name, false) && !c.exclude.match(name) {
+			ignored = append(ignored, name)
+		}
+	}
+	if len(ignored) > 0 {
+		note("Git ignores these modules, so they are not uploaded: " + listed(ignored, 5) + ". If your workers use them, " + includeAdvice)
+	}
+	return c.omitStatic(c.files)
+}
+
+// includeAdvice says how to upload omitted files.
+const includeAdvice = "list them as include in [tool.windrow] of pyproject.toml"
+
+// listed joins the first names of a list.
+func listed(names []string, limit int) string {
+	if len(names) > limit {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,55 @@
+package project
+
+import (
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/windrow-dev/windrow/runtime/source"
+)
+
+func TestPatterns(t *testing.T) {
+	p := newPatterns([]string{"*.csv", "docs/", "/top.txt", "web/**/big?.bin", "./a+b/c"})
+	for name, want := range map[string]bool{
+		"a.csv": true, "x/y/a.csv": true, "a.csvx": false, "docs/a/b": true, "x/docs/a": true, "mydocs/a": false, "top.txt": true, "x/top.txt": false,
+		"web/big1.bin": true, "web/a/b/big2.bin": true, "web/big10.bin": false, "a+b/c/d": true, "aab/c": false,
+	} {
+		if p.match(name) != want {
+			t.Errorf("%s: want %t", name, want)
+		}
+	}
+}
+
+func TestBuild_selectsTheFilesOfAnApplication(t *testing.T) {
+	kept := []string{".config/worker.yml", "app.py", "docs/terms.md", "lab/__init__.py", "lab/tests/results.html", "lab/tests/results.py",
+		"locale/de/LC_MESSAGES/django.mo", "pyproject.toml", "shop/static/data.json", "shop/static/logo.png", "shop/static/mail.css", "shop/tests/__init__.py",
+		"shop/tests/factories.py", "staticfiles/staticfiles.json"}
+	files := map[string]string{}
+	for _, name := range append([]string{".config/other.yml", "docs/index.md", "local_settings.py", "locale/de/LC_MESSAGES/django.po", "locale/fr/LC_MESSAGES/django.po",
+		"shop/static/site.js", "shop/tests/test_a.py", "shop/tests/cassettes/a.yaml", "staticfiles/a.css", "tests/helper.py", ".venv/a.mo"}, kept...) {
+		files[name] = ""
+	}
+	files["app.py"], files[".gitignore"] = `open("shop/static/logo.png")`, "*.mo\nstaticfiles/\nlocal_settings.py"
+	files["pyproject.toml"] = "[tool.windrow]\ninclude = ['.config/w*.yml', 'docs/terms.md', '*/static/*.css']\nexclude = ['docs']"
+	dir := write(t, files)
+	if out, err := exec.Command("git", "init", "-q", dir).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	var notes string
+	a, err := Build(t.Context(), dir, Options{Entry: "app:celery", Progress: func(line string) { notes += line + "\n" }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := names(a); got != strings.Join(kept, " ") {
+		t.Errorf("got %s", got)
+	}
+	for _, want := range []string{"cannot use them: locale/fr/LC_MESSAGES/django.po. Run", "not uploaded: local_settings.py.", "found no list of packages"} {
+		if !strings.Contains(notes, want) {
+			t.Errorf("the notes lack %q:\n%s", want, notes)
+		}
+	}
+	if list, err := source.Files(a.Bytes); err != nil || !slices.Contains(list, source.File{Name: staticList, Size: int64(len("shop/static/site.js"))}) {
+		t.Errorf("got %v, %v", list, err)
+	}
+}
