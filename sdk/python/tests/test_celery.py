@@ -385,7 +385,7 @@ class Manifest(unittest.TestCase):
         )
         self.assertEqual((found["double"]["ack"], found["double"]["expected_errors"]), ("early", ["KeyError"]))
 
-    def test_what_cannot_run_is_refused_with_its_line(self):
+    def test_what_cannot_run_is_left_out_with_its_line(self):
         other = Celery("other", set_as_current=False)
         line = sys._getframe().f_lineno + 2
 
@@ -395,12 +395,11 @@ class Manifest(unittest.TestCase):
         @other.task(name="pickled", serializer="pickle", shared=False)
         def two(): ...
 
-        with self.assertRaises(DefinitionError) as caught:
-            _manifest.tasks(other)
-        self.assertRegex(
-            str(caught.exception), rf"test_celery.py:{line + 3}: task pickled has the serializer pickle: use json"
-        )
-        self.assertRegex(str(caught.exception), rf"test_celery.py:{line}: task 'two words': the name must start")
+        other.task(name="usual", shared=False)(lambda: None)
+        self.assertFalse({"pickled", "two words"} & {task["name"] for task in _manifest.tasks(other)})
+        warnings = "\n".join(_manifest.left_out(other))
+        self.assertRegex(warnings, rf"test_celery.py:{line + 3}: task pickled has the serializer pickle: use json")
+        self.assertRegex(warnings, rf"test_celery.py:{line}: task 'two words': the name must start")
 
     def test_schedules(self):
         app.conf.beat_schedule = {
