@@ -10,7 +10,11 @@ export CGO_ENABLED := 0
 # With the same flags everywhere, Go compiles each package once for builds, tests
 # and checks. Programs are stripped anyway, and DWARF takes a quarter of the compiler's time.
 GOBUILDFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=false
-export GOFLAGS := $(strip $(filter-out $(GOBUILDFLAGS),$(shell go env GOFLAGS)) $(GOBUILDFLAGS))
+# Everything is built with our patches for wazero. make creates this file first, and starts again.
+ifneq ($(filter-out help clean,$(MAKECMDGOALS)),)
+include bin/engine/flags.mk
+endif
+export GOFLAGS := $(strip $(filter-out $(GOBUILDFLAGS) -overlay=%,$(shell go env GOFLAGS)) $(GOBUILDFLAGS) $(ENGINEFLAGS))
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 # The linker sets the version. Go's own version stamp (-buildvcs) would run git, which fails if
@@ -306,6 +310,12 @@ chaos: python page ## send random requests and cause faults on a real cluster fo
 isolation: python ## run ATTEMPTS (1000000) tasks in each language that leave marks for the next one
 	@go test ./runtime/host -run TestMarks -count 1 -v -timeout 24h -args -attempts $(ATTEMPTS)
 
+.PHONY: engine-tests
+engine-tests: ## run wazero's own tests with our patches, and the long tests of guard pages
+	@runtime/engine/prepare.sh -testdata
+	@cd bin/engine/wazero && go test -vet=off . ./experimental/... ./internal/engine/... ./internal/wasm/... ./internal/integration_test/...
+	@go test ./runtime/sandbox -run 'TestGuard|FuzzEngine' -count 1 -args -thorough
+
 .PHONY: python-packages
 python-packages: python ## install common Python packages with compiled code, and use each in a task (needs pip)
 	@$(LONG) -run TestPackages ./internal/e2e/python
@@ -369,6 +379,9 @@ wheelhouse: ## build the wheels in wheelhouse/, or only WHEELS, and compare them
 .PHONY: golden
 golden: ## write the golden log of an unreleased state machine version
 	go test ./cluster/state -run TestGoldenLog -count 1 -v -golden
+
+bin/engine/flags.mk: go.mod runtime/engine $(wildcard runtime/engine/*)
+	@runtime/engine/prepare.sh
 
 bin/tools/nfpm: packaging/tools/go.mod packaging/tools/go.sum
 	go build -C packaging/tools -o ../../$@ tool

@@ -117,7 +117,7 @@ compare() {
 	trap 'chmod -R u+w "$clone"; rm -rf "$clone"' EXIT
 	git clone --quiet . "$clone/windrow"
 	echo "building again in a fresh clone"
-	(cd "$clone/windrow" && GOCACHE=${VERIFY_GOCACHE:-$clone/cache} VERSION=$version packaging/release.sh "${targets[@]}" >/dev/null)
+	(cd "$clone/windrow" && GOCACHE=${VERIFY_GOCACHE:-$clone/cache} make release VERSION="$version" TARGETS="${targets[*]}" >/dev/null)
 	diff "$out/SHA256SUMS" "$clone/windrow/$out/SHA256SUMS" || { echo "the second build differs"; exit 1; }
 	echo "the second build is identical"
 }

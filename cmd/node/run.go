@@ -16,6 +16,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/node"
 	"github.com/windrow-dev/windrow/internal/node/resources"
 	"github.com/windrow-dev/windrow/runtime/host"
+	"github.com/windrow-dev/windrow/runtime/sandbox/self"
 )
 
 // release is the version of the program. The build sets it.
@@ -46,7 +47,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return exitUsage
 	}
 	if v, _ := set.GetBool("version"); v {
-		fmt.Fprintln(stdout, "windrowd", release)
+		fmt.Fprintf(stdout, "windrowd %s\nengine: %s\n", release, self.Engine())
 		return exitOK
 	}
 	cfg, err := flags.Load(set)

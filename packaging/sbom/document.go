@@ -67,10 +67,10 @@ func library(prefix, name, version string) component {
 func goModules(info *debug.BuildInfo) []component {
 	parts := []component{library(goPrefix, "stdlib", strings.TrimPrefix(info.GoVersion, "go")).under("BSD-3-Clause")}
 	for _, m := range info.Deps {
-		if m.Replace != nil {
+		if m.Replace != nil && !strings.HasPrefix(m.Replace.Path, ".") { // a folder has our SDK, or a module with our patches
 			m = m.Replace
 		}
-		if strings.HasPrefix(m.Path, ".") || strings.HasPrefix(m.Path, "github.com/windrow-dev/") {
+		if strings.HasPrefix(m.Path, "github.com/windrow-dev/") {
 			continue
 		}
 		parts = append(parts, library(goPrefix, m.Path, m.Version))

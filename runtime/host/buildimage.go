@@ -226,7 +226,7 @@ func (c *compiler) withChild(b *imageBuild, use func(*proc) error) error {
 	drain.Go(func() { said = drainStderr(p.stderr) })
 	err = use(p)
 	_ = p.Kill() // it has nothing more to do
-	_, _ = p.Wait()
+	state, _ := p.Wait()
 	drain.Wait()
 	_, refused := errors.AsType[refusal](err)
 	switch {
@@ -236,6 +236,8 @@ func (c *compiler) withChild(b *imageBuild, use func(*proc) error) error {
 		return errImportTime
 	case ctx.Err() != nil:
 		return ErrClosed
+	case hitGuardPage(state):
+		return refusal(queue.ErrTrap + ": " + outOfBounds)
 	case outOfMemory(said):
 		return refusal("importing the module needs too much memory")
 	}

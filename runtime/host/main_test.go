@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 		case "sandbox-child":
 			os.Exit(sandbox.Main(os.Args[2:]...)) // the arguments are layers to skip, and the owner's mark
 		case "compile-child":
-			os.Exit(sandbox.CompileMain())
+			os.Exit(sandbox.CompileMain(os.Args[2:]...))
 		case "hostile-child":
 			os.Exit(hostileChild(os.Args[2]))
 		case "doomed-parent":

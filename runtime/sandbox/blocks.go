@@ -51,7 +51,7 @@ func (m *memory) take() uint32 {
 
 // block returns the bytes of a block.
 func (m *memory) block(n uint32) []byte {
-	return m.region.bytes[int64(n)*blockSize:][:blockSize:blockSize]
+	return m.region.files[int64(n)*blockSize:][:blockSize:blockSize]
 }
 
 // release frees a block. Free blocks at the low end return to the linear
@@ -75,6 +75,6 @@ func (m *memory) release(n uint32) {
 // clearBlocks zeroes all memory that files have used.
 func (m *memory) clearBlocks() {
 	if b := &m.blocks; b.lowest < b.top {
-		m.region.clearFrom(b.lowest, b.top)
+		zeroPages(m.region.files[b.lowest:b.top])
 	}
 }

@@ -22,9 +22,11 @@ import (
 // memory and minutes. So the process has hard limits, and its parent a time
 // limit.
 func CompileMain(skip ...string) int {
+	// Other modules keep their checks: many get a new instance for each attempt, which guard pages would make slower.
+	guarded := (slices.Contains(os.Args, frame.ArgLanguage) || slices.Contains(os.Args, frame.ArgLibrary)) && canGuard(skip)
 	hardenCompilerBeforeLoad(skip, frame.FDCompileEnd)
 	answers := newParentWriter(os.NewFile(frame.FDFromChild, "answers"))
-	if err := compile(skip); err != nil {
+	if err := compile(skip, guarded); err != nil {
 		_ = answers.say(frame.KindFailed, func(b []byte) []byte { return frame.AppendFailed(b, readable(err)) })
 		return blame(err)
 	}
@@ -59,7 +61,7 @@ func blame(err error) int {
 	return 1
 }
 
-func compile(skip []string) error {
+func compile(skip []string, guarded bool) error {
 	wasm, err := readAll(os.NewFile(frame.FDCompileModule, "module"))
 	if err != nil {
 		return err
@@ -74,7 +76,7 @@ func compile(skip []string) error {
 			return err
 		}
 	}
-	return compileWithOutline(context.Background(), wasm, module.Outline(wasm), dir)
+	return compileWithOutline(context.Background(), wasm, module.Outline(wasm), dir, guarded)
 }
 
 // rewriteInput returns the module to compile, and writes the files that belong to it. A language runtime that can have
@@ -102,8 +104,8 @@ func rewriteInput(input []byte, dir string) (wasm []byte, err error) {
 // compileWithOutline compiles a module, and stores the code as that of its
 // outline. So run children need not read and validate the original code, which
 // would take most of their start.
-func compileWithOutline(ctx context.Context, wasm, outline []byte, dir string) error {
-	if _, err := newEngine(ctx, outline, dir); err != nil {
+func compileWithOutline(ctx context.Context, wasm, outline []byte, dir string, guarded bool) error {
+	if _, err := newEngine(ctx, outline, dir, guarded); err != nil {
 		return err
 	}
 	name, err := codeFile(dir)
@@ -113,7 +115,7 @@ func compileWithOutline(ctx context.Context, wasm, outline []byte, dir string) e
 	if err := os.Remove(name); err != nil {
 		return err
 	}
-	e, err := newEngine(ctx, wasm, dir)
+	e, err := newEngine(ctx, wasm, dir, guarded)
 	if err != nil {
 		return err
 	}

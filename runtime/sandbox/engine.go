@@ -22,8 +22,19 @@ type engine struct {
 	rt    wazero.Runtime
 	cache wazero.CompilationCache
 	mod   wazero.CompiledModule
+	// guarded is true if the code has no bounds checks, so that it needs a memory with guard pages.
+	guarded bool
 	// libraries contains those of a language runtime, by number.
 	libraries []wazero.CompiledModule
+}
+
+// patchedConfig is the configuration of wazero with the patches in runtime/engine.
+type patchedConfig interface{ WithGuardedMemory() wazero.RuntimeConfig }
+
+// Patched reports whether the program was built with our patches for wazero.
+func Patched() bool {
+	_, ok := wazero.NewRuntimeConfigCompiler().(patchedConfig)
+	return ok
 }
 
 // rewrite returns a validated module in the form in which it runs. Only the
@@ -33,12 +44,15 @@ func rewrite(wasm []byte) []byte { return module.Prepare(wasm) }
 // newEngine compiles a module that rewrite has returned, or loads the code from
 // the cache directory. It does not enable wazero's own time limit, because a check
 // in every loop can slow a guest down by a factor of 19. The stopper is cheaper.
-func newEngine(ctx context.Context, wasm []byte, cacheDir string) (*engine, error) {
+func newEngine(ctx context.Context, wasm []byte, cacheDir string, guarded bool) (*engine, error) {
 	cfg := wazero.NewRuntimeConfigCompiler().
 		WithCoreFeatures(api.CoreFeaturesV2).
 		WithCloseOnContextDone(false).
 		WithDebugInfoEnabled(false)
-	e := &engine{}
+	e := &engine{guarded: guarded}
+	if guarded {
+		cfg = cfg.(patchedConfig).WithGuardedMemory() //nolint:forcetypeassert // see canGuard
+	}
 	if cacheDir != "" {
 		cache, err := wazero.NewCompilationCacheWithDir(cacheDir)
 		if err != nil {

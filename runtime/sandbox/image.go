@@ -3,6 +3,7 @@ package sandbox
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"strings"
 
 	"github.com/tetratelabs/wazero/api"
@@ -20,7 +21,6 @@ import (
 // State outside the linear memory cannot be copied back. So the instance is
 // closed, and the next attempt initializes a new one, if the attempt
 //   - ended with an error of the engine or with proc_exit
-//   - changed the size of the memory
 //   - left a file open, or changed a descriptor that every instance has
 //
 // Modules that can change tables or drop segments have no image at all.
@@ -134,30 +134,29 @@ func (m *image) pausing() bool {
 // does not wait for it.
 func (m *image) restore(memory *memory) {
 	if m.mod != nil && !m.restored {
-		m.restored = m.pages.reset(memory.region.bytes[:m.size]) == nil
+		m.restored = memory.shrink(m.mod.Memory(), m.size) && m.pages.reset(memory.region.bytes[:m.size]) == nil
 	}
 }
+
+var errNotRestored = errors.New("the memory cannot be restored")
 
 // reset brings the instance back to the image.
 func (m *image) reset(memory *memory) error {
 	m.unused = 0
 	m.continueClock()
-	bytes := memory.region.bytes[:m.size]
-	if !m.restored {
-		if err := m.pages.reset(bytes); err != nil {
-			return err
-		}
+	if m.restore(memory); !m.restored {
+		return errNotRestored
 	}
 	m.restored = false
 	for _, g := range m.globals {
 		g.Set(g.initial)
 	}
-	return m.random.renew(bytes)
+	return m.random.renew(memory.region.bytes[:m.size])
 }
 
 // reusable reports whether a reset is enough to make the instance new.
 func (m *image) reusable(err error) bool {
-	return m.mod != nil && !m.foreign && m.open == 0 && (err == nil || isReturned(err)) && int64(m.mod.Memory().Size()) == m.size
+	return m.mod != nil && !m.foreign && m.open == 0 && (err == nil || isReturned(err))
 }
 
 // drop forgets the image. The instance must then be closed.

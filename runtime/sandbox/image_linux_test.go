@@ -38,7 +38,7 @@ func reusable(t testing.TB, file string) *runner {
 		t.Fatal(err)
 	}
 	ctx := context.Background()
-	e, err := newEngine(ctx, rewrite(wasm), "")
+	e, err := newEngine(ctx, rewrite(wasm), "", false)
 	if err != nil {
 		t.Fatal(err)
 	}

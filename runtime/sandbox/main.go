@@ -24,6 +24,9 @@ import (
 // pages that a guest has written. It is for tests.
 const SkipPageScan = "page_scan"
 
+// SkipGuardPages makes Main and CompileMain work as on systems without guard pages. It is for tests.
+const SkipGuardPages = "guard_pages"
+
 // Main is the main function of a run child, which the executable calls for a
 // hidden argument of the host. It returns the exit code. Tests can skip
 // protection layers by name.
@@ -44,7 +47,7 @@ func Main(skip ...string) int {
 		return fatal(err)
 	}
 	in := &parentReader{r: r}
-	run, err := prepare(&load, in, out, pages)
+	run, err := prepare(&load, in, out, pages, load.Script && canGuard(skip))
 	if isShortage(err) {
 		return fatal(err)
 	}
@@ -82,7 +85,7 @@ func pipes() (orders io.Reader, out *parentWriter, err error) {
 }
 
 // prepare loads the module. It must run before access to files is blocked.
-func prepare(load *frame.Load, in *parentReader, out *parentWriter, pages *pages) (*runner, error) {
+func prepare(load *frame.Load, in *parentReader, out *parentWriter, pages *pages, guarded bool) (*runner, error) {
 	if load.Probe {
 		return nil, nil
 	}
@@ -97,7 +100,7 @@ func prepare(load *frame.Load, in *parentReader, out *parentWriter, pages *pages
 	}
 	ctx := context.Background()
 	dir := directoryPath(frame.FDCache)
-	e, err := loadEngine(ctx, wasm, dir)
+	e, err := loadEngine(ctx, wasm, dir, guarded)
 	if err != nil {
 		return nil, err
 	}
@@ -120,12 +123,12 @@ func prepare(load *frame.Load, in *parentReader, out *parentWriter, pages *pages
 
 // loadEngine loads the compiled code of a module and of its libraries from its directory. The code is
 // missing there after an upgrade of the engine, or for another processor.
-func loadEngine(ctx context.Context, outline []byte, dir string) (*engine, error) {
+func loadEngine(ctx context.Context, outline []byte, dir string, guarded bool) (*engine, error) {
 	before, err := codeFiles(dir)
 	if err != nil {
 		return nil, err
 	}
-	e, err := newEngine(ctx, outline, dir)
+	e, err := newEngine(ctx, outline, dir, guarded)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,9 @@
 package sandbox
 
-import "github.com/tetratelabs/wazero/experimental"
+import (
+	"github.com/tetratelabs/wazero/api"
+	"github.com/tetratelabs/wazero/experimental"
+)
 
 // memory is the linear memory of a child. Each instance gets the same memory,
 // which is cleared in between. Allocating it for each attempt would make small
@@ -15,6 +18,7 @@ type memory struct {
 	used    int64       // bytes that an instance may have written since the last clear
 	lent    bool
 	refused bool  // the current attempt was refused more memory
+	shrinks bool  // the next call of Reallocate is from shrink
 	initial int64 // size in bytes of the image with which instances start; 0 without one
 }
 
@@ -54,6 +58,9 @@ func (m *memory) Allocate(_, _ uint64) experimental.LinearMemory {
 
 // Reallocate implements experimental.LinearMemory.
 func (m *memory) Reallocate(size uint64) []byte {
+	if m.shrinks {
+		return m.region.bytes[:m.size:m.size]
+	}
 	size = max(size, uint64(m.initial))
 	if size > uint64(min(m.limit, m.blocks.low)) {
 		m.refused = true
@@ -61,8 +68,26 @@ func (m *memory) Reallocate(size uint64) []byte {
 	}
 	m.size = int64(size)
 	m.used = max(m.used, int64(size))
+	m.region.expose(m.size)
 	m.grown()
 	return m.region.bytes[:size:size]
+}
+
+// Guarded implements experimental.GuardedMemory, which our patches add to wazero.
+func (m *memory) Guarded() bool { return m.region.guarded }
+
+// shrink undoes the growth of an instance's memory, and reports whether that was possible. If not, the instance must be closed.
+// wazero has no function for this, but it accepts a buffer of any size when the memory grows.
+func (m *memory) shrink(linear api.Memory, size int64) bool {
+	if int64(linear.Size()) == size {
+		return true
+	}
+	zeroPages(m.region.bytes[size:m.size])
+	m.size, m.used, m.shrinks = size, size, true
+	linear.Grow(1)
+	m.shrinks = false
+	m.region.expose(size)
+	return int64(linear.Size()) == size
 }
 
 // grown reports the memory of the attempt, so that the parent knows it after a

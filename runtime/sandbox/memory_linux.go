@@ -11,6 +11,9 @@ import (
 // pages when they are first used.
 type region struct {
 	bytes []byte
+	// files has the blocks of files. It is the same as bytes, unless that is guarded.
+	files   []byte
+	guarded bool // see guard
 	// images contains the images that the memory starts with. Later ones cover
 	// earlier ones.
 	images []*storedImage
@@ -56,7 +59,7 @@ func (r *region) reserve(size int64) error {
 	if size <= int64(len(r.bytes)) {
 		return nil
 	}
-	if r.images != nil {
+	if r.images != nil || r.guarded {
 		return fmt.Errorf("reserve %d bytes of memory: the limit is too high", size)
 	}
 	b, err := unix.Mmap(-1, 0, int(size), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON|unix.MAP_NORESERVE)
@@ -66,19 +69,14 @@ func (r *region) reserve(size int64) error {
 	if r.bytes != nil {
 		_ = unix.Munmap(r.bytes) // if this fails, the memory stays mapped until the process ends
 	}
-	r.bytes = b
+	r.bytes, r.files = b, b
 	return nil
 }
 
-// clearFrom zeroes the memory between two offsets, which must be multiples of
-// blockSize.
-func (r *region) clearFrom(from, to int64) {
-	if to-from <= keepResident {
-		clear(r.bytes[from:to])
-		return
-	}
-	if err := unix.Madvise(r.bytes[from:to], unix.MADV_DONTNEED); err != nil {
-		clear(r.bytes[from:to])
+// zeroPages clears a part of a region, which must consist of whole pages.
+func zeroPages(part []byte) {
+	if len(part) <= keepResident || unix.Madvise(part, unix.MADV_DONTNEED) != nil {
+		clear(part)
 	}
 }
 
@@ -91,10 +89,7 @@ func (r *region) clear(used int64) {
 		return
 	}
 	clear(r.bytes[:min(used, keepResident)])
-	if used <= keepResident {
-		return
-	}
-	if err := unix.Madvise(r.bytes[keepResident:used], unix.MADV_DONTNEED); err != nil {
+	if used > keepResident && unix.Madvise(r.bytes[keepResident:used], unix.MADV_DONTNEED) != nil {
 		clear(r.bytes[keepResident:used])
 	}
 }

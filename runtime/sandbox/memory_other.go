@@ -5,8 +5,9 @@ package sandbox
 // region is a simple implementation for development on systems other than
 // Linux.
 type region struct {
-	bytes  []byte
-	images []*storedImage // as on Linux
+	bytes, files []byte // as on Linux
+	guarded      bool
+	images       []*storedImage
 }
 
 // mapImages copies images to the memory.
@@ -20,11 +21,12 @@ func (r *region) mapImages(images ...*storedImage) error {
 func (r *region) reserve(size int64) error {
 	if size > int64(len(r.bytes)) {
 		r.bytes = make([]byte, size)
+		r.files = r.bytes
 	}
 	return nil
 }
 
-func (r *region) clearFrom(from, to int64) { clear(r.bytes[from:to]) }
+func zeroPages(part []byte) { clear(part) }
 
 func (r *region) clear(used int64) {
 	clear(r.bytes[:used])

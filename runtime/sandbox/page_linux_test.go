@@ -35,7 +35,7 @@ func testRunner(page *frame.StatusPage) *runner {
 		panic(err)
 	}
 	ctx := context.Background()
-	e, err := newEngine(ctx, rewrite(wasm), "")
+	e, err := newEngine(ctx, rewrite(wasm), "", false)
 	if err != nil {
 		panic(err)
 	}

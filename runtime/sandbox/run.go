@@ -84,6 +84,11 @@ func newRunner(ctx context.Context, e *engine, load *frame.Load, page *frame.Sta
 	if err := r.memory.region.reserve(load.Memory); err != nil {
 		return nil, err
 	}
+	if e.guarded {
+		if err := errors.Join(r.memory.region.guard(), dieOnFault()); err != nil {
+			return nil, err
+		}
+	}
 	if r.script {
 		pages.useStored(&r.memory.region)
 	}
@@ -202,8 +207,8 @@ func (r *runner) instance() (api.Module, error) {
 	if mod := r.image.mod; mod != nil {
 		same := r.script || !r.attempt.Describe && bytes.Equal(r.attempt.Args, r.args)
 		if limit := r.limit(); same && r.image.fits(limit, &r.memory.region) {
-			r.memory.again(limit)
 			if r.image.reset(&r.memory) == nil {
+				r.memory.again(limit)
 				return mod, nil
 			}
 		}

@@ -67,6 +67,7 @@ func (r *runner) useImage(body []byte) error {
 	for _, old := range images[kept:] {
 		old.close()
 	}
+	r.memory.region.expose(r.memory.size)
 	r.image.pages.forget()
 	r.memory.initial = m.Size
 	if err == nil && mod != nil {

@@ -50,6 +50,9 @@ func runCalls() calls {
 			{Name: "mmap", Conditions: seccomp.ArgumentConditions{
 				{Argument: 2, Operation: seccomp.BitsNotSet, Value: unix.PROT_EXEC},
 				{Argument: 3, Operation: seccomp.BitsNotSet, Value: unix.MAP_ANON}}},
+			// The guard pages move when the memory grows.
+			{Name: "mprotect", Conditions: seccomp.ArgumentConditions{
+				{Argument: 2, Operation: seccomp.BitsNotSet, Value: unix.PROT_EXEC}}},
 			{Name: "clone", Conditions: seccomp.ArgumentConditions{
 				{Argument: 0, Operation: seccomp.Equal, Value: threadFlags}}},
 			{Name: "clone", Conditions: seccomp.ArgumentConditions{
@@ -77,7 +80,9 @@ func compileCalls() calls {
 	c := runCalls()
 	c.names = append(c.names, "mprotect", "mmap", "openat", "fstat", "newfstatat", "fstatat", "statx", "getcwd",
 		"lseek", "fcntl", "fsync", "mkdirat", "renameat", "renameat2", "unlinkat", "readlinkat", "pread64", "getdents64")
-	c.when = slices.DeleteFunc(c.when, func(n seccomp.NameWithConditions) bool { return n.Name == "mmap" || n.Name == "recvmsg" })
+	c.when = slices.DeleteFunc(c.when, func(n seccomp.NameWithConditions) bool {
+		return slices.Contains([]string{"mmap", "mprotect", "recvmsg"}, n.Name)
+	})
 	return c
 }
 

@@ -58,7 +58,7 @@ func BenchmarkStopChecks(b *testing.B) {
 
 func workRunner(b *testing.B, wasm []byte) *runner {
 	ctx := context.Background()
-	e, err := newEngine(ctx, wasm, "")
+	e, err := newEngine(ctx, wasm, "", false)
 	if err != nil {
 		b.Fatal(err)
 	}

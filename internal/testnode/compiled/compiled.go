@@ -82,8 +82,10 @@ func open(root, all string) (Cache, error) {
 // compilerVersion returns a digest of everything but the module on which compiled code depends.
 func compilerVersion(root string) (string, error) {
 	sum := sha256.New()
-	fmt.Fprintln(sum, runtime.Version(), runtime.GOOS, runtime.GOARCH, cpu.X86, cpu.ARM64, LinkerFlag)
-	for _, pattern := range []string{"go.mod", "runtime/frame/*.go", "runtime/host/*.go", "runtime/link/*.go", "runtime/module/*.go", "runtime/sandbox/*.go"} {
+	fmt.Fprintln(sum, runtime.Version(), runtime.GOOS, runtime.GOARCH, cpu.X86, cpu.ARM64, LinkerFlag, strings.Contains(os.Getenv("GOFLAGS"), "-overlay"))
+	for _, pattern := range []string{
+		"go.mod", "runtime/engine/*.patch", "runtime/frame/*.go", "runtime/host/*.go", "runtime/link/*.go", "runtime/module/*.go", "runtime/sandbox/*.go",
+	} {
 		files, _ := fs.Glob(os.DirFS(root), pattern) // the pattern is valid
 		if len(files) == 0 {
 			return "", fmt.Errorf("%s has moved: update compilerVersion", pattern)

@@ -31,6 +31,14 @@ func init() { //nolint:gochecknoinits // see the comment of the package
 	}
 }
 
+// Engine describes the Wasm engine of the program's sandboxes.
+func Engine() string {
+	if sandbox.Patched() {
+		return "wazero with Windrow's patches"
+	}
+	return "wazero without Windrow's patches, so Python is slower: build with make"
+}
+
 // become runs a main function and exits. It needs another goroutine, because Go ties
 // the first one to its thread until main starts.
 func become(main func() int) {
