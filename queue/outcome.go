@@ -27,6 +27,9 @@ type Outcome struct {
 	// State lists the changes of the key-value state that take effect if the attempt is
 	// OK.
 	State []StateChange
+	// Files is the digest of the attempt's changes of the files that its run shares. They
+	// count if it is OK.
+	Files string
 	// Started and Finished are Unix nanoseconds of the worker's clock. They are
 	// shown to people and never used for decisions.
 	Started, Finished int64

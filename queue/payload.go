@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // Payload holds the arguments of a call and the values that only people read.
@@ -38,6 +39,9 @@ type Payload struct {
 	// attempt. ResumeBlob is its digest if it is larger than MaxInline.
 	Resume     []byte
 	ResumeBlob string
+	// Files lists the digests of the layers of the files that the task's run shares, oldest first. It is nil if the task shares
+	// no files. Like Resume, it is never stored.
+	Files []string
 }
 
 // ErrPayload reports that a stored payload is damaged.
@@ -49,6 +53,7 @@ const (
 	payloadRedact
 	payloadBytes
 	payloadArgv
+	payloadFiles
 )
 
 // Append appends the encoded payload to dst.
@@ -70,6 +75,9 @@ func (p *Payload) Append(dst []byte) []byte {
 	if p.Argv != nil {
 		flags |= payloadArgv
 	}
+	if p.Files != nil {
+		flags |= payloadFiles
+	}
 	dst = append(dst, 1, flags)
 	for _, b := range [...][]byte{p.Args, p.Kwargs, p.Input, []byte(p.Blob), p.Labels, p.Headers} {
 		dst = appendField(dst, b)
@@ -82,6 +90,9 @@ func (p *Payload) Append(dst []byte) []byte {
 	}
 	if p.Argv != nil {
 		dst = appendField(dst, p.Argv)
+	}
+	if p.Files != nil {
+		dst = appendField(dst, []byte(strings.Join(p.Files, " ")))
 	}
 	return dst
 }
@@ -97,7 +108,7 @@ func DecodePayload(b []byte) (Payload, error) {
 		return p, ErrPayload
 	}
 	p.Raw, p.Bytes = b[1]&payloadRaw != 0, b[1]&payloadBytes != 0
-	var blob, resumeBlob []byte
+	var blob, resumeBlob, files []byte
 	fields := []*[]byte{&p.Args, &p.Kwargs, &p.Input, &blob, &p.Labels, &p.Headers}
 	if b[1]&payloadResume != 0 {
 		fields = append(fields, &p.Resume, &resumeBlob)
@@ -107,6 +118,9 @@ func DecodePayload(b []byte) (Payload, error) {
 	}
 	if b[1]&payloadArgv != 0 {
 		fields = append(fields, &p.Argv)
+	}
+	if b[1]&payloadFiles != 0 {
+		fields = append(fields, &files)
 	}
 	rest := b[2:]
 	for _, field := range fields {
@@ -121,10 +135,20 @@ func DecodePayload(b []byte) (Payload, error) {
 		rest = rest[n:]
 	}
 	p.Blob, p.ResumeBlob = string(blob), string(resumeBlob)
+	if b[1]&payloadFiles != 0 {
+		p.Files = append([]string{}, strings.Fields(string(files))...)
+	}
 	if len(rest) != 0 {
 		return Payload{}, ErrPayload
 	}
 	return p, nil
+}
+
+// WithFiles sets Files in an encoded payload.
+func WithFiles(payload []byte, layers []string) ([]byte, error) {
+	p, err := DecodePayload(payload)
+	p.Files = layers
+	return p.Append(nil), err
 }
 
 // ExtractLarge removes from p the input or the arguments if they are larger than

@@ -35,6 +35,7 @@ var Sentences = []Sentence{
 	{"stopped_by_parent_timeout", "", "stopped because a parent run exceeded its timeout"},
 	{"stopped_by_timeout", "", "stopped because the run exceeded its timeout"},
 	{"stopped_with_early_ack", "", "its namespace or module was stopped during the attempt, and a task with early ack is not retried"},
+	{"too_many_file_changes", "limit", "%d attempts of this run have changed its shared files, which is the limit: delete temporary files before a task ends"},
 	{"too_deep", "limit", "child tasks are nested %d levels deep, which is the limit"},
 	{"too_many_waiting_tasks", "limit run", "%d tasks already wait for run %s, which is the limit: let one task wait and start the others"},
 	{"unique_key_taken", "key", "an unfinished task has unique_key %q"},

@@ -76,11 +76,13 @@ const (
 	// They are the task's arguments, and the arguments, result and log of each
 	// stored attempt.
 	MaxTaskBlobs = 1 + 3*MaxAttempts
+	// MaxFileLayers is the number of attempts that can change the shared files of one run.
+	MaxFileLayers = 1000
 )
 
 // Size returns an upper bound for the size of an outcome in a command.
 func (o *Outcome) Size() int {
-	n := outcomeOverhead + len(o.Result) + len(o.Blob) + len(o.Log) + len(o.LogBlob) + len(o.Progress) + 5*len(o.Skip)
+	n := outcomeOverhead + len(o.Result) + len(o.Blob) + len(o.Log) + len(o.LogBlob) + len(o.Files) + len(o.Progress) + 5*len(o.Skip)
 	for i := range o.Children {
 		n += 32 + len(o.Children[i].Canvas)
 	}

@@ -2,6 +2,7 @@ package windrow
 
 import (
 	"context"
+	"io"
 	"iter"
 	"maps"
 	"net/http"
@@ -22,6 +23,8 @@ type (
 	WorkflowDiff = wire.WorkflowDiff
 	// RunNode is a node of a workflow run.
 	RunNode = wire.RunNode
+	// RunFiles lists the files that the nodes of a workflow run share.
+	RunFiles = wire.RunFiles
 	// RunStates contains the state of every node of a workflow run.
 	RunStates = wire.RunStates
 	// Clear selects the nodes of a run to clear, so that they run again.
@@ -117,6 +120,24 @@ func (c *Client) StartWorkflow(ctx context.Context, name string, start WorkflowS
 		return nil, err
 	}
 	return ask[Started](ctx, c, r)
+}
+
+// RunFiles lists the files that the nodes of a workflow run share.
+func (c *Client) RunFiles(ctx context.Context, run string) (*RunFiles, error) {
+	return exchange[RunFiles](ctx, c, http.MethodGet, "/runs/"+escape(run)+"/files", nil)
+}
+
+// DownloadRunFile writes the content of a file that RunFiles lists.
+func (c *Client) DownloadRunFile(ctx context.Context, run, path string, w io.Writer) error {
+	a, err := c.send(ctx, &request{
+		method: http.MethodGet, path: "/runs/" + escape(run) + "/file", query: url.Values{"path": {path}}, accept: wire.TypeBinary, stream: true,
+	})
+	if err != nil {
+		return err
+	}
+	defer a.stream.Close()
+	_, err = io.Copy(w, a.stream)
+	return err
 }
 
 // RunStates returns the state of every node of a workflow run, without a limit

@@ -99,6 +99,7 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		"dry_run": named("query", "dry_run", "Only check the definition and show the result, without saving it.", flag),
 		"state_task": named("query", "task", "The task that the key belongs to. Without it, the key is shared by all tasks of the namespace. "+
 			"Lists then contain the keys of all tasks.", text("", "orders.sync")),
+		"path":   named("query", "path", "The absolute path of the file.", text("", "/tmp/report.csv")),
 		"prefix": named("query", "prefix", "Only keys that start with this text.", text("", "customer/")),
 	} {
 		p.AllowEmpty = name == "wait" || name == "follow" || name == "dry_run" || name == "reuse_ids" || name == "top_level"

@@ -122,6 +122,12 @@ func (c *Complete) write(w *Writer) {
 		w.Strings(t.Blobs)
 		writeRuns(w, t.Runs)
 	}
+	for i := range c.Results { // few have it, and an outcome has no flag left
+		if files := c.Results[i].Outcome.Files; files != "" {
+			w.Uint(uint64(i))
+			w.String(files)
+		}
+	}
 }
 
 func (c *Complete) read(r *Reader) {
@@ -132,6 +138,14 @@ func (c *Complete) read(r *Reader) {
 		t.ID, t.Fence = r.ID(), r.Fence()
 		readOutcome(r, &t.Outcome)
 		t.Blobs, t.Runs = r.Strings(), readRuns(r)
+	}
+	for r.HasMore() {
+		i, files := r.Uint(), r.String()
+		if i >= uint64(len(c.Results)) || files == "" {
+			r.Fail()
+			return
+		}
+		c.Results[i].Outcome.Files = files
 	}
 }
 

@@ -21,6 +21,7 @@ type WorkflowOptions struct {
 	PauseAfter uint32
 	Leaves     bool // only the last nodes decide whether a run fails
 	FailFast   bool // the first failure stops the run
+	ShareFiles bool // the tasks of a run see each other's files
 }
 
 // StartRun starts a run of a workflow or adds it to its run queue.
@@ -134,6 +135,7 @@ type NoteRun struct {
 const (
 	workflowLeaves = 1 << iota
 	workflowFailFast
+	workflowShareFiles
 )
 
 func (f *WorkflowOptions) write(w *Writer) {
@@ -143,6 +145,9 @@ func (f *WorkflowOptions) write(w *Writer) {
 	}
 	if f.FailFast {
 		flags |= workflowFailFast
+	}
+	if f.ShareFiles {
+		flags |= workflowShareFiles
 	}
 	w.Byte(flags)
 	w.ID(f.Plan)
@@ -156,7 +161,7 @@ func (f *WorkflowOptions) write(w *Writer) {
 
 func (f *WorkflowOptions) read(r *Reader) {
 	flags := r.Byte()
-	f.Leaves, f.FailFast = flags&workflowLeaves != 0, flags&workflowFailFast != 0
+	f.Leaves, f.FailFast, f.ShareFiles = flags&workflowLeaves != 0, flags&workflowFailFast != 0, flags&workflowShareFiles != 0
 	f.Plan, f.MaxRuns, f.MaxTasks = r.ID(), r.Uint32(), r.Uint32()
 	f.Timeout, f.Deadline, f.TTL, f.PauseAfter = r.Int(), r.Int(), r.Int(), r.Uint32()
 }

@@ -247,6 +247,9 @@ func (c *conn) assignment(a *state.Assigned) (out workerproto.Assignment, ok boo
 	out = assignmentOf(a)
 	var lasting *queue.PermanentError
 	payload, err := c.t.payload(a)
+	if err == nil && a.Files != nil {
+		payload, err = queue.WithFiles(payload, a.Files)
+	}
 	switch {
 	case err == nil:
 		out.Payload = c.t.cfg.Traces.Assign(a, payload)

@@ -287,6 +287,9 @@ func (m *Machine) reholdAll(r *run) {
 // tasks that were replaced when their node was cleared.
 func (m *Machine) blobRetentionsOf(r *run) (own []*blobref.Retention) {
 	m.entry.Charge(r.plan.size())
+	if files := m.blobs.Retained(r.id); files != nil {
+		own = append(own, files)
+	}
 	for n := range uint32(r.plan.size()) {
 		base := r.base(n)
 		for clears := range r.progress.Cleared(n) + 1 {

@@ -80,7 +80,7 @@ func (m *Machine) applyOutcome(t *task, r *command.TaskResult) {
 }
 
 // startRequested starts the child runs that an attempt requested, and changes the
-// key-value state. If one of them or the requested deferral is refused, the attempt has
+// key-value state and the shared files. If one of them or the requested deferral is refused, the attempt has
 // failed.
 func (m *Machine) startRequested(t *task, r *command.TaskResult) {
 	o := &r.Outcome
@@ -101,6 +101,13 @@ func (m *Machine) startRequested(t *task, r *command.TaskResult) {
 			*o = failedRequest(o, e)
 		}
 	}
+	var sharing *run
+	if o.Files != "" {
+		sharing = t.sharing(m)
+	}
+	if e := sharing.admitFiles(&m.blobs); o.OK && e != nil {
+		*o = failedRequest(o, e)
+	}
 	var state keyvalue.Transaction
 	if o.OK && len(o.State) > 0 {
 		var refused *command.Result
@@ -115,6 +122,9 @@ func (m *Machine) startRequested(t *task, r *command.TaskResult) {
 	}
 	if o.OK {
 		m.writeState(state)
+	}
+	if o.OK && sharing != nil {
+		sharing.addFiles(m, o.Files)
 	}
 }
 

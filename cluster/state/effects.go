@@ -37,6 +37,8 @@ type Assigned struct {
 	Client    string // the id that the client chose, or empty
 	// Root and Parent are described at originOf.
 	Root, Parent Ancestor
+	// Files is described at queue.Payload.
+	Files []string
 }
 
 // Kill asks a worker to drop an attempt that has not started. If Terminate is
@@ -83,6 +85,11 @@ func (m *Machine) assigned(t *task) Assigned {
 		Attempt: t.ended() + 1, Delivery: uint32(t.delivery) + 1, Retries: t.retries, PayloadOf: t.id, Client: t.clientID(),
 	}
 	a.Root, a.Parent = m.originOf(t)
+	if r := t.sharing(m); r != nil {
+		if a.Files = m.blobs.Retained(r.id).Digests(); a.Files == nil {
+			a.Files = []string{}
+		}
+	}
 	if t.spec.module != nil {
 		a.Digest = t.spec.module.Digest
 	}

@@ -317,7 +317,7 @@ func (g *generator) report() command.Command {
 	}
 	c := &command.Complete{Session: out[0].Session}
 	for _, a := range out {
-		o := queue.Outcome{OK: true, Result: g.data("result", "7", queue.MaxInline), Started: 3, Finished: 4}
+		o := queue.Outcome{OK: true, Result: g.data("result", "7", queue.MaxInline), Started: 3, Finished: 4, Files: g.pick("files", "", "sha256:07", "sha256:08")}
 		if g.pick("ok", "yes", "yes", "no") == "no" {
 			o = queue.Outcome{Error: &queue.Error{Type: queue.ErrTrap, Message: string(g.data("error", "boom", queue.MaxError))}, Started: 3, Finished: 4,
 				Log: g.data("log", "x", queue.LogTail), LogLen: 1, Progress: g.data("progress", `{"done":1}`, queue.MaxProgress)}

@@ -64,6 +64,7 @@ func (g *generator) flowCommand() command.Command {
 			Workflow: &command.WorkflowOptions{Plan: g.runID(), TTL: rapid.Int64Range(1e9, 60e9).Draw(g.t, "ttl"), Leaves: true}}
 		c.Workflow.MaxTasks = uint32(rapid.IntRange(0, 2).Draw(g.t, "maxtasks"))
 		c.Workflow.MaxRuns = uint32(rapid.IntRange(0, 2).Draw(g.t, "maxruns"))
+		c.Workflow.ShareFiles = g.pick("share files", "no", "yes") == "yes"
 		c.Workflow.FailFast = g.pick("failfast", "no", "no", "yes") == "yes"
 		c.Workflow.PauseAfter = uint32(rapid.IntRange(0, 2).Draw(g.t, "pauseafter"))
 		if g.pick("timed", "no", "yes") == "yes" {

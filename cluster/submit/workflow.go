@@ -77,7 +77,7 @@ func (s *Submitter) workflow(ctx context.Context, in scope, name string, text []
 
 func optionsOf(d *wire.WorkflowDefinition) command.WorkflowOptions {
 	o := command.WorkflowOptions{MaxRuns: uint32(d.MaxActiveRuns), MaxTasks: uint32(d.MaxActiveTasks), TTL: defaultRunTTL,
-		PauseAfter: uint32(d.PauseAfterFailures), Leaves: d.RunState != "any_failed", FailFast: d.FailFast}
+		PauseAfter: uint32(d.PauseAfterFailures), Leaves: d.RunState != "any_failed", FailFast: d.FailFast, ShareFiles: d.ShareFiles}
 	for _, x := range [...]struct {
 		from *wire.Duration
 		to   *int64

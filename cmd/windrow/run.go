@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -26,6 +27,7 @@ func runCommand(a *app) *cobra.Command {
 		runClear(a),
 		runMark(a),
 		runNote(a),
+		runFiles(a),
 		runAnswer(a),
 		runSignal(a),
 	)
@@ -55,6 +57,34 @@ func runVerb(a *app, verb, about string, do func(*windrow.Client, context.Contex
 				}
 				return a.say(s, "run %s: %s", s.ID, state)
 			})
+		},
+	}
+}
+
+func runFiles(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use:               "files ID [PATH]",
+		Short:             "List the files of a workflow run, or print one",
+		Example:           "  windrow run files 01890a5d-ac96-774b-bcce-b30200000000 /tmp/report.csv >report.csv",
+		Args:              want(1, 2),
+		ValidArgsFunction: a.completeFirst(runIDs),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.connect()
+			if err != nil {
+				return err
+			}
+			if len(args) == 2 {
+				return c.DownloadRunFile(cmd.Context(), args[0], args[1], a.out)
+			}
+			list, err := c.RunFiles(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			files := func(yield func(wire.RunFile, error) bool) {
+				for i := 0; i < len(list.Files) && yield(list.Files[i], nil); i++ {
+				}
+			}
+			return showList(a, files, 0, newTable("PATH", ">BYTES"), func(f wire.RunFile) []string { return []string{f.Path, fmt.Sprint(f.Size)} })
 		},
 	}
 }

@@ -94,6 +94,7 @@ type Attempt struct {
 	Progress  bool // send progress reports while the attempt runs
 	Flush     bool // send the result before the next attempt starts
 	Answered  bool // the parent replies to host calls
+	Shares    bool // the task's run shares files
 }
 
 const (
@@ -103,6 +104,7 @@ const (
 	flagFlush
 	flagAnswered
 	flagLoad
+	flagShares
 	flagsEnd
 )
 
@@ -112,7 +114,7 @@ func (a *Attempt) Size() int { return len(a.Input) + len(a.Task) + len(a.Args) +
 // Append adds the attempt to a frame of kind KindAttempts.
 func (a *Attempt) Append(b []byte) []byte {
 	var flags byte
-	for i, on := range [...]bool{a.Describe, a.StreamLog, a.Progress, a.Flush, a.Answered, a.Load} {
+	for i, on := range [...]bool{a.Describe, a.StreamLog, a.Progress, a.Flush, a.Answered, a.Load, a.Shares} {
 		if on {
 			flags |= 1 << i
 		}
@@ -145,7 +147,7 @@ func DecodeAttempts(b []byte, to []Attempt) ([]Attempt, error) {
 		a := Attempt{
 			Describe: flags&flagDescribe != 0, StreamLog: flags&flagStreamLog != 0,
 			Progress: flags&flagProgress != 0, Flush: flags&flagFlush != 0, Answered: flags&flagAnswered != 0,
-			Load: flags&flagLoad != 0,
+			Load: flags&flagLoad != 0, Shares: flags&flagShares != 0,
 		}
 		a.Seq = d.uint("attempt seq")
 		d.fixed("attempt id", a.ID[:])

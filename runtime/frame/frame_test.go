@@ -121,7 +121,7 @@ func drawAttempt(t *rapid.T) Attempt {
 		MaxOutput: anyNumber.Draw(t, "output"), MaxLog: anyNumber.Draw(t, "log"),
 		Describe: rapid.Bool().Draw(t, "describe"), StreamLog: rapid.Bool().Draw(t, "stream"),
 		Progress: rapid.Bool().Draw(t, "progress"), Flush: rapid.Bool().Draw(t, "flush"),
-		Answered: rapid.Bool().Draw(t, "answered"), Load: rapid.Bool().Draw(t, "load"),
+		Answered: rapid.Bool().Draw(t, "answered"), Load: rapid.Bool().Draw(t, "load"), Shares: rapid.Bool().Draw(t, "shares"),
 	}
 	copy(a.ID[:], anyBytes.Draw(t, "id"))
 	return a

@@ -165,6 +165,8 @@ type Attempt struct {
 	// AtMostOnce prevents a second run of the attempt. Other attempts run again
 	// if their child dies before it has sent their result, or if memory is short.
 	AtMostOnce bool
+	// SharesFiles lets the attempt read and change the files of its run, with host calls.
+	SharesFiles bool
 	// OnLog and OnProgress are called from the host's goroutine, before done.
 	// They must not block, and can keep the slice.
 	OnLog, OnProgress func([]byte)

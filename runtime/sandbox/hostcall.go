@@ -14,7 +14,7 @@ func (r *runner) ask(op int32, arg []byte) uint64 {
 // askFor is like ask. If the call opens a stream, it also receives the descriptor.
 func (r *runner) askFor(q *frame.HostCall) uint64 {
 	switch {
-	case r.host.asks.wait != nil:
+	case r.host.asks.wait != nil && q.Op != abi.OpShare:
 		return r.refuse(abi.CodeMoment, "this attempt has already deferred its task: return 0 now")
 	case r.attempt.Describe, r.attempt.Load:
 		return r.refuse(abi.CodeMoment, errNoTask)

@@ -61,6 +61,8 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 		}
 	case abi.OpKeep, abi.OpKept, abi.OpHTTP, abi.OpDescribe, abi.OpEvents, abi.OpSecret, abi.OpVariable, abi.OpPresign:
 		return r.ask(op, arg)
+	case abi.OpShared, abi.OpShare:
+		return r.ask(op, arg)
 	case abi.OpEmit: // the id makes the call safe to repeat for the node
 		return r.ask(op, append([]byte(runID(r.began).String()+"\n"), arg...))
 	case abi.OpStart:
@@ -232,7 +234,10 @@ func (r *runner) envelope() []byte {
 	}
 	b = append(b, `,"deadline":"`...)
 	b = r.began.Add(time.Duration(a.Timeout)).UTC().AppendFormat(b, time.RFC3339Nano)
-	b = append(b, `"}`...)
+	if b = append(b, '"'); a.Shares {
+		b = append(b, `,"share_files":true`...) // Python expects it at the end
+	}
+	b = append(b, '}')
 	if r.text = b; cap(b) > keepOutput {
 		r.text = nil
 	}

@@ -303,8 +303,10 @@ func (r *runner) call(mod api.Module) error {
 	if start == nil {
 		return errMissing("_start")
 	}
-	_, err := start.Call(r.ctx)
-	return err
+	return r.withSharedFiles(func() error {
+		_, err := start.Call(r.ctx)
+		return err
+	})
 }
 
 // callReactor initializes a new instance and calls one of its entry points.
@@ -316,17 +318,20 @@ func (r *runner) callReactor(mod api.Module, entry string) error {
 			}
 		}
 	}
-	if !r.attempt.Describe {
-		if r.image.mod == nil && r.image.wanted() {
-			if err := r.prepare(mod); err != nil {
-				return err
-			}
-			r.image.capture(mod, &r.memory, r.log.total == 0 && len(r.stdout.b) == 0 && !r.files.dirty)
-		}
-		r.image.begun = true
-		r.host.waiting = r.envelope()
+	if r.attempt.Describe {
+		return r.enter(mod, entry)
 	}
-	return r.enter(mod, entry)
+	if r.image.mod == nil && r.image.wanted() {
+		if err := r.prepare(mod); err != nil {
+			return err
+		}
+		r.image.capture(mod, &r.memory, r.log.total == 0 && len(r.stdout.b) == 0 && !r.files.dirty)
+	}
+	r.image.begun = true
+	return r.withSharedFiles(func() error {
+		r.host.waiting = r.envelope()
+		return r.enter(mod, entry)
+	})
 }
 
 // prepare lets a guest do work before its image is taken, so that attempts do not

@@ -20,7 +20,7 @@ func (w *Worker) take(t *session, p *workerproto.Push) {
 		if w.cfg.Tracer != nil {
 			j.trace = w.traceOf(a)
 		}
-		switch made, f, done := w.prepare(w.ctx, a, false); {
+		switch made, f, done := w.prepare(w.ctx, j, a, false); {
 		case !done:
 			w.slow.Go(func() { w.fetch(j, a) })
 		case f == nil && made.Module.NeedsEnv:
@@ -39,7 +39,7 @@ func (w *Worker) take(t *session, p *workerproto.Push) {
 
 // fetch loads what a job needs and is not available here, and then passes the job on.
 func (w *Worker) fetch(j *job, a *workerproto.Assignment) {
-	made, f, _ := w.prepare(w.ctx, a, true)
+	made, f, _ := w.prepare(w.ctx, j, a, true)
 	if f == nil && made.Module.NeedsEnv {
 		w.startWithEnvironments([]prepared{{j, made, a.Spec.Version}})
 		return
@@ -228,7 +228,7 @@ func (w *Worker) keepOutcome(j *job, r *host.Result, now time.Time) bool {
 	j.lastWord(r)
 	j.keepEnd(&r.Outcome)
 	j.outcome = &r.Outcome
-	if len(r.Outcome.Result) > queue.MaxInline || j.longLog() {
+	if len(r.Outcome.Result) > queue.MaxInline || j.longLog() || j.files != nil {
 		j.phase, j.release = storing, r.Hold()
 		w.slow.Go(func() { w.store(j) })
 		return true

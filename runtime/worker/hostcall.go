@@ -52,6 +52,10 @@ func (w *Worker) answer(j *job, a *host.Attempt) {
 	rate := &callRate{}
 	w.acceptStreams(j, a, rate)
 	a.OnHostCall = func(op int32, data []byte, reply func(int64, []byte)) {
+		if op == abi.OpShared || op == abi.OpShare { // they need no server, so they have no rate limit
+			w.slow.Go(func() { reply(j.files.handle(w.ctx, w.cfg.Blobs, op, data)) })
+			return
+		}
 		every := questionEvery
 		if op == abi.OpStart {
 			every = startEvery

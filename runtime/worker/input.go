@@ -34,7 +34,7 @@ func attempt(a *workerproto.Assignment, m host.Module, p *queue.Payload) (*host.
 	return &host.Attempt{
 		Module: m, Task: s.Task, ID: a.ID, Number: int(a.Attempt), Args: argv, Input: input,
 		Timeout: time.Duration(s.Timeout), SoftTimeout: time.Duration(s.SoftTimeout), CPUTimeout: time.Duration(s.CPUTimeout),
-		MemoryLimit: s.Memory, Output: s.Output.String(), AtMostOnce: s.AckEarly,
+		MemoryLimit: s.Memory, Output: s.Output.String(), AtMostOnce: s.AckEarly, SharesFiles: p.Files != nil,
 	}, nil
 }
 
@@ -92,7 +92,7 @@ func appendOr(dst, v []byte, none string) []byte {
 
 // prepare loads the module and the payload of an assignment. Without fetch, it reports
 // false if one of them is not available here.
-func (w *Worker) prepare(ctx context.Context, a *workerproto.Assignment, fetch bool) (*host.Attempt, *fault, bool) {
+func (w *Worker) prepare(ctx context.Context, j *job, a *workerproto.Assignment, fetch bool) (*host.Attempt, *fault, bool) {
 	if a.Fault != "" {
 		return nil, leaders(a), true
 	}
@@ -130,6 +130,9 @@ func (w *Worker) prepare(ctx context.Context, a *workerproto.Assignment, fetch b
 	made, err := attempt(a, m, &p)
 	if err != nil {
 		return nil, &fault{err: &queue.Error{Type: queue.ErrFatal, Message: err.Error()}}, true
+	}
+	if p.Files != nil {
+		j.files = &sharedFiles{layers: p.Files}
 	}
 	return made, nil, true
 }

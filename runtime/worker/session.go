@@ -51,6 +51,7 @@ type job struct {
 	// outcome is the result to report, nil to hand the task back.
 	outcome *queue.Outcome
 	blobs   []string
+	files   *sharedFiles  // nil unless its run shares files
 	rest    time.Duration // pause before the last repeated report
 	release func()        // releases the host's memory for the result
 	number  uint32        // number of the attempt

@@ -25,7 +25,7 @@ func (w *Worker) store(j *job) {
 	defer j.release()
 	stop := context.AfterFunc(j.session.live, cancel)
 	defer stop()
-	if len(j.outcome.Result) > queue.MaxInline && !w.storeResult(ctx, j) {
+	if !w.storeFiles(ctx, j) || !w.storeResult(ctx, j) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		j.phase, j.outcome, j.log = lost, nil, nil
@@ -38,26 +38,46 @@ func (w *Worker) store(j *job) {
 	signal(w.work)
 }
 
-// storeResult stores the result as a blob. It returns false if ctx has ended.
+// storeFiles stores the changes of the shared files as a blob. It returns false if ctx has ended.
+func (w *Worker) storeFiles(ctx context.Context, j *job) (ok bool) {
+	o := j.outcome
+	if j.files == nil || !o.OK {
+		return true
+	}
+	layer, refused := j.files.takeLayer(j.secrets.Load())
+	if refused != nil {
+		o.OK, o.Error, o.Result, o.Children, o.Defer, o.State = false, refused, nil, nil, nil, nil
+	}
+	if len(layer) == 0 {
+		return true
+	}
+	o.Files, ok = w.putWithRetries(ctx, j, layer)
+	return ok
+}
+
+// storeResult stores a large result as a blob. It returns false if ctx has ended.
 func (w *Worker) storeResult(ctx context.Context, j *job) bool {
-	for pause := firstOffer; ; pause = min(2*pause, lastOffer) {
-		digest, err := w.put(ctx, j.outcome.Result)
+	if len(j.outcome.Result) <= queue.MaxInline {
+		return true
+	}
+	digest, ok := w.putWithRetries(ctx, j, j.outcome.Result)
+	j.outcome.Result, j.outcome.Blob, j.blobs = nil, digest, append(j.blobs, digest)
+	return ok
+}
+
+// putWithRetries stores a value of a job, and tries until ctx ends.
+func (w *Worker) putWithRetries(ctx context.Context, j *job, value []byte) (digest string, ok bool) {
+	for wait := firstOffer; ; wait = min(2*wait, lastOffer) {
+		digest, err := w.put(ctx, value)
 		if err == nil {
-			j.outcome.Result, j.outcome.Blob = nil, digest
-			j.blobs = append(j.blobs, digest)
-			return true
+			return digest, true
 		}
 		if ctx.Err() != nil {
 			w.log.Error("lost a large result because its session has ended", "task_id", j.id.String(), "error", err)
-			return false
+			return "", false
 		}
-		w.log.Warn("failed to store a large result, retrying", "task_id", j.id.String(), "error", err, "again_in", pause)
-		timer := time.NewTimer(pause)
-		select {
-		case <-timer.C:
-		case <-ctx.Done(): // the next attempt returns false
-			timer.Stop()
-		}
+		w.log.Warn("failed to store a large result, retrying", "task_id", j.id.String(), "error", err, "again_in", wait)
+		pause(ctx, wait)
 	}
 }
 

@@ -36,6 +36,7 @@ type WorkflowDefinition struct {
 
 	RunState     string `json:"run_state,omitempty"`     // "leaves" or "any_failed": which failed nodes make the run fail
 	FailFast     bool   `json:"fail_fast,omitempty"`     // the first failure ends the run
+	ShareFiles   bool   `json:"share_files,omitempty"`   // each node sees the files that earlier ones of its run have written
 	PriorityRule string `json:"priority_rule,omitempty"` // "absolute", "downstream" or "upstream"
 
 	Defaults *WorkflowGroup           `json:"defaults,omitempty"` // options for all nodes
@@ -103,7 +104,7 @@ func DecodeWorkflow(b []byte, d *WorkflowDefinition) error {
 
 var workflowFields = []string{"tasks", "name", "description", "tags", "params", "schedule", "max_active_runs", "max_active_tasks",
 	"pause_after_failures", "timeout", "deadline", "run_ttl", "on_success", "on_failure", "on_deadline", "run_state", "fail_fast", "priority_rule",
-	"defaults", "groups"}
+	"share_files", "defaults", "groups"}
 
 // Limits of a definition.
 const (
@@ -168,6 +169,8 @@ func (s *scanner) workflowPolicy(d *WorkflowDefinition, name string) (err error)
 		d.RunState, err = s.choice("leaves", "any_failed")
 	case "fail_fast":
 		d.FailFast, err = s.bool()
+	case "share_files":
+		d.ShareFiles, err = s.bool()
 	case "priority_rule":
 		d.PriorityRule, err = s.choice("absolute", "downstream", "upstream")
 	case "defaults":

@@ -62,6 +62,18 @@ type RunNode struct {
 	Earlier []Task `json:"earlier,omitempty"`
 }
 
+// RunFiles lists the files that the nodes of a workflow run share, ordered by their paths.
+type RunFiles struct {
+	Files []RunFile `json:"files"`
+}
+
+// RunFile is a file of a workflow run.
+type RunFile struct {
+	Path       string `json:"path"`
+	Size       int64  `json:"size"` // in bytes
+	ModifiedAt Time   `json:"modified_at"`
+}
+
 // RunStates contains the state of every node of a workflow run, as GET
 // /v1/runs/{id}/states returns it. It is compact, so that you can compare many
 // runs of thousands of nodes.

@@ -43,7 +43,7 @@ func (x *Table) Shrink() {
 	x.unsized, x.retained = shrink.Map(x.unsized, &x.peak.unsized), shrink.Map(x.retained, &x.peak.retained)
 }
 
-// Retention keeps the blobs of an ended task until its result expires.
+// Retention keeps the blobs of an ended task until its result expires, or the shared files of a run.
 type Retention struct {
 	due       int64
 	id        queue.ID
@@ -54,6 +54,14 @@ type Retention struct {
 
 // ID returns the id of the task.
 func (h *Retention) ID() queue.ID { return h.id }
+
+// Digests returns the blobs in the order of their addition. The list never changes. h can be nil.
+func (h *Retention) Digests() []string {
+	if h == nil {
+		return nil
+	}
+	return h.digests
+}
 
 // Due returns when the blobs are released.
 func (h *Retention) Due() int64 { return h.due }
@@ -66,6 +74,13 @@ func (x *Table) Retain(id queue.ID, namespace string, digests []string, due int6
 	h := &Retention{due: due, id: id, namespace: namespace, digests: digests}
 	x.store(h)
 	return h
+}
+
+// Extend adds a blob to a retention.
+func (x *Table) Extend(h *Retention, digest string) {
+	h.digests = append(slices.Clip(h.digests), digest)
+	x.Ref(h.namespace, []string{digest})
+	x.write(h)
 }
 
 // Retained returns the retention with an id, or nil.
@@ -97,6 +112,10 @@ func (x *Table) countExpiring(h *Retention, by int64) {
 
 func (x *Table) store(h *Retention) {
 	x.add(h)
+	x.write(h)
+}
+
+func (x *Table) write(h *Retention) {
 	w := command.NewWriter(nil)
 	w.Strings(h.digests)
 	w.String(h.namespace)
@@ -181,6 +200,13 @@ func (r Reader) Blobs() []string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return slices.Sorted(maps.Keys(r.of.refs))
+}
+
+// SharedFiles returns the layers of the files that the tasks of a run share, oldest first.
+func (r Reader) SharedFiles(run queue.ID) []string {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.of.retained[run].Digests()
 }
 
 // Referenced reports whether anything references a blob.

@@ -64,6 +64,9 @@ func (s State) BlobReadable(namespace, digest string, unused bool) bool {
 	return s.Machine().BlobReadable(namespace, digest, unused)
 }
 
+// SharedFiles implements runs.RunReader.
+func (s State) SharedFiles(run queue.ID) []string { return s.Machine().SharedFiles(run) }
+
 // BlobCounted implements modules.Blobs.
 func (s State) BlobCounted(namespace, digest string) bool {
 	return s.Machine().BlobCounted(namespace, digest)

@@ -74,7 +74,7 @@ func (c *conn) Report(ctx context.Context, r *workerproto.Report) (workerproto.R
 		if c.isForeign(result.ID) {
 			continue
 		}
-		if o := &result.Outcome; !c.canReference(ctx, append([]string{o.Blob, o.LogBlob}, result.Blobs...)) {
+		if o := &result.Outcome; !c.canReference(ctx, append([]string{o.Blob, o.LogBlob, o.Files}, result.Blobs...)) {
 			if ctx.Err() != nil {
 				return workerproto.ReportReply{}, ctx.Err()
 			}

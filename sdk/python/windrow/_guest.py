@@ -17,7 +17,7 @@ import _windrow
 from . import _entry
 from ._checks import _blockers, _environment, _missing, _settings
 from ._errors import DefinitionError
-from ._sandbox import _drivers, _failure, _log, _manifest, _packages, _process, _renew, _run
+from ._sandbox import _drivers, _failure, _log, _manifest, _packages, _process, _renew, _run, _shared_files
 from ._schema import _json
 from ._standins import _botocore, _compiled, _sentry, _unavailable
 from ._tasks import _host
@@ -202,11 +202,18 @@ def run() -> int:
     _renew.renew()
     _process.begin_attempt()
     _unavailable.in_attempt = True
-    status = int(_runner.run(envelope))
-    if status == 0:
-        _process.end_attempt()
-        for check in _unavailable.final_checks:
-            check()
+    shares = envelope.endswith(b',"share_files":true}')  # the runner decodes the envelope later
+    try:
+        files = _shared_files.load() if shares else None
+        status = int(_runner.run(envelope))
+        if status == 0:
+            _process.end_attempt()
+            for check in _unavailable.final_checks:
+                check()
+        if status == 0 and files is not None:
+            _shared_files.save(files)
+    except (OSError, MemoryError) as e:
+        status = _failure.report(e)
     if _unavailable.failure:
         status = _failure.report(_unavailable.failure)
     _sentry.flush()

@@ -1228,6 +1228,19 @@ export interface RunEvent {
   extra?: unknown;
 }
 
+/** RunFile is a file of a workflow run. */
+export interface RunFile {
+  path: string;
+  /** in bytes */
+  size: number;
+  modified_at: Time;
+}
+
+/** RunFiles lists the files that the nodes of a workflow run share, ordered by their paths. */
+export interface RunFiles {
+  files: RunFile[];
+}
+
 export interface RunList {
   items: Run[];
   next_cursor?: string;
@@ -2153,6 +2166,8 @@ export interface WorkflowDefinition {
   run_state?: "leaves" | "any_failed";
   /** the first failure ends the run */
   fail_fast?: boolean;
+  /** each node sees the files that earlier ones of its run have written */
+  share_files?: boolean;
   /** "absolute", "downstream" or "upstream" */
   priority_rule?: "absolute" | "downstream" | "upstream";
   /** options for all nodes */
@@ -2409,6 +2424,8 @@ export interface Endpoints {
   "POST /v1/runs/{id}/clear": { body?: Clear; response: Cleared };
   /** Get the state of every node of a workflow run */
   "GET /v1/runs/{id}/states": { query?: { consistency?: "stale" | "linearizable" }; response: RunStates };
+  /** List the files of a workflow run */
+  "GET /v1/runs/{id}/files": { query?: { consistency?: "stale" | "linearizable" }; response: RunFiles };
   /** Get a node of a workflow run */
   "GET /v1/runs/{id}/tasks/{node}": { query?: { consistency?: "stale" | "linearizable" }; response: RunNode };
   /** Clear a node of a workflow run */

@@ -89,6 +89,15 @@ class Client {
     return (await this.fetch(path, { method: 'PUT', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) })).json();
   }
 
+  /** download saves a response as a file. A plain link could not send the token. */
+  async download(name, path, query) {
+    const link = document.createElement('a');
+    link.href = URL.createObjectURL(await (await this.fetch(path, { query })).blob());
+    link.download = name;
+    link.click();
+    URL.revokeObjectURL(link.href);
+  }
+
   async remove(path) {
     await this.fetch(path, { method: 'DELETE' });
   }

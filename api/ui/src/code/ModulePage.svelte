@@ -64,19 +64,7 @@
       },
     });
 
-  // The file is fetched with the token, which a plain link cannot send.
-  async function download() {
-    try {
-      const answer = await client.fetch(`${path}/wasm`);
-      const link = document.createElement('a');
-      link.href = URL.createObjectURL(await answer.blob());
-      link.download = `${name}.${m.kind === 'script' ? 'tar.gz' : 'wasm'}`;
-      link.click();
-      URL.revokeObjectURL(link.href);
-    } catch (f) {
-      toasts.fail(f);
-    }
-  }
+  const download = () => client.download(`${name}.${m.kind === 'script' ? 'tar.gz' : 'wasm'}`, `${path}/wasm`).catch((f) => toasts.fail(f));
 
   const menu = $derived([
     { text: 'Download', icon: Download, run: download },

@@ -8,6 +8,7 @@
   import { toasts } from '../base/toasts.svelte.js';
   import TraceLink from '../base/TraceLink.svelte';
   import Value from '../base/Value.svelte';
+  import Files from './Files.svelte';
 
   // Everything else that is known about a run: why it started, its parameters,
   // dates, note and result.
@@ -74,6 +75,7 @@
     {#if run.events?.length}<Value label="Asset events" value={run.events} />{/if}
     {#if 'result' in run && run.result !== null}<Value label="Result" value={run.result} />{/if}
     {#if run.result_too_large}<p class="soft">The result is too large. See the results of the tasks.</p>{/if}
+    {#if run.workflow}<Files {run} />{/if}
   </div>
 </div>
 

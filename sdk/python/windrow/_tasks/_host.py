@@ -10,6 +10,7 @@ from .._errors import SoftTimeout
 # Operations; see docs/abi.md.
 OUTPUT, FAIL, LOG, PROGRESS, REMAINING, SPAWN, DEFER, REPLACE, KEEP, KEPT, HTTP = range(1, 12)
 GET, CHANGE, COMMIT, DISCARD, DESCRIBE, EMIT, EVENTS, START, SECRET, VARIABLE, ENV, PRESIGN = range(20, 32)
+SHARED, SHARE = 38, 39
 
 # Codes of errors.
 UNKNOWN, POINTER, SIZE, SOFT, ARGUMENT, MOMENT, REFUSED = range(-1, -8, -1)

@@ -47,6 +47,7 @@ _OPTIONS: dict[str, Callable[[Any], Any]] = {
     "on_deadline": _callbacks,
     "run_state": str,
     "fail_fast": bool,
+    "share_files": bool,
     "priority_rule": str,
     "defaults": lambda options: _options.options(options, _steps.GROUP, "defaults"),
     **_schedule.OPTIONS,

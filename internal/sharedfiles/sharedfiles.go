@@ -1,0 +1,132 @@
+// Package sharedfiles has the format in which the steps of a workflow run pass on their files.
+//
+// A layer contains what one attempt has changed. It is a sequence of changes, each a line of JSON that is followed by the
+// content of its file. The files of a run are the result of all its layers, in order. See docs/abi.md.
+package sharedfiles
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Limits.
+const (
+	MaxLayer   = 64 << 20 // in bytes
+	MaxChanges = 10_000   // in one layer
+	maxLine    = 32 << 10 // in bytes
+	maxListed  = 100_000  // paths in a Listing
+)
+
+// Change creates, replaces or deletes a file or a folder. Missing folders above a new one are created, and what is in their
+// way is deleted. Deleting a folder also deletes its content.
+type Change struct {
+	Path     string `json:"path"`               // absolute and clean
+	Size     int64  `json:"size,omitempty"`     // of a file, in bytes
+	Modified int64  `json:"modified,omitempty"` // of a file, in nanoseconds since 1970
+	Folder   bool   `json:"folder,omitempty"`
+	Deleted  bool   `json:"deleted,omitempty"`
+}
+
+// Line returns the bytes that precede the content.
+func (c *Change) Line() []byte {
+	b, _ := json.Marshal(c) // it has only strings and numbers
+	return append(b, '\n')
+}
+
+// Read calls a function for each change in a sequence of layers. offset is the position of its content, which the function need not read.
+func Read(from io.Reader, each func(c *Change, offset int64, content io.Reader) error) error {
+	r := bufio.NewReaderSize(from, maxLine)
+	for offset := int64(0); ; {
+		line, err := r.ReadSlice('\n')
+		if errors.Is(err, io.EOF) && len(line) == 0 {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("read a change of a file: %w", err)
+		}
+		var c Change
+		if json.Unmarshal(line, &c) != nil || len(c.Path) < 2 || c.Path != path.Join("/", c.Path) || c.Size < 0 || c.Size > MaxLayer {
+			return fmt.Errorf("invalid change of a file: %.100q", line)
+		}
+		content := &io.LimitedReader{R: r, N: c.Size}
+		if err := each(&c, offset+int64(len(line)), content); err != nil {
+			return err
+		}
+		if _, err := r.Discard(int(content.N)); err != nil {
+			return fmt.Errorf("read %s: %w", c.Path, err)
+		}
+		offset += int64(len(line)) + c.Size
+	}
+}
+
+// Check returns an error if a layer is invalid, or has too many changes.
+func Check(layer io.Reader) error {
+	n := 0
+	return Read(layer, func(*Change, int64, io.Reader) error {
+		if n++; n > MaxChanges {
+			return fmt.Errorf("an attempt can change at most %d shared files: delete those that later steps do not need", MaxChanges)
+		}
+		return nil
+	})
+}
+
+// File is a file with the place of its content.
+type File struct {
+	Change
+	Layer  string // digest
+	Offset int64
+	number int // of its change, among those of all layers
+}
+
+// Listing finds the files that remain after some layers. Its zero value is empty.
+type Listing struct {
+	last     map[string]File // the last change of each path
+	emptied  map[string]int  // number of the last change that has deleted the content of a folder
+	asFolder map[string]int  // number of the last change that needed a path to be a folder
+	changes  int
+}
+
+// ErrTooMany reports that a run has too many files for a Listing.
+var ErrTooMany = fmt.Errorf("the run has more than %d files and folders", maxListed)
+
+// Add adds the next layer.
+func (l *Listing) Add(digest string, layer io.Reader) error {
+	if l.last == nil {
+		l.last, l.emptied, l.asFolder = map[string]File{}, map[string]int{}, map[string]int{}
+	}
+	return Read(layer, func(c *Change, offset int64, _ io.Reader) error {
+		l.changes++
+		l.last[c.Path] = File{*c, digest, offset, l.changes}
+		if !c.Folder {
+			l.emptied[c.Path] = l.changes
+		}
+		for dir := path.Dir(c.Path); dir != "/" && !c.Deleted; dir = path.Dir(dir) {
+			l.asFolder[dir] = l.changes
+		}
+		if len(l.last)+len(l.asFolder) > maxListed {
+			return ErrTooMany
+		}
+		return nil
+	})
+}
+
+// Files returns the files, ordered by their paths.
+func (l *Listing) Files() (files []File) {
+	for name, f := range l.last { // order: sorted below
+		exists := !f.Folder && !f.Deleted && l.asFolder[name] < f.number
+		for dir := path.Dir(name); exists && dir != "/"; dir = path.Dir(dir) {
+			exists = l.emptied[dir] < f.number
+		}
+		if exists {
+			files = append(files, f)
+		}
+	}
+	slices.SortFunc(files, func(a, b File) int { return strings.Compare(a.Path, b.Path) })
+	return files
+}

@@ -1,0 +1,186 @@
+package sandbox
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"unicode/utf8"
+
+	"github.com/tetratelabs/wazero/sys"
+
+	"github.com/windrow-dev/windrow/internal/sharedfiles"
+	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/sdk/abi"
+)
+
+// withSharedFiles runs a guest with the files of its run, and passes on its changes if it succeeds. A language runtime does that
+// itself, because its files are in its own memory.
+func (r *runner) withSharedFiles(guest func() error) error {
+	if !r.attempt.Shares || r.script {
+		return guest()
+	}
+	cluster := &sharedStream{r: r}
+	if err := sharedfiles.Read(cluster, r.files.apply); err != nil {
+		return r.failSharing(err)
+	}
+	before := r.files.versions()
+	err := guest()
+	if exit, exited := errors.AsType[*sys.ExitError](err); err != nil && (!exited || exit.ExitCode() != 0) || r.host.failed != nil {
+		return err
+	}
+	pieces := bufio.NewWriterSize(cluster, frame.MaxHostCall)
+	if err = r.files.writeChanges(pieces, before); err == nil {
+		err = pieces.Flush()
+	}
+	return r.failSharing(err)
+}
+
+// failSharing lets the attempt fail as if the guest had reported the error. It returns the error if a time limit has caused it.
+func (r *runner) failSharing(err error) error {
+	if err == nil || errors.Is(err, errDeadline) || errors.Is(err, errCPU) {
+		return err
+	}
+	r.host.failed, _ = json.Marshal(map[string]string{"type": "shared_files", "message": fmt.Sprintf("%.1000s", err)}) // it has only strings
+	return nil
+}
+
+// sharedStream reads the layers of a run, and writes that of the attempt.
+type sharedStream struct {
+	r      *runner
+	pieces int
+}
+
+func (s *sharedStream) call(op int32, arg []byte) (err error) {
+	defer func() { // at a time limit, host calls panic to end the guest
+		if p := recover(); p != nil {
+			if err, _ = p.(error); !errors.Is(err, errDeadline) && !errors.Is(err, errCPU) {
+				panic(p)
+			}
+		}
+	}()
+	if int64(s.r.ask(op, arg)) < 0 {
+		return errors.New(string(s.r.host.waiting))
+	}
+	return nil
+}
+
+func (s *sharedStream) Read(p []byte) (int, error) {
+	if len(s.r.host.waiting) == 0 {
+		if err := s.call(abi.OpShared, strconv.AppendInt(nil, int64(s.pieces), 10)); err != nil {
+			return 0, err
+		}
+		if s.pieces++; len(s.r.host.waiting) == 0 {
+			return 0, io.EOF
+		}
+	}
+	n := copy(p, s.r.host.waiting)
+	s.r.host.waiting = s.r.host.waiting[n:]
+	return n, nil
+}
+
+func (s *sharedStream) Write(p []byte) (int, error) {
+	for piece := range slices.Chunk(p, frame.MaxHostCall) {
+		if err := s.call(abi.OpShare, piece); err != nil {
+			return 0, err
+		}
+	}
+	return len(p), nil
+}
+
+var errNoRoom = errors.New("the files of the run do not fit into this task: raise its memory limit")
+
+// apply makes one change of a layer.
+func (f *files) apply(c *sharedfiles.Change, _ int64, content io.Reader) error {
+	if p, errno := f.existing(c.Path); errno == 0 && (!c.Folder || p.node.entries == nil) {
+		f.removeAll(p)
+	}
+	if c.Deleted {
+		return nil
+	}
+	if dir, _ := f.find(path.Dir(c.Path)); dir.node == nil || dir.node.entries == nil {
+		if err := f.apply(&sharedfiles.Change{Path: path.Dir(c.Path), Folder: true}, 0, nil); err != nil {
+			return err
+		}
+	}
+	p, errno := f.find(c.Path)
+	if errno != 0 || f.count >= maxFiles {
+		return fmt.Errorf("cannot create %s: its name is too long, or there are too many files", c.Path)
+	}
+	if p.node != nil { // a folder
+		return nil
+	}
+	n := f.newNode(c.Folder)
+	f.link(p.dir, p.name, n)
+	if f.resize(n, c.Size) != 0 {
+		return errNoRoom
+	}
+	for i, b := range n.blocks {
+		if _, err := io.ReadFull(content, f.memory.block(b)[:min(blockSize, c.Size-int64(i)*blockSize)]); err != nil {
+			return err
+		}
+	}
+	if !c.Folder {
+		n.mtime = c.Modified
+	}
+	return nil
+}
+
+func (f *files) removeAll(p place) {
+	for _, e := range p.node.list(0, maxFiles) {
+		f.removeAll(place{dir: p.node, name: e.name, node: e.node})
+	}
+	f.remove(p)
+}
+
+// version differs after each change of a file.
+type version struct {
+	node        *node
+	size, mtime int64
+}
+
+// versions returns all files and folders by their paths.
+func (f *files) versions() map[string]version {
+	all := map[string]version{}
+	var add func(name string, dir *node)
+	add = func(name string, dir *node) {
+		for _, e := range dir.list(0, maxFiles) {
+			all[name+"/"+e.name] = version{e.node, e.node.size, e.node.mtime}
+			if len(name) <= maxPath { // renaming can nest folders without a limit
+				add(name+"/"+e.name, e.node)
+			}
+		}
+	}
+	add("", f.root)
+	return all
+}
+
+// writeChanges writes the layer that leads from an earlier state of the files to the current one.
+func (f *files) writeChanges(w *bufio.Writer, before map[string]version) error {
+	now := f.versions()
+	for _, name := range slices.Sorted(maps.Keys(before)) {
+		if now[name].node == nil {
+			_, _ = w.Write((&sharedfiles.Change{Path: name, Deleted: true}).Line()) // Flush reports all errors
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(now)) {
+		n, old := now[name].node, before[name].node
+		switch {
+		case !utf8.ValidString(name) || len(name) > maxPath:
+			return fmt.Errorf("cannot share %.200q: its path is too long or not valid UTF-8", name)
+		case n.entries != nil && (old == nil || old.entries == nil):
+			_, _ = w.Write((&sharedfiles.Change{Path: name, Folder: true}).Line())
+		case n.entries == nil && now[name] != before[name]:
+			_, _ = w.Write((&sharedfiles.Change{Path: name, Size: n.size, Modified: f.stat(n).Mtim}).Line())
+			for i, b := range n.blocks {
+				_, _ = w.Write(f.memory.block(b)[:min(blockSize, n.size-int64(i)*blockSize)])
+			}
+		}
+	}
+	return nil
+}
