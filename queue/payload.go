@@ -144,11 +144,17 @@ func DecodePayload(b []byte) (Payload, error) {
 	return p, nil
 }
 
-// WithFiles sets Files in an encoded payload.
-func WithFiles(payload []byte, layers []string) ([]byte, error) {
+// WithFiles sets Files in an encoded payload. It returns a damaged one unchanged.
+func WithFiles(payload []byte, layers []string) []byte {
+	if layers == nil {
+		return payload
+	}
 	p, err := DecodePayload(payload)
+	if err != nil {
+		return payload
+	}
 	p.Files = layers
-	return p.Append(nil), err
+	return p.Append(nil)
 }
 
 // ExtractLarge removes from p the input or the arguments if they are larger than

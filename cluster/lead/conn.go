@@ -247,12 +247,9 @@ func (c *conn) assignment(a *state.Assigned) (out workerproto.Assignment, ok boo
 	out = assignmentOf(a)
 	var lasting *queue.PermanentError
 	payload, err := c.t.payload(a)
-	if err == nil && a.Files != nil {
-		payload, err = queue.WithFiles(payload, a.Files)
-	}
 	switch {
 	case err == nil:
-		out.Payload = c.t.cfg.Traces.Assign(a, payload)
+		out.Payload = c.t.cfg.Traces.Assign(a, queue.WithFiles(payload, a.Files))
 		c.given(a.Fence)
 	case errors.As(err, &lasting):
 		out.Fault, out.FaultType = lasting.Err.Message, lasting.Err.Type
