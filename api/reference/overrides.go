@@ -28,7 +28,7 @@ const (
 	patternTask   = `^[A-Za-z_][A-Za-z0-9_.-]{0,318}$`
 	patternLine   = `^[A-Za-z0-9_][A-Za-z0-9_.:-]{0,127}$`
 	patternDigest = `^sha256:[0-9a-f]{64}$`
-	patternRate   = `^0*[1-9][0-9]{0,8}/[smh]$`
+	patternRate   = `^0*[1-9][0-9]{0,8}/([smh]|([0-9]+(\.[0-9]+)?[smh])+)$`
 	patternSpan   = `^(([0-9]+(\.[0-9]+)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d))+$|^[0-9]+(\.[0-9]+)?$|^max$`
 	patternSize   = `^[0-9]+(\.[0-9]+)? ?(KiB|MiB|GiB|TiB|kB|KB|MB|GB|TB)$|^[0-9]+ ?B?$`
 )

@@ -56,12 +56,12 @@ func TestParseSize(t *testing.T) {
 }
 
 func TestParseRate(t *testing.T) {
-	for _, text := range []string{"1/s", "100/m", "4294967295/h"} {
+	for _, text := range []string{"1/s", "100/m", "4294967295/h", "1/2h0m0s", "3/1.5s"} {
 		if got, err := ParseRate(text); err != nil || got.String() != text {
 			t.Errorf("%q: got %v, %v", text, got, err)
 		}
 	}
-	for _, text := range []string{"", "0/s", "-1/s", "+1/s", "1", "1/d", "1/s/s", "4294967296/s", "1.5/s", "/s"} {
+	for _, text := range []string{"", "0/s", "-1/s", "+1/s", "1", "1/d", "1/s/s", "4294967296/s", "1.5/s", "/s", "1/1ms", "1/-2s", "1/9000h", "1/"} {
 		if got, err := ParseRate(text); err == nil {
 			t.Errorf("%q: got %v, want a refusal", text, got)
 		}

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Rate allows at most N starts per period Per. In JSON it is "N/s", "N/m" or
-// "N/h".
+// Rate allows at most N starts per period Per. In JSON it is "N/s", "N/m",
+// "N/h", or N with another period, such as "1/90m".
 type Rate struct {
 	N   uint32
 	Per time.Duration
@@ -19,14 +19,21 @@ var ratePeriods = [...]struct {
 	per    time.Duration
 }{{"s", time.Second}, {"m", time.Minute}, {"h", time.Hour}}
 
-// ParseRate parses "N/s", "N/m" or "N/h".
+// maxRatePeriod limits the period of a rate.
+const maxRatePeriod = 366 * 24 * time.Hour
+
+// ParseRate parses "N/s", "N/m", "N/h" or "N/DURATION".
 func ParseRate(text string) (Rate, error) {
 	number, letter, _ := strings.Cut(text, "/")
 	n, err := strconv.ParseUint(number, 10, 32)
+	per, _ := time.ParseDuration(letter) // 0 after an error
 	for _, p := range ratePeriods {
-		if letter == p.letter && err == nil && n > 0 && number[0] != '+' {
-			return Rate{N: uint32(n), Per: p.per}, nil
+		if letter == p.letter {
+			per = p.per
 		}
+	}
+	if err == nil && n > 0 && number[0] != '+' && per >= time.Second && per <= maxRatePeriod && letter[0] != '+' {
+		return Rate{N: uint32(n), Per: per}, nil
 	}
 	return Rate{}, reason(`%q is not a valid rate: use a whole number of at least 1 and a period, such as "10/s", "100/m" or "5000/h"`, clip(text))
 }
@@ -39,7 +46,7 @@ func (r Rate) String() string {
 			return strconv.FormatUint(uint64(r.N), 10) + "/" + p.letter
 		}
 	}
-	return fmt.Sprintf("%d/%s", r.N, Duration(r.Per))
+	return fmt.Sprintf("%d/%s", r.N, r.Per)
 }
 
 // MarshalText encodes r as a string.

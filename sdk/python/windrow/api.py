@@ -271,7 +271,7 @@ class Node(_Node, total=False):
 
 
 Rate = str
-"""Rate allows at most N starts per period Per. In JSON it is `N/s`, `N/m` or `N/h`."""
+"""Rate allows at most N starts per period Per. In JSON it is `N/s`, `N/m`, `N/h`, or N with another period, such as `1/90m`."""
 
 
 class Replay(TypedDict, total=False):

@@ -1001,7 +1001,7 @@ export interface Quota {
   set?: boolean;
 }
 
-/** Rate allows at most N starts per period Per. In JSON it is "N/s", "N/m" or "N/h". */
+/** Rate allows at most N starts per period Per. In JSON it is "N/s", "N/m", "N/h", or N with another period, such as "1/90m". */
 export type Rate = string;
 
 /** Replay is the body of POST /v1/queues/{name}/dead/replay. Without `ids`, it selects all dead letters of the queue, up to `limit`. */
