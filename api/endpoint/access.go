@@ -32,9 +32,10 @@ func Unauthorized() error {
 		"windrow token create creates one. The administrator's token is in the data directory of the node that was started first")
 }
 
-// authorize decides whether the token allows the request. Only this method does. It runs
-// before anything is looked up, so its answers do not depend on what exists.
-func (req *Request) authorize() error {
+// Authorize decides whether the token has a right for the request. Only this method does. It runs
+// before anything is looked up, so its answers do not depend on what exists. A handler calls it
+// again if the body needs more than the right of the endpoint.
+func (req *Request) Authorize(needs auth.Right) error {
 	a, e := req.Access, req.endpoint
 	if a == nil {
 		return nil
@@ -43,15 +44,15 @@ func (req *Request) authorize() error {
 	if req.path.kind == "namespace" {
 		namespace = req.Param("name")
 	}
-	allowed := a.With(e.Needs)
+	allowed := a.With(needs)
 	switch {
 	case len(allowed.Grants) == 0:
-		return submit.Refuse(wire.CodeForbidden, "%s has the role %s, which lacks the right %q: %s", senderOf(a), a.Roles(), e.Needs, adviceFor(a))
+		return submit.Refuse(wire.CodeForbidden, "%s has the role %s, which lacks the right %q: %s", senderOf(a), a.Roles(), needs, adviceFor(a))
 	case namespace != "" && !a.Sees(namespace):
 		return submit.Refuse(wire.CodeForbidden, "%s gives no access to namespace %q, only to %s: %s", senderOf(a), Clip(namespace),
 			Clip(strings.Join(a.Namespaces(), ", ")), adviceFor(a))
 	case namespace != "" && !allowed.Sees(namespace):
-		return submit.Refuse(wire.CodeForbidden, "%s lacks the right %q in namespace %q: %s", senderOf(a), e.Needs, Clip(namespace), adviceFor(a))
+		return submit.Refuse(wire.CodeForbidden, "%s lacks the right %q in namespace %q: %s", senderOf(a), needs, Clip(namespace), adviceFor(a))
 	case namespace == "" && !e.has(Filters) && !allowed.SeesAll():
 		return submit.Refuse(wire.CodeForbidden, "%s is limited to some namespaces, but this request concerns the whole cluster: %s", senderOf(a), adviceFor(a))
 	}

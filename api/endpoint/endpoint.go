@@ -15,7 +15,7 @@ type Endpoint struct {
 	Do           func(*Request) error
 	Tag, Summary string
 	About        string     // description, if the summary is not enough
-	Needs        auth.Right // the right that a token must have; see authorize
+	Needs        auth.Right // the right that a token must have; see Authorize
 	Traits       Trait      // what Serve does before it calls Do
 	Query        []string   // names of query parameters, as in the OpenAPI document
 	Body         *Content   // nil for none

@@ -83,7 +83,7 @@ func (req *Request) fill() (err error) {
 			return err
 		}
 	}
-	if err := req.authorize(); err != nil { // before anything is looked up
+	if err := req.Authorize(e.Needs); err != nil { // before anything is looked up
 		return err
 	}
 	if e.has(Writes) && !e.has(Open) {

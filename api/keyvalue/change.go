@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 
+	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -47,6 +50,9 @@ func (h *Handlers) remove(req *endpoint.Request) error {
 	return req.SendNothing()
 }
 
+// celeryPrefix starts the shared keys of Celery's result backend. Programs that submit tasks write them.
+const celeryPrefix = "celery-"
+
 // change changes several keys, all or none.
 func (h *Handlers) change(req *endpoint.Request) error {
 	var ask wire.StateTransaction
@@ -56,6 +62,11 @@ func (h *Handlers) change(req *endpoint.Request) error {
 	task, err := taskOf(req)
 	if err != nil {
 		return err
+	}
+	if task != "" || len(ask.Changes) == 0 || slices.ContainsFunc(ask.Changes, func(c wire.StateChange) bool { return !strings.HasPrefix(c.Key, celeryPrefix) }) {
+		if err := req.Authorize(auth.Configure); err != nil {
+			return err
+		}
 	}
 	if n := len(ask.Changes); n == 0 || n > queue.MaxStateChanges {
 		return endpoint.FieldError("changes", fmt.Sprintf("must have 1 to %d changes, not %d", queue.MaxStateChanges, n))

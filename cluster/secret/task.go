@@ -152,3 +152,15 @@ func (x *expansion) lookUp(reference string) (string, error) {
 	}
 	return text, nil
 }
+
+// apiCapability lets a task read and revoke the tasks of its namespace.
+const apiCapability = "api:tasks"
+
+// CheckAPI returns an error unless a task can call the API.
+func (s *Store) CheckAPI(task *queue.Spec) error {
+	m, err := s.manifest(task)
+	if err == nil && !slices.Contains(m.capabilities[task.Task], apiCapability) {
+		err = fmt.Errorf("the task cannot call the API: add %s to its capabilities", apiCapability)
+	}
+	return err
+}

@@ -201,6 +201,9 @@ type response struct {
 func (a *accessTest) do(op operation, role, path string) response {
 	a.t.Helper()
 	body, kind := bodyOf(op)
+	if op.method == "POST" && op.path == "/v1/state" { // other keys need a second right
+		body = `{"changes": [{"key": "celery-count", "add": 1}]}`
+	}
 	headers := []string{"Authorization: Bearer " + a.tokens[role]}
 	if kind != "" {
 		headers = append(headers, "Content-Type: "+kind)

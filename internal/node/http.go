@@ -44,6 +44,7 @@ func (n *Node) openHTTP(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	n.calls.SetAPI(srv.ForTasks())
 	n.run(func() { srv.CountRequests(ctx) })
 	ln, err := n.parts.Network.Listen(n.cfg.HTTPAddr)
 	if err != nil {

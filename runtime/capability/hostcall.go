@@ -57,6 +57,11 @@ type Settings interface {
 	Presign(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) ([]byte, error)
 }
 
+// API answers abi.OpAPI, with the rules of Cluster.
+type API interface {
+	CallAPI(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) (response []byte, err error)
+}
+
 // Reply is the result of a host call.
 type Reply struct {
 	Code int64  `json:"code"` // an error of the guest ABI, 0 for success
@@ -70,6 +75,7 @@ func Refused(why string) Reply { return Reply{Code: abi.CodeRefused, Data: []byt
 type Server struct {
 	Cluster  Cluster
 	Settings Settings
+	API      API
 	HTTP     *HTTP
 	Log      *slog.Logger
 }
@@ -120,6 +126,8 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 		data, err = s.Settings.Variable(ctx, c.ID, c.Fence, string(c.Data))
 	case abi.OpPresign:
 		data, err = s.Settings.Presign(ctx, c.ID, c.Fence, c.Data)
+	case abi.OpAPI:
+		data, err = s.API.CallAPI(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpEnv: // from the worker, before the attempt
 		data, err = s.Settings.Environment(ctx, c.ID, c.Fence)
 	case abi.OpGet:

@@ -59,7 +59,7 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 		if r.attempt.Progress {
 			r.out.report(r.attempt.Seq, arg)
 		}
-	case abi.OpKeep, abi.OpKept, abi.OpHTTP, abi.OpDescribe, abi.OpEvents, abi.OpSecret, abi.OpVariable, abi.OpPresign:
+	case abi.OpKeep, abi.OpKept, abi.OpHTTP, abi.OpDescribe, abi.OpEvents, abi.OpSecret, abi.OpVariable, abi.OpPresign, abi.OpAPI:
 		return r.ask(op, arg)
 	case abi.OpShared, abi.OpShare:
 		return r.ask(op, arg)

@@ -35,8 +35,8 @@ type HostCallHandler interface {
 const (
 	questionBurst = 50
 	questionEvery = 20 * time.Millisecond
-	// startEvery is the interval for calls that start runs. Celery's tasks often start thousands
-	// of others, one by one.
+	// startEvery is the interval for calls that start runs or read tasks. Celery's tasks often do
+	// so for thousands of others, one by one.
 	startEvery = time.Millisecond
 )
 
@@ -57,7 +57,7 @@ func (w *Worker) answer(j *job, a *host.Attempt) {
 			return
 		}
 		every := questionEvery
-		if op == abi.OpStart {
+		if op == abi.OpStart || op == abi.OpAPI {
 			every = startEvery
 		}
 		wait := rate.next(time.Now(), every)

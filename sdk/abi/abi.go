@@ -38,6 +38,7 @@ const (
 	OpVariable  int32 = 29 // the name of a variable: returns its value as JSON, or nothing
 	OpEnv       int32 = 30 // only for language runtimes, in windrow_load: returns the environment variables with secrets or variables, and DAGs' settings, as JSON
 	OpPresign   int32 = 31 // {method, url, headers, expires}: signs a URL of S3 with the key of a connection; returns {url}
+	OpAPI       int32 = 32 // a request to the endpoints of the API that read and revoke tasks; returns the response
 	OpShared    int32 = 38 // a decimal number, counting from 0: returns the next piece of the files that the run shares, or nothing at their end
 	OpShare     int32 = 39 // the next piece of the attempt's changes of these files; they take effect together with its result
 )

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/cluster/peer"
@@ -39,6 +40,7 @@ type Local struct {
 	connect  *connect.Server
 	sessions *connect.Limit
 	public   egress.Guard
+	api      atomic.Pointer[api.TaskAPI]
 }
 
 // NewLocal returns the host calls of a started server, and answers worker nodes from then on.
@@ -49,7 +51,7 @@ func NewLocal(s *server.Server, submitter *submit.Submitter, secrets *secret.Sto
 		cluster: clusterCalls{server: s, submitter: submitter, secrets: secrets, aws: aws.New(options)},
 		server:  s, secrets: secrets, tracer: tracer, http: capability.NewHTTP(guard, public), sessions: connect.NewLimit(sessionLimit()), public: public,
 	}
-	l.calls = &capability.Server{Cluster: l.cluster, Settings: l.cluster, HTTP: l.http, Log: s.Log}
+	l.calls = &capability.Server{Cluster: l.cluster, Settings: l.cluster, API: l, HTTP: l.http, Log: s.Log}
 	l.connect = &connect.Server{Protocols: protocols(options, l.cluster.aws), Log: connect.QuietLog(s.Log)}
 	s.Net.Serve(peer.ToWorkers, callHostCall, remote.Kind)
 	s.Net.HandleCall(callHostCall, l.serveHostCall)

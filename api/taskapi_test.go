@@ -1,0 +1,56 @@
+package api_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/auth"
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+func TestTaskAPI_staysInItsNamespaceAndEndpoints(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	task := "/v1/tasks/" + b.submit(`{"task": "etl.load", "countdown": "1h"}`).String()
+	large := `{"changes": [{"key": "celery-a", "value": "` + strings.Repeat("x", 60_000) + `"}, {"key": "celery-b", "value": "` + strings.Repeat("x", 60_000) + `"}]}`
+	tasks := b.srv.ForTasks()
+	for _, c := range []struct {
+		namespace, method, target, body string
+		want                            int
+	}{
+		{b.ns, "GET", task, "", 200},
+		{"other", "GET", task, "", 404},
+		{"other", "GET", task + "?namespace=" + b.ns, "", 403},
+		{"other", "POST", task + "/revoke", "", 404},
+		{b.ns, "POST", task + "/revoke", `{"terminate": true}`, 200},
+		{b.ns, "DELETE", task, "", 204},
+		{b.ns, "POST", "/v1/tasks", `{"task": "etl.load"}`, 403},
+		{b.ns, "GET", "/v1/connections", "", 403},
+		{b.ns, "GET", "/v1/tasks/../connections", "", 403},
+		{b.ns, "POST", "/v1/state", large, 204},
+		{b.ns, "GET", "/v1/state/celery-a", "", 200},
+		{b.ns, "POST", "/v1/state", `{"changes": [{"key": "cursor", "value": 1}]}`, 403},
+		{b.ns, "GET", "/v1/state/cursor?task=etl.load", "", 403},
+	} {
+		status, body, err := tasks.Call(c.namespace, c.method, c.target, []byte(c.body))
+		if status != c.want || err != nil || status == 204 && len(body) > 0 {
+			t.Errorf("%s %s in %s: %d %.200s %v, want %d", c.method, c.target, c.namespace, status, body, err, c.want)
+		}
+	}
+}
+
+// submitters gives each token the role submitter.
+type submitters struct{ auth.Guard }
+
+func (submitters) Identify([]byte) *auth.Access {
+	return &auth.Access{Name: "web", Grants: []auth.Grant{{Role: auth.Submitter, Rights: auth.Read | auth.Submit, Namespaces: []string{auth.AllNamespaces}}}}
+}
+
+func TestStateTransaction_submitterChangesOnlyKeysOfCelery(t *testing.T) {
+	t.Parallel()
+	b := start(t, func(c *api.Config) { c.Auth = submitters{} })
+	b.do("POST", "/v1/state", `{"changes": [{"key": "celery-a", "add": 1}]}`).ok(204, nil)
+	b.do("POST", "/v1/state", `{"changes": [{"key": "celery-a", "add": 1}, {"key": "cursor", "add": 1}]}`).problem(403, wire.CodeForbidden)
+	b.do("POST", "/v1/state?task=etl.load", `{"changes": [{"key": "celery-a", "add": 1}]}`).problem(403, wire.CodeForbidden)
+}
