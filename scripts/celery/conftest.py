@@ -35,7 +35,6 @@ EXCEPTIONS = {
     "asks about the process of a worker or of beat": """
         test_clock test_stats test_report test_conf test_hello_stamps_received_revoked_ids_locally
         test_a_ticking_beat_keeps_answering test_a_wedged_scheduler_falls_silent""",
-    "uses add_to_chord, which only the result backend Redis has": "test_add_to_chord test_add_chord_to_chord",
 }
 """Tests that cannot pass, by the reason. docs/celery.md lists them, too."""
 

@@ -6,7 +6,6 @@ import importlib.util
 import json
 import logging
 import os
-import smtplib
 import subprocess
 import sys
 import tempfile
@@ -14,7 +13,6 @@ import threading
 import time
 import types
 import unittest
-import uuid
 from pathlib import Path
 from unittest import mock
 
@@ -26,11 +24,12 @@ from celery.canvas import xstarmap
 from celery.exceptions import Ignore
 from celery.schedules import crontab
 
-from windrow import DefinitionError
+from windrow import _duration
 from windrow._tasks import _host
-from windrow.celery import _backend, _failure, _manifest, _patch, _plan, _sandbox, _server
+from windrow.celery import _attempt, _backend, _failure, _manifest, _patch, _plan, _sandbox, _server, _store
 
 app = Celery("proj", set_as_current=False)
+NO_UPLOADS = app.windrow_uploaded = (float("inf"), {})  # a list that is never read again
 
 
 @app.task(name="proj.tasks.add", queue="numbers", rate_limit="10/m", time_limit=60, acks_late=True)
@@ -60,6 +59,20 @@ def stops(self, state, meta):
 @app.task(name="tells", bind=True)
 def tells(self, value):
     return [self.request.argsrepr, self.request.kwargsrepr, value]
+
+
+@app.task(name="peeks", bind=True)
+def peeks(self, name):
+    return getattr(self.request, name)
+
+
+def stop(task):
+    task.request.chain = None
+
+
+@app.task(name="leaves", bind=True)
+def leaves(self):
+    stop(self)
 
 
 def short(form):
@@ -140,24 +153,30 @@ class Canvases(unittest.TestCase):
         self.assertEqual([member.id[-2:] for member in result.parent.results], ["02", "03"])
         self.assertEqual(result.parent.parent.id[-2:], "01")
 
-    def test_signals_see_the_calls_that_run_first(self):
-        seen = []
+    def sent(self, canvas):
+        """Returns the calls that a program sends as messages. It fails for a graph."""
+        with mock.patch.object(_server, "request", return_value={"id": "1"}) as request:
+            canvas.delay()
+        self.assertNotIn("/v1/canvas?reuse_ids=true", [call.args[2] for call in request.call_args_list])
+        return [json.loads(call.args[3]) for call in request.call_args_list if call.args[2].startswith("/v1/tasks")]
 
-        def trace(sender, headers, **_):
-            seen.append((sender, headers["id"]))
+    def test_program_with_hooks_sends_only_the_first_steps(self):
+        def trace(headers, **_):
             headers["trace"] = "7"
 
         signals.before_task_publish.connect(trace)
-        try:
-            with mock.patch.object(
-                _patch._server, "submit", return_value="01940000-0000-7000-8000-000000000000"
-            ) as submit:
-                (group(add.s(1, 1), add.s(2, 2)) | double.s()).delay()
-        finally:
-            signals.before_task_publish.disconnect(trace)
-        header = submit.call_args[0][1]["chord"]["header"]
-        self.assertEqual(seen, [("proj.tasks.add", call["id"]) for call in header])
-        self.assertEqual([call["headers"]["trace"] for call in header], ["7", "7"])
+        self.addCleanup(signals.before_task_publish.disconnect, trace)
+        calls = self.sent(group(add.s(1, 1), add.s(2, 2)) | double.s())
+        self.assertEqual([(call["args"], call["headers"]["trace"]) for call in calls], [([1, 1], "7"), ([2, 2], "7")])
+        self.assertEqual(calls[0]["kwargs"]["__celery__"]["embedded"]["chord"]["task"], "double")
+
+    def test_hooks_that_only_the_upload_has_count_too(self):
+        with mock.patch.object(_server, "uploaded", return_value={"double": _server.Uploaded("proj", step_by_step=True)}):
+            self.assertEqual([call["task"] for call in self.sent(add.s(1, 1) | double.s())], ["proj.tasks.add"])
+
+    def test_other_tasks_than_those_of_celery_get_no_rest_of_a_canvas(self):
+        with self.assertRaisesRegex(Exception, "no uploaded Celery application has the task go.resize"):
+            self.sent((app.signature("go.resize") | double.s()).set(unknown_option=1))
 
     def test_id_of_a_canvas(self):
         with mock.patch.object(_patch._server, "submit", return_value="01940000-0000-7000-8000-000000000000") as submit:
@@ -212,6 +231,7 @@ class Programs(unittest.TestCase):
 class Results(unittest.TestCase):
     def test_extended_results(self):
         task = {
+            "id": "1",
             "state": "success",
             "result": 3,
             "task": "add",
@@ -303,7 +323,7 @@ class SideBySide(unittest.TestCase):
 
     def setUp(self):
         self.app = Celery("side", broker="memory://", backend="cache+memory://", set_as_current=False)
-        self.app.conf.windrow_tasks = ["moved_*"]
+        self.app.conf.windrow_tasks, self.app.windrow_uploaded = ["moved_*"], NO_UPLOADS
         self.app.conf.beat_schedule = {"hourly": {"task": "stays", "schedule": 3600}}
 
         def same(n):
@@ -318,10 +338,10 @@ class SideBySide(unittest.TestCase):
             if path.partition("?")[0] in ("/v1/tasks", "/v1/canvas"):
                 return {"id": "01940000-0000-7000-8000-000000000000"}
             if path.startswith("/v1/tasks/chosen"):
-                return {"state": "success", "result": 7}
+                return {"id": "1", "state": "success", "result": 7}
             raise _server._client.APIError(404, {})
 
-        self.enterContext(mock.patch.object(_patch, "attempt", None))
+        self.enterContext(mock.patch.object(_attempt, "current", None))
         self.enterContext(mock.patch.object(_server, "request", request))
 
     def on_broker(self):
@@ -361,18 +381,19 @@ class SideBySide(unittest.TestCase):
     def test_revoke_reaches_both(self):
         with mock.patch("celery.app.control.Control.broadcast") as broadcast:
             self.app.control.revoke("chosen")
-        self.assertEqual((len(self.sent), broadcast.call_count), (1, 1))
+        self.assertIn(("POST", "/v1/tasks/chosen/revoke", {"terminate": False}), self.sent)
+        broadcast.assert_called_once()
 
     def test_upload(self):
         names = {task["name"] for task in _manifest.tasks(self.app)}
-        self.assertEqual(names & {"moved_1", "stays"}, {"moved_1"})  # pickle is no problem for the others
+        self.assertLessEqual({"moved_1", "stays"}, names)
         self.assertEqual(_manifest.schedules(self.app), [])
 
 
 class Manifest(unittest.TestCase):
     def test_tasks(self):
         found = {task["name"]: task["defaults"] for task in _manifest.tasks(app)}
-        self.assertEqual(list(found)[:3], ["double", "proj.fails", "proj.tasks.add"])
+        self.assertEqual(list(found)[:3], ["double", "leaves", "peeks"])
         wanted = {"queue": "numbers", "rate_limit": "10/m", "timeout": 60, "ack": "late"}
         self.assertEqual({**found["proj.tasks.add"], **wanted}, found["proj.tasks.add"])
         params = {task["name"]: task.get("params", {}) for task in _manifest.tasks(app)}
@@ -381,7 +402,7 @@ class Manifest(unittest.TestCase):
         capabilities = {task["name"]: task.get("capabilities") for task in _manifest.tasks(app)}
         self.assertEqual(
             [capabilities[name] for name in ("double", "proj.fails", "windrow.errback")],
-            [None, *[["connection:shop"]] * 2],
+            [["api:tasks"], *[["api:tasks", "connection:shop"]] * 2],
         )
         self.assertEqual((found["double"]["ack"], found["double"]["expected_errors"]), ("early", ["KeyError"]))
 
@@ -389,17 +410,26 @@ class Manifest(unittest.TestCase):
         other = Celery("other", set_as_current=False)
         line = sys._getframe().f_lineno + 2
 
-        @other.task(name="two words", serializer="pickle", shared=False)
+        @other.task(name="unknown", serializer="unknown", shared=False)
         def one(): ...
 
-        @other.task(name="pickled", serializer="pickle", shared=False)
+        @other.task(name="two words", serializer="pickle", shared=False)
         def two(): ...
 
-        other.task(name="usual", shared=False)(lambda: None)
-        self.assertFalse({"pickled", "two words"} & {task["name"] for task in _manifest.tasks(other)})
-        warnings = "\n".join(_manifest.left_out(other))
-        self.assertRegex(warnings, rf"test_celery.py:{line + 3}: task pickled has the serializer pickle: use json")
-        self.assertRegex(warnings, rf"test_celery.py:{line}: task 'two words': the name must start")
+        (found,) = (task for task in _manifest.tasks(other) if task["name"].startswith("two-words--"))
+        self.assertEqual(found["params"]["x-windrow-celery"], {"name": "two words"})
+        self.assertRegex("\n".join(_manifest.left_out(other)), rf"test_celery.py:{line}: task unknown needs the serializer unknown")
+
+    def test_results_that_never_expire_and_late_ticks(self):
+        other = Celery("other", set_as_current=False)
+        other.windrow_uploaded = NO_UPLOADS
+        other.conf.update(result_expires=None, beat_cron_starting_deadline=60)
+        self.assertGreater(_manifest.tasks(other)[0]["defaults"]["result_ttl"], 50 * 365 * 86400)
+        self.assertEqual(_manifest.entry(other, "night", {"task": "double", "schedule": crontab(0, 3)})["misfire_grace"], 60)
+
+    def test_entry_with_hooks_is_sent_by_a_task(self):
+        entry = {"task": "double", "schedule": 60, "args": [float("nan")]}
+        self.assertEqual(_manifest.entry(app, "odd", entry)["task"], ".windrow.beat")
 
     def test_schedules(self):
         app.conf.beat_schedule = {
@@ -408,7 +438,7 @@ class Manifest(unittest.TestCase):
         }
         every, cron = _manifest.schedules(app)
         self.assertEqual(
-            (every["name"], every["every"], every["task"], every["args"]), ("every-5-minutes", 300, "double", [1])
+            (every["name"][:-12], every["every"], every["task"], every["args"]), ("every-5-minutes--", 300, "double", [1])
         )
         self.assertEqual(
             (cron["cron"], cron["days"], cron["timezone"], cron["queue"]), ("0 7 13 * 5", "both", "UTC", "slow")
@@ -422,12 +452,13 @@ class Attempts(unittest.TestCase):
     def setUpClass(cls):
         sys.modules["celeryapp"] = module = types.ModuleType("celeryapp")
         module.app = app
+        app._local.backend = None  # other tests have created that of a program
         _sandbox.load("celeryapp:app")
 
     @classmethod
     def tearDownClass(cls):
         del sys.modules["celeryapp"]
-        _patch.attempt = None
+        _attempt.current = app._local.backend = None
         _sandbox._set_task_join_will_block(False)
 
     def run_attempt(self, task, *args, checkpoint=b"", **call):
@@ -437,6 +468,8 @@ class Attempts(unittest.TestCase):
         def host(operation, data=b""):
             if operation == _host.KEPT:
                 return checkpoint
+            if operation == _host.API:
+                return b"404\n{}"
             if operation == _host.REMAINING:
                 return call["remaining"].encode()
             seen[operation] = json.loads(data or "null")
@@ -453,14 +486,15 @@ class Attempts(unittest.TestCase):
 
     def test_marked_types_and_descriptions_of_arguments(self):
         day = {"__type__": "date", "__value__": "2027-01-02"}
-        self.assertEqual(self.run_attempt("tells", day)[_host.OUTPUT], ["[datetime.date(2027, 1, 2)]", "{}", day])
+        self.assertEqual(self.run_attempt("tells", day)[_host.OUTPUT], ["(datetime.date(2027, 1, 2),)", "{}", day])
         self.assertEqual(self.run_attempt("tells", 1, headers={"argsrepr": "hidden"})[_host.OUTPUT], ["hidden", "{}", 1])
         for text in ("tea", 'q"\n', "thé"):
             self.assertEqual(self.run_attempt("proj.tasks.add", text, "s"), {_host.OUTPUT: text + "s"})
 
     def test_retry_with_other_arguments(self):
         seen = self.run_attempt("double", -2, headers={"trace": "7"})
-        self.assertEqual((seen[_host.FAIL]["retry"], seen[_host.FAIL]["after"]), (True, "2s"))
+        self.assertEqual(seen[_host.FAIL]["retry"], True)
+        self.assertLessEqual(_duration.seconds(seen[_host.FAIL]["after"]), 2)
         checkpoint = json.dumps(seen[_host.KEEP]).encode()
         seen = self.run_attempt("double", -2, checkpoint=checkpoint, attempt=2, retries=1, headers={"trace": "7"})
         self.assertEqual(seen, {_host.OUTPUT: {"n": 4, "retries": 1, "trace": "7"}})
@@ -473,38 +507,40 @@ class Attempts(unittest.TestCase):
         self.assertEqual(self.run_attempt("stops", "SUCCESS", 7), {_host.OUTPUT: 7})
         failure = self.run_attempt("stops", "FAILURE", {"exc_type": "KeyError", "exc_message": ["tea", 3]})[_host.FAIL]
         self.assertEqual((failure["type"], failure["retry"]), ("KeyError", False))
-        self.assertEqual(_failure.restore(failure)["result"]["exc_message"], ["tea", 3])
-        task = {"state": "skipped", "finished_at": "2027-01-01T00:00:00Z"}
+        self.assertEqual(_failure.restore(failure, ["json"])[0]["exc_message"], ["tea", 3])
+        task = {"id": "1", "state": "skipped", "finished_at": "2027-01-01T00:00:00Z"}
         for progress, want in (
             ({"state": "PAUSED", "meta": {"rows": 3}}, ("PAUSED", {"rows": 3})),
-            (None, ("IGNORED", None)),
+            (None, ("PENDING", None)),
         ):
-            with mock.patch.object(_server, "task", return_value={**task, "progress": progress}) as read:
+            with mock.patch.object(_server, "task", return_value={**task, "progress": progress}) as read, mock.patch.object(_store, "get", return_value=None):
                 backend = _backend.Backend(app=app)
                 meta = backend.get_task_meta("1", cache=False)
                 self.assertEqual((meta["status"], meta["result"]), want)
                 read.reset_mock()
                 with self.assertRaises(backend.TimeoutError):
                     backend.wait_for("1", timeout=0.1, interval=0.04)
-                self.assertLess(read.call_count, 5)
+                self.assertLess(read.call_count, 10)
                 read.reset_mock()
-                with mock.patch.object(_backend, "_PAUSE", 0.04), self.assertRaises(backend.TimeoutError):
-                    list(backend.get_many(["1"], timeout=0.1))
-                self.assertLess(read.call_count, 5)
+                with self.assertRaises(backend.TimeoutError):
+                    list(backend.get_many(["1"], timeout=0.1, interval=0.04))
+                self.assertLess(read.call_count, 10)
 
     def test_exception_has_its_arguments_for_the_caller(self):
         with self.assertLogs("celery.app.trace", "ERROR"):
             failure = self.run_attempt("proj.fails")[_host.FAIL]
         self.assertEqual((failure["type"], failure["retry"]), ("KeyError", False))
-        result = _failure.restore(failure)["result"]
+        result = _failure.restore(failure, ["json"])[0]
         self.assertEqual(result, {"exc_type": "KeyError", "exc_module": "builtins", "exc_message": ["tea", 3]})
 
-    def test_arguments_of_exceptions_need_not_be_json(self):
-        id = uuid.uuid4()
-        result = _failure.restore(_failure.describe(smtplib.SMTPConnectError(421, b"busy"), None))["result"]
-        self.assertEqual(result["exc_message"], [421, b"busy"])
-        result = _failure.restore(_failure.describe(KeyError(id), None))["result"]
-        self.assertEqual(result["exc_message"], [id])
+    def test_step_of_a_graph_cannot_use_its_canvas_unnoticed(self):
+        self.assertEqual(self.run_attempt("peeks", "chain"), {_host.OUTPUT: None})
+        with self.assertLogs("celery.app.trace", "ERROR"):
+            failure = self.run_attempt("peeks", "chain", headers={_plan.GRAPH: True})[_host.FAIL]
+        self.assertIn("windrow_step_by_step", failure["message"])
+
+    def test_upload_finds_the_tasks_that_use_their_canvas(self):
+        self.assertEqual(_sandbox._hooks.step_by_step, {"leaves"})
 
     def test_signals_configure_logging(self):
         seen = []

@@ -9,7 +9,7 @@ from unittest import mock
 if importlib.util.find_spec("celery") is None:
     raise unittest.SkipTest("celery is not installed")
 
-from celery import chain, chord, group
+from celery import VERSION, chain, chord, group
 
 from tests.test_celery import add, app, double, fails
 from windrow.celery import _patch, _plan
@@ -35,6 +35,7 @@ def alarm(name):
     return double.si(name)
 
 
+@unittest.skipIf(VERSION < (5, 5), "older versions send these canvases step by step")
 class Callbacks(unittest.TestCase):
     def setUp(self):
         self.enterContext(warnings.catch_warnings(action="ignore"))

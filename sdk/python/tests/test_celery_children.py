@@ -10,7 +10,7 @@ if importlib.util.find_spec("celery") is None:
     raise unittest.SkipTest("celery is not installed")
 
 from tests.test_celery import app
-from windrow.celery import _backend, _children, _patch, _server
+from windrow.celery import _attempt, _backend, _children, _server
 
 RUN = "01940000-0000-7000-8000-0000"
 
@@ -21,7 +21,7 @@ class Children(unittest.TestCase):
         report = _children.report(children, progress or {})
         self.assertLessEqual(len(report), 4096)
         task = {"state": "success", "progress": json.loads(report)}
-        with mock.patch.object(_server, "task", return_value=task), mock.patch.object(_patch, "attempt", None):
+        with mock.patch.object(_server, "task", return_value=task), mock.patch.object(_attempt, "current", None):
             return app.AsyncResult("parent", backend=_backend.Backend(app=app)).children
 
     def test_single_tasks(self):

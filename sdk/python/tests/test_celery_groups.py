@@ -11,11 +11,14 @@ from celery import Celery, chord
 
 from tests.test_celery import add, app
 from windrow._tasks import _client
-from windrow.celery import _backend, _patch, _plan, _server
+from windrow.celery import _attempt, _backend, _plan, _server, _store
 
 
 class Groups(unittest.TestCase):
     """Results of a group. The first page of its run is complete at once, and one task of the second fails."""
+
+    def setUp(self):
+        self.enterContext(mock.patch.object(_store, "get", return_value=None))
 
     def test_few_requests_read_all_results(self):
         run = "01940000-0000-7000-8000-0000"
@@ -36,7 +39,7 @@ class Groups(unittest.TestCase):
             items = [{"task_id": id, **task} for id, task in tasks.items()]
             return {"items": items[2:]} if "cursor=2" in path else {"items": items[:2], "next_cursor": "2"}
 
-        with mock.patch.object(_server, "request", request), mock.patch.object(_patch, "attempt", None):
+        with mock.patch.object(_server, "request", request), mock.patch.object(_attempt, "current", None):
             backend = _backend.Backend(app=app)
             found = dict(backend.get_many(list(tasks)))
             self.assertEqual([found[id]["result"] for id in tasks if id != failed], [1, 2, 4])
@@ -63,7 +66,7 @@ class Groups(unittest.TestCase):
 
     def test_chord_of_a_deleted_run_is_pending(self):
         gone = _client.APIError(404, {})
-        with mock.patch.object(_server, "request", side_effect=gone), mock.patch.object(_patch, "attempt", None):
+        with mock.patch.object(_server, "request", side_effect=gone), mock.patch.object(_attempt, "current", None):
             self.header_of_chord(3).maybe_throw()
 
     def test_chord_finds_a_failure_after_a_page_of_unfinished_tasks(self):
@@ -75,7 +78,7 @@ class Groups(unittest.TestCase):
                 return failed if path.endswith("2") else {"state": "pending"}
             return {"items": [failed]} if "cursor=2" in path else {"items": [{"state": "pending"}], "next_cursor": "2"}
 
-        with mock.patch.object(_server, "request", request), mock.patch.object(_patch, "attempt", None):
+        with mock.patch.object(_server, "request", request), mock.patch.object(_attempt, "current", None):
             self.assertRaises(KeyError, self.header_of_chord(3).maybe_throw)
 
     def test_chord_looks_for_failures_with_few_requests(self):
@@ -87,7 +90,7 @@ class Groups(unittest.TestCase):
             requests.append(path)
             return tasks[path[10:]] if path.startswith("/v1/tasks/") else {"items": [{"task_id": id, **tasks[id]} for id in tasks]}
 
-        with mock.patch.object(_server, "request", request), mock.patch.object(_patch, "attempt", None):
+        with mock.patch.object(_server, "request", request), mock.patch.object(_attempt, "current", None):
             header = self.header_of_chord(100)
             header.maybe_throw()
             self.assertEqual(len(requests), 2)

@@ -114,14 +114,14 @@ class Celery(unittest.TestCase):
                     def add():
                         seen.append(1)
 
-                    @app.task(serializer="pickle")
+                    @app.task(serializer="unknown")
                     def pdf(): ...
                     """,
             },
         )
         parts = {part["name"]: part["faults"] for part in found["parts"]}
         self.assertEqual((parts["shop.add"], parts["nightly"]), ([], []))
-        self.assertIn("shop.py:16: task shop.pdf has the serializer pickle", parts["shop.pdf"][0])
+        self.assertIn("shop.py:16: task shop.pdf needs the serializer unknown", parts["shop.pdf"][0])
         self.assertIn("no task shop.nothing", parts["lost"][0])
         self.assertEqual(found["packages"], {"nowhere": "shop.py:1"})
         self.assertEqual(found["connections"], ["warehouse"])

@@ -1,7 +1,12 @@
-"""The result backend, which reads tasks from a server."""
+"""The result backend, which reads tasks from a server.
+
+A task's own outcome is part of the task. Other states, such as one that a program stores for it, have a key in the shared state.
+"""
 
 from __future__ import annotations
 
+import contextlib
+import math
 import re
 import time
 from collections.abc import Iterator
@@ -10,17 +15,16 @@ from typing import Any
 from celery import states
 from celery.backends.base import BaseBackend
 from celery.result import result_from_tuple
-from kombu.utils import json
 
 from .._tasks import _client
-from . import _failure, _server
-from ._plan import GROUP
+from . import _attempt, _failure, _message, _names, _server, _store, _values
+from ._chord import Chord
 
 _POLL = 20.0  # seconds for which the server waits for a result
 
 _TURN = 1.0  # the same for groups, in which another task may have failed
 
-_PAUSE = 0.5  # seconds between two looks at tasks that will never have a result
+_FIRST_PAUSE = 0.005  # seconds before the second look at a task for which the server cannot wait. They double up to the interval
 
 _REPLACED = ("replacement_failed", "replacement_failed_unexplained", "replacement_cancelled")
 
@@ -45,16 +49,38 @@ class Backend(BaseBackend):  # type: ignore[misc]
 
     persistent = True
     supports_native_join = True
+    supports_autoexpire = True
 
-    def _get_task_meta_for(self, task_id: str, wait: float = 0) -> Any:
-        task = _server.task(self.app, task_id, wait)
-        meta = self._meta(task_id, task)
-        if self.app.conf.result_extended:
-            names = {"name": "task", "args": "args", "kwargs": "kwargs", "worker": "worker", "queue": "queue"}
-            meta.update((name, decoded(task.get(field))) for name, field in names.items())
-        if task.get("ignore_result") and meta["status"] == states.SUCCESS and not wait:
-            meta["status"] = states.PENDING  # Celery does not store it, either
-        return self.meta_from_decoded(meta)
+    def _get_task_meta_for(self, task_id: str) -> Any:
+        return self._read(task_id)[0]
+
+    def _read(self, id: str, wait: float = 0) -> tuple[Any, bool]:
+        """Returns the state of a task, and whether the server can wait for its end.
+
+        It cannot for a step that was not sent yet, or after Ignore, which another task with the same id can follow.
+        """
+        task = _server.task(self.app, id, wait)
+        meta = self._meta(id, task)
+        if self.app.conf.result_extended and "id" in task:
+            meta.update(self._extended(task))
+        if task.get("ignore_result") and not wait and not self._stores(task, meta["status"]):
+            meta.update(status=states.PENDING, result=None, traceback=None)
+        return self.meta_from_decoded(meta), "id" in task and not task.get("finished_at")
+
+    def _stores(self, task: dict[str, Any], state: str) -> bool:
+        """Reports whether Celery stores a state of a task that ignores its result."""
+        if state in states.EXCEPTION_STATES:
+            return state == states.REVOKED or bool(self._option(task, "store_errors_even_if_ignored"))
+        return state not in (states.SUCCESS, states.STARTED)
+
+    def _option(self, task: dict[str, Any], name: str) -> Any:
+        """Returns an option of a task, or the setting for it if this program lacks the task."""
+        own = self.app.tasks.get(name_of(task))
+        return self.app.conf[f"task_{name}"] if own is None else getattr(own, name)
+
+    def _extended(self, task: dict[str, Any]) -> dict[str, Any]:
+        args, kwargs = arguments_of(self.app, task)
+        return {"name": name_of(task), "args": args, "kwargs": kwargs, "worker": task.get("worker"), "queue": queue_of(self.app, task)}
 
     def _meta(self, id: str, task: dict[str, Any]) -> dict[str, Any]:
         """Returns a task as Celery's backends store it."""
@@ -63,24 +89,42 @@ class Backend(BaseBackend):  # type: ignore[misc]
         meta: dict[str, Any] = {
             "task_id": id,
             "status": state,
-            "result": decoded(task.get("result")),
+            "result": None,
             "traceback": None,
             "children": [],
             "date_done": task.get("finished_at"),
             "retries": attempt - 1,
         }
-        if state in (states.RECEIVED, states.STARTED, states.IGNORED):  # Ignore keeps the state from update_state
-            progress = task.get("progress")
-            if isinstance(progress, dict) and "meta" in progress and "state" in progress:
-                meta.update(status=progress["state"], result=decoded(progress["meta"]))
-            elif state != states.IGNORED and not self.app.conf.task_track_started:
-                meta["status"] = states.RETRY if attempt > 1 else states.PENDING
-        elif state in states.EXCEPTION_STATES:
+        progress, since = task.get("progress"), None  # a stored state counts if it is newer
+        if state == states.SUCCESS:  # as in Celery, nothing replaces it
+            return {**meta, "result": _values.unpack(task.get("result"), self.accept)}
+        if state in states.EXCEPTION_STATES:
             error = task.get("error") or {"type": "WorkerLostError", "message": task["state"]}
             if cause := self._cause(task, error):
                 return {**self._meta(id, _server.task(self.app, cause)), "task_id": id}
-            meta.update(_failure.restore(error))
+            meta["result"], meta["traceback"], exact = _failure.restore(error, self.accept)
+            if (arguments := self._arguments_for(task, error["type"])) is not None:
+                meta["result"]["exc_message"] = arguments
+            since = ((task.get("attempts") or [{}])[-1].get("finished_at") or task.get("finished_at")) if exact else None
+        elif state != states.PENDING and isinstance(progress, dict) and "state" in progress and "meta" in progress:
+            return {**meta, "status": progress["state"], "result": _values.unpack(progress["meta"], self.accept)}
+        elif state == states.STARTED and self._option(task, "track_started"):
+            meta["result"], since = {"pid": None, "hostname": task.get("worker")}, task.get("started_at")
+        elif state != states.PENDING:
+            meta["status"] = states.RETRY if attempt > 1 else states.PENDING
+        stored = _store.get(self.app, _store.key("task-meta", id))
+        if stored and (not since or stored.updated_at > _server.time_of(since)):
+            meta.update(stored.value, result=_values.unpack(stored.value["result"], self.accept))
         return meta
+
+    def _arguments_for(self, task: dict[str, Any], error: str) -> list[Any] | None:
+        """Returns the arguments that Celery's exception has if the server has ended a task."""
+        if error == "timeout":
+            limit = ((task.get("headers") or {}).get("timelimit") or [None])[0] or self._option(task, "time_limit")
+            return [limit] if limit else None
+        if error == "revoked":
+            return ["terminated" if task.get("attempt", 0) > 0 and task.get("worker") else error]
+        return {"expired": [error], "soft_timeout": []}.get(error)
 
     def _cause(self, task: dict[str, Any], error: dict[str, Any]) -> Any:
         """Returns the id of the task whose failure is that of this one, or None. Celery reports its exception."""
@@ -98,21 +142,16 @@ class Backend(BaseBackend):  # type: ignore[misc]
         return super().wait_for_pending(result, timeout=timeout, interval=interval, **options)
 
     def _follow(self, task_id: str, timeout: float | None, interval: float, on_message: Any) -> None:
-        end = None if timeout is None else time.monotonic() + timeout
         last = (states.PENDING, repr(None))  # exceptions are only equal to themselves
+        waiting = _Waiting(timeout, interval)
         while True:
-            meta = self._get_task_meta_for(
-                task_id, max(0.001, interval if end is None else min(interval, end - time.monotonic()))
-            )
+            meta, can_wait = self._read(task_id, waiting.time(interval))
             if (seen := (meta["status"], repr(meta["result"]))) != last:
                 last = seen
                 on_message(meta)
             if meta["status"] in states.READY_STATES:
                 return
-            if end is not None and time.monotonic() >= end:
-                raise self.TimeoutError("The operation timed out.")
-            if meta["date_done"]:  # ignored, see wait_for
-                time.sleep(interval)
+            waiting.next_turn(pause=not can_wait)
 
     def wait_for(
         self,
@@ -123,47 +162,38 @@ class Backend(BaseBackend):  # type: ignore[misc]
         on_interval: Any = None,
     ) -> Any:
         """Waits for the end of a task, without asking the server again and again."""
-        end = None if timeout is None else time.monotonic() + timeout
+        waiting = _Waiting(timeout, interval, on_interval)
         while True:
-            left = _POLL if end is None else max(0.001, min(_POLL, end - time.monotonic()))
-            meta = self._get_task_meta_for(task_id, left)
+            meta, can_wait = self._read(task_id, waiting.time(_POLL))
             if meta["status"] in states.READY_STATES:
                 return meta
-            if on_interval:
-                on_interval()
-            if end is not None and time.monotonic() >= end:
-                raise self.TimeoutError("The operation timed out.")
-            if meta["date_done"]:  # it was ignored, so there will be no result, but Celery waits as well
-                time.sleep(interval)
+            waiting.next_turn(pause=not can_wait)
 
     def get_many(
         self,
         task_ids: Any,
         timeout: float | None = None,
+        interval: float = 0.5,
         max_iterations: int | None = None,
         on_interval: Any = None,
         on_message: Any = None,
         **_: Any,
     ) -> Iterator[tuple[str, Any]]:
-        """Yields results as tasks end. It reads the tasks of a canvas together."""
-        end = None if timeout is None else time.monotonic() + timeout
-        waiting: dict[str, set[str]] = {}
+        """Yields results as tasks end. It reads the tasks of a graph together."""
+        runs: dict[str, set[str]] = {}
         for id in task_ids:
             own = _TASK_OF_RUN.fullmatch(id)
-            waiting.setdefault(own[1] if own else id, set()).add(id)
-        pages = {run: _Pages(self.app, run + "0" * 8) for run, ids in waiting.items() if len(ids) > 1}
-        extended = self.app.conf.result_extended
-        turns = 0
-        while waiting:
-            for run, ids in list(waiting.items()):
-                wait = 0 if max_iterations else _TURN if end is None else max(0.001, min(_TURN, end - time.monotonic()))
+            runs.setdefault(own[1] if own else id, set()).add(id)
+        pages = {run: _Pages(self.app, run + "0" * 8) for run, ids in runs.items() if len(ids) > 1}
+        waiting, turns = _Waiting(timeout, interval, on_interval), 0
+        while runs:
+            has_waited = False
+            for run, ids in list(runs.items()):
                 last = max(ids)
-                found = {last: self._get_task_meta_for(last, wait)}
+                meta, can_wait = self._read(last, 0 if max_iterations else 0.001 if has_waited else waiting.time(_TURN))
+                found, has_waited = {last: meta}, has_waited or can_wait
                 if run in pages:
-                    found.update(
-                        (id, self._finished(id, task, extended))
-                        for id, task in pages[run].read(ids, bool(max_iterations))
-                    )
+                    found.update((id, self._finished(id, task)) for id, task in pages[run].read(ids, bool(max_iterations)))
                 for id, meta in found.items():
                     if id in ids and meta["status"] in states.READY_STATES:
                         ids.discard(id)
@@ -172,53 +202,96 @@ class Backend(BaseBackend):  # type: ignore[misc]
                             on_message(meta)
                         yield id, meta
                 if not ids:
-                    del waiting[run]
+                    del runs[run]
             turns += 1
             if turns == max_iterations:
                 return
-            if on_interval:
-                on_interval()
-            if waiting and end is not None and time.monotonic() >= end:
-                raise self.TimeoutError("The operation timed out.")
-            if waiting and found[last]["date_done"] and last in ids:  # ignored, see wait_for
-                time.sleep(_PAUSE)
+            if runs:
+                waiting.next_turn(pause=not has_waited)
 
-    def _finished(self, id: str, task: dict[str, Any], extended: bool) -> Any:
+    def _finished(self, id: str, task: dict[str, Any]) -> Any:
         """Returns a finished task from a list. Lists lack arguments, large results, and some details of failures."""
-        if task["state"] == "success" and "result" in task and not extended:
+        if task["state"] == "success" and "result" in task and not self.app.conf.result_extended:
             return self.meta_from_decoded(self._meta(id, task))
         return self._get_task_meta_for(id)
 
+    def _store_result(
+        self, task_id: str, result: Any, state: str, traceback: Any = None, request: Any = None, **options: Any
+    ) -> Any:
+        """Stores a state for a task, which need not exist. That of a task that runs in this process needs no server."""
+        is_local = request is not None and (request.is_eager or (request.called_directly and not _attempt.current))
+        if task_id and (not is_local or self.app.conf.task_store_eager_result):
+            done = self.app.now().isoformat() if state in states.READY_STATES else None
+            meta = {"status": state, "result": _values.pack(result, self.serializer), "traceback": traceback, "date_done": done}
+            _store.put(self.app, _store.key("task-meta", task_id), meta, self.expires)
+        return result
+
     def _forget(self, task_id: str) -> None:
-        _server.request(self.app, "DELETE", _server.path(task_id))
+        """Deletes the result of a task."""
+        _store.delete(self.app, _store.key("task-meta", task_id))
+        task = _server.task(self.app, task_id)
+        if not task.get("finished_at"):
+            return
+        path = _server.path(task["id"])
+        if run := task.get("run_id"):  # a task that another one has started is a run of its own
+            if len(_server.request(self.app, "GET", f"/v1/runs/{run}/tasks?limit=2")["items"]) == 1:
+                path = f"/v1/runs/{run}"
+        try:
+            _server.request(self.app, "DELETE", path)
+        except _client.APIError as e:
+            if e.status != 404:
+                raise
 
     def _save_group(self, group_id: str, result: Any) -> Any:
-        """Stores the ids of a group's tasks in the state that all tasks share."""
-        change: dict[str, Any] = {"key": GROUP + group_id, "value": result.as_tuple()}
-        if self.expires:
-            change["ttl"] = f"{self.expires}s"
-        _server.request(self.app, "POST", "/v1/state", {"changes": [change]})
+        _store.put(self.app, _store.key("group", group_id), result.as_tuple(), self.expires)
         return result
 
     def _restore_group(self, group_id: str) -> Any:
-        try:
-            found = _server.request(self.app, "GET", f"/v1/state/{GROUP}{group_id}")
-        except _client.APIError as e:
-            if e.status == 404:
-                return None
-            raise
-        return {"result": result_from_tuple(found["value"], self.app)}
+        stored = _store.get(self.app, _store.key("group", group_id))
+        return stored and {"result": result_from_tuple(stored.value, self.app)}
 
     def _delete_group(self, group_id: str) -> None:
-        _server.request(self.app, "DELETE", f"/v1/state/{GROUP}{group_id}")
+        _store.delete(self.app, _store.key("group", group_id))
 
-    def store_result(
-        self, task_id: str, result: Any, state: str, traceback: Any = None, request: Any = None, **options: Any
-    ) -> Any:
-        """Ignores the state of a task that runs in this process, such as in a test with task_always_eager."""
-        if request is not None and (request.is_eager or request.called_directly):
-            return result
-        raise NotImplementedError("only the task itself can set its state and result")
+    def apply_chord(self, header_result_args: Any, body: Any, **options: Any) -> None:
+        group_id, results, *_ = header_result_args
+        if type(results) is list:  # a generator must not be read before its tasks are sent
+            Chord(self, group_id).set_header(self.app.GroupResult(group_id, results))
+
+    def set_chord_size(self, group_id: str, chord_size: int) -> None:
+        Chord(self, group_id).set_size(chord_size)
+
+    def add_to_chord(self, group_id: str, result: Any) -> None:
+        Chord(self, group_id).add_member(result.id)
+
+    def on_chord_part_return(self, request: Any, state: str, result: Any, **options: Any) -> None:
+        if request.group and request.id:
+            Chord(self, request.group).add_result(request, state, result)
+
+
+class _Waiting:
+    """The time of a call that waits for results. It calls ``on_interval`` at most once in each interval."""
+
+    def __init__(self, timeout: float | None, interval: float, on_interval: Any = None) -> None:
+        self._called = time.monotonic()
+        self._end = math.inf if timeout is None else self._called + timeout
+        self._interval, self._on_interval, self._pause = interval, on_interval, _FIRST_PAUSE
+
+    def time(self, longest: float) -> float:
+        """Returns the seconds for which the next request can wait."""
+        return max(0.001, min(longest, self._end - time.monotonic()))
+
+    def next_turn(self, pause: bool) -> None:
+        """Ends a look that has found no result. It raises Celery's TimeoutError if the time is over."""
+        now = time.monotonic()
+        if self._on_interval and (now - self._called >= self._interval or now >= self._end):
+            self._called = now
+            self._on_interval()
+        if now >= self._end:
+            raise Backend.TimeoutError("The operation timed out.")
+        if pause:
+            time.sleep(self.time(min(self._pause, self._interval)))
+            self._pause = min(2 * self._pause, _POLL)
 
 
 class _Pages:
@@ -231,12 +304,8 @@ class _Pages:
         """Yields the tasks with these ids that have ended. Without ``whole``, it stops at a page in which none has."""
         cursor, complete = self.start, True
         while True:
-            try:
-                page = _server.request(self.app, "GET", self.path + cursor)
-            except _client.APIError as e:
-                if e.status == 404:  # Celery reports unknown tasks as pending
-                    return
-                raise
+            if not (page := _server.find(self.app, self.path + cursor)):  # Celery reports unknown tasks as pending
+                return
             ended = [task for task in page["items"] if task.get("finished_at")]
             complete = complete and len(ended) == len(page["items"])
             yield from ((task["task_id"], task) for task in ended if task["task_id"] in ids)
@@ -247,6 +316,22 @@ class _Pages:
                 self.start = cursor
 
 
-def decoded(value: Any) -> Any:
-    """Returns a value with the types that Celery marks in JSON, such as datetime."""
-    return json.loads(json.dumps(value)) if isinstance(value, (dict, list)) else value
+def name_of(task: dict[str, Any]) -> str:
+    """Returns the name that a task of the API has in Celery."""
+    return str(task["headers"]["task"] if _message.is_message(task) else task.get("task"))
+
+
+def queue_of(app: Any, task: dict[str, Any]) -> Any:
+    """Returns the routing key that a task of the API has in Celery."""
+    if delivery := _message.is_message(task) and task["headers"].get("delivery_info"):
+        return delivery["routing_key"]
+    return app.conf.task_default_queue if task["queue"] == _names.DEFAULT_QUEUE else task["queue"]
+
+
+def arguments_of(app: Any, task: dict[str, Any]) -> tuple[list[Any], dict[str, Any]]:
+    """Returns the positional and keyword arguments of a task of the API."""
+    if _message.is_message(task) and not task.get("redact"):
+        with contextlib.suppress(LookupError):  # very large ones are deleted when their task succeeds
+            return _message.read(app, task)[:2]
+    accept = app.conf.accept_content
+    return _values.unpack(task.get("args") or [], accept), _values.unpack(task.get("kwargs") or {}, accept)

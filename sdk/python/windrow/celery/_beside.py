@@ -6,10 +6,8 @@ other tasks still use the broker. Without the setting, all tasks use Windrow.
 
 from __future__ import annotations
 
-import contextlib
 import contextvars
 import fnmatch
-from collections.abc import Iterator
 from typing import Any
 
 from celery import states
@@ -20,10 +18,13 @@ from ._backend import Backend
 from ._control import Control
 from ._plan import Plan
 
-_PARTS = ("root_id", "parent_id", "group_id", "chord", "chain")
+PARTS = ("root_id", "parent_id", "group_id", "chord", "chain", "retries")
 """Options of the calls with which Celery's workers continue a canvas, or repeat a task."""
 
-_on_broker = contextvars.ContextVar("windrow_on_broker", default=False)
+BROKER, MESSAGES = "broker", "messages"
+
+way = contextvars.ContextVar("windrow_way", default="")
+"""Where Celery's own code sends the calls of the current canvas: to the BROKER, or to Windrow as MESSAGES."""
 
 
 def is_used(app: Any) -> bool:
@@ -40,9 +41,9 @@ def _patterns(app: Any) -> Any:
 
 def has_moved(app: Any, signature: Any, options: dict[str, Any]) -> bool:
     """Reports whether a task or canvas runs on Windrow. A canvas moves when all of its tasks have moved."""
-    if not is_used(app):
+    if not is_used(app) or way.get() == MESSAGES:
         return True
-    if _on_broker.get() or any(options.get(name) or signature.options.get(name) for name in _PARTS):
+    if way.get() == BROKER or any(options.get(name) or signature.options.get(name) for name in PARTS):
         return False
     plan = Plan(app, inside=True)  # which asks no server, because only the names matter
     plan.part(signature)
@@ -55,14 +56,15 @@ def stays(app: Any, task: str) -> bool:
     return patterns is not None and not any(fnmatch.fnmatchcase(task, pattern) for pattern in patterns)
 
 
-@contextlib.contextmanager
-def broker() -> Iterator[None]:
-    """Lets all calls in the block use the broker, because they belong to one canvas."""
-    token = _on_broker.set(True)
-    try:
-        yield
-    finally:
-        _on_broker.reset(token)
+def moved_results(app: Any, result: Any) -> Any:
+    """Lets the results of a canvas that has moved use Windrow, also for steps that were not sent yet."""
+    waiting = [result] if hasattr(app.backend, "windrow") else []
+    while waiting:
+        if (one := waiting.pop()) is not None:
+            waiting += [one.parent, *getattr(one, "results", ())]
+            if not hasattr(one, "results"):
+                one.backend = app.backend.windrow
+    return result
 
 
 def backend(app: Any, broker_backend: Any) -> Any:
@@ -77,6 +79,18 @@ class _Results:
     """The part of a result backend that callers use. Tasks that the broker does not know may have moved."""
 
     windrow: Any
+
+    def _of_canvas(self) -> Any:
+        return self.windrow if way.get() == MESSAGES else super()
+
+    def on_task_call(self, producer: Any, task_id: str) -> Any:
+        return self._of_canvas().on_task_call(producer, task_id)
+
+    def apply_chord(self, *args: Any, **options: Any) -> Any:
+        return self._of_canvas().apply_chord(*args, **options)
+
+    def set_chord_size(self, group_id: str, chord_size: int) -> Any:
+        return self._of_canvas().set_chord_size(group_id, chord_size)
 
     def get_task_meta(self, task_id: str, cache: bool = True) -> Any:
         meta = super().get_task_meta(task_id, cache)  # type: ignore[misc]

@@ -2,13 +2,27 @@
 
 from __future__ import annotations
 
+import json
 from typing import Any, NoReturn
 
+from celery import states
 from celery.app import control
 
 from .._tasks import _client
-from . import _options, _server
+from . import _hooks, _message, _options, _server, _store
 from ._inspect import Inspect
+from ._plan import ENDED
+
+_REMEMBERED_FOR = 3 * 3600  # seconds, as in Celery's workers
+
+
+def remember_revoked(app: Any, id: str) -> None:
+    """Lets later attempts with an id end without running, because the server cannot revoke them yet."""
+    _store.put(app, _store.key("revoked", id), True, _REMEMBERED_FOR)
+
+
+def is_revoked(app: Any, id: str) -> bool:
+    return _store.get(app, _store.key("revoked", id)) is not None
 
 
 class Control(control.Control):  # type: ignore[misc]
@@ -21,15 +35,38 @@ class Control(control.Control):  # type: ignore[misc]
     def revoke(
         self, task_id: Any, destination: Any = None, terminate: bool = False, signal: Any = None, **options: Any
     ) -> Any:
-        """Revokes tasks. Those that have ended, and unknown ones, are left as they are."""
+        """Revokes tasks. Those that have ended are left as they are."""
         ids = _listed(task_id)
         for id in ids:
-            try:
-                _server.request(self.app, "POST", _server.path(id) + "/revoke", {"terminate": terminate})
-            except _client.APIError as e:
-                if e.status not in (404, 409):
-                    raise
+            self._revoke(id, terminate)
         return self._reply(f"tasks {set(ids)} flagged as revoked", **options)
+
+    def _revoke(self, id: str, terminate: bool) -> None:
+        app = self.app
+        task = _server.task(app, id)
+        if "id" not in task or task["state"] == "skipped":  # it can be sent later, as a step of a chain or a replacement
+            remember_revoked(app, id)
+            if app.backend.get_state(id) == states.PENDING and not hasattr(app.backend, "windrow"):
+                app.backend.mark_as_revoked(id, "revoked")
+        if task.get("finished_at"):
+            return
+        try:
+            _server.request(app, "POST", _server.path(id) + "/revoke", {"terminate": terminate})
+        except _client.APIError as e:
+            if e.code == "running":
+                remember_revoked(app, id)  # for its retries
+            elif e.status not in (404, 409):
+                raise
+            return
+        if "id" in task and (_message.is_message(task) or _hooks.see_revocations(app)):
+            error = {"type": "terminated" if terminate and task["state"] in ("received", "started") else "revoked"}
+            call = {"task": f"{task['module']}.{ENDED}", "input": {"id": task["id"], "error": error}}
+            _server.submit_task(app, json.dumps(call).encode())
+
+    def purge(self, connection: Any = None) -> NoReturn:
+        raise NotImplementedError("control purge does not exist in Windrow: use `windrow queue purge`")
+
+    discard_all = purge
 
     def revoke_by_stamped_headers(
         self,

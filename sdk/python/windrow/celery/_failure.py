@@ -1,17 +1,21 @@
-"""Exceptions of tasks: their form in Windrow, and the way back."""
+"""Exceptions of tasks: their form in Windrow, and the way back.
+
+An error has a type, a message and a trace. If these do not restore the exception, the trace ends with what Celery's backends store.
+"""
 
 from __future__ import annotations
 
+import json
 from typing import Any
 
-from celery.utils.serialization import ensure_serializable
-from kombu.utils import json
-
 from .._checks import _settings
+from . import _values
 
-_ARGUMENTS = "\narguments of the exception: "
-_MAX_TRACE = 2000
-_MAX_ARGUMENTS = 500
+STORED = "stored"
+"""Stands for an exception that is too large for an error. The backend has stored it as the task's state."""
+
+_EXCEPTION = "\nexception for Celery: "
+_MAX_TYPE, _MAX_MESSAGE, _MAX_EXCEPTION, _MAX_TRACE, _MAX_ERROR = 64, 800, 1000, 2000, 3900  # bytes
 
 _OURS = {
     "timeout": ("billiard.exceptions", "TimeLimitExceeded"),
@@ -28,32 +32,40 @@ _OURS = {
 
 
 def type_of(error: type[BaseException]) -> str:
-    """Returns the error type of an exception class, such as ``KeyError`` or ``proj.errors.NoStock``."""
-    module = error.__module__
-    if module.startswith("pydantic") and error.__name__ == "ValidationError":
+    """Returns the error type of an exception class, such as ``KeyError`` or ``shop.models.Order.DoesNotExist``."""
+    module, name = error.__module__, error.__qualname__.rpartition("<locals>.")[2]
+    if module.startswith("pydantic") and name == "ValidationError":
         module = "pydantic"  # from which programs import it
-    return error.__name__ if module == "builtins" else f"{module}.{error.__name__}"
+    return _cut(name if module == "builtins" else f"{module}.{name}", _MAX_TYPE)
 
 
-def describe(error: Any, traceback: str | None) -> dict[str, Any]:
-    """Returns an exception in the form that the host reads. Callers raise it again with the same arguments.
+def _cut(text: str, limit: int) -> str:
+    return text.encode("utf-8", "replace")[:limit].decode(errors="ignore")
 
-    It can also be the dict that a task passes to update_state, with ``exc_type`` and ``exc_message``.
+
+def describe(error: Any, packed: Any, traceback: str | None) -> tuple[dict[str, Any], bool]:
+    """Returns an exception in the form that the host reads, and whether that is enough to restore it.
+
+    ``packed`` is the exception as a backend stores it. ``error`` can also be the dict that a task passes to update_state.
     """
-    if not isinstance(error, BaseException):
+    if isinstance(error, BaseException):
+        kind, message = type_of(type(error)), str(_settings.explain(error) or error) or type(error).__name__
+    else:
         found = error if isinstance(error, dict) else {"exc_message": error}
         names = [found.get("exc_module"), found.get("exc_type") or "Exception"]
-        said = found.get("exc_message")
-        error = Exception(*(said if isinstance(said, (list, tuple)) else [said or ""]))
-        kind = ".".join(name for name in names if name and name != "builtins")
-        return {**describe(error, traceback), "type": kind[:64]}
-    message = str(_settings.explain(error) or error)
-    trace = (traceback or "")[-_MAX_TRACE:]
-    if list(error.args) != [message]:
-        arguments = json.dumps(ensure_serializable(error.args, json.dumps))
-        if len(arguments) <= _MAX_ARGUMENTS:
-            trace = trace.rstrip("\n") + _ARGUMENTS + arguments
-    return {"type": type_of(type(error))[:64], "message": message[:1000] or type(error).__name__, "trace": trace}
+        kind = _cut(".".join(name for name in names if name and name != "builtins"), _MAX_TYPE)
+        message = str(found.get("exc_message")) or kind
+    failure = {"type": kind, "message": _cut(message, _MAX_MESSAGE)}
+    text = json.dumps(packed)
+    fits, end = len(text) <= _MAX_EXCEPTION, ""
+    if kind == "pydantic.ValidationError" or packed == _guess(failure):
+        fits = True
+    else:
+        end = _EXCEPTION + (text if fits else json.dumps(STORED))
+    trace = (traceback or "").rstrip("\n" if end else "")[-_MAX_TRACE:]
+    while len(json.dumps({**failure, "trace": trace + end}, ensure_ascii=False).encode("utf-8", "replace")) > _MAX_ERROR:
+        trace, failure["message"] = trace[len(trace) // 4 + 1 :], failure["message"][: None if trace else 200]
+    return {**failure, "trace": trace + end}, fits
 
 
 def original(error: dict[str, Any]) -> dict[str, Any]:
@@ -63,18 +75,17 @@ def original(error: dict[str, Any]) -> dict[str, Any]:
     return error
 
 
-def restore(error: dict[str, Any]) -> dict[str, Any]:
-    """Returns the error of a task as Celery's result backends store it."""
-    trace, _, arguments = error.get("trace", "").partition(_ARGUMENTS)
+def _guess(error: dict[str, Any]) -> dict[str, Any]:
+    """Returns the exception that the type and the message of an error describe."""
     module, _, name = error["type"].rpartition(".")
-    if error["type"] in _OURS:
-        module, name = _OURS[error["type"]]
-        arguments = ""
-    return {
-        "traceback": trace or None,
-        "result": {
-            "exc_type": name,
-            "exc_module": module or "builtins",
-            "exc_message": json.loads(arguments) if arguments else [error.get("message", "")],
-        },
-    }
+    module, name = _OURS.get(error["type"], (module or "builtins", name))
+    return {"exc_type": name, "exc_message": [error.get("message", "")], "exc_module": module}
+
+
+def restore(error: dict[str, Any], accept: Any) -> tuple[Any, str | None, bool]:
+    """Returns the exception of an error as Celery's backends store it, its traceback, and whether the exception is exact."""
+    trace, _, text = error.get("trace", "").rpartition(_EXCEPTION)
+    if _EXCEPTION not in error.get("trace", ""):
+        return _guess(error), text or None, True
+    packed = json.loads(text)
+    return (_guess(error), trace or None, False) if packed == STORED else (_values.unpack(packed, accept), trace or None, True)

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import datetime
 import types
 from typing import Any
 
 from celery.app import control
 
-from . import _options, _server
-from ._backend import decoded
+from . import _names, _server
+from ._backend import arguments_of, name_of, queue_of
+from ._message import is_message
 
 _MAX_TASKS = 1000  # tasks in an answer
 
@@ -49,7 +49,7 @@ class Inspect(control.Inspect):  # type: ignore[misc]
         waiting = [task for task in self._list("state=pending,retry") if task.get("waits_for") == "time"]
         return [
             {
-                "eta": _time(task["ready_at"]).isoformat(),
+                "eta": _server.time_of(task["ready_at"]).isoformat(),
                 "priority": _TIMER_PRIORITY,
                 "request": self._describe(task, safe),
             }
@@ -79,20 +79,20 @@ class Inspect(control.Inspect):  # type: ignore[misc]
 
     def _describe(self, task: dict[str, Any], safe: Any = None) -> dict[str, Any]:
         """Returns a task as the ``Request.info`` of Celery."""
-        args, kwargs = decoded(task.get("args") or []), decoded(task.get("kwargs") or {})
+        args, kwargs = arguments_of(self.app, task)
         started = task["state"] == "started"
         return {
             "id": _id(task),
-            "name": task["task"],
+            "name": name_of(task),
             "args": repr(tuple(args)) if safe else args,
             "kwargs": repr(kwargs) if safe else kwargs,
-            "type": task["task"],
+            "type": name_of(task),
             "hostname": task.get("worker") or self._first,
-            "time_start": _time(task["started_at"]).timestamp() if started and task.get("started_at") else None,
+            "time_start": _server.time_of(task["started_at"]).timestamp() if started and task.get("started_at") else None,
             "acknowledged": started,
             "delivery_info": {
                 "exchange": "",
-                "routing_key": self._queue(task["queue"]),
+                "routing_key": queue_of(self.app, task),
                 "priority": task["priority"],
                 "redelivered": task.get("delivery", 0) > task.get("attempt", 0),
             },
@@ -100,11 +100,11 @@ class Inspect(control.Inspect):  # type: ignore[misc]
         }
 
     def _queue(self, name: str) -> Any:
-        return self.app.conf.task_default_queue if name == _options.DEFAULT_QUEUE else name
+        return self.app.conf.task_default_queue if name == _names.DEFAULT_QUEUE else name
 
     def _registered(self, worker: dict[str, Any], taskinfoitems: Any = ()) -> list[str]:
         """Returns the tasks of all uploaded applications. Their attributes are those in this program."""
-        return [self._with_attributes(name, taskinfoitems) for name in sorted(_server.modules(self.app))]
+        return [self._with_attributes(name, taskinfoitems) for name in sorted(_server.uploaded(self.app, max_age=0))]
 
     def _with_attributes(self, name: str, attributes: Any) -> str:
         task = self.app.tasks.get(name) or types.SimpleNamespace(name=name)
@@ -124,10 +124,4 @@ class Inspect(control.Inspect):  # type: ignore[misc]
 
 
 def _id(task: dict[str, Any]) -> Any:
-    return task.get("client_id") or task["id"]
-
-
-def _time(text: str) -> datetime.datetime:
-    """Reads a time of the API. Python 3.10 accepts neither Z nor nanoseconds."""
-    seconds, _, fraction = text.removesuffix("Z").partition(".")
-    return datetime.datetime.fromisoformat(f"{seconds}.{fraction[:6]:0<6}+00:00")
+    return task["headers"]["id"] if is_message(task) else task.get("client_id") or task["id"]

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import inspect
+import json
 import re
 from typing import Any
 
 from celery.schedules import crontab, schedule, solar
+from celery.utils.time import rate
+from kombu import serialization
 
 from .._errors import DefinitionError
 from .._schema import _signature
@@ -15,13 +19,15 @@ from .._standins import _sentry
 from .._tasks._task import capabilities
 from .._traceback import position
 from ..django import _databases
-from . import _beside, _failure, _options
-from ._plan import BUILT_IN, Plan
+from . import _beat, _beside, _failure, _hooks, _names, _options, _server, _values
+from ._plan import BEAT, BUILT_IN, ENDED, Plan
 
-_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,254}")
 _HOST = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.:-]{0,127}")
-_SERIALIZERS = (None, "json")
 _DAY = 24 * 3600
+_FOREVER = 100 * 365 * _DAY
+_API = "api:tasks"  # the capability for AsyncResult and app.control
+
+_OF_CELERY = (*BUILT_IN, "celery.chain", "celery.chord", "celery.chunks", "celery.group")
 
 
 def tasks(app: Any) -> list[dict[str, Any]]:
@@ -48,21 +54,18 @@ def left_out(app: Any) -> list[str]:
 
 def own(app: Any) -> list[Any]:
     """Returns the tasks of an application that are not part of Celery."""
-    return [app.tasks[name] for name in sorted(app.tasks) if not name.startswith("celery.") and name not in BUILT_IN]
+    return [app.tasks[name] for name in sorted(app.tasks) if name not in _OF_CELERY]
 
 
 def fault(app: Any, task: Any) -> str:
     """Returns why a task cannot run, or ""."""
-    if not _NAME.fullmatch(task.name):
-        return f"task {task.name!r}: the name must start with a letter or _, followed by A-Z, a-z, 0-9, _, . and -"
-    serializer = task.serializer or app.conf.task_serializer
-    if serializer not in _SERIALIZERS:
-        return (
-            f"task {task.name} has the serializer {serializer}: use json. Arguments and results must be JSON values,"
-            " dates, UUIDs or Decimals"
-        )
-    if app.conf.result_serializer not in _SERIALIZERS:
-        return f"the setting result_serializer is {app.conf.result_serializer}: use json"
+    for serializer in (task.serializer or app.conf.task_serializer, app.conf.result_serializer):
+        if serializer not in serialization.registry.name_to_type:
+            return f"task {task.name} needs the serializer {serializer}: register it when the application is imported"
+    if task.acks_late and False in (getattr(task, "acks_on_timeout", None), task.acks_on_failure_or_timeout) and task.time_limit:
+        return f"task {task.name} would run again after its time limit: remove acks_on_failure_or_timeout, and retry at a soft_time_limit"
+    if getattr(task, "retry_on_worker_lost", None) and not task.acks_late:
+        return f"task {task.name} has retry_on_worker_lost: set acks_late=True, which runs it again if its worker is lost"
     return ""
 
 
@@ -82,38 +85,60 @@ def _retry() -> dict[str, Any]:
     return {"retry": {"max": 100_000, "backoff": "1ms", "factor": 1, "jitter": "none", "on": ["celery.retry"]}}
 
 
+def queue(app: Any, task: Any) -> str:
+    """Returns the queue for the calls of a task that do not come from Celery, or ""."""
+    options = {"queue": task.queue} if getattr(task, "queue", None) else {}
+    with contextlib.suppress(Exception):  # a router can need the arguments of a call
+        return str(app.amqp.router.route(options, task.name, (), {}, task)["queue"].name)
+    return ""
+
+
+def _rate(limit: Any) -> str | None:
+    """Returns a rate limit, which can have a fraction in Celery."""
+    if isinstance(limit, str) and re.fullmatch(r"[1-9][0-9]{0,8}/[smh]", limit):
+        return limit
+    if (per_second := rate(limit)) <= 0:
+        return None
+    for unit, seconds in (("s", 1), ("m", 60), ("h", 3600)):
+        if 1 <= (count := round(per_second * seconds, 9)) < 1e9 and count == int(count):
+            return f"{count:.0f}/{unit}"
+    count = min(max(round(per_second * 3600), 1), 999_999_999)
+    return f"{count}/{min(max(count / per_second, 1), 365 * _DAY):.6f}s"
+
+
 def _describe(app: Any, task: Any) -> dict[str, Any]:
-    options = _options.of(app, app.signature(task.name))
-    for name in ("headers", "ignore_result"):  # a call can ask for the result, so the sandbox decides
-        options.pop(name, None)
-    hard = task.time_limit or app.conf.task_time_limit or "max"
     defaults = {
         **_retry(),
         "ack": "late" if task.acks_late else "early",
-        **options,
-        **_options.limits(hard, task.soft_time_limit or app.conf.task_soft_time_limit),
+        **_options.limits(task.time_limit or app.conf.task_time_limit or "max", task.soft_time_limit or app.conf.task_soft_time_limit),
     }
-    if rate := task.rate_limit:
-        defaults["rate_limit"] = rate if isinstance(rate, str) and "/" in rate else f"{rate}/s"
+    if (name := queue(app, task)) not in ("", app.conf.task_default_queue):
+        defaults["queue"] = _names.queue(name, app.conf.task_default_queue)
+    if task.priority is not None:
+        defaults["priority"] = _options.priority(task.priority)
+    if not app.conf.worker_disable_rate_limits and (limit := _rate(task.rate_limit)):
+        defaults["rate_limit"] = limit
     if task.throws:
         defaults["expected_errors"] = [_failure.type_of(error) for error in _listed(task.throws)]
-    if (ttl := _options.seconds(app.conf.result_expires)) and ttl != _DAY:
-        defaults["result_ttl"] = ttl
-    found: dict[str, Any] = {"name": task.name, "full_name": True, "defaults": defaults}
+    if (ttl := _options.seconds(app.conf.result_expires) or _FOREVER) != _DAY and not _hooks.keeps_backend(app):
+        defaults["result_ttl"] = min(max(ttl, 1), _FOREVER)
+    found: dict[str, Any] = {"name": _names.task(task.name), "full_name": True, "defaults": defaults, "on_failure": f".{ENDED}"}
     if text := getattr(task.run, "__doc__", None):
         found["description"] = inspect.cleandoc(text)
     params, secrets = _params(task)
+    notes = {"name": task.name != found["name"] and task.name, "step_by_step": task.name in _hooks.step_by_step}
+    if notes := {key: value for key, value in notes.items() if value}:
+        params = {**(params or {"x-windrow-check": False}), _server.NOTES: notes}
     if params:
         found["params"] = params
-    if secrets:
-        defaults["redact"] = secrets
-    needs = [
+    if secrets:  # other serializers than JSON put all arguments into one
+        defaults["redact"] = [*secrets, f"kwargs.{_values.KEY}"]
+    found["capabilities"] = [
+        _API,
         *capabilities("connection", connections(app, task)),
         *capabilities("secret", _declared(app, task, "secrets")),
         *capabilities("network", _declared(app, task, "network")),
     ]
-    if needs:
-        found["capabilities"] = needs
     return found
 
 
@@ -173,11 +198,13 @@ def _listed(value: Any) -> Any:
 
 def schedules(app: Any) -> list[dict[str, Any]]:
     """Returns the entries of beat_schedule. Celery's beat sends them while some tasks still use the broker."""
-    return [entry(app, name, given) for name, given in _entries(app) if not entry_fault(app, name, given)]
+    return [entry(app, name, given) for name, given in _entries(app) if not entry_fault(app, name, given)] + _own_schedules(app)
 
 
 def _entries(app: Any) -> list[tuple[str, Any]]:
-    return [] if _beside.is_used(app) else [(str(name), given) for name, given in (app.conf.beat_schedule or {}).items()]
+    if _beside.is_used(app) or _beat.database_scheduler(app):  # the latter writes them to the database
+        return []
+    return [(str(name), given) for name, given in (app.conf.beat_schedule or {}).items()]
 
 
 def entry_fault(app: Any, name: str, given: dict[str, Any]) -> str:
@@ -191,30 +218,61 @@ def entry_fault(app: Any, name: str, given: dict[str, Any]) -> str:
     return f"beat_schedule: {name}: its task {given['task']} cannot run" if fault(app, app.tasks[given["task"]]) else ""
 
 
+def _own_schedules(app: Any) -> list[dict[str, Any]]:
+    """Returns the schedule that runs django-celery-beat, or the entry that beat adds for a backend whose results do not expire."""
+    if _beat.database_scheduler(app):
+        call = {"task": f".{BEAT}", "priority": 9, "result_ttl": "10m"}
+        return [{"name": _beat_name(app), "every": _beat.interval(app), "overlap": "buffer", **call}]
+    expires = app.conf.result_expires and not _beside.is_used(app)
+    if expires and not app.backend.supports_autoexpire and "celery.backend_cleanup" not in app.conf.beat_schedule:
+        name = _names.schedule(f"celery.backend_cleanup.{app.main}")
+        return [{"name": name, "cron": "0 4 * * *", "timezone": str(app.timezone), "task": ".celery.backend_cleanup"}]
+    return []
+
+
+def _beat_name(app: Any) -> str:
+    return _names.schedule(f"django-celery-beat.{app.main}")
+
+
 def warnings(app: Any) -> list[str]:
-    """Returns what stays empty or has no effect of packages that keep Celery's data in the project's database."""
-    if _beside.is_used(app):
-        return []
+    """Returns what the upload has assumed about beat, and the classes of workers and beat that have no effect."""
     found = []
-    if "django_celery_beat" in str(app.conf.beat_scheduler):
+    scheduler, is_usual = _beat.database_scheduler(app), "celery.beat" in str(app.conf.beat_scheduler)
+    if scheduler and is_usual and app.conf.get("windrow_database_beat") is None:
         found.append(
-            "the periodic tasks that you have created in Django's admin do not run here: add them to beat_schedule, or create them"
-            " with `windrow schedule`"
+            f"django_celery_beat is installed, so the schedule {_beat_name(app)} runs the periodic tasks in Django's admin. If your beat"
+            " does not use its scheduler, set app.conf.windrow_database_beat = False"
         )
-    if app.conf.result_backend == "django-db":
-        found.append("results are stored in Windrow, so the model TaskResult of django-celery-results gets no new rows")
+    if not (scheduler or is_usual or _beside.is_used(app) or app.conf.get("windrow_database_beat") is False):
+        found.append(f"the scheduler {app.conf.beat_scheduler} is not used: only the entries of beat_schedule run")
+    for name, usual in (("Request", "celery.worker.request:Request"), ("Strategy", "celery.worker.strategy:default")):
+        if task := next((task for task in own(app) if getattr(task, name) != usual and not _beside.stays(app, task.name)), None):
+            found.append(f"{where(task)}: the class in {name} is not used: use the methods of the task, such as on_failure")
     return found
 
 
 def entry(app: Any, name: str, given: dict[str, Any]) -> dict[str, Any]:
     """Returns an entry of beat_schedule as a schedule of the module."""
-    signature = app.signature(given["task"], args=given.get("args") or (), kwargs=given.get("kwargs") or {})
-    signature.set(**(given.get("options") or {}))
     if given["task"] not in app.tasks:
         raise DefinitionError(f"beat_schedule: {name}: there is no task {given['task']}")
-    form = Plan(app, inside=True, replaces=True).part(signature).form
-    target = {"canvas": form} if form.keys() & {"link", "link_error"} else form
-    return {"name": re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-"), **_time(app, name, given), **target}
+    try:
+        target = _direct(app, given)
+    except _values.NeedsMessage:  # a task sends it, as beat does
+        target = {"task": f".{BEAT}", "kwargs": {"entry": name}, "display_name": f"send {name}"[:60]}
+    return {"name": _names.schedule(name), **_time(app, name, given), **target}
+
+
+def _direct(app: Any, given: dict[str, Any]) -> dict[str, Any]:
+    """Returns the call or canvas of an entry. It raises NeedsMessage if the project's code must take part in each tick."""
+    signature = app.signature(given["task"], args=given.get("args") or (), kwargs=given.get("kwargs") or {})
+    signature.set(**(given.get("options") or {}))
+    if not _hooks.allow_graph(app, [given["task"]]) or signature.options.keys() & {"link", "link_error", "task_id"}:
+        raise _values.NeedsMessage
+    plan = Plan(app, inside=True, replaces=True)
+    form = plan.part(signature).form
+    if not plan.is_exact:
+        raise _values.NeedsMessage
+    return dict(json.loads(_values.plain(form)))
 
 
 def _time(app: Any, name: str, given: dict[str, Any]) -> dict[str, Any]:
@@ -228,7 +286,9 @@ def _time(app: Any, name: str, given: dict[str, Any]) -> dict[str, Any]:
             (when.month_of_year, 1, 12),
             (when.day_of_week, 0, 7),
         )
-        return {"cron": " ".join(_field(*field) for field in fields), "days": "both", "timezone": str(app.timezone)}
+        found = {"cron": " ".join(_field(*field) for field in fields), "days": "both", "timezone": str(app.timezone)}
+        deadline = app.conf.get("beat_cron_starting_deadline")
+        return {**found, "misfire_grace": deadline} if deadline else found
     if isinstance(when, solar):
         return {"solar": {"event": when.event, "lat": when.lat, "lon": when.lon}}
     if isinstance(when, schedule):

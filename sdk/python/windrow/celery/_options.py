@@ -6,46 +6,90 @@ import datetime
 from typing import Any
 
 from celery.canvas import maybe_signature
+from celery.utils.time import maybe_iso8601
 
-DEFAULT_QUEUE = "default"
-"""The name that the application's ``task_default_queue`` has on the server."""
+from . import _names
+from ._values import NeedsMessage
 
 PROPERTIES = ("app_id", "message_id", "user_id")
 """Properties of AMQP messages that a call can set. Tasks find them in ``self.request.properties``."""
 
-_MESSAGE = ("eta", "expires", "ignore_result", "replaced_task_nesting", "stamped_headers")
+_MESSAGE = ("eta", "expires", "ignore_result", "replaced_task_nesting", "shadow", "stamped_headers")
 """Options that tasks find in ``self.request``. They travel as headers, as in Celery."""
+
+OF_BROKERS = frozenset((
+    "compression", "confirm_timeout", "connection", "delivery_mode", "immediate", "mandatory", "producer", "publisher", "reply_to",
+    "retry", "retry_policy", "timeout",
+))  # fmt: skip
+"""Options that only concern the way to a broker."""
+
+OF_RESULTS = frozenset(("add_to_parent", "link", "link_error", "result_cls", "task_id", "task_type"))
+"""Options that any part of a canvas can have, and that Plan or its caller reads."""
+
+FROZEN = frozenset(("chord", "chord_size", "group_id", "group_index", "parent_id", "root_id", "replaced_task_nesting"))
+"""Options with which ``freeze`` describes the place of a task in its canvas. A graph has its own description."""
+
+_KNOWN = OF_BROKERS | OF_RESULTS | FROZEN | {
+    *_MESSAGE, *PROPERTIES, "countdown", "headers", "priority", "queue", "serializer", "soft_time_limit", "time_limit",
+}  # fmt: skip
+
+_MAX_HEADERS = 8000  # characters
 
 
 def seconds(value: Any) -> Any:
     return value.total_seconds() if isinstance(value, datetime.timedelta) else value
 
 
-def time(app: Any, value: Any) -> Any:
-    """Returns a time as text. One without a time zone is in that of the application."""
+def time(value: Any) -> Any:
+    """Returns a time as text. One without a time zone is in UTC, as in Celery."""
+    if isinstance(value, str):
+        value = maybe_iso8601(value)
     if not isinstance(value, datetime.datetime):
         return seconds(value)
     if value.tzinfo is None:
-        value = value.replace(tzinfo=datetime.timezone.utc if app.conf.enable_utc else app.timezone)
+        value = value.replace(tzinfo=datetime.timezone.utc)
     return value.isoformat()
 
 
+def seconds_until(when: Any) -> float:
+    """Returns the seconds until a time, or those of a duration."""
+    when = time(when)
+    if not isinstance(when, str):
+        return float(when)
+    return (datetime.datetime.fromisoformat(when) - datetime.datetime.now(datetime.timezone.utc)).total_seconds()
+
+
+def check(options: dict[str, Any], known: frozenset[str]) -> None:
+    """Raises NeedsMessage if there are other options than the known ones and stamps."""
+    stamps = ("stamped_headers", *(options.get("stamped_headers") or ()))
+    if any(options[name] is not None and name not in stamps for name in options.keys() - known):
+        raise NeedsMessage
+
+
 def of(app: Any, signature: Any) -> dict[str, Any]:
-    """Returns the options of a call. They include those of the task, if this application contains it."""
+    """Returns the options of a call. They include those of the task, if this application contains it.
+
+    It raises NeedsMessage for each option that it cannot translate exactly.
+    """
     task = app._tasks.get(signature["task"])
-    options = {name: value for name, value in (task._get_exec_options() if task else {}).items() if value is not None}
-    if task and task.ignore_result:
-        options["ignore_result"] = True
-    options.update({name: value for name, value in signature.options.items() if value is not None})
+    options = {**task._get_exec_options(), "ignore_result": task.ignore_result or None} if task else {}
+    options = {name: value for name, value in {**options, **signature.options}.items() if value is not None}
     found: dict[str, Any] = {}
-    if queue := _queue(app, signature, options, task):
-        found["queue"] = queue
+    if queue := route(app, signature, options, task):
+        if (name := _names.queue(queue, app.conf.task_default_queue)) not in (queue, _names.DEFAULT_QUEUE):
+            raise NeedsMessage  # only a message tells the task its name in Celery
+        found["queue"] = name
+    check(options, _KNOWN)
+    if options.get("serializer", "json") != "json" or len(repr(options.get("headers"))) > _MAX_HEADERS:
+        raise NeedsMessage
+    if isinstance(expires := seconds(options.get("expires")), (int, float)) and expires <= 0:
+        raise NeedsMessage
     if (countdown := seconds(options.get("countdown"))) and countdown > 0:
         found["countdown"] = countdown
         options.pop("eta", None)  # Celery prefers the countdown, too
     for name in ("eta", "expires"):
         if name in options:
-            found[name] = options[name] = time(app, options[name])
+            found[name] = options[name] = time(options[name])
     if "countdown" in found:  # tasks see a time, as with a broker
         start = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=found["countdown"])
         options["eta"] = start.isoformat()
@@ -55,7 +99,7 @@ def of(app: Any, signature: Any) -> dict[str, Any]:
     if options.get("ignore_result"):
         found["ignore_result"] = True
     if options.get("shadow"):
-        found["display_name"] = options["shadow"]
+        found["display_name"] = display_name(options["shadow"])
     if headers := _headers(options, task):
         found["headers"] = headers
     if labels := {name: label(options.get(name)) for name in options.get("stamped_headers") or ()}:
@@ -64,7 +108,11 @@ def of(app: Any, signature: Any) -> dict[str, Any]:
 
 
 def priority(value: Any) -> int:
-    return min(int(value), 9)
+    return max(min(int(value), 9), 0)
+
+
+def display_name(text: str) -> str:
+    return text.encode("utf-8", "replace")[:256].decode(errors="ignore")
 
 
 def label(stamp: Any) -> str:
@@ -83,18 +131,17 @@ def limits(hard: Any, soft: Any) -> dict[str, Any]:
     return found
 
 
-def _queue(app: Any, signature: Any, options: dict[str, Any], task: Any) -> str:
-    """Returns the queue that the application's routes choose, or "" if nothing has chosen one."""
-    places = {name: options[name] for name in ("queue", "exchange", "routing_key") if name in options}
+def route(app: Any, signature: Any, options: dict[str, Any], task: Any) -> str:
+    """Adds what the application's routes choose to the options. It returns the queue, or "" if nothing has chosen one."""
     router = app.amqp.router
-    if not places and not router.routes:  # reading Celery's settings would take as long as the rest of a call
+    name, named = options.pop("route_name", signature["task"]), "queue" in options
+    if not named and not router.routes:  # reading Celery's settings would take as long as the rest of a call
         return ""
-    route = router.route(places, signature["task"], signature.args, signature.kwargs, task)
-    queue = route.get("queue")
-    name = str(getattr(queue, "name", queue) or "")
-    if name == app.conf.task_default_queue:
-        return DEFAULT_QUEUE if places else ""  # a call that names it overrides the task's route
-    return name
+    options.update(router.route(dict(options), name, signature.args, signature.kwargs, task))
+    queue = options["queue"]
+    if queue.exchange is not None and queue.exchange.type != "direct":
+        raise NeedsMessage
+    return str(queue.name) if named or queue.name != app.conf.task_default_queue else ""
 
 
 def _headers(options: dict[str, Any], task: Any) -> dict[str, Any]:

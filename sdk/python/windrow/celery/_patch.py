@@ -1,12 +1,19 @@
-"""Replaces the methods with which Celery sends tasks and reads results."""
+"""Replaces the public methods with which Celery sends tasks and reads results.
+
+A call goes straight to the server, and a canvas as one graph, if that is certain to behave as with a broker. In all other cases,
+Celery's own code builds the messages, and each task sends those that follow it.
+"""
 
 from __future__ import annotations
 
+import contextlib
 import sys
 import types
-from typing import Any, Protocol
+from typing import Any
 
-from celery import canvas, signals
+import kombu
+from celery import canvas
+from celery.app import backends
 from celery.app.base import Celery
 from celery.app.control import Control
 from celery.app.task import Task
@@ -14,112 +21,87 @@ from celery.exceptions import Ignore, ImproperlyConfigured
 from celery.result import AsyncResult
 from kombu.transport import TRANSPORT_ALIASES
 
-from .._tasks._context import context
-from . import _beside, _callbacks, _children, _control, _options, _server
+from .._tasks import _host
+from . import _attempt, _beside, _callbacks, _children, _control, _hooks, _message, _options, _server, _values
 from ._backend import Backend
-from ._plan import Plan, first_calls, has_publish_receivers, result_of, with_arguments, with_options
+from ._plan import Part, Plan, first_calls, result_of, with_arguments, with_options
+from ._recorder import Recorder
+from ._values import NeedsMessage
+
+_FIRST = ("countdown", "eta", "expires", "queue", "priority", "headers")
+"""Options of a chain or group, for the tasks that run first. A chord also gives most of them to its body."""
+
+_OF_CHORDS = _options.OF_BROKERS | _options.OF_RESULTS | {"countdown", "eta"}
+_OF_OTHERS = _OF_CHORDS | set(_FIRST)
+
+_MAX_REPLACEMENT = 490  # tasks and joins in a graph that replaces a task
+
+_POSITIONAL = ("countdown", "eta", "task_id", "producer", "connection", "router", "result_cls", "expires")
+"""The first parameters of send_task after the arguments."""
 
 
-class Attempt(Protocol):
-    """The running attempt, in a sandbox."""
-
-    def is_retry(self, options: dict[str, Any]) -> bool:
-        """Reports whether a call is that of self.retry."""
-
-    def retry(self, app: Any, args: Any, kwargs: Any, options: dict[str, Any]) -> None:
-        """Notes that the task asks for another attempt."""
-
-    def submit(self, form: dict[str, Any]) -> str:
-        """Starts a canvas now, as Celery does, and returns the id of its run."""
-
-    def replace(self, form: dict[str, Any]) -> None:
-        """Replaces the task by a canvas."""
-
-    def backend(self, app: Any) -> Any:
-        """Returns the result backend."""
-
-
-attempt: Attempt | None = None
-"""None in ordinary programs."""
-
-_CALL = (
-    "countdown", "eta", "expires", "queue", "exchange", "routing_key", "priority", "headers", "time_limit", "soft_time_limit",
-    "ignore_result", "shadow", "replaced_task_nesting", "stamped_headers", *_options.PROPERTIES,
-)  # fmt: skip
-"""The options of a call that matter here. All others belong to brokers."""
-
-_CANVAS = ("countdown", "eta", "expires", "queue", "priority", "headers")
-"""Options of a canvas, for the tasks that run first."""
-
-
-def submit(app: Any, signature: Any, add_to_parent: bool = True) -> Any:
-    """Submits a canvas as a whole, and returns the result object that Celery would return."""
-    plan = Plan(app, inside=attempt is not None)
+def _plan(app: Any, signature: Any, is_canvas: bool, replaces: bool = False) -> tuple[Plan, Part]:
+    """Translates a call or canvas, or raises NeedsMessage."""
+    attempt = _attempt.current
+    if _beside.way.get() or (attempt and attempt.continues_canvas) or _hooks.see_calls(app):
+        raise NeedsMessage
+    plan = Plan(app, inside=attempt is not None, replaces=replaces)
     part = plan.part(signature)
-    if attempt:
-        _add_origin(part.form)
+    if not plan.is_exact or ((is_canvas or plan.tasks > 1) and not _hooks.allow_graph(app, plan.names)):
+        raise NeedsMessage
+    if plan.tasks > 1 or "task" not in part.form or (replaces and attempt and attempt.in_graph):
+        plan.mark_steps()
+    return plan, part
+
+
+def _submit(app: Any, signature: Any, is_canvas: bool, add_to_parent: bool) -> Any:
+    """Submits a call or canvas as a whole, and returns the result object that Celery would return. It can raise NeedsMessage."""
+    plan, part = _plan(app, signature, is_canvas)
     if not plan.tasks:  # nothing to run
         return part.results("00000000-0000-0000-0000-000000000000")
-    sent = [_publish(app, call) for call in first_calls(part.form)] if has_publish_receivers() else []
-    if attempt:
-        result = part.results(attempt.submit(part.form))
-    elif "task" in part.form and not part.form.keys() & {"link", "link_error"}:
-        id = _server.submit_task(app, part.form)
+    parent = app.current_worker_task
+    if parent:  # the first tasks learn which task has started them, as from a message
+        origin = {"root_id": parent.request.root_id or parent.request.id, "parent_id": parent.request.id}
+        for call in first_calls(part.form):
+            call["headers"] = {**origin, **call.get("headers", {})}
+    if plan.tasks == 1 and "task" in part.form and not _attempt.current:
+        id = _server.submit_task(app, _values.plain(part.form))
         result = result_of(app, part.form.get("id", id))
     else:
         result = part.results(_server.submit(app, part.form))
-    for message in sent:
-        message["headers"]["id"] = message["headers"]["id"] or result.id
-        signals.after_task_publish.send(**message)
-    parent = app.current_worker_task
     if parent and add_to_parent:
         parent.add_trail(result)
     return result
 
 
-def _add_origin(form: dict[str, Any]) -> None:
-    """Lets the tasks that run first know which task has started them, as Celery's messages do."""
-    request = context.call
-    id = request.get("client_id") or request["id"]
-    root = (request.get("headers") or {}).get("root_id") or request.get("root") or id
-    for call in first_calls(form):
-        call["headers"] = {"root_id": root, "parent_id": id, **call.get("headers", {})}
+def _on_way(way: str, send: Any, *args: Any, **options: Any) -> Any:
+    """Lets Celery's own code send a call or canvas, all of whose parts take the same way."""
+    token = _beside.way.set(way)
+    try:
+        return send(*args, **options)
+    finally:
+        _beside.way.reset(token)
 
 
-_broker_send_task = Celery.send_task
-_broker_get_backend = Celery._get_backend
+def _send_task(original: Any) -> Any:
+    """Returns a replacement for Celery.send_task, through which all single tasks go."""
+    is_wrapped = hasattr(original, "__wrapped__")  # for example by Sentry
 
+    def send_task(app: Any, name: str, args: Any = None, kwargs: Any = None, *more: Any, **options: Any) -> Any:
+        options.update(zip(_POSITIONAL, more))
+        attempt = _attempt.current
+        is_valid = isinstance(args or (), (list, tuple)) and isinstance(kwargs or {}, dict)
+        call = canvas.Signature(name, args if is_valid else (), kwargs if is_valid else {}, options, app=app)
+        if not attempt and not _beside.has_moved(app, call, options):
+            return original(app, name, args, kwargs, **options)
+        is_own = attempt and options.get("task_id") == attempt.id
+        if is_valid and not (is_wrapped or is_own or any(map(options.get, _beside.PARTS))):
+            with contextlib.suppress(NeedsMessage):
+                return _result(_submit(app, call, False, options.get("add_to_parent", True)), options)
+        options.update(producer=_message.Producer(app, options), publisher=None, connection=None)
+        return _beside.moved_results(app, _on_way(_beside.MESSAGES, original, app, name, args, kwargs, **options))
 
-def _publish(app: Any, call: dict[str, Any]) -> dict[str, Any]:
-    """Sends Celery's signal about a call, whose receivers can add headers, for example for tracing. It returns the message."""
-    name = call["task"].lstrip(".")
-    headers = {**call.get("headers", {}), "task": name, "id": call.get("id")}
-    message = {
-        "sender": name,
-        "body": (tuple(call["args"]), call["kwargs"], {}),
-        "headers": headers,
-        "exchange": "",
-        "routing_key": call.get("queue") or app.conf.task_default_queue,
-    }
-    signals.before_task_publish.send(properties={}, declare=[], retry_policy=None, **message)
-    if own := {key: value for key, value in headers.items() if key not in ("task", "id")}:
-        call["headers"] = own
-    return message
-
-
-def _send_task(app: Any, name: str, args: Any = None, kwargs: Any = None, task_id: Any = None, **options: Any) -> Any:
-    """Replaces Celery.send_task, through which all single tasks go."""
-    if attempt and attempt.is_retry({**options, "task_id": task_id}):
-        attempt.retry(app, args, kwargs, options)
-        return app.AsyncResult(task_id)
-    stamps = tuple(options.get("stamped_headers") or ())
-    call_options = {key: options[key] for key in (*_CALL, *stamps, "link", "link_error") if options.get(key) is not None}
-    if task_id:
-        call_options["task_id"] = task_id
-    call = canvas.Signature(name, tuple(args or ()), dict(kwargs or {}), call_options, app=app)
-    if not attempt and not _beside.has_moved(app, call, options):
-        return _broker_send_task(app, name, args, kwargs, task_id=task_id, **options)
-    return _result(submit(app, call, options.get("add_to_parent", True)), options)
+    return send_task
 
 
 def _result(result: Any, options: dict[str, Any]) -> Any:
@@ -135,32 +117,55 @@ def _apply_async(original: Any) -> Any:
 
     def apply_async(self: Any, args: Any = None, kwargs: Any = None, **options: Any) -> Any:
         app = self.app
-        if app.conf.task_always_eager:
+        if app.conf.task_always_eager or _beside.way.get():
             return original(self, args, kwargs, **options)
-        signature = with_arguments(self, args, kwargs)
-        if first := {name: options[name] for name in _CANVAS if options.get(name) is not None}:
-            signature = with_options(signature, first)
-        if task_id := options.get("task_id"):  # that of the last task
-            signature = _callbacks.copy(signature)
-            signature.freeze(task_id)
-        if options.get("link") or options.get("link_error"):
-            signature = _callbacks.linked(signature, options, app)
-        if not attempt and not _beside.has_moved(app, signature, options):
-            with _beside.broker():
-                return original(self, args, kwargs, **options)
-        return submit(app, signature, options.get("add_to_parent", True))
+        if not _attempt.current and _beside.is_used(app) and not _beside.has_moved(app, _whole(self, args, kwargs, options), options):
+            return _on_way(_beside.BROKER, original, self, args, kwargs, **options)
+        with contextlib.suppress(NeedsMessage):
+            if not (_hooks.see_calls(app) or (_attempt.current and _attempt.current.continues_canvas)):
+                has_routes = bool(app.amqp.router.routes)
+                known = _OF_CHORDS if isinstance(self, canvas._chord) else _OF_OTHERS
+                _options.check({**options, "stamped_headers": None}, known if has_routes else known | {"route_name"})
+                return _submit(app, _whole(self, args, kwargs, options), True, options.get("add_to_parent", True))
+        return _beside.moved_results(app, _on_way(_beside.MESSAGES, original, self, args, kwargs, **options))
 
     return apply_async
+
+
+def _whole(signature: Any, args: Any, kwargs: Any, options: dict[str, Any]) -> Any:
+    """Returns a canvas that contains the arguments and options of apply_async."""
+    app = signature.app
+    signature = with_arguments(signature, args, kwargs)
+    if first := {name: options[name] for name in _FIRST if options.get(name) is not None}:
+        signature = with_options(signature, first)
+    if task_id := options.get("task_id"):  # that of the last task
+        signature = _callbacks.copy(signature)
+        signature.freeze(task_id)
+    if options.get("link") or options.get("link_error"):
+        signature = _callbacks.linked(signature, options, app)
+    return signature
 
 
 def _on_replace(original: Any) -> Any:
     """Returns a replacement for Task.on_replace, which self.replace calls."""
 
     def on_replace(self: Any, signature: Any) -> Any:
+        attempt = _attempt.current
         if self.request.is_eager or not attempt:
             return original(self, signature)
-        attempt.replace(Plan(self.app, inside=True, replaces=True).part(signature).form)
-        raise Ignore("Replaced by new task")
+        with contextlib.suppress(NeedsMessage):
+            plan, part = _plan(self.app, signature, True, replaces=True)
+            if plan.tasks + plan.groups > _MAX_REPLACEMENT:
+                raise NeedsMessage
+            attempt.replacement = _server.encoded(part.form)
+            raise Ignore("Replaced by new task")
+        if attempt.in_graph and _host.envelope.get("client_id"):  # the graph could not wait for the task that takes its id
+            raise ImproperlyConfigured("this replacement must be sent step by step: set app.conf.windrow_step_by_step = True")
+        try:
+            return _on_way(_beside.MESSAGES, original, self, signature)
+        except Ignore:
+            attempt.is_replaced_by_messages = True
+            raise
 
     return on_replace
 
@@ -175,14 +180,30 @@ def _with_children(original: Any) -> property:
     return property(children)
 
 
-def _get_backend(self: Any) -> Any:
-    if attempt:
-        return attempt.backend(self)
-    return _beside.backend(self, _broker_get_backend(self)) if _beside.is_used(self) else Backend(app=self)
+def _connection_for_write(original: Any) -> Any:
+    """Returns a replacement for Celery.connection_for_write. Celery asks for the broker even if it sends nothing there."""
+
+    def connection_for_write(app: Any, url: str | None = None, **options: Any) -> Any:
+        if url or (_beside.is_used(app) and not _attempt.current):
+            return original(app, url, **options)
+        return kombu.Connection(transport=_message.Transport)
+
+    return connection_for_write
+
+
+def backend(app: Any, url: str | None = None) -> Any:
+    """Returns the result backend of an application. Celery finds this function through ``Celery.backend_cls``."""
+    is_kept = _hooks.keeps_backend(app)
+    if not is_kept and _attempt.current:
+        return Recorder(app=app)
+    if not is_kept and not _beside.is_used(app):
+        return Backend(app=app)
+    kind, url = backends.by_url(app.conf.result_backend, app.loader)
+    return kind(app=app, url=url) if is_kept else _beside.backend(app, kind(app=app, url=url))
 
 
 def _get_control(self: Any) -> Any:
-    if not _beside.is_used(self):
+    if _attempt.current or not _beside.is_used(self):
         return _control.Control(app=self)
     if "windrow_control" not in self.__dict__:  # a worker keeps state in it
         self.windrow_control = _beside.BothControl(app=self)
@@ -194,31 +215,24 @@ _CANVASES = (canvas._chain, canvas.group, canvas._chord)
 
 def install() -> None:
     """Replaces the methods, for all applications of this process."""
+    if Celery.backend_cls == f"{__name__}:backend":
+        return
     _refuse_late()
-    for scheme in ("windrow", "windrows"):  # Celery asks for a connection even if it runs tasks in the same process
-        TRANSPORT_ALIASES.setdefault(scheme, "kombu.transport.memory:Transport")
-    Celery.send_task = _send_task
-    Celery._get_backend = _get_backend
+    for scheme in ("windrow", "windrows"):
+        TRANSPORT_ALIASES.setdefault(scheme, f"{_message.__name__}:Transport")
+    Celery.backend_cls = f"{__name__}:backend"
+    Celery.send_task = _send_task(Celery.send_task)
+    Celery.connection_for_write = _connection_for_write(Celery.connection_for_write)
     Celery.control = property(_get_control)
     Task.on_replace = _on_replace(Task.on_replace)
     AsyncResult.children = _with_children(AsyncResult.children)
     for kind in _CANVASES:
         kind.apply_async = _apply_async(kind.apply_async)
-    if not attempt:
-        _free_beat()
-
-
-def _free_beat() -> None:
-    """Lets `celery beat` run without a broker, unless some tasks still use one."""
-    from celery.beat import Scheduler
-
-    connect = Scheduler._ensure_connected
-    Scheduler._ensure_connected = lambda self: connect(self) if _beside.is_used(self.app) else self.connection
 
 
 def _refuse_late() -> None:
     """Fails if a call that install would replace is running. It would continue with the broker, and its task would be lost."""
-    replaced = [Celery.send_task, Celery._get_backend, Control.__init__, *(kind.apply_async for kind in _CANVASES)]
+    replaced = [Celery.send_task, Celery.backend.fget, Control.__init__, *(kind.apply_async for kind in _CANVASES)]
     codes = {getattr(method, "__code__", None) for method in replaced}
     frame: types.FrameType | None = sys._getframe()
     while frame:

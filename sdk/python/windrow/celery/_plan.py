@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from celery import canvas, signals
-from kombu.utils.uuid import uuid
+from celery import VERSION, canvas
 
-from . import _callbacks, _children, _options, _server
+from . import _callbacks, _children, _names, _options, _server
 from ._callbacks import Errback
 from ._group import GroupResult
+from ._values import NeedsMessage
 
 Form = dict[str, Any]
 Results = Callable[[str], Any]
@@ -21,11 +21,34 @@ _REPEATING = ("celery.map", "celery.starmap")
 ERRBACK = "windrow.errback"
 """The task that calls errbacks as Celery does."""
 
-GROUP = "celery-group-"
-"""The start of the keys that store the ids of a group's tasks, in the state that all tasks share."""
+ENDED = "windrow.ended"
+"""The task that does what a worker does after a task was killed or revoked."""
 
-BUILT_IN = ("celery.accumulate", "celery.map", "celery.starmap", ERRBACK)
-"""Tasks that canvases need. Each module with an application has its own."""
+BEAT = "windrow.beat"
+"""The task that sends periodic tasks as beat does."""
+
+BUILT_IN = (
+    "celery.accumulate", "celery.backend_cleanup", "celery.chord_unlock", "celery.map", "celery.starmap", ERRBACK, ENDED, BEAT,
+)  # fmt: skip
+"""Tasks that each module with an application has."""
+
+GRAPH = "windrow_graph"
+"""The header of each call in a canvas that was submitted as a whole."""
+
+_OF_PARTS = _options.OF_BROKERS | _options.OF_RESULTS | _options.FROZEN
+"""The options that a chain can have in a graph."""
+
+_OF_GROUPS = _OF_PARTS | {"countdown", "eta"}
+
+
+def name_of(app: Any, task: str, called: str, inside: bool) -> str:
+    """Returns the name of a task for the server. Some tasks of Celery call another one, whose module has both.
+
+    ``inside`` says whether the call comes from the uploaded module.
+    """
+    if task not in BUILT_IN:
+        return _names.task(task)  # in the newest version, as with workers that were restarted
+    return f".{task}" if inside else f"{_server.module(app, called)}.{task}"
 
 
 class Part:
@@ -54,27 +77,31 @@ class Plan:
         self.groups = 0
         self.names: list[str] = []
         """The names of all tasks, with their callbacks."""
-        self.modules: dict[str, str] = {}
-        """The modules of tasks that Celery's own tasks call."""
+        self.calls: list[Form] = []
+        self.is_exact = True
+        """Whether the translation has all options of the canvas."""
 
     def id(self, run: str, number: int) -> str:
         return run[:-8] + f"{number:08x}"
 
-    def _name(self, task: str, called: str = "") -> str:
-        """Returns the name of a task for the server. Some tasks of Celery call another one, whose module has both."""
-        if task not in BUILT_IN:
-            return task  # in the newest version, as with workers that were restarted
-        if self.inside:
-            return f".{task}"
-        if called not in self.modules:
-            self.modules[called] = _server.module(self.app, called)
-        return f"{self.modules[called]}.{task}"
+    def _check(self, options: dict[str, Any], known: frozenset[str]) -> None:
+        try:
+            _options.check(options, known)
+        except NeedsMessage:
+            self.is_exact = False
+
+    def mark_steps(self) -> None:
+        """Tells each task that its request lacks the canvas."""
+        for call in self.calls:
+            call["headers"] = {**call.get("headers", {}), GRAPH: True}
 
     def part(self, signature: Any, outer: list[Errback] | None = None) -> Part:
         """Translates a canvas. Inside the header of a chord, ``outer`` has the errbacks of that chord."""
         signature = canvas.maybe_signature(signature, self.app)
         if signature["task"] == "celery.chunks":  # a clone has lost its class
             signature = canvas.chunks.from_dict(signature, self.app).group().set(**signature.options)
+        if isinstance(signature, (canvas._chain, canvas._chord)) and (signature.args or signature.kwargs.get("kwargs")):
+            self.is_exact = False  # a clone with arguments
         if isinstance(signature, canvas._chain):
             return self._chain(signature)
         if isinstance(signature, canvas._chord):
@@ -89,24 +116,25 @@ class Plan:
         called = (repeated or signature)["task"]
         self.names.append(called)
         number = self.tasks
-        form = {
-            "task": self._name(signature["task"], called),
+        form: Form = {
+            "task": name_of(self.app, signature["task"], called, self.inside),
             "args": list(signature.args or ()),  # without them, a result would become the task's input
             "kwargs": dict(signature.kwargs or {}),
-            **_options.of(self.app, signature),
         }
+        self.calls.append(form)
+        try:
+            form.update(_options.of(self.app, signature))
+        except NeedsMessage:
+            self.is_exact = False
         if signature.immutable:
             form["immutable"] = True
-        chosen = None if self.replaces else signature.options.get("task_id") or self._new_id()
+        chosen = None if self.replaces else signature.options.get("task_id")
+        if _names.task(called) != called or (chosen and _names.id(chosen) != chosen):
+            self.is_exact = False  # only a message tells the task its name and id in Celery
         if chosen:
             form["id"] = chosen
         part = Part(form, number, lambda run: result_of(self.app, chosen or self.id(run, number)))
         return self._linked(part, signature)
-
-    @staticmethod
-    def _new_id() -> str | None:
-        """Returns an id if somebody wants to see it before the server can choose one."""
-        return str(uuid()) if has_publish_receivers() else None
 
     def _linked(self, part: Part, signature: Any) -> Part:
         """Adds the callbacks and errbacks of a signature to its translation."""
@@ -128,13 +156,14 @@ class Plan:
     def _add_errback(self, form: Form, errback: Any, id: str | None) -> None:
         self.tasks += 1
         self.names.append(errback["task"])
-        call = {"task": self._name(ERRBACK, errback["task"]), "args": [dict(errback), id]}
+        call = {"task": name_of(self.app, ERRBACK, errback["task"], self.inside), "args": [dict(errback), id]}
         form.setdefault("link_error", []).append(call)
 
     def _members(
         self, signatures: Iterable[Any], options: dict[str, Any], errbacks: list[Errback] | None = None
     ) -> tuple[list[Form], int, Results]:
         """Translates the members of a group. A group in a group is part of it, and an empty chain vanishes, as in Celery."""
+        self._check(options, _OF_GROUPS)
         self.groups += 1
         number = 0xF0000000 + self.groups
         waiting, members = list(signatures), []
@@ -142,6 +171,7 @@ class Plan:
         while waiting:
             member = canvas.maybe_signature(waiting.pop(0), self.app)
             if isinstance(member, canvas.group):
+                self._check(member.options, _OF_PARTS - {"link", "link_error"})
                 waiting[:0] = list(member.tasks)
             elif not (isinstance(member, canvas._chain) and not member.tasks):
                 members.append(with_options(member, delay) if delay else member)
@@ -168,6 +198,8 @@ class Plan:
         options = {**getattr(header, "options", {}), **signature.options}
         tasks = header.tasks if isinstance(header, canvas.group) else header
         errbacks = _callbacks.errbacks_of(signature.body, self.app)
+        if VERSION < (5, 5) and (errbacks or outer):  # older versions call other errbacks
+            self.is_exact = False
         members, _, results = self._members(tasks, options, errbacks + outer)
         # Chord.link_error also links the chords in the header, but a failure calls the errback only once.
         own = [errback for errback in errbacks if not _callbacks.is_among(errback.signature, outer)]
@@ -183,6 +215,7 @@ class Plan:
         return self._linked(Part(form, body.last, lambda run: _after(body.results(run), results(run))), signature)
 
     def _chain(self, signature: Any) -> Part:
+        self._check(signature.options, _OF_PARTS)
         parts = []
         for step in signature.tasks:
             step = canvas.maybe_signature(step, self.app)
@@ -202,11 +235,6 @@ class Plan:
             return before
 
         return self._linked(Part(form, parts[-1].last, results), signature)
-
-
-def has_publish_receivers() -> bool:
-    """Reports whether the program receives Celery's signals about calls."""
-    return bool(signals.before_task_publish.receivers or signals.after_task_publish.receivers)
 
 
 def result_of(app: Any, id: str) -> Any:

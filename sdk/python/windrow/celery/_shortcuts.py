@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+import json
 from typing import Any
 
 from celery.app import trace
 from celery.app.task import Context
 from celery.utils.saferepr import saferepr
-from kombu.serialization import dumps, registry
-from kombu.utils import json
 
 from .._schema import _json
+from . import _values
 
 
 def install() -> None:
@@ -26,20 +26,23 @@ class _Description:
         self._name = name
 
     def __get__(self, request: Any, kind: Any = None) -> Any:
-        return self if request is None else saferepr(getattr(request, self._name))
+        return self if request is None else saferepr(self._value(request), 1024)
+
+    def _value(self, request: Any) -> Any:
+        value = getattr(request, self._name)
+        return tuple(value) if isinstance(value, list) else value  # as delay has received it
 
 
-def decode(text: bytes) -> Any:
-    """Decodes JSON with the types that Celery marks, such as datetime. The name of a mark can have escapes."""
-    return json.loads(text) if b"__type__" in text or b"\\u00" in text else _json.scan(text.decode(), 0)[0]
+def has_marks(text: bytes) -> bool:
+    """Reports whether JSON may contain types that Celery marks, such as datetime. The name of a mark can have escapes."""
+    return b"__type__" in text or b"__celery__" in text or b"\\u00" in text
 
 
-def encode(value: Any) -> bytes:
+def encode(value: Any, serializer: str) -> bytes:
     """Encodes a result. It raises EncodeError, which the tracer expects."""
-    if _is_simple(value) and registry._encoders["json"].encoder is json.dumps:  # a project can register its own
+    if _is_simple(value) and _values.is_usual(serializer):
         return _json.encode(value)
-    text = dumps(value, serializer="json")[2]
-    return text if isinstance(text, bytes) else text.encode()
+    return json.dumps(_values.pack(value, serializer)).encode()
 
 
 def _is_simple(value: Any) -> bool:

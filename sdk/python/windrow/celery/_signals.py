@@ -20,7 +20,6 @@ _NEVER = {
     "worker_shutdown": "use task_postrun",
     "worker_process_shutdown": "use task_postrun",
     "task_received": "use task_prerun",
-    "task_revoked": "use a webhook for task.revoked",
     "task_rejected": "use task_postrun",
     "task_unknown": "callers get an error for unknown tasks",
     "heartbeat_sent": "use the metrics of your nodes",

@@ -50,7 +50,7 @@ class Address(BaseModel):
     number: int = 1
 
 
-@shared_task(pydantic=True)
+@shared_task(pydantic=True, pydantic_context={"source": "test"}, pydantic_dump_kwargs={"exclude_none": True})
 def moved(address: Address) -> Address:
     return Address(city=address.city.upper(), number=address.number + 1)
 
