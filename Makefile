@@ -354,6 +354,12 @@ celery-tests: programs ## run Celery's own integration tests against a node; TES
 celery-tests-short: programs ## run those of these tests that take a minute
 	@./scripts/celery-tests.sh t/integration/test_inspect.py t/integration/test_tasks.py t/integration/test_group_chains.py
 
+VARIANTS ?= plain hooks settings old django cache
+
+.PHONY: celery-diff
+celery-diff: ## compare Windrow with a real worker of Celery; VARIANTS selects some, CELERY another version
+	@WINDROW_CELERY_DIFF="$(VARIANTS)" WINDROW_CELERY=$(CELERY) go test -count=1 -timeout 30m -v -run TestCelery_answersAsARealWorker ./internal/e2e/python
+
 .PHONY: bench-compare
 bench-compare: programs ## compare the performance with BASE=COMMIT
 	@./scripts/bench-compare.sh "$(BASE)" $(COMPAREFLAGS)
