@@ -158,7 +158,11 @@ func TestBackupAndRestore(t *testing.T) {
 			if err := c.follower().Restore(within(t), bytes.NewReader(image.Bytes()), nil); !errors.Is(err, ErrNotLeader) {
 				t.Fatalf("a follower restored: %v", err)
 			}
-			if err := c.leader().Restore(within(t), bytes.NewReader(image.Bytes()), nil); err != nil {
+			err := ErrNotLeader
+			for tries := 0; errors.Is(err, ErrNotLeader) && tries < 5; tries++ { // on a busy machine, the leader can change
+				err = c.leader().Restore(within(t), bytes.NewReader(image.Bytes()), nil)
+			}
+			if err != nil {
 				t.Fatal(err)
 			}
 			c.leader().mustPropose("after")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -32,7 +33,7 @@ type Config struct {
 	Join            []string
 	BootstrapExpect int
 	Role            string
-	Concurrency     int
+	Concurrency     int // 0 lets it follow the number of attempts that wait
 	MaxConcurrency  int // 0 for the default, see concurrencyLimit
 	Memory          int64
 	Queues          []string
@@ -124,11 +125,11 @@ func (c *Config) Check() error {
 	if c.ModuleLimits < 1 || c.ModuleLimits > 100 {
 		fault("--module-limits: %d is not from 1 to 100", c.ModuleLimits)
 	}
-	if c.Concurrency < 1 {
-		fault("--concurrency %d: must be at least 1", c.Concurrency)
+	if c.Concurrency < 0 {
+		fault("--concurrency %d: must not be negative", c.Concurrency)
 	}
-	if c.MaxConcurrency != 0 && c.MaxConcurrency < c.Concurrency {
-		fault("--max-concurrency %d: must be at least --concurrency, %d", c.MaxConcurrency, c.Concurrency)
+	if c.MaxConcurrency != 0 && c.MaxConcurrency < c.concurrency() {
+		fault("--max-concurrency %d: must be at least --concurrency, %d", c.MaxConcurrency, c.concurrency())
 	}
 	if c.Role == RoleWorker && len(c.Join) == 0 {
 		fault("--role worker needs --join with the address of a server")
@@ -159,9 +160,12 @@ func (c *Config) Check() error {
 	return errors.Join(faults...)
 }
 
+// concurrency is the number of attempts that the worker starts with.
+func (c *Config) concurrency() int { return cmp.Or(c.Concurrency, 4*runtime.NumCPU()) }
+
 // concurrencyLimit is the limit for raising the worker's concurrency while it runs.
 func (c *Config) concurrencyLimit() int {
-	return max(cmp.Or(c.MaxConcurrency, 4*c.Concurrency), c.Concurrency)
+	return max(cmp.Or(c.MaxConcurrency, 4*c.Concurrency, 1000), c.concurrency())
 }
 
 // moduleLimits returns the limits of modules.

@@ -34,16 +34,20 @@ func (n *Node) openWorker(ctx context.Context) error {
 		return fmt.Errorf("--tls-cert: %w", err)
 	}
 	limit := n.cfg.concurrencyLimit()
-	labels := []string{fmt.Sprintf("%s%d-%d", nodes.ConcurrencyLabel, n.cfg.Concurrency, limit), server.AddrLabel + n.cfg.RaftAddrForPeers()}
+	labels := []string{fmt.Sprintf("%s%d-%d", nodes.ConcurrencyLabel, n.cfg.concurrency(), limit), server.AddrLabel + n.cfg.RaftAddrForPeers()}
 	if n.cfg.Role == RoleWorker {
 		labels = append(labels, server.HTTPLabel+n.cfg.httpAddr())
 	}
 	labels = append(labels, n.missingLabel()...)
+	var waiting func() int
+	if h, ok := n.host.(interface{ Waiting() int }); ok && n.cfg.Concurrency == 0 {
+		waiting = h.Waiting
+	}
 	w := worker.New(worker.Config{
 		Name: n.folder.NodeID(), Incarnation: uint64(time.Now().UnixNano()), Queues: n.cfg.Queues, Namespaces: namespaces,
-		Labels: append(labels, n.cfg.Labels...), Concurrency: n.cfg.Concurrency, MaxConcurrency: limit, Leader: leader, Host: n.host,
+		Labels: append(labels, n.cfg.Labels...), Concurrency: n.cfg.concurrency(), MaxConcurrency: limit, Leader: leader, Host: n.host,
 		Modules: n.modules, Blobs: blobs.Values{Store: n.blobs}, HostCalls: n.hostCalls, Streams: n.hostCalls,
-		Logs: n.live, MaxLog: n.cfg.MaxLog, MaxResult: n.cfg.MaxValue, Logger: n.log, Tracer: n.tracer,
+		Logs: n.live, MaxLog: n.cfg.MaxLog, MaxResult: n.cfg.MaxValue, Logger: n.log, Tracer: n.tracer, Waiting: waiting,
 	})
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})

@@ -56,3 +56,28 @@ func Reset(guest net.Conn) {
 	}
 	_ = guest.Close()
 }
+
+// Pool describes the pool from which a session takes its connection. It is zero if sessions never wait for each other.
+type Pool struct {
+	Name string `json:"name"` // of the connection
+	Size int    `json:"size"`
+}
+
+// WithPool returns a session for which PoolOf returns p.
+func WithPool(s Session, p Pool) Session { return pooled{s, p} }
+
+type pooled struct {
+	Session
+	pool Pool
+}
+
+func (s pooled) Secure() bool { return IsSecure(s.Session) }
+func (s pooled) Pool() Pool   { return s.pool }
+
+// PoolOf returns the pool of a session.
+func PoolOf(s Session) Pool {
+	if s, ok := s.(interface{ Pool() Pool }); ok {
+		return s.Pool()
+	}
+	return Pool{}
+}

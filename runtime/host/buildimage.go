@@ -152,6 +152,9 @@ func (c *compiler) createImage(l *language, m Module, dir string, held *lease) e
 		return err
 	}
 	if err := c.buildImage(b); err != nil {
+		if errors.Is(err, errStaleCode) {
+			c.forgetLanguage(l)
+		}
 		return err
 	}
 	if err := os.RemoveAll(dir); err != nil { // it is damaged, or belongs to an old runtime
@@ -244,6 +247,9 @@ func (c *compiler) withChild(b *imageBuild, use func(*proc) error) error {
 	return fmt.Errorf("import the module: %w: %s", err, firstLine(said))
 }
 
+// errStaleCode reports that a child cannot load compiled code, because it is damaged, or belongs to another engine or processor.
+var errStaleCode = errors.New("the compiled code cannot be loaded")
+
 const errImportTime = refusal("importing the module takes too long: do slow work in a task, not at the top level of the module")
 
 // load lets a child load an archive, and returns the description of the image
@@ -312,7 +318,7 @@ func (p *proc) result() (*frame.Result, error) {
 		case err != nil:
 			return nil, err
 		case kind == frame.KindFailed:
-			return nil, errors.New(text([]byte(frame.DecodeFailed(body))))
+			return nil, fmt.Errorf("%w: %s", errStaleCode, text([]byte(frame.DecodeFailed(body))))
 		case kind != frame.KindMessages:
 			continue
 		}

@@ -49,10 +49,12 @@ type child struct {
 	// began is the number of the running attempt, and beganAt its start. They
 	// come from the first report on the child's status page; the host ignores
 	// later changes to it.
-	began   uint64
-	beganAt int64
-	cpuThen int64 // approximate processor time of the process at beganAt, in nanoseconds
-	lagging int64 // since when the answers of finished attempts are overdue; 0 if they are not
+	began      uint64
+	beganAt    int64
+	cpuThen    int64 // approximate processor time of the process at beganAt, in nanoseconds
+	waitsSince int64 // since when each tick has seen the attempt wait; 0 if the last one has not
+	measured   int64 // time of the last check of resident
+	lagging    int64 // since when the answers of finished attempts are overdue; 0 if they are not
 	// answering reports whether a large answer is being read or waits for
 	// memory. The child must not be killed for the delay.
 	answering bool

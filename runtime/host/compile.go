@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	wasm "github.com/windrow-dev/windrow/runtime/module"
 )
@@ -31,7 +32,7 @@ type compiler struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	turns   chan struct{} // limits concurrent compilations of modules
-	own     chan struct{} // the same for language runtimes, so that modules need not wait for them
+	own     chan struct{} // the same for language runtimes and the shell, so that modules need not wait for them
 	imports chan struct{} // limits concurrent imports of script modules
 	cache   *diskCache
 	key     *imageKey
@@ -170,7 +171,9 @@ func (c *compiler) ensure(ctx context.Context, m Module) (ready, error) {
 
 func (c *compiler) prepare(ctx context.Context, m Module, r *ready) (err error) {
 	if m.Kind == KindScript {
-		r.language, r.image, err = c.script(ctx, m, r.lease)
+		if r.language, r.image, err = c.script(ctx, m, r.lease); errors.Is(err, errStaleCode) { // it has been deleted
+			r.language, r.image, err = c.script(ctx, m, r.lease)
+		}
 		return err
 	}
 	dir, err := c.directory(m.Digest)
@@ -189,6 +192,9 @@ func (c *compiler) prepare(ctx context.Context, m Module, r *ready) (err error) 
 		}
 		defer release()
 		defer c.trimCache()
+		if m.Name == queue.Builtin { // the node prepares the shell in the background
+			return c.create(c.own, m.Path, dir, func(tmp string) error { return c.fill(m.Path, tmp) })
+		}
 		return c.compileInto(m.Path, dir)
 	})
 }

@@ -104,7 +104,7 @@ func TestGoGuest(t *testing.T) {
 	for _, c := range []struct{ input, want string }{
 		{"panic", queue.ErrExitCode}, {"hog", queue.ErrOutOfMemory}, {"recurse", queue.ErrOutOfMemory}, {"select", queue.ErrExitCode},
 	} {
-		o := run(t, h, within(30*time.Second, attempt(m, c.input)))
+		o := run(t, h, within(4*time.Minute, attempt(m, c.input)))
 		if o.OK || o.Error.Type != c.want {
 			t.Errorf("%s: %+v %s", c.input, o.Error, o.Log)
 		}

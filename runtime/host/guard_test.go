@@ -54,12 +54,13 @@ func TestPython_accessOutOfBoundsIsATrap(t *testing.T) {
 
 func TestScripts_compiledAgainWithoutGuardPages(t *testing.T) {
 	dir := t.TempDir()
-	for _, skip := range [][]string{nil, {sandbox.SkipGuardPages}, nil} {
+	for i, skip := range [][]string{nil, {sandbox.SkipGuardPages}, nil} {
 		t.Run(fmt.Sprint(skip), func(t *testing.T) {
 			h := newHost(t, withScripts, func(c *Config) {
 				c.CacheDir, c.SandboxArgs, c.CompileArgs = dir, append(c.SandboxArgs, skip...), append(c.CompileArgs, skip...)
 			})
-			state(t, h, program(t, "one"), "one", "few")
+			text := []string{"one", "one", "two"}[i] // the last one needs an import
+			state(t, h, program(t, text), text, "few")
 		})
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
@@ -215,6 +216,7 @@ type Host struct {
 	compiler *compiler
 	outputs  *budget
 	layers   []string
+	waiting  atomic.Int32
 
 	wake chan struct{}
 	mu   sync.Mutex
@@ -463,6 +465,9 @@ func (h *Host) signal() {
 type wakeEvent struct{}
 
 func (wakeEvent) apply(*loop) {}
+
+// Waiting returns the number of attempts that have waited for some milliseconds, for the network or for a time.
+func (h *Host) Waiting() int { return int(h.waiting.Load()) }
 
 // SetConcurrency changes the maximum number of concurrent attempts. Running
 // attempts beyond the new limit continue.

@@ -94,6 +94,9 @@ func (l *loop) run() {
 // arm starts the timer while there is work. It fires at the next tick, or at an
 // earlier deadline.
 func (l *loop) arm() {
+	if l.jobs == 0 {
+		l.h.waiting.Store(0)
+	}
 	if l.ticking || l.jobs == 0 && l.starting == 0 {
 		return
 	}

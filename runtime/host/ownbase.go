@@ -32,6 +32,10 @@ func (c *compiler) languageFor(ctx context.Context, m *Module, held *lease) (*la
 		}
 		return c.createOwnBase(m.Language, shared, dir)
 	})
+	if errors.Is(err, errStaleCode) {
+		c.forgetLanguage(shared)
+		return nil, err
+	}
 	if err != nil { // without %w, because the module is not at fault
 		return nil, errors.Join(ctx.Err(), fmt.Errorf("prepare %s for namespace %s: %s", m.Language, m.Namespace, err.Error()))
 	}

@@ -25,6 +25,8 @@ const (
 	// maxGrowth is the memory in bytes that an idle child can use in addition to what
 	// it used after it had loaded its module.
 	maxGrowth = 72 << 20
+	// measureWaiting is the interval for measuring the memory of a child whose attempt waits. There can be hundreds of them.
+	measureWaiting = 250 * time.Millisecond
 	// lookEvery is the minimum interval between two checks of an idle child's
 	// memory, in nanoseconds.
 	lookEvery = int64(time.Second)
@@ -32,7 +34,7 @@ const (
 
 // tick checks every busy child.
 func (l *loop) tick() {
-	working, slow := l.starting, 0
+	working, slow, waiting := l.starting, 0, 0
 	l.soonest = 0
 	for _, c := range slices.Clone(l.children) {
 		if len(c.sent) == 0 {
@@ -45,7 +47,11 @@ func (l *loop) tick() {
 		if l.headTime(c) >= l.h.cfg.HandBack {
 			slow++
 		}
+		if c.waitsSince != 0 && time.Duration(l.now-c.waitsSince) >= turn {
+			waiting++
+		}
 	}
+	l.h.waiting.Store(int32(waiting))
 	l.enforceMemory()
 	if l.h.cfg.HandBack > 0 && working > 0 && working == slow && l.saturated(working) {
 		l.handBackOlder(l.h.cfg.HandBack)
@@ -68,6 +74,11 @@ func (l *loop) saturated(working int) bool {
 // that attempt, and its memory.
 func (l *loop) look(c *child) {
 	begun, at := c.page.Begun()
+	if !c.page.Waiting() || begun != c.began || begun < c.first {
+		c.waitsSince = 0
+	} else if c.waitsSince == 0 {
+		c.waitsSince = l.now
+	}
 	if begun > c.last() || begun < c.began {
 		l.violation(c, "it started an unexpected attempt")
 		return
@@ -120,7 +131,10 @@ func (l *loop) lookAtHead(c *child, j *job) {
 	if c.live > 1 {
 		l.requeue(c.m, l.recall(c))
 	}
-	c.resident = c.memoryUse()
+	if c.waitsSince != 0 && l.now-c.measured < int64(measureWaiting) {
+		return
+	}
+	c.resident, c.measured = c.memoryUse(), l.now
 	if c.resident > c.memory+mapSlack {
 		l.kill(c, errOutOfMemory, "the sandbox exceeded its memory limit")
 	}

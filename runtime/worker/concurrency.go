@@ -1,19 +1,66 @@
 package worker
 
+import "github.com/windrow-dev/windrow/runtime/connect"
+
 // setConcurrency applies the concurrency that an operator has set, up to MaxConcurrency. It is
 // never below the initial one: the leader itself assigns fewer tasks then. 0 restores
 // the initial value.
 func (w *Worker) setConcurrency(wanted uint32) {
 	n := max(w.cfg.Concurrency, min(int(wanted), w.cfg.MaxConcurrency))
 	w.mu.Lock()
-	changed := w.credit.resize(uint32(n))
-	w.mu.Unlock()
-	if !changed {
+	defer w.mu.Unlock()
+	if w.wanted = int(wanted); w.resize(n) {
+		w.log.Info("changed the concurrency", "concurrency", n, "wanted", wanted)
+	}
+}
+
+// followWaiting adds a slot for each attempt that waits, unless the concurrency is fixed. Each change is a command, so it
+// only adds slots if all are in use, and removes them in large steps. The caller holds the lock.
+func (w *Worker) followWaiting(handed int) {
+	if w.cfg.Waiting == nil || w.wanted > 0 {
 		return
 	}
-	w.log.Info("changed the concurrency", "concurrency", n, "wanted", wanted)
+	now := int(w.credit.concurrency)
+	n := min(w.cfg.Concurrency+max(0, w.cfg.Waiting()-w.pools.queued()), w.cfg.MaxConcurrency)
+	if n > now && handed >= now-now/8 || n <= now-now/4 || n == w.cfg.Concurrency {
+		w.resize(n)
+	}
+}
+
+// resize changes the concurrency, and reports whether it was another one. The caller holds the lock.
+func (w *Worker) resize(n int) bool {
+	if !w.credit.resize(uint32(n)) {
+		return false
+	}
 	w.cfg.Host.SetConcurrency(n)
 	signal(w.work)
+	return true
+}
+
+// pools counts the open streams of a worker for each pool of connections.
+type pools map[namedPool]int
+
+type namedPool struct {
+	namespace string
+	connect.Pool
+}
+
+// queued returns the least number of streams that wait for their pool. More attempts would only wait with them, and use up
+// their time limits.
+func (p pools) queued() (n int) {
+	for pool, open := range p { // order: a sum
+		n += max(0, open-pool.Size)
+	}
+	return n
+}
+
+// countStream adds 1 or -1 to the streams of a pool.
+func (w *Worker) countStream(pool namedPool, change int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.pools[pool] += change; w.pools[pool] == 0 {
+		delete(w.pools, pool)
+	}
 }
 
 // resize adapts the credit to the host's new concurrency, and reports whether it has

@@ -51,6 +51,10 @@ func (w *Worker) stream(attempt context.Context, r host.StreamRequest, q *HostCa
 		r.Refuse(streamCodes[e.Kind], e.Message)
 		return
 	}
+	if pool := (namedPool{q.Namespace, connect.PoolOf(session)}); pool.Size > 0 {
+		w.countStream(pool, 1)
+		defer w.countStream(pool, -1)
+	}
 	flags := uint32(0)
 	if connect.IsSecure(session) {
 		flags = abi.StreamSecure

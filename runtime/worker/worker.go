@@ -31,18 +31,20 @@ type Config struct {
 	Namespaces     []string // empty: all
 	Concurrency    int      // number of concurrent attempts
 	MaxConcurrency int      // limit for a higher concurrency; default: Concurrency
-	Cores          int      // CPU cores for the attempts; default: all
-	Leader         workerproto.Connector
-	Host           Host
-	Modules        Modules
-	Blobs          Blobs
-	HostCalls      HostCallHandler // nil refuses all host calls
-	Streams        StreamOpener    // nil refuses all streams
-	Logs           Logs            // may be nil
-	MaxLog         int64           // limit for the log of an attempt in bytes; 0 for the default of the host
-	MaxResult      int64           // limit for a result as JSON in bytes; 0 for the default of the host
-	Logger         *slog.Logger
-	Tracer         *tracing.Tracer // nil without traces
+	// Waiting returns the number of attempts that wait, which then do not count towards Concurrency. If it is nil, all count.
+	Waiting   func() int
+	Cores     int // CPU cores for the attempts; default: all
+	Leader    workerproto.Connector
+	Host      Host
+	Modules   Modules
+	Blobs     Blobs
+	HostCalls HostCallHandler // nil refuses all host calls
+	Streams   StreamOpener    // nil refuses all streams
+	Logs      Logs            // may be nil
+	MaxLog    int64           // limit for the log of an attempt in bytes; 0 for the default of the host
+	MaxResult int64           // limit for a result as JSON in bytes; 0 for the default of the host
+	Logger    *slog.Logger
+	Tracer    *tracing.Tracer // nil without traces
 }
 
 // Worker runs the tasks that the leader assigns to it.
@@ -65,6 +67,8 @@ type Worker struct {
 	incarnation uint64
 	limitSeq    uint64
 	credit      credit
+	wanted      int // the concurrency that an operator has set, or 0
+	pools       pools
 	trials      startFailures
 	answered    time.Time // when the last acknowledged heartbeat was sent
 	drowsy      bool      // the next heartbeat is far away
@@ -78,7 +82,7 @@ func New(cfg Config) *Worker {
 		cfg.Cores = runtime.NumCPU()
 	}
 	w := &Worker{
-		cfg: cfg, log: cfg.Logger, incarnation: cfg.Incarnation, credit: newCredit(cfg.Concurrency, cfg.Cores),
+		cfg: cfg, log: cfg.Logger, incarnation: cfg.Incarnation, credit: newCredit(cfg.Concurrency, cfg.Cores), pools: pools{},
 		trials: startFailures{of: map[queue.ID]*startFailure{}},
 		work:   make(chan struct{}, 1), fresh: make(chan struct{}, 1), renewed: make(chan struct{}, 1),
 		quiet: make(chan struct{}, 1), empty: make(chan struct{}), leave: make(chan struct{}), stopped: make(chan struct{}),

@@ -10,6 +10,7 @@ import (
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
+	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/host"
 )
 
@@ -41,6 +42,42 @@ func TestSetConcurrency(t *testing.T) {
 			all := p.all()
 			if got := all[len(all)-1].Limit.Running; int(got) != x.gets || p.stage.concurrency != x.gets {
 				t.Errorf("told to take %d it asks for %d, and its host begins %d", x.wanted, got, p.stage.concurrency)
+			}
+		}
+	})
+}
+
+func TestWorker_addsSlotsForAttemptsThatWait(t *testing.T) {
+	playing(t, func(t *testing.T, p *play) {
+		waiting := 0
+		p.w.mu.Lock()
+		p.w.cfg.Waiting = func() int { return waiting }
+		p.w.mu.Unlock()
+		database := namedPool{"default", connect.Pool{Name: "db", Size: 2}}
+		next := 0
+		for _, step := range []struct {
+			name                         string
+			more, waiting, streams, want int
+		}{
+			{"slots are free", 2, 2, 0, 4},
+			{"all wait", 2, 4, 0, 8},
+			{"the highest value", 4, 8, 0, 12},
+			{"a small change", 0, 7, 0, 12},
+			{"they wait for a pool", 0, 8, 8, 6},
+			{"all compute", 0, 0, -8, 4},
+		} {
+			for range step.more {
+				p.push(assignment(next, queue.Payload{}))
+				next++
+			}
+			p.w.countStream(database, step.streams)
+			p.w.mu.Lock()
+			waiting = step.waiting
+			p.w.mu.Unlock()
+			pass(time.Second)
+			all := p.all()
+			if got := all[len(all)-1].Limit.Running; int(got) != step.want {
+				t.Errorf("%s: it asks for %d, want %d", step.name, got, step.want)
 			}
 		}
 	})

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime"
 	"strconv"
 	"strings"
 	"time"
@@ -42,8 +41,8 @@ func New() *pflag.FlagSet {
 	f.StringSlice("join", nil, "servers of the cluster to join: their Raft addresses (HOST:PORT) or HTTP URLs")
 	f.Int("bootstrap-expect", 0, "create a new cluster once this many servers have found each other; ignored if the cluster exists")
 	f.String("role", node.RoleAll, "all, server or worker")
-	f.Int("concurrency", 4*runtime.NumCPU(), "concurrent attempts on this node")
-	f.Int("max-concurrency", 0, "highest concurrency that can be set while the node runs (default 4 times --concurrency)")
+	f.Int("concurrency", 0, "concurrent attempts on this node (default: 4 for each core, and as many more as wait and fit into --memory)")
+	f.Int("max-concurrency", 0, "highest concurrency while the node runs (default 4 times --concurrency, or 1,000 without it)")
 	f.String("memory", "", "memory for all sandboxes, such as 4GiB (default half of the machine's or container's memory)")
 	f.StringSlice("namespaces", nil, "namespaces that this node's worker serves (default all)")
 	f.StringSlice("queues", nil, "queues that this node's worker serves (default all)")

@@ -55,7 +55,7 @@ func TestFaultsAreNamed(t *testing.T) {
 		"--max-timeout":                  {"--max-timeout", "soon"},
 		"--memory":                       {"--memory", "much"},
 		"--labels":                       {"--labels", "zone"},
-		"--concurrency":                  {"--concurrency", "0"},
+		"--concurrency":                  {"--concurrency", "-1"},
 		`unknown key "htp_addr"`:         {"--config", file},
 		"no-such.yaml":                   {"--config", "no-such.yaml"},
 	} {

@@ -65,9 +65,6 @@ Flags override variables, and variables override the file. Write durations as ` 
 		}
 		key := strings.ReplaceAll(f.Name, "-", "_")
 		def := f.DefValue
-		if f.Name == "concurrency" {
-			def = "4 × cores"
-		}
 		if def == "" || def == "[]" {
 			def = "–"
 		} else {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 
 	"github.com/windrow-dev/windrow/api"
@@ -20,6 +21,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/connect/aws"
 	"github.com/windrow-dev/windrow/runtime/connect/httpproxy"
 	"github.com/windrow-dev/windrow/runtime/connect/mysql"
+	"github.com/windrow-dev/windrow/runtime/connect/pool"
 	"github.com/windrow-dev/windrow/runtime/connect/postgres"
 	"github.com/windrow-dev/windrow/runtime/connect/redis"
 	"github.com/windrow-dev/windrow/runtime/connect/remote"
@@ -93,6 +95,9 @@ func protocols(o connect.Options, cloud *aws.Protocol) map[string]connect.Protoc
 	}
 }
 
+// pooledTypes lists the types of connections whose sessions wait for a pool.
+var pooledTypes = []string{"mysql", "postgres", "redis", "smtp"}
+
 // maxSessions limits the memory for the streams of tasks. Each one can need half a MiB.
 const maxSessions = 10_000
 
@@ -145,7 +150,11 @@ func (l *Local) openStream(ctx context.Context, q *worker.HostCall) (connect.Ses
 	for _, t := range append([]*connect.Target{target}, target.Others...) {
 		t.HostTLS, t.Attempt, t.Module = to.HostTLS, fmt.Sprint(q.ID, q.Fence), task.Module
 	}
-	return l.sessions.Open(target.Namespace, func() (connect.Session, error) { return l.connect.Open(ctx, target) })
+	session, err := l.sessions.Open(target.Namespace, func() (connect.Session, error) { return l.connect.Open(ctx, target) })
+	if size, _ := pool.Size(target); err == nil && size > 0 && slices.Contains(pooledTypes, target.Type) {
+		session = connect.WithPool(session, connect.Pool{Name: target.Name, Size: size})
+	}
+	return session, err
 }
 
 // targetOf converts a connection for the protocols that connect tasks.

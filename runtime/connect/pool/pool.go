@@ -20,7 +20,8 @@ import (
 )
 
 const (
-	// waitLimit is the longest time that a caller waits for a connection.
+	// waitLimit is the longest time that an attempt waits for a further connection. Such attempts can block each other. Others
+	// wait until their deadline.
 	waitLimit = 30 * time.Second
 	// ownWaitLimit is that time for an attempt that uses all connections itself. It can
 	// have closed one that is not free yet.
@@ -112,7 +113,7 @@ func New[C Conn](login func(context.Context, *connect.Target) (C, error)) *Pool[
 }
 
 // Get returns a kept connection or a new one. It waits if pool_size connections are in
-// use, and returns a *BusyError if none becomes free in time. The caller must call Keep
+// use. If the attempt has one already, it returns a *BusyError if none becomes free in time. The caller must call Keep
 // or Drop.
 func (p *Pool[C]) Get(ctx context.Context, to *connect.Target) (lease *Lease[C], err error) {
 	ctx, span := connect.StartSpan(ctx, to)
@@ -175,7 +176,9 @@ func (p *Pool[C]) wait(ctx context.Context, g *group[C], to *connect.Target, own
 				return &BusyError{Name: to.Name, Size: g.size, Own: true}
 			}
 		case <-all:
-			return &BusyError{Name: to.Name, Size: g.size}
+			if p.uses(userOf(to), 0) > 0 {
+				return &BusyError{Name: to.Name, Size: g.size}
+			}
 		}
 	}
 	p.mu.Lock()

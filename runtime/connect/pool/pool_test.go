@@ -171,7 +171,9 @@ func TestPool_limitsOneAttempt(t *testing.T) {
 		}
 		other := *to
 		other.Attempt, other.HostTLS, other.Others = "second", true, []*connect.Target{target("archive", "ann", "")}
-		if _, err := p.Get(t.Context(), &other); !errors.As(err, &busy) || busy.Own || time.Since(began) != ownWaitLimit+waitLimit {
+		deadline, cancel := context.WithTimeout(t.Context(), waitLimit+time.Second)
+		defer cancel()
+		if _, err := p.Get(deadline, &other); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("another attempt: got %v after %s", err, time.Since(began))
 		}
 		_ = a.Keep()

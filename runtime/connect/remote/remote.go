@@ -38,6 +38,7 @@ type reply struct {
 	Kind    connect.Kind `json:"kind,omitempty"` // of an error
 	Message string       `json:"message,omitempty"`
 	Secure  bool         `json:"secure,omitempty"`
+	Pool    connect.Pool `json:"pool,omitzero"`
 }
 
 // Open opens a session on the server at the other end of a stream. It closes the stream
@@ -55,7 +56,7 @@ func Open(ctx context.Context, s Stream, request []byte) (connect.Session, error
 		_ = s.Close()
 		return nil, err
 	}
-	return &session{stream: s, secure: r.Secure}, nil
+	return connect.WithPool(&session{stream: s, secure: r.Secure}, r.Pool), nil
 }
 
 func ask(s Stream, request []byte) (r reply, err error) {
@@ -119,7 +120,7 @@ func Serve(ctx context.Context, s Stream, open func(ctx context.Context, request
 	defer cancel()
 	var work sync.WaitGroup
 	defer work.Wait()
-	if err = answer(s, &reply{Secure: connect.IsSecure(session)}); err != nil {
+	if err = answer(s, &reply{Secure: connect.IsSecure(session), Pool: connect.PoolOf(session)}); err != nil {
 		_ = far.Close() // Serve must be called anyway
 	} else {
 		work.Go(func() {
