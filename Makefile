@@ -345,8 +345,14 @@ upgrade: python page ## test a rolling upgrade from UPGRADEFROM under load
 	@WINDROW_UPGRADE_FROM=$(UPGRADEFROM) WINDROW_UPGRADE_TASKS=20000 go test ./internal/chaos -run TestUpgrade -count 1 -v -timeout 30m
 
 .PHONY: bench
-bench: build ## run the benchmarks and print a table
+bench: bench-celery build ## compare real work with Celery, then run all other benchmarks
 	@./scripts/bench.sh $(BENCHTIME) $(BENCHCOUNT)
+
+.PHONY: bench-celery
+bench-celery: python ## run one application on Windrow and on Celery, in turns (needs PYTHON, Redis and PostgreSQL); ROUNDS and ONLY select
+	@[ -x bin/tools/bench/bin/pip ] || $(PYTHON) -m venv bin/tools/bench
+	@bin/tools/bench/bin/pip install --quiet --requirement bench/celery/requirements.txt
+	@go test ./bench/celery -count 1 -v -timeout 1h -args -python "$(CURDIR)/bin/tools/bench/bin/python3" -rounds $(or $(ROUNDS),3) -only '$(ONLY)'
 
 .PHONY: celery-tests
 celery-tests: programs ## run Celery's own integration tests against a node; TESTS selects some

@@ -1,19 +1,21 @@
 """The same Celery application for both systems. CELERY_LOADER chooses Windrow.
 
-    python3 app.py worker|submit|wait|group|chord|queries
+    python3 app.py worker|MEASURE
 """
 
 import os
+import statistics
 import sys
 import time
 
-import psycopg2
+import requests
 from celery import Celery, chord, group
 
+import work
+
 app = Celery("app", broker=os.environ.get("REDIS"), backend=os.environ.get("REDIS"))
-app.conf.worker_prefetch_multiplier = 64  # Celery's manual recommends 64 to 128 for short tasks
-app.conf.windrow_connections = ["warehouse"]
-db = None
+app.conf.windrow_connections = ["warehouse", "api"]
+API = os.environ.get("API", "http://api")
 
 
 @app.task
@@ -27,15 +29,32 @@ def total(numbers):
 
 
 @app.task
-def look(id):
-    """Runs one query. A worker of Celery keeps its connection."""
-    global db
-    if db is None:
-        db = psycopg2.connect(os.environ.get("DATABASE", "host=warehouse"))
-        db.autocommit = True
-    with db.cursor() as cursor:
-        cursor.execute("SELECT name FROM customers WHERE id = %s", (id,))
-        return cursor.fetchone()[0]
+def compute():
+    return statistics.geometric_mean(work.best())
+
+
+@app.task
+def invoice(number):
+    return work.template() + len(work.MAIL.render(rows=work.ROWS)) + work.text()
+
+
+@app.task
+def look(number):
+    """Runs five queries. A worker of Celery keeps its connection."""
+    return [work.Customer.objects.using("warehouse").get(id=number + n).name for n in range(1, 6)][0]
+
+
+@app.task
+def fetch(number, path):
+    return requests.get(API + path, timeout=60).json()
+
+
+def rate(count, task, *args):
+    """Returns the finished tasks per second, from the first call to the last result."""
+    begun = time.perf_counter()
+    results = group(task.s(n, *args) for n in range(count)).delay().get()
+    assert len(results) == count and all(results)
+    return count / (time.perf_counter() - begun)
 
 
 def submit(count=500):
@@ -69,17 +88,20 @@ def run_chord():
     return (time.perf_counter() - begun) * 1000
 
 
-def queries(count=int(os.environ.get("TASKS", 10_000))):
-    """Returns the finished tasks per second, from the first call to the last result."""
-    begun = time.perf_counter()
-    names = group(look.s(n + 1) for n in range(count)).delay().get()
-    assert names == [f"customer {n + 1}" for n in range(count)]
-    return count / (time.perf_counter() - begun)
-
+MEASURES = {
+    "compute": lambda: compute.delay().get(),
+    "invoices": lambda: rate(300, invoice),
+    "queries": lambda: rate(1500, look),
+    "request": lambda: rate(1000, fetch, "/"),
+    "slow": lambda: rate(2000, fetch, "/slow"),
+    "group": run_group,
+    "chord": run_chord,
+    "submit": submit,
+    "wait": wait,
+}
 
 if __name__ == "__main__":
     if sys.argv[1] == "worker":
-        app.worker_main(["worker", "--concurrency=2", "--loglevel=ERROR", "--without-gossip", "--without-mingle"])
-    measure = {"submit": submit, "wait": wait, "group": run_group, "chord": run_chord, "queries": queries}[sys.argv[1]]
+        app.worker_main(["worker", *os.environ["POOL"].split(), "--loglevel=ERROR", "--without-gossip", "--without-mingle"])
     add.delay(1, 2).get()  # connects
-    print(measure())
+    print(MEASURES[sys.argv[1]]())

@@ -5,17 +5,20 @@ package celery
 import (
 	"bytes"
 	"context"
-	_ "embed"
 	"encoding/json"
 	"flag"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -26,43 +29,51 @@ import (
 )
 
 var (
-	python = flag.String("python", "", "Python with the packages celery[redis] and psycopg2; without it, nothing is measured")
+	python = flag.String("python", "", "Python with the packages of requirements.txt; without it, nothing is measured")
 	rounds = flag.Int("rounds", 3, "rounds of each measure")
-	tasks  = flag.Int("tasks", 10_000, "tasks that query the database")
 	only   = flag.String("only", "", "measure only these rows, such as group,chord")
 )
 
-//go:embed app.py
-var app []byte
+// Options for Celery's worker. Its manual recommends prefetching 64 to 128 short tasks.
+var (
+	processes = fmt.Sprint("--prefetch-multiplier=64 --concurrency=", runtime.NumCPU())
+	threads   = "--pool=threads --concurrency=500"
+)
 
-// measures are the rows of the table. For rates, more is better.
-var measures = []struct {
-	name, about, unit string
-	rate              bool
-}{
-	{"submit", "submit tasks one by one", "/s", true},
-	{"wait", "submit a task and wait for its result", "ms", false},
-	{"group", "group of 1,000, until all results are there", "ms", false},
-	{"chord", "chord of 100", "ms", false},
-	{"queries", "tasks that each query the database", "/s", true},
+// measures are the rows of the table, each with the best pool for Celery. With the unit /s, more is better.
+var measures = []struct{ name, about, unit, pool string }{
+	{"compute", "eight functions that compute, geometric mean", "ms", processes},
+	{"invoices", "tasks that render an invoice with Django, Jinja and Markdown", "/s", processes},
+	{"queries", "Django tasks with five queries", "/s", processes},
+	{"request", "tasks with one quick HTTP request", "/s", processes},
+	{"slow", "tasks that wait 0.5 s for HTTP", "/s", threads},
+	{"group", "group of 1,000 empty tasks, until all results are there", "ms", processes},
+	{"chord", "chord of 100 empty tasks", "ms", processes},
+	{"submit", "submit empty tasks one by one", "/s", processes},
+	{"wait", "submit an empty task and wait for its result", "ms", processes},
 }
 
 // TestComparison runs the same Celery application with Windrow and with Celery's workers. Both are called
 // from Python, and take turns. It prints the medians of all rounds.
 func TestComparison(t *testing.T) {
 	if *python == "" {
-		t.Skip("run go test ./bench/celery -v -timeout 1h -python VENV/bin/python3")
+		t.Skip("run make bench-celery")
 	}
 	db := testservice.Postgres(t)
 	address := fmt.Sprintf("host=%s port=%d user=%s password=%s dbname=%s sslmode=verify-full sslrootcert=%s", db.Host, db.Port, db.Login, db.Password, db.Database, db.CAFile)
 	fill(t, address)
-	ours := startWindrow(t, db)
-	worker, err := Start(t.Context(), *python, app, "DATABASE="+address, fmt.Sprint("TASKS=", *tasks))
-	if err != nil {
-		t.Fatal(err)
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/slow" {
+			<-time.After(500 * time.Millisecond)
+		}
+		fmt.Fprint(w, `{"ok": true}`)
+	}))
+	defer api.Close()
+	ours, workers := startWindrow(t, db, api.URL), map[string]*Worker{}
+	for _, pool := range []string{processes, threads} {
+		workers[pool] = startCelery(t, db, api.URL, pool)
 	}
-	defer worker.Stop()
-	table := "| | Windrow | Celery | |\n| --- | --- | --- | --- |\n"
+	table := "| | Windrow | Celery | Windrow's speed |\n| --- | --- | --- | --- |\n"
 	values := map[string][2][]float64{}
 	for round := range *rounds {
 		for _, m := range measures {
@@ -70,7 +81,7 @@ func TestComparison(t *testing.T) {
 				continue
 			}
 			one := ours(m.name)
-			other, err := worker.Values(m.name)
+			other, err := workers[m.pool].Values(m.name)
 			if err != nil || len(other) != 1 {
 				t.Fatalf("celery printed %v: %v", other, err)
 			}
@@ -83,13 +94,13 @@ func TestComparison(t *testing.T) {
 		if v, ok := values[m.name]; ok {
 			one, other := median(v[0]), median(v[1])
 			faster := other / one
-			if m.rate {
+			if m.unit == "/s" {
 				faster = one / other
 			}
-			table += fmt.Sprintf("| %s | %.3g %s | %.3g %s | %.1f times |\n", m.about, one, m.unit, other, m.unit, faster)
+			table += fmt.Sprintf("| %s | %.3g %s | %.3g %s | %.2f times |\n", m.about, one, m.unit, other, m.unit, faster)
 		}
 	}
-	t.Logf("medians of %d rounds, with %d tasks that query the database:\n%s", *rounds, *tasks, table)
+	t.Logf("medians of %d rounds:\n%s", *rounds, table)
 }
 
 func median(v []float64) float64 {
@@ -111,11 +122,28 @@ func fill(t *testing.T, address string) {
 	}
 }
 
+func startCelery(t *testing.T, db *testservice.Server, api, pool string) *Worker {
+	t.Helper()
+	app, err := os.ReadFile("app.py")
+	if err != nil {
+		t.Fatal(err)
+	}
+	here, _ := os.Getwd()
+	database := windrow.JSON(map[string]any{"HOST": db.Host, "PORT": db.Port, "USER": db.Login, "PASSWORD": db.Password, "NAME": db.Database,
+		"OPTIONS": map[string]string{"sslmode": "verify-full", "sslrootcert": db.CAFile}})
+	worker, err := Start(t.Context(), *python, app, "DATABASE="+string(database), "API="+api, "POOL="+pool, "PYTHONPATH="+here)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(worker.Stop)
+	return worker
+}
+
 // startWindrow starts a node with the application, and returns a function that runs a measure.
-func startWindrow(t *testing.T, db *testservice.Server) func(measure string) float64 {
+func startWindrow(t *testing.T, db *testservice.Server, api string) func(measure string) float64 {
 	t.Helper()
 	n := testnode.Start(t, "--egress-allow", "127.0.0.1")
-	c, dir := n.Client(), t.TempDir()
+	c, dir := n.Client(), "."
 	ca, err := os.ReadFile(db.CAFile)
 	if err != nil {
 		t.Fatal(err)
@@ -126,10 +154,8 @@ func startWindrow(t *testing.T, db *testservice.Server) func(measure string) flo
 	}); err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{"app.py": string(app), "requirements.txt": "celery\npsycopg2\n"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+	if _, err := c.PutConnection(t.Context(), "api", windrow.ConnectionSettings{Type: "http", BaseURL: api}); err != nil {
+		t.Fatal(err)
 	}
 	a, err := project.Build(t.Context(), dir, project.Options{Entry: "app:app"})
 	if err != nil {
@@ -145,7 +171,7 @@ func startWindrow(t *testing.T, db *testservice.Server) func(measure string) flo
 	return func(measure string) float64 {
 		cmd := exec.CommandContext(t.Context(), *python, "app.py", measure)
 		cmd.Dir, cmd.Stderr = dir, os.Stderr
-		cmd.Env = append(os.Environ(), "CELERY_LOADER=windrow.celery.Loader", "WINDROW_SERVER="+n.URL(), "PYTHONPATH="+sdk, fmt.Sprint("TASKS=", *tasks))
+		cmd.Env = append(os.Environ(), "CELERY_LOADER=windrow.celery.Loader", "WINDROW_SERVER="+n.URL(), "PYTHONPATH="+sdk)
 		out, err := cmd.Output()
 		if err != nil {
 			t.Fatalf("%s: %v", measure, err)

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Check fails the test if work needs more than budget bytes at once. It can call work twice. It
+// Check fails the test if work needs more than budget bytes at once. It can call work again. It
 // measures the whole process, so the test must not run in parallel with others.
 func Check(t testing.TB, budget int64, work func()) {
 	t.Helper()
@@ -19,7 +19,11 @@ func Check(t testing.TB, budget int64, work func()) {
 	if work(); read(allocated)-before <= budget {
 		return // it would fit even if nothing were collected
 	}
-	if peak := measure(work); peak > budget {
+	peak := measure(work)
+	for tries := 1; peak > budget && tries < 3; tries++ { // a slow collection also counts the garbage that arises meanwhile
+		peak = measure(work)
+	}
+	if peak > budget {
 		t.Errorf("it needs %d KiB of memory; the budget is %d KiB", peak>>10, budget>>10)
 	}
 }

@@ -17,7 +17,7 @@ import _windrow
 from . import _entry
 from ._checks import _blockers, _environment, _missing, _settings
 from ._errors import DefinitionError
-from ._sandbox import _drivers, _failure, _log, _manifest, _packages, _process, _renew, _run, _shared_files
+from ._sandbox import _failure, _libraries, _log, _manifest, _packages, _process, _renew, _run, _shared_files
 from ._schema import _json
 from ._standins import _botocore, _compiled, _sentry, _unavailable
 from ._tasks import _host
@@ -67,7 +67,7 @@ def load() -> int:
         _unavailable.failure = None  # that of a warm-up
         _renew.find()
         _environment.stop_watching()
-    _drivers.warm()
+    _libraries.warm()
     _freeze_objects()
     return 0
 

@@ -1,0 +1,68 @@
+"""Prepares well-known libraries that a module has imported. Each attempt would otherwise repeat what they do at their first use."""
+
+from __future__ import annotations
+
+import contextlib
+import encodings.utf_8
+import io
+import logging
+import sys
+from typing import Any
+
+_ROUNDS = 20  # after which the interpreter has adapted the code
+
+
+def warm() -> None:
+    """Runs the parts of a connect or a request that need no server."""
+    for name, prepare in (("psycopg2", _psycopg2), ("psycopg", _psycopg), ("requests", _requests)):
+        if name in sys.modules:
+            with contextlib.suppress(Exception):  # a module of the user can have this name
+                for _ in range(_ROUNDS):
+                    prepare(sys.modules[name])
+
+
+def _psycopg2(driver: Any) -> None:
+    driver.extensions.make_dsn("dbname=a", host="b")
+    encodings.utf_8.decode(b"a")
+
+
+def _psycopg(driver: Any) -> None:
+    conninfo = driver.conninfo
+    params = conninfo.conninfo_to_dict("dbname=a", host="127.0.0.1")
+    conninfo.timeout_from_conninfo(params)
+    conninfo.make_conninfo("", **conninfo.conninfo_attempts(params)[0])
+    driver._conninfo_utils.is_ip_address("b")
+    driver.capabilities.has_used_gssapi()
+    driver.adapt.AdaptersMap(driver.adapters)
+    for query, values in (("SELECT %s, %s", (1, "a")), ("SELECT %(a)s", {"a": 1.5})):
+        driver._queries.PostgresQuery(driver.adapt.Transformer()).convert(query, values)
+
+
+class _Socket:
+    """Answers each request without a network."""
+
+    def makefile(self, *_: Any) -> io.BytesIO:
+        return io.BytesIO(b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}")
+
+    def sendall(self, *_: Any) -> None:
+        pass
+
+    settimeout = close = sendall
+
+
+def _requests(requests: Any) -> None:
+    urllib3, connection = sys.modules["urllib3"], sys.modules["urllib3.connection"].HTTPConnection
+    steps = (requests.Session.request, requests.Session.send, requests.adapters.HTTPAdapter.send)
+    below = (urllib3.HTTPConnectionPool.urlopen, connection.__base__.putrequest, connection.__base__.getresponse)
+    for step in (*steps, *below):  # Sentry and others wrap them, and would record these requests
+        if type(step) is not type(warm) or step.__globals__["__name__"].partition(".")[0] not in ("requests", "urllib3", "http"):
+            return
+    connect, connection._new_conn = connection._new_conn, lambda _: _Socket()
+    quiet = logging.root.manager.disable
+    logging.disable()
+    try:
+        requests.get("http://example/a", params={"b": 1}, timeout=1).json()
+        requests.post("http://example/a", json={"b": 1}).raise_for_status()
+    finally:
+        connection._new_conn = connect
+        logging.disable(quiet)
