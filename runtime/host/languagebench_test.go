@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 
 	"github.com/windrow-dev/windrow/internal/guests"
@@ -48,6 +49,32 @@ func BenchmarkLanguages(b *testing.B) {
 			benchmarkTask(b, h, call(m, c.task, `{"args":[1,2]}`))
 		})
 	}
+}
+
+// BenchmarkEngine reports the processor time for compiling Python, and that of the quickest attempt of a task that computes.
+func BenchmarkEngine(b *testing.B) {
+	children := func() float64 {
+		var used syscall.Rusage
+		_ = syscall.Getrusage(syscall.RUSAGE_CHILDREN, &used)
+		return float64(used.Utime.Nano()+used.Stime.Nano()) / 1e9
+	}
+	h := newHost(b, func(c *Config) { c.ShareCode = nil })
+	before := children()
+	if err := h.PrepareLanguage(b.Context(), "python"); err != nil {
+		b.Fatal(err)
+	}
+	compile := children() - before
+	m := sourceModule(b, source.Manifest{Language: "python", Entry: "compute"}, map[string]string{"compute.py": "testdata/compute.py"})
+	var cpu []int64
+	for b.Loop() {
+		o := run(b, h, call(m, "compute", `{}`))
+		if !o.OK {
+			b.Fatalf("%+v", o.Error)
+		}
+		cpu = append(cpu, o.Usage.CPUNanos)
+	}
+	b.ReportMetric(compile, "compile-s")
+	b.ReportMetric(float64(slices.Min(cpu))/1e6, "compute-ms")
 }
 
 // addGuest returns a module of package guests.
