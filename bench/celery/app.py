@@ -93,7 +93,7 @@ MEASURES = {
     "invoices": lambda: rate(300, invoice),
     "queries": lambda: rate(1500, look),
     "request": lambda: rate(1000, fetch, "/"),
-    "slow": lambda: rate(2000, fetch, "/slow"),
+    "slow": lambda: rate(1000, fetch, "/slow"),
     "group": run_group,
     "chord": run_chord,
     "submit": submit,
