@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"maps"
 	"slices"
 	"sync"
 
@@ -70,7 +71,35 @@ func (d *runDates) take() (ended []queue.ID, all bool) {
 
 // newestEnded returns the newest ended run of a workflow for a logical date, or
 // zero.
-func (r reader) newestEnded(namespace, name string, logical int64) (queue.ID, error) {
+func (r reader) newestEnded(namespace, name string, logical int64) (id queue.ID, err error) {
+	err = r.endedDates(namespace, name, func(dates map[int64]queue.ID) { id = dates[logical] })
+	return id, err
+}
+
+// RunDates returns the logical dates of a workflow's runs in ascending order. Some of the runs can have expired.
+func (r *Replica) RunDates(namespace, name string) (dates []int64, err error) {
+	err = r.readInSteps(func(r reader) error {
+		err := r.atOneIndex(func(r reader) error {
+			dates = nil
+			r.machine.NewestRuns(1, func(v *workflow.View) bool {
+				if v.Namespace == namespace && v.Workflow == name {
+					dates = append(dates, v.LogicalDate)
+				}
+				return false
+			})
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		return r.endedDates(namespace, name, func(ended map[int64]queue.ID) { dates = slices.AppendSeq(dates, maps.Keys(ended)) })
+	})
+	slices.Sort(dates)
+	return slices.Compact(dates), err
+}
+
+// endedDates calls read with the newest ended run of a workflow for each logical date. read must not keep the map.
+func (r reader) endedDates(namespace, name string, read func(map[int64]queue.ID)) error {
 	d := &r.dates
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -83,7 +112,7 @@ func (r reader) newestEnded(namespace, name string, logical int64) (queue.ID, er
 		v, ok, err := r.findRun(id)
 		if err != nil {
 			d.from = nil // read everything again
-			return queue.ID{}, err
+			return err
 		}
 		if dates := d.of[workflowName{v.Namespace, v.Workflow}]; ok && dates != nil {
 			dates[v.LogicalDate] = newer(dates[v.LogicalDate], v.ID)
@@ -93,7 +122,7 @@ func (r reader) newestEnded(namespace, name string, logical int64) (queue.ID, er
 	if d.of[of] == nil {
 		dates, err := r.readDates(of)
 		if err != nil {
-			return queue.ID{}, err
+			return err
 		}
 		d.of[of] = dates
 		if d.order = append(d.order, of); len(d.order) > keptDates {
@@ -101,7 +130,8 @@ func (r reader) newestEnded(namespace, name string, logical int64) (queue.ID, er
 			d.order = slices.Delete(d.order, 0, 1)
 		}
 	}
-	return d.of[of][logical], nil
+	read(d.of[of])
+	return nil
 }
 
 func newer(a, b queue.ID) queue.ID {

@@ -1,7 +1,9 @@
 package secret
 
 import (
+	"cmp"
 	"encoding/json"
+	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -24,6 +26,8 @@ func readAirflowNames(t *Target, c *command.Connection) {
 		return value
 	}
 	switch {
+	case isSlack(t.Type), strings.HasPrefix(t.BaseURL, slackHooks) && t.Login == "" && t.Password != "":
+		readSlack(t)
 	case t.Type == wire.ConnectionSMTP:
 		if port, mode, err := c.MailTransport(); err == nil {
 			t.Port = int(port)
@@ -38,4 +42,34 @@ func readAirflowNames(t *Target, c *command.Connection) {
 			t.Schema = number.String()
 		}
 	}
+}
+
+// Airflow's types of connections to Slack, and the place of its webhooks.
+const (
+	slackAPI     = "slack"
+	slackWebhook = "slackwebhook"
+	slackHooks   = "https://hooks.slack.com/services"
+)
+
+func isSlack(connectionType string) bool {
+	return connectionType == slackAPI || connectionType == slackWebhook
+}
+
+// readSlack makes a connection to Slack one of type http. Its password is the token of the API, or the URL of a
+// webhook, or the end of that URL.
+func readSlack(t *Target) {
+	base, secret := cmp.Or(t.BaseURL, t.Host), t.Password
+	if base != "" && !strings.Contains(base, "://") {
+		base = "https://" + base
+	}
+	switch {
+	case t.Type == slackAPI:
+		t.BaseURL, t.Token = cmp.Or(base, "https://slack.com/api"), secret
+	case strings.Contains(secret, "://"):
+		t.BaseURL = secret
+	default:
+		t.BaseURL = strings.TrimSuffix(cmp.Or(base, slackHooks), "/") + "/" + strings.TrimPrefix(secret, "/")
+	}
+	t.Type, t.Login, t.Password = wire.ConnectionHTTP, "", ""
+	t.Hide = append(t.Hide, secret, secret[strings.LastIndexByte(secret, '/')+1:])
 }

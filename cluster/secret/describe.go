@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -16,9 +17,14 @@ type Description struct {
 	Schema string                     `json:"schema,omitempty"`
 	Login  string                     `json:"login,omitempty"`
 	Extra  map[string]json.RawMessage `json:"extra,omitempty"`
+
+	BaseURL string `json:"base_url,omitempty"`
+	// Hidden lists the fields that have a value which tasks cannot read: password, token, extra.NAME and headers.NAME.
+	Hidden []string `json:"hidden,omitempty"`
 }
 
-// Describe returns the public part of a connection that a task names.
+// Describe returns the public part of a connection that a task names. If the task can use all connections,
+// it returns nil for one that does not exist.
 func (s *Store) Describe(task *queue.Spec, name string) (*Description, error) {
 	g, err := s.grants(task)
 	if err != nil {
@@ -27,6 +33,9 @@ func (s *Store) Describe(task *queue.Spec, name string) (*Description, error) {
 	own, ok := g.find(name)
 	if !ok {
 		return nil, notNamed(name)
+	}
+	if _, exists := s.Documents.Document(command.KindConnection, task.Namespace, own, 0); !exists && g.all && task.Module != queue.Builtin {
+		return nil, nil //nolint:nilnil // documented
 	}
 	return s.describe(task.Namespace, task.Module, own)
 }
@@ -43,5 +52,22 @@ func (s *Store) describe(namespace, module, name string) (*Description, error) {
 	if known, ok := wire.FindConnectionType(c.Type); ok {
 		d.Type = known.Name
 	}
+	d.BaseURL, d.Hidden = c.BaseURL, hiddenFields(c)
 	return d, nil
+}
+
+func hiddenFields(c *command.Connection) (fields []string) {
+	if c.Password {
+		fields = append(fields, "password")
+	}
+	if c.Token {
+		fields = append(fields, "token")
+	}
+	for _, name := range c.Hidden {
+		fields = append(fields, "extra."+name)
+	}
+	for _, name := range c.Headers {
+		fields = append(fields, "headers."+name)
+	}
+	return fields
 }

@@ -22,7 +22,8 @@ const (
 // grants lists the connections that a task names in its module's manifest.
 type grants struct {
 	any, http []string
-	all       bool // connection:*, which only built-in tasks can have
+	// all is set by connection:*. The task can then use each connection that allows its module.
+	all bool
 }
 
 func (g *grants) names(connection string) bool { return g.all || slices.Contains(g.any, connection) }
@@ -30,16 +31,13 @@ func (g *grants) names(connection string) bool { return g.all || slices.Contains
 // find returns the connection that a guest means by a host name. Clients can change the case
 // of host names.
 func (g *grants) find(host string) (name string, ok bool) {
-	if g.all {
-		return host, true
-	}
 	all := slices.Concat(g.any, g.http)
 	i := slices.Index(all, host)
 	if i < 0 {
 		i = slices.IndexFunc(all, func(name string) bool { return strings.EqualFold(name, host) })
 	}
 	if i < 0 {
-		return "", false
+		return host, g.all
 	}
 	return all[i], true
 }
@@ -54,9 +52,17 @@ func (s *Store) grants(task *queue.Spec) (*grants, error) {
 	for _, capability := range m.capabilities[task.Task] {
 		if name, ok := strings.CutPrefix(capability, anyCapability); ok {
 			g.any = append(g.any, name)
-			g.all = g.all || name == "*" && task.Module == queue.Builtin
+			g.all = g.all || name == "*"
 		} else if name, ok := strings.CutPrefix(capability, httpCapability); ok {
 			g.http = append(g.http, name)
+		}
+	}
+	if g.all && task.Module != queue.Builtin { // its drivers can use real hosts, or change the case of names
+		g.any = nil
+		for _, d := range s.Documents.Documents(command.KindConnection, task.Namespace, "", maxSearched) {
+			if c, err := s.read(task.Namespace, d.Name); err == nil && allows(c, task.Module) {
+				g.any = append(g.any, d.Name)
+			}
 		}
 	}
 	return g, nil
@@ -171,7 +177,7 @@ func (s *Store) open(task *queue.Spec, name string) (*Target, error) {
 	if !allows(body, task.Module) {
 		return nil, notAllowed(task.Module, name)
 	}
-	if _, ok := wire.FindConnectionType(body.Type); !ok {
+	if _, ok := wire.FindConnectionType(body.Type); !ok && !isSlack(body.Type) {
 		return nil, fmt.Errorf("connection %s has type %s, but tasks can use only %s: to open a plain TCP connection, change the type to tcp",
 			name, body.Type, wire.ConnectionTypeNames())
 	}

@@ -25,13 +25,17 @@ func (s *Store) ForStream(task *queue.Spec, host string, port int) (*Target, err
 	}
 	wanted := newAddress(host, port)
 	if name, ok := g.find(host); ok {
-		if _, err := s.read(task.Namespace, name); err != nil && !g.all {
+		if _, err := s.read(task.Namespace, name); err == nil || task.Module == queue.Builtin {
+			return s.openNamed(task, g, name)
+		}
+		if !g.all {
 			return s.openHost(task, wanted)
 		}
-		return s.openNamed(task, g, name)
 	}
 	found := s.matching(task, g, wanted)
 	switch {
+	case len(found) == 0 && g.all:
+		return s.openHost(task, wanted)
 	case len(found) == 0:
 		return nil, s.withoutConnection(task, wanted, func() error { return s.noneFor(task, g, host, wanted) })
 	case len(found) == 1:

@@ -105,7 +105,6 @@ func TestStore_ForStream_explainsRefusals(t *testing.T) {
 		{"bare", "db.example.com", 5432, `the task names no connection for db.example.com:5432: add connections=["replica"] or connections=["warehouse"] to it`},
 		{"bare", "db.example.com", 3307, `windrow connection put`}, // exists, but not for this module
 		{"bare", "warehouse", 5432, `add connections=["warehouse"] to it`},
-		{"star", "alone", 99, `add connections=["alone"] to it`},
 		{"apis", "crm.example", 443, `choose one by using its name as the host, such as "crm"`},
 		{"both", "s3.amazonaws.com", 443, `connections s3 and Lake lead to AWS: choose one with endpoint_url="http://s3"`},
 		{"load", "billing", 0, "module etl is not allowed to use connection billing"},
@@ -212,7 +211,7 @@ func TestStore_CheckStarter(t *testing.T) {
 		{"load", "Warehouse", "does not name"}, // the built-in task would use another connection
 		{"load", "s3", "does not name"},
 		{"bare", "warehouse", "does not name"},
-		{"star", "warehouse", "does not name"},
+		{"star", "warehouse", ""},
 		{"load", "billing", "not allowed"},
 		{"late", "missing", "no connection"},
 	} {

@@ -27,6 +27,15 @@ func (s *Store) SecretForTask(task *queue.Spec, name string) (string, error) {
 	return s.secretForModule(task.Namespace, task.Module, name)
 }
 
+// CheckCapability returns an error unless a task's manifest has a capability.
+func (s *Store) CheckCapability(task *queue.Spec, name string) error {
+	m, err := s.manifest(task)
+	if err == nil && !slices.Contains(m.capabilities[task.Task], name) {
+		err = fmt.Errorf(`the task lacks the capability %s: add capabilities=[%q] to it`, name, name)
+	}
+	return err
+}
+
 func (s *Store) secretForModule(namespace, module, name string) (string, error) {
 	body, err := readSecret(&reader{from: s.Documents}, namespace, name)
 	if err != nil {

@@ -1,9 +1,12 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -31,6 +34,14 @@ type WorkflowRunMeta struct {
 	Events            []wire.RunEvent   `json:"events,omitempty"` // of the assets that started it
 	StartedBy         string            `json:"started_by,omitempty"`
 	Trace             json.RawMessage   `json:"trace,omitempty"` // see RunMeta
+	Requested
+}
+
+// Requested records what the request for a run has set. The rest of the run has defaults.
+type Requested struct {
+	Given        []string `json:"given,omitempty"` // names of parameters
+	DataInterval bool     `json:"own_interval,omitempty"`
+	RerunOf      string   `json:"rerun_of,omitempty"`
 }
 
 func (m *WorkflowRunMeta) encode() ([]byte, error) {
@@ -39,6 +50,13 @@ func (m *WorkflowRunMeta) encode() ([]byte, error) {
 		err = Refuse(wire.CodeTooLarge, "the parameters of the run are too large (limit %d KiB): pass a reference to large data, such as a URL", queue.MaxRunMeta>>10)
 	}
 	return b, err
+}
+
+// memberNames returns the sorted names in a JSON object.
+func memberNames(object json.RawMessage) []string {
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal(object, &members) // the check of the parameters reports other values
+	return slices.Sorted(maps.Keys(members))
 }
 
 // MaxNote limits the bytes of a run's note.
@@ -56,6 +74,7 @@ func (s *Submitter) StartRun(ctx context.Context, d *command.Document, in *wire.
 	if m.Params, err = schema.Check(doc.Params, in.Params); err != nil {
 		return nil, err
 	}
+	m.Requested = Requested{memberNames(in.Params), in.DataIntervalStart != nil || in.DataIntervalEnd != nil, cmp.Or(in.RerunOf, in.Again)}
 	m.setDates(s.ownRule(d.Namespace, d.Name), in)
 	switch {
 	case m.DataIntervalEnd.Before(m.DataIntervalStart.Time):
@@ -119,7 +138,7 @@ func BackfillMeta(d *command.Document, in *wire.BackfillStart) (json.RawMessage,
 	if err != nil {
 		return nil, err
 	}
-	m := WorkflowRunMeta{Workflow: d.Name, Type: "backfill", Params: params, Labels: in.Labels}
+	m := WorkflowRunMeta{Workflow: d.Name, Type: "backfill", Params: params, Labels: in.Labels, Requested: Requested{Given: memberNames(in.Params)}}
 	return m.encode()
 }
 

@@ -1,6 +1,7 @@
 package capability
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -49,6 +50,8 @@ type Settings interface {
 	Secret(ctx context.Context, task queue.ID, fence queue.Fence, name string) ([]byte, error)
 	// Variable returns the value of a variable as JSON, nil if it does not exist.
 	Variable(ctx context.Context, task queue.ID, fence queue.Fence, name string) ([]byte, error)
+	// SetVariable answers abi.OpSetVariable.
+	SetVariable(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) error
 	// Environment returns a worker.Environment for the task's module as JSON.
 	Environment(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error)
 	// CheckPublic returns an error unless the task may reach a host of the public internet.
@@ -62,6 +65,15 @@ type API interface {
 	CallAPI(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) (response []byte, err error)
 }
 
+// Workflows answers the operations of tasks with the capability workflows, with the rules of Cluster.
+type Workflows interface {
+	Runs(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) ([]byte, error)
+	Steps(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) ([]byte, error)
+	Result(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) ([]byte, error)
+	// Trigger starts a run. A repeated call with the same id starts nothing, and returns the same run.
+	Trigger(ctx context.Context, task queue.ID, fence queue.Fence, id string, request []byte) ([]byte, error)
+}
+
 // Reply is the result of a host call.
 type Reply struct {
 	Code int64  `json:"code"` // an error of the guest ABI, 0 for success
@@ -73,11 +85,12 @@ func Refused(why string) Reply { return Reply{Code: abi.CodeRefused, Data: []byt
 
 // Server handles host calls on a server.
 type Server struct {
-	Cluster  Cluster
-	Settings Settings
-	API      API
-	HTTP     *HTTP
-	Log      *slog.Logger
+	Cluster   Cluster
+	Settings  Settings
+	Workflows Workflows
+	API       API
+	HTTP      *HTTP
+	Log       *slog.Logger
 }
 
 // Handle performs a host call. If retry is set, the same call may succeed later or on
@@ -124,6 +137,17 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 		data, err = s.Settings.Secret(ctx, c.ID, c.Fence, string(c.Data))
 	case abi.OpVariable:
 		data, err = s.Settings.Variable(ctx, c.ID, c.Fence, string(c.Data))
+	case abi.OpSetVariable:
+		err = s.Settings.SetVariable(ctx, c.ID, c.Fence, c.Data)
+	case abi.OpRuns:
+		data, err = s.Workflows.Runs(ctx, c.ID, c.Fence, c.Data)
+	case abi.OpSteps:
+		data, err = s.Workflows.Steps(ctx, c.ID, c.Fence, c.Data)
+	case abi.OpResult:
+		data, err = s.Workflows.Result(ctx, c.ID, c.Fence, c.Data)
+	case abi.OpTrigger:
+		id, request, _ := bytes.Cut(c.Data, []byte("\n"))
+		data, err = s.Workflows.Trigger(ctx, c.ID, c.Fence, string(id), request)
 	case abi.OpPresign:
 		data, err = s.Settings.Presign(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpAPI:

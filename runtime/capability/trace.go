@@ -11,7 +11,8 @@ import (
 var spanNames = map[int32]string{
 	abi.OpKeep: "save checkpoint", abi.OpKept: "read checkpoint", abi.OpDescribe: "describe connection",
 	abi.OpEmit: "emit asset event", abi.OpStart: "start run", abi.OpEvents: "read asset events", abi.OpGet: "read state", abi.OpCommit: "change state",
-	abi.OpSecret: "read secret", abi.OpVariable: "read variable", abi.OpPresign: "presign URL", abi.OpAPI: "call API",
+	abi.OpSecret: "read secret", abi.OpVariable: "read variable", abi.OpPresign: "presign URL", abi.OpSetVariable: "set variable",
+	abi.OpRuns: "read runs", abi.OpSteps: "read steps", abi.OpResult: "read result", abi.OpTrigger: "start workflow", abi.OpAPI: "call API",
 }
 
 // startSpan starts the span of a host call.

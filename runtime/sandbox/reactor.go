@@ -61,9 +61,9 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 		}
 	case abi.OpKeep, abi.OpKept, abi.OpHTTP, abi.OpDescribe, abi.OpEvents, abi.OpSecret, abi.OpVariable, abi.OpPresign, abi.OpAPI:
 		return r.ask(op, arg)
-	case abi.OpShared, abi.OpShare:
+	case abi.OpRuns, abi.OpSteps, abi.OpResult, abi.OpSetVariable, abi.OpShared, abi.OpShare:
 		return r.ask(op, arg)
-	case abi.OpEmit: // the id makes the call safe to repeat for the node
+	case abi.OpEmit, abi.OpTrigger: // the id makes the call safe to repeat for the node
 		return r.ask(op, append([]byte(runID(r.began).String()+"\n"), arg...))
 	case abi.OpStart:
 		if !r.host.toldSoft && r.softPassed() {

@@ -16,7 +16,7 @@ import (
 // storingCalls contains the host calls whose argument the cluster stores, with its name for people.
 var storingCalls = map[int32]string{
 	abi.OpKeep: "the checkpoint", abi.OpCommit: "the state", abi.OpEmit: "the asset event", abi.OpStart: "a call of another task",
-	abi.OpAPI: "the request",
+	abi.OpAPI: "the request", abi.OpTrigger: "the start of a run", abi.OpSetVariable: "the variable",
 }
 
 func containsSecret(what string) string {

@@ -39,8 +39,14 @@ const (
 	OpEnv       int32 = 30 // only for language runtimes, in windrow_load: returns the environment variables with secrets or variables, and DAGs' settings, as JSON
 	OpPresign   int32 = 31 // {method, url, headers, expires}: signs a URL of S3 with the key of a connection; returns {url}
 	OpAPI       int32 = 32 // a request to the endpoints of the API that read and revoke tasks; returns the response
-	OpShared    int32 = 38 // a decimal number, counting from 0: returns the next piece of the files that the run shares, or nothing at their end
-	OpShare     int32 = 39 // the next piece of the attempt's changes of these files; they take effect together with its result
+
+	OpRuns        int32 = 33 // {task}, {id} or {workflow, from, to, state, oldest_first, limit}: returns runs of workflows
+	OpSteps       int32 = 34 // {run, step, results, after}: returns the steps of a run, or one step with the items of its map
+	OpResult      int32 = 35 // {task, offset}: returns a part of a result that STEPS has left out
+	OpTrigger     int32 = 36 // {workflow, params, logical_date, labels, note}: starts a run of a workflow now; returns its id
+	OpSetVariable int32 = 37 // {name, value, description}: stores a variable, or deletes it if there is no value
+	OpShared      int32 = 38 // a decimal number, counting from 0: returns the next piece of the files that the run shares, or nothing at their end
+	OpShare       int32 = 39 // the next piece of the attempt's changes of these files; they take effect together with its result
 )
 
 // StreamSecure is a flag in the answer of CONNECT. The link to the external system is

@@ -24,6 +24,11 @@ func (q *evaluation) choose(a *Decision) (*Decision, error) {
 		}
 		return a, nil
 	}
+	if text, err := q.Lookup.Read(result); err != nil {
+		return nil, err
+	} else if listed := (struct{ Skip *[]string }{}); json.Unmarshal(text, &listed) == nil && listed.Skip != nil {
+		return q.skip(a, *listed.Skip)
+	}
 	names, ok := namesOf(result)
 	if !ok {
 		return nil, fault("branch", "the result is "+clip(a.Outcome.Result)+": it must be the name of a node, a list of names, or null")
@@ -41,6 +46,28 @@ func (q *evaluation) choose(a *Decision) (*Decision, error) {
 		chosen = append(chosen, n)
 	}
 	a.Outcome.Skip = q.Graph.SkippedByBranch(q.Node, chosen)
+	return a, nil
+}
+
+// skip skips exactly the nodes with these names. They can be anywhere downstream of the branch.
+func (q *evaluation) skip(a *Decision, names []string) (*Decision, error) {
+	left := make(map[string]bool, len(names))
+	for _, name := range names {
+		left[name] = true
+	}
+	for _, n := range q.Graph.Descendants(q.Node) {
+		name, err := q.Lookup.Name(n)
+		if err != nil {
+			return nil, err
+		}
+		if left[name] {
+			a.Outcome.Skip = append(a.Outcome.Skip, n)
+			delete(left, name)
+		}
+	}
+	if i := slices.IndexFunc(names, func(name string) bool { return left[name] }); i >= 0 {
+		return nil, fault("branch", "the result skips "+clip([]byte(names[i]))+", which is a teardown or not downstream")
+	}
 	return a, nil
 }
 

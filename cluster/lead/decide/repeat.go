@@ -2,10 +2,12 @@ package decide
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
@@ -74,28 +76,45 @@ func (q *evaluation) itemsOfRuns(note *mapState, children []Child, workflows boo
 	if workflows {
 		return workflowItems(note, children), nil, nil
 	}
-	items = make([]item, note.Items)
+	runs := make([]queue.ID, len(children))
+	succeeded := make([][]bool, len(children))
 	for k := range children {
-		layer := []byte(nil)
-		if k < len(note.Layers) {
-			layer = note.Layers[k]
-		}
-		ok, err := q.Lookup.Succeeded(children[k].ID)
-		if err != nil {
+		runs[k] = children[k].ID
+		if succeeded[k], err = q.Lookup.Succeeded(runs[k]); err != nil {
 			return nil, nil, err
 		}
-		at := 0
-		for i := range items {
-			if !has(layer, i) {
-				continue
-			}
-			if items[i].child == nil {
-				items[i] = item{task: children[k].ID.Plus(uint32(at) + 1), child: &children[k], ok: at < len(ok) && ok[at]}
-			}
-			at++
+	}
+	items = make([]item, note.Items)
+	for i, task := range note.tasks(runs) {
+		if k := slices.Index(runs, task.Run()); k >= 0 {
+			at := int(task.Ordinal()) - 1
+			items[i] = item{task: task, child: &children[k], ok: at < len(succeeded[k]) && succeeded[k][at]}
 		}
 	}
 	return items, nil, nil
+}
+
+// ItemTasks returns the tasks of a map's items, from its decision state and the runs that it has waited for.
+func ItemTasks(state []byte, runs []queue.ID) []queue.ID {
+	var note mapState
+	if json.Unmarshal(state, &note) != nil {
+		return nil // the map has not started
+	}
+	return note.tasks(runs)
+}
+
+func (note *mapState) tasks(runs []queue.ID) []queue.ID {
+	tasks := make([]queue.ID, note.Items)
+	for k, run := range runs {
+		at := uint32(0)
+		for i := range tasks {
+			if k >= len(note.Layers) || has(note.Layers[k], i) {
+				at++
+				tasks[i] = cmp.Or(tasks[i], run.Plus(at))
+			}
+		}
+	}
+	return tasks
 }
 
 func workflowItems(note *mapState, children []Child) []item {

@@ -40,6 +40,11 @@ func (c clusterCalls) attempt(task queue.ID, fence queue.Fence) (queue.View, boo
 // or too little disk space, as a broker blocks its publishers.
 func (c clusterCalls) propose(ctx context.Context, task queue.ID, what string, cmd command.Command) error {
 	r, _, err := c.server.Propose(ctx, cmd)
+	return c.refusal(task, what, cmd, &r, err)
+}
+
+// refusal returns the error for the guest if a command has not taken effect.
+func (c clusterCalls) refusal(task queue.ID, what string, cmd command.Command, r *command.Result, err error) error {
 	_, changesState := cmd.(*command.ChangeState)
 	switch {
 	case errors.Is(err, command.ErrNoLeader), errors.Is(err, command.ErrUnknownOutcome):

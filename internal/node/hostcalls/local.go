@@ -53,7 +53,7 @@ func NewLocal(s *server.Server, submitter *submit.Submitter, secrets *secret.Sto
 		cluster: clusterCalls{server: s, submitter: submitter, secrets: secrets, aws: aws.New(options)},
 		server:  s, secrets: secrets, tracer: tracer, http: capability.NewHTTP(guard, public), sessions: connect.NewLimit(sessionLimit()), public: public,
 	}
-	l.calls = &capability.Server{Cluster: l.cluster, Settings: l.cluster, API: l, HTTP: l.http, Log: s.Log}
+	l.calls = &capability.Server{Cluster: l.cluster, Settings: l.cluster, Workflows: workflowCalls{l.cluster}, API: l, HTTP: l.http, Log: s.Log}
 	l.connect = &connect.Server{Protocols: protocols(options, l.cluster.aws), Log: connect.QuietLog(s.Log)}
 	s.Net.Serve(peer.ToWorkers, callHostCall, remote.Kind)
 	s.Net.HandleCall(callHostCall, l.serveHostCall)

@@ -3,8 +3,11 @@ package hostcalls
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 
 	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/capability"
@@ -42,6 +45,44 @@ func (c clusterCalls) Variable(ctx context.Context, task queue.ID, fence queue.F
 		return nil, err
 	}
 	return c.secrets.Variable(spec.Namespace, name), nil
+}
+
+// declaring returns the task of an attempt if its manifest has a capability.
+func (c clusterCalls) declaring(ctx context.Context, task queue.ID, fence queue.Fence, name string) (*queue.Spec, error) {
+	spec, err := c.specOf(ctx, task, fence, api.Linearizable)
+	if err != nil {
+		return nil, err
+	}
+	return spec, c.secrets.CheckCapability(spec, name)
+}
+
+// SetVariable implements capability.Settings.
+func (c clusterCalls) SetVariable(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) error {
+	var ask struct {
+		Name string `json:"name"`
+		wire.VariableSettings
+	}
+	if err := json.Unmarshal(request, &ask); err != nil {
+		return fmt.Errorf("SET_VARIABLE accepts {name, value, description}: %w", err)
+	}
+	spec, err := c.declaring(ctx, task, fence, "variables")
+	switch {
+	case err != nil:
+		return err
+	case ask.Value == nil && c.secrets.Variable(spec.Namespace, ask.Name) == nil:
+		return nil
+	case ask.Value == nil:
+		return c.propose(ctx, task, "variable", &command.DeleteDocument{Kind: command.KindVariable, Namespace: spec.Namespace, Name: ask.Name})
+	case !submit.IsName(ask.Name):
+		return fmt.Errorf("%.200q is not the name of a variable: %s", ask.Name, submit.NameRules["variable"])
+	case len(ask.Value) > queue.MaxInline:
+		return fmt.Errorf("variable %s is larger than %d KiB: store the data elsewhere, and its place here", ask.Name, queue.MaxInline>>10)
+	}
+	if err := endpoint.CheckDescription(ask.Description); err != nil {
+		return err
+	}
+	v := command.Variable{Value: ask.Value, Description: ask.Description}
+	return c.propose(ctx, task, "variable", &command.PutDocument{Kind: command.KindVariable, Namespace: spec.Namespace, Name: ask.Name, Body: v.Body()})
 }
 
 // Environment implements capability.Settings.

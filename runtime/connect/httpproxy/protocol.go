@@ -102,7 +102,8 @@ func (s *session) locate(r *http.Request) (target *url.URL, byName bool, err err
 		start := strings.TrimSuffix(s.base.EscapedPath(), "/")
 		rest, ok := strings.CutPrefix(path, start)
 		if !ok || rest != "" && rest[0] != '/' && rest[0] != '?' {
-			return nil, false, refusal(http.StatusForbidden, "connection %s allows only URLs that start with %s", s.to.Name, s.to.BaseURL)
+			shown := s.login.hidden.Bytes([]byte(s.to.BaseURL)) // that of a webhook is its credential
+			return nil, false, refusal(http.StatusForbidden, "connection %s allows only URLs that start with %s", s.to.Name, shown)
 		}
 		path = rest
 	case strings.EqualFold(host, s.to.Name):

@@ -72,6 +72,7 @@ func withAirflowPackages(req requirements, files map[string]string) requirements
 			}
 		}
 	}
+	req = withProviders(req)
 	if req.from == "" {
 		req.from = "the DAG files"
 	}

@@ -46,7 +46,7 @@ func newResolver(s *supply, req requirements, o Options) (*resolver, error) {
 			return nil, err
 		}
 	}
-	return r, nil
+	return r, r.replaceAirflow()
 }
 
 // represent lets the installer choose a package without a wheel for Linux.

@@ -1,6 +1,8 @@
-"""DAG files, in a process of its own for each: they have their own tasks and workflows."""
+"""DAG files, in a process of its own for each. What Airflow does too is compared in internal/e2e/python/testdata/airflow."""
 
+import importlib.util
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -8,17 +10,34 @@ import tempfile
 import textwrap
 import unittest
 
-IMPORTS = "from windrow import _entry, testing\nfrom windrow._sandbox import _manifest\n"
+IMPORTS = """
+import json
+from windrow import _entry, testing
+from windrow._sandbox import _manifest
+from windrow._tasks import _host
+
+def one_run(results={}, **fields):
+    "Answers the questions of attempts about their run, and about the results of its steps."
+    from windrow.airflow import _runs
+    run = {"id": "r1", "type": "manual", "state": "running", "created_at": "2027-01-31T02:00:00Z", **fields}
+    def ask(operation, step=None, **request):
+        steps = [{"step": step, "task": step, "state": "success", "result": results[step]}] if step in results else []
+        return json.dumps([run] if operation == _host.RUNS else {"steps": steps, "more": False})
+    _runs.ask = ask
+"""
 
 
 def run(program: str, **files: str) -> str:
     """Runs a program in a folder with DAG files, and returns what it prints."""
+    if not importlib.util.find_spec("croniter"):
+        raise unittest.SkipTest("needs Airflow's providers: go test ./internal/e2e/python -run TestAirflowSDK")
+    paths = [str(pathlib.Path(__file__).parent.parent), *os.environ.get("PYTHONPATH", "").split(os.pathsep)]
     with tempfile.TemporaryDirectory() as folder:
         for name, text in files.items():
             pathlib.Path(folder, name + ".py").write_text(textwrap.dedent(text))
         done = subprocess.run(
-            [sys.executable, "-B", "-c", IMPORTS + textwrap.dedent(program)],
-            env={"PYTHONPATH": str(pathlib.Path(__file__).parent.parent)},
+            [sys.executable, "-c", IMPORTS + textwrap.dedent(program)],
+            env={"PYTHONPATH": os.pathsep.join(filter(None, paths)), "PYTHONPYCACHEPREFIX": sys.pycache_prefix or folder + "/.compiled"},
             cwd=folder,
             capture_output=True,
             text=True,
@@ -70,9 +89,9 @@ class Airflow(unittest.TestCase):
                 "b": ["a"],
                 "c": ["a"],
                 "d": ["b", "c"],
-                "load__x": ["d"],
-                "load__y": ["load__x"],
-                "e": ["load__y", "a", "b"],
+                "load--x": ["d"],
+                "load--y": ["load--x"],
+                "e": ["a", "b", "load--y"],
             },
         )
 
@@ -85,7 +104,7 @@ class Airflow(unittest.TestCase):
                 from airflow.operators.latest_only import LatestOnlyOperator
 
                 def make(name, schedule):
-                    @dag(name, schedule=schedule, start_date=datetime(2027, 1, 1), default_args={"retries": 2, "retry_delay": timedelta(minutes=1)})
+                    @dag(name, schedule=schedule, start_date=datetime(2027, 1, 1), catchup=False, default_args={"retries": 2, "retry_delay": timedelta(minutes=1)})
                     def create():
                         LatestOnlyOperator(task_id="latest") >> work()
                     create()
@@ -99,13 +118,13 @@ class Airflow(unittest.TestCase):
                 make("none", None)
             """
         )
-        self.assertEqual(found["cron"]["schedule"], {"cron": "@daily", "start": "2027-01-01T00:00:00Z"})
+        self.assertEqual(found["cron"]["schedule"], {"cron": "0 0 * * *", "timezone": "UTC", "start": "2027-01-02T00:00:00+00:00"})
         self.assertEqual(found["delta"]["schedule"]["every"], "14400s")
         self.assertEqual(found["assets"]["schedule"], {"assets": {"any": ["a", {"all": ["b", "c"]}]}})
         self.assertNotIn("schedule", found["none"])
         work = found["none"]["tasks"]["work"]
         self.assertEqual(work["retry"], {"max": 2, "backoff": "60s", "factor": 1})
-        self.assertEqual((work["trigger_rule"], work["outlets"]), ("all_done", ["s3:shop-day.csv"]))
+        self.assertEqual((work["trigger_rule"], work["outlets"]), ("all_done", ["s3::shop:day.csv"]))
         self.assertTrue(work["wait_for_past"])  # with depends_on_past, the task would fail like the one before
 
     def test_groups_callbacks_and_asset_functions(self):
@@ -135,118 +154,10 @@ class Airflow(unittest.TestCase):
             """
         )
         flow = found["more"]
-        self.assertEqual((flow["deadline"], flow["on_failure"]), ("3600s", [{"task": ".more.on_failure"}]))
-        each = {"name": "more.work", "params": {"n": "${item}", "m": 2}}
-        self.assertEqual(flow["tasks"]["work"]["map"], {"over": "${tasks.numbers.result}", "do": {"workflow": each}})
-        self.assertEqual(flow["tasks"]["work"]["after"], ["numbers"])
-        self.assertEqual(list(found["more.work"]["tasks"]), ["add"])
-        self.assertEqual(found["prices"]["tasks"]["prices"]["outlets"], ["s3:shop-prices"])
-
-    def test_what_cannot_run_is_listed_with_its_lines(self):
-        with self.assertRaises(AssertionError) as caught:
-            workflows(
-                old="""
-                    from airflow.sdk import DAG
-                    from airflow.providers.standard.sensors.filesystem import FileSensor
-                    from airflow.providers.google.cloud.operators.bigquery import BigQueryInsertJobOperator
-
-                    with DAG("old"):
-                        one = FileSensor(task_id="one", filepath="a.csv")
-                        one >> FileSensor(task_id="two", filepath="b.csv") >> BigQueryInsertJobOperator(task_id="three")
-                """
-            )
-        text = str(caught.exception)
-        self.assertIn("old.py:7, 8: Windrow cannot run FileSensor", text)
-        self.assertIn("old.py:8: Windrow cannot run BigQueryInsertJobOperator", text)
-
-    def test_attempts(self):
-        out = run(
-            """
-                _entry.load("job", ".")
-                when = {"id": "r1", "logical_date": "2027-01-31T02:00:00Z"}
-                node = testing.Node()
-                print(node.run("job.pushes", run=when, params={"n": 2}).result)
-                print(node.run("job.pulls", run=when, results={"pushes": 20}).result)
-                print(node.run("job.each", run=when, item=1, index=1).result)
-                print(node.run("job.choose", run=when).result)
-                print(node.run("job.skips", run=when).error.type)
-            """,
-            job="""
-                from airflow.exceptions import AirflowSkipException
-                from airflow.models import BaseOperator
-                from airflow.operators.python import PythonOperator
-                from airflow.sdk import DAG, task
-
-                class Skips(BaseOperator):
-                    def execute(self, context):
-                        raise AirflowSkipException(context["ds"])
-
-                def pushes(factor, params, ti, **context):
-                    ti.xcom_push("day", context["ds"])
-                    return params["n"] * factor
-
-                with DAG("job"):
-                    @task
-                    def pulls(total, ti=None):
-                        return [total, ti.xcom_pull("pushes"), ti.xcom_pull(task_ids="pushes", key="day"), ti.xcom_pull("each")]
-
-                    @task(max_active_tis_per_dag=2, doc="joins")
-                    def each(queue, suffix):
-                        return queue + suffix
-
-                    @task.branch
-                    def choose():
-                        return "skips"
-
-                    first = PythonOperator(task_id="pushes", python_callable=pushes, op_kwargs={"factor": 10}, params={"n": 1})
-                    pulls(first.output)
-                    each.partial(suffix="!").expand(queue=["a", "b"])
-                    choose() >> Skips(task_id="skips")
-            """,
-        )
-        self.assertEqual(out.splitlines(), ["20", "[20, 20, '2027-01-31', []]", "b!", "['skips']", "skipped"])
-
-    def test_bash(self):
-        out = run(
-            """
-                _entry.load("job", ".")
-                def bash(command, env, check):
-                    print("call", command, env["DAY"], env["AIRFLOW_CTX_DAG_ID"], check)
-                    return {"exit_code": 99 if "skip" in command else 3 if "bad" in command else 0, "output": "first\\nlast"}
-                node = testing.Node(tasks={"windrow.bash": bash})
-                when = {"id": "r1", "logical_date": "2027-01-31T02:00:00Z"}
-                done = node.run("job.good", run=when)
-                print(done.result, done.log.split())
-                for name in ("skips", "fails", "made"):
-                    done = node.run("job." + name, run=when)
-                    print(done.error.type + " " + done.error.message if done.error else done.result)
-            """,
-            job="""
-                from airflow.operators.bash import BashOperator
-                from airflow.sdk import DAG, task
-
-                with DAG("job", default_args={"env": {"DAY": "31"}}):
-                    BashOperator(task_id="good", bash_command="echo", cwd="/tmp/a b", append_env=True)
-                    BashOperator(task_id="skips", bash_command="skip")
-                    BashOperator(task_id="fails", bash_command="bad")
-
-                    @task.bash
-                    def made(ds):
-                        print("once")
-                        return "echo " + ds
-
-                    made()
-            """,
-        )
-        self.assertEqual(
-            out.splitlines(),
-            [
-                "call cd '/tmp/a b' || exit", "echo 31 job False", "last ['first', 'last']",
-                "call skip 31 job False", "skipped the command has ended with exit code 99, which skips the task",
-                "call bad 31 job False", "AirflowException the command has failed with exit code 3: last",
-                "call echo 2027-01-31 31 job False", "last",
-            ],
-        )  # fmt: skip
+        self.assertEqual((flow["deadline"], flow["on_failure"]), ("3600s", [{"task": ".more.dag---on_failure"}]))
+        self.assertEqual(flow["tasks"]["work--add"]["map"]["over"], '${tasks["work--add---items"].result}')
+        self.assertEqual(flow["tasks"]["work--add---items"]["after"], ["numbers"])
+        self.assertEqual(found["prices"]["tasks"]["prices"]["outlets"], ["s3::shop:prices"])
 
     def test_default_args(self):
         files = {
@@ -280,10 +191,10 @@ class Airflow(unittest.TestCase):
         out = run(
             """
                 _entry.load("job", ".")
-                when = {"id": "r1", "logical_date": "2027-01-31T02:00:00Z"}
-                print(testing.run("job.one", run=when).result)
+                one_run()
+                print(testing.run("job.one").result)
                 for name in ("each", "outside"):
-                    print(testing.run("job." + name, run=when, index=1, item=int(name == "each")).result)
+                    print(testing.run("job." + name, index=int(name == "each"), count=2).result)
             """,
             **files,
         )
@@ -311,41 +222,10 @@ class Airflow(unittest.TestCase):
         """
         found = {name: flow["schedule"].get("timezone") for name, flow in workflows(zones=zones).items()}
         berlin = "Europe/Berlin"
-        self.assertEqual(found, {"cron": berlin, "defaults": berlin, "own": "Asia/Tokyo", "none": None, "every": None})
+        self.assertEqual(found, {"cron": berlin, "defaults": berlin, "own": "Asia/Tokyo", "none": "UTC", "every": None})
         offset = zones.replace('ZoneInfo("Europe/Berlin")', "timezone(timedelta(hours=1))")
-        with self.assertRaisesRegex(AssertionError, "DAG cron: a schedule cannot use the time zone UTC.01:00"):
+        with self.assertRaisesRegex(AssertionError, "DAG cron: a schedule cannot use the time zone .01:00"):
             workflows(zones=offset)
-
-    def test_logical_dates(self):
-        job = """
-            from datetime import timedelta
-            from airflow.sdk import DAG, task
-            from airflow.timetables.interval import CronDataIntervalTimetable
-
-            timetables = {"cron": "@daily", "interval": CronDataIntervalTimetable("@daily", "UTC"), "delta": timedelta(days=1)}
-            for name, schedule in timetables.items():
-                with DAG(name, schedule=schedule):
-                    @task
-                    def day(ds, yesterday_ds, tomorrow_ds_nodash, next_ds=None):
-                        return [ds, yesterday_ds, tomorrow_ds_nodash, next_ds]
-
-                    day()
-        """
-        program = """
-            import os
-            os.environ["AIRFLOW__SCHEDULER__CREATE_CRON_DATA_INTERVALS"] = "%s"
-            _entry.load("job", ".")
-            run = {"id": "r", "data_interval_start": "2027-01-30T00:00:00Z", "data_interval_end": "2027-01-31T00:00:00Z"}
-            for name in ("cron", "interval", "delta"):
-                print(name, *testing.run(name + ".day", run=run | {"logical_date": "2027-01-31T00:00:00Z"}).result)
-            print("by hand", *testing.run("interval.day", run=run | {"logical_date": "2027-01-31T09:00:00Z"}).result)
-        """
-        by_end, by_start = "2027-01-31 2027-01-30 20270201 None", "2027-01-30 2027-01-29 20270131 2027-01-31"
-        for setting, cron in {"False": by_end, "True": by_start}.items():
-            self.assertEqual(
-                run(program % setting, job=job).splitlines(),
-                [f"cron {cron}", f"interval {by_start}", f"delta {by_end}", f"by hand {by_end}"],
-            )
 
     def test_paused_dags(self):
         program = """
@@ -381,44 +261,20 @@ class Airflow(unittest.TestCase):
                     slow(), quick()
             """
         )["job"]["tasks"]
-        self.assertEqual((nodes["slow"]["timeout"], nodes["quick"]["timeout"]), ("max", "60s"))
+        self.assertEqual((nodes["slow"]["timeout"], nodes["quick"]["soft_timeout"]), ("max", "60s"))
         self.assertEqual(nodes["slow"]["concurrency_key"], {"key": "job.slow", "limit": 2})
-
-    def test_unknown_classes_in_functions_are_refused(self):
-        files = {
-            "job": """
-                from airflow.providers.amazon.aws.hooks.s3 import S3Hook
-                from airflow.providers.slack.hooks.slack import SlackHook as Slack
-                from airflow.sdk import DAG, task
-
-                with DAG("job"):
-                    @task
-                    def load(unused: S3Hook | None = None):
-                        from airflow.providers.http.hooks.http import HttpHook
-                        Slack().call("x")
-                        HttpHook(http_conn_id="api").run("/")
-
-                    load()
-            """
-        }
-        with self.assertRaises(AssertionError) as caught:
-            workflows(**files)
-        text = str(caught.exception)
-        self.assertIn("job.py:10: Windrow cannot run SlackHook of airflow.providers.slack.hooks.slack", text)
-        self.assertIn("job.py:11: Windrow cannot run HttpHook of airflow.providers.http.hooks.http: use requests", text)
-        self.assertNotIn("S3Hook", text)
 
     def test_retry_policy(self):
         out = run(
             """
                 _entry.load("job", ".")
-                when = {"id": "r1", "logical_date": "2027-01-31T02:00:00Z"}
                 for error in ("KeyError", "OSError", "ValueError"):
-                    found = testing.run("job.call", run=when, params={"error": error}).error
+                    one_run(params={"error": error}, given=["error"])
+                    found = testing.run("job.call").error
                     print(found.type, found.retry, found.after, found.message)
-                node = testing.Node(checkpoint={"try": 1, "count": 1, "since": 0})
-                busy = node.run("job.call", run=when, params={"error": "TimeoutError"})
-                print(busy.error.type, busy.waits, busy.checkpoint["count"])
+                one_run(params={"error": "TimeoutError"}, given=["error"])
+                busy = testing.run("job.call")
+                print(busy.error.type, busy.waits)
             """,
             job="""
                 import builtins
@@ -443,7 +299,7 @@ class Airflow(unittest.TestCase):
         self.assertEqual(
             out.splitlines(),
             [
-                "KeyError False None 'x' (wrong)", "OSError True 7s x", "ValueError None None x", "TimeoutError [60.0, 60.0] 3",
+                "KeyError False None 'x' (wrong)", "OSError True 7s x", "ValueError None None x", "TimeoutError [60.0, 60.0, 60.0]",
             ],
         )  # fmt: skip
 
@@ -469,8 +325,9 @@ class Airflow(unittest.TestCase):
         out = run(
             """
                 _entry.load("job", ".")
-                earlier = {"s3:shop-sales": [None], "alias:found": [{"asset": {"name": "a", "uri": "s3://a"}, "extra": {}}]}
-                done = testing.Node(events=earlier).run("job.load", run={"id": "r1", "logical_date": "2027-01-31T02:00:00Z"})
+                earlier = {"s3::shop:sales": [None], "alias:found": [{"asset": {"name": "a", "uri": "s3://a"}, "extra": {}}]}
+                one_run()
+                done = testing.Node(events=earlier).run("job.load")
                 print(done.result)
                 for name, extra in done.events.items():
                     print(name, extra)
@@ -481,8 +338,8 @@ class Airflow(unittest.TestCase):
             out.splitlines(),
             [
                 "['s3://a']",
-                "s3:shop-sales [{'rows': 1}]",
-                "s3:shop-new [{'n': 1}]",
+                "s3::shop:sales [{'rows': 1}]",
+                "s3::shop:new [{'n': 1}]",
                 "alias:found [{'asset': {'name': 's3://shop/new', 'uri': 's3://shop/new'}, 'extra': {'n': 1}}]",
             ],
         )
@@ -526,10 +383,10 @@ class Airflow(unittest.TestCase):
         out = run(
             """
                 _entry.load("job", ".")
-                call = {"run": {"id": "r1", "logical_date": "2027-01-31T02:00:00Z"}, "results": {"start": 10}}
+                one_run({"start": 10})
                 last = None
                 while not last or not last["stop"]:
-                    last = testing.run("job.grow", **call, iteration=last).result
+                    last = testing.run("job.grow", iteration=last).result
                     print(last)
             """,
             **files,
@@ -557,17 +414,143 @@ class Airflow(unittest.TestCase):
                     EmptyOperator(task_id="a")
             """
         }
-        self.assertEqual(workflows(**files)["job"]["schedule"], {"next": {"task": ".job.next_run"}})
+        self.assertEqual(workflows(**files)["job"]["schedule"], {"next": {"task": ".job.schedule---next"}})
         out = run(
             """
                 _entry.load("job", ".")
                 node = testing.Node()
                 for last in (None, "2027-01-08T00:00:00Z"):
-                    print(node.run("job.next_run", schedule="job", last_tick=last, now="2027-01-08T00:00:01Z").result)
+                    print(node.run("job.schedule---next", schedule="job", last_tick=last, now="2027-01-08T00:00:01Z").result)
             """,
             **files,
         )
         self.assertEqual(out.splitlines(), ["2027-01-08T00:00:00Z", "2027-01-15T00:00:00Z"])
+
+    def test_callbacks_of_killed_attempts(self):
+        """They run for each item of a map, for the tasks in a loop, and before another attempt."""
+        out = run(
+            """
+                from windrow._tasks import _task
+                _entry.load("job", ".")
+                nodes = {flow["name"]: flow for flow in _manifest.manifest()["workflows"]}["job"]["tasks"]
+                print(*(name for name, node in nodes.items() if "link_error" in node))
+                for name in ("load", "price", "again--inner"):
+                    print(name, *sorted(_task.tasks[f"job.{name}"].describe().keys() & {"on_failure", "on_retry"}))
+                one_run()
+                for name, kind in (("failed", "ValueError"), ("failed", "out_of_memory"), ("up_for_retry", "timeout")):
+                    failed = {"id": "t1", "error": {"type": kind, "message": "m"}, "kwargs": {"index": 1}, "retries": 2}
+                    print(testing.run(f"job.price---{name}", failed).log, end="")
+            """,
+            job="""
+                from airflow.sdk import DAG, task, task_group
+
+                def alert(context):
+                    ti = context["ti"]
+                    print(ti.task_id, ti.map_index, ti.try_number, ti.state, ti.log_url, repr(context["exception"]))
+
+                with DAG("job", default_args={"on_failure_callback": alert, "on_retry_callback": alert, "retries": 5}):
+                    @task
+                    def load(): ...
+
+                    @task
+                    def price(n): ...
+
+                    @task_group
+                    def again():
+                        @task
+                        def inner(): ...
+                        return inner()
+
+                    load() >> price.expand(n=[1, 2]) >> again.loop(max_iterations=2)
+            """,
+        )
+        self.assertEqual(
+            out.splitlines(),
+            [
+                "load again", "load on_retry", "price on_failure on_retry", "again--inner on_failure on_retry",
+                "price 1 3 failed /#/tasks/t1 AirflowException('out_of_memory: m')",
+                "price 1 3 up_for_retry /#/tasks/t1 AirflowTaskTimeout('timeout: m')",
+            ],
+        )  # fmt: skip
+
+    def test_triggering_events(self):
+        out = run(
+            """
+                _entry.load("job", ".")
+                one_run(type="asset", events=[{"asset": "s3::lake:sales", "number": 2, "at": "2027-01-31T00:00:00Z", "extra": {"rows": 3}}])
+                print(testing.run("job.read").result)
+            """,
+            job="""
+                from airflow.sdk import DAG, Asset, task
+
+                sales, prices = Asset("s3://lake/sales"), Asset("s3://lake/prices")
+                with DAG("job", schedule=(sales | prices)):
+                    @task(inlets=[prices])
+                    def read(triggering_asset_events, inlet_events):
+                        found = {asset.uri: [event.extra for event in events] for asset, events in triggering_asset_events.items()}
+                        return [found, triggering_asset_events[prices], prices in inlet_events]
+
+                    read()
+            """,
+        )
+        self.assertEqual(out.strip(), "[{'s3://lake/sales': [{'rows': 3}]}, [], True]")
+
+    def test_waiting_needs_no_slot(self):
+        out = run(
+            """
+                _entry.load("job", ".")
+                one_run()
+                for name in ("rescheduled", "deferred"):
+                    done = testing.run("job." + name)
+                    print(done.result, [round(seconds) for seconds in done.waits])
+            """,
+            job="""
+                import asyncio
+                from airflow.sdk import DAG, BaseOperator, PokeReturnValue, task
+                from airflow.triggers.base import BaseTrigger, TriggerEvent
+
+                checks = []
+
+                class Third(BaseTrigger):
+                    def serialize(self):
+                        return "job.Third", {}
+
+                    async def run(self):
+                        while checks.append(1) or len(checks) < 4:
+                            await asyncio.sleep(30)
+                        yield TriggerEvent("found")
+
+                class Waits(BaseOperator):
+                    def execute(self, context):
+                        self.defer(trigger=Third(), method_name="end", kwargs={"given": 1})
+
+                    def end(self, context, event, given):
+                        return [event, given]
+
+                with DAG("job"):
+                    @task.sensor(mode="reschedule", poke_interval=600)
+                    def rescheduled(task_reschedule_count):
+                        return PokeReturnValue(task_reschedule_count == 2, "done")
+
+                    rescheduled(), Waits(task_id="deferred")
+            """,
+        )
+        self.assertEqual(out.splitlines(), ["done [600, 600]", "['found', 1] [0, 30, 30]"])
+
+    def test_names_of_old_versions_and_unknown_names(self):
+        out = run("""
+            import importlib, windrow.airflow, airflow
+            from airflow.operators.dummy_operator import DummyOperator
+            from airflow.operators.postgres_operator import PostgresOperator
+            from airflow.operators.python_operator import PythonOperator
+            print(DummyOperator.__name__, PythonOperator.__module__, PostgresOperator(task_id="a", sql="").conn_id, airflow.utils.dates.days_ago(1).hour)
+            for line in ("import airflow.utils.typo", "from airflow.utils.email import typo", "import airflow.providers.typo"):
+                try:
+                    exec(line)
+                except ImportError:
+                    print("refused")
+        """)
+        self.assertEqual(out.splitlines(), ["EmptyOperator airflow.providers.standard.operators.python postgres_default 0", *["refused"] * 3])
 
     def test_settings_for_pods(self):
         pod = """

@@ -37,6 +37,7 @@ def report(entry: str, files: dict[str, str]):
         return json.loads(done.stdout.replace(folder + os.sep, ""))
 
 
+@unittest.skipUnless(importlib.util.find_spec("croniter"), "needs Airflow's providers")
 @unittest.skipIf(sys.platform == "wasi", "a sandbox cannot start programs")
 class Airflow(unittest.TestCase):
     def test_files_with_and_without_faults(self):
@@ -68,14 +69,6 @@ class Airflow(unittest.TestCase):
                     with DAG("missing") as dag:
                         PythonOperator(task_id="a", python_callable=n.run(1))
                     """,
-                "kube.py": """\
-                    from airflow import DAG
-                    from airflow.providers.cncf.kubernetes.operators.pod import KubernetesPodOperator
-
-                    with DAG("kube"):
-                        KubernetesPodOperator(task_id="a")
-                        KubernetesPodOperator(task_id="b")
-                    """,
                 "broken.py": """\
                     from airflow import DAG
                     1 / 0
@@ -85,8 +78,6 @@ class Airflow(unittest.TestCase):
         parts = {part["name"]: part["faults"] for part in found["parts"]}
         self.assertEqual(parts["good"], [])
         self.assertEqual(parts["missing"], [])
-        self.assertIn("line 5, 6: Windrow cannot run KubernetesPodOperator", parts["kube.py"][0])
-        self.assertNotIn("kube", parts)
         self.assertEqual(found["packages"], {"nowhere": "missing.py:2"})
         self.assertEqual(found["faults"], ["broken.py:2: ZeroDivisionError: division by zero"])
 

@@ -22,6 +22,9 @@ _CELERY = (
 )  # fmt: skip
 """What this SDK imports for an application of Celery."""
 
+_AIRFLOW = ("airflow.providers.standard.decorators.python", "croniter", "jinja2.ext", "jinja2.nativetypes", "jinja2.sandbox", "pendulum")
+"""What it imports for DAG files."""
+
 _IMPORT, _CONSTANT, _EXTENDED, _NAME, _ATTRIBUTE = (
     opcode.opmap[name] for name in ("IMPORT_NAME", "LOAD_CONST", "EXTENDED_ARG", "LOAD_NAME", "LOAD_ATTR")
 )
@@ -38,6 +41,8 @@ def compile_all(names: Iterable[str]) -> None:
     waiting, seen = list(names), set()
     if "celery" in waiting:
         waiting += _CELERY
+    if any(name.partition(".")[0] == "airflow" for name in waiting):
+        waiting += _AIRFLOW
     while waiting:
         name = waiting.pop()
         if name in seen:

@@ -32,6 +32,9 @@ def connection_info(name: str) -> ConnectionInfo:
             schema = connection_info("warehouse").schema
     """
     try:
-        return ConnectionInfo(**json.loads(_host.ask(_host.DESCRIBE, name.encode())))
+        found = json.loads(_host.ask(_host.DESCRIBE, name.encode()))
     except _host.HostError as e:
         raise ConnectionError(e.args[-1]) from None
+    if found is None:
+        raise ConnectionError(f"there is no connection {name}: create it with windrow connection put {name} URL")
+    return ConnectionInfo(**{field.name: found[field.name] for field in dataclasses.fields(ConnectionInfo) if field.name in found})

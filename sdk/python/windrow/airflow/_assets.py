@@ -1,17 +1,16 @@
-"""Assets, and the schedules of DAGs."""
+"""Assets, and the schedules that wait for them."""
 
 from __future__ import annotations
 
-import datetime
-import re
 from typing import Any
 
 from .._errors import DefinitionError
-from . import _timetables
-from ._settings import conf
+from . import _ids, _refused
 
 
-class _Rule:
+class Rule:
+    """An asset, or a condition on several."""
+
     def __or__(self, other: Any) -> AssetAny:
         return AssetAny(self, other)
 
@@ -19,41 +18,65 @@ class _Rule:
         return AssetAll(self, other)
 
 
-class Asset(_Rule):
-    """A table, a file or anything else that one DAG produces and another one needs."""
+_uris: dict[str, str] = {}
+"""The URIs of assets by their names."""
 
-    def __init__(self, name: str | None = None, uri: str | None = None, *, extra: Any = None, **others: Any) -> None:
-        self.name, self.uri = name or uri or "", uri or name or ""
-        self.extra, self.group = extra or {}, others.get("group", "asset")
+
+class Asset(Rule):
+    """A table, a file or anything else that one DAG produces and another one needs. Its URI identifies it."""
+
+    def __init__(
+        self, name: str | None = None, uri: Any = None, *, group: str = "asset", extra: Any = None, watchers: Any = None, access_control: Any = None
+    ) -> None:
+        if watchers:
+            _refused.refuse("Windrow cannot run the watchers of an asset", "report changes with `windrow asset emit`")
+        self.name, self.uri = name or str(uri), _normal(str(uri or name))
+        self.extra, self.group = extra or {}, group
+        if name and uri:
+            _uris[name] = self.uri
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, Asset) and self.uri == other.uri
+        return isinstance(other, Asset) and asset_name(self) == asset_name(other)
 
     def __hash__(self) -> int:
-        return hash(self.uri)
+        return hash(asset_name(self))
 
     def __repr__(self) -> str:
-        return f"Asset({self.uri!r})"
+        return f"{type(self).__name__}({self.uri!r})"
+
+    def __fspath__(self) -> str:
+        return self.uri
 
     @staticmethod
-    def ref(name: str | None = None, uri: str | None = None) -> Asset:
-        return Asset(name, uri)
+    def ref(*, name: str | None = None, uri: str | None = None) -> Asset:
+        return Asset(uri=uri) if name is None else _Named(name)
+
+
+class Dataset(Asset):
+    """An asset, as Airflow 2 calls it."""
+
+    def __init__(self, uri: str, extra: Any = None) -> None:
+        super().__init__(uri=uri, extra=extra)
+
+
+class _Named(Asset):
+    """An asset whose URI another place in the module can give."""
 
 
 class AssetAlias(Asset):
     """The name of assets that are known only during the run."""
 
     def __init__(self, name: str, group: str = "asset") -> None:
-        super().__init__(name, f"alias:{name}")
+        super().__init__(name, group=group)
 
 
-class AssetAny(_Rule):
+class AssetAny(Rule):
     """Any of several assets."""
 
     word = "any"
 
-    def __init__(self, *parts: Any) -> None:
-        self.parts = parts
+    def __init__(self, *objects: Any) -> None:
+        self.objects = objects
 
 
 class AssetAll(AssetAny):
@@ -62,96 +85,42 @@ class AssetAll(AssetAny):
     word = "all"
 
 
-def asset_name(asset: Any) -> str:
-    """Returns the name of an asset in Windrow: s3:bucket-file.csv for s3://bucket/file.csv."""
-    uri = asset if isinstance(asset, str) else asset.uri
-    return re.sub(r"[^A-Za-z0-9_.:-]+", "-", uri.replace("://", ":"))[:128]
-
-
-def rule(part: Any) -> Any:
-    if isinstance(part, AssetAny):
-        return {part.word: [rule(inner) for inner in part.parts]}
-    return asset_name(part)
-
-
-class CronTriggerTimetable:
-    """A cron expression with a time zone."""
-
-    def __init__(self, cron: str, timezone: Any = "UTC", **options: Any) -> None:
-        self.cron, self.timezone = cron, timezone
-
-
-class CronDataIntervalTimetable(CronTriggerTimetable):
-    """A cron expression whose runs have the start of their data interval as logical date."""
-
-
-class DeltaTriggerTimetable:
-    """A fixed interval."""
-
-    def __init__(self, delta: datetime.timedelta, **options: Any) -> None:
-        self.delta = delta
-
-
-class DeltaDataIntervalTimetable(DeltaTriggerTimetable):
-    """A fixed interval whose runs have the start of their data interval as logical date."""
-
-
-def is_dated_by_start(when: Any) -> bool:
-    """Reports whether the logical date of a run is the start of its data interval.
-
-    In Airflow 3, this depends on the timetable, and for plain expressions on a setting. In Airflow 2, it was always so.
-    """
-    if isinstance(when, str):
-        return conf.getboolean("scheduler", "create_cron_data_intervals")
-    if isinstance(when, datetime.timedelta):
-        return conf.getboolean("scheduler", "create_delta_data_intervals")
-    return isinstance(when, (CronDataIntervalTimetable, DeltaDataIntervalTimetable))
-
-
 class AssetOrTimeSchedule:
     """Starts runs at certain times, and after changes of assets."""
 
-    def __init__(self, *, timetable: Any, assets: Any) -> None:
-        self.timetable, self.assets = timetable, assets
+    def __init__(self, *, timetable: Any, assets: Any = None, datasets: Any = None) -> None:
+        self.timetable, self.assets = timetable, datasets if assets is None else assets
+
+
+def _normal(uri: str) -> str:
+    """Returns a URI as Airflow compares it: with its scheme in lower case, and without a slash at its end."""
+    scheme, found, rest = uri.partition("://")
+    return f"{scheme.lower()}://{rest.rstrip('/')}" if found and not scheme.lower().startswith("x-") else uri
+
+
+def asset_name(asset: Any) -> str:
+    """Returns the name of an asset in Windrow."""
+    if isinstance(asset, AssetAlias):
+        return _ids.alias(asset.name)
+    if isinstance(asset, _Named):
+        return _ids.asset(_uris.get(asset.name, asset.uri))
+    return _ids.asset(_normal(asset) if isinstance(asset, str) else asset.uri)
+
+
+def rule(part: Any) -> Any:
+    """Returns the field ``assets`` of a schedule."""
+    if isinstance(part, (list, tuple, set)):
+        return [rule(inner) for inner in part]
+    if isinstance(part, AssetAny):
+        return {part.word: rule(part.objects)}
+    if not isinstance(part, Asset):
+        raise DefinitionError(f"a schedule cannot wait for {part!r}: use an Asset")
+    return asset_name(part)
 
 
 def assets_in(when: Any) -> list[Any]:
-    """Returns the assets of a schedule."""
-    if isinstance(when, AssetOrTimeSchedule):
-        return assets_in(when.assets)
-    if isinstance(when, AssetAny):
-        when = when.parts
+    """Returns the assets in a condition or a list."""
+    when = when.objects if isinstance(when, AssetAny) else when
     if isinstance(when, (list, tuple, set)):
         return [asset for part in when for asset in assets_in(part)]
     return [when] if isinstance(when, Asset) else []
-
-
-def _zone(timezone: Any) -> str:
-    """Returns the name of a time zone, from a class of pendulum, zoneinfo, pytz or datetime."""
-    names = (getattr(timezone, attribute, None) for attribute in ("name", "key", "zone"))
-    name = next((name for name in names if isinstance(name, str)), str(timezone))
-    if re.match(r"(UTC)?[+-]\d", name):
-        raise DefinitionError(f"a schedule cannot use the time zone {name}: use a name, such as Europe/Berlin")
-    return name
-
-
-def schedule(when: Any, dag_id: str = "", timezone: Any = None) -> dict[str, Any] | None:
-    """Returns the schedule of a workflow. ``timezone`` is that of the DAG, for cron expressions without their own."""
-    if when is None or when == "@once" or when == "@none":
-        return None
-    if isinstance(when, AssetOrTimeSchedule):
-        return {**(schedule(when.timetable) or {}), **(schedule(when.assets) or {})}
-    if isinstance(when, (_Rule, list, tuple, set)):
-        return {"assets": [rule(part) for part in when] if isinstance(when, (list, tuple, set)) else rule(when)}
-    if isinstance(when, CronTriggerTimetable):
-        return {"cron": when.cron, "timezone": _zone(when.timezone)}
-    if isinstance(when, DeltaTriggerTimetable):
-        when = when.delta
-    if isinstance(when, datetime.timedelta):
-        return {"every": f"{when.total_seconds():g}s"}
-    if isinstance(when, _timetables.Timetable):
-        return {"next": {"task": f".{dag_id}.next_run"}}
-    if isinstance(when, str) and when != "@continuous":
-        return {"cron": when, **({"timezone": _zone(timezone)} if timezone else {})}
-    name = when if isinstance(when, str) else type(when).__name__
-    raise DefinitionError(f"Windrow has no schedule {name}: use a cron expression, a timedelta or assets")

@@ -3,71 +3,188 @@
 from __future__ import annotations
 
 import copy
-from collections.abc import Callable
+import datetime
+import os
+from collections.abc import Callable, Mapping
 from typing import Any
 
-from .._errors import Fatal, InvalidArguments, Skip
-from . import _context, _graph, _retry, _running, _template
-from ._exceptions import AirflowException, AirflowTaskTimeout
-from ._operator import RETURN, BaseOperator, Mapped, XComArg
+from .._errors import Fatal, Skip
+from .._sandbox import _soft_limit
+from .._tasks._context import context as attempt
+from .._tasks._journal import Suspension, journal
+from . import _callbacks, _context, _ids, _project, _retry, _rules, _running, _template, _timezone, _waiting
+from ._constants import XCOM_RETURN_KEY, TaskInstanceState
+from ._context import RuntimeTaskInstance
+from ._exceptions import AirflowException, AirflowRescheduleException, AirflowTaskTimeout, DownstreamTasksSkipped, TaskDeferred
+from ._mapping import is_mappable
+from ._operator import XComArg, expansion_of
 
 
-def function(task: Any, pulls: bool, emits: bool, nodes: dict[str, str]) -> Callable[..., Any]:
-    """Returns the function of the Windrow task.
-
-    ``pulls`` says whether other tasks can read its result by name, and ``emits`` whether it describes the changes of its outlets.
-    """
-
-    def attempt(
-        run: Any = None,
-        params: Any = None,
-        results: Any = None,
-        vars: Any = None,
-        item: Any = None,
-        index: Any = None,
-        loop: Any = None,
-        iteration: Any = None,
-    ) -> Any:
-        call = {"run": run, "params": params, "results": results, "vars": vars, "index": index, "loop": loop}
-        return _run(task, {**call, "iteration": iteration}, item, pulls, emits, nodes)
-
-    return attempt
+def is_branch(task: Any) -> bool:
+    """Reports whether the step of a task tells the engine which steps to skip. The items of a group check that themselves."""
+    return hasattr(task, "skip_all_except") and not expansion_of(task)
 
 
-def _run(task: Any, call: dict[str, Any], item: Any, pulls: bool, emits: bool, nodes: dict[str, str]) -> Any:
-    if not call["run"]:
-        name = task.dag.dag_id
-        raise InvalidArguments(f"this task needs a run of its DAG: start one with `windrow workflow run {name}`")
-    context = _context.build(task, call)
-    instance = context["ti"]
-    own = task.unmap(_arguments(task, item, instance)) if hasattr(task, "lists") else copy.copy(task)
-    context["task"] = instance.task = own
-    _running.context = context
-    _render(own, context)
-    _callback(task.on_execute_callback, context)
+def has_counter(task: Any) -> bool:
+    """Reports whether a step before a map counts its items."""
+    return bool((expansion := expansion_of(task)) and expansion.references())
+
+
+def describes_outlets(task: Any) -> bool:
+    """Reports whether the attempt reports the changes of its outlets. Otherwise, its step does so together with the result."""
+    return _project.mentions(task.dag.file, "events")
+
+
+def function(task: Any) -> Callable[..., Any]:
+    """Returns the function of the Windrow task."""
+
+    def run(**call):  # type: ignore[no-untyped-def]
+        ti = _start(task, call)
+        _check_dates(task, ti.logical_date)
+        if _rules.is_checked(task) and not ti.is_resumed:
+            _rules.check(task, ti)
+        return _run(task, ti)
+
+    return run
+
+
+def counter(task: Any) -> Callable[[], list[int]]:
+    """Returns the function of the step before a map. Its result has the number of the items for each of them."""
+
+    def count():  # type: ignore[no-untyped-def]
+        ti, expansion = _start(task, {}), expansion_of(task)
+        number = expansion.length(ti.get_template_context())
+        states = (other.state for source in expansion.sources() for other in ti.dag_run.instances(source.task_id))
+        if not number and any(state in ("failed", "upstream_failed") for state in states):
+            raise _rules.UpstreamFailed("the task that returns the items has failed")
+        return [number] * number
+
+    return count
+
+
+def _start(task: Any, call: dict[str, Any]) -> Any:
+    ti: Any = RuntimeTaskInstance(task, attempt.task_id, attempt.retries + 1, call)
+    ti.progress = _waiting.Progress.load(ti.try_number)
+    ti.is_resumed = bool(ti.progress.reschedules or ti.progress.deferral or journal().entries)
+    if ti.is_resumed:
+        ti.pushed.restore()
+    elif attempt.attempt > 1:
+        ti.pushed.forget()
+    _running.context, _running.has_ended = ti.get_template_context(), False
+    _running.context["task_reschedule_count"] = ti.progress.reschedules
+    return ti
+
+
+def _check_dates(task: Any, day: Any) -> None:
+    """Skips a task whose own dates exclude the run. A start that the file has just read from the clock excludes none."""
+    start, end, dag = task.start_date, task.end_date, task.dag
+    is_early = start and start != dag.start_date and day < start and abs(start - _timezone.utcnow()) > datetime.timedelta(minutes=1)
+    if is_early or (end and end != dag.end_date and day > end):
+        raise Skip("the date of the run is not between the start_date and the end_date of the task")
+
+
+def _run(task: Any, ti: Any) -> Any:
+    context = ti.get_template_context()
     try:
-        if own.pre_execute:
-            own.pre_execute(context)
-        result = own.execute(context)
-        if own.post_execute:
-            own.post_execute(context, result)
-    except Exception as error:
-        e = _retry.outcome(task.retry_policy, error, context) if task.retry_policy else error
-        context["exception"] = error
-        is_last = isinstance(e, Fatal) or instance.try_number > instance.max_tries
-        failed = task.on_failure_callback if is_last else task.on_retry_callback
-        _callback(task.on_skipped_callback if isinstance(e, Skip) else failed, context)
-        if e is error:
+        try:
+            _push(task, ti, _execute(_prepare(task, ti, context), ti, context))
+        except DownstreamTasksSkipped:
+            pass
+        except TaskDeferred as asked:
+            ti.progress.defer(asked)
+        except AirflowRescheduleException as asked:
+            ti.progress.reschedule((asked.reschedule_date - _timezone.utcnow()).total_seconds())
+        finally:
+            _soft_limit.stop()
+        if describes_outlets(task):
+            context["outlet_events"].emit(ti.task.outlets)
+        else:
+            context["outlet_events"].check_unused()
+    except Suspension:
+        ti.pushed.save()
+        raise
+    except BaseException as error:
+        if (outcome := _failed(ti, error)) is error:
             raise
-        raise e from error
-    if emits:
-        context["outlet_events"].emit(task)
-    if pulls and result is not None and own.do_xcom_push:
-        instance.xcom_push(RETURN, result)
-    _callback(task.on_success_callback, context)
-    if own.kind == "branch":
-        return [nodes[name] for name in _chosen(task, result)]
-    return result if own.do_xcom_push or own.kind != "task" else None
+        raise outcome from error
+    _end(ti, "success")
+    return ti.pushed.result(_steps(task.dag, ti.skipped) if is_branch(task) else None)
+
+
+def _prepare(task: Any, ti: Any, context: Any) -> Any:
+    """Returns the operator of the attempt, with its templates rendered."""
+    item, from_tasks = task.expansion.item(context, ti.map_index) if task.is_mapped else ({}, set())
+    own = context["task"] = ti.task = task.unmap(item) if task.is_mapped else copy.copy(task)
+    own._is_defined = False
+    context["params"] = {**own.params, **{name: context["params"][name] for name in ti.dag_run.conf if name in context["params"]}}
+    own.resolve_template_files()
+    if type(own).render_template_fields is _template.Templater.render_template_fields:
+        own._do_render_template_fields(own, own.template_fields, context, own.get_template_env(), from_tasks)
+    else:
+        own.render_template_fields(context)
+    return own
+
+
+def _execute(task: Any, ti: Any, context: Any) -> Any:
+    os.environ.update(_context.context_to_airflow_vars(context, in_env_var_format=True))
+    if task._pre_execute_hook:
+        task._pre_execute_hook(context)
+    task.pre_execute(context)
+    if not ti.is_resumed:
+        _running.has_ended = True
+        _callbacks.call(task.on_execute_callback, context)
+        _running.has_ended = False
+    if task.execution_timeout:
+        _soft_limit.start(lambda: AirflowTaskTimeout(f"the task has taken longer than {task.execution_timeout}"))
+    try:
+        result = ti.progress.resume(task, context) if ti.progress.deferral else task.execute(context)
+    except AirflowTaskTimeout:
+        task.on_kill()
+        raise
+    if task._post_execute_hook:
+        task._post_execute_hook(context, result)
+    task.post_execute(context, result)
+    return result
+
+
+def _push(task: Any, ti: Any, result: Any) -> None:
+    """Makes the return value an XCom."""
+    result = result if ti.task.do_xcom_push else None
+    others = (expansion_of(other) for other in task.dag.tasks if other.task_id in task.downstream_task_ids)
+    lists = (value for expansion in others if expansion for value in expansion.references())
+    is_list = any(isinstance(value, XComArg) and value.key == XCOM_RETURN_KEY and task in value.sources() for value in lists)
+    if is_list and not expansion_of(task) and not is_mappable(result):
+        raise TypeError(f"another task is expanded over the result, so it must be a list or a dict, not {type(result).__name__}")
+    if result is None:
+        return
+    if ti.task.multiple_outputs and not (isinstance(result, Mapping) and all(isinstance(key, str) for key in result)):
+        raise TypeError("with multiple_outputs, the result must be a dict whose keys are texts")
+    ti.pushed.add(XCOM_RETURN_KEY, dict(result) if ti.task.multiple_outputs else result)
+
+
+def _steps(dag: Any, task_ids: list[str]) -> list[str]:
+    tasks = [task for task in map(dag.get_task, task_ids) if not task.is_teardown]
+    return [*(_ids.step(task.task_id) for task in tasks), *(_ids.helper(_ids.step(task.task_id), "items") for task in tasks if has_counter(task))]
+
+
+def _failed(ti: Any, error: BaseException) -> BaseException:
+    """Ends a try without success, and returns the exception that tells the cluster what happens next."""
+    context, task = ti.get_template_context(), ti.task
+    ti.pushed.save()
+    outcome = AirflowException(f"the task has called exit({error.code})") if isinstance(error, SystemExit) else error
+    if task.retry_policy:
+        outcome = _retry.outcome(task.retry_policy, outcome, context)
+    if not isinstance(outcome, Skip):
+        context["exception"] = error
+    is_last = isinstance(outcome, Fatal) or ti.try_number > ti.max_tries
+    _end(ti, "skipped" if isinstance(outcome, Skip) else "failed" if is_last else "up_for_retry")
+    ti.pushed.save()
+    return outcome
+
+
+def _end(ti: Any, state: str) -> None:
+    ti.state, ti.end_date, _running.has_ended = TaskInstanceState(state), _timezone.convert_to_utc(_timezone.utcnow()), True
+    _callbacks.call(_callbacks.after(ti.task, state), ti.get_template_context())
 
 
 _UNSEEN = frozenset(
@@ -77,67 +194,20 @@ _UNSEEN = frozenset(
 """The errors that no attempt can handle itself, because it was ended from outside, or before or after its code."""
 
 
-def failure(task: Any, callback: str) -> Callable[[dict[str, Any]], None]:
-    """Returns the function that the cluster calls after a failed attempt. ``callback`` is the argument of the task with the user's functions.
+def killed(task: Any, state: str) -> Callable[..., None]:
+    """Returns the function that the cluster calls after a failed attempt, with the state in which the try has ended.
 
     An attempt calls the callbacks for its own exceptions, because it has them. This function does it for all other errors.
     """
 
-    def on_failure(failed: dict[str, Any]) -> None:
+    def callback(failed):  # type: ignore[no-untyped-def]
         error = failed["error"]
         if error["type"] not in _UNSEEN:
             return
-        context = _context.build(task, failed["kwargs"])
-        kind = AirflowTaskTimeout if error["type"] == "timeout" else AirflowException
-        context["exception"] = kind(f"{error['type']}: {error['message']}")
-        instance = context["ti"]
-        instance.attempt_id, instance.try_number = failed["id"], failed.get("retries", instance.max_tries) + 1
-        instance.state = "up_for_retry" if callback == "on_retry_callback" else "failed"
-        _running.context = context
-        _callback(getattr(task, callback), context)
+        ti = RuntimeTaskInstance(task, failed["id"], failed.get("retries", task.retries) + 1, failed.get("kwargs") or {})
+        ti.pushed.restore()
+        context = _running.context = ti.get_template_context()
+        context["exception"] = (AirflowTaskTimeout if error["type"] == "timeout" else AirflowException)(f"{error['type']}: {error['message']}")
+        _end(ti, state)
 
-    return on_failure
-
-
-def _chosen(task: Any, result: Any) -> list[str]:
-    """Returns the ids of the tasks that a branch has chosen. The id of a group means its first tasks."""
-    ids: list[str] = []
-    for name in [] if result is None else _graph.listed(result):
-        if name in task.dag.task_dict:
-            ids.append(name)
-        elif name in task.dag.group_ids:
-            ids += [other for other in task.downstream if other.startswith(name + ".")]
-        else:
-            raise Fatal(f"{task.task_id} has chosen {name}, but the DAG has no task with this id")
-    return ids
-
-
-def _arguments(task: Any, item: Any, instance: Any) -> dict[str, Any]:
-    """Returns the arguments of one item of a map."""
-    items = {next(iter(task.lists)): item} if len(task.lists) == 1 else item
-    given = {name: _item(task.lists[name], value) for name, value in items.items()}
-    if task.whole:
-        given = dict(given["kwargs"])
-    return {
-        name: value.resolve(instance.read) if isinstance(value, XComArg) else value for name, value in given.items()
-    }
-
-
-def _item(source: Any, value: Any) -> Any:
-    if isinstance(source, Mapped):
-        return source.option(_item(source.parts[0], value))
-    if isinstance(source, XComArg):
-        return value
-    return list(source.items() if isinstance(source, dict) else source)[value]
-
-
-def _render(task: BaseOperator, context: Any) -> None:
-    names = (task.template_fields,) if isinstance(task.template_fields, str) else task.template_fields
-    for name in names:
-        if hasattr(task, name):
-            object.__setattr__(task, name, _template.render(getattr(task, name), context, task))
-
-
-def _callback(functions: Any, context: Any) -> None:
-    for function in _graph.listed(functions) if functions else ():
-        function(context)
+    return callback

@@ -1,107 +1,104 @@
-"""Shell commands. The built-in task windrow.bash runs them."""
+"""Stands in for the processes of BashOperator and BashSensor. The built-in task windrow.bash runs their commands."""
 
 from __future__ import annotations
 
+import functools
+import glob
 import os
+import re
 import shlex
-from collections.abc import Callable
 from typing import Any
 
-from .._errors import RunError
+from .._errors import Fatal, RunError
+from .._tasks._children import start
 from .._tasks._journal import journal
 from .._tasks._task import external
-from . import _template
-from ._exceptions import AirflowException, AirflowSkipException
-from ._operator import BaseOperator
-from ._operators import run_built_in
-from ._python import PythonOperator, call
+from . import _placeholder, _running
+from ._exceptions import AirflowException, AirflowFailException, AirflowTaskTimeout
 
 _OWN = ("PATH", "HOME", "PWD", "LANG", "USER")
 """Variables that the shell sets itself."""
 
-
-class BashOperator(BaseOperator):
-    """Runs a command or script in bash. The last line of its output is the result."""
-
-    template_fields: tuple[str, ...] = ("bash_command", "env", "cwd")
-    template_ext: tuple[str, ...] = (".sh", ".bash")
-
-    def __init__(
-        self,
-        *,
-        bash_command: Any,
-        env: dict[str, Any] | None = None,
-        append_env: bool = False,
-        output_encoding: str = "utf-8",
-        skip_on_exit_code: int | list[int] | None = 99,
-        cwd: str | None = None,
-        output_processor: Callable[[str], Any] = lambda line: line,
-        **kwargs: Any,
-    ) -> None:
-        super().__init__(**kwargs)
-        self.bash_command, self.env, self.append_env, self.cwd = bash_command, env, append_env, cwd
-        self.skip_on_exit_code, self.output_processor = skip_on_exit_code, output_processor
-
-    def execute(self, context: Any) -> Any:
-        return self._run(self.bash_command, context)
-
-    def _run(self, command: str, context: Any) -> Any:
-        if self.cwd:
-            command = f"cd {shlex.quote(self.cwd)} || exit\n{command}"
-        timeout = {"timeout": self.execution_timeout} if self.execution_timeout else {}
-        run = external("windrow.bash").s(command=command, env=self._environment(context), check=False).set(**timeout)
-        try:
-            ended = run_built_in(self, run)
-        except RunError as e:  # such as a timeout
-            raise AirflowException(f"the command was stopped: {e}") from e
-        if ended["output"]:
-            print(ended["output"])
-        code, skipped = ended["exit_code"], self.skip_on_exit_code
-        if code and code in (skipped if isinstance(skipped, (list, tuple, set)) else [skipped]):
-            raise AirflowSkipException(f"the command has ended with exit code {code}, which skips the task")
-        if code:
-            raise AirflowException(f"the command has failed with exit code {code}: {_last_line(ended['output'])}")
-        return self.output_processor(_last_line(ended["output"]))
-
-    def _environment(self, context: Any) -> dict[str, str]:
-        """Returns the variables for the command, with those that describe the run."""
-        inherited = {} if self.env is not None and not self.append_env else os.environ
-        run = context["dag_run"]
-        about = {
-            "DAG_OWNER": self.owner,
-            "DAG_ID": run.dag_id,
-            "TASK_ID": self.task_id,
-            "LOGICAL_DATE": run.logical_date.isoformat(),
-            "TRY_NUMBER": context["ti"].try_number,
-            "DAG_RUN_ID": run.run_id,
-        }
-        return {
-            **{name: value for name, value in inherited.items() if name not in _OWN},
-            **{f"AIRFLOW_CTX_{name}": str(value) for name, value in about.items()},
-            **{name: str(value) for name, value in (self.env or {}).items()},
-        }
+_MISSING = re.compile(r"^\S+: command not found: .*", re.MULTILINE)
 
 
-def _last_line(output: str) -> str:
-    return output.rstrip("\n").rpartition("\n")[2]
+def run(script: str, env: Any, cwd: str | None, operator: Any = None) -> tuple[int, str]:
+    """Runs a script, and returns its exit code and the last line of its output.
+
+    After the wait, the task starts again from its first line, and templates can have other values, such as the time. That does no
+    harm if the script is the only one of a provider's operator. The user's own code must run the same scripts again.
+    """
+    _running.check_can_wait("run a shell command")
+    task = _running.get_current_context()["task"]
+    if cwd:
+        script = f"cd {shlex.quote(cwd)} || exit\n{script}"
+    if folders := _share_files(script, cwd):
+        script = f"mkdir -p {shlex.join(folders)}; {script}"
+    given = {name: str(value) for name, value in (os.environ if env is None else env).items()}
+    given = {name: value for name, value in given.items() if name not in _OWN or value != os.environ.get(name)}
+    _placeholder.check_data(f"{script} {given}", "a shell command")
+    call = external("windrow.bash").s(command=script, env=given, check=False).set(timeout=task.execution_timeout or "max")
+    is_only_call = task is operator and type(task).__module__.startswith("airflow.providers.")
+    try:
+        ended = start(call, name="operator" if is_only_call else None).get()
+    except RunError as e:
+        raise (AirflowTaskTimeout if e.error_type == "timeout" else AirflowException)(f"the command was stopped: {e}") from e
+    if output := ended["output"]:
+        print(output)
+    if missing := _MISSING.search(output):  # in a pipe, this would otherwise be the result
+        raise Fatal(missing[0], type="command_not_found")
+    return ended["exit_code"], output.removesuffix("\n").rpartition("\n")[2].rstrip()
 
 
-class BashFunction(BashOperator, PythonOperator):
-    """``@task.bash``: runs the command that a function returns."""
+def _share_files(script: str, cwd: str | None) -> list[str]:
+    """Touches the uploaded files that a script names, because the shell sees only changed ones. It returns the folders that the script names."""
+    home, folders = os.path.join(os.environ.get("AIRFLOW_HOME", "/app"), ""), set()
+    for word in set(re.findall(r"[\w./*?-]+", os.path.expandvars(script))):
+        path = os.path.normpath(os.path.join(cwd or "/", word))
+        if f"{path}/".startswith(home):
+            folders |= set(filter(os.path.isdir, (path, os.path.dirname(path))))
+            for file in filter(os.path.isfile, glob.glob(path) + glob.glob(f"{path}/*")):
+                os.utime(file)
+    return sorted(folders)
 
-    template_fields = (*PythonOperator.template_fields, "env", "cwd")
-    template_ext = ()
 
-    def __init__(self, **kwargs: Any) -> None:
-        super().__init__(bash_command="", **kwargs)
+def adapt_hook(module: Any) -> None:
+    def run_command(self: Any, command: list[str], env: Any = None, output_encoding: str = "utf-8", cwd: str | None = None) -> Any:
+        is_script = os.path.basename(command[0]) in ("bash", "sh") and command[1:2] == ["-c"] and len(command) == 3
+        task = _running.get_current_context()["task"]
+        operator = task if vars(task).get("subprocess_hook") is self else None
+        return module.SubprocessResult(*run(command[2] if is_script else shlex.join(command), env, cwd, operator))
 
-    def execute(self, context: Any) -> Any:
-        def command() -> Any:
-            text = call(self.python_callable, self.op_args, self.op_kwargs, context)
-            if not isinstance(text, str) or not text.strip():
-                raise TypeError(f"the function {self.python_callable.__name__} must return the command as a text")
-            return _template.render(text, context, self)
+    module.SubprocessHook.run_command = run_command
 
-        # After the command has ended, this method runs again. The journal has what the function has returned.
-        entry = journal().next("command") or journal().add("command", command())
-        return self._run(entry[1], context)
+
+def adapt_operator(module: Any) -> None:
+    module.BashOperator._run_rendered_script_file = module.BashOperator._run_inline_command
+    module.BashOperator._renamed_arguments = {"skip_exit_code": "skip_on_exit_code"}
+
+
+def adapt_decorator(module: Any) -> None:
+    """Lets the function of ``@task.bash`` run only once, although the task starts again after the command."""
+    execute = module._BashDecoratedOperator.execute
+
+    def once(self: Any, context: Any) -> Any:
+        function = self.python_callable
+
+        @functools.wraps(function)
+        def command(*args: Any, **kwargs: Any) -> Any:
+            return (journal().next("command") or journal().add("command", function(*args, **kwargs)))[1]
+
+        self.python_callable = command
+        return execute(self, context)
+
+    module._BashDecoratedOperator.execute = once
+
+
+def adapt_sensor(module: Any) -> None:
+    def poke(self: Any, context: Any) -> bool:
+        code, _ = run(self.bash_command, self.env, None, self)
+        if code and self.retry_exit_code not in (None, code):
+            raise AirflowFailException(f"the command has ended with exit code {code}")
+        return not code
+
+    module.BashSensor.poke = poke

@@ -2,64 +2,41 @@
 
 from __future__ import annotations
 
-import re
-import sys
-from collections.abc import Callable
+import contextlib
+import importlib
 from typing import Any
 
-from .. import _traceback
 from .._errors import DefinitionError
 from .._tasks import _task, _values, _workflow
-from . import _assets, _attempt, _callbacks, _graph, _options, _params, _refused, _template, _timetables, _unknown
-from ._operator import RETURN, Mapped, XComArg, results_in
+from . import _assets, _attempt, _callbacks, _graph, _ids, _options, _params, _refused, _rules, _runs, _timetables
+from ._loops import Loop
+from ._operator import expansion_of
+from ._options import span, task_name
 from ._settings import conf
 
-_VARIABLE = re.compile(
-    r"Variable\.get\(\s*[\"']([\w.-]+)[\"']|\bvar\.(?:value|json)\.(?:get\(\s*[\"']([\w.-]+)|(?!get\()(\w+))"
-)
-_EMITS = re.compile(r"\boutlet_events\b|\bMetadata\(")
-_CONNECTION = re.compile(
-    r"(?:(?:get_connection|Connection\.get|connection|Hook)\(\s*|(?i:conn_id)[\"']?\s*(?::\s*\w+\s*=|[=:])\s*)[\"']([\w.-]+)[\"']"
-)
-_IN_TEMPLATE = re.compile(r"\{[{%][^}]*?\bconn\.(\w+)")
-_DEFAULTS = re.compile(r"\b(Postgres|MySql)Hook\(\s*\)")
-"""Hooks that use the connection with the default name."""
-_HOST = re.compile(r"[\"']https?://([A-Za-z0-9][\w.-]*)")
+notes: list[str] = []
+"""What an upload tells about the rules that it has chosen."""
+
+_CAPABILITIES = ["connection:*", "variables", "workflows"]
 
 
 def finish() -> None:
     """Adds the DAGs of the imported files to the module."""
-    source = Source()
     if _refused.faults:
         _workflow.workflows["refused"] = _Refused()  # type: ignore[assignment]
         return
     for dag in _graph.dags.values():
         if dag.tasks:
-            _template.prepare(dag.tasks[0])
-            _workflow.workflows[dag.dag_id] = Workflow(dag, source)  # type: ignore[assignment]
+            _prepare(dag)
+            _workflow.workflows[_ids.workflow(dag.dag_id)] = Workflow(dag)  # type: ignore[assignment]
 
 
-class Source:
-    """What the text of the user's files says: names that nothing else tells before a task runs."""
-
-    def __init__(self) -> None:
-        texts = []
-        for module in list(sys.modules.values()):
-            file = getattr(module, "__file__", None)
-            if file and file.endswith(".py") and _traceback.package(file) is None:
-                with open(file, encoding="utf-8", errors="replace") as f:
-                    texts.append(f.read())
-                _unknown.check(file, texts[-1])
-        text = "\n".join(texts)
-        self.pulls = "xcom_pull" in text
-        """Whether a task can read the results of others by name."""
-        self.emits = _EMITS.search(text) is not None
-        """Whether tasks describe the changes of their outlets. Otherwise, the node reports them."""
-        self.variables = sorted({"".join(names) for names in _VARIABLE.findall(text)})
-        defaults = {f"{system.lower()}_default" for system in _DEFAULTS.findall(text)}
-        self.connections = sorted(
-            {*_CONNECTION.findall(text), *_HOST.findall(text), *_IN_TEMPLATE.findall(text), *defaults}
-        )
+def _prepare(dag: Any) -> None:
+    """Does during the import what would otherwise take each attempt a second."""
+    for package in ("croniter", "lazy_object_proxy"):
+        importlib.import_module(package)
+    dag.get_template_env().from_string("{% if ds %}{{ ds | ds }}{% endif %}")
+    _attempt.describes_outlets(dag.tasks[0])
 
 
 class _Refused:
@@ -69,254 +46,148 @@ class _Refused:
         raise DefinitionError(_refused.text())
 
 
+def _add(name: str, function: Any, description: str = "") -> str:
+    """Adds a task to the module, and returns its name for a definition."""
+    _task.tasks[name] = _task.Task(function, {"name": name, "description": description, "capabilities": _CAPABILITIES})
+    return f".{name}"
+
+
+def _note(text: str) -> None:
+    if text not in notes:
+        notes.append(text)
+
+
 class Workflow:
     """The workflow of a DAG."""
 
     function = None
 
-    def __init__(self, dag: Any, source: Source) -> None:
-        self.dag, self.source, self.name = dag, source, dag.dag_id
-        self.nodes = {task_id: re.sub(r"[^A-Za-z0-9_-]", "__", task_id) for task_id in dag.task_dict}
+    def __init__(self, dag: Any) -> None:
+        self.dag, self.name = dag, _ids.workflow(dag.dag_id)
+        _runs.known[dag.dag_id] = dag
+        dates = "ds is the start of the data interval" if dag.version.major == 2 else "ds is the time at which a run is due"
+        _note(f"DAGs follow the rules of Airflow {dag.version.major} ({dates}), because {dag.version.reason}. To choose, set AIRFLOW_VERSION in [tool.windrow.env]")
         for task in dag.tasks:
-            if _has_code(task) or _has_computed_conf(task):
-                self._register(task)
-            for inner in getattr(task, "body", ()):  # of a loop
-                self._register(inner, emits=True)
-        if isinstance(dag.schedule, _timetables.Timetable):
-            name = f"{self.name}.next_run"
-            _task.tasks[name] = _task.Task(_timetables.next_run(dag), {"name": name})
-        self.callbacks = _callbacks.add(dag)
-        if "deadline" in self.callbacks:
-            self.callbacks["deadline"] = _options.span(self.callbacks["deadline"])
+            for own in [task, *(task.body if isinstance(task, Loop) else ())]:
+                self._register(own, is_step=own is task)
+        with contextlib.suppress(DefinitionError):  # describe reports it
+            if _timetables.is_computed(dag.timetable):
+                _add(_timetables.task_name(dag), _timetables.next_run(dag))
+        self._alerts = _graph.listed(dag.deadline)
+        wanted = {"on_success": dag.on_success_callback, "on_failure": dag.on_failure_callback, "on_deadline": [one.callback for one in self._alerts]}
+        self._callbacks = {
+            field: [{"task": _add(_ids.task(dag.dag_id, _ids.helper("dag", field)), _callbacks.of_dag(dag, functions))}]
+            for field, functions in wanted.items()
+            if functions
+        }
 
-    def _register(self, task: Any, emits: bool = False) -> None:
-        name = f"{self.name}.{task.task_id}"
-        connections = {
-            *self.source.connections,
-            *(v for k, v in vars(task).items() if k.endswith("conn_id") and isinstance(v, str)),
-        }
-        options = {
-            "name": name,
-            "description": (task.doc_md or "").strip().partition("\n")[0],
-            "connections": sorted(connections),
-        }
-        _task.tasks[name] = _task.Task(
-            _attempt.function(task, self.source.pulls, emits or self.source.emits, self.nodes), options
-        )
-        for field in ("on_failure", "on_retry"):
-            if getattr(task, f"{field}_callback"):
-                called = f"{name}.{field}"
-                function = _attempt.failure(task, f"{field}_callback")
-                _task.tasks[called] = _task.Task(function, {"name": called, "connections": options["connections"]})
-                if field == "on_retry" or not _has_link(task):
-                    _task.tasks[name].callbacks[field] = f".{called}"
+    def _register(self, task: Any, is_step: bool) -> None:
+        if is_step and not _has_code(task):
+            return
+        name = task_name(task)
+        _add(name, _attempt.function(task), (task.doc_md or task.doc or "").strip().partition("\n")[0][:200])
+        if is_step and _attempt.has_counter(task):
+            _add(task_name(task, "items"), _attempt.counter(task))
+        for field, state in (("on_failure", "failed"), ("on_retry", "up_for_retry")):
+            if _callbacks.after(task, state) and (task.retries or state == "failed"):
+                called = _add(task_name(task, state), _attempt.killed(task, state))
+                if field == "on_retry" or not is_step or expansion_of(task):  # otherwise, its step has a link
+                    _task.tasks[name].callbacks[field] = called
 
     def describe(self) -> dict[str, Any]:
         """Returns the definition as in ``PUT /v1/workflows/{name}``."""
-        dag, options = self.dag, self.dag.options
+        dag = self.dag
         try:
-            schedule = _assets.schedule(dag.schedule, self.name, getattr(dag.start_date, "tzinfo", None))
-        except DefinitionError as e:
-            raise DefinitionError(f"{dag.line}: DAG {self.name}: {e}") from None
-        if schedule and not schedule.keys() & {"assets", "next"}:
-            times = {"start": dag.start_date, "end": dag.end_date, "catchup": options.get("catchup") or None}
-            schedule |= {name: _values.template(value) for name, value in times.items() if value is not None}
-        if schedule and _is_paused(options.get("is_paused_upon_creation")):
-            schedule["start_paused"] = True
+            if len(self._alerts) > 1:
+                raise DefinitionError("it can have only one deadline")
+            schedule = self._schedule()
+        except (DefinitionError, ValueError) as e:  # croniter raises the latter
+            raise DefinitionError(f"{dag.line}: DAG {dag.dag_id}: {e}") from None
         definition = {
             "name": self.name,
             "description": dag.description,
             "tags": dag.tags,
             "schedule": schedule,
             "params": _params.schema(dag.params) if dag.params else None,
-            "max_active_runs": options.get("max_active_runs"),
-            "max_active_tasks": options.get("max_active_tasks") or options.get("concurrency"),
-            "pause_after_failures": options.get("max_consecutive_failed_dag_runs"),
-            "timeout": _options.span(options.get("dagrun_timeout")),
-            "fail_fast": options.get("fail_fast") or options.get("fail_stop"),
-            **self.callbacks,
-            "tasks": {name: node for task in dag.tasks for name, node in self._nodes(task).items()},
+            "max_active_runs": dag.max_active_runs,
+            "max_active_tasks": dag.max_active_tasks,
+            "pause_after_failures": dag.max_consecutive_failed_dag_runs,
+            "timeout": span(dag.dagrun_timeout),
+            "deadline": span(self._alerts[0].interval) if self._alerts else None,
+            "fail_fast": dag.fail_fast,
+            "share_files": True,
+            **self._callbacks,
+            "tasks": {name: step for task in dag.tasks for name, step in _steps(task).items()},
         }
-        return {name: value for name, value in definition.items() if value not in (None, {}, [], 0)}
+        return _present(definition)
 
-    def _nodes(self, task: Any) -> dict[str, Any]:
-        """Returns the node of a task, and the one before it that computes the parameters of another DAG."""
-        name, node = self.nodes[task.task_id], self._node(task)
-        if not _has_computed_conf(task):
-            return {name: node}
-        rules: dict[str, Any] = {key: node.pop(key) for key in ("after", "trigger_rule", "wait_for_past") if key in node}
-        conf = {"task": f".{self.name}.{task.task_id}", "kwargs": self._inputs(task), **rules}
-        node["workflow"]["params"] = f"${{tasks{_values.member(name + _CONF)}.result}}"
-        return {name + _CONF: conf, name: {**node, "after": [name + _CONF]}}
+    def _schedule(self) -> dict[str, Any]:
+        dag = self.dag
+        schedule = {**_timetables.schedule(dag), **({"assets": _assets.rule(dag.assets)} if dag.assets else {})}
+        is_paused = dag.is_paused_upon_creation
+        if is_paused is None:  # Airflow pauses all new DAGs
+            is_unasked = bool(dag.catchup and not dag.is_catchup_set and dag.start_date and schedule.keys() - {"assets"})
+            is_paused = conf.getboolean("core", "dags_are_paused_at_creation", is_unasked)
+            if is_paused and is_unasked:
+                _note("new DAGs without catchup=False start paused, because they would run for all dates since their start_date: windrow workflow resume NAME")
+        return {**schedule, "start_paused": True} if schedule and is_paused else schedule
 
-    def _node(self, task: Any) -> dict[str, Any]:
-        """Returns the node of a task."""
-        node = {**self._action(task), **self._options(task)}
-        if after := [self.nodes[name] for name in task.upstream]:
-            node["after"] = after
-        if task.is_setup:
-            node["setup"] = True
-        if task.is_teardown:
-            setups = [self.nodes[name] for name, other in task.upstream.items() if other.is_setup]
-            if setups:
-                node["teardown_of"] = setups
-                node.pop("trigger_rule", None)
-        return node
 
-    def _action(self, task: Any) -> dict[str, Any]:
-        """Returns what the node does."""
-        if task.kind == "group":
-            return {"map": {**self._lists(task), "do": {"workflow": self._group(task)}}}
-        if task.kind in _WITHOUT_CODE:
-            return _WITHOUT_CODE[task.kind](task)
-        call: dict[str, Any] = {"task": f".{self.name}.{task.task_id}", "kwargs": self._inputs(task)}
-        if hasattr(task, "lists"):
-            return {"map": {**self._lists(task), "do": call}}
-        if task.kind == "loop":
-            call["kwargs"]["iteration"] = "${result}"
-            return {"loop": {"do": call, "until": "result.stop", "max": task.max_iterations}}
-        if task.kind == "branch":
-            return {"branch": call}
-        if task.kind == "short_circuit":
-            return {"short_circuit": {**call, **({} if task.ignore_downstream_trigger_rules else {"direct": True})}}
-        if task.kind == "sensor":
-            times = {"every": _options.span(task.poke_interval), "timeout": _options.span(task.timeout)}
-            return {"sensor": {"poll": call, **times, **({"soft_fail": True} if task.soft_fail else {})}}
-        return call
-
-    def _group(self, task: Any) -> dict[str, Any]:
-        """Returns the workflow that a mapped group runs, with the parameters of one item."""
-        single = len(task.lists) == 1
-        params = {name: "${item}" if single else f"${{item{_values.member(name)}}}" for name in task.lists}
-        return {
-            "name": task.workflow,
-            "params": params | {name: self._value(value) for name, value in task.shared.items()},
-        }
-
-    def _value(self, value: Any) -> Any:
-        """Returns a value as a part of the definition."""
-        if isinstance(value, Mapped):
-            raise DefinitionError(f"Windrow cannot expand over {value.how}: combine the lists in a task before")
-        if isinstance(value, XComArg):
-            code = f"tasks{_values.member(self.nodes[value.operator.task_id])}.result"
-            return f"${{{code if value.key == RETURN else code + _values.member(value.key)}}}"
-        return [self._value(item) for item in value] if isinstance(value, (list, tuple)) else _values.template(value)
-
-    def _inputs(self, task: Any) -> dict[str, Any]:
-        """Returns what the attempt needs of the run."""
-        used = {result.operator.task_id for value in vars(task).values() for result in results_in(value)}
-        if self.source.pulls:
-            used |= task.upstream.keys()
-        inputs: dict[str, Any] = {"run": "${run}", "params": "${params}"}
-        if hasattr(task, "lists"):
-            inputs |= {"item": "${item}", "index": "${index}"}
-        if used:
-            inputs["results"] = {name: f"${{tasks{_values.member(self.nodes[name])}.result}}" for name in sorted(used)}
-        if self.source.variables:
-            inputs["vars"] = {
-                name: f"${{vars[?{_values.literal(name)}].orValue(null)}}" for name in self.source.variables
-            }
-        return inputs
-
-    def _lists(self, task: Any) -> dict[str, Any]:
-        """Returns the lists of a map. The items of lists in the file are passed by position, so they can be any Python values."""
-        read = self._value if task.kind == "group" else self._list
-        lists = {name: read(value) for name, value in task.lists.items()}
-        limit = {"max_parallel": task.max_active_tis_per_dagrun} if task.max_active_tis_per_dagrun else {}
-        if len(lists) == 1:
-            return {"over": next(iter(lists.values())), **limit}
-        return {"over": lists, "mode": "product", **limit}
-
-    def _list(self, value: Any) -> Any:
-        if not isinstance(value, XComArg):
-            return list(range(len(value)))
-        if isinstance(value, Mapped) and value.how == "map":
-            return self._list(value.parts[0])
-        return self._value(value)
-
-    def _outlets(self, task: Any) -> list[str]:
-        """Returns the assets that change when the node succeeds."""
-        if self.source.emits and _has_code(task):
-            return []
-        return [_assets.asset_name(asset) for asset in _graph.listed(task.outlets or [])]
-
-    def _options(self, task: Any) -> dict[str, Any]:
-        """Returns the options of the node's call."""
-        options: dict[str, Any] = {
-            "trigger_rule": None if task.trigger_rule == "all_success" else str(task.trigger_rule),
-            "wait_for_past": task.depends_on_past or task.wait_for_downstream or None,
-            "wait_for_downstream": task.wait_for_downstream or None,
-            "outlets": self._outlets(task) or None,
-            "inlets": [_assets.asset_name(asset) for asset in _graph.listed(task.inlets or []) if _is_asset(asset)]
-            or None,
-        }
-        if _has_code(task):
-            options |= _options.of_call(task)
-            if task.on_failure_callback and _has_link(task):
-                options["link_error"] = [{"task": f".{self.name}.{task.task_id}.on_failure"}]
-        return {name: value for name, value in options.items() if value is not None}
+def _present(fields: dict[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in fields.items() if value not in (None, {}, [], 0)}
 
 
 def _has_code(task: Any) -> bool:
-    return task.kind != "group" and task.kind not in _WITHOUT_CODE
+    """Reports whether a task needs an attempt. As in Airflow, an empty one does if it has callbacks."""
+    is_empty = type(task).inherits_from_empty_operator is not False and not task.on_execute_callback and not task.on_success_callback
+    return not is_empty or _rules.is_checked(task) or bool(expansion_of(task) or task._pre_execute_hook or task._post_execute_hook)
 
 
-def _has_link(task: Any) -> bool:
-    """Reports whether the node has a callback of its own for failures. Those of a map and of a loop run for each of their tasks."""
-    return task.task_id in task.dag.task_dict and not hasattr(task, "lists")
+def _steps(task: Any) -> dict[str, Any]:
+    """Returns the step of a task, with its helpers."""
+    name, rule = _ids.step(task.task_id), _rules.of_step(task)
+    entry = {"after": [_ids.step(other) for other in sorted(task.upstream_task_ids)], "trigger_rule": None if rule == "all_success" else rule}
+    steps, step = {}, {**_action(task), **_effects(task), "setup": task.is_setup}
+    if task.is_teardown:
+        entry["trigger_rule"] = None
+        step["teardown_of"] = [_ids.step(other.task_id) for other in task.upstream_list if other.is_setup]
+        if not step["teardown_of"]:  # it always runs
+            step["teardown_of"] = [_ids.helper(name, "setup")]
+            steps[_ids.helper(name, "setup")] = {"wait": {"for": 0}, "setup": True}
+        if task.on_failure_fail_dagrun:
+            steps[_ids.helper(name, "check")] = {"wait": {"for": 0}, "after": [name], "trigger_rule": "none_failed"}
+    if _attempt.has_counter(task):
+        counter = _ids.helper(name, "items")
+        steps[counter] = _present({"task": f".{task_name(task, 'items')}", **entry, "queue": step.get("queue")})
+        entry = {"after": [counter]}
+    return {**steps, name: _present({**step, **entry})}
 
 
-def _is_paused(given: bool | None) -> bool:
-    """Reports whether a new DAG is paused. Here this is not the default, as its schedule is not due before the upload ends."""
-    return conf.getboolean("core", "dags_are_paused_at_creation") if given is None else given
+def _action(task: Any) -> dict[str, Any]:
+    """Returns what the step of a task does."""
+    if not _has_code(task):
+        return {"wait": {"for": 0}}
+    call, options = {"task": f".{task_name(task)}"}, _options.of_call(task)
+    if expansion := expansion_of(task):
+        if _attempt.has_counter(task):
+            over: Any = f"${{tasks{_values.member(_ids.helper(_ids.step(task.task_id), 'items'))}.result}}"
+        else:
+            over = [expansion.length(None)] * expansion.length(None)
+        do = {**call, "kwargs": {"index": "${index}", "count": "${item}"}}
+        return {"map": {"over": over, "do": do, **_present({"max_parallel": task.max_active_tis_per_dagrun})}, **options}
+    if _callbacks.after(task, "failed"):
+        options["link_error"] = [{"task": f".{task_name(task, 'failed')}"}]
+    if isinstance(task, Loop):
+        return {"loop": {"do": {**call, "kwargs": {"iteration": "${result}"}}, "until": "result.stop", "max": task.max_iterations}, **options}
+    return {**({"branch": call} if _attempt.is_branch(task) else call), **options}
 
 
-def _has_computed_conf(task: Any) -> bool:
-    return bool(task.kind == "workflow" and task.is_computed)
-
-
-_CONF = "__conf"
-"""The end of the names of nodes that compute the parameters of another DAG."""
-
-
-def _is_asset(value: Any) -> bool:
-    return isinstance(value, (str, _assets.Asset))
-
-
-def _wait(task: Any) -> dict[str, Any]:
-    if hasattr(task, "delta"):
-        seconds = f"{task.delta.total_seconds():g}s"
-        return {"wait": {"until": f"${{run.data_interval_end + duration('{seconds}')}}"}}
-    return {"wait": {"until": _values.template(task.target_time)}}
-
-
-def _trigger(task: Any) -> dict[str, Any]:
+def _effects(task: Any) -> dict[str, Any]:
+    """Returns how the step of a task is related to assets and to earlier runs."""
+    outlets = [] if _has_code(task) and _attempt.describes_outlets(task) else task.outlets
     return {
-        "workflow": {"name": task.trigger_dag_id, "params": None if task.is_computed else _values.template(task.conf)}
+        "wait_for_past": task.depends_on_past,
+        "wait_for_downstream": task.wait_for_downstream,
+        "outlets": [_assets.asset_name(one) for one in outlets if isinstance(one, _assets.Asset) and not isinstance(one, _assets.AssetAlias)],
+        "inlets": [_assets.asset_name(one) for one in task.inlets if isinstance(one, _assets.Asset)],
     }
-
-
-def _run_of(task: Any) -> dict[str, Any]:
-    run = {
-        "workflow": task.external_dag_id,
-        "node": task.external_task_id,
-        "before": _options.span(task.execution_delta),
-        "states": task.allowed_states,
-    }
-    return {
-        "sensor": {
-            "run": {name: value for name, value in run.items() if value is not None},
-            "timeout": _options.span(task.timeout),
-            **({"soft_fail": True} if task.soft_fail else {}),
-        }
-    }
-
-
-_WITHOUT_CODE: dict[str, Callable[[Any], dict[str, Any]]] = {
-    "empty": lambda task: {"wait": {"for": 0}},
-    "latest": lambda task: {"short_circuit": {"latest": True}},
-    "wait": _wait,
-    "run": _run_of,
-    "workflow": _trigger,
-}
-"""The kinds of tasks that run no code, with their nodes."""

@@ -3,137 +3,79 @@
 from __future__ import annotations
 
 import datetime
+import functools
 import types
+from collections.abc import Callable
 from typing import Any
 
-from .._schema import _json
-from .._tasks._context import context as attempt
 from .._tasks._state import state
-from . import _assets, _dates, _events, _graph, _params, _running, _settings, _template, _timetables
-from ._operator import RETURN
-
-_TTL = "7d"  # of XComs that no definition names
-_MAX_XCOM_BYTES = 60_000
-_TYPES = {"asset": "asset_triggered", "child": "manual", None: "manual"}
-_DATES = {"": _dates.ds, "_nodash": _dates.ds_nodash}
-_NEIGHBOURS = {"yesterday": datetime.timedelta(days=-1), "tomorrow": datetime.timedelta(days=1)}
+from . import _assets, _connections, _events, _ids, _macros, _project, _running, _serde, _settings, _template, _timetables, _timezone, _xcom
+from ._constants import XCOM_RETURN_KEY
+from ._exceptions import AirflowException
+from ._runs import DagRun, TaskInstance
+from ._settings import conf
 
 
-class TaskInstance:
-    """The running task, with its XComs."""
+class RuntimeTaskInstance(TaskInstance):
+    """The running task, or one whose callback runs. ``call`` has the arguments of its attempt."""
 
-    def __init__(self, task: Any, call: dict[str, Any], run: dict[str, Any]) -> None:
-        self.task, self.task_id, self.dag_id = task, task.task_id, task.dag.dag_id
-        self.run_id, self.results = run["id"], call.get("results") or {}
-        self.map_index = call["index"] if call.get("index") is not None else -1
-        self.try_number = attempt.retries + 1  # an attempt that continues after a wait is the same try
-        self.state, self.hostname, self.queue, self.pool = "running", "", task.queue, task.pool
-        self.max_tries = task.retries or 0
-        self.start_date, self.end_date = datetime.datetime.now(datetime.timezone.utc), None
-        self.operator = type(task).__name__
-        self.dag_run: Any = None
-        self.logical_date = self.execution_date = None
-        self.attempt_id = attempt.task_id  # in the cluster
+    def __init__(self, task: Any, cluster_id: str, try_number: int, call: dict[str, Any]) -> None:
+        run = DagRun.of_task(cluster_id, task.dag.dag_id)
+        if run is None:
+            raise AirflowException(f"this task needs a run of its DAG: start one with `windrow workflow run {_ids.workflow(task.dag.dag_id)}`")
+        super().__init__(run, task.task_id, {"task": cluster_id, "state": "started", "attempts": try_number, "index": call.get("index", -1)})
+        self.task, self.call, self.start_date = task, call, _timezone.convert_to_utc(_timezone.utcnow())
+        self.pushed = _xcom.Pushed(cluster_id, keeps_tuples=not run.is_old)
+        self.skipped: list[str] = []
+        """The ids of the tasks that a branch has not chosen."""
+        self._context: Any = None
 
-    def __repr__(self) -> str:
-        return f"<TaskInstance: {self.dag_id}.{self.task_id} {self.run_id}>"
+    def xcom_push(self, key: str, value: Any) -> None:
+        self.pushed.push(key, value)
 
-    @property
-    def duration(self) -> float:
-        return (datetime.datetime.now(datetime.timezone.utc) - self.start_date).total_seconds()
-
-    @property
-    def log_url(self) -> str:
-        """The page of the task in the web UI, whose address is Airflow's setting ``base_url``."""
-        base = _settings.conf.get("api", "base_url") or _settings.conf.get("webserver", "base_url")
-        return f"{base.rstrip('/')}/#/tasks/{self.attempt_id}"
-
-    def get_dagrun(self) -> Any:
-        return self.dag_run
+    def xcom_values(self, task_id: str, key: str | None, run: DagRun | None = None) -> dict[int, Any]:
+        is_own_run = run is None or run is self.dag_run
+        if is_own_run and task_id in self.call.get("results", ()):  # the tasks of a loop are no steps
+            given = self.call["results"][task_id]
+            return {int(at): value for at, result in given.items() for value in _xcom.select(_xcom.in_result(result), key, True)}
+        found = super().xcom_values(task_id, key, run)
+        if is_own_run and task_id == self.task_id:
+            found |= {self.map_index: value for value in _xcom.select(self.pushed.values, key, self.task.multiple_outputs)}
+        return found
 
     def get_template_context(self) -> Any:
-        return _running.context
+        self._context = self._context or _build(self)
+        return self._context
 
-    def _key(self, task_id: str, index: int, key: str) -> str:
-        return f"airflow:{self.run_id}:{task_id}:{index}:{key}"
+    def get_dag(self, dag_id: str) -> Any:
+        raise AirflowException(f"a task cannot see whether DAG {dag_id} is paused: remove fail_when_dag_is_paused")
 
-    def xcom_push(self, key: str, value: Any, **_: Any) -> None:
-        """Stores a value for the other tasks of the run."""
-        text = _json.encode(value)
-        if len(text) > _MAX_XCOM_BYTES:
-            if key != RETURN:
-                raise ValueError(
-                    f"the XCom {key} has {len(text)} bytes, the limit is {_MAX_XCOM_BYTES}: return the value instead"
-                )
-            value = {"too_large": len(text)}
-            state.shared.set(self._key(self.task_id, self.map_index, key), value, ttl=_TTL)
-            return
-        state.shared.set(self._key(self.task_id, self.map_index, key), {"value": value}, ttl=_TTL)
 
-    def xcom_pull(
-        self,
-        task_ids: Any = None,
-        dag_id: str | None = None,
-        key: str = RETURN,
-        default: Any = None,
-        map_indexes: Any = None,
-        **_: Any,
-    ) -> Any:
-        """Returns a value that another task of the run has stored or returned."""
-        if dag_id not in (None, self.dag_id):
-            raise ValueError(f"xcom_pull cannot read from another DAG ({dag_id}): use an asset, or the key-value state")
-        if task_ids is None:
-            task_ids = list(self.task.upstream)
-            found = [value for name in task_ids if (value := self._pull(name, key, None, None)) is not None]
-            return found[0] if found else default
-        if isinstance(task_ids, str):
-            return self._pull(task_ids, key, default, map_indexes)
-        return [self._pull(name, key, default, map_indexes) for name in task_ids]
+class XCom:
+    """Reads XComs without a task instance."""
 
-    def _pull(self, task_id: str, key: str, default: Any, index: Any) -> Any:
-        if key == RETURN and task_id in self.results and index is None:
-            return self.results[task_id]
-        if index is None and task_id in self.task.dag.task_dict and hasattr(self.task.dag.task_dict[task_id], "lists"):
-            found, index = [], 0
-            while (stored := state.shared.get(self._key(task_id, index, key))) is not None:
-                found.append(stored.get("value"))
-                index += 1
-            return found
-        stored = state.shared.get(self._key(task_id, -1 if index is None else index, key))
-        if stored is not None and "too_large" in stored:
-            raise ValueError(
-                f"the result of {task_id} has {stored['too_large']} bytes, which xcom_pull can only read from a direct upstream task:"
-                " pass the result as an argument"
-            )
-        return default if stored is None else stored["value"]
+    @staticmethod
+    def get_one(*, key: str = XCOM_RETURN_KEY, dag_id: str, task_id: str, run_id: str, map_index: int | None = None) -> Any:
+        return _running.get_current_context()["ti"].xcom_pull(task_id, dag_id, key, map_indexes=map_index, run_id=run_id)
 
-    def read(self, operator: Any, key: str) -> Any:
-        """Returns the result of a task, or one of its other XComs."""
-        result = self.results.get(operator.task_id)
-        if key == RETURN:
-            return result
-        return (
-            result[key] if isinstance(result, dict) and key in result else self._pull(operator.task_id, key, None, None)
-        )
+    @staticmethod
+    def get_value(*, ti_key: Any, key: str) -> Any:
+        return XCom.get_one(key=key, dag_id=ti_key.dag_id, task_id=ti_key.task_id, run_id=ti_key.run_id, map_index=ti_key.map_index)
 
 
 class Store:
     """Values that outlive an attempt, such as the id of an external job."""
 
-    def __init__(self, name: str) -> None:
-        self._name = name
+    def __init__(self, name: str, ttl: str | None) -> None:
+        self._name, self._ttl = name, ttl
 
     def get(self, key: str, default: Any = None) -> Any:
         found = state.shared.get(f"{self._name}:{key}")
-        return default if found is None else found["value"]
+        return default if found is None else _serde.decode(found["value"])
 
     def set(self, key: str, value: Any, retention: Any = None) -> None:
-        seconds = (
-            retention
-            if isinstance(retention, datetime.timedelta) and retention < datetime.timedelta(days=3650)
-            else None
-        )
-        state.shared.set(f"{self._name}:{key}", {"value": value}, ttl=seconds)
+        ttl = self._ttl if retention is None else retention if retention <= datetime.timedelta(days=365) else None
+        state.shared.set(f"{self._name}:{key}", {"value": _serde.encode(value)}, ttl=ttl)
         state.commit()
 
     def delete(self, key: str) -> None:
@@ -149,42 +91,59 @@ class Store:
 
 class _AssetStores:
     def __getitem__(self, asset: Any) -> Store:
-        return Store(f"airflow:asset:{asset.uri}")
+        return Store(f"airflow:asset:{_assets.asset_name(asset)}", None)
 
 
-def build(task: Any, call: dict[str, Any]) -> dict[str, Any]:
-    """Returns the context of an attempt."""
-    run = call["run"]
-    instance = TaskInstance(task, call, run)
-    day = _dates.parse(run["logical_date"])
-    start, end = _dates.parse(run.get("data_interval_start")) or day, _dates.parse(run.get("data_interval_end")) or day
-    older = {}
-    if isinstance(task.dag.schedule, _timetables.Timetable):
-        start, end = _timetables.interval(task.dag, day)
-    elif day == end and _assets.is_dated_by_start(task.dag.schedule):
-        day = start
-        older = {"next_execution_date": end, "next_ds": _dates.ds(end), "next_ds_nodash": _dates.ds_nodash(end)}
-    triggers = _events.Events(_assets.assets_in(task.dag.schedule), run.get("events") or [])
-    loop = call.get("loop")
-    params = _params.merged(call.get("params") or {}, task)
-    dag_run = types.SimpleNamespace(
-        run_id=run["id"], conf=call.get("params") or {}, logical_date=day, data_interval_start=start, data_interval_end=end,
-        execution_date=day, end_date=None, dag_id=task.dag.dag_id, run_type=_TYPES.get(run.get("type"), run.get("type")), state="running", run_after=end, start_date=end, partition_key=None,
-    )  # fmt: skip
-    instance.dag_run, instance.logical_date, instance.execution_date = dag_run, day, day
-    variables = {name: value for name, value in (call.get("vars") or {}).items() if value is not None}
-    return {
-        "dag": task.dag, "task": task, "ti": instance, "task_instance": instance, "run_id": run["id"], "dag_run": dag_run, "params": params,
-        "conf": {}, "logical_date": day, "execution_date": day, "data_interval_start": start, "data_interval_end": end,
-        "ds": _dates.ds(day), "ds_nodash": _dates.ds_nodash(day), "ts": day.isoformat(), "ts_nodash": day.strftime("%Y%m%dT%H%M%S"),
-        "ts_nodash_with_tz": day.isoformat().replace("-", "").replace(":", ""), "macros": _template.macros, "test_mode": False,
-        "task_instance_key_str": f"{task.dag.dag_id}__{task.task_id}__{day.strftime('%Y%m%d')}", "inlets": task.inlets, "outlets": task.outlets,
-        "inlet_events": _events.Events([asset for asset in _graph.listed(task.inlets or []) if isinstance(asset, _assets.Asset)]),
-        "triggering_asset_events": triggers, "triggering_dataset_events": triggers, "outlet_events": _events.Outlets(),
-        "var": types.SimpleNamespace(value=variables, json=variables), "conn": _settings.Connections(), **older,
-        **{f"{name}_ds{form}": text(day + days) for form, text in _DATES.items() for name, days in _NEIGHBOURS.items()},
-        "task_state_store": Store(f"airflow:{run['id']}:{task.task_id}:{instance.map_index}:store"), "asset_state_store": _AssetStores(),
-        "expanded_ti_count": None, "prev_data_interval_start_success": None, "prev_data_interval_end_success": None,
-        "variables": variables, "call": {name: value for name, value in call.items() if name not in ("index", "iteration")}, "iteration": call.get("iteration"),
-        **({"loop": types.SimpleNamespace(**loop)} if loop else {}),
+def _build(ti: RuntimeTaskInstance) -> dict[str, Any]:
+    task, run, day = ti.task, ti.dag_run, ti.logical_date
+    triggers = _events.Triggering(_assets.assets_in(task.dag.assets), run.events)
+    params = {**task.params, **(run.conf if conf.getboolean("core", "dag_run_conf_overrides_params") else {})}
+    context = {
+        "dag": task.dag, "task": task, "ti": ti, "task_instance": ti, "dag_run": run, "run_id": run.run_id, "params": params,
+        "logical_date": day, "data_interval_start": run.data_interval_start, "data_interval_end": run.data_interval_end,
+        **{name: text(day) for name, text in _template.FILTERS.items()},
+        "task_instance_key_str": f"{ti.dag_id}__{ti.task_id}__{day:%Y%m%d}", "map_index_template": task.map_index_template,
+        "macros": _macros, "conn": _connections.Connections(), "var": {"value": _settings.Variables(False), "json": _settings.Variables(True)},
+        "inlets": task.inlets, "outlets": task.outlets, "inlet_events": _events.Inlets(task.inlets), "outlet_events": _events.Outlets(),
+        "triggering_asset_events": triggers, "expanded_ti_count": ti.call.get("count"), "task_reschedule_count": 0,
+        "task_state_store": Store(f"airflow:{run.id}:{_ids.step(ti.task_id)}:{ti.map_index}", "30d"), "asset_state_store": _AssetStores(),
+        **_history(run), **(_of_airflow_2(run, triggers) if run.is_old else {"partition_key": None, "partition_date": None}),
     }  # fmt: skip
+    if "loop" in ti.call:
+        context["loop"] = types.SimpleNamespace(**_serde.decode(ti.call["loop"]))
+    return context
+
+
+def _history(run: DagRun) -> dict[str, Any]:
+    """Returns the dates of the last successful run. Finding it takes a request, so a project that never names them gets proxies."""
+    import lazy_object_proxy
+
+    previous = functools.cache(lambda: run.get_previous_dagrun("success"))
+    names = ["data_interval_start", "data_interval_end", "start_date", "end_date", *(["execution_date"] if run.is_old else [])]
+    value: Callable[[Any], Any] = (lambda read: read()) if _project.mentions(run.dag.file, "history") else lazy_object_proxy.Proxy
+    return {f"prev_{name}_success": value(functools.partial(lambda name: getattr(previous(), name, None), name)) for name in names}
+
+
+def _of_airflow_2(run: DagRun, triggers: Any) -> dict[str, Any]:
+    """Returns the names that Airflow 3 has removed."""
+    day, timetable = run.logical_date, run.dag.timetable
+    before = after = day if run.external_trigger else None
+    if not run.external_trigger and isinstance(timetable, _timetables.Ticks):
+        before, after = timetable._get_prev(day), timetable._get_next(day)
+    days = {"prev": before, "next": after, "yesterday": day - datetime.timedelta(days=1), "tomorrow": day + datetime.timedelta(days=1)}
+    return {
+        "execution_date": day, "prev_execution_date": before, "next_execution_date": after, "conf": conf, "test_mode": False,
+        "triggering_dataset_events": {asset.uri: events for asset, events in triggers.items()},
+        **{f"{name}_{form}": _template.FILTERS[form](date) for name, date in days.items() for form in ("ds", "ds_nodash")},
+    }  # fmt: skip
+
+
+def context_to_airflow_vars(context: Any, in_env_var_format: bool = False) -> dict[str, str]:
+    """Returns the variables that describe a task to other programs, such as ``AIRFLOW_CTX_DAG_ID``."""
+    ti, task = context["ti"], context["task"]
+    found = {
+        "dag_email": ",".join([task.email] if isinstance(task.email, str) else task.email or ()), "dag_owner": task.owner, "dag_id": ti.dag_id,
+        "task_id": ti.task_id, "execution_date" if ti.dag_run.is_old else "logical_date": ti.logical_date.isoformat(),
+        "try_number": ti.try_number, "dag_run_id": ti.run_id,
+    }  # fmt: skip
+    return {f"AIRFLOW_CTX_{name.upper()}" if in_env_var_format else f"airflow.ctx.{name}": str(value) for name, value in found.items() if value}

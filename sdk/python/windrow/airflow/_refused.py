@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from .._errors import Fatal
 from .._tasks import _steps
 from . import _running
@@ -9,33 +11,48 @@ from . import _running
 faults: dict[str, list[str]] = {}
 """What the files use and Windrow cannot run, with the files and lines."""
 
-_ADVICE = {
-    "DockerOperator": "the sandbox has no Docker: use a module in Python, JavaScript or WebAssembly",
-    "KubernetesPodOperator": "the sandbox has no Kubernetes: use a module in Python, JavaScript or WebAssembly",
-    "AssetWatcher": "report changes with `windrow asset emit`, or from a task with windrow.emit",
-    "FileSensor": "tasks have no files in common: use S3KeySensor, or an asset",
-    "HttpHook": "use requests, with the name of the connection as the host",
-    "S3Hook": "use boto3: Windrow adds the keys of the connection",
-    "RedisHook": "use the package redis, with the name of the connection as the host",
+WITHOUT_EFFECT = {
+    "DAG": "access_control dag_display_name default_view disable_bundle_versioning full_filepath orientation owner_links"
+    " rerun_with_latest_version sla_miss_callback",
+    "BaseOperator": "allow_nested_operators doc_json doc_rst doc_yaml executor ignore_first_depends_on_past logger_name map_index_template"
+    " priority_weight provide_context resources run_as_user sla task_display_name wait_for_past_depends_before_skipping weight_rule",
 }
+"""The arguments that cannot change a result, by class. docs/airflow.md lists them."""
 
 
 def refuse(what: str, advice: str = "", place: str = "") -> None:
-    """Records that a line of the user's code cannot run, by default the current one."""
+    """Records that a line of the user's code cannot run, by default the current one. In a running task, this is an error."""
+    if _running.context is not None:
+        raise Fatal(what + (f": {advice}" if advice else ""))
     places = faults.setdefault(what + (f": {advice}" if advice else ""), [])
     if (place := place or _steps.caller()) not in places:
         places.append(place)
 
 
-def unknown(name: str, module: str, place: str = "") -> None:
-    """Refuses the use of a class of Airflow. In a running task, this is an error."""
-    advice = _ADVICE.get(name, "use a PythonOperator or @task with a Python package for this system")
-    if "Partition" in name:
-        advice = "start a run for each partition, with a parameter that names it"
-    fault = f"Windrow cannot run {name} of {module}"
-    if _running.context is not None:
-        raise Fatal(f"{fault}: {advice}")
-    refuse(fault, advice, place)
+def check_arguments(kind: str, others: dict[str, Any], name: str = "") -> None:
+    """Refuses the further arguments of a class, unless they have no effect. ``name`` is that of a subclass."""
+    if unknown := others.keys() - WITHOUT_EFFECT[kind].split():
+        refuse(f"Windrow has no argument {', '.join(sorted(unknown))} of {name or kind}", "correct its name, or do without it")
+
+
+def unsupported(name: str, advice: str) -> Any:
+    """Returns a class for a name of Airflow that has no counterpart. A file can import it, and name it in type hints."""
+
+    def use() -> None:
+        refuse(f"Windrow cannot run {name}", advice)
+
+    class Kind(type):
+        def __getattr__(cls, member: str) -> Any:
+            if member.startswith("_"):
+                raise AttributeError(member)
+            use()
+            return cls
+
+        def __call__(cls, *args: Any, **kwargs: Any) -> Any:
+            use()
+            return cls
+
+    return Kind(name, (), {})
 
 
 def text() -> str:

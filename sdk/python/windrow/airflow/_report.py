@@ -22,16 +22,14 @@ def load(entry: str, folder: str, failed: Callable[[BaseException], None]) -> No
 
 def parts() -> Iterator[dict[str, Any]]:
     """Yields the DAGs, and each file that must change."""
-    source = _compile.Source()
     faults = _refused.by_file()
     for file, texts in faults.items():
         yield {"kind": "file", "name": file, "place": "", "faults": texts}
-    for name, dag in _graph.dags.items():
-        is_group = name.rpartition(".")[0] in _graph.dags  # a mapped group has a workflow of its own
-        if not dag.tasks or is_group or dag.line.rpartition(":")[0] in faults:
+    for dag in _graph.dags.values():
+        if not dag.tasks or dag.line.rpartition(":")[0] in faults:
             continue
         try:
-            _compile.Workflow(dag, source).describe()
+            _compile.Workflow(dag).describe()
             problems = []
         except DefinitionError as e:
             problems = [str(e)]
@@ -44,9 +42,9 @@ def functions() -> list[Any]:
 
 
 def connections() -> list[str]:
-    """Returns the names of the connections in the files."""
-    names = [name for task in _task.tasks.values() for name in task.capabilities]
-    return [name.removeprefix("connection:") for name in names if name.startswith("connection:")]
+    """Returns the names of the connections that operators have as arguments."""
+    fields = [field for dag in _graph.dags.values() for task in dag.tasks for field in vars(task).items()]
+    return sorted({value for name, value in fields if name.endswith("conn_id") and isinstance(value, str)})
 
 
 def services() -> list[_services.Service]:

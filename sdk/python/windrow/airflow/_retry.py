@@ -11,8 +11,6 @@ from collections.abc import Sequence
 from typing import Any
 
 from .._errors import Fatal, Retry, Skip
-from .._tasks._children import defer
-from .._tasks._context import load_checkpoint, save_checkpoint
 
 
 class RetryAction(enum.Enum):
@@ -113,36 +111,23 @@ class ChainRetryPolicy(RetryPolicy):
         return RetryDecision()
 
 
-def outcome(policy: RetryPolicy, error: Exception, context: Any) -> Exception:
+def outcome(policy: RetryPolicy, error: BaseException, context: Any) -> BaseException:
     """Returns the exception that carries out what the policy of a task decides. It is the same one if the usual options apply."""
-    instance = context["ti"]
+    ti = context["ti"]
     if isinstance(error, (Fatal, Skip)):
         return error
-    decision = policy.evaluate(error, instance.try_number, instance.max_tries, context)
+    decision = policy.evaluate(error, ti.try_number, ti.max_tries, context)
     reason = f"{error} ({decision.reason})" if decision.reason else str(error)
-    delay = decision.retry_delay
     if decision.action is RetryAction.FAIL:
         return Fatal(reason, type=type(error).__name__)
-    if decision.action is RetryAction.RESCHEDULE:
-        _reschedule(decision, instance, delay or datetime.timedelta(seconds=_seconds(instance.task.retry_delay)))
-    if decision.action is RetryAction.RETRY and delay is not None:
-        return Retry(reason, after=delay)
+    if decision.action is RetryAction.RESCHEDULE and _allows_another(decision, ti.progress):
+        ti.progress.reschedule((decision.retry_delay or ti.task.retry_delay).total_seconds())
+    if decision.action is RetryAction.RETRY and decision.retry_delay is not None and ti.try_number <= ti.max_tries:
+        return Retry(reason, after=decision.retry_delay)
     return error
 
 
-def _seconds(delay: Any) -> float:
-    return delay.total_seconds() if isinstance(delay, datetime.timedelta) else float(delay)
-
-
-def _reschedule(decision: RetryDecision, instance: Any, delay: datetime.timedelta) -> None:
-    """Runs the task again later without using a retry, within the bounds of the decision."""
-    checkpoint = load_checkpoint()
-    if not isinstance(checkpoint, dict) or checkpoint.get("try") != instance.try_number:
-        checkpoint = {"try": instance.try_number, "count": 0, "since": time.time()}
+def _allows_another(decision: RetryDecision, progress: Any) -> bool:
+    """Reports whether a task can run again without using a retry."""
     limit, bound = decision.max_reschedules, decision.reschedule_timeout
-    if limit is not None and checkpoint["count"] >= limit:
-        return
-    if bound is not None and time.time() - checkpoint["since"] >= bound.total_seconds():
-        return
-    save_checkpoint({**checkpoint, "count": checkpoint["count"] + 1})
-    defer(after=delay)
+    return (limit is None or progress.reschedules < limit) and (bound is None or time.time() - progress.started < bound.total_seconds())

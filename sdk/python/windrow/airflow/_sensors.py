@@ -1,11 +1,25 @@
-"""Sensors: tasks that wait. They use no worker slot meanwhile."""
+"""The base class of sensors."""
 
 from __future__ import annotations
 
+import datetime
+import time
+import traceback
 from typing import Any
 
+from .. import _duration
+from . import _running, _timezone
+from ._exceptions import (
+    AirflowException,
+    AirflowFailException,
+    AirflowRescheduleException,
+    AirflowSensorTimeout,
+    AirflowSkipException,
+    AirflowTaskTimeout,
+    TaskDeferralTimeout,
+)
 from ._operator import BaseOperator
-from ._python import call
+from ._settings import conf
 
 
 class PokeReturnValue:
@@ -15,108 +29,98 @@ class PokeReturnValue:
         self.is_done, self.xcom_value = is_done, xcom_value
 
     def __bool__(self) -> bool:
-        return self.is_done
+        return bool(self.is_done)
+
+
+def poke_mode_only(cls: Any) -> Any:
+    """Marks a sensor that remembers something from one check to the next."""
+    cls._has_memory = True
+    return cls
 
 
 class BaseSensorOperator(BaseOperator):
-    """A sensor. Your own operators implement ``poke``."""
+    """A task that waits. Sensors implement ``poke``. Times are seconds or a timedelta."""
 
-    kind = "sensor"
+    _has_memory = False
 
     def __init__(
         self,
         *,
         poke_interval: Any = 60,
-        timeout: Any = 7 * 86400,
+        timeout: Any = None,
         soft_fail: bool = False,
         mode: str = "poke",
         exponential_backoff: bool = False,
         max_wait: Any = None,
         silent_fail: bool = False,
         never_fail: bool = False,
-        deferrable: bool = False,
         **kwargs: Any,
     ) -> None:
         super().__init__(**kwargs)
-        self.poke_interval, self.timeout, self.soft_fail = poke_interval, timeout, soft_fail or never_fail
-        self.mode = mode
+        if mode not in (("poke",) if self._has_memory else ("poke", "reschedule")):
+            raise ValueError(f"sensor {self.task_id} cannot have the mode {mode}: use poke")
+        self.poke_interval = _duration.seconds(poke_interval)
+        self.timeout = conf.getfloat("sensors", "default_timeout") if timeout is None else _duration.seconds(timeout)
+        self.mode, self.exponential_backoff, self.max_wait = mode, exponential_backoff, max_wait
+        self.soft_fail, self.silent_fail, self.never_fail = soft_fail, silent_fail, never_fail
+
+    @property
+    def reschedule(self) -> bool:
+        return self.mode == "reschedule"
 
     def poke(self, context: Any) -> Any:
         raise NotImplementedError(f"{type(self).__name__} has no method poke")
 
+    def _frees_slot(self) -> bool:
+        """Reports whether each check can run in a new attempt. In the mode poke, your own code could remember something."""
+        if _running.context is None or _running.context["task"] is not self:  # another task executes it
+            return False
+        is_own = hasattr(self, "python_callable") or not type(self).__module__.startswith("airflow.providers.")
+        return self.reschedule or not (is_own or self._has_memory)
+
     def execute(self, context: Any) -> Any:
-        found = self.poke(context)
-        if isinstance(found, PokeReturnValue):
-            return found.is_done and (found.xcom_value or True)
-        return bool(found)
+        frees_slot = self._frees_slot()
+        started, checks = (context["ti"].progress.started, context["ti"].progress.reschedules) if frees_slot else (time.time(), 0)
+        while not (found := self._check(context)):
+            checks, waited = checks + 1, time.time() - started
+            if waited > self.timeout:
+                kind = AirflowSkipException if self.soft_fail else AirflowSensorTimeout
+                raise kind(f"the sensor has waited for {waited:.0f} seconds, and its timeout is {self.timeout:.0f}")
+            pause = self._pause(checks, waited)
+            if frees_slot:
+                raise AirflowRescheduleException(_timezone.utcnow() + datetime.timedelta(seconds=pause))
+            time.sleep(pause)
+        return found.xcom_value if isinstance(found, PokeReturnValue) else None
 
+    def _check(self, context: Any) -> Any:
+        try:
+            return self.poke(context)
+        except (AirflowSensorTimeout, AirflowTaskTimeout, AirflowFailException) as e:
+            if self.soft_fail or self.never_fail:
+                raise AirflowSkipException(str(e)) from e
+            raise
+        except AirflowSkipException:
+            raise
+        except Exception as e:
+            if self.silent_fail:
+                traceback.print_exc()
+                return False
+            if self.never_fail:
+                raise AirflowSkipException(str(e)) from e
+            raise
 
-class PythonSensor(BaseSensorOperator):
-    """Waits until a function returns something true."""
+    def _pause(self, checks: int, waited: float) -> float:
+        if not self.exponential_backoff:
+            return self.poke_interval
+        longest = self.timeout if self.max_wait is None else _duration.seconds(self.max_wait)
+        return float(min(self.poke_interval * 2 ** min(checks - 1, 40), longest, max(self.timeout - waited, 1)))
 
-    template_fields = ("templates_dict", "op_args", "op_kwargs")
-
-    def __init__(
-        self,
-        *,
-        python_callable: Any,
-        op_args: Any = None,
-        op_kwargs: Any = None,
-        templates_dict: Any = None,
-        **kwargs: Any,
-    ) -> None:
-        super().__init__(**kwargs)
-        self.python_callable = python_callable
-        self.op_args, self.op_kwargs, self.templates_dict = list(op_args or ()), dict(op_kwargs or {}), templates_dict
-
-    def poke(self, context: Any) -> Any:
-        return call(self.python_callable, self.op_args, self.op_kwargs, context)
-
-
-class TimeDeltaSensor(BaseSensorOperator):
-    """Waits for a time after the end of the run's data interval."""
-
-    kind = "wait"
-
-    def __init__(self, *, delta: Any, **kwargs: Any) -> None:
-        super().__init__(**kwargs)
-        self.delta = delta
-
-
-class DateTimeSensor(BaseSensorOperator):
-    """Waits until a time."""
-
-    kind = "wait"
-
-    def __init__(self, *, target_time: Any, **kwargs: Any) -> None:
-        super().__init__(**kwargs)
-        self.target_time = target_time
-
-
-class ExternalTaskSensor(BaseSensorOperator):
-    """Waits for the run of another DAG with the same date, or for a task in it."""
-
-    kind = "run"
-
-    def __init__(
-        self,
-        *,
-        external_dag_id: str,
-        external_task_id: str | None = None,
-        external_task_ids: Any = None,
-        external_task_group_id: str | None = None,
-        allowed_states: Any = None,
-        skipped_states: Any = None,
-        failed_states: Any = None,
-        execution_delta: Any = None,
-        execution_date_fn: Any = None,
-        check_existence: bool = False,
-        **kwargs: Any,
-    ) -> None:
-        super().__init__(**kwargs)
-        self.external_dag_id, self.allowed_states, self.execution_delta = (
-            external_dag_id,
-            allowed_states,
-            execution_delta,
-        )
-        self.external_task_id = external_task_id or next(iter(external_task_ids or ()), None)
+    def resume_execution(self, next_method: str, next_kwargs: dict[str, Any], context: Any) -> Any:
+        try:
+            return super().resume_execution(next_method, next_kwargs, context)
+        except AirflowException as e:
+            if self.soft_fail or self.never_fail:
+                raise AirflowSkipException(str(e)) from e
+            if isinstance(e, TaskDeferralTimeout):
+                raise AirflowSensorTimeout(str(e)) from e
+            raise

@@ -1,97 +1,129 @@
-"""Variables and connections."""
+"""Variables, and Airflow's configuration."""
 
 from __future__ import annotations
 
+import importlib
 import json
 import os
 from typing import Any
 
-from .._tasks import _connection, _connection_info
-from . import _running
+from .._schema import _json
+from .._tasks import _host
+from ._constants import NOTSET
+from ._exceptions import OTHERS, AirflowException, AirflowRuntimeError
+from ._placeholder import check_data
 
-_MISSING = object()
+
+def lookup_variable(key: str) -> str | None:
+    """Returns a variable as a text, or None. As in Airflow, the environment takes precedence."""
+    if (text := os.environ.get(f"AIRFLOW_VAR_{key.upper()}")) is not None:
+        return text
+    stored = _host.ask(_host.VARIABLE, key.encode())
+    if not stored:
+        return None
+    value = json.loads(stored)
+    return value if isinstance(value, str) else json.dumps(value, indent=2) if isinstance(value, (dict, list)) else stored.decode()
 
 
 class Variable:
-    """Variables of the namespace."""
-
-    @staticmethod
-    def get(key: str, default_var: Any = _MISSING, deserialize_json: bool = False, default: Any = _MISSING) -> Any:
-        """Returns a variable in a running task. While the file is imported, it returns the default."""
-        given = default if default is not _MISSING else default_var
-        known = _running.context["variables"] if _running.context else {}
-        value = known.get(key)
-        if value is None and (text := os.environ.get(f"AIRFLOW_VAR_{key.upper()}")) is not None:
-            value = text
-        if value is None:
-            if given is not _MISSING:
-                return given
-            if not _running.context:
-                raise KeyError(
-                    f"variable {key} is unknown while the file is imported: read it in a task, or pass a default"
-                )
-            raise KeyError(f"there is no variable {key}: windrow variable set {key} VALUE")
-        return json.loads(value) if deserialize_json and isinstance(value, str) else value
-
-    @staticmethod
-    def set(key: str, value: Any, **_: Any) -> None:
-        raise NotImplementedError("tasks cannot change variables: use `from windrow import state`")
-
-
-class Connection:
-    """A connection, with the fields that drivers need. Windrow adds the password."""
-
-    def __init__(self, name: str) -> None:
-        info, place = _connection_info.connection_info(name), _connection.connection(name)
-        self.conn_id, self.conn_type = name, info.type
-        self.host, self.port, self.login, self.password = place.host, place.port, place.user, place.password
-        self.schema = place.database
-        self.get_uri = place.url
-
-    @staticmethod
-    def get(conn_id: str) -> Connection:
-        return Connection(conn_id)
-
-
-class Connections:
-    """``conn`` in templates, such as ``{{ conn.warehouse.host }}``."""
-
-    def __getattr__(self, name: str) -> Connection:
-        if name.startswith("__"):
-            raise AttributeError(name)
-        return Connection(name)
-
-    def get(self, name: str, default_conn: Any = None) -> Connection:
-        return Connection(name)
-
-
-class BaseHook:
-    """The base class of your own hooks."""
-
-    def __init__(self, *args: Any, **kwargs: Any) -> None:
-        pass
+    """The variables of the namespace, which are texts here."""
 
     @classmethod
-    def get_connection(cls, conn_id: str) -> Connection:
-        return Connection(conn_id)
+    def get(cls, key: str, default_var: Any = NOTSET, deserialize_json: bool = False, *, default: Any = NOTSET) -> Any:
+        text, default = lookup_variable(key), default_var if default is NOTSET else default
+        if text is not None:
+            return json.loads(text) if deserialize_json else text
+        if default is NOTSET:
+            raise AirflowRuntimeError(f"there is no variable {key}: create it with windrow variable put {key} VALUE")
+        return default
+
+    @classmethod
+    def set(cls, key: str, value: Any, description: str | None = None, serialize_json: bool = False) -> None:
+        text = json.dumps(value, indent=2) if serialize_json else str(value)
+        check_data(text, f"the variable {key}")
+        _store({"name": key, "value": text, "description": description or ""})
+
+    @classmethod
+    def update(cls, key: str, value: Any, serialize_json: bool = False) -> None:
+        cls.get(key)
+        cls.set(key, value, serialize_json=serialize_json)
+
+    @classmethod
+    def setdefault(cls, key: str, default: Any, description: str | None = None, deserialize_json: bool = False) -> Any:
+        if lookup_variable(key) is not None:
+            return cls.get(key, deserialize_json=deserialize_json)
+        cls.set(key, default, description, deserialize_json)
+        return default
+
+    @classmethod
+    def delete(cls, key: str) -> None:
+        _store({"name": key})
+
+
+def _store(variable: dict[str, str]) -> None:
+    try:
+        _host.ask(_host.SET_VARIABLE, _json.encode(variable))
+    except _host.HostError as e:
+        raise AirflowException(e.args[-1]) from None
+
+
+class Variables:
+    """``var.value`` and ``var.json`` in templates."""
+
+    def __init__(self, is_json: bool) -> None:
+        self._is_json = is_json
+
+    def __getattr__(self, key: str) -> Any:
+        if key.startswith("__"):
+            raise AttributeError(key)
+        return self.get(key)
+
+    def get(self, key: str, default: Any = NOTSET) -> Any:
+        return Variable.get(key, default, self._is_json)
+
+
+_DEFAULTS = {
+    "API__BASE_URL": "", "WEBSERVER__BASE_URL": "", "CORE__DEFAULT_TIMEZONE": "utc", "CORE__DEFAULT_TASK_RETRIES": "0",
+    "CORE__DEFAULT_TASK_RETRY_DELAY": "300", "CORE__MAX_ACTIVE_RUNS_PER_DAG": "16", "CORE__EXECUTOR": "LocalExecutor",
+    "CORE__UNIT_TEST_MODE": "False", "CORE__DAG_RUN_CONF_OVERRIDES_PARAMS": "True", "EMAIL__EMAIL_CONN_ID": "smtp_default",
+    "LOGGING__LOGGING_LEVEL": "INFO", "OPERATORS__DEFAULT_OWNER": "airflow", "OPERATORS__DEFAULT_DEFERRABLE": "False",
+    "OPERATORS__DEFAULT_QUEUE": "default", "SENSORS__DEFAULT_TIMEOUT": "604800",
+}  # fmt: skip
 
 
 class _Configuration:
-    """Airflow's configuration, of which only the variables AIRFLOW__SECTION__KEY exist."""
+    """Airflow's configuration: the environment variables AIRFLOW__SECTION__KEY, and a few defaults."""
 
-    def get(self, section: str, key: str, fallback: Any = "", **_: Any) -> Any:
-        return os.environ.get(f"AIRFLOW__{section.upper()}__{key.upper()}", fallback)
+    def get(self, section: str, key: str, fallback: Any = NOTSET, **_: Any) -> Any:
+        name = f"{section.upper().replace('.', '_')}__{key.upper()}"
+        value = os.environ.get(f"AIRFLOW__{name}", _DEFAULTS.get(name, fallback))
+        if value is NOTSET:
+            raise OTHERS["AirflowConfigException"](f"[{section}] {key} is not set: set AIRFLOW__{name} in [tool.windrow.env]")
+        return value
 
-    def getboolean(self, section: str, key: str, fallback: Any = False, **_: Any) -> bool:
-        return str(self.get(section, key, fallback)).lower() in ("1", "t", "true")
+    get_mandatory_value = get
 
-    def getint(self, section: str, key: str, fallback: Any = 0, **_: Any) -> int:
-        return int(self.get(section, key, fallback))
+    def _converted(self, convert: Any, section: str, key: str, fallback: Any) -> Any:
+        value = self.get(section, key, fallback)
+        return convert(value) if isinstance(value, str) else value
 
-    def getfloat(self, section: str, key: str, fallback: Any = 0.0, **_: Any) -> float:
-        return float(self.get(section, key, fallback))
+    def getboolean(self, section: str, key: str, fallback: Any = NOTSET) -> Any:
+        return self._converted(lambda text: text.lower() in ("1", "t", "true"), section, key, fallback)
 
-    def has_option(self, section: str, key: str, **_: Any) -> bool:
+    def getint(self, section: str, key: str, fallback: Any = NOTSET) -> Any:
+        return self._converted(int, section, key, fallback)
+
+    def getfloat(self, section: str, key: str, fallback: Any = NOTSET) -> Any:
+        return self._converted(float, section, key, fallback)
+
+    def getjson(self, section: str, key: str, fallback: Any = None) -> Any:
+        return self._converted(json.loads, section, key, fallback)
+
+    def getimport(self, section: str, key: str, fallback: Any = NOTSET) -> Any:
+        module, _, name = (self.get(section, key, fallback) or "").rpartition(".")
+        return getattr(importlib.import_module(module), name) if module else None
+
+    def has_option(self, section: str, key: str) -> bool:
         return self.get(section, key, None) is not None
 
 

@@ -1,26 +1,23 @@
-"""``@dag``, ``@task``, ``@task_group`` and ``@asset``."""
+"""``@dag``, ``@task``, ``@task_group`` and ``@asset``. The operators behind ``@task`` are those of the providers."""
 
 from __future__ import annotations
 
+import collections.abc
+import copy
 import functools
 import inspect
+import typing
 from typing import Any
 
 from .._errors import DefinitionError
-from . import _graph, _loops, _refused, _template
+from . import _graph, _loops, _operator, _refused
 from ._assets import Asset
-from ._bash import BashFunction
+from ._exceptions import AirflowSkipException
 from ._graph import DAG, TaskGroup
-from ._operator import BaseOperator, XComArg, mapped
-from ._params import Param
-from ._python import BranchPythonOperator, PythonOperator, ShortCircuitOperator
-from ._sensors import PythonSensor
-from ._virtualenv import (
-    BranchExternalPythonOperator,
-    BranchPythonVirtualenvOperator,
-    ExternalPythonOperator,
-    PythonVirtualenvOperator,
-)
+from ._helpers import determine_kwargs, import_string
+from ._mapping import DictOfLists, Expansion, ListOfDicts, MappedArgument
+from ._operator import BaseOperator, XComArg, get_unique_task_id
+from ._providers import ProvidersManager
 
 
 def dag(dag_id: Any = "", **options: Any) -> Any:
@@ -31,10 +28,8 @@ def dag(dag_id: Any = "", **options: Any) -> Any:
         def create(*args: Any, **kwargs: Any) -> DAG:
             given = inspect.signature(function).bind(*args, **kwargs)
             given.apply_defaults()
-            params = {**(options.get("params") or {}), **given.arguments}
-            documented = {"doc_md": function.__doc__, **options, "params": params}
-            with DAG((dag_id if isinstance(dag_id, str) else "") or function.__name__, **documented) as created:
-                function(**{name: DagParam(name) for name in given.arguments})
+            with DAG((dag_id if isinstance(dag_id, str) else "") or function.__name__, **{"doc_md": function.__doc__, **options}) as created:
+                function(**{name: created.param(name, value) for name, value in given.arguments.items()})
             return created
 
         return create
@@ -42,224 +37,218 @@ def dag(dag_id: Any = "", **options: Any) -> Any:
     return decorate(dag_id) if callable(dag_id) else decorate
 
 
-class DagParam(_template.Reference):
-    """A parameter of a run, in the function of a DAG."""
+class DecoratedOperator(BaseOperator):
+    """The base class of the operators behind ``@task``."""
 
-    def __init__(self, name: str) -> None:
-        self.name = name
+    template_fields: Any = ("op_args", "op_kwargs")
 
-    def __str__(self) -> str:
-        return f"{{{{ params.{self.name} }}}}"
+    def __init__(
+        self, *, python_callable: Any, task_id: str, op_args: Any = None, op_kwargs: Any = None, kwargs_to_upstream: Any = None, **kwargs: Any
+    ) -> None:
+        signature, defaults = inspect.signature(python_callable), _operator.default_args()
+        named = list(signature.parameters)[len(op_args or ()) :]
+        self.python_callable, self.op_args = python_callable, op_args or []
+        self.op_kwargs = {**{name: defaults[name] for name in named if name in defaults}, **(op_kwargs or {})}
+        try:
+            signature.bind_partial(*self.op_args, **self.op_kwargs)  # the context can add those that are missing
+        except TypeError as e:
+            raise DefinitionError(f"task {task_id}: {e}") from None
+        upstream = {name: self.op_kwargs if name == "op_kwargs" else value for name, value in (kwargs_to_upstream or {}).items()}
+        super().__init__(task_id=get_unique_task_id(task_id, kwargs.get("dag"), kwargs.get("task_group")), **upstream, **kwargs)
 
-    def value_in(self, context: Any) -> Any:
-        return context["params"][self.name]
+    def determine_kwargs(self, context: Any) -> Any:
+        return determine_kwargs(self.python_callable, self.op_args, context)
 
 
-class _Function:
+def _returns_dict(function: Any) -> bool:
+    """Reports whether the type hint of a function's result is a mapping. Each of its keys then becomes an XCom."""
+    try:
+        hint = function.__annotations__["return"]
+        hint = eval(hint, inspect.unwrap(function).__globals__) if isinstance(hint, str) else hint
+    except (AttributeError, KeyError, NameError, SyntaxError, TypeError):
+        return False
+    kind = typing.get_origin(hint) or hint
+    return isinstance(kind, type) and issubclass(kind, collections.abc.Mapping)
+
+
+class TaskDecorator:
     """A function with ``@task``. A call adds a task to the DAG."""
 
-    def __init__(self, function: Any, operator: Any, options: dict[str, Any], mark: str = "") -> None:
+    def __init__(self, function: Any, operator_class: Any, kwargs: dict[str, Any]) -> None:
         functools.update_wrapper(self, function)
-        self.function, self.operator, self.options, self.mark = function, operator, options, mark
-
-    def _new(self, kwargs: dict[str, Any]) -> dict[str, Any]:
-        options = {"task_id": self.function.__name__, **self.options}
-        owner = options.get("dag") or _graph.the_dag(f"task {options['task_id']}")
-        group = options.get("task_group") or (owner.groups[-1] if owner.groups else None)
-        prefix = group.prefix if group else ""
-        options["task_id"] = owner.free_id(prefix + options["task_id"]).removeprefix(prefix)
-        return {**options, "python_callable": self.function, **kwargs}
-
-    def __call__(self, *args: Any, **kwargs: Any) -> XComArg:
-        _check(self.function, args, kwargs)
-        return self._marked(self.operator(**self._new({"op_args": args, "op_kwargs": kwargs})))
+        self.function, self.operator_class, self.kwargs = function, operator_class, {"task_id": function.__name__, **kwargs}
+        self.is_setup = self.is_teardown = self.on_failure_fail_dagrun = False
 
     def _marked(self, task: Any) -> XComArg:
-        if self.mark:
-            getattr(task, f"as_{self.mark}")()
+        task.doc_md = task.doc_md or task.doc or inspect.getdoc(self.function)
+        task.is_setup = self.is_setup
+        if self.is_teardown:
+            task.as_teardown(on_failure_fail_dagrun=self.on_failure_fail_dagrun)
         return XComArg(task)
 
-    def override(self, **options: Any) -> _Function:
-        return _Function(self.function, self.operator, {**self.options, **options}, self.mark)
+    def __call__(self, *args: Any, **kwargs: Any) -> XComArg:
+        given = {**self.kwargs, "op_kwargs": {**self.kwargs.get("op_kwargs", {}), **kwargs}}
+        return self._marked(self.operator_class(python_callable=self.function, op_args=args, **given))
 
-    def partial(self, **kwargs: Any) -> _Partial:
-        return _Partial(self, kwargs)
+    def override(self, **kwargs: Any) -> TaskDecorator:
+        changed = copy.copy(self)
+        changed.kwargs = {**self.kwargs, **kwargs}
+        return changed
 
-    def expand(self, **lists: Any) -> XComArg:
-        return _Partial(self, {}).expand(**lists)
+    def partial(self, **kwargs: Any) -> TaskDecorator:
+        return self.override(op_kwargs={**self.kwargs.get("op_kwargs", {}), **kwargs})
 
-    def expand_kwargs(self, dicts: Any, strict: bool = True) -> XComArg:
-        return _Partial(self, {}).expand_kwargs(dicts)
+    def expand(self, **map_kwargs: Any) -> XComArg:
+        return self._expand(DictOfLists(map_kwargs))
 
+    def expand_kwargs(self, kwargs: Any, *, strict: bool = True) -> XComArg:
+        return self._expand(ListOfDicts(kwargs, strict))
 
-class _Partial:
-    """A function with the arguments that all tasks of a map share."""
-
-    def __init__(self, function: _Function, kwargs: dict[str, Any]) -> None:
-        self.function, self.kwargs = function, kwargs
-
-    def _expand(self, lists: dict[str, Any], whole: bool) -> XComArg:
-        common = self.function._new({"op_kwargs": self.kwargs})
-        return self.function._marked(mapped(self.function.operator, common, lists, whole, is_function=True))
-
-    def expand(self, **lists: Any) -> XComArg:
-        return self._expand(lists, False)
-
-    def expand_kwargs(self, dicts: Any, strict: bool = True) -> XComArg:
-        return self._expand({"kwargs": dicts}, True)
+    def _expand(self, expansion: Expansion) -> XComArg:
+        given = {"python_callable": self.function, "op_args": (), "op_kwargs": {}, **self.kwargs}
+        given["task_id"] = get_unique_task_id(given["task_id"], given.get("dag"), given.get("task_group"))
+        return self._marked(_operator.mapped(self.operator_class, given, expansion, is_function=True))
 
 
-def _check(function: Any, args: Any, kwargs: Any) -> None:
-    """Checks a call. The context of the run can add arguments that are missing."""
-    try:
-        inspect.signature(function).bind_partial(*args, **kwargs)
-    except TypeError as e:
-        raise DefinitionError(f"task {function.__name__}: {e}") from None
+def task_decorator_factory(python_callable: Any = None, *, multiple_outputs: bool | None = None, decorated_operator_class: Any, **kwargs: Any) -> Any:
+    """Returns a function with ``@task``, or the decorator that makes one."""
+
+    def decorate(function: Any) -> TaskDecorator:
+        if not callable(function):
+            raise DefinitionError(f'@task needs a function, not {function!r}: pass options by name, such as @task(task_id="load")')
+        has_keys = _returns_dict(function) if multiple_outputs is None else multiple_outputs
+        return TaskDecorator(function, decorated_operator_class, {**kwargs, "multiple_outputs": has_keys})
+
+    return decorate if python_callable is None else decorate(python_callable)
 
 
-class _Decorator:
-    """``@task`` and its variants."""
+class _Task:
+    """``@task``, with ``@task.branch`` and the other decorators of the installed providers."""
 
-    def __init__(self, operator: Any, mark: str = "") -> None:
-        self.operator, self.mark = operator, mark
-
-    def __call__(self, function: Any = None, /, **options: Any) -> Any:
-        if isinstance(function, _Function):  # @setup above @task
-            return _Function(function.function, function.operator, function.options, self.mark or function.mark)
-        if function is None:
-            return lambda function: _Function(function, self.operator, options, self.mark)
-        return _Function(function, self.operator, {}, self.mark)
-
-
-class _Task(_Decorator):
-    """``@task``, with ``@task.branch`` and others."""
-
-    branch = _Decorator(BranchPythonOperator)
-    short_circuit = _Decorator(ShortCircuitOperator)
-    sensor = _Decorator(PythonSensor)
-    python = _Decorator(PythonOperator)
-    virtualenv = _Decorator(PythonVirtualenvOperator)
-    external_python = _Decorator(ExternalPythonOperator)
-    branch_virtualenv = _Decorator(BranchPythonVirtualenvOperator)
-    branch_external_python = _Decorator(BranchExternalPythonOperator)
-    bash = _Decorator(BashFunction)
+    def __call__(self, *args: Any, **kwargs: Any) -> Any:
+        return self.python(*args, **kwargs)
 
     def __getattr__(self, name: str) -> Any:
-        if name.startswith("__"):
+        if name.startswith("_"):
             raise AttributeError(name)
-        advice = _DECORATORS.get(name, "use @task with a Python package for this system")
-        _refused.refuse(f"Windrow has no @task.{name}", advice)
-        return _Decorator(PythonOperator)
+        known = ProvidersManager().taskflow_decorators
+        if name not in known:
+            raise AttributeError(f"no provider has @task.{name}: add its provider to requirements.txt")
+        found = vars(self)[name] = import_string(known[name])
+        return found
+
+    def run_if(self, condition: Any, skip_message: str | None = None) -> Any:
+        """Skips a task unless a function of its context returns something true."""
+        return self.skip_if(lambda context: not condition(context), skip_message)
+
+    def skip_if(self, condition: Any, skip_message: str | None = None) -> Any:
+        """Skips a task if a function of its context returns something true."""
+
+        def decorate(function: TaskDecorator) -> TaskDecorator:
+            def check(context: Any) -> None:
+                if before := function.kwargs.get("pre_execute"):
+                    before(context)
+                if condition(context):
+                    raise AirflowSkipException(skip_message or "the condition of the task says to skip it")
+
+            return function.override(pre_execute=check)
+
+        return decorate
 
 
-_DECORATORS = {"docker": "the sandbox has no Docker", "kubernetes": "the sandbox has no Kubernetes"}
+task = _Task()
 
-task = _Task(PythonOperator)
-setup = _Decorator(PythonOperator, "setup")
-teardown = _Decorator(PythonOperator, "teardown")
+
+def _as_task(function: Any) -> Any:
+    return function.override() if isinstance(function, TaskDecorator) else task(function)
+
+
+def setup(func: Any) -> Any:
+    """Makes a function a task that prepares something for others."""
+    marked = _as_task(func)
+    marked.is_setup = True
+    return marked
+
+
+def teardown(_func: Any = None, *, on_failure_fail_dagrun: bool = False) -> Any:
+    """Makes a function a task that cleans up after others."""
+    if _func is None:
+        return functools.partial(teardown, on_failure_fail_dagrun=on_failure_fail_dagrun)
+    marked = _as_task(_func)
+    marked.is_teardown, marked.on_failure_fail_dagrun = True, on_failure_fail_dagrun
+    return marked
 
 
 class _Group:
     """A function with ``@task_group``. A call adds its tasks as a group."""
 
-    def __init__(self, function: Any, options: dict[str, Any]) -> None:
+    def __init__(self, function: Any, options: dict[str, Any], shared: dict[str, Any]) -> None:
         functools.update_wrapper(self, function)
-        self.function, self.options = function, options
+        self.function, self.options, self.shared = function, options, shared
+
+    def _group(self) -> TaskGroup:
+        return TaskGroup(**{"group_id": self.function.__name__, "add_suffix_on_collision": True, **self.options})
 
     def __call__(self, *args: Any, **kwargs: Any) -> Any:
-        options = {"group_id": self.function.__name__, "add_suffix_on_collision": True, **self.options}
-        with TaskGroup(**options) as group:
-            result = self.function(*args, **kwargs)
-        if isinstance(result, XComArg):
-            return _GroupResult(result, group)
+        with self._group() as group:
+            result = self.function(*args, **self.shared, **kwargs)
         return group if result is None else result
 
     def override(self, **options: Any) -> _Group:
-        return _Group(self.function, {**self.options, **options})
+        return _Group(self.function, {**self.options, **options}, self.shared)
 
-    def partial(self, **kwargs: Any) -> _PartialGroup:
-        return _PartialGroup(self, kwargs)
+    def partial(self, **kwargs: Any) -> _Group:
+        return _Group(self.function, self.options, {**self.shared, **kwargs})
 
-    def expand(self, **lists: Any) -> XComArg:
-        """Runs the group for each combination of the items."""
-        return _PartialGroup(self, {}).expand(**lists)
+    def expand(self, **lists: Any) -> Any:
+        """Runs the tasks of the group for each combination of the items."""
+        return self._expand(DictOfLists(lists), lists)
 
-    def loop(self, **options: Any) -> XComArg:
-        """Repeats the group until a condition is true."""
-        return _PartialGroup(self, {}).loop(**options)
+    def expand_kwargs(self, kwargs: Any) -> Any:
+        """Runs the tasks of the group for each dict of arguments."""
+        return self._expand(ListOfDicts(kwargs, True), inspect.signature(self.function).parameters.keys() - self.shared.keys())
 
-
-class _PartialGroup:
-    """A group with the arguments that all its runs share."""
-
-    def __init__(self, group: _Group, kwargs: dict[str, Any]) -> None:
-        self.group, self.kwargs = group, kwargs
+    def _expand(self, expansion: Expansion, names: Any) -> Any:
+        with self._group() as group:
+            if any(outer.expansion for outer in group.dag.open_groups):
+                _refused.refuse(f"Windrow cannot expand {group.group_id} in a group that is expanded", "expand one group over all combinations")
+            group.expansion = expansion
+            result = self.function(**self.shared, **{name: MappedArgument(expansion, name) for name in names})
+        _graph.connect(expansion.sources(), group)
+        return group if result is None else result
 
     def loop(self, *, max_iterations: int, until: Any = None) -> XComArg:
-        name = self.group.options.get("group_id") or self.group.function.__name__
-        with TaskGroup(name, add_suffix_on_collision=True) as group:
-            self.group.function(**self.kwargs)
+        """Repeats the group until a condition is true."""
+        with self._group() as group:
+            self.function(**self.shared)
         return _loops.loop(group, max_iterations, until)
 
-    def expand(self, **lists: Any) -> XComArg:
-        name = self.group.options.get("group_id") or self.group.function.__name__
-        outer = _graph.the_dag(f"group {name}")
-        names = [*self.kwargs, *lists]
-        params = {argument: Param() for argument in names}
-        with DAG(f"{outer.dag_id}.{name}", default_args=outer.default_args, params=params) as inner:
-            outer.inner.append(inner)
-            self.group.function(**{argument: DagParam(argument) for argument in names})
-        return XComArg(MappedGroup(task_id=name, workflow=inner.dag_id, shared=self.kwargs, lists=lists))
 
-
-class MappedGroup(BaseOperator):
-    """A group that runs once for each item, as a workflow of its own."""
-
-    kind = "group"
-
-    def __init__(self, *, workflow: str, shared: dict[str, Any], lists: dict[str, Any], **kwargs: Any) -> None:
-        self.workflow, self.shared, self.lists = workflow, shared, lists
-        super().__init__(**kwargs)
-
-
-class _GroupResult(XComArg):
-    """The result of a group. In a dependency, it stands for the whole group."""
-
-    def __init__(self, result: XComArg, group: TaskGroup) -> None:
-        super().__init__(result.operator, result.key)
-        self.group = group
-
-    def first(self) -> Any:
-        return self.group.first()
-
-    def last(self) -> Any:
-        return self.group.last()
-
-
-def task_group(function: Any = None, /, **options: Any) -> Any:
-    """Makes the tasks of a function a group."""
-    return _Group(function, options) if callable(function) else lambda function: _Group(function, options)
-
-
-__all__ = ["DagParam", "Param", "dag", "setup", "task", "task_group", "teardown"]
+def task_group(python_callable: Any = None, **options: Any) -> Any:
+    """Makes the tasks of a function a group. The first argument can also be its id."""
+    if callable(python_callable):
+        return _Group(python_callable, options, {})
+    return lambda function: _Group(function, {**({"group_id": python_callable} if python_callable else {}), **options}, {})
 
 
 def asset(
-    *, uri: str | None = None, schedule: Any = None, name: str | None = None, dag_id: str | None = None, **options: Any
+    *, uri: Any = None, name: str | None = None, group: str = "asset", extra: Any = None, watchers: Any = None, dag_id: str | None = None, **options: Any
 ) -> Any:
-    """Makes a function a DAG with one task, which produces an asset."""
+    """Makes a function a DAG with one task, which produces an asset. Its parameters can be the names of other assets."""
 
     def decorate(function: Any) -> Asset:
-        produced = Asset(name or function.__name__, uri)
+        inner = getattr(function, "function", function)  # below @task
+        produced = Asset(name or inner.__name__, uri, group=group, extra=extra, watchers=watchers)
+        parameters = inspect.signature(inner).parameters.values()
+        names = [parameter.name for parameter in parameters if parameter.default is parameter.empty]
 
         def run(**context: Any) -> Any:
-            known = {"self": produced, "context": context}
-            names = inspect.signature(function).parameters
-            return function(**{key: known.get(key, context.get(key, _produced.get(key))) for key in names})
+            known = {**context, "self": produced, "context": context}
+            return inner(**{key: known[key] if key in known else _produced.get(key) or Asset(key) for key in names})
 
         _produced[produced.name] = produced
-        with DAG(dag_id or function.__name__, schedule=schedule, **options):
-            PythonOperator(task_id=function.__name__, python_callable=run, outlets=[produced])
+        with DAG(dag_id or inner.__name__, **options):
+            task(run, **{**getattr(function, "kwargs", {}), "task_id": inner.__name__, "outlets": [produced]})()
         return produced
 
     return decorate

@@ -1,0 +1,138 @@
+"""Changes the modules of providers after their import: what needs a process or Airflow's task runner, and names of Airflow 2.
+
+docs/airflow.md lists these stand-ins.
+"""
+
+from __future__ import annotations
+
+import functools
+import importlib.metadata
+import os
+import re
+import sys
+from collections.abc import Callable
+from typing import Any
+
+from .._standins import _unavailable
+from . import _bash, _graph, _operator, _project, _refused, _running, _trigger
+from ._exceptions import AirflowException, AirflowSkipException, DownstreamTasksSkipped
+
+
+def _skipmixin(module: Any) -> None:
+    skip = module.SkipMixin.skip
+
+    def record(tasks: Any, map_index: int) -> None:
+        ti = _running.get_current_context()["ti"]
+        ti.skipped += [task if isinstance(task, str) else task[0] for task in tasks]
+        if tasks and map_index == -1 and not ti.dag_run.is_old:  # in Airflow 2, the task continues
+            raise DownstreamTasksSkipped(tasks=tasks)
+
+    def skip_in_any_version(self: Any, *args: Any, tasks: Any = None, **_: Any) -> None:
+        """The other arguments describe the running task: ``ti``, or in Airflow 2 its run and its date."""
+        skip(self, _running.get_current_context()["ti"], args[min(len(args), 3) - 1] if tasks is None else tasks)
+
+    module.SkipMixin._set_state_to_skipped, module.SkipMixin.skip = staticmethod(record), skip_in_any_version
+
+
+def _python(module: Any) -> None:
+    """All functions of a module share one environment, so those with their own are ordinary functions."""
+    base, create = module._BasePythonVirtualenvOperator, module.PythonVirtualenvOperator.__init__
+
+    @functools.wraps(create)
+    def check_packages(self: Any, *args: Any, python_version: Any = None, use_dill: bool = False, **kwargs: Any) -> None:
+        create(self, *args, **kwargs)
+        for line in "\n".join(map(str, self.requirements)).splitlines():
+            name = re.match(r"\s*([A-Za-z0-9][\w.-]*)", line)
+            if name and not line.endswith(".txt") and name[1] != "apache-airflow" and not _is_installed(name[1]):
+                _refused.refuse(f"the module lacks the package {name[1]} of {self.task_id}", "add it to requirements.txt")
+
+    def call(self: Any) -> Any:
+        os.environ.update(self.env_vars or {})
+        self.python_callable.__globals__["virtualenv_string_args"] = list(map(str, self.string_args))
+        result, code = None, 0
+        try:
+            result = self.python_callable(*self.op_args, **self.op_kwargs)
+        except SystemExit as e:
+            code = e.code if isinstance(e.code, int) else int(e.code is not None)
+        if code in self.skip_on_exit_code:
+            raise AirflowSkipException(f"the function has ended with exit code {code}, which skips the task")
+        if code:
+            raise AirflowException(f"the function has ended with exit code {code}")
+        return result
+
+    def context_names(self: Any) -> Any:
+        return base.BASE_SERIALIZABLE_CONTEXT_KEYS | base.PENDULUM_SERIALIZABLE_CONTEXT_KEYS | base.AIRFLOW_SERIALIZABLE_CONTEXT_KEYS
+
+    module.PythonVirtualenvOperator.__init__ = check_packages
+    module.PythonVirtualenvOperator.execute_callable = module.ExternalPythonOperator.execute_callable = call
+    module.ExternalPythonOperator._iter_serializable_context_keys = context_names
+    module.PythonVirtualenvOperator.template_ext = ()  # the upload has read its files of requirements
+
+
+def _is_installed(package: str) -> bool:
+    return next(iter(importlib.metadata.distributions(name=package)), None) is not None
+
+
+def _sql(module: Any) -> None:
+    """Adds the operators that were only SQLExecuteQueryOperator with another name for the connection."""
+
+    def old(name: str, argument: str) -> Any:
+        def create(self: Any, *, schema: Any = None, runtime_parameters: Any = None, **kwargs: Any) -> None:
+            given = kwargs.pop(argument, None) or _operator.default_args().get(argument) or kwargs.get("conn_id") or argument.replace("conn_id", "default")
+            options = " ".join(f"-c {setting}={value}" for setting, value in (runtime_parameters or {}).items())
+            hook_params = {**(kwargs.pop("hook_params", None) or {}), **({"options": options} if options else {})}
+            module.SQLExecuteQueryOperator.__init__(self, **{"database": schema, **kwargs, "conn_id": given}, hook_params=hook_params)
+
+        return type(module.SQLExecuteQueryOperator)(name, (module.SQLExecuteQueryOperator,), {"__init__": create, "__module__": module.__name__})
+
+    for system in ("Postgres", "MySql", "MsSql", "Sqlite"):
+        setattr(module, f"{system}Operator", old(f"{system}Operator", f"{system.lower()}_conn_id"))
+    _aliases(CheckOperator="SQLCheckOperator", ValueCheckOperator="SQLValueCheckOperator", IntervalCheckOperator="SQLIntervalCheckOperator")(module)
+
+
+def _postgres(module: Any) -> None:
+    """The hook prefers psycopg 3. Projects from before Airflow 3.2 expect the connections of psycopg2."""
+    version = re.match(r"\D*3\.(\d+)", os.environ.get("AIRFLOW_VERSION", ""))
+    if _project.version(_graph.origin()).major == 2 or (version and int(version[1]) < 2):
+        module.USE_PSYCOPG3 = False
+        module.PostgresHook.sqlalchemy_scheme = property(lambda self: self._sqlalchemy_scheme or "postgresql+psycopg2")
+
+
+def _mysql(module: Any) -> None:
+    """PyMySQL takes the place of mysqlclient, which has no wheel for the sandbox."""
+    import pymysql
+
+    sys.modules["MySQLdb"], sys.modules["MySQLdb.cursors"] = pymysql, importlib.import_module("pymysql.cursors")
+    _unavailable.packages.pop("MySQLdb", None)
+    pymysql.install_as_MySQLdb()
+
+
+def _aliases(**names: str) -> Callable[[Any], None]:
+    return lambda module: vars(module).update({old: getattr(module, new) for old, new in names.items()})
+
+
+def _arguments(kind: str, **names: str) -> Callable[[Any], None]:
+    return lambda module: setattr(getattr(module, kind), "_renamed_arguments", names)  # noqa: B010
+
+
+BY_MODULE: dict[str, Callable[[Any], None]] = {
+    "standard.hooks.subprocess": _bash.adapt_hook,
+    "standard.operators.bash": _bash.adapt_operator,
+    "standard.decorators.bash": _bash.adapt_decorator,
+    "standard.sensors.bash": _bash.adapt_sensor,
+    "standard.operators.python": _python,
+    "standard.operators.trigger_dagrun": _trigger.adapt,
+    "standard.utils.skipmixin": _skipmixin,
+    "standard.operators.empty": _aliases(DummyOperator="EmptyOperator"),
+    "standard.operators.datetime": _arguments("BranchDateTimeOperator", use_task_execution_date="use_task_logical_date"),
+    "standard.operators.weekday": _arguments("BranchDayOfWeekOperator", use_task_execution_day="use_task_logical_date"),
+    "standard.sensors.weekday": _arguments("DayOfWeekSensor", use_task_execution_day="use_task_logical_date"),
+    "standard.sensors.external_task": _arguments("ExternalTaskMarker", execution_date="logical_date"),
+    "common.sql.operators.sql": _sql,
+    "postgres.hooks.postgres": _postgres,
+    "mysql.hooks.mysql": _mysql,
+    "http.operators.http": _aliases(SimpleHttpOperator="HttpOperator"),
+    "slack.operators.slack_webhook": _arguments("SlackWebhookOperator", http_conn_id="slack_webhook_conn_id"),
+    "amazon.aws.hooks.base_aws": _aliases(AwsHook="AwsBaseHook"),
+}
+"""The functions by the names of the modules, without ``airflow.providers.``."""

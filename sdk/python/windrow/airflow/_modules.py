@@ -1,0 +1,92 @@
+"""The names of Airflow's modules, from version 1.10 to 3. An import of any other one is an error."""
+
+from __future__ import annotations
+
+_CORE = """
+    api.common.experimental.trigger_dag api.common.trigger_dag configuration dag_processing.dagbag datasets.metadata decorators.base
+    decorators.task_group exceptions hooks.base hooks.base_hook io.path lineage.hook macros notifications.basenotifier plugins_manager providers
+    providers_manager secrets security.permissions sensors.base sensors.base_sensor_operator serialization.encoders settings stats
+    task.priority_strategy triggers.base typing_compat version
+    models.abstractoperator models.baseoperator models.baseoperatorlink models.connection models.dag models.dagbag models.dagrun
+    models.mappedoperator models.param models.pool models.serialized_dag models.taskinstance models.taskinstancekey models.taskmixin
+    models.variable models.xcom models.xcom_arg
+    timetables.assets timetables.base timetables.datasets timetables.events timetables.interval timetables.simple timetables.trigger
+    utils.context utils.dag_parsing_context utils.dates utils.db utils.decorators utils.edgemodifier utils.email utils.file
+    utils.hashlib_wrapper utils.helpers utils.log.logging_mixin utils.log.secrets_masker utils.module_loading utils.operator_helpers
+    utils.session utils.state utils.strings utils.task_group utils.template utils.timezone utils.trigger_rule utils.types utils.weight_rule
+    utils.yaml
+    sdk._shared.module_loading sdk.bases.decorator sdk.bases.hook sdk.bases.notifier sdk.bases.operator sdk.bases.operatorlink
+    sdk.bases.sensor sdk.configuration sdk.exceptions sdk.lineage sdk.log sdk.module_loading sdk.observability.stats sdk.plugins_manager
+    sdk.timezone sdk.types
+    sdk.definitions._internal.types sdk.definitions.asset.metadata sdk.definitions.connection sdk.definitions.context sdk.definitions.dag
+    sdk.definitions.deadline sdk.definitions.decorators sdk.definitions.edges sdk.definitions.mappedoperator sdk.definitions.param
+    sdk.definitions.retry_policy sdk.definitions.taskgroup sdk.definitions.template sdk.definitions.variable sdk.definitions.xcom_arg
+    sdk.execution_time.callback_runner sdk.execution_time.context sdk.execution_time.macros sdk.execution_time.task_runner
+    sdk.execution_time.xcom
+"""
+
+_TO_PROVIDERS = {
+    "standard.operators.bash": "operators.bash operators.bash_operator",
+    "standard.operators.branch": "operators.branch operators.branch_operator sdk.bases.branch",
+    "standard.operators.datetime": "operators.datetime",
+    "standard.operators.empty": "operators.empty operators.dummy operators.dummy_operator",
+    "standard.operators.latest_only": "operators.latest_only operators.latest_only_operator",
+    "standard.operators.python": "operators.python operators.python_operator",
+    "standard.operators.smooth": "operators.smooth",
+    "standard.operators.trigger_dagrun": "operators.trigger_dagrun operators.dagrun_operator",
+    "standard.operators.weekday": "operators.weekday",
+    "standard.sensors.bash": "sensors.bash contrib.sensors.bash_sensor",
+    "standard.sensors.date_time": "sensors.date_time sensors.date_time_sensor",
+    "standard.sensors.external_task": "sensors.external_task sensors.external_task_sensor",
+    "standard.sensors.filesystem": "sensors.filesystem contrib.sensors.file_sensor",
+    "standard.sensors.python": "sensors.python contrib.sensors.python_sensor",
+    "standard.sensors.time": "sensors.time_sensor",
+    "standard.sensors.time_delta": "sensors.time_delta sensors.time_delta_sensor",
+    "standard.sensors.weekday": "sensors.weekday contrib.sensors.weekday_sensor",
+    "standard.hooks.filesystem": "hooks.filesystem contrib.hooks.fs_hook",
+    "standard.hooks.subprocess": "hooks.subprocess",
+    "standard.triggers.external_task": "triggers.external_task",
+    "standard.triggers.file": "triggers.file",
+    "standard.triggers.temporal": "triggers.temporal",
+    "standard.utils.skipmixin": "models.skipmixin sdk.bases.skipmixin",
+    "standard.utils.weekday": "utils.weekday",
+    "standard.decorators.python": "decorators.python",
+    "common.sql.hooks.sql": "hooks.dbapi hooks.dbapi_hook",
+    "common.sql.operators.generic_transfer": "operators.generic_transfer",
+    "common.sql.operators.sql": "operators.sql operators.check_operator operators.postgres_operator operators.mysql_operator"
+    " operators.mssql_operator operators.sqlite_operator providers.postgres.operators.postgres providers.mysql.operators.mysql"
+    " providers.microsoft.mssql.operators.mssql providers.sqlite.operators.sqlite",
+    "common.sql.sensors.sql": "sensors.sql sensors.sql_sensor",
+    "postgres.hooks.postgres": "hooks.postgres_hook",
+    "mysql.hooks.mysql": "hooks.mysql_hook",
+    "http.hooks.http": "hooks.http_hook",
+    "http.operators.http": "operators.http_operator",
+    "http.sensors.http": "sensors.http_sensor",
+    "smtp.operators.smtp": "operators.email operators.email_operator",
+    "slack.hooks.slack": "hooks.slack_hook",
+    "slack.hooks.slack_webhook": "contrib.hooks.slack_webhook_hook",
+    "slack.operators.slack": "operators.slack_operator",
+    "slack.operators.slack_webhook": "contrib.operators.slack_webhook_operator",
+    "amazon.aws.hooks.base_aws": "contrib.hooks.aws_hook",
+    "amazon.aws.hooks.s3": "hooks.S3_hook",
+    "amazon.aws.operators.s3": "providers.amazon.aws.operators.s3_bucket providers.amazon.aws.operators.s3_copy_object"
+    " providers.amazon.aws.operators.s3_delete_objects providers.amazon.aws.operators.s3_list",
+    "amazon.aws.sensors.s3": "sensors.s3_key_sensor providers.amazon.aws.sensors.s3_key",
+}
+
+MOVED = {f"airflow.{old}": f"airflow.providers.{new}" for new, olds in _TO_PROVIDERS.items() for old in olds.split()}
+"""The modules whose content is in a provider today."""
+
+DECORATORS = ("airflow.decorators", "airflow.sdk", "airflow.sdk.definitions.decorators")
+"""The modules in which names such as ``task_group`` mean a decorator, not a module."""
+
+_KNOWN = {
+    name.rsplit(".", cut)[0]
+    for name in (*(f"airflow.{name}" for name in _CORE.split()), *MOVED)
+    for cut in range(name.count(".") + 1)
+}
+
+
+def is_known(module: str) -> bool:
+    """Reports whether Airflow has or had a module. Those of today's providers are not listed."""
+    return module in _KNOWN
