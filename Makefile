@@ -222,6 +222,20 @@ airflow-examples: python ## run Airflow's own example DAGs (needs pip)
 	python3 -m zipfile -e "$$tmp"/*.whl "$$tmp"; \
 	AIRFLOW_EXAMPLES="$$tmp/airflow/example_dags" go test ./internal/e2e/python -run TestAirflowExamples -v -count 1 -timeout 60m
 
+.PHONY: airflow-differences
+airflow-differences: python ## compare small DAGs with the recorded answers of Airflow, and run its providers (CASES=REGEXP)
+	AIRFLOW_CASES='$(CASES)' go test ./internal/e2e/python -run 'TestAirflow(Differences|Providers)' -count 1 -timeout 60m
+
+.PHONY: airflow-record
+airflow-record: ## record these answers again, with Airflow 2.11 and 3.3 (needs pip and PostgreSQL)
+	@tmp=$$(mktemp -d); trap 'rm -rf "$$tmp"' EXIT; data=internal/e2e/python/testdata/airflow; \
+	for version in 2.11 3.3; do \
+		python3 -m venv "$$tmp/$$version"; \
+		"$$tmp/$$version/bin/pip" install --quiet "apache-airflow==$$version.*" pyarrow -r $$data/dags/requirements.txt -c runtime/source/project/providers.txt; \
+		AIRFLOW_HOME="$$tmp/$$version" "$$tmp/$$version/bin/python" $$data/signatures.py $$data/signatures-$$version.json; \
+	done; \
+	AIRFLOW_CASES='$(CASES)' AIRFLOW_ENVIRONMENTS="$$tmp" go test ./internal/e2e/python -run TestAirflowRecord -count 1 -timeout 60m
+
 .PHONY: newcomer
 newcomer: ## run the first steps of the README in a fresh clone and time them
 	@scripts/newcomer.sh

@@ -1,0 +1,548 @@
+"""Small DAGs that run in Airflow 2, in Airflow 3 and in Windrow. The states of their tasks, and what they pass to see(), must be equal.
+
+After a change, run make airflow-record.
+"""
+
+import dataclasses
+import datetime as dt
+import decimal
+import json
+import os
+import pathlib
+import urllib.request
+import uuid
+
+import pendulum
+from airflow import DAG
+from airflow.decorators import task, task_group
+from airflow.exceptions import AirflowFailException, AirflowSkipException
+from airflow.hooks.base import BaseHook
+from airflow.models import BaseOperator, Variable
+from airflow.operators.bash import BashOperator
+from airflow.operators.empty import EmptyOperator
+from airflow.operators.latest_only import LatestOnlyOperator
+from airflow.operators.python import BranchPythonOperator, PythonOperator, ShortCircuitOperator, get_current_context
+from airflow.operators.trigger_dagrun import TriggerDagRunOperator
+from airflow.providers.common.sql.operators.sql import BranchSQLOperator, SQLCheckOperator, SQLColumnCheckOperator, SQLExecuteQueryOperator
+from airflow.providers.common.sql.sensors.sql import SqlSensor
+from airflow.providers.http.hooks.http import HttpHook
+from airflow.providers.http.operators.http import HttpOperator
+from airflow.providers.http.sensors.http import HttpSensor
+from airflow.providers.postgres.hooks.postgres import PostgresHook
+from airflow.sensors.base import PokeReturnValue
+from airflow.sensors.date_time import DateTimeSensor, DateTimeSensorAsync
+from airflow.sensors.external_task import ExternalTaskSensor
+from airflow.sensors.python import PythonSensor
+from airflow.timetables.interval import CronDataIntervalTimetable
+from airflow.timetables.trigger import CronTriggerTimetable
+from airflow.utils import timezone
+from airflow.utils.task_group import TaskGroup
+
+IS_OLD = os.environ["AIRFLOW_VERSION"].startswith("2")
+DAY = "2026-03-04T05:00:00Z"
+START = timezone.datetime(2026, 1, 1)
+
+
+def text(value):
+    """Returns a value with its type. Airflow's lazy values and its classes of times count as what they stand for."""
+    value = getattr(value, "__wrapped__", value)
+    if isinstance(value, dt.datetime):
+        return f"datetime({value.isoformat()})"
+    if isinstance(value, dict):
+        return "{" + ", ".join(f"{key!r}: {text(item)}" for key, item in sorted(value.items())) + "}"
+    if isinstance(value, list) or type(value).__name__.startswith("Lazy"):
+        return "[" + ", ".join(map(text, value)) + "]"
+    return repr(value)
+
+
+def case(*runs, **options):
+    """Makes a DAG of a function. Each run has a date, or a time at which it is due, and can have a conf or belong to another DAG."""
+
+    def define(function):
+        name = options.pop("dag_id", function.__name__)
+
+        def see(*values):
+            urllib.request.urlopen(f"{os.environ['NOTES']}/notes/{name}", " ".join(map(text, values)).encode()).close()
+
+        wanted = [{"dag": name, **({} if "due" in run else {"date": DAY}), **run} for run in runs or [{}] if run is not None]
+        given = {key: value(see) if key.endswith("callback") else value for key, value in options.items()}
+        with DAG(name, description=json.dumps(wanted), **{"schedule": None, "start_date": START, "catchup": False, "is_paused_upon_creation": True, **given}):
+            function(see)
+
+    return define
+
+
+def show(see, *values, name="show", **options):
+    """Adds a task that sees values, which can be results and templates."""
+    return PythonOperator(task_id=name, python_callable=see, op_args=values, **options)
+
+
+def step(name, result=None, **options):
+    """Adds a task that returns a value or raises an exception."""
+
+    def work():
+        if isinstance(result, Exception):
+            raise result
+        return result
+
+    return PythonOperator(task_id=name, python_callable=work, **options)
+
+
+def attempt(function):
+    try:
+        return function()
+    except Exception:
+        return "error"
+
+
+# Variables and connections
+
+
+@case()
+def variables(see):
+    @task
+    def read():
+        name = "st" + "age"
+        see(Variable.get(name, "dev"), Variable.get(key="stage", default_var="dev"), Variable.get("limits"), Variable.get("batch") * 2)
+        see(Variable.get("limits", deserialize_json=True), Variable.get("missing", None), attempt(lambda: Variable.get("missing")))
+
+    read() >> show(see, "{{ var.value.stage }} {{ var.json.limits.rows }} {{ var.value.get('missing', 'none') }} {{ var.value.batch }}")
+
+
+@case()
+def variable_set(see):
+    @task
+    def write():
+        Variable.set("cursor", "5")
+        Variable.set("seen", {"ids": [1]}, serialize_json=True)
+        Variable.set("gone", "1")
+        Variable.delete("gone")
+        see(Variable.get("cursor"))
+
+    write() >> task(lambda: see(Variable.get("cursor"), Variable.get("seen", deserialize_json=True), Variable.get("gone", "no")), task_id="read")()
+
+
+@case()
+def connections(see):
+    @task
+    def read():
+        found = BaseHook.get_connection("a" + "pi")
+        see(found.conn_id, found.conn_type, found.host, found.login, found.extra_dejson, attempt(lambda: BaseHook.get_connection("missing")))
+
+    read() >> show(see, "{{ conn.api.login }} {{ conn.api.extra_dejson.project }} {{ conn.postgres_default.schema }}")
+
+
+@case()
+def password_as_data(see):
+    task(lambda: see(BaseHook.get_connection("api").password), task_id="read")()
+
+
+# XComs
+
+
+@dataclasses.dataclass
+class Point:
+    x: int
+
+
+@case()
+def xcom_types(see):
+    values = {
+        "time": dt.datetime(2026, 1, 2, tzinfo=dt.timezone.utc), "date": dt.date(2026, 1, 2), "span": dt.timedelta(hours=1), "set": {1},
+        "decimal": decimal.Decimal("1.50"), "tuple": (1, 2), "nested": {"pair": (1, 2), "ids": {3}}, "keys": {1: "a"}, "false": False, "empty": "",
+        "zone": pendulum.datetime(2026, 1, 2, tz="Europe/Berlin"), "float": 1.5, "frozen": frozenset("a"), "none": None,
+        "marker": {"__type__": "xcoms", "value": 1},
+    }  # fmt: skip
+    push = task(lambda ti=None: [attempt(lambda: ti.xcom_push(name, value)) for name, value in values.items()], task_id="push")()
+    task(lambda errors, ti=None: [see(name, error or ti.xcom_pull("push", key=name)) for name, error in zip(values, errors)], task_id="pull")(push)
+
+
+@case()
+def xcom_refused(see):
+    step("object", object())
+
+
+@case()
+def xcom_table(see):
+    @task
+    def first():
+        import pandas
+
+        return pandas.DataFrame({"a": [1, 2, 3], "b": [4.5, None, 6]})
+
+    task(lambda table: see(type(table).__name__, table.to_csv(), [str(kind) for kind in table.dtypes]), task_id="show")(first())
+
+
+@case()
+def xcom_keys(see):
+    @task(multiple_outputs=True)
+    def first(ti=None):
+        ti.xcom_push(key="day", value="monday")
+        ti.xcom_push(key="rows", value=[{"id": n, "name": "x" * 60} for n in range(5000)])
+        see(ti.xcom_pull(task_ids="first", key="day"))
+        return {"path": "a.csv"}
+
+    @task
+    def pull(path, ti=None):
+        see("key alone", ti.xcom_pull(key="day"))
+        see(path, len(ti.xcom_pull(task_ids="first", key="rows")), ti.xcom_pull("first", key="path"), ti.xcom_pull("first"))
+        see("missing", ti.xcom_pull("first", key="no"), ti.xcom_pull("first", key="no", default=7), ti.xcom_pull("nobody"))
+        see("several", ti.xcom_pull(["middle", "first"]), ti.xcom_pull(["middle"]), ti.xcom_pull(["middle", "quiet"]))
+
+    result = first()
+    result >> step("middle", 2) >> step("quiet", 3, do_xcom_push=False) >> pull(result["path"])
+
+
+@case()
+def xcom_after_failure(see):
+    @task
+    def first(ti=None):
+        ti.xcom_push(key="reason", value="3 bad rows")
+        ti.xcom_push(key="rows", value=[str(uuid.uuid4()) for _ in range(5000)])
+        raise ValueError("the check has failed")
+
+    first() >> show(see, "{{ ti.xcom_pull('first', key='reason') }} {{ ti.xcom_pull('first', key='rows') | length }}", trigger_rule="all_done")
+
+
+@case()
+def xcom_of_earlier_try(see):
+    @task(retries=1, retry_delay=dt.timedelta(0))
+    def work(ti=None):
+        see(ti.try_number, ti.max_tries, ti.xcom_pull("work", key="mark"))
+        ti.xcom_push("mark", 1)
+        assert ti.try_number == 2
+
+    work()
+
+
+@case({"date": "2026-03-02T00:00:00Z"}, {"date": "2026-03-03T00:00:00Z"}, {})
+def xcom_prior_dates(see):
+    @task
+    def work(ds=None, ti=None):
+        see(ds, ti.xcom_pull(task_ids="work", key="cursor", include_prior_dates=True))
+        ti.xcom_push(key="cursor", value=ds)
+
+    work()
+
+
+# Maps
+
+
+@case()
+def map_gaps(see):
+    @task
+    def check(x, ti=None):
+        if x == 2:
+            raise AirflowSkipException
+        if x % 2:
+            ti.xcom_push("odd", x)
+        return x if x < 4 else None
+
+    @task(trigger_rule="none_failed")
+    def total(values, ti=None):
+        see("values", values)
+        see("key", ti.xcom_pull(task_ids="check", key="odd"))
+        see("pulled", ti.xcom_pull(task_ids="check"))
+        see("indexes", ti.xcom_pull("check", map_indexes=2), ti.xcom_pull("check", map_indexes=[0, 2]))
+
+    total(check.expand(x=[1, 2, 3, 4]))
+
+
+@case()
+def map_forms(see):
+    pair = task(lambda a, b: [a, b], task_id="pair")
+    numbers, letters = step("numbers", [1, 2]).output, step("letters", {"k": "v"}).output
+    show(see, "product", pair.expand(a=numbers, b=["x", "y"]), name="product")
+    show(see, "dict", pair.partial(a=0).expand(b=letters), name="dict")
+    show(see, "kwargs", pair.expand_kwargs(numbers.map(lambda n: {"a": n, "b": -n})), name="kwargs")
+    show(see, "zip", pair.partial(a=0).expand(b=numbers.zip(numbers)), name="zip")
+    show(see, "bash", BashOperator.partial(task_id="echo").expand(bash_command=["echo {{ ds }}", "echo {{ ti.map_index }}"]).output, name="bash")
+    pair.partial(a=0).expand(b=step("nothing", []).output) >> step("after_nothing")
+
+
+@case()
+def map_failure(see):
+    inverse = task(lambda x: 1 // x, task_id="inverse").expand(x=[1, 0])
+    inverse >> step("next")
+    show(see, inverse, trigger_rule="all_done")
+    task(lambda x: x, task_id="each").expand(x=step("no_list", 5).output)
+
+
+@case()
+def map_group(see):
+    @task_group
+    def each(n):
+        small, large = task(lambda n: n + 10, task_id="small")(n), task(lambda n: n + 100, task_id="large")(n)
+        task.branch(lambda n: "each.small" if n == 1 else "each.large", task_id="which")(n) >> [small, large]
+        return task(lambda a, b: a or b, task_id="join", trigger_rule="none_failed_min_one_success")(small, large)
+
+    show(see, each.expand(n=[1, 2]))
+
+
+# The order of tasks
+
+
+@case()
+def branches(see):
+    choose = BranchPythonOperator(task_id="choose", python_callable=lambda: "a")
+    join = show(see, choose.output, trigger_rule="none_failed_min_one_success")
+    choose >> [step("a"), step("b")] >> join
+    choose >> join
+    task.branch(lambda: None, task_id="none")() >> step("c") >> step("d")
+    task.branch(lambda: "nobody", task_id="wrong")() >> step("e")
+    with TaskGroup("load") as load:
+        step("x") >> step("y")
+    task.branch(lambda: ["load"], task_id="group")() >> [load, step("f")]
+
+
+@case()
+def short_circuits(see):
+    ShortCircuitOperator(task_id="all", python_callable=lambda: False) >> step("a") >> step("b", trigger_rule="all_done")
+    ShortCircuitOperator(task_id="next", python_callable=lambda: [], ignore_downstream_trigger_rules=False) >> step("c") >> step("d", trigger_rule="all_done")
+    show(see, ShortCircuitOperator(task_id="open", python_callable=lambda: [1]).output)
+
+
+@case()
+def trigger_rules(see):
+    good, bad, left = step("good"), step("bad", ValueError()), step("left", AirflowSkipException())
+    for rule in "all_success all_failed all_done all_skipped one_success one_failed one_done none_failed none_skipped none_failed_min_one_success".split():
+        for name, before in {"gb": [good, bad], "gl": [good, left], "l": [left], "b": [bad]}.items():
+            before >> EmptyOperator(task_id=f"{rule}_{name}", trigger_rule=rule)
+
+
+@case()
+def teardowns(see):
+    create = step("create", "cluster")
+    create >> step("work", ValueError()) >> show(see, create.output).as_teardown(setups=create)
+
+
+@case()
+def teardown_failure(see):
+    step("work") >> step("clean", ValueError()).as_teardown()
+
+
+@case({"due": "2026-03-04T00:00:00Z"}, {"date": "2026-03-05T07:00:00Z"}, schedule="@daily")
+def latest_only(see):
+    LatestOnlyOperator(task_id="latest") >> show(see, "{{ ds }}")
+
+
+@case(dag_id="01.daily-load")
+def names(see):
+    for name in ("1st", "a.b", "a_b", "a-b", "a__b"):
+        show(see, "{{ dag.dag_id }} {{ task.task_id }} {{ task_instance_key_str }}", name=name)
+
+
+# Dates and the context
+
+DATES = "{{ ds }} {{ ts }} {{ ts_nodash }} {{ data_interval_start }} {{ data_interval_end }} {{ dag_run.run_type == 'manual' }}"
+OLD_DATES = "{{ execution_date }} {{ prev_ds }} {{ next_ds }} {{ yesterday_ds }} {{ tomorrow_ds_nodash }} {{ prev_execution_date }} {{ run_id }}"
+SCHEDULES = {
+    "cron": ("0 5 * * *", DAY),
+    "monthly": ("@monthly", "2026-03-01T00:00:00Z"),
+    "weekdays": ("0 5 * * 1-5", "2026-03-02T05:00:00Z"),
+    "two_weeks": (dt.timedelta(weeks=2), "2026-01-29T00:00:00Z"),
+    "trigger": (CronTriggerTimetable("0 5 * * *", timezone="UTC", interval=dt.timedelta(days=7)), DAY),
+    "summer": (CronDataIntervalTimetable("0 0 * * *", timezone="Europe/Berlin"), "2026-03-29T22:00:00Z"),
+}
+for kind, (schedule, due) in SCHEDULES.items():
+    case({"due": due}, {"date": "2026-04-08T07:30:00Z"}, dag_id=f"dates_{kind}", schedule=schedule)(lambda see: show(see, DATES, OLD_DATES * IS_OLD))
+
+
+@case({"due": "2026-03-02T05:00:00Z"}, {"due": "2026-03-03T05:00:00Z", "conf": {"fail": True}}, {"due": DAY}, schedule="0 5 * * *")
+def previous_success(see):
+    @task
+    def work(ds=None, prev_data_interval_start_success=None, prev_data_interval_end_success=None, prev_start_date_success=None, dag_run=None):
+        see(ds, prev_data_interval_start_success, prev_data_interval_end_success, bool(prev_start_date_success))
+        assert not dag_run.conf
+
+    work()
+
+
+@case({}, {"date": "2026-03-05T00:00:00Z", "conf": {"full": True, "other": 1}}, params={"full": False, "team": "sales"})
+def parameters(see):
+    task(lambda dag_run=None, params=None: see(dag_run.conf or {}, dict(params)), task_id="read", params={"team": "own"})()
+
+
+@case()
+def context(see):
+    @task
+    def read(**given):
+        names = "conn dag dag_run ds_nodash inlets logical_date macros map_index_template outlet_events params prev_end_date_success task var"
+        old = "conf execution_date next_ds next_execution_date prev_ds prev_execution_date_success test_mode triggering_dataset_events"
+        see([name for name in f"{names} {old}".split() if name not in given], get_current_context()["ds"], given["run_id"].startswith("manual__"))
+        see([os.environ.get(f"AIRFLOW_CTX_{name}") for name in ("DAG_ID", "TASK_ID")], given["ti"].map_index, given["task"].owner)
+
+    read()
+
+
+@case(user_defined_macros={"shop": "north"}, user_defined_filters={"twice": lambda value: value * 2})
+def templates(see):
+    class Where:
+        template_fields = ("path",)
+
+        def __init__(self, path):
+            self.path = path
+
+    class Copy(BaseOperator):
+        template_fields = ("source",)
+
+        def __init__(self, source, target, **kwargs):
+            super().__init__(**kwargs)
+            self.source, self.target = source, target
+
+        def execute(self, context):
+            see(self.source.path, self.target)
+
+    Copy(task_id="copy", source=Where("in/{{ ds }}.csv"), target="{{ ds }}")
+    show(see, {"a": ["{{ shop | twice }}"]}, "{{ macros.ds_add(ds, -7) }} {{ macros.ds_format(ds, '%Y-%m-%d', '%d.%m.') }} {{ logical_date | ds_nodash }}\n")
+    show(see, "{{ logical_date - macros.dateutil.relativedelta.relativedelta(months=1) }} {{ logical_date.start_of('month') }}", name="months")
+    show(see, "{{ missing }}", name="undefined")
+
+
+@case(render_template_as_native_obj=True)
+def native_templates(see):
+    step("first", {"a": 1}) >> show(see, "{{ ti.xcom_pull('first') }}", "{{ 1 + 1 }}", "{{ ds }}")
+
+
+# Callbacks
+
+
+def reporter(see, name):
+    return lambda context: see(name, context["ti"].task_id, context["ti"].try_number, context["ds"], repr(context.get("exception")), Variable.get("stage"))
+
+
+@case()
+def callbacks(see):
+    options = {f"on_{name}_callback": reporter(see, name) for name in ("execute", "success", "failure", "retry", "skipped")}
+    for name, result in {"good": 1, "bad": ValueError("no"), "fatal": AirflowFailException("never"), "left": AirflowSkipException()}.items():
+        step(name, result, retries=1, retry_delay=dt.timedelta(0), **options)
+
+
+@case()
+def callback_error(see):
+    show(see, "charged", on_success_callback=[lambda context: 1 / 0, lambda context: see("second")], retries=2, retry_delay=dt.timedelta(0)) >> step("next")
+
+
+@case({"conf": {"team": "sales"}}, params={"team": "none"}, on_failure_callback=lambda see: lambda c: see(c["dag_run"].conf, c["reason"], c["dag"].dag_id))
+def dag_failure(see):
+    step("work", ValueError())
+
+
+@case(on_success_callback=lambda see: lambda c: see(c["run_id"][:8], Variable.get("stage"), PostgresHook().get_first("select 1")))
+def dag_success(see):
+    step("work")
+
+
+@case()
+def time_limit(see):
+    import time
+
+    task(lambda: time.sleep(30), task_id="slow", execution_timeout=dt.timedelta(seconds=1), on_failure_callback=lambda c: see(type(c["exception"]).__name__))()
+
+
+# Sensors and other DAGs
+
+
+@case()
+def sensors(see):
+    never = {"python_callable": lambda: False, "poke_interval": 0.2, "timeout": 0.5}
+    PythonSensor(task_id="hard", retries=1, retry_delay=dt.timedelta(0), on_retry_callback=lambda c: see("retry"), **never) >> step("a")
+    PythonSensor(task_id="soft", soft_fail=True, mode="reschedule", **never) >> step("b")
+    PythonSensor(task_id="broken", python_callable=lambda: 1 / 0, soft_fail=True)
+    show(see, task.sensor(lambda: PokeReturnValue(True, "found"), task_id="value")())
+    DateTimeSensor(task_id="past", target_time="{{ logical_date.replace(hour=6) }}")
+    DateTimeSensorAsync(task_id="deferred", target_time="{{ macros.datetime.utcnow() + macros.timedelta(seconds=2) }}") >> step("c")
+
+
+@case(None)
+def source(see):
+    step("orders", 5), step("prices", ValueError())
+
+
+@case({"dag": "source"}, {"dag": "source", "date": "2026-03-04T06:00:00Z"}, {})
+def external_tasks(see):
+    def wait(name, **options):
+        ExternalTaskSensor(task_id=name, external_dag_id="source", poke_interval=0.2, timeout=1, **options)
+
+    wait("one", external_task_id="orders")
+    wait("both", external_task_ids=["orders", "prices"])
+    wait("allowed", external_task_id="prices", allowed_states=["failed"])
+    wait("skips", external_task_id="prices", skipped_states=["failed"])
+    wait("run", failed_states=["failed"])
+    wait("later", external_task_id="orders", execution_delta=dt.timedelta(hours=-1))
+    wait("computed", external_task_id="orders", execution_date_fn=lambda day: day.replace(hour=6))
+    wait("absent", external_task_id="orders", execution_delta=dt.timedelta(hours=1))
+
+
+@case(None)
+def target(see):
+    show(see, "{{ ds }} {{ dag_run.conf }} {{ run_id }}") >> step("fail", ValueError())
+
+
+@case()
+def trigger(see):
+    options = {"logical_date": "2026-02-01T00:00:00+00:00", "conf": {"day": "{{ ds }}"}, "trigger_run_id": "chosen", "trigger_dag_id": "target"}
+    first = TriggerDagRunOperator(task_id="start", **options)
+    first >> show(see, first.output["trigger_run_id"]) >> TriggerDagRunOperator(task_id="again", skip_when_already_exists=True, **options)
+
+
+# Providers
+
+
+@case()
+def bash(see):
+    show(see, BashOperator(task_id="lines", bash_command="echo a; echo $DAY $AIRFLOW_CTX_TASK_ID", env={"DAY": "{{ ds }}"}).output)
+    BashOperator(task_id="skip", bash_command="exit 99")
+    BashOperator(task_id="fail", bash_command="exit 3")
+    show(see, task.bash(lambda: "echo {{ ds_nodash }}", task_id="decorated")(), name="show_decorated")
+
+
+@case()
+def files(see):
+    name = f"/tmp/{os.path.basename(os.environ['NOTES'])}.csv"
+    write = task(lambda: pathlib.Path(name).write_text("b\na\n"), task_id="write")()
+    sort = BashOperator(task_id="sort", bash_command=f"sort {name} > {name}.new; head -n 1 {pathlib.Path(__file__).with_name('query.sql')}")
+    task(lambda line: see(line, pathlib.Path(f"{name}.new").read_text()), task_id="read")(write >> sort.output)
+
+
+@case()
+def bash_program(see):
+    show(see, BashOperator(task_id="run", bash_command="perl -e 'print 6 * 7' | tail -n 1").output)
+
+
+@case()
+def sql(see):
+    def query(name, text, **options):
+        return SQLExecuteQueryOperator(task_id=name, conn_id="postgres_default", sql=text, **options)
+
+    show(see, query("rows", "select 7 as id, '{{ ds }}'::date, 1.5::numeric, %(item)s::text", parameters={"item": "tea"}).output)
+    show(see, query("file", "query.sql", split_statements=True, return_last=False).output, name="show_file")
+    query("vacuum", "VACUUM pg_am", autocommit=True)
+    SQLCheckOperator(task_id="check", conn_id="postgres_default", sql="select 0")
+    SQLColumnCheckOperator(task_id="columns", conn_id="postgres_default", table="pg_am", column_mapping={"amname": {"null_check": {"equal_to": 0}}})
+    BranchSQLOperator(task_id="branch", conn_id="postgres_default", sql="select 1", follow_task_ids_if_true=["a"], follow_task_ids_if_false=["b"]) >> [step("a"), step("b")]
+    SqlSensor(task_id="sensor", conn_id="postgres_default", sql="select 0", poke_interval=0.2, timeout=0.5, soft_fail=True)
+
+
+@case()
+def sql_hook(see):
+    @task
+    def work():
+        hook = PostgresHook()
+        hook.run(["drop table if exists items", "create table items (price numeric, n int)"])
+        hook.insert_rows("items", [(1.5, 2)])
+        see(hook.get_records("select * from items"), hook.get_sqlalchemy_engine().dialect.name)
+        if not IS_OLD:  # today's pandas cannot use the SQLAlchemy of Airflow 2
+            see(str(hook.get_df("select * from items").price.dtype))
+
+    work()
+
+
+@case()
+def http(see):
+    get = {"http_conn_id": "api", "endpoint": "items", "method": "GET"}
+    plain = HttpOperator(task_id="plain", data={"day": "{{ ds }}"}, log_response=True, response_check=lambda r: r.ok, **get)
+    show(see, plain.output, HttpOperator(task_id="some", response_filter=lambda r: r.json()["items"], **get).output)
+    HttpOperator(task_id="missing", **{**get, "endpoint": "nothing"})
+    HttpSensor(task_id="sensor", response_check=lambda r: r.json()["items"], **get)
+    task(lambda: see(HttpHook("GET", "api").run("items").json()), task_id="hook")()
