@@ -86,7 +86,9 @@ func (w *witness) connection() string {
 	return strings.Replace(w.URL, "//", "//ann:key123@", 1) + "?project=p1"
 }
 
-func answersFile(version string) string { return filepath.Join(casesFolder, "airflow-"+version+".json") }
+func answersFile(version string) string {
+	return filepath.Join(casesFolder, "airflow-"+version+".json")
+}
 
 // TestAirflowRecord writes the answers of the real Airflow. AIRFLOW_ENVIRONMENTS names a folder with a virtual environment for each version.
 func TestAirflowRecord(t *testing.T) {

@@ -84,7 +84,8 @@ def after(task: Any, state: str) -> list[Any]:
     """Returns the callbacks for the state in which a try at a task ends, with the mail about it."""
     own = {"success": "success", "skipped": "skipped", "up_for_retry": "retry", "failed": "failure"}[state]
     sends_mail = task.email and getattr(task, f"email_on_{own}", False)
-    return [*listed(getattr(task, f"on_{own}_callback")), *([_mail.report_failure] if sends_mail else [])]
+    also = task.on_success_callback if state == "skipped" and task.dag.version.major == 2 else None  # Airflow 2 calls both
+    return [*listed(getattr(task, f"on_{own}_callback")), *listed(also), *([_mail.report_failure] if sends_mail else [])]
 
 
 def of_dag(dag: Any, functions: Any) -> Callable[..., None]:

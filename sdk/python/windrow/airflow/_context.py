@@ -129,7 +129,8 @@ def _of_airflow_2(run: DagRun, triggers: Any) -> dict[str, Any]:
     day, timetable = run.logical_date, run.dag.timetable
     before = after = day if run.external_trigger else None
     if not run.external_trigger and isinstance(timetable, _timetables.Ticks):
-        before, after = timetable._get_prev(day), timetable._get_next(day)
+        has_intervals = isinstance(timetable, (_timetables.CronDataIntervalTimetable, _timetables.DeltaDataIntervalTimetable))
+        before, after = timetable._get_prev(day) if has_intervals else None, timetable._get_next(day)
     days = {"prev": before, "next": after, "yesterday": day - datetime.timedelta(days=1), "tomorrow": day + datetime.timedelta(days=1)}
     return {
         "execution_date": day, "prev_execution_date": before, "next_execution_date": after, "conf": conf, "test_mode": False,

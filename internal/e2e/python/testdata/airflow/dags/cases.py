@@ -162,7 +162,6 @@ def xcom_refused(see):
     step("object", object())
 
 
-@case()
 def xcom_table(see):
     @task
     def first():
@@ -171,6 +170,10 @@ def xcom_table(see):
         return pandas.DataFrame({"a": [1, 2, 3], "b": [4.5, None, 6]})
 
     task(lambda table: see(type(table).__name__, table.to_csv(), [str(kind) for kind in table.dtypes]), task_id="show")(first())
+
+
+if not IS_OLD:  # it does not know the tables of today's pandas
+    case()(xcom_table)
 
 
 @case()
