@@ -16,6 +16,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/testnode/docs"
 	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/source/project"
+	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
 // TestCelery_answersAsARealWorker runs the table in testdata/celerydiff/cases.py on a worker of Celery with Redis, and
@@ -29,7 +30,10 @@ func TestCelery_answersAsARealWorker(t *testing.T) {
 	pins := pinsForCelery(t, docs.Read(t, data+"/constraints.txt"))
 	n := testnode.Start(t, "--secrets-key-file", testnode.SecretsKey(t), "--egress-allow", "127.0.0.1", "--concurrency", "4")
 	redis := testservice.Redis(t)
-	connect(t, n.Client(), "redis", "redis", redis)
+	journal := windrow.ConnectionSettings{Type: "redis", Host: redis.Host, Port: uint32(redis.Port), Password: &redis.Password, Schema: redis.Database}
+	if _, err := n.Client().PutConnection(t.Context(), "redis", journal); err != nil {
+		t.Fatal(err)
+	}
 	var db *testservice.Server
 	for _, variant := range variants {
 		requirements, env := []string{"celery"}, map[string]string{"VARIANT": variant, "REDIS_PORT": strconv.Itoa(redis.Port)}
