@@ -74,8 +74,10 @@ def _for_users(conn_id: str, stored: dict[str, Any]) -> _Fields:
     extra = {**stored.get("extra", {}), **{name: _Hidden(conn_id, name) for name in names}}
     has_password = "password" in hidden or "token" in hidden
     password = PLACEHOLDER if has_password and has_login else None
-    host = stored.get("host") or stored.get("base_url")
-    return _Fields(host, stored.get("port"), stored.get("schema"), stored.get("login"), password, extra, has_password and not has_login)
+    place = _Fields(stored.get("host"), stored.get("port"), stored.get("schema"))
+    if not place.host and "base_url" in stored:
+        place = _parsed(stored["base_url"])[1]
+    return _Fields(place.host, place.port, place.schema, stored.get("login"), password, extra, has_password and not has_login)
 
 
 def _for_providers(conn_id: str, stored: dict[str, Any]) -> _Fields:

@@ -139,6 +139,8 @@ class TaskGroup(Dependencies):
     expansion: Any = None
     """The lists for whose items its tasks run, if it is mapped."""
 
+    parent_group: Any
+
     def __init__(
         self,
         group_id: str | None,
@@ -154,17 +156,18 @@ class TaskGroup(Dependencies):
         doc_md: str | None = None,
     ) -> None:
         self.dag: DAG = dag or (parent_group.dag if parent_group else None) or the_dag(f"group {group_id}")
-        self.parent_group: Any = parent_group or (self.dag.open_groups[-1] if group_id is not None else None)
+        self.parent_group = parent_group or (self.dag.open_groups[-1] if group_id is not None else None)
         self.default_args: dict[str, Any] = {**(self.parent_group.default_args if self.parent_group else {}), **(default_args or {})}
         self.prefix_group_id, self.tooltip, self.group_id = prefix_group_id, tooltip, group_id
         self.children: dict[str, Any] = {}  # tasks and groups
         self.before: list[Any] = []  # what it depends on
         if group_id is not None:
-            name, taken = self.parent_group.child_id(group_id), self.dag.task_group_dict
+            parent: Any = self.parent_group
+            name, taken = parent.child_id(group_id), self.dag.task_group_dict
             if name in taken and not add_suffix_on_collision:
                 raise DefinitionError(f"DAG {self.dag.dag_id} has two groups with the id {name}: rename one of them")
             self.group_id = name = free_id(name, taken)
-            taken[name] = self.parent_group.children[name] = self
+            taken[name] = parent.children[name] = self
 
     def __enter__(self) -> TaskGroup:
         self.dag.open_groups.append(self)

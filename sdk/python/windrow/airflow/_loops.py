@@ -44,7 +44,8 @@ class Loop(BaseOperator):
         ti = context["ti"]
         last = _serde.decode(ti.call["iteration"])
         given = {"index": (last["index"] if last else 0) + 1, "previous": last["value"] if last else None}
-        results = ti.call["results"] = {}
+        results: dict[str, Any] = {}
+        ti.call["results"] = results
         while len(results) < len(self.body):
             left = self._inside.keys() - results.keys()
             runs = {task.task_id: self._start(task, given, context) for task in self.body if task.task_id in left and not self._inside[task.task_id] & left}

@@ -45,7 +45,8 @@ class DagRun:
     partition_key = partition_date = backfill_id = None
 
     def __init__(self, dag_id: str, stored: dict[str, Any]) -> None:
-        self.dag_id, self.dag, self.id, self._stored = dag_id, known.get(dag_id), stored["id"], stored
+        self.dag_id, self.id = dag_id, stored["id"]
+        self.dag: Any = known.get(dag_id)
         self.is_old = (self.dag or _running.context["dag"]).version.major == 2
         self.state = DagRunState("failed" if stored["state"] == "cancelled" else stored["state"])
         self.note, self.events = stored.get("note"), stored.get("events") or []
@@ -189,7 +190,7 @@ class TaskInstance(LoggingMixin):
         state = "upstream_failed" if step.get("error") == "upstream_failed" else _STATES.get(step["state"], step["state"])
         self.state = state and TaskInstanceState(state)
         self.start_date, self.end_date = _time(step.get("started_at")), _time(step.get("finished_at"))
-        self.task = dag_run.dag.task_dict.get(task_id) if dag_run.dag else None
+        self.task: Any = dag_run.dag.task_dict.get(task_id) if dag_run.dag else None
 
     def __repr__(self) -> str:
         return f"<TaskInstance: {self.dag_id}.{self.task_id} {self.run_id} [{self.state}]>"

@@ -53,7 +53,7 @@ class DecoratedOperator(BaseOperator):
             signature.bind_partial(*self.op_args, **self.op_kwargs)  # the context can add those that are missing
         except TypeError as e:
             raise DefinitionError(f"task {task_id}: {e}") from None
-        upstream = {name: self.op_kwargs if name == "op_kwargs" else value for name, value in (kwargs_to_upstream or {}).items()}
+        upstream: Any = {name: self.op_kwargs if name == "op_kwargs" else value for name, value in (kwargs_to_upstream or {}).items()}
         super().__init__(task_id=get_unique_task_id(task_id, kwargs.get("dag"), kwargs.get("task_group")), **upstream, **kwargs)
 
     def determine_kwargs(self, context: Any) -> Any:

@@ -41,7 +41,7 @@ def sources(value: Any, seen: frozenset[int] = frozenset()) -> list[Any]:
     return [task for part in parts for task in sources(part, seen)]
 
 
-FILTERS = {
+FILTERS: dict[str, Any] = {
     "ds": lambda day: day and day.strftime("%Y-%m-%d"),
     "ds_nodash": lambda day: day and day.strftime("%Y%m%d"),
     "ts": lambda day: day and day.isoformat(),

@@ -81,9 +81,9 @@ class Progress:
 
     @classmethod
     def load(cls, try_number: int) -> Progress:
-        stored = load_checkpoint() if "resume" in attempt.call else None
+        stored: Any = load_checkpoint() if "resume" in attempt.call else None
         is_own = isinstance(stored, dict) and stored.get("try_number") == try_number and stored.keys() == cls.__annotations__.keys()
-        return cls(**stored) if is_own else cls(try_number, time.time())
+        return cls(**dict(stored)) if is_own else cls(try_number, time.time())
 
     def _wait(self, seconds: float) -> NoReturn:
         _running.check_can_wait("wait without a slot")
@@ -160,7 +160,7 @@ async def _first_event(deferral: dict[str, Any], ti: Any) -> Any:
         slept.remove(place)
         return sleep(0, result)
 
-    asyncio.sleep = interrupt  # type: ignore[assignment]
+    asyncio.sleep = interrupt
     events = trigger.run()
     try:
         event = await anext(events, None)
