@@ -13,8 +13,12 @@ import (
 	"strings"
 	"testing"
 
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/abi"
+
 	"github.com/windrow-dev/windrow/internal/testnode"
 	"github.com/windrow-dev/windrow/internal/testnode/mailbox"
+	"github.com/windrow-dev/windrow/internal/testnode/source"
 	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/source/project"
 )
@@ -39,6 +43,28 @@ func TestAirflowSDK(t *testing.T) {
 	}
 }
 
+// checkCapabilitiesOfDAGs verifies that other tasks cannot use the operations that those of DAGs have.
+func checkCapabilitiesOfDAGs(t *testing.T, c *windrow.Client) {
+	t.Helper()
+	const code = `
+from windrow import task
+from windrow._tasks import _host
+
+@task
+def ask(operation: int):
+    _host.ask(operation, b'{"name": "a", "value": "1", "workflow": "shell"}')
+`
+	if _, err := source.Push(t, c, "plain", "plain.py", map[string]string{"plain.py": code}); err != nil {
+		t.Fatal(err)
+	}
+	for op := abi.OpRuns; op <= abi.OpSetVariable; op++ {
+		got, err := c.SubmitWait(t.Context(), windrow.Call{Task: "plain.ask", Args: fmt.Appendf(nil, "[%d]", op)})
+		if err != nil || got.Error == nil || !strings.Contains(got.Error.Message, "capability") {
+			t.Errorf("operation %d: %+v, %v, want a refusal", op, got, err)
+		}
+	}
+}
+
 // TestAirflowProviders runs the providers that TestAirflowDifferences leaves out, with their default connections.
 func TestAirflowProviders(t *testing.T) {
 	if _, isWanted := os.LookupEnv("AIRFLOW_CASES"); !isWanted {
@@ -57,6 +83,7 @@ func TestAirflowProviders(t *testing.T) {
 		"aws_default": fmt.Sprintf(`{"type": "aws", "login": %q, "password": %q, "extra": {"endpoint_url": %q}}`, storage.AccessKey, storage.SecretKey, storage.URL),
 		"smtp_default": fmt.Sprintf(`{"type": "smtp", "host": "127.0.0.1", "port": %d, "extra": {"tls": "off", "from_email": "windrow@example.com"}}`,
 			post.Port),
+		"http_default":      fmt.Sprintf(`{"base_url": "%s/web", "token": "key"}`, slack.URL),
 		"slack_api_default": fmt.Sprintf(`{"type": "slack", "host": "%s/api", "password": "xoxb-token"}`, slack.URL),
 		"slack_default":     fmt.Sprintf(`{"type": "slackwebhook", "password": "%s/services/T1/hidden"}`, slack.URL),
 	})
@@ -77,7 +104,8 @@ func TestAirflowProviders(t *testing.T) {
 		got = append(got, mail.To[0])
 	}
 	slices.Sort(got)
-	if want := []string{"/api/chat.postMessage Bearer xoxb-token", "/services/T1/hidden ", "ann@example.com", "team@example.com"}; !slices.Equal(got, want) {
+	want := []string{"/api/chat.postMessage Bearer xoxb-token", "/services/T1/hidden ", "/web/items Bearer key", "ann@example.com", "team@example.com"}
+	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -76,6 +76,7 @@ func TestPython(t *testing.T) {
 	}
 	t.Run("SDK", func(t *testing.T) { checkPythonSDK(t, c) })
 	t.Run("Airflow", func(t *testing.T) { checkAirflow(t, c) })
+	t.Run("capabilities", func(t *testing.T) { checkCapabilitiesOfDAGs(t, c) })
 	t.Run("built-in", func(t *testing.T) { checkBuiltinTasks(t, c) })
 	t.Run("files", func(t *testing.T) { checkSharedFiles(t, c) })
 	t.Run("pydantic", func(t *testing.T) { checkPydantic(t, c) })

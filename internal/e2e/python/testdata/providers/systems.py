@@ -6,6 +6,7 @@ from datetime import timedelta
 from airflow.providers.amazon.aws.hooks.s3 import S3Hook
 from airflow.providers.amazon.aws.operators.s3 import S3CreateObjectOperator
 from airflow.providers.amazon.aws.sensors.s3 import S3KeySensor
+from airflow.providers.http.operators.http import HttpOperator
 from airflow.providers.mysql.hooks.mysql import MySqlHook
 from airflow.providers.mysql.operators.mysql import MySqlOperator
 from airflow.providers.slack.notifications.slack_webhook import SlackWebhookNotifier
@@ -49,5 +50,6 @@ with DAG("systems"):
     EmailOperator(task_id="mail", to="ann@example.com", subject="{{ dag.dag_id }}", html_content="done")
     SlackAPIPostOperator(task_id="post", channel="#data", text="done", on_success_callback=SlackWebhookNotifier(text="{{ ti.task_id }}"))
     TriggerDagRunOperator(task_id="trigger", trigger_dag_id="other", wait_for_completion=True)
+    HttpOperator(task_id="get", method="GET", endpoint="items", deferrable=True)
     TimeDeltaSensor(task_id="wait", delta=timedelta(seconds=5), deferrable=True)
     leak(), fail()
