@@ -24,9 +24,11 @@ type imageBuild struct {
 	dir       string         // directory for the new image
 	within    time.Duration  // time limit
 	cpu       time.Duration  // limit of the processor time; 0 for none
-	silent    bool           // the image has no manifest
-	env       *Environment   // for the import
-	key       *imageKey      // nil unless env has secrets
+	manifest  []byte         // nil to let the module describe itself
+	// packagesKey identifies the packages of the archive if they are exactly its parts.
+	packagesKey string
+	env         *Environment // for the import
+	key         *imageKey    // nil unless env has secrets
 }
 
 const (
@@ -111,17 +113,26 @@ func (c *compiler) createImage(l *language, m Module, dir string, held *lease) e
 		return fmt.Errorf("import a module: %w", err)
 	}
 	defer os.RemoveAll(tmp) //nolint:errcheck // a complete image has moved away; sweepCache deletes the rest
-	archive, err := openArchive(&m, tmp)
-	if err != nil {
-		return err
+	b := &imageBuild{from: []*storedImage{l.base}, dir: filepath.Join(tmp, "image"), within: c.h.cfg.importWithin, cpu: importCPU}
+	packages := c.cache.lease(m.Namespace)
+	defer packages.release()
+	defer func() {
+		_ = b.archive.Close() // it was only read, or is nil
+		for _, image := range b.from[1:] {
+			image.close()
+		}
+	}()
+	known := c.knownPackages(l, &m, b, tmp, packages)
+	if !known {
+		if b.archive, err = openArchive(&m, tmp); err != nil {
+			return err
+		}
 	}
-	defer archive.Close()
-	b := &imageBuild{from: []*storedImage{l.base}, archive: archive, dir: filepath.Join(tmp, "image"), within: c.h.cfg.importWithin, cpu: importCPU}
-	if l.symbols != "" {
+	if archive := b.archive; !known && l.symbols != "" {
+		defer archive.Close()
 		if b.archive, b.libraries, err = c.unpack(l, archive, tmp, held); err != nil {
 			return err
 		}
-		defer b.archive.Close()
 	}
 	if l, err = c.withLibraries(l, b.libraries, held); err != nil {
 		return err
@@ -140,16 +151,14 @@ func (c *compiler) createImage(l *language, m Module, dir string, held *lease) e
 	if err := os.Mkdir(b.dir, 0o700); err != nil {
 		return err
 	}
-	image, own, err := c.packagesImage(l, &m, b.archive, tmp)
-	if err != nil {
-		c.h.log.Warn("failed to compile the packages of a module ahead, importing it without", "digest", m.Digest, "error", err)
-	}
-	if image != nil {
-		defer image.close()
-		defer own.Close()
-		b.from, b.archive = append(b.from, image), own
-	} else if _, err := b.archive.Seek(0, io.SeekStart); err != nil {
-		return err
+	if whole := b.archive; !known && m.Language == "python" {
+		defer whole.Close()
+		if err := c.compilePackages(l, &m, b, tmp, packages); err != nil {
+			c.h.log.Warn("failed to compile the packages of a module ahead, importing it without", "digest", m.Digest, "error", err)
+		}
+		if err := rewind(whole); err != nil {
+			return err
+		}
 	}
 	if err := c.buildImage(b); err != nil {
 		if errors.Is(err, errStaleCode) {
@@ -198,9 +207,9 @@ func (c *compiler) buildImage(b *imageBuild) error {
 	if err := out.Truncate(maxImport); err != nil { // the sandbox cannot change the length
 		return fmt.Errorf("create an image: %w", err)
 	}
-	index := imageIndex{Base: b.from[0].id, Libraries: b.libraries}
+	index := imageIndex{Base: b.from[0].id, Libraries: b.libraries, Manifest: b.manifest}
 	err = c.withChild(b, func(p *proc) error {
-		if index.Image, err = p.load(b, out); err != nil || index.Base == "" || b.silent {
+		if index.Image, err = p.load(b, out); err != nil || index.Base == "" || b.manifest != nil {
 			return err
 		}
 		index.Manifest, err = p.describe(&storedImage{file: out, info: index.Image})

@@ -51,10 +51,46 @@ func TestPythonPackages_areCompiledOnce(t *testing.T) {
 	}
 }
 
+// TestPythonPackages_laterVersionsNeedNoParts imports versions of a large module. Only those with other imports read its parts.
+func TestPythonPackages_laterVersionsNeedNoParts(t *testing.T) {
+	h := newLanguageHost(t)
+	dir := t.TempDir()
+	write := func(name, text string) string {
+		file := filepath.Join(dir, name)
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return file
+	}
+	padding := strings.Repeat("# long\n", leastPackages/7+1)
+	packed, err := source.Pack([][]string{{"site-packages/round.py", "site-packages/square.py"}},
+		map[string]string{"site-packages/round.py": write("round.py", "SIDES = 0\n"+padding), "site-packages/square.py": write("square.py", "SIDES = 4")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, x := range []struct{ shape, count, part, want string }{
+		{"round", "1", string(packed.Bytes), "[0,1]"},
+		{"round", "2", "not read", "[0,2]"},
+		{"square", "3", string(packed.Bytes), "[4,3]"},
+		{"round", "1", "not read", "[0,1]"},
+	} {
+		text := fmt.Sprintf("import %s as shape, large\nfrom windrow import task\n@task\ndef sides(): return [shape.SIDES, large.COUNT] # %d\n", x.shape, len(x.part))
+		m := sourceModule(t, source.Manifest{Language: "python", Entry: "job", Parts: packed.Parts},
+			map[string]string{"job.py": write("job.py", text), "large.py": write("large.py", "COUNT = "+x.count+"\n"+padding)})
+		m.Parts = []string{write("part", x.part)}
+		if err := h.Compile(t.Context(), m); err != nil {
+			t.Fatal(err)
+		}
+		if o := run(t, h, call(m, "sides", `{}`)); string(o.Result) != x.want {
+			t.Errorf("got %s %+v, want %s", o.Result, o.Error, x.want)
+		}
+	}
+}
+
 func TestAddImports(t *testing.T) {
 	names := map[string]bool{}
 	addImports(names, "import os, celery.app as c\nfrom kombu import (Queue,\n\nINSTALLED_APPS = ['blog.posts']\n")
-	for _, name := range []string{"celery.app", "kombu", "kombu.Queue", "blog", "blog.posts.models"} {
+	for _, name := range []string{"celery.app", "kombu", "kombu.Queue", "blog", "blog.posts"} {
 		if !names[name] {
 			t.Errorf("%s is missing in %v", name, names)
 		}

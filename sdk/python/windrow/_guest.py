@@ -24,6 +24,7 @@ from ._tasks import _host
 from ._tasks._task import Task, tasks
 
 _SOURCE = "/app/windrow.json"
+_IMPORT_THRESHOLD = 100_001  # of the garbage collector, because an import keeps most of its objects
 
 _host.call = _windrow.call
 
@@ -51,6 +52,8 @@ def load() -> int:
         return _load_report(source["entry"])
     _environment.watch()
     _renew.watch()
+    usual = gc.get_threshold()
+    gc.set_threshold(_IMPORT_THRESHOLD)
     try:
         _load(source["entry"])
         _sentry.finish()
@@ -62,6 +65,8 @@ def load() -> int:
     except BaseException as e:
         return _failure.report(_settings.explain(e) or e)
     finally:
+        if gc.get_threshold()[0] == _IMPORT_THRESHOLD:  # or the module has chosen its own
+            gc.set_threshold(*usual)
         _packages.forget()
         _process.end_import()
         _unavailable.failure = None  # that of a warm-up
