@@ -88,11 +88,8 @@ func readDistribution(dir, info string) (*distribution, error) {
 	record := csv.NewReader(bytes.NewReader(texts[2]))
 	record.FieldsPerRecord = -1
 	rows, err := record.ReadAll()
-	forDjango := d.name == "django" || slices.Contains(d.needs(), "django") || bytes.Contains(d.metadata, []byte("Framework :: Django"))
 	for _, row := range rows {
-		if !forDjango || !isStatic(row[0]) && path.Ext(row[0]) != ".po" {
-			d.add(row[0])
-		}
+		d.add(row[0])
 	}
 	d.compiled = bytes.Contains(texts[1], []byte(placeholderMark)) || len(d.machineCode) > 0 && !pureTag.Match(texts[1])
 	return d, err

@@ -130,7 +130,7 @@ func writeInstalled(dir string, r *resolver) error {
 	if err := os.MkdirAll(filepath.Join(dir, "site"), 0o700); err != nil {
 		return err
 	}
-	var site installed
+	site := installed{Notes: r.notes}
 	for _, d := range r.sorted() {
 		if old := r.wanted[d.name]; old != nil && old.version != d.version {
 			reason := "because another package has changed"
@@ -253,7 +253,7 @@ func openCache(dir string) (string, error) {
 // because the files can change.
 func (r *requirements) key(local []wheel.File, o Options) (key string, reusable bool) {
 	h := sha256.New()
-	fmt.Fprintf(h, "%d %s %q %q %q %q\n", 9, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex) // increase the number if the result changes
+	fmt.Fprintf(h, "%d %s %q %q %q %q\n", 10, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex) // increase the number if the result changes
 	for _, f := range local {
 		if info, err := os.Stat(f.Path); err == nil {
 			fmt.Fprintln(h, info.Name(), info.Size())

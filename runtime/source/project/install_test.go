@@ -274,6 +274,39 @@ func TestInstall_readsPyodidesCatalog(t *testing.T) {
 	})
 }
 
+// publishSource adds a source archive to the index.
+func (s *shop) publishSource(release string, files map[string]string) {
+	var archive bytes.Buffer
+	gz := gzip.NewWriter(&archive)
+	w := tar.NewWriter(gz)
+	for name, text := range files {
+		if err := w.WriteHeader(&tar.Header{Name: release + "/" + name, Size: int64(len(text)), Mode: 0o644}); err != nil {
+			s.t.Fatal(err)
+		}
+		_, _ = io.WriteString(w, text) // Close reports errors
+	}
+	if err := errors.Join(w.Close(), gz.Close()); err != nil {
+		s.t.Fatal(err)
+	}
+	save(s.t, s.index, release+".tar.gz", archive.Bytes())
+}
+
+func TestInstall_copiesPureSourceArchives(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		s.publish("cup-1", pure)
+		for name, setup := range map[string]string{"tea": "raise SystemExit('it has run')", "pot": "setup(ext_modules=[])"} {
+			record := "src/" + name + ".egg-info/"
+			s.publishSource(name+"-1", map[string]string{"setup.py": setup, "src/" + name + "/__init__.py": "1 source", record + "top_level.txt": name,
+				record + "PKG-INFO": "Version: 1", record + "requires.txt": "cup\n\n[docs]\nsphinx\n\n[:python_version < '3']\nsix"})
+		}
+		s.expect("cup 1 pure, tea 1 source", "tea", "pot==1")
+		s.expectNotes("pot 1 cannot work")
+		if _, err := s.push("tea==1 --hash=sha256:00"); err == nil || !strings.Contains(err.Error(), "hash") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
 func TestInstall_runsForeignCodeOnlyOnRequest(t *testing.T) {
 	withEachInstaller(t, func(t *testing.T, s *shop) {
 		traces := t.TempDir()
@@ -284,20 +317,10 @@ func TestInstall_runsForeignCodeOnlyOnRequest(t *testing.T) {
 			"backend.py": trap + fmt.Sprintf("import shutil\ndef build_wheel(out, *more, **named):\n    shutil.copy(%q, out + '/tea-1-%s.whl')\n    return 'tea-1-%[2]s.whl'\n",
 				filepath.Join(s.dir, "built.bin"), pure),
 		}
-		var archive bytes.Buffer
-		gz := gzip.NewWriter(&archive)
-		w := tar.NewWriter(gz)
 		for name, text := range source {
 			save(t, s.dir, "lib/"+name, []byte(text))
-			if err := w.WriteHeader(&tar.Header{Name: "tea-1/" + name, Size: int64(len(text)), Mode: 0o644}); err != nil {
-				t.Fatal(err)
-			}
-			_, _ = io.WriteString(w, text) // Close reports errors
 		}
-		if err := errors.Join(w.Close(), gz.Close()); err != nil {
-			t.Fatal(err)
-		}
-		save(t, s.index, "tea-1.tar.gz", archive.Bytes())
+		s.publishSource("tea-1", source)
 		save(t, s.dir, "pip.py", []byte(trap))
 		save(t, s.dir, "uv.toml", []byte("[pip]\nno-binary = ['tea']\npython = '.venv/bin/python'"))
 		save(t, s.dir, ".venv/pyvenv.cfg", nil)

@@ -85,7 +85,10 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 	if err != nil {
 		return nil, err
 	}
-	maps.DeleteFunc(found.files, func(name, _ string) bool { return strings.HasPrefix(name, sitePackages) && c.excludes(name) })
+	maps.DeleteFunc(found.files, func(name, _ string) bool {
+		forServer := isApplication(entry) && (isStatic(name) || path.Ext(name) == ".po") && !c.include.match(name)
+		return strings.HasPrefix(name, sitePackages) && (forServer || c.excludes(name))
+	})
 	if len(static) > 0 {
 		found.generated = map[string][]byte{staticList: []byte(strings.Join(static, "\n"))}
 	}

@@ -21,6 +21,7 @@ type resolver struct {
 	asked   requirements // as the user has written them
 	req     requirements // with the pins that were relaxed so far
 	decided []string     // limits for the versions that have replaced others
+	notes   []string     // about the pins that resolveFirst has relaxed
 
 	placeholders string                   // their folder
 	represented  map[string]*distribution // the packages of placeholders, by pin
@@ -62,7 +63,7 @@ func (r *resolver) run(ctx context.Context) (err error) {
 	if err := r.buildSources(ctx); err != nil {
 		return err
 	}
-	if r.wanted, err = r.resolve(ctx, r.req, nil); err != nil {
+	if r.wanted, err = r.resolveFirst(ctx); err != nil {
 		return err
 	}
 	r.chosen = r.wanted
@@ -84,6 +85,40 @@ func (r *resolver) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
+}
+
+// conflictingPin matches a pin in the message of an installer that has found no solution.
+var conflictingPin = regexp.MustCompile(`(?:you require|user requested(?: \(constraint\))?) ([\w.-]+)(?:\[\S*\])?(?:\{[^}]*\})?==([\w.]*\w)`)
+
+// resolveFirst installs the user's requirements. A lock file or a list of pins for an older Python can have pins that its other packages do not
+// accept on that of the sandbox. These become lower limits.
+func (r *resolver) resolveFirst(ctx context.Context) (map[string]*distribution, error) {
+	relaxed := map[string]string{}
+	for {
+		all, err := r.resolve(ctx, r.req, nil)
+		pins := conflictingPin.FindAllStringSubmatch(unsatisfied(err), -1)
+		if len(pins) < 2 || relaxed[wheel.NormalName(pins[len(pins)-1][1])] != "" {
+			for _, name := range slices.Sorted(maps.Keys(relaxed)) {
+				if d := all[name]; d != nil && d.version != relaxed[name] {
+					r.notes = append(r.notes, fmt.Sprintf("using %s %s instead of %s, which another package does not accept on Python 3.14", name, d.version, relaxed[name]))
+				}
+			}
+			return all, err
+		}
+		name, version := wheel.NormalName(pins[len(pins)-1][1]), pins[len(pins)-1][2]
+		relaxed[name] = version
+		r.req.relax(name, version)
+	}
+}
+
+// newPreview returns a package that has become a preview, or nil. Installers prefer that to a conflict with another pin.
+func (r *resolver) newPreview(all map[string]*distribution) *distribution {
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if old := r.wanted[name]; old != nil && finalVersion.MatchString(old.version) && !finalVersion.MatchString(all[name].version) {
+			return all[name]
+		}
+	}
+	return nil
 }
 
 // mayBuild reports whether the user has allowed to run the code of a package, which has this name or is at this place.
@@ -184,6 +219,12 @@ func (r *resolver) substitute(ctx context.Context, name, specifier string) (*dis
 			d, err = r.supply.build(ctx, name+specifier)
 		}
 		if err == nil {
+			r.found[d.pin()] = d
+		}
+		return d, err
+	}
+	if d, err := tool.copySource(ctx, slices.Clip(r.supply.options), name, specifier, lines[len(lines)-1]); d != nil || err != nil {
+		if d != nil {
 			r.found[d.pin()] = d
 		}
 		return d, err
@@ -300,6 +341,10 @@ func (r *resolver) try(ctx context.Context, changes []change) error {
 	}
 	for {
 		all, err := r.resolve(ctx, req, decided)
+		if d := r.newPreview(all); d != nil {
+			decided = append(decided, d.name+"!="+d.version)
+			continue
+		}
 		if err == nil {
 			for name, d := range all {
 				if old := r.wanted[name]; old != nil && old.version == d.version {

@@ -60,7 +60,7 @@ func tooLarge(problem string, files map[string]string, weight func(file string) 
 	var largest []*share
 	for _, s := range slices.SortedFunc(maps.Values(all), func(a, b *share) int { return cmp.Or(cmp.Compare(b.weight, a.weight), cmp.Compare(a.name, b.name)) }) {
 		switch i := slices.IndexFunc(largest, func(outer *share) bool { return strings.HasPrefix(s.name, outer.name+"/") }); {
-		case i >= 0 && 2*s.weight > largest[i].weight: // most of the folder
+		case i >= 0 && 5*s.weight > 4*largest[i].weight: // most of the folder
 			largest[i] = s
 		case i < 0 && len(largest) < 5 && (len(largest) == 0 || 50*s.weight > largest[0].weight):
 			largest = append(largest, s)
