@@ -336,6 +336,10 @@ engine-tests: ## run wazero's own tests with our patches, and the long tests of 
 python-packages: python ## install common Python packages with compiled code, and use each in a task (needs pip)
 	@$(LONG) -run TestPackages ./internal/e2e/python
 
+.PHONY: python-versions
+python-versions: python ## load a project with each supported version of Celery and Django, and run its tasks (needs pip)
+	@$(LONG) -run TestVersions ./internal/e2e/python
+
 .PHONY: drivers
 drivers: python ## test the usual Go drivers in tasks, against real databases
 	@WINDROW_TEST_DRIVERS=1 go test ./internal/e2e/... -run TestDrivers -count 1 -v -timeout 30m

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -133,9 +134,13 @@ func (r *projectReport) verdict() error {
 
 // text returns the report for people.
 func (r *projectReport) text(path string) string {
-	var ready, change []string
+	var ready []string
+	change := r.taskFaults()
 	for _, p := range r.Parts {
 		line := fmt.Sprintf("%s %s", p.Kind, p.Name)
+		if len(p.Faults) > 0 && p.Kind == "task" {
+			continue
+		}
 		if len(p.Faults) > 0 {
 			change = append(change, append([]string{line}, indentLines(p.Faults)...)...)
 			continue
@@ -162,6 +167,22 @@ func (r *projectReport) text(path string) string {
 		section(&b, "Upload the project:", []string{"windrow push " + path})
 	}
 	return b.String()
+}
+
+// taskFaults returns each fault of tasks once, with the tasks that can reach it.
+func (r *projectReport) taskFaults() (lines []string) {
+	tasks := map[string][]string{}
+	for _, p := range r.Parts {
+		for _, fault := range p.Faults {
+			if p.Kind == "task" {
+				tasks[fault] = append(tasks[fault], "  can stop task "+p.Name)
+			}
+		}
+	}
+	for _, fault := range slices.Sorted(maps.Keys(tasks)) {
+		lines = append(append(lines, fault), tasks[fault]...)
+	}
+	return lines
 }
 
 func indentLines(lines []string) []string {

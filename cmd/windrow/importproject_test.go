@@ -45,8 +45,8 @@ func TestProjectReport_text(t *testing.T) {
   task shop.add  shop.py:3
 
 Change these first:
-  task shop.pdf
-    shop.py:9: use json
+  shop.py:9: use json
+    can stop task shop.pdf
   shop.py:1: lxml needs compiled code
 
 Create these connections, unless they exist:

@@ -118,6 +118,35 @@ class Celery(unittest.TestCase):
         self.assertEqual(found["connections"], ["warehouse"])
         self.assertIn("shop.py:14: seen loses this value", found["warnings"][0])
 
+    def test_one_try_finds_all_that_is_missing(self):
+        found = report(
+            "shop:app",
+            {
+                "shop.py": """\
+                    import os, nowhere
+                    import settings
+                    from celery import Celery
+
+                    app = Celery("shop")
+
+                    @app.task
+                    def add(): ...
+                    """,
+                "settings.py": """\
+                    import os
+                    SHOP_DATABASE_URL = os.environ["SHOP_DATABASE_URL"]
+                    HOSTS = os.getenv("SHOP_HOSTS").split(",")
+                    OPTIONAL = os.getenv("SHOP_OPTIONAL", "")
+                    import other.inner
+                    """,
+            },
+        )
+        self.assertEqual(found["packages"], {"nowhere": "shop.py:1", "other": "settings.py:5"})
+        (fault,) = found["faults"]
+        self.assertEqual(fault.splitlines()[2:], ['SHOP_DATABASE_URL = ""  # settings.py:2', 'SHOP_HOSTS = ""  # settings.py:3'])
+        self.assertEqual(found["services"], [{"type": "postgres", "place": "settings.py:2", "variable": "SHOP_DATABASE_URL"}])
+        self.assertEqual(found["inventory"]["items"]["tasks"], ["shop.add"])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -52,7 +52,7 @@ class Search:
                 return
             except BaseException as e:  # also SystemExit
                 if not self._replace(e) or time.process_time() - self._started > _SECONDS:
-                    self.error = e
+                    self.error = _unavailable_apps() or e
                     return
             _missing.install()
             self._forget_modules()
@@ -99,6 +99,14 @@ class Search:
         for name, file in files.items():
             if (file and _traceback.package(file) is None) or (everything and name.partition(".")[0] not in kept):
                 del sys.modules[name]
+
+
+def _unavailable_apps() -> DefinitionError | None:
+    """Returns an error that lists the apps of Django that cannot work."""
+    conf = sys.modules.get("django.conf")
+    apps = conf.settings.INSTALLED_APPS if conf and conf.settings.configured else ()
+    faults = [f"INSTALLED_APPS has {app}, but {package}" for app in apps if (package := _unavailable.find(app))]
+    return DefinitionError("\n".join(faults)) if faults else None
 
 
 def _causes(error: BaseException | None) -> Iterator[BaseException]:

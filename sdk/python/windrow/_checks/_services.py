@@ -40,8 +40,11 @@ _NAMES = {"host": "host", "hostname": "host", "port": "port", "user": "login", "
 )
 
 
-_MENTION = re.compile(rf"://|ENGINE|EMAIL_HOST|BaseSettings|import .*\b({'|'.join(_CLIENTS)})\b|from ({'|'.join(_CLIENTS)})\b")
-"""What the files with such code have in common. Parsing all files would take long."""
+_MENTIONS = (
+    "ENGINE", "EMAIL_HOST", "BaseSettings", "_URL =", "_URI =", "sql+", "db+", "mongodb+", *(f"{scheme}://" for scheme in _TYPES if "http" not in scheme),
+    *(f"{word} {name}" for word in ("import", "from", ",") for name in _CLIENTS),
+)  # fmt: skip
+"""The files with such code contain one of these. Parsing all files would take long."""
 
 
 class Service:
@@ -70,7 +73,7 @@ def find(ignored: frozenset[str] = frozenset()) -> list[Service]:
         if file and file.endswith(".py") and package(file) is None:
             with open(file, encoding="utf-8", errors="replace") as source:
                 text = source.read()
-            if not _MENTION.search(text):
+            if not any(mention in text for mention in _MENTIONS):
                 continue
             with contextlib.suppress(SyntaxError):
                 for service in _File(module, file, ast.parse(text)).services(ignored):
@@ -90,12 +93,13 @@ class _File:
     """A file of the user, with its module."""
 
     def __init__(self, module: Any, name: str, tree: ast.Module) -> None:
-        self.module, self.name, self.tree = module, name, tree
+        self.module, self.name = module, name
         self.packages: dict[str, str] = {}
         """The packages from which names were imported, also inside of functions."""
         self.values: dict[str, ast.AST] = {}
         """What global variables were set to."""
-        for node in ast.walk(tree):
+        self.nodes = list(ast.walk(tree))
+        for node in self.nodes:
             if isinstance(node, (ast.Import, ast.ImportFrom)):
                 for alias in node.names:
                     source = node.module or "" if isinstance(node, ast.ImportFrom) else alias.name
@@ -105,7 +109,7 @@ class _File:
                 self.values[node.targets[0].id] = node.value
 
     def services(self, ignored: frozenset[str]) -> Iterator[Service]:
-        for node in ast.walk(self.tree):
+        for node in self.nodes:
             if isinstance(node, ast.Call):
                 if service := self._called(node):
                     yield service

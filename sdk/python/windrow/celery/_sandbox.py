@@ -71,6 +71,7 @@ def load(entry: str) -> None:
 
 def _preload(app: Any) -> None:
     """Imports what the tasks import when they run. Otherwise each attempt would do that again, which can take seconds."""
+    importlib.import_module("celery.app.amqp")  # for tasks that send others
     before = set(sys.modules)
     _reachable.Graph(map(_manifest.function, _manifest.own(app)), load=True)
     preloaded[:] = [name for name in sys.modules if name not in before]

@@ -28,10 +28,13 @@ _NEVER = {
 """Signals that Windrow does not send, and what to do instead."""
 
 _failures: list[str] = []
+_steps: list[Any] = []  # signals refer to their receivers weakly
 
 
 def start(app: Any) -> None:
-    """Calls the project's receivers of celeryd_init and worker_init. Those of packages expect a real worker."""
+    """Calls the project's receivers of celeryd_init and worker_init. Those of packages expect a real worker. It also creates
+    the bootsteps that need not be started, some of which connect receivers.
+    """
     worker = types.SimpleNamespace(app=app, hostname=HOSTNAME)
     for name, arguments in [
         ("celeryd_init", {"sender": HOSTNAME, "instance": worker, "conf": app.conf, "options": {}}),
@@ -42,6 +45,16 @@ def start(app: Any) -> None:
                 receiver(signal=getattr(signals, name), **arguments)
             except Exception as e:  # as in Celery, the worker starts all the same
                 _failures.append(f"{place}: the receiver of {name} has failed: {type(e).__name__}: {str(e)[:80]}")
+    for kind, step in [(kind, step) for kind in ("worker", "consumer") for step in app.steps[kind]]:
+        name = f"{step.__module__}.{step.__name__}"
+        if kind == "consumer" or hasattr(step, "start"):
+            _failures.append(f"the bootstep {name} does not run, because there is no process of a worker: use worker_init or task_prerun")
+            continue
+        try:
+            _steps.append(step(worker))
+            _steps[-1].include(worker)
+        except Exception as e:
+            _failures.append(f"the bootstep {name} has failed: {type(e).__name__}: {str(e)[:80]}")
 
 
 def warnings() -> list[str]:

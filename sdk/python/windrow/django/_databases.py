@@ -73,18 +73,29 @@ def _services() -> Iterator[str]:
     """Yields the hosts of the mail server and of caches in Redis, and the name of the connection for S3 and SES."""
     from django.conf import settings
 
-    backends = [settings.EMAIL_BACKEND, *(str(storage.get("BACKEND")) for storage in settings.STORAGES.values())]
+    backends = [str(each.get("BACKEND")) for each in (*_mailers(), *settings.STORAGES.values())]
     buckets = [getattr(settings, name) for name in dir(settings) if name.startswith("AWS_") and name.endswith("BUCKET_NAME")]
     if any(buckets) or any(re.search(r"s3|django_ses|amazon_ses", backend, re.IGNORECASE) for backend in backends):
         yield _AWS
-    if settings.is_overridden("EMAIL_HOST") and settings.EMAIL_HOST:
-        yield settings.EMAIL_HOST
+    yield from filter(None, (mailer.get("OPTIONS", {}).get("host") for mailer in _mailers()))
     for cache in settings.CACHES.values():
         places = cache.get("LOCATION") or ()
         for place in places.split(",") if isinstance(places, str) else places:
             url = urlsplit(str(place))
             if url.scheme in ("redis", "rediss") and url.hostname:
                 yield url.hostname
+
+
+def _mailers() -> list[dict[str, Any]]:
+    """Returns the values of the setting MAILERS of Django 6.1, or the older settings in that form."""
+    from django.conf import settings
+
+    if mailers := getattr(settings, "MAILERS", None):
+        return list(mailers.values())
+    given = vars(settings._wrapped)  # without warnings that they are deprecated
+    backend = given.get("EMAIL_BACKEND", "smtp")
+    has_host = settings.is_overridden("EMAIL_HOST") or "smtp" in backend
+    return [{"BACKEND": backend, "OPTIONS": {"host": given.get("EMAIL_HOST") if has_host else None}}]
 
 
 def _refuse_files() -> None:
@@ -148,10 +159,9 @@ def _warm_services() -> None:
     for alias in settings.CACHES:
         with contextlib.suppress(Exception):  # a package can be missing that only other programs need
             caches[alias]._cache  # noqa: B018 is created when it is used
-    storages = getattr(settings, "STORAGES", {}).values()
-    for name in (settings.EMAIL_BACKEND, *(storage.get("BACKEND") for storage in storages)):
+    for each in (*_mailers(), *settings.STORAGES.values()):
         with contextlib.suppress(Exception):
-            import_string(name)
+            import_string(each["BACKEND"])
     with contextlib.suppress(Exception):
         for engine in engines.all():
             engine.from_string("{% if 1 %}{{ 1 }}{% endif %}").render({})

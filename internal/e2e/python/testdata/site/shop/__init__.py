@@ -1,0 +1,1 @@
+"""A project whose tasks depend on how a worker loads it."""
