@@ -41,6 +41,9 @@ def load(entry: str) -> None:
     _attempt.current = _attempt.Attempt()
     _patch.install()
     _databases.install_drivers()
+    module, _, name = entry.partition(":")
+    if not hasattr(importlib.import_module(module), name):  # find_app would hide each AttributeError
+        raise _errors.DefinitionError(f"the module {module} has no {name}: name your Celery application as for `celery -A`")
     app = _app = find_app(entry, imp=importlib.import_module)
     app.set_default()
     app.set_current()
