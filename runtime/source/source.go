@@ -94,7 +94,7 @@ func Write(w io.Writer, m Manifest, files map[string]string, packages ...[]strin
 	if err != nil {
 		return err
 	}
-	m.Parts = packed.Parts
+	m.Parts = append(m.Parts, packed.Parts...)
 	head, err := Head(m, own, nil)
 	if err == nil {
 		_, err = w.Write(append(head, packed.Bytes...))

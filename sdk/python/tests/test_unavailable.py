@@ -36,7 +36,7 @@ JOB = """
     def caught(use: str):
         try:
             eval(use)
-        except Exception:
+        except BaseException:
             return "without its PDF"
 
     @task
@@ -96,6 +96,10 @@ class Unavailable(unittest.TestCase):
         for status, failure in failures:
             self.assertEqual((status, failure["type"], failure["retry"]), (1, "unavailable_package", False))
             self.assertIn("grpcio 1.2 cannot work in the sandbox: it needs threads", failure["message"])
+
+    def test_task_does_not_continue(self):
+        job = "import grpc, windrow\ndone = []\n@windrow.task\ndef f():\n try: grpc.f()\n except Exception: done.append('mail')"
+        self.assertEqual(run("run(task='f'); out = sys.modules['job'].done", job=job), [])
 
     def test_project_can_do_without_it(self):
         self.assertEqual(run("out = [run(task='late'), results[-1]]", optional=True), ["without its PDF", 0])

@@ -83,13 +83,23 @@ def _is_defining() -> bool:
     return _is_importing() and not (in_attempt and package_of(next(_frames()).f_code.co_filename) is None)
 
 
-def _refuse(member: Any, *_: Any) -> NoReturn:
+class Stop(BaseException):
+    """Passes ``except Exception``. Otherwise a task would continue, and for example mail an invoice without its PDF."""
+
+
+def stop(error: Fatal) -> NoReturn:
+    """Ends the running attempt with an error, whatever the task catches."""
     global failure
+    failure = failure or error
+    raise Stop(str(error)) if in_attempt else error
+
+
+def _refuse(member: Any, *_: Any) -> NoReturn:
     package = member.__unavailable__
     advice = "" if package.optional else f'. If the task can do without it, add "{package.package}" to optional-packages in [tool.windrow]'
     error = Fatal(f"{member.__qualname__} was used, but {package}{advice}", type="unavailable_package")
     if not package.optional and not _is_defining():
-        failure = failure or error
+        stop(error)
     raise error
 
 

@@ -50,10 +50,7 @@ def guard() -> None:
 
 
 def _fail(message: str) -> NoReturn:
-    """Raises an error with which the attempt ends even if the task catches it."""
-    error = Fatal(message, type="local_file")
-    _unavailable.failure = _unavailable.failure or error
-    raise error
+    _unavailable.stop(Fatal(message, type="local_file"))
 
 
 def _guarded(method: Any, scratch: str, before: set[str]) -> Any:
