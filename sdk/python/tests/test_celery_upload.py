@@ -29,9 +29,9 @@ class Version(unittest.TestCase):
         empty = celery.Celery("empty", set_as_current=False)
         self.enterContext(mock.patch.multiple(_sandbox, _app=empty, sdk_tasks={}))
         self.enterContext(mock.patch.object(_manifest, "tasks", return_value=[]))
-        for minor in (3, 4, 8):
+        for minor in (8, 9):
             with self.use(5, minor):
-                self.assertRegex(_sandbox.manifest()["warnings"][0], f'not tested with Celery 5.{minor}.1.*"celery>=5.5,<5.8"')
+                self.assertRegex(_sandbox.manifest()["warnings"][0], f'not tested with Celery 5.{minor}.1.*"celery>=5.3,<5.8"')
 
     def test_others_are_refused(self):
         for version in ((4, 4), (5, 2), (6, 0)):

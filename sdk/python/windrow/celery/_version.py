@@ -5,7 +5,7 @@ from __future__ import annotations
 import celery
 from celery.exceptions import ImproperlyConfigured
 
-_TESTED = ((5, 5), (5, 7))
+_TESTED = ((5, 3), (5, 7))
 """The first and the last version with which all tests pass."""
 
 _USABLE = ((5, 3), (6, 0))
