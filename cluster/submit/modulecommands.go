@@ -60,6 +60,9 @@ func (m *Module) command() (upload *command.PutModule, stages []*command.Stage, 
 		return nil, nil, err
 	}
 	graphs := 0 // bytes of the graphs in the command
+	if len(m.workflows) > manyWorkflows {
+		graphs = command.MaxCommand
+	}
 	for _, w := range m.workflows {
 		size := w.graph.parts.size
 		put, stage, err := w.put(w.ifVersion, graphs+size <= command.MaxCommand)
@@ -83,6 +86,9 @@ func (m *Module) command() (upload *command.PutModule, stages []*command.Stage, 
 	}
 	return upload, stages, nil
 }
+
+// manyWorkflows is the number of workflows above which their documents need all room in the command.
+const manyWorkflows = 250
 
 // uploadOverhead is room for the envelope of a command in the log.
 const uploadOverhead = 1 << 10

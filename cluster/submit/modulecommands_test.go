@@ -233,3 +233,18 @@ func TestModule_brokenDAGFilesKeepTheirLastGoodVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestModule_largeDAGFolderFits(t *testing.T) {
+	c, s := newTestCluster(t)
+	steps, workflows := []string{`"step0":{"task":".main"}`}, map[string]string{}
+	for i := range 8 {
+		steps = append(steps, fmt.Sprintf(`"step%d":{"task":".main","timeout":"max","retry":{"max":2,"backoff":"5m","factor":1},"after":["step%d"],`+
+			`"link_error":[{"task":".main"}]}`, i+1, i))
+	}
+	for i := range 600 {
+		workflows[fmt.Sprint("load_sales_", i)] = `{"schedule":"@daily","tasks":{` + strings.Join(steps, ",") + `}}`
+	}
+	if _, err := upload(t, c, s, moduleWith("sha256:1", workflows, nil)); err != nil {
+		t.Error(err)
+	}
+}

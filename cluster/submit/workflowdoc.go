@@ -29,7 +29,7 @@ type WorkflowDoc struct {
 }
 
 // packedFrom is the size from which definitions are compressed.
-const packedFrom = 4 << 10
+const packedFrom = 1 << 10
 
 // ReadWorkflow decodes the document of a workflow.
 func ReadWorkflow(d *command.Document) (doc WorkflowDoc, err error) {

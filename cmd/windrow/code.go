@@ -114,12 +114,23 @@ func needsCompiler(dir string) bool {
 // takes long.
 const patience = 2 * time.Second
 
-// upload uploads code as a module, and names the workflows and schedules that this has removed.
+// upload uploads code as a module. It prints the warnings and import errors, and names the workflows and schedules that this has removed.
 func (a *app) upload(ctx context.Context, client *windrow.Client, c *code, name string, options ...windrow.PushOption) (*windrow.Module, bool, error) {
 	before, _ := client.Module(ctx, name, 0) // a new module has no earlier version, and the upload reports other errors
 	m, created, err := a.pushCode(ctx, client, c, name, options...)
-	if err != nil || before == nil {
-		return m, created, err
+	if err != nil {
+		return nil, false, err
+	}
+	if c.script != nil {
+		for _, warning := range m.Warnings {
+			a.note(c.script.LocalPaths(warning))
+		}
+	}
+	if len(m.ImportErrors) > 0 {
+		fmt.Fprintln(a.errs, "windrow: these files or DAGs were not stored:\n"+cleanLines(strings.Join(indentLines(strings.Split(importErrors(m, c.script), "\n")), "\n")))
+	}
+	if before == nil {
+		return m, created, nil
 	}
 	var removed []string
 	kept := slices.Concat(m.Workflows, m.Schedules)
@@ -134,7 +145,7 @@ func (a *app) upload(ctx context.Context, client *windrow.Client, c *code, name 
 	return m, created, nil
 }
 
-// pushCode sends code to the cluster, and prints its warnings.
+// pushCode sends code to the cluster.
 func (a *app) pushCode(ctx context.Context, client *windrow.Client, c *code, name string, options ...windrow.PushOption) (*windrow.Module, bool, error) {
 	if c.script == nil {
 		return client.PushModule(ctx, name, c, options...)
@@ -147,13 +158,7 @@ func (a *app) pushCode(ctx context.Context, client *windrow.Client, c *code, nam
 	if refused, ok := errors.AsType[*windrow.APIError](err); ok && refused.Code == "invalid_module" {
 		return nil, false, &scriptRefused{c.path, c.script, refused.Detail}
 	}
-	if err != nil {
-		return nil, false, err
-	}
-	for _, warning := range m.Warnings {
-		a.note(c.script.LocalPaths(warning))
-	}
-	return m, created, nil
+	return m, created, err
 }
 
 // pushArchive uploads a source archive without the parts that the namespace has. The first request has no

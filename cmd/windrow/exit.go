@@ -113,6 +113,7 @@ func (a *app) explain(ctx context.Context, err error) (code int, text string, ne
 		build       *buildFailed
 		source      *sourceError
 		script      *scriptRefused
+		broken      *brokenFiles
 		stored      *s3.Error
 	)
 	switch {
@@ -128,6 +129,8 @@ func (a *app) explain(ctx context.Context, err error) (code int, text string, ne
 	case errors.As(err, &script):
 		text, next = script.lines()
 		return exitRefused, text, next
+	case errors.As(err, &broken):
+		return exitRefused, broken.Error(), nil
 	case errors.As(err, &source):
 		text, rest, more := strings.Cut(source.Error(), "\n")
 		if more {

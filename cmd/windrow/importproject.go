@@ -74,7 +74,8 @@ sandbox, unless you add --compare. That also loads it as a worker does, in your 
 and prints the differences in tasks, signal receivers, translations, time zones and
 periodic tasks.`),
 		a.importKind("airflow", "PATH", "Check Airflow's DAG files", "windrow import airflow dags/",
-			"Check a folder with Airflow's DAG files, or one of them."),
+			`Check a folder with Airflow's DAG files, or one of them, with the checks of an upload. If a
+node is reachable, it does this as a dry run, with its variables, connections and pools.`),
 	)
 	return cmd
 }
@@ -97,7 +98,11 @@ func (a *app) importKind(kind, argument, short, example, long string) *cobra.Com
 				program = cmp.Or(program, workerPython(dir))
 				a.note("--compare runs the code of the project on this machine, with your rights, in " + program)
 			}
-			report, err := a.readProject(cmd.Context(), args[0])
+			read := a.readProject
+			if kind == "airflow" {
+				read = a.readDAGs
+			}
+			report, err := read(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}

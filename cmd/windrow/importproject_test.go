@@ -12,11 +12,13 @@ func TestImport_needsNoNode(t *testing.T) {
 	t.Setenv("WINDROW_SERVER", "http://127.0.0.1:1") // no server
 	good := writeText(t, "good.py", "from airflow.sdk import dag, task\n\n@dag\ndef good():\n    @task\n    def one(): ...\n    one()\n\ngood()\n")
 	bad := writeText(t, "bad.py", "from airflow import DAG\n1 / 0\n")
+	cycle := writeText(t, "cycle.py", "from airflow.sdk import DAG, task\nwith DAG('cycle'):\n    a = task(print, task_id='a')()\n    a >> task(print)() >> a\n")
 	for file, want := range map[string][]string{
-		good: {"These run as they are:\n  DAG good", "windrow push " + good},
-		bad:  {"Change these first:", "bad.py:2: ZeroDivisionError"},
+		cycle: {"Change these first:\n  DAG cycle", "cycle.py:2: "}, // only the server's checks find it
+		good:  {"These run as they are:\n  DAG good", "windrow push " + good},
+		bad:   {"Change these first:", "bad.py:2: ZeroDivisionError"},
 	} {
-		o := invoke(t, "", "import", "airflow", file).want(t, map[string]int{good: exitOK, bad: exitFailed}[file])
+		o := invoke(t, "", "import", "airflow", file).want(t, map[string]int{good: exitOK, bad: exitFailed, cycle: exitFailed}[file])
 		for _, part := range want {
 			if !strings.Contains(o.stdout, part) {
 				t.Errorf("the report about %s lacks %q:\n%s", file, part, o.stdout)

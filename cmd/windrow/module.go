@@ -70,7 +70,11 @@ func moduleList(a *app) *cobra.Command {
 			}
 			t := newTable("NAME", ">VERSION", "PUSHED", "?KIND", "?>SIZE", "?LANGUAGE", "TASKS")
 			return showList(a, c.Modules(cmd.Context()), 0, t, func(m wire.Module) []string {
-				return []string{m.Name, fmt.Sprint(m.Version), ago(a.now(), m.CreatedAt.Time), m.Kind, size(m.Size), m.Language, taskList(&m)}
+				tasks := taskList(&m)
+				if n := len(m.ImportErrors); n > 0 {
+					tasks = fmt.Sprintf("(import errors: %d) %s", n, tasks)
+				}
+				return []string{m.Name, fmt.Sprint(m.Version), ago(a.now(), m.CreatedAt.Time), m.Kind, size(m.Size), m.Language, tasks}
 			})
 		},
 	}
@@ -116,9 +120,12 @@ func (a *app) moduleFields(f *fields, m *wire.Module) {
 	f.add("Argv", commandLine(defaultArgv(m)))
 	workflows := make([]string, len(m.Workflows))
 	for i, w := range m.Workflows {
-		workflows[i] = w.Name
+		if workflows[i] = w.Name; w.ModuleVersion != 0 {
+			workflows[i] += fmt.Sprintf("  runs version %d", w.ModuleVersion)
+		}
 	}
 	f.add("Workflows", strings.Join(workflows, "\n"))
+	f.add("Import errors", importErrors(m, nil))
 	if m.MemoryMin > 0 {
 		f.add("Memory", "starts with "+size(int64(m.MemoryMin)))
 	}

@@ -46,7 +46,10 @@ runs on this machine, unless you name a package with --build. A folder with a pr
 in Go is compiled first. So is one with a build.sh, if you add --run-build-script.
 
 A name such as proj.celery:app is a Celery application in the current folder, as for
-"celery -A". The module has the name of its top package.`,
+"celery -A". The module has the name of its top package.
+
+A folder with Airflow's DAG files uploads file by file. A broken file keeps its last good
+version, and the command lists its error and exits with code 4.`,
 		Example: "  windrow push job.py\n  windrow push shop/\n  windrow push proj.celery:app\n  windrow push build/out.wasm --name sums",
 		Args:    want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -100,17 +103,30 @@ func (a *app) push(ctx context.Context, p *push) (err error) {
 	if err != nil {
 		return err
 	}
-	return a.show(m, func(f *fields) {
+	err = a.show(m, func(f *fields) {
 		version := fmt.Sprintf("%s version %d, %s", m.Name, m.Version, size(m.Size))
 		if !created {
 			version += " (unchanged)"
 		}
 		f.add("Module", version)
-		f.add("Tasks", taskLines(m))
+		f.add("Tasks", pushedTasks(m))
 		f.add("Workflows", a.withNextRun(ctx, client, m.Workflows))
 		f.add("Schedules", a.withNextRun(ctx, client, m.Schedules))
 		f.add("Try", strings.Join(firstCommands(ctx, client, m), "\n"))
 	})
+	if err == nil && len(m.ImportErrors) > 0 {
+		return &brokenFiles{m.Name, len(m.ImportErrors)}
+	}
+	return err
+}
+
+// pushedTasks lists the tasks of a module. Of a DAG folder, it leaves out those that only their workflows can run.
+func pushedTasks(m *wire.Module) string {
+	shown := *m
+	if m.Import != nil {
+		shown.Tasks = slices.DeleteFunc(slices.Clone(m.Tasks), func(t wire.ModuleTask) bool { return isPartOfDAG(&t, m) })
+	}
+	return taskLines(&shown)
 }
 
 // withNextRun lists workflows or schedules with the time of their next run.
@@ -133,7 +149,7 @@ func (a *app) withNextRun(ctx context.Context, client *windrow.Client, list []wi
 
 // firstCommands returns commands that run something of a new module.
 func firstCommands(ctx context.Context, client *windrow.Client, m *wire.Module) (list []string) {
-	if i := slices.IndexFunc(m.Tasks, func(t wire.ModuleTask) bool { return !isPartOfWorkflow(&t, m.Workflows) }); i >= 0 {
+	if i := slices.IndexFunc(m.Tasks, func(t wire.ModuleTask) bool { return !isPartOfDAG(&t, m) }); i >= 0 {
 		t := &m.Tasks[i]
 		list = append(list, "windrow task run "+t.CallName(m.Name)+exampleFlag("input", t.Params))
 	}
@@ -150,10 +166,10 @@ func firstCommands(ctx context.Context, client *windrow.Client, m *wire.Module) 
 	return list
 }
 
-// isPartOfWorkflow reports whether a task cannot run alone, such as the tasks of Airflow's DAGs.
-// The name of such a task starts with that of its workflow.
-func isPartOfWorkflow(t *wire.ModuleTask, workflows []wire.ModuleWorkflow) bool {
-	return slices.ContainsFunc(workflows, func(w wire.ModuleWorkflow) bool { return strings.HasPrefix(t.Name, w.Name+".") })
+// isPartOfDAG reports whether a task cannot run alone. The name of such a task starts with that of its workflow.
+func isPartOfDAG(t *wire.ModuleTask, m *wire.Module) bool {
+	return slices.ContainsFunc(m.Workflows, func(w wire.ModuleWorkflow) bool { return strings.HasPrefix(t.Name, w.Name+".") }) ||
+		slices.ContainsFunc(m.ImportErrors, func(e wire.ImportError) bool { return strings.HasPrefix(t.Name, e.Workflow+".") })
 }
 
 // exampleFlag returns a flag with an example of its value, unless none is needed.

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -21,7 +23,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/source/project"
 )
 
-// dagsOfUsers are DAG files that need no package.
+// dagsOfUsers are DAG files with what lies beside them.
 var dagsOfUsers = map[string]string{
 	"dags/sales.py": `
 from airflow.decorators import dag, task
@@ -43,6 +45,16 @@ def sales_report():
     price.partial(factor=2).expand(order=orders()) >> PythonOperator(task_id="total", python_callable=total)
 
 sales_report()
+`,
+	"plugins/stages.py": "from airflow.sdk import Variable\nSTAGE = Variable.get('stage')",
+	"sql/stage.sql":     "select 1",
+	"dags/stage.py": `
+from datetime import datetime
+from airflow.sdk import DAG, task
+from stages import STAGE
+
+with DAG("stage", start_date=datetime.now(), max_active_runs=len(STAGE)):
+    task(lambda: open("/opt/airflow/sql/stage.sql").read() + STAGE, task_id="total")()
 `,
 	"dags/.airflowignore": "retired\n",
 	"dags/retired/old.py": "from airflow import DAG\nraise ValueError('this file must not be imported')\n",
@@ -75,10 +87,27 @@ with DAG("shell"):
 // checkAirflow uploads a folder with Airflow's DAG files and runs its DAGs.
 func checkAirflow(t *testing.T, c *windrow.Client) {
 	t.Helper()
-	if _, err := source.Push(t, c, "dags", "dags", dagsOfUsers); err != nil {
-		t.Fatal(err)
+	setStage := func(value string) {
+		if _, err := c.PutVariable(t.Context(), "stage", windrow.VariableSettings{Value: []byte(`"` + value + `"`)}); err != nil {
+			t.Fatal(err)
+		}
 	}
-	for name, want := range map[string]string{"sales_report": "54", "nothing": "", "shell": `"2nd"`} {
+	setStage("one")
+	if m, err := source.Push(t, c, "dags", "dags", dagsOfUsers); err != nil || len(m.ImportErrors) > 0 {
+		t.Fatalf("got %+v, %v", m, err)
+	}
+	broken := maps.Clone(dagsOfUsers)
+	broken["dags/sales.py"] += "1 / 0"
+	m, err := source.Push(t, c, "dags", "dags", broken)
+	if err != nil || len(m.ImportErrors) != 1 || !slices.Equal(m.ImportErrors[0].Kept, []string{"sales_report"}) {
+		t.Fatalf("got %+v, %v", m, err)
+	}
+	setStage("three")
+	if run := runDAG(t, c, "stage"); run.State != wire.RunFailed || run.Tasks["total"].Error.Type != "dag_changed" {
+		t.Errorf("a run with an outdated definition: %+v", run)
+	}
+	setStage("two")
+	for name, want := range map[string]string{"stage": `"select 1two"`, "sales_report": "54", "nothing": "", "shell": `"2nd"`} {
 		run := runDAG(t, c, name)
 		if run.State != wire.RunSuccess || want != "" && string(run.Tasks["total"].Result) != want {
 			t.Errorf("%s: %+v, want the result %s", name, run, want)

@@ -1,98 +1,109 @@
 package project
 
 import (
-	"maps"
-	"os"
-	"path"
+	"cmp"
+	"context"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 )
 
-// airflowPackages lists packages that come with Airflow, with what the files that need them
-// contain.
-var airflowPackages = map[string]*regexp.Regexp{
-	"jinja2":   regexp.MustCompile(`\{\{|\{%|\bXComArg\b|(?m)^\s*(?:from|import)\s+jinja2\b`),
-	"pendulum": pendulumUse,
-	"requests": regexp.MustCompile(`(?m)^\s*(?:from|import)\s+requests\b`),
-	"httpx":    regexp.MustCompile(`(?m)^\s*(?:from|import)\s+httpx\b`),
-	"numpy":    regexp.MustCompile(`(?m)^\s*(?:from|import)\s+numpy\b`),
-	"pandas":   regexp.MustCompile(`(?m)^\s*(?:from|import)\s+pandas\b|\.get_(?:pandas_)?df\(`),
-	"psycopg2": regexp.MustCompile(`(?m)^\s*(?:from|import)\s+psycopg2\b|\bPostgresHook\b`),
-	"pydantic": regexp.MustCompile(`(?m)^\s*(?:from|import)\s+pydantic\b`),
-	"httpx2":   regexp.MustCompile(`(?m)^\s*(?:from|import)\s+httpx2\b`),
+// airflowSetup is what the Dockerfile and the Compose file of a project say about its installation of Airflow.
+type airflowSetup struct {
+	version  string   // such as "2.9.1" or "2"; "" if unknown
+	home     string   // "" if unknown
+	packages []string // requirements
 }
 
-// pendulumUse matches an import of pendulum, and the methods that only its times have. Those in a
-// task's context have them without an import.
-var pendulumUse = regexp.MustCompile(`(?m)^\s*(?:from|import)\s+pendulum\b` +
-	`|\.(?:subtract|in_timezone|in_tz|start_of|end_of|diff|diff_for_humans|to_[a-z0-9]+_string|int_timestamp|float_timestamp|day_of_week|naive)\b` +
-	`|\.add\(\s*(?:years|months|weeks|days|hours|minutes|seconds)\s*=|\.format\(\s*["'][^"'{]*(?:YY|MM|DD|HH)`)
-
-// virtualenvPackages matches the packages of a function with an environment of its own, and
-// quoted matches each of them.
 var (
-	virtualenvPackages = regexp.MustCompile(`\brequirements\s*=\s*\[([^\]]*)\]`)
-	quoted             = regexp.MustCompile(`["']([A-Za-z0-9][^"']*)["']`)
+	// airflowImage matches the version in the name of Airflow's image.
+	airflowImage = regexp.MustCompile(`/airflow:(?:slim-)?(\d+(?:\.\d+)+)`)
+	// astroImage matches the image of Astronomer. Its names for Airflow 3 start with that version.
+	astroImage = regexp.MustCompile(`astronomer/astro-runtime:\d|/runtime:(3)\.\d+-`)
+	// extraPackages matches the arguments of pip in a Dockerfile, and those that Airflow's image installs when it starts.
+	extraPackages = regexp.MustCompile(`\bpip3? install ([^&;|\n]*)|_PIP_ADDITIONAL_REQUIREMENTS *[:=] *(?:"?\$\{\w+:-)?([^}\n]*)`)
+	// plainRequirement matches an argument of pip that is a package, with extras and versions.
+	plainRequirement = regexp.MustCompile(`^[A-Za-z][\w-]*(?:\[[\w,.-]*\])?(?:[<>=!~]=?[\w.*,<>=!~]+)?$`)
+	// comment matches a comment in such a file, and the end of a line that continues.
+	comment = regexp.MustCompile(`(?m)(?:^|[ \t])#.*|\\\r?\n`)
 )
 
-// add adds a dependency, unless the user has listed its package.
-func (r *requirements) add(line string) {
-	if !slices.ContainsFunc(r.lines, func(other string) bool { return sourceName(nameOf(other)) == sourceName(nameOf(line)) }) {
-		r.lines = append(slices.Clip(r.lines), line)
+// setupFiles returns the Dockerfiles and Compose files of a folder.
+func setupFiles(dir string) (files []string) {
+	for _, pattern := range []string{"Dockerfile", "*compose.y*ml", "docker/Dockerfile", "docker/*compose.y*ml", "*/airflow/Dockerfile"} {
+		found, _ := filepath.Glob(filepath.Join(dir, filepath.FromSlash(pattern))) // a folder whose name is no valid pattern has none
+		files = append(files, found...)
 	}
+	return files
 }
 
-// withAirflowPackages adds the packages that DAG files use and Airflow would have installed.
-func withAirflowPackages(req requirements, files map[string]string) requirements {
-	var texts [][]byte
-	isAirflow := false
-	for name, file := range files {
-		if ext := path.Ext(name); ext != ".py" && ext != ".sql" {
-			continue
-		}
-		if text, err := readSmall(file); err == nil {
-			texts = append(texts, text)
-			isAirflow = isAirflow || usesAirflow.Match(text)
-		}
-	}
-	if !isAirflow {
-		return req
-	}
-	for _, module := range slices.Sorted(maps.Keys(airflowPackages)) {
-		isNeeded := slices.ContainsFunc(texts, airflowPackages[module].Match)
-		if isNeeded {
-			req.add(module)
-		}
-	}
-	for _, text := range texts {
-		for _, list := range virtualenvPackages.FindAllSubmatch(text, -1) {
-			for _, line := range quoted.FindAllSubmatch(list[1], -1) {
-				req.add(string(line[1]))
+// readAirflowSetup reads those files of some folders that name an image of Airflow.
+func readAirflowSetup(dirs []string) (s airflowSetup) {
+	for _, dir := range dirs {
+		for _, file := range setupFiles(dir) {
+			b, _ := readSmall(file) // without it, the defaults apply
+			text := comment.ReplaceAllString(string(b), " ")
+			if m := airflowImage.FindStringSubmatch(text); m != nil {
+				s.version = cmp.Or(s.version, m[1])
+			} else if m := astroImage.FindStringSubmatch(text); m != nil {
+				s.version, s.home = cmp.Or(s.version, m[1], "2"), "/usr/local/airflow"
+			} else if !strings.Contains(text, "AIRFLOW__") {
+				continue
+			}
+			for _, m := range extraPackages.FindAllStringSubmatch(text, -1) {
+				for word := range strings.FieldsSeq(m[1] + m[2]) {
+					if word = strings.Trim(word, `"'`); plainRequirement.MatchString(word) && !slices.Contains(installers, nameOf(word)) {
+						s.packages = append(s.packages, word)
+					}
+				}
 			}
 		}
 	}
-	req = withProviders(req)
-	if req.from == "" {
-		req.from = "the DAG files"
-	}
-	return req
+	return s
 }
 
-// quotedFile matches a text in quotes that can be the name of a file.
-var quotedFile = regexp.MustCompile(`["']([\w][\w./-]*\.\w+)["']`)
+// installers lists packages that images install only to install others.
+var installers = []string{"pip", "uv", "poetry", "pipenv", "wheel", "setuptools"}
 
-// addNamedFiles adds the files that a DAG file names, such as "sql/sales.sql". Airflow has the
-// whole folder.
-func addNamedFiles(files map[string]string, dir string, text []byte) {
-	if !usesAirflow.Match(text) {
-		return
-	}
-	for _, match := range quotedFile.FindAllSubmatch(text, -1) {
-		name := path.Clean(string(match[1]))
-		file := filepath.Join(dir, filepath.FromSlash(name))
-		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && filepath.IsLocal(name) && files[name] == "" {
-			files[name] = file
+// airflowConstraints matches the address of the versions with which a release of Airflow was tested.
+var airflowConstraints = regexp.MustCompile(`/apache/airflow/constraints-(\d+(?:\.\d+)*)`)
+
+// airflowPin matches a requirement of Airflow that allows only one major version.
+var airflowPin = regexp.MustCompile(`(?i)^apache[-_]airflow(?:[-_]core)? *(?:\[.*\])? *(?:(?:==|~=) *(\d+(?:\.\d+)*)|>=? *(3)|.*(< *3))`)
+
+// requiredAirflow returns the version of Airflow in requirements, or "".
+func requiredAirflow(req requirements) string {
+	for _, line := range slices.Concat(req.lines, req.limits) {
+		if m := airflowPin.FindStringSubmatch(line); m != nil {
+			return cmp.Or(m[1], m[2], "2")
 		}
 	}
+	return ""
+}
+
+// dagRequirements returns the dependencies that the settings in root choose, or else the first that one of some folders lists.
+func dagRequirements(ctx context.Context, root string, dirs []string) (req requirements, err error) {
+	if p, err := readPyproject(root); err != nil || p.Tool.Windrow.Requirements != "" {
+		req, failed := folderRequirements(ctx, root, root, p)
+		return req, cmp.Or(err, failed)
+	}
+	for _, dir := range dirs {
+		p, err := readPyproject(dir)
+		if err == nil {
+			req, err = folderRequirements(ctx, dir, dir, p)
+		}
+		if err != nil || req.from != "" {
+			return req, err
+		}
+	}
+	for _, dir := range dirs {
+		for _, pattern := range []string{"requirements[-_]airflow.txt", "requirements_prod.txt", "docker/requirements.txt", "*/airflow/requirements.txt"} {
+			if found, _ := filepath.Glob(filepath.Join(dir, filepath.FromSlash(pattern))); found != nil {
+				name, _ := below(dir, found[0])
+				return fileRequirements(dir, name, &pyproject{}, choice{})
+			}
+		}
+	}
+	return req, nil
 }

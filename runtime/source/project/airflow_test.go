@@ -1,15 +1,60 @@
 package project
 
 import (
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/runtime/source"
 )
 
-func TestBuild_namesDAGFilesThatItLeavesOut(t *testing.T) {
+// findDAGs returns the project of a folder, and the notes about it.
+func findDAGs(t *testing.T, dir string) (p *dagProject, notes []string) {
+	t.Helper()
+	c, err := collect(t.Context(), dir, selection{})
+	if err == nil {
+		p, err = findDAGProject(t.Context(), dir, c, func(line string) { notes = append(notes, line) })
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p, notes
+}
+
+func TestFindDAGProject_namesFilesAsInAirflowHome(t *testing.T) {
+	const defines = dag + "DAG('a')\n"
+	usual := map[string]string{"dags/a.py": defines + "import etl\nopen('/opt/airflow/data/a.csv')", "etl/load.py": "import shared", "shared.py": "",
+		"plugins/p.py": "", "include/i.sql": "", "data/a.csv": "", "notes/n.md": "", "logs/l.log": "", "airflow.cfg": "", "requirements.txt": ""}
+	const needed = "dags/a.py data/a.csv etl/load.py include/i.sql "
+	for name, x := range map[string]struct {
+		files        map[string]string
+		pushed       string
+		folder, want string
+	}{
+		"the DAG folder":      {usual, "dags", "dags", needed + "plugins/p.py shared.py"},
+		"the project":         {usual, "", "dags", needed + "notes/n.md plugins/p.py requirements.txt shared.py"},
+		"no project around":   {map[string]string{"dags/a.py": defines + "'private'", "private/key": "", "plugins/p.py": ""}, "dags", "dags", "dags/a.py plugins/p.py"},
+		"another name":        {map[string]string{"flows/a.py": defines, "plugins/p.py": ""}, "flows", "dags", "dags/a.py"},
+		"subfolders":          {map[string]string{"eu/a.py": defines, "src/b.py": defines}, "", "dags", "dags/eu/a.py dags/src/b.py"},
+		"DAGs at the top":     {map[string]string{"a.py": defines, "dags/b.py": defines}, "", "dags", "dags/a.py dags/dags/b.py"},
+		"deeper down":         {map[string]string{"airflow/dags/a.py": defines, "airflow/sql/a.sql": "", "web/app.py": ""}, "", "dags", "dags/a.py sql/a.sql"},
+		"several folders":     {map[string]string{"a/dags/a.py": defines, "b/dags/b.py": defines}, "", "dags", "dags/a/dags/a.py dags/b/dags/b.py"},
+		"imports own name":    {map[string]string{"a.py": defines + "from shop.b import x", "b.py": ""}, "", "dags", "dags/shop/a.py dags/shop/b.py"},
+		"inside of a package": {map[string]string{"dags/a.py": defines + "import shop.plugins.p", "plugins/p.py": ""}, "dags", "shop/dags", "shop/dags/a.py shop/plugins/p.py"},
+	} {
+		p, _ := findDAGs(t, filepath.Join(write(t, x.files), x.pushed))
+		if got := strings.Join(slices.Sorted(maps.Keys(p.files)), " "); got != x.want || p.folder != x.folder {
+			t.Errorf("%s: got %s in %s, want %s", name, p.folder, got, x.want)
+		}
+	}
+}
+
+func TestFindDAGProject_namesDAGFilesThatItLeavesOut(t *testing.T) {
 	dir := write(t, map[string]string{
 		"sales.py": dag, "ab_test.py": dag, ".airflowignore": "old", "old/retired.py": dag, "eu/.airflowignore": "", ".gitignore": "made.py\n.airflowignore",
 		"made.py": dag, "test_sales.py": dag + "import pytest", "tests/a.py": dag, ".drafts/b.py": dag, ".venv/pyvenv.cfg": "", ".venv/c.py": dag,
@@ -18,12 +63,9 @@ func TestBuild_namesDAGFilesThatItLeavesOut(t *testing.T) {
 	if out, err := exec.Command("git", "init", "-q", dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	var notes []string
-	a, err := Build(t.Context(), dir, Options{Progress: func(line string) { notes = append(notes, line) }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, want := names(a), ".airflowignore ab_test.py eu/.airflowignore eu/daily.py old/retired.py sales.py"; got != want {
+	p, notes := findDAGs(t, dir)
+	got := strings.ReplaceAll(strings.Join(slices.Sorted(maps.Keys(p.files)), " "), "dags/", "")
+	if want := ".airflowignore ab_test.py eu/.airflowignore eu/daily.py old/retired.py sales.py"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	if len(notes) != 1 || !strings.HasSuffix(notes[0], ": .drafts/b.py, made.py, test_sales.py, tests/a.py") {
@@ -31,32 +73,86 @@ func TestBuild_namesDAGFilesThatItLeavesOut(t *testing.T) {
 	}
 }
 
-func TestWithAirflowPackages_addsWhatDAGFilesNeed(t *testing.T) {
-	for name, x := range map[string]struct {
-		text         string
-		listed, want []string
-	}{
-		"no DAG file": {text: "import httpx2"},
-		"packages of Airflow": {text: "from airflow.sdk import DAG\nimport httpx2\nsql = '{{ ds }}'", listed: []string{"Jinja2==3.1"},
-			want: []string{"Jinja2==3.1", "httpx2"}},
-		"times in templates": {text: "from airflow import DAG\nsql = '{{ logical_date.add(days=1) }}'", want: []string{"jinja2", "pendulum"}},
-		"times in functions": {text: "from airflow import DAG\nday = logical_date.subtract(days=1).format('YYYYMMDD')", want: []string{"pendulum"}},
-		"other methods":      {text: "from airflow import DAG\nseen.add(day)\n'{:>5}'.format(1)"},
-		"a function with an environment of its own": {
-			text:   "from airflow.sdk import task\n@task.virtualenv(requirements=[\n    'tea>=2', \"cup\",\n    'Pot_A'], python_version='3.13')",
-			listed: []string{"pot-a==1"}, want: []string{"pot-a==1", "tea>=2", "cup"},
-		},
+func TestDAGCode_completesRequirements(t *testing.T) {
+	for _, x := range []struct{ code, listed, want string }{
+		{"import httpx, yaml as y, redis, private", "apache-airflow[celery]==2.9.1 PyYAML==6.0", "PyYAML==6.0 httpx"},
+		{"from airflow.providers.cncf.kubernetes.operators.pod import P", "apache-airflow-providers-ftp==1.0 apache-airflow-providers-fab", "+cncf-kubernetes python-slugify pyyaml +ftp"},
+		{"from airflow.hooks.S3_hook import S3Hook\nfrom airflow.operators import (\n  bash,\n  http_operator,\n)", "", "+amazon python-slugify +http"},
+		{"def f():\n  from airflow.hooks.postgres_hook import H\n  H().get_pandas_df('')", "psycopg2-binary", "psycopg2-binary pandas +postgres sqlalchemy"},
+		{"@task.virtualenv(requirements=[\n 'tea>=2', \"cup\",\n 'Pot_A'], python_version='3.13')", "pot-a==1", "pot-a==1 tea>=2 cup"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			file := filepath.Join(t.TempDir(), "dag.py")
-			if err := os.WriteFile(file, []byte(x.text), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			got := withAirflowPackages(requirements{lines: x.listed}, map[string]string{"dag.py": file})
-			always := func(line string) bool { return slices.Contains(airflowNeeds, line) }
-			if !slices.Equal(slices.DeleteFunc(got.lines, always), slices.DeleteFunc(x.want, always)) {
-				t.Errorf("got %q, want %q", got.lines, x.want)
-			}
-		})
+		p, _ := findDAGs(t, write(t, map[string]string{"a.py": dag + x.code, "redis.py": ""}))
+		got := p.code().complete(requirements{lines: strings.Fields(x.listed)})
+		want := withProviders(requirements{lines: strings.Fields(strings.ReplaceAll(x.want, "+", providerPrefix))})
+		if !slices.Equal(got.lines, want.lines) {
+			t.Errorf("%s: got %q, want %q", x.code, got.lines, want.lines)
+		}
+	}
+}
+
+func TestRequiredAirflow_findsTheVersion(t *testing.T) {
+	for line, want := range map[string]string{
+		"apache-airflow==2.9.1": "2.9.1", "Apache_Airflow[postgres] ~= 3.1": "3.1", "apache-airflow>=2.5,<3": "2", "apache-airflow>=3.0": "3",
+		"apache-airflow>=2.5": "", "apache-airflow-providers-http==4.0": "",
+		"-c https://example.com/apache/airflow/constraints-2.7.2/constraints-3.11.txt": "2.7.2",
+	} {
+		dir := write(t, map[string]string{"requirements.txt": line})
+		if req, err := dagRequirements(t.Context(), dir, []string{dir}); err != nil || requiredAirflow(req) != want {
+			t.Errorf("%s: got %q, %v, want %q", line, requiredAirflow(req), err, want)
+		}
+	}
+}
+
+func TestReadAirflowSetup_readsImages(t *testing.T) {
+	for _, x := range []struct {
+		file, text string
+		want       airflowSetup
+	}{
+		{"Dockerfile", "# apache/airflow:1.10.1\nFROM apache/airflow:slim-2.9.0-python3.9\nRUN pip install -U pip 'tea>=2' \\\n cup -r r.txt && echo no",
+			airflowSetup{version: "2.9.0", packages: []string{"tea>=2", "cup"}}},
+		{"docker-compose.yaml", "image: ${NAME:-apache/airflow:3.1.0}\n_PIP_ADDITIONAL_REQUIREMENTS: ${_PIP_ADDITIONAL_REQUIREMENTS:- tea}",
+			airflowSetup{version: "3.1.0", packages: []string{"tea"}}},
+		{"Dockerfile", "FROM example.com/astronomer/astro-runtime:12.1.1", airflowSetup{version: "2", home: "/usr/local/airflow"}},
+		{"Dockerfile", "FROM python\nRUN pip install tea", airflowSetup{}},
+	} {
+		if got := readAirflowSetup([]string{write(t, map[string]string{x.file: x.text})}); !reflect.DeepEqual(got, x.want) {
+			t.Errorf("%s: got %+v, want %+v", x.text, got, x.want)
+		}
+	}
+}
+
+func TestInstall_partialGivesUpWhatPreventsASolution(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		s.publish("app-1", pure, "lib>=2")
+		s.publish("lib-1", pure)
+		s.publish("lib-2", pure)
+		lines := []string{"--no-index", "--find-links " + s.index, "app", "lib==1", "private", "./own"}
+		site, err := install(t.Context(), requirements{from: "requirements.txt", lines: lines, partial: true}, s.dir, s.o)
+		if err != nil || site.files[sitePackages+"lib-2.dist-info/METADATA"] == "" {
+			t.Fatalf("got %v, %v", site.files, err)
+		}
+		s.notes = site.Notes
+		s.expectNotes("./own is not installed", "private cannot be installed", "using other versions instead of these")
+	})
+}
+
+func TestDAGCode_fitLeavesOutUnusedPackagesFirst(t *testing.T) {
+	all := &contents{files: map[string]string{}}
+	for name, x := range map[string]struct {
+		needs string
+		size  int64
+	}{"used": {"needed", 1}, "needed": {"unused; extra == 'a'", source.MaxUnpacked / 2}, "unused": {"", source.MaxUnpacked / 3}, "small": {"", 1}} {
+		dir := write(t, map[string]string{"code": "", "METADATA": "Requires-Dist: " + x.needs})
+		if err := os.Truncate(filepath.Join(dir, "code"), x.size); err != nil {
+			t.Fatal(err)
+		}
+		names := []string{sitePackages + name + "/__init__.py", sitePackages + name + "-1.dist-info/METADATA"}
+		all.files[names[0]], all.files[names[1]] = filepath.Join(dir, "code"), filepath.Join(dir, "METADATA")
+		all.site.Packages = append(all.site.Packages, names)
+	}
+	note := ""
+	(&dagCode{imported: map[string]bool{"used": true}}).fit(all, func(line string) { note = line })
+	if len(all.files) != 6 || !strings.Contains(note, "left out: unused.") {
+		t.Errorf("%d files are left: %s", len(all.files), note)
 	}
 }

@@ -20,7 +20,8 @@ var (
 // packageNames maps import names to packages with another name.
 var packageNames = map[string]string{"yaml": "pyyaml", "bs4": "beautifulsoup4", "dateutil": "python-dateutil", "dotenv": "python-dotenv",
 	"PIL": "pillow", "cv2": "opencv-python", "sklearn": "scikit-learn", "jwt": "pyjwt", "MySQLdb": "mysqlclient", "environ": "django-environ",
-	"rest_framework": "djangorestframework", "decouple": "python-decouple"}
+	"rest_framework": "djangorestframework", "decouple": "python-decouple", "attr": "attrs", "slugify": "python-slugify",
+	"google.auth": "google-auth", "google.oauth2": "google-auth", "googleapiclient": "google-api-python-client", "mysql.connector": "mysql-connector-python"}
 
 // removedModules maps modules that older installations of Python have to the packages that continue them.
 var removedModules = map[string]string{"cgi": "legacy-cgi", "imghdr": "standard-imghdr", "sndhdr": "standard-sndhdr", "pipes": "standard-pipes",
@@ -85,13 +86,13 @@ func (a *Archive) explainMissing(fullName string) string {
 	}
 	for _, base := range []string{strings.ReplaceAll(fullName, ".", "/"), module} {
 		for _, name := range []string{base + ".py", base} {
-			if exists(a.root, name) && a.files[name] == "" && !hasFolder(a.files, name) {
+			if exists(a.root, name) && !a.has(name) {
 				return fmt.Sprintf("%s exists, but was not uploaded: Git ignores it, or its name is that of a test. To upload such files, %s",
 					filepath.Join(a.root, name), includeAdvice)
 			}
 		}
 	}
-	if a.files[module+".py"] != "" || hasFolder(a.files, module) {
+	if a.has(module+".py") || a.has(module) {
 		return "" // a standard module with the same name hides it, and the SDK says so
 	}
 	if name := removedModules[module]; name != "" {
@@ -104,6 +105,9 @@ func (a *Archive) explainMissing(fullName string) string {
 		}
 	}
 	file, hasProject := a.Entry+".py", exists(a.root, pyprojectFile) || exists(a.root, "requirements.txt")
+	if a.Airflow != nil {
+		file = strings.TrimPrefix(a.Airflow.File, dagsName+"/")
+	}
 	if a.single || !hasProject && a.files[file] != "" {
 		advice := fmt.Sprintf("if %s is a package, add these lines at the top of %s:\n# /// script\n# dependencies = [%q]\n# ///", name, file, name)
 		if hasProject {
@@ -112,4 +116,9 @@ func (a *Archive) explainMissing(fullName string) string {
 		return advice
 	}
 	return fmt.Sprintf("if %s is a package, add it to the dependencies in requirements.txt or pyproject.toml", name)
+}
+
+// has reports whether the archive has a file or folder at its top, or in its DAG folder.
+func (a *Archive) has(name string) bool {
+	return slices.ContainsFunc([]string{name, dagsName + "/" + name}, func(name string) bool { return a.files[name] != "" || hasFolder(a.files, name) })
 }

@@ -105,15 +105,12 @@ func install(ctx context.Context, req requirements, dir string, o Options) (inst
 			return installed{}, fmt.Errorf("read the index of wheels: %w", err)
 		}
 	}
-	r, err := newResolver(s, req, o)
+	r, notes, err := resolveAll(ctx, s, req, o)
 	if err != nil {
 		return installed{}, err
 	}
-	if err := r.run(ctx); err != nil {
-		return installed{}, err
-	}
 	result := filepath.Join(tmp, "result")
-	if err := writeInstalled(result, r); err != nil {
+	if err := writeInstalled(result, r, notes); err != nil {
 		return installed{}, fmt.Errorf("prepare the dependencies: %w", err)
 	}
 	if err := os.RemoveAll(final); err != nil {
@@ -126,11 +123,11 @@ func install(ctx context.Context, req requirements, dir string, o Options) (inst
 }
 
 // writeInstalled moves the packages that a resolver has chosen to a folder.
-func writeInstalled(dir string, r *resolver) error {
+func writeInstalled(dir string, r *resolver, notes []string) error {
 	if err := os.MkdirAll(filepath.Join(dir, "site"), 0o700); err != nil {
 		return err
 	}
-	site := installed{Notes: r.notes}
+	site := installed{Notes: slices.Concat(notes, r.notes)}
 	for _, d := range r.sorted() {
 		if old := r.wanted[d.name]; old != nil && old.version != d.version {
 			reason := "because another package has changed"

@@ -3,6 +3,7 @@
 package project
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,6 +47,11 @@ type Options struct {
 	Build []string
 }
 
+// mayBuild reports whether the user has allowed to run the code of a package, which has this name or is at this place.
+func (o *Options) mayBuild(name string) bool {
+	return slices.ContainsFunc(o.Build, func(allowed string) bool { return wheel.NormalName(allowed) == wheel.NormalName(name) })
+}
+
 // note passes a line to Progress.
 func (o *Options) note(line string) {
 	if o.Progress != nil {
@@ -71,6 +77,7 @@ type contents struct {
 	files     map[string]string // paths by name, also of the installed packages
 	generated map[string][]byte // by name
 	site      installed
+	root      string // folder with the settings, if it is not the user's choice
 }
 
 // pack returns the archive. It packs the installed packages only once.
@@ -136,7 +143,7 @@ func Build(ctx context.Context, path string, o Options) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.manifest.Report = o.Report
+	c.manifest.Report, root = o.Report, cmp.Or(c.root, root)
 	if err := addSettings(&c.manifest, root); err != nil {
 		return nil, err
 	}

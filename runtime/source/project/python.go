@@ -40,7 +40,10 @@ func pythonFile(ctx context.Context, file string, o Options) (*contents, error) 
 	if err := addLocalModules(ctx, files, filepath.Dir(file), text); err != nil {
 		return nil, err
 	}
-	addNamedFiles(files, filepath.Dir(file), text)
+	if firstAirflowFile(files) != "" {
+		addNamedFiles(files, filepath.Dir(file), text)
+		return dagFileContents(ctx, filepath.Dir(file), filepath.Base(file), files, req, o)
+	}
 	entry := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
 	return pythonContents(ctx, entry, files, req, filepath.Dir(file), o)
 }
@@ -62,8 +65,7 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 		return nil, err
 	}
 	if entry == dagFolder {
-		addOmittedDAGFiles(c, o.note)
-		files = c.files // ignore files need the original paths, so the SDK finds the packages in src/ itself
+		return dagFolderContents(ctx, dir, c, o)
 	}
 	var static []string
 	top := dir
@@ -80,6 +82,9 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 	}
 	if req.from == "" && isApplication(entry) {
 		o.note(`found no list of packages: name one in [tool.windrow] of pyproject.toml, such as requirements = "deploy/worker.txt" or groups = ["worker"]`)
+	}
+	if !isApplication(entry) && matches(files[moduleFile(entry, files)], usesAirflow) {
+		return dagFileContents(ctx, dir, moduleFile(entry, files), files, req, o)
 	}
 	found, err := pythonContents(ctx, entry, files, req, dir, o)
 	if err != nil {
@@ -118,7 +123,6 @@ func withoutSrcFolder(dir string, files map[string]string) map[string]string {
 
 func pythonContents(ctx context.Context, entry string, files map[string]string, req requirements, dir string, o Options) (*contents, error) {
 	c := &contents{manifest: source.Manifest{Language: Python, Entry: entry}, files: files}
-	req = withAirflowPackages(req, files)
 	if len(req.lines) == 0 {
 		return c, nil
 	}
@@ -136,7 +140,7 @@ func pythonContents(ctx context.Context, entry string, files map[string]string, 
 	for _, line := range site.Notes {
 		o.note(line)
 	}
-	if !isApplication(entry) { // many are only for its web server, so the upload names those that tasks can reach
+	if !isApplication(entry) && entry != dagFolder { // many are only for its server, so the upload names those that tasks can reach
 		for _, u := range site.Unavailable {
 			o.note(u.String())
 		}

@@ -21,6 +21,8 @@ type requirements struct {
 	lines []string // in the format of requirements.txt
 	// limits are versions of packages that others can need, in the same format.
 	limits []string
+	// partial allows to give up requirements that cannot be satisfied.
+	partial bool
 }
 
 // pyproject is the part of pyproject.toml that Build needs.
@@ -92,6 +94,10 @@ func readRequirements(file string, depth int) (lines, limits []string, err error
 			continue
 		}
 		other := m[2]
+		if release := airflowConstraints.FindStringSubmatch(other); release != nil { // current providers need newer versions
+			limits = append(limits, "apache-airflow=="+release[1])
+			continue
+		}
 		if isRemote(other) {
 			return nil, nil, fmt.Errorf("%s includes %s: download that file into the project", filepath.Base(file), other)
 		}

@@ -15,7 +15,7 @@ func TestRequirements_areRead(t *testing.T) {
 	})
 	r, err := folderRequirements(t.Context(), dir, dir, pyproject{})
 	if want := []string{"requests==2.0    --hash=sha256:00", "idna", "windrow-other"}; err != nil || !slices.Equal(r.lines, want) || !slices.Equal(r.limits, []string{"idna==3"}) {
-		t.Errorf("got %q, %v", r, err)
+		t.Errorf("got %+v, %v", r, err)
 	}
 	before, reusable := r.key(nil, Options{})
 	r.limits = []string{"idna==4"}

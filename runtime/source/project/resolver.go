@@ -63,6 +63,9 @@ func (r *resolver) run(ctx context.Context) (err error) {
 	if err := r.buildSources(ctx); err != nil {
 		return err
 	}
+	if err := r.trimProviders(ctx); err != nil {
+		return err
+	}
 	if r.wanted, err = r.resolveFirst(ctx); err != nil {
 		return err
 	}
@@ -121,16 +124,11 @@ func (r *resolver) newPreview(all map[string]*distribution) *distribution {
 	return nil
 }
 
-// mayBuild reports whether the user has allowed to run the code of a package, which has this name or is at this place.
-func (r *resolver) mayBuild(name string) bool {
-	return slices.ContainsFunc(r.o.Build, func(allowed string) bool { return wheel.NormalName(allowed) == wheel.NormalName(name) })
-}
-
 // buildSources replaces requirements of folders, repositories and source archives by the packages that they contain.
 func (r *resolver) buildSources(ctx context.Context) error {
 	var places, names []string
 	for _, line := range r.req.lines {
-		if s, ok := parseSource(line); ok && !r.mayBuild(s.name) {
+		if s, ok := parseSource(line); ok && !r.o.mayBuild(s.name) {
 			places, names = append(places, s.place), append(names, s.name)
 		}
 	}
@@ -212,7 +210,7 @@ func (r *resolver) substitute(ctx context.Context, name, specifier string) (*dis
 			return d, err
 		}
 	}
-	if r.mayBuild(name) {
+	if r.o.mayBuild(name) {
 		r.o.note("building " + name + specifier)
 		d, err := tool.fetch(ctx, job{lines: lines, target: fromSource})
 		if d == nil || d.compiled { // it needs a compiler
@@ -264,7 +262,7 @@ func (r *resolver) findWheels(ctx context.Context) error {
 	group.Wait()
 	err := cmp.Or(errs...)
 	for i, d := range all {
-		if err == nil && found[i] == nil && r.mayBuild(d.name) {
+		if err == nil && found[i] == nil && r.o.mayBuild(d.name) {
 			r.o.note("building " + d.pin())
 			found[i], err = r.supply.build(ctx, sourceName(d.name)+"=="+d.version)
 		}

@@ -5,6 +5,7 @@ import os
 import pathlib
 import sys
 import tempfile
+import textwrap
 import unittest
 import zipfile
 
@@ -40,6 +41,13 @@ LOAD = """
         print(*sorted(flow["name"] for flow in _manifest.manifest()["workflows"]))
     except Exception as e:
         print(e)
+"""
+
+UPLOAD = """
+import json, sys
+from windrow._sandbox import _run
+from windrow._tasks import _host
+print(json.dumps(_entry.load_dags(%r, {"folder": "dags"}, %r).manifest()))
 """
 
 
@@ -90,6 +98,88 @@ class Folder(unittest.TestCase):
         self.assertRegex(run(LOAD % ({}, folder)), r"excludes sales_old.py in only one .* AIRFLOW__CORE__DAG_IGNORE_FILE_SYNTAX")
         regexp = {"AIRFLOW__CORE__DAG_IGNORE_FILE_SYNTAX": "regexp"}
         self.assertEqual(run(LOAD % (regexp, folder)), "sales\n")
+        self.assertEqual(run(LOAD % ({"AIRFLOW_VERSION": "3.1"}, folder)), "old sales\n")
         with zipfile.ZipFile(os.path.join(folder, "packed.zip"), "w") as archive:
-            archive.writestr("packed.py", dag("packed"))
-        self.assertIn("packed.zip: Windrow cannot load DAGs from a zip file", run(LOAD % (regexp, folder)))
+            archive.writestr("packed.py", "import packed_helper\n" + dag("packed"))
+            archive.writestr("packed_helper.py", "")
+        self.assertEqual(run(LOAD % ({"AIRFLOW_VERSION": "2.9"}, folder)), "packed sales\n")
+
+    def upload(self, files: dict[str, str], variables: dict | None = None, then: str = "") -> list:
+        """Returns the manifest of a project, and what a program prints after the import, as JSON."""
+        home = self.write({name: textwrap.dedent(text) for name, text in files.items()})
+        return [json.loads(line) for line in run(UPLOAD % (home, {"variables": variables or {}}) + textwrap.dedent(then)).splitlines()]
+
+    def test_broken_files_do_not_affect_others(self):
+        shared = "import helper\nhelper.TAGS.append(%r)\n"
+        [manifest] = self.upload(
+            {
+                "plugins/helper.py": "TAGS = []\ndef fail():\n    raise ValueError('no')",
+                "dags/a.py": shared % "a" + dag("a", ", tags=helper.TAGS"),
+                "dags/b.py": shared % "b" + "import a\n" + dag("b", ", tags=helper.TAGS[:1]"),
+                "dags/copy.py": dag("a") + dag("other"),
+                "dags/exits.py": dag("exits") + "raise SystemExit(3)",
+                "dags/fails.py": dag("fails") + "import helper\nhelper.fail()",
+                "dags/syntax.py": dag("syntax") + "def",
+                "dags/z.py": dag("fails"),
+            }
+        )
+        self.assertEqual({w["name"]: w.get("tags") for w in manifest["workflows"]}, {"a": ["a"], "b": ["b"], "other": None, "fails": None})
+        self.assertEqual(manifest["import"]["sources"]["b"]["file"], "dags/b.py")
+        self.assertEqual(
+            [(e["file"], e["line"], e.get("workflow"), e["message"]) for e in manifest["import"]["errors"]],
+            [
+                ("dags/copy.py", 3, "a", "another DAG has the id a, in dags/a.py: rename one of them"),
+                ("dags/exits.py", 5, None, "SystemExit: 3"),
+                ("dags/fails.py", 6, None, "plugins/helper.py:3: ValueError: no"),
+                ("dags/syntax.py", 5, None, "SyntaxError: invalid syntax"),
+            ],
+        )
+
+    @unittest.skipIf(sys.version_info < (3, 12), "older versions cannot observe calls, so all files are imported again")
+    def test_observes_what_files_read(self):
+        changing = [
+            "from datetime import datetime as d; d.now()", "import datetime; datetime.date.today()", "import time; time.strftime('%Y')",
+            "import pendulum; pendulum.yesterday()", "from airflow.utils.dates import days_ago; days_ago(1)", "import uuid; uuid.uuid4()",
+            "import random; random.choice('ab')", "import glob; glob.glob('/tmp/*')", "import settings", "import settings  # again",
+            "from airflow.sdk import Variable; Variable.get('_'.join('ab'), None)", "from airflow.sdk import Variable; Variable.set('a', 1)",
+        ]  # fmt: skip
+        fixed = [
+            "import datetime; datetime.datetime(2024, 1, 1).strftime('%Y')", "import pendulum; pendulum.datetime(2024, 1, 1, tz='Europe/Berlin')",
+            "def later():\n    import time; time.time()", "import os, logging; logging.getLogger(os.getenv('NAME'))",
+        ]  # fmt: skip
+        files = {f"dags/d{i}.py": f"{text}\n" + dag(f"d{i}") for i, text in enumerate(changing + fixed)}
+        [manifest] = self.upload({**files, "dags/settings.py": "import time\nSTART = time.time()"})
+        self.assertEqual((manifest["import"]["errors"], manifest["import"]["variables"]), ([], ["a_b"]))
+        for i, text in enumerate(changing + fixed):
+            self.assertEqual(bool(manifest["import"]["sources"][f"d{i}"]["digest"]), text in changing, text)
+
+    def test_attempts_import_such_files_again(self):
+        sales = """
+            from datetime import datetime
+            from airflow.sdk import DAG, Variable, task
+            import settings
+
+            with DAG("sales", start_date=datetime.now(), schedule=Variable.get("when")):
+                task(lambda: settings.ENV, task_id="env")()
+            """
+        manifest, *seen = self.upload(
+            {
+                "dags/sales.py": sales,
+                "dags/settings.py": "from airflow.sdk import Variable\nENV = Variable.get('env', 'dev')",
+                "dags/unstable.py": "import time\n" + dag("unstable", ", max_active_runs=time.time_ns()"),
+            },
+            {"when": "@daily", "env": "prod"},
+            """
+            for variables in {"when": "@daily", "env": "test"}, {"when": "@hourly"}:
+                _host.call = lambda operation, name: json.dumps(variables[name.decode()]).encode() if name.decode() in variables else b""
+                try:
+                    _run.find("sales.env")
+                    print(json.dumps(sys.modules.pop("settings").ENV))
+                except Exception as e:
+                    print(json.dumps(str(e)))
+            """,
+        )
+        self.assertEqual([w["name"] for w in manifest["workflows"]], ["sales"])
+        self.assertRegex(manifest["import"]["errors"][0]["message"], "max_active_runs differs at each import, because .*reads the clock")
+        self.assertEqual(seen[0], "test")
+        self.assertRegex(seen[1], "DAG sales have changed since the upload.*dags/sales.py:6 reads the variable when")

@@ -13,7 +13,7 @@ _READ = """
 import json, sys
 from windrow import _report
 sys.path.insert(0, sys.argv[2])
-_report.load(sys.argv[1], sys.argv[2])
+_report.load(sys.argv[1])
 print(json.dumps(_report.manifest()))
 """
 
@@ -35,51 +35,6 @@ def report(entry: str, files: dict[str, str]):
         if done.returncode:
             raise AssertionError(done.stderr)
         return json.loads(done.stdout.replace(folder + os.sep, ""))
-
-
-@unittest.skipUnless(importlib.util.find_spec("croniter"), "needs Airflow's providers")
-@unittest.skipIf(sys.platform == "wasi", "a sandbox cannot start programs")
-class Airflow(unittest.TestCase):
-    def test_files_with_and_without_faults(self):
-        found = report(
-            "windrow.airflow",
-            {
-                "good.py": """\
-                    from airflow.sdk import dag, task
-
-                    @dag
-                    def good():
-                        @task
-                        def one(): ...
-                        one()
-
-                    good()
-                    """,
-                "missing.py": """\
-                    import importlib.util
-                    import nowhere.inner as n
-                    assert not importlib.util.find_spec("other")  # libraries choose between packages like this
-                    try:
-                        import optional
-                    except ImportError:
-                        optional = None
-                    from airflow import DAG
-                    from airflow.operators.python import PythonOperator
-
-                    with DAG("missing") as dag:
-                        PythonOperator(task_id="a", python_callable=n.run(1))
-                    """,
-                "broken.py": """\
-                    from airflow import DAG
-                    1 / 0
-                    """,
-            },
-        )
-        parts = {part["name"]: part["faults"] for part in found["parts"]}
-        self.assertEqual(parts["good"], [])
-        self.assertEqual(parts["missing"], [])
-        self.assertEqual(found["packages"], {"nowhere": "missing.py:2"})
-        self.assertEqual(found["faults"], ["broken.py:2: ZeroDivisionError: division by zero"])
 
 
 @unittest.skipUnless(importlib.util.find_spec("celery"), "celery is not installed")

@@ -7,6 +7,7 @@ import sys
 from typing import Any
 
 from ._checks import _blockers
+from ._errors import DefinitionError
 from ._sandbox import _user_module
 
 
@@ -25,17 +26,28 @@ def load_celery(entry: str) -> Any:
     return _sandbox
 
 
+def load_dags(upload: str, layout: dict[str, Any], settings: dict[str, Any] | None = None) -> Any:
+    """Imports DAG files, and returns the object that runs their attempts. ``layout`` is the type Airflow of the package runtime/source."""
+    from .airflow import _folder, _home
+
+    home = _home.move(upload, layout["homes"]) if layout.get("homes") else upload
+    folder = _folder.Folder(home, layout["folder"], layout.get("file", ""), settings)
+    if layout.get("file"):
+        folder.require_all()
+    return folder
+
+
 def load(entry: str, folder: str) -> None:
-    """Imports the module with the tasks, and what belongs to it. The entry of a folder with DAG files is "windrow.airflow"."""
+    """Imports the module with the tasks. The entry "windrow.airflow" means all DAG files of the folder, of which none may be broken."""
     from . import airflow  # makes Airflow's module names known
 
     if entry == airflow.__name__:
-        from .airflow import _folder
-
-        _folder.load(folder)
-    else:
-        _user_module.load(entry, folder)
+        load_dags(folder, {"folder": "."}).require_all()
+        return
+    _user_module.load(entry, folder)
     if airflow.is_used():
+        if sys.platform == "wasi":
+            raise DefinitionError("this module imports Airflow: upload its DAG file or the DAG folder with windrow push")
         from .airflow import _compile, _graph
 
         _graph.drop_unregistered(list(sys.modules.values()))

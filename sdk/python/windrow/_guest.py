@@ -29,7 +29,7 @@ _IMPORT_THRESHOLD = 100_001  # of the garbage collector, because an import keeps
 _host.call = _windrow.call
 
 _runner: Any = _run
-"""Runs the attempts: this SDK, or the module for Celery applications."""
+"""Runs the attempts: this SDK, the module for Celery applications, or a DAG folder."""
 
 _for_all_tasks: list[str] = []
 """The capabilities that the project asks for in pyproject.toml."""
@@ -37,6 +37,7 @@ _for_all_tasks: list[str] = []
 
 def load() -> int:
     """Prepares an image of the memory: first that of the runtime, then that with the user's module."""
+    global _runner
     if not os.path.exists(_SOURCE):
         return _load_runtime()
     with open(_SOURCE) as file:
@@ -44,7 +45,9 @@ def load() -> int:
     if "packages" in source:
         _packages.compile_all(source["packages"])
         return 0
-    _environment.load(source.get("env", {}), json.loads(_host.call(_host.ENV, b"") or b"{}"))
+    filled = json.loads(_host.call(_host.ENV, b"") or b"{}")
+    settings = filled.pop("=import", None)
+    _environment.load(source.get("env", {}), filled)
     _for_all_tasks[:] = [f"connection:{name}" for name in source.get("connections", ())]
     _packages.use()
     _unavailable.install(os.path.dirname(_SOURCE), source.get("optional_packages", []))
@@ -55,7 +58,10 @@ def load() -> int:
     usual = gc.get_threshold()
     gc.set_threshold(_IMPORT_THRESHOLD)
     try:
-        _load(source["entry"])
+        if "airflow" in source:
+            _runner = _entry.load_dags(os.path.dirname(_SOURCE), source["airflow"], settings)
+        else:
+            _load(source["entry"])
         _sentry.finish()
         for task in tasks.values():
             task.capabilities += [f"connection:{name}" for name in _sentry.hosts]
@@ -83,7 +89,7 @@ def _load_report(entry: str) -> int:
     from . import _report
 
     _runner = _report
-    _report.load(entry, os.path.dirname(_SOURCE))
+    _report.load(entry)
     _packages.forget()
     return 0
 

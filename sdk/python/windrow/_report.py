@@ -1,4 +1,4 @@
-"""Tells what of an existing project runs in Windrow as it is, for ``windrow import``."""
+"""Tells what of a Celery application runs in Windrow as it is, for ``windrow import``."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from ._checks import _blockers, _environment, _missing, _services, _warnings
 
 
 class _Project(Protocol):
-    """What the packages for Celery and Airflow know about a project."""
+    """What the package for Celery knows about a project."""
 
     def parts(self) -> Iterable[dict[str, Any]]:
-        """Returns the tasks, DAGs and schedules, each with its faults."""
+        """Returns the tasks and schedules, each with its faults."""
 
     def functions(self) -> Iterable[Any]:
         """Returns the functions of the tasks."""
@@ -36,28 +36,13 @@ _found: dict[str, Any] = {}
 """Other fields of the report."""
 
 
-def load(entry: str, folder: str) -> None:
+def load(entry: str) -> None:
     """Imports the project. Whatever fails becomes a part of the report."""
     global _project
     _environment.watch()
     for name, value in os.environ.items():
         if "${secrets." in value or "${vars." in value:  # only a cluster has them
             os.environ[name] = _environment.placeholder(name)
-    if ":" in entry:
-        _load_celery(entry)
-        return
-    from .airflow import _report as airflow  # makes Airflow's module names known
-
-    _missing.install()
-    _project = airflow
-    try:
-        airflow.load(entry, folder, _add)
-    except BaseException as e:  # also SystemExit
-        _add(e)
-
-
-def _load_celery(entry: str) -> None:
-    global _project
     search = _blockers.Search()
     search.run(lambda: _entry.load_celery(entry))
     _faults.extend(search.faults())
@@ -70,11 +55,6 @@ def _load_celery(entry: str) -> None:
     _project = celery
     _faults.extend(celery.faults())
     _found.update(warnings=celery.warnings(), inventory=celery.inventory())
-
-
-def _add(error: BaseException) -> None:
-    """Adds an exception that ended an import."""
-    _faults.append(_blockers.describe(error))
 
 
 def manifest() -> dict[str, Any]:

@@ -11,6 +11,9 @@ _SDK = os.path.dirname(__file__)
 _LIBRARY = os.path.dirname(os.__file__)
 _PACKAGES = f"{os.sep}site-packages{os.sep}"
 
+root = "/app/"
+"""The folder of the user's files, which messages leave out."""
+
 # What a traceback shows at most, at its beginning and at its end each.
 _FRAMES = 50
 _CAUSES = 5
@@ -86,7 +89,7 @@ def _stack(frames: traceback.StackSummary) -> traceback.StackSummary:
     for frame in frames:
         name = package(frame.filename)
         if name is None:
-            frame.filename = frame.filename.removeprefix("/app/")
+            frame.filename = frame.filename.removeprefix(root)
             shown.append(frame)
         elif name and shown:
             shown = (
@@ -96,7 +99,7 @@ def _stack(frames: traceback.StackSummary) -> traceback.StackSummary:
 
 
 def position(filename: str, line: int) -> str:
-    return f"{filename.removeprefix('/app/')}:{line}"
+    return f"{filename.removeprefix(root)}:{line}"
 
 
 def place(trace: TracebackType | None) -> str:

@@ -20,15 +20,11 @@ def manifest() -> dict[str, Any]:
     """Returns the manifest. The error lists everything that is wrong."""
     if not tasks and not workflows:
         raise DefinitionError("this module has no tasks: write @task above a function")
-    faults = [_clash(one, two) for one, two in clashes]
+    faults = [clash(one, two) for one, two in clashes]
     entries = []
     for task in tasks.values():
         try:
-            if not _NAME.fullmatch(task.name):
-                raise DefinitionError(
-                    f"task {task.name}: the name must start with a letter or _, followed by A-Z, a-z, 0-9, _, . and -"
-                )
-            entries.append(task.describe())
+            entries.append(describe(task))
         except DefinitionError as e:
             faults.append(f"{task.where()}: {e}")
     definitions = []
@@ -50,7 +46,14 @@ def manifest() -> dict[str, Any]:
     return {name: value for name, value in found.items() if value}
 
 
-def _clash(one: Task[Any, Any], two: Task[Any, Any]) -> str:
+def describe(task: Task[Any, Any]) -> dict[str, Any]:
+    """Returns the entry of a task, or raises DefinitionError."""
+    if not _NAME.fullmatch(task.name):
+        raise DefinitionError(f"task {task.name}: the name must start with a letter or _, followed by A-Z, a-z, 0-9, _, . and -")
+    return task.describe()
+
+
+def clash(one: Task[Any, Any], two: Task[Any, Any]) -> str:
     if one.where() == two.where():
         return (
             f'two tasks are called {one.name}, both from {one.where()}: name them with @task(name="…"). A decorator keeps the'

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Coroutine
+from collections.abc import Callable, Coroutine
 from typing import Any
 
 from .._errors import Fatal, InvalidArguments, SoftTimeout
@@ -13,12 +13,15 @@ from .._tasks._journal import Suspension, suspension
 from .._tasks._task import Task, tasks
 from . import _failure, _soft_limit
 
+find: Callable[[str], Task[Any, Any] | None] = tasks.get
+"""Returns the task with a name. A DAG folder replaces it."""
+
 
 def run(envelope: bytes, task: Task[Any, Any] | None = None) -> int:
     """Runs the task that an envelope names, and reports its outcome. It returns 0, or 1 after a failure."""
     call = _host.envelope = _json.scan(envelope.decode(), 0)[0]
-    task = task or tasks.get(call["task"])
     try:
+        task = task or find(call["task"])
         if task is None:
             raise InvalidArguments(f"this module has no task {call['task']}", type="unknown_task")
         if task.log_level is not None:

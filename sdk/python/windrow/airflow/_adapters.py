@@ -107,6 +107,18 @@ def _mysql(module: Any) -> None:
     pymysql.install_as_MySQLdb()
 
 
+def _docker(module: Any) -> None:
+    """Accepts the Boolean ``auto_remove`` of older providers, with the meaning that version 3 has given it."""
+    create = module.DockerOperator.__init__
+
+    def convert(self: Any, **kwargs: Any) -> None:
+        if isinstance(given := kwargs.get("auto_remove", _operator.default_args().get("auto_remove")), bool):
+            kwargs["auto_remove"] = "success" if given else "never"
+        create(self, **kwargs)
+
+    module.DockerOperator.__init__ = convert
+
+
 def _aliases(**names: str) -> Callable[[Any], None]:
     return lambda module: vars(module).update({old: getattr(module, new) for old, new in names.items()})
 
@@ -131,6 +143,7 @@ BY_MODULE: dict[str, Callable[[Any], None]] = {
     "common.sql.operators.sql": _sql,
     "postgres.hooks.postgres": _postgres,
     "mysql.hooks.mysql": _mysql,
+    "docker.operators.docker": _docker,
     "http.operators.http": _aliases(SimpleHttpOperator="HttpOperator"),
     "slack.operators.slack_webhook": _arguments("SlackWebhookOperator", http_conn_id="slack_webhook_conn_id"),
     "amazon.aws.hooks.base_aws": _aliases(AwsHook="AwsBaseHook"),

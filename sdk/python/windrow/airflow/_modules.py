@@ -67,6 +67,8 @@ _TO_PROVIDERS = {
     "slack.hooks.slack_webhook": "contrib.hooks.slack_webhook_hook",
     "slack.operators.slack": "operators.slack_operator",
     "slack.operators.slack_webhook": "contrib.operators.slack_webhook_operator",
+    "docker.operators.docker": "operators.docker_operator",
+    "cncf.kubernetes.operators.pod": "contrib.operators.kubernetes_pod_operator providers.cncf.kubernetes.operators.kubernetes_pod",
     "amazon.aws.hooks.base_aws": "contrib.hooks.aws_hook",
     "amazon.aws.hooks.s3": "hooks.S3_hook",
     "amazon.aws.operators.s3": "providers.amazon.aws.operators.s3_bucket providers.amazon.aws.operators.s3_copy_object"
