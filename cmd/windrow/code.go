@@ -127,7 +127,8 @@ func (a *app) upload(ctx context.Context, client *windrow.Client, c *code, name 
 		}
 	}
 	if len(m.ImportErrors) > 0 {
-		fmt.Fprintln(a.errs, "windrow: these files or DAGs were not stored:\n"+cleanLines(strings.Join(indentLines(strings.Split(importErrors(m, c.script), "\n")), "\n")))
+		lines := indentLines(strings.Split(importErrors(m, c.script), "\n"))
+		fmt.Fprintln(a.errs, "windrow: these files or DAGs were not stored:\n"+cleanLines(strings.Join(lines, "\n")))
 	}
 	if before == nil {
 		return m, created, nil

@@ -62,7 +62,7 @@ func importErrors(m *wire.Module, script *project.Archive) string {
 }
 
 // readDAGs checks DAG files as an upload does, and reports which would be stored.
-func (a *app) readDAGs(ctx context.Context, path string) (*projectReport, error) {
+func readDAGs(ctx context.Context, a *app, path string) (*projectReport, error) {
 	c, err := a.openCode(ctx, path, codeOptions{})
 	if err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func (a *app) readDAGs(ctx context.Context, path string) (*projectReport, error)
 	if c.script == nil || c.script.Airflow == nil {
 		return nil, usagef("%s has no files that import Airflow", path)
 	}
-	m, err := a.tryUpload(ctx, c, moduleName(path))
+	m, err := tryUpload(ctx, a, c, moduleName(path))
 	if refused, ok := errors.AsType[*scriptRefused](err); ok {
 		title, next := refused.lines()
 		return &projectReport{Faults: []string{strings.Join(append([]string{title}, next...), "\n")}}, nil
@@ -98,7 +98,7 @@ func (a *app) readDAGs(ctx context.Context, path string) (*projectReport, error)
 
 // tryUpload returns the module that an upload would store. It asks a node, which has the variables, connections and pools.
 // Without one, it runs the same code on this machine.
-func (a *app) tryUpload(ctx context.Context, c *code, name string) (*wire.Module, error) {
+func tryUpload(ctx context.Context, a *app, c *code, name string) (*wire.Module, error) {
 	if !moduleNamePattern.MatchString(name) {
 		name = "dags" // the upload needs --name
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -100,7 +101,7 @@ func (a *app) importKind(kind, argument, short, example, long string) *cobra.Com
 			}
 			read := a.readProject
 			if kind == "airflow" {
-				read = a.readDAGs
+				read = func(ctx context.Context, path string) (*projectReport, error) { return readDAGs(ctx, a, path) }
 			}
 			report, err := read(cmd.Context(), args[0])
 			if err != nil {

@@ -42,7 +42,8 @@ func resolveAll(ctx context.Context, s *supply, req requirements, o Options) (r 
 		if name == "" {
 			break
 		}
-		notes = append(notes, fmt.Sprintf("%s cannot be installed, so files and tasks that import it fail: %.300s", name, strings.Join(strings.Fields(conflict), " ")))
+		reason := strings.Join(strings.Fields(conflict), " ")
+		notes = append(notes, fmt.Sprintf("%s cannot be installed, so files and tasks that import it fail: %.300s", name, reason))
 	}
 	if unpinned != nil {
 		notes = append(notes, "using other versions instead of these, which conflict with current providers or cannot be installed: "+strings.Join(unpinned, ", "))
