@@ -21,8 +21,8 @@ import (
 
 // uploadLocally imports DAG files in a sandbox on this machine, and returns the module that a new node would store.
 func uploadLocally(ctx context.Context, c *code, name string) (*wire.Module, error) {
-	env := c.script.References()
-	for name := range env {
+	env := map[string]string{}
+	for name := range c.script.References() {
 		env[name] = cmp.Or(os.Getenv(name), "placeholder")
 	}
 	m := host.Module{Digest: module.Digest(c.script.Bytes), Name: name, Kind: host.KindScript, Language: c.script.Language,
