@@ -156,7 +156,7 @@ func (s *Store) noneFor(task *queue.Spec, g *grants, host string, wanted address
 		}
 	}
 	if missing != nil {
-		return missing // it is probably the connection for this address
+		return fmt.Errorf("no connection for %s. It can be the one that the task names: %w", wanted, missing)
 	}
 	return fmt.Errorf("no connection for %s: create one (windrow connection put NAME URL), and add connections=[\"NAME\"] to the task", wanted)
 }

@@ -16,6 +16,7 @@ from celery.app.utils import find_app
 from celery.utils.log import get_logger
 
 from .._checks import _reachable, _warnings
+from .._errors import DefinitionError
 from .._sandbox import _failure as _sdk_failure
 from .._sandbox import _manifest as _sdk_manifest
 from .._sandbox import _run
@@ -43,7 +44,7 @@ def load(entry: str) -> None:
     _databases.install_drivers()
     module, _, name = entry.partition(":")
     if not hasattr(importlib.import_module(module), name):  # find_app would hide each AttributeError
-        raise _errors.DefinitionError(f"the module {module} has no {name}: name your Celery application as for `celery -A`")
+        raise DefinitionError(f"the module {module} has no {name}: name your Celery application as for `celery -A`")
     app = _app = find_app(entry, imp=importlib.import_module)
     app.set_default()
     app.set_current()
