@@ -70,6 +70,7 @@ func readSlack(t *Target) {
 	default:
 		t.BaseURL = strings.TrimSuffix(cmp.Or(base, slackHooks), "/") + "/" + strings.TrimPrefix(secret, "/")
 	}
+	t.IsWebhook = t.Type != slackAPI
 	t.Type, t.Login, t.Password = wire.ConnectionHTTP, "", ""
 	t.Hide = append(t.Hide, secret, secret[strings.LastIndexByte(secret, '/')+1:])
 }

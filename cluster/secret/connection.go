@@ -18,6 +18,7 @@ type Target struct {
 	Version         uint64 // changes whenever the connection changes, or a secret that it refers to
 	Type            string // never an alias
 	BaseURL         string // only for HTTP
+	IsWebhook       bool   // the path / means BaseURL itself, without a slash at its end
 	Host            string
 	Port            int // 0 means the default of the type
 	Schema          string

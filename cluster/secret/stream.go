@@ -31,6 +31,11 @@ func (s *Store) ForStream(task *queue.Spec, host string, port int) (*Target, err
 		if !g.all {
 			return s.openHost(task, wanted)
 		}
+		for _, d := range s.Documents.Documents(command.KindConnection, task.Namespace, "", maxSearched) {
+			if strings.EqualFold(d.Name, host) {
+				return s.openNamed(task, g, d.Name)
+			}
+		}
 	}
 	found := s.matching(task, g, wanted)
 	switch {

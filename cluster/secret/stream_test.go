@@ -68,6 +68,7 @@ func TestStore_ForStream_findsTheConnection(t *testing.T) {
 		{"load", "logs.minio.example", 9000, "minio", "aws"},
 		{"load", "s3.from-connection.amazonaws.com", 443, "minio", "aws"},
 		{"both", "lake", 80, "Lake", "aws"},
+		{"star", "lake", 80, "Lake", "aws"},
 		{"both", "my.logs.lake", 80, "Lake", "aws"},
 		{"twin", "replica", 5432, "replica", "postgres"},
 		{"hosts", "alone.example", 99, "alone", "tcp"},

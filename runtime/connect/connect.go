@@ -18,6 +18,7 @@ type Target struct {
 	Version         uint64 // changes whenever the connection changes
 	Type            string // name of the protocol, such as "postgres"
 	BaseURL         string // only for HTTP
+	IsWebhook       bool   // the path / means BaseURL itself, without a slash at its end
 	Host            string
 	Port            int    // 0 means the protocol's default
 	Schema          string // for databases: the name of the database

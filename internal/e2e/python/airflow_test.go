@@ -257,9 +257,6 @@ func runExample(t *testing.T, c *windrow.Client, file, name string) {
 	}
 	var runs sync.WaitGroup
 	for _, w := range m.Workflows {
-		if strings.Contains(w.Name, ".") {
-			continue // a mapped group, which another workflow runs
-		}
 		runs.Go(func() {
 			run, err := startDAG(t.Context(), c, w.Name)
 			if want := examplesThatFail[w.Name]; err != nil || (run.State != wire.RunSuccess) != want {

@@ -161,7 +161,7 @@ func (l *Local) openStream(ctx context.Context, q *worker.HostCall) (connect.Ses
 func (c clusterCalls) targetOf(t *secret.Target) *connect.Target {
 	to := &connect.Target{
 		Namespace: t.Namespace, Name: t.Name, Version: t.Version, Type: t.Type,
-		BaseURL: t.BaseURL, Host: t.Host, Port: t.Port, Schema: t.Schema,
+		BaseURL: t.BaseURL, IsWebhook: t.IsWebhook, Host: t.Host, Port: t.Port, Schema: t.Schema,
 		Login: t.Login, Password: t.Password, Token: t.Token, Headers: t.Headers, Extra: t.Extra, Hide: t.Hide,
 		NodeIdentity: t.Type == wire.ConnectionAWS && c.secrets.Access(t.Namespace).NodeIdentity,
 	}

@@ -108,6 +108,9 @@ func (s *session) locate(r *http.Request) (target *url.URL, byName bool, err err
 		path = rest
 	case strings.EqualFold(host, s.to.Name):
 		byName = true
+		if s.to.IsWebhook && path == "/" {
+			path = ""
+		}
 	default:
 		return nil, false, refusal(http.StatusMisdirectedRequest, "connection %s leads to %s, not to %.200q", s.to.Name, s.base.Host, host)
 	}

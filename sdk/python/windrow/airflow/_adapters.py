@@ -119,6 +119,14 @@ def _docker(module: Any) -> None:
     module.DockerOperator.__init__ = convert
 
 
+def _amazon(module: Any) -> None:
+    """The name of a connection is the host of its endpoint. botocore would refuse one with an underscore, such as aws_default."""
+    endpoint: Any = importlib.import_module("botocore.endpoint")
+    is_valid = endpoint.is_valid_endpoint_url
+    endpoint.is_valid_endpoint_url = lambda url: is_valid(url.replace("_", "-"))
+    module.AwsHook = module.AwsBaseHook
+
+
 def _aliases(**names: str) -> Callable[[Any], None]:
     return lambda module: vars(module).update({old: getattr(module, new) for old, new in names.items()})
 
@@ -146,6 +154,6 @@ BY_MODULE: dict[str, Callable[[Any], None]] = {
     "docker.operators.docker": _docker,
     "http.operators.http": _aliases(SimpleHttpOperator="HttpOperator"),
     "slack.operators.slack_webhook": _arguments("SlackWebhookOperator", http_conn_id="slack_webhook_conn_id"),
-    "amazon.aws.hooks.base_aws": _aliases(AwsHook="AwsBaseHook"),
+    "amazon.aws.hooks.base_aws": _amazon,
 }
 """The functions by the names of the modules, without ``airflow.providers.``."""
