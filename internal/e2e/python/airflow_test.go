@@ -247,13 +247,13 @@ func runExample(t *testing.T, c *windrow.Client, file, name string) {
 	}
 	m, _, err := c.PushModule(t.Context(), name, bytes.NewReader(a.Bytes))
 	if examplesRefused[name] {
-		if err == nil || !strings.Contains(err.Error(), "Windrow cannot run") {
-			t.Errorf("got %v, want a refusal: correct docs/airflow.md", err)
+		if err == nil && len(m.ImportErrors) == 0 {
+			t.Error("got no refusal: correct docs/airflow.md")
 		}
 		return
 	}
-	if err != nil {
-		t.Fatal(err)
+	if err != nil || len(m.ImportErrors) > 0 {
+		t.Fatalf("got %+v, %v", m, err)
 	}
 	var runs sync.WaitGroup
 	for _, w := range m.Workflows {
