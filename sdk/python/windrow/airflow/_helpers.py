@@ -62,6 +62,8 @@ class TaskInstanceKey(NamedTuple):
 class Unrecorded:
     """Takes metrics and lineage, which Windrow does not record."""
 
+    collected_assets = _extra = ()  # providers look for them, to tell the version of Airflow
+
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         pass
 
