@@ -14,6 +14,7 @@ from celery.result import GroupResult, ResultSet, result_from_tuple
 from . import _names, _store, _values
 
 _LEAST_TTL = 7 * 24 * 3600  # seconds for which the results of a header wait for the others
+_JOIN_TIMEOUT = 60  # seconds
 
 
 class Chord:
@@ -85,7 +86,13 @@ class Chord:
                 raise ChordError(f"Dependency {id} raised {error!r}") from error
         if not nested:
             return list(values.values())
-        return list(_arranged(result_from_tuple(self._value(self._prefix + "header", None), self._app), values))
+        return list(self._arranged(result_from_tuple(self._value(self._prefix + "header", None), self._app), values))
+
+    def _arranged(self, result: Any, values: dict[str, Any]) -> Any:
+        """Returns the values of a header with groups. Celery 5.3 counts other tasks than its members, so some may still run."""
+        if isinstance(result, ResultSet):
+            return [self._arranged(member, values) for member in result.results]
+        return values[result.id] if result.id in values else result.get(timeout=_JOIN_TIMEOUT, disable_sync_subtasks=False)
 
     def _value(self, key: str, head: Any) -> Any:
         if head and "value" in head:
@@ -93,7 +100,3 @@ class Chord:
         if not (entry := _store.get(self._app, key)):
             raise ChordError("results of the header have expired: increase result_expires")
         return entry.value
-
-
-def _arranged(result: Any, values: dict[str, Any]) -> Any:
-    return [_arranged(member, values) for member in result.results] if isinstance(result, ResultSet) else values[result.id]

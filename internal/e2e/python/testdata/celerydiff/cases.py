@@ -556,7 +556,7 @@ def loud():
     raise KeyError("stored")
 
 
-@case()
+@case(since=(5, 7))
 def ignored_results():
     done = key()
     ids = [quiet.delay(kind, done).id for kind in (None, None if VARIANT == "settings" else "simple")]
@@ -643,7 +643,7 @@ def forget():
     return [(result.forget(), app.AsyncResult(result.id).state) for result in (unknown, known)], started.forget()
 
 
-@case()
+@case(since=(5, 7))
 def saved_group():
     result = group(echo.s(1), echo.s(2)).delay()
     result.save()
