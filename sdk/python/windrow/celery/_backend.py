@@ -14,6 +14,7 @@ from typing import Any
 
 from celery import states
 from celery.backends.base import BaseBackend
+from celery.exceptions import ChordError
 from celery.result import result_from_tuple
 
 from .._tasks import _client
@@ -139,7 +140,20 @@ class Backend(BaseBackend):  # type: ignore[misc]
         if on_message:
             self._ensure_not_eager()
             self._follow(result.id, timeout, interval, on_message)
-        return super().wait_for_pending(result, timeout=timeout, interval=interval, **options)
+        try:
+            return super().wait_for_pending(result, timeout=timeout, interval=interval, **options)
+        except ChordError:
+            if on_interval := options.get("on_interval"):
+                self._await_header(result.parent, on_interval)
+            raise
+
+    def _await_header(self, step: Any, on_interval: Any) -> None:
+        """Lets ``get`` raise the exception of a chord's member. A worker stores it before the chord fails, an attempt only at its end."""
+        if step is not None:
+            self._await_header(step.parent, on_interval)
+            with contextlib.suppress(self.TimeoutError):
+                step.get(timeout=_POLL, propagate=False, disable_sync_subtasks=False)
+            on_interval()
 
     def _follow(self, task_id: str, timeout: float | None, interval: float, on_message: Any) -> None:
         last = (states.PENDING, repr(None))  # exceptions are only equal to themselves
@@ -179,15 +193,18 @@ class Backend(BaseBackend):  # type: ignore[misc]
         on_message: Any = None,
         **_: Any,
     ) -> Iterator[tuple[str, Any]]:
-        """Yields results as tasks end. It reads the tasks of a graph together."""
+        """Yields results as tasks end. It reads the tasks of a graph together.
+
+        Other tasks need a request each. So most turns end at the first unfinished one, and only some look for failures after it.
+        """
         runs: dict[str, set[str]] = {}
         for id in task_ids:
             own = _TASK_OF_RUN.fullmatch(id)
             runs.setdefault(own[1] if own else id, set()).add(id)
         pages = {run: _Pages(self.app, run + "0" * 8) for run, ids in runs.items() if len(ids) > 1}
-        waiting, turns = _Waiting(timeout, interval, on_interval), 0
+        waiting, turns, next_search = _Waiting(timeout, interval, on_interval), 0, 0.0
         while runs:
-            has_waited = False
+            has_waited, begun = False, time.monotonic()
             for run, ids in list(runs.items()):
                 last = max(ids)
                 meta, can_wait = self._read(last, 0 if max_iterations else 0.001 if has_waited else waiting.time(_TURN))
@@ -203,6 +220,10 @@ class Backend(BaseBackend):  # type: ignore[misc]
                         yield id, meta
                 if not ids:
                     del runs[run]
+                elif begun < next_search and not max_iterations:
+                    break
+            if begun >= next_search:
+                next_search = time.monotonic() + _TURN + 3 * (time.monotonic() - begun)
             turns += 1
             if turns == max_iterations:
                 return

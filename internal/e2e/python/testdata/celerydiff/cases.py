@@ -279,7 +279,8 @@ def failure_in_a_chord():
     done = key()
     body = chord([add.s(1, 1), fail.s("simple")], echo.s().on_error(caught.s(done))).delay()
     wait_for(done)
-    return outcome(body)
+    until(body.parent.ready)
+    return raised(get, body), outcome(body)
 
 
 @app.task(name="replaced", bind=True)
@@ -317,7 +318,20 @@ def large_values():
 # Retries
 
 
-@app.task(name="flaky", bind=True, base=Recorded, max_retries=2, default_retry_delay=0)
+class InOrder(Recorded):
+    """Lets a retry wait for the run before it. In Celery, the state RETRY could otherwise replace the last one."""
+
+    def before_start(self, task_id, args, kwargs):
+        super().before_start(task_id, args, kwargs)
+        if self.request.retries:
+            wait_for(f"retried:{task_id}")
+
+    def on_retry(self, exc, task_id, args, kwargs, einfo):
+        super().on_retry(exc, task_id, args, kwargs, einfo)
+        release(f"retried:{task_id}")
+
+
+@app.task(name="flaky", bind=True, base=InOrder, max_retries=2, default_retry_delay=0)
 def flaky(self, *args, options=None):
     if self.request.retries < args[-1]:
         raise self.retry(exc=KeyError(self.request.retries), **(options or {}))
@@ -330,7 +344,7 @@ def retries():
     return [outcome(call.delay()) for call in calls], get((flaky.s(1) | tenant.s()).delay())
 
 
-@app.task(name="batch", bind=True)
+@app.task(name="batch", bind=True, base=InOrder)
 def batch(self, rows):
     if self.request.retries < 2:
         raise self.retry(args=[rows[1:]], countdown=0)
