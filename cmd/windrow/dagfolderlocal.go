@@ -26,7 +26,7 @@ func uploadLocally(ctx context.Context, c *code, name string) (*wire.Module, err
 		env[name] = cmp.Or(os.Getenv(name), "placeholder")
 	}
 	m := host.Module{Digest: module.Digest(c.script.Bytes), Name: name, Kind: host.KindScript, Language: c.script.Language,
-		Env: host.NewEnvironment(env, len(env) > 0)}
+		Env: host.NewEnvironment(env, len(env) > 0).WithImport("local", []byte("{}"))}
 	var err error
 	if m.Path, err = writeTemporary(c.script.Bytes); err != nil {
 		return nil, err

@@ -113,7 +113,7 @@ func (c *compiler) createImage(l *language, m Module, dir string, held *lease) e
 		return fmt.Errorf("import a module: %w", err)
 	}
 	defer os.RemoveAll(tmp) //nolint:errcheck // a complete image has moved away; sweepCache deletes the rest
-	b := &imageBuild{from: []*storedImage{l.base}, dir: filepath.Join(tmp, "image"), within: c.h.cfg.importWithin, cpu: importCPU}
+	b := &imageBuild{from: []*storedImage{l.base}, dir: filepath.Join(tmp, "image"), within: c.h.cfg.importWithin, cpu: m.Env.importCPU()}
 	packages := c.cache.lease(m.Namespace)
 	defer packages.release()
 	defer func() {

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"time"
 )
 
 // Environment contains the environment variables with which a script module is imported. The
@@ -13,6 +14,7 @@ type Environment struct {
 	text   []byte // JSON
 	digest string // of text; it must not leave this process, because it confirms a guessed secret
 	secret bool
+	isDAGs bool // it belongs to a DAG folder
 }
 
 // NewEnvironment returns an environment. secret says whether a value contains a secret.
@@ -34,7 +36,15 @@ func (e *Environment) WithImport(id string, settings json.RawMessage) *Environme
 	} else {
 		text = append(text, '}')
 	}
-	return &Environment{text: text, digest: e.digest + id, secret: e.secret}
+	return &Environment{text: text, digest: e.digest + id, secret: e.secret, isDAGs: true}
+}
+
+// importCPU returns the limit of the import's processor time. A DAG folder imports the packages of all its files.
+func (e *Environment) importCPU() time.Duration {
+	if e != nil && e.isDAGs {
+		return 3 * importCPU
+	}
+	return importCPU
 }
 
 // identity returns a text that differs between environments.
