@@ -122,7 +122,7 @@ def find_dags(module: types.ModuleType, files: Collection[str]) -> dict[str, Any
     """Returns the DAGs that Airflow would find in an executed file. Those that it has only imported from other DAG files are theirs."""
     _graph.drop_unregistered([module])
     for file, dag, size in _created:
-        if file != module.__file__ and file in files and len(dag.tasks) == size and _graph.dags.get(dag.dag_id) is dag:
+        if file != module.__file__ and file in files and len(dag.tasks) == size and dag in _graph.dags.values():
             dag.drop()
     if importlib.util.find_spec("airflow_local_settings"):
         _apply_policies(importlib.import_module("airflow_local_settings"))

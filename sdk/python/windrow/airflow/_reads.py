@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import json
 import signal
 import sys
@@ -46,7 +47,7 @@ class Reads:
     @contextlib.contextmanager
     def watch(self) -> Iterator[None]:
         """Observes all calls in the block."""
-        host, _host.call = _host.call, lambda operation, data=b"": self._answer(host, operation, data)
+        host, _host.call = _host.call, functools.partial(self._answer, _host.call)
         monitoring: Any = getattr(sys, "monitoring", None)
         if monitoring:
             monitoring.use_tool_id(_TOOL, "windrow")
@@ -82,7 +83,7 @@ class Reads:
         if what not in self._found and (place := _place(sys._getframe(2), what == FILES)):
             self._found[what] = place
 
-    def _answer(self, host: Any, operation: int, data: bytes) -> Any:
+    def _answer(self, host: Any, operation: int, data: bytes = b"") -> Any:
         if operation == _host.VARIABLE:
             name = data.decode()
             self.variables.add(name)
