@@ -28,9 +28,9 @@ func TestAirflowSDK(t *testing.T) {
 	t.Parallel()
 	packages := filepath.Join(packageCache(t, "airflow"), "site-packages")
 	if _, err := os.Stat(packages); err != nil {
-		names := "apache-airflow-providers-standard apache-airflow-providers-common-compat apache-airflow-providers-common-sql anyio attrs croniter " +
-			"deprecated idna jinja2 lazy-object-proxy markupsafe methodtools more-itertools packaging pendulum python-dateutil pytz six sqlalchemy sqlparse tenacity " +
-			"typing-extensions tzdata wirerope wrapt"
+		names := "apache-airflow-providers-standard apache-airflow-providers-common-compat apache-airflow-providers-common-sql anyio asgiref attrs " +
+			"croniter deprecated idna jinja2 lazy-object-proxy markupsafe methodtools more-itertools packaging pendulum python-dateutil pytz " +
+			"six sqlalchemy sqlparse tenacity typing-extensions tzdata wirerope wrapt"
 		args := append([]string{"-m", "pip", "install", "--quiet", "--no-compile", "--no-deps", "--target", packages}, strings.Fields(names)...)
 		if out, err := exec.CommandContext(t.Context(), "python3", args...).CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)

@@ -13,8 +13,8 @@ const airflowVersion = "3.2.0+windrow"
 var airflowParts = []string{"apache-airflow", "apache-airflow-core", "apache-airflow-task-sdk"}
 
 // airflowNeeds lists what Airflow brings, and the SDK or its standard provider imports.
-var airflowNeeds = []string{"apache-airflow-providers-standard", "apache-airflow-providers-common-compat", "anyio", "attrs", "croniter", "deprecated",
-	"jinja2", "lazy-object-proxy", "packaging", "pendulum", "sqlalchemy", "tenacity"}
+var airflowNeeds = []string{"apache-airflow-providers-standard", "apache-airflow-providers-common-compat", "anyio", "asgiref", "attrs", "croniter",
+	"deprecated", "jinja2", "lazy-object-proxy", "packaging", "pendulum", "sqlalchemy", "tenacity"}
 
 // testedProviders has the versions of the providers with which the SDK is tested, in the format of requirements.txt.
 //
