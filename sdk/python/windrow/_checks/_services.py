@@ -75,7 +75,7 @@ def find(ignored: frozenset[str] = frozenset()) -> list[Service]:
                 text = source.read()
             if not any(mention in text for mention in _MENTIONS):
                 continue
-            with contextlib.suppress(SyntaxError):
+            with contextlib.suppress(Exception):  # the values of a project can raise anything
                 for service in _File(module, file, ast.parse(text)).services(ignored):
                     key = (service.type, service.host, service.port, service.database, service.variable)
                     found.setdefault(key, service)
@@ -228,7 +228,7 @@ def _in_settings(value: Any, place: str, ignored: frozenset[str], depth: int = 0
         if service and service.type != "http":  # most of these are links
             yield service
     elif isinstance(value, Mapping) and depth < 4:
-        engine = str(value.get("ENGINE", "")).rpartition(".")[2]  # of Django
+        engine = str(dict(value).get("ENGINE", "")).rpartition(".")[2]  # of Django
         if engine in _TYPES:
             given = {"host": "HOST", "port": "PORT", "login": "USER", "database": "NAME"}
             yield Service(_TYPES[engine], place, **{name: value.get(key) for name, key in given.items()})
