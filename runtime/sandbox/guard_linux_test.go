@@ -66,7 +66,7 @@ func hitsGuard(t testing.TB, f api.Function, args ...uint64) bool {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	runtime.Gosched()
-	pid, _, errno := unix.RawSyscall(unix.SYS_FORK, 0, 0, 0)
+	pid, _, errno := unix.RawSyscall(unix.SYS_CLONE, uintptr(unix.SIGCHLD), 0, 0)
 	if errno != 0 {
 		t.Fatal(errno)
 	}
