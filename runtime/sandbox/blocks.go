@@ -3,7 +3,7 @@ package sandbox
 // blockSize is the unit in which files use memory, in bytes.
 const blockSize = 4096
 
-// blocks manages the blocks for files at the far end of the memory. Blocks are
+// blocks manages the blocks for files at the far end of region.files. Blocks are
 // allocated from the end downwards. The number of a block is its offset in
 // units of blockSize. All bytes at or above low that belong to no file are
 // zero.
@@ -31,7 +31,7 @@ func (m *memory) canAllocate(n int64) bool {
 	return n <= m.blocks.free+(m.blocks.low-m.size)/blockSize
 }
 
-// take returns the number of a block of zeros. Call hasRoom first.
+// take returns the number of a block of zeros. Call canAllocate first.
 func (m *memory) take() uint32 {
 	b := &m.blocks
 	for len(b.spare) > 0 {

@@ -158,7 +158,7 @@ func (g *generator) address(depth int) string {
 		return g.i32(depth)
 	case n < 15:
 		return "\x41" + sleb(g.Int64N(256))
-	case n < 40: // the upper half of its register is not zero
+	case n < 40:
 		return g.i64(depth) + "\x42" + sleb(math.MinInt64>>31|0xff) + "\x83\xa7"
 	}
 	return g.i32(depth) + "\x41\xff\x01\x71"

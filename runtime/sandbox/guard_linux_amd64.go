@@ -58,6 +58,9 @@ func (r *region) expose(size int64) {
 	}
 }
 
+// releaseFiles returns blocks without files to the kernel.
+func (r *region) releaseFiles(from, to int64) { _ = unix.Madvise(r.files[from:to], unix.MADV_DONTNEED) } // they are zero anyway
+
 func protect(part []byte, access int) {
 	if err := unix.Mprotect(part, access); err != nil && len(part) > 0 {
 		panic(fmt.Errorf("protect the memory: %w", err)) // the guest must not continue

@@ -152,7 +152,7 @@ func handmade(pages int, bodies ...string) string {
 }
 
 // Each instruction tries addresses and offsets around the edges of the memory and of the 32-bit numbers. An address is a
-// constant, or the lower half of a register whose upper half is not zero.
+// constant, or in a register.
 func TestGuard_exactlyTheAccessesOutOfBoundsFault(t *testing.T) {
 	needGuard(t)
 	type probe struct {
@@ -196,6 +196,17 @@ func TestGuard_exactlyTheAccessesOutOfBoundsFault(t *testing.T) {
 			if got := hitsGuard(t, mod.ExportedFunction(fmt.Sprint(i)), 0xdead<<32|uint64(p.address)); got != want {
 				t.Fatalf("%s: %x at %#x + %#x (constant: %t): fault is %t", step.name, p.opcode, p.address, p.offset, p.constant, got)
 			}
+		}
+	}
+}
+
+// After i32.load8_s, the upper half of a register has the sign. As a 64-bit number, the address would be in the memory.
+func TestGuard_ignoresTheUpperHalfOfARegister(t *testing.T) {
+	needGuard(t)
+	for _, a := range accesses() {
+		mod := instanceOf(t, handmade(1, "\x00"+a.code("\x41\x00\x2c\x00\x00", 64)+"\x42\x00"), guardedMemory(t))
+		if mod.Memory().WriteByte(0, 0xff); !hitsGuard(t, mod.ExportedFunction("0"), 0) {
+			t.Errorf("%x does not fault", a.opcode)
 		}
 	}
 }

@@ -7,8 +7,8 @@ import (
 
 // memory is the linear memory of a child. Each instance gets the same memory,
 // which is cleared in between. Allocating it for each attempt would make small
-// attempts 50% slower. The blocks of files use its far end, so that both share
-// one limit.
+// attempts 50% slower. The blocks of files are counted from its far end, so that
+// both share one limit.
 type memory struct {
 	region  region
 	blocks  blocks
@@ -68,6 +68,9 @@ func (m *memory) Reallocate(size uint64) []byte {
 	}
 	m.size = int64(size)
 	m.used = max(m.used, int64(size))
+	if b := &m.blocks; m.region.guarded && m.size > b.lowest { // the pages of deleted files would stay in addition
+		m.region.releaseFiles(b.lowest, m.size)
+	}
 	m.region.expose(m.size)
 	m.grown()
 	return m.region.bytes[:size:size]

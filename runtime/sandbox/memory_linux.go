@@ -25,6 +25,7 @@ type region struct {
 func (r *region) mapImages(images ...*storedImage) error {
 	changed := changedParts(r.images, images)
 	r.images = images
+	_ = unix.Madvise(r.bytes, unix.MADV_NOHUGEPAGE) // also for the zeros between the parts, see type faults
 	for _, p := range changed {
 		for from := p.Start; from < p.End; {
 			file, flags := -1, unix.MAP_PRIVATE|unix.MAP_ANON
