@@ -1,6 +1,10 @@
 package worker
 
-import "github.com/windrow-dev/windrow/runtime/connect"
+import (
+	"time"
+
+	"github.com/windrow-dev/windrow/runtime/connect"
+)
 
 // setConcurrency applies the concurrency that an operator has set, up to MaxConcurrency. It is
 // never below the initial one: the leader itself assigns fewer tasks then. 0 restores
@@ -14,15 +18,20 @@ func (w *Worker) setConcurrency(wanted uint32) {
 	}
 }
 
-// followWaiting adds a slot for each attempt that waits, unless the concurrency is fixed. Each change is a command, so it
-// only adds slots if all are in use, and removes them in large steps. The caller holds the lock.
-func (w *Worker) followWaiting(handed int) {
+// peakLasts is the time for which a number of waiting attempts counts. They often end in waves.
+const peakLasts = 2 * time.Second
+
+// followWaiting adds a slot for each attempt that waits, and half as many for those that start or end, unless the concurrency is
+// fixed. Each change is a command, so it only adds slots if most are in use, and removes them in large steps. The caller holds the lock.
+func (w *Worker) followWaiting(now time.Time, handed int) {
 	if w.cfg.Waiting == nil || w.wanted > 0 {
 		return
 	}
-	now := int(w.credit.concurrency)
-	n := min(w.cfg.Concurrency+max(0, w.cfg.Waiting()-w.pools.queued()), w.cfg.MaxConcurrency)
-	if n > now && handed >= now-now/8 || n <= now-now/4 || n == w.cfg.Concurrency {
+	if waiting := max(0, w.cfg.Waiting()-w.pools.queued()); waiting >= w.peak || now.Sub(w.peakAt) >= peakLasts {
+		w.peak, w.peakAt = waiting, now
+	}
+	slots, n := int(w.credit.concurrency), min(w.cfg.Concurrency+w.peak+w.peak/2, w.cfg.MaxConcurrency)
+	if n > slots && handed >= slots-slots/4 || n <= slots-slots/4 || n == w.cfg.Concurrency {
 		w.resize(n)
 	}
 }

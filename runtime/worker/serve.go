@@ -162,7 +162,7 @@ func (w *Worker) beat(ctx context.Context, l *activeConn, t *session) error {
 		if due {
 			b.Begun = t.running()
 		}
-		w.followWaiting(t.handed)
+		w.followWaiting(now, t.handed)
 		w.credit.relax(now, t.handed)
 		_, _, changed := w.credit.want()
 		w.mu.Unlock()

@@ -68,6 +68,8 @@ type Worker struct {
 	limitSeq    uint64
 	credit      credit
 	wanted      int // the concurrency that an operator has set, or 0
+	peak        int // the most attempts that have waited lately
+	peakAt      time.Time
 	pools       pools
 	trials      startFailures
 	answered    time.Time // when the last acknowledged heartbeat was sent

@@ -60,10 +60,10 @@ func TestWorker_addsSlotsForAttemptsThatWait(t *testing.T) {
 			more, waiting, streams, want int
 		}{
 			{"slots are free", 2, 2, 0, 4},
-			{"all wait", 2, 4, 0, 8},
+			{"all wait", 2, 4, 0, 10},
 			{"the highest value", 4, 8, 0, 12},
-			{"a small change", 0, 7, 0, 12},
-			{"they wait for a pool", 0, 8, 8, 6},
+			{"a small change", 0, 5, 0, 12},
+			{"they wait for a pool", 0, 8, 8, 7},
 			{"all compute", 0, 0, -8, 4},
 		} {
 			for range step.more {
@@ -74,7 +74,7 @@ func TestWorker_addsSlotsForAttemptsThatWait(t *testing.T) {
 			p.w.mu.Lock()
 			waiting = step.waiting
 			p.w.mu.Unlock()
-			pass(time.Second)
+			pass(peakLasts + time.Second)
 			all := p.all()
 			if got := all[len(all)-1].Limit.Running; int(got) != step.want {
 				t.Errorf("%s: it asks for %d, want %d", step.name, got, step.want)
