@@ -39,7 +39,7 @@ const (
 	// linear memory, in bytes. The deepest stack of a guest takes 170 MiB, and
 	// the largest input and output three times 64 MiB.
 	mapSlack = 512 << 20
-	// maxIdle limits the number of idle children, however much memory is free.
+	// maxIdle limits the number of idle children, however much memory is free, unless the concurrency is higher.
 	maxIdle = 64
 )
 

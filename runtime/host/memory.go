@@ -54,7 +54,7 @@ func (l *loop) evictable(more int64, keep *child) (out []*child, ok bool) {
 		}
 	}
 	slices.SortFunc(idle, func(a, b *child) int { return cmp.Compare(a.idle, b.idle) })
-	for total > l.memory || len(idle) > maxIdle || unused > int64(l.concurrency)*idleEach {
+	for total > l.memory || len(idle) > max(maxIdle, l.concurrency) || unused > int64(l.concurrency)*idleEach {
 		if len(idle) == 0 {
 			return nil, false
 		}
