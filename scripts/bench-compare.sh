@@ -14,5 +14,6 @@ source=$(mktemp -d)
 trap 'rm -rf "$source"' EXIT
 git archive "$commit" | tar -x -C "$source"
 echo "building windrowd of $commit"
-(cd "$source" && CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags="-s -w -X main.release=$commit" -o windrowd ./cmd/node)
-go run ./bench/endtoend -base "$source/windrowd" "$@"
+# Its own Makefile applies its own patches for wazero.
+GOFLAGS='' make -C "$source" VERSION="$commit" programs
+go run ./bench/endtoend -base "$source/bin/windrowd" "$@"
