@@ -184,9 +184,9 @@ func TestAdmission_twoDisksLost(t *testing.T) {
 	eventually(t, "the server that is left leads no longer", func() bool { l, _ := c[0].Leadership(); return !l.Self })
 	c[1].mustRefuseRaft(c[0])
 	c[2].mustRefuseRaft(c[0])
-	if got := c[0].missing(); got != "n1 has an empty data directory, n2 has an empty data directory" {
-		t.Errorf("missing: %q", got)
-	}
+	eventually(t, "both have answered that they are empty", func() bool {
+		return c[0].missing() == "n1 has an empty data directory, n2 has an empty data directory"
+	})
 	c[0].crash()
 	c[0].writePeers(c[0])
 	c[0].mustRestart()

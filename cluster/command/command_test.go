@@ -61,6 +61,7 @@ func TestCommands_surviveEncoding(t *testing.T) {
 				mendOutcomes(c)
 			case *Decide:
 				mendOutcome(&c.Outcome)
+				c.Outcome.Files = "" // only a worker reports files
 				mendHold(c.Suspend)
 			case *PutDocument:
 				mendFlow(c)

@@ -44,7 +44,7 @@ func TestStartRefusals(t *testing.T) {
 		{"an argument", func(n *testnode.Node) { n.Flags = []string{"task", "run"} }, 2, []string{`"task"`, "windrow"}},
 		{"unknown role", func(n *testnode.Node) { n.Flags = []string{"--role", "boss"} }, 2, []string{"--role", "all, server, worker"}},
 		{"worker of nobody", func(n *testnode.Node) { n.Flags = []string{"--role", "worker"} }, 2, []string{"--join"}},
-		{"no concurrency", func(n *testnode.Node) { n.Flags = []string{"--concurrency", "0"} }, 2, []string{"--concurrency", "at least 1"}},
+		{"negative concurrency", func(n *testnode.Node) { n.Flags = []string{"--concurrency", "-1"} }, 2, []string{"--concurrency", "negative"}},
 		{"a size of words", func(n *testnode.Node) { n.Flags = []string{"--memory", "much"} }, 2, []string{"--memory"}},
 		{"a duration of words", func(n *testnode.Node) { n.Flags = []string{"--max-timeout", "soon"} }, 2, []string{"--max-timeout"}},
 		{"an address without port", func(n *testnode.Node) { n.Flags = []string{"--http-addr", "localhost"} }, 2, []string{"--http-addr", "HOST:PORT"}},
