@@ -4,9 +4,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
+
+// forCeleryAndAirflow are the operations with which the Python package provides features of Celery and Airflow. The Go SDK has none of these.
+var forCeleryAndAirflow = []string{"OpAPI", "OpRuns", "OpSteps", "OpResult", "OpTrigger", "OpSetVariable", "OpShared", "OpShare"}
 
 // TestHostCalls_areHandledEverywhere verifies that each operation in sdk/abi is
 // known to every part of the program that must handle it.
@@ -34,6 +38,9 @@ func TestHostCalls_areHandledEverywhere(t *testing.T) {
 		}
 		if uses(forwarded, "abi."+c.name) && !uses(cluster, "case abi."+c.name) {
 			t.Errorf("servers do not answer abi.%s: add it to Server.Handle in runtime/capability/hostcall.go", c.name)
+		}
+		if slices.Contains(forCeleryAndAirflow, c.name) {
+			continue
 		}
 		if !uses(guest, "abi."+c.name) {
 			t.Errorf("the Go SDK lacks abi.%s: add it to the constants in sdk/guest/host.go", c.name)
