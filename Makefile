@@ -134,7 +134,7 @@ test: python page client ## run the tests of all Go modules, and print a summary
 
 # A wrapper for python3, such as that of pyenv, can take half a second for each of the hundreds of calls.
 REALPYTHON = $(dir $(shell python3 -c 'import sys; print(sys.executable)' 2>/dev/null))
-GOTEST = PATH="$(addsuffix :,$(REALPYTHON))$$PATH" WINDROW_FULL=$(FULL) $(BESIDESANDBOXES) go test -json -vet=off -count 1 -p $(TESTPROCS) -timeout 30m $(TESTFLAGS)
+GOTEST = PATH="$(addsuffix :,$(REALPYTHON))$$PATH" WINDROW_FULL=$(FULL) $(BESIDESANDBOXES) go test -json -vet=off -count 1 -p $(TESTPROCS) -timeout 45m $(TESTFLAGS)
 # These packages take longest, so they start first.
 LONGEST := ./internal/e2e ./internal/e2e/python ./runtime/host
 # The number of packages that are built or tested at the same time. Some of them mostly wait.
