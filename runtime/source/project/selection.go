@@ -61,7 +61,7 @@ func (c *collector) addGenerated() {
 				c.files[name] = file
 				delete(c.omitted, name)
 			}
-			return nil
+			return nil //nolint:nilerr // see above
 		})
 	}
 }

@@ -70,5 +70,6 @@ func tooLarge(problem string, files map[string]string, weight func(file string) 
 	for _, s := range largest {
 		lines = append(lines, fmt.Sprintf("  %s (%d MiB in %d files)", s.name, s.size>>20, s.files))
 	}
-	return fmt.Errorf("%s\nRemove packages that the tasks do not need, or list such paths as exclude in [tool.windrow] of pyproject.toml", strings.Join(lines, "\n"))
+	return fmt.Errorf("%s\nRemove packages that the tasks do not need, or list such paths as exclude in [tool.windrow] of pyproject.toml",
+		strings.Join(lines, "\n"))
 }
