@@ -198,6 +198,7 @@ func mendHold(h *Suspend) {
 	}
 	if h.OnTimeout != nil {
 		mendOutcome(h.OnTimeout)
+		h.OnTimeout.Files = "" // only a worker reports files
 	}
 	for i := range h.Runs {
 		mendRun(&h.Runs[i])
