@@ -34,6 +34,20 @@ type failure struct {
 	output []string
 }
 
+// digest returns the first line of the first messages. People and CI often see only the end of the output,
+// where the logs of nodes would hide the reason.
+func (f failure) digest() string {
+	var text strings.Builder
+	count := 0
+	for _, line := range f.output {
+		if logLine.MatchString(line) && count < 6 {
+			fmt.Fprintf(&text, "    %.400s\n", strings.TrimSpace(line))
+			count++
+		}
+	}
+	return text.String()
+}
+
 // summary collects the results of tests.
 type summary struct {
 	out     io.Writer
@@ -160,7 +174,7 @@ func (s *summary) report(strict bool) bool {
 	missing := s.listSkipped("something is not installed", isMissing)
 	fmt.Fprintln(s.out)
 	for _, f := range s.failed {
-		fmt.Fprintln(s.out, "FAILED:", f.test)
+		fmt.Fprintf(s.out, "FAILED: %s\n%s", f.test, f.digest())
 	}
 	incomplete := strict && missing > 0
 	if incomplete {

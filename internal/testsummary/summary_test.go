@@ -33,6 +33,10 @@ func TestSummary(t *testing.T) {
 			lines: []string{"run TestA", "output TestA wrong", "fail TestA", "output - FAIL", "fail -"},
 			says:  "FAILED: queue TestA\nwrong\n", last: "1 passed, 1 failed, 0 skipped",
 		},
+		"a long log": {
+			lines: []string{"run TestA", "output TestA     a_test.go:1: wrong", "output TestA         a log", "fail TestA", "fail -"},
+			says:  "a log\n", last: "FAILED: queue TestA\n    a_test.go:1: wrong\n1 passed, 1 failed, 0 skipped",
+		},
 		"a timeout": {
 			lines: []string{"run TestA", "output TestA panic: timed out", "fail -"},
 			says:  "FAILED: queue TestA\npanic: timed out\n", last: "1 passed, 1 failed, 0 skipped",
