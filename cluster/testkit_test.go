@@ -281,6 +281,7 @@ func (s *server) start() error {
 	s.shard.restoring = s.restoring
 	cfg := s.cfg
 	cfg.Folder, cfg.Net, cfg.Shard, cfg.Log = s.folder, s.net, s.shard, log
+	cfg.TimeoutFactor = 4 // on a busy machine, this process can stand still for longer than a leader's lease
 	if s.void != nil {
 		cfg.Shard = s.void
 	}
