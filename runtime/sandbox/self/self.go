@@ -36,7 +36,7 @@ func Engine() string {
 	if sandbox.Patched() {
 		return "wazero with Windrow's patches"
 	}
-	return "wazero without Windrow's patches, so Python is slower: build with make"
+	return "wazero without Windrow's patches, so Python is slower, and two rare bugs of its compiler remain: build with make"
 }
 
 // become runs a main function and exits. It needs another goroutine, because Go ties
