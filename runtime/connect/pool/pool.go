@@ -23,9 +23,6 @@ const (
 	// waitLimit is the longest time that an attempt waits for a further connection. Such attempts can block each other. Others
 	// wait until their deadline.
 	waitLimit = 30 * time.Second
-	// ownWaitLimit is that time for an attempt that uses all connections itself. It can
-	// have closed one that is not free yet.
-	ownWaitLimit = 5 * time.Second
 	// resetLimit is the longest time to reset a connection. Connections that take
 	// longer are closed.
 	resetLimit = 5 * time.Second
@@ -143,15 +140,14 @@ func (p *Pool[C]) Get(ctx context.Context, to *connect.Target) (lease *Lease[C],
 
 // enter waits until the caller can use a connection, and returns its group.
 func (p *Pool[C]) enter(ctx context.Context, to *connect.Target) (*group[C], error) {
-	own, all := time.NewTimer(ownWaitLimit), time.NewTimer(waitLimit)
-	defer own.Stop()
-	defer all.Stop()
+	limit := time.NewTimer(waitLimit)
+	defer limit.Stop()
 	for replace := true; ctx.Err() == nil; replace = false {
 		g, err := p.group(to, replace)
 		if err != nil {
 			return nil, err
 		}
-		if err := p.wait(ctx, g, to, own.C, all.C); !errors.Is(err, errRetired) {
+		if err := p.wait(ctx, g, to, limit.C); !errors.Is(err, errRetired) {
 			return g, err
 		}
 	}
@@ -161,8 +157,8 @@ func (p *Pool[C]) enter(ctx context.Context, to *connect.Target) (*group[C], err
 // errRetired reports that the settings of a group have changed, or that it was unused.
 var errRetired = errors.New("the group is retired")
 
-// wait takes a turn in a group. The channels signal the ends of ownWaitLimit and waitLimit.
-func (p *Pool[C]) wait(ctx context.Context, g *group[C], to *connect.Target, own, all <-chan time.Time) error {
+// wait takes a turn in a group. limit signals the end of waitLimit.
+func (p *Pool[C]) wait(ctx context.Context, g *group[C], to *connect.Target, limit <-chan time.Time) error {
 	for waiting := g.size > 0; waiting; {
 		select {
 		case g.turns <- struct{}{}:
@@ -171,13 +167,9 @@ func (p *Pool[C]) wait(ctx context.Context, g *group[C], to *connect.Target, own
 			return errRetired
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-own:
-			if p.uses(userOf(to), 0) >= g.size {
-				return &BusyError{Name: to.Name, Size: g.size, Own: true}
-			}
-		case <-all:
-			if p.uses(userOf(to), 0) > 0 {
-				return &BusyError{Name: to.Name, Size: g.size}
+		case <-limit:
+			if own := p.uses(userOf(to), 0); own > 0 {
+				return &BusyError{Name: to.Name, Size: g.size, Own: own >= g.size}
 			}
 		}
 	}

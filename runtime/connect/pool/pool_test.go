@@ -165,10 +165,12 @@ func TestPool_limitsOneAttempt(t *testing.T) {
 		to.Attempt = "first"
 		began := time.Now()
 		a, b := get(t, p, to), get(t, p, to)
-		var busy *BusyError
-		if _, err := p.Get(t.Context(), to); !errors.As(err, &busy) || !busy.Own || time.Since(began) != ownWaitLimit {
-			t.Errorf("got %v after %s", err, time.Since(began))
-		}
+		go func() {
+			_, err := p.Get(t.Context(), to)
+			if busy, ok := errors.AsType[*BusyError](err); !ok || !busy.Own || time.Since(began) != waitLimit {
+				t.Errorf("got %v after %s", err, time.Since(began))
+			}
+		}()
 		other := *to
 		other.Attempt, other.HostTLS, other.Others = "second", true, []*connect.Target{target("archive", "ann", "")}
 		deadline, cancel := context.WithTimeout(t.Context(), waitLimit+time.Second)
