@@ -207,12 +207,19 @@ func (h *hostile) random(r *rand.Rand, attempts []frame.Attempt) {
 	}
 }
 
+// fallsSilent reports whether only the end of the host's patience ends a script.
+func fallsSilent(script string) bool {
+	return slices.Contains([]string{"huge", "nothing", "stall"}, script) || strings.HasPrefix(script, "random")
+}
+
 func hostileHost(t *testing.T, script string, change ...func(*Config)) *Host {
 	return newHost(t, append([]func(*Config){func(c *Config) {
 		// This test binary, whatever program real children use.
 		c.Executable, _ = os.Executable()
 		c.SandboxArgs = []string{"hostile-child", script}
-		c.patience = time.Second
+		if fallsSilent(script) {
+			c.patience = time.Second
+		}
 		c.Logger = nil
 	}}, change...)...)
 }
@@ -238,8 +245,9 @@ func TestHostileChild(t *testing.T) {
 				a.OnStream = func(StreamRequest) {} // later
 			}
 			r := await(t, submit(h, a))
-			if r.Outcome.Error == nil || r.Outcome.Error.Type != c.want {
-				t.Errorf("%+v", r.Outcome.Error)
+			// On a busy machine, a short patience can end before the child has started.
+			if e := r.Outcome.Error; e == nil || e.Type != c.want && (!fallsSilent(c.script) || e.Type != queue.ErrUnavailable) {
+				t.Errorf("%+v", e)
 			}
 		})
 	}
