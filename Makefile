@@ -42,7 +42,7 @@ TESTFLAGS  ?=
 RACEFLAGS  ?=
 # STRICT=1 lets make test fail if a test is skipped because a program is missing.
 STRICT     ?=
-# FULL=1 adds the slow tests that follow the examples and guides step by step.
+# FULL=1 adds the slow tests, such as those of examples and guides, and more cases of random tests.
 FULL       ?=
 # The version for make airflow-examples.
 AIRFLOW    ?= 3.4.1
@@ -124,7 +124,7 @@ image: ## build the container image windrow:latest from bin/release/ (ENGINE=pod
 # One go test includes the module sdk, so that its packages are compiled once. It uses no cached results,
 # because Go does not know which files the programs that tests start have read.
 .PHONY: test
-test: python page client ## run the tests of all Go modules, and print a summary; FULL=1 adds the examples and guides
+test: python page client ## run the tests of all Go modules, and print a summary; FULL=1 adds the slow ones
 	@go build -o bin/test/summary ./internal/testsummary
 	@{ status=0; \
 		$(GOTEST) $(LONGEST) ./... github.com/windrow-dev/windrow/sdk/... || status=1; \
@@ -134,7 +134,7 @@ test: python page client ## run the tests of all Go modules, and print a summary
 
 # A wrapper for python3, such as that of pyenv, can take half a second for each of the hundreds of calls.
 REALPYTHON = $(dir $(shell python3 -c 'import sys; print(sys.executable)' 2>/dev/null))
-GOTEST = PATH="$(addsuffix :,$(REALPYTHON))$$PATH" WINDROW_FULL=$(FULL) $(BESIDESANDBOXES) go test -json -vet=off -count 1 -p $(TESTPROCS) -timeout 45m $(TESTFLAGS)
+GOTEST = PATH="$(addsuffix :,$(REALPYTHON))$$PATH" $(BESIDESANDBOXES) go test $(if $(FULL),,-short) -json -vet=off -count 1 -p $(TESTPROCS) -timeout 45m $(TESTFLAGS)
 # These packages take longest, so they start first.
 LONGEST := ./internal/e2e ./internal/e2e/python ./runtime/host
 # The number of packages that are built or tested at the same time. Some of them mostly wait.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -158,9 +159,7 @@ func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 // A small compressed body that contains 1 GiB of zeros uses little time and
 // memory on any route.
 func TestBombs(t *testing.T) {
-	if testing.Short() {
-		t.Skip("compresses a gigabyte")
-	}
+	checkout.OnlyFull(t) // it compresses a gigabyte
 	b := start(t)
 	const size = 1 << 30
 	bombs := map[string]string{"gzip": gz(t, io.LimitReader(zeros{}, size)),
@@ -215,9 +214,7 @@ func (b *bench) peak(fn func()) uint64 {
 // A module of 1 GiB is refused, and the client receives the answer. It does not
 // matter whether the request has a Content-Length.
 func TestHugeModule(t *testing.T) {
-	if testing.Short() {
-		t.Skip("moves 2 GiB over loopback")
-	}
+	checkout.OnlyFull(t) // it moves 2 GiB over loopback
 	b := start(t)
 	for _, length := range []int64{1 << 30, -1} {
 		req, err := http.NewRequest("PUT", b.url+"/v1/modules/huge", io.MultiReader(strings.NewReader("\x00asm"), io.LimitReader(zeros{}, 1<<30-4)))

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 // These tests start their own binary again as a child process. It runs a node
@@ -148,9 +149,7 @@ func (p *process) kill() {
 }
 
 func newProcesses(t *testing.T, count int) []*process {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	checkout.OnlyFull(t) // it starts processes
 	var addrs []string
 	for range count {
 		addrs = append(addrs, testnode.FreeAddr(t))

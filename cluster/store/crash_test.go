@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 // copyLive copies a store's files as a process killed between two checkpoints
@@ -208,9 +210,7 @@ func killChild(t *testing.T, dir string, after time.Duration) (durable uint64) {
 // calls the store from one goroutine. Quicker tests cover races with the store's own goroutines.
 func oneGoroutine(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("calls the store from one goroutine")
-	}
+	checkout.OnlyFull(t) // it calls the store from one goroutine
 }
 
 // TestTornLog simulates a crash during a commit, which may leave any of its

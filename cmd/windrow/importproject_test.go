@@ -4,11 +4,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 // TestImport_needsNoNode checks DAG files in a sandbox on this machine. It keeps
 // compiled code in the user's cache, because compiling Python takes long.
 func TestImport_needsNoNode(t *testing.T) {
+	checkout.OnlyFull(t)                             // it compiles Python
 	t.Setenv("WINDROW_SERVER", "http://127.0.0.1:1") // no server
 	good := writeText(t, "good.py", "from airflow.sdk import dag, task\n\n@dag\ndef good():\n    @task\n    def one(): ...\n    one()\n\ngood()\n")
 	bad := writeText(t, "bad.py", "from airflow import DAG\n1 / 0\n")

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -75,6 +76,7 @@ func TestRunLocalAtOnce(t *testing.T) {
 }
 
 func TestRunLocalReactor(t *testing.T) {
+	checkout.OnlyFull(t) // it builds a Go guest
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	dir := newProject(t, "hello")
 	wasm := filepath.Join(dir, "hello.wasm")

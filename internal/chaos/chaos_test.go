@@ -19,6 +19,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 const (
@@ -39,9 +40,7 @@ const coverAll = 3 * time.Minute
 // WINDROW_CHAOS_TIME sets the duration (default: 20 s), and WINDROW_CHAOS_SEED
 // repeats an earlier run.
 func TestChaos(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes half a minute")
-	}
+	checkout.OnlyFull(t) // it takes half a minute
 	seed, length := seedOf(t), lengthOf(t)
 	t.Logf("repeat with: make chaos SEED=%d CHAOSTIME=%s", seed, length)
 	c := testnode.NewCluster(t, 3, "--role", "server", "--secrets-key-file", secretsKey(t), "--max-value", strconv.Itoa(maxValue), "--max-module", strconv.Itoa(maxModule))

@@ -15,6 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -22,9 +23,7 @@ import (
 // a server. Its state differs from that of the others as soon as these tasks
 // run.
 func TestAlteredStore_serverRebuildsItself(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts a cluster")
-	}
+	checkout.OnlyFull(t) // it starts a cluster
 	c := testnode.NewCluster(t, 3, "--role", "server")
 	testnode.Push(t, c.Client(), guests.Echo)
 	waitVersion(t, c, state.Version)

@@ -17,15 +17,14 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 // TestUpgrade replaces the servers of a cluster under load. In the short form, the old program is the
 // same as the new one. With WINDROW_UPGRADE_FROM, it is built from that commit, or from the last release if
 // the variable is empty. WINDROW_UPGRADE_TASKS sets the number of tasks.
 func TestUpgrade(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts a cluster")
-	}
+	checkout.OnlyFull(t) // it starts a cluster
 	old := testnode.Binary(t)
 	if commit, ok := os.LookupEnv("WINDROW_UPGRADE_FROM"); ok {
 		old = oldProgram(t, cmp.Or(commit, lastRelease()))

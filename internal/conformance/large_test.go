@@ -10,6 +10,8 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/testnode"
 	windrow "github.com/windrow-dev/windrow/sdk"
+
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 // large is a canvas with many tasks. Its result is the list of 0 to n-1, or n.
@@ -86,9 +88,7 @@ func (l *large) check(ctx context.Context, c *windrow.Client, id string) error {
 // TestLargeCanvases runs the canvases on one node, which is killed during each
 // of them.
 func TestLargeCanvases(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a node")
-	}
+	checkout.OnlyFull(t) // it starts a node
 	n := testnode.Start(t)
 	c := n.Client()
 	testnode.Push(t, c, modules...)
@@ -100,9 +100,7 @@ func TestLargeCanvases(t *testing.T) {
 // TestLargeCanvasesOnThree runs the canvases on three nodes and kills the
 // leader.
 func TestLargeCanvasesOnThree(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three nodes")
-	}
+	checkout.OnlyFull(t) // it starts three nodes
 	cluster := testnode.NewCluster(t, 3)
 	c := cluster.Client()
 	testnode.Push(t, c, modules...)
@@ -151,9 +149,7 @@ func playLarge(t *testing.T, c *windrow.Client, l *large, kill func()) {
 // TestChordOfLargeResults passes the results of 100 tasks to a body. Each has
 // 70 KB and is therefore a blob.
 func TestChordOfLargeResults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a node")
-	}
+	checkout.OnlyFull(t) // it starts a node
 	n := testnode.Start(t)
 	c := n.Client()
 	testnode.Push(t, c, "bigout", "echo")
@@ -181,9 +177,7 @@ func TestChordOfLargeResults(t *testing.T) {
 // TestTooLargeResults tests runs whose list of results is too large. The list
 // is omitted, and a body that would receive it fails.
 func TestTooLargeResults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a node")
-	}
+	checkout.OnlyFull(t) // it starts a node
 	n := testnode.Start(t)
 	c := n.Client()
 	testnode.Push(t, c, "bigout", "echo")

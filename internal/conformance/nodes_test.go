@@ -13,6 +13,8 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/testnode"
 	windrow "github.com/windrow-dev/windrow/sdk"
+
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 // long reports whether to run the long form of the tests.
@@ -47,9 +49,7 @@ func TestRandomCanvasesOnANode(t *testing.T) {
 // TestRandomCanvasesThroughLeaderChanges runs random canvases on three nodes.
 // Meanwhile, the leadership is transferred and leaders are killed.
 func TestRandomCanvasesThroughLeaderChanges(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three nodes")
-	}
+	checkout.OnlyFull(t) // it starts three nodes
 	cluster := testnode.NewCluster(t, 3)
 	testnode.Push(t, cluster.Client(), modules...)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)

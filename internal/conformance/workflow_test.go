@@ -13,6 +13,8 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/testnode"
 	windrow "github.com/windrow-dev/windrow/sdk"
+
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 // flow is a workflow with the expected state of each node. Other tests compare
@@ -120,9 +122,7 @@ func (f *flow) play(ctx context.Context, c *windrow.Client) error {
 // TestRandomWorkflowsThroughKills runs random workflows on three nodes.
 // Meanwhile, the leader or all nodes are killed.
 func TestRandomWorkflowsThroughKills(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts three nodes")
-	}
+	checkout.OnlyFull(t) // it starts three nodes
 	cluster := testnode.NewCluster(t, 3)
 	testnode.Push(t, cluster.Client(), modules...)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)

@@ -12,6 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
@@ -165,6 +166,7 @@ func ask(task, input string) windrow.Call {
 // TestChildrenPage runs the example in docs/children.md and verifies the
 // documented result.
 func TestChildrenPage(t *testing.T) {
+	checkout.OnlyFull(t) // it builds Go guests
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/children.md")
 	if err != nil {

@@ -382,6 +382,7 @@ func wrongArguments(t *testing.T, c *windrow.Client) {
 // TestGuestWrongModules verifies that errors in a module are reported when it
 // is uploaded.
 func TestGuestWrongModules(t *testing.T) {
+	checkout.OnlyFull(t) // it builds Go guests
 	t.Parallel()
 	ctx := t.Context()
 	c := inprocess.Start(t).Client()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
@@ -123,6 +124,7 @@ func TestRollingRestart(t *testing.T) {
 // TestFollowerFarBehind writes more than the log keeps while a follower is
 // down. The follower must catch up with a snapshot and reach the same state.
 func TestFollowerFarBehind(t *testing.T) {
+	checkout.OnlyFull(t) // it fills the log beyond a snapshot
 	t.Parallel()
 	c := testnode.NewCluster(t, 3, "--role", "server")
 	cl := c.Client()

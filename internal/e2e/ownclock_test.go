@@ -9,6 +9,7 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 // clockSource is a module whose tasks return the ticks of schedules. "uneven"
@@ -57,6 +58,7 @@ func main() {}
 // TestTaskSaysWhenDue runs a schedule whose ticks come from a Wasm task, while
 // the node is killed repeatedly. Every tick must have exactly one run.
 func TestTaskSaysWhenDue(t *testing.T) {
+	checkout.OnlyFull(t) // it builds Go guests
 	t.Parallel()
 	n := testnode.Start(t)
 	c := n.Client()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
@@ -101,6 +102,7 @@ var place = regexp.MustCompile(` \([^()]*byte [0-9]+\)$`)
 // TestWrongModules uploads a module with each common mistake through the
 // command line, and compares the messages with the table in docs/modules.md.
 func TestWrongModules(t *testing.T) {
+	checkout.OnlyFull(t) // it builds Go guests
 	t.Parallel()
 	n := inprocess.Start(t)
 	var table strings.Builder

@@ -40,7 +40,7 @@ func TestSimulation(t *testing.T) {
 		return
 	}
 	if testing.Short() {
-		*seeds, *length = 1, 20*time.Second
+		*seeds, *length = 2, 20*time.Second
 	}
 	var failed atomic.Bool
 	var mu sync.Mutex

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
 )
@@ -17,9 +18,7 @@ import (
 // buildGuest builds a guest in testdata, and returns it as a module of a kind.
 func buildGuest(t testing.TB, name, kind string) Module {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("builds a Go guest")
-	}
+	checkout.OnlyFull(t) // it builds a Go guest
 	path := filepath.Join(t.TempDir(), name+".wasm")
 	mode := map[string]string{KindCommand: "exe", KindReactor: "c-shared"}[kind]
 	build := exec.Command("go", "build", "-buildmode="+mode, "-buildvcs=false", "-o", path, "./testdata/"+name)

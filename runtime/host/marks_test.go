@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/source"
 )
@@ -38,9 +39,7 @@ func TestMarks_areGoneInTheNextAttempt(t *testing.T) {
 // newLanguageHost starts a host for a test that needs a real language runtime.
 func newLanguageHost(t testing.TB, change ...func(*Config)) *Host {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("compiles a language runtime")
-	}
+	checkout.OnlyFull(t) // it compiles a language runtime
 	return newHost(t, change...)
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 // The guests are real Go programs, built by the toolchain that runs the tests.
@@ -79,9 +81,7 @@ func main() {}
 // buildGo compiles a Go program for WASI and returns the module.
 func buildGo(t testing.TB, source string, args ...string) []byte {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("builds a Go guest")
-	}
+	checkout.OnlyFull(t) // it builds a Go guest
 	dir := t.TempDir()
 	for name, text := range map[string]string{"main.go": source, "go.mod": "module guest\n\ngo 1.26\n"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
@@ -144,9 +144,7 @@ func TestRead_acceptsLargeGoProgram(t *testing.T) {
 }
 
 func TestRead_refusesGoForJavaScript(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds a Go guest")
-	}
+	checkout.OnlyFull(t) // it builds a Go guest
 	dir := t.TempDir()
 	file := filepath.Join(dir, "main.go")
 	if err := os.WriteFile(file, []byte("package main\n\nfunc main() { println(1) }\n"), 0o600); err != nil {

@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/runtime/frame"
 )
 
@@ -18,9 +19,7 @@ import (
 // instances.
 func goReactor(t testing.TB) *runner {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("builds a Go guest")
-	}
+	checkout.OnlyFull(t) // it builds a Go guest
 	file := filepath.Join(t.TempDir(), "guest.wasm")
 	build := exec.Command("go", "build", "-buildmode=c-shared", "-o", file, "../host/testdata/goreactor")
 	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0")

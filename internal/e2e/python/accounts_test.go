@@ -11,10 +11,13 @@ import (
 	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/source/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
+
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 // checkAsyncSessions runs tasks that use SQLAlchemy's AsyncSession with an address for asyncpg.
 func checkAsyncSessions(t *testing.T, c *windrow.Client) {
+	checkout.OnlyFull(t) // it installs large packages
 	db := testservice.Postgres(t)
 	folder := t.TempDir()
 	job, err := os.ReadFile("testdata/accounts/accounts.py")

@@ -13,6 +13,8 @@ import (
 	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/source/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
+
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 // migrateShop creates the tables of the example in a task, which its users do on their machine.
@@ -27,6 +29,7 @@ def migrate():
 
 // checkDjango runs tasks of the example shop, with PostgreSQL.
 func checkDjango(t *testing.T, c *windrow.Client) {
+	checkout.OnlyFull(t) // it installs large packages
 	db := testservice.Postgres(t)
 	connect(t, c, "django", "postgres", db)
 	checkShop(t, c, withPackages(t, copyShop(t, db), project.Options{CacheDir: packageCache(t, "django")}).Bytes)

@@ -17,6 +17,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/abi"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/internal/testnode/mailbox"
 	"github.com/windrow-dev/windrow/internal/testnode/source"
 	"github.com/windrow-dev/windrow/internal/testservice"
@@ -25,6 +26,7 @@ import (
 
 // TestAirflowSDK runs those tests of the Python package that need Airflow's providers.
 func TestAirflowSDK(t *testing.T) {
+	checkout.OnlyFull(t) // it installs large packages
 	t.Parallel()
 	packages := filepath.Join(packageCache(t, "airflow"), "site-packages")
 	if _, err := os.Stat(packages); err != nil {

@@ -7,11 +7,14 @@ import (
 
 	"github.com/windrow-dev/windrow/runtime/source/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
+
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 )
 
 // checkPydantic runs tasks with types of pydantic 2, which publishes a wheel for the sandbox.
 func checkPydantic(t *testing.T, c *windrow.Client) {
 	t.Helper()
+	checkout.OnlyFull(t) // it installs large packages
 	archive := withPackages(t, "testdata/pydantic/orders.py", project.Options{CacheDir: packageCache(t, "pydantic")})
 	if _, _, err := c.PushModule(t.Context(), "orders", bytes.NewReader(archive.Bytes)); err != nil {
 		t.Fatal(err)

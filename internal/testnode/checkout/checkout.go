@@ -84,9 +84,10 @@ func Lock(ctx context.Context, path string) (unlock func(), err error) {
 	}
 }
 
-// OnlyFull skips a slow test of an example or a guide, unless all tests run, as in CI.
+// OnlyFull skips a slow test under go test -short, as in make test. CI runs it.
 func OnlyFull(t testing.TB) {
-	if os.Getenv("WINDROW_FULL") == "" {
+	t.Helper()
+	if testing.Short() {
 		t.Skip("run make test FULL=1, as make ci does")
 	}
 }
