@@ -80,9 +80,13 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		"until": named("query", "until", "Only those accepted before this time. A duration such as 1h means that long ago.", since()),
 		"module_argv": named("query", "argv", "A default argument for the program of a command module, after the program's name. "+
 			"Repeat it for several arguments. The default is no arguments.", &openapi.Schema{Type: "string", MaxLength: queue.MaxArgvBytes, Examples: []any{"-c"}}),
-		"version": named("query", "version", "The version; the newest if not given.", whole(1, 1<<31-1, nil)),
-		"follow":  named("query", "follow", "Keep the response open and stream new text.", flag),
-		"attempt": named("query", "attempt", "Only the log of this attempt.", whole(1, 1<<31-1, nil)),
+		"commit":          named("query", "commit", "The id of the commit from which the module was built.", text("^[0-9a-f]{7,64}$", "9261d492")),
+		"commit_author":   named("query", "commit_author", "The author of that commit. Only its first 200 bytes are kept.", &openapi.Schema{Type: "string"}),
+		"commit_subject":  named("query", "commit_subject", "The first line of its message. Only its first 200 bytes are kept.", &openapi.Schema{Type: "string"}),
+		"commit_modified": named("query", "commit_modified", "The module contains changes that are not in that commit.", flag),
+		"version":         named("query", "version", "The version; the newest if not given.", whole(1, 1<<31-1, nil)),
+		"follow":          named("query", "follow", "Keep the response open and stream new text.", flag),
+		"attempt":         named("query", "attempt", "Only the log of this attempt.", whole(1, 1<<31-1, nil)),
 		"after": named("query", "after", "The id of the last event received; Last-Event-ID takes precedence. "+
 			"An id that is not valid starts at the present, after the event reset.", text("", "4711-0")),
 		"last_event_id": named("header", "Last-Event-ID", "The id of the last event received.", text("", "4711-0")),

@@ -61,7 +61,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Replies: endpoint.Replies(204, "The note is saved.", nil), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
 		{Method: "POST", Path: "/v1/runs/:id/clear", Do: h.clearRun, Tag: "runs", Needs: auth.Submit, Summary: "Clear a workflow run",
 			About: "Runs all nodes again, or with failed_only the failed ones and those that did not run because of them. A finished run continues. " +
-				"Nodes that have not run yet stay as they are.",
+				"Nodes that have not run yet stay as they are. The run continues with the current code, unless the body names a version.",
 			Traits:  endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
 			Body:    endpoint.Of[wire.Clear]().AsOptional().WithExample(endpoint.Object{"failed_only": true}),
 			Replies: endpoint.Replies(200, "The cleared nodes.", endpoint.Of[wire.Cleared]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
@@ -118,8 +118,10 @@ func (h *Handlers) RetryEndpoints() []endpoint.Endpoint {
 	return []endpoint.Endpoint{
 		{Method: "POST", Path: "/v1/tasks/:id/retry", Do: h.retryTask, Tag: "tasks", Needs: auth.Submit, Summary: "Retry a failed task",
 			About: "The result of a task never changes, so a new task runs the same call. The failed one shows it as retried_as. Also replays a dead letter. " +
-				"If the task belongs to a workflow run, its node is cleared with everything downstream, and the run continues.",
-			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: endpoint.Freshness, Body: endpoint.Nothing(),
+				"If the task belongs to a workflow run, its node is cleared with everything downstream, and the run continues. " +
+				"The retry runs the current version of the module, unless the body names another.",
+			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: endpoint.Freshness,
+			Body:    endpoint.Of[wire.RetryOne]().AsOptional().WithExample(endpoint.Object{}),
 			Replies: endpoint.Replies(202, "The new task.", endpoint.Of[wire.TaskRetry]()),
 			Codes:   append([]string{wire.CodeNotFound, "stage_expired"}, endpoint.SubmitCodes...)},
 		{Method: "POST", Path: "/v1/tasks/retry", Do: h.retryTasks, Tag: "tasks", Needs: auth.Submit, Summary: "Retry all failed tasks that match",

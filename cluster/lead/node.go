@@ -26,6 +26,8 @@ type Nodes interface {
 	NodeResult(run queue.ID, node uint32) (workflow.Result, error)
 	// Succeeded reports for each task of a map node's run whether it succeeded.
 	Succeeded(run queue.ID) ([]bool, error)
+	// MapItems returns the arguments of each task of a map node's run.
+	MapItems(run queue.ID) ([][]byte, error)
 	// ListOf returns the list of the results of some tasks, with null for a zero id.
 	ListOf(tasks []queue.ID) (workflow.Result, error)
 	// DecisionState returns what an earlier decision stored for a node's task, and the

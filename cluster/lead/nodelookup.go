@@ -105,6 +105,9 @@ func (w *nodeLookup) RunResult(id queue.ID) (workflow.Result, error) {
 // Succeeded implements decide.Lookup.
 func (w *nodeLookup) Succeeded(run queue.ID) ([]bool, error) { return w.cfg.Nodes.Succeeded(run) }
 
+// Items implements decide.Lookup.
+func (w *nodeLookup) Items(run queue.ID) ([][]byte, error) { return w.cfg.Nodes.MapItems(run) }
+
 // List implements decide.Lookup.
 func (w *nodeLookup) List(tasks []queue.ID) (workflow.Result, error) {
 	return w.cfg.Nodes.ListOf(tasks)

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/store"
@@ -41,6 +42,29 @@ func (r reader) succeeded(run queue.ID) ([]bool, error) {
 		return true
 	})
 	return ok, errors.Join(err, bad)
+}
+
+// MapItems returns the arguments of each task of a map's run, or nil if the run was deleted. The caller must not change them.
+func (r *Replica) MapItems(run queue.ID) (items [][]byte, err error) {
+	err = r.readInSteps(func(r reader) error {
+		items = nil
+		g, err := r.graph(run)
+		for err == nil {
+			n, list, at, ok := g.ItemPart(0, uint32(len(items)))
+			if !ok {
+				break
+			}
+			var part *command.GraphPart
+			if part, err = r.part(g.Plan, n); err == nil {
+				items = append(items, part.Items[list].Values[at:]...)
+			}
+		}
+		return err
+	})
+	if errors.Is(err, errNoRun) {
+		return nil, nil
+	}
+	return items, err
 }
 
 // resultTask returns the task that has the result of a finished node. This is its

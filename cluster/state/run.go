@@ -167,6 +167,19 @@ func (m *Machine) pin(r *run, specs []queue.Spec) {
 	}
 }
 
+// unpin releases the pools and the code of a run.
+func (m *Machine) unpin(r *run) {
+	for _, s := range r.specs {
+		m.usePool(&s.Spec, -1)
+		if s.module != nil {
+			s.module.Live--
+		}
+	}
+	if r.workflow != nil {
+		r.workflow.code.release()
+	}
+}
+
 // usePool counts the specs of runs that need a pool.
 func (m *Machine) usePool(s *queue.Spec, by int) {
 	if s.Pool != "" {
@@ -208,15 +221,7 @@ func (m *Machine) dropRun(r *run) {
 // forgetRun removes a run from memory.
 func (m *Machine) forgetRun(r *run) {
 	m.entry.Charge(len(r.plan.parts) + len(r.specs))
-	for _, s := range r.specs {
-		m.usePool(&s.Spec, -1)
-		if s.module != nil {
-			s.module.Live--
-		}
-	}
-	if r.workflow != nil {
-		r.workflow.code.release()
-	}
+	m.unpin(r)
 	m.forgetRevoked(r)
 	m.runs.leaveFamily(r)
 	m.remeasureRun(r, 0, 0, 0)

@@ -151,6 +151,7 @@ func (d *devSession) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	warnOfChanges(d.a, m)
 	what := "is"
 	if !created {
 		what = "is still"

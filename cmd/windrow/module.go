@@ -84,7 +84,7 @@ func moduleShow(a *app) *cobra.Command {
 	var version uint32
 	cmd := &cobra.Command{
 		Use:               "show NAME",
-		Short:             "Show a module with its tasks, digest and versions",
+		Short:             "Show a module with its tasks, and the commits of its versions",
 		Example:           "  windrow module show sums\n  windrow module show sums --version 2",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
@@ -115,6 +115,7 @@ func (a *app) moduleFields(f *fields, m *wire.Module) {
 	f.add("Digest", m.Digest)
 	f.add("Size", size(m.Size))
 	f.add("Pushed", a.moment(m.CreatedAt))
+	f.add("History", historyLines(a, m.History))
 	f.add("Made with", m.Toolchain)
 	f.add("Tasks", taskLines(m))
 	f.add("Argv", commandLine(defaultArgv(m)))

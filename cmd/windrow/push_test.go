@@ -148,18 +148,6 @@ func TestPush_saysWhichSchedulesArePaused(t *testing.T) {
 	}
 }
 
-func TestPush_namesWhatItRemoves(t *testing.T) {
-	canned{
-		"GET /v1/modules/job": wire.Module{Name: "job", Workflows: []wire.ModuleWorkflow{{Name: "stays"}, {Name: "sales"}},
-			Schedules: []wire.ModuleWorkflow{{Name: "sales"}, {Name: "nightly"}}},
-		"PUT /v1/modules/job": wire.Module{Name: "job", Workflows: []wire.ModuleWorkflow{{Name: "stays"}}},
-	}.serve(t)
-	o := invoke(t, "", "push", writeText(t, "job.py", ""), "-o", "json").want(t, exitOK)
-	if want := "no longer has: sales, nightly\n"; !strings.Contains(o.stderr, want) {
-		t.Errorf("got %q, want %q", o.stderr, want)
-	}
-}
-
 func TestModuleName(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "Club")
 	if err := os.Mkdir(folder, 0o700); err != nil {
@@ -170,6 +158,19 @@ func TestModuleName(t *testing.T) {
 		if got := moduleName(filepath.Join(folder, path)); got != want {
 			t.Errorf("%s: %s, want %s", path, got, want)
 		}
+	}
+}
+
+func TestModuleName_comesFromPyproject(t *testing.T) {
+	for text, want := range map[string]string{"[project]\nname = 'My.Shop'": "my-shop", "[tool.poetry]\nname = 'shop'": "shop",
+		"[project]\nname = 'shop'\n[tool.windrow]\nname = 'own'": "own"} {
+		if got := moduleName(filepath.Dir(writeText(t, "pyproject.toml", text))); got != want {
+			t.Errorf("%q: %s, want %s", text, got, want)
+		}
+	}
+	dir := filepath.Dir(writeText(t, "pyproject.toml", "[tool.windrow]\nname = 'own'\nenv.A = 1\nexclud = []"))
+	if o := invoke(t, "", "push", dir); o.code == exitOK || !strings.Contains(o.stderr, `has no key "exclud"`) {
+		t.Errorf("an unknown key: %+v", o)
 	}
 }
 

@@ -38,6 +38,7 @@ Exit codes: 0 success, 1 the task or a check failed, 2 usage, 3 not found, 4 rej
 		statusCommand(a),
 		topCommand(a),
 		pushCommand(a),
+		rollbackCommand(a),
 		moduleCommand(a),
 		taskCommand(a),
 		canvasCommand(a),

@@ -214,8 +214,10 @@ func runClear(a *app) *cobra.Command {
 		Use:   "clear ID [NODE]",
 		Short: "Run nodes of a workflow run again",
 		Long: `Clear a node and everything downstream so that they run again. Without NODE, clear the
-whole run. A finished run continues. If a map NODE has failed, only the items that did not
-succeed run again.`,
+whole run. A finished run continues. It uses the current version of the code.
+
+If a NODE is named and the clear repairs a failure, items of maps that have succeeded with
+the same arguments do not run again.`,
 		Example: "  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 --failed\n  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 load " +
 			"--dry-run\n  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 mails --item 17",
 		Args:              want(1, 2),
@@ -246,7 +248,7 @@ succeed run again.`,
 			if which.DryRun {
 				verb = "would clear"
 			}
-			return a.say(out, "%s: %s", verb, strings.Join(out.Nodes, ", "))
+			return a.say(out, "%s: %s%s", verb, strings.Join(out.Nodes, ", "), inVersion(out.Module, out.Version))
 		},
 	}
 	f := cmd.Flags()
@@ -258,6 +260,7 @@ succeed run again.`,
 	f.BoolVar(&which.Past, "past", false, "also clear the same nodes in earlier runs of the workflow")
 	f.BoolVar(&which.Future, "future", false, "also clear the same nodes in later runs of the workflow")
 	f.BoolVar(&which.DryRun, "dry-run", false, "only list the nodes")
+	cmd.Flags().Uint32Var(&which.Version, "version", 0, "continue with version `N` of the workflow's module (default the current one)")
 	return cmd
 }
 

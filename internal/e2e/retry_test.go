@@ -79,7 +79,7 @@ func TestRetry_afterALookAtTheOverview(t *testing.T) {
 		}
 		return err
 	})
-	_, err = c.RetryTask(ctx, done.IDs[0])
+	_, err = c.RetryTask(ctx, done.IDs[0], 0)
 	var refused *windrow.APIError
 	if !errors.As(err, &refused) || refused.Code != "conflict" {
 		t.Errorf("a second retry: %v", err)
@@ -177,7 +177,7 @@ func TestRetry_itemOfARunningMapIsRefused(t *testing.T) {
 		}
 		return err
 	})
-	if _, err := c.RetryTask(ctx, failed[0].ID); err == nil || !strings.Contains(err.Error(), "still running") {
+	if _, err := c.RetryTask(ctx, failed[0].ID, 0); err == nil || !strings.Contains(err.Error(), "still running") {
 		t.Errorf("the retry of %+v: %v", failed[0].Error, err)
 	}
 	if done, err := c.RetryTasks(ctx, windrow.RetryMany{Task: "fail.main"}); err != nil || done.Retried != 0 {

@@ -47,6 +47,7 @@ validation:
 nav:
   - Windrow: index.md
   - Your first task: first-task.md
+  - Deploy: deploy.md
   - Install: install.md
   - Windrow for a company: company.md
   - Windrow on Kubernetes: kubernetes.md

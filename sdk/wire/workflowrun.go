@@ -105,6 +105,9 @@ type Clear struct {
 	Past   bool `json:"past,omitempty"`
 	Future bool `json:"future,omitempty"`
 	DryRun bool `json:"dry_run,omitempty"` // list the nodes without clearing them
+	// Version is the version of the workflow's module with which the run continues. The
+	// default is the current one.
+	Version uint32 `json:"version,omitempty"`
 }
 
 // Cleared is the response to a Clear or a Mark.
@@ -115,6 +118,10 @@ type Cleared struct {
 	// Runs lists the other runs in which nodes were cleared or marked, by
 	// logical date.
 	Runs []string `json:"runs,omitempty"`
+	// Module and Version name the code with which the run continues after a clear, if the
+	// workflow belongs to a module. All other modules have their current versions.
+	Module  string `json:"module,omitempty"`
+	Version uint32 `json:"version,omitempty"`
 }
 
 // RunNote is the body of PUT /v1/runs/{id}/note.

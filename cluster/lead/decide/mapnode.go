@@ -50,22 +50,7 @@ func (q *evaluation) mapped(m *dag.Map) (*Decision, error) {
 		return nil, err
 	}
 	s.MaxParallel = m.MaxParallel
-	note := mapState{Items: len(items), Digest: digestOf(s.Items)}
-	hold := &command.Suspend{}
-	again, before, refused, err := q.itemsToRepeat(&note, false)
-	switch {
-	case err != nil || refused != nil:
-		return refused, err
-	case again != nil && countOf(again) == 0:
-		return q.listItems(before)
-	case again != nil:
-		s.Items = itemsRepeated(s.Items, again)
-		for i := range q.Before.Children {
-			hold.Wait = append(hold.Wait, q.Before.Children[i].ID)
-		}
-	}
-	hold.DecisionState, err = json.Marshal(&note)
-	return &Decision{Suspend: hold, MapRun: s}, err
+	return q.startItems(&Decision{MapRun: s}, &s.Items)
 }
 
 // mapItems returns the value over which a map iterates. An unchanged result of
@@ -149,25 +134,7 @@ func (q *evaluation) mapWorkflow(m *dag.Map, w *dag.Workflow, items []json.RawMe
 		}
 		s.Params = append(s.Params, params)
 	}
-	note := mapState{Items: len(items), Digest: digestOf(s.Params)}
-	hold := &command.Suspend{}
-	again, before, refused, err := q.itemsToRepeat(&note, true)
-	switch {
-	case err != nil || refused != nil:
-		return refused, err
-	case again != nil && countOf(again) == 0:
-		return q.listItems(before)
-	case again != nil:
-		note.Layers = note.Layers[:1] // the order of the children replaces the older layers
-		s.Params = itemsRepeated(s.Params, again)
-		for i := range before {
-			if !again[i] {
-				hold.Wait = append(hold.Wait, before[i].child.ID)
-			}
-		}
-	}
-	hold.DecisionState, err = json.Marshal(&note)
-	return &Decision{Suspend: hold, WorkflowRuns: s}, err
+	return q.startItems(&Decision{WorkflowRuns: s}, &s.Params)
 }
 
 // spawn renders the arguments of a call for each item. The first item has the
@@ -220,7 +187,7 @@ func (q *evaluation) collect(workflows bool) (*Decision, error) {
 	if err := json.Unmarshal(q.State, &note); err != nil {
 		return nil, err
 	}
-	if !workflows && (len(note.Layers) == 0 && len(q.Children) == 1 && q.Children[0].State == workflow.Success || note.Items == 0) {
+	if !workflows && (note.Places == nil && len(q.Children) == 1 && q.Children[0].State == workflow.Success || note.Items == 0) {
 		return q.finishMap("with all items of this map") // as a single value, which is fastest
 	}
 	items, gone, err := q.itemsOfRuns(&note, q.Children, workflows)

@@ -110,6 +110,8 @@ class Clear(TypedDict, total=False):
     future: bool
     dry_run: bool
     """list the nodes without clearing them"""
+    version: int
+    """`version` is the version of the workflow's module with which the run continues. The default is the current one."""
 
 
 class _Cleared(TypedDict):
@@ -125,6 +127,9 @@ class Cleared(_Cleared, total=False):
 
     runs: list[str]
     """`runs` lists the other runs in which nodes were cleared or marked, by logical date."""
+    module: str
+    """`module` and `version` name the code with which the run continues after a clear, if the workflow belongs to a module. All other modules have their current versions."""
+    version: int
 
 
 class _Cluster(TypedDict):
@@ -342,6 +347,8 @@ class RetryMany(TypedDict, total=False):
     """the default is 1,000, the maximum 10,000"""
     dry_run: bool
     """list the tasks without retrying them"""
+    version: int
+    """of the tasks' module; the default is the current one"""
 
 
 class RevokeMany(TypedDict, total=False):
@@ -611,6 +618,9 @@ class _TaskRetry(TypedDict):
 class TaskRetry(_TaskRetry, total=False):
     """TaskRetry is the response to POST /v1/tasks/{id}/retry. The result of a task never changes, so a retry is a new task with the same call."""
 
+    module: str
+    """`module` and `version` name the code that the retry runs."""
+    version: int
     run_id: str
     """`run_id` and `nodes` are set for a task of a workflow run. Its node runs again with everything downstream, and `id` is the node's next task."""
     nodes: list[str]

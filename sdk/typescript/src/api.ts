@@ -326,6 +326,8 @@ export interface Clear {
   future?: boolean;
   /** list the nodes without clearing them */
   dry_run?: boolean;
+  /** `version` is the version of the workflow's module with which the run continues. The default is the current one. */
+  version?: number;
 }
 
 /** Cleared is the response to a Clear or a Mark. */
@@ -337,6 +339,9 @@ export interface Cleared {
   nodes: string[];
   /** `runs` lists the other runs in which nodes were cleared or marked, by logical date. */
   runs?: string[];
+  /** `module` and `version` name the code with which the run continues after a clear, if the workflow belongs to a module. All other modules have their current versions. */
+  module?: string;
+  version?: number;
 }
 
 /** Cluster lists the nodes of the cluster and its leader. */
@@ -353,6 +358,16 @@ export interface Cluster {
   state_machine_version?: number;
   /** `isolated_entries` lists log entries with a part that made the state machine panic and was skipped, oldest first. Please report them. */
   isolated_entries?: IsolatedEntry[];
+}
+
+/** Commit is a commit in the repository of a module's source code. */
+export interface Commit {
+  id: string;
+  author?: string;
+  /** the first line of its message */
+  subject?: string;
+  /** the upload had changes that were not committed */
+  modified?: boolean;
 }
 
 /** ConcurrencyKey allows at most Limit tasks with the same key to run concurrently. In JSON, a string is a key with a limit of 1. */
@@ -728,6 +743,12 @@ export interface Module {
   /** `import` says what the files of a DAG folder have read at the upload. Lists of modules omit it. */
   import?: ModuleImport;
   created_at?: Time;
+  /** `pushed_by` is the person or the token that has created this version, if the node knows it. */
+  pushed_by?: string;
+  /** `commit` is the state of the source code, as the upload has reported it. */
+  commit?: Commit;
+  /** `rollback_of` is set if a rollback has created this version. It is the version that first had this code. */
+  rollback_of?: number;
   /** `language` is the language of a script module, such as "python". For others, `language` and `toolchain` come from the module's producers section. */
   language?: string;
   toolchain?: string;
@@ -749,6 +770,21 @@ export interface Module {
   stopped?: boolean;
   /** `versions` lists the existing versions in ascending order. Lists of modules omit it. */
   versions?: number[];
+  /** `history` describes this version and those before it, newest first, at most 20. Lists of modules omit it. */
+  history?: ModuleVersion[];
+  /** `changes` compares an upload or a rollback with the version before. Only their responses contain it. */
+  changes?: ModuleChange[];
+}
+
+/** ModuleChange is one effect of an upload. */
+export interface ModuleChange {
+  /** `change` is "added", "changed" or "removed". It is "missing" for something that a task needs, and "broken" for something outside the module that calls a removed task. */
+  change: string;
+  /** "task", "workflow", "schedule", "connection" or "secret" */
+  kind: string;
+  name: string;
+  /** `details` lists the differences or the reasons, as texts for people. */
+  details?: string[];
 }
 
 /** ModuleImport describes the import of a DAG folder. */
@@ -779,6 +815,16 @@ export interface ModuleTask {
   /** `on_retry` and `on_failure` are tasks of the same module, such as ".alert". They run after an attempt that was ended from outside, for example by a timeout: `on_retry` if the task is tried again, otherwise `on_failure`. */
   on_retry?: string;
   on_failure?: string;
+}
+
+/** ModuleVersion says where a version of a module comes from. Its fields are those of Module. */
+export interface ModuleVersion {
+  version: number;
+  created_at?: Time;
+  pushed_by?: string;
+  commit?: Commit;
+  rollback_of?: number;
+  in_use_by?: number;
 }
 
 /** ModuleWorkflow is a workflow or a schedule that a module contains. */
@@ -1090,6 +1136,14 @@ export interface RetryMany {
   limit?: number;
   /** list the tasks without retrying them */
   dry_run?: boolean;
+  /** of the tasks' module; the default is the current one */
+  version?: number;
+}
+
+/** RetryOne is the body of POST /v1/tasks/{id}/retry. */
+export interface RetryOne {
+  /** of the task's module; the default is the current one */
+  version?: number;
 }
 
 /** Revoke is the body of POST /v1/tasks/{id}/revoke. */
@@ -1117,6 +1171,12 @@ export interface RevokeMany {
 export interface RevokedMany {
   revoked: number;
   more: boolean;
+}
+
+/** Rollback is the body of POST /v1/modules/{name}/rollback. */
+export interface Rollback {
+  /** whose code becomes current */
+  version: number;
 }
 
 /** Route sets options for calls by task name, unless the call or its module sets them. */
@@ -1834,6 +1894,9 @@ export interface TaskRetry {
   /** id of the failed task */
   retry_of: string;
   state: string;
+  /** `module` and `version` name the code that the retry runs. */
+  module?: string;
+  version?: number;
   /** `run_id` and `nodes` are set for a task of a workflow run. Its node runs again with everything downstream, and `id` is the node's next task. */
   run_id?: string;
   nodes?: string[];
@@ -2397,7 +2460,7 @@ export interface Endpoints {
   /** Delete finished tasks that match */
   "POST /v1/tasks/delete": { query?: { consistency?: "stale" | "linearizable" }; body: DeleteTasks; response: Deleted };
   /** Retry a failed task */
-  "POST /v1/tasks/{id}/retry": { query?: { consistency?: "stale" | "linearizable" }; response: TaskRetry };
+  "POST /v1/tasks/{id}/retry": { query?: { consistency?: "stale" | "linearizable" }; body?: RetryOne; response: TaskRetry };
   /** Retry all failed tasks that match */
   "POST /v1/tasks/retry": { query?: { consistency?: "stale" | "linearizable" }; body: RetryMany; response: RetriedMany };
   /** Submit a canvas */
@@ -2508,6 +2571,8 @@ export interface Endpoints {
   "GET /v1/modules/{name}": { query?: { version?: number; consistency?: "stale" | "linearizable" }; response: Module };
   /** Delete a module with its workflows and schedules, or one of its versions */
   "DELETE /v1/modules/{name}": { query?: { version?: number; consistency?: "stale" | "linearizable" }; response: void };
+  /** Roll back a module */
+  "POST /v1/modules/{name}/rollback": { query?: { consistency?: "stale" | "linearizable" }; body: Rollback; response: Module };
   /** Stop a module */
   "POST /v1/modules/{name}/stop": { query?: { consistency?: "stale" | "linearizable" }; response: Module };
   /** Resume a stopped module */
