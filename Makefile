@@ -112,7 +112,7 @@ clean: ## delete all build results
 	rm -rf bin
 
 .PHONY: release
-release: python page ## build archives, Debian packages, checksums and an SBOM in bin/release/; TARGETS="linux/amd64" selects systems
+release: python page ## build wheels, archives, Debian packages, checksums and an SBOM in bin/release/; TARGETS="linux/amd64" selects systems
 	@VERSION=$(VERSION) packaging/release.sh $(TARGETS)
 
 .PHONY: image

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/windrow-dev/windrow/runtime/source/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
@@ -89,20 +90,30 @@ func TestExampleInput(t *testing.T) {
 	}
 }
 
-// TestInitPython verifies that a new project passes its own tests, and that its copy of the SDK is
+// TestInitPython verifies that a new project passes its own tests, and that the data of a node in it is
 // not uploaded.
 func TestInitPython(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "hello")
 	invoke(t, "", "init", dir).want(t, exitOK)
+	if files, err := os.ReadDir(dir); err != nil || len(files) != 5 {
+		t.Errorf("it has created %v, %v", files, err)
+	}
+	if err := os.CopyFS(filepath.Join(dir, "windrow-data"), fstest.MapFS{"secrets.key": {}}); err != nil {
+		t.Fatal(err)
+	}
 	o := invoke(t, "", "module", "inspect", dir).want(t, exitOK)
-	if !strings.Contains(o.stdout, "tasks.py") || strings.Contains(o.stdout, "windrow/") {
+	if !strings.Contains(o.stdout, "tasks.py") || strings.Contains(o.stdout, "windrow-data") {
 		t.Errorf("it would upload %s", o.stdout)
 	}
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("needs Python: apt-get install python3")
 	}
-	cmd := exec.Command("python3", "-m", "unittest")
-	cmd.Dir = dir
+	sdk, err := filepath.Abs("../../sdk/python")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.Command("python3", "-B", "-m", "unittest")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "PYTHONPATH="+sdk)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

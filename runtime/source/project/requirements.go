@@ -164,7 +164,8 @@ func utf8Text(text []byte) []byte {
 }
 
 // unneededLine matches a requirement of the SDK, which is part of the runtime, and the options that choose between wheels and builds.
-var unneededLine = regexp.MustCompile(`(?i)^` + sdkPackage + `\s*([\[<>=!~;@ ].*)?$|^--(no|only)-binary\b`)
+// The SDK is windrow-tasks, or the path of its wheel. The name windrow belongs to another project, which no user means.
+var unneededLine = regexp.MustCompile(`(?i)^windrow([-_.]tasks)?\s*([\[<>=!~;@ ].*)?$|(^|/)windrow_tasks-[^/]*\.whl\b|^--(no|only)-binary\b`)
 
 func withoutUnneeded(lines []string) []string {
 	return slices.DeleteFunc(slices.Clone(lines), unneededLine.MatchString)
