@@ -70,10 +70,14 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		"state":     named("query", "state", "One or more states, separated by commas or as repeated parameters.", states),
 		"run_state": named("query", "state", "One or more states, separated by commas or as repeated parameters.", runStateParam),
 		"kind":      named("query", "kind", "The kind of run.", kinds),
-		"top_level": named("query", "top_level", "Omit runs that a task has started, such as those of maps, loops and child workflows.", flag),
-		"task":      named("query", "task", "The name of a task, or of a module for all of its tasks.", text(patternTask+"|^$", "echo.main", "echo")),
-		"queue":     named("query", "queue", "The name of the queue.", text(patternLine+"|^$", "default")),
-		"worker":    named("query", "worker", "The worker that has the task, or had it last.", &openapi.Schema{Type: "string", MaxLength: 255}),
+		"top_level": named("query", "top_level", "Omit runs that a task has started, such as child workflows.", flag),
+		"approved": named("query", "approved", "Approves or rejects by setting the field approved of the answer. "+
+			"If the approval has a form without this field, a rejection skips the node.", flag),
+		"open":   named("query", "open", "Only failed tasks that nobody has retried or dismissed.", flag),
+		"closed": named("query", "closed", "Group all failures of the time range, also retried and dismissed ones, instead of the open ones of any age.", flag),
+		"task":   named("query", "task", "The name of a task, or of a module for all of its tasks.", text(patternTask+"|^$", "echo.main", "echo")),
+		"queue":  named("query", "queue", "The name of the queue.", text(patternLine+"|^$", "default")),
+		"worker": named("query", "worker", "The worker that has the task, or had it last.", &openapi.Schema{Type: "string", MaxLength: 255}),
 		"label": named("query", "label", "A label of the task, as NAME=VALUE. Repeat it to require several labels.",
 			text("^[^=]{1,256}=.{0,256}$", "customer=4711")),
 		"since": named("query", "since", "Only those accepted at or after this time. A duration such as 1h means that long ago.", since()),
@@ -106,7 +110,7 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		"path":   named("query", "path", "The absolute path of the file.", text("", "/tmp/report.csv")),
 		"prefix": named("query", "prefix", "Only keys that start with this text.", text("", "customer/")),
 	} {
-		p.AllowEmpty = name == "wait" || name == "follow" || name == "dry_run" || name == "reuse_ids" || name == "top_level"
+		p.AllowEmpty = name == "wait" || p.Schema == flag
 		list.Add(name, p)
 	}
 	for _, more := range []map[string]*openapi.Parameter{nameParameters(), workflowParameters(), summaryParameters(), clusterParameters()} {

@@ -333,7 +333,7 @@ func (h *Handlers) failedTasks(req *endpoint.Request, ask *wire.RetryMany, child
 		return nil, false, endpoint.FieldError("limit", "must be between 1 and 10000")
 	}
 	if len(ask.IDs) > 0 {
-		if ids, err = h.namedFailures(req, ask); err == nil {
+		if ids, err = namedFailures(h.backend, req, ask); err == nil {
 			ids, err = children.others(ids)
 		}
 		return ids, false, err
@@ -361,7 +361,7 @@ func (h *Handlers) failedTasks(req *endpoint.Request, ask *wire.RetryMany, child
 
 // namedFailures returns the failed tasks among those that the request names. Tasks that were
 // already retried are left out.
-func (h *Handlers) namedFailures(req *endpoint.Request, ask *wire.RetryMany) (ids []queue.ID, err error) {
+func namedFailures(reader TaskReader, req *endpoint.Request, ask *wire.RetryMany) (ids []queue.ID, err error) {
 	if len(ask.IDs) > wire.MaxBatch {
 		return nil, endpoint.FieldError("ids", "must have at most 10000 entries")
 	}
@@ -370,7 +370,7 @@ func (h *Handlers) namedFailures(req *endpoint.Request, ask *wire.RetryMany) (id
 		if err != nil {
 			return nil, wire.InField("ids["+strconv.Itoa(i)+"]", err)
 		}
-		v, ok, err := h.backend.TaskState(req.Namespace, id)
+		v, ok, err := reader.TaskState(req.Namespace, id)
 		if err != nil {
 			return nil, err
 		}

@@ -98,6 +98,8 @@ type Answer struct {
 	// Request is the RequestDigest of the approval request against which By and Result were
 	// checked. The answer is refused unless the node waits with that request.
 	Request string
+	// Skip ends the node as skipped, without a result.
+	Skip bool
 }
 
 // RequestDigest identifies an approval request, which is the decision state of its node. It
@@ -244,12 +246,13 @@ func (c *Answer) write(w *Writer) {
 	c.Idem.write(w)
 	w.String(c.By)
 	w.String(c.Request)
+	w.Bool(c.Skip)
 }
 
 func (c *Answer) read(r *Reader) {
 	c.Namespace, c.Run, c.Task, c.Signal, c.Result = r.String(), r.ID(), r.ID(), r.String(), r.Bytes()
 	c.Idem = readIdem(r)
-	c.By, c.Request = r.String(), r.String()
+	c.By, c.Request, c.Skip = r.String(), r.String(), r.Bool()
 }
 
 func (c *ControlWorkflowRuns) write(w *Writer) {

@@ -234,6 +234,9 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	m.restoreEnded(r, c.Ended.Nodes)
 	m.reholdAll(r)
 	m.entry.Delete(keys.EndedRun(m.entry.Shard, r.id))
+	if v.Error != nil {
+		m.runs.forgetTimeout(r.id)
+	}
 	m.requeueReopened(r, v.BackfillRuns)
 	m.entry.Put(keys.ByID(m.entry.Shard, keys.KindRun, r.id), r.record()) // immediately, because the old record may be about to expire
 	return r, nil

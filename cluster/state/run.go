@@ -31,6 +31,7 @@ type run struct {
 	progress      *workflow.Run        // nil until it starts
 	specs         []*runSpec           // the plan's specs, with the module versions that they use
 	holds         []*blobref.Retention // blobs of its ended tasks
+	items         []*endedItems        // ended runs of its maps and loops, which expire with it
 	due           int64                // when its records expire; 0 until it has ended
 	retainedBlobs int                  // number of the plan's blobs that are already retained until due
 	stage         *stage               // batch that it belongs to, until that is accepted
@@ -232,7 +233,7 @@ func (m *Machine) forgetRun(r *run) {
 // recordRunTransition adds a run's transition to the effects. It uses the
 // closest task state; workflow.EventOf translates it.
 func (m *Machine) recordRunTransition(r *run, to queue.State, err *queue.Error) {
-	mv := entry.Transition{ID: r.id, Namespace: r.namespace, Task: r.kind, To: to, Run: true}
+	mv := entry.Transition{ID: r.id, Namespace: r.namespace, Task: r.kind, To: to, Run: true, Repeats: r.kind == command.KindItems}
 	if err != nil {
 		mv.Error = err.Type
 	}

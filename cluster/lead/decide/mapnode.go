@@ -204,25 +204,24 @@ func (q *evaluation) collect(workflows bool) (*Decision, error) {
 // still contains the results of the others, with null for the failed ones.
 func (q *evaluation) listItems(items []item) (*Decision, error) {
 	a := ended(nil)
-	failures := 0
-	var blame *Child
+	var failures []int
 	for i := range items {
-		if x := &items[i]; !x.ok {
-			failures++
-			if blame == nil || blame.State == workflow.Success {
-				blame = x.child
-			}
+		if !items[i].ok {
+			failures = append(failures, i)
 		}
 	}
-	if failures > 0 {
-		a = failedRun(blame, "with items of this map")
-		a.Outcome.Error.Message = fmt.Sprintf("%d of %d items did not succeed: %s", failures, len(items), a.Outcome.Error.Message)
+	if len(failures) > 0 {
+		e, err := q.itemError(items, failures)
+		if err != nil {
+			return nil, err
+		}
+		a.Outcome = &queue.Outcome{Error: e}
 	}
 	list, err := q.listOf(items)
 	switch {
 	case err != nil:
 		return nil, err
-	case list.TooLarge && failures == 0:
+	case list.TooLarge && len(failures) == 0:
 		return failed(queue.ErrOutputTooLarge, "the results of this map are too large to combine: return references to large data"), nil
 	case !list.TooLarge:
 		a.Outcome.Result, a.Outcome.Blob = list.JSON, list.Blob

@@ -83,6 +83,10 @@ func (w *world) Items(run queue.ID) (items [][]byte, _ error) {
 	return items, nil
 }
 
+func (w *world) Item(task queue.ID) (string, queue.State, *queue.Error, error) {
+	return fmt.Sprintf("n=%d", task.Ordinal()), queue.Failure, &queue.Error{Type: "no_stock", Message: "sold out"}, nil
+}
+
 func (w *world) List(tasks []queue.ID) (workflow.Result, error) {
 	var names []string
 	for _, t := range tasks {
@@ -179,7 +183,7 @@ func show(a *Decision) string {
 		for _, w := range h.Wait {
 			fmt.Fprintf(&b, " for %d", w[11])
 		}
-		if len(h.DecisionState) > 2 && string(h.DecisionState) != `{"turn":1}` {
+		if len(h.DecisionState) > 2 && !strings.HasPrefix(string(h.DecisionState), `{"turn":1,`) {
 			note := h.DecisionState
 			if m := (mapState{}); json.Unmarshal(note, &m) == nil && m.Digest != "" {
 				m.Digest, m.Keys = "", nil // they depend on the items, which are shown
