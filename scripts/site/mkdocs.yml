@@ -46,12 +46,15 @@ validation:
 
 nav:
   - Windrow: index.md
+  - Contents: contents.md
+  - Concepts: concepts.md
   - Your first task: first-task.md
+  - Your first workflow: first-workflow.md
   - Deploy: deploy.md
   - Install: install.md
   - Windrow for a company: company.md
   - Windrow on Kubernetes: kubernetes.md
-  - Concepts:
+  - Topics:
       - Tasks: tasks.md
       - Modules: modules.md
       - Canvases: canvas.md
