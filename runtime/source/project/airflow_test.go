@@ -91,6 +91,19 @@ func TestDAGCode_completesRequirements(t *testing.T) {
 	}
 }
 
+func TestDAGCode_thawsOnlyWholeInstallations(t *testing.T) {
+	p, _ := findDAGs(t, write(t, map[string]string{"a.py": dag + "import yaml, psutil"}))
+	const own = "PyYAML==6.0 psutil==5.9 numpy==2.0"
+	for listed, want := range map[string]string{
+		own + " apache-airflow==2.9.1 alembic==1.13 croniter==2.0 Flask-Login==0.6 openpyxl==3.1": own + " apache-airflow==2.9.1 croniter openpyxl",
+		own + " apache-airflow==2.9.1 openpyxl==3.1":                                              own + " apache-airflow==2.9.1 openpyxl==3.1",
+	} {
+		if got := p.code().thaw(requirements{lines: strings.Fields(listed)}, func(string) {}); strings.Join(got.lines, " ") != want {
+			t.Errorf("got %q, want %s", got.lines, want)
+		}
+	}
+}
+
 func TestRequiredAirflow_findsTheVersion(t *testing.T) {
 	for line, want := range map[string]string{
 		"apache-airflow==2.9.1": "2.9.1", "Apache_Airflow[postgres] ~= 3.1": "3.1", "apache-airflow>=2.5,<3": "2", "apache-airflow>=3.0": "3",

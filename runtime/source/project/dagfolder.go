@@ -127,7 +127,7 @@ func (p *dagProject) contents(ctx context.Context, req requirements, places []st
 	}
 	layout := &source.Airflow{Folder: p.folder, Homes: p.homes(setup.home)}
 	code := p.code()
-	c, err := pythonContents(ctx, dagFolder, p.files, code.complete(req), places[0], o)
+	c, err := pythonContents(ctx, dagFolder, p.files, code.complete(code.thaw(req, o.note)), places[0], o)
 	if err != nil {
 		return nil, err
 	}
