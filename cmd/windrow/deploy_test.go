@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/windrow-dev/windrow/internal/node/nodetest"
@@ -198,4 +199,25 @@ func TestPush_recordsTheCommit(t *testing.T) {
 	if holds(filepath.Dir(s.file), "ran") {
 		t.Error("git ran a program of the repository")
 	}
+}
+
+func TestDebug_stopsWhereTheTaskFails(t *testing.T) {
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("needs Python: apt-get install python3")
+	}
+	sdk, err := filepath.Abs("../../sdk/python")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PYTHONPATH", sdk)
+	s := newShop(t)
+	s.push("bad", `"tasks":[{"name":"pay"}]`)
+	s.do("variable put total 4711")
+	dir := t.TempDir()
+	const code = "from windrow import task, variable\n@task\ndef pay(n: int):\n    total = variable('total')\n    return total / n\n"
+	if err := os.CopyFS(dir, fstest.MapFS{"pyproject.toml": {Data: []byte("[project]\nname = 'shop'")}, "src/shop/tasks.py": {Data: []byte(code)}}); err != nil {
+		t.Fatal(err)
+	}
+	o := invoke(t, "p total, n\ncontinue\n", "task", "debug", s.failedTask(), dir, "--python", "python3 -B").want(t, exitFailed)
+	outcome{stderr: o.stdout + o.stderr}.says(t, "(Pdb) (4711, 0)", "ZeroDivisionError")
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -98,6 +99,10 @@ func (d *devSession) place(args []string) error {
 	}
 	if d.name == "" {
 		d.name = moduleName(d.path)
+		if folder := filepath.Dir(d.path); filepath.Ext(d.path) == ".py" && holds(folder, "pyproject.toml") && moduleName(folder) != d.name {
+			d.say("this uploads only the file, as module %s. For the project %s with its dependencies, which delay() calls, use: windrow dev %s",
+				d.name, moduleName(folder), folder)
+		}
 	}
 	if !moduleNamePattern.MatchString(d.name) {
 		return usagef("%q is not a valid module name: set one with --name", d.name)
