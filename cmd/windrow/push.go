@@ -40,8 +40,9 @@ func pushCommand(a *app) *cobra.Command {
 		Use:   "push PATH",
 		Short: "Upload Python, JavaScript or Wasm code and list its tasks",
 		Long: `Upload code as a module, and list its tasks, workflows and schedules. PATH is a .py, .js
-or .wasm file, or a folder. The module has the name in the folder's pyproject.toml, or
-else that of the file or folder. So the function price in job.py becomes the task job.price.
+or .wasm file, a folder, or - for standard input. The module has the name in the folder's
+pyproject.toml, or else that of the file or folder. So the function price in job.py becomes
+the task job.price. The same code again creates no new version.
 
 A Python file can import the files beside it. Its dependencies come from the block
 "# /// script" at its top, those of a folder from requirements.txt or pyproject.toml.

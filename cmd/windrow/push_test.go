@@ -26,7 +26,7 @@ func TestPush_sourceCode(t *testing.T) {
 			t.Errorf("stdout lacks %q:\n%s", part, o.stdout)
 		}
 	}
-	if o := invoke(t, "", "module", "push", "other", dir, "-o", "json").want(t, exitOK); !strings.Contains(o.stdout, `"language":"python"`) {
+	if o := invoke(t, "", "push", "--name", "other", dir, "-o", "json").want(t, exitOK); !strings.Contains(o.stdout, `"language":"python"`) {
 		t.Errorf("printed %s", o.stdout)
 	}
 	t.Chdir(dir)

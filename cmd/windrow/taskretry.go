@@ -19,7 +19,7 @@ func taskRetry(a *app) *cobra.Command {
 		Use:   "retry (ID… | FILTERS)",
 		Short: "Run failed tasks and dead letters again",
 		Long: `Run failed tasks and dead letters again. Each one becomes a new task with the same call.
-For a task of a workflow run, its node and everything downstream run again instead.
+For a task of a workflow run, its step and everything downstream run again instead.
 
 Without IDs, the filters select the tasks, newest first. Tasks that were already retried
 are left out.
@@ -130,7 +130,7 @@ func (a *app) retryMany(ctx context.Context, c *windrow.Client, which windrow.Re
 	}
 	fmt.Fprintln(a.out, "retried "+counted(sum.Retried, "task")+" with "+code)
 	if len(sum.Runs) > 0 {
-		fmt.Fprintln(a.out, "failed nodes run again in "+counted(len(sum.Runs), "workflow run"))
+		fmt.Fprintln(a.out, "failed steps run again in "+counted(len(sum.Runs), "workflow run"))
 	}
 	if sum.More {
 		a.remark("There are more: repeat the command to retry them.")
