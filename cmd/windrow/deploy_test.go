@@ -127,7 +127,7 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 		return node.TaskID
 	}
 	invoke(t, "", "task", "wait", step()).want(t, exitFailed)
-	s.push("good", manifest)
+	s.push("good", strings.Replace(manifest, `"input":0`, `"input":5`, 1))
 
 	s.do("run clear "+ended+" list", "in version 2 of shop")
 	if run, err := s.client.WaitRun(t.Context(), ended); err != nil || !strings.Contains(string(run.Result), `["bad2","good3","bad1"]`) {
@@ -141,7 +141,7 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 
 	s.do("task retry --version 1 "+step(), "in version 1 of shop")
 	invoke(t, "", "task", "wait", step()).want(t, exitFailed)
-	s.do("task retry "+step(), "in version 2 of shop")
+	s.do("task retry "+step(), "in version 2 of shop", "the workflow has changed")
 	s.do("task wait "+step(), "good0")
 	s.node.Stop() // the run must load its new code
 	s.node.Start()

@@ -60,6 +60,7 @@ A retry runs the current version of the code, unless you name another with --ver
 					return err
 				}
 				if t.RunID != "" {
+					noteOldSteps(ctx, a, c, t.RunID)
 					return a.say(t, "task %s: run %s continues with %s%s", id, a.id(t.RunID), strings.Join(t.Nodes, ", "), inVersion(t.Module, t.Version))
 				}
 				return a.say(t, "task %s: retried as %s%s", id, a.id(t.ID), inVersion(t.Module, t.Version))
@@ -83,6 +84,18 @@ A retry runs the current version of the code, unless you name another with --ver
 	a.completeFlag(cmd, "task", callNames)
 	a.completeFlag(cmd, "cause", causes)
 	return cmd
+}
+
+// noteOldSteps warns if a repaired run has other steps than the current version of its workflow.
+func noteOldSteps(ctx context.Context, a *app, c *windrow.Client, run string) {
+	kept, err := c.RunWorkflow(ctx, run)
+	if err != nil {
+		return // the repair has succeeded anyway
+	}
+	if now, err := c.Workflow(ctx, kept.Name, 0); err == nil && now.Version != kept.Version {
+		a.note(fmt.Sprintf("the run keeps its steps with their arguments and options, although the workflow has changed. "+
+			"To use the new ones: windrow workflow run %s --rerun %s", kept.Name, run))
+	}
 }
 
 // inVersion ends a sentence with the code that runs, if there is any.

@@ -244,6 +244,7 @@ the same arguments do not run again.`,
 			if err != nil {
 				return err
 			}
+			noteOldSteps(cmd.Context(), a, c, out.ID)
 			verb := "cleared"
 			if which.DryRun {
 				verb = "would clear"

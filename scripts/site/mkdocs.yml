@@ -51,6 +51,7 @@ nav:
   - Your first task: first-task.md
   - Your first workflow: first-workflow.md
   - Deploy: deploy.md
+  - Test and debug: testing.md
   - Install: install.md
   - Windrow for a company: company.md
   - Windrow on Kubernetes: kubernetes.md
