@@ -37,11 +37,7 @@ func (m *Machine) answer(c *command.Answer) command.Result {
 		if c.Signal == "" {
 			by = c.By
 		}
-		o := &queue.Outcome{OK: true, Result: slices.Clone(c.Result)}
-		if c.Skip {
-			o = &queue.Outcome{Error: queue.NewError(queue.ErrSkipped, "rejected")}
-		}
-		m.endNodeBy(t, o, by)
+		m.endNodeBy(t, &queue.Outcome{OK: true, Result: slices.Clone(c.Result)}, by)
 		return command.Result{IDs: []queue.ID{t.id}}
 	case c.Signal == "":
 		return *command.Refuse(command.CodeConflict, "no_answer_expected", c.Task)

@@ -12,8 +12,6 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
-
-	"github.com/windrow-dev/windrow/runtime/source/project"
 )
 
 // guestPackage is the package that Go modules with several tasks import.
@@ -111,8 +109,7 @@ func snapshot(dir string) map[string]stamp {
 	// snapshot shows.
 	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		name := filepath.Base(path)
-		hidden := path != dir && (strings.HasPrefix(name, ".") && name != ".airflowignore" ||
-			name == "node_modules" || name == "__pycache__" || name == project.NodeData)
+		hidden := path != dir && (strings.HasPrefix(name, ".") && name != ".airflowignore" || name == "node_modules" || name == "__pycache__")
 		switch {
 		case err != nil:
 			return nil //nolint:nilerr // see above

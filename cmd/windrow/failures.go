@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -18,16 +17,15 @@ func newFailureTable() *table {
 }
 
 func (a *app) failureRow(g wire.FailureGroup) []string {
-	return []string{fmt.Sprint(g.Count), failedWork(&g), ago(a.now(), g.LastAt.Time), fmt.Sprint(g.Retryable), a.id(cmp.Or(g.TaskID, g.RunID)),
-		g.Cause, errorLine(g.Error)}
+	return []string{fmt.Sprint(g.Count), failedWork(&g), ago(a.now(), g.LastAt.Time), fmt.Sprint(g.Retryable), a.id(g.TaskID), g.Cause, errorLine(g.Error)}
 }
 
 // failedWork names the node of a workflow, or the task.
 func failedWork(g *wire.FailureGroup) string {
-	if g.Node != "" {
+	if g.Workflow != "" {
 		return g.Workflow + "/" + g.Node
 	}
-	return cmp.Or(g.Task, g.Workflow)
+	return g.Task
 }
 
 // groupErrors is the only value of --group-by.
@@ -51,7 +49,7 @@ func (a *app) listCauses(cmd *cobra.Command, filter *windrow.TaskFilter, limit i
 	if !filter.Since.IsZero() {
 		within = a.now().Sub(filter.Since)
 	}
-	o, err := c.OverviewWithClosed(cmd.Context(), within)
+	o, err := c.Overview(cmd.Context(), within)
 	if err != nil {
 		return err
 	}

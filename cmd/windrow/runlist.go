@@ -13,7 +13,7 @@ import (
 
 var (
 	runStates = []string{wire.RunQueued, wire.RunRunning, wire.RunSuccess, wire.RunFailed, wire.RunCancelled}
-	runKinds  = []string{"workflow", "task", "chain", "group", "chord", "map", "starmap", "chunks", "items"}
+	runKinds  = []string{"workflow", "task", "chain", "group", "chord", "map", "starmap", "chunks"}
 )
 
 func runList(a *app) *cobra.Command {

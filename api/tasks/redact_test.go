@@ -1,4 +1,4 @@
-package calltext
+package tasks
 
 import (
 	"encoding/json"
