@@ -49,7 +49,13 @@ def _plan(app: Any, signature: Any, is_canvas: bool, replaces: bool = False) -> 
     part = plan.part(signature)
     if not plan.is_exact or ((is_canvas or plan.tasks > 1) and not _hooks.allow_graph(app, plan.names)):
         raise NeedsMessage
-    if plan.tasks > 1 or "task" not in part.form or (replaces and attempt and attempt.in_graph):
+    is_step = replaces and attempt and attempt.in_graph
+    for call in (call for call in plan.calls if call.get("ignore_result")):  # the server would not pass its result on
+        if is_step:
+            del call["ignore_result"], call["headers"]["ignore_result"]
+        elif plan.passes_results:
+            raise NeedsMessage
+    if plan.tasks > 1 or "task" not in part.form or is_step:
         plan.mark_steps()
     return plan, part
 

@@ -80,6 +80,8 @@ class Plan:
         self.calls: list[Form] = []
         self.is_exact = True
         """Whether the translation has all options of the canvas."""
+        self.passes_results = False
+        """Whether a task can receive the result of another one."""
 
     def id(self, run: str, number: int) -> str:
         return run[:-8] + f"{number:08x}"
@@ -143,6 +145,7 @@ class Plan:
             self._add_errback(part.form, errback, part.form.get("id"))
         if not callbacks:
             return part
+        self.passes_results = True
         part.form.setdefault("link", []).extend(callback.form for callback in callbacks)
 
         def results(run: str) -> Any:
@@ -194,7 +197,7 @@ class Plan:
         return self._linked(Part({"group": members}, last, unpacked), signature)
 
     def _chord(self, signature: Any, outer: list[Errback]) -> Part:
-        header = signature.tasks
+        header, self.passes_results = signature.tasks, True
         options = {**getattr(header, "options", {}), **signature.options}
         tasks = header.tasks if isinstance(header, canvas.group) else header
         errbacks = _callbacks.errbacks_of(signature.body, self.app)
@@ -216,7 +219,7 @@ class Plan:
 
     def _chain(self, signature: Any) -> Part:
         self._check(signature.options, _OF_PARTS)
-        parts = []
+        parts, self.passes_results = [], True
         for step in signature.tasks:
             step = canvas.maybe_signature(step, self.app)
             if isinstance(step, canvas.group):

@@ -84,7 +84,7 @@ class Worker:
             return self._ignore(attempt, value)
         if state != states.SUCCESS:
             return self._fail(value, traceback)
-        if (ignores := request.get("ignore_result")) is False or not (ignores or task.ignore_result):
+        if (ignores := request.get("ignore_result")) is False or not (ignores or (task.ignore_result and not in_graph)):  # a step can follow
             _host.call(_host.OUTPUT, attempt.output or self._output(value))
         if key := _message.stored_key(call):
             _store.delete(self.app, key)

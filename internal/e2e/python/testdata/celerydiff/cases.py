@@ -581,6 +581,22 @@ def ignored_results():
     return [app.AsyncResult(id).state for id in ids], stored.state, get(quiet.apply_async((None, done), ignore_result=False))
 
 
+@app.task(name="unstored", ignore_result=True)
+def unstored(value):
+    return value
+
+
+@app.task(name="becomes_unstored", bind=True)
+def becomes_unstored(self, value):
+    return self.replace(unstored.s(value))
+
+
+@case("plain hooks")
+def ignored_results_are_passed_on():
+    firsts = [unstored.s(1), echo.s(2).set(ignore_result=True), becomes_unstored.s(3), group(unstored.s(4), unstored.s(5))]
+    return [get((first | echo.s()).delay()) for first in firsts]
+
+
 @app.task(name="kept_when_eager", store_eager_result=True)
 def kept_when_eager():
     return "kept"
