@@ -329,8 +329,8 @@ isolation: python ## run ATTEMPTS (1000000) tasks in each language that leave ma
 .PHONY: engine-tests
 engine-tests: ## run wazero's own tests with our patches, and the long tests of guard pages
 	@runtime/engine/prepare.sh -testdata
-	@cd bin/engine/wazero && go test -vet=off . ./experimental/... ./internal/engine/... ./internal/wasm/... ./internal/integration_test/...
-	@go test ./runtime/sandbox -run 'TestGuard|FuzzEngine' -count 1 -args -thorough
+	@cd bin/engine/wazero && go test -vet=off -timeout 1h . ./experimental/... ./internal/engine/... ./internal/wasm/... ./internal/integration_test/...
+	@go test ./runtime/sandbox -run 'TestGuard|FuzzEngine' -count 1 -timeout 1h -args -thorough
 
 .PHONY: python-packages
 python-packages: python ## install common Python packages with compiled code, and use each in a task (needs pip)
