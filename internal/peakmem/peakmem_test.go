@@ -21,6 +21,7 @@ func TestCheck_countsOnlyWhatIsInUseAtOnce(t *testing.T) {
 			for i := range 1024 {
 				pieces[i%kept] = make([]byte, 64<<10)
 			}
+			runtime.GC() // on a busy machine, no other collection may end in time
 			runtime.KeepAlive(pieces)
 		})
 		if r.failed != (kept > 1) {
