@@ -114,6 +114,7 @@ func TestAdmission_replacedDiskJoinsAgain(t *testing.T) {
 	cluster := c[0].folder.Cluster()
 	for i, s := range c {
 		s.mustPropose(fmt.Sprint("before ", i))
+		c.same() // the other two must know of the last replacement, or they may not elect each other
 		s.wipe()
 		s.mustRestart()
 		if i == 1 { // lose the disk again during the admission
