@@ -112,7 +112,7 @@ clean: ## delete all build results
 	rm -rf bin
 
 .PHONY: release
-release: python page ## build archives, Debian packages, checksums and an SBOM in bin/release/; TARGETS="linux/amd64" selects systems
+release: python page ## build wheels, archives, Debian packages, checksums and an SBOM in bin/release/; TARGETS="linux/amd64" selects systems
 	@VERSION=$(VERSION) packaging/release.sh $(TARGETS)
 
 .PHONY: image
@@ -262,7 +262,7 @@ lint-python: ## check the types of the Python package (needs pip)
 	@python3 -c 'import ensurepip' 2>/dev/null || { echo "NOT CHECKED: mypy needs Python with venv (Debian: apt-get install python3-venv)"; exit 0; }; \
 	[ -x bin/tools/python/bin/pip ] || python3 -m venv bin/tools/python; \
 	bin/tools/python/bin/pip install --quiet --no-compile --constraint scripts/constraints.txt mypy; \
-	cd sdk/python && ../../bin/tools/python/bin/mypy --cache-dir ../../bin/tools/python/cache windrow
+	cd sdk/python && ../../bin/tools/python/bin/mypy --cache-dir ../../bin/tools/python/cache windrow testdata/hints.py
 
 .PHONY: vuln
 vuln: bin/tools/govulncheck ## check for known vulnerabilities in the code that is used

@@ -27,6 +27,7 @@ var told = map[queue.State]string{
 	queue.Revoked:        "The task was revoked, or did not start before its `expires`.",
 	queue.Skipped:        "In a run: the task was skipped, for example by its trigger rule.",
 	queue.LateEvent:      "In a workflow run: the node missed its `deadline`, and continues.",
+	queue.ApprovalEvent:  "In a workflow run: an approval waits for a person. `subject` is the question.",
 	queue.UpstreamFailed: "In a run: the task cannot run because an upstream task failed.",
 }
 

@@ -1,6 +1,9 @@
 package api_test
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -34,7 +37,7 @@ func TestOverview_answersWhatIsWrong(t *testing.T) {
 	b.failed(`{"task":"etl.main"}`, "no such table")
 	b.do("POST", "/v1/tasks/"+first.String()+"/retry", "").ok(202, nil)
 	var got wire.Overview
-	b.do("GET", "/v1/overview?since=2020-01-01T00:00:00Z", "").ok(200, &got)
+	b.do("GET", "/v1/overview?closed&since=2020-01-01T00:00:00Z", "").ok(200, &got)
 	if got.Ended.Success != 1 || got.Ended.Failure != 3 || got.FailuresTruncated {
 		t.Errorf("%+v", got)
 	}
@@ -63,10 +66,65 @@ func TestOverview_answersWhatIsWrong(t *testing.T) {
 	if !found {
 		t.Errorf("problems %+v", got.Problems)
 	}
-	b.do("GET", "/v1/overview?since=2020-01-01T00:00:00Z&until=2020-01-02T00:00:00Z", "").ok(200, &got)
+	b.do("GET", "/v1/overview?closed&since=2020-01-01T00:00:00Z&until=2020-01-02T00:00:00Z", "").ok(200, &got)
 	if len(got.Failures) != 0 {
 		t.Errorf("failures after the requested time: %+v", got.Failures)
 	}
+}
+
+// openFailures returns the overview's failures as "COUNT TASK", for a time range without any.
+func (b *bench) openFailures() (list []string, causes map[string]string) {
+	b.t.Helper()
+	var got wire.Overview
+	b.do("GET", "/v1/overview?since=2020-01-01T00:00:00Z&until=2020-01-02T00:00:00Z", "").ok(200, &got)
+	causes = map[string]string{}
+	for _, g := range got.Failures {
+		name := cmp.Or(g.Task, g.Workflow)
+		list, causes[name] = append(list, fmt.Sprint(g.Count, " ", name)), g.Cause
+	}
+	slices.Sort(list)
+	return list, causes
+}
+
+func TestOverview_listsFailuresUntilTheyAreRetriedOrDismissed(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	want := func(failures ...string) map[string]string {
+		t.Helper()
+		got, causes := b.openFailures()
+		if !slices.Equal(got, failures) {
+			t.Fatalf("open failures %q, want %q", got, failures)
+		}
+		return causes
+	}
+	retried, named := b.failed(`{"task":"etl.load"}`, "row 1"), b.failed(`{"task":"etl.load"}`, "row 2")
+	last := b.failed(`{"task":"etl.load"}`, "row 3")
+	b.failed(`{"task":"etl.main"}`, "no table")
+	cause := want("1 etl.main", "3 etl.load")["etl.load"]
+
+	b.do("POST", "/v1/tasks/"+retried.String()+"/retry", "").ok(202, nil)
+	b.do("POST", "/v1/tasks/dismiss", `{"ids":["`+named.String()+`"]}`).ok(200, nil)
+	want("1 etl.load", "1 etl.main")
+	var open wire.List[wire.Task]
+	if b.do("GET", "/v1/tasks?open&cause="+cause, "").ok(200, &open); len(open.Items) != 1 || open.Items[0].ID != last.String() || !b.task(named).Dismissed {
+		t.Errorf("open tasks %+v", open.Items)
+	}
+
+	var done wire.Dismissed
+	for lastAt, n := range map[string]int{`,"last_at":"2020-01-01T00:00:00Z"`: 0, "": 1} {
+		if b.do("POST", "/v1/tasks/dismiss", `{"cause":"`+cause+`"`+lastAt+`}`).ok(200, &done); done.Dismissed != n {
+			t.Errorf("dismissed %d with %q, want %d", done.Dismissed, lastAt, n)
+		}
+	}
+	want("1 etl.main")
+	b.do("POST", "/v1/tasks/"+named.String()+"/retry", "").ok(202, nil)
+	b.do("POST", "/v1/tasks/dismiss", `{}`).problem(400, wire.CodeInvalidField)
+	b.do("POST", "/v1/tasks/dismiss", `{"ids":["`+b.submit(`{"task":"etl.load"}`).String()+`"]}`).problem(409, wire.CodeConflict)
+
+	b.do("PUT", "/v1/workflows/slow", `{"timeout":"1ms","tasks":{"load":{"task":"etl.load"}}}`).ok(201, nil)
+	b.do("POST", "/v1/workflows/slow/runs?wait=1m", "").ok(200, nil)
+	b.do("POST", "/v1/tasks/dismiss", `{"cause":"`+want("1 etl.main", "1 slow")["slow"]+`"}`).ok(200, nil)
+	want("1 etl.main")
 }
 
 func TestStats_choosesTheStep(t *testing.T) {

@@ -333,11 +333,11 @@ func TestListRuns(t *testing.T) {
 	}
 	b.do("PUT", "/v1/workflows/w", `{"tasks":{"a":{"map":{"over":[1],"do":{"task":"etl.load"}}}}}`).ok(201, nil)
 	parent := b.begin("w", "")
-	b.until(func() bool { return len(list("&kind=map")) == 1 })
-	if got := list("&top_level=true"); len(got) != 6 || got[0] != parent.String() {
+	b.until(func() bool { return len(list("&kind=items")) == 1 })
+	if got := list(""); len(got) != 6 || got[0] != parent.String() {
 		t.Errorf("runs that no task has started: %v", got)
 	}
-	if r := b.run(mustID(t, list("&kind=map")[0])); r.Parent != parent.Plus(1).String() {
+	if r := b.run(mustID(t, list("&kind=items")[0])); r.Parent != parent.Plus(1).String() {
 		t.Errorf("the parent is %q", r.Parent)
 	}
 	for _, query := range []string{"state=success,x", "kind=x", "top_level=x", "since=x", "until=x", "limit=0", "cursor=AAAA", "namespace=X"} {

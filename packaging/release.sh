@@ -5,7 +5,7 @@
 #   release.sh [OS/ARCH...]           build for these systems, by default for all
 #   release.sh -verify [OS/ARCH...]   build again from a fresh clone, and compare
 #
-# VERSION sets the version; the default comes from git. Needed: Go, Node.js, git, GNU tar, and pip for the source of psycopg.
+# VERSION sets the version; the default comes from git. Needed: Go, Node.js, git, GNU tar, Python 3.11, and pip for the source of psycopg.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -134,6 +134,7 @@ build_texts
 lgpl_source
 for target in "${targets[@]}"; do
 	archive "${target%/*}" "${target#*/}"
+	packaging/wheel.py "$number" "$target" "$out/work/$target" "$out/work/texts/licenses" "$out" >/dev/null
 	[ "${target%/*}" != linux ] || debian_package "${target#*/}"
 done
 rm -rf "$out/work"

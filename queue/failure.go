@@ -17,13 +17,17 @@ type FailedTask struct {
 	Consequence    bool   // another failed task has caused it, or a user has marked it as failed
 	RetriedAs      ID     // the task that ran this one again, or zero
 	RetriedWithRun bool   // the node that started its run was run again
+	Dismissed      bool   // a person has decided that it needs no attention
 }
 
 // MaxFailureText limits the part of an error message that a FailedTask contains, in bytes.
 const MaxFailureText = 400
 
-// Open reports whether nobody has retried the task.
-func (f *FailedTask) Open() bool { return f.RetriedAs.IsZero() && !f.RetriedWithRun }
+// Open reports whether nobody has retried or dismissed the task.
+func (f *FailedTask) Open() bool { return f.RetriedAs.IsZero() && !f.RetriedWithRun && !f.Dismissed }
+
+// IsRun reports whether it is a workflow run that has exceeded its timeout. Name is that of the workflow then.
+func (f *FailedTask) IsRun() bool { return f.Module == "" }
 
 // IsNamed works like Spec.IsNamed.
 func (f *FailedTask) IsNamed(name string) bool {
@@ -118,12 +122,14 @@ type FailureFilter struct {
 	Since, Until int64  // bounds of FailedTask.At, [Since, Until)
 	Labels       map[string]string
 	Before       ID   // only older tasks; zero starts with the newest
-	Open         bool // only those that nobody has retried
+	Open         bool // only those that nobody has retried or dismissed
+	Runs         bool // also runs, see FailedTask.IsRun
 }
 
 // Takes reports whether a failure matches, except for its labels and its retry.
 func (f *FailureFilter) Takes(x *FailedTask) bool {
-	return x.Namespace == f.Namespace && (f.Task == "" || x.IsNamed(f.Task)) && (f.Queue == "" || x.Queue == f.Queue) &&
+	return x.Namespace == f.Namespace && (f.Runs || !x.IsRun()) &&
+		(f.Task == "" || x.IsNamed(f.Task)) && (f.Queue == "" || x.Queue == f.Queue) &&
 		(f.Since == 0 || x.At >= f.Since) && (f.Until == 0 || x.At < f.Until) && (f.Type == "" || x.Type == f.Type) &&
 		(f.Text == "" || ContainsFold(x.Message, f.Text) || ContainsFold(x.Type, f.Text)) && (f.Cause == "" || x.Cause() == f.Cause)
 }

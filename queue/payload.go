@@ -44,6 +44,9 @@ type Payload struct {
 	Files []string
 }
 
+// UnknownValue stands for an argument that is too expensive to read, or that does not exist yet.
+const UnknownValue = `"…"`
+
 // ErrPayload reports that a stored payload is damaged.
 var ErrPayload = errors.New("damaged payload")
 
@@ -142,6 +145,11 @@ func DecodePayload(b []byte) (Payload, error) {
 		return Payload{}, ErrPayload
 	}
 	return p, nil
+}
+
+// MayRedact reports whether a record can contain an encoded payload with Redact.
+func MayRedact(record []byte) bool {
+	return bytes.Contains(record, []byte(`["arg`)) || bytes.Contains(record, []byte(`["kwargs`)) || bytes.Contains(record, []byte(`["input`))
 }
 
 // WithFiles sets Files in an encoded payload. It returns a damaged one unchanged.

@@ -166,3 +166,8 @@ func ClipText(s string, size int) string {
 	}
 	return s[:size]
 }
+
+// IsOfItem reports whether a map or a loop has failed because one of its tasks has.
+func (r Reason) IsOfItem() bool {
+	return r.Code == "item_failed" || r.Code == "items_failed" || r.Code == "iteration_failed"
+}

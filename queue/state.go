@@ -31,10 +31,12 @@ const (
 	// LateEvent is an event, not a state: a node has missed its deadline and
 	// continues.
 	LateEvent
+	// ApprovalEvent is an event, too: a node has started to wait for a person.
+	ApprovalEvent
 )
 
 var stateNames = [...]string{"", "pending", "received", "started", "retry", "success", "failure", "revoked",
-	"skipped", "upstream_failed", "deferred", "removed", "late"}
+	"skipped", "upstream_failed", "deferred", "removed", "late", "approval_requested"}
 
 // String returns the name that users see.
 func (s State) String() string {
@@ -47,7 +49,7 @@ func (s State) String() string {
 // ParseState parses the result of String.
 func ParseState(name string) (State, bool) {
 	for i, n := range stateNames {
-		if i > 0 && n == name && State(i) != LateEvent {
+		if i > 0 && n == name && State(i) < LateEvent {
 			return State(i), true
 		}
 	}

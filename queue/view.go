@@ -13,6 +13,8 @@ type View struct {
 	// ReplayedAs is the task that replayed this dead letter. ReplayOf is the
 	// dead letter that this task replays.
 	ReplayOf, ReplayedAs ID
+	// Dismissed reports whether a person has dismissed the failure.
+	Dismissed bool
 	// Run is the run that the task belongs to. Cause is the task whose failure
 	// kept this one from running. Both may be zero.
 	Run, Cause       ID
@@ -40,9 +42,11 @@ type View struct {
 	// WaitsFor names the thing that a waiting task waits for: "time", "slot",
 	// "pool NAME", "concurrency_key KEY", "rate_limit", "paused queue" or
 	// "runs". Tasks of a run can also wait for "upstream". Tasks of a workflow
-	// run can also wait for "decision", "answer", "signal NAME", "quota tasks", "quota bytes",
+	// run can also wait for "decision", "answer", "sensor", "signal NAME", "quota tasks", "quota bytes",
 	// "turn of the run", "paused run" or "paused workflow".
 	WaitsFor string
+	// WaitsUntil is the time at which a deferred task continues at the latest, or 0.
+	WaitsUntil int64
 	// Resumes counts how many times the task was deferred.
 	Resumes uint32
 	// Retries counts the retries of an unfinished task.
@@ -101,15 +105,18 @@ type Filter struct {
 	Labels       map[string]string // the task must have all of them
 	Error        string            // a part of the type or message of the error
 	Cause        string            // see CauseOf
-	Text         string            // a part of the name, the error or a label, or the short form of the id
-	MinDuration  int64             // of the last attempt
-	Before       ID                // cursor: only older tasks; zero starts with the newest
-	Limit        int
+	Text         string            // a part of the name, the call, the error or a label, or the short form of the id
+	// Arguments returns the redacted arguments in which Text is searched. It can be nil.
+	Arguments   func(*Spec, *Payload) string
+	Open        bool  // only failed tasks that nobody has retried or dismissed
+	MinDuration int64 // of the last attempt
+	Before      ID    // cursor: only older tasks; zero starts with the newest
+	Limit       int
 }
 
 // OnlyFailures reports whether the filter selects nothing but failed tasks.
 func (f *Filter) OnlyFailures() bool {
-	return f.Cause != "" || len(f.States) == 1 && f.States[0] == Failure
+	return f.Cause != "" || f.Open || len(f.States) == 1 && f.States[0] == Failure
 }
 
 // TakesError reports whether a task has the error that the filter selects.

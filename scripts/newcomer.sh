@@ -85,14 +85,15 @@ steps=()
 step "git clone" git clone --quiet "$here" "$place/windrow"
 cd "$place/windrow"
 
-# commands prints the commands in those sections of the README, except the
-# tests. It joins lines that end with \ and here documents.
+# commands prints the commands in a section of the README, except the tests.
 commands() {
-	awk '/^## /{ on = /^## Two commands/ || /^## Your own task/ }
+	awk -v title="## $1" '/^## /{ on = $0 == title }
 		/^```/{ code = on && !code && /^```sh/; next }
 		code' README.md | sed -e "s#http://127.0.0.1:8080#http://$http#g" -e 's/  *# .*//' -e '/^$/d' -e '/^make test/d'
 }
+export PATH=$PWD/bin:$PATH
 
+# The loop joins here documents, and lines that end with \.
 whole= end=
 while IFS= read -r line; do
 	whole+=$line
@@ -116,7 +117,7 @@ while IFS= read -r line; do
 		;;
 	*) step "$command" bash -euo pipefail -c "$command" ;;
 	esac
-done < <(commands)
+done < <(commands "Two commands" && commands "Your own task")
 
 printf '\n%10s %10s\n' took worked
 printf '%s\n' "${steps[@]}"

@@ -138,7 +138,7 @@ type RunFilter struct {
 	States       []string
 	Workflow     string    // name of the workflow
 	Kind         string    // "workflow", "task", "chain", "group", "chord", "map", "starmap" or "chunks"
-	TopLevel     bool      // omit runs that a task has started, such as those of maps
+	TopLevel     bool      // omit runs that a task has started, such as child workflows
 	Since, Until time.Time // range of submission times; Until is exclusive
 	// PageSize is the number of runs that one request fetches; 0 uses the
 	// server's default.

@@ -64,6 +64,28 @@ func DefaultArgv(argv ...string) PushOption {
 // DryRun only checks an upload. The returned module has no version.
 func DryRun() PushOption { return pushQuery("dry_run", "true") }
 
+// FromCommit records the commit from which a module was built.
+func FromCommit(c wire.Commit) PushOption {
+	return func(r *request) {
+		for name, value := range map[string]string{"commit": c.ID, "commit_author": c.Author, "commit_subject": c.Subject,
+			"commit_modified": strconv.FormatBool(c.Modified)} {
+			pushQuery(name, value)(r)
+		}
+	}
+}
+
+// RollBackModule creates a new version of a module with the code, workflows and schedules of an earlier one.
+// If the current version has that code already, it returns this one, and created is false.
+func (c *Client) RollBackModule(ctx context.Context, name string, version uint32) (m *Module, created bool, err error) {
+	body := bytesBody(wire.TypeJSON, fmt.Appendf(nil, `{"version":%d}`, version))
+	m = &Module{}
+	a, err := c.do(ctx, &request{method: http.MethodPost, path: "/modules/" + escape(name) + "/rollback", body: body, slow: true}, m)
+	if err != nil {
+		return nil, false, err
+	}
+	return m, a.status == http.StatusCreated, nil
+}
+
 func pushQuery(name string, values ...string) PushOption {
 	return func(r *request) {
 		if r.query == nil {

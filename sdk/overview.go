@@ -18,15 +18,27 @@ type (
 	StatsBucket = wire.StatsBucket
 )
 
-// Overview returns failures by cause, waiting tasks by reason, open approvals, the next
-// starts and problems. It counts tasks that ended within the last time span; 0 means
-// 24 hours.
+// Overview returns open failures of any age by cause, waiting tasks by reason, open approvals, the next
+// starts and problems. It counts tasks that ended within the last time span; 0 means 24 hours.
 func (c *Client) Overview(ctx context.Context, within time.Duration) (*Overview, error) {
-	q := url.Values{}
+	return ask[Overview](ctx, c, overviewRequest(within, url.Values{}))
+}
+
+// OverviewWithClosed works like Overview, but has all failures of the time span, also retried and dismissed ones.
+func (c *Client) OverviewWithClosed(ctx context.Context, within time.Duration) (*Overview, error) {
+	return ask[Overview](ctx, c, overviewRequest(within, url.Values{"closed": {"true"}}))
+}
+
+func overviewRequest(within time.Duration, q url.Values) *request {
 	if within > 0 {
 		q.Set("since", wire.Duration(within).String())
 	}
-	return ask[Overview](ctx, c, &request{method: http.MethodGet, path: "/overview", query: q})
+	return &request{method: http.MethodGet, path: "/overview", query: q}
+}
+
+// Dismiss removes failures from the overview. If the response has More, call it again.
+func (c *Client) Dismiss(ctx context.Context, which wire.Dismiss) (*wire.Dismissed, error) {
+	return exchange[wire.Dismissed](ctx, c, http.MethodPost, "/tasks/dismiss", which)
 }
 
 // StatsQuery selects the numbers that [Client.Stats] returns.

@@ -110,7 +110,7 @@ type TaskFilter struct {
 	Queue  string
 	Worker string            // id of the node that runs the task or ran it last
 	Labels map[string]string // labels that the task must all have
-	// Search is a part of the task's name, a label or the error, or the beginning of an id.
+	// Search is a part of the task's name, its arguments, a label or the error, or the beginning of an id.
 	Search       string
 	Since, Until time.Time // range of submission times; Until is exclusive
 	// PageSize is the number of tasks that one request fetches; 0 uses the

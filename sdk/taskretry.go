@@ -17,9 +17,9 @@ type (
 )
 
 // RetryTask runs a failed task or a dead letter again, as a new task. The node of a
-// workflow run is cleared instead.
-func (c *Client) RetryTask(ctx context.Context, id string) (*TaskRetry, error) {
-	return exchange[TaskRetry](ctx, c, http.MethodPost, "/tasks/"+escape(id)+"/retry", nil)
+// workflow run is cleared instead. It runs a version of the task's module; 0 means the current one.
+func (c *Client) RetryTask(ctx context.Context, id string, version uint32) (*TaskRetry, error) {
+	return exchange[TaskRetry](ctx, c, http.MethodPost, "/tasks/"+escape(id)+"/retry", wire.RetryOne{Version: version})
 }
 
 // RetryTasks retries the failed tasks that match, up to a limit. If More is set in the

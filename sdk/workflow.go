@@ -191,6 +191,17 @@ func (c *Client) AnswerNode(ctx context.Context, run, node, who string, answer a
 	return ask[Started](ctx, c, &request{method: http.MethodPost, path: nodePath(run, node) + "/answer", body: b, user: who})
 }
 
+// ApproveNode approves or rejects an approval. fields has the other fields of its form, and can be nil. If the form has no
+// field "approved", a rejection skips the node. who is described at AnswerNode.
+func (c *Client) ApproveNode(ctx context.Context, run, node, who string, approved bool, fields any) (*Started, error) {
+	b, err := jsonBody(fields)
+	if err != nil {
+		return nil, err
+	}
+	q := url.Values{"approved": {strconv.FormatBool(approved)}}
+	return ask[Started](ctx, c, &request{method: http.MethodPost, path: nodePath(run, node) + "/answer", query: q, body: b, user: who})
+}
+
 // SignalRun sends a signal with any JSON value to a run.
 func (c *Client) SignalRun(ctx context.Context, run, name string, value any) (*Started, error) {
 	return exchange[Started](ctx, c, http.MethodPost, "/runs/"+escape(run)+"/signals/"+escape(name), value)

@@ -33,6 +33,9 @@ func ParseRunState(name string) (RunState, bool) {
 	return 0, false
 }
 
+// WithParent is the RemovedAt of a run that has the items of an unfinished workflow run. It is set when that run ends.
+const WithParent = int64(1<<63 - 1)
+
 // EventLate is the event of a run that has missed its deadline and continues.
 const EventLate = "late"
 
@@ -129,6 +132,7 @@ type Filter struct {
 	States       []RunState
 	Kind         string
 	Workflow     string
+	NoItems      bool  // without the runs of maps and loops
 	TopLevel     bool  // only runs without a Parent
 	Since, Until int64 // bounds of CreatedAt, [Since, Until)
 	Before       queue.ID
@@ -184,6 +188,8 @@ type NodeName struct {
 	Run      queue.ID
 	Workflow string
 	Node     string
+	// LogicalDate is that of the run, or 0.
+	LogicalDate int64
 }
 
 // Approval is a node that waits for an answer.

@@ -257,6 +257,17 @@ func (req *Request) Upload(limit int64, types ...string) (io.ReadCloser, error) 
 	return upload{r, slot}, nil
 }
 
+// UploadAgain returns stored bytes as the body of an upload, with the same limits of concurrency and time.
+func UploadAgain(req *Request, stored io.Reader) (io.ReadCloser, error) {
+	slot, err := req.uploadSlot()
+	if err != nil {
+		return nil, err
+	}
+	req.releases = append(req.releases, slot.ended)
+	req.TakeLong()
+	return upload{stored, slot}, nil
+}
+
 // upload is the body of an upload.
 type upload struct {
 	io.Reader

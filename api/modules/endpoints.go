@@ -18,7 +18,8 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 				"It is validated and compiled before the response. Uploading the newest version again changes nothing. " +
 				"A source archive can leave out parts. If the namespace lacks some of them, the error missing_parts lists their digests. " +
 				"The broken files of a DAG folder do not refuse the upload: import_errors lists them. With ?dry_run=true, the module is only checked.",
-			Traits: endpoint.Writes | endpoint.Namespaced, Query: []string{"module_argv", "dry_run"}, Body: endpoint.Raw(wire.TypeWasm, wire.TypeGzip),
+			Traits: endpoint.Writes | endpoint.Namespaced, Query: []string{"module_argv", "dry_run", "commit", "commit_author", "commit_subject", "commit_modified"},
+			Body: endpoint.Raw(wire.TypeWasm, wire.TypeGzip),
 			Replies: []endpoint.Reply{{Status: 201, About: "A new version.", Body: endpoint.Of[wire.Module]()}, {Status: 200,
 				About: "The newest version again, or a dry run: no change.", Body: endpoint.Of[wire.Module]()}},
 			Codes: []string{wire.CodeInvalidModule, wire.CodeMissingParts, wire.CodeConflict, wire.CodeQuota}},
@@ -33,6 +34,14 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: append([]string{"version"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "The bytes as they were uploaded, with all parts.", endpoint.Raw(wire.TypeWasm, wire.TypeGzip)),
 			Codes:   []string{wire.CodeModuleNotFound, wire.CodeNotFound}},
+		{Method: "POST", Path: "/v1/modules/:name/rollback", Do: h.rollBack, Tag: "modules", Needs: auth.Upload, Summary: "Roll back a module",
+			About: "Creates a new version with the code of an earlier one, as if that was uploaded again. Its workflows and schedules replace the present ones. " +
+				"Unfinished tasks and runs keep their versions.",
+			Traits: endpoint.Reads | endpoint.Writes | endpoint.Namespaced, Query: endpoint.Freshness,
+			Body: endpoint.Of[wire.Rollback]().WithExample(endpoint.Object{"version": 1}),
+			Replies: []endpoint.Reply{{Status: 201, About: "A new version.", Body: endpoint.Of[wire.Module]()},
+				{Status: 200, About: "The current version has this code already.", Body: endpoint.Of[wire.Module]()}},
+			Codes: []string{wire.CodeModuleNotFound, wire.CodeInvalidModule, wire.CodeConflict, wire.CodeQuota}},
 		{Method: "POST", Path: "/v1/modules/:name/stop", Do: h.stopModule, Tag: "modules", Needs: auth.Operate, Summary: "Stop a module",
 			About: "Stops its running attempts and starts no new ones. New calls of the module are refused. " +
 				"Waiting and stopped tasks are kept, except stopped tasks with ack early.",

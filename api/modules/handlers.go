@@ -20,6 +20,8 @@ type Backend interface {
 	Document(kind, namespace, name string, version uint32) (command.Document, bool)
 	// Versions lists all versions of a document, oldest first.
 	Versions(kind, namespace, name string) []command.Document
+	// Documents lists the newest versions of the documents of a kind, by name.
+	Documents(kind, namespace, after string, limit int) []command.Document
 	Blobs
 }
 

@@ -27,6 +27,10 @@ func (h *Handlers) putModule(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
+	commit, err := commitOf(req)
+	if err != nil {
+		return err
+	}
 	in, err := req.Upload(h.maxModule, wire.TypeWasm, wire.TypeGzip)
 	if err != nil {
 		return h.moduleTooLarge(err)
@@ -38,46 +42,44 @@ func (h *Handlers) putModule(req *endpoint.Request) error {
 	if err := setArgv(req, &m); err != nil {
 		return err
 	}
-	m.Name, m.Version = req.Name, 0
-	if dry {
-		if m, err = h.submitter.CheckModule(req.Context, req.Namespace, &m); err != nil {
-			return err
-		}
-		return req.Send(http.StatusOK, &m)
-	}
-	r, err := h.proposeModule(req, &m)
-	if err != nil {
-		return err
-	}
-	if d, ok := h.backend.Document(command.KindModule, req.Namespace, req.Name, r.Version); ok {
-		if m, err = submit.ReadModule(&d); err != nil {
-			return err
-		}
-	}
-	m.Version = r.Version
-	status := http.StatusOK
-	if r.Created {
-		status = http.StatusCreated
-	}
-	return req.Send(status, &m)
+	m.Commit = commit
+	return h.store(req, &m, dry)
 }
 
-// proposeModule stores a module with the workflows and schedules of its manifest, or nothing. It
+// store stores an accepted module with the workflows and schedules of its manifest, or nothing, and sends it. It
 // tries again after another upload, or a tick of a schedule, has come between.
-func (h *Handlers) proposeModule(req *endpoint.Request, m *wire.Module) (command.Result, error) {
+func (h *Handlers) store(req *endpoint.Request, m *wire.Module, dry bool) error {
+	m.Name, m.Version, m.PushedBy = req.Name, 0, req.User()
 	for range endpoint.ChangeTries {
 		module, err := h.submitter.Module(req.Context, req.Namespace, m)
 		if err != nil {
-			return command.Result{}, err
+			return err
+		}
+		out := module.Stored()
+		changes, err := h.changesOf(req.Namespace, module)
+		if err != nil {
+			return err
+		}
+		if out.Changes = changes; dry {
+			return req.Send(http.StatusOK, &out)
 		}
 		r, index, err := req.ProposeAll(module.Commands())
 		req.CatchUp(index)
 		if r.Code == command.CodeConflict && module.Outdated() {
 			continue
 		}
-		return r, err
+		if d, ok := h.backend.Document(command.KindModule, req.Namespace, req.Name, r.Version); ok && err == nil {
+			out, err = submit.ReadModule(&d)
+		}
+		if err != nil {
+			return err
+		}
+		if out.Version, out.Changes = r.Version, changes; r.Created {
+			return req.Send(http.StatusCreated, &out)
+		}
+		return req.Send(http.StatusOK, &out)
 	}
-	return command.Result{}, submit.Refuse(wire.CodeConflict, "module %q, or a schedule of it, changes faster than it can be uploaded: try again", m.Name)
+	return submit.Refuse(wire.CodeConflict, "module %q, or a schedule of it, changes faster than it can be uploaded: try again", m.Name)
 }
 
 // setArgv parses ?argv=, the default arguments of a command module.
@@ -125,20 +127,11 @@ func (h *Handlers) listModules(req *endpoint.Request) error {
 
 // requestedModule returns the version that the path and ?version= select.
 func (h *Handlers) requestedModule(req *endpoint.Request) (command.Document, error) {
-	var none command.Document
 	version, err := req.Version()
 	if err != nil {
-		return none, err
+		return command.Document{}, err
 	}
-	d, ok := h.backend.Document(command.KindModule, req.Namespace, req.Name, version)
-	if !ok && version == 0 {
-		return none, submit.Refuse(wire.CodeModuleNotFound, "no module %q in namespace %q: upload it with PUT /v1/modules/%s", req.Name, req.Namespace, req.Name)
-	}
-	if !ok {
-		return none, submit.Refuse(wire.CodeModuleNotFound, "module %q in namespace %q has no version %d: GET /v1/modules/%s lists its versions", req.Name,
-			req.Namespace, version, req.Name)
-	}
-	return d, nil
+	return h.submitter.FindModule(req.Namespace, req.Name, version)
 }
 
 // getModule returns one version and the numbers of all versions.
@@ -151,8 +144,12 @@ func (h *Handlers) getModule(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	for _, v := range h.backend.Versions(command.KindModule, d.Namespace, d.Name) {
-		m.Versions = append(m.Versions, v.Version)
+	versions := h.backend.Versions(command.KindModule, d.Namespace, d.Name)
+	for i := range versions {
+		m.Versions = append(m.Versions, versions[i].Version)
+	}
+	if m.History, err = historyOf(versions, m.Version); err != nil {
+		return err
 	}
 	m.Stopped = h.backend.ModuleStopped(d.Namespace, d.Name)
 	return req.Send(http.StatusOK, &m)

@@ -10,8 +10,8 @@ import (
 func (h *Handlers) Endpoints() []endpoint.Endpoint {
 	return []endpoint.Endpoint{
 		{Method: "GET", Path: "/v1/overview", Do: h.getOverview, Tag: "overview", Needs: auth.Read, Summary: "Get what needs attention",
-			About:  "Returns failed tasks by cause, waiting tasks by reason, open approvals, the next starts, and problems of the cluster.",
-			Traits: endpoint.Reads | endpoint.AnyNode | endpoint.Namespaced, Query: append([]string{"overview_since", "stats_until"}, endpoint.Freshness...),
+			About:  "Returns open failures of any age by cause, waiting tasks by reason, open approvals, the next starts, and problems of the cluster.",
+			Traits: endpoint.Reads | endpoint.AnyNode | endpoint.Namespaced, Query: append([]string{"overview_since", "stats_until", "closed"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "The overview.", endpoint.Of[wire.Overview]())},
 		{Method: "GET", Path: "/v1/stats", Do: h.getStats, Tag: "overview", Needs: auth.Read, Summary: "Get statistics of tasks over time",
 			About: "Counts tasks by state, and measures how long they waited and ran. Every server returns the same numbers, also after restarts. " +

@@ -26,9 +26,15 @@ func (h *Handlers) getOverview(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	before := until
-	if until == now.UnixNano() {
-		before = 0 // the cluster's time can be a bit ahead of this node's
+	closed, err := req.Flag("closed")
+	if err != nil {
+		return err
+	}
+	failures := queue.FailureFilter{Namespace: req.Namespace, Open: !closed, Runs: !closed}
+	if closed {
+		if failures.Since = since; until != now.UnixNano() { // the cluster's time can be a bit ahead of this node's
+			failures.Until = until
+		}
 	}
 	problems := make(chan []wire.SystemProblem, 1) // a server that does not answer takes some time
 	go func() { problems <- h.problems(req) }()
@@ -36,7 +42,7 @@ func (h *Handlers) getOverview(req *endpoint.Request) error {
 		Next: h.next(req.Namespace)}
 	err = h.count(req.Context, req.Namespace, &out, since, until)
 	if err == nil {
-		err = h.addFailures(req.Context, req.Namespace, &out, since, before)
+		err = h.addFailures(req.Context, failures, &out)
 	}
 	if err == nil {
 		err = h.addApprovals(req.Namespace, &out)
@@ -73,14 +79,14 @@ const maxFailures = 20_000
 
 // addFailures groups the failed tasks by cause. Expected errors, and failures that others have
 // caused, need no attention.
-func (h *Handlers) addFailures(ctx context.Context, namespace string, out *wire.Overview, since, until int64) error {
+func (h *Handlers) addFailures(ctx context.Context, f queue.FailureFilter, out *wire.Overview) error {
 	groups := map[string]*wire.FailureGroup{}
 	seen := 0
-	more, err := h.backend.Failures(ctx, queue.FailureFilter{Namespace: namespace, Since: since, Until: until}, func(x *queue.FailedTask) bool {
+	more, err := h.backend.Failures(ctx, f, func(x *queue.FailedTask) bool {
 		if !x.Expected && !x.Consequence {
 			addFailure(groups, x)
+			seen++
 		}
-		seen++
 		return seen < maxFailures
 	})
 	if err != nil {
@@ -111,7 +117,7 @@ func addFailure(groups map[string]*wire.FailureGroup, x *queue.FailedTask) {
 		groups[cause] = g
 	}
 	g.Count++
-	if x.Open() {
+	if x.Open() && !x.IsRun() {
 		g.Retryable++
 	}
 	if at.Before(g.FirstAt.Time) {
@@ -119,18 +125,24 @@ func addFailure(groups map[string]*wire.FailureGroup, x *queue.FailedTask) {
 	}
 	if at.After(g.LastAt.Time) {
 		g.LastAt, g.TaskID, g.Error = at, x.ID.String(), &wire.Error{Type: x.Type, Message: x.Message}
+		if x.IsRun() {
+			g.Task, g.TaskID, g.Workflow, g.RunID = "", "", x.Name, x.ID.String()
+		}
 	}
 }
 
 // addNode adds the node of a workflow to which the newest task of a group belongs.
 func (h *Handlers) addNode(g *wire.FailureGroup) error {
+	if g.TaskID == "" {
+		return nil
+	}
 	id, err := queue.ParseID(g.TaskID)
 	if err != nil {
 		return err
 	}
 	n, ok, err := h.backend.NodeOf(id)
 	if ok {
-		g.Workflow, g.Node, g.RunID = n.Workflow, n.Node, n.Run.String()
+		g.Workflow, g.Node, g.RunID, g.LogicalDate = n.Workflow, n.Node, n.Run.String(), endpoint.TimeAt(n.LogicalDate)
 	}
 	return err
 }
@@ -139,7 +151,8 @@ func (h *Handlers) addApprovals(namespace string, out *wire.Overview) error {
 	list, err := h.backend.Approvals(namespace, maxEntries)
 	for i := range list {
 		a := &list[i]
-		v := wire.OpenApproval{RunID: a.Run.String(), Workflow: a.Workflow, Node: a.Node, Since: endpoint.TimeAt(a.Since), ExpiresAt: endpoint.TimeAt(a.Until)}
+		v := wire.OpenApproval{RunID: a.Run.String(), Workflow: a.Workflow, Node: a.Node, LogicalDate: endpoint.TimeAt(a.LogicalDate),
+			Since: endpoint.TimeAt(a.Since), ExpiresAt: endpoint.TimeAt(a.Until)}
 		var asks struct {
 			Subject json.RawMessage `json:"subject"`
 		}

@@ -147,7 +147,8 @@ func schemaOverrides(descriptions []byte) (openapi.Overrides, error) {
 		Types: types(), Fields: fields(), Optional: map[string]bool{"Retry.max": true, "Join.http_addr": true},
 		Requests: map[string]bool{"Call": true, "Retry": true, "Revoke": true, "QueueSettings": true, "PoolSettings": true,
 			"VariableSettings": true, "NamespaceSettings": true, "NamespaceStop": true, "SecretSettings": true, "ConnectionSettings": true,
-			"Replay": true, "RetryMany": true, "Solar": true, "Join": true, "Transfer": true, "StateSettings": true, "StateChange": true, "StateTransaction": true},
+			"Replay": true, "RetryOne": true, "RetryMany": true, "Solar": true, "Join": true, "Transfer": true,
+			"StateSettings": true, "StateChange": true, "StateTransaction": true},
 	}
 	workflowOverrides(&f)
 	if err := json.Unmarshal(descriptions, &f.Descriptions); err != nil {

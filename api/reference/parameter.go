@@ -70,19 +70,27 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		"state":     named("query", "state", "One or more states, separated by commas or as repeated parameters.", states),
 		"run_state": named("query", "state", "One or more states, separated by commas or as repeated parameters.", runStateParam),
 		"kind":      named("query", "kind", "The kind of run.", kinds),
-		"top_level": named("query", "top_level", "Omit runs that a task has started, such as those of maps, loops and child workflows.", flag),
-		"task":      named("query", "task", "The name of a task, or of a module for all of its tasks.", text(patternTask+"|^$", "echo.main", "echo")),
-		"queue":     named("query", "queue", "The name of the queue.", text(patternLine+"|^$", "default")),
-		"worker":    named("query", "worker", "The worker that has the task, or had it last.", &openapi.Schema{Type: "string", MaxLength: 255}),
+		"top_level": named("query", "top_level", "Omit runs that a task has started, such as child workflows.", flag),
+		"approved": named("query", "approved", "Approves or rejects by setting the field approved of the answer. "+
+			"If the approval has a form without this field, a rejection skips the node.", flag),
+		"open":   named("query", "open", "Only failed tasks that nobody has retried or dismissed.", flag),
+		"closed": named("query", "closed", "Group all failures of the time range, also retried and dismissed ones, instead of the open ones of any age.", flag),
+		"task":   named("query", "task", "The name of a task, or of a module for all of its tasks.", text(patternTask+"|^$", "echo.main", "echo")),
+		"queue":  named("query", "queue", "The name of the queue.", text(patternLine+"|^$", "default")),
+		"worker": named("query", "worker", "The worker that has the task, or had it last.", &openapi.Schema{Type: "string", MaxLength: 255}),
 		"label": named("query", "label", "A label of the task, as NAME=VALUE. Repeat it to require several labels.",
 			text("^[^=]{1,256}=.{0,256}$", "customer=4711")),
 		"since": named("query", "since", "Only those accepted at or after this time. A duration such as 1h means that long ago.", since()),
 		"until": named("query", "until", "Only those accepted before this time. A duration such as 1h means that long ago.", since()),
 		"module_argv": named("query", "argv", "A default argument for the program of a command module, after the program's name. "+
 			"Repeat it for several arguments. The default is no arguments.", &openapi.Schema{Type: "string", MaxLength: queue.MaxArgvBytes, Examples: []any{"-c"}}),
-		"version": named("query", "version", "The version; the newest if not given.", whole(1, 1<<31-1, nil)),
-		"follow":  named("query", "follow", "Keep the response open and stream new text.", flag),
-		"attempt": named("query", "attempt", "Only the log of this attempt.", whole(1, 1<<31-1, nil)),
+		"commit":          named("query", "commit", "The id of the commit from which the module was built.", text("^[0-9a-f]{7,64}$", "9261d492")),
+		"commit_author":   named("query", "commit_author", "The author of that commit. Only its first 200 bytes are kept.", &openapi.Schema{Type: "string"}),
+		"commit_subject":  named("query", "commit_subject", "The first line of its message. Only its first 200 bytes are kept.", &openapi.Schema{Type: "string"}),
+		"commit_modified": named("query", "commit_modified", "The module contains changes that are not in that commit.", flag),
+		"version":         named("query", "version", "The version; the newest if not given.", whole(1, 1<<31-1, nil)),
+		"follow":          named("query", "follow", "Keep the response open and stream new text.", flag),
+		"attempt":         named("query", "attempt", "Only the log of this attempt.", whole(1, 1<<31-1, nil)),
 		"after": named("query", "after", "The id of the last event received; Last-Event-ID takes precedence. "+
 			"An id that is not valid starts at the present, after the event reset.", text("", "4711-0")),
 		"last_event_id": named("header", "Last-Event-ID", "The id of the last event received.", text("", "4711-0")),
@@ -102,7 +110,7 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		"path":   named("query", "path", "The absolute path of the file.", text("", "/tmp/report.csv")),
 		"prefix": named("query", "prefix", "Only keys that start with this text.", text("", "customer/")),
 	} {
-		p.AllowEmpty = name == "wait" || name == "follow" || name == "dry_run" || name == "reuse_ids" || name == "top_level"
+		p.AllowEmpty = name == "wait" || p.Schema == flag
 		list.Add(name, p)
 	}
 	for _, more := range []map[string]*openapi.Parameter{nameParameters(), workflowParameters(), summaryParameters(), clusterParameters()} {

@@ -16,7 +16,8 @@ func summaryParameters() map[string]*openapi.Parameter {
 		"stats_until": named("query", "until", "The end of the time to report. The default is now.", since()),
 		"step":        named("query", "step", "The length of a bucket. The default gives at most 120 buckets.", steps),
 		"by":          named("query", "by", "One group for each task or queue. Without it, there is one group for all tasks.", groupings),
-		"q": named("query", "q", "Only tasks with this text in their name, error, id or in the value of a label. Upper and lower case are the same.",
+		"q": named("query", "q", "Only tasks with this text in their name, error, id, a label or their arguments, such as 4711 or customer_id=4711. "+
+			"Upper and lower case are the same. Redacted values and arguments above 64 KiB are not searched.",
 			search),
 		"error": named("query", "error", "Only tasks with this text in the type or message of their error.", search),
 		"cause": named("query", "cause", "Only failed tasks with this cause, as GET /v1/overview returns it.",

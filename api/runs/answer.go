@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -20,6 +21,7 @@ import (
 type approvalRequest struct {
 	Form      json.RawMessage `json:"form"`
 	Assignees []string        `json:"assignees"`
+	form      *schema.Schema  // Form, compiled
 }
 
 // answerNode passes an answer to a waiting node. The answer becomes the node's
@@ -42,35 +44,68 @@ func (h *Handlers) answerNode(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := checkAnswer(task, note, req.User(), body); err != nil {
-		return err
-	}
 	// The node can begin to wait, or with another request, before the command is applied.
-	return h.giveAnswer(req, &command.Answer{Namespace: req.Namespace, Run: req.ID, Task: task, Result: body, By: req.User(),
-		Request: command.RequestDigest(note), Idem: req.Idempotency})
-}
-
-// checkAnswer checks that the user may answer an approval request, and that the
-// answer matches its form.
-func checkAnswer(task queue.ID, note []byte, who string, body []byte) error {
+	a := &command.Answer{Namespace: req.Namespace, Run: req.ID, Task: task, Result: body, By: req.User(),
+		Request: command.RequestDigest(note), Idem: req.Idempotency}
 	var q approvalRequest
 	if len(note) > 0 { // otherwise the state machine refuses the answer
 		if err := json.Unmarshal(note, &q); err != nil {
 			return fmt.Errorf("read the approval request of task %s: %w", task, err)
 		}
 	}
-	if len(q.Assignees) > 0 && !slices.Contains(q.Assignees, who) {
+	if len(q.Form) > 0 {
+		if q.form, err = schema.Compile(q.Form); err != nil {
+			return err
+		}
+	}
+	if req.Has("approved") {
+		approved, err := req.Flag("approved")
+		if err == nil {
+			err = q.decide(a, approved)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := q.check(a); err != nil {
+		return err
+	}
+	return h.giveAnswer(req, a)
+}
+
+// decide turns an answer into an approval or a rejection. If the form has no field for that, the
+// workflow could not see a rejection, so the node is skipped.
+func (q *approvalRequest) decide(a *command.Answer, approved bool) (err error) {
+	if q.form != nil && !q.form.HasProperty("approved") {
+		if a.Skip = !approved; string(a.Result) == "null" {
+			a.Result = []byte("{}")
+		}
+		return nil
+	}
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(a.Result, &fields) != nil {
+		return submit.Refuse(wire.CodeBadRequest, "with ?approved, the answer must be an object with the other fields of the form, or empty")
+	}
+	if fields == nil {
+		fields = map[string]json.RawMessage{}
+	}
+	fields["approved"] = strconv.AppendBool(nil, approved)
+	if a.Result, err = json.Marshal(fields); len(a.Result) > queue.MaxInline {
+		return submit.Refuse(wire.CodeTooLarge, "the answer is larger than 64 KiB: pass a reference to large data, such as a URL")
+	}
+	return err
+}
+
+// check checks that the user may answer, and that the answer matches the form.
+func (q *approvalRequest) check(a *command.Answer) error {
+	if len(q.Assignees) > 0 && !slices.Contains(q.Assignees, a.By) {
 		return submit.Refuse(wire.CodeNotAssigned, "only an assignee can answer this: sign in as one, or use a token that is on the list as token:NAME. "+
 			"With the administrator's token or none, set the header %s", wire.HeaderUser)
 	}
-	if len(q.Form) == 0 {
+	if q.form == nil || a.Skip {
 		return nil
 	}
-	form, err := schema.Compile(q.Form)
-	if err != nil {
-		return err
-	}
-	return form.Value("answer", body)
+	return q.form.Value("answer", a.Result)
 }
 
 // signalRun sends a signal to a run. The node that waits for it receives it, or

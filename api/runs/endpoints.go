@@ -21,6 +21,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Replies: []endpoint.Reply{{Status: 202, About: "Accepted. With ?wait=: the current state of the unfinished run.", Body: endpoint.Of[wire.Started]()},
 				{Status: 200, About: "With ?wait=: the finished run.", Body: endpoint.Of[wire.Run]()}}, Codes: append([]string{"stage_expired"}, endpoint.SubmitCodes...)},
 		{Method: "GET", Path: "/v1/runs", Do: h.listRuns, Tag: "runs", Needs: auth.Read, Summary: "List runs, newest first",
+			About:   "The items of maps and loops belong to their workflow run. Only ?kind=items lists their runs.",
 			Traits:  endpoint.Reads | endpoint.Namespaced | endpoint.Paged,
 			Query:   append([]string{"run_state", "kind", "workflow", "top_level", "since", "until"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "A page of runs.", endpoint.Of[wire.List[wire.Run]]())},
@@ -61,7 +62,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Replies: endpoint.Replies(204, "The note is saved.", nil), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
 		{Method: "POST", Path: "/v1/runs/:id/clear", Do: h.clearRun, Tag: "runs", Needs: auth.Submit, Summary: "Clear a workflow run",
 			About: "Runs all nodes again, or with failed_only the failed ones and those that did not run because of them. A finished run continues. " +
-				"Nodes that have not run yet stay as they are.",
+				"Nodes that have not run yet stay as they are. The run continues with the current code, unless the body names a version.",
 			Traits:  endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
 			Body:    endpoint.Of[wire.Clear]().AsOptional().WithExample(endpoint.Object{"failed_only": true}),
 			Replies: endpoint.Replies(200, "The cleared nodes.", endpoint.Of[wire.Cleared]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
@@ -83,7 +84,7 @@ func (h *Handlers) nodeEndpoints() []endpoint.Endpoint {
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: append([]string{"path"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "The content of the file.", endpoint.Raw(wire.TypeBinary)), Codes: []string{wire.CodeNotFound, wire.CodeTooLarge}},
 		{Method: "GET", Path: "/v1/runs/:id/tasks/:node", Do: h.getRunTask, Tag: "runs", Needs: auth.Read, Summary: "Get a node of a workflow run",
-			About:  "Includes the tasks that the node had before it was cleared, newest first.",
+			About:  "Includes the tasks that the node had before it was cleared, newest first, and the items of a map, failed ones first.",
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: endpoint.Freshness,
 			Replies: endpoint.Replies(200, "The node.", endpoint.Of[wire.RunNode]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
 		{Method: "POST", Path: "/v1/runs/:id/tasks/:node/clear", Do: h.clearNode, Tag: "runs", Needs: auth.Submit, Summary: "Clear a node of a workflow run",
@@ -101,7 +102,7 @@ func (h *Handlers) nodeEndpoints() []endpoint.Endpoint {
 		{Method: "POST", Path: "/v1/runs/:id/tasks/:node/answer", Do: h.answerNode, Tag: "runs", Needs: auth.Submit, Summary: "Answer an approval",
 			About: "The body is the answer: any JSON that matches the approval's form. It becomes the node's result. If the approval has assignees, " +
 				"only they can answer. With the administrator's token or without authentication, the header X-Windrow-User must name one of them.",
-			Traits:  endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
+			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: []string{"approved"},
 			Body:    endpoint.Anything().WithExample(endpoint.Object{"approved": true}),
 			Replies: endpoint.Replies(200, "The run.", endpoint.Of[wire.Started]()),
 			Codes:   []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeAlreadyEnded, wire.CodeNotAssigned}},
@@ -118,8 +119,10 @@ func (h *Handlers) RetryEndpoints() []endpoint.Endpoint {
 	return []endpoint.Endpoint{
 		{Method: "POST", Path: "/v1/tasks/:id/retry", Do: h.retryTask, Tag: "tasks", Needs: auth.Submit, Summary: "Retry a failed task",
 			About: "The result of a task never changes, so a new task runs the same call. The failed one shows it as retried_as. Also replays a dead letter. " +
-				"If the task belongs to a workflow run, its node is cleared with everything downstream, and the run continues.",
-			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: endpoint.Freshness, Body: endpoint.Nothing(),
+				"If the task belongs to a workflow run, its node is cleared with everything downstream, and the run continues. " +
+				"The retry runs the current version of the module, unless the body names another.",
+			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: endpoint.Freshness,
+			Body:    endpoint.Of[wire.RetryOne]().AsOptional().WithExample(endpoint.Object{}),
 			Replies: endpoint.Replies(202, "The new task.", endpoint.Of[wire.TaskRetry]()),
 			Codes:   append([]string{wire.CodeNotFound, "stage_expired"}, endpoint.SubmitCodes...)},
 		{Method: "POST", Path: "/v1/tasks/retry", Do: h.retryTasks, Tag: "tasks", Needs: auth.Submit, Summary: "Retry all failed tasks that match",
@@ -130,5 +133,11 @@ func (h *Handlers) RetryEndpoints() []endpoint.Endpoint {
 			Body:    endpoint.Of[wire.RetryMany]().WithExample(endpoint.Object{"task": "etl.load", "since": "12h"}),
 			Replies: endpoint.Replies(200, "The retried tasks.", endpoint.Of[wire.RetriedMany]()),
 			Codes:   append([]string{wire.CodeNotFound, "stage_expired"}, endpoint.SubmitCodes...)},
+		{Method: "POST", Path: "/v1/tasks/dismiss", Do: h.dismissFailures, Tag: "tasks", Needs: auth.Submit, Summary: "Dismiss failures",
+			About: "Dismissed failures leave the overview, and retries by a filter omit them. The tasks stay, and can be retried by their ids. " +
+				"One request dismisses up to 10,000: if more is true, repeat it.",
+			Traits: endpoint.Reads | endpoint.Writes | endpoint.Namespaced, Query: endpoint.Freshness,
+			Body:    endpoint.Of[wire.Dismiss]().WithExample(endpoint.Object{"cause": "5d1f0c9a2b7e4438"}),
+			Replies: endpoint.Replies(200, "The number of dismissed failures.", endpoint.Of[wire.Dismissed]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
 	}
 }

@@ -58,6 +58,11 @@ type GraphReader interface {
 	// is that of a run, or of a workflow version by its plan. The map is nil if the graph
 	// is unknown or too large.
 	Upstream(graph queue.ID) (map[string][]string, error)
+	// ItemTasks returns the task of each item of a map, by the task of its node. It returns nil for other
+	// nodes, and if the items are workflow runs.
+	ItemTasks(namespace string, node queue.ID) ([]queue.ID, error)
+	// FinalStates returns the state of each task of a map's run, or 0 if it is unfinished.
+	FinalStates(run queue.ID) ([]queue.State, error)
 	// DecisionState returns what the leader has saved for a waiting node, and the runs
 	// that the node has started.
 	DecisionState(task queue.ID) (state []byte, runs []queue.ID, err error)

@@ -57,6 +57,7 @@ func runFilterOf(req *endpoint.Request) (workflow.Filter, error) {
 	if f.Workflow = req.Query("workflow"); f.Workflow != "" && !submit.IsName(f.Workflow) {
 		return f, submit.Refuse(wire.CodeBadRequest, "invalid workflow name %q: %s", endpoint.Clip(f.Workflow), submit.NameRules["workflow"])
 	}
+	f.NoItems = f.Kind == ""
 	var err error
 	if f.TopLevel, err = req.Flag("top_level"); err != nil {
 		return f, err
@@ -80,7 +81,7 @@ func Kinds() []string {
 	for k := canvas.Task; k <= canvas.Chunks; k++ {
 		names = append(names, k.String())
 	}
-	return names
+	return append(names, command.KindItems)
 }
 
 // listRunTasks returns the tasks of a run in the order of its graph.

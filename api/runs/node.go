@@ -34,6 +34,9 @@ func (h *Handlers) getRunTask(req *endpoint.Request) error {
 	if err := h.addWaitDetails(&out.RunTask, &nodes[0].Task); err != nil {
 		return err
 	}
+	if out.Items, err = itemsOf(h.backend, h.tasks, req.Namespace, &nodes[0].Task); err != nil {
+		return err
+	}
 	for times := v.Nodes[n].Clears; times > 0; times-- {
 		d, ok, err := h.backend.Task(req.Namespace, req.ID.Plus(workflow.PlaceOf(base, times-1)+1))
 		if err != nil {
@@ -91,6 +94,10 @@ func (h *Handlers) addWaitDetails(t *wire.RunTask, v *queue.View) error {
 	}
 	if v.Spec.Task == "approve" && v.State == queue.Deferred && json.Valid(note) {
 		t.Approval = note
+	}
+	var waiting struct{ Sensor *wire.SensorWait }
+	if v.State == queue.Deferred && json.Unmarshal(note, &waiting) == nil {
+		t.Sensor = waiting.Sensor
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func (h *Handlers) clearNode(req *endpoint.Request) error {
 				return nil, endpoint.FieldError("items",
 					fmt.Sprintf("has %d entries; the limit is %d: leave it out to repeat all that failed, or use all_items", len(in.Items), MaxItems))
 			}
-			if err := h.isMap(v, n); err != nil {
+			if err := isMap(h.submitter, v, n); err != nil {
 				return nil, err
 			}
 		}
@@ -92,28 +92,10 @@ func (h *Handlers) clearRun(req *endpoint.Request) error {
 	})
 }
 
-// repeatOf returns the items of cleared maps that run again, or nil for all. If
-// the named node is a failed map, its successful items do not run again.
-func repeatOf(node string, v *workflow.RunProgress, in *wire.Clear) *dag.Repeat {
-	switch {
-	case len(in.Items) > 0:
-		return &dag.Repeat{Items: in.Items, Node: node}
-	case in.AllItems:
-		return nil
-	case in.FailedOnly:
-		return &dag.Repeat{FailedOnly: true}
-	}
-	n := slices.IndexFunc(v.Nodes, func(x workflow.NodeStatus) bool { return x.Name == node })
-	if n >= 0 && (v.Nodes[n].State == queue.Failure || v.Nodes[n].State == queue.Revoked) {
-		return &dag.Repeat{FailedOnly: true, Node: node}
-	}
-	return nil
-}
-
 // isMap returns an error if the request names items of a node that is not a
 // map.
-func (h *Handlers) isMap(v *workflow.RunProgress, n uint32) error {
-	d, err := h.submitter.FindWorkflow(v.Namespace, v.Workflow, v.Version)
+func isMap(s *submit.Submitter, v *workflow.RunProgress, n uint32) error {
+	d, err := s.FindWorkflow(v.Namespace, v.Workflow, v.Version)
 	if err != nil {
 		return err
 	}
@@ -178,7 +160,7 @@ func (h *Handlers) clear(req *endpoint.Request, choose func(*workflow.RunProgres
 	if err != nil {
 		return err
 	}
-	out, err := h.setNodes(req, &v, &command.ClearNodes{Nodes: nodes, DecisionState: repeatOf(req.Param("node"), &v, &in).DecisionState(), Idem: req.Idempotency})
+	out, err := h.clearNodes(req, &v, requestedClear(req, nodes, &in, req.Idempotency))
 	if err != nil {
 		return err
 	}

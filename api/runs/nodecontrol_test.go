@@ -12,21 +12,24 @@ import (
 func TestClear_repeatsFailedItems(t *testing.T) {
 	v := workflow.RunProgress{Nodes: []workflow.NodeStatus{{Name: "mails", State: queue.Failure}, {Name: "stopped", State: queue.Revoked},
 		{Name: "done", State: queue.Success}}}
+	all := []uint32{0, 1, 2}
 	for _, c := range []struct {
-		node string
-		in   wire.Clear
-		want string
+		clearing
+		sharesFiles bool
+		want        string
 	}{
-		{"mails", wire.Clear{}, `{"repeat":{"failed_only":true,"node":"mails"}}`},
-		{"stopped", wire.Clear{}, `{"repeat":{"failed_only":true,"node":"stopped"}}`},
-		{"done", wire.Clear{}, ``},
-		{"", wire.Clear{}, ``},
-		{"mails", wire.Clear{AllItems: true}, ``},
-		{"done", wire.Clear{FailedOnly: true}, `{"repeat":{"failed_only":true}}`},
-		{"mails", wire.Clear{Items: []uint32{3}}, `{"repeat":{"items":[3],"node":"mails"}}`},
+		{clearing{named: "mails", nodes: all}, false, `{"repeat":{"failed_only":true,"node":"mails","others":true}}`},
+		{clearing{named: "stopped", nodes: all}, true, `{"repeat":{"failed_only":true,"node":"stopped"}}`},
+		{clearing{named: "done", nodes: all}, false, `{"repeat":{"node":"done","others":true}}`},
+		{clearing{named: "done", nodes: all}, true, ``},
+		{clearing{named: "done", nodes: all[2:]}, false, ``},
+		{clearing{nodes: all}, false, ``},
+		{clearing{named: "mails", nodes: all, options: wire.Clear{AllItems: true}}, false, ``},
+		{clearing{named: "done", options: wire.Clear{FailedOnly: true}}, false, `{"repeat":{"failed_only":true}}`},
+		{clearing{named: "done", nodes: all[2:], options: wire.Clear{Items: []uint32{3}}}, false, `{"repeat":{"items":[3],"node":"done"}}`},
 	} {
-		if got := repeatOf(c.node, &v, &c.in).DecisionState(); string(got) != c.want {
-			t.Errorf("%s, %+v: %s, want %s", c.node, c.in, got, c.want)
+		if got := c.repeat(&v, c.sharesFiles).DecisionState(); string(got) != c.want {
+			t.Errorf("%+v: %s, want %s", c.clearing, got, c.want)
 		}
 	}
 }

@@ -78,8 +78,7 @@ func (h *Handlers) clearOthers(req *endpoint.Request, v *workflow.RunProgress, n
 		if same = chosen(&other, same, in.FailedOnly); len(same) == 0 {
 			continue
 		}
-		if _, err := h.setNodes(req, &other, &command.ClearNodes{Nodes: same, DecisionState: repeatOf(req.Param("node"), &other, in).DecisionState(),
-			Idem: idem.In("runs/" + id.String() + "/clear from " + v.ID.String())}); err != nil {
+		if _, err := h.clearNodes(req, &other, requestedClear(req, same, in, idem.In("runs/"+id.String()+"/clear from "+v.ID.String()))); err != nil {
 			return nil, err
 		}
 		done = append(done, id.String())

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"slices"
@@ -19,6 +20,10 @@ import (
 // retryTask runs a failed task again. The result of a task never changes, so a new task
 // gets the same call. If a workflow run has made the task, its node is cleared.
 func (h *Handlers) retryTask(req *endpoint.Request) error {
+	var ask wire.RetryOne
+	if err := req.Decode(&ask); err != nil {
+		return err
+	}
 	v, ok, err := h.backend.TaskState(req.Namespace, req.ID)
 	switch _, repeated := req.Earlier(); {
 	case err != nil:
@@ -41,7 +46,7 @@ func (h *Handlers) retryTask(req *endpoint.Request) error {
 		return h.refuseChildRetry(req.Namespace, v.ID, node, parent)
 	}
 	if !node.IsZero() {
-		cleared, err := h.retryNode(req, node, req.Idempotency)
+		cleared, err := h.retryNode(req, node, codeOf(&v.Spec, ask.Version), req.Idempotency)
 		switch {
 		case errors.Is(err, errNodeRanAgain):
 			return submit.Refuse(wire.CodeConflict, "task %s was already retried: its node has run again", v.ID)
@@ -52,7 +57,7 @@ func (h *Handlers) retryTask(req *endpoint.Request) error {
 		}
 		return h.sendRetry(req, cleared)
 	}
-	if _, _, err := h.retryAlone(req, []queue.ID{v.ID}); err != nil {
+	if _, _, err := h.retryAlone(req, []queue.ID{v.ID}, ask.Version); err != nil {
 		return err
 	}
 	return h.sendRetry(req, nil)
@@ -69,10 +74,13 @@ func (h *Handlers) sendRetry(req *endpoint.Request, cleared *wire.Cleared) error
 		out.ID = old.ReplayedAs.String()
 		if now, ok, err := h.backend.TaskState(req.Namespace, old.ReplayedAs); err == nil && ok {
 			out.State = now.State.String()
+			if now.Spec.Module != queue.Builtin {
+				out.Module, out.Version = now.Spec.Module, now.Spec.Version
+			}
 		}
 	}
 	if cleared != nil {
-		out.RunID, out.Nodes = cleared.ID, cleared.Nodes
+		out.RunID, out.Nodes, out.Module, out.Version = cleared.ID, cleared.Nodes, cleared.Module, cleared.Version
 	}
 	return req.Send(http.StatusAccepted, &out)
 }
@@ -175,7 +183,7 @@ var (
 )
 
 // retryNode clears the node of a task with everything downstream.
-func (h *Handlers) retryNode(req *endpoint.Request, task queue.ID, idem *command.Idempotency) (*wire.Cleared, error) {
+func (h *Handlers) retryNode(req *endpoint.Request, task queue.ID, code command.DocumentVersion, idem *command.Idempotency) (*wire.Cleared, error) {
 	v, err := h.localProgress(req.Namespace, task.Run())
 	if err != nil {
 		return nil, err
@@ -188,16 +196,24 @@ func (h *Handlers) retryNode(req *endpoint.Request, task queue.ID, idem *command
 		return nil, errNodeRuns
 	}
 	nodes := chosen(&v, append([]uint32{n}, v.Graph.Descendants(n)...), false)
-	return h.setNodes(req, &v, &command.ClearNodes{Nodes: nodes, DecisionState: repeatOf(v.Nodes[n].Name, &v, &wire.Clear{}).DecisionState(), Idem: idem})
+	return h.clearNodes(req, &v, &clearing{nodes: nodes, named: v.Nodes[n].Name, code: code, idem: idem})
+}
+
+// codeOf returns a version of a task's module. It has no name for a built-in task.
+func codeOf(spec *queue.Spec, version uint32) command.DocumentVersion {
+	if spec.Module == queue.Builtin {
+		return command.DocumentVersion{Version: version}
+	}
+	return command.DocumentVersion{Name: spec.Module, Version: version}
 }
 
 // retryAlone creates new tasks with the calls of failed ones. If an earlier request with the
 // same idempotency key has done so, it returns the tasks of that request.
-func (h *Handlers) retryAlone(req *endpoint.Request, old []queue.ID) (retried, news []queue.ID, err error) {
+func (h *Handlers) retryAlone(req *endpoint.Request, old []queue.ID, version uint32) (retried, news []queue.ID, err error) {
 	if _, repeated := req.Earlier(); len(old) == 0 && !repeated {
 		return nil, nil, nil
 	}
-	batch, err := h.tasks.Replays(req.Context, req.Namespace, old)
+	batch, err := h.tasks.Replays(req.Context, req.Namespace, old, version)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -230,21 +246,40 @@ func (h *Handlers) retryTasks(req *endpoint.Request) error {
 			return children.refused
 		}
 	}
+	if err := checkOneModule(h.backend, req.Namespace, found, ask.Version); err != nil {
+		return err
+	}
 	if ask.DryRun {
 		out.IDs, out.Retried = textsOf(found), len(found)
 		return req.Send(http.StatusOK, &out)
 	}
-	alone, err := h.retryNodes(req, found, &out)
+	alone, err := h.retryNodes(req, found, ask.Version, &out)
 	if err != nil {
 		return err
 	}
-	old, news, err := h.retryAlone(req, alone)
+	old, news, err := h.retryAlone(req, alone, ask.Version)
 	if err != nil {
 		return err
 	}
 	out.IDs, out.NewIDs = append(out.IDs, textsOf(old)...), textsOf(news)
 	out.Retried = len(out.IDs)
 	return req.Send(http.StatusOK, &out)
+}
+
+// checkOneModule refuses a version for tasks of several modules, because each module counts its own versions.
+func checkOneModule(reader TaskReader, namespace string, failed []queue.ID, version uint32) error {
+	module := ""
+	for i := 0; version != 0 && i < len(failed); i++ {
+		v, _, err := reader.TaskState(namespace, failed[i])
+		if err != nil {
+			return err
+		}
+		name := codeOf(&v.Spec, version).Name
+		if module = cmp.Or(module, name); name != "" && name != module {
+			return endpoint.FieldError("version", "the tasks belong to the modules "+module+" and "+name+": select one of them with task")
+		}
+	}
+	return nil
 }
 
 func textsOf(ids []queue.ID) []string {
@@ -257,7 +292,7 @@ func textsOf(ids []queue.ID) []string {
 
 // retryNodes clears the nodes to which failed tasks belong, and returns the tasks that belong
 // to no workflow run. Tasks of the same map share a node.
-func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, out *wire.RetriedMany) (alone []queue.ID, err error) {
+func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, version uint32, out *wire.RetriedMany) (alone []queue.ID, err error) {
 	nodes := map[queue.ID]bool{} // whether this request has cleared them
 	for _, id := range failed {
 		v, ok, err := h.backend.TaskState(req.Namespace, id)
@@ -276,7 +311,7 @@ func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, out *wir
 			continue
 		}
 		if _, known := nodes[node]; !known {
-			cleared, err := h.retryNode(req, node, req.Idempotency.In("tasks/"+node.String()+"/retry"))
+			cleared, err := h.retryNode(req, node, codeOf(&v.Spec, version), req.Idempotency.In("tasks/"+node.String()+"/retry"))
 			if err != nil && !errors.Is(err, errNodeRanAgain) && !errors.Is(err, errNodeRuns) {
 				return nil, err
 			}
@@ -298,7 +333,7 @@ func (h *Handlers) failedTasks(req *endpoint.Request, ask *wire.RetryMany, child
 		return nil, false, endpoint.FieldError("limit", "must be between 1 and 10000")
 	}
 	if len(ask.IDs) > 0 {
-		if ids, err = h.namedFailures(req, ask); err == nil {
+		if ids, err = namedFailures(h.backend, req, ask); err == nil {
 			ids, err = children.others(ids)
 		}
 		return ids, false, err
@@ -326,7 +361,7 @@ func (h *Handlers) failedTasks(req *endpoint.Request, ask *wire.RetryMany, child
 
 // namedFailures returns the failed tasks among those that the request names. Tasks that were
 // already retried are left out.
-func (h *Handlers) namedFailures(req *endpoint.Request, ask *wire.RetryMany) (ids []queue.ID, err error) {
+func namedFailures(reader TaskReader, req *endpoint.Request, ask *wire.RetryMany) (ids []queue.ID, err error) {
 	if len(ask.IDs) > wire.MaxBatch {
 		return nil, endpoint.FieldError("ids", "must have at most 10000 entries")
 	}
@@ -335,7 +370,7 @@ func (h *Handlers) namedFailures(req *endpoint.Request, ask *wire.RetryMany) (id
 		if err != nil {
 			return nil, wire.InField("ids["+strconv.Itoa(i)+"]", err)
 		}
-		v, ok, err := h.backend.TaskState(req.Namespace, id)
+		v, ok, err := reader.TaskState(req.Namespace, id)
 		if err != nil {
 			return nil, err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/tasks"
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/tracing"
 	"github.com/windrow-dev/windrow/queue"
@@ -22,6 +23,9 @@ import (
 func View(v *workflow.View) wire.Run {
 	r := wire.Run{ID: v.ID.String(), Kind: v.Kind, State: v.State.String(), Paused: v.Paused, TaskCount: v.Tasks, UnfinishedNodes: v.Open,
 		CreatedAt: endpoint.TimeAt(v.CreatedAt), FinishedAt: endpoint.TimeAt(v.FinishedAt), RemovedAt: endpoint.TimeAt(v.RemovedAt)}
+	if v.RemovedAt == workflow.WithParent {
+		r.RemovedAt = wire.Time{}
+	}
 	var m submit.RunMeta
 	if json.Unmarshal(v.Meta, &m) == nil {
 		r.Labels, r.Calls, r.Schedule, r.Tick = m.Labels, m.Calls, m.Schedule, m.Tick
@@ -44,9 +48,16 @@ func View(v *workflow.View) wire.Run {
 	return r
 }
 
-// viewWithNode works like View, and adds the node that made the run fail.
+// viewWithNode works like View, and adds the node that made the run fail, or whose items the run has.
 func (h *Handlers) viewWithNode(v *workflow.View) (wire.Run, error) {
 	r := View(v)
+	if v.Kind == command.KindItems {
+		n, ok, err := h.backend.NodeOf(v.Parent)
+		if ok {
+			r.ParentRun, r.ParentNode = n.Run.String(), n.Node
+		}
+		return r, err
+	}
 	if v.State != workflow.Failed || v.Cause.IsZero() || v.Workflow == "" {
 		return r, nil
 	}
@@ -79,7 +90,7 @@ func runTaskOf(n *workflow.NodeView) wire.RunTask {
 		t.Error = errorOf(e)
 	}
 	if !v.State.Final() {
-		t.WaitsFor, t.Upstream = v.WaitsFor, n.Upstream
+		t.WaitsFor, t.WaitsUntil, t.Upstream = v.WaitsFor, endpoint.TimeAt(v.WaitsUntil), n.Upstream
 	}
 	return t
 }

@@ -31,6 +31,7 @@ type Event struct {
 	To        queue.State
 	Attempt   uint32
 	Error     string
+	Subject   string   // question of an approval request
 	RunID     queue.ID // run of the task, or zero
 	Run       bool     // this is an event of the run itself; Task contains its kind
 	Schedule  string   // "fired", "skipped" … for an event of a schedule; Task contains its name
@@ -192,7 +193,7 @@ func (o *eventStream) send(e *Event) error {
 		out.Kind, out.State = e.Task, state.String()
 	default:
 		out.TaskID, out.Task, out.Queue, out.State, out.Attempt = e.TaskID.String(), e.Task, e.Queue, e.To.String(), e.Attempt
-		out.Shadow = e.Shadow
+		out.Shadow, out.Subject = e.Shadow, e.Subject
 	}
 	data, err := json.Marshal(out)
 	if err != nil {

@@ -28,7 +28,7 @@ func (h *Handlers) replayDead(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	batch, err := h.Replays(req.Context, req.Namespace, old)
+	batch, err := h.Replays(req.Context, req.Namespace, old, 0)
 	if err != nil {
 		return err
 	}
@@ -93,8 +93,8 @@ func (h *Handlers) requestedDeadLetters(req *endpoint.Request, ask *wire.Replay)
 }
 
 // Replays creates calls from stored dead letters and failed tasks. It drops their times,
-// which are over.
-func (h *Handlers) Replays(ctx context.Context, namespace string, old []queue.ID) (*submit.Batch, error) {
+// which are over. The calls run a version of their module, 0 being the newest.
+func (h *Handlers) Replays(ctx context.Context, namespace string, old []queue.ID, version uint32) (*submit.Batch, error) {
 	batch := h.submitter.Replays(ctx, namespace)
 	for _, id := range old {
 		d, ok, err := h.backend.Task(namespace, id)
@@ -114,7 +114,11 @@ func (h *Handlers) Replays(ctx context.Context, namespace string, old []queue.ID
 		if d.Payload.Blob != "" {
 			call.Blobs = []string{d.Payload.Blob}
 		}
-		batch.Add(d.Spec, call, &d.Payload)
+		spec, err := h.submitter.RetrySpec(&d.Spec, version)
+		if err != nil {
+			return nil, err
+		}
+		batch.Add(spec, call, &d.Payload)
 	}
 	return batch, nil
 }

@@ -23,6 +23,8 @@ type Backend interface {
 	// and errors of ctx are temporary. Any other error means that the arguments
 	// are no longer stored.
 	Arguments(ctx context.Context, id queue.ID) (queue.Payload, error)
+	// KnownArguments returns the payload of a task as far as it is cheap to read. It is empty for an unknown task.
+	KnownArguments(id queue.ID) queue.Payload
 	// Tasks lists tasks, newest first, at most f.Limit.
 	Tasks(ctx context.Context, f queue.Filter) (Page, error)
 	// UpcomingTasks lists tasks of unfinished runs that do not exist yet. It

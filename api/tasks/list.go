@@ -7,6 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/cluster/submit/calltext"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -16,6 +17,14 @@ func (h *Handlers) listTasks(req *endpoint.Request) error {
 	f, err := filterOf(req)
 	if err != nil {
 		return err
+	}
+	// The names of positional arguments are not stored with a task, so only NAME=VALUE can find them.
+	named := strings.Contains(f.Text, "=")
+	f.Arguments = func(s *queue.Spec, p *queue.Payload) string {
+		if named {
+			return calltext.Whole(p, h.submitter.Parameters(s))
+		}
+		return calltext.Whole(p, nil)
 	}
 	return h.sendPage(req, f, h.backend.Tasks)
 }
@@ -41,8 +50,7 @@ func (h *Handlers) sendPage(req *endpoint.Request, f queue.Filter, read func(con
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = AppendView(b, &page.Items[i])
-		b = append(b, '}')
+		b = h.AppendRow(b, &page.Items[i])
 	}
 	b = append(b, ']')
 	if !page.Next.IsZero() {
@@ -85,6 +93,9 @@ func filterOf(req *endpoint.Request) (queue.Filter, error) {
 	}
 	if f.Cause != "" && !queue.IsCause(f.Cause) {
 		return f, submit.Refuse(wire.CodeBadRequest, "invalid cause %q: use one from GET /v1/overview", endpoint.Clip(f.Cause))
+	}
+	if f.Open, err = req.Flag("open"); err != nil {
+		return f, err
 	}
 	if text := req.Query("min_duration"); text != "" {
 		d, err := wire.ParseDuration(text)

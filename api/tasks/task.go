@@ -151,7 +151,7 @@ func (h *Handlers) Current(req *endpoint.Request) (queue.Detail, error) {
 func (h *Handlers) localTask(namespace string, id queue.ID) (queue.Detail, error) {
 	d, ok, err := h.backend.Task(namespace, id)
 	if err == nil && !ok {
-		err = submit.Refuse(wire.CodeNotFound, "no task %s in namespace %q: it never existed, or its result_ttl is over", id, namespace)
+		err = submit.Refuse(wire.CodeNotFound, "no task %s in namespace %q: it never existed, or was deleted after its result_ttl", id, namespace)
 	}
 	return d, err
 }

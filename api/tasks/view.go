@@ -3,6 +3,7 @@ package tasks
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"strconv"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
+	"github.com/windrow-dev/windrow/cluster/submit/calltext"
 	"github.com/windrow-dev/windrow/internal/tracing"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -57,7 +59,7 @@ func AppendView(b []byte, v *queue.View) []byte {
 		name string
 		at   int64
 	}{{`,"ready_at":`, v.ReadyAt}, {`,"expires_at":`, v.ExpiresAt}, {`,"started_at":`, v.StartedAt},
-		{`,"finished_at":`, v.FinishedAt}, {`,"removed_at":`, v.RemovedAt}} {
+		{`,"finished_at":`, v.FinishedAt}, {`,"removed_at":`, v.RemovedAt}, {`,"waits_until":`, v.WaitsUntil}} {
 		if t.at != 0 {
 			b = endpoint.AppendTime(append(b, t.name...), t.at)
 		}
@@ -79,6 +81,9 @@ func AppendView(b []byte, v *queue.View) []byte {
 	}
 	if v.Dead {
 		b = append(b, `,"dead":true`...)
+	}
+	if v.Dismissed {
+		b = append(b, `,"dismissed":true`...)
 	}
 	if !v.ReplayOf.IsZero() {
 		b = endpoint.AppendOptional(b, `,"retry_of":`, v.ReplayOf.String())
@@ -158,7 +163,7 @@ func appendMillis(b []byte, nanos int64) []byte {
 // AppendDetail appends the fields that only the view of a single task contains.
 // It leaves out inputs and results that are blobs.
 func AppendDetail(b []byte, d *queue.Detail) []byte {
-	p := masked(&d.Payload)
+	p := calltext.Redacted(&d.Payload)
 	switch {
 	case p.Blob != "":
 		b = endpoint.AppendOptional(b, `,"input_digest":`, p.Blob)
@@ -222,9 +227,28 @@ func appendAttempt(b []byte, a *queue.Attempt, s *queue.Spec) []byte {
 	return append(b, '}')
 }
 
+// argumentsOf returns the arguments of a task for people.
+func (h *Handlers) argumentsOf(s *queue.Spec, p *queue.Payload) string {
+	if s.IsNode() {
+		return ""
+	}
+	return calltext.Short(p, h.submitter.Parameters(s))
+}
+
+// AppendRow appends a task as lists show it.
+func (h *Handlers) AppendRow(b []byte, v *queue.View) []byte {
+	p := h.backend.KnownArguments(v.ID)
+	return append(endpoint.AppendOptional(AppendView(b, v), `,"arguments":`, h.argumentsOf(&v.Spec, &p)), '}')
+}
+
 // sendTask returns a task. It streams blobs from the disk into the answer.
 func (h *Handlers) sendTask(req *endpoint.Request, status int, d *queue.Detail) error {
 	b := AppendDetail(AppendView(make([]byte, 0, 1024+len(d.Result)+len(d.Payload.Input)+len(d.Payload.Args)), &d.View), d)
+	b = endpoint.AppendOptional(b, `,"arguments":`, h.argumentsOf(&d.Spec, &d.Payload))
+	if names := h.submitter.Parameters(&d.Spec).Positional(); len(names) > 0 && len(queue.ListElements(d.Payload.Args)) > 0 {
+		list, _ := json.Marshal(names) // strings always encode
+		b = append(append(b, `,"arg_names":`...), list...)
+	}
 	b = endpoint.AppendOptional(b, `,"trace_url":`, req.TraceURL(tracing.FromHeaders(d.Payload.Headers)))
 	shown := d.Payload.Blob
 	if d.Payload.Redact != nil {

@@ -49,7 +49,12 @@ type Suspend struct {
 	Bytes uint64
 	// DecisionState is passed to the leader with the next decision, as JSON.
 	DecisionState []byte
+	// Subject is the question of an approval request, for its event. It has at most MaxSubject bytes.
+	Subject string
 }
+
+// MaxSubject limits the question in the event of an approval request, in bytes.
+const MaxSubject = 500
 
 func (c *Decide) write(w *Writer) {
 	w.ID(c.ID)
@@ -105,6 +110,7 @@ func (h *Suspend) write(w *Writer) {
 	w.Bytes(h.DecisionState)
 	w.Uint(uint64(h.Tasks))
 	w.Uint(h.Bytes)
+	w.String(h.Subject)
 }
 
 // minStart is the length of the shortest encoded StartRun.
@@ -123,5 +129,5 @@ func (h *Suspend) read(r *Reader) {
 	}
 	h.Stage, h.Parts, h.Wait, h.DecisionState = r.ID(), r.Uint32(), r.IDs(), r.Bytes()
 	h.Tasks = r.Uint32()
-	h.Bytes = r.Uint()
+	h.Bytes, h.Subject = r.Uint(), r.String()
 }

@@ -59,3 +59,17 @@ func (c *DeleteFinished) read(r *Reader) {
 		return FinishedRun{ID: r.ID(), Tasks: r.Uint32(), Step: r.Uint32(), Workflow: r.Bool()}
 	})
 }
+
+// DismissFailures marks failures as needing no attention. The proposer has checked that they belong
+// to its namespace. A command has at most MaxSubmit ids.
+type DismissFailures struct {
+	Namespace string
+	IDs       []queue.ID // of failed tasks, and of runs that have exceeded their timeout
+}
+
+func (c *DismissFailures) write(w *Writer) {
+	w.String(c.Namespace)
+	w.IDs(c.IDs)
+}
+
+func (c *DismissFailures) read(r *Reader) { c.Namespace, c.IDs = r.String(), r.IDs() }

@@ -313,3 +313,6 @@ func (n *GraphNode) readMore(r *Reader) {
 		n.Assignees = r.Strings()
 	}
 }
+
+// KindItems is the kind of the run that has the items of a workflow's map, or an iteration of its loop.
+const KindItems = "items"

@@ -63,6 +63,7 @@ var verbs = [...]struct {
 	38: {blank[Reencrypt], false, FirstVersion},   // the documents stay as large as they are
 	39: {blank[RevokeToken], false, FirstVersion},
 	40: {blankAuthorized, false, FirstVersion}, // its command decides
+	41: {blank[DismissFailures], false, FirstVersion},
 }
 
 func blankAuthorized() Command { return &Authorized{Command: &Continue{}} }

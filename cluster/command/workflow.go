@@ -46,8 +46,9 @@ type StartRun struct {
 // starts. Unlike those of a backfill, they also obey the limit of their workflow.
 const MapQueuePrefix = "map of "
 
-// ClearNodes clears nodes of a workflow run, so that they run again. With Mark
-// it gives them this state instead.
+// ClearNodes clears nodes of a workflow run, so that they run again. The run then
+// continues with the newest code. With Mark it gives them this state instead, and
+// an unfinished run keeps its code.
 type ClearNodes struct {
 	Namespace string
 	ID        queue.ID
@@ -65,6 +66,8 @@ type ClearNodes struct {
 	Interrupted []uint32
 	// By is the name of the person or the token that marks the nodes.
 	By string
+	// Code lists the versions with which the run continues instead of the newest.
+	Code Versions
 }
 
 // EndedRun holds the data that the machine does not keep for an ended run.
@@ -95,6 +98,8 @@ type Answer struct {
 	// Request is the RequestDigest of the approval request against which By and Result were
 	// checked. The answer is refused unless the node waits with that request.
 	Request string
+	// Skip ends the node as skipped, without a result.
+	Skip bool
 }
 
 // RequestDigest identifies an approval request, which is the decision state of its node. It
@@ -215,6 +220,7 @@ func (c *ClearNodes) write(w *Writer) {
 	w.Bytes(c.DecisionState)
 	w.Numbers(c.Interrupted)
 	w.String(c.By)
+	writeList(w, c.Code, func(v DocumentVersion) { v.Write(w) })
 }
 
 func (c *ClearNodes) read(r *Reader) {
@@ -228,6 +234,7 @@ func (c *ClearNodes) read(r *Reader) {
 	c.Idem = readIdem(r)
 	c.DecisionState = r.Bytes()
 	c.Interrupted, c.By = r.Numbers(), r.String()
+	c.Code = readList(r, 3, func() (v DocumentVersion) { v.Read(r); return v })
 }
 
 func (c *Answer) write(w *Writer) {
@@ -239,12 +246,13 @@ func (c *Answer) write(w *Writer) {
 	c.Idem.write(w)
 	w.String(c.By)
 	w.String(c.Request)
+	w.Bool(c.Skip)
 }
 
 func (c *Answer) read(r *Reader) {
 	c.Namespace, c.Run, c.Task, c.Signal, c.Result = r.String(), r.ID(), r.ID(), r.String(), r.Bytes()
 	c.Idem = readIdem(r)
-	c.By, c.Request = r.String(), r.String()
+	c.By, c.Request, c.Skip = r.String(), r.String(), r.Bool()
 }
 
 func (c *ControlWorkflowRuns) write(w *Writer) {

@@ -47,6 +47,7 @@ const (
 	moveRun
 	moveSchedule
 	moveShadow
+	moveSubject
 )
 
 // batch holds the events of one log entry, as a segment stores them.
@@ -83,12 +84,18 @@ func (b *batch) append(dst []byte) []byte {
 		if m.Shadow != "" {
 			flags |= moveShadow
 		}
+		if m.Subject != "" {
+			flags |= moveSubject
+		}
 		w.Byte(flags)
 		if m.Shadow != "" {
 			w.String(m.Shadow)
 		}
 		if m.Schedule != 0 {
 			w.Byte(byte(m.Schedule))
+		}
+		if m.Subject != "" {
+			w.String(m.Subject)
 		}
 	}
 	return w.Done()
@@ -109,6 +116,9 @@ func decodeBatch(raw []byte) (batch, error) {
 		}
 		if flags&moveSchedule != 0 {
 			m.Schedule = entry.ScheduleEvent(r.Byte())
+		}
+		if flags&moveSubject != 0 {
+			m.Subject = r.String()
 		}
 	}
 	if r.HasMore() {

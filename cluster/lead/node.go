@@ -26,11 +26,17 @@ type Nodes interface {
 	NodeResult(run queue.ID, node uint32) (workflow.Result, error)
 	// Succeeded reports for each task of a map node's run whether it succeeded.
 	Succeeded(run queue.ID) ([]bool, error)
+	// MapItems returns the arguments of each task of a map node's run.
+	MapItems(run queue.ID) ([][]byte, error)
 	// ListOf returns the list of the results of some tasks, with null for a zero id.
 	ListOf(tasks []queue.ID) (workflow.Result, error)
 	// DecisionState returns what an earlier decision stored for a node's task, and the
 	// runs that the task waited for.
 	DecisionState(task queue.ID) (note []byte, runs []queue.ID, err error)
+	// TaskState returns a task without its payload.
+	TaskState(namespace string, id queue.ID) (queue.View, bool, error)
+	// KnownArguments returns the payload of a task as far as it is cheap to read.
+	KnownArguments(id queue.ID) queue.Payload
 	// Attempt returns the result of a node's attempt that the decision is about.
 	Attempt(v *queue.View) (workflow.Result, error)
 	// Text reads a blob of at most this many bytes. For a larger one it only returns the

@@ -6,6 +6,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/lead/decide"
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/submit/calltext"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/expr"
@@ -105,9 +106,19 @@ func (w *nodeLookup) RunResult(id queue.ID) (workflow.Result, error) {
 // Succeeded implements decide.Lookup.
 func (w *nodeLookup) Succeeded(run queue.ID) ([]bool, error) { return w.cfg.Nodes.Succeeded(run) }
 
+// Items implements decide.Lookup.
+func (w *nodeLookup) Items(run queue.ID) ([][]byte, error) { return w.cfg.Nodes.MapItems(run) }
+
 // List implements decide.Lookup.
 func (w *nodeLookup) List(tasks []queue.ID) (workflow.Result, error) {
 	return w.cfg.Nodes.ListOf(tasks)
+}
+
+// Item implements decide.Lookup.
+func (w *nodeLookup) Item(task queue.ID) (arguments string, s queue.State, e *queue.Error, err error) {
+	v, _, err := w.cfg.Nodes.TaskState(w.run.Namespace, task)
+	p := w.cfg.Nodes.KnownArguments(task)
+	return calltext.Short(&p, w.cfg.Submitter.Parameters(&v.Spec)), v.State, v.Error, err
 }
 
 // Read implements decide.Lookup.

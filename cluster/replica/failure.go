@@ -9,6 +9,9 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 )
 
+// failureVisits limits the failures that one call reads. Most of them are skipped without decoding.
+const failureVisits = 10 * visits
+
 // Failures calls take for the failed tasks and dead letters that match a filter, newest
 // first, until take returns false. It reads a limited number of records: next is the
 // cursor for the others, or zero at the end.
@@ -31,29 +34,34 @@ func (r reader) failures(ctx context.Context, f queue.FailureFilter, take func(*
 	if !f.Before.IsZero() {
 		from = keys.Failure(r.opt.Shard, f.Before)
 	}
-	var retried, by queue.ID // the record of a retry comes before that of its task
+	var marks queue.FailedTask // the records of a retry and of a dismissal come before that of their task
 	var bad error
 	seen := 0
 	err = r.store.Scan(prefix, from, true, func(k, v []byte) bool {
-		var id queue.ID
-		copy(id[:], k[len(prefix):])
-		if len(k) > len(zero) {
-			retried = id
-			copy(by[:], v)
+		id := queue.ID(k[len(prefix):])
+		if marks.ID != id {
+			marks = queue.FailedTask{ID: id}
+		}
+		switch {
+		case len(k) > len(zero) && len(v) == len(id):
+			marks.RetriedAs = queue.ID(v)
+			return true
+		case len(k) > len(zero):
+			marks.Dismissed = true
+			return true
+		case !f.Before.IsZero() && id.Compare(f.Before) >= 0:
 			return true
 		}
-		if !f.Before.IsZero() && id.Compare(f.Before) >= 0 {
-			return true
+		more := true
+		if seen++; !f.Open || marks.Open() {
+			var x queue.FailedTask
+			if x, bad = state.DecodeFailure(id, v); bad != nil {
+				return false
+			}
+			x.RetriedAs, x.Dismissed = marks.RetriedAs, marks.Dismissed
+			more = !s.matches(&x) || take(&x)
 		}
-		var x queue.FailedTask
-		if x, bad = state.DecodeFailure(id, v); bad != nil {
-			return false
-		}
-		if retried == id {
-			x.RetriedAs = by
-		}
-		seen++
-		if s.matches(&x) && !take(&x) || seen >= visits || ctx.Err() != nil {
+		if !more || seen >= failureVisits || ctx.Err() != nil {
 			next = id
 			return false
 		}
@@ -75,7 +83,7 @@ type failureScan struct {
 type failedRun struct{ exists, replaced bool }
 
 func (s *failureScan) matches(x *queue.FailedTask) bool {
-	if !s.f.Takes(x) || x.RemovedAt != 0 && x.RemovedAt <= s.now || s.f.Open && !x.RetriedAs.IsZero() {
+	if !s.f.Takes(x) || x.RemovedAt != 0 && x.RemovedAt <= s.now {
 		return false
 	}
 	if x.RemovedAt == 0 {
@@ -109,11 +117,16 @@ func (s *failureScan) run(id queue.ID, depth int) failedRun {
 	return out
 }
 
-// addRetry sets the task that ran a failed one again, unless the task's own record has it.
+// addRetry sets the task that ran a failed one again, and whether its failure was dismissed.
 func (r reader) addRetry(v *queue.View) (err error) {
-	if v.State == queue.Failure && v.ReplayedAs.IsZero() {
-		v.ReplayedAs, err = r.retriedAs(v.ID)
+	if v.State != queue.Failure || !v.ReplayedAs.IsZero() {
+		return nil
 	}
+	if v.ReplayedAs, err = r.retriedAs(v.ID); err != nil {
+		return err
+	}
+	mark, err := r.get(keys.Dismissed(r.opt.Shard, v.ID))
+	v.Dismissed = mark != nil
 	return err
 }
 

@@ -31,8 +31,12 @@ func (r *Replica) Tasks(ctx context.Context, f queue.Filter) (items []queue.View
 
 func (r reader) tasks(ctx context.Context, f queue.Filter) (items []queue.View, next queue.ID, err error) {
 	l := lister{r: r, f: f, found: map[queue.ID]queue.View{}, now: r.machine.Now()}
-	if f.OnlyFailures() {
-		if err := l.failures(ctx); err != nil {
+	if f.OnlyFailures() || f.Text != "" {
+		find := l.search
+		if f.OnlyFailures() {
+			find = l.failures
+		}
+		if err := find(ctx); err != nil {
 			return nil, next, err
 		}
 		return l.page()
@@ -83,8 +87,6 @@ type lister struct {
 	found map[queue.ID]queue.View
 	// floor is the lowest id down to which all sources were read.
 	floor queue.ID
-	// searched counts the tasks whose labels were read to find a text.
-	searched int
 }
 
 // inRange reports whether an id belongs to the page according to the cursor.
@@ -106,7 +108,7 @@ func (l *lister) scan(ctx context.Context, records *store.Scanner) error {
 		if l.consider(id, v) {
 			hits++
 		}
-		stopped = hits > l.f.Limit || seen >= visits || l.searched >= searches || ctx.Err() != nil
+		stopped = hits > l.f.Limit || seen >= visits || ctx.Err() != nil
 		return !stopped
 	})
 	if stopped && last.Compare(l.floor) > 0 {
@@ -141,8 +143,9 @@ func (l *lister) consider(id queue.ID, raw []byte) bool {
 // failures finds failed tasks by their own records, because the tasks of other states can
 // be a hundred times as many.
 func (l *lister) failures(ctx context.Context) error {
-	f := queue.FailureFilter{Namespace: l.f.Namespace, Task: l.f.Task, Queue: l.f.Queue, Cause: l.f.Cause, Text: l.f.Error, Before: l.f.Before}
-	hits := 0
+	f := queue.FailureFilter{Namespace: l.f.Namespace, Task: l.f.Task, Queue: l.f.Queue, Cause: l.f.Cause, Text: l.f.Error, Before: l.f.Before,
+		Open: l.f.Open}
+	hits, seen := 0, 0
 	var bad error
 	floor, err := l.r.failures(ctx, f, func(x *queue.FailedTask) bool {
 		v, _, ok, err := l.r.find(x.ID)
@@ -153,7 +156,8 @@ func (l *lister) failures(ctx context.Context) error {
 		if ok && l.take(v) {
 			hits++
 		}
-		return hits <= l.f.Limit
+		seen++
+		return hits <= l.f.Limit && seen < visits
 	})
 	l.floor = floor
 	return errors.Join(err, bad)
@@ -209,22 +213,21 @@ func (r *Replica) UpcomingTasks(ctx context.Context, f queue.Filter, next queue.
 	return list, rest, err
 }
 
-// searches limits the tasks of a page whose labels are searched for a text.
-const searches = 5000
-
-// contains reports whether a task has the text of the filter in its name, its error, a
-// label or its id.
+// contains reports whether a task has the text of the filter in its name, its call, its error, a label or its id.
 func (l *lister) contains(v *queue.View) bool {
 	if v.Contains(l.f.Text) {
 		return true
 	}
-	l.searched++
-	for _, value := range l.labelsOf(v.ID) { // order: any match counts
-		if queue.ContainsFold(value, l.f.Text) {
-			return true
+	p := l.r.knownArguments(v.ID)
+	var labels map[string]string
+	if p.Labels != nil && json.Unmarshal(p.Labels, &labels) == nil {
+		for _, value := range labels { // order: any match counts
+			if queue.ContainsFold(value, l.f.Text) {
+				return true
+			}
 		}
 	}
-	return false
+	return l.f.Arguments != nil && !v.Spec.IsNode() && queue.ContainsFold(v.Spec.Name()+"("+l.f.Arguments(&v.Spec, &p)+")", l.f.Text)
 }
 
 func (l *lister) labelsOf(id queue.ID) (labels map[string]string) {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/store"
@@ -14,33 +15,73 @@ import (
 // Succeeded reports for each task of a map's run whether it succeeded. It
 // returns nil if the run was deleted.
 func (r *Replica) Succeeded(run queue.ID) (ok []bool, err error) {
-	err = r.readInSteps(func(r reader) (err error) { ok, err = r.succeeded(run); return err })
+	states, err := r.FinalStates(run)
+	for _, s := range states {
+		ok = append(ok, s == queue.Success)
+	}
 	return ok, err
 }
 
-func (r reader) succeeded(run queue.ID) ([]bool, error) {
+// FinalStates returns the state of each task of a map's run, or 0 if it is unfinished. It returns nil if the run was deleted.
+func (r *Replica) FinalStates(run queue.ID) (states []queue.State, err error) {
+	err = r.readInSteps(func(r reader) (err error) { states, err = finalStates(r, run); return err })
+	return states, err
+}
+
+func finalStates(r reader, run queue.ID) ([]queue.State, error) {
 	prefix := keys.Finished(r.opt.Shard, run)
 	prefix = prefix[:len(prefix)-4] // the common prefix of all its tasks
 	var v workflow.View
 	var known bool
-	tasks, done, err := r.openScans(func(r reader) (err error) { v, known, err = r.findRun(run); return err }, store.Range{Prefix: prefix})
+	var dead []queue.ID
+	tasks, done, err := r.openScans(func(r reader) (err error) {
+		dead = r.machine.DeadOfRun(run)
+		v, known, err = r.findRun(run)
+		return err
+	}, store.Range{Prefix: prefix})
 	defer done()
 	if err != nil || !known {
 		return nil, err
 	}
-	ok := make([]bool, v.Tasks)
+	states := make([]queue.State, v.Tasks)
+	for _, id := range dead {
+		states[id.Ordinal()-1] = queue.Failure
+	}
 	var bad error
 	err = tasks[0].Each(func(key, raw []byte) bool {
 		var t queue.View
 		if t, _, bad = state.DecodeTask(raw); bad != nil {
 			return false
 		}
-		if at := binary.BigEndian.Uint32(key[len(key)-4:]) - 1; at < uint32(len(ok)) {
-			ok[at] = t.State == queue.Success
+		if at := binary.BigEndian.Uint32(key[len(key)-4:]) - 1; at < uint32(len(states)) {
+			states[at] = t.State
 		}
 		return true
 	})
-	return ok, errors.Join(err, bad)
+	return states, errors.Join(err, bad)
+}
+
+// MapItems returns the arguments of each task of a map's run, or nil if the run was deleted. The caller must not change them.
+func (r *Replica) MapItems(run queue.ID) (items [][]byte, err error) {
+	err = r.readInSteps(func(r reader) error {
+		items = nil
+		g, err := r.graph(run)
+		for err == nil {
+			n, list, at, ok := g.ItemPart(0, uint32(len(items)))
+			if !ok {
+				break
+			}
+			var part *command.GraphPart
+			if part, err = r.part(g.Plan, n); err == nil {
+				items = append(items, part.Items[list].Values[at:]...)
+			}
+		}
+		return err
+	})
+	if errors.Is(err, errNoRun) {
+		return nil, nil
+	}
+	return items, err
 }
 
 // resultTask returns the task that has the result of a finished node. This is its

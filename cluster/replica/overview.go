@@ -55,7 +55,7 @@ func (r reader) nodeOf(task queue.ID) (name workflow.NodeName, ok bool, err erro
 			if err != nil {
 				return name, ok, err
 			}
-			name, ok = workflow.NodeName{Run: run.ID, Workflow: run.Workflow, Node: n.Name}, true
+			name, ok = workflow.NodeName{Run: run.ID, Workflow: run.Workflow, Node: n.Name, LogicalDate: run.LogicalDate}, true
 		}
 		if run.Parent.IsZero() {
 			return name, ok, nil

@@ -126,7 +126,7 @@ func (r assembler) arguments(id queue.ID) (queue.Payload, error) {
 	var v value
 	switch {
 	case g.Kind(node) == workflow.Map:
-		v.json, err = r.item(id.Run(), g, node, index)
+		v.json, err = r.item(g, node, index)
 	case failed:
 		v, err = r.failure(id.Run(), from)
 	default:
@@ -183,10 +183,10 @@ func (r reader) nodePayload(g state.RunGraph, node uint32) (queue.Payload, error
 	return queue.DecodePayload(part.Nodes[at].Call.Payload)
 }
 
-func (r assembler) item(run queue.ID, g state.RunGraph, node, index uint32) ([]byte, error) {
+func (r reader) item(g state.RunGraph, node, index uint32) ([]byte, error) {
 	n, list, at, ok := g.ItemPart(node, index)
 	if !ok {
-		return nil, fmt.Errorf("run %s has no item %d of node %d", run, index, node)
+		return nil, fmt.Errorf("graph %s has no item %d of node %d", g.Plan, index, node)
 	}
 	part, err := r.part(g.Plan, n)
 	if err != nil {
@@ -203,13 +203,7 @@ func (r assembler) placeValue(p *queue.Payload, v value, as workflow.InputMode) 
 		p.Input, p.Blob = v.json, v.blob
 		return nil
 	case workflow.InputCall:
-		var given struct{ Args, Kwargs, Input, Argv json.RawMessage }
-		err := json.Unmarshal(v.json, &given)
-		p.Args, p.Kwargs, p.Input = given.Args, given.Kwargs, given.Input
-		if given.Argv != nil {
-			p.Argv = given.Argv
-		}
-		return err
+		return placeInline(p, v.json, as)
 	default:
 	}
 	if p.Args != nil && p.Blob != "" { // its own arguments are large
@@ -226,15 +220,32 @@ func (r assembler) placeValue(p *queue.Payload, v value, as workflow.InputMode) 
 	return r.before(p, v, as)
 }
 
+// placeInline works like placeValue if neither the value nor the arguments are blobs.
+func placeInline(p *queue.Payload, v []byte, as workflow.InputMode) error {
+	switch as {
+	case workflow.InputWhole:
+		p.Input = v
+	case workflow.InputCall:
+		var given struct{ Args, Kwargs, Input, Argv json.RawMessage }
+		err := json.Unmarshal(v, &given)
+		p.Args, p.Kwargs, p.Input = given.Args, given.Kwargs, given.Input
+		if given.Argv != nil {
+			p.Argv = given.Argv
+		}
+		return err
+	case workflow.InputSpreadArgs:
+		p.Args = queue.JoinLists(v, p.Args)
+	default:
+		p.Args = queue.JoinLists(slices.Concat([]byte("["), v, []byte("]")), p.Args)
+	}
+	return nil
+}
+
 // before puts a value before the arguments of a call. A large value becomes a part of their
 // blob.
 func (r assembler) before(p *queue.Payload, v value, as workflow.InputMode) error {
 	if v.blob == "" {
-		if as != workflow.InputSpreadArgs {
-			v.json = slices.Concat([]byte("["), v.json, []byte("]"))
-		}
-		p.Args = queue.JoinLists(v.json, p.Args)
-		return nil
+		return placeInline(p, v.json, as)
 	}
 	if as == workflow.InputSpreadArgs {
 		b, free, err := r.load(v.blob)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
@@ -125,7 +126,7 @@ func (r reader) runs(ctx context.Context, f *workflow.Filter) ([]workflow.View, 
 
 func takesRun(f *workflow.Filter, v *workflow.View, now int64) bool {
 	return v.Namespace == f.Namespace && (f.Kind == "" || v.Kind == f.Kind) && (f.Workflow == "" || v.Workflow == f.Workflow) &&
-		(!f.TopLevel || v.Parent.IsZero()) &&
+		(!f.TopLevel || v.Parent.IsZero()) && (!f.NoItems || v.Kind != command.KindItems) &&
 		(f.Before.IsZero() || v.ID.Compare(f.Before) < 0) &&
 		(f.Since == 0 || v.CreatedAt >= f.Since) && (f.Until == 0 || v.CreatedAt < f.Until) &&
 		(v.RemovedAt == 0 || v.RemovedAt > now) &&

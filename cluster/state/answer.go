@@ -37,7 +37,11 @@ func (m *Machine) answer(c *command.Answer) command.Result {
 		if c.Signal == "" {
 			by = c.By
 		}
-		m.endNodeBy(t, &queue.Outcome{OK: true, Result: slices.Clone(c.Result)}, by)
+		o := &queue.Outcome{OK: true, Result: slices.Clone(c.Result)}
+		if c.Skip {
+			o = &queue.Outcome{Error: queue.NewError(queue.ErrSkipped, "rejected")}
+		}
+		m.endNodeBy(t, o, by)
 		return command.Result{IDs: []queue.ID{t.id}}
 	case c.Signal == "":
 		return *command.Refuse(command.CodeConflict, "no_answer_expected", c.Task)

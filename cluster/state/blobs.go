@@ -55,22 +55,27 @@ func (r *run) ownBlobs() int {
 
 // holdOwn retains the next part of the blobs that the run's calls reference.
 // The ids of these records follow those of the run's tasks.
-func (r *run) holdOwn(m *Machine) {
+func (r *run) holdOwn(m *Machine) *blobref.Retention {
 	some := r.plan.blobs[r.retainedBlobs:min(r.retainedBlobs+m.max.blobsPerHold, len(r.plan.blobs))]
 	place := uint32(r.retainedBlobs/m.max.blobsPerHold) + r.progress.Graph().Tasks() + 1
-	m.blobs.Retain(r.id.Plus(place), r.plan.namespace, some, r.due)
+	h := m.blobs.Retain(r.id.Plus(place), r.plan.namespace, some, r.due)
 	m.blobs.Unref(r.plan.namespace, some)
 	r.retainedBlobs += len(some)
 	m.entry.Spend()
 	m.entry.Charge(len(some))
+	return h
 }
 
 // loadRetention restores a retention record. Its run is already loaded.
 func (m *Machine) loadRetention(key, value []byte) error {
 	h, err := m.blobs.LoadRetention(key, value)
-	if err == nil && h.Due() == blobref.Never && m.runs.byID[h.ID().Run()] != nil {
-		r := m.runs.byID[h.ID().Run()]
-		r.holds = append(r.holds, h)
+	if err != nil || h.Due() != blobref.Never {
+		return err
 	}
-	return err
+	if r := m.runs.byID[h.ID().Run()]; r != nil {
+		r.holds = append(r.holds, h)
+	} else if x := m.runs.items[h.ID().Run()]; x != nil {
+		x.owner.holds = append(x.owner.holds, h)
+	}
+	return nil
 }

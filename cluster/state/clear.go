@@ -38,6 +38,11 @@ func (m *Machine) clearNodes(c *command.ClearNodes) command.Result {
 	case r.progress == nil || r.due != 0:
 		return *command.Refuse(command.CodeConflict, "run_not_clearable_now", c.ID)
 	}
+	if !opened && c.Mark == 0 {
+		if refused := m.renewCode(r, c.Code); refused != nil {
+			return *refused
+		}
+	}
 	nodes := slices.DeleteFunc(slices.Clone(c.Nodes), func(n uint32) bool { return n >= uint32(r.plan.size()) })
 	blocked := slices.DeleteFunc(m.blockedBy(r, nodes, c), func(n uint32) bool { return r.progress.Cleared(n) == workflow.MaxClears })
 	old := m.tasks.tasksOf(r, slices.Concat(nodes, blocked))
@@ -210,8 +215,8 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	if len(c.Ended.Nodes) != p.size() {
 		return nil, command.Refuse(command.CodeConflict, "run_mismatch", c.ID)
 	}
-	code, refused := m.chooseCode(v.Namespace, p, nil)
-	if refused := cmp.Or(p.admitMark(c), refused, m.admitStopped(v.Namespace, p.specs), m.admitWorkflowRun(v.Namespace, p, p.specs, v.Meta)); refused != nil {
+	code, specs, refused := m.repairCode(v.Namespace, p, c.Code)
+	if refused := cmp.Or(p.admitMark(c), refused, m.admitStopped(v.Namespace, specs), m.admitWorkflowRun(v.Namespace, p, specs, v.Meta)); refused != nil {
 		return nil, refused
 	}
 	l := m.runs.runQueueOf(runQueueName{v.Namespace, v.Workflow, v.Backfill})
@@ -225,10 +230,13 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	code.retain()
 	m.runs.byID[r.id] = r
 	m.measureRun(r)
-	m.pin(r, p.specs)
+	m.pin(r, specs)
 	m.restoreEnded(r, c.Ended.Nodes)
 	m.reholdAll(r)
 	m.entry.Delete(keys.EndedRun(m.entry.Shard, r.id))
+	if v.Error != nil {
+		m.runs.forgetTimeout(r.id)
+	}
 	m.requeueReopened(r, v.BackfillRuns)
 	m.entry.Put(keys.ByID(m.entry.Shard, keys.KindRun, r.id), r.record()) // immediately, because the old record may be about to expire
 	return r, nil

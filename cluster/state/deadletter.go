@@ -94,3 +94,15 @@ func (m *Machine) retireOfRun(t *task, v queue.View) {
 	}
 	m.unlinkTask(t)
 }
+
+// DeadOfRun returns the dead letters of a run, in no particular order.
+func (m *Machine) DeadOfRun(run queue.ID) (ids []queue.ID) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	for id, t := range m.tasks.dead { // order: it does not matter
+		if t.flags&flagRun != 0 && id.Run() == run {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}

@@ -67,7 +67,7 @@ func (m *Machine) recordTransitionAt(t *task, to queue.State, err *queue.Error, 
 		mv.Shadow = t.extra.shadow
 	}
 	if err != nil {
-		mv.Error = err.Type
+		mv.Error, mv.Repeats = err.Type, t.spec.IsNode() && err.Reason.IsOfItem()
 	}
 	m.addTransition(mv)
 }

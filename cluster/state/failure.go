@@ -77,6 +77,22 @@ func (rs *runs) noteRetried(failed, retry queue.ID) {
 	rs.keepReopened(&reopened{id: failed, ended: -1, due: rs.entry.After(retriedFor)})
 }
 
+// dismiss marks failures as dismissed. The marks are deleted with the failures.
+func (rs *runs) dismiss(ids []queue.ID) command.Result {
+	for _, id := range ids {
+		rs.entry.Spend()
+		rs.entry.Put(keys.Dismissed(rs.entry.Shard, id), []byte{1})
+		rs.entry.Expire(rs.entry.After(keepsRetried), keys.FailureMark(id), 0)
+	}
+	return command.Result{}
+}
+
+// forgetTimeout deletes the failure of a run that had exceeded its timeout, and continues.
+func (rs *runs) forgetTimeout(run queue.ID) {
+	rs.entry.Delete(keys.Failure(rs.entry.Shard, run))
+	rs.entry.Delete(keys.Dismissed(rs.entry.Shard, run))
+}
+
 // canRetry reports whether a task can be run again: it is a dead letter, or it has ended
 // and nobody has retried it lately. The proposer has checked that it failed.
 func (m *Machine) canRetry(id queue.ID) bool {

@@ -46,8 +46,11 @@ func (m *Machine) admitDescendants(t *task, runs ...*run) *command.Result {
 func (rs *runs) adopt(t *task, r *run) {
 	r.parent, r.depth = t.id, rs.depthBelow(t)
 	rs.dirty.run(r)
-	if parent := rs.runOf(t); parent != nil && parent.paused {
-		r.paused = true
+	if parent := rs.runOf(t); parent != nil {
+		r.paused = r.paused || parent.paused
+		if r.kind == command.KindItems { // in case it ends after its parent
+			r.ttl = max(r.ttl, parent.ttl)
+		}
 	}
 	r.root = rs.rootOf(t)
 	f := rs.joinFamily(r)

@@ -120,13 +120,14 @@ var uncovered = map[string]string{
 	"NewRun.Assets":   "encoded in the plan of a schedule",
 	"NewRun.Workflow": "encoded in the plan of a schedule",
 
-	"AppendAudit refused": "it never is",
-	"Continue refused":    "it never is",
-	"NoteRun refused":     "it never is",
-	"OpenSession refused": "it never is",
-	"Reencrypt refused":   "it never is",
-	"SetVersion refused":  "it never is",
-	"SizeBlobs refused":   "it never is",
+	"AppendAudit refused":     "it never is",
+	"Continue refused":        "it never is",
+	"DismissFailures refused": "it never is",
+	"NoteRun refused":         "it never is",
+	"OpenSession refused":     "it never is",
+	"Reencrypt refused":       "it never is",
+	"SetVersion refused":      "it never is",
+	"SizeBlobs refused":       "it never is",
 }
 
 func missing(t *testing.T, seen coverage) []string {

@@ -186,7 +186,8 @@ func (w *goldenWriter) suspension() {
 	w.do(&command.StartRun{Namespace: storySpace, Workflow: "waits", ID: run})
 	w.attempt(&command.ClearNodes{Namespace: storySpace, ID: run, Nodes: []uint32{0}, Mark: queue.Success, By: "bob"})
 	w.do(&command.ClearNodes{Namespace: storySpace, ID: run, Nodes: []uint32{0}, Mark: queue.Success, By: "ann"})
-	w.do(&command.ClearNodes{Namespace: storySpace, ID: run, Nodes: []uint32{0}, Ended: endedOf(w.sink, w.m, run), DecisionState: []byte("{}")})
+	w.do(&command.ClearNodes{Namespace: storySpace, ID: run, Nodes: []uint32{0}, Ended: endedOf(w.sink, w.m, run), DecisionState: []byte("{}"),
+		Code: command.Versions{{Kind: command.KindModule, Name: "mod", Version: 1}}})
 	w.do(&command.ControlRun{Namespace: storySpace, ID: run, Action: command.ActionCancel})
 }
 

@@ -44,6 +44,7 @@ type runs struct {
 	queues       map[runQueueName]*runQueue
 	due          map[*runQueue]bool                // run queues that may start another run
 	families     map[queue.ID]*family              // by root
+	items        map[queue.ID]*endedItems          // ended runs that expire with an unfinished one
 	pasts        map[runQueueName][]*pastRunStates // past runs of workflows with depends_on_past, in order of time
 	pastsToCheck heap.Heap[*pastRunStates]         // runs whose tasks may no longer have to wait for the run before
 	reopened     map[queue.ID]*reopened            // runs that were reopened or deleted after their end
@@ -53,7 +54,7 @@ type runs struct {
 func newRuns(e *entry.Entry, d *dirty) runs {
 	return runs{entry: e, dirty: d, byID: map[queue.ID]*run{}, plans: map[queue.ID]*plan{}, queues: map[runQueueName]*runQueue{},
 		due: map[*runQueue]bool{}, families: map[queue.ID]*family{}, pasts: map[runQueueName][]*pastRunStates{}, pastsToCheck: newPasts(),
-		reopened: map[queue.ID]*reopened{}, reopenDue: newReopened()}
+		reopened: map[queue.ID]*reopened{}, reopenDue: newReopened(), items: map[queue.ID]*endedItems{}}
 }
 
 // sessions holds the sessions of workers.

@@ -43,6 +43,7 @@ func (m *Machine) load(scan Scan) error {
 		{keys.KindRun, func(_, v []byte) error { _, err := m.loadRun(v, scan); return err }},
 		{keys.KindRevoked, m.runs.loadRevoked},
 		{keys.KindFamily, m.runs.loadFamily},
+		{keys.KindItems, m.runs.loadItems},
 		{keys.KindPast, m.runs.loadPast},
 		{keys.KindLive, func(_, v []byte) error {
 			t, err := m.loadTask(v, sessions)

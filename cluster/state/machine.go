@@ -326,6 +326,8 @@ func (m *Machine) do(c command.Command) command.Result {
 		return command.Result{}
 	case *command.DeleteFinished:
 		return m.deleteFinished(c)
+	case *command.DismissFailures:
+		return m.runs.dismiss(c.IDs)
 	case *command.SizeBlobs:
 		return m.blobs.SetSizes(c)
 	case *command.ControlWorkflowRuns:

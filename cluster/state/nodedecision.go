@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -182,6 +183,10 @@ func (m *Machine) suspendNode(t *task, h *command.Suspend) *command.Result {
 	m.listen(t)
 	m.dirty.task(t)
 	m.recordTransition(t, queue.Deferred, nil)
+	if x.decision.waitsForPerson() {
+		m.addTransition(entry.Transition{ID: t.id, Namespace: t.spec.Namespace, Queue: t.spec.Queue, Task: t.spec.name, To: queue.ApprovalEvent, InRun: true,
+			Subject: queue.ClipText(h.Subject, command.MaxSubject)})
+	}
 	m.countBlocked(t)
 	switch {
 	case h.Open && m.takeSignal(t):

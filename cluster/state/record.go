@@ -329,3 +329,10 @@ func DecodeAttempt(b []byte) (queue.Attempt, error) {
 	a.Progress = r.Bytes()
 	return a, r.Err("attempt record")
 }
+
+// HasError reports whether a stored task has an error, without decoding it.
+func HasError(b []byte) bool {
+	r := command.NewReader(b)
+	r.Byte()
+	return r.Uint()&recError != 0
+}

@@ -156,6 +156,9 @@ func (g *generator) command() command.Command {
 	case "delete":
 		return g.deleteFinished()
 	case "note":
+		if len(g.ids) > 0 && g.pick("dismiss", "no", "yes") == "yes" {
+			return &command.DismissFailures{Namespace: g.namespace(), IDs: g.ids[len(g.ids)-1:]}
+		}
 		if len(g.runs) > 0 {
 			return &command.NoteRun{ID: rapid.SampledFrom(g.runs).Draw(g.t, "noted"), Text: "looked at"}
 		}

@@ -31,6 +31,7 @@ type run struct {
 	progress      *workflow.Run        // nil until it starts
 	specs         []*runSpec           // the plan's specs, with the module versions that they use
 	holds         []*blobref.Retention // blobs of its ended tasks
+	items         []*endedItems        // ended runs of its maps and loops, which expire with it
 	due           int64                // when its records expire; 0 until it has ended
 	retainedBlobs int                  // number of the plan's blobs that are already retained until due
 	stage         *stage               // batch that it belongs to, until that is accepted
@@ -167,6 +168,19 @@ func (m *Machine) pin(r *run, specs []queue.Spec) {
 	}
 }
 
+// unpin releases the pools and the code of a run.
+func (m *Machine) unpin(r *run) {
+	for _, s := range r.specs {
+		m.usePool(&s.Spec, -1)
+		if s.module != nil {
+			s.module.Live--
+		}
+	}
+	if r.workflow != nil {
+		r.workflow.code.release()
+	}
+}
+
 // usePool counts the specs of runs that need a pool.
 func (m *Machine) usePool(s *queue.Spec, by int) {
 	if s.Pool != "" {
@@ -208,15 +222,7 @@ func (m *Machine) dropRun(r *run) {
 // forgetRun removes a run from memory.
 func (m *Machine) forgetRun(r *run) {
 	m.entry.Charge(len(r.plan.parts) + len(r.specs))
-	for _, s := range r.specs {
-		m.usePool(&s.Spec, -1)
-		if s.module != nil {
-			s.module.Live--
-		}
-	}
-	if r.workflow != nil {
-		r.workflow.code.release()
-	}
+	m.unpin(r)
 	m.forgetRevoked(r)
 	m.runs.leaveFamily(r)
 	m.remeasureRun(r, 0, 0, 0)
@@ -227,7 +233,7 @@ func (m *Machine) forgetRun(r *run) {
 // recordRunTransition adds a run's transition to the effects. It uses the
 // closest task state; workflow.EventOf translates it.
 func (m *Machine) recordRunTransition(r *run, to queue.State, err *queue.Error) {
-	mv := entry.Transition{ID: r.id, Namespace: r.namespace, Task: r.kind, To: to, Run: true}
+	mv := entry.Transition{ID: r.id, Namespace: r.namespace, Task: r.kind, To: to, Run: true, Repeats: r.kind == command.KindItems}
 	if err != nil {
 		mv.Error = err.Type
 	}

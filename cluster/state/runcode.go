@@ -13,7 +13,7 @@ const maxRunCode = 1000
 
 // runCode holds the versions of all modules and workflows that a workflow run and its descendants
 // can call without naming a version, ordered by kind and name. They are chosen when the run is
-// created, and cannot be deleted before it ends.
+// created or cleared, and cannot be deleted before it ends.
 type runCode []*command.Document
 
 // version returns the version of a module or a workflow, or 0 if the run does not keep it.
@@ -115,6 +115,38 @@ func (m *Machine) chooseCode(namespace string, p *plan, parent runCode) (code ru
 	}
 	slices.SortFunc(code, byKindAndName)
 	return code, nil
+}
+
+// repairCode returns the code and the specs with which a run continues after a clear: the named versions, or else the newest.
+func (m *Machine) repairCode(namespace string, p *plan, named command.Versions) (runCode, []queue.Spec, *command.Result) {
+	var chosen runCode
+	for _, v := range named {
+		d := m.catalog.Get(documentName(v.Kind, namespace, v.Name)).Version(v.Version)
+		if d == nil {
+			return nil, nil, command.Refuse(command.CodeModuleNotFound, "no_module_version", v.Version, v.Name, namespace)
+		}
+		chosen = append(chosen, d)
+	}
+	slices.SortFunc(chosen, byKindAndName)
+	code, refused := m.chooseCode(namespace, p, chosen)
+	return code, chosen.apply(p.specs), refused
+}
+
+// renewCode changes the code of an unfinished run. Its tasks that exist keep their versions.
+func (m *Machine) renewCode(r *run, named command.Versions) *command.Result {
+	code, specs, refused := m.repairCode(r.namespace, r.plan, named)
+	if refused != nil || slices.Equal(code, r.workflow.code) {
+		return refused
+	}
+	if refused := m.admitSpecs(specs); refused != nil {
+		return refused
+	}
+	m.entry.Charge(len(specs))
+	m.unpin(r)
+	r.specs, r.workflow.code = nil, code
+	code.retain()
+	m.pin(r, specs)
+	return nil
 }
 
 // RunVersions returns the versions for the tasks and runs that an unfinished task starts. They are

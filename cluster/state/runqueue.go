@@ -267,15 +267,21 @@ func (m *Machine) loadRunQueues() {
 	}
 }
 
-// RunCounts returns how many runs of a workflow are running and waiting.
+// RunCounts returns how many runs of a workflow are running and waiting, including those of backfills and maps.
 func (m *Machine) RunCounts(namespace, name string) workflow.RunCounts {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	l := m.runs.queues[runQueueName{namespace, name, ""}]
-	if l == nil {
-		return workflow.RunCounts{}
+	var c workflow.RunCounts
+	for n, l := range m.runs.queues { // order: it adds them up
+		if n.namespace != namespace || n.workflow != name {
+			continue
+		}
+		if n.backfill == "" {
+			c.Paused, c.Failures = l.paused, l.failures
+		}
+		c.Running, c.Queued = c.Running+uint32(len(l.running)), c.Queued+uint32(l.waiting)
 	}
-	return workflow.RunCounts{Paused: l.paused, Running: uint32(len(l.running) + l.maps.running), Queued: uint32(l.waiting + l.maps.waiting), Failures: l.failures}
+	return c
 }
 
 // cancelling is the progress of cancelling the running runs of a run queue.

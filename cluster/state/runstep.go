@@ -270,8 +270,11 @@ func (r *run) finish(m *Machine) bool {
 	if !r.progress.Done() {
 		return true
 	}
+	if owner := m.runs.ownerOf(r); owner != nil && r.due == 0 {
+		r.due = workflow.WithParent
+		r.handOverBlobs(m, owner)
+	}
 	if r.due == 0 {
-		m.runs.keepFailedMapRun(r)
 		r.due = max(m.entry.After(m.runKeepTime(r)), r.keepUntil)
 		if r.workflow != nil {
 			m.clearRunTimer(r)
@@ -288,7 +291,10 @@ func (r *run) finish(m *Machine) bool {
 	for len(r.holds) == 0 && r.retainedBlobs < r.ownBlobs() && m.entry.Budget > 0 {
 		r.holdOwn(m)
 	}
-	if len(r.holds) > 0 || r.retainedBlobs < r.ownBlobs() {
+	for len(r.holds) == 0 && len(r.items) > 0 && m.entry.Budget > 0 {
+		m.runs.expireItems(r)
+	}
+	if len(r.holds) > 0 || r.retainedBlobs < r.ownBlobs() || len(r.items) > 0 {
 		r.later(m)
 		return true
 	}
@@ -306,16 +312,6 @@ func (m *Machine) runKeepTime(r *run) int64 {
 	return m.keepTime(r.ttl, state)
 }
 
-// keepFailedMapRun keeps a failed map run as long as the workflow run that it
-// belongs to. If the map node is cleared, only the items that did not succeed
-// run again.
-func (rs *runs) keepFailedMapRun(r *run) {
-	parent := rs.byID[r.parent.Run()]
-	if state, _ := r.progress.Outcome(); parent != nil && parent.workflow != nil && state != queue.Success {
-		r.ttl = max(r.ttl, parent.ttl)
-	}
-}
-
 // endRun makes a run final. It writes the run's record and removes the run from
 // memory.
 func (m *Machine) endRun(r *run) {
@@ -331,8 +327,13 @@ func (m *Machine) endRun(r *run) {
 	if r.workflow != nil {
 		m.workflowRunEnded(r, &v)
 	}
-	m.entry.Put(keys.EndedRun(m.entry.Shard, r.id), appendRun(nil, &v))
-	m.entry.ExpireRun(r.due, r.id, v.Tasks)
+	record := appendRun(nil, &v)
+	m.entry.Put(keys.EndedRun(m.entry.Shard, r.id), record)
+	if owner := m.runs.ownerOf(r); owner != nil && r.due == workflow.WithParent {
+		m.runs.keepItems(owner, r.id, record)
+	} else {
+		m.entry.ExpireRun(r.due, r.id, v.Tasks)
+	}
 	m.eachAlias(r, func(c *queue.ClientID, task queue.ID) { m.expireAlias(r.namespace, c, task, r.due) })
 	m.recordRunTransition(r, state, failed)
 	m.forgetRun(r)

@@ -21,7 +21,9 @@ func (m *Machine) Task(id queue.ID) (queue.View, bool) {
 		return queue.View{}, false
 	}
 	v := t.view()
-	v.WaitsFor = m.waitsFor(t)
+	if v.WaitsFor = m.waitsFor(t); t.state == queue.Deferred && t.timerPos >= 0 {
+		v.WaitsUntil = t.due
+	}
 	return v, true
 }
 
@@ -73,6 +75,8 @@ func (m *Machine) heldFor(t *task) string {
 		return "answer"
 	case len(x.deferral.wait) > 0:
 		return "runs"
+	case x.decision.evaluatedAttempts > 0:
+		return "sensor"
 	}
 	return "time"
 }

@@ -309,6 +309,9 @@ func (m *Machine) workflowRunEnded(r *run, v *workflow.View) {
 	if f.fault != "" {
 		v.Error = faultOf(f.fault, f.doc)
 	}
+	if f.fault == faultTimeout { // none of its tasks has failed, so the failure gets the id of the run
+		m.recordFailure(v.ID, &queue.Spec{Namespace: v.Namespace, Task: v.Workflow, FullName: true}, v.Error, 0)
+	}
 }
 
 // faultOf returns the error of a run that was stopped before its end.

@@ -161,7 +161,7 @@ func (g *generator) nodeCommand() command.Command {
 		c.Resumes--
 	case "answer":
 		return &command.Answer{Namespace: v.Spec.Namespace, Run: v.Run, Task: v.ID, Result: g.data("answer", "6", queue.MaxInline), By: g.pick("by", "", "ann"),
-			Request: command.RequestDigest([]byte(g.pick("request", "{}", "{}", "")))}
+			Request: command.RequestDigest([]byte(g.pick("request", "{}", "{}", ""))), Skip: g.pick("skip", "no", "no", "yes") == "yes"}
 	}
 	return c
 }
@@ -175,13 +175,16 @@ func (g *generator) hold(v *queue.View) *command.Suspend {
 		h.OnTimeout = &queue.Outcome{Error: &queue.Error{Type: queue.ErrTimeout}}
 	}
 	if h.Open = g.pick("open", "no", "yes") == "yes"; h.Open {
-		h.Signal = g.pick("signal", "", "a", "b")
+		h.Signal, h.Subject = g.pick("signal", "", "a", "b"), "Publish?"
 	}
-	switch g.pick("children", "no", "run", "workflow", "room") {
+	switch g.pick("children", "no", "run", "items", "workflow", "room") {
 	case "room":
 		return &command.Suspend{Tasks: rapid.Uint32Range(1, 30).Draw(g.t, "tasks")}
 	case "run":
 		h.Runs = []command.NewRun{g.newRun(v.Spec.Namespace)}
+	case "items":
+		h.Runs = []command.NewRun{g.newRun(v.Spec.Namespace)}
+		h.Runs[0].Kind = command.KindItems
 	case "workflow":
 		h.Starts = []command.StartRun{{Namespace: v.Spec.Namespace, Workflow: g.pick("workflow", "x", "y"), ID: g.runID()}}
 	}

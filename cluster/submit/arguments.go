@@ -99,3 +99,12 @@ func (s *Submitter) CheckArguments(ctx context.Context, spec *queue.Spec, p *que
 	}
 	return err
 }
+
+// Parameters returns the schema of a task's arguments, or nil if it has none or cannot be read.
+func (s *Submitter) Parameters(spec *queue.Spec) *schema.Schema {
+	d, err := s.findTaskDefaults(scope{namespace: spec.Namespace}, spec.Module, spec.Task, spec.Version)
+	if d == nil || err != nil {
+		return nil
+	}
+	return d.params
+}

@@ -40,6 +40,9 @@ func (s *Submitter) MapRun(ctx context.Context, node *queue.View, labels []byte,
 		if err != nil {
 			return nil, false, nil, err
 		}
+		if run.Kind != "" {
+			run.Kind = command.KindItems
+		}
 		parts = append(parts, run)
 	}
 	return parts, r.parts.small(), nil, nil

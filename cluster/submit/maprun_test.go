@@ -27,7 +27,7 @@ func TestMapRun(t *testing.T) {
 	}
 	run := parts[0]
 	n := run.Part.Nodes[0]
-	if run.ID != id || run.Kind != "map" || n.Kind != workflow.Map || n.InputMode != workflow.InputCall || n.Size != 3 || n.Call.ConcurrencyLimit != 2 ||
+	if run.ID != id || run.Kind != "items" || n.Kind != workflow.Map || n.InputMode != workflow.InputCall || n.Size != 3 || n.Call.ConcurrencyLimit != 2 ||
 		n.Call.Countdown != int64(time.Second) || run.Part.Specs[0].Priority != 7 || string(run.Part.Items[0].Values[2]) != `{"args":[2]}` {
 		t.Errorf("%+v", run)
 	}

@@ -44,11 +44,11 @@ func (s *Submitter) CheckModule(ctx context.Context, namespace string, module *w
 		return wire.Module{}, err
 	}
 	_, _, err = m.command()
-	return m.stored(), err
+	return m.Stored(), err
 }
 
-// stored returns the module without the definitions of its workflows and schedules.
-func (m *Module) stored() wire.Module {
+// Stored returns the module without the definitions of its workflows and schedules.
+func (m *Module) Stored() wire.Module {
 	info := m.Info
 	info.Workflows, info.Schedules = namesOf(info.Workflows), namesOf(info.Schedules)
 	return info
@@ -95,7 +95,7 @@ const uploadOverhead = 1 << 10
 
 // document returns the command for the module itself.
 func (m *Module) document() (put command.PutDocument, err error) {
-	info := m.stored()
+	info := m.Stored()
 	body, err := json.Marshal(&info)
 	if err != nil {
 		return put, fmt.Errorf("write module document: %w", err)

@@ -63,6 +63,7 @@ type webhookBody struct {
 	State     string `json:"state,omitempty"`
 	Attempt   uint32 `json:"attempt,omitempty"`
 	Error     string `json:"error,omitempty"`
+	Subject   string `json:"subject,omitempty"`
 }
 
 const letterTime = "2006-01-02T15:04:05.000000000Z"
@@ -83,6 +84,7 @@ func NewWebhookBody(p *Delivery) ([]byte, error) {
 		l.Kind, l.State = e.Task, state.String()
 	default:
 		l.TaskID, l.Task, l.Queue, l.State, l.Attempt = e.ID.String(), e.Task, e.Queue, e.To.String(), e.Attempt
+		l.Subject = e.Subject
 	}
 	return json.Marshal(l)
 }

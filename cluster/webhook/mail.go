@@ -14,6 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/internal/mail"
+	"github.com/windrow-dev/windrow/queue"
 )
 
 // mailBatchWindow is the time for which an event waits for others to share a
@@ -32,6 +33,8 @@ type EventDetailSource interface {
 	// Account returns the known details. They are empty if the task or run was
 	// deleted.
 	Account(e *outbox.Event) EventDetails
+	// Filter returns the events that a webhook selects.
+	Filter(namespace, webhook string) command.HookFilter
 }
 
 // EventDetails holds details of an event's task or run.
@@ -39,6 +42,16 @@ type EventDetails struct {
 	Name     string // the name that people see instead of MODULE.TASK, if it has one
 	Workflow string
 	Error    string // message of its error
+	// Run is the workflow run to which the task belongs, also if it is an item of a map. Step is the task's node in that
+	// run, or the node that made the run fail.
+	Run  queue.ID
+	Step string
+	// Item is the index of a map's item, or empty.
+	Item        string
+	LogicalDate int64 // of Run, or 0
+	Arguments   string
+	// TaskFailed reports that a run has failed because one of its tasks has.
+	TaskFailed bool
 }
 
 // MailSender delivers events by mail. Events within a few seconds share a mail,
@@ -64,6 +77,9 @@ type mailBatch struct {
 
 // Send implements Sender. It returns when the mail with the event was sent.
 func (m *MailSender) Send(ctx context.Context, p *Delivery) DeliveryResult {
+	if m.repeats(p) {
+		return DeliveryResult{Status: 250}
+	}
 	b, first := m.join(p)
 	if first {
 		m.collect(ctx, p, b)
@@ -76,6 +92,15 @@ func (m *MailSender) Send(ctx context.Context, p *Delivery) DeliveryResult {
 	case <-ctx.Done():
 		return DeliveryResult{Err: ctx.Err()}
 	}
+}
+
+// repeats reports whether the failure of a run would be the second mail about one failed task.
+func (m *MailSender) repeats(p *Delivery) bool {
+	if !p.Event.Run || p.Event.To != queue.Failure || len(p.Webhook.Labels) > 0 || m.Accounts == nil {
+		return false
+	}
+	f := m.Accounts.Filter(p.Namespace, p.Name)
+	return outbox.Selects(f.Events, "task.failure") && f.Tasks == "" && len(f.Queues) == 0 && m.Accounts.Account(&p.Event).TaskFailed
 }
 
 // join adds an event to a waiting mail or starts a new one.

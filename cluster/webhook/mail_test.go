@@ -31,6 +31,8 @@ func (d desk) Relay(_, connection string) (*mail.Server, string, error) {
 	return d.server, "windrow@example.com", nil
 }
 
+func (d desk) Filter(string, string) command.HookFilter { return command.HookFilter{} }
+
 func (d desk) Account(*outbox.Event) EventDetails { return d.known }
 
 func mailParcel(n uint32, change func(*Delivery)) *Delivery {

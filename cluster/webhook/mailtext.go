@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -16,9 +17,12 @@ var happened = map[string]string{
 	"task.pending": "queued", "task.received": "received by a worker",
 	"task.retry": "failed, will be retried", "task.success": "succeeded", "task.failure": "failed",
 	"task.upstream_failed": "not run because an upstream task failed", "task.deferred": "waiting for other runs",
-	"run.running": "started", "run.success": "succeeded",
+	"task.approval_requested": "waiting for approval",
+	"run.running":             "started", "run.success": "succeeded",
 	"schedule.skipped": "skipped a tick", "schedule.missed": "missed ticks", "schedule.failed": "failed to start its run",
 }
+
+const mailTime = "2006-01-02 15:04:05 MST"
 
 // Limits for quoted texts in a mail.
 const (
@@ -31,16 +35,20 @@ const (
 func (m *MailSender) write(deliveries []*Delivery) (subject, text string) {
 	p := deliveries[0]
 	var b strings.Builder
+	var workflows []string
 	for _, p := range deliveries {
 		a := EventDetails{}
 		if m.Accounts != nil {
 			a = m.Accounts.Account(&p.Event)
 		}
+		if !slices.Contains(workflows, a.Workflow) {
+			workflows = append(workflows, a.Workflow)
+		}
 		line := headline(&p.Event, &a)
 		if subject == "" {
 			subject = line
-			if p.Event.Error != "" {
-				subject += ": " + p.Event.Error
+			if detail := cmp.Or(p.Event.Error, p.Event.Subject); detail != "" {
+				subject += ": " + detail
 			}
 		}
 		b.WriteString(line + "\n\n")
@@ -48,7 +56,9 @@ func (m *MailSender) write(deliveries []*Delivery) (subject, text string) {
 		b.WriteString("\n")
 	}
 	if len(deliveries) > 1 {
-		subject = countTypes(deliveries)
+		if subject = countTypes(deliveries); len(workflows) == 1 && workflows[0] != "" {
+			subject += " in workflow " + workflows[0]
+		}
 		b.WriteString("\n")
 	}
 	from := "windrow"
@@ -79,6 +89,10 @@ func headline(e *outbox.Event, a *EventDetails) string {
 		return "Workflow " + a.Workflow + " " + what(e)
 	case e.Run:
 		return "Run of a " + e.Task + " " + what(e)
+	case a.Item != "":
+		return "Step " + a.Step + " of workflow " + a.Workflow + " " + what(e) + " for item " + a.Item
+	case a.Step != "":
+		return "Step " + a.Step + " of workflow " + a.Workflow + " " + what(e)
 	case a.Name != "":
 		return "Task " + a.Name + " " + what(e)
 	}
@@ -122,14 +136,25 @@ func (m *MailSender) facts(b *strings.Builder, p *Delivery, a *EventDetails) {
 	row("Error", fault)
 	section, id := "", ""
 	if (e.InRun || e.Run || e.Schedule != 0) && !e.ID.IsZero() {
-		section, id = "runs", e.ID.Run().String()
+		section, id = "runs", cmp.Or(a.Run, e.ID.Run()).String()
 	}
+	row("Question", e.Subject)
 	row("Workflow", a.Workflow)
+	if e.Run {
+		row("Step", a.Step)
+	}
+	if a.LogicalDate != 0 {
+		row("Date", time.Unix(0, a.LogicalDate).UTC().Format(mailTime))
+	}
 	row("Run", id)
 	if !e.Ping && !e.Run && e.Schedule == 0 {
-		section, id = "tasks", e.ID.String()
-		row("Task", id)
-		if a.Name != "" {
+		if a.Step == "" {
+			section, id = "tasks", e.ID.String()
+		}
+		row("Task", e.ID.String())
+		if a.Arguments != "" {
+			row("Calls", e.Task+"("+a.Arguments+")")
+		} else if a.Name != "" {
 			row("Calls", e.Task)
 		}
 		row("Queue", e.Queue)
@@ -137,19 +162,22 @@ func (m *MailSender) facts(b *strings.Builder, p *Delivery, a *EventDetails) {
 			row("Attempt", fmt.Sprint(e.Attempt))
 		}
 	}
-	row("Time", time.Unix(0, e.Time).UTC().Format("2006-01-02 15:04:05 MST"))
+	row("Time", time.Unix(0, e.Time).UTC().Format(mailTime))
 	if m.Page != "" && section != "" {
-		row("More", m.link(section, id, p.Namespace))
+		row("More", m.link(section, id, a.Step, p.Namespace))
 	}
 }
 
-// link returns the URL of a task or a run in the web UI.
-func (m *MailSender) link(section, id, namespace string) string {
-	to := strings.TrimSuffix(m.Page, "/") + "/#/" + section + "/" + id
-	if namespace != queue.DefaultNamespace {
-		to += "?ns=" + url.QueryEscape(namespace)
+// link returns the URL of a task, a run or a step of it in the web UI.
+func (m *MailSender) link(section, id, step, namespace string) string {
+	query := url.Values{}
+	if step != "" {
+		query.Set("node", step)
 	}
-	return to
+	if namespace != queue.DefaultNamespace {
+		query.Set("ns", namespace)
+	}
+	return strings.TrimSuffix(strings.TrimSuffix(m.Page, "/")+"/#/"+section+"/"+id+"?"+query.Encode(), "?")
 }
 
 func clipped(text string, limit int) string {

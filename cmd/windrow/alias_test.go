@@ -11,7 +11,7 @@ func TestAliases_bothNamesFindTheCommand(t *testing.T) {
 		{"task get", "task show"}, {"module show", "module get"}, {"variable get", "variable show"}, {"run show", "run get"},
 		{"queue set", "queue put"}, {"schedule put", "schedule set"}, {"secret put", "secret set"}, {"webhook put", "webhook set"},
 		{"pool remove", "pool delete"}, {"variable delete", "variable remove"}, {"task delete", "task remove"}, {"run delete", "run remove"},
-		{"asset emit", "asset tell"}, {"backfill start", "workflow backfill"},
+		{"asset emit", "asset tell"},
 	} {
 		root := newRoot(newApp(strings.NewReader(""), io.Discard, io.Discard))
 		want, _, err := root.Find(strings.Fields(pair.name))

@@ -14,12 +14,11 @@ import (
 func backfillCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:   "backfill",
-		Short: "Run workflows for past ticks of their schedule",
-		Example: `  windrow backfill start etl --from 2027-01-01 --to 2027-01-31 --dry-run
+		Short: "Show, pause and cancel backfills",
+		Example: `  windrow workflow backfill etl --from 2027-01-01 --to 2027-01-31 --dry-run
   windrow backfill list`,
 	})
 	cmd.AddCommand(
-		backfillStart(a, "start"),
 		backfillList(a),
 		backfillShow(a),
 		backfillVerb(a, "pause", "Pause a backfill: running runs continue, no new ones start", "is paused", (*windrow.Client).PauseBackfill),
@@ -29,13 +28,12 @@ func backfillCommand(a *app) *cobra.Command {
 	return cmd
 }
 
-// backfillStart is "backfill start" and "workflow backfill".
-func backfillStart(a *app, name string) *cobra.Command {
+func workflowBackfill(a *app) *cobra.Command {
 	var b wire.BackfillStart
 	var from, to, params string
 	var given []string
 	cmd := &cobra.Command{
-		Use:   name + " WORKFLOW --from TIME --to TIME",
+		Use:   "backfill WORKFLOW --from TIME --to TIME",
 		Short: "Run a workflow for past ticks of its schedule",
 		Long: `Run a workflow for each tick of its schedule between two times that had no run yet.
 Both times are included. With --dry-run, only list those ticks.`,

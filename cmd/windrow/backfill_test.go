@@ -26,8 +26,8 @@ func TestBackfillCommands(t *testing.T) {
 		"POST /v1/backfills/" + idA + "/pause": paused,
 	}.serve(t)
 	for name, args := range map[string][]string{
-		"backfill-dry":     {"backfill", "start", "etl", "--from", "2026-11-01T00:00:00Z", "--to", "0s", "--dry-run"},
-		"backfill-missing": {"backfill", "start", "etl", "--from", "720h"},
+		"backfill-dry":     {"workflow", "backfill", "etl", "--from", "2026-11-01T00:00:00Z", "--to", "0s", "--dry-run"},
+		"backfill-missing": {"workflow", "backfill", "etl", "--from", "720h"},
 		"backfill-list":    {"backfill", "list"},
 		"backfill-show":    {"backfill", "show", idA},
 		"backfill-pause":   {"backfill", "pause", idA},

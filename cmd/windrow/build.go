@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/windrow-dev/windrow/runtime/source/project"
 )
 
 // guestPackage is the package that Go modules with several tasks import.
@@ -109,7 +111,8 @@ func snapshot(dir string) map[string]stamp {
 	// snapshot shows.
 	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		name := filepath.Base(path)
-		hidden := path != dir && (strings.HasPrefix(name, ".") && name != ".airflowignore" || name == "node_modules" || name == "__pycache__")
+		hidden := path != dir && (strings.HasPrefix(name, ".") && name != ".airflowignore" ||
+			name == "node_modules" || name == "__pycache__" || name == project.NodeData)
 		switch {
 		case err != nil:
 			return nil //nolint:nilerr // see above

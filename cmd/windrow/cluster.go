@@ -17,7 +17,7 @@ func clusterCommand(a *app) *cobra.Command {
 		Short:   "Manage the nodes of the cluster",
 		Example: "  windrow cluster status\n  windrow cluster transfer node-2",
 	})
-	cmd.AddCommand(clusterInit(a), clusterWait(a), clusterStatus(a), clusterJoin(a), clusterRemove(a), clusterTransfer(a), clusterWorkers(a))
+	cmd.AddCommand(clusterInit(a), clusterWait(a), clusterStatus(a), clusterJoin(a), clusterRemove(a), clusterTransfer(a))
 	return cmd
 }
 
@@ -176,11 +176,11 @@ func clusterTransfer(a *app) *cobra.Command {
 	}
 }
 
-func clusterWorkers(a *app) *cobra.Command {
+func workerList(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use:     "workers",
+		Use:     "list",
 		Short:   "List the workers and their load",
-		Example: "  windrow cluster workers",
+		Example: "  windrow worker list",
 		Args:    want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()

@@ -29,6 +29,7 @@ type code struct {
 	path string
 	// script describes source code in Python or JavaScript. It is nil for Wasm.
 	script *project.Archive
+	commit *wire.Commit // nil outside of a repository
 	close  func()
 }
 
@@ -60,6 +61,7 @@ func (a *app) openCode(ctx context.Context, path string, o codeOptions) (*code, 
 		return &code{Reader: a.in, path: path, close: func() {}}, nil
 	}
 	dir, entry := celeryApp(path)
+	commit := commitOf(ctx, dir)
 	if o.buildIn != "" && entry == "" && needsCompiler(path) {
 		dir, err := filepath.Abs(path)
 		if err != nil {
@@ -76,7 +78,7 @@ func (a *app) openCode(ctx context.Context, path string, o codeOptions) (*code, 
 		if err != nil {
 			return nil, &usageError{err}
 		}
-		return &code{Reader: f, path: path, close: func() { f.Close() }}, nil
+		return &code{Reader: f, path: path, commit: commit, close: func() { f.Close() }}, nil
 	}
 	script, err := project.Build(ctx, dir, project.Options{Entry: entry, Upgrade: o.upgrade, Report: o.report, Progress: a.note,
 		Build: a.packages.build, WheelIndex: cmp.Or(a.packages.index, os.Getenv("WINDROW_WHEEL_INDEX"))})
@@ -86,7 +88,7 @@ func (a *app) openCode(ctx context.Context, path string, o codeOptions) (*code, 
 		}
 		return nil, &sourceError{err}
 	}
-	return &code{Reader: bytes.NewReader(script.Bytes), path: path, script: script, close: func() {}}, nil
+	return &code{Reader: bytes.NewReader(script.Bytes), path: path, script: script, commit: commit, close: func() {}}, nil
 }
 
 // celeryAppPattern matches the name of a Celery application as in `celery -A`.
@@ -114,9 +116,11 @@ func needsCompiler(dir string) bool {
 // takes long.
 const patience = 2 * time.Second
 
-// upload uploads code as a module. It prints the warnings and import errors, and names the workflows and schedules that this has removed.
+// upload uploads code as a module, with the commit of its repository. It prints the warnings and import errors.
 func (a *app) upload(ctx context.Context, client *windrow.Client, c *code, name string, options ...windrow.PushOption) (*windrow.Module, bool, error) {
-	before, _ := client.Module(ctx, name, 0) // a new module has no earlier version, and the upload reports other errors
+	if c.commit != nil {
+		options = append(options, windrow.FromCommit(*c.commit))
+	}
 	m, created, err := a.pushCode(ctx, client, c, name, options...)
 	if err != nil {
 		return nil, false, err
@@ -129,19 +133,6 @@ func (a *app) upload(ctx context.Context, client *windrow.Client, c *code, name 
 	if len(m.ImportErrors) > 0 {
 		lines := indentLines(strings.Split(importErrors(m, c.script), "\n"))
 		fmt.Fprintln(a.errs, "windrow: these files or DAGs were not stored:\n"+cleanLines(strings.Join(lines, "\n")))
-	}
-	if before == nil {
-		return m, created, nil
-	}
-	var removed []string
-	kept := slices.Concat(m.Workflows, m.Schedules)
-	for _, old := range slices.Concat(before.Workflows, before.Schedules) {
-		if !slices.ContainsFunc(kept, func(w wire.ModuleWorkflow) bool { return w.Name == old.Name }) && !slices.Contains(removed, old.Name) {
-			removed = append(removed, old.Name)
-		}
-	}
-	if len(removed) > 0 {
-		a.note("removed the workflows and schedules that this version no longer has: " + strings.Join(removed, ", "))
 	}
 	return m, created, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -22,6 +23,8 @@ type devSession struct {
 	path, name string
 	call       func() (windrow.Call, error) // nil if no task should run
 	logs, raw  bool
+	noBrowser  bool
+	log        *moduleLog // nil with --once, or without logs
 	client     *windrow.Client
 	version    uint32 // last uploaded version
 	lookAgain  time.Duration
@@ -35,19 +38,22 @@ func devCommand(a *app) *cobra.Command {
 	var once bool
 	cmd := &cobra.Command{
 		Use:   "dev [PATH]",
-		Short: "Upload a module whenever a file changes, and run a task",
+		Short: "Start a node, upload code whenever it changes, and show its logs",
 		Long: `Upload the code in a folder or file as a new version and, with --task, run one of its
 tasks. Repeat this whenever a file changes, until you interrupt the command. Python and
 JavaScript code is packed as by windrow push, other code is compiled.
+
+If no node runs at the local address, the command starts one, with its data in
+./windrow-data. It opens the web UI, and shows what the module's tasks print.
 
 A Go module that uses the guest SDK is built as a reactor, any other Go program as a
 command. A folder without a Go program is built by its build.sh, which gets the output
 file as its argument. After an error, the command waits for the next change. With
 --once, build and run once, and exit like task run.`,
-		Example: `  windrow dev
+		Example: `  windrow dev job.py
   windrow dev --task greet --input '{"name": "you"}'
   windrow dev job.py --task price --kwarg item=tea
-  windrow dev jobs/mail --once --task render --arg '"Ada"' --logs`,
+  windrow dev jobs/mail --once --task render --arg '"Ada"'`,
 		Args: want(0, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := d.place(args); err != nil {
@@ -67,11 +73,13 @@ file as its argument. After an error, the command waits for the next change. Wit
 			return d.start(cmd.Context(), once)
 		},
 	}
-	cmd.Flags().StringVar(&d.name, "name", "", "`NAME` of the module (default that of the folder or file)")
+	cmd.Flags().StringVar(&d.name, "name", "", "`NAME` of the module (default that of the project, folder or file)")
 	cmd.Flags().StringVar(&task, "task", "", "run this `TASK` of the module after each upload")
 	cmd.Flags().BoolVar(&once, "once", false, "build, upload and run once")
 	a.addCallFlags(cmd, &flags)
-	addAwaitFlags(cmd, &d.logs, &d.raw)
+	cmd.Flags().BoolVar(&d.noBrowser, "no-browser", false, "do not open the web UI")
+	cmd.Flags().BoolVar(&d.logs, "logs", true, "print the logs of the module's tasks to stderr")
+	cmd.Flags().BoolVarP(&d.raw, "raw-output", "r", false, "print a string result without quotes")
 	a.packages.add(cmd)
 	return cmd
 }
@@ -91,6 +99,10 @@ func (d *devSession) place(args []string) error {
 	}
 	if d.name == "" {
 		d.name = moduleName(d.path)
+		if folder := filepath.Dir(d.path); filepath.Ext(d.path) == ".py" && holds(folder, "pyproject.toml") && moduleName(folder) != d.name {
+			d.say("this uploads only the file, as module %s. For the project %s with its dependencies, which delay() calls, use: windrow dev %s",
+				d.name, moduleName(folder), folder)
+		}
 	}
 	if !moduleNamePattern.MatchString(d.name) {
 		return usagef("%q is not a valid module name: set one with --name", d.name)
@@ -104,6 +116,13 @@ func globText(path string) string {
 }
 
 func (d *devSession) start(ctx context.Context, once bool) (err error) {
+	if address, free := freeLocalAddress(ctx, d.a); free {
+		stop, err := startNode(ctx, d.a, address)
+		if err != nil {
+			return err
+		}
+		defer stop()
+	}
 	if d.client, err = d.a.connect(); err != nil {
 		return err
 	}
@@ -114,6 +133,20 @@ func (d *devSession) start(ctx context.Context, once bool) (err error) {
 	if once {
 		return d.round(ctx)
 	}
+	if d.logs {
+		d.log = &moduleLog{a: d.a, client: d.client}
+		d.log.start(ctx)
+		defer d.log.work.Wait()
+	}
+	if d.say("the web UI is at %s", serverOf(d.a)); d.a.errScreen.terminal && !d.noBrowser {
+		openBrowser(ctx, serverOf(d.a))
+	}
+	d.repeat(ctx)
+	return nil // interrupting the command is the normal way to end it
+}
+
+// repeat starts a round after each change, until ctx ends.
+func (d *devSession) repeat(ctx context.Context) {
 	for ctx.Err() == nil {
 		watch := d.watched(ctx)
 		seen := watch()
@@ -133,7 +166,6 @@ func (d *devSession) start(ctx context.Context, once bool) (err error) {
 		<-changed
 		cancel()
 	}
-	return nil // interrupting the command is the normal way to end it
 }
 
 func (d *devSession) say(format string, args ...any) { d.a.note(fmt.Sprintf(format, args...)) }
@@ -151,13 +183,20 @@ func (d *devSession) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	warnOfChanges(d.a, m)
 	what := "is"
 	if !created {
 		what = "is still"
 	}
-	d.version = m.Version
 	d.say("%s %s version %d (%s, built in %s): %s", m.Name, what, m.Version, size(m.Size), span(built), taskList(m))
-	if d.call == nil {
+	if d.log != nil {
+		d.log.add(m)
+	}
+	first := d.version == 0
+	if d.version = m.Version; d.call == nil {
+		if first {
+			d.say("try: %s", strings.Join(firstCommands(ctx, d.client, m), "; "))
+		}
 		return nil
 	}
 	return d.try(ctx)
@@ -180,7 +219,7 @@ func (d *devSession) try(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = d.a.await(ctx, d.client, s.ID, d.logs, d.raw)
+	err = d.a.await(ctx, d.client, s.ID, d.logs && d.log == nil, d.raw)
 	var waiting *waitError
 	if errors.As(err, &waiting) && ctx.Err() != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), revokeTime)

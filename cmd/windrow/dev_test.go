@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/windrow-dev/windrow/internal/guests"
 )
 
 // commandSource is a module without the SDK, which builds quickly.
@@ -61,17 +63,20 @@ func (s *transcript) Write(p []byte) (int, error) {
 	return s.all.Write(p)
 }
 
+func (s *transcript) text() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.all.String()
+}
+
 func (s *transcript) await(t *testing.T, text string) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); <-time.After(10 * time.Millisecond) {
-		s.mu.Lock()
-		found := strings.Contains(s.all.String(), text)
-		s.mu.Unlock()
-		if found {
+		if strings.Contains(s.text(), text) {
 			return
 		}
 	}
-	t.Fatalf("%q was not written, but\n%s", text, s.all.String())
+	t.Fatalf("%q was not written, but\n%s", text, s.text())
 }
 
 func TestDevSeesChanges(t *testing.T) {
@@ -118,5 +123,19 @@ func TestSnapshot(t *testing.T) {
 	}
 	if same(before, snapshot(dir)) {
 		t.Error("a file that is gone is not missed")
+	}
+}
+
+func TestDev_showsTheLogsOfAllTasksOfItsModule(t *testing.T) {
+	useGuests(t)
+	file := writeText(t, "job.wasm", string(guests.Wasm(guests.Fail)))
+	var out, errs transcript
+	ctx, cancel := context.WithCancel(t.Context())
+	code := make(chan int)
+	go func() { code <- newApp(strings.NewReader(""), &out, &errs).run(ctx, []string{"dev", file}) }()
+	defer func() { cancel(); <-code }()
+	errs.await(t, "try: windrow task run job.main")
+	for !strings.Contains(errs.text(), "| failed: exit_code") && t.Context().Err() == nil { // the stream of events may begin later
+		invoke(t, "", "task", "run", "job.main", "--input", "3").want(t, exitFailed)
 	}
 }

@@ -213,7 +213,7 @@ func hintFor(e *windrow.APIError) string {
 
 func startHint(servers []string) []string {
 	if len(servers) == 1 && servers[0] == windrow.DefaultServer {
-		return []string{"Start a node on this machine with `windrowd`, or set another node's address with --server or WINDROW_SERVER."}
+		return []string{"Start a node on this machine with `windrow dev` or `windrowd`, or set another node's address with --server or WINDROW_SERVER."}
 	}
 	return []string{"Check the address (--server, WINDROW_SERVER), or start a node with `windrowd`."}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -17,15 +18,16 @@ func newFailureTable() *table {
 }
 
 func (a *app) failureRow(g wire.FailureGroup) []string {
-	return []string{fmt.Sprint(g.Count), failedWork(&g), ago(a.now(), g.LastAt.Time), fmt.Sprint(g.Retryable), a.id(g.TaskID), g.Cause, errorLine(g.Error)}
+	return []string{fmt.Sprint(g.Count), failedWork(&g), ago(a.now(), g.LastAt.Time), fmt.Sprint(g.Retryable), a.id(cmp.Or(g.TaskID, g.RunID)),
+		g.Cause, errorLine(g.Error)}
 }
 
 // failedWork names the node of a workflow, or the task.
 func failedWork(g *wire.FailureGroup) string {
-	if g.Workflow != "" {
+	if g.Node != "" {
 		return g.Workflow + "/" + g.Node
 	}
-	return g.Task
+	return cmp.Or(g.Task, g.Workflow)
 }
 
 // groupErrors is the only value of --group-by.
@@ -49,7 +51,7 @@ func (a *app) listCauses(cmd *cobra.Command, filter *windrow.TaskFilter, limit i
 	if !filter.Since.IsZero() {
 		within = a.now().Sub(filter.Since)
 	}
-	o, err := c.Overview(cmd.Context(), within)
+	o, err := c.OverviewWithClosed(cmd.Context(), within)
 	if err != nil {
 		return err
 	}

@@ -176,7 +176,7 @@ func TestGolden(t *testing.T) {
 		{"cluster-join", []string{"cluster", "join", "node-3", "--http-addr", "10.0.0.3:8080", "--raft-addr", "10.0.0.3:8090"}},
 		{"cluster-transfer", []string{"cluster", "transfer", "node-1"}},
 		{"cluster-remove", []string{"cluster", "remove", "node-3"}},
-		{"cluster-workers", []string{"cluster", "workers"}},
+		{"worker-list", []string{"worker", "list"}},
 		{"schedule-list", []string{"schedule", "list"}},
 		{"schedule-show", []string{"schedule", "show", "nightly"}},
 		{"schedule-put", []string{"schedule", "put", "nightly", "mail.render", "--cron", "0 2 * * *", "--timezone", "Europe/Berlin"}},

@@ -128,7 +128,7 @@ func useGuests(t *testing.T, names ...string) *nodetest.Node {
 	t.Helper()
 	n, _ := use(t, &sandboxed)
 	for _, name := range names {
-		invoke(t, string(guests.Wasm(name)), "module", "push", name, "-").want(t, exitOK)
+		invoke(t, string(guests.Wasm(name)), "push", "--name", name, "-").want(t, exitOK)
 	}
 	return n
 }

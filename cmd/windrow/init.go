@@ -15,7 +15,6 @@ import (
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/javascript"
-	"github.com/windrow-dev/windrow/sdk/python"
 )
 
 // templates contains the files of new projects by language. Their names end
@@ -39,9 +38,9 @@ func initCommand(a *app) *cobra.Command {
 		Use:   "init NAME",
 		Short: "Create a new module project",
 		Long: `Create a folder NAME with a task module. The templates for Python, JavaScript and Go have
-two tasks, their tests and a copy of the SDK, so that they work offline. The C template is
-one program without an SDK, and a script that builds it with clang. NAME can be a path;
-its last part is the module's name. The folder must be new or empty.`,
+two tasks and their tests. Those for JavaScript and Go also have a copy of the SDK. The C
+template is one program without an SDK, and a script that builds it with clang. NAME can be
+a path; its last part is the module's name. The folder must be new or empty.`,
 		Example: "  windrow init hello\n  windrow init jobs/mail --lang go\n  windrow init counter --lang c",
 		Args:    want(1, 1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -72,7 +71,7 @@ its last part is the module's name. The folder must be new or empty.`,
 
 // firstSteps lists the first commands in a new project by language.
 var firstSteps = map[string]string{
-	"python":     "  python3 -m unittest\n  windrow push .\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
+	"python":     "  python3 -m unittest\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
 	"javascript": "  npm install && npm test\n  windrow push .\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
 	"go":         "  go test .\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
 	"c":          "  ./build.sh\n  windrow dev --task main --raw 'one two three'\n",
@@ -149,22 +148,16 @@ func projectFiles(name, lang string) (map[string][]byte, error) {
 	switch lang {
 	case "go":
 		err = addSDK(files, sdkFolder, windrow.GuestSource())
-	case "python":
-		err = addSDK(files, "", python.Files)
 	case "javascript":
 		err = addSDK(files, "", javascript.Files)
 	}
 	return files, err
 }
 
-// celeryPackage is the part of the Python SDK for Celery applications. New projects have none,
-// and without Celery their tests cannot import it.
-const celeryPackage = "windrow/celery/"
-
 // addSDK adds the source of an SDK to a project, without its tests.
 func addSDK(files map[string][]byte, folder string, sdk fs.FS) error {
 	err := fs.WalkDir(sdk, ".", func(file string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() || strings.HasSuffix(file, "_test.go") || strings.Contains(file, "testdata/") || strings.HasPrefix(file, celeryPackage) {
+		if err != nil || e.IsDir() || strings.HasSuffix(file, "_test.go") || strings.Contains(file, "testdata/") {
 			return err
 		}
 		files[path.Join(folder, file)], err = fs.ReadFile(sdk, file)

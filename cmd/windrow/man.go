@@ -71,6 +71,9 @@ func manPage(c *cobra.Command) string {
 }
 
 func about(c *cobra.Command) string {
+	if !c.HasParent() {
+		return c.Long + "\n\n" + exitCodes
+	}
 	if c.Long != "" {
 		return c.Long
 	}

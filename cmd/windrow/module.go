@@ -16,36 +16,10 @@ import (
 func moduleCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:     "module",
-		Short:   "Upload and manage modules",
-		Example: "  windrow module push job.py\n  windrow module list",
+		Short:   "Show, stop and delete modules",
+		Example: "  windrow module list\n  windrow module show job",
 	})
-	cmd.AddCommand(modulePush(a), moduleList(a), moduleShow(a), moduleInspect(a), moduleRemove(a), moduleDownload(a), moduleStop(a), moduleResume(a))
-	return cmd
-}
-
-func modulePush(a *app) *cobra.Command {
-	var p push
-	cmd := &cobra.Command{
-		Use:   "push [NAME] PATH",
-		Short: "Upload a module",
-		Long: `Upload a module, like windrow push. The node validates and compiles it first. Without
-NAME, the module has the name of the file or folder. PATH - is standard input. If neither
-the bytes nor --argv have changed, no new version is created.`,
-		Example: `  windrow module push job.py
-  windrow module push sums build/out.wasm
-  windrow module push jq.wasm --argv -c --argv .
-  gzip -dc sums.wasm.gz | windrow module push sums -`,
-		Args: want(1, 2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			p.path = args[len(args)-1]
-			if len(args) > 1 {
-				p.name = args[0]
-			}
-			return a.push(cmd.Context(), &p)
-		},
-	}
-	p.flags(cmd)
-	a.packages.add(cmd)
+	cmd.AddCommand(moduleList(a), moduleShow(a), moduleInspect(a), moduleRemove(a), moduleDownload(a), moduleStop(a), moduleResume(a))
 	return cmd
 }
 
@@ -84,7 +58,7 @@ func moduleShow(a *app) *cobra.Command {
 	var version uint32
 	cmd := &cobra.Command{
 		Use:               "show NAME",
-		Short:             "Show a module with its tasks, digest and versions",
+		Short:             "Show a module with its tasks, and the commits of its versions",
 		Example:           "  windrow module show sums\n  windrow module show sums --version 2",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
@@ -115,6 +89,7 @@ func (a *app) moduleFields(f *fields, m *wire.Module) {
 	f.add("Digest", m.Digest)
 	f.add("Size", size(m.Size))
 	f.add("Pushed", a.moment(m.CreatedAt))
+	f.add("History", historyLines(a, m.History))
 	f.add("Made with", m.Toolchain)
 	f.add("Tasks", taskLines(m))
 	f.add("Argv", commandLine(defaultArgv(m)))

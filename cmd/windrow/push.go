@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/windrow-dev/windrow/runtime/source/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -22,12 +24,14 @@ type push struct {
 	argv       []string
 	upgrade    bool
 	runScript  bool
+	dryRun     bool
 }
 
 func (p *push) flags(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&p.argv, "argv", nil, "default argument `ARG` of a command module's program; repeatable")
 	cmd.Flags().BoolVar(&p.upgrade, "upgrade", false, "install the newest versions of the dependencies")
 	cmd.Flags().BoolVar(&p.runScript, "run-build-script", false, "run the build.sh of the folder on this machine")
+	cmd.Flags().BoolVar(&p.dryRun, "dry-run", false, "only check the code, and show what would change")
 }
 
 func pushCommand(a *app) *cobra.Command {
@@ -36,8 +40,9 @@ func pushCommand(a *app) *cobra.Command {
 		Use:   "push PATH",
 		Short: "Upload Python, JavaScript or Wasm code and list its tasks",
 		Long: `Upload code as a module, and list its tasks, workflows and schedules. PATH is a .py, .js
-or .wasm file, or a folder. The module has the name of the file or folder, so the
-function price in job.py becomes the task job.price.
+or .wasm file, a folder, or - for standard input. The module has the name in the folder's
+pyproject.toml, or else that of the file or folder. So the function price in job.py becomes
+the task job.price. The same code again creates no new version.
 
 A Python file can import the files beside it. Its dependencies come from the block
 "# /// script" at its top, those of a folder from requirements.txt or pyproject.toml.
@@ -50,14 +55,14 @@ A name such as proj.celery:app is a Celery application in the current folder, as
 
 A folder with Airflow's DAG files uploads file by file. A broken file keeps its last good
 version, and the command lists its error and exits with code 4.`,
-		Example: "  windrow push job.py\n  windrow push shop/\n  windrow push proj.celery:app\n  windrow push build/out.wasm --name sums",
+		Example: "  windrow push job.py\n  windrow push shop/ --dry-run\n  windrow push proj.celery:app\n  windrow push build/out.wasm --name sums",
 		Args:    want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			p.path = args[0]
 			return a.push(cmd.Context(), &p)
 		},
 	}
-	cmd.Flags().StringVar(&p.name, "name", "", "`NAME` of the module (default that of the file or folder)")
+	cmd.Flags().StringVar(&p.name, "name", "", "`NAME` of the module (default that of the project, file or folder)")
 	p.flags(cmd)
 	a.packages.add(cmd)
 	return cmd
@@ -98,12 +103,28 @@ func (a *app) push(ctx context.Context, p *push) (err error) {
 	if len(p.argv) > 0 {
 		options = append(options, windrow.DefaultArgv(p.argv...))
 	}
+	if p.dryRun {
+		options = append(options, windrow.DryRun())
+	}
 	m, created, err := a.upload(ctx, client, c, name, options...)
 	done()
 	if err != nil {
 		return err
 	}
-	err = a.show(m, func(f *fields) {
+	if p.dryRun {
+		err = showDryRun(ctx, a, client, m)
+	} else {
+		err = showPushed(ctx, a, client, m, created)
+	}
+	if err == nil && len(m.ImportErrors) > 0 {
+		return &brokenFiles{m.Name, len(m.ImportErrors)}
+	}
+	return err
+}
+
+func showPushed(ctx context.Context, a *app, client *windrow.Client, m *wire.Module, created bool) error {
+	warnOfChanges(a, m)
+	return a.show(m, func(f *fields) {
 		version := fmt.Sprintf("%s version %d, %s", m.Name, m.Version, size(m.Size))
 		if !created {
 			version += " (unchanged)"
@@ -114,10 +135,6 @@ func (a *app) push(ctx context.Context, p *push) (err error) {
 		f.add("Schedules", a.withNextRun(ctx, client, m.Schedules))
 		f.add("Try", strings.Join(firstCommands(ctx, client, m), "\n"))
 	})
-	if err == nil && len(m.ImportErrors) > 0 {
-		return &brokenFiles{m.Name, len(m.ImportErrors)}
-	}
-	return err
 }
 
 // pushedTasks lists the tasks of a module. Of a DAG folder, it leaves out those that only their workflows can run.
@@ -185,12 +202,17 @@ func exampleFlag(flag string, schema json.RawMessage) string {
 // or for their settings. If a module had such a name, the upload of another project would replace it.
 var usualPackages = []string{"app", "api", "backend", "config", "conf", "core", "main", "server", "src", "tasks", "worker"}
 
-// moduleName derives the name of a module from its file or folder.
+// moduleName derives the name of a module from its project, file or folder. The Python SDK follows the same rules.
 func moduleName(path string) string {
 	if path == "-" {
 		return ""
 	}
-	if dir, entry := celeryApp(path); entry != "" {
+	dir, entry := celeryApp(path)
+	own, ofProject := project.Names(dir)
+	if own != "" || ofProject != "" && entry == "" {
+		return cmp.Or(own, ofProject)
+	}
+	if entry != "" {
 		path, _, _ = strings.Cut(entry, ".") // the top package
 		path, _, _ = strings.Cut(path, ":")
 		if name := moduleName(dir); slices.Contains(usualPackages, path) && moduleNamePattern.MatchString(name) {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/windrow-dev/windrow/runtime/source/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
@@ -25,7 +26,7 @@ func TestPush_sourceCode(t *testing.T) {
 			t.Errorf("stdout lacks %q:\n%s", part, o.stdout)
 		}
 	}
-	if o := invoke(t, "", "module", "push", "other", dir, "-o", "json").want(t, exitOK); !strings.Contains(o.stdout, `"language":"python"`) {
+	if o := invoke(t, "", "push", "--name", "other", dir, "-o", "json").want(t, exitOK); !strings.Contains(o.stdout, `"language":"python"`) {
 		t.Errorf("printed %s", o.stdout)
 	}
 	t.Chdir(dir)
@@ -89,20 +90,30 @@ func TestExampleInput(t *testing.T) {
 	}
 }
 
-// TestInitPython verifies that a new project passes its own tests, and that its copy of the SDK is
+// TestInitPython verifies that a new project passes its own tests, and that the data of a node in it is
 // not uploaded.
 func TestInitPython(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "hello")
 	invoke(t, "", "init", dir).want(t, exitOK)
+	if files, err := os.ReadDir(dir); err != nil || len(files) != 5 {
+		t.Errorf("it has created %v, %v", files, err)
+	}
+	if err := os.CopyFS(filepath.Join(dir, "windrow-data"), fstest.MapFS{"secrets.key": {}}); err != nil {
+		t.Fatal(err)
+	}
 	o := invoke(t, "", "module", "inspect", dir).want(t, exitOK)
-	if !strings.Contains(o.stdout, "tasks.py") || strings.Contains(o.stdout, "windrow/") {
+	if !strings.Contains(o.stdout, "tasks.py") || strings.Contains(o.stdout, "windrow-data") {
 		t.Errorf("it would upload %s", o.stdout)
 	}
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("needs Python: apt-get install python3")
 	}
-	cmd := exec.Command("python3", "-m", "unittest")
-	cmd.Dir = dir
+	sdk, err := filepath.Abs("../../sdk/python")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.Command("python3", "-B", "-m", "unittest")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "PYTHONPATH="+sdk)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
@@ -148,18 +159,6 @@ func TestPush_saysWhichSchedulesArePaused(t *testing.T) {
 	}
 }
 
-func TestPush_namesWhatItRemoves(t *testing.T) {
-	canned{
-		"GET /v1/modules/job": wire.Module{Name: "job", Workflows: []wire.ModuleWorkflow{{Name: "stays"}, {Name: "sales"}},
-			Schedules: []wire.ModuleWorkflow{{Name: "sales"}, {Name: "nightly"}}},
-		"PUT /v1/modules/job": wire.Module{Name: "job", Workflows: []wire.ModuleWorkflow{{Name: "stays"}}},
-	}.serve(t)
-	o := invoke(t, "", "push", writeText(t, "job.py", ""), "-o", "json").want(t, exitOK)
-	if want := "no longer has: sales, nightly\n"; !strings.Contains(o.stderr, want) {
-		t.Errorf("got %q, want %q", o.stderr, want)
-	}
-}
-
 func TestModuleName(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "Club")
 	if err := os.Mkdir(folder, 0o700); err != nil {
@@ -170,6 +169,19 @@ func TestModuleName(t *testing.T) {
 		if got := moduleName(filepath.Join(folder, path)); got != want {
 			t.Errorf("%s: %s, want %s", path, got, want)
 		}
+	}
+}
+
+func TestModuleName_comesFromPyproject(t *testing.T) {
+	for text, want := range map[string]string{"[project]\nname = 'My.Shop'": "my-shop", "[tool.poetry]\nname = 'shop'": "shop",
+		"[project]\nname = 'shop'\n[tool.windrow]\nname = 'own'": "own"} {
+		if got := moduleName(filepath.Dir(writeText(t, "pyproject.toml", text))); got != want {
+			t.Errorf("%q: %s, want %s", text, got, want)
+		}
+	}
+	dir := filepath.Dir(writeText(t, "pyproject.toml", "[tool.windrow]\nname = 'own'\nenv.A = 1\nexclud = []"))
+	if o := invoke(t, "", "push", dir); o.code == exitOK || !strings.Contains(o.stderr, `has no key "exclud"`) {
+		t.Errorf("an unknown key: %+v", o)
 	}
 }
 

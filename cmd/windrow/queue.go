@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"strings"
@@ -24,7 +25,7 @@ func queueCommand(a *app) *cobra.Command {
 		queueSet(a),
 		queuePause(a),
 		queueVerb(a, "resume", "Resume a paused queue", "resumed", nil, (*windrow.Client).ResumeQueue),
-		queueVerb(a, "purge", "Revoke all waiting tasks of a queue; running tasks continue", "purged", nil, (*windrow.Client).PurgeQueue),
+		queuePurge(a),
 		queueDead(a),
 		queueReplay(a),
 	)
@@ -192,6 +193,54 @@ func queuePause(a *app) *cobra.Command {
 	cmd := queueVerb(a, "pause", "Pause a queue: running tasks continue, no new ones start", "paused", &create, (*windrow.Client).PauseQueue)
 	cmd.Flags().BoolVar(&create, "create", false, "create the queue if it does not exist")
 	return cmd
+}
+
+func queuePurge(a *app) *cobra.Command {
+	var yes bool
+	cmd := &cobra.Command{
+		Use:               "purge QUEUE",
+		Short:             "Revoke all pending and scheduled tasks of a queue; running tasks continue",
+		Example:           "  windrow queue purge mail",
+		Args:              want(1, 1),
+		ValidArgsFunction: a.completeFirst(queueNames),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.connect()
+			if err != nil {
+				return err
+			}
+			before, err := c.Queue(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			tasks := fmt.Sprintf("%d pending and %d scheduled tasks of queue %s", before.Pending, before.Scheduled, before.Name)
+			if a.screen.terminal && !yes && !confirm(cmd.Context(), a, "Revoke "+tasks+"?") {
+				return usagef("nothing was revoked: answer y, or add --yes")
+			}
+			q, err := c.PurgeQueue(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return a.say(q, "revoked %s; %d running tasks continue", tasks, q.Running)
+		},
+	}
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask on a terminal")
+	return cmd
+}
+
+// confirm asks a question, and reports whether the answer is yes.
+func confirm(ctx context.Context, a *app, question string) bool {
+	fmt.Fprint(a.errs, clean(question)+" [y/N] ")
+	answer := make(chan string, 1)
+	go func() { // a read cannot be interrupted
+		line, _ := bufio.NewReader(a.in).ReadString('\n')
+		answer <- strings.ToLower(strings.TrimSpace(line))
+	}()
+	select {
+	case line := <-answer:
+		return line == "y" || line == "yes"
+	case <-ctx.Done():
+		return false
+	}
 }
 
 func queueDead(a *app) *cobra.Command {

@@ -47,6 +47,10 @@ func (a *app) reason(t *wire.Task) string {
 	switch {
 	case t.Error != nil:
 		return wholeIDs.ReplaceAllStringFunc(errorLine(t.Error), a.id)
+	case t.WaitsFor == "sensor":
+		return "checks again " + ago(a.now(), t.WaitsUntil.Time)
+	case t.WaitsFor == "time" && !t.WaitsUntil.IsZero():
+		return "continues " + ago(a.now(), t.WaitsUntil.Time)
 	case t.WaitsFor == "time" && !t.ReadyAt.IsZero():
 		return "starts " + ago(a.now(), t.ReadyAt.Time)
 	case t.WaitsFor != "":
@@ -63,10 +67,33 @@ func nodeReason(r *windrow.CanvasRun, n *windrow.RunTask) string {
 		return byNodeName(r, errorLine(n.Error))
 	case len(n.Upstream) > 0:
 		return "waits for " + strings.Join(n.Upstream, ", ")
+	case n.Sensor != nil:
+		return sensorText(n)
+	case n.WaitsFor == "time" && !n.WaitsUntil.IsZero():
+		return "waits until " + n.WaitsUntil.UTC().Format(waitTime)
 	case n.WaitsFor != "":
 		return waitText(n.WaitsFor)
 	}
 	return short(string(n.Result), longest)
+}
+
+const waitTime = "2006-01-02 15:04:05Z"
+
+// sensorText says what a sensor waits for, and for how long.
+func sensorText(n *windrow.RunTask) string {
+	text := waitText(n.WaitsFor)
+	switch s := n.Sensor; {
+	case s.Workflow != "":
+		text = "waits for a run of workflow " + s.Workflow
+	case s.Asset != "":
+		text = "waits for asset " + s.Asset
+	case n.WaitsFor == "sensor":
+		text = "condition not met, next check at " + n.WaitsUntil.UTC().Format(waitTime)
+	}
+	if !n.Sensor.TimeoutAt.IsZero() {
+		text += ", times out at " + n.Sensor.TimeoutAt.UTC().Format(waitTime)
+	}
+	return text
 }
 
 // runReason says in one line why a run failed.

@@ -2,24 +2,16 @@ package main
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 )
 
 func newRoot(a *app) *cobra.Command {
 	root := group(&cobra.Command{
-		Use:   "windrow",
-		Short: "Run tasks on a Windrow cluster",
-		Long: `windrow uploads your code to a Windrow cluster, runs its tasks, and manages queues, pools,
-workflows and nodes. It connects to a node, which windrowd starts.
-
-Exit codes: 0 success, 1 the task or a check failed, 2 usage, 3 not found, 4 rejected,
-5 unreachable, 130 interrupted.`,
-		Example: `  # one node on this machine, then a module and a task of it
-  windrowd &
-  windrow push job.py
-  windrow task run job.price --input '{"item": "tea"}'`,
+		Use:           "windrow",
+		Short:         "Run tasks on a Windrow cluster",
+		Long:          "windrow uploads your code to a Windrow cluster, and runs its tasks and workflows.",
+		Example:       "  windrow dev job.py\n  windrow task run job.price --arg tea",
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	})
@@ -34,66 +26,52 @@ Exit codes: 0 success, 1 the task or a check failed, 2 usage, 3 not found, 4 rej
 	root.SetOut(a.out)
 	root.SetErr(a.errs)
 	a.globalFlags(root)
-	root.AddCommand(
-		statusCommand(a),
-		topCommand(a),
-		pushCommand(a),
-		moduleCommand(a),
-		taskCommand(a),
-		canvasCommand(a),
-		workflowCommand(a),
-		runCommand(a),
-		scheduleCommand(a),
-		backfillCommand(a),
-		assetCommand(a),
-		webhookCommand(a),
-		namespaceCommand(a),
-		queueCommand(a),
-		poolCommand(a),
-		routeCommand(a),
-		variableCommand(a),
-		stateCommand(a),
-		secretCommand(a),
-		connectionCommand(a),
-		initCommand(a),
-		devCommand(a),
-		importCommand(a),
-		wheelCommand(a),
-		workerCommand(a),
-		clusterCommand(a),
-		doctorCommand(a),
-		backupCommand(a),
-		restoreCommand(a),
-		loginCommand(a),
-		logoutCommand(a),
-		whoamiCommand(a),
-		tokenCommand(a),
-		tlsCommand(a),
-		secretsKeyCommand(a),
-		auditCommand(a),
-		eventsCommand(a),
-		manCommand(a),
-		versionCommand(a),
-	)
+	addGroup(root, "Every day", initCommand(a), devCommand(a), pushCommand(a), rollbackCommand(a), taskCommand(a), workflowCommand(a), runCommand(a),
+		scheduleCommand(a), statusCommand(a), topCommand(a))
+	addGroup(root, "Code and work", moduleCommand(a), importCommand(a), wheelCommand(a), canvasCommand(a), backfillCommand(a), assetCommand(a), eventsCommand(a))
+	addGroup(root, "Settings", connectionCommand(a), secretCommand(a), variableCommand(a), stateCommand(a), queueCommand(a), poolCommand(a), routeCommand(a),
+		webhookCommand(a))
+	addGroup(root, "Access", loginCommand(a), logoutCommand(a), whoamiCommand(a), tokenCommand(a), namespaceCommand(a), auditCommand(a))
+	addGroup(root, "Operating a cluster", clusterCommand(a), workerCommand(a), doctorCommand(a), backupCommand(a), restoreCommand(a), tlsCommand(a),
+		secretsKeyCommand(a))
+	root.AddCommand(manCommand(a), versionCommand(a))
+	root.SetUsageTemplate(root.UsageTemplate() + "{{if not .HasParent}}\n" + exitCodes + "\n{{end}}")
+	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if args := cmd.Flags().Args(); len(args) > 0 && cmd.Annotations[isGroup] != "" {
+			return unknownCommand(cmd, args[0])
+		}
+		return err
+	})
 	addAliases(root)
 	return root
 }
+
+const exitCodes = `Exit codes: 0 success, 1 the task or a check failed, 2 usage, 3 not found, 4 rejected,
+5 unreachable, 130 interrupted.`
+
+// addGroup adds commands that the help lists under a title.
+func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+	}
+	root.AddCommand(commands...)
+}
+
+// isGroup is the annotation of commands that have only subcommands.
+const isGroup = "group"
 
 // group makes cmd a group of subcommands. Alone, it prints its help. An unknown
 // subcommand is a usage error, which cobra itself only reports for the root
 // command.
 func group(cmd *cobra.Command) *cobra.Command {
-	cmd.Args = cobra.ArbitraryArgs
+	cmd.Args, cmd.Annotations = cobra.ArbitraryArgs, map[string]string{isGroup: "true"}
 	cmd.SuggestionsMinimumDistance = 2
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return cmd.Help()
 		}
-		message := "unknown command " + quote(cmd.CommandPath()+" "+args[0])
-		if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
-			message += "; did you mean " + strings.Join(near, " or ") + "?"
-		}
-		return usagef("%s", message)
+		return unknownCommand(cmd, args[0])
 	}
 	return cmd
 }

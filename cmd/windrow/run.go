@@ -28,6 +28,9 @@ func runCommand(a *app) *cobra.Command {
 		runMark(a),
 		runNote(a),
 		runFiles(a),
+		runLogsCommand(a),
+		runApprove(a, "approve", "Approve a step of a workflow run"),
+		runApprove(a, "reject", "Reject a step of a workflow run"),
 		runAnswer(a),
 		runSignal(a),
 	)

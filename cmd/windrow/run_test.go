@@ -75,7 +75,7 @@ func TestTaskRunOfJSON(t *testing.T) {
 func TestTaskRunThatFails(t *testing.T) {
 	useGuests(t, "fail", "sleep")
 	o := invoke(t, "", "task", "run", "fail", "--input", "3", "--logs").want(t, exitFailed)
-	o.says(t, "fail: as asked\n", "failure (exit_code): the guest exited with code 3", "windrow task logs ")
+	o.says(t, "fail: as asked\n", "failure (exit_code): the task exited with code 3", "windrow task logs ")
 	if o.stdout != "" {
 		t.Errorf("stdout %q", o.stdout)
 	}
@@ -151,11 +151,11 @@ func TestBatch(t *testing.T) {
 func TestModulePushAndDownload(t *testing.T) {
 	useGuests(t)
 	file := wasmFile(t, "logger")
-	invoke(t, "", "module", "push", file).want(t, exitOK)
-	if o := invoke(t, "", "module", "push", file).want(t, exitOK); !strings.Contains(o.stdout, "unchanged") {
+	invoke(t, "", "push", file).want(t, exitOK)
+	if o := invoke(t, "", "push", file).want(t, exitOK); !strings.Contains(o.stdout, "unchanged") {
 		t.Errorf("printed %q", o.stdout)
 	}
-	o := invoke(t, string(guests.Wasm("echo")), "module", "push", "logger", "-", "-o", "json").want(t, exitOK)
+	o := invoke(t, string(guests.Wasm("echo")), "push", "--name", "logger", "-", "-o", "json").want(t, exitOK)
 	if !strings.Contains(o.stdout, `"version":2`) {
 		t.Errorf("printed %q", o.stdout)
 	}
@@ -171,7 +171,7 @@ func TestModulePushAndDownload(t *testing.T) {
 	if entries, err := os.ReadDir(filepath.Dir(out)); err != nil || len(entries) != 1 {
 		t.Errorf("a download that failed left %v, %v", entries, err)
 	}
-	invoke(t, "text", "module", "push", "bad", "-").want(t, exitRefused).says(t, "invalid_module", "wasip1")
+	invoke(t, "text", "push", "--name", "bad", "-").want(t, exitRefused).says(t, "invalid_module", "wasip1")
 }
 
 func TestModuleInspect(t *testing.T) {
@@ -264,9 +264,9 @@ func TestUsage(t *testing.T) {
 		{"--since", []string{"task", "list", "--since", "yesterday"}},
 		{"--limit -1", []string{"task", "list", "--limit", "-1"}},
 		{"--wait", []string{"task", "get", idA, "--wait", "long"}},
-		{"no such file", []string{"module", "push", "/does/not/exist.wasm"}},
+		{"no such file", []string{"push", "/does/not/exist.wasm"}},
 		{"not a valid module name", []string{"push", "Name With Spaces.py", "--name", "A b"}},
-		{"has no file name", []string{"module", "push", "-"}},
+		{"has no file name", []string{"push", "-"}},
 		{"nothing to set", []string{"queue", "set", "q"}},
 		{"--rate-limit", []string{"queue", "set", "q", "--rate-limit", "fast"}},
 		{"or --all", []string{"queue", "replay", "q"}},

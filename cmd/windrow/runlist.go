@@ -13,7 +13,7 @@ import (
 
 var (
 	runStates = []string{wire.RunQueued, wire.RunRunning, wire.RunSuccess, wire.RunFailed, wire.RunCancelled}
-	runKinds  = []string{"workflow", "task", "chain", "group", "chord", "map", "starmap", "chunks"}
+	runKinds  = []string{"workflow", "task", "chain", "group", "chord", "map", "starmap", "chunks", "items"}
 )
 
 func runList(a *app) *cobra.Command {

@@ -16,9 +16,10 @@ func statusCommand(a *app) *cobra.Command {
 	var since string
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Show problems, failed tasks by cause, waiting tasks and the next runs",
+		Short: "Show problems, open failures by cause, waiting tasks and the next runs",
 		Long: `Show whether the cluster is healthy, which tasks failed or wait and why, which approvals
-are open, and which schedules run next.
+are open, and which schedules run next. Failures of any age are listed until somebody
+retries or dismisses them.
 
 The exit code is 0 if the cluster is healthy, and 1 if it has a problem that needs
 attention, such as a server that does not answer. Warnings and failed tasks do not change
@@ -79,9 +80,9 @@ func (a *app) showOverview(o *windrow.Overview) error {
 	var b strings.Builder
 	a.headline(&b, o)
 	for _, part := range []struct{ title, text string }{
-		{"Failed tasks by cause", a.tableText(failures, failureNotes(o)...)},
+		{"Open failures", a.tableText(failures, failureNotes(o)...)},
 		{"Waiting", waits.String()},
-		{"Open approvals", a.tableText(a.approvalTable(o.Approvals), `To answer one: windrow run answer ID NODE '{"approved": true}'`)},
+		{"Open approvals", a.tableText(a.approvalTable(o.Approvals), "To answer one: windrow run approve ID STEP, or windrow run reject ID STEP")},
 		{"Next", a.tableText(a.nextTable(o.Next))},
 	} {
 		if part.text != "" {
@@ -138,16 +139,17 @@ func period(d time.Duration) string {
 }
 
 func failureNotes(o *windrow.Overview) []string {
+	notes := []string{retryHint, "If they need no attention: windrow task dismiss --cause CAUSE"}
 	if o.FailuresTruncated {
-		return []string{"There are more: windrow task list --state failed", retryHint}
+		return append([]string{"There are more: windrow task list --state failed"}, notes...)
 	}
-	return []string{retryHint}
+	return notes
 }
 
 func (a *app) approvalTable(list []wire.OpenApproval) *table {
-	t := newTable("WORKFLOW", "NODE", "SINCE", "?EXPIRES", "ID", "SUBJECT")
+	t := newTable("WORKFLOW", "STEP", "?DATE", "SINCE", "?EXPIRES", "ID", "SUBJECT")
 	for _, x := range list {
-		t.row(x.Workflow, x.Node, ago(a.now(), x.Since.Time), ago(a.now(), x.ExpiresAt.Time), a.id(x.RunID), x.Subject)
+		t.row(x.Workflow, x.Node, logicalDate(x.LogicalDate), ago(a.now(), x.Since.Time), ago(a.now(), x.ExpiresAt.Time), a.id(x.RunID), x.Subject)
 	}
 	return t
 }

@@ -37,10 +37,10 @@ func troubled() wire.Overview {
 func TestStatus(t *testing.T) {
 	calm := wire.Overview{Since: before(time.Hour), Until: before(0), Ended: wire.OverviewEnded{Success: 5}}
 	canned{
-		"GET /v1/overview?since=1d":  troubled(),
-		"GET /v1/overview?since=1h":  calm,
-		"GET /v1/overview?since=24h": troubled(),
-		"GET /v1/overview":           troubled(),
+		"GET /v1/overview?since=1d":    troubled(),
+		"GET /v1/overview?since=1h":    calm,
+		"GET /v1/overview?since=24h":   troubled(),
+		"GET /v1/overview?closed=true": troubled(),
 	}.serve(t)
 	for name, args := range map[string][]string{
 		"status":           {"status"},

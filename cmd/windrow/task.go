@@ -19,7 +19,8 @@ func taskCommand(a *app) *cobra.Command {
 		Short:   "Submit, run and inspect tasks",
 		Example: "  windrow task run sums --input '[1, 2, 3]'\n  windrow task list --state failure",
 	})
-	cmd.AddCommand(taskRun(a), taskSubmit(a), taskWait(a), taskGet(a), taskListCommand(a), taskLogs(a), taskRetry(a), taskRevoke(a), taskDelete(a))
+	cmd.AddCommand(taskRun(a), taskSubmit(a), taskWait(a), taskGet(a), taskListCommand(a), taskLogs(a), taskDebug(a), taskRetry(a),
+		taskDismiss(a), taskRevoke(a), taskDelete(a))
 	return cmd
 }
 

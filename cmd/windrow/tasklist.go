@@ -19,6 +19,7 @@ func taskListCommand(a *app) *cobra.Command {
 		Use:   "list",
 		Short: "List tasks, newest first",
 		Example: `  windrow task list --state failure --since 1h
+  windrow task list --search customer_id=4711
   windrow task list --task sums. --queue default
   windrow task list --group-by error --since 24h
   windrow task list --limit 0 -o json`,
@@ -53,7 +54,7 @@ func taskListCommand(a *app) *cobra.Command {
 	f.StringVar(&filter.Worker, "worker", "", "only tasks whose last attempt was on this `NODE`")
 	f.StringToStringVar(&filter.Labels, "label", nil, "only tasks with this label, `NAME=VALUE`; repeatable")
 	f.Lookup("label").DefValue = ""
-	f.StringVar(&filter.Search, "search", "", "only tasks with this `TEXT` in their name, labels or error, or at the start of their id")
+	f.StringVar(&filter.Search, "search", "", "only tasks with this `TEXT` in their name, arguments, labels or error, or at the start of their id")
 	f.StringVar(&since, "since", "", "created after a `TIME`, or within an age such as 1h")
 	f.StringVar(&until, "until", "", "created before a `TIME`, or an age ago")
 	f.StringVar(&groupBy, "group-by", "", "with `error`, list failed tasks by cause instead, of the last 24 hours or since --since")
@@ -69,10 +70,21 @@ func taskListCommand(a *app) *cobra.Command {
 var taskStates = []string{wire.StatePending, wire.StateReceived, wire.StateStarted, wire.StateRetry, wire.StateSuccess,
 	wire.StateFailure, wire.StateRevoked, wire.StateSkipped, wire.StateUpstreamFailed, wire.StateDeferred, wire.StateRemoved}
 
+// maxCallText limits the arguments in a row, so that they leave room for the other columns.
+const maxCallText = 60
+
+// callText returns the name of a task with its arguments.
+func callText(t *wire.Task) string {
+	if t.Shadow != "" || t.Arguments == "" {
+		return cmp.Or(t.Shadow, t.Task)
+	}
+	return t.Task + "(" + short(t.Arguments, maxCallText) + ")"
+}
+
 func (a *app) taskRow(t wire.Task) []string {
 	state := t.State
 	if t.Dead {
 		state += " (dead)"
 	}
-	return []string{cmp.Or(t.Shadow, t.Task), state, t.Queue, fmt.Sprint(t.Attempt), ago(a.now(), t.CreatedAt.Time), took(&t), a.id(t.ID), a.reason(&t)}
+	return []string{callText(&t), state, t.Queue, fmt.Sprint(t.Attempt), ago(a.now(), t.CreatedAt.Time), took(&t), a.id(t.ID), a.reason(&t)}
 }

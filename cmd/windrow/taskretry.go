@@ -19,10 +19,12 @@ func taskRetry(a *app) *cobra.Command {
 		Use:   "retry (ID… | FILTERS)",
 		Short: "Run failed tasks and dead letters again",
 		Long: `Run failed tasks and dead letters again. Each one becomes a new task with the same call.
-For a task of a workflow run, its node and everything downstream run again instead.
+For a task of a workflow run, its step and everything downstream run again instead.
 
 Without IDs, the filters select the tasks, newest first. Tasks that were already retried
-are left out.`,
+are left out.
+
+A retry runs the current version of the code, unless you name another with --version.`,
 		Example: `  windrow task retry 2f1c9a04
   windrow task retry --task crm.sync_contact --since 1h --dry-run
   windrow task retry --cause 5d1f0c9a2b7e4438`,
@@ -53,14 +55,15 @@ are left out.`,
 				return a.retryMany(cmd.Context(), c, which)
 			}
 			return a.each(cmd.Context(), args, func(ctx context.Context, id string) error {
-				t, err := c.RetryTask(ctx, id)
+				t, err := c.RetryTask(ctx, id, which.Version)
 				if err != nil {
 					return err
 				}
 				if t.RunID != "" {
-					return a.say(t, "task %s: run %s continues with %s", id, a.id(t.RunID), strings.Join(t.Nodes, ", "))
+					noteOldSteps(ctx, a, c, t.RunID)
+					return a.say(t, "task %s: run %s continues with %s%s", id, a.id(t.RunID), strings.Join(t.Nodes, ", "), inVersion(t.Module, t.Version))
 				}
-				return a.say(t, "task %s: retried as %s", id, a.id(t.ID))
+				return a.say(t, "task %s: retried as %s%s", id, a.id(t.ID), inVersion(t.Module, t.Version))
 			})
 		},
 	}
@@ -75,11 +78,32 @@ are left out.`,
 	f.StringVar(&since, "since", "", "tasks that failed after a `TIME`, or within an age such as 1h")
 	f.StringVar(&until, "until", "", "tasks that failed before a `TIME`, or an age ago")
 	f.IntVar(&which.Limit, "limit", 0, "retry at most `N`")
+	f.Uint32Var(&which.Version, "version", 0, "run version `N` of the module (default the current one)")
 	f.BoolVar(&which.DryRun, "dry-run", false, "only list the tasks")
 	a.completeFlag(cmd, "queue", queueNames)
 	a.completeFlag(cmd, "task", callNames)
 	a.completeFlag(cmd, "cause", causes)
 	return cmd
+}
+
+// noteOldSteps warns if a repaired run has other steps than the current version of its workflow.
+func noteOldSteps(ctx context.Context, a *app, c *windrow.Client, run string) {
+	kept, err := c.RunWorkflow(ctx, run)
+	if err != nil {
+		return // the repair has succeeded anyway
+	}
+	if now, err := c.Workflow(ctx, kept.Name, 0); err == nil && now.Version != kept.Version {
+		a.note(fmt.Sprintf("the run keeps its steps with their arguments and options, although the workflow has changed. "+
+			"To use the new ones: windrow workflow run %s --rerun %s", kept.Name, run))
+	}
+}
+
+// inVersion ends a sentence with the code that runs, if there is any.
+func inVersion(module string, version uint32) string {
+	if module == "" {
+		return ""
+	}
+	return fmt.Sprintf(", in version %d of %s", version, module)
 }
 
 // retryMany retries all tasks that match, with as many requests as needed.
@@ -113,9 +137,13 @@ func (a *app) retryMany(ctx context.Context, c *windrow.Client, which windrow.Re
 		a.remark("%s would be retried.", atLeast(sum))
 		return nil
 	}
-	fmt.Fprintln(a.out, "retried "+counted(sum.Retried, "task"))
+	code := "the current version"
+	if which.Version != 0 {
+		code = fmt.Sprint("version ", which.Version)
+	}
+	fmt.Fprintln(a.out, "retried "+counted(sum.Retried, "task")+" with "+code)
 	if len(sum.Runs) > 0 {
-		fmt.Fprintln(a.out, "failed nodes run again in "+counted(len(sum.Runs), "workflow run"))
+		fmt.Fprintln(a.out, "failed steps run again in "+counted(len(sum.Runs), "workflow run"))
 	}
 	if sum.More {
 		a.remark("There are more: repeat the command to retry them.")

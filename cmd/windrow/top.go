@@ -138,7 +138,7 @@ func (l *load) picture(s screen) string {
 		if s.terminal {
 			id = wire.ShortID(id)
 		}
-		failures.row(cmp.Or(t.Shadow, t.Task), ago(now, t.FinishedAt.Time), id, errorLine(t.Error))
+		failures.row(callText(&t), ago(now, t.FinishedAt.Time), id, errorLine(t.Error))
 	}
 	if s.terminal {
 		_, rows := s.size()

@@ -107,7 +107,7 @@ func TestGetShowsProgress(t *testing.T) {
 	n.Start()
 	n.WaitReady()
 	t.Setenv("WINDROW_SERVER", n.URL())
-	invoke(t, "", "module", "push", "bar", wasmFile(t, "noop")).want(t, exitOK)
+	invoke(t, "", "push", "--name", "bar", wasmFile(t, "noop")).want(t, exitOK)
 	id := strings.TrimSpace(invoke(t, "", "task", "submit", "bar").want(t, exitOK).stdout)
 	testnode.Poll(t, "the progress", func() error {
 		if o := invoke(t, "", "task", "get", id).want(t, exitOK); !strings.Contains(o.stdout, "██████████░░░░░░░░░░  50 %  1/2  mails") {

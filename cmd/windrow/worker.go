@@ -19,9 +19,7 @@ func workerCommand(a *app) *cobra.Command {
 		Short:   "Show, drain and limit workers",
 		Example: "  windrow worker list\n  windrow worker drain node-2",
 	})
-	list := clusterWorkers(a)
-	list.Use, list.Example = "list", "  windrow worker list"
-	cmd.AddCommand(list, workerShow(a), workerConcurrency(a),
+	cmd.AddCommand(workerList(a), workerShow(a), workerConcurrency(a),
 		workerVerb(a, "drain", "Drain a worker: finish running attempts, return the rest to their queues", (*windrow.Client).DrainWorker),
 		workerVerb(a, "resume", "Resume a drained worker", (*windrow.Client).ResumeWorker))
 	return cmd

@@ -27,7 +27,7 @@ func workflowCommand(a *app) *cobra.Command {
 		workflowShow(a),
 		workflowDiff(a),
 		workflowRun(a),
-		backfillStart(a, "backfill"),
+		workflowBackfill(a),
 		workflowVerb(a, "pause", "Pause a workflow: running runs continue, new ones are queued", "is paused", (*windrow.Client).PauseWorkflow),
 		workflowVerb(a, "resume", "Resume a paused workflow", "is resumed", (*windrow.Client).ResumeWorkflow),
 		workflowRemove(a),

@@ -211,11 +211,13 @@ func runClear(a *app) *cobra.Command {
 	var alone bool
 	var items []uint
 	cmd := &cobra.Command{
-		Use:   "clear ID [NODE]",
-		Short: "Run nodes of a workflow run again",
-		Long: `Clear a node and everything downstream so that they run again. Without NODE, clear the
-whole run. A finished run continues. If a map NODE has failed, only the items that did not
-succeed run again.`,
+		Use:   "clear ID [STEP]",
+		Short: "Run steps of a workflow run again",
+		Long: `Clear a step and everything downstream so that they run again. Without STEP, clear the
+whole run. A finished run continues. It uses the current version of the code.
+
+If a STEP is named and the clear repairs a failure, items of maps that have succeeded with
+the same arguments do not run again.`,
 		Example: "  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 --failed\n  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 load " +
 			"--dry-run\n  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 mails --item 17",
 		Args:              want(1, 2),
@@ -242,22 +244,24 @@ succeed run again.`,
 			if err != nil {
 				return err
 			}
+			noteOldSteps(cmd.Context(), a, c, out.ID)
 			verb := "cleared"
 			if which.DryRun {
 				verb = "would clear"
 			}
-			return a.say(out, "%s: %s", verb, strings.Join(out.Nodes, ", "))
+			return a.say(out, "%s: %s%s", verb, strings.Join(out.Nodes, ", "), inVersion(out.Module, out.Version))
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVar(&which.FailedOnly, "failed", false, "only failed nodes and those that did not run because of them; for a map, only those items")
+	f.BoolVar(&which.FailedOnly, "failed", false, "only failed steps and those that did not run because of them; for a map, only those items")
 	f.BoolVar(&which.AllItems, "all-items", false, "all items of a failed map, including those that succeeded")
-	f.UintSliceVar(&items, "item", nil, "only this item of the map NODE, counted from 0 (repeatable)")
-	f.BoolVar(&which.Upstream, "upstream", false, "also clear everything upstream of NODE")
-	f.BoolVar(&alone, "alone", false, "do not clear what is downstream of NODE")
-	f.BoolVar(&which.Past, "past", false, "also clear the same nodes in earlier runs of the workflow")
-	f.BoolVar(&which.Future, "future", false, "also clear the same nodes in later runs of the workflow")
-	f.BoolVar(&which.DryRun, "dry-run", false, "only list the nodes")
+	f.UintSliceVar(&items, "item", nil, "only this item of the map STEP, counted from 0 (repeatable)")
+	f.BoolVar(&which.Upstream, "upstream", false, "also clear everything upstream of STEP")
+	f.BoolVar(&alone, "alone", false, "do not clear what is downstream of STEP")
+	f.BoolVar(&which.Past, "past", false, "also clear the same steps in earlier runs of the workflow")
+	f.BoolVar(&which.Future, "future", false, "also clear the same steps in later runs of the workflow")
+	f.BoolVar(&which.DryRun, "dry-run", false, "only list the steps")
+	cmd.Flags().Uint32Var(&which.Version, "version", 0, "continue with version `N` of the workflow's module (default the current one)")
 	return cmd
 }
 
@@ -280,8 +284,8 @@ func runNote(a *app) *cobra.Command {
 
 func runMark(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use:               "mark ID NODE (success | failure | skipped)",
-		Short:             "Set the state of a node of a workflow run",
+		Use:               "mark ID STEP (success | failure | skipped)",
+		Short:             "Set the state of a step of a workflow run",
 		Example:           "  windrow run mark 01890a5d-ac96-774b-bcce-b30200000000 load success",
 		Args:              want(3, 3),
 		ValidArgsFunction: a.completeNode(marks...),
@@ -308,7 +312,7 @@ func runMark(a *app) *cobra.Command {
 func runAnswer(a *app) *cobra.Command {
 	var as string
 	cmd := &cobra.Command{
-		Use:               "answer ID NODE [JSON]",
+		Use:               "answer ID STEP [JSON]",
 		Short:             "Answer an approval of a workflow run",
 		Example:           `  windrow run answer 01890a5d-ac96-774b-bcce-b30200000000 publish '{"approved": true}' --as ann`,
 		Args:              want(2, 3),

@@ -165,6 +165,8 @@ func prepared(r *rand.Rand, op string, s size) (body string, ok bool) {
 		return `{"routes":[` + strings.Repeat(route+",", []int{1, 10, 256}[s]-1) + route + `]}`, true
 	case "post_tasks_revoke", "post_tasks_delete":
 		return `{"queue":` + name + `}`, true
+	case "post_tasks_dismiss":
+		return `{"cause":"5d1f0c9a2b7e4438"}`, true
 	case "post_runs_delete":
 		return `{"workflow":` + name + `}`, true
 	case "post_tokens_admin_rotate":

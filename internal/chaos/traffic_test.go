@@ -299,9 +299,16 @@ func (tr *traffic) named(r *rand.Rand, op operation, name string) any {
 		return "127.0.0.1:1"
 	case "to":
 		return pick("n1", "n2", "n3")
+	case "version":
+		if strings.HasSuffix(op.path, "/rollback") {
+			return 1
+		}
+		if strings.HasSuffix(op.path, "/retry") || strings.HasSuffix(op.path, "/clear") {
+			return r.IntN(4) / 3 // mostly the current one
+		}
 	case "name":
 		if strings.Contains(op.path, "/modules/") {
-			if op.method == http.MethodGet {
+			if op.method == http.MethodGet || strings.HasSuffix(op.path, "/rollback") {
 				return pick("echo", "noop", "other")
 			}
 			return pick("other", "another")

@@ -76,6 +76,11 @@ func TestContract(t *testing.T) {
 			c.valid(op, round)
 		}
 	}
+	for _, op := range ops { // every change of the API changes all random requests, so an operation can be unlucky
+		for round := 0; round < 10*rounds && c.good[op.id] == 0 && !lonely[op.id]; round++ {
+			c.valid(op, round%rounds)
+		}
+	}
 	for _, op := range ops {
 		c.invalid(op)
 	}
@@ -145,6 +150,7 @@ func newContract(t *testing.T) *contract {
 	c.startFlows(client)
 	n.Do("PUT", "/v1/schedules/nightly", strings.NewReader(`{"every":"1s","task":"echo.main","input":1}`), "Content-Type: application/json")
 	n.Do("PUT", "/v1/webhooks/hook", strings.NewReader(`{"url":"https://example.com/windrow","events":["task.failure"]}`), "Content-Type: application/json")
+	n.Do("PUT", "/v1/state/kept", strings.NewReader(`{"value":1}`), "Content-Type: application/json")
 	n.Do("PUT", "/v1/pools/database", strings.NewReader(`{"slots":3}`), "Content-Type: application/json")
 	resp, err := c.http.Get(n.URL() + "/openapi.json")
 	if err != nil {

@@ -49,7 +49,21 @@ func (c *contract) known(op operation, name string) []any {
 			return []any{"ask"}
 		}
 		return []any{"load"}
+	case "key":
+		if op.id == "get_state_key" {
+			return []any{"kept"}
+		}
+	case "version":
+		if strings.HasSuffix(op.path, "/rollback") || strings.HasSuffix(op.path, "/retry") {
+			return []any{json.Number("1")}
+		}
+		if strings.HasSuffix(op.path, "/clear") { // the workflow belongs to no module
+			return []any{json.Number("0")}
+		}
 	case "name":
+		if strings.HasSuffix(op.path, "/rollback") {
+			return []any{"echo"}
+		}
 		if name := nameOf(op); name != "" {
 			return []any{name}
 		}

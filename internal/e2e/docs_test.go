@@ -13,13 +13,14 @@ import (
 	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
-// TestDocs runs the commands in the README, the tutorial and the guide to the
+// TestDocs runs the commands in the README, the tutorials and the guide to the
 // SDK, and compares the output with the documented one.
 func TestDocs(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ file, from, to string }{
-		{"README.md", "## Your own task", "## Three machines"},
+		{"README.md", "## Your own task", "## Two commands"},
 		{"docs/first-task.md", "# Your first task", "## Next steps"},
+		{"docs/first-workflow.md", "# Your first workflow", "## Next steps"},
 		{"docs/guest-go.md", "## A complete example", "## Input"},
 	} {
 		t.Run(filepath.Base(c.file), func(t *testing.T) {

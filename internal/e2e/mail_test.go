@@ -15,27 +15,40 @@ import (
 )
 
 // TestMailTellsOfFailures verifies that several failures lead to one e-mail,
-// which contains the errors and a link to each task.
+// which contains the errors and a link to each task. A failed item of a map is one entry.
 func TestMailTellsOfFailures(t *testing.T) {
 	t.Parallel()
 	box := mailbox.Start(t, mailbox.Options{})
-	n := inprocess.Start(t, "--egress-allow", "127.0.0.1", "--advertise-http", "windrow.example.com:8080")
+	n := inprocess.Start(t, "--egress-allow", "127.0.0.1", "--public-url", "http://windrow.example.com:8080")
 	c, ctx := n.Client(), t.Context()
 	testnode.Push(t, c, guests.Fail)
 	if _, err := c.PutConnection(ctx, "mail", windrow.ConnectionSettings{Type: "smtp", Host: "127.0.0.1", Port: uint32(box.Port),
 		Extra: map[string]json.RawMessage{"from_email": json.RawMessage(`"windrow@example.com"`), "tls": json.RawMessage(`"none"`)}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.PutWebhook(ctx, "ops", windrow.WebhookSettings{URL: "mailto:ops@example.com", Connection: "mail", Events: []string{"task.failure"}}); err != nil {
+	if _, err := c.PutWebhook(ctx, "ops", windrow.WebhookSettings{URL: "mailto:ops@example.com", Connection: "mail",
+		Events: []string{"task.failure", "run.failed", "task.approval_requested"}}); err != nil {
 		t.Fatal(err)
 	}
 	ids, err := c.SubmitBatch(ctx, []windrow.Call{{Task: guests.Fail + ".main"}, {Task: guests.Fail + ".main"}, {Task: guests.Fail + ".main"}})
 	if err != nil {
 		t.Fatal(err)
 	}
+	if _, err := c.PutWorkflowText(ctx, "nightly", []byte(`{"tasks": {"ask": {"approve": {"subject": "Pay?"}},
+		"each": {"map": {"over": [7], "do": {"task": "fail.main", "input": "${item}"}}}}}`), false, false); err != nil {
+		t.Fatal(err)
+	}
+	run, err := c.StartWorkflow(ctx, "nightly", windrow.WorkflowStart{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	testnode.Poll(t, "the approval", func() error {
+		_, err := c.ApproveNode(ctx, run.ID, "ask", "", true, nil)
+		return err
+	})
 	testnode.Poll(t, "the failures to be told of", func() error {
 		w, err := c.Webhook(ctx, "ops")
-		if err == nil && w.Delivered < 3 {
+		if err == nil && w.Delivered < 6 {
 			err = fmt.Errorf("%d are delivered, %d pending", w.Delivered, w.Pending)
 		}
 		return err
@@ -51,6 +64,12 @@ func TestMailTellsOfFailures(t *testing.T) {
 	}
 	if !strings.Contains(text.String(), "failed") || !strings.Contains(text.String(), "exit_code: ") {
 		t.Errorf("what went wrong is not told:\n%s", text.String())
+	}
+	for part, want := range map[string]int{"Step each of workflow nightly failed for item 0\n\n  Error": 1, "fail.main(7)": 1, "/#/runs/" + run.ID + "?node=each": 1,
+		"  Error ": 4, "Question  Pay?": 1} {
+		if got := strings.Count(strings.ReplaceAll(text.String(), "\r", ""), part); got != want {
+			t.Errorf("the mails have %q %d times, want %d", part, got, want)
+		}
 	}
 	t.Logf("%d mails:\n%s", len(box.Mails()), text.String())
 }

@@ -74,12 +74,12 @@ func TestRetry_afterALookAtTheOverview(t *testing.T) {
 	}
 	testnode.Poll(t, "the failures of the retries", func() error {
 		o, err := c.Overview(ctx, time.Hour)
-		if err == nil && (len(o.Failures) != 1 || o.Failures[0].Count != 14 || o.Failures[0].Retryable != 7) {
+		if err == nil && (len(o.Failures) != 1 || o.Failures[0].Count != 7 || o.Failures[0].Retryable != 7) {
 			err = fmt.Errorf("%+v", o.Failures)
 		}
 		return err
 	})
-	_, err = c.RetryTask(ctx, done.IDs[0])
+	_, err = c.RetryTask(ctx, done.IDs[0], 0)
 	var refused *windrow.APIError
 	if !errors.As(err, &refused) || refused.Code != "conflict" {
 		t.Errorf("a second retry: %v", err)
@@ -110,12 +110,12 @@ func checkNodes(t *testing.T, c *windrow.Client, run string) {
 	if len(items) != 1 {
 		t.Fatalf("the map has the runs %v", items)
 	}
-	all, err := windrow.Collect(c.Runs(t.Context(), windrow.RunFilter{}), 0)
-	if err != nil || len(all) != 2 || all[0].ID != items[0] || all[0].Parent != shown.Tasks["each"].TaskID {
-		t.Errorf("all runs: %+v, %v", all, err)
+	all, err := windrow.Collect(c.Runs(t.Context(), windrow.RunFilter{Kind: "items"}), 0)
+	if err != nil || len(all) != 1 || all[0].ID != items[0] || all[0].Parent != shown.Tasks["each"].TaskID {
+		t.Errorf("runs of items: %+v, %v", all, err)
 	}
-	if top, err := windrow.Collect(c.Runs(t.Context(), windrow.RunFilter{TopLevel: true}), 0); err != nil || len(top) != 1 || top[0].ID != run {
-		t.Errorf("runs that no task has started: %+v, %v", top, err)
+	if top, err := windrow.Collect(c.Runs(t.Context(), windrow.RunFilter{}), 0); err != nil || len(top) != 1 || top[0].ID != run {
+		t.Errorf("all runs: %+v, %v", top, err)
 	}
 }
 
@@ -177,7 +177,7 @@ func TestRetry_itemOfARunningMapIsRefused(t *testing.T) {
 		}
 		return err
 	})
-	if _, err := c.RetryTask(ctx, failed[0].ID); err == nil || !strings.Contains(err.Error(), "still running") {
+	if _, err := c.RetryTask(ctx, failed[0].ID, 0); err == nil || !strings.Contains(err.Error(), "still running") {
 		t.Errorf("the retry of %+v: %v", failed[0].Error, err)
 	}
 	if done, err := c.RetryTasks(ctx, windrow.RetryMany{Task: "fail.main"}); err != nil || done.Retried != 0 {

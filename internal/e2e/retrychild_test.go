@@ -18,7 +18,7 @@ func TestRetry_inAChildRunRepeatsNoSuccessfulTask(t *testing.T) {
 			r := startRepair(t, `{"tasks": {"first": {"task": "echo.main", "input": 7}, "mails": {"map": {"over": [0, 3], "do": {"task": "fail.main"}}, "after": ["first"]},
 				"last": {"task": "echo.main", "input": 42, "after": ["mails"]}}}`, `{"tasks": {"load": `+node+`}}`)
 			child := r.wait().Tasks["load"].Runs[0]
-			_, one := r.c.RetryTask(t.Context(), r.tasks("fail.main", "failure")[0].ID)
+			_, one := r.c.RetryTask(t.Context(), r.tasks("fail.main", "failure")[0].ID, 0)
 			_, all := r.c.RetryTasks(t.Context(), windrow.RetryMany{Task: "fail.main"})
 			_, dry := r.c.RetryTasks(t.Context(), windrow.RetryMany{Task: "fail.main", DryRun: true})
 			for _, err := range []error{one, all, dry} {

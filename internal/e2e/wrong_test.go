@@ -109,7 +109,7 @@ func TestWrongModules(t *testing.T) {
 	table.WriteString("| You upload | Error |\n| --- | --- |\n")
 	for _, w := range wrongModules {
 		t.Run(w.code, func(t *testing.T) {
-			push := exec.Command(testnode.CommandLine(t), "module", "push", "wrong", w.file(t))
+			push := exec.Command(testnode.CommandLine(t), "push", "--name", "wrong", w.file(t))
 			push.Env = append(os.Environ(), "WINDROW_SERVER="+n.URL())
 			var stdout, stderr bytes.Buffer
 			push.Stdout, push.Stderr = &stdout, &stderr

@@ -24,7 +24,7 @@ func (r eventReader) FollowEvents(ctx context.Context, after string, fn func(*st
 	}
 	err = r.journal.Follow(ctx, id, func(e *journal.Event) error {
 		out := streams.Event{ID: e.ID.String(), Time: e.Time, Namespace: e.Namespace, TaskID: e.Transition.ID, Task: e.Task,
-			Queue: e.Queue, Shadow: e.Shadow, To: e.To, Attempt: e.Attempt, Error: e.Error, Run: e.Run, Schedule: e.Schedule.String()}
+			Queue: e.Queue, Shadow: e.Shadow, To: e.To, Attempt: e.Attempt, Error: e.Error, Run: e.Run, Schedule: e.Schedule.String(), Subject: e.Subject}
 		if e.InRun || e.Run || e.Schedule != 0 {
 			out.RunID = e.Transition.ID.Run()
 		}

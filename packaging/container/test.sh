@@ -61,7 +61,7 @@ done
 client n1 cluster status
 
 docker-compose cp ../../examples/wasm/word-count/word-count.wasm n1:/var/lib/windrow/word-count.wasm >/dev/null 2>&1
-client n1 module push word-count /var/lib/windrow/word-count.wasm
+client n1 push /var/lib/windrow/word-count.wasm
 leader=$(client n1 cluster status | sed -n 's/^Leader \(n[123]\),.*/\1/p')
 docker-compose kill "$leader" >/dev/null 2>&1
 for node in n1 n2 n3; do

@@ -43,7 +43,7 @@ for layer in namespaces nice oom_score no_new_privs undumpable parent_death desc
 	[[ " $layers " = *" $layer "* ]] || fail "the sandbox has no layer $layer"
 done
 
-windrow module push word-count word-count.wasm >/dev/null
+windrow push word-count.wasm >/dev/null
 [[ $(windrow task run word-count.main --input '"the cat and the hat"') = *'"words":5'* ]]
 cat >hello.py <<'PY'
 from windrow import task

@@ -88,7 +88,7 @@ def main() -> None:
             print(until(30, *client, "cluster", "status"), until(30, *client, "worker", "list"))
             module = HERE.parent.parent / "examples/wasm/word-count/word-count.wasm"
             output("podman", "cp", str(module), f"{pods[0]}:/var/lib/windrow/word-count.wasm")
-            output(*client, "module", "push", "word-count", "/var/lib/windrow/word-count.wasm")
+            output(*client, "push", "--name", "word-count", "/var/lib/windrow/word-count.wasm")
             result = output(*client, "task", "run", "word-count.main", "--input", '"the cat and the hat"')
             assert '"words":5' in result, result
             print("the containers of the chart ran a task")

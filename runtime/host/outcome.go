@@ -63,16 +63,16 @@ func failure(a *Attempt, r *frame.Result) *queue.Error {
 	msg := text(r.Message)
 	switch r.Exit {
 	case frame.ExitCode:
-		return &queue.Error{Type: queue.ErrExitCode, ExitCode: r.Code, Message: "the guest exited with code " + strconv.Itoa(int(r.Code))}
+		return &queue.Error{Type: queue.ErrExitCode, ExitCode: r.Code, Message: "the task exited with code " + strconv.Itoa(int(r.Code))}
 	case frame.ExitStack:
-		return &queue.Error{Type: queue.ErrStackOverflow, Message: "stack overflow in the guest"}
+		return &queue.Error{Type: queue.ErrStackOverflow, Message: "stack overflow in the task"}
 	case frame.ExitMemory:
 		return &queue.Error{Type: queue.ErrOutOfMemory,
-			Message: fmt.Sprintf("the guest exceeded its limit of %s for memory and files", size(a.memory())), Trace: text(r.Trace)}
+			Message: fmt.Sprintf("the task exceeded its limit of %s for memory and files", size(a.memory())), Trace: text(r.Trace)}
 	case frame.ExitOutput:
 		return tooLong(a)
 	case frame.ExitSoft:
-		return &queue.Error{Type: queue.ErrSoftTimeout, Message: fmt.Sprintf("the guest stopped after its soft timeout of %s", a.SoftTimeout), Trace: text(r.Trace)}
+		return &queue.Error{Type: queue.ErrSoftTimeout, Message: fmt.Sprintf("the task stopped after its soft timeout of %s", a.SoftTimeout), Trace: text(r.Trace)}
 	case frame.ExitTimeout:
 		return &queue.Error{Type: queue.ErrTimeout, Message: tooLate(a)}
 	case frame.ExitCPU:
@@ -95,7 +95,7 @@ func tooMuchCPU(a *Attempt) string {
 }
 
 func tooLong(a *Attempt) *queue.Error {
-	return &queue.Error{Type: queue.ErrOutputTooLarge, Message: fmt.Sprintf("the guest's output is larger than %s (as JSON)", size(a.maxOutput()))}
+	return &queue.Error{Type: queue.ErrOutputTooLarge, Message: fmt.Sprintf("the task's output is larger than %s (as JSON)", size(a.maxOutput()))}
 }
 
 // isTypeName reports whether a guest can use a text as an error type.
@@ -159,7 +159,7 @@ func guestFailure(b []byte) *queue.Error {
 	}
 	message := text([]byte(f.Message))
 	if reserved[f.Type] {
-		message = fmt.Sprintf("the guest failed with the error type %q, which is reserved for the host: %s", f.Type, message)
+		message = fmt.Sprintf("the task failed with the error type %q, which is reserved for the host: %s", f.Type, message)
 		f.Type = reservedType
 	}
 	return &queue.Error{Type: f.Type, Message: message, Trace: text([]byte(f.Trace)), Retry: f.Retry, After: after(f.After)}

@@ -46,11 +46,16 @@ validation:
 
 nav:
   - Windrow: index.md
+  - Contents: contents.md
+  - Concepts: concepts.md
   - Your first task: first-task.md
+  - Your first workflow: first-workflow.md
+  - Deploy: deploy.md
+  - Test and debug: testing.md
   - Install: install.md
   - Windrow for a company: company.md
   - Windrow on Kubernetes: kubernetes.md
-  - Concepts:
+  - Topics:
       - Tasks: tasks.md
       - Modules: modules.md
       - Canvases: canvas.md

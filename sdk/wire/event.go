@@ -18,6 +18,7 @@ type Event struct {
 	State     string `json:"state,omitempty"`    // new state of the task or run
 	Attempt   uint32 `json:"attempt,omitempty"`  // number of attempts so far, with the current one
 	Error     string `json:"error,omitempty"`    // error type
+	Subject   string `json:"subject,omitempty"`  // question of an approval, up to 500 bytes
 }
 
 // EventReset is the name of an event that tells the client to read the current

@@ -22,6 +22,13 @@ type Module struct {
 	// modules omit it.
 	Import    *ModuleImport `json:"import,omitempty"`
 	CreatedAt Time          `json:"created_at,omitzero"`
+	// PushedBy is the person or the token that has created this version, if the node knows it.
+	PushedBy string `json:"pushed_by,omitempty"`
+	// Commit is the state of the source code, as the upload has reported it.
+	Commit *Commit `json:"commit,omitempty"`
+	// RollbackOf is set if a rollback has created this version. It is the version that
+	// first had this code.
+	RollbackOf uint32 `json:"rollback_of,omitempty"`
 	// Language is the language of a script module, such as "python". For others,
 	// Language and Toolchain come from the module's producers section.
 	Language  string   `json:"language,omitempty"`
@@ -46,6 +53,55 @@ type Module struct {
 	// Versions lists the existing versions in ascending order. Lists of modules
 	// omit it.
 	Versions []uint32 `json:"versions,omitempty"`
+	// History describes this version and those before it, newest first, at most 20. Lists
+	// of modules omit it.
+	History []ModuleVersion `json:"history,omitempty"`
+	// Changes compares an upload or a rollback with the version before. Only their
+	// responses contain it.
+	Changes []ModuleChange `json:"changes,omitempty"`
+}
+
+// Commit is a commit in the repository of a module's source code.
+type Commit struct {
+	ID       string `json:"id"`
+	Author   string `json:"author,omitempty"`
+	Subject  string `json:"subject,omitempty"`  // the first line of its message
+	Modified bool   `json:"modified,omitempty"` // the upload had changes that were not committed
+}
+
+// ModuleVersion says where a version of a module comes from. Its fields are those of Module.
+type ModuleVersion struct {
+	Version    uint32  `json:"version"`
+	CreatedAt  Time    `json:"created_at,omitzero"`
+	PushedBy   string  `json:"pushed_by,omitempty"`
+	Commit     *Commit `json:"commit,omitempty"`
+	RollbackOf uint32  `json:"rollback_of,omitempty"`
+	InUseBy    uint32  `json:"in_use_by,omitempty"`
+}
+
+// Values of ModuleChange.Change.
+const (
+	ChangeAdded   = "added"
+	ChangeChanged = "changed"
+	ChangeRemoved = "removed"
+	ChangeMissing = "missing"
+	ChangeBroken  = "broken"
+)
+
+// ModuleChange is one effect of an upload.
+type ModuleChange struct {
+	// Change is "added", "changed" or "removed". It is "missing" for something that a task
+	// needs, and "broken" for something outside the module that calls a removed task.
+	Change string `json:"change"`
+	Kind   string `json:"kind"` // "task", "workflow", "schedule", "connection" or "secret"
+	Name   string `json:"name"`
+	// Details lists the differences or the reasons, as texts for people.
+	Details []string `json:"details,omitempty"`
+}
+
+// Rollback is the body of POST /v1/modules/{name}/rollback.
+type Rollback struct {
+	Version uint32 `json:"version"` // whose code becomes current
 }
 
 // ImportError says why a file of a DAG folder, or one of its workflows, was not stored.

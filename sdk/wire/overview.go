@@ -12,7 +12,7 @@ type Overview struct {
 	Running   int             `json:"running"`
 	Dead      int             `json:"dead"`     // dead letters that can be replayed
 	Problems  []SystemProblem `json:"problems"` // errors first
-	Failures  []FailureGroup  `json:"failures"` // failed tasks by cause, newest first
+	Failures  []FailureGroup  `json:"failures"` // open failures of any age by cause, newest first
 	Waits     []WaitGroup     `json:"waits"`    // waiting tasks by reason, largest group first
 	Approvals []OpenApproval  `json:"approvals"`
 	Next      []NextStart     `json:"next"` // soonest first, at most 20
@@ -36,7 +36,8 @@ type SystemProblem struct {
 	Name     string `json:"name"`
 }
 
-// FailureGroup contains the failed tasks that have the same cause.
+// FailureGroup contains the failed tasks that have the same cause. A failure is open until it is retried, dismissed
+// or deleted. Workflow runs that have exceeded their timeout form groups without Task and TaskID.
 type FailureGroup struct {
 	// Cause identifies the group: the same task and error type, and a message that
 	// differs only in numbers and ids. POST /v1/tasks/retry and GET /v1/tasks accept it.
@@ -44,14 +45,29 @@ type FailureGroup struct {
 	Task      string `json:"task"`
 	Error     *Error `json:"error"` // of the newest task
 	Count     int    `json:"count"`
-	Retryable int    `json:"retryable"` // tasks that nobody has retried yet
+	Retryable int    `json:"retryable"` // tasks that nobody has retried or dismissed
 	FirstAt   Time   `json:"first_at"`
 	LastAt    Time   `json:"last_at"`
 	TaskID    string `json:"task_id"` // the newest task
 	// Workflow, Node and RunID describe the newest task, if it belongs to a run.
-	Workflow string `json:"workflow,omitempty"`
-	Node     string `json:"node,omitempty"`
-	RunID    string `json:"run_id,omitempty"`
+	Workflow    string `json:"workflow,omitempty"`
+	Node        string `json:"node,omitempty"`
+	RunID       string `json:"run_id,omitempty"`
+	LogicalDate Time   `json:"logical_date,omitzero"` // of that run
+}
+
+// Dismiss is the body of POST /v1/tasks/dismiss. It needs either IDs or Cause.
+type Dismiss struct {
+	IDs   []string `json:"ids,omitempty"`   // of failed tasks, at most 10,000
+	Cause string   `json:"cause,omitempty"` // from GET /v1/overview
+	// LastAt omits the failures of the cause after this time, which the person has not seen.
+	LastAt Time `json:"last_at,omitzero"`
+}
+
+// Dismissed is the response to POST /v1/tasks/dismiss.
+type Dismissed struct {
+	Dismissed int  `json:"dismissed"`
+	More      bool `json:"more"` // other failures can match: repeat the request
 }
 
 // WaitGroup contains the waiting tasks of a queue that wait for the same thing.
@@ -69,10 +85,11 @@ type WaitGroup struct {
 
 // OpenApproval is a node of a workflow run that waits for a person.
 type OpenApproval struct {
-	RunID    string `json:"run_id"`
-	Workflow string `json:"workflow"`
-	Node     string `json:"node"`
-	Subject  string `json:"subject"`
+	RunID       string `json:"run_id"`
+	Workflow    string `json:"workflow"`
+	Node        string `json:"node"`
+	Subject     string `json:"subject"`
+	LogicalDate Time   `json:"logical_date,omitzero"` // of the run
 	// Approval is the approval request: subject, form, default and assignees.
 	Approval  json.RawMessage `json:"approval,omitempty"`
 	Since     Time            `json:"since,omitzero"`

@@ -50,7 +50,10 @@ type Run struct {
 	Tasks          map[string]RunTask `json:"tasks,omitempty"`
 	TasksTruncated bool               `json:"tasks_truncated,omitempty"`
 
-	Parent     string            `json:"parent,omitempty"` // task that started the run as its child
+	Parent string `json:"parent,omitempty"` // task that started the run as its child
+	// ParentRun and ParentNode name the map or loop to which a run of the kind "items" belongs.
+	ParentRun  string            `json:"parent_run,omitempty"`
+	ParentNode string            `json:"parent_node,omitempty"`
 	CreatedAt  Time              `json:"created_at"`
 	FinishedAt Time              `json:"finished_at,omitzero"`
 	RemovedAt  Time              `json:"removed_at,omitzero"` // when the run and its tasks are deleted
@@ -110,15 +113,25 @@ type RunTask struct {
 // have.
 type WorkflowTaskFields struct {
 	// WaitsFor is the reason why the node waits: one of a task's reasons, or
-	// "upstream", "decision", "answer", "signal NAME", "quota tasks", "quota bytes", "turn of the
+	// "upstream", "decision", "answer", "sensor", "signal NAME", "quota tasks", "quota bytes", "turn of the
 	// run", "paused run" or "paused workflow".
 	WaitsFor string   `json:"waits_for,omitempty"`
 	Upstream []string `json:"upstream,omitempty"` // nodes that it waits for, at most ten
+	// WaitsUntil is the time of a sensor's next check, or at which another wait ends at the latest.
+	WaitsUntil Time        `json:"waits_until,omitzero"`
+	Sensor     *SensorWait `json:"sensor,omitempty"` // set while a sensor waits
 	// Approval is the approval request of a node that waits for a person: subject,
 	// form, default and assignees.
 	Approval json.RawMessage `json:"approval,omitempty"`
 	// Runs lists the child runs of a map, a loop or a child workflow.
 	Runs []string `json:"runs,omitempty"`
+}
+
+// SensorWait describes a waiting sensor. Without Workflow and Asset, it checks with its task or waits for a signal.
+type SensorWait struct {
+	Workflow  string `json:"workflow,omitempty"` // it waits for a run of this workflow
+	Asset     string `json:"asset,omitempty"`    // it waits for an event of this asset
+	TimeoutAt Time   `json:"timeout_at,omitzero"`
 }
 
 // Started is the response to POST /v1/canvas and POST /v1/workflows/{name}/runs

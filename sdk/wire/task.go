@@ -27,7 +27,7 @@ func Final(state string) bool {
 	return false
 }
 
-// Task is a task, as GET /v1/tasks/{id} returns it. Lists omit Args, Kwargs,
+// Task is a task, as GET /v1/tasks/{id} returns it. Lists omit Args, ArgNames, Kwargs,
 // Input, Argv, Result, Labels, Headers and Attempts. Large inputs and results
 // are included like small ones, together with their digest.
 type Task struct {
@@ -35,20 +35,25 @@ type Task struct {
 	ClientID string `json:"client_id,omitempty"` // the id that the client chose
 	Task     string `json:"task"`                // "MODULE.TASK", or the task's full name
 	Shadow   string `json:"shadow,omitempty"`    // display name that replaces the task's name
-	Module   string `json:"module"`
-	Version  uint32 `json:"version"`
-	Queue    string `json:"queue"`
-	Priority uint8  `json:"priority"`
-	State    string `json:"state"`
+	// Arguments shows the arguments to people, such as `customer_id=4711`. It is redacted and can be shortened.
+	Arguments string `json:"arguments,omitempty"`
+	Module    string `json:"module"`
+	Version   uint32 `json:"version"`
+	Queue     string `json:"queue"`
+	Priority  uint8  `json:"priority"`
+	State     string `json:"state"`
 	// WaitsFor is the reason why a task waits: "time", "slot", "worker" if none serves its
 	// queue, "pool NAME", "concurrency_key KEY", "rate_limit", "max_active_tasks", "paused
 	// queue", "stopped module" or "stopped namespace". A deferred task that waits for other
 	// work has "runs".
 	WaitsFor string `json:"waits_for,omitempty"`
+	// WaitsUntil is the time at which a deferred task continues at the latest, such as the next check of a sensor.
+	WaitsUntil Time `json:"waits_until,omitzero"`
 	// IgnoreResult is set if the result is not stored.
 	IgnoreResult bool `json:"ignore_result,omitempty"`
 
 	Args        json.RawMessage `json:"args,omitempty"`
+	ArgNames    []string        `json:"arg_names,omitempty"` // names of the task's positional parameters, if it has Args
 	Kwargs      json.RawMessage `json:"kwargs,omitempty"`
 	Input       json.RawMessage `json:"input,omitempty"`
 	InputDigest string          `json:"input_digest,omitempty"`
@@ -87,6 +92,7 @@ type Task struct {
 	// is the task that ran this one again.
 	RetryOf   string `json:"retry_of,omitempty"`
 	RetriedAs string `json:"retried_as,omitempty"`
+	Dismissed bool   `json:"dismissed,omitempty"` // a person has dismissed the failure
 
 	UniqueKey        string `json:"unique_key,omitempty"`
 	DebounceKey      string `json:"debounce_key,omitempty"` // set while a newer call can replace this one

@@ -1,11 +1,19 @@
 package wire
 
+// RetryOne is the body of POST /v1/tasks/{id}/retry.
+type RetryOne struct {
+	Version uint32 `json:"version,omitempty"` // of the task's module; the default is the current one
+}
+
 // TaskRetry is the response to POST /v1/tasks/{id}/retry. The result of a task never
 // changes, so a retry is a new task with the same call.
 type TaskRetry struct {
 	ID      string `json:"id"`       // id of the new task
 	RetryOf string `json:"retry_of"` // id of the failed task
 	State   string `json:"state"`
+	// Module and Version name the code that the retry runs.
+	Module  string `json:"module,omitempty"`
+	Version uint32 `json:"version,omitempty"`
 	// RunID and Nodes are set for a task of a workflow run. Its node runs again with
 	// everything downstream, and ID is the node's next task.
 	RunID string   `json:"run_id,omitempty"`
@@ -26,6 +34,7 @@ type RetryMany struct {
 	Until     *Expires          `json:"until,omitempty"`   // only tasks that failed before this time
 	Limit     int               `json:"limit,omitempty"`   // the default is 1,000, the maximum 10,000
 	DryRun    bool              `json:"dry_run,omitempty"` // list the tasks without retrying them
+	Version   uint32            `json:"version,omitempty"` // of the tasks' module; the default is the current one
 }
 
 // RetriedMany is the response to a RetryMany.

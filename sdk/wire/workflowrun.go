@@ -59,7 +59,23 @@ type RunNode struct {
 	After  []string `json:"after"`  // nodes that it waits for
 	Before []string `json:"before"` // nodes that wait for it
 	// Earlier lists the node's tasks from before it was cleared, newest first.
-	Earlier []Task `json:"earlier,omitempty"`
+	Earlier []Task    `json:"earlier,omitempty"`
+	Items   *MapItems `json:"items,omitempty"` // of a map that runs a task for each
+}
+
+// MapItems contains the items of a map, including those that it has kept in a repair.
+type MapItems struct {
+	Total     int `json:"total"`
+	Succeeded int `json:"succeeded"`
+	Failed    int `json:"failed"`
+	// First lists up to 100 items: failed ones first, successful ones last.
+	First []MapItem `json:"first"`
+}
+
+// MapItem is an item of a map.
+type MapItem struct {
+	Index int  `json:"index"` // from 0
+	Task  Task `json:"task"`  // as in lists of tasks
 }
 
 // RunFiles lists the files that the nodes of a workflow run share, ordered by their paths.
@@ -105,6 +121,9 @@ type Clear struct {
 	Past   bool `json:"past,omitempty"`
 	Future bool `json:"future,omitempty"`
 	DryRun bool `json:"dry_run,omitempty"` // list the nodes without clearing them
+	// Version is the version of the workflow's module with which the run continues. The
+	// default is the current one.
+	Version uint32 `json:"version,omitempty"`
 }
 
 // Cleared is the response to a Clear or a Mark.
@@ -115,6 +134,10 @@ type Cleared struct {
 	// Runs lists the other runs in which nodes were cleared or marked, by
 	// logical date.
 	Runs []string `json:"runs,omitempty"`
+	// Module and Version name the code with which the run continues after a clear, if the
+	// workflow belongs to a module. All other modules have their current versions.
+	Module  string `json:"module,omitempty"`
+	Version uint32 `json:"version,omitempty"`
 }
 
 // RunNote is the body of PUT /v1/runs/{id}/note.

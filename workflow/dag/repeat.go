@@ -6,9 +6,19 @@ import "encoding/json"
 type Repeat struct {
 	FailedOnly bool     `json:"failed_only,omitempty"` // only items that did not succeed
 	Items      []uint32 `json:"items,omitempty"`       // only these items, by index
-	// Node limits this selection to one map; other maps repeat all items. If it
-	// is empty, the selection applies to all maps.
+	// Node limits this selection to one map. If it is empty, the selection applies
+	// to all maps.
 	Node string `json:"node,omitempty"`
+	// Others makes the other maps repeat only items that did not succeed, instead of all.
+	Others bool `json:"others,omitempty"`
+}
+
+// Of returns the selection for a map. If both results are empty, all items run again.
+func (r *Repeat) Of(node string) (failedOnly bool, items []uint32) {
+	if r.Node != "" && r.Node != node {
+		return r.Others, nil
+	}
+	return r.FailedOnly, r.Items
 }
 
 // cleared is the decision state of a task whose node was cleared, until the

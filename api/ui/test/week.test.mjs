@@ -56,7 +56,7 @@ describe('from Home', () => {
     await page.getByRole('dialog').getByRole('button', { name: 'Retry' }).click();
     await page.getByText('Retried 1 task').waitFor();
     await until('the run succeeds', async () => (await node.api('GET', `runs/${failed.id}`)).state === 'success');
-    await region('Failed').getByRole('listitem').filter({ hasText: '217 rows' }).getByText('Retried').waitFor();
+    await region('Failed').getByText('217 rows').waitFor({ state: 'detached' });
   });
 
   person('a person answers an approval', async () => {

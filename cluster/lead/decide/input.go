@@ -94,6 +94,10 @@ type Lookup interface {
 	RunResult(id queue.ID) (workflow.Result, error)
 	// Succeeded reports for each task of a map's run whether it succeeded.
 	Succeeded(run queue.ID) ([]bool, error)
+	// Items returns the arguments of each task of a map's run.
+	Items(run queue.ID) ([][]byte, error)
+	// Item returns the arguments of a map's task for people, its state and its error.
+	Item(task queue.ID) (arguments string, s queue.State, e *queue.Error, err error)
 	// List returns the list of the results of some tasks. A zero id becomes
 	// null.
 	List(tasks []queue.ID) (workflow.Result, error)

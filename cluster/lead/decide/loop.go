@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/dag"
 	"github.com/windrow-dev/windrow/workflow/expr"
@@ -33,6 +34,10 @@ func (q *evaluation) loop(l *dag.Loop) (*Decision, error) {
 		return nil, fmt.Errorf("iteration %d of a loop has %d runs", t.Index, len(q.Children))
 	}
 	c := &q.Children[0]
+	if c.State == workflow.Failed && c.Error != nil {
+		e := queue.NewError(queue.ErrDependency, "iteration_failed", t.Index, c.Error.Clip(maxQuoted))
+		return &Decision{Outcome: &queue.Outcome{Error: withTrace(e, c.Error)}}, nil
+	}
 	if c.State != workflow.Success {
 		return failedRun(c, fmt.Sprintf("iteration %d of this loop", t.Index)), nil
 	}

@@ -50,22 +50,7 @@ func (q *evaluation) mapped(m *dag.Map) (*Decision, error) {
 		return nil, err
 	}
 	s.MaxParallel = m.MaxParallel
-	note := mapState{Items: len(items), Digest: digestOf(s.Items)}
-	hold := &command.Suspend{}
-	again, before, refused, err := q.itemsToRepeat(&note, false)
-	switch {
-	case err != nil || refused != nil:
-		return refused, err
-	case again != nil && countOf(again) == 0:
-		return q.listItems(before)
-	case again != nil:
-		s.Items = itemsRepeated(s.Items, again)
-		for i := range q.Before.Children {
-			hold.Wait = append(hold.Wait, q.Before.Children[i].ID)
-		}
-	}
-	hold.DecisionState, err = json.Marshal(&note)
-	return &Decision{Suspend: hold, MapRun: s}, err
+	return q.startItems(&Decision{MapRun: s}, &s.Items)
 }
 
 // mapItems returns the value over which a map iterates. An unchanged result of
@@ -149,25 +134,7 @@ func (q *evaluation) mapWorkflow(m *dag.Map, w *dag.Workflow, items []json.RawMe
 		}
 		s.Params = append(s.Params, params)
 	}
-	note := mapState{Items: len(items), Digest: digestOf(s.Params)}
-	hold := &command.Suspend{}
-	again, before, refused, err := q.itemsToRepeat(&note, true)
-	switch {
-	case err != nil || refused != nil:
-		return refused, err
-	case again != nil && countOf(again) == 0:
-		return q.listItems(before)
-	case again != nil:
-		note.Layers = note.Layers[:1] // the order of the children replaces the older layers
-		s.Params = itemsRepeated(s.Params, again)
-		for i := range before {
-			if !again[i] {
-				hold.Wait = append(hold.Wait, before[i].child.ID)
-			}
-		}
-	}
-	hold.DecisionState, err = json.Marshal(&note)
-	return &Decision{Suspend: hold, WorkflowRuns: s}, err
+	return q.startItems(&Decision{WorkflowRuns: s}, &s.Params)
 }
 
 // spawn renders the arguments of a call for each item. The first item has the
@@ -220,7 +187,7 @@ func (q *evaluation) collect(workflows bool) (*Decision, error) {
 	if err := json.Unmarshal(q.State, &note); err != nil {
 		return nil, err
 	}
-	if !workflows && (len(note.Layers) == 0 && len(q.Children) == 1 && q.Children[0].State == workflow.Success || note.Items == 0) {
+	if !workflows && (note.Places == nil && len(q.Children) == 1 && q.Children[0].State == workflow.Success || note.Items == 0) {
 		return q.finishMap("with all items of this map") // as a single value, which is fastest
 	}
 	items, gone, err := q.itemsOfRuns(&note, q.Children, workflows)
@@ -237,25 +204,24 @@ func (q *evaluation) collect(workflows bool) (*Decision, error) {
 // still contains the results of the others, with null for the failed ones.
 func (q *evaluation) listItems(items []item) (*Decision, error) {
 	a := ended(nil)
-	failures := 0
-	var blame *Child
+	var failures []int
 	for i := range items {
-		if x := &items[i]; !x.ok {
-			failures++
-			if blame == nil || blame.State == workflow.Success {
-				blame = x.child
-			}
+		if !items[i].ok {
+			failures = append(failures, i)
 		}
 	}
-	if failures > 0 {
-		a = failedRun(blame, "with items of this map")
-		a.Outcome.Error.Message = fmt.Sprintf("%d of %d items did not succeed: %s", failures, len(items), a.Outcome.Error.Message)
+	if len(failures) > 0 {
+		e, err := q.itemError(items, failures)
+		if err != nil {
+			return nil, err
+		}
+		a.Outcome = &queue.Outcome{Error: e}
 	}
 	list, err := q.listOf(items)
 	switch {
 	case err != nil:
 		return nil, err
-	case list.TooLarge && failures == 0:
+	case list.TooLarge && len(failures) == 0:
 		return failed(queue.ErrOutputTooLarge, "the results of this map are too large to combine: return references to large data"), nil
 	case !list.TooLarge:
 		a.Outcome.Result, a.Outcome.Blob = list.JSON, list.Blob

@@ -75,6 +75,18 @@ func (w *world) Succeeded(run queue.ID) (ok []bool, _ error) {
 	return ok, nil
 }
 
+// Items returns the arguments of the runs in TestMap_repeatsSomeItems.
+func (w *world) Items(run queue.ID) (items [][]byte, _ error) {
+	for _, c := range map[queue.ID]string{id(7): "0123", id(8): "13", id(9): "3"}[run] {
+		items = append(items, fmt.Appendf(nil, `{"input": %c}`, c))
+	}
+	return items, nil
+}
+
+func (w *world) Item(task queue.ID) (string, queue.State, *queue.Error, error) {
+	return fmt.Sprintf("n=%d", task.Ordinal()), queue.Failure, &queue.Error{Type: "no_stock", Message: "sold out"}, nil
+}
+
 func (w *world) List(tasks []queue.ID) (workflow.Result, error) {
 	var names []string
 	for _, t := range tasks {
@@ -171,10 +183,10 @@ func show(a *Decision) string {
 		for _, w := range h.Wait {
 			fmt.Fprintf(&b, " for %d", w[11])
 		}
-		if len(h.DecisionState) > 2 && string(h.DecisionState) != `{"turn":1}` {
+		if len(h.DecisionState) > 2 && !strings.HasPrefix(string(h.DecisionState), `{"turn":1,`) {
 			note := h.DecisionState
 			if m := (mapState{}); json.Unmarshal(note, &m) == nil && m.Digest != "" {
-				m.Digest = "" // depends on the items, which are shown
+				m.Digest, m.Keys = "", nil // they depend on the items, which are shown
 				note, _ = json.Marshal(&m)
 			}
 			fmt.Fprintf(&b, " note %s", note)
@@ -270,7 +282,7 @@ func TestNode(t *testing.T) {
 			`dependency: run ` + id(7).String() + `, with all items of this map, has failed: no_stock: sold out`},
 		{"a map of workflows", `{"map":{"over":{"k":[1,2]},"mode":"product","do":{"workflow":{"name":"sub","params":{"p":"${item.k}"}}}}}`, nil,
 			`hold note {"items":2} start sub/0 [{"p":1},{"p":2}]`},
-		{"a map of workflows has ended", `{"map":{"over":[],"do":{"workflow":{"name":"sub"}}}}`, again("{}", ended(workflow.Success, 7, 8)...), `ok [[41],{"k":1}]`},
+		{"a map of workflows has ended", `{"map":{"over":[],"do":{"workflow":{"name":"sub"}}}}`, again(`{"items":2}`, ended(workflow.Success, 7, 8)...), `ok [[41],{"k":1}]`},
 
 		{"a loop begins", `{"loop":{"do":{"task":"m.t","input":{"n":"${index}","last":"${result}"}},"until":"result > 40","max":3}}`, nil,
 			`hold note {"index":0} spawn {"task":"m.t"} [{"input":{"n":0,"last":null}}]`},

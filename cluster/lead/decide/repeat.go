@@ -2,13 +2,13 @@ package decide
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"slices"
 
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -19,18 +19,17 @@ type PreviousMap struct {
 	Children []Child
 }
 
-// maxLayers is the limit of partial repetitions of a map.
-const maxLayers = 16
+// maxItemRuns limits the earlier runs whose tasks a repeated map keeps.
+const maxItemRuns = 16
 
-// mapState is the decision state of a map that waits for its items. Layers has
-// a bitmap for each run, newest first, which selects the items of that run. An
-// empty bitmap selects all. A map of workflows has one run for each item. Its
-// first layer selects the items that started now, and their runs are the first
-// children.
+// mapState is the decision state of a map that waits for its items.
 type mapState struct {
-	Items  int      `json:"items,omitempty"`
-	Digest string   `json:"digest,omitempty"` // of the items' arguments
-	Layers [][]byte `json:"layers,omitempty"`
+	Items  int    `json:"items,omitempty"`
+	Digest string `json:"digest,omitempty"` // of the items' arguments
+	// Keys identifies the parameters of each item of a map of workflows. Other maps have the arguments in their runs.
+	Keys []string `json:"keys,omitempty"`
+	// Places is set if the map keeps items from before a clear. See encodePlaces.
+	Places []byte `json:"places,omitempty"`
 }
 
 func digestOf(items []json.RawMessage) string {
@@ -42,19 +41,14 @@ func digestOf(items []json.RawMessage) string {
 	return hex.EncodeToString(h.Sum(nil)[:16])
 }
 
-func has(layer []byte, i int) bool {
-	return len(layer) == 0 || i/8 < len(layer) && layer[i/8]&(1<<(i%8)) != 0
-}
-
-// bits encodes a layer.
-func bits(some []bool) []byte {
-	b := make([]byte, (len(some)+7)/8)
-	for i, in := range some {
-		if in {
-			b[i/8] |= 1 << (i % 8)
-		}
+// keyOf identifies the arguments of an item, whatever the order of their members is.
+func keyOf(arguments []byte) string {
+	var value any
+	d := json.NewDecoder(bytes.NewReader(arguments))
+	if d.UseNumber(); d.Decode(&value) == nil {
+		arguments, _ = json.Marshal(value) // it was JSON before
 	}
-	return b
+	return digestOf([]json.RawMessage{arguments})
 }
 
 // item is the run or task of a map's item. Maps of workflows have a run for
@@ -68,30 +62,28 @@ type item struct {
 // itemsOfRuns returns the task or run of each item of a map. gone is set if a
 // run was deleted.
 func (q *evaluation) itemsOfRuns(note *mapState, children []Child, workflows bool) (items []item, gone *Child, err error) {
-	for i := range children {
-		if children[i].State == 0 {
-			return nil, &children[i], nil
-		}
-	}
-	if workflows {
-		return workflowItems(note, children), nil, nil
-	}
-	runs := make([]queue.ID, len(children))
 	succeeded := make([][]bool, len(children))
 	for k := range children {
-		runs[k] = children[k].ID
-		if succeeded[k], err = q.Lookup.Succeeded(runs[k]); err != nil {
-			return nil, nil, err
+		switch c := &children[k]; {
+		case c.State == 0:
+			return nil, c, nil
+		case workflows:
+			succeeded[k] = []bool{c.State == workflow.Success}
+		default:
+			if succeeded[k], err = q.Lookup.Succeeded(c.ID); err != nil {
+				return nil, nil, err
+			}
 		}
 	}
-	items = make([]item, note.Items)
-	for i, task := range note.tasks(runs) {
-		if k := slices.Index(runs, task.Run()); k >= 0 {
-			at := int(task.Ordinal()) - 1
-			items[i] = item{task: task, child: &children[k], ok: at < len(succeeded[k]) && succeeded[k][at]}
+	places, err := note.places(len(children), workflows)
+	items = make([]item, len(places))
+	for i, p := range places {
+		items[i] = item{child: &children[p.run], ok: p.index < len(succeeded[p.run]) && succeeded[p.run][p.index]}
+		if !workflows {
+			items[i].task = children[p.run].ID.Plus(uint32(p.index) + 1)
 		}
 	}
-	return items, nil, nil
+	return items, nil, err
 }
 
 // ItemTasks returns the tasks of a map's items, from its decision state and the runs that it has waited for.
@@ -100,96 +92,122 @@ func ItemTasks(state []byte, runs []queue.ID) []queue.ID {
 	if json.Unmarshal(state, &note) != nil {
 		return nil // the map has not started
 	}
-	return note.tasks(runs)
-}
-
-func (note *mapState) tasks(runs []queue.ID) []queue.ID {
-	tasks := make([]queue.ID, note.Items)
-	for k, run := range runs {
-		at := uint32(0)
-		for i := range tasks {
-			if k >= len(note.Layers) || has(note.Layers[k], i) {
-				at++
-				tasks[i] = cmp.Or(tasks[i], run.Plus(at))
-			}
-		}
+	places, _ := note.places(len(runs), false) // without its runs, it has no items
+	tasks := make([]queue.ID, len(places))
+	for i, p := range places {
+		tasks[i] = runs[p.run].Plus(uint32(p.index) + 1)
 	}
 	return tasks
 }
 
-func workflowItems(note *mapState, children []Child) []item {
-	var layer []byte
-	if len(note.Layers) > 0 {
-		layer = note.Layers[0]
+// keptItems returns for each item of a cleared map the earlier one whose result it keeps, or nil if it runs again.
+// The list is nil if all run again. values are the arguments of the items.
+func (q *evaluation) keptItems(note *mapState, values []json.RawMessage, workflows bool) ([]*item, error) {
+	if q.Repeat == nil || q.Before == nil {
+		return nil, nil
 	}
-	begun := 0
-	for i := range children {
-		if has(layer, i) {
-			begun++
-		}
+	name, err := q.Lookup.Name(q.Node)
+	if err != nil {
+		return nil, err
 	}
-	items := make([]item, len(children))
-	first, rest := 0, begun
-	for i := range items {
-		at := &rest
-		if has(layer, i) {
-			at = &first
-		}
-		c := &children[*at]
-		*at++
-		items[i] = item{child: c, ok: c.State == workflow.Success}
-	}
-	return items
-}
-
-// itemsToRepeat reports which items of a cleared map run again. nil means all.
-// before holds the earlier tasks or runs of all items. a is set if the
-// repetition is impossible, and contains the error.
-func (q *evaluation) itemsToRepeat(note *mapState, workflows bool) (again []bool, before []item, a *Decision, err error) {
-	r := q.Repeat
-	if r == nil || q.Before == nil {
-		return nil, nil, nil, nil
-	}
-	if r.Node != "" {
-		if name, err := q.Lookup.Name(q.Node); err != nil || name != r.Node {
-			return nil, nil, nil, err
-		}
+	failedOnly, named := q.Repeat.Of(name)
+	if !failedOnly && len(named) == 0 {
+		return nil, nil
 	}
 	var was mapState
 	if err := json.Unmarshal(q.Before.State, &was); err != nil {
-		return nil, nil, nil, err
-	}
-	switch same := was.Items == note.Items && was.Digest == note.Digest; {
-	case !same && len(r.Items) > 0:
-		return nil, nil, failed(queue.ErrExpression, "map.over has changed, so single items cannot run again: clear the node with all_items"), nil
-	case !same:
-		return nil, nil, nil, nil
-	case len(was.Layers) >= maxLayers:
-		return nil, nil, failed(queue.ErrDependency,
-			fmt.Sprintf("items of this map were cleared %d times, which is the limit: clear the node with all_items", maxLayers)), nil
+		return nil, err
 	}
 	before, gone, err := q.itemsOfRuns(&was, q.Before.Children, workflows)
-	if err != nil {
-		return nil, nil, nil, err
+	switch changed := was.Digest != note.Digest; {
+	case err != nil:
+		return nil, err
+	case gone != nil:
+		return nil, notRepeatable(queue.ErrDependency, "the earlier results of this map are no longer stored")
+	case changed && len(named) > 0:
+		return nil, notRepeatable(queue.ErrExpression, "map.over has changed")
+	case changed:
+		return q.matchItems(&was, before, values)
 	}
-	if gone != nil {
-		return nil, nil, failed(queue.ErrDependency,
-			"the earlier results of this map are no longer stored, so single items cannot run again: clear the node with all_items"), nil
-	}
-	again = make([]bool, len(before))
+	kept := make([]*item, len(before))
 	for i := range before {
-		again[i] = r.FailedOnly && !before[i].ok
-	}
-	for _, i := range r.Items {
-		if int(i) >= len(again) {
-			return nil, nil, failed(queue.ErrExpression, fmt.Sprintf("there is no item %d: the map has %d, counted from 0", i, len(again))), nil
+		if before[i].ok || !failedOnly {
+			kept[i] = &before[i]
 		}
-		again[i] = true
 	}
-	if note.Layers = append([][]byte{bits(again)}, was.Layers...); len(was.Layers) == 0 {
-		note.Layers = append(note.Layers, nil)
+	for _, i := range named {
+		if int(i) >= len(kept) {
+			return nil, fault("items", fmt.Sprintf("there is no item %d: the map has %d, counted from 0", i, len(kept)))
+		}
+		kept[i] = nil
 	}
-	return again, before, nil, nil
+	return kept, nil
+}
+
+func notRepeatable(kind, why string) error {
+	return &queue.PermanentError{Err: &queue.Error{Type: kind, Message: why + ", so single items cannot run again: clear the node with all_items"}}
+}
+
+// matchItems finds the successful items that had the same arguments as those of a changed list. Each counts once.
+func (q *evaluation) matchItems(was *mapState, before []item, values []json.RawMessage) (kept []*item, err error) {
+	done := map[string][]*item{}
+	arguments := map[queue.ID][][]byte{} // by run
+	for i := range before {
+		x := &before[i]
+		if !x.ok {
+			continue
+		}
+		if i < len(was.Keys) {
+			done[was.Keys[i]] = append(done[was.Keys[i]], x)
+			continue
+		}
+		run, at := x.child.ID, int(x.task.Ordinal())-1
+		if arguments[run] == nil {
+			if arguments[run], err = q.Lookup.Items(run); err != nil {
+				return nil, err
+			}
+		}
+		if at < 0 || at >= len(arguments[run]) {
+			return nil, notRepeatable(queue.ErrDependency, "the earlier arguments of this map are no longer stored")
+		}
+		key := keyOf(arguments[run][at])
+		done[key] = append(done[key], x)
+	}
+	kept = make([]*item, len(values))
+	for i, v := range values {
+		if key := keyOf(v); len(done[key]) > 0 {
+			kept[i], done[key] = done[key][0], done[key][1:]
+		}
+	}
+	return kept, nil
+}
+
+// startItems completes the decision that starts the items of a map. After a clear, it removes the items that keep their
+// results from values.
+func (q *evaluation) startItems(a *Decision, values *[]json.RawMessage) (*Decision, error) {
+	workflows := a.WorkflowRuns != nil
+	note := mapState{Items: len(*values), Digest: digestOf(*values)}
+	for i := 0; workflows && i < note.Items; i++ {
+		note.Keys = append(note.Keys, keyOf((*values)[i]))
+	}
+	kept, err := q.keptItems(&note, *values, workflows)
+	if err != nil {
+		return nil, err
+	}
+	a.Suspend = &command.Suspend{}
+	if slices.ContainsFunc(kept, func(x *item) bool { return x != nil }) {
+		var places []place
+		*values, a.Suspend.Wait, places = arrange(*values, kept, q.Before.Children, workflows)
+		note.Places = encodePlaces(places)
+		if len(note.Places) > maxPlaces || !workflows && len(a.Suspend.Wait) > maxItemRuns {
+			return nil, notRepeatable(queue.ErrDependency, "the items of this map were cleared too often, or too many have moved")
+		}
+	}
+	if len(*values) == 0 {
+		a.MapRun, a.WorkflowRuns = nil, nil
+	}
+	a.Suspend.DecisionState, err = json.Marshal(&note)
+	return a, err
 }
 
 // repairedRun returns the earlier run of a cleared workflow node if a user has
@@ -203,29 +221,10 @@ func (q *evaluation) repairedRun(note []byte) ([]queue.ID, error) {
 	if !c.Cleared || c.State.Final() && c.State != workflow.Success {
 		return nil, nil
 	}
-	if q.Repeat.Node != "" {
+	if q.Repeat.Node != "" && !q.Repeat.Others {
 		if name, err := q.Lookup.Name(q.Node); err != nil || name != q.Repeat.Node {
 			return nil, err
 		}
 	}
 	return []queue.ID{c.ID}, nil
-}
-
-// itemsRepeated returns the values of the items that run again.
-func itemsRepeated(values []json.RawMessage, again []bool) (some []json.RawMessage) {
-	for i, v := range values {
-		if again[i] {
-			some = append(some, v)
-		}
-	}
-	return some
-}
-
-func countOf(again []bool) (n int) {
-	for _, x := range again {
-		if x {
-			n++
-		}
-	}
-	return n
 }

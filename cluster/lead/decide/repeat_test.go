@@ -1,7 +1,7 @@
 package decide
 
 import (
-	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -69,6 +69,10 @@ func TestMap_repeatsSomeItems(t *testing.T) {
 	if got, _ := repeated(t, w, fourItems, &dag.Repeat{Items: []uint32{2}, Node: "self"}, all); !strings.Contains(got, `[{"input":2}]`) {
 		t.Errorf("a single item: %s", got)
 	}
+	got, moved := repeated(t, w, strings.Replace(fourItems, "0,1,2,3", "3,0,2,1", 1), &dag.Repeat{FailedOnly: true}, all)
+	if want := `["9.0","7.0","7.2","8.0"] ok`; strings.Contains(got, "input") || ends(moved, third, second, first) != want {
+		t.Errorf("another order: %s, then %s", got, ends(moved, third, second, first))
+	}
 	for name, c := range map[string]struct {
 		rules  string
 		repeat *dag.Repeat
@@ -79,10 +83,11 @@ func TestMap_repeatsSomeItems(t *testing.T) {
 		"items of another node":        {fourItems, &dag.Repeat{Items: []uint32{4}, Node: "a"}, all, `[{"input":0},{"input":1},{"input":2},{"input":3}]`},
 		"failed items of another node": {fourItems, &dag.Repeat{FailedOnly: true, Node: "a"}, all, `[{"input":0},{"input":1},{"input":2},{"input":3}]`},
 		"another list": {strings.Replace(fourItems, "0,", "5,", 1), &dag.Repeat{FailedOnly: true}, all,
-			`[{"input":5},{"input":1},{"input":2},{"input":3}]`},
+			`[{"input":5}]`},
+		"an item twice": {strings.Replace(fourItems, "0,", "3,3,2,", 1), &dag.Repeat{Node: "a", Others: true}, all,
+			`[{"input":3},{"input":2},{"input":3}]`},
 		"a run that is gone": {fourItems, &dag.Repeat{FailedOnly: true}, &PreviousMap{note, []Child{third, second, {ID: id(7)}}},
 			"clear the node with all_items"},
-		"nothing has failed": {fourItems, &dag.Repeat{FailedOnly: true}, all, "ok"},
 	} {
 		if got, _ := repeated(t, w, c.rules, c.repeat, c.before); !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
@@ -106,9 +111,9 @@ func TestMap_repeatsSomeWorkflows(t *testing.T) {
 	if err != nil || string(a.Outcome.Result) != `["a","d","c"]` {
 		t.Errorf("%s, %v", show(a), err)
 	}
-	var kept mapState
-	if err := json.Unmarshal(note, &kept); err != nil || len(kept.Layers) != 1 {
-		t.Errorf("%s, %v", note, err)
+	changed := strings.Replace(rules, "0,1,2", "2,1,7,0", 1)
+	if got, _ = repeated(t, w, changed, &dag.Repeat{FailedOnly: true}, &PreviousMap{note, q.Children}); !strings.Contains(got, `[{"p":7}]`) {
+		t.Errorf("another list: %s", got)
 	}
 }
 
@@ -137,5 +142,18 @@ func TestWorkflowNode_usesOnlyARepairedRunAgain(t *testing.T) {
 		if err != nil || (a.WorkflowRuns == nil) != c.again || (len(a.Suspend.Wait) == 1) != c.again {
 			t.Errorf("%s: %s, %v", name, show(a), err)
 		}
+	}
+}
+
+func TestPlaces_ofTheLargestMapFitTheDecisionState(t *testing.T) {
+	places, next := make([]place, MaxItems), [2]int{}
+	for i := range places {
+		run := int(keyOf([]byte{byte(i), byte(i >> 8), byte(i >> 16)})[0] % 2)
+		places[i] = place{run, next[run]}
+		next = [2]int{next[0] + 1 - run, i + 1} // the earlier run has all items
+	}
+	note := mapState{Items: len(places), Places: encodePlaces(places)}
+	if got, err := note.places(2, false); err != nil || !slices.Equal(got, places) || len(note.Places) > maxPlaces {
+		t.Errorf("%d bytes, %v", len(note.Places), err)
 	}
 }

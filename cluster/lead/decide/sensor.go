@@ -17,7 +17,15 @@ const usualEvery = int64(time.Minute)
 // sensorState is the decision state of a sensor. Turn is the number of the last
 // decision that made it wait.
 type sensorState struct {
-	Turn uint32 `json:"turn"`
+	Turn   uint32          `json:"turn"`
+	Sensor sensorCondition `json:"sensor"`
+}
+
+// sensorCondition tells people what a sensor waits for. It has the fields of wire.SensorWait.
+type sensorCondition struct {
+	Workflow  string    `json:"workflow,omitempty"`
+	Asset     string    `json:"asset,omitempty"`
+	TimeoutAt time.Time `json:"timeout_at,omitzero"`
 }
 
 // rested reports whether the sensor's pause has ended, as opposed to its task
@@ -47,7 +55,14 @@ func (q *evaluation) poll(p *dag.Poll) (*Decision, error) {
 // suspend lets a sensor wait until its timeout. every is the time in
 // nanoseconds until the next check, 0 for none.
 func (q *evaluation) suspend(p *dag.Poll, every int64) *Decision {
-	note, _ := json.Marshal(sensorState{q.Decisions}) // numbers always encode
+	condition := sensorCondition{Asset: p.Asset}
+	if p.Run != nil {
+		condition.Workflow = p.Run.Workflow
+	}
+	if p.Timeout != 0 {
+		condition.TimeoutAt = time.Unix(0, later(q.Since, p.Timeout)).UTC()
+	}
+	note, _ := json.Marshal(sensorState{q.Decisions, condition}) // these values always encode
 	h := &command.Suspend{DecisionState: note}
 	if every > 0 {
 		h.Until = later(q.Now, every)

@@ -74,6 +74,10 @@ func (q *evaluation) awaitAnswer(r *dag.ExternalInput) (*Decision, error) {
 			fmt.Sprintf("has %d KiB with the form; the limit is %d KiB: show a reference to large data", len(note)>>10, queue.MaxDecisionState>>10))
 	}
 	h := &command.Suspend{Open: true, Signal: r.Signal, DecisionState: note}
+	if json.Unmarshal(subject, &h.Subject) != nil { // an expression can return any JSON
+		h.Subject = string(subject)
+	}
+	h.Subject = queue.ClipText(h.Subject, command.MaxSubject)
 	if r.Timeout > 0 {
 		h.Until = later(q.Since, r.Timeout)
 		h.OnTimeout = timeoutOutcome(r.Timeout, r.SoftFail, "nobody has answered")

@@ -128,11 +128,14 @@ type Transition struct {
 	To        queue.State
 	Attempt   uint32
 	Error     string // error type
+	Subject   string // question of an approval request
 	InRun     bool   // the task belongs to the run ID.Run()
 	Run       bool   // the transition is that of a run, and Task is the run's kind
 	// Schedule is set for an event of a schedule. Task is then the schedule's
 	// name, and ID the run it started, if any.
 	Schedule ScheduleEvent
+	// Repeats is set if the transition only repeats those of the items of a map or loop. Webhooks do not receive it.
+	Repeats bool
 }
 
 // ScheduleEvent is the result of a schedule's tick.

@@ -33,6 +33,7 @@ const (
 	KindRun            = 'u' // unfinished run by id
 	KindRevoked        = 'V' // tasks of a run that were revoked before they started, by run id
 	KindEnded          = 'e' // ended run by id
+	KindItems          = 'J' // ended run of a map or loop, by its id, until its workflow run ends
 	KindGraph          = 'p' // part of a run's graph by run and number
 	KindResume         = 'y' // state of a deferred task for its next attempt, by task id
 	KindNode           = 'n' // ended join or map by run and node
@@ -56,7 +57,7 @@ const (
 	KindHistory        = 'H' // what tasks did in a past minute or hour
 	KindCurrentHistory = 'M' // the same for the current minute and hour
 	KindLostWorker     = 'W' // worker that was lost, by its id
-	KindFailure        = 'X' // failed task by id, and the task that ran it again
+	KindFailure        = 'X' // failed task by id, the task that ran it again, and its dismissal
 	KindAudit          = 'N' // entry of the audit log, by its number
 	KindAuditHead      = 'Q' // state of the audit log
 )
@@ -104,7 +105,7 @@ func OfTask(shard uint16, id queue.ID, attempts uint32) [][]byte {
 		return [][]byte{ByID(shard, KindAlias, id)}
 	}
 	if failed, ok := failureOf(id); ok {
-		return [][]byte{Failure(shard, failed), Retried(shard, failed)}
+		return [][]byte{Failure(shard, failed), Retried(shard, failed), Dismissed(shard, failed)}
 	}
 	keys := [][]byte{Finished(shard, id), Input(shard, id), Result(shard, id)}
 	for n := uint32(1); n <= attempts; n++ {
@@ -232,6 +233,9 @@ func Failure(shard uint16, id queue.ID) []byte { return ByID(shard, KindFailure,
 // Retried returns the key of the record with the id of the task that ran a failed one
 // again. It follows that of the failure.
 func Retried(shard uint16, id queue.ID) []byte { return append(Failure(shard, id), 1) }
+
+// Dismissed returns the key of the empty record that marks a failure as dismissed. It follows that of the retry.
+func Dismissed(shard uint16, id queue.ID) []byte { return append(Failure(shard, id), 2) }
 
 // failureVersion is the UUID version of the ids that stand for failure records in lists of
 // expiring tasks.

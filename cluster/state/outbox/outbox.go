@@ -93,7 +93,7 @@ func (h *Hook) pending() uint64 { return h.next - h.first - h.done }
 
 // takes reports whether a webhook receives the event of a transition.
 func (h *Hook) takes(mv *entry.Transition) bool {
-	if h.doc == nil || h.disabled != "" || h.doc.Attributes.Paused {
+	if h.doc == nil || h.disabled != "" || h.doc.Attributes.Paused || mv.Repeats {
 		return false
 	}
 	f := &h.doc.Attributes.Hook
@@ -107,8 +107,12 @@ func (h *Hook) takes(mv *entry.Transition) bool {
 			}
 		}
 	}
-	kind := mv.Type()
-	return slices.ContainsFunc(f.Events, func(e string) bool {
+	return Selects(f.Events, mv.Type())
+}
+
+// Selects reports whether a list of event types and prefixes, such as "task.", includes a type.
+func Selects(events []string, kind string) bool {
+	return slices.ContainsFunc(events, func(e string) bool {
 		return e == kind || strings.HasSuffix(e, ".") && strings.HasPrefix(kind, e)
 	})
 }
@@ -384,6 +388,7 @@ func (o *Event) append(dst []byte) []byte {
 	w.Bool(o.InRun)
 	w.Bool(o.Run)
 	w.Bool(o.Ping)
+	w.String(o.Subject)
 	return w.Done()
 }
 
@@ -393,7 +398,7 @@ func DecodeEvent(b []byte) (Event, error) {
 	o := Event{Index: r.Uint(), N: r.Uint32(), Time: r.Int()}
 	o.ID, o.Namespace, o.Queue, o.Task = r.ID(), r.String(), r.String(), r.String()
 	o.To, o.Attempt, o.Error, o.Schedule = queue.State(r.Byte()), r.Uint32(), r.String(), entry.ScheduleEvent(r.Byte())
-	o.InRun, o.Run, o.Ping = r.Bool(), r.Bool(), r.Bool()
+	o.InRun, o.Run, o.Ping, o.Subject = r.Bool(), r.Bool(), r.Bool(), r.String()
 	return o, r.Err("event of an outbox")
 }
 

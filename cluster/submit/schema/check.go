@@ -161,3 +161,24 @@ func (s *Schema) Value(field string, raw []byte) error {
 	}
 	return s.check(field, v)
 }
+
+// Positional returns the names of the parameters for positional arguments. s can be nil.
+func (s *Schema) Positional() []string {
+	if s == nil {
+		return nil
+	}
+	return s.args
+}
+
+// Input returns the name of the parameter that receives an input, or "". spread reports that the
+// input is an object with the arguments instead. s can be nil.
+func (s *Schema) Input(raw []byte) (name string, spread bool) {
+	if s == nil || len(raw) == 0 {
+		return "", false
+	}
+	v, err := decode(raw)
+	if _, object := v.(map[string]any); err == nil && object && (s.input == "" || s.hasArguments(v)) {
+		return "", true
+	}
+	return s.input, false
+}

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/santhosh-tekuri/jsonschema/v6"
+
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -84,4 +86,18 @@ func (s *Schema) Names() []string {
 		return nil
 	}
 	return append([]string{}, slices.Sorted(maps.Keys(root.Properties))...)
+}
+
+// HasProperty reports whether the schema, or one that it refers to, declares a property.
+func (s *Schema) HasProperty(name string) bool {
+	open := []*jsonschema.Schema{s.compiled}
+	for i := 0; i < min(len(open), maxCost); i++ {
+		if x := open[i]; x != nil {
+			if x.Properties[name] != nil {
+				return true
+			}
+			open = append(append(open, x.Ref), x.AllOf...)
+		}
+	}
+	return false
 }

@@ -151,7 +151,7 @@ func startExampleSites(t *testing.T, c *windrow.Client) {
 		}
 	}
 	// One example reads an event that another one has caused.
-	if _, err := c.PostAssetEvent(t.Context(), "s3::output-1.txt", map[string]string{"hi": "bye"}); err != nil {
+	if _, err := c.PostAssetEvent(t.Context(), "s3::output:1.txt", map[string]string{"hi": "bye"}); err != nil {
 		t.Fatal(err)
 	}
 }

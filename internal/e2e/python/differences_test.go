@@ -34,15 +34,18 @@ const (
 // airflowVersions are those whose answers are recorded.
 var airflowVersions = []string{"2.11", "3.3"}
 
-// refusedCases has the DAGs of cases.py that fail in Windrow, although they run in Airflow, with a part of the error.
+// refusedCases has the DAGs of cases.py whose upload or run fails in Windrow, although they run in Airflow, with a part of the error.
+// A version before the name limits that to this version.
 var refusedCases = map[string]string{
-	"password_as_data": "AIRFLOW_CONN_API",
-	"bash_program":     "command not found",
-}
-
-// faultsOfAirflow has the cases in which a version of Airflow contradicts its documentation, with the version whose answer counts instead.
-var faultsOfAirflow = map[string]string{
-	"3.3 map_group": "2.11", // it runs the tasks that a branch in a mapped group has not chosen: apache/airflow#46297
+	"password_as_data":      "AIRFLOW_CONN_API",
+	"bash_program":          "command not found",
+	"bash_hidden_program":   "command not found",
+	"bash_in_function":      "@task.bash",
+	"process":               "cannot start programs",
+	"map_branch":            "cannot be expanded",
+	"2.11 map_group_rules":  "to all items",
+	"3.3 map_group":         "has not chosen", // apache/airflow#46297
+	"3.3 map_short_circuit": "has not chosen",
 }
 
 // answers has what happened in each DAG: a line with the states for each run, and the lines that its code has sent.
@@ -147,15 +150,15 @@ func TestAirflowDifferences(t *testing.T) {
 	for _, version := range airflowVersions {
 		t.Run(version, func(t *testing.T) {
 			w, c := startWitness(t), testnode.Start(t, "--secrets-key-file", testnode.SecretsKey(t), "--egress-allow", "127.0.0.1").Client()
-			pushCases(t, c, w, version)
+			refused := pushCases(t, c, w, version)
 			runCases(t, c, regexp.MustCompile(only))
 			runs, errors := statesOfRuns(t, c)
+			for _, e := range refused {
+				runs[e.Workflow], errors[e.Workflow] = []string{"failed to upload"}, e.Message
+			}
 			want := readAnswers(t, answersFile(version))
 			for dag, got := range w.with(runs) { // order: only that of messages
-				if other, ok := faultsOfAirflow[version+" "+dag]; ok {
-					want[dag] = readAnswers(t, answersFile(other))[dag]
-				}
-				if reason, isRefused := refusedCases[dag]; isRefused {
+				if reason := cmp.Or(refusedCases[dag], refusedCases[version+" "+dag]); reason != "" {
 					if !strings.HasPrefix(got[0], "failed") || !strings.Contains(errors[dag], reason) {
 						t.Errorf("%s: got %q and the errors %s, want a failure with %q", dag, got, errors[dag], reason)
 					}
@@ -174,7 +177,8 @@ func onlyIn(lines, others []string) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return slices.Contains(others, line) }), "\n         ")
 }
 
-func pushCases(t *testing.T, c *windrow.Client, w *witness, version string) {
+// pushCases uploads the cases, and returns the errors of those that are refused.
+func pushCases(t *testing.T, c *windrow.Client, w *witness, version string) []wire.ImportError {
 	t.Helper()
 	connect(t, c, "postgres_default", "postgres", testservice.Postgres(t))
 	putConnections(t, c, map[string]string{"api": fmt.Sprintf(`{"uri": %q}`, w.connection()), "notes": fmt.Sprintf(`{"base_url": %q}`, w.URL)})
@@ -191,9 +195,11 @@ func pushCases(t *testing.T, c *windrow.Client, w *witness, version string) {
 		t.Fatal(err)
 	}
 	archive := withPackages(t, dir, project.Options{CacheDir: packageCache(t, "cases")})
-	if _, _, err := c.PushModule(t.Context(), "cases", bytes.NewReader(archive.Bytes)); err != nil {
+	m, _, err := c.PushModule(t.Context(), "cases", bytes.NewReader(archive.Bytes))
+	if err != nil {
 		t.Fatal(err)
 	}
+	return m.ImportErrors
 }
 
 // caseRun is a run that a case asks for in its description.
@@ -272,20 +278,21 @@ func statesOfRuns(t *testing.T, c *windrow.Client) (answers, map[string]string) 
 		for _, step := range slices.Sorted(maps.Keys(run.Tasks)) {
 			task := run.Tasks[step]
 			state := strings.Replace(task.State, "failure", "failed", 1)
-			if task.Error != nil && task.Error.Type == "upstream_failed" {
-				state = task.Error.Type
+			if task.Error != nil && (task.Error.Type == "upstream_failed" || strings.Contains(task.Error.Message, "map, has failed: upstream_failed")) {
+				state = "upstream_failed" // as in record.py, a map has the state of its items
 			} else if task.Error != nil && state == "failed" {
 				errors[run.Workflow] += fmt.Sprintf("\n  %s: %s: %s", step, task.Error.Type, task.Error.Message)
 				if testing.Verbose() {
 					errors[run.Workflow] += "\n" + task.Error.Trace
 				}
 			}
-			if !strings.Contains(step, "---") && !task.Callback {
+			isOutOfDates := task.Error != nil && strings.Contains(task.Error.Message, "start_date and the end_date") // Airflow's run lacks the task
+			if !strings.Contains(step, "---") && !task.Callback && !isOutOfDates {
 				tasks = append(tasks, strings.ReplaceAll(strings.TrimPrefix(step, "_"), "--", ".")+"="+state)
 			}
 		}
 		slices.Sort(tasks)
-		found[run.Workflow] = append(found[run.Workflow], run.State+": "+strings.Join(tasks, " "))
+		found[run.Workflow] = append(found[run.Workflow], strings.TrimSpace(run.State+": "+strings.Join(tasks, " ")))
 	}
 	return found, errors
 }

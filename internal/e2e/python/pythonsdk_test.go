@@ -1,10 +1,15 @@
 package python
 
 import (
+	"encoding/json"
+	"errors"
 	"os"
+	"reflect"
 	"testing"
+	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 
 	"github.com/windrow-dev/windrow/internal/testnode/source"
 )
@@ -92,6 +97,44 @@ func checkPythonSDK(t *testing.T, c *windrow.Client) {
 		}
 	}
 	checkState(t, c)
+	checkFlows(t, c)
+}
+
+// checkFlows checks that workflows end on a node as they do in the package windrow.testing.
+func checkFlows(t *testing.T, c *windrow.Client) {
+	t.Helper()
+	type outcome struct {
+		State  string
+		Result any
+		Steps  map[string]string
+	}
+	var all map[string]outcome
+	code, err1 := os.ReadFile("../../../sdk/python/tests/flows.py")
+	text, err2 := os.ReadFile("../../../sdk/python/testdata/flows.json")
+	_, err3 := source.Push(t, c, "flows", "flows.py", map[string]string{"flows.py": string(code)})
+	if err := errors.Join(err1, err2, err3, json.Unmarshal(text, &all)); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range all {
+		started, err := c.StartWorkflow(t.Context(), name, wire.WorkflowStart{LogicalDate: &wire.Time{Time: time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		run, err := c.WaitRun(t.Context(), started.ID)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := outcome{State: run.State, Steps: map[string]string{}}
+		for step, task := range run.Tasks {
+			got.Steps[step] = task.State
+		}
+		if run.State == "success" {
+			err = json.Unmarshal(run.Result, &got.Result)
+		}
+		if err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %+v, %v\nwant %+v", name, got, err, want)
+		}
+	}
 }
 
 // checkState checks which changes of the task counts have taken effect: none of the

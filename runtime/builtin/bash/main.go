@@ -28,22 +28,25 @@ type Input struct {
 // Ended is the result if the caller accepts any exit code.
 type Ended struct {
 	ExitCode int    `json:"exit_code"`
-	Output   string `json:"output"` // with stderr
+	Output   string `json:"output"`            // with stderr
+	Missing  string `json:"missing,omitempty"` // the message about a program that does not exist
 }
 
 var _ = guest.Handle("bash", func(ctx *guest.Context, in Input) (any, error) {
 	var output, all bytes.Buffer
 	var errors tail
+	var missing string
 	s := &script{
 		env: in.Env, stdin: bytes.NewReader(textOf(in.Stdin)), dial: ctx.DialContext,
 		stdout: each{os.Stdout, &output, &all}, stderr: each{os.Stdout, &errors, &all},
+		onMissing: func(message string) { missing = message },
 	}
 	code, err := s.run(ctx, in.Command)
 	switch {
 	case err != nil:
 		return nil, err
 	case in.Check != nil && !*in.Check:
-		return Ended{code, valid(&all)}, nil
+		return Ended{code, valid(&all), missing}, nil
 	case code != 0:
 		return nil, guest.Errorf("command_failed", "exit code %d%s", code, errors.reason())
 	}

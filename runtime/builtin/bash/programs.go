@@ -81,7 +81,11 @@ func (s *script) execute(ctx context.Context, args []string) error {
 		p.name = name
 		return p.end(run(p))
 	}
-	fmt.Fprintf(p.Stderr, "%s: command not found: %s\n", p.name, advice(p.name))
+	message := fmt.Sprintf("%s: command not found: %s", p.name, advice(p.name))
+	if s.onMissing != nil {
+		s.onMissing(message)
+	}
+	fmt.Fprintln(p.Stderr, message)
 	return interp.ExitStatus(exitNotFound)
 }
 

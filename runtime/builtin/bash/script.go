@@ -24,6 +24,8 @@ type script struct {
 	dial           func(ctx context.Context, network, address string) (net.Conn, error)
 	dir            string // /tmp by default
 	name           string // $0, bash by default
+	// onMissing receives the message about each program that does not exist, wherever the script sends its errors. It can be nil.
+	onMissing func(message string)
 }
 
 // syntaxError is the exit code of a script that is not valid.

@@ -14,6 +14,8 @@ type airflowSetup struct {
 	version  string   // such as "2.9.1" or "2"; "" if unknown
 	home     string   // "" if unknown
 	packages []string // requirements
+	// settings has those of resultSettings, by the names of their environment variables.
+	settings map[string]string
 }
 
 var (
@@ -25,6 +27,9 @@ var (
 	extraPackages = regexp.MustCompile(`\bpip3? install ([^&;|\n]*)|_PIP_ADDITIONAL_REQUIREMENTS *[:=] *(?:"?\$\{\w+:-)?([^}\n]*)`)
 	// plainRequirement matches an argument of pip that is a package, with extras and versions.
 	plainRequirement = regexp.MustCompile(`^[A-Za-z][\w-]*(?:\[[\w,.-]*\])?(?:[<>=!~]=?[\w.*,<>=!~]+)?$`)
+	// resultSettings matches the settings that change dates or results, as an environment variable or in airflow.cfg.
+	resultSettings = regexp.MustCompile(`(?im)(?:^|AIRFLOW__[a-z]+__)(?:(default_timezone|default_task_retries|dag_run_conf_overrides_params)|` +
+		`(catchup_by_default|create_(?:cron|delta)_data_intervals))["']? *[:= ] *["']?(?:\$\{\w+:-)?([\w/+-]+)`)
 	// comment matches a comment in such a file, and the end of a line that continues.
 	comment = regexp.MustCompile(`(?m)(?:^|[ \t])#.*|\\\r?\n`)
 )
@@ -38,7 +43,21 @@ func setupFiles(dir string) (files []string) {
 	return files
 }
 
-// readAirflowSetup reads those files of some folders that name an image of Airflow.
+// readSettings adds the settings in a text that no earlier one has.
+func (s *airflowSetup) readSettings(text string) {
+	for _, m := range resultSettings.FindAllStringSubmatch(text, -1) {
+		name := "AIRFLOW__CORE__" + strings.ToUpper(m[1])
+		if m[1] == "" {
+			name = "AIRFLOW__SCHEDULER__" + strings.ToUpper(m[2])
+		}
+		if s.settings == nil {
+			s.settings = map[string]string{}
+		}
+		s.settings[name] = cmp.Or(s.settings[name], m[3])
+	}
+}
+
+// readAirflowSetup reads those files of some folders that name an image of Airflow, and airflow.cfg.
 func readAirflowSetup(dirs []string) (s airflowSetup) {
 	for _, dir := range dirs {
 		for _, file := range setupFiles(dir) {
@@ -51,6 +70,7 @@ func readAirflowSetup(dirs []string) (s airflowSetup) {
 			} else if !strings.Contains(text, "AIRFLOW__") {
 				continue
 			}
+			s.readSettings(text)
 			for _, m := range extraPackages.FindAllStringSubmatch(text, -1) {
 				for word := range strings.FieldsSeq(m[1] + m[2]) {
 					if word = strings.Trim(word, `"'`); plainRequirement.MatchString(word) && !slices.Contains(installers, nameOf(word)) {
@@ -58,6 +78,12 @@ func readAirflowSetup(dirs []string) (s airflowSetup) {
 					}
 				}
 			}
+		}
+	}
+	for _, dir := range dirs {
+		for _, name := range []string{"airflow.cfg", "config/airflow.cfg"} {
+			b, _ := readSmall(filepath.Join(dir, filepath.FromSlash(name))) // most projects have none
+			s.readSettings(string(b))
 		}
 	}
 	return s

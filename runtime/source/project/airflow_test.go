@@ -39,6 +39,7 @@ func TestFindDAGProject_namesFilesAsInAirflowHome(t *testing.T) {
 		"the DAG folder":      {usual, "dags", "dags", needed + "plugins/p.py shared.py"},
 		"the project":         {usual, "", "dags", needed + "notes/n.md plugins/p.py requirements.txt shared.py"},
 		"no project around":   {map[string]string{"dags/a.py": defines + "'private'", "private/key": "", "plugins/p.py": ""}, "dags", "dags", "dags/a.py plugins/p.py"},
+		"empty folders":       {map[string]string{"dags/a.py": defines, "dags/out/.gitkeep": "", "dags/out/.env": ""}, "", "dags", "dags/a.py dags/out/.gitkeep"},
 		"another name":        {map[string]string{"flows/a.py": defines, "plugins/p.py": ""}, "flows", "dags", "dags/a.py"},
 		"subfolders":          {map[string]string{"eu/a.py": defines, "src/b.py": defines}, "", "dags", "dags/eu/a.py dags/src/b.py"},
 		"DAGs at the top":     {map[string]string{"a.py": defines, "dags/b.py": defines}, "", "dags", "dags/a.py dags/dags/b.py"},
@@ -90,6 +91,19 @@ func TestDAGCode_completesRequirements(t *testing.T) {
 	}
 }
 
+func TestDAGCode_thawsOnlyWholeInstallations(t *testing.T) {
+	p, _ := findDAGs(t, write(t, map[string]string{"a.py": dag + "import yaml, psutil"}))
+	const own = "PyYAML==6.0 psutil==5.9 numpy==2.0"
+	for listed, want := range map[string]string{
+		own + " apache-airflow==2.9.1 alembic==1.13 croniter==2.0 Flask-Login==0.6 openpyxl==3.1": own + " apache-airflow==2.9.1 croniter openpyxl",
+		own + " apache-airflow==2.9.1 openpyxl==3.1":                                              own + " apache-airflow==2.9.1 openpyxl==3.1",
+	} {
+		if got := p.code().thaw(requirements{lines: strings.Fields(listed)}, func(string) {}); strings.Join(got.lines, " ") != want {
+			t.Errorf("got %q, want %s", got.lines, want)
+		}
+	}
+}
+
 func TestRequiredAirflow_findsTheVersion(t *testing.T) {
 	for line, want := range map[string]string{
 		"apache-airflow==2.9.1": "2.9.1", "Apache_Airflow[postgres] ~= 3.1": "3.1", "apache-airflow>=2.5,<3": "2", "apache-airflow>=3.0": "3",
@@ -113,6 +127,10 @@ func TestReadAirflowSetup_readsImages(t *testing.T) {
 		{"docker-compose.yaml", "image: ${NAME:-apache/airflow:3.1.0}\n_PIP_ADDITIONAL_REQUIREMENTS: ${_PIP_ADDITIONAL_REQUIREMENTS:- tea}",
 			airflowSetup{version: "3.1.0", packages: []string{"tea"}}},
 		{"Dockerfile", "FROM example.com/astronomer/astro-runtime:12.1.1", airflowSetup{version: "2", home: "/usr/local/airflow"}},
+		{"compose.yml", "AIRFLOW__CORE__DEFAULT_TIMEZONE: 'Asia/Seoul'\n- AIRFLOW__SCHEDULER__CATCHUP_BY_DEFAULT=${X:-false}\nAIRFLOW__CORE__FERNET_KEY: a",
+			airflowSetup{settings: map[string]string{"AIRFLOW__CORE__DEFAULT_TIMEZONE": "Asia/Seoul", "AIRFLOW__SCHEDULER__CATCHUP_BY_DEFAULT": "false"}}},
+		{"airflow.cfg", "[core]\n# default_timezone = utc\ndefault_timezone = Europe/Berlin\ndefault_task_retries =\n",
+			airflowSetup{settings: map[string]string{"AIRFLOW__CORE__DEFAULT_TIMEZONE": "Europe/Berlin"}}},
 		{"Dockerfile", "FROM python\nRUN pip install tea", airflowSetup{}},
 	} {
 		if got := readAirflowSetup([]string{write(t, map[string]string{x.file: x.text})}); !reflect.DeepEqual(got, x.want) {

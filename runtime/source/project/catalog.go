@@ -141,7 +141,11 @@ func download(ctx context.Context, place string) ([]byte, error) {
 	if res.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("download %s: %s", req.URL.Redacted(), res.Status)
 	}
-	return io.ReadAll(io.LimitReader(res.Body, source.MaxUnpacked))
+	data, err := io.ReadAll(io.LimitReader(res.Body, source.MaxUnpacked+1))
+	if len(data) > source.MaxUnpacked {
+		return nil, fmt.Errorf("download %s: it is larger than a module can be", req.URL.Redacted())
+	}
+	return data, err
 }
 
 // fileURL returns a path in a form that a line of requirements.txt can contain.

@@ -85,6 +85,9 @@ func (c *collector) add(dir, prefix string) error {
 	return nil
 }
 
+// NodeData is the default data directory of a node. It contains the node's keys, so it is never uploaded.
+const NodeData = "windrow-data"
+
 // isUnneeded reports whether tasks never need a file or folder with this name.
 func isUnneeded(name string, dir bool) bool {
 	base := path.Base(name)
@@ -93,7 +96,7 @@ func isUnneeded(name string, dir bool) bool {
 	}
 	if dir {
 		switch base {
-		case "__pycache__", "node_modules", "tests", "__tests__":
+		case "__pycache__", "node_modules", "tests", "__tests__", NodeData:
 			return true
 		}
 		return strings.HasSuffix(base, ".egg-info")
@@ -101,6 +104,8 @@ func isUnneeded(name string, dir bool) bool {
 	switch path.Ext(base) {
 	case ".pyc":
 		return true
+	case ".whl":
+		return strings.HasPrefix(base, "windrow_tasks-")
 	case ".py":
 		return isTest(base) || base == "conftest.py"
 	case ".js", ".mjs":

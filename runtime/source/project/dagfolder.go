@@ -89,6 +89,7 @@ func findDAGProject(ctx context.Context, dir string, c *collector, note func(str
 	}
 	addOmittedDAGFiles(c, p.dags, note)
 	p.add(c.files)
+	p.addPlaceholders(c)
 	if p.dags == dir && p.home != dir {
 		if err := p.addNeighbors(ctx, note); err != nil {
 			return nil, err
@@ -126,13 +127,15 @@ func (p *dagProject) contents(ctx context.Context, req requirements, places []st
 	}
 	layout := &source.Airflow{Folder: p.folder, Homes: p.homes(setup.home)}
 	code := p.code()
-	c, err := pythonContents(ctx, dagFolder, p.files, code.complete(req), places[0], o)
+	c, err := pythonContents(ctx, dagFolder, p.files, code.complete(code.thaw(req, o.note)), places[0], o)
 	if err != nil {
 		return nil, err
 	}
 	code.fit(c, o.note)
-	if c.manifest.Airflow = layout; version != "" {
-		c.manifest.Env = map[string]string{"AIRFLOW_VERSION": version}
+	c.manifest.Airflow, c.manifest.Env = layout, map[string]string{}
+	maps.Copy(c.manifest.Env, setup.settings)
+	if version != "" {
+		c.manifest.Env["AIRFLOW_VERSION"] = version
 	}
 	return c, nil
 }
@@ -178,6 +181,15 @@ func (p *dagProject) add(files map[string]string) {
 	}
 }
 
+// addPlaceholders adds the hidden files with which Git keeps empty folders, so that tasks can write to these.
+func (p *dagProject) addPlaceholders(c *collector) {
+	for name, file := range c.omitted {
+		if slices.Contains([]string{".gitkeep", ".keep", ".gitignore"}, path.Base(name)) && strings.Contains(name, "/") && !c.excludes(name) {
+			p.add(map[string]string{name: file})
+		}
+	}
+}
+
 // addNeighbors adds the folders and modules beside the DAG folder that Airflow loads, and those that the code imports or names.
 func (p *dagProject) addNeighbors(ctx context.Context, note func(string)) error {
 	entries, err := os.ReadDir(p.home)
@@ -210,6 +222,7 @@ func (p *dagProject) addNeighbors(ctx context.Context, note func(string)) error 
 			added = append(added, name)
 		}
 		p.add(c.files)
+		p.addPlaceholders(c)
 	}
 	if len(added) > 0 {
 		note("also uploading what lies beside the DAG folder: " + strings.Join(added, ", "))

@@ -147,6 +147,35 @@ func (c *dagCode) complete(listed requirements) requirements {
 	return withProviders(req)
 }
 
+// serverPackage matches the packages that only Airflow's own processes use.
+var serverPackage = regexp.MustCompile(`^(?:alembic|apispec|cadwyn|celery|clickclick|configupdater|connexion|flask|flower|google-re2|` +
+	`googleapis-common-protos|grpcio|gunicorn|libcst|marshmallow|msgspec|opentelemetry|psutil|python-daemon|python-nvd3|setproctitle|` +
+	`sqlalchemy-(?:jsonfield|utils)|time-machine|uvicorn|uvloop|wtforms)(?:-|$)`)
+
+// thaw shortens the output of pip freeze in an installation of Airflow, whose pins conflict with current providers one after another.
+// Packages that the code does not import lose their pins, and those of Airflow's processes are removed. Other lists stay as they are.
+func (c *dagCode) thaw(listed requirements, note func(string)) requirements {
+	has := func(name string) bool {
+		return slices.ContainsFunc(listed.lines, func(line string) bool { return nameOf(line) == name })
+	}
+	if !has("apache-airflow") || !has("alembic") || !has("croniter") {
+		return listed
+	}
+	used := map[string]bool{}
+	for module := range c.imported {
+		used[wheel.NormalName(cmp.Or(packageNames[module], module))] = true
+	}
+	req := listed.withoutHashes()
+	req.lines = slices.DeleteFunc(req.lines, func(line string) bool { return serverPackage.MatchString(nameOf(line)) && !used[nameOf(line)] })
+	for _, line := range slices.Clone(req.lines) {
+		if !used[nameOf(line)] {
+			req.unpin(nameOf(line))
+		}
+	}
+	note(req.from + " lists a whole installation of Airflow, so only numpy, pandas and the packages that your files import keep their versions")
+	return req
+}
+
 // serverProviders lists providers that only Airflow's own processes use.
 var serverProviders = []string{"celery", "edge3", "fab", "git", "keycloak", "openlineage"}
 

@@ -92,7 +92,8 @@ func splitNames(list string) []string { return strings.Fields(strings.ReplaceAll
 
 // lockedRequirements returns the exact versions in uv.lock. Without a uv that can export them, they limit the lines of pyproject.toml.
 func lockedRequirements(ctx context.Context, dir string, lines []string, c choice) (requirements, error) {
-	args := []string{"export", "--quiet", "--frozen", "--no-default-groups", "--no-emit-project", "--no-hashes", "--no-header", "--no-annotate"}
+	args := []string{"export", "--quiet", "--frozen", "--no-default-groups", "--no-emit-project", "--no-hashes", "--no-header", "--no-annotate",
+		"--no-emit-package=windrow-tasks"}
 	for _, name := range c.Extras {
 		args = append(args, "--extra="+name)
 	}

@@ -1,6 +1,7 @@
 package project
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,7 +58,7 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 	files := withoutSrcFolder(dir, c.files)
 	entry := o.Entry
 	if entry == "" {
-		entry, err = pythonEntry(filepath.Base(dir), p.Tool.Windrow.Entry, files)
+		entry, err = pythonEntry(packageName(dir, p, files), p.Tool.Windrow.Entry, files)
 	} else if module, _, _ := strings.Cut(entry, ":"); moduleFile(module, files) == "" {
 		err = fmt.Errorf("there is no Python module %s in %s: run the command in the folder from which Python imports it", module, dir)
 	}
@@ -150,6 +151,15 @@ func pythonContents(ctx context.Context, entry string, files map[string]string, 
 
 // usesSDK matches an import of the SDK.
 var usesSDK = regexp.MustCompile(`(?m)^\s*(?:from|import)\s+` + sdkPackage + `\b`)
+
+// packageName returns the name of a project's main package. That of the folder differs between checkouts.
+func packageName(dir string, p pyproject, files map[string]string) string {
+	name := strings.ReplaceAll(strings.ToLower(cmp.Or(p.Project.Name, p.Tool.Poetry.Name)), "-", "_")
+	if name != "" && (hasFolder(files, name) || files[name+".py"] != "") {
+		return name
+	}
+	return filepath.Base(dir)
+}
 
 // pythonEntry returns the module that the runtime imports to find the tasks of a folder.
 func pythonEntry(folder, configured string, files map[string]string) (string, error) {

@@ -2,6 +2,7 @@ package project
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -36,6 +37,7 @@ type pyproject struct {
 	Groups map[string][]any `toml:"dependency-groups"`
 	Tool   struct {
 		Windrow struct {
+			Name    string   `toml:"name"`
 			Entry   string   `toml:"entry"`
 			Include []string `toml:"include"`
 			Exclude []string `toml:"exclude"`
@@ -44,6 +46,7 @@ type pyproject struct {
 		} `toml:"windrow"`
 		UV     map[string]any `toml:"uv"`
 		Poetry struct {
+			Name         string              `toml:"name"`
 			Dependencies map[string]any      `toml:"dependencies"`
 			Extras       map[string][]string `toml:"extras"`
 			Groups       map[string]struct {
@@ -60,13 +63,29 @@ func readPyproject(dir string) (p pyproject, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return p, nil
 	}
+	var meta toml.MetaData
 	if err == nil {
-		err = toml.Unmarshal(text, &p)
+		meta, err = toml.Decode(string(text), &p)
 	}
 	if err != nil {
 		return p, fmt.Errorf("pyproject.toml: %w", err)
 	}
+	for _, key := range meta.Keys() {
+		if len(key) > 2 && key[0] == "tool" && key[1] == "windrow" && !slices.Contains(ownKeys, key[2]) {
+			return p, fmt.Errorf("pyproject.toml: [tool.windrow] has no key %q: use %s", key[2], strings.Join(ownKeys, ", "))
+		}
+	}
 	return p, nil
+}
+
+// ownKeys lists the keys of [tool.windrow].
+var ownKeys = []string{"name", "entry", "include", "exclude", "requirements", "extras", "groups", "env", "network", "connections", "optional-packages"}
+
+// Names returns the module names in a folder's pyproject.toml: that of [tool.windrow], and that of the project in lower
+// case, with - for dots and spaces. Each can be empty. Build reports errors in the file.
+func Names(dir string) (own, project string) {
+	p, _ := readPyproject(dir)
+	return p.Tool.Windrow.Name, strings.ToLower(strings.NewReplacer(" ", "-", ".", "-").Replace(cmp.Or(p.Project.Name, p.Tool.Poetry.Name)))
 }
 
 // requirementName matches the name of a package at the start of a requirement.
@@ -145,7 +164,8 @@ func utf8Text(text []byte) []byte {
 }
 
 // unneededLine matches a requirement of the SDK, which is part of the runtime, and the options that choose between wheels and builds.
-var unneededLine = regexp.MustCompile(`(?i)^` + sdkPackage + `\s*([\[<>=!~;@ ].*)?$|^--(no|only)-binary\b`)
+// The SDK is windrow-tasks, or the path of its wheel. The name windrow belongs to another project, which no user means.
+var unneededLine = regexp.MustCompile(`(?i)^windrow([-_.]tasks)?\s*([\[<>=!~;@ ].*)?$|(^|/)windrow_tasks-[^/]*\.whl\b|^--(no|only)-binary\b`)
 
 func withoutUnneeded(lines []string) []string {
 	return slices.DeleteFunc(slices.Clone(lines), unneededLine.MatchString)

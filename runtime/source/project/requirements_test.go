@@ -170,3 +170,11 @@ files = [{file = "pywin32-312-cp311-cp311-win32.whl", hash = "sha256:9"}]
 		}
 	}
 }
+
+func TestRequirements_leaveOutTheSDK(t *testing.T) {
+	lines := []string{"windrow", "Windrow_Tasks>=1", "windrow-tasks @ file:///a/b.whl", "../dist/windrow_tasks-1.0-py3-none-any.whl ; os_name == 'posix'",
+		"windrow-tasks-extra", "./other.whl"}
+	if got := withoutUnneeded(lines); len(got) != 2 || got[0] != "windrow-tasks-extra" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -94,13 +94,13 @@ func (h *host) classify(code int32) {
 	a := &h.attempt
 	switch {
 	case a.Failure != nil && reserved[a.Failure.Type]:
-		a.Failure.Message = fmt.Sprintf("the guest failed with the error type %q, which is reserved for the host: %s", a.Failure.Type, a.Failure.Message)
+		a.Failure.Message = fmt.Sprintf("the task failed with the error type %q, which is reserved for the host: %s", a.Failure.Type, a.Failure.Message)
 		a.Failure.Type = "reserved_type"
 	case a.Failure != nil || code == 0:
 	case h.left() == 0:
-		a.Failure = &guest.Failure{Type: "soft_timeout", Message: "the guest stopped after its soft timeout of " + h.time.String()}
+		a.Failure = &guest.Failure{Type: "soft_timeout", Message: "the task stopped after its soft timeout of " + h.time.String()}
 	default:
-		a.Failure = &guest.Failure{Type: "exit_code", Message: fmt.Sprintf("the guest exited with code %d", code)}
+		a.Failure = &guest.Failure{Type: "exit_code", Message: fmt.Sprintf("the task exited with code %d", code)}
 	}
 	if a.Failure == nil && h.wrong != nil {
 		a.Failure = &guest.Failure{Type: guest.TypeInvalidCanvas, Message: h.wrong.Error()}

@@ -552,23 +552,80 @@ class Airflow(unittest.TestCase):
         """)
         self.assertEqual(out.splitlines(), ["EmptyOperator airflow.providers.standard.operators.python postgres_default 0", *["refused"] * 3])
 
+    def test_maps_refuse_unknown_arguments_at_the_upload(self):
+        start = """
+            from airflow.operators.bash import BashOperator
+            from airflow.operators.postgres_operator import PostgresOperator
+            from airflow.sdk import DAG, task
+            with DAG("job"):
+        """
+        out = run(f"""
+            import windrow.airflow
+            from windrow.airflow import _compile, _file
+            for line in (
+                "task(lambda x: x, task_id='a', typo=1).expand(x=[1])",
+                "task(lambda x: x, task_id='a').expand(typo=[1])",
+                "task(lambda x: x, task_id='a').partial(typo=1).expand(x=[1])",
+                "BashOperator.partial(task_id='a', typo=1).expand(bash_command=['true'])",
+                "BashOperator.partial(task_id='a').expand_kwargs([dict(bash_command='true', typo=1)])",
+                "PostgresOperator.partial(task_id='a', postgres_conn_id='db', priority_weight=2).expand(sql=['select 1'])",
+            ):
+                try:
+                    _file.forget()
+                    exec({textwrap.dedent(start)!r} + "    " + line)
+                    _compile.finish()
+                    print("accepted")
+                except windrow.DefinitionError as e:
+                    print("typo" in str(e))
+        """)
+        self.assertEqual(out.split(), [*["True"] * 5, "accepted"])
+
+    def test_times_of_pendulum_2(self):
+        out = run("""
+            import os, pendulum, windrow.airflow, airflow
+            os.environ["AIRFLOW_VERSION"] = "2.7.3"
+            day = airflow.DAG("job", start_date=pendulum.datetime(2027, 1, 31)).start_date
+            print(f"{day} {day.start_of('week')}")
+            try:
+                day.day_of_week
+            except windrow.Fatal as e:
+                print("isoweekday" in str(e))
+        """)
+        self.assertEqual(out.split(), ["2027-01-31T00:00:00+00:00", "2027-01-25T00:00:00+00:00", "True"])
+
+    def test_returned_assets_are_outlets(self):
+        out = run(
+            """
+                _entry.load("job", ".")
+                one_run()
+                print(testing.run("job.write").events)
+            """,
+            job="""
+                from airflow.sdk import DAG, Asset, task
+
+                with DAG("job"):
+                    task(lambda: Asset("s3://lake/sales"), task_id="write")()
+            """,
+        )
+        self.assertIn("s3::lake:sales", out)
+
     def test_settings_for_pods(self):
         pod = """
             from airflow.sdk import DAG, task
-            from kubernetes.client import models as k8s
+            from types import SimpleNamespace as Model
 
             def pod(**fields):
-                return {"pod_override": k8s.V1Pod(spec=k8s.V1PodSpec(containers=[k8s.V1Container(name="base", **fields)]))}
+                return {"pod_override": Model(spec=Model(volumes=None, init_containers=None, containers=[Model(name="base", **fields)]))}
 
             with DAG("job"):
                 @task(executor_config=pod(FIELDS))
                 def load(): pass
                 load()
         """
-        limits = 'resources=k8s.V1ResourceRequirements(limits={"memory": "512Mi"})'
+        limits = 'image=None, resources=Model(limits={"memory": "512Mi"})'
         self.assertEqual(workflows(job=pod.replace("FIELDS", limits))["job"]["tasks"]["load"]["memory"], "512MiB")
         with self.assertRaises(AssertionError) as caught:
-            workflows(job=pod.replace("FIELDS", 'image="mine"'))
+            workflows(job=pod.replace("FIELDS", 'image="mine", resources=None'))
         self.assertIn("job.py:11: Windrow cannot run a task with an image in its pod_override", str(caught.exception))
 
 

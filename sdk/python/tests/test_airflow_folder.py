@@ -140,7 +140,7 @@ class Folder(unittest.TestCase):
         changing = [
             "from datetime import datetime as d; d.now()", "import datetime; datetime.date.today()", "import time; time.strftime('%Y')",
             "import pendulum; pendulum.yesterday()", "from airflow.utils.dates import days_ago; days_ago(1)", "import uuid; uuid.uuid4()",
-            "import random; random.choice('ab')", "import glob; glob.glob('/tmp/*')", "import settings", "import settings  # again",
+            "import random; random.choice('ab')", "import glob; glob.glob('/tmp/*')", "open(__file__).close()", "import settings", "import settings  # again",
             "from airflow.sdk import Variable; Variable.get('_'.join('ab'), None)", "from airflow.sdk import Variable; Variable.set('a', 1)",
         ]  # fmt: skip
         fixed = [

@@ -297,9 +297,9 @@ class Loader(unittest.TestCase):
     def check_calls(self, text, plugins):
         """Makes each call in a program of its own. Plugins are those that pip finds in pyproject.toml."""
         with tempfile.TemporaryDirectory() as site:
-            info = Path(site) / "windrow-0.dist-info"
+            info = Path(site) / "windrow_tasks-0.dist-info"
             info.mkdir()
-            (info / "METADATA").write_text("Metadata-Version: 2.1\nName: windrow\nVersion: 0\n")
+            (info / "METADATA").write_text("Metadata-Version: 2.1\nName: windrow-tasks\nVersion: 0\n")
             (info / "entry_points.txt").write_text(plugins)
             for call in self.CALLS:
                 with self.subTest(call):

@@ -67,7 +67,7 @@ class Client(WithServer):
         result = shop.orders.apply_async((None,), queue="fast")
         self.assertEqual(result.get(), [shop.Order("tea")])
         self.assertEqual(
-            Server.seen[0][:3], ("POST", "/v1/tasks", {"task": "python.orders", "args": [None], "queue": "fast"})
+            Server.seen[0][:3], ("POST", "/v1/tasks", {"task": "windrow-tasks.orders", "args": [None], "queue": "fast"})
         )
         self.assertEqual([path for _, path, _, _ in Server.seen[1:]], ["/v1/tasks/7"] * 6)
 
@@ -104,22 +104,28 @@ class Client(WithServer):
         with self.assertRaisesRegex(RunError, "none") as caught:
             run.get(timeout=5)
         self.assertEqual(caught.exception.error_type, "NoStock")
-        self.assertEqual([call["task"] for call in Server.seen[0][2]["chain"]], ["python.price", "mail.send"])
+        self.assertEqual([call["task"] for call in Server.seen[0][2]["chain"]], ["windrow-tasks.price", "mail.send"])
         run.revoke()
         self.assertEqual(Server.seen[2][1], "/v1/runs/8/cancel")
 
     def test_module_name(self):
+        texts = {
+            "checkout/pyproject.toml": '[project]\nname = "My.Shop"',
+            "named/pyproject.toml": '[project]\nname = "shop"\n[tool.windrow]\nname = "own"',
+        }
         with tempfile.TemporaryDirectory() as folder:
             for files, module, want in (
                 (("job.py",), "job", "job"),
                 (("shop/tasks.py",), "shop.tasks", "shop"),
                 (("site/tasks.py", "site/requirements.txt"), "tasks", "site"),
                 (("web/src/app/tasks.py", "web/pyproject.toml"), "app.tasks", "web"),
+                (("checkout/tasks.py", "checkout/pyproject.toml"), "tasks", "my-shop"),
+                (("named/tasks.py", "named/pyproject.toml"), "tasks", "own"),
             ):
                 for file in files:
                     path = pathlib.Path(folder, file)
                     path.parent.mkdir(parents=True, exist_ok=True)
-                    path.write_text("def f(): pass")
+                    path.write_text(texts.get(file, ""))
                 names = {"__name__": module}
                 exec(compile("def f(): pass", str(pathlib.Path(folder, files[0])), "exec"), names)
                 self.assertEqual(_form.module(names["f"]), want)

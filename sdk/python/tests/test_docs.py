@@ -1,4 +1,4 @@
-"""Runs the Python examples in docs/guest-python.md."""
+"""Runs the Python examples in docs/guest-python.md and docs/testing.md."""
 
 import contextlib
 import importlib.util
@@ -17,7 +17,7 @@ PAGE = pathlib.Path(__file__).parent / "../../../docs/guest-python.md"
 @unittest.skipUnless(PAGE.exists(), "the documentation is not here")
 class Docs(unittest.TestCase):
     def test_examples(self):
-        blocks = re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.DOTALL)
+        blocks = re.findall(r"```python\n(.*?)```", PAGE.read_text() + PAGE.with_name("testing.md").read_text(), re.DOTALL)
         self.assertGreater(len(blocks), 8)
         modules = {}
         sys.modules.setdefault("psycopg", types.ModuleType("psycopg"))  # not everybody has it

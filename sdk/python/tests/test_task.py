@@ -329,7 +329,7 @@ class Options(unittest.TestCase):
             task(bound).describe()
         with self.assertRaisesRegex(DefinitionError, "<workflow flow> has two decorators: remove @task"):
             task(flow)
-        with self.assertRaisesRegex(TypeError, "<workflow flow> runs only on a node: test its tasks"):
+        with self.assertRaisesRegex(DefinitionError, "workflow flow has no steps"):
             testing.run(flow)
         with self.assertRaisesRegex(TypeError, "is not a task: write @task above the function"):
             testing.run(bound)

@@ -16,7 +16,7 @@ import _windrow
 
 from . import _entry
 from ._checks import _blockers, _environment, _missing, _settings
-from ._errors import DefinitionError
+from ._errors import DefinitionError, Fatal
 from ._sandbox import _failure, _libraries, _log, _manifest, _packages, _process, _renew, _run, _shared_files
 from ._schema import _json
 from ._standins import _botocore, _compiled, _sentry, _unavailable
@@ -125,6 +125,7 @@ def _load_runtime() -> int:
     )
     _log.install()
     os._exit = _exit
+    sys.breakpointhook = _breakpoint
     _compiled.install()
     _botocore.install()
     _process.install()
@@ -140,6 +141,13 @@ def _load_runtime() -> int:
 def _exit(status: int) -> NoReturn:
     """Replaces os._exit, with which an unfinished task would count as successful."""
     raise SystemExit(f"os._exit({status}) cannot end a task: return from its function, or raise an exception")
+
+
+def _breakpoint(*args: Any, **kwargs: Any) -> None:
+    """Replaces the debugger, which has no terminal here."""
+    if os.environ.get("PYTHONBREAKPOINT") != "0":
+        task = _host.envelope.get("id", "ID")
+        raise Fatal(f"breakpoint() has no terminal on a node. Run the task on your machine: windrow task debug {task}")
 
 
 def _freeze_objects() -> None:

@@ -110,6 +110,8 @@ class Clear(TypedDict, total=False):
     future: bool
     dry_run: bool
     """list the nodes without clearing them"""
+    version: int
+    """`version` is the version of the workflow's module with which the run continues. The default is the current one."""
 
 
 class _Cleared(TypedDict):
@@ -125,6 +127,9 @@ class Cleared(_Cleared, total=False):
 
     runs: list[str]
     """`runs` lists the other runs in which nodes were cleared or marked, by logical date."""
+    module: str
+    """`module` and `version` name the code with which the run continues after a clear, if the workflow belongs to a module. All other modules have their current versions."""
+    version: int
 
 
 class _Cluster(TypedDict):
@@ -219,6 +224,8 @@ class Event(_Event, total=False):
     """number of attempts so far, with the current one"""
     error: str
     """error type"""
+    subject: str
+    """question of an approval, up to 500 bytes"""
 
 
 Expires = Union[str, float]
@@ -342,6 +349,8 @@ class RetryMany(TypedDict, total=False):
     """the default is 1,000, the maximum 10,000"""
     dry_run: bool
     """list the tasks without retrying them"""
+    version: int
+    """of the tasks' module; the default is the current one"""
 
 
 class RevokeMany(TypedDict, total=False):
@@ -369,7 +378,7 @@ class RevokedMany(TypedDict):
 
 class _Run(TypedDict):
     id: str
-    kind: Literal["workflow", "task", "chain", "group", "chord", "map", "starmap", "chunks"]
+    kind: Literal["workflow", "task", "chain", "group", "chord", "map", "starmap", "chunks", "items"]
     """`workflow`, or for a canvas `task`, `chain`, `group`, `chord`, `map`, `starmap` or `chunks`"""
     state: Literal["queued", "running", "success", "failed", "cancelled"]
     task_count: int
@@ -422,6 +431,9 @@ class Run(_Run, total=False):
     tasks_truncated: bool
     parent: str
     """task that started the run as its child"""
+    parent_run: str
+    """`parent_run` and `parent_node` name the map or loop to which a run of the kind `items` belongs."""
+    parent_node: str
     finished_at: Time
     removed_at: Time
     """when the run and its tasks are deleted"""
@@ -480,13 +492,27 @@ class RunTask(_RunTask, total=False):
     answered_by: str
     """the person who answered the approval, or token:NAME"""
     waits_for: str
-    """`waits_for` is the reason why the node waits: one of a task's reasons, or `upstream`, `decision`, `answer`, `signal NAME`, `quota tasks`, `quota bytes`, `turn of the run`, `paused run` or `paused workflow`."""
+    """`waits_for` is the reason why the node waits: one of a task's reasons, or `upstream`, `decision`, `answer`, `sensor`, `signal NAME`, `quota tasks`, `quota bytes`, `turn of the run`, `paused run` or `paused workflow`."""
     upstream: list[str]
     """nodes that it waits for, at most ten"""
+    waits_until: Time
+    """`waits_until` is the time of a sensor's next check, or at which another wait ends at the latest."""
+    sensor: SensorWait
+    """set while a sensor waits"""
     approval: Any
     """`approval` is the approval request of a node that waits for a person: subject, form, default and assignees."""
     runs: list[str]
     """`runs` lists the child runs of a map, a loop or a child workflow."""
+
+
+class SensorWait(TypedDict, total=False):
+    """SensorWait describes a waiting sensor. Without `workflow` and `asset`, it checks with its task or waits for a signal."""
+
+    workflow: str
+    """it waits for a run of this workflow"""
+    asset: str
+    """it waits for an event of this asset"""
+    timeout_at: Time
 
 
 Size = Union[int, str]
@@ -501,7 +527,7 @@ class _Started(TypedDict):
 class Started(_Started, total=False):
     """Started is the response to POST /v1/canvas and POST /v1/workflows/{name}/runs without ?wait=, and to requests that control a run."""
 
-    kind: Literal["workflow", "task", "chain", "group", "chord", "map", "starmap", "chunks"]
+    kind: Literal["workflow", "task", "chain", "group", "chord", "map", "starmap", "chunks", "items"]
     paused: bool
 
 
@@ -536,17 +562,23 @@ class _Task(TypedDict):
 
 
 class Task(_Task, total=False):
-    """Task is a task, as GET /v1/tasks/{id} returns it. Lists omit `args`, `kwargs`, `input`, `argv`, `result`, `labels`, `headers` and `attempts`. Large inputs and results are included like small ones, together with their digest."""
+    """Task is a task, as GET /v1/tasks/{id} returns it. Lists omit `args`, `arg_names`, `kwargs`, `input`, `argv`, `result`, `labels`, `headers` and `attempts`. Large inputs and results are included like small ones, together with their digest."""
 
     client_id: str
     """the id that the client chose"""
     shadow: str
     """display name that replaces the task's name"""
+    arguments: str
+    """`arguments` shows the arguments to people, such as `customer_id=4711`. It is redacted and can be shortened."""
     waits_for: str
     """`waits_for` is the reason why a task waits: `time`, `slot`, `worker` if none serves its queue, `pool NAME`, `concurrency_key KEY`, `rate_limit`, `max_active_tasks`, `paused queue`, `stopped module` or `stopped namespace`. A deferred task that waits for other work has `runs`."""
+    waits_until: Time
+    """`waits_until` is the time at which a deferred task continues at the latest, such as the next check of a sensor."""
     ignore_result: bool
     """`ignore_result` is set if the result is not stored."""
     args: list[Any]
+    arg_names: list[str]
+    """names of the task's positional parameters, if it has `args`"""
     kwargs: dict[str, Any]
     input: Any
     input_digest: str
@@ -580,6 +612,8 @@ class Task(_Task, total=False):
     retry_of: str
     """`retry_of` is the failed task or dead letter that this task runs again. `retried_as` is the task that ran this one again."""
     retried_as: str
+    dismissed: bool
+    """a person has dismissed the failure"""
     unique_key: str
     debounce_key: str
     """set while a newer call can replace this one"""
@@ -611,6 +645,9 @@ class _TaskRetry(TypedDict):
 class TaskRetry(_TaskRetry, total=False):
     """TaskRetry is the response to POST /v1/tasks/{id}/retry. The result of a task never changes, so a retry is a new task with the same call."""
 
+    module: str
+    """`module` and `version` name the code that the retry runs."""
+    version: int
     run_id: str
     """`run_id` and `nodes` are set for a task of a workflow run. Its node runs again with everything downstream, and `id` is the node's next task."""
     nodes: list[str]

@@ -326,6 +326,8 @@ export interface Clear {
   future?: boolean;
   /** list the nodes without clearing them */
   dry_run?: boolean;
+  /** `version` is the version of the workflow's module with which the run continues. The default is the current one. */
+  version?: number;
 }
 
 /** Cleared is the response to a Clear or a Mark. */
@@ -337,6 +339,9 @@ export interface Cleared {
   nodes: string[];
   /** `runs` lists the other runs in which nodes were cleared or marked, by logical date. */
   runs?: string[];
+  /** `module` and `version` name the code with which the run continues after a clear, if the workflow belongs to a module. All other modules have their current versions. */
+  module?: string;
+  version?: number;
 }
 
 /** Cluster lists the nodes of the cluster and its leader. */
@@ -353,6 +358,16 @@ export interface Cluster {
   state_machine_version?: number;
   /** `isolated_entries` lists log entries with a part that made the state machine panic and was skipped, oldest first. Please report them. */
   isolated_entries?: IsolatedEntry[];
+}
+
+/** Commit is a commit in the repository of a module's source code. */
+export interface Commit {
+  id: string;
+  author?: string;
+  /** the first line of its message */
+  subject?: string;
+  /** the upload had changes that were not committed */
+  modified?: boolean;
 }
 
 /** ConcurrencyKey allows at most Limit tasks with the same key to run concurrently. In JSON, a string is a key with a limit of 1. */
@@ -481,6 +496,23 @@ export interface Diagnosis {
   findings: Finding[];
 }
 
+/** Dismiss is the body of POST /v1/tasks/dismiss. It needs either `ids` or `cause`. */
+export interface Dismiss {
+  /** of failed tasks, at most 10,000 */
+  ids?: string[];
+  /** from GET /v1/overview */
+  cause?: string;
+  /** `last_at` omits the failures of the cause after this time, which the person has not seen. */
+  last_at?: Time;
+}
+
+/** Dismissed is the response to POST /v1/tasks/dismiss. */
+export interface Dismissed {
+  dismissed: number;
+  /** other failures can match: repeat the request */
+  more: boolean;
+}
+
 /** Duration is a length of time of at least 0. In JSON it is a string such as "250ms", "30s", "1h30m" or "7d", or a number of seconds. */
 export type Duration = string | number;
 
@@ -540,12 +572,14 @@ export interface Event {
   attempt?: number;
   /** error type */
   error?: string;
+  /** question of an approval, up to 500 bytes */
+  subject?: string;
 }
 
 /** Expires defines when a task that has not started expires, as Celery's expires: a duration after its submission, or a time. Exactly one field is set. */
 export type Expires = string | number;
 
-/** FailureGroup contains the failed tasks that have the same cause. */
+/** FailureGroup contains the failed tasks that have the same cause. A failure is open until it is retried, dismissed or deleted. `workflow` runs that have exceeded their timeout form groups without `task` and `task_id`. */
 export interface FailureGroup {
   /** `cause` identifies the group: the same task and error type, and a message that differs only in numbers and ids. POST /v1/tasks/retry and GET /v1/tasks accept it. */
   cause: string;
@@ -553,7 +587,7 @@ export interface FailureGroup {
   /** of the newest task */
   error: Error | null;
   count: number;
-  /** tasks that nobody has retried yet */
+  /** tasks that nobody has retried or dismissed */
   retryable: number;
   first_at: Time;
   last_at: Time;
@@ -563,6 +597,8 @@ export interface FailureGroup {
   workflow?: string;
   node?: string;
   run_id?: string;
+  /** of that run */
+  logical_date?: Time;
 }
 
 /** Finding is a problem of a node or of the whole cluster. */
@@ -702,6 +738,23 @@ export interface MapBody {
   workflow?: ChildWorkflow;
 }
 
+/** MapItem is an item of a map. */
+export interface MapItem {
+  /** from 0 */
+  index: number;
+  /** as in lists of tasks */
+  task: Task;
+}
+
+/** MapItems contains the items of a map, including those that it has kept in a repair. */
+export interface MapItems {
+  total: number;
+  succeeded: number;
+  failed: number;
+  /** `first` lists up to 100 items: failed ones first, successful ones last. */
+  first: MapItem[];
+}
+
 /** Mark overrides the state of a node. */
 export interface Mark {
   /** "success", "failure" or "skipped" */
@@ -728,6 +781,12 @@ export interface Module {
   /** `import` says what the files of a DAG folder have read at the upload. Lists of modules omit it. */
   import?: ModuleImport;
   created_at?: Time;
+  /** `pushed_by` is the person or the token that has created this version, if the node knows it. */
+  pushed_by?: string;
+  /** `commit` is the state of the source code, as the upload has reported it. */
+  commit?: Commit;
+  /** `rollback_of` is set if a rollback has created this version. It is the version that first had this code. */
+  rollback_of?: number;
   /** `language` is the language of a script module, such as "python". For others, `language` and `toolchain` come from the module's producers section. */
   language?: string;
   toolchain?: string;
@@ -749,6 +808,21 @@ export interface Module {
   stopped?: boolean;
   /** `versions` lists the existing versions in ascending order. Lists of modules omit it. */
   versions?: number[];
+  /** `history` describes this version and those before it, newest first, at most 20. Lists of modules omit it. */
+  history?: ModuleVersion[];
+  /** `changes` compares an upload or a rollback with the version before. Only their responses contain it. */
+  changes?: ModuleChange[];
+}
+
+/** ModuleChange is one effect of an upload. */
+export interface ModuleChange {
+  /** `change` is "added", "changed" or "removed". It is "missing" for something that a task needs, and "broken" for something outside the module that calls a removed task. */
+  change: string;
+  /** "task", "workflow", "schedule", "connection" or "secret" */
+  kind: string;
+  name: string;
+  /** `details` lists the differences or the reasons, as texts for people. */
+  details?: string[];
 }
 
 /** ModuleImport describes the import of a DAG folder. */
@@ -779,6 +853,16 @@ export interface ModuleTask {
   /** `on_retry` and `on_failure` are tasks of the same module, such as ".alert". They run after an attempt that was ended from outside, for example by a timeout: `on_retry` if the task is tried again, otherwise `on_failure`. */
   on_retry?: string;
   on_failure?: string;
+}
+
+/** ModuleVersion says where a version of a module comes from. Its fields are those of Module. */
+export interface ModuleVersion {
+  version: number;
+  created_at?: Time;
+  pushed_by?: string;
+  commit?: Commit;
+  rollback_of?: number;
+  in_use_by?: number;
 }
 
 /** ModuleWorkflow is a workflow or a schedule that a module contains. */
@@ -873,6 +957,8 @@ export interface OpenApproval {
   workflow: string;
   node: string;
   subject: string;
+  /** of the run */
+  logical_date?: Time;
   /** `approval` is the approval request: subject, form, default and assignees. */
   approval?: unknown;
   since?: Time;
@@ -902,7 +988,7 @@ export interface Overview {
   dead: number;
   /** errors first */
   problems: SystemProblem[];
-  /** failed tasks by cause, newest first */
+  /** open failures of any age by cause, newest first */
   failures: FailureGroup[];
   /** waiting tasks by reason, largest group first */
   waits: WaitGroup[];
@@ -1090,6 +1176,14 @@ export interface RetryMany {
   limit?: number;
   /** list the tasks without retrying them */
   dry_run?: boolean;
+  /** of the tasks' module; the default is the current one */
+  version?: number;
+}
+
+/** RetryOne is the body of POST /v1/tasks/{id}/retry. */
+export interface RetryOne {
+  /** of the task's module; the default is the current one */
+  version?: number;
 }
 
 /** Revoke is the body of POST /v1/tasks/{id}/revoke. */
@@ -1117,6 +1211,12 @@ export interface RevokeMany {
 export interface RevokedMany {
   revoked: number;
   more: boolean;
+}
+
+/** Rollback is the body of POST /v1/modules/{name}/rollback. */
+export interface Rollback {
+  /** whose code becomes current */
+  version: number;
 }
 
 /** Route sets options for calls by task name, unless the call or its module sets them. */
@@ -1151,7 +1251,7 @@ export interface Routes {
 export interface Run {
   id: string;
   /** "workflow", or for a canvas "task", "chain", "group", "chord", "map", "starmap" or "chunks" */
-  kind: "workflow" | "task" | "chain" | "group" | "chord" | "map" | "starmap" | "chunks";
+  kind: "workflow" | "task" | "chain" | "group" | "chord" | "map" | "starmap" | "chunks" | "items";
   state: "queued" | "running" | "success" | "failed" | "cancelled";
   /** starts no more tasks */
   paused?: boolean;
@@ -1197,6 +1297,9 @@ export interface Run {
   tasks_truncated?: boolean;
   /** task that started the run as its child */
   parent?: string;
+  /** `parent_run` and `parent_node` name the map or loop to which a run of the kind "items" belongs. */
+  parent_run?: string;
+  parent_node?: string;
   created_at: Time;
   finished_at?: Time;
   /** when the run and its tasks are deleted */
@@ -1265,10 +1368,14 @@ export interface RunNode {
   worker?: string;
   /** the person who answered the approval, or token:NAME */
   answered_by?: string;
-  /** `waits_for` is the reason why the node waits: one of a task's reasons, or "upstream", "decision", "answer", "signal NAME", "quota tasks", "quota bytes", "turn of the run", "paused run" or "paused workflow". */
+  /** `waits_for` is the reason why the node waits: one of a task's reasons, or "upstream", "decision", "answer", "sensor", "signal NAME", "quota tasks", "quota bytes", "turn of the run", "paused run" or "paused workflow". */
   waits_for?: string;
   /** nodes that it waits for, at most ten */
   upstream?: string[];
+  /** `waits_until` is the time of a sensor's next check, or at which another wait ends at the latest. */
+  waits_until?: Time;
+  /** set while a sensor waits */
+  sensor?: SensorWait;
   /** `approval` is the approval request of a node that waits for a person: subject, form, default and assignees. */
   approval?: unknown;
   /** `runs` lists the child runs of a map, a loop or a child workflow. */
@@ -1279,6 +1386,8 @@ export interface RunNode {
   before: string[];
   /** `earlier` lists the node's tasks from before it was cleared, newest first. */
   earlier?: Task[];
+  /** of a map that runs a task for each */
+  items?: MapItems;
 }
 
 /** RunNote is the body of PUT /v1/runs/{id}/note. */
@@ -1317,10 +1426,14 @@ export interface RunTask {
   worker?: string;
   /** the person who answered the approval, or token:NAME */
   answered_by?: string;
-  /** `waits_for` is the reason why the node waits: one of a task's reasons, or "upstream", "decision", "answer", "signal NAME", "quota tasks", "quota bytes", "turn of the run", "paused run" or "paused workflow". */
+  /** `waits_for` is the reason why the node waits: one of a task's reasons, or "upstream", "decision", "answer", "sensor", "signal NAME", "quota tasks", "quota bytes", "turn of the run", "paused run" or "paused workflow". */
   waits_for?: string;
   /** nodes that it waits for, at most ten */
   upstream?: string[];
+  /** `waits_until` is the time of a sensor's next check, or at which another wait ends at the latest. */
+  waits_until?: Time;
+  /** set while a sensor waits */
+  sensor?: SensorWait;
   /** `approval` is the approval request of a node that waits for a person: subject, form, default and assignees. */
   approval?: unknown;
   /** `runs` lists the child runs of a map, a loop or a child workflow. */
@@ -1509,6 +1622,15 @@ export interface Sensor {
   soft_fail?: boolean;
 }
 
+/** SensorWait describes a waiting sensor. Without `workflow` and `asset`, it checks with its task or waits for a signal. */
+export interface SensorWait {
+  /** it waits for a run of this workflow */
+  workflow?: string;
+  /** it waits for an event of this asset */
+  asset?: string;
+  timeout_at?: Time;
+}
+
 /** ShortCircuit skips all downstream nodes if a value is null, false, 0, "" or empty. The value comes from an expression, or from the result of a call, whose fields are part of this object. */
 export interface ShortCircuit {
   if?: string;
@@ -1619,7 +1741,7 @@ export type Size = number | string;
 /** Started is the response to POST /v1/canvas and POST /v1/workflows/{name}/runs without ?wait=, and to requests that control a run. */
 export interface Started {
   id: string;
-  kind?: "workflow" | "task" | "chain" | "group" | "chord" | "map" | "starmap" | "chunks";
+  kind?: "workflow" | "task" | "chain" | "group" | "chord" | "map" | "starmap" | "chunks" | "items";
   state: "queued" | "running" | "success" | "failed" | "cancelled";
   paused?: boolean;
 }
@@ -1745,7 +1867,7 @@ export interface SystemProblem {
   name: string;
 }
 
-/** Task is a task, as GET /v1/tasks/{id} returns it. Lists omit `args`, `kwargs`, `input`, `argv`, `result`, `labels`, `headers` and `attempts`. Large inputs and results are included like small ones, together with their digest. */
+/** Task is a task, as GET /v1/tasks/{id} returns it. Lists omit `args`, `arg_names`, `kwargs`, `input`, `argv`, `result`, `labels`, `headers` and `attempts`. Large inputs and results are included like small ones, together with their digest. */
 export interface Task {
   id: string;
   /** the id that the client chose */
@@ -1754,6 +1876,8 @@ export interface Task {
   task: string;
   /** display name that replaces the task's name */
   shadow?: string;
+  /** `arguments` shows the arguments to people, such as `customer_id=4711`. It is redacted and can be shortened. */
+  arguments?: string;
   module: string;
   version: number;
   queue: string;
@@ -1761,9 +1885,13 @@ export interface Task {
   state: "pending" | "received" | "started" | "retry" | "success" | "failure" | "revoked" | "skipped" | "upstream_failed" | "deferred" | "removed";
   /** `waits_for` is the reason why a task waits: "time", "slot", "worker" if none serves its queue, "pool NAME", "concurrency_key KEY", "rate_limit", "max_active_tasks", "paused queue", "stopped module" or "stopped namespace". A deferred task that waits for other work has "runs". */
   waits_for?: string;
+  /** `waits_until` is the time at which a deferred task continues at the latest, such as the next check of a sensor. */
+  waits_until?: Time;
   /** `ignore_result` is set if the result is not stored. */
   ignore_result?: boolean;
   args?: unknown[];
+  /** names of the task's positional parameters, if it has `args` */
+  arg_names?: string[];
   kwargs?: Record<string, unknown>;
   input?: unknown;
   input_digest?: string;
@@ -1802,6 +1930,8 @@ export interface Task {
   /** `retry_of` is the failed task or dead letter that this task runs again. `retried_as` is the task that ran this one again. */
   retry_of?: string;
   retried_as?: string;
+  /** a person has dismissed the failure */
+  dismissed?: boolean;
   unique_key?: string;
   /** set while a newer call can replace this one */
   debounce_key?: string;
@@ -1834,6 +1964,9 @@ export interface TaskRetry {
   /** id of the failed task */
   retry_of: string;
   state: string;
+  /** `module` and `version` name the code that the retry runs. */
+  module?: string;
+  version?: number;
   /** `run_id` and `nodes` are set for a task of a workflow run. Its node runs again with everything downstream, and `id` is the node's next task. */
   run_id?: string;
   nodes?: string[];
@@ -2383,7 +2516,7 @@ export interface Endpoints {
   /** Submit a task */
   "POST /v1/tasks": { query?: { task?: string; wait?: string; reuse_ids?: "true" | "false" | "1" | "0" | ""; consistency?: "stale" | "linearizable" }; body: Call; response: Submitted | Task };
   /** List tasks, newest first */
-  "GET /v1/tasks": { query?: { state?: string; task?: string; queue?: string; worker?: string; label?: string; q?: string; error?: string; cause?: string; min_duration?: string; since?: string; until?: string; consistency?: "stale" | "linearizable"; limit?: number; cursor?: string }; response: TaskList };
+  "GET /v1/tasks": { query?: { state?: string; task?: string; queue?: string; worker?: string; label?: string; q?: string; error?: string; cause?: string; open?: "true" | "false" | "1" | "0" | ""; min_duration?: string; since?: string; until?: string; consistency?: "stale" | "linearizable"; limit?: number; cursor?: string }; response: TaskList };
   /** Submit up to 10,000 tasks in one request */
   "POST /v1/tasks/batch": { query?: { reuse_ids?: "true" | "false" | "1" | "0" | ""; consistency?: "stale" | "linearizable" }; body: Call[]; response: Batch };
   /** Revoke a task */
@@ -2397,13 +2530,15 @@ export interface Endpoints {
   /** Delete finished tasks that match */
   "POST /v1/tasks/delete": { query?: { consistency?: "stale" | "linearizable" }; body: DeleteTasks; response: Deleted };
   /** Retry a failed task */
-  "POST /v1/tasks/{id}/retry": { query?: { consistency?: "stale" | "linearizable" }; response: TaskRetry };
+  "POST /v1/tasks/{id}/retry": { query?: { consistency?: "stale" | "linearizable" }; body?: RetryOne; response: TaskRetry };
   /** Retry all failed tasks that match */
   "POST /v1/tasks/retry": { query?: { consistency?: "stale" | "linearizable" }; body: RetryMany; response: RetriedMany };
+  /** Dismiss failures */
+  "POST /v1/tasks/dismiss": { query?: { consistency?: "stale" | "linearizable" }; body: Dismiss; response: Dismissed };
   /** Submit a canvas */
   "POST /v1/canvas": { query?: { wait?: string; reuse_ids?: "true" | "false" | "1" | "0" | ""; consistency?: "stale" | "linearizable" }; body: Canvas; response: Started | Run };
   /** List runs, newest first */
-  "GET /v1/runs": { query?: { state?: string; kind?: "workflow" | "task" | "chain" | "group" | "chord" | "map" | "starmap" | "chunks"; workflow?: string; top_level?: "true" | "false" | "1" | "0" | ""; since?: string; until?: string; consistency?: "stale" | "linearizable"; limit?: number; cursor?: string }; response: RunList };
+  "GET /v1/runs": { query?: { state?: string; kind?: "workflow" | "task" | "chain" | "group" | "chord" | "map" | "starmap" | "chunks" | "items"; workflow?: string; top_level?: "true" | "false" | "1" | "0" | ""; since?: string; until?: string; consistency?: "stale" | "linearizable"; limit?: number; cursor?: string }; response: RunList };
   /** Get a run */
   "GET /v1/runs/{id}": { query?: { wait?: string; consistency?: "stale" | "linearizable" }; response: Run };
   /** Delete a finished run */
@@ -2433,7 +2568,7 @@ export interface Endpoints {
   /** Set the state of a node */
   "POST /v1/runs/{id}/tasks/{node}/mark": { body: Mark; response: Cleared };
   /** Answer an approval */
-  "POST /v1/runs/{id}/tasks/{node}/answer": { body?: unknown; response: Started };
+  "POST /v1/runs/{id}/tasks/{node}/answer": { query?: { approved?: "true" | "false" | "1" | "0" | "" }; body?: unknown; response: Started };
   /** Send a signal to a run */
   "POST /v1/runs/{id}/signals/{name}": { body?: unknown; response: Started };
   /** List workflows */
@@ -2508,6 +2643,8 @@ export interface Endpoints {
   "GET /v1/modules/{name}": { query?: { version?: number; consistency?: "stale" | "linearizable" }; response: Module };
   /** Delete a module with its workflows and schedules, or one of its versions */
   "DELETE /v1/modules/{name}": { query?: { version?: number; consistency?: "stale" | "linearizable" }; response: void };
+  /** Roll back a module */
+  "POST /v1/modules/{name}/rollback": { query?: { consistency?: "stale" | "linearizable" }; body: Rollback; response: Module };
   /** Stop a module */
   "POST /v1/modules/{name}/stop": { query?: { consistency?: "stale" | "linearizable" }; response: Module };
   /** Resume a stopped module */
@@ -2527,7 +2664,7 @@ export interface Endpoints {
   /** Upload a blob */
   "PUT /v1/blobs/{digest}": { body: unknown; response: Blob };
   /** Get what needs attention */
-  "GET /v1/overview": { query?: { since?: string; until?: string; consistency?: "stale" | "linearizable" }; response: Overview };
+  "GET /v1/overview": { query?: { since?: string; until?: string; closed?: "true" | "false" | "1" | "0" | ""; consistency?: "stale" | "linearizable" }; response: Overview };
   /** Get statistics of tasks over time */
   "GET /v1/stats": { query?: { since?: string; until?: string; step?: "1m" | "5m" | "1h" | "6h" | "24h"; by?: "task" | "queue"; task?: string; queue?: string; consistency?: "stale" | "linearizable" }; response: Stats };
   /** List queues */

@@ -208,7 +208,7 @@ export class Client {
     }
   }
 
-  /** Runs a failed task or a dead letter again, as a new task. The node of a workflow run is cleared instead. */
+  /** Runs a failed task or a dead letter again, as a new task with the current code. The node of a workflow run is cleared instead. */
   retryTask(id: string, options?: Abortable): Promise<api.TaskRetry> {
     return this.request("POST /v1/tasks/{id}/retry", { path: { id }, ...options });
   }

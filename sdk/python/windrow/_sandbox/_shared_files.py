@@ -18,6 +18,9 @@ _PIECE = 192 << 10
 Versions = dict[str, "tuple[int, int, int] | None"]
 """All paths. A file has numbers that differ after each change, and a folder has None."""
 
+received: set[str] = set()
+"""The paths that earlier attempts have changed."""
+
 
 class _Cluster(io.RawIOBase):
     """Reads the changes of earlier attempts, and writes those of this one."""
@@ -50,6 +53,7 @@ def load() -> Versions:
     for line in layers:
         change = json.loads(line)
         path = change["path"]
+        received.add(path)
         if change.get("folder"):
             _create_folder(path)
             continue

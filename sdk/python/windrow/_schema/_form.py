@@ -6,6 +6,7 @@ import functools
 import inspect
 import os
 import pathlib
+import sys
 from collections.abc import Callable
 from typing import Any
 
@@ -46,8 +47,8 @@ def _complete(task: str) -> str:
 
 @functools.cache
 def module(function: Any) -> str:
-    """Returns the name under which ``windrow push`` uploads the code of a function: that of the project's folder, or of
-    the file if there is no project.
+    """Returns the name under which ``windrow push`` uploads the code of a function: that in pyproject.toml, of the
+    project's folder, or of the file if there is no project.
     """
     if name := os.environ.get("WINDROW_MODULE"):
         return name
@@ -57,8 +58,26 @@ def module(function: Any) -> str:
     if folder.name == "src":
         folder = folder.parent
     if any((folder / name).exists() for name in ("pyproject.toml", "requirements.txt", "manage.py")):
-        return folder.name
-    return file.stem if levels == 0 else function.__module__.partition(".")[0]
+        return _project_name(folder)
+    return _as_module(file.stem if levels == 0 else function.__module__.partition(".")[0])
+
+
+def _project_name(folder: pathlib.Path) -> str:
+    file = folder / "pyproject.toml"
+    if not file.exists():
+        return _as_module(folder.name)
+    if sys.version_info >= (3, 11):
+        import tomllib
+    else:
+        import tomli as tomllib
+    settings = tomllib.loads(file.read_text(encoding="utf-8-sig"))
+    tools = settings.get("tool", {})
+    project = settings.get("project", {}).get("name") or tools.get("poetry", {}).get("name")
+    return str(tools.get("windrow", {}).get("name") or _as_module(project or folder.name))
+
+
+def _as_module(name: str) -> str:
+    return name.lower().replace(" ", "-").replace(".", "-")
 
 
 def as_step(canvas: CanvasForm) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import Any, overload
+from typing import TYPE_CHECKING, Any, overload
 
 from .._errors import DefinitionError, InvalidResult
 from .._schema import _options, _types
@@ -12,6 +12,11 @@ from .._schema._scalars import Invalid
 from . import _values
 from ._children import start
 from ._result import Run
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+    from ._hints import CallOptions
 
 
 class Canvas(CanvasForm):
@@ -44,11 +49,11 @@ class Canvas(CanvasForm):
 
     on_error = link_error
 
-    def set(self, **options: Any) -> Canvas:
+    def set(self, **options: Unpack[CallOptions]) -> Canvas:
         """Returns the canvas with options. A canvas of several tasks has only labels."""
         if "task" in self.form:
-            return self._with(**_options.options(options, _options.CALL, f"task {self.form['task'].lstrip('.')}"))
-        return self._with(**_options.options(options, {"labels": _options.TASK["labels"]}, "a canvas of several tasks"))
+            return self._with(**_options.options(dict(options), _options.CALL, f"task {self.form['task'].lstrip('.')}"))
+        return self._with(**_options.options(dict(options), {"labels": _options.TASK["labels"]}, "a canvas of several tasks"))
 
     def _with(self, **fields: Any) -> Canvas:
         return Canvas({**self.form, **fields}, self.read)
@@ -63,7 +68,7 @@ class Canvas(CanvasForm):
         """Starts a run of the canvas and returns it. The run starts when this attempt has succeeded or waits."""
         return start(self)
 
-    def apply_async(self, **options: Any) -> Run:
+    def apply_async(self, **options: Unpack[CallOptions]) -> Run:
         """Like delay, with options such as ``countdown=60``."""
         return self.set(**options).delay()
 

@@ -4,17 +4,24 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from typing import Any
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from .. import _duration
 from .._errors import RunError
 from ._journal import journal
 
+if TYPE_CHECKING:
+    import typing_extensions
+
+    R = typing_extensions.TypeVar("R", covariant=True, default=Any)
+else:
+    R = TypeVar("R")
+
 _ENDED = ("success", "failed", "cancelled", "unknown")
 
 
-class Run:
-    """A run that a task has started."""
+class Run(Generic[R]):
+    """A run that a task has started. ``Run[int]`` has a result of that type."""
 
     def __init__(self, id: str, read: Callable[[Any], Any] | None = None) -> None:
         self.id = id
@@ -30,7 +37,7 @@ class Run:
         """
         return str(journal().runs.get(self.id, {}).get("state", "queued"))
 
-    def get(self, timeout: _duration.Duration | None = None) -> Any:
+    def get(self, timeout: _duration.Duration | None = None) -> R:
         """Returns the result of the run, and waits for it without a worker slot.
 
         If the result is not known yet, the attempt ends here. Later the function starts again from its first line, does not
@@ -46,7 +53,8 @@ class Run:
             raise journal().suspend(list(dict.fromkeys([*journal().runs, *held, self.id])))
         run = journal().runs[self.id]
         if run["state"] == "success":
-            return self._read(run["result"]) if self._read else run["result"]
+            result: R = self._read(run["result"]) if self._read else run["result"]
+            return result
         error = run.get("error") or {"type": "dependency", "message": run["state"]}
         raise RunError(f"run {self.id}: {error['message']}", type=error["type"])
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import functools
 import inspect
 import sys
-from collections.abc import Callable, Iterable
-from typing import Any, Generic, ParamSpec, TypeVar, overload
+from collections.abc import Callable, Coroutine, Iterable
+from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
 
 from .._errors import DefinitionError
 from .._schema import _options, _records, _signature
@@ -15,8 +15,14 @@ from . import _canvas, _steps, _values
 from ._canvas import Canvas
 from ._result import Run
 
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+    from ._hints import CallOptions, TaskOptions
+
 P = ParamSpec("P")
-R = TypeVar("R")
+T = TypeVar("T")
+R = TypeVar("R", covariant=True)
 
 tasks: dict[str, Task[Any, Any]] = {}
 """The tasks of this module by name."""
@@ -63,7 +69,7 @@ class Task(Generic[P, R]):
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
         """Calls the function. In the function of a workflow, it adds a step that runs the task."""
         if _values.builder is not None:
-            return _steps.call(self, args, kwargs)  # type: ignore[return-value]
+            return _steps.call(self, args, kwargs)
         return self.function(*args, **kwargs)
 
     def __repr__(self) -> str:
@@ -82,15 +88,25 @@ class Task(Generic[P, R]):
         """Returns a signature: a call for a canvas. In a chain, the result of the previous task comes before its arguments."""
         return _canvas.signature(self.full_name, args, kwargs, self.read)
 
-    def si(self, *args: Any, **kwargs: Any) -> Canvas:
+    def si(self, *args: P.args, **kwargs: P.kwargs) -> Canvas:
         """Returns an immutable signature, which does not receive the result of the previous task."""
         return _canvas.signature(self.full_name, args, kwargs, self.read, immutable=True)
 
-    def delay(self, *args: Any, **kwargs: Any) -> Run:
+    @overload
+    def delay(self: Task[P, Coroutine[Any, Any, T]], *args: P.args, **kwargs: P.kwargs) -> Run[T]: ...
+    @overload
+    def delay(self, *args: P.args, **kwargs: P.kwargs) -> Run[R]: ...
+    def delay(self, *args: Any, **kwargs: Any) -> Run[Any]:
         """Starts the task and returns its run. In an ordinary program, it submits the task to the server at WINDROW_SERVER."""
         return self.s(*args, **kwargs).delay()
 
-    def apply_async(self, args: Iterable[Any] = (), kwargs: dict[str, Any] | None = None, **options: Any) -> Run:
+    @overload
+    def apply_async(
+        self: Task[P, Coroutine[Any, Any, T]], args: Iterable[Any] = (), kwargs: dict[str, Any] | None = None, **options: Unpack[CallOptions]
+    ) -> Run[T]: ...
+    @overload
+    def apply_async(self, args: Iterable[Any] = (), kwargs: dict[str, Any] | None = None, **options: Unpack[CallOptions]) -> Run[R]: ...
+    def apply_async(self, args: Iterable[Any] = (), kwargs: dict[str, Any] | None = None, **options: Any) -> Run[Any]:
         """Like delay, with options such as ``countdown=60``."""
         return self.s(*args, **(kwargs or {})).apply_async(**options)
 
@@ -132,15 +148,15 @@ class Task(Generic[P, R]):
         }
         return {name: value for name, value in entry.items() if value}
 
-    def neighbour(self, name: str) -> Task[Any, Any] | None:
-        """Returns the task with this name that a call from this task means."""
-        module = self.function.__module__
-        near = [task for pair in clashes for task in pair if task.name == name and task.function.__module__ == module]
-        return near[-1] if near else tasks.get(name)
-
     def where(self) -> str:
         code = getattr(inspect.unwrap(self.function), "__code__", None)
         return f"{code.co_filename.removeprefix('/app/')}:{code.co_firstlineno}" if code else "another place"
+
+
+def find_task(name: str, module: str) -> Task[Any, Any] | None:
+    """Returns the task with this name that a call from a Python module means."""
+    near = [task for pair in clashes for task in pair if task.name == name and task.function.__module__ == module]
+    return near[-1] if near else tasks.get(name)
 
 
 def capabilities(kind: str, names: str | Iterable[str] | None) -> list[str]:
@@ -179,7 +195,7 @@ def _classes(options: dict[str, Any], name: str, inside: str) -> tuple[type[Base
 @overload
 def task(function: Callable[P, R], /) -> Task[P, R]: ...
 @overload
-def task(**options: Any) -> Callable[[Callable[P, R]], Task[P, R]]: ...
+def task(**options: Unpack[TaskOptions]) -> Callable[[Callable[P, R]], Task[P, R]]: ...
 def task(function: Any = None, /, **options: Any) -> Any:
     """Makes a function a task of the module. The options apply to all calls that do not set them::
 

@@ -9,7 +9,7 @@ import datetime
 import json
 import re
 from collections.abc import Callable, Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .._errors import DefinitionError
 from .._schema import _json
@@ -62,7 +62,13 @@ def _operator(sign: str) -> tuple[Callable[[Any, Any], Value], Callable[[Any, An
     )
 
 
-class Value:
+if TYPE_CHECKING:  # a value can be the argument for a parameter of any type
+    _AnyType: Any
+else:
+    _AnyType = object
+
+
+class Value(_AnyType):  # type: ignore[misc]
     """A value that is known only during a run.
 
     ``value.rows`` and ``value["rows"]`` are its parts. Comparisons, arithmetic, ``&``, ``|`` and ``~`` return values, too,
@@ -83,8 +89,8 @@ class Value:
     def __call__(self, *args: Any) -> Value:
         return Value(f"{self._code}({', '.join(map(literal, args))})")
 
-    __eq__, _ = _operator("==")  # type: ignore[assignment]
-    __ne__, _ = _operator("!=")  # type: ignore[assignment]
+    __eq__, _ = _operator("==")
+    __ne__, _ = _operator("!=")
     __lt__, _ = _operator("<")
     __le__, _ = _operator("<=")
     __gt__, _ = _operator(">")

@@ -174,9 +174,9 @@ class _Workflows:
         """Returns the value of an expression in the language of docs/expressions.md. An f-string can contain other values."""
         return Value(condition(code), compound=True)
 
-    def value(self, result: Any) -> Value:
-        """Returns the same result for type checkers, which do not know the methods of values: ``workflow.value(rows).size()``."""
-        return cast(Value, result)
+    def value(self, result: Any) -> Step:
+        """Returns the call of a task as a step. Type checkers see only its result otherwise: ``workflow.value(load()).after(ok)``."""
+        return cast(Step, result)
 
     def state(self, step: Step) -> Value:
         """Returns the state of a step, such as ``"success"``. A step that uses it needs a trigger rule such as ``all_done``."""

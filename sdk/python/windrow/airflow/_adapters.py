@@ -78,12 +78,13 @@ def _sql(module: Any) -> None:
 
     def old(name: str, argument: str) -> Any:
         def create(self: Any, *, schema: Any = None, runtime_parameters: Any = None, **kwargs: Any) -> None:
-            given = kwargs.pop(argument, None) or _operator.default_args().get(argument) or kwargs.get("conn_id") or argument.replace("conn_id", "default")
+            given = kwargs.get("conn_id") or _operator.default_args().get(argument) or argument.replace("conn_id", "default")
             options = " ".join(f"-c {setting}={value}" for setting, value in (runtime_parameters or {}).items())
             hook_params = {**(kwargs.pop("hook_params", None) or {}), **({"options": options} if options else {})}
             module.SQLExecuteQueryOperator.__init__(self, **{"database": schema, **kwargs, "conn_id": given}, hook_params=hook_params)
 
-        return type(module.SQLExecuteQueryOperator)(name, (module.SQLExecuteQueryOperator,), {"__init__": create, "__module__": module.__name__})
+        members = {"__init__": create, "__module__": module.__name__, "_renamed_arguments": {argument: "conn_id"}}
+        return type(module.SQLExecuteQueryOperator)(name, (module.SQLExecuteQueryOperator,), members)
 
     for system in ("Postgres", "MySql", "MsSql", "Sqlite"):
         setattr(module, f"{system}Operator", old(f"{system}Operator", f"{system.lower()}_conn_id"))
@@ -92,8 +93,7 @@ def _sql(module: Any) -> None:
 
 def _postgres(module: Any) -> None:
     """The hook prefers psycopg 3. Projects from before Airflow 3.2 expect the connections of psycopg2."""
-    version = re.match(r"\D*3\.(\d+)", os.environ.get("AIRFLOW_VERSION", ""))
-    if _project.version(_graph.origin()).major == 2 or (version and int(version[1]) < 2):
+    if _project.version(_graph.origin()).major == 2 or (3, 0) <= _project.release() < (3, 2):
         module.USE_PSYCOPG3 = False
         module.PostgresHook.sqlalchemy_scheme = property(lambda self: self._sqlalchemy_scheme or "postgresql+psycopg2")
 
@@ -111,6 +111,7 @@ def _docker(module: Any) -> None:
     """Accepts the Boolean ``auto_remove`` of older providers, with the meaning that version 3 has given it."""
     create = module.DockerOperator.__init__
 
+    @functools.wraps(create)
     def convert(self: Any, **kwargs: Any) -> None:
         if isinstance(given := kwargs.get("auto_remove", _operator.default_args().get("auto_remove")), bool):
             kwargs["auto_remove"] = "success" if given else "never"

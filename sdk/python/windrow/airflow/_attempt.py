@@ -20,6 +20,10 @@ from ._mapping import is_mappable
 from ._operator import XComArg, expansion_of
 
 
+_MOMENT = datetime.timedelta(minutes=1)
+"""A date within this time was read from the clock."""
+
+
 def is_branch(task: Any) -> bool:
     """Reports whether the step of a task tells the engine which steps to skip. The items of a group check that themselves."""
     return hasattr(task, "skip_all_except") and not expansion_of(task)
@@ -40,7 +44,7 @@ def function(task: Any) -> Callable[..., Any]:
 
     def run(**call):  # type: ignore[no-untyped-def]
         ti = _start(task, call)
-        _check_dates(task, ti.logical_date)
+        _check_dates(task, ti.dag_run)
         if _rules.is_checked(task) and not ti.is_resumed:
             _rules.check(task, ti)
         return _run(task, ti)
@@ -70,17 +74,26 @@ def _start(task: Any, call: dict[str, Any]) -> Any:
         ti.pushed.restore()
     elif attempt.attempt > 1:
         ti.pushed.forget()
-    _running.context, _running.has_ended = ti.get_template_context(), False
+    _running.context = ti.get_template_context()
     _running.context["task_reschedule_count"] = ti.progress.reschedules
     return ti
 
 
-def _check_dates(task: Any, day: Any) -> None:
-    """Skips a task whose own dates exclude the run. A start that the file has just read from the clock excludes none."""
-    start, end, dag = task.start_date, task.end_date, task.dag
-    is_early = start and start != dag.start_date and day < start and abs(start - _timezone.utcnow()) > datetime.timedelta(minutes=1)
-    if is_early or (end and end != dag.end_date and day > end):
+def _check_dates(task: Any, run: Any) -> None:
+    """Skips a task that Airflow's run would lack. The tasks after it would never start there."""
+    if _is_excluded(task, run):
+        if waiting := [other.task_id for other in task.downstream_list if not _is_excluded(other, run)]:
+            raise Fatal(f"the dates of this task exclude the run, but {waiting[0]} waits for it: give both the same start_date and end_date")
         raise Skip("the date of the run is not between the start_date and the end_date of the task")
+
+
+def _is_excluded(task: Any, run: Any) -> bool:
+    """Applies the dates of a task. Those of its DAG count only for manual runs with a date, because schedules keep to them."""
+    start, end, day = task.start_date, task.end_date, run.logical_date
+    if not (run.external_trigger and (run.is_old or abs(day - run.queued_at) > _MOMENT)):
+        start, end = None if start == task.dag.start_date else start, None if end == task.dag.end_date else end
+    is_early = start and day < start and abs(start - _timezone.utcnow()) > _MOMENT
+    return not run.is_backfill and bool(is_early or (end and day > end))
 
 
 def _run(task: Any, ti: Any) -> Any:
@@ -116,7 +129,7 @@ def _prepare(task: Any, ti: Any, context: Any) -> Any:
     item, from_tasks = task.expansion.item(context, ti.map_index) if task.is_mapped else ({}, set())
     own = context["task"] = ti.task = task.unmap(item) if task.is_mapped else copy.copy(task)
     own._is_defined = False
-    context["params"] = {**own.params, **{name: context["params"][name] for name in ti.dag_run.conf if name in context["params"]}}
+    context["params"] = {**task.dag.params, **own.params, **{name: context["params"][name] for name in ti.dag_run.conf if name in context["params"]}}
     own.resolve_template_files()
     if type(own).render_template_fields is _template.Templater.render_template_fields:
         own._do_render_template_fields(own, own.template_fields, context, own.get_template_env(), from_tasks)
@@ -127,13 +140,11 @@ def _prepare(task: Any, ti: Any, context: Any) -> Any:
 
 def _execute(task: Any, ti: Any, context: Any) -> Any:
     os.environ.update(_context.context_to_airflow_vars(context, in_env_var_format=True))
-    if task._pre_execute_hook:
-        task._pre_execute_hook(context)
-    task.pre_execute(context)
-    if not ti.is_resumed:
-        _running.has_ended = True
+    if not journal().entries and ti.progress.rendered is None:  # otherwise, Airflow would not have started the task again
+        if task._pre_execute_hook and not ti.dag_run.is_old:
+            task._pre_execute_hook(context)
+        task.pre_execute(context)
         _callbacks.call(task.on_execute_callback, context)
-        _running.has_ended = False
     if task.execution_timeout:
         _soft_limit.start(lambda: AirflowTaskTimeout(f"the task has taken longer than {task.execution_timeout}"))
     try:
@@ -141,18 +152,24 @@ def _execute(task: Any, ti: Any, context: Any) -> Any:
     except AirflowTaskTimeout:
         task.on_kill()
         raise
-    if task._post_execute_hook:
+    except SystemExit as e:
+        if e.code or not ti.dag_run.is_old:
+            raise
+        result = None
+    if task._post_execute_hook and not ti.dag_run.is_old:
         task._post_execute_hook(context, result)
-    task.post_execute(context, result)
+    task.post_execute(context, result if ti.dag_run.is_old else None)
     return result
 
 
 def _push(task: Any, ti: Any, result: Any) -> None:
     """Makes the return value an XCom."""
     result = result if ti.task.do_xcom_push else None
-    others = (expansion_of(other) for other in task.dag.tasks if other.task_id in task.downstream_task_ids)
-    lists = (value for expansion in others if expansion for value in expansion.references())
+    others = [expansion for other in task.dag.tasks if other.task_id in task.downstream_task_ids and (expansion := expansion_of(other))]
+    lists = (value for expansion in others for value in expansion.references())
     is_list = any(isinstance(value, XComArg) and value.key == XCOM_RETURN_KEY and task in value.sources() for value in lists)
+    if ti.dag_run.is_old and not ti.task.multiple_outputs:  # it also counts the items of a list
+        is_list = is_list or any(task in expansion.sources() and not expansion.references() for expansion in others)
     if is_list and not expansion_of(task) and not is_mappable(result):
         raise TypeError(f"another task is expanded over the result, so it must be a list or a dict, not {type(result).__name__}")
     if result is None:
@@ -183,7 +200,7 @@ def _failed(ti: Any, error: BaseException) -> BaseException:
 
 
 def _end(ti: Any, state: str) -> None:
-    ti.state, ti.end_date, _running.has_ended = TaskInstanceState(state), _timezone.convert_to_utc(_timezone.utcnow()), True
+    ti.state, ti.end_date = TaskInstanceState(state), _timezone.convert_to_utc(_timezone.utcnow())
     _callbacks.call(_callbacks.after(ti.task, state), ti.get_template_context())
 
 

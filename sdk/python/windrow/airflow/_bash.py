@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import functools
-import glob
 import os
 import re
 import shlex
 from typing import Any
 
 from .._errors import Fatal, RunError
+from .._sandbox import _shared_files
 from .._tasks._children import start
 from .._tasks._journal import journal
 from .._tasks._task import external
@@ -19,46 +19,50 @@ from ._exceptions import AirflowException, AirflowFailException, AirflowTaskTime
 _OWN = ("PATH", "HOME", "PWD", "LANG", "USER")
 """Variables that the shell sets itself."""
 
-_MISSING = re.compile(r"^\S+: command not found: .*", re.MULTILINE)
 
 
 def run(script: str, env: Any, cwd: str | None, operator: Any = None) -> tuple[int, str]:
     """Runs a script, and returns its exit code and the last line of its output.
 
-    After the wait, the task starts again from its first line, and templates can have other values, such as the time. That does no
-    harm if the script is the only one of a provider's operator. The user's own code must run the same scripts again.
+    After the wait, the task starts again from its first line. So the script must be that of the running operator, and no code of the
+    user may run before it.
     """
-    _running.check_can_wait("run a shell command")
     task = _running.get_current_context()["task"]
+    if task is not operator or not _running.is_provided(task):
+        raise Fatal("your own code cannot start a shell command, because it would run again after it: make the command a task, with @task.bash")
     if cwd:
         script = f"cd {shlex.quote(cwd)} || exit\n{script}"
-    if folders := _share_files(script, cwd):
-        script = f"mkdir -p {shlex.join(folders)}; {script}"
     given = {name: str(value) for name, value in (os.environ if env is None else env).items()}
     given = {name: value for name, value in given.items() if name not in _OWN or value != os.environ.get(name)}
     _placeholder.check_data(f"{script} {given}", "a shell command")
+    if folders := _share_uploaded(" ".join([script, *(value for name, value in given.items() if name in script)])):
+        script = f"mkdir -p {shlex.join(folders)}; {script}"
     call = external("windrow.bash").s(command=script, env=given, check=False).set(timeout=task.execution_timeout or "max")
-    is_only_call = task is operator and type(task).__module__.startswith("airflow.providers.")
     try:
-        ended = start(call, name="operator" if is_only_call else None).get()
+        ended = start(call, name="operator").get()
     except RunError as e:
         raise (AirflowTaskTimeout if e.error_type == "timeout" else AirflowException)(f"the command was stopped: {e}") from e
     if output := ended["output"]:
         print(output)
-    if missing := _MISSING.search(output):  # in a pipe, this would otherwise be the result
-        raise Fatal(missing[0], type="command_not_found")
+    if "missing" in ended:  # the script can have ignored that, for example in a pipe
+        raise Fatal(ended["missing"], type="command_not_found")
     return ended["exit_code"], output.removesuffix("\n").rpartition("\n")[2].rstrip()
 
 
-def _share_files(script: str, cwd: str | None) -> list[str]:
-    """Touches the uploaded files that a script names, because the shell sees only changed ones. It returns the folders that the script names."""
-    home, folders = os.path.join(os.environ.get("AIRFLOW_HOME", "/app"), ""), set()
-    for word in set(re.findall(r"[\w./*?-]+", os.path.expandvars(script))):
-        path = os.path.normpath(os.path.join(cwd or "/", word))
-        if f"{path}/".startswith(home):
-            folders |= set(filter(os.path.isdir, (path, os.path.dirname(path))))
-            for file in filter(os.path.isfile, glob.glob(path) + glob.glob(f"{path}/*")):
-                os.utime(file)
+def _share_uploaded(text: str) -> list[str]:
+    """Passes the uploaded files to the shell, which sees only changed ones. It returns the folders that the shell must create.
+
+    These are the folders that a text names, with all their content. A further script or a relative path can lead to all others.
+    """
+    home, folders = os.environ.get("AIRFLOW_HOME", "/app"), set()
+    for rest in re.findall(rf"{re.escape(home)}([\w./-]*)", text):
+        path = home if rest.endswith(".sh") or ".." in text else os.path.normpath(home + rest)
+        while len(path) > len(home) and not os.path.isdir(path):
+            path = os.path.dirname(path)
+        for folder, _, names in os.walk(path):
+            folders.add(folder)
+            for file in {os.path.join(folder, name) for name in names} - _shared_files.received:
+                os.utime(file, ns=(os.stat(file).st_mtime_ns + 1000,) * 2)
     return sorted(folders)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import importlib
+import re
 from typing import Any
 
 from .._errors import DefinitionError
@@ -17,14 +18,14 @@ from ._settings import conf
 notes: list[str] = []
 """What an upload tells about the rules that it has chosen."""
 
+_UNTRIED = re.compile(r"airflow\.providers\.(apache\.spark|cncf\.kubernetes|docker|google|sftp|ssh)\b")
 _CAPABILITIES = ["connection:*", "variables", "workflows"]
 
 
 def finish() -> None:
     """Adds the DAGs of the imported files to the module."""
     if _refused.faults:
-        _workflow.workflows["refused"] = _Refused()  # type: ignore[assignment]
-        return
+        raise DefinitionError(_refused.text())
     for dag in _graph.dags.values():
         if dag.tasks:
             _prepare(dag)
@@ -37,13 +38,6 @@ def _prepare(dag: Any) -> None:
         importlib.import_module(package)
     dag.get_template_env().from_string("{% if ds %}{{ ds | ds }}{% endif %}")
     _attempt.describes_outlets(dag.tasks[0])
-
-
-class _Refused:
-    """Refuses the upload, and lists everything that Windrow cannot run."""
-
-    def describe(self) -> dict[str, Any]:
-        raise DefinitionError(_refused.text())
 
 
 def _add(name: str, function: Any, description: str = "") -> str:
@@ -82,6 +76,9 @@ class Workflow:
         }
 
     def _register(self, task: Any, is_step: bool) -> None:
+        for kind in (task.operator_class if task.is_mapped else type(task)).__mro__:
+            if found := _UNTRIED.match(kind.__module__):
+                _note(f"the operators of {found[0]} load, but have never run in Windrow: expect their tasks to fail")
         if is_step and not _has_code(task):
             return
         name = task_name(task)
@@ -100,6 +97,8 @@ class Workflow:
         try:
             if len(self._alerts) > 1:
                 raise DefinitionError("it can have only one deadline")
+            for task in dag.tasks:
+                _rules.check_supported(task)
             schedule = self._schedule()
         except (DefinitionError, ValueError) as e:  # croniter raises the latter
             raise DefinitionError(f"{dag.line}: DAG {dag.dag_id}: {e}") from None
@@ -124,6 +123,8 @@ class Workflow:
     def _schedule(self) -> dict[str, Any]:
         dag = self.dag
         schedule = {**_timetables.schedule(dag), **({"assets": _assets.rule(dag.assets)} if dag.assets else {})}
+        if dag.schedule == "@once":
+            _note("the schedule @once starts no run: start it with windrow workflow run NAME")
         is_paused = dag.is_paused_upon_creation
         if is_paused is None:  # Airflow pauses all new DAGs
             is_unasked = bool(dag.catchup and not dag.is_catchup_set and dag.start_date and schedule.keys() - {"assets"})

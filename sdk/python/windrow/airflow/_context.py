@@ -97,7 +97,7 @@ class _AssetStores:
 def _build(ti: RuntimeTaskInstance) -> dict[str, Any]:
     task, run, day = ti.task, ti.dag_run, ti.logical_date
     triggers = _events.Triggering(_assets.assets_in(task.dag.assets), run.events)
-    params = {**task.params, **(run.conf if conf.getboolean("core", "dag_run_conf_overrides_params") else {})}
+    params = {**task.dag.params, **task.params, **(run.conf if conf.getboolean("core", "dag_run_conf_overrides_params") else {})}
     context = {
         "dag": task.dag, "task": task, "ti": ti, "task_instance": ti, "dag_run": run, "run_id": run.run_id, "params": params,
         "logical_date": day, "data_interval_start": run.data_interval_start, "data_interval_end": run.data_interval_end,

@@ -14,9 +14,13 @@ class AirflowException(Exception):
 class AirflowSkipException(Skip, AirflowException):
     """Ends the task as skipped."""
 
+    __init__ = Exception.__init__
+
 
 class AirflowFailException(Fatal, AirflowException):
     """Ends the task as failed, without a retry."""
+
+    __init__ = Exception.__init__
 
 
 class AirflowSensorTimeout(Fatal, AirflowException):

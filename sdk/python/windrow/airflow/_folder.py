@@ -18,7 +18,7 @@ from .._sandbox import _manifest, _run
 from .._schema import _json
 from .._standins import _unavailable
 from .._tasks import _schedule, _task, _workflow
-from . import _compile, _discovery, _file, _home, _ids, _reads, _refused
+from . import _compile, _discovery, _file, _home, _ids, _reads
 
 
 @dataclasses.dataclass
@@ -104,8 +104,6 @@ class Folder:
             if (other := self._workflows.get(_ids.workflow(name))) and other.file != file:
                 dag.drop()
                 self._fail(file, DefinitionError(f"another DAG has the id {name}, in {_name(other.file)}: rename one of them"), dag)
-        if _refused.faults:
-            raise DefinitionError(_refused.text())
         _file.finish(content)
 
     def _is_new(self, name: str, task: _task.Task[Any, Any]) -> bool:

@@ -13,7 +13,7 @@ from typing import Any
 from .. import _traceback
 from .._errors import DefinitionError
 from .._tasks import _steps
-from . import _assets, _project, _refused, _template, _timetables, _timezone
+from . import _assets, _pendulum, _project, _refused, _template, _timetables, _timezone
 from ._constants import NOTSET
 from ._exceptions import OTHERS
 from ._helpers import LoggingMixin
@@ -266,6 +266,7 @@ class DAG(LoggingMixin):
         self.version = _project.version(self.file)
         if self.version.major > 2 and (schedule_interval is not NOTSET or timetable is not None):
             self.version = _project.Version(2, "some DAGs have schedule_interval or timetable, which Airflow 3 has removed")
+        _pendulum.adapt()
         self.default_args = dict(default_args or {})
         self.params = ParamsDict({**self.default_args.pop("params", {}), **(params or {})})
         start, end = (as_time(given or self.default_args.get(name)) for name, given in (("start_date", start_date), ("end_date", end_date)))

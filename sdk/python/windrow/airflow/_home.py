@@ -18,6 +18,8 @@ def move(upload: str, homes: list[str]) -> str:
     for name in os.listdir(upload):
         if name not in _NOT_THE_USERS:
             os.rename(os.path.join(upload, name), os.path.join(home, name))
+    if not os.path.exists(data := os.path.join(home, "data")):  # usually a volume
+        os.mkdir(data)
     for other in homes:
         if not f"{home}/".startswith(f"{other}/"):
             shutil.copytree(home, other, dirs_exist_ok=True)

@@ -56,34 +56,26 @@ class _AdaptingLoader:
 
 
 class _Finder(importlib.abc.MetaPathFinder, importlib.abc.Loader):
-    """Finds Airflow's modules, and those of Kubernetes if the package is missing."""
+    """Finds Airflow's modules."""
 
     is_used = False
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: Any = None) -> Any:
-        top = name.partition(".")[0]
-        if top not in ("airflow", "kubernetes") or (name != top and not self._owns(top)):
+        if name != "airflow" and not (name.startswith("airflow.") and getattr(sys.modules.get("airflow"), "__loader__", None) is self):
             return None
         installed = importlib.machinery.PathFinder.find_spec(name, path)
         is_real = installed is not None and installed.origin is not None
-        if name == top and is_real and (top == "kubernetes" or sys.platform != "wasi"):
+        if name == "airflow" and is_real and sys.platform != "wasi":
             return None
-        if top == "airflow" and name.startswith("airflow.providers.") and is_real:
+        if name.startswith("airflow.providers.") and is_real:
             return _adapted(installed)
-        if top == "airflow" and not _modules.is_known(name):
+        if not _modules.is_known(name):
             return None
         spec = importlib.machinery.ModuleSpec(name, self, is_package=True)
         spec.submodule_search_locations = list(installed.submodule_search_locations or ()) if installed else []
         return spec
 
-    def _owns(self, package: str) -> bool:
-        return getattr(sys.modules.get(package), "__loader__", None) is self
-
     def create_module(self, spec: importlib.machinery.ModuleSpec) -> types.ModuleType:
-        if spec.name.startswith("kubernetes"):
-            from . import _kubernetes
-
-            return _kubernetes.Module(spec.name)
         self.is_used = True
         return _Module(spec.name)
 

@@ -7,34 +7,9 @@ have no effect, and an upload with an own image, volumes or further containers f
 from __future__ import annotations
 
 import re
-import types
 from typing import Any
 
 from . import _refused
-
-
-class Model:
-    """An object of Kubernetes."""
-
-    def __init__(self, **fields: Any) -> None:
-        vars(self).update(fields)
-
-    def __getattr__(self, name: str) -> Any:
-        if name.startswith("__"):
-            raise AttributeError(name)
-        return None
-
-
-class Module(types.ModuleType):
-    """Stands for kubernetes.client if the package is missing, so that DAG files can make settings for pods."""
-
-    def __getattr__(self, name: str) -> Any:
-        if not name.startswith("V1"):
-            raise AttributeError(f"Windrow has no {self.__name__}.{name}: tasks cannot use Kubernetes")
-        kind = type(name, (Model,), {})
-        setattr(self, name, kind)
-        return kind
-
 
 _ADVICE = "a task runs in a sandbox: put files into the module, and use connections for other systems"
 

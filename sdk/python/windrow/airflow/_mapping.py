@@ -43,6 +43,10 @@ class Expansion(Reference):
         """Returns the lists that are known only during the run."""
         return [value for value in self._lists.values() if isinstance(value, Reference)]
 
+    def names(self) -> set[str]:
+        """Returns the names of the arguments that are known before the run."""
+        return set(self._lists)
+
     def length(self, context: Any) -> int:
         return math.prod(len(_items(value, context)) for value in self._lists.values())
 
@@ -75,6 +79,10 @@ class ListOfDicts(Expansion):
     def __init__(self, dicts: Any, is_strict: bool) -> None:
         super().__init__({"kwargs": dicts})
         self.is_strict = is_strict
+
+    def names(self) -> set[str]:
+        dicts = self._lists["kwargs"]
+        return {name for item in dicts if isinstance(item, Mapping) for name in item} if isinstance(dicts, Sequence) else set()
 
     def item(self, context: Any, index: int) -> tuple[dict[str, Any], set[int]]:
         found, from_tasks = super().item(context, index)

@@ -12,7 +12,7 @@ _CORE = """
     models.variable models.xcom models.xcom_arg
     timetables.assets timetables.base timetables.datasets timetables.events timetables.interval timetables.simple timetables.trigger
     utils.context utils.dag_parsing_context utils.dates utils.db utils.decorators utils.edgemodifier utils.email utils.file
-    utils.hashlib_wrapper utils.helpers utils.log.logging_mixin utils.log.secrets_masker utils.module_loading utils.operator_helpers
+    utils.hashlib_wrapper utils.helpers utils.log.logging_mixin utils.log.secrets_masker utils.module_loading utils.operator_helpers utils.platform
     utils.session utils.state utils.strings utils.task_group utils.template utils.timezone utils.trigger_rule utils.types utils.weight_rule
     utils.yaml
     sdk._shared.module_loading sdk.bases.decorator sdk.bases.hook sdk.bases.notifier sdk.bases.operator sdk.bases.operatorlink

@@ -287,10 +287,14 @@ class BaseOperator(Dependencies, _template.Templater, LoggingMixin, metaclass=_O
         raise NotImplementedError(f"{type(self).__name__} has no method execute")
 
     def pre_execute(self, context: Any) -> None:
-        """Runs before ``execute``. Operators can override it."""
+        """Runs before ``execute``. Operators can override it. In Airflow 2, that also replaces the argument ``pre_execute``."""
+        if self._pre_execute_hook and context["dag_run"].is_old:
+            self._pre_execute_hook(context)
 
     def post_execute(self, context: Any, result: Any = None) -> None:
-        """Runs after ``execute``. Operators can override it."""
+        """Runs after ``execute``, like ``pre_execute``."""
+        if self._post_execute_hook and context["dag_run"].is_old:
+            self._post_execute_hook(context, result)
 
     def on_kill(self) -> None:
         """Runs when the task has exceeded its ``execution_timeout``. Operators can override it."""
@@ -410,7 +414,20 @@ def mapped(kind: Any, partial: dict[str, Any], expansion: Any, is_function: bool
 
     ``is_function`` says that the items are arguments of a function with ``@task``, not of the operator.
     """
+    named = {name for base in kind.__mro__ if base is not object for name in inspect.signature(base.__init__).parameters}
+    given = partial.keys() | (set() if is_function else expansion.names())
+    _refused.check_arguments("BaseOperator", given - named - kind._renamed_arguments.keys(), partial["task_id"])
+    if is_function:
+        check_call(partial["task_id"], partial["python_callable"], (), {**partial["op_kwargs"], **dict.fromkeys(expansion.names())})
     return MappedOperator(kind, partial, expansion, is_function, **{name: value for name, value in partial.items() if name in _COMMON})
+
+
+def check_call(task_id: str, function: Any, args: Any, kwargs: dict[str, Any]) -> None:
+    """Refuses arguments that the function of a task does not accept. The context can add those that are missing."""
+    try:
+        inspect.signature(function).bind_partial(*args, **kwargs)
+    except TypeError as e:
+        raise DefinitionError(f"task {task_id}: {e}") from None
 
 
 def expansion_of(task: Any) -> Any:
@@ -458,7 +475,7 @@ class XComArg(Dependencies, _template.Reference):
         ti, source = context["ti"], self.operator
         found = ti.xcom_values(source.task_id, self.key)
         if expansion_of(source) and not shares_items(source, ti.task):
-            return list(found.values())
+            return list(found.values()) if found or not ti.dag_run.is_old else None
         index = ti.map_index if expansion_of(source) else -1
         if index not in found and self.key != XCOM_RETURN_KEY and not source.multiple_outputs:
             raise OTHERS["XComNotFound"](f"{source.task_id} has no XCom {self.key}: push it, or set multiple_outputs=True")

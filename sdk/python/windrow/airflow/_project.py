@@ -21,11 +21,15 @@ class Version(NamedTuple):
     reason: str
 
 
+def release() -> tuple[int, ...]:
+    """Returns the numbers of the version that the project names, such as (2, 9, 1) or (3,). It is empty if the project names none."""
+    return tuple(map(int, re.findall(r"\d+", os.environ.get("AIRFLOW_VERSION", ""))))
+
+
 def version(file: str) -> Version:
     """Returns the version whose rules apply to a DAG file."""
     if given := os.environ.get("AIRFLOW_VERSION"):
-        major = re.match(r"\D*(\d+)", given)
-        return Version(3 if major and int(major[1]) >= 3 else 2, f"the project has Airflow {given}")
+        return Version(3 if release() >= (3,) else 2, f"the project has Airflow {given}")
     if mentions(file, "3"):
         return Version(3, "the files import airflow.sdk or airflow.providers.standard")
     return Version(2, "no file imports airflow.sdk or airflow.providers.standard")

@@ -21,7 +21,7 @@ FILES = "looks for files"
 _SOURCES = {
     **dict.fromkeys("now utcnow today time time_ns localtime gmtime ctime asctime".split(), CLOCK),
     **dict.fromkeys("urandom random getrandbits".split(), "draws a random number"),
-    **dict.fromkeys("listdir scandir stat".split(), FILES),
+    **dict.fromkeys("listdir scandir stat access open".split(), FILES),
     **dict.fromkeys("connect getaddrinfo".split(), "uses the network"),
 }
 """The names of the compiled functions of the standard library whose results change."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Any
 
 from .._errors import Fatal
@@ -29,9 +30,9 @@ def refuse(what: str, advice: str = "", place: str = "") -> None:
         places.append(place)
 
 
-def check_arguments(kind: str, others: dict[str, Any], name: str = "") -> None:
+def check_arguments(kind: str, others: Iterable[str], name: str = "") -> None:
     """Refuses the further arguments of a class, unless they have no effect. ``name`` is that of a subclass."""
-    if unknown := others.keys() - WITHOUT_EFFECT[kind].split():
+    if unknown := set(others).difference(WITHOUT_EFFECT[kind].split()):
         refuse(f"Windrow has no argument {', '.join(sorted(unknown))} of {name or kind}", "correct its name, or do without it")
 
 
@@ -58,19 +59,6 @@ def unsupported(name: str, advice: str) -> Any:
 def text() -> str:
     """Returns all faults, each with its places."""
     return "\n".join(f"{', '.join(_short(places))}: {fault}" for fault, places in faults.items())
-
-
-def by_file() -> dict[str, list[str]]:
-    """Returns the faults of each file, with their lines."""
-    found: dict[str, list[str]] = {}
-    for fault, places in faults.items():
-        lines: dict[str, list[str]] = {}
-        for place in places:
-            file, _, line = place.rpartition(":")
-            lines.setdefault(file, []).append(line)
-        for file, numbers in lines.items():
-            found.setdefault(file, []).append(f"line {', '.join(numbers)}: {fault}")
-    return found
 
 
 def _short(places: list[str]) -> list[str]:

@@ -2,13 +2,8 @@
 
 from typing import Any
 
-from .._errors import Fatal
-
 context: Any = None
 """Its context. It is None while the files are imported."""
-
-has_ended = False
-"""Whether its own code has ended, and its callbacks run."""
 
 
 def get_current_context() -> Any:
@@ -18,7 +13,7 @@ def get_current_context() -> Any:
     return context
 
 
-def check_can_wait(what: str) -> None:
-    """Refuses a wait without a slot in a callback. Afterwards, the task would start again."""
-    if has_ended:
-        raise Fatal(f"the callback of a task cannot {what}: use a task with a trigger rule, or a callback of the DAG")
+def is_provided(task: Any) -> bool:
+    """Reports whether a task is the running one, and has only the code of a provider. It can then start again after a wait."""
+    methods = (getattr(type(task), name, None) for name in ("execute", "poke"))
+    return task is context["task"] and all(method.__module__.startswith(("airflow.providers.", "windrow.")) for method in methods if method)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime
+import math
 import time
 import traceback
 from typing import Any
@@ -75,18 +76,29 @@ class BaseSensorOperator(BaseOperator):
         """Reports whether each check can run in a new attempt. In the mode poke, your own code could remember something."""
         if _running.context is None or _running.context["task"] is not self:  # another task executes it
             return False
-        is_own = hasattr(self, "python_callable") or not type(self).__module__.startswith("airflow.providers.")
-        return self.reschedule or not (is_own or self._has_memory)
+        has_hook = self._pre_execute_hook or type(self).pre_execute is not BaseOperator.pre_execute
+        return self.reschedule or (_running.is_provided(self) and not (hasattr(self, "python_callable") or has_hook or self._has_memory))
+
+    def _keep_rendered(self, progress: Any) -> None:
+        """Lets each check use the first texts of the templates, which can contain the time."""
+        texts = {name: value for name in self.template_fields if isinstance(value := getattr(self, name), str) and len(value) < 4000}
+        progress.rendered = texts if progress.rendered is None else progress.rendered
+        vars(self).update(progress.rendered)
 
     def execute(self, context: Any) -> Any:
         frees_slot = self._frees_slot()
         started, checks = (context["ti"].progress.started, context["ti"].progress.reschedules) if frees_slot else (time.time(), 0)
+        limit = self.execution_timeout.total_seconds() if self.execution_timeout and not self.reschedule else math.inf
+        if frees_slot and not self.reschedule:
+            self._keep_rendered(context["ti"].progress)
         while not (found := self._check(context)):
             checks, waited = checks + 1, time.time() - started
             if waited > self.timeout:
                 kind = AirflowSkipException if self.soft_fail else AirflowSensorTimeout
                 raise kind(f"the sensor has waited for {waited:.0f} seconds, and its timeout is {self.timeout:.0f}")
-            pause = self._pause(checks, waited)
+            if waited > limit:
+                raise AirflowTaskTimeout(f"the task has taken longer than {self.execution_timeout}")
+            pause = min(self._pause(checks, waited), limit - waited)
             if frees_slot:
                 raise AirflowRescheduleException(_timezone.utcnow() + datetime.timedelta(seconds=pause))
             time.sleep(pause)

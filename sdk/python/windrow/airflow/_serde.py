@@ -10,6 +10,7 @@ import dataclasses
 import datetime
 import decimal
 import enum
+import json
 import math
 import sys
 import uuid
@@ -27,7 +28,7 @@ def _tagged(name: str, value: Any) -> dict[str, Any]:
 
 
 def encode(value: Any, keeps_tuples: bool = True) -> Any:
-    """Returns a value as JSON values. As in Airflow, keys become texts. Airflow 2 turns the tuples in a list or dict into lists."""
+    """Returns a value as JSON values. As in Airflow, keys become texts. Airflow 2 leaves lists and dicts to the module json, so their tuples become lists."""
     if type(value).__module__.startswith("lazy_object_proxy"):
         value = value.__wrapped__
     if isinstance(value, enum.Enum):
@@ -43,7 +44,7 @@ def encode(value: Any, keeps_tuples: bool = True) -> Any:
 
         if isinstance(value, list):
             return [inner(item) for item in value]
-        found = {str(key): inner(item) for key, item in value.items()}
+        found = {json.dumps(key) if not keeps_tuples and type(key) in (bool, type(None)) else str(key): inner(item) for key, item in value.items()}
         return _tagged("dict", list(found.items())) if _TYPE in found else found
     for kind in (tuple, set, frozenset):
         if isinstance(value, kind):

@@ -10,8 +10,9 @@ import typing
 from typing import Any
 
 from .._errors import DefinitionError
+from .._tasks._asset import emit
 from . import _graph, _loops, _operator, _refused
-from ._assets import Asset
+from ._assets import Asset, asset_name
 from ._exceptions import AirflowSkipException
 from ._graph import DAG, TaskGroup
 from ._helpers import determine_kwargs, import_string
@@ -49,12 +50,17 @@ class DecoratedOperator(BaseOperator):
         named = list(signature.parameters)[len(op_args or ()) :]
         self.python_callable, self.op_args = python_callable, op_args or []
         self.op_kwargs = {**{name: defaults[name] for name in named if name in defaults}, **(op_kwargs or {})}
-        try:
-            signature.bind_partial(*self.op_args, **self.op_kwargs)  # the context can add those that are missing
-        except TypeError as e:
-            raise DefinitionError(f"task {task_id}: {e}") from None
+        _operator.check_call(task_id, python_callable, self.op_args, self.op_kwargs)
         upstream: Any = {name: self.op_kwargs if name == "op_kwargs" else value for name, value in (kwargs_to_upstream or {}).items()}
         super().__init__(task_id=get_unique_task_id(task_id, kwargs.get("dag"), kwargs.get("task_group")), **upstream, **kwargs)
+
+    def execute(self, context: Any) -> Any:
+        """Calls the function. The assets that it returns count as further outlets."""
+        result = super().execute(context)
+        for returned in result if isinstance(result, list) else [result]:
+            if isinstance(returned, Asset) and returned not in self.outlets:
+                emit(asset_name(returned))
+        return result
 
     def determine_kwargs(self, context: Any) -> Any:
         return determine_kwargs(self.python_callable, self.op_args, context)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import time
 from typing import Any
 
 from .. import _duration
@@ -40,8 +41,6 @@ def adapt(module: Any) -> None:
     def trigger(self: Any, context: Any, run_id: str, parsed_logical_date: Any, parsed_run_after: Any = None) -> None:
         if parsed_run_after:
             raise AirflowFailException("Windrow starts the run at once: use a DateTimeSensor instead of run_after")
-        if self.wait_for_completion:
-            _running.check_can_wait("wait for another DAG")
         name = self.trigger_dag_id
         entry = journal().next(f"trigger {name}")
         if not entry:
@@ -52,11 +51,15 @@ def adapt(module: Any) -> None:
                 raise kind(f"DAG {name} has a run with this id or logical date: set reset_dag_run=True to run it again")
             entry = journal().add(f"trigger {name}", _start(name, run_id, self.conf, parsed_logical_date, self.note))
             _running.get_current_context()["ti"].xcom_push(module.XCOM_RUN_ID, run_id)
-        run = DagRun.of_task(entry[1], name) if self.wait_for_completion else None
-        if run and run.state in self.failed_states:
-            raise AirflowException(f"run {run.id} of DAG {name} has the state {run.state}")
-        if run and run.state not in self.allowed_states:
-            raise journal().suspend([] if run.end_date else [run.id], _duration.text(self.poke_interval))
+        while self.wait_for_completion:
+            run = DagRun.of_task(entry[1], name)
+            if run.state in self.failed_states:
+                raise AirflowException(f"run {run.id} of DAG {name} has the state {run.state}")
+            if run.state in self.allowed_states:
+                return
+            if _running.is_provided(self):
+                raise journal().suspend([] if run.end_date else [run.id], _duration.text(self.poke_interval))
+            time.sleep(self.poke_interval)  # the user's code must not run again
 
     module.TriggerDagRunOperator._trigger_dag_af_3 = trigger
     module.TriggerDagRunOperator._renamed_arguments = {"execution_date": "logical_date"}

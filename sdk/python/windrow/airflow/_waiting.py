@@ -16,7 +16,7 @@ from .._sandbox import _run
 from .._tasks._children import defer
 from .._tasks._context import context as attempt
 from .._tasks._context import load_checkpoint, save_checkpoint
-from . import _running, _serde
+from . import _serde
 from ._exceptions import AirflowFailException, AirflowSkipException, AirflowTaskTimeout, TaskDeferralError, TaskDeferralTimeout, TaskDeferred
 from ._helpers import LoggingMixin, import_string
 
@@ -78,6 +78,8 @@ class Progress:
     started: float
     reschedules: int = 0
     deferral: Any = None
+    rendered: Any = None
+    """The texts of a sensor's templates, which the mode poke renders only once."""
 
     @classmethod
     def load(cls, try_number: int) -> Progress:
@@ -86,7 +88,6 @@ class Progress:
         return cls(**dict(stored)) if is_own else cls(try_number, time.time())
 
     def _wait(self, seconds: float) -> NoReturn:
-        _running.check_can_wait("wait without a slot")
         save_checkpoint(dataclasses.asdict(self))
         defer(after=max(seconds, 0.001))
 

@@ -162,9 +162,13 @@ class Client:
         """Revokes all tasks that match, and returns their number. With a limit it sends one request, else as many as needed."""
         return self._transport.run(_plans.revoke_all(self._cluster, which))
 
-    def retry_task(self, id: str) -> api.TaskRetry:
-        """Runs a failed task or a dead letter again, as a new task. The node of a workflow run is cleared instead."""
-        return self._transport.run(post(self._cluster, path("tasks", id, "retry")))
+    def retry_task(self, id: str, version: int | None = None) -> api.TaskRetry:
+        """Runs a failed task or a dead letter again, as a new task. The node of a workflow run is cleared instead.
+
+        It runs the current version of the task's module, unless ``version`` names another.
+        """
+        body = {"version": version} if version else None
+        return self._transport.run(post(self._cluster, path("tasks", id, "retry"), body))
 
     def retry_tasks(self, which: api.RetryMany) -> api.RetriedMany:
         """Retries the failed tasks that match, up to a limit. If ``more`` is true in the response, repeat the request."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import socket
 import ssl
 from typing import Any
@@ -24,7 +25,11 @@ class APIError(TaskError):
         """The id of the unfinished task with the same unique key, if the code is ``duplicate``."""
         self.incident: str | None = problem.get("incident")
         """Identifies an internal error in the log of the node."""
-        super().__init__(problem.get("detail") or problem.get("title") or f"HTTP status {status}")
+        message = problem.get("detail") or problem.get("title") or f"HTTP status {status}"
+        if self.code == "module_not_found":
+            advice = "upload it with `windrow push`. If it has another name there, set WINDROW_MODULE to that name"
+            message = re.sub(r"upload it with PUT \S+", advice, message)
+        super().__init__(message)
 
 
 class UnreachableError(ConnectionError):

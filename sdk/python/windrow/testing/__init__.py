@@ -8,11 +8,14 @@
 
 It converts arguments and results to JSON and back. It records log, progress and checkpoints. If the task starts other
 tasks, it runs them, too. You can also call a task like any other function.
+
+``testing.run(nightly, limit=5)`` runs a workflow, one step after another and without pauses.
 """
 
 from __future__ import annotations
 
 import contextlib
+import copy
 import datetime
 import functools
 import io
@@ -23,15 +26,17 @@ import math
 import sys
 import time
 from collections.abc import Callable, Iterator, Mapping
-from typing import Any, TextIO
+from typing import Any, TextIO, overload
 
 from .. import _duration
 from .._sandbox import _log, _run
 from .._schema import _json, _records
 from .._tasks import _host, _http
-from .._tasks._task import Task, tasks
+from .._tasks._task import Task, find_task, tasks
 from .._tasks._workflow import Workflow
-from . import _eager
+from . import _clients, _eager, _workflow
+from ._workflow import RunOutcome as RunOutcome
+from ._workflow import StepOutcome as StepOutcome
 
 TASK_ID = "01940000-0000-7000-8000-000000000000"
 
@@ -84,9 +89,15 @@ class Node:
         node = testing.Node(attempt=2, checkpoint={"row": 500}, http={"shop": lambda request: {"number": 4711}})
         outcome = node.run(order, "tea")
 
-    ``http`` has a function for each connection. It receives a Request, and returns a Response, or the JSON of one with status
-    200. ``connections`` has the fields of other connections. ``tasks`` has a function for each task of another module, by its full name. ``events`` has the data of earlier asset events, by asset. ``secrets`` and
+    ``http`` has a function for each connection or public host, which answers ``http()``, requests and httpx. It receives a Request,
+    and returns a Response, or the JSON of one with status 200. ``connections`` has the fields of other connections. ``tasks`` has a function for each task of another module, by its full name. ``events`` has the data of earlier asset events, by asset. ``secrets`` and
     ``variables`` have the values of the namespace. ``echo`` is a file that also receives the log, such as sys.stdout.
+
+    For workflows, ``steps`` has the results of the steps that should not run, by name. Approvals, signals, workflows of other modules
+    and sensors without a task need one. ``logical_date`` is the present time by default. ``data_interval`` has a start and an end.
+    Times without a zone are in UTC.
+
+    With ``debug``, the task keeps the standard streams, and pdb starts where it fails.
     """
 
     def __init__(
@@ -105,16 +116,35 @@ class Node:
         secrets: Mapping[str, str] | None = None,
         variables: Mapping[str, Any] | None = None,
         echo: TextIO | None = None,
+        steps: Mapping[str, Any] | None = None,
+        logical_date: datetime.date | None = None,
+        data_interval: tuple[datetime.date, datetime.date] | None = None,
+        debug: bool = False,
     ) -> None:
+        self.steps, self.logical_date, self.data_interval, self.debug = steps or {}, logical_date, data_interval, debug
+        self._states: dict[str, dict[str, Any]] = {}  # of the tasks that other tasks and workflows have started
         self.attempt, self.checkpoint, self.timeout, self.task_id = attempt, checkpoint, timeout, task_id
         self.http, self.tasks, self.echo = http or {}, tasks or {}, echo
         self.connections, self.events = connections or {}, events or {}
         self.secrets, self.variables = secrets or {}, variables or {}
         self.state, self.shared_state = dict(state or {}), dict(shared_state or {})
 
-    def run(self, task: Task[Any, Any] | str, /, *args: Any, **kwargs: Any) -> Outcome:
-        """Runs one attempt at a task, and continues it after each wait. A failed attempt is not retried."""
-        return self._run(_find(task), {"args": args, "kwargs": kwargs})
+    @overload
+    def run(self, task: Workflow, /, *args: Any, **kwargs: Any) -> RunOutcome: ...
+    @overload
+    def run(self, task: Task[Any, Any] | str, /, *args: Any, **kwargs: Any) -> Outcome: ...
+    def run(self, task: Any, /, *args: Any, **kwargs: Any) -> Any:
+        """Runs one attempt at a task, and continues it after each wait. Or it runs a workflow. A failed attempt is not retried.
+
+        It raises NotImplementedError for the parts of a workflow that only a node can run.
+        """
+        if not isinstance(task, Workflow):
+            return self._run(_find(task), {"args": args, "kwargs": kwargs})
+        date = _in_utc(self.logical_date or datetime.datetime.now(datetime.timezone.utc))
+        interval = self.data_interval and (_in_utc(self.data_interval[0]), _in_utc(self.data_interval[1]))
+        call = functools.partial(self._call, getattr(task.function, "__module__", ""))
+        settings = _workflow.Settings(call, self.steps, self.variables, date, interval)
+        return _workflow.Run(task, _json.decoded(task._named(args, kwargs)), settings).run()
 
     def run_input(self, task: Task[Any, Any] | str, value: Any) -> Outcome:
         """Runs a task with an input, as ``windrow task run --input`` does."""
@@ -125,7 +155,7 @@ class Node:
         call = {"task": task.name, "id": self.task_id, "attempt": self.attempt, "memory": 128 << 20, **arguments}
         call["deadline"] = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=self.timeout)
         while True:
-            with _records.unknown_fields_refused(True), _captured(host):
+            with _records.unknown_fields_refused(True), _captured(host), _clients.answered(self.http, self._answer):
                 code = _run.run(_json.encode_call(call), task)
             if code and not host.outcome.error:
                 host.outcome.error = host.unexplained()
@@ -134,13 +164,16 @@ class Node:
             call["resume"] = host.resume()
             call["attempt"] += 1
 
-    def _call(self, parent: Task[Any, Any], name: str, arguments: dict[str, Any]) -> Any:
-        """Runs a child task."""
+    def _answer(self, host: str, method: str, path: str, headers: dict[str, str], body: bytes) -> _http.Response:
+        answer = self.http[host](Request(method, path, {name.title(): value for name, value in headers.items()}, body))
+        return answer if isinstance(answer, _http.Response) else response(200, answer)
+
+    def _call(self, module: str, name: str, arguments: dict[str, Any]) -> Any:
+        """Runs a child task or a step that a Python module has started."""
         if name.startswith("."):
-            node = Node(
-                timeout=self.timeout, http=self.http, tasks=self.tasks, secrets=self.secrets, variables=self.variables, echo=self.echo
-            )
-            outcome = node._run(_find(parent.neighbour(name[1:]) or name), arguments)
+            node = copy.copy(self)
+            node.attempt, node.checkpoint, node.state = 1, None, self._states.setdefault(name, {})
+            outcome = node._run(_find(find_task(name[1:], module) or name), arguments)
             if not outcome.error:
                 return outcome._result
             error = {"type": outcome.error.type, "message": outcome.error.message}
@@ -154,16 +187,21 @@ class Node:
         raise _eager.Failed({"id": self.task_id, "task": name, "error": error, **arguments})
 
 
-def run(task: Task[Any, Any] | str, /, *args: Any, **kwargs: Any) -> Outcome:
-    """Runs a task with the usual settings."""
+@overload
+def run(task: Workflow, /, *args: Any, **kwargs: Any) -> RunOutcome: ...
+@overload
+def run(task: Task[Any, Any] | str, /, *args: Any, **kwargs: Any) -> Outcome: ...
+def run(task: Any, /, *args: Any, **kwargs: Any) -> Any:
+    """Runs a task or a workflow with the usual settings."""
     return Node().run(task, *args, **kwargs)
 
 
+def _in_utc(time: datetime.date) -> datetime.datetime:
+    time = time if isinstance(time, datetime.datetime) else datetime.datetime.combine(time, datetime.time())
+    return time if time.tzinfo else time.replace(tzinfo=datetime.timezone.utc)
+
+
 def _find(task: Task[Any, Any] | str) -> Task[Any, Any]:
-    if isinstance(task, Workflow):
-        raise TypeError(
-            f"{task!r} runs only on a node: test its tasks, and check its definition with python -m windrow"
-        )
     if not isinstance(task, (str, Task)):
         raise TypeError(f"{task!r} is not a task: write @task above the function")
     if isinstance(task, Task):
@@ -209,6 +247,10 @@ class _Host:
             outcome._result = json.loads(data)
         elif operation == _host.FAIL:
             outcome.error = Error(json.loads(data))
+            if self.node.debug and outcome.error.traceback:
+                import pdb
+
+                pdb.post_mortem(sys.exc_info()[2])
         elif operation == _host.LOG:
             outcome.log += data.decode()
             if self.node.echo:
@@ -315,9 +357,7 @@ class _Host:
         head = json.loads(line)
         if head["connection"] not in self.node.http:
             raise _host.HostError(_host.REFUSED, f"no connection {head['connection']} in this test")
-        answer = self.node.http[head["connection"]](Request(head["method"], head["path"], head["headers"], body))
-        if not isinstance(answer, _http.Response):
-            answer = response(200, answer)
+        answer = self.node._answer(head["connection"], head["method"], head["path"], head["headers"], body)
         return _json.encode({"status": answer.status_code, "headers": answer.headers}) + b"\n" + answer.content
 
     def unexplained(self) -> Error:
@@ -338,7 +378,7 @@ class _Host:
                 self.ended[id] = {
                     "id": id,
                     "state": "success",
-                    "result": _eager.run(canvas, functools.partial(self.node._call, self.task)),
+                    "result": _eager.run(canvas, functools.partial(self.node._call, self.task.function.__module__)),
                 }
             except _eager.Failed as e:
                 self.ended[id] = {"id": id, "state": "failed", "error": e.args[0]["error"]}
@@ -384,7 +424,9 @@ def _captured(host: _Host) -> Iterator[None]:
     """Connects the SDK to the host of a test, and the standard streams to its log."""
     root = logging.getLogger()
     before = _host.call, sys.stdout, sys.stderr, root.level
-    _host.call, sys.stdout, sys.stderr = host.call, _stream(), _stream()
+    _host.call = host.call
+    if not host.node.debug:
+        sys.stdout, sys.stderr = _stream(), _stream()
     root.addHandler(_log.handler)
     root.setLevel(min(root.level, logging.INFO))
     try:

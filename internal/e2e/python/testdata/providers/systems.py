@@ -1,5 +1,6 @@
 """Uses Airflow's providers with real servers. Each task checks its own result."""
 
+import pathlib
 import urllib.request
 from datetime import timedelta
 
@@ -40,6 +41,10 @@ with DAG("systems"):
                 continue
             raise AssertionError("the placeholder was used as data")
 
+    @task
+    def use_resources():
+        assert len(bytearray(200 << 20)) and pathlib.Path("/opt/airflow/data/out.csv").write_text("1")
+
     @task(email="team@example.com")
     def fail():
         raise ValueError("sold out")
@@ -52,4 +57,4 @@ with DAG("systems"):
     TriggerDagRunOperator(task_id="trigger", trigger_dag_id="other", wait_for_completion=True)
     HttpOperator(task_id="get", method="GET", endpoint="items", deferrable=True)
     TimeDeltaSensor(task_id="wait", delta=timedelta(seconds=5), deferrable=True)
-    leak(), fail()
+    leak(), use_resources(), fail()

@@ -9,6 +9,7 @@ import decimal
 import json
 import os
 import pathlib
+import sys
 import urllib.request
 import uuid
 
@@ -158,6 +159,11 @@ def xcom_types(see):
 
 
 @case()
+def xcom_odd_values(see):
+    show(see, step("keys", {True: 1, None: 2, 1.5: 3}).output, step("text", "{{ ds }}").output, step("zero", 0).output, step("empty", []).output)
+
+
+@case()
 def xcom_refused(see):
     step("object", object())
 
@@ -282,6 +288,40 @@ def map_group(see):
     show(see, each.expand(n=[1, 2]))
 
 
+@case()
+def map_group_rules(see):
+    @task_group
+    def each(n):
+        inverse = task(lambda n: 2 // n, task_id="inverse")(n)
+        show(see, "next", inverse, name="next")
+        inverse >> show(see, "failed", n, name="failed", trigger_rule="one_failed")
+        return inverse
+
+    show(see, each.expand(n=[2, 0, 1]), trigger_rule="all_done")
+
+
+@case()
+def map_short_circuit(see):
+    @task_group
+    def each(n):
+        task.short_circuit(lambda n: n, task_id="check")(n) >> step("next") >> show(see, n, trigger_rule="all_done")
+
+    each.expand(n=[0, 1])
+
+
+@case()
+def map_templates(see):
+    task(lambda a, b: see(a, b), task_id="function").partial(a="{{ ds }}").expand(b=["{{ ds_nodash }}"])
+    PythonOperator.partial(task_id="operator", python_callable=see).expand(op_args=[["{{ ds }}"], [step("text", "{{ ts }}").output]])
+    show(see, "single", task(lambda x: x, task_id="one").expand(x=[5]), "{{ ti.xcom_pull('one') | string | length > 1 }}", name="single")
+    show(see, "nothing", task(lambda x: None, task_id="none").expand(x=[1, 2]), name="nothing")
+
+
+@case()
+def map_branch(see):
+    task.short_circuit(lambda n: n, task_id="check").expand(n=[0, 1]) >> task(lambda n: see(n), task_id="next").expand(n=[0, 1])
+
+
 # The order of tasks
 
 
@@ -324,6 +364,22 @@ def teardown_failure(see):
     step("work") >> step("clean", ValueError()).as_teardown()
 
 
+@case()
+def setups(see):
+    create, other = step("create", ValueError()), step("other")
+    create >> step("work") >> step("late", trigger_rule="all_success") >> step("clean").as_teardown(setups=create)
+    with TaskGroup("inner") as inner:
+        start = step("start")
+        start >> step("work") >> step("stop", ValueError()).as_teardown(setups=start)
+    other >> inner >> step("after")
+
+
+@case()
+def exits(see):
+    task(lambda: sys.exit(0), task_id="zero")() >> step("a")
+    step("many", AirflowSkipException("a", "b")) >> step("b")
+
+
 @case({"due": "2026-03-04T00:00:00Z"}, {"date": "2026-03-05T07:00:00Z"}, schedule="@daily")
 def latest_only(see):
     LatestOnlyOperator(task_id="latest") >> show(see, "{{ ds }}")
@@ -359,6 +415,18 @@ def previous_success(see):
         assert not dag_run.conf
 
     work()
+
+
+@case()
+def task_dates(see):
+    show(see, "retired", name="retired", end_date=timezone.datetime(2026, 2, 1))
+    show(see, "planned", name="planned", start_date=timezone.datetime(2026, 4, 1))
+    show(see, "current")
+
+
+@case({"date": "2025-12-01T00:00:00Z"}, {}, {"date": "2026-05-01T00:00:00Z"}, end_date=timezone.datetime(2026, 4, 1))
+def dag_dates(see):
+    show(see, "{{ ds }}")
 
 
 @case({}, {"date": "2026-03-05T00:00:00Z", "conf": {"full": True, "other": 1}}, params={"full": False, "team": "sales"})
@@ -422,6 +490,22 @@ def callbacks(see):
 
 
 @case()
+def hooks_of_tasks(see):
+    class Checked(BaseOperator):
+        def execute(self, context):
+            return 1
+
+        def post_execute(self, context, result=None):
+            see("method", result)
+
+    def hooks(name):
+        return {"task_id": name, "pre_execute": lambda c: see(name, "before"), "post_execute": lambda c, result: see(name, "after", result)}
+
+    Checked(**hooks("own"))
+    BashOperator(bash_command="echo 1", on_execute_callback=lambda c: see("started"), **hooks("shell"))
+
+
+@case()
 def callback_error(see):
     show(see, "charged", on_success_callback=[lambda context: 1 / 0, lambda context: see("second")], retries=2, retry_delay=dt.timedelta(0)) >> step("next")
 
@@ -455,6 +539,12 @@ def sensors(see):
     show(see, task.sensor(lambda: PokeReturnValue(True, "found"), task_id="value")())
     DateTimeSensor(task_id="past", target_time="{{ logical_date.replace(hour=6) }}")
     DateTimeSensorAsync(task_id="deferred", target_time="{{ macros.datetime.utcnow() + macros.timedelta(seconds=2) }}") >> step("c")
+
+
+@case()
+def sensor_limits(see):
+    DateTimeSensor(task_id="soon", target_time="{{ macros.datetime.utcnow() + macros.timedelta(seconds=2) }}", poke_interval=1, timeout=600)
+    DateTimeSensor(task_id="late", target_time="2100-01-01", poke_interval=0.5, execution_timeout=dt.timedelta(seconds=2))
 
 
 @case(None)
@@ -511,6 +601,28 @@ def files(see):
 @case()
 def bash_program(see):
     show(see, BashOperator(task_id="run", bash_command="perl -e 'print 6 * 7' | tail -n 1").output)
+
+
+@case()
+def bash_hidden_program(see):
+    show(see, BashOperator(task_id="run", bash_command="echo $(perl -e 'print 6 * 7' 2>/dev/null)").output)
+
+
+@case()
+def bash_in_function(see):
+    task(lambda **context: see("once") or BashOperator(task_id="inner", bash_command="true").execute(context), task_id="outer")()
+
+
+@case()
+def bash_folders(see):
+    folder = pathlib.Path(__file__).parent
+    show(see, BashOperator(task_id="deep", bash_command=f"cd {folder.parent} && head -n 1 {folder.name}/*.sql").output)
+    show(see, BashOperator(task_id="variable", bash_command="ls $FOLDER | grep -c sql", env={"FOLDER": str(folder)}, append_env=True).output, name="count")
+
+
+@case()
+def process(see):
+    task(lambda: see(os.system("exit 3"), os.popen("echo 1").read()), task_id="system")()
 
 
 @case()

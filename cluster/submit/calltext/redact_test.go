@@ -1,4 +1,4 @@
-package tasks
+package calltext
 
 import (
 	"encoding/json"

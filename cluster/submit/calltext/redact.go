@@ -1,4 +1,4 @@
-package tasks
+package calltext
 
 import (
 	"bytes"
@@ -12,8 +12,8 @@ import (
 // mask replaces values that readers may not see.
 const mask = `"***"`
 
-// masked returns the part of a payload that readers may see.
-func masked(p *queue.Payload) *queue.Payload {
+// Redacted returns the part of a payload that readers may see.
+func Redacted(p *queue.Payload) *queue.Payload {
 	if p.Redact == nil {
 		return p
 	}

@@ -1,0 +1,85 @@
+package runs
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/windrow-dev/windrow/api/endpoint"
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/workflow"
+	"github.com/windrow-dev/windrow/workflow/dag"
+)
+
+// clearing says which nodes of a run execute again, and with which code.
+type clearing struct {
+	nodes   []uint32
+	named   string // the node that the request names, if any
+	options wire.Clear
+	// code is a version of a module. Without a name it is the workflow's module, and without a version the newest.
+	code command.DocumentVersion
+	idem *command.Idempotency
+}
+
+func requestedClear(req *endpoint.Request, nodes []uint32, in *wire.Clear, idem *command.Idempotency) *clearing {
+	return &clearing{nodes: nodes, named: req.Param("node"), options: *in, code: command.DocumentVersion{Version: in.Version}, idem: idem}
+}
+
+// clearNodes makes nodes run again, and reports the code with which their run continues.
+func (h *Handlers) clearNodes(req *endpoint.Request, v *workflow.RunProgress, c *clearing) (*wire.Cleared, error) {
+	var doc submit.WorkflowDoc
+	d, err := h.submitter.FindWorkflow(v.Namespace, v.Workflow, v.Version)
+	if err == nil { // otherwise the state machine refuses the command
+		if doc, err = submit.ReadWorkflow(&d); err != nil {
+			return nil, err
+		}
+	}
+	set := &command.ClearNodes{Nodes: c.nodes, DecisionState: c.repeat(v, d.Workflow != nil && d.Workflow.ShareFiles).DecisionState(), Idem: c.idem}
+	var module command.Document
+	switch name := cmp.Or(c.code.Name, doc.Module); {
+	case name != "":
+		if module, err = h.submitter.FindModule(v.Namespace, name, c.code.Version); err != nil {
+			return nil, err
+		}
+		set.Code = command.Versions{{Kind: command.KindModule, Name: name, Version: module.Version}}
+	case c.code.Version != 0:
+		return nil, endpoint.FieldError("version", "workflow "+v.Workflow+" belongs to no module: retry a failed task of the run with a version instead")
+	}
+	out, err := h.setNodes(req, v, set)
+	if e, ok := errors.AsType[*endpoint.Error](err); ok && e.Code == wire.CodeTaskNotFound {
+		return nil, submit.Refuse(e.Code, "%s. The run keeps the steps that it started with: set version to one that has their tasks, or start a new run", e.Detail)
+	}
+	if err != nil {
+		return nil, err
+	}
+	out.Module, out.Version = module.Name, module.Version
+	return out, nil
+}
+
+// repeat returns the items of cleared maps that run again, or nil for all. If the request names a node and repairs
+// a failure, items that have succeeded with the same arguments do not run again. The exceptions are a successful map
+// that it names, and the other maps of a run that shares files, because arguments are not their whole input.
+func (c *clearing) repeat(v *workflow.RunProgress, sharesFiles bool) *dag.Repeat {
+	switch {
+	case c.options.AllItems:
+		return nil
+	case c.options.FailedOnly && len(c.options.Items) == 0:
+		return &dag.Repeat{FailedOnly: true}
+	case c.named == "":
+		return nil
+	}
+	r := &dag.Repeat{Node: c.named, Items: c.options.Items}
+	for _, n := range c.nodes {
+		if x := &v.Nodes[n]; slices.Contains([]queue.State{queue.Failure, queue.Revoked, queue.UpstreamFailed}, x.State) {
+			r.Others = !sharesFiles
+			r.FailedOnly = r.FailedOnly || x.Name == c.named && len(r.Items) == 0
+		}
+	}
+	if !r.Others && !r.FailedOnly && len(r.Items) == 0 {
+		return nil
+	}
+	return r
+}

@@ -1,0 +1,129 @@
+package api_test
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+const billing = `[{"name":"sync","params":{"type":"object","properties":{"customer_id":{},"token":{}},"required":["customer_id"],
+	"additionalProperties":false,"x-windrow-args":["customer_id","token"],"x-windrow-input":"customer_id"}}]`
+
+// search returns the sorted arguments of all tasks that a text finds. It reads pages of two.
+func (b *bench) search(text string) (found []string) {
+	b.t.Helper()
+	for cursor := ""; ; {
+		var page wire.List[wire.Task]
+		b.do("GET", "/v1/tasks?limit=2&q="+url.QueryEscape(text)+cursor, "").ok(200, &page)
+		for _, t := range page.Items {
+			found = append(found, t.Arguments)
+		}
+		if cursor = "&cursor=" + page.NextCursor; page.NextCursor == "" {
+			slices.Sort(found)
+			return found
+		}
+	}
+}
+
+func TestSearch_readsArgumentsButNotRedactedOnes(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	b.offer("crm", billing)
+	b.succeed(b.submit(`{"task":"crm.sync","args":[4711]}`), "1")
+	b.submit(`{"task":"crm.sync","kwargs":{"customer_id":4711,"token":"hunter2"},"redact":["kwargs.token"]}`)
+	b.submit(`{"task":"crm.sync","input":{"name":"M\u00fcller"},"labels":{"region":"Bavaria"}}`)
+	b.submit(`{"task":"etl.load","args":[1],"kwargs":{"__celery__":{"embedded":4711}},"headers":{"argsrepr":"4711"}}`)
+	b.do("PUT", "/v1/workflows/nightly", `{"tasks":{"fixed":{"task":"crm.sync","args":["c4711"]},
+		"each":{"map":{"over":[47110,5],"do":{"task":"crm.sync","args":["${item}","hunter2"],"redact":["args.1"]}}}}}`).ok(201, nil)
+	b.begin("nightly", "")
+	var chain wire.Started
+	b.do("POST", "/v1/canvas", `{"chain":[{"task":"etl.load"},{"task":"crm.sync"}]}`).ok(202, &chain)
+	b.succeed(mustID(t, chain.ID).Plus(1), "14711")
+	b.until(func() bool { return len(b.tasks()) == 10 })
+
+	const plain, redacted, item = "customer_id=4711", "customer_id=4711, token=***", "customer_id=47110, token=***"
+	for text, want := range map[string][]string{
+		"4711":                       {`customer_id="c4711"`, "customer_id=14711", plain, redacted, item},
+		"customer_id=4711":           {plain, redacted, item},
+		"crm.sync(customer_id=4711)": {plain},
+		"MÜLLER":                     {`customer_id={"name": "Müller"}`},
+		"bavaria":                    {`customer_id={"name": "Müller"}`},
+		"etl.load":                   {"", "1"},
+		"hunter2":                    nil,
+		`token="h`:                   nil,
+	} {
+		if got := b.search(text); !slices.Equal(got, want) {
+			t.Errorf("%s finds %q, want %q", text, got, want)
+		}
+	}
+	if other := start(t).search("4711"); other != nil {
+		t.Errorf("another namespace finds %q", other)
+	}
+}
+
+func TestMap_namesAndListsItsFailedItemsFirst(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	b.offer("crm", billing)
+	b.do("PUT", "/v1/workflows/nightly", `{"tasks":{"each":{"map":{"over":[1,4711,3],"do":{"task":"crm.sync","args":["${item}"]}}}}}`).ok(201, nil)
+	path := "/v1/runs/" + b.begin("nightly", "").String()
+	var node wire.RunNode
+	read := func() wire.RunNode {
+		node = wire.RunNode{}
+		b.do("GET", path+"/tasks/each", "").ok(200, &node)
+		return node
+	}
+	b.until(func() bool { return read().Items != nil })
+	items := mustID(t, node.Runs[0])
+	b.succeed(items.Plus(1), "1")
+	b.fail(items.Plus(2), "TypeError", "no address")
+	b.succeed(items.Plus(3), "3")
+
+	var run wire.Run
+	if b.do("GET", path+"?wait=1m", "").ok(200, &run); run.Error.Message != "item 1 (customer_id=4711) failed: TypeError: no address" {
+		t.Errorf("the run has the error %+v", run.Error)
+	}
+	if x := read().Items; x.Total != 3 || x.Failed != 1 || x.Succeeded != 2 || x.First[0].Index != 1 || x.First[0].Task.Arguments != "customer_id=4711" {
+		t.Errorf("the items are %+v", x)
+	}
+	var list wire.List[wire.Run]
+	if b.do("GET", "/v1/runs", "").ok(200, &list); len(list.Items) != 1 {
+		t.Errorf("the runs are %+v", list.Items)
+	}
+	b.do("GET", "/v1/runs?kind=items", "").ok(200, &list)
+	if x := list.Items[0]; x.ParentRun != run.ID || x.ParentNode != "each" || !x.RemovedAt.Equal(run.RemovedAt.Time) {
+		t.Errorf("the run of the items is %+v, and its workflow run is removed at %s", x, run.RemovedAt)
+	}
+
+	b.do("POST", path+"/clear", `{"failed_only":true}`).ok(200, nil)
+	b.until(func() bool { return len(read().Runs) == 2 })
+	if x := node.Items; x.Total != 3 || x.Failed != 0 || x.First[0].Index != 1 || x.First[0].Task.State == wire.StateFailure {
+		t.Errorf("after the repair, the items are %+v", x)
+	}
+}
+
+func TestApproval_canAlwaysBeRejected(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	const withField, without = `,"form":{"properties":{"approved":{"type":"boolean"},"why":{}},"required":["approved"]}`, `,"form":{"required":["amount"]}`
+	for _, c := range []struct{ form, approved, body, want string }{
+		{"", "true", "", `success {"approved":true}`},
+		{"", "false", "", `success {"approved":false}`},
+		{withField, "false", `{"why":"late","approved":true}`, `success {"approved":false,"why":"late"}`},
+		{without, "true", `{"amount":5}`, `success {"amount":5}`},
+		{without, "false", "", "skipped"},
+	} {
+		b.do("PUT", "/v1/workflows/pay", `{"tasks":{"ask":{"approve":{"subject":"Pay?"`+c.form+`}}}}`)
+		run := b.begin("pay", "")
+		b.awaitRequest(run.Plus(1))
+		b.do("POST", "/v1/runs/"+run.String()+"/tasks/ask/answer?approved="+c.approved, c.body).ok(200, nil)
+		d := b.stored(run.Plus(1))
+		if got := strings.TrimSpace(d.State.String() + " " + string(d.Result)); got != c.want || d.State == queue.Skipped && d.Error.Reason.Code != "rejected" {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}

@@ -1,0 +1,321 @@
+package replica
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/store"
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow"
+)
+
+// A search has no index, so that tasks pay nothing for it. It scans each kind of record that can contain the text, in
+// parallel and without decoding, for one word of the text. Only the tasks of the records that have it are read and compared.
+//
+// Records with redacted values are always compared. Otherwise the duration of a search would reveal these values.
+
+const (
+	searchTime  = 2 * time.Second // for one page; the cursor continues after it
+	searchBatch = 4096            // records that a scan reads ahead
+)
+
+// word is the part of a text that a record must contain, in lower case. JSON can write all other characters as escapes.
+type word struct{ text, buffer []byte }
+
+// wordOf returns the longest word of a text. In NAME=VALUE, only the value is stored.
+func wordOf(text string) word {
+	var longest string
+	isOther := func(c rune) bool { return (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '_' }
+	for part := range strings.FieldsFuncSeq(strings.ToLower(text[strings.LastIndex(text, "=")+1:]), isOther) {
+		if len(part) > len(longest) {
+			longest = part
+		}
+	}
+	return word{text: []byte(longest)}
+}
+
+// in reports whether a record contains the word, in any case. It is not safe for concurrent use.
+func (w *word) in(record []byte) bool {
+	if !slices.ContainsFunc(w.text, func(c byte) bool { return c >= 'a' }) {
+		return bytes.Contains(record, w.text)
+	}
+	w.buffer = append(w.buffer[:0], record...)
+	for i, c := range w.buffer {
+		if c-'A' < 26 {
+			w.buffer[i] = c + 'a' - 'A'
+		}
+	}
+	return bytes.Contains(w.buffer, w.text)
+}
+
+// sieve selects the tasks and runs that can match, from the records of one kind.
+type sieve struct {
+	r       reader
+	filter  *queue.Filter
+	shortID string // the text, if it can be the short form of an id
+	word    word
+	plans   map[queue.ID]bool // whether the graph of a workflow version can match
+}
+
+func (l *lister) newSieve() *sieve {
+	s := &sieve{r: l.r, filter: &l.f, word: wordOf(l.f.Text), plans: map[queue.ID]bool{}}
+	if text := strings.ToLower(l.f.Text); strings.Trim(text, "0123456789abcdef.-") == "" {
+		s.shortID = strings.ReplaceAll(text, "-", "")
+	}
+	return s
+}
+
+// searchedKinds lists the kinds of records that a search reads.
+var searchedKinds = []byte{keys.KindLive, keys.KindFinished, keys.KindInput, keys.KindResult, keys.KindGraph, keys.KindEnded}
+
+// selects reports whether the task of a record can match, and whether any task of its run can. A result can be an argument in its run.
+func (s *sieve) selects(kind byte, id queue.ID, record []byte) (task, run bool) {
+	switch kind {
+	case keys.KindInput:
+		return s.canMatch(record), false
+	case keys.KindResult:
+		return false, s.word.in(record)
+	case keys.KindGraph:
+		return false, s.canMatch(record)
+	case keys.KindEnded:
+		v, err := state.DecodeRun(record)
+		return false, err == nil && s.planCanMatch(v.GraphID)
+	}
+	has := s.word.in(record)
+	if !has && !state.HasError(record) { // the words of an error can be missing in its record
+		return id.IsShort(s.shortID), false
+	}
+	v, result, err := state.DecodeTask(record)
+	if err != nil || v.Spec.Namespace != s.filter.Namespace {
+		return false, false
+	}
+	return s.word.in([]byte(v.Spec.Name())) || v.Contains(s.filter.Text), has && !v.Run.IsZero() && s.word.in(result)
+}
+
+func (s *sieve) canMatch(record []byte) bool { return queue.MayRedact(record) || s.word.in(record) }
+
+func (s *sieve) planCanMatch(plan queue.ID) bool {
+	can, known := s.plans[plan]
+	if !known && !plan.IsZero() {
+		err := s.r.store.Scan(keys.GraphPrefix(s.r.opt.Shard, plan), nil, false, func(_, part []byte) bool { can = s.canMatch(part); return !can })
+		can = can || err != nil
+		s.plans[plan] = can
+	}
+	return can
+}
+
+// candidates are the tasks and runs that a scan has selected. It has read all records above floor, or all if that is zero.
+type candidates struct {
+	ids   []queue.ID // the id of a run stands for all its tasks
+	floor queue.ID
+	err   error
+}
+
+// scan sends the candidates of all records in batches.
+func (s *sieve) scan(ctx context.Context, kind byte, records *store.Scanner, to chan<- candidates) {
+	var batch candidates
+	send := func() bool {
+		select {
+		case to <- batch:
+			batch = candidates{}
+			return true
+		case <-ctx.Done():
+			return false
+		}
+	}
+	seen := 0
+	batch.err = records.Each(func(key, record []byte) bool {
+		id := queue.ID(key[3:])
+		task, run := s.selects(kind, id, record)
+		if task {
+			batch.ids = append(batch.ids, id)
+		}
+		if run {
+			batch.ids = append(batch.ids, id.Run())
+		}
+		if seen++; seen%searchBatch != 0 {
+			return true
+		}
+		batch.floor = id
+		return send()
+	})
+	batch.floor = queue.ID{}
+	send()
+}
+
+// lastOfRun returns an id above those of all tasks that share a run or a batch with id.
+func lastOfRun(id queue.ID) queue.ID { return id.Run().Plus(math.MaxUint32) }
+
+// search finds the tasks that contain the text of the filter.
+func (l *lister) search(ctx context.Context) error {
+	ranges := make([]store.Range, len(searchedKinds))
+	for i, kind := range searchedKinds {
+		ranges[i] = store.Range{Prefix: keys.Prefix(l.r.opt.Shard, kind), Reverse: true}
+		if !l.f.Before.IsZero() {
+			ranges[i].From = keys.ByID(l.r.opt.Shard, kind, lastOfRun(l.f.Before))
+		}
+	}
+	var unwritten []queue.View
+	var plans map[queue.ID]queue.ID // of unfinished workflow runs
+	scans, done, err := l.r.openScans(func(r reader) error {
+		unwritten, plans = r.machine.Unwritten(), map[queue.ID]queue.ID{}
+		r.machine.NewestRuns(1, func(v *workflow.View) bool {
+			if v.Workflow != "" {
+				plans[v.ID] = v.GraphID
+			}
+			return false
+		})
+		return nil
+	}, ranges...)
+	defer done()
+	if err != nil {
+		return err
+	}
+	s := merger{lister: l, sieve: l.newSieve(), end: time.Now().Add(searchTime)}
+	for i := range unwritten {
+		s.ids = append(s.ids, unwritten[i].ID)
+	}
+	for run, plan := range plans { // order: sorted later
+		if s.sieve.planCanMatch(plan) {
+			s.ids = append(s.ids, run)
+		}
+	}
+	var scanning sync.WaitGroup
+	defer scanning.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	for i, kind := range searchedKinds {
+		batches := make(chan candidates, 1)
+		s.scans = append(s.scans, scanState{batches, queue.ID(bytes.Repeat([]byte{0xff}, len(queue.ID{})))})
+		scanning.Go(func() { l.newSieve().scan(ctx, kind, scans[i], batches) })
+	}
+	return s.run(ctx)
+}
+
+// merger compares the candidates of all scans, newest first.
+type merger struct {
+	*lister
+	sieve *sieve
+	end   time.Time
+	scans []scanState // those that have not ended
+	ids   []queue.ID  // candidates that were not compared yet
+}
+
+type scanState struct {
+	batches <-chan candidates
+	floor   queue.ID
+}
+
+func (s *merger) run(ctx context.Context) error {
+	for len(s.scans) > 0 {
+		known, err := s.advance(ctx)
+		if err != nil {
+			return err
+		}
+		for ids := s.takeAbove(known); len(ids) > 0; {
+			run, n := ids[0].Run(), 1
+			for n < len(ids) && ids[n].Run() == run {
+				n++
+			}
+			if s.compareRun(run, ids[:n:n]) {
+				return nil
+			}
+			ids = ids[n:]
+		}
+		if !known.IsZero() && s.stopsAt(known) {
+			return nil
+		}
+	}
+	return nil
+}
+
+// advance receives a batch of the scan that is furthest behind. All candidates above the returned id are known then.
+func (s *merger) advance(ctx context.Context) (known queue.ID, err error) {
+	select {
+	case batch := <-s.scans[0].batches:
+		s.ids, s.scans[0].floor, err = append(s.ids, batch.ids...), batch.floor, batch.err
+	case <-ctx.Done():
+	}
+	s.scans = slices.DeleteFunc(s.scans, func(x scanState) bool { return x.floor.IsZero() })
+	slices.SortFunc(s.scans, func(a, b scanState) int { return b.floor.Compare(a.floor) })
+	if len(s.scans) > 0 {
+		known = lastOfRun(s.scans[0].floor)
+	}
+	return known, errors.Join(err, ctx.Err())
+}
+
+// takeAbove removes the candidates above an id, and returns them newest first.
+func (s *merger) takeAbove(known queue.ID) (ids []queue.ID) {
+	s.ids = slices.DeleteFunc(s.ids, func(id queue.ID) bool {
+		above := id.Compare(known) > 0
+		if above {
+			ids = append(ids, id)
+		}
+		return above
+	})
+	return newestOnce(ids)
+}
+
+// compareRun adds the matching candidates of one run or batch to the page. It reports whether the page is complete.
+func (s *merger) compareRun(run queue.ID, ids []queue.ID) (complete bool) {
+	if ids[len(ids)-1] == run {
+		ids = newestOnce(append(ids, s.tasksOf(run)...))
+	}
+	for _, id := range ids {
+		if !s.inRange(id) {
+			continue
+		}
+		if v, _, ok, err := s.r.find(id); ok && err == nil {
+			s.take(v)
+		}
+		if s.stopsAt(id) {
+			return true
+		}
+	}
+	return false
+}
+
+func newestOnce(ids []queue.ID) []queue.ID {
+	slices.SortFunc(ids, func(a, b queue.ID) int { return b.Compare(a) })
+	return slices.Compact(ids)
+}
+
+// stopsAt ends the page at an id if it is full, or if its time is over.
+func (s *merger) stopsAt(id queue.ID) bool {
+	if !s.inRange(id) || len(s.found) <= s.f.Limit && time.Now().Before(s.end) {
+		return false
+	}
+	s.floor = id
+	return true
+}
+
+// tasksOf returns the tasks of a run whose arguments or labels can match.
+func (s *merger) tasksOf(run queue.ID) (ids []queue.ID) {
+	v, ok, _ := s.r.findRun(run)
+	if !ok || v.Namespace != s.f.Namespace {
+		return nil
+	}
+	g, err := s.r.graph(run)
+	if err != nil {
+		return nil // it was deleted in the meantime
+	}
+	for ordinal := range g.Tasks() {
+		node, _ := g.At(ordinal)
+		p := s.r.argumentsInGraph(g, run.Plus(ordinal+1))
+		if p.Redact == nil && !slices.ContainsFunc([][]byte{p.Args, p.Kwargs, p.Input, p.Argv, p.Labels}, s.sieve.word.in) {
+			continue
+		}
+		for clears := range g.Clears[node] + 1 {
+			ids = append(ids, run.Plus(workflow.PlaceOf(ordinal, clears)+1))
+		}
+	}
+	return ids
+}

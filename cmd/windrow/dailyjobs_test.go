@@ -1,0 +1,32 @@
+package main
+
+import (
+	"testing"
+	"time"
+
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+func TestDailyJobs(t *testing.T) {
+	item := wire.Task{ID: idA, Task: "billing.collect", Arguments: "customer_id=4711", State: wire.StateFailure, Queue: "default", Attempt: 1,
+		CreatedAt: before(time.Hour), Error: &wire.Error{Type: "KeyError", Message: "'code'"}}
+	each := wire.RunTask{Node: "collect", WorkflowTaskFields: wire.WorkflowTaskFields{Runs: []string{"items"}}}
+	canned{
+		"GET /v1/tasks?limit=51&q=4711":                          list(item),
+		"GET /v1/runs/9c41e07b/tasks":                            list(wire.RunTask{Node: "report"}, each),
+		"GET /v1/runs/items/tasks":                               list(wire.RunTask{Node: "map-0", TaskID: idA, Attempt: 1}),
+		"GET /v1/tasks/" + idA:                                   item,
+		"GET /v1/tasks/" + idA + "/logs":                         "charging\n",
+		"POST /v1/tasks/dismiss":                                 wire.Dismissed{Dismissed: 3},
+		"POST /v1/runs/9c41e07b/tasks/ask/answer?approved=false": wire.Started{ID: idB, State: wire.RunRunning},
+	}.serve(t)
+	for name, args := range map[string][]string{
+		"task-search":   {"task", "list", "--search", "4711"},
+		"task-dismiss":  {"task", "dismiss", "--cause", cause},
+		"run-logs":      {"run", "logs", "9c41e07b"},
+		"run-logs-step": {"run", "logs", "9c41e07b", "colect"},
+		"run-reject":    {"run", "reject", "9c41e07b", "ask"},
+	} {
+		t.Run(name, func(t *testing.T) { invoke(t, "", args...).golden(t, name) })
+	}
+}

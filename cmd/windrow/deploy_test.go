@@ -1,0 +1,223 @@
+package main
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/windrow-dev/windrow/internal/node/nodetest"
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/host"
+	windrow "github.com/windrow-dev/windrow/sdk"
+)
+
+// shop is a node with versions of the module shop. Each has a label, whose length changes its digest. The task list returns the list of its
+// version. Other tasks return the label, but fail for the input 0 in the version "bad".
+type shop struct {
+	t      *testing.T
+	node   *nodetest.Node
+	client *windrow.Client
+	file   string
+
+	mu      sync.Mutex
+	labels  map[string]string // by digest
+	paid    []string          // labels and inputs of the successful tasks
+	timeout time.Duration     // of the last of them
+}
+
+func newShop(t *testing.T) *shop {
+	s := &shop{t: t, file: filepath.Join(t.TempDir(), "shop.wasm"), labels: map[string]string{}}
+	n := nodetest.New(t).UseScript(s.run)
+	n.Start()
+	n.WaitReady()
+	t.Setenv("WINDROW_SERVER", n.URL())
+	s.node, s.client = n, n.Client()
+	return s
+}
+
+func (s *shop) run(_ context.Context, a *host.Attempt) queue.Outcome {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var call struct{ Input json.RawMessage }
+	_ = json.Unmarshal(a.Input, &call)
+	switch label := s.labels[a.Module.Digest]; {
+	case call.Input == nil:
+		return queue.Outcome{OK: true, Result: []byte(map[bool]string{true: "[1,0,2]", false: "[2,3,1]"}[label == "bad"])}
+	case label == "bad" && string(call.Input) == "0":
+		return queue.Outcome{Error: &queue.Error{Type: queue.ErrFatal, Message: "no"}}
+	default:
+		s.paid, s.timeout = append(s.paid, label+string(call.Input)), a.Timeout
+		return queue.Outcome{OK: true, Result: fmt.Appendf(nil, `"%s%s"`, label, call.Input)}
+	}
+}
+
+func (s *shop) push(label, manifest string, flags ...string) outcome {
+	s.t.Helper()
+	code := nodetest.Module(manifest + strings.Repeat(" ", len(label)))
+	s.mu.Lock()
+	s.labels[fmt.Sprintf("sha256:%x", sha256.Sum256(code))] = label
+	s.mu.Unlock()
+	if err := os.WriteFile(s.file, code, 0o600); err != nil {
+		s.t.Fatal(err)
+	}
+	return invoke(s.t, "", append([]string{"push", s.file}, flags...)...).want(s.t, exitOK)
+}
+
+// do runs a command that succeeds, and checks that its output contains all parts.
+func (s *shop) do(line string, parts ...string) string {
+	s.t.Helper()
+	o := invoke(s.t, "", strings.Fields(line)...).want(s.t, exitOK)
+	outcome{stderr: o.stdout + o.stderr}.says(s.t, parts...)
+	return strings.TrimSpace(o.stdout)
+}
+
+func (s *shop) failedTask() string {
+	s.t.Helper()
+	id := s.do("task submit shop.pay --input 0")
+	invoke(s.t, "", "task", "wait", id).want(s.t, exitFailed)
+	return id
+}
+
+func TestRetry_takesTheCurrentVersion(t *testing.T) {
+	s := newShop(t)
+	s.push("bad", `"tasks":[{"name":"pay","defaults":{"timeout":"1m"}}]`)
+	first, second, third := s.failedTask(), s.failedTask(), s.failedTask()
+	s.push("good", `"tasks":[{"name":"pay","defaults":{"timeout":"1h"}}]`)
+
+	s.do("task retry "+first, "in version 2 of shop")
+	s.do("task retry --version 1 "+second, "in version 1 of shop")
+	old, err := s.client.Task(t.Context(), first)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.do("task wait "+old.RetriedAs, "good0")
+	s.mu.Lock()
+	if s.timeout != time.Hour {
+		t.Errorf("the retry had the timeout %s", s.timeout)
+	}
+	s.mu.Unlock()
+
+	s.push("renamed", `"tasks":[{"name":"transfer"}]`)
+	invoke(t, "", "task", "retry", third).want(t, exitNotFound).says(t, "version 3 of module shop has no task pay", "set version to 1")
+}
+
+func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
+	s := newShop(t)
+	const manifest = `"tasks":[{"name":"list"},{"name":"pay"}],"workflows":[
+		{"name":"ended","tasks":{"list":{"task":".list"},"pay":{"map":{"over":"${tasks.list.result}","do":{"task":".pay"}}}}},
+		{"name":"open","tasks":{"gate":{"signal":{"name":"go"}},"pay":{"task":".pay","input":0}}}]`
+	s.push("bad", manifest)
+	ended, open := s.do("workflow run ended"), s.do("workflow run open")
+	invoke(t, "", "run", "watch", ended).want(t, exitFailed)
+	step := func() string {
+		node, err := s.client.RunNode(t.Context(), open, "pay")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return node.TaskID
+	}
+	invoke(t, "", "task", "wait", step()).want(t, exitFailed)
+	s.push("good", strings.Replace(manifest, `"input":0`, `"input":5`, 1))
+
+	s.do("run clear "+ended+" list", "in version 2 of shop")
+	if run, err := s.client.WaitRun(t.Context(), ended); err != nil || !strings.Contains(string(run.Result), `["bad2","good3","bad1"]`) {
+		t.Errorf("after the repair: %+v, %v", run, err)
+	}
+	s.mu.Lock()
+	if slices.Sort(s.paid); !slices.Equal(s.paid, []string{"bad1", "bad2", "good3"}) {
+		t.Errorf("paid %v", s.paid)
+	}
+	s.mu.Unlock()
+
+	s.do("task retry --version 1 "+step(), "in version 1 of shop")
+	invoke(t, "", "task", "wait", step()).want(t, exitFailed)
+	s.do("task retry "+step(), "in version 2 of shop", "the workflow has changed")
+	s.do("task wait "+step(), "good0")
+	s.node.Stop() // the run must load its new code
+	s.node.Start()
+	s.node.WaitReady()
+	s.do("module remove shop --version 1")
+}
+
+func TestRollback_restoresWorkflowsAndSchedules(t *testing.T) {
+	s := newShop(t)
+	s.push("old", `"tasks":[{"name":"old"},{"name":"pay","params":{"type":"object","properties":{"n":{"type":"integer"}}}}],
+		"workflows":[{"name":"back","tasks":{"a":{"task":".old","input":1}}}],"schedules":[{"name":"nightly","cron":"0 1 1 1 *","task":".old"}]`)
+	s.do("schedule put foreign shop.old --every 1000h")
+	waiting := s.do("task submit shop.pay --kwarg n=1 --countdown 1000h")
+	const next = `"tasks":[{"name":"new","capabilities":["connection:db"]},{"name":"pay","params":{"type":"object","properties":{"n":{"type":"string"}}}}],
+		"workflows":[{"name":"back","tasks":{"a":{"task":".new","input":1}}},{"name":"extra","tasks":{"a":{"task":".new"}}}]`
+
+	outcome{stderr: s.push("new", next, "--dry-run").stdout}.says(t, "shop would replace version 1", "added task shop.new", "removed task shop.old",
+		`parameter n.type: "integer" → "string"`, "could not take 1 waiting call, such as "+waiting, `tasks.a.task: "shop.old" → "shop.new"`,
+		"added workflow extra", "removed schedule nightly", "missing connection db", "broken schedule foreign")
+	invoke(t, "", "rollback", "shop").want(t, exitUsage).says(t, "no version before 1")
+	s.push("new", next).says(t, "no longer has: nightly\n", "connection db does not exist", "schedule foreign calls shop.old")
+
+	s.do("rollback shop", "version 3, with the code of version 1", "added schedule nightly", "removed workflow extra")
+	s.do("workflow run back --wait", "old1")
+	s.do("schedule show nightly")
+	s.do("rollback shop --to 1", "already")
+	invoke(t, "", "rollback", "shop").want(t, exitUsage).says(t, "no version before 1")
+	s.do("module show shop", "rollback to 1")
+}
+
+func TestPush_recordsTheCommit(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("needs git: apt-get install git")
+	}
+	s := newShop(t)
+	s.push("old", `"tasks":[{"name":"pay"}]`)
+	for _, line := range []string{"init -q", "add .", "-c user.name=Ada -c user.email=ada@example.com -c commit.gpgsign=false commit -qm Charge"} {
+		git := exec.Command("git", strings.Fields(line)...)
+		git.Dir = filepath.Dir(s.file)
+		if out, err := git.CombinedOutput(); err != nil {
+			t.Fatalf("git %s: %v\n%s", line, err, out)
+		}
+	}
+	for name, text := range map[string]string{"config": "[filter \"x\"]\nclean = touch ran; cat\n", "info/attributes": "* filter=x\n"} {
+		if err := os.WriteFile(filepath.Join(filepath.Dir(s.file), ".git", name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.push("old", `"tasks":[{"name":"pay"}]`) // writes the same file again, so that git must read it
+	if c := commitOf(t.Context(), s.file); c == nil || c.Modified {
+		t.Errorf("a clean checkout: %+v", c)
+	}
+	s.push("newer", `"tasks":[{"name":"pay"}]`)
+	s.do("module show shop", "+changes (Ada) Charge")
+	if holds(filepath.Dir(s.file), "ran") {
+		t.Error("git ran a program of the repository")
+	}
+}
+
+func TestDebug_stopsWhereTheTaskFails(t *testing.T) {
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("needs Python: apt-get install python3")
+	}
+	sdk, err := filepath.Abs("../../sdk/python")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PYTHONPATH", sdk)
+	s := newShop(t)
+	s.push("bad", `"tasks":[{"name":"pay"}]`)
+	s.do("variable put total 4711")
+	dir := t.TempDir()
+	const code = "from windrow import task, variable\n@task\ndef pay(n: int):\n    total = variable('total')\n    return total / n\n"
+	if err := os.CopyFS(dir, fstest.MapFS{"pyproject.toml": {Data: []byte("[project]\nname = 'shop'")}, "src/shop/tasks.py": {Data: []byte(code)}}); err != nil {
+		t.Fatal(err)
+	}
+	o := invoke(t, "p total, n\ncontinue\n", "task", "debug", s.failedTask(), dir, "--python", "python3 -B").want(t, exitFailed)
+	outcome{stderr: o.stdout + o.stderr}.says(t, "(Pdb) (4711, 0)", "ZeroDivisionError")
+}

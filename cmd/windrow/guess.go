@@ -1,0 +1,49 @@
+package main
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	windrow "github.com/windrow-dev/windrow/sdk"
+)
+
+// guesses has advice for commands that do not exist here, but in similar programs.
+var guesses = map[string]string{
+	"deploy":          "use `windrow push PATH`",
+	"upload":          "use `windrow push PATH`",
+	"module push":     "use `windrow push PATH`",
+	"logs":            "use `windrow task logs ID`, or `windrow run logs ID`",
+	"log":             "use `windrow task logs ID`, or `windrow run logs ID`",
+	"server":          startAdvice,
+	"serve":           startAdvice,
+	"start":           startAdvice,
+	"worker start":    startAdvice,
+	"ui":              "every node serves the web UI, by default at " + windrow.DefaultServer + ", and `windrow dev` opens it",
+	"retry":           "use `windrow task retry ID`, or `windrow run clear ID --failed`",
+	"run retry":       "use `windrow run clear ID --failed`",
+	"cancel":          "use `windrow task revoke ID`, or `windrow run cancel ID`",
+	"task cancel":     "use `windrow task revoke ID`",
+	"debug":           "use `windrow task debug ID`",
+	"backfill start":  "use `windrow workflow backfill NAME`",
+	"cluster workers": "use `windrow worker list`",
+}
+
+const startAdvice = "start a node with `windrowd`, or with `windrow dev PATH` while you write code"
+
+// unknownCommand returns the error for a subcommand that a group does not have.
+func unknownCommand(group *cobra.Command, name string) error {
+	path := group.CommandPath() + " " + name
+	message := "unknown command " + quote(path)
+	advice := guesses[strings.TrimPrefix(path, group.Root().Name()+" ")]
+	switch near := group.SuggestionsFor(name); {
+	case advice != "":
+		message += ": " + advice
+	case len(near) > 0:
+		message += "; did you mean " + strings.Join(near, " or ") + "?"
+	}
+	if advice == "" && group.Name() == "run" {
+		message += "\nTo start something, use " + quote("windrow workflow run "+name) + " or " + quote("windrow task run "+name) + "."
+	}
+	return usagef("%s", message)
+}

@@ -1,0 +1,32 @@
+package main
+
+import (
+	"io"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/windrow-dev/windrow/internal/node/nodetest"
+)
+
+func TestGuesses_nameCommandsThatExist(t *testing.T) {
+	for guess, advice := range guesses {
+		invoke(t, "", append(strings.Fields(guess), "x", "--follow")...).want(t, exitUsage).says(t, advice)
+		for _, named := range regexp.MustCompile("`windrow ([a-z ]+)").FindAllStringSubmatch(advice, -1) {
+			cmd, rest, err := newRoot(newApp(strings.NewReader(""), io.Discard, io.Discard)).Find(strings.Fields(named[1]))
+			if err != nil || len(rest) > 0 || cmd.HasSubCommands() {
+				t.Errorf("%s: there is no command %q", guess, named[1])
+			}
+		}
+	}
+	invoke(t, "", "run", "nightly", "--wait").want(t, exitUsage).says(t, "`windrow workflow run nightly`")
+}
+
+func TestPurge_asksOnATerminal(t *testing.T) {
+	use(t, &scripted)
+	invoke(t, string(nodetest.Module(`"tasks":[{"name":"send"}]`)), "push", "-", "--name", "mail").want(t, exitOK)
+	invoke(t, "", "task", "submit", "mail.send", "--countdown", "1h").want(t, exitOK)
+	invokeOn(t.Context(), terminalOf(80), "\n", "queue", "purge", "default").want(t, exitUsage).says(t, "0 pending and 1 scheduled")
+	invokeOn(t.Context(), terminalOf(80), "y\n", "queue", "purge", "default").want(t, exitOK).says(t, "0 pending and 1 scheduled")
+	invokeOn(t.Context(), terminalOf(80), "", "queue", "purge", "default").want(t, exitUsage).says(t, "0 pending and 0 scheduled")
+}

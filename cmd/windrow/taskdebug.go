@@ -1,0 +1,137 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/windrow-dev/windrow/runtime/source/project"
+	windrow "github.com/windrow-dev/windrow/sdk"
+)
+
+// debugJob is the input of python -m windrow --debug.
+type debugJob struct {
+	Folder    string `json:"folder"`
+	Entry     string `json:"entry"`
+	Task      string `json:"task"`
+	Arguments struct {
+		Args   json.RawMessage `json:"args,omitempty"`
+		Kwargs json.RawMessage `json:"kwargs,omitempty"`
+		Input  json.RawMessage `json:"input,omitempty"`
+	} `json:"arguments"`
+	// Settings are those of testing.Node.
+	Settings struct {
+		ID        string                     `json:"task_id"`
+		Attempt   uint32                     `json:"attempt"`
+		Variables map[string]json.RawMessage `json:"variables"`
+	} `json:"settings"`
+}
+
+func taskDebug(a *app) *cobra.Command {
+	var python string
+	cmd := &cobra.Command{
+		Use:   "debug ID [PATH]",
+		Short: "Run a Python task on this machine with its input, in a debugger",
+		Long: `Run a task again in your own Python, with its arguments and the variables of its namespace.
+It stops at breakpoint(), and in pdb where it fails. PATH is the file or folder that you
+push; the default is MODULE.py, or else the current folder. Nothing changes in the cluster.
+
+The task has no sandbox, checkpoint or state. WINDROW_CONNECTION_NAME can have the URL of
+a connection, and WINDROW_SECRET_NAME the value of a secret.`,
+		Example:           "  windrow task debug 2f1c9a04\n  windrow task debug 2f1c9a04 billing/ --python 'python -m debugpy --listen 5678 --wait-for-client'",
+		Args:              want(1, 2),
+		ValidArgsFunction: a.completeFirst(failedTaskIDs),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.connect()
+			if err != nil {
+				return err
+			}
+			job, err := newDebugJob(cmd.Context(), a, c, args[0], strings.Join(args[1:], ""))
+			if err != nil {
+				return err
+			}
+			return job.run(cmd.Context(), a, strings.Fields(python))
+		},
+	}
+	cmd.Flags().StringVar(&python, "python", "", "`COMMAND` that starts Python (default that of the virtual environment, or python3)")
+	return cmd
+}
+
+func newDebugJob(ctx context.Context, a *app, c *windrow.Client, id, path string) (*debugJob, error) {
+	t, err := c.Task(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	if t.Module == "windrow" {
+		return nil, usagef("%s is built into Windrow: debug a task of your own code, such as an item of the map", t.Task)
+	}
+	if path == "" && holds(".", t.Module+".py") && moduleName(".") != t.Module {
+		path = t.Module + ".py"
+	}
+	job := &debugJob{Task: strings.TrimPrefix(t.Task, t.Module+".")}
+	if job.Folder, job.Entry, err = project.PythonEntry(ctx, cmp.Or(path, ".")); err != nil {
+		return nil, &sourceError{err}
+	}
+	if len(t.Redact) > 0 {
+		a.note(`these arguments are redacted, so the task receives "***" for them: ` + strings.Join(t.Redact, ", "))
+	}
+	job.Arguments.Args, job.Arguments.Kwargs, job.Arguments.Input = t.Args, t.Kwargs, t.Input
+	job.Settings.ID, job.Settings.Attempt, job.Settings.Variables = t.ID, max(t.Attempt, 1), map[string]json.RawMessage{}
+	for v, err := range c.Variables(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		job.Settings.Variables[v.Key] = v.Value
+	}
+	return job, nil
+}
+
+// usualPython returns the Python of the active virtual environment, of that in the current folder, or of that with this program.
+func usualPython() string {
+	self, _ := os.Executable() // without it, the others remain
+	self, _ = filepath.EvalSymlinks(self)
+	for _, env := range []string{os.Getenv("VIRTUAL_ENV"), ".venv", filepath.Dir(filepath.Dir(self))} {
+		if env != "" && holds(env, "pyvenv.cfg") {
+			return filepath.Join(env, "bin", "python")
+		}
+	}
+	return "python3"
+}
+
+// run starts Python with the terminal of this program.
+func (job *debugJob) run(ctx context.Context, a *app, python []string) (err error) {
+	if len(python) == 0 {
+		python = []string{usualPython()}
+	}
+	file, err := os.CreateTemp("", "windrow-debug-*.json")
+	if err != nil {
+		return fmt.Errorf("write the input of the task: %w", err)
+	}
+	defer func() { err = errors.Join(err, os.Remove(file.Name())) }()
+	if err := errors.Join(json.NewEncoder(file).Encode(job), file.Close()); err != nil {
+		return fmt.Errorf("write the input of the task: %w", err)
+	}
+	// Ctrl-C belongs to the debugger.
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), python[0], slices.Concat(python[1:], []string{"-m", "windrow", "--debug", file.Name()})...)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = a.in, a.out, a.errs
+	if a.screen.terminal { // debuggers need the terminal itself
+		cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	}
+	err = cmd.Run()
+	if _, exited := errors.AsType[*exec.ExitError](err); exited {
+		return &checkFailed{errors.New("the task has not succeeded on this machine")}
+	}
+	if err != nil {
+		return usagef("start Python: %w: name it with --python", err)
+	}
+	return nil
+}

@@ -1,0 +1,74 @@
+"""Workflows that must end in windrow.testing as on a node. testdata/flows.json has the outcomes, and a Go test checks them, too."""
+
+from windrow import Skip, task, workflow
+
+
+@task
+def same(value=None):
+    return value
+
+
+@task
+def ratio(n: int) -> float:
+    return 6 / n
+
+
+@task
+def skip():
+    raise Skip("not today")
+
+
+@task
+def double(n: int | None = None) -> int:
+    return 2 * (n or 1)
+
+
+@workflow
+def values(n: int = 7, name: str = "Ada"):
+    row = same({"n": n, "tags": ["a", "b"], "half": 0.5})
+    day = workflow.run.logical_date.strftime("%Y-%m-%d")
+    same([-row.n / 2, -row.n % 4, row.half * 3, row.tags.size(), f"{name} {row.tags} {row.half} {day}", "tasks.py ${5}", row.n == 7.0])
+
+
+@workflow
+def maps():
+    some = ratio.map(same([1, 0, 3]))
+    same([some, workflow.state(some), workflow.error(some).type]).set(trigger_rule="all_done")
+    workflow.map(same.s([workflow.index, workflow.item]), {"a": [1, 2], "b": ["x", "y"]}, mode="product").named("grid")
+    workflow.map(same.s(), [[1, 2], [3]], mode="zip").named("pairs")
+    same(same.map([]).named("empty")).named("after_empty")
+    values.map([{"n": 1}, {"name": "Bo"}])
+
+
+@workflow
+def choices():
+    n = workflow.loop(double.s(workflow.result), until=workflow.result > 10, max=9)
+    large, small = same("large").named("large"), same("small").named("small")
+    workflow.branch((n > 10) & ~(n == 3), large, small)
+    same([large, small]).named("join").set(trigger_rule="none_failed")
+    same(1).named("never").when(n < 0)
+    workflow.short_circuit(n == 0) >> same(2).named("cut") >> same(3).named("cut_too").set(trigger_rule="all_done")
+    workflow.choose(same.s("x"), same(4).named("x"), same(5).named("y")).named("pick")
+
+
+@workflow(on_failure=same.s())
+def rules():
+    good, bad, skipped = same(1).named("good"), ratio(0).named("bad"), skip()
+    blocked = same(bad).named("blocked")
+    for rule in ("all_success", "all_failed", "all_done", "all_done_min_one_success", "all_skipped", "one_success", "one_failed",
+                 "one_done", "none_failed", "none_failed_min_one_success", "none_skipped"):  # fmt: skip
+        for i, upstream in enumerate(([good, bad], [good, skipped], [blocked], [skipped])):
+            workflow.wait().named(f"{rule}_{i}").after(*upstream).set(trigger_rule=rule)
+    same(good.missing).named("invalid")
+    workflow.loop(double.s(1), until="false", max=2)
+
+
+@workflow
+def groups():
+    with workflow.group("first") as first:
+        ratio(0) >> same(1).named("rescue").set(trigger_rule="all_done")
+    with workflow.group("second", trigger_rule="none_failed") as second:
+        skip() >> same(2).named("last")
+    first >> second
+    workflow.sensor(same.s(0), every="10ms", timeout="20ms", soft_fail=True).named("absent").after(second)
+    workflow.sensor(same.s("file")).named("present")

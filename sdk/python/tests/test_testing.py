@@ -1,0 +1,108 @@
+"""Workflows and HTTP clients in windrow.testing, and the hints for type checkers."""
+
+import datetime
+import importlib.util
+import json
+import pathlib
+import re
+import unittest
+
+from windrow import InvalidArguments, Task, testing, workflow
+from windrow._schema import _options
+from windrow._tasks import _hints, _task
+from windrow.testing import _expression
+
+from . import flows, shop
+
+HERE = pathlib.Path(__file__).parent
+PAGE = HERE / "../../../docs/expressions.md"
+
+
+class Workflows(unittest.TestCase):
+    def test_end_as_on_a_node(self):
+        for name, want in json.loads((HERE / "../testdata/flows.json").read_text()).items():
+            with self.subTest(name):
+                run = testing.Node(logical_date=datetime.date(2026, 3, 1)).run(getattr(flows, name))
+                self.assertEqual(run.state, want["state"])
+                self.assertEqual({name: step.state for name, step in run.steps.items()}, want["steps"])
+                self.assertEqual(run.result if run.state == "success" else None, want["result"])
+
+    def test_answers_and_other_modules(self):
+        sent = []
+        steps = {"report": {"sum": 3, "rows": 2}, "approve": {"approved": True}}
+        run = testing.Node(steps=steps, tasks={"mail.send": lambda *args: sent.append(args)}).run(shop.shop, limit=3)
+        self.assertEqual((run.steps["price"].result, sent), ([0, 1, 2], [("ann", steps["report"])]))
+        with self.assertRaisesRegex(LookupError, 'steps={"approve"'):
+            testing.run(shop.shop, limit=1)
+        with self.assertRaisesRegex(InvalidArguments, "limit"):
+            testing.run(shop.shop, limit="many")
+        with self.assertRaisesRegex(AssertionError, "step bad.*ZeroDivisionError"):
+            _ = testing.run(flows.rules).result
+
+    def test_refuses_what_needs_a_node(self):
+        for text, function in (
+            ("setup", lambda: flows.same().set(setup=True)),
+            ("sort", lambda: flows.same(flows.same([2, 1]).sort())),
+            ("data_interval", lambda: flows.same(workflow.run.data_interval_end)),
+        ):
+            with self.subTest(text), self.assertRaisesRegex(NotImplementedError, text):
+                testing.run(type(flows.rules)(function, {"name": "flow", "schedule": "@daily"}))
+
+    @unittest.skipUnless(PAGE.exists(), "the documentation is not here")
+    def test_expressions_have_the_documented_values_or_none(self):
+        page = PAGE.read_text().partition("\n## Errors")[0]
+        names = json.loads(re.search(r"```json values\n(.*?)```", page, re.DOTALL)[1])
+        for key in ("logical_date", "data_interval_start", "data_interval_end"):
+            names["run"][key] = datetime.datetime.fromisoformat(names["run"][key].replace("Z", "+00:00"))
+        names["tasks"]["my-node"]["result"] = None
+        known = 0
+        for language, block in re.findall(r"```(cel|js)\n(.*?)```", page, re.DOTALL):
+            for code, want in re.findall(r"(.*?) +// (.*)", block):
+                with self.subTest(code):
+                    try:
+                        tree = _expression.parse(code) if language == "cel" else _expression.parse_template(json.loads(code))
+                        got = json.dumps(_expression.plain(_expression.evaluate(tree, names)))
+                        self.assertEqual(got.replace(" ", ""), want.replace(" ", ""))  # a node keeps the spaces of stored JSON
+                        known += 1
+                    except _expression.Invalid:
+                        self.assertRegex(want, "^error")
+                    except NotImplementedError:
+                        pass
+        self.assertGreater(known, 40)
+
+
+def pay(request):
+    return testing.response(201, [request.method, request.path, request.json(), request.headers["x-key"]])
+
+
+class Clients(unittest.TestCase):
+    def check(self, function):
+        got = testing.Node(http={"payments": pay}).run(Task(function, {"name": "pay"})).result
+        self.assertEqual(got, [201, ["POST", "/charges?a=1", {"n": 5}, "k"]])
+
+    @unittest.skipUnless(importlib.util.find_spec("requests"), "needs requests: pip install requests")
+    def test_requests(self):
+        import requests
+
+        def function():
+            got = requests.post("https://payments/charges", params={"a": 1}, json={"n": 5}, headers={"X-Key": "k"})
+            return got.status_code, got.json()
+
+        self.check(function)
+
+    @unittest.skipUnless(importlib.util.find_spec("httpx"), "needs httpx: pip install httpx")
+    def test_httpx(self):
+        import httpx
+
+        async def function():
+            options = {"url": "http://payments/charges?a=1", "json": {"n": 5}, "headers": {"X-Key": "k"}}
+            async with httpx.AsyncClient() as client:
+                return (await client.post(**options)).status_code, httpx.post(**options).json()
+
+        self.check(function)
+
+
+class Hints(unittest.TestCase):
+    def test_name_all_options(self):
+        self.assertEqual(_hints.TaskOptions.__annotations__.keys(), {*_options.TASK, *_options._BESIDE, *_task._DESCRIPTIVE})
+        self.assertEqual(_hints.CallOptions.__annotations__.keys(), {*_options.CALL, *_options._BESIDE})
