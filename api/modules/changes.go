@@ -136,10 +136,15 @@ var settingKinds = map[string]string{"connection": command.KindConnection, "http
 // findMissing adds the connections and secrets that tasks name, but that do not exist.
 func (c *comparison) findMissing(m *wire.Module) {
 	users := map[string][]string{} // by kind and name
+	// Celery and Django projects name hosts, which connections of any name can have.
+	namesHosts := slices.ContainsFunc(m.Tasks, func(t wire.ModuleTask) bool { return t.FullName })
 	for i := range m.Tasks {
 		for _, capability := range m.Tasks[i].Capabilities {
 			prefix, name, _ := strings.Cut(capability, ":")
 			kind := settingKinds[prefix]
+			if namesHosts && kind == command.KindConnection {
+				continue
+			}
 			if _, exists := c.backend.Document(kind, c.namespace, name, 0); kind != "" && name != "*" && !exists {
 				users[kind+" "+name] = append(users[kind+" "+name], "named by "+m.Tasks[i].CallName(m.Name))
 			}

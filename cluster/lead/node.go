@@ -16,6 +16,7 @@ import (
 
 // Nodes reads the data for decisions about workflow nodes.
 type Nodes interface {
+	Maps
 	// Graph returns the graph of a run.
 	Graph(run queue.ID) (state.RunGraph, error)
 	// Node returns a node of a graph with its call, which must not be changed.
@@ -24,12 +25,6 @@ type Nodes interface {
 	NodeState(run queue.ID, node uint32) (queue.State, *queue.Error, error)
 	// NodeResult returns the result of a finished node.
 	NodeResult(run queue.ID, node uint32) (workflow.Result, error)
-	// Succeeded reports for each task of a map node's run whether it succeeded.
-	Succeeded(run queue.ID) ([]bool, error)
-	// MapItems returns the arguments of each task of a map node's run.
-	MapItems(run queue.ID) ([][]byte, error)
-	// ListOf returns the list of the results of some tasks, with null for a zero id.
-	ListOf(tasks []queue.ID) (workflow.Result, error)
 	// DecisionState returns what an earlier decision stored for a node's task, and the
 	// runs that the task waited for.
 	DecisionState(task queue.ID) (note []byte, runs []queue.ID, err error)
@@ -46,6 +41,16 @@ type Nodes interface {
 	RunFor(namespace, workflow string, logical int64) (workflow.View, bool, error)
 	// AssetEvents returns the newest events of an asset, the last one first.
 	AssetEvents(name workflow.AssetName, limit int) ([]workflow.AssetEvent, error)
+}
+
+// Maps reads the tasks of map nodes.
+type Maps interface {
+	// Succeeded reports for each task of a map node's run whether it succeeded.
+	Succeeded(run queue.ID) ([]bool, error)
+	// MapItems returns the arguments of each task of a map node's run.
+	MapItems(run queue.ID) ([][]byte, error)
+	// ListOf returns the list of the results of some tasks, with null for a zero id.
+	ListOf(tasks []queue.ID) (workflow.Result, error)
 }
 
 // node decides what happens to a workflow's node.

@@ -221,3 +221,10 @@ func TestDebug_stopsWhereTheTaskFails(t *testing.T) {
 	o := invoke(t, "p total, n\ncontinue\n", "task", "debug", s.failedTask(), dir, "--python", "python3 -B").want(t, exitFailed)
 	outcome{stderr: o.stdout + o.stderr}.says(t, "(Pdb) (4711, 0)", "ZeroDivisionError")
 }
+
+func TestPush_doesNotReportTheHostsOfAProjectAsMissing(t *testing.T) {
+	o := newShop(t).push("old", `"tasks":[{"name":"proj.pay","full_name":true,"capabilities":["connection:db.example.com"]}]`)
+	if strings.Contains(o.stderr, "does not exist") {
+		t.Error(o.stderr)
+	}
+}

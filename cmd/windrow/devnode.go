@@ -66,6 +66,7 @@ func startNode(ctx context.Context, a *app, address netip.AddrPort) (stop func()
 		return nil, usagef("no node runs at %s, and windrowd is not installed: put it beside windrow, or set WINDROW_SERVER", address)
 	}
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	//nolint:gosec // the user's own environment gives one argument, and no shell reads it
 	node := exec.CommandContext(running, program, "--data-dir", project.NodeData, "--log-level", "warn", "--http-addr", address.String(),
 		"--raft-addr", cmp.Or(os.Getenv("WINDROW_RAFT_ADDR"), netip.AddrPortFrom(address.Addr(), address.Port()+raftPortOffset).String()))
 	node.Stderr, node.WaitDelay = a.errs, nodeStopTime

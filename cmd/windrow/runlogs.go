@@ -23,7 +23,7 @@ func runLogsCommand(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return runLogs{a, c}.print(cmd.Context(), args[0], strings.Join(args[1:], ""), "")
+			return runLogs{a, c}.show(cmd.Context(), args[0], strings.Join(args[1:], ""), "")
 		},
 	}
 }
@@ -34,9 +34,9 @@ type runLogs struct {
 	client *windrow.Client
 }
 
-// print prints the logs of all steps of a run in the order of their start, or those of one. parent is the step that has
+// show prints the logs of all steps of a run in the order of their start, or those of one. parent is the step that has
 // started the run.
-func (l runLogs) print(ctx context.Context, run, step, parent string) error {
+func (l runLogs) show(ctx context.Context, run, step, parent string) error {
 	steps, err := windrow.Collect(l.client.RunTasks(ctx, run), 0)
 	if err != nil {
 		return err
@@ -55,7 +55,7 @@ func (l runLogs) print(ctx context.Context, run, step, parent string) error {
 		}
 		for _, child := range slices.Backward(s.Runs) { // the runs from before a repair are the last ones
 			if err == nil {
-				err = l.print(ctx, child, "", name)
+				err = l.show(ctx, child, "", name)
 			}
 		}
 		if err != nil {

@@ -81,6 +81,7 @@ type Child struct {
 // error that is not an *expr.Fault, the definition is not the cause, and the
 // decision is retried.
 type Lookup interface {
+	ItemLookup
 	// Name returns the name of a node of the run.
 	Name(node uint32) (string, error)
 	// State returns the final state of a node and its error.
@@ -92,15 +93,6 @@ type Lookup interface {
 	FullResult(node uint32) ([]byte, error)
 	// RunResult returns the result of a successful run.
 	RunResult(id queue.ID) (workflow.Result, error)
-	// Succeeded reports for each task of a map's run whether it succeeded.
-	Succeeded(run queue.ID) ([]bool, error)
-	// Items returns the arguments of each task of a map's run.
-	Items(run queue.ID) ([][]byte, error)
-	// Item returns the arguments of a map's task for people, its state and its error.
-	Item(task queue.ID) (arguments string, s queue.State, e *queue.Error, err error)
-	// List returns the list of the results of some tasks. A zero id becomes
-	// null.
-	List(tasks []queue.ID) (workflow.Result, error)
 	// Read returns the text of a result, unless it is too large.
 	Read(r workflow.Result) ([]byte, error)
 	// Var returns the value of a variable, or nil if it does not exist.
@@ -115,6 +107,19 @@ type Lookup interface {
 	// Asset returns the newest event of an asset, or false if there is none. It
 	// also registers the node as waiting for this asset.
 	Asset(name string) (workflow.AssetEvent, bool, error)
+}
+
+// ItemLookup fetches the tasks of maps.
+type ItemLookup interface {
+	// Succeeded reports for each task of a map's run whether it succeeded.
+	Succeeded(run queue.ID) ([]bool, error)
+	// Items returns the arguments of each task of a map's run.
+	Items(run queue.ID) ([][]byte, error)
+	// Item returns the arguments of a map's task for people, its state and its error.
+	Item(task queue.ID) (arguments string, s queue.State, e *queue.Error, err error)
+	// List returns the list of the results of some tasks. A zero id becomes
+	// null.
+	List(tasks []queue.ID) (workflow.Result, error)
 }
 
 // OtherRun is a run of another workflow, or a node in it.
