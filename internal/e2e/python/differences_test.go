@@ -278,7 +278,7 @@ func statesOfRuns(t *testing.T, c *windrow.Client) (answers, map[string]string) 
 		for _, step := range slices.Sorted(maps.Keys(run.Tasks)) {
 			task := run.Tasks[step]
 			state := strings.Replace(task.State, "failure", "failed", 1)
-			if task.Error != nil && (task.Error.Type == "upstream_failed" || strings.Contains(task.Error.Message, "map, has failed: upstream_failed")) {
+			if task.Error != nil && (task.Error.Type == "upstream_failed" || strings.Contains(task.Error.Message, "failed: upstream_failed:")) {
 				state = "upstream_failed" // as in record.py, a map has the state of its items
 			} else if task.Error != nil && state == "failed" {
 				errors[run.Workflow] += fmt.Sprintf("\n  %s: %s: %s", step, task.Error.Type, task.Error.Message)
