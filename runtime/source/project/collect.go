@@ -19,6 +19,7 @@ import (
 type collector struct {
 	files   map[string]string // paths by name
 	omitted map[string]string // paths of the files and folders that were left out, by name
+	folders map[string]string // paths by name, also of those that Git ignores
 	ignored map[string]bool   // paths that Git ignores
 	within  []fs.FileInfo     // the folder that is read, and those around it
 	selection
@@ -27,7 +28,7 @@ type collector struct {
 // collect returns the files of a folder that tasks can need, by their slash-separated names. It
 // leaves out hidden files, tests, virtual environments, and everything that Git ignores.
 func collect(ctx context.Context, dir string, s selection) (*collector, error) {
-	c := &collector{files: map[string]string{}, omitted: map[string]string{}, ignored: ignoredByGit(ctx, dir), selection: s}
+	c := &collector{files: map[string]string{}, omitted: map[string]string{}, folders: map[string]string{}, ignored: ignoredByGit(ctx, dir), selection: s}
 	if err := c.add(dir, ""); err != nil {
 		return nil, err
 	}
@@ -60,6 +61,9 @@ func (c *collector) add(dir, prefix string) error {
 	for _, e := range list {
 		file, name := filepath.Join(dir, e.Name()), prefix+e.Name()
 		info, err := os.Stat(file)
+		if e.IsDir() && !isUnneeded(name, true) {
+			c.folders[name] = file
+		}
 		switch {
 		case err != nil && e.Type()&fs.ModeSymlink != 0:
 			continue // a link that leads nowhere, such as the lock file of an editor

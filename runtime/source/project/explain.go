@@ -14,6 +14,7 @@ import (
 
 var (
 	missingModule = regexp.MustCompile(`No module named '([\w.]+)'`)
+	missingFile   = regexp.MustCompile(`No such file or directory: '(?:/` + source.Root + `)?([^/'][^']*)'`)
 	sourceFile    = regexp.MustCompile(`[\w./@-]+\.(?:py|js|mjs|cjs)\b`)
 )
 
@@ -59,12 +60,24 @@ func (a *Archive) Explain(text string) string {
 		}
 		return strings.Join(advice, "\n")
 	}
-	last := strings.LastIndex(text, sitePackages)
-	if last < 0 {
+	if m := missingFile.FindStringSubmatch(text); m != nil && !a.single && exists(a.root, m[1]) && !a.has(m[1]) {
+		return fmt.Sprintf("%s exists, but was not uploaded: it is hidden, or Git ignores it. To upload such files, %s", filepath.Join(a.root, m[1]), includeAdvice)
+	}
+	module := ""
+	if last := strings.LastIndex(text, sitePackages); last >= 0 {
+		module, _, _ = strings.Cut(text[last+len(sitePackages):], "/")
+	}
+	return cmp.Or(a.explainUnavailable(strings.TrimSuffix(module, ".py")), a.explainVersion(text))
+}
+
+// explainVersion names the project's version of Python if it is another one, and an exception has ended the import.
+func (a *Archive) explainVersion(text string) string {
+	file, _ := readSmall(filepath.Join(a.root, ".python-version")) // most projects have none
+	own := strings.TrimSpace(string(file))
+	if own == "" || strings.Contains(own, "3.14") || !strings.Contains(text, "Traceback") {
 		return ""
 	}
-	module, _, _ := strings.Cut(text[last+len(sitePackages):], "/")
-	return a.explainUnavailable(strings.TrimSuffix(module, ".py"))
+	return fmt.Sprintf("tasks run on Python 3.14, but .python-version has %.20s: check that the project can be imported with 3.14", own)
 }
 
 // explainUnavailable says why the package that contains a module cannot work, or returns "".

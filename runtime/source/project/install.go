@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/gob"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
@@ -19,7 +18,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
 
-// Unavailable is a dependency that cannot work in the sandbox. The archive has its Python files, if a wheel has them.
+// Unavailable is a dependency that cannot work in the sandbox. The archive has its Python files, if they can help.
 type Unavailable struct {
 	Package string `json:"package"`
 	// Version is empty if the package has only source archives, and the requirements accept several.
@@ -56,18 +55,20 @@ func (site *installed) pack(packages [][]string, files map[string]string) (p sou
 	if len(packages) == 0 {
 		return p, nil
 	}
-	file := filepath.Join(site.dir, fmt.Sprintf("packed-%x", sha256.Sum256(fmt.Append(nil, packages))))
-	if b, err := os.ReadFile(file); err == nil && gob.NewDecoder(bytes.NewReader(b)).Decode(&p) == nil {
+	file := filepath.Join(site.dir, fmt.Sprintf("parts-%x", sha256.Sum256(fmt.Append(nil, packages))))
+	b, _ := os.ReadFile(file) // it has the parts, and then a line with their list
+	if end := bytes.LastIndexByte(b, '\n'); end >= 0 && json.Unmarshal(b[end:], &p.Parts) == nil && len(p.Parts) == len(packages) {
+		p.Bytes = b[:end]
 		return p, nil
 	}
 	if p, err = source.Pack(packages, files); err != nil {
 		return p, err
 	}
-	var b bytes.Buffer
-	if err := gob.NewEncoder(&b).Encode(p); err != nil {
+	list, err := json.Marshal(p.Parts)
+	if err != nil {
 		return p, err
 	}
-	return p, os.WriteFile(file, b.Bytes(), 0o600) // an incomplete file cannot be decoded
+	return p, os.WriteFile(file, slices.Concat(p.Bytes, []byte("\n"), list), 0o600) // an incomplete file has no valid list
 }
 
 const installedFile = "installed.json"
@@ -152,6 +153,9 @@ func writeInstalled(dir string, r *resolver, notes []string) error {
 		moved, err := files.move(filepath.Join(dir, "site"))
 		if err != nil {
 			return err
+		}
+		if systemLibraries[d.name] != "" { // each import of the module would try its code in vain
+			moved = slices.DeleteFunc(moved, func(name string) bool { return !strings.Contains(name, ".dist-info/") })
 		}
 		site.Packages = append(site.Packages, moved)
 	}
@@ -251,6 +255,9 @@ func openCache(dir string) (string, error) {
 func (r *requirements) key(local []wheel.File, o Options) (key string, reusable bool) {
 	h := sha256.New()
 	fmt.Fprintf(h, "%d %s %q %q %q %q\n", 10, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex) // increase the number if the result changes
+	if r.own != nil {
+		fmt.Fprintln(h, r.own.name)
+	}
 	for _, f := range local {
 		if info, err := os.Stat(f.Path); err == nil {
 			fmt.Fprintln(h, info.Name(), info.Size())

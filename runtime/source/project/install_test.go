@@ -22,6 +22,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/internal/testnode/checkout"
+	"github.com/windrow-dev/windrow/runtime/source"
 	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
 
@@ -171,6 +172,18 @@ func (s *shop) expectNotes(want ...string) {
 	}
 }
 
+func TestInstall_letsPluginsRequireTheProject(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		s.publish("my_shop-9", pure)
+		s.publish("plugin-1", pure, "my-shop>=2")
+		save(t, s.dir, pyprojectFile, []byte("[build-system]\n[project]\nname = 'My.Shop'\nversion = '2.1'\nentry-points = {shop = {tea = 'tasks:tea'}}"))
+		list, _ := source.Files(s.expect("plugin 1 pure", "plugin").Bytes)
+		if !slices.Contains(list, source.File{Name: "my_shop.dist-info/entry_points.txt", Size: int64(len("[shop]\ntea = tasks:tea\n"))}) {
+			t.Errorf("got %v", list)
+		}
+	})
+}
+
 func TestInstall_findsWheelsInOrder(t *testing.T) {
 	withEachInstaller(t, func(t *testing.T, s *shop) {
 		for _, release := range []string{"first-1", "second-1", "third-1", "fourth-1", "grpcio-1"} {
@@ -305,6 +318,16 @@ func TestInstall_copiesPureSourceArchives(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 	})
+}
+
+func TestWithoutWheel_prefersWhatOthersNeed(t *testing.T) {
+	err := &installFailed{output: "No solution found. Because tray>=0.6.0,<=0.8.1 has no usable wheels, we can conclude that tray<0.9.0 cannot be used. " +
+		"Because all versions of tea have no usable wheels and tray>=0.9.0 depends on tea, we can conclude that tray>=0.9.0 cannot be used."}
+	for tried, want := range map[string]string{"": "tea", "tea": "tray>=0.6.0,<=0.8.1"} {
+		if name, specifier := withoutWheel(err, map[string]bool{tried: true}); name+specifier != want {
+			t.Errorf("got %s%s, want %s", name, specifier, want)
+		}
+	}
 }
 
 func TestInstall_runsForeignCodeOnlyOnRequest(t *testing.T) {

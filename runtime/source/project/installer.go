@@ -221,13 +221,19 @@ func unsatisfied(err error) string {
 	return ""
 }
 
-// withoutWheel returns the package for which an installation has found no wheel, or "".
-func withoutWheel(err error) (name, specifier string) {
-	m := noWheel.FindStringSubmatch(unsatisfied(err))
-	if m == nil {
-		return "", ""
+// withoutWheel returns a new package for which an installation has found no wheel, or "". It prefers one that needs no other,
+// because the installer also names the old versions of packages whose wheels need that one.
+func withoutWheel(err error, tried map[string]bool) (name, specifier string) {
+	output := unsatisfied(err)
+	needsOther := func(name string) bool {
+		return regexp.MustCompile(` ` + regexp.QuoteMeta(name) + `(?:[<>=!~\[]\S*)? depends? on`).MatchString(output)
 	}
-	return wheel.NormalName(m[1] + m[3]), m[2] + m[4]
+	for _, m := range noWheel.FindAllStringSubmatch(output, -1) {
+		if found := wheel.NormalName(m[1] + m[3]); !tried[found] && (name == "" || needsOther(name) && !needsOther(found)) {
+			name, specifier = found, m[2]+m[4]
+		}
+	}
+	return name, specifier
 }
 
 // exists reports whether the index has any file for a requirement without a wheel. Unlike uv, pip has the same message for a wrong name.

@@ -87,6 +87,7 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 	if !isApplication(entry) && matches(files[moduleFile(entry, files)], usesAirflow) {
 		return dagFileContents(ctx, dir, moduleFile(entry, files), files, req, o)
 	}
+	req.own = p.distribution()
 	found, err := pythonContents(ctx, entry, files, req, dir, o)
 	if err != nil {
 		return nil, err
@@ -95,8 +96,14 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 		forServer := isApplication(entry) && (isStatic(name) || path.Ext(name) == ".po") && !c.include.match(name)
 		return strings.HasPrefix(name, sitePackages) && (forServer || c.excludes(name))
 	})
+	found.generated = p.metadataFiles()
+	for name := range withoutSrcFolder(dir, c.emptyFolders()) {
+		if !hasFolder(files, path.Dir(name)) {
+			found.generated[name] = nil
+		}
+	}
 	if len(static) > 0 {
-		found.generated = map[string][]byte{staticList: []byte(strings.Join(static, "\n"))}
+		found.generated[staticList] = []byte(strings.Join(static, "\n"))
 	}
 	return found, nil
 }

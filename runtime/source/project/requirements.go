@@ -24,15 +24,20 @@ type requirements struct {
 	limits []string
 	// partial allows to give up requirements that cannot be satisfied.
 	partial bool
+	// own stands for the project itself, which its plugins can require. It can be nil.
+	own *distribution
 }
 
 // pyproject is the part of pyproject.toml that Build needs.
 type pyproject struct {
 	Project struct {
-		Name         string              `toml:"name"`
-		Dependencies []string            `toml:"dependencies"`
-		Extras       map[string][]string `toml:"optional-dependencies"`
+		Name         string                       `toml:"name"`
+		Version      string                       `toml:"version"`
+		Dependencies []string                     `toml:"dependencies"`
+		Extras       map[string][]string          `toml:"optional-dependencies"`
+		EntryPoints  map[string]map[string]string `toml:"entry-points"`
 	} `toml:"project"`
+	BuildSystem map[string]any `toml:"build-system"`
 	// Groups has requirements, and tables that include other groups.
 	Groups map[string][]any `toml:"dependency-groups"`
 	Tool   struct {

@@ -34,7 +34,7 @@ func TestRequirements_areRead(t *testing.T) {
 }
 
 func TestArchive_explainsMissingModules(t *testing.T) {
-	dir := write(t, map[string]string{"job.py": "", "requirements.txt": "", "test_a.py": ""})
+	dir := write(t, map[string]string{"job.py": "", "requirements.txt": "", "test_a.py": "", ".env": "", ".python-version": "3.13\n"})
 	a := &Archive{root: dir, files: map[string]string{"job.py": filepath.Join(dir, "job.py"), "site-packages/x.py": "/cache/x.py"}}
 	a.Language, a.Entry = Python, "job"
 	a.Unavailable = []Unavailable{{"mysqlclient", "2.2", []string{"MySQLdb"}, "use pymysql"}}
@@ -42,6 +42,11 @@ func TestArchive_explainsMissingModules(t *testing.T) {
 		"MySQLdb": "mysqlclient 2.2 cannot work: use pymysql. If", "test_a": "was not uploaded", "sklearn": "if scikit-learn is a package"} {
 		if got := a.Explain("No module named '" + module + ".x'"); !strings.Contains(got, want) {
 			t.Errorf("%s: %s", module, got)
+		}
+	}
+	for text, want := range map[string]string{"No such file or directory: '/app/.env'": ".env exists, but was not uploaded", "Traceback": "has 3.13: check"} {
+		if got := a.Explain(text); !strings.Contains(got, want) {
+			t.Errorf("%s: %s", text, got)
 		}
 	}
 	a.single = true

@@ -47,6 +47,12 @@ func newResolver(s *supply, req requirements, o Options) (*resolver, error) {
 			return nil, err
 		}
 	}
+	if d := req.own; d != nil && !slices.ContainsFunc(req.lines, func(line string) bool { return nameOf(line) == d.name }) {
+		r.req.limits, r.found[d.pin()] = append(r.req.limits, d.pin()), d
+		if err := r.represent(&r.req, d); err != nil {
+			return nil, err
+		}
+	}
 	return r, r.replaceAirflow()
 }
 
@@ -165,8 +171,8 @@ func (r *resolver) resolve(ctx context.Context, req requirements, limits []strin
 		if failed == nil {
 			return r.complete(all), nil
 		}
-		name, specifier := withoutWheel(failed)
-		if name == "" || tried[name] {
+		name, specifier := withoutWheel(failed, tried)
+		if name == "" {
 			return nil, failed
 		}
 		tried[name] = true

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -65,6 +66,21 @@ func (c *collector) addGenerated() {
 		})
 	}
 }
+
+// emptyFolders returns the paths of the folders that have only hidden files and logs. Programs expect them, but an archive has only
+// files. So the keys are the names of files that can keep them.
+func (c *collector) emptyFolders() map[string]string {
+	found := map[string]string{}
+	for name, dir := range c.folders {
+		list, err := os.ReadDir(dir)
+		if err == nil && !c.excludes(name) && !slices.ContainsFunc(list, func(e fs.DirEntry) bool { return e.IsDir() || !hiddenOrLog.MatchString(e.Name()) }) {
+			found[name+"/.keep"] = dir
+		}
+	}
+	return found
+}
+
+var hiddenOrLog = regexp.MustCompile(`^\.|\.log(\.|$)`)
 
 // isForTools reports whether a folder is hidden or has installed packages. Only patterns that name it apply there.
 func isForTools(dir string) bool {

@@ -27,10 +27,11 @@ func TestBuild_selectsTheFilesOfAnApplication(t *testing.T) {
 		"shop/tests/factories.py", "staticfiles/staticfiles.json"}
 	files := map[string]string{}
 	for _, name := range append([]string{".config/other.yml", "docs/index.md", "local_settings.py", "locale/de/LC_MESSAGES/django.po", "locale/fr/LC_MESSAGES/django.po",
-		"shop/static/site.js", "shop/tests/test_a.py", "shop/tests/cassettes/a.yaml", "staticfiles/a.css", "tests/helper.py", ".venv/a.mo"}, kept...) {
+		"shop/static/site.js", "shop/tests/test_a.py", "shop/tests/cassettes/a.yaml", "staticfiles/a.css", "tests/helper.py", ".venv/a.mo",
+		"logs/.gitkeep", "logs/worker.log.1", "data/.gitkeep", "data/a.csv"}, kept...) {
 		files[name] = ""
 	}
-	files["app.py"], files[".gitignore"] = `open("shop/static/logo.png")`, "*.mo\nstaticfiles/\nlocal_settings.py"
+	files["app.py"], files[".gitignore"] = `open("shop/static/logo.png")`, "*.mo\nstaticfiles/\nlocal_settings.py\nlogs\n*.csv"
 	files["pyproject.toml"] = "[tool.windrow]\ninclude = ['.config/w*.yml', 'docs/terms.md', '*/static/*.css']\nexclude = ['docs']"
 	dir := write(t, files)
 	if out, err := exec.Command("git", "init", "-q", dir).CombinedOutput(); err != nil {
@@ -49,7 +50,8 @@ func TestBuild_selectsTheFilesOfAnApplication(t *testing.T) {
 			t.Errorf("the notes lack %q:\n%s", want, notes)
 		}
 	}
-	if list, err := source.Files(a.Bytes); err != nil || !slices.Contains(list, source.File{Name: staticList, Size: int64(len("shop/static/site.js"))}) {
+	generated := []source.File{{Name: staticList, Size: int64(len("shop/static/site.js"))}, {Name: "logs/.keep"}}
+	if list, err := source.Files(a.Bytes); err != nil || !slices.Equal(list[:len(list)-len(kept)], generated) {
 		t.Errorf("got %v, %v", list, err)
 	}
 }
