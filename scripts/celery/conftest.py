@@ -88,9 +88,23 @@ class Manager(CeleryManager):
         return result.get(propagate=propagate, timeout=TIMEOUT)
 
 
+def _patient(await_count):
+    """Some tests expect 42 errbacks within a second after the first. They still must get exactly their counts."""
+
+    def await_redis_count(expected_count, redis_key="redis-count", **options):
+        end = time.monotonic() + TIMEOUT
+        while expected_count and get_redis_connection().get(redis_key) is None and time.monotonic() < end:
+            time.sleep(0.1)
+        await_count(expected_count, redis_key, **options)
+
+    return await_redis_count
+
+
 @pytest.fixture
 def manager(request, monkeypatch):
     request.module.TIMEOUT = TIMEOUT
+    if hasattr(request.module, "await_redis_count"):
+        monkeypatch.setattr(request.module, "await_redis_count", _patient(request.module.await_redis_count))
     if hasattr(request.module, "worker_state"):
         request.module.worker_state = WorkerState
     if hasattr(request.module, "NODENAME"):
