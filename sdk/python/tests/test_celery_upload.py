@@ -1,5 +1,7 @@
 """What the upload of a Celery application does with its version, signals and relative schedules."""
 
+import datetime
+import functools
 import importlib.util
 import unittest
 from unittest import mock
@@ -10,11 +12,11 @@ if importlib.util.find_spec("celery") is None:
 import celery
 from celery import signals
 from celery.exceptions import ImproperlyConfigured
-from celery.schedules import schedule
+from celery.schedules import crontab, schedule
 
 from tests.test_celery import app
 from windrow import DefinitionError
-from windrow.celery import _manifest, _sandbox, _signals, _version
+from windrow.celery import _hooks, _manifest, _sandbox, _signals, _version
 
 
 class Version(unittest.TestCase):
@@ -42,7 +44,7 @@ class Version(unittest.TestCase):
 class Signals(unittest.TestCase):
     def connect(self, signal, receiver, **options):
         signal.connect(receiver, **options)
-        self.addCleanup(signal.disconnect, receiver, **options)
+        self.addCleanup(signal.disconnect, receiver, sender=options.get("sender"))
 
     def setUp(self):
         self.enterContext(mock.patch.object(_signals, "_failures", []))
@@ -62,7 +64,7 @@ class Signals(unittest.TestCase):
         self.connect(signals.celeryd_init, fails)
         self.connect(signals.celeryd_init, hears)
         self.connect(signals.celeryd_init, named, sender="mail@host")
-        self.connect(signals.worker_init, hears)
+        self.connect(signals.worker_init, functools.partial(hears), weak=False)
         _signals.start(app)
         self.assertEqual(seen, [(signals.celeryd_init, app.conf), (signals.worker_init, None)])
         (warning,) = _signals.warnings()
@@ -77,7 +79,33 @@ class Signals(unittest.TestCase):
         self.assertRegex(warning, r"test_celery_upload.py:\d+: Windrow does not send the signal worker_ready")
 
 
+class Backends(unittest.TestCase):
+    def test_those_of_the_project_stay_in_use(self):
+        for name, overrides, want in [
+            ("db+postgresql://db/shop", {}, False),
+            ("db+postgresql://db/shop", {"db": "shop.results:Backend"}, True),
+            ("redis://cache/0", {"db": "shop.results:Backend"}, False),
+            ("shop.results:Backend+redis://cache/0", {}, True),
+            ("celery.backends.redis:RedisBackend+redis://cache/0", {}, False),
+        ]:
+            own = celery.Celery("own", set_as_current=False, backend=name)
+            own.loader.override_backends = overrides
+            self.assertEqual(_hooks.keeps_backend(own), want, name)
+
+
 class Schedules(unittest.TestCase):
+    def test_those_with_code_of_their_own_are_refused(self):
+        class OnWorkdays(schedule):
+            def is_due(self, last_run_at): ...
+
+        class Named(crontab):
+            pass
+
+        self.assertIn("OnWorkdays has its own is_due", _manifest.entry_fault(app, "a", {"task": "double", "schedule": OnWorkdays(60)}))
+        elsewhere = crontab(0, 9, nowfun=lambda: datetime.datetime.now(datetime.timezone(datetime.timedelta(hours=5))))
+        self.assertIn("nowfun is not used", _manifest.entry_fault(app, "a", {"task": "double", "schedule": elsewhere}))
+        self.assertEqual(_manifest.entry_fault(app, "a", {"task": "double", "schedule": Named(0, 9, nowfun=app.now)}), "")
+
     def test_relative_intervals_are_due_at_full_units(self):
         for given, want in [
             ({"schedule": schedule(86400, relative=True)}, "0 0 * * *"),

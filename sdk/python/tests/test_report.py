@@ -73,6 +73,39 @@ class Celery(unittest.TestCase):
         self.assertEqual(found["connections"], ["warehouse"])
         self.assertIn("shop.py:14: seen loses this value", found["warnings"][0])
 
+    def test_what_would_succeed_with_another_result(self):
+        found = report(
+            "shop:app",
+            {
+                "shop.py": """\
+                    import asyncio, os, socket
+                    from celery import Celery, Task
+
+                    os.environ["FLASK_DATABASE"] = "postgresql+psycopg://db.example.com/shop"
+                    app = Celery("shop")
+                    try:
+                        socket.create_connection(("127.0.0.1", 1))
+                    except OSError:
+                        pass
+
+                    class Awaiting(Task):
+                        def __call__(self):
+                            return asyncio.run(self.run())
+
+                    @app.task(ignore_result=True)
+                    async def never(): ...
+
+                    @app.task(base=Awaiting)
+                    async def runs(): ...
+                    """,
+            },
+        )
+        parts = {part["name"]: part["faults"] for part in found["parts"]}
+        self.assertEqual(parts["shop.runs"], [])
+        self.assertIn("shop.py:15: task shop.never is an async def", parts["shop.never"][0])
+        self.assertRegex("".join(found["warnings"]), "^shop.py:7: this connects during the import")
+        self.assertEqual([service["host"] for service in found["services"]], ["db.example.com"])
+
     def test_one_try_finds_all_that_is_missing(self):
         found = report(
             "shop:app",

@@ -6,7 +6,7 @@ import os
 import sys
 from typing import Any
 
-from ._checks import _blockers
+from ._checks import _blockers, _connects
 from ._errors import DefinitionError
 from ._sandbox import _user_module
 
@@ -19,6 +19,7 @@ def is_application(entry: str) -> bool:
 def load_celery(entry: str) -> Any:
     """Imports a Celery application, and returns the module that runs its attempts."""
     _blockers.check_versions()
+    _connects.watch()
     os.environ.setdefault("USE_FAST_LOCALS", "1")  # Celery then keeps the current task in a threading.local
     from .celery import _sandbox
 

@@ -24,7 +24,7 @@ from ._tasks import _host
 from ._tasks._task import Task, tasks
 
 _SOURCE = "/app/windrow.json"
-_IMPORT_THRESHOLD = 100_001  # of the garbage collector, because an import keeps most of its objects
+_IMPORT_THRESHOLD = 1_000_001  # of the garbage collector, because an import keeps most of its objects
 
 _host.call = _windrow.call
 

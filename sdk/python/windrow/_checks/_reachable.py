@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import dis
 import functools
 import importlib.util
 import sys
@@ -11,9 +10,9 @@ import types
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from .._sandbox._packages import import_statements
 from .._traceback import package
 
-_IMPORT = dis.opmap["IMPORT_NAME"]
 _SENDS = frozenset({"delay", "delay_on_commit", "apply_async", "apply_async_on_commit", "s", "si", "signature"})
 _COMMON = frozenset(name for kind in (dict, list, set, str) for name in dir(kind))
 """Names of methods that say nothing about the class."""
@@ -134,20 +133,10 @@ def names_of(function: types.FunctionType) -> frozenset[str]:
 
 def imports(function: types.FunctionType) -> Iterator[tuple[str, tuple[str, ...]]]:
     """Yields the modules that a function imports, each with the names that it takes from it."""
-    for module, level, members in _imports(function.__code__):
-        with contextlib.suppress(ImportError):  # a relative import outside a package
-            yield importlib.util.resolve_name("." * level + module, function.__globals__.get("__package__")), members
-
-
-@functools.cache
-def _imports(function: types.CodeType) -> list[tuple[str, int, tuple[str, ...]]]:
-    found = []
-    for code in codes(function):
-        steps = [step for step in dis.get_instructions(code) if step.opname != "EXTENDED_ARG"] if _IMPORT in code.co_code[::2] else []
-        for level, members, step in zip(steps, steps[1:], steps[2:]):
-            if step.opcode == _IMPORT and isinstance(level.argval, int):
-                found.append((step.argval, level.argval, members.argval or ()))
-    return found
+    for code in codes(function.__code__):
+        for _, module, level, members in import_statements(code):
+            with contextlib.suppress(ImportError):  # a relative import outside a package
+                yield importlib.util.resolve_name("." * level + module, function.__globals__.get("__package__")), members
 
 
 def is_own(module: Any) -> bool:

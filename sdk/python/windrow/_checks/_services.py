@@ -16,8 +16,8 @@ from .._traceback import package, position
 from ._environment import PLACEHOLDER_DOMAIN
 
 _TYPES = {
-    "postgres": "postgres", "postgresql": "postgres", "postgis": "postgres", "mysql": "mysql", "mariadb": "mysql",
-    "redis": "redis", "rediss": "redis", "mongodb": "tcp", "amqp": "tcp", "smtp": "smtp", "http": "http", "https": "http",
+    "postgres": "postgres", "postgresql": "postgres", "postgresql_psycopg2": "postgres", "postgis": "postgres", "mysql": "mysql",
+    "mariadb": "mysql", "redis": "redis", "rediss": "redis", "mongodb": "tcp", "amqp": "tcp", "smtp": "smtp", "http": "http", "https": "http",
 }  # fmt: skip
 """The types of connections by the scheme of a URL."""
 
@@ -59,12 +59,16 @@ class Service:
             self.variable = self.host.removesuffix(PLACEHOLDER_DOMAIN).upper()
             self.host = self.port = self.login = self.database = ""
 
+    def key(self) -> tuple[str, ...]:
+        """Returns what is equal for the same system."""
+        return self.type, self.host, self.port, self.database, self.variable
+
     def describe(self) -> dict[str, str]:
         return {name: value for name, value in vars(self).items() if value}
 
 
 def find(ignored: frozenset[str] = frozenset()) -> list[Service]:
-    """Returns the systems in the user's modules: in their settings, and in the calls of usual clients. ``ignored`` has URLs of systems
+    """Returns the systems in the user's modules: in their settings and variables, and in the calls of usual clients. ``ignored`` has URLs of systems
     that Windrow replaces, such as a broker.
     """
     found: dict[tuple[str, ...], Service] = {}
@@ -77,8 +81,10 @@ def find(ignored: frozenset[str] = frozenset()) -> list[Service]:
                 continue
             with contextlib.suppress(Exception):  # the values of a project can raise anything
                 for service in _File(module, file, ast.parse(text)).services(ignored):
-                    key = (service.type, service.host, service.port, service.database, service.variable)
-                    found.setdefault(key, service)
+                    found.setdefault(service.key(), service)
+    for value in os.environ.values():  # code can read them in many ways
+        for service in _in_settings(value, "pyproject.toml", ignored):
+            found.setdefault(service.key(), service)
     return list(found.values())
 
 

@@ -5,15 +5,16 @@ from __future__ import annotations
 import collections
 import dis
 import importlib.util
-import sys
 import re
+import sys
 import types
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
+from .._sandbox._packages import import_statements
 from .._standins import _unavailable
 from .._traceback import position
-from . import _environment, _missing, _reachable
+from . import _connects, _environment, _missing, _reachable
 
 _MAX_WARNINGS = 20
 _MAX_BYTES = 490  # bytes of a warning; a node refuses manifests with longer ones than 500
@@ -21,7 +22,7 @@ _CHANGES = {"append", "appendleft", "add", "update", "extend", "insert", "setdef
 _COUNTS = ("+", "+=", "-", "-=")
 _LOAD_LOCAL = ("LOAD_FAST", "LOAD_FAST_BORROW", "LOAD_DEREF")
 _CALLABLE = (types.FunctionType, types.BuiltinFunctionType, types.MethodType, type)
-_ALWAYS = {dis.opmap["STORE_GLOBAL"], dis.opmap["IMPORT_NAME"]}
+_STORE_GLOBAL = dis.opmap["STORE_GLOBAL"]
 _STORES = {dis.opmap["STORE_ATTR"], dis.opmap["STORE_SUBSCR"]}
 _SUMS = [bytes([dis.opmap["BINARY_OP"], number]) for number, (_, sign) in enumerate(getattr(dis, "_nb_ops", ())) if sign in _COUNTS]
 
@@ -46,7 +47,7 @@ def warnings(tasks: Iterable[Any], *checks: _Check, with_obstacles: bool = True)
         for line, text in _all(function, function in bound, checks)
         if with_obstacles or text.endswith(_LOST)
     }
-    lines = _environment.warnings()
+    lines = _environment.warnings() + _connects.warnings()
     for package, users in _unavailable_packages(graph):
         if with_obstacles or package.optional:
             names = ", ".join(sorted({getattr(tasks[index], "__name__", "?") for index in graph.tasks(users)}))
@@ -107,7 +108,7 @@ def _all(function: types.FunctionType, is_method: bool, checks: Iterable[_Check]
             steps = list(dis.get_instructions(code))
             yield from _faults(code, steps, names)
             yield from _counters(steps, names, code.co_varnames[0] if is_method and code.co_argcount else None)
-            yield from _missing_packages(code, steps)
+        yield from _failing_imports(code)
     for check in checks:
         yield from check(function)
 
@@ -115,7 +116,7 @@ def _all(function: types.FunctionType, is_method: bool, checks: Iterable[_Check]
 def _is_worth_reading(code: types.CodeType, names: dict[str, Any]) -> bool:
     """Reports whether code can have a finding. Reading the instructions of all code would take seconds."""
     operations = set(code.co_code[::2])
-    if operations & _ALWAYS or (operations & _STORES and any(sign in code.co_code for sign in _SUMS)):
+    if _STORE_GLOBAL in operations or (operations & _STORES and any(sign in code.co_code for sign in _SUMS)):
         return True
     values = [names[name] for name in code.co_names if name in names]
     return any(_is_empty_container(value) or any(_about(value, name) for name in (code.co_names if type(value) is types.ModuleType else [""])) for value in values)
@@ -143,8 +144,6 @@ def _faults(code: types.CodeType, steps: list[dis.Instruction], names: dict[str,
             yield line, _lost(name)
         elif step.opname == "STORE_GLOBAL" and not (name in read and names.get(name) is None):
             yield line, _lost(name)  # without those that are created when they are first needed, which does no harm
-        elif step.opname == "IMPORT_NAME" and _PROCESSES.fullmatch(f"{name}."):
-            yield line, _NO_PROCESSES
 
 
 def _counters(steps: list[dis.Instruction], names: dict[str, Any], task: str | None) -> Iterator[tuple[int, str]]:
@@ -162,18 +161,17 @@ def _counters(steps: list[dis.Instruction], names: dict[str, Any], task: str | N
                 yield where.lineno, _lost(starts[where[0::2]])
 
 
-def _missing_packages(code: types.CodeType, steps: list[dis.Instruction]) -> Iterator[tuple[int, str]]:
-    """Yields the imports in a function that will fail, unless the function is prepared for that."""
-    for level, _, step in zip(steps, steps[1:], steps[2:]):
-        if step.opname != "IMPORT_NAME" or level.argval != 0 or _missing.is_caught(code, step.offset):
+def _failing_imports(code: types.CodeType) -> Iterator[tuple[int, str]]:
+    """Yields the imports in a function that are about processes, and those that will fail unless the function is prepared for that."""
+    for at, module, level, _ in import_statements(code):
+        package = module.partition(".")[0]
+        if _PROCESSES.fullmatch(f"{module}."):
+            text = _NO_PROCESSES
+        elif level or package in sys.modules or _missing.is_caught(code, 2 * at) or _unavailable.find(package) or importlib.util.find_spec(package):
             continue
-        package = str(step.argval).partition(".")[0]
-        if package not in sys.modules and not _unavailable.find(package) and not importlib.util.find_spec(package):
-            where = getattr(step, "positions", None)
-            yield (
-                (where and where.lineno) or code.co_firstlineno,
-                f"No module named {package!r}, so this import will fail",
-            )
+        else:
+            text = f"No module named {package!r}, so this import will fail"
+        yield next(line for start, end, line in code.co_lines() if start <= 2 * at < end) or code.co_firstlineno, text
 
 
 def _about(value: Any, member: str) -> str:

@@ -22,6 +22,7 @@ _EARLIER = "/earlier"
 _CELERY = (
     "celery.app.trace", "celery.app.utils", "celery.backends.base", "celery.fixups.django", "celery.loaders.app", "celery.schedules",
     "kombu.serialization", "kombu.utils.json", "celery.app.amqp", "celery.app.builtins", "celery.app.control", "celery.app.task",
+    "celery.events.dispatcher", "kombu.transport.memory",
 )  # fmt: skip
 
 _LATER = {
@@ -121,22 +122,28 @@ def _named(code: types.CodeType) -> Iterator[str]:
 
 def _imports(code: types.CodeType, package: str) -> Iterator[str]:
     """Yields the modules that a module imports when it is imported itself."""
-    operations = code.co_code[::2]
     unused = list(_for_type_checkers(code))
-    at = -1
-    while (at := operations.find(_IMPORT, at + 1)) >= 0:
+    for at, of, level, names in import_statements(code):
         if any(start < at < end for start, end in unused):
             continue
-        level, names = _constants_before(code, at)
-        of = code.co_names[_argument(code, at)]
         if level:
             parent = package.rsplit(".", level - 1)[0] if level > 1 else package
             of = f"{parent}.{of}" if of else parent
         yield of
-        yield from (f"{of}.{name}" for name in names or ())
+        yield from (f"{of}.{name}" for name in names)
     for value in code.co_consts:
         if isinstance(value, types.CodeType) and not value.co_flags & _FUNCTION:
             yield from _imports(value, package)
+
+
+def import_statements(code: types.CodeType) -> Iterator[tuple[int, str, int, tuple[str, ...]]]:
+    """Yields for each import the number of its operation, its module, its leading dots, and the names that it takes. The module
+    dis is much slower.
+    """
+    operations, at = code.co_code[::2], -1
+    while (at := operations.find(_IMPORT, at + 1)) >= 0:
+        level, names = _constants_before(code, at)
+        yield at, code.co_names[_argument(code, at)], level, names or ()
 
 
 def _argument(code: types.CodeType, at: int) -> int:

@@ -50,6 +50,9 @@ packages: dict[str, Package] = {}
 _with_fallback: dict[str, Package] = {}
 """Those whose Python files have worked so far."""
 
+_top_names: set[str] = set()
+"""The first parts of the names in both."""
+
 in_attempt = False
 
 failure: Fatal | None = None
@@ -172,8 +175,10 @@ def _guarded_lines(file: str) -> list[tuple[range, set[str]]]:
             tree = ast.parse(source.read())
     except (OSError, SyntaxError, ValueError):
         return []
-    found = []
-    for node in ast.walk(tree):
+    found, statements = [], list[ast.AST](tree.body)
+    for node in statements:
+        for block in ("body", "orelse", "finalbody", "handlers", "cases"):  # ast.walk would also visit all expressions
+            statements += getattr(node, block, ())
         if isinstance(node, ast.Try):
             caught = [handler.type or ast.Name("") for handler in node.handlers if not isinstance(handler.body[-1], ast.Raise)]
         elif isinstance(node, ast.With):
@@ -251,13 +256,12 @@ def _check_import(name: str) -> Package | None:
 
 def _checked_import(name: str, globals: Any = None, locals: Any = None, fromlist: Any = (), level: int = 0) -> Any:
     """Replaces __import__, because a module that is already imported would not reach the finder."""
-    if level:
+    if level or (top := name.partition(".")[0]) not in _top_names:
         return _import(name, globals, locals, fromlist, level)
     _check_import(name)
     try:
         return _import(name, globals, locals, fromlist)
     except Exception:  # in PyNaCl, only the modules below the first one need compiled code
-        top = name.partition(".")[0]
         is_inside = str((globals or {}).get("__name__")).partition(".")[0] == top
         if top not in _with_fallback or is_inside or _has_fallback(_with_fallback[top]):
             raise
@@ -284,6 +288,7 @@ def install(folder: str, optional: list[str]) -> None:
     with open(path, encoding="utf-8") as file:
         listed = [Package(**entry, optional=entry["package"] in optional) for entry in json.load(file)]
     packages.update((module, package) for package in listed for module in package.modules)
+    _top_names.update(module.partition(".")[0] for module in packages)
     find_spec = importlib.util.find_spec
     importlib.util.find_spec = lambda name, package=None: None if _is_replaced(name) else find_spec(name, package)  # libraries choose with it
     builtins.__import__ = _checked_import

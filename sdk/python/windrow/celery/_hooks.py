@@ -41,9 +41,12 @@ def keeps_backend(app: Any) -> bool:
     name = app.conf.result_backend
     if app.conf.get("windrow_keep_result_backend") or isinstance(name, type):
         return True
-    if not isinstance(name, str) or "://" in name:
+    if not isinstance(name, str):
         return False
-    return name in ("django-db", "django-cache") or (("." in name or ":" in name) and not name.startswith(_REPLACED_BACKENDS))
+    if "://" in name:  # the scheme names the class, as in db+postgresql://
+        scheme = name.partition("://")[0].partition("+")[0]
+        name = app.loader.override_backends.get(scheme, scheme)
+    return not isinstance(name, str) or name in ("django-db", "django-cache") or (("." in name or ":" in name) and not name.startswith(_REPLACED_BACKENDS))
 
 
 def see_calls(app: Any) -> bool:

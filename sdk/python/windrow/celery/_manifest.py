@@ -6,9 +6,12 @@ import contextlib
 import functools
 import inspect
 import json
+import os
 import re
 from typing import Any
 
+import celery
+from celery.app import trace
 from celery.schedules import crontab, schedule, solar
 from celery.utils.time import rate
 from kombu import serialization
@@ -62,11 +65,19 @@ def fault(app: Any, task: Any) -> str:
     for serializer in (task.serializer or app.conf.task_serializer, app.conf.result_serializer):
         if serializer not in serialization.registry.name_to_type:
             return f"task {task.name} needs the serializer {serializer}: register it when the application is imported"
+    if inspect.iscoroutinefunction(function(task)) and not _can_await(task):
+        return f"task {task.name} is an async def, which only a custom pool runs: call it with asyncio.run in an ordinary task"
     if task.acks_late and False in (getattr(task, "acks_on_timeout", None), task.acks_on_failure_or_timeout) and task.time_limit:
         return f"task {task.name} would run again after its time limit: remove acks_on_failure_or_timeout, and retry at a soft_time_limit"
     if getattr(task, "retry_on_worker_lost", None) and not task.acks_late:
         return f"task {task.name} has retry_on_worker_lost: set acks_late=True, which runs it again if its worker is lost"
     return ""
+
+
+def _can_await(task: Any) -> bool:
+    """Reports whether the project has replaced the code that calls a task. Celery's own would only create a coroutine."""
+    callers = map(inspect.unwrap, (type(task).__call__, trace.build_tracer))  # Sentry only wraps them
+    return not all(caller.__code__.co_filename.startswith(celery.__path__[0] + os.sep) for caller in callers)
 
 
 def where(task: Any) -> str:
@@ -186,10 +197,11 @@ def _hosts(app: Any) -> list[str]:
 
 
 def services(app: Any) -> list[Any]:
-    """Returns the databases and other systems in the code. Windrow replaces the broker and the result backend."""
+    """Returns the databases and other systems in the code. Windrow replaces the broker, and usually the result backend."""
     from .._checks import _services  # attempts do not need it
 
-    return _services.find(frozenset(str(url) for url in (app.conf.broker_url, app.conf.result_backend)))
+    replaced = [app.conf.broker_url] if _hooks.keeps_backend(app) else [app.conf.broker_url, app.conf.result_backend]
+    return _services.find(frozenset(map(str, replaced)))
 
 
 def _listed(value: Any) -> Any:
@@ -278,6 +290,8 @@ def _direct(app: Any, given: dict[str, Any]) -> dict[str, Any]:
 def _time(app: Any, name: str, given: dict[str, Any]) -> dict[str, Any]:
     """Returns when an entry is due."""
     when, relative = given["schedule"], given.get("relative")
+    if isinstance(when, (crontab, solar, schedule)):
+        _check_usual(app, name, when)
     if isinstance(when, crontab):
         fields = (
             (when.minute, 0, 60),
@@ -302,6 +316,16 @@ def _time(app: Any, name: str, given: dict[str, Any]) -> dict[str, Any]:
         f"beat_schedule: {name}: a schedule of the class {type(when).__name__} is not supported: use crontab or a number"
         " of seconds"
     )
+
+
+def _check_usual(app: Any, name: str, when: Any) -> None:
+    """Refuses a schedule whose own code decides when it is due."""
+    for method in ("is_due", "remaining_estimate", "remaining_delta", "now", "tz"):
+        owner = next((kind for kind in type(when).__mro__ if method in vars(kind)), schedule)
+        if owner.__module__ != schedule.__module__:
+            raise DefinitionError(f"beat_schedule: {name}: {owner.__name__} has its own {method}, which is not used: use crontab or a number of seconds")
+    if when.nowfun and (isinstance(when, crontab) or getattr(when, "relative", False)) and str(when.now().tzinfo) != str(app.timezone):
+        raise DefinitionError(f"beat_schedule: {name}: its nowfun is not used: remove it, and give the times in the time zone {app.timezone}")
 
 
 def _rounded(name: str, seconds: float) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import types
 import weakref
 from collections.abc import Iterator
@@ -70,6 +71,7 @@ def _receivers(name: str) -> Iterator[tuple[str, Any]]:
     for (_, sender), receiver in list(getattr(signals, name).receivers):
         if isinstance(receiver, weakref.ReferenceType):
             receiver = receiver()
-        code = getattr(receiver, "__code__", None)
+        function = inspect.unwrap(getattr(receiver, "func", receiver))  # without partial and decorators
+        code = getattr(function, "__code__", None) or getattr(type(function).__call__, "__code__", None)
         if code and package(code.co_filename) is None and (name in _NEVER or sender == id(None)):
             yield position(code.co_filename, code.co_firstlineno), receiver

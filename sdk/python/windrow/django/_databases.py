@@ -23,6 +23,7 @@ faults: list[str] = []
 
 _AWS = "aws"  # the hosts of AWS depend on the bucket and the region
 _WARM_LANGUAGES = 5  # with more, reading all would slow down each upload
+_WARM_MODELS = 10  # after which the interpreter has adapted the code of queries
 _NO_FILES = "tasks cannot use the SQLite file of DATABASES[{!r}], because each runs in its own sandbox: use PostgreSQL or MySQL"
 
 
@@ -128,6 +129,8 @@ def warm() -> None:
             with contextlib.suppress(Exception):  # an import cannot connect, but prepares the driver by trying
                 connection.connect()
     for model in apps.get_models():
+        model._meta.get_fields(), model._meta.concrete_fields, model._base_manager, model._default_manager  # noqa: B018 they are cached
+    for model in apps.get_models()[-_WARM_MODELS:]:
         with contextlib.suppress(Exception):  # some need the server to build their SQL
             _warm_model(model)
 
