@@ -35,7 +35,9 @@ _LATER = {
         "django.core.cache.backends.locmem",
         "django.db.models.sql.compiler", "django.template.defaulttags", "django.template.loader_tags", "django.templatetags.*",
         "django.utils.translation.trans_real", "django.db.migrations.recorder", "django.db.migrations.executor",
+        "django.core.management.commands.makemigrations", "django.core.management.commands.migrate",
     ),
+    "requests": ("idna",),
     "PIL.Image": ("PIL.GifImagePlugin", "PIL.JpegImagePlugin", "PIL.PngImagePlugin", "PIL.TiffImagePlugin"),
     "psycopg": ("psycopg.types.*",),
 }  # fmt: skip
