@@ -6,6 +6,7 @@ export const pages = {
   home: () => import('./home/HomePage.svelte'),
   workflows: () => import('./workflows/WorkflowsPage.svelte'),
   runs: () => import('./run/RunsPage.svelte'),
+  assets: () => import('./assets/AssetsPage.svelte'),
   tasks: () => import('./tasks/TasksPage.svelte'),
   calendar: () => import('./calendar/CalendarPage.svelte'),
   capacity: () => import('./capacity/CapacityPage.svelte'),

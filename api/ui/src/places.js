@@ -25,6 +25,7 @@ export const PLACES = [
   { name: 'home', title: 'Home', icon: Home, load: pages.home, key: 'h' },
   { name: 'workflows', title: 'Workflows', icon: Workflows, load: pages.workflows, key: 'w' },
   { name: 'runs', title: 'Runs', load: pages.runs, read: readRun, parent: 'workflows', key: 'r' },
+  { name: 'assets', title: 'Assets', load: pages.assets, parent: 'workflows', key: 'a' },
   { name: 'tasks', title: 'Tasks', icon: Tasks, load: pages.tasks, key: 't' },
   { name: 'calendar', title: 'Calendar', icon: Calendar, load: pages.calendar, key: 'c' },
   { name: 'capacity', title: 'Capacity', icon: Capacity, load: pages.capacity, key: 'q' },

@@ -35,7 +35,7 @@ export async function startFixture(more = {}, port = 0) {
     const text = Buffer.concat(chunks).toString();
     const body = text.startsWith('{') || text.startsWith('[') ? JSON.parse(text) : text;
     const found = find(endpoints, request.method, url.pathname.replace('/v1/', ''));
-    if (request.method !== 'GET') calls.push({ method: request.method, path: url.pathname, body });
+    if (request.method !== 'GET') calls.push({ method: request.method, path: url.pathname, body, query: Object.fromEntries(url.searchParams) });
     const result = found && (typeof found.answer === 'function' ? found.answer({ query: Object.fromEntries(url.searchParams), body, params: found.params }) : found.answer);
     answer.writeHead(result === undefined ? 404 : (result?.status && result?.code ? result.status : 200), { 'Content-Type': typeof result === 'string' ? 'text/plain' : 'application/json' });
     answer.end(typeof result === 'string' ? result : JSON.stringify(result ?? { status: 404, title: 'Not found', detail: `${url.pathname} has no data in the fixture` }));

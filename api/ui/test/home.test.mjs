@@ -16,16 +16,16 @@ describe('Home', () => {
 
   test('looks right in each mode', () =>
     looks(fixture.origin, '', 'home', async (page) => {
-      await page.getByRole('heading', { name: '119 tasks failed for 4 reasons.' }).waitFor();
+      await page.getByRole('heading', { name: '112 failures are open, for 4 reasons.' }).waitFor();
       await until('the charts', async () => (await page.locator('canvas').count()) === 4);
     }));
 
   test('says what is wrong and leads to it', async () => {
     const { page } = view;
-    const failed = page.getByRole('region', { name: 'Failed' });
+    const failed = page.getByRole('region', { name: 'Open failures' });
     await failed.getByText('429 Too Many Requests').waitFor();
     assert.match(await page.getByRole('region', { name: 'Waiting' }).textContent(), /582.*rate limit of queue mail/);
-    await failed.getByRole('link', { name: '103 failed tasks of crm.sync_contact' }).click();
+    await failed.getByRole('link', { name: '96 failures of crm.sync_contact' }).click();
     await until('the tasks of this cause', async () => (await page.getByRole('grid').getByRole('row').count()) > 3);
     assert.match(page.url(), /cause=c1f0a0/);
     await page.goBack();
@@ -46,8 +46,8 @@ describe('Home', () => {
     const { page } = view;
     const asks = page.getByRole('region', { name: 'Needs you' });
     await asks.getByRole('button', { name: 'Approve' }).first().click();
-    await page.getByText('Answered approve of refunds').waitFor();
-    assert.deepEqual(fixture.calls.at(-1).body, { approved: true });
+    await page.getByText(/^Approved: Refund/).waitFor();
+    assert.deepEqual(fixture.calls.at(-1).query, { approved: 'true' });
   });
 
   test('shows one time range everywhere', async () => {
@@ -70,7 +70,7 @@ describe('Home', () => {
     await page.keyboard.press('Escape');
     await page.keyboard.press('g');
     await page.keyboard.press('h');
-    await page.getByRole('heading', { name: /failed for 4 reasons/ }).waitFor();
+    await page.getByRole('heading', { name: /open, for 4 reasons/ }).waitFor();
   });
 
   test('shows that its data are old', async () => {

@@ -66,8 +66,8 @@ describe('with a real node', () => {
   test('Home counts what happened', async () => {
     const { page } = view;
     await page.goto(`${node.origin}/#/home`);
-    await page.getByRole('heading', { name: /tasks? failed for 1 reason/ }).waitFor();
-    await page.getByRole('region', { name: 'Failed' }).getByText('fail.main').waitFor();
+    await page.getByRole('heading', { name: /failures are open, for 1 reason/ }).waitFor();
+    await page.getByRole('region', { name: 'Open failures' }).getByText('fail.main').waitFor();
     assert.deepEqual(view.faults, []);
   });
 

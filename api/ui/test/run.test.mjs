@@ -10,7 +10,7 @@ describe('A run', () => {
   let view;
   let failed;
   let asks;
-  const node = () => view.page.getByRole('complementary', { name: 'Node' });
+  const node = () => view.page.getByRole('complementary', { name: 'Step' });
   const timeline = () => view.page.getByRole('region', { name: 'Timeline' });
   before(async () => {
     fixture = await startFixture();
@@ -31,7 +31,7 @@ describe('A run', () => {
       'run-asks': [`#/runs/${asks}`, (page) => page.getByRole('form', { name: /Refund/ }).waitFor()],
     }));
 
-  test('is in the list of all runs, but the runs of its maps are not', async () => {
+  test('is in the list of all runs, but the runs that its tasks have started are not', async () => {
     const { page } = view;
     await page.goto(`${fixture.origin}/#/runs`);
     await page.getByRole('link', { name: 'nightly-warehouse' }).first().waitFor();
@@ -44,7 +44,7 @@ describe('A run', () => {
   test('says first how it went, and shows the node that failed', async () => {
     const { page } = view;
     await page.getByRole('heading', { name: 'Failed after 3.7 s in check' }).waitFor();
-    await page.getByText('217 rows of orders have no total.').waitFor();
+    await page.getByText('QualityError: 217 rows of orders have no total.').waitFor();
     await timeline().getByText('×3').waitFor();
     await timeline().getByRole('link', { name: /^check Failed/ }).click();
     await node().getByText('QualityError').first().waitFor();
@@ -60,7 +60,7 @@ describe('A run', () => {
     await dialog.getByText('last_day').waitFor();
     await dialog.getByText(/windrow run clear \w+ --failed/).waitFor();
     await dialog.getByRole('button', { name: 'Retry' }).click();
-    await page.getByText('Retried 5 nodes').waitFor();
+    await page.getByText('Retried 5 steps').waitFor();
     assert.deepEqual(fixture.calls.at(-1).body, { failed_only: true });
   });
 
@@ -68,12 +68,12 @@ describe('A run', () => {
     const { page } = view;
     await node().getByRole('button', { name: 'Retry' }).click();
     const dialog = page.getByRole('dialog', { name: 'Run check again' });
-    await dialog.getByText('5 nodes will run again').waitFor();
-    await dialog.getByLabel('Include downstream nodes').uncheck();
-    await dialog.getByText('1 node will run again').waitFor();
+    await dialog.getByText('5 steps will run again').waitFor();
+    await dialog.getByLabel('Include downstream steps').uncheck();
+    await dialog.getByText('1 step will run again').waitFor();
     await dialog.getByRole('button', { name: 'Run again' }).click();
-    await page.getByRole('status').getByText('1 node will run again', { exact: true }).waitFor();
-    await node().getByRole('button', { name: 'Actions of the node' }).click();
+    await page.getByRole('status').getByText('1 step will run again', { exact: true }).waitFor();
+    await node().getByRole('button', { name: 'Actions of the step' }).click();
     await page.getByRole('menuitem', { name: 'Mark as succeeded' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Mark' }).click();
     await until('the request', () => fixture.calls.at(-1).path.endsWith('/tasks/check/mark'));
@@ -94,10 +94,10 @@ describe('A run', () => {
   test('asks its question with two buttons, and is cancelled after one', async () => {
     const { page } = view;
     await page.goto(`${fixture.origin}/#/runs/${asks}`);
-    await page.getByText('Waits for an answer to approve').waitFor();
+    await page.getByText('Waits for approval in approve').waitFor();
     await page.getByRole('form', { name: /Refund/ }).getByRole('button', { name: 'Reject' }).click();
-    await page.getByText('Answered approve').waitFor();
-    assert.deepEqual(fixture.calls.at(-1).body, { approved: false });
+    await page.getByText(/^Rejected: Refund/).waitFor();
+    assert.deepEqual(fixture.calls.at(-1).query, { approved: 'false' });
     await page.getByRole('button', { name: 'Cancel', exact: true }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Cancel the run' }).click();
     await page.getByRole('heading', { name: /^Cancelled after/ }).waitFor();

@@ -21,7 +21,7 @@ describe('Tasks', () => {
     await looks(fixture.origin, '#/tasks', 'tasks', (page) => rows(page).first().waitFor());
     const failed = (await (await fetch(`${fixture.origin}/v1/tasks?state=failure`)).json()).items[0];
     await looks(fixture.origin, `#/tasks/${failed.id}`, 'task', (page) => page.getByRole('log').getByText('429 Too Many Requests').waitFor());
-    await looks(fixture.origin, '#/tasks?group=cause', 'causes', (page) => page.getByRole('region', { name: 'Failed' }).getByText('429 Too Many').waitFor());
+    await looks(fixture.origin, '#/tasks?group=cause', 'causes', (page) => page.getByRole('region', { name: 'Open failures' }).getByText('429 Too Many').waitFor());
   });
 
   test('say on each row why they failed or wait', async () => {

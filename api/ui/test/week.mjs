@@ -9,8 +9,9 @@ const DAY = 86_400_000;
 /** sourceOf returns a Python module of this folder as a file. */
 export const sourceOf = async (name) => new File([await readFile(new URL(`week/${name}.py`, import.meta.url))], `${name}.py`);
 
-async function pushPython(node, name) {
-  const { type, body } = await pack(await sourceOf(name));
+/** pushPython uploads a module of this folder, with more code at its end. */
+export async function pushPython(node, name, more = '') {
+  const { type, body } = await pack(new File([await sourceOf(name), more], `${name}.py`));
   await node.api('PUT', `modules/${name}`, new Uint8Array(await body.arrayBuffer()), { 'Content-Type': type });
 }
 
@@ -88,6 +89,7 @@ const many = (n, call) => Array.from({ length: n }, (_, i) => call(i));
 const tasks = () => [
   ...many(600, (i) => ({ task: 'ops.main', input: { server: i % 12 }, labels: { region: i % 3 ? 'eu' : 'us' } })),
   ...many(40, (i) => ({ task: 'crm.sync_contact', args: [88_200 + i], labels: { customer: `acme-${i % 5}` } })),
+  ...many(3, (i) => ({ task: 'billing.sync_customer', args: [4711 + i], kwargs: { token: 'hunter2' } })),
   ...many(3, (i) => ({ task: 'crm.import_file', args: [`photo-${i}.heic`] })),
   ...many(200, () => ({ task: 'mail.main', queue: 'mail' })),
   ...many(30, (i) => ({ task: 'ops.main', queue: 'imports', input: i })),
@@ -98,11 +100,14 @@ const tasks = () => [
 /** fillWeek fills a new node. It returns when the past dates have run. */
 export async function fillWeek(node) {
   for (const [name, guest] of Object.entries(GUESTS)) await node.push(guest, {}, name);
-  for (const name of ['crm', 'warehouse']) await pushPython(node, name);
+  for (const name of ['crm', 'warehouse', 'billing']) await pushPython(node, name);
   for (const [path, body] of Object.entries(SETTINGS)) await node.api('PUT', path, body);
   const backfills = [await backfill(node, 'nightly-warehouse', 8), await backfill(node, 'daily-digest', 3), await backfill(node, 'rates', 1)];
   await node.api('POST', 'tasks/batch', tasks());
   for (const [customer, amount] of [['Ada Lovelace', 1240], ['Grace Hopper', 89.5]]) await node.api('POST', 'workflows/refunds/runs', { params: { customer, amount } });
+  await node.api('POST', 'workflows/statements/runs', {});
+  for (const day of ['2026-03-01', '2026-03-02']) await node.api('POST', 'workflows/reminders/runs', { logical_date: `${day}T12:00:00Z` });
+  await node.api('POST', 'workflows/payments/runs?wait=2m', {});
   for (const id of backfills) await until('the past dates have run', async () => (await node.api('GET', `backfills/${id}`)).state !== 'running', 120_000);
   await until('the other tasks have run', async () => (await node.api('GET', 'queues')).items.every((q) => !['default', 'crm'].includes(q.name) || q.pending === 0), 120_000);
 }

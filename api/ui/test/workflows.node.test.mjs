@@ -45,13 +45,13 @@ describe('with a real node', () => {
     await page.getByRole('button', { name: 'Approve' }).click();
     await page.getByRole('heading', { name: /^Failed after .* in check$/ }).waitFor();
     await page.getByRole('link', { name: /^check Failed/ }).click();
-    await page.getByRole('complementary', { name: 'Node' }).getByText('exit_code').first().waitFor();
+    await page.getByRole('complementary', { name: 'Step' }).getByText('exit_code').first().waitFor();
     await page.getByRole('button', { name: 'Retry failed' }).click();
     await page.getByRole('dialog').getByText('report').waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Retry' }).click();
-    await page.getByText('Retried 2 nodes').waitFor();
+    await page.getByText('Retried 2 steps').waitFor();
     await until('it has failed again', async () => (await node.api('GET', `runs/${run}?wait=10s`)).state === 'failed');
-    await page.getByRole('complementary', { name: 'Node' }).getByText('Earlier').waitFor();
+    await page.getByRole('complementary', { name: 'Step' }).getByText('Earlier').waitFor();
   });
 
   test('its schedule and a backfill show their dates first', async () => {

@@ -32,10 +32,10 @@ describe('Workflows', () => {
 
   test('say why the last run failed, and lead to it', async () => {
     const { page } = view;
-    await entry(page, 'nightly-warehouse').getByRole('link', { name: 'check: 217 rows of orders have no total' }).click();
+    await entry(page, 'nightly-warehouse').getByRole('link', { name: 'check: QualityError: 217 rows of orders have no total' }).click();
     await page.getByRole('heading', { name: 'Failed after 3.7 s in check' }).waitFor();
     await page.goBack();
-    assert.equal(await entry(page, 'rates').getByText('503 Service Unavailable').count(), 0, 'a later run has succeeded');
+    assert.equal(await entry(page, 'rates').locator('.recovered').count(), 1, 'a later run has succeeded');
   });
 
   test('start with a form of their parameters and the command that does the same', async () => {
@@ -81,7 +81,7 @@ describe('Workflows', () => {
     assert.ok(heads.at(-1).endsWith(newest.id));
     await grid.focus();
     for (const key of ['Home', 'ArrowDown', 'Enter']) await page.keyboard.press(key);
-    await page.getByRole('complementary', { name: 'Node' }).getByRole('heading', { name: 'customers' }).waitFor();
+    await page.getByRole('complementary', { name: 'Step' }).getByRole('heading', { name: 'customers' }).waitFor();
     assert.ok(page.url().includes(newest.id));
   });
 
@@ -126,7 +126,7 @@ test('a graph of 1,000 nodes is quick to look at', async (t) => {
   const graph = page.getByRole('region', { name: 'Graph' });
   await graph.getByRole('link', { name: /^n700 .*Failed/ }).waitFor(); // the failed node is in sight
   assert.ok((await graph.getByRole('link').count()) < 300, 'boxes out of sight exist');
-  await page.getByRole('searchbox', { name: 'Find a node' }).fill('n42');
+  await page.getByRole('searchbox', { name: 'Find a step' }).fill('n42');
   await page.keyboard.press('Enter');
   await graph.getByRole('link', { name: /^n42 / }).waitFor();
   const moved = await graph.evaluate(async (g) => {

@@ -3,12 +3,17 @@
   import Form from './Form.svelte';
   import { me, userOf } from './me.svelte.js';
 
-  // The input for a node that waits for a person: a question with its buttons or
-  // its form, or the value of a signal. path is the endpoint that receives it.
-  let { asks = {}, signal, path, ondone, bare = false } = $props();
+  // The input for a step that waits for a person: a question with its form and
+  // its buttons, or the value of a signal. path is the endpoint that receives it.
+  // ondone receives the verb for a message, such as "Approved".
+  let { request = {}, signal, path, ondone, bare = false } = $props();
+
+  // Each refresh brings a new object, which must not empty the form.
+  const text = $derived(JSON.stringify(request));
+  const asks = $derived(JSON.parse(text));
 
   let own = $state();
-  let form = $state();
+  let inputs = $state();
   let who = $state('');
   let fault = $state('');
   let busy = $state(false);
@@ -16,13 +21,19 @@
   const chooses = $derived(!me.data?.name || me.data.name === 'admin');
   const others = $derived(asks.assignees?.length && !chooses && !asks.assignees.includes(userOf(me.data)));
 
-  async function send(value) {
-    if (!own.reportValidity()) return;
+  // The buttons set the field approved. A form without it cannot say no, so a rejection skips the step.
+  const { approved: field, ...fields } = $derived(asks.form?.properties ?? {});
+  const form = $derived(field ? Object.keys(fields).length && { ...asks.form, properties: fields } : asks.form);
+  const skips = $derived(Boolean(asks.form) && !field);
+
+  async function send(approved) {
+    const blank = approved === false && skips;
+    if (!(blank ? (own.querySelector('.buttons select')?.reportValidity() ?? true) : own.reportValidity())) return;
     busy = true;
     fault = '';
     try {
-      await client.post(path, value() ?? null, who && { 'X-Windrow-User': who });
-      ondone();
+      await client.post(path, (blank ? null : inputs?.value()) ?? null, who && { 'X-Windrow-User': who }, { approved });
+      ondone(approved === undefined ? 'Sent the signal' : approved ? 'Approved' : 'Rejected');
     } catch (f) {
       fault = f.message;
     }
@@ -33,15 +44,15 @@
 <form
   bind:this={own}
   class:bare
-  aria-label={signal ? `Signal ${signal}` : (asks.subject ?? 'Answer')}
+  aria-label={bare ? undefined : signal ? `Signal ${signal}` : (asks.subject ?? 'Approval')}
   onsubmit={(e) => {
     e.preventDefault();
-    send(() => form.value());
+    if (signal) send(); // the Enter key must not decide an approval
   }}
 >
-  {#if !bare}<h2>{signal ? `Waits for the signal ${signal}` : (asks.subject ?? 'Waits for an answer')}</h2>{/if}
-  {#if signal || asks.form}
-    <Form bind:this={form} schema={asks.form} initial={asks.default} label={signal ? 'Input' : 'Answer'} />
+  {#if !bare}<h2>{signal ? `Waits for the signal ${signal}` : (asks.subject ?? 'Waits for approval')}</h2>{/if}
+  {#if signal || form}
+    <div><Form bind:this={inputs} schema={form || undefined} initial={asks.default} label={signal ? 'Input' : 'Answer'} /></div>
   {/if}
   {#if others}
     <p class="soft">Only {asks.assignees.join(', ')} can answer.</p>
@@ -53,11 +64,12 @@
           {#each asks.assignees as a (a)}<option>{a}</option>{/each}
         </select>
       {/if}
-      {#if signal || asks.form}
-        <button class="main" disabled={busy}>{signal ? 'Send' : 'Answer'}</button>
+      {#if signal}
+        <button class="main" disabled={busy}>Send</button>
       {:else}
-        <button type="button" class="main" disabled={busy} onclick={() => send(() => ({ approved: true }))}>Approve</button>
-        <button type="button" disabled={busy} onclick={() => send(() => ({ approved: false }))}>Reject</button>
+        <button type="button" class="main" disabled={busy} onclick={() => send(true)}>Approve</button>
+        <button type="button" disabled={busy} onclick={() => send(false)}>Reject</button>
+        {#if skips}<span class="soft small">Rejecting skips this step.</span>{/if}
       {/if}
     </div>
   {/if}
@@ -68,6 +80,9 @@
   form {
     display: grid;
     gap: var(--gap-3);
+  }
+  div > :global(.field:last-child) {
+    margin-bottom: 0;
   }
   form:not(.bare) {
     padding: var(--gap-4);

@@ -1,8 +1,10 @@
 <script>
   import Answer from './Answer.svelte';
+  import { brief } from './format.js';
   import { overview } from './overview.svelte.js';
   import { route } from './route.svelte.js';
   import Time from './Time.svelte';
+  import { times } from './times.svelte.js';
   import { toasts } from './toasts.svelte.js';
 
   // Questions to people, with their buttons in place.
@@ -10,8 +12,8 @@
 
   const path = (a) => `runs/${encodeURIComponent(a.run_id)}/tasks/${encodeURIComponent(a.node)}/answer`;
 
-  function done(a) {
-    toasts.show(`Answered ${a.node} of ${a.workflow}`);
+  function done(a, verb) {
+    toasts.show(`${verb}: ${a.subject || a.node}`);
     overview.touch();
   }
 </script>
@@ -19,11 +21,11 @@
 <ul>
   {#each approvals as a (a.run_id + a.node)}
     <li>
-      <p>{a.subject || `${a.node} waits for an answer`}</p>
+      <p>{a.subject || `${a.node} waits for approval`}</p>
       <p class="soft small">
-        <a class="quiet" href={route.href('runs', a.run_id, { node: a.node })}>{a.workflow} · {a.node}</a>, asked <Time at={a.since} />{#if a.expires_at}, expires <Time at={a.expires_at} />{/if}
+        <a class="quiet" href={route.href('runs', a.run_id, { node: a.node })}>{a.workflow} · {a.logical_date ? times.date(a.logical_date) : `run ${brief(a.run_id)}`}</a>, asked <Time at={a.since} />{#if a.expires_at}, expires <Time at={a.expires_at} />{/if}
       </p>
-      <Answer bare asks={a.approval} path={path(a)} ondone={() => done(a)} />
+      <Answer bare request={a.approval} path={path(a)} ondone={(verb) => done(a, verb)} />
     </li>
   {/each}
 </ul>

@@ -4,6 +4,7 @@
   import Wrap from '@lucide/svelte/icons/wrap-text';
   import { client } from './client.svelte.js';
   import { follow as followTask } from './follow.js';
+  import LogLines from './LogLines.svelte';
   import { lines } from './loglines.js';
 
   // The log of a task, with a search. It is followed while the task runs.
@@ -15,7 +16,7 @@
   let text = $state('');
   let fault = $state('');
   let follow = $state(true);
-  let wrap = $state(true);
+  let wrap = $state(false);
   let search = $state('');
   let attempt = $state(''); // selected attempt; empty for all
   let box = $state();
@@ -59,15 +60,7 @@
     if (low && box && follow) box.scrollTop = box.scrollHeight;
   }
 
-  // The whole log is fetched with the token, which a plain link cannot send.
-  async function download() {
-    const answer = await client.fetch(`tasks/${encodeURIComponent(id)}/logs`, { query: { attempt } });
-    const link = document.createElement('a');
-    link.href = URL.createObjectURL(await answer.blob());
-    link.download = `${id}.log`;
-    link.click();
-    URL.revokeObjectURL(link.href);
-  }
+  const download = () => client.download(`${id}.log`, `tasks/${encodeURIComponent(id)}/logs`, { attempt });
 </script>
 
 <section aria-label="Log">
@@ -89,7 +82,7 @@
   {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
   {#if text}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-    <pre bind:this={box} class:wrap tabindex="0" role="log" aria-label="Log, as text">{#each shown as l (l.number)}<span class={l.level}>{l.text}{'\n'}</span>{/each}</pre>
+    <pre bind:this={box} class:wrap tabindex="0" role="log" aria-label="Log, as text"><LogLines lines={shown} /></pre>
     {#if search && !shown.length}<p class="soft small">No line contains “{search}”.</p>{/if}
   {:else if !fault}
     <p class="soft">{live ? 'Nothing written yet.' : 'This task has written no log.'}</p>
@@ -134,14 +127,5 @@
   .wrap {
     white-space: pre-wrap;
     overflow-wrap: anywhere;
-  }
-  .error {
-    color: var(--failure);
-  }
-  .warning {
-    color: var(--retry);
-  }
-  .debug {
-    color: var(--faint);
   }
 </style>

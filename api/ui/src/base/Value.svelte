@@ -1,9 +1,11 @@
 <script>
   import Copy from './Copy.svelte';
+  import { fileOf } from './files.js';
   import Json from './Json.svelte';
 
-  // A JSON value whose parts can be folded, or a text.
-  let { label, value, text, open = true } = $props();
+  // A JSON value whose parts can be folded, or a text. name is that of the
+  // files in the value.
+  let { label, value, text, name = label.toLowerCase(), open = true, wrap = true } = $props();
 
   // Number of characters that are shown at first, because a value can have 64
   // MiB.
@@ -11,7 +13,8 @@
   let all = $state(false);
 
   const whole = $derived(text ?? JSON.stringify(value, null, 2) ?? '');
-  const folds = $derived(text === undefined && value !== null && typeof value === 'object' && whole.length <= SHOWN);
+  const short = () => whole.length <= SHOWN || JSON.stringify(value, (_, v) => (fileOf(v) ? '' : v)).length <= SHOWN;
+  const folds = $derived(text === undefined && value !== null && (typeof value === 'object' ? short() : Boolean(fileOf(value))));
   const shown = $derived(all ? whole : whole.slice(0, SHOWN));
 </script>
 
@@ -20,10 +23,10 @@
   <details {open}>
     <summary><h3>{label}</h3></summary>
     {#if folds}
-      <div class="json" role="group" aria-label="{label}, as JSON"><Json {value} /></div>
+      <div class="json" role="group" aria-label="{label}, as JSON"><Json {value} stem={name} /></div>
     {:else}
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-      <pre tabindex="0" role="region" aria-label="{label}, as text">{shown}</pre>
+      <pre class:lines={!wrap} tabindex="0" role="region" aria-label="{label}, as text">{shown}</pre>
       {#if shown.length < whole.length}
         <button class="small" onclick={() => (all = true)}>Show all {whole.length.toLocaleString('en-US')} characters</button>
       {/if}
@@ -71,6 +74,9 @@
   .json,
   pre {
     max-height: 360px;
+  }
+  .lines {
+    white-space: pre;
   }
   .json {
     padding: var(--gap-2) var(--gap-3);

@@ -1,3 +1,4 @@
+import { save } from './files.js';
 import { route } from './route.svelte.js';
 
 const TOKEN = 'windrow-token';
@@ -80,9 +81,9 @@ class Client {
     return answer;
   }
 
-  async post(path, body, more) {
+  async post(path, body, more, query) {
     const headers = { 'Content-Type': 'application/json', 'Idempotency-Key': key(), ...more };
-    return (await this.fetch(path, { method: 'POST', headers, body: JSON.stringify(body) })).json();
+    return (await this.fetch(path, { method: 'POST', query, headers, body: JSON.stringify(body) })).json();
   }
 
   async put(path, body) {
@@ -91,11 +92,7 @@ class Client {
 
   /** download saves a response as a file. A plain link could not send the token. */
   async download(name, path, query) {
-    const link = document.createElement('a');
-    link.href = URL.createObjectURL(await (await this.fetch(path, { query })).blob());
-    link.download = name;
-    link.click();
-    URL.revokeObjectURL(link.href);
+    save(name, await (await this.fetch(path, { query })).blob());
   }
 
   async remove(path) {

@@ -92,3 +92,12 @@ export function when(schedule) {
   const text = [clockOf(d), d.assets && `when ${assets(d.assets)} is updated`].filter(Boolean).join(', ');
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
+
+/** callText returns the name of a task with its arguments. */
+export const callText = (t) => t.shadow || (t.arguments ? `${t.task}(${t.arguments})` : t.task);
+
+// These types add nothing to their messages.
+const PLAIN = new Set(['dependency', 'skipped', 'revoked', 'marked']);
+
+/** errorText returns an error with its type, because a KeyError has only a key as its message. */
+export const errorText = (e) => (!e.message ? e.type : PLAIN.has(e.type) ? e.message : `${e.type}: ${e.message}`);

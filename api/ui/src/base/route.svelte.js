@@ -5,7 +5,7 @@
 const SHARED = ['ns', 'range', 'since', 'until'];
 // Parameters that only apply to one object. They are dropped when another one
 // is shown. All other parameters are filters of the section.
-const OWN = ['view', 'at', 'node', 'only', 'from', 'to', 'version'];
+const OWN = ['view', 'at', 'node', 'only', 'from', 'to', 'version', 'file', 'find'];
 
 class Route {
   section = $state('home');

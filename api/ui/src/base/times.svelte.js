@@ -70,6 +70,9 @@ class Times {
   /** day formats a date, such as Thu 24 Dec. */
   day = (time) => this.#formats('day', time).replaceAll(',', '');
 
+  /** date formats the date of a run, such as Thu 24 Dec, 02:00. */
+  date = (time) => `${this.day(time)}, ${this.clock(time)}`;
+
   /** at formats a time to the minute, with the date unless it is today. */
   at = (time) => {
     if (!time) return '';

@@ -63,7 +63,7 @@
       {@const marks = marksOf(byName.get(s.name) ?? [], start, end)}
       {@const { next, on } = timesOf(s, start, end)}
       <li class:paused={s.paused} aria-current={s.name === route.id ? 'true' : undefined}>
-        <span class="name"><a class="quiet cut" href={route.href('calendar', s.name)}>{s.name}</a>{#if s.paused}<span class="tag">Paused</span>{/if}{#if s.last_error}<span class="tag t-failure" title={s.last_error}>Cannot start</span>{/if}</span>
+        <span class="name"><a class="quiet cut" href={route.href('calendar', s.name)}>{s.name}</a>{#if s.paused}<span class="tag">Paused</span>{/if}{#if s.missed}<span class="tag t-retry" title="Ticks that were missed while the cluster was down">{count(s.missed)} missed</span>{/if}{#if s.last_error}<span class="tag t-failure" title={s.last_error}>Cannot start</span>{/if}</span>
         <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
         <span class="line" role="img" aria-label={summary(s, marks)} onclick={open}>
           {#each marks as m (m.run.id)}<i class="run t-{tone(m.state)}" data-run={m.run.id} title={text(m)} style:left={percent(m.at)} style:width="max(7px, {percent(m.to - m.at)})"></i>{/each}

@@ -1,5 +1,6 @@
 <script>
   import { many } from '../base/format.js';
+  import Notice from '../base/Notice.svelte';
   import { route } from '../base/route.svelte.js';
 
   // The broken files of a module with DAG files, and the workflows that keep their last good version.
@@ -9,8 +10,7 @@
 </script>
 
 {#if errors.length}
-  <details class="t-failure" {open}>
-    <summary>{many(errors.length, 'import error')} in module {module.name}</summary>
+  <Notice tone="failure" summary="{many(errors.length, 'import error')} in module {module.name}" {open}>
     <ul>
       {#each errors as e, i (i)}
         <li>
@@ -22,19 +22,10 @@
         </li>
       {/each}
     </ul>
-  </details>
+  </Notice>
 {/if}
 
 <style>
-  .t-failure {
-    padding: var(--gap-3) var(--gap-4);
-    border-radius: var(--round-card);
-    color: var(--tone);
-    background: var(--tone-soft);
-  }
-  summary {
-    cursor: pointer;
-  }
   ul {
     margin: 0;
     padding: 0;
@@ -44,9 +35,7 @@
   li {
     margin-top: var(--gap-3);
   }
-  p,
-  pre {
+  p {
     white-space: pre-wrap;
-    overflow-wrap: anywhere;
   }
 </style>

@@ -9,14 +9,17 @@
   import { bytes, many } from '../base/format.js';
   import { Live } from '../base/live.svelte.js';
   import Menu from '../base/Menu.svelte';
+  import Notice from '../base/Notice.svelte';
   import Page from '../base/Page.svelte';
   import { route } from '../base/route.svelte.js';
   import Section from '../base/Section.svelte';
   import Skeleton from '../base/Skeleton.svelte';
+  import Tabs from '../base/Tabs.svelte';
   import { toasts } from '../base/toasts.svelte.js';
   import ImportErrors from './ImportErrors.svelte';
   import { languageOf, paramsOf } from './params.js';
   import RunTask from './RunTask.svelte';
+  import Source from './Source.svelte';
   import Versions from './Versions.svelte';
 
   // One module: its tasks with their parameters, its versions, and what else it
@@ -31,6 +34,11 @@
   let run = $state();
 
   const m = $derived(live.data);
+  const source = $derived(m?.kind === 'script' && route.query.view === 'source');
+  const tabs = $derived([
+    { name: 'tasks', text: 'Tasks and versions', href: route.href('code', name, { view: '', version: '', find: '', file: '' }) },
+    { name: 'source', text: 'Source', href: route.href('code', name, { view: 'source' }) },
+  ]);
   const full = (t) => (t.full_name ? t.name : `${name}.${t.name}`);
 
   async function steer(action) {
@@ -79,14 +87,16 @@
     {#if m}<Menu label="Actions of the module" items={menu} />{/if}
   {/snippet}
   {#if live.fault}<p class="fault" role="alert">{live.fault}</p>{/if}
-  {#if m}
-    {#if m.stopped}<p class="note t-retry">This module is stopped. Its tasks wait. <button class="small" onclick={() => steer('resume')}>Resume</button></p>{/if}
+  {#if m?.kind === 'script'}<Tabs label="Views" {tabs} current={source ? 'source' : 'tasks'} />{/if}
+  {#if source}
+    <Source {name} version={Number(route.query.version) || m.version} find={route.query.find} />
+  {:else if m}
+    {#if m.stopped}<Notice tone="retry">This module is stopped. Its tasks wait. <button class="small" onclick={() => steer('resume')}>Resume</button></Notice>{/if}
     <ImportErrors module={m} open />
     {#if m.warnings?.length}
-      <details class="note t-retry">
-        <summary>{many(m.warnings.length, 'line')} of the code may behave differently in a sandbox</summary>
-        <ul>{#each m.warnings as w (w)}<li class="mono">{w}</li>{/each}</ul>
-      </details>
+      <Notice tone="retry" summary="{many(m.warnings.length, 'line')} of the code may behave differently in a sandbox">
+        <ul class="warnings">{#each m.warnings as w (w)}<li class="mono">{w}</li>{/each}</ul>
+      </Notice>
     {/if}
     <Section title="Tasks" count={m.tasks.length} href={route.href('tasks', '', { task: name })}>
       <ul class="tasks">
@@ -117,19 +127,9 @@
 <RunTask bind:this={run} />
 
 <style>
-  .note {
-    padding: var(--gap-3) var(--gap-4);
-    border-radius: var(--round-card);
-    color: var(--tone);
-    background: var(--tone-soft);
-  }
-  summary {
-    cursor: pointer;
-  }
-  .note ul {
+  .warnings {
     margin: var(--gap-2) 0 0;
     padding-left: var(--gap-4);
-    overflow-wrap: anywhere;
   }
   .tasks {
     margin: 0;

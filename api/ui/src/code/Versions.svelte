@@ -1,10 +1,13 @@
 <script>
+  import Code from '@lucide/svelte/icons/code';
   import Trash from '@lucide/svelte/icons/trash-2';
+  import Undo from '@lucide/svelte/icons/undo-2';
   import { client } from '../base/client.svelte.js';
   import { ask } from '../base/confirm.svelte.js';
-  import { bytes, count, span } from '../base/format.js';
+  import { count, span } from '../base/format.js';
   import { Live } from '../base/live.svelte.js';
   import Menu from '../base/Menu.svelte';
+  import { route } from '../base/route.svelte.js';
   import Section from '../base/Section.svelte';
   import Time from '../base/Time.svelte';
   import { toasts } from '../base/toasts.svelte.js';
@@ -21,12 +24,8 @@
   const tasks = new Live((signal) => client.get('tasks', { task: name, state: 'success,failure', limit: SAMPLE }, signal), { every: 60_000 });
   $effect(() => tasks.start());
 
-  // A version never changes, so each one is read once.
-  const known = $state({});
-  const versions = $derived((module.versions ?? [module.version]).toReversed().slice(0, SHOWN));
-  $effect(() => {
-    for (const v of versions) if (!known[v]) client.get(path, { version: v }).then((m) => (known[v] = m), () => {});
-  });
+  const versions = $derived(module.history.slice(0, SHOWN));
+  const author = (v) => v.pushed_by ?? v.commit?.author;
 
   const results = $derived(byVersion(tasks.data?.items ?? []));
   const share = (r) => (r.failed ? `${((r.failed / r.ended) * 100).toFixed(r.failed / r.ended < 0.1 ? 1 : 0)} %` : '–');
@@ -44,22 +43,43 @@
         ondone();
       },
     });
+
+  const rollBack = (v) =>
+    ask({
+      title: `Roll ${name} back to version ${v}?`,
+      text: 'Its code, workflows and schedules become a new, current version. Runs that have started keep their code.',
+      command: `windrow rollback ${name} --to ${v}`,
+      action: 'Roll back',
+      run: async () => {
+        const got = await client.post(`${path}/rollback`, { version: v });
+        toasts.show(`Version ${got.version} has the code of version ${v}`);
+        ondone();
+      },
+    });
+
+  const menu = (v) => [
+    module.kind === 'script' && { text: 'Show the source', icon: Code, href: route.href('code', name, { view: 'source', version: v }) },
+    v !== module.version && { text: 'Roll back to this version', icon: Undo, run: () => rollBack(v) },
+    versions.length > 1 && { text: 'Delete', icon: Trash, danger: true, run: () => remove(v) },
+  ];
 </script>
 
 <Section title="Versions" count={module.versions?.length}>
   <table class="cards">
-    <thead><tr><th>Version</th><th>Uploaded</th><th class="n">Size</th><th class="n">Finished tasks</th><th class="n">Failed</th><th class="n">Usual duration</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr></thead>
+    <thead><tr><th>Version</th><th>Change</th><th>Uploaded</th><th class="n">Finished tasks</th><th class="n">Failed</th><th class="n">Usual duration</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr></thead>
     <tbody>
-      {#each versions as v (v)}
-        {@const r = results.get(v)}
+      {#each versions as v (v.version)}
+        {@const r = results.get(v.version)}
         <tr>
-          <td><b>{v}</b>{#if v === module.version}<span class="tag">Newest</span>{/if}</td>
-          <td class="soft" data-label="Uploaded"><Time at={known[v]?.created_at} /></td>
-          <td class="n soft" data-label="Size">{known[v] ? bytes(known[v].size) : ''}</td>
+          <td><b>{v.version}</b>{#if v.version === module.version}<span class="tag">Current</span>{/if}</td>
+          <td data-label="Change">
+            {#if v.rollback_of}Rollback to version {v.rollback_of}{:else if v.commit}<span class="mono soft" title={v.commit.id}>{v.commit.id.slice(0, 7)}</span> {v.commit.subject}{:else}–{/if}{#if v.commit?.modified}<span class="tag t-retry">Uncommitted changes</span>{/if}
+          </td>
+          <td class="soft" data-label="Uploaded"><Time at={v.created_at} />{#if author(v)}{' '}by {author(v)}{/if}</td>
           <td class="n" data-label="Finished tasks">{r ? count(r.ended) : '–'}</td>
           <td class="n" class:bad={r?.failed} data-label="Failed">{r ? share(r) : '–'}</td>
           <td class="n" data-label="Usual duration">{r ? span(r.usual) : '–'}</td>
-          <td class="menu-cell">{#if versions.length > 1}<Menu label="Actions of version {v}" items={[{ text: 'Delete', icon: Trash, danger: true, run: () => remove(v) }]} />{/if}</td>
+          <td class="menu-cell"><Menu label="Actions of version {v.version}" items={menu(v.version)} /></td>
         </tr>
       {/each}
     </tbody>

@@ -1,4 +1,5 @@
 <script>
+  import Book from '@lucide/svelte/icons/book-open';
   import Globe from '@lucide/svelte/icons/layers';
   import More from '@lucide/svelte/icons/menu';
   import { MediaQuery } from 'svelte/reactivity';
@@ -30,6 +31,7 @@
       <Icon size={18} /><span>{p.title}</span>
     </a>
   {/each}
+  <a class="place" href="docs" target="_blank" title="API reference"><Book size={18} /><span>API reference</span></a>
   <div class="theme"><Me /><ThemeMenu /></div>
   {#if phone.current}
     <div class="more">

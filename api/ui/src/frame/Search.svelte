@@ -57,7 +57,7 @@
           aria-expanded="true"
           aria-controls="{own}-list"
           aria-activedescendant={finder.results[at] ? `${own}-${at}` : undefined}
-          placeholder="ID, name, label or error"
+          placeholder="Argument, name, ID, label or error"
           spellcheck="false"
           autocomplete="off"
           bind:value={text}

@@ -1,5 +1,5 @@
 import { client } from '../base/client.svelte.js';
-import { brief } from '../base/format.js';
+import { brief, callText, errorText } from '../base/format.js';
 import { route } from '../base/route.svelte.js';
 import { PLACES } from '../places.js';
 
@@ -53,7 +53,7 @@ const quiet = (request) => request.catch(() => []);
 
 const list = (path, kind, section) => quiet(client.get(path, { limit: 1000 }).then(({ items }) => items.map((i) => ({ kind, text: i.name, href: route.href(section, i.name) }))));
 
-const taskResult = (t) => ({ kind: 'Task', text: t.shadow || t.task, detail: t.error?.message ?? brief(t.id), state: t.state, href: route.href('tasks', t.id) });
+const taskResult = (t) => ({ kind: 'Task', text: callText(t), detail: t.error ? errorText(t.error) : brief(t.id), state: t.state, href: route.href('tasks', t.id) });
 const runResult = (r) => ({ kind: 'Run', text: r.workflow || r.kind, detail: brief(r.id), state: r.state, href: route.href('runs', r.id) });
 
 const tasks = (q, signal) => quiet(client.get('tasks', { q, limit: MOST }, signal).then(({ items }) => items.slice(0, MOST).map(taskResult)));

@@ -1,41 +1,45 @@
 <script>
   import Fine from '@lucide/svelte/icons/circle-check';
-  import { about } from '../base/format.js';
+  import { about, errorText, many } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
   import Section from '../base/Section.svelte';
   import Time from '../base/Time.svelte';
-  import { retryTasks } from '../tasks/actions.js';
+  import { times } from '../base/times.svelte.js';
+  import { dismiss, retryTasks } from '../tasks/actions.js';
 
-  // The failed tasks by cause, so that a hundred equal failures are one line.
+  // The open failures by cause, so that a hundred equal ones are one line. Runs
+  // that exceeded their timeout have no task.
   let { failures, truncated } = $props();
 
-  const list = (f) => route.href('tasks', '', { state: 'failure', cause: f.cause });
-  const example = (f) => (f.run_id ? route.href('runs', f.run_id, { node: f.node }) : route.href('tasks', f.task_id, { state: 'failure', cause: f.cause }));
+  const open = (f) => ({ state: 'failure', cause: f?.cause, open: 'true', group: '' });
+  const example = (f) => (f.run_id ? route.href('runs', f.run_id, { node: f.node }) : route.href('tasks', f.task_id, open(f)));
+  const list = (f) => (f.task ? route.href('tasks', '', open(f)) : route.href('runs', '', { workflow: f.workflow, run: 'failed', range: '720h' }));
+  const name = (f) => f.task || f.workflow;
+  const place = (f) => (f.task && f.workflow ? ` in ${f.workflow}${f.logical_date ? ` of ${times.day(f.logical_date)}` : ''}, step ${f.node}` : '');
 </script>
 
-<Section title="Failed" count={failures.length ? `${failures.length}${truncated ? '+' : ''} ${failures.length === 1 ? 'reason' : 'reasons'}` : ''} href={route.href('tasks', '', { state: 'failure' })}>
+<Section title="Open failures" count={failures.length ? `${failures.length}${truncated ? '+' : ''} ${failures.length === 1 ? 'reason' : 'reasons'}` : ''} href={route.href('tasks', '', open())}>
   {#if failures.length}
     <ul>
       {#each failures as f (f.cause)}
         <li>
-          <a class="count" href={list(f)} aria-label="{f.count} failed tasks of {f.task}">{about(f.count)}</a>
+          <a class="count" href={list(f)} aria-label="{many(f.count, 'failure')} of {name(f)}">{about(f.count)}</a>
           <div class="text">
-            <a class="quiet cause" href={example(f)}>{f.error?.message || f.error?.type}</a>
-            <p class="soft small cut">
-              <span class="task">{f.task}</span>{#if f.workflow}{' '}in {f.workflow}, node {f.node}{/if} · <Time at={f.last_at} />
-            </p>
+            <a class="quiet cause" href={example(f)}>{errorText(f.error)}</a>
+            <p class="soft small cut"><span class="task">{name(f)}</span>{place(f)} · <Time at={f.last_at} /></p>
           </div>
-          {#if f.retryable}
-            {@const text = f.retryable > 1 ? 'Retry all' : 'Retry'}
-            <button class="small" aria-label="{text} {f.retryable} of {f.task}" onclick={() => retryTasks({ cause: f.cause }, f.retryable)}>{text}</button>
-          {:else}
-            <span class="soft small">Retried</span>
-          {/if}
+          <div class="actions">
+            {#if f.retryable}
+              {@const text = f.retryable > 1 ? 'Retry all' : 'Retry'}
+              <button class="small" aria-label="{text} {f.retryable} of {f.task}" onclick={() => retryTasks({ cause: f.cause }, f.retryable)}>{text}</button>
+            {/if}
+            <button class="plain small" aria-label="Dismiss {f.count} of {name(f)}" onclick={() => dismiss({ cause: f.cause, last_at: f.last_at }, f.count)}>Dismiss</button>
+          </div>
         </li>
       {/each}
     </ul>
   {:else}
-    <p class="none"><Fine />No failed tasks</p>
+    <p class="none"><Fine />No failure needs attention</p>
   {/if}
 </Section>
 
@@ -76,6 +80,10 @@
     -webkit-line-clamp: 2;
     line-clamp: 2;
   }
+  .actions {
+    display: flex;
+    gap: var(--gap-1);
+  }
   .task {
     color: var(--ink);
   }
@@ -95,6 +103,9 @@
     }
     .count {
       flex-basis: 32px;
+    }
+    .actions {
+      flex-direction: column;
     }
   }
 </style>

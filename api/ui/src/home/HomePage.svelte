@@ -1,6 +1,6 @@
 <script>
   import Approvals from '../base/Approvals.svelte';
-  import { overview } from '../base/overview.svelte.js';
+  import { isUnused, overview } from '../base/overview.svelte.js';
   import Section from '../base/Section.svelte';
   import Skeleton from '../base/Skeleton.svelte';
   import Problems from '../frame/Problems.svelte';
@@ -18,7 +18,7 @@
   $effect(() => history.start());
 
   const now = $derived(overview.data);
-  const unused = $derived(now && !now.waiting && !now.running && !now.next.length && !Object.values(now.ended).some(Boolean));
+  const unused = $derived(now && isUnused(now) && !now.next.length);
 </script>
 
 <svelte:head><title>Home · Windrow</title></svelte:head>

@@ -8,17 +8,16 @@
 
   const when = $derived(times.name ? `In the ${times.label.toLowerCase()}` : `From ${times.at(now.since)} to ${times.at(now.until)}`);
   const reasons = $derived(now.failures.length);
-  const failed = $derived(now.ended.failure);
-  const retried = $derived(reasons > 0 && !now.failures_truncated && now.failures.every((f) => !f.retryable));
+  const failed = $derived(now.failures.reduce((sum, f) => sum + f.count, 0));
 </script>
 
 <h1>
   {#if unused}
     Windrow is ready.
   {:else if failed}
-    <a class={retried ? '' : 'failed'} href={route.href('tasks', '', { state: 'failure' })}>{many(failed, 'task')} failed</a>{#if reasons}{' '}for {now.failures_truncated ? 'more than ' : ''}{many(reasons, 'reason')}{/if}{#if retried}, and all were retried{/if}.
+    <a class="failed" href={route.href('tasks', '', { state: 'failure', open: 'true' })}>{now.failures_truncated ? 'At least ' : ''}{many(failed, 'failure')}</a> {failed === 1 ? 'is' : 'are'} open{#if failed > 1}, for {many(reasons, 'reason')}{/if}.
   {:else if now.problems.some((p) => p.severity === 'error')}
-    No task failed, but the cluster needs attention.
+    No failure is open, but the cluster needs attention.
   {:else}
     Everything works.
   {/if}

@@ -43,7 +43,7 @@
     busy = true;
     try {
       const got = await client.post(path, options);
-      toasts.show(`${many(got.nodes.length, 'node')} will run again`);
+      toasts.show(`${many(got.nodes.length, 'step')} will run again`);
       run = undefined;
       ondone();
     } catch (f) {
@@ -53,19 +53,19 @@
   }
 </script>
 
-<Dialog open={Boolean(run)} title={node ? `Run ${node} again` : 'Run all nodes again'} text="The nodes run in the same run, with the same parameters." onclose={() => (run = undefined)}>
+<Dialog open={Boolean(run)} title={node ? `Run ${node} again` : 'Run all steps again'} text="The steps run in the same run, with the same parameters and the current version of the code." onclose={() => (run = undefined)}>
   <form class="dialog-form" onsubmit={start}>
     {#if node}
-      <label><input type="checkbox" bind:checked={downstream} />Include downstream nodes</label>
-      <label><input type="checkbox" bind:checked={upstream} />Include upstream nodes</label>
+      <label><input type="checkbox" bind:checked={downstream} />Include downstream steps</label>
+      <label><input type="checkbox" bind:checked={upstream} />Include upstream steps</label>
     {/if}
-    <label><input type="checkbox" bind:checked={failed} />Only failed nodes</label>
+    <label><input type="checkbox" bind:checked={failed} />Only failed steps</label>
     <div class="preview" role="status">
       {#if nodes?.length}
-        <p class="soft small">{many(nodes.length, 'node')} will run again:</p>
+        <p class="soft small">{many(nodes.length, 'step')} will run again:</p>
         <p>{named(nodes).join(', ')}</p>
       {:else}
-        <p class="soft">{nodes ? 'None of these nodes has run yet.' : 'Loading …'}</p>
+        <p class="soft">{nodes ? 'None of these steps has run yet.' : 'Loading …'}</p>
       {/if}
     </div>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}

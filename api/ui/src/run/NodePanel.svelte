@@ -18,13 +18,15 @@
   import { toasts } from '../base/toasts.svelte.js';
   import TaskBody from '../tasks/TaskBody.svelte';
   import { markNode } from './actions.js';
+  import Items from './Items.svelte';
 
-  // A node in one run of a workflow: why it failed or waits, its log, input,
+  // A step in one run of a workflow: why it failed or waits, its log, input,
   // result and attempts.
   let { run, name, onclose, onagain } = $props();
 
-  // Number of links to nodes and child runs.
+  // Number of links to steps and child runs.
   const SHOWN = 12;
+  const EVERY = 2000; // milliseconds
 
   let node = $state.raw();
   let fault = $state('');
@@ -46,18 +48,21 @@
     abort = new AbortController();
     const off = new Stream({ run: run.id }).on({ events: touch, reset: touch });
     touch();
+    // The items of a map have no events in its run.
+    const timer = setInterval(() => node?.items && !ended(node.state) && touch(), EVERY);
     return () => {
+      clearInterval(timer);
       off();
       abort.abort();
     };
   });
 
-  const signal = $derived(node?.waits_for?.startsWith('signal ') ? node.waits_for.slice(7) : undefined);
+  const signal = $derived(node?.waits_for?.startsWith('signal ') && !node.sensor?.workflow && !node.sensor?.asset ? node.waits_for.slice(7) : undefined);
   const asks = $derived(node?.approval || signal);
   const to = (other) => route.href(route.section, route.id, { node: other });
 
-  function answered() {
-    toasts.show(`Answered ${name}`);
+  function answered(verb) {
+    toasts.show(`${verb}: ${node.approval?.subject || name}`);
     overview.touch();
     touch();
   }
@@ -79,25 +84,29 @@
   {/if}
 {/snippet}
 
-<Panel label="Node" title={name} subtitle={node?.task?.startsWith('windrow.') ? '' : (node?.task ?? '')} state={asks ? 'asks' : node?.state} {onclose}>
+<Panel label="Step" title={name} subtitle={node?.task?.startsWith('windrow.') ? '' : (node?.task ?? '')} state={asks ? 'asks' : node?.state} {onclose}>
   {#snippet actions()}
     {#if node?.state === 'failure'}<button class="small" onclick={() => onagain(name)}><Again size={14} />Retry</button>{/if}
-    <Menu label="Actions of the node" items={menu} />
+    <Menu label="Actions of the step" items={menu} />
   {/snippet}
   {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
   {#if node}
     {#if asks && !ended(node.state)}
       {#key node.task_id}
-        <Answer asks={node.approval ?? {}} {signal} path={signal ? `runs/${encodeURIComponent(run.id)}/signals/${encodeURIComponent(signal)}` : `${path}/answer`} ondone={answered} />
+        <Answer request={node.approval ?? {}} {signal} path={signal ? `runs/${encodeURIComponent(run.id)}/signals/${encodeURIComponent(signal)}` : `${path}/answer`} ondone={answered} />
       {/key}
     {:else if node.waits_for === 'upstream' && node.upstream?.length}
       <p>Waits for {#each node.upstream as n, i (n)}{i ? ', ' : ''}<a href={to(n)}>{n}</a>{/each}.</p>
     {/if}
-    {#key node.task_id}<TaskBody id={node.task_id} brief />{/key}
+    {#key node.task_id}
+      <TaskBody id={node.task_id} brief sensor={node.sensor}>
+        {#if node.items}<Items items={node.items} />{/if}
+      </TaskBody>
+    {/key}
     <dl class="facts">
       {@render links('Upstream', node.after)}
       {@render links('Downstream', node.before)}
-      {#if node.runs?.length}
+      {#if node.runs?.length && !node.items}
         <dt>{node.runs.length > 1 ? 'Child runs' : 'Child run'}</dt>
         <dd>{#each node.runs.slice(0, SHOWN) as r, i (r)}{i ? ', ' : ''}<a href={route.href('runs', r)}>{node.runs.length > 1 ? i + 1 : 'Show its tasks'}</a>{/each}{node.runs.length > SHOWN ? ` and ${node.runs.length - SHOWN} more` : ''}</dd>
       {/if}

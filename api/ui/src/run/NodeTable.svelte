@@ -1,7 +1,8 @@
 <script>
-  import { count, span } from '../base/format.js';
+  import { count, errorText, span } from '../base/format.js';
   import State from '../base/State.svelte';
   import { times } from '../base/times.svelte.js';
+  import { waitText } from '../tasks/waits.js';
   import { tookText } from './timeline.js';
 
   // The nodes of a run as a table that can be sorted.
@@ -16,9 +17,9 @@
   const sorted = $derived(by ? rows.toSorted(ORDERS[by]) : rows);
 
   function outcome(r) {
-    if (r.error) return r.error.message || r.error.type;
-    if (r.approval) return r.approval.subject ?? 'Waits for an answer';
-    if (r.waits_for) return r.upstream?.length ? `Waits for ${r.upstream.join(', ')}` : `Waits for ${r.waits_for}`;
+    if (r.error) return errorText(r.error);
+    if (r.approval) return r.approval.subject ?? 'Waits for approval';
+    if (r.waits_for) return r.upstream?.length ? `Waits for ${r.upstream.join(', ')}` : waitText(r);
     if (r.result_digest) return 'A large value';
     return r.state === 'success' && 'result' in r ? JSON.stringify(r.result).slice(0, 160) : '';
   }
@@ -31,7 +32,7 @@
 {/snippet}
 
 <table class="cards">
-  <thead><tr>{@render head('node', 'Node')}{@render head('state', 'State')}<th>Task</th><th>Started</th>{@render head('took', 'Duration')}<th>Outcome</th></tr></thead>
+  <thead><tr>{@render head('node', 'Step')}{@render head('state', 'State')}<th>Task</th><th>Started</th>{@render head('took', 'Duration')}<th>Outcome</th></tr></thead>
   <tbody>
     {#each sorted.slice(0, want) as r (r.node)}
       <tr aria-current={r.node === node ? 'true' : undefined}>

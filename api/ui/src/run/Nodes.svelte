@@ -36,8 +36,8 @@
 </script>
 
 {#if timeline.rows.length > MANY || only}
-  <div class="filter" role="search" aria-label="Filter nodes">
-    <input type="search" aria-label="Find nodes" placeholder="Find nodes" bind:value={search} spellcheck="false" autocomplete="off" />
+  <div class="filter" role="search" aria-label="Filter steps">
+    <input type="search" aria-label="Find steps" placeholder="Find steps" bind:value={search} spellcheck="false" autocomplete="off" />
     {#each states as s (s.state)}
       <a class="button small t-{tone(s.state)}" class:on={s.state === only} href={route.href('runs', run.id, { only: s.state === only ? '' : s.state })} aria-current={s.state === only ? 'true' : undefined}><i></i>{label(s.state)} <span>{about(s.count)}</span></a>
     {/each}
@@ -52,7 +52,7 @@
 {:else}
   <Skeleton />
 {/if}
-{#if !rows.length && shown !== 'graph'}<p class="soft">No nodes match these filters.</p>{/if}
+{#if !rows.length && shown !== 'graph'}<p class="soft">No steps match these filters.</p>{/if}
 
 <style>
   .filter {

@@ -18,6 +18,7 @@
   import { cancelRun, deleteRun, retryFailed, steerRun } from './actions.js';
   import AgainDialog from './Again.svelte';
   import Facts from './Facts.svelte';
+  import Logs from './Logs.svelte';
   import Nodes from './Nodes.svelte';
   import NodePanel from './NodePanel.svelte';
   import { RunView } from './run.svelte.js';
@@ -39,12 +40,13 @@
   const said = $derived(run && sentence(run, timeline.rows, Math.max(times.now, Date.now())));
   const asked = $derived(over ? [] : view.tasks.filter((t) => t.approval));
   const failed = $derived(view.tasks.some((t) => t.state === 'failure' || t.state === 'upstream_failed'));
-  const name = $derived(run?.workflow ?? (run ? `A ${run.kind}` : 'Run'));
+  const name = $derived(run?.workflow ?? run?.parent_node ?? (run ? `A ${run.kind}` : 'Run'));
 
   const VIEWS = $derived([
     { name: 'timeline', text: 'Timeline' },
     ...(run?.workflow ? [{ name: 'graph', text: 'Graph' }] : []),
     { name: 'table', text: 'Table' },
+    { name: 'logs', text: 'Logs' },
     { name: 'details', text: 'Details' },
   ]);
   const shown = $derived(VIEWS.some((v) => v.name === route.query.view) ? route.query.view : 'timeline');
@@ -54,15 +56,15 @@
     run
       ? [
           !over && (run.paused ? { text: 'Resume', icon: Play, run: () => steerRun(run, 'resume', view.refresh) } : { text: 'Pause', icon: Pause, run: () => steerRun(run, 'pause', view.refresh) }),
-          run.workflow && { text: 'Run all nodes again …', icon: Retry, run: () => again.ask(run) },
+          run.workflow && { text: 'Run all steps again …', icon: Retry, run: () => again.ask(run) },
           !over && { text: 'Cancel the run', icon: Cancel, danger: true, run: () => cancelRun(run, view.refresh) },
           over && { text: 'Delete', icon: Trash, danger: true, run: () => deleteRun(run, () => route.go('runs')) },
         ]
       : [],
   );
 
-  function answered(node) {
-    toasts.show(`Answered ${node}`);
+  function answered(step, verb) {
+    toasts.show(`${verb}: ${step.approval.subject || step.node}`);
     overview.refresh();
     view.refresh();
   }
@@ -76,9 +78,9 @@
       {#if run}
         <header>
           <nav aria-label="Path">
-            {#if run.workflow}<a href={route.href('workflows', run.workflow)}>{run.workflow}</a>{:else}<a href={route.href('runs')}>Runs</a>{/if}
+            {#if run.workflow}<a href={route.href('workflows', run.workflow)}>{run.workflow}</a>{:else if run.parent_run}<a href={route.href('runs', run.parent_run, { node: run.parent_node })}>Step {run.parent_node}</a>{:else}<a href={route.href('runs')}>Runs</a>{/if}
             <span aria-hidden="true">/</span>
-            <span {@attach times.hint(run.logical_date ?? run.created_at)}>{times.day(run.logical_date ?? run.created_at)}, {times.clock(run.logical_date ?? run.created_at)}</span>
+            <span {@attach times.hint(run.logical_date ?? run.created_at)}>{times.date(run.logical_date ?? run.created_at)}</span>
             {#if run.type && run.type !== 'scheduled'}<span class="tag">{run.type}</span>{/if}
             {#if run.late}<span class="tag t-retry">Late</span>{/if}
           </nav>
@@ -92,12 +94,14 @@
         <h1 class="t-{run.state === 'failed' ? 'failure' : run.state === 'success' ? 'success' : 'running'}">{said.text}</h1>
         {#if said.reason}<p class="reason">{said.reason}</p>{/if}
         {#each asked as t (t.task_id)}
-          <div class="ask"><Answer asks={t.approval} path="runs/{encodeURIComponent(id)}/tasks/{encodeURIComponent(t.node)}/answer" ondone={() => answered(t.node)} /></div>
+          <div class="ask"><Answer request={t.approval} path="runs/{encodeURIComponent(id)}/tasks/{encodeURIComponent(t.node)}/answer" ondone={(verb) => answered(t, verb)} /></div>
         {/each}
         {#if view.fault}<p class="fault" role="alert">{view.fault}</p>{/if}
         <Tabs label="Views" {tabs} current={shown} />
         {#if shown === 'details'}
           <Facts {run} />
+        {:else if shown === 'logs'}
+          <Logs {view} rows={timeline.rows} />
         {:else}
           <Nodes {view} {timeline} {shown} />
         {/if}

@@ -3,7 +3,7 @@
   import Flow from '@lucide/svelte/icons/workflow';
   import { client } from '../base/client.svelte.js';
   import Empty from '../base/Empty.svelte';
-  import { KINDS, span } from '../base/format.js';
+  import { errorText, KINDS, span } from '../base/format.js';
   import More from '../base/More.svelte';
   import Page from '../base/Page.svelte';
   import { Pages } from '../base/pages.svelte.js';
@@ -22,7 +22,7 @@
   const runs = new Pages('runs');
   const filter = $derived({ state: route.query.run, kind: route.query.kind, workflow: route.query.workflow });
   const any = $derived(filter.state || filter.kind || filter.workflow);
-  // Maps, loops and child workflows have runs of their own, which would hide all
+  // Child workflows and child tasks have runs of their own, which would hide all
   // others. A workflow can consist of child runs only.
   const parts = $derived(Boolean(filter.workflow || route.query.parts));
   const set = (change) => route.go('runs', '', change, true);
@@ -42,7 +42,7 @@
   const name = (r) => r.workflow ?? (r.calls?.slice(0, 2).join(', ') || r.kind);
   // How a run came about: the kind of a canvas, or who started a workflow.
   const origin = (r) => (r.workflow ? ['backfill', 'manual'].find((t) => t === r.type) : r.kind);
-  const reason = (r) => (r.error ? `${r.failed_node ? `${r.failed_node}: ` : ''}${r.error.message || r.error.type}` : '');
+  const reason = (r) => (r.error ? `${r.failed_node ? `${r.failed_node}: ` : ''}${errorText(r.error)}` : '');
 </script>
 
 {#if route.id}

@@ -40,11 +40,14 @@
   const wide = (from, to) => percent(Math.max(0, axis.at(to) - axis.at(from)));
   const unseen = (r) => [label(r.approval ? 'asks' : r.state), r.critical && 'on the critical path'].filter(Boolean).join(', ');
 
-  // A map with many items shows some of them, evenly.
+  const byStart = (a, b) => a.from - b.from;
+
+  // A map with many items shows failed ones, and others evenly.
   function lines(items) {
-    const sorted = items.toSorted((a, b) => a.from - b.from);
-    const n = Math.min(LINES, sorted.length);
-    return Array.from({ length: n }, (_, i) => sorted[Math.floor((i * sorted.length) / n)]);
+    const failed = items.filter((x) => x.state === 'failure').slice(0, LINES);
+    const others = items.filter((x) => x.state !== 'failure').sort(byStart);
+    const n = Math.min(LINES - failed.length, others.length);
+    return [...failed, ...Array.from({ length: n }, (_, i) => others[Math.floor((i * others.length) / n)])].sort(byStart);
   }
 </script>
 
@@ -69,7 +72,7 @@
       </div>
       {#each seen as r, i (r.node)}
         {@const bundle = bundles?.get(r.node)}
-        <a class="row t-{r.idle ? 'asks' : tone(r.state)}" href={href(r)} aria-current={r.node === node ? 'true' : undefined} style:height="{ROW}px" style:transform="translateY({(first + i) * ROW}px)">
+        <a class="row t-{r.idle && r.state !== 'skipped' ? 'asks' : tone(r.state)}" href={href(r)} aria-current={r.node === node ? 'true' : undefined} style:height="{ROW}px" style:transform="translateY({(first + i) * ROW}px)">
           <span class="name">
             <i class="dot t-{tone(r.approval ? 'asks' : r.state)}" class:hollow={!r.from}></i><b class="cut" class:critical={r.critical} title={r.node}>{r.node}</b>
             <span class="unseen">{unseen(r)}</span>

@@ -18,17 +18,17 @@ function report(text, more) {
   overview.touch();
 }
 
-/** retryFailed runs the failed nodes of a run again, with all that depends on them. */
+/** retryFailed runs the failed steps of a run again, with all that depends on them. */
 export function retryFailed(run, done) {
   const clear = (dry_run) => client.post(`${path(run)}/clear`, { failed_only: true, dry_run });
   ask({
-    title: 'Retry the failed nodes?',
-    text: 'These nodes run again in this run. The results of all other nodes stay.',
+    title: 'Retry the failed steps?',
+    text: 'These steps run again in this run, with the current version of the code. The results of all other steps stay.',
     preview: async () => named((await clear(true)).nodes),
     command: `windrow run clear ${brief(run.id)} --failed`,
     action: 'Retry',
     run: async () => {
-      report(`Retried ${many((await clear()).nodes.length, 'node')}`);
+      report(`Retried ${many((await clear()).nodes.length, 'step')}`);
       done();
     },
   });
@@ -37,7 +37,7 @@ export function retryFailed(run, done) {
 export function cancelRun(run, done) {
   ask({
     title: 'Cancel this run?',
-    text: 'Waiting tasks never start, and running ones are stopped. You can run its nodes again later.',
+    text: 'Waiting tasks never start, and running ones are stopped. You can run its steps again later.',
     command: `windrow run cancel ${brief(run.id)}`,
     action: 'Cancel the run',
     danger: true,
@@ -68,7 +68,7 @@ export async function steerRun(run, action, done) {
 export function markNode(run, node, state, done) {
   ask({
     title: `Mark ${node} as ${label(state).toLowerCase()}?`,
-    text: "This overrides the node's state. Downstream nodes continue from the new state. To undo it, run the node again.",
+    text: "This overrides the step's state. Downstream steps continue from the new state. To undo it, run the step again.",
     command: `windrow run mark ${brief(run.id)} ${node} ${state}`,
     action: 'Mark',
     run: async () => {

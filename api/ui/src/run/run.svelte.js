@@ -1,7 +1,7 @@
 import { SvelteMap } from 'svelte/reactivity';
 import { client } from '../base/client.svelte.js';
 import { paced } from '../base/paced.js';
-import { runEnded } from '../base/states.js';
+import { ended } from '../base/states.js';
 import { Stream } from '../base/stream.svelte.js';
 
 const PAGE = 1000;
@@ -10,15 +10,13 @@ const MOST = 5000;
 // Number of maps whose items are read, and how many of them at a time.
 const MAPS = 24;
 const ABREAST = 3;
-// Nodes that run many tasks.
-const MANY = ['windrow.map', 'windrow.loop'];
 
 /** RunView holds a run with its tasks, and follows it until it has ended. */
 export class RunView {
   run = $state.raw();
   /** tasks lists the run's tasks with their names as node. */
   tasks = $state.raw([]);
-  /** bundles holds the items of maps and loops by the name of their node: {count, items: [{state, from, to}]}. */
+  /** bundles holds the items of maps by the name of their step: {count, first, items: [{state, from, to}]}. */
   bundles = new SvelteMap();
   fault = $state('');
   #id;
@@ -69,15 +67,15 @@ export class RunView {
     return list;
   }
 
-  // The items of a map are tasks of its child run.
   async #maps(signal) {
-    const wanted = this.tasks.filter((t) => MANY.includes(t.task) && t.runs?.length && !this.bundles.get(t.node)?.ended).slice(0, MAPS);
+    const known = (t) => this.bundles.get(t.node)?.of === t.task_id && this.bundles.get(t.node).ended;
+    const wanted = this.tasks.filter((t) => t.task === 'windrow.map' && t.runs?.length && !known(t)).slice(0, MAPS);
     const next = async () => {
       for (let t = wanted.shift(); t && !signal.aborted; t = wanted.shift()) {
         try {
-          this.bundles.set(t.node, bundle(await client.get(`runs/${encodeURIComponent(t.runs.at(-1))}`, {}, signal), t.runs.length));
+          this.bundles.set(t.node, bundle(await client.get(`runs/${encodeURIComponent(this.#id)}/tasks/${encodeURIComponent(t.node)}`, {}, signal)));
         } catch {
-          // The child run can be deleted. The map itself is still shown.
+          // The map itself is still shown.
         }
       }
     };
@@ -85,11 +83,14 @@ export class RunView {
   }
 }
 
-function bundle(run, runs) {
-  const items = Object.values(run.tasks ?? {}).filter((t) => t.started_at);
+// A map of workflows has runs instead of items.
+function bundle({ task_id: of, state, items, runs }) {
+  const started = (items?.first ?? []).map((x) => x.task).filter((t) => t.started_at);
   return {
-    count: runs > 1 ? runs : run.task_count,
-    ended: runEnded(run.state),
-    items: items.map((t) => ({ state: t.state, from: Date.parse(t.started_at), to: t.finished_at && Date.parse(t.finished_at) })),
+    of,
+    count: items?.total ?? runs?.length,
+    ended: ended(state),
+    first: items?.first,
+    items: started.map((t) => ({ state: t.state, from: Date.parse(t.started_at), to: t.finished_at && Date.parse(t.finished_at) })),
   };
 }

@@ -23,7 +23,7 @@ export function timelineOf(run, tasks, now) {
   const rows = tasks.map((t) => {
     const ups = (run.upstream?.[t.node] ?? []).map((n) => byName.get(n)).filter(Boolean);
     const open = ups.some((u) => !u.finished_at && !['skipped', 'upstream_failed', 'removed'].includes(u.state));
-    const from = ms(t.started_at);
+    const from = t.state === 'skipped' && !t.attempt ? undefined : ms(t.started_at);
     // A node without a start can have an end, such as a skipped one.
     const to = from === undefined ? undefined : (ms(t.finished_at) ?? now);
     const waits = from !== undefined || ['pending', 'retry', 'received', 'deferred'].includes(t.state);

@@ -28,7 +28,7 @@
     filter.set(Object.fromEntries(Object.keys(FILTERS).map((n) => [n, form.get(n).trim()])));
   }
 
-  const chips = $derived([...Object.entries(FILTERS), ['cause', 'Cause']].filter(([n]) => filter.own[n]));
+  const chips = $derived([...Object.entries(FILTERS), ['cause', 'Cause'], ['open', 'Open']].filter(([n]) => filter.own[n]));
   const HINTS = { queue: 'mail', task: 'crm or crm.sync_contact', worker: 'n1', label: 'team=sales', error: 'timed out', min_duration: '10s' };
 </script>
 
@@ -36,11 +36,12 @@
   <form role="search" aria-label="Filter tasks" onsubmit={(e) => e.preventDefault()}>
     <label class="search">
       <Search />
-      <input type="search" aria-label="Search tasks" placeholder="ID, name, label or error" value={filter.own.q ?? ''} oninput={typed} spellcheck="false" autocapitalize="off" autocomplete="off" />
+      <input type="search" aria-label="Search tasks" placeholder="Argument, name, ID or error" value={filter.own.q ?? ''} oninput={typed} spellcheck="false" autocapitalize="off" autocomplete="off" />
     </label>
     {#each chips as [name, text] (name)}
       <span class="chip">{text}: <b class="cut">{filter.own[name]}</b><button type="button" class="plain" aria-label="Remove filter {text}" onclick={() => filter.set({ [name]: '' })}><Close size={14} /></button></span>
     {/each}
+    {#if filter.anyAge}<span class="soft small">Of any age</span>{/if}
   </form>
   <div class="end">
     {#if filter.retryable}<button onclick={() => retryTasks(filter.retryable)}><Retry />Retry all</button>{/if}
@@ -53,7 +54,7 @@
         <button class="main">Apply</button>
       </form>
     </Popover>
-    <label class="group"><input type="checkbox" checked={grouped} onchange={(e) => filter.set({ group: e.target.checked ? 'cause' : '' })} />Group failures by cause</label>
+    <label class="group"><input type="checkbox" checked={grouped} onchange={(e) => filter.set({ group: e.target.checked ? 'cause' : '' })} />Open failures by cause</label>
   </div>
 </div>
 

@@ -3,7 +3,7 @@
   import Revoke from '@lucide/svelte/icons/ban';
   import { count } from '../base/format.js';
   import { ended } from '../base/states.js';
-  import { retryTasks, revokeTasks } from './actions.js';
+  import { dismiss, retryTasks, revokeTasks } from './actions.js';
 
   // The actions for the selected tasks.
   let { tasks, onclear, ondone } = $props();
@@ -21,6 +21,7 @@
   <div role="toolbar" aria-label="Selected tasks">
     <span>{count(tasks.length)} selected</span>
     <button disabled={!failed.length} onclick={() => retryTasks({ ids: failed.map((t) => t.id) }, failed.length, done)}><Retry />Retry {failed.length || ''}</button>
+    <button disabled={!failed.length} onclick={() => dismiss({ ids: failed.map((t) => t.id) }, failed.length, done)}>Dismiss</button>
     <button disabled={!open.length} onclick={() => revokeTasks(open, done)}><Revoke />Revoke {open.length || ''}</button>
     <button class="plain" onclick={onclear}>Clear</button>
   </div>

@@ -15,7 +15,7 @@
 
 <nav aria-label="State">
   {#each GROUPS as g (g.text)}
-    <a href={route.href('tasks', '', { state: g.state, cause: '', group: '' })} class={g.tone && `t-${g.tone}`} aria-current={current === g.state ? 'true' : undefined}>
+    <a href={route.href('tasks', '', { state: g.state, cause: '', open: '', group: '' })} class={g.tone && `t-${g.tone}`} aria-current={current === g.state ? 'true' : undefined}>
       {#if g.tone}<i></i>{/if}{g.text}
       {#if counts[g.state] !== undefined}<b>{about(counts[g.state])}</b>{/if}
     </a>

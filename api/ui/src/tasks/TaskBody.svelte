@@ -14,10 +14,11 @@
   import Attempts from './Attempts.svelte';
   import { waitText } from './waits.js';
 
-  // All details of a task, updated live. brief is set for a node of a run, whose
+  // All details of a task, updated live. brief is set for a step of a run, whose
   // panel shows the other facts. It is empty for a task that does not exist yet,
-  // because its node waits for others.
-  let { id, task = $bindable(), brief = false } = $props();
+  // because its step waits for others. sensor is that of the step, and children
+  // follow the outcome.
+  let { id, task = $bindable(), brief = false, sensor, children } = $props();
 
   let fault = $state('');
   let reported = $state.raw(); // latest progress
@@ -55,9 +56,12 @@
     if (task?.state === 'received') read();
   }
 
-  // A built-in node runs nothing in a sandbox, so it has no queue and no log.
-  const built = $derived(task?.module === 'windrow');
+  // A built-in step runs nothing in a sandbox, so it has no queue and no log.
+  const built = $derived(task?.module === 'windrow' && !task.version);
   const later = $derived(task?.ready_at && !ended(task.state) && new Date(task.ready_at) > new Date());
+
+  // Positional arguments have the names of their parameters, or else numbers.
+  const given = $derived({ ...Object.fromEntries((task?.args ?? []).map((value, i) => [task.arg_names?.[i] ?? i, value])), ...task?.kwargs });
 
   const sentence = $derived.by(() => {
     if (!task) return '';
@@ -67,7 +71,7 @@
     if (task.state === 'failure') return `Failed ${times.ago(task.finished_at)}${took}${tries}.`;
     if (ended(task.state)) return `Ended ${times.ago(task.finished_at ?? task.created_at)}.`;
     if (task.state === 'received' || task.state === 'started') return `Started ${times.ago(task.started_at ?? task.created_at)}${task.worker ? ` on ${task.worker}` : ''}${tries}.`;
-    return waitText(task) ? `${waitText(task)}.` : 'Waits for a worker.';
+    return `${waitText({ ...task, sensor }) || 'Waits for a worker'}.`;
   });
 
   const facts = $derived(
@@ -82,13 +86,13 @@
           ['Worker', task.worker],
           ['Answered by', task.answered_by],
           ['Queue', !built && `${task.queue}, priority ${task.priority}`],
-          ['Module', !built && `${task.module}, version ${task.version}`],
           ['Attempt', !built && `${task.attempt}${task.delivery > 1 ? `, delivery ${task.delivery}` : ''}${task.resumes ? `, deferred ${task.resumes} times` : ''}`],
           ['Pool', task.pool && `${task.pool}, ${task.pool_slots} slots`],
           ['Unique key', task.unique_key],
           ['Concurrency key', task.concurrency_key],
           ['Fairness key', task.fairness_key],
           ['Labels', task.labels && Object.entries(task.labels).map(([k, v]) => `${k}=${v}`).join(', ')],
+          ['Dismissed', task.dismissed && 'yes'],
           ['Dead letter', task.dead && 'yes'],
           ['Kept until', task.removed_at && times.exact(task.removed_at)],
         ].filter(([, v]) => v)
@@ -111,13 +115,13 @@
       <p class="soft">{name} <a class="mono" href={route.href('tasks', other)}>{short(other)}</a></p>
     {/each}
   </div>
+  {@render children?.()}
   {#if reported !== undefined || 'progress' in task}<Progress value={(!ended(task.state) && reported) || (task.progress ?? reported)} />{/if}
   <div class="values">
-    {#if task.error?.trace}<Value label="Trace" text={task.error.trace} />{/if}
-    {#if task.state === 'success' && 'result' in task}<Value label="Result" value={task.result} />{/if}
+    {#if task.error?.trace}<Value label="Trace" text={task.error.trace} wrap={false} />{/if}
+    {#if task.state === 'success' && 'result' in task}<Value label="Result" value={task.result} name={task.task} />{/if}
     {#if 'input' in task}<Value label="Input" value={task.input} />{/if}
-    {#if task.args?.length}<Value label="Args" value={task.args} />{/if}
-    {#if task.kwargs && Object.keys(task.kwargs).length}<Value label="Kwargs" value={task.kwargs} />{/if}
+    {#if Object.keys(given).length}<Value label="Arguments" value={given} />{/if}
     {#if task.headers}<Value label="Headers" value={task.headers} open={false} />{/if}
   </div>
   {#if !built}<Log {id} live={!ended(task.state)} attempts={task.attempt} onprogress={progressed} />{/if}
@@ -126,6 +130,7 @@
     <h3>Details</h3>
     <dl class="facts">
       {#if task.run_id && !brief}<dt>Run</dt><dd><a class="mono" href={route.href('runs', task.run_id)}>{short(task.run_id)}</a></dd>{/if}
+      {#if !built}<dt>Module</dt><dd><a href={route.href('code', task.module, { view: 'source', version: task.version, find: task.task.split('.').at(-1) })}>{task.module}, version {task.version}</a></dd>{/if}
       {#each facts as [name, value] (name)}<dt>{name}</dt><dd>{value}</dd>{/each}
       <TraceLink of={task} />
     </dl>

@@ -1,4 +1,5 @@
 <script>
+  import Dismiss from '@lucide/svelte/icons/check';
   import Retry from '@lucide/svelte/icons/rotate-cw';
   import Revoke from '@lucide/svelte/icons/ban';
   import Run from '@lucide/svelte/icons/workflow';
@@ -9,7 +10,7 @@
   import Panel from '../base/Panel.svelte';
   import { route } from '../base/route.svelte.js';
   import { ended } from '../base/states.js';
-  import { retryTask, revokeTasks } from './actions.js';
+  import { dismiss, retryTask, revokeTasks } from './actions.js';
   import TaskBody from './TaskBody.svelte';
 
   // One task beside the list.
@@ -32,8 +33,9 @@
     task
       ? [
           !ended(task.state) && { text: 'Revoke', icon: Revoke, danger: true, run: () => revokeTasks([task], () => body.read()) },
+          failed && !task.retried_as && !task.dismissed && { text: 'Dismiss', icon: Dismiss, run: () => dismiss({ ids: [task.id] }, 1, () => body.read()) },
           task.run_id && { text: 'Open run', icon: Run, href: route.href('runs', task.run_id) },
-          { text: `All ${task.task}`, icon: Similar, href: route.href('tasks', '', { task: task.task, state: '', q: '', cause: '' }) },
+          { text: `All ${task.task}`, icon: Similar, href: route.href('tasks', '', { task: task.task, state: '', q: '', cause: '', open: '' }) },
         ]
       : [],
   );

@@ -1,5 +1,6 @@
 <script>
-  import { span } from '../base/format.js';
+  import Call from '../base/Call.svelte';
+  import { callText, errorText, span } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
   import State from '../base/State.svelte';
   import { ended, running } from '../base/states.js';
@@ -11,11 +12,11 @@
   let { task, index, height, focused, selected, narrow, onopen, onpick } = $props();
 
   const reason = $derived.by(() => {
-    if (task.error) return task.error.message || task.error.type;
+    if (task.error) return `${task.retried_as ? 'Retried · ' : task.dismissed ? 'Dismissed · ' : ''}${errorText(task.error)}`;
     if (running(task.state)) return task.started_at && task.worker ? `Since ${times.at(task.started_at)} on ${task.worker}` : '';
     return ended(task.state) ? '' : waitText(task);
   });
-  const failed = $derived(task.state === 'failure' || task.state === 'retry');
+  const failed = $derived((task.state === 'failure' && !task.retried_as && !task.dismissed) || task.state === 'retry');
 
   function click(event) {
     if (event.target.closest('input')) return;
@@ -42,7 +43,7 @@
 >
   <span role="gridcell" class="pick"><input type="checkbox" tabindex="-1" aria-label="Select {task.task}" checked={selected} onclick={(e) => onpick(task.id, e.shiftKey)} /></span>
   <span role="gridcell" class="state"><State state={task.state} /></span>
-  <span role="gridcell" class="name cut">{task.shadow || task.task}</span>
+  <span role="gridcell" class="name cut" title={callText(task)}><Call {task} /></span>
   <span role="gridcell" class="reason cut" class:failed title={reason}>{reason}</span>
   <span role="gridcell" class="queue cut">{task.queue}</span>
   <span role="gridcell" class="took">{task.usage && ended(task.state) ? span(task.usage.wall_ms) : ''}</span>
@@ -54,7 +55,7 @@
     position: absolute;
     inset: 0 0 auto;
     display: grid;
-    grid-template-columns: 88px minmax(120px, 220px) minmax(0, 1fr) minmax(0, 88px) 76px 76px;
+    grid-template-columns: 88px minmax(120px, 1fr) minmax(0, 1fr) minmax(0, 88px) 76px 76px;
     gap: var(--gap-3);
     align-items: center;
     padding: 0 var(--gap-5);
@@ -103,7 +104,7 @@
     text-align: right;
   }
   .narrow {
-    grid-template-columns: 84px minmax(100px, 180px) minmax(0, 1fr) 70px;
+    grid-template-columns: 84px minmax(100px, 3fr) minmax(0, 2fr) 70px;
   }
   .narrow .queue,
   .narrow .took {

@@ -3,7 +3,7 @@
   import Inbox from '@lucide/svelte/icons/inbox';
   import { many } from '../base/format.js';
   import Empty from '../base/Empty.svelte';
-  import { overview } from '../base/overview.svelte.js';
+  import { isUnused, overview } from '../base/overview.svelte.js';
   import { route } from '../base/route.svelte.js';
   import Skeleton from '../base/Skeleton.svelte';
   import { changes } from '../base/stream.svelte.js';
@@ -33,7 +33,7 @@
   $effect(() => changes.on({ events: () => tasks.touch(), reset: () => tasks.touch() }));
 
   const nothing = $derived(!tasks.rows.length && !tasks.loading && !tasks.fault);
-  const unused = $derived(nothing && !filter.narrow && !filter.own.state && overview.data && !overview.data.waiting && !Object.values(overview.data.ended).some(Boolean));
+  const unused = $derived(nothing && !filter.narrow && !filter.own.state && overview.data && isUnused(overview.data));
   const grouped = $derived(route.query.group === 'cause');
   const causes = $derived((overview.data?.failures ?? []).filter((f) => !filter.own.task || f.task.startsWith(filter.own.task)));
 
@@ -60,7 +60,7 @@
       {#if grouped}
         <div class="causes"><Failures failures={causes} truncated={overview.data?.failures_truncated} /></div>
       {:else if nothing}
-        <Empty icon={Inbox} title="No tasks match" text="No task in this time range matches the filters.">
+        <Empty icon={Inbox} title="No tasks match" text={filter.anyAge ? 'No stored task matches the filters.' : 'No task in this time range matches the filters.'}>
           {#if Object.keys(filter.own).length}<button onclick={() => filter.clear()}>Clear filters</button>{/if}
         </Empty>
       {:else if !tasks.rows.length && !tasks.fault}

@@ -28,7 +28,7 @@ export function retryTasks(which, count, done) {
   const named = which.ids ? which.ids.map(brief).join(' ') : flags(which);
   ask({
     title: count ? `Retry ${many(count, 'task')}?` : 'Retry all failed tasks in this list?',
-    text: 'Each one runs again with the same arguments, as a new task. Tasks of a workflow run again in their run, with all downstream nodes.',
+    text: 'Each one runs again with the same arguments and the current version of the code, as a new task. Tasks of a workflow run again in their run, with all downstream steps.',
     preview: async () => {
       const all = await client.post('tasks/retry', { ...which, dry_run: true });
       if (!all.ids.length) return ['None of them can be retried.'];
@@ -40,7 +40,7 @@ export function retryTasks(which, count, done) {
     command: `windrow task retry ${named}`,
     action: 'Retry',
     run: async () => {
-      report(`Retried ${many(await retryAll(which), 'task')}`, { href: route.href('tasks', '', { state: '', cause: '', q: '' }), text: 'Show' });
+      report(`Retried ${many(await retryAll(which), 'task')}`, { href: route.href('tasks', '', { state: '', cause: '', open: '', q: '' }), text: 'Show' });
       done?.();
     },
   });
@@ -64,7 +64,7 @@ export async function retryTask(task) {
     if (got.run_id) {
       report(`Retried ${got.nodes?.join(', ') || task.task} in its run`, { href: route.href('runs', got.run_id), text: 'Open run' });
     } else {
-      report(`Retried ${task.task} as ${brief(got.id)}`);
+      report(`Retried ${task.task} as ${brief(got.id)}${got.version ? `, with version ${got.version}` : ''}`);
       route.go('tasks', got.id);
     }
     return got;
@@ -72,6 +72,22 @@ export async function retryTask(task) {
     toasts.fail(fault);
     return undefined;
   }
+}
+
+/** dismiss removes failures from Home after a question. which is {ids} or {cause, last_at}. */
+export function dismiss(which, count, done) {
+  ask({
+    title: `Dismiss ${many(count, 'failure')}?`,
+    text: 'Nothing runs again. Dismissed tasks leave Home and stay in the list of failed tasks, where you can still retry them.',
+    command: `windrow task dismiss ${which.ids ? which.ids.map(brief).join(' ') : `--cause ${which.cause}`}`,
+    action: 'Dismiss',
+    run: async () => {
+      let sum = 0;
+      for (let got = { more: true }; got.more; sum += got.dismissed) got = await client.post('tasks/dismiss', which);
+      report(`Dismissed ${many(sum, 'failure')}`);
+      done?.();
+    },
+  });
 }
 
 /** revokeTasks stops tasks that have not ended, after a question. */
@@ -93,5 +109,5 @@ export function revokeTasks(list, done) {
 
 function report(text, link) {
   toasts.show(text, { link });
-  overview.touch();
+  overview.refresh();
 }

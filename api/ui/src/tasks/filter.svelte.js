@@ -21,13 +21,16 @@ export const GROUPS = [
   { text: 'Revoked', state: 'revoked', tone: 'waiting' },
 ];
 
-const NAMES = ['state', 'q', 'cause', ...Object.keys(FILTERS)];
+const NAMES = ['state', 'q', 'cause', 'open', ...Object.keys(FILTERS)];
 
 class Filter {
   /** own holds the filters in the URL. */
   own = $derived(Object.fromEntries(NAMES.filter((n) => route.query[n]).map((n) => [n, route.query[n]])));
+  /** anyAge is true for a search and for open failures, unless the user has chosen a time range. */
+  anyAge = $derived(Boolean(this.own.q || this.own.open) && !route.query.range && !route.query.since);
+  #range = $derived(this.anyAge ? {} : times.query);
   /** query selects the tasks in requests. */
-  query = $derived({ ...times.query, ...this.own });
+  query = $derived({ ...this.#range, ...this.own });
   /** narrow is true if anything beside the state and the time is filtered. */
   narrow = $derived(Object.keys(this.own).some((n) => n !== 'state'));
 
@@ -36,10 +39,10 @@ class Filter {
    * that is not possible, or if the list does not only have failed tasks.
    */
   retryable = $derived.by(() => {
-    const { state, q, worker, min_duration: longer, label, ...rest } = this.own;
+    const { state, q, worker, min_duration: longer, label, open, ...rest } = this.own;
     if (state !== 'failure' || q || worker || longer) return undefined;
     const [name, ...value] = (label ?? '').split('=');
-    return { ...times.query, ...rest, ...(label && { labels: { [name]: value.join('=') } }) };
+    return { ...this.#range, ...rest, ...(label && { labels: { [name]: value.join('=') } }) };
   });
 
   set(change) {

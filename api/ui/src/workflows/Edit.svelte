@@ -75,7 +75,7 @@
     {#if old?.module}<p class="soft">This workflow belongs to module {old.module}. The next upload of the module replaces your changes.</p>{/if}
     {#if !old}<label class="captioned">Name<input bind:value={name} oninput={typed} required pattern="[A-Za-z0-9_][A-Za-z0-9_.\-]*" spellcheck="false" autocapitalize="off" autocomplete="off" /></label>{/if}
     <label class="captioned">Definition<textarea class="mono" rows="16" bind:value={text} oninput={typed} required spellcheck="false" autocapitalize="off" autocomplete="off"></textarea></label>
-    <p role="status" class:soft={!checked} class:valid={checked}>{checked ? `Valid: ${many(checked.task_count, 'node')}` : fault ? '' : 'The server checks the definition while you write.'}</p>
+    <p role="status" class:soft={!checked} class:valid={checked}>{checked ? `Valid: ${many(checked.task_count, 'step')}` : fault ? '' : 'The server checks the definition while you write.'}</p>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
     <Command text="windrow workflow apply {name || 'NAME'}.yaml" />
     <div class="buttons">

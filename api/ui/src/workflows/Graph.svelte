@@ -87,7 +87,7 @@
   });
 
   function detail(b) {
-    if (b.group) return `${count(b.names.length)} nodes`;
+    if (b.group) return `${count(b.names.length)} steps`;
     const r = known.get(b.name);
     const items = bundles?.get(b.name)?.count;
     const what = !r ? (b.kind === 'task' ? '' : b.kind.replace('_', ' ')) : r.to && !r.idle ? tookText(r) : r.approval ? 'Needs you' : word(r.state);
@@ -189,8 +189,8 @@
 </script>
 
 <div class="graph">
-  <form role="search" aria-label="Find a node" onsubmit={find}>
-    {#if plan.nodes.size > 12}<input type="search" aria-label="Find a node" placeholder="Find a node" bind:value={search} spellcheck="false" autocomplete="off" />{/if}
+  <form role="search" aria-label="Find a step" onsubmit={find}>
+    {#if plan.nodes.size > 12}<input type="search" aria-label="Find a step" placeholder="Find a step" bind:value={search} spellcheck="false" autocomplete="off" />{/if}
     {#if plan.groups.size}<button type="button" onclick={() => (folded = new Set(folded.size ? [] : plan.groups.keys()))}>{folded.size ? 'Unfold' : 'Fold'} groups</button>{/if}
     <span class="zoom">
       <button type="button" class="plain icon" aria-label="Zoom out" onclick={() => scale(zoom / 1.4)}><Minus /></button>

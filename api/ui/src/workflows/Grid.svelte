@@ -108,7 +108,7 @@
 <div
   class="grid"
   role="treegrid"
-  aria-label="Nodes and runs by date, newest right"
+  aria-label="Steps and runs by date, newest right"
   aria-rowcount={rows.length + 1}
   aria-colcount={dates.length + 1}
   aria-busy={runs.loading}
@@ -123,7 +123,7 @@
   onkeydown={key}
 >
   <div class="row runs" role="row" aria-rowindex="1">
-    <span class="name soft small" role="columnheader">{rows.length ? 'Duration' : 'No nodes match'}</span>
+    <span class="name soft small" role="columnheader">{rows.length ? 'Duration' : 'No steps match'}</span>
     {#each dates as d, i (d.at)}
       <span class="run t-{tone(d.run.state)}" role="columnheader">
         <a href={route.href('runs', d.run.id)} tabindex="-1" title={told(d)}>
@@ -145,7 +145,7 @@
           role="rowheader"
           id="g-{y}-0"
           data-at="{y} 0"
-          aria-label={row.path ? `${row.label}, ${row.names.length} nodes` : row.label}
+          aria-label={row.path ? `${row.label}, ${row.names.length} steps` : row.label}
           style:padding-left="{row.depth * 14}px"
           title={row.path ?? row.name}><span class="cut">{#if row.path}<i class="fold">{row.folded ? '▸' : '▾'}</i>{/if}{row.label}{#if row.path}<small>{row.names.length}</small>{/if}</span></span
         >

@@ -10,7 +10,7 @@
   // calendar.
   let { plan, runs, onstart } = $props();
 
-  const LOOKS = { grid: 'Nodes', month: 'Calendar' };
+  const LOOKS = { grid: 'Steps', month: 'Calendar' };
   const look = $derived(route.query.as in LOOKS ? route.query.as : 'grid');
   let search = $state('');
   $effect(() => runs.detail());
@@ -18,7 +18,7 @@
 
 {#if runs.dates.length}
   <div class="tools">
-    {#if plan.nodes.size > 12 && look === 'grid'}<input type="search" aria-label="Find nodes" placeholder="Find nodes" bind:value={search} spellcheck="false" autocomplete="off" />{/if}
+    {#if plan.nodes.size > 12 && look === 'grid'}<input type="search" aria-label="Find steps" placeholder="Find steps" bind:value={search} spellcheck="false" autocomplete="off" />{/if}
     <span class="switch" role="group" aria-label="Show runs as">
       {#each Object.entries(LOOKS) as [name, text] (name)}
         <a class="button small" href={route.href('workflows', runs.workflow, { as: name === 'grid' ? '' : name })} aria-current={name === look ? 'true' : undefined}>{text}</a>

@@ -62,7 +62,7 @@
 {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
 {#if rows?.length}
   <table class="cards">
-    <thead><tr><th>Node</th><th>Duration in the last {read.length} runs</th><th class="n">Usually</th><th class="n">Last run</th><th class="n">Change</th></tr></thead>
+    <thead><tr><th>Step</th><th>Duration in the last {read.length} runs</th><th class="n">Usually</th><th class="n">Last run</th><th class="n">Change</th></tr></thead>
     <tbody>
       {#each rows.slice(0, ROWS) as r (r.node)}
         <tr>
@@ -80,7 +80,7 @@
       {/each}
     </tbody>
   </table>
-  {#if rows.length > ROWS}<p class="soft">The slowest {ROWS} of {rows.length} nodes are shown.</p>{/if}
+  {#if rows.length > ROWS}<p class="soft">The slowest {ROWS} of {rows.length} steps are shown.</p>{/if}
 {:else if rows || (!runs.loading && !wanted.length)}
   <Empty title="No finished runs yet" text="Trends appear after the first run." />
 {:else if !fault}

@@ -5,7 +5,7 @@
   import Flow from '@lucide/svelte/icons/workflow';
   import { client } from '../base/client.svelte.js';
   import Empty from '../base/Empty.svelte';
-  import { span } from '../base/format.js';
+  import { errorText, span } from '../base/format.js';
   import { Live } from '../base/live.svelte.js';
   import Menu from '../base/Menu.svelte';
   import Page from '../base/Page.svelte';
@@ -48,16 +48,15 @@
   let start = $state();
   let edit = $state();
 
-  // The last failure is of interest until a later date has succeeded.
-  const trouble = (dates) => {
-    const last = dates?.findLast((d) => d.run.state === 'failed' || d.run.state === 'success')?.run;
-    return last?.state === 'failed' ? last : undefined;
-  };
-  const reason = (r) => `${r.failed_node ? `${r.failed_node}: ` : ''}${r.error?.message || r.error?.type || 'failed'}`;
+  // The last failure is grey once a later date has succeeded.
+  const trouble = (dates) => dates?.findLast((d) => d.run.state === 'failed')?.run;
+  const recovered = (dates) => dates.findLast((d) => d.run.state === 'failed' || d.run.state === 'success').run.state === 'success';
+  const reason = (r) => `${r.failed_node ? `${r.failed_node}: ` : ''}${r.error ? errorText(r.error) : 'failed'}`;
 </script>
 
 <Page title="Workflows">
   {#snippet actions()}
+    <a class="button" href={route.href('assets')}>Assets</a>
     <a class="button" href={route.href('runs', '', { kind: 'workflow' })}>All runs</a>
     <button class="main" onclick={() => edit.ask()}><Plus />New workflow</button>
   {/snippet}
@@ -88,7 +87,7 @@
             <td class="dates" data-label="Last dates">{#if dates}<RunBars {dates} name={w.name} />{/if}</td>
             <td class="n soft" data-label="Usually">{span(usual((dates ?? []).map((d) => d.run))) || '–'}</td>
             <td class="soft" data-label="Next run">{#if w.next_fires?.length && !w.paused}<Time at={w.next_fires[0]} />{:else}–{/if}</td>
-            <td class="reason" data-label="Last failure">{#if failed}<a class="cut" href={route.href('runs', failed.id)} title={reason(failed)}>{reason(failed)}</a>{:else}<span class="soft">–</span>{/if}</td>
+            <td class="reason" data-label="Last failure">{#if failed}<a class="cut" class:recovered={recovered(dates)} href={route.href('runs', failed.id)} title={reason(failed)}>{reason(failed)}</a>{:else}<span class="soft">–</span>{/if}</td>
             <td class="menu-cell">
               <span class="row">
                 <button class="plain icon small" aria-label="Run {w.name}" title="Run" onclick={() => start.ask(w.name)}><Play /></button>
@@ -173,5 +172,8 @@
     .name {
       padding-right: 72px !important;
     }
+  }
+  .reason .recovered {
+    color: var(--soft);
   }
 </style>

@@ -11,6 +11,7 @@
   import { label, runEnded } from '../base/states.js';
   import Tabs from '../base/Tabs.svelte';
   import { times } from '../base/times.svelte.js';
+  import Source from '../code/Source.svelte';
   import { workflowActions } from './actions.js';
   import Backfill from './Backfill.svelte';
   import { usual } from './dates.js';
@@ -24,8 +25,6 @@
   import Trends from './Trends.svelte';
 
   let { name } = $props();
-
-  const VIEWS = { runs: 'Runs', graph: 'Graph', trends: 'Trends', definition: 'Definition', schedule: 'Schedule' };
 
   // An unchanged definition stays the same object, so that it is not drawn again.
   let known;
@@ -49,6 +48,7 @@
   const definition = $derived(w?.definition);
   const upstream = $derived(w?.upstream);
   const plan = $derived(definition && planOf({ definition, upstream }));
+  const VIEWS = $derived({ runs: 'Runs', graph: 'Graph', trends: 'Trends', ...(w?.module && { source: 'Source' }), definition: 'Definition', schedule: 'Schedule' });
   const shown = $derived(route.query.view in VIEWS ? route.query.view : 'runs');
   const views = $derived(Object.entries(VIEWS).map(([v, text]) => ({ name: v, text, href: route.href('workflows', name, { view: v === 'runs' ? '' : v }) })));
   const median = $derived(usual(runs.dates.map((d) => d.run)));
@@ -73,7 +73,7 @@
           {#if schedule}<a class="quiet" href={route.href('workflows', name, { view: 'schedule' })}>{schedule}</a>{:else}<span>No schedule</span>{/if}
           {#if w.next_fires?.length && !w.paused}<span title={w.next_fires.map(times.exact).join('\n')}>next {times.ago(w.next_fires[0])}</span>{/if}
           {#if median}<span>usually {span(median)}</span>{/if}
-          <a class="quiet" href={route.href('workflows', name, { view: 'graph' })}>{many(w.task_count, 'node')}</a>
+          <a class="quiet" href={route.href('workflows', name, { view: 'graph' })}>{many(w.task_count, 'step')}</a>
           {#if w.running}<a class="quiet" href={route.href('runs', '', { workflow: name, run: 'running' })}>{w.running} running</a>{/if}
           {#if w.queued}<a class="quiet" href={route.href('runs', '', { workflow: name, run: 'queued' })}>{w.queued} queued</a>{/if}
           {#if w.module}<span>from module <a href={route.href('code', w.module)}>{w.module}</a></span>{/if}
@@ -89,6 +89,8 @@
         <GraphTab {plan} {runs} />
       {:else if shown === 'trends'}
         <Trends {runs} />
+      {:else if shown === 'source'}
+        <Source name={w.module} find={name} />
       {:else if shown === 'definition'}
         <Definition workflow={w} ondone={workflow.refresh} />
       {:else}

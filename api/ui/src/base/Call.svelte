@@ -1,0 +1,13 @@
+<script>
+  // The name of a task with its arguments, as in the code that called it.
+  let { task } = $props();
+</script>
+
+{#if task.shadow}{task.shadow}{:else}{task.task}{#if task.arguments}<span>({task.arguments})</span>{/if}{/if}
+
+<style>
+  span {
+    font-weight: 400;
+    color: var(--soft);
+  }
+</style>

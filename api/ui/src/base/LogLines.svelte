@@ -1,0 +1,18 @@
+<script>
+  // The lines of a log, coloured by their level. Parents give it a pre element.
+  let { lines } = $props();
+</script>
+
+{#each lines as l (l.number)}<span class={l.level}>{l.text}{'\n'}</span>{/each}
+
+<style>
+  .error {
+    color: var(--failure);
+  }
+  .warning {
+    color: var(--retry);
+  }
+  .debug {
+    color: var(--faint);
+  }
+</style>
