@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -199,14 +200,11 @@ func (n *Node) admit(ctx context.Context, q joinRequest) (joinResponse, error) {
 		q.Hops++
 		return ask[joinResponse](ctx, n, l.Addr, callJoin, q)
 	}
-	if conf := n.raft.GetConfiguration(); conf.Index() > n.raft.CommitIndex() {
-		return joinResponse{}, ErrNotLeader // the configuration is not committed and may still be rolled back
-	}
 	if _, err := n.confirms.once(ctx); err != nil {
 		return joinResponse{}, err
 	}
-	if err := n.admissible(q); err != nil {
-		return joinResponse{}, err
+	if refusal := n.admissible(q); refusal != nil {
+		return joinResponse{}, cmp.Or(n.awaitCommit(), refusal)
 	}
 	if err := n.freeAddress(ctx, q); err != nil {
 		return joinResponse{}, err
@@ -228,10 +226,16 @@ func (n *Node) admit(ctx context.Context, q joinRequest) (joinResponse, error) {
 			return joinResponse{}, err
 		}
 		n.log.Info("server admitted", "id", q.ID, "raft_addr", q.RaftAddr, "suffrage", want.Suffrage.String())
+	} else if err := n.awaitCommit(); err != nil {
+		return joinResponse{}, err
 	}
 	cluster := n.cfg.Folder.Cluster()
 	return joinResponse{Cluster: hex.EncodeToString(cluster[:]), Leader: n.cfg.RaftAddr, Server: string(want.ID)}, nil
 }
+
+// awaitCommit waits until the configuration that the leader has read is committed. Raft reports
+// the newest one, which may still be rolled back, and does not report its index.
+func (n *Node) awaitCommit() error { return n.awaitChange(n.raft.Barrier(changeLimit)) }
 
 // admissible refuses requests that would harm the cluster.
 func (n *Node) admissible(q joinRequest) error {
