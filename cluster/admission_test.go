@@ -114,7 +114,7 @@ func TestAdmission_replacedDiskJoinsAgain(t *testing.T) {
 	cluster := c[0].folder.Cluster()
 	for i, s := range c {
 		s.mustPropose(fmt.Sprint("before ", i))
-		c.same() // the other two must know of the last replacement, or they may not elect each other
+		c.same() // like windrow cluster wait: see setStates
 		s.wipe()
 		s.mustRestart()
 		if i == 1 { // lose the disk again during the admission
@@ -137,6 +137,32 @@ func TestAdmission_replacedDiskJoinsAgain(t *testing.T) {
 	}
 	if members := c[0].Members(within(t)); len(members) != 3 || members[2].ID != "n2" {
 		t.Fatalf("members: %+v", members)
+	}
+}
+
+func TestMembers_voterIsJoiningUntilTheOthersKnowIt(t *testing.T) {
+	a, b, c := memberID("a", "1"), memberID("b", "2"), memberID("c", "1")
+	for name, row := range map[string]struct {
+		state    MemberState
+		votesFor []raft.ServerID // of c
+		want     MemberState     // of b
+	}{
+		"c knows":                 {"", []raft.ServerID{a, b, c}, MemberFollower},
+		"c lacks the promotion":   {"", []raft.ServerID{a, c}, MemberJoining},
+		"c knows the old disk":    {"", []raft.ServerID{a, memberID("b", "1"), c}, MemberJoining},
+		"c has no configuration":  {"", nil, MemberFollower},
+		"c does not answer":       {MemberUnreachable, []raft.ServerID{a, c}, MemberFollower},
+		"c has lost its disk too": {MemberJoining, []raft.ServerID{a, c}, MemberFollower},
+	} {
+		list := []Member{
+			{ID: "a", Incarnation: "1", Voter: true, VotesFor: []raft.ServerID{a, b, c}},
+			{ID: "b", Incarnation: "2", Voter: true, VotesFor: []raft.ServerID{a, b, c}},
+			{ID: "c", Incarnation: "1", Voter: true, VotesFor: row.votesFor, State: row.state},
+		}
+		setStates(list, "a")
+		if list[0].State != MemberLeader || list[1].State != row.want || list[1].Voter != (row.want == MemberFollower) || !list[2].Voter {
+			t.Errorf("%s: %+v", name, list)
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -27,6 +28,8 @@ type Member struct {
 	Problem     string `json:"problem,omitempty"`
 	Program     string `json:"program,omitempty"` // version of its program
 	Usage       Usage  `json:"usage,omitzero"`
+	// VotesFor lists the servers that it could elect: the voters of its own configuration.
+	VotesFor []raft.ServerID `json:"votes_for,omitempty"`
 }
 
 // Usage describes how busy a server's machine is. Zero fields are unknown.
@@ -74,21 +77,31 @@ func (n *Node) Members(ctx context.Context) []Member {
 	}
 	list := make([]Member, len(servers))
 	for i, s := range servers {
-		m := <-answers[i]
-		m.ID, m.RaftAddr, m.Voter = nodeOf(s.ID), string(s.Address), s.Suffrage == raft.Voter
-		switch {
-		case m.State == MemberUnreachable, m.State == MemberJoining:
-		case m.ID == leader.ID:
-			m.State = MemberLeader
-		case m.Voter:
-			m.State = MemberFollower
-		default:
-			m.State = MemberJoining
-		}
-		list[i] = m
+		list[i] = <-answers[i]
+		list[i].ID, list[i].RaftAddr, list[i].Voter = nodeOf(s.ID), string(s.Address), s.Suffrage == raft.Voter
 	}
+	setStates(list, leader.ID)
 	sortBy(list, func(m Member) string { return m.ID })
 	return list
+}
+
+// setStates gives a state to the members that have answered. A new voter is still joining while another voter
+// does not know of its vote: hashicorp/raft would not elect it there, so the cluster cannot yet lose a third server.
+func setStates(list []Member, leader string) {
+	electors := slices.DeleteFunc(slices.Clone(list), func(m Member) bool { return !m.Voter || m.State != "" || len(m.VotesFor) == 0 })
+	for i := range list {
+		m := &list[i]
+		unaware := func(e Member) bool { return !slices.Contains(e.VotesFor, memberID(m.ID, m.Incarnation)) }
+		switch {
+		case m.State != "":
+		case m.ID == leader:
+			m.State = MemberLeader
+		case m.Voter && !slices.ContainsFunc(electors, unaware):
+			m.State = MemberFollower
+		default:
+			m.State, m.Voter = MemberJoining, false
+		}
+	}
 }
 
 // self returns this node's own values.
@@ -97,9 +110,15 @@ func (n *Node) self() Member {
 	if n.cfg.Usage != nil {
 		usage = n.cfg.Usage()
 	}
+	var voters []raft.ServerID
+	for _, s := range n.servers() {
+		if s.Suffrage == raft.Voter {
+			voters = append(voters, s.ID)
+		}
+	}
 	return Member{
-		Usage: usage,
-		ID:    n.ID(), Incarnation: n.cfg.Folder.Incarnation(), Role: n.cfg.Role, RaftAddr: n.cfg.RaftAddr, HTTPAddr: n.cfg.HTTPAddr,
+		Usage: usage, VotesFor: voters,
+		ID: n.ID(), Incarnation: n.cfg.Folder.Incarnation(), Role: n.cfg.Role, RaftAddr: n.cfg.RaftAddr, HTTPAddr: n.cfg.HTTPAddr,
 		Version: n.cfg.Version, Program: n.cfg.Program, Applied: n.shard.AppliedIndex(), Problem: n.problem(),
 	}
 }
