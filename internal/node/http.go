@@ -105,7 +105,7 @@ func (n *Node) Backends() api.Backends {
 		Assets:    s,
 		Backups:   n.backups,
 		KeyValues: s,
-		Modules: uploads{s, upload.Receiver{Blobs: n.blobs, Host: n.host, Limits: n.cfg.moduleLimits(),
+		Modules: uploads{s, &upload.Receiver{Blobs: n.blobs, Host: n.host, Limits: n.cfg.moduleLimits(),
 			Environment: n.calls.UploadEnvironment, Settings: n.calls.UploadSettings}},
 		Namespaces: s,
 		Overview:   overview.Backend{TaskReader: s, StateReader: s},
@@ -151,7 +151,7 @@ func (p probes) WriteMetrics(w io.Writer) error { return p.metrics.Write(w) }
 // uploads receives modules.
 type uploads struct {
 	*server.Server
-	receiver upload.Receiver
+	receiver *upload.Receiver
 }
 
 // Accept implements modules.Backend.

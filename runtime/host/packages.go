@@ -19,6 +19,8 @@ import (
 	"strings"
 
 	"github.com/klauspost/compress/gzip"
+
+	"github.com/windrow-dev/windrow/runtime/source"
 )
 
 // Python compiles code in most of the time of an import. So the host keeps an image with the compiled
@@ -27,8 +29,7 @@ import (
 // not changed. Only the SDK runs in that image, no code of the packages or the module.
 
 const (
-	packageFolder = "app/site-packages/"
-	sourceFile    = "app/windrow.json"
+	sourceFile = "app/windrow.json"
 	// earlierFolder contains the module's own files in the archive of its packages.
 	earlierFolder = "earlier/"
 	// leastPackages is the size of Python code in bytes from which compiling it ahead is worth it.
@@ -231,7 +232,7 @@ func isImported(h *tar.Header) bool {
 }
 
 func (s *splitter) copy(h *tar.Header, from io.Reader) error {
-	if name, isPackage := strings.CutPrefix(h.Name, packageFolder); isPackage || h.Name == libraryList {
+	if name, isPackage := strings.CutPrefix(h.Name, source.PackageFolder); isPackage || h.Name == libraryList {
 		if module, isPython := strings.CutSuffix(name, ".py"); isPython {
 			s.size += h.Size
 			s.modules[strings.ReplaceAll(strings.TrimSuffix(module, "/__init__"), "/", ".")] = true

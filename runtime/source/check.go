@@ -34,27 +34,37 @@ func Check(b []byte) (Manifest, error) {
 	if len(b) > MaxCompressed {
 		return Manifest{}, errCompressed
 	}
-	return CheckStream(bytes.NewReader(b))
+	s, err := check(bytes.NewReader(b))
+	return s.manifest, err
 }
 
-// CheckStream is Check for an archive whose length the caller has checked.
-func CheckStream(r io.Reader) (Manifest, error) {
+// summary describes a valid archive.
+type summary struct {
+	manifest Manifest
+	names
+	size int64 // when unpacked, in bytes
+	end  int64 // offset after its last entry, with the padding
+}
+
+// check is Check for an archive whose length the caller has checked.
+func check(r io.Reader) (summary, error) {
 	gz, err := gzip.NewReader(r)
 	if err != nil {
-		return Manifest{}, errNoArchive
+		return summary{}, errNoArchive
 	}
 	in := &io.LimitedReader{R: gz, N: MaxUnpacked + 1}
-	m, err := check(tar.NewReader(in))
+	offset := func() int64 { return MaxUnpacked + 1 - in.N }
+	s, err := checkEntries(tar.NewReader(in), offset)
 	if err == nil {
 		_, err = io.Copy(io.Discard, in) // what follows the last entry counts, too
 	}
-	switch {
-	case in.N <= 0:
-		return Manifest{}, errUnpacked
+	switch s.size = offset(); {
+	case s.size > MaxUnpacked:
+		return summary{}, errUnpacked
 	case err != nil && !errors.Is(err, errNoArchive):
-		return Manifest{}, fmt.Errorf("source archive: %w", err)
+		return summary{}, fmt.Errorf("source archive: %w", err)
 	}
-	return m, err
+	return s, err
 }
 
 // ReadManifest reads and checks only the manifest of a source archive.
@@ -93,25 +103,27 @@ func Files(b []byte) ([]File, error) {
 	}
 }
 
-func check(in *tar.Reader) (Manifest, error) {
-	m, err := readManifest(in)
-	if err != nil {
-		return m, err
+// checkEntries reads the entries of an archive. offset returns how many bytes in has read.
+func checkEntries(in *tar.Reader, offset func() int64) (s summary, err error) {
+	const block = 512 // tar pads each file to a multiple of it
+	if s.manifest, err = readManifest(in); err != nil {
+		return s, err
 	}
-	seen := names{isDir: map[string]bool{manifestName: false}}
+	s.isDir = map[string]bool{manifestName: false}
 	for {
+		s.end = (offset() + block - 1) / block * block
 		h, err := in.Next()
 		if errors.Is(err, io.EOF) {
-			return m, nil
+			return s, nil
 		}
 		if err != nil {
-			return m, err
+			return s, err
 		}
-		if err := seen.add(h); err != nil {
-			return m, err
+		if err := s.add(h); err != nil {
+			return s, err
 		}
 		if _, err := io.Copy(io.Discard, in); err != nil {
-			return m, err
+			return s, err
 		}
 	}
 }
@@ -139,8 +151,9 @@ func readManifest(in *tar.Reader) (m Manifest, err error) {
 
 // names collects the paths of an archive.
 type names struct {
-	isDir map[string]bool // by path
-	files int
+	isDir    map[string]bool // by path
+	files    int
+	packaged int // those files that are in PackageFolder, or in its place
 }
 
 // add checks the header of an entry.
@@ -161,6 +174,9 @@ func (n *names) add(h *tar.Header) error {
 	}
 	if n.files++; n.files > MaxFiles {
 		return fmt.Errorf("there are more than %d files: remove files that the tasks do not need", MaxFiles)
+	}
+	if strings.HasPrefix(name+"/", PackageFolder) {
+		n.packaged++
 	}
 	n.isDir[name] = false
 	for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {

@@ -39,6 +39,9 @@ const (
 // Root is the folder of all files, where the guest finds them, too.
 const Root = "app/"
 
+// PackageFolder contains the installed packages of a Python module.
+const PackageFolder = Root + "site-packages/"
+
 // manifestName is the name of the first entry.
 const manifestName = Root + "windrow.json"
 

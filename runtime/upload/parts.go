@@ -35,7 +35,7 @@ type archive struct {
 
 // complete opens the parts that an upload has left out, and checks the files of the whole archive. Knowing a digest gives no
 // access to a part: that of another namespace counts as missing.
-func (r *Receiver) complete(ctx context.Context, a *archive, owner Owner) error {
+func (r *Receiver) complete(ctx context.Context, namespace string, a *archive, owner Owner) error {
 	if len(a.Parts) == 0 {
 		return nil
 	}
@@ -43,17 +43,17 @@ func (r *Receiver) complete(ctx context.Context, a *archive, owner Owner) error 
 		return &InvalidError{fmt.Errorf("the source archive is larger than %d MiB: remove files that the tasks do not need", limit>>20)}
 	}
 	var missing []string
-	whole := []io.Reader{bytes.NewReader(a.Head)}
+	var parts []io.Reader
 	for _, p := range a.Parts {
 		if a.Present[p.Digest] == nil && (!owner.Has(p.Digest) || !r.open(ctx, a, p)) {
 			missing = append(missing, p.Digest)
 		}
-		whole = append(whole, a.reader(p))
+		parts = append(parts, a.reader(p))
 	}
 	if missing != nil {
 		return &MissingError{missing}
 	}
-	if _, err := source.CheckStream(io.MultiReader(whole...)); err != nil {
+	if err := r.checker.Check(namespace, &a.Pieces, io.MultiReader(parts...)); err != nil {
 		return &InvalidError{err}
 	}
 	return nil

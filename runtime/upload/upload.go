@@ -47,6 +47,8 @@ type Receiver struct {
 	Environment func(ctx context.Context, namespace, module string, env map[string]string) (values map[string]string, secrets []string, err error)
 	// Settings returns the variables and connections for the import of a DAG folder, as JSON. It is called after Environment.
 	Settings func(namespace, module string) (json.RawMessage, error)
+
+	checker source.Checker
 }
 
 // InvalidError says what is wrong with a module.
@@ -79,7 +81,7 @@ func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.
 	if err != nil {
 		return wire.Module{}, &InvalidError{err}
 	}
-	if err := r.complete(ctx, a, owner); err != nil {
+	if err := r.complete(ctx, namespace, a, owner); err != nil {
 		return wire.Module{}, err
 	}
 	var secrets *redact.Exact
