@@ -1,5 +1,6 @@
 """Tests how packages are compiled before a module imports them."""
 
+import os
 import sys
 import tempfile
 import unittest
@@ -7,6 +8,7 @@ from pathlib import Path
 from unittest import mock
 
 from windrow._sandbox import _packages
+from windrow._standins import _site
 
 _FILES = {
     "shapes/__init__.py": "from typing import TYPE_CHECKING\nfrom .round import Circle\nif TYPE_CHECKING:\n    from . import types\n",
@@ -21,7 +23,7 @@ _FILES = {
 
 class Packages(unittest.TestCase):
     def test_compiles_what_an_import_needs(self):
-        with tempfile.TemporaryDirectory() as folder, mock.patch.object(_packages, "_FOLDER", folder):
+        with tempfile.TemporaryDirectory() as folder, mock.patch.object(_packages, "FOLDER", folder):
             for name, text in _FILES.items():
                 path = Path(folder, name)
                 path.parent.mkdir(exist_ok=True)
@@ -40,6 +42,23 @@ class Packages(unittest.TestCase):
             finally:
                 _packages.forget()
                 sys.path.remove(folder)
+
+    def test_runs_what_python_runs_at_its_start(self):
+        files = {
+            "a.pth": "# a note\nnested\nmissing\nimport os; os.environ['STARTED'] = 'a'\n",
+            "b.pth": "import os; os.environ['STARTED'] += 'b'\nimport nowhere\nimport os; os.environ['STARTED'] += 'c'\n",
+            ".hidden.pth": "import os; os.environ['STARTED'] = '?'\n",
+            "sitecustomize.py": "import os\nos.environ['STARTED'] += 's'\n1 / 0\n",
+        }
+        with tempfile.TemporaryDirectory() as folder, mock.patch.dict(os.environ), mock.patch.dict(sys.modules):
+            Path(folder, "nested").mkdir()
+            for name, text in files.items():
+                Path(folder, name).write_text(text)
+            sys.modules.pop("sitecustomize", None)
+            with mock.patch.object(sys, "path", [folder]), mock.patch.object(_site, "warnings", []):
+                _site.run(folder)
+                self.assertEqual((sys.path, os.environ["STARTED"]), ([folder, os.path.join(folder, "nested")], "abs"))
+                self.assertRegex("\n".join(_site.warnings), r"^\S+/b.pth has failed .* named 'nowhere'\n\S+/sitecustomize.py .* ZeroDivisionError")
 
 
 if __name__ == "__main__":

@@ -19,7 +19,7 @@ from ._checks import _blockers, _environment, _missing, _settings
 from ._errors import DefinitionError, Fatal
 from ._sandbox import _failure, _libraries, _log, _manifest, _packages, _process, _renew, _run, _shared_files
 from ._schema import _json
-from ._standins import _botocore, _compiled, _sentry, _unavailable
+from ._standins import _botocore, _compiled, _sentry, _site, _unavailable
 from ._tasks import _host
 from ._tasks._task import Task, tasks
 
@@ -58,6 +58,7 @@ def load() -> int:
     usual = gc.get_threshold()
     gc.set_threshold(_IMPORT_THRESHOLD)
     try:
+        _site.run(_packages.FOLDER)
         if "airflow" in source:
             _runner = _entry.load_dags(os.path.dirname(_SOURCE), source["airflow"], settings)
         else:
@@ -89,6 +90,7 @@ def _load_report(entry: str) -> int:
     from . import _report
 
     _runner = _report
+    _site.run(_packages.FOLDER)
     _report.load(entry)
     _packages.forget()
     return 0
@@ -227,8 +229,8 @@ def run() -> int:
         status = int(_runner.run(envelope))
         if status == 0:
             _process.end_attempt()
-            for check in _unavailable.final_checks:
-                check()
+        for check in _unavailable.final_checks:  # also before a retry, which can succeed
+            check()
         if status == 0 and files is not None:
             _shared_files.save(files)
     except (OSError, MemoryError) as e:

@@ -10,8 +10,8 @@ import types
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from .._sandbox._packages import import_statements
 from .._traceback import package
+from ._bytecode import import_statements
 
 _SENDS = frozenset({"delay", "delay_on_commit", "apply_async", "apply_async_on_commit", "s", "si", "signature"})
 _COMMON = frozenset(name for kind in (dict, list, set, str) for name in dir(kind))

@@ -39,12 +39,8 @@ _NAMES = {"host": "host", "hostname": "host", "port": "port", "user": "login", "
     ("dbname", "database", "db"), "database"
 )
 
-
-_MENTIONS = (
-    "ENGINE", "EMAIL_HOST", "BaseSettings", "_URL =", "_URI =", "sql+", "db+", "mongodb+", *(f"{scheme}://" for scheme in _TYPES if "http" not in scheme),
-    *(f"{word} {name}" for word in ("import", "from", ",") for name in _CLIENTS),
-)  # fmt: skip
-"""The files with such code contain one of these. Parsing all files would take long."""
+_MENTIONS = ("ENGINE", "EMAIL_HOST", "BaseSettings", "_URL =", "_URI =", "sql+", "db+")
+_SCHEMES = [f"{scheme}://" for scheme in _TYPES if "http" not in scheme]
 
 
 class Service:
@@ -77,7 +73,7 @@ def find(ignored: frozenset[str] = frozenset()) -> list[Service]:
         if file and file.endswith(".py") and package(file) is None:
             with open(file, encoding="utf-8", errors="replace") as source:
                 text = source.read()
-            if not any(mention in text for mention in _MENTIONS):
+            if not _can_name_service(text):
                 continue
             with contextlib.suppress(Exception):  # the values of a project can raise anything
                 for service in _File(module, file, ast.parse(text)).services(ignored):
@@ -86,6 +82,16 @@ def find(ignored: frozenset[str] = frozenset()) -> list[Service]:
         for service in _in_settings(value, "pyproject.toml", ignored):
             found.setdefault(service.key(), service)
     return list(found.values())
+
+
+def _can_name_service(text: str) -> bool:
+    """Reports whether a file is worth parsing, which takes long."""
+    imports = "".join([line for line in text.split("\n") if "import " in line])
+    return (
+        any(mention in text for mention in _MENTIONS)
+        or ("://" in text and any(scheme in text for scheme in _SCHEMES))
+        or any(f" {name}" in imports or f",{name}" in imports for name in _CLIENTS)
+    )
 
 
 class _Variable:

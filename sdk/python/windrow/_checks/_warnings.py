@@ -11,10 +11,10 @@ import types
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
-from .._sandbox._packages import import_statements
-from .._standins import _unavailable
+from .._standins import _site, _unavailable
 from .._traceback import position
 from . import _connects, _environment, _missing, _reachable
+from ._bytecode import import_statements
 
 _MAX_WARNINGS = 20
 _MAX_BYTES = 490  # bytes of a warning; a node refuses manifests with longer ones than 500
@@ -47,7 +47,7 @@ def warnings(tasks: Iterable[Any], *checks: _Check, with_obstacles: bool = True)
         for line, text in _all(function, function in bound, checks)
         if with_obstacles or text.endswith(_LOST)
     }
-    lines = _environment.warnings() + _connects.warnings()
+    lines = _site.warnings + _environment.warnings() + _connects.warnings()
     for package, users in _unavailable_packages(graph):
         if with_obstacles or package.optional:
             names = ", ".join(sorted({getattr(tasks[index], "__name__", "?") for index in graph.tasks(users)}))

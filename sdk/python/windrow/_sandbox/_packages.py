@@ -8,37 +8,42 @@ from __future__ import annotations
 
 import hashlib
 import importlib.machinery
-import opcode
 import os
 import re
 import shutil
+import sys
 import types
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-_FOLDER = "/app/site-packages"
+from .._checks._bytecode import for_type_checkers, import_statements
+
+FOLDER = "/app/site-packages"
 _EARLIER = "/earlier"
+_SDK = os.path.dirname(os.path.dirname(os.path.dirname(__file__)))
 
 _CELERY = (
-    "celery.app.trace", "celery.app.utils", "celery.backends.base", "celery.fixups.django", "celery.loaders.app", "celery.schedules",
+    "windrow.celery._sandbox", "celery.fixups.django", "celery.loaders.app", "celery.app.events", "celery.contrib.django.task",
     "kombu.serialization", "kombu.utils.json", "celery.app.amqp", "celery.app.builtins", "celery.app.control", "celery.app.task",
     "celery.events.dispatcher", "kombu.transport.memory",
 )  # fmt: skip
 
 _LATER = {
-    "airflow": ("airflow.providers.standard.decorators.python", "croniter", "jinja2.ext", "jinja2.nativetypes", "jinja2.sandbox", "pendulum"),
+    "airflow": (
+        "windrow.airflow.*", "airflow.providers.standard.decorators.python", "croniter", "jinja2.ext", "jinja2.nativetypes", "jinja2.sandbox", "pendulum",
+    ),
     "celery": _CELERY,
     "sentry_sdk": ("sentry_sdk.integrations.*",),
     "cffi": ("cffi.cparser",),
     "django": (
         "django.conf.global_settings", "django.contrib.admin", "django.core.management", "django.db.backends.postgresql",
-        "django.core.cache.backends.locmem",
+        "django.core.cache.backends.locmem", "django.template.loaders.*", "windrow.django.*",
         "django.db.models.sql.compiler", "django.template.defaulttags", "django.template.loader_tags", "django.templatetags.*",
         "django.utils.translation.trans_real", "django.db.migrations.recorder", "django.db.migrations.executor",
         "django.core.management.commands.makemigrations", "django.core.management.commands.migrate",
     ),
     "requests": ("idna",),
-    "PIL.Image": ("PIL.GifImagePlugin", "PIL.JpegImagePlugin", "PIL.PngImagePlugin", "PIL.TiffImagePlugin"),
+    "PIL.Image": ("PIL.*",),
     "psycopg": ("psycopg.types.*",),
 }  # fmt: skip
 """What packages or this SDK import in functions."""
@@ -48,11 +53,6 @@ _OF_DJANGO = ("apps", "models", "admin", "tasks", "urls", "checks", "signals", "
 
 _DOTTED = re.compile(r"[A-Za-z_]\w*(\.\w+)*")
 
-_IMPORT, _CONSTANT, _EXTENDED, _NAME, _ATTRIBUTE = (
-    opcode.opmap[name] for name in ("IMPORT_NAME", "LOAD_CONST", "EXTENDED_ARG", "LOAD_NAME", "LOAD_ATTR")
-)
-_SMALL = opcode.opmap.get("LOAD_SMALL_INT")  # since Python 3.14
-_JUMPS = {number for name, number in opcode.opmap.items() if re.fullmatch("POP_JUMP_(FORWARD_)?IF_FALSE", name)}
 _FUNCTION = 0x02  # a flag of code that a class does not have
 
 _codes: dict[str, types.CodeType] = {}
@@ -63,7 +63,7 @@ _digests: dict[str, bytes] = {}
 
 
 def compile_all(names: Iterable[str]) -> None:
-    """Compiles modules of packages, and what they import themselves."""
+    """Compiles modules of packages, what they import themselves, and the parts of this SDK for them."""
     waiting, seen = list(names), set()
     for folder, _, files in os.walk(_EARLIER):
         for path in (os.path.join(folder, file) for file in files):
@@ -74,12 +74,12 @@ def compile_all(names: Iterable[str]) -> None:
     shutil.rmtree(_EARLIER, ignore_errors=True)
     while waiting:
         name = waiting.pop()
-        if name in seen:
+        if name in seen or name in sys.modules:
             continue
         seen.add(name)
         if parent := name.rpartition(".")[0]:
             waiting.append(parent)
-        path = os.path.join(_FOLDER, *name.split("."))
+        path = os.path.join(_SDK if name.startswith("windrow.") else FOLDER, *name.split("."))
         if name.endswith(".*") and os.path.isdir(path[:-1]):
             waiting += [name[:-1] + file.removesuffix(".py") for file in os.listdir(path[:-1])]
         is_package = os.path.isfile(os.path.join(path, "__init__.py"))
@@ -93,7 +93,7 @@ def compile_all(names: Iterable[str]) -> None:
         if parent == "django.db.backends" and is_package:
             waiting.append(f"{name}.base")
         if is_package and any(os.path.exists(os.path.join(path, file)) for file in ("apps.py", "models.py")):
-            waiting += [f"{name}.{inner}" for inner in _OF_DJANGO] if os.path.isdir(os.path.join(_FOLDER, "django")) else ()
+            waiting += [f"{name}.{inner}" for inner in _OF_DJANGO] if os.path.isdir(os.path.join(FOLDER, "django")) else ()
 
 
 def _compile(path: str, file: str) -> types.CodeType | None:
@@ -124,7 +124,7 @@ def _named(code: types.CodeType) -> Iterator[str]:
 
 def _imports(code: types.CodeType, package: str) -> Iterator[str]:
     """Yields the modules that a module imports when it is imported itself."""
-    unused = list(_for_type_checkers(code))
+    unused = list(for_type_checkers(code))
     for at, of, level, names in import_statements(code):
         if any(start < at < end for start, end in unused):
             continue
@@ -136,52 +136,6 @@ def _imports(code: types.CodeType, package: str) -> Iterator[str]:
     for value in code.co_consts:
         if isinstance(value, types.CodeType) and not value.co_flags & _FUNCTION:
             yield from _imports(value, package)
-
-
-def import_statements(code: types.CodeType) -> Iterator[tuple[int, str, int, tuple[str, ...]]]:
-    """Yields for each import the number of its operation, its module, its leading dots, and the names that it takes. The module
-    dis is much slower.
-    """
-    operations, at = code.co_code[::2], -1
-    while (at := operations.find(_IMPORT, at + 1)) >= 0:
-        level, names = _constants_before(code, at)
-        yield at, code.co_names[_argument(code, at)], level, names or ()
-
-
-def _argument(code: types.CodeType, at: int) -> int:
-    """Returns the argument of an operation, which can continue one or more before it."""
-    value, shift = code.co_code[2 * at + 1], 8
-    while at > 0 and code.co_code[2 * at - 2] == _EXTENDED:
-        at -= 1
-        value |= code.co_code[2 * at + 1] << shift
-        shift += 8
-    return value
-
-
-def _constants_before(code: types.CodeType, at: int) -> list[Any]:
-    """Returns the two constants that an import uses: how many packages it goes up, and the names that it needs."""
-    found: list[Any] = []
-    while len(found) < 2 and at > 0:
-        at -= 1
-        if code.co_code[2 * at] == _CONSTANT:
-            found.insert(0, code.co_consts[_argument(code, at)])
-        elif code.co_code[2 * at] == _SMALL:
-            found.insert(0, _argument(code, at))
-    return found if len(found) == 2 and isinstance(found[0], int) else [0, None]
-
-
-def _for_type_checkers(code: types.CodeType) -> Iterator[tuple[int, int]]:
-    """Yields the operations in blocks such as ``if TYPE_CHECKING:``."""
-    if "TYPE_CHECKING" not in code.co_names:
-        return
-    name = code.co_names.index("TYPE_CHECKING")
-    for load in (bytes([_NAME, name & 255]), bytes([_ATTRIBUTE, name << 1 & 255])):
-        at = -1
-        while (at := code.co_code.find(load, at + 1)) >= 0:
-            for jump in range(at // 2 + 1, min(at // 2 + 16, len(code.co_code) // 2)) if at % 2 == 0 else ():
-                if code.co_code[2 * jump] in _JUMPS:
-                    yield jump, jump + 1 + _argument(code, jump)
-                    break
 
 
 def _get_code(self: Any, fullname: str) -> Any:

@@ -59,7 +59,7 @@ failure: Fatal | None = None
 """The first use of a package that the project needs, or of something else that the sandbox lacks. The attempt fails with it."""
 
 final_checks: list[Callable[[], None]] = []
-"""Functions that can set the failure after a task has succeeded."""
+"""Functions that can set the failure at the end of an attempt."""
 
 _import = builtins.__import__
 _FOR_IMPORTS = {"ImportError", "ModuleNotFoundError"}

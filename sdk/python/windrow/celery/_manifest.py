@@ -16,6 +16,7 @@ from celery.schedules import crontab, schedule, solar
 from celery.utils.time import rate
 from kombu import serialization
 
+from .._checks import _services
 from .._errors import DefinitionError
 from .._schema import _signature
 from .._standins import _sentry
@@ -198,8 +199,6 @@ def _hosts(app: Any) -> list[str]:
 
 def services(app: Any) -> list[Any]:
     """Returns the databases and other systems in the code. Windrow replaces the broker, and usually the result backend."""
-    from .._checks import _services  # attempts do not need it
-
     replaced = [app.conf.broker_url] if _hooks.keeps_backend(app) else [app.conf.broker_url, app.conf.result_backend]
     return _services.find(frozenset(map(str, replaced)))
 
