@@ -39,6 +39,9 @@ def add(x, y):
 
 @app.task(name="double", bind=True, max_retries=1, throws=(KeyError,))
 def double(self, n):
+    if isinstance(n, list):
+        n.append("seen")
+        raise self.retry()
     if n < 0:
         raise self.retry(args=(-n,), countdown=2)
     return {"n": 2 * n, "retries": self.request.retries, "trace": (self.request.headers or {}).get("trace")}
@@ -498,6 +501,9 @@ class Attempts(unittest.TestCase):
         checkpoint = json.dumps(seen[_host.KEEP]).encode()
         seen = self.run_attempt("double", -2, checkpoint=checkpoint, attempt=2, retries=1, headers={"trace": "7"})
         self.assertEqual(seen, {_host.OUTPUT: {"n": 4, "retries": 1, "trace": "7"}})
+
+    def test_retry_with_arguments_that_the_task_has_changed(self):
+        self.assertEqual(self.run_attempt("double", [1])[_host.KEEP]["args"], [[1, "seen"]])
 
     def test_ignore_keeps_the_last_state(self):
         skipped = {"type": "skipped", "message": "no longer needed"}

@@ -84,7 +84,7 @@ class Translations(unittest.TestCase):
             error = self.rng.choice([KeyError, OSError, self.failureException])(*(value(self.rng, 1) for _ in range(self.rng.randrange(3))))
             want = backend.decode(backend.encode(backend.prepare_exception(error)))
             packed = _values.pack(backend.prepare_exception(error), "json")
-            failure, fits = _failure.describe(error, packed, text(self.rng) * self.rng.choice([0, 1, 3000]))
+            failure, fits = _failure.describe(error, packed, self.rng.choice([text(self.rng), _failure._EXCEPTION]) * self.rng.choice([0, 1, 3000]))
             sent = json.dumps(failure, ensure_ascii=False).encode("utf-8", "replace")
             self.assertLess(len(sent), 4000)
             restored, _, is_exact = _failure.restore(json.loads(sent), ["json"])

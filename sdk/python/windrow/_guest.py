@@ -53,12 +53,12 @@ def load() -> int:
     _unavailable.install(os.path.dirname(_SOURCE), source.get("optional_packages", []))
     if source.get("report"):
         return _load_report(source["entry"])
-    _environment.watch()
     _renew.watch()
     usual = gc.get_threshold()
     gc.set_threshold(_IMPORT_THRESHOLD)
     try:
         _site.run(_packages.FOLDER)
+        _environment.watch()
         if "airflow" in source:
             _runner = _entry.load_dags(os.path.dirname(_SOURCE), source["airflow"], settings)
         else:

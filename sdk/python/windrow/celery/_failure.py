@@ -59,7 +59,7 @@ def describe(error: Any, packed: Any, traceback: str | None) -> tuple[dict[str, 
     text = json.dumps(packed)
     fits, end = len(text) <= _MAX_EXCEPTION, ""
     if kind == "pydantic.ValidationError" or packed == _guess(failure):
-        fits = True
+        fits, traceback = True, traceback and traceback.replace(_EXCEPTION, _EXCEPTION.replace(":", " :"))  # restore must not find it
     else:
         end = _EXCEPTION + (text if fits else json.dumps(STORED))
     trace = (traceback or "").rstrip("\n" if end else "")[-_MAX_TRACE:]

@@ -277,7 +277,7 @@ def _direct(app: Any, given: dict[str, Any]) -> dict[str, Any]:
     """Returns the call or canvas of an entry. It raises NeedsMessage if the project's code must take part in each tick."""
     signature = app.signature(given["task"], args=given.get("args") or (), kwargs=given.get("kwargs") or {})
     signature.set(**(given.get("options") or {}))
-    if not _hooks.allow_graph(app, [given["task"]]) or signature.options.keys() & {"link", "link_error", "task_id"}:
+    if not _hooks.allow_graph(app, [given["task"]]) or signature.options.keys() & {"countdown", "link", "link_error", "task_id"}:
         raise _values.NeedsMessage
     plan = Plan(app, inside=True, replaces=True)
     form = plan.part(signature).form

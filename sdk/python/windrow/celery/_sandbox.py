@@ -157,7 +157,7 @@ def run(envelope: bytes) -> int:
         elif name == ENDED:
             _worker.report_end(call)
         else:
-            return _worker.run(call, _shortcuts.has_marks(envelope))
+            return _worker.run(call, envelope)
         return 0
     except BaseException as e:  # also SystemExit
         return _sdk_failure.report(e)

@@ -50,8 +50,8 @@ class Worker:
         self._default_queue, self._accept = app.conf.task_default_queue, app.conf.accept_content  # settings are slow to read
         self._queues = {_names.queue(name, self._default_queue): name for name in (*queues, *app.amqp.queues, self._default_queue)}
 
-    def run(self, call: Form, has_marks: bool) -> int:
-        """Runs an attempt. ``has_marks`` says whether the JSON of the call may contain other types than its own."""
+    def run(self, call: Form, envelope: bytes) -> int:
+        """Runs an attempt. ``envelope`` is the JSON of the call, which stays as it is if the task changes its arguments."""
         if call["task"] not in self.tasks:
             raise _errors.InvalidArguments(f"this module has no task {call['task']}", type="unknown_task")
         if "resume" in call:
@@ -61,7 +61,7 @@ class Worker:
         in_graph = GRAPH in (call.get("headers") or ())
         if checkpoint:
             call = {**call, **checkpoint}
-        request = self._request(task, call, has_marks)
+        request = self._request(task, call, _shortcuts.has_marks(envelope))
         attempt = _attempt.current = Attempt(request["id"])
         attempt.in_graph = in_graph
         if _message.is_message(call):
@@ -72,7 +72,7 @@ class Worker:
             return self._discard(task, request, "revoked")
         state, value, traceback = self._trace(task, request, "soft_deadline" in call)
         if attempt.next:
-            return self._continue(call, checkpoint, request, attempt.next, value)
+            return self._continue({**json.loads(envelope), **checkpoint}, checkpoint, request, attempt.next, value)
         if state == states.REJECTED:
             return self._reject(task, request, checkpoint, value)
         if attempt.is_replaced_by_messages and "client_id" not in call:
