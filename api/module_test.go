@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
+	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/queue"
@@ -211,13 +212,13 @@ func (b *bench) peak(fn func()) uint64 {
 	return high - min(high, before.HeapInuse)
 }
 
-// A module of 1 GiB is refused, and the client receives the answer. It does not
-// matter whether the request has a Content-Length.
+// A module that is far larger than the limit and than the buffers of TCP is refused, and the client
+// receives the answer. It does not matter whether the request has a Content-Length.
 func TestHugeModule(t *testing.T) {
-	checkout.OnlyFull(t) // it moves 2 GiB over loopback
-	b := start(t)
-	for _, length := range []int64{1 << 30, -1} {
-		req, err := http.NewRequest("PUT", b.url+"/v1/modules/huge", io.MultiReader(strings.NewReader("\x00asm"), io.LimitReader(zeros{}, 1<<30-4)))
+	const size = 64 << 20 // the server reads the rest for ten seconds, also on a busy machine
+	b := start(t, func(c *api.Config) { c.Limits.Module = 1 << 20 })
+	for _, length := range []int64{size, -1} {
+		req, err := http.NewRequest("PUT", b.url+"/v1/modules/huge", io.MultiReader(strings.NewReader("\x00asm"), io.LimitReader(zeros{}, size-4)))
 		if err != nil {
 			t.Fatal(err)
 		}

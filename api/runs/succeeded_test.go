@@ -22,7 +22,7 @@ func TestAppendSucceeded_writesLikePackageJSON(t *testing.T) {
 			t.Errorf("wrote %s, want %s", own, text)
 		}
 	}
-	if n := len(reflect.VisibleFields(reflect.TypeFor[wire.RunTask]())); n != 18 {
+	if n := len(reflect.VisibleFields(reflect.TypeFor[wire.RunTask]())); n != 20 {
 		t.Errorf("wire.RunTask has %d fields now: if a task that has succeeded can have a new one, add it to appendSucceeded", n)
 	}
 }

@@ -102,7 +102,7 @@ func (p *nightly) survive(correct func()) {
 	p.db.Start()
 
 	run, err := p.client.WaitRun(ctx, p.run)
-	if err != nil || run.Error == nil || !strings.Contains(run.Error.Message, "1 of") || !strings.Contains(run.Error.Message, "strange") {
+	if err != nil || run.Error == nil || !strings.HasPrefix(run.Error.Message, "item ") || !strings.Contains(run.Error.Message, "strange") {
 		p.t.Fatalf("the run ended with %+v, %v", run, err)
 	}
 	correct()
