@@ -203,8 +203,10 @@ func (n *Node) admit(ctx context.Context, q joinRequest) (joinResponse, error) {
 	if _, err := n.confirms.once(ctx); err != nil {
 		return joinResponse{}, err
 	}
+	// Raft reports its newest configuration, without its index. It may still be rolled back.
+	awaitCommit := func() error { return n.awaitChange(n.raft.Barrier(changeLimit)) }
 	if refusal := n.admissible(q); refusal != nil {
-		return joinResponse{}, cmp.Or(n.awaitCommit(), refusal)
+		return joinResponse{}, cmp.Or(awaitCommit(), refusal)
 	}
 	if err := n.freeAddress(ctx, q); err != nil {
 		return joinResponse{}, err
@@ -226,16 +228,12 @@ func (n *Node) admit(ctx context.Context, q joinRequest) (joinResponse, error) {
 			return joinResponse{}, err
 		}
 		n.log.Info("server admitted", "id", q.ID, "raft_addr", q.RaftAddr, "suffrage", want.Suffrage.String())
-	} else if err := n.awaitCommit(); err != nil {
+	} else if err := awaitCommit(); err != nil {
 		return joinResponse{}, err
 	}
 	cluster := n.cfg.Folder.Cluster()
 	return joinResponse{Cluster: hex.EncodeToString(cluster[:]), Leader: n.cfg.RaftAddr, Server: string(want.ID)}, nil
 }
-
-// awaitCommit waits until the configuration that the leader has read is committed. Raft reports
-// the newest one, which may still be rolled back, and does not report its index.
-func (n *Node) awaitCommit() error { return n.awaitChange(n.raft.Barrier(changeLimit)) }
 
 // admissible refuses requests that would harm the cluster.
 func (n *Node) admissible(q joinRequest) error {
