@@ -97,9 +97,11 @@ var goCalls = map[string]goCall{
 	"wait_run":       method((*windrow.Client).WaitRun),
 	"cancel_run":     method((*windrow.Client).CancelRun),
 	"revoke_all":     method((*windrow.Client).RevokeAll),
-	"retry_task":     method((*windrow.Client).RetryTask),
 	"retry_tasks":    method((*windrow.Client).RetryTasks),
 	"start_workflow": startWorkflow,
+	"retry_task": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
+		return c.RetryTask(ctx, argument[string](s, 0), option[uint32](s, "version"))
+	},
 	"signal_run": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
 		return c.SignalRun(ctx, argument[string](s, 0), argument[string](s, 1), s.Args[2])
 	},
