@@ -212,7 +212,7 @@ ui-test: page programs client ## test the web UI in a headless Chromium
 	@api/ui/test/run.sh
 
 .PHONY: ui-images
-ui-images: python page ## take the screenshots in docs/images/
+ui-images: page programs ## take the screenshots in docs/images/
 	@WINDROW_IMAGES=1 api/ui/test/run.sh
 
 .PHONY: airflow-examples

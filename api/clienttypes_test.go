@@ -210,8 +210,8 @@ func typescriptEndpoint(n *typeNames, d *openapi.Document, op *openapi.Operation
 
 // pythonRoots are the types that the Python client uses itself. The file has them and
 // those that they refer to.
-var pythonRoots = []string{"Call", "Canvas", "Clear", "Cleared", "Cluster", "Event", "Replay", "Replayed", "RetriedMany", "RetryMany", "RevokeMany",
-	"RevokedMany", "Run", "RunTask",
+var pythonRoots = []string{"Call", "Canvas", "Clear", "Cleared", "Cluster", "Dismiss", "Dismissed", "Event", "Replay", "Replayed", "RetriedMany", "RetryMany",
+	"RevokeMany", "RevokedMany", "Run", "RunTask",
 	"Started", "Submitted", "Task", "TaskRetry", "TaskUpdate", "WorkflowStart"}
 
 func pythonTypes(t *testing.T, d *openapi.Document) string {

@@ -26,7 +26,7 @@ var told = map[queue.State]string{
 	queue.Deferred:       "The task waits without a slot, for its children or for a time. It continues as `task.pending`.",
 	queue.Revoked:        "The task was revoked, or did not start before its `expires`.",
 	queue.Skipped:        "In a run: the task was skipped, for example by its trigger rule.",
-	queue.LateEvent:      "In a workflow run: the node missed its `deadline`, and continues.",
+	queue.LateEvent:      "In a workflow run: the step missed its `deadline`, and continues.",
 	queue.ApprovalEvent:  "In a workflow run: an approval waits for a person. `subject` is the question.",
 	queue.UpstreamFailed: "In a run: the task cannot run because an upstream task failed.",
 }

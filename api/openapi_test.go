@@ -157,7 +157,7 @@ func TestDocs(t *testing.T) {
 // routesTable returns all routes and all codes as Markdown.
 func routesTable() string {
 	var b strings.Builder
-	b.WriteString("| endpoint | | body | response |\n| --- | --- | --- | --- |\n")
+	b.WriteString("| endpoint | |\n| --- | --- |\n")
 	for _, tag := range tags {
 		for _, r := range (&Server{}).endpoints() {
 			if r.Tag != tag.Name {
@@ -168,11 +168,7 @@ func routesTable() string {
 			if r.Traits&endpoint.Idempotent != 0 {
 				mark = " *"
 			}
-			var answers []string
-			for _, a := range r.Replies {
-				answers = append(answers, strings.TrimSpace(strconv.Itoa(a.Status)+" "+shownContent(a.Body)))
-			}
-			fmt.Fprintf(&b, "| `%s %s`%s | %s | %s | %s |\n", r.Method, path, mark, r.Summary, shownContent(r.Body), strings.Join(answers, ", "))
+			fmt.Fprintf(&b, "| `%s %s`%s | %s |\n", r.Method, path, mark, r.Summary)
 		}
 	}
 	b.WriteString("\n| code | status | |\n| --- | --- | --- |\n")
@@ -183,26 +179,4 @@ func routesTable() string {
 		fmt.Fprintf(&b, "| `%s` | %d | %s |\n", code, endpoint.Problems[code].Status, endpoint.Problems[code].Title)
 	}
 	return b.String()
-}
-
-func shownContent(c *endpoint.Content) string {
-	switch {
-	case c == nil:
-		return ""
-	case len(c.Types) > 1 && c.Event != nil:
-		return strings.Split(c.Types[0], ";")[0] + " or stream of `" + c.Event.Name() + "`"
-	case c.Event != nil:
-		return "stream of `" + c.Event.Name() + "`"
-	case c.JSON == reflect.TypeFor[struct{}]():
-		return "–"
-	case c.List:
-		return "list of `" + c.JSON.Name() + "`, NDJSON or JSON"
-	case c.JSON != nil:
-		name, of, generic := strings.Cut(strings.TrimSuffix(c.JSON.Name(), "]"), "[")
-		if generic {
-			return "`" + of[strings.LastIndexByte(of, '.')+1:] + name + "`"
-		}
-		return "`" + name + "`"
-	}
-	return strings.Split(c.Types[0], ";")[0]
 }

@@ -106,8 +106,9 @@ const (
 	DefaultTimeout       = int64(300e9)
 	DefaultMaxDeliveries = 3
 	DefaultResultTTL     = int64(24 * 3600e9)
-	DefaultFailureTTL    = int64(7 * 24 * 3600e9) // for failed tasks, unless their result_ttl is set
-	DefaultDeadTTL       = int64(7 * 24 * 3600e9) // for the dead letters of a queue
+	DefaultRunTTL        = int64(30 * 24 * 3600e9)  // for the runs of workflows
+	DefaultFailureTTL    = int64(365 * 24 * 3600e9) // for failed tasks and runs, instead of the two above
+	DefaultDeadTTL       = int64(7 * 24 * 3600e9)   // for the dead letters of a queue
 	DefaultMemory        = int64(64 << 20)
 	DefaultPythonMemory  = int64(512 << 20)
 )

@@ -155,6 +155,8 @@ type RunProgress struct {
 	// Record is the stored record of an ended run. Clear needs it to reopen the
 	// run.
 	Record []byte
+	// ItemRecords are those of the runs of its maps and loops, which expire with it.
+	ItemRecords [][]byte
 }
 
 // NodeStatus is the state of a node.

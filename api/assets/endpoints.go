@@ -13,7 +13,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Traits: endpoint.Reads | endpoint.Namespaced | endpoint.Paged, Query: endpoint.Freshness,
 			Replies: endpoint.Replies(200, "A page of assets, by name.", endpoint.Of[wire.List[wire.Asset]]())},
 		{Method: "GET", Path: "/v1/assets/:name", Do: h.getAsset, Tag: "workflows", Needs: auth.Read, Summary: "Get an asset",
-			About:  "Includes its newest events, the nodes that produce or read it, and the schedules that wait for it.",
+			About:  "Includes its newest events, the steps that produce or read it, and the schedules that wait for it.",
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: endpoint.Freshness,
 			Replies: endpoint.Replies(200, "The asset.", endpoint.Of[wire.Asset]()), Codes: []string{wire.CodeNotFound}},
 		{Method: "PUT", Path: "/v1/assets/:name", Do: h.putAsset, Tag: "workflows", Needs: auth.Configure, Summary: "Set the description of an asset",

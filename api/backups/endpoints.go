@@ -13,12 +13,12 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 		{Method: "GET", Path: "/v1/backup", Do: h.getBackup, Tag: "cluster", Needs: auth.Cluster, Summary: "Download a backup",
 			About: "Contains everything that was acknowledged before the request: tasks, runs, modules, settings and blobs. " +
 				"Secrets stay encrypted, and their key is not included. " +
-				"If the response breaks off, the file is incomplete: check it with `windrow backup verify`.",
+				"If the response breaks off, the file is incomplete: check it with `windrow cluster backup verify`.",
 			Traits:  endpoint.Audited,
 			Query:   []string{"backup_after", "backup_since"},
-			Replies: endpoint.Replies(200, "The backup, in the format of `windrow backup`.", endpoint.Raw(wire.TypeBinary))},
+			Replies: endpoint.Replies(200, "The backup, in the format of `windrow cluster backup`.", endpoint.Raw(wire.TypeBinary))},
 		{Method: "POST", Path: "/v1/restore/check", Do: h.checkRestore, Tag: "cluster", Needs: auth.Cluster, Summary: "Check if a backup can be restored",
-			About:   "Returns which blobs of the backup must be uploaded first. `windrow restore` does this.",
+			About:   "Returns which blobs of the backup must be uploaded first. `windrow cluster restore` does this.",
 			Body:    endpoint.Of[wire.RestoreCheck]().WithExample(endpoint.Object{"backup": example, "replace": true}),
 			Replies: endpoint.Replies(200, "The cluster can restore the backup.", endpoint.Of[wire.RestoreMissing]()),
 			Codes:   []string{wire.CodeConflict, wire.CodeNoSecretsKey}},
@@ -28,7 +28,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Replies: endpoint.Replies(204, "A majority of servers has stored it.", nil), Codes: []string{wire.CodeDigestMismatch}},
 		{Method: "POST", Path: "/v1/restore", Do: h.restore, Tag: "cluster", Needs: auth.Cluster, Summary: "Restore a backup",
 			About: "Replaces all data of the cluster. With `replace`, it keeps its tokens and its audit log. " +
-				"Use `windrow restore`, which uploads the blobs first.",
+				"Use `windrow cluster restore`, which uploads the blobs first.",
 			Traits:  endpoint.Writes | endpoint.Idempotent,
 			Body:    endpoint.Of[wire.Restore]().WithExample(endpoint.Object{"backup": example, "state": []string{"sha256:" + exampleDigest}}),
 			Replies: endpoint.Replies(204, "Restored.", nil), Codes: []string{wire.CodeConflict, wire.CodeNotFound, wire.CodeNoSecretsKey}},

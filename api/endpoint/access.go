@@ -29,7 +29,7 @@ func accessOf(c *fiber.Ctx) *auth.Access {
 // Unauthorized refuses a request without a valid token.
 func Unauthorized() error {
 	return submit.Refuse(wire.CodeUnauthorized, "send the header Authorization: Bearer TOKEN, with a token that is neither revoked nor expired. "+
-		"windrow token create creates one. The administrator's token is in the data directory of the node that was started first")
+		"windrow auth token create creates one. The administrator's token is in the data directory of the node that was started first")
 }
 
 // Authorize decides whether the token has a right for the request. Only this method does. It runs

@@ -72,7 +72,7 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		"kind":      named("query", "kind", "The kind of run.", kinds),
 		"top_level": named("query", "top_level", "Omit runs that a task has started, such as child workflows.", flag),
 		"approved": named("query", "approved", "Approves or rejects by setting the field approved of the answer. "+
-			"If the approval has a form without this field, a rejection skips the node.", flag),
+			"If the approval has a form without this field, a rejection skips the step.", flag),
 		"open":   named("query", "open", "Only failed tasks that nobody has retried or dismissed.", flag),
 		"closed": named("query", "closed", "Group all failures of the time range, also retried and dismissed ones, instead of the open ones of any age.", flag),
 		"task":   named("query", "task", "The name of a task, or of a module for all of its tasks.", text(patternTask+"|^$", "echo.main", "echo")),

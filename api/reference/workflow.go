@@ -75,6 +75,6 @@ func workflowParameters() map[string]*openapi.Parameter {
 		"Name.backfill":  named("path", "id", "The id of the backfill.", &openapi.Schema{Type: "string", Format: "uuid"}),
 		"Name.assets":    named("path", "name", "The name of the asset.", text(patternLine, "sales")),
 		"Name.signals":   named("path", "name", "The name of the signal.", text("^[A-Za-z0-9_.:-]{1,128}$", "go")),
-		"Name.step":      named("path", "node", "The name of the node in its workflow.", text("^[A-Za-z_][A-Za-z0-9_-]*$", "load")),
+		"Name.step":      named("path", "node", "The name of the step in its workflow.", text("^[A-Za-z_][A-Za-z0-9_-]*$", "load")),
 	}
 }

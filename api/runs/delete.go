@@ -71,7 +71,7 @@ func (h *Handlers) needed(namespace string, task queue.ID) (bool, error) {
 
 // deleteRuns returns the commands that delete a run. A large run needs several.
 func deleteRuns(namespace string, v *workflow.View) []command.Command {
-	r := command.FinishedRun{ID: v.ID, Tasks: v.Tasks, Workflow: v.Workflow != ""}
+	r := command.FinishedRun{ID: v.ID, Tasks: v.Tasks, Workflow: v.Workflow != "" || v.Kind == command.KindItems}
 	var cmds []command.Command
 	for ; r.Step < r.Steps(); r.Step++ {
 		cmds = append(cmds, &command.DeleteFinished{Namespace: namespace, Runs: []command.FinishedRun{r}})

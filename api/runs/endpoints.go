@@ -61,53 +61,53 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Body:    endpoint.Of[wire.RunNote]().WithExample(endpoint.Object{"note": "the supplier had sent last month's file"}),
 			Replies: endpoint.Replies(204, "The note is saved.", nil), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
 		{Method: "POST", Path: "/v1/runs/:id/clear", Do: h.clearRun, Tag: "runs", Needs: auth.Submit, Summary: "Clear a workflow run",
-			About: "Runs all nodes again, or with failed_only the failed ones and those that did not run because of them. A finished run continues. " +
-				"Nodes that have not run yet stay as they are. The run continues with the current code, unless the body names a version.",
+			About: "Runs all steps again, or with failed_only the failed ones and those that did not run because of them. A finished run continues. " +
+				"Steps that have not run yet stay as they are. The run continues with the current code, unless the body names a version.",
 			Traits:  endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
 			Body:    endpoint.Of[wire.Clear]().AsOptional().WithExample(endpoint.Object{"failed_only": true}),
-			Replies: endpoint.Replies(200, "The cleared nodes.", endpoint.Of[wire.Cleared]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
+			Replies: endpoint.Replies(200, "The cleared steps.", endpoint.Of[wire.Cleared]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
 	}, h.nodeEndpoints()...)
 }
 
 // nodeEndpoints returns the endpoints for the nodes of workflow runs.
 func (h *Handlers) nodeEndpoints() []endpoint.Endpoint {
 	return []endpoint.Endpoint{
-		{Method: "GET", Path: "/v1/runs/:id/states", Do: h.getRunStates, Tag: "runs", Needs: auth.Read, Summary: "Get the state of every node of a workflow run",
-			About:  "Returns only node names, grouped by state, so that the response stays small for large runs.",
+		{Method: "GET", Path: "/v1/runs/:id/states", Do: h.getRunStates, Tag: "runs", Needs: auth.Read, Summary: "Get the state of every step of a workflow run",
+			About:  "Returns only step names, grouped by state, so that the response stays small for large runs.",
 			Traits: endpoint.Reads | endpoint.AnyNode | endpoint.Namespaced, Query: endpoint.Freshness,
-			Replies: endpoint.Replies(200, "The nodes by state.", endpoint.Of[wire.RunStates]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
+			Replies: endpoint.Replies(200, "The steps by state.", endpoint.Of[wire.RunStates]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
 		{Method: "GET", Path: "/v1/runs/:id/files", Do: h.listFiles, Tag: "runs", Needs: auth.Read, Summary: "List the files of a workflow run",
-			About:  "The nodes of a run share their files if its workflow has share_files.",
+			About:  "The steps of a run share their files if its workflow has share_files.",
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: endpoint.Freshness,
 			Replies: endpoint.Replies(200, "The files.", endpoint.Of[wire.RunFiles]()), Codes: []string{wire.CodeNotFound, wire.CodeTooLarge}},
 		{Method: "GET", Path: "/v1/runs/:id/file", Do: h.getFile, Tag: "runs", Needs: auth.Read, Summary: "Download a file of a workflow run",
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: append([]string{"path"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "The content of the file.", endpoint.Raw(wire.TypeBinary)), Codes: []string{wire.CodeNotFound, wire.CodeTooLarge}},
-		{Method: "GET", Path: "/v1/runs/:id/tasks/:node", Do: h.getRunTask, Tag: "runs", Needs: auth.Read, Summary: "Get a node of a workflow run",
-			About:  "Includes the tasks that the node had before it was cleared, newest first, and the items of a map, failed ones first.",
+		{Method: "GET", Path: "/v1/runs/:id/tasks/:node", Do: h.getRunTask, Tag: "runs", Needs: auth.Read, Summary: "Get a step of a workflow run",
+			About:  "Includes the tasks that the step had before it was cleared, newest first, and the items of a map, failed ones first.",
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: endpoint.Freshness,
-			Replies: endpoint.Replies(200, "The node.", endpoint.Of[wire.RunNode]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
-		{Method: "POST", Path: "/v1/runs/:id/tasks/:node/clear", Do: h.clearNode, Tag: "runs", Needs: auth.Submit, Summary: "Clear a node of a workflow run",
-			About: "Runs the node again, with its setups and teardowns and everything downstream, unless downstream is false. " +
-				"Earlier results stay with their tasks. With dry_run, the response only lists the nodes.",
+			Replies: endpoint.Replies(200, "The step.", endpoint.Of[wire.RunNode]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
+		{Method: "POST", Path: "/v1/runs/:id/tasks/:node/clear", Do: h.clearNode, Tag: "runs", Needs: auth.Submit, Summary: "Clear a step of a workflow run",
+			About: "Runs the step again, with its setups and teardowns and everything downstream, unless downstream is false. " +
+				"Earlier results stay with their tasks. With dry_run, the response only lists the steps.",
 			Traits:  endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
 			Body:    endpoint.Of[wire.Clear]().AsOptional().WithExample(endpoint.Object{"downstream": true}),
-			Replies: endpoint.Replies(200, "The cleared nodes.", endpoint.Of[wire.Cleared]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
-		{Method: "POST", Path: "/v1/runs/:id/tasks/:node/mark", Do: h.markNode, Tag: "runs", Needs: auth.Operate, Summary: "Set the state of a node",
-			About:   "Overrides the node's state. Downstream nodes use the new state. Only an assignee can mark an approval that has assignees.",
+			Replies: endpoint.Replies(200, "The cleared steps.", endpoint.Of[wire.Cleared]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
+		{Method: "POST", Path: "/v1/runs/:id/tasks/:node/mark", Do: h.markNode, Tag: "runs", Needs: auth.Operate, Summary: "Set the state of a step",
+			About:   "Overrides the step's state. Downstream steps use the new state. Only an assignee can mark an approval that has assignees.",
 			Traits:  endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
 			Body:    endpoint.Of[wire.Mark]().WithExample(endpoint.Object{"state": "success"}),
-			Replies: endpoint.Replies(200, "The node, and the state of the run.", endpoint.Of[wire.Cleared]()),
+			Replies: endpoint.Replies(200, "The step, and the state of the run.", endpoint.Of[wire.Cleared]()),
 			Codes:   []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeNotAssigned}},
 		{Method: "POST", Path: "/v1/runs/:id/tasks/:node/answer", Do: h.answerNode, Tag: "runs", Needs: auth.Submit, Summary: "Answer an approval",
-			About: "The body is the answer: any JSON that matches the approval's form. It becomes the node's result. If the approval has assignees, " +
+			About: "The body is the answer: any JSON that matches the approval's form. It becomes the step's result. If the approval has assignees, " +
 				"only they can answer. With the administrator's token or without authentication, the header X-Windrow-User must name one of them.",
 			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: []string{"approved"},
 			Body:    endpoint.Anything().WithExample(endpoint.Object{"approved": true}),
 			Replies: endpoint.Replies(200, "The run.", endpoint.Of[wire.Started]()),
 			Codes:   []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeAlreadyEnded, wire.CodeNotAssigned}},
 		{Method: "POST", Path: "/v1/runs/:id/signals/:name", Do: h.signalRun, Tag: "runs", Needs: auth.Submit, Summary: "Send a signal to a run",
-			About:  "The first node that waits for the signal gets the body as its result. If none waits yet, the signal is kept for the first one that will.",
+			About:  "The first step that waits for the signal gets the body as its result. If none waits yet, the signal is kept for the first one that will.",
 			Traits: endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Body: endpoint.Anything().WithExample(endpoint.Object{"file": "a.csv"}),
 			Replies: endpoint.Replies(200, "The run.", endpoint.Of[wire.Started]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeAlreadyEnded}},
 	}
@@ -119,7 +119,7 @@ func (h *Handlers) RetryEndpoints() []endpoint.Endpoint {
 	return []endpoint.Endpoint{
 		{Method: "POST", Path: "/v1/tasks/:id/retry", Do: h.retryTask, Tag: "tasks", Needs: auth.Submit, Summary: "Retry a failed task",
 			About: "The result of a task never changes, so a new task runs the same call. The failed one shows it as retried_as. Also replays a dead letter. " +
-				"If the task belongs to a workflow run, its node is cleared with everything downstream, and the run continues. " +
+				"If the task belongs to a workflow run, its step is cleared with everything downstream, and the run continues. " +
 				"The retry runs the current version of the module, unless the body names another.",
 			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: endpoint.Freshness,
 			Body:    endpoint.Of[wire.RetryOne]().AsOptional().WithExample(endpoint.Object{}),

@@ -23,7 +23,7 @@ func (h *Handlers) localProgress(namespace string, id queue.ID) (workflow.RunPro
 	if _, err := h.Find(namespace, id); err != nil {
 		return v, err
 	}
-	return v, submit.Refuse(wire.CodeConflict, "run %s is a canvas run: only the nodes of workflow runs can be controlled", id)
+	return v, submit.Refuse(wire.CodeConflict, "run %s is a canvas run: only the steps of workflow runs can be controlled", id)
 }
 
 // requestedNode returns the node in the path.
@@ -36,7 +36,7 @@ func requestedNode(req *endpoint.Request, v *workflow.RunProgress) (uint32, erro
 	for i := range v.Nodes {
 		names[i] = v.Nodes[i].Name
 	}
-	e := submit.Refuse(wire.CodeNotFound, "run %s has no node %q", v.ID, endpoint.Clip(name))
+	e := submit.Refuse(wire.CodeNotFound, "run %s has no step %q", v.ID, endpoint.Clip(name))
 	if near := wire.Nearest(name, names); near != "" {
 		e.Detail += "; did you mean " + near + "?"
 	}
@@ -82,7 +82,7 @@ func (h *Handlers) clearNode(req *endpoint.Request) error {
 func (h *Handlers) clearRun(req *endpoint.Request) error {
 	return h.clear(req, func(v *workflow.RunProgress, in *wire.Clear) ([]uint32, error) {
 		if len(in.Items) > 0 {
-			return nil, endpoint.FieldError("items", "only for a single node: use /v1/runs/{id}/tasks/{node}/clear")
+			return nil, endpoint.FieldError("items", "only for a single step: use /v1/runs/{id}/tasks/{node}/clear")
 		}
 		nodes := make([]uint32, len(v.Nodes))
 		for i := range nodes {
@@ -109,7 +109,7 @@ func isMap(s *submit.Submitter, v *workflow.RunProgress, n uint32) error {
 	}
 	for i := range def.Tasks {
 		if x := &def.Tasks[i]; x.Name == v.Nodes[n].Name && x.Map == nil {
-			return endpoint.FieldError("items", "only for map nodes; "+x.Name+" is not one")
+			return endpoint.FieldError("items", "only for map steps; "+x.Name+" is not one")
 		}
 	}
 	return nil
@@ -150,7 +150,7 @@ func (h *Handlers) clear(req *endpoint.Request, choose func(*workflow.RunProgres
 		return req.Send(http.StatusOK, clearedOf(&v, nodes))
 	}
 	if len(nodes) == 0 {
-		return submit.Refuse(wire.CodeConflict, "nothing to clear: none of these nodes has run. To run a node that a branch skipped, clear the branch")
+		return submit.Refuse(wire.CodeConflict, "nothing to clear: none of these steps has run. To run a step that a branch skipped, clear the branch")
 	}
 	earlier, later, err := h.otherRuns(req.Context, &v, &in)
 	if err != nil {
@@ -245,7 +245,7 @@ func (h *Handlers) markNode(req *endpoint.Request) error {
 func (h *Handlers) setNodes(req *endpoint.Request, v *workflow.RunProgress, set *command.ClearNodes) (*wire.Cleared, error) {
 	set.Namespace, set.ID = v.Namespace, v.ID
 	if v.Record != nil {
-		set.Ended = &command.EndedRun{Record: v.Record}
+		set.Ended = &command.EndedRun{Record: v.Record, Items: v.ItemRecords}
 		for _, n := range v.Nodes {
 			set.Ended.Nodes = append(set.Ended.Nodes, command.NodeEnd{State: n.State, Cause: n.Cause, Clears: n.Clears})
 		}

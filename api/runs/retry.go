@@ -49,9 +49,9 @@ func (h *Handlers) retryTask(req *endpoint.Request) error {
 		cleared, err := h.retryNode(req, node, codeOf(&v.Spec, ask.Version), req.Idempotency)
 		switch {
 		case errors.Is(err, errNodeRanAgain):
-			return submit.Refuse(wire.CodeConflict, "task %s was already retried: its node has run again", v.ID)
+			return submit.Refuse(wire.CodeConflict, "task %s was already retried: its step has run again", v.ID)
 		case errors.Is(err, errNodeRuns):
-			return submit.Refuse(wire.CodeConflict, "task %s belongs to a node that is still running: retry it after the node has ended", v.ID)
+			return submit.Refuse(wire.CodeConflict, "task %s belongs to a step that is still running: retry it after the step has ended", v.ID)
 		case err != nil:
 			return err
 		}
@@ -140,10 +140,10 @@ func (h *Handlers) clearCommand(namespace string, task queue.ID) (text string, f
 	if err != nil {
 		return "", false, err
 	}
-	text = "windrow run clear " + v.ID.String()
+	text = "windrow run retry " + v.ID.String()
 	n, _ := v.Graph.At(task.Ordinal() - 1)
 	if n == workflow.NoNode {
-		return text, false, nil
+		return text + " --all", false, nil
 	}
 	state := v.Nodes[n].State
 	return text + " " + v.Nodes[n].Name, v.Task(n) == task && (state == queue.Failure || state == queue.Revoked), nil
@@ -178,8 +178,8 @@ func (f *childFilter) others(tasks []queue.ID) (rest []queue.ID, err error) {
 
 // Reasons why a node is not cleared.
 var (
-	errNodeRanAgain = errors.New("the node has a newer task")
-	errNodeRuns     = errors.New("the node has not ended") // such as a map whose other items run
+	errNodeRanAgain = errors.New("the step has a newer task")
+	errNodeRuns     = errors.New("the step has not ended") // such as a map whose other items run
 )
 
 // retryNode clears the node of a task with everything downstream.

@@ -26,7 +26,7 @@ var codePage = template.Must(template.New("").Parse(pageStart + `
 <title>Sign in on the command line - Windrow</title>
 <main>
 <h1>Sign in on the command line</h1>
-<p>You are signed in as <b>{{.Person}}</b>. Enter the code that <code>windrow login</code> shows in your terminal:</p>
+<p>You are signed in as <b>{{.Person}}</b>. Enter the code that <code>windrow auth login</code> shows in your terminal:</p>
 <form method="post" action="{{.Base}}` + confirmPath + `">
 <input type="hidden" name="port" value="{{.Program.Port}}">
 <input type="hidden" name="token_sha256" value="{{.Program.Token}}">

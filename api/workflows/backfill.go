@@ -153,7 +153,7 @@ func forwardOnly(d *command.Document) error {
 	}
 	looks, err := doc.DependsOnPast()
 	if looks {
-		err = endpoint.FieldError("order", `cannot be "backward" because workflow `+d.Name+` has nodes with depends_on_past: use "forward"`)
+		err = endpoint.FieldError("order", `cannot be "backward" because workflow `+d.Name+` has steps with depends_on_past: use "forward"`)
 	}
 	return err
 }

@@ -26,7 +26,7 @@ type FinishedRun struct {
 	ID       queue.ID
 	Tasks    uint32
 	Step     uint32
-	Workflow bool // runs of workflows can be cleared and reopened
+	Workflow bool // it is a workflow run, which can be reopened, or has the items of one
 }
 
 // DeleteStep is the number of a run's tasks that one command handles.

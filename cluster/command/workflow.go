@@ -74,6 +74,7 @@ type ClearNodes struct {
 type EndedRun struct {
 	Record []byte    // the stored record
 	Nodes  []NodeEnd // all nodes of the run
+	Items  [][]byte  // the stored records of the runs of its maps and loops
 }
 
 // NodeEnd is the final state of a node. See workflow.Run for Cause and Clears.
@@ -215,6 +216,7 @@ func (c *ClearNodes) write(w *Writer) {
 			w.Uint(uint64(n.Cause))
 			w.Uint(uint64(n.Clears))
 		}
+		writeList(w, e.Items, w.Bytes)
 	}
 	c.Idem.write(w)
 	w.Bytes(c.DecisionState)
@@ -230,6 +232,7 @@ func (c *ClearNodes) read(r *Reader) {
 		for i := range c.Ended.Nodes {
 			c.Ended.Nodes[i] = NodeEnd{State: queue.State(r.Byte()), Cause: r.Uint32(), Clears: r.Uint32()}
 		}
+		c.Ended.Items = readList(r, 1, r.Bytes)
 	}
 	c.Idem = readIdem(r)
 	c.DecisionState = r.Bytes()

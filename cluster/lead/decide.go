@@ -293,7 +293,7 @@ func limitSize(c *command.Decide) preparedDecision {
 	size := command.SizeOf(c)
 	if size > queue.MaxProposal {
 		c = &command.Decide{ID: c.ID, Resumes: c.Resumes, Outcome: queue.Outcome{Error: &queue.Error{Type: queue.ErrOutputTooLarge,
-			Message: fmt.Sprintf("the node needs a log entry of %d KiB; the limit is %d KiB: pass smaller values or references to them", size>>10,
+			Message: fmt.Sprintf("the step needs a log entry of %d KiB; the limit is %d KiB: pass smaller values or references to them", size>>10,
 				queue.MaxProposal>>10)}}}
 		size = command.SizeOf(c)
 	}

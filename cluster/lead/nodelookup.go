@@ -139,7 +139,7 @@ func (w *nodeLookup) Read(r workflow.Result) ([]byte, error) {
 
 func tooLong(size string) error {
 	return &expr.Fault{Reason: fmt.Sprintf("result too large for an expression: "+
-		"%s (limit %d MiB each, %d MiB in total). Pass it on unchanged as ${tasks.NODE.result}",
+		"%s (limit %d MiB each, %d MiB in total). Pass it on unchanged as ${tasks.STEP.result}",
 		size, maxText>>20, maxRead>>20)}
 }
 
@@ -196,7 +196,7 @@ func otherRun(cfg *Config, namespace, name string, logical int64, node string) (
 			return o, true, err
 		}
 	}
-	return o, true, &expr.Fault{Field: "sensor.run", Reason: fmt.Sprintf("workflow %s has no node %s", name, node)}
+	return o, true, &expr.Fault{Field: "sensor.run", Reason: fmt.Sprintf("workflow %s has no step %s", name, node)}
 }
 
 // Asset implements decide.Lookup.

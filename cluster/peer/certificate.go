@@ -114,11 +114,11 @@ func (n *Net) CheckCertificate() (expires time.Time, err error) {
 func (n *Net) checkTLS() error {
 	expires, err := n.CheckCertificate()
 	if err != nil {
-		return fmt.Errorf("%w\n`windrow tls init` creates certificates with everything that nodes need", err)
+		return fmt.Errorf("%w\n`windrow cluster tls init` creates certificates with everything that nodes need", err)
 	}
 	if time.Until(expires) < ExpiresSoon {
 		n.log.Warn("this node's certificate expires soon", "file", n.cfg.TLS.Cert, "expires", expires.Format(time.DateTime),
-			"fix", "renew it with windrow tls init; no restart is necessary")
+			"fix", "renew it with windrow cluster tls init; no restart is necessary")
 	}
 	return nil
 }

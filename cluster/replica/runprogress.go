@@ -24,6 +24,9 @@ func (r reader) runProgress(namespace string, id queue.ID) (c workflow.RunProgre
 		if c.Record, err = r.get(keys.EndedRun(r.opt.Shard, id)); err != nil {
 			return c, false, err
 		}
+		if c.ItemRecords, err = itemRecords(r, id); err != nil {
+			return c, false, err
+		}
 	}
 	g, err := r.graph(id)
 	if err != nil {
@@ -45,6 +48,26 @@ func (r reader) runProgress(namespace string, id queue.ID) (c workflow.RunProgre
 		}
 	}
 	return c, true, nil
+}
+
+// maxItemRuns limits the runs of maps and loops that a repair keeps, newest first, so that its command stays small.
+const maxItemRuns = 2000
+
+// itemRecords returns the stored records of the runs of an ended run's maps and loops.
+func itemRecords(r reader, run queue.ID) (records [][]byte, err error) {
+	prefix := keys.ItemsOf(r.opt.Shard, run)
+	var ids []queue.ID
+	err = r.store.Scan(prefix, nil, true, func(key, _ []byte) bool {
+		ids = append(ids, queue.ID(key[len(prefix):]))
+		return len(ids) < maxItemRuns
+	})
+	for i := 0; i < len(ids) && err == nil; i++ {
+		var record []byte
+		if record, err = r.get(keys.EndedRun(r.opt.Shard, ids[i])); record != nil {
+			records = append(records, record)
+		}
+	}
+	return records, err
 }
 
 // nodeStatus sets the state of a node.

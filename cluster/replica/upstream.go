@@ -138,7 +138,7 @@ func (r reader) nodeName(task queue.ID) (string, error) {
 		return "", err
 	}
 	if n.Kind == workflow.Map {
-		return fmt.Sprintf("item %d of node %s", index, n.Name), nil
+		return fmt.Sprintf("item %d of step %s", index, n.Name), nil
 	}
-	return "node " + n.Name, nil
+	return "step " + n.Name, nil
 }

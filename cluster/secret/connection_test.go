@@ -97,7 +97,7 @@ func TestStore_ForTask_fillsInSecrets(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	s = &Store{Keys: testKeys(t), Log: s.Log, Documents: s.Documents}
-	if _, err := s.ForTask(&queue.Spec{Namespace: "default", Module: "etl", Task: "load"}, "crm"); err == nil || !strings.Contains(err.Error(), "windrow secrets-key rotate") {
+	if _, err := s.ForTask(&queue.Spec{Namespace: "default", Module: "etl", Task: "load"}, "crm"); err == nil || !strings.Contains(err.Error(), "windrow cluster secrets-key rotate") {
 		t.Errorf("with another key: %v", err)
 	}
 }

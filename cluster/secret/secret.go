@@ -63,7 +63,7 @@ func readSecret(r *reader, namespace, name string) (*command.Secret, error) {
 func (s *Store) decryptSecret(body *command.Secret, namespace, name string) (string, error) {
 	raw, err := s.Keys.Open(body.Sealed, command.KindSecret, namespace, name)
 	if err != nil {
-		return "", fmt.Errorf("secret %s cannot be decrypted: run windrow secrets-key rotate, which gives all servers the same keys", name)
+		return "", fmt.Errorf("secret %s cannot be decrypted: run windrow cluster secrets-key rotate, which gives all servers the same keys", name)
 	}
 	return string(raw), nil
 }

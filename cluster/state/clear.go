@@ -233,6 +233,7 @@ func (m *Machine) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	m.pin(r, specs)
 	m.restoreEnded(r, c.Ended.Nodes)
 	m.reholdAll(r)
+	r.reopenItems(m, c.Ended.Items)
 	m.entry.Delete(keys.EndedRun(m.entry.Shard, r.id))
 	if v.Error != nil {
 		m.runs.forgetTimeout(r.id)

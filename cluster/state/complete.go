@@ -240,8 +240,8 @@ func (m *Machine) end(t *task, state queue.State, o *queue.Outcome, worker strin
 	m.unlinkTask(t)
 }
 
-// keepTime returns how long a finished task or run is kept. People look at failures days
-// later, so by default these stay for longer.
+// keepTime returns how long a finished task or run is kept. A failure is an open problem
+// until somebody acts, so by default these stay for much longer.
 func (m *Machine) keepTime(ttl int64, state queue.State) int64 {
 	if state == queue.Failure && ttl == queue.DefaultResultTTL {
 		return queue.DefaultFailureTTL

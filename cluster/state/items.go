@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/blobref"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
@@ -61,7 +62,38 @@ func (rs *runs) expireItems(owner *run) {
 	v, _ := DecodeRun(x.record) // the machine has encoded or loaded it
 	v.RemovedAt = owner.due
 	rs.entry.Put(keys.EndedRun(rs.entry.Shard, x.id), appendRun(nil, &v))
+	rs.entry.Put(append(keys.ItemsOf(rs.entry.Shard, owner.id), x.id[:]...), []byte{1})
 	rs.entry.ExpireRun(owner.due, x.id, v.Tasks)
+}
+
+// reopenItems undoes expireItems for a reopened workflow run. It skips records that have changed since the proposer read them.
+func (r *run) reopenItems(m *Machine, records [][]byte) {
+	for _, record := range records {
+		m.entry.Spend()
+		v, err := DecodeRun(slices.Clone(record))
+		if err != nil || v.Kind != command.KindItems || v.Parent.Run() != r.id || v.RemovedAt <= m.entry.Now ||
+			m.runs.items[v.ID] != nil || m.runs.reopened[v.ID] != nil {
+			continue
+		}
+		v.RemovedAt = workflow.WithParent
+		record = appendRun(nil, &v)
+		m.entry.Put(keys.EndedRun(m.entry.Shard, v.ID), record)
+		m.runs.keepItems(r, v.ID, record)
+		r.reholdItems(m, &v)
+	}
+}
+
+// reholdItems retains the blobs of an ended run of items until r ends. Those of its calls follow those of its tasks.
+func (r *run) reholdItems(m *Machine, v *workflow.View) {
+	for n := uint32(0); m.blobs.RetainsAny(); n++ {
+		m.entry.Charge(1)
+		if h := m.blobs.Retained(v.ID.Plus(n)); h != nil {
+			m.blobs.Reschedule(h, blobref.Never)
+			r.holds = append(r.holds, h)
+		} else if n > v.Tasks {
+			return
+		}
+	}
 }
 
 func (rs *runs) loadItems(_, value []byte) error {

@@ -13,7 +13,7 @@ func TestItems_expireWithTheirWorkflowRun(t *testing.T) {
 	const ttl, blob = 100e9, "sha256:large"
 	each := step("each")
 	each.Decide = command.DecideBeforeTask
-	r := newFlowRig(t, command.WorkflowOptions{TTL: ttl}, each)
+	r := newFlowRig(t, command.WorkflowOptions{TTL: ttl}, each, step("other", 0))
 	r.start(1)
 	items := mapRun(1, 1)
 	items.Kind = command.KindItems
@@ -31,8 +31,15 @@ func TestItems_expireWithTheirWorkflowRun(t *testing.T) {
 		}
 	}
 	wantAfter(1000*24*3600e9, true)
-	r.do(&command.Decide{ID: node, Resumes: 2, Outcome: queue.Outcome{OK: true}})
-	r.want(1, workflow.Success)
+	r.finish(r.do(&command.Decide{ID: node, Resumes: 2, Outcome: queue.Outcome{OK: true}}).Effects.Assigned)
+	for range 2 { // a repair keeps them until the run ends again
+		r.want(1, workflow.Success)
+		wantAfter(ttl-1, true)
+		again := r.clear(1, 1)
+		r.now += 2 * ttl
+		r.entry(&command.Continue{})
+		r.finish(again)
+	}
 	wantAfter(ttl-1, true)
 	wantAfter(1, false)
 }

@@ -305,11 +305,14 @@ func (r *run) finish(m *Machine) bool {
 // runKeepTime returns how long a run is kept after its end. Workflows have a default of
 // their own.
 func (m *Machine) runKeepTime(r *run) int64 {
-	if r.workflow != nil {
-		return r.ttl
-	}
 	state, _ := r.progress.Outcome()
-	return m.keepTime(r.ttl, state)
+	switch {
+	case r.workflow == nil:
+		return m.keepTime(r.ttl, state)
+	case state == queue.Failure && r.ttl == queue.DefaultRunTTL:
+		return queue.DefaultFailureTTL
+	}
+	return r.ttl
 }
 
 // endRun makes a run final. It writes the run's record and removes the run from

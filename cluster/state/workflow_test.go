@@ -216,6 +216,12 @@ func endedOf(s memory, m *Machine, id queue.ID) *command.EndedRun {
 		return nil
 	}
 	e := &command.EndedRun{Record: raw}
+	for key := range s {
+		if items, ok := strings.CutPrefix(key, string(keys.ItemsOf(0, id))); ok {
+			e.Items = append(e.Items, s[string(keys.EndedRun(0, queue.ID([]byte(items))))])
+		}
+	}
+	slices.SortFunc(e.Items, slices.Compare)
 	for n := range v.Nodes {
 		end := command.NodeEnd{Clears: v.Clears[n], Cause: workflow.NoNode}
 		t, _, err := DecodeTask(s[string(keys.Finished(0, id.Plus(workflow.PlaceOf(n, end.Clears)+1)))])

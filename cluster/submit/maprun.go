@@ -54,7 +54,7 @@ func (s *Submitter) mapRun(ctx context.Context, node *queue.View, labels []byte,
 		return nil, err
 	}
 	if Linked(&call) {
-		return nil, fieldError("link", "link and link_error work only in canvases: add a downstream node instead")
+		return nil, fieldError("link", "link and link_error work only in canvases: add a downstream step instead")
 	}
 	if m.MaxParallel > 0 {
 		if call.ConcurrencyKey != nil {

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"iter"
 	"strings"
-	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit/definition"
@@ -34,9 +33,6 @@ type Workflow struct {
 
 // DefinitionSize is the memory that a byte of a definition can need while it is checked, in bytes.
 const DefinitionSize = 256
-
-// defaultRunTTL is how long finished runs of workflows are kept by default.
-const defaultRunTTL = int64(30 * 24 * time.Hour)
 
 // Workflow checks a definition, and that everything it calls exists. text is the JSON that d
 // was read from.
@@ -76,7 +72,7 @@ func (s *Submitter) workflow(ctx context.Context, in scope, name string, text []
 }
 
 func optionsOf(d *wire.WorkflowDefinition) command.WorkflowOptions {
-	o := command.WorkflowOptions{MaxRuns: uint32(d.MaxActiveRuns), MaxTasks: uint32(d.MaxActiveTasks), TTL: defaultRunTTL,
+	o := command.WorkflowOptions{MaxRuns: uint32(d.MaxActiveRuns), MaxTasks: uint32(d.MaxActiveTasks), TTL: queue.DefaultRunTTL,
 		PauseAfter: uint32(d.PauseAfterFailures), Leaves: d.RunState != "any_failed", FailFast: d.FailFast, ShareFiles: d.ShareFiles}
 	for _, x := range [...]struct {
 		from *wire.Duration
@@ -187,7 +183,7 @@ func (w *Workflow) addCallbacks(ctx context.Context, node uint32, s *definition.
 		return base + n - 1
 	}
 	if len(w.graph.leaves) > maxCallbacks {
-		return fieldError("link", fmt.Sprintf("the nodes have more than %d callbacks in total, including those from defaults", maxCallbacks))
+		return fieldError("link", fmt.Sprintf("the steps have more than %d callbacks in total, including those from defaults", maxCallbacks))
 	}
 	return canvas.Compile(&tree, func(leaf uint32, n *workflow.Node) error {
 		if own {
@@ -195,7 +191,7 @@ func (w *Workflow) addCallbacks(ctx context.Context, node uint32, s *definition.
 			return nil
 		}
 		if n.Kind != workflow.Task {
-			return fieldError("link", "link and link_error of a node accept only calls and chains of calls: use nodes of the workflow for more")
+			return fieldError("link", "link and link_error of a step accept only calls and chains of calls: use steps of the workflow for more")
 		}
 		n.Name = s.Name + strings.TrimPrefix(n.Name, "task")
 		for i, u := range n.Ups {
@@ -258,7 +254,7 @@ func (w *Workflow) put(ifVersion uint32, inline bool) (put *command.PutDocument,
 	}
 	if len(body) > command.MaxCommand {
 		return nil, nil, Refuse(wire.CodeTooLarge, "the definition is too large: %d KiB compressed; the limit is %d. "+
-			"Move parts into workflows of their own (nodes of kind workflow), and pass large inputs as references", len(body)>>10, command.MaxCommand>>10)
+			"Move parts into workflows of their own (steps of kind workflow), and pass large inputs as references", len(body)>>10, command.MaxCommand>>10)
 	}
 	g := w.graph
 	put = &command.PutDocument{Kind: command.KindWorkflow, Namespace: g.namespace, Name: w.Name,

@@ -41,6 +41,9 @@ type Delivery struct {
 	Webhook   command.Webhook
 	Event     outbox.Event
 	Attempt   uint32
+
+	details EventDetails // of failures and approvals
+	link    string       // to the web UI
 }
 
 // DeliveryResult is the result of an attempt: the receiver's status, or an

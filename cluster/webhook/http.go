@@ -18,6 +18,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/outbox"
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
@@ -37,6 +38,10 @@ type HTTPSender struct {
 	Secret func(namespace, name string) (string, error)
 	Mail   Sender // for mailto: URLs
 	Tasks  Sender // for task: URLs
+	// Details may be nil.
+	Details EventDetailSource
+	// Page is the URL of the web UI, or "" if it is not known.
+	Page string
 }
 
 // Headers of Standard Webhooks, and one of Windrow.
@@ -64,6 +69,9 @@ type webhookBody struct {
 	Attempt   uint32 `json:"attempt,omitempty"`
 	Error     string `json:"error,omitempty"`
 	Subject   string `json:"subject,omitempty"`
+	Workflow  string `json:"workflow,omitempty"`
+	Step      string `json:"step,omitempty"`
+	URL       string `json:"url,omitempty"`
 }
 
 const letterTime = "2006-01-02T15:04:05.000000000Z"
@@ -71,7 +79,8 @@ const letterTime = "2006-01-02T15:04:05.000000000Z"
 // NewWebhookBody encodes an event in the format of the event stream.
 func NewWebhookBody(p *Delivery) ([]byte, error) {
 	e := &p.Event
-	l := webhookBody{ID: EventID(e), Type: e.Type(), Time: time.Unix(0, e.Time).UTC().Format(letterTime), Webhook: p.Name, Namespace: p.Namespace, Error: e.Error}
+	l := webhookBody{ID: EventID(e), Type: e.Type(), Time: time.Unix(0, e.Time).UTC().Format(letterTime), Webhook: p.Name, Namespace: p.Namespace, Error: e.Error,
+		Workflow: p.details.Workflow, Step: p.details.Step, URL: p.link}
 	if (e.InRun || e.Run || e.Schedule != 0) && !e.ID.IsZero() {
 		l.RunID = e.ID.Run().String()
 	}
@@ -94,7 +103,13 @@ func EventID(e *outbox.Event) string { return fmt.Sprintf("%d-%d", e.Index, e.N)
 
 // Send implements Sender.
 func (m *HTTPSender) Send(ctx context.Context, p *Delivery) DeliveryResult {
+	if m.Details != nil && (p.Event.To == queue.Failure || p.Event.Subject != "") { // people read these, and the others are too many
+		p.details = m.Details.Account(&p.Event)
+	}
+	p.link = link(m.Page, p, &p.details)
 	switch {
+	case m.repeats(p):
+		return DeliveryResult{Status: http.StatusNoContent}
 	case p.Webhook.Connection != "":
 		return m.Mail.Send(ctx, p)
 	case strings.HasPrefix(p.Webhook.URL, command.TaskURL):
@@ -131,6 +146,16 @@ func (m *HTTPSender) Send(ctx context.Context, p *Delivery) DeliveryResult {
 	_, _ = io.Copy(io.Discard, resp.Body) // lets the client reuse the connection
 	after, _ := strconv.Atoi(resp.Header.Get("Retry-After"))
 	return DeliveryResult{Status: resp.StatusCode, After: time.Duration(min(max(after, 0), int(longRest/time.Second))) * time.Second}
+}
+
+// repeats reports whether the failure of a run would be the second alert about one failed task. A webhook that also
+// selects run.success follows runs, and needs the end of each.
+func (m *HTTPSender) repeats(p *Delivery) bool {
+	if !p.details.TaskFailed || len(p.Webhook.Labels) > 0 {
+		return false
+	}
+	f := m.Details.Filter(p.Namespace, p.Name)
+	return outbox.Selects(f.Events, "task.failure") && !outbox.Selects(f.Events, "run.success") && f.Tasks == "" && len(f.Queues) == 0
 }
 
 // address returns a webhook's URL with its secrets filled in. It refuses

@@ -132,3 +132,32 @@ func TestHTTPSender_signsWithBothSecretsDuringAReplacement(t *testing.T) {
 		t.Errorf("a text with spaces has the signatures %q", got)
 	}
 }
+
+func TestHTTPSender_oneFailureIsOneAlertWithALink(t *testing.T) {
+	bodies := make(chan webhookBody, 1)
+	s := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var body webhookBody
+		if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
+			t.Error(err)
+		}
+		bodies <- body
+	}))
+	defer s.Close()
+	run := queue.ID{2}
+	for _, x := range []struct {
+		events      string
+		ofRun, sent bool
+	}{{"task.failure,run.failed", false, true}, {"task.failure,run.failed", true, false}, {"run.failed", true, true}, {"task.failure,run.", true, true}} {
+		m := &HTTPSender{Client: s.Client(), Page: "https://there",
+			Details: desk{events: strings.Split(x.events, ","), known: EventDetails{Run: run, Workflow: "etl", Step: "each", TaskFailed: x.ofRun}}}
+		got := m.Send(t.Context(), mailParcel(1, func(p *Delivery) { p.Webhook, p.Event.Run = command.Webhook{URL: s.URL}, x.ofRun }))
+		if got.Status/100 != 2 || (len(bodies) == 1) != x.sent {
+			t.Fatalf("%+v: %+v, %d requests", x, got, len(bodies))
+		}
+		if x.sent {
+			if body := <-bodies; body.URL != "https://there/#/runs/"+run.String()+"?node=each" || body.Workflow != "etl" || body.Step != "each" {
+				t.Errorf("%+v: %+v", x, body)
+			}
+		}
+	}
+}

@@ -77,9 +77,6 @@ type mailBatch struct {
 
 // Send implements Sender. It returns when the mail with the event was sent.
 func (m *MailSender) Send(ctx context.Context, p *Delivery) DeliveryResult {
-	if m.repeats(p) {
-		return DeliveryResult{Status: 250}
-	}
 	b, first := m.join(p)
 	if first {
 		m.collect(ctx, p, b)
@@ -92,15 +89,6 @@ func (m *MailSender) Send(ctx context.Context, p *Delivery) DeliveryResult {
 	case <-ctx.Done():
 		return DeliveryResult{Err: ctx.Err()}
 	}
-}
-
-// repeats reports whether the failure of a run would be the second mail about one failed task.
-func (m *MailSender) repeats(p *Delivery) bool {
-	if !p.Event.Run || p.Event.To != queue.Failure || len(p.Webhook.Labels) > 0 || m.Accounts == nil {
-		return false
-	}
-	f := m.Accounts.Filter(p.Namespace, p.Name)
-	return outbox.Selects(f.Events, "task.failure") && f.Tasks == "" && len(f.Queues) == 0 && m.Accounts.Account(&p.Event).TaskFailed
 }
 
 // join adds an event to a waiting mail or starts a new one.

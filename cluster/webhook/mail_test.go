@@ -22,6 +22,7 @@ import (
 type desk struct {
 	server *mail.Server
 	known  EventDetails
+	events []string
 }
 
 func (d desk) Relay(_, connection string) (*mail.Server, string, error) {
@@ -31,7 +32,7 @@ func (d desk) Relay(_, connection string) (*mail.Server, string, error) {
 	return d.server, "windrow@example.com", nil
 }
 
-func (d desk) Filter(string, string) command.HookFilter { return command.HookFilter{} }
+func (d desk) Filter(string, string) command.HookFilter { return command.HookFilter{Events: d.events} }
 
 func (d desk) Account(*outbox.Event) EventDetails { return d.known }
 

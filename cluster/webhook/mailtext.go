@@ -134,9 +134,9 @@ func (m *MailSender) facts(b *strings.Builder, p *Delivery, a *EventDetails) {
 		fault = strings.TrimPrefix(fault+": "+a.Error, ": ")
 	}
 	row("Error", fault)
-	section, id := "", ""
+	var run string
 	if (e.InRun || e.Run || e.Schedule != 0) && !e.ID.IsZero() {
-		section, id = "runs", cmp.Or(a.Run, e.ID.Run()).String()
+		run = cmp.Or(a.Run, e.ID.Run()).String()
 	}
 	row("Question", e.Subject)
 	row("Workflow", a.Workflow)
@@ -146,11 +146,8 @@ func (m *MailSender) facts(b *strings.Builder, p *Delivery, a *EventDetails) {
 	if a.LogicalDate != 0 {
 		row("Date", time.Unix(0, a.LogicalDate).UTC().Format(mailTime))
 	}
-	row("Run", id)
+	row("Run", run)
 	if !e.Ping && !e.Run && e.Schedule == 0 {
-		if a.Step == "" {
-			section, id = "tasks", e.ID.String()
-		}
 		row("Task", e.ID.String())
 		if a.Arguments != "" {
 			row("Calls", e.Task+"("+a.Arguments+")")
@@ -163,21 +160,27 @@ func (m *MailSender) facts(b *strings.Builder, p *Delivery, a *EventDetails) {
 		}
 	}
 	row("Time", time.Unix(0, e.Time).UTC().Format(mailTime))
-	if m.Page != "" && section != "" {
-		row("More", m.link(section, id, a.Step, p.Namespace))
-	}
+	row("More", link(m.Page, p, a))
 }
 
-// link returns the URL of a task, a run or a step of it in the web UI.
-func (m *MailSender) link(section, id, step, namespace string) string {
+// link returns the URL of an event's task, run or step in the web UI at page. It is empty if there is none.
+func link(page string, p *Delivery, a *EventDetails) string {
+	e := &p.Event
+	if page == "" || e.Ping || e.ID.IsZero() {
+		return ""
+	}
+	place := "tasks/" + e.ID.String()
+	if e.Run || e.Schedule != 0 || a.Step != "" {
+		place = "runs/" + cmp.Or(a.Run, e.ID.Run()).String()
+	}
 	query := url.Values{}
-	if step != "" {
-		query.Set("node", step)
+	if a.Step != "" {
+		query.Set("node", a.Step)
 	}
-	if namespace != queue.DefaultNamespace {
-		query.Set("ns", namespace)
+	if p.Namespace != queue.DefaultNamespace {
+		query.Set("ns", p.Namespace)
 	}
-	return strings.TrimSuffix(strings.TrimSuffix(m.Page, "/")+"/#/"+section+"/"+id+"?"+query.Encode(), "?")
+	return strings.TrimSuffix(strings.TrimSuffix(page, "/")+"/#/"+place+"?"+query.Encode(), "?")
 }
 
 func clipped(text string, limit int) string {

@@ -35,7 +35,7 @@ type app struct {
 	// packages has the flags of the commands that install dependencies.
 	packages packageFlags
 
-	// loggedIn reports that token is that of windrow login.
+	// loggedIn reports that token is that of windrow auth login.
 	loggedIn bool
 
 	client *windrow.Client

@@ -18,9 +18,9 @@ func auditCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:   "audit",
 		Short: "Show who changed what, and check that nothing is missing",
-		Example: `  windrow audit list --search ann --since 7d
-  windrow audit export > audit.ndjson
-  windrow audit verify`,
+		Example: `  windrow cluster audit list --search ann --since 7d
+  windrow cluster audit export > audit.ndjson
+  windrow cluster audit verify`,
 	})
 	cmd.AddCommand(auditList(a), auditExport(a), auditVerify(a))
 	return cmd
@@ -38,7 +38,7 @@ func auditList(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Short:   "List changes and refused requests, newest first",
-		Example: "  windrow audit list --search /v1/tokens",
+		Example: "  windrow cluster audit list --search /v1/tokens",
 		Args:    want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()
@@ -69,8 +69,8 @@ func auditExport(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "export",
 		Short:   "Write the audit log as lines of JSON, newest first",
-		Long:    "Write the audit log as lines of JSON, newest first. Without filters, windrow audit verify can check the file.",
-		Example: "  windrow audit export > audit.ndjson",
+		Long:    "Write the audit log as lines of JSON, newest first. Without filters, windrow cluster audit verify can check the file.",
+		Example: "  windrow cluster audit export > audit.ndjson",
 		Args:    want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()
@@ -103,7 +103,7 @@ func auditVerify(a *app) *cobra.Command {
 entry before, so you only have to keep the newest hash in a safe place to prove later that the log still
 leads to it. With FILE, check an exported log. The
 token needs access to all namespaces.`,
-		Example: "  windrow audit verify\n  windrow audit verify audit.ndjson",
+		Example: "  windrow cluster audit verify\n  windrow cluster audit verify audit.ndjson",
 		Args:    want(0, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {

@@ -27,7 +27,7 @@ connection breaks, the backup continues, from another server if necessary.
 Secrets stay encrypted. The backup does not contain their key, so keep a copy of the
 --secrets-key-file in another place, or of secrets.key in the data directory of a server if
 you have none or have replaced the key.`,
-		Example: "  windrow backup windrow.backup\n  windrow backup - | ssh nas 'cat > windrow.backup'\n  windrow backup s3://backups/windrow/\n  windrow " +
+		Example: "  windrow cluster backup windrow.backup\n  windrow cluster backup - | ssh nas 'cat > windrow.backup'\n  windrow cluster backup s3://backups/windrow/\n  windrow " +
 			"backup verify windrow.backup",
 		Args: want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -71,7 +71,7 @@ func backupVerify(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:     "verify FILE",
 		Short:   "Check that a backup is complete and undamaged",
-		Example: "  windrow backup verify windrow.backup",
+		Example: "  windrow cluster backup verify windrow.backup",
 		Args:    want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f, err := a.openInput(cmd.Context(), args[0])
@@ -105,7 +105,7 @@ func backupList(a *app) *cobra.Command {
 		Short: "List the backups in a folder, oldest first",
 		Long: "List the backups in a folder or in a bucket of an S3 server, oldest first. These are all files whose names end with .backup. " +
 			"Unfinished ones are not among them.",
-		Example: "  windrow backup list s3://backups/windrow\n  windrow backup list /mnt/backups",
+		Example: "  windrow cluster backup list s3://backups/windrow\n  windrow cluster backup list /mnt/backups",
 		Args:    want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			list, err := listBackups(cmd.Context(), args[0])

@@ -148,7 +148,7 @@ func TestBackup_ofBucketsExplainsErrors(t *testing.T) {
 	canned{}.serve(t) // any request fails
 	invoke(t, "", "backup", "verify", object("missing.backup")).want(t, exitNotFound).says(t, "no such object")
 	invoke(t, "", "restore", object("missing.backup")).want(t, exitNotFound).says(t, "no such object")
-	invoke(t, "", "restore", object("folder/")).want(t, exitUsage).says(t, "windrow backup list")
+	invoke(t, "", "restore", object("folder/")).want(t, exitUsage).says(t, "windrow cluster backup list")
 	invoke(t, "", "backup", "s3://elsewhere/a").want(t, exitNotFound).says(t, "create the bucket")
 	invoke(t, "", "backup", "s3://elsewhere/a?regoin=x").want(t, exitUsage).says(t, "regoin")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "wrong")

@@ -120,7 +120,7 @@ func readObject(ctx context.Context, name string) (*s3.Reader, error) {
 		return nil, &usageError{err}
 	}
 	if from.IsFolder() {
-		return nil, &usageError{fmt.Errorf("%s is a folder: add the name of a backup. `windrow backup list` shows them", from)}
+		return nil, &usageError{fmt.Errorf("%s is a folder: add the name of a backup. `windrow cluster backup list` shows them", from)}
 	}
 	return from.Read(ctx)
 }

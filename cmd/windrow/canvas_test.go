@@ -49,7 +49,7 @@ func TestRunCommands(t *testing.T) {
 	if watched.stdout != "[1,\"two\"]\n" {
 		t.Error(watched.stdout)
 	}
-	invoke(t, "", "run", "watch", id).want(t, exitFailed).says(t, "chain-0  failure", "chain-1  upstream_failed")
+	invoke(t, "", "run", "watch", id).want(t, exitFailed).says(t, "chain-0  failed", "chain-1  upstream_failed")
 	show := invoke(t, "", "run", "show", id).want(t, exitOK).stdout
 	for _, part := range []string{"chain-0", "fail.main", "upstream_failed", "exit_code"} {
 		if !strings.Contains(show, part) {
@@ -67,7 +67,7 @@ func TestRunCommands(t *testing.T) {
 	}
 	invoke(t, "", "run", "cancel", id).want(t, exitRefused).says(t, "already_ended")
 	invoke(t, "", "run", "show", idA).want(t, exitNotFound)
-	invoke(t, "", "run", "clear", id, "mails", "--item", "4294967296").want(t, exitUsage) // must not be read as item 0
+	invoke(t, "", "run", "retry", id, "mails", "--item", "4294967296").want(t, exitUsage) // must not be read as item 0
 	for _, args := range [][]string{{"--state", "success,x"}, {"--kind", "x"}, {"--limit", "-1"}, {"--since", "x"}} {
 		invoke(t, "", append([]string{"run", "list"}, args...)...).want(t, exitUsage)
 	}

@@ -14,10 +14,11 @@ import (
 func clusterCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:     "cluster",
-		Short:   "Manage the nodes of the cluster",
+		Short:   "Manage nodes, workers, backups, certificates and the audit trail",
 		Example: "  windrow cluster status\n  windrow cluster transfer node-2",
 	})
-	cmd.AddCommand(clusterInit(a), clusterWait(a), clusterStatus(a), clusterJoin(a), clusterRemove(a), clusterTransfer(a))
+	cmd.AddCommand(clusterInit(a), clusterWait(a), clusterStatus(a), clusterJoin(a), clusterRemove(a), clusterTransfer(a),
+		workerCommand(a), doctorCommand(a), backupCommand(a), restoreCommand(a), tlsCommand(a), secretsKeyCommand(a), auditCommand(a))
 	return cmd
 }
 
@@ -180,7 +181,7 @@ func workerList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the workers and their load",
-		Example: "  windrow worker list",
+		Example: "  windrow cluster worker list",
 		Args:    want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()

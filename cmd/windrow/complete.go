@@ -107,7 +107,7 @@ func namespaceNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, er
 // description.
 func taskIDs(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
 	return pick(c.Tasks(ctx, windrow.TaskFilter{PageSize: completionLimit}), func(t wire.Task) []string {
-		return []string{cobra.CompletionWithDesc(wire.ShortID(t.ID), t.Task+" "+t.State)}
+		return []string{cobra.CompletionWithDesc(wire.ShortID(t.ID), t.Task+" "+stateName(t.State))}
 	})
 }
 
@@ -157,7 +157,7 @@ func (a *app) completeNode(third ...string) cobra.CompletionFunc {
 		case 1:
 			nodes := func(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
 				return pick(c.RunTasks(ctx, args[0]), func(n windrow.RunTask) []string {
-					return []string{cobra.CompletionWithDesc(n.Node, n.State)}
+					return []string{cobra.CompletionWithDesc(n.Node, stateName(n.State))}
 				})
 			}
 			return a.ask(nodes)(cmd, args, prefix)

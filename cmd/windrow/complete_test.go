@@ -18,8 +18,8 @@ func TestCompletion_ofRunsNodesAndBackfills(t *testing.T) {
 	}.serve(t)
 	for want, args := range map[string][]string{
 		"nightly": {"run", "list", "--workflow", "ni"},
-		"9c41e07b\tnightly 2026-11-23 02:00Z failed": {"run", "clear", ""},
-		"check\tfailure":          {"run", "clear", "9c41e07b", "c"},
+		"9c41e07b\tnightly 2026-11-23 02:00Z failed": {"run", "retry", ""},
+		"check\tfailed":           {"run", "retry", "9c41e07b", "c"},
 		idA + "\tnightly running": {"backfill", "show", ""},
 		cause + "\tcrm.sync_contact HTTPError: 502 Bad Gateway": {"task", "retry", "--cause", "5d"},
 	} {

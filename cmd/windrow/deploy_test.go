@@ -129,7 +129,7 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 	invoke(t, "", "task", "wait", step()).want(t, exitFailed)
 	s.push("good", strings.Replace(manifest, `"input":0`, `"input":5`, 1))
 
-	s.do("run clear "+ended+" list", "in version 2 of shop")
+	s.do("run retry "+ended+" list", "in version 2 of shop")
 	if run, err := s.client.WaitRun(t.Context(), ended); err != nil || !strings.Contains(string(run.Result), `["bad2","good3","bad1"]`) {
 		t.Errorf("after the repair: %+v, %v", run, err)
 	}

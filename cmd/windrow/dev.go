@@ -46,7 +46,7 @@ JavaScript code is packed as by windrow push, other code is compiled.
 If no node runs at the local address, the command starts one, with its data in
 ./windrow-data. It opens the web UI, and shows what the module's tasks print.
 
-A Go module that uses the guest SDK is built as a reactor, any other Go program as a
+A Go module that uses the SDK is built as a reactor, any other Go program as a
 command. A folder without a Go program is built by its build.sh, which gets the output
 file as its argument. After an error, the command waits for the next change. With
 --once, build and run once, and exit like task run.`,

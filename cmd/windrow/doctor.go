@@ -18,7 +18,7 @@ func doctorCommand(a *app) *cobra.Command {
 		Long: `Examine all nodes of the cluster: their clocks, disks, limits, certificates, versions,
 secrets and sandboxes. The command says what is wrong and what to do about it. The exit
 code is 1 if there is an error, and 0 if there are only warnings.`,
-		Example: "  windrow doctor\n  windrow doctor -o json",
+		Example: "  windrow cluster doctor\n  windrow cluster doctor -o json",
 		Args:    want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()

@@ -55,7 +55,7 @@ func (e *taskFailed) next() []string {
 }
 
 func (e *taskFailed) Error() string {
-	s := fmt.Sprintf("task %s: %s", e.id, e.state)
+	s := fmt.Sprintf("task %s: %s", e.id, stateName(e.state))
 	if e.kind != "" {
 		s += " (" + e.kind + ")"
 	}
@@ -192,7 +192,7 @@ func hintFor(e *windrow.APIError) string {
 	case "task_not_found":
 		return "`windrow module show NAME` lists a module's tasks"
 	case "pool_not_found", "pool_too_small":
-		return "`windrow pool list` lists pools, `windrow pool set NAME --slots N` creates one"
+		return "`windrow queue pool list` lists pools, `windrow queue pool set NAME --slots N` creates one"
 	case "module_in_use":
 		return "`windrow task list --task NAME.` lists its tasks, `windrow task revoke ID` revokes one"
 	case "duplicate":
@@ -205,7 +205,7 @@ func hintFor(e *windrow.APIError) string {
 		return "`windrow task submit --batch FILE` sends many calls under one key; keys expire after 24 hours"
 	}
 	if windrow.IsUnauthorized(e) {
-		return "sign in with `windrow login`, or set a token with --token, --token-file or WINDROW_TOKEN; " +
+		return "sign in with `windrow auth login`, or set a token with --token, --token-file or WINDROW_TOKEN; " +
 			"the first start of windrowd --auth token writes one into its data directory"
 	}
 	return ""

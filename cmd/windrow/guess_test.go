@@ -22,6 +22,19 @@ func TestGuesses_nameCommandsThatExist(t *testing.T) {
 	invoke(t, "", "run", "nightly", "--wait").want(t, exitUsage).says(t, "`windrow workflow run nightly`")
 }
 
+func TestRoot_listsFewCommands(t *testing.T) {
+	listed := 0
+	for _, cmd := range newRoot(newApp(strings.NewReader(""), io.Discard, io.Discard)).Commands() {
+		if cmd.GroupID != "" {
+			listed++
+		}
+	}
+	if listed > 25 {
+		t.Errorf("the help lists %d commands in its groups, and the limit is 25: add yours to an existing command", listed)
+	}
+	invoke(t, "", "workflow", "run", "nightly", "--rerun", idA).want(t, exitUsage).says(t, "--copy ID")
+}
+
 func TestPurge_asksOnATerminal(t *testing.T) {
 	use(t, &scripted)
 	invoke(t, string(nodetest.Module(`"tasks":[{"name":"send"}]`)), "push", "-", "--name", "mail").want(t, exitOK)

@@ -38,7 +38,7 @@ func TestRunLocalCommand(t *testing.T) {
 			t.Errorf("%q: stdout %q, stderr %q, want %q", args, o.stdout, o.stderr, want)
 		}
 	}
-	local(t, fail, "--input", "3").want(t, exitFailed).says(t, "task fail.main: failure (exit_code)", "add --logs")
+	local(t, fail, "--input", "3").want(t, exitFailed).says(t, "task fail.main: failed (exit_code)", "add --logs")
 	if o := local(t, logger, "--logs", "-o", "json").want(t, exitOK); !strings.Contains(o.stderr, "line") || !strings.Contains(o.stdout, `"state":"success"`) {
 		t.Errorf("stdout %q, stderr %q", o.stdout, o.stderr)
 	}

@@ -13,6 +13,16 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
+func authCommand(a *app) *cobra.Command {
+	cmd := group(&cobra.Command{
+		Use:     "auth",
+		Short:   "Sign in and out, and manage access tokens",
+		Example: "  windrow auth login\n  windrow auth token list",
+	})
+	cmd.AddCommand(loginCommand(a), logoutCommand(a), whoamiCommand(a), tokenCommand(a))
+	return cmd
+}
+
 func loginCommand(a *app) *cobra.Command {
 	device := false
 	cmd := &cobra.Command{
@@ -21,8 +31,8 @@ func loginCommand(a *app) *cobra.Command {
 		Long: `Sign in with the browser, at the OpenID Connect provider of the cluster. There, enter the code
 that this command shows. Further commands for the same server use this sign-in until it expires,
 unless they have a token.`,
-		Example: `  windrow login
-  windrow login --device   # on a machine without a browser`,
+		Example: `  windrow auth login
+  windrow auth login --device   # on a machine without a browser`,
 		Args: want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if _, err := readLogins(); err != nil { // the login could not be stored in the end
@@ -114,9 +124,9 @@ func (a *app) signInWithDevice(ctx context.Context, c *windrow.Client, token str
 func logoutCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:     "logout",
-		Short:   "End the sign-in of windrow login",
-		Long:    "End the sign-in of windrow login, and revoke its token. Other tokens stay.",
-		Example: "  windrow logout",
+		Short:   "End the sign-in of windrow auth login",
+		Long:    "End the sign-in of windrow auth login, and revoke its token. Other tokens stay.",
+		Example: "  windrow auth logout",
 		Args:    want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !a.loggedIn {
@@ -147,7 +157,7 @@ func whoamiCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:     "whoami",
 		Short:   "Show your name and your roles",
-		Example: "  windrow whoami",
+		Example: "  windrow auth whoami",
 		Args:    want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()

@@ -142,7 +142,7 @@ func TestLogins_areOptional(t *testing.T) {
 	if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, []byte("{"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	invoke(t, "", "whoami").want(t, exitOK).says(t, "running without a login", "logins.json is damaged: delete it and run windrow login")
+	invoke(t, "", "whoami").want(t, exitOK).says(t, "running without a login", "logins.json is damaged: delete it and run windrow auth login")
 	if o := invoke(t, "", "login"); o.code == exitOK || !strings.Contains(o.stderr, "is damaged") {
 		t.Errorf("a login that cannot be stored starts: %+v", o)
 	}

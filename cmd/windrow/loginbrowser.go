@@ -67,7 +67,7 @@ func (a *app) signInWithBrowser(ctx context.Context, c *windrow.Client, token st
 	port := ln.Addr().(*net.TCPAddr).Port //nolint:forcetypeassert // of a TCP listener
 	page := c.SignInURL(token, port, state)
 	fmt.Fprintf(a.errs, "Sign in on this page, "+
-		"which should open in your browser:\n  %s\nThen enter the code %s there.\nThis machine has no browser? Use windrow login --device.\n", page, userCode)
+		"which should open in your browser:\n  %s\nThen enter the code %s there.\nThis machine has no browser? Use windrow auth login --device.\n", page, userCode)
 	openBrowser(ctx, page)
 	select {
 	case r := <-ended:

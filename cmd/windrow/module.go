@@ -16,10 +16,10 @@ import (
 func moduleCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:     "module",
-		Short:   "Show, stop and delete modules",
+		Short:   "Show, stop and delete modules, and build wheels for them",
 		Example: "  windrow module list\n  windrow module show job",
 	})
-	cmd.AddCommand(moduleList(a), moduleShow(a), moduleInspect(a), moduleRemove(a), moduleDownload(a), moduleStop(a), moduleResume(a))
+	cmd.AddCommand(moduleList(a), moduleShow(a), moduleInspect(a), moduleRemove(a), moduleDownload(a), moduleStop(a), moduleResume(a), wheelCommand(a))
 	return cmd
 }
 

@@ -13,7 +13,7 @@ func poolCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:     "pool",
 		Short:   "Limit how many tasks run at the same time in the whole cluster",
-		Example: "  windrow pool set database --slots 8\n  windrow task run report --pool database",
+		Example: "  windrow queue pool set database --slots 8\n  windrow task run report --pool database",
 	})
 	cmd.AddCommand(poolList(a), poolShow(a), poolSet(a), poolRemove(a))
 	return cmd
@@ -23,7 +23,7 @@ func poolList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List pools with their usage",
-		Example: "  windrow pool list",
+		Example: "  windrow queue pool list",
 		Args:    want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()
@@ -49,7 +49,7 @@ func poolShow(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:               "show POOL",
 		Short:             "Show a pool",
-		Example:           "  windrow pool show database",
+		Example:           "  windrow queue pool show database",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(poolNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -71,7 +71,7 @@ func poolSet(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "set POOL --slots N",
 		Short:             "Create or update a pool",
-		Example:           "  windrow pool set database --slots 8",
+		Example:           "  windrow queue pool set database --slots 8",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(poolNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -97,7 +97,7 @@ func poolRemove(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:               "remove POOL",
 		Short:             "Delete a pool",
-		Example:           "  windrow pool remove database",
+		Example:           "  windrow queue pool remove database",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(poolNames),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -16,7 +16,7 @@ import (
 func queueCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:     "queue",
-		Short:   "Inspect, pause, rate-limit and purge queues",
+		Short:   "Inspect, pause, limit and purge queues; manage pools and routes",
 		Example: "  windrow queue list\n  windrow queue pause mail",
 	})
 	cmd.AddCommand(
@@ -27,7 +27,8 @@ func queueCommand(a *app) *cobra.Command {
 		queueVerb(a, "resume", "Resume a paused queue", "resumed", nil, (*windrow.Client).ResumeQueue),
 		queuePurge(a),
 		queueDead(a),
-		queueReplay(a),
+		poolCommand(a),
+		routeCommand(a),
 	)
 	return cmd
 }
@@ -249,7 +250,7 @@ func queueDead(a *app) *cobra.Command {
 		Use:   "dead QUEUE",
 		Short: "List the dead letters of a queue",
 		Long: "List the dead letters of a queue: tasks that were given up because too many workers were\nlost while they ran. " +
-			"`windrow queue replay` submits them again.",
+			"`windrow task retry` runs them again.",
 		Example:           "  windrow queue dead default",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),
@@ -258,7 +259,7 @@ func queueDead(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := newTable("TASK", "?>DELIVERIES", "?CREATED", "ENDED", "ID", "REPLAYED AS", "ERROR")
+			t := newTable("TASK", "?>DELIVERIES", "?CREATED", "ENDED", "ID", "RETRIED AS", "ERROR")
 			return showList(a, c.DeadLetters(cmd.Context(), args[0]), limit, t, func(t wire.Task) []string {
 				return []string{t.Task, fmt.Sprint(t.Delivery), ago(a.now(), t.CreatedAt.Time), ago(a.now(), t.FinishedAt.Time), a.id(t.ID), a.id(t.RetriedAs),
 					errorLine(t.Error)}
@@ -267,71 +268,4 @@ func queueDead(a *app) *cobra.Command {
 	}
 	cmd.Flags().IntVar(&limit, "limit", 50, "list at most `N`, 0 for all")
 	return cmd
-}
-
-func queueReplay(a *app) *cobra.Command {
-	var all bool
-	var limit int
-	cmd := &cobra.Command{
-		Use:               "replay QUEUE (ID… | --all)",
-		Short:             "Submit dead letters of a queue again",
-		Example:           "  windrow queue replay default 01890a5d-ac96-774b-bcce-b302099a8057\n  windrow queue replay default --all",
-		Args:              want(1, -1),
-		ValidArgsFunction: a.completeFirst(queueNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ids := args[1:]
-			if all == (len(ids) > 0) {
-				return usagef("use either task ids or --all")
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
-			if ids, err = fullTaskIDs(cmd.Context(), c, ids); err != nil {
-				return err
-			}
-			done, err := replay(cmd.Context(), c, args[0], windrow.Replay{IDs: ids, Limit: limit})
-			if err != nil {
-				return err
-			}
-			if a.json() {
-				return a.printJSON(done)
-			}
-			t := newTable("DEAD", "REPLAYED AS")
-			for i, id := range done.IDs {
-				t.row(a.id(id), a.id(done.Replayed[i]))
-			}
-			if err := t.write(a.out, a.screen); err != nil {
-				return err
-			}
-			if done.More {
-				a.remark("There are more dead letters: repeat the command to replay them.")
-			}
-			return nil
-		},
-	}
-	cmd.Flags().BoolVar(&all, "all", false, "replay all dead letters of the queue")
-	cmd.Flags().IntVar(&limit, "limit", 0, "with --all, replay at most `N`")
-	return cmd
-}
-
-// replay repeats the request until no dead letters remain, unless a limit is
-// set.
-func replay(ctx context.Context, c *windrow.Client, queue string, r windrow.Replay) (*windrow.Replayed, error) {
-	sum := &windrow.Replayed{IDs: []string{}, Replayed: []string{}}
-	for {
-		part, err := c.ReplayDead(ctx, queue, r)
-		if err != nil {
-			return nil, err
-		}
-		if len(part.IDs) != len(part.Replayed) {
-			return nil, fmt.Errorf("invalid response: %d new tasks for %d dead letters", len(part.Replayed), len(part.IDs))
-		}
-		sum.IDs = append(sum.IDs, part.IDs...)
-		sum.Replayed = append(sum.Replayed, part.Replayed...)
-		sum.More = part.More
-		if !part.More || len(part.IDs) == 0 || r.Limit > 0 || len(r.IDs) > 0 {
-			return sum, nil
-		}
-	}
 }

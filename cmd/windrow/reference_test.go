@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -27,7 +28,7 @@ const referenceHead = `# The command line
 | --- | --- | --- |
 | ` + "`--server URL`" + `, repeatable | ` + "`WINDROW_SERVER`" + `, separated by commas | ` + "`http://127.0.0.1:8080`" + ` |
 | ` + "`--namespace NAMESPACE`" + ` | ` + "`WINDROW_NAMESPACE`" + ` | ` + "`default`" + ` |
-| ` + "`--token TOKEN`, `--token-file FILE`" + ` | ` + "`WINDROW_TOKEN`" + ` | the sign-in of ` + "`windrow login`" + `, if there is one |
+| ` + "`--token TOKEN`, `--token-file FILE`" + ` | ` + "`WINDROW_TOKEN`" + ` | the sign-in of ` + "`windrow auth login`" + `, if there is one |
 | ` + "`--tls-ca FILE`" + ` | ` + "`WINDROW_TLS_CA`" + ` | the system's CA certificates |
 
 You can send any command to any node. If a node is unreachable, windrow uses the next
@@ -62,12 +63,14 @@ the fix, and often the next command.
 
 ` + "`windrow completion bash`" + ` (or zsh, fish, powershell) prints a completion script
 for your shell. It completes commands and flags. It also completes names and ids from the
-server, such as those of tasks, workflows, runs and their nodes.
+server, such as those of tasks, workflows, runs and their steps.
 
 ## Global flags
 
 %s
 ## Commands
+
+` + "`windrow COMMAND --help`" + ` explains a command and its flags, with examples. So do the manual pages.
 `
 
 func TestReference(t *testing.T) {
@@ -112,7 +115,7 @@ func TestEveryCommandHasAnExample(t *testing.T) {
 func commands(root *cobra.Command) []*cobra.Command {
 	var all []*cobra.Command
 	for _, cmd := range root.Commands() {
-		if cmd.Name() != "help" && cmd.Name() != "completion" {
+		if !cmd.Hidden && cmd.Name() != "help" && cmd.Name() != "completion" {
 			all = append(append(all, cmd), commands(cmd)...)
 		}
 	}
@@ -122,29 +125,28 @@ func commands(root *cobra.Command) []*cobra.Command {
 func reference(root *cobra.Command) []byte {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, referenceHead, strings.TrimSpace(strings.Split(root.Long, "\n\n")[0]), flagTable(root.PersistentFlags()))
-	for _, cmd := range commands(root) {
-		if cmd.HasSubCommands() {
-			fmt.Fprintf(&b, "\n### %s\n\n%s.\n", cmd.CommandPath(), cmd.Short)
+	for _, top := range root.Commands() {
+		if top.Hidden {
 			continue
 		}
-		about := cmd.Long
-		if about == "" {
-			about = cmd.Short + "."
-		}
-		fmt.Fprintf(&b, "\n#### %s\n\n%s\n\n```\n%s\n```\n\n", cmd.CommandPath(), about, cmd.UseLine())
-		fmt.Fprintf(&b, "```sh\n%s\n```\n", unindent(cmd.Example))
-		if len(cmd.Aliases) > 0 {
-			fmt.Fprintf(&b, "\nAlso: `%s`.\n", strings.Join(cmd.Aliases, "`, `"))
-		}
-		if cmd.LocalNonPersistentFlags().HasAvailableFlags() {
-			fmt.Fprintf(&b, "\n%s", flagTable(cmd.LocalNonPersistentFlags()))
+		fmt.Fprintf(&b, "\n### windrow %s\n\n", top.Name())
+		for _, cmd := range append([]*cobra.Command{top}, commands(top)...) {
+			if !cmd.HasSubCommands() {
+				fmt.Fprintf(&b, "- `%s`: %s.%s\n", strings.TrimSuffix(strings.TrimPrefix(cmd.UseLine(), "windrow "), " [flags]"), cmd.Short, flagNames(cmd))
+			}
 		}
 	}
 	return b.Bytes()
 }
 
-func unindent(s string) string {
-	return strings.TrimPrefix(strings.ReplaceAll(s, "\n  ", "\n"), "  ")
+// flagNames returns a line with the flags of a command, or "".
+func flagNames(cmd *cobra.Command) (line string) {
+	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden && f.Name != "help" {
+			line = cmp.Or(line, "\n ") + " `--" + f.Name + "`"
+		}
+	})
+	return line
 }
 
 func flagTable(flags *pflag.FlagSet) string {

@@ -28,17 +28,24 @@ func newRoot(a *app) *cobra.Command {
 	a.globalFlags(root)
 	addGroup(root, "Every day", initCommand(a), devCommand(a), pushCommand(a), rollbackCommand(a), taskCommand(a), workflowCommand(a), runCommand(a),
 		scheduleCommand(a), statusCommand(a), topCommand(a))
-	addGroup(root, "Code and work", moduleCommand(a), importCommand(a), wheelCommand(a), canvasCommand(a), backfillCommand(a), assetCommand(a), eventsCommand(a))
-	addGroup(root, "Settings", connectionCommand(a), secretCommand(a), variableCommand(a), stateCommand(a), queueCommand(a), poolCommand(a), routeCommand(a),
-		webhookCommand(a))
-	addGroup(root, "Access", loginCommand(a), logoutCommand(a), whoamiCommand(a), tokenCommand(a), namespaceCommand(a), auditCommand(a))
-	addGroup(root, "Operating a cluster", clusterCommand(a), workerCommand(a), doctorCommand(a), backupCommand(a), restoreCommand(a), tlsCommand(a),
-		secretsKeyCommand(a))
-	root.AddCommand(manCommand(a), versionCommand(a))
+	addGroup(root, "Code and work", moduleCommand(a), importCommand(a), canvasCommand(a), backfillCommand(a), assetCommand(a), eventsCommand(a))
+	addGroup(root, "Settings", connectionCommand(a), secretCommand(a), variableCommand(a), stateCommand(a), queueCommand(a), webhookCommand(a))
+	addGroup(root, "Access and operation", authCommand(a), namespaceCommand(a), clusterCommand(a))
+	root.AddCommand(versionCommand(a))
+	// The help omits the command for packagers, and the commands that also work without the name of their group.
+	for _, create := range []func(*app) *cobra.Command{manCommand, loginCommand, logoutCommand, whoamiCommand, tokenCommand, workerCommand, doctorCommand,
+		backupCommand, restoreCommand, tlsCommand, secretsKeyCommand, auditCommand, poolCommand, routeCommand, wheelCommand} {
+		cmd := create(a)
+		cmd.Hidden = true
+		root.AddCommand(cmd)
+	}
 	root.SetUsageTemplate(root.UsageTemplate() + "{{if not .HasParent}}\n" + exitCodes + "\n{{end}}")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if args := cmd.Flags().Args(); len(args) > 0 && cmd.Annotations[isGroup] != "" {
 			return unknownCommand(cmd, args[0])
+		}
+		if cmd.Name() == "run" && err.Error() == "unknown flag: --rerun" {
+			return fmt.Errorf("%w: use --copy ID for a new run, or `windrow run retry ID` to repair that one", err)
 		}
 		return err
 	})

@@ -19,7 +19,7 @@ func routeCommand(a *app) *cobra.Command {
 		Long: "Set default options for tasks by name. " +
 			"Windrow uses the first route whose pattern matches.\nA route sets only options that neither the call nor the module's defaults set.\n" +
 			"In a pattern, * matches any text, ? one character, and [a-z] one character of a range.",
-		Example: "  windrow route set 'etl.*' --queue heavy\n  windrow route list",
+		Example: "  windrow queue route set 'etl.*' --queue heavy\n  windrow queue route list",
 	})
 	cmd.AddCommand(routeList(a), routeSet(a), routeRemove(a))
 	return cmd
@@ -29,7 +29,7 @@ func routeList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the routes in their order",
-		Example: "  windrow route list",
+		Example: "  windrow queue route list",
 		Args:    want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()
@@ -120,7 +120,7 @@ func routeSet(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "set PATTERN",
 		Short:   "Create a route after the others, or update the one with this pattern",
-		Example: "  windrow route set 'etl.*' --queue heavy --priority 3\n  windrow route set etl.ping --queue fast --first\n  windrow route set '*' --result-ttl 1h",
+		Example: "  windrow queue route set 'etl.*' --queue heavy --priority 3\n  windrow queue route set etl.ping --queue fast --first\n  windrow queue route set '*' --result-ttl 1h",
 		Args:    want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			route, err := f.route(args[0], cmd.Flags())
@@ -162,7 +162,7 @@ func routeRemove(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:     "remove PATTERN",
 		Short:   "Delete a route",
-		Example: "  windrow route remove 'etl.*'",
+		Example: "  windrow queue route remove 'etl.*'",
 		Args:    want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.connect()
@@ -175,7 +175,7 @@ func routeRemove(a *app) *cobra.Command {
 			}
 			left := slices.DeleteFunc(slices.Clone(routes), func(r windrow.Route) bool { return r.Match == args[0] })
 			if len(left) == len(routes) {
-				return usagef("no route for %s: `windrow route list` lists all routes", quote(args[0]))
+				return usagef("no route for %s: `windrow queue route list` lists all routes", quote(args[0]))
 			}
 			if _, err := c.SetRoutes(cmd.Context(), left); err != nil {
 				return err

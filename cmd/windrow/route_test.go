@@ -26,7 +26,7 @@ func TestRouteFlags_everyOption(t *testing.T) {
 	}
 	for v, i := reflect.ValueOf(r), 0; i < v.NumField(); i++ {
 		if v.Field(i).IsZero() {
-			t.Errorf("windrow route set has no flag for %s", v.Type().Field(i).Name)
+			t.Errorf("windrow queue route set has no flag for %s", v.Type().Field(i).Name)
 		}
 	}
 }

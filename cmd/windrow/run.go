@@ -13,7 +13,7 @@ import (
 func runCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:     "run",
-		Short:   "Show, cancel, pause and resume runs",
+		Short:   "Show, retry, approve, cancel and pause runs",
 		Example: "  windrow run list --state failed\n  windrow run watch 01890a5d-ac96-774b-bcce-b30200000000",
 	})
 	cmd.AddCommand(
@@ -24,7 +24,7 @@ func runCommand(a *app) *cobra.Command {
 		runVerb(a, "pause", "Pause runs: running tasks continue, no new ones start", (*windrow.Client).PauseRun),
 		runVerb(a, "resume", "Resume paused runs", (*windrow.Client).ResumeRun),
 		runDelete(a),
-		runClear(a),
+		runRetry(a),
 		runMark(a),
 		runNote(a),
 		runFiles(a),

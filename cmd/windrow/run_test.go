@@ -75,7 +75,7 @@ func TestTaskRunOfJSON(t *testing.T) {
 func TestTaskRunThatFails(t *testing.T) {
 	useGuests(t, "fail", "sleep")
 	o := invoke(t, "", "task", "run", "fail", "--input", "3", "--logs").want(t, exitFailed)
-	o.says(t, "fail: as asked\n", "failure (exit_code): the task exited with code 3", "windrow task logs ")
+	o.says(t, "fail: as asked\n", "failed (exit_code): the task exited with code 3", "windrow task logs ")
 	if o.stdout != "" {
 		t.Errorf("stdout %q", o.stdout)
 	}
@@ -269,8 +269,6 @@ func TestUsage(t *testing.T) {
 		{"has no file name", []string{"push", "-"}},
 		{"nothing to set", []string{"queue", "set", "q"}},
 		{"--rate-limit", []string{"queue", "set", "q", "--rate-limit", "fast"}},
-		{"or --all", []string{"queue", "replay", "q"}},
-		{"or --all", []string{"queue", "replay", "q", idA, "--all"}},
 		{"--slots", []string{"pool", "set", "p"}},
 		{"--http-addr", []string{"cluster", "join", "n"}},
 		{"http://HOST:PORT", []string{"cluster", "status", "--server", "ftp://x"}},
@@ -327,9 +325,7 @@ func TestReplayDead(t *testing.T) {
 	if o := invoke(t, "", "queue", "dead", "idle").want(t, exitOK); !strings.Contains(o.stdout, text) {
 		t.Errorf("printed %s", o.stdout)
 	}
-	if o := invoke(t, "", "queue", "replay", "idle", "--all").want(t, exitOK); !strings.Contains(o.stdout, text) {
-		t.Errorf("printed %s", o.stdout)
-	}
+	invoke(t, "", "task", "retry", "--queue", "idle", "--error-type", "worker_lost").want(t, exitOK)
 	if o := invoke(t, "", "queue", "dead", "idle").want(t, exitOK); strings.Contains(o.stdout, text) {
 		t.Errorf("still dead: %s", o.stdout)
 	}

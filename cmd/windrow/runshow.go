@@ -49,7 +49,7 @@ func runShow(a *app) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&wait, "wait", "", "wait up to this `DURATION` for the run to finish, such as 30s")
-	cmd.Flags().BoolVar(&timeline, "timeline", false, "show when each node waited and ran, instead of its result")
+	cmd.Flags().BoolVar(&timeline, "timeline", false, "show when each step waited and ran, instead of its result")
 	return cmd
 }
 
@@ -61,7 +61,7 @@ func (a *app) runFields(f *fields, r *windrow.CanvasRun) {
 	}
 	f.add("State", runState(r))
 	node, e := failedNode(r)
-	f.add("Failed node", node)
+	f.add("Failed step", node)
 	f.add("Error", byNodeName(r, errorText(e)))
 	f.add("Params", long(string(r.Params)))
 	f.add("Logical date", a.moment(r.LogicalDate))
@@ -70,7 +70,7 @@ func (a *app) runFields(f *fields, r *windrow.CanvasRun) {
 	f.add("Note by", r.NoteBy)
 	f.add("Tasks", fmt.Sprint(r.TaskCount))
 	if r.UnfinishedNodes > 0 {
-		f.add("Unfinished nodes", fmt.Sprint(r.UnfinishedNodes))
+		f.add("Unfinished steps", fmt.Sprint(r.UnfinishedNodes))
 	}
 	f.add("Created", a.moment(r.CreatedAt))
 	f.add("Finished", a.moment(r.FinishedAt))
@@ -88,13 +88,13 @@ const shownTasks = 100
 
 // runTable lists the tasks of a run.
 func (a *app) runTable(ctx context.Context, c *windrow.Client, r *windrow.CanvasRun) error {
-	t := newTable("NODE", "STATE", "?>ATTEMPT", "?>TOOK", "?TASK", "ID", "RESULT")
+	t := newTable("STEP", "STATE", "?>ATTEMPT", "?>TOOK", "?TASK", "ID", "RESULT")
 	tasks, more, err := firstTasks(ctx, c, r)
 	if err != nil {
 		return err
 	}
 	for _, n := range tasks {
-		t.row(n.Node, n.State, fmt.Sprint(n.Attempt), nodeTook(&n), n.Task, a.id(n.TaskID), nodeReason(r, &n))
+		t.row(n.Node, stateName(n.State), fmt.Sprint(n.Attempt), nodeTook(&n), n.Task, a.id(n.TaskID), nodeReason(r, &n))
 	}
 	if err := t.write(a.out, a.screen); err != nil {
 		return err

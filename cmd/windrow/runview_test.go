@@ -92,7 +92,7 @@ func TestRunPicture_showsFailedNodesFirst(t *testing.T) {
 	if n := strings.Count(text, "\n"); n >= 24 {
 		t.Errorf("%d lines on a terminal with 24", n)
 	}
-	for _, part := range []string{"check  ", "count  ", "86 more nodes"} {
+	for _, part := range []string{"check  ", "count  ", "86 more steps"} {
 		if !strings.Contains(text, part) {
 			t.Errorf("lacks %q:\n%s", part, text)
 		}

@@ -21,7 +21,7 @@ func runWatch(a *app) *cobra.Command {
 		Use:   "watch ID",
 		Short: "Follow a run until it ends, then print its result",
 		Long: `Follow a run until it ends, then print its result. On a terminal, the command shows the
-nodes as a tree with their states and times. Otherwise, it prints a line when a node
+steps as a tree with their states and times. Otherwise, it prints a line when a step
 starts or finishes. Both go to stderr.`,
 		Example:           "  windrow run watch 00000000",
 		Args:              want(1, 1),
@@ -78,20 +78,20 @@ func runPicture(r *windrow.CanvasRun, now time.Time, s screen) string {
 	name := strings.TrimSpace(clean(runs(r)) + " " + logicalDate(r.LogicalDate))
 	fmt.Fprintf(&b, "%s  %s  %s\n", name, s.paint(stateColour(state), state), span(max(end.Sub(begin), 0).Truncate(100*time.Millisecond)))
 	if r.TasksTruncated {
-		fmt.Fprintf(&b, "%d unfinished nodes of %d\n", r.UnfinishedNodes, r.TaskCount)
+		fmt.Fprintf(&b, "%d unfinished steps of %d\n", r.UnfinishedNodes, r.TaskCount)
 		return b.String()
 	}
 	rows := newRunTree(r)
 	_, height := s.size()
 	rows, hidden := mostUrgent(r, rows, max(height-4, 1))
-	t := newTable("NODE", "STATE", "?>START", ">TOOK", "DETAILS")
+	t := newTable("STEP", "STATE", "?>START", ">TOOK", "DETAILS")
 	for _, row := range rows {
 		n := r.Tasks[row.node]
-		t.row(row.lines+row.node, n.State, startOf(&n, begin), elapsed(&n, now), nodeReason(r, &n))
+		t.row(row.lines+row.node, stateName(n.State), startOf(&n, begin), elapsed(&n, now), nodeReason(r, &n))
 	}
 	t.format(&b, s)
 	if hidden > 0 {
-		fmt.Fprintf(&b, "%d more nodes\n", hidden)
+		fmt.Fprintf(&b, "%d more steps\n", hidden)
 	}
 	return b.String()
 }
@@ -153,7 +153,7 @@ func (l *runLog) show(r *windrow.CanvasRun) error {
 	var b strings.Builder
 	if r.TasksTruncated && r.UnfinishedNodes != l.open {
 		l.open = r.UnfinishedNodes
-		fmt.Fprintf(&b, "%s  %d unfinished nodes\n", clock(l.now()), r.UnfinishedNodes)
+		fmt.Fprintf(&b, "%s  %d unfinished steps\n", clock(l.now()), r.UnfinishedNodes)
 	}
 	width := 0
 	var changed []string
@@ -170,7 +170,7 @@ func (l *runLog) show(r *windrow.CanvasRun) error {
 	for _, name := range changed {
 		n := r.Tasks[name]
 		pad := strings.Repeat(" ", max(width-textWidth(name), 0))
-		line := fmt.Sprintf("%s  %s%s  %-15s  %-6s  %s", clock(l.changedAt(r, name)), clean(name), pad, n.State, nodeTook(&n), clean(nodeReason(r, &n)))
+		line := fmt.Sprintf("%s  %s%s  %-15s  %-6s  %s", clock(l.changedAt(r, name)), clean(name), pad, stateName(n.State), nodeTook(&n), clean(nodeReason(r, &n)))
 		b.WriteString(strings.TrimRight(line, " ") + "\n")
 	}
 	_, err := io.WriteString(l.out, b.String())

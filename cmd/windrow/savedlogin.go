@@ -14,7 +14,7 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
-// savedLogin is the token of a person who has signed in with windrow login.
+// savedLogin is the token of a person who has signed in with windrow auth login.
 type savedLogin struct {
 	Token     string    `json:"token"`
 	Name      string    `json:"name"`
@@ -45,7 +45,7 @@ func readLogins() (map[string]savedLogin, error) {
 	}
 	logins := map[string]savedLogin{}
 	if err := json.Unmarshal(text, &logins); err != nil {
-		return nil, fmt.Errorf("%s is damaged: delete it and run windrow login: %w", name, err)
+		return nil, fmt.Errorf("%s is damaged: delete it and run windrow auth login: %w", name, err)
 	}
 	return logins, nil
 }

@@ -123,6 +123,14 @@ func (s screen) paint(c colour, text string) string {
 	return "\x1b[" + string(c) + "m" + text + "\x1b[0m"
 }
 
+// stateName returns the word that is shown for a state. The API calls a failed task "failure", as Celery does.
+func stateName(state string) string {
+	if state == wire.StateFailure {
+		return wire.RunFailed
+	}
+	return state
+}
+
 // stateColours contains the colours of the states of tasks, runs, queues, workers
 // and nodes.
 var stateColours = map[string]colour{

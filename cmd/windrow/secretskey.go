@@ -15,7 +15,7 @@ func secretsKeyCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:     "secrets-key",
 		Short:   "Rotate the key that encrypts secrets",
-		Example: "  windrow secrets-key rotate\n  windrow secrets-key list\n  windrow secrets-key delete 08c1e2a4f6d9",
+		Example: "  windrow cluster secrets-key rotate\n  windrow cluster secrets-key list\n  windrow cluster secrets-key delete 08c1e2a4f6d9",
 	})
 	cmd.AddCommand(secretsKeyList(a), secretsKeyRotate(a), secretsKeyDelete(a))
 	return cmd
@@ -26,7 +26,7 @@ func secretsKeyList(a *app) *cobra.Command {
 		Use:     "list",
 		Short:   "List the keys, and how many secrets each encrypts",
 		Long:    "List the keys, and how many secrets, connections and webhooks each encrypts. The first one encrypts new secrets.",
-		Example: "  windrow secrets-key list",
+		Example: "  windrow cluster secrets-key list",
 		Args:    want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()
@@ -70,7 +70,7 @@ new key. Older backups need the old one.
 
 The command also gives all keys in use to servers that lack them, for example after a disk
 was replaced.`,
-		Example: "  windrow secrets-key rotate",
+		Example: "  windrow cluster secrets-key rotate",
 		Args:    want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()
@@ -95,7 +95,7 @@ was replaced.`,
 					a.remark("No server has key %s, which encrypts %d secrets: start the servers with a --secrets-key-file that contains it, or set these secrets again",
 						k.ID, k.Secrets)
 				default:
-					a.remark("To delete the old key, run windrow secrets-key delete %s", k.ID)
+					a.remark("To delete the old key, run windrow cluster secrets-key delete %s", k.ID)
 				}
 			}
 			return nil
@@ -133,7 +133,7 @@ Keep a copy as long as you keep backups from before the rotation.
 
 If the key is also in a --secrets-key-file, delete its line there. Otherwise, the server
 loads it again at the next start, but encrypts nothing with it.`,
-		Example: "  windrow secrets-key delete 08c1e2a4f6d9",
+		Example: "  windrow cluster secrets-key delete 08c1e2a4f6d9",
 		Args:    want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.connect()

@@ -13,7 +13,7 @@ func TestSecretsKeyRotate_waitsForAllSecrets(t *testing.T) {
 		"GET /v1/secrets-keys":         &wire.SecretsKeys{Active: "new", Keys: []wire.SecretsKey{{ID: "new", Secrets: 7}, {ID: "old"}, {ID: "lost", Secrets: 2}}},
 	}.serve(t)
 	out := invoke(t, "", "secrets-key", "rotate").want(t, exitOK)
-	out.says(t, "7 secrets remain", "windrow secrets-key delete old", "No server has key lost")
+	out.says(t, "7 secrets remain", "windrow cluster secrets-key delete old", "No server has key lost")
 	if !strings.Contains(out.stdout, "key new encrypts all secrets") {
 		t.Errorf("it prints %s", out.stdout)
 	}

@@ -124,7 +124,7 @@ func long(s string) string {
 }
 
 func stateText(t *wire.Task) string {
-	s := t.State
+	s := stateName(t.State)
 	if t.Dead {
 		s += ", dead-lettered"
 	}
@@ -264,7 +264,7 @@ func taskRevoke(a *app) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return a.say(s, "task %s: %s", s.ID, s.State)
+				return a.say(s, "task %s: %s", s.ID, stateName(s.State))
 			})
 		},
 	}

@@ -18,7 +18,8 @@ func taskListCommand(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List tasks, newest first",
-		Example: `  windrow task list --state failure --since 1h
+		Long:  "List tasks, newest first. A search does not read logs, redacted values, or the arguments\nof a call that has more than 64 KiB.",
+		Example: `  windrow task list --state failed --since 1h
   windrow task list --search customer_id=4711
   windrow task list --task sums. --queue default
   windrow task list --group-by error --since 24h
@@ -82,7 +83,7 @@ func callText(t *wire.Task) string {
 }
 
 func (a *app) taskRow(t wire.Task) []string {
-	state := t.State
+	state := stateName(t.State)
 	if t.Dead {
 		state += " (dead)"
 	}

@@ -94,7 +94,7 @@ func noteOldSteps(ctx context.Context, a *app, c *windrow.Client, run string) {
 	}
 	if now, err := c.Workflow(ctx, kept.Name, 0); err == nil && now.Version != kept.Version {
 		a.note(fmt.Sprintf("the run keeps its steps with their arguments and options, although the workflow has changed. "+
-			"To use the new ones: windrow workflow run %s --rerun %s", kept.Name, run))
+			"To use the new ones: windrow workflow run %s --copy %s", kept.Name, run))
 	}
 }
 

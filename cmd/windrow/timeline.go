@@ -22,13 +22,13 @@ func (a *app) timeline(ctx context.Context, c *windrow.Client, r *windrow.Canvas
 	if err != nil {
 		return err
 	}
-	t := newTable("NODE", "STATE", ">TOOK")
+	t := newTable("STEP", "STATE", ">TOOK")
 	for _, n := range tasks {
 		name := n.Node
 		if a.screen.terminal {
 			name = cut(name, usefulWidth) // or it would take the chart's place
 		}
-		t.row(name, n.State, elapsed(&n, a.now()))
+		t.row(name, stateName(n.State), elapsed(&n, a.now()))
 	}
 	chart := newChart(r, a.now(), usualChart)
 	if width := a.screen.width(); width > 0 {

@@ -15,7 +15,7 @@ func tlsCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:     "tls",
 		Short:   "Create certificates for the nodes of a cluster",
-		Example: "  windrow tls init n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3",
+		Example: "  windrow cluster tls init n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3",
 	})
 	cmd.AddCommand(tlsInit(a), tlsRotate(a))
 	return cmd
@@ -40,7 +40,7 @@ only run tasks get fewer rights with --worker.
 
 Copy ca.pem to all nodes and clients, and the files of each node to that node only. Keep
 ca.key offline: everybody who has it can join the cluster.`,
-		Example: `  windrow tls init n1=10.0.0.1 n2=10.0.0.2,n2.example.com n3=10.0.0.3 --worker w1=10.0.0.9
+		Example: `  windrow cluster tls init n1=10.0.0.1 n2=10.0.0.2,n2.example.com n3=10.0.0.3 --worker w1=10.0.0.9
   windrowd --tls-ca ca.pem --tls-cert n1.pem --tls-key n1.key --raft-addr 10.0.0.1:8090`,
 		Args: want(0, -1),
 		RunE: func(_ *cobra.Command, servers []string) error {

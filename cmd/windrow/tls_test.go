@@ -112,7 +112,7 @@ func TestTLSRotate_neverSeparatesNodes(t *testing.T) {
 	run("rotate")
 	copyTo("both authorities", authorities)
 	invoke(t, "", "tls", "rotate", "--dir", dir).want(t, exitUsage).says(t, "--finish")
-	invoke(t, "", "tls", "rotate", "--finish", "--dir", dir).want(t, exitUsage).says(t, "n1.pem", "windrow tls init --dir "+dir)
+	invoke(t, "", "tls", "rotate", "--finish", "--dir", dir).want(t, exitUsage).says(t, "n1.pem", "windrow cluster tls init --dir "+dir)
 	run("init", "n1=10.0.0.1")
 	renewed := certificate(t, dir, "n1")
 	copyTo("new certificates", func(n *node) { n.cert = renewed })

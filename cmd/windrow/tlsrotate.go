@@ -24,19 +24,19 @@ func tlsRotate(a *app) *cobra.Command {
 		Use:   "rotate",
 		Short: "Replace the certificate authority",
 		Long: `Replace the certificate authority while the cluster runs. Nodes use new files without a
-restart. Use the folder in which windrow cluster init or windrow tls init has created the
+restart. Use the folder in which windrow cluster init or windrow cluster tls init has created the
 authority: all steps need the same --dir.
 
 1. Run this command. ca.pem then contains the new and the old authority. Copy it to all
    nodes and clients.
-2. Run windrow cluster init or windrow tls init again, with all nodes. Copy their new
+2. Run windrow cluster init or windrow cluster tls init again, with all nodes. Copy their new
    certificates.
 3. Run this command with --finish. ca.pem then contains only the new authority. Copy it to
    all nodes and clients.
 
 The old certificates are valid until the third step. --finish refuses to continue while the
 folder contains certificates of the old authority.`,
-		Example: "  windrow tls rotate --dir windrow-cluster\n  windrow cluster init n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3\n  windrow tls rotate --dir " +
+		Example: "  windrow cluster tls rotate --dir windrow-cluster\n  windrow cluster init n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3\n  windrow cluster tls rotate --dir " +
 			"windrow-cluster --finish",
 		Args: want(0, 0),
 		RunE: func(*cobra.Command, []string) error {
@@ -54,7 +54,7 @@ folder contains certificates of the old authority.`,
 			case first == nil:
 				return usagef("%s is not a PEM file", path)
 			case finish && next == nil:
-				return usagef("%s contains only one authority: run windrow tls rotate first", path)
+				return usagef("%s contains only one authority: run windrow cluster tls rotate first", path)
 			case finish:
 				if err := checkRenewed(dir, next.Bytes); err != nil {
 					return err
@@ -64,7 +64,7 @@ folder contains certificates of the old authority.`,
 				}
 				return a.say(map[string]string{"file": path}, "%s contains only the new authority: copy it to all nodes and clients", path)
 			case next != nil:
-				return usagef("%s already contains a new and an old authority: run %s with all nodes, copy their certificates, and run windrow tls rotate --finish", path,
+				return usagef("%s already contains a new and an old authority: run %s with all nodes, copy their certificates, and run windrow cluster tls rotate --finish", path,
 					renewWith(dir))
 			}
 			if err := replaceAuthority(dir, text, a.certificateTime()); err != nil {
@@ -81,7 +81,7 @@ folder contains certificates of the old authority.`,
 
 // renewWith returns the command that renews the certificates in a folder.
 func renewWith(dir string) string {
-	command := "windrow tls init"
+	command := "windrow cluster tls init"
 	if _, err := os.Stat(filepath.Join(dir, adminTokenName)); err == nil {
 		command = "windrow cluster init"
 	}
@@ -89,7 +89,7 @@ func renewWith(dir string) string {
 }
 
 // checkRenewed refuses to continue while nodes have certificates of the old authority. They are in
-// the folder of windrow tls init, or in those that windrow cluster init writes for each node.
+// the folder of windrow cluster tls init, or in those that windrow cluster init writes for each node.
 func checkRenewed(dir string, authority []byte) error {
 	old, err := x509.ParseCertificate(authority)
 	if err != nil {

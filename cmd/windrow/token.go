@@ -15,9 +15,9 @@ func tokenCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:   "token",
 		Short: "Manage access tokens",
-		Example: `  export WINDROW_TOKEN=$(windrow token create ci --role developer --namespaces sales --expires 90d)
-  windrow token list
-  windrow token revoke ci`,
+		Example: `  export WINDROW_TOKEN=$(windrow auth token create ci --role developer --namespaces sales --expires 90d)
+  windrow auth token list
+  windrow auth token revoke ci`,
 	})
 	cmd.AddCommand(tokenCreate(a), tokenList(a), tokenRevoke(a), tokenRotate(a))
 	return cmd
@@ -29,7 +29,7 @@ func tokenRotate(a *app) *cobra.Command {
 		Short: "Replace the administrator's token on all nodes",
 		Long: `Replace the administrator's token on all nodes. The old token stops working immediately.
 With --token-file, the new token replaces the old one in that file. Otherwise it is printed.`,
-		Example: "  windrow token rotate --token-file admin.token\n  export WINDROW_TOKEN=$(windrow token rotate)",
+		Example: "  windrow auth token rotate --token-file admin.token\n  export WINDROW_TOKEN=$(windrow auth token rotate)",
 		Args:    want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()

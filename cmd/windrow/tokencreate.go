@@ -27,9 +27,9 @@ func tokenCreate(a *app) *cobra.Command {
 Roles: viewer reads; submitter also starts tasks; developer also uploads modules and changes
 workflows; operator manages queues instead of code; namespace_admin does everything in its
 namespaces; cluster_admin does everything; metrics only reads /metrics, for Prometheus.`,
-		Example: `  windrow token create ci --role developer --namespaces sales --expires 90d
-  windrow token create ann-laptop --role viewer --namespaces '*'
-  windrow token create prometheus --role metrics > prometheus.token`,
+		Example: `  windrow auth token create ci --role developer --namespaces sales --expires 90d
+  windrow auth token create ann-laptop --role viewer --namespaces '*'
+  windrow auth token create prometheus --role metrics > prometheus.token`,
 		Args: want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if settings.Role == "" {
@@ -75,7 +75,7 @@ func tokenList(a *app) *cobra.Command {
 		Use:     "list",
 		Short:   "List tokens",
 		Long:    "List the tokens that allow no more than yours. LAST USED can be up to 10 minutes old.",
-		Example: "  windrow token list",
+		Example: "  windrow auth token list",
 		Args:    want(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.connect()
@@ -108,7 +108,7 @@ This also revokes the tokens that it has created.
 
 With the name of a person, this ends all their sign-ins and the tokens that they have created.
 They can sign in again until the provider refuses them.`,
-		Example:           "  windrow token revoke ci\n  windrow token revoke ann@example.com",
+		Example:           "  windrow auth token revoke ci\n  windrow auth token revoke ann@example.com",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(tokenNames),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -12,7 +12,7 @@ func wheelCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:     "wheel",
 		Short:   "Build Python packages with compiled code for the sandbox",
-		Example: "  windrow wheel build ujson==5.11.0",
+		Example: "  windrow module wheel build ujson==5.11.0",
 	})
 	cmd.AddCommand(&cobra.Command{
 		Use:   "build PACKAGE",
@@ -22,7 +22,7 @@ PACKAGE is a requirement, or the path of a source archive. windrow push then use
 
 The build runs the package's code on this machine, outside any sandbox. It needs Linux,
 and micromamba, mamba or conda, with which it installs its compilers in your cache.`,
-		Example: "  windrow wheel build ujson==5.11.0\n  windrow wheel build dist/geometry-1.0.tar.gz",
+		Example: "  windrow module wheel build ujson==5.11.0\n  windrow module wheel build dist/geometry-1.0.tar.gz",
 		Args:    want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			file, err := wheel.DefaultStore().Build(cmd.Context(), args[0], a.errs)

@@ -17,7 +17,7 @@ func workerCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:     "worker",
 		Short:   "Show, drain and limit workers",
-		Example: "  windrow worker list\n  windrow worker drain node-2",
+		Example: "  windrow cluster worker list\n  windrow cluster worker drain node-2",
 	})
 	cmd.AddCommand(workerList(a), workerShow(a), workerConcurrency(a),
 		workerVerb(a, "drain", "Drain a worker: finish running attempts, return the rest to their queues", (*windrow.Client).DrainWorker),
@@ -63,7 +63,7 @@ func workerShow(a *app) *cobra.Command {
 		Use:               "show NODE",
 		Short:             "Show a worker",
 		Long:              "Show a worker. To list its tasks, use `windrow task list --worker NODE --state received,started`.",
-		Example:           "  windrow worker show node-2",
+		Example:           "  windrow cluster worker show node-2",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workerNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -84,7 +84,7 @@ func workerVerb(a *app, verb, about string, do func(*windrow.Client, context.Con
 	return &cobra.Command{
 		Use:               verb + " NODE",
 		Short:             about,
-		Example:           "  windrow worker " + verb + " node-2",
+		Example:           "  windrow cluster worker " + verb + " node-2",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workerNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -107,7 +107,7 @@ func workerConcurrency(a *app) *cobra.Command {
 		Short: "Set a worker's concurrency (0 restores its --concurrency)",
 		Long: "Set how many attempts a worker runs at the same time, up to its --max-concurrency and\nwhat its --memory allows. " +
 			"The setting survives restarts, until you set 0.",
-		Example:           "  windrow worker concurrency node-2 4",
+		Example:           "  windrow cluster worker concurrency node-2 4",
 		Args:              want(2, 2),
 		ValidArgsFunction: a.completeFirst(workerNames),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -22,7 +22,6 @@ func workflowCommand(a *app) *cobra.Command {
 	})
 	cmd.AddCommand(
 		workflowApply(a),
-		workflowValidate(a),
 		workflowList(a),
 		workflowShow(a),
 		workflowDiff(a),

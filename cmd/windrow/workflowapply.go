@@ -46,18 +46,6 @@ same files after each change.`,
 	return cmd
 }
 
-func workflowValidate(a *app) *cobra.Command {
-	return &cobra.Command{
-		Use:     "validate FILE…",
-		Short:   "Validate workflow definitions without saving them",
-		Example: "  windrow workflow validate etl.yaml",
-		Args:    want(1, -1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.applyWorkflows(cmd.Context(), args, "", true)
-		},
-	}
-}
-
 // applyWorkflows creates or updates the workflow in each file and reports it.
 func (a *app) applyWorkflows(ctx context.Context, files []string, name string, dry bool) error {
 	c, err := a.connect()
@@ -121,7 +109,7 @@ func indented(text json.RawMessage) string {
 
 func workflowRun(a *app) *cobra.Command {
 	var given []string
-	var params, date, note, rerun string
+	var params, date, note, copied string
 	var version int
 	var wait, raw bool
 	cmd := &cobra.Command{
@@ -151,7 +139,7 @@ JSON or as text, or all together with --params. WORKFLOW --help shows the parame
 			if err != nil {
 				return err
 			}
-			if start.Again, err = fullRunID(cmd.Context(), c, rerun); err != nil {
+			if start.Again, err = fullRunID(cmd.Context(), c, copied); err != nil {
 				return err
 			}
 			s, err := c.StartWorkflow(cmd.Context(), args[0], start)
@@ -169,8 +157,8 @@ JSON or as text, or all together with --params. WORKFLOW --help shows the parame
 	f.StringVar(&params, "params", "", "all parameters as a `JSON` object; @FILE reads a file, - standard input")
 	f.StringVar(&date, "date", "", "logical date of the run, a `TIME` (default now)")
 	f.StringVar(&note, "note", "", "note `TEXT` for people who look at the run")
-	f.StringVar(&rerun, "rerun", "", "copy parameters, dates and labels from this run `ID` unless given")
-	a.completeFlag(cmd, "rerun", runIDs)
+	f.StringVar(&copied, "copy", "", "copy parameters, dates and labels from this run `ID` unless given")
+	a.completeFlag(cmd, "copy", runIDs)
 	f.IntVar(&version, "version", 0, "version `N` (default the newest)")
 	f.BoolVar(&wait, "wait", false, "wait for the run to finish and print its result")
 	f.BoolVarP(&raw, "raw-output", "r", false, "print a string result without quotes")
@@ -206,23 +194,25 @@ func paramsOf(all []byte, given []string) (json.RawMessage, error) {
 
 var marks = []string{wire.StateSuccess, wire.StateFailure, wire.StateSkipped}
 
-func runClear(a *app) *cobra.Command {
+func runRetry(a *app) *cobra.Command {
 	var which windrow.Clear
-	var alone bool
+	var alone, all bool
 	var items []uint
 	cmd := &cobra.Command{
-		Use:   "clear ID [STEP]",
-		Short: "Run steps of a workflow run again",
-		Long: `Clear a step and everything downstream so that they run again. Without STEP, clear the
-whole run. A finished run continues. It uses the current version of the code.
+		Use:   "retry ID [STEP]",
+		Short: "Run the failed steps of a workflow run again, or any step",
+		Long: `Run the failed steps of a workflow run again, and those that did not run because of them.
+With STEP, clear that step and everything downstream, so that they run again in any case.
+A finished run continues. It uses the current version of the code.
 
-If a STEP is named and the clear repairs a failure, items of maps that have succeeded with
-the same arguments do not run again.`,
-		Example: "  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 --failed\n  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 load " +
-			"--dry-run\n  windrow run clear 01890a5d-ac96-774b-bcce-b30200000000 mails --item 17",
+In a repair, items of maps that have succeeded with the same arguments do not run again.`,
+		Example:           "  windrow run retry 9c41e07b\n  windrow run retry 9c41e07b load --dry-run\n  windrow run retry 9c41e07b mails --item 17",
 		Args:              want(1, 2),
 		ValidArgsFunction: a.completeNode(),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if all && (len(args) == 2 || which.FailedOnly) {
+				return usagef("--all runs all steps again: use it without STEP and --failed")
+			}
 			c, err := a.connect()
 			if err != nil {
 				return err
@@ -239,27 +229,29 @@ the same arguments do not run again.`,
 			if len(args) == 2 {
 				out, err = c.ClearNode(cmd.Context(), args[0], args[1], which)
 			} else {
+				which.FailedOnly = !all
 				out, err = c.ClearRun(cmd.Context(), args[0], which)
 			}
 			if err != nil {
 				return err
 			}
 			noteOldSteps(cmd.Context(), a, c, out.ID)
-			verb := "cleared"
+			verb := "running again"
 			if which.DryRun {
-				verb = "would clear"
+				verb = "would run again"
 			}
 			return a.say(out, "%s: %s%s", verb, strings.Join(out.Nodes, ", "), inVersion(out.Module, out.Version))
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVar(&which.FailedOnly, "failed", false, "only failed steps and those that did not run because of them; for a map, only those items")
+	f.BoolVar(&all, "all", false, "all steps, including those that succeeded")
+	f.BoolVar(&which.FailedOnly, "failed", false, "with STEP, only what has failed or did not run because of a failure")
 	f.BoolVar(&which.AllItems, "all-items", false, "all items of a failed map, including those that succeeded")
 	f.UintSliceVar(&items, "item", nil, "only this item of the map STEP, counted from 0 (repeatable)")
-	f.BoolVar(&which.Upstream, "upstream", false, "also clear everything upstream of STEP")
-	f.BoolVar(&alone, "alone", false, "do not clear what is downstream of STEP")
-	f.BoolVar(&which.Past, "past", false, "also clear the same steps in earlier runs of the workflow")
-	f.BoolVar(&which.Future, "future", false, "also clear the same steps in later runs of the workflow")
+	f.BoolVar(&which.Upstream, "upstream", false, "also everything upstream of STEP")
+	f.BoolVar(&alone, "alone", false, "only STEP, and nothing downstream")
+	f.BoolVar(&which.Past, "past", false, "also the same steps in earlier runs of the workflow")
+	f.BoolVar(&which.Future, "future", false, "also the same steps in later runs of the workflow")
 	f.BoolVar(&which.DryRun, "dry-run", false, "only list the steps")
 	cmd.Flags().Uint32Var(&which.Version, "version", 0, "continue with version `N` of the workflow's module (default the current one)")
 	return cmd
@@ -284,7 +276,7 @@ func runNote(a *app) *cobra.Command {
 
 func runMark(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use:               "mark ID STEP (success | failure | skipped)",
+		Use:               "mark ID STEP (success | failed | skipped)",
 		Short:             "Set the state of a step of a workflow run",
 		Example:           "  windrow run mark 01890a5d-ac96-774b-bcce-b30200000000 load success",
 		Args:              want(3, 3),
@@ -304,7 +296,7 @@ func runMark(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.say(out, "%s: %s, run %s", args[1], args[2], out.State)
+			return a.say(out, "%s: %s, run %s", args[1], stateName(args[2]), out.State)
 		},
 	}
 }

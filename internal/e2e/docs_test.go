@@ -21,7 +21,7 @@ func TestDocs(t *testing.T) {
 		{"README.md", "## Your own task", "## Two commands"},
 		{"docs/first-task.md", "# Your first task", "## Next steps"},
 		{"docs/first-workflow.md", "# Your first workflow", "## Next steps"},
-		{"docs/guest-go.md", "## A complete example", "## Input"},
+		{"docs/go.md", "## A complete example", "## Input"},
 	} {
 		t.Run(filepath.Base(c.file), func(t *testing.T) {
 			t.Parallel()

@@ -22,7 +22,7 @@ func TestRetry_inAChildRunRepeatsNoSuccessfulTask(t *testing.T) {
 			_, all := r.c.RetryTasks(t.Context(), windrow.RetryMany{Task: "fail.main"})
 			_, dry := r.c.RetryTasks(t.Context(), windrow.RetryMany{Task: "fail.main", DryRun: true})
 			for _, err := range []error{one, all, dry} {
-				if err == nil || !strings.Contains(err.Error(), "windrow run clear "+child+" mails") || !strings.Contains(err.Error(), "windrow run clear "+r.run+" load") {
+				if err == nil || !strings.Contains(err.Error(), "windrow run retry "+child+" mails") || !strings.Contains(err.Error(), "windrow run retry "+r.run+" load") {
 					t.Fatalf("the retry: %v", err)
 				}
 			}

@@ -171,7 +171,7 @@ func TestSecretsKey_survivesOldKeyFiles(t *testing.T) {
 	}
 	lost.Start()
 	c.WaitCaughtUp(lost)
-	if err := put(lost.Client(), "b"); err == nil || !strings.Contains(err.Error(), "windrow secrets-key rotate") {
+	if err := put(lost.Client(), "b"); err == nil || !strings.Contains(err.Error(), "windrow cluster secrets-key rotate") {
 		t.Errorf("a server without the active key encrypts: %v", err)
 	}
 	mustCLI(t, c.Nodes, "secrets-key", "rotate")

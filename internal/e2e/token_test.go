@@ -69,7 +69,7 @@ func TestToken_rotationReplacesItEverywhere(t *testing.T) {
 	}
 	n.Start()
 	testnode.Poll(t, "the warnings", func() error {
-		if log := n.Log(); !strings.Contains(log, "windrow token rotate") || !strings.Contains(log, "fixed its permissions") {
+		if log := n.Log(); !strings.Contains(log, "windrow auth token rotate") || !strings.Contains(log, "fixed its permissions") {
 			return errors.New(log)
 		}
 		return nil

@@ -3,12 +3,9 @@ package e2e
 import (
 	"bytes"
 	"compress/gzip"
-	"flag"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -18,11 +15,9 @@ import (
 	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/ that these tests hold anew")
-
 // wrong is an invalid or unsuitable file that users upload instead of a module.
 type wrong struct {
-	what string // description in docs/modules.md
+	what string
 	file func(t *testing.T) string
 	code string   // error code
 	says []string // parts of the advice
@@ -95,18 +90,12 @@ func gzipped(t *testing.T) string {
 	return raw(b.Bytes())(t)
 }
 
-// place matches the position of the fault in an error message, which can change
-// with the next version of a toolchain.
-var place = regexp.MustCompile(` \([^()]*byte [0-9]+\)$`)
-
 // TestWrongModules uploads a module with each common mistake through the
-// command line, and compares the messages with the table in docs/modules.md.
+// command line, and checks that each message names the fix.
 func TestWrongModules(t *testing.T) {
 	checkout.OnlyFull(t) // it builds Go guests
 	t.Parallel()
 	n := inprocess.Start(t)
-	var table strings.Builder
-	table.WriteString("| You upload | Error |\n| --- | --- |\n")
 	for _, w := range wrongModules {
 		t.Run(w.code, func(t *testing.T) {
 			push := exec.Command(testnode.CommandLine(t), "push", "--name", "wrong", w.file(t))
@@ -124,39 +113,9 @@ func TestWrongModules(t *testing.T) {
 					t.Errorf("%s: what is said lacks %q: %s", w.what, s, said)
 				}
 			}
-			_, detail, _ := strings.Cut(said, "\n")
-			detail = place.ReplaceAllString(strings.TrimSpace(detail), "")
-			fmt.Fprintf(&table, "| %s | `%s` |\n", w.what, strings.ReplaceAll(strings.Join(strings.Fields(detail), " "), "|", `\|`))
 		})
 	}
 	if a := n.Do("GET", "/v1/modules/wrong", nil); a.Status != 404 {
 		t.Errorf("a wrong module is there: %s", a.Body)
-	}
-	if !t.Failed() {
-		tableIn(t, "../../docs/modules.md", "TestWrongModules", table.String())
-	}
-}
-
-// tableIn compares a part of a page, between marks with the name of a test,
-// with the expected text. With -update, it writes the text.
-func tableIn(t *testing.T, file, test, want string) {
-	t.Helper()
-	have, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	begin, end := "<!-- go test ./internal/e2e -run "+test+" -update -->\n", "<!-- end -->\n"
-	head, rest, found := strings.Cut(string(have), begin)
-	_, tail, closed := strings.Cut(rest, end)
-	if !found || !closed {
-		t.Fatalf("%s has no place for what %s writes", file, test)
-	}
-	page := head + begin + want + end + tail
-	if *update {
-		if err := os.WriteFile(file, []byte(page), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	} else if page != string(have) {
-		t.Errorf("%s is not what is printed now; run: go test ./internal/e2e -run %s -update", file, test)
 	}
 }

@@ -106,7 +106,7 @@ func (g *Guard) Check(a netip.Addr) error {
 	}
 	for i := range special {
 		if special[i].Contains(a) {
-			return fmt.Errorf("%w: %s is %s: allow it with --egress-allow %s", ErrRefused, a, special[i].why, a)
+			return fmt.Errorf("%w: %s is %s: to allow it, start windrowd with --egress-allow %s", ErrRefused, a, special[i].why, a)
 		}
 	}
 	if a.Is6() && !global.Contains(a) {

@@ -26,7 +26,7 @@ import (
 // Errors of Seal and Open.
 var (
 	// ErrNoKey reports that the node lacks the key that encrypts secrets.
-	ErrNoKey = errors.New("this server lacks the key that encrypts secrets: run `windrow secrets-key rotate`, which gives all servers the same keys")
+	ErrNoKey = errors.New("this server lacks the key that encrypts secrets: run `windrow cluster secrets-key rotate`, which gives all servers the same keys")
 	// ErrUnknownKey reports that a secret was encrypted with a key that this
 	// server does not have.
 	ErrUnknownKey = errors.New("encrypted with a key that this server lacks")

@@ -16,7 +16,7 @@ type Metric struct {
 var (
 	moves    = Metric{"windrow_task_transitions_total", "Committed task transitions that this node has applied, by new state.", "counter", []string{"state"}}
 	failures = Metric{"windrow_task_failures_total",
-		"Task transitions with an error, by error type. Types that guests choose count as guest.", "counter", []string{"type"}}
+		"Task transitions with an error, by error type. Types that tasks choose have the value guest.", "counter", []string{"type"}}
 	requests = Metric{"windrow_http_requests_total", "HTTP responses, by route and status code.", "counter", []string{"method", "route", "code"}}
 	seconds  = Metric{"windrow_http_request_seconds",
 		"Time until the response started, by route. Includes the time spent waiting for results.", "histogram", []string{"method", "route"}}

@@ -24,11 +24,13 @@ func (n *Node) mailSender() *webhook.MailSender {
 }
 
 // pageURL returns the URL of the web UI if the operator has configured it. The
-// address that the node listens on is often not reachable for users.
+// address that the node listens on is often not reachable for users, unless it serves only its own machine.
 func (c *Config) pageURL() string {
 	switch {
 	case c.SignIn.PublicURL != "":
 		return c.SignIn.PublicURL
+	case c.AdvertiseHTTP == "" && c.TLSCert == "" && loopback(c.HTTPAddr) && !strings.HasSuffix(c.HTTPAddr, ":0"):
+		return "http://" + c.HTTPAddr
 	case c.AdvertiseHTTP == "", strings.Contains(c.AdvertiseHTTP, "://"):
 		return c.AdvertiseHTTP
 	case c.TLSCert != "":

@@ -90,7 +90,7 @@ func (n *Node) awaitHost(context.Context) error {
 	if err := checkSandboxLayers(n.missing, runtime.GOOS, n.cfg.AllowWeakSandbox); err != nil {
 		return err
 	}
-	n.log.Warn("the sandbox is weak: fewer barriers stop a guest that breaks out of its WebAssembly engine. Run only trusted modules",
+	n.log.Warn("the sandbox is weak: fewer barriers stop a task that breaks out of its WebAssembly engine. Run only trusted modules",
 		"missing_layers", n.missing)
 	return nil
 }
@@ -143,7 +143,7 @@ func checkSandboxLayers(missing []string, system string, allowed bool) error {
 	if allowed || system != "linux" {
 		return nil
 	}
-	return fmt.Errorf("the sandbox for guests lacks %s: this needs Linux 5.13 or newer, a container runtime that permits it, "+
+	return fmt.Errorf("the sandbox lacks %s: this needs Linux 5.13 or newer, a container runtime that permits it, "+
 		"and a windrowd built with CGO_ENABLED=0. To run trusted modules anyway, start windrowd with --allow-weak-sandbox",
 		strings.Join(missing, " and "))
 }

@@ -22,7 +22,7 @@ func (n *Node) serverTLS() (*tls.Config, error) {
 	}
 	if host, _, _ := net.SplitHostPort(n.cfg.httpAddr()); pair.Leaf.VerifyHostname(host) != nil {
 		n.log.Warn("clients and workers refuse this node's HTTP address, because its certificate does not contain it", "host", host,
-			"fix", "issue a certificate for this host with windrow tls init, or change --advertise-http")
+			"fix", "issue a certificate for this host with windrow cluster tls init, or change --advertise-http")
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,

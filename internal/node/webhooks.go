@@ -22,6 +22,7 @@ func (n *Node) httpSender() *webhook.HTTPSender {
 	client := egress.Client(egress.Options{Guard: n.egress, Timeout: webhookTimeout, Body: maxWebhookResponse})
 	n.onClose("webhooks", func() error { client.CloseIdleConnections(); return nil })
 	return &webhook.HTTPSender{Client: client, Keys: n.secrets.Keys, Secret: n.secrets.Value, Mail: n.mailSender(),
+		Details: eventDetails{n.server.State, n.submitter}, Page: n.cfg.pageURL(),
 		Tasks: &webhook.TaskSender{Submitter: n.submitter, Proposer: n.server.AsLeader(), Labels: n.currentMachine().Labels}}
 }
 

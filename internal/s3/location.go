@@ -218,7 +218,7 @@ func (l *Location) explain(action string, err error) error {
 	case minio.NoSuchBucket:
 		fix = ": create the bucket, or correct its name"
 	case minio.NoSuchKey:
-		text, fix = "there is no such object", ": `windrow backup list` shows those that exist"
+		text, fix = "there is no such object", ": `windrow cluster backup list` shows those that exist"
 	case minio.AccessDenied, minio.InvalidAccessKeyID, minio.SignatureDoesNotMatch:
 		fix = ": check the credentials and their permissions"
 	}

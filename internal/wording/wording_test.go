@@ -53,10 +53,6 @@ var phrases = []struct {
 	{regexp.MustCompile(`\bno longer kept\b|\bnot kept any more\b`), "no longer stored"},
 }
 
-// allowed contains the first wording of texts that the state machine stores. They cannot
-// change, because servers of the same version must store the same.
-const allowed = "cluster/state/wording.go"
-
 var skipped = map[string]bool{"node_modules": true, "dist": true, "testdata": true, ".git": true, "test": true, "bin": true,
 	"design": true, "testnode": true, "chaos": true, "suite": true, "bench": true}
 
@@ -79,9 +75,6 @@ func TestTexts_haveNoConfusingPhrases(t *testing.T) {
 			return err
 		}
 		name = filepath.ToSlash(name)
-		if name == allowed {
-			return nil
-		}
 		return checkFile(t, path, name)
 	})
 	if err != nil {

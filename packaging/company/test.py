@@ -102,7 +102,7 @@ for team in sales reports; do
     for kind in task run workflow module schedule secret variable; do echo "$team $kind"; windrow $kind list -o json; done
 done
 . windrow-cluster/admin.env
-windrow token list -o json
+windrow auth token list -o json
 """
 
 

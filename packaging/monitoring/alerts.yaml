@@ -44,7 +44,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has no workers, so no tasks run"
-          description: "`windrow worker list` shows the workers and their states."
+          description: "`windrow cluster worker list` shows the workers and their states."
       - alert: WindrowTasksWait
         expr: max by (job, namespace, queue) (windrow_queue_oldest_seconds) > 900
         for: 5m

@@ -16,7 +16,7 @@ func (r *reader) entry() {
 		r.info.Kind = Reactor
 		if e.describe == nil {
 			c.fail(CodeNoEntry, e.run.at, "the module exports windrow_run but not windrow_describe, which lists its tasks: "+
-				"export windrow_describe() -> i32 too, or use a Windrow guest SDK, which does it for you")
+				"export windrow_describe() -> i32 too, or use a Windrow SDK, which does it for you")
 			return
 		}
 		r.entryType(e.run, "() -> i32")
@@ -39,7 +39,7 @@ func (r *reader) entry() {
 func (r *reader) neverStarted() {
 	e := r.entries
 	if e.initialize == nil && e.start != nil && r.madeOf("Go") {
-		r.c.fail(CodeBadEntry, e.start.at, "the module uses a Windrow guest SDK (it exports windrow_run) but was built as a command (_start, and no _initialize), "+
+		r.c.fail(CodeBadEntry, e.start.at, "the module uses a Windrow SDK (it exports windrow_run) but was built as a command (_start, and no _initialize), "+
 			"so its tasks cannot be called. Build it with -buildmode=c-shared: GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -o task.wasm . "+
 			"(windrow dev does this automatically)")
 	}
@@ -77,11 +77,11 @@ func (r *reader) noEntry() string {
 	switch {
 	case r.entries.describe != nil:
 		return "the module exports windrow_describe but not windrow_run, which runs its tasks: " +
-			"export windrow_run() -> i32 too, or use a Windrow guest SDK, which does it for you"
+			"export windrow_run() -> i32 too, or use a Windrow SDK, which does it for you"
 	case r.entries.initialize != nil:
 		return "the module is a reactor (it exports _initialize) but has no windrow_run, so its tasks cannot be called. " +
 			"Build it as a command with a main function (Go: without -buildmode=c-shared; C: without -mexec-model=reactor; Rust: " +
-			"a binary, not a cdylib), or add windrow_describe and windrow_run with a Windrow guest SDK"
+			"a binary, not a cdylib), or add windrow_describe and windrow_run with a Windrow SDK"
 	}
 	var names []string
 	for _, e := range r.info.Exports {
@@ -97,5 +97,5 @@ func (r *reader) noEntry() string {
 	}
 	return "the module has no entry point: neither _start (a command) nor windrow_describe and windrow_run (a reactor). " + has +
 		". Build a program with a main function for wasm32-wasip1 (Go: GOOS=wasip1 GOARCH=wasm go build; Rust: cargo build --target wasm32-wasip1; C: " +
-		"clang --target=wasm32-wasip1), or use a Windrow guest SDK"
+		"clang --target=wasm32-wasip1), or use a Windrow SDK"
 }

@@ -80,11 +80,11 @@ nav:
       - Promises: design/promises.md
       - The sandbox: sandbox.md
   - Guides:
-      - Tasks in Python: guest-python.md
+      - Tasks in Python: python.md
       - Python packages: python-packages.md
       - Which packages work: which-packages.md
-      - Tasks in JavaScript: guest-javascript.md
-      - Tasks in Go: guest-go.md
+      - Tasks in JavaScript: javascript.md
+      - Tasks in Go: go.md
       - Clients: clients.md
       - The web UI: web-ui.md
       - Examples:

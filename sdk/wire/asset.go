@@ -9,7 +9,7 @@ type Asset struct {
 	Description string `json:"description,omitempty"`
 	Events      uint64 `json:"events"`           // number of events so far
 	LastAt      Time   `json:"last_at,omitzero"` // time of the newest event
-	// MadeBy and ReadBy list workflow nodes, as "WORKFLOW.NODE", that name the
+	// MadeBy and ReadBy list workflow steps, as "WORKFLOW.STEP", that name the
 	// asset as an outlet or inlet. Schedules lists the schedules that its
 	// events trigger.
 	MadeBy    []string `json:"made_by,omitempty"`
@@ -23,14 +23,14 @@ type Asset struct {
 type AssetEvent struct {
 	Number uint64          `json:"number"` // counted from 1
 	At     Time            `json:"at"`
-	TaskID string          `json:"task_id,omitempty"` // task of the node that produced the event
+	TaskID string          `json:"task_id,omitempty"` // task of the step that produced the event
 	Extra  json.RawMessage `json:"extra,omitempty"`   // data that the sender attached
 }
 
 // RunEvent is an asset event that triggered a run.
 type RunEvent struct {
 	Asset string `json:"asset"`
-	RunID string `json:"run_id,omitempty"` // run of the node that produced the event
+	RunID string `json:"run_id,omitempty"` // run of the step that produced the event
 	AssetEvent
 }
 

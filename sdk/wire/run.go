@@ -37,14 +37,14 @@ type Run struct {
 	// Cause is the id of that task.
 	Error *Error `json:"error,omitempty"`
 	Cause string `json:"cause,omitempty"`
-	// FailedNode is the node of a workflow that made the run fail.
+	// FailedNode is the step of a workflow that made the run fail.
 	FailedNode string `json:"failed_node,omitempty"`
 
 	// TaskCount is the maximum number of tasks in the run.
 	TaskCount uint32 `json:"task_count"`
-	// UnfinishedNodes is the number of nodes that have not finished.
+	// UnfinishedNodes is the number of steps that have not finished.
 	UnfinishedNodes uint32 `json:"unfinished_nodes"`
-	// Tasks contains the tasks by node, including every item of a map. If the
+	// Tasks contains the tasks by step, including every item of a map. If the
 	// run has more than 1,000 tasks or their JSON is too large, they are
 	// omitted and TasksTruncated is true.
 	Tasks          map[string]RunTask `json:"tasks,omitempty"`
@@ -84,7 +84,7 @@ type WorkflowRunFields struct {
 	Late              bool   `json:"late,omitempty"`     // the run has missed its deadline
 	// Events lists the asset events that triggered the run, oldest first.
 	Events []RunEvent `json:"events,omitempty"`
-	// Upstream lists the upstream nodes of each node that has some, by name. A run
+	// Upstream lists the upstream steps of each step that has some, by name. A run
 	// with more than 1,000 tasks omits it.
 	Upstream map[string][]string `json:"upstream,omitzero"`
 }
@@ -109,18 +109,18 @@ type RunTask struct {
 	WorkflowTaskFields
 }
 
-// WorkflowTaskFields contains the fields of a task that only nodes of workflows
+// WorkflowTaskFields contains the fields of a task that only steps of workflows
 // have.
 type WorkflowTaskFields struct {
-	// WaitsFor is the reason why the node waits: one of a task's reasons, or
+	// WaitsFor is the reason why the step waits: one of a task's reasons, or
 	// "upstream", "decision", "answer", "sensor", "signal NAME", "quota tasks", "quota bytes", "turn of the
 	// run", "paused run" or "paused workflow".
 	WaitsFor string   `json:"waits_for,omitempty"`
-	Upstream []string `json:"upstream,omitempty"` // nodes that it waits for, at most ten
+	Upstream []string `json:"upstream,omitempty"` // steps that it waits for, at most ten
 	// WaitsUntil is the time of a sensor's next check, or at which another wait ends at the latest.
 	WaitsUntil Time        `json:"waits_until,omitzero"`
 	Sensor     *SensorWait `json:"sensor,omitempty"` // set while a sensor waits
-	// Approval is the approval request of a node that waits for a person: subject,
+	// Approval is the approval request of a step that waits for a person: subject,
 	// form, default and assignees.
 	Approval json.RawMessage `json:"approval,omitempty"`
 	// Runs lists the child runs of a map, a loop or a child workflow.

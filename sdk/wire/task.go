@@ -76,7 +76,7 @@ type Task struct {
 	RemovedAt  Time `json:"removed_at,omitzero"` // when the task is deleted
 
 	// Progress is the latest progress that the current or last attempt
-	// reported, as the guest wrote it. It can be missing, because progress is
+	// reported, as the task wrote it. It can be missing, because progress is
 	// not stored durably.
 	Progress json.RawMessage `json:"progress,omitempty"`
 

@@ -14,8 +14,8 @@ type TaskRetry struct {
 	// Module and Version name the code that the retry runs.
 	Module  string `json:"module,omitempty"`
 	Version uint32 `json:"version,omitempty"`
-	// RunID and Nodes are set for a task of a workflow run. Its node runs again with
-	// everything downstream, and ID is the node's next task.
+	// RunID and Nodes are set for a task of a workflow run. Its step runs again with
+	// everything downstream, and ID is the step's next task.
 	RunID string   `json:"run_id,omitempty"`
 	Nodes []string `json:"nodes,omitempty"`
 }
@@ -42,7 +42,7 @@ type RetriedMany struct {
 	Retried int      `json:"retried"` // number of failed tasks in IDs
 	IDs     []string `json:"ids"`
 	// NewIDs lists the new tasks. Those of workflow runs are not included: Runs
-	// lists the runs whose failed nodes run again.
+	// lists the runs whose failed steps run again.
 	NewIDs []string `json:"new_ids"`
 	Runs   []string `json:"runs"`
 	More   bool     `json:"more"` // further tasks match: repeat the request

@@ -8,7 +8,7 @@ import "encoding/json"
 type TaskUpdate struct {
 	Attempt  uint32          `json:"attempt,omitempty"`
 	Text     string          `json:"text,omitempty"`     // "log": a piece of the task's log
-	Progress json.RawMessage `json:"progress,omitempty"` // "progress": the latest progress, as the guest reported it
+	Progress json.RawMessage `json:"progress,omitempty"` // "progress": the latest progress, as the task reported it
 	State    string          `json:"state,omitempty"`    // "end": final state of the task
 }
 

@@ -34,21 +34,21 @@ type WorkflowDefinition struct {
 	OnFailure  []Call `json:"on_failure,omitempty"`
 	OnDeadline []Call `json:"on_deadline,omitempty"`
 
-	RunState     string `json:"run_state,omitempty"`     // "leaves" or "any_failed": which failed nodes make the run fail
+	RunState     string `json:"run_state,omitempty"`     // "leaves" or "any_failed": which failed steps make the run fail
 	FailFast     bool   `json:"fail_fast,omitempty"`     // the first failure ends the run
-	ShareFiles   bool   `json:"share_files,omitempty"`   // each node sees the files that earlier ones of its run have written
+	ShareFiles   bool   `json:"share_files,omitempty"`   // each step sees the files that earlier ones of its run have written
 	PriorityRule string `json:"priority_rule,omitempty"` // "absolute", "downstream" or "upstream"
 
-	Defaults *WorkflowGroup           `json:"defaults,omitempty"` // options for all nodes
+	Defaults *WorkflowGroup           `json:"defaults,omitempty"` // options for all steps
 	Groups   map[string]WorkflowGroup `json:"groups,omitempty"`   // groups by path, such as "load.eu"
 	Tasks    WorkflowNodes            `json:"tasks"`
 }
 
-// WorkflowGroup sets options for the nodes of a group and its nested groups,
+// WorkflowGroup sets options for the steps of a group and its nested groups,
 // unless they set them themselves.
 type WorkflowGroup struct {
 	Description       string   `json:"description,omitempty"`
-	After             []string `json:"after,omitempty"` // nodes and groups that all its nodes wait for
+	After             []string `json:"after,omitempty"` // steps and groups that all its steps wait for
 	TriggerRule       string   `json:"trigger_rule,omitempty"`
 	DependsOnPast     bool     `json:"depends_on_past,omitempty"`
 	WaitForDownstream bool     `json:"wait_for_downstream,omitempty"`
@@ -56,11 +56,11 @@ type WorkflowGroup struct {
 	Call                       // only options, no task and no arguments
 }
 
-// WorkflowNodes lists the nodes of a workflow. In JSON it is an object with the
+// WorkflowNodes lists the steps of a workflow. In JSON it is an object with the
 // names as keys. Their order is kept.
 type WorkflowNodes []WorkflowNode
 
-// MaxWorkflowNodes is the maximum number of nodes in a workflow.
+// MaxWorkflowNodes is the maximum number of steps in a workflow.
 const MaxWorkflowNodes = 20_000
 
 // MarshalJSON encodes an object with the names as keys.
@@ -76,7 +76,7 @@ func (l WorkflowNodes) MarshalJSON() ([]byte, error) {
 		}
 		node, err := unescaped(&l[i])
 		if err != nil {
-			return nil, fmt.Errorf("node %s: %w", l[i].Name, err)
+			return nil, fmt.Errorf("step %s: %w", l[i].Name, err)
 		}
 		b = append(append(append(b, name...), ':'), bytes.TrimSpace(node)...)
 	}
@@ -120,7 +120,7 @@ func (s *scanner) workflow(d *WorkflowDefinition) error {
 		return s.workflowField(d, name)
 	})
 	if err == nil && seen&1 == 0 {
-		err = &FieldError{Field: "tasks", Reason: `required: set at least one node, such as {"load": {"task": "MODULE.TASK"}}`}
+		err = &FieldError{Field: "tasks", Reason: `required: set at least one step, such as {"load": {"task": "MODULE.TASK"}}`}
 	}
 	return err
 }
@@ -218,7 +218,7 @@ func (s *scanner) calls() ([]Call, error) {
 
 var groupFields = []string{"description", "after", "trigger_rule", "depends_on_past", "wait_for_downstream", "wait_for_past"}
 
-// group decodes the options that the nodes of a group share.
+// group decodes the options that the steps of a group share.
 func (s *scanner) group(g *WorkflowGroup) error {
 	seen, err := s.record(`defaults such as {"retry": {"max": 3}}`, groupFields, &g.Call, func(name string) error { return s.groupField(g, name) })
 	if err != nil {
@@ -226,7 +226,7 @@ func (s *scanner) group(g *WorkflowGroup) error {
 	}
 	for _, f := range ownFields {
 		if seen&(1<<placeOf([]byte(f))) != 0 {
-			return &FieldError{Field: f, Reason: "has no default: set it in each node"}
+			return &FieldError{Field: f, Reason: "has no default: set it in each step"}
 		}
 	}
 	return nil

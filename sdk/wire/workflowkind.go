@@ -19,15 +19,15 @@ type MapBody struct {
 	Workflow *ChildWorkflow `json:"workflow,omitempty"`
 }
 
-// Branch skips the direct downstream nodes that it does not choose. An
+// Branch skips the direct downstream steps that it does not choose. An
 // expression chooses them, or the result of a call, whose fields are part of
-// this object. The value is the name of a node, a list of names, or null.
+// this object. The value is the name of a step, a list of names, or null.
 type Branch struct {
 	Choose string `json:"choose,omitempty"`
 	*Call
 }
 
-// ShortCircuit skips all downstream nodes if a value is null, false, 0, "" or
+// ShortCircuit skips all downstream steps if a value is null, false, 0, "" or
 // empty. The value comes from an expression, or from the result of a call,
 // whose fields are part of this object.
 type ShortCircuit struct {
@@ -35,8 +35,8 @@ type ShortCircuit struct {
 	*Call
 	// Latest continues only in the latest run of the workflow's schedule.
 	Latest bool `json:"latest,omitempty"`
-	// Direct skips only the direct downstream nodes. The trigger rules of the
-	// other nodes apply as usual.
+	// Direct skips only the direct downstream steps. The trigger rules of the
+	// other steps apply as usual.
 	Direct bool `json:"direct,omitempty"`
 }
 
@@ -50,13 +50,13 @@ type Sensor struct {
 
 	Every    *Duration `json:"every,omitempty"`     // polling interval; the default is 1m
 	Timeout  *Duration `json:"timeout,omitempty"`   // counted from the first check; the default is no limit
-	SoftFail bool      `json:"soft_fail,omitempty"` // a timeout skips the node instead of failing it
+	SoftFail bool      `json:"soft_fail,omitempty"` // a timeout skips the step instead of failing it
 }
 
 // OtherRun selects the run of another workflow with the same logical date.
 type OtherRun struct {
 	Workflow string    `json:"workflow"`
-	Node     string    `json:"node,omitempty"`   // wait only for this node
+	Node     string    `json:"node,omitempty"`   // wait only for this step
 	Before   *Duration `json:"before,omitempty"` // the logical date is this much earlier
 	States   []string  `json:"states,omitempty"` // the default is "success"
 }

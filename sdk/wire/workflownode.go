@@ -2,7 +2,7 @@ package wire
 
 import "bytes"
 
-// WorkflowNode is a node of a workflow: a call or one of the other kinds, and
+// WorkflowNode is a step of a workflow: a call or one of the other kinds, and
 // the conditions for running it. Every kind can have the options of a call.
 type WorkflowNode struct {
 	Name string `json:"-"`
@@ -20,25 +20,25 @@ type WorkflowNode struct {
 	Loop         *Loop          `json:"loop,omitempty"`
 
 	Description string   `json:"description,omitempty"`
-	After       []string `json:"after,omitempty"` // nodes and groups that it waits for
-	// When is an expression that is evaluated after TriggerRule allows the node
-	// to run. If it is false, the node is skipped.
+	After       []string `json:"after,omitempty"` // steps and groups that it waits for
+	// When is an expression that is evaluated after TriggerRule allows the step
+	// to run. If it is false, the step is skipped.
 	When        string   `json:"when,omitempty"`
 	TriggerRule string   `json:"trigger_rule,omitempty"` // one of Airflow's names; the default is "all_success"
 	Group       string   `json:"group,omitempty"`        // path such as "load.eu"
 	Setup       bool     `json:"setup,omitempty"`
-	TeardownOf  []string `json:"teardown_of,omitempty"` // names of the setup nodes
+	TeardownOf  []string `json:"teardown_of,omitempty"` // names of the setup steps
 
-	// DependsOnPast delays the node until it has succeeded or was skipped in
+	// DependsOnPast delays the step until it has succeeded or was skipped in
 	// the previous run. WaitForDownstream also waits for its direct downstream
-	// nodes there. If one of them has failed, the node ends as upstream_failed.
+	// steps there. If one of them has failed, the step ends as upstream_failed.
 	// With WaitForPast, it waits instead until somebody clears or marks the failed
 	// one.
 	DependsOnPast     bool `json:"depends_on_past,omitempty"`
 	WaitForDownstream bool `json:"wait_for_downstream,omitempty"`
 	WaitForPast       bool `json:"wait_for_past,omitempty"`
 
-	// Deadline is counted from the start of the run. A node that misses it
+	// Deadline is counted from the start of the run. A step that misses it
 	// causes the event task.late and continues.
 	Deadline *Duration `json:"deadline,omitempty"`
 
@@ -64,13 +64,13 @@ func (g WorkflowGroup) MarshalJSON() ([]byte, error) {
 	}{"", plain(g)})
 }
 
-// UnmarshalJSON decodes a node as strictly as a call.
+// UnmarshalJSON decodes a step as strictly as a call.
 func (n *WorkflowNode) UnmarshalJSON(b []byte) error {
 	*n = WorkflowNode{Name: n.Name}
 	return alone(b, func(s *scanner) error { return s.node(n) })
 }
 
-// UnmarshalJSON decodes an object with the names of the nodes as keys.
+// UnmarshalJSON decodes an object with the names of the steps as keys.
 func (l *WorkflowNodes) UnmarshalJSON(b []byte) error {
 	return alone(b, func(s *scanner) (err error) {
 		*l, err = s.nodes()
@@ -115,7 +115,7 @@ func alone(b []byte, read func(s *scanner) error) error {
 	return s.end()
 }
 
-// nodeKinds lists the kinds of nodes that replace a task, with their decoders.
+// nodeKinds lists the kinds of steps that replace a task, with their decoders.
 // The names are the JSON names of the fields of WorkflowNode.
 var nodeKinds = []struct {
 	name string
@@ -152,12 +152,12 @@ var nodeFields = append(kindNames(), "description", "after", "when", "trigger_ru
 func (s *scanner) nodes() (WorkflowNodes, error) {
 	var list WorkflowNodes
 	names := map[string]bool{}
-	return list, s.each(`an object of nodes such as {"load": {"task": "MODULE.TASK"}}`, func(name string) error {
+	return list, s.each(`an object of steps such as {"load": {"task": "MODULE.TASK"}}`, func(name string) error {
 		if names[name] {
-			return reason("is used twice: each node needs its own name")
+			return reason("is used twice: each step needs its own name")
 		}
 		if names[name] = true; len(list) == MaxWorkflowNodes {
-			return reason("is more than the limit of %d nodes in a workflow: move some into other workflows, and run them with nodes of kind workflow", MaxWorkflowNodes)
+			return reason("is more than the limit of %d steps in a workflow: move some into other workflows, and run them with steps of kind workflow", MaxWorkflowNodes)
 		}
 		list = append(list, WorkflowNode{Name: name})
 		return s.node(&list[len(list)-1])
@@ -165,7 +165,7 @@ func (s *scanner) nodes() (WorkflowNodes, error) {
 }
 
 func (s *scanner) node(n *WorkflowNode) error {
-	seen, err := s.record(`a node such as {"task": "MODULE.TASK", "after": ["load"]}`, nodeFields, &n.Call, func(name string) error {
+	seen, err := s.record(`a step such as {"task": "MODULE.TASK", "after": ["load"]}`, nodeFields, &n.Call, func(name string) error {
 		return s.nodeField(n, name)
 	})
 	if err != nil {

@@ -13,9 +13,9 @@ type Workflow struct {
 	Module      string   `json:"module,omitempty"` // module that contains the workflow
 	// Definition is the definition from the PUT request. Lists omit it.
 	Definition json.RawMessage `json:"definition,omitempty"`
-	TaskCount  uint32          `json:"task_count"` // number of nodes
-	// Upstream lists the upstream nodes of each node that has some, by name.
-	// Callbacks are nodes, too. Lists of workflows omit it, and so does a workflow
+	TaskCount  uint32          `json:"task_count"` // number of steps
+	// Upstream lists the upstream steps of each step that has some, by name.
+	// Callbacks are steps, too. Lists of workflows omit it, and so does a workflow
 	// for which it would exceed 4 MiB.
 	Upstream  map[string][]string `json:"upstream,omitzero"`
 	CreatedAt Time                `json:"created_at,omitzero"`
@@ -52,13 +52,13 @@ type WorkflowStart struct {
 	IdempotencyKey string `json:"idempotency_key,omitempty"`
 }
 
-// RunNode is a node of a workflow run, as GET /v1/runs/{id}/tasks/{node}
+// RunNode is a step of a workflow run, as GET /v1/runs/{id}/tasks/{node}
 // returns it.
 type RunNode struct {
 	RunTask
-	After  []string `json:"after"`  // nodes that it waits for
-	Before []string `json:"before"` // nodes that wait for it
-	// Earlier lists the node's tasks from before it was cleared, newest first.
+	After  []string `json:"after"`  // steps that it waits for
+	Before []string `json:"before"` // steps that wait for it
+	// Earlier lists the step's tasks from before it was cleared, newest first.
 	Earlier []Task    `json:"earlier,omitempty"`
 	Items   *MapItems `json:"items,omitempty"` // of a map that runs a task for each
 }
@@ -78,7 +78,7 @@ type MapItem struct {
 	Task  Task `json:"task"`  // as in lists of tasks
 }
 
-// RunFiles lists the files that the nodes of a workflow run share, ordered by their paths.
+// RunFiles lists the files that the steps of a workflow run share, ordered by their paths.
 type RunFiles struct {
 	Files []RunFile `json:"files"`
 }
@@ -90,24 +90,24 @@ type RunFile struct {
 	ModifiedAt Time   `json:"modified_at"`
 }
 
-// RunStates contains the state of every node of a workflow run, as GET
+// RunStates contains the state of every step of a workflow run, as GET
 // /v1/runs/{id}/states returns it. It is compact, so that you can compare many
-// runs of thousands of nodes.
+// runs of thousands of steps.
 type RunStates struct {
 	ID      string `json:"id"`
 	Version uint32 `json:"version"` // of the workflow
 	State   string `json:"state"`   // of the run
-	// Nodes lists the names of the nodes by state, in the order of the graph.
+	// Nodes lists the names of the steps by state, in the order of the graph.
 	// Those that wait for others are "pending".
 	Nodes map[string][]string `json:"nodes"`
 }
 
-// Clear selects which nodes of a run to clear, in addition to the node in the
+// Clear selects which steps of a run to clear, in addition to the step in the
 // path.
 type Clear struct {
 	Upstream   bool  `json:"upstream,omitempty"`
 	Downstream *bool `json:"downstream,omitempty"` // the default is true
-	// FailedOnly clears only nodes without success, and only such items of a
+	// FailedOnly clears only steps without success, and only such items of a
 	// map.
 	FailedOnly bool `json:"failed_only,omitempty"`
 	// Items clears single items of a map, by index from 0. The other items keep
@@ -116,11 +116,11 @@ type Clear struct {
 	// AllItems repeats all items of a map that failed. By default, only items
 	// without success run again.
 	AllItems bool `json:"all_items,omitempty"`
-	// Past and Future also clear the nodes in earlier and later runs of the
+	// Past and Future also clear the steps in earlier and later runs of the
 	// workflow, by logical date.
 	Past   bool `json:"past,omitempty"`
 	Future bool `json:"future,omitempty"`
-	DryRun bool `json:"dry_run,omitempty"` // list the nodes without clearing them
+	DryRun bool `json:"dry_run,omitempty"` // list the steps without clearing them
 	// Version is the version of the workflow's module with which the run continues. The
 	// default is the current one.
 	Version uint32 `json:"version,omitempty"`
@@ -130,8 +130,8 @@ type Clear struct {
 type Cleared struct {
 	ID    string   `json:"id"`
 	State string   `json:"state"` // state of the run
-	Nodes []string `json:"nodes"` // nodes that were cleared or marked, in the order of the graph
-	// Runs lists the other runs in which nodes were cleared or marked, by
+	Nodes []string `json:"nodes"` // steps that were cleared or marked, in the order of the graph
+	// Runs lists the other runs in which steps were cleared or marked, by
 	// logical date.
 	Runs []string `json:"runs,omitempty"`
 	// Module and Version name the code with which the run continues after a clear, if the
@@ -145,7 +145,7 @@ type RunNote struct {
 	Note string `json:"note,omitempty"` // at most 4 KiB; an empty note removes it
 }
 
-// Mark overrides the state of a node.
+// Mark overrides the state of a step.
 type Mark struct {
 	State string `json:"state"` // "success", "failure" or "skipped"
 }

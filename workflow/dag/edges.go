@@ -25,7 +25,7 @@ func (a *sorter) name() error {
 	for i := range a.d.Nodes {
 		n := &a.d.Nodes[i]
 		if _, twice := a.nodes[n.Name]; twice {
-			return &Error{Name: n.Name, Field: "name", Reason: "is also the name of another node"}
+			return &Error{Name: n.Name, Field: "name", Reason: "is also the name of another step"}
 		}
 		a.nodes[n.Name] = int32(i)
 		for g := range around(n.Group) {
@@ -34,7 +34,7 @@ func (a *sorter) name() error {
 	}
 	for i := range a.d.Nodes {
 		if n := &a.d.Nodes[i]; a.groups[n.Name] != nil {
-			return &Error{Name: n.Name, Field: "group", Reason: fmt.Sprintf("%q is both a node and a group: rename one of them", n.Name)}
+			return &Error{Name: n.Name, Field: "group", Reason: fmt.Sprintf("%q is both a step and a group: rename one of them", n.Name)}
 		}
 	}
 	return nil
@@ -86,13 +86,13 @@ func (a *sorter) enter() error {
 	for i := range a.d.Nodes {
 		n := &a.d.Nodes[i]
 		if n.Setup && len(n.Teardown) > 0 {
-			return &Error{Name: n.Name, Field: "setup", Reason: "cannot be used together with teardown_of: a node is a setup or a teardown"}
+			return &Error{Name: n.Name, Field: "setup", Reason: "cannot be used together with teardown_of: a step is a setup or a teardown"}
 		}
 		for k, name := range n.Teardown {
 			field := fmt.Sprintf("teardown_of[%d]", k)
 			s, ok := a.nodes[name]
 			if !ok {
-				return &Error{Name: n.Name, Field: field, Unknown: name, Reason: fmt.Sprintf("there is no node %q", name)}
+				return &Error{Name: n.Name, Field: field, Unknown: name, Reason: fmt.Sprintf("there is no step %q", name)}
 			}
 			if !a.d.Nodes[s].Setup {
 				return &Error{Name: n.Name, Field: field, Reason: fmt.Sprintf("%q is not a setup: set \"setup\": true on it", name)}
@@ -133,7 +133,7 @@ func (a *sorter) connect() error {
 
 func (a *sorter) tooManyEdges(w dependency) error {
 	e := &Error{Field: "after", Reason: fmt.Sprintf("creates more than %d edges: "+
-		"put a node that does nothing between two large groups, such as {\"wait\": {\"for\": 0}}", MaxEdges)}
+		"put a step that does nothing between two large groups, such as {\"wait\": {\"for\": 0}}", MaxEdges)}
 	if e.Group = w.to.group != nil; e.Group {
 		e.Name = w.to.group.path
 	} else {
@@ -152,11 +152,11 @@ func (a *sorter) wishes() ([]dependency, error) {
 			}
 			from, ok := a.thing(name)
 			if !ok {
-				at.Unknown, at.Reason = name, fmt.Sprintf("there is no node or group %q", name)
+				at.Unknown, at.Reason = name, fmt.Sprintf("there is no step or group %q", name)
 				return &at
 			}
 			if within(to, from) || within(from, to) {
-				at.Reason = fmt.Sprintf("%q is inside the other group: only nodes outside a group can wait for it", name)
+				at.Reason = fmt.Sprintf("%q is inside the other group: only steps outside a group can wait for it", name)
 				return &at
 			}
 			list = append(list, dependency{to, from, shared(to.in, from.in)})
@@ -171,7 +171,7 @@ func (a *sorter) wishes() ([]dependency, error) {
 		}
 		for _, name := range n.Refs {
 			if _, ok := a.nodes[name]; !ok {
-				return nil, &Error{Name: n.Name, Unknown: name, Reason: fmt.Sprintf("there is no node %q", name)}
+				return nil, &Error{Name: n.Name, Unknown: name, Reason: fmt.Sprintf("there is no step %q", name)}
 			}
 		}
 		if err := add(Error{Name: n.Name}, to, n.Refs); err != nil {

@@ -97,7 +97,7 @@ func (a *sorter) guards() ([][]int32, error) {
 			}
 			if count++; count > maxGuards {
 				return nil, &Error{Name: a.d.Nodes[i].Name, Field: "setup",
-					Reason: fmt.Sprintf("has too many setups upstream: the limit is %d for all nodes together", maxGuards)}
+					Reason: fmt.Sprintf("has too many setups upstream: the limit is %d for all steps together", maxGuards)}
 			}
 			guards[n] = append(guards[n], s)
 		}

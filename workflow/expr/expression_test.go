@@ -117,7 +117,7 @@ func TestParse_findsErrors(t *testing.T) {
 		`"${tasks.count}"`:           `input (column 8): a task has a result, a state and an error: use tasks.count.result`,
 		`"${tasks.count.rows}"`: `input (column 14): a task has a result, a state and an error, but no rows: use ` +
 			`tasks.count.result.rows for a part of its result`,
-		`"${tasks[params.region].result}"`:         `input (column 3): name one task: tasks.NODE.result, or tasks["my-node"].result`,
+		`"${tasks[params.region].result}"`:         `input (column 3): name one task: tasks.STEP.result, or tasks["my-step"].result`,
 		`"${vars.map(v, v)}"`:                      `input (column 3): name one variable: vars.NAME, or vars["my-name"]`,
 		`"${[1].map(tasks, tasks)}"`:               `input (column 10): tasks is a reserved word: use another name for this variable`,
 		`"${sum([1])}"`:                            `input (column 6): there is no function sum`,

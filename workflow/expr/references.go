@@ -68,7 +68,7 @@ func (r *references) visit(e ast.Expr) {
 	}
 	switch name := root(e); name {
 	case "tasks":
-		r.refuse(e, `name one task: tasks.NODE.result, or tasks["my-node"].result`)
+		r.refuse(e, `name one task: tasks.STEP.result, or tasks["my-step"].result`)
 	case "vars":
 		r.refuse(e, `name one variable: vars.NAME, or vars["my-name"]`)
 	}

@@ -1,18 +1,13 @@
 // Starts a headless browser for the tests, and provides common checks.
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { after, before } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { chromium } from 'playwright-core';
 
 const axe = await readFile(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const shots = process.env.WINDROW_SHOTS; // folder for screenshots
-// The docs show each view in the light theme, and these ones.
-const images = process.env.WINDROW_IMAGES && fileURLToPath(new URL('../../../docs/images', import.meta.url));
-const SHOWN = ['home-dark', 'home-phone', 'run-phone'];
-const skipped = (name) => images && !name.endsWith('-light') && !SHOWN.includes(name);
 
 let browser;
 before(async () => {
@@ -39,7 +34,6 @@ export async function open(origin, { path = '', width = 1280, height = 800, dark
 }
 
 export async function accessible(page, where) {
-  if (images) return; // only the screenshots are wanted
   // evaluate works in spite of the page's Content-Security-Policy, like the
   // debugger.
   await page.evaluate(axe);
@@ -51,15 +45,11 @@ export const overflows = (page) => page.evaluate(() => document.documentElement.
 
 export async function shoot(page, name) {
   if (shots) await page.screenshot({ path: join(shots, `${name}.png`) });
-  if (!images) return;
-  const devtools = await page.context().newCDPSession(page);
-  const { data } = await devtools.send('Page.captureScreenshot', { format: 'webp', quality: 25 });
-  await writeFile(join(images, `${name.replace('-light', '')}.webp`), data, 'base64');
 }
 
 export const live = (page) => page.getByRole('status', { name: 'Connection: live' }).waitFor({ state: 'attached' });
 
-const SIZE = images ? { width: 1200, height: 750 } : { width: 1440, height: 900 };
+const SIZE = { width: 1440, height: 900 };
 const MODES = { light: {}, dark: { dark: true }, phone: { width: 390, height: 844 } };
 
 /**
@@ -70,7 +60,6 @@ const MODES = { light: {}, dark: { dark: true }, phone: { width: 390, height: 84
  */
 export async function looks(origin, path, name, ready) {
   for (const [mode, options] of Object.entries(MODES)) {
-    if (skipped(`${name}-${mode}`)) continue;
     const view = await open(origin, { path, ...SIZE, ...options });
     await ready(view.page, mode);
     await shoot(view.page, `${name}-${mode}`);
@@ -89,7 +78,6 @@ export async function tour(origin, views) {
   for (const [mode, options] of Object.entries(MODES)) {
     const { page, faults, close } = await open(origin, { ...SIZE, ...options });
     for (const [name, [path, ready]] of Object.entries(views)) {
-      if (skipped(`${name}-${mode}`)) continue;
       await page.goto(`${origin}/${path}`);
       await ready(page, mode);
       await shoot(page, `${name}-${mode}`);

@@ -37,13 +37,13 @@ describe('Capacity', () => {
     assert.deepEqual(fixture.calls.map((c) => c.path), ['/v1/queues/default/pause', '/v1/queues/default/resume']);
   });
 
-  test('replays dead letters and limits a queue', async () => {
+  test('retries dead letters and limits a queue', async () => {
     const { page } = view;
     await page.getByRole('link', { name: 'reports', exact: true }).click();
     const panel = page.getByRole('complementary', { name: 'Queue' });
-    await panel.getByRole('button', { name: 'Replay all' }).click();
-    await page.getByRole('dialog').getByRole('button', { name: 'Replay' }).click();
-    await page.getByText('Replayed 2 dead letters').waitFor();
+    await panel.getByRole('button', { name: 'Retry all' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Retry' }).click();
+    await page.getByText('Retried 2 dead letters').waitFor();
     await panel.getByLabel('Rate limit').fill('10/m');
     await panel.getByRole('button', { name: 'Save' }).click();
     await page.getByText('reports starts at most 10/m').waitFor();

@@ -42,14 +42,6 @@ describe('Home', () => {
     assert.deepEqual(fixture.calls.map((c) => c.body), [{ cause: 'c1f0a0', dry_run: true }, { cause: 'c1f0a0' }]);
   });
 
-  test('answers an approval in place', async () => {
-    const { page } = view;
-    const asks = page.getByRole('region', { name: 'Needs you' });
-    await asks.getByRole('button', { name: 'Approve' }).first().click();
-    await page.getByText(/^Approved: Refund/).waitFor();
-    assert.deepEqual(fixture.calls.at(-1).query, { approved: 'true' });
-  });
-
   test('shows one time range everywhere', async () => {
     const { page } = view;
     await page.getByRole('button', { name: /^Time range/ }).click();

@@ -172,7 +172,7 @@ describe('The web UI', () => {
       const dialog = page.getByRole('dialog', { name: 'New token' });
       await dialog.getByLabel('Name', { exact: true }).fill('backup');
       await dialog.getByLabel('Role').selectOption('Operator');
-      await dialog.getByText('windrow token create backup --role operator --namespaces default --expires 90d').waitFor();
+      await dialog.getByText('windrow auth token create backup --role operator --namespaces default --expires 90d').waitFor();
       await dialog.getByRole('button', { name: 'Create' }).click();
       const shown = await page.getByText(/^wrt_/).textContent();
       assert.match(shown, /^wrt_[\w-]{44}$/);

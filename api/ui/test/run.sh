@@ -25,8 +25,7 @@ if ! command -v npm >/dev/null; then
 fi
 ./build.sh -modules
 if [ -n "${WINDROW_IMAGES-}" ]; then
-	mkdir -p ../../docs/images
-	exec node --test-concurrency=1 --test-name-pattern='in each mode|says how to start' --test $(ls test/*.test.mjs | grep -Ev '(plan|node|week|speed|cron).test')
+	exec node --test test/images.mjs
 fi
 ./build.sh -check
 exec node --test-timeout=600000 --test-concurrency=1 --test $(ls test/*.test.mjs | grep -v plan.test)

@@ -58,7 +58,7 @@ describe('A run', () => {
     await page.getByRole('button', { name: 'Retry failed' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText('last_day').waitFor();
-    await dialog.getByText(/windrow run clear \w+ --failed/).waitFor();
+    await dialog.getByText(/windrow run retry \w+/).waitFor();
     await dialog.getByRole('button', { name: 'Retry' }).click();
     await page.getByText('Retried 5 steps').waitFor();
     assert.deepEqual(fixture.calls.at(-1).body, { failed_only: true });

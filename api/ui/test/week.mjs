@@ -2,7 +2,7 @@
 // causes, tasks that wait for different reasons, and people who are asked.
 import { readFile } from 'node:fs/promises';
 import { pack } from '../src/code/pack.js';
-import { until } from './node.mjs';
+import { startNode, until } from './node.mjs';
 
 const DAY = 86_400_000;
 
@@ -97,8 +97,8 @@ const tasks = () => [
   ...many(2, () => ({ task: 'media.main', queue: 'video', input: 3_600_000, timeout: '2h', pool: 'postgres', max_deliveries: 1 })),
 ];
 
-/** fillWeek fills a new node. It returns when the past dates have run. */
-export async function fillWeek(node) {
+// Returns when the past dates have run.
+async function fillWeek(node) {
   for (const [name, guest] of Object.entries(GUESTS)) await node.push(guest, {}, name);
   for (const name of ['crm', 'warehouse', 'billing']) await pushPython(node, name);
   for (const [path, body] of Object.entries(SETTINGS)) await node.api('PUT', path, body);
@@ -110,4 +110,19 @@ export async function fillWeek(node) {
   await node.api('POST', 'workflows/payments/runs?wait=2m', {});
   for (const id of backfills) await until('the past dates have run', async () => (await node.api('GET', `backfills/${id}`)).state !== 'running', 120_000);
   await until('the other tasks have run', async () => (await node.api('GET', 'queues')).items.every((q) => !['default', 'crm'].includes(q.name) || q.pending === 0), 120_000);
+}
+
+/** startWeek starts a server and a worker, and fills them. */
+export async function startWeek() {
+  const node = await startNode('--node-id', 'n1', '--queues', 'default,crm,mail,imports,later');
+  let worker;
+  try {
+    worker = await startNode('--node-id', 'n2', '--role', 'worker', '--prepare-languages=false', '--join', node.raft, '--queues', 'video');
+    await fillWeek(node);
+  } catch (fault) {
+    await worker?.stop();
+    await node.stop();
+    throw fault;
+  }
+  return { node, worker };
 }

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
 import { accessible, open, shoot, tour } from './browser.mjs';
-import { startNode, until } from './node.mjs';
-import { fillWeek, pushPython, sourceOf } from './week.mjs';
+import { until } from './node.mjs';
+import { pushPython, sourceOf, startWeek } from './week.mjs';
 
 const CLICKS = 3;
 
@@ -15,9 +15,7 @@ describe('from Home', () => {
   let page;
   let view;
   before(async () => {
-    node = await startNode('--node-id', 'n1', '--queues', 'default,crm,mail,imports,later');
-    worker = await startNode('--node-id', 'n2', '--role', 'worker', '--prepare-languages=false', '--join', node.raft, '--queues', 'video');
-    await fillWeek(node);
+    ({ node, worker } = await startWeek());
     view = await open(node.origin, { width: 1440, height: 900 });
     page = view.page;
     await page.evaluate(() => addEventListener('pointerdown', () => globalThis.clicks++, true));

@@ -31,7 +31,7 @@ func (q *evaluation) choose(a *Decision) (*Decision, error) {
 	}
 	names, ok := namesOf(result)
 	if !ok {
-		return nil, fault("branch", "the result is "+clip(a.Outcome.Result)+": it must be the name of a node, a list of names, or null")
+		return nil, fault("branch", "the result is "+clip(a.Outcome.Result)+": it must be the name of a step, a list of names, or null")
 	}
 	var chosen []uint32
 	behind := q.Graph.After(q.Node)

@@ -42,7 +42,7 @@ func (q *evaluation) find(name string, among []uint32) (uint32, bool, error) {
 func (q *evaluation) upstream(name string) (uint32, error) {
 	n, ok, err := q.find(name, q.Graph.Ups(q.Node))
 	if err == nil && !ok {
-		err = fault("tasks."+name, "is not upstream of this node")
+		err = fault("tasks."+name, "is not upstream of this step")
 	}
 	return n, err
 }

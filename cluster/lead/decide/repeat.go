@@ -145,7 +145,7 @@ func (q *evaluation) keptItems(note *mapState, values []json.RawMessage, workflo
 }
 
 func notRepeatable(kind, why string) error {
-	return &queue.PermanentError{Err: &queue.Error{Type: kind, Message: why + ", so single items cannot run again: clear the node with all_items"}}
+	return &queue.PermanentError{Err: &queue.Error{Type: kind, Message: why + ", so single items cannot run again: clear the step with all_items"}}
 }
 
 // matchItems finds the successful items that had the same arguments as those of a changed list. Each counts once.

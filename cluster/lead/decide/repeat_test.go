@@ -87,7 +87,7 @@ func TestMap_repeatsSomeItems(t *testing.T) {
 		"an item twice": {strings.Replace(fourItems, "0,", "3,3,2,", 1), &dag.Repeat{Node: "a", Others: true}, all,
 			`[{"input":3},{"input":2},{"input":3}]`},
 		"a run that is gone": {fourItems, &dag.Repeat{FailedOnly: true}, &PreviousMap{note, []Child{third, second, {ID: id(7)}}},
-			"clear the node with all_items"},
+			"clear the step with all_items"},
 	} {
 		if got, _ := repeated(t, w, c.rules, c.repeat, c.before); !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s, want %s", name, got, c.want)

@@ -34,6 +34,7 @@ const (
 	KindRevoked        = 'V' // tasks of a run that were revoked before they started, by run id
 	KindEnded          = 'e' // ended run by id
 	KindItems          = 'J' // ended run of a map or loop, by its id, until its workflow run ends
+	KindItemsOf        = 'O' // the same after that end, by the ids of both runs
 	KindGraph          = 'p' // part of a run's graph by run and number
 	KindResume         = 'y' // state of a deferred task for its next attempt, by task id
 	KindNode           = 'n' // ended join or map by run and node
@@ -120,6 +121,9 @@ func LiveRun(shard uint16, id queue.ID) []byte { return ByID(shard, KindRun, id)
 // EndedRun returns the key of an ended run.
 func EndedRun(shard uint16, id queue.ID) []byte { return ByID(shard, KindEnded, id) }
 
+// ItemsOf returns the common prefix of the keys that name the runs of the maps and loops of an ended workflow run. Their ids follow.
+func ItemsOf(shard uint16, id queue.ID) []byte { return ByID(shard, KindItemsOf, id) }
+
 // Graph returns the key of one part of a run's graph.
 func Graph(shard uint16, id queue.ID, part uint32) []byte {
 	return binary.BigEndian.AppendUint32(ByID(shard, KindGraph, id), part)
@@ -150,7 +154,7 @@ func TaskCheckpoint(shard uint16, id queue.ID) []byte { return ByID(shard, KindT
 // tasks, for the expiry sweep. Task ids share the first 12 bytes of the run's
 // id.
 func OfRun(shard uint16, id queue.ID) (prefixes [][]byte) {
-	for _, kind := range []byte{KindEnded, KindGraph, KindNode} {
+	for _, kind := range []byte{KindEnded, KindGraph, KindNode, KindItemsOf} {
 		prefixes = append(prefixes, ByID(shard, kind, id))
 	}
 	for _, kind := range []byte{KindFinished, KindInput, KindResult, KindAttempt, KindDecisionState, KindFailure} {

@@ -56,7 +56,7 @@ func (c *compiler) callback(call *wire.Call, at map[string]uint32) (Node, error)
 	for _, name := range refs {
 		n, ok := at[name]
 		if !ok {
-			return s, wrong("", "there is no node "+strconv.Quote(name))
+			return s, wrong("", "there is no step "+strconv.Quote(name))
 		}
 		s.Ups = append(s.Ups, n)
 	}

@@ -116,10 +116,10 @@ func TestDefaults(t *testing.T) {
 
 func TestFaults(t *testing.T) {
 	for body, want := range map[string]string{
-		`{"tasks":{"1a":{"task":"m.t"}}}`: "tasks.1a: is not a valid node name",
+		`{"tasks":{"1a":{"task":"m.t"}}}`: "tasks.1a: is not a valid step name",
 		`{"tasks":{"a":{"task":"m.t","after":["extrat"]},"extract":{"task":"m.t"}}}`: `tasks.a.after[0]: ` +
-			`there is no node or group "extrat"; did you mean "extract"?`,
-		`{"tasks":{"a":{"task":"m.t","input":"${tasks.x.result}"}}}`:                                                                   `tasks.a: there is no node "x"`,
+			`there is no step or group "extrat"; did you mean "extract"?`,
+		`{"tasks":{"a":{"task":"m.t","input":"${tasks.x.result}"}}}`:                                                                   `tasks.a: there is no step "x"`,
 		`{"tasks":{"a":{"task":"m.t","input":{"q":["${tasks.x"]}}}}`:                                                                   "tasks.a.input.q[0]: ",
 		`{"tasks":{"a":{"task":"m.t","when":"1 +"}}}`:                                                                                  "tasks.a.when: ",
 		`{"tasks":{"a":{"task":"m.t","when":"1"}}}`:                                                                                    "tasks.a.when: has the type int",
@@ -134,7 +134,7 @@ func TestFaults(t *testing.T) {
 		`{"tasks":{"a":{"signal":{"name":"go","default":1}}}}`:                                                                         "tasks.a.signal.default: is used after the timeout",
 		`{"tasks":{"a":{"task":"m.t","outlets":["s3://x"]}}}`:                                                                          `tasks.a.outlets[0]: "s3://x" is not a valid asset name`,
 		`{"tasks":{"a":{"task":"m.t","inlets":["x","x"]}}}`:                                                                            `tasks.a.inlets[1]: is used twice`,
-		`{"tasks":{"a":{"task":"m.t"}},"groups":{"g":{}}}`:                                                                             "groups.g: has no nodes",
+		`{"tasks":{"a":{"task":"m.t"}},"groups":{"g":{}}}`:                                                                             "groups.g: has no steps",
 		`{"tasks":{"a":{"task":"m.t","after":["b"]},"b":{"task":"m.t","after":["a"]}}}`:                                                "tasks.a.after: is part of a cycle: a → b → a",
 		`{"params":{"properties":{"region":{}},"additionalProperties":false},"tasks":{"a":{"task":"m.t","input":"${params.regoin}"}}}`: "tasks.a.input: there is no parameter regoin",
 	} {

@@ -31,7 +31,7 @@ type compiler struct {
 // step compiles one node.
 func (c *compiler) step(n *wire.WorkflowNode, s *Node, order *dag.Node) error {
 	if !IsNode(n.Name) {
-		return wrong("", "is not a valid node name: use up to 128 of A-Z, a-z, 0-9, _ and -, starting with a letter or _")
+		return wrong("", "is not a valid step name: use up to 128 of A-Z, a-z, 0-9, _ and -, starting with a letter or _")
 	}
 	if n.Group != "" && !isGroup(n.Group) {
 		return wrong("group", `is not a valid path of groups: use names with dots between them, such as "load.eu"`)
@@ -76,11 +76,11 @@ func (c *compiler) groups() error {
 			return wrong("groups", strconv.Quote(path)+` is not a valid path of groups: use names with dots between them, such as "load.eu"`)
 		}
 		if !slices.ContainsFunc(c.d.Tasks, func(n wire.WorkflowNode) bool { return n.Group == path || strings.HasPrefix(n.Group, path+".") }) {
-			return wrong("groups."+path, `has no nodes. To add a node to the group, set its "group": "`+path+`"`)
+			return wrong("groups."+path, `has no steps. To add a step to the group, set its "group": "`+path+`"`)
 		}
 	}
 	if d := c.d.Defaults; d != nil && len(d.After) > 0 {
-		return wrong("defaults.after", "is only for nodes and groups")
+		return wrong("defaults.after", "is only for steps and groups")
 	}
 	return nil
 }

@@ -63,7 +63,7 @@ func (r *reader) dynamicMap(m *wire.DynamicMap) error {
 		return err
 	}
 	if over.plain != nil && over.plain[0] == '"' {
-		return wrong("over", `is a string: use an expression such as "${tasks.NODE.result}", or a list`)
+		return wrong("over", `is a string: use an expression such as "${tasks.STEP.result}", or a list`)
 	}
 	out := &dag.Map{Over: m.Over, Mode: m.Mode, MaxParallel: uint32(m.MaxParallel)}
 	s := r.c.scope("map.do")
@@ -105,7 +105,7 @@ func (r *reader) repeated(c *wire.Call, s expr.Scope) (json.RawMessage, error) {
 		}
 	}
 	if c.Link != nil || c.LinkError != nil {
-		return nil, wrong(field+".link", "set link and link_error on the node itself: they run once, after all of its tasks")
+		return nil, wrong(field+".link", "set link and link_error on the step itself: they run once, after all of its tasks")
 	}
 	call := *c
 	r.fill(&call)
@@ -157,7 +157,7 @@ func (r *reader) sensor(x *wire.Sensor) error {
 		r.resultCall(x.Poll, "sensor.poll")
 	case o != nil:
 		if o.Node != "" && !IsNode(o.Node) {
-			return wrong("run.node", "is not a valid node name")
+			return wrong("run.node", "is not a valid step name")
 		}
 		p.Run = &dag.OtherRun{Workflow: o.Workflow, Node: o.Node, Before: nanos(o.Before), States: o.States}
 	}

@@ -130,7 +130,7 @@ func (r *reader) builtin(kind string) error {
 		given bool
 	}{{"args", n.Args != nil}, {"kwargs", n.Kwargs != nil}, {"input", n.Input != nil}} {
 		if f.given {
-			return wrong(f.name, "is not allowed here, because this node calls no task; "+kind+" has its own fields")
+			return wrong(f.name, "is not allowed here, because this step calls no task; "+kind+" has its own fields")
 		}
 	}
 	all := wire.Call{}

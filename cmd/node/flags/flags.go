@@ -64,7 +64,7 @@ func New() *pflag.FlagSet {
 	f.String("admin-token-hash", "", "SHA-256 of the administrator's token for a new cluster (default: the first leader creates a token in its data directory)")
 	f.String("metrics-token-file", "", "file with a token that can only read this node's metrics, for Prometheus")
 	f.Bool("insecure", false, "allow --auth off beyond loopback and behind a proxy")
-	f.Bool("allow-weak-sandbox", false, "run guests although this system lacks sandbox layers (Landlock, seccomp)")
+	f.Bool("allow-weak-sandbox", false, "run tasks although this system lacks sandbox layers (Landlock, seccomp)")
 	f.Bool("prepare-languages", true,
 		"compile the runtimes of Python and JavaScript, and the shell, in the background after the first start, so that the first push is quick")
 	f.String("secrets-key-file", "", "file with the keys that encrypt secrets (32 bytes, base64, one per line), the same on every server; "+

@@ -87,7 +87,7 @@ func TestPython(t *testing.T) {
 		"Django":   func(t *testing.T) { checkDjango(t, c) },
 		"accounts": func(t *testing.T) { checkAsyncSessions(t, c) },
 		"guide": func(t *testing.T) {
-			docs.Check(t, n, "docs/guest-python.md", "# Tasks in Python", "## Arguments and results")
+			docs.Check(t, n, "docs/python.md", "# Tasks in Python", "## Arguments and results")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -1,4 +1,4 @@
-// Package doctor finds problems of the nodes and the cluster for windrow doctor.
+// Package doctor finds problems of the nodes and the cluster for windrow cluster doctor.
 package doctor
 
 import (
@@ -137,7 +137,7 @@ func measureSync(dir string) (median time.Duration, err error) {
 }
 
 func (d *Doctor) examineCertificate(e *Report) {
-	const renew = "Renew the certificate with windrow tls init. The node uses the new file without a restart."
+	const renew = "Renew the certificate with windrow cluster tls init. The node uses the new file without a restart."
 	expires, err := d.Net.CheckCertificate()
 	switch {
 	case err != nil:
@@ -153,7 +153,7 @@ func (d *Doctor) examineAccess(e *Report) {
 	case !d.Guarded && d.Server != nil:
 		e.Add(wire.SeverityWarning, "security", "Start the node with --auth token.", "Everybody who can reach %s can do everything.", d.HTTPAddr)
 	case !d.TLS:
-		e.Add(wire.SeverityWarning, "security", "Create certificates with windrow tls init, and start the node with --tls-cert, --tls-key and --tls-ca.",
+		e.Add(wire.SeverityWarning, "security", "Create certificates with windrow cluster tls init, and start the node with --tls-cert, --tls-key and --tls-ca.",
 			"Clients send their tokens to %s without encryption.", d.HTTPAddr)
 	}
 }

@@ -95,7 +95,7 @@ func (g *Guard) CompareTokenFile(ctx context.Context) {
 		if text := g.outdatedToken(); text != warned && text != "" {
 			g.server.Log.Warn("the token in the data directory is not the cluster's, so it does not work",
 				"file", filepath.Join(g.dataDir, auth.FileName),
-				"fix", "write the cluster's token to the file, or delete the file. To replace the cluster's token, run windrow token rotate")
+				"fix", "write the cluster's token to the file, or delete the file. To replace the cluster's token, run windrow auth token rotate")
 			warned = text
 		}
 		select {

@@ -102,7 +102,7 @@ func (m *Manager) rotateKeyHere(ctx context.Context) error {
 		return err
 	}
 	if old := len(m.secrets.Keys.IDs()); old >= maxKeys {
-		return submit.Refuse(wire.CodeConflict, "there are %d old keys: delete those that no backup needs any more with windrow secrets-key delete", old)
+		return submit.Refuse(wire.CodeConflict, "there are %d old keys: delete those that no backup needs any more with windrow cluster secrets-key delete", old)
 	}
 	created, before := keyring.New(), m.activeKey()
 	next := created.IDs()[0]
@@ -208,11 +208,11 @@ func (m *Manager) deletableKey(ctx context.Context, id string) error {
 		return err
 	}
 	if id == m.activeKey() {
-		return submit.Refuse(wire.CodeConflict, "key %s encrypts new secrets: run windrow secrets-key rotate first", id)
+		return submit.Refuse(wire.CodeConflict, "key %s encrypts new secrets: run windrow cluster secrets-key rotate first", id)
 	}
 	if used := m.secretsByKey()[id]; used > 0 {
 		return submit.Refuse(wire.CodeConflict,
-			"key %s still encrypts %d secrets: wait until the leader has encrypted them again. windrow secrets-key list shows the progress", id, used)
+			"key %s still encrypts %d secrets: wait until the leader has encrypted them again. windrow cluster secrets-key list shows the progress", id, used)
 	}
 	return nil
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# build.sh COMPILER builds system.so from system/. COMPILER is the wasm-cc of `windrow wheel build`. system.sum records
+# build.sh COMPILER builds system.so from system/. COMPILER is the wasm-cc of `windrow module wheel build`. system.sum records
 # from which sources, so that a test notices if somebody forgets this.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"

@@ -52,6 +52,18 @@ class Clients(WithServer):
             for _ in range(3):
                 self.assertEqual(client.task("7")["state"], "success")
 
+    def test_approve_reject_and_dismiss(self):
+        for client in self.each():
+            Server.answers = [(200, {})] * 3
+            urls = []
+            with mock.patch.object(Server, "log_request", lambda request, *_, urls=urls: urls.append(request.path)):
+                client.approve_node("7", "ask", fields={"comment": "ok"})
+                client.reject_node("7", "ask")
+                client.dismiss({"cause": "c1"})
+            answer = "/v1/runs/7/tasks/ask/answer?approved="
+            self.assertEqual(urls, [answer + "true", answer + "false", "/v1/tasks/dismiss"])
+            self.assertEqual([seen[2] for seen in Server.seen], [{"comment": "ok"}, {}, {"cause": "c1"}])
+
     def test_event_loops_can_change(self):
         client = AsyncClient()
         Server.answers = [(200, {"leader": "n1"})] * 2

@@ -1,4 +1,4 @@
-"""Runs the Python examples in docs/guest-python.md and docs/testing.md."""
+"""Runs the Python examples in docs/python.md and docs/testing.md."""
 
 import contextlib
 import importlib.util
@@ -11,7 +11,7 @@ import unittest
 
 from windrow import testing
 
-PAGE = pathlib.Path(__file__).parent / "../../../docs/guest-python.md"
+PAGE = pathlib.Path(__file__).parent / "../../../docs/python.md"
 
 
 @unittest.skipUnless(PAGE.exists(), "the documentation is not here")

@@ -94,22 +94,22 @@ Canvas = Union["Call", dict[str, Any]]
 
 
 class Clear(TypedDict, total=False):
-    """Clear selects which nodes of a run to clear, in addition to the node in the path."""
+    """Clear selects which steps of a run to clear, in addition to the step in the path."""
 
     upstream: bool
     downstream: bool
     """the default is true"""
     failed_only: bool
-    """`failed_only` clears only nodes without success, and only such items of a map."""
+    """`failed_only` clears only steps without success, and only such items of a map."""
     items: list[int]
     """`items` clears single items of a map, by index from 0. The other items keep their results."""
     all_items: bool
     """`all_items` repeats all items of a map that failed. By default, only items without success run again."""
     past: bool
-    """`past` and `future` also clear the nodes in earlier and later runs of the workflow, by logical date."""
+    """`past` and `future` also clear the steps in earlier and later runs of the workflow, by logical date."""
     future: bool
     dry_run: bool
-    """list the nodes without clearing them"""
+    """list the steps without clearing them"""
     version: int
     """`version` is the version of the workflow's module with which the run continues. The default is the current one."""
 
@@ -119,14 +119,14 @@ class _Cleared(TypedDict):
     state: Literal["queued", "running", "success", "failed", "cancelled"]
     """state of the run"""
     nodes: list[str]
-    """nodes that were cleared or marked, in the order of the graph"""
+    """steps that were cleared or marked, in the order of the graph"""
 
 
 class Cleared(_Cleared, total=False):
     """Cleared is the response to a Clear or a Mark."""
 
     runs: list[str]
-    """`runs` lists the other runs in which nodes were cleared or marked, by logical date."""
+    """`runs` lists the other runs in which steps were cleared or marked, by logical date."""
     module: str
     """`module` and `version` name the code with which the run continues after a clear, if the workflow belongs to a module. All other modules have their current versions."""
     version: int
@@ -165,6 +165,25 @@ class Debounce(_Debounce, total=False):
     """Debounce delays a call by `wait`. A newer call with the same key replaces it and restarts the delay, up to `max_wait` after the first call."""
 
     max_wait: Duration
+
+
+class Dismiss(TypedDict, total=False):
+    """Dismiss is the body of POST /v1/tasks/dismiss. It needs either `ids` or `cause`."""
+
+    ids: list[str]
+    """of failed tasks, at most 10,000"""
+    cause: str
+    """from GET /v1/overview"""
+    last_at: Time
+    """`last_at` omits the failures of the cause after this time, which the person has not seen."""
+
+
+class Dismissed(TypedDict):
+    """Dismissed is the response to POST /v1/tasks/dismiss."""
+
+    dismissed: int
+    more: bool
+    """other failures can match: repeat the request"""
 
 
 Duration = Union[str, float]
@@ -303,7 +322,7 @@ class RetriedMany(TypedDict):
     """number of failed tasks in `ids`"""
     ids: list[str]
     new_ids: list[str]
-    """`new_ids` lists the new tasks. Those of workflow runs are not included: `runs` lists the runs whose failed nodes run again."""
+    """`new_ids` lists the new tasks. Those of workflow runs are not included: `runs` lists the runs whose failed steps run again."""
     runs: list[str]
     more: bool
     """further tasks match: repeat the request"""
@@ -384,7 +403,7 @@ class _Run(TypedDict):
     task_count: int
     """`task_count` is the maximum number of tasks in the run."""
     unfinished_nodes: int
-    """`unfinished_nodes` is the number of nodes that have not finished."""
+    """`unfinished_nodes` is the number of steps that have not finished."""
     created_at: Time
 
 
@@ -417,7 +436,7 @@ class Run(_Run, total=False):
     events: list[RunEvent]
     """`events` lists the asset events that triggered the run, oldest first."""
     upstream: dict[str, list[str]]
-    """`upstream` lists the upstream nodes of each node that has some, by name. A run with more than 1,000 tasks omits it."""
+    """`upstream` lists the upstream steps of each step that has some, by name. A run with more than 1,000 tasks omits it."""
     result: Any
     """`result` is the list of results of a group or a map, otherwise the result of the last task. If it exceeds the size limit of a value, it is omitted and `result_too_large` is true. Read the results of the tasks instead."""
     result_too_large: bool
@@ -425,9 +444,9 @@ class Run(_Run, total=False):
     """`error` is the error of the first task whose failure made the run fail. `cause` is the id of that task."""
     cause: str
     failed_node: str
-    """`failed_node` is the node of a workflow that made the run fail."""
+    """`failed_node` is the step of a workflow that made the run fail."""
     tasks: dict[str, RunTask]
-    """`tasks` contains the tasks by node, including every item of a map. If the run has more than 1,000 tasks or their JSON is too large, they are omitted and `tasks_truncated` is true."""
+    """`tasks` contains the tasks by step, including every item of a map. If the run has more than 1,000 tasks or their JSON is too large, they are omitted and `tasks_truncated` is true."""
     tasks_truncated: bool
     parent: str
     """task that started the run as its child"""
@@ -461,9 +480,9 @@ class RunEvent(_RunEvent, total=False):
     """RunEvent is an asset event that triggered a run."""
 
     run_id: str
-    """run of the node that produced the event"""
+    """run of the step that produced the event"""
     task_id: str
-    """task of the node that produced the event"""
+    """task of the step that produced the event"""
     extra: Any
     """data that the sender attached"""
 
@@ -492,15 +511,15 @@ class RunTask(_RunTask, total=False):
     answered_by: str
     """the person who answered the approval, or token:NAME"""
     waits_for: str
-    """`waits_for` is the reason why the node waits: one of a task's reasons, or `upstream`, `decision`, `answer`, `sensor`, `signal NAME`, `quota tasks`, `quota bytes`, `turn of the run`, `paused run` or `paused workflow`."""
+    """`waits_for` is the reason why the step waits: one of a task's reasons, or `upstream`, `decision`, `answer`, `sensor`, `signal NAME`, `quota tasks`, `quota bytes`, `turn of the run`, `paused run` or `paused workflow`."""
     upstream: list[str]
-    """nodes that it waits for, at most ten"""
+    """steps that it waits for, at most ten"""
     waits_until: Time
     """`waits_until` is the time of a sensor's next check, or at which another wait ends at the latest."""
     sensor: SensorWait
     """set while a sensor waits"""
     approval: Any
-    """`approval` is the approval request of a node that waits for a person: subject, form, default and assignees."""
+    """`approval` is the approval request of a step that waits for a person: subject, form, default and assignees."""
     runs: list[str]
     """`runs` lists the child runs of a map, a loop or a child workflow."""
 
@@ -597,7 +616,7 @@ class Task(_Task, total=False):
     removed_at: Time
     """when the task is deleted"""
     progress: Any
-    """`progress` is the latest progress that the current or last attempt reported, as the guest wrote it. It can be missing, because progress is not stored durably."""
+    """`progress` is the latest progress that the current or last attempt reported, as the task wrote it. It can be missing, because progress is not stored durably."""
     usage: Usage
     """of the last attempt that ended"""
     worker: str
@@ -649,7 +668,7 @@ class TaskRetry(_TaskRetry, total=False):
     """`module` and `version` name the code that the retry runs."""
     version: int
     run_id: str
-    """`run_id` and `nodes` are set for a task of a workflow run. Its node runs again with everything downstream, and `id` is the node's next task."""
+    """`run_id` and `nodes` are set for a task of a workflow run. Its step runs again with everything downstream, and `id` is the step's next task."""
     nodes: list[str]
 
 
@@ -660,7 +679,7 @@ class TaskUpdate(TypedDict, total=False):
     text: str
     """`log`: a piece of the task's log"""
     progress: Any
-    """`progress`: the latest progress, as the guest reported it"""
+    """`progress`: the latest progress, as the task reported it"""
     state: Literal["pending", "received", "started", "retry", "success", "failure", "revoked", "skipped", "upstream_failed", "deferred", "removed"]
     """`end`: final state of the task"""
 

@@ -22,7 +22,7 @@ export interface Asset {
   events: number;
   /** time of the newest event */
   last_at?: Time;
-  /** `made_by` and `read_by` list workflow nodes, as "WORKFLOW.NODE", that name the asset as an outlet or inlet. `schedules` lists the schedules that its events trigger. */
+  /** `made_by` and `read_by` list workflow steps, as "WORKFLOW.STEP", that name the asset as an outlet or inlet. `schedules` lists the schedules that its events trigger. */
   made_by?: string[];
   read_by?: string[];
   schedules?: string[];
@@ -35,7 +35,7 @@ export interface AssetEvent {
   /** counted from 1 */
   number: number;
   at: Time;
-  /** task of the node that produced the event */
+  /** task of the step that produced the event */
   task_id?: string;
   /** data that the sender attached */
   extra?: unknown;
@@ -171,7 +171,7 @@ export interface Blob {
   size: number;
 }
 
-/** Branch skips the direct downstream nodes that it does not choose. An expression chooses them, or the result of a call, whose fields are part of this object. The value is the name of a node, a list of names, or null. */
+/** Branch skips the direct downstream steps that it does not choose. An expression chooses them, or the result of a call, whose fields are part of this object. The value is the name of a step, a list of names, or null. */
 export interface Branch {
   choose?: string;
   /** "MODULE.TASK" */
@@ -310,21 +310,21 @@ export interface ChildWorkflow {
   version?: number;
 }
 
-/** Clear selects which nodes of a run to clear, in addition to the node in the path. */
+/** Clear selects which steps of a run to clear, in addition to the step in the path. */
 export interface Clear {
   upstream?: boolean;
   /** the default is true */
   downstream?: boolean;
-  /** `failed_only` clears only nodes without success, and only such items of a map. */
+  /** `failed_only` clears only steps without success, and only such items of a map. */
   failed_only?: boolean;
   /** `items` clears single items of a map, by index from 0. The other items keep their results. */
   items?: number[];
   /** `all_items` repeats all items of a map that failed. By default, only items without success run again. */
   all_items?: boolean;
-  /** `past` and `future` also clear the nodes in earlier and later runs of the workflow, by logical date. */
+  /** `past` and `future` also clear the steps in earlier and later runs of the workflow, by logical date. */
   past?: boolean;
   future?: boolean;
-  /** list the nodes without clearing them */
+  /** list the steps without clearing them */
   dry_run?: boolean;
   /** `version` is the version of the workflow's module with which the run continues. The default is the current one. */
   version?: number;
@@ -335,9 +335,9 @@ export interface Cleared {
   id: string;
   /** state of the run */
   state: "queued" | "running" | "success" | "failed" | "cancelled";
-  /** nodes that were cleared or marked, in the order of the graph */
+  /** steps that were cleared or marked, in the order of the graph */
   nodes: string[];
-  /** `runs` lists the other runs in which nodes were cleared or marked, by logical date. */
+  /** `runs` lists the other runs in which steps were cleared or marked, by logical date. */
   runs?: string[];
   /** `module` and `version` name the code with which the run continues after a clear, if the workflow belongs to a module. All other modules have their current versions. */
   module?: string;
@@ -755,7 +755,7 @@ export interface MapItems {
   first: MapItem[];
 }
 
-/** Mark overrides the state of a node. */
+/** Mark overrides the state of a step. */
 export interface Mark {
   /** "success", "failure" or "skipped" */
   state: "success" | "failure" | "skipped";
@@ -968,7 +968,7 @@ export interface OpenApproval {
 /** OtherRun selects the run of another workflow with the same logical date. */
 export interface OtherRun {
   workflow: string;
-  /** wait only for this node */
+  /** wait only for this step */
   node?: string;
   /** the logical date is this much earlier */
   before?: Duration;
@@ -1131,7 +1131,7 @@ export interface RetriedMany {
   /** number of failed tasks in `ids` */
   retried: number;
   ids: string[];
-  /** `new_ids` lists the new tasks. Those of workflow runs are not included: `runs` lists the runs whose failed nodes run again. */
+  /** `new_ids` lists the new tasks. Those of workflow runs are not included: `runs` lists the runs whose failed steps run again. */
   new_ids: string[];
   runs: string[];
   /** further tasks match: repeat the request */
@@ -1278,7 +1278,7 @@ export interface Run {
   late?: boolean;
   /** `events` lists the asset events that triggered the run, oldest first. */
   events?: RunEvent[];
-  /** `upstream` lists the upstream nodes of each node that has some, by name. A run with more than 1,000 tasks omits it. */
+  /** `upstream` lists the upstream steps of each step that has some, by name. A run with more than 1,000 tasks omits it. */
   upstream?: Record<string, string[]>;
   /** `result` is the list of results of a group or a map, otherwise the result of the last task. If it exceeds the size limit of a value, it is omitted and `result_too_large` is true. Read the results of the tasks instead. */
   result?: unknown;
@@ -1286,13 +1286,13 @@ export interface Run {
   /** `error` is the error of the first task whose failure made the run fail. `cause` is the id of that task. */
   error?: Error;
   cause?: string;
-  /** `failed_node` is the node of a workflow that made the run fail. */
+  /** `failed_node` is the step of a workflow that made the run fail. */
   failed_node?: string;
   /** `task_count` is the maximum number of tasks in the run. */
   task_count: number;
-  /** `unfinished_nodes` is the number of nodes that have not finished. */
+  /** `unfinished_nodes` is the number of steps that have not finished. */
   unfinished_nodes: number;
-  /** `tasks` contains the tasks by node, including every item of a map. If the run has more than 1,000 tasks or their JSON is too large, they are omitted and `tasks_truncated` is true. */
+  /** `tasks` contains the tasks by step, including every item of a map. If the run has more than 1,000 tasks or their JSON is too large, they are omitted and `tasks_truncated` is true. */
   tasks?: Record<string, RunTask>;
   tasks_truncated?: boolean;
   /** task that started the run as its child */
@@ -1320,12 +1320,12 @@ export interface Run {
 /** RunEvent is an asset event that triggered a run. */
 export interface RunEvent {
   asset: string;
-  /** run of the node that produced the event */
+  /** run of the step that produced the event */
   run_id?: string;
   /** counted from 1 */
   number: number;
   at: Time;
-  /** task of the node that produced the event */
+  /** task of the step that produced the event */
   task_id?: string;
   /** data that the sender attached */
   extra?: unknown;
@@ -1339,7 +1339,7 @@ export interface RunFile {
   modified_at: Time;
 }
 
-/** RunFiles lists the files that the nodes of a workflow run share, ordered by their paths. */
+/** RunFiles lists the files that the steps of a workflow run share, ordered by their paths. */
 export interface RunFiles {
   files: RunFile[];
 }
@@ -1349,7 +1349,7 @@ export interface RunList {
   next_cursor?: string;
 }
 
-/** RunNode is a node of a workflow run, as GET /v1/runs/{id}/tasks/{node} returns it. */
+/** RunNode is a step of a workflow run, as GET /v1/runs/{id}/tasks/{node} returns it. */
 export interface RunNode {
   /** omitted if it is the key in the object of tasks */
   node?: string;
@@ -1368,23 +1368,23 @@ export interface RunNode {
   worker?: string;
   /** the person who answered the approval, or token:NAME */
   answered_by?: string;
-  /** `waits_for` is the reason why the node waits: one of a task's reasons, or "upstream", "decision", "answer", "sensor", "signal NAME", "quota tasks", "quota bytes", "turn of the run", "paused run" or "paused workflow". */
+  /** `waits_for` is the reason why the step waits: one of a task's reasons, or "upstream", "decision", "answer", "sensor", "signal NAME", "quota tasks", "quota bytes", "turn of the run", "paused run" or "paused workflow". */
   waits_for?: string;
-  /** nodes that it waits for, at most ten */
+  /** steps that it waits for, at most ten */
   upstream?: string[];
   /** `waits_until` is the time of a sensor's next check, or at which another wait ends at the latest. */
   waits_until?: Time;
   /** set while a sensor waits */
   sensor?: SensorWait;
-  /** `approval` is the approval request of a node that waits for a person: subject, form, default and assignees. */
+  /** `approval` is the approval request of a step that waits for a person: subject, form, default and assignees. */
   approval?: unknown;
   /** `runs` lists the child runs of a map, a loop or a child workflow. */
   runs?: string[];
-  /** nodes that it waits for */
+  /** steps that it waits for */
   after: string[];
-  /** nodes that wait for it */
+  /** steps that wait for it */
   before: string[];
-  /** `earlier` lists the node's tasks from before it was cleared, newest first. */
+  /** `earlier` lists the step's tasks from before it was cleared, newest first. */
   earlier?: Task[];
   /** of a map that runs a task for each */
   items?: MapItems;
@@ -1396,14 +1396,14 @@ export interface RunNote {
   note?: string;
 }
 
-/** RunStates contains the state of every node of a workflow run, as GET /v1/runs/{id}/states returns it. It is compact, so that you can compare many runs of thousands of nodes. */
+/** RunStates contains the state of every step of a workflow run, as GET /v1/runs/{id}/states returns it. It is compact, so that you can compare many runs of thousands of steps. */
 export interface RunStates {
   id: string;
   /** of the workflow */
   version: number;
   /** of the run */
   state: string;
-  /** `nodes` lists the names of the nodes by state, in the order of the graph. Those that wait for others are "pending". */
+  /** `nodes` lists the names of the steps by state, in the order of the graph. Those that wait for others are "pending". */
   nodes: Record<string, string[]>;
 }
 
@@ -1426,15 +1426,15 @@ export interface RunTask {
   worker?: string;
   /** the person who answered the approval, or token:NAME */
   answered_by?: string;
-  /** `waits_for` is the reason why the node waits: one of a task's reasons, or "upstream", "decision", "answer", "sensor", "signal NAME", "quota tasks", "quota bytes", "turn of the run", "paused run" or "paused workflow". */
+  /** `waits_for` is the reason why the step waits: one of a task's reasons, or "upstream", "decision", "answer", "sensor", "signal NAME", "quota tasks", "quota bytes", "turn of the run", "paused run" or "paused workflow". */
   waits_for?: string;
-  /** nodes that it waits for, at most ten */
+  /** steps that it waits for, at most ten */
   upstream?: string[];
   /** `waits_until` is the time of a sensor's next check, or at which another wait ends at the latest. */
   waits_until?: Time;
   /** set while a sensor waits */
   sensor?: SensorWait;
-  /** `approval` is the approval request of a node that waits for a person: subject, form, default and assignees. */
+  /** `approval` is the approval request of a step that waits for a person: subject, form, default and assignees. */
   approval?: unknown;
   /** `runs` lists the child runs of a map, a loop or a child workflow. */
   runs?: string[];
@@ -1618,7 +1618,7 @@ export interface Sensor {
   every?: Duration;
   /** counted from the first check; the default is no limit */
   timeout?: Duration;
-  /** a timeout skips the node instead of failing it */
+  /** a timeout skips the step instead of failing it */
   soft_fail?: boolean;
 }
 
@@ -1631,7 +1631,7 @@ export interface SensorWait {
   timeout_at?: Time;
 }
 
-/** ShortCircuit skips all downstream nodes if a value is null, false, 0, "" or empty. The value comes from an expression, or from the result of a call, whose fields are part of this object. */
+/** ShortCircuit skips all downstream steps if a value is null, false, 0, "" or empty. The value comes from an expression, or from the result of a call, whose fields are part of this object. */
 export interface ShortCircuit {
   if?: string;
   /** "MODULE.TASK" */
@@ -1695,7 +1695,7 @@ export interface ShortCircuit {
   output?: "auto" | "json" | "text" | "base64";
   /** `latest` continues only in the latest run of the workflow's schedule. */
   latest?: boolean;
-  /** `direct` skips only the direct downstream nodes. The trigger rules of the other nodes apply as usual. */
+  /** `direct` skips only the direct downstream steps. The trigger rules of the other steps apply as usual. */
   direct?: boolean;
 }
 
@@ -1914,7 +1914,7 @@ export interface Task {
   finished_at?: Time;
   /** when the task is deleted */
   removed_at?: Time;
-  /** `progress` is the latest progress that the current or last attempt reported, as the guest wrote it. It can be missing, because progress is not stored durably. */
+  /** `progress` is the latest progress that the current or last attempt reported, as the task wrote it. It can be missing, because progress is not stored durably. */
   progress?: unknown;
   /** of the last attempt that ended */
   usage?: Usage;
@@ -1967,7 +1967,7 @@ export interface TaskRetry {
   /** `module` and `version` name the code that the retry runs. */
   module?: string;
   version?: number;
-  /** `run_id` and `nodes` are set for a task of a workflow run. Its node runs again with everything downstream, and `id` is the node's next task. */
+  /** `run_id` and `nodes` are set for a task of a workflow run. Its step runs again with everything downstream, and `id` is the step's next task. */
   run_id?: string;
   nodes?: string[];
 }
@@ -1977,7 +1977,7 @@ export interface TaskUpdate {
   attempt?: number;
   /** "log": a piece of the task's log */
   text?: string;
-  /** "progress": the latest progress, as the guest reported it */
+  /** "progress": the latest progress, as the task reported it */
   progress?: unknown;
   /** "end": final state of the task */
   state?: "pending" | "received" | "started" | "retry" | "success" | "failure" | "revoked" | "skipped" | "upstream_failed" | "deferred" | "removed";
@@ -2245,9 +2245,9 @@ export interface Workflow {
   module?: string;
   /** `definition` is the definition from the PUT request. Lists omit it. */
   definition?: unknown;
-  /** number of nodes */
+  /** number of steps */
   task_count: number;
-  /** `upstream` lists the upstream nodes of each node that has some, by name. Callbacks are nodes, too. Lists of workflows omit it, and so does a workflow for which it would exceed 4 MiB. */
+  /** `upstream` lists the upstream steps of each step that has some, by name. Callbacks are steps, too. Lists of workflows omit it, and so does a workflow for which it would exceed 4 MiB. */
   upstream?: Record<string, string[]>;
   created_at?: Time;
   /** `in_use_by` counts the unfinished runs of this version. */
@@ -2295,15 +2295,15 @@ export interface WorkflowDefinition {
   on_success?: Call[];
   on_failure?: Call[];
   on_deadline?: Call[];
-  /** "leaves" or "any_failed": which failed nodes make the run fail */
+  /** "leaves" or "any_failed": which failed steps make the run fail */
   run_state?: "leaves" | "any_failed";
   /** the first failure ends the run */
   fail_fast?: boolean;
-  /** each node sees the files that earlier ones of its run have written */
+  /** each step sees the files that earlier ones of its run have written */
   share_files?: boolean;
   /** "absolute", "downstream" or "upstream" */
   priority_rule?: "absolute" | "downstream" | "upstream";
-  /** options for all nodes */
+  /** options for all steps */
   defaults?: WorkflowGroup;
   /** groups by path, such as "load.eu" */
   groups?: Record<string, WorkflowGroup>;
@@ -2318,10 +2318,10 @@ export interface WorkflowDiff {
   changes: WorkflowChange[];
 }
 
-/** WorkflowGroup sets options for the nodes of a group and its nested groups, unless they set them themselves. */
+/** WorkflowGroup sets options for the steps of a group and its nested groups, unless they set them themselves. */
 export interface WorkflowGroup {
   description?: string;
-  /** nodes and groups that all its nodes wait for */
+  /** steps and groups that all its steps wait for */
   after?: string[];
   trigger_rule?: "all_success" | "all_failed" | "all_done" | "all_done_min_one_success" | "all_skipped" | "one_success" | "one_failed" | "one_done" | "none_failed" | "none_failed_min_one_success" | "none_skipped" | "always";
   depends_on_past?: boolean;
@@ -2393,7 +2393,7 @@ export interface WorkflowList {
   next_cursor?: string;
 }
 
-/** WorkflowNode is a node of a workflow: a call or one of the other kinds, and the conditions for running it. Every kind can have the options of a call. */
+/** WorkflowNode is a step of a workflow: a call or one of the other kinds, and the conditions for running it. Every kind can have the options of a call. */
 export interface WorkflowNode {
   /** "MODULE.TASK" */
   task?: string;
@@ -2465,22 +2465,22 @@ export interface WorkflowNode {
   workflow?: ChildWorkflow;
   loop?: Loop;
   description?: string;
-  /** nodes and groups that it waits for */
+  /** steps and groups that it waits for */
   after?: string[];
-  /** `when` is an expression that is evaluated after `trigger_rule` allows the node to run. If it is false, the node is skipped. */
+  /** `when` is an expression that is evaluated after `trigger_rule` allows the step to run. If it is false, the step is skipped. */
   when?: string;
   /** one of Airflow's names; the default is "all_success" */
   trigger_rule?: "all_success" | "all_failed" | "all_done" | "all_done_min_one_success" | "all_skipped" | "one_success" | "one_failed" | "one_done" | "none_failed" | "none_failed_min_one_success" | "none_skipped" | "always";
   /** path such as "load.eu" */
   group?: string;
   setup?: boolean;
-  /** names of the setup nodes */
+  /** names of the setup steps */
   teardown_of?: string[];
-  /** `depends_on_past` delays the node until it has succeeded or was skipped in the previous run. `wait_for_downstream` also waits for its direct downstream nodes there. If one of them has failed, the node ends as upstream_failed. With `wait_for_past`, it waits instead until somebody clears or marks the failed one. */
+  /** `depends_on_past` delays the step until it has succeeded or was skipped in the previous run. `wait_for_downstream` also waits for its direct downstream steps there. If one of them has failed, the step ends as upstream_failed. With `wait_for_past`, it waits instead until somebody clears or marks the failed one. */
   depends_on_past?: boolean;
   wait_for_downstream?: boolean;
   wait_for_past?: boolean;
-  /** `deadline` is counted from the start of the run. A node that misses it causes the event task.late and continues. */
+  /** `deadline` is counted from the start of the run. A step that misses it causes the event task.late and continues. */
   deadline?: Duration;
   /** assets that it produces: its success sends an event for each */
   outlets?: string[];
@@ -2488,7 +2488,7 @@ export interface WorkflowNode {
   inlets?: string[];
 }
 
-/** WorkflowNodes lists the nodes of a workflow. In JSON it is an object with the names as keys. Their order is kept. */
+/** WorkflowNodes lists the steps of a workflow. In JSON it is an object with the names as keys. Their order is kept. */
 export type WorkflowNodes = Record<string, WorkflowNode>;
 
 export type WorkflowSchedule = string | { cron?: string; days?: "either" | "both"; every?: Duration; at?: Time | Time[]; solar?: { event: "dawn_astronomical" | "dawn_nautical" | "dawn_civil" | "sunrise" | "solar_noon" | "sunset" | "dusk_civil" | "dusk_nautical" | "dusk_astronomical"; latitude: number; longitude: number }; next?: Call; assets?: AssetRule; timezone?: string; start?: Time; end?: Time; jitter?: Duration; overlap?: "allow" | "skip" | "buffer" | "cancel"; misfire?: "once" | "skip" | "all"; misfire_grace?: Duration; catchup?: boolean; start_paused?: boolean; params?: Record<string, unknown> };
@@ -2557,15 +2557,15 @@ export interface Endpoints {
   "PUT /v1/runs/{id}/note": { body: RunNote; response: void };
   /** Clear a workflow run */
   "POST /v1/runs/{id}/clear": { body?: Clear; response: Cleared };
-  /** Get the state of every node of a workflow run */
+  /** Get the state of every step of a workflow run */
   "GET /v1/runs/{id}/states": { query?: { consistency?: "stale" | "linearizable" }; response: RunStates };
   /** List the files of a workflow run */
   "GET /v1/runs/{id}/files": { query?: { consistency?: "stale" | "linearizable" }; response: RunFiles };
-  /** Get a node of a workflow run */
+  /** Get a step of a workflow run */
   "GET /v1/runs/{id}/tasks/{node}": { query?: { consistency?: "stale" | "linearizable" }; response: RunNode };
-  /** Clear a node of a workflow run */
+  /** Clear a step of a workflow run */
   "POST /v1/runs/{id}/tasks/{node}/clear": { body?: Clear; response: Cleared };
-  /** Set the state of a node */
+  /** Set the state of a step */
   "POST /v1/runs/{id}/tasks/{node}/mark": { body: Mark; response: Cleared };
   /** Answer an approval */
   "POST /v1/runs/{id}/tasks/{node}/answer": { query?: { approved?: "true" | "false" | "1" | "0" | "" }; body?: unknown; response: Started };

@@ -218,6 +218,11 @@ export class Client {
     return this.request("POST /v1/tasks/retry", { body: which, ...options });
   }
 
+  /** Closes failures by their `ids` or their `cause`, without running them again. If `more` is true in the response, repeat the request. */
+  dismiss(which: api.Dismiss, options?: Abortable): Promise<api.Dismissed> {
+    return this.request("POST /v1/tasks/dismiss", { body: which, ...options });
+  }
+
   /** Lets dead-lettered tasks of a queue run again, as new tasks. */
   replayDead(queue: string, replay: api.Replay = {}, options?: Abortable): Promise<api.Replayed> {
     return this.request("POST /v1/queues/{name}/dead/replay", { path: { name: queue }, body: replay, ...options });
@@ -253,10 +258,24 @@ export class Client {
     return this.request("POST /v1/runs/{id}/signals/{name}", { path: { id, name }, body: value, ...options });
   }
 
-  /** Answers the approval that a node waits for, with any JSON value. If it has assignees, `user` must be one of them. */
+  /** Answers the approval that a step waits for, with any JSON value. If it has assignees, `user` must be one of them. */
   answerNode(id: string, node: string, user: string, answer: unknown, options: Abortable = {}): Promise<api.Started> {
+    return this.#answer(id, node, user, answer, options);
+  }
+
+  /** Approves the approval that a step waits for. `fields` has the other fields of its form. `user` is as in `answerNode`. */
+  approveNode(id: string, node: string, user = "", fields: object = {}, options: Abortable = {}): Promise<api.Started> {
+    return this.#answer(id, node, user, fields, options, true);
+  }
+
+  /** Rejects an approval, like `approveNode`. If its form has no field `approved`, this skips the step. */
+  rejectNode(id: string, node: string, user = "", fields: object = {}, options: Abortable = {}): Promise<api.Started> {
+    return this.#answer(id, node, user, fields, options, false);
+  }
+
+  #answer(id: string, node: string, user: string, answer: unknown, { signal }: Abortable, approved?: boolean): Promise<api.Started> {
     const path = `/v1/runs/${encodeURIComponent(id)}/tasks/${encodeURIComponent(node)}/answer`;
-    return this.#connection.json({ method: "POST", path, body: JSON.stringify(answer), user, signal: options.signal });
+    return this.#connection.json({ method: "POST", path, query: { approved }, body: JSON.stringify(answer), user, signal });
   }
 
   /** Returns the log of a task as text. With `attempt`, it returns only that of one attempt. */

@@ -39,6 +39,16 @@ test("headers_areSent", async (t) => {
   assert.equal(read.headers["idempotency-key"], undefined);
 });
 
+test("approvalsAndFailures_areDecided", async (t) => {
+  const { url, requests } = await serve(t, json({}));
+  const client = new Client({ servers: url });
+  await client.approveNode("7", "ask");
+  await client.rejectNode("7", "ask");
+  await client.dismiss({ cause: "c1" });
+  const answer = "/v1/runs/7/tasks/ask/answer?approved=";
+  assert.deepEqual(requests.map((r) => r.url), [`${answer}true`, `${answer}false`, "/v1/tasks/dismiss"]);
+});
+
 test("requests_continueTheActiveTrace", async (t) => {
   const { url, requests } = await serve(t, json({}));
   const client = new Client({ servers: url });

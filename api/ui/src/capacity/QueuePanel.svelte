@@ -68,7 +68,7 @@
   </form>
   <Section title="Dead letters" count={dead.data?.items.length}>
     {#snippet actions()}
-      {#if dead.data?.items.length}<button class="small" onclick={() => replay(queue, undefined, done)}>Replay all</button>{/if}
+      {#if dead.data?.items.length}<button class="small" onclick={() => replay(queue, undefined, done)}>Retry all</button>{/if}
     {/snippet}
     <ul>
       {#each dead.data?.items ?? [] as t (t.id)}
@@ -77,7 +77,7 @@
             <a class="quiet" href={route.href('tasks', t.id)}>{t.task}</a>
             <p class="soft small cut">{t.error?.message ?? brief(t.id)} · <Time at={t.finished_at ?? t.created_at} /></p>
           </div>
-          <button class="small" aria-label="Replay {brief(t.id)}" onclick={() => replay(queue, [t.id], done)}>Replay</button>
+          <button class="small" aria-label="Retry {brief(t.id)}" onclick={() => replay(queue, [t.id], done)}>Retry</button>
         </li>
       {:else}
         <li class="soft">{dead.fault || (dead.data ? 'No tasks were given up after lost workers.' : 'Loading …')}</li>

@@ -56,13 +56,13 @@ function purge(queue, done) {
 export function replay(queue, ids, done) {
   const number = ids?.length ?? queue.dead;
   ask({
-    title: `Replay ${many(number, 'dead letter')}?`,
+    title: `Retry ${many(number, 'dead letter')}?`,
     text: 'Each one runs again as a new task with the same arguments.',
-    command: `windrow queue replay ${queue.name} ${ids ? ids.map(brief).join(' ') : '--all'}`,
-    action: 'Replay',
+    command: `windrow task retry ${ids ? ids.map(brief).join(' ') : `--queue ${queue.name} --error-type worker_lost`}`,
+    action: 'Retry',
     run: async () => {
       const got = await client.post(`${path(queue)}/dead/replay`, ids ? { ids } : {});
-      toasts.show(`Replayed ${many(got.replayed.length, 'dead letter')}`);
+      toasts.show(`Retried ${many(got.replayed.length, 'dead letter')}`);
       done();
     },
   });

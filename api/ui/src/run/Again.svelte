@@ -21,7 +21,7 @@
 
   const path = $derived(run && `runs/${encodeURIComponent(run.id)}${node ? `/tasks/${encodeURIComponent(node)}` : ''}/clear`);
   const options = $derived({ failed_only: failed || undefined, ...(node && { upstream: upstream || undefined, downstream }) });
-  const command = $derived(run && ['windrow run clear', brief(run.id), node, failed && '--failed', node && upstream && '--upstream', node && !downstream && '--downstream=false'].filter(Boolean).join(' '));
+  const command = $derived(run && ['windrow run retry', brief(run.id), node, node ? failed && '--failed' : !failed && '--all', node && upstream && '--upstream', node && !downstream && '--alone'].filter(Boolean).join(' '));
 
   export function ask(of, name = '') {
     [run, node, downstream, upstream, failed, nodes, fault] = [of, name, true, false, false, undefined, ''];

@@ -25,7 +25,7 @@ export function retryFailed(run, done) {
     title: 'Retry the failed steps?',
     text: 'These steps run again in this run, with the current version of the code. The results of all other steps stay.',
     preview: async () => named((await clear(true)).nodes),
-    command: `windrow run clear ${brief(run.id)} --failed`,
+    command: `windrow run retry ${brief(run.id)}`,
     action: 'Retry',
     run: async () => {
       report(`Retried ${many((await clear()).nodes.length, 'step')}`);

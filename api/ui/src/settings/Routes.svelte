@@ -48,7 +48,7 @@
       text: 'The first route that matches a task sets options that neither the call nor the module sets.',
       schema,
       initial: r && { match, ...Object.fromEntries(Object.entries(known).map(([k, v]) => [k, v])), ...(Object.keys(rest).length && { rest }) },
-      command: (_, v) => `windrow route set ${quoted(v.match ?? 'PATTERN')} ${flags(v)}`,
+      command: (_, v) => `windrow queue route set ${quoted(v.match ?? 'PATTERN')} ${flags(v)}`,
       run: (_, { rest: other, ...v }) => {
         const next = { ...v, ...other };
         return save(r ? list.data.map((x) => (x.match === match ? next : x)) : [...list.data, next], `Saved the route ${v.match}`);

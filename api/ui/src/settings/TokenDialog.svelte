@@ -31,7 +31,7 @@
 
   const roles = $derived(Object.entries(ROLES).filter(([, r]) => admin || !r.whole));
   const namespaces = $derived(ROLES[role].whole ? undefined : names.split(',').map((n) => n.trim()).filter(Boolean));
-  const command = $derived(['windrow token create', name || 'NAME', `--role ${role}`, namespaces && `--namespaces ${namespaces.includes('*') ? "'*'" : namespaces.join(',')}`, expires && `--expires ${expires}`].filter(Boolean).join(' '));
+  const command = $derived(['windrow auth token create', name || 'NAME', `--role ${role}`, namespaces && `--namespaces ${namespaces.includes('*') ? "'*'" : namespaces.join(',')}`, expires && `--expires ${expires}`].filter(Boolean).join(' '));
 
   async function save(event) {
     event.preventDefault();

@@ -35,7 +35,7 @@
     ask({
       title: `Revoke the token ${t.name}?`,
       text: 'All nodes refuse it within a second. You cannot undo this.',
-      command: `windrow token revoke ${t.name}`,
+      command: `windrow auth token revoke ${t.name}`,
       action: 'Revoke',
       danger: true,
       run: async () => {
@@ -49,7 +49,7 @@
     ask({
       title: "Replace the administrator's token?",
       text: 'All nodes refuse the old token from then on. Programs that use it need the new one. You cannot undo this.',
-      command: 'windrow token rotate --token-file admin.token',
+      command: 'windrow auth token rotate --token-file admin.token',
       action: 'Replace the token',
       danger: true,
       run: async () => {

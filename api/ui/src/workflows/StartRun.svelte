@@ -39,7 +39,7 @@
       // The text is not complete.
     }
     const given = Object.keys(params).length ? `--params '${JSON.stringify(params).replaceAll("'", String.raw`'\''`)}'` : '';
-    command = ['windrow workflow run', name, old && `--rerun ${brief(old.id)}`, logical && `--date ${new Date(logical).toISOString()}`, given].filter(Boolean).join(' ');
+    command = ['windrow workflow run', name, old && `--copy ${brief(old.id)}`, logical && `--date ${new Date(logical).toISOString()}`, given].filter(Boolean).join(' ');
   }
 
   async function start(event) {

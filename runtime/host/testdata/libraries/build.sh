@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# build.sh COMPILER builds the libraries in this folder. COMPILER is the wasm-cc of `windrow wheel build`.
+# build.sh COMPILER builds the libraries in this folder. COMPILER is the wasm-cc of `windrow module wheel build`.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 export WASM_STRIP=--strip-all

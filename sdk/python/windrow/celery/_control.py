@@ -96,7 +96,7 @@ class Control(control.Control):  # type: ignore[misc]
         return [{name: reply} for name, reply in (self.inspect(destination=workers).ping() or {}).items()]
 
     def broadcast(self, command: str, *args: Any, **options: Any) -> NoReturn:
-        raise NotImplementedError(f"control {command} does not exist in Windrow: see `windrow worker --help`")
+        raise NotImplementedError(f"control {command} does not exist in Windrow: see `windrow cluster worker --help`")
 
 
 def _listed(value: Any) -> list[Any]:

@@ -24,7 +24,7 @@ class Inspect(control.Inspect):  # type: ignore[misc]
     def _request(self, command: str, **options: Any) -> Any:
         answer = getattr(self, f"_{command}", None)
         if answer is None:
-            raise NotImplementedError(f"inspect {command} does not exist in Windrow: see `windrow worker --help`")
+            raise NotImplementedError(f"inspect {command} does not exist in Windrow: see `windrow cluster worker --help`")
         only = [self.destination] if isinstance(self.destination, str) else self.destination
         workers = _server.request(self.app, "GET", "/v1/workers")["items"]
         self._first = min((worker["id"] for worker in workers), default="")

@@ -163,7 +163,7 @@ class Client:
         return self._transport.run(_plans.revoke_all(self._cluster, which))
 
     def retry_task(self, id: str, version: int | None = None) -> api.TaskRetry:
-        """Runs a failed task or a dead letter again, as a new task. The node of a workflow run is cleared instead.
+        """Runs a failed task or a dead letter again, as a new task. The step of a workflow run is cleared instead.
 
         It runs the current version of the task's module, unless ``version`` names another.
         """
@@ -173,6 +173,10 @@ class Client:
     def retry_tasks(self, which: api.RetryMany) -> api.RetriedMany:
         """Retries the failed tasks that match, up to a limit. If ``more`` is true in the response, repeat the request."""
         return self._transport.run(post(self._cluster, "/v1/tasks/retry", which))
+
+    def dismiss(self, which: api.Dismiss) -> api.Dismissed:
+        """Closes failures by their ``ids`` or their ``cause``, without running them again. If ``more`` is true in the response, repeat the request."""
+        return self._transport.run(post(self._cluster, "/v1/tasks/dismiss", which))
 
     def replay_dead(self, queue: str, replay: api.Replay | None = None) -> api.Replayed:
         """Lets dead-lettered tasks of a queue run again, as new tasks."""
@@ -191,11 +195,11 @@ class Client:
         return self._transport.run(post(self._cluster, path("runs", id, "resume")))
 
     def clear_run(self, id: str, which: api.Clear | None = None) -> api.Cleared:
-        """Clears all nodes of a workflow's run, or only the failed ones, so that they run again."""
+        """Clears all steps of a workflow's run, or only the failed ones, so that they run again."""
         return self._transport.run(post(self._cluster, path("runs", id, "clear"), which))
 
     def clear_node(self, id: str, node: str, which: api.Clear | None = None) -> api.Cleared:
-        """Clears a node of a run and everything downstream, so that they run again."""
+        """Clears a step of a run and everything downstream, so that they run again."""
         return self._transport.run(post(self._cluster, path("runs", id, "tasks", node, "clear"), which))
 
     def signal_run(self, id: str, name: str, value: Any = None) -> api.Started:
@@ -203,8 +207,18 @@ class Client:
         return self._transport.run(post(self._cluster, path("runs", id, "signals", name), value))
 
     def answer_node(self, id: str, node: str, user: str, answer: Any) -> api.Started:
-        """Answers the approval that a node waits for. If it has assignees, ``user`` must be one of them."""
+        """Answers the approval that a step waits for. If it has assignees, ``user`` must be one of them."""
         return self._transport.run(post(self._cluster, path("runs", id, "tasks", node, "answer"), answer, user=user))
+
+    def approve_node(self, id: str, node: str, user: str = "", fields: dict[str, Any] | None = None) -> api.Started:
+        """Approves the approval that a step waits for. ``fields`` has the other fields of its form. ``user`` is as in answer_node."""
+        where = path("runs", id, "tasks", node, "answer")
+        return self._transport.run(post(self._cluster, where, fields, user=user, query={"approved": "true"}))
+
+    def reject_node(self, id: str, node: str, user: str = "", fields: dict[str, Any] | None = None) -> api.Started:
+        """Rejects an approval, like approve_node. If its form has no field ``approved``, this skips the step."""
+        where = path("runs", id, "tasks", node, "answer")
+        return self._transport.run(post(self._cluster, where, fields, user=user, query={"approved": "false"}))
 
     def logs(self, id: str, *, attempt: int | None = None) -> str:
         """Returns the log of a task, or of one attempt."""
