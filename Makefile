@@ -268,19 +268,15 @@ lint-python: ## check the types of the Python package (needs pip)
 vuln: bin/tools/govulncheck ## check for known vulnerabilities in the code that is used
 	@for m in $(MODULES); do ./scripts/vuln.sh "$<" "$$m"; done
 
-# Developers also use macOS, so all packages must compile there. go list -export compiles them without
-# linking each example. On linux/arm64, only the programs for users can differ from this machine.
-# The code never runs, so it is not optimized.
-UNOPTIMIZED := -gcflags='all=-dwarf=false -N -l'
+# Developers also use macOS. Compiling everything for two more systems would take minutes, and we have no
+# assembly, so this only checks the types. make release compiles and links.
 .PHONY: cross
-cross: ## build for other operating systems
-	@for m in $(MODULES); do \
-		echo "compile ./... for darwin/arm64 (in $$m)"; \
-		(cd "$$m" && GOOS=darwin GOARCH=arm64 go list $(UNOPTIMIZED) -export ./... >/dev/null); \
-	done
+cross: python bin/tools/typecheck ## check that the code is valid for other systems
 	@for target in darwin/arm64 linux/arm64; do \
-		echo "build the programs for $$target"; \
-		GOOS=$${target%/*} GOARCH=$${target#*/} go build $(UNOPTIMIZED) -ldflags='-s -w' -o /dev/null ./cmd/node ./cmd/windrow; \
+		echo "check the types for $$target"; \
+		export GOOS=$${target%/*} GOARCH=$${target#*/} GOGC=400; \
+		bin/tools/typecheck ./... github.com/windrow-dev/windrow/sdk/...; \
+		(cd runtime/builtin/bash && "$(CURDIR)/bin/tools/typecheck" ./...); \
 	done
 
 .PHONY: release-verify
@@ -419,7 +415,7 @@ bin/tools/nfpm: packaging/tools/go.mod packaging/tools/go.sum
 	go build -C packaging/tools -o ../../$@ tool
 	@touch $@
 
-bin/tools/%: tools/go.mod tools/go.sum
+bin/tools/%: tools/go.mod tools/go.sum $(wildcard tools/*/*.go)
 	@echo "building the tools of tools/go.mod, once"
 	go build -C tools -ldflags='-s -w' -o ../bin/tools/ tool
 	@touch $@
