@@ -55,3 +55,20 @@ func TestMark_releasedMapKeepsItsSuccessfulItems(t *testing.T) {
 		t.Errorf("%d items succeeded and %d tasks failed, want 1 and 3", items, failures)
 	}
 }
+
+func TestRepair_keepsEarlierItemsAsLongAsTheRun(t *testing.T) {
+	t.Parallel()
+	r := startRepair(t, `{"run_ttl": "1h", "tasks": {"m": {"map": {"over": [1, 2], "do": {"task": "echo.main"}}},
+		"a": {"task": "fail.main", "input": 3, "after": ["m"]}}}`)
+	r.wait()
+	r.ok(r.c.MarkNode(t.Context(), r.run, "a", "success"))
+	r.wait()
+	run, err := r.c.GetRun(t.Context(), r.run)
+	if err != nil {
+		t.Fatal(err)
+	}
+	items, err := r.c.GetRun(t.Context(), r.tasks("echo.main", "success")[0].RunID)
+	if err != nil || items.ID == run.ID || !items.RemovedAt.Equal(run.RemovedAt.Time) {
+		t.Errorf("the run is removed at %v, and its items: %+v, %v", run.RemovedAt, items, err)
+	}
+}

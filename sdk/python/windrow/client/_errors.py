@@ -29,6 +29,7 @@ class APIError(TaskError):
         if self.code == "module_not_found":
             advice = "upload it with `windrow push`. If it has another name there, set WINDROW_MODULE to that name"
             message = re.sub(r"upload it with PUT \S+", advice, message)
+        message = re.sub(r"create it with PUT /v1/workflows/\S+", "upload its module with `windrow push`", message)
         super().__init__(message)
 
 
