@@ -20,15 +20,15 @@ func TestExplain_namesTheResponsibleNode(t *testing.T) {
 		end  func(g *graphRig, last queue.ID) // ends the tasks of the node
 		want string
 	}{
-		{first, fail, "not run because node first did not succeed"},
+		{first, fail, "not run because step first did not succeed"},
 		{each, func(g *graphRig, last queue.ID) {
 			g.end(last.Run().Plus(1), queue.Outcome{OK: true})
 			fail(g, last)
-		}, "not run because item 1 of node first did not succeed"},
+		}, "not run because item 1 of step first did not succeed"},
 		{branch, func(g *graphRig, last queue.ID) {
 			g.end(last, queue.Outcome{OK: true})
 			g.do(&command.Decide{ID: last, Resumes: 1, Outcome: queue.Outcome{OK: true, Skip: []uint32{1}}})
-		}, "not chosen by node first"},
+		}, "not chosen by step first"},
 	} {
 		g := newGraphRig(t)
 		run := queue.ID{5: 7, 6: 0x70, 8: 0x80}
