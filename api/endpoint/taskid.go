@@ -28,7 +28,8 @@ func (req *Request) TaskID(text string) (queue.ID, error) {
 			return id, err
 		}
 	}
-	return id, submit.Refuse(wire.CodeNotFound, "no task with the id %q in namespace %q: it never existed, or was deleted after its result_ttl", Clip(text), req.Namespace)
+	return id, submit.Refuse(wire.CodeNotFound,
+		"no task with the id %q in namespace %q: it never existed, or was deleted after its result_ttl", Clip(text), req.Namespace)
 }
 
 // FindTask works like TaskID for a text that can also be something else. It only looks at the

@@ -28,6 +28,12 @@ func named(in, name, about string, s *openapi.Schema) *openapi.Parameter {
 	return &openapi.Parameter{Name: name, In: in, Description: about, Schema: s, Required: in == "path"}
 }
 
+// stateList returns the schema of states that are separated by commas.
+func stateList(names []string, examples ...any) *openapi.Schema {
+	one := "(" + strings.Join(names, "|") + ")"
+	return &openapi.Schema{Type: "string", Pattern: "^" + one + "(," + one + ")*$", Examples: examples}
+}
+
 // parameters returns all parameters that routes refer to, except those in
 // paths.
 func parameters() openapi.Members[*openapi.Parameter] {
@@ -37,11 +43,8 @@ func parameters() openapi.Members[*openapi.Parameter] {
 	level.Type = "string"
 	span := text(patternSpan+"|^$", "30s", "1m")
 	span.MaxLength = 64
-	taskStates := strings.Join(append(slices.Clone(states), wire.RunFailed), "|")
-	states := &openapi.Schema{Type: "string", Pattern: "^(" + taskStates + ")(,(" + taskStates + "))*$",
-		Examples: []any{queue.Pending.String(), "success,failure"}}
-	ofRuns := strings.Join(append(slices.Clone(runStates), wire.StateFailure), "|")
-	runStateParam := &openapi.Schema{Type: "string", Pattern: "^(" + ofRuns + ")(,(" + ofRuns + "))*$", Examples: []any{wire.RunFailed}}
+	states := stateList(append(slices.Clone(states), wire.RunFailed), queue.Pending.String(), "success,failure")
+	runStateParam := stateList(append(slices.Clone(runStates), wire.StateFailure), wire.RunFailed)
 	kinds := openapi.Texts(runs.Kinds()...)
 	kinds.Type = "string"
 	token := text(`^[A-Za-z0-9_-]{2,342}$`)
@@ -91,17 +94,6 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		"version":         named("query", "version", "The version; the newest if not given.", whole(1, 1<<31-1, nil)),
 		"follow":          named("query", "follow", "Keep the response open and stream new text.", flag),
 		"attempt":         named("query", "attempt", "Only the log of this attempt.", whole(1, 1<<31-1, nil)),
-		"after": named("query", "after", "The id of the last event received; Last-Event-ID takes precedence. "+
-			"An id that is not valid starts at the present, after the event reset.", text("", "4711-0")),
-		"last_event_id": named("header", "Last-Event-ID", "The id of the last event received.", text("", "4711-0")),
-		"log_after": named("query", "after", "The id of the last event received; Last-Event-ID takes precedence.",
-			text(`^([1-9][0-9]{0,8}-[0-9]{1,15}-[ -~]{0,255})?$`, "1-512-n1")),
-		"log_event_id": named("header", "Last-Event-ID", "The id of the last event received.", text(`^([1-9][0-9]{0,8}-[0-9]{1,15}-[ -~]{0,255})?$`, "1-512-n1")),
-		"event_task":   named("query", "task", "The id of a task, or its name.", &openapi.Schema{Type: "string"}),
-		"event_queue":  named("query", "queue", "Events of tasks in this queue.", &openapi.Schema{Type: "string"}),
-		"event_type": named("query", "type", "Event types, separated by commas: full types such as task.success, or prefixes such as task.",
-			&openapi.Schema{Type: "string", Examples: []any{"task.success,task.failure"}}),
-		"event_run": named("query", "run", "Events of this run and of its tasks.", &openapi.Schema{Type: "string"}),
 		"reuse_ids": named("query", "reuse_ids", "Pass the ids that the calls choose on to the new tasks, if the earlier tasks with these ids have ended.",
 			flag),
 		"dry_run": named("query", "dry_run", "Only check the definition and show the result, without saving it.", flag),
@@ -113,13 +105,30 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		p.AllowEmpty = name == "wait" || p.Schema == flag
 		list.Add(name, p)
 	}
-	for _, more := range []map[string]*openapi.Parameter{nameParameters(), workflowParameters(), summaryParameters(), clusterParameters()} {
+	for _, more := range []map[string]*openapi.Parameter{nameParameters(), streamParameters(), workflowParameters(), summaryParameters(), clusterParameters()} {
 		for name, p := range more { // order: sorted below
 			list.Add(name, p)
 		}
 	}
 	list.Sort()
 	return list
+}
+
+// streamParameters returns the parameters of events and logs.
+func streamParameters() map[string]*openapi.Parameter {
+	return map[string]*openapi.Parameter{
+		"after": named("query", "after", "The id of the last event received; Last-Event-ID takes precedence. "+
+			"An id that is not valid starts at the present, after the event reset.", text("", "4711-0")),
+		"last_event_id": named("header", "Last-Event-ID", "The id of the last event received.", text("", "4711-0")),
+		"log_after": named("query", "after", "The id of the last event received; Last-Event-ID takes precedence.",
+			text(`^([1-9][0-9]{0,8}-[0-9]{1,15}-[ -~]{0,255})?$`, "1-512-n1")),
+		"log_event_id": named("header", "Last-Event-ID", "The id of the last event received.", text(`^([1-9][0-9]{0,8}-[0-9]{1,15}-[ -~]{0,255})?$`, "1-512-n1")),
+		"event_task":   named("query", "task", "The id of a task, or its name.", &openapi.Schema{Type: "string"}),
+		"event_queue":  named("query", "queue", "Events of tasks in this queue.", &openapi.Schema{Type: "string"}),
+		"event_type": named("query", "type", "Event types, separated by commas: full types such as task.success, or prefixes such as task.",
+			&openapi.Schema{Type: "string", Examples: []any{"task.success,task.failure"}}),
+		"event_run": named("query", "run", "Events of this run and of its tasks.", &openapi.Schema{Type: "string"}),
+	}
 }
 
 // nameParameters returns the parameters that name an object in a path.

@@ -91,7 +91,7 @@ func (s *Schema) Names() []string {
 // HasProperty reports whether the schema, or one that it refers to, declares a property.
 func (s *Schema) HasProperty(name string) bool {
 	open := []*jsonschema.Schema{s.compiled}
-	for i := 0; i < min(len(open), maxCost); i++ {
+	for i := 0; i < len(open) && i < maxCost; i++ { // the list grows
 		if x := open[i]; x != nil {
 			if x.Properties[name] != nil {
 				return true
