@@ -62,7 +62,8 @@ func (h *Handlers) startDevice(req *endpoint.Request) error {
 	var reply *wire.DeviceSignIn
 	err := h.provider.use(req.Context, func(ctx context.Context, found *oidc.Provider) error {
 		if found.Endpoint().DeviceAuthURL == "" {
-			return submit.Refuse(wire.CodeUnsupported, "the provider %s does not support the sign-in with a code on another device: run windrow auth login without --device",
+			return submit.Refuse(wire.CodeUnsupported,
+				"the provider %s does not support the sign-in with a code on another device: run windrow auth login without --device",
 				h.provider.cfg.Issuer)
 		}
 		verifier := oauth2.GenerateVerifier() // Keycloak can require PKCE here, too

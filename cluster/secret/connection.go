@@ -91,7 +91,8 @@ func (s *Store) decrypt(r *reader, namespace, name string, body *command.Connect
 	var own command.ConnectionSecrets
 	if err != nil || json.Unmarshal(raw, &own) != nil {
 		s.Log.Warn("the secrets of a connection cannot be decrypted", "namespace", namespace, "connection", name, "err", err)
-		return nil, fmt.Errorf("the secrets of connection %s cannot be decrypted: run windrow cluster secrets-key rotate, which gives all servers the same keys", name)
+		return nil, fmt.Errorf("the secrets of connection %s cannot be decrypted: run windrow cluster secrets-key rotate, which gives all servers the same keys",
+			name)
 	}
 	return t, s.fill(r, t, &own)
 }

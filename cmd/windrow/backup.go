@@ -27,8 +27,9 @@ connection breaks, the backup continues, from another server if necessary.
 Secrets stay encrypted. The backup does not contain their key, so keep a copy of the
 --secrets-key-file in another place, or of secrets.key in the data directory of a server if
 you have none or have replaced the key.`,
-		Example: "  windrow cluster backup windrow.backup\n  windrow cluster backup - | ssh nas 'cat > windrow.backup'\n  windrow cluster backup s3://backups/windrow/\n  windrow " +
-			"backup verify windrow.backup",
+		Example: "  windrow cluster backup windrow.backup\n  windrow cluster backup - | ssh nas 'cat > windrow.backup'\n" +
+			"  windrow cluster backup s3://backups/windrow/\n  windrow " +
+			"cluster backup verify windrow.backup",
 		Args: want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			client, err := a.connect()

@@ -34,7 +34,8 @@ Start the servers of the new cluster with the --secrets-key-file of the old one,
 the backup does not contain that key. After the restore, the tokens of the backup
 are valid, also those that you have revoked since. With --replace, the cluster keeps its
 own tokens and its audit log instead.`,
-		Example: "  windrow cluster restore windrow.backup\n  windrow cluster restore s3://backups/windrow/windrow-2026-12-24T03-00-00Z.backup\n  windrow cluster restore --replace " +
+		Example: "  windrow cluster restore windrow.backup\n" +
+			"  windrow cluster restore s3://backups/windrow/windrow-2026-12-24T03-00-00Z.backup\n  windrow cluster restore --replace " +
 			"windrow.backup",
 		Args: want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {

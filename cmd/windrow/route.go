@@ -118,10 +118,11 @@ func (f *routeFlags) route(match string, set *pflag.FlagSet) (windrow.Route, err
 func routeSet(a *app) *cobra.Command {
 	var f routeFlags
 	cmd := &cobra.Command{
-		Use:     "set PATTERN",
-		Short:   "Create a route after the others, or update the one with this pattern",
-		Example: "  windrow queue route set 'etl.*' --queue heavy --priority 3\n  windrow queue route set etl.ping --queue fast --first\n  windrow queue route set '*' --result-ttl 1h",
-		Args:    want(1, 1),
+		Use:   "set PATTERN",
+		Short: "Create a route after the others, or update the one with this pattern",
+		Example: "  windrow queue route set 'etl.*' --queue heavy --priority 3\n  windrow queue route set etl.ping --queue fast --first\n" +
+			"  windrow queue route set '*' --result-ttl 1h",
+		Args: want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			route, err := f.route(args[0], cmd.Flags())
 			if err != nil {

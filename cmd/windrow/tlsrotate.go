@@ -36,7 +36,8 @@ authority: all steps need the same --dir.
 
 The old certificates are valid until the third step. --finish refuses to continue while the
 folder contains certificates of the old authority.`,
-		Example: "  windrow cluster tls rotate --dir windrow-cluster\n  windrow cluster init n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3\n  windrow cluster tls rotate --dir " +
+		Example: "  windrow cluster tls rotate --dir windrow-cluster\n  windrow cluster init n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3\n" +
+			"  windrow cluster tls rotate --dir " +
 			"windrow-cluster --finish",
 		Args: want(0, 0),
 		RunE: func(*cobra.Command, []string) error {
@@ -64,7 +65,8 @@ folder contains certificates of the old authority.`,
 				}
 				return a.say(map[string]string{"file": path}, "%s contains only the new authority: copy it to all nodes and clients", path)
 			case next != nil:
-				return usagef("%s already contains a new and an old authority: run %s with all nodes, copy their certificates, and run windrow cluster tls rotate --finish", path,
+				return usagef("%s already contains a new and an old authority: run %s with all nodes, copy their certificates, "+
+					"and run windrow cluster tls rotate --finish", path,
 					renewWith(dir))
 			}
 			if err := replaceAuthority(dir, text, a.certificateTime()); err != nil {

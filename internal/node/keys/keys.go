@@ -80,7 +80,8 @@ func (m *Manager) InUse() []string { return slices.Sorted(maps.Keys(m.secretsByK
 func (m *Manager) Examine(r *doctor.Report) {
 	for _, id := range m.needed() {
 		if !m.Has(id) {
-			r.Add(wire.SeverityError, "secrets", "Run windrow cluster secrets-key rotate, which gives all servers the same keys.", "The node lacks the key %s for secrets.", id)
+			r.Add(wire.SeverityError, "secrets", "Run windrow cluster secrets-key rotate, which gives all servers the same keys.",
+				"The node lacks the key %s for secrets.", id)
 		}
 	}
 }
