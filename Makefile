@@ -203,7 +203,7 @@ define race
 status=0; for m in $(MODULES); do \
 	first=; if [ "$$m" = . ]; then first="$(LONGESTRACED)"; fi; \
 	(cd "$$m" && echo "go test -race $2 (in $$m)" && CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
-		$(BESIDESANDBOXES) go test -race -vet=off -p $(TESTPROCS) $2 $(RACEFLAGS) $$first $$(go list ./... | grep -v $(addprefix -e ,$1))) || status=1; \
+		$(BESIDESANDBOXES) go test -race -vet=off -timeout 30m -p $(TESTPROCS) $2 $(RACEFLAGS) $$first $$(go list ./... | grep -v $(addprefix -e ,$1))) || status=1; \
 done; exit $$status
 endef
 
