@@ -24,7 +24,7 @@ export const newContext = (options) => browser.newContext(options);
 export async function open(origin, { path = '', width = 1280, height = 800, dark = false } = {}) {
   const context = await newContext({ viewport: { width, height }, colorScheme: dark ? 'dark' : 'light' });
   const page = await context.newPage();
-  page.setDefaultTimeout(15_000);
+  page.setDefaultTimeout(60_000); // a busy machine can need 15 s for one view
   const faults = [];
   page.on('console', (m) => ['error', 'warning'].includes(m.type()) && faults.push(`console: ${m.text()}`));
   page.on('pageerror', (e) => faults.push(`fault: ${e}`));
