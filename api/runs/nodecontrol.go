@@ -149,8 +149,11 @@ func (h *Handlers) clear(req *endpoint.Request, choose func(*workflow.RunProgres
 	if in.DryRun {
 		return req.Send(http.StatusOK, clearedOf(&v, nodes))
 	}
+	if len(nodes) == 0 && in.FailedOnly {
+		return submit.Refuse(wire.CodeConflict, "nothing to retry: none of these steps has failed. To run a step again anyway, name it, or select all steps")
+	}
 	if len(nodes) == 0 {
-		return submit.Refuse(wire.CodeConflict, "nothing to clear: none of these steps has run. To run a step that a branch skipped, clear the branch")
+		return submit.Refuse(wire.CodeConflict, "nothing to retry: none of these steps has run. To run a step that a branch skipped, retry the branch")
 	}
 	earlier, later, err := h.otherRuns(req.Context, &v, &in)
 	if err != nil {

@@ -178,7 +178,8 @@ func noEvent(e string) string {
 		return `not a valid event type: use one that starts with "task.", "run." or "schedule."`
 	}
 	if !known && (state != "" || !dotted) {
-		return fmt.Sprintf("not a valid event type: use %s. for all events of this kind", family)
+		usual := map[string]string{"task": "task.failure, task.success, task.approval_requested", "run": "run.failed, run.success", "schedule": "schedule.failed"}
+		return fmt.Sprintf("not a valid event type: use one such as %s, or %s. for all events of this kind", usual[family], family)
 	}
 	return ""
 }

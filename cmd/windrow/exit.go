@@ -38,6 +38,7 @@ type checkFailed struct{ error }
 // taskFailed reports that a task failed. The command itself succeeded.
 type taskFailed struct {
 	id, state, kind, message string
+	retriedAs                string // id of the task that runs it again
 	// local marks a task that ran without a node. id is then the name of the
 	// task. log reports that there is a log that was not shown.
 	local, log bool
@@ -46,6 +47,8 @@ type taskFailed struct {
 // next returns commands that show more details.
 func (e *taskFailed) next() []string {
 	switch {
+	case e.retriedAs != "":
+		return []string{"It was retried as a new task. Wait for that one: windrow task wait " + e.retriedAs}
 	case !e.local:
 		return []string{"Show its log: windrow task logs " + e.id, "Show the task: windrow task get " + e.id}
 	case e.log:
@@ -204,7 +207,14 @@ func hintFor(e *windrow.APIError) string {
 	case "idempotency_full":
 		return "`windrow task submit --batch FILE` sends many calls under one key; keys expire after 24 hours"
 	}
-	if windrow.IsUnauthorized(e) {
+	switch {
+	case windrow.IsNotFound(e) && strings.HasPrefix(e.Detail, "no task "):
+		return "for the id of a run, use `windrow run` instead of `windrow task`; `windrow task list` lists tasks"
+	case windrow.IsNotFound(e) && strings.HasPrefix(e.Detail, "no run "):
+		return "for the id of a task, use `windrow task` instead of `windrow run`; `windrow run list` lists runs"
+	case strings.Contains(e.Detail, "must be a string, not"):
+		return `values are read as JSON, so put a string in quotes, as in '"123"'`
+	case windrow.IsUnauthorized(e):
 		return "sign in with `windrow auth login`, or set a token with --token, --token-file or WINDROW_TOKEN; " +
 			"the first start of windrowd --auth token writes one into its data directory"
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -42,14 +43,34 @@ func unknownCommand(group *cobra.Command, name string) error {
 	path := group.CommandPath() + " " + name
 	message := "unknown command " + quote(path)
 	advice := guesses[strings.TrimPrefix(path, group.Root().Name()+" ")]
-	switch near := group.SuggestionsFor(name); {
+	switch near := append(similarIn(group, name), group.SuggestionsFor(name)...); {
 	case advice != "":
 		message += ": " + advice
 	case len(near) > 0:
-		message += "; did you mean " + strings.Join(near, " or ") + "?"
+		message += "; did you mean " + strings.Join(slices.Compact(near), " or ") + "?"
 	}
 	if advice == "" && group.Name() == "run" {
 		message += "\nTo start something, use " + quote("windrow workflow run "+name) + " or " + quote("windrow task run "+name) + "."
 	}
 	return usagef("%s", message)
+}
+
+// similarVerbs lists verbs that other programs use for the same action.
+var similarVerbs = [][]string{
+	{"put", "set", "create", "apply", "add", "new", "update", "edit"},
+	{"delete", "remove", "rm", "del"},
+	{"list", "ls"},
+	{"show", "get", "describe", "info"},
+}
+
+// similarIn returns the commands of a group that mean the same as a verb.
+func similarIn(group *cobra.Command, verb string) (names []string) {
+	for _, same := range similarVerbs {
+		for _, c := range group.Commands() {
+			if slices.Contains(same, verb) && slices.Contains(same, c.Name()) {
+				names = append(names, c.Name())
+			}
+		}
+	}
+	return names
 }

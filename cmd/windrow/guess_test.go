@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/internal/node/nodetest"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func TestGuesses_nameCommandsThatExist(t *testing.T) {
@@ -42,4 +43,24 @@ func TestPurge_asksOnATerminal(t *testing.T) {
 	invokeOn(t.Context(), terminalOf(80), "\n", "queue", "purge", "default").want(t, exitUsage).says(t, "0 pending and 1 scheduled")
 	invokeOn(t.Context(), terminalOf(80), "y\n", "queue", "purge", "default").want(t, exitOK).says(t, "0 pending and 1 scheduled")
 	invokeOn(t.Context(), terminalOf(80), "", "queue", "purge", "default").want(t, exitUsage).says(t, "0 pending and 0 scheduled")
+}
+
+func TestMistakes_nameTheirFix(t *testing.T) {
+	waits := wire.RunTask{WorkflowTaskFields: wire.WorkflowTaskFields{Approval: []byte(`{}`)}}
+	canned{
+		"GET /v1/webhooks/alerts": wire.Webhook{Name: "alerts", Events: []string{"task.approval_requested"}},
+		"PUT /v1/webhooks/alerts": wire.Webhook{Name: "alerts", Events: []string{"task.failure", "run.failed"}},
+		"GET /v1/runs/two":        wire.Run{Tasks: map[string]wire.RunTask{"sign": waits, "load": {}, "pay": waits}},
+		"GET /v1/runs/one":        wire.Run{Tasks: map[string]wire.RunTask{"sign": waits, "load": {}}},
+		"GET /v1/tasks/" + idA:    &wire.Problem{Status: 404, Code: wire.CodeNotFound, Detail: "no task " + idA},
+	}.serve(t)
+	for command, advice := range map[string]string{
+		"connection add db":             "did you mean put",
+		"webhook put alerts https://x/": "repeat the command with --events 'task.approval_requested'",
+		"run approve two":               "wait for an approval: pay, sign",
+		"run approve one":               "/sign/", // the server does not know the request, and repeats it
+		"task get " + idA:               "use `windrow run` instead",
+	} {
+		invoke(t, "", strings.Fields(command)...).says(t, advice)
+	}
 }

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -12,19 +15,48 @@ import (
 func runApprove(a *app, verb, about string) *cobra.Command {
 	var as string
 	cmd := &cobra.Command{
-		Use:   verb + " ID STEP [JSON]",
+		Use:   verb + " ID [STEP [JSON]]",
 		Short: about,
-		Long: about + `. This sets the field "approved" of its answer.
+		Long: about + `. This sets the field "approved" of its answer. STEP can be left out if only one waits.
 JSON has the other fields of its form. If the form has no field "approved", a rejection skips the step.`,
 		Example:           "  windrow run " + verb + " 9c41e07b publish\n  windrow run " + verb + ` 9c41e07b publish '{"comment": "checked"}' --as ann`,
-		Args:              want(2, 3),
+		Args:              want(1, 3),
 		ValidArgsFunction: a.completeNode(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.tell(args, func(c *windrow.Client, fields json.RawMessage) (*windrow.Started, error) {
-				return c.ApproveNode(cmd.Context(), args[0], args[1], as, verb == "approve", fields)
+				step, err := stepToApprove(cmd.Context(), c, args)
+				if err != nil {
+					return nil, err
+				}
+				return c.ApproveNode(cmd.Context(), args[0], step, as, verb == "approve", fields)
 			})
 		},
 	}
 	cmd.Flags().StringVar(&as, "as", "", "your `NAME` if the approval has assignees; for the administrator's token, or none")
 	return cmd
+}
+
+// stepToApprove returns the step that the arguments name, or else the only one of the run that waits for a person.
+func stepToApprove(ctx context.Context, c *windrow.Client, args []string) (string, error) {
+	if len(args) > 1 {
+		return args[1], nil
+	}
+	run, err := c.GetRun(ctx, args[0])
+	if err != nil {
+		return "", err
+	}
+	var open []string
+	for name, step := range run.Tasks { // order: sorted below
+		if step.Approval != nil {
+			open = append(open, name)
+		}
+	}
+	slices.Sort(open)
+	switch {
+	case len(open) > 1:
+		return "", usagef("name one of the steps that wait for an approval: %s", strings.Join(open, ", "))
+	case len(open) == 0 || run.TasksTruncated:
+		return "", usagef("name the step: `windrow status` lists the open approvals")
+	}
+	return open[0], nil
 }

@@ -61,6 +61,9 @@ A retry runs the current version of the code, unless you name another with --ver
 				}
 				if t.RunID != "" {
 					noteOldSteps(ctx, a, c, t.RunID)
+					if item, err := c.Task(ctx, id); err == nil && item.RunID != t.RunID {
+						a.note("all failed items of its map run again. To retry only one: windrow run retry " + a.id(t.RunID) + " STEP --item N")
+					}
 					return a.say(t, "task %s: run %s continues with %s%s", id, a.id(t.RunID), strings.Join(t.Nodes, ", "), inVersion(t.Module, t.Version))
 				}
 				return a.say(t, "task %s: retried as %s%s", id, a.id(t.ID), inVersion(t.Module, t.Version))

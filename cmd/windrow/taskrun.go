@@ -130,7 +130,7 @@ func (a *app) await(ctx context.Context, c *windrow.Client, id string, logs, raw
 	if t.State == wire.StateSuccess {
 		return nil
 	}
-	failed := &taskFailed{id: t.ID, state: t.State}
+	failed := &taskFailed{id: t.ID, state: t.State, retriedAs: t.RetriedAs}
 	if t.Error != nil {
 		failed.kind, failed.message = t.Error.Type, t.Error.Message
 	}

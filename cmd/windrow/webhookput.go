@@ -2,7 +2,10 @@ package main
 
 import (
 	"bytes"
+	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -108,13 +111,39 @@ secret and the headers stay unchanged. All other settings are replaced by the fl
 			if err != nil {
 				return err
 			}
+			old, oldErr := c.Webhook(cmd.Context(), args[0])
 			w, err := c.PutWebhook(cmd.Context(), args[0], settings)
 			if err != nil {
 				return err
+			}
+			if oldErr == nil {
+				noteLostFilters(a, cmd, old, w)
 			}
 			return a.say(w, "webhook %s sends %s to %s", w.Name, strings.Join(w.Events, ", "), w.URL)
 		},
 	}
 	flags.add(cmd)
 	return cmd
+}
+
+// noteLostFilters warns if a webhook receives other events than before, because a flag was not repeated.
+func noteLostFilters(a *app, cmd *cobra.Command, old, now *windrow.Webhook) {
+	var labels []string
+	for _, name := range slices.Sorted(maps.Keys(old.Labels)) {
+		labels = append(labels, name+"="+old.Labels[name])
+	}
+	for _, f := range []struct {
+		flag string
+		was  []string
+		same bool
+	}{
+		{"events", old.Events, slices.Equal(old.Events, now.Events)},
+		{"tasks", []string{old.Tasks}, old.Tasks == now.Tasks},
+		{"queues", old.Queues, slices.Equal(old.Queues, now.Queues)},
+		{"label", labels, maps.Equal(old.Labels, now.Labels)},
+	} {
+		if !f.same && !cmd.Flags().Changed(f.flag) {
+			a.note(fmt.Sprintf("--%s is back at its default. To keep it, repeat the command with --%[1]s '%s'", f.flag, strings.Join(f.was, ",")))
+		}
+	}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -240,7 +241,7 @@ In a repair, items of maps that have succeeded with the same arguments do not ru
 			if which.DryRun {
 				verb = "would run again"
 			}
-			return a.say(out, "%s: %s%s", verb, strings.Join(out.Nodes, ", "), inVersion(out.Module, out.Version))
+			return a.say(out, "%s: %s%s", verb, cmp.Or(strings.Join(out.Nodes, ", "), "nothing"), inVersion(out.Module, out.Version))
 		},
 	}
 	f := cmd.Flags()

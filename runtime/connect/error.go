@@ -72,7 +72,7 @@ func Explain(err error) *Error {
 	var header tls.RecordHeaderError
 	switch {
 	case errors.Is(err, egress.ErrRefused):
-		return &Error{Denied, "the address of the system is not allowed: start windrowd on the servers with --egress-allow ADDRESS"}
+		return &Error{Denied, "the address of the system is not allowed: windrow connection test shows why, and whether --egress-allow helps"}
 	case errors.Is(err, egress.ErrProxy):
 		return &Error{Unreachable, "the servers do not reach the system through their proxy: windrow connection test shows why"}
 	case errors.As(err, &header):

@@ -15,6 +15,7 @@ import pathlib
 import re
 import sys
 import urllib.request
+from collections.abc import Iterable
 from typing import Any
 
 from . import _entry, testing
@@ -60,13 +61,23 @@ def _run(name: str, arguments: dict[str, Any], **settings: Any) -> int:
         return 2
     urls = _from_environment("connection", "WINDROW_CONNECTION_")
     http = {host: functools.partial(_forward, url) for host, url in urls.items() if re.match("https?:", url)}
+    if settings.get("debug"):  # the debugger stops before the error is printed
+        _name_missing_connections(tasks[name].capabilities, urls)
     node = testing.Node(echo=sys.stderr, http=http, secrets=_from_environment("secret", "WINDROW_SECRET_"), **settings)
     outcome = node._run(tasks[name], arguments)
     if outcome.error:
         print(outcome.error, file=sys.stderr)
+        _name_missing_connections(tasks[name].capabilities, urls)
         return 1
     print(json.dumps(outcome.result, ensure_ascii=False))
     return 0
+
+
+def _name_missing_connections(capabilities: Iterable[str], urls: dict[str, str]) -> None:
+    for kind, _, name in (capability.partition(":") for capability in capabilities):
+        if kind == "connection" and name not in urls:
+            variable = "WINDROW_CONNECTION_" + re.sub(r"\W", "_", name).upper()
+            print(f"the connection {name} does not exist on this machine: set {variable} to its URL, and use windrow.connection()", file=sys.stderr)
 
 
 def _from_environment(kind: str, prefix: str) -> dict[str, str]:
