@@ -42,4 +42,4 @@ def summarize(csv: str) -> Report:
 @workflow(schedule="0 3 * * *", timezone="Europe/Berlin")
 def nightly():
     """Reports the sales of the day before."""
-    summarize(export(workflow.run.logical_date.strftime("%Y-%m-%d")))
+    summarize(export(workflow.run.logical_date.astimezone("Europe/Berlin").strftime("%Y-%m-%d")))

@@ -17,6 +17,10 @@ async def load(day: date) -> str:
     return str(day)
 
 
+@task
+def note(text: str) -> None: ...
+
+
 task(retyr=3)  # type: ignore
 task(priority="high")  # type: ignore
 
@@ -36,4 +40,5 @@ def nightly(limit: int = 5) -> None:
     _ = load(workflow.run.logical_date.strftime("%Y-%m-%d"))
     answer = workflow.approve("Add?")
     workflow.value(add(add(limit, 1), answer.amount)).when(answer.approved) >> workflow.wait("1m")
+    note("big").when(limit > 3)
     add("x", 1)  # type: ignore

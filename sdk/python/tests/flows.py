@@ -1,5 +1,7 @@
 """Workflows that must end in windrow.testing as on a node. testdata/flows.json has the outcomes, and a Go test checks them, too."""
 
+import datetime
+
 from windrow import Skip, task, workflow
 
 
@@ -27,7 +29,17 @@ def double(n: int | None = None) -> int:
 def values(n: int = 7, name: str = "Ada"):
     row = same({"n": n, "tags": ["a", "b"], "half": 0.5})
     day = workflow.run.logical_date.strftime("%Y-%m-%d")
-    same([-row.n / 2, -row.n % 4, row.half * 3, row.tags.size(), f"{name} {row.tags} {row.half} {day}", "tasks.py ${5}", row.n == 7.0])
+    same([-row.n / 2, -row.n % 4, row.half * 3, row.tags.size(), f"{name} {row.tags[-1]} {row.half} {day}", "tasks.py ${5}", row.n == 7.0])
+
+
+@workflow
+def operators(n: int = -7, at: datetime.datetime = datetime.datetime.fromisoformat("2026-03-01T03:00:00+02:00")):
+    row, date = same({"two": 2, "yes": True, "none": None, "text": "9.5"}), workflow.run.logical_date
+    numbers = [n / row.two, n // row.two, n % 3, row.two + row.two, row.none == 0, row.yes == True, n * 1.0 != 3]  # noqa: E712
+    times = [at > date, at == date, f"{(date - datetime.timedelta(days=30)).astimezone('America/New_York'):%d %H}"]
+    text = f"{n} {n / 7} {n < 0} {row.yes} {row.none} {row.text} {row.text.size()} {workflow.expr('1 + 1')} {workflow.run.workflow}"
+    failed = [same(row.text + row.text).named("sum"), same(row.text == 0).named("equal"), same(n / (n + 7) > 1).named("zero")]
+    same([*numbers, *times, text]).named("all").after(failed).set(trigger_rule="all_done")
 
 
 @workflow

@@ -63,7 +63,7 @@ def shop(day: datetime.date | None = None, limit: int = 1000):
     """Bills the orders of a day."""
     rows = orders(day, limit=limit)
     prices = price.map(rows, max_parallel=20)
-    total = report(prices, f"Sales of {workflow.run.logical_date.strftime('%Y-%m-%d')}")
+    total = report(prices, f"Sales of {workflow.run.logical_date.astimezone('Europe/Berlin').strftime('%Y-%m-%d')}")
     answer = workflow.approve(
         f"Bill {total.sum} EUR?", form=Decision, timeout="1d", default={"approved": False}, assignees=["ann"]
     )

@@ -34,6 +34,9 @@ class Workflows(unittest.TestCase):
         self.assertEqual((run.steps["price"].result, sent), ([0, 1, 2], [("ann", steps["report"])]))
         with self.assertRaisesRegex(LookupError, 'steps={"approve"'):
             testing.run(shop.shop, limit=1)
+        with self.assertRaisesRegex(LookupError, "has no step aprove: its steps are approve, "):
+            testing.Node(steps={"aprove": 1}).run(shop.shop)
+        self.assertIn("state='success'", repr(run))
         with self.assertRaisesRegex(InvalidArguments, "limit"):
             testing.run(shop.shop, limit="many")
         with self.assertRaisesRegex(AssertionError, "step bad.*ZeroDivisionError"):
@@ -42,7 +45,7 @@ class Workflows(unittest.TestCase):
     def test_refuses_what_needs_a_node(self):
         for text, function in (
             ("setup", lambda: flows.same().set(setup=True)),
-            ("sort", lambda: flows.same(flows.same([2, 1]).sort())),
+            ("distinct", lambda: flows.same(flows.same([2, 1]).distinct())),
             ("data_interval", lambda: flows.same(workflow.run.data_interval_end)),
         ):
             with self.subTest(text), self.assertRaisesRegex(NotImplementedError, text):
@@ -54,7 +57,7 @@ class Workflows(unittest.TestCase):
         names = json.loads(re.search(r"```json values\n(.*?)```", page, re.DOTALL)[1])
         for key in ("logical_date", "data_interval_start", "data_interval_end"):
             names["run"][key] = datetime.datetime.fromisoformat(names["run"][key].replace("Z", "+00:00"))
-        names["tasks"]["my-node"]["result"] = None
+        names["tasks"]["my-step"]["result"] = None
         known = 0
         for language, block in re.findall(r"```(cel|js)\n(.*?)```", page, re.DOTALL):
             for code, want in re.findall(r"(.*?) +// (.*)", block):

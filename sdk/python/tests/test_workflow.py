@@ -16,6 +16,10 @@ GOLDEN = pathlib.Path(__file__).parent.parent / "testdata" / "workflows.json"
 def count(rows: list[int], least: int = 0) -> int: ...
 
 
+@task
+def anything(): ...
+
+
 def built(function):
     """Returns the nodes of a workflow."""
     return workflow(function).describe()["tasks"]
@@ -45,20 +49,18 @@ class Definitions(unittest.TestCase):
 
     def test_texts_are_not_expressions(self):
         def flow():
-            rows = count([1])
+            rows = anything().named("count")
             count([1]).set(description="a").when(rows["my-part"]["in"][0] == "${x}")
-            workflow.approve(f"{rows}")
 
         nodes = built(flow)
         self.assertEqual(nodes["count_2"]["when"], 'tasks.count.result["my-part"]["in"][0] == "${x}"')
-        self.assertEqual(nodes["approve"]["approve"]["subject"], "${tasks.count.result}${''}")
 
     def test_precedence(self):
         def flow():
             a, b = count([1]), count([2])
-            count([3]).when((a == 1) | (b == 2)).when(~(a - (b - 1) > 3))
+            count([3]).when((a > 1) | (b > 2)).when(~(a - (b - 1) > 3))
 
-        want = "((tasks.count.result == 1) || (tasks.count_2.result == 2)) && (!((tasks.count.result - (tasks.count_2.result - 1)) > 3))"
+        want = "((tasks.count.result > 1) || (tasks.count_2.result > 2)) && (!((tasks.count.result - (tasks.count_2.result - 1)) > 3))"
         self.assertEqual(built(flow)["count_3"]["when"], want)
 
 

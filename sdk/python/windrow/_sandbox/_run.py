@@ -7,7 +7,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any
 
 from .._errors import Fatal, InvalidArguments, SoftTimeout
-from .._schema import _json
+from .._schema import _json, _scalars
 from .._tasks import _host
 from .._tasks._journal import Suspension, suspension
 from .._tasks._task import Task, tasks
@@ -26,7 +26,7 @@ def run(envelope: bytes, task: Task[Any, Any] | None = None) -> int:
             raise InvalidArguments(f"this module has no task {call['task']}", type="unknown_task")
         if task.log_level is not None:
             logging.getLogger().setLevel(task.log_level)
-        args, kwargs = task.signature.bind(call)
+        args, kwargs = task.signature.bind(_scalars.with_digits(envelope) if task.signature.needs_digits else call)
         if "soft_deadline" in call:
             _soft_limit.start(lambda: SoftTimeout("the soft time limit has passed: finish now"))
         try:

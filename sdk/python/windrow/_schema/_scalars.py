@@ -6,6 +6,7 @@ import base64
 import datetime
 import decimal
 import ipaddress
+import json
 import pathlib
 import re
 import uuid
@@ -65,6 +66,8 @@ def _str(value: Any) -> Any:
 def _int(value: Any) -> Any:
     if type(value) is int:
         return value
+    if type(value) is float and abs(value) > 2**53:
+        raise Invalid(f"is {value}, which may have lost digits: use a str for a number of more than 64 bits")
     if type(value) is float and value.is_integer():
         return int(value)
     if type(value) is float:
@@ -126,7 +129,25 @@ def _text(read: Callable[[str], Any], example: str) -> Load:
     return load
 
 
+_written: dict[int, tuple[float, str]] = {}
+"""The floats of the last call of with_digits and their texts, by their ids."""
+
+
+def with_digits(text: bytes) -> Any:
+    """Decodes JSON, and remembers how its numbers were written, so that a Decimal has all their digits."""
+
+    def read(digits: str) -> float:
+        number = float(digits)
+        _written[id(number)] = number, digits
+        return number
+
+    _written.clear()
+    return json.loads(text, parse_float=read)
+
+
 def _decimal(value: Any) -> decimal.Decimal:
+    if id(value) in _written:
+        return decimal.Decimal(_written[id(value)][1])
     if type(value) in (int, float):
         return decimal.Decimal(repr(value))
     if type(value) is not str:

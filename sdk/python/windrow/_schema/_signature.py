@@ -46,6 +46,8 @@ class Signature:
                 self.positional += p.kind in _BY_POSITION
         self.names = {slot.name for slot in self.slots}
         self.loads = [slot.type.load for slot in self.slots[: self.positional]]
+        schemas = [kind.schema for kind in (*(slot.type for slot in self.slots), self.rest, self.extra) if kind]
+        self.needs_digits = b'["number","string"' in _json.encode(complete({"anyOf": schemas}))  # the type of a Decimal
         self.untyped = not any(self.loads)
         self.required = [slot.name for slot in self.slots if slot.required]
         min_args = sum(slot.required for slot in self.slots[: self.positional])

@@ -15,7 +15,7 @@ from .._schema import _options, _records, _types
 from .._schema._form import as_step
 from .._schema._scalars import Invalid
 from .._schema._signature import Signature
-from . import _canvas, _values
+from . import _canvas, _kinds, _values
 from ._values import Value, condition, is_constant, template
 
 # A step in a definition, until all steps have their final names.
@@ -58,9 +58,9 @@ class Step(Value):
     ``a >> b`` and ``b.after(a)`` make b run after a without using its result.
     """
 
-    def __init__(self, name: str, node: dict[str, Any]) -> None:
+    def __init__(self, name: str, node: dict[str, Any], hint: Any = None) -> None:
         builder = building()
-        super().__init__(f"tasks\ufdd2{len(builder.steps)}\ufdd3.result")
+        super().__init__(f"tasks\ufdd2{len(builder.steps)}\ufdd3.result", hint=hint or _kinds.result(node))
         self._mark = f"\ufdd2{len(builder.steps)}\ufdd3"
         self._name, self._named = re.sub(r"\W", "_", name, flags=re.ASCII), False
         self._line = caller()
@@ -72,7 +72,7 @@ class Step(Value):
         builder.steps.append(self)
 
     def __repr__(self) -> str:
-        return f"<step {self._name}>"
+        return f"<step {self._name}>{_values.REPR if _values.builder else ''}"
 
     def named(self, name: str) -> Step:
         """Replaces the name of the step, which is that of its task."""
@@ -149,7 +149,8 @@ def place(step: Any) -> str:
 class Builder:
     """The workflow whose function runs at the moment."""
 
-    def __init__(self) -> None:
+    def __init__(self, timezone: str) -> None:
+        self.timezone = timezone  # of the schedule
         self.steps: list[Step] = []
         self.groups: dict[str, dict[str, Any]] = {}
         self.path = ""  # of the group to which new steps belong

@@ -66,7 +66,11 @@ class Task(Generic[P, R]):
             _classes(options, "no_retry_on", "not_on"),
         )
 
-    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
+    @overload
+    def __call__(self: Task[P, None], *args: P.args, **kwargs: P.kwargs) -> Any: ...  # only a step has a use
+    @overload
+    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R: ...
+    def __call__(self, *args: Any, **kwargs: Any) -> Any:
         """Calls the function. In the function of a workflow, it adds a step that runs the task."""
         if _values.builder is not None:
             return _steps.call(self, args, kwargs)

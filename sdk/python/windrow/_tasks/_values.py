@@ -1,22 +1,36 @@
 """Values in a workflow that are known only during a run: results, parameters and expressions of them.
 
-Python's operators on them write expressions in the language of docs/expressions.md.
+Python's operators on them write expressions in the language of docs/expressions.md. Such an expression has the value that Python
+would compute, or it fails. What the language cannot compute in this way is refused at the upload.
 """
 
 from __future__ import annotations
 
 import datetime
+import decimal
 import json
+import pathlib
 import re
+import uuid
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from .._errors import DefinitionError
 from .._schema import _json
+from . import _kinds
+from ._kinds import Duration, Timestamp
 
-# A value in an f-string, until the text becomes part of a definition.
-_OPEN, _CLOSE = "\ufdd0", "\ufdd1"
-_EMBEDDED = re.compile(f"{_OPEN}(.*?){_CLOSE}", re.DOTALL)
+# A value in an f-string, until the text becomes part of a definition: its code, and that of its text if it has one.
+_OPEN, _CLOSE, _TEXT = "\ufdd0", "\ufdd1", "\ufdd4"
+_EMBEDDED = re.compile(f"{_OPEN}([^{_TEXT}]*){_TEXT}(.*?){_CLOSE}", re.DOTALL)
+
+REPR = "\ufdd5"
+"""Ends the repr of a value, so that it cannot become part of a definition."""
+
+_NUMBERS = (int, float, _kinds.Number, Any)
+_TIMES = (datetime.datetime, Timestamp)
+_SAME_TEXT = (decimal.Decimal, datetime.date, datetime.time, uuid.UUID, pathlib.Path, pathlib.PurePath, pathlib.PurePosixPath)
+_METHODS = {"size": int, "replace": str, "split": list[str], "startsWith": bool, "endsWith": bool, "contains": bool}
 
 _WORD = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _KEYWORDS = frozenset(
@@ -55,11 +69,102 @@ def to_json(value: Any) -> Any:
     return _json.decoded(value, _json.encode_call) if builder is None else template(value)
 
 
-def _operator(sign: str) -> tuple[Callable[[Any, Any], Value], Callable[[Any, Any], Value]]:
-    return (
-        lambda self, other: Value(f"{operand(self)} {sign} {operand(other)}", compound=True),
-        lambda self, other: Value(f"{operand(other)} {sign} {operand(self)}", compound=True),
-    )
+def _kind(value: Any) -> Any:
+    """Returns the class that a value or a constant has in Python, or Any."""
+    if isinstance(value, Value):
+        return _kinds.of(value._hint)
+    return Timestamp if isinstance(value, datetime.datetime) else Duration if isinstance(value, datetime.timedelta) else type(value)
+
+
+def _refuse(what: str, *values: Any) -> NoReturn:
+    names = {Any: "a value without a type hint", Timestamp: "datetime", Duration: "timedelta"}
+    kinds = " and ".join(names.get(kind) or kind.__name__ for kind in map(_kind, values))
+    raise DefinitionError(f"a workflow cannot apply {what} to {kinds}: do this in a task, and use its result")
+
+
+def _number(value: Any) -> str:
+    """Returns code that fails unless a value is a number. Whatever its hint says, it could be the text of a Decimal."""
+    return f"({value._code} * 1)" if isinstance(value, Value) and not value._compound else operand(value)
+
+
+def _arithmetic(sign: str, a: Any, b: Any) -> Value:
+    x, y, kinds = operand(a), operand(b), (_kind(a), _kind(b))
+    if sign in ("%", "//") and set(kinds) <= {int, _kinds.Number, Any}:  # the language rounds towards 0
+        rest = f"({x} % {y} + {y}) % {y}"
+        return Value(rest if sign == "%" else f"({x} - {rest}) / {y}", True, int)
+    if sign == "/" and set(kinds) <= set(_NUMBERS):  # the language has integer division, and infinity
+        code = f"{x} * 1.0 / {y}"
+        return Value(f"({y} == 0 ? 1 / int({y}) : {code})" if isinstance(b, Value) or b == 0 else code, True, float)
+    if sign in ("+", "-", "*") and set(kinds) <= set(_NUMBERS):
+        x = _number(a) if sign == "+" and isinstance(b, Value) else x
+        return Value(f"{x} {sign} {y}", True, float if float in kinds else int if kinds == (int, int) else _kinds.Number)
+    if sign == "+" and set(kinds) - {Any} in ({str}, {list}):
+        return Value(f"{x} + {y}", True, str if str in kinds else list)
+    times: dict[tuple[Any, Any], type] = {(Timestamp, Duration): Timestamp, (Duration, Duration): Duration}
+    times |= {(Duration, Timestamp): Timestamp} if sign == "+" else {(Timestamp, Timestamp): Duration}
+    if sign in ("+", "-") and kinds in times:
+        return Value(f"{x} {sign} {y}", True, times[kinds])
+    _refuse(sign, a, b)
+
+
+def _comparison(sign: str, a: Value, b: Any) -> Value:
+    kinds, is_equality = {_kind(a), _kind(b)}, sign in ("==", "!=")
+    known = kinds - {Any}
+
+    def unless_null(value: Any, convert: Callable[[Any], str]) -> str:
+        """The result of a skipped step is null, which equals no other value."""
+        if not isinstance(value, Value) or value._compound or _kind(value) is Timestamp:
+            return operand(value)
+        return f"({value._code} == null ? null : {convert(value)})" if is_equality else convert(value)
+
+    if is_equality and not known:
+        raise DefinitionError(f"{sign} needs to know the type of one side: add a type hint to its task, or compare in a task")
+    is_empty = type(b) in (list, dict) and not b and known == {type(b)}
+    is_choice = len(known) == 1 and _kinds.is_enum(*known)
+    if known in ({str}, {datetime.date}) or (is_equality and (b is None or is_empty or is_choice)):
+        x, y = operand(a), operand(b)
+    elif kinds <= set(_NUMBERS):
+        x, y = unless_null(a, _number) if is_equality or isinstance(b, Value) else operand(a), unless_null(b, _number)
+    elif known == {bool} and is_equality:
+        x, y = (unless_null(side, lambda value: f"({value._code} ? true : false)") for side in (a, b))
+    elif known <= set(_TIMES):
+        x, y = (unless_null(side, lambda value: f"timestamp({value._code})") for side in (a, b))
+    elif kinds == {Duration}:
+        x, y = operand(a), operand(b)
+    else:
+        _refuse(sign, a, b)
+    return Value(f"{x} {sign} {y}", True, bool)
+
+
+def _logic(sign: str, a: Any, b: Any) -> Value:
+    if not {_kind(a), _kind(b)} <= {bool, Any}:
+        raise DefinitionError(f"{sign} combines conditions: write each in parentheses, as in (a > 1) {sign} (b > 1)")
+    return Value(f"{operand(a)} {sign * 2} {operand(b)}", True, bool)
+
+
+def _operator(write: Callable[[str, Any, Any], Value], sign: str) -> tuple[Callable[[Any, Any], Value], Callable[[Any, Any], Value]]:
+    return lambda self, other: write(sign, self, other), lambda self, other: write(sign, other, self)
+
+
+def _refused(what: str) -> Callable[..., Any]:
+    return lambda self, *others: _refuse(what, self)
+
+
+def _text(value: Value) -> str:
+    """Returns the code of what str returns for a value, or "" if there is none."""
+    x, kind = operand(value), _kind(value)
+    if kind is str and value._compound:
+        return x
+    if kind is bool:
+        return f'(dyn({x}) == null ? "None" : {x} ? "True" : "False")'
+    if kind in (int, float, _kinds.Number):
+        return f'(dyn({x}) == null ? "None" : json.encode({x} * 1))'
+    if kind is str or kind in _SAME_TEXT:
+        return f'(dyn({x}) == null ? "None" : string({x}))'
+    if kind is not Any:
+        return ""
+    words = f'{x} == null ? "None" : {x} == true ? "True" : {x} == false ? "False"'
+    return f"({words} : json.encode({x}).startsWith('\"') ? {x} : json.encode({x} * 1))"
 
 
 if TYPE_CHECKING:  # a value can be the argument for a parameter of any type
@@ -75,53 +180,76 @@ class Value(_AnyType):  # type: ignore[misc]
     and so do methods of the expression language such as ``value.rows.size()``. An f-string can contain values.
     """
 
-    def __init__(self, code: str, compound: bool = False) -> None:
-        self._code, self._compound = code, compound
+    def __init__(self, code: str, compound: bool = False, hint: Any = Any) -> None:
+        self._code, self._compound, self._hint = code, compound, hint
 
     def __getattr__(self, name: str) -> Value:
         if name.startswith("__"):
             raise AttributeError(name)
-        return Value(operand(self) + member(name))
+        return _Attribute(self, name)
 
     def __getitem__(self, key: Any) -> Value:
-        return Value(operand(self) + (member(key) if isinstance(key, str) else f"[{literal(key)}]"))
+        hint = _kinds.part(self._hint, None if isinstance(key, Value) else key)
+        if hint is None or _kind(key) not in (str, int, _kinds.Number, Any):
+            _refuse("[…]", self, key)
+        if isinstance(key, int) and key < 0:
+            return Value(f"{operand(self)}[{operand(self)}.size() - {-key}]", hint=hint)
+        is_name = isinstance(key, str) and _OPEN not in key
+        return Value(operand(self) + (member(key) if is_name else f"[{literal(key)}]"), hint=hint)
 
-    def __call__(self, *args: Any) -> Value:
-        return Value(f"{self._code}({', '.join(map(literal, args))})")
-
-    __eq__, _ = _operator("==")
-    __ne__, _ = _operator("!=")
-    __lt__, _ = _operator("<")
-    __le__, _ = _operator("<=")
-    __gt__, _ = _operator(">")
-    __ge__, _ = _operator(">=")
-    __and__, __rand__ = _operator("&&")
-    __or__, __ror__ = _operator("||")
-    __add__, __radd__ = _operator("+")
-    __sub__, __rsub__ = _operator("-")
-    __mul__, __rmul__ = _operator("*")
-    __truediv__, __rtruediv__ = _operator("/")
-    __mod__, __rmod__ = _operator("%")
-    __hash__ = object.__hash__
+    __eq__, _ = _operator(_comparison, "==")
+    __ne__, _ = _operator(_comparison, "!=")
+    __lt__, _ = _operator(_comparison, "<")
+    __le__, _ = _operator(_comparison, "<=")
+    __gt__, _ = _operator(_comparison, ">")
+    __ge__, _ = _operator(_comparison, ">=")
+    __and__, __rand__ = _operator(_logic, "&")
+    __or__, __ror__ = _operator(_logic, "|")
+    __add__, __radd__ = _operator(_arithmetic, "+")
+    __sub__, __rsub__ = _operator(_arithmetic, "-")
+    __mul__, __rmul__ = _operator(_arithmetic, "*")
+    __truediv__, __rtruediv__ = _operator(_arithmetic, "/")
+    __floordiv__, __rfloordiv__ = _operator(_arithmetic, "//")
+    __mod__, __rmod__ = _operator(_arithmetic, "%")
+    __pow__, __rpow__ = _operator(_arithmetic, "**")
+    __abs__, __round__, __int__, __float__ = map(_refused, ("abs", "round", "int", "float"))
+    __hash__ = _refused("a lookup in a set or a dict")
 
     def __invert__(self) -> Value:
-        return Value(f"!{operand(self)}")
+        return Value(f"!{operand(self)}", True, bool) if _kind(self) in (bool, Any) else _refuse("~", self)
 
     def __neg__(self) -> Value:
-        return Value(f"-{operand(self)}")
+        return _arithmetic("*", self, -1) if _kind(self) in _NUMBERS else _refuse("-", self)
+
+    def astimezone(self, zone: Any) -> _LocalTime:
+        """Returns a time in a zone, to format it. The zone is a ZoneInfo, or a name such as "Europe/Berlin"."""
+        if _kind(self) not in (*_TIMES, Any):
+            _refuse("astimezone", self)
+        name = "UTC" if zone is datetime.timezone.utc else zone if isinstance(zone, (str, Value)) else getattr(zone, "key", None)
+        if name is None:
+            raise DefinitionError(f'{zone!r} is not the name of a time zone: use one such as "Europe/Berlin"')
+        return _LocalTime(operand(self) if _kind(self) is Timestamp else f"timestamp({self._code})", name)
+
+    def strftime(self, form: str, zone: Any = None) -> Value:
+        """Formats a time of the run, in UTC. Other times, and those of a workflow with a time zone, need astimezone."""
+        if _kind(self) not in (*_TIMES, Any):
+            _refuse("strftime", self)
+        if zone is None and (_kind(self) is not Timestamp or builder.timezone != "UTC"):
+            raise DefinitionError(
+                f'name the time zone in which to format this time, as in .astimezone("{builder.timezone}").strftime(…)'
+            )
+        return self.astimezone("UTC" if zone is None else zone).strftime(form)
 
     def __format__(self, form: str) -> str:
         if form:
-            raise DefinitionError(
-                f"a value that is known only during the run cannot be formatted with {form!r}: use a method such as .strftime"
-            )
-        return f"{_OPEN}{self._code}{_CLOSE}"
+            return str(self.strftime(form)) if _kind(self) in _TIMES else _refuse(f"the format {form!r}", self)
+        return f"{_OPEN}{operand(self)}{_TEXT}{_text(self)}{_CLOSE}"
 
     def __str__(self) -> str:
         return self.__format__("")
 
     def __repr__(self) -> str:
-        return f"<value {self._code}>"
+        return f"<value {self._code}>{REPR if builder else ''}"
 
     def __bool__(self) -> bool:
         raise DefinitionError(
@@ -139,6 +267,53 @@ class Value(_AnyType):  # type: ignore[misc]
         raise DefinitionError("this value is known only during the run: write such a condition with workflow.expr")
 
 
+class _Attribute(Value):
+    """A field of a value, or a method of the expression language."""
+
+    def __init__(self, owner: Value, name: str) -> None:
+        hint = _kinds.part(owner._hint, name)
+        if hint is None and _kind(owner) is not str and (name != "size" or _kind(owner) not in (set, frozenset)):
+            _refuse(f".{name}", owner)
+        super().__init__(operand(owner) + member(name), hint=hint or Any)
+        self._owner, self._method = owner, name
+
+    def __call__(self, *args: Any) -> Value:
+        name = self._method
+        is_python = any(hasattr(kind, name) for kind in (str, list, dict, datetime.datetime, decimal.Decimal))
+        if is_python and (name, len(args)) not in (("replace", 2), ("split", 1)):
+            _refuse(f".{name}(…)", self._owner)
+        code = f"{self._code}({', '.join(map(literal, args))})"
+        return Value(code, hint=_METHODS[name]) if name in _METHODS else Value(f"dyn({code})")
+
+
+class _LocalTime:
+    """A time in a zone. It can only be formatted, because the expression language has all times in UTC."""
+
+    def __init__(self, code: str, zone: Any) -> None:
+        self._code, self._zone = code, zone
+
+    def strftime(self, form: str) -> Value:
+        return Value(f"{self._code}.strftime({literal(form)}, {literal(self._zone)})", True, str)
+
+    def __format__(self, form: str) -> str:
+        return str(self.strftime(form)) if form else repr(self)
+
+    def __repr__(self) -> str:
+        return f"<time {self._code}>{REPR}"
+
+
+def _pieces(text: str) -> list[str]:
+    """Splits an f-string into plain text, at even positions, and the code of the texts between."""
+    pieces = _EMBEDDED.split(text)
+    del pieces[1::3]
+    if not all(pieces[1::2]) or re.search(f"[{_OPEN}{_CLOSE}{_TEXT}{REPR}]", "".join(pieces[::2])):
+        raise DefinitionError(
+            "a workflow can put only texts, numbers, bools and dates into a text, and without repr."
+            " Format a time with strftime, and other values in a task"
+        )
+    return pieces
+
+
 def operand(value: Any) -> str:
     """Returns the code of a value as a part of a longer expression."""
     return f"({value._code})" if isinstance(value, Value) and value._compound else literal(value)
@@ -154,11 +329,10 @@ def literal(value: Any) -> str:
     if isinstance(value, Value):
         return value._code
     if isinstance(value, str):
-        parts = _EMBEDDED.split(value)
-        codes = [f"string({part})" if i % 2 else _quoted(part) for i, part in enumerate(parts) if part]
+        codes = [part if i % 2 else _quoted(part) for i, part in enumerate(_pieces(value)) if part]
         return " + ".join(codes) if len(codes) > 1 else codes[0] if codes else '""'
     if isinstance(value, datetime.timedelta):
-        return f'duration("{value.total_seconds():g}s")'
+        return f'duration("{value.total_seconds():f}s")'.replace(".000000", "")
     if isinstance(value, datetime.datetime):
         return f"timestamp({_quoted(_json.plain(value))})"
     if isinstance(value, (list, tuple)):
@@ -174,6 +348,8 @@ def _quoted(text: str) -> str:
 
 def condition(value: Any) -> str:
     """Returns the expression of a condition, which can also be a text in the expression language."""
+    if _kind(value) is decimal.Decimal:  # the text "0" is true
+        _refuse("a condition", value)
     return _EMBEDDED.sub(r"\1", value) if isinstance(value, str) else literal(value)
 
 
@@ -182,16 +358,12 @@ def template(value: Any) -> Any:
     if isinstance(value, Value):
         return f"${{{value._code}}}"
     if isinstance(value, str):
-        text = "".join(
-            f"${{{part}}}" if i % 2 else part.replace("${", "$${") for i, part in enumerate(_EMBEDDED.split(value))
-        )
-        whole = _EMBEDDED.fullmatch(value)
-        return (
-            text + "${''}" if whole and _CLOSE not in whole[1] else text
-        )  # an f-string is a text, also with nothing else in it
+        return "".join(f"${{{part}}}" if i % 2 else part.replace("${", "$${") for i, part in enumerate(_pieces(value)))
     if value is None or isinstance(value, (bool, int, float)):
         return value
     if isinstance(value, dict):
+        if any(_OPEN in str(key) for key in value):
+            raise DefinitionError("the key of a dict cannot be a value that is known only during the run: build the dict in a task")
         return {str(key): template(item) for key, item in value.items()}
     if isinstance(value, (list, tuple, Iterator)):
         return [template(item) for item in value]

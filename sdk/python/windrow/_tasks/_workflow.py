@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import decimal
 import functools
 import inspect
 from collections.abc import Callable, Iterator
@@ -10,8 +11,8 @@ from typing import TYPE_CHECKING, Any, cast, overload
 
 from .. import _duration, _traceback
 from .._errors import DefinitionError
-from .._schema import _options, _signature, _types
-from . import _canvas, _host, _schedule, _steps, _values
+from .._schema import _options, _records, _signature, _types
+from . import _canvas, _host, _kinds, _schedule, _steps, _values
 from ._steps import Group, Step
 from ._values import Value, condition, template
 
@@ -63,6 +64,7 @@ class Workflow:
         known = _options.converted(options, _OPTIONS, f"workflow {self.name}")
         timing = {name: options[name] for name in _schedule.OPTIONS if options.get(name) is not None}
         self.fields = {name: value for name, value in known.items() if name not in _schedule.OPTIONS}
+        self.timezone = str(timing.get("timezone", "UTC"))
         if "schedule" in known:
             self.fields["schedule"] = _schedule.definition(known["schedule"], timing, f"workflow {self.name}")
         elif timing:
@@ -110,19 +112,29 @@ class Workflow:
         definition = {"name": self.name, "description": inspect.getdoc(self.function), **self.fields}
         if slots:
             definition["params"] = _signature.complete(_types.object_schema(slots))
-        _values.builder = builder = _steps.Builder()
+        hints = {slot.name: _records.hints(self.function).get(slot.name, _hint_of(slot.default)) for slot in slots}
+        for name, hint in hints.items():
+            schema = definition["params"]["properties"][name]
+            if _kinds.of(hint) is decimal.Decimal and "type" in schema:  # an expression would round a number with a fraction
+                schema["type"] = ["integer" if kind == "number" else kind for kind in schema["type"]]
+        _values.builder = builder = _steps.Builder(self.timezone)
         try:
-            self.function(**{slot.name: Value("params" + _values.member(slot.name)) for slot in slots})
+            self.function(**{name: Value("params" + _values.member(name), hint=hint) for name, hint in hints.items()})
             definition["groups"] = builder.groups
             definition["tasks"] = builder.tasks()
         except Exception as e:
             place = _traceback.place(e.__traceback__)
-            raise DefinitionError(f"workflow {self.name}: {place}{': ' if place else ''}{e}") from e
+            raise DefinitionError(f"workflow {self.name}: {place}{': ' if place else ''}{e}".replace(_values.REPR, "")) from e
         finally:
             _values.builder = None
         if not builder.steps:
             raise DefinitionError(f"workflow {self.name} has no steps: call a task in its function")
         return {name: value for name, value in definition.items() if value not in (None, {})}
+
+
+def _hint_of(default: Any) -> Any:
+    """Returns the hint of a parameter that has none."""
+    return Any if default is None or default is _records.NO_DEFAULT else type(default)
 
 
 def _call(run: Any) -> dict[str, Any]:
@@ -145,11 +157,11 @@ class _Workflows:
 
     item = Value("item")
     """In a map: the item."""
-    index = Value("index")
+    index = Value("index", hint=int)
     """In a map or a loop: the position, from 0."""
     result = Value("result")
     """In a loop: the result of the iteration before, or of this one in ``until``."""
-    run = Value("run")
+    run = Value("run", hint=_kinds.Run)
     """The run, with ``id``, ``logical_date``, ``data_interval_start``, ``data_interval_end`` and others."""
     vars = Value("vars")
     """The variables of the namespace: ``workflow.vars.region``."""
@@ -172,7 +184,7 @@ class _Workflows:
 
     def expr(self, code: str) -> Value:
         """Returns the value of an expression in the language of docs/expressions.md. An f-string can contain other values."""
-        return Value(condition(code), compound=True)
+        return Value(f"dyn({condition(code)})")
 
     def value(self, result: Any) -> Step:
         """Returns the call of a task as a step. Type checkers see only its result otherwise: ``workflow.value(load()).after(ok)``."""
@@ -180,7 +192,7 @@ class _Workflows:
 
     def state(self, step: Step) -> Value:
         """Returns the state of a step, such as ``"success"``. A step that uses it needs a trigger rule such as ``all_done``."""
-        return Value(f"tasks{_steps.place(step)}.state")
+        return Value(f"tasks{_steps.place(step)}.state", hint=str)
 
     def error(self, step: Step) -> Value:
         """Returns the error of a step, with ``type`` and ``message``, or null."""
@@ -305,7 +317,7 @@ class _Workflows:
             fields["form"] = (
                 schema["$defs"].pop(schema.pop("$ref").rpartition("/")[2]) | schema if "$ref" in schema else schema
             )
-        return Step("approve", {"approve": fields})
+        return Step("approve", {"approve": fields}, form)
 
     def signal(
         self, name: str, *, timeout: _duration.Duration | None = None, default: Any = None, soft_fail: bool = False

@@ -75,6 +75,9 @@ class Outcome:
         """The data of the asset events that the task has caused, by asset."""
         self._result: Any = None
 
+    def __repr__(self) -> str:
+        return f"Outcome(error={self.error!r})" if self.error else f"Outcome(result={self._result!r})"
+
     @property
     def result(self) -> Any:
         """The result as a caller sees it: JSON values. If the task failed, it raises an AssertionError."""
@@ -140,6 +143,8 @@ class Node:
         """
         if not isinstance(task, Workflow):
             return self._run(_find(task), {"args": args, "kwargs": kwargs})
+        if self.steps and (unknown := self.steps.keys() - (names := _workflow.step_names(task))):
+            raise LookupError(f"{task!r} has no step {min(unknown)}: its steps are {', '.join(sorted(names))}")
         date = _in_utc(self.logical_date or datetime.datetime.now(datetime.timezone.utc))
         interval = self.data_interval and (_in_utc(self.data_interval[0]), _in_utc(self.data_interval[1]))
         call = functools.partial(self._call, getattr(task.function, "__module__", ""))

@@ -15,7 +15,7 @@ from typing import Any
 from zoneinfo import ZoneInfo
 
 from .. import _duration
-from .._schema import _json
+from .._schema import _json, _scalars
 
 Tree = tuple[Any, ...]
 """An operator or another kind of expression, followed by its parts."""
@@ -251,6 +251,13 @@ def _strftime(time: datetime.datetime, form: str, zone: str = "") -> str:
     return time.astimezone(ZoneInfo(zone) if zone else datetime.timezone.utc).strftime(form)
 
 
+def _timestamp(text: str) -> datetime.datetime:
+    if not re.fullmatch(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)", text):
+        raise Invalid(f"{text!r} is not a time with a zone")
+    time: datetime.datetime = _scalars.SCALARS[datetime.datetime][1](text)
+    return time
+
+
 # By name and the types of the arguments. The object of a method is its first argument.
 _FUNCTIONS: dict[str, Callable[..., Any]] = {
     "size(str)": len,
@@ -265,7 +272,8 @@ _FUNCTIONS: dict[str, Callable[..., Any]] = {
     "double(int)": float,
     "double(float)": float,
     "duration(str)": lambda text: datetime.timedelta(seconds=_duration.seconds(text.lstrip("-")) * (-1 if text[0] == "-" else 1)),
-    "timestamp(str)": lambda text: datetime.datetime.fromisoformat(text.replace("Z", "+00:00")),
+    "timestamp(str)": _timestamp,
+    "timestamp(datetime)": lambda time: time,
     "strftime(datetime, str)": _strftime,
     "strftime(datetime, str, str)": _strftime,
     "startsWith(str, str)": str.startswith,
@@ -279,6 +287,10 @@ _FUNCTIONS: dict[str, Callable[..., Any]] = {
 def _call(name: str, parts: list[Tree], names: dict[str, Any]) -> Any:
     if name == "has" and parts[0][0] == "[":
         return _operate("in", parts[0][2][1], evaluate(parts[0][1], names))
+    if name == "dyn":
+        return evaluate(parts[0], names)
+    if name == "encode" and parts[0] == ("name", "json"):
+        return _json.encode(plain(evaluate(parts[1], names))).decode()
     values = [evaluate(part, names) for part in parts]
     signature = f"{name}({', '.join(type(value).__name__ for value in values)})"
     if signature not in _FUNCTIONS:

@@ -44,6 +44,9 @@ class RunOutcome:
         """The error of the first step that has failed, if the run has."""
         self._result: Any = None
 
+    def __repr__(self) -> str:
+        return f"RunOutcome(state={self.state!r}, error={self.error!r}, steps={self.steps!r})"
+
     @property
     def result(self) -> Any:
         """The result of the last step, or those of several by name. If the run failed, it raises an AssertionError."""
@@ -237,6 +240,19 @@ class Run:
         if not all(isinstance(other, str) and other in self.graph.downstream(name) for other in chosen):
             raise Invalid(f"the result of the branch is {result!r}: it must name steps that are directly downstream")
         return self.graph.downstream(name) - {*chosen, *self.graph.descendants(chosen)}
+
+
+def step_names(workflow: Workflow) -> set[str]:
+    """Returns the names of the steps of a workflow and of its child workflows."""
+    names: set[str] = set()
+    found = [workflow]
+    for each in found:
+        for name, step in each.describe()["tasks"].items() if each.function else ():
+            names.add(name)
+            child = workflows.get(step.get("map", {}).get("do", step).get("workflow", {}).get("name"))
+            if child and child not in found:
+                found.append(child)
+    return names
 
 
 def _failure(ended: _Ended) -> str:
