@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 )
 
 // newRaftLogger returns a logger that writes the messages of Raft and its log
@@ -34,6 +35,9 @@ func (s raftSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 		to = slog.LevelWarn
 	}
 	if msg == "no known peers, aborting election" { // joinOrBootstrap logs what the server waits for
+		to = slog.LevelDebug
+	}
+	if len(args) == 2 && args[1] == any(raft.ErrNothingNewToSnapshot) {
 		to = slog.LevelDebug
 	}
 	if !s.log.Enabled(context.Background(), to) {

@@ -70,7 +70,7 @@ func (p *requestFilter) send(rpc raft.RPC) {
 }
 
 // answerIfRedundant confirms a snapshot whose entries this server already has, without installing it.
-// hashicorp/raft 1.8.0 would delete all later entries, which the server has acknowledged, and then panic.
+// hashicorp/raft would delete all later entries, which the server has acknowledged, and then panic.
 // A leader sends such a snapshot when it tries one last time to reach the previous server at this address.
 func (p *requestFilter) answerIfRedundant(rpc raft.RPC, request *raft.InstallSnapshotRequest) bool {
 	// Raft ignores a request of term 0. After it, no earlier request can change the log any more.
@@ -101,7 +101,7 @@ func skipSnapshot(a *raft.AppendEntriesRequest, snapshot uint64) {
 	}
 }
 
-// raftLog is the log as Raft sees it. hashicorp/raft 1.8.0 empties the log after it has installed a snapshot,
+// raftLog is the log as Raft sees it. hashicorp/raft empties the log after it has installed a snapshot,
 // but remembers its end. If that was after the snapshot, Raft would refuse all entries up to there.
 type raftLog struct {
 	*raftstore.Log

@@ -29,7 +29,7 @@ func newTransport(n *Node, logger hclog.Logger) *transport {
 	stream := &streamLayer{Listener: n.cfg.Net.Raft(), node: n, out: map[*outgoing]struct{}{}}
 	t := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Logger: logger, Stream: stream, MaxPool: 4, Timeout: raftTimeout,
-		// This turns off the pipeline of hashicorp/raft 1.8.0. It deadlocks if a follower refuses a
+		// This turns off the pipeline of hashicorp/raft. It deadlocks if a follower refuses a
 		// request while others are in flight. Heartbeats continue, so the follower never gets another entry.
 		MaxRPCsInFlight: 1,
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
+	"github.com/hashicorp/raft-wal/fs"
 
 	"github.com/windrow-dev/windrow/cluster/folder"
 )
@@ -48,7 +49,7 @@ func LastEntry(dir string, log hclog.Logger) (term, index uint64, err error) {
 	if err := checkTail(dir); err != nil {
 		return 0, 0, fmt.Errorf("open log: %w", err)
 	}
-	w, err := Guarded(func() (*wal.WAL, error) { return wal.Open(dir, wal.WithLogger(log)) })
+	w, err := Guarded(func() (*fixedWAL, error) { return openWAL(dir, fs.New(), wal.DefaultSegmentSize, log) })
 	if err != nil {
 		return 0, 0, fmt.Errorf("open log: %w", err)
 	}

@@ -28,8 +28,8 @@ type Log struct {
 	// Applied returns the newest entry that the state contains.
 	Applied func() uint64
 	writes  writeWatch
-	// broken is set after the end of the log could not be deleted. raft-wal would let a
-	// second try succeed without writing its index, and entries would be lost.
+	// broken is set after the end of the log could not be deleted. raft-wal's
+	// memory may then differ from its files, and entries would be lost.
 	broken atomic.Pointer[error]
 
 	mu     sync.Mutex

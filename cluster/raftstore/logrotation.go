@@ -21,17 +21,27 @@ import (
 )
 
 // raft-wal ends a full file with an index, and notes the next file in its metadata a
-// moment later. If the server stops in between, raft-wal 0.4.2 opens the log again, but
+// moment later. If the server stops in between, raft-wal opens the log again, but
 // refuses all entries for ever with "segment is sealed".
 
 // openLog opens the log for writing. Its files have about segmentBytes each.
-func openLog(dir string, segmentBytes int, log hclog.Logger) (*wal.WAL, error) {
-	return Guarded(func() (*wal.WAL, error) {
+func openLog(dir string, segmentBytes int, log hclog.Logger) (*fixedWAL, error) {
+	return Guarded(func() (*fixedWAL, error) {
 		if err := finishRotation(dir); err != nil {
 			return nil, err
 		}
-		return wal.Open(dir, wal.WithLogger(log), wal.WithSegmentSize(segmentBytes), wal.WithSegmentFiler(segment.NewFiler(dir, logFiles{fs.New()})))
+		return openWAL(dir, logFiles{fs.New()}, segmentBytes, log)
 	})
+}
+
+func openWAL(dir string, files types.VFS, segmentBytes int, log hclog.Logger) (*fixedWAL, error) {
+	meta := &metadb.BoltMetaDB{}
+	w, err := wal.Open(dir, wal.WithLogger(log), wal.WithSegmentSize(segmentBytes), wal.WithMetaStore(meta),
+		wal.WithSegmentFiler(segments{segment.NewFiler(dir, files)}))
+	if err != nil {
+		return nil, errors.Join(err, meta.Close())
+	}
+	return &fixedWAL{WAL: w, meta: meta}, nil
 }
 
 // logFiles creates the next file on a full disk, too, because raft-wal tries that only

@@ -34,14 +34,15 @@ func logEntryOf(index uint64, size int) *raft.Log {
 // fullLog writes entries of which the last one fills the first file, and returns that file.
 func fullLog(t *testing.T, dir string, entries uint64) string {
 	t.Helper()
-	w, err := wal.Open(dir, wal.WithSegmentSize(testSegment), wal.WithMetaStore(&unrotated{}), wal.WithLogger(hclog.NewNullLogger()))
+	meta := &unrotated{}
+	w, err := wal.Open(dir, wal.WithSegmentSize(testSegment), wal.WithMetaStore(meta), wal.WithLogger(hclog.NewNullLogger()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := uint64(1); i < entries; i++ {
 		err = errors.Join(err, w.StoreLog(logEntryOf(i, 100)))
 	}
-	if err := errors.Join(err, w.StoreLog(logEntryOf(entries, testSegment)), w.Close()); err != nil {
+	if err := errors.Join(err, w.StoreLog(logEntryOf(entries, testSegment)), w.Close(), meta.Close()); err != nil {
 		t.Fatal(err)
 	}
 	names, err := filepath.Glob(filepath.Join(dir, "*.wal"))

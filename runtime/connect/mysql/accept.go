@@ -4,8 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
-
-	"github.com/go-mysql-org/go-mysql/mysql"
 )
 
 // options contains what a driver can choose when it logs in.
@@ -22,7 +20,7 @@ type wish struct {
 	password     bool // it is not empty
 }
 
-const loginCapabilities = mysql.CLIENT_PROTOCOL_41 | mysql.CLIENT_SECURE_CONNECTION
+const loginCapabilities = clientProtocol41 | clientSecureConnection
 
 // accept reads the login of a driver, with any user and password. It also returns the
 // sequence number of the next packet to the driver.
@@ -31,7 +29,7 @@ func accept(guest io.ReadWriter, in io.Reader, g *greeting, hostTLS bool) (*wish
 		return nil, 0, err
 	}
 	packet, sequence, err := readPacket(in)
-	if err == nil && hostTLS && len(packet) == 32 && binary.LittleEndian.Uint32(packet)&mysql.CLIENT_SSL != 0 {
+	if err == nil && hostTLS && len(packet) == 32 && binary.LittleEndian.Uint32(packet)&clientSSL != 0 {
 		// The driver asks for TLS, which does nothing in this guest.
 		packet, sequence, err = readPacket(in)
 	}
@@ -43,14 +41,14 @@ func accept(guest io.ReadWriter, in io.Reader, g *greeting, hostTLS bool) (*wish
 		return nil, 0, err
 	}
 	switch {
-	case w.method == mysql.AUTH_NATIVE_PASSWORD || w.method == "":
-	case w.method == mysql.AUTH_CACHING_SHA2_PASSWORD:
+	case w.method == methodNative || w.method == "":
+	case w.method == methodCachingSHA2:
 		if w.password {
 			sequence++
 			err = writePacket(guest, sequence, answerMoreAuth, fastLogin)
 		}
 	default:
-		change := append([]byte{answerEOF}, mysql.AUTH_NATIVE_PASSWORD...)
+		change := append([]byte{answerEOF}, methodNative...)
 		change = append(append(append(change, 0), g.salt[:saltBytes]...), 0)
 		if err := writePacket(guest, sequence+1, change...); err != nil {
 			return nil, 0, err
@@ -86,15 +84,15 @@ func parseLogin(packet []byte) (*wish, error) {
 	w := &wish{options: options{capabilities: capabilities & chosen, charset: f.take(1)[0]}}
 	f.take(23) // reserved
 	w.user = f.text()
-	if capabilities&mysql.CLIENT_PLUGIN_AUTH_LENENC_CLIENT_DATA != 0 {
+	if capabilities&clientPluginAuthLenencClientData != 0 {
 		w.password = len(f.sized()) > 1
 	} else {
 		w.password = len(f.take(int(f.take(1)[0]))) > 1
 	}
-	if capabilities&mysql.CLIENT_CONNECT_WITH_DB != 0 && len(f.rest) > 0 {
+	if capabilities&clientConnectWithDB != 0 && len(f.rest) > 0 {
 		w.database = f.text()
 	}
-	if capabilities&mysql.CLIENT_PLUGIN_AUTH != 0 && len(f.rest) > 0 {
+	if capabilities&clientPluginAuth != 0 && len(f.rest) > 0 {
 		w.method = f.text()
 	}
 	if f.failed {

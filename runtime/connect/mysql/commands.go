@@ -6,19 +6,17 @@ import (
 	"net"
 	"strings"
 
-	"github.com/go-mysql-org/go-mysql/mysql"
-
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/relay"
 )
 
 // answered tells for each command that the server receives whether it answers.
 var answered = map[byte]bool{
-	mysql.COM_INIT_DB: true, mysql.COM_QUERY: true, mysql.COM_FIELD_LIST: true, mysql.COM_STATISTICS: true,
-	mysql.COM_PROCESS_INFO: true, mysql.COM_PROCESS_KILL: true, mysql.COM_PING: true, mysql.COM_SET_OPTION: true,
-	mysql.COM_STMT_PREPARE: true, mysql.COM_STMT_EXECUTE: true, mysql.COM_STMT_FETCH: true, mysql.COM_STMT_RESET: true,
-	mysql.COM_STMT_SEND_LONG_DATA: false, mysql.COM_STMT_CLOSE: false,
-	mysql.COM_RESET_CONNECTION: true,
+	comInitDB: true, comQuery: true, comFieldList: true, comStatistics: true,
+	comProcessInfo: true, comProcessKill: true, comPing: true, comSetOption: true,
+	comStmtPrepare: true, comStmtExecute: true, comStmtFetch: true, comStmtReset: true,
+	comStmtSendLongData: false, comStmtClose: false,
+	comResetConnection: true,
 }
 
 // filter sends the commands of a driver to the server.
@@ -74,11 +72,11 @@ func (f *filter) command() (quit bool, err error) {
 	}
 	answers, known := answered[start[headerBytes]]
 	switch command := start[headerBytes]; {
-	case command == mysql.COM_QUIT:
+	case command == comQuit:
 		return true, nil
-	case command == mysql.COM_INIT_DB && f.to.Schema != "":
+	case command == comInitDB && f.to.Schema != "":
 		return false, f.use(length)
-	case command == mysql.COM_CHANGE_USER:
+	case command == comChangeUser:
 		return false, f.refuse("tasks cannot change the user of connection " + f.to.Name)
 	case !known:
 		return false, f.refuse(fmt.Sprintf("tasks cannot use MySQL command %d", command))
@@ -119,7 +117,7 @@ func (f *filter) use(packet int64) error {
 	if err := f.Skip(headerBytes + packet); err != nil {
 		return err
 	}
-	return writePacket(f.Out, 0, append([]byte{mysql.COM_INIT_DB}, f.to.Schema...)...)
+	return writePacket(f.Out, 0, append([]byte{comInitDB}, f.to.Schema...)...)
 }
 
 // maxName is longer than the name of any database.
@@ -143,4 +141,4 @@ func (f *filter) refuse(why string) error {
 	return writePacket(f.Out, 0, query("SIGNAL SQLSTATE '42000' SET MYSQL_ERRNO = 1142, MESSAGE_TEXT = '"+why[:min(len(why), 127)]+"'")...)
 }
 
-func query(text string) []byte { return append([]byte{mysql.COM_QUERY}, text...) }
+func query(text string) []byte { return append([]byte{comQuery}, text...) }

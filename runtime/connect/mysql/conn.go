@@ -12,8 +12,6 @@ import (
 	"net"
 	"time"
 
-	"github.com/go-mysql-org/go-mysql/mysql"
-
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/pool"
@@ -71,7 +69,7 @@ func (c *conn) greet() error {
 	if c.server, err = parseGreeting(packet); err != nil {
 		return err
 	}
-	if mode != connect.TLSOff && (!mode.IsOptional() || c.server.capabilities&mysql.CLIENT_SSL != 0) {
+	if mode != connect.TLSOff && (!mode.IsOptional() || c.server.capabilities&clientSSL != 0) {
 		c.tls, err = c.to.TLSConfig(mode)
 		c.verified = mode.Verifies()
 	}
@@ -129,16 +127,16 @@ func (c *conn) Reset(ctx context.Context) error {
 // restore returns the commands that bring the session back to the state after the login.
 func (c *conn) restore() []byte {
 	single := byte(1)
-	if c.login.capabilities&mysql.CLIENT_MULTI_STATEMENTS != 0 {
+	if c.login.capabilities&clientMultiStatements != 0 {
 		single = 0
 	}
 	b := appendPacket(nil, 0, query("SET @used = 1")...) // shows whether the server can reset
-	b = appendPacket(b, 0, mysql.COM_RESET_CONNECTION)
+	b = appendPacket(b, 0, comResetConnection)
 	// A reset keeps the following.
-	b = appendPacket(b, 0, mysql.COM_SET_OPTION, single, 0)
+	b = appendPacket(b, 0, comSetOption, single, 0)
 	b = appendPacket(b, 0, query(fmt.Sprintf("SET NAMES '%s' COLLATE '%s'", c.identity[0], c.identity[1]))...)
 	if c.login.database != "" {
-		b = appendPacket(b, 0, append([]byte{mysql.COM_INIT_DB}, c.login.database...)...)
+		b = appendPacket(b, 0, append([]byte{comInitDB}, c.login.database...)...)
 	}
 	return appendPacket(b, 0, query("SET @used = IF("+unlikeNew+", 1, @used)")...)
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/go-mysql-org/go-mysql/mysql"
 	driver "github.com/go-sql-driver/mysql"
 
 	"github.com/windrow-dev/windrow/internal/testservice"
@@ -58,14 +57,14 @@ func testCommandsInFiles(t *testing.T, s *testservice.Server) {
 	tooLarge := appendPacket(appendPacket(parts(2, 253), 254, make([]byte, maxFrame)...), 255, make([]byte, 1<<10)...)
 	for name, file := range map[string][]byte{"too large": tooLarge, "gap": parts(255, 255), "ended": appendPacket(parts(2, 254), 255)} {
 		a := begin(t, protocol(t), target(s))
-		r := a.raw(mysql.CLIENT_LOCAL_FILES)
-		r.send(command(mysql.COM_QUERY, "CREATE TEMPORARY TABLE lines_of_file (line TEXT)"))
+		r := a.raw(clientLocalFiles)
+		r.send(command(comQuery, "CREATE TEMPORARY TABLE lines_of_file (line TEXT)"))
 		r.answer()
-		r.send(command(mysql.COM_QUERY, "LOAD DATA LOCAL INFILE 'x' INTO TABLE lines_of_file"))
+		r.send(command(comQuery, "LOAD DATA LOCAL INFILE 'x' INTO TABLE lines_of_file"))
 		if got := r.answer(); got[0] != answerFile {
 			t.Fatalf("%s: %q", name, got)
 		}
-		go func() { _, _ = r.Write(append(file, command(mysql.COM_INIT_DB, "mysql")...)) }()
+		go func() { _, _ = r.Write(append(file, command(comInitDB, "mysql")...)) }()
 		for range 2 { // the answers to the file and to the command
 			got, _, err := readPacket(r)
 			if err != nil {
@@ -82,7 +81,7 @@ func testCommandsInFiles(t *testing.T, s *testservice.Server) {
 
 func TestCarry_passesOnlyRequestedFiles(t *testing.T) {
 	request := func(sequence byte) []byte { return appendPacket(nil, sequence, answerFile, 'x') }
-	forbidden := command(mysql.COM_CHANGE_USER, "root")
+	forbidden := command(comChangeUser, "root")
 	join := func(list ...[]byte) []byte { return bytes.Join(list, nil) }
 	wrapped := join(parts(2, 255), forbidden, parts(257, 600), appendPacket(nil, 601%256))
 	// The empty frame after a full one ends the packet, not the file.

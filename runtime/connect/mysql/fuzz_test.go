@@ -7,8 +7,6 @@ import (
 	"net"
 	"testing"
 
-	"github.com/go-mysql-org/go-mysql/mysql"
-
 	"github.com/windrow-dev/windrow/internal/peakmem"
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/relay"
@@ -16,7 +14,7 @@ import (
 
 // FuzzLogin reads logins of drivers and greetings of servers.
 func FuzzLogin(f *testing.F) {
-	g := &greeting{version: "8.4.1", method: mysql.AUTH_NATIVE_PASSWORD, salt: make([]byte, saltBytes), capabilities: 1<<32 - 1}
+	g := &greeting{version: "8.4.1", method: methodNative, salt: make([]byte, saltBytes), capabilities: 1<<32 - 1}
 	f.Add(g.payload(true))
 	f.Add(append(loginStart(loginCapabilities|offered, 45), "user\x00\x03abcshop\x00mysql_native_password\x00"...))
 	f.Fuzz(func(t *testing.T, packet []byte) {
@@ -35,8 +33,8 @@ func FuzzLogin(f *testing.F) {
 
 // FuzzFilter checks that the server receives only commands that tasks may use.
 func FuzzFilter(f *testing.F) {
-	f.Add(append(command(mysql.COM_QUERY, "SELECT 1"), command(mysql.COM_INIT_DB, "shop")...), false)
-	f.Add(append(command(mysql.COM_CHANGE_USER, "root"), 0, 0, 0, 3), true)
+	f.Add(append(command(comQuery, "SELECT 1"), command(comInitDB, "shop")...), false)
+	f.Add(append(command(comChangeUser, "root"), 0, 0, 0, 3), true)
 	f.Add([]byte{0xff, 0xff, 0xff, 0, 3}, false)
 	to := &connect.Target{Name: "warehouse", Schema: "shop"}
 	f.Fuzz(func(t *testing.T, sent []byte, files bool) {

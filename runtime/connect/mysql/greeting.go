@@ -3,23 +3,21 @@ package mysql
 import (
 	"encoding/binary"
 	"strings"
-
-	"github.com/go-mysql-org/go-mysql/mysql"
 )
 
 const (
 	// always has the capabilities that the host uses for every connection. None of
 	// those that change the format of answers is among them, so that the answers suit
 	// all drivers.
-	always = mysql.CLIENT_LONG_PASSWORD | mysql.CLIENT_LONG_FLAG | mysql.CLIENT_PROTOCOL_41 | mysql.CLIENT_TRANSACTIONS |
-		mysql.CLIENT_SECURE_CONNECTION | mysql.CLIENT_MULTI_RESULTS | mysql.CLIENT_PS_MULTI_RESULTS | mysql.CLIENT_PLUGIN_AUTH
+	always = clientLongPassword | clientLongFlag | clientProtocol41 | clientTransactions |
+		clientSecureConnection | clientMultiResults | clientPSMultiResults | clientPluginAuth
 	// chosen has the capabilities that the driver of the task decides about.
-	chosen = mysql.CLIENT_FOUND_ROWS | mysql.CLIENT_LOCAL_FILES | mysql.CLIENT_MULTI_STATEMENTS | mysql.CLIENT_IGNORE_SPACE | mysql.CLIENT_INTERACTIVE
+	chosen = clientFoundRows | clientLocalFiles | clientMultiStatements | clientIgnoreSpace | clientInteractive
 	// offered has the capabilities that only concern the driver's login.
-	offered = mysql.CLIENT_CONNECT_WITH_DB | mysql.CLIENT_CONNECT_ATTRS | mysql.CLIENT_PLUGIN_AUTH_LENENC_CLIENT_DATA
+	offered = clientConnectWithDB | clientConnectAttrs | clientPluginAuthLenencClientData
 
 	// sessionStatus has the flags that describe a session, not its last query. The last one is ANSI_QUOTES in MariaDB.
-	sessionStatus = mysql.SERVER_STATUS_AUTOCOMMIT | mysql.SERVER_STATUS_NO_BACKSLASH_ESCAPED | 1<<15
+	sessionStatus = statusAutocommit | statusNoBackslashEscapes | 1<<15
 
 	saltBytes = 20
 )
@@ -41,7 +39,7 @@ func parseGreeting(packet []byte) (*greeting, error) {
 		return nil, parseError(packet)
 	}
 	f := &fields{rest: packet}
-	if protocol := f.take(1)[0]; protocol != mysql.ClassicProtocolVersion {
+	if protocol := f.take(1)[0]; protocol != protocolVersion {
 		return nil, errMalformed
 	}
 	g := &greeting{version: f.text(), thread: binary.LittleEndian.Uint32(f.take(4))}
@@ -55,14 +53,14 @@ func parseGreeting(packet []byte) (*greeting, error) {
 	f.take(10) // reserved
 	g.salt = append(g.salt, f.take(max(13, salt-8))...)
 	g.salt = g.salt[:len(g.salt)-1] // a zero
-	g.method = mysql.AUTH_NATIVE_PASSWORD
-	if g.capabilities&mysql.CLIENT_PLUGIN_AUTH != 0 {
+	g.method = methodNative
+	if g.capabilities&clientPluginAuth != 0 {
 		g.method = f.text()
 	}
 	if f.failed {
 		return nil, errMalformed
 	}
-	if missing := (always &^ mysql.CLIENT_LONG_PASSWORD) &^ g.capabilities; missing != 0 {
+	if missing := (always &^ clientLongPassword) &^ g.capabilities; missing != 0 {
 		return nil, denied("the server has version %.40s: tasks need MySQL 5.7, MariaDB 10.2 or newer", g.version)
 	}
 	return g, nil
@@ -82,9 +80,9 @@ func (g *greeting) name() string {
 func (g *greeting) payload(hostTLS bool) []byte {
 	capabilities := always | offered | g.capabilities&chosen
 	if hostTLS {
-		capabilities |= mysql.CLIENT_SSL
+		capabilities |= clientSSL
 	}
-	b := append([]byte{mysql.ClassicProtocolVersion}, g.version...)
+	b := append([]byte{protocolVersion}, g.version...)
 	b = binary.LittleEndian.AppendUint32(append(b, 0), g.thread)
 	b = append(append(b, g.salt[:8]...), 0)
 	b = binary.LittleEndian.AppendUint16(b, uint16(capabilities&0xffff))
@@ -98,8 +96,8 @@ func (g *greeting) payload(hostTLS bool) []byte {
 // offeredMethod returns the login method for drivers: that of the server if it is usual,
 // because the drivers for this server know it.
 func (g *greeting) offeredMethod() string {
-	if g.method == mysql.AUTH_CACHING_SHA2_PASSWORD {
+	if g.method == methodCachingSHA2 {
 		return g.method
 	}
-	return mysql.AUTH_NATIVE_PASSWORD
+	return methodNative
 }

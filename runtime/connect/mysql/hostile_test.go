@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/go-mysql-org/go-mysql/mysql"
 	driver "github.com/go-sql-driver/mysql"
 
 	"github.com/windrow-dev/windrow/internal/testnode"
@@ -72,14 +71,14 @@ func testRefusals(t *testing.T, s *testservice.Server) {
 		command []byte
 		want    string // "" for success
 	}{
-		"another user":     {command(mysql.COM_CHANGE_USER, "root\x00\x00\x00"), "cannot change the user of connection warehouse"},
-		"another database": {command(mysql.COM_INIT_DB, "mysql"), "connection warehouse is for database shop"},
-		"long name":        {command(mysql.COM_INIT_DB, strings.Repeat("x", 5000)), "is for database shop"},
-		"replication":      {command(mysql.COM_BINLOG_DUMP, "\x04\x00\x00\x00\x00\x00\x01\x00\x00\x00"), "cannot use MySQL command 18"},
-		"shutdown":         {command(mysql.COM_SHUTDOWN, ""), "cannot use MySQL command 8"},
-		"same database":    {command(mysql.COM_INIT_DB, "shop"), ""},
-		"connection name":  {command(mysql.COM_INIT_DB, "Warehouse"), ""},
-		"ping":             {command(mysql.COM_PING, ""), ""},
+		"another user":     {command(comChangeUser, "root\x00\x00\x00"), "cannot change the user of connection warehouse"},
+		"another database": {command(comInitDB, "mysql"), "connection warehouse is for database shop"},
+		"long name":        {command(comInitDB, strings.Repeat("x", 5000)), "is for database shop"},
+		"replication":      {command(comBinlogDump, "\x04\x00\x00\x00\x00\x00\x01\x00\x00\x00"), "cannot use MySQL command 18"},
+		"shutdown":         {command(comShutdown, ""), "cannot use MySQL command 8"},
+		"same database":    {command(comInitDB, "shop"), ""},
+		"connection name":  {command(comInitDB, "Warehouse"), ""},
+		"ping":             {command(comPing, ""), ""},
 	} {
 		r.send(test.command)
 		got := r.answer()
@@ -95,17 +94,17 @@ var rest = map[string]struct {
 	left         []byte
 }{
 	"half a header":            {0, []byte{1, 0}},
-	"half a command":           {0, command(mysql.COM_QUERY, "SET @a = 5; SELECT")[:12]},
-	"a huge command":           {0, append([]byte{0xff, 0xff, 0xff, 0, mysql.COM_QUERY}, make([]byte, 100_000)...)},
+	"half a command":           {0, command(comQuery, "SET @a = 5; SELECT")[:12]},
+	"a huge command":           {0, append([]byte{0xff, 0xff, 0xff, 0, comQuery}, make([]byte, 100_000)...)},
 	"an empty command":         {0, []byte{0, 0, 0, 0}},
-	"a part without a start":   {0, []byte{1, 0, 0, 7, mysql.COM_QUERY}},
-	"a slow query":             {0, command(mysql.COM_QUERY, "SELECT SLEEP(1000)")},
-	"commands after it":        {0, append(command(mysql.COM_QUERY, "SELECT SLEEP(1000)"), command(mysql.COM_QUERY, "SET @a = 5")...)},
-	"unread answers":           {0, bytes.Repeat(command(mysql.COM_QUERY, "SELECT REPEAT('x', 1000000)"), 20)},
-	"several statements":       {0, append(command(mysql.COM_SET_OPTION, "\x00\x00"), command(mysql.COM_QUERY, "SELECT 1; SET @a = 5")...)},
-	"a file that never comes":  {mysql.CLIENT_LOCAL_FILES, command(mysql.COM_QUERY, "LOAD DATA LOCAL INFILE 'x' INTO TABLE files")},
-	"a file after the request": {mysql.CLIENT_LOCAL_FILES, command(mysql.COM_QUERY, "LOAD DATA LOCAL INFILE 'x' INTO TABLE files")},
-	"a user without a login":   {mysql.CLIENT_LOCAL_FILES, []byte{6, 0, 0, 1, mysql.COM_CHANGE_USER, 'r', 'o', 'o', 't', 0}},
+	"a part without a start":   {0, []byte{1, 0, 0, 7, comQuery}},
+	"a slow query":             {0, command(comQuery, "SELECT SLEEP(1000)")},
+	"commands after it":        {0, append(command(comQuery, "SELECT SLEEP(1000)"), command(comQuery, "SET @a = 5")...)},
+	"unread answers":           {0, bytes.Repeat(command(comQuery, "SELECT REPEAT('x', 1000000)"), 20)},
+	"several statements":       {0, append(command(comSetOption, "\x00\x00"), command(comQuery, "SELECT 1; SET @a = 5")...)},
+	"a file that never comes":  {clientLocalFiles, command(comQuery, "LOAD DATA LOCAL INFILE 'x' INTO TABLE files")},
+	"a file after the request": {clientLocalFiles, command(comQuery, "LOAD DATA LOCAL INFILE 'x' INTO TABLE files")},
+	"a user without a login":   {clientLocalFiles, []byte{6, 0, 0, 1, comChangeUser, 'r', 'o', 'o', 't', 0}},
 }
 
 func testRest(t *testing.T, s *testservice.Server) {
@@ -151,7 +150,7 @@ func testRest(t *testing.T, s *testservice.Server) {
 
 // TestServe_wrongServers checks that servers with wrong answers cause a clear error.
 func TestServe_wrongServers(t *testing.T) {
-	usual := &greeting{version: "8.4.1", capabilities: 0xffffffff &^ mysql.CLIENT_SSL, method: mysql.AUTH_NATIVE_PASSWORD, salt: make([]byte, 20)}
+	usual := &greeting{version: "8.4.1", capabilities: 0xffffffff &^ clientSSL, method: methodNative, salt: make([]byte, 20)}
 	hello := appendPacket(nil, 0, usual.payload(false)...)
 	use := func(method string) []byte {
 		return appendPacket(nil, 2, append([]byte{answerEOF}, method+"\x00aaaaaaaaaaaaaaaaaaaa\x00"...)...)
@@ -166,9 +165,9 @@ func TestServe_wrongServers(t *testing.T) {
 		"too many connections": {appendPacket(nil, 0, (&serverError{1040, "08004", "Too many connections"}).payload(false)...), nil, "Too many connections"},
 		"unknown login":        {hello, use("authentication_kerberos_client"), `the login method "authentication_kerberos_client"`},
 		"old login":            {hello, appendPacket(nil, 2, answerEOF), `the login method "mysql_old_password"`},
-		"clear text":           {hello, use(mysql.AUTH_CLEAR_PASSWORD), "set the extra setting tls to verify"},
-		"wrong key":            {hello, append(use(mysql.AUTH_CACHING_SHA2_PASSWORD), appendPacket(nil, 4, answerMoreAuth, 'k', 'e', 'y')...), "does not speak MySQL"},
-		"endless login":        {hello, append(use(mysql.AUTH_CACHING_SHA2_PASSWORD), bytes.Repeat(appendPacket(nil, 4, answerMoreAuth, fastLogin), 50)...), "does not speak MySQL"},
+		"clear text":           {hello, use(methodClear), "set the extra setting tls to verify"},
+		"wrong key":            {hello, append(use(methodCachingSHA2), appendPacket(nil, 4, answerMoreAuth, 'k', 'e', 'y')...), "does not speak MySQL"},
+		"endless login":        {hello, append(use(methodCachingSHA2), bytes.Repeat(appendPacket(nil, 4, answerMoreAuth, fastLogin), 50)...), "does not speak MySQL"},
 		"huge answer":          {hello, []byte{0xff, 0xff, 0xff, 2}, "does not speak MySQL"},
 		"password in an error": {hello, appendPacket(nil, 2, (&serverError{1045, "28000", "denied: secret"}).payload(true)...), "refused the login"},
 	} {

@@ -8,8 +8,6 @@ import (
 	"encoding/pem"
 	"fmt"
 
-	"github.com/go-mysql-org/go-mysql/mysql"
-
 	"github.com/windrow-dev/windrow/runtime/connect"
 )
 
@@ -36,14 +34,14 @@ func (c *conn) logIn(want options) error {
 	sequence := byte(1)
 	capabilities := always | want.capabilities
 	if want.database != "" {
-		capabilities |= mysql.CLIENT_CONNECT_WITH_DB
+		capabilities |= clientConnectWithDB
 	}
 	who := credentials{user: c.to.Login, password: c.to.Password, method: c.server.method, salt: c.server.salt, encrypted: c.tls != nil, verified: c.verified}
 	if c.tls != nil {
-		if c.server.capabilities&mysql.CLIENT_SSL == 0 {
+		if c.server.capabilities&clientSSL == 0 {
 			return denied("the server offers no TLS: turn it on there, or set the extra setting tls to off")
 		}
-		capabilities |= mysql.CLIENT_SSL
+		capabilities |= clientSSL
 		if err := writePacket(c, sequence, loginStart(capabilities, want.charset)...); err != nil {
 			return err
 		}
@@ -102,7 +100,7 @@ func (who *credentials) finish(c *conn) error {
 			f := &fields{rest: packet[1:]}
 			who.method, who.salt = f.text(), f.rest
 			if f.failed {
-				return errMethod(mysql.AUTH_MYSQL_OLD_PASSWORD)
+				return errMethod(methodOld)
 			}
 			answer, err = who.prove()
 		case answerMoreAuth:
@@ -130,22 +128,19 @@ func errMethod(name string) error {
 func (who *credentials) prove() ([]byte, error) {
 	password := []byte(who.password)
 	switch who.method {
-	case mysql.AUTH_NATIVE_PASSWORD, mysql.AUTH_CACHING_SHA2_PASSWORD:
+	case methodNative, methodCachingSHA2:
 		if len(who.salt) < saltBytes {
 			return nil, errMalformed
 		}
-		if who.method == mysql.AUTH_NATIVE_PASSWORD {
-			return notNil(mysql.CalcNativePassword(who.salt[:saltBytes], password)), nil
-		}
-		return notNil(mysql.CalcCachingSha2Password(who.salt[:saltBytes], password)), nil
-	case mysql.AUTH_MARIADB_ED25519:
-		return mysql.CalcEd25519Password(who.salt[:min(len(who.salt), 32)], who.password)
-	case mysql.AUTH_SHA256_PASSWORD:
+		return scramble(who.method, who.salt[:saltBytes], password), nil
+	case methodEd25519:
+		return signSalt(who.salt[:min(len(who.salt), 32)], password), nil
+	case methodSHA256:
 		if who.encrypted {
 			return append(password, 0), nil
 		}
 		return []byte{1}, nil // asks for the server's key
-	case mysql.AUTH_CLEAR_PASSWORD:
+	case methodClear:
 		if who.verified {
 			return append(password, 0), nil
 		}
@@ -154,8 +149,6 @@ func (who *credentials) prove() ([]byte, error) {
 	return nil, errMethod(who.method)
 }
 
-func notNil(b []byte) []byte { return append([]byte{}, b...) }
-
 // maxKeyBits limits the key of a server, because the time to encrypt with it grows faster than its size.
 const maxKeyBits = 16 << 10
 
@@ -163,7 +156,7 @@ const maxKeyBits = 16 << 10
 // server only has to be waited for.
 func (who *credentials) proveMore(request []byte) ([]byte, error) {
 	switch {
-	case who.method != mysql.AUTH_CACHING_SHA2_PASSWORD && who.method != mysql.AUTH_SHA256_PASSWORD || len(request) == 0:
+	case who.method != methodCachingSHA2 && who.method != methodSHA256 || len(request) == 0:
 		return nil, errMalformed
 	case request[0] == fastLogin:
 		return nil, nil
@@ -181,5 +174,5 @@ func (who *credentials) proveMore(request []byte) ([]byte, error) {
 	if err != nil || !ok || public.N.BitLen() > maxKeyBits || len(who.salt) < saltBytes {
 		return nil, errMalformed
 	}
-	return mysql.EncryptPassword(who.password, who.salt[:saltBytes], public)
+	return encryptPassword(who.password, who.salt[:saltBytes], public)
 }

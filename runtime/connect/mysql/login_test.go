@@ -6,12 +6,10 @@ import (
 	"encoding/pem"
 	"math/big"
 	"testing"
-
-	"github.com/go-mysql-org/go-mysql/mysql"
 )
 
 func TestProveMore_limitsTheKeyOfTheServer(t *testing.T) {
-	who := &credentials{password: "sesame", method: mysql.AUTH_CACHING_SHA2_PASSWORD, salt: make([]byte, saltBytes)}
+	who := &credentials{password: "sesame", method: methodCachingSHA2, salt: make([]byte, saltBytes)}
 	for _, bits := range []int{2048, maxKeyBits + 1} {
 		der, err := x509.MarshalPKIXPublicKey(&rsa.PublicKey{N: new(big.Int).SetBit(big.NewInt(1), bits-1, 1), E: 65537})
 		if err != nil {

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/go-mysql-org/go-mysql/mysql"
-
 	"github.com/windrow-dev/windrow/internal/testservice"
 )
 
@@ -140,7 +138,7 @@ func testServerSettings(t *testing.T, s *testservice.Server) {
 	for range 2 {
 		a := begin(t, p, target(s))
 		r := a.raw(0)
-		if r.status != mysql.SERVER_STATUS_NO_BACKSLASH_ESCAPED {
+		if r.status != statusNoBackslashEscapes {
 			t.Errorf("the driver is told the status %#x", r.status)
 		}
 		_ = r.Close()

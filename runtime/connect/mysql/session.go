@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-mysql-org/go-mysql/mysql"
-
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/pool"
 	"github.com/windrow-dev/windrow/runtime/connect/relay"
@@ -42,7 +40,7 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 		}
 		return err
 	}
-	if err := carry(ctx, r, s.to, lease.Conn, lease.Conn.login.capabilities&mysql.CLIENT_LOCAL_FILES != 0); err != nil {
+	if err := carry(ctx, r, s.to, lease.Conn, lease.Conn.login.capabilities&clientLocalFiles != 0); err != nil {
 		if errors.Is(err, relay.ErrUnanswered) {
 			lease.Conn.kill()
 		}
