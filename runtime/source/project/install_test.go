@@ -111,7 +111,7 @@ func withEachInstaller(t *testing.T, test func(t *testing.T, s *shop)) {
 			if tool == "uv" {
 				uv, err := exec.LookPath(cmp.Or(os.Getenv("WINDROW_TEST_UV"), "uv"))
 				if err != nil {
-					t.Skip("run the test with uv in PATH or in WINDROW_TEST_UV")
+					t.Skip("needs uv: pip install uv")
 				}
 				save(t, bin, "uv", []byte("#!/bin/sh\nexec "+uv+` "$@"`))
 			}
