@@ -191,9 +191,17 @@ func (c *Client) AnswerNode(ctx context.Context, run, node, who string, answer a
 	return ask[Started](ctx, c, &request{method: http.MethodPost, path: nodePath(run, node) + "/answer", body: b, user: who})
 }
 
-// ApproveNode approves or rejects an approval. fields has the other fields of its form, and can be nil. If the form has no
-// field "approved", a rejection skips the node. who is described at AnswerNode.
-func (c *Client) ApproveNode(ctx context.Context, run, node, who string, approved bool, fields any) (*Started, error) {
+// ApproveNode approves an approval. fields has the other fields of its form, and can be nil. who is described at AnswerNode.
+func (c *Client) ApproveNode(ctx context.Context, run, node, who string, fields any) (*Started, error) {
+	return decideApproval(ctx, c, run, node, who, true, fields)
+}
+
+// RejectNode rejects an approval, like ApproveNode. If its form has no field "approved", this skips the node.
+func (c *Client) RejectNode(ctx context.Context, run, node, who string, fields any) (*Started, error) {
+	return decideApproval(ctx, c, run, node, who, false, fields)
+}
+
+func decideApproval(ctx context.Context, c *Client, run, node, who string, approved bool, fields any) (*Started, error) {
 	b, err := jsonBody(fields)
 	if err != nil {
 		return nil, err

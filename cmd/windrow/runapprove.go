@@ -28,7 +28,10 @@ JSON has the other fields of its form. If the form has no field "approved", a re
 				if err != nil {
 					return nil, err
 				}
-				return c.ApproveNode(cmd.Context(), args[0], step, as, verb == "approve", fields)
+				if verb == "approve" {
+					return c.ApproveNode(cmd.Context(), args[0], step, as, fields)
+				}
+				return c.RejectNode(cmd.Context(), args[0], step, as, fields)
 			})
 		},
 	}

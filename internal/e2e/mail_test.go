@@ -43,7 +43,7 @@ func TestMailTellsOfFailures(t *testing.T) {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "the approval", func() error {
-		_, err := c.ApproveNode(ctx, run.ID, "ask", "", true, nil)
+		_, err := c.ApproveNode(ctx, run.ID, "ask", "", nil)
 		return err
 	})
 	testnode.Poll(t, "the failures to be told of", func() error {
