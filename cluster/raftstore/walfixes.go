@@ -83,7 +83,7 @@ func withRollback(w types.SegmentWriter, err error) (types.SegmentWriter, error)
 	if err != nil {
 		return nil, err
 	}
-	return &rollbackWriter{Writer: w.(*segment.Writer)}, nil
+	return &rollbackWriter{Writer: w.(*segment.Writer)}, nil //nolint:forcetypeassert // a Filer has no other writer
 }
 
 // Append implements types.SegmentWriter.

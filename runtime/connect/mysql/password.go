@@ -3,7 +3,7 @@ package mysql
 import (
 	"crypto/rand"
 	"crypto/rsa"
-	"crypto/sha1"
+	"crypto/sha1" //nolint:gosec // the protocol demands it
 	"crypto/sha256"
 	"crypto/sha512"
 	"crypto/subtle"
@@ -37,7 +37,7 @@ func scramble(method string, salt, password []byte) []byte {
 	}
 	var proof, mask []byte
 	if method == methodNative {
-		h := sha1.New()
+		h := sha1.New() //nolint:gosec // the protocol demands it
 		proof = digest(h, password)
 		mask = digest(h, salt, digest(h, proof))
 	} else {
@@ -68,5 +68,5 @@ func encryptPassword(password string, salt []byte, key *rsa.PublicKey) ([]byte, 
 	for i := range plain {
 		plain[i] ^= salt[i%len(salt)]
 	}
-	return rsa.EncryptOAEP(sha1.New(), rand.Reader, key, plain, nil)
+	return rsa.EncryptOAEP(sha1.New(), rand.Reader, key, plain, nil) //nolint:gosec // the protocol demands it
 }
