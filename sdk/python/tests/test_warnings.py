@@ -7,7 +7,7 @@ import tempfile
 import textwrap
 import unittest
 
-from windrow._checks import _reachable, _warnings
+from windrow._checks import _reachable, _unimported, _warnings
 
 
 def load(text: str):
@@ -53,6 +53,16 @@ class Warnings(unittest.TestCase):
             """),
             [5, 6, 7, 14],
         )
+
+    def test_files_that_nothing_imports(self):
+        load("")
+        with tempfile.TemporaryDirectory() as folder:
+            for name in ("entry.py", "usercode.py", "billing/flows.py", "site-packages/other.py", "notes.txt"):
+                pathlib.Path(folder, name).parent.mkdir(exist_ok=True)
+                pathlib.Path(folder, name).write_text("from windrow import workflow\n@workflow\ndef nightly(): ...")
+            pathlib.Path(folder, "web.py").write_text("from windrow import Result")
+            (line,) = _unimported.warnings("entry", folder)
+        self.assertIn('"import billing.flows" at the end of entry', line)
 
     def test_counters(self):
         self.assertEqual(

@@ -15,7 +15,7 @@ from typing import Any, NoReturn
 import _windrow
 
 from . import _entry
-from ._checks import _blockers, _environment, _missing, _settings
+from ._checks import _blockers, _environment, _missing, _settings, _unimported
 from ._errors import DefinitionError, Fatal
 from ._sandbox import _failure, _libraries, _log, _manifest, _packages, _process, _renew, _run, _shared_files
 from ._schema import _json
@@ -100,6 +100,7 @@ def _load(entry: str) -> None:
     """Imports a module with tasks. The error of an application lists all that it lacks."""
     if not _entry.is_application(entry):
         _load_once(entry)
+        _site.warnings.extend(_unimported.warnings(entry, os.path.dirname(_SOURCE)))
         return
     search = _blockers.Search()
     search.run(lambda: _load_once(entry))

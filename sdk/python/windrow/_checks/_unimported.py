@@ -1,0 +1,26 @@
+"""Finds files whose tasks and workflows are missing in a module, because nothing imports them."""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+from collections.abc import Iterator
+
+_IMPORTS = rb"(?m)^(from|import) windrow\b"
+_DEFINES = rb"(?m)^(@(\w+\.)?(task|workflow)\b|(\w+\.)?schedule\()"
+
+
+def warnings(entry: str, folder: str) -> Iterator[str]:
+    """Yields a line for each such file of an upload, whose entry is already imported."""
+    for parent, folders, files in os.walk(folder):
+        folders[:] = sorted(filter(str.isidentifier, folders))  # without site-packages
+        for name in sorted(files):
+            path = os.path.relpath(os.path.join(parent, name), folder)
+            module = path.removesuffix(".py").replace(os.sep, ".").removesuffix(".__init__")
+            if not name.endswith(".py") or module == entry or module in sys.modules:
+                continue
+            with open(os.path.join(parent, name), "rb") as file:
+                text = file.read()
+            if re.search(_IMPORTS, text) and re.search(_DEFINES, text):
+                yield f'the tasks, workflows and schedules in {path} are left out: add "import {module}" at the end of {entry}'
