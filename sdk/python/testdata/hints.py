@@ -40,5 +40,6 @@ def nightly(limit: int = 5) -> None:
     _ = load(workflow.run.logical_date.strftime("%Y-%m-%d"))
     answer = workflow.approve("Add?")
     workflow.value(add(add(limit, 1), answer.amount)).when(answer.approved) >> workflow.wait("1m")
+    note(workflow.map(add.s(workflow.item, 1), [1, 2]))
     note("big").when(limit > 3)
     add("x", 1)  # type: ignore

@@ -168,7 +168,7 @@ def _text(value: Value) -> str:
 
 
 if TYPE_CHECKING:  # a value can be the argument for a parameter of any type
-    _AnyType: Any
+    from typing import Any as _AnyType
 else:
     _AnyType = object
 
