@@ -116,6 +116,7 @@ func TestApproval_canAlwaysBeRejected(t *testing.T) {
 		{withField, "false", `{"why":"late","approved":true}`, `success {"approved":false,"why":"late"}`},
 		{without, "true", `{"amount":5}`, `success {"amount":5}`},
 		{without, "false", "", "skipped"},
+		{`,"form":{"properties":{"a":{"default":5},"b":{"default":6}}}`, "true", `{"b":0}`, `success {"a":5,"b":0}`},
 	} {
 		b.do("PUT", "/v1/workflows/pay", `{"tasks":{"ask":{"approve":{"subject":"Pay?"`+c.form+`}}}}`)
 		run := b.begin("pay", "")
@@ -125,5 +126,16 @@ func TestApproval_canAlwaysBeRejected(t *testing.T) {
 		if got := strings.TrimSpace(d.State.String() + " " + string(d.Result)); got != c.want || d.State == queue.Skipped && d.Error.Reason.Code != "rejected" {
 			t.Errorf("%+v: %s", c, got)
 		}
+	}
+}
+
+func TestApproval_hasTheDefaultsOfItsFormAfterATimeout(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	b.do("PUT", "/v1/workflows/pay", `{"tasks":{"ask":{"approve":{"form":{"properties":{"a":{"default":5}}},"default":{"b":1},"timeout":"1ms"}}}}`)
+	ask := b.begin("pay", "").Plus(1)
+	b.until(func() bool { return b.stored(ask).State == queue.Success })
+	if got := string(b.stored(ask).Result); got != `{"a":5,"b":1}` {
+		t.Error(got)
 	}
 }

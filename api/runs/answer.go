@@ -96,8 +96,8 @@ func (q *approvalRequest) decide(a *command.Answer, approved bool) (err error) {
 	return err
 }
 
-// check checks that the user may answer, and that the answer matches the form.
-func (q *approvalRequest) check(a *command.Answer) error {
+// check checks that the user may answer, and that the answer matches the form. It adds the form's defaults.
+func (q *approvalRequest) check(a *command.Answer) (err error) {
 	if len(q.Assignees) > 0 && !slices.Contains(q.Assignees, a.By) {
 		return submit.Refuse(wire.CodeNotAssigned, "only an assignee can answer this: sign in as one, or use a token that is on the list as token:NAME. "+
 			"With the administrator's token or none, set the header %s", wire.HeaderUser)
@@ -105,7 +105,8 @@ func (q *approvalRequest) check(a *command.Answer) error {
 	if q.form == nil || a.Skip {
 		return nil
 	}
-	return q.form.Value("answer", a.Result)
+	a.Result, err = q.form.Answer("answer", a.Result)
+	return err
 }
 
 // signalRun sends a signal to a run. The node that waits for it receives it, or

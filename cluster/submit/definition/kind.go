@@ -209,7 +209,7 @@ func (r *reader) approve(a *wire.Approval) error {
 			return wrong("form", err.Error())
 		}
 		if a.Default != nil {
-			if err := form.Value("default", a.Default); err != nil {
+			if answer.Default, err = form.Answer("default", a.Default); err != nil {
 				return err
 			}
 		}

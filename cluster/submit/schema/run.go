@@ -3,12 +3,15 @@ package schema
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // Check checks the parameters of a run against the schema of its workflow. It
@@ -58,10 +61,46 @@ func (s *Schema) Complete(params []byte) ([]byte, error) {
 			return nil, err
 		}
 		if err := s.check("params", given); err != nil {
-			return nil, err
+			return nil, s.withNames(err, given)
 		}
 	}
 	return encode(given)
+}
+
+// Answer checks an answer against its form, and returns it with the defaults for missing fields.
+func (s *Schema) Answer(field string, raw []byte) ([]byte, error) {
+	v, err := decode(raw)
+	if err != nil {
+		return nil, wrong(field, "%v", err)
+	}
+	if err := s.check(field, v); err != nil {
+		return nil, s.withNames(err, v)
+	}
+	f := newFiller()
+	before := f.left
+	if err := f.fill(s.compiled, v, 0); err != nil {
+		return nil, wrong(field, "the defaults of its form are too large: shorten them")
+	}
+	if f.left == before {
+		return raw, nil
+	}
+	if raw, err = encode(v); len(raw) > queue.MaxInline {
+		return nil, wrong(field, "is larger than 64 KiB with the defaults of its form: pass a reference to large data")
+	}
+	return raw, err
+}
+
+// withNames adds the known fields to the error about an object that has others.
+func (s *Schema) withNames(err error, v any) error {
+	fault, ok := errors.AsType[*wire.FieldError](err)
+	given, _ := v.(map[string]any)
+	names := s.Names()
+	for name := range given { // order: each unknown name has the same effect
+		if _, known := slices.BinarySearch(names, name); ok && !known && len(names) > 0 {
+			return wrong(fault.Field, "%s\nthe fields are %.500s", fault.Reason, strings.Join(names, ", "))
+		}
+	}
+	return err
 }
 
 func encode(v any) ([]byte, error) {

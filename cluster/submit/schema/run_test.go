@@ -27,7 +27,7 @@ func TestRun(t *testing.T) {
 		`{"day":"2. 1."}`:                    `params.day: is "2. 1."; it must have the format date`,
 		`{"day":"2026-01-02","region":"de"}`: `params.region: is "de"; it must be one of "eu", "us"`,
 		`{"day":"2026-01-02","limit":0}`:     `params.limit: is 0; the minimum is 1`,
-		`{"day":"2026-01-02","regoin":"eu"}`: `params.regoin: is not a known field`,
+		`{"day":"2026-01-02","regoin":"eu"}`: "params.regoin: is not a known field\nthe fields are day, limit, mail, note, region",
 		`{"day":"2026-01-02","mail":{"to":[{}]}}`: `params.mail.to[0].name: is required`,
 		`{"day":"2026-01-02","mail":"to"}`:        `params.mail: must be an object, not a string`,
 		`["2026-01-02"]`:                          `params: must be an object with a field for each parameter`,

@@ -19,6 +19,7 @@ if pydantic.VERSION.startswith("1."):
 
 from windrow._schema import _json, _records, _signature, _types
 from windrow._tasks._task import Task
+from windrow._tasks._workflow import workflow, workflows
 
 
 class Line(BaseModel):
@@ -148,3 +149,18 @@ class Models(unittest.TestCase):
 
 if __name__ == "__main__":
     unittest.main()
+
+
+class Forms(unittest.TestCase):
+    def test_defaults_hide_no_answer(self):
+        class Terms(BaseModel, populate_by_name=True):
+            due_days: int = Field(30, alias="dueDays")
+            percent: int = 5
+
+        @workflow
+        def terms():
+            workflow.approve("Which?", form=Terms)
+
+        form = workflows.pop("terms").describe()["tasks"]["approve"]["approve"]["form"]
+        self.assertIs(form["additionalProperties"], False)
+        self.assertEqual([name for name, field in form["properties"].items() if "default" in field], ["percent"])

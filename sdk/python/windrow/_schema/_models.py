@@ -99,7 +99,8 @@ def _with_all_names(schema: dict[str, Any], model: Any) -> dict[str, Any]:
         known = next((name for name in names if name in properties), None)
         if known is None or len(names) < 2:
             continue
-        properties.update(dict.fromkeys(names, properties[known]))
+        # A node would fill in the default under one name, which hides a value under another.
+        properties.update(dict.fromkeys(names, {key: value for key, value in properties[known].items() if key != "default"}))
         if known in required:
             required.remove(known)
             choices.append({"anyOf": [{"required": [name]} for name in names]})

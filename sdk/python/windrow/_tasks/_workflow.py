@@ -60,6 +60,7 @@ class Workflow:
 
     def __init__(self, function: Callable[..., Any] | None, options: dict[str, Any]) -> None:
         self.function = function
+        self._hints: dict[str, Any] = {}  # of the results of its steps, after describe
         self.name: str = options.get("name") or getattr(function, "__name__", "")
         known = _options.converted(options, _OPTIONS, f"workflow {self.name}")
         timing = {name: options[name] for name in _schedule.OPTIONS if options.get(name) is not None}
@@ -122,6 +123,7 @@ class Workflow:
             self.function(**{name: Value("params" + _values.member(name), hint=hint) for name, hint in hints.items()})
             definition["groups"] = builder.groups
             definition["tasks"] = builder.tasks()
+            self._hints = {name: step._hint for name, step in zip(definition["tasks"], builder.steps, strict=True)}
         except Exception as e:
             place = _traceback.place(e.__traceback__)
             raise DefinitionError(f"workflow {self.name}: {place}{': ' if place else ''}{e}".replace(_values.REPR, "")) from e
@@ -317,6 +319,8 @@ class _Workflows:
             fields["form"] = (
                 schema["$defs"].pop(schema.pop("$ref").rpartition("/")[2]) | schema if "$ref" in schema else schema
             )
+            if "properties" in fields["form"]:  # pydantic would ignore a misspelt field, and use the default
+                fields["form"].setdefault("additionalProperties", False)
         return Step("approve", {"approve": fields}, form)
 
     def signal(

@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from .. import _duration
-from .._schema import _json, _records, _signature
+from .._schema import _json, _records, _scalars, _signature, _types
 from .._tasks._workflow import Workflow, workflows
 from . import _eager, _graph
 from ._expression import Invalid, evaluate, holds, parse, parse_template, plain, steps_in, unsupported
@@ -105,6 +105,7 @@ class Run:
         self.names["vars"] = _json.decoded(dict(settings.variables))
         self.graph = _graph.Graph(self.definition, {name: _uses(step) for name, step in self.definition["tasks"].items()})
         self.skipped: set[str] = set()
+        self.hints = workflow._hints
 
     def run(self) -> RunOutcome:
         outcome, order = self.outcome, self.graph.order()
@@ -143,12 +144,23 @@ class Run:
             if "when" in step and not holds(parse(step["when"]), self.names):
                 return StepOutcome("skipped")
             result = _json.decoded(self.settings.steps[name]) if name in self.settings.steps else self.result_of(name, step)
+            if form := step.get("approve", {}).get("form"):
+                self.complete_answer(name, result, form)
             self.skipped |= self.not_chosen(name, step, result)
             return StepOutcome("success", None if any(options.get("ignore_result") for options in around) else result)
         except Invalid as e:
             return _Ended("expression_error", str(e)).step
         except _Ended as e:
             return e.step
+
+    def complete_answer(self, name: str, answer: Any, form: dict[str, Any]) -> None:
+        """Checks the answer that a test gives to an approval, and adds the defaults of its form."""
+        try:
+            if load := _types.of(self.hints[name]).load:
+                load(_json.decoded(answer))
+        except _scalars.Invalid as e:
+            raise ValueError(f"the answer for step {name} does not match its form: {e}") from None
+        _fill(answer, form, form.get("$defs", {}))
 
     def result_of(self, name: str, step: dict[str, Any]) -> Any:
         kinds: dict[str, Callable[[dict[str, Any]], Any]] = {
@@ -240,6 +252,22 @@ class Run:
         if not all(isinstance(other, str) and other in self.graph.downstream(name) for other in chosen):
             raise Invalid(f"the result of the branch is {result!r}: it must name steps that are directly downstream")
         return self.graph.downstream(name) - {*chosen, *self.graph.descendants(chosen)}
+
+
+def _fill(value: Any, schema: dict[str, Any], definitions: dict[str, Any]) -> None:
+    """Adds the defaults of a form to an answer."""
+    schema = definitions.get(schema.get("$ref", "").rpartition("/")[2], schema)
+    if isinstance(value, list):
+        for item in value:
+            _fill(item, schema.get("items") or {}, definitions)
+    elif isinstance(value, dict):
+        fields = schema.get("properties", {})
+        if schema.get("additionalProperties") is False and (unknown := value.keys() - fields.keys()):
+            raise LookupError(f"the form has no field {min(unknown)}: its fields are {', '.join(fields)}")
+        for name, field in fields.items():
+            if "default" in field:
+                value.setdefault(name, _json.decoded(field["default"]))
+            _fill(value.get(name), field, definitions)
 
 
 def step_names(workflow: Workflow) -> set[str]:
