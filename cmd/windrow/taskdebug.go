@@ -46,7 +46,8 @@ It stops at breakpoint(), and in pdb where it fails. PATH is the file or folder 
 push; the default is MODULE.py, or else the current folder. Nothing changes in the cluster.
 
 The task has no sandbox, checkpoint or state. WINDROW_CONNECTION_NAME can have the URL of
-a connection, and WINDROW_SECRET_NAME the value of a secret.`,
+a connection, and WINDROW_SECRET_NAME the value of a secret. WINDROW_HEADERS_NAME can have
+the headers of a connection, one on each line, such as "X-Api-Key: 123".`,
 		Example:           "  windrow task debug 2f1c9a04\n  windrow task debug 2f1c9a04 billing/ --python 'python -m debugpy --listen 5678 --wait-for-client'",
 		Args:              want(1, 2),
 		ValidArgsFunction: a.completeFirst(failedTaskIDs),

@@ -1,15 +1,20 @@
 """Workflows and HTTP clients in windrow.testing, and the hints for type checkers."""
 
+import contextlib
+import dataclasses
 import datetime
 import importlib.util
+import io
 import json
 import pathlib
 import re
 import unittest
+from unittest import mock
 
-from windrow import InvalidArguments, Task, testing, workflow
+from windrow import InvalidArguments, Task, __main__, http, testing, workflow
 from windrow._schema import _options
 from windrow._tasks import _hints, _task
+from windrow._tasks._workflow import workflows
 from windrow.testing import _expression
 
 from . import flows, shop
@@ -103,6 +108,41 @@ class Clients(unittest.TestCase):
                 return (await client.post(**options)).status_code, httpx.post(**options).json()
 
         self.check(function)
+
+
+class Mistakes(unittest.TestCase):
+    def test_defaults_of_a_form(self):
+        form = dataclasses.make_dataclass("Discount", [("percent", int, 5), ("days", int, 30)])
+        with mock.patch.dict(workflows):
+
+            @workflow
+            def ask():
+                workflow.approve("How much?", form=form)
+
+        self.assertEqual(testing.Node(steps={"approve": {"days": 0}}).run(ask).result, dataclasses.asdict(form(days=0)))
+        with self.assertRaisesRegex(LookupError, "no field day: its fields are percent, days"):
+            testing.Node(steps={"approve": {"day": 0}}).run(ask)
+        with self.assertRaisesRegex(ValueError, "does not match its form: .?days"):
+            testing.Node(steps={"approve": {"days": "many"}}).run(ask)
+
+    def test_fakes(self):
+        get = Task(lambda: http("shop").get("/a?b=1").json(), {"connections": ["shop"]})
+        self.assertEqual(testing.Node(http={"shop": lambda request: request.url}).run(get).result, "https://shop/a?b=1")
+        self.assertIn("testing.response(", testing.Node(http={"shop": lambda request: (500, {})}).run(get).error.message)
+
+    def test_missing_connection(self):
+        def query():
+            raise OSError("failed to resolve host 'db'")
+
+        self.assertIn("WINDROW_CONNECTION_DB", repr(testing.run(Task(query, {"connections": ["db"]}))))
+
+    def test_headers_for_debugging(self):
+        with mock.patch("urllib.request.OpenerDirector.open") as send, mock.patch.dict("os.environ", WINDROW_HEADERS_SHOP="Key: a:b"):
+            send.return_value.__enter__.return_value = mock.Mock(status=401, headers={}, read=bytes)
+            with contextlib.redirect_stderr(io.StringIO()) as printed:
+                __main__._forward("shop", "http://localhost", testing.Request("GET", "/", {}, b""))
+        self.assertEqual(send.call_args.args[0].headers, {"Key": "a:b"})
+        self.assertIn("set WINDROW_HEADERS_SHOP", printed.getvalue())
 
 
 class Hints(unittest.TestCase):

@@ -4,6 +4,7 @@ python -m windrow job.py price '{"order": {"lines": []}}'
 python -m windrow job.py
 
 WINDROW_CONNECTION_NAME can have the URL of a connection, and WINDROW_SECRET_NAME the value of a secret.
+WINDROW_HEADERS_NAME can have the headers of a connection, one on each line, such as "X-Api-Key: 123".
 """
 
 from __future__ import annotations
@@ -60,7 +61,7 @@ def _run(name: str, arguments: dict[str, Any], **settings: Any) -> int:
         print(f"the code has no task {name}", file=sys.stderr)
         return 2
     urls = _from_environment("connection", "WINDROW_CONNECTION_")
-    http = {host: functools.partial(_forward, url) for host, url in urls.items() if re.match("https?:", url)}
+    http = {host: functools.partial(_forward, host, url) for host, url in urls.items() if re.match("https?:", url)}
     if settings.get("debug"):  # the debugger stops before the error is printed
         _name_missing_connections(tasks[name].capabilities, urls)
     node = testing.Node(echo=sys.stderr, http=http, secrets=_from_environment("secret", "WINDROW_SECRET_"), **settings)
@@ -86,12 +87,19 @@ def _from_environment(kind: str, prefix: str) -> dict[str, str]:
     return {name: value for name in names if (value := os.environ.get(prefix + re.sub(r"\W", "_", name).upper()))}
 
 
-def _forward(url: str, request: testing.Request) -> Response:
+def _forward(connection: str, url: str, request: testing.Request) -> Response:
     headers = {name: value for name, value in request.headers.items() if name not in ("Host", "Accept-Encoding", "Transfer-Encoding")}
+    variable = "WINDROW_HEADERS_" + re.sub(r"\W", "_", connection).upper()
+    for name, colon, value in (line.partition(":") for line in os.environ.get(variable, "").splitlines()):
+        if not colon:
+            raise ValueError(f'{variable}: write each header as "NAME: VALUE"')
+        headers[name.strip().title()] = value.strip()
     opener = urllib.request.OpenerDirector()  # it follows no redirects, and raises no errors for a status
     for handler in (urllib.request.HTTPHandler(), urllib.request.HTTPSHandler()):
         opener.add_handler(handler)
     with opener.open(urllib.request.Request(url.rstrip("/") + request.path, request.body or None, headers, method=request.method)) as got:
+        if got.status in (401, 403):
+            print(f'to log in to {connection} from this machine, set {variable} to a header such as "Authorization: Bearer …"', file=sys.stderr)
         return Response(got.status, dict(got.headers), got.read())
 
 

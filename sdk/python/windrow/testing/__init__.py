@@ -23,6 +23,7 @@ import itertools
 import json
 import logging
 import math
+import re
 import sys
 import time
 from collections.abc import Callable, Iterator, Mapping
@@ -51,9 +52,10 @@ class Error:
         self.retry: bool | None = failure.get("retry")
         """True if the task asked for another attempt, False if it refused one, None if the retry policy decides."""
         self.after: str | None = failure.get("after")
+        self._advice = ""
 
     def __repr__(self) -> str:
-        return f"{self.type}: {self.message}"
+        return f"{self.type}: {self.message}{self._advice}"
 
 
 class Outcome:
@@ -164,13 +166,25 @@ class Node:
                 code = _run.run(_json.encode_call(call), task)
             if code and not host.outcome.error:
                 host.outcome.error = host.unexplained()
+            if host.outcome.error and not self.echo:
+                host.outcome.error._advice = self._advice(task, host.outcome.error)
             if not host.finish():
                 return host.outcome
             call["resume"] = host.resume()
             call["attempt"] += 1
 
+    def _advice(self, task: Task[Any, Any], error: Error) -> str:
+        """Says how to replace a connection that an error names as its host."""
+        for kind, _, name in (capability.partition(":") for capability in task.capabilities):
+            if kind == "connection" and name not in self.http and f"'{name}'" in error.message.replace('"', "'"):
+                variable = "WINDROW_CONNECTION_" + re.sub(r"\W", "_", name).upper()
+                return f' (for HTTP in tests, pass testing.Node(http={{"{name}": …}}); for a database, set {variable} and use windrow.connection())'
+        return ""
+
     def _answer(self, host: str, method: str, path: str, headers: dict[str, str], body: bytes) -> _http.Response:
-        answer = self.http[host](Request(method, path, {name.title(): value for name, value in headers.items()}, body))
+        answer = self.http[host](Request(method, path, {name.title(): value for name, value in headers.items()}, body, host))
+        if isinstance(answer, tuple):
+            raise TypeError(f"the function for {host} has returned a tuple: use testing.response(status, body), or a list")
         return answer if isinstance(answer, _http.Response) else response(200, answer)
 
     def _call(self, module: str, name: str, arguments: dict[str, Any]) -> Any:
@@ -219,7 +233,8 @@ def _find(task: Task[Any, Any] | str) -> Task[Any, Any]:
 class Request:
     """An HTTP request that a task has sent."""
 
-    def __init__(self, method: str, path: str, headers: dict[str, str], body: bytes) -> None:
+    def __init__(self, method: str, path: str, headers: dict[str, str], body: bytes, host: str = "") -> None:
+        self.url = f"https://{host}{path}"
         self.method, self.path, self.headers, self.body = method, path, _http.Headers(headers), body
 
     def json(self) -> Any:
@@ -361,7 +376,7 @@ class _Host:
         line, _, body = data.partition(b"\n")
         head = json.loads(line)
         if head["connection"] not in self.node.http:
-            raise _host.HostError(_host.REFUSED, f"no connection {head['connection']} in this test")
+            raise _host.HostError(_host.REFUSED, f"no connection {head['connection']} in this test: pass testing.Node(http=…)")
         answer = self.node._answer(head["connection"], head["method"], head["path"], head["headers"], body)
         return _json.encode({"status": answer.status_code, "headers": answer.headers}) + b"\n" + answer.content
 

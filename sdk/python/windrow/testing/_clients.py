@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import http.client
 import importlib
 import importlib.util
 import io
@@ -40,6 +41,7 @@ def _requests(requests: Any, hosts: Container[str], answer: Answer) -> Iterator[
         body = b"".join(part.encode() if isinstance(part, str) else part for part in parts)
         got = answer(host, request.method, request.path_url, dict(request.headers), body)
         raw = requests.packages.urllib3.HTTPResponse(io.BytesIO(got.content), got.headers, got.status_code, preload_content=False)
+        raw.reason = http.client.responses.get(got.status_code, "")
         return self.build_response(request, raw)
 
     yield requests.adapters.HTTPAdapter, "send", send
