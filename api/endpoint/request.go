@@ -62,7 +62,7 @@ func pathOf(e *Endpoint) path {
 	switch kind := strings.TrimSuffix(parts[2], "s"); {
 	case parts[3] == ":name" && submit.NameRules[kind] != "":
 		return path{kind: kind}
-	case parts[3] == ":id" && madeBy[kind] != "":
+	case parts[3] == ":id" && hasID[kind]:
 		return path{kind: kind, id: true}
 	}
 	return path{}
@@ -136,7 +136,7 @@ func (req *Request) object() (err error) {
 				return err
 			}
 		}
-		return submit.Refuse(wire.CodeNotFound, "invalid %s id %q: use the id from the response of POST %s", kind, Clip(req.Param("id")), madeBy[kind])
+		return submit.Refuse(wire.CodeNotFound, "invalid %s id %q: GET /v1/%[1]ss lists the ids", kind, Clip(req.Param("id")))
 	default:
 		req.Name = req.Param("name")
 		valid := submit.IsName
@@ -150,8 +150,8 @@ func (req *Request) object() (err error) {
 	}
 }
 
-// madeBy is the endpoint that returns the ids of a kind.
-var madeBy = map[string]string{"task": "/v1/tasks", "run": "/v1/canvas", "backfill": "/v1/workflows/{name}/backfill"}
+// hasID contains the kinds of objects that have ids instead of names.
+var hasID = map[string]bool{"task": true, "run": true, "backfill": true}
 
 // BadName refuses the name of an object in the path.
 func BadName(kind, name string) error {

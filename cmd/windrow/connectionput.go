@@ -165,6 +165,9 @@ also be one of Airflow or SQLAlchemy. To keep a password out of your shell's his
 				return err
 			}
 			made, err := c.PutConnection(cmd.Context(), args[0], settings)
+			if len(args) == 1 && settings.Host == "" && settings.Type == "" {
+				err = hintIf(err, wire.CodeInvalidField, "Add the address, also for an update: windrow connection put "+args[0]+" URL")
+			}
 			if err != nil {
 				return err
 			}

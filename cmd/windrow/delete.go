@@ -30,7 +30,10 @@ func taskDelete(a *app) *cobra.Command {
 				return p.err
 			}
 			return a.deleteFinished(cmd.Context(), "task", args, until, &which.Until, (*windrow.Client).DeleteTask,
-				func(ctx context.Context, c *windrow.Client) (int, error) { return c.DeleteAllTasks(ctx, which) })
+				func(ctx context.Context, c *windrow.Client) (int, error) {
+					noteUnknown(ctx, a, c, "task", which.Task, callNames)
+					return c.DeleteAllTasks(ctx, which)
+				})
 		},
 	}
 	f := cmd.Flags()
@@ -65,7 +68,10 @@ func runDelete(a *app) *cobra.Command {
 				return p.err
 			}
 			return a.deleteFinished(cmd.Context(), "run", args, until, &which.Until, (*windrow.Client).DeleteRun,
-				func(ctx context.Context, c *windrow.Client) (int, error) { return c.DeleteAllRuns(ctx, which) })
+				func(ctx context.Context, c *windrow.Client) (int, error) {
+					noteUnknown(ctx, a, c, "workflow", which.Workflow, workflowNames)
+					return c.DeleteAllRuns(ctx, which)
+				})
 		},
 	}
 	f := cmd.Flags()

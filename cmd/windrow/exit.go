@@ -101,6 +101,14 @@ type hintedError struct {
 
 func (e *hintedError) Unwrap() error { return e.error }
 
+// hintIf adds advice to an error response with this code.
+func hintIf(err error, code, hint string) error {
+	if e, ok := errors.AsType[*windrow.APIError](err); ok && e.Code == code {
+		return &hintedError{err, hint}
+	}
+	return err
+}
+
 // explain returns the exit code and the text for an error. next contains lines
 // with advice.
 func (a *app) explain(ctx context.Context, err error) (code int, text string, next []string) {
@@ -193,7 +201,7 @@ func hintFor(e *windrow.APIError) string {
 	case "module_not_found":
 		return "`windrow module list` lists modules, `windrow push PATH` uploads one"
 	case "task_not_found":
-		return "`windrow module show NAME` lists a module's tasks"
+		return "`windrow module show NAME` lists a module's tasks; for a workflow, use `windrow workflow run NAME`"
 	case "pool_not_found", "pool_too_small":
 		return "`windrow queue pool list` lists pools, `windrow queue pool set NAME --slots N` creates one"
 	case "module_in_use":
@@ -212,6 +220,8 @@ func hintFor(e *windrow.APIError) string {
 		return "for the id of a run, use `windrow run` instead of `windrow task`; `windrow task list` lists tasks"
 	case windrow.IsNotFound(e) && strings.HasPrefix(e.Detail, "no run "):
 		return "for the id of a task, use `windrow task` instead of `windrow run`; `windrow run list` lists runs"
+	case windrow.IsNotFound(e) && strings.HasPrefix(e.Detail, "no workflow "):
+		return "`windrow workflow list` lists workflows, `windrow push PATH` uploads those in your code"
 	case strings.Contains(e.Detail, "must be a string, not"):
 		return `values are read as JSON, so put a string in quotes, as in '"123"'`
 	case windrow.IsUnauthorized(e):

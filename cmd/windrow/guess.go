@@ -1,12 +1,16 @@
 package main
 
 import (
+	"cmp"
+	"context"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // guesses has advice for commands that do not exist here, but in similar programs.
@@ -34,6 +38,46 @@ var guesses = map[string]string{
 	"task cancel":       "use `windrow task revoke ID`",
 	"debug":             "use `windrow task debug ID`",
 	"backfill start":    "use `windrow workflow backfill NAME`",
+	"trigger":           "use `windrow workflow run NAME`",
+	"workflow trigger":  "use `windrow workflow run NAME`",
+	"workflow start":    "use `windrow workflow run NAME`",
+	"task result":       "use `windrow task wait ID`",
+	"task download":     "for a result with bytes, use `windrow task wait ID -r | base64 -d > FILE`",
+}
+
+// withExamples adds the first examples of a command to an error about its arguments or flags.
+func withExamples(cmd *cobra.Command, err error) error {
+	if cmd.Example == "" {
+		return err
+	}
+	lines := strings.Split(cmd.Example, "\n")
+	return fmt.Errorf("%w\nFor example:\n%s", err, strings.Join(lines[:min(len(lines), 3)], "\n"))
+}
+
+// noteUnknown warns if a filter names nothing that exists. That is no error, because tasks and runs outlive their code.
+func noteUnknown(ctx context.Context, a *app, c *windrow.Client, kind, given string, known names) {
+	if given == "" || strings.HasPrefix(given+".", "windrow.") { // steps such as windrow.map are in no module
+		return
+	}
+	var all, longer []string
+	for name, err := range known(ctx, c) {
+		if err != nil || name == given || strings.HasPrefix(name, strings.TrimSuffix(given, ".")+".") {
+			return
+		}
+		if all = append(all, name); strings.HasSuffix(name, "."+given) {
+			longer = append(longer, name)
+		}
+	}
+	if kind == "task" { // the names of Celery's tasks need not start with that of their module
+		if _, err := c.Module(ctx, strings.TrimSuffix(given, "."), 0); err == nil {
+			return
+		}
+	}
+	advice := "check its name and --namespace"
+	if near := cmp.Or(strings.Join(longer, " or "), wire.Nearest(given, all)); near != "" {
+		advice = "did you mean " + near + "?"
+	}
+	a.note(fmt.Sprintf("there is currently no %s %q: %s", kind, given, advice))
 }
 
 const startAdvice = "start a node with `windrowd`, or with `windrow dev PATH` while you write code"

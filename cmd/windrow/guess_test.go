@@ -48,19 +48,50 @@ func TestPurge_asksOnATerminal(t *testing.T) {
 func TestMistakes_nameTheirFix(t *testing.T) {
 	waits := wire.RunTask{WorkflowTaskFields: wire.WorkflowTaskFields{Approval: []byte(`{}`)}}
 	canned{
-		"GET /v1/webhooks/alerts": wire.Webhook{Name: "alerts", Events: []string{"task.approval_requested"}},
-		"PUT /v1/webhooks/alerts": wire.Webhook{Name: "alerts", Events: []string{"task.failure", "run.failed"}},
-		"GET /v1/runs/two":        wire.Run{Tasks: map[string]wire.RunTask{"sign": waits, "load": {}, "pay": waits}},
-		"GET /v1/runs/one":        wire.Run{Tasks: map[string]wire.RunTask{"sign": waits, "load": {}}},
-		"GET /v1/tasks/" + idA:    &wire.Problem{Status: 404, Code: wire.CodeNotFound, Detail: "no task " + idA},
+		"GET /v1/webhooks/alerts":                            wire.Webhook{Name: "alerts", Events: []string{"task.approval_requested"}},
+		"PUT /v1/webhooks/alerts":                            wire.Webhook{Name: "alerts", Events: []string{"task.failure", "run.failed"}},
+		"GET /v1/runs/two":                                   wire.Run{Tasks: map[string]wire.RunTask{"sign": waits, "load": {}, "pay": waits}},
+		"GET /v1/runs/one":                                   wire.Run{Tasks: map[string]wire.RunTask{"sign": waits, "load": {}}},
+		"GET /v1/tasks/" + idA:                               &wire.Problem{Status: 404, Code: wire.CodeNotFound, Detail: "no task " + idA},
+		"POST /v1/runs/one/tasks/sign/answer?approved=false": &wire.Problem{Status: 400, Code: wire.CodeInvalidField},
 	}.serve(t)
 	for command, advice := range map[string]string{
 		"connection add db":             "did you mean put",
 		"webhook put alerts https://x/": "repeat the command with --events 'task.approval_requested'",
 		"run approve two":               "wait for an approval: pay, sign",
 		"run approve one":               "/sign/", // the server does not know the request, and repeats it
+		"run reject one {}":             `windrow run reject one sign '{"FIELD"`,
 		"task get " + idA:               "use `windrow run` instead",
 	} {
 		invoke(t, "", strings.Fields(command)...).says(t, advice)
+	}
+}
+
+func TestWrongNames_nameTheirFix(t *testing.T) {
+	use(t, &scripted)
+	invoke(t, string(nodetest.Module(`"tasks":[{"name":"send"}]`)), "push", "-", "--name", "mail").want(t, exitOK)
+	for command, advice := range map[string]string{
+		"task list --task send":            "did you mean mail.send?",
+		"task retry --task mail.sent":      "did you mean mail.send?",
+		"task revoke --task send":          "did you mean mail.send?",
+		"task delete --task send":          "did you mean mail.send?",
+		"run list --workflow nighty":       `no workflow "nighty"`,
+		"run delete --workflow nighty":     `no workflow "nighty"`,
+		"task list --search customer.id=7": `--search "7"`,
+		"task list 4711":                   "--search",
+		"task run mail.send to=ann":        "--kwarg",
+		"task run mail.nightly":            "windrow workflow run",
+		"task dismiss --all":               "--cause",
+		"task dismiss " + cause:            "--cause",
+		"workflow run nightly":             "windrow push",
+		"run show nightly":                 "`windrow run list`",
+		"connection put db":                "connection put db URL",
+	} {
+		invoke(t, "", strings.Fields(command)...).says(t, advice)
+	}
+	for _, name := range []string{"mail", "mail.", "mail.send", "windrow.map"} {
+		if o := invoke(t, "", "task", "list", "--task", name); o.stderr != "" {
+			t.Errorf("%s: %s", name, o.stderr)
+		}
 	}
 }

@@ -47,7 +47,7 @@ func newRoot(a *app) *cobra.Command {
 		if cmd.Name() == "run" && err.Error() == "unknown flag: --rerun" {
 			return fmt.Errorf("%w: use --copy ID for a new run, or `windrow run retry ID` to repair that one", err)
 		}
-		return err
+		return withExamples(cmd, err)
 	})
 	addAliases(root)
 	return root
@@ -91,7 +91,7 @@ func want(low, high int) cobra.PositionalArgs {
 		case len(args) < low:
 			return fmt.Errorf("missing argument; usage: %s", cmd.UseLine())
 		case high >= 0 && len(args) > high:
-			return fmt.Errorf("unexpected argument %q; usage: %s", args[high], cmd.UseLine())
+			return withExamples(cmd, fmt.Errorf("unexpected argument %q; usage: %s", args[high], cmd.UseLine()))
 		}
 		return nil
 	}

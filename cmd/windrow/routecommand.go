@@ -16,6 +16,8 @@ var routeCommands = map[string]string{ //nolint:gosec // it contains no credenti
 	"GET modules":        "windrow module show NAME",
 	"PUT workflows":      "windrow workflow apply FILE",
 	"GET workflows":      "windrow workflow show NAME",
+	"GET runs":           "windrow run list",
+	"GET backfills":      "windrow backfill list",
 	"PUT schedules":      "windrow schedule put NAME",
 	"PUT queues":         "windrow queue set NAME",
 	"GET queues/dead":    "windrow queue dead NAME",
@@ -29,7 +31,7 @@ var routeCommands = map[string]string{ //nolint:gosec // it contains no credenti
 	"PUT webhooks":       "windrow webhook put NAME URL",
 	"PUT variables":      "windrow variable put NAME VALUE",
 	"PUT secrets":        "windrow secret put NAME",
-	"PUT connections":    "windrow connection put NAME",
+	"PUT connections":    "windrow connection put NAME URL",
 }
 
 // withCommands replaces the endpoints in an error message of the API by commands.

@@ -9,13 +9,14 @@ import (
 	"github.com/spf13/cobra"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // runApprove returns the command approve or reject.
 func runApprove(a *app, verb, about string) *cobra.Command {
 	var as string
 	cmd := &cobra.Command{
-		Use:   verb + " ID [STEP [JSON]]",
+		Use:   verb + " ID [STEP] [JSON]",
 		Short: about,
 		Long: about + `. This sets the field "approved" of its answer. STEP can be left out if only one waits.
 JSON has the other fields of its form. If the form has no field "approved", a rejection skips the step.`,
@@ -23,15 +24,20 @@ JSON has the other fields of its form. If the form has no field "approved", a re
 		Args:              want(1, 3),
 		ValidArgsFunction: a.completeNode(),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 2 && strings.HasPrefix(args[1], "{") {
+				args = []string{args[0], "", args[1]}
+			}
 			return a.tell(args, func(c *windrow.Client, fields json.RawMessage) (*windrow.Started, error) {
 				step, err := stepToApprove(cmd.Context(), c, args)
 				if err != nil {
 					return nil, err
 				}
+				answer := c.RejectNode
 				if verb == "approve" {
-					return c.ApproveNode(cmd.Context(), args[0], step, as, fields)
+					answer = c.ApproveNode
 				}
-				return c.RejectNode(cmd.Context(), args[0], step, as, fields)
+				run, err := answer(cmd.Context(), args[0], step, as, fields)
+				return run, hintIf(err, wire.CodeInvalidField, "Fill in the form: "+a.path+" "+args[0]+" "+step+` '{"FIELD": VALUE}'`)
 			})
 		},
 	}
@@ -41,7 +47,7 @@ JSON has the other fields of its form. If the form has no field "approved", a re
 
 // stepToApprove returns the step that the arguments name, or else the only one of the run that waits for a person.
 func stepToApprove(ctx context.Context, c *windrow.Client, args []string) (string, error) {
-	if len(args) > 1 {
+	if len(args) > 1 && args[1] != "" {
 		return args[1], nil
 	}
 	run, err := c.GetRun(ctx, args[0])

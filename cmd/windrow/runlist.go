@@ -41,6 +41,7 @@ func runList(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			noteUnknown(cmd.Context(), a, c, "workflow", filter.Workflow, workflowNames)
 			t := newTable("NAME", "STATE", "LOGICAL DATE", "?CREATED", "?>TOOK", "?>TASKS", "?KIND", "ID", "REASON")
 			return showList(a, c.Runs(cmd.Context(), filter), limit, t, a.runRow)
 		},

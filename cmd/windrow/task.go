@@ -252,6 +252,7 @@ func taskRevoke(a *app) *cobra.Command {
 				return err
 			}
 			if many {
+				noteUnknown(cmd.Context(), a, c, "task", which.Task, callNames)
 				which.Terminate = terminate
 				n, err := c.RevokeAll(cmd.Context(), which)
 				if err != nil {

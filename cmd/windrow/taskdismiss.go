@@ -27,7 +27,7 @@ func taskDismiss(a *app) *cobra.Command {
 			for sum.More {
 				part, err := c.Dismiss(cmd.Context(), which)
 				if err != nil {
-					return err
+					return hintIf(err, wire.CodeNotFound, "For a cause, use --cause CAUSE.")
 				}
 				sum.Dismissed, sum.More = sum.Dismissed+part.Dismissed, part.More
 			}

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -37,15 +38,20 @@ func taskListCommand(a *app) *cobra.Command {
 			if p.err != nil {
 				return p.err
 			}
-			if groupBy != "" {
-				return a.listCauses(cmd, &filter, limit)
-			}
 			c, err := a.connect()
 			if err != nil {
 				return err
 			}
+			noteUnknown(cmd.Context(), a, c, "task", filter.Task, callNames)
+			if groupBy != "" {
+				return a.listCauses(cmd, &filter, limit)
+			}
 			t := newTable("TASK", "STATE", "?QUEUE", "?>ATTEMPT", "CREATED", "?>TOOK", "ID", "REASON")
-			return showList(a, c.Tasks(cmd.Context(), filter), limit, t, a.taskRow)
+			err = showList(a, c.Tasks(cmd.Context(), filter), limit, t, a.taskRow)
+			if _, value, named := strings.Cut(filter.Search, "="); named && err == nil && len(t.rows) == 0 && !a.json() {
+				a.remark("For a field inside an argument, search only for its value: --search %q", value)
+			}
+			return err
 		},
 	}
 	f := cmd.Flags()

@@ -94,7 +94,7 @@ func taskWait(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "wait ID",
 		Short:             "Wait for a task and print its result, like task run",
-		Example:           "  id=$(windrow task submit sums --input '[1, 2]')\n  windrow task wait $id",
+		Example:           "  id=$(windrow task submit sums --input '[1, 2]')\n  windrow task wait $id\n  windrow task wait 2f1c9a04 -r | base64 -d > report.csv",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(taskIDs),
 		RunE: func(cmd *cobra.Command, args []string) error {
