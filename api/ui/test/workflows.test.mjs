@@ -35,7 +35,7 @@ describe('Workflows', () => {
     await entry(page, 'nightly-warehouse').getByRole('link', { name: 'check: QualityError: 217 rows of orders have no total' }).click();
     await page.getByRole('heading', { name: 'Failed after 3.7 s in check' }).waitFor();
     await page.goBack();
-    assert.equal(await entry(page, 'rates').locator('.recovered').count(), 1, 'a later run has succeeded');
+    await entry(page, 'rates').locator('.recovered').waitFor(); // a later run has succeeded
   });
 
   test('start with a form of their parameters and the command that does the same', async () => {
