@@ -146,7 +146,7 @@ func exampleText(format string) string {
 		return "2027-01-31"
 	case "date-time":
 		return "2027-01-31T12:00:00Z"
-	case "time":
+	case "time", "iso-time":
 		return "12:00:00Z"
 	case "email":
 		return "ada@example.com"

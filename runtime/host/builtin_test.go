@@ -41,7 +41,12 @@ func TestBuiltin_matchesItsManifest(t *testing.T) {
 	if want.Sources, err = builtin.Sources(); err != nil {
 		t.Fatal(err)
 	}
-	if *updateBuiltin && want.Sources != is.Sources {
+	for i := range is.Tasks { // without the white space of the file
+		for _, text := range []*json.RawMessage{&is.Tasks[i].Params, &is.Tasks[i].Defaults} {
+			*text = compact(t, *text)
+		}
+	}
+	if *updateBuiltin && !reflect.DeepEqual(is, want) {
 		want.Revision++
 		text, err := json.MarshalIndent(&want, "", " ")
 		if err == nil {
@@ -51,11 +56,6 @@ func TestBuiltin_matchesItsManifest(t *testing.T) {
 			t.Fatal(err)
 		}
 		return
-	}
-	for i := range is.Tasks { // without the white space of the file
-		for _, text := range []*json.RawMessage{&is.Tasks[i].Params, &is.Tasks[i].Defaults} {
-			*text = compact(t, *text)
-		}
 	}
 	if !reflect.DeepEqual(is, want) {
 		t.Error("runtime/builtin/manifest.json is out of date: run go test ./runtime/host -run TestBuiltin -builtin")

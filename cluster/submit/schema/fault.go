@@ -160,6 +160,9 @@ func reason(k jsonschema.ErrorKind) string {
 		if errors.Is(k.Err, errLargePattern) {
 			return k.Err.Error()
 		}
+		if want, ok := errors.AsType[formatError](k.Err); ok {
+			return fmt.Sprintf("is %s; %v", shown(k.Got), want)
+		}
 		return fmt.Sprintf("is %s; it must have the format %s", shown(k.Got), k.Want)
 	case *kind.Pattern:
 		return fmt.Sprintf("is %s; it must match %s", shown(k.Got), clip(k.Want))

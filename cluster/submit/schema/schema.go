@@ -126,6 +126,9 @@ func compile(doc any) (*jsonschema.Schema, error) {
 	c.UseRegexpEngine(p.compile)
 	c.DefaultDraft(jsonschema.Draft2020)
 	c.AssertFormat()
+	for _, f := range textFormats {
+		c.RegisterFormat(f)
+	}
 	const name = "params:///schema"
 	if err := c.AddResource(name, doc); err != nil {
 		return nil, plainly(err, doc)

@@ -206,7 +206,7 @@ class Types(unittest.TestCase):
 
     def test_schema_accepts_times_without_a_time_zone(self):
         schema = _types.of(datetime.datetime).schema
-        self.assertNotIn("format", schema)
+        self.assertEqual(schema["format"], "iso-date-time")
         for text in ("2027-01-31T12:00:00", "2027-01-31T12:00:00.5Z", "2027-01-31"):
             self.assertRegex(text, schema["pattern"])
 

@@ -170,7 +170,7 @@ def _schema(kind: Any, format: str | None = None) -> dict[str, Any]:
 
 
 # The format "date-time" would refuse times without a time zone.
-DATETIME = {"type": "string", "pattern": r"^\d{4}-\d\d-\d\d", "examples": ["2027-01-31T09:00:00Z"]}
+DATETIME = {"type": "string", "format": "iso-date-time", "pattern": r"^\d{4}-\d\d-\d\d", "examples": ["2027-01-31T09:00:00Z"]}
 
 SCALARS: dict[Any, tuple[dict[str, Any], Load]] = {
     str: (_schema("string"), _str),
@@ -182,9 +182,9 @@ SCALARS: dict[Any, tuple[dict[str, Any], Load]] = {
     bytearray: ({"type": "string", "contentEncoding": "base64"}, lambda value: bytearray(_bytes(value))),
     datetime.datetime: (DATETIME, _datetime),
     datetime.date: (_schema("string", "date"), _text(datetime.date.fromisoformat, "2027-01-31")),
-    datetime.time: (_schema("string"), _text(datetime.time.fromisoformat, "09:00:00")),
-    datetime.timedelta: (_schema(["number", "string"]), _timedelta),
-    decimal.Decimal: (_schema(["number", "string"]), _decimal),
+    datetime.time: (_schema("string", "iso-time"), _text(datetime.time.fromisoformat, "09:00:00")),
+    datetime.timedelta: (_schema(["number", "string"], "timedelta"), _timedelta),
+    decimal.Decimal: (_schema(["number", "string"], "decimal"), _decimal),
     uuid.UUID: (_schema("string", "uuid"), _text(uuid.UUID, "6f0c1d9e-2b1a-4c7e-9d57-0c4d3f1f9a55")),
     ipaddress.IPv4Address: (_schema("string", "ipv4"), _text(ipaddress.IPv4Address, "192.0.2.1")),
     ipaddress.IPv6Address: (_schema("string", "ipv6"), _text(ipaddress.IPv6Address, "2001:db8::1")),
