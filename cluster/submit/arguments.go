@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -95,9 +97,26 @@ func (s *Submitter) CheckArguments(ctx context.Context, spec *queue.Spec, p *que
 	}
 	err = d.params.Lenient().Check(&wire.Call{Args: p.Args, Kwargs: p.Kwargs, Input: p.Input})
 	if f, ok := errors.AsType[*wire.FieldError](err); ok {
-		return &queue.PermanentError{Err: &queue.Error{Type: queue.ErrArguments, Message: f.Error()}}
+		message := f.Error()
+		if slices.ContainsFunc([][]byte{p.Args, p.Kwargs, p.Input}, hasNull) {
+			message += ". A skipped or failed step has the result null: let the parameter accept it, or change the trigger rule"
+		}
+		return &queue.PermanentError{Err: &queue.Error{Type: queue.ErrArguments, Message: message}}
 	}
 	return err
+}
+
+// hasNull reports whether a JSON value is null, or directly contains null.
+func hasNull(text []byte) bool {
+	var value any
+	if json.Unmarshal(text, &value) != nil {
+		return false
+	}
+	parts, _ := value.([]any)
+	if object, ok := value.(map[string]any); ok {
+		parts = slices.Collect(maps.Values(object))
+	}
+	return value == nil || slices.Contains(parts, nil)
 }
 
 // Parameters returns the schema of a task's arguments, or nil if it has none or cannot be read.

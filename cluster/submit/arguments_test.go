@@ -22,6 +22,11 @@ func TestCheckArguments(t *testing.T) {
 			t.Errorf("%s: %v", ok, err)
 		}
 	}
+	for input, advice := range map[string]bool{`{"a":null}`: true, `{"a":"null","c":{"d":null}}`: false} {
+		if err := check("send", input); err == nil || strings.Contains(err.Error(), "skipped or failed step") != advice {
+			t.Errorf("%s: %v", input, err)
+		}
+	}
 	var lasting *queue.PermanentError
 	if err := check("send", `{"a":"1"}`); !errors.As(err, &lasting) || lasting.Err.Type != "invalid_arguments" ||
 		!strings.Contains(lasting.Err.Message, "input.a: must be a whole number, not a string") {
