@@ -43,6 +43,14 @@ def operators(n: int = -7, at: datetime.datetime = datetime.datetime.fromisoform
 
 
 @workflow
+def python(nobody: str | None = None, names: dict[int, str] = {-1: "a"}, at: datetime.datetime = datetime.datetime(2026, 3, 29, 22, 30)):
+    before = at.astimezone("Europe/Berlin") - datetime.timedelta(days=1)  # this day has 23 hours
+    day, first = before.date(), same(1).named("first")
+    with workflow.group("later").after(first):
+        return same([nobody is None, day is not None, f"{first}" == "1", names[-1], day, f"{before:%H} {day + datetime.timedelta(3):%d.%m.}"])
+
+
+@workflow
 def maps():
     some = ratio.map(same([1, 0, 3]))
     same([some, workflow.state(some), workflow.error(some).type]).set(trigger_rule="all_done")

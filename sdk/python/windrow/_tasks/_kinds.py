@@ -9,7 +9,7 @@ import types
 import typing
 from typing import Any
 
-from .._schema import _records
+from .._schema import _json, _records
 
 
 class Number:
@@ -61,6 +61,33 @@ def of(hint: Any) -> Any:
     if kind is collections.abc.Sequence:
         return list
     return dict if kind is collections.abc.Mapping else kind if isinstance(kind, type) else Any
+
+
+def is_optional(hint: Any) -> bool:
+    """Reports whether a hint allows None and other values."""
+    origin, args = typing.get_origin(hint), typing.get_args(hint)
+    if hasattr(hint, "__value__") or origin is typing.Annotated:
+        return is_optional(hint.__value__ if origin is not typing.Annotated else args[0])
+    return of(hint) is Any or origin in (typing.Union, types.UnionType, typing.Literal) and (None in args or type(None) in args)
+
+
+def fields(hint: Any) -> dict[str, str | int] | None:
+    """Returns the key in JSON for each field of a class, or None if its values can have any keys."""
+    kind = of(hint)
+    if hasattr(kind, "model_fields"):  # pydantic
+        if kind.model_config.get("extra") == "allow" or kind.__pydantic_decorators__.model_serializers or "root" in kind.model_fields:
+            return None
+        found = {**kind.model_fields, **kind.model_computed_fields}
+        return {name: getattr(field, "serialization_alias", None) or field.alias or name for name, field in found.items()}
+    if kind is Any or hasattr(kind, "__pydantic_serializer__"):
+        return None
+    if _records.is_named_tuple(kind):
+        return {name: i for i, name in enumerate(kind._fields)}
+    return {name: name for name in _json._fields(kind)} or None
+
+
+def has_int_keys(hint: Any) -> bool:
+    return of(hint) is dict and [of(arg) for arg in typing.get_args(_bare(hint))[:1]] == [int]
 
 
 def is_enum(kind: Any) -> bool:

@@ -156,6 +156,23 @@ class Builder:
         self.path = ""  # of the group to which new steps belong
         self.conditions: list[str] = []  # of the blocks around new steps
 
+    def check_result(self, returned: Any, definition: dict[str, Any]) -> None:
+        """Refuses a return value that is not the result of the run, which comes from its last steps."""
+        nodes = {name: node for name, node in definition["tasks"].items() if "teardown_of" not in node}
+        awaited = {name for part in (*nodes.values(), *definition["groups"].values()) for name in part.get("after", ())}
+        used = {a or b for a, b in re.findall(r'\btasks(?:\.(\w+)|\["([^"]+)"\])\.(?:result|state|error)', repr(nodes))}
+        last = {
+            name: step
+            for name, step in zip(definition["tasks"], self.steps)
+            if name in nodes and name not in used and name not in awaited
+            if not any(f"{nodes[name].get('group', '')}.".startswith(f"{group}.") for group in awaited)
+        }
+        if len(last) != 1 or returned is not next(iter(last.values())):
+            raise DefinitionError(
+                f"the result of a run comes from its last steps ({', '.join(last)}), but the function returns something else:"
+                " remove the return, or return a step that runs after all others, with step.after(…)"
+            )
+
     def tasks(self) -> dict[str, Any]:
         """Returns the nodes by name. A name that is taken gets a number."""
         final_names: list[str] = []

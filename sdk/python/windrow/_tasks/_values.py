@@ -100,6 +100,8 @@ def _arithmetic(sign: str, a: Any, b: Any) -> Value:
         return Value(f"{x} {sign} {y}", True, float if float in kinds else int if kinds == (int, int) else _kinds.Number)
     if sign == "+" and set(kinds) - {Any} in ({str}, {list}):
         return Value(f"{x} + {y}", True, str if str in kinds else list)
+    if sign in ("+", "-") and kinds[0] is datetime.date and isinstance(b, datetime.timedelta):
+        return _midnight(a).shifted(sign, datetime.timedelta(b.days)).date()
     times: dict[tuple[Any, Any], type] = {(Timestamp, Duration): Timestamp, (Duration, Duration): Duration}
     times |= {(Duration, Timestamp): Timestamp} if sign == "+" else {(Timestamp, Timestamp): Duration}
     if sign in ("+", "-") and kinds in times:
@@ -192,10 +194,12 @@ class Value(_AnyType):  # type: ignore[misc]
         hint = _kinds.part(self._hint, None if isinstance(key, Value) else key)
         if hint is None or _kind(key) not in (str, int, _kinds.Number, Any):
             _refuse("[…]", self, key)
+        if _kinds.has_int_keys(self._hint) and _kind(key) is not str:  # the keys of JSON are texts
+            key = str(key)
         if isinstance(key, int) and key < 0:
             return Value(f"{operand(self)}[{operand(self)}.size() - {-key}]", hint=hint)
         is_name = isinstance(key, str) and _OPEN not in key
-        return Value(operand(self) + (member(key) if is_name else f"[{literal(key)}]"), hint=hint)
+        return Value(operand(self) + (_field(self, key) if is_name else f"[{literal(key)}]"), hint=hint)
 
     __eq__, _ = _operator(_comparison, "==")
     __ne__, _ = _operator(_comparison, "!=")
@@ -231,7 +235,9 @@ class Value(_AnyType):  # type: ignore[misc]
         return _LocalTime(operand(self) if _kind(self) is Timestamp else f"timestamp({self._code})", name)
 
     def strftime(self, form: str, zone: Any = None) -> Value:
-        """Formats a time of the run, in UTC. Other times, and those of a workflow with a time zone, need astimezone."""
+        """Formats a date, or a time of the run in UTC. Other times, and those of a workflow with a time zone, need astimezone."""
+        if _kind(self) is datetime.date and zone is None:
+            return _midnight(self).strftime(form)
         if _kind(self) not in (*_TIMES, Any):
             _refuse("strftime", self)
         if zone is None and (_kind(self) is not Timestamp or builder.timezone != "UTC"):
@@ -242,7 +248,7 @@ class Value(_AnyType):  # type: ignore[misc]
 
     def __format__(self, form: str) -> str:
         if form:
-            return str(self.strftime(form)) if _kind(self) in _TIMES else _refuse(f"the format {form!r}", self)
+            return str(self.strftime(form)) if _kind(self) in (*_TIMES, datetime.date) else _refuse(f"the format {form!r}", self)
         return f"{_OPEN}{operand(self)}{_TEXT}{_text(self)}{_CLOSE}"
 
     def __str__(self) -> str:
@@ -274,7 +280,7 @@ class _Attribute(Value):
         hint = _kinds.part(owner._hint, name)
         if hint is None and _kind(owner) is not str and (name != "size" or _kind(owner) not in (set, frozenset)):
             _refuse(f".{name}", owner)
-        super().__init__(operand(owner) + member(name), hint=hint or Any)
+        super().__init__(operand(owner) + _field(owner, name), hint=hint or Any)
         self._owner, self._method = owner, name
 
     def __call__(self, *args: Any) -> Value:
@@ -286,20 +292,70 @@ class _Attribute(Value):
         return Value(code, hint=_METHODS[name]) if name in _METHODS else Value(f"dyn({code})")
 
 
+def _field(owner: Value, name: str) -> str:
+    """Returns the code that selects a field of a value."""
+    fields = _kinds.fields(owner._hint)
+    if fields is None or name in fields.values():
+        return member(name)
+    if name not in fields:
+        raise DefinitionError(
+            f"{_kind(owner).__name__} has no field {name}: use one of {', '.join(fields)}. Properties and methods work only in tasks"
+        )
+    key = fields[name]
+    return member(key) if isinstance(key, str) else f"[{key}]"
+
+
+def _midnight(day: Value) -> _LocalTime:
+    return _LocalTime(f'timestamp({operand(day)} + "T00:00:00Z")', None)
+
+
+def _refuse_local(*_: Any) -> NoReturn:
+    raise DefinitionError("after astimezone, a workflow can only add or subtract a timedelta, and use .date() or .strftime(…)")
+
+
 class _LocalTime:
-    """A time in a zone. It can only be formatted, because the expression language has all times in UTC."""
+    """A time in a zone. The expression language has all times in UTC, so without a zone, the code is the time on the local clock."""
 
     def __init__(self, code: str, zone: Any) -> None:
         self._code, self._zone = code, zone
 
     def strftime(self, form: str) -> Value:
-        return Value(f"{self._code}.strftime({literal(form)}, {literal(self._zone)})", True, str)
+        if self._zone is None and (not isinstance(form, str) or re.search("%[zZs]", form.replace("%%", ""))):
+            raise DefinitionError("a workflow does not know the offset of a date or a calculated local time: format it in a task")
+        return Value(f"{self._code}.strftime({literal(form)}, {literal('UTC' if self._zone is None else self._zone)})", True, str)
+
+    def date(self) -> Value:
+        return Value(self.strftime("%Y-%m-%d")._code, True, datetime.date)
+
+    def shifted(self, sign: str, span: Any) -> _LocalTime:
+        """Moves the local clock, as Python does: a day can have 23 or 25 hours."""
+        if _kind(span) is not Duration:
+            _refuse_local()
+        return _LocalTime(f"(timestamp({self.strftime('%Y-%m-%dT%H:%M:%S.%fZ')._code}) {sign} {operand(span)})", None)
+
+    def __add__(self, span: datetime.timedelta) -> _LocalTime:
+        return self.shifted("+", span)
+
+    def __sub__(self, span: datetime.timedelta) -> _LocalTime:
+        return self.shifted("-", span)
+
+    def __getattr__(self, name: str) -> NoReturn:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        _refuse_local()
+
+    __eq__ = __lt__ = __le__ = __gt__ = __ge__ = __radd__ = __rsub__ = isoformat = _refuse_local
 
     def __format__(self, form: str) -> str:
         return str(self.strftime(form)) if form else repr(self)
 
     def __repr__(self) -> str:
         return f"<time {self._code}>{REPR}"
+
+
+def has_placeholder(value: Any) -> bool:
+    """Reports whether a value is a text with parts that are known only during the run."""
+    return isinstance(value, str) and _OPEN in value
 
 
 def _pieces(text: str) -> list[str]:

@@ -7,12 +7,12 @@ import decimal
 import functools
 import inspect
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, Any, cast, overload
+from typing import TYPE_CHECKING, Any, Optional, cast, overload
 
 from .. import _duration, _traceback
 from .._errors import DefinitionError
 from .._schema import _options, _records, _signature, _types
-from . import _canvas, _host, _kinds, _schedule, _steps, _values
+from . import _canvas, _guard, _host, _kinds, _schedule, _steps, _values
 from ._steps import Group, Step
 from ._values import Value, condition, template
 
@@ -114,15 +114,19 @@ class Workflow:
         if slots:
             definition["params"] = _signature.complete(_types.object_schema(slots))
         hints = {slot.name: _records.hints(self.function).get(slot.name, _hint_of(slot.default)) for slot in slots}
+        hints |= {slot.name: Optional[hints[slot.name]] for slot in slots if slot.default is None}
         for name, hint in hints.items():
             schema = definition["params"]["properties"][name]
             if _kinds.of(hint) is decimal.Decimal and "type" in schema:  # an expression would round a number with a fraction
                 schema["type"] = ["integer" if kind == "number" else kind for kind in schema["type"]]
         _values.builder = builder = _steps.Builder(self.timezone)
         try:
-            self.function(**{name: Value("params" + _values.member(name), hint=hint) for name, hint in hints.items()})
-            definition["groups"] = builder.groups
-            definition["tasks"] = builder.tasks()
+            params = {name: Value("params" + _values.member(name), hint=hint) for name, hint in hints.items()}
+            returned = _guard.guarded(self.function)(**params)
+            tasks = builder.tasks()
+            definition |= {"groups": _steps.final(builder.groups, list(tasks)), "tasks": tasks}
+            if returned is not None and tasks:
+                builder.check_result(returned, definition)
             self._hints = {name: step._hint for name, step in zip(definition["tasks"], builder.steps, strict=True)}
         except Exception as e:
             place = _traceback.place(e.__traceback__)

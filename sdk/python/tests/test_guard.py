@@ -1,0 +1,100 @@
+"""Ordinary Python in the function of a workflow gives Python's result, or an error at the upload."""
+
+import dataclasses
+import datetime
+import importlib.util
+import json
+import pathlib
+import typing
+import unittest
+import urllib.parse
+
+from windrow import DefinitionError, task, testing, workflow
+from windrow._tasks._workflow import Workflow
+
+
+class Spot(typing.NamedTuple):
+    x: int
+    y: int
+
+
+@dataclasses.dataclass
+class Row:
+    n: int
+    yes: bool
+    note: str | None
+    names: dict[int, str]
+    day: datetime.date
+    at: Spot
+
+
+@task
+def row() -> Row:
+    return Row(7, True, None, {7: "a"}, datetime.date(2028, 3, 1), Spot(1, 2))
+
+
+@task
+def text_of(value) -> str:
+    return str(value)
+
+
+def using(function):
+    return Workflow(lambda: text_of(function(first := row())).after(first), {"name": "flow"})
+
+
+def matched(r):
+    match r.note:
+        case None | datetime.date.min:
+            return 1
+
+
+class Guard(unittest.TestCase):
+    def test_same_as_python(self):
+        for function in (
+            lambda r: [r.note is None, None is not r.note, r.yes is True, r.yes is not False, r is r],
+            lambda r: 1 if r is not None and r.n is not None else 2,
+            lambda r: [f"{r.n}" == "7", f"x{r.n}" != "x7"],
+            lambda r: "/".join([f"a{r.n}", "{}".format(str(r.n))]) + "{r.n}".format(**locals()),
+            lambda r: [r.names[7], r.names[r.n], r.at.y, len([f"{r.n}"]), isinstance(r, (list, tuple))],
+            lambda r: f"{r.day - datetime.timedelta(hours=30):%d.%m.} {r.day + datetime.timedelta(hours=-1)}",
+        ):
+            self.assertEqual(testing.run(using(function)).result, str(function(row())))
+
+    def test_refusals_name_the_line_and_the_fix(self):
+        for function, message in (
+            (lambda r: 1 if r.note is None else 2, r"step.when\(x is None\)"),
+            (lambda r: str(r.n).zfill(4), "zfill to it: do this in a task"),
+            (lambda r: pathlib.Path(f"/in/{r.n}").suffix, "suffix"),
+            (lambda r: len(f"{r.n}"), "len"),
+            (lambda r: f"{r.n}"[1:3], "in a task"),
+            (lambda r: f"{str(r.n):>4}", "a format"),
+            (lambda r: "7" in f"{r.n}", "comparison"),
+            (lambda r: {"7": 1}.get(f"{r.n}"), "get"),
+            (lambda r: urllib.parse.quote(f"{r.n}"), "quote"),
+            (lambda r: json.dumps({"n": f"{r.n}"}), "dumps"),
+            (lambda r: isinstance(r.n, int), "isinstance"),
+            (lambda r: r.nmaes, "Row has no field nmaes: use one of n, yes"),
+            (lambda r: f"{r.day:%z}", "offset"),
+            (lambda r: workflow.run.logical_date.astimezone("UTC").hour, "strftime"),
+            (lambda r: workflow.run.logical_date.astimezone("UTC") != 1, "strftime"),
+        ):
+            with self.assertRaisesRegex(DefinitionError, rf"test_guard.py:{function.__code__.co_firstlineno}: .*{message}"):
+                using(function).describe()
+        with self.assertRaisesRegex(DefinitionError, "cannot apply match"):
+            using(matched).describe()
+
+    @unittest.skipUnless(importlib.util.find_spec("pydantic_core"), "needs pydantic")
+    def test_fields_of_a_model(self):
+        import pydantic
+
+        class Aliased(pydantic.BaseModel):
+            row_count: int = pydantic.Field(alias="rowCount")
+
+        node = testing.Node(steps={"approve": {"rowCount": 3}})
+        flow = Workflow(lambda: text_of(workflow.approve("?", form=Aliased).row_count), {"name": "flow"})
+        self.assertEqual(node.run(flow).result, "3")
+
+    def test_returns_only_the_result_of_the_run(self):
+        for function in (lambda: row().n, lambda: [row(), row()][0], lambda: [first := row(), text_of(first)][0]):
+            with self.assertRaisesRegex(DefinitionError, "remove the return"):
+                Workflow(function, {"name": "flow"}).describe()

@@ -1,0 +1,180 @@
+"""Checks the operations in a workflow's function that a Value cannot overload: ``is``, ``isinstance``, ``match``, and work on f-strings.
+
+Python would apply them to the placeholder, without an error. So the function and the user's functions that it calls are compiled
+again, with calls of this module in those places. A function whose source is missing or has changed runs as it is.
+"""
+
+from __future__ import annotations
+
+import ast
+import enum
+import functools
+import linecache
+import pathlib
+import sys
+import types
+from collections.abc import Iterator
+from typing import Any
+
+from .. import _traceback
+from .._errors import DefinitionError
+from . import _kinds, _values
+from ._values import Value
+
+_GLOBAL = "__windrow_guard__"
+_READ_THE_FRAME = (locals, globals, vars, dir, eval, exec, breakpoint)
+_PASS_TEXTS_ON = frozenset(
+    "join format format_map replace substitute dedent cleandoc append extend insert update setdefault setattr cast copy deepcopy asdict"
+    " print debug info warning".split()
+)
+
+
+class _IsNone(Value):
+    """``x is None``, or its opposite. Python's ``if`` can use it if the hint of x decides it."""
+
+    def __init__(self, value: Value, negated: bool) -> None:
+        super().__init__(f"dyn({value._code}) {'!=' if negated else '=='} null", True, bool)
+        self._decided, self._negated = not _kinds.is_optional(value._hint), negated
+
+    def __bool__(self) -> bool:
+        if not self._decided:
+            raise DefinitionError(
+                "only the run knows whether this value is None: use step.when(x is None), or decide in a task."
+                " If it is never None, say so with a type hint"
+            )
+        return self._negated
+
+
+def identical(a: Any, b: Any, negated: bool) -> Any:
+    """Replaces ``a is b``."""
+    value, other = (a, b) if isinstance(a, Value) else (b, a)
+    if isinstance(value, Value) and other is None:
+        return _IsNone(value, negated)
+    if isinstance(value, Value) and isinstance(other, (bool, enum.Enum)):
+        return value != other if negated else value == other
+    return (a is b) != negated
+
+
+def known(value: Any, what: str) -> Any:
+    """Returns an operand, unless it is a text or a path with a placeholder."""
+    if _values.has_placeholder(str(value) if isinstance(value, pathlib.PurePath) else value):
+        raise DefinitionError(f"this text is known only during the run, so a workflow cannot apply {what} to it: do this in a task")
+    return value
+
+
+def constant(value: Any, what: str) -> Any:
+    """Returns an operand that is known at the upload."""
+    for part in value if isinstance(value, tuple) else [value]:
+        if isinstance(known(part, what), Value):
+            raise DefinitionError(f"this value is known only during the run, so a workflow cannot apply {what} to it: do this in a task")
+    return value
+
+
+def equal(a: Any, b: Any, negated: bool) -> Any:
+    """Replaces ``a == b``."""
+    a, b = (Value(_values.literal(side), True, str) if _values.has_placeholder(side) else side for side in (a, b))
+    return a != b if negated else a == b
+
+
+def _isinstance(value: Any, kinds: Any) -> bool:
+    if isinstance(value, kinds):
+        return True
+    if not isinstance([], kinds):  # helpers tell a step from a list of steps
+        constant(value if isinstance(value, Value) else None, "isinstance")
+    return False
+
+
+def _leaves(value: Any, depth: int) -> Iterator[Any]:
+    if depth and type(value) in (list, tuple, dict):
+        for part in value.values() if isinstance(value, dict) else value:
+            yield from _leaves(part, depth - 1)
+    else:
+        yield value
+
+
+def guarded(function: Any) -> Any:
+    """Returns a function that does the same, with the checks."""
+    if isinstance(function, types.MethodType):
+        return types.MethodType(guarded(function.__func__), function.__self__)
+    if isinstance(function, types.FunctionType):
+        package = _traceback.package(function.__code__.co_filename)
+        if package is None:
+            return _recompiled(function)
+        if (function.__module__ or "").startswith("windrow.") or hasattr(function, "__wrapped__"):
+            return function
+    elif not isinstance(function, types.BuiltinFunctionType) or function in _READ_THE_FRAME:
+        return function
+    if function is isinstance:
+        return _isinstance
+
+    def call(*args: Any, **kwargs: Any) -> Any:
+        name = function.__name__
+        if name not in _PASS_TEXTS_ON:
+            for part in _leaves([*args, *kwargs.values()], 1 if name in ("len", "iter") else 5):
+                known(part, name)
+        return function(*args, **kwargs)
+
+    return call
+
+
+def _recompiled(function: types.FunctionType) -> types.FunctionType:
+    file = function.__code__.co_filename
+    code = _compiled(file, "".join(linecache.getlines(file, function.__globals__))).get(function.__code__)
+    if code is None:
+        return function
+    function.__globals__[_GLOBAL] = sys.modules[__name__]
+    copy = types.FunctionType(code, function.__globals__, function.__name__, function.__defaults__, function.__closure__)
+    copy.__kwdefaults__ = function.__kwdefaults__
+    return copy
+
+
+@functools.lru_cache(16)
+def _compiled(file: str, source: str) -> dict[types.CodeType, types.CodeType]:
+    """Returns the code with checks for each function of a file, by its code without them."""
+    try:
+        tree = ast.parse(source)
+    except SyntaxError:
+        return {}
+    before = _functions(compile(tree, file, "exec", dont_inherit=True))
+    after = _functions(compile(ast.fix_missing_locations(_Checks().visit(tree)), file, "exec", dont_inherit=True))
+    return {old: new for key, codes in before.items() if len(codes) == len(after.get(key, ())) for old, new in zip(codes, after[key])}
+
+
+def _functions(module: types.CodeType) -> dict[tuple[str, int], list[types.CodeType]]:
+    found: dict[tuple[str, int], list[types.CodeType]] = {}
+    codes = [module]
+    for code in codes:
+        found.setdefault((code.co_name, code.co_firstlineno), []).append(code)
+        codes += [inner for inner in code.co_consts if isinstance(inner, types.CodeType)]
+    return found
+
+
+def _call(name: str, first: ast.expr, *others: Any) -> ast.expr:
+    function = ast.Attribute(ast.Name(_GLOBAL, ast.Load()), name, ast.Load())
+    args = [other if isinstance(other, ast.expr) else ast.Constant(other) for other in others]
+    return ast.copy_location(ast.Call(function, [first, *args], []), first)
+
+
+class _Checks(ast.NodeTransformer):
+    def visit(self, node: ast.AST) -> Any:
+        if isinstance(node, ast.pattern):  # it cannot contain calls
+            return node
+        match self.generic_visit(node):
+            case ast.Compare(left, [ast.Is() | ast.IsNot() as sign], [right]):
+                return _call("identical", left, right, isinstance(sign, ast.IsNot))
+            case ast.Compare(left, [ast.Eq() | ast.NotEq() as sign], [right]):
+                return _call("equal", left, right, isinstance(sign, ast.NotEq))
+            case ast.Compare(left, signs, others) as compare:
+                check = "known" if len(signs) == 1 else "constant"
+                compare.left, *compare.comparators = (_call(check, side, "this comparison") for side in (left, *others))
+            case ast.Call() as call:
+                call.func = _call("guarded", call.func)
+            case ast.Attribute(value, name) as attribute:
+                attribute.value = _call("known", value, name)
+            case ast.Subscript() as subscript:
+                subscript.value = _call("known", subscript.value, "[…]")
+            case ast.FormattedValue(value, conversion, form) as field if form or conversion in map(ord, "ra"):
+                field.value = _call("known", value, "a format")
+            case ast.Match() as statement:
+                statement.subject = _call("constant", statement.subject, "match")
+        return node
