@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,8 +14,8 @@ import (
 )
 
 // payloadOf checks a call's arguments, labels and headers. The payload aliases the call.
-func payloadOf(c *wire.Call, l *Limits) (queue.Payload, error) {
-	redact, err := redactOf(c)
+func payloadOf(c *wire.Call, d *taskDefaults, l *Limits) (queue.Payload, error) {
+	redact, err := redactOf(c, d)
 	if err != nil {
 		return queue.Payload{}, err
 	}
@@ -68,18 +69,22 @@ func CheckLabels(labels map[string]string) error {
 	return nil
 }
 
-// redactOf checks the paths of the values that readers see as ***.
-func redactOf(c *wire.Call) ([]byte, error) {
+// redactOf checks the paths of the values that readers see as ***. It adds the other paths of the same parameters.
+func redactOf(c *wire.Call, d *taskDefaults) ([]byte, error) {
 	if len(c.Redact) == 0 {
 		return nil, nil
 	}
+	paths := slices.Clip(c.Redact)
 	for i, path := range c.Redact {
 		first, _, _ := strings.Cut(path, ".")
 		if len(path) > MaxLabel || first != "args" && first != "kwargs" && first != "input" && first != "argv" {
 			return nil, fieldError("redact["+strconv.Itoa(i)+"]", `invalid path: start with args, kwargs, input or argv, such as "kwargs.password", "args.0" or "input"`)
 		}
+		if d != nil {
+			paths = append(paths, slices.DeleteFunc(d.params.Aliases(path), func(alias string) bool { return slices.Contains(paths, alias) })...)
+		}
 	}
-	b, err := json.Marshal(c.Redact)
+	b, err := json.Marshal(paths)
 	if err != nil {
 		return nil, fieldError("redact", "cannot be stored: "+err.Error())
 	}

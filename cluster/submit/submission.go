@@ -137,7 +137,7 @@ func (b *submission) resolve(ctx context.Context, c *wire.Call, known argsKnown)
 	if known == argsFromResult { // stdin needs a string as input, which shows only later
 		stdin, c.Stdin = c.Stdin, ""
 	}
-	p, err := payloadOf(c, limits)
+	p, err := payloadOf(c, b.defaults, limits)
 	if err != nil {
 		return call, err
 	}

@@ -83,7 +83,7 @@ func checkOptions(options wire.Call, l *Limits) error {
 	if _, err := callOf(&options); err != nil {
 		return err
 	}
-	_, err := payloadOf(&options, l)
+	_, err := payloadOf(&options, nil, l)
 	return err
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"maps"
+	"slices"
 )
 
 // Call submits one task. Only Task is required. The client omits nil, empty and
@@ -130,6 +131,11 @@ func (c *Call) Fill(d *Call) {
 	fill(&c.Output, d.Output)
 	if c.Redact == nil {
 		c.Redact = d.Redact
+	}
+	for _, path := range d.Redact { // hiding one more argument must not reveal the others
+		if !slices.Contains(c.Redact, path) {
+			c.Redact = append(slices.Clip(c.Redact), path)
+		}
 	}
 	if c.Expected == nil {
 		c.Expected = d.Expected

@@ -131,6 +131,11 @@ class Models(unittest.TestCase):
         redact = Task(pay, {"redact": ["args.0"]}).describe()["defaults"]["redact"]
         self.assertEqual(redact, ["args.0", "kwargs.password", "input.password", "args.1"])
 
+    def test_paths_are_completed_without_a_schema(self):
+        def pay(person, password, *others): ...
+
+        self.assertEqual(_signature.of(pay, "pay").secrets(["kwargs.password"]), ["kwargs.password", "input.password", "args.1"])
+
     @unittest.skipIf(importlib.util.find_spec("celery") is None, "Celery is not installed")
     def test_secrets_of_celery_tasks_are_redacted(self):
         from celery import Celery

@@ -72,7 +72,10 @@ class Signature:
         """Returns the places of secrets in the arguments, as the option redact names them. They include those that the user has named."""
         found: dict[str, None] = dict.fromkeys(known)
         for i, slot in enumerate(self.slots):
-            for path in _secrets(slot.type.schema, ()):
+            starts = (f"kwargs.{slot.name}", f"input.{slot.name}", *[f"args.{i}"] * (i < self.positional))
+            # With a schema, the node finds the other places of the user's paths.
+            named = [path[len(start) :] for path in found for start in starts if self.rest and f"{path}.".startswith(f"{start}.")]
+            for path in (*named, *_secrets(slot.type.schema, ())):
                 found[f"kwargs.{slot.name}{path}"] = found[f"input.{slot.name}{path}"] = None
                 if i < self.positional:
                     found[f"args.{i}{path}"] = None
