@@ -35,7 +35,7 @@ func TestSearch_readsArgumentsButNotRedactedOnes(t *testing.T) {
 	b.offer("crm", billing)
 	b.succeed(b.submit(`{"task":"crm.sync","args":[4711]}`), "1")
 	b.submit(`{"task":"crm.sync","kwargs":{"customer_id":4711,"token":"hunter2"},"redact":["kwargs.token"]}`)
-	b.submit(`{"task":"crm.sync","input":{"name":"M\u00fcller"},"labels":{"region":"Bavaria"}}`)
+	b.submit(`{"task":"crm.sync","input":{"name":"M\u00fcller"},"labels":{"region":"Bavaria","office":"İzmir"}}`)
 	b.submit(`{"task":"etl.load","args":[1],"kwargs":{"__celery__":{"embedded":4711}},"headers":{"argsrepr":"4711"}}`)
 	b.do("PUT", "/v1/workflows/nightly", `{"tasks":{"fixed":{"task":"crm.sync","args":["c4711"]},
 		"each":{"map":{"over":[47110,5],"do":{"task":"crm.sync","args":["${item}","hunter2"],"redact":["args.1"]}}}}}`).ok(201, nil)
@@ -52,7 +52,11 @@ func TestSearch_readsArgumentsButNotRedactedOnes(t *testing.T) {
 		"crm.sync(customer_id=4711)": {plain},
 		"MÜLLER":                     {`customer_id={"name": "Müller"}`},
 		"bavaria":                    {`customer_id={"name": "Müller"}`},
+		"İzmir":                      {`customer_id={"name": "Müller"}`},
 		"etl.load":                   {"", "1"},
+		"customer_id=5, token":       {"customer_id=5, token=***"},
+		"crm.sync(4711":              {plain, redacted, item},
+		"customer_id":                nil,
 		"hunter2":                    nil,
 		`token="h`:                   nil,
 	} {
@@ -62,6 +66,22 @@ func TestSearch_readsArgumentsButNotRedactedOnes(t *testing.T) {
 	}
 	if other := start(t).search("4711"); other != nil {
 		t.Errorf("another namespace finds %q", other)
+	}
+}
+
+func TestRedaction_hidesAParameterHoweverItIsPassed(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	for _, paths := range []string{`"args.1","args.0.pin"`, `"kwargs.token","kwargs.customer_id.pin"`, `"input.token","input.pin"`} {
+		b.offer("crm", strings.Replace(billing, `"params"`, `"defaults":{"redact":[`+paths+`]},"params"`, 1))
+		const named = `{"customer_id":{"pin":"hunter2","n":4711},"token":"hunter2"}`
+		for _, call := range []string{`"args":[{"pin":"hunter2","n":4711},"hunter2"]`, `"kwargs":` + named, `"input":` + named,
+			`"input":{"pin":"hunter2","n":4711}`, `"redact":["kwargs.other"],"kwargs":` + named} {
+			b.submit(`{"task":"crm.sync",` + call + `}`)
+		}
+	}
+	if shown := b.search("4711"); len(shown) != 15 || strings.Contains(strings.Join(shown, ""), "hunter2") || b.search("hunter2") != nil {
+		t.Errorf("the list shows %q", shown)
 	}
 }
 

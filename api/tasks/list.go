@@ -18,13 +18,10 @@ func (h *Handlers) listTasks(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	// The names of positional arguments are not stored with a task, so only NAME=VALUE can find them.
+	// The names of positional arguments are not stored with a task. A name alone would find only some calls, so names need "=".
 	named := strings.Contains(f.Text, "=")
 	f.Arguments = func(s *queue.Spec, p *queue.Payload) string {
-		if named {
-			return calltext.Whole(p, h.submitter.Parameters(s))
-		}
-		return calltext.Whole(p, nil)
+		return calltext.Whole(p, h.submitter.Parameters(s), named)
 	}
 	return h.sendPage(req, f, h.backend.Tasks)
 }

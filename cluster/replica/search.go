@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode"
 
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
@@ -18,7 +19,7 @@ import (
 )
 
 // A search has no index, so that tasks pay nothing for it. It scans each kind of record that can contain the text, in
-// parallel and without decoding, for one word of the text. Only the tasks of the records that have it are read and compared.
+// parallel and without decoding, for words of the text. Only the tasks of the records that have them are read and compared.
 //
 // Records with redacted values are always compared. Otherwise the duration of a search would reveal these values.
 
@@ -27,33 +28,42 @@ const (
 	searchBatch = 4096            // records that a scan reads ahead
 )
 
-// word is the part of a text that a record must contain, in lower case. JSON can write all other characters as escapes.
-type word struct{ text, buffer []byte }
-
-// wordOf returns the longest word of a text. In NAME=VALUE, only the value is stored.
-func wordOf(text string) word {
-	var longest string
-	isOther := func(c rune) bool { return (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '_' }
-	for part := range strings.FieldsFuncSeq(strings.ToLower(text[strings.LastIndex(text, "=")+1:]), isOther) {
-		if len(part) > len(longest) {
-			longest = part
-		}
-	}
-	return word{text: []byte(longest)}
+// words are the parts of a text that one record must contain, in lower case. JSON can write all other characters as escapes.
+type words struct {
+	list    [][]byte // longest first
+	letters bool     // whether case matters
+	buffer  []byte
 }
 
-// in reports whether a record contains the word, in any case. It is not safe for concurrent use.
-func (w *word) in(record []byte) bool {
-	if !slices.ContainsFunc(w.text, func(c byte) bool { return c >= 'a' }) {
-		return bytes.Contains(record, w.text)
+// wordsOf returns the words of one value in a text such as TASK(NAME=VALUE, …), because its other parts can be stored elsewhere.
+func wordsOf(text string) (w words) {
+	text = text[strings.LastIndexAny(text, "(=")+1:]
+	if end := strings.IndexAny(text, `,\`); end >= 0 {
+		text = text[:end]
 	}
-	w.buffer = append(w.buffer[:0], record...)
-	for i, c := range w.buffer {
-		if c-'A' < 26 {
-			w.buffer[i] = c + 'a' - 'A'
+	isOther := func(c rune) bool {
+		return c > unicode.MaxASCII || !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != '_'
+	}
+	for part := range strings.FieldsFuncSeq(text, isOther) {
+		w.list = append(w.list, []byte(strings.ToLower(part)))
+	}
+	slices.SortFunc(w.list, func(a, b []byte) int { return len(b) - len(a) })
+	w.letters = strings.ContainsFunc(text, unicode.IsLetter)
+	return w
+}
+
+// in reports whether a record contains all words, in any case. It is not safe for concurrent use.
+func (w *words) in(record []byte) bool {
+	if w.letters {
+		w.buffer = append(w.buffer[:0], record...)
+		record = w.buffer
+		for i, c := range record {
+			if c-'A' < 26 {
+				record[i] = c + 'a' - 'A'
+			}
 		}
 	}
-	return bytes.Contains(w.buffer, w.text)
+	return !slices.ContainsFunc(w.list, func(word []byte) bool { return !bytes.Contains(record, word) })
 }
 
 // sieve selects the tasks and runs that can match, from the records of one kind.
@@ -61,12 +71,12 @@ type sieve struct {
 	r       reader
 	filter  *queue.Filter
 	shortID string // the text, if it can be the short form of an id
-	word    word
+	words   words
 	plans   map[queue.ID]bool // whether the graph of a workflow version can match
 }
 
 func (l *lister) newSieve() *sieve {
-	s := &sieve{r: l.r, filter: &l.f, word: wordOf(l.f.Text), plans: map[queue.ID]bool{}}
+	s := &sieve{r: l.r, filter: &l.f, words: wordsOf(l.f.Text), plans: map[queue.ID]bool{}}
 	if text := strings.ToLower(l.f.Text); strings.Trim(text, "0123456789abcdef.-") == "" {
 		s.shortID = strings.ReplaceAll(text, "-", "")
 	}
@@ -82,25 +92,25 @@ func (s *sieve) selects(kind byte, id queue.ID, record []byte) (task, run bool) 
 	case keys.KindInput:
 		return s.canMatch(record), false
 	case keys.KindResult:
-		return false, s.word.in(record)
+		return false, s.words.in(record)
 	case keys.KindGraph:
 		return false, s.canMatch(record)
 	case keys.KindEnded:
 		v, err := state.DecodeRun(record)
-		return false, err == nil && s.planCanMatch(v.GraphID)
+		return false, err != nil || s.planCanMatch(v.GraphID)
 	}
-	has := s.word.in(record)
+	has := s.words.in(record)
 	if !has && !state.HasError(record) { // the words of an error can be missing in its record
 		return id.IsShort(s.shortID), false
 	}
 	v, result, err := state.DecodeTask(record)
 	if err != nil || v.Spec.Namespace != s.filter.Namespace {
-		return false, false
+		return err != nil, false // the comparison reports the error
 	}
-	return s.word.in([]byte(v.Spec.Name())) || v.Contains(s.filter.Text), has && !v.Run.IsZero() && s.word.in(result)
+	return s.words.in([]byte(v.Spec.Name())) || v.Contains(s.filter.Text), has && !v.Run.IsZero() && s.words.in(result)
 }
 
-func (s *sieve) canMatch(record []byte) bool { return queue.MayRedact(record) || s.word.in(record) }
+func (s *sieve) canMatch(record []byte) bool { return queue.MayRedact(record) || s.words.in(record) }
 
 func (s *sieve) planCanMatch(plan queue.ID) bool {
 	can, known := s.plans[plan]
@@ -225,8 +235,8 @@ func (s *merger) run(ctx context.Context) error {
 			for n < len(ids) && ids[n].Run() == run {
 				n++
 			}
-			if s.compareRun(run, ids[:n:n]) {
-				return nil
+			if complete, err := s.compareRun(run, ids[:n:n]); complete || err != nil {
+				return err
 			}
 			ids = ids[n:]
 		}
@@ -265,22 +275,27 @@ func (s *merger) takeAbove(known queue.ID) (ids []queue.ID) {
 }
 
 // compareRun adds the matching candidates of one run or batch to the page. It reports whether the page is complete.
-func (s *merger) compareRun(run queue.ID, ids []queue.ID) (complete bool) {
+func (s *merger) compareRun(run queue.ID, ids []queue.ID) (complete bool, err error) {
 	if ids[len(ids)-1] == run {
-		ids = newestOnce(append(ids, s.tasksOf(run)...))
+		tasks, err := s.tasksOf(run)
+		if err != nil {
+			return false, err
+		}
+		ids = newestOnce(append(ids, tasks...))
 	}
 	for _, id := range ids {
 		if !s.inRange(id) {
 			continue
 		}
-		if v, _, ok, err := s.r.find(id); ok && err == nil {
+		v, _, ok, err := s.r.find(id)
+		if ok {
 			s.take(v)
 		}
-		if s.stopsAt(id) {
-			return true
+		if err != nil || s.stopsAt(id) {
+			return true, err
 		}
 	}
-	return false
+	return false, nil
 }
 
 func newestOnce(ids []queue.ID) []queue.ID {
@@ -298,24 +313,23 @@ func (s *merger) stopsAt(id queue.ID) bool {
 }
 
 // tasksOf returns the tasks of a run whose arguments or labels can match.
-func (s *merger) tasksOf(run queue.ID) (ids []queue.ID) {
-	v, ok, _ := s.r.findRun(run)
-	if !ok || v.Namespace != s.f.Namespace {
-		return nil
+func (s *merger) tasksOf(run queue.ID) (ids []queue.ID, err error) {
+	g, unreadable := s.r.graph(run)
+	if v, ok, err := s.r.findRun(run); !ok || v.Namespace != s.f.Namespace { // afterwards, because a deleted run has no graph
+		return nil, err
 	}
-	g, err := s.r.graph(run)
-	if err != nil {
-		return nil // it was deleted in the meantime
+	if unreadable != nil {
+		return nil, unreadable
 	}
 	for ordinal := range g.Tasks() {
 		node, _ := g.At(ordinal)
 		p := s.r.argumentsInGraph(g, run.Plus(ordinal+1))
-		if p.Redact == nil && !slices.ContainsFunc([][]byte{p.Args, p.Kwargs, p.Input, p.Argv, p.Labels}, s.sieve.word.in) {
+		if p.Redact == nil && !slices.ContainsFunc([][]byte{p.Args, p.Kwargs, p.Input, p.Argv, p.Labels}, s.sieve.words.in) {
 			continue
 		}
 		for clears := range g.Clears[node] + 1 {
 			ids = append(ids, run.Plus(workflow.PlaceOf(ordinal, clears)+1))
 		}
 	}
-	return ids
+	return ids, nil
 }

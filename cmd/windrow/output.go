@@ -87,10 +87,13 @@ func (a *app) remark(format string, args ...any) {
 
 func writeArray[T any](a *app, items iter.Seq2[T, error], limit int) error {
 	separator := "[\n"
-	n := 0
+	n, more := 0, false
 	for item, err := range items {
 		if err != nil {
 			return err
+		}
+		if more = limit > 0 && n == limit; more {
+			break
 		}
 		b, err := a.encode(item)
 		if err != nil {
@@ -100,15 +103,16 @@ func writeArray[T any](a *app, items iter.Seq2[T, error], limit int) error {
 			return err
 		}
 		separator = ",\n"
-		if n++; n == limit {
-			break
-		}
+		n++
 	}
 	end := "\n]\n"
 	if n == 0 {
 		end = "[]\n"
 	}
 	_, err := io.WriteString(a.out, end)
+	if more {
+		a.remark("More than %d; --limit 0 shows all.", limit)
+	}
 	return err
 }
 

@@ -25,22 +25,24 @@ const celeryEnvelope = "__celery__"
 // Short returns the arguments as Python writes them, but with JSON values: `customer_id=4711, mode="full"`.
 // params names the positional arguments, and can be nil. Long values end with "…".
 func Short(p *queue.Payload, params *schema.Schema) string {
-	return clip(format(p, params, maxArgument), maxShort)
+	return clip(format(p, params, maxArgument, true), maxShort)
 }
 
-// Whole works like Short, but shortens nothing.
-func Whole(p *queue.Payload, params *schema.Schema) string { return format(p, params, math.MaxInt) }
+// Whole works like Short, but shortens nothing. Unless named is set, it has only the values.
+func Whole(p *queue.Payload, params *schema.Schema, named bool) string {
+	return format(p, params, math.MaxInt, named)
+}
 
-func format(p *queue.Payload, params *schema.Schema, limit int) string {
+func format(p *queue.Payload, params *schema.Schema, limit int, named bool) string {
 	p = Redacted(p)
 	if p.Blob != "" {
 		return "…"
 	}
 	var parts []string
 	add := func(name string, value []byte) {
-		switch text := valueText(value, limit); name {
-		case celeryEnvelope:
-		case "":
+		switch text := valueText(value, limit); {
+		case name == celeryEnvelope:
+		case name == "" || !named:
 			parts = append(parts, text)
 		default:
 			parts = append(parts, name+"="+text)
