@@ -8,12 +8,15 @@ package main
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
+	"net/http"
+	"net/url"
 	"os"
 	"os/signal"
 	"slices"
-	"sync"
 	"syscall"
 	"time"
 
@@ -25,11 +28,11 @@ import (
 func main() {
 	bin := flag.String("bin", "bin/windrowd", "the node to measure")
 	tasks := flag.Int("tasks", 1_000_000, "number of tasks to search")
-	pause := flag.Duration("pause", 10*time.Second, "time between the searches that run beside the work")
-	work := flag.Duration("work", 20*time.Second, "duration of each measurement of the throughput")
+	rounds := flag.Int("rounds", 3, "number of rounds, each with four measurements of the throughput")
+	work := flag.Duration("work", 10*time.Second, "duration of each measurement of the throughput")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := measure(ctx, *bin, *tasks, *pause, *work)
+	err := measure(ctx, *bin, *tasks, *rounds, *work)
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "search:", err)
@@ -37,19 +40,19 @@ func main() {
 	}
 }
 
-func measure(ctx context.Context, bin string, tasks int, pause, work time.Duration) error {
+func measure(ctx context.Context, bin string, tasks, rounds int, work time.Duration) error {
 	n, err := onenode.Start(ctx, bin)
 	if err != nil {
 		return err
 	}
 	defer n.Remove()
-	b := &bench{client: n.Client}
+	b := &bench{client: n.Client, url: n.URL}
 	for b.done < tasks {
 		if err := b.runBatch(ctx); err != nil {
 			return err
 		}
 	}
-	for _, text := range []string{"700004711", "customer_id=700004711", "user4711@example.com", "nobody"} {
+	for _, text := range []string{"700004711", "customer_id=700004711", "user47@example.com", "nobody"} {
 		var times []time.Duration
 		found := 0
 		for range 5 {
@@ -62,23 +65,29 @@ func measure(ctx context.Context, bin string, tasks int, pause, work time.Durati
 		slices.Sort(times)
 		fmt.Printf("%-24s %d of %d tasks in %v (median of 5)\n", text, found, b.done, times[2].Round(time.Millisecond))
 	}
-	for _, every := range []time.Duration{0, pause, pause, 0} {
-		rate, err := b.throughput(ctx, work, every)
+	newest, err := b.page(ctx, url.Values{"limit": {"1"}})
+	if err != nil {
+		return err
+	}
+	b.cursor = newest.NextCursor
+	sums := map[bool]float64{}
+	for _, searching := range slices.Repeat([]bool{false, true, true, false}, rounds) {
+		rate, err := b.throughput(ctx, work, searching)
 		if err != nil {
 			return err
 		}
-		if every == 0 {
-			fmt.Printf("%.0f tasks/s without a search\n", rate)
-		} else {
-			fmt.Printf("%.0f tasks/s with a search every %v\n", rate, every)
-		}
+		sums[searching] += rate
+		fmt.Printf("%.0f tasks/s, with a search: %v\n", rate, searching)
 	}
+	fmt.Printf("a search of %d tasks every %v costs %.1f %% of the throughput\n", tasks, work, 100*(1-sums[true]/sums[false]))
 	return nil
 }
 
 type bench struct {
 	client *windrow.Client
-	done   int // number of tasks so far
+	url    string
+	cursor string // where searches start, so that later tasks do not make them longer
+	done   int    // number of tasks so far
 }
 
 // runBatch runs a batch of tasks, each for another customer.
@@ -96,34 +105,48 @@ func (b *bench) runBatch(ctx context.Context) error {
 	return err
 }
 
-// search reads all pages, and returns the number of tasks.
-func (b *bench) search(ctx context.Context, text string) (int, error) {
-	found, err := windrow.Collect(b.client.Tasks(ctx, windrow.TaskFilter{Search: text}), 0)
-	return len(found), err
+func (b *bench) page(ctx context.Context, query url.Values) (page wire.List[wire.Task], err error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, b.url+"/v1/tasks?"+query.Encode(), http.NoBody)
+	if err != nil {
+		return page, err
+	}
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return page, err
+	}
+	defer res.Body.Close()
+	if res.StatusCode != http.StatusOK {
+		return page, fmt.Errorf("list tasks: %s", res.Status)
+	}
+	err = json.NewDecoder(res.Body).Decode(&page)
+	return page, err
 }
 
-// throughput returns the tasks per second. Unless every is 0, a search of all tasks starts at this interval.
-func (b *bench) throughput(ctx context.Context, work, every time.Duration) (float64, error) {
-	var searching sync.WaitGroup
-	defer searching.Wait()
-	searches, stop := context.WithCancel(ctx)
-	defer stop()
-	if every > 0 {
-		searching.Go(func() {
-			for next := time.Tick(every); searches.Err() == nil; {
-				_, _ = b.search(searches, "nobody") // it has worked before, and the last one is cancelled
-				select {
-				case <-next:
-				case <-searches.Done():
-				}
-			}
-		})
-	}
-	start, before := time.Now(), b.done
-	for time.Since(start) < work {
-		if err := b.runBatch(ctx); err != nil {
-			return 0, err
+// search reads all pages, and returns the number of tasks.
+func (b *bench) search(ctx context.Context, text string) (found int, err error) {
+	for cursor := b.cursor; ; {
+		page, err := b.page(ctx, url.Values{"q": {text}, "cursor": {cursor}})
+		if found, cursor = found+len(page.Items), page.NextCursor; err != nil || cursor == "" {
+			return found, err
 		}
 	}
-	return float64(b.done-before) / time.Since(start).Seconds(), nil
+}
+
+// throughput returns the tasks per second. If searching is set, the time includes one whole search.
+func (b *bench) throughput(ctx context.Context, work time.Duration, searching bool) (float64, error) {
+	searched := make(chan error, 1)
+	go func() {
+		var err error
+		if searching {
+			_, err = b.search(ctx, "nobody")
+		}
+		searched <- err
+	}()
+	start, before := time.Now(), b.done
+	for time.Since(start) < work || len(searched) == 0 {
+		if err := b.runBatch(ctx); err != nil {
+			return 0, errors.Join(err, <-searched)
+		}
+	}
+	return float64(b.done-before) / time.Since(start).Seconds(), <-searched
 }
