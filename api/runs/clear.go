@@ -37,7 +37,13 @@ func (h *Handlers) clearNodes(req *endpoint.Request, v *workflow.RunProgress, c 
 			return nil, err
 		}
 	}
-	set := &command.ClearNodes{Nodes: c.nodes, DecisionState: c.repeat(v, d.Workflow != nil && d.Workflow.ShareFiles).DecisionState(), Idem: c.idem}
+	repeat := c.repeat(v, d.Workflow != nil && d.Workflow.ShareFiles)
+	if _, repeated := req.Earlier(); repeat != nil && !repeated {
+		if err := checkChildRuns(h.backend, v, c.nodes, repeat); err != nil {
+			return nil, err
+		}
+	}
+	set := &command.ClearNodes{Nodes: c.nodes, DecisionState: repeat.DecisionState(), Idem: c.idem}
 	var module command.Document
 	switch name := cmp.Or(c.code.Name, doc.Module); {
 	case name != "":
@@ -82,4 +88,60 @@ func (c *clearing) repeat(v *workflow.RunProgress, sharesFiles bool) *dag.Repeat
 		return nil
 	}
 	return r
+}
+
+// checkChildRuns refuses a repair that would replace a failed child run by a new one, if that repeats successful items of its maps.
+func checkChildRuns(b Backend, v *workflow.RunProgress, nodes []uint32, repeat *dag.Repeat) error {
+	for _, n := range nodes {
+		if keeps, _ := repeat.Of(v.Nodes[n].Name); !keeps || v.Nodes[n].State == queue.Success {
+			continue
+		}
+		_, children, err := b.DecisionState(v.Task(n))
+		if err != nil {
+			return err
+		}
+		for _, id := range children {
+			child, found, err := b.Run(v.Namespace, id)
+			if found = found && child.State.Final() && child.State != workflow.Success; found {
+				found, err = hasSuccessfulItems(b, v.Namespace, id)
+			}
+			if err != nil {
+				return err
+			}
+			if found {
+				return submit.Refuse(wire.CodeConflict, "step %s would repeat the successful items of its child run: use `windrow run retry %s` first, "+
+					"and retry this run after that one has succeeded. To repeat all items, use `windrow run retry %s %[1]s --all-items`", v.Nodes[n].Name, id, v.ID)
+			}
+		}
+	}
+	return nil
+}
+
+// hasSuccessfulItems reports whether an item of a map has succeeded in a workflow run, or in the runs below it.
+func hasSuccessfulItems(b Backend, namespace string, run queue.ID) (bool, error) {
+	for runs := []queue.ID{run}; len(runs) > 0; runs = runs[1:] {
+		v, _, err := b.RunProgress(namespace, runs[0]) // other kinds of runs have no nodes
+		if err != nil {
+			return false, err
+		}
+		for n := range uint32(len(v.Nodes)) {
+			task, _, unread := b.TaskState(namespace, v.Task(n))
+			_, children, err := b.DecisionState(v.Task(n))
+			if err = errors.Join(unread, err); err != nil {
+				return false, err
+			}
+			for i := 0; task.Spec.IsNode() && task.Spec.Task == "map" && i < len(children); i++ {
+				child, _, err := b.Run(namespace, children[i])
+				var items []queue.State
+				if err == nil && child.Kind == command.KindItems {
+					items, err = b.FinalStates(child.ID)
+				}
+				if err != nil || child.State == workflow.Success || slices.Contains(items, queue.Success) {
+					return err == nil, err
+				}
+			}
+			runs = append(runs, children...)
+		}
+	}
+	return false, nil
 }

@@ -26,6 +26,9 @@ func TestRetry_inAChildRunRepeatsNoSuccessfulTask(t *testing.T) {
 					t.Fatalf("the retry: %v", err)
 				}
 			}
+			if _, err := r.c.ClearNode(t.Context(), r.run, "load", windrow.Clear{}); err == nil || !strings.Contains(err.Error(), "windrow run retry "+child) {
+				t.Fatalf("the retry of the parent: %v", err)
+			}
 
 			r.ok(r.c.MarkNode(t.Context(), child, "mails", "success")) // after a clear, the item would fail again
 			r.ok(r.c.WaitRun(t.Context(), child))
