@@ -29,7 +29,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 		{Method: "DELETE", Path: "/v1/modules/:name", Do: h.deleteModule, Tag: "modules", Needs: auth.Upload,
 			Summary: "Delete a module with its workflows and schedules, or one of its versions",
 			Traits:  endpoint.Reads | endpoint.Writes | endpoint.Namespaced, Query: append([]string{"version"}, endpoint.Freshness...),
-			Replies: endpoint.Replies(204, "Deleted.", nil), Codes: []string{wire.CodeModuleNotFound, wire.CodeNotFound, wire.CodeModuleInUse}},
+			Replies: endpoint.Replies(204, "Deleted.", nil), Codes: []string{wire.CodeModuleNotFound, wire.CodeNotFound, wire.CodeModuleInUse, wire.CodeConflict}},
 		{Method: "GET", Path: "/v1/modules/:name/wasm", Do: h.getWasm, Tag: "modules", Needs: auth.Read, Summary: "Download a module",
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: append([]string{"version"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "The bytes as they were uploaded, with all parts.", endpoint.Raw(wire.TypeWasm, wire.TypeGzip)),

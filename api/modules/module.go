@@ -184,6 +184,9 @@ func (h *Handlers) deleteModule(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
+	if err := checkVersionDeletion(h.backend.Versions(command.KindModule, d.Namespace, d.Name), version); err != nil {
+		return err
+	}
 	// A module in use cannot be deleted, and keeps its workflows and schedules.
 	if version == 0 && !h.moduleInUse(&d) {
 		if err := deleteDeclared(req, &d); err != nil {
@@ -194,6 +197,24 @@ func (h *Handlers) deleteModule(req *endpoint.Request) error {
 		return err
 	}
 	return req.SendNothing()
+}
+
+// checkVersionDeletion refuses to delete the current version if the one before would then run with other workflows and schedules than its own.
+func checkVersionDeletion(versions []command.Document, version uint32) error {
+	if len(versions) < 2 || versions[len(versions)-1].Version != version {
+		return nil
+	}
+	for _, d := range versions[len(versions)-2:] {
+		m, err := submit.ReadModule(&d)
+		if err != nil {
+			return err
+		}
+		if len(m.Workflows)+len(m.Schedules) > 0 {
+			return submit.Refuse(wire.CodeConflict, "version %d is current, and deleting it would not restore the earlier workflows and schedules: "+
+				"use `windrow rollback %s` first", version, d.Name)
+		}
+	}
+	return nil
 }
 
 // moduleInUse reports whether unfinished tasks use any version of a module.

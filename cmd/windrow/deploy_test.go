@@ -164,6 +164,7 @@ func TestRollback_restoresWorkflowsAndSchedules(t *testing.T) {
 	invoke(t, "", "rollback", "shop").want(t, exitUsage).says(t, "no version before 1")
 	s.push("new", next).says(t, "no longer has: nightly\n", "connection db does not exist", "schedule foreign calls shop.old")
 
+	invoke(t, "", "module", "remove", "shop", "--version", "2").says(t, "windrow rollback shop")
 	s.do("rollback shop", "version 3, with the code of version 1", "added schedule nightly", "removed workflow extra")
 	s.do("workflow run back --wait", "old1")
 	s.do("schedule show nightly")
