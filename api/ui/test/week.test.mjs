@@ -101,7 +101,7 @@ describe('from Home', () => {
     await page.getByText(/^item 2 \(customer_id=4711\) failed: TypeError/).first().waitFor();
     assert.match(await region('Items').getByRole('listitem').first().textContent(), /customer_id=4711.*Failed.*TypeError/s);
     await look('map');
-    await button('Close').click();
+    await page.getByRole('button', { name: 'Close', exact: true }).click();
     await page.getByRole('link', { name: 'Logs' }).click();
     await page.getByRole('log', { name: 'Log of due_customers' }).getByText('found 4 open invoices').waitFor();
     await page.getByRole('log', { name: 'Log of collect 2' }).getByText('answer["decline"]["code"]').waitFor();
