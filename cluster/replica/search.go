@@ -3,6 +3,7 @@ package replica
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"math"
 	"slices"
@@ -28,11 +29,10 @@ const (
 	searchBatch = 4096            // records that a scan reads ahead
 )
 
-// words are the parts of a text that one record must contain, in lower case. JSON can write all other characters as escapes.
+// words are the parts of a text that one record must contain, folded. JSON can write all other characters as escapes.
 type words struct {
-	list    [][]byte // longest first
-	letters bool     // whether case matters
-	buffer  []byte
+	list   [][]byte // longest first
+	buffer []byte
 }
 
 // wordsOf returns the words of one value in a text such as TASK(NAME=VALUE, …), because its other parts can be stored elsewhere.
@@ -45,25 +45,28 @@ func wordsOf(text string) (w words) {
 		return c > unicode.MaxASCII || !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != '_'
 	}
 	for part := range strings.FieldsFuncSeq(text, isOther) {
-		w.list = append(w.list, []byte(strings.ToLower(part)))
+		w.list = append(w.list, fold([]byte(part)))
 	}
 	slices.SortFunc(w.list, func(a, b []byte) int { return len(b) - len(a) })
-	w.letters = strings.ContainsFunc(text, unicode.IsLetter)
 	return w
 }
 
 // in reports whether a record contains all words, in any case. It is not safe for concurrent use.
 func (w *words) in(record []byte) bool {
-	if w.letters {
-		w.buffer = append(w.buffer[:0], record...)
-		record = w.buffer
-		for i, c := range record {
-			if c-'A' < 26 {
-				record[i] = c + 'a' - 'A'
-			}
-		}
+	w.buffer = fold(append(w.buffer[:0], record...))
+	return !slices.ContainsFunc(w.list, func(word []byte) bool { return !bytes.Contains(w.buffer, word) })
+}
+
+// fold sets the bit of lower case in all bytes. That also makes some other bytes equal, which only adds candidates.
+func fold(b []byte) []byte {
+	rest := b
+	for ; len(rest) >= 8; rest = rest[8:] {
+		binary.LittleEndian.PutUint64(rest, binary.LittleEndian.Uint64(rest)|0x2020202020202020)
 	}
-	return !slices.ContainsFunc(w.list, func(word []byte) bool { return !bytes.Contains(record, word) })
+	for i := range rest {
+		rest[i] |= 0x20
+	}
+	return b
 }
 
 // sieve selects the tasks and runs that can match, from the records of one kind.
