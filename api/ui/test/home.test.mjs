@@ -55,6 +55,8 @@ describe('Home', () => {
   test('finds a task by its error with the keyboard', async () => {
     const { page } = view;
     await page.keyboard.press('/');
+    await page.getByRole('combobox', { name: 'Search' }).fill('sync_contact');
+    await page.getByRole('option', { name: /There can be more matches/ }).waitFor();
     await page.getByRole('combobox', { name: 'Search' }).fill('heic');
     await page.getByRole('option', { name: /cannot identify image file/ }).first().waitFor();
     await page.keyboard.press('Enter');

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { Trends } from '../src/capacity/trend.js';
+import { fileOf } from '../src/base/files.js';
 import { about, count } from '../src/base/format.js';
 import { pack } from '../src/code/pack.js';
 import { axisOf } from '../src/run/axis.js';
@@ -123,4 +124,9 @@ test('numbers look like those of Intl, which is too slow for the first view', ()
     assert.equal(count(n), whole.format(n));
     assert.equal(about(n), n < 10_000 ? whole.format(n) : short.format(n));
   }
+});
+
+test('a short text file is a download, but a hash is not', () => {
+  assert.equal(fileOf(Buffer.from('name,total\nMüller,5.62\n').toString('base64')).extension, 'txt');
+  assert.equal(fileOf('d41d8cd98f00b204e9800998ecf8427e'), undefined);
 });

@@ -7,9 +7,9 @@ const SHARE = 4;
 /**
  * paced wraps a request that many events can trigger. Only one request runs at
  * a time. All calls in the meantime and shortly afterwards lead to one further
- * request.
+ * request. share can return another factor for the pause.
  */
-export function paced(read) {
+export function paced(read, share) {
   let wanted = false;
   let going = false;
   return async () => {
@@ -20,7 +20,7 @@ export function paced(read) {
       wanted = false;
       const from = performance.now();
       await read();
-      await new Promise((done) => setTimeout(done, Math.max(GAP, SHARE * (performance.now() - from))));
+      await new Promise((done) => setTimeout(done, Math.max(GAP, (share?.() ?? SHARE) * (performance.now() - from))));
     }
     going = false;
   };

@@ -30,7 +30,7 @@ export class Finder {
     this.#abort = new AbortController();
     const { signal } = this.#abort;
     const found = places(text);
-    if (text) found.unshift({ kind: 'Tasks', text: `Search tasks for “${text}”`, href: route.href('tasks', '', { q: text }) });
+    if (text) found.unshift(allTasks(text));
     this.results = found;
     if (!text) return;
     this.busy = true;
@@ -56,7 +56,14 @@ const list = (path, kind, section) => quiet(client.get(path, { limit: 1000 }).th
 const taskResult = (t) => ({ kind: 'Task', text: callText(t), detail: t.error ? errorText(t.error) : brief(t.id), state: t.state, href: route.href('tasks', t.id) });
 const runResult = (r) => ({ kind: 'Run', text: r.workflow || r.kind, detail: brief(r.id), state: r.state, href: route.href('runs', r.id) });
 
-const tasks = (q, signal) => quiet(client.get('tasks', { q, limit: MOST }, signal).then(({ items }) => items.slice(0, MOST).map(taskResult)));
+// The last result leads to the whole list, unless the first page is known to have all matches.
+async function tasks(q, signal) {
+  const page = await client.get('tasks', { q, limit: MOST }, signal).catch(() => null);
+  const rest = page && !page.next_cursor ? [] : [{ ...allTasks(q), detail: 'There can be more matches' }];
+  return [...(page?.items ?? []).map(taskResult), ...rest];
+}
+
+const allTasks = (q) => ({ kind: 'Tasks', text: `Search tasks for “${q}”`, href: route.href('tasks', '', { q }) });
 
 // An id can be the whole one or its last characters.
 async function exact(text, signal) {

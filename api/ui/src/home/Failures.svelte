@@ -14,8 +14,9 @@
   const open = (f) => ({ state: 'failure', cause: f?.cause, open: 'true', group: '' });
   const example = (f) => (f.run_id ? route.href('runs', f.run_id, { node: f.node }) : route.href('tasks', f.task_id, open(f)));
   const list = (f) => (f.task ? route.href('tasks', '', open(f)) : route.href('runs', '', { workflow: f.workflow, run: 'failed', range: '720h' }));
-  const name = (f) => f.task || f.workflow;
-  const place = (f) => (f.task && f.workflow ? ` in ${f.workflow}${f.logical_date ? ` of ${times.day(f.logical_date)}` : ''}, step ${f.node}` : '');
+  const builtIn = (f) => f.node && f.task?.startsWith('windrow.');
+  const name = (f) => (builtIn(f) ? f.node : f.task || f.workflow);
+  const place = (f) => (f.task && f.workflow ? ` in ${f.workflow}${f.logical_date ? ` of ${times.day(f.logical_date)}` : ''}${builtIn(f) ? '' : `, step ${f.node}`}` : '');
 </script>
 
 <Section title="Open failures" count={failures.length ? `${failures.length}${truncated ? '+' : ''} ${failures.length === 1 ? 'reason' : 'reasons'}` : ''} href={route.href('tasks', '', open())}>
@@ -31,7 +32,7 @@
           <div class="actions">
             {#if f.retryable}
               {@const text = f.retryable > 1 ? 'Retry all' : 'Retry'}
-              <button class="small" aria-label="{text} {f.retryable} of {f.task}" onclick={() => retryTasks({ cause: f.cause }, f.retryable)}>{text}</button>
+              <button class="small" aria-label="{text} {f.retryable} of {name(f)}" onclick={() => retryTasks({ cause: f.cause }, f.retryable)}>{text}</button>
             {/if}
             <button class="plain small" aria-label="Dismiss {f.count} of {name(f)}" onclick={() => dismiss({ cause: f.cause, last_at: f.last_at }, f.count)}>Dismiss</button>
           </div>

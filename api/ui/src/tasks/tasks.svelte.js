@@ -5,6 +5,8 @@ import { paced } from '../base/paced.js';
 // Number of tasks in the first request and in later ones.
 const FIRST = 100;
 const NEXT = 500;
+// A search reads all tasks on several cores. So it is repeated only after this many times its duration.
+const SEARCH_PAUSE = 15;
 
 /**
  * Tasks is the list of the newest tasks with a filter. It reads further pages
@@ -66,7 +68,7 @@ export class Tasks {
     } catch {
       // The next change repeats the request, and the frame shows a lost node.
     }
-  });
+  }, () => (this.#filter.q ? SEARCH_PAUSE : undefined));
 
   // Replaces the part of the list that the page covers. Rows that no longer
   // match the filter are missing in the page.
