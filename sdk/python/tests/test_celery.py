@@ -26,7 +26,7 @@ from celery.schedules import crontab
 
 from windrow import _duration
 from windrow._tasks import _host
-from windrow.celery import _attempt, _backend, _failure, _manifest, _patch, _plan, _sandbox, _server, _store
+from windrow.celery import _attempt, _backend, _failure, _manifest, _patch, _place, _plan, _sandbox, _server, _store
 
 app = Celery("proj", set_as_current=False)
 NO_UPLOADS = app.windrow_uploaded = (float("inf"), {})  # a list that is never read again
@@ -542,7 +542,7 @@ class Attempts(unittest.TestCase):
     def test_step_of_a_graph_cannot_use_its_canvas_unnoticed(self):
         self.assertEqual(self.run_attempt("peeks", "chain"), {_host.OUTPUT: None})
         with self.assertLogs("celery.app.trace", "ERROR"):
-            failure = self.run_attempt("peeks", "chain", headers={_plan.GRAPH: True})[_host.FAIL]
+            failure = self.run_attempt("peeks", "chain", headers={_place.GRAPH: True})[_host.FAIL]
         self.assertIn("windrow_step_by_step", failure["message"])
 
     def test_upload_finds_the_tasks_that_use_their_canvas(self):

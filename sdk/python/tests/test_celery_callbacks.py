@@ -44,7 +44,6 @@ class Callbacks(unittest.TestCase):
         own = double.s().set(link_error=alarm("own"))
         for body, want in [
             (group(own, double.s()), ["own", "all", "all"]),
-            (group(own, double.s()).set(link_error=alarm("own")), ["own", "all", "all", "own"]),
             (group(chord([add.si(2, 2)], own), double.s()), ["own", "all", "all"]),
             (chord([own], double.s()), ["all"]),
         ]:
@@ -79,9 +78,10 @@ class Callbacks(unittest.TestCase):
         before, _ = _plan.Plan(app, inside=True, replaces=True).part(replacement).form["chain"]
         self.assertEqual([call["args"][1] for call in before["link_error"]], [None, None])
 
-    def test_chunks_inside_a_canvas_get_its_errback(self):
-        chunks, _ = submitted(group(add.chunks([(1, 1), (2, 2)], 1), double.s(1)), link_error=alarm("all"))["group"]
-        self.assertEqual((len(chunks["group"]), errbacks(chunks)), (2, ["all"]))
+    def test_callbacks_for_each_member_are_left_to_celery(self):
+        for canvas in [group(header()), add.chunks([(1, 1), (2, 2)], 1), add.si(1, 1) | group(header())]:
+            with self.subTest(str(canvas)), self.assertRaises(_plan.NeedsMessage):
+                _patch._plan(app, canvas.set(link_error=alarm("all")), True)
 
     def test_results_count_the_errbacks_of_the_header(self):
         with mock.patch.object(_patch._server, "submit", return_value="01940000-0000-7000-8000-000000000000"):
@@ -98,7 +98,7 @@ class Callbacks(unittest.TestCase):
         for canvas in [
             group(header()),
             chord(header(), group(double.s(), double.s())),
-            chain(add.si(1, 1), group(double.s(), double.s())),
+            chain(add.si(1, 1), group(double.s(), double.s()), double.s()),
         ]:
             with self.subTest(str(canvas)):
                 before = json.dumps(canvas)

@@ -18,7 +18,7 @@ from celery.exceptions import ChordError
 from celery.result import result_from_tuple
 
 from .._tasks import _client
-from . import _attempt, _failure, _message, _names, _server, _store, _values
+from . import _attempt, _failure, _message, _names, _place, _server, _store, _values
 from ._chord import Chord
 
 _POLL = 20.0  # seconds for which the server waits for a result
@@ -68,6 +68,10 @@ class Backend(BaseBackend):  # type: ignore[misc]
             meta.update(status=states.PENDING, result=None, traceback=None)
         return self.meta_from_decoded(meta), "id" in task and not task.get("finished_at")
 
+    def outcome(self, task: dict[str, Any]) -> Any:
+        """Returns the state of a task of the API that has ended, also if it ignores its result."""
+        return self.meta_from_decoded(self._meta(id_of(task), task))
+
     def _stores(self, task: dict[str, Any], state: str) -> bool:
         """Reports whether Celery stores a state of a task that ignores its result."""
         if state in states.EXCEPTION_STATES:
@@ -102,7 +106,7 @@ class Backend(BaseBackend):  # type: ignore[misc]
         if state in states.EXCEPTION_STATES:
             error = task.get("error") or {"type": "WorkerLostError", "message": task["state"]}
             if cause := self._cause(task, error):
-                return {**self._meta(id, _server.task(self.app, cause)), "task_id": id}
+                return self._inherited(id, task, _server.task(self.app, cause))
             meta["result"], meta["traceback"], exact = _failure.restore(error, self.accept)
             if (arguments := self._arguments_for(task, error["type"])) is not None:
                 meta["result"]["exc_message"] = arguments
@@ -116,6 +120,14 @@ class Backend(BaseBackend):  # type: ignore[misc]
         stored = _store.get(self.app, _store.key("task-meta", id))
         if stored and (not since or stored.updated_at > _server.time_of(since)):
             meta.update(stored.value, result=_values.unpack(stored.value["result"], self.accept))
+        return meta
+
+    def _inherited(self, id: str, task: dict[str, Any], failed: dict[str, Any]) -> dict[str, Any]:
+        """Returns the state of a task that has the failure of another one."""
+        meta = {**self._meta(id_of(failed) if "id" in failed else id, failed), "task_id": id}
+        if meta["status"] in states.PROPAGATE_STATES and (chord := _place.chord_between(failed, task["id"])):
+            error = _place.chord_error(chord, failed, self.exception_to_python(meta["result"]))
+            meta.update(status=states.FAILURE, result=self.prepare_exception(error))
         return meta
 
     def _arguments_for(self, task: dict[str, Any], error: str) -> list[Any] | None:
@@ -335,6 +347,11 @@ class _Pages:
             cursor = "&cursor=" + page["next_cursor"]
             if complete:
                 self.start = cursor
+
+
+def id_of(task: dict[str, Any]) -> str:
+    """Returns the id that a task of the API has in Celery."""
+    return str(task["headers"]["id"] if _message.is_message(task) else task.get("client_id") or task["id"])
 
 
 def name_of(task: dict[str, Any]) -> str:

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import json
 from typing import Any, NoReturn
+from urllib.parse import quote
 
 from celery import states
 from celery.app import control
 
 from .._tasks import _client
 from . import _hooks, _message, _options, _server, _store
+from ._backend import id_of
 from ._inspect import Inspect
 from ._plan import ENDED
 
@@ -81,11 +83,23 @@ class Control(control.Control):  # type: ignore[misc]
             headers = dict(header.split("=", 1) for header in headers)
         for name, stamps in headers.items():
             for stamp in _listed(stamps):
-                labels = {name: _options.label(stamp)}
-                _server.request(self.app, "POST", "/v1/tasks/revoke", {"labels": labels, "terminate": terminate})
+                for label, value in _options.labels({name: [stamp, stamp]}).items():  # as the first value, or a further one
+                    self._revoke_labelled(label, value, terminate)
         return self._reply(
             f"headers {headers} " + ("revoked" if terminate else "flagged as revoked, but not terminated"), **options
         )
+
+    def _revoke_labelled(self, label: str, value: str, terminate: bool) -> None:
+        """Revokes tasks one by one, so that their hooks learn of it, and then the steps of graphs whose turn has not come."""
+        path, cursor = f"/v1/tasks?state=pending,received,started,retry&limit=1000&label={quote(f'{label}={value}', safe='')}", ""
+        while True:
+            page = _server.request(self.app, "GET", path + cursor)
+            for task in page["items"]:
+                self._revoke(id_of({**task, **_server.task(self.app, task["id"])}), terminate)
+            if not page.get("next_cursor"):
+                break
+            cursor = "&cursor=" + page["next_cursor"]
+        _server.request(self.app, "POST", "/v1/tasks/revoke", {"labels": {label: value}, "terminate": terminate})
 
     def _reply(self, text: str, reply: bool = False, **options: Any) -> Any:
         """Returns the answer of each worker, if the caller asks for it."""

@@ -68,13 +68,6 @@ def describe(error: Any, packed: Any, traceback: str | None) -> tuple[dict[str, 
     return {**failure, "trace": trace + end}, fits
 
 
-def original(error: dict[str, Any]) -> dict[str, Any]:
-    """Returns the error of the replacement if that has failed. The replaced task has its trace, but another type."""
-    while error.get("reason") == "replacement_failed":
-        error = {**error, "reason": None, **error["details"]["error"]}
-    return error
-
-
 def _guess(error: dict[str, Any]) -> dict[str, Any]:
     """Returns the exception that the type and the message of an error describe."""
     module, _, name = error["type"].rpartition(".")

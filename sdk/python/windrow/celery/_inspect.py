@@ -8,8 +8,7 @@ from typing import Any
 from celery.app import control
 
 from . import _names, _server
-from ._backend import arguments_of, name_of, queue_of
-from ._message import is_message
+from ._backend import arguments_of, id_of, name_of, queue_of
 
 _MAX_TASKS = 1000  # tasks in an answer
 
@@ -57,7 +56,7 @@ class Inspect(control.Inspect):  # type: ignore[misc]
         ]
 
     def _revoked(self, worker: dict[str, Any]) -> list[str]:
-        return [_id(task) for task in self._list("state=revoked")]
+        return [id_of(task) for task in self._list("state=revoked")]
 
     def _query_task(self, worker: dict[str, Any], ids: Any) -> dict[str, Any]:
         tasks = {id: _server.task(self.app, id) for id in ids}
@@ -82,7 +81,7 @@ class Inspect(control.Inspect):  # type: ignore[misc]
         args, kwargs = arguments_of(self.app, task)
         started = task["state"] == "started"
         return {
-            "id": _id(task),
+            "id": id_of(task),
             "name": name_of(task),
             "args": repr(tuple(args)) if safe else args,
             "kwargs": repr(kwargs) if safe else kwargs,
@@ -121,7 +120,3 @@ class Inspect(control.Inspect):  # type: ignore[misc]
         ]
         known = self.app.amqp.queues
         return [(known.get(name) or known.new_missing(name)).as_dict(recurse=True) for name in map(self._queue, queues)]
-
-
-def _id(task: dict[str, Any]) -> Any:
-    return task["headers"]["id"] if is_message(task) else task.get("client_id") or task["id"]

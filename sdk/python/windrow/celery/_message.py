@@ -91,7 +91,7 @@ class Producer:
             "priority": None if properties.get("priority") is None else _options.priority(properties["priority"]),
             "ignore_result": headers.get("ignore_result") or None,
             "display_name": _options.display_name(headers.get("shadow") or (name if _names.task(name) != name else "")) or None,
-            "labels": {stamp: _options.label(value) for stamp, value in stamps.items()} or None,
+            "labels": _options.labels(stamps) or None,
         }
         return {**form, **{option: value for option, value in others.items() if value is not None}}
 

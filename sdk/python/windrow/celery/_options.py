@@ -102,8 +102,8 @@ def of(app: Any, signature: Any) -> dict[str, Any]:
         found["display_name"] = display_name(options["shadow"])
     if headers := _headers(options, task):
         found["headers"] = headers
-    if labels := {name: label(options.get(name)) for name in options.get("stamped_headers") or ()}:
-        found["labels"] = labels
+    if stamped := options.get("stamped_headers"):
+        found["labels"] = labels({name: options.get(name) for name in stamped})
     return found
 
 
@@ -115,11 +115,14 @@ def display_name(text: str) -> str:
     return text.encode("utf-8", "replace")[:256].decode(errors="ignore")
 
 
-def label(stamp: Any) -> str:
-    """Returns the label for a stamp, by which tasks can be revoked. Of several values, it has the first."""
-    if isinstance(stamp, (list, tuple, set)):
-        stamp = next(iter(stamp), "")
-    return str(stamp)
+def labels(stamps: dict[str, Any]) -> dict[str, str]:
+    """Returns the labels for stamps, by which tasks can be revoked. Each further value of a stamp has a label of its own."""
+    found = {}
+    for name, values in stamps.items():
+        for n, value in enumerate(values if isinstance(values, (list, tuple, set)) else [values]):
+            text, digest = str(value), _names.digest(value)
+            found[f"{name}--{digest[:12]}" if n else name] = text if display_name(text) == text else digest
+    return found
 
 
 def limits(hard: Any, soft: Any) -> dict[str, Any]:

@@ -50,7 +50,7 @@ def _plan(app: Any, signature: Any, is_canvas: bool, replaces: bool = False) -> 
     if not plan.is_exact or ((is_canvas or plan.tasks > 1) and not _hooks.allow_graph(app, plan.names)):
         raise NeedsMessage
     is_step = replaces and attempt and attempt.in_graph
-    for call in (call for call in plan.calls if call.get("ignore_result")):  # the server would not pass its result on
+    for call in (call for call in plan.calls.values() if call.get("ignore_result")):  # the server would not pass its result on
         if is_step:
             del call["ignore_result"], call["headers"]["ignore_result"]
         elif plan.passes_results:
@@ -67,9 +67,10 @@ def _submit(app: Any, signature: Any, is_canvas: bool, add_to_parent: bool) -> A
         return part.results("00000000-0000-0000-0000-000000000000")
     parent = app.current_worker_task
     if parent:  # the first tasks learn which task has started them, as from a message
-        origin = {"root_id": parent.request.root_id or parent.request.id, "parent_id": parent.request.id}
+        for call in plan.calls.values():
+            call["headers"] = {"root_id": parent.request.root_id or parent.request.id, **call.get("headers", {})}
         for call in first_calls(part.form):
-            call["headers"] = {**origin, **call.get("headers", {})}
+            call["headers"].setdefault("parent_id", parent.request.id)
     if plan.tasks == 1 and "task" in part.form and not _attempt.current:
         id = _server.submit_task(app, _values.plain(part.form))
         result = result_of(app, part.form.get("id", id))
@@ -146,7 +147,10 @@ def _whole(signature: Any, args: Any, kwargs: Any, options: dict[str, Any]) -> A
         signature = with_options(signature, first)
     if task_id := options.get("task_id"):  # that of the last task
         signature = _callbacks.copy(signature)
-        signature.freeze(task_id)
+        if isinstance(signature, canvas.group):  # or that of the group
+            signature.set(task_id=task_id)
+        else:
+            signature.freeze(task_id)
     if options.get("link") or options.get("link_error"):
         signature = _callbacks.linked(signature, options, app)
     return signature

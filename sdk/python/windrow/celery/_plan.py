@@ -7,7 +7,7 @@ from typing import Any
 
 from celery import VERSION, canvas
 
-from . import _callbacks, _children, _names, _options, _server
+from . import _callbacks, _children, _names, _options, _place, _server
 from ._callbacks import Errback
 from ._group import GroupResult
 from ._values import NeedsMessage
@@ -32,9 +32,6 @@ BUILT_IN = (
 )  # fmt: skip
 """Tasks that each module with an application has."""
 
-GRAPH = "windrow_graph"
-"""The header of each call in a canvas that was submitted as a whole."""
-
 _OF_PARTS = _options.OF_BROKERS | _options.OF_RESULTS | _options.FROZEN
 """The options that a chain can have in a graph."""
 
@@ -58,6 +55,8 @@ class Part:
         self.form = form
         self.last = last
         """The number of the task that ends it."""
+        self.numbers = range(0)
+        """The numbers of its tasks and callbacks."""
         self.results = results
         """Returns Celery's result objects for the id of the run."""
 
@@ -77,7 +76,9 @@ class Plan:
         self.groups = 0
         self.names: list[str] = []
         """The names of all tasks, with their callbacks."""
-        self.calls: list[Form] = []
+        self.calls: dict[int, Form] = {}
+        """The calls by their numbers, without errbacks."""
+        self._chords: dict[int, _place.Chord] = {}  # by the numbers in their headers
         self.is_exact = True
         """Whether the translation has all options of the canvas."""
         self.passes_results = False
@@ -93,12 +94,21 @@ class Plan:
             self.is_exact = False
 
     def mark_steps(self) -> None:
-        """Tells each task that its request lacks the canvas."""
-        for call in self.calls:
-            call["headers"] = {**call.get("headers", {}), GRAPH: True}
+        """Tells each task its place, and that its request lacks the canvas."""
+        for number, call in self.calls.items():
+            call["headers"] = {**call.get("headers", {}), _place.GRAPH: self._chords.get(number, True)}
+
+    def _reference(self, number: int) -> _place.Reference:
+        return str(self.calls.get(number, {}).get("id", "")) or number
 
     def part(self, signature: Any, outer: list[Errback] | None = None) -> Part:
         """Translates a canvas. Inside the header of a chord, ``outer`` has the errbacks of that chord."""
+        first = self.tasks + 1
+        part = self._translate(signature, outer)
+        part.numbers = range(first, self.tasks + 1)
+        return part
+
+    def _translate(self, signature: Any, outer: list[Errback] | None) -> Part:
         signature = canvas.maybe_signature(signature, self.app)
         if signature["task"] == "celery.chunks":  # a clone has lost its class
             signature = canvas.chunks.from_dict(signature, self.app).group().set(**signature.options)
@@ -123,7 +133,7 @@ class Plan:
             "args": list(signature.args or ()),  # without them, a result would become the task's input
             "kwargs": dict(signature.kwargs or {}),
         }
-        self.calls.append(form)
+        self.calls[number] = form
         try:
             form.update(_options.of(self.app, signature))
         except NeedsMessage:
@@ -140,6 +150,8 @@ class Plan:
 
     def _linked(self, part: Part, signature: Any) -> Part:
         """Adds the callbacks and errbacks of a signature to its translation."""
+        if _has_callbacks(signature) and _ends_with_group(part.form):  # Celery calls them for each member
+            self.is_exact = False
         callbacks = [self.part(callback) for callback in _options.signatures(signature.options.get("link"), self.app)]
         for errback in _options.signatures(signature.options.get("link_error"), self.app):
             self._add_errback(part.form, errback, part.form.get("id"))
@@ -163,8 +175,8 @@ class Plan:
         form.setdefault("link_error", []).append(call)
 
     def _members(
-        self, signatures: Iterable[Any], options: dict[str, Any], errbacks: list[Errback] | None = None
-    ) -> tuple[list[Form], int, Results]:
+        self, signatures: Iterable[Any], options: dict[str, Any], errbacks: list[Errback] | None = None, chosen: str | None = None
+    ) -> tuple[list[Part], int, Results]:
         """Translates the members of a group. A group in a group is part of it, and an empty chain vanishes, as in Celery."""
         self._check(options, _OF_GROUPS)
         self.groups += 1
@@ -181,20 +193,20 @@ class Plan:
         parts = [self.part(member, errbacks) for member in members]
         last = max((part.last for part in parts), default=self.tasks)
         return (
-            [part.form for part in parts],
+            parts,
             last,
-            lambda run: GroupResult(self.id(run, number), [part.results(run) for part in parts], app=self.app),
+            lambda run: GroupResult(chosen or self.id(run, number), [part.results(run) for part in parts], app=self.app),
         )
 
     def _group(self, signature: Any) -> Part:
-        members, last, results = self._members(signature.tasks, signature.options)
+        members, last, results = self._members(signature.tasks, signature.options, chosen=signature.options.get("task_id"))
 
         def unpacked(run: str) -> Any:
             """Returns the inner group of a group whose only member ends with one, as Celery does."""
             result = results(run)
             return result[0] if len(result) == 1 and isinstance(result[0], GroupResult) else result
 
-        return self._linked(Part({"group": members}, last, unpacked), signature)
+        return self._linked(Part({"group": [member.form for member in members]}, last, unpacked), signature)
 
     def _chord(self, signature: Any, outer: list[Errback]) -> Part:
         header, self.passes_results = signature.tasks, True
@@ -203,7 +215,8 @@ class Plan:
         errbacks = _callbacks.errbacks_of(signature.body, self.app)
         if VERSION < (5, 5) and (errbacks or outer):  # older versions call other errbacks
             self.is_exact = False
-        members, _, results = self._members(tasks, options, errbacks + outer)
+        parts, _, results = self._members(tasks, options, errbacks + outer)
+        members = [part.form for part in parts]
         # Chord.link_error also links the chords in the header, but a failure calls the errback only once.
         own = [errback for errback in errbacks if not _callbacks.is_among(errback.signature, outer)]
         if own == errbacks and not (own and _has_parts(signature.body, self.app)):
@@ -215,7 +228,18 @@ class Plan:
                 self._add_errback(form["chain"][0], errback.signature, None if self.replaces else errback.id)
             body = self.part(signature.body, outer)
             form["chain"].append({"chain": [body.form]})  # inside it, errbacks ignore the group before
+        self._note_header(parts, body)
         return self._linked(Part(form, body.last, lambda run: _after(body.results(run), results(run))), signature)
+
+    def _note_header(self, members: list[Part], body: Part) -> None:
+        """Notes what the failure of a member means for the body."""
+        has_groups = any(_ends_with_group(member.form) for member in members)
+        first = body.numbers.start if "chain" in body.form else body.last
+        target, is_immutable = None if "group" in body.form else self._reference(first), "immutable" in self.calls.get(first, ())
+        for member in members:
+            chord = _place.Chord(members[-1].numbers.stop - 1, None if has_groups else self._reference(member.last), target, is_immutable)
+            for number in member.numbers:
+                self._chords.setdefault(number, chord)
 
     def _chain(self, signature: Any) -> Part:
         self._check(signature.options, _OF_PARTS)
@@ -228,6 +252,10 @@ class Plan:
                 parts.append(self.part(step))
         if not parts:
             return Part({"group": []}, self.tasks, lambda run: GroupResult(run, [], app=self.app))
+        if any("group" in part.form for part in parts[:-1]):  # Celery makes a chord of it when it sends the chain
+            self.is_exact = False
+        if signature.options.get("link_error") and any(map(_has_callbacks, signature.tasks)):  # Celery merges them into those of each step
+            self.is_exact = False
         form = parts[0].form if len(parts) == 1 else {"chain": [part.form for part in parts]}
 
         def results(run: str) -> Any:
@@ -254,6 +282,16 @@ def first_calls(form: Form) -> list[Form]:
     if "group" in form:
         return [call for member in form["group"] for call in first_calls(member)]
     return [form]
+
+
+def _ends_with_group(form: Form) -> bool:
+    if "chain" in form:
+        return _ends_with_group(form["chain"][-1])
+    return _ends_with_group(form["chord"]["body"]) if "chord" in form else "group" in form
+
+
+def _has_callbacks(signature: Any) -> bool:
+    return bool(signature["options"].get("link") or signature["options"].get("link_error"))
 
 
 def _after(result: Any, parent: Any) -> Any:

@@ -25,9 +25,9 @@ from .._standins import _sentry
 from .._tasks import _host
 from .._tasks._task import tasks as sdk_tasks
 from ..django import _databases, _files, _setup
-from . import _attempt, _beat, _beside, _hooks, _manifest, _models, _patch, _shortcuts, _signals, _version
+from . import _attempt, _background, _beat, _beside, _hooks, _leftovers, _manifest, _models, _patch, _shortcuts, _signals, _version
 from ._plan import BEAT, ENDED, ERRBACK
-from ._worker import Worker
+from ._worker import Worker, check_before_success
 
 _app: Any = None
 _worker: Worker
@@ -41,6 +41,7 @@ def load(entry: str) -> None:
     global _app, _worker
     _attempt.current = _attempt.Attempt()
     _patch.install()
+    _leftovers.watch()
     _databases.install_drivers()
     module, _, name = entry.partition(":")
     if not hasattr(importlib.import_module(module), name):  # find_app would hide each AttributeError
@@ -67,6 +68,7 @@ def load(entry: str) -> None:
     _worker = Worker(app, [_manifest.queue(app, task) for task in _manifest.own(app)])
     for task in app.tasks.values():
         task.__trace__ = trace.build_tracer(task.name, task, app=app)  # which Sentry replaces
+        check_before_success(task.__trace__)
     _set_task_join_will_block(True)
     _warm()
     if _databases.hosts:
@@ -158,6 +160,7 @@ def run(envelope: bytes) -> int:
             _worker.report_end(call)
         else:
             return _worker.run(call, envelope)
+        _background.finish()
         return 0
     except BaseException as e:  # also SystemExit
         return _sdk_failure.report(e)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import datetime
+import inspect
 import json
 import logging
 import sys
@@ -11,20 +12,22 @@ import time
 from typing import Any
 
 from billiard.einfo import ExceptionInfo
-from billiard.exceptions import SoftTimeLimitExceeded
+from billiard.exceptions import SoftTimeLimitExceeded, WorkerLostError
 from celery import signals, states
 from celery.app import trace
 from celery.app.task import Context
 from celery.exceptions import Reject
 from kombu.exceptions import EncodeError
 
-from .. import _duration, _errors
+from .. import _duration, _errors, _traceback
 from .._sandbox import _soft_limit
+from .._standins import _unavailable
 from .._tasks import _host
-from . import _attempt, _control, _failure, _hooks, _message, _names, _options, _server, _shortcuts, _signals, _store, _values
+from . import _attempt, _background, _control, _failure, _hooks, _leftovers, _message, _names, _options, _place, _server, _shortcuts, _signals, _store, _values
 from ._attempt import Attempt
-from ._backend import Backend
-from ._plan import GRAPH, Form
+from ._backend import Backend, arguments_of, id_of
+from ._place import GRAPH
+from ._plan import Form
 from ._recorder import Recorder
 
 _DEPTH = "windrow_depth"
@@ -61,7 +64,7 @@ class Worker:
         in_graph = GRAPH in (call.get("headers") or ())
         if checkpoint:
             call = {**call, **checkpoint}
-        request = self._request(task, call, _shortcuts.has_marks(envelope))
+        request = self._request(task.name, call, _shortcuts.has_marks(envelope))
         attempt = _attempt.current = Attempt(request["id"])
         attempt.in_graph = in_graph
         if _message.is_message(call):
@@ -71,6 +74,7 @@ class Worker:
         if (not is_first or "client_id" in call) and _control.is_revoked(self.app, attempt.id):
             return self._discard(task, request, "revoked")
         state, value, traceback = self._trace(task, request, "soft_deadline" in call)
+        _background.finish()
         if attempt.next:
             return self._continue({**json.loads(envelope), **checkpoint}, checkpoint, request, attempt.next, value)
         if state == states.REJECTED:
@@ -90,7 +94,7 @@ class Worker:
             _store.delete(self.app, key)
         return 0
 
-    def _request(self, task: Any, call: Form, has_marks: bool = True) -> dict[str, Any]:
+    def _request(self, name: str, call: Form, has_marks: bool = True) -> dict[str, Any]:
         """Returns the attributes of self.request."""
         if _message.is_message(call):
             args, kwargs, headers = _message.read(self.app, call)
@@ -108,7 +112,7 @@ class Worker:
             "id": id,
             "correlation_id": properties.get("correlation_id", id),
             "reply_to": properties.get("reply_to"),
-            "task": task.name,
+            "task": name,
             "args": args,
             "kwargs": kwargs,
             "hostname": _signals.HOSTNAME,
@@ -143,6 +147,14 @@ class Worker:
             traced = trace.trace_task(task, request["id"], request["args"], request["kwargs"], request, app=self.app)
         except Reject as e:
             return states.REJECTED, e, None
+        except MemoryError:  # the host reports it
+            raise
+        except BaseException as e:  # the tracer has told nobody
+            _soft_limit.stop()
+            reason = f"exitcode {e.code or 0}" if isinstance(e, SystemExit) else repr(e)
+            error = _unavailable.failure or (e if isinstance(e, Exception) else WorkerLostError(f"Worker exited prematurely: {reason}."))
+            _report_failure(task, Context(request, called_directly=False), error, call_handlers=False)
+            return states.FAILURE, error, _traceback.text(e)
         finally:
             _soft_limit.stop()
             for stream in (sys.stdout, sys.stderr):
@@ -195,12 +207,12 @@ class Worker:
     def _ignore(self, attempt: Attempt, reason: Any) -> int:
         """Ends a task that has raised Ignore. Callers see the state that it has stored last."""
         state, result, traceback = attempt.last or (states.PENDING, None, None)
-        if state == states.SUCCESS:
+        if state == states.SUCCESS and not attempt.in_graph:  # the server would go on with the canvas
             _host.call(_host.OUTPUT, attempt.output)
             return 0
-        if state == states.FAILURE:
+        if state == states.FAILURE and not attempt.in_graph:
             return self._fail(result, traceback)
-        if state in states.EXCEPTION_STATES or len(json.dumps(attempt.progress)) > _MAX_KEPT_PROGRESS:
+        if state in (states.SUCCESS, *states.EXCEPTION_STATES) or len(json.dumps(attempt.progress)) > _MAX_KEPT_PROGRESS:
             self.backend.publish(attempt.id, result, state, traceback)
             with contextlib.suppress(_errors.SoftTimeout):
                 _host.ask(_host.PROGRESS, json.dumps({"state": state}).encode())
@@ -249,12 +261,32 @@ class Worker:
     def call_errback(self, call: Form) -> None:
         """Calls an errback of a graph as Celery does: with the request, the exception and the traceback, or only with the id."""
         failed, errback, id = call["args"]
-        id = id or failed.get("client_id") or failed["id"]
-        error, traceback, is_exact = _failure.restore(_failure.original(failed["error"]), self._accept)
-        error = self.backend.exception_to_python(error) if is_exact else self.backend.get_result(id)
-        args, kwargs, errback = _values.unpack([failed.get("args"), failed.get("kwargs"), errback], self._accept)
-        request = {"id": id, "root_id": id, "task": failed["task"], "args": args, "kwargs": kwargs, "delivery_info": {}}
-        self.backend.mark_as_failure(id, error, traceback, Context(request, errbacks=[errback]), store_result=False)
+        ended = self._details(failed["id"]) or {"id": failed["id"], "client_id": id, "state": "failure", "error": failed["error"]}
+        chord = _place.chord_between(ended, call["id"])
+        if ended["state"] == "revoked" and not chord:  # Celery calls errbacks only for failures
+            return
+        meta = self.backend.outcome(ended)
+        error, traceback = meta["result"], meta["traceback"]
+        if chord:  # Celery makes up a request for the body
+            error, traceback = _place.chord_error(chord, ended, error), None
+            body = _place.id_of(chord.body, ended["id"])
+            request: Form = {"id": id or body or id_of(ended), "task": "unknown", "delivery_info": {}}
+            if body and (found := self._details(body)):
+                args, kwargs = arguments_of(self.app, found)
+                request.update(args=args if chord.is_immutable else args[1:], kwargs=kwargs, task=found.get("task"))
+        else:
+            ended.update((name, failed[name]) for name in ("args", "kwargs") if failed.get(name) is not None)  # these are not redacted
+            request = self._request(failed["task"], {**ended, "root": call.get("root"), "retries": max(ended.get("attempt", 1) - 1, 0)})
+        errbacks = _values.unpack([errback], self._accept)
+        self.backend.mark_as_failure(request["id"], error, traceback, Context(request, errbacks=errbacks), store_result=False)
+
+    def _details(self, id: str) -> Form | None:
+        """Returns a task, unless its arguments are too large to read it. Its errbacks must run all the same."""
+        try:
+            return _server.find(self.app, _server.path(id))
+        except _host.HostError as e:
+            logging.getLogger("windrow").warning("the errback's request and exception lack the details of task %s: %s", id, e.args[-1])
+            return None
 
     def report_end(self, call: Form) -> None:
         """Does what Celery's worker does after it has killed or discarded a task: it stores that, and fails the task's canvas."""
@@ -264,13 +296,35 @@ class Worker:
             return
         task = self.tasks[ended["task"].removeprefix(ended["module"] + ".") if ended["task"] not in self.tasks else ended["task"]]
         ended.update((name, given[name]) for name in ("args", "kwargs") if given.get(name) is not None)  # these are not redacted
-        request = Context(self._request(task, ended), called_directly=False)
+        request = Context(self._request(task.name, ended), called_directly=False)
         assert _attempt.current
         _attempt.current.continues_canvas = True
         if (kind := given["error"]["type"]) in ("revoked", "terminated"):
             _report_revocation(task, request, kind)
         else:
             _report_failure(task, request, self.backend.wait_for(given["id"])["result"], call_handlers=kind == "timeout")
+
+
+def check_before_success(tracer: Any) -> None:
+    """Lets a task raise the failure that the sandbox has found. The tracer would otherwise store a success, and send the next step.
+
+    Celery has no hook between a task's return and these. A tracer of the project's own stays as it is.
+    """
+    tracer = inspect.unwrap(tracer)
+    if not inspect.isfunction(tracer) or not (cell := dict(zip(tracer.__code__.co_freevars, tracer.__closure__ or ())).get("fun")):
+        return
+    function = cell.cell_contents
+
+    def checked(*args: Any, **kwargs: Any) -> Any:
+        result = function(*args, **kwargs)
+        if _unavailable.in_attempt:
+            for check in (*_unavailable.final_checks, _leftovers.check):
+                check()
+            if _unavailable.failure:
+                raise _unavailable.failure
+        return result
+
+    cell.cell_contents = checked
 
 
 def _arguments(call: Form) -> str:

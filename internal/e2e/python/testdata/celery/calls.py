@@ -6,7 +6,7 @@ import time
 import unittest
 
 from celery import chain, chord, group
-from celery.exceptions import TaskRevokedError
+from celery.exceptions import ChordError, TaskRevokedError, WorkerLostError
 from celery.result import GroupResult
 from proj import tasks
 from proj.celery import app
@@ -50,6 +50,24 @@ class Calls(unittest.TestCase):
             get(tasks.never.delay())
         with self.assertRaisesRegex(ValueError, "1 validation error for Address\nnumber\n  Input should be a valid integer"):
             get(tasks.strict.delay({"city": "Ulm", "number": "2"}))
+
+    def test_body_of_a_failed_chord(self):
+        body = chord([tasks.add.s(1, 1), tasks.order.s("tea", 3)], tasks.total.s().on_error(tasks.on_error.s())).delay()
+        with self.assertRaisesRegex(ChordError, f"Dependency {body.parent[1].id} raised NoStock"):
+            get(app.AsyncResult(body.id))
+        self.wait("caught-ChordError", 1)
+
+    def test_exit_fails_after_the_work_of_threads(self):
+        with self.assertRaises(WorkerLostError):
+            get(tasks.exits.delay("by a daemon"))
+        self.wait("by a daemon", 1)
+
+    def test_file_that_would_vanish_ends_a_chain(self):
+        self.assertEqual([get(tasks.writes.delay("/tmp/a.csv")), get(tasks.writes.delay("a.csv", reads=True))], ["", "rows"])
+        for options in ({}, {"origin": "an option that needs messages"}):
+            last = (tasks.writes.s("a.csv").set(**options) | tasks.add.s("!")).delay()
+            with self.subTest(options), self.assertRaisesRegex(Exception, "has written /app/a.csv"):
+                get(app.AsyncResult(last.id))
 
     def test_retry_with_other_options(self):
         result = tasks.other_options.delay([])

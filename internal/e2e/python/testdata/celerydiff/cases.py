@@ -1,11 +1,13 @@
 """The table of the differential test: tasks, and questions about them. Celery's answers are the expected ones."""
 
+import atexit
 import datetime
 import decimal
 import importlib
 import json
 import os
 import sys
+import threading
 import time
 import uuid
 import zlib
@@ -274,13 +276,49 @@ def failure_in_a_chain():
     return raised(get, last), outcome(last.parent), outcome(last)
 
 
-@case("hooks settings django")
+@case()
 def failure_in_a_chord():
     done = key()
     body = chord([add.s(1, 1), fail.s("simple")], echo.s().on_error(caught.s(done))).delay()
     wait_for(done)
     until(body.parent.ready)
     return raised(get, body), outcome(body)
+
+
+@app.task(name="examines")
+def examines(request, error, traceback, key):
+    record(None, "errback", request.task, request.args, request.retries, request.get("trace"), type(error).__name__, repr(error.__cause__))
+    release(key)
+
+
+@case("plain", since=(5, 7))
+def what_errbacks_receive():
+    good, bad, done, found = lambda: echo.si(1), lambda: fail.si("simple"), key(), []
+    for canvas in [
+        good() | group(good(), bad()) | echo.s() | describe.s(),
+        chord([bad() | good(), good()], echo.s()),
+        chord([good() | group(bad(), good()), good()], echo.s()),
+        good() | flaky.si(3).set(headers={"trace": 1}),
+        good() | bad().on_error(examines.s(done)),
+    ]:
+        found.append(outcome(canvas.on_error(examines.s(done)).delay()))
+        wait_for(done)
+    return found, outcome(good().apply_async(countdown=0.3, expires=0.1, link_error=examines.s(done)))
+
+
+@case("plain", since=(5, 7))
+def callbacks_of_each_member():
+    done = key()
+    (echo.s(1) | group(echo.s(), echo.s())).apply_async(link=signal.s(done))
+    (echo.s(1) | group(fail.s("simple"), fail.s("simple"))).on_error(caught.s(done)).delay()
+    for _ in range(4):
+        wait_for(done)
+
+
+@case("plain")
+def id_of_a_group():
+    frozen, id = group(echo.s(1), echo.s(2)), str(uuid.uuid4())
+    return frozen.freeze().id == frozen.delay().id, group(echo.s(1), echo.s(2)).apply_async(task_id=id).id == id
 
 
 @app.task(name="replaced", bind=True)
@@ -313,6 +351,13 @@ def starts_large():
 def large_values():
     through_canvases = get((large.s(300_000) | length.s()).delay()), get(chord([large.s(100_000), large.s(5000)], length.s()).delay())
     return through_canvases, get(app.AsyncResult(get(starts_large.delay())))
+
+
+@case("plain", since=(5, 7))
+def errbacks_of_large_arguments():
+    for canvas in (large.s(3_000_000) | fail.s("simple"), chord([large.s(3_000_000), fail.s("simple")], echo.s())):
+        canvas.on_error(signal.si(done := key())).delay()
+        wait_for(done)
 
 
 # Retries
@@ -523,6 +568,17 @@ def child(self):
     return request.delay("delivery_info.priority parent_id root_id").id
 
 
+@app.task(name="starts_chain")
+def starts_chain():
+    return (echo.s(1) | request.si("root_id")).delay().id
+
+
+@case("plain")
+def root_of_later_steps():
+    first = starts_chain.delay()
+    return get(app.AsyncResult(get(first))) == [first.id]
+
+
 @case("settings")
 def queues_and_priorities():
     by_topic = request.apply_async(["delivery_info.routing_key delivery_info.exchange"], queue="reports", exchange="topics", routing_key="report.daily")
@@ -651,6 +707,42 @@ def ignore():
     return found
 
 
+@case("plain")
+def ignore_ends_a_chain():
+    last = (ends.s("ignore", "SUCCESS", 7) | echo.s()).delay()
+    return outcome(last.parent), get(echo.delay(1)), last.state
+
+
+@app.task(name="exits")
+def exits():
+    sys.exit(0)
+
+
+@case("plain django", since=(5, 7))
+def exit_is_no_success():
+    state, (kind, _) = outcome((exits.s() | echo.s()).delay())
+    return state, kind
+
+
+@app.task(name="leaves_work")
+def leaves_work(how, done):
+    if how == "collected":  # as clients do that send events in batches
+        flush = threading.Event()
+        thread = threading.Thread(target=lambda: (flush.wait(0.5), release(done)), daemon=True)
+        atexit.register(lambda: (flush.set(), thread.join()))
+    else:
+        thread = threading.Thread(target=lambda: (redis("BLPOP", key(), 0.1), release(done)), daemon=how == "daemon")
+    thread.start()
+    raise KeyError(how)
+
+
+@case("plain hooks")
+def work_that_is_left_to_threads():
+    for how in ("thread", "daemon", "collected"):
+        leaves_work.delay(how, done := key())
+        wait_for(done)
+
+
 @case(since=(5, 7))
 def reject():
     state, (kind, _) = outcome(ends.delay("reject"))
@@ -730,6 +822,18 @@ def revoke_a_later_step():
     until(last.ready)
     release(released)
     return get(last.parent), outcome(last)
+
+
+@case("plain hooks django", since=(5, 7))
+def revoke_by_a_stamp():
+    started, stamp = key(), key()
+    call = blocked.s(started, key())
+    call.stamp(orders=["long" * 100, stamp])
+    result = call.delay()
+    wait_for(started)
+    until(lambda: result.id in str(app.control.inspect(timeout=0.3).active()))
+    app.control.revoke_by_stamped_headers({"orders": stamp}, terminate=True)
+    return outcome(result)[0]
 
 
 @case()

@@ -1,5 +1,8 @@
 import datetime
 import decimal
+import pathlib
+import sys
+import threading
 import time
 
 from celery import Task, shared_task, signals, signature
@@ -191,3 +194,17 @@ def starts(canvases, fails=False):
         signature(canvas).apply_async()
     if fails:
         raise NoStock("tea", 1)
+
+
+@shared_task
+def writes(path, reads=False):
+    pathlib.Path(path).write_text("rows")
+    return pathlib.Path(path).read_text() if reads else ""
+
+
+@shared_task
+def exits(name):
+    timer = threading.Timer(0.01, count.delay, (name, 1))
+    timer.daemon = True
+    timer.start()
+    sys.exit(0)
