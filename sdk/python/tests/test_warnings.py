@@ -106,7 +106,7 @@ class Warnings(unittest.TestCase):
     def test_processes(self):
         self.assertEqual(
             lines("""\
-            import os, signal, subprocess
+            import asyncio, os, signal, subprocess
             from subprocess import run as execute
 
             class Shell:
@@ -117,9 +117,12 @@ class Warnings(unittest.TestCase):
                 execute(["ls"])
                 subprocess.run(["ls"], stdout=subprocess.PIPE)
                 import multiprocessing
+                from os import system
+                from concurrent.futures import ProcessPoolExecutor
+                asyncio.create_subprocess_exec("ls")
                 return Shell().ls(), signal.SIGTERM, os.path.join("a", "b")
             """),
-            [6, 9, 10, 11],
+            [6, 9, 10, 11, 12, 13, 14],
         )
 
     def test_imports_of_missing_packages(self):

@@ -28,7 +28,10 @@ _SUMS = [bytes([dis.opmap["BINARY_OP"], number]) for number, (_, sign) in enumer
 
 _LOST = "loses this value when the attempt ends: keep it in a database or in windrow.state"
 _NO_PROCESSES = "the sandbox has no processes. To work in parallel, start other tasks"
-_PROCESSES = re.compile(r"(subprocess|_posixsubprocess|_?multiprocessing)\..*|os\.(system|popen|fork|exec|spawn|posix_spawn|wait).*")
+_PROCESSES = re.compile(
+    r"(subprocess|_posixsubprocess|_?multiprocessing)\..*|os\.(system|popen|fork|exec|spawn|posix_spawn|wait).*"
+    r"|concurrent\..*ProcessPoolExecutor|asyncio\..*create_subprocess_.*|_windrow_system\.refuse"
+)
 """Names that fail in the sandbox, because it has no processes."""
 
 
@@ -163,9 +166,9 @@ def _counters(steps: list[dis.Instruction], names: dict[str, Any], task: str | N
 
 def _failing_imports(code: types.CodeType) -> Iterator[tuple[int, str]]:
     """Yields the imports in a function that are about processes, and those that will fail unless the function is prepared for that."""
-    for at, module, level, _ in import_statements(code):
+    for at, module, level, members in import_statements(code):
         package = module.partition(".")[0]
-        if _PROCESSES.fullmatch(f"{module}."):
+        if any(_PROCESSES.fullmatch(f"{module}.{member}") for member in ("", *members)):
             text = _NO_PROCESSES
         elif level or package in sys.modules or _missing.is_caught(code, 2 * at) or _unavailable.find(package) or importlib.util.find_spec(package):
             continue

@@ -1,4 +1,4 @@
-"""Fails attempts that leave a file for others. It would vanish, while a worker's stays."""
+"""Fails tasks that return with a part of their work undone: a file that will vanish, or a program that has not run."""
 
 from __future__ import annotations
 
@@ -6,18 +6,23 @@ import builtins
 import functools
 import io
 import os
+import subprocess
 import sys
 import tempfile
+import traceback
 from typing import Any
 
 from .._errors import Fatal
 from .._sandbox import _packages
 from .._standins import _unavailable
 from .._tasks import _host
-from .._traceback import package
+from .._traceback import package, position
 
 _unread: set[str] = set()
 """The files that the attempt has written, and not read since. A task that reads its file can have passed it on."""
+
+_refusals: list[OSError] = []
+"""The errors of the programs that the attempt has tried to start."""
 
 
 class _Open:
@@ -51,15 +56,33 @@ def _noting(rename: Any) -> Any:
     return noted
 
 
+def _noting_refusals(start: Any) -> Any:
+    @functools.wraps(start)
+    def noted(*args: Any, **options: Any) -> Any:
+        try:
+            return start(*args, **options)
+        except OSError as e:
+            if _unavailable.in_attempt:
+                _refusals.append(e)
+            raise
+
+    return noted
+
+
 def watch() -> None:
-    """Starts to note files. Call it before the import, because modules keep these functions."""
+    """Starts to note both. Call it before the import, because modules keep these functions."""
     if sys.platform == "wasi" and not isinstance(builtins.open, _Open):
         builtins.open = io.open = _Open()
         os.rename, os.replace = _noting(os.rename), _noting(os.replace)
+        os.system, subprocess.Popen.__init__ = map(_noting_refusals, (os.system, subprocess.Popen.__init__))
 
 
 def check() -> None:
-    """Sets the attempt's failure if it has left such a file. Temporary files and the caches of packages are no loss."""
+    """Sets the attempt's failure for such work. Temporary files, the caches of packages, and errors that packages catch are no loss."""
+    for error in _refusals:
+        for frame, line in traceback.walk_tb(error.__traceback__):
+            if package(file := frame.f_code.co_filename) is None:
+                _unavailable.failure = _unavailable.failure or Fatal(f"{position(file, line)}: {error.strerror}")
     for path in sorted(_unread) if not _host.envelope.get("share_files") else ():
         scratch = tempfile.gettempdir()
         if not path.startswith((scratch + os.sep, _packages.FOLDER)) and os.path.isfile(path) and os.path.getsize(path):

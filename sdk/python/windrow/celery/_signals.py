@@ -16,6 +16,7 @@ HOSTNAME = "windrow"
 
 _NEVER = {
     "celeryd_after_setup": "use worker_init",
+    "worker_before_create_process": "use worker_process_init",
     "worker_ready": "use worker_init, or start a task when you deploy",
     "worker_shutting_down": "use task_postrun",
     "worker_shutdown": "use task_postrun",

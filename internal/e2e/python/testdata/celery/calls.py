@@ -69,6 +69,11 @@ class Calls(unittest.TestCase):
             with self.subTest(options), self.assertRaisesRegex(Exception, "has written /app/a.csv"):
                 get(app.AsyncResult(last.id))
 
+    def test_program_that_has_not_run_is_no_success(self):
+        self.assertIsNone(get(tasks.converts.delay(False)))
+        with self.assertRaisesRegex(Exception, r"tasks.py:\d+: a task cannot start programs"):
+            get(tasks.converts.delay(True))
+
     def test_retry_with_other_options(self):
         result = tasks.other_options.delay([])
         want = [[0, "celery", None, None], [1, "celery", None, {"step": 1}], [2, "slow", 99, {"step": 1}], [3, "slow", 99, {"step": 1}]]

@@ -1,6 +1,9 @@
+import contextlib
 import datetime
 import decimal
 import pathlib
+import platform
+import subprocess
 import sys
 import threading
 import time
@@ -208,3 +211,9 @@ def exits(name):
     timer.daemon = True
     timer.start()
     sys.exit(0)
+
+
+@shared_task
+def converts(itself):
+    with contextlib.suppress(Exception):
+        subprocess.run(["convert"]) if itself else platform.processor()  # which can do without uname
