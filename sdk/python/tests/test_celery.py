@@ -423,6 +423,9 @@ class Manifest(unittest.TestCase):
         self.assertEqual(found["params"]["x-windrow-celery"], {"name": "two words"})
         self.assertRegex("\n".join(_manifest.left_out(other)), rf"test_celery.py:{line}: task unknown needs the serializer unknown")
 
+    def test_periodic_canvas_is_left_out(self):
+        self.assertIn("a canvas cannot be an entry", _manifest.entry_fault(app, "both", {**(add.s(1, 1) | double.s()), "schedule": 60}))
+
     def test_results_that_never_expire_and_late_ticks(self):
         other = Celery("other", set_as_current=False)
         other.windrow_uploaded = NO_UPLOADS

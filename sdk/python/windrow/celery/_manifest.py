@@ -266,6 +266,8 @@ def entry(app: Any, name: str, given: dict[str, Any]) -> dict[str, Any]:
     """Returns an entry of beat_schedule as a schedule of the module."""
     if given["task"] not in app.tasks:
         raise DefinitionError(f"beat_schedule: {name}: there is no task {given['task']}")
+    if given["task"] in _OF_CELERY and given["task"] not in BUILT_IN:
+        raise DefinitionError(f"beat_schedule: {name}: a canvas cannot be an entry: schedule a task that starts it")
     try:
         target = _direct(app, given)
     except _values.NeedsMessage:  # a task sends it, as beat does
