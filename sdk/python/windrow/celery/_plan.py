@@ -51,8 +51,10 @@ def name_of(app: Any, task: str, called: str, inside: bool) -> str:
 class Part:
     """A translated canvas."""
 
-    def __init__(self, form: Form, last: int, results: Results) -> None:
+    def __init__(self, form: Form, last: int, results: Results, members: Iterable[Part] = ()) -> None:
         self.form = form
+        self.members = list(members)
+        """Those of a group."""
         self.last = last
         """The number of the task that ends it."""
         self.numbers = range(0)
@@ -206,7 +208,7 @@ class Plan:
             result = results(run)
             return result[0] if len(result) == 1 and isinstance(result[0], GroupResult) else result
 
-        return self._linked(Part({"group": [member.form for member in members]}, last, unpacked), signature)
+        return self._linked(Part({"group": [member.form for member in members]}, last, unpacked, members), signature)
 
     def _chord(self, signature: Any, outer: list[Errback]) -> Part:
         header, self.passes_results = signature.tasks, True
@@ -252,8 +254,8 @@ class Plan:
                 parts.append(self.part(step))
         if not parts:
             return Part({"group": []}, self.tasks, lambda run: GroupResult(run, [], app=self.app))
-        if any("group" in part.form for part in parts[:-1]):  # Celery makes a chord of it when it sends the chain
-            self.is_exact = False
+        for before, part in zip(parts, parts[1:]):  # Celery makes a chord of a group and the next step
+            self._note_header(before.members, part)
         if signature.options.get("link_error") and any(map(_has_callbacks, signature.tasks)):  # Celery merges them into those of each step
             self.is_exact = False
         form = parts[0].form if len(parts) == 1 else {"chain": [part.form for part in parts]}
