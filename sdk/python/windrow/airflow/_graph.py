@@ -85,15 +85,22 @@ def connect(before: Any, after: Any) -> None:
             raise DefinitionError(f"{wrong!r} is not a task, a result of a task or a group")
         if isinstance(two, Label):
             two.before.append(one)
-            connect(one, two.after)
+            connect(one, _across(two.after, before))
         elif isinstance(one, Label):
             one.after.append(two)
-            connect(one.before, two)
+            connect(_across(one.before, after), two)
         else:
-            if isinstance(two, TaskGroup):
+            if isinstance(two, TaskGroup) and two.dag.version.major > 2:  # in Airflow 2, an empty group connects nothing
                 two.before.append(one)
             for task, other in itertools.product(one.leaves or _before_empty(one), two.roots):
                 _connect_tasks(task, other)
+
+
+def _across(known: list[Any], added: Any) -> list[Any]:
+    """Returns the first side of a label. If the label leaves a group, Airflow puts the whole group in the place of its task."""
+    groups = [part.parent_group if isinstance(part, TaskGroup) else part.roots[0].task_group for part in (*known, *listed(added))]
+    is_inside = len(set(groups)) == 1
+    return [part if is_inside or isinstance(part, TaskGroup) or not (group and group.group_id) else group for part, group in zip(known, groups)]
 
 
 def _before_empty(group: Any) -> list[Any]:
@@ -217,7 +224,8 @@ def free_id(name: str, taken: Any) -> str:
     """Returns an id that is not taken, such as ``load__1`` for the second call of a function."""
     base, _, number = name.rpartition("__")
     base = base if base and number.isdigit() else name
-    return next(free for free in itertools.chain([name], (f"{base}__{n}" for n in itertools.count(1))) if free not in taken)
+    numbers = (int(end) for start, _, end in (other.rpartition("__") for other in taken) if start == base and end.isdigit())
+    return f"{base}__{max(numbers, default=0) + 1}" if name in taken else name
 
 
 class DAG(LoggingMixin):
@@ -268,7 +276,7 @@ class DAG(LoggingMixin):
             self.version = _project.Version(2, "some DAGs have schedule_interval or timetable, which Airflow 3 has removed")
         _pendulum.adapt()
         self.default_args = dict(default_args or {})
-        self.params = ParamsDict({**self.default_args.pop("params", {}), **(params or {})})
+        self.params = ParamsDict({**(params or {}), **self.default_args.pop("params", {})})
         start, end = (as_time(given or self.default_args.get(name)) for name, given in (("start_date", start_date), ("end_date", end_date)))
         self.timezone = start.tzinfo if start else _timezone.default_zone()
         self.start_date, self.end_date = _timezone.convert_to_utc(start), _timezone.convert_to_utc(end)

@@ -11,7 +11,7 @@ from typing import Any
 
 from . import _refused
 
-_ADVICE = "a task runs in a sandbox: put files into the module, and use connections for other systems"
+_ADVICE = "a task runs in a sandbox: put files and variables into the module, and use connections for other systems"
 
 
 def memory(config: Any) -> str | None:
@@ -26,6 +26,7 @@ def memory(config: Any) -> str | None:
         "volumes": spec.volumes,
         "further containers": len(containers) > 1 or spec.init_containers,
         "an image": own and own.image,
+        "environment variables": getattr(own, "env", None) or getattr(own, "env_from", None),
     }
     for what, found in unknown.items():
         if found:

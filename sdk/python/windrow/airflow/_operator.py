@@ -185,9 +185,9 @@ class BaseOperator(Dependencies, _template.Templater, LoggingMixin, metaclass=_O
         self.upstream_task_ids: set[str] = set()
         self.downstream_task_ids: set[str] = set()
         self._join(dag, task_group)
-        self._own_params = dict(params or {})
+        self._own_params = {**(params or {}), **((_defaults and _defaults[-1].get("params")) or {})}
         self.params = ParamsDict({**(self._dag.params if self._dag else {}), **self._own_params})
-        self.start_date, self.end_date = (self._date(given, name) for name, given in (("start_date", start_date), ("end_date", end_date)))
+        self.start_date, self.end_date = self._date(start_date, "start_date", max), self._date(end_date, "end_date", min)
 
     def _join(self, dag: DAG | None, group: TaskGroup | None) -> None:
         """Adds the task to its DAG and its group. The operator of an item takes the place of its map."""
@@ -201,8 +201,8 @@ class BaseOperator(Dependencies, _template.Templater, LoggingMixin, metaclass=_O
             self.task_id = self.task_group.child_id(self.task_id)
             dag.add_task(self)
 
-    def _date(self, given: Any, name: str) -> Any:
-        return _timezone.convert_to_utc(_graph.as_time(given)) or getattr(self._dag, name, None)
+    def _date(self, given: Any, name: str, narrower: Any) -> Any:
+        return narrower(filter(None, (_timezone.convert_to_utc(_graph.as_time(given)), getattr(self._dag, name, None))), default=None)
 
     def _depend_on(self, value: Any) -> None:
         """Makes the task run after those whose results a value contains."""
@@ -389,6 +389,12 @@ class MappedOperator(BaseOperator):
     @property
     def task_type(self) -> str:
         return str(self.operator_class.__name__)
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        """Passes later changes, such as those of a policy, on to the items."""
+        super().__setattr__(name, value)
+        if self._is_defined and name in _COMMON:
+            self.partial_kwargs = {**self.partial_kwargs, name: value}
 
     def unmap(self, item: dict[str, Any]) -> Any:
         """Returns the operator of one item."""

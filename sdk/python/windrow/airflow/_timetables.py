@@ -123,7 +123,7 @@ class _Cron(Ticks):
         local = _timezone.coerce_datetime(current).in_timezone(self._timezone)
         clock = croniter.croniter(self._expression, _timezone.make_naive(local, local.tzinfo))
         found = getattr(clock, direction)(datetime.datetime)
-        if self._expression.split()[1].startswith("*"):
+        if clock.expanded[1] == ["*"]:
             return _timezone.convert_to_utc(current) + (found - _timezone.make_naive(local, local.tzinfo))
         return _timezone.convert_to_utc(_timezone.make_aware(found, self._timezone))
 
