@@ -72,6 +72,8 @@ def _start(task: Any, call: dict[str, Any]) -> Any:
     ti.is_resumed = bool(ti.progress.reschedules or ti.progress.deferral or journal().entries)
     if ti.is_resumed:
         ti.pushed.restore()
+        if ti.pushed.values and ti.progress.reschedules and not ti.progress.deferral and ti.progress.rendered is None:  # the mode reschedule
+            ti.pushed.forget()
     elif attempt.attempt > 1:
         ti.pushed.forget()
     _running.context = ti.get_template_context()
@@ -89,18 +91,18 @@ def _check_dates(task: Any, run: Any) -> None:
 
 def _is_excluded(task: Any, run: Any) -> bool:
     """Applies the dates of a task. Those of its DAG count only for manual runs with a date, because schedules keep to them."""
-    start, end, day = task.start_date, task.end_date, run.logical_date
+    start, end, day = task.start_date, task.end_date, run.date
     if not (run.external_trigger and (run.is_old or abs(day - run.queued_at) > _MOMENT)):
         start, end = None if start == task.dag.start_date else start, None if end == task.dag.end_date else end
     is_early = start and day < start and abs(start - _timezone.utcnow()) > _MOMENT
-    return not run.is_backfill and bool(is_early or (end and day > end))
+    return not run.is_backfill and run.logical_date is not None and bool(is_early or (end and day > end))
 
 
 def _run(task: Any, ti: Any) -> Any:
     context = ti.get_template_context()
     try:
         try:
-            _push(task, ti, _execute(_prepare(task, ti, context), ti, context))
+            _finish(task, ti, context, _execute(_prepare(task, ti, context), ti, context))
         except DownstreamTasksSkipped:
             pass
         except TaskDeferred as asked:
@@ -156,10 +158,19 @@ def _execute(task: Any, ti: Any, context: Any) -> Any:
         if e.code or not ti.dag_run.is_old:
             raise
         result = None
-    if task._post_execute_hook and not ti.dag_run.is_old:
-        task._post_execute_hook(context, result)
-    task.post_execute(context, result if ti.dag_run.is_old else None)
     return result
+
+
+def _finish(task: Any, ti: Any, context: Any, result: Any) -> None:
+    """Pushes the result and calls the hooks, in the order of the project's Airflow."""
+    if ti.dag_run.is_old:
+        _push(task, ti, result)
+        ti.task.post_execute(context, result)
+        return
+    if ti.task._post_execute_hook:
+        ti.task._post_execute_hook(context, result)
+    ti.task.post_execute(context, None)
+    _push(task, ti, result)
 
 
 def _push(task: Any, ti: Any, result: Any) -> None:

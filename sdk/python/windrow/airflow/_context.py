@@ -102,13 +102,15 @@ def _build(ti: RuntimeTaskInstance) -> dict[str, Any]:
         "dag": task.dag, "task": task, "ti": ti, "task_instance": ti, "dag_run": run, "run_id": run.run_id, "params": params,
         "logical_date": day, "data_interval_start": run.data_interval_start, "data_interval_end": run.data_interval_end,
         **{name: text(day) for name, text in _template.FILTERS.items()},
-        "task_instance_key_str": f"{ti.dag_id}__{ti.task_id}__{day:%Y%m%d}", "map_index_template": task.map_index_template,
+        "task_instance_key_str": f"{ti.dag_id}__{ti.task_id}__{day.strftime('%Y%m%d') if day else run.run_id}", "map_index_template": task.map_index_template,
         "macros": _macros, "conn": _connections.Connections(), "var": {"value": _settings.Variables(False), "json": _settings.Variables(True)},
         "inlets": task.inlets, "outlets": task.outlets, "inlet_events": _events.Inlets(task.inlets), "outlet_events": _events.Outlets(),
         "triggering_asset_events": triggers, "expanded_ti_count": ti.call.get("count"), "task_reschedule_count": 0,
         "task_state_store": Store(f"airflow:{run.id}:{_ids.step(ti.task_id)}:{ti.map_index}", "30d"), "asset_state_store": _AssetStores(),
         **_history(run), **(_of_airflow_2(run, triggers) if run.is_old else {"partition_key": None, "partition_date": None}),
     }  # fmt: skip
+    if day is None:
+        context = {name: value for name, value in context.items() if name not in ("logical_date", *_template.FILTERS) and "data_interval" not in name}
     if "loop" in ti.call:
         context["loop"] = types.SimpleNamespace(**_serde.decode(ti.call["loop"]))
     return context
@@ -144,7 +146,7 @@ def context_to_airflow_vars(context: Any, in_env_var_format: bool = False) -> di
     ti, task = context["ti"], context["task"]
     found = {
         "dag_email": ",".join([task.email] if isinstance(task.email, str) else task.email or ()), "dag_owner": task.owner, "dag_id": ti.dag_id,
-        "task_id": ti.task_id, "execution_date" if ti.dag_run.is_old else "logical_date": ti.logical_date.isoformat(),
+        "task_id": ti.task_id, "execution_date" if ti.dag_run.is_old else "logical_date": ti.logical_date and ti.logical_date.isoformat(),
         "try_number": ti.try_number, "dag_run_id": ti.run_id,
     }  # fmt: skip
     return {f"AIRFLOW_CTX_{name.upper()}" if in_env_var_format else f"airflow.ctx.{name}": str(value) for name, value in found.items() if value}

@@ -23,6 +23,9 @@ known: dict[str, Any] = {}
 RUN_ID = "airflow_run_id"
 """The label of a run whose id a task has chosen."""
 
+UNDATED = "airflow_undated"
+"""The label of a run that a task has started without a logical date."""
+
 _STATES = {"received": "queued", "started": "running", "retry": "up_for_retry", "failure": "failed", "revoked": "failed", "pending": None}
 _TYPES = {"child": "manual", "asset": "asset_triggered"}
 _INSTANT = datetime.timedelta(microseconds=1)
@@ -58,7 +61,9 @@ class DagRun:
         self.external_trigger, self.is_backfill = kind == "manual", kind == "backfill"
         is_scheduled = kind in ("scheduled", "backfill")
         self.data_interval_start, self.data_interval_end = self._interval(origin, is_scheduled)
-        self.logical_date = self.execution_date = self.data_interval_start if is_scheduled else self.tick
+        self.date = self.logical_date = self.execution_date = self.data_interval_start if is_scheduled else self.tick
+        if not self.is_old and (kind == "asset_triggered" or UNDATED in origin.get("labels", ())):
+            self.logical_date = self.execution_date = self.data_interval_start = self.data_interval_end = None
         self.run_after = self.tick if is_scheduled else self.queued_at
         made = self.generate_run_id(self.run_type, self.logical_date if self.is_old else self.run_after)
         self.run_id = stored.get("labels", {}).get(RUN_ID) or made
@@ -78,7 +83,7 @@ class DagRun:
 
     def _interval(self, stored: dict[str, Any], is_scheduled: bool) -> tuple[Any, Any]:
         start, end = (_time(stored.get(name)) or self.tick for name in ("data_interval_start", "data_interval_end"))
-        if self.is_old and (sources := [run for event in self.events if (run := self.of_task(event.get("task_id")))]):
+        if self.is_old and (sources := [run for event in self.events if (run := self.of_task(event.get("task_id"))) and run.logical_date]):
             return min(run.data_interval_start for run in sources), max(run.data_interval_end for run in sources)
         if stored.get("own_interval") or self.events:
             return start, end
@@ -120,7 +125,7 @@ class DagRun:
         for run in cls.by_tick(dag_id, first=date):
             if run.logical_date == date:
                 found.append(run)
-            elif run.logical_date > date and run.run_type in ("scheduled", "backfill"):
+            elif run.date > date and run.run_type in ("scheduled", "backfill"):
                 break
         return max(found, key=lambda run: run.queued_at, default=None)
 
@@ -135,12 +140,14 @@ class DagRun:
                 missing.discard(run.run_id)
                 if ids and not missing:
                     break
-        return sorted(found, key=lambda run: run.logical_date)
+        return sorted(found, key=lambda run: run.date)
 
     def earlier(self, state: Any = None) -> Iterator[DagRun]:
         """Yields the runs with earlier logical dates, by descending tick."""
+        if self.logical_date is None:
+            return iter(())
         last = self.tick + (self.data_interval_end - self.data_interval_start)  # a run can be due after a later one that a person has started
-        return (run for run in self.by_tick(self.dag_id, last=last, state=state) if run.logical_date < self.logical_date)
+        return (run for run in self.by_tick(self.dag_id, last=last, state=state) if run.logical_date and run.date < self.date)
 
     def get_previous_dagrun(self, state: Any = None) -> Any:
         return next(self.earlier(state), None)
@@ -271,7 +278,7 @@ class TaskInstance(LoggingMixin):
         if run:
             yield run
         if with_earlier:
-            yield from run.earlier() if run else (other for other in DagRun.by_tick(dag_id) if other.logical_date <= self.logical_date)
+            yield from run.earlier() if run else (other for other in DagRun.by_tick(dag_id) if other.date <= self.dag_run.date)
 
     def _pull_as_2(self, task_ids: Any, key: str | None, runs: Iterator[DagRun], indexes: Any, default: Any) -> Any:
         def values(task_id: str, run: DagRun) -> dict[int, Any]:
@@ -279,7 +286,8 @@ class TaskInstance(LoggingMixin):
             return found if indexes is None else {at: found[at] for at in ([indexes] if isinstance(indexes, int) else indexes) if at in found}
 
         if isinstance(task_ids, list) or not isinstance(indexes, (int, type(None))):
-            return [value for run in runs for task_id in listed(task_ids) or _newest_first(run) for value in values(task_id, run).values()]
+            return [value for run in runs for task_id in dict.fromkeys(_newest_first(run) if task_ids is None else listed(task_ids))
+                    for value in values(task_id, run).values()]
         for run in runs:
             for task_id in listed(task_ids) or _newest_first(run):
                 if found := values(task_id, run):

@@ -68,7 +68,7 @@ def _library_value(value: Any) -> Any:
     if isinstance(value, datetime.timedelta):
         return _tagged("timedelta", value.total_seconds())
     if isinstance(value, decimal.Decimal):  # Airflow passes it as a float, which drops zeros at the end. Here, no other digit is lost
-        short = str(float(value)) if value.is_finite() and value.as_tuple().exponent < 0 else str(value)  # type: ignore[operator]
+        short = str(float(value)) if value.is_finite() and value.as_tuple().exponent < 0 else f"{value:f}"  # type: ignore[operator]
         return _tagged("Decimal", short if value.is_finite() and decimal.Decimal(short) == value else str(value))
     if isinstance(value, uuid.UUID):
         return _tagged("UUID", str(value))

@@ -44,6 +44,7 @@ class Pushed:
 
     def forget(self) -> None:
         """Deletes those of the try before."""
+        self.values = {}
         del state.shared[_key(self._task)]
         state.commit()
 
