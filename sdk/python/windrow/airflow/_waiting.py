@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import dataclasses
 import datetime
+import inspect
 import sys
 import time
 from typing import Any, NoReturn
 
-from .. import _duration
+from .. import _duration, _traceback
 from .._sandbox import _run
 from .._tasks._children import defer
 from .._tasks._context import context as attempt
@@ -108,11 +109,11 @@ class Progress:
         deferral, limit = self.deferral, task.execution_timeout
         ends = [end for end in (deferral["until"], limit and self.started + limit.total_seconds()) if end]
         try:
-            event = _run.wait(_first_event(deferral, context["ti"]))
+            event = _run.wait(_first_event(deferral, context["ti"], min(ends, default=float("inf"))))
         except _Sleep as sleep:
             left = min(ends, default=float("inf")) - time.time()
             if left > 0:
-                deferral["slept"] = sorted({*deferral["slept"], sleep.place})
+                deferral["slept"] = sorted({*deferral["slept"], sleep.place}) if sleep.seconds <= left else []
                 self._wait(min(sleep.seconds, left))
             if min(ends) != deferral["until"]:
                 raise AirflowTaskTimeout(f"the task has taken longer than {limit}") from None
@@ -143,19 +144,41 @@ class _Sleep(BaseException):
         self.seconds, self.place = seconds, place
 
 
-async def _first_event(deferral: dict[str, Any], ti: Any) -> Any:
-    """Runs a trigger from its start, as Airflow does after a restart. It passes each place at which it has slept before once."""
+def _has_variables(frame: Any) -> bool:
+    """Reports whether the user's code in a trigger has values that a new start would lose."""
+    while frame and frame.f_globals is not globals():
+        if _traceback.package(frame.f_code.co_filename) is None and any(name != "self" and not inspect.ismodule(value) for name, value in frame.f_locals.items()):
+            return True
+        frame = frame.f_back
+    return False
+
+
+async def _first_event(deferral: dict[str, Any], ti: Any, end: float) -> Any:
+    """Runs a trigger from its start, as Airflow does after a restart. It passes each place at which it has slept before once.
+
+    A trigger that could remember something sleeps in its slot instead, at most until the time ``end``.
+    """
     import asyncio
 
     path, kwargs = _serde.decode(deferral["trigger"])
     trigger, slept, own, sleep = import_string(path)(**kwargs), set(deferral["slept"]), asyncio.current_task(), asyncio.sleep
     trigger.task_instance = ti
 
+    def fields() -> str:
+        return repr(trigger.serialize() if path.startswith("airflow.providers.") else vars(trigger))
+
+    first = fields()
+
     def interrupt(delay: float | datetime.timedelta, result: Any = None) -> Any:
         frame, seconds = sys._getframe(1), _duration.seconds(delay)
         place = f"{frame.f_globals.get('__name__')}:{frame.f_lineno}"
         if seconds < _SHORTEST or asyncio.current_task() is not own:
             return sleep(seconds, result)
+        if fields() != first or _has_variables(frame):
+            if time.time() + seconds <= end:
+                return sleep(seconds, result)
+            time.sleep(max(end - time.time(), 0))
+            raise _Sleep(seconds, place)
         if place not in slept:
             raise _Sleep(seconds, place)
         slept.remove(place)
