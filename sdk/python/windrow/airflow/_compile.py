@@ -79,6 +79,8 @@ class Workflow:
         for kind in (task.operator_class if task.is_mapped else type(task)).__mro__:
             if found := _UNTRIED.match(kind.__module__):
                 _note(f"the operators of {found[0]} load, but have never run in Windrow: expect their tasks to fail")
+        if getattr(task, "sla", None) and task.dag.version.major == 2:
+            _note("sla has no effect, so nobody hears of late tasks: use a DeadlineAlert")
         if is_step and not _has_code(task):
             return
         name = task_name(task)
@@ -125,6 +127,10 @@ class Workflow:
         schedule = {**_timetables.schedule(dag), **({"assets": _assets.rule(dag.assets)} if dag.assets else {})}
         if dag.schedule == "@once":
             _note("the schedule @once starts no run: start it with windrow workflow run NAME")
+        if schedule.keys() & {"cron", "every"} and not dag.catchup:
+            _note("with catchup=False, a new DAG waits for its next tick. Airflow would also run it for the last one")
+        if "every" in schedule and not dag.catchup:
+            _note("the ticks of a timedelta count from the start_date. With catchup=False, those of your Airflow can be at other times: use a cron expression")
         is_paused = dag.is_paused_upon_creation
         if is_paused is None:  # Airflow pauses all new DAGs
             is_unasked = bool(dag.catchup and not dag.is_catchup_set and dag.start_date and schedule.keys() - {"assets"})

@@ -183,7 +183,7 @@ class Folder:
 
     def _notes(self) -> list[str]:
         """Returns what to know about the whole folder."""
-        notes = list(dict.fromkeys(_compile.notes))[:10]
+        notes = list(dict.fromkeys(_compile.notes))[:25]
         tasks = [task for content in self._contents.values() for dag in content.dags.values() for task in dag.tasks]
         named = {value for task in tasks for key, value in vars(task).items() if key.endswith("conn_id") and type(value) is str and "{" not in value}
         for kind, names, advice in [
