@@ -1,6 +1,7 @@
 package state
 
 import (
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/blobref"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -8,10 +9,11 @@ import (
 // The shared files of a run are a list of blobs, each with the changes of one attempt (package sharedfiles). The retention
 // with the id of the run has that list. So the files count towards the quota, and expire with the run's other blobs.
 
-// sharing returns the run whose files a task uses, or nil. The shell also uses those of the task that has started it.
+// sharing returns the run whose files a task uses, or nil. The shell also uses those of the task that has started it,
+// and the items of a map or a loop those of their step.
 func (t *task) sharing(m *Machine) *run {
 	r := m.runs.runOf(t)
-	if r != nil && r.workflow == nil && t.spec.Module == queue.Builtin && t.spec.Task == "bash" {
+	for r != nil && r.workflow == nil && (r.kind == command.KindItems || t.spec.Module == queue.Builtin && t.spec.Task == "bash") {
 		if t = m.tasks.byID[r.parent]; t == nil {
 			return nil
 		}

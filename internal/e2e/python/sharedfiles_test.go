@@ -48,6 +48,14 @@ def shares():
 def exceeds():
     too_much()
 
+@task
+def copy(name):
+    shutil.copy("/tmp/first", f"/tmp/{name}")
+
+@workflow(share_files=True)
+def mapped():
+    bash(command="touch first") >> copy.map(["a", "b"]) >> bash(command="cat a b")
+
 @workflow
 def private():
     write() >> bash(command="test ! -e /data")
@@ -86,6 +94,9 @@ func checkSharedFiles(t *testing.T, c *windrow.Client) {
 	}
 	if run := finish("exceeds"); run.Error == nil || !strings.Contains(run.Error.Message, "larger than 64 MiB") {
 		t.Errorf("too many bytes give %+v", run.Error)
+	}
+	if run := finish("mapped"); run.Error != nil {
+		t.Errorf("the items of a map: %+v", run.Error)
 	}
 	if run := finish("private"); run.Error != nil {
 		t.Errorf("a workflow without share_files: %+v", run.Error)
