@@ -29,8 +29,8 @@ func findDAGs(t *testing.T, dir string) (p *dagProject, notes []string) {
 func TestFindDAGProject_namesFilesAsInAirflowHome(t *testing.T) {
 	const defines = dag + "DAG('a')\n"
 	usual := map[string]string{"dags/a.py": defines + "import etl\nopen('/opt/airflow/data/a.csv')", "etl/load.py": "import shared", "shared.py": "",
-		"plugins/p.py": "", "include/i.sql": "", "data/a.csv": "", "notes/n.md": "", "logs/l.log": "", "airflow.cfg": "", "requirements.txt": ""}
-	const needed = "dags/a.py data/a.csv etl/load.py include/i.sql "
+		"plugins/p.py": "", "include/a/i.sql": "", "data/a.csv": "", "notes/n.md": "", "logs/l.log": "", "airflow.cfg": "", "requirements.txt": ""}
+	const needed = "dags/a.py data/a.csv etl/load.py include/a/i.sql "
 	for name, x := range map[string]struct {
 		files        map[string]string
 		pushed       string
@@ -172,5 +172,12 @@ func TestDAGCode_fitLeavesOutUnusedPackagesFirst(t *testing.T) {
 	(&dagCode{imported: map[string]bool{"used": true}}).fit(all, func(line string) { note = line })
 	if len(all.files) != 6 || !strings.Contains(note, "left out: unused.") {
 		t.Errorf("%d files are left: %s", len(all.files), note)
+	}
+	if err := os.Truncate(all.files[sitePackages+"needed/__init__.py"], source.MaxUnpacked); err != nil {
+		t.Fatal(err)
+	}
+	(&dagCode{imported: map[string]bool{"used": true}}).fit(all, func(line string) { note = line })
+	if !strings.Contains(note, "left out: needed.") {
+		t.Errorf("small packages are left out in vain: %s", note)
 	}
 }

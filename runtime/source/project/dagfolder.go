@@ -73,7 +73,7 @@ func dagFolderContents(ctx context.Context, dir string, c *collector, o Options)
 		return nil, err
 	}
 	settings, _ := readPyproject(root) // dagRequirements has read it
-	p.hasChosenPackages = settings.Tool.Windrow.Requirements != ""
+	p.hasChosenPackages, o.override = settings.Tool.Windrow.Requirements != "", settings.Tool.Windrow.Override
 	found, err := p.contents(ctx, req, places, o)
 	if err == nil {
 		found.root = root
@@ -127,6 +127,7 @@ func (p *dagProject) contents(ctx context.Context, req requirements, places []st
 	}
 	layout := &source.Airflow{Folder: p.folder, Homes: p.homes(setup.home)}
 	code := p.code()
+	noteProviderPins(req, o.note)
 	c, err := pythonContents(ctx, dagFolder, p.files, code.complete(code.thaw(req, o.note)), places[0], o)
 	if err != nil {
 		return nil, err
@@ -200,7 +201,7 @@ func (p *dagProject) addNeighbors(ctx context.Context, note func(string)) error 
 	if err != nil {
 		return err
 	}
-	c := &collector{files: map[string]string{}, omitted: map[string]string{}, ignored: ignoredByGit(ctx, p.home),
+	c := &collector{files: map[string]string{}, omitted: map[string]string{}, folders: map[string]string{}, ignored: ignoredByGit(ctx, p.home),
 		selection: selection{newPatterns(settings.Tool.Windrow.Include), newPatterns(settings.Tool.Windrow.Exclude)}}
 	isProject := exists(repositoryOf(p.home), ".git") || len(setupFiles(p.home)) > 0 || exists(p.home, pyprojectFile) || exists(p.home, "requirements.txt")
 	var added []string

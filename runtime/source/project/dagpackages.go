@@ -203,17 +203,25 @@ func (c *dagCode) fit(all *contents, note func(string)) {
 	if size <= maxSize && len(all.files) <= maxFiles {
 		return
 	}
-	var removed []string
+	var candidates []*sitePackage
+	count := len(all.files)
 	for _, p := range c.byNeed(all) {
-		if size <= maxSize && len(all.files) <= maxFiles {
-			break
+		if size > maxSize || count > maxFiles {
+			size, count, candidates = size-p.size, count-len(p.files), append(candidates, p)
+		}
+	}
+	var removed []string
+	for _, p := range slices.Backward(candidates) {
+		if size+p.size <= maxSize && count+len(p.files) <= maxFiles { // a larger one has made room for it
+			size, count = size+p.size, count+len(p.files)
+			continue
 		}
 		for _, name := range p.files {
 			if !isLibrary(name) || !strings.HasPrefix(path.Base(name), "lib") { // other packages can share it
 				delete(all.files, name)
 			}
 		}
-		size, removed = size-p.size, append(removed, p.name)
+		removed = slices.Insert(removed, 0, p.name)
 	}
 	note("the packages exceed the limits of a module, so these are left out: " + strings.Join(removed, ", ") + ". Files and tasks that import them fail")
 }

@@ -248,6 +248,39 @@ func TestInstall_namesEachReplacedVersion(t *testing.T) {
 	})
 }
 
+func TestInstall_overridesPinsOnRequest(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		s.publish("pandas-1.3", linux)
+		s.publish("numpy-1.2", linux)
+		s.ship("pandas-3.1")
+		s.ship("numpy-2.5")
+		s.expect("numpy 1.2 linux, pandas 1.3 linux", "pandas==1.3", "numpy<2")
+		const setting = `override = ["numpy==2.5", "pandas==3.1"]`
+		if !strings.Contains(s.notes[len(s.notes)-1], setting) {
+			t.Errorf("got the notes %q", s.notes)
+		}
+		save(t, s.dir, pyprojectFile, []byte("[tool.windrow]\n"+setting))
+		s.expect("numpy 2.5 wheelhouse*, pandas 3.1 wheelhouse*", "pandas==1.3", "numpy<2")
+		s.expectNotes("using numpy==2.5 instead of numpy<2", "using pandas==3.1 instead of pandas==1.3")
+		save(t, s.dir, pyprojectFile, []byte("[tool.windrow]\noverride = ['pandas --no-binary pandas']"))
+		if _, err := s.push("pandas==1.3"); err == nil || !strings.Contains(err.Error(), "is not a package") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestInstall_givesUpPackagesThatWouldBreakAllDAGs(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		s.publish("six-1.11", pure)
+		s.publish("six-1.17", pure)
+		s.publish("old-1", pure, "six==1.11")
+		site, err := install(t.Context(), requirements{lines: []string{"--no-index", "--find-links " + s.index, "old"}, partial: true}, s.dir, s.o)
+		if err != nil || len(site.Notes) != 1 || !strings.HasPrefix(site.Notes[0], "old cannot be installed") {
+			t.Errorf("got %q, %v", site.Notes, err)
+		}
+	})
+}
+
 func TestInstall_keepsVersionsThatMustStay(t *testing.T) {
 	withEachInstaller(t, func(_ *testing.T, s *shop) {
 		s.publish("pandas-2.2", linux)
@@ -260,7 +293,7 @@ func TestInstall_keepsVersionsThatMustStay(t *testing.T) {
 		s.publish("numpy-2.6", wasm)
 		s.expect("lxml 6 wheelhouse*, numpy 2.6 published*, pandas 2.2 linux, pillow 14 linux", "pandas==2.2", "pillow>=14", "lxml", "numpy")
 		s.expectNotes("using lxml 6 instead of 7", integerNote, "pandas 2.2 cannot work: it has no wheel for the sandbox. Version 3.1 has one, but its results",
-			"pillow 14 cannot work: it has no wheel for the sandbox. Version 13 has one, but conflicts")
+			"pillow 14 cannot work: it has no wheel for the sandbox. Version 13 has one, but conflicts", "these versions have no wheel")
 	})
 }
 

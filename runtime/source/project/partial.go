@@ -42,7 +42,7 @@ func resolveAll(ctx context.Context, s *supply, req requirements, o Options) (r 
 		if name == "" {
 			break
 		}
-		reason := strings.Join(strings.Fields(conflict), " ")
+		reason := strings.Join(strings.Fields(conflict[max(0, strings.Index(conflict, "Because ")):]), " ")
 		notes = append(notes, fmt.Sprintf("%s cannot be installed, so files and tasks that import it fail: %.300s", name, reason))
 	}
 	if unpinned != nil {

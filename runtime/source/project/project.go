@@ -45,6 +45,8 @@ type Options struct {
 	WheelIndex string
 	// Build names the packages that may be built from their source, which runs their code on this machine.
 	Build []string
+
+	override []string // from [tool.windrow]
 }
 
 // mayBuild reports whether the user has allowed to run the code of a package, which has this name or is at this place.

@@ -56,6 +56,7 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 		return strings.HasPrefix(name, sdkPackage+"/") && exists(dir, sdkPackage+"/_guest.py")
 	})
 	files := withoutSrcFolder(dir, c.files)
+	o.override = p.Tool.Windrow.Override
 	entry := o.Entry
 	if entry == "" {
 		entry, err = pythonEntry(packageName(dir, p, files), p.Tool.Windrow.Entry, files)
@@ -134,6 +135,10 @@ func pythonContents(ctx context.Context, entry string, files map[string]string, 
 	if len(req.lines) == 0 {
 		return c, nil
 	}
+	req, err := req.overridden(o.override, o.note)
+	if err != nil {
+		return nil, err
+	}
 	site, err := install(ctx, req, dir, o)
 	if err != nil {
 		return nil, err
@@ -152,6 +157,9 @@ func pythonContents(ctx context.Context, entry string, files map[string]string, 
 		for _, u := range site.Unavailable {
 			o.note(u.String())
 		}
+	}
+	if len(site.Impossible) > 0 {
+		o.note(overrideAdvice(site.Impossible))
 	}
 	return c, nil
 }

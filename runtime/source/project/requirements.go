@@ -42,10 +42,11 @@ type pyproject struct {
 	Groups map[string][]any `toml:"dependency-groups"`
 	Tool   struct {
 		Windrow struct {
-			Name    string   `toml:"name"`
-			Entry   string   `toml:"entry"`
-			Include []string `toml:"include"`
-			Exclude []string `toml:"exclude"`
+			Name     string   `toml:"name"`
+			Entry    string   `toml:"entry"`
+			Include  []string `toml:"include"`
+			Exclude  []string `toml:"exclude"`
+			Override []string `toml:"override"`
 			choice
 			moduleSettings
 		} `toml:"windrow"`
@@ -84,7 +85,7 @@ func readPyproject(dir string) (p pyproject, err error) {
 }
 
 // ownKeys lists the keys of [tool.windrow].
-var ownKeys = []string{"name", "entry", "include", "exclude", "requirements", "extras", "groups", "env", "network", "connections", "optional-packages"}
+var ownKeys = []string{"name", "entry", "include", "exclude", "requirements", "extras", "groups", "override", "env", "network", "connections", "optional-packages"}
 
 // Names returns the module names in a folder's pyproject.toml: that of [tool.windrow], and that of the project in lower
 // case, with - for dots and spaces. Each can be empty. Build reports errors in the file.

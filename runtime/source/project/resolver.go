@@ -165,6 +165,9 @@ func (r *resolver) buildSources(ctx context.Context) error {
 func (r *resolver) resolve(ctx context.Context, req requirements, limits []string) (map[string]*distribution, error) {
 	req = req.clone()
 	req.lines = append(req.lines, "--find-links "+fileURL(r.placeholders))
+	if req.partial {
+		req.limits = append(req.limits, "six>=1.16") // older ones do not work on the sandbox's Python, and each DAG needs it
+	}
 	tried := map[string]bool{}
 	for {
 		all, failed := r.supply.tool.run(ctx, job{lines: req.lines, limits: slices.Concat(req.limits, limits)})

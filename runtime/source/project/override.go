@@ -1,0 +1,60 @@
+package project
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/windrow-dev/windrow/runtime/source/wheel"
+)
+
+// overridden returns the requirements with the versions of the setting override, and notes each change.
+func (r *requirements) overridden(override []string, note func(string)) (requirements, error) {
+	if len(override) == 0 {
+		return *r, nil
+	}
+	req := r.withoutHashes()
+	for _, line := range override {
+		wanted := versionedLine.FindStringSubmatch(line)
+		if wanted == nil || wanted[3]+wanted[4] != "" || strings.Contains(line, "[") || !plainLine.MatchString(line) {
+			return req, fmt.Errorf(`pyproject.toml: tool.windrow.override: %q is not a package with versions: write it like "pandas>=3"`, line)
+		}
+		req.rewrite(nameOf(line), func(m []string) string {
+			if m[2] != "" && m[2] != wanted[2] {
+				note(fmt.Sprintf("using %s instead of %s, because of override in [tool.windrow]", line, m[1]+m[2]))
+			}
+			return m[1] + wanted[2] + m[3]
+		})
+		req.limits = append(req.limits, line) // it can be the dependency of another package
+	}
+	if strings.Contains(strings.Join(r.lines, " "), "--hash") {
+		note("the hashes in " + r.from + " are not checked, because of override in [tool.windrow]")
+	}
+	return req, nil
+}
+
+// overrideAdvice returns one line for all of installed.Impossible.
+func overrideAdvice(impossible map[string]string) string {
+	return fmt.Sprintf(`these versions have no wheel for the sandbox, so tasks that use them fail: %s. To use others, whose results can differ, `+
+		`set override = ["%s"] in [tool.windrow] of pyproject.toml`,
+		strings.Join(slices.Sorted(maps.Keys(impossible)), ", "), strings.Join(slices.Sorted(maps.Values(impossible)), `", "`))
+}
+
+// localVersion returns the version of a package that this machine has a wheel of, or "".
+func localVersion(d *distribution, local []wheel.File) string {
+	if i := slices.IndexFunc(local, func(f wheel.File) bool { return f.Name == sourceName(d.name) }); i >= 0 {
+		return local[i].Version
+	}
+	return ""
+}
+
+// noteProviderPins names the versions of providers that the user has asked for, and does not get.
+func noteProviderPins(req requirements, note func(string)) {
+	pins := slices.DeleteFunc(req.withoutHashes().lines, func(line string) bool {
+		return !strings.HasPrefix(nameOf(line), providerPrefix) || !strings.ContainsAny(line, "=<") || slices.Contains(requirementLines(testedProviders), line)
+	})
+	if len(pins) > 0 {
+		note("using current providers instead of " + strings.Join(pins, ", "))
+	}
+}
