@@ -537,6 +537,22 @@ class Airflow(unittest.TestCase):
         )
         self.assertEqual(out.splitlines(), ["done [600, 600]", "['found', 1] [0, 30, 30]"])
 
+    def test_runs_of_assets_have_no_date(self):
+        out = run(
+            """
+                _entry.load("job", ".")
+                one_run(type="asset")
+                print(testing.run("job.read").result)
+            """,
+            job="""
+                from airflow.sdk import DAG, Asset, task
+
+                with DAG("job", schedule=Asset("a")):
+                    task(lambda dag_run, ds=None: [ds, dag_run.logical_date], task_id="read")()
+            """,
+        )
+        self.assertEqual(out, "[None, None]\n")
+
     def test_names_of_old_versions_and_unknown_names(self):
         out = run("""
             import importlib, windrow.airflow, airflow

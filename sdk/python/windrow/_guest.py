@@ -226,14 +226,15 @@ def run() -> int:
     _unavailable.in_attempt = True
     shares = envelope.endswith(b',"share_files":true}')  # the runner decodes the envelope later
     try:
-        files = _shared_files.load() if shares else None
+        if shares:
+            _shared_files.load()
         status = int(_runner.run(envelope))
         if status == 0:
             _process.end_attempt()
         for check in _unavailable.final_checks:  # also before a retry, which can succeed
             check()
-        if status == 0 and files is not None:
-            _shared_files.save(files)
+        if status == 0 and shares:
+            _shared_files.save()
     except (OSError, MemoryError) as e:
         status = _failure.report(e)
     if _unavailable.failure:

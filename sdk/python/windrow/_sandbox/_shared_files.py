@@ -10,7 +10,7 @@ from typing import Any
 
 from .._tasks import _host
 
-_PRIVATE = frozenset({"/app/site-packages", "/dev", "/etc", "/lib", "/sdk"})
+PRIVATE = frozenset({"/app/site-packages", "/dev", "/etc", "/lib", "/sdk"})
 """Folders of the runtime."""
 
 _PIECE = 192 << 10
@@ -18,8 +18,18 @@ _PIECE = 192 << 10
 Versions = dict[str, "tuple[int, int, int] | None"]
 """All paths. A file has numbers that differ after each change, and a folder has None."""
 
-received: set[str] = set()
-"""The paths that earlier attempts have changed."""
+FOLDER = "folder"
+
+received: list[tuple[str, str | None]] = []
+"""The changes of earlier attempts, as the items of ``changes``."""
+
+at_start: Versions = {}
+
+copies: set[str] = set()
+"""Unchanged files to pass on for the shell, which lacks those of the module. Python ignores them, so they undo no other change."""
+
+current: set[str] = set()
+"""The paths at which the shell finds the same as this attempt did at its start."""
 
 
 class _Cluster(io.RawIOBase):
@@ -47,13 +57,20 @@ class _Cluster(io.RawIOBase):
         return len(piece)
 
 
-def load() -> Versions:
-    """Creates the files that earlier attempts of the run have left. The result is for ``save``."""
+def load() -> None:
+    """Creates the files that earlier attempts of the run have left."""
     layers = io.BufferedReader(_Cluster())
+    changed = set()
     for line in layers:
         change = json.loads(line)
         path = change["path"]
-        received.add(path)
+        current.add(path)
+        if change.get("copy"):
+            layers.read(change["size"])
+            current.difference_update(changed & {path})
+            continue
+        changed.add(path)
+        received.append((path, None if change.get("deleted") else _text(None if change.get("folder") else (change.get("size", 0), change.get("modified", 0)))))
         if change.get("folder"):
             _create_folder(path)
             continue
@@ -65,30 +82,40 @@ def load() -> Versions:
                 for done in range(0, size, _PIECE):
                     file.write(layers.read(min(_PIECE, size - done)))
             os.utime(path, ns=(change.get("modified", 0),) * 2)
-    return _versions()
+    at_start.update(versions())
 
 
-def save(before: Versions) -> None:
+def _text(version: tuple[int, ...] | None) -> str:
+    return f"{version[0]}:{version[1]}" if version else FOLDER
+
+
+def changes() -> dict[str, str | None]:
+    """Returns the paths that the attempt has changed: with a text for the version of a file, with FOLDER, or with None if they are deleted."""
+    now = versions()
+    return {**dict.fromkeys(at_start.keys() - now.keys()), **{path: _text(version) for path, version in now.items() - at_start.items()}}
+
+
+def save() -> None:
     """Passes on what the attempt has changed. It raises HostError if that is too much."""
-    now = _versions()
+    now = versions()
     with io.BufferedWriter(_Cluster(), _PIECE) as layer:
 
         def write(**change: Any) -> None:
             layer.write(json.dumps(change).encode() + b"\n")
 
-        for path in sorted(before.keys() - now.keys()):
+        for path in sorted(at_start.keys() - now.keys()):
             write(path=path, deleted=True)
-        for path, version in sorted(now.items() - before.items()):
+        for path, version in sorted(now.items() - at_start.items() | {(path, now[path]) for path in copies & now.keys()}):
             if version is None:
                 write(path=path, folder=True)
                 continue
-            write(path=path, size=version[0], modified=version[1])
+            write(path=path, size=version[0], modified=version[1], **({"copy": True} if version == at_start.get(path) else {}))
             with open(path, "rb") as file:
                 while piece := file.read(_PIECE):
                     layer.write(piece)
 
 
-def _versions() -> Versions:
+def versions() -> Versions:
     found: Versions = {}
     folders = ["/"]
     while folders:
@@ -96,7 +123,7 @@ def _versions() -> Versions:
             if not entry.is_dir():
                 status = entry.stat()
                 found[entry.path] = (status.st_size, status.st_mtime_ns, status.st_ino)
-            elif entry.path not in _PRIVATE and entry.name != "__pycache__":
+            elif entry.path not in PRIVATE and entry.name != "__pycache__":
                 found[entry.path] = None
                 folders.append(entry.path)
     return found

@@ -30,6 +30,9 @@ class State:
     type ``state_conflict``, and is retried.
     """
 
+    has_changes = False
+    """Whether the attempt has changes that it has not committed."""
+
     def __init__(self, shared: bool = False) -> None:
         self._shared = shared
 
@@ -77,9 +80,11 @@ class State:
         if ttl is not None:
             change["ttl"] = _duration.text(ttl)
         _host.ask(_host.CHANGE, _json.encode({"key": key, "shared": self._shared, **change}))
+        State.has_changes = True
 
     def commit(self) -> None:
         """Makes all changes of this attempt take effect now. They stay, even if the attempt fails later."""
+        State.has_changes = False
         try:
             _host.ask(_host.COMMIT)
         except _host.HostError as e:

@@ -10,9 +10,10 @@ from typing import Any
 
 from .._errors import Fatal, Skip
 from .._sandbox import _soft_limit
+from .._standins import _unavailable
 from .._tasks._context import context as attempt
 from .._tasks._journal import Suspension, journal
-from . import _callbacks, _context, _ids, _project, _retry, _rules, _running, _template, _timezone, _waiting
+from . import _callbacks, _context, _disk, _ids, _project, _retry, _rules, _running, _sqlalchemy, _template, _timezone, _waiting
 from ._constants import XCOM_RETURN_KEY, TaskInstanceState
 from ._context import RuntimeTaskInstance
 from ._exceptions import AirflowException, AirflowRescheduleException, AirflowTaskTimeout, DownstreamTasksSkipped, TaskDeferred
@@ -47,7 +48,8 @@ def function(task: Any) -> Callable[..., Any]:
         _check_dates(task, ti.dag_run)
         if _rules.is_checked(task) and not ti.is_resumed:
             _rules.check(task, ti)
-        return _run(task, ti)
+        with _disk.watch(ti):
+            return _run(task, ti)
 
     return run
 
@@ -111,12 +113,14 @@ def _run(task: Any, ti: Any) -> Any:
             ti.progress.reschedule((asked.reschedule_date - _timezone.utcnow()).total_seconds())
         finally:
             _soft_limit.stop()
+        _disk.record(has_failed=False)
         if describes_outlets(task):
             context["outlet_events"].emit(ti.task.outlets)
         else:
             context["outlet_events"].check_unused()
     except Suspension:
         ti.pushed.save()
+        _disk.record(has_failed=False)
         raise
     except BaseException as error:
         if (outcome := _failed(ti, error)) is error:
@@ -164,6 +168,7 @@ def _execute(task: Any, ti: Any, context: Any) -> Any:
 def _finish(task: Any, ti: Any, context: Any, result: Any) -> None:
     """Pushes the result and calls the hooks, in the order of the project's Airflow."""
     if ti.dag_run.is_old:
+        _sqlalchemy.check()
         _push(task, ti, result)
         ti.task.post_execute(context, result)
         return
@@ -204,9 +209,10 @@ def _failed(ti: Any, error: BaseException) -> BaseException:
         outcome = _retry.outcome(task.retry_policy, outcome, context)
     if not isinstance(outcome, Skip):
         context["exception"] = error
-    is_last = isinstance(outcome, Fatal) or ti.try_number > ti.max_tries
+    is_last = isinstance(outcome, (Fatal, _unavailable.Stop)) or ti.try_number > ti.max_tries
     _end(ti, "skipped" if isinstance(outcome, Skip) else "failed" if is_last else "up_for_retry")
     ti.pushed.save()
+    _disk.record(has_failed=True)
     return outcome
 
 

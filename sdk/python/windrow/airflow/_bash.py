@@ -13,12 +13,11 @@ from .._sandbox import _shared_files
 from .._tasks._children import start
 from .._tasks._journal import journal
 from .._tasks._task import external
-from . import _placeholder, _running
+from . import _disk, _placeholder, _running
 from ._exceptions import AirflowException, AirflowFailException, AirflowTaskTimeout
 
 _OWN = ("PATH", "HOME", "PWD", "LANG", "USER")
 """Variables that the shell sets itself."""
-
 
 
 def run(script: str, env: Any, cwd: str | None, operator: Any = None) -> tuple[int, str]:
@@ -30,8 +29,12 @@ def run(script: str, env: Any, cwd: str | None, operator: Any = None) -> tuple[i
     task = _running.get_current_context()["task"]
     if task is not operator or not _running.is_provided(task):
         raise Fatal("your own code cannot start a shell command, because it would run again after it: make the command a task, with @task.bash")
-    if cwd:
-        script = f"cd {shlex.quote(cwd)} || exit\n{script}"
+    if not (entry := journal().next("files")):
+        _disk.check_script(script)
+        entry = journal().add("files", [len(_shared_files.received), _disk.own_changes(script)])
+    command, folder = script, f"/tmp/airflowtmp{_running.context['ti'].id}"
+    # As in Airflow, it starts in a temporary folder. The space keeps empty lines at the end of the output.
+    script = f"mkdir -p {folder}; cd {shlex.quote(cwd or folder)} && bash -c {shlex.quote(script)}; set -- $?; cd /; rm -rf {folder}; printf ' '; exit $1"
     given = {name: str(value) for name, value in (os.environ if env is None else env).items()}
     given = {name: value for name, value in given.items() if name not in _OWN or value != os.environ.get(name)}
     _placeholder.check_data(f"{script} {given}", "a shell command")
@@ -42,11 +45,13 @@ def run(script: str, env: Any, cwd: str | None, operator: Any = None) -> tuple[i
         ended = start(call, name="operator").get()
     except RunError as e:
         raise (AirflowTaskTimeout if e.error_type == "timeout" else AirflowException)(f"the command was stopped: {e}") from e
-    if output := ended["output"]:
+    known, own = entry[1]
+    _disk.record_script(command, [(path, version) for path, version in _shared_files.received[known:] if own.get(path, "") != version])
+    if output := ended["output"].removesuffix(" ").removesuffix("\n"):
         print(output)
     if "missing" in ended:  # the script can have ignored that, for example in a pipe
         raise Fatal(ended["missing"], type="command_not_found")
-    return ended["exit_code"], output.removesuffix("\n").rpartition("\n")[2].rstrip()
+    return ended["exit_code"], output.rpartition("\n")[2].rstrip()
 
 
 def _share_uploaded(text: str) -> list[str]:
@@ -61,8 +66,7 @@ def _share_uploaded(text: str) -> list[str]:
             path = os.path.dirname(path)
         for folder, _, names in os.walk(path):
             folders.add(folder)
-            for file in {os.path.join(folder, name) for name in names} - _shared_files.received:
-                os.utime(file, ns=(os.stat(file).st_mtime_ns + 1000,) * 2)
+            _shared_files.copies.update({os.path.join(folder, name) for name in names} - _shared_files.current)
     return sorted(folders)
 
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 import contextlib
 import importlib
 import re
+import sys
 from typing import Any
 
 from .._errors import DefinitionError
 from .._tasks import _task, _values, _workflow
-from . import _assets, _attempt, _callbacks, _graph, _ids, _options, _params, _refused, _rules, _runs, _timetables
+from . import _assets, _attempt, _callbacks, _graph, _ids, _options, _params, _refused, _rules, _runs, _sqlalchemy, _timetables
 from ._loops import Loop
 from ._operator import expansion_of
 from ._options import span, task_name
@@ -26,6 +27,8 @@ def finish() -> None:
     """Adds the DAGs of the imported files to the module."""
     if _refused.faults:
         raise DefinitionError(_refused.text())
+    if "sqlalchemy" in sys.modules:  # it can have been imported before Airflow
+        _sqlalchemy.adapt(sys.modules["sqlalchemy"])
     for dag in _graph.dags.values():
         if dag.tasks:
             _prepare(dag)

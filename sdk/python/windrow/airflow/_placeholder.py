@@ -2,12 +2,21 @@
 
 from __future__ import annotations
 
+import base64
 import functools
+import sys
+from collections.abc import Iterable
 from typing import Any, NoReturn
 
+from .. import _traceback
 from .._errors import Fatal
 
 PLACEHOLDER = "windrow-logs-in"
+
+_FORMS = [PLACEHOLDER.encode(), *(base64.b64encode(PLACEHOLDER[at : at + 12].encode()) for at in range(3))]
+"""Base64 has one of these, wherever the placeholder starts."""
+
+_TOOL = 3  # of sys.monitoring; it has no reserved use
 
 
 def refuse(conn_id: str, field: str, problem: str = "") -> NoReturn:
@@ -20,15 +29,34 @@ def refuse(conn_id: str, field: str, problem: str = "") -> NoReturn:
 
 def check_data(data: str | bytes, what: str) -> None:
     """Refuses data that contains the placeholder of a password."""
-    if PLACEHOLDER in data if isinstance(data, str) else PLACEHOLDER.encode() in data:
+    if any(form.decode() in data if isinstance(data, str) else form in data for form in _FORMS):
         refuse("NAME", "", f"{what} contains the password of a connection. Tasks have only a placeholder for it")
+
+
+def check_files(paths: Iterable[str]) -> None:
+    """Refuses files with the placeholder, if the user's code has read a password."""
+    for path in paths if check_requests.cache_info().currsize else ():
+        with open(path, "rb") as file:
+            for line in file:
+                check_data(line, path)
+
+
+def _called(code: Any, offset: int, function: Any, first: Any) -> Any:
+    """Keeps the user's code from making bytes of the placeholder, as for a digest or a signature."""
+    if (function is not str.encode and function is not bytes) or _traceback.package(code.co_filename) is not None:
+        return sys.monitoring.DISABLE  # type: ignore[attr-defined, unused-ignore]
+    return check_data(first, "an encoded text") if isinstance(first, str) else None
 
 
 @functools.cache
 def check_requests() -> None:
-    """Keeps the placeholder out of HTTP requests. It covers urllib, requests and boto3."""
+    """Keeps the placeholder out of encoded texts and HTTP requests. It covers urllib, requests and boto3."""
     import http.client
 
+    if monitoring := getattr(sys, "monitoring", None):
+        monitoring.use_tool_id(_TOOL, "windrow")
+        monitoring.register_callback(_TOOL, monitoring.events.CALL, _called)
+        monitoring.set_events(_TOOL, monitoring.events.CALL)
     send = http.client.HTTPConnection.send
 
     def checked(self: Any, data: Any) -> None:

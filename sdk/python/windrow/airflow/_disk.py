@@ -1,0 +1,187 @@
+"""Fails a task that would find other files if all attempts had one disk, as they often have in Airflow.
+
+A run lacks the changes of other runs, of failed attempts, and of those that run beside each other. So the key-value state has the
+last change of each file by folder: the run, the task (None if the change is lost), and the version (None if the file was deleted).
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fnmatch
+import functools
+import os
+import re
+import sys
+from collections.abc import Iterator
+from typing import Any, NoReturn
+
+from .. import _traceback
+from .._errors import Fatal, Retry
+from .._sandbox import _shared_files
+from .._standins import _unavailable
+from .._tasks._state import State, state
+from . import _placeholder
+
+_FOLDERS, _NAMES = 100, 100  # that are remembered: of an attempt, and in a folder
+_EVENTS = frozenset("open sqlite3.connect os.rename os.remove os.listdir os.scandir glob.glob pathlib.Path.glob".split())
+_HELPERS = ("genericpath", "posixpath", "pathlib", "os", "windrow")
+_SHELL_READS = re.compile(r"""(>>|\btee -a|(?:\[|\btest) +(?:! +)?-[efs]|\b(?:cat|ls|in) ) *["']?(/[^\s"';|&)]+)""")
+
+_ti: Any = None
+_read: set[str] = set()
+_replaced: set[str] = set()
+_has_written = False
+
+
+@contextlib.contextmanager
+def watch(ti: Any) -> Iterator[None]:
+    """Observes the running attempt."""
+    global _ti
+    if not _unavailable.in_attempt:  # it runs outside a sandbox
+        yield
+        return
+    if not _shared_files.at_start:
+        _shared_files.at_start.update(_shared_files.versions())
+    _ti, stat = ti, os.stat
+
+    def checked(path: Any, **options: Any) -> Any:
+        if not isinstance(path, int) and _is_users(_caller(_HELPERS)):
+            _check(_absolute(path))
+        return stat(path, **options)
+
+    os.stat = checked
+    sys.addaudithook(lambda event, args: event in _EVENTS and _ti and _observe(event, *args))
+    try:
+        yield
+    finally:
+        _ti, os.stat = None, stat
+
+
+def _absolute(path: Any) -> str:
+    return os.path.abspath(os.fsdecode(path or "."))
+
+
+def _caller(helpers: tuple[str, ...]) -> Any:
+    frame: Any = sys._getframe(1)
+    while frame.f_back and str(frame.f_globals.get("__name__")).partition(".")[0] in helpers:
+        frame = frame.f_back
+    return frame
+
+
+def _is_users(frame: Any) -> bool:
+    return _traceback.package(frame.f_code.co_filename) is None and not frame.f_code.co_filename.startswith("<")
+
+
+def _observe(event: str, path: Any, *more: Any) -> None:
+    global _has_written
+    if isinstance(path, int) or (path := _absolute(path)).startswith(tuple(f"{folder}/" for folder in _shared_files.PRIVATE)):
+        return
+    if event in ("os.rename", "os.remove") or (event == "open" and more[1] & (os.O_TRUNC | os.O_EXCL)):
+        _has_written = True
+        _replaced.update([path, *map(_absolute, more[: event == "os.rename"])])
+    elif event in ("open", "sqlite3.connect"):
+        _has_written |= event != "open" or bool(more[1] & (os.O_WRONLY | os.O_RDWR))
+        if not path.endswith((".py", ".pyc")) and not str(_caller(_HELPERS).f_globals.get("__name__")).startswith("logging"):
+            _check(path)
+    elif event.endswith(".glob"):
+        _check_matches(path if event == "glob.glob" else os.path.join(path, more[0]))
+    elif _is_users(_caller(_HELPERS)):
+        _check_matches(os.path.join(path, "*"))
+
+
+def _key(folder: str) -> str:
+    return f"airflow:folder:{folder!a:.240}"
+
+
+def _is_off() -> bool:
+    return _ti is None or os.environ.get("WINDROW_SEPARATE_FILES", "").lower() in ("1", "true")
+
+
+@functools.cache
+def _entries(folder: str) -> Any:
+    return {} if _is_off() else state.shared.get(_key(folder), {})
+
+
+def _check(path: str, is_listed: bool = False) -> None:
+    if path in _replaced:
+        return
+    _read.add(path)
+    if not (entry := _entries(os.path.dirname(path)).get(os.path.basename(path))):
+        return
+    run, task, version = entry
+    if version == _shared_files.FOLDER and (not is_listed or os.access(path, os.F_OK)):
+        return
+    if run == _ti.dag_run.id and task is None:
+        _refuse(path, "a failed attempt or a task of a loop")
+    if run == _ti.dag_run.id and "loop" in _ti.call:
+        _refuse(path, "a task outside the loop")
+    if run != _ti.dag_run.id and version and all(path != other for other, _ in _shared_files.received):
+        _refuse(path, "another run")
+
+
+def _check_matches(pattern: str) -> None:
+    """Checks the names that match the first part of a pattern with a wildcard."""
+    folder, name = os.path.split(re.sub(r"([*?[][^/]*)/.*", r"\1", pattern))
+    for found in fnmatch.filter(_entries(folder), name):
+        _check(os.path.join(folder, found), is_listed=True)
+
+
+def check_script(script: str) -> None:
+    """Checks the files that a script reads or extends where it first names them."""
+    for found in _SHELL_READS.finditer(script):
+        if script.find(found[2]) == found.start(2):
+            _check_matches(os.path.normpath(found[2]) + "/*" * (found[1] == "ls " and "*" not in found[2]))
+
+
+def own_changes(script: str) -> dict[str, str | None]:
+    """Returns what the attempt has changed of the files that a script names."""
+    return {path: version for path, version in _shared_files.changes().items() if path in script} if _has_written else {}
+
+
+def record_script(script: str, changes: list[tuple[str, str | None]]) -> None:
+    """Records the changes that have arrived while a script ran."""
+    paths = [path for path, _ in changes]
+    for way, path in _SHELL_READS.findall(script):
+        if way in (">>", "tee -a") and paths.count(path) > 1 and not _is_off():
+            _refuse(path, "a task beside this one")
+    _read.clear()
+    _record(dict(changes), has_failed=False)
+
+
+def record(has_failed: bool) -> None:
+    """Records what the attempt has changed."""
+    if _has_written:
+        changes = _shared_files.changes()
+        if not has_failed:
+            _placeholder.check_files(path for path, version in changes.items() if version not in (None, _shared_files.FOLDER))
+        _record(changes, has_failed)
+
+
+def _record(changes: dict[str, str | None], has_failed: bool) -> None:
+    if _is_off() or State.has_changes:  # those of the user must wait for the result
+        return
+    folders: dict[str, dict[str, str | None]] = {}
+    for path, version in sorted(changes.items()):
+        folders.setdefault(os.path.dirname(path), {})[path] = version
+    for folder in list(folders)[:_FOLDERS]:
+        while True:
+            with contextlib.suppress(Retry):  # another attempt was faster
+                _update(folder, folders[folder], has_failed)
+                break
+
+
+def _update(folder: str, changes: dict[str, str | None], has_failed: bool) -> None:
+    entries = state.shared.get(_key(folder), {})
+    for path, version in changes.items():
+        run, task, last = entries.pop(os.path.basename(path), (None,) * 3)
+        is_unseen = run == _ti.dag_run.id and task != _ti.id and (path, last) not in _shared_files.received
+        if is_unseen and path in _read and version != _shared_files.FOLDER and not has_failed:
+            _refuse(path, "a task beside this one")
+        entries[os.path.basename(path)] = [_ti.dag_run.id, None if has_failed or "loop" in _ti.call else _ti.id, version]
+    state.shared.set(_key(folder), dict(list(entries.items())[-_NAMES:]), ttl="40d")
+    state.commit()
+
+
+def _refuse(path: str, writer: str) -> NoReturn:
+    problem = f"{writer} has changed {path}, and this task cannot see that: keep the data in a database or in S3"
+    _unavailable.stop(Fatal(f"{problem}. If your tasks do not need such changes, set WINDROW_SEPARATE_FILES = true in [tool.windrow.env]", type="shared_files"))
