@@ -37,15 +37,23 @@ var airflowVersions = []string{"2.11", "3.3"}
 // refusedCases has the DAGs of cases.py whose upload or run fails in Windrow, although they run in Airflow, with a part of the error.
 // A version before the name limits that to this version.
 var refusedCases = map[string]string{
-	"password_as_data":      "AIRFLOW_CONN_API",
-	"bash_program":          "command not found",
-	"bash_hidden_program":   "command not found",
-	"bash_in_function":      "@task.bash",
-	"process":               "cannot start programs",
-	"map_branch":            "cannot be expanded",
-	"2.11 map_group_rules":  "to all items",
-	"3.3 map_group":         "has not chosen", // apache/airflow#46297
-	"3.3 map_short_circuit": "has not chosen",
+	"password_as_data":        "AIRFLOW_CONN_API",
+	"password_encoded":        "an encoded text",
+	"password_in_file":        "contains the password",
+	"files_of_other_run":      "another run",
+	"files_of_other_shell":    "another run",
+	"files_listed":            "another run",
+	"files_of_failure":        "a failed attempt",
+	"files_in_parallel":       "a task beside",
+	"bash_program":            "command not found",
+	"bash_hidden_program":     "command not found",
+	"bash_in_function":        "@task.bash",
+	"process":                 "cannot start programs",
+	"map_branch":              "cannot be expanded",
+	"2.11 sql_without_commit": "was not committed",
+	"2.11 map_group_rules":    "to all items",
+	"3.3 map_group":           "has not chosen", // apache/airflow#46297
+	"3.3 map_short_circuit":   "has not chosen",
 }
 
 // answers has what happened in each DAG: a line with the states for each run, and the lines that its code has sent.
@@ -107,7 +115,7 @@ func TestAirflowRecord(t *testing.T) {
 			states := filepath.Join(home, "states.json")
 			record := exec.CommandContext(t.Context(), filepath.Join(environments, version, "bin", "python"), casesFolder+"/record.py", states, casesVariables)
 			record.Env = append(os.Environ(), "AIRFLOW_HOME="+home, "AIRFLOW_VERSION="+version, "NOTES="+w.URL, "AIRFLOW__CORE__LOAD_EXAMPLES=False",
-				"AIRFLOW__CORE__DAGBAG_IMPORT_TIMEOUT=0", "AIRFLOW_CONN_API="+w.connection(),
+				"AIRFLOW__CORE__DAGBAG_IMPORT_TIMEOUT=0", "AIRFLOW_CONN_API="+w.connection(), "PYTHONPATH="+filepath.Join(home, "dags"),
 				fmt.Sprintf("AIRFLOW_CONN_POSTGRES_DEFAULT=postgres://%s:%s@%s/postgres", db.Login, db.Password, db.Addr()))
 			if out, err := record.CombinedOutput(); err != nil {
 				t.Fatalf("%v\n%s", err, out[max(0, len(out)-5000):])

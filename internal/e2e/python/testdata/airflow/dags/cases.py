@@ -31,12 +31,14 @@ from airflow.providers.http.operators.http import HttpOperator
 from airflow.providers.http.sensors.http import HttpSensor
 from airflow.providers.postgres.hooks.postgres import PostgresHook
 from airflow.sensors.base import PokeReturnValue
+from airflow.sensors.bash import BashSensor
 from airflow.sensors.date_time import DateTimeSensor, DateTimeSensorAsync
 from airflow.sensors.external_task import ExternalTaskSensor
 from airflow.sensors.python import PythonSensor
 from airflow.timetables.interval import CronDataIntervalTimetable
 from airflow.timetables.trigger import CronTriggerTimetable
 from airflow.utils import timezone
+from airflow.utils.edgemodifier import Label
 from airflow.utils.task_group import TaskGroup
 
 IS_OLD = os.environ["AIRFLOW_VERSION"].startswith("2")
@@ -401,6 +403,7 @@ SCHEDULES = {
     "weekdays": ("0 5 * * 1-5", "2026-03-02T05:00:00Z"),
     "two_weeks": (dt.timedelta(weeks=2), "2026-01-29T00:00:00Z"),
     "trigger": (CronTriggerTimetable("0 5 * * *", timezone="UTC", interval=dt.timedelta(days=7)), DAY),
+    "hours": (CronDataIntervalTimetable("0 */6 * * *", timezone="Europe/Berlin"), "2026-03-29T04:00:00Z"),
     "summer": (CronDataIntervalTimetable("0 0 * * *", timezone="Europe/Berlin"), "2026-03-29T22:00:00Z"),
 }
 for kind, (schedule, due) in SCHEDULES.items():
@@ -654,6 +657,37 @@ def sql_hook(see):
 
 
 @case()
+def sql_without_commit(see):
+    @task
+    def work():
+        import sqlalchemy
+
+        with PostgresHook().get_sqlalchemy_engine().connect() as connection:
+            connection.execute(sqlalchemy.text("create table uncommitted (n int)"))
+        see(PostgresHook().get_first("select count(*) from pg_tables where tablename = 'uncommitted'"))
+
+    work()
+
+
+@case()
+def sql_with_commit(see):
+    @task
+    def work():
+        import sqlalchemy
+
+        engine = PostgresHook().get_sqlalchemy_engine()
+        with engine.begin() as connection:
+            connection.execute(sqlalchemy.text("create table committed (n int)"))
+        with engine.connect() as connection, connection.begin() as transaction:
+            connection.execute(sqlalchemy.text("insert into committed values (1)"))
+            transaction.rollback()
+        engine.connect().execution_options(isolation_level="AUTOCOMMIT").execute(sqlalchemy.text("insert into committed values (2)"))
+        see(engine.connect().execute(sqlalchemy.text("select sum(n) from committed")).scalar())
+
+    work()
+
+
+@case()
 def http(see):
     get = {"http_conn_id": "api", "endpoint": "items", "method": "GET"}
     plain = HttpOperator(task_id="plain", data={"day": "{{ ds }}"}, log_response=True, response_check=lambda r: r.ok, **get)
@@ -661,3 +695,269 @@ def http(see):
     HttpOperator(task_id="missing", **{**get, "endpoint": "nothing"})
     HttpSensor(task_id="sensor", response_check=lambda r: r.json()["items"], **get)
     task(lambda: see(HttpHook("GET", "api").run("items").json()), task_id="hook")()
+
+
+@case()
+def xcom_exact(see):
+    values = {
+        "order": {"b": 1, "a": 2}, "numbers": [1.0, 2**62 + 1, 1e22, -0.0], "text": "<é\u2028>", "json": '{"a": 1}',
+        "naive": dt.datetime(2026, 1, 2, 3), "aware": dt.datetime(2026, 1, 2, tzinfo=dt.timezone.utc), "inner": ([(1, 2)], {1: 2}),
+        "zone": pendulum.datetime(2026, 1, 2, tz="Europe/Berlin"), "whole": decimal.Decimal("1E+2"),
+    }  # fmt: skip
+    for name, value in values.items():
+        task(lambda name, value: see(name, type(value).__name__, str(value)), task_id=f"show_{name}")(name, step(name, value).output)
+
+
+@case()
+def xcom_overwritten(see):
+    @task(post_execute=lambda c, result: see("hook", c["ti"].xcom_pull("first")), on_success_callback=lambda c: c["ti"].xcom_push("late", 1))
+    def first(ti=None):
+        ti.xcom_push("return_value", 1)
+        ti.xcom_push("empty", None)
+        return 2
+
+    @task
+    def pull(ti=None):
+        see("late", ti.xcom_pull("first", key="late"), ti.xcom_pull("first", key="empty", default=7))
+        see("alone", ti.xcom_pull())
+        see("none", ti.xcom_pull([]))
+        see("twice", ti.xcom_pull(["first", "first"]))
+
+    first() >> pull()
+
+
+@case()
+def xcom_rescheduled(see):
+    @task.sensor(mode="reschedule", poke_interval=0.2)
+    def wait(ti=None):
+        see(ti.xcom_pull("wait", key="mark"))
+        ti.xcom_push("mark", 1)
+        return Variable.get("poked", None) or Variable.set("poked", "1")
+
+    wait()
+
+
+@case(default_args={"owner": "ann", "params": {"x": 1, "y": 1}}, params={"x": 2, "z": 2})
+def default_arguments(see):
+    def read(n=0, table="own"):
+        context = get_current_context()
+        see(context["task"].task_id, table, dict(context["params"]), context["task"].owner)
+
+    task(read, task_id="plain")()
+    task(lambda n: read(n), task_id="each").expand(n=[1])
+    task(read, task_id="own", default_args={"params": {"z": 4}}, params={"z": 5})()
+    with TaskGroup("outer", default_args={"owner": "bob", "params": {"y": 3}}):
+        task(read, task_id="plain")()
+        task(lambda n: read(n), task_id="each").expand(n=[1])
+        with TaskGroup("inner", default_args={"table": "b"}):
+            task(read, task_id="plain")()
+
+
+@case()
+def group_edges(see):
+    a, b = step("a"), step("b")
+    with TaskGroup("late") as late:
+        a >> late >> b
+        step("x")
+    with TaskGroup("one") as one:
+        inside = step("x")
+        last = step("y")
+    with TaskGroup("two") as two:
+        first = step("x")
+        step("y")
+    inside >> Label("text") >> first
+    step("c") >> Label("text") >> last
+    step("d") >> one >> TaskGroup("empty") >> step("e")
+    step("f") << TaskGroup("void") << two
+    for name in ("n", "n__5", "n"):
+        task(lambda: None, task_id=name)()
+    task(lambda dag=None: [see(one.task_id, sorted(one.upstream_task_ids)) for one in dag.tasks], task_id="show")()
+
+
+@case()
+def task_dates_of_leaves(see):
+    step("bad", ValueError()) >> step("retired", end_date=timezone.datetime(2026, 2, 1), trigger_rule="all_done")
+
+
+@case({"date": "2025-12-01T00:00:00Z"})
+def task_dates_before_dag(see):
+    show(see, "ran", start_date=timezone.datetime(2025, 1, 1))
+
+
+@case({"conf": {"n": None, "given": "{{ ds }}", "deep": {"b": 1.0, "a": 2}}}, params={"n": 1, "pair": (1, 2), "deep": {"c": 3}})
+def parameter_values(see):
+    show(see, "{{ params.n }} {{ params.given }} {{ params.pair }} {{ params.deep | dictsort }}", "{{ dag_run.conf.get('pair') }}")
+
+
+@case()
+def changed_later(see):
+    each = PythonOperator.partial(task_id="each", python_callable=lambda n, task: see(task.retries, task.owner)).expand(op_args=[[1]])
+    each.retries, each.on_success_callback = 2, [lambda c: see("callback")]
+    late = show(see, "late")
+    late.trigger_rule = "all_done"
+    step("bad", ValueError()) >> late
+
+
+@case()
+def bash_places(see):
+    first = BashOperator(task_id="first", bash_command="echo 1 > here.txt; echo out; echo err >&2")
+    second = BashOperator(task_id="second", bash_command="ls | wc -l")
+    first >> second
+    show(see, first.output, second.output, BashOperator(task_id="blank", bash_command="echo a; echo").output)
+    show(see, BashOperator(task_id="date", bash_command="date -d '{{ ds }} -1 day' +%Y%m%d").output, name="show_date")
+    task(lambda line: see(len(line)), task_id="size")(BashOperator(task_id="long", bash_command="seq 40000 | tr -d '\\n'").output)
+
+
+@case()
+def callback_states(see):
+    def report(context):
+        ti = context["ti"]
+        see(ti.task_id, getattr(ti.state, "value", ti.state), ti.xcom_pull(ti.task_id), context["task"].op_args)
+
+    PythonOperator(task_id="good", python_callable=lambda x: x, op_args=["{{ ds }}"], on_success_callback=report)
+    PythonOperator(task_id="bad", python_callable=lambda x: x, op_args=["{{ no }}"], on_failure_callback=report)
+    step("start", on_execute_callback=lambda c: 1 / 0)
+
+
+@case()
+def map_lazy(see):
+    each = task(lambda x: x, task_id="each").expand(x=[1, None, 3])
+    task(lambda x, ti=None: see("item", ti.map_index, x), task_id="next").expand(x=each)
+
+
+@case()
+def variable_values(see):
+    @task
+    def work():
+        Variable.set("blank", "")
+        Variable.set("Odd.key-1", "null")
+        see(Variable.get("blank", "default"), Variable.get("Odd.key-1", "default"), Variable.get("no", "{}", deserialize_json=True))
+
+    work()
+
+
+@case()
+def trigger_memory(see):
+    from waits import Counts
+
+    class Waits(BaseOperator):
+        def execute(self, context):
+            self.defer(trigger=Counts(), method_name="end")
+
+        def end(self, context, event):
+            see(event)
+
+    Waits(task_id="wait")
+
+
+@case(None)
+def undated(see):
+    @task
+    def read(dag_run=None, **context):
+        names = "ds ts logical_date data_interval_start data_interval_end prev_data_interval_end_success prev_start_date_success task_instance_key_str"
+        see([name for name in names.split() if name in context], bool(dag_run.logical_date), bool(dag_run.data_interval_end))
+
+    read()
+
+
+@case()
+def trigger_undated(see):
+    TriggerDagRunOperator(task_id="start", trigger_dag_id="undated", logical_date=None)
+
+
+def append(name):
+    with open(f"/tmp/{os.path.basename(os.environ['NOTES'])}.{name}", "a+") as file:
+        file.write("x")
+        return file.tell()
+
+
+@case({}, {"date": "2026-03-05T00:00:00Z"})
+def files_of_other_run(see):
+    task(lambda: see(append("runs")), task_id="add")()
+
+
+@case({}, {"date": "2026-03-05T00:00:00Z"})
+def files_of_other_shell(see):
+    name = f"/tmp/{os.path.basename(os.environ['NOTES'])}.shell"
+    show(see, BashOperator(task_id="add", bash_command=f"echo x >> {name}; wc -l < {name}").output)
+
+
+@case({}, {"date": "2026-03-05T00:00:00Z"})
+def files_listed(see):
+    folder = pathlib.Path(f"/tmp/{os.path.basename(os.environ['NOTES'])}.listed")
+    write = task(lambda ds=None: folder.mkdir(exist_ok=True) or (folder / ds).write_text(""), task_id="write")()
+    write >> task(lambda: see(len(list(folder.glob("2026*")))), task_id="count")()
+
+
+@case()
+def files_of_failure(see):
+    task(lambda: append("failed") / 0, task_id="fail")() >> task(lambda: see(append("failed")), task_id="read", trigger_rule="all_done")()
+
+
+@case({}, {"date": "2026-03-05T00:00:00Z"})
+def files_replaced(see):
+    file = pathlib.Path(f"/tmp/{os.path.basename(os.environ['NOTES'])}.replaced")
+    write = task(lambda ds=None: file.write_text(ds) + pathlib.Path(f"{file}{ds}").write_text(""), task_id="write")()
+    add = BashOperator(task_id="add", bash_command=f"echo x >> {file}; echo a > {file}2; echo b >> {file}2")
+    write >> add >> task(lambda ds=None: see(file.exists(), append("replaced"), len(list(file.parent.glob(f"{file.name}{ds}*")))), task_id="read")()
+
+
+@case(on_success_callback=lambda see: lambda c: see("callback", append("first")))
+def files_of_items(see):
+    name = f"/tmp/{os.path.basename(os.environ['NOTES'])}"
+    copy = task(lambda n: pathlib.Path(f"{name}.item{n}").write_text(pathlib.Path(f"{name}.first").read_text()), task_id="copy").expand(n=[0, 1])
+    add = BashOperator.partial(task_id="add").expand(bash_command=[f"echo {n} >> {name}.item{n}" for n in (0, 1)])
+    task(lambda: append("first"), task_id="first")() >> copy >> add >> task(lambda: see(append("item0"), append("item1")), task_id="read")()
+
+
+@case()
+def files_of_libraries(see):
+    name = f"/tmp/{os.path.basename(os.environ['NOTES'])}.libraries"
+
+    @task
+    def work():
+        import glob
+        import shutil
+        import sqlite3
+        import tempfile
+
+        with tempfile.TemporaryDirectory() as folder, tempfile.NamedTemporaryFile(dir=folder) as file:
+            shutil.copy2(file.name, f"{name}.new")
+            os.replace(f"{name}.new", f"{name}.copy")
+        with sqlite3.connect(name) as db:
+            db.execute("create table if not exists t (n)").execute("insert into t values (1)")
+            see(db.execute("select count(*) from t").fetchone(), len(glob.glob(f"{name}.*")), bool(os.listdir()))
+
+    work() >> work()
+
+
+@case()
+def bash_exits(see):
+    show(see, BashOperator(task_id="trap", bash_command="trap 'echo \"$# end\"' EXIT\ncat <<E\nit's\nE\n# done").output)
+    show(see, BashOperator(task_id="folder", bash_command="printf $PWD", cwd="/tmp").output, name="show_folder")
+    BashOperator(task_id="syntax", bash_command="if then")
+    BashOperator(task_id="strict", bash_command="set -e; false; true")
+    BashSensor(task_id="sensor", bash_command="false", poke_interval=0.2, timeout=1, soft_fail=True)
+
+
+@case()
+def files_in_parallel(see):
+    @task
+    def add(n):
+        append("parallel")
+        Variable.set(f"added{n}", "1")
+        while "windrow" in sys.modules and not Variable.get(f"added{1 - n}", None):  # the recorded Airflow runs one task at a time
+            pass
+
+    add.expand(n=[0, 1]) >> task(lambda: see(append("parallel")), task_id="read")()
+
+
+@case()
+def password_encoded(see):
+    task(lambda: see(len(f"key:{BaseHook.get_connection('postgres_default').password}".encode().hex()) > 0), task_id="read")()
+
+
+@case()
+def password_in_file(see):
+    file = pathlib.Path(f"/tmp/{os.path.basename(os.environ['NOTES'])}.password")
+    task(lambda: file.write_text(BaseHook.get_connection("postgres_default").password), task_id="write")()
