@@ -60,7 +60,7 @@ class _Cluster(io.RawIOBase):
 def load() -> None:
     """Creates the files that earlier attempts of the run have left."""
     layers = io.BufferedReader(_Cluster())
-    changed = set()
+    changed: set[str] = set()
     for line in layers:
         change = json.loads(line)
         path = change["path"]

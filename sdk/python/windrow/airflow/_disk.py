@@ -50,7 +50,7 @@ def watch(ti: Any) -> Iterator[None]:
         return stat(path, **options)
 
     os.stat = checked
-    sys.addaudithook(lambda event, args: event in _EVENTS and _ti and _observe(event, *args))
+    sys.addaudithook(lambda event, args: _observe(event, *args) if event in _EVENTS and _ti else None)
     try:
         yield
     finally:
