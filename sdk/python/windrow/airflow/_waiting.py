@@ -147,7 +147,8 @@ class _Sleep(BaseException):
 def _has_variables(frame: Any) -> bool:
     """Reports whether the user's code in a trigger has values that a new start would lose."""
     while frame and frame.f_globals is not globals():
-        if _traceback.package(frame.f_code.co_filename) is None and any(name != "self" and not inspect.ismodule(value) for name, value in frame.f_locals.items()):
+        is_users = _traceback.package(frame.f_code.co_filename) is None
+        if is_users and any(name != "self" and not inspect.ismodule(value) for name, value in frame.f_locals.items()):
             return True
         frame = frame.f_back
     return False
