@@ -10,9 +10,10 @@ from typing import Any
 
 from .._errors import Fatal, Skip
 from .._sandbox import _soft_limit
+from .._standins import _unavailable
 from .._tasks._context import context as attempt
 from .._tasks._journal import Suspension, journal
-from . import _callbacks, _context, _ids, _project, _retry, _rules, _running, _template, _timezone, _waiting
+from . import _callbacks, _context, _disk, _ids, _project, _retry, _rules, _running, _sqlalchemy, _template, _timezone, _waiting
 from ._constants import XCOM_RETURN_KEY, TaskInstanceState
 from ._context import RuntimeTaskInstance
 from ._exceptions import AirflowException, AirflowRescheduleException, AirflowTaskTimeout, DownstreamTasksSkipped, TaskDeferred
@@ -47,7 +48,8 @@ def function(task: Any) -> Callable[..., Any]:
         _check_dates(task, ti.dag_run)
         if _rules.is_checked(task) and not ti.is_resumed:
             _rules.check(task, ti)
-        return _run(task, ti)
+        with _disk.watch(ti):
+            return _run(task, ti)
 
     return run
 
@@ -72,6 +74,8 @@ def _start(task: Any, call: dict[str, Any]) -> Any:
     ti.is_resumed = bool(ti.progress.reschedules or ti.progress.deferral or journal().entries)
     if ti.is_resumed:
         ti.pushed.restore()
+        if ti.pushed.values and ti.progress.reschedules and not ti.progress.deferral and ti.progress.rendered is None:  # the mode reschedule
+            ti.pushed.forget()
     elif attempt.attempt > 1:
         ti.pushed.forget()
     _running.context = ti.get_template_context()
@@ -89,18 +93,18 @@ def _check_dates(task: Any, run: Any) -> None:
 
 def _is_excluded(task: Any, run: Any) -> bool:
     """Applies the dates of a task. Those of its DAG count only for manual runs with a date, because schedules keep to them."""
-    start, end, day = task.start_date, task.end_date, run.logical_date
+    start, end, day = task.start_date, task.end_date, run.date
     if not (run.external_trigger and (run.is_old or abs(day - run.queued_at) > _MOMENT)):
         start, end = None if start == task.dag.start_date else start, None if end == task.dag.end_date else end
     is_early = start and day < start and abs(start - _timezone.utcnow()) > _MOMENT
-    return not run.is_backfill and bool(is_early or (end and day > end))
+    return not run.is_backfill and run.logical_date is not None and bool(is_early or (end and day > end))
 
 
 def _run(task: Any, ti: Any) -> Any:
     context = ti.get_template_context()
     try:
         try:
-            _push(task, ti, _execute(_prepare(task, ti, context), ti, context))
+            _finish(task, ti, context, _execute(_prepare(task, ti, context), ti, context))
         except DownstreamTasksSkipped:
             pass
         except TaskDeferred as asked:
@@ -109,12 +113,14 @@ def _run(task: Any, ti: Any) -> Any:
             ti.progress.reschedule((asked.reschedule_date - _timezone.utcnow()).total_seconds())
         finally:
             _soft_limit.stop()
+        _disk.record(has_failed=False)
         if describes_outlets(task):
             context["outlet_events"].emit(ti.task.outlets)
         else:
             context["outlet_events"].check_unused()
     except Suspension:
         ti.pushed.save()
+        _disk.record(has_failed=False)
         raise
     except BaseException as error:
         if (outcome := _failed(ti, error)) is error:
@@ -156,10 +162,20 @@ def _execute(task: Any, ti: Any, context: Any) -> Any:
         if e.code or not ti.dag_run.is_old:
             raise
         result = None
-    if task._post_execute_hook and not ti.dag_run.is_old:
-        task._post_execute_hook(context, result)
-    task.post_execute(context, result if ti.dag_run.is_old else None)
     return result
+
+
+def _finish(task: Any, ti: Any, context: Any, result: Any) -> None:
+    """Pushes the result and calls the hooks, in the order of the project's Airflow."""
+    if ti.dag_run.is_old:
+        _sqlalchemy.check()
+        _push(task, ti, result)
+        ti.task.post_execute(context, result)
+        return
+    if ti.task._post_execute_hook:
+        ti.task._post_execute_hook(context, result)
+    ti.task.post_execute(context, None)
+    _push(task, ti, result)
 
 
 def _push(task: Any, ti: Any, result: Any) -> None:
@@ -193,9 +209,10 @@ def _failed(ti: Any, error: BaseException) -> BaseException:
         outcome = _retry.outcome(task.retry_policy, outcome, context)
     if not isinstance(outcome, Skip):
         context["exception"] = error
-    is_last = isinstance(outcome, Fatal) or ti.try_number > ti.max_tries
+    is_last = isinstance(outcome, (Fatal, _unavailable.Stop)) or ti.try_number > ti.max_tries
     _end(ti, "skipped" if isinstance(outcome, Skip) else "failed" if is_last else "up_for_retry")
     ti.pushed.save()
+    _disk.record(has_failed=True)
     return outcome
 
 
