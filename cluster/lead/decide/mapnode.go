@@ -197,7 +197,7 @@ func (q *evaluation) collect(workflows bool) (*Decision, error) {
 	if gone != nil {
 		return failedRun(gone, "with items of this map"), nil
 	}
-	return q.listItems(items)
+	return q.listItems(items[:note.Items])
 }
 
 // listItems ends a map. If some items failed, the map fails, but its result

@@ -21,7 +21,7 @@ const maxPlaces = queue.MaxDecisionState / 3
 
 // arrange returns the values of the items that run again, the earlier runs of the others, and the places of all.
 func arrange(values []json.RawMessage, kept []*item, before []Child, workflows bool) (again []json.RawMessage, earlier []queue.ID, places []place) {
-	places = make([]place, len(values))
+	places = make([]place, len(kept))
 	started := 0 // runs
 	for i := range values {
 		if kept[i] != nil {
@@ -70,7 +70,7 @@ func encodePlaces(places []place) []byte {
 
 // places returns the place of each item of a map that has this many runs.
 func (note *mapState) places(runs int, workflows bool) ([]place, error) {
-	places := make([]place, note.Items)
+	places := make([]place, note.Items+note.Removed)
 	var r *bufio.Reader
 	if note.Places != nil {
 		r = bufio.NewReader(flate.NewReader(bytes.NewReader(note.Places)))

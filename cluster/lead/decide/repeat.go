@@ -30,6 +30,9 @@ type mapState struct {
 	Keys []string `json:"keys,omitempty"`
 	// Places is set if the map keeps items from before a clear. See encodePlaces.
 	Places []byte `json:"places,omitempty"`
+	// Removed counts the successful items that a repair has taken out of the list. A later repair can bring them
+	// back. They follow the others in Places and Keys.
+	Removed int `json:"removed,omitempty"`
 }
 
 func digestOf(items []json.RawMessage) string {
@@ -57,9 +60,10 @@ type item struct {
 	task  queue.ID
 	child *Child
 	ok    bool
+	key   string // only in a map of workflows
 }
 
-// itemsOfRuns returns the task or run of each item of a map. gone is set if a
+// itemsOfRuns returns the task or run of each item of a map, including removed ones. gone is set if a
 // run was deleted.
 func (q *evaluation) itemsOfRuns(note *mapState, children []Child, workflows bool) (items []item, gone *Child, err error) {
 	succeeded := make([][]bool, len(children))
@@ -81,6 +85,8 @@ func (q *evaluation) itemsOfRuns(note *mapState, children []Child, workflows boo
 		items[i] = item{child: &children[p.run], ok: p.index < len(succeeded[p.run]) && succeeded[p.run][p.index]}
 		if !workflows {
 			items[i].task = children[p.run].ID.Plus(uint32(p.index) + 1)
+		} else if i < len(note.Keys) {
+			items[i].key = note.Keys[i]
 		}
 	}
 	return items, nil, err
@@ -93,6 +99,7 @@ func ItemTasks(state []byte, runs []queue.ID) []queue.ID {
 		return nil // the map has not started
 	}
 	places, _ := note.places(len(runs), false) // without its runs, it has no items
+	places = places[:min(len(places), note.Items)]
 	tasks := make([]queue.ID, len(places))
 	for i, p := range places {
 		tasks[i] = runs[p.run].Plus(uint32(p.index) + 1)
@@ -101,7 +108,7 @@ func ItemTasks(state []byte, runs []queue.ID) []queue.ID {
 }
 
 // keptItems returns for each item of a cleared map the earlier one whose result it keeps, or nil if it runs again.
-// The list is nil if all run again. values are the arguments of the items.
+// The removed items follow. The list is nil if all run again. values are the arguments of the items.
 func (q *evaluation) keptItems(note *mapState, values []json.RawMessage, workflows bool) ([]*item, error) {
 	if q.Repeat == nil || q.Before == nil {
 		return nil, nil
@@ -127,7 +134,7 @@ func (q *evaluation) keptItems(note *mapState, values []json.RawMessage, workflo
 	case changed && len(named) > 0:
 		return nil, notRepeatable(queue.ErrExpression, "map.over has changed")
 	case changed:
-		return q.matchItems(&was, before, values)
+		return q.matchItems(before, values)
 	}
 	kept := make([]*item, len(before))
 	for i := range before {
@@ -136,8 +143,8 @@ func (q *evaluation) keptItems(note *mapState, values []json.RawMessage, workflo
 		}
 	}
 	for _, i := range named {
-		if int(i) >= len(kept) {
-			return nil, fault("items", fmt.Sprintf("there is no item %d: the map has %d, counted from 0", i, len(kept)))
+		if int(i) >= was.Items {
+			return nil, fault("items", fmt.Sprintf("there is no item %d: the map has %d, counted from 0", i, was.Items))
 		}
 		kept[i] = nil
 	}
@@ -149,7 +156,7 @@ func notRepeatable(kind, why string) error {
 }
 
 // matchItems finds the successful items that had the same arguments as those of a changed list. Each counts once.
-func (q *evaluation) matchItems(was *mapState, before []item, values []json.RawMessage) (kept []*item, err error) {
+func (q *evaluation) matchItems(before []item, values []json.RawMessage) (kept []*item, err error) {
 	done := map[string][]*item{}
 	arguments := map[queue.ID][][]byte{} // by run
 	for i := range before {
@@ -157,8 +164,8 @@ func (q *evaluation) matchItems(was *mapState, before []item, values []json.RawM
 		if !x.ok {
 			continue
 		}
-		if i < len(was.Keys) {
-			done[was.Keys[i]] = append(done[was.Keys[i]], x)
+		if x.key != "" {
+			done[x.key] = append(done[x.key], x)
 			continue
 		}
 		run, at := x.child.ID, int(x.task.Ordinal())-1
@@ -174,9 +181,16 @@ func (q *evaluation) matchItems(was *mapState, before []item, values []json.RawM
 		done[key] = append(done[key], x)
 	}
 	kept = make([]*item, len(values))
+	matched := map[*item]bool{}
 	for i, v := range values {
 		if key := keyOf(v); len(done[key]) > 0 {
 			kept[i], done[key] = done[key][0], done[key][1:]
+			matched[kept[i]] = true
+		}
+	}
+	for i := range before {
+		if x := &before[i]; x.ok && !matched[x] {
+			kept = append(kept, x)
 		}
 	}
 	return kept, nil
@@ -198,8 +212,11 @@ func (q *evaluation) startItems(a *Decision, values *[]json.RawMessage) (*Decisi
 	if slices.ContainsFunc(kept, func(x *item) bool { return x != nil }) {
 		var places []place
 		*values, a.Suspend.Wait, places = arrange(*values, kept, q.Before.Children, workflows)
-		note.Places = encodePlaces(places)
-		if len(note.Places) > maxPlaces || !workflows && len(a.Suspend.Wait) > maxItemRuns {
+		note.Places, note.Removed = encodePlaces(places), len(kept)-note.Items
+		for i := note.Items; workflows && i < len(kept); i++ {
+			note.Keys = append(note.Keys, kept[i].key)
+		}
+		if len(note.Places) > maxPlaces || len(note.Keys) > 2*maxStarts || !workflows && len(a.Suspend.Wait) > maxItemRuns {
 			return nil, notRepeatable(queue.ErrDependency, "the items of this map were cleared too often, or too many have moved")
 		}
 	}

@@ -117,6 +117,35 @@ func TestMap_repeatsSomeWorkflows(t *testing.T) {
 	}
 }
 
+func TestMap_keepsItemsThatReturnToTheList(t *testing.T) {
+	done := func(ids ...queue.ID) (children []Child) {
+		for _, run := range ids {
+			children = append(children, Child{ID: run, State: workflow.Success})
+		}
+		return children
+	}
+	w := &world{items: map[queue.ID]string{id(7): "++++"}, runs: map[queue.ID]string{id(1): `"7.0"`, id(2): `"7.1"`, id(3): `"7.2"`, id(4): `"7.3"`}}
+	for rules, children := range map[string][]Child{
+		fourItems: done(id(7)),
+		`{"map":{"over":"${[0,1,2,3]}","do":{"workflow":{"name":"sub","params":{"p":"${item}"}}}}}`: done(id(1), id(2), id(3), id(4)),
+	} {
+		_, note := repeated(t, w, rules, nil, nil)
+		for _, c := range [][2]string{{"2", `["7.2"]`}, {"2", `["7.2"]`}, {"3,0", `["7.3","7.0"]`}, {"0,1,2,3", `["7.0","7.1","7.2","7.3"]`}} {
+			q := ask(w, strings.Replace(rules, "0,1,2,3", c[0], 1))
+			q.Repeat, q.Before = &dag.Repeat{FailedOnly: true}, &PreviousMap{note, children}
+			a, err := Node(t.Context(), q, &Programs{})
+			if err != nil || a.Suspend == nil || a.MapRun != nil || a.WorkflowRuns != nil {
+				t.Fatalf("items of %s run again: %s, %v", c[0], show(a), err)
+			}
+			note, children = a.Suspend.DecisionState, done(a.Suspend.Wait...)
+			q.State, q.Children = note, children
+			if a, err = Node(t.Context(), q, &Programs{}); err != nil || string(a.Outcome.Result) != c[1] {
+				t.Fatalf("%s gives %s, %v", c[0], show(a), err)
+			}
+		}
+	}
+}
+
 func TestWorkflowNode_usesOnlyARepairedRunAgain(t *testing.T) {
 	const rules = `{"workflow":{"name":"sub"}}`
 	_, note := repeated(t, &world{}, rules, nil, nil)
