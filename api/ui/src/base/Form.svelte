@@ -36,7 +36,7 @@
       {:else if f.kind === 'switch'}
         <input {id} type="checkbox" bind:checked={texts[f.name]} aria-describedby={about} />
       {:else if f.kind === 'number'}
-        <input {id} type="number" step={f.step} min={f.limits.min} max={f.limits.max} bind:value={texts[f.name]} required={f.required} aria-describedby={about} />
+        <input {id} type="number" step={f.step} min={f.limits.min} max={f.limits.max} value={texts[f.name]} oninput={(e) => (texts[f.name] = e.currentTarget.value)} required={f.required} aria-describedby={about} />
       {:else if f.kind === 'json' || f.long}
         <textarea {id} class:mono={f.kind === 'json'} rows="3" placeholder={f.kind === 'json' ? 'JSON' : ''} bind:value={texts[f.name]} required={f.required} aria-describedby={about}></textarea>
       {:else}

@@ -1,7 +1,8 @@
 // Creates forms from a JSON Schema. The properties of an object become fields.
 // A value without a suitable kind of field is edited as JSON.
+import { exactly } from './exact.js';
 
-const pick = (s) => [s.type].flat().find((t) => t && t !== 'null');
+const pick = (s) => (s.format === 'decimal' || s.format === 'timedelta' ? 'string' : [s.type].flat().find((t) => t && t !== 'null'));
 
 /**
  * fieldsOf returns the fields of a schema, or undefined if it is not an object
@@ -19,6 +20,7 @@ export function fieldsOf(schema) {
       about: s.description ?? '',
       required: Boolean(schema.required?.includes(name)) && !('default' in s),
       options: s.enum,
+      seconds: s.format === 'timedelta',
       long: s.format === 'textarea' || s.maxLength > 200,
       input: { date: 'date', email: 'email', uri: 'url', time: 'time', password: 'password' }[s.format] ?? 'text',
       limits: { min: s.minimum, max: s.maximum, minlength: s.minLength, maxlength: s.maxLength, pattern: s.pattern && `.*(?:${s.pattern}).*` },
@@ -33,7 +35,7 @@ export function textOf(value, kind, options) {
   if (value === undefined) return kind === 'switch' ? false : '';
   if (kind === 'switch') return Boolean(value);
   if (kind === 'choice') return String(options.findIndex((o) => JSON.stringify(o) === JSON.stringify(value)));
-  return kind === 'json' ? JSON.stringify(value) : String(value);
+  return kind === 'json' ? JSON.stringify(value) : String(value?.rawJSON ?? value ?? '');
 }
 
 /**
@@ -44,14 +46,16 @@ export function valueOf(field, text) {
   if (field.kind === 'switch') return text;
   if (text === '' || text === null || text === undefined) return undefined;
   if (field.kind === 'choice') return field.options[text];
-  if (field.kind === 'number') return Number(text);
+  // Unlike JSON, a field accepts 007 and .5.
+  if (field.kind === 'number' || (field.seconds && /^[\d.]+$/.test(text))) return json(field.label, text.replace(/^(-?)0*(?=\d)/, '$1').replace(/^(-?)\./, (_, sign) => `${sign}0.`));
   return field.kind === 'json' ? json(field.label, text) : text;
 }
 
 export function json(label, text) {
   try {
-    return JSON.parse(text);
+    return exactly(text);
   } catch (fault) {
+    if (fault instanceof RangeError) throw fault;
     throw new Error(`${label} is not valid JSON: ${fault.message}`, { cause: fault });
   }
 }

@@ -5,7 +5,8 @@ const LANGUAGES = { python: 'Python', javascript: 'JavaScript' };
 /** languageOf returns the language of a module. */
 export const languageOf = (m) => LANGUAGES[m.language] ?? m.language ?? 'WebAssembly';
 
-const typeOf = (s) => (s.enum ? s.enum.map((v) => JSON.stringify(v)).join(' | ') : [s.type ?? s.anyOf?.map((o) => o.type)].flat(2).filter((t) => t && t !== 'null').join(' or ')) || 'any';
+const nameOf = (s) => s.$ref?.split('/').pop() ?? s.type;
+const typeOf = (s) => (s.enum ? s.enum.map((v) => JSON.stringify(v)).join(' | ') : [nameOf(s) ?? s.anyOf?.map(nameOf)].flat(2).filter((t) => t && t !== 'null').join(' or ')) || 'any';
 
 /** paramsOf lists the parameters of a JSON Schema as {name, type, required, about}. */
 export const paramsOf = (schema) =>

@@ -1,4 +1,5 @@
 <script>
+  import { exactly } from '../base/exact.js';
   import Braces from '@lucide/svelte/icons/braces';
   import Pencil from '@lucide/svelte/icons/pencil';
   import Trash from '@lucide/svelte/icons/trash-2';
@@ -15,8 +16,9 @@
   const schema = () => ({ required: ['value'], properties: { value: { title: 'Value', type: 'string', format: 'textarea', description: 'JSON. Any other text is stored as a string.' }, description: { title: 'Description', type: 'string' } } });
   function parsed(text) {
     try {
-      return JSON.parse(text);
-    } catch {
+      return exactly(text);
+    } catch (fault) {
+      if (fault instanceof RangeError) throw fault;
       return text;
     }
   }
