@@ -6,8 +6,10 @@ import sys
 import tempfile
 import textwrap
 import unittest
+from unittest import mock
 
 from windrow._checks import _reachable, _unimported, _warnings
+from windrow._standins import _site
 
 
 def load(text: str):
@@ -27,6 +29,11 @@ def lines(text: str) -> list[int]:
 
 
 class Warnings(unittest.TestCase):
+    def setUp(self):
+        own = mock.patch.object(_site, "warnings", [])  # in a sandbox, the upload of these tests has warnings, too
+        own.start()
+        self.addCleanup(own.stop)
+
     def tearDown(self):
         sys.modules.pop("usercode", None)
 
