@@ -30,7 +30,7 @@ type change struct{ file, old, new string }
 var mutants = []mutant{
 	{"an acknowledged task is on the disk", []change{{"github.com/hashicorp/raft-wal//fs/file.go",
 		"	if err := f.File.Sync(); err != nil {", "	if err := error(nil); err != nil {"}},
-		"TestPowerLoss", "acknowledged tasks number|waited"},
+		"TestPowerLoss", "acknowledged tasks number|waited|but the log ends at"},
 	{"an acknowledged task is on a majority", []change{{"github.com/hashicorp/raft//commitment.go",
 		"quorumMatchIndex := matched[(len(matched)-1)/2]", "quorumMatchIndex := matched[len(matched)-1]"}},
 		"TestKillLeaderUnderLoad|TestUnknownOutcomes|TestPartitionedLeader", "is lost|is there 0 times|changed from|asked again as|acknowledged"},
