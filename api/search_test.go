@@ -48,7 +48,11 @@ func TestSearch_readsArgumentsButNotRedactedOnes(t *testing.T) {
 	const plain, redacted, item = "customer_id=4711", "customer_id=4711, token=***", "customer_id=47110, token=***"
 	for text, want := range map[string][]string{
 		"4711":                       {`customer_id="c4711"`, "customer_id=14711", plain, redacted, item},
-		"customer_id=4711":           {plain, redacted, item},
+		"customer_id=4711":           {plain, redacted},
+		"customer_id=c4711":          {`customer_id="c4711"`},
+		"name=müller":                {`customer_id={"name": "Müller"}`},
+		"region=bavaria":             {`customer_id={"name": "Müller"}`},
+		"token=hunter2":              nil,
 		"crm.sync(customer_id=4711)": {plain},
 		"MÜLLER":                     {`customer_id={"name": "Müller"}`},
 		"bavaria":                    {`customer_id={"name": "Müller"}`},

@@ -146,8 +146,8 @@ func (v *View) Duration(now int64) int64 {
 
 // Contains reports whether the name, the error or the id of a task contains a text.
 func (v *View) Contains(text string) bool {
-	return ContainsFold(v.Spec.Name(), text) || ContainsFold(v.Shadow, text) ||
-		v.Error != nil && (ContainsFold(v.Error.Message, text) || ContainsFold(v.Error.Type, text)) ||
+	return ContainsFold(v.Spec.Name(), text) || Finds(text, v.Shadow) ||
+		v.Error != nil && (Finds(text, v.Error.Message) || ContainsFold(v.Error.Type, text)) ||
 		v.ID.IsShort(text)
 }
 

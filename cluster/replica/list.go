@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
@@ -221,13 +222,13 @@ func (l *lister) contains(v *queue.View) bool {
 	p := l.r.knownArguments(v.ID)
 	var labels map[string]string
 	if p.Labels != nil && json.Unmarshal(p.Labels, &labels) == nil {
-		for _, value := range labels { // order: any match counts
-			if queue.ContainsFold(value, l.f.Text) {
+		for name, value := range labels { // order: any match counts
+			if queue.Finds(l.f.Text, value) || strings.EqualFold(l.f.Text, name+"="+value) {
 				return true
 			}
 		}
 	}
-	return l.f.Arguments != nil && !v.Spec.IsNode() && queue.ContainsFold(v.Spec.Name()+"("+l.f.Arguments(&v.Spec, &p)+")", l.f.Text)
+	return l.f.Arguments != nil && !v.Spec.IsNode() && queue.Finds(l.f.Text, v.Spec.Name()+"("+l.f.Arguments(&v.Spec, &p)+")")
 }
 
 func (l *lister) labelsOf(id queue.ID) (labels map[string]string) {

@@ -49,7 +49,7 @@ func taskListCommand(a *app) *cobra.Command {
 			t := newTable("TASK", "STATE", "?QUEUE", "?>ATTEMPT", "CREATED", "?>TOOK", "ID", "REASON")
 			err = showList(a, c.Tasks(cmd.Context(), filter), limit, t, a.taskRow)
 			if _, value, named := strings.Cut(filter.Search, "="); named && err == nil && len(t.rows) == 0 && !a.json() {
-				a.remark("For a field inside an argument, search only for its value: --search %q", value)
+				a.remark("NAME=VALUE finds only whole names and values. To find any part: --search %q", value)
 			}
 			return err
 		},
