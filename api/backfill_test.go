@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
@@ -135,4 +136,17 @@ func TestBackfill_isRefusedInAStoppedNamespace(t *testing.T) {
 	b.do("PUT", "/v1/workflows/etl", `{"schedule":"@daily","tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
 	b.do("POST", "/v1/namespaces/"+b.ns+"/stop", "").ok(200, nil)
 	b.do("POST", "/v1/workflows/etl/backfill", `{"start":"2026-01-01","end":"2026-01-04"}`).problem(409, wire.CodeNamespaceStopped)
+}
+
+// Airflow 3 also omits future ticks, and refuses a backfill that begins in the future.
+func TestBackfill_leavesFutureTicksToTheSchedule(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	b.do("PUT", "/v1/workflows/etl", `{"schedule":"@yearly","tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
+	var made wire.Backfill
+	b.do("POST", "/v1/workflows/etl/backfill", `{"start":"2026-01-01","end":"2100-01-01"}`).ok(202, &made)
+	if made.Ticks != made.CreatedAt.Year()-2025 || made.End.After(time.Now()) {
+		t.Errorf("%+v", made)
+	}
+	b.do("POST", "/v1/workflows/etl/backfill", `{"start":"2099-01-01","end":"2100-01-01"}`).problem(400, wire.CodeInvalidField)
 }

@@ -102,6 +102,8 @@ func (h *Handlers) backfillOf(namespace, name string, in *wire.BackfillStart) (*
 		return nil, rule, endpoint.FieldError("start", "set both start and end")
 	case b.End.Before(b.Start):
 		return nil, rule, endpoint.FieldError("end", "must not be before start, "+in.Start.String())
+	case b.Start.After(b.CreatedAt):
+		return nil, rule, endpoint.FieldError("start", "is in the future: choose a past time, or start one run with a logical_date")
 	case !slices.Contains([]string{calendar.ReprocessNone, calendar.ReprocessFailed, calendar.ReprocessCompleted}, b.Reprocess):
 		return nil, rule, endpoint.FieldError("reprocess", `must be "none", "failed" or "completed"`)
 	case in.Order != "" && in.Order != "forward" && in.Order != "backward":
@@ -110,6 +112,9 @@ func (h *Handlers) backfillOf(namespace, name string, in *wire.BackfillStart) (*
 		return nil, rule, endpoint.FieldError("max_active_runs", "must be between 1 and 50000")
 	case len(in.Labels) > submit.MaxLabels:
 		return nil, rule, endpoint.FieldError("labels", "the limit is 64")
+	}
+	if b.End.After(b.CreatedAt) { // later ticks have no data yet, and the schedule will run them
+		b.End = b.CreatedAt
 	}
 	// The bounds of the schedule are for future ticks. A backfill has its own.
 	b.Backward, b.Rule.Start, b.Rule.End = in.Order == "backward", "", ""
@@ -122,7 +127,7 @@ func (h *Handlers) backfillOf(namespace, name string, in *wire.BackfillStart) (*
 		return nil, rule, submit.Refuse(wire.CodeTooLarge, "the schedule has more than %d ticks between start and end: split the time into several backfills",
 			MaxTicks)
 	case len(ticks) == 0:
-		return nil, rule, endpoint.FieldError("start", "the schedule has no ticks between start and end")
+		return nil, rule, endpoint.FieldError("start", "the schedule has no past ticks between start and end")
 	}
 	b.Ticks = len(ticks)
 	if b.Backward {

@@ -15,7 +15,7 @@ func backfillCommand(a *app) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:   "backfill",
 		Short: "Show, pause and cancel backfills",
-		Example: `  windrow workflow backfill etl --from 2027-01-01 --to 2027-01-31 --dry-run
+		Example: `  windrow workflow backfill etl --from 2026-01-01 --to 2026-01-31 --dry-run
   windrow backfill list`,
 	})
 	cmd.AddCommand(
@@ -37,8 +37,8 @@ func workflowBackfill(a *app) *cobra.Command {
 		Short: "Run a workflow for past ticks of its schedule",
 		Long: `Run a workflow for each tick of its schedule between two times that had no run yet.
 Both times are included. With --dry-run, only list those ticks.`,
-		Example: `  windrow workflow backfill etl --from 2027-01-01 --to 2027-01-31 --dry-run
-  windrow workflow backfill etl --from 2027-01-01 --to 2027-01-31 --reprocess failed --max-active-runs 3`,
+		Example: `  windrow workflow backfill etl --from 2026-01-01 --to 2026-01-31 --dry-run
+  windrow workflow backfill etl --from 2026-01-01 --to 2026-01-31 --reprocess failed --max-active-runs 3`,
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -70,7 +70,7 @@ Both times are included. With --dry-run, only list those ticks.`,
 			if err != nil {
 				return err
 			}
-			made, err := c.StartBackfill(cmd.Context(), args[0], b)
+			made, err := startBackfill(cmd.Context(), a, c, args[0], b)
 			if err != nil {
 				return err
 			}
@@ -90,6 +90,24 @@ Both times are included. With --dry-run, only list those ticks.`,
 	f.StringVar(&params, "params", "", "all parameters of each run as a `JSON` object; @FILE reads a file, - standard input")
 	f.BoolVar(&b.DryRun, "dry-run", false, "only list the ticks that would run")
 	return cmd
+}
+
+// startBackfill starts a backfill, and says how many ticks it will skip. Only a dry run knows this in advance.
+func startBackfill(ctx context.Context, a *app, c *windrow.Client, name string, b wire.BackfillStart) (*wire.Backfill, error) {
+	dry := b
+	dry.DryRun = true
+	plan, err := c.StartBackfill(ctx, name, dry)
+	if err != nil {
+		return nil, err
+	}
+	if plan.Skipped > 0 {
+		a.note(fmt.Sprintf("skipping %d of %s with an earlier run: after it has ended, --reprocess failed or --reprocess completed repeats it",
+			plan.Skipped, counted(plan.Ticks, "tick")))
+	}
+	if b.DryRun {
+		return plan, nil
+	}
+	return c.StartBackfill(ctx, name, b)
 }
 
 // runsOf returns the number of a backfill's runs by state as text.

@@ -52,3 +52,10 @@ func TestBackfill_parameters(t *testing.T) {
 		t.Errorf("got %s, want %s", got.Params, want)
 	}
 }
+
+func TestBackfill_saysWhatItSkips(t *testing.T) {
+	s := newShop(t)
+	s.push("old", `"tasks":[{"name":"pay"}],"workflows":[{"name":"etl","schedule":"@yearly","tasks":{"a":{"task":".pay"}}}]`)
+	s.do("workflow run etl --date 2025-01-01 --wait")
+	s.do("backfill show " + s.do("workflow backfill etl --from 2025-01-01 --to 2026-01-01", "skipping 1 of 2 ticks", "--reprocess"))
+}
