@@ -30,3 +30,8 @@ func TestDailyJobs(t *testing.T) {
 		t.Run(name, func(t *testing.T) { invoke(t, "", args...).golden(t, name) })
 	}
 }
+
+func TestDismiss_saysWhereToLookIfNothingMatches(t *testing.T) {
+	canned{"POST /v1/tasks/dismiss": wire.Dismissed{}}.serve(t)
+	invoke(t, "", "task", "dismiss", "--cause", cause).says(t, "windrow status")
+}

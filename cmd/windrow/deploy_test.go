@@ -173,6 +173,21 @@ func TestRollback_restoresWorkflowsAndSchedules(t *testing.T) {
 	s.do("module show shop", "rollback to 1")
 }
 
+func TestRollback_namesCommandsThatListUnfinishedWork(t *testing.T) {
+	s := newShop(t)
+	const manifest = `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"ask":{"approve":{}},"pay":{"task":".pay","after":["ask"]}}}]`
+	s.push("good", manifest)
+	s.push("bad", manifest)
+	run, task := s.do("workflow run bill"), s.do("task submit shop.pay --countdown 1000h")
+	var listed outcome
+	for line := range strings.Lines(invoke(t, "", "rollback", "shop").stderr) {
+		if _, command, ok := strings.Cut(line, ": windrow "); ok {
+			listed.stderr += s.do(command)
+		}
+	}
+	listed.says(t, run, task)
+}
+
 func TestPush_recordsTheCommit(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("needs git: apt-get install git")

@@ -47,7 +47,9 @@ Unfinished tasks and runs keep their versions. windrow module show lists the ver
 				return a.say(m, "%s version %d has the code of version %d already", m.Name, m.Version, to)
 			}
 			if current.InUseBy > 0 {
-				a.note(fmt.Sprintf("unfinished tasks or runs keep version %d: windrow task list --task %s --state pending,retry,deferred", current.Version, m.Name))
+				a.note(fmt.Sprintf("unfinished runs and tasks keep version %d: cancel or revoke those that must not continue", current.Version))
+				a.remark("  List the runs: windrow run list --state queued,running")
+				a.remark("  List the tasks: windrow task list --task %s --state pending,received,started,retry,deferred", m.Name)
 			}
 			return a.show(m, func(f *fields) {
 				f.add("Module", fmt.Sprintf("%s version %d, with the code of version %d", m.Name, m.Version, to))

@@ -31,6 +31,9 @@ func taskDismiss(a *app) *cobra.Command {
 				}
 				sum.Dismissed, sum.More = sum.Dismissed+part.Dismissed, part.More
 			}
+			if sum.Dismissed == 0 {
+				a.note("no open failure matches: `windrow status` lists them with their causes")
+			}
 			return a.say(&sum, "dismissed %s", counted(sum.Dismissed, "failure"))
 		},
 	}
