@@ -134,7 +134,15 @@ class Mistakes(unittest.TestCase):
         def query():
             raise OSError("failed to resolve host 'db'")
 
-        self.assertIn("WINDROW_CONNECTION_DB", repr(testing.run(Task(query, {"connections": ["db"]}))))
+        with mock.patch.dict(_task.tasks), mock.patch.dict(workflows):
+            step = _task.task(connections=["db"])(query)
+
+            @workflow
+            def queries():
+                step()
+
+            for each in (step, queries):
+                self.assertIn("WINDROW_CONNECTION_DB", repr(testing.run(each).error))
 
     def test_headers_for_debugging(self):
         with mock.patch("urllib.request.OpenerDirector.open") as send, mock.patch.dict("os.environ", WINDROW_HEADERS_SHOP="Key: a:b"):

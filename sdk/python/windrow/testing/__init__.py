@@ -195,7 +195,7 @@ class Node:
             outcome = node._run(_find(find_task(name[1:], module) or name), arguments)
             if not outcome.error:
                 return outcome._result
-            error = {"type": outcome.error.type, "message": outcome.error.message}
+            error = {"type": outcome.error.type, "message": outcome.error.message + outcome.error._advice}
         elif name in self.tasks:
             args = arguments.get("args") or ([arguments["input"]] if "input" in arguments else [])
             return _json.decoded(self.tasks[name](*args, **arguments.get("kwargs", {})))
