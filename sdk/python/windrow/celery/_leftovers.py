@@ -18,8 +18,10 @@ from .._standins import _unavailable
 from .._tasks import _host
 from .._traceback import package, position
 
-_unread: set[str] = set()
-"""The files that the attempt has written, and not read since. A task that reads its file can have passed it on."""
+_NO_RESULTS = (".log", ".lock", ".pid", "/dev/stdout", "/dev/stderr")
+
+_unread: dict[str, tuple[int, int] | None] = {}
+"""The files that the attempt has opened for writing, with their versions then. A task that reads its file later can have passed it on."""
 
 _refusals: list[OSError] = []
 """The errors of the programs that the attempt has tried to start."""
@@ -36,9 +38,9 @@ class _Open:
         opened = self._open(file, mode, *args, **options)
         if _unavailable.in_attempt and not isinstance(file, int):
             if not opened.writable():
-                _unread.discard(_path(file))
+                _unread.pop(_path(file), None)
             elif package(sys._getframe(1).f_code.co_filename) not in ("logging", "loguru"):
-                _unread.add(_path(file))
+                _unread.setdefault(path := _path(file), _version(path))
         return opened
 
 
@@ -46,12 +48,17 @@ def _path(file: Any) -> str:
     return os.path.abspath(os.fsdecode(file))
 
 
+def _version(path: str) -> tuple[int, int] | None:
+    """Returns the size and time of a file, or None if it has no content."""
+    return (found.st_size, found.st_mtime_ns) if os.path.isfile(path) and (found := os.stat(path)).st_size else None
+
+
 def _noting(rename: Any) -> Any:
     @functools.wraps(rename)
     def noted(src: Any, dst: Any, **options: Any) -> None:
         rename(src, dst, **options)
         if _unavailable.in_attempt and package(sys._getframe(1).f_code.co_filename) not in ("logging", "loguru"):
-            _unread.add(_path(dst))
+            _unread[_path(dst)] = None
 
     return noted
 
@@ -78,13 +85,13 @@ def watch() -> None:
 
 
 def check() -> None:
-    """Sets the attempt's failure for such work. Temporary files, the caches of packages, and errors that packages catch are no loss."""
+    """Sets the attempt's failure for such work. Temporary files, logs, locks, the caches of packages, and errors that packages catch are no loss."""
     for error in _refusals:
         for frame, line in traceback.walk_tb(error.__traceback__):
             if package(file := frame.f_code.co_filename) is None:
                 _unavailable.failure = _unavailable.failure or Fatal(f"{position(file, line)}: {error.strerror}")
     for path in sorted(_unread) if not _host.envelope.get("share_files") else ():
         scratch = tempfile.gettempdir()
-        if not path.startswith((scratch + os.sep, _packages.FOLDER)) and os.path.isfile(path) and os.path.getsize(path):
+        if not path.startswith((scratch + os.sep, _packages.FOLDER)) and not path.endswith(_NO_RESULTS) and _version(path) not in (None, _unread[path]):
             message = f"the task has written {path}, but files vanish when an attempt ends: store it in S3 or a database, or in {scratch} if nobody needs it"
             _unavailable.failure = _unavailable.failure or Fatal(message, type="local_file")
