@@ -70,6 +70,11 @@ class Signals(unittest.TestCase):
         (warning,) = _signals.warnings()
         self.assertRegex(warning, r"test_celery_upload.py:\d+: the receiver of celeryd_init has failed: KeyError")
 
+    def test_upload_says_what_hooks_miss(self):
+        for names, count in (((), 0), (app.tasks, 1)):
+            with mock.patch.object(_hooks, "step_by_step", set(names)):
+                self.assertEqual(sum("miss a revoke" in warning for warning in _manifest.warnings(app)), count)
+
     def test_receivers_that_nothing_calls_are_named(self):
         def ready(**_):
             pass

@@ -246,7 +246,7 @@ def _beat_name(app: Any) -> str:
 
 
 def warnings(app: Any) -> list[str]:
-    """Returns what the upload has assumed about beat, and the classes of workers and beat that have no effect."""
+    """Returns what the upload has assumed about beat, the classes of workers and beat that have no effect, and what hooks miss."""
     found = []
     scheduler, is_usual = _beat.database_scheduler(app), "celery.beat" in str(app.conf.beat_scheduler)
     if scheduler and is_usual and app.conf.get("windrow_database_beat") is None:
@@ -259,6 +259,8 @@ def warnings(app: Any) -> list[str]:
     for name, usual in (("Request", "celery.worker.request:Request"), ("Strategy", "celery.worker.strategy:default")):
         if task := next((task for task in own(app) if getattr(task, name) != usual and not _beside.stays(app, task.name)), None):
             found.append(f"{where(task)}: the class in {name} is not used: use the methods of the task, such as on_failure")
+    if any(task.name in _hooks.step_by_step and not _beside.stays(app, task.name) for task in own(app)):
+        found.append("the project has hooks, so its chords, signals and result backend miss a revoke by `windrow` or the web UI: use app.control.revoke")
     return found
 
 
