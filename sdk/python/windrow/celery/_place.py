@@ -9,6 +9,9 @@ from celery.exceptions import ChordError
 GRAPH = "windrow_graph"
 """The header of each call in a canvas that was submitted as a whole. It is true, or a Chord."""
 
+SENT_ON = "windrow_sent_on"
+"""The header of a call whose result Celery would put into the next message as it is."""
+
 Reference = int | str
 """The number of a task in its run, or the id that the program has chosen."""
 

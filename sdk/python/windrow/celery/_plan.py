@@ -81,6 +81,7 @@ class Plan:
         self.calls: dict[int, Form] = {}
         """The calls by their numbers, without errbacks."""
         self._chords: dict[int, _place.Chord] = {}  # by the numbers in their headers
+        self._sent_on: set[int] = set()
         self.is_exact = True
         """Whether the translation has all options of the canvas."""
         self.passes_results = False
@@ -99,6 +100,13 @@ class Plan:
         """Tells each task its place, and that its request lacks the canvas."""
         for number, call in self.calls.items():
             call["headers"] = {**call.get("headers", {}), _place.GRAPH: self._chords.get(number, True)}
+            if number in self._sent_on:
+                call["headers"][_place.SENT_ON] = True
+
+    def _note_next(self, part: Part, next: Part) -> None:
+        """Notes whether a result becomes an argument. Those of a group pass through the result backend first."""
+        if not _ends_with_group(part.form) and not all("immutable" in call for call in first_calls(next.form)):
+            self._sent_on.add(part.last)
 
     def _reference(self, number: int) -> _place.Reference:
         return str(self.calls.get(number, {}).get("id", "")) or number
@@ -160,6 +168,8 @@ class Plan:
         if not callbacks:
             return part
         self.passes_results = True
+        for callback in callbacks:
+            self._note_next(part, callback)
         part.form.setdefault("link", []).extend(callback.form for callback in callbacks)
 
         def results(run: str) -> Any:
@@ -256,6 +266,7 @@ class Plan:
             return Part({"group": []}, self.tasks, lambda run: GroupResult(run, [], app=self.app))
         for before, part in zip(parts, parts[1:]):  # Celery makes a chord of a group and the next step
             self._note_header(before.members, part)
+            self._note_next(before, part)
         if signature.options.get("link_error") and any(map(_has_callbacks, signature.tasks)):  # Celery merges them into those of each step
             self.is_exact = False
         form = parts[0].form if len(parts) == 1 else {"chain": [part.form for part in parts]}

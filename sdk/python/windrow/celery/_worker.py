@@ -17,6 +17,7 @@ from celery import signals, states
 from celery.app import trace
 from celery.app.task import Context
 from celery.exceptions import Reject
+from celery.result import ResultBase
 from kombu.exceptions import EncodeError
 
 from .. import _duration, _errors, _traceback
@@ -26,7 +27,7 @@ from .._tasks import _host
 from . import _attempt, _background, _control, _failure, _hooks, _leftovers, _message, _names, _options, _place, _server, _shortcuts, _signals, _store, _values
 from ._attempt import Attempt
 from ._backend import Backend, arguments_of, id_of
-from ._place import GRAPH
+from ._place import GRAPH, SENT_ON
 from ._plan import Form
 from ._recorder import Recorder
 
@@ -135,6 +136,7 @@ class Worker:
         if has_marks:
             args, kwargs, headers = _values.unpack([args, kwargs, headers], self._accept)
         headers.pop(GRAPH, None)
+        headers.pop(SENT_ON, None)
         if isinstance(headers.get("expires"), (int, float)):  # tasks see a time, as with a broker
             headers["expires"] = (self.app.now() + datetime.timedelta(seconds=headers["expires"])).isoformat()
         return args, kwargs, headers
@@ -182,8 +184,7 @@ class Worker:
             has_changes = False
         next["headers"][_DEPTH] = depth + has_changes
         if not is_retry or has_changes:
-            if _attempt.current and _attempt.current.in_graph:
-                next["headers"][GRAPH] = True
+            next["headers"].update((mark, True) for mark in (GRAPH, SENT_ON) if _has_header(mark))
             replacement = {name: value for name, value in next.items() if name not in ("id", "expires")}
             _host.ask(_host.REPLACE, json.dumps(_message.shrunk(self.app, replacement, _server.MAX_CALL)).encode())
             return 0
@@ -322,9 +323,15 @@ def check_before_success(tracer: Any) -> None:
                 check()
             if _unavailable.failure:
                 raise _unavailable.failure
+        if isinstance(result, ResultBase) and _has_header(SENT_ON):
+            _values.pack(result, "json")  # raises EncodeError: only a backend converts it
         return result
 
     cell.cell_contents = checked
+
+
+def _has_header(name: str) -> bool:
+    return name in (_host.envelope.get("headers") or ())
 
 
 def _arguments(call: Form) -> str:

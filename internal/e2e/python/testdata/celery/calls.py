@@ -8,6 +8,7 @@ import unittest
 from celery import chain, chord, group
 from celery.exceptions import ChordError, TaskRevokedError, WorkerLostError
 from celery.result import GroupResult
+from kombu.exceptions import EncodeError
 from proj import tasks
 from proj.celery import app
 
@@ -68,6 +69,16 @@ class Calls(unittest.TestCase):
             last = (tasks.writes.s("a.csv").set(**options) | tasks.add.s("!")).delay()
             with self.subTest(options), self.assertRaisesRegex(Exception, "has written /app/a.csv"):
                 get(app.AsyncResult(last.id))
+
+    def test_logs_locks_and_unchanged_files_are_no_loss(self):
+        self.assertEqual(get(group(tasks.writes.s("a.log"), tasks.writes.s("a.lock"), tasks.edits.s("")).delay()), ["", "", 0])
+        with self.assertRaisesRegex(Exception, "has written .*tasks.py"):
+            get(tasks.edits.delay("#"))
+
+    def test_async_result_is_a_result_but_no_argument(self):
+        self.assertEqual(get((tasks.hands_over.s() | tasks.hands_over.si()).delay()), [["other", None], None])
+        with self.assertRaises(EncodeError):
+            get((tasks.hands_over.s() | tasks.add.s([])).delay())
 
     def test_program_that_has_not_run_is_no_success(self):
         self.assertIsNone(get(tasks.converts.delay(False)))

@@ -968,3 +968,15 @@ def periodic_tasks_in_the_database():
     rows = PeriodicTask.objects.exclude(name__in=("repeated", "expired")).order_by("name")
     found = [(row.name, row.enabled, row.total_run_count, runs(row.name)) for row in rows]
     return found, runs("repeated")[0], runs("changed")[0], runs("expired"), SYSTEM == "celery" or server.exists("interruptions") == 1, rows.get(name="in its zone").last_run_at > now
+
+
+@app.task(name="hands_over")
+def hands_over():
+    return app.AsyncResult("other")
+
+
+@case("plain")
+def returned_async_result():
+    first = hands_over.s
+    canvases = [first(), first() | echo.s(), first() | echo.si(1), first().set(link=echo.s()), chord([first(), first()], echo.s())]
+    return [outcome(canvas.delay()) for canvas in canvases]

@@ -206,6 +206,17 @@ def writes(path, reads=False):
 
 
 @shared_task
+def edits(text):
+    with open(__file__, "r+") as file:
+        return file.write(text)
+
+
+@shared_task(bind=True)
+def hands_over(self):
+    return self.AsyncResult("other")
+
+
+@shared_task
 def exits(name):
     timer = threading.Timer(0.01, count.delay, (name, 1))
     timer.daemon = True
