@@ -640,9 +640,41 @@ class Airflow(unittest.TestCase):
         """
         limits = 'image=None, resources=Model(limits={"memory": "512Mi"})'
         self.assertEqual(workflows(job=pod.replace("FIELDS", limits))["job"]["tasks"]["load"]["memory"], "512MiB")
-        with self.assertRaises(AssertionError) as caught:
-            workflows(job=pod.replace("FIELDS", 'image="mine", resources=None'))
-        self.assertIn("job.py:11: Windrow cannot run a task with an image in its pod_override", str(caught.exception))
+        refused = {'image="mine"': "an image", "image=None, env=[1]": "environment variables", "image=None, env_from=[1]": "environment variables"}
+        for fields, what in refused.items():
+            with self.assertRaisesRegex(AssertionError, f"job.py:11: Windrow cannot run a task with {what} in its pod_override"):
+                workflows(job=pod.replace("FIELDS", f"{fields}, resources=None"))
+
+    def test_note_about_retry_callbacks(self):
+        out = run(
+            """
+                _entry.load("job", ".")
+                from windrow.airflow import _compile
+                print(_compile.notes)
+            """,
+            job="""
+                from airflow.sdk import DAG, task
+
+                with DAG("job"):
+                    task(lambda n: n, task_id="load", retries=1, on_retry_callback=print).expand(n=[1])
+            """,
+        )
+        self.assertIn("without a call of on_retry_callback", out)
+
+    def test_files_of_scripts(self):
+        scripts = {
+            'F="$DATA/a"; touch $F; echo x >> "${F}"': ["/data/a"],
+            "cd $DATA && n=$(cat count || echo 0); ls -l old": ["/data/count", "/data/old/*"],
+            "echo x | tee -a log-$(date +%F).txt": ["/start/log-*.txt"],
+            "F=/a/`date`; echo x > $F; echo y >> $F": [],
+            "F=$(mktemp); echo x >> $F; mv $F /a; echo it is in /b": [],
+            "rm -rf /a; mkdir /a; echo x >> /a/b; for f in /c/*; do :; done": ["/c/*"],
+        }
+        out = run(f"""
+            from windrow.airflow._script import uses
+            print(json.dumps([[use.pattern for use in uses(script, dict(DATA="/data"), "/start") if use.is_first] for script in {list(scripts)}]))
+        """)
+        self.assertEqual(json.loads(out), list(scripts.values()))
 
 
 if __name__ == "__main__":

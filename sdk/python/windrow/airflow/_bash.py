@@ -13,7 +13,7 @@ from .._sandbox import _shared_files
 from .._tasks._children import start
 from .._tasks._journal import journal
 from .._tasks._task import external
-from . import _disk, _placeholder, _running
+from . import _disk, _placeholder, _running, _script
 from ._exceptions import AirflowException, AirflowFailException, AirflowTaskTimeout
 
 _OWN = ("PATH", "HOME", "PWD", "LANG", "USER")
@@ -29,14 +29,15 @@ def run(script: str, env: Any, cwd: str | None, operator: Any = None) -> tuple[i
     task = _running.get_current_context()["task"]
     if task is not operator or not _running.is_provided(task):
         raise Fatal("your own code cannot start a shell command, because it would run again after it: make the command a task, with @task.bash")
-    if not (entry := journal().next("files")):
-        _disk.check_script(script)
-        entry = journal().add("files", [len(_shared_files.received), _disk.own_changes(script)])
-    command, folder = script, f"/tmp/airflowtmp{_running.context['ti'].id}"
-    # As in Airflow, it starts in a temporary folder. The space keeps empty lines at the end of the output.
-    script = f"mkdir -p {folder}; cd {shlex.quote(cwd or folder)} && bash -c {shlex.quote(script)}; set -- $?; cd /; rm -rf {folder}; printf ' '; exit $1"
     given = {name: str(value) for name, value in (os.environ if env is None else env).items()}
     given = {name: value for name, value in given.items() if name not in _OWN or value != os.environ.get(name)}
+    folder = f"/tmp/airflowtmp{_running.context['ti'].id}"
+    uses = _script.uses(script, given, cwd or folder)
+    if not (entry := journal().next("files")):
+        _disk.check_script(uses)
+        entry = journal().add("files", [len(_shared_files.received), _disk.own_changes(script, uses)])
+    # As in Airflow, it starts in a temporary folder. The space keeps empty lines at the end of the output.
+    script = f"mkdir -p {folder}; cd {shlex.quote(cwd or folder)} && bash -c {shlex.quote(script)}; set -- $?; cd /; rm -rf {folder}; printf ' '; exit $1"
     _placeholder.check_data(f"{script} {given}", "a shell command")
     if folders := _share_uploaded(" ".join([script, *(value for name, value in given.items() if name in script)])):
         script = f"mkdir -p {shlex.join(folders)}; {script}"
@@ -45,8 +46,7 @@ def run(script: str, env: Any, cwd: str | None, operator: Any = None) -> tuple[i
         ended = start(call, name="operator").get()
     except RunError as e:
         raise (AirflowTaskTimeout if e.error_type == "timeout" else AirflowException)(f"the command was stopped: {e}") from e
-    known, own = entry[1]
-    _disk.record_script(command, [(path, version) for path, version in _shared_files.received[known:] if own.get(path, "") != version])
+    _disk.record_script(uses, *entry[1])
     if output := ended["output"].removesuffix(" ").removesuffix("\n"):
         print(output)
     if "missing" in ended:  # the script can have ignored that, for example in a pipe

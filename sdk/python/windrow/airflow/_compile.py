@@ -62,7 +62,7 @@ class Workflow:
     def __init__(self, dag: Any) -> None:
         self.dag, self.name = dag, _ids.workflow(dag.dag_id)
         _runs.known[dag.dag_id] = dag
-        dates = "ds is the start of the data interval" if dag.version.major == 2 else "ds is the time at which a run is due"
+        dates = "ds is the start of the data interval" if dag.version.major == 2 else "ds is the time at which a run is due, but manual runs always have one"
         _note(f"DAGs follow the rules of Airflow {dag.version.major} ({dates}), because {dag.version.reason}. To choose, set AIRFLOW_VERSION in [tool.windrow.env]")
         for task in dag.tasks:
             for own in [task, *(task.body if isinstance(task, Loop) else ())]:
@@ -84,6 +84,8 @@ class Workflow:
                 _note(f"the operators of {found[0]} load, but have never run in Windrow: expect their tasks to fail")
         if getattr(task, "sla", None) and task.dag.version.major == 2:
             _note("sla has no effect, so nobody hears of late tasks: use a DeadlineAlert")
+        if task.on_retry_callback and task.retries:
+            _note("if a worker is lost, its tasks start again without a call of on_retry_callback")
         if is_step and not _has_code(task):
             return
         name = task_name(task)

@@ -6,12 +6,15 @@ last change of each file by folder: the run, the task (None if the change is los
 
 from __future__ import annotations
 
+import base64
 import contextlib
 import fnmatch
 import functools
+import json
 import os
 import re
 import sys
+import zlib
 from collections.abc import Iterator
 from typing import Any, NoReturn
 
@@ -20,12 +23,11 @@ from .._errors import Fatal, Retry
 from .._sandbox import _shared_files
 from .._standins import _unavailable
 from .._tasks._state import State, state
-from . import _placeholder
+from . import _placeholder, _script
 
-_FOLDERS, _NAMES = 100, 100  # that are remembered: of an attempt, and in a folder
+_FOLDERS, _BYTES = 100, 60_000  # that are remembered: of an attempt, and about a folder
 _EVENTS = frozenset("open sqlite3.connect os.rename os.remove os.listdir os.scandir glob.glob pathlib.Path.glob".split())
 _HELPERS = ("genericpath", "posixpath", "pathlib", "os", "windrow")
-_SHELL_READS = re.compile(r"""(>>|\btee -a|(?:\[|\btest) +(?:! +)?-[efs]|\b(?:cat|ls|in) ) *["']?(/[^\s"';|&)]+)""")
 
 _ti: Any = None
 _read: set[str] = set()
@@ -90,7 +92,7 @@ def _observe(event: str, path: Any, *more: Any) -> None:
 
 
 def _key(folder: str) -> str:
-    return f"airflow:folder:{folder!a:.240}"
+    return f"airflow:files:{folder!a:.240}"
 
 
 def _is_off() -> bool:
@@ -99,10 +101,23 @@ def _is_off() -> bool:
 
 @functools.cache
 def _entries(folder: str) -> Any:
-    return {} if _is_off() else state.shared.get(_key(folder), {})
+    return {} if _is_off() else _load(folder)
 
 
-def _check(path: str, is_listed: bool = False) -> None:
+def _load(folder: str) -> Any:
+    text = state.shared.get(_key(folder), "")
+    return json.loads(zlib.decompress(base64.b64decode(text))) if text else {}
+
+
+def _store(folder: str, entries: dict[str, Any]) -> None:
+    while len(text := base64.b64encode(zlib.compress(json.dumps(entries).encode()))) > _BYTES:
+        entries = dict(list(entries.items())[len(entries) // 4 :])
+        print(f"warning: tasks that miss files of other runs in {folder} fail only for the last {len(entries)} files", file=sys.stderr)
+    state.shared.set(_key(folder), text.decode(), ttl="40d")
+
+
+def _check(path: str, is_listed: bool = False, known: int | None = None) -> None:
+    """Checks a file that is read after ``known`` changes have arrived, or all."""
     if path in _replaced:
         return
     _read.add(path)
@@ -115,7 +130,7 @@ def _check(path: str, is_listed: bool = False) -> None:
         _refuse(path, "a failed attempt or a task of a loop")
     if run == _ti.dag_run.id and "loop" in _ti.call:
         _refuse(path, "a task outside the loop")
-    if run != _ti.dag_run.id and version and all(path != other for other, _ in _shared_files.received):
+    if run != _ti.dag_run.id and version and all(path != other for other, _ in _shared_files.received[:known]):
         _refuse(path, "another run")
 
 
@@ -126,24 +141,29 @@ def _check_matches(pattern: str) -> None:
         _check(os.path.join(folder, found), is_listed=True)
 
 
-def check_script(script: str) -> None:
+def check_script(uses: list[_script.Use]) -> None:
     """Checks the files that a script reads or extends where it first names them."""
-    for found in _SHELL_READS.finditer(script):
-        if script.find(found[2]) == found.start(2):
-            _check_matches(os.path.normpath(found[2]) + "/*" * (found[1] == "ls " and "*" not in found[2]))
+    for use in uses:
+        if use.is_first and not use.is_computed:
+            _check_matches(use.pattern)
 
 
-def own_changes(script: str) -> dict[str, str | None]:
+def own_changes(script: str, uses: list[_script.Use]) -> dict[str, str | None]:
     """Returns what the attempt has changed of the files that a script names."""
-    return {path: version for path, version in _shared_files.changes().items() if path in script} if _has_written else {}
+    changes = _shared_files.changes() if _has_written else {}
+    return {path: version for path, version in changes.items() if path in script or any(use.appends and fnmatch.fnmatch(path, use.pattern) for use in uses)}
 
 
-def record_script(script: str, changes: list[tuple[str, str | None]]) -> None:
-    """Records the changes that have arrived while a script ran."""
-    paths = [path for path, _ in changes]
-    for way, path in _SHELL_READS.findall(script):
-        if way in (">>", "tee -a") and paths.count(path) > 1 and not _is_off():
-            _refuse(path, "a task beside this one")
+def record_script(uses: list[_script.Use], known: int, own: dict[str, str | None]) -> None:
+    """Records the changes that have arrived while a script ran. They show which files it has extended under computed names."""
+    changes = [(path, version) for path, version in _shared_files.received[known:] if own.get(path, "") != version]
+    paths = [path for path, version in changes if version != _shared_files.FOLDER]
+    for use in uses:
+        for path in fnmatch.filter(paths, use.pattern) if use.appends and not _is_off() else ():
+            if paths.count(path) > 1:
+                _refuse(path, "a task beside this one")
+            if use.is_first and use.is_computed and path not in own:
+                _check(path, known=known)
     _read.clear()
     _record(dict(changes), has_failed=False)
 
@@ -171,14 +191,14 @@ def _record(changes: dict[str, str | None], has_failed: bool) -> None:
 
 
 def _update(folder: str, changes: dict[str, str | None], has_failed: bool) -> None:
-    entries = state.shared.get(_key(folder), {})
+    entries = _load(folder)
     for path, version in changes.items():
         run, task, last = entries.pop(os.path.basename(path), (None,) * 3)
         is_unseen = run == _ti.dag_run.id and task != _ti.id and (path, last) not in _shared_files.received
         if is_unseen and path in _read and version != _shared_files.FOLDER and not has_failed:
             _refuse(path, "a task beside this one")
         entries[os.path.basename(path)] = [_ti.dag_run.id, None if has_failed or "loop" in _ti.call else _ti.id, version]
-    state.shared.set(_key(folder), dict(list(entries.items())[-_NAMES:]), ttl="40d")
+    _store(folder, entries)
     state.commit()
 
 

@@ -961,3 +961,59 @@ def password_encoded(see):
 def password_in_file(see):
     file = pathlib.Path(f"/tmp/{os.path.basename(os.environ['NOTES'])}.password")
     task(lambda: file.write_text(BaseHook.get_connection("postgres_default").password), task_id="write")()
+
+
+def select_password(is_data):
+    import psycopg2
+
+    found = BaseHook.get_connection("postgres_default")
+    cursor = psycopg2.connect(host=found.host, port=found.port, user=found.login, password=found.password, dbname=found.schema).cursor()
+    attempt(lambda: cursor.execute("select %s <> ''", [found.password if is_data else found.login]))
+    return cursor.fetchone()
+
+
+@case()
+def password_for_login(see):
+    task(lambda: see(select_password(False), PostgresHook().get_first("select 1")), task_id="read")()
+
+
+@case()
+def password_in_sql(see):
+    task(lambda: see(select_password(True)), task_id="read")()
+
+
+@case()
+def password_in_hook(see):
+    task(lambda: PostgresHook().run(f"select '{BaseHook.get_connection('postgres_default').password}'"), task_id="read")()
+
+
+@case({}, {"date": "2026-03-05T00:00:00Z"})
+def files_many(see):
+    @task
+    def write():
+        folder = pathlib.Path(f"/tmp/{os.path.basename(os.environ['NOTES'])}.many")
+        folder.mkdir(exist_ok=True)
+        see((folder / "0").exists())
+        for n in range(1000):
+            (folder / str(n)).write_text("")
+
+    write()
+
+
+def with_file(see, name, command):
+    show(see, BashOperator(task_id="use", bash_command=command, env={"NAME": f"{os.path.basename(os.environ['NOTES'])}.{name}"}, append_env=True).output)
+
+
+@case({}, {"date": "2026-03-05T00:00:00Z"})
+def files_by_variable(see):
+    with_file(see, "variable", 'cd /tmp; F="$NAME.done"; [ -f "$F" ] && echo old || echo new; touch $F')
+
+
+@case({}, {"date": "2026-03-05T00:00:00Z"})
+def files_computed(see):
+    with_file(see, "computed", "F=/tmp/$NAME$(echo 1); echo x >> $F; wc -l < $F")
+
+
+@case({}, {"date": "2026-03-05T00:00:00Z"})
+def files_computed_anew(see):
+    with_file(see, "anew", "F=/tmp/$NAME.a$(echo 1); G=/tmp/$NAME.b$(echo {{ ds }}); echo x > $F; echo y >> $F; echo z >> $G; cat $F $G | wc -l")

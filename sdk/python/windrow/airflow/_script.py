@@ -1,0 +1,58 @@
+"""Finds the files that a shell script reads or extends, as far as its text shows them."""
+
+from __future__ import annotations
+
+import fnmatch
+import os
+import re
+from typing import NamedTuple
+
+_WORD = r"[^\s;|&()<>]+"
+_VARIABLE = re.compile(rf"(?<![^\s;&(])(\w+)=({_WORD})|\$(\w+)|\$\{{(\w+)\}}")
+_COMMAND = re.compile(r"\$\([^()]*\)|`[^`]*`")
+_USE = re.compile(rf"(>>|\btee -a |(?:\[|\btest) +(?:! +)?-[efs] |\b(?:cat|ls|for \w+ in|cd|rm) ) *(?:-\w+ +)*({_WORD})")
+_KEEPS_CONTENT = re.compile(r"\b(?:mkdir|touch) [^;&|\n]*")
+
+
+class Use(NamedTuple):
+    pattern: str
+    appends: bool
+    is_computed: bool
+    """The pattern has wildcards for the parts that only the shell knows."""
+    is_first: bool
+    """The script has not named or removed the file before, so it cannot have replaced it."""
+
+
+def uses(script: str, env: dict[str, str], folder: str) -> list[Use]:
+    """Returns the uses of files by a script that starts in a folder."""
+    text, found, removed = _expand(script, env), [], []
+    for use in _USE.finditer(text):
+        way, name = use[1].strip(), use[2]
+        path = os.path.normpath(name if name.startswith("$") else os.path.join(folder, name))
+        if way == "cd":
+            folder = path
+        elif way == "rm":
+            removed += [path, f"{path}/*"]
+        elif os.path.isabs(path):
+            is_first = text.find(name) == use.start(2) and not any(fnmatch.fnmatch(path, gone) for gone in removed)
+            pattern = re.sub(r"\$(\{.*?\}|\w*)", "*", path) + "/*" * (way == "ls" and "*" not in name)
+            found.append(Use(pattern, way in (">>", "tee -a"), "$" in path, is_first))
+    return found
+
+
+def _expand(script: str, env: dict[str, str]) -> str:
+    """Replaces known variables by their values. A substituted command becomes an unknown one, and moves before its statement."""
+    values, numbers = dict(env), dict[str, int]()
+
+    def replace(found: re.Match[str]) -> str:
+        if not found[1]:
+            return values.get(name := found[3] or found[4], f"${{{name}}}")
+        values[found[1]] = _VARIABLE.sub(replace, found[2])
+        return ""
+
+    text = re.sub("[\"']", "", script)
+    while found := _COMMAND.search(text):
+        start = max(text.rfind(mark, 0, found.start()) for mark in ";&\n") + 1
+        number = numbers.setdefault(found[0], len(numbers))
+        text = f"{text[:start]}{found[0].removeprefix('$')[1:-1]};{text[start : found.start()]}${{#{number}}}{text[found.end() :]}"
+    return _KEEPS_CONTENT.sub("", _VARIABLE.sub(replace, text))
