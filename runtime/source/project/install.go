@@ -41,8 +41,8 @@ const unavailableFile = ".windrow/unavailable.json"
 type installed struct {
 	Unavailable []Unavailable `json:"unavailable"`
 	Notes       []string      `json:"notes"` // for each push
-	// Impossible has the pins of those Unavailable packages that work in another version, each with the pin of that.
-	Impossible map[string]string `json:"impossible"`
+	// Impossible has the pins of those Unavailable packages that work in another version, each with the pins for that.
+	Impossible map[string][]string `json:"impossible"`
 	// OwnNumpy reports that it has a numpy with our patch.
 	OwnNumpy bool `json:"own_numpy"`
 	// Packages contains the names in the archive of the files of each package.
@@ -130,7 +130,7 @@ func writeInstalled(dir string, r *resolver, notes []string) error {
 	if err := os.MkdirAll(filepath.Join(dir, "site"), 0o700); err != nil {
 		return err
 	}
-	site := installed{Notes: slices.Concat(notes, r.notes), Impossible: map[string]string{}}
+	site := installed{Notes: slices.Concat(notes, r.notes), Impossible: map[string][]string{}}
 	for _, d := range r.sorted() {
 		if old := r.wanted[d.name]; old != nil && old.version != d.version {
 			reason := "because another package has changed"
@@ -146,7 +146,7 @@ func writeInstalled(dir string, r *resolver, notes []string) error {
 			reason := whyUnavailable(d, r.rejected[d.pin()], r.supply.local)
 			site.Unavailable = append(site.Unavailable, Unavailable{d.name, d.knownVersion(), d.modules(), reason})
 			if other := cmp.Or(r.rejected[d.pin()], localVersion(d, r.supply.local)); other != "" {
-				site.Impossible[d.pin()] = d.name + "==" + other
+				site.Impossible[d.pin()] = append(r.replacedNeeds(d), d.name+"=="+other)
 			}
 		} else if library := systemLibraries[d.name]; library != "" {
 			site.Unavailable = append(site.Unavailable, Unavailable{d.name, d.knownVersion(), d.modules(), "it loads the system's library " + library})
@@ -259,7 +259,7 @@ func openCache(dir string) (string, error) {
 // because the files can change.
 func (r *requirements) key(local []wheel.File, o Options) (key string, reusable bool) {
 	h := sha256.New()
-	fmt.Fprintf(h, "%d %s %q %q %q %q\n", 12, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex) // increase the number if the result changes
+	fmt.Fprintf(h, "%d %s %q %q %q %q\n", 13, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex) // increase the number if the result changes
 	if r.own != nil {
 		fmt.Fprintln(h, r.own.name)
 	}

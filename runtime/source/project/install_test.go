@@ -259,6 +259,12 @@ func TestInstall_overridesPinsOnRequest(t *testing.T) {
 		if !strings.Contains(s.notes[len(s.notes)-1], setting) {
 			t.Errorf("got the notes %q", s.notes)
 		}
+		s.publish("pandas-2.2", linux, "numpy")
+		s.publish("numpy-2.0", linux)
+		s.expect("numpy 2.5 wheelhouse*, pandas 2.2 linux", "pandas==2.2", "numpy==2.0")
+		if !strings.Contains(s.notes[len(s.notes)-1], setting) {
+			t.Errorf("with a replaced dependency, got the notes %q", s.notes)
+		}
 		save(t, s.dir, pyprojectFile, []byte("[tool.windrow]\n"+setting))
 		s.expect("numpy 2.5 wheelhouse*, pandas 3.1 wheelhouse*", "pandas==1.3", "numpy<2")
 		s.expectNotes("using numpy==2.5 instead of numpy<2", "using pandas==3.1 instead of pandas==1.3")

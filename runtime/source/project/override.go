@@ -35,10 +35,22 @@ func (r *requirements) overridden(override []string, note func(string)) (require
 }
 
 // overrideAdvice returns one line for all of installed.Impossible.
-func overrideAdvice(impossible map[string]string) string {
+func overrideAdvice(impossible map[string][]string) string {
+	pins := slices.Concat(slices.Collect(maps.Values(impossible))...)
+	slices.Sort(pins)
 	return fmt.Sprintf(`these versions have no wheel for the sandbox, so tasks that use them fail: %s. To use others, whose results can differ, `+
 		`set override = ["%s"] in [tool.windrow] of pyproject.toml`,
-		strings.Join(slices.Sorted(maps.Keys(impossible)), ", "), strings.Join(slices.Sorted(maps.Values(impossible)), `", "`))
+		strings.Join(slices.Sorted(maps.Keys(impossible)), ", "), strings.Join(slices.Compact(pins), `", "`))
+}
+
+// replacedNeeds returns the new pins of a package's dependencies. The user's old ones can conflict with another version of it.
+func (r *resolver) replacedNeeds(d *distribution) (pins []string) {
+	for _, name := range d.needs() {
+		if old, now := r.wanted[name], r.chosen[name]; old != nil && now != nil && old.version != now.version {
+			pins = append(pins, now.pin())
+		}
+	}
+	return pins
 }
 
 // localVersion returns the version of a package that this machine has a wheel of, or "".
