@@ -64,7 +64,8 @@ def _check_sql(data: str | bytes) -> None:
 
 def _returned(code: Any, offset: int, function: Any, first: Any) -> None:
     """Checks the last statement of psycopg2. Its compiled cursors show it only afterwards."""
-    if isinstance(cursor := getattr(function, "__self__", first), getattr(sys.modules.get("psycopg2.extensions"), "cursor", ())):
+    cursor, driver = getattr(function, "__self__", first), sys.modules.get("psycopg2.extensions")
+    if driver and isinstance(cursor, driver.cursor):
         _check_sql(cursor.query or b"")
 
 
