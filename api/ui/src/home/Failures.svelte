@@ -16,7 +16,7 @@
   const list = (f) => (f.task ? route.href('tasks', '', open(f)) : route.href('runs', '', { workflow: f.workflow, run: 'failed', range: '720h' }));
   const builtIn = (f) => f.node && f.task?.startsWith('windrow.');
   const name = (f) => (builtIn(f) ? f.node : f.task || f.workflow);
-  const place = (f) => (f.task && f.workflow ? ` in ${f.workflow}${f.logical_date ? ` of ${times.day(f.logical_date)}` : ''}${builtIn(f) ? '' : `, step ${f.node}`}` : '');
+  const place = (f) => (f.task && f.workflow ? ` in ${f.workflow}${f.logical_date ? ` of ${times.date(f.logical_date)}` : ''}${builtIn(f) ? '' : `, step ${f.node}`}` : '');
 </script>
 
 <Section title="Open failures" count={failures.length ? `${failures.length}${truncated ? '+' : ''} ${failures.length === 1 ? 'reason' : 'reasons'}` : ''} href={route.href('tasks', '', open())}>

@@ -6,13 +6,13 @@
   // The waiting tasks by reason.
   let { waits } = $props();
 
-  const href = (w) => route.href('tasks', '', { state: 'pending,retry', queue: w.queue });
+  const href = (w) => route.href('tasks', '', { state: 'pending,retry,deferred', queue: w.queue });
   // The number stands beside the text.
   const text = (w) => w.text.replace(/^[\d,.\s]+/, '');
 </script>
 
 {#if waits.length}
-  <Section title="Waiting" href={route.href('tasks', '', { state: 'pending,retry' })}>
+  <Section title="Waiting" href={route.href('tasks', '', { state: 'pending,retry,deferred' })}>
     <ul>
       {#each waits as w (w.reason + w.name + w.queue)}
         <li><a href={href(w)} aria-label="{w.count} waiting tasks">{about(w.count)}</a><span>{text(w)}</span></li>

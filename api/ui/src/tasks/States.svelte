@@ -8,7 +8,7 @@
   const counts = $derived.by(() => {
     const now = overview.data;
     if (!now || filter.narrow) return {};
-    return { failure: now.ended.failure, 'pending,retry': now.waiting, started: now.running, success: now.ended.success, revoked: now.ended.revoked };
+    return { failure: now.ended.failure, 'pending,retry,deferred': now.waiting, started: now.running, success: now.ended.success, revoked: now.ended.revoked };
   });
   const current = $derived(filter.own.state ?? '');
 </script>

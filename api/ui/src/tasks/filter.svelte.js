@@ -15,7 +15,7 @@ export const FILTERS = {
 export const GROUPS = [
   { text: 'All', state: '' },
   { text: 'Failed', state: 'failure', tone: 'failure' },
-  { text: 'Waiting', state: 'pending,retry', tone: 'waiting' },
+  { text: 'Waiting', state: 'pending,retry,deferred', tone: 'waiting' },
   { text: 'Running', state: 'started', tone: 'running' },
   { text: 'Succeeded', state: 'success', tone: 'success' },
   { text: 'Revoked', state: 'revoked', tone: 'waiting' },
@@ -26,8 +26,8 @@ const NAMES = ['state', 'q', 'cause', 'open', ...Object.keys(FILTERS)];
 class Filter {
   /** own holds the filters in the URL. */
   own = $derived(Object.fromEntries(NAMES.filter((n) => route.query[n]).map((n) => [n, route.query[n]])));
-  /** anyAge is true for a search and for open failures, unless the user has chosen a time range. */
-  anyAge = $derived(Boolean(this.own.q || this.own.open) && !route.query.range && !route.query.since);
+  /** anyAge is true for a search, open failures and waiting tasks, unless the user has chosen a time range. */
+  anyAge = $derived(Boolean(this.own.q || this.own.open || this.own.state?.includes('deferred')) && !route.query.range && !route.query.since);
   #range = $derived(this.anyAge ? {} : times.query);
   /** query selects the tasks in requests. */
   query = $derived({ ...this.#range, ...this.own });
