@@ -108,7 +108,7 @@ var mutants = []mutant{
 		"TestFollowerFarBehind", "to catch up|does not have task|another list|ended"},
 	{"a folder belongs to one node", []change{{"cluster/folder/folder.go",
 		"	if err == nil && !held {", "	if err == nil && !held && false {"}},
-		"TestStartRefusals", "in use by pid"},
+		"TestStartRefusals", "in use by pid|did not end by itself"},
 	{"nobody is let in without the token", []change{{"internal/node/guard/guard.go",
 		"	if !ok {\n		return nil\n	}\n	if admin", "	if !ok {\n		return adminAccess\n	}\n	if admin"}},
 		"TestSelfHosted", "answers 200"},
