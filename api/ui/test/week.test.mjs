@@ -71,6 +71,11 @@ describe('from Home', () => {
     await until('the refund is paid', async () => (await runs({ workflow: 'refunds', state: 'success' })).length === 1);
   });
 
+  person('a person finds approvals among the waiting tasks', async () => {
+    await page.getByRole('link', { name: /^\d+ (is|are) waiting$/ }).click();
+    await page.getByRole('grid').getByRole('row').filter({ hasText: 'approve' }).first().waitFor();
+  });
+
   person('a person rejects an approval that has a form, for one of two dates', async () => {
     const ask = region('Needs you').getByRole('listitem').filter({ hasText: 'reminders · Mon 2 Mar' });
     await ask.getByLabel('comment').fill('too early');
