@@ -105,6 +105,9 @@ func startBackfill(ctx context.Context, a *app, c *windrow.Client, name string, 
 			plan.Skipped, counted(plan.Ticks, "tick")))
 	}
 	if b.DryRun {
+		if plan.Start.Unix() != b.Start.Unix() {
+			a.note("your dates are days in the time zone of the schedule, and the output is in UTC")
+		}
 		return plan, nil
 	}
 	return c.StartBackfill(ctx, name, b)
@@ -132,11 +135,12 @@ func backfillState(b *wire.Backfill) string {
 }
 
 func (a *app) backfillFields(f *fields, b *wire.Backfill) {
+	const layout = "2006-01-02 15:04:05 MST"
 	f.add("ID", b.ID)
 	f.add("Workflow", b.Workflow)
 	f.add("State", backfillState(b))
-	f.add("From", b.Start.String())
-	f.add("To", b.End.String())
+	f.add("From", b.Start.UTC().Format(layout))
+	f.add("To", b.End.UTC().Format(layout))
 	f.add("Order", b.Order)
 	f.add("Reprocess", b.Reprocess)
 	f.add("Ticks", fmt.Sprint(b.Ticks))
@@ -146,7 +150,7 @@ func (a *app) backfillFields(f *fields, b *wire.Backfill) {
 	f.add("Created", ago(a.now(), b.CreatedAt.Time))
 	dates := make([]string, len(b.LogicalDates))
 	for i, t := range b.LogicalDates {
-		dates[i] = t.UTC().Format("2006-01-02 15:04:05 MST")
+		dates[i] = t.UTC().Format(layout)
 	}
 	f.add("Would run", strings.Join(dates, "\n"))
 }

@@ -35,3 +35,22 @@ func TestDismiss_saysWhereToLookIfNothingMatches(t *testing.T) {
 	canned{"POST /v1/tasks/dismiss": wire.Dismissed{}}.serve(t)
 	invoke(t, "", "task", "dismiss", "--cause", cause).says(t, "windrow status")
 }
+
+func TestApprove_refusesAContradiction(t *testing.T) {
+	canned{"POST /v1/runs/9c41e07b/tasks/ask/answer?approved=true": wire.Started{ID: idB, State: wire.RunRunning}}.serve(t)
+	invoke(t, "", "run", "approve", "9c41e07b", "ask", `{"approved":false}`).says(t, "contradicts approve")
+	invoke(t, "", "run", "reject", "9c41e07b", `{"approved":true}`).says(t, "contradicts reject")
+	invoke(t, "", "run", "approve", "9c41e07b", "ask", `{"approved":true}`).golden(t, "run-reject")
+}
+
+func TestApprove_namesTheFix(t *testing.T) {
+	canned{"GET /v1/runs/9c41e07b": map[string]string{"id": idB}}.serve(t)
+	invoke(t, "", "run", "approve", "9c41e07b").says(t, "no step of this run waits")
+	invoke(t, "", "run", "approve", "9c41e07b", "discount=10").says(t, "form as JSON")
+	invoke(t, "", "run", "reject", "9c41e07b", "ask", "why=late").says(t, "form as JSON")
+}
+
+func TestBackfill_dryRunExplainsTheTimeZone(t *testing.T) {
+	canned{"POST /v1/workflows/etl/backfill": map[string]string{"start": "2026-10-31T23:00:00Z"}}.serve(t)
+	invoke(t, "", "workflow", "backfill", "etl", "--from", "2026-11-01", "--to", "2026-11-02", "--dry-run").says(t, "time zone of the schedule")
+}

@@ -27,7 +27,13 @@ JSON has the other fields of its form. If the form has no field "approved", a re
 			if len(args) == 2 && strings.HasPrefix(args[1], "{") {
 				args = []string{args[0], "", args[1]}
 			}
+			if last := args[len(args)-1]; strings.Contains(last, "=") && !json.Valid([]byte(last)) {
+				return usagef(`%s: write the fields of the form as JSON, such as '{"FIELD": VALUE}'`, last)
+			}
 			return a.tell(args, func(c *windrow.Client, fields json.RawMessage) (*windrow.Started, error) {
+				if contradicts(fields, verb == "approve") {
+					return nil, usagef("the field \"approved\" contradicts %s: remove the field, and use `windrow run approve` or `windrow run reject`", verb)
+				}
 				step, err := stepToApprove(cmd.Context(), c, args)
 				if err != nil {
 					return nil, err
@@ -43,6 +49,12 @@ JSON has the other fields of its form. If the form has no field "approved", a re
 	}
 	cmd.Flags().StringVar(&as, "as", "", "your `NAME` if the approval has assignees; for the administrator's token, or none")
 	return cmd
+}
+
+// contradicts reports whether the fields of a form have another decision, which the node would overwrite.
+func contradicts(fields json.RawMessage, approved bool) bool {
+	var form map[string]any
+	return json.Unmarshal(fields, &form) == nil && form["approved"] != nil && form["approved"] != approved
 }
 
 // stepToApprove returns the step that the arguments name, or else the only one of the run that waits for a person.
@@ -64,8 +76,10 @@ func stepToApprove(ctx context.Context, c *windrow.Client, args []string) (strin
 	switch {
 	case len(open) > 1:
 		return "", usagef("name one of the steps that wait for an approval: %s", strings.Join(open, ", "))
-	case len(open) == 0 || run.TasksTruncated:
+	case run.TasksTruncated:
 		return "", usagef("name the step: `windrow status` lists the open approvals")
+	case len(open) == 0:
+		return "", usagef("no step of this run waits for an approval: `windrow run show %s` shows its steps and their answers", args[0])
 	}
 	return open[0], nil
 }
