@@ -96,5 +96,5 @@ class Guard(unittest.TestCase):
 
     def test_returns_only_the_result_of_the_run(self):
         for function in (lambda: row().n, lambda: [row(), row()][0], lambda: [first := row(), text_of(first)][0]):
-            with self.assertRaisesRegex(DefinitionError, "remove the return"):
+            with self.assertRaisesRegex(DefinitionError, "remove the return.*then skipped"):
                 Workflow(function, {"name": "flow"}).describe()

@@ -170,7 +170,8 @@ class Builder:
         if len(last) != 1 or returned is not next(iter(last.values())):
             raise DefinitionError(
                 f"the result of a run comes from its last steps ({', '.join(last)}), but the function returns something else:"
-                " remove the return, or return a step that runs after all others, with step.after(…)"
+                " remove the return, or return a step that runs after all others, with step.after(…)."
+                " That step is then skipped whenever one of them is, unless you set its trigger_rule"
             )
 
     def tasks(self) -> dict[str, Any]:
