@@ -148,6 +148,16 @@ func (i *installer) arguments(j job, dir string) []string {
 	return slices.Concat([]string{"-c", pipScript, i.project, pythonVersion, accepted}, args, []string{"--no-compile", verbosity})
 }
 
+// withNames names the package wherever pip has named only its line, which is not a line of the user's file.
+func (j job) withNames(output, dir string) string {
+	for n, line := range j.lines {
+		if name := nameOf(line); name != "" {
+			output = strings.ReplaceAll(output, fmt.Sprintf("-r %s (line %d)", filepath.Join(dir, "requirements.txt"), n+1), name)
+		}
+	}
+	return output
+}
+
 // run installs packages into a new folder, and returns them by their names.
 func (i *installer) run(ctx context.Context, j job) (map[string]*distribution, error) {
 	for _, line := range slices.Concat(j.lines, j.limits) {
@@ -177,7 +187,7 @@ func (i *installer) run(ctx context.Context, j job) (map[string]*distribution, e
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil:
-		return nil, &installFailed{i.from, i.name, requirementsFile.ReplaceAllString(strings.TrimSpace(out.String()), i.from)}
+		return nil, &installFailed{i.from, i.name, requirementsFile.ReplaceAllString(strings.TrimSpace(j.withNames(out.String(), dir)), i.from)}
 	}
 	return readDistributions(filepath.Join(dir, "site"))
 }
