@@ -190,7 +190,7 @@ func (q *evaluation) matchItems(before []item, values []json.RawMessage) (kept [
 	}
 	for i := range before {
 		if x := &before[i]; x.ok && !matched[x] {
-			kept = append(kept, x)
+			kept = append(kept, x) //nolint:makezero // nil stands for an item that runs again
 		}
 	}
 	return kept, nil
