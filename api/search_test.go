@@ -137,7 +137,8 @@ func TestApproval_canAlwaysBeRejected(t *testing.T) {
 	for _, c := range []struct{ form, approved, body, want string }{
 		{"", "true", "", `success {"approved":true}`},
 		{"", "false", "", `success {"approved":false}`},
-		{withField, "false", `{"why":"late","approved":true}`, `success {"approved":false,"why":"late"}`},
+		{withField, "false", `{"why":"late","approved":true}`, "refused"},
+		{withField, "false", `{"why":"late","approved": false}`, `success {"approved":false,"why":"late"}`},
 		{without, "true", `{"amount":5}`, `success {"amount":5}`},
 		{without, "false", "", "skipped"},
 		{`,"form":{"properties":{"a":{"default":5},"b":{"default":6}}}`, "true", `{"b":0}`, `success {"a":5,"b":0}`},
@@ -145,7 +146,12 @@ func TestApproval_canAlwaysBeRejected(t *testing.T) {
 		b.do("PUT", "/v1/workflows/pay", `{"tasks":{"ask":{"approve":{"subject":"Pay?"`+c.form+`}}}}`)
 		run := b.begin("pay", "")
 		b.awaitRequest(run.Plus(1))
-		b.do("POST", "/v1/runs/"+run.String()+"/tasks/ask/answer?approved="+c.approved, c.body).ok(200, nil)
+		answer := b.do("POST", "/v1/runs/"+run.String()+"/tasks/ask/answer?approved="+c.approved, c.body)
+		if c.want == "refused" {
+			answer.ok(400, nil)
+			continue
+		}
+		answer.ok(200, nil)
 		d := b.stored(run.Plus(1))
 		if got := strings.TrimSpace(d.State.String() + " " + string(d.Result)); got != c.want || d.State == queue.Skipped && d.Error.Reason.Code != "rejected" {
 			t.Errorf("%+v: %s", c, got)

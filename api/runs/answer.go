@@ -89,6 +89,9 @@ func (q *approvalRequest) decide(a *command.Answer, approved bool) (err error) {
 	if fields == nil {
 		fields = map[string]json.RawMessage{}
 	}
+	if given, ok := fields["approved"]; ok && string(given) != strconv.FormatBool(approved) {
+		return submit.Refuse(wire.CodeBadRequest, `the field "approved" contradicts your decision: remove the field, and either approve or reject`)
+	}
 	fields["approved"] = strconv.AppendBool(nil, approved)
 	if a.Result, err = json.Marshal(fields); len(a.Result) > queue.MaxInline {
 		return submit.Refuse(wire.CodeTooLarge, "the answer is larger than 64 KiB: pass a reference to large data, such as a URL")

@@ -36,13 +36,6 @@ func TestDismiss_saysWhereToLookIfNothingMatches(t *testing.T) {
 	invoke(t, "", "task", "dismiss", "--cause", cause).says(t, "windrow status")
 }
 
-func TestApprove_refusesAContradiction(t *testing.T) {
-	canned{"POST /v1/runs/9c41e07b/tasks/ask/answer?approved=true": wire.Started{ID: idB, State: wire.RunRunning}}.serve(t)
-	invoke(t, "", "run", "approve", "9c41e07b", "ask", `{"approved":false}`).says(t, "contradicts approve")
-	invoke(t, "", "run", "reject", "9c41e07b", `{"approved":true}`).says(t, "contradicts reject")
-	invoke(t, "", "run", "approve", "9c41e07b", "ask", `{"approved":true}`).golden(t, "run-reject")
-}
-
 func TestApprove_namesTheFix(t *testing.T) {
 	canned{"GET /v1/runs/9c41e07b": map[string]string{"id": idB}}.serve(t)
 	invoke(t, "", "run", "approve", "9c41e07b").says(t, "no step of this run waits")

@@ -31,9 +31,6 @@ JSON has the other fields of its form. If the form has no field "approved", a re
 				return usagef(`%s: write the fields of the form as JSON, such as '{"FIELD": VALUE}'`, last)
 			}
 			return a.tell(args, func(c *windrow.Client, fields json.RawMessage) (*windrow.Started, error) {
-				if contradicts(fields, verb == "approve") {
-					return nil, usagef("the field \"approved\" contradicts %s: remove the field, and use `windrow run approve` or `windrow run reject`", verb)
-				}
 				step, err := stepToApprove(cmd.Context(), c, args)
 				if err != nil {
 					return nil, err
@@ -49,12 +46,6 @@ JSON has the other fields of its form. If the form has no field "approved", a re
 	}
 	cmd.Flags().StringVar(&as, "as", "", "your `NAME` if the approval has assignees; for the administrator's token, or none")
 	return cmd
-}
-
-// contradicts reports whether the fields of a form have another decision, which the node would overwrite.
-func contradicts(fields json.RawMessage, approved bool) bool {
-	var form map[string]any
-	return json.Unmarshal(fields, &form) == nil && form["approved"] != nil && form["approved"] != approved
 }
 
 // stepToApprove returns the step that the arguments name, or else the only one of the run that waits for a person.
