@@ -30,9 +30,22 @@ type Outcome struct {
 	// Files is the digest of the attempt's changes of the files that its run shares. They
 	// count if it is OK.
 	Files string
+	// Record is set if the task's function waits, and continues from it. The record of a failed
+	// attempt is only for a replay.
+	Record *Record
 	// Started and Finished are Unix nanoseconds of the worker's clock. They are
 	// shown to people and never used for decisions.
 	Started, Finished int64
+}
+
+// Record is the state of a function at the end of an attempt. Only a sandbox decodes it.
+type Record struct {
+	// Data is encrypted everywhere outside a worker.
+	Data []byte
+	// Blob is the digest of Data if that is large. Data is nil then.
+	Blob string
+	// Code lists the digests of the blobs with the language runtime and the images that the record needs.
+	Code []string
 }
 
 // Usage is the resource usage of an attempt.
@@ -59,12 +72,15 @@ type Error struct {
 	// After is the delay in nanoseconds that the guest requested before the
 	// next attempt. 0 leaves the delay to the policy.
 	After int64 `json:"-"`
+	// Restart lets a retry start at the function's first line, instead of its last wait.
+	Restart bool `json:"-"`
 }
 
 // Error types of an attempt.
 const (
 	ErrExitCode       = "exit_code"          // a command ended with a code other than 0
 	ErrTrap           = "trap"               // unreachable, division by zero, out of bounds …
+	ErrDiverged       = "diverged"           // a function cannot continue from its record
 	ErrTimeout        = "timeout"            // ended at its deadline
 	ErrCPUTimeout     = "cpu_timeout"        // ended at its limit of processor time
 	ErrSoftTimeout    = "soft_timeout"       // a host call after the soft limit
@@ -122,6 +138,15 @@ type Deferral struct {
 	// Replace makes the result of the only run in Wait the task's own result,
 	// as Celery's replace does. No further instance starts.
 	Replace bool
+
+	// The other fields are only for an outcome with a record, which has no State.
+
+	// Any ends the wait with the first run in Wait that ends.
+	Any bool
+	// Signals lists the names of the signals that end the wait.
+	Signals []string
+	// Cancelled reports that the function knows of its revoke, and waits while it cleans up.
+	Cancelled bool
 }
 
 // ChildRun is a canvas that a guest submits. Its run starts when the result of

@@ -77,6 +77,8 @@ type Attempt struct {
 	// Input is the stdin of a command. For a reactor, it is the JSON object
 	// {args, kwargs, input} for the envelope.
 	Input []byte
+	// Record is that of the attempt which this one continues, or nil.
+	Record []byte
 	// Timeout and Soft are in nanoseconds from the start of the attempt. Soft
 	// is 0 if there is no soft time limit, which the child only reports to the
 	// guest. The parent kills a child that does not end its attempt in time.
@@ -95,6 +97,7 @@ type Attempt struct {
 	Flush     bool // send the result before the next attempt starts
 	Answered  bool // the parent replies to host calls
 	Shares    bool // the task's run shares files
+	Inspect   bool // only show the function at the end of Record; it can reach nothing outside
 }
 
 const (
@@ -105,16 +108,16 @@ const (
 	flagAnswered
 	flagLoad
 	flagShares
-	flagsEnd
+	flagInspect
 )
 
 // Size returns an upper limit for the number of bytes that Append adds.
-func (a *Attempt) Size() int { return len(a.Input) + len(a.Task) + len(a.Args) + 128 }
+func (a *Attempt) Size() int { return len(a.Input) + len(a.Record) + len(a.Task) + len(a.Args) + 128 }
 
 // Append adds the attempt to a frame of kind KindAttempts.
 func (a *Attempt) Append(b []byte) []byte {
 	var flags byte
-	for i, on := range [...]bool{a.Describe, a.StreamLog, a.Progress, a.Flush, a.Answered, a.Load, a.Shares} {
+	for i, on := range [...]bool{a.Describe, a.StreamLog, a.Progress, a.Flush, a.Answered, a.Load, a.Shares, a.Inspect} {
 		if on {
 			flags |= 1 << i
 		}
@@ -127,6 +130,7 @@ func (a *Attempt) Append(b []byte) []byte {
 	for _, v := range [...]int64{a.Number, a.Timeout, a.Soft, a.CPU, a.Memory, a.MaxOutput, a.MaxLog} {
 		b = appendInt(b, v)
 	}
+	b = appendBytes(b, a.Record)
 	return appendBytes(b, a.Input)
 }
 
@@ -141,13 +145,10 @@ func DecodeAttempts(b []byte, to []Attempt) ([]Attempt, error) {
 			break
 		}
 		flags := d.byte("attempt flags")
-		if flags >= flagsEnd {
-			d.fail("attempt flags")
-		}
 		a := Attempt{
 			Describe: flags&flagDescribe != 0, StreamLog: flags&flagStreamLog != 0,
 			Progress: flags&flagProgress != 0, Flush: flags&flagFlush != 0, Answered: flags&flagAnswered != 0,
-			Load: flags&flagLoad != 0, Shares: flags&flagShares != 0,
+			Load: flags&flagLoad != 0, Shares: flags&flagShares != 0, Inspect: flags&flagInspect != 0,
 		}
 		a.Seq = d.uint("attempt seq")
 		d.fixed("attempt id", a.ID[:])
@@ -156,6 +157,7 @@ func DecodeAttempts(b []byte, to []Attempt) ([]Attempt, error) {
 		for _, v := range [...]*int64{&a.Number, &a.Timeout, &a.Soft, &a.CPU, &a.Memory, &a.MaxOutput, &a.MaxLog} {
 			*v = d.int("attempt number")
 		}
+		a.Record = d.bytes("attempt record", MaxRecord)
 		a.Input = d.bytes("attempt input", MaxFrame)
 		to = append(to, a)
 	}

@@ -14,6 +14,10 @@ const (
 	MaxReply = 2 << 20
 )
 
+// OpExtendRecord is a host call of the sandbox itself, which no guest can make. It appends its data to the record with which the
+// attempt has started, which may be empty. When it returns, all later attempts start with the longer record.
+const OpExtendRecord int32 = 1000
+
 // HostCall is a host call that the parent must answer. The attempt waits for
 // the reply.
 type HostCall struct {

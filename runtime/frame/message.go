@@ -73,6 +73,7 @@ const (
 	ExitSkipped                     // recalled before it started
 	ExitTimeout                     // stopped at its deadline
 	ExitCPU                         // stopped at its limit of processor time
+	ExitDiverged                    // the guest cannot continue from its record; Message says why
 	exitEnd
 )
 
@@ -85,6 +86,7 @@ type Result struct {
 	Trace    []byte
 	Output   []byte
 	Requests []byte // Requests as JSON; nil if there are none
+	Record   []byte // of a function that waits or has failed; else nil
 	Tail     []byte // end of the log
 	LogLen   int64  // length of the whole log in bytes
 	CPU      int64  // in nanoseconds
@@ -128,12 +130,13 @@ func (r *Result) Append(b []byte) []byte {
 	b = appendBytes(b, cut(r.Trace, MaxTrace))
 	b = appendBytes(b, r.Tail)
 	b = appendBytes(b, r.Requests)
+	b = appendBytes(b, r.Record)
 	return appendBytes(b, r.Output)
 }
 
 // Size returns an upper limit for the number of bytes that Append adds.
 func (r *Result) Size() int {
-	return 128 + len(r.Message) + len(r.Trace) + len(r.Tail) + len(r.Requests) + len(r.Output)
+	return 128 + len(r.Message) + len(r.Trace) + len(r.Tail) + len(r.Requests) + len(r.Record) + len(r.Output)
 }
 
 // AppendLog adds a piece of a log to a frame of kind KindMessages.
@@ -220,6 +223,7 @@ func decodeResult(d *decoder) Result {
 	r.Trace = d.bytes("trace", MaxTrace)
 	r.Tail = d.bytes("log tail", MaxTail)
 	r.Requests = d.bytes("asks", MaxRequests)
+	r.Record = d.bytes("record", MaxRecord)
 	r.Output = d.bytes("output", MaxFrame)
 	return r
 }

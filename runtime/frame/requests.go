@@ -1,6 +1,10 @@
 package frame
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+)
 
 // Requests contains the child runs, the deferral and the changes of the key-value state that
 // an attempt requests.
@@ -24,7 +28,37 @@ type Deferral struct {
 	Wait    []string        `json:"wait,omitempty"`    // ids of runs
 	After   int64           `json:"after,omitempty"`   // in nanoseconds
 	Replace bool            `json:"replace,omitempty"` // the result of the only run becomes the task's
+
+	// These need a record. See queue.Deferral.
+	Any       bool     `json:"any,omitempty"`
+	Signals   []string `json:"signals,omitempty"`
+	Cancelled bool     `json:"cancelled,omitempty"`
 }
+
+// Check returns an error if a task cannot wait in this way. With a record, its function continues where it is.
+func (d *Deferral) Check(hasRecord bool) error {
+	switch {
+	case len(d.Wait) == 0 && d.After == 0 && len(d.Signals) == 0:
+		return errors.New("a task needs runs to wait for, a signal or a duration")
+	case d.After < 0 || d.After > MaxPause:
+		return errors.New("a task can wait for up to one year at a time")
+	case len(d.Wait) > MaxWait:
+		return fmt.Errorf("a task can wait for at most %d runs: put them into one group", MaxWait)
+	case len(d.Signals) > MaxSignals:
+		return fmt.Errorf("a task can wait for at most %d signals at a time", MaxSignals)
+	case len(d.State) > MaxState:
+		return fmt.Errorf("the state is larger than %d KiB: store large data as a blob or outside Windrow", MaxState>>10)
+	case hasRecord && (d.Replace || d.State != nil), !hasRecord && (d.Any || d.Cancelled || d.Signals != nil):
+		return errors.New("the wait mixes the arguments of DEFER and WAIT")
+	}
+	return nil
+}
+
+// MaxSignals is the maximum number of signals that a task can wait for.
+const MaxSignals = 32
+
+// MaxRecord is the maximum size of a record in bytes.
+const MaxRecord = 48 << 20
 
 // MaxWait is the maximum number of runs that a task can wait for.
 const MaxWait = 1000

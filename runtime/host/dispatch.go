@@ -185,7 +185,7 @@ func message(j *job) frame.Attempt {
 		Timeout: int64(a.timeout()), Soft: int64(a.SoftTimeout), CPU: int64(a.CPUTimeout),
 		Memory: a.memory(), MaxOutput: a.maxOutput(), MaxLog: a.maxLog(),
 		Describe: j.describe, StreamLog: a.OnLog != nil, Progress: a.OnProgress != nil, Flush: a.AtMostOnce, Answered: a.OnHostCall != nil,
-		Shares: a.SharesFiles,
+		Shares: a.SharesFiles, Record: a.Record, Inspect: a.Inspect,
 	}
 }
 

@@ -154,6 +154,11 @@ type Attempt struct {
 	// the members args, kwargs and input of the call; the host adds the rest of
 	// the envelope.
 	Input []byte
+	// Record is the decrypted record from which the function continues, or nil. Module must have the code that the record names.
+	Record []byte
+	// Inspect shows the function at the end of Record instead. For one that waits, the result is its stack. One that has
+	// failed does so again, with its log, and opens its debugger if OnHostCall answers DEBUG. No other host call is made.
+	Inspect bool
 	// Timeout and SoftTimeout are counted from the start of the attempt, not
 	// from its submission.
 	Timeout, SoftTimeout time.Duration

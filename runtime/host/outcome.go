@@ -24,15 +24,15 @@ func outcome(a *Attempt, r *frame.Result) queue.Outcome {
 		Started: r.Started,
 	}
 	o.Finished = r.Started + r.Wall
-	if len(r.Output) > frame.SoftFrame/2 {
+	if len(r.Output)+len(r.Record) > frame.SoftFrame/2 {
 		o.Log = bytes.Clone(o.Log) // a copy, because the slice would keep the whole frame in memory
 	}
 	if r.Exit != frame.ExitOK {
-		o.Error = failure(a, r)
+		o.Error, o.Record = failure(a, r), recordOf(r)
 		return o
 	}
 	if len(r.Requests) > 0 {
-		if err := readRequests(r.Requests, &o); err != nil {
+		if err := readRequests(r.Requests, len(r.Record) > 0, &o); err != nil {
 			o.Error = &queue.Error{Type: queue.ErrInvalidOutput, Message: "invalid request of the attempt: " + err.Error()}
 			return o
 		}
@@ -54,8 +54,17 @@ func outcome(a *Attempt, r *frame.Result) queue.Outcome {
 	}
 	if o.OK = true; o.Defer == nil {
 		o.Result = result
+	} else {
+		o.Record = recordOf(r)
 	}
 	return o
+}
+
+func recordOf(r *frame.Result) *queue.Record {
+	if len(r.Record) == 0 {
+		return nil
+	}
+	return &queue.Record{Data: r.Record}
 }
 
 // failure returns the error for a failed attempt.
@@ -79,6 +88,9 @@ func failure(a *Attempt, r *frame.Result) *queue.Error {
 		return &queue.Error{Type: queue.ErrCPUTimeout, Message: tooMuchCPU(a)}
 	case frame.ExitUnavailable:
 		return &queue.Error{Type: queue.ErrUnavailable, Message: msg}
+	case frame.ExitDiverged:
+		return &queue.Error{Type: queue.ErrDiverged, Message: "the function cannot continue from its record: " + msg +
+			". To run it from its first line, use windrow task retry"}
 	case frame.ExitFail:
 		return guestFailure(r.Message)
 	default:
@@ -138,7 +150,7 @@ var reserved = map[string]bool{
 	queue.ErrOutOfMemory: true, queue.ErrStackOverflow: true, queue.ErrOutputTooLarge: true,
 	queue.ErrInputTooLarge: true, queue.ErrInputDamaged: true, queue.ErrInvalidOutput: true, queue.ErrExpression: true,
 	queue.ErrCrashed: true, queue.ErrWorkerLost: true, queue.ErrExpired: true, queue.ErrRevoked: true,
-	queue.ErrDependency: true, queue.ErrUnavailable: true,
+	queue.ErrDependency: true, queue.ErrUnavailable: true, queue.ErrDiverged: true,
 }
 
 // guestFailure decodes the guest's description of a failure. If parts of it are
@@ -150,6 +162,7 @@ func guestFailure(b []byte) *queue.Error {
 		Trace   string          `json:"trace"`
 		Retry   *bool           `json:"retry"`
 		After   json.RawMessage `json:"after"`
+		Restart bool            `json:"restart"`
 	}
 	if err := json.Unmarshal(b, &f); err != nil {
 		return &queue.Error{Type: guestType, Message: text(b)}
@@ -162,7 +175,7 @@ func guestFailure(b []byte) *queue.Error {
 		message = fmt.Sprintf("the task failed with the error type %q, which is reserved for the host: %s", f.Type, message)
 		f.Type = reservedType
 	}
-	return &queue.Error{Type: f.Type, Message: message, Trace: text([]byte(f.Trace)), Retry: f.Retry, After: after(f.After)}
+	return &queue.Error{Type: f.Type, Message: message, Trace: text([]byte(f.Trace)), Retry: f.Retry, After: after(f.After), Restart: f.Restart}
 }
 
 // maxAfter limits the retry delay that a guest can request.

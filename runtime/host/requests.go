@@ -19,7 +19,7 @@ const maxClockGap = int64(24 * time.Hour / time.Millisecond)
 
 // readRequests adds what an attempt requests beside its result to its outcome. An honest
 // child has already validated it, so an error means that the child broke the protocol.
-func readRequests(b []byte, o *queue.Outcome) error {
+func readRequests(b []byte, hasRecord bool, o *queue.Outcome) error {
 	var asks frame.Requests
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
@@ -28,6 +28,11 @@ func readRequests(b []byte, o *queue.Outcome) error {
 	}
 	if !json.Valid(b) || !utf8.Valid(b) {
 		return fmt.Errorf("the canvases are not valid JSON")
+	}
+	if asks.Defer != nil {
+		if err := asks.Defer.Check(hasRecord); err != nil {
+			return err
+		}
 	}
 	children, wait, err := readRuns(&asks, o.Started)
 	if err != nil {
@@ -85,11 +90,7 @@ func readRuns(asks *frame.Requests, started int64) ([]queue.ChildRun, *queue.Def
 }
 
 func readWait(w *frame.Deferral) (*queue.Deferral, error) {
-	switch {
-	case len(w.Wait) == 0 && w.After <= 0, len(w.Wait) > frame.MaxWait, w.After < 0, w.After > frame.MaxPause, len(w.State) > frame.MaxState:
-		return nil, fmt.Errorf("the task waits for %d runs or %s with a state of %d bytes, which is not allowed", len(w.Wait), time.Duration(w.After), len(w.State))
-	}
-	d := &queue.Deferral{State: w.State, After: w.After, Replace: w.Replace}
+	d := &queue.Deferral{State: w.State, After: w.After, Replace: w.Replace, Any: w.Any, Signals: w.Signals, Cancelled: w.Cancelled}
 	for _, s := range w.Wait {
 		id, err := queue.ParseID(s)
 		if err != nil || id.IsZero() || id != id.Run() {

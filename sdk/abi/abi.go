@@ -47,7 +47,12 @@ const (
 	OpSetVariable int32 = 37 // {name, value, description}: stores a variable, or deletes it if there is no value
 	OpShared      int32 = 38 // a decimal number, counting from 0: returns the next piece of the files that the run shares, or nothing at their end
 	OpShare       int32 = 39 // the next piece of the attempt's changes of these files; they take effect together with its result
+	OpWait        int32 = 40 // {runs, any, signals, after, cancelled}: waits without a worker slot; returns the envelope of the attempt that continues
+	OpDebug       int32 = 41 // only in a replay: shows a text to the user; returns the next line of input, or nothing at its end
 )
+
+// Waiting is the result of an entry point that has called WAIT, in a module that exports windrow_resume.
+const Waiting = 2
 
 // StreamSecure is a flag in the answer of CONNECT. The link to the external system is
 // encrypted as its connection says, or the host speaks the protocol itself. So
