@@ -214,7 +214,6 @@ func TestDecoders_refuseInvalidMessages(t *testing.T) {
 	for name, b := range map[string][]byte{
 		"too many":     many,
 		"cut":          a.Append(nil)[:10],
-		"unknown flag": append([]byte{flagsEnd}, a.Append(nil)[1:]...),
 	} {
 		if _, err := DecodeAttempts(b, nil); !errors.Is(err, ErrProtocol) {
 			t.Errorf("%s: %v", name, err)

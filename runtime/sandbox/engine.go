@@ -148,9 +148,12 @@ func (e *engine) base(r *runner) wazero.ModuleConfig {
 		WithFSConfig(mount(r.files)).
 		// wazero's default source seeds a generator for every instance, which
 		// would take half of a child's time.
-		WithRandSource(&r.image).
-		WithSysWalltime().
-		WithNanotime(r.image.now, 1).
+		WithRandSource(&r.function).
+		WithWalltime(func() (seconds int64, nanoseconds int32) {
+			now := r.function.wallClock()
+			return now / 1e9, int32(now % 1e9)
+		}, 1000).
+		WithNanotime(r.function.monotonicClock, 1).
 		WithNanosleep(r.sleep).
 		WithOsyield(func() {})
 }

@@ -9,6 +9,8 @@ import (
 
 	wazerosys "github.com/tetratelabs/wazero/experimental/sys"
 	"github.com/tetratelabs/wazero/sys"
+
+	"github.com/windrow-dev/windrow/runtime/record"
 )
 
 // Limits for the files of an attempt, in addition to the memory limit.
@@ -26,6 +28,7 @@ type files struct {
 	wazerosys.UnimplementedFS
 
 	memory *memory
+	log    *record.Log // for times
 	root   *node
 	began  int64 // start of the attempt, in nanoseconds since 1970
 	dirty  bool  // the attempt has changed something
@@ -62,7 +65,7 @@ type entry struct {
 }
 
 func newFiles(m *memory) *files {
-	f := &files{memory: m, root: &node{}}
+	f := &files{memory: m, log: &record.Log{}, root: &node{}}
 	f.createTree()
 	return f
 }
@@ -136,7 +139,7 @@ func (f *files) drop(n *node) {
 // changed records that the content of a node has changed.
 func (f *files) changed(n *node) {
 	f.dirty = true
-	n.mtime = time.Now().UnixNano()
+	n.mtime = f.log.Number(record.WallClock, time.Now().UnixNano())
 }
 
 // place is the target of a path: an entry of a directory, or the root, which
@@ -243,7 +246,7 @@ func (f *files) stat(n *node) sys.Stat_t {
 		st.Mode = fs.ModeDir | 0o700
 	}
 	if st.Mtim == atBeginning {
-		st.Mtim = f.began
+		st.Mtim = f.log.Number(record.WallClock, f.began)
 	}
 	if st.Atim == atBeginning {
 		st.Atim = st.Mtim

@@ -1,8 +1,8 @@
 package sandbox
 
 import (
-	"crypto/rand"
 	"encoding/binary"
+	"io"
 	mathrand "math/rand/v2"
 )
 
@@ -101,14 +101,10 @@ func isGoState(memory []byte, at int, seed [goSeed]byte) bool {
 }
 
 // renew gives the generator a new seed, which it takes before its next number.
-func (g goRandom) renew(memory []byte) error {
-	if g.at == 0 {
-		return nil
-	}
-	_, err := rand.Read(memory[g.at-goSeed : g.at])
+func (g goRandom) renew(memory []byte, random io.Reader) {
+	_, _ = random.Read(memory[g.at-goSeed : g.at]) // never fails
 	state := memory[g.at+goSeed:]
 	binary.LittleEndian.PutUint32(state, lastUsed)
 	binary.LittleEndian.PutUint32(state[4:], lastUsed)
 	binary.LittleEndian.PutUint32(state[8:], lastBlock)
-	return err
 }

@@ -2,7 +2,6 @@ package sandbox
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"strings"
 
@@ -30,10 +29,11 @@ type image struct {
 	size    int64 // of the memory, in bytes
 	globals []global
 	random  goRandom
-	taken   int64 // time of the guest's monotonic clock in the image
-	behind  int64 // nanoseconds by which that clock is behind frame.Now
-	unused  int   // consecutive images that only one attempt has used
-	paused  int   // attempts since the last of them
+	origin  []byte // see record.Record
+	taken   int64  // time of the guest's monotonic clock in the image
+	behind  int64  // nanoseconds by which that clock is behind frame.Now
+	unused  int    // consecutive images that only one attempt has used
+	paused  int    // attempts since the last of them
 	// foreign reports whether the guest has changed state outside its memory
 	// since its instance was created.
 	foreign  bool
@@ -64,6 +64,7 @@ func (m *image) fits(limit int64, r *region) bool {
 // start prepares for a new instance.
 func (m *image) start() {
 	m.foreign, m.open, m.begun, m.behind, m.drawn = false, 0, false, 0, m.drawn[:0]
+	m.random = goRandom{}
 }
 
 // now returns the time of the guest's monotonic clock. It continues from the
@@ -114,6 +115,14 @@ func mutableGlobals(mod api.Module) (list []global) {
 	}
 }
 
+// globalsOf returns the mutable globals of the attempt's instance, which may have no image.
+func (m *image) globalsOf(mod api.Module) []global {
+	if m.mod == mod {
+		return m.globals
+	}
+	return mutableGlobals(mod)
+}
+
 // wanted reports whether to create an image for a new instance.
 func (m *image) wanted() bool { return m.pages != nil && !m.pausing() }
 
@@ -151,7 +160,7 @@ func (m *image) reset(memory *memory) error {
 	for _, g := range m.globals {
 		g.Set(g.initial)
 	}
-	return m.random.renew(memory.region.bytes[:m.size])
+	return nil
 }
 
 // reusable reports whether a reset is enough to make the instance new.
@@ -172,13 +181,11 @@ func (m *image) drop(memory *memory) {
 	}
 }
 
-// Read implements io.Reader for the guest's random numbers.
-func (m *image) Read(p []byte) (int, error) {
-	n, err := rand.Read(p)
+// drew notes random bytes that the guest has received.
+func (m *image) drew(p []byte) {
 	if !m.begun && len(m.drawn) <= goSeed {
-		m.drawn = append(m.drawn, p[:min(n, goSeed+1)]...)
+		m.drawn = append(m.drawn, p[:min(len(p), goSeed+1)]...)
 	}
-	return n, err
 }
 
 // stateless lists the WASI functions that change nothing in the host which a

@@ -6,6 +6,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/windrow-dev/windrow/runtime/frame"
 )
 
 // pages stores the image of a linear memory in a file without a name. The
@@ -126,7 +128,8 @@ func (p *pages) reset(memory []byte) error {
 		p.copyBack(memory, p.faults.written)
 		return nil
 	}
-	written, err := p.scan(memory)
+	written := 0
+	err := p.scan(memory, func(list []pageRange) { written += p.copyBack(memory, list) })
 	if err != nil && p.stored != nil {
 		return unix.Madvise(memory, unix.MADV_DONTNEED)
 	}
@@ -166,11 +169,39 @@ const (
 	pageSwapped = 1 << 4
 )
 
-// scan copies back the written pages that the kernel lists, and returns their
-// number.
-func (p *pages) scan(memory []byte) (written int, err error) {
+// written appends the parts of the memory that the guest can have written.
+func (p *pages) written(memory []byte, parts []frame.Part) []frame.Part {
+	base := uint64(uintptr(unsafe.Pointer(unsafe.SliceData(memory))))
+	add := func(list []pageRange) {
+		for _, r := range list {
+			parts = append(parts, frame.Part{Start: int64(r.start - base), End: int64(r.end - base)})
+		}
+	}
+	if p.faults.none() {
+		add(p.faults.written)
+		return parts
+	}
+	defer p.forget() // so that reset counts them
+	if p.scan(memory, add) != nil {
+		return []frame.Part{{End: int64(len(memory))}}
+	}
+	return parts
+}
+
+// initial returns the page of the image at an offset, or nil for zeros.
+func (p *pages) initial(at int64) (b []byte) {
+	if p.stored != nil {
+		b, _ = p.stored.initial(at, at+frame.ImagePage)
+	} else if at < int64(p.used) {
+		b = p.clean[at:]
+	}
+	return b
+}
+
+// scan passes on the written pages that the kernel lists.
+func (p *pages) scan(memory []byte, use func([]pageRange)) error {
 	if p.pagemap < 0 {
-		return 0, unix.ENOSYS
+		return unix.ENOSYS
 	}
 	base := uint64(uintptr(unsafe.Pointer(unsafe.SliceData(memory))))
 	end := base + uint64(len(memory))
@@ -182,15 +213,15 @@ func (p *pages) scan(memory []byte) (written int, err error) {
 		arg.size = uint64(unsafe.Sizeof(arg))
 		n, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(p.pagemap), pagemapScan, uintptr(unsafe.Pointer(&arg)))
 		if errno != 0 {
-			return 0, errno
+			return errno
 		}
-		written += p.copyBack(memory, p.found[:n])
+		use(p.found[:n])
 		if at == base && arg.walkEnd >= end {
 			p.faults.written = p.found[:n] // the complete list
 		}
 		at = arg.walkEnd
 	}
-	return written, nil
+	return nil
 }
 
 // copyBack copies pages from the image to the memory, and returns their number.

@@ -2,7 +2,11 @@
 
 package sandbox
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/windrow-dev/windrow/runtime/frame"
+)
 
 // pages only supports images from the parent on this system. Other modules have
 // a new instance for each attempt.
@@ -21,3 +25,12 @@ func (*pages) close()                 {}
 func (*pages) capture([]byte) error   { return errNoImages }
 func (*pages) release([]byte) error   { return nil }
 func (p *pages) reset(b []byte) error { p.stored.clear(int64(len(b))); return nil }
+
+func (*pages) written(memory []byte, parts []frame.Part) []frame.Part {
+	return append(parts, frame.Part{End: int64(len(memory))})
+}
+
+func (p *pages) initial(at int64) []byte {
+	b, _ := p.stored.initial(at, at+frame.ImagePage)
+	return b
+}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/tetratelabs/wazero/api"
+
+	"github.com/windrow-dev/windrow/runtime/record"
 )
 
 // Numbers from WASI that poll_oneoff needs.
@@ -100,9 +102,9 @@ func (r *runner) wait(sub []byte) time.Duration {
 	if relative(sub) {
 		return time.Duration(min(at, 1<<63-1))
 	}
-	now := r.image.now()
+	now := r.function.log.Number(record.MonotonicClock, r.image.now())
 	if binary.LittleEndian.Uint32(sub[16:]) == clockRealtime {
-		now = time.Now().UnixNano()
+		now = r.function.wallClock()
 	}
 	return max(0, time.Duration(min(at, 1<<63-1))-time.Duration(now))
 }
@@ -126,6 +128,9 @@ func putEvent(event, sub []byte, hasFiles bool) {
 // sleep suspends the guest for poll_oneoff, at most until its deadline. It reports
 // this to the parent, which lets another attempt compute in the meantime.
 func (r *runner) sleep(ns int64) {
+	if r.function.log.Replaying() {
+		return
+	}
 	r.page.SetWaiting(true)
 	time.Sleep(min(time.Duration(ns), r.stop.left())) //nolint:forbidigo // it is what the guest asks for
 	r.page.SetWaiting(false)

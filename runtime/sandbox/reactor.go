@@ -17,6 +17,7 @@ import (
 // hostState is the state of one reactor attempt in the host.
 type hostState struct {
 	waiting  []byte // bytes for windrow.read
+	answered bool   // the last host call has replaced them
 	failed   []byte // argument of FAIL
 	archive  []byte // answer to the next FILES
 	toldSoft bool   // the guest knows that the soft time limit has passed
@@ -32,7 +33,7 @@ func (r *runner) hostCall(_ context.Context, mod api.Module, stack []uint64) {
 		stack[0] = r.refuse(abi.CodePointer, "the bytes are not in the guest's memory")
 		return
 	}
-	stack[0] = r.operate(op, arg)
+	stack[0] = r.function.call(op, arg)
 	r.garbage.call()
 }
 
@@ -40,7 +41,7 @@ func (r *runner) hostCall(_ context.Context, mod api.Module, stack []uint64) {
 // must be kept.
 func (r *runner) operate(op int32, arg []byte) uint64 {
 	switch op {
-	case abi.OpOutput, abi.OpSpawn, abi.OpDefer, abi.OpReplace, abi.OpChange:
+	case abi.OpOutput, abi.OpSpawn, abi.OpDefer, abi.OpReplace, abi.OpChange, abi.OpWait:
 		return r.conclude(op, arg)
 	case abi.OpFail:
 		if len(arg) > frame.MaxMessage {
@@ -127,6 +128,8 @@ func (r *runner) conclude(op int32, arg []byte) uint64 {
 		id, err = r.host.asks.spawn(arg)
 	case abi.OpDefer:
 		err = r.host.asks.pause(arg)
+	case abi.OpWait:
+		err = r.function.request(arg)
 	case abi.OpReplace:
 		id, err = r.host.asks.replace(arg)
 	case abi.OpChange:
@@ -148,13 +151,13 @@ const errNoTask = "not available while the module is loaded or described"
 
 // answer stores bytes for windrow.read and returns their number.
 func (r *runner) answer(b []byte) uint64 {
-	r.host.waiting = b
+	r.host.waiting, r.host.answered = b, true
 	return uint64(len(b))
 }
 
 // refuse stores a message for windrow.read and returns the code.
 func (r *runner) refuse(code int64, message string) uint64 {
-	r.host.waiting = []byte(message)
+	r.answer([]byte(message))
 	return uint64(code)
 }
 

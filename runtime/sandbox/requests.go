@@ -70,34 +70,53 @@ func (a *sideRequests) pause(arg []byte) error {
 		Wait  []queue.ID      `json:"wait"`
 		After json.RawMessage `json:"after"`
 	}
+	if err := decodeStrictly(arg, &asked); err != nil {
+		return fmt.Errorf(`DEFER accepts {"state": ANY, "wait": [RUN ID, …], "after": DURATION}: %w`, err)
+	}
+	return a.addDeferral(&frame.Deferral{State: asked.State}, asked.Wait, asked.After, false)
+}
+
+// waitFor adds the deferral of a function that continues where it is.
+func (a *sideRequests) waitFor(arg []byte) error {
+	var asked struct {
+		Runs      []queue.ID      `json:"runs"`
+		Any       bool            `json:"any"`
+		Signals   []string        `json:"signals"`
+		After     json.RawMessage `json:"after"`
+		Cancelled bool            `json:"cancelled"`
+	}
+	if err := decodeStrictly(arg, &asked); err != nil {
+		return fmt.Errorf(`WAIT accepts {"runs": [RUN ID, …], "any": BOOL, "signals": [NAME, …], "after": DURATION, "cancelled": BOOL}: %w`, err)
+	}
+	return a.addDeferral(&frame.Deferral{Any: asked.Any, Signals: asked.Signals, Cancelled: asked.Cancelled}, asked.Runs, asked.After, true)
+}
+
+func decodeStrictly(arg []byte, to any) error {
 	d := json.NewDecoder(bytes.NewReader(arg))
 	d.DisallowUnknownFields()
-	err := d.Decode(&asked)
+	err := d.Decode(to)
 	if err == nil && !(json.Valid(arg) && utf8.Valid(arg)) {
 		err = errors.New("there is text after it, or it is not valid UTF-8")
 	}
+	return err
+}
+
+func (a *sideRequests) addDeferral(w *frame.Deferral, runs []queue.ID, duration json.RawMessage, hasRecord bool) error {
+	after, err := pauseOf(duration)
 	if err != nil {
-		return fmt.Errorf(`DEFER accepts {"state": ANY, "wait": [RUN ID, …], "after": DURATION}: %w`, err)
-	}
-	after, err := pauseOf(asked.After)
-	switch {
-	case err != nil:
 		return err
-	case len(asked.Wait) == 0 && after == 0:
-		return errors.New("DEFER needs runs to wait for, a duration, or both")
-	case len(asked.Wait) > frame.MaxWait:
-		return fmt.Errorf("a task can wait for at most %d runs: put them into one group", frame.MaxWait)
-	case len(asked.State) > frame.MaxState:
-		return fmt.Errorf("the state is larger than %d KiB: store large data as a blob or outside Windrow", frame.MaxState>>10)
 	}
-	w := frame.Deferral{State: asked.State, After: int64(after)}
-	for _, id := range asked.Wait {
+	w.After = int64(after)
+	for _, id := range runs {
 		if id != id.Run() || id.IsZero() {
-			return fmt.Errorf("%s is a task id: DEFER waits for runs, whose ids SPAWN returns", id)
+			return fmt.Errorf("%s is a task id: a task waits for runs, whose ids SPAWN returns", id)
 		}
 		w.Wait = append(w.Wait, id.String())
 	}
-	return a.keepWait(&w)
+	if err := w.Check(hasRecord); err != nil {
+		return err
+	}
+	return a.keepWait(w)
 }
 
 // replace adds a child run whose result becomes the task's.

@@ -18,6 +18,7 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/module"
+	"github.com/windrow-dev/windrow/runtime/record"
 )
 
 // runner runs attempts in sequence, each in its own instance. Everything in the
@@ -27,6 +28,7 @@ type runner struct {
 	reactor bool
 	script  bool // the module is a language runtime
 	starts  bool // it has a start function; to look for a missing one takes 3% of a small attempt
+	resumes bool // it exports windrow_resume
 	page    *frame.StatusPage
 	in      *parentReader // nil if nothing replies to host calls
 	out     *parentWriter
@@ -42,17 +44,18 @@ type runner struct {
 	stdout output
 	log    log
 
-	attempt *frame.Attempt
-	stop    stopper
-	garbage garbage
-	began   time.Time
-	cpu     int64 // value of threadCPU at the end of the previous attempt or at the start of the batch
-	host    hostState
-	streams streams
-	entries entries
-	threads threads
-	linked  libraries
-	text    []byte // buffer for envelope
+	attempt  *frame.Attempt
+	stop     stopper
+	garbage  garbage
+	began    time.Time
+	cpu      int64 // value of threadCPU at the end of the previous attempt or at the start of the batch
+	host     hostState
+	function function
+	streams  streams
+	entries  entries
+	threads  threads
+	linked   libraries
+	text     []byte // buffer for envelope
 }
 
 // Environment variables of the guest.
@@ -66,8 +69,10 @@ const (
 func newRunner(ctx context.Context, e *engine, load *frame.Load, page *frame.StatusPage, out *parentWriter, pages *pages) (*runner, error) {
 	r := &runner{engine: e, reactor: load.Reactor, script: load.Script, page: page, out: out, image: image{pages: pages}}
 	r.starts = e.mod.ExportedFunctions()[module.StartExport] != nil
+	r.resumes = e.mod.ExportedFunctions()[resumeExport] != nil
 	r.memory.tell = page.SetMemory
 	r.files = newFiles(&r.memory)
+	r.function.r, r.files.log, r.log.muted = r, &r.function.log, r.function.repeats
 	r.ctx = experimental.WithMemoryAllocator(ctx, &r.memory)
 	// Each change copies the configuration, which takes 10% of a small attempt.
 	// So r.first already has the most common attempt number. It is created
@@ -178,6 +183,10 @@ func (r *runner) end(kept, missing int64) {
 
 // make runs the guest and adds the outcome to the result.
 func (r *runner) make(res *frame.Result) {
+	if err := r.function.begin(r.attempt); err != nil {
+		r.classifyExit(res, err)
+		return
+	}
 	mod, err := r.instance()
 	if errors.Is(err, errRegion) {
 		res.Exit, res.Message = frame.ExitMemory, []byte(err.Error())
@@ -185,7 +194,9 @@ func (r *runner) make(res *frame.Result) {
 	}
 	if err == nil {
 		r.stop.use(mod)
-		err = r.call(mod)
+		if err = r.call(mod); errors.Is(err, errWaits) {
+			err = nil
+		}
 		if m := mod.Memory(); m != nil { // also if the instance has already ended
 			res.Memory = int64(m.Size()) - r.memory.initial + r.memory.blocks.peak()
 		}
@@ -196,6 +207,7 @@ func (r *runner) make(res *frame.Result) {
 		}
 	}
 	r.classifyExit(res, err)
+	r.function.finish(res)
 }
 
 // errRegion is the error of an attempt whose memory cannot be reserved.
@@ -205,7 +217,7 @@ var errRegion = errors.New("no memory")
 // memory of its image, or a new one.
 func (r *runner) instance() (api.Module, error) {
 	if mod := r.image.mod; mod != nil {
-		same := r.script || !r.attempt.Describe && bytes.Equal(r.attempt.Args, r.args)
+		same := r.script || !r.attempt.Describe && bytes.Equal(r.attempt.Args, r.args) && r.function.fits()
 		if limit := r.limit(); same && r.image.fits(limit, &r.memory.region) {
 			if r.image.reset(&r.memory) == nil {
 				r.memory.again(limit)
@@ -285,7 +297,14 @@ func (e errMissing) Error() string { return "the module does not export " + stri
 
 // call calls the entry point of the guest, after the start function of a new
 // instance.
-func (r *runner) call(mod api.Module) error {
+func (r *runner) call(mod api.Module) (err error) {
+	defer func() { // outside of the guest, wazero does not recover what ends an attempt
+		if p := recover(); p != nil {
+			if err, _ = p.(error); !errors.Is(err, errDeadline) && !errors.Is(err, errCPU) && divergence(err) == "" {
+				panic(p)
+			}
+		}
+	}()
 	if r.image.mod != mod && r.starts {
 		if _, err := mod.ExportedFunction(module.StartExport).Call(r.ctx); err != nil {
 			return err
@@ -321,27 +340,33 @@ func (r *runner) callReactor(mod api.Module, entry string) error {
 	if r.attempt.Describe {
 		return r.enter(mod, entry)
 	}
-	if r.image.mod == nil && r.image.wanted() {
+	if r.image.mod == nil {
 		if err := r.prepare(mod); err != nil {
 			return err
 		}
-		r.image.capture(mod, &r.memory, r.log.total == 0 && len(r.stdout.b) == 0 && !r.files.dirty)
 	}
 	r.image.begun = true
-	return r.withSharedFiles(func() error {
-		r.host.waiting = r.envelope()
-		return r.enter(mod, entry)
-	})
+	return r.function.run(mod)
 }
 
-// prepare lets a guest do work before its image is taken, so that attempts do not
-// repeat it.
+// prepare takes the image of a new instance. Before that, the guest can do work, so that attempts do not repeat it.
 func (r *runner) prepare(mod api.Module) error {
 	const entry = "windrow_load"
-	if mod.ExportedFunction(entry) == nil {
-		return nil
+	var wanted int64
+	if r.image.wanted() {
+		wanted = 1
 	}
-	return r.enter(mod, entry)
+	wanted = r.function.log.Number(record.Choice, wanted)
+	if wanted != 0 && mod.ExportedFunction(entry) != nil {
+		if err := r.enter(mod, entry); err != nil {
+			return err
+		}
+	}
+	r.function.initialized()
+	if wanted != 0 && r.image.pages != nil {
+		r.image.capture(mod, &r.memory, !r.log.used && len(r.stdout.b) == 0 && !r.files.dirty)
+	}
+	return nil
 }
 
 // enter calls a function of the guest that returns 0 on success.
@@ -381,6 +406,8 @@ func (r *runner) classifyExit(res *frame.Result, err error) {
 	switch {
 	case err == nil, errors.As(err, &exit) && exit.ExitCode() == 0:
 		res.Exit = frame.ExitOK
+	case divergence(err) != "":
+		res.Exit, res.Message = frame.ExitDiverged, []byte(divergence(err))
 	case errors.Is(err, errOutput):
 		res.Exit = frame.ExitOutput
 	case errors.As(err, &missing):
@@ -408,6 +435,12 @@ func (r *runner) classifyExit(res *frame.Result, err error) {
 	case r.host.toldSoft && (res.Exit == frame.ExitTrap || res.Exit == frame.ExitCode):
 		res.Exit = frame.ExitSoft
 	}
+}
+
+// divergence returns why a function cannot continue from its record, or "" for another error.
+func divergence(err error) record.Diverged {
+	d, _ := errors.AsType[record.Diverged](err)
+	return d
 }
 
 // trap splits wazero's error into the message and the guest's stack.

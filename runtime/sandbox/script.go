@@ -88,7 +88,7 @@ func (m *image) resume(mod api.Module, globals []global, from *frame.Image) erro
 	if len(globals) < len(from.Globals) || len(globals) > len(from.Globals) && !from.Base {
 		return errors.New("the image does not belong to this language runtime")
 	}
-	m.globals = globals
+	m.globals, m.origin = globals, scriptOrigin(from)
 	for i, value := range from.Globals {
 		m.globals[i].initial = value
 		m.globals[i].Set(value)

@@ -41,10 +41,10 @@ func (r *runner) withSharedFiles(guest func() error) error {
 	return r.failSharing(err)
 }
 
-// failSharing lets the attempt fail as if the guest had reported the error. It returns the error if a time limit has caused it.
+// failSharing lets the attempt fail as if the guest had reported the error. It returns nil, as the guest would.
 func (r *runner) failSharing(err error) error {
-	if err == nil || errors.Is(err, errDeadline) || errors.Is(err, errCPU) {
-		return err
+	if err == nil {
+		return nil
 	}
 	r.host.failed, _ = json.Marshal(map[string]string{"type": "shared_files", "message": fmt.Sprintf("%.1000s", err)}) // it has only strings
 	return nil
@@ -56,15 +56,8 @@ type sharedStream struct {
 	pieces int
 }
 
-func (s *sharedStream) call(op int32, arg []byte) (err error) {
-	defer func() { // at a time limit, host calls panic to end the guest
-		if p := recover(); p != nil {
-			if err, _ = p.(error); !errors.Is(err, errDeadline) && !errors.Is(err, errCPU) {
-				panic(p)
-			}
-		}
-	}()
-	if int64(s.r.ask(op, arg)) < 0 {
+func (s *sharedStream) call(op int32, arg []byte) error {
+	if int64(s.r.function.call(op, arg)) < 0 {
 		return errors.New(string(s.r.host.waiting))
 	}
 	return nil

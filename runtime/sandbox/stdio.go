@@ -74,6 +74,8 @@ type log struct {
 	max   int64 // limit of the bytes that the parent accepts
 	head  int64 // bytes that are forwarded immediately
 	to    logTarget
+	muted func() bool // reports whether to drop what is written; can be nil
+	used  bool        // something was written, or dropped
 	// tail contains the last bytes written. It holds up to twice as many as
 	// needed, so that they are rarely moved.
 	tail []byte
@@ -90,11 +92,14 @@ type logTarget interface {
 // reset starts the log of another attempt. to is nil if the parent does not
 // want the log.
 func (l *log) reset(max int64, to logTarget) {
-	l.total, l.max, l.to, l.tail = 0, max, to, l.tail[:0]
+	l.total, l.max, l.to, l.tail, l.used = 0, max, to, l.tail[:0], false
 	l.head = max - min(max/2, frame.MaxLogEnd)
 }
 
 func (l *log) Write(p []byte) (int, error) {
+	if l.used = l.used || len(p) > 0; l.muted != nil && l.muted() {
+		return len(p), nil
+	}
 	if l.to != nil {
 		l.pass(p)
 	}

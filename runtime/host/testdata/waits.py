@@ -1,0 +1,17 @@
+import random
+import time
+import uuid
+
+from windrow import task
+from windrow._tasks import _host
+
+
+@task
+def steps(n: int):
+    began, drawn = time.monotonic(), []
+    for name in {f"step {i}" for i in range(n)}:
+        drawn.append(f"{name} {random.random()} {uuid.uuid4()} {time.time()}")
+        print(drawn[-1])
+        _host.call(40, b'{"after":1}')
+    assert time.monotonic() > began
+    return drawn

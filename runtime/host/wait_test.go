@@ -1,0 +1,42 @@
+package host
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/source"
+)
+
+func waitsModule(t *testing.T, h *Host) Module {
+	t.Helper()
+	m := sourceModule(t, source.Manifest{Language: "python", Entry: "waits"}, map[string]string{"waits.py": "testdata/waits.py"})
+	if err := h.Compile(t.Context(), m); err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
+// continued returns the attempt after a wait, with the member resume of its envelope.
+func continued(a *Attempt, o *queue.Outcome, resume string) *Attempt {
+	next := *a
+	next.Number, next.Record, next.Input = a.Number+1, o.Record.Data, []byte(`{"resume":`+resume+`}`)
+	return &next
+}
+
+func TestWait_keepsVariablesAndRepeatsNothing(t *testing.T) {
+	h := newLanguageHost(t)
+	a := call(waitsModule(t, h), "steps", `{"args":[12]}`)
+	var printed []byte
+	o := run(t, h, a)
+	for ; o.Defer != nil; o = run(t, h, a) {
+		t.Log(len(o.Record.Data), o.Usage)
+		printed = append(printed, o.Log...)
+		a = continued(a, &o, `{}`)
+	}
+	var kept []string
+	if err := json.Unmarshal(o.Result, &kept); err != nil || len(kept) != 12 || strings.Join(kept, "\n")+"\n" != string(printed) {
+		t.Fatalf("returned %s %+v after it printed:\n%s", o.Result, o.Error, printed)
+	}
+}
