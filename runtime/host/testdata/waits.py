@@ -2,8 +2,7 @@ import random
 import time
 import uuid
 
-from windrow import task
-from windrow._tasks import _host
+from windrow import sleep, task
 
 
 @task
@@ -12,6 +11,6 @@ def steps(n: int):
     for name in {f"step {i}" for i in range(n)}:
         drawn.append(f"{name} {random.random()} {uuid.uuid4()} {time.time()}")
         print(drawn[-1])
-        _host.call(40, b'{"after":1}')
+        sleep(1)
     assert time.monotonic() > began
     return drawn

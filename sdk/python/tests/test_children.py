@@ -3,7 +3,7 @@
 import dataclasses
 import unittest
 
-from windrow import RunError, TaskError, chain, chord, context, defer, group, replace, sleep, task, testing
+from windrow import RunError, TaskError, chain, chord, context, defer, group, replace, sleep, task, testing, wait_any, wait_for
 
 
 @dataclasses.dataclass
@@ -91,20 +91,12 @@ def poll():
 
 
 @task
-def careless(how: str):
-    """Catches the exception that ends the attempt."""
+def careless():
+    """Catches the exception that ends the function."""
     try:
-        found = add.delay(1, 2).get()
+        replace(add.s(1, 2))
     except:  # noqa: E722
-        if how == "raises":
-            raise ValueError from None
-        if how == "starts":
-            square.delay(-1)
-        found = "wrong"
-    finally:
-        if how == "returns":
-            return found  # noqa: B012
-    return found
+        return square.delay(-1).get()
 
 
 @task
@@ -128,31 +120,25 @@ async def gathers():
 
 
 @task
-def random_way():
-    if context.attempt == 1:
-        square.delay(1).get()
-    return add.delay(1, 2).get()
-
-
-def as_on_another_node(items: list[int]) -> list[int]:
-    """Returns items as a set does: in another order after a wait."""
-    return items if context.attempt == 1 else items[::-1]
+def fulfil():
+    reminders = 0
+    try:
+        while not wait_for("paid", timeout="72h", default=None):
+            reminders += 1
+        return [reminders, context.attempt]
+    finally:
+        print("released", add.delay(1, 2).get())
 
 
 @task
-def by_set(how: str):
-    numbers = as_on_another_node([2, 3, 4])
-    if how == "map":
-        return dict(zip(numbers, square.map(numbers).delay().get()))
-    if how == "one by one":
-        return {n: square.delay(n).get().value for n in numbers}
-    if how == "options":
-        runs = {n: add.s(0, 0).set(queue=f"q{n}").delay() for n in numbers}
-        sleep("1m")
-        return sorted(runs, key=lambda n: runs[n].id)
-    runs = {n: square.delay(n) for n in numbers}
-    sleep("1m")
-    return {n: run.get(timeout=60 if how == "limit" else None).value for n, run in runs.items()}
+def first():
+    run = square.delay(2)
+    return [wait_any(run, "stop") is run, run.state, wait_any("a", "b"), wait_for("a", Square).value, wait_for("b")]
+
+
+@task
+def impatient():
+    wait_for("paid", timeout=5)
 
 
 @task
@@ -171,12 +157,12 @@ def external() -> int:
 class Children(unittest.TestCase):
     def test_results_have_their_type(self):
         outcome = testing.run(total, [1, 2, 3])
-        self.assertEqual((outcome.result, outcome.log, len(outcome.runs)), (14, "started\n" * 2, 1))
+        self.assertEqual((outcome.result, outcome.log, len(outcome.runs)), (14, "started\n", 1))
         self.assertEqual(outcome.runs[0], {"map": {"task": {"task": ".square", "args": []}, "items": [1, 2, 3]}})
 
-    def test_waits_once_for_all(self):
+    def test_starts_each_once(self):
         outcome = testing.run(one_by_one, [1, 2, 3])
-        self.assertEqual((outcome.result, len(outcome.waits), len(outcome.runs)), (14, 1, 3))
+        self.assertEqual((outcome.result, len(outcome.waits), len(outcome.runs)), (14, 3, 3))
 
     def test_error_and_sleep(self):
         outcome = testing.run(tolerant, -1)
@@ -203,27 +189,28 @@ class Children(unittest.TestCase):
         self.assertRegex(error.message, "^the result of task mistyped .*: must be a whole number, not a string$")
         self.assertEqual((error.type, error.retry), ("invalid_result", False))
 
-    def test_caught_wait(self):
-        for how in ("continues", "raises", "starts", "returns"):
-            with self.subTest(how):
-                outcome = testing.run(careless, how)
-                self.assertEqual((outcome.result, len(outcome.runs)), (3, 1))
+    def test_caught_replacement(self):
+        outcome = testing.run(careless)
+        self.assertEqual((outcome.result, len(outcome.runs)), (3, 1))
+
+    def test_in_coroutines(self):
         self.assertEqual(testing.run(gathers).result, [2, 4])
 
-    def test_other_way_after_waiting(self):
-        self.assertEqual(testing.run(random_way).error.type, "changed_order")
+    def test_signal_after_reminders(self):
+        outcome = testing.Node(signals=[("150h", "paid", None)]).run(fulfil)
+        self.assertEqual((outcome.result, outcome.log), ([2, 4], "released 3\n"))
 
-    def test_other_order_after_waiting(self):
-        for how in ("all at once", "limit"):
-            outcome = testing.run(by_set, how)
-            self.assertEqual((outcome.result, len(outcome.runs)), ({"2": 4, "3": 9, "4": 16}, 3), how)
-        self.assertEqual(testing.run(by_set, "options").result, [2, 3, 4])
+    def test_revoke_runs_finally(self):
+        outcome = testing.Node(revoke_after="100h").run(fulfil)
+        self.assertEqual((outcome.error.type, outcome.error.retry, outcome.log), ("cancelled", False, "released 3\n"))
 
-    def test_other_arguments_after_waiting(self):
-        for how in ("map", "one by one"):
-            error = testing.run(by_set, how).error
-            self.assertEqual(error.type, "changed_order", how)
-            self.assertRegex(error.message, "square.? with other arguments.* sorted")
+    def test_first_of_several(self):
+        signals = [(1, "b", 1), (2, "b", False), (3, "a", {"of": 3, "value": 9})]
+        self.assertEqual(testing.Node(signals=signals).run(first).result, [True, "success", ["b", 1], 9, False])
+
+    def test_no_signal(self):
+        self.assertEqual(testing.run(impatient).error.type, "TimeoutError")
+        self.assertRaisesRegex(LookupError, "for ever", testing.run, first)
 
     def test_limit(self):
         self.assertEqual(testing.run(limited).result, 6)

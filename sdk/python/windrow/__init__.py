@@ -12,6 +12,7 @@
 from typing import TYPE_CHECKING
 
 from ._errors import (
+    Cancelled,
     DefinitionError,
     Fatal,
     InvalidArguments,
@@ -25,7 +26,7 @@ from ._errors import (
 from ._schema._field import Field
 from ._tasks._asset import asset_events, emit
 from ._tasks._canvas import Canvas, chain, chord, group
-from ._tasks._children import defer, replace, sleep
+from ._tasks._children import Signal, defer, replace, sleep, wait_any, wait_for
 from ._tasks._connection import Connection, connection
 from ._tasks._connection_info import ConnectionInfo, connection_info
 from ._tasks._context import Context, context, load_checkpoint, progress, save_checkpoint
@@ -39,6 +40,7 @@ from ._tasks._task import Task, external, task
 from ._tasks._workflow import Workflow, workflow
 
 for _error in (
+    Cancelled,
     DefinitionError,
     Fatal,
     HTTPError,
@@ -67,9 +69,9 @@ def __getattr__(name: str) -> object:
 
 
 __all__ = [
-    "APIError", "AsyncClient", "Canvas", "Client", "Connection", "ConnectionInfo", "Context", "DefinitionError", "Fatal",
+    "APIError", "AsyncClient", "Cancelled", "Canvas", "Client", "Connection", "ConnectionInfo", "Context", "DefinitionError", "Fatal",
     "Field", "HTTPError", "HostError", "InvalidArguments", "InvalidResult", "Response", "Result", "Retry", "Run", "RunError",
-    "Skip", "SoftTimeout", "State", "Task", "TaskError", "Workflow", "asset_events", "chain", "chord", "connection",
+    "Signal", "Skip", "SoftTimeout", "State", "Task", "TaskError", "Workflow", "asset_events", "chain", "chord", "connection",
     "connection_info", "context", "defer", "emit", "external", "group", "http", "load_checkpoint", "progress", "replace",
-    "save_checkpoint", "schedule", "secret", "send_signal", "sleep", "state", "task", "variable", "workflow",
+    "save_checkpoint", "schedule", "secret", "send_signal", "sleep", "state", "task", "variable", "wait_any", "wait_for", "workflow",
 ]  # fmt: skip

@@ -60,6 +60,15 @@ class SoftTimeout(TaskError):
     """
 
 
+class Cancelled(BaseException):
+    """The task was revoked. A wait raises it once, so that ``finally`` runs. The clean-up can start tasks and wait again.
+
+    As with asyncio's CancelledError, ``except Exception`` does not catch it.
+    """
+
+    error_type = "cancelled"
+
+
 class InvalidArguments(TaskError, ValueError):
     """The arguments do not match the signature of the task. It is never retried."""
 

@@ -20,7 +20,7 @@ from ._errors import DefinitionError, Fatal
 from ._sandbox import _failure, _libraries, _log, _manifest, _packages, _process, _renew, _run, _shared_files
 from ._schema import _json
 from ._standins import _botocore, _compiled, _sentry, _site, _unavailable
-from ._tasks import _host
+from ._tasks import _host, _wait
 from ._tasks._task import Task, tasks
 
 _SOURCE = "/app/windrow.json"
@@ -228,6 +228,7 @@ def run() -> int:
     try:
         if shares:
             _shared_files.load()
+            _wait.around.append(_shared_files.exchanged)
         status = int(_runner.run(envelope))
         if status == 0:
             _process.end_attempt()

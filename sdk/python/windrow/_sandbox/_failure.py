@@ -10,8 +10,8 @@ from typing import Any
 
 from .. import _duration, _traceback
 from .._checks import _environment, _settings
-from .._errors import Fatal, InvalidArguments, InvalidResult, Retry, Skip, SoftTimeout, type_of
-from .._tasks import _host
+from .._errors import Cancelled, Fatal, InvalidArguments, InvalidResult, Retry, Skip, SoftTimeout, type_of
+from .._tasks import _host, _inspect, _wait
 from .._tasks._task import Task
 from . import _user_module
 
@@ -40,10 +40,12 @@ def describe(error: BaseException, task: Task[Any, Any] | None = None) -> dict[s
         failure["retry"] = True
         if error.after is not None:
             failure["after"] = _duration.text(error.after)
-    elif isinstance(error, (Fatal, Skip, InvalidArguments, InvalidResult)):
+    elif isinstance(error, (Cancelled, Fatal, Skip, InvalidArguments, InvalidResult)):
         failure["retry"] = False
     elif task is not None and (decision := task.retries(error)) is not None:
         failure["retry"] = decision
+    if _wait.function.restarts:
+        failure["restart"] = True
     return failure
 
 
@@ -56,7 +58,7 @@ def report(error: BaseException, task: Task[Any, Any] | None = None) -> int:
         failure["message"] += f": {advice}"
         if sys.version_info >= (3, 11):
             error.add_note(advice)
-    if not isinstance(error, (Skip, InvalidArguments, _settings.SettingsError)):
+    if not isinstance(error, (Cancelled, Skip, InvalidArguments, _settings.SettingsError)):
         failure["trace"] = _traceback.text(error)
         with contextlib.suppress(ValueError):  # the task has closed it
             print(failure["trace"], file=sys.stderr)
@@ -71,7 +73,7 @@ def report(error: BaseException, task: Task[Any, Any] | None = None) -> int:
             with contextlib.suppress(MemoryError):
                 _ = [bytearray(1 << 30) for _ in range(3)]  # more than any limit, so that the host records the type out_of_memory
         return 1
-    _host.call(_host.FAIL, _fitting(failure))
+    _inspect.fail(_fitting(failure), error)
     return 1
 
 

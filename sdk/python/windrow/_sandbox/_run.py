@@ -8,8 +8,7 @@ from typing import Any
 
 from .._errors import Fatal, InvalidArguments, SoftTimeout
 from .._schema import _json, _scalars
-from .._tasks import _host
-from .._tasks._journal import Suspension, suspension
+from .._tasks import _host, _wait
 from .._tasks._task import Task, tasks
 from . import _failure, _soft_limit
 
@@ -24,6 +23,8 @@ def run(envelope: bytes, task: Task[Any, Any] | None = None) -> int:
         task = task or find(call["task"])
         if task is None:
             raise InvalidArguments(f"this module has no task {call['task']}", type="unknown_task")
+        if "resume" in call and "journal" in (call["resume"].get("state") or ()):
+            raise Fatal("this task began to wait in a version of Windrow that kept no variables: start it again with windrow task retry", type="invalid_wait")
         if task.log_level is not None:
             logging.getLogger().setLevel(task.log_level)
         args, kwargs = task.signature.bind(_scalars.with_digits(envelope) if task.signature.needs_digits else call)
@@ -35,18 +36,17 @@ def run(envelope: bytes, task: Task[Any, Any] | None = None) -> int:
                 result = wait(result)
         finally:
             _soft_limit.stop()
-        if result is not None and not suspension():
+        if result is not None and not _wait.function.deferral:
             _host.call(_host.OUTPUT, _json.encode(result))
     except BaseException as e:  # also SystemExit
-        if not suspension():
+        if not _wait.function.deferral:
             return _failure.report(e, task)
-    waits = suspension()
-    return _suspend(waits) if waits else 0
+    return _defer(_wait.function.deferral) if _wait.function.deferral else 0
 
 
-def _suspend(suspension: Suspension) -> int:
+def _defer(deferral: _wait.Deferral) -> int:
     try:
-        suspension.report()
+        deferral.report()
         return 0
     except Exception as e:
         return _failure.report(Fatal(f"the task cannot wait: {e}", type="invalid_wait"))

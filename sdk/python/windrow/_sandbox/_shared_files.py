@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import io
 import itertools
 import json
 import os
+from collections.abc import Iterator
 from typing import Any
 
 from .._tasks import _host
@@ -30,6 +32,9 @@ copies: set[str] = set()
 
 current: set[str] = set()
 """The paths at which the shell finds the same as this attempt did at its start."""
+
+_applied: list[bytes] = []
+"""The first lines of the changes that the function has loaded before its last wait."""
 
 
 class _Cluster(io.RawIOBase):
@@ -60,10 +65,15 @@ class _Cluster(io.RawIOBase):
 def load() -> None:
     """Creates the files that earlier attempts of the run have left."""
     layers = io.BufferedReader(_Cluster())
-    changed: set[str] = set()
-    for line in layers:
+    changed = {path for path, _ in received}
+    for number, line in enumerate(layers):
         change = json.loads(line)
         path = change["path"]
+        if _applied[number : number + 1] == [line]:
+            for done in range(0, size := change.get("size", 0), _PIECE):
+                layers.read(min(_PIECE, size - done))
+            continue
+        _applied[number:] = [line]
         current.add(path)
         if change.get("copy"):
             layers.read(change["size"])
@@ -74,7 +84,8 @@ def load() -> None:
         if change.get("folder"):
             _create_folder(path)
             continue
-        _remove(path)
+        if change.get("deleted") or os.path.isdir(path):  # a file stays the same one, because it can be open during a wait
+            _remove(path)
         if not change.get("deleted"):
             _create_folder(os.path.dirname(path))
             with open(path, "wb") as file:
@@ -82,7 +93,22 @@ def load() -> None:
                 for done in range(0, size, _PIECE):
                     file.write(layers.read(min(_PIECE, size - done)))
             os.utime(path, ns=(change.get("modified", 0),) * 2)
+    _begin()
+
+
+def _begin() -> None:
+    at_start.clear()
     at_start.update(versions())
+    copies.clear()
+
+
+@contextlib.contextmanager
+def exchanged() -> Iterator[None]:
+    """Passes on the changes before a wait, and loads those of other tasks after it."""
+    save()
+    _begin()
+    yield
+    load()
 
 
 def _text(version: tuple[int, ...] | None) -> str:

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
-from .._tasks import _host
+from .._tasks import _host, _wait
 
 _TIMER = 1
 _started = False
@@ -18,16 +19,31 @@ def start(error: Callable[[], BaseException]) -> None:
         return
     import signal
 
-    import _windrow
-
     def interrupt(*_: object) -> None:
-        if _started:
-            _host.call(_host.REMAINING, b"")  # tells the host that the task knows its limit
+        if not _started:
+            return
+        if not int(_host.call(_host.REMAINING, b"")):  # also tells the host that the task knows its limit
             raise error()
+        _set_timer()  # a later attempt continues the function
 
     signal.signal(signal.SIGUSR1, interrupt)
     _started = True
+    _wait.around.append(_renewed)
+    _set_timer()
+
+
+def _set_timer() -> None:
+    import signal
+
+    import _windrow
+
     _windrow.set_timer(_TIMER, signal.SIGUSR1, max(int(_host.call(_host.REMAINING, b"")) / 1000, 1e-6), 0)
+
+
+@contextlib.contextmanager
+def _renewed() -> Iterator[None]:
+    yield
+    _set_timer()
 
 
 def stop() -> None:

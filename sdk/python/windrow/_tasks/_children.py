@@ -2,24 +2,26 @@
 
 from __future__ import annotations
 
-import hashlib
 from collections.abc import Iterable
-from typing import Any, NoReturn
+from typing import Any, NamedTuple, NoReturn, TypeVar, overload
 
 from .. import _duration
 from .._errors import DefinitionError
 from .._schema import _json
 from .._schema._form import CanvasForm, as_step
-from . import _host, _values
-from ._journal import Suspension, journal
+from . import _host, _result, _values, _wait
+from ._context import convert
 from ._result import Run
 
+T = TypeVar("T")
+D = TypeVar("D")
 
-def start(canvas: CanvasForm, operation: int = _host.SPAWN, *, name: str | None = None) -> Run:
-    """Starts a run, or finds it in the journal. An ordinary program submits it to a server. With the operation START, the run
-    does not wait for the success of the attempt.
+_RAISE: Any = object()
 
-    The journal recognizes the run by a digest of the canvas. A caller whose canvas can differ after a wait gives the run a name instead.
+
+def start(canvas: CanvasForm, operation: int = _host.SPAWN) -> Run:
+    """Starts a run. An ordinary program submits it to a server. With the operation START, the run does not wait for the success of
+    the attempt.
     """
     if _values.builder is not None:
         raise DefinitionError(f"the function of a workflow starts nothing: {as_step(canvas)}")
@@ -27,37 +29,74 @@ def start(canvas: CanvasForm, operation: int = _host.SPAWN, *, name: str | None 
         from . import _client  # tasks do not need the client
 
         return _client.submit(canvas)
-    request = _json.encode_call(canvas.form)
-    key = f"{_names(canvas.form)} {name or hashlib.sha256(request).hexdigest()[:12]}"
-    entry = journal().next(key) or journal().add(key, _host.ask(operation, request).decode())
-    run = Run(entry[1], canvas.read)
-    journal().held.add(run)
-    return run
-
-
-def _names(form: Any) -> str:
-    """Returns the tasks of a canvas, for messages about the journal."""
-    if isinstance(form, list):
-        return ",".join(dict.fromkeys(map(_names, form)))[:80]
-    (kind,) = form.keys() & {"task", "chain", "group", "chord", "map", "starmap", "chunks"}
-    part = form[kind]
-    if kind == "task":
-        return str(part)
-    return f"{kind}({_names(part) if kind in ('chain', 'group') else _names(part.get('body') or part['task'])})"[:80]
+    if _wait.function.deferral:
+        raise _wait.function.deferral
+    return Run(_host.ask(operation, _json.encode_call(canvas.form)).decode(), canvas.read)
 
 
 def sleep(duration: _duration.Duration) -> None:
-    """Waits without a worker slot.
+    """Waits without a worker slot, for up to a year. It raises Cancelled if the task is revoked."""
+    _wait.wait(_duration.seconds(duration))
 
-    The attempt ends here. Later the function starts again from its first line, and this call returns at once.
+
+class Signal(NamedTuple):
+    """A signal that ``wait_any`` has received, with its content as JSON values."""
+
+    name: str
+    value: Any
+
+
+@overload
+def wait_for(name: str, *, timeout: _duration.Duration | None = None, default: Any = ...) -> Any: ...
+@overload
+def wait_for(name: str, type: type[T], *, timeout: _duration.Duration | None = None) -> T: ...
+@overload
+def wait_for(name: str, type: type[T], *, timeout: _duration.Duration, default: D) -> T | D: ...
+def wait_for(name: str, type: Any = Any, *, timeout: _duration.Duration | None = None, default: Any = _RAISE) -> Any:
+    """Waits for a signal to this task without a worker slot, and returns its content, converted to the type.
+
+    A signal without content gives True. Signals that were sent earlier count, and each is received once, in order.
+    After the timeout it returns the default, or raises TimeoutError. It raises Cancelled if the task is revoked.
     """
-    if not journal().next("sleep"):
-        journal().add("sleep")
-        raise journal().suspend([], _duration.text(duration))
+    if not isinstance(name, str):
+        raise TypeError(f"wait_for needs the name of a signal, not {name!r}: for a run, use its get()")
+    try:
+        signal = wait_any(name, timeout=timeout)
+    except TimeoutError:
+        if default is _RAISE:
+            raise
+        return default
+    return convert(signal.value, type)
+
+
+@overload
+def wait_any(first: str, /, *others: str, timeout: _duration.Duration | None = None) -> Signal: ...
+@overload
+def wait_any(first: Run[T], /, *others: Run[T], timeout: _duration.Duration | None = None) -> Run[T]: ...
+@overload
+def wait_any(*events: Run[T] | str, timeout: _duration.Duration | None = None) -> Run[T] | Signal: ...
+def wait_any(*events: Any, timeout: _duration.Duration | None = None) -> Any:
+    """Waits for the first of several runs and names of signals, without a worker slot::
+
+        first = wait_any(delivery, "cancel", timeout="7d")
+        if first is delivery: ...
+
+    It returns the Signal, or a run that has ended, with success or not. The other runs continue.
+    It raises TimeoutError after the timeout, and Cancelled if the task is revoked.
+    """
+    runs, names = [e for e in events if isinstance(e, Run)], [e for e in events if isinstance(e, str)]
+    if not events or len(runs) + len(names) < len(events):
+        raise TypeError('wait_any needs runs or names of signals, such as wait_any(*runs) or wait_any(job.delay(), "stop")')
+    while not any(map(_result.has_ended, runs)):
+        if signal := _result.wait(timeout, runs, names):
+            return Signal(signal["name"], True if signal.get("value") is None else signal["value"])
+        if timeout is not None and not any(map(_result.has_ended, runs)):
+            raise TimeoutError(f"the task has waited {_duration.seconds(timeout):g}s for {', '.join(map(repr, events[:5]))}")
+    return next(filter(_result.has_ended, runs))
 
 
 def defer(state: Any = None, *, after: _duration.Duration | None = None, runs: Iterable[Run] = ()) -> NoReturn:
-    """Ends the attempt, and calls the function again when all the runs have ended or the time is over.
+    """Ends the attempt, and calls the function again from its first line when all the runs have ended or the time is over.
 
     Use it to check something now and then. ``context.state`` has the state in the next call, and ``context.runs`` the runs::
 
@@ -69,9 +108,9 @@ def defer(state: Any = None, *, after: _duration.Duration | None = None, runs: I
         data["wait"] = ids
     if after is not None:
         data["after"] = _duration.text(after)
-    raise Suspension(_host.DEFER, data)
+    raise _wait.Deferral(_host.DEFER, data)
 
 
 def replace(canvas: CanvasForm) -> NoReturn:
     """Ends the attempt, and makes the result or failure of a canvas that of the task."""
-    raise Suspension(_host.REPLACE, canvas.form)
+    raise _wait.Deferral(_host.REPLACE, canvas.form)

@@ -8,7 +8,7 @@ from typing import Any, TypeVar, overload
 
 from .._schema import _json, _scalars, _types
 from . import _host
-from ._result import Run
+from ._result import Run, reported
 
 T = TypeVar("T")
 
@@ -38,7 +38,7 @@ class Context:
 
     @property
     def attempt(self) -> int:
-        """The number of the attempt, from 1."""
+        """The number of the attempt, from 1. Each wait begins another one."""
         return int(self.call.get("attempt", 1))
 
     @property
@@ -110,7 +110,7 @@ class Context:
     @property
     def runs(self) -> list[Run]:
         """The runs for which ``defer`` has waited, in the same order."""
-        return [Run(run["id"]) for run in (self.call.get("resume") or {}).get("runs") or ()]
+        return [reported(run) for run in (self.call.get("resume") or {}).get("runs") or ()]
 
     def remaining(self) -> float:
         """Returns the seconds until the soft time limit, or until the deadline if there is none."""

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from .. import _duration
 from .._errors import RunError
-from ._journal import journal
+from . import _wait
 
 if TYPE_CHECKING:
     import typing_extensions
@@ -26,46 +25,55 @@ class Run(Generic[R]):
     def __init__(self, id: str, read: Callable[[Any], Any] | None = None) -> None:
         self.id = id
         self._read = read
+        self._known: dict[str, Any] = {"state": "queued"}
+        self._known_at = _wait.function.waits
 
     def __repr__(self) -> str:
         return f"<run {self.id}>"
 
     @property
     def state(self) -> str:
-        """The state when this attempt started: ``queued``, ``running``, ``success``, ``failed``, ``cancelled``, or ``unknown``
-        for a run that is no longer stored.
+        """``queued``, ``running``, ``success``, ``failed``, ``cancelled``, or ``unknown`` for a run that is no longer stored.
+
+        It changes only while the task waits. To learn of that, it waits for a moment itself.
         """
-        return str(journal().runs.get(self.id, {}).get("state", "queued"))
+        if not has_ended(self) and self._known_at != _wait.function.waits:
+            wait(0, [self])
+        return str(self._known["state"])
 
     def get(self, timeout: _duration.Duration | None = None) -> R:
         """Returns the result of the run, and waits for it without a worker slot.
 
-        If the result is not known yet, the attempt ends here. Later the function starts again from its first line, does not
-        start its runs again, and comes here with the result. It waits for all runs that it still refers to, so that
-        ``[run.get() for run in runs]`` waits once.
-
-        It raises RunError if the run failed, and TimeoutError if it took too long.
+        It raises RunError if the run failed, TimeoutError if it took too long, and Cancelled if this task was revoked.
         """
-        if timeout is not None:
-            self._wait_until(_duration.seconds(timeout))
-        elif self.state not in _ENDED:
-            held = sorted(run.id for run in journal().held)
-            raise journal().suspend(list(dict.fromkeys([*journal().runs, *held, self.id])))
-        run = journal().runs[self.id]
-        if run["state"] == "success":
+        while not has_ended(self):
+            wait(timeout, [self])
+            if timeout is not None and not has_ended(self):
+                raise TimeoutError(f"run {self.id} has not ended within {_duration.seconds(timeout):g}s")
+        run = self._known
+        if run["state"] == "success" and not run.get("error"):  # the result can be too large
             result: R = self._read(run["result"]) if self._read else run["result"]
             return result
         error = run.get("error") or {"type": "dependency", "message": run["state"]}
         raise RunError(f"run {self.id}: {error['message']}", type=error["type"])
 
-    def _wait_until(self, timeout: float) -> None:
-        """Waits for this run with a limit. The journal has the end of the wait, and then its outcome."""
-        now = time.time()
-        key = f"limit {self.id}"
-        entry = journal().next(key) or journal().add(key, now + timeout)
-        if entry[1] == "over" or (self.state not in _ENDED and now >= entry[1]):
-            entry[1] = "over"
-            raise TimeoutError(f"run {self.id} has not ended within {timeout:g}s")
-        if self.state not in _ENDED:
-            ended = [id for id, run in journal().runs.items() if run["state"] in _ENDED]
-            raise journal().suspend([*ended, self.id], _duration.text(max(entry[1] - now, 0.001)))
+
+def reported(known: dict[str, Any]) -> Run[Any]:
+    """Returns a run of the envelope."""
+    run: Run[Any] = Run(known["id"])
+    run._known, run._known_at = known, 0
+    return run
+
+
+def has_ended(run: Run[Any]) -> bool:
+    """Reports whether the task has received the end of a run."""
+    return run._known["state"] in _ENDED
+
+
+def wait(timeout: _duration.Duration | None, runs: Sequence[Run[Any]], signals: Sequence[str] = ()) -> Any:
+    """Waits for the first of the runs or signals, and updates the runs. It returns the signal, or None."""
+    resume = _wait.wait(timeout, list(dict.fromkeys(run.id for run in runs)), signals)
+    known = {run["id"]: run for run in resume.get("runs") or ()}
+    for run in runs:
+        run._known, run._known_at = known[run.id], _wait.function.waits
+    return resume.get("signal")

@@ -142,7 +142,6 @@ def _arguments(kind: str, **names: str) -> Callable[[Any], None]:
 BY_MODULE: dict[str, Callable[[Any], None]] = {
     "standard.hooks.subprocess": _bash.adapt_hook,
     "standard.operators.bash": _bash.adapt_operator,
-    "standard.decorators.bash": _bash.adapt_decorator,
     "standard.sensors.bash": _bash.adapt_sensor,
     "standard.operators.python": _python,
     "standard.operators.trigger_dagrun": _trigger.adapt,

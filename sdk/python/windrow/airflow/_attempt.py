@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
+import contextlib
 import copy
 import datetime
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from .._errors import Fatal, Skip
+from .._errors import Cancelled, Fatal, Skip
 from .._sandbox import _soft_limit
 from .._standins import _unavailable
+from .._tasks import _wait
 from .._tasks._context import context as attempt
-from .._tasks._journal import Suspension, journal
 from . import _callbacks, _context, _disk, _ids, _project, _retry, _rules, _running, _sqlalchemy, _template, _timezone, _waiting
 from ._constants import XCOM_RETURN_KEY, TaskInstanceState
 from ._context import RuntimeTaskInstance
@@ -48,10 +49,24 @@ def function(task: Any) -> Callable[..., Any]:
         _check_dates(task, ti.dag_run)
         if _rules.is_checked(task) and not ti.is_resumed:
             _rules.check(task, ti)
-        with _disk.watch(ti):
-            return _run(task, ti)
+        _wait.function.restarts = True
+        _wait.around.append(around := lambda: _waiting_inside(ti))
+        try:
+            with _disk.watch(ti):
+                return _run(task, ti)
+        finally:
+            _wait.around.remove(around)
 
     return run
+
+
+@contextlib.contextmanager
+def _waiting_inside(ti: Any) -> Iterator[None]:
+    """Encloses a wait in the middle of an operator, such as that for a shell command."""
+    ti.pushed.save()
+    with _disk.paused():
+        yield
+    ti.try_number = attempt.retries + 1  # an attempt that was killed continues here
 
 
 def counter(task: Any) -> Callable[[], list[int]]:
@@ -71,7 +86,7 @@ def counter(task: Any) -> Callable[[], list[int]]:
 def _start(task: Any, call: dict[str, Any]) -> Any:
     ti: Any = RuntimeTaskInstance(task, attempt.task_id, attempt.retries + 1, call)
     ti.progress = _waiting.Progress.load(ti.try_number)
-    ti.is_resumed = bool(ti.progress.reschedules or ti.progress.deferral or journal().entries)
+    ti.is_resumed = bool(ti.progress.reschedules or ti.progress.deferral)
     if ti.is_resumed:
         ti.pushed.restore()
         if ti.pushed.values and ti.progress.reschedules and not ti.progress.deferral and ti.progress.rendered is None:  # the mode reschedule
@@ -118,7 +133,7 @@ def _run(task: Any, ti: Any) -> Any:
             context["outlet_events"].emit(ti.task.outlets)
         else:
             context["outlet_events"].check_unused()
-    except Suspension:
+    except _wait.Deferral:
         ti.pushed.save()
         _disk.record(has_failed=False)
         raise
@@ -146,7 +161,7 @@ def _prepare(task: Any, ti: Any, context: Any) -> Any:
 
 def _execute(task: Any, ti: Any, context: Any) -> Any:
     os.environ.update(_context.context_to_airflow_vars(context, in_env_var_format=True))
-    if not journal().entries and ti.progress.rendered is None:  # otherwise, Airflow would not have started the task again
+    if ti.progress.rendered is None:  # otherwise, Airflow would not have started the task again
         if task._pre_execute_hook and not ti.dag_run.is_old:
             task._pre_execute_hook(context)
         task.pre_execute(context)
@@ -155,7 +170,7 @@ def _execute(task: Any, ti: Any, context: Any) -> Any:
         _soft_limit.start(lambda: AirflowTaskTimeout(f"the task has taken longer than {task.execution_timeout}"))
     try:
         result = ti.progress.resume(task, context) if ti.progress.deferral else task.execute(context)
-    except AirflowTaskTimeout:
+    except (AirflowTaskTimeout, Cancelled):
         task.on_kill()
         raise
     except SystemExit as e:
@@ -205,11 +220,11 @@ def _failed(ti: Any, error: BaseException) -> BaseException:
     context, task = ti.get_template_context(), ti.task
     ti.pushed.save()
     outcome = AirflowException(f"the task has called exit({error.code})") if isinstance(error, SystemExit) else error
-    if task.retry_policy:
+    if task.retry_policy and not isinstance(error, Cancelled):
         outcome = _retry.outcome(task.retry_policy, outcome, context)
     if not isinstance(outcome, Skip):
         context["exception"] = error
-    is_last = isinstance(outcome, (Fatal, _unavailable.Stop)) or ti.try_number > ti.max_tries
+    is_last = isinstance(outcome, (Cancelled, Fatal, _unavailable.Stop)) or ti.try_number > ti.max_tries
     _end(ti, "skipped" if isinstance(outcome, Skip) else "failed" if is_last else "up_for_retry")
     ti.pushed.save()
     _disk.record(has_failed=True)

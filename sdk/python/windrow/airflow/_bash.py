@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import functools
 import os
 import re
 import shlex
@@ -11,7 +10,6 @@ from typing import Any
 from .._errors import Fatal, RunError
 from .._sandbox import _shared_files
 from .._tasks._children import start
-from .._tasks._journal import journal
 from .._tasks._task import external
 from . import _disk, _placeholder, _running, _script
 from ._exceptions import AirflowException, AirflowFailException, AirflowTaskTimeout
@@ -20,22 +18,15 @@ _OWN = ("PATH", "HOME", "PWD", "LANG", "USER")
 """Variables that the shell sets itself."""
 
 
-def run(script: str, env: Any, cwd: str | None, operator: Any = None) -> tuple[int, str]:
-    """Runs a script, and returns its exit code and the last line of its output.
-
-    After the wait, the task starts again from its first line. So the script must be that of the running operator, and no code of the
-    user may run before it.
-    """
+def run(script: str, env: Any, cwd: str | None) -> tuple[int, str]:
+    """Runs a script, and returns its exit code and the last line of its output."""
     task = _running.get_current_context()["task"]
-    if task is not operator or not _running.is_provided(task):
-        raise Fatal("your own code cannot start a shell command, because it would run again after it: make the command a task, with @task.bash")
     given = {name: str(value) for name, value in (os.environ if env is None else env).items()}
     given = {name: value for name, value in given.items() if name not in _OWN or value != os.environ.get(name)}
     folder = f"/tmp/airflowtmp{_running.context['ti'].id}"
     uses = _script.uses(script, given, cwd or folder)
-    if not (entry := journal().next("files")):
-        _disk.check_script(uses)
-        entry = journal().add("files", [len(_shared_files.received), _disk.own_changes(script, uses)])
+    _disk.check_script(uses)
+    known, own = len(_shared_files.received), _disk.own_changes(script, uses)
     # As in Airflow, it starts in a temporary folder. The space keeps empty lines at the end of the output.
     script = f"mkdir -p {folder}; cd {shlex.quote(cwd or folder)} && bash -c {shlex.quote(script)}; set -- $?; cd /; rm -rf {folder}; printf ' '; exit $1"
     _placeholder.check_data(f"{script} {given}", "a shell command")
@@ -43,10 +34,10 @@ def run(script: str, env: Any, cwd: str | None, operator: Any = None) -> tuple[i
         script = f"mkdir -p {shlex.join(folders)}; {script}"
     call = external("windrow.bash").s(command=script, env=given, check=False).set(timeout=task.execution_timeout or "max")
     try:
-        ended = start(call, name="operator").get()
+        ended = start(call).get()
     except RunError as e:
         raise (AirflowTaskTimeout if e.error_type == "timeout" else AirflowException)(f"the command was stopped: {e}") from e
-    _disk.record_script(uses, *entry[1])
+    _disk.record_script(uses, known, own)
     if output := ended["output"].removesuffix(" ").removesuffix("\n"):
         print(output)
     if "missing" in ended:  # the script can have ignored that, for example in a pipe
@@ -73,9 +64,7 @@ def _share_uploaded(text: str) -> list[str]:
 def adapt_hook(module: Any) -> None:
     def run_command(self: Any, command: list[str], env: Any = None, output_encoding: str = "utf-8", cwd: str | None = None) -> Any:
         is_script = os.path.basename(command[0]) in ("bash", "sh") and command[1:2] == ["-c"] and len(command) == 3
-        task = _running.get_current_context()["task"]
-        operator = task if vars(task).get("subprocess_hook") is self else None
-        return module.SubprocessResult(*run(command[2] if is_script else shlex.join(command), env, cwd, operator))
+        return module.SubprocessResult(*run(command[2] if is_script else shlex.join(command), env, cwd))
 
     module.SubprocessHook.run_command = run_command
 
@@ -85,26 +74,9 @@ def adapt_operator(module: Any) -> None:
     module.BashOperator._renamed_arguments = {"skip_exit_code": "skip_on_exit_code"}
 
 
-def adapt_decorator(module: Any) -> None:
-    """Lets the function of ``@task.bash`` run only once, although the task starts again after the command."""
-    execute = module._BashDecoratedOperator.execute
-
-    def once(self: Any, context: Any) -> Any:
-        function = self.python_callable
-
-        @functools.wraps(function)
-        def command(*args: Any, **kwargs: Any) -> Any:
-            return (journal().next("command") or journal().add("command", function(*args, **kwargs)))[1]
-
-        self.python_callable = command
-        return execute(self, context)
-
-    module._BashDecoratedOperator.execute = once
-
-
 def adapt_sensor(module: Any) -> None:
     def poke(self: Any, context: Any) -> bool:
-        code, _ = run(self.bash_command, self.env, None, self)
+        code, _ = run(self.bash_command, self.env, None)
         if code and self.retry_exit_code not in (None, code):
             raise AirflowFailException(f"the command has ended with exit code {code}")
         return not code

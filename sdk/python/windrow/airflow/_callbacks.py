@@ -12,7 +12,7 @@ from .._errors import DefinitionError
 from .._sandbox import _run
 from .._standins import _unavailable
 from .._tasks._context import context as attempt
-from .._tasks._journal import Suspension
+from .._tasks._wait import Deferral
 from . import _mail, _running
 from ._constants import DagRunState, TaskInstanceState
 from ._context import RuntimeTaskInstance
@@ -73,7 +73,7 @@ def call(functions: Any, context: Any) -> None:
         try:
             if inspect.iscoroutine(result := function(context)):
                 _run.wait(result)
-        except Suspension:
+        except Deferral:
             raise
         except BaseException as e:
             print(f"the callback {getattr(function, '__name__', type(function).__name__)} has failed:\n{_traceback.text(e)}", file=sys.stderr)

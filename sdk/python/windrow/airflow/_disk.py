@@ -59,6 +59,19 @@ def watch(ti: Any) -> Iterator[None]:
         _ti, os.stat = None, stat
 
 
+@contextlib.contextmanager
+def paused() -> Iterator[None]:
+    """Encloses a wait, at which the task exchanges files with its run."""
+    global _ti
+    record(has_failed=False)
+    ti, _ti = _ti, None
+    try:
+        yield
+    finally:
+        _ti = ti
+        _entries.cache_clear()
+
+
 def _absolute(path: Any) -> str:
     return os.path.abspath(os.fsdecode(path or "."))
 

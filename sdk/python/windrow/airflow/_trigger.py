@@ -6,11 +6,9 @@ import json
 import time
 from typing import Any
 
-from .. import _duration
-from .._tasks import _host
-from .._tasks._journal import journal
+from .._tasks import _host, _wait
 from . import _ids, _running, _runs, _timezone
-from ._exceptions import OTHERS, AirflowException, AirflowFailException, AirflowSkipException
+from ._exceptions import OTHERS, AirflowException, AirflowFailException, AirflowSkipException, AirflowTaskTimeout
 from ._runs import DagRun
 
 
@@ -37,30 +35,30 @@ def trigger_dag(
 
 
 def adapt(module: Any) -> None:
-    """Does what Airflow's task runner does for the operator. The journal has the run, because the task starts again after each wait."""
+    """Does what Airflow's task runner does for the operator."""
 
     def trigger(self: Any, context: Any, run_id: str, parsed_logical_date: Any, parsed_run_after: Any = None) -> None:
         if parsed_run_after:
             raise AirflowFailException("Windrow starts the run at once: use a DateTimeSensor instead of run_after")
         name = self.trigger_dag_id
-        entry = journal().next(f"trigger {name}")
-        if not entry:
-            is_generated = run_id == DagRun.generate_run_id("manual", parsed_logical_date or _timezone.utcnow())
-            has_date = self.logical_date is not module.NOTSET
-            if not self.reset_dag_run and _exists(name, None if is_generated else run_id, parsed_logical_date if has_date else None):
-                kind = AirflowSkipException if self.skip_when_already_exists else AirflowFailException
-                raise kind(f"DAG {name} has a run with this id or logical date: set reset_dag_run=True to run it again")
-            entry = journal().add(f"trigger {name}", _start(name, run_id, self.conf, parsed_logical_date, self.note))
-            _running.get_current_context()["ti"].xcom_push(module.XCOM_RUN_ID, run_id)
+        is_generated = run_id == DagRun.generate_run_id("manual", parsed_logical_date or _timezone.utcnow())
+        has_date = self.logical_date is not module.NOTSET
+        if not self.reset_dag_run and _exists(name, None if is_generated else run_id, parsed_logical_date if has_date else None):
+            kind = AirflowSkipException if self.skip_when_already_exists else AirflowFailException
+            raise kind(f"DAG {name} has a run with this id or logical date: set reset_dag_run=True to run it again")
+        started = _start(name, run_id, self.conf, parsed_logical_date, self.note)
+        ti = _running.get_current_context()["ti"]
+        ti.xcom_push(module.XCOM_RUN_ID, run_id)
+        end = ti.progress.started + (ti.task.execution_timeout.total_seconds() if ti.task.execution_timeout else float("inf"))
         while self.wait_for_completion:
-            run = DagRun.of_task(entry[1], name)
+            run = DagRun.of_task(started, name)
             if run.state in self.failed_states:
                 raise AirflowException(f"run {run.id} of DAG {name} has the state {run.state}")
             if run.state in self.allowed_states:
                 return
-            if _running.is_provided(self):
-                raise journal().suspend([] if run.end_date else [run.id], _duration.text(self.poke_interval))
-            time.sleep(self.poke_interval)  # the user's code must not run again
+            if time.time() >= end:
+                raise AirflowTaskTimeout(f"the task has taken longer than {ti.task.execution_timeout}")
+            _wait.wait(min(self.poke_interval, end - time.time()), [] if run.end_date else [run.id])
 
     module.TriggerDagRunOperator._trigger_dag_af_3 = trigger
     module.TriggerDagRunOperator._renamed_arguments = {"execution_date": "logical_date"}

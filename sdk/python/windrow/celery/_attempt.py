@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import threading
 from typing import Any
 
 from billiard.exceptions import SoftTimeLimitExceeded
 
 from .. import _errors
 from .._sandbox import _soft_limit
-from .._tasks import _host
+from .._tasks import _host, _wait
 
 
 class Attempt:
@@ -31,6 +32,7 @@ class Attempt:
         self.replacement = b""
         """The graph that self.replace has asked for. The host learns of it last, because it then refuses all other calls."""
         self.is_replaced_by_messages = False
+        self.has_time_limit = True
 
 
 current: Attempt | None = None
@@ -44,3 +46,17 @@ def ask(operation: int, data: bytes) -> bytes:
     except _errors.SoftTimeout:
         _soft_limit.stop()
         raise SoftTimeLimitExceeded() from None
+
+
+def wait(seconds: float, run: str | None = None) -> bool:
+    """Waits without a worker slot, at most until a run has ended, and reports whether it did.
+
+    A task keeps its slot if it would notice a difference to Celery: with a time limit, other threads or an open transaction.
+    """
+    if not current or current.has_time_limit or threading.active_count() > 1:
+        return False
+    try:
+        _wait.wait(seconds, [run] if run else [])
+    except _wait.CannotWait:
+        return False
+    return True

@@ -27,6 +27,8 @@ _TURN = 1.0  # the same for groups, in which another task may have failed
 
 _FIRST_PAUSE = 0.005  # seconds before the second look at a task for which the server cannot wait. They double up to the interval
 
+_LONG_PAUSE = 0.3  # seconds from which a task pauses without its slot
+
 _REPLACED = ("replacement_failed", "replacement_failed_unexplained", "replacement_cancelled")
 
 _TASK_OF_RUN = re.compile(r"([0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{4})[0-9a-f]{8}")
@@ -40,6 +42,7 @@ _STATES = {
     "retry": states.RETRY,
     "received": states.RECEIVED,
     "started": states.STARTED,
+    "deferred": states.STARTED,
     "skipped": states.IGNORED,
 }
 """Celery's states. All others are PENDING."""
@@ -90,7 +93,7 @@ class Backend(BaseBackend):  # type: ignore[misc]
     def _meta(self, id: str, task: dict[str, Any]) -> dict[str, Any]:
         """Returns a task as Celery's backends store it."""
         state = _STATES.get(task["state"], states.PENDING)
-        attempt = task.get("attempt") or 1
+        attempt = max((task.get("attempt") or 1) - task.get("resumes", 0), 1)
         meta: dict[str, Any] = {
             "task_id": id,
             "status": state,
@@ -323,7 +326,8 @@ class _Waiting:
         if now >= self._end:
             raise Backend.TimeoutError("The operation timed out.")
         if pause:
-            time.sleep(self.time(min(self._pause, self._interval)))
+            if (seconds := self.time(min(self._pause, self._interval))) < _LONG_PAUSE or not _attempt.wait(seconds):
+                time.sleep(seconds)
             self._pause = min(2 * self._pause, _POLL)
 
 

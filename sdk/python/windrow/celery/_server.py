@@ -22,6 +22,8 @@ NOTES = "x-windrow-celery"
 MAX_CALL = 180_000
 """The bytes of a call or canvas that a task can send."""
 
+_MOMENT = 0.01  # seconds for which a task waits in its slot
+
 _LIST_AGE = 30.0  # seconds after which a program sees a new upload
 
 
@@ -133,7 +135,13 @@ def path(id: str) -> str:
 
 def task(app: Any, id: str, wait: float = 0) -> dict[str, Any]:
     """Returns a task, and waits for its end. Celery reports unknown tasks as pending. They have no ``id``."""
-    if _attempt.current:
+    if _attempt.current and wait > _MOMENT:
+        found = task(app, id)
+        if "id" not in found or found.get("finished_at"):
+            return found
+        age = time.time() - time_of(found["created_at"]).timestamp()  # the task can end before its run
+        if _attempt.wait(min(wait, max(age / 4, 0.2)), found.get("run_id")):
+            return task(app, id, _MOMENT / 10)
         wait = min(wait, 1)  # the soft time limit cannot interrupt a call of the host
     return find(app, path(id) + (f"?wait={wait:.3f}s" if wait else "")) or {"state": "pending"}
 

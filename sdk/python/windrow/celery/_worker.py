@@ -23,7 +23,7 @@ from kombu.exceptions import EncodeError
 from .. import _duration, _errors, _traceback
 from .._sandbox import _soft_limit
 from .._standins import _unavailable
-from .._tasks import _host
+from .._tasks import _host, _inspect
 from . import _attempt, _background, _control, _failure, _hooks, _leftovers, _message, _names, _options, _place, _server, _shortcuts, _signals, _store, _values
 from ._attempt import Attempt
 from ._backend import Backend, arguments_of, id_of
@@ -52,13 +52,14 @@ class Worker:
         """The tasks by their names on the server."""
         self.backend = Recorder(app=app)
         self._default_queue, self._accept = app.conf.task_default_queue, app.conf.accept_content  # settings are slow to read
+        self._has_time_limit = bool(app.conf.task_time_limit)
         self._queues = {_names.queue(name, self._default_queue): name for name in (*queues, *app.amqp.queues, self._default_queue)}
 
     def run(self, call: Form, envelope: bytes) -> int:
         """Runs an attempt. ``envelope`` is the JSON of the call, which stays as it is if the task changes its arguments."""
         if call["task"] not in self.tasks:
             raise _errors.InvalidArguments(f"this module has no task {call['task']}", type="unknown_task")
-        if "resume" in call:
+        if "resume" in call and call["resume"].get("state"):
             return self._await_replacement(**call["resume"]["state"])
         task, is_first = self.tasks[call["task"]], call.get("attempt", 1) == 1
         checkpoint = {} if is_first else json.loads(_host.call(_host.KEPT, b"") or b"{}")
@@ -68,6 +69,7 @@ class Worker:
         request = self._request(task.name, call, _shortcuts.has_marks(envelope))
         attempt = _attempt.current = Attempt(request["id"])
         attempt.in_graph = in_graph
+        attempt.has_time_limit = "soft_deadline" in call or self._has_time_limit or bool(task.time_limit) or any(request["timelimit"] or ())
         if _message.is_message(call):
             attempt.continues_canvas = any(map(request.get, _hooks.CANVAS))
             if request.get("expires") and _options.seconds_until(request["expires"]) < 0:
@@ -149,6 +151,9 @@ class Worker:
             traced = trace.trace_task(task, request["id"], request["args"], request["kwargs"], request, app=self.app)
         except Reject as e:
             return states.REJECTED, e, None
+        except _errors.Cancelled:
+            _report_revocation(task, Context(request), "revoked")
+            raise
         except MemoryError:  # the host reports it
             raise
         except BaseException as e:  # the tracer has told nobody
@@ -236,10 +241,10 @@ class Worker:
         if not fits:
             with contextlib.suppress(_host.HostError):  # it contains a secret, so callers receive the masked message
                 backend.publish(attempt.id, stored, state, traceback)
-        failure["retry"] = after is not None
+        failure.update(retry=after is not None, restart=True)
         if after is not None:
             failure["after"] = _duration.text(after)
-        _host.call(_host.FAIL, json.dumps(failure, ensure_ascii=False).encode("utf-8", "replace"))
+        _inspect.fail(json.dumps(failure, ensure_ascii=False).encode("utf-8", "replace"), error)
         return 1
 
     def _await_replacement(self, id: str, until: float) -> int:

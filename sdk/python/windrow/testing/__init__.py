@@ -26,13 +26,13 @@ import math
 import re
 import sys
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, TextIO, overload
 
 from .. import _duration
 from .._sandbox import _log, _run
 from .._schema import _json, _records
-from .._tasks import _host, _http
+from .._tasks import _host, _http, _wait
 from .._tasks._task import Task, find_task, tasks
 from .._tasks._workflow import Workflow
 from . import _clients, _eager, _workflow
@@ -40,6 +40,8 @@ from ._workflow import RunOutcome as RunOutcome
 from ._workflow import StepOutcome as StepOutcome
 
 TASK_ID = "01940000-0000-7000-8000-000000000000"
+
+_MAX_WAITS = 20_000
 
 
 class Error:
@@ -102,6 +104,9 @@ class Node:
     and sensors without a task need one. ``logical_date`` is the present time by default. ``data_interval`` has a start and an end.
     Times without a zone are in UTC.
 
+    Waits take no real time. ``signals`` has the time since the start, the name and the content of each signal to the task, such as
+    ``[("80h", "paid", True)]``. ``revoke_after`` is the time at which it is revoked.
+
     With ``debug``, the task keeps the standard streams, and pdb starts where it fails.
     """
 
@@ -124,8 +129,13 @@ class Node:
         steps: Mapping[str, Any] | None = None,
         logical_date: datetime.date | None = None,
         data_interval: tuple[datetime.date, datetime.date] | None = None,
+        signals: Sequence[tuple[_duration.Duration, str, Any]] = (),
+        revoke_after: _duration.Duration | None = None,
         debug: bool = False,
     ) -> None:
+        if not all(isinstance(signal, (tuple, list)) and len(signal) == 3 for signal in signals):
+            raise TypeError('signals needs a time, a name and a content for each, such as [("80h", "paid", True)]')
+        self.signals, self.revoke_after = signals, revoke_after
         self.steps, self.logical_date, self.data_interval, self.debug = steps or {}, logical_date, data_interval, debug
         self._states: dict[str, dict[str, Any]] = {}  # of the tasks that other tasks and workflows have started
         self.attempt, self.checkpoint, self.timeout, self.task_id = attempt, checkpoint, timeout, task_id
@@ -133,6 +143,12 @@ class Node:
         self.connections, self.events = connections or {}, events or {}
         self.secrets, self.variables = secrets or {}, variables or {}
         self.state, self.shared_state = dict(state or {}), dict(shared_state or {})
+
+    def __enter__(self) -> Node:
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        """Does nothing, because no process runs."""
 
     @overload
     def run(self, task: Workflow, /, *args: Any, **kwargs: Any) -> RunOutcome: ...
@@ -164,6 +180,8 @@ class Node:
         while True:
             with _records.unknown_fields_refused(True), _captured(host), _clients.answered(self.http, self._answer):
                 code = _run.run(_json.encode_call(call), task)
+            if host.mistake:
+                raise host.mistake
             if code and not host.outcome.error:
                 host.outcome.error = host.unexplained()
             if host.outcome.error and not self.echo:
@@ -171,7 +189,7 @@ class Node:
             if not host.finish():
                 return host.outcome
             call["resume"] = host.resume()
-            call["attempt"] += 1
+            call["attempt"] = self.attempt + len(host.outcome.waits)
 
     def _advice(self, task: Task[Any, Any], error: Error) -> str:
         """Says how to replace a connection that an error names as its host."""
@@ -192,6 +210,7 @@ class Node:
         if name.startswith("."):
             node = copy.copy(self)
             node.attempt, node.checkpoint, node.state = 1, None, self._states.setdefault(name, {})
+            node.signals, node.revoke_after = (), None
             outcome = node._run(_find(find_task(name[1:], module) or name), arguments)
             if not outcome.error:
                 return outcome._result
@@ -258,6 +277,9 @@ class _Host:
         self.started: dict[str, dict[str, Any]] = {}  # canvases whose run has not begun
         self.ended: dict[str, dict[str, Any]] = {}
         self.waits: dict[str, Any] | None = None
+        self.now = 0.0  # seconds that the task has waited
+        self.signals = sorted(((_duration.seconds(at), name, value) for at, name, value in node.signals), key=lambda signal: signal[0])
+        self.mistake: Exception | None = None  # of the test itself
         self.outcome.state, self.outcome.shared_state = node.state, node.shared_state
         self.changes: dict[tuple[bool, str], bytes | None] = {}  # None if the key is deleted, otherwise its JSON
 
@@ -303,8 +325,6 @@ class _Host:
         elif operation == _host.EVENTS:
             known = [*self.node.events.get(data.decode(), ()), *outcome.events.get(data.decode(), ())]
             return _json.encode([{"number": n, "extra": extra} for n, extra in enumerate(known, 1)])
-        elif operation == _host.DISCARD:
-            self.changes = {}
         else:
             return self._other(operation, data)
         return b""
@@ -326,12 +346,39 @@ class _Host:
             if operation == _host.REPLACE:
                 self.waits = {"wait": [id], "replaced": True}
             return id.encode()
+        elif operation == _host.WAIT:
+            try:
+                return self._wait(given)
+            except Exception as e:  # the task must not handle it
+                self.mistake = self.mistake or e
+                raise SystemExit(1) from None
         elif operation == _host.DEFER:
             self.waits = given
             self.outcome.waits.append(_duration.seconds(given["after"]) if "after" in given else None)
         else:
             raise _host.HostError(_host.UNKNOWN, f"there is no operation {operation}")
         return b""
+
+    def _wait(self, request: dict[str, Any]) -> bytes:
+        """Runs the children, and lets the time pass until the first event."""
+        limit = _duration.seconds(request["after"]) if "after" in request else None
+        self.outcome.waits.append(limit)
+        self.finish()
+        resume: dict[str, Any] = {"runs": [self.ended.get(id, {"id": id, "state": "unknown"}) for id in request["runs"]]}
+        signal = next((signal for signal in self.signals if signal[1] in request["signals"]), (math.inf, "", None))
+        revoke = math.inf if self.node.revoke_after is None or request["cancelled"] else _duration.seconds(self.node.revoke_after)
+        if not request["runs"]:
+            self.now = max(self.now, min(signal[0], revoke, math.inf if limit is None else self.now + limit))
+        if self.now == math.inf or len(self.outcome.waits) > _MAX_WAITS:
+            raise LookupError(f'task {self.task.name} would wait for ever: pass testing.Node(signals=[("1h", NAME, CONTENT)]) or revoke_after')
+        if revoke <= self.now:
+            resume["cancelled"] = True
+        elif signal[0] <= self.now:
+            self.signals.remove(signal)
+            resume["signal"] = {"name": signal[1], "value": signal[2]}
+        self.end, self.knows = time.monotonic() + self.node.timeout, False
+        deadline = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=self.node.timeout)
+        return _json.encode({"attempt": self.node.attempt + len(self.outcome.waits), "deadline": deadline, "resume": resume})
 
     def _describe(self, name: str) -> bytes:
         if name in self.node.connections:
@@ -444,7 +491,11 @@ def _captured(host: _Host) -> Iterator[None]:
     """Connects the SDK to the host of a test, and the standard streams to its log."""
     root = logging.getLogger()
     before = _host.call, sys.stdout, sys.stderr, root.level
-    _host.call = host.call
+    parent = _host.envelope, _wait.function, _run.loop  # a child runs inside its parent's wait
+    _host.call, _wait.function, _run.loop = host.call, _wait.Function(), None
+    is_nested, asyncio = _log.handler in root.handlers, sys.modules.get("asyncio")
+    if loop := asyncio and asyncio._get_running_loop():
+        sys.modules["asyncio"]._set_running_loop(None)
     if not host.node.debug:
         sys.stdout, sys.stderr = _stream(), _stream()
     root.addHandler(_log.handler)
@@ -456,5 +507,9 @@ def _captured(host: _Host) -> Iterator[None]:
             with contextlib.suppress(ValueError):  # the task has closed it
                 stream.flush()
         _host.call, sys.stdout, sys.stderr, level = before
-        root.removeHandler(_log.handler)
+        _host.envelope, _wait.function, _run.loop = parent
+        if loop:
+            sys.modules["asyncio"]._set_running_loop(loop)
+        if not is_nested:
+            root.removeHandler(_log.handler)
         root.setLevel(level)

@@ -1,0 +1,86 @@
+"""Stops a function until something happens. The host stores it in between, and a new attempt continues it."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from .. import _duration, _traceback
+from .._errors import Cancelled, Fatal
+from .._schema import _json
+from . import _host, _inspect
+from ._state import State
+
+around: list[Callable[[], contextlib.AbstractContextManager[None]]] = []
+"""What must happen before and after each wait. Later items enclose earlier ones."""
+
+_OF_ATTEMPT = ("attempt", "deadline", "soft_deadline", "retries", "delivery", "redelivered")
+
+
+class CannotWait(Fatal):
+    """The host has refused a wait, for example inside a transaction."""
+
+    error_type = "invalid_wait"
+
+
+class Deferral(BaseException):
+    """Ends a function for ``defer`` or ``replace``, also if the function catches it."""
+
+    def __init__(self, operation: int, data: dict[str, Any]) -> None:
+        super().__init__("the task has called defer or replace: do not catch this")
+        self.operation, self.data = operation, data
+        function.deferral = function.deferral or self
+
+    def report(self) -> None:
+        """Reports to the host what comes next."""
+        _host.call(_host.REMAINING, b"")  # the soft time limit cannot interrupt a task that has returned
+        _host.call(self.operation, _json.encode_call(self.data))
+
+
+class Function:
+    """What has happened to the running function since its first line."""
+
+    waits = 0
+    is_cancelled = False
+    deferral: Deferral | None = None
+    restarts = False
+    """Whether a retry starts at the first line, instead of the last wait."""
+
+
+function = Function()
+
+
+def wait(timeout: _duration.Duration | None, runs: Sequence[str] = (), signals: Sequence[str] = ()) -> dict[str, Any]:
+    """Waits for the first of the runs or signals, and returns the member ``resume`` of the envelope."""
+    if function.deferral:
+        raise function.deferral
+    request: dict[str, Any] = {"runs": runs, "any": len(runs) > 1, "signals": signals, "cancelled": function.is_cancelled}
+    if timeout is not None:
+        request["after"] = _duration.text(max(_duration.seconds(timeout), 1e-6))
+    with contextlib.ExitStack() as stack:
+        for manager in reversed(around):
+            stack.enter_context(manager())
+        envelope = _ask(request)
+        function.waits += 1
+        State.has_changes = False
+        for name in _OF_ATTEMPT:
+            _host.envelope.pop(name, None)
+        _host.envelope.update((name, envelope[name]) for name in _OF_ATTEMPT if name in envelope)
+    resume: dict[str, Any] = envelope["resume"]
+    if resume.get("cancelled") and not function.is_cancelled:
+        function.is_cancelled = True
+        raise Cancelled("the task was revoked")
+    return resume
+
+
+def _ask(request: dict[str, Any]) -> Any:
+    try:
+        envelope = json.loads(_host.ask(_host.WAIT, _json.encode(request)))
+    except _host.HostError as e:
+        places = [_traceback.position(frame.f_code.co_filename, frame.f_lineno) for frame in _inspect.user_frames()]
+        raise CannotWait(": ".join([*places[-1:], e.args[-1]])) from None
+    if "inspect" in envelope:
+        _inspect.show_stack()
+    return envelope
