@@ -93,6 +93,13 @@ func (h *Handlers) checkEndpoint(extra map[string]json.RawMessage) error {
 	return h.CheckReachable(field, text)
 }
 
+func checkExactlyOnce(kind string, extra map[string]json.RawMessage) error {
+	if raw, ok := extra["exactly_once"]; ok && (kind != "postgres" || string(raw) != "true" && string(raw) != "false") {
+		return endpoint.FieldError("extra.exactly_once", "must be true or false, and only connections of the type postgres have it")
+	}
+	return nil
+}
+
 func checkPoolSize(extra map[string]json.RawMessage) error {
 	if raw, ok := extra["pool_size"]; ok {
 		var size int

@@ -19,6 +19,7 @@ type job struct {
 	a        *Attempt
 	done     func(Result)
 	describe bool
+	extended bool  // a has a longer record than the caller gave
 	since    int64 // time of submission
 	needs    int64 // memory to reserve after a lack of it has ended the job, in bytes
 }

@@ -2,6 +2,7 @@ package host
 
 import (
 	"os"
+	"slices"
 
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/sdk/abi"
@@ -24,6 +25,11 @@ func (l *loop) handleHostCall(c *child, q *frame.HostCall) bool {
 			j.a.OnStream(r)
 		}
 		return true
+	}
+	if q.Op == frame.OpExtendRecord && !j.extended { // if the job runs again here, it must find its marks
+		longer := *j.a
+		longer.Record = slices.Concat(longer.Record, q.Data)
+		j.a, j.extended = &longer, true
 	}
 	j.a.OnHostCall(q.Op, q.Data, func(code int64, data []byte) {
 		if len(data) > frame.MaxReply {

@@ -32,7 +32,7 @@ func outcome(a *Attempt, r *frame.Result) queue.Outcome {
 		return o
 	}
 	if len(r.Requests) > 0 {
-		if err := readRequests(r.Requests, len(r.Record) > 0, &o); err != nil {
+		if err := readRequests(r.Requests, len(r.Record) > 0, oldestChild(a, r.Started), &o); err != nil {
 			o.Error = &queue.Error{Type: queue.ErrInvalidOutput, Message: "invalid request of the attempt: " + err.Error()}
 			return o
 		}

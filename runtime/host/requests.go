@@ -18,8 +18,9 @@ import (
 const maxClockGap = int64(24 * time.Hour / time.Millisecond)
 
 // readRequests adds what an attempt requests beside its result to its outcome. An honest
-// child has already validated it, so an error means that the child broke the protocol.
-func readRequests(b []byte, hasRecord bool, o *queue.Outcome) error {
+// child has already validated it, so an error means that the child broke the protocol. Child runs must be
+// newer than since, in nanoseconds since 1970.
+func readRequests(b []byte, hasRecord bool, since int64, o *queue.Outcome) error {
 	var asks frame.Requests
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
@@ -34,7 +35,7 @@ func readRequests(b []byte, hasRecord bool, o *queue.Outcome) error {
 			return err
 		}
 	}
-	children, wait, err := readRuns(&asks, o.Started)
+	children, wait, err := readRuns(&asks, since, o.Started)
 	if err != nil {
 		return err
 	}
@@ -65,12 +66,12 @@ func readState(b []byte) (list []queue.StateChange, err error) {
 }
 
 // readRuns decodes the child runs and the deferral.
-func readRuns(asks *frame.Requests, started int64) ([]queue.ChildRun, *queue.Deferral, error) {
+func readRuns(asks *frame.Requests, since, started int64) ([]queue.ChildRun, *queue.Deferral, error) {
 	made := map[queue.ID]bool{}
 	var children []queue.ChildRun
 	for i, c := range asks.Children {
 		id, err := queue.ParseID(c.ID)
-		if err != nil || !freshRun(id, started) || made[id] {
+		if err != nil || !freshRun(id, since, started) || made[id] {
 			return nil, nil, fmt.Errorf("run %d has an invalid id %q: use a new UUID", i, c.ID)
 		}
 		if len(c.Canvas) == 0 || c.Canvas[0] != '{' {
@@ -103,8 +104,18 @@ func readWait(w *frame.Deferral) (*queue.Deferral, error) {
 
 // freshRun reports whether an id can belong to a run that was created during
 // the attempt. An older id could overwrite an existing run.
-func freshRun(id queue.ID, started int64) bool {
-	ms := int64(binary.BigEndian.Uint64(id[:8]) >> 16)
-	gap := ms - started/int64(time.Millisecond)
-	return id == id.Run() && id[6]>>4 == 7 && id[8]>>6 == 2 && -1 <= gap && gap <= maxClockGap
+func freshRun(id queue.ID, since, started int64) bool {
+	const ms = int64(time.Millisecond)
+	return id == id.Run() && id[6]>>4 == 7 && id[8]>>6 == 2 && since/ms-1 <= createdAt(id) && createdAt(id) <= started/ms+maxClockGap
+}
+
+// createdAt returns the time in an id, in milliseconds since 1970.
+func createdAt(id queue.ID) int64 { return int64(binary.BigEndian.Uint64(id[:8]) >> 16) }
+
+// oldestChild returns the earliest time of an attempt's child runs. With marks, it reports those of earlier attempts, on other nodes.
+func oldestChild(a *Attempt, started int64) int64 {
+	if a.Record == nil {
+		return started
+	}
+	return min(started, time.UnixMilli(createdAt(a.ID)).Add(-time.Minute).UnixNano())
 }

@@ -65,7 +65,7 @@ func FuzzAsks(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		o := queue.Outcome{Started: madeAt}
 		var err error
-		if peakmem.Check(t, 1<<20+queue.DecodedSize*int64(len(b)), func() { err = readRequests(b, false, &o) }); err != nil {
+		if peakmem.Check(t, 1<<20+queue.DecodedSize*int64(len(b)), func() { err = readRequests(b, false, o.Started, &o) }); err != nil {
 			return
 		}
 		wait := o.Defer

@@ -49,14 +49,29 @@ func (l *Log) Reset(on bool) {
 // Start begins a log that first replays what Compressed has returned.
 func (l *Log) Start(compressed []byte) (err error) {
 	l.Reset(true)
-	for len(compressed) > 0 {
-		if l.entries, compressed, err = cutChunk(l.entries, compressed); err != nil || len(l.entries) > MaxLog {
-			return ErrDamaged
-		}
-	}
+	l.entries, err = decompress(l.entries, compressed, MaxLog)
 	l.unread.rest = l.entries
-	return nil
+	return err
 }
+
+// Since returns the entries from a position on, together with other data of the caller.
+func (l *Log) Since(position int, data []byte) []byte {
+	return compress(append(appendBytes(nil, l.entries[position:]), data...))
+}
+
+// Extend adds what Since has returned to a log that has only been started, and returns the other data.
+func (l *Log) Extend(more []byte) (data []byte, err error) {
+	plain, _ := decompress(nil, more, 8*MaxLog) // without bytes, the reader fails
+	in := reader{rest: plain}
+	l.entries = append(l.entries, in.bytes()...)
+	if l.unread.rest = l.entries; in.failed || len(l.entries) > MaxLog {
+		return nil, ErrDamaged
+	}
+	return in.rest, nil
+}
+
+// Position returns the size in bytes of the entries that the guest has received.
+func (l *Log) Position() int { return len(l.entries) - len(l.unread.rest) }
 
 // Compressed returns all entries.
 func (l *Log) Compressed() []byte { return compress(l.entries) }
@@ -84,7 +99,7 @@ func (l *Log) add(k Kind, n int) bool {
 
 func (l *Log) expect(ok bool) {
 	if !ok || l.unread.failed {
-		panic(Diverged(fmt.Sprintf("it asks the host for something else than before, at byte %d of %d", len(l.entries)-len(l.unread.rest), len(l.entries))))
+		panic(Diverged(fmt.Sprintf("it asks the host for something else than before, at byte %d of %d", l.Position(), len(l.entries))))
 	}
 }
 

@@ -21,10 +21,16 @@ type Record struct {
 	Snapshot, Frames []byte
 	// Log has the host's answers since the snapshot, or since the start. It is compressed; see Log.Start.
 	Log []byte
+	// Outside is what the sandbox has for the function, such as the state of its streams.
+	Outside []byte
+	// Marks says where the log continues in PostgreSQL.
+	Marks []byte
 }
 
 // parts returns the parts by their numbers.
-func (r *Record) parts() []*[]byte { return []*[]byte{&r.Origin, &r.Snapshot, &r.Frames, &r.Log} }
+func (r *Record) parts() []*[]byte {
+	return []*[]byte{&r.Origin, &r.Snapshot, &r.Frames, &r.Log, &r.Outside, &r.Marks}
+}
 
 // Append encodes the record. Another one can follow, whose parts then replace those of the first.
 func (r *Record) Append(b []byte) []byte {
@@ -108,6 +114,16 @@ func compress(plain []byte) (b []byte) {
 		b = appendChunk(b, chunk)
 	}
 	return b
+}
+
+// decompress appends up to limit bytes to an empty buffer.
+func decompress(plain, b []byte, limit int) (_ []byte, err error) {
+	for len(b) > 0 {
+		if plain, b, err = cutChunk(plain, b); err != nil || len(plain) > limit {
+			return nil, ErrDamaged
+		}
+	}
+	return plain, nil
 }
 
 // cutChunk appends the content of the first chunk of b to a buffer.

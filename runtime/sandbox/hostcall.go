@@ -1,6 +1,8 @@
 package sandbox
 
 import (
+	"errors"
+
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
@@ -9,6 +11,16 @@ import (
 // the deadline of the attempt continue.
 func (r *runner) ask(op int32, arg []byte) uint64 {
 	return r.askFor(&frame.HostCall{Op: op, Data: arg})
+}
+
+// askQuietly makes a host call of which the guest learns nothing.
+func (r *runner) askQuietly(q *frame.HostCall) (err error) {
+	pending, answered := r.host.waiting, r.host.answered
+	if int64(r.askFor(q)) < 0 {
+		err = errors.New(string(r.host.waiting))
+	}
+	r.host.waiting, r.host.answered = pending, answered
+	return err
 }
 
 // askFor is like ask. If the call opens a stream, it also receives the descriptor.

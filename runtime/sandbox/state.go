@@ -143,6 +143,28 @@ func (s *stateChanges) text() []byte {
 	return bytes.TrimSpace(b.Bytes())
 }
 
+// versions returns the keys that the guest has read. Those that it has changed get other versions at a wait.
+func (s *stateChanges) versions(withChanged bool) (list []queue.StateChange) {
+	for n, version := range s.read { // order: restore makes it a map again
+		if withChanged || s.find(n) == nil {
+			list = append(list, queue.StateChange{Key: n.Key, Shared: n.Shared, Version: version})
+		}
+	}
+	return list
+}
+
+// restore adds the versions and the changes of an earlier attempt.
+func (s *stateChanges) restore(versions, changes []queue.StateChange) (err error) {
+	s.read = map[stateName]uint64{}
+	for _, v := range versions {
+		s.read[stateName{v.Key, v.Shared}] = v.Version
+	}
+	for i := range changes {
+		err = errors.Join(err, s.put(&queue.StateChange{}, &changes[i], true))
+	}
+	return err
+}
+
 // readState returns the value of a key as the attempt sees it, with its own changes.
 func (r *runner) readState(arg []byte) uint64 {
 	var n stateName

@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -9,15 +10,17 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/runtime/session"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
 // streams contains the open streams of an attempt. Each one is a socket from the
 // parent, which does not block.
 type streams struct {
-	files [abi.MaxStreams]int // descriptor of each stream; 0 if its number is free
-	open  int
-	buf   []byte // for received bytes, until the guest has read them
+	sessions map[uint32]*session.Session // by the numbers of the guest
+	files    [abi.MaxStreams]int         // descriptor of each stream; 0 without one, as after a wait
+	open     int
+	buf      []byte // for received bytes, until the guest has read them
 }
 
 // maxReceive is the maximum number of bytes that RECEIVE returns.
@@ -25,9 +28,9 @@ const maxReceive = 256 << 10
 
 // free returns a number for a new stream, or 0 if all are used.
 func (s *streams) free() uint32 {
-	for i, file := range s.files {
-		if file == 0 {
-			return uint32(i + 1)
+	for i := range uint32(abi.MaxStreams) {
+		if s.sessions[i+1] == nil {
+			return i + 1
 		}
 	}
 	return 0
@@ -38,27 +41,20 @@ func (s *streams) add(n uint32, file int) {
 	s.open++
 }
 
-// file returns the descriptor of a stream, or 0.
-func (s *streams) file(n uint32) int {
-	if n == 0 || n > abi.MaxStreams {
-		return 0
-	}
-	return s.files[n-1]
-}
-
 func (s *streams) close(n uint32) {
-	_ = unix.Close(s.files[n-1])
-	s.files[n-1] = 0
-	s.open--
+	if s.files[n-1] != 0 {
+		_ = unix.Close(s.files[n-1])
+		s.files[n-1] = 0
+		s.open--
+	}
 }
 
 // closeAll closes the streams that an attempt has left open.
 func (s *streams) closeAll() {
-	for i := 0; s.open > 0; i++ {
-		if s.files[i] != 0 {
-			s.close(uint32(i + 1))
-		}
+	for n := uint32(1); s.open > 0; n++ {
+		s.close(n)
 	}
+	s.sessions = nil
 }
 
 // connect opens a stream.
@@ -70,7 +66,14 @@ func (r *runner) connect(arg []byte) uint64 {
 	if n == 0 {
 		return r.refuse(abi.CodeRefused, fmt.Sprintf("an attempt can have at most %d open streams: close some of them", abi.MaxStreams))
 	}
-	return r.askFor(&frame.HostCall{Op: abi.OpConnect, Stream: n, Data: arg})
+	code := r.askFor(&frame.HostCall{Op: abi.OpConnect, Stream: n, Data: arg})
+	if int64(code) >= 0 {
+		if r.streams.sessions == nil {
+			r.streams.sessions = map[uint32]*session.Session{}
+		}
+		r.streams.sessions[n] = session.New(&streamConn{r: r, n: n}, arg)
+	}
+	return code
 }
 
 // receiveStream stores the descriptor of a new stream, which the parent has passed
@@ -90,18 +93,18 @@ func (r *runner) stream(op int32, arg []byte) uint64 {
 		return r.refuse(abi.CodeArgument, "the number of the stream is missing")
 	}
 	n := binary.LittleEndian.Uint32(arg)
-	file := r.streams.file(n)
-	if file == 0 {
+	if r.streams.sessions[n] == nil {
 		return r.refuse(abi.CodeArgument, errNotOpen(n))
 	}
 	switch op {
 	case abi.OpClose:
 		r.streams.close(n)
+		delete(r.streams.sessions, n)
 		return 0
 	case abi.OpReceive:
-		return r.receive(n, file, arg[4:])
+		return r.receive(n, arg[4:])
 	}
-	return r.send(file, arg[4:], op == abi.OpSend)
+	return r.send(n, arg[4:], op == abi.OpSend)
 }
 
 func errNotOpen(n uint32) string { return fmt.Sprintf("stream %d is not open", n) }
@@ -109,14 +112,24 @@ func errNotOpen(n uint32) string { return fmt.Sprintf("stream %d is not open", n
 // errLost refuses an operation on a stream whose other side has closed it.
 const errLost = "the connection was lost, or the other side has closed it"
 
+const errNothing = "no bytes have arrived in this time"
+
 // send sends bytes. Without wait, it sends those that the socket accepts now, and
 // returns their number.
-func (r *runner) send(file int, b []byte, wait bool) uint64 {
-	sent := 0
+func (r *runner) send(stream uint32, b []byte, wait bool) uint64 {
+	s, marks := r.streams.sessions[stream], &r.function.marks
+	if !s.Conn.IsOpen() && s.Reopen(b) != nil {
+		return r.refuse(abi.CodeReset, errLost)
+	}
+	file, sent := r.streams.files[stream-1], 0
+	if marks.Hold(s, b) {
+		marks.held, sent = s, len(b)
+	}
 	for sent < len(b) {
 		n, err := unix.Write(file, b[sent:])
 		switch {
 		case err == nil:
+			s.Sent(b[sent : sent+n])
 			sent += n
 		case errors.Is(err, unix.EINTR):
 		case !errors.Is(err, unix.EAGAIN):
@@ -135,7 +148,7 @@ func (r *runner) send(file int, b []byte, wait bool) uint64 {
 
 // receive returns the next bytes of a stream. The argument contains their maximum
 // number, and the milliseconds to wait.
-func (r *runner) receive(n uint32, file int, arg []byte) uint64 {
+func (r *runner) receive(n uint32, arg []byte) uint64 {
 	if len(arg) != 8 {
 		return r.refuse(abi.CodeArgument, "RECEIVE accepts a stream, a limit and the milliseconds to wait")
 	}
@@ -144,11 +157,25 @@ func (r *runner) receive(n uint32, file int, arg []byte) uint64 {
 	if limit == 0 {
 		return r.refuse(abi.CodeArgument, "the limit of RECEIVE is 0")
 	}
+	s, file := r.streams.sessions[n], r.streams.files[n-1]
+	switch unread := s.Unread[:min(len(s.Unread), int(limit))]; {
+	case len(unread) > 0:
+		s.Unread = s.Unread[len(unread):]
+		return r.answer(unread)
+	case file == 0 && s.IsIdle():
+		r.await(nil, wait)
+		return r.refuse(abi.CodeAgain, errNothing)
+	case file == 0:
+		return r.refuse(abi.CodeReset, errLost)
+	}
 	if len(r.streams.buf) < int(limit) {
 		r.streams.buf = make([]byte, limit)
 	}
 	for {
 		got, err := unix.Read(file, r.streams.buf[:limit])
+		if !errors.Is(err, unix.EINTR) && !errors.Is(err, unix.EAGAIN) {
+			s.Received(r.streams.buf[:max(got, 0)])
+		}
 		switch {
 		case err == nil && got == 0 && !r.page.IsReset(n):
 			return r.answer(nil)
@@ -158,7 +185,7 @@ func (r *runner) receive(n uint32, file int, arg []byte) uint64 {
 		case !errors.Is(err, unix.EAGAIN):
 			return r.refuse(abi.CodeReset, errLost)
 		case wait == 0 || r.await([]unix.PollFd{{Fd: int32(file), Events: unix.POLLIN}}, wait) == 0:
-			return r.refuse(abi.CodeAgain, "no bytes have arrived in this time")
+			return r.refuse(abi.CodeAgain, errNothing)
 		}
 	}
 }
@@ -170,20 +197,23 @@ func (r *runner) pollStreams(arg []byte) uint64 {
 		return r.refuse(abi.CodeArgument, "POLL accepts the milliseconds to wait, and the numbers of streams")
 	}
 	wait := int32(binary.LittleEndian.Uint32(arg))
-	list := make([]unix.PollFd, 0, len(arg)/4)
+	list, ready := make([]unix.PollFd, 0, len(arg)/4), make([]byte, len(arg)/4-1)
 	for arg = arg[4:]; len(arg) > 0; arg = arg[4:] {
 		n, events := binary.LittleEndian.Uint32(arg), int16(unix.POLLIN)
 		if n&abi.PollSend != 0 {
 			n, events = n&^abi.PollSend, unix.POLLOUT
 		}
-		file := r.streams.file(n)
-		if file == 0 {
+		s := r.streams.sessions[n]
+		if s == nil {
 			return r.refuse(abi.CodeArgument, errNotOpen(n))
 		}
-		list = append(list, unix.PollFd{Fd: int32(file), Events: events})
+		file := r.streams.files[n-1]
+		if events == unix.POLLIN && len(s.Unread) > 0 || file == 0 && (events == unix.POLLOUT || !s.IsIdle()) {
+			ready[len(list)], wait = 1, 0
+		}
+		list = append(list, unix.PollFd{Fd: int32(cmp.Or(file, -1)), Events: events})
 	}
 	r.await(list, wait)
-	ready := make([]byte, len(list))
 	for i := range list {
 		if list[i].Revents != 0 {
 			ready[i] = 1
@@ -215,4 +245,51 @@ func (r *runner) await(list []unix.PollFd, milliseconds int32) int {
 	}
 	r.stop.check()
 	return max(n, 0)
+}
+
+// streamConn implements session.Conn.
+type streamConn struct {
+	r   *runner
+	n   uint32
+	buf []byte
+}
+
+func (c *streamConn) file() int { return c.r.streams.files[c.n-1] }
+
+// IsOpen implements session.Conn.
+func (c *streamConn) IsOpen() bool { return c.file() != 0 }
+
+// Close implements session.Conn.
+func (c *streamConn) Close() { c.r.streams.close(c.n) }
+
+// Open implements session.Conn.
+func (c *streamConn) Open(request []byte) error {
+	c.Close()
+	return c.r.askQuietly(&frame.HostCall{Op: abi.OpConnect, Stream: c.n, Data: request})
+}
+
+// Transfer implements session.Conn.
+func (c *streamConn) Transfer(out []byte) (unsent, in []byte, err error) {
+	if c.buf == nil {
+		c.buf = make([]byte, 16<<10)
+	}
+	waits := func(err error) bool { return errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EINTR) }
+	for c.IsOpen() {
+		events := int16(unix.POLLIN)
+		if len(out) > 0 {
+			if n, err := unix.Write(c.file(), out); err == nil {
+				return out[n:], nil, nil
+			} else if !waits(err) {
+				break
+			}
+			events |= unix.POLLOUT
+		}
+		c.r.await([]unix.PollFd{{Fd: int32(c.file()), Events: events}}, -1)
+		if n, err := unix.Read(c.file(), c.buf); n > 0 {
+			return out, c.buf[:n], nil
+		} else if !waits(err) {
+			break
+		}
+	}
+	return nil, nil, session.ErrLost
 }

@@ -27,12 +27,13 @@ type function struct {
 // progress is what a function knows of the current attempt.
 type progress struct {
 	record  record.Record // from which it started; at its end, the new one
-	mod     api.Module    // nil until the module is initialized
-	waits   int           // in the log
-	returns bool          // WAIT has succeeded, and the entry point must return abi.Waiting
-	ends    bool          // the attempt ends with a wait
-	saves   bool          // it is worth a snapshot
-	sum     int64         // checksum of the instance at that wait
+	marks   marks
+	mod     api.Module // nil until the module is initialized
+	waits   int        // in the log
+	returns bool       // WAIT has succeeded, and the entry point must return abi.Waiting
+	ends    bool       // the attempt ends with a wait
+	saves   bool       // it is worth a snapshot
+	sum     int64      // checksum of the instance at that wait
 }
 
 // errWaits ends the guest of an attempt that has succeeded. Its instance can be used again.
@@ -47,6 +48,7 @@ const inspectAnswer = `{"inspect":true}`
 // begin reads the record of an attempt. Until run, the log is that of the module's initialization.
 func (f *function) begin(a *frame.Attempt) error {
 	f.progress = progress{}
+	f.marks.r, f.marks.Attempt = f.r, &f.marks
 	f.log.Reset(false)
 	if !f.r.reactor || a.Load || a.Describe {
 		return nil
@@ -87,6 +89,9 @@ func (f *function) run(mod api.Module) error {
 		return err
 	}
 	f.mod, f.record.Origin = mod, f.r.image.origin
+	if err := f.marks.begin(&f.record); err != nil {
+		return err
+	}
 	return f.r.withSharedFiles(func() error {
 		err := f.enter()
 		for ; f.returns && errors.Is(err, errReturned(abi.Waiting)); err = f.r.enter(mod, resumeExport) {
@@ -164,6 +169,7 @@ func (f *function) call(op int32, arg []byte) uint64 {
 	if r.attempt.Inspect && !f.log.Replaying() {
 		return f.inspect(op, arg)
 	}
+	replays := f.log.Replaying()
 	a := f.log.Call(op, arg, func() record.Answer {
 		r.host.answered = false
 		if code := int64(r.operate(op, arg)); r.host.answered {
@@ -171,6 +177,11 @@ func (f *function) call(op int32, arg []byte) uint64 {
 		}
 		return record.Answer{}
 	})
+	if replays && a.Code == 0 {
+		f.marks.replayed(op, arg)
+	} else if f.marks.held != nil {
+		f.marks.release()
+	}
 	switch {
 	case a.Code < 0:
 		return r.refuse(a.Code, string(a.Data))
@@ -206,6 +217,11 @@ func (f *function) inspect(op int32, arg []byte) uint64 {
 func (f *function) request(arg []byte) error {
 	if f.mod == nil || f.r.host.failed != nil || len(f.record.Origin) == 0 {
 		return errors.New("only the function of a reactor's task can wait, and not after FAIL")
+	}
+	for _, s := range f.r.streams.sessions { // order: any reason will do
+		if err := s.Save(); err != nil {
+			return err
+		}
 	}
 	return f.r.host.asks.waitFor(arg)
 }
@@ -312,7 +328,9 @@ func (f *function) finish(res *frame.Result) {
 		return
 	}
 	if f.log.Complete() {
-		f.record.Log = f.log.Compressed()
+		if f.record.Log, f.record.Outside, f.record.Marks = f.log.Compressed(), nil, nil; waits {
+			f.record.Outside = outsideAtWait(f.r)
+		}
 		if b := f.record.Append(nil); len(b) <= frame.MaxRecord {
 			res.Record = b
 		}

@@ -72,6 +72,10 @@ const (
 	TLSFailed      = "failed"
 )
 
+// ExactlyOnceParameter is a parameter that a connection to PostgreSQL reports at the login if it has the option exactly_once.
+// Its value is the name of the connection, a space, and the table for marks.
+const ExactlyOnceParameter = "windrow.exactly_once"
+
 // PollSend is added to a stream's number in POLL to wait until the stream accepts bytes.
 const PollSend = 1 << 31
 

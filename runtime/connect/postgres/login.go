@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
 const (
@@ -91,11 +92,36 @@ func (p *Protocol) connectOnce(ctx context.Context, to *connect.Target, first ne
 		_ = first.Close()
 		return nil, err
 	}
-	c, err := takeOver(ctx, server)
+	var c *conn
+	table, err := marksTable(ctx, to, server)
+	if err == nil {
+		c, err = takeOver(ctx, server)
+	}
 	if err != nil {
 		_ = first.Close()
+	} else if table != "" {
+		c.traffic.parameters[abi.ExactlyOnceParameter] = to.Name + " " + table
 	}
 	return c, err
+}
+
+// marksTable returns the table for the option exactly_once, and creates it if needed. Without the option, it returns "".
+// The sandbox writes the marks; see runtime/session.
+func marksTable(ctx context.Context, to *connect.Target, server *pgconn.PgConn) (string, error) {
+	if string(to.Extra["exactly_once"]) != "true" {
+		return "", nil
+	}
+	const create = "CREATE TABLE windrow_marks (id bytea, number integer, data bytea NOT NULL, PRIMARY KEY (id, number))"
+	results, err := server.Exec(ctx, `DO $$BEGIN IF to_regclass('windrow_marks') IS NULL THEN `+create+`; END IF;
+		EXCEPTION WHEN duplicate_table OR duplicate_object OR unique_violation THEN NULL; END$$;
+		SELECT relnamespace::regnamespace || '.windrow_marks' FROM pg_class WHERE oid = 'windrow_marks'::regclass`).ReadAll()
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return "", &refusal{e.Code, redact(to, e.Message) + ": exactly_once needs a table in which it can select, insert, update and delete: " + create}
+	}
+	if err != nil || len(results) != 2 || len(results[1].Rows) != 1 || len(results[1].Rows[0]) != 1 {
+		return "", errors.Join(err, errors.New("the table windrow_marks was not found"))
+	}
+	return string(results[1].Rows[0][0]), nil
 }
 
 // takeOver returns the connection of a client that has logged in.
