@@ -65,6 +65,10 @@ class Folder(unittest.TestCase):
             pathlib.Path(folder.name, name).write_text(text)
         return folder.name
 
+    def test_omitted_notes_are_counted(self):
+        root = self.write({"dags/a.py": dag("a") + "from windrow.airflow import _compile\n_compile.notes.extend(map(str, range(30)))"})
+        self.assertIn("there are 6 more lines like these", json.loads(run(UPLOAD % (root, {})))["warnings"])
+
     def test_ignore_files_as_in_airflow(self):
         roots = [
             self.write({**dict.fromkeys(FILES.split(), ""), **{folder + ".airflowignore": text for folder, text in files.items()}})

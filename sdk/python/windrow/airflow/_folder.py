@@ -183,7 +183,7 @@ class Folder:
 
     def _notes(self) -> list[str]:
         """Returns what to know about the whole folder."""
-        notes = list(dict.fromkeys(_compile.notes))[:25]
+        notes = _warnings.limited(list(dict.fromkeys(_compile.notes)), 25)
         tasks = [task for content in self._contents.values() for dag in content.dags.values() for task in dag.tasks]
         named = {value for task in tasks for key, value in vars(task).items() if key.endswith("conn_id") and type(value) is str and "{" not in value}
         for kind, names, advice in [
@@ -192,7 +192,7 @@ class Folder:
         ]:
             if missing := sorted(names - self._settings.get(kind, {}).keys()):
                 notes.append(f"the DAGs name {kind} that do not exist. Create them, for example with `{advice}`: {', '.join(missing)}")
-        return [note.encode()[:400].decode(errors="ignore") for note in notes]
+        return [note.encode()[:400].decode(errors="ignore") + " …" * (len(note.encode()) > 400) for note in notes]
 
     def run(self, envelope: bytes) -> int:
         return _run.run(envelope)
