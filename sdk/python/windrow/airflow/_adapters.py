@@ -14,7 +14,7 @@ from collections.abc import Callable
 from typing import Any
 
 from .._standins import _unavailable
-from . import _bash, _compile, _graph, _operator, _project, _refused, _running, _sqlalchemy, _trigger
+from . import _bash, _compile, _graph, _operator, _project, _psycopg2, _refused, _running, _sqlalchemy, _trigger
 from ._exceptions import AirflowException, AirflowSkipException, DownstreamTasksSkipped
 
 
@@ -159,6 +159,7 @@ BY_MODULE: dict[str, Callable[[Any], None]] = {
     "http.operators.http": _aliases(SimpleHttpOperator="HttpOperator"),
     "slack.operators.slack_webhook": _arguments("SlackWebhookOperator", http_conn_id="slack_webhook_conn_id"),
     "amazon.aws.hooks.base_aws": _amazon,
+    "psycopg2": _psycopg2.adapt,
     "sqlalchemy": _sqlalchemy.adapt,
 }
 """The functions by the names of the modules, without ``airflow.providers.``."""
