@@ -93,6 +93,13 @@ class State:
             raise
 
 
+def discard() -> None:
+    """Drops the changes of an attempt that fails, so that a later commit does not include them."""
+    if State.has_changes:
+        State.has_changes = False
+        _host.call(_host.DISCARD, b"")
+
+
 _MISSING = object()
 _SHARED = State(shared=True)
 state = State()

@@ -11,6 +11,7 @@ from typing import Any
 from .._errors import Fatal, Skip
 from .._sandbox import _soft_limit
 from .._standins import _unavailable
+from .._tasks import _state
 from .._tasks._context import context as attempt
 from .._tasks._journal import Suspension, journal
 from . import _callbacks, _context, _disk, _ids, _project, _retry, _rules, _running, _sqlalchemy, _template, _timezone, _waiting
@@ -44,11 +45,13 @@ def function(task: Any) -> Callable[..., Any]:
     """Returns the function of the Windrow task."""
 
     def run(**call):  # type: ignore[no-untyped-def]
+        if attempt.redelivered:
+            _report_losses(task, call)
         ti = _start(task, call)
         _check_dates(task, ti.dag_run)
         if _rules.is_checked(task) and not ti.is_resumed:
             _rules.check(task, ti)
-        with _disk.watch(ti):
+        with _disk.watch(ti), _sqlalchemy.checked(ti.dag_run):  # with the callbacks
             return _run(task, ti)
 
     return run
@@ -68,6 +71,18 @@ def counter(task: Any) -> Callable[[], list[int]]:
     return count
 
 
+def _report_losses(task: Any, call: dict[str, Any]) -> None:
+    """Calls the callbacks of a retry once for each worker that was lost. The cluster only starts the task again."""
+    if not task.retries or not _callbacks.after(task, "up_for_retry"):
+        return
+    reported = _context.Store("airflow:lost", "30d")
+    error = {"type": "worker_lost", "message": "the worker's session ended during the attempt"}
+    for number in range(reported.get(attempt.task_id, 0), attempt.delivery - attempt.attempt):
+        reported.set(attempt.task_id, number + 1)
+        killed(task, "up_for_retry")({"id": attempt.task_id, "retries": attempt.retries, "kwargs": call, "error": error})
+        _state.discard()
+
+
 def _start(task: Any, call: dict[str, Any]) -> Any:
     ti: Any = RuntimeTaskInstance(task, attempt.task_id, attempt.retries + 1, call)
     ti.progress = _waiting.Progress.load(ti.try_number)
@@ -76,7 +91,7 @@ def _start(task: Any, call: dict[str, Any]) -> Any:
         ti.pushed.restore()
         if ti.pushed.values and ti.progress.reschedules and not ti.progress.deferral and ti.progress.rendered is None:  # the mode reschedule
             ti.pushed.forget()
-    elif attempt.attempt > 1:
+    elif attempt.attempt > 1 or attempt.redelivered:
         ti.pushed.forget()
     _running.context = ti.get_template_context()
     _running.context["task_reschedule_count"] = ti.progress.reschedules
@@ -104,7 +119,8 @@ def _run(task: Any, ti: Any) -> Any:
     context = ti.get_template_context()
     try:
         try:
-            _finish(task, ti, context, _execute(_prepare(task, ti, context), ti, context))
+            with _sqlalchemy.checked(ti.dag_run):
+                _finish(task, ti, context, _execute(_prepare(task, ti, context), ti, context))
         except DownstreamTasksSkipped:
             pass
         except TaskDeferred as asked:
@@ -168,7 +184,6 @@ def _execute(task: Any, ti: Any, context: Any) -> Any:
 def _finish(task: Any, ti: Any, context: Any, result: Any) -> None:
     """Pushes the result and calls the hooks, in the order of the project's Airflow."""
     if ti.dag_run.is_old:
-        _sqlalchemy.check()
         _push(task, ti, result)
         ti.task.post_execute(context, result)
         return
@@ -203,6 +218,7 @@ def _steps(dag: Any, task_ids: list[str]) -> list[str]:
 def _failed(ti: Any, error: BaseException) -> BaseException:
     """Ends a try without success, and returns the exception that tells the cluster what happens next."""
     context, task = ti.get_template_context(), ti.task
+    _state.discard()
     ti.pushed.save()
     outcome = AirflowException(f"the task has called exit({error.code})") if isinstance(error, SystemExit) else error
     if task.retry_policy:
@@ -211,6 +227,7 @@ def _failed(ti: Any, error: BaseException) -> BaseException:
         context["exception"] = error
     is_last = isinstance(outcome, (Fatal, _unavailable.Stop)) or ti.try_number > ti.max_tries
     _end(ti, "skipped" if isinstance(outcome, Skip) else "failed" if is_last else "up_for_retry")
+    _state.discard()
     ti.pushed.save()
     _disk.record(has_failed=True)
     return outcome
@@ -242,6 +259,7 @@ def killed(task: Any, state: str) -> Callable[..., None]:
         ti.pushed.restore()
         context = _running.context = ti.get_template_context()
         context["exception"] = (AirflowTaskTimeout if error["type"] == "timeout" else AirflowException)(f"{error['type']}: {error['message']}")
-        _end(ti, state)
+        with _sqlalchemy.checked(ti.dag_run):
+            _end(ti, state)
 
     return callback

@@ -13,7 +13,7 @@ from .._sandbox import _run
 from .._standins import _unavailable
 from .._tasks._context import context as attempt
 from .._tasks._journal import Suspension
-from . import _mail, _running
+from . import _mail, _running, _sqlalchemy
 from ._constants import DagRunState, TaskInstanceState
 from ._context import RuntimeTaskInstance
 from ._graph import listed
@@ -103,6 +103,7 @@ def of_dag(dag: Any, functions: Any) -> Callable[..., None]:
             ti.dag_run.state, ti.dag_run.end_date = DagRunState(event["state"]), ti.end_date
         is_late = (event.get("error") or {}).get("type") == "timeout" and "task" not in event
         context["reason"] = "success" if event["state"] == "success" else "timed_out" if is_late else "task_failure"
-        call(functions, context)
+        with _sqlalchemy.checked(ti.dag_run):
+            call(functions, context)
 
     return callback

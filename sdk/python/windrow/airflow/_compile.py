@@ -10,7 +10,7 @@ from typing import Any
 
 from .._errors import DefinitionError
 from .._tasks import _task, _values, _workflow
-from . import _assets, _attempt, _callbacks, _graph, _ids, _options, _params, _refused, _rules, _runs, _sqlalchemy, _timetables
+from . import _assets, _attempt, _callbacks, _graph, _ids, _options, _params, _psycopg2, _refused, _rules, _runs, _sqlalchemy, _timetables
 from ._loops import Loop
 from ._operator import expansion_of
 from ._options import span, task_name
@@ -27,8 +27,9 @@ def finish() -> None:
     """Adds the DAGs of the imported files to the module."""
     if _refused.faults:
         raise DefinitionError(_refused.text())
-    if "sqlalchemy" in sys.modules:  # it can have been imported before Airflow
-        _sqlalchemy.adapt(sys.modules["sqlalchemy"])
+    for name, adapt in (("sqlalchemy", _sqlalchemy.adapt), ("psycopg2", _psycopg2.adapt)):
+        if name in sys.modules:  # it can have been imported before Airflow
+            adapt(sys.modules[name])
     for dag in _graph.dags.values():
         if dag.tasks:
             _prepare(dag)
@@ -84,8 +85,6 @@ class Workflow:
                 _note(f"the operators of {found[0]} load, but have never run in Windrow: expect their tasks to fail")
         if getattr(task, "sla", None) and task.dag.version.major == 2:
             _note("sla has no effect, so nobody hears of late tasks: use a DeadlineAlert")
-        if task.on_retry_callback and task.retries:
-            _note("if a worker is lost, its tasks start again without a call of on_retry_callback")
         if is_step and not _has_code(task):
             return
         name = task_name(task)

@@ -8,7 +8,8 @@ import types
 from collections.abc import Callable
 from typing import Any
 
-from .._tasks._state import state
+from .._errors import Fatal
+from .._tasks._state import State, state
 from . import _assets, _connections, _events, _ids, _macros, _project, _running, _serde, _settings, _template, _timetables, _timezone, _xcom
 from ._constants import XCOM_RETURN_KEY
 from ._exceptions import AirflowException
@@ -74,13 +75,20 @@ class Store:
         return default if found is None else _serde.decode(found["value"])
 
     def set(self, key: str, value: Any, retention: Any = None) -> None:
+        self._check_alone()
         ttl = self._ttl if retention is None else retention if retention <= datetime.timedelta(days=365) else None
         state.shared.set(f"{self._name}:{key}", {"value": _serde.encode(value)}, ttl=ttl)
         state.commit()
 
     def delete(self, key: str) -> None:
+        self._check_alone()
         del state.shared[f"{self._name}:{key}"]
         state.commit()
+
+    @staticmethod
+    def _check_alone() -> None:
+        if State.has_changes:
+            raise Fatal("Airflow's store would also commit the changes of windrow.state: call state.commit() first, or change the state later")
 
     async def aget(self, key: str, default: Any = None) -> Any:
         return self.get(key, default)

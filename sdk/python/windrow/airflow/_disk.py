@@ -2,6 +2,7 @@
 
 A run lacks the changes of other runs, of failed attempts, and of those that run beside each other. So the key-value state has the
 last change of each file by folder: the run, the task (None if the change is lost), and the version (None if the file was deleted).
+Older entries of a large folder move to further keys. The entry with the empty name has their number.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ import base64
 import contextlib
 import fnmatch
 import functools
+import itertools
 import json
 import os
 import re
@@ -25,7 +27,8 @@ from .._standins import _unavailable
 from .._tasks._state import State, state
 from . import _placeholder, _script
 
-_FOLDERS, _BYTES = 100, 60_000  # that are remembered: of an attempt, and about a folder
+_FOLDERS, _BYTES = 1000, 60_000  # that an attempt can change, and in a key
+_BATCH = 150  # entries that fit into a key, even with the longest names
 _EVENTS = frozenset("open sqlite3.connect os.rename os.remove os.listdir os.scandir glob.glob pathlib.Path.glob".split())
 _HELPERS = ("genericpath", "posixpath", "pathlib", "os", "windrow")
 
@@ -101,19 +104,29 @@ def _is_off() -> bool:
 
 @functools.cache
 def _entries(folder: str) -> Any:
-    return {} if _is_off() else _load(folder)
+    return {} if _is_off() else _with_older(folder, _load(_key(folder)))
 
 
-def _load(folder: str) -> Any:
-    text = state.shared.get(_key(folder), "")
+def _with_older(folder: str, entries: dict[str, Any]) -> dict[str, Any]:
+    pages = (_load(f"{_key(folder)[:240]}:{number}") for number in range(entries.get("", 0), 0, -1))
+    return {name: entry for page in reversed([entries, *itertools.takewhile(bool, pages)]) for name, entry in page.items() if name}
+
+
+def _load(key: str) -> Any:
+    text = state.shared.get(key, "")
     return json.loads(zlib.decompress(base64.b64decode(text))) if text else {}
 
 
-def _store(folder: str, entries: dict[str, Any]) -> None:
-    while len(text := base64.b64encode(zlib.compress(json.dumps(entries).encode()))) > _BYTES:
-        entries = dict(list(entries.items())[len(entries) // 4 :])
-        print(f"warning: tasks that miss files of other runs in {folder} fail only for the last {len(entries)} files", file=sys.stderr)
-    state.shared.set(_key(folder), text.decode(), ttl="40d")
+def _pack(entries: dict[str, Any]) -> str:
+    return base64.b64encode(zlib.compress(json.dumps(entries).encode())).decode()
+
+
+def _store(folder: str, entries: dict[str, Any], changed: dict[str, Any]) -> None:
+    if len(text := _pack(entries | changed)) > _BYTES:
+        number = entries.get("", 0) + 1
+        state.shared.set(f"{_key(folder)[:240]}:{number}", _pack(entries), ttl="40d")
+        text = _pack({"": number, **changed})
+    state.shared.set(_key(folder), text, ttl="40d")
 
 
 def _check(path: str, is_listed: bool = False, known: int | None = None) -> None:
@@ -178,30 +191,38 @@ def record(has_failed: bool) -> None:
 
 
 def _record(changes: dict[str, str | None], has_failed: bool) -> None:
-    if _is_off() or State.has_changes:  # those of the user must wait for the result
+    if _is_off():
         return
     folders: dict[str, dict[str, str | None]] = {}
     for path, version in sorted(changes.items()):
         folders.setdefault(os.path.dirname(path), {})[path] = version
-    for folder in list(folders)[:_FOLDERS]:
-        while True:
-            with contextlib.suppress(Retry):  # another attempt was faster
-                _update(folder, folders[folder], has_failed)
-                break
+    if len(folders) > _FOLDERS:
+        _stop(f"the task has changed more than {_FOLDERS} folders, so Windrow cannot check whether other runs miss their files")
+    for folder, paths in folders.items():
+        for start in range(0, len(paths), _BATCH):
+            while True:
+                with contextlib.suppress(Retry):  # another attempt was faster
+                    _update(folder, dict(itertools.islice(paths.items(), start, start + _BATCH)), has_failed)
+                    break
 
 
 def _update(folder: str, changes: dict[str, str | None], has_failed: bool) -> None:
-    entries = _load(folder)
+    entries, changed, has_users_changes = _load(_key(folder)), {}, State.has_changes
+    known = entries if _read.isdisjoint(changes) else _with_older(folder, entries)
     for path, version in changes.items():
-        run, task, last = entries.pop(os.path.basename(path), (None,) * 3)
+        run, task, last = known.get(os.path.basename(path), (None,) * 3)
         is_unseen = run == _ti.dag_run.id and task != _ti.id and (path, last) not in _shared_files.received
         if is_unseen and path in _read and version != _shared_files.FOLDER and not has_failed:
             _refuse(path, "a task beside this one")
-        entries[os.path.basename(path)] = [_ti.dag_run.id, None if has_failed or "loop" in _ti.call else _ti.id, version]
-    _store(folder, entries)
-    state.commit()
+        changed[os.path.basename(path)] = [_ti.dag_run.id, None if has_failed or "loop" in _ti.call else _ti.id, version]
+    _store(folder, entries, changed)
+    if not has_users_changes:  # otherwise, all take effect with the result
+        state.commit()
 
 
 def _refuse(path: str, writer: str) -> NoReturn:
-    problem = f"{writer} has changed {path}, and this task cannot see that: keep the data in a database or in S3"
+    _stop(f"{writer} has changed {path}, and this task cannot see that: keep the data in a database or in S3")
+
+
+def _stop(problem: str) -> NoReturn:
     _unavailable.stop(Fatal(f"{problem}. If your tasks do not need such changes, set WINDROW_SEPARATE_FILES = true in [tool.windrow.env]", type="shared_files"))

@@ -14,7 +14,7 @@ from typing import Any
 
 from .._errors import Fatal
 from .._schema import _json
-from .._tasks._state import state
+from .._tasks._state import State, state
 from . import _placeholder, _serde
 from ._constants import XCOM_RETURN_KEY
 
@@ -57,6 +57,9 @@ class Pushed:
     def push(self, key: str, value: Any) -> None:
         """Adds a value. Other tasks can read a small one at once, also if this attempt is killed."""
         self.add(key, value)
+        if State.has_changes:  # a commit would include those of the user
+            self._has_unsaved = True
+            return
         small, size = {}, 0
         for name in sorted(self.values, key=self._sizes.__getitem__):
             size += self._sizes[name]
