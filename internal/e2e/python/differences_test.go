@@ -42,6 +42,7 @@ var refusedCases = map[string]string{
 	"password_in_file":        "contains the password",
 	"password_in_sql":         "an SQL statement",
 	"password_in_hook":        "an SQL statement",
+	"files_with_state":        "another run",
 	"files_many":              "another run",
 	"files_by_variable":       "another run",
 	"files_computed":          "another run",
@@ -59,6 +60,17 @@ var refusedCases = map[string]string{
 	"2.11 map_group_rules":    "to all items",
 	"3.3 map_group":           "has not chosen", // apache/airflow#46297
 	"3.3 map_short_circuit":   "has not chosen",
+
+	"files_beyond_one_key":        "another run",
+	"password_by_socket":          "a message to a server",
+	"password_by_copy2":           "an SQL statement",
+	"password_by_copy3":           "an SQL statement",
+	"password_by_many2":           "an SQL statement",
+	"password_by_many3":           "an SQL statement",
+	"2.11 autocommit_and_skip":    "was not committed",
+	"2.11 autocommit_and_wait":    "was not committed",
+	"2.11 autocommit_in_callback": "was not committed",
+	"2.11 autocommit_by_option":   "was not committed",
 }
 
 // answers has what happened in each DAG: a line with the states for each run, and the lines that its code has sent.

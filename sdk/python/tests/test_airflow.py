@@ -645,21 +645,64 @@ class Airflow(unittest.TestCase):
             with self.assertRaisesRegex(AssertionError, f"job.py:11: Windrow cannot run a task with {what} in its pod_override"):
                 workflows(job=pod.replace("FIELDS", f"{fields}, resources=None"))
 
-    def test_note_about_retry_callbacks(self):
+    def test_retry_callback_after_lost_workers(self):
         out = run(
             """
                 _entry.load("job", ".")
-                from windrow.airflow import _compile
-                print(_compile.notes)
+                one_run()
+                import job, windrow
+                node = testing.Node()
+                for delivery in (2, 2, 4):
+                    type(windrow.context).redelivered, type(windrow.context).delivery = True, delivery
+                    print(node.run("job.load", index=0, count=1).result, len(job.seen))
+                print(*set(job.seen))
             """,
             job="""
                 from airflow.sdk import DAG, task
 
+                seen = []
                 with DAG("job"):
-                    task(lambda n: n, task_id="load", retries=1, on_retry_callback=print).expand(n=[1])
+                    task(lambda n: n, task_id="load", retries=3, on_retry_callback=lambda c: seen.append(c["ti"].state.value)).expand(n=[7])
             """,
         )
-        self.assertIn("without a call of on_retry_callback", out)
+        self.assertEqual(out.splitlines(), ["7 1", "7 1", "7 3", "up_for_retry"])
+
+    def test_state_changes_only_with_success(self):
+        out = run(
+            """
+                _entry.load("job", ".")
+                one_run()
+                for name in ("pushes", "stores", "succeeds"):
+                    outcome = testing.run("job." + name)
+                    print(outcome.state, bool(outcome.shared_state), "state.commit()" in str(outcome.error and outcome.error.message))
+            """,
+            job="""
+                from airflow.sdk import DAG, task
+                from windrow import state
+
+                with DAG("job"):
+                    task(lambda ti=None: [state.set("n", 1), ti.xcom_push("a", 1), 1 / 0], task_id="pushes")()
+                    task(lambda **c: [state.set("n", 1), c["task_state_store"].set("a", 1)], task_id="stores")()
+                    task(lambda ti=None: [state.set("n", 1), ti.xcom_push("a", 1)], task_id="succeeds")()
+            """,
+        )
+        self.assertEqual(out.splitlines(), ["{} True False", "{} False True", "{'n': 1} False False"])
+
+    def test_placeholder_passes_sockets_only_in_logins(self):
+        auth = b"*3\r\n$4\r\nAUTH\r\n$3\r\nann\r\n$15\r\nPW\r\n"
+        messages = {auth: "sent", b"p\0\0\0\x14PW\0": "sent", auth + b"*2\r\n$3\r\nGET\r\n$15\r\nPW\r\n": "refused", b"Q\0\0\0\x1dselect 'PW'\0": "refused"}
+        out = run(f"""
+            import socket, windrow
+            from windrow.airflow import _placeholder
+            password, (near, far) = _placeholder.PLACEHOLDER.encode(), socket.socketpair()
+            _placeholder.check_requests()
+            for message in {list(messages)}:
+                try:
+                    print(near.sendall(message.replace(b"PW", password)) or "sent")
+                except windrow.Fatal:
+                    print("refused")
+        """)
+        self.assertEqual(out.split(), list(messages.values()))
 
     def test_files_of_scripts(self):
         scripts = {

@@ -1017,3 +1017,116 @@ def files_computed(see):
 @case({}, {"date": "2026-03-05T00:00:00Z"})
 def files_computed_anew(see):
     with_file(see, "anew", "F=/tmp/$NAME.a$(echo 1); G=/tmp/$NAME.b$(echo {{ ds }}); echo x > $F; echo y >> $F; echo z >> $G; cat $F $G | wc -l")
+
+
+@case({}, {"date": "2026-03-05T00:00:00Z"})
+def files_beyond_one_key(see):
+    @task
+    def write():
+        folder = pathlib.Path(f"/tmp/{os.path.basename(os.environ['NOTES'])}.beyond")
+        see((folder / "last/0").exists())
+        for name in [*(f"{n}/0" for n in range(110)), "last/0", *(f"last/{os.urandom(100).hex()}" for _ in range(1000))]:
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_text("")
+
+    write()
+
+
+@case({}, {"date": "2026-03-05T00:00:00Z"})
+def files_with_state(see):
+    @task
+    def add():
+        if "windrow" in sys.modules:
+            sys.modules["windrow"].state.add("runs")
+        see(append("state"))
+
+    add()
+
+
+def autocommit(sql, **options):
+    import sqlalchemy
+
+    with PostgresHook().get_sqlalchemy_engine().connect() as connection:
+        connection.execute(sqlalchemy.text(sql).execution_options(**options))
+
+
+@case()
+def autocommit_and_skip(see):
+    @task
+    def work():
+        autocommit("create table skipped (n int)")
+        raise AirflowSkipException
+
+    work()
+
+
+@case()
+def autocommit_and_wait(see):
+    def poke():
+        if Variable.get("has_written", None):
+            return True
+        Variable.set("has_written", "1")
+        return autocommit("create table waited (n int)")
+
+    PythonSensor(task_id="wait", python_callable=poke, mode="reschedule", poke_interval=0.1)
+
+
+@case()
+def autocommit_in_callback(see):
+    step("work", on_success_callback=lambda _: autocommit("create table called (n int)"))
+
+
+@case()
+def autocommit_by_option(see):
+    task(lambda: autocommit("select 1 as n into selected", autocommit=True), task_id="work")()
+
+
+@case()
+def autocommit_off(see):
+    task(lambda: autocommit("create table dropped (n int)", autocommit=False), task_id="work")()
+
+
+def store_field(way, field):
+    """Writes a field of a connection to a table, and returns the number of its rows."""
+    import asyncio
+    import io
+
+    import psycopg
+    import psycopg2.extras
+
+    found = BaseHook.get_connection("postgres_default")
+    place = {"host": found.host, "port": found.port, "user": found.login, "password": found.password}
+    value, create, count = getattr(found, field), "create temp table t (v text)", "select count(*) from t"
+
+    async def send():  # as asyncpg does
+        _, writer = await asyncio.open_connection(found.host, found.port)
+        writer.writelines([b"a row with ", bytearray(value, "ascii")])
+        await writer.drain()
+        writer.close()
+
+    if way == "socket":
+        return asyncio.run(send())
+    driver, options = (psycopg, {}) if way.endswith("3") else (psycopg2, {"connection_factory": psycopg2.extras.DictConnection})
+    cursor = driver.connect(**place, dbname=found.schema, **options).cursor()
+    cursor.execute(create)
+    if way == "copy2":
+        cursor.copy_expert("copy t from stdin", io.StringIO(value), size=4)
+        cursor.copy_expert("copy t to stdout", copied := io.StringIO())
+        cursor.copy_from(io.StringIO(copied.getvalue()), "t")
+    elif way == "copy3":
+        with cursor.copy("copy t from stdin") as copy:
+            copy.write_row([value])
+    else:
+        cursor.executemany("insert into t values (%s)", ([one] for one in (value, "last")))
+    cursor.execute(count)
+    return cursor.fetchone()["count" if options else 0]
+
+
+WAYS = ("socket", "copy2", "copy3", "many2", "many3")
+for way in WAYS:
+    case(dag_id=f"password_by_{way}")(lambda see: task(store_field)(way, "password"))
+
+
+@case()
+def password_by_none(see):
+    task(lambda: see([store_field(way, "login") for way in WAYS]), task_id="store")()
