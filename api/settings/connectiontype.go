@@ -50,6 +50,9 @@ func (h *Handlers) checkSystem(c *command.Connection, extra map[string]json.RawM
 			return err
 		}
 	}
+	if err := checkExactlyOnce(t.Name, extra); err != nil {
+		return err
+	}
 	return checkPoolSize(extra)
 }
 
@@ -94,7 +97,7 @@ func (h *Handlers) checkEndpoint(extra map[string]json.RawMessage) error {
 }
 
 func checkExactlyOnce(kind string, extra map[string]json.RawMessage) error {
-	if raw, ok := extra["exactly_once"]; ok && (kind != "postgres" || string(raw) != "true" && string(raw) != "false") {
+	if raw, ok := extra["exactly_once"]; ok && (kind != wire.ConnectionPostgres || string(raw) != "true" && string(raw) != "false") {
 		return endpoint.FieldError("extra.exactly_once", "must be true or false, and only connections of the type postgres have it")
 	}
 	return nil
