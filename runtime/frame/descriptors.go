@@ -32,6 +32,10 @@ const ArgLanguage = "language"
 // a library for it. The child then also writes the file LibraryFile.
 const ArgLibrary = "library"
 
+// ArgRewrite tells a compile child to write WasmFile instead of compiling it. With ArgRewritten, its input is
+// such a file, perhaps of an earlier release, which it compiles unchanged.
+const ArgRewrite, ArgRewritten = "rewrite", "rewritten"
+
 // pairMark begins a pair of files.
 const pairMark = "pair"
 
@@ -59,6 +63,8 @@ const (
 	// ModuleFile contains the module without code. A run child loads it instead of
 	// the original, together with the compiled code.
 	ModuleFile = "module.wasm"
+	// WasmFile contains a language runtime or a library exactly as the engine gets it.
+	WasmFile = "rewritten.wasm"
 	// InitialFile contains the initial memory of a language runtime. The module in
 	// ModuleFile has no data.
 	InitialFile = "initial"

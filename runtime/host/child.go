@@ -29,6 +29,7 @@ type child struct {
 	*proc
 	m        *module
 	language *language // nil if the child can serve only one module
+	code     *Code     // the same
 	memory   int64     // highest memory limit of its attempts, in bytes
 
 	ready    bool

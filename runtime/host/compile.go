@@ -45,6 +45,7 @@ type compiler struct {
 	mu        sync.Mutex
 	running   map[string]*compilation
 	languages map[string]*language // by directory
+	forgotten int                  // how often compiled language runtimes were deleted
 	closed    bool
 }
 
@@ -142,12 +143,15 @@ var revision = ".r" + strconv.Itoa(wasm.Revision)
 type ready struct {
 	language *language    // nil unless the module is a script
 	image    *storedImage // the same
+	code     *Code        // the same
+	base     *storedImage // of saved code; other base images stay open
 	lease    *lease       // of its directories
 }
 
 // close can be called more than once.
 func (r *ready) close() {
 	r.image.close()
+	r.base.close()
 	r.lease.release()
 }
 
@@ -170,9 +174,15 @@ func (c *compiler) ensure(ctx context.Context, m Module) (ready, error) {
 }
 
 func (c *compiler) prepare(ctx context.Context, m Module, r *ready) (err error) {
+	if m.saved != nil {
+		return c.openSaved(ctx, m.saved, r)
+	}
 	if m.Kind == KindScript {
 		if r.language, r.image, err = c.script(ctx, m, r.lease); errors.Is(err, errStaleCode) { // it has been deleted
 			r.language, r.image, err = c.script(ctx, m, r.lease)
+		}
+		if err == nil {
+			r.code = c.codeOf(&m, r)
 		}
 		return err
 	}
@@ -192,10 +202,11 @@ func (c *compiler) prepare(ctx context.Context, m Module, r *ready) (err error) 
 		}
 		defer release()
 		defer c.trimCache()
+		turns := c.turns
 		if m.Name == queue.Builtin { // the node prepares the shell in the background
-			return c.create(c.own, m.Path, dir, func(tmp string) error { return c.fill(m.Path, tmp) })
+			turns = c.own
 		}
-		return c.compileInto(m.Path, dir)
+		return c.create(turns, m.Path, dir, func(tmp string) error { return c.fill(m.Path, tmp) })
 	})
 }
 
@@ -249,6 +260,11 @@ func (c *compiler) wanted(dir string) bool {
 // forget deletes compiled code with which a child failed to start. The language is
 // nil if the module is not a script. The loop must not wait for this.
 func (c *compiler) forget(m Module, l *language) {
+	if m.saved != nil {
+		m.saved.found.Store(nil)
+		c.forgetLanguage(l)
+		return
+	}
 	dir, err := c.directory(m.Digest)
 	if m.Kind == KindScript {
 		dir, err = c.imageDirectory(&m)
@@ -262,11 +278,6 @@ func (c *compiler) forget(m Module, l *language) {
 	if err := os.RemoveAll(dir); err != nil {
 		c.h.log.Warn("failed to delete compiled code", "digest", m.Digest, "error", err)
 	}
-}
-
-// compileInto compiles a file into a new directory.
-func (c *compiler) compileInto(file, dir string, args ...string) error {
-	return c.create(c.turns, file, dir, func(tmp string) error { return c.fill(file, tmp, args...) })
 }
 
 // create waits for a turn, and lets fill write what is derived from a file. The directory has a temporary name until then.
@@ -311,7 +322,7 @@ func (c *compiler) fill(file, tmp string, args ...string) error {
 	if err := c.child(file, tmp, args); err != nil {
 		return err
 	}
-	if err := seal(tmp); err != nil {
+	if err := errors.Join(seal(tmp), os.RemoveAll(filepath.Join(tmp, digestFile))); err != nil { // no child can claim other Wasm
 		return fmt.Errorf("compile: %w", err)
 	}
 	return nil

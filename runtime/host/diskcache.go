@@ -37,6 +37,7 @@ type directoryUse struct {
 	open  bool   // stays open until the host closes, so deleting it would free nothing
 	users atomic.Int64
 	last  atomic.Int64 // when the last user ended, in Unix nanoseconds
+	until atomic.Int64 // it remains without users until this time of frame.Now
 }
 
 // lease keeps directories in the cache. It is not safe for concurrent use.
@@ -82,6 +83,14 @@ func (l *lease) release() {
 	l.uses = nil
 }
 
+// linger keeps the directories for a while, even if the lease ends, so that their code can be saved.
+func (l *lease) linger() {
+	until := frame.Now() + int64(time.Minute)
+	for _, u := range l.uses {
+		u.until.Store(until)
+	}
+}
+
 // trimCache makes room after the cache has grown.
 func (c *compiler) trimCache() {
 	if err := c.cache.trim(); err != nil {
@@ -116,7 +125,7 @@ func (c *diskCache) trim() error {
 	for _, e := range entries {
 		total, sizes[e.owner] = total+e.size, sizes[e.owner]+e.size
 		switch u := c.uses[e.dir]; {
-		case u != nil && u.users.Load() > 0:
+		case u != nil && (u.users.Load() > 0 || u.until.Load() > frame.Now()):
 		case !e.linked:
 			unused = append(unused, e)
 		default:

@@ -88,6 +88,11 @@ func (l *loop) dispatch(m *module, yield bool) {
 		if c == nil {
 			break
 		}
+		if j := m.waiting[0]; !c.hasCodeFor(j) { // the module has been imported again
+			m.waiting = m.waiting[1:]
+			l.enqueue(l.module(j.a.Module), j)
+			continue
+		}
 		l.give(c)
 	}
 	if len(m.waiting) > 0 {
@@ -160,7 +165,7 @@ func (l *loop) give(c *child) {
 	sent := 0
 	for _, j := range m.waiting[:n] {
 		msg := message(j)
-		if sent > 0 && (len(c.out)+msg.Size() > frame.SoftFrame || !c.hasRoomFor(j)) {
+		if sent > 0 && (len(c.out)+msg.Size() > frame.SoftFrame || !c.hasRoomFor(j) || !c.hasCodeFor(j)) {
 			break
 		}
 		msg.Seq = c.first + uint64(len(c.sent))
@@ -226,8 +231,8 @@ type compiledEvent struct {
 
 func (e compiledEvent) apply(l *loop) {
 	if e.err == nil {
-		e.m.ready.close()
-		e.m.state, e.m.ready = stateCompiled, e.ready
+		l.setReady(e.m, e.ready)
+		e.m.state = stateCompiled
 		l.markWaiting(e.m)
 		return
 	}

@@ -122,9 +122,16 @@ type Module struct {
 	// caller then sets Env, because the image depends on their values.
 	NeedsEnv bool
 	Env      *Environment
+
+	saved *savedCode // replaces the files and the environment of a script module; see CodeStore.Load
 }
 
-func (m *Module) key() string { return m.Kind + ":" + m.Digest + ":" + m.Namespace + m.Env.identity() }
+func (m *Module) key() string {
+	if m.saved != nil {
+		return m.saved.ID + m.Namespace
+	}
+	return m.Kind + ":" + m.Digest + ":" + m.Namespace + m.Env.identity()
+}
 
 // Kinds of modules.
 const (
@@ -185,6 +192,9 @@ type Attempt struct {
 	// message. It is called like OnLog. If it is nil, all such calls are
 	// refused.
 	OnHostCall func(op int32, data []byte, reply func(code int64, data []byte))
+	// OnCode receives the code on which a script runs, before a result with a record and before
+	// frame.OpExtendRecord. It is called like OnLog, unless Module has saved code.
+	OnCode func(*Code)
 	// OnStream opens streams to external systems. It is called like OnHostCall, and
 	// needs it. If it is nil, the attempt can open none.
 	OnStream func(StreamRequest)

@@ -25,6 +25,9 @@ func (l *loop) handleHostCall(c *child, q *frame.HostCall) bool {
 		}
 		return true
 	}
+	if q.Op == frame.OpExtendRecord {
+		c.tellCode(j)
+	}
 	j.a.OnHostCall(q.Op, q.Data, func(code int64, data []byte) {
 		if len(data) > frame.MaxReply {
 			code, data = abi.CodeRefused, []byte("the response is too large")

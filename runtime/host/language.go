@@ -22,10 +22,12 @@ type Language = languages.Runtime
 type language struct {
 	dir       string // with all the compiled code
 	own       string // directory of the runtime alone
-	id        string // of the base image in that directory
+	id        string // of the base image in that directory; empty for saved code
 	base      *storedImage
 	symbols   string // content of frame.SymbolsFile; empty if it can have no libraries
 	libraries string // names of their directories, separated by spaces
+	wasm      string // digests of the Wasm of the runtime and the libraries, separated by spaces
+	forgotten int    // for saved code: the compiler's count when it was opened
 }
 
 // PrepareLanguage compiles a language runtime, unless this node has done so before.
@@ -81,11 +83,12 @@ func (c *compiler) openLanguage(dir string) *language {
 		return nil
 	}
 	symbols, err := os.ReadFile(filepath.Join(dir, frame.SymbolsFile))
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
+	wasm, missing := wasmDigest(dir)
+	if missing != nil || err != nil && !errors.Is(err, os.ErrNotExist) {
 		base.close()
 		return nil
 	}
-	l := &language{dir: dir, own: dir, id: base.id, base: base, symbols: string(symbols)}
+	l := &language{dir: dir, own: dir, id: base.id, base: base, symbols: string(symbols), wasm: wasm}
 	c.languages[dir] = l
 	return l
 }
@@ -95,18 +98,23 @@ func (c *compiler) openLanguage(dir string) *language {
 func (c *compiler) forgetLanguage(l *language) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if known := c.languages[l.own]; known == nil || known.id != l.id {
-		return
+	if known := c.languages[l.own]; (known == nil || known.id != l.id) && (l.id != "" || l.forgotten != c.forgotten) {
+		return // it has been replaced
 	}
-	delete(c.languages, l.own)
-	for _, name := range append(strings.Fields(l.libraries), filepath.Base(l.dir), filepath.Base(l.own)) {
+	c.forgotten++
+	names, compiled := append(strings.Fields(l.libraries), filepath.Base(l.dir), filepath.Base(l.own)), c.compiledWasm()
+	for digest := range strings.FieldsSeq(l.wasm) { // these have links to the same files
+		names = append(names, compiled[digest]...)
+	}
+	for _, name := range names {
+		delete(c.languages, filepath.Join(c.h.cfg.CacheDir, name))
 		_ = os.RemoveAll(filepath.Join(c.h.cfg.CacheDir, name)) // the next use checks what remains
 	}
 }
 
 // sameCode reports whether a sandbox for one can serve the other.
 func (l *language) sameCode(other *language) bool {
-	return l != nil && other != nil && l.dir == other.dir && l.base == other.base
+	return l != nil && other != nil && l.base.id == other.base.id && l.wasm == other.wasm
 }
 
 // compileLanguage compiles a language runtime and creates its base image.
@@ -123,7 +131,7 @@ func (c *compiler) compileLanguage(l *Language, dir string) error {
 	defer file.Close()
 	return c.create(c.own, file.Name(), dir, func(tmp string) error {
 		name := fmt.Sprintf("%x%s", sha256.Sum256(wasm), revision) // the code does not depend on the SDK
-		if err := c.h.cfg.ShareCode(c.ctx, name, file.Name(), tmp, func() error { return c.fill(file.Name(), tmp, frame.ArgLanguage) }); err != nil {
+		if err := c.h.cfg.ShareCode(c.ctx, name, file.Name(), tmp, func() error { return c.rewriteAndFill(file.Name(), tmp, frame.ArgLanguage) }); err != nil {
 			return err
 		}
 		return c.buildBase(l, tmp, tmp)

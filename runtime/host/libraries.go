@@ -193,13 +193,13 @@ func (u *unpacking) compile(library io.Reader) (string, error) {
 	}
 	u.held.keep(dir)
 	return dir, u.c.once(u.c.ctx, dir, func() error {
-		if _, err := os.Stat(dir); err == nil {
+		if _, err := wasmDigest(dir); err == nil {
 			return nil
 		}
-		if err := u.c.h.cfg.CheckDisk(); err != nil {
+		if err := errors.Join(os.RemoveAll(dir), u.c.h.cfg.CheckDisk()); err != nil {
 			return err
 		}
-		err := u.c.compileInto(input.Name(), dir, frame.ArgLibrary)
+		err := u.c.create(u.c.turns, input.Name(), dir, func(tmp string) error { return u.c.rewriteAndFill(input.Name(), tmp, frame.ArgLibrary) })
 		u.c.refused.add(dir, err)
 		return err
 	})
@@ -217,6 +217,13 @@ func (c *compiler) withLibraries(l *language, names []string, held *lease) (*lan
 	for _, name := range append(slices.Clip(names), filepath.Base(linked.dir)) {
 		held.keep(filepath.Join(c.h.cfg.CacheDir, name))
 		markUsed(filepath.Join(c.h.cfg.CacheDir, name, frame.LibraryFile))
+	}
+	for _, name := range names {
+		digest, err := wasmDigest(filepath.Join(c.h.cfg.CacheDir, name))
+		if err != nil {
+			return nil, err
+		}
+		linked.wasm += " " + digest
 	}
 	return &linked, c.once(c.ctx, linked.dir, func() error {
 		if _, err := os.Stat(linked.dir); err == nil {

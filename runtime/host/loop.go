@@ -24,7 +24,8 @@ type loop struct {
 	concurrency    int
 	memory         int64
 	modules        map[string]*module
-	waitingModules []*module // modules with waiting jobs, in order of their first job
+	imported       map[string]*module // script modules, by the key of a module with their saved code
+	waitingModules []*module          // modules with waiting jobs, in order of their first job
 	children       []*child
 	starting       int // children that the spawner is starting
 	jobs           int // number of unfinished jobs
@@ -67,6 +68,7 @@ const tickEvery = 5 * time.Millisecond
 
 func newLoop(h *Host) *loop {
 	l := &loop{h: h, concurrency: h.cfg.Concurrency, memory: h.cfg.Memory, modules: map[string]*module{}, timer: time.NewTimer(time.Hour)}
+	l.imported = map[string]*module{}
 	l.timer.Stop()
 	return l
 }
@@ -132,12 +134,17 @@ func (l *loop) accept(j *job) {
 		l.handBack(j)
 	case len(j.a.Input) > MaxInput:
 		l.fail(j, false, queue.ErrInputTooLarge, fmt.Sprintf("the input is larger than %s", size(MaxInput)))
+	case j.a.Module.saved != nil && l.imported[j.a.Module.key()] != nil:
+		l.enqueue(l.imported[j.a.Module.key()], j)
 	default:
-		m := l.module(j.a.Module)
-		m.memory = max(m.memory, j.a.memory())
-		m.waiting = append(m.waiting, j)
-		l.markWaiting(m)
+		l.enqueue(l.module(j.a.Module), j)
 	}
+}
+
+func (l *loop) enqueue(m *module, j *job) {
+	m.memory = max(m.memory, j.a.memory())
+	m.waiting = append(m.waiting, j)
+	l.markWaiting(m)
 }
 
 func (l *loop) module(mod Module) *module {
@@ -211,8 +218,20 @@ func (l *loop) passOn(m *module, why string) {
 func (l *loop) forget(m *module) {
 	if len(m.waiting) == 0 && len(m.children) == 0 && m.starting == 0 && m.state != stateCompiling {
 		delete(l.modules, m.key())
-		m.ready.close()
+		l.setReady(m, ready{})
 	}
+}
+
+// setReady replaces the code of a module.
+func (l *loop) setReady(m *module, r ready) {
+	if old := m.ready.code; old != nil && m.saved == nil {
+		delete(l.imported, old.ID+m.Namespace)
+	}
+	if r.code != nil && m.saved == nil {
+		l.imported[r.code.ID+m.Namespace] = m
+	}
+	m.ready.close()
+	m.ready = r
 }
 
 // close continues to stop the host and reports whether it has stopped.

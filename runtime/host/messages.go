@@ -112,6 +112,9 @@ func (l *loop) result(c *child, r *frame.Result, cl *claim) bool {
 	c.m.learnMemory(j.a.Task, min(r.Memory, j.a.memory()))
 	c.beganAt = l.now
 	c.m.failures = 0
+	if len(r.Record) > 0 {
+		c.tellCode(j)
+	}
 	if cl != nil {
 		h := l.h
 		h.work.Go(func() { h.post(checkedEvent{j, outcome(j.a, r), cl}) })

@@ -29,7 +29,7 @@ func (l *loop) reassign(c *child, m *module) {
 	}
 	old.children = slices.DeleteFunc(old.children, func(o *child) bool { return o == c })
 	m.children = append(m.children, c)
-	c.m = m
+	c.m, c.code = m, m.ready.code
 	c.out = c.out[:0]
 	l.sendImages(c, m.ready.image)
 	c.write(l.h)

@@ -70,17 +70,16 @@ func (l *loop) start(m *module) {
 	h.work.Go(func() {
 		p, err := h.spawner.start(sp)
 		_, found := os.Stat(sp.module)
-		h.post(startedEvent{m: m, p: p, err: err, missing: errors.Is(found, fs.ErrNotExist), memory: memory, language: ready.language})
+		h.post(startedEvent{m: m, p: p, err: err, missing: errors.Is(found, fs.ErrNotExist), memory: memory})
 	})
 }
 
 type startedEvent struct {
-	m        *module
-	p        *proc
-	err      error
-	missing  bool // the compiled code does not exist
-	memory   int64
-	language *language
+	m       *module
+	p       *proc
+	err     error
+	missing bool // the compiled code does not exist
+	memory  int64
 }
 
 func (e startedEvent) apply(l *loop) {
@@ -92,7 +91,7 @@ func (e startedEvent) apply(l *loop) {
 		return
 	}
 	c := &child{
-		proc: e.p, m: m, language: e.language, memory: e.memory, first: 1, started: l.now, idle: l.now,
+		proc: e.p, m: m, language: m.ready.language, code: m.ready.code, memory: e.memory, first: 1, started: l.now, idle: l.now,
 		frameSlots: make(chan struct{}, framesAhead), killed: make(chan struct{}),
 	}
 	l.children = append(l.children, c)

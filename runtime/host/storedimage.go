@@ -1,6 +1,7 @@
 package host
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 type storedImage struct {
 	file      *os.File
 	id        string
+	dir       string
 	info      []byte   // encoded frame.Image
 	manifest  []byte   // of a script module
 	libraries []string // of a script module: the names of their directories
@@ -25,7 +27,7 @@ type storedImage struct {
 
 // imageIndex is the file that describes an image. It is written last.
 type imageIndex struct {
-	ID        string   `json:"id"`   // random name of a base image
+	ID        string   `json:"id"`   // random name, which a copy on another node keeps
 	Base      string   `json:"base"` // ID of the base image that the image needs
 	Image     []byte   `json:"image"`
 	Manifest  []byte   `json:"manifest,omitempty"`
@@ -46,27 +48,36 @@ func openStored(dir, base string) (*storedImage, error) { return openEncrypted(d
 
 // openEncrypted is like openStored, for an image that can have a key.
 func openEncrypted(dir, base string, key *imageKey) (*storedImage, error) {
+	index, err := readIndex(dir)
+	if err != nil {
+		return nil, err
+	}
+	return index.open(dir, base, key)
+}
+
+func readIndex(dir string) (*imageIndex, error) {
 	text, err := os.ReadFile(filepath.Join(dir, indexFile))
 	if err != nil {
 		return nil, err
 	}
 	var index imageIndex
-	if err := json.Unmarshal(text, &index); err != nil {
-		return nil, err
-	}
-	m, err := frame.DecodeImage(index.Image)
+	return &index, json.Unmarshal(text, &index)
+}
+
+func (x *imageIndex) open(dir, base string, key *imageKey) (*storedImage, error) {
+	m, err := frame.DecodeImage(x.Image)
 	if err != nil {
 		return nil, err
 	}
-	if index.Base != base || m.Base != (base == "") {
+	if x.Base != base || m.Base != (base == "") {
 		return nil, errors.New("the image belongs to another base image")
 	}
-	file, err := key.open(dir, &index)
+	file, err := key.open(dir, x)
 	if err != nil {
 		return nil, err
 	}
-	sum, size, err := index.checksum(file)
-	if err == nil && (sum != index.Checksum || size != m.Bytes()) {
+	sum, size, err := x.checksum(file)
+	if err == nil && (sum != x.Checksum || size != m.Bytes()) {
 		err = errors.New("the image is damaged")
 	}
 	if err != nil {
@@ -74,7 +85,7 @@ func openEncrypted(dir, base string, key *imageKey) (*storedImage, error) {
 		return nil, err
 	}
 	markUsed(filepath.Join(dir, indexFile))
-	return &storedImage{file: file, id: index.ID, info: index.Image, manifest: index.Manifest, libraries: index.Libraries}, nil
+	return &storedImage{file: file, id: x.ID, dir: dir, info: x.Image, manifest: x.Manifest, libraries: x.Libraries}, nil
 }
 
 // keepImages is the time for which unused images and language runtimes remain in
@@ -117,12 +128,8 @@ func (s *storedImage) close() {
 // store describes a complete image. A crash of the machine can damage the files,
 // which the checksum shows.
 func (x *imageIndex) store(dir string, file *os.File, key *imageKey) error {
-	if x.Base == "" {
-		id, err := newID()
-		if err != nil {
-			return err
-		}
-		x.ID = id.String()
+	if x.ID == "" {
+		x.ID = rand.Text()
 	}
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 
 // Revision changes whenever Prepare or package link return something else for the same module.
 // It belongs into the key of stored results, such as compiled code.
-const Revision = 2
+const Revision = 3
 
 // reservedPrefix begins the names of the exports that Prepare adds. Read refuses
 // modules that use it.

@@ -68,6 +68,9 @@ func compile(skip []string, guarded bool) error {
 	}
 	hardenCompilerAfterLoad(skip)
 	dir := directoryPath(frame.FDCompileOut)
+	if slices.Contains(os.Args, frame.ArgRewritten) {
+		return compileWithOutline(context.Background(), wasm, module.Outline(wasm), dir, guarded)
+	}
 	if wasm, err = rewriteInput(wasm, dir); err != nil {
 		return err
 	}
@@ -75,6 +78,9 @@ func compile(skip []string, guarded bool) error {
 		if wasm, err = takeData(wasm, filepath.Join(dir, frame.InitialFile)); err != nil {
 			return err
 		}
+	}
+	if slices.Contains(os.Args, frame.ArgRewrite) {
+		return os.WriteFile(filepath.Join(dir, frame.WasmFile), wasm, 0o600)
 	}
 	return compileWithOutline(context.Background(), wasm, module.Outline(wasm), dir, guarded)
 }
