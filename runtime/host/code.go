@@ -27,7 +27,7 @@ type Code struct {
 	dirs      []string // names of the directories with Wasm
 }
 
-// codeIndex is the first piece of saved code. Later releases must be able to read it.
+// codeIndex is the first piece of saved code. Later releases must be able to read it. A tenant with its own worker can forge it.
 type codeIndex struct {
 	Format    int        `json:"format"`
 	ID        string     `json:"id"`
@@ -185,7 +185,7 @@ func (s *CodeStore) Load(ctx context.Context, blobs Blobs, key *recordkey.Key, m
 	}
 	m.Kind, m.NeedsEnv, m.Env = KindScript, false, nil
 	m.saved, err = s.loaded.get(ctx, key, list[0], func() (*savedCode, error) {
-		saved := &savedCode{sealed: pieces{blobs, new(*key)}, list: slices.Clip(slices.Clone(list))}
+		saved := &savedCode{sealed: pieces{blobs, new(*key)}}
 		x := &saved.codeIndex
 		if err := saved.sealed.get(ctx, list[:1], func(r io.Reader) error { return json.NewDecoder(io.LimitReader(r, maxPiece)).Decode(x) }); err != nil {
 			return nil, err
@@ -193,19 +193,11 @@ func (s *CodeStore) Load(ctx context.Context, blobs Blobs, key *recordkey.Key, m
 		if x.Format != codeFormat {
 			return nil, errors.New("a newer release of Windrow has saved the code of the function: upgrade this program")
 		}
-		if len(x.Wasm) == 0 || len(x.Wasm) > 1+link.MaxLibraries || len(x.Sizes) != len(x.Wasm) || len(x.ID) != 2*sha256.Size ||
+		if len(x.Wasm) == 0 || len(x.Wasm) > 1+link.MaxLibraries || len(x.Sizes) != len(x.Wasm) || len(x.ID) != 2*sha256.Size || !isDigestName(x.ID) ||
 			slices.ContainsFunc(x.Wasm, func(d string) bool { return !isDigestName(d) }) || !filepath.IsLocal(x.Base.Dir) || !filepath.IsLocal(x.Script.Dir) {
 			return nil, errSavedCode
 		}
 		return saved, nil
 	})
 	return m, err
-}
-
-// SavedCode returns the list from which CodeStore.Load has made the module, or nil.
-func (m *Module) SavedCode() []string {
-	if m.saved == nil {
-		return nil
-	}
-	return m.saved.list
 }

@@ -45,7 +45,7 @@ type compiler struct {
 	mu        sync.Mutex
 	running   map[string]*compilation
 	languages map[string]*language // by directory
-	forgotten int                  // how often compiled language runtimes were deleted
+	renewed   map[string]bool      // digests of the Wasm whose machine code this process has deleted
 	closed    bool
 }
 
@@ -85,7 +85,7 @@ func newCompiler(h *Host) *compiler {
 	c := &compiler{
 		h: h, turns: make(chan struct{}, compilesAtOnce), own: make(chan struct{}, compilesAtOnce),
 		imports: make(chan struct{}, importsAtOnce(&h.cfg, runtime.NumCPU())),
-		running: map[string]*compilation{}, languages: map[string]*language{}, key: newImageKey(),
+		running: map[string]*compilation{}, languages: map[string]*language{}, renewed: map[string]bool{}, key: newImageKey(),
 		cache: &diskCache{dir: h.cfg.CacheDir, max: h.cfg.CacheSize, uses: map[string]*directoryUse{}}, link: os.Link,
 		namespaces: namespaceTurns{turns: map[string]*namespaceTurn{}}, refused: refusals{recent: map[string]recentRefusal{}},
 	}
@@ -262,7 +262,7 @@ func (c *compiler) wanted(dir string) bool {
 func (c *compiler) forget(m Module, l *language) {
 	if m.saved != nil {
 		m.saved.found.Store(nil)
-		c.forgetLanguage(l)
+		c.forgetSaved(l)
 		return
 	}
 	dir, err := c.directory(m.Digest)

@@ -27,7 +27,6 @@ type language struct {
 	symbols   string // content of frame.SymbolsFile; empty if it can have no libraries
 	libraries string // names of their directories, separated by spaces
 	wasm      string // digests of the Wasm of the runtime and the libraries, separated by spaces
-	forgotten int    // for saved code: the compiler's count when it was opened
 }
 
 // PrepareLanguage compiles a language runtime, unless this node has done so before.
@@ -98,16 +97,20 @@ func (c *compiler) openLanguage(dir string) *language {
 func (c *compiler) forgetLanguage(l *language) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if known := c.languages[l.own]; (known == nil || known.id != l.id) && (l.id != "" || l.forgotten != c.forgotten) {
-		return // it has been replaced
+	if known := c.languages[l.own]; known == nil || known.id != l.id {
+		return
 	}
-	c.forgotten++
-	names, compiled := append(strings.Fields(l.libraries), filepath.Base(l.dir), filepath.Base(l.own)), c.compiledWasm()
-	for digest := range strings.FieldsSeq(l.wasm) { // these have links to the same files
-		names = append(names, compiled[digest]...)
+	c.forgetWasm(strings.Fields(l.wasm), append(strings.Fields(l.libraries), filepath.Base(l.dir), filepath.Base(l.own))...)
+}
+
+// forgetWasm deletes some directories, and all with the Wasm, because they have links to the same files. The caller holds the lock.
+func (c *compiler) forgetWasm(digests []string, names ...string) {
+	compiled := c.compiledWasm()
+	for _, digest := range digests {
+		names, c.renewed[digest] = append(names, compiled[digest]...), true
 	}
 	for _, name := range names {
-		delete(c.languages, filepath.Join(c.h.cfg.CacheDir, name))
+		delete(c.languages, c.path(name))
 		_ = os.RemoveAll(filepath.Join(c.h.cfg.CacheDir, name)) // the next use checks what remains
 	}
 }

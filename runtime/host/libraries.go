@@ -212,7 +212,7 @@ func (c *compiler) withLibraries(l *language, names []string, held *lease) (*lan
 	}
 	linked := *l
 	linked.libraries = strings.Join(names, " ")
-	sum := sha256.Sum256([]byte(l.base.id + linked.libraries))
+	sum := sha256.Sum256([]byte(l.wasm + l.base.id + linked.libraries))
 	linked.dir = filepath.Join(c.h.cfg.CacheDir, linkedPrefix+hex.EncodeToString(sum[:])+revision)
 	for _, name := range append(slices.Clip(names), filepath.Base(linked.dir)) {
 		held.keep(filepath.Join(c.h.cfg.CacheDir, name))

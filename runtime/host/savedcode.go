@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/windrow-dev/windrow/runtime/frame"
@@ -19,15 +20,16 @@ import (
 type savedCode struct {
 	codeIndex
 	sealed pieces
-	list   []string
 	found  atomic.Pointer[foundCode]
 }
 
 // foundCode says where saved code was last time. A sandbox can change its module for each attempt, which is too often to
 // search the cache and to check a base image.
 type foundCode struct {
-	wasm []string // names of directories
-	base string   // path of a directory
+	cache     *diskCache
+	namespace string
+	wasm      []string // names of directories
+	base      string   // path of a directory
 }
 
 // savedPrefix begins the names of directories with fetched code.
@@ -37,12 +39,9 @@ const errSavedCode = refusal("the saved code of the function is damaged or too l
 
 // openSaved prepares saved code.
 func (c *compiler) openSaved(ctx context.Context, s *savedCode, r *ready) (err error) {
-	c.mu.Lock()
-	l := &language{wasm: s.Wasm[0], forgotten: c.forgotten}
-	c.mu.Unlock()
 	found := s.found.Load()
-	if found == nil || !c.openFound(s, found, r) {
-		found = &foundCode{}
+	if found == nil || found.cache != c.cache || found.namespace != r.lease.namespace || !c.openFound(s, found, r) {
+		found = &foundCode{cache: c.cache, namespace: r.lease.namespace}
 		if found.wasm, err = c.savedWasm(ctx, s, r.lease); err != nil {
 			return fmt.Errorf("prepare the language runtime of a waiting function: %w", err)
 		}
@@ -55,7 +54,7 @@ func (c *compiler) openSaved(ctx context.Context, s *savedCode, r *ready) (err e
 	if r.image, err = c.savedImage(ctx, s.sealed, &s.Script, s.Base.ID, r.lease); err != nil {
 		return err
 	}
-	l.dir, l.own, l.base = c.path(found.wasm[0]), c.path(found.wasm[0]), r.base
+	l := &language{dir: c.path(found.wasm[0]), base: r.base, wasm: s.Wasm[0]}
 	r.code = &Code{codeIndex: s.codeIndex}
 	r.language, err = c.withLibraries(l, found.wasm[1:], r.lease)
 	return err
@@ -142,13 +141,13 @@ func (c *compiler) compileSaved(wasm io.Reader, digest, kind, namespace string) 
 	}
 	dir, turns := c.path(savedPrefix+digest+revision), c.own
 	if kind == frame.ArgLibrary {
-		release, err := c.namespaces.take(c.ctx, namespace)
-		if err != nil {
-			return err
-		}
-		defer release()
 		turns = c.turns
 	}
+	release, err := c.namespaces.take(c.ctx, namespace)
+	if err != nil {
+		return err
+	}
+	defer release()
 	return c.once(c.ctx, dir, func() error {
 		if has, _ := wasmDigest(dir); has == digest {
 			return nil
@@ -159,6 +158,17 @@ func (c *compiler) compileSaved(wasm io.Reader, digest, kind, namespace string) 
 			return errors.Join(os.WriteFile(filepath.Join(tmp, frame.LibraryFile), nil, 0o600), c.fillRewritten(file.Name(), tmp, kind))
 		}))
 	})
+}
+
+// forgetSaved deletes the machine code with which a child for saved code has failed to start. That helps only if an earlier process has
+// compiled it, so it happens once. Otherwise forged code could make all namespaces wait for their runtime again and again.
+func (c *compiler) forgetSaved(l *language) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.forgetWasm(slices.DeleteFunc(strings.Fields(l.wasm), func(digest string) bool { return c.renewed[digest] }))
+	if l.libraries != "" {
+		_ = os.RemoveAll(l.dir) // the next failure tries again
+	}
 }
 
 func (s *savedImage) key(c *compiler) *imageKey {
