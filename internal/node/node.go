@@ -69,6 +69,8 @@ type Parts struct {
 	SandboxProgram string
 	// ShareCode lets nodes use the code that others have compiled.
 	ShareCode host.ShareCode
+	// Language replaces the language runtimes of the program.
+	Language func(name string) (*host.Language, error)
 	// TimeoutFactor lengthens Raft's timeouts, for servers that share a process with busy tests.
 	TimeoutFactor int
 

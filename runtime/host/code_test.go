@@ -264,16 +264,12 @@ func TestSavedCode_pythonContinuesOnOtherHosts(t *testing.T) {
 	}
 	old := blobs.module(t, code)
 	t.Log("saved in", time.Since(began))
-	for _, piece := range blobs.values {
-		t.Log(len(piece), "bytes")
-	}
 	finish := func(m Module, hosts []*Host) string {
 		a, o := start, first
 		for i := 0; o.Defer != nil; i++ {
 			a = continued(a, &o, `{}`)
-			a.Module, began = m, time.Now()
+			a.Module = m
 			o = run(t, hosts[i%len(hosts)], a)
-			t.Log("host", i%len(hosts), time.Since(began))
 		}
 		if !o.OK {
 			t.Fatalf("%+v", o.Error)
