@@ -96,6 +96,7 @@ const (
 	ErrWorkerLost     = "worker_lost"        // the worker's session ended during the attempt
 	ErrExpired        = "expired"            // not started before its expiry
 	ErrRevoked        = "revoked"            //
+	ErrCancelled      = "cancelled"          // the guest has cleaned up after a revoke
 	ErrReplaced       = "replaced"           // replaced by a newer call with the same debounce key
 	ErrDependency     = "dependency"         // an upstream node failed
 	ErrSkipped        = "skipped"            // not an error: the task asked to be skipped

@@ -42,6 +42,8 @@ type Payload struct {
 	// Files lists the digests of the layers of the files that the task's run shares, oldest first. It is nil if the task shares
 	// no files. Like Resume, it is never stored.
 	Files []string
+	// Record is the encoded Record from which the function continues, or nil. It is stored elsewhere.
+	Record []byte
 }
 
 // UnknownValue stands for an argument that is too expensive to read, or that does not exist yet.
@@ -57,6 +59,7 @@ const (
 	payloadBytes
 	payloadArgv
 	payloadFiles
+	payloadRecord
 )
 
 // Append appends the encoded payload to dst.
@@ -81,6 +84,9 @@ func (p *Payload) Append(dst []byte) []byte {
 	if p.Files != nil {
 		flags |= payloadFiles
 	}
+	if p.Record != nil {
+		flags |= payloadRecord
+	}
 	dst = append(dst, 1, flags)
 	for _, b := range [...][]byte{p.Args, p.Kwargs, p.Input, []byte(p.Blob), p.Labels, p.Headers} {
 		dst = appendField(dst, b)
@@ -96,6 +102,9 @@ func (p *Payload) Append(dst []byte) []byte {
 	}
 	if p.Files != nil {
 		dst = appendField(dst, []byte(strings.Join(p.Files, " ")))
+	}
+	if p.Record != nil {
+		dst = appendField(dst, p.Record)
 	}
 	return dst
 }
@@ -124,6 +133,9 @@ func DecodePayload(b []byte) (Payload, error) {
 	}
 	if b[1]&payloadFiles != 0 {
 		fields = append(fields, &files)
+	}
+	if b[1]&payloadRecord != 0 {
+		fields = append(fields, &p.Record)
 	}
 	rest := b[2:]
 	for _, field := range fields {

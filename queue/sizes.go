@@ -46,6 +46,8 @@ const (
 	// values are stored as blobs. It applies to arguments, results, answers,
 	// checkpoints and state.
 	MaxInline = 64 << 10
+	// MaxInlineRecord is the same limit for the record of a function, and MaxRecordDigests that for the names of its blobs.
+	MaxInlineRecord, MaxRecordDigests = 128 << 10, 16 << 10
 	// LogTail is the size of the end of an attempt's log that is sent with its
 	// result.
 	LogTail = 4 << 10
@@ -59,7 +61,7 @@ const (
 	MaxRequests = CommandSize
 	// MaxOutcome is the limit for the outcome of an attempt, as computed by
 	// Outcome.Size.
-	MaxOutcome = MaxInline + LogTail + MaxProgress + MaxError + MaxRequests + MaxInline/2
+	MaxOutcome = MaxInline + LogTail + MaxProgress + MaxError + MaxRequests + MaxInline/2 + MaxInlineRecord + MaxRecordDigests
 	// ReportSize is the size at which a worker's report is full.
 	ReportSize = EntrySize
 )
@@ -90,10 +92,20 @@ func (o *Outcome) Size() int {
 		n += o.State[i].Size()
 	}
 	if d := o.Defer; d != nil {
-		n += 32 + len(d.State) + 16*len(d.Wait)
+		n += 32 + len(d.State) + 16*len(d.Wait) + textsSize(d.Signals)
+	}
+	if r := o.Record; r != nil {
+		n += 32 + len(r.Data) + len(r.Blob) + textsSize(r.Code)
 	}
 	if e := o.Error; e != nil {
 		n += 64 + len(e.Type) + len(e.Message) + len(e.Trace) + len(e.Reason.Code) + len(e.Reason.Details)
+	}
+	return n
+}
+
+func textsSize(list []string) (n int) {
+	for _, s := range list {
+		n += 4 + len(s)
 	}
 	return n
 }

@@ -118,6 +118,21 @@ func (r *Reader) ID() (id queue.ID) {
 	return id
 }
 
+// LastID writes an id as the last field, unless it is zero.
+func (w *Writer) LastID(id queue.ID) {
+	if !id.IsZero() {
+		w.ID(id)
+	}
+}
+
+// LastID reads an id if one follows.
+func (r *Reader) LastID() (id queue.ID) {
+	if r.HasMore() {
+		id = r.ID()
+	}
+	return id
+}
+
 func (r *Reader) Bytes() []byte {
 	n := r.Uint()
 	if n > uint64(len(r.b)) {

@@ -23,6 +23,7 @@ const (
 	KindModuleStop = "module_stop" // named by the module; Paused stops the module
 
 	KindSecretsKey = "secrets_key" // the only document names the key that encrypts secrets; see SecretsKeyName
+	KindRecordKey  = "record_key"  // a Secret with the key that encrypts the records of a namespace's functions
 
 	KindVariable   = "variable"
 	KindSecret     = "secret"
@@ -232,7 +233,7 @@ type Reencrypted struct {
 const MaxReencrypted = 100
 
 // KindsWithSecrets are the kinds of documents that can contain encrypted secrets.
-var KindsWithSecrets = []string{KindSecret, KindConnection, KindWebhook}
+var KindsWithSecrets = []string{KindSecret, KindConnection, KindWebhook, KindRecordKey}
 
 func (c *Reencrypt) write(w *Writer) {
 	w.Uint(uint64(len(c.Documents)))

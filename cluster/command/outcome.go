@@ -130,15 +130,31 @@ func readOutcome(r *Reader, o *queue.Outcome) {
 	}
 }
 
+// longDeferral takes the place of Replace if the fields of WAIT follow.
+const longDeferral = 2
+
 func writeDeferral(w *Writer, d *queue.Deferral) {
 	w.Bytes(d.State)
 	w.IDs(d.Wait)
 	w.Int(d.After)
+	if !d.Any && !d.Cancelled && len(d.Signals) == 0 {
+		w.Bool(d.Replace)
+		return
+	}
+	w.Byte(longDeferral)
 	w.Bool(d.Replace)
+	w.Bool(d.Any)
+	w.Bool(d.Cancelled)
+	w.Strings(d.Signals)
 }
 
 func readDeferral(r *Reader) *queue.Deferral {
-	return &queue.Deferral{State: r.Bytes(), Wait: r.IDs(), After: r.Int(), Replace: r.Bool()}
+	d := &queue.Deferral{State: r.Bytes(), Wait: r.IDs(), After: r.Int()}
+	form := r.Byte()
+	if d.Replace = form != 0; form == longDeferral {
+		d.Replace, d.Any, d.Cancelled, d.Signals = r.Bool(), r.Bool(), r.Bool(), r.Strings()
+	}
+	return d
 }
 
 // Encoded values of queue.Error.Retry.
@@ -147,6 +163,7 @@ const (
 	retryYes
 	retryNo
 
+	restarts  = 0x40 // added for queue.Error.Restart
 	hasReason = 0x80 // added if a reason follows
 )
 
@@ -160,6 +177,9 @@ func WriteError(w *Writer, e *queue.Error) {
 	}
 	if e.Reason.Code != "" {
 		message, flags = "", flags|hasReason
+	}
+	if e.Restart {
+		flags |= restarts
 	}
 	w.String(e.Type)
 	w.String(message)
@@ -177,7 +197,8 @@ func ReadError(r *Reader) *queue.Error {
 	e := &queue.Error{Type: r.String(), Message: r.String(), Trace: r.String()}
 	e.ExitCode, e.After = int32(r.Int()), r.Int()
 	flags := r.Byte()
-	if said := flags &^ hasReason; said != retryUnsaid {
+	e.Restart = flags&restarts != 0
+	if said := flags &^ (hasReason | restarts); said != retryUnsaid {
 		retry := said == retryYes
 		e.Retry = &retry
 	}

@@ -122,10 +122,15 @@ func (c *Complete) write(w *Writer) {
 		w.Strings(t.Blobs)
 		writeRuns(w, t.Runs)
 	}
-	for i := range c.Results { // few have it, and an outcome has no flag left
+	for i := range c.Results { // few have these, and an outcome has no flag left
 		if files := c.Results[i].Outcome.Files; files != "" {
 			w.Uint(uint64(i))
 			w.String(files)
+		}
+		if record := c.Results[i].Outcome.Record; record != nil {
+			w.Uint(uint64(i))
+			w.String("") // instead of files
+			w.Bytes(record.Append(nil))
 		}
 	}
 }
@@ -141,11 +146,14 @@ func (c *Complete) read(r *Reader) {
 	}
 	for r.HasMore() {
 		i, files := r.Uint(), r.String()
-		if i >= uint64(len(c.Results)) || files == "" {
+		switch {
+		case i >= uint64(len(c.Results)):
 			r.Fail()
-			return
+		case files == "":
+			c.Results[i].Outcome.Record = readRecord(r)
+		default:
+			c.Results[i].Outcome.Files = files
 		}
-		c.Results[i].Outcome.Files = files
 	}
 }
 

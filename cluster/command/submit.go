@@ -84,6 +84,8 @@ type Submit struct {
 	Calls     Calls
 	Idem      *Idempotency
 	Runs      []NewRun
+	// Holder is the task that starts the runs, or zero. Their results stay until it has received them.
+	Holder queue.ID
 }
 
 // Limits of a command, which keep log entries short.
@@ -117,6 +119,7 @@ type SubmitStaged struct {
 	Stage     queue.ID
 	Parts     uint32
 	Idem      *Idempotency
+	Holder    queue.ID // see Submit
 }
 
 // Continue continues work that was too much for one Apply. The T of its batch
@@ -132,6 +135,7 @@ func (c *Submit) write(w *Writer) {
 	c.Calls.write(w)
 	c.Idem.write(w)
 	writeRuns(w, c.Runs)
+	w.LastID(c.Holder)
 }
 
 func writeRuns(w *Writer, runs []NewRun) {
@@ -157,7 +161,7 @@ func (c *Submit) read(r *Reader) {
 	c.Namespace = r.String()
 	c.Calls.read(r)
 	c.Idem = readIdem(r)
-	c.Runs = readRuns(r)
+	c.Runs, c.Holder = readRuns(r), r.LastID()
 }
 
 // minRun is the length of the shortest encoded run.
@@ -189,11 +193,13 @@ func (c *SubmitStaged) write(w *Writer) {
 	w.ID(c.Stage)
 	w.Uint(uint64(c.Parts))
 	c.Idem.write(w)
+	w.LastID(c.Holder)
 }
 
 func (c *SubmitStaged) read(r *Reader) {
 	c.Namespace, c.Stage, c.Parts = r.String(), r.ID(), r.Uint32()
 	c.Idem = readIdem(r)
+	c.Holder = r.LastID()
 }
 
 func (c *Continue) write(w *Writer) {

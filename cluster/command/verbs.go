@@ -64,6 +64,9 @@ var verbs = [...]struct {
 	39: {blank[RevokeToken], false, FirstVersion},
 	40: {blankAuthorized, false, FirstVersion}, // its command decides
 	41: {blank[DismissFailures], false, FirstVersion},
+	42: {blank[SaveRecord], false, FirstVersion}, // a running task needs it to finish
+	43: {blank[SignalTask], true, FirstVersion},
+	44: {blank[RestartTask], true, FirstVersion},
 }
 
 func blankAuthorized() Command { return &Authorized{Command: &Continue{}} }
@@ -122,7 +125,7 @@ func IsNewWork(c Command) bool {
 	case *Submit: // an empty one only stores an idempotency key, for a request that may end work
 		return len(c.Calls.List)+len(c.Runs) > 0
 	case *PutDocument:
-		return !controls[c.Kind] && (c.Kind != KindBackfill || c.IfVersion == 0) // later versions pause or cancel it
+		return !controls[c.Kind] && c.Kind != KindRecordKey && (c.Kind != KindBackfill || c.IfVersion == 0) // later versions pause or cancel it
 	case *ChangeState:
 		return slices.ContainsFunc(c.Changes, func(x queue.StateChange) bool { return !x.Delete })
 	}

@@ -109,7 +109,6 @@ func runLength(r *command.NewRun) int {
 
 // fail turns a successful attempt into a failed one.
 func fail(r *command.TaskResult, e *queue.Error) {
-	o := &r.Outcome
-	o.OK, o.Error, o.Result, o.Blob, o.Defer, o.State = false, e, nil, "", nil, nil
+	r.Outcome.Fail(e)
 	r.Runs = nil
 }

@@ -42,17 +42,27 @@ func (r *Replica) Arguments(id queue.ID) (p queue.Payload, err error) {
 }
 
 func (r assembler) payload(id queue.ID) (b []byte, computed bool, err error) {
-	b, computed, err = r.firstPayload(id)
-	if err != nil || !r.machine.Resumed(id) {
-		return b, computed, err
+	if c := r.machine.Continuation(id); !c.Deferred && !c.Recorded {
+		return r.firstPayload(id)
 	}
-	p, err := queue.DecodePayload(b)
+	var c continuation
+	if err := r.atOneIndex(func(r reader) (err error) { c, err = r.continuation(id); return err }); err != nil {
+		return nil, false, err
+	}
+	var p queue.Payload
+	if c.Waited { // the record has the arguments
+		p, err = r.storedCall(id)
+		p = queue.Payload{Labels: p.Labels, Headers: p.Headers, Argv: p.Argv}
+	} else if b, computed, err = r.firstPayload(id); err == nil {
+		p, err = queue.DecodePayload(b)
+	}
+	if err == nil && (c.Waited || c.Deferred) {
+		err = r.resume(&c, &p)
+	}
 	if err != nil {
 		return nil, false, err
 	}
-	if err := r.resume(id, &p); err != nil {
-		return nil, false, err
-	}
+	p.Record = c.record
 	return p.Append(nil), computed, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
@@ -46,23 +47,63 @@ type resumed struct {
 // see.
 const unknownRun = "unknown"
 
+// continuation adds what the store has to a state.Continuation.
+type continuation struct {
+	state.Continuation
+	record  []byte
+	members []byte // of the JSON object "resume" without the runs, each followed by a comma
+}
+
+func (r reader) continuation(id queue.ID) (c continuation, err error) {
+	var value []byte
+	switch c.Continuation = r.machine.Continuation(id); {
+	case c.Cancelled:
+		c.members = []byte(`"cancelled":true,`)
+	case c.SignalKey != nil:
+		value, err = r.store.Get(c.SignalKey)
+		c.members = fmt.Appendf(nil, `"signal":{"name":%q,"value":%s},`, c.Signal, or(value, "null"))
+	case c.Deferred && !c.Waited:
+		value, c.Runs, err = r.resumePoint(id)
+		c.members = fmt.Appendf(nil, `"state":%s,`, or(value, "null"))
+	}
+	if c.Recorded && err == nil {
+		c.record, err = r.store.Get(keys.ByID(r.opt.Shard, keys.KindRecord, id))
+	}
+	return c, err
+}
+
+// Record returns the encrypted record of a task's last wait, or that of its last failed attempt.
+func (r *Replica) Record(namespace string, id queue.ID, failed bool) (record queue.Record, ok bool, err error) {
+	kind := byte(keys.KindRecord)
+	if failed {
+		kind = keys.KindFailedRecord
+	}
+	var raw []byte
+	err = r.read(func(r reader) (err error) {
+		_, _, ok, err = r.taskState(namespace, id)
+		if raw = nil; ok && (failed || r.machine.Continuation(id).Waited) {
+			raw, err = r.get(keys.ByID(r.opt.Shard, kind, id))
+		}
+		return err
+	})
+	if raw == nil || err != nil {
+		return record, false, err
+	}
+	record, err = queue.DecodeRecord(raw)
+	return record, err == nil, err
+}
+
 // resume adds the state and the run results with which a task continues to its
 // payload.
-func (r assembler) resume(id queue.ID, p *queue.Payload) error {
-	v, ok := r.machine.Task(id)
-	if !ok {
-		return fmt.Errorf("task %s has finished", id)
-	}
-	kept, runs, err := r.resumePoint(id)
-	if err != nil {
-		return err
-	}
-	list := []value{inline(`{"state":`), {json: or(kept, "null")}, inline(`,"runs":[`)}
+func (r assembler) resume(c *continuation, p *queue.Payload) (err error) {
+	list := []value{{json: fmt.Appendf(nil, `{%s"runs":[`, c.members)}}
 	remaining := int64(maxResume)
-	for i, run := range runs {
-		of, size, err := r.resumedRun(v.Spec.Namespace, run, remaining)
-		if err != nil {
-			return fmt.Errorf("read run %s: %w", run, err)
+	for i, run := range c.Runs {
+		of, size := resumed{ID: run, State: workflow.Running.String()}, int64(0)
+		if !slices.Contains(c.Open, run) { // otherwise it may have ended by now, but each attempt gets the same answer
+			if of, size, err = r.resumedRun(c.Namespace, run, remaining); err != nil {
+				return fmt.Errorf("read run %s: %w", run, err)
+			}
 		}
 		remaining -= size
 		if i > 0 {

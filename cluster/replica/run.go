@@ -60,7 +60,7 @@ func (r reader) findRunNow(id queue.ID) (workflow.View, bool, error) {
 		return workflow.View{}, false, err
 	}
 	v, err := state.DecodeRun(raw)
-	return v, err == nil && v.RemovedAt > r.machine.Now(), err
+	return v, err == nil && (v.RemovedAt > r.machine.Now() || r.machine.HoldsRun(id)), err
 }
 
 // Runs returns a page of runs, newest first. next is the cursor for the next

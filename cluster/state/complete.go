@@ -52,19 +52,24 @@ func (m *Machine) applyOutcome(t *task, r *command.TaskResult) {
 	m.unassign(t)
 	m.learnPace(t, o)
 	m.countAttempt(t, o)
+	cleanedUp := t.applyRevoke(m, o)
 	if !o.OK || o.LogLen > 0 || len(o.Progress) > 0 {
 		m.keepAttempt(t, worker, o)
 	}
 	m.blobsOf(t, r.Blobs)
 	m.startRequested(t, r)
+	t.settleRecords(m, o)
 	switch {
+	case o.OK && cleanedUp:
+		o.Fail(m.runs.whyRevoked(t))
+		m.end(t, queue.Revoked, o, worker)
 	case o.OK && o.Defer != nil:
 		m.deferTask(t, o, worker)
 	case o.OK && m.runs.needsResultDecision(t):
 		m.requestResultDecision(t, o, worker)
 	case o.OK:
 		m.end(t, queue.Success, o, worker)
-	case o.Error.Type == queue.ErrRevoked || t.flags&flagRevoked != 0:
+	case o.Error.Type == queue.ErrRevoked || t.flags&flagRevoked != 0 || t.cleansUp() && !t.spec.Retry.Allows(o.Error, t.retries):
 		if o.Error.Type == queue.ErrRevoked {
 			why := m.runs.whyRevoked(t)
 			o.Error.Reason, o.Error.Message = why.Reason, why.Message
@@ -101,6 +106,11 @@ func (m *Machine) startRequested(t *task, r *command.TaskResult) {
 			*o = failedRequest(o, e)
 		}
 	}
+	if o.Waits() {
+		if refused := t.ensureFunction().record.admit(m, t.spec.Namespace, o.Record); refused != nil {
+			*o = failedRequest(o, queue.NewError(string(refused.Code), "record_refused", refused.Reason))
+		}
+	}
 	var sharing *run
 	if o.Files != "" {
 		sharing = t.sharing(m)
@@ -118,6 +128,11 @@ func (m *Machine) startRequested(t *task, r *command.TaskResult) {
 	if o.OK && len(r.Runs) > 0 {
 		if refused := m.beginChildren(t, r.Runs); refused != nil {
 			*o = failedRequest(o, queue.NewError(string(refused.Code), "child_run_refused", refused.Reason))
+		}
+	}
+	for i := range r.Runs {
+		if child := m.runs.byID[r.Runs[i].ID]; child != nil && o.Waits() {
+			child.holder, child.ofFunction = t.id, true
 		}
 	}
 	if o.OK {
@@ -177,6 +192,7 @@ func (m *Machine) random(t *task) uint64 {
 func (m *Machine) end(t *task, state queue.State, o *queue.Outcome, worker string) {
 	m.matching.Remove(&t.Item, m.entry.Now)
 	m.unwait(t)
+	t.endFunction(m)
 	v := t.view()
 	v.State = state
 	v.FinishedAt = m.entry.Now

@@ -20,6 +20,7 @@ func (m *Machine) deadLetter(t *task, e *queue.Error) {
 	m.countsOf(t).Count(history.Dead)
 	m.tasks.forgetUnique(t)
 	m.dropTaskCheckpoint(t)
+	t.endFunction(m)
 	lapses := m.entry.After(m.deadTTL(t.list))
 	x := t.ensureExtra()
 	x.lastError, x.finished, x.removedAt = e, m.entry.Now, max(lapses, m.entry.After(t.spec.ResultTTL))

@@ -123,7 +123,7 @@ func (m *Machine) deferTask(t *task, o *queue.Outcome, worker string) {
 		if r := m.runs.byID[id]; r != nil && r.namespace == t.spec.Namespace && !slices.Contains(d.wait, id) {
 			d.wait = append(d.wait, id)
 			m.tasks.awaiting[id] = append(m.tasks.awaiting[id], t)
-			if d.replace {
+			if d.replace || o.Waits() && r.holder != t.id {
 				r.outlast(m, decideTime)
 			}
 		}
@@ -131,14 +131,18 @@ func (m *Machine) deferTask(t *task, o *queue.Outcome, worker string) {
 	x := t.ensureExtra()
 	x.deferral, x.worker, x.started = d, worker, o.Started
 	x.resumes++
+	t.setDeferred()
+	m.dirty.task(t)
+	m.recordTransition(t, queue.Deferred, nil)
+	if o.Waits() {
+		t.beginWait(m, o)
+		return
+	}
 	d.until = m.entry.After(m.minPause(x.resumes, true))
 	w := command.NewWriter(nil)
 	w.Bytes(o.Defer.State)
 	w.IDs(o.Defer.Wait)
 	m.entry.Put(keys.Resume(m.entry.Shard, t.id), w.Done())
-	t.setDeferred()
-	m.dirty.task(t)
-	m.recordTransition(t, queue.Deferred, nil)
 	m.countBlocked(t)
 	pause := m.minPause(x.resumes, false)
 	switch {
@@ -176,6 +180,9 @@ func (m *Machine) resume(t *task) {
 	if t.held() {
 		m.suspendTimedOut(t)
 		return
+	}
+	if w := t.lastWait(); w != nil {
+		w.open = d.wait
 	}
 	m.tasks.forgetAwait(t)
 	if d.replace {
@@ -218,7 +225,7 @@ func (m *Machine) runHasEnded(r *run) {
 		d := t.extra.deferral
 		d.wait = slices.DeleteFunc(d.wait, func(id queue.ID) bool { return id == r.id })
 		m.dirty.task(t)
-		if len(d.wait) == 0 {
+		if w := t.lastWait(); len(d.wait) == 0 || w != nil && w.any {
 			m.entry.Spend()
 			m.goOn(t)
 		}
@@ -246,11 +253,7 @@ func (r *run) outlast(m *Machine, ttl int64) {
 func (m *Machine) dropDeferral(t *task) {
 	wait := slices.Clone(t.extra.deferral.wait)
 	m.tasks.forgetAwait(t)
-	for _, id := range wait {
-		if r := m.runs.byID[id]; r != nil && r.parent == t.id {
-			m.cancelChild(r, m.runs.runOf(t))
-		}
-	}
+	t.cancelChildren(m, wait)
 }
 
 // decide applies a decision of the leader: for a workflow node, or for a task
@@ -298,14 +301,6 @@ func (m *Machine) Deciding() []queue.View {
 	}
 	slices.SortFunc(out, func(a, b queue.View) int { return a.ID.Compare(b.ID) })
 	return out
-}
-
-// Resumed reports whether an unfinished task was deferred at least once.
-func (m *Machine) Resumed(id queue.ID) bool {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	t := m.tasks.byID[id]
-	return t != nil && t.extra != nil && t.extra.resumes > 0
 }
 
 // DecodeResume decodes the state that a deferred task saved for its next

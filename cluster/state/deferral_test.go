@@ -66,7 +66,7 @@ func TestDeferredTaskHoldsNoSlot(t *testing.T) {
 		r.reload()
 		x = r.complete(s, x.Effects.Assigned[0], done("1"))
 	}
-	if len(x.Effects.Assigned) != 1 || x.Effects.Assigned[0].ID != id(1) || x.Effects.Assigned[0].Attempt != 2 || !r.m.Resumed(id(1)) {
+	if len(x.Effects.Assigned) != 1 || x.Effects.Assigned[0].ID != id(1) || x.Effects.Assigned[0].Attempt != 2 || !r.m.Continuation(id(1)).Deferred {
 		t.Fatalf("%+v", x.Effects)
 	}
 	if state, wait := r.resumePoint(1); state != `{"n":1}` || len(wait) != 2 {
@@ -243,7 +243,7 @@ func TestResumedAttemptIsRepeated(t *testing.T) {
 	s = r.do(&command.OpenSession{Worker: "w"}).Results[0].Session
 	a = r.do(&command.SetLimit{Session: s, Seq: 1, Running: 1}).Effects.Assigned[0]
 	for range 2 {
-		if state, _ := r.resumePoint(1); state != "2" || !r.m.Resumed(id(1)) {
+		if state, _ := r.resumePoint(1); state != "2" || !r.m.Continuation(id(1)).Deferred {
 			t.Fatalf("it goes on at %s", state)
 		}
 		r.complete(s, a, failed(queue.ErrTrap))

@@ -51,7 +51,7 @@ const deletedFor = int64(600e9)
 
 func (m *Machine) deleteRun(f *command.FinishedRun) bool {
 	id := f.ID.Run()
-	if m.runs.byID[id] != nil || m.runs.items[id] != nil || len(m.tasks.awaiting[id]) > 0 {
+	if m.runs.byID[id] != nil || m.runs.items[id] != nil || m.runs.held[id] != nil || len(m.tasks.awaiting[id]) > 0 {
 		return false
 	}
 	if f.Step == 0 {

@@ -251,7 +251,7 @@ func compareNames(a, b limit.Name) int {
 // largest holds the highest number of elements of each map since it was
 // created.
 type largest struct {
-	tasks, specs, unique, debounced, dead, runs, reopened, awaiting, deciding int
+	tasks, specs, unique, debounced, dead, runs, reopened, awaiting, deciding, held, heldBy int
 }
 
 // shrink releases memory. It is called for each checkpoint.
@@ -266,6 +266,7 @@ func (m *Machine) shrink() {
 	m.runs.reopened = shrink.Map(m.runs.reopened, &l.reopened)
 	m.tasks.awaiting = shrink.Map(m.tasks.awaiting, &l.awaiting)
 	m.tasks.deciding = shrink.Map(m.tasks.deciding, &l.deciding)
+	m.runs.held, m.runs.heldBy = shrink.Map(m.runs.held, &l.held), shrink.Map(m.runs.heldBy, &l.heldBy)
 	m.blobs.Shrink()
 	m.idem.Shrink()
 	m.throttles.Shrink()

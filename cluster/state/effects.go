@@ -84,6 +84,9 @@ func (m *Machine) assigned(t *task) Assigned {
 		Session: t.assignment.session.id, Fence: t.assignment.fence, ID: t.id, Spec: &t.spec.Spec,
 		Attempt: t.ended() + 1, Delivery: uint32(t.delivery) + 1, Retries: t.retries, PayloadOf: t.id, Client: t.clientID(),
 	}
+	if t.lastWait() != nil { // delivery can have wrapped
+		a.Delivery = a.Attempt + uint32(t.delivery-uint16(t.ended()))
+	}
 	a.Root, a.Parent = m.originOf(t)
 	if r := t.sharing(m); r != nil {
 		if a.Files = m.blobs.Retained(r.id).Digests(); a.Files == nil {

@@ -47,7 +47,7 @@ func (rs *runs) adopt(t *task, r *run) {
 	r.parent, r.depth = t.id, rs.depthBelow(t)
 	rs.dirty.run(r)
 	if parent := rs.runOf(t); parent != nil {
-		r.paused = r.paused || parent.paused
+		r.paused, r.ofFunction = r.paused || parent.paused && !t.cleansUp(), parent.ofFunction
 		if r.kind == command.KindItems { // in case it ends after its parent
 			r.ttl = max(r.ttl, parent.ttl)
 		}
@@ -70,7 +70,7 @@ func (rs *runs) joinFamily(r *run) *family {
 }
 
 // leaveFamily removes an ended run from its family, and the family with its
-// last run.
+// last run. A function can take any number of steps, so its descendants count only while they are unfinished.
 func (rs *runs) leaveFamily(r *run) {
 	f := rs.families[r.root]
 	if r.root.IsZero() || f == nil {
@@ -79,6 +79,9 @@ func (rs *runs) leaveFamily(r *run) {
 	if f.runs--; f.runs == 0 {
 		delete(rs.families, f.root)
 		rs.entry.Delete(keys.ByID(rs.entry.Shard, keys.KindFamily, f.root))
+	} else if r.ofFunction {
+		f.made -= max(r.tasks, 1)
+		rs.entry.Put(keys.ByID(rs.entry.Shard, keys.KindFamily, f.root), command.Ints(f.made))
 	}
 }
 

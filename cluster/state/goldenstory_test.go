@@ -11,6 +11,7 @@ const storySpace = "story"
 // tellStory adds commands that random ones rarely or never contain.
 func (w *goldenWriter) tellStory() {
 	w.documents()
+	w.function()
 	s := w.do(&command.OpenSession{Worker: "teller"}).Results[0].Session
 	w.do(&command.SetLimit{Session: s, Seq: 1, Running: 2})
 	w.ticks(s)
@@ -91,7 +92,7 @@ func (w *goldenWriter) documents() {
 	for _, kind := range []string{command.KindModule, command.KindQueue, command.KindPool, command.KindToken, command.KindRoutes, command.KindWorker,
 		command.KindAsset,
 		command.KindBackfill, command.KindNamespace, command.KindModuleStop, command.KindVariable, command.KindSecret, command.KindConnection,
-		command.KindSecretsKey} {
+		command.KindSecretsKey, command.KindRecordKey} {
 		d := &command.PutDocument{Kind: kind, Namespace: storySpace, Name: "short", Digest: "sha256:09", Body: []byte("{}")}
 		if kind == command.KindBackfill {
 			d.Attributes.Owner, d.IfVersion = storySpace, command.NoVersion
@@ -179,6 +180,10 @@ func (w *goldenWriter) suspension() {
 	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Suspend: &command.Suspend{Runs: []command.NewRun{child}, Open: true, Signal: "go",
 		Until: 2e18, OnTimeout: &queue.Outcome{OK: true}}})
 	w.do(&command.Answer{Namespace: storySpace, Run: run, Signal: "go", Result: []byte("1")})
+	run = w.id()
+	w.do(&command.StartRun{Namespace: storySpace, Workflow: "waits", ID: run})
+	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Suspend: &command.Suspend{Open: true}})
+	w.do(&command.Answer{Namespace: storySpace, Run: run, Task: run.Plus(1), By: "ann", Skip: true, Request: command.RequestDigest(nil)})
 	run = w.id() // the leader's errors can have reasons, too
 	w.do(&command.StartRun{Namespace: storySpace, Workflow: "waits", ID: run})
 	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Outcome: queue.Outcome{Error: queue.NewError(queue.ErrDependency, "replacement_cancelled", run)}})

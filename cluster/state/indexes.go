@@ -42,9 +42,11 @@ type runs struct {
 	plans        map[queue.ID]*plan // of workflow versions
 	planNodes    int                // number of nodes in all plans
 	queues       map[runQueueName]*runQueue
-	due          map[*runQueue]bool                // run queues that may start another run
-	families     map[queue.ID]*family              // by root
-	items        map[queue.ID]*endedItems          // ended runs that expire with an unfinished one
+	due          map[*runQueue]bool       // run queues that may start another run
+	families     map[queue.ID]*family     // by root
+	items        map[queue.ID]*endedItems // ended runs that expire with an unfinished one
+	held         map[queue.ID]*heldRun
+	heldBy       map[queue.ID][]*heldRun           // by their holder, ordered by id
 	pasts        map[runQueueName][]*pastRunStates // past runs of workflows with depends_on_past, in order of time
 	pastsToCheck heap.Heap[*pastRunStates]         // runs whose tasks may no longer have to wait for the run before
 	reopened     map[queue.ID]*reopened            // runs that were reopened or deleted after their end
@@ -54,7 +56,8 @@ type runs struct {
 func newRuns(e *entry.Entry, d *dirty) runs {
 	return runs{entry: e, dirty: d, byID: map[queue.ID]*run{}, plans: map[queue.ID]*plan{}, queues: map[runQueueName]*runQueue{},
 		due: map[*runQueue]bool{}, families: map[queue.ID]*family{}, pasts: map[runQueueName][]*pastRunStates{}, pastsToCheck: newPasts(),
-		reopened: map[queue.ID]*reopened{}, reopenDue: newReopened(), items: map[queue.ID]*endedItems{}}
+		reopened: map[queue.ID]*reopened{}, reopenDue: newReopened(), items: map[queue.ID]*endedItems{},
+		held: map[queue.ID]*heldRun{}, heldBy: map[queue.ID][]*heldRun{}}
 }
 
 // sessions holds the sessions of workers.

@@ -44,6 +44,7 @@ func (m *Machine) load(scan Scan) error {
 		{keys.KindRevoked, m.runs.loadRevoked},
 		{keys.KindFamily, m.runs.loadFamily},
 		{keys.KindItems, m.runs.loadItems},
+		{keys.KindHeldRun, m.runs.loadHeldRun},
 		{keys.KindPast, m.runs.loadPast},
 		{keys.KindLive, func(_, v []byte) error {
 			t, err := m.loadTask(v, sessions)
@@ -309,6 +310,10 @@ func (m *Machine) loadTask(v []byte, held map[queue.Fence][]*task) (*task, error
 			started: r.StartedAt, finished: r.FinishedAt, removedAt: r.RemovedAt, usage: r.Usage, stage: m.tasks.stages[r.stage], deferral: r.deferral,
 			decision: r.decision, resumes: r.Resumes,
 			shadow: r.Shadow, client: r.Client, debounce: r.DebounceKey, since: r.since}
+	}
+	if r.function != nil {
+		t.ensureExtra().function = r.function
+		r.function.count(m, r.Spec.Namespace)
 	}
 	if !r.session.IsZero() {
 		t.assignment = &assignment{fence: r.Fence}

@@ -342,6 +342,12 @@ func (m *Machine) do(c command.Command) command.Result {
 		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.controlSchedule(c) })
 	case *command.SaveTaskCheckpoint:
 		return m.saveTaskCheckpoint(c)
+	case *command.SaveRecord:
+		return m.tasks.saveRecord(m, c)
+	case *command.SignalTask:
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.tasks.signal(m, c) })
+	case *command.RestartTask:
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.tasks.restart(m, c) })
 	case *command.AppendAudit:
 		return m.audit.Append(c)
 	case *command.Reencrypt:

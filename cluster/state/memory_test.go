@@ -39,6 +39,12 @@ func memoryOf(m *Machine) string {
 			if x := t.extra; x != nil {
 				fmt.Fprintf(&b, "    shadow %q debounce %q since %d\n", x.shadow, x.debounce, x.since)
 			}
+			if f := t.function(); f != nil {
+				fmt.Fprintf(&b, "    function %v %v %v %+v %d %v\n", f.record.digests(), f.failed.digests(), f.inbox, f.wait, f.skipped, f.revoked)
+			}
+			for _, h := range m.runs.heldBy[t.id] {
+				fmt.Fprintf(&b, "    holds %+v\n", h)
+			}
 			if c := t.Claim; c != nil {
 				for _, l := range []*limit.Limiter{c.Key, c.Pool, c.Rate, c.Run, c.Module} {
 					if l != nil {

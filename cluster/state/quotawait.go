@@ -254,7 +254,8 @@ func (t *task) blocks() bool {
 	if a := x.decision; a != nil && (a.open || a.past || a.quota != (quotaShare{})) {
 		return !a.open
 	}
-	return len(x.deferral.wait) > 0
+	w := t.lastWait()
+	return len(x.deferral.wait) > 0 && (w == nil || len(w.signals) == 0)
 }
 
 // countBlocked updates the number of blocked tasks after a change of the task.

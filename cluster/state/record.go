@@ -24,6 +24,7 @@ type record struct {
 	stage    queue.ID
 	deferral *deferral
 	decision *pendingDecision
+	function *function
 	since    int64 // time of the first call that this one replaces, by its debounce key
 	size     uint32
 	long     bool // only if assigned, see match.Item
@@ -49,6 +50,7 @@ const (
 	recSized
 	recLong
 	recClient
+	recFunction
 )
 
 func (r *record) flagsOf(live bool) uint64 {
@@ -63,6 +65,7 @@ func (r *record) flagsOf(live bool) uint64 {
 		flagIf(recDefer, r.Resumes > 0) |
 		flagIf(recNamed, r.Shadow != "" || r.DebounceKey != "") |
 		flagIf(recDecision, r.decision != nil) |
+		flagIf(recFunction, r.function != nil) |
 		flagIf(recSized, r.size > 0) |
 		flagIf(recLong, r.long) |
 		flagIf(recClient, r.Client != nil) |
@@ -129,6 +132,9 @@ func (r *record) append(dst []byte, live bool) []byte {
 	}
 	if flags&recDecision != 0 {
 		r.appendDecision(w)
+	}
+	if flags&recFunction != 0 {
+		r.function.write(w)
 	}
 	if live {
 		r.appendMachine(w)
@@ -218,6 +224,9 @@ func decodeRecord(b []byte) (*record, error) {
 	if flags&recDecision != 0 {
 		r.readDecision(rd)
 	}
+	if flags&recFunction != 0 {
+		r.function = readFunction(rd)
+	}
 	if flags&recMachine != 0 {
 		r.readMachine(rd)
 	}
@@ -292,7 +301,7 @@ func (m *Machine) liveRecord(t *task) []byte {
 		r.session, r.long = t.assignment.session.id, t.Long
 	}
 	if t.extra != nil {
-		r.Worker = t.extra.worker
+		r.Worker, r.function = t.extra.worker, t.extra.function
 		r.blobs, r.deferral, r.decision, r.since = t.extra.blobs, t.extra.deferral, t.extra.decision, t.extra.since
 		if t.extra.stage != nil {
 			r.stage = t.extra.stage.id

@@ -27,6 +27,7 @@ type generator struct {
 	sessions  []queue.Fence
 	seq       uint64
 	held      []Assigned // assignments that may not have ended
+	functions []Assigned // those that have ended with a record
 	ids       []queue.ID
 	stages    []queue.ID
 	parts     map[queue.ID]uint32
@@ -127,7 +128,7 @@ func (g *generator) session() queue.Fence {
 var allVerbs = []string{"submit", "submit", "submit", "complete", "complete", "complete", "complete", "open", "limit", "limit",
 	"end", "hold", "worker", "handback", "decide", "revoke", "purge", "pool", "queue", "stage", "staged", "continue", "run", "run", "run", "flow", "flow",
 	"flow", "flow", "node", "node", "node", "schedule", "schedule", "hook", "hook", "keep", "delete", "space", "sizes", "upload", "state", "audit", "reencrypt",
-	"token"}
+	"token", "wait", "function"}
 
 // flowVerbs lets workflow runs make a lot of progress.
 var flowVerbs = []string{"flow", "flow", "node", "node", "node", "node", "complete", "complete", "complete", "open", "limit", "continue", "revoke", "end",
@@ -138,6 +139,10 @@ var mapVerbs = []string{"map", "control", "control", "control", "complete", "lim
 
 func (g *generator) command() command.Command {
 	switch rapid.SampledFrom(g.verbs).Draw(g.t, "verb") {
+	case "wait":
+		return g.waitCommand()
+	case "function":
+		return g.functionCommand()
 	case "upload":
 		return g.upload()
 	case "keep":
@@ -371,6 +376,7 @@ func entryOf(now int64, cmds ...command.Command) []byte {
 func TestReplayAndReload(t *testing.T) {
 	t.Run("all", func(t *testing.T) { replayAndReload(t, allVerbs) })
 	t.Run("workflows", func(t *testing.T) { replayAndReload(t, flowVerbs) })
+	t.Run("functions", func(t *testing.T) { replayAndReload(t, functionVerbs) })
 	t.Run("maps", func(t *testing.T) { replayAndReload(t, mapVerbs) })
 }
 

@@ -39,7 +39,7 @@ func (m *Machine) revokeMany(c *command.RevokeMany) command.Result {
 			out.Refused = append(out.Refused, uint32(i))
 			continue
 		}
-		if t.flags&flagRevoked != 0 && (!c.Terminate || t.assignment == nil || t.flags&flagTerminate != 0) {
+		if t.flags&flagRevoked != 0 && (!c.Terminate || t.assignment == nil || t.flags&flagTerminate != 0) || t.cleansUp() && !c.Terminate {
 			out.Refused = append(out.Refused, uint32(i))
 		}
 		m.entry.Spend()
@@ -50,6 +50,10 @@ func (m *Machine) revokeMany(c *command.RevokeMany) command.Result {
 
 // revokeTask revokes an unfinished task.
 func (m *Machine) revokeTask(t *task, terminate bool) {
+	if !terminate && t.lastWait() != nil {
+		t.cancel(m)
+		return
+	}
 	if t.assignment == nil {
 		if t.extra != nil && t.extra.stage != nil {
 			t.flags |= flagRevoked
@@ -106,7 +110,9 @@ func (p *purge) step(m *Machine) bool {
 		t := p.next
 		p.next, p.done = t.next, t.Seq
 		m.entry.Spend()
-		if t.assignment == nil && t.state != queue.Deferred && t.flags&(flagDead|flagStaged) == 0 {
+		if t.assignment == nil && t.lastWait() != nil {
+			m.revokeTask(t, true)
+		} else if t.assignment == nil && t.state != queue.Deferred && t.flags&(flagDead|flagStaged) == 0 {
 			m.end(t, queue.Revoked, &queue.Outcome{Error: revokedError()}, "")
 		}
 	}

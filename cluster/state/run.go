@@ -23,6 +23,8 @@ type run struct {
 	keepUntil     int64 // its records are needed until this time, if that is longer than ttl
 	created       int64
 	parent        queue.ID             // the task that started it
+	holder        queue.ID             // the task that can ask for its result, see heldRun
+	ofFunction    bool                 // it descends from a function that waits, see leaveFamily
 	root          queue.ID             // the task or run from which it descends, see family
 	tasks         int64                // number of tasks that it can create
 	bytes         int64                // size of its graph

@@ -83,6 +83,10 @@ func (r *run) record() []byte {
 	w.String(r.parentFault)
 	w.Uint(uint64(r.passing.node))
 	w.Uint(uint64(r.passing.index))
+	if r.ofFunction || !r.holder.IsZero() {
+		w.Bool(r.ofFunction)
+		w.ID(r.holder)
+	}
 	return w.Done()
 }
 
@@ -101,6 +105,9 @@ func (m *Machine) loadRun(v []byte, scan Scan) (*run, error) {
 		pinned = m.readWorkflow(r, rd)
 	}
 	r.root, r.parentFault, r.passing = rd.ID(), rd.String(), nodeTask{rd.Uint32(), rd.Uint32()}
+	if rd.HasMore() {
+		r.ofFunction, r.holder = rd.Bool(), rd.ID()
+	}
 	if !r.root.IsZero() {
 		m.runs.joinFamily(r)
 	}

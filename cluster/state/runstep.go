@@ -80,7 +80,7 @@ func (r *run) nextCancelled(m *Machine) bool {
 		if t != nil && t.flags&(flagDead|flagRevoked) == 0 {
 			m.entry.Spend()
 			r.revoking.at++
-			m.revokeTask(t, true)
+			m.revokeTask(t, t.lastWait() == nil) // a function that has waited cleans up
 			return true
 		}
 	}
@@ -335,7 +335,7 @@ func (m *Machine) endRun(r *run) {
 	if owner := m.runs.ownerOf(r); owner != nil && r.due == workflow.WithParent {
 		m.runs.keepItems(owner, r.id, record)
 	} else {
-		m.entry.ExpireRun(r.due, r.id, v.Tasks)
+		r.expireOrHold(m, v.Tasks)
 	}
 	m.eachAlias(r, func(c *queue.ClientID, task queue.ID) { m.expireAlias(r.namespace, c, task, r.due) })
 	m.recordRunTransition(r, state, failed)

@@ -122,7 +122,8 @@ func (m *Machine) submitStaged(c *command.SubmitStaged) command.Result {
 		ids = append(ids, t.id)
 	}
 	for _, r := range g.runs {
-		ids = append(ids, r.id)
+		ids, r.holder = append(ids, r.id), c.Holder
+		m.dirty.run(r)
 	}
 	m.timers.unstage(g)
 	if len(ids) == 1 && len(g.runs) == 1 { // a single canvas starts immediately

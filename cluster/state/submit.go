@@ -47,6 +47,7 @@ func (m *Machine) submit(c *command.Submit) command.Result {
 		m.start(t)
 	}
 	for _, r := range runs {
+		r.holder = c.Holder
 		m.beginRun(r)
 	}
 	m.idem.Remember(c.Namespace, c.Idem, idsOf(c))
@@ -282,6 +283,7 @@ func (m *Machine) start(t *task) {
 // makeReady puts a task into its ready queue. A timer watches its expiry there.
 func (m *Machine) makeReady(t *task) {
 	m.tasks.endDebounce(t)
+	t.answerCancelled(m)
 	if t.expires != 0 && t.expires <= m.entry.Now {
 		m.expire(t)
 		return

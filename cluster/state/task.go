@@ -68,6 +68,7 @@ type extra struct {
 	usage      queue.Usage
 	deferral   *deferral        // set while it waits without a slot
 	decision   *pendingDecision // set for a node that needs a decision by the leader
+	function   *function        // set once it has a record or a signal
 	resumes    uint32           // number of times that it was deferred
 	shadow     string           // name shown to people
 	client     *queue.ClientID  // id that the client chose
@@ -198,7 +199,7 @@ func (t *task) ensureExtra() *extra {
 // trim releases an extra whose fields are all empty.
 func (t *task) trim() {
 	x := t.extra
-	if x.fairness == "" && x.unique == "" && x.key == "" && len(x.blobs) == 0 && x.stage == nil &&
+	if x.fairness == "" && x.unique == "" && x.key == "" && len(x.blobs) == 0 && x.stage == nil && x.function == nil &&
 		x.replayOf.IsZero() && x.lastError == nil && x.worker == "" && x.resumes == 0 && x.client == nil && x.shadow == "" && x.debounce == "" && x.decision == nil {
 		t.extra = nil
 	}

@@ -130,7 +130,7 @@ func (m *Machine) runTimers(skip *Isolation) {
 		m.timers.unstage(g)
 		m.drop(g)
 	}
-	m.blobs.Sweep()
+	m.blobs.Sweep(m.runs.holds)
 	m.dropIdle()
 	m.idem.Sweep()
 	m.throttles.Sweep()

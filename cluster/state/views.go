@@ -3,6 +3,7 @@ package state
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -46,6 +47,8 @@ func (m *Machine) waitsFor(t *task) string {
 		return ""
 	case t.held():
 		return m.heldFor(t)
+	case t.state == queue.Deferred && t.lastWait() != nil && len(t.lastWait().signals) > 0:
+		return "signal " + strings.Join(t.lastWait().signals, ", ")
 	case t.state == queue.Deferred && (len(t.extra.deferral.wait) > 0 || t.extra.deferral.decide):
 		return "runs"
 	case t.Where == match.Out:

@@ -113,7 +113,7 @@ func (n *Node) openCluster(context.Context) (err error) {
 // them get an error and try again.
 func (n *Node) openServices(ctx context.Context) (err error) {
 	n.net.HandleCall(callObserved, n.taskReader().answerObserved)
-	n.calls = hostcalls.NewLocal(n.server, n.submitter, n.secrets, n.egress, n.public, n.tracer)
+	n.calls = hostcalls.NewLocal(n.server, n.submitter, n.secrets, n.egress, n.public, n.tracer, n.scopes.CanReference)
 	n.hostCalls = n.calls
 	n.keys = keys.NewManager(n.server, n.secrets, n.folder.Path())
 	cfg := backups.Config{Dir: n.cfg.BackupDir, Every: n.cfg.BackupEvery, Keep: n.cfg.BackupKeep, Release: n.cfg.Release, Cluster: n.folder.Cluster}

@@ -74,6 +74,12 @@ type Workflows interface {
 	Trigger(ctx context.Context, task queue.ID, fence queue.Fence, id string, request []byte) ([]byte, error)
 }
 
+// Records answers worker.OpRecordKey and worker.OpSaveRecord, with the rules of Cluster.
+type Records interface {
+	Key(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error)
+	Save(ctx context.Context, task queue.ID, fence queue.Fence, record []byte) error
+}
+
 // Reply is the result of a host call.
 type Reply struct {
 	Code int64  `json:"code"` // an error of the guest ABI, 0 for success
@@ -89,6 +95,7 @@ type Server struct {
 	Settings  Settings
 	Workflows Workflows
 	API       API
+	Records   Records
 	HTTP      *HTTP
 	Log       *slog.Logger
 }
@@ -154,6 +161,10 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 		data, err = s.API.CallAPI(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpEnv: // from the worker, before the attempt
 		data, err = s.Settings.Environment(ctx, c.ID, c.Fence)
+	case worker.OpRecordKey:
+		data, err = s.Records.Key(ctx, c.ID, c.Fence)
+	case worker.OpSaveRecord:
+		err = s.Records.Save(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpGet:
 		data, err = s.readState(ctx, c)
 	case abi.OpCommit:

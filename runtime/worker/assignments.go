@@ -228,7 +228,7 @@ func (w *Worker) keepOutcome(j *job, r *host.Result, now time.Time) bool {
 	j.lastWord(r)
 	j.keepEnd(&r.Outcome)
 	j.outcome = &r.Outcome
-	if len(r.Outcome.Result) > queue.MaxInline || j.longLog() || j.files != nil {
+	if len(r.Outcome.Result) > queue.MaxInline || j.longLog() || j.files != nil || r.Outcome.Record != nil {
 		j.phase, j.release = storing, r.Hold()
 		w.slow.Go(func() { w.store(j) })
 		return true

@@ -62,8 +62,7 @@ func (w *Worker) startWithEnvironments(list []prepared) {
 			known[key] = e
 		}
 		p.attempt.Module.Env = e.env
-		p.job.secrets.Store(e.secrets)
-		w.ready(p.job, p.attempt, nil)
+		w.ready(p.job, p.attempt, p.job.addSecrets(e.secrets, p.job.secrets.Load().Secrets()))
 	}
 }
 

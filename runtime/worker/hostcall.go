@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
@@ -65,7 +66,14 @@ func (w *Worker) answer(j *job, a *host.Attempt) {
 			ctx, cancel := context.WithTimeout(j.trace.in(w.ctx), limit)
 			defer cancel()
 			pause(ctx, wait)
-			reply(w.performHostCall(ctx, j, &HostCall{ID: j.id, Fence: j.fence, Op: op, Data: data, Namespace: a.Module.Namespace}))
+			switch op {
+			case OpRecordKey, OpSaveRecord:
+				reply(abi.CodeUnknown, nil)
+			case frame.OpExtendRecord:
+				reply(w.extendRecord(ctx, j, a.Record, data))
+			default:
+				reply(w.performHostCall(ctx, j, &HostCall{ID: j.id, Fence: j.fence, Op: op, Data: data, Namespace: a.Module.Namespace}))
+			}
 		})
 	}
 }

@@ -105,7 +105,7 @@ func (w *Worker) prepare(ctx context.Context, j *job, a *workerproto.Assignment,
 		digest = program
 	}
 	m, ok := w.cfg.Modules.Local(digest)
-	if !fetch && (!ok || p.Blob != "" || p.ResumeBlob != "") {
+	if !fetch && (!ok || p.Blob != "" || p.ResumeBlob != "" || p.Record != nil) {
 		return nil, nil, false
 	}
 	if !ok {
@@ -133,6 +133,9 @@ func (w *Worker) prepare(ctx context.Context, j *job, a *workerproto.Assignment,
 	}
 	if p.Files != nil {
 		j.files = &sharedFiles{layers: p.Files}
+	}
+	if j.namespace = a.Spec.Namespace; p.Record != nil {
+		return made, w.openRecord(ctx, j, made, p.Record), true
 	}
 	return made, nil, true
 }

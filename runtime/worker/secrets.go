@@ -41,6 +41,18 @@ func (w *Worker) performHostCall(ctx context.Context, j *job, q *HostCall) (code
 	return code, data
 }
 
+// addSecrets sets the secrets with which a job starts.
+func (j *job) addSecrets(all *redact.Exact, more []string) *fault {
+	if len(more) > 0 {
+		var err error
+		if all, err = all.With(more...); err != nil {
+			return &fault{err: unavailable("%v", err)}
+		}
+	}
+	j.secrets.Store(all)
+	return nil
+}
+
 // unsentLog returns the next part of a job's log for its followers. With secrets, it withholds an
 // end in which one can continue.
 func (j *job) unsentLog(ended bool) []byte {
@@ -79,8 +91,7 @@ func (j *job) removeSecrets(o *queue.Outcome) {
 		}
 	}
 	if what := dataWithSecret(secrets, o); what != "" {
-		o.OK, o.Result, o.Children, o.Defer, o.State = false, nil, nil, nil, nil
-		o.Error = &queue.Error{Type: queue.ErrInvalidOutput, Message: containsSecret(what)}
+		o.Fail(&queue.Error{Type: queue.ErrInvalidOutput, Message: containsSecret(what)})
 	}
 }
 
@@ -95,6 +106,8 @@ func dataWithSecret(secrets *redact.Exact, o *queue.Outcome) string {
 		return storingCalls[abi.OpCommit]
 	case o.Defer != nil && secrets.Contains(o.Defer.State):
 		return "the state of the waiting task"
+	case o.Defer != nil && slices.ContainsFunc(o.Defer.Signals, func(name string) bool { return secrets.Contains([]byte(name)) }):
+		return "the name of a signal"
 	}
 	return ""
 }

@@ -8,13 +8,15 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
 	"github.com/windrow-dev/windrow/runtime/connect/redact"
+	"github.com/windrow-dev/windrow/runtime/recordkey"
 )
 
 // session is a session with its assignments. The worker's mutex protects it.
 type session struct {
 	id   queue.Fence
-	jobs map[queue.Fence]*job // all assignments whose results are not committed
-	out  []*job               // results for the next report
+	jobs map[queue.Fence]*job      // all assignments whose results are not committed
+	out  []*job                    // results for the next report
+	keys map[string]*recordkey.Key // by namespace
 	// handed counts the jobs of the host, sending the results in flight, and late those
 	// that the leader could not accept yet.
 	handed, sending, late int
@@ -29,7 +31,7 @@ type session struct {
 }
 
 func newSession(id queue.Fence) *session {
-	t := &session{id: id, jobs: map[queue.Fence]*job{}}
+	t := &session{id: id, jobs: map[queue.Fence]*job{}, keys: map[string]*recordkey.Key{}}
 	t.live, t.over = context.WithCancel(context.Background())
 	return t
 }
@@ -42,6 +44,7 @@ type job struct {
 	session   *session
 	id        queue.ID
 	fence     queue.Fence
+	namespace string
 	phase     phase
 	beganAt   int64  // in Unix nanoseconds, 0 if it has not begun
 	told      bool   // a heartbeat has reported that it has begun
@@ -49,12 +52,13 @@ type job struct {
 	submitted bool   // the host has received it
 	kill      string // reason for the host to kill it
 	// outcome is the result to report, nil to hand the task back.
-	outcome *queue.Outcome
-	blobs   []string
-	files   *sharedFiles  // nil unless its run shares files
-	rest    time.Duration // pause before the last repeated report
-	release func()        // releases the host's memory for the result
-	number  uint32        // number of the attempt
+	outcome    *queue.Outcome
+	blobs      []string
+	recordCode []string      // of the record from which it continues
+	files      *sharedFiles  // nil unless its run shares files
+	rest       time.Duration // pause before the last repeated report
+	release    func()        // releases the host's memory for the result
+	number     uint32        // number of the attempt
 	// streams ends with the attempt. It is nil until the attempt opens a stream. Only the
 	// host's goroutine uses both.
 	streams    context.Context

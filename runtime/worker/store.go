@@ -25,7 +25,7 @@ func (w *Worker) store(j *job) {
 	defer j.release()
 	stop := context.AfterFunc(j.session.live, cancel)
 	defer stop()
-	if !w.storeFiles(ctx, j) || !w.storeResult(ctx, j) {
+	if !w.storeFiles(ctx, j) || !w.storeResult(ctx, j) || !w.storeRecord(ctx, j) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		j.phase, j.outcome, j.log = lost, nil, nil
@@ -46,7 +46,7 @@ func (w *Worker) storeFiles(ctx context.Context, j *job) (ok bool) {
 	}
 	layer, refused := j.files.takeLayer(j.secrets.Load())
 	if refused != nil {
-		o.OK, o.Error, o.Result, o.Children, o.Defer, o.State = false, refused, nil, nil, nil, nil
+		o.Fail(refused)
 	}
 	if len(layer) == 0 {
 		return true

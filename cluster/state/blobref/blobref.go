@@ -130,10 +130,17 @@ func (x *Table) add(h *Retention) {
 	x.Ref(h.namespace, h.digests)
 }
 
-// Sweep releases blobs that are due, within the budget.
-func (x *Table) Sweep() {
+// heldFor is the time in nanoseconds after which Sweep asks again whether a retention is held.
+const heldFor = int64(3600e9)
+
+// Sweep releases blobs that are due and not held, within the budget.
+func (x *Table) Sweep(held func(queue.ID) bool) {
 	for x.entry.Budget > 0 && x.due.Len() > 0 && x.due.Top().due <= x.entry.Now {
-		x.Release(x.due.Top())
+		if h := x.due.Top(); held(h.id) {
+			x.Reschedule(h, x.entry.After(heldFor))
+		} else {
+			x.Release(h)
+		}
 		x.entry.Spend()
 	}
 }

@@ -61,6 +61,10 @@ const (
 	KindFailure        = 'X' // failed task by id, the task that ran it again, and its dismissal
 	KindAudit          = 'N' // entry of the audit log, by its number
 	KindAuditHead      = 'Q' // state of the audit log
+	KindRecord         = 'Y' // record from which a function continues, by task id
+	KindFailedRecord   = 'Z' // record of the last failed attempt, by task id
+	KindSignal         = 'G' // value of a signal in an inbox, by task id and number
+	KindHeldRun        = 'U' // ended run whose result a task can still ask for, by run id
 )
 
 // Prefix returns the common prefix of all keys of one kind.
@@ -108,7 +112,7 @@ func OfTask(shard uint16, id queue.ID, attempts uint32) [][]byte {
 	if failed, ok := failureOf(id); ok {
 		return [][]byte{Failure(shard, failed), Retried(shard, failed), Dismissed(shard, failed)}
 	}
-	keys := [][]byte{Finished(shard, id), Input(shard, id), Result(shard, id)}
+	keys := [][]byte{Finished(shard, id), Input(shard, id), Result(shard, id), ByID(shard, KindFailedRecord, id)}
 	for n := uint32(1); n <= attempts; n++ {
 		keys = append(keys, Attempt(shard, id, n))
 	}
@@ -150,6 +154,11 @@ func DecisionState(shard uint16, id queue.ID) []byte { return ByID(shard, KindDe
 // TaskCheckpoint returns the key of a task checkpoint.
 func TaskCheckpoint(shard uint16, id queue.ID) []byte { return ByID(shard, KindTaskCheckpoint, id) }
 
+// Signal returns the key of a signal in the inbox of a task.
+func Signal(shard uint16, id queue.ID, n uint64) []byte {
+	return binary.BigEndian.AppendUint64(ByID(shard, KindSignal, id), n)
+}
+
 // OfRun returns the key prefixes of all records of an ended run and its
 // tasks, for the expiry sweep. Task ids share the first 12 bytes of the run's
 // id.
@@ -157,7 +166,7 @@ func OfRun(shard uint16, id queue.ID) (prefixes [][]byte) {
 	for _, kind := range []byte{KindEnded, KindGraph, KindNode, KindItemsOf} {
 		prefixes = append(prefixes, ByID(shard, kind, id))
 	}
-	for _, kind := range []byte{KindFinished, KindInput, KindResult, KindAttempt, KindDecisionState, KindFailure} {
+	for _, kind := range []byte{KindFinished, KindInput, KindResult, KindAttempt, KindDecisionState, KindFailure, KindFailedRecord} {
 		prefixes = append(prefixes, ByID(shard, kind, id)[:3+12])
 	}
 	return prefixes

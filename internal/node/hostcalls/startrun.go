@@ -32,6 +32,12 @@ func (c clusterCalls) StartRun(ctx context.Context, task queue.ID, fence queue.F
 		if err != nil {
 			return err
 		}
+		switch cmd := cmd.(type) {
+		case *command.Submit:
+			cmd.Holder = task
+		case *command.SubmitStaged:
+			cmd.Holder = task
+		}
 		if err := c.propose(ctx, task, "run", cmd); err != nil {
 			return err
 		}

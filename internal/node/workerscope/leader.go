@@ -74,7 +74,10 @@ func (c *conn) Report(ctx context.Context, r *workerproto.Report) (workerproto.R
 		if c.isForeign(result.ID) {
 			continue
 		}
-		if o := &result.Outcome; !c.canReference(ctx, append([]string{o.Blob, o.LogBlob, o.Files}, result.Blobs...)) {
+		if o := &result.Outcome; !o.OK && !c.canReference(ctx, o.Record.Blobs()) {
+			o.Record = nil // the error matters more
+		}
+		if o := &result.Outcome; !c.canReference(ctx, slices.Concat([]string{o.Blob, o.LogBlob, o.Files}, result.Blobs, o.Record.Blobs())) {
 			if ctx.Err() != nil {
 				return workerproto.ReportReply{}, ctx.Err()
 			}

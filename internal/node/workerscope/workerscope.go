@@ -53,6 +53,12 @@ func (g *Guard) CanFetch(ctx context.Context, digest string) bool {
 	return scope == nil || g.canRead(scope, digest)
 }
 
+// CanReference reports whether the worker that has made a call may add a blob to its namespaces.
+func (g *Guard) CanReference(ctx context.Context, digest string) bool {
+	scope := peer.ScopeFrom(ctx)
+	return scope == nil || g.canReference(ctx, scope, digest)
+}
+
 // AdmitPush implements transfer.Policy.
 func (g *Guard) AdmitPush(ctx context.Context) error {
 	if scope := peer.ScopeFrom(ctx); scope != nil {

@@ -52,6 +52,14 @@ func (e *Exact) With(secrets ...string) (*Exact, error) {
 	return more, nil
 }
 
+// Secrets returns what e finds. The caller must not change the list.
+func (e *Exact) Secrets() []string {
+	if e == nil {
+		return nil
+	}
+	return e.secrets
+}
+
 func (e *Exact) add(secret string) {
 	e.secrets = append(e.secrets, secret)
 	for _, variant := range distinct([]string{secret}) {

@@ -1,0 +1,370 @@
+package state
+
+import (
+	"fmt"
+	"runtime"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/queue"
+)
+
+// functionVerbs lets functions take many steps.
+var functionVerbs = []string{"submit", "run", "wait", "wait", "wait", "wait", "function", "function", "complete", "limit", "limit", "open", "end",
+	"control", "purge", "sizes", "flow", "node", "space"}
+
+func (g *generator) record() *queue.Record {
+	return &queue.Record{Data: g.data("record", "r", queue.MaxInlineRecord), Blob: g.pick("record blob", "", "sha256:01"), Code: []string{"sha256:02"}}
+}
+
+func (g *generator) flip(name string) bool { return rapid.Bool().Draw(g.t, name) }
+
+// waitCommand ends an attempt with a record.
+func (g *generator) waitCommand() command.Command {
+	if len(g.held) == 0 {
+		return g.submitCommand()
+	}
+	a := g.held[0]
+	g.held, g.functions = g.held[1:], append(g.functions, a)
+	r := command.TaskResult{ID: a.ID, Fence: a.Fence, Outcome: queue.Outcome{OK: true, Record: g.record()}}
+	if g.deferral(a, &r); r.Outcome.Defer == nil {
+		r.Outcome.OK, r.Outcome.Error = false, &queue.Error{Type: g.pick("type", queue.ErrTrap, queue.ErrCancelled), Restart: g.flip("restart")}
+	} else if d := r.Outcome.Defer; g.flip("more") {
+		d.Any, d.Cancelled, d.Signals = g.flip("any"), g.flip("cancelled"), []string{"a"}
+		d.Wait = append(d.Wait, g.runs[max(0, len(g.runs)-2):]...)
+	}
+	return &command.Complete{Results: []command.TaskResult{r}}
+}
+
+// functionCommand concerns a task that probably has a record.
+func (g *generator) functionCommand() command.Command {
+	all := slices.Concat(g.functions[max(0, len(g.functions)-3):], g.held)
+	if len(all) == 0 {
+		return g.nothing()
+	}
+	a := rapid.SampledFrom(all).Draw(g.t, "function")
+	switch namespace := a.Spec.Namespace; g.pick("what", "signal", "signal", "save", "restart", "revoke", "start") {
+	case "signal":
+		return &command.SignalTask{Namespace: namespace, ID: a.ID, Name: g.pick("signal", "a", "b"), Value: []byte("1")}
+	case "save":
+		return &command.SaveRecord{ID: a.ID, Fence: a.Fence, Record: *g.record()}
+	case "restart":
+		return &command.RestartTask{Namespace: namespace, ID: a.ID}
+	case "start":
+		return &command.Submit{Namespace: namespace, Runs: []command.NewRun{g.newRun(namespace)}, Holder: a.ID}
+	default:
+		return &command.Revoke{Namespace: namespace, ID: a.ID}
+	}
+}
+
+// function tells the story of a function.
+func (w *goldenWriter) function() {
+	s := w.do(&command.OpenSession{Worker: "functions", Namespaces: []string{storySpace}}).Results[0].Session
+	w.do(&command.SetLimit{Session: s, Seq: 1, Running: 1})
+	id, a := w.submit()
+	record := queue.Record{Data: []byte("r"), Blob: "sha256:0b", Code: []string{"sha256:0c"}}
+	end := func(o queue.Outcome) {
+		o.Record = &record
+		w.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: id, Fence: a.Effects.Assigned[0].Fence, Outcome: o}}})
+	}
+	w.do(&command.SaveRecord{ID: id, Fence: a.Effects.Assigned[0].Fence, Record: record}, &command.Submit{Namespace: storySpace, Holder: id})
+	wait := queue.Outcome{OK: true, Defer: &queue.Deferral{Any: true, Cancelled: true, Signals: []string{"go"}}}
+	end(wait)
+	a = w.do(&command.SignalTask{Namespace: storySpace, ID: id, Name: "go", Value: []byte("1"), Idem: w.idem("signal")})
+	end(wait)
+	a = w.do(&command.RestartTask{Namespace: storySpace, ID: id, Idem: w.idem("restart")})
+	end(queue.Outcome{Error: &queue.Error{Type: queue.ErrTrap, Restart: true}})
+	stage := w.id()
+	w.do(&command.Stage{Namespace: storySpace, Stage: stage}, &command.SubmitStaged{Namespace: storySpace, Stage: stage, Parts: 1, Holder: id})
+	w.attempt(&command.SaveRecord{ID: id}, &command.SignalTask{ID: id}, &command.RestartTask{ID: id}, &command.EndSession{Session: s})
+}
+
+// functionRig has a function that is running its first attempt.
+type functionRig struct {
+	*rig
+	session queue.Fence
+	id      queue.ID
+}
+
+func newFunctionRig(t *testing.T) *functionRig {
+	r := &functionRig{rig: newRig(t), id: id(1)}
+	r.session = r.worker("w", 10)
+	r.submit(1, func(s *queue.Spec, c *command.Call) {
+		s.Retry, s.MaxDeliveries, c.ExpiresIn = queue.Retry{Given: true, Max: 5}, 2, 1e9
+	})
+	return r
+}
+
+// finish ends the running attempt of a task, and reloads the machine.
+func (r *functionRig) finish(id queue.ID, o queue.Outcome, runs ...command.NewRun) {
+	r.t.Helper()
+	v, _ := r.m.Task(id)
+	if a := r.do(&command.Complete{Results: []command.TaskResult{{ID: id, Fence: v.Fence, Outcome: o, Runs: runs}}}); len(a.Results[0].Refused) > 0 {
+		r.t.Fatalf("task %s is not running: %+v", id, v)
+	}
+	r.reload()
+}
+
+// waits starts children whose results expire at once, and waits for them.
+func (r *functionRig) waits(d queue.Deferral, children ...byte) {
+	r.t.Helper()
+	var runs []command.NewRun
+	for i, n := range children {
+		runs, d.Wait = append(runs, childRun(n, 1, "mod")), append(d.Wait, childID(n))
+		runs[i].TTL = 1
+	}
+	r.finish(r.id, queue.Outcome{OK: true, Defer: &d, Record: &queue.Record{Data: []byte("record"), Code: []string{"code"}}}, runs...)
+}
+
+func (r *functionRig) fails(e queue.Error) {
+	r.t.Helper()
+	e.After = 60e9
+	r.finish(r.id, queue.Outcome{Error: &e, Record: &queue.Record{Blob: "failed"}})
+}
+
+func (r *functionRig) after(d int64) {
+	r.now += d
+	r.do(&command.Continue{})
+}
+
+func (r *functionRig) signal(name, value string) command.Code {
+	return r.entry(&command.SignalTask{Namespace: "default", ID: r.id, Name: name, Value: []byte(value)}).Results[0].Code
+}
+
+func (r *functionRig) revoke() { r.do(&command.Revoke{Namespace: "default", ID: r.id}) }
+
+func (r *functionRig) loseWorker() {
+	v, _ := r.m.Task(r.id)
+	r.do(&command.EndSession{Session: r.session, Begun: []queue.Fence{v.Fence}})
+	r.session = r.worker("w", 10)
+}
+
+// want checks the state of the function, or how it continues if it is running.
+func (r *functionRig) want(want string) {
+	r.t.Helper()
+	got := r.stateOf(r.id).String()
+	switch c := r.m.Continuation(r.id); {
+	case r.stateOf(r.id) != queue.Received:
+	case !c.Recorded && !c.Deferred:
+		got = "first line"
+	case c.Cancelled && c.Signal == "":
+		got = "cancelled"
+	case c.Signal != "":
+		got = c.Signal + "=" + string(r.sink[string(c.SignalKey)])
+	default:
+		got = fmt.Sprintf("%d of %d", len(c.Runs)-len(c.Open), len(c.Runs))
+	}
+	if got != want {
+		r.t.Fatalf("got %q, want %q", got, want)
+	}
+}
+
+// wantNothingLeft checks that all of the function expires.
+func (r *functionRig) wantNothingLeft() {
+	r.t.Helper()
+	r.after(2 * queue.DefaultFailureTTL)
+	r.after(1)
+	if left, blobs := r.left(r.id), r.m.Blobs(); len(left) > 0 || len(blobs) > 1 || r.m.quotas.Of("default").Bytes != 0 || len(r.m.runs.heldBy) > 0 {
+		r.t.Fatalf("left: %q, %q, %+v", left, blobs, r.m.quotas.Of("default"))
+	}
+}
+
+var forSignals = queue.Deferral{Signals: []string{"a", "b"}}
+
+func TestFunction_receivesEachSignalOnce(t *testing.T) {
+	r := newFunctionRig(t)
+	r.signal("other", "0")
+	r.signal("b", "1")
+	r.signal("a", "2")
+	for _, want := range []string{"b=1", "a=2"} {
+		r.waits(forSignals)
+		r.want(want)
+		r.loseWorker() // in all, as often as max_deliveries
+		r.want(want)
+		r.fails(queue.Error{Type: "ValueError"})
+		r.after(60e9) // also after expires
+		r.want(want)
+	}
+	if r.waits(forSignals); r.state(1).WaitsFor != "signal a, b" {
+		t.Fatalf("%+v", r.state(1))
+	}
+	for n := 1; n <= maxSignals; n++ {
+		if code := r.signal("other", "0"); (code == command.OK) != (n < maxSignals) {
+			t.Fatalf("signal %d: %q", n, code)
+		}
+	}
+	r.signal("a", "3")
+	r.want("a=3")
+	if r.finish(r.id, done("1")); !r.stored(keys.ByID(0, keys.KindFailedRecord, r.id)) || !r.m.Referenced("failed") || r.m.Referenced("code") {
+		t.Errorf("only the failed record must stay: %q", r.m.Blobs())
+	}
+	r.wantNothingLeft()
+}
+
+func TestFunction_keepsItsAnswerAndTheResultsOfItsChildren(t *testing.T) {
+	r := newFunctionRig(t)
+	r.do(&command.Submit{Namespace: "default", Runs: []command.NewRun{childRun(3, 1, "mod")}, Holder: r.id})
+	v, _ := r.m.Task(childID(3).Plus(1))
+	r.do(&command.Complete{Results: []command.TaskResult{{ID: v.ID, Fence: v.Fence, Outcome: done("3"), Blobs: []string{"large"}}}})
+	r.waits(queue.Deferral{Any: true}, 1, 2)
+	r.finish(childID(1).Plus(1), done("1"))
+	r.finish(childID(2).Plus(1), done("2"))
+	r.loseWorker()
+	r.want("1 of 2")
+	for n := byte(1); n <= 3; n++ {
+		if r.after(1e15); !r.stored(keys.EndedRun(0, childID(n))) || r.stored(keys.EndedRun(0, childID(n-1))) || !r.m.Referenced("large") {
+			t.Fatalf("exactly the children from %d on must be stored", n)
+		}
+		r.waits(queue.Deferral{Wait: []queue.ID{childID(min(n+1, 3))}, After: 60e9})
+		r.want("1 of 1")
+	}
+	r.finish(r.id, done("1"))
+	r.wantNothingLeft()
+}
+
+func TestFunction_cleansUpAfterARevoke(t *testing.T) {
+	running := func(r *functionRig) { r.signal("a", "1"); r.waits(forSignals, 1) }
+	for name, revoke := range map[string]func(*functionRig){
+		"deferred":       func(r *functionRig) { r.waits(forSignals, 1); r.revoke() },
+		"before waiting": func(r *functionRig) { r.revoke(); r.waits(forSignals, 1) },
+		"running": func(r *functionRig) {
+			running(r)
+			r.revoke()
+			r.want("a=1")
+			r.waits(queue.Deferral{Wait: []queue.ID{childID(1)}})
+		},
+		"lost":     func(r *functionRig) { running(r); r.revoke(); r.loseWorker() },
+		"retrying": func(r *functionRig) { running(r); r.fails(queue.Error{Type: "E"}); r.revoke() },
+		"pending": func(r *functionRig) {
+			running(r)
+			r.do(&command.EndSession{Session: r.session})
+			r.revoke()
+			r.worker("w", 10)
+		},
+		"extended": func(r *functionRig) {
+			running(r)
+			r.do(&command.SaveRecord{ID: r.id, Fence: r.state(1).Fence})
+			r.revoke()
+			r.loseWorker()
+			r.want("a=1")
+			r.waits(queue.Deferral{Wait: []queue.ID{childID(1)}})
+		},
+		"cancelled run": func(r *functionRig) {
+			r.finish(r.id, done("1"), childRun(9, 1, "mod"))
+			r.id = childID(9).Plus(1)
+			r.waits(forSignals, 1)
+			r.do(&command.ControlRun{Namespace: "default", ID: childID(9), Action: command.ActionPause})
+			r.do(&command.ControlRun{Namespace: "default", ID: childID(9), Action: command.ActionCancel})
+		},
+	} {
+		for _, last := range []queue.Outcome{done("1"), {Error: &queue.Error{Type: queue.ErrCancelled}}} {
+			t.Run(name, func(t *testing.T) {
+				r := newFunctionRig(t)
+				revoke(r)
+				r.want("cancelled")
+				if child := r.m.tasks.byID[childID(1).Plus(1)]; child != nil {
+					if child.flags&flagTerminate == 0 {
+						t.Fatal("the child goes on")
+					}
+					r.finish(child.id, done("1"))
+				}
+				r.waits(queue.Deferral{Cancelled: true}, 2)
+				r.revoke()
+				r.want("deferred")
+				r.finish(childID(2).Plus(1), done("1"))
+				r.want("1 of 1")
+				r.finish(r.id, last)
+				r.want("revoked")
+				r.wantNothingLeft()
+			})
+		}
+	}
+}
+
+func TestFunction_endsAtOnce(t *testing.T) {
+	for _, c := range []command.Command{&command.Revoke{Namespace: "default", ID: id(1), Terminate: true}, &command.Purge{Namespace: "default", Queue: "default"}} {
+		r := newFunctionRig(t)
+		r.waits(forSignals)
+		r.do(c)
+		r.want("revoked")
+		r.wantNothingLeft()
+	}
+}
+
+func TestFunction_restartsAtItsFirstLine(t *testing.T) {
+	r := newFunctionRig(t)
+	r.waits(queue.Deferral{After: 5e6})
+	r.after(5e6)
+	r.fails(queue.Error{Type: "Retry", Restart: true})
+	r.after(60e9)
+	r.want("first line")
+	restart, prune := &command.RestartTask{Namespace: "default", ID: r.id}, &command.DeleteDocument{Kind: command.KindModule, Namespace: "default", Name: "mod"}
+	r.answers(restart, command.CodeRunning)
+	r.waits(forSignals)
+	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "new", Attributes: command.Attributes{Tasks: []string{"main"}}})
+	prune.Version = 1
+	r.answers(prune, command.CodeInUse)
+	if a := r.do(restart).Effects.Assigned; a[0].Digest != "new" {
+		t.Fatalf("%+v", a)
+	}
+	r.want("first line")
+	r.do(prune)
+	r.finish(r.id, done("1"))
+	r.wantNothingLeft()
+}
+
+func TestFunction_countsTowardsTheQuota(t *testing.T) {
+	for want, o := range map[string]queue.Outcome{string(command.CodeQuota): {OK: true, Defer: &forSignals}, "E": {Error: &queue.Error{Type: "E"}}} {
+		r := newFunctionRig(t)
+		r.limits("default", map[command.Quota]int64{command.QuotaBytes: 1000})
+		o.Record = &queue.Record{Data: make([]byte, 1000), Code: []string{"code"}}
+		if r.finish(r.id, o); r.state(1).Error.Type != want || r.m.Referenced("code") {
+			t.Errorf("%+v", r.state(1))
+		}
+	}
+}
+
+func TestFunction_doesNotGrowWithItsSteps(t *testing.T) {
+	r := newFunctionRig(t)
+	r.limits("default", map[command.Quota]int64{command.QuotaDescendants: 3})
+	r.waits(queue.Deferral{After: 1}, 0) // this child keeps the family alive
+	r.after(minSleep)
+	var records []int
+	for n := byte(1); n <= 250; n++ {
+		child := childRun(n, 1, "mod")
+		child.TTL = 0
+		r.finish(r.id, queue.Outcome{OK: true, LogLen: int64(n % 3), Defer: &queue.Deferral{Wait: []queue.ID{child.ID}}, Record: &queue.Record{Blob: fmt.Sprint(n)}},
+			child)
+		r.finish(child.ID.Plus(1), done("1"))
+		records = append(records, len(r.sink)+len(r.m.Blobs()))
+	}
+	if records[249] > records[129] {
+		t.Errorf("records after each step: %v", records)
+	}
+}
+
+func TestFunction_sleepsInLittleMemory(t *testing.T) {
+	const n = 20_000
+	heap := func() int64 {
+		var s runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&s)
+		return int64(s.HeapAlloc)
+	}
+	r, before := newRig(t), heap()
+	s := r.worker("w", 1)
+	record := &queue.Record{Data: make([]byte, 300), Code: []string{fmt.Sprintf("%071d", 1), fmt.Sprintf("%071d", 2), fmt.Sprintf("%071d", 3)}}
+	for i := range n {
+		a := r.submit(1, func(_ *queue.Spec, c *command.Call) { c.ID = manyID(i) }).Effects.Assigned[0]
+		r.complete(s, a, queue.Outcome{OK: true, Defer: &queue.Deferral{After: 1e15, Signals: []string{"paid"}}, Record: record})
+		clear(r.sink)
+	}
+	each := (heap() - before) / n
+	if t.Log(each, "bytes for each function"); each > 1024 || len(r.m.tasks.byID) != n {
+		t.Fail()
+	}
+}
