@@ -110,6 +110,9 @@ func (w *Worker) hand(j *job) bool {
 func (w *Worker) submit(j *job, made *host.Attempt) {
 	w.listen(j, made)
 	w.answer(j, made)
+	if made.Module.Kind == host.KindScript {
+		made.OnCode = j.code.Store
+	}
 	made.OnBegin = func(at time.Time) { w.began(j, at) }
 	if j.trace != nil {
 		j.trace.submitted = time.Now()
@@ -229,7 +232,7 @@ func (w *Worker) keepOutcome(j *job, r *host.Result, now time.Time) bool {
 	j.keepEnd(&r.Outcome)
 	j.outcome = &r.Outcome
 	if len(r.Outcome.Result) > queue.MaxInline || j.longLog() || j.files != nil || r.Outcome.Record != nil {
-		j.phase, j.release = storing, r.Hold()
+		j.phase, j.release, j.storedAt = storing, r.Hold(), now
 		w.slow.Go(func() { w.store(j) })
 		return true
 	}

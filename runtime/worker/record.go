@@ -108,7 +108,7 @@ func (w *Worker) sealRecord(ctx context.Context, j *job, plain []byte) (*queue.R
 func (w *Worker) sealWithRetries(ctx context.Context, j *job, plain []byte) (*queue.Record, error) {
 	for try := 1; ; try++ {
 		r, err := w.sealRecord(ctx, j, plain)
-		if err == nil || try == recordTries || errors.Is(err, errNoKey) || ctx.Err() != nil {
+		if err == nil || try == recordTries || errors.Is(err, errNoKey) || errors.Is(err, host.ErrCodeLost) || ctx.Err() != nil {
 			return r, err
 		}
 		w.log.Warn("failed to store the record of a function, retrying", "task_id", j.id.String(), "error", err)

@@ -90,6 +90,7 @@ func (t *session) takeOut(r *workerproto.Report) []*job {
 			r.HandBacks = append(r.HandBacks, queue.AssignmentRef{ID: j.id, Fence: j.fence})
 			continue
 		}
+		j.dropOldRecord()
 		size += sizeOf(j)
 		r.Results = append(r.Results, workerproto.Result{ID: j.id, Fence: j.fence, Outcome: *j.outcome, Blobs: j.blobs})
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
 	"github.com/windrow-dev/windrow/runtime/connect/redact"
+	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/recordkey"
 )
 
@@ -17,6 +18,7 @@ type session struct {
 	jobs map[queue.Fence]*job      // all assignments whose results are not committed
 	out  []*job                    // results for the next report
 	keys map[string]*recordkey.Key // by namespace
+	code host.CodeStore
 	// handed counts the jobs of the host, sending the results in flight, and late those
 	// that the leader could not accept yet.
 	handed, sending, late int
@@ -54,11 +56,13 @@ type job struct {
 	// outcome is the result to report, nil to hand the task back.
 	outcome    *queue.Outcome
 	blobs      []string
-	recordCode []string      // of the record from which it continues
-	files      *sharedFiles  // nil unless its run shares files
-	rest       time.Duration // pause before the last repeated report
-	release    func()        // releases the host's memory for the result
-	number     uint32        // number of the attempt
+	code       atomic.Pointer[host.Code] // on which a script without recordCode runs
+	storedAt   time.Time                 // when the worker began to store its outcome
+	recordCode []string                  // of the record from which it continues
+	files      *sharedFiles              // nil unless its run shares files
+	rest       time.Duration             // pause before the last repeated report
+	release    func()                    // releases the host's memory for the result
+	number     uint32                    // number of the attempt
 	// streams ends with the attempt. It is nil until the attempt opens a stream. Only the
 	// host's goroutine uses both.
 	streams    context.Context

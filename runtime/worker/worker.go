@@ -11,6 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/tracing"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
+	"github.com/windrow-dev/windrow/runtime/host"
 )
 
 // Time limits of a session. The leader ends it five seconds after the last heartbeat
@@ -61,6 +62,7 @@ type Worker struct {
 	stopped chan struct{}   // closed when Run has returned
 	slow    sync.WaitGroup  // jobs that load or store values
 	ctx     context.Context // of Run
+	code    host.CodeStore  // loads that of records
 
 	mu          sync.Mutex
 	session     *session
