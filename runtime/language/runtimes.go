@@ -12,6 +12,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/runtime/unwind"
 	javascript "github.com/windrow-dev/windrow/sdk/javascript"
 	python "github.com/windrow-dev/windrow/sdk/python"
 )
@@ -25,13 +26,21 @@ var runtimes = map[string]func() (*Runtime, error){
 //go:embed javascript/javascript.wasm.zst
 var javascriptWasm []byte
 
+// The functions whose frames a wait can save. TestSnapshots_areTakenInAllPlaces in runtime/host writes these lists.
+var (
+	//go:embed javascript/waits.txt
+	javascriptWaits []byte
+	//go:embed python/waits.txt
+	pythonWaits []byte
+)
+
 func javascriptRuntime() (*Runtime, error) {
 	sdk, err := archive(folder{javascript.Files, "sdk"})
 	if err != nil {
 		return nil, err
 	}
 	return &Runtime{
-		Digest: digest(javascriptWasm, sdk),
+		Digest: digest(javascriptWasm, javascriptWaits, sdk),
 		SDK:    func() ([]byte, error) { return sdk, nil },
 		Wasm: func() ([]byte, error) {
 			d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1))
@@ -39,7 +48,8 @@ func javascriptRuntime() (*Runtime, error) {
 				return nil, err
 			}
 			defer d.Close()
-			return d.DecodeAll(javascriptWasm, nil)
+			wasm, err := d.DecodeAll(javascriptWasm, nil)
+			return unwind.AppendList(wasm, javascriptWaits), err
 		},
 	}, nil
 }
@@ -65,10 +75,10 @@ func pythonRuntime() (*Runtime, error) {
 		return nil, err
 	}
 	return &Runtime{
-		Digest: digest(core, library, system, own),
+		Digest: digest(core, library, system, pythonWaits, own),
 		Wasm: func() ([]byte, error) {
 			wasm, err := gunzip(core)
-			return append(frame.BeginPair(wasm), system...), err
+			return unwind.AppendList(append(frame.BeginPair(wasm), system...), pythonWaits), err
 		},
 		SDK: func() ([]byte, error) {
 			standard, err := gunzip(library)

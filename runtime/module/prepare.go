@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Revision changes whenever Prepare or package link return something else for the same module.
+// Revision changes whenever Prepare or the packages link and unwind return something else for the same module.
 // It belongs into the key of stored results, such as compiled code.
 const Revision = 2
 

@@ -14,6 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/link"
 	"github.com/windrow-dev/windrow/runtime/module"
+	"github.com/windrow-dev/windrow/runtime/unwind"
 )
 
 // CompileMain is the main function of a compile child. It compiles one module
@@ -91,7 +92,11 @@ func rewriteInput(input []byte, dir string) (wasm []byte, err error) {
 		wasm, file, err = link.Library(second, first)
 	case isPair && slices.Contains(os.Args, frame.ArgLanguage):
 		name = frame.SymbolsFile
-		wasm, file, err = link.Runtime(first, second)
+		if wasm, file, err = link.Runtime(first, second); err == nil {
+			wasm, err = unwind.Rewrite(wasm, second)
+		}
+	case slices.Contains(os.Args, frame.ArgLanguage):
+		return unwind.Rewrite(rewrite(input), input)
 	default:
 		return rewrite(input), nil
 	}

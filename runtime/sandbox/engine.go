@@ -97,6 +97,9 @@ func (e *engine) link(ctx context.Context, r *runner) error {
 		Export("read")
 	if r.script {
 		w.NewFunctionBuilder().WithGoModuleFunction(api.GoModuleFunc(r.threads.hostSwitch), repeat(api.ValueTypeI32, 1), nil).Export("switch")
+		if err := r.function.stack.link(ctx, e.rt); err != nil {
+			return fmt.Errorf("set up the functions that save the stack: %w", err)
+		}
 	}
 	if _, err := w.Instantiate(ctx); err != nil {
 		return fmt.Errorf("set up the windrow functions: %w", err)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -73,6 +74,9 @@ func newRunner(ctx context.Context, e *engine, load *frame.Load, page *frame.Sta
 	r.memory.tell = page.SetMemory
 	r.files = newFiles(&r.memory)
 	r.function.r, r.files.log, r.log.muted = r, &r.function.log, r.function.repeats
+	if r.function.stack.entries = &r.entries; slices.Contains(os.Args, NameUnsaved) {
+		r.function.stack.unsaved, r.function.stack.imported = &r.log, uint32(len(e.mod.ImportedFunctions()))
+	}
 	r.ctx = experimental.WithMemoryAllocator(ctx, &r.memory)
 	// Each change copies the configuration, which takes 10% of a small attempt.
 	// So r.first already has the most common attempt number. It is created

@@ -217,7 +217,7 @@ func (f *function) waitInCall() uint64 {
 		f.returns = true
 	case f.wait():
 		return uint64(len(f.r.host.waiting))
-	case !f.saves || !f.r.script || !f.stack.leave(f.mod):
+	case !f.saves || !f.r.script || len(f.r.threads.list) > 0 || !f.stack.leave(f.mod):
 		panic(errWaits)
 	}
 	return 0
