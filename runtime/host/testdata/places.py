@@ -4,7 +4,6 @@ import asyncio
 import collections
 import contextlib
 import contextvars
-import ctypes
 import dataclasses
 import functools
 import heapq
@@ -17,15 +16,14 @@ import threading
 import types
 import weakref
 
-from windrow import task
-from windrow._tasks import _host
+from windrow import sleep, task
 
 waiting = True
 
 
 def w(*args, **kwargs):
     if waiting:
-        _host.call(40, b'{"after":1}')
+        sleep("1h")
     return 7
 
 
@@ -209,7 +207,6 @@ PLACES = {
     "log: in a thread": in_thread,
     "log: beside a thread": beside_thread,
     "log: not listed": lambda: list(itertools.takewhile(w, "a")),
-    "log: library": lambda: ctypes.PyDLL("/app/calls.so").call(ctypes.py_object(w)) != 0,
 }
 
 
