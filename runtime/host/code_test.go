@@ -247,9 +247,27 @@ func TestLanguage_newSDKKeepsTheMachineCode(t *testing.T) {
 	}
 }
 
+// Otherwise each node would compile the runtime of each other one.
+func TestLanguage_isRewrittenAlikeOnAllNodes(t *testing.T) {
+	h := newLanguageHost(t)
+	for _, name := range []string{"python", "javascript"} {
+		compiled, err := h.compiler.language(t.Context(), name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		l, _ := h.cfg.Language(name)
+		wasm, err := l.Wasm()
+		file, dir := h.compiler.path(tmpPrefix+name+".wasm"), h.compiler.path(tmpPrefix+name)
+		err = errors.Join(err, os.WriteFile(file, wasm, 0o600), os.Mkdir(dir, 0o700), h.compiler.rewriteAndFill(file, dir, frame.ArgLanguage))
+		if again, _ := wasmDigest(dir); err != nil || again != compiled.wasm {
+			t.Errorf("%s: %s, then %s: %v", name, compiled.wasm, again, err)
+		}
+	}
+}
+
 // The hosts take turns: the first one, one with another hash seed and environment, and one that has no Python.
 func TestSavedCode_pythonContinuesOnOtherHosts(t *testing.T) {
-	hosts := []*Host{newLanguageHost(t), newLanguageHost(t, func(c *Config) { c.OwnBases = true }), newLanguageHost(t, withRelease(""))}
+	hosts := []*Host{newLanguageHost(t, func(c *Config) { c.OwnBases = true }), newLanguageHost(t), newLanguageHost(t, withRelease(""))}
 	m := sourceModule(t, source.Manifest{Language: "python", Entry: "job"}, map[string]string{
 		"job.py": "testdata/oldcode.py", "cases.so": "testdata/libraries/cases.so", "x.libs/libshared.so": "testdata/libraries/libshared.so"})
 	m.Env = NewEnvironment(map[string]string{"REGION": "us"}, true)
