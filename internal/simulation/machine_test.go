@@ -58,7 +58,7 @@ func (m *machine) start() {
 		"--join", w.join, "--peer-secret-file", w.secretFile, "--concurrency", "6", "--prepare-languages=false", "--min-free-disk", "320MiB",
 	}
 	if m.role != node.RoleWorker {
-		args = append(args, "--bootstrap-expect", "3")
+		args = append(args, "--bootstrap-expect", "3", "--secrets-key-file", w.secretFile+".key")
 	}
 	cfg, err := flags.Parse(args...)
 	must(err)

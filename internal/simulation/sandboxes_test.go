@@ -22,6 +22,7 @@ type orders struct {
 	Size   int    `json:"size,omitempty"`  // bytes that it adds to its result
 	Fails  int    `json:"fails,omitempty"` // number of attempts that fail
 	Call   string `json:"call,omitempty"`  // identifies the client's call
+	Waits  string `json:"waits,omitempty"` // see function
 }
 
 // result is the result of sim.add. Only Sum is a number.
@@ -53,10 +54,11 @@ func sum(value any) (total int) {
 type attempts struct {
 	fail func(format string, args ...any)
 
-	mu      sync.Mutex
-	running map[queue.ID]*attempt
-	count   int
-	began   map[string][]queue.ID // the task of each attempt, by call
+	mu        sync.Mutex
+	running   map[queue.ID]*attempt
+	count     int
+	functions map[queue.ID]continued
+	began     map[string][]queue.ID // the task of each attempt, by call
 }
 
 type attempt struct {
@@ -103,6 +105,10 @@ func (s *sandboxes) Submit(a *host.Attempt, done func(host.Result)) {
 	all.running[a.ID], all.began[o.Call] = x, append(all.began[o.Call], a.ID)
 	all.count++
 	out := result{Sum: o.Add + sum(call.Args) + sum(call.Input), Attempt: fmt.Sprint("#", all.count), Module: a.Module.Digest, Padding: strings.Repeat("x", o.Size)}
+	last := queue.Outcome{OK: true, Result: encode(out)}
+	if o.Waits != "" || a.Record != nil {
+		last, o.Fails, o.Millis = all.step(a, o), 0, 30
+	}
 	go func() {
 		began := time.Now()
 		a.OnBegin(began)
@@ -112,7 +118,7 @@ func (s *sandboxes) Submit(a *host.Attempt, done func(host.Result)) {
 		case <-time.After(time.Duration(o.Millis) * time.Millisecond):
 			s.end(func(id queue.ID, y *attempt) bool { return y == x }, "")
 			if a.Number > o.Fails {
-				outcome = queue.Outcome{OK: true, Result: encode(out)}
+				outcome = last
 			}
 		}
 		outcome.Started, outcome.Finished, outcome.Usage.WallNanos = began.UnixNano(), time.Now().UnixNano(), int64(time.Since(began))

@@ -60,13 +60,14 @@ func newWorld(t *testing.T, dir string, seed uint64) *world {
 	w.pausing, w.replacing = make(chan struct{}, 1), make(chan struct{}, 1)
 	w.history.of, w.events.data, w.events.next = map[string][]porcupine.Operation{}, map[string]string{}, map[string]string{}
 	w.net = newNetwork(w.source(0))
-	w.attempts = &attempts{fail: w.fail, running: map[queue.ID]*attempt{}, began: map[string][]queue.ID{}}
+	w.attempts = &attempts{fail: w.fail, running: map[queue.ID]*attempt{}, began: map[string][]queue.ID{}, functions: map[queue.ID]continued{}}
 	outside := &sockets{net: w.net, machine: "client"}
 	w.transport = &http.Transport{
 		DialContext:         func(ctx context.Context, _, addr string) (net.Conn, error) { return outside.Dial(ctx, addr) },
 		MaxIdleConnsPerHost: 16, DisableCompression: true,
 	}
 	must(os.WriteFile(w.secretFile, bytes.Repeat([]byte{'x'}, 32), 0o600))
+	must(os.WriteFile(w.secretFile+".key", []byte(strings.Repeat("A", 43)+"="), 0o600))
 	serverRole := []string{node.RoleServer, node.RoleAll}[seed%2]
 	var servers []string
 	for i, role := range []string{serverRole, serverRole, serverRole, node.RoleWorker, node.RoleWorker} {
@@ -105,6 +106,7 @@ func (w *world) run(length time.Duration) {
 		{2 * time.Second, (*client).runWorkflow},
 		{300 * time.Millisecond, (*client).useKey},
 		{4 * time.Second, (*client).uploadModule},
+		{2 * time.Second, (*client).runFunction},
 	} {
 		clients.Go(func() {
 			for r := w.source(uint64(10 + i)); !w.ending(); pause(between(r, 0, 2*load.every)) {
