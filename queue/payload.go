@@ -113,6 +113,18 @@ func appendField(dst, b []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(b))), b...)
 }
 
+// cutField undoes appendField. An empty field is nil.
+func cutField(b []byte) (field, rest []byte, err error) {
+	n, used := binary.Uvarint(b)
+	if used <= 0 || n > uint64(len(b)-used) {
+		return nil, nil, ErrPayload
+	}
+	if b = b[used:]; n > 0 {
+		field = b[:n:n]
+	}
+	return field, b[n:], nil
+}
+
 // DecodePayload decodes the result of Append. The fields alias b.
 func DecodePayload(b []byte) (Payload, error) {
 	var p Payload
@@ -139,15 +151,10 @@ func DecodePayload(b []byte) (Payload, error) {
 	}
 	rest := b[2:]
 	for _, field := range fields {
-		n, used := binary.Uvarint(rest)
-		if used <= 0 || n > uint64(len(rest)-used) {
-			return Payload{}, ErrPayload
+		var err error
+		if *field, rest, err = cutField(rest); err != nil {
+			return Payload{}, err
 		}
-		rest = rest[used:]
-		if n > 0 {
-			*field = rest[:n:n]
-		}
-		rest = rest[n:]
 	}
 	p.Blob, p.ResumeBlob = string(blob), string(resumeBlob)
 	if b[1]&payloadFiles != 0 {

@@ -1,35 +1,36 @@
 package queue
 
 import (
-	"bytes"
-	"slices"
 	"strings"
 )
 
-// Append appends the encoded record to dst: a line with Blob, a line with Code, and Data.
+// Append appends the encoded record to dst.
 func (r *Record) Append(dst []byte) []byte {
-	return append(append(dst, r.Blob+"\n"+strings.Join(r.Code, " ")+"\n"...), r.Data...)
+	dst = appendField(appendField(dst, r.Data), []byte(r.Blob))
+	for _, digest := range r.Code {
+		dst = appendField(dst, []byte(digest))
+	}
+	return dst
 }
 
-// DecodeRecord decodes the result of Append. Data aliases b.
+// DecodeRecord decodes the result of Append, unless it exceeds a limit. Data aliases b.
 func DecodeRecord(b []byte) (r Record, err error) {
-	parts := bytes.SplitN(b, []byte("\n"), 3)
-	if len(parts) < 3 || len(parts[0])+len(parts[1]) > MaxRecordDigests || len(parts[2]) > MaxInlineRecord {
-		return r, ErrPayload
+	if r.Data, b, err = cutField(b); err != nil || len(r.Data) > MaxInlineRecord || len(b) > MaxRecordDigests {
+		return Record{}, ErrPayload
 	}
-	r.Blob, r.Code = string(parts[0]), slices.Collect(strings.FieldsSeq(string(parts[1])))
-	if len(parts[2]) > 0 {
-		r.Data = parts[2]
+	digest, b, err := cutField(b)
+	for r.Blob = string(digest); len(b) > 0; r.Code = append(r.Code, string(digest)) {
+		digest, b, err = cutField(b)
 	}
-	return r, nil
+	return r, err
 }
 
-// Blobs returns the digests of all blobs that a record needs. r can be nil.
+// Blobs returns the digests of all blobs that a record needs. None contains a space. r can be nil.
 func (r *Record) Blobs() []string {
 	if r == nil {
 		return nil
 	}
-	return slices.Concat(r.Code, strings.Fields(r.Blob))
+	return strings.Fields(strings.Join(r.Code, " ") + " " + r.Blob)
 }
 
 // Waits reports whether the attempt has ended in a wait at which its function continues.

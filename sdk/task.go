@@ -157,6 +157,16 @@ func (c *Client) Revoke(ctx context.Context, id string, terminate bool) (*Submit
 	return exchange[Submitted](ctx, c, http.MethodPost, "/tasks/"+escape(id)+"/revoke", wire.Revoke{Terminate: terminate})
 }
 
+// SignalTask sends a signal with any JSON value to a task. Its function receives it when it waits for this name.
+func (c *Client) SignalTask(ctx context.Context, id, name string, value any) (*Submitted, error) {
+	return exchange[Submitted](ctx, c, http.MethodPost, "/tasks/"+escape(id)+"/signals/"+escape(name), value)
+}
+
+// RestartTask lets a waiting task start at its first line, with the newest version of its module.
+func (c *Client) RestartTask(ctx context.Context, id string) (*Submitted, error) {
+	return exchange[Submitted](ctx, c, http.MethodPost, "/tasks/"+escape(id)+"/restart", nil)
+}
+
 // RevokeMany selects the tasks to revoke.
 type RevokeMany = wire.RevokeMany
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/endpoint"
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -28,11 +29,21 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 				Example: []any{endpoint.Object{"task": "echo.main", "input": 1}, endpoint.Object{"task": "echo.main", "input": 2}}},
 			Replies: endpoint.Replies(202, "Accepted.", endpoint.Of[wire.Batch]()), Codes: append([]string{"stage_expired"}, endpoint.SubmitCodes...)},
 		{Method: "POST", Path: "/v1/tasks/:id/revoke", Do: h.revokeTask, Tag: "tasks", Needs: auth.Submit, Summary: "Revoke a task",
-			About:   "Revokes a waiting task immediately. Revokes a running task only if terminate is true.",
+			About:   "Unless terminate is true, a running attempt continues, and a function that has waited can clean up.",
 			Traits:  endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
 			Body:    endpoint.Of[wire.Revoke]().AsOptional().WithExample(endpoint.Object{"terminate": true}),
 			Replies: endpoint.Replies(200, "The task is revoked, or will be within moments.", endpoint.Of[wire.Submitted]()),
 			Codes:   []string{wire.CodeNotFound, wire.CodeAlreadyEnded, wire.CodeRunning}},
+		{Method: "POST", Path: "/v1/tasks/:id/signals/:name", Do: h.signalTask, Tag: "tasks", Needs: auth.Submit, Summary: "Send a signal to a task",
+			About:  "Its function receives the body once, when it waits for this name. A task keeps up to 100 signals in their order.",
+			Traits: endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Body: endpoint.Anything().WithExample(endpoint.Object{"amount": 25}),
+			Replies: endpoint.Replies(200, "The task.", endpoint.Of[wire.Submitted]()),
+			Codes:   []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeAlreadyEnded, string(command.CodeQuota)}},
+		{Method: "POST", Path: "/v1/tasks/:id/restart", Do: h.restartTask, Tag: "tasks", Needs: auth.Operate, Summary: "Restart a waiting task",
+			About:   "It starts at its first line with the newest code, and keeps its checkpoint and signals. The children that it waits for are cancelled.",
+			Traits:  endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
+			Replies: endpoint.Replies(200, "The task.", endpoint.Of[wire.Submitted]()),
+			Codes:   []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeAlreadyEnded, wire.CodeRunning, string(command.CodeTaskNotFound)}},
 		{Method: "POST", Path: "/v1/tasks/revoke", Do: h.revokeTasks, Tag: "tasks", Needs: auth.Submit, Summary: "Revoke all tasks that match",
 			About: "Revokes unfinished tasks that match all of the given filters. One request revokes up to limit tasks: if more is true, repeat it. " +
 				"At least one of labels, queue and task is required. Running tasks are revoked only if terminate is true.",

@@ -61,7 +61,7 @@ func TestCommands_surviveEncoding(t *testing.T) {
 				mendOutcomes(c)
 			case *Decide:
 				mendOutcome(&c.Outcome)
-				c.Outcome.Files = "" // only a worker reports files
+				c.Outcome.Files, c.Outcome.Record = "", nil // only a worker reports these
 				mendHold(c.Suspend)
 			case *PutDocument:
 				mendFlow(c)
@@ -198,7 +198,7 @@ func mendHold(h *Suspend) {
 	}
 	if h.OnTimeout != nil {
 		mendOutcome(h.OnTimeout)
-		h.OnTimeout.Files = "" // only a worker reports files
+		h.OnTimeout.Files, h.OnTimeout.Record = "", nil // only a worker reports these
 	}
 	for i := range h.Runs {
 		mendRun(&h.Runs[i])

@@ -69,7 +69,7 @@ func (m *Machine) applyOutcome(t *task, r *command.TaskResult) {
 		m.requestResultDecision(t, o, worker)
 	case o.OK:
 		m.end(t, queue.Success, o, worker)
-	case o.Error.Type == queue.ErrRevoked || t.flags&flagRevoked != 0 || t.cleansUp() && !t.spec.Retry.Allows(o.Error, t.retries):
+	case o.Error.Type == queue.ErrRevoked || t.flags&flagRevoked != 0 || t.cleansUp() && (t.lastWait() == nil || !t.spec.Retry.Allows(o.Error, t.retries)):
 		if o.Error.Type == queue.ErrRevoked {
 			why := m.runs.whyRevoked(t)
 			o.Error.Reason, o.Error.Message = why.Reason, why.Message

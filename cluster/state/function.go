@@ -74,6 +74,9 @@ func (s *storedRecord) replace(m *Machine, t *task, kind byte, r *queue.Record) 
 	}
 	s.count(m, t.spec.Namespace) // first, so that the blobs of both keep their sizes
 	old.uncount(m, t.spec.Namespace)
+	if kind == keys.KindRecord {
+		m.quotas.Add(t.spec.Namespace, quota.Amounts{Recorded: int64(min(s.size, 1)) - int64(min(old.size, 1))})
+	}
 	m.dirty.task(t)
 }
 
@@ -235,7 +238,7 @@ func (t *task) applyRevoke(m *Machine, o *queue.Outcome) (cleanedUp bool) {
 		return true
 	case !o.OK && o.Error.Type == queue.ErrCancelled:
 		o.Error, o.Record = m.runs.whyRevoked(t), nil
-	case o.OK || o.Error.Restart:
+	case o.OK:
 		t.flags |= flagRevoked
 	}
 	return false
@@ -275,7 +278,7 @@ func (ts *tasks) restart(m *Machine, c *command.RestartTask) command.Result {
 		return *refused
 	case t.assignment != nil:
 		return *command.Refuse(command.CodeRunning, "restart_while_running", c.ID)
-	case t.ended() == 0 || t.held() || t.cleansUp() || t.spec.IsNode():
+	case t.held() || t.cleansUp() || t.spec.IsNode():
 		return *command.Refuse(command.CodeConflict, "not_restartable", c.ID)
 	}
 	old, newest := t.spec, t.spec.Spec
@@ -285,8 +288,6 @@ func (ts *tasks) restart(m *Machine, c *command.RestartTask) command.Result {
 		return *cmp.Or(refused, m.refuseBuiltin(&newest))
 	}
 	m.entry.Spend()
-	m.matching.Remove(&t.Item, m.entry.Now)
-	m.unwait(t)
 	if t.state == queue.Deferred {
 		m.dropDeferral(t)
 		delete(ts.deciding, t.id)
@@ -298,10 +299,13 @@ func (ts *tasks) restart(m *Machine, c *command.RestartTask) command.Result {
 	t.spec = m.internSpec(&newest, doc)
 	m.holdSpec(t.spec)
 	m.releaseSpec(old)
-	t.setPending()
-	f.skipped, t.extra.deferral, t.ready, t.expires = t.resumes(), nil, m.entry.Now, 0
-	m.countBlocked(t)
-	m.requeue(t)
+	if f.skipped = t.resumes(); t.state != queue.Pending { // a pending task keeps its turn or its time
+		m.unwait(t)
+		t.setPending()
+		t.extra.deferral, t.ready, t.expires = nil, m.entry.Now, 0
+		m.countBlocked(t)
+		m.requeue(t)
+	}
 	return command.Result{Version: doc.Version}
 }
 
@@ -335,6 +339,13 @@ func (m *Machine) Continuation(id queue.ID) (c Continuation) {
 		}
 	}
 	return c
+}
+
+// NeedsRecordKey reports whether an unfinished task of a namespace continues from a record.
+func (m *Machine) NeedsRecordKey(namespace string) bool {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.quotas.Of(namespace).Recorded > 0
 }
 
 func (f *function) write(w *command.Writer) {
@@ -385,5 +396,5 @@ func readFunction(r *command.Reader) *function {
 func (f *function) count(m *Machine, namespace string) {
 	f.record.count(m, namespace)
 	f.failed.count(m, namespace)
-	m.quotas.Add(namespace, quota.Amounts{Bytes: f.inboxSize()})
+	m.quotas.Add(namespace, quota.Amounts{Bytes: f.inboxSize(), Recorded: int64(min(f.record.size, 1))})
 }

@@ -285,6 +285,13 @@ func TestFunction_cleansUpAfterARevoke(t *testing.T) {
 	}
 }
 
+func TestFunction_staysRevokedIfItsFirstWaitIsRefused(t *testing.T) {
+	r := newFunctionRig(t)
+	r.revoke()
+	r.waits(forSignals, 1, 1)
+	r.want("revoked")
+}
+
 func TestFunction_endsAtOnce(t *testing.T) {
 	for _, c := range []command.Command{&command.Revoke{Namespace: "default", ID: id(1), Terminate: true}, &command.Purge{Namespace: "default", Queue: "default"}} {
 		r := newFunctionRig(t)

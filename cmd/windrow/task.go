@@ -20,7 +20,7 @@ func taskCommand(a *app) *cobra.Command {
 		Example: "  windrow task run sums --input '[1, 2, 3]'\n  windrow task list --state failure",
 	})
 	cmd.AddCommand(taskRun(a), taskSubmit(a), taskWait(a), taskGet(a), taskListCommand(a), taskLogs(a), taskDebug(a), taskRetry(a),
-		taskDismiss(a), taskRevoke(a), taskDelete(a))
+		taskDismiss(a), taskSignal(a), taskRestart(a), taskRevoke(a), taskDelete(a))
 	return cmd
 }
 

@@ -335,13 +335,22 @@ func runSignal(a *app) *cobra.Command {
 	}
 }
 
-// tell sends a JSON value to a run. The default is null.
-func (a *app) tell(args []string, do func(*windrow.Client, json.RawMessage) (*windrow.Started, error)) error {
+// sentValue returns the JSON in the third argument. The default is null.
+func sentValue(args []string) (json.RawMessage, error) {
 	value := json.RawMessage("null")
 	if len(args) == 3 {
 		if value = json.RawMessage(args[2]); !json.Valid(value) {
-			return usagef(`%s is not valid JSON: write a string as '"text"'`, args[2])
+			return nil, usagef(`%s is not valid JSON: write a string as '"text"'`, args[2])
 		}
+	}
+	return value, nil
+}
+
+// tell sends a JSON value to a run.
+func (a *app) tell(args []string, do func(*windrow.Client, json.RawMessage) (*windrow.Started, error)) error {
+	value, err := sentValue(args)
+	if err != nil {
+		return err
 	}
 	c, err := a.connect()
 	if err != nil {

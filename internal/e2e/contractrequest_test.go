@@ -110,6 +110,8 @@ func (c *contract) idsFor(op operation) []string {
 		return []string{c.token}
 	case op.id == "post_tasks_id_revoke":
 		return c.waiting
+	case op.id == "post_tasks_id_restart", op.id == "post_tasks_id_signals_name":
+		return []string{strings.TrimSuffix(c.runs[0], "0") + "1"} // its task waits for an hour
 	case op.id == "post_tasks_id_retry":
 		return c.failed
 	}

@@ -113,9 +113,10 @@ func (n *Node) openCluster(context.Context) (err error) {
 // them get an error and try again.
 func (n *Node) openServices(ctx context.Context) (err error) {
 	n.net.HandleCall(callObserved, n.taskReader().answerObserved)
-	n.calls = hostcalls.NewLocal(n.server, n.submitter, n.secrets, n.egress, n.public, n.tracer, n.scopes.CanReference)
-	n.hostCalls = n.calls
 	n.keys = keys.NewManager(n.server, n.secrets, n.folder.Path())
+	n.calls = hostcalls.NewLocal(n.server, n.submitter, n.secrets, n.egress, n.public, n.tracer,
+		hostcalls.Peers{CanReference: n.scopes.CanReference, Others: n.otherServers, RotateSecretsKey: n.keys.RotateSecretsKey})
+	n.hostCalls = n.calls
 	cfg := backups.Config{Dir: n.cfg.BackupDir, Every: n.cfg.BackupEvery, Keep: n.cfg.BackupKeep, Release: n.cfg.Release, Cluster: n.folder.Cluster}
 	if n.backups, err = backups.New(cfg, n.server, n.keys); err != nil {
 		return err

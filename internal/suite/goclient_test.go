@@ -105,6 +105,9 @@ var goCalls = map[string]goCall{
 	"signal_run": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
 		return c.SignalRun(ctx, argument[string](s, 0), argument[string](s, 1), s.Args[2])
 	},
+	"signal_task": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
+		return c.SignalTask(ctx, argument[string](s, 0), argument[string](s, 1), s.Args[2])
+	},
 	"revoke": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
 		return c.Revoke(ctx, argument[string](s, 0), option[bool](s, "terminate"))
 	},

@@ -76,7 +76,7 @@ type Workflows interface {
 
 // Records answers worker.OpRecordKey and worker.OpSaveRecord, with the rules of Cluster.
 type Records interface {
-	Key(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error)
+	Key(ctx context.Context, task queue.ID, fence queue.Fence, forwarded bool) ([]byte, error)
 	Save(ctx context.Context, task queue.ID, fence queue.Fence, record []byte) error
 }
 
@@ -162,7 +162,7 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 	case abi.OpEnv: // from the worker, before the attempt
 		data, err = s.Settings.Environment(ctx, c.ID, c.Fence)
 	case worker.OpRecordKey:
-		data, err = s.Records.Key(ctx, c.ID, c.Fence)
+		data, err = s.Records.Key(ctx, c.ID, c.Fence, len(c.Data) > 0)
 	case worker.OpSaveRecord:
 		err = s.Records.Save(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpGet:

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+
+	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
 // Requests contains the child runs, the deferral and the changes of the key-value state that
@@ -50,6 +52,11 @@ func (d *Deferral) Check(hasRecord bool) error {
 		return fmt.Errorf("the state is larger than %d KiB: store large data as a blob or outside Windrow", MaxState>>10)
 	case hasRecord && (d.Replace || d.State != nil), !hasRecord && (d.Any || d.Cancelled || d.Signals != nil):
 		return errors.New("the wait mixes the arguments of DEFER and WAIT")
+	}
+	for _, name := range d.Signals {
+		if err := abi.CheckSignal(name); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ type Amounts struct {
 	Meta                         int64 // see queue.MaxOpenMeta
 	Assets                       int64 // assets with events
 	Live                         int64 // unfinished tasks, without dead letters
+	Recorded                     int64 // unfinished tasks that continue from a record
 	Blocked                      int64 // unfinished tasks that wait for others
 	Expiring                     int64 // results with blobs whose expiry is known
 }
@@ -55,7 +56,7 @@ func (t *Table) Add(namespace string, by Amounts) {
 		u.ReservedTasks, u.ReservedBytes = u.ReservedTasks+by.ReservedTasks, u.ReservedBytes+by.ReservedBytes
 		u.StateKeys, u.StateBytes = u.StateKeys+by.StateKeys, u.StateBytes+by.StateBytes
 		u.Plans, u.Nodes, u.Meta, u.Assets = u.Plans+by.Plans, u.Nodes+by.Nodes, u.Meta+by.Meta, u.Assets+by.Assets
-		u.GraphBytes += by.GraphBytes
+		u.GraphBytes, u.Recorded = u.GraphBytes+by.GraphBytes, u.Recorded+by.Recorded
 		u.Live, u.Blocked, u.Expiring = u.Live+by.Live, u.Blocked+by.Blocked, u.Expiring+by.Expiring
 	})
 }

@@ -47,17 +47,14 @@ type Local struct {
 
 // NewLocal returns the host calls of a started server, and answers worker nodes from then on.
 // guard applies to connections, and public to tasks without one. The tracer may be nil.
-// canReference reports whether the worker that has made a call may name a blob.
-func NewLocal(s *server.Server, submitter *submit.Submitter, secrets *secret.Store, guard, public egress.Guard, tracer *tracing.Tracer,
-	canReference func(ctx context.Context, digest string) bool,
-) *Local {
+func NewLocal(s *server.Server, submitter *submit.Submitter, secrets *secret.Store, guard, public egress.Guard, tracer *tracing.Tracer, peers Peers) *Local {
 	options := connect.Options{Guard: guard, Log: connect.QuietLog(s.Log)}
 	l := &Local{
 		cluster: clusterCalls{server: s, submitter: submitter, secrets: secrets, aws: aws.New(options)},
 		server:  s, secrets: secrets, tracer: tracer, http: capability.NewHTTP(guard, public), sessions: connect.NewLimit(sessionLimit()), public: public,
 	}
 	l.calls = &capability.Server{Cluster: l.cluster, Settings: l.cluster, Workflows: workflowCalls{l.cluster}, API: l, HTTP: l.http, Log: s.Log,
-		Records: recordCalls{l.cluster, canReference}}
+		Records: &recordCalls{clusterCalls: l.cluster, Peers: peers}}
 	l.connect = &connect.Server{Protocols: protocols(options, l.cluster.aws), Log: connect.QuietLog(s.Log)}
 	s.Net.Serve(peer.ToWorkers, callHostCall, remote.Kind)
 	s.Net.HandleCall(callHostCall, l.serveHostCall)

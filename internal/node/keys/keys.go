@@ -74,7 +74,7 @@ func NewManager(s *server.Server, secrets *secret.Store, dataDir string) *Manage
 func (m *Manager) Has(id string) bool { return m.secrets.Keys.Has(id) }
 
 // InUse returns the ids of the keys that encrypt the cluster's secrets.
-func (m *Manager) InUse() []string { return slices.Sorted(maps.Keys(m.secretsByKey())) }
+func (m *Manager) InUse() []string { return slices.Sorted(maps.Keys(m.secretsByKey(false))) }
 
 // Examine reports the keys that this server needs and lacks.
 func (m *Manager) Examine(r *doctor.Report) {

@@ -11,12 +11,12 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// secretsByKey counts the documents that each key encrypts.
-func (m *Manager) secretsByKey() map[string]int {
+// secretsByKey counts the documents that each key encrypts. Unless all is set, it leaves out keys of records that no task needs.
+func (m *Manager) secretsByKey(all bool) map[string]int {
 	count := map[string]int{}
 	for _, kind := range command.KindsWithSecrets {
 		for _, d := range m.server.Machine().DocumentsOfKind(kind) {
-			if id := secret.KeyOf(&d); id != "" {
+			if id := secret.KeyOf(&d); id != "" && (all || kind != command.KindRecordKey || m.server.Machine().NeedsRecordKey(d.Namespace)) {
 				count[id]++
 			}
 		}
@@ -33,7 +33,7 @@ func (m *Manager) SecretsKeys(ctx context.Context) (wire.SecretsKeys, error) {
 	if err != nil {
 		return wire.SecretsKeys{}, err
 	}
-	count := m.secretsByKey()
+	count := m.secretsByKey(true)
 	held := map[string][]string{} // ids by server
 	for i := range servers.Nodes {
 		s := &servers.Nodes[i]

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
@@ -129,7 +130,7 @@ func (m *Manager) activeKey() string {
 
 // needed returns the ids of the keys that all servers need.
 func (m *Manager) needed() []string {
-	ids := m.InUse()
+	ids := slices.Sorted(maps.Keys(m.secretsByKey(true)))
 	if active := m.activeKey(); active != "" && !slices.Contains(ids, active) {
 		ids = append(ids, active)
 	}
@@ -210,7 +211,7 @@ func (m *Manager) deletableKey(ctx context.Context, id string) error {
 	if id == m.activeKey() {
 		return submit.Refuse(wire.CodeConflict, "key %s encrypts new secrets: run windrow cluster secrets-key rotate first", id)
 	}
-	if used := m.secretsByKey()[id]; used > 0 {
+	if used := m.secretsByKey(true)[id]; used > 0 {
 		return submit.Refuse(wire.CodeConflict,
 			"key %s still encrypts %d secrets: wait until the leader has encrypted them again. windrow cluster secrets-key list shows the progress", id, used)
 	}

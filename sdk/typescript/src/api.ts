@@ -1883,7 +1883,7 @@ export interface Task {
   queue: string;
   priority: number;
   state: "pending" | "received" | "started" | "retry" | "success" | "failure" | "revoked" | "skipped" | "upstream_failed" | "deferred" | "removed";
-  /** `waits_for` is the reason why a task waits: "time", "slot", "worker" if none serves its queue, "pool NAME", "concurrency_key KEY", "rate_limit", "max_active_tasks", "paused queue", "stopped module" or "stopped namespace". A deferred task that waits for other work has "runs". */
+  /** `waits_for` is the reason why a task waits: "time", "slot", "worker" if none serves its queue, "pool NAME", "concurrency_key KEY", "rate_limit", "max_active_tasks", "paused queue", "stopped module" or "stopped namespace". A deferred task that waits for other work has "runs", or "signal NAME, NAME". */
   waits_for?: string;
   /** `waits_until` is the time at which a deferred task continues at the latest, such as the next check of a sensor. */
   waits_until?: Time;
@@ -2521,6 +2521,10 @@ export interface Endpoints {
   "POST /v1/tasks/batch": { query?: { reuse_ids?: "true" | "false" | "1" | "0" | ""; consistency?: "stale" | "linearizable" }; body: Call[]; response: Batch };
   /** Revoke a task */
   "POST /v1/tasks/{id}/revoke": { body?: Revoke; response: Submitted };
+  /** Send a signal to a task */
+  "POST /v1/tasks/{id}/signals/{name}": { body?: unknown; response: Submitted };
+  /** Restart a waiting task */
+  "POST /v1/tasks/{id}/restart": { response: Submitted };
   /** Revoke all tasks that match */
   "POST /v1/tasks/revoke": { query?: { consistency?: "stale" | "linearizable" }; body: RevokeMany; response: RevokedMany };
   /** Delete a finished task */

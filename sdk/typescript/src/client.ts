@@ -199,6 +199,11 @@ export class Client {
     return this.request("POST /v1/tasks/{id}/revoke", { path: { id }, body: { terminate }, ...options });
   }
 
+  /** Sends a signal with any JSON value to a task. */
+  signalTask(id: string, name: string, value: unknown = {}, options?: Abortable): Promise<api.Submitted> {
+    return this.request("POST /v1/tasks/{id}/signals/{name}", { path: { id, name }, body: value, ...options });
+  }
+
   /** Revokes all tasks that match, and returns their number. With a limit, it sends a single request, otherwise as many as needed. */
   async revokeAll(which: api.RevokeMany, options?: Abortable): Promise<number> {
     for (let sum = 0; ; ) {

@@ -158,6 +158,10 @@ class Client:
         """Revokes a waiting task. With ``terminate``, it also stops a running one."""
         return self._transport.run(post(self._cluster, path("tasks", id, "revoke"), {"terminate": terminate}))
 
+    def signal_task(self, id: str, name: str, value: Any = None) -> api.Submitted:
+        """Sends a signal with any JSON value to a task."""
+        return self._transport.run(post(self._cluster, path("tasks", id, "signals", name), value))
+
     def revoke_all(self, which: api.RevokeMany) -> int:
         """Revokes all tasks that match, and returns their number. With a limit it sends one request, else as many as needed."""
         return self._transport.run(_plans.revoke_all(self._cluster, which))
