@@ -50,6 +50,9 @@ func (h *Handlers) checkSystem(c *command.Connection, extra map[string]json.RawM
 			return err
 		}
 	}
+	if err := checkExactlyOnce(t.Name, extra); err != nil {
+		return err
+	}
 	return checkPoolSize(extra)
 }
 
@@ -91,6 +94,13 @@ func (h *Handlers) checkEndpoint(extra map[string]json.RawMessage) error {
 		return endpoint.FieldError(field, "must be a URL without a path and a password, such as https://minio.example.com:9000")
 	}
 	return h.CheckReachable(field, text)
+}
+
+func checkExactlyOnce(kind string, extra map[string]json.RawMessage) error {
+	if raw, ok := extra["exactly_once"]; ok && (kind != wire.ConnectionPostgres || string(raw) != "true" && string(raw) != "false") {
+		return endpoint.FieldError("extra.exactly_once", "must be true or false, and only connections of the type postgres have it")
+	}
+	return nil
 }
 
 func checkPoolSize(extra map[string]json.RawMessage) error {
