@@ -14,8 +14,7 @@ import (
 )
 
 const oldCode = `import os
-from windrow import task, variable
-from windrow._tasks import _host
+from windrow import sleep, task, variable
 
 LENGTH = len(os.environ["TOKEN"])
 
@@ -24,7 +23,7 @@ def rounds():
     first = list({f"step {i}" for i in range(5)})
     while not variable("done", False):
         for i, name in enumerate({f"step {i}" for i in range(5)}):
-            _host.call(40, b'{"after":"20ms"}')
+            sleep("20ms")
             assert name == first[i]
     return LENGTH
 `

@@ -33,7 +33,7 @@ func mysqlSize(head []byte) (int, bool) {
 }
 
 func isMySQLGreeting(p []byte) bool {
-	return len(p) > mysqlHead && string(p[1:5]) == "\x00\x00\x00\x0a"
+	return len(p) >= mysqlHead && strings.HasPrefix("\x00\x00\x00\x0a", string(p[1:min(len(p), 5)]))
 }
 
 func (m *mysql) sent(p []byte) {
@@ -66,7 +66,7 @@ func (m *mysql) command(packet []byte) {
 	case has(strings.HasPrefix, "unlock table", "select release_", "do release_"):
 		m.locked = false
 	case has(strings.HasPrefix, "set transaction", "set global", "set @@global", "set persist", "set password", "set statement"):
-	case kind == mysqlInitDB, has(strings.HasPrefix, "set", "use") && !has(strings.Contains, "(", ";", "+") && len(packet) < start:
+	case kind == mysqlInitDB, has(strings.HasPrefix, "set", "use") && !has(strings.Contains, "(", ";") && !hasVariable(text) && len(packet) < start:
 		m.Setup = append(slices.DeleteFunc(m.Setup, func(old []byte) bool { return bytes.Equal(old, packet) }), bytes.Clone(packet))
 		if len(m.Setup) > mysqlMaxSetup {
 			m.Setup, m.complex = nil, true
@@ -75,6 +75,8 @@ func (m *mysql) command(packet []byte) {
 		m.complex = true
 	}
 }
+
+func hasVariable(sql string) bool { return strings.Count(sql, "@") > 2*strings.Count(sql, "@@") }
 
 // exchange sends packets, and returns the packet that says that they have succeeded.
 func (*mysql) exchange(c Conn, packets []byte) ([]byte, error) {
@@ -99,7 +101,7 @@ func (*mysql) exchange(c Conn, packets []byte) ([]byte, error) {
 }
 
 func (m *mysql) save(s *Session) error {
-	if !m.loggedIn {
+	if len(m.Login) < 32 || m.Login[3] != 1 { // another protocol
 		s.Lost = true
 		return nil
 	}

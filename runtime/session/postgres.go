@@ -245,7 +245,7 @@ UNION ALL SELECT CASE WHEN from_sql THEN '+' || statement ELSE '=' || name END F
 
 // describe updates Setup, and returns what a new session would lack.
 func (pg *postgres) describe(s *Session) (lacks string, err error) {
-	names := strings.Join(append(slices.Clone(pg.Settings), "session_authorization", "role"), ",")
+	names := strings.Join(append(slices.Clone(pg.Settings), "role"), ",")
 	rows, err := pg.query(s, strings.Replace(sessionQuery, "NAMES", names, 1))
 	exists := map[string]bool{"": true}
 	pg.Setup = nil
@@ -317,12 +317,16 @@ func (pg *postgres) reopen(s *Session) error {
 }
 
 func (pg *postgres) restore(s *Session) error {
-	pg.unanswered++
-	answer, err := pg.exchange(s.Conn, message('Q', string(bytes.Join(pg.Setup, []byte("\n;")))+"\x00"))
+	var request []byte
+	for _, sql := range pg.Setup {
+		request = append(request, message('Q', string(sql)+"\x00")...)
+		pg.unanswered++
+	}
+	answer, err := pg.exchange(s.Conn, request)
 	if err != nil || errorIn(answer) != nil {
 		return ErrLost
 	}
-	var request []byte
+	request = nil
 	for _, m := range pg.Prepared { // order: they are independent. One that fails now also fails when the driver uses it
 		if len(m) >= head && size(m) == len(m) {
 			request = append(append(request, m...), message('S', "")...)

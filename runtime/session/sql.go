@@ -73,7 +73,9 @@ func classify(words []string) (s statement) {
 		}
 	case "set":
 		s.changes, s.local = second != "transaction" && second != "constraints", second == "local"
-		s.settings = settingNames(words[:min(3, len(words))])
+		if s.settings = settingNames(words[:min(3, len(words))]); has("authorization") || has("session_authorization") {
+			s.settings = []string{"session_authorization"}
+		}
 	case "reset", "listen", "deallocate":
 		s.changes = true
 	case "declare", "create":
@@ -143,7 +145,14 @@ func escapedEnd(sql string) int {
 		if sql[i] == '\\' || strings.HasPrefix(sql[i:], "''") {
 			i++
 		} else if sql[i] == '\'' {
-			return i + 1
+			next := i + 1 // the text continues in another one on the next line
+			for next < len(sql) && (sql[next] <= ' ' || strings.HasPrefix(sql[next:], "--")) {
+				next += ignored(sql[next:])
+			}
+			if !strings.HasPrefix(sql[next:], "'") {
+				return i + 1
+			}
+			i = next
 		}
 	}
 	return len(sql)

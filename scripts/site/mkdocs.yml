@@ -62,7 +62,7 @@ nav:
       - Coming from Celery: celery.md
       - Move from Celery in an afternoon: move-from-celery.md
       - Coming from Airflow: airflow.md
-      - Tasks that run tasks: children.md
+      - Tasks that wait: children.md
       - Workflows: workflows.md
       - Schedules: schedules.md
       - Expressions: expressions.md

@@ -1,0 +1,103 @@
+package record
+
+import (
+	"bytes"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"testing"
+)
+
+func snapshotOf(memory, image []byte, limit int) (snapshot []byte, sum uint32) {
+	var w Writer
+	w.Begin(int64(len(memory)), []uint64{7, 1 << 63}, limit)
+	for at := 0; at < len(memory); at += PageSize {
+		w.Page(int64(at), (*[PageSize]byte)(memory[at:]), (*[PageSize]byte)(image[at:]))
+	}
+	sum = w.Sum()
+	return w.Finish(), sum
+}
+
+func TestSnapshot_restoresEachByte(t *testing.T) {
+	sums := map[uint32]bool{}
+	for _, changes := range []int{0, 1, 2, 1000, 3 * chunkSize} {
+		image := bytes.Repeat([]byte("abc"), chunkSize)
+		memory := bytes.Clone(image)
+		for range changes {
+			memory[rand.N(len(memory))]++
+		}
+		snapshot, sum := snapshotOf(memory, image, 1<<30)
+		if none, same := snapshotOf(memory, image, len(snapshot)/2); none != nil || same != sum || sums[sum] {
+			t.Errorf("%d changes: %d bytes above the limit; checksums %x and %x", changes, len(none), sum, same)
+		}
+		sums[sum] = true
+		err := Restore(snapshot, func(size uint64, globals []uint64) ([]byte, error) {
+			if !slices.Equal(globals, []uint64{7, 1 << 63}) {
+				t.Errorf("globals: %v", globals)
+			}
+			return image[:size], nil
+		})
+		if err != nil || !bytes.Equal(memory, image) {
+			t.Errorf("%d changes are not restored: %v", changes, err)
+		}
+	}
+}
+
+// play passes values through a log.
+func play(l *Log, op int32, arg string, n int64) (got []any, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = p.(Diverged) //nolint:forcetypeassert // another panic fails the test
+		}
+	}()
+	got = []any{l.Number(WallClock, n), l.Number(WallClock, -n), string(l.Bytes(Random, []byte{byte(n)}))}
+	a := l.Call(op, []byte(arg), func() Answer { return Answer{-n, true, []byte{byte(n)}} })
+	return append(got, a.Code, a.HasData, string(a.Data)), nil
+}
+
+func TestLog_replaysOnlyTheSameCalls(t *testing.T) {
+	var l Log
+	l.Reset(true)
+	first, _ := play(&l, 1, "a", 5)
+	stored, position := l.Compressed(), l.Len()
+	second, _ := play(&l, 1, "a", 6)
+	mark := l.Since(position, []byte("state"))
+	start := func() {
+		t.Helper()
+		err := l.Start(stored)
+		if data, more := l.Extend(mark); errors.Join(err, more) != nil || string(data) != "state" {
+			t.Fatal(data, err, more)
+		}
+	}
+	start()
+	for _, want := range [][]any{first, second, {int64(9), int64(-9), "\t", int64(-9), true, "\t"}} {
+		if got, err := play(&l, 1, "a", 9); !slices.Equal(got, want) {
+			t.Errorf("got %v, %v, want %v", got, err, want)
+		}
+	}
+	for op, arg := range map[int32]string{1: "b", 2: "a"} {
+		start()
+		if _, err := play(&l, op, arg, 5); err == nil {
+			t.Errorf("operation %d with %q has an answer", op, arg)
+		}
+	}
+	l.Reset(true)
+	if l.Bytes(Envelope, make([]byte, MaxLog)); l.Complete() || l.Len() > 0 {
+		t.Error("the log has grown beyond its limit")
+	}
+}
+
+func FuzzRecord(f *testing.F) {
+	f.Add([]byte{64, 1, 7, 8, 2, 1, 2})
+	f.Fuzz(func(_ *testing.T, b []byte) {
+		_ = new(Record).Decode(b)
+		for _, b := range [][]byte{b, compress(b)} {
+			var l Log
+			_ = Restore(b, func(uint64, []uint64) ([]byte, error) { return make([]byte, 64), nil })
+			if l.Start(b) == nil {
+				_, _ = l.Extend(b)
+				_, _ = play(&l, 1, "a", 5)
+			}
+		}
+	})
+}
