@@ -14,6 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/link"
 	"github.com/windrow-dev/windrow/runtime/module"
+	"github.com/windrow-dev/windrow/runtime/unwind"
 )
 
 // CompileMain is the main function of a compile child. It compiles one module
@@ -68,6 +69,9 @@ func compile(skip []string, guarded bool) error {
 	}
 	hardenCompilerAfterLoad(skip)
 	dir := directoryPath(frame.FDCompileOut)
+	if slices.Contains(os.Args, frame.ArgRewritten) {
+		return compileWithOutline(context.Background(), wasm, module.Outline(wasm), dir, guarded)
+	}
 	if wasm, err = rewriteInput(wasm, dir); err != nil {
 		return err
 	}
@@ -75,6 +79,9 @@ func compile(skip []string, guarded bool) error {
 		if wasm, err = takeData(wasm, filepath.Join(dir, frame.InitialFile)); err != nil {
 			return err
 		}
+	}
+	if slices.Contains(os.Args, frame.ArgRewrite) {
+		return os.WriteFile(filepath.Join(dir, frame.WasmFile), wasm, 0o600)
 	}
 	return compileWithOutline(context.Background(), wasm, module.Outline(wasm), dir, guarded)
 }
@@ -91,7 +98,11 @@ func rewriteInput(input []byte, dir string) (wasm []byte, err error) {
 		wasm, file, err = link.Library(second, first)
 	case isPair && slices.Contains(os.Args, frame.ArgLanguage):
 		name = frame.SymbolsFile
-		wasm, file, err = link.Runtime(first, second)
+		if wasm, file, err = link.Runtime(first, second); err == nil {
+			wasm, err = unwind.Rewrite(wasm, second)
+		}
+	case slices.Contains(os.Args, frame.ArgLanguage):
+		return unwind.Rewrite(rewrite(input), input)
 	default:
 		return rewrite(input), nil
 	}
