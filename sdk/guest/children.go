@@ -12,9 +12,9 @@ import (
 
 // Spawn requests a child run of a canvas and returns its id. Use package canvas
 // to build the canvas. A task named ".TASK" belongs to this module and runs in
-// the same version. The run starts when this attempt has ended successfully,
-// and never starts if the attempt fails. So its result is not available during
-// the attempt; see [Await]. After the soft time limit, the first Spawn of a
+// the same version. The run starts when the task waits or succeeds,
+// and never starts if the attempt fails before.
+// [Get] returns its result. After the soft time limit, the first Spawn of a
 // handler that has not noticed it returns [ErrSoftTimeout]. Later calls
 // succeed, so that the handler can start follow-up work.
 func (c *Context) Spawn(canvas wire.Canvas) (runID string, err error) {

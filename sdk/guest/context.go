@@ -12,8 +12,8 @@ import (
 	"github.com/windrow-dev/windrow/sdk/guest/internal/stream"
 )
 
-// Context is one attempt at a task. As a context.Context, it ends at the soft
-// time limit if the task has one, otherwise at the deadline.
+// Context belongs to one call of a handler. As a context.Context, it ends at the soft
+// time limit if the task has one, otherwise at the deadline. Each wait renews that limit.
 type Context struct {
 	// Log writes to the attempt's log. Set the task option LogLevel to include
 	// debug messages.
@@ -26,11 +26,13 @@ type Context struct {
 	limit time.Time // zero if the host reports no limit
 	soft  bool      // limit is the soft time limit, which is before the deadline
 
-	streams stream.Waits
+	streams   stream.Waits
+	cancelled bool // a wait has returned ErrCancelled
 
 	mu    sync.Mutex
 	inner context.Context // created on first use; see waiting
-	end   context.CancelFunc
+	end   context.CancelCauseFunc
+	timer *time.Timer // ends inner at the limit
 	ended bool
 	seen  bool // Err has reported that the time is over
 }
@@ -63,16 +65,40 @@ func (c *Context) waiting() context.Context {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.inner == nil {
-		if c.until().IsZero() {
-			c.inner, c.end = context.WithCancel(context.Background())
-		} else {
-			c.inner, c.end = context.WithDeadline(context.Background(), c.limit)
-		}
-		if c.ended {
-			c.end()
-		}
+		c.inner, c.end = context.WithCancelCause(context.Background())
+		c.startTimer()
 	}
 	return c.inner
+}
+
+func (c *Context) startTimer() {
+	switch end := c.end; {
+	case c.ended:
+		end(nil)
+	case c.until().IsZero():
+	case time.Until(c.limit) <= 0:
+		end(context.DeadlineExceeded)
+	default:
+		c.timer = time.AfterFunc(time.Until(c.limit), func() { end(context.DeadlineExceeded) })
+	}
+}
+
+// pause stops the time limit for a wait. Its result starts the limit of the next attempt.
+func (c *Context) pause() (renew func()) {
+	if c.knows() {
+		_, _ = c.askRemaining() // tells the host that the handler knows of the soft time limit
+	}
+	c.mu.Lock()
+	if c.inner != nil && c.inner.Err() != nil || c.timer != nil && !c.timer.Stop() {
+		c.inner, c.timer = nil, nil
+	}
+	return func() {
+		defer c.mu.Unlock()
+		c.known = sync.Once{}
+		if c.seen = false; c.inner != nil {
+			c.startTimer()
+		}
+	}
 }
 
 // close ends the attempt for everything that still uses its context.
@@ -81,7 +107,7 @@ func (c *Context) close() {
 	defer c.mu.Unlock()
 	c.ended = true
 	if c.end != nil {
-		c.end()
+		c.end(nil)
 	}
 }
 
@@ -98,7 +124,7 @@ func (c *Context) Err() error {
 	inner, ended := c.inner, c.ended
 	c.mu.Unlock()
 	if inner != nil && inner.Err() != nil {
-		return inner.Err()
+		return context.Cause(inner)
 	}
 	switch {
 	case ended:
@@ -124,16 +150,8 @@ func (c *Context) knows() bool {
 	return c.seen || c.inner != nil && c.inner.Err() != nil
 }
 
-// Value implements context.Context. It only has the values with which package
-// context finds a parent, and that package calls Done first.
-func (c *Context) Value(key any) any {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.inner == nil {
-		return nil
-	}
-	return c.inner.Value(key)
-}
+// Value implements context.Context. It has no values.
+func (*Context) Value(any) any { return nil }
 
 // TaskID returns the id of the task.
 func (c *Context) TaskID() string { return c.Call.ID }

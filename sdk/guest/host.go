@@ -36,6 +36,7 @@ const (
 	OpSecret    = abi.OpSecret
 	OpVariable  = abi.OpVariable
 	OpPresign   = abi.OpPresign
+	OpWait      = abi.OpWait
 )
 
 // Host is the environment of an attempt: the sandbox of a node, or a test.

@@ -1,8 +1,11 @@
 package guest
 
 import (
+	"iter"
 	"sync"
 	"unsafe"
+
+	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
 //go:wasmimport windrow call
@@ -14,16 +17,37 @@ func windrowCall(op int32, ptr unsafe.Pointer, n int32) int64
 func windrowRead(ptr unsafe.Pointer, n int32) int32
 
 //go:wasmexport windrow_load
-func windrowLoad() int32 {
-	Prepare()
-	return 0
-}
+func windrowLoad() int32 { return enter(func() int32 { Prepare(); return 0 }) }
 
 //go:wasmexport windrow_describe
 func windrowDescribe() int32 { return Describe(&sandbox{}) }
 
 //go:wasmexport windrow_run
-func windrowRun() int32 {
+func windrowRun() int32 { return enter(run) }
+
+//go:wasmexport windrow_resume
+func windrowResume() int32 { return enter(nil) }
+
+// coroutine runs the handler, so that the entry point can return while it waits. Attempts find it in the image, with a grown stack.
+var coroutine struct {
+	work  func() int32
+	next  func() (int32, bool)
+	leave func(code int32) bool
+}
+
+func enter(work func() int32) int32 {
+	if coroutine.work = work; coroutine.next == nil {
+		coroutine.next, _ = iter.Pull(func(leave func(int32) bool) {
+			for coroutine.leave = leave; ; {
+				leave(coroutine.work())
+			}
+		})
+	}
+	code, _ := coroutine.next()
+	return code
+}
+
+func run() int32 {
 	s := &sandbox{}
 	n := read(envelope[:])
 	if n < len(envelope) {
@@ -49,6 +73,9 @@ func (s *sandbox) Call(op int32, arg []byte) ([]byte, error) {
 	switch {
 	case n < 0:
 		return nil, &HostError{Code: n, Message: string(s.readAll())}
+	case op == OpWait:
+		coroutine.leave(abi.Waiting)
+		return s.readAll(), nil
 	case n == 0:
 		return nil, nil
 	}

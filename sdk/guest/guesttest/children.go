@@ -1,6 +1,7 @@
 package guesttest
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -58,6 +59,37 @@ func Resumed(state any, runs ...guest.Run) Option {
 		}
 	}
 	return func(h *host) { h.call["resume"] = map[string]any{"state": state, "runs": runs} }
+}
+
+// Ended ends the next wait with a run; see [Success] and [Failed]. Waits use these options in order. Without one, their time is over.
+func Ended(run guest.Run) Option { return resume("runs", []guest.Run{run}) }
+
+// Signal ends the next wait with a signal.
+func Signal(name string, value any) Option {
+	return resume("signal", map[string]any{"name": name, "value": value})
+}
+
+// Revoked ends the next wait with guest.ErrCancelled.
+func Revoked() Option { return resume("cancelled", true) }
+
+// Elapsed ends the next wait because its time is over.
+func Elapsed() Option { return resume("runs", nil) }
+
+func resume(name string, value any) Option {
+	return func(h *host) { h.resumes = append(h.resumes, map[string]any{name: value}) }
+}
+
+func (h *host) wait(arg []byte) ([]byte, error) {
+	if h.call["resume"] = nil; len(h.resumes) > 0 {
+		h.call["resume"], h.resumes = h.resumes[0], h.resumes[1:]
+	} else if !bytes.Contains(arg, []byte(`"after":`)) {
+		return nil, fmt.Errorf("nothing in this test ends the wait %s: pass guesttest.Ended or guesttest.Signal", arg)
+	}
+	h.commit()
+	number, _ := h.call["attempt"].(int)
+	h.begun, h.warned, h.asked, h.started = time.Now(), false, 0, h.attempt.Spawned
+	h.call["attempt"], h.call["deadline"] = number+1, h.begun.Add(2*h.time)
+	return json.Marshal(h.call)
 }
 
 // maxAsks limits the canvases and the state of an attempt together, in bytes.

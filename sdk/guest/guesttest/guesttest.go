@@ -38,8 +38,8 @@ type Attempt struct {
 	Log string
 	// Progress contains all progress reports of the attempt.
 	Progress []json.RawMessage
-	// Spawned lists the child runs that the attempt requested. It is empty
-	// after a failure.
+	// Spawned lists the child runs that the attempt requested. After a failure,
+	// it has only those before the last wait.
 	Spawned []Spawned
 	// Waiting describes what the task waits for. It is nil if the task does not
 	// wait.
@@ -110,7 +110,7 @@ func (h *host) classify(code int32) {
 	}
 	switch {
 	case a.Failure != nil:
-		a.Output, a.Spawned, a.Waiting = nil, nil, nil
+		a.Output, a.Spawned, a.Waiting = nil, h.started, nil
 	case a.Waiting != nil:
 		a.Output = nil
 	case a.Output == nil:
@@ -205,10 +205,12 @@ type host struct {
 	begun   time.Time
 	answers map[int32]func([]byte) ([]byte, error)
 	attempt Attempt
-	asked   int    // size of the canvases and the state in bytes
-	wrong   error  // error in a canvas
-	warned  bool   // the guest knows that the soft time limit has passed
-	end     func() // frees what the attempt has used; can be nil
+	asked   int       // size of the canvases and the state in bytes
+	wrong   error     // error in a canvas
+	warned  bool      // the guest knows that the soft time limit has passed
+	end     func()    // frees what the attempt has used; can be nil
+	resumes []any     // answers to the next waits
+	started []Spawned // runs that a wait has started
 	changes []stateChange
 	events  map[string][]json.RawMessage // extra data by asset
 
@@ -232,6 +234,8 @@ func (h *host) Call(op int32, arg []byte) ([]byte, error) {
 	switch op {
 	case guest.OpOutput, guest.OpSpawn, guest.OpStart, guest.OpDefer, guest.OpReplace:
 		return h.conclude(op, arg)
+	case guest.OpWait:
+		return h.wait(arg)
 	case guest.OpFail:
 		if len(arg) > maxFailure {
 			return nil, &guest.HostError{Code: abi.CodeSize, Message: "FAIL accepts at most 4096 bytes"}

@@ -107,11 +107,17 @@ export interface Run<R = any> {
   readonly id: string;
   readonly state: "queued" | "running" | "success" | "failed" | "cancelled" | "unknown";
   /** Returns the result, and waits for it without a worker slot. It throws RunError if the run failed. */
-  get(): Promise<R>;
+  get(options?: { timeout?: Duration }): Promise<R>;
 }
 
-/** Waits without a worker slot. The function starts again from its first line after it. */
+/** Waits without a worker slot. */
 export function sleep(duration: Duration): Promise<void>;
+/** Waits for a signal, and returns its content, or true. After the timeout it returns the default, or throws TimeoutError. */
+export function waitFor<T = any, D = T>(name: string, options?: { timeout?: Duration; default?: D }): Promise<T | D>;
+/** The timeout of a wait is over. */
+export class TimeoutError extends TaskError {}
+/** The task was revoked. The pending waits throw it once. */
+export class Cancelled extends TaskError {}
 /** Ends the attempt, and calls the function again when all the runs have ended or the time is over. */
 export function defer(wait: { state?: unknown; after?: Duration; runs?: Run[] }): Promise<never>;
 /** Ends the attempt, and makes the result or failure of a canvas that of the task. */

@@ -30,6 +30,10 @@ export interface Settings {
   /** The time limit in milliseconds. */
   timeout?: number;
   taskId?: string;
+  /** The contents of the signals that have been sent, by name. */
+  signals?: Record<string, unknown[]>;
+  /** Whether the first wait throws Cancelled. */
+  revoked?: boolean;
   /** A function for each connection. It returns a Response, or the JSON of one with status 200. */
   http?: Record<string, (request: Request) => unknown>;
   /** The data of earlier asset events, by asset. */

@@ -8,10 +8,12 @@ import { Attempt } from "./src/attempt.js";
 import { tasks } from "./src/task.js";
 import { useStorage } from "./src/current.js";
 import { TestHost } from "./src/testhost.js";
+import { watchRaces } from "./src/waits.js";
 export { manifest } from "./src/manifest.js";
 
 const storage = new AsyncLocalStorage();
 useStorage(storage);
+watchRaces();
 
 // What a task prints belongs to its log.
 for (const method of ["debug", "error", "info", "log", "warn"]) {
@@ -25,8 +27,10 @@ for (const method of ["debug", "error", "info", "log", "warn"]) {
 
 /** A node with settings of the test. */
 export class Node {
-  constructor({ attempt = 1, checkpoint = null, state = {}, sharedState = {}, timeout = 300_000, taskId = "01940000-0000-7000-8000-000000000000", http = {}, events = {}, secrets = {}, variables = {}, tasks: others = {} } = {}) {
-    this.settings = { attempt, checkpoint, state: { ...state }, sharedState: { ...sharedState }, timeout, taskId, http, events, secrets, variables, tasks: others };
+  constructor({ attempt = 1, checkpoint = null, state = {}, sharedState = {}, timeout = 300_000, taskId = "01940000-0000-7000-8000-000000000000",
+    signals = {}, revoked = false, http = {}, events = {}, secrets = {}, variables = {}, tasks: others = {} } = {}) {
+    this.settings = { attempt, checkpoint, state: { ...state }, sharedState: { ...sharedState }, timeout, taskId, signals, revoked,
+      http, events, secrets, variables, tasks: others };
   }
   /** Runs a task until it ends. A failed attempt is not repeated. */
   run(task, ...args) {
@@ -41,15 +45,16 @@ export class Node {
     const envelope = { task: name, id: taskId, attempt, memory: 128 << 20, deadline: new Date(Date.now() + timeout), ...call };
     for (;;) {
       const code = await new Attempt(host, JSON.parse(JSON.stringify(envelope))).run({ strict: true });
+      host.idle = undefined;
       if (!code) host.commit();
       if (code && !host.outcome.error) host.outcome.error = { type: "soft_timeout", message: "the task stopped after its soft time limit" };
       if (code || !host.deferred) return host.finished();
       envelope.resume = await host.resume();
-      envelope.attempt++;
+      envelope.attempt = ++host.attempt;
     }
   }
   async child(name, call) {
-    if (name.startsWith(".")) return (await new Node({ ...this.settings, checkpoint: null }).call(name.slice(1), call)).result;
+    if (name.startsWith(".")) return (await new Node({ ...this.settings, checkpoint: null, revoked: false }).call(name.slice(1), call)).result;
     const other = this.settings.tasks[name];
     if (!other) throw new Error(`${name} is a task of another module: pass a function for it, as new Node({ tasks: { "${name}": () => … } })`);
     return JSON.parse(JSON.stringify((await other(...(call.input !== undefined ? [call.input] : (call.args ?? [])))) ?? null));

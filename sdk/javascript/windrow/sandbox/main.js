@@ -2,7 +2,7 @@
 import "./globals.js";
 import "./web.js";
 import { call, decode, exists, install, read } from "_windrow";
-import { clearTimers, reject, settle } from "./timers.js";
+import { clearTimers, reject, settle, untilTimer } from "./timers.js";
 import { meta, source } from "./modules.js";
 import { Attempt, fail } from "../src/attempt.js";
 import { ask, ENV, OUTPUT } from "../src/host.js";
@@ -13,6 +13,7 @@ import { resolve } from "./resolve.js";
 import { restartClock } from "./globals.js";
 import { tasks } from "../src/task.js";
 import { trace } from "../src/errors.js";
+import { watchRaces } from "../src/waits.js";
 import "../index.js";
 
 const host = { call, read };
@@ -55,9 +56,10 @@ function run() {
   restartClock();
   return guarded(() => {
     const attempt = new Attempt(host, JSON.parse(decode(read())));
-    return settle(attempt.run(), () => attempt.idle());
+    return settle(attempt.run(), () => attempt.idle(untilTimer));
   });
 }
 
 formatErrors(trace);
+watchRaces();
 install({ load, describe, run, resolve, source, meta, reject });

@@ -16,7 +16,6 @@ class Timeout {
     timers.set(this.id, this);
     return this;
   }
-  // A task that only has timers without a reference can end its attempt to wait for a run.
   ref() {
     this.referenced = true;
     return this;
@@ -42,6 +41,9 @@ export const queueMicrotask = (callback) => void Promise.resolve().then(callback
 
 /** Removes all timers. */
 export const clearTimers = () => timers.clear();
+
+/** Returns the milliseconds until the next timer, apart from one. */
+export const untilTimer = (except) => [...timers.values()].reduce((at, timer) => (timer === except ? at : Math.min(at, timer.at)), Infinity) - now();
 
 /** Waits for the next timer and runs it. It returns false if there is none. */
 function runTimer() {
@@ -87,7 +89,6 @@ export function settle(promise, idle = () => false) {
       if ("error" in outcome) throw outcome.error;
       return outcome.value;
     }
-    const busy = [...timers.values()].some((timer) => timer.referenced);
-    if (!(!busy && idle()) && !runTimer()) throw new Error("the code waits for a promise that nothing can settle");
+    if (!idle() && !runTimer()) throw new Error("the code waits for a promise that nothing can settle");
   }
 }

@@ -1,23 +1,42 @@
 // Runs one attempt of a task and reports its outcome to the host.
-import { ask, DISCARD, FAIL, LOG, OUTPUT, REMAINING } from "./host.js";
+import { ask, FAIL, LOG, OUTPUT, REMAINING } from "./host.js";
 import { Fatal, InvalidArguments, InvalidResult, Skip, SoftTimeout, failure, trace } from "./errors.js";
 import { argumentsOf } from "./input.js";
-import { Journal } from "./journal.js";
+import { Waits } from "./waits.js";
 import { tasks } from "./task.js";
 import { within } from "./current.js";
 
 /** One attempt at a task. */
 export class Attempt {
   #end; // settles the promise of the outcome
-  #journal;
+  #waits;
+  #abort; // controls the signal of the time limit
 
   constructor(host, call) {
     this.host = host;
     this.call = call;
   }
 
-  get journal() {
-    return (this.#journal ??= new Journal(this.call.resume));
+  get waits() {
+    return (this.#waits ??= new Waits(this));
+  }
+
+  /** A signal that aborts at the time limit. */
+  get signal() {
+    if (!this.#abort) {
+      this.#abort = new AbortController();
+      this.renewLimit();
+    }
+    return this.#abort.signal;
+  }
+
+  /** Starts the timer of the signal. Each wait renews the time limit. */
+  renewLimit() {
+    if (this.#abort?.signal.aborted) this.#abort = undefined;
+    if (!this.#abort) return;
+    clearTimeout(this.limit);
+    const abort = () => this.#abort.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"));
+    this.limit = setTimeout(abort, Number(ask(this.host, REMAINING))).unref();
   }
 
   /** Runs the task. It returns 0 after success and 1 after a failure. With strict, unknown properties are errors. */
@@ -25,9 +44,12 @@ export class Attempt {
     try {
       const task = tasks.get(this.call.task);
       if (!task) throw new Fatal(`this module has no task ${JSON.stringify(this.call.task)}`, { type: "unknown_task" });
+      if (this.call.resume?.state?.journal) {
+        const message = "this task began to wait in a version of Windrow that kept no variables: start it again with windrow task retry";
+        throw new Fatal(message, { type: "invalid_wait" });
+      }
       const args = argumentsOf(this.call, task.options.params, strict);
       const result = await this.#outcome(() => task.handler(...args));
-      if (!this.suspension?.repeats) this.#journal?.finish();
       if (this.suspension) this.#settle();
       else if (result !== undefined) ask(this.host, OUTPUT, encoded(result));
       return 0;
@@ -39,7 +61,7 @@ export class Attempt {
   /** Returns the result of a function, or undefined when the attempt is suspended. */
   #outcome(run) {
     return new Promise((resolve, reject) => {
-      this.#end = { resolve, reject };
+      this.#end = resolve;
       const result = within(this, run);
       if (typeof result?.then === "function") result.then(resolve, reject);
       else resolve(result);
@@ -49,24 +71,17 @@ export class Attempt {
   /** Ends the attempt with an operation that lets the task continue later. */
   suspend(suspension) {
     this.suspension = suspension;
-    this.#end.resolve();
+    this.#end();
     return new Promise(() => {});
   }
 
-  /** Called when the attempt has nothing to do. It returns false if the attempt does not wait for a run or a time. */
-  idle() {
-    if (this.suspension || !this.#journal?.isWaiting) return false;
-    try {
-      this.suspend(this.journal.suspension());
-    } catch (error) {
-      this.#end.reject(error);
-    }
-    return true;
+  /** Called when the function has nothing to do. It returns false if it has no waits, or if a timer is due. */
+  idle(untilTimer = () => Infinity) {
+    return !this.suspension && Boolean(this.#waits?.advance(untilTimer));
   }
 
   #settle() {
     ask(this.host, REMAINING); // the soft time limit cannot interrupt a task that has returned
-    if (this.suspension.repeats) ask(this.host, DISCARD); // the function will run again, and change the state again
     try {
       ask(this.host, this.suspension.operation, JSON.stringify(this.suspension.data));
     } catch (error) {

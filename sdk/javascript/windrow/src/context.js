@@ -76,11 +76,11 @@ export const context = {
   },
   /** The runs for which defer has waited, in the same order. */
   get runs() {
-    return (current().call.resume?.runs ?? []).map((run) => new Run(run.id));
+    return (current().call.resume?.runs ?? []).map((run) => new Run({ ...run, knownAt: 0 }));
   },
   /** A signal that aborts at the soft time limit, or at the deadline if there is none. */
   get signal() {
-    return (current().signal ??= AbortSignal.timeout(this.remaining()));
+    return current().signal;
   },
   /** Returns the milliseconds until the soft time limit, or until the deadline if there is none. */
   remaining: () => Number(ask(current().host, REMAINING)),

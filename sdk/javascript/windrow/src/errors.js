@@ -46,6 +46,14 @@ export class DefinitionError extends TypeError {
 /** A run that the task has waited for has no result. */
 export class RunError extends TaskError {}
 
+/** The timeout of a wait is over. */
+export class TimeoutError extends TaskError {}
+
+/** The task was revoked. The pending waits throw it once, so that finally runs. The clean-up can wait again. */
+export class Cancelled extends TaskError {
+  type = "cancelled";
+}
+
 /** The host refused an operation. */
 export class HostError extends TaskError {
   type = "error";
@@ -55,7 +63,7 @@ export class HostError extends TaskError {
   }
 }
 
-const permanent = [Fatal, Skip, InvalidArguments, InvalidResult];
+const permanent = [Cancelled, Fatal, Skip, InvalidArguments, InvalidResult];
 
 /** Returns the type of anything that was thrown. */
 function typeOf(error) {

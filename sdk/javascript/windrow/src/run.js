@@ -2,62 +2,59 @@
 import { ask, DEFER, REPLACE, SPAWN } from "./host.js";
 import { current } from "./current.js";
 import { duration, milliseconds } from "./duration.js";
-import { ended } from "./journal.js";
-import { RunError } from "./errors.js";
+import { ended } from "./waits.js";
+import { RunError, TimeoutError } from "./errors.js";
+
+const limit = (timeout) => (timeout === undefined ? Infinity : milliseconds(duration(timeout, "timeout")));
 
 /** A run that a task has started. */
 export class Run {
-  constructor(id) {
-    this.id = id;
+  #known; // as the host has reported it
+
+  constructor(known) {
+    this.id = known.id;
+    this.#known = known;
   }
-  /** The state when this attempt started, such as "success". */
+  /** The state, such as "success". It changes only while the task waits. To learn of that, it waits for a moment itself. */
   get state() {
-    return current().journal.runs.get(this.id)?.state ?? "queued";
+    const { waits } = current(), run = this.#known;
+    if (!ended(run) && run.knownAt !== waits.count) waits.ask([run], [], 0);
+    return run.state;
   }
-  /**
-   * Returns the result of the run, and waits for it without a worker slot.
-   *
-   * If the result is not known yet, the attempt ends when it has nothing else to do. Later the function starts again
-   * from its first line, does not start its runs again, and comes here with the result.
-   */
-  async get() {
-    const { host, journal } = current();
-    let run = journal.runs.get(this.id);
-    if (!ended(run)) run = await (host.finish ? host.finish(this.id) : journal.wait(this.id));
-    if (run.state === "success") return run.result ?? null;
-    const { type = "dependency", message = `it is ${run.state}` } = run.error ?? {};
-    throw new RunError(`run ${this.id}: ${message}`, { type });
+  /** Returns the result of the run, and waits for it without a worker slot. */
+  get(options = {}) {
+    if (typeof options !== "object") throw new TypeError('get accepts options, such as get({ timeout: "1h" })');
+    const run = this.#known, { timeout } = options;
+    return current().waits.add({ run, after: limit(timeout) }, () => {
+      if (!ended(run)) throw new TimeoutError(`run ${this.id} has not ended within ${timeout}`);
+      if (run.state === "success" && !run.error) return run.result ?? null; // the result can be too large
+      const { type = "dependency", message = `it is ${run.state}` } = run.error ?? {};
+      throw new RunError(`run ${this.id}: ${message}`, { type });
+    });
   }
 }
 
-/** Starts a run, or finds it in the journal. */
+/** Starts a run. */
 export function start(canvas) {
-  const { host, journal } = current(), text = JSON.stringify(canvas);
-  const names = [...new Set([...text.matchAll(/"task":"([^"]*)"/g)].map(([, name]) => name))].join(",").slice(0, 80);
-  const run = new Run(journal.once(names, digest(text), () => ask(host, SPAWN, text)));
-  journal.hold(run);
-  return run;
+  const { host, waits } = current();
+  return new Run({ id: ask(host, SPAWN, JSON.stringify(canvas)), state: "queued", knownAt: waits.count });
 }
 
-/** Returns a short text that differs for different texts. */
-function digest(text) {
-  let a = 0x811c9dc5, b = 0x1b873593;
-  for (let i = 0; i < text.length; i++) {
-    a = Math.imul(a ^ text.charCodeAt(i), 0x01000193);
-    b = Math.imul(b ^ text.charCodeAt(i), 0x85ebca6b) ^ (b >>> 13);
-  }
-  return (a >>> 0).toString(36) + (b >>> 0).toString(36);
+/** Waits without a worker slot. */
+export function sleep(time) {
+  const { host, waits } = current();
+  host.noteSleep?.(time);
+  return waits.add({ after: milliseconds(duration(time, "sleep")) }, () => {});
 }
 
-/**
- * Waits without a worker slot. The attempt ends when it has nothing else to do. Later the function starts again from its
- * first line, and this call returns at once.
- */
-export async function sleep(time) {
-  const { host, journal } = current();
-  if (host.sleep) return host.sleep(time);
-  const until = journal.once("sleep", duration(time, "sleep"), () => Date.now() + milliseconds(time));
-  if (Date.now() < until) await journal.wait(until);
+/** Waits for a signal to this task without a worker slot, and returns its content, or true if it has none. */
+export function waitFor(name, options = {}) {
+  if (typeof name !== "string" || typeof options !== "object") throw new TypeError('waitFor needs the name of a signal: waitFor("paid", { timeout: "1h" })');
+  return current().waits.add({ signal: name, after: limit(options.timeout) }, (signal) => {
+    if (signal) return signal.value ?? true;
+    if ("default" in options) return options.default;
+    throw new TimeoutError(`the task has waited ${options.timeout} for the signal ${name}`);
+  });
 }
 
 /**

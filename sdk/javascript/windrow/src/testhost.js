@@ -1,5 +1,5 @@
 // The host of tasks in tests. It records what a task reports, and runs its children at once.
-import { CHANGE, COMMIT, DEFER, DISCARD, EMIT, EVENTS, FAIL, GET, KEEP, KEPT, LOG, OUTPUT, PROGRESS, REMAINING, REPLACE, SECRET, SPAWN, VARIABLE } from "./host.js";
+import { CHANGE, COMMIT, DEFER, DISCARD, EMIT, EVENTS, FAIL, GET, KEEP, KEPT, LOG, OUTPUT, PROGRESS, REMAINING, REPLACE, SECRET, SPAWN, VARIABLE, WAIT } from "./host.js";
 import { runCanvas } from "./eager.js";
 
 const encoder = new TextEncoder(), decoder = new TextDecoder();
@@ -30,11 +30,16 @@ class Outcome {
 export class TestHost {
   outcome = new Outcome();
   #results = new Map(); // promises of runs by id
+  #ended = new Map(); // runs by id
+  #requests = []; // promises of responses
+  #isIdling = false;
   #message = "";
   #changes = new Map(); // of the state: JSON by name, "" for a deleted key
 
   constructor(settings, runTask) {
     this.settings = settings;
+    this.signals = structuredClone(settings.signals);
+    this.attempt = settings.attempt;
     this.runTask = runTask;
     this.outcome.checkpoint = settings.checkpoint;
     this.outcome.state = settings.state;
@@ -71,6 +76,7 @@ export class TestHost {
       case VARIABLE: return JSON.stringify(this.settings.variables[text]);
       case DISCARD: this.#changes.clear(); return;
       case SPAWN: return this.#start(JSON.parse(text));
+      case WAIT: return this.#wait(JSON.parse(text));
       case DEFER: this.deferred = JSON.parse(text); return;
       case REPLACE: this.replacement = this.#start(JSON.parse(text)); return;
     }
@@ -119,16 +125,42 @@ export class TestHost {
       (error) => ({ id, state: "failed", error: { type: error.type ?? "error", message: error.message } }),
     );
     this.#results.set(id, result);
+    result.then((run) => this.#ended.set(id, run));
     return id;
   }
 
-  /** Waits for a run, instead of ending the attempt. */
+  /** Waits for a run. */
   finish(id) {
     return this.#results.get(id);
   }
 
-  /** Records a wait, instead of waiting. */
-  async sleep(time) {
+  /** Calls idle whenever no child and no request is running, until it returns false or the function has ended. */
+  async whenIdle(idle) {
+    this.idle = idle;
+    if (this.#isIdling) return;
+    this.#isIdling = true;
+    do {
+      await Promise.allSettled([...this.#results.values(), ...this.#requests.splice(0)]);
+      await new Promise(setImmediate);
+    } while (this.#ended.size < this.#results.size || this.#requests.length || this.idle?.());
+    this.#isIdling = false;
+  }
+
+  /** Answers WAIT at once. */
+  #wait({ runs, signals, after, cancelled }) {
+    const resume = { runs: runs.map((id) => this.#ended.get(id) ?? { id, state: "running" }) }, name = signals.find((signal) => this.signals[signal]?.length);
+    if (this.settings.revoked && !cancelled) resume.cancelled = true;
+    else if (name) resume.signal = { name, value: this.signals[name].shift() };
+    else if (!runs.length && !after) {
+      this.#message = `no signal ${signals[0]} in this test: pass new Node({ signals: { ${signals[0]}: […] } })`;
+      return -7;
+    }
+    this.commit();
+    this.end = Date.now() + this.settings.timeout;
+    return JSON.stringify({ attempt: ++this.attempt, deadline: new Date(this.end), resume });
+  }
+
+  noteSleep(time) {
     this.outcome.waits.push(time);
   }
 
@@ -136,7 +168,8 @@ export class TestHost {
   async fetch(connection, request) {
     const answer = this.settings.http[connection];
     if (!answer) throw new TypeError(`connection ${connection}: pass a function for it, as new Node({ http: { ${connection}: (request) => … } })`);
-    const response = await answer(request);
+    this.#requests.push(answer(request));
+    const response = await this.#requests.at(-1);
     return response instanceof Response ? response : Response.json(response ?? null);
   }
 

@@ -1,0 +1,94 @@
+package host
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/windrow-dev/windrow/runtime/record"
+	"github.com/windrow-dev/windrow/runtime/source"
+	"github.com/windrow-dev/windrow/sdk/abi"
+)
+
+// takeSteps runs a task that returns what it has printed between its waits, on the hosts in turn. It reports whether it had a snapshot.
+func takeSteps(t *testing.T, a *Attempt, place string, hosts ...*Host) bool {
+	t.Helper()
+	var printed string
+	var r record.Record
+	o := run(t, hosts[0], a)
+	for i := 1; o.Defer != nil; i++ {
+		if err := r.Decode(o.Record.Data); err != nil || time.Duration(o.Defer.After) < 59*time.Minute || len(o.Defer.Signals) > 1 {
+			t.Fatalf("%+v: %v", o.Defer, err)
+		}
+		printed += string(o.Log)
+		a = continued(a, &o, `{}`)
+		a.Timeout += time.Minute
+		h, inspect := hosts[i/2%len(hosts)], *a
+		inspect.Inspect = true
+		if o = run(t, h, &inspect); !strings.Contains(string(o.Result), place) {
+			t.Fatalf("the stack at wait %d is %s %+v", i, o.Result, o.Error)
+		}
+		o = run(t, h, a)
+	}
+	t.Logf("the last record has %d bytes", len(a.Record))
+	var kept []string
+	if err := json.Unmarshal(o.Result, &kept); err != nil || len(kept) != 7 || strings.Join(kept, "\n") != strings.TrimSpace(printed) {
+		t.Fatalf("returned %s %+v after it printed:\n%s%s", o.Result, o.Error, printed, o.Log)
+	}
+	return r.Snapshot != nil
+}
+
+func TestWait_inGo(t *testing.T) {
+	m, hosts := buildGuest(t, "gowaits", KindReactor), []*Host{newHost(t), newHost(t)}
+	for _, h := range hosts {
+		if err := h.Compile(t.Context(), m); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for with, snapshot := range map[string]bool{"plain": true, "timers": true, "garbage": true, "stat": true, "files": false, "loud": false} {
+		t.Run(with, func(t *testing.T) {
+			m.Name = with
+			a := call(m, "steps", `{"input":"`+with+`"}`)
+			run(t, hosts[1], a) // it then has another initialization
+			if takeSteps(t, a, `"function":"main.init.func1","line":41}]`, hosts...) != snapshot {
+				t.Errorf("want a snapshot: %v", snapshot)
+			}
+		})
+	}
+}
+
+func TestWait_inJavaScript(t *testing.T) {
+	h := newLanguageHost(t)
+	m := sourceModule(t, source.Manifest{Language: "javascript", Entry: "waits.js"}, map[string]string{"waits.js": "testdata/waits.js"})
+	if err := h.Compile(t.Context(), m); err != nil {
+		t.Fatal(err)
+	}
+	if !takeSteps(t, call(m, "steps", `{}`), `{"file":"waits.js","line":8,"function":"steps"}`, h) {
+		t.Error("no snapshot")
+	}
+	a := call(m, "timer", `{}`)
+	o := run(t, h, a)
+	if o.Defer == nil || time.Duration(o.Defer.After).Round(time.Minute) != time.Minute {
+		t.Fatalf("the timer does not limit the wait: %+v %+v", o.Defer, o.Error)
+	}
+	if o = run(t, h, continued(a, &o, `{"signal":{"name":"a","value":5}}`)); string(o.Result) != "5" {
+		t.Errorf("%s %+v", o.Result, o.Error)
+	}
+}
+
+func TestWait_inCWithOnlyTheLog(t *testing.T) {
+	hosts, wait := []*Host{newHost(t), newHost(t)}, op(abi.OpWait, `{"after":1}`)
+	a := script(guest(t, "stream", KindReactor), echo, wait, wait, wait, wait, wait, op(abi.OpWait, `{}`))
+	o := run(t, hosts[0], a)
+	for ; o.Defer != nil; o = run(t, hosts[a.Number%2], a) {
+		a = continued(a, &o, `{}`)
+	}
+	if got := answers(t, o); a.Number != 6 || !strings.HasPrefix(got[4], `{"resume":{}`) || got[5] != "-5" {
+		t.Errorf("attempt %d: %q", a.Number, got)
+	}
+	a.Module = guest(t, "ping", KindReactor)
+	if o = run(t, hosts[0], a); o.OK || o.Error.Type != "diverged" {
+		t.Errorf("other code has continued the record: %+v", o.Error)
+	}
+}

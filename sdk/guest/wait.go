@@ -1,0 +1,121 @@
+package guest
+
+import (
+	"cmp"
+	"encoding/json"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+var (
+	// ErrCancelled means that the task was revoked. A wait returns it once. The handler can then clean up and wait again, and should return it.
+	ErrCancelled = Fatal(Errorf("cancelled", "the task was revoked"))
+	// ErrWaitTimeout means that the time of a wait is over.
+	ErrWaitTimeout = Errorf("wait_timeout", "the time of the wait is over")
+)
+
+// First is the signal or the run that has ended a wait.
+type First struct {
+	Signal string          `json:"name"`  // empty if a run has ended
+	Value  json.RawMessage `json:"value"` // of the signal; true if it has no content
+	Run    Run             `json:"-"`
+}
+
+// Get waits for a run, and returns its result like [ResultOf].
+func Get[T any](c *Context, run string, timeout ...time.Duration) (v T, err error) {
+	first, err := c.WaitAny([]string{run}, nil, timeout...)
+	if err != nil {
+		return v, err
+	}
+	return ResultOf[T](first.Run)
+}
+
+// WaitFor waits for a signal to this task, and returns its content. Earlier signals count, and each is received once, in order.
+func WaitFor[T any](c *Context, name string, timeout ...time.Duration) (v T, err error) {
+	first, err := c.WaitAny(nil, []string{name}, timeout...)
+	if err == nil {
+		err = json.Unmarshal(first.Value, &v)
+	}
+	return v, err
+}
+
+// Sleep waits without a worker slot, for up to a year.
+func (c *Context) Sleep(d time.Duration) error {
+	if _, err := c.WaitAny(nil, nil, d); err != ErrWaitTimeout { //nolint:errorlint // it is not wrapped
+		return err
+	}
+	return nil
+}
+
+// WaitAny waits without a worker slot until one of the runs has ended or one of the signals has arrived.
+// Like all waits, it works only in the goroutine of the handler, stops all others, and can return [ErrWaitTimeout] or [ErrCancelled].
+func (c *Context) WaitAny(runs, signals []string, timeout ...time.Duration) (First, error) {
+	stack := handlerStack()
+	if stack == nil {
+		return First{}, Fatal(Errorf("invalid_wait", "only the goroutine of the handler can wait: use WaitAny for the first of several events"))
+	}
+	request := map[string]any{"runs": runs, "any": len(runs) > 1, "signals": signals, "cancelled": c.cancelled}
+	if len(timeout) > 0 {
+		request["after"] = max(slices.Min(timeout), time.Microsecond).String()
+	}
+	var answer struct {
+		Inspect, Redelivered       bool
+		Attempt, Retries, Delivery int
+		Deadline                   time.Time
+		Resume                     struct {
+			Runs      []Run
+			Signal    *First
+			Cancelled bool
+		}
+	}
+	defer c.pause()()
+	b, _ := encode(request) // it has only texts
+	b, err := c.host.Call(OpWait, b)
+	if err = cmp.Or(err, json.Unmarshal(b, &answer)); err != nil {
+		return First{}, Fatal(Errorf("invalid_wait", "the task cannot wait: %w", err))
+	}
+	if answer.Inspect {
+		b, _ = encode(stack)
+		_, _ = c.host.Call(OpOutput, b) // ends this copy of the task
+	}
+	c.Call.Attempt, c.Call.Deadline, c.Call.Retries = answer.Attempt, answer.Deadline, answer.Retries
+	c.Call.Delivery, c.Call.Redelivered = max(1, answer.Delivery), answer.Redelivered
+	if answer.Resume.Cancelled && !c.cancelled {
+		c.cancelled = true
+		return First{}, ErrCancelled
+	}
+	if s := answer.Resume.Signal; s != nil {
+		if s.Value == nil || string(s.Value) == "null" {
+			s.Value = json.RawMessage("true")
+		}
+		return *s, nil
+	}
+	for _, run := range answer.Resume.Runs {
+		if run.State != wire.RunQueued && run.State != wire.RunRunning {
+			return First{Run: run}, nil
+		}
+	}
+	return First{}, ErrWaitTimeout
+}
+
+// handlerStack returns the calls from the handler to this package. In other goroutines it returns nil.
+func handlerStack() []map[string]any {
+	callers, stack := make([]uintptr, 32), []map[string]any{}
+	for runtime.Callers(0, callers) == len(callers) {
+		callers = make([]uintptr, 2*len(callers))
+	}
+	frames := runtime.CallersFrames(callers)
+	for f, more := frames.Next(); more; f, more = frames.Next() {
+		if _, name, own := strings.Cut(f.Function, "/windrow/sdk/guest."); name == "recovered" {
+			slices.Reverse(stack)
+			return stack
+		} else if !own && !strings.HasPrefix(f.Function, "runtime.") {
+			stack = append(stack, map[string]any{"file": f.File, "line": f.Line, "function": f.Function})
+		}
+	}
+	return nil
+}
