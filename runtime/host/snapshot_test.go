@@ -4,19 +4,26 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/windrow-dev/windrow/internal/testnode/checkout"
+	"github.com/windrow-dev/windrow/queue"
 	languages "github.com/windrow-dev/windrow/runtime/language"
 	"github.com/windrow-dev/windrow/runtime/record"
 	"github.com/windrow-dev/windrow/runtime/sandbox"
 	"github.com/windrow-dev/windrow/runtime/source"
+	"github.com/windrow-dev/windrow/runtime/source/project"
 	"github.com/windrow-dev/windrow/runtime/unwind"
 )
 
@@ -27,11 +34,19 @@ var (
 
 var scriptLanguages = []string{"javascript", "python"}
 
+// callerLibrary exports f, which calls PyObject_CallOneArg. It traps if that returns 0, as it does when it saves its frame.
+const callerLibrary = "\x00asm\x01\x00\x00\x00" + "\x00\x0f\x08dylink.0\x01\x04\x00\x02\x00\x00" + "\x01\x07\x01\x60\x02\x7f\x7f\x01\x7f" +
+	"\x02\x1b\x01\x03env\x13PyObject_CallOneArg\x00\x00" + "\x03\x02\x01\x00" + "\x07\x05\x01\x01f\x00\x01" +
+	"\x0a\x11\x01\x0f\x00\x20\x00\x20\x01\x10\x00\x22\x00\x20\x00\x0d\x00\x00\x0b"
+
 func placesModule(t *testing.T, h *Host, language string) Module {
 	t.Helper()
 	entry, files := "places.js", map[string]string{"places.js": "testdata/places.js"}
 	if language == "python" {
-		entry, files = "places", map[string]string{"places.py": "testdata/places.py"}
+		entry, files = "places", map[string]string{"places.py": "testdata/places.py", "caller.so": filepath.Join(t.TempDir(), "so")}
+		if err := os.WriteFile(files["caller.so"], []byte(callerLibrary), 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
 	m := sourceModule(t, source.Manifest{Language: language, Entry: entry}, files)
 	if err := h.Compile(t.Context(), m); err != nil {
@@ -44,7 +59,7 @@ func nameUnsaved(c *Config) { c.SandboxArgs = append(c.SandboxArgs, sandbox.Name
 
 var unsavedFunction = regexp.MustCompile(sandbox.NameUnsaved + ` (\d+)`)
 
-// visit runs a task that must return true. It counts the snapshots and the logs after the first three waits.
+// visit runs a task that must return true. It counts the snapshots and the logs after the first four waits.
 func visit(t *testing.T, h *Host, a *Attempt) (snapshots, logs int, unsaved []int) {
 	t.Helper()
 	var last []byte
@@ -55,7 +70,7 @@ func visit(t *testing.T, h *Host, a *Attempt) (snapshots, logs int, unsaved []in
 			t.Fatal(err)
 		}
 		switch {
-		case a.Number <= 3:
+		case a.Number <= 4:
 		case bytes.Equal(r.Snapshot, last):
 			logs++
 		default:
@@ -83,10 +98,11 @@ func visitPlaces(t *testing.T, h *Host, language string) (wrong []string, missin
 	}
 	for _, place := range places {
 		right, other, unsaved := visit(t, h, call(m, "visit", fmt.Sprintf(`{"args":[%q]}`, place)))
+		right-- // the last wait is in a plain call
 		if strings.HasPrefix(place, "log: ") {
 			right, other, unsaved = other, right, nil
 		}
-		if missing = append(missing, unsaved...); right == 0 || other > 0 {
+		if missing = append(missing, unsaved...); right <= 0 || other != 0 {
 			wrong = append(wrong, place)
 		}
 	}
@@ -155,5 +171,39 @@ func TestSnapshots_lateStepsCostLikeEarlyOnes(t *testing.T) {
 				t.Errorf("too slow, or too large with %d bytes", slices.Max(sizes))
 			}
 		})
+	}
+}
+
+func TestSnapshots_limitsHoldAfterThem(t *testing.T) {
+	h := newLanguageHost(t)
+	a := call(placesModule(t, h, "python"), "endless", `{}`)
+	for range 4 {
+		o := run(t, h, a)
+		a = continued(a, &o, `{}`)
+	}
+	a.CPUTimeout = time.Second
+	if o := run(t, h, a); o.OK || o.Error.Type != queue.ErrCPUTimeout || string(o.Log) != "loops\n" {
+		t.Errorf("%+v %s", o.Error, o.Log)
+	}
+}
+
+func TestSnapshots_areTakenInCeleryTasks(t *testing.T) {
+	h := newLanguageHost(t, nameUnsaved)
+	if exec.CommandContext(t.Context(), "python3", "-m", "pip", "--version").Run() != nil {
+		t.Skip("needs pip: apt-get install python3-pip")
+	}
+	t.Setenv("PIP_CONSTRAINT", filepath.Join(checkout.Root(t), "scripts", "constraints.txt"))
+	archive, err := project.Build(t.Context(), "testdata/celeryplaces", project.Options{Entry: "application:app", CacheDir: checkout.Shared(t, "python/places")})
+	m := Module{Digest: "celery-places", Path: filepath.Join(t.TempDir(), "archive"), Kind: KindScript, Language: "python"}
+	if err == nil {
+		err = errors.Join(os.WriteFile(m.Path, archive.Bytes, 0o600), h.Compile(t.Context(), m))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, task := range []string{"plain", "bound"} {
+		if snapshots, logs, unsaved := visit(t, h, call(m, task, `{}`)); snapshots == 0 || logs > 0 {
+			t.Errorf("%s: %d snapshots and %d logs; places.py needs a place with the functions %v", task, snapshots, logs, unsaved)
+		}
 	}
 }

@@ -34,8 +34,8 @@ const PLACES = {
 task("places", () => Object.keys(PLACES));
 
 task("visit", async (place) => {
-  for (let i = 0; i < 3; i++) w(); // the first waits stay in the log
-  return (await PLACES[place]()) === 7;
+  for (let i = 0; i < 4; i++) w(); // the first waits stay in the log
+  return (await PLACES[place]()) === w();
 });
 
 task("steps", async () => {

@@ -4,14 +4,17 @@ import asyncio
 import collections
 import contextlib
 import contextvars
+import ctypes
 import dataclasses
 import functools
 import heapq
 import itertools
 import json
+import math
 import operator
 import re
 import sqlite3
+import sys
 import threading
 import types
 import weakref
@@ -76,6 +79,11 @@ class Child(Thing):
 
 class New:
     __new__ = w
+
+
+class Meta(type):
+    def __call__(cls, *args, **kwargs):
+        return super().__call__(*args, **kwargs)
 
 
 class Mortal:
@@ -145,6 +153,26 @@ async def concurrent():
     return w(), await asyncio.gather(coroutine(), asyncio.wait_for(coroutine(), 1e6)), w(), [n async for n in stream()]
 
 
+class Awaitable:
+    def __await__(self):
+        return coroutine().__await__()
+
+
+async def awaitables():
+    unfinished = closing()
+    return await Awaitable(), await anext(unfinished, 0), await unfinished.aclose()
+
+
+async def closing():
+    with managed() as n:
+        yield n
+
+
+async def eager():
+    asyncio.get_running_loop().set_task_factory(asyncio.eager_task_factory)
+    return await asyncio.create_task(concurrent())
+
+
 def in_sqlite():
     with contextlib.closing(sqlite3.connect(":memory:")) as db:
         db.create_function("w", 0, w)
@@ -167,6 +195,15 @@ def beside_thread():
 def after_thread():
     thread = threading.Thread()
     return thread.start(), thread.join(), w()
+
+
+def in_library():
+    """Only the library's frame is not listed."""
+    one_argument, code = 8, ctypes.cast(ctypes.PyDLL("/app/caller.so").f, ctypes.c_void_p)
+    definition = (ctypes.c_void_p * 4)(ctypes.cast(b"f", ctypes.c_void_p), code, one_argument)
+    create = ctypes.pythonapi.PyCFunction_NewEx
+    create.restype = ctypes.py_object
+    return create(definition, ctypes.py_object(w), None)(1)
 
 
 def calls(f):
@@ -197,6 +234,13 @@ PLACES = {
     "contextvars": lambda: (contextvars.copy_context().run(w), contextvars.copy_context().run(*[w], a=1)),
     "eval": lambda: (eval("w()"), exec("w()")),
     "deep": lambda: (deep(500, lambda f: f), deep(500, functools.partial)),
+    "awaitables": lambda: asyncio.run(awaitables()),
+    "eager tasks": lambda: asyncio.run(eager()),
+    "metaclass": lambda: calls(Meta("A", (New,), {})),
+    "slot wrappers": lambda: (w.__call__(), functools.partial(w).__call__(), object.__getattribute__(thing, "value"), numbers().__next__()),
+    "dispatch": lambda: (functools.singledispatch(w)(1), managed()(w)()),
+    "in place": lambda: (operator.iadd([], numbers()), {*numbers()}, collections.deque().extend(numbers()), collections.OrderedDict(enumerate(numbers()))),
+    "groups": lambda: ([k for k, _ in itertools.groupby(numbers(), w)], list(itertools.accumulate(numbers())), math.fsum(numbers())),
     "re": lambda: re.sub("a", text, "aa"),
     "json": lambda: (json.loads('[{"a":{}}]', object_hook=w), json.dumps({"a": [thing]}, default=w)),
     "sqlite": in_sqlite,
@@ -206,6 +250,7 @@ PLACES = {
     # These must use the log.
     "log: in a thread": in_thread,
     "log: beside a thread": beside_thread,
+    "log: in a library": in_library,
     "log: not listed": lambda: list(itertools.takewhile(w, "a")),
 }
 
@@ -218,13 +263,24 @@ def places():
 @task
 def visit(place: str):
     global waiting
-    w(), w(), w()  # the first waits stay in the log
+    w(), w(), w(), w()  # the first waits stay in the log
     cold = PLACES[place]()
     waiting = False
     for _ in range(70):  # Python specializes the bytecode
         want = PLACES[place]()
     waiting = True
-    return cold == PLACES[place]() == want
+    return cold == PLACES[place]() == want and w() == 7
+
+
+@task
+def endless():
+    w(), w(), w(), w()
+    with contextlib.suppress(RecursionError):
+        sys.setrecursionlimit(10**6)
+        deep(10**6, functools.partial)
+    print("loops")
+    while True:
+        pass
 
 
 @task
