@@ -62,7 +62,9 @@ func (g *randomCode) value(t, depth int) string {
 	case n == 6 && label >= 0:
 		return value(label) + condition() + wasmBytes(0x0d, byte(target)) + convertType(label, t)
 	case n == 7 && label >= 0: // a table, and dead code
-		body := func() string { return value(label) + condition() + wasmBytes(0x0e, 1, 0, byte(target+1)) + value(label) }
+		body := func() string {
+			return value(label) + condition() + wasmBytes(0x0e, 1, 0, byte(target+1)) + value(label)
+		}
 		return g.block(0x02, label, label, body) + convertType(label, t)
 	case n == 8 && callee < randomFunctions:
 		calls := []string{wasmBytes(0x10, byte(callee+1)), wasmBytes(0x41, byte(callee), 0x11, byte(callee%4), 0)}
