@@ -318,6 +318,17 @@ simulate: ## simulate a cluster with faults in virtual time, for SEEDS (100) see
 chaos: python page ## send random requests and cause faults on a real cluster for CHAOSTIME (10m)
 	@WINDROW_CHAOS_SEED=$(SEED) WINDROW_CHAOS_TIME=$(CHAOSTIME) go test ./internal/chaos -run TestChaos -count 1 -v -timeout 3h
 
+.PHONY: functions
+functions: python page ## kill nodes KILLS (200) times under 1,000 waiting functions, and cause faults during TRANSFERS (10000) with Django
+	@WINDROW_TEST_FUNCTIONS=1000 WINDROW_TEST_OWN_IMAGES=3 WINDROW_TEST_KILLS=$(or $(KILLS),200) WINDROW_TEST_TRANSFERS=$(or $(TRANSFERS),10000) \
+		go test ./internal/chaos -run TestFunctions_$(ONLY) -count 1 -v -timeout 3h
+
+.PHONY: bench-functions
+bench-functions: python page ## measure the steps of a function, beside Temporal if it is installed, and ASLEEP (100000) waiting functions
+	@go test ./internal/chaos -run '^$$' -bench Functions_steps -benchtime 1x
+	@if command -v temporal >/dev/null; then python3 bench/functions/temporal.py; fi
+	@go test ./internal/chaos -run '^$$' -bench Functions_asleep -benchtime $(or $(ASLEEP),100000)x -timeout 1h
+
 .PHONY: isolation
 isolation: python ## run ATTEMPTS (1000000) tasks in each language that leave marks for the next one
 	@go test ./runtime/host -run TestMarks -count 1 -v -timeout 24h -args -attempts $(ATTEMPTS)

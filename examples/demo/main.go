@@ -51,7 +51,7 @@ type demo struct {
 }
 
 func (d *demo) run(ctx context.Context) error {
-	for _, act := range []func(context.Context) error{d.start, d.python, d.push, d.logETL, d.grades, d.canvas, d.workflow, d.schedule, d.hostile, d.farewell} {
+	for _, act := range []func(context.Context) error{d.start, d.python, d.push, d.logETL, d.grades, d.canvas, d.workflow, d.schedule, d.saga, d.hostile, d.farewell} {
 		limited, cancel := context.WithTimeout(ctx, patience)
 		err := act(limited)
 		cancel()
@@ -251,7 +251,7 @@ func (d *demo) merge(ctx context.Context, results []json.RawMessage) error {
 
 // hostile uploads invalid and harmful modules.
 func (d *demo) hostile(ctx context.Context) error {
-	d.say("\n9. Errors say what to do")
+	d.say("\n10. Errors say what to do")
 	_, _, err := d.client.PushModule(ctx, "not-wasm", bytes.NewReader([]byte("#!/bin/sh\nrm -rf /\n")))
 	var refused *windrow.APIError
 	if !errors.As(err, &refused) {

@@ -4,10 +4,12 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
@@ -94,4 +96,31 @@ func (d *demo) posts(n int) ([]post, error) {
 		posts = append(posts, p)
 	}
 	return posts, nil
+}
+
+// saga kills the node in the middle of a function.
+func (d *demo) saga(ctx context.Context) error {
+	d.say("\n9. A function that survives: it books a trip, waits for the payment, and kill -9 comes first")
+	if err := d.cli(ctx, "push", filepath.Join(d.examples, "..", "python", "waiting")); err != nil {
+		return err
+	}
+	trip, err := d.client.Submit(ctx, windrow.Call{Task: "waiting.trip", Args: json.RawMessage(`[["train", "hotel"]]`)})
+	task := &windrow.Task{}
+	for pace := time.Tick(20 * time.Millisecond); err == nil && task.Error == nil && task.WaitsFor != "signal"; <-pace {
+		task, err = d.client.Task(ctx, trip.ID)
+	}
+	if err != nil {
+		return err
+	}
+	d.node.kill()
+	return d.step(`killed, started again, signal "paid": it continues at its line`, func() error {
+		if err := errors.Join(d.node.start(ctx), d.cli(ctx, "task", "signal", trip.ID, "paid")); err != nil {
+			return err
+		}
+		results, err := d.collect(ctx, []string{trip.ID})
+		if err == nil {
+			d.say("  → the bookings in its variables: %s", results[0])
+		}
+		return err
+	})
 }

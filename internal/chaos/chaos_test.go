@@ -54,6 +54,8 @@ func TestChaos(t *testing.T) {
 	load.Start()
 	tr := newTraffic(t, c)
 	f := &faults{t: t, cluster: c, rand: rand.New(rand.NewPCG(seed, 0)), counts: map[string]int{}}
+	waiting, began := startFunctions(t, c.Client().WithNamespace("functions"), int(length.Seconds())/5+1), time.Now()
+	f.before = func() { waiting.allow(float64(time.Since(began)) / float64(length)) }
 	defer func() { t.Log(summary(t, seed, tr, f, load)) }()
 	ctx, cancel := context.WithTimeout(t.Context(), length)
 	defer cancel()
@@ -76,6 +78,7 @@ func TestChaos(t *testing.T) {
 
 	t.Logf("requests by operation:\n%s", tr.table())
 	load.Wait()
+	waiting.check()
 	quiet(t, c)
 	load.Check(c.Client())
 	sameStores(t, c)

@@ -25,6 +25,7 @@ type faults struct {
 	rand    *rand.Rand
 	counts  map[string]int
 	panics  int
+	before  func() // each fault of run
 }
 
 func (f *faults) all() []*testnode.Node {
@@ -59,6 +60,7 @@ func (f *faults) run(ctx context.Context) {
 			return
 		}
 		kind := f.draw(kinds)
+		f.before()
 		kind.do()
 		f.counts[kind.name]++
 		f.look()
