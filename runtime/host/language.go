@@ -22,10 +22,11 @@ type Language = languages.Runtime
 type language struct {
 	dir       string // with all the compiled code
 	own       string // directory of the runtime alone
-	id        string // of the base image in that directory
+	id        string // of the base image in that directory; empty for saved code
 	base      *storedImage
 	symbols   string // content of frame.SymbolsFile; empty if it can have no libraries
 	libraries string // names of their directories, separated by spaces
+	wasm      string // digests of the Wasm of the runtime and the libraries, separated by spaces
 }
 
 // PrepareLanguage compiles a language runtime, unless this node has done so before.
@@ -81,11 +82,12 @@ func (c *compiler) openLanguage(dir string) *language {
 		return nil
 	}
 	symbols, err := os.ReadFile(filepath.Join(dir, frame.SymbolsFile))
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
+	wasm, missing := wasmDigest(dir)
+	if missing != nil || err != nil && !errors.Is(err, os.ErrNotExist) {
 		base.close()
 		return nil
 	}
-	l := &language{dir: dir, own: dir, id: base.id, base: base, symbols: string(symbols)}
+	l := &language{dir: dir, own: dir, id: base.id, base: base, symbols: string(symbols), wasm: wasm}
 	c.languages[dir] = l
 	return l
 }
@@ -98,15 +100,24 @@ func (c *compiler) forgetLanguage(l *language) {
 	if known := c.languages[l.own]; known == nil || known.id != l.id {
 		return
 	}
-	delete(c.languages, l.own)
-	for _, name := range append(strings.Fields(l.libraries), filepath.Base(l.dir), filepath.Base(l.own)) {
+	c.forgetWasm(strings.Fields(l.wasm), append(strings.Fields(l.libraries), filepath.Base(l.dir), filepath.Base(l.own))...)
+}
+
+// forgetWasm deletes some directories, and all with the Wasm, because they have links to the same files. The caller holds the lock.
+func (c *compiler) forgetWasm(digests []string, names ...string) {
+	compiled := c.compiledWasm()
+	for _, digest := range digests {
+		names, c.renewed[digest] = append(names, compiled[digest]...), true
+	}
+	for _, name := range names {
+		delete(c.languages, c.path(name))
 		_ = os.RemoveAll(filepath.Join(c.h.cfg.CacheDir, name)) // the next use checks what remains
 	}
 }
 
 // sameCode reports whether a sandbox for one can serve the other.
 func (l *language) sameCode(other *language) bool {
-	return l != nil && other != nil && l.dir == other.dir && l.base == other.base
+	return l != nil && other != nil && l.base.id == other.base.id && l.wasm == other.wasm
 }
 
 // compileLanguage compiles a language runtime and creates its base image.
@@ -123,7 +134,7 @@ func (c *compiler) compileLanguage(l *Language, dir string) error {
 	defer file.Close()
 	return c.create(c.own, file.Name(), dir, func(tmp string) error {
 		name := fmt.Sprintf("%x%s", sha256.Sum256(wasm), revision) // the code does not depend on the SDK
-		if err := c.h.cfg.ShareCode(c.ctx, name, file.Name(), tmp, func() error { return c.fill(file.Name(), tmp, frame.ArgLanguage) }); err != nil {
+		if err := c.h.cfg.ShareCode(c.ctx, name, file.Name(), tmp, func() error { return c.rewriteAndFill(file.Name(), tmp, frame.ArgLanguage) }); err != nil {
 			return err
 		}
 		return c.buildBase(l, tmp, tmp)

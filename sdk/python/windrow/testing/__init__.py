@@ -325,6 +325,8 @@ class _Host:
         elif operation == _host.EVENTS:
             known = [*self.node.events.get(data.decode(), ()), *outcome.events.get(data.decode(), ())]
             return _json.encode([{"number": n, "extra": extra} for n, extra in enumerate(known, 1)])
+        elif operation == _host.DISCARD:
+            self.changes = {}
         else:
             return self._other(operation, data)
         return b""
