@@ -116,7 +116,7 @@ func readList(wasm []byte) (list []int, found bool) {
 	return slices.Compact(list), found
 }
 
-// AppendList adds a list of functions to a module. So it is a part of the runtime, on which waiting tasks continue after an upgrade.
+// AppendList adds a list of functions to a module. So it reaches the compile process with its runtime.
 func AppendList(wasm, list []byte) []byte {
 	var w encoder
 	w.bytes([]byte(listSection))
