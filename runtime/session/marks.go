@@ -254,7 +254,7 @@ func (t *traffic) plan(effects []effect, alone bool) (how int, refusal string) {
 	case t.status != idle, has(begins), has(commits), has(rollsBack), n == 1 && has(discards) && alone:
 		return forward, ""
 	case has(copiesIn), !alone:
-		return refuse, "COPY FROM STDIN and pipelines need a transaction: begin one first"
+		return refuse, "COPY FROM STDIN and pipelines need a transaction: start one first"
 	}
 	return wrap, ""
 }
