@@ -106,7 +106,7 @@ func (d *demo) saga(ctx context.Context) error {
 	}
 	trip, err := d.client.Submit(ctx, windrow.Call{Task: "waiting.trip", Args: json.RawMessage(`[["train", "hotel"]]`)})
 	task := &windrow.Task{}
-	for pace := time.Tick(20 * time.Millisecond); err == nil && task.Error == nil && task.WaitsFor != "signal"; <-pace {
+	for pace := time.Tick(20 * time.Millisecond); err == nil && task.Error == nil && task.WaitsFor != "signal paid"; <-pace {
 		task, err = d.client.Task(ctx, trip.ID)
 	}
 	if err != nil {

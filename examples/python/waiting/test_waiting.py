@@ -20,7 +20,7 @@ class Waiting(unittest.TestCase):
             "TimeoutError": testing.run(trip, ["train", "hotel"]),
             "cancelled": testing.Node(revoke_after="1h").run(trip, ["train", "hotel"]),
         }.items():
-            self.assertEqual((outcome.error.type, calls(outcome, "cancel")), (error, ["hotel", "train"]))
+            self.assertEqual((outcome.error.type, calls(outcome, "cancel")[-2:]), (error, ["hotel", "train"]))
 
     def test_subscription(self):
         self.assertEqual(testing.Node(signals=[("100d", "quit", True)]).run(subscription, "ann", 900).result, 2700)

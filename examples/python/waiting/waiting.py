@@ -2,7 +2,7 @@
 
 from contextlib import ExitStack
 from dataclasses import dataclass
-from time import time
+from uuid import uuid4
 
 from windrow import Fatal, RunError, sleep, task, wait_for
 
@@ -13,8 +13,9 @@ def trip(parts: list[str]) -> list[str]:
     with ExitStack() as undo:
         bookings = []
         for part in parts:
-            bookings.append(book.delay(part).get())
-            undo.callback(lambda booking: cancel.delay(booking).get(), bookings[-1])
+            key = f"{part}-{uuid4().hex[:8]}"
+            undo.callback(lambda key: cancel.delay(key).get(), key)  # first, because a revoke can come during the booking
+            bookings.append(book.delay(part, key).get())
         wait_for("paid", timeout="72h")
         undo.pop_all()
         return bookings
@@ -56,15 +57,15 @@ def expense(what: str, approvers: list[str]) -> Decision:
 
 
 @task(retry=3)
-def book(part: str) -> str:
+def book(part: str, key: str) -> str:
     if part == "rocket":
         raise Fatal("sold out")
-    return f"{part}-{time():.3f}"
+    return f"booked {key}"
 
 
 @task(retry=10)
-def cancel(booking: str) -> None:
-    print("cancelled", booking)
+def cancel(key: str) -> None:
+    print("cancelled", key)
 
 
 @task(retry=3)
