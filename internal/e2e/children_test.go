@@ -14,6 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/testnode"
 	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/internal/testnode/inprocess"
+	"github.com/windrow-dev/windrow/internal/testnode/source"
 )
 
 // parentSource is a part of sharedGuest whose tasks start other tasks.
@@ -73,15 +74,24 @@ var _ = guest.Handle("squares", func(ctx *guest.Context, in Squares) ([]int, err
 
 // texts waits for results that are large together, and tells their length.
 var _ = guest.Handle("texts", func(ctx *guest.Context, n int) (int, error) {
-	if r := ctx.Resume(); r != nil {
-		texts, err := guest.ResultOf[[]string](r.Runs[0])
-		return len(strings.Join(texts, "")), err
-	}
 	run, err := ctx.Spawn(canvas.Map(canvas.S(".text"), []int{n, n, n}))
 	if err != nil {
 		return 0, err
 	}
-	return 0, guest.Await(nil, guest.Runs(run))
+	texts, err := guest.Get[[]string](ctx, run)
+	return len(strings.Join(texts, "")), err
+})
+
+var _ = guest.Handle("order", func(ctx *guest.Context, _ int) (int, error) {
+	done, timer, began := ctx.Done(), time.After(time.Second), time.Now()
+	if _, err := guest.WaitFor[int](ctx, "never", 1100*time.Millisecond); !errors.Is(err, guest.ErrWaitTimeout) {
+		return 0, err
+	}
+	<-timer
+	if done != ctx.Done() || ctx.Err() != nil || time.Since(began) < time.Second {
+		return 0, errors.New("the clock is wrong")
+	}
+	return guest.WaitFor[int](ctx, "paid")
 })
 
 // twice leaves its place to others.
@@ -192,6 +202,45 @@ func TestChildrenPage(t *testing.T) {
 		got, err := c.SubmitWait(t.Context(), windrow.Call{Task: command, Input: json.RawMessage(strings.Trim(input, "'"))})
 		if err != nil || string(got.Result) != lines[1] {
 			t.Errorf("%s: %+v, %v; the page promises %s", lines[0], got, err, lines[1])
+		}
+	}
+}
+
+const orderInJavaScript = `import { context, sleep, task, waitFor } from "windrow";
+const same = task("same", (n) => n);
+task("order", async () => {
+  const { signal } = context;
+  await Promise.race([waitFor("never"), new Promise((resolve) => setTimeout(resolve, 1100))]);
+  signal.throwIfAborted();
+  const [a, b] = await Promise.all([same.delay(1).get(), waitFor("paid"), sleep("1ms")]);
+  return same.delay(a * b).get({ timeout: "1h" });
+});`
+
+func TestWaits_outlastTheTimeLimitInGoAndJavaScript(t *testing.T) {
+	t.Parallel()
+	c := inprocess.Start(t).Client()
+	parents(t, c)
+	if _, err := source.Push(t, c, "js", "js.js", map[string]string{"js.js": orderInJavaScript}); err != nil {
+		t.Fatal(err)
+	}
+	for _, task := range []string{"kids.order", "js.order"} {
+		call := windrow.Call{Task: task, Input: json.RawMessage("0")}
+		call.SoftTimeout = windrow.After(time.Second)
+		paid, err := c.Submit(t.Context(), call)
+		revoked, err2 := c.Submit(t.Context(), call)
+		if err != nil || err2 != nil {
+			t.Fatal(err, err2)
+		}
+		waiting(t, c, revoked.ID)
+		_, err = c.Revoke(t.Context(), revoked.ID, false)
+		if _, err2 = c.SignalTask(t.Context(), paid.ID, "paid", 7); err != nil || err2 != nil {
+			t.Fatal(err, err2)
+		}
+		if got, err := c.Wait(t.Context(), paid.ID); err != nil || string(got.Result) != "7" {
+			t.Errorf("%+v, %v", got, err)
+		}
+		if got, err := c.Wait(t.Context(), revoked.ID); err != nil || got.State != wire.StateRevoked {
+			t.Errorf("%+v, %v", got, err)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/record"
 	"github.com/windrow-dev/windrow/runtime/source"
 	"github.com/windrow-dev/windrow/sdk/abi"
@@ -46,9 +47,8 @@ func TestWait_inGo(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for with, snapshot := range map[string]bool{"plain": true, "timers": true, "garbage": true, "stat": true, "files": false, "loud": false} {
+	for with, snapshot := range map[string]bool{"plain": true, "timers": true, "garbage": true, "stat": true, "files": false} {
 		t.Run(with, func(t *testing.T) {
-			m.Name = with
 			a := call(m, "steps", `{"input":"`+with+`"}`)
 			run(t, hosts[1], a) // it then has another initialization
 			if takeSteps(t, a, `"function":"main.init.func1","line":41}]`, hosts...) != snapshot {
@@ -56,6 +56,40 @@ func TestWait_inGo(t *testing.T) {
 			}
 		})
 	}
+	t.Run("no image", func(t *testing.T) {
+		a, other := call(m, "steps", `{"input":""}`), newHost(t)
+		a.Args = []string{"loud"}
+		if takeSteps(t, a, "main.go", newHost(t), other) || !strings.HasPrefix(string(run(t, other, a).Log), "\n") {
+			t.Error("a replay has created an image, so new tasks lack the log of the initialization")
+		}
+	})
+	t.Run("initializations in turn", func(t *testing.T) {
+		a, h := call(m, "steps", `{"input":""}`), newHost(t)
+		first := []queue.Outcome{run(t, h, a), run(t, hosts[0], a)}
+		for i := range 8 {
+			run(t, h, continued(a, &first[i%2], `{}`))
+		}
+		if a.Args = []string{"new instance"}; !takeSteps(t, a, "main.go", h) {
+			t.Error("the sandbox has stopped taking images")
+		}
+	})
+	t.Run("shared files", func(t *testing.T) {
+		a, shared := call(m, "steps", `{"input":"files"}`), make(chan string, 10)
+		a.SharesFiles = true
+		a.OnHostCall = func(op int32, data []byte, reply func(int64, []byte)) {
+			var answer []byte
+			if op == abi.OpShare {
+				shared <- string(data)
+			} else if string(data) == "0" {
+				answer = []byte(`{"path":"/tmp/old","size":1}` + "\nx")
+			}
+			reply(0, answer)
+		}
+		takeSteps(t, a, "main.go", hosts...)
+		if len(shared) != 1 || strings.Count(<-shared, `"path"`) != 7 {
+			t.Error("the task has not shared its 7 files once")
+		}
+	})
 }
 
 func TestWait_inJavaScript(t *testing.T) {

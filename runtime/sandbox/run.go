@@ -228,6 +228,9 @@ func (r *runner) instance() (api.Module, error) {
 				return mod, nil
 			}
 		}
+		if !r.function.fits() {
+			r.image.unused = 0 // the image was useful, but a waiting function needs its own
+		}
 		_ = r.close(mod) // nothing of it is used again
 	}
 	if err := r.memory.begin(r.limit()); err != nil {

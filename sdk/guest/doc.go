@@ -86,21 +86,17 @@
 //
 // # Child runs
 //
-// A task starts others with [Context.Spawn]. It does not wait for them during
-// the attempt. It returns [Await] instead, uses no worker slot while it waits,
-// and is called again with their results. Or it returns [Replace], and their
-// result becomes its own. Await stores a state for the next call.
+// A task starts others with [Context.Spawn]. [Get], [WaitFor], [Context.Sleep] and
+// [Context.WaitAny] wait without a worker slot, and the handler keeps its variables.
+// Return [Await] to start afresh instead, or [Replace] to end with the result of a canvas.
 //
 //	func total(ctx *guest.Context, in Order) (int, error) {
-//		if r := ctx.Resume(); r != nil {
-//			prices, err := guest.ResultOf[[]int](r.Runs[0])
-//			return sum(prices), err
-//		}
 //		run, err := ctx.Spawn(canvas.Map(canvas.S(".price"), in.Items))
 //		if err != nil {
 //			return 0, err
 //		}
-//		return 0, guest.Await(nil, guest.Runs(run))
+//		prices, err := guest.Get[[]int](ctx, run)
+//		return sum(prices), err
 //	}
 //
 // # Workflows

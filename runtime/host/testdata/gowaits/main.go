@@ -48,7 +48,7 @@ var _ = guest.Handle("steps", func(ctx *guest.Context, with string) (kept []stri
 
 // A module that prints during its initialization has no image.
 func init() {
-	if os.Args[0] == "loud" {
+	if os.Args[len(os.Args)-1] == "loud" {
 		fmt.Println()
 	}
 }

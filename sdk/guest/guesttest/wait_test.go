@@ -1,0 +1,37 @@
+package guesttest_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/windrow-dev/windrow/sdk/guest"
+	"github.com/windrow-dev/windrow/sdk/guest/guesttest"
+)
+
+var _ = guest.Handle("waits", func(ctx *guest.Context, _ struct{}) (string, error) {
+	other := make(chan error)
+	go func() { other <- ctx.Sleep(time.Hour) }()
+	refused := <-other != nil
+	n, err := guest.Get[int](ctx, "run")
+	if err != nil {
+		return "", errors.Join(err, ctx.Sleep(time.Hour))
+	}
+	_, late := guest.WaitFor[bool](ctx, "paid", time.Hour)
+	paid, err := guest.WaitFor[bool](ctx, "paid")
+	return fmt.Sprint(refused, n, errors.Is(late, guest.ErrWaitTimeout), paid, ctx.Attempt()), err
+})
+
+func TestWaits_endInTheOrderOfTheOptions(t *testing.T) {
+	a := guesttest.Run(t, "waits", nil, guesttest.Ended(guesttest.Success("run", 7)), guesttest.Elapsed(), guesttest.Signal("paid", nil))
+	if got := guesttest.Output[string](t, a); got != "true 7 true true 4" {
+		t.Error(got)
+	}
+	if a = guesttest.Run(t, "waits", nil, guesttest.Revoked()); !a.FailedWith("cancelled") {
+		t.Errorf("after a revoke: %+v", a.Failure)
+	}
+	if a = guesttest.Run(t, "waits", nil); !a.FailedWith("invalid_wait") {
+		t.Errorf("without an end: %+v", a.Failure)
+	}
+}
