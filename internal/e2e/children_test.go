@@ -82,7 +82,7 @@ var _ = guest.Handle("texts", func(ctx *guest.Context, n int) (int, error) {
 	return len(strings.Join(texts, "")), err
 })
 
-var _ = guest.Handle("order", func(ctx *guest.Context, _ int) (int, error) {
+var _ = guest.Handle("payment", func(ctx *guest.Context, _ int) (int, error) {
 	done, timer, began := ctx.Done(), time.After(time.Second), time.Now()
 	if _, err := guest.WaitFor[int](ctx, "never", 1100*time.Millisecond); !errors.Is(err, guest.ErrWaitTimeout) {
 		return 0, err
@@ -206,9 +206,9 @@ func TestChildrenPage(t *testing.T) {
 	}
 }
 
-const orderInJavaScript = `import { context, sleep, task, waitFor } from "windrow";
+const paymentInJavaScript = `import { context, sleep, task, waitFor } from "windrow";
 const same = task("same", (n) => n);
-task("order", async () => {
+task("payment", async () => {
   const { signal } = context;
   await Promise.race([waitFor("never"), new Promise((resolve) => setTimeout(resolve, 1100))]);
   signal.throwIfAborted();
@@ -220,10 +220,10 @@ func TestWaits_outlastTheTimeLimitInGoAndJavaScript(t *testing.T) {
 	t.Parallel()
 	c := inprocess.Start(t).Client()
 	parents(t, c)
-	if _, err := source.Push(t, c, "js", "js.js", map[string]string{"js.js": orderInJavaScript}); err != nil {
+	if _, err := source.Push(t, c, "js", "js.js", map[string]string{"js.js": paymentInJavaScript}); err != nil {
 		t.Fatal(err)
 	}
-	for _, task := range []string{"kids.order", "js.order"} {
+	for _, task := range []string{"kids.payment", "js.payment"} {
 		call := windrow.Call{Task: task, Input: json.RawMessage("0")}
 		call.SoftTimeout = windrow.After(time.Second)
 		paid, err := c.Submit(t.Context(), call)
