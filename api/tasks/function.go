@@ -47,5 +47,5 @@ func (h *Handlers) changeUnfinished(req *endpoint.Request, c command.Command) er
 	case v.State.Final():
 		return submit.Refuse(wire.CodeAlreadyEnded, "task %s has already finished: %s", req.ID, v.State)
 	}
-	return submit.Refuse(wire.CodeConflict, "the run has not reached task %s yet: try again after the steps before it", req.ID)
+	return submit.Refuse(wire.CodeConflict, "the run has not reached task %s yet, so it cannot be restarted", req.ID)
 }

@@ -358,9 +358,7 @@ func (f *function) write(w *command.Writer) {
 	w.Bool(f.revoked)
 	w.Uint(uint64(len(f.inbox)))
 	for _, s := range f.inbox {
-		w.String(s.name)
-		w.Uint(s.number)
-		w.Int(s.size)
+		s.write(w)
 	}
 	w.Bool(f.wait != nil)
 	if x := f.wait; x != nil {
@@ -383,7 +381,7 @@ func readFunction(r *command.Reader) *function {
 	}
 	f.skipped, f.revoked = r.Uint32(), r.Bool()
 	for range r.Count(3) {
-		f.inbox = append(f.inbox, taskSignal{r.String(), r.Uint(), r.Int()})
+		f.inbox = append(f.inbox, readTaskSignal(r))
 	}
 	if r.Bool() {
 		f.wait = &lastWait{runs: r.IDs(), signals: r.Strings(), open: r.IDs(), signal: r.Uint(),

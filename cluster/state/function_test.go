@@ -49,6 +49,7 @@ func (g *generator) functionCommand() command.Command {
 	a := rapid.SampledFrom(all).Draw(g.t, "function")
 	switch namespace := a.Spec.Namespace; g.pick("what", "signal", "signal", "save", "restart", "revoke", "start") {
 	case "signal":
+		a.ID = a.ID.Plus(rapid.Uint32Range(0, 1).Draw(g.t, "next task"))
 		return &command.SignalTask{Namespace: namespace, ID: a.ID, Name: g.pick("signal", "a", "b"), Value: []byte("1")}
 	case "save":
 		return &command.SaveRecord{ID: a.ID, Fence: a.Fence, Record: *g.record()}
@@ -205,6 +206,26 @@ func TestFunction_receivesEachSignalOnce(t *testing.T) {
 	r.wantNothingLeft()
 }
 
+func TestFunction_receivesSignalsFromBeforeItsTurn(t *testing.T) {
+	for _, action := range []command.RunAction{command.ActionResume, command.ActionCancel} {
+		r := newFunctionRig(t)
+		r.finish(r.id, done("1"))
+		r.entry(&command.Submit{Namespace: "default", Runs: []command.NewRun{childRun(9, 1, "mod")}},
+			&command.ControlRun{Namespace: "default", ID: childID(9), Action: command.ActionPause})
+		if r.id = childID(9).Plus(1); r.m.Alive(r.id) || r.signal("b", "1") != command.OK {
+			t.Fatal("the task exists, or the signal was refused")
+		}
+		r.reload()
+		if r.do(&command.ControlRun{Namespace: "default", ID: childID(9), Action: action}); action == command.ActionResume {
+			r.signal("a", "2")
+			r.waits(forSignals)
+			r.want("b=1")
+			r.finish(r.id, done("1"))
+		}
+		r.wantNothingLeft()
+	}
+}
+
 func TestFunction_keepsItsAnswerAndTheResultsOfItsChildren(t *testing.T) {
 	r := newFunctionRig(t)
 	r.do(&command.Submit{Namespace: "default", Runs: []command.NewRun{childRun(3, 1, "mod")}, Holder: r.id})
@@ -293,7 +314,8 @@ func TestFunction_staysRevokedIfItsFirstWaitIsRefused(t *testing.T) {
 }
 
 func TestFunction_endsAtOnce(t *testing.T) {
-	for _, c := range []command.Command{&command.Revoke{Namespace: "default", ID: id(1), Terminate: true}, &command.Purge{Namespace: "default", Queue: "default"}} {
+	for _, c := range []command.Command{&command.Revoke{Namespace: "default", ID: id(1), Terminate: true},
+		&command.Purge{Namespace: "default", Queue: "default"}} {
 		r := newFunctionRig(t)
 		r.waits(forSignals)
 		r.do(c)

@@ -15,14 +15,12 @@ import (
 // run.
 const maxRevokedSpans = 10_000
 
-// revokeUpcoming revokes a task of a run that does not exist yet. If the task
-// has a node of its own, the node ends immediately. An item of a map, or a task
-// of a run that has not started, ends later.
-func (m *Machine) revokeUpcoming(namespace string, id queue.ID) *command.Result {
+// upcoming returns the run and the node of a task that does not exist yet.
+func (rs *runs) upcoming(m *Machine, namespace string, id queue.ID) (*run, uint32, *command.Result) {
 	notFound := command.Refuse(command.CodeNotFound, "no_open_task", id)
-	r := m.runs.byID[id.Run()]
+	r := rs.byID[id.Run()]
 	if r == nil || r.namespace != namespace || r.hidden() || id.Ordinal() == 0 {
-		return notFound
+		return nil, 0, notFound
 	}
 	if r.progress == nil && r.workflow == nil {
 		m.beginStaged(r)
@@ -30,15 +28,26 @@ func (m *Machine) revokeUpcoming(namespace string, id queue.ID) *command.Result 
 	place := id.Ordinal() - 1
 	n, index := r.plan.graph().At(place)
 	if n == workflow.NoNode || workflow.PlaceOf(r.base(n), r.clears()[n])+index != place {
-		return notFound
+		return nil, 0, notFound
 	}
 	if r.progress != nil {
 		if state, made, _ := r.progress.State(n); state.Final() || index < made {
-			return notFound
+			return nil, 0, notFound
 		}
 	}
+	return r, n, nil
+}
+
+// revokeUpcoming revokes a task of a run that does not exist yet. If the task
+// has a node of its own, the node ends immediately. An item of a map, or a task
+// of a run that has not started, ends later.
+func (m *Machine) revokeUpcoming(namespace string, id queue.ID) *command.Result {
+	r, n, refused := m.runs.upcoming(m, namespace, id)
+	if refused != nil {
+		return refused
+	}
 	if !r.begun() || r.plan.graph().Kind(n) != workflow.Task {
-		return m.rememberRevoked(r, place)
+		return m.rememberRevoked(r, id.Ordinal()-1)
 	}
 	if s, ok := r.progress.Mark(n, queue.Revoked); ok {
 		m.entry.Spend()

@@ -25,6 +25,7 @@ type run struct {
 	parent        queue.ID             // the task that started it
 	holder        queue.ID             // the task that can ask for its result, see heldRun
 	ofFunction    bool                 // it descends from a function that waits, see leaveFamily
+	early         []earlySignal        // oldest first
 	root          queue.ID             // the task or run from which it descends, see family
 	tasks         int64                // number of tasks that it can create
 	bytes         int64                // size of its graph
@@ -226,6 +227,9 @@ func (m *Machine) forgetRun(r *run) {
 	m.entry.Charge(len(r.plan.parts) + len(r.specs))
 	m.unpin(r)
 	m.forgetRevoked(r)
+	for _, s := range r.early {
+		s.drop(m, r.namespace, s.task)
+	}
 	m.runs.leaveFamily(r)
 	m.remeasureRun(r, 0, 0, 0)
 	delete(m.runs.byID, r.id)

@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"pgregory.net/rapid"
@@ -157,7 +158,7 @@ func runsOf(m *Machine, b *strings.Builder) {
 		fmt.Fprintf(b, "deciding %s\n", v.ID)
 	}
 	for _, r := range m.runs.inOrder() {
-		for _, t := range m.tasks.awaiting[r.id] {
+		for _, t := range slices.SortedFunc(slices.Values(m.tasks.awaiting[r.id]), func(a, b *task) int { return int(a.Seq) - int(b.Seq) }) { // as runHasEnded
 			fmt.Fprintf(b, "awaited by %s, which waits for %d\n", t.id, len(t.extra.deferral.wait))
 		}
 		fmt.Fprintf(b, "run %s %s parts %d blobs %d holds %d order %d paused %v\n", r.id, r.kind, len(r.plan.parts), len(r.plan.blobs), len(r.holds), r.order,

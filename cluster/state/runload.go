@@ -8,6 +8,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -83,9 +84,13 @@ func (r *run) record() []byte {
 	w.String(r.parentFault)
 	w.Uint(uint64(r.passing.node))
 	w.Uint(uint64(r.passing.index))
-	if r.ofFunction || !r.holder.IsZero() {
+	if r.ofFunction || !r.holder.IsZero() || len(r.early) > 0 {
 		w.Bool(r.ofFunction)
 		w.ID(r.holder)
+	}
+	for _, s := range r.early {
+		s.write(w)
+		w.ID(s.task)
 	}
 	return w.Done()
 }
@@ -107,6 +112,11 @@ func (m *Machine) loadRun(v []byte, scan Scan) (*run, error) {
 	r.root, r.parentFault, r.passing = rd.ID(), rd.String(), nodeTask{rd.Uint32(), rd.Uint32()}
 	if rd.HasMore() {
 		r.ofFunction, r.holder = rd.Bool(), rd.ID()
+	}
+	for rd.HasMore() {
+		s := earlySignal{readTaskSignal(rd), rd.ID()}
+		r.early = append(r.early, s)
+		m.quotas.Add(r.namespace, quota.Amounts{Bytes: s.size})
 	}
 	if !r.root.IsZero() {
 		m.runs.joinFamily(r)

@@ -122,6 +122,7 @@ func (m *Machine) makeNodeTask(r *run, s workflow.Action) {
 	t := m.makeTask(&call, m.specOf(spec.key, &spec.Spec, spec.module))
 	t.flags |= flagRun
 	m.enter(t)
+	r.passSignals(m, t)
 	m.countsOf(t).Count(history.Submitted)
 	if taken {
 		m.entry.Spend()

@@ -98,8 +98,8 @@ func TestExpiry_deletesOnceItsMinuteHasPassed(t *testing.T) {
 		t.Fatalf("next expiry at %d s, want 120", got/sec)
 	}
 	tick(t, s, 119*sec)
-	if n := kept(t, s); n != 12 {
-		t.Fatalf("%d keys before the time, want 12", n)
+	if n := kept(t, s); n != 15 {
+		t.Fatalf("%d keys before the time, want 15", n)
 	}
 	tick(t, s, 120*sec)
 	if n := kept(t, s); n != 0 {
@@ -128,7 +128,7 @@ func TestExpiry_earlierListsMayComeLater(t *testing.T) {
 		t.Fatalf("next expiry %d min, want 7", got/minute)
 	}
 	tick(t, s, 8*minute)
-	if n := kept(t, s); n != 4 {
+	if n := kept(t, s); n != 5 {
 		t.Fatalf("%d keys left, want those of the first task", n)
 	}
 	tick(t, s, 1000*minute)
@@ -144,7 +144,7 @@ func TestExpiry_isBoundedAndGoesOn(t *testing.T) {
 	finish(s, 0, minute, 0, tasks)
 	mustCheckpoint(t, s)
 	tick(t, s, 2*minute)
-	if n := kept(t, s); n != 4*(tasks-sweepTasks) {
+	if n := kept(t, s); n != 5*(tasks-sweepTasks) {
 		t.Fatalf("%d keys after one sweep of %d tasks", n, tasks)
 	}
 	// An unfinished sweep continues after a restart and in a restored store.
@@ -154,7 +154,7 @@ func TestExpiry_isBoundedAndGoesOn(t *testing.T) {
 	for _, d := range []string{dir, other} {
 		s = mustOpen(t, small(d))
 		tick(t, s, 2*minute)
-		if n := kept(t, s); n != 4*500 {
+		if n := kept(t, s); n != 5*500 {
 			t.Fatalf("%d keys after the second sweep", n)
 		}
 		tick(t, s, 2*minute)
