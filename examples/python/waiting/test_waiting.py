@@ -18,7 +18,7 @@ class Waiting(unittest.TestCase):
         for error, outcome in {
             "fatal": testing.run(trip, ["train", "hotel", "rocket"]),
             "TimeoutError": testing.run(trip, ["train", "hotel"]),
-            "cancelled": testing.Node(revoke_after="1h").run(trip, ["train", "hotel"]),
+            "revoked": testing.Node(revoke_after="1h").run(trip, ["train", "hotel"]),
         }.items():
             self.assertEqual((outcome.error.type, calls(outcome, "cancel")[-2:]), (error, ["hotel", "train"]))
 

@@ -202,7 +202,7 @@ class Children(unittest.TestCase):
 
     def test_revoke_runs_finally(self):
         outcome = testing.Node(revoke_after="100h").run(fulfil)
-        self.assertEqual((outcome.error.type, outcome.error.retry, outcome.log), ("cancelled", False, "released 3\n"))
+        self.assertEqual((outcome.error.type, outcome.error.retry, outcome.log), ("revoked", False, "released 3\n"))
 
     def test_first_of_several(self):
         signals = [(1, "b", 1), (2, "b", False), (3, "a", {"of": 3, "value": 9})]

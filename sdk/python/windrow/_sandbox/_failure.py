@@ -53,6 +53,8 @@ def report(error: BaseException, task: Task[Any, Any] | None = None) -> int:
     """Ends the attempt with an exception. It returns the result of the entry point."""
     if isinstance(error, SystemExit) and not error.code:
         return 0
+    if isinstance(error, Cancelled) and _wait.function.is_cancelled:
+        return 0  # so that the children of its clean-up start. The cluster ends the task as revoked
     failure = describe(error, task)
     if advice := _user_module.advice(error) or (_advice(error) if task else _environment.advice(error)):  # during an upload, the command line knows more
         failure["message"] += f": {advice}"

@@ -82,11 +82,16 @@ def start_workflow(name: str, params: dict[str, Any]) -> Result:
 
 
 def send_signal(run_id: str, name: str, content: Any = None) -> None:
-    """Sends a signal to a run. Its step ``workflow.signal(name)`` then ends with the content as its result."""
+    """Sends a signal to the run or the task with this id. Its ``workflow.signal(name)`` or ``wait_for(name)`` returns the content."""
     if _host.in_task():
         raise TypeError("a task cannot send signals: call send_signal in an ordinary program")
     path = f"/v1/runs/{urllib.parse.quote(run_id, '')}/signals/{urllib.parse.quote(name, '')}"
-    request("POST", path, content)
+    try:
+        request("POST", path, content)
+    except APIError as e:
+        if e.status != 404:
+            raise
+        client().signal_task(run_id, name, content)
 
 
 @functools.cache

@@ -186,7 +186,10 @@ class Node:
                 host.outcome.error = host.unexplained()
             if host.outcome.error and not self.echo:
                 host.outcome.error._advice = self._advice(task, host.outcome.error)
-            if not host.finish():
+            continues = host.finish()
+            if host.is_revoked and not host.outcome.error:
+                host.outcome.error = Error({"type": "revoked", "message": "the task was revoked", "retry": False})
+            if host.is_revoked or not continues:
                 return host.outcome
             call["resume"] = host.resume()
             call["attempt"] = self.attempt + len(host.outcome.waits)
@@ -277,6 +280,7 @@ class _Host:
         self.started: dict[str, dict[str, Any]] = {}  # canvases whose run has not begun
         self.ended: dict[str, dict[str, Any]] = {}
         self.waits: dict[str, Any] | None = None
+        self.is_revoked = False
         self.now = 0.0  # seconds that the task has waited
         self.signals = sorted(((_duration.seconds(at), name, value) for at, name, value in node.signals), key=lambda signal: signal[0])
         self.mistake: Exception | None = None  # of the test itself
@@ -374,7 +378,7 @@ class _Host:
         if self.now == math.inf or len(self.outcome.waits) > _MAX_WAITS:
             raise LookupError(f'task {self.task.name} would wait for ever: pass testing.Node(signals=[("1h", NAME, CONTENT)]) or revoke_after')
         if revoke <= self.now:
-            resume["cancelled"] = True
+            resume["cancelled"] = self.is_revoked = True
         elif signal[0] <= self.now:
             self.signals.remove(signal)
             resume["signal"] = {"name": signal[1], "value": signal[2]}
