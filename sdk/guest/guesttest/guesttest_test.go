@@ -33,7 +33,9 @@ func TestRun(t *testing.T) {
 // TestEndings verifies that mistakes in the test or the module end the test.
 func TestEndings(t *testing.T) {
 	for want, run := range map[string]func(testing.TB){
-		`no task "third"; its tasks are [publish sum_of_halves half_of_it late greet patience half order sync waits]`: func(t testing.TB) { guesttest.Run(t, "third", 1) },
+		`no task "third"; its tasks are [publish sum_of_halves half_of_it late greet patience half order sync waits]`: func(t testing.TB) {
+			guesttest.Run(t, "third", 1)
+		},
 		"the call is not valid JSON":                 func(t testing.TB) { guesttest.Run(t, "half", make(chan int)) },
 		"the attempt failed: error: odd":             func(t testing.TB) { guesttest.Output[int](t, guesttest.Run(t, "half", 3)) },
 		"cannot decode the output as string: json: ": func(t testing.TB) { guesttest.Output[string](t, guesttest.Run(t, "half", 4)) },

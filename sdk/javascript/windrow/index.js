@@ -2,7 +2,9 @@
 export { assetEvents, emit } from "./src/asset.js";
 export { chain, chord, group } from "./src/canvas.js";
 export { context, loadCheckpoint, progress, saveCheckpoint } from "./src/context.js";
-export { Cancelled, DefinitionError, Fatal, HostError, InvalidArguments, InvalidResult, Retry, RunError, Skip, SoftTimeout, TaskError, TimeoutError } from "./src/errors.js";
+export {
+  Cancelled, DefinitionError, Fatal, HostError, InvalidArguments, InvalidResult, Retry, RunError, Skip, SoftTimeout, TaskError, TimeoutError,
+} from "./src/errors.js";
 export { http } from "./src/http.js";
 export { defer, replace, sleep, waitFor } from "./src/run.js";
 export * as schema from "./src/schema.js";

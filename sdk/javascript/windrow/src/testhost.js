@@ -1,5 +1,7 @@
 // The host of tasks in tests. It records what a task reports, and runs its children at once.
-import { CHANGE, COMMIT, DEFER, DISCARD, EMIT, EVENTS, FAIL, GET, KEEP, KEPT, LOG, OUTPUT, PROGRESS, REMAINING, REPLACE, SECRET, SPAWN, VARIABLE, WAIT } from "./host.js";
+import {
+  CHANGE, COMMIT, DEFER, DISCARD, EMIT, EVENTS, FAIL, GET, KEEP, KEPT, LOG, OUTPUT, PROGRESS, REMAINING, REPLACE, SECRET, SPAWN, VARIABLE, WAIT,
+} from "./host.js";
 import { runCanvas } from "./eager.js";
 
 const encoder = new TextEncoder(), decoder = new TextDecoder();
