@@ -83,6 +83,7 @@ var _ = guest.Handle("texts", func(ctx *guest.Context, n int) (int, error) {
 })
 
 var _ = guest.Handle("payment", func(ctx *guest.Context, _ int) (int, error) {
+	defer ctx.Spawn(canvas.S(".text", 1))
 	done, timer, began := ctx.Done(), time.After(time.Second), time.Now()
 	if _, err := guest.WaitFor[int](ctx, "never", 1100*time.Millisecond); !errors.Is(err, guest.ErrWaitTimeout) {
 		return 0, err
@@ -207,10 +208,10 @@ func TestChildrenPage(t *testing.T) {
 }
 
 const paymentInJavaScript = `import { context, sleep, task, waitFor } from "windrow";
-const same = task("same", (n) => n);
+const same = task("same", (n) => n), cleanUp = task("text", () => {});
 task("payment", async () => {
   const { signal } = context;
-  await Promise.race([waitFor("never"), new Promise((resolve) => setTimeout(resolve, 1100))]);
+  await Promise.race([waitFor("never"), new Promise((resolve) => setTimeout(resolve, 1100))]).finally(() => cleanUp.delay());
   signal.throwIfAborted();
   const [a, b] = await Promise.all([same.delay(1).get(), waitFor("paid"), sleep("1ms")]);
   return same.delay(a * b).get({ timeout: "1h" });
@@ -241,6 +242,13 @@ func TestWaits_outlastTheTimeLimitInGoAndJavaScript(t *testing.T) {
 		}
 		if got, err := c.Wait(t.Context(), revoked.ID); err != nil || got.State != wire.StateRevoked {
 			t.Errorf("%+v, %v", got, err)
+		}
+		cleanUps := 0
+		for range c.Tasks(t.Context(), windrow.TaskFilter{Task: strings.Replace(task, "payment", "text", 1)}) {
+			cleanUps++
+		}
+		if cleanUps != 2 {
+			t.Errorf("%s has started %d clean-ups", task, cleanUps)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package guest
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"strings"
@@ -51,6 +52,9 @@ func serve(h Host, envelope []byte, strict bool) int32 {
 		}
 	}
 	if err != nil {
+		if ctx.cancelled && errors.Is(err, ErrCancelled) {
+			_ = ctx.Sleep(1) // starts the children of its clean-up, which a failure would drop
+		}
 		if stopped(ctx, err) {
 			return stop(ctx, err)
 		}

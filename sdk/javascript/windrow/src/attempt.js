@@ -1,6 +1,6 @@
 // Runs one attempt of a task and reports its outcome to the host.
-import { ask, FAIL, LOG, OUTPUT, REMAINING } from "./host.js";
-import { Fatal, InvalidArguments, InvalidResult, Skip, SoftTimeout, failure, trace } from "./errors.js";
+import { ask, FAIL, LOG, OUTPUT, REMAINING, WAIT } from "./host.js";
+import { Cancelled, Fatal, InvalidArguments, InvalidResult, Skip, SoftTimeout, failure, trace } from "./errors.js";
 import { argumentsOf } from "./input.js";
 import { Waits } from "./waits.js";
 import { tasks } from "./task.js";
@@ -54,6 +54,8 @@ export class Attempt {
       else if (result !== undefined) ask(this.host, OUTPUT, encoded(result));
       return 0;
     } catch (error) {
+      // A last wait starts the children of the clean-up, which a failure would drop.
+      if (error instanceof Cancelled) this.host.call(WAIT, JSON.stringify({ runs: [], signals: [], after: "1ms", cancelled: true }));
       return fail(this.host, error);
     }
   }
