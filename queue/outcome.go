@@ -113,7 +113,10 @@ var fromOutside = map[string]bool{ErrTimeout: true, ErrCPUTimeout: true, ErrOutO
 
 // IsFromOutside reports whether the error has ended an attempt from outside, so that the code of
 // the task could not handle it. A timeout is an example.
-func (e *Error) IsFromOutside() bool { return fromOutside[e.Type] }
+func (e *Error) IsFromOutside() bool { return fromOutside[e.Type] && !e.Postpones() }
+
+// Postpones reports whether a worker could not continue a function from its record. The next attempt then uses up no retry.
+func (e *Error) Postpones() bool { return e.Type == ErrUnavailable && e.After > 0 }
 
 // ExitTempFail is EX_TEMPFAIL, the exit code with which a command asks for a
 // retry.

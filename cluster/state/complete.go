@@ -69,6 +69,8 @@ func (m *Machine) applyOutcome(t *task, r *command.TaskResult) {
 		m.requestResultDecision(t, o, worker)
 	case o.OK:
 		m.end(t, queue.Success, o, worker)
+	case o.Error.Postpones() && t.flags&flagRevoked == 0:
+		m.scheduleRetry(t, o, worker)
 	case o.Error.Type == queue.ErrRevoked || t.flags&flagRevoked != 0 || t.cleansUp() && (t.lastWait() == nil || !t.spec.Retry.Allows(o.Error, t.retries)):
 		if o.Error.Type == queue.ErrRevoked {
 			why := m.runs.whyRevoked(t)
@@ -161,7 +163,12 @@ func failedRequest(o *queue.Outcome, e *queue.Error) queue.Outcome {
 // scheduleRetry schedules the next attempt of a task.
 func (m *Machine) scheduleRetry(t *task, o *queue.Outcome, worker string) {
 	random := m.random(t)
-	t.retries++
+	if o.Error.Postpones() {
+		t.ensureFunction().skipped++
+		t.extra.resumes++
+	} else {
+		t.retries++
+	}
 	m.countsOf(t).Count(history.Retry)
 	delay := o.Error.After
 	if delay <= 0 {

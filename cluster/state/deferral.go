@@ -138,13 +138,13 @@ func (m *Machine) deferTask(t *task, o *queue.Outcome, worker string) {
 		t.beginWait(m, o)
 		return
 	}
-	d.until = m.entry.After(m.minPause(x.resumes, true))
+	d.until = m.entry.After(m.minPause(t.deferrals(), true))
 	w := command.NewWriter(nil)
 	w.Bytes(o.Defer.State)
 	w.IDs(o.Defer.Wait)
 	m.entry.Put(keys.Resume(m.entry.Shard, t.id), w.Done())
 	m.countBlocked(t)
-	pause := m.minPause(x.resumes, false)
+	pause := m.minPause(t.deferrals(), false)
 	switch {
 	case o.Defer.After > 0:
 		m.wait(t, m.entry.After(max(o.Defer.After, pause)))

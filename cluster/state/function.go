@@ -115,6 +115,9 @@ func (t *task) lastWait() *lastWait {
 // cleansUp reports whether the task was revoked, and continues only so that its function can clean up.
 func (t *task) cleansUp() bool { return t.function() != nil && t.extra.function.revoked }
 
+// deferrals returns how often the task was deferred, without the waits of its function.
+func (t *task) deferrals() uint32 { return t.resumes() - cmp.Or(t.function(), &function{}).skipped }
+
 // minSleep is the shortest time limit of a wait, in nanoseconds.
 const minSleep = int64(1e6)
 
@@ -136,6 +139,9 @@ func (t *task) beginWait(m *Machine, o *queue.Outcome) {
 	m.countBlocked(t)
 }
 
+// spareBytes, and half of the quota, must be free for the record of a failed attempt. No task needs it, and the size of its code is not known yet.
+const spareBytes = 256 << 20
+
 // settleRecords applies the end of an attempt to the records of its task, except that beginWait stores the next one.
 func (t *task) settleRecords(m *Machine, o *queue.Outcome) {
 	if t.function() == nil && o.Record == nil {
@@ -154,7 +160,7 @@ func (t *task) settleRecords(m *Machine, o *queue.Outcome) {
 		}
 	}
 	if !o.OK {
-		if o.Record != nil && f.failed.admit(m, t.spec.Namespace, o.Record) != nil {
+		if limit := m.quotas.Of(t.spec.Namespace).Limits.Of(command.QuotaBytes); m.admitTasks(t.spec.Namespace, 0, max(limit/2, spareBytes)) != nil {
 			o.Record = nil
 		}
 		f.failed.replace(m, t, keys.KindFailedRecord, o.Record)
@@ -331,7 +337,7 @@ func (m *Machine) Continuation(id queue.ID) (c Continuation) {
 		return c
 	}
 	f := cmp.Or(t.function(), &function{})
-	c = Continuation{Namespace: t.spec.Namespace, Deferred: t.resumes() > f.skipped, Recorded: f.record.size > 0}
+	c = Continuation{Namespace: t.spec.Namespace, Deferred: t.deferrals() > 0, Recorded: f.record.size > 0}
 	if w := f.wait; w != nil {
 		c.Waited, c.Runs, c.Open, c.Cancelled = true, w.runs, w.open, w.cancelled
 		if i := slices.IndexFunc(f.inbox, func(s taskSignal) bool { return s.number == w.signal }); i >= 0 {

@@ -70,7 +70,7 @@ func (w *Worker) answer(j *job, a *host.Attempt) {
 			case OpRecordKey, OpSaveRecord:
 				reply(abi.CodeUnknown, nil)
 			case frame.OpExtendRecord:
-				reply(w.extendRecord(ctx, j, a.Record, data))
+				reply(w.records.extend(ctx, j, a.Record, data))
 			default:
 				reply(w.performHostCall(ctx, j, &HostCall{ID: j.id, Fence: j.fence, Op: op, Data: data, Namespace: a.Module.Namespace}))
 			}

@@ -100,6 +100,7 @@ func (w *Worker) prepare(ctx context.Context, j *job, a *workerproto.Assignment,
 	if err != nil {
 		return nil, &fault{err: unavailable("decode the payload: %v", err)}, true
 	}
+	j.namespace, j.continues = a.Spec.Namespace, p.Record != nil
 	digest := a.Digest
 	if program, ok := builtin.Program(a.Spec); ok {
 		digest = program
@@ -134,8 +135,8 @@ func (w *Worker) prepare(ctx context.Context, j *job, a *workerproto.Assignment,
 	if p.Files != nil {
 		j.files = &sharedFiles{layers: p.Files}
 	}
-	if j.namespace = a.Spec.Namespace; p.Record != nil {
-		return made, w.openRecord(ctx, j, made, p.Record), true
+	if j.continues {
+		return made, w.records.open(ctx, j, made, p.Record), true
 	}
 	return made, nil, true
 }

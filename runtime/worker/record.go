@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
@@ -25,25 +26,35 @@ const (
 	failedRecordWithin = 2 * time.Second
 	// recordTries is the number of tries to store the record of a wait. Their pauses add up to about two minutes.
 	recordTries = 18
+	// keyTries is that number if the key is refused, which a server also does while it stops. They take about five seconds.
+	keyTries = 7
 )
 
-// errNoKey reports that the servers have refused the key, so that another try does not help.
+// errNoKey reports that the servers have refused the key.
 var errNoKey = errors.New("the key for the records of functions is not available")
 
-// recordKey returns the key of a job's namespace. A session remembers it; the next one can belong to a restored cluster.
-func (w *Worker) recordKey(ctx context.Context, j *job) (*recordkey.Key, error) {
-	w.mu.Lock()
+// records encrypts, stores and loads the records of functions.
+type records struct {
+	cfg  *Config
+	slow *sync.WaitGroup // of the worker
+	code host.CodeStore  // only loads. Each session stores its own, because the next one can belong to a restored cluster
+	mu   sync.Mutex      // protects the keys of sessions
+}
+
+// key returns the key of a job's namespace. A session remembers it; the next one can belong to a restored cluster.
+func (rs *records) key(ctx context.Context, j *job) (*recordkey.Key, error) {
+	rs.mu.Lock()
 	key := j.session.keys[j.namespace]
-	w.mu.Unlock()
+	rs.mu.Unlock()
 	if key != nil {
 		return key, nil
 	}
-	if w.cfg.HostCalls == nil {
+	if rs.cfg.HostCalls == nil {
 		return nil, errNoKey
 	}
 	ctx, cancel := context.WithTimeout(ctx, environmentWithin)
 	defer cancel()
-	code, data := w.cfg.HostCalls.HandleHostCall(ctx, &HostCall{ID: j.id, Fence: j.fence, Op: OpRecordKey, Namespace: j.namespace})
+	code, data := rs.cfg.HostCalls.HandleHostCall(ctx, &HostCall{ID: j.id, Fence: j.fence, Op: OpRecordKey, Namespace: j.namespace})
 	switch {
 	case ctx.Err() != nil:
 		return nil, fmt.Errorf("ask for the key of the records: %w", ctx.Err())
@@ -52,22 +63,22 @@ func (w *Worker) recordKey(ctx context.Context, j *job) (*recordkey.Key, error) 
 	case len(data) != len(key):
 		return nil, errNoKey
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
 	j.session.keys[j.namespace] = (*recordkey.Key)(data)
 	return j.session.keys[j.namespace], nil
 }
 
-// openRecord lets an attempt continue from an encoded record, with its code and its secrets.
-func (w *Worker) openRecord(ctx context.Context, j *job, a *host.Attempt, encoded []byte) *fault {
+// open lets an attempt continue from an encoded record, with its code and its secrets.
+func (rs *records) open(ctx context.Context, j *job, a *host.Attempt, encoded []byte) *fault {
 	r, err := queue.DecodeRecord(encoded)
 	if err == nil && r.Blob != "" {
-		r.Data, err = w.cfg.Blobs.Get(ctx, r.Blob)
+		r.Data, err = rs.cfg.Blobs.Get(ctx, r.Blob)
 	}
 	if err != nil {
 		return passing("fetch the record of the function: %v", err)
 	}
-	key, err := w.recordKey(ctx, j)
+	key, err := rs.key(ctx, j)
 	if err != nil {
 		return passing("%v", err)
 	}
@@ -75,27 +86,27 @@ func (w *Worker) openRecord(ctx context.Context, j *job, a *host.Attempt, encode
 	if a.Record, secrets, err = key.OpenRecord(r.Data, j.id.String()); err != nil {
 		return &fault{err: &queue.Error{Type: queue.ErrInputDamaged, Message: "cannot read the record of the function: " + err.Error()}}
 	}
-	if a.Module, err = w.loadCode(ctx, a.Module, r.Code, key); err != nil {
+	if a.Module, err = rs.code.Load(ctx, rs.cfg.Blobs, key, a.Module, r.Code); err != nil {
 		return passing("fetch the code of the function: %v", err)
 	}
 	j.recordCode = r.Code
 	return j.addSecrets(nil, secrets)
 }
 
-// sealRecord encrypts a record, and stores the blobs that it needs.
-func (w *Worker) sealRecord(ctx context.Context, j *job, plain []byte) (*queue.Record, error) {
-	key, err := w.recordKey(ctx, j)
+// seal encrypts a record, and stores the blobs that it needs.
+func (rs *records) seal(ctx context.Context, j *job, plain []byte) (*queue.Record, error) {
+	key, err := rs.key(ctx, j)
 	if err != nil {
 		return nil, err
 	}
 	r := &queue.Record{Data: key.SealRecord(plain, j.secrets.Load().Secrets(), j.id.String()), Code: j.recordCode}
-	if r.Code == nil {
-		if r.Code, err = w.storeCode(ctx, j, key); err != nil {
+	if code := j.code.Load(); r.Code == nil && code != nil {
+		if r.Code, err = j.session.code.Save(ctx, rs.cfg.Blobs, key, code); err != nil {
 			return nil, fmt.Errorf("store the code: %w", err)
 		}
 	}
 	if len(r.Data) > queue.MaxInlineRecord {
-		if r.Blob, err = w.put(ctx, r.Data); err != nil {
+		if r.Blob, err = put(ctx, rs.cfg.Blobs, r.Data); err != nil {
 			return nil, err
 		}
 		r.Data = nil
@@ -104,27 +115,27 @@ func (w *Worker) sealRecord(ctx context.Context, j *job, plain []byte) (*queue.R
 	return r, err
 }
 
-// sealWithRetries is sealRecord for a record that the task needs.
-func (w *Worker) sealWithRetries(ctx context.Context, j *job, plain []byte) (*queue.Record, error) {
+// sealWithRetries is seal for a record that the task needs.
+func (rs *records) sealWithRetries(ctx context.Context, j *job, plain []byte) (*queue.Record, error) {
 	for try := 1; ; try++ {
-		r, err := w.sealRecord(ctx, j, plain)
-		if err == nil || try == recordTries || errors.Is(err, errNoKey) || errors.Is(err, host.ErrCodeLost) || ctx.Err() != nil {
+		r, err := rs.seal(ctx, j, plain)
+		if err == nil || try == recordTries || try >= keyTries && errors.Is(err, errNoKey) || errors.Is(err, host.ErrCodeLost) || ctx.Err() != nil {
 			return r, err
 		}
-		w.log.Warn("failed to store the record of a function, retrying", "task_id", j.id.String(), "error", err)
+		rs.cfg.Logger.Warn("failed to store the record of a function, retrying", "task_id", j.id.String(), "error", err)
 		pause(ctx, min(firstOffer<<(try-1), lastOffer))
 	}
 }
 
-// storeRecord replaces the record in an outcome with an encrypted one. It returns false if ctx has ended.
-func (w *Worker) storeRecord(ctx context.Context, j *job) bool {
+// store replaces the record in an outcome with an encrypted one. It returns false if ctx has ended. life is that of the worker.
+func (rs *records) store(ctx, life context.Context, j *job) bool {
 	var err error
 	switch o := j.outcome; {
 	case o.Record == nil:
 	case !o.OK:
-		o.Record = w.sealFailed(j, o.Record.Data)
+		o.Record = rs.sealFailed(life, j, o.Record.Data)
 	default:
-		if o.Record, err = w.sealWithRetries(ctx, j, o.Record.Data); err != nil {
+		if o.Record, err = rs.sealWithRetries(ctx, j, o.Record.Data); err != nil {
 			o.Fail(unavailable("the function cannot wait: %v", err))
 		}
 	}
@@ -132,15 +143,15 @@ func (w *Worker) storeRecord(ctx context.Context, j *job) bool {
 }
 
 // sealFailed returns the record of a failed attempt, or nil if that takes long. The code is then still stored, for later failures.
-func (w *Worker) sealFailed(j *job, plain []byte) *queue.Record {
+func (rs *records) sealFailed(life context.Context, j *job, plain []byte) *queue.Record {
 	sealed := make(chan *queue.Record, 1)
-	w.slow.Go(func() {
-		ctx, cancel := context.WithTimeout(w.ctx, storeWithin)
+	rs.slow.Go(func() {
+		ctx, cancel := context.WithTimeout(life, storeWithin)
 		defer cancel()
-		r, err := w.sealRecord(ctx, j, plain)
+		r, err := rs.seal(ctx, j, plain)
 		if err != nil {
 			r = nil
-			w.log.Debug("dropped the record of a failed attempt", "task_id", j.id.String(), "error", err)
+			rs.cfg.Logger.Debug("dropped the record of a failed attempt", "task_id", j.id.String(), "error", err)
 		}
 		sealed <- r
 	})
@@ -152,14 +163,14 @@ func (w *Worker) sealFailed(j *job, plain []byte) *queue.Record {
 	}
 }
 
-// extendRecord performs frame.OpExtendRecord.
-func (w *Worker) extendRecord(ctx context.Context, j *job, record, more []byte) (code int64, data []byte) {
+// extend performs frame.OpExtendRecord.
+func (rs *records) extend(ctx context.Context, j *job, record, more []byte) (code int64, data []byte) {
 	if len(record)+len(more) > frame.MaxRecord {
 		return abi.CodeSize, []byte("the record of the function is too large")
 	}
-	r, err := w.sealWithRetries(ctx, j, slices.Concat(record, more))
+	r, err := rs.sealWithRetries(ctx, j, slices.Concat(record, more))
 	if err != nil {
 		return abi.CodeRefused, []byte(err.Error())
 	}
-	return w.cfg.HostCalls.HandleHostCall(ctx, &HostCall{ID: j.id, Fence: j.fence, Op: OpSaveRecord, Data: r.Append(nil), Namespace: j.namespace})
+	return rs.cfg.HostCalls.HandleHostCall(ctx, &HostCall{ID: j.id, Fence: j.fence, Op: OpSaveRecord, Data: r.Append(nil), Namespace: j.namespace})
 }

@@ -47,6 +47,7 @@ type job struct {
 	id        queue.ID
 	fence     queue.Fence
 	namespace string
+	continues bool // from a record
 	phase     phase
 	beganAt   int64  // in Unix nanoseconds, 0 if it has not begun
 	told      bool   // a heartbeat has reported that it has begun

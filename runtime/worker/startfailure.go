@@ -17,6 +17,8 @@ const (
 	trialTime = 5 * time.Second
 	// trialKept is the time for which a task that went to another worker is remembered.
 	trialKept = 10 * time.Minute
+	// postponeFor is the pause of a function that would otherwise fail in that way, and lose its record.
+	postponeFor = time.Minute
 	// warnEvery is the shortest time between two warnings.
 	warnEvery = 10 * time.Second
 )
@@ -107,6 +109,9 @@ func (w *Worker) unable(j *job, e *queue.Error) {
 	if quiet, due := w.trials.warn(now); due {
 		w.log.Warn("failed to start assigned tasks", "task_id", j.id.String(), "error", e.Message,
 			"handed_back", further, "more_of_them", quiet)
+	}
+	if j.continues {
+		e = &queue.Error{Type: queue.ErrUnavailable, Message: e.Message, After: int64(postponeFor)}
 	}
 	if !further {
 		j.fail(e)

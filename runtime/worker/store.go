@@ -25,7 +25,7 @@ func (w *Worker) store(j *job) {
 	defer j.release()
 	stop := context.AfterFunc(j.session.live, cancel)
 	defer stop()
-	if !w.storeFiles(ctx, j) || !w.storeResult(ctx, j) || !w.storeRecord(ctx, j) {
+	if !w.storeFiles(ctx, j) || !w.storeResult(ctx, j) || !w.records.store(ctx, w.ctx, j) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		j.phase, j.outcome, j.log = lost, nil, nil
@@ -68,7 +68,7 @@ func (w *Worker) storeResult(ctx context.Context, j *job) bool {
 // putWithRetries stores a value of a job, and tries until ctx ends.
 func (w *Worker) putWithRetries(ctx context.Context, j *job, value []byte) (digest string, ok bool) {
 	for wait := firstOffer; ; wait = min(2*wait, lastOffer) {
-		digest, err := w.put(ctx, value)
+		digest, err := put(ctx, w.cfg.Blobs, value)
 		if err == nil {
 			return digest, true
 		}
@@ -81,10 +81,10 @@ func (w *Worker) putWithRetries(ctx context.Context, j *job, value []byte) (dige
 	}
 }
 
-func (w *Worker) put(ctx context.Context, value []byte) (digest string, err error) {
+func put(ctx context.Context, blobs Blobs, value []byte) (digest string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, storeWithin)
 	defer cancel()
-	return w.cfg.Blobs.Put(ctx, value)
+	return blobs.Put(ctx, value)
 }
 
 // storeLog stores a long log as a blob. If that fails, the outcome only contains the end
@@ -93,7 +93,7 @@ func (w *Worker) storeLog(ctx context.Context, j *job) {
 	if !j.longLog() {
 		return
 	}
-	digest, err := w.put(ctx, j.log)
+	digest, err := put(ctx, w.cfg.Blobs, j.log)
 	if err != nil {
 		w.log.Warn("failed to store a long log", "task_id", j.id.String(), "error", err)
 		return

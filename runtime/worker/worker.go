@@ -11,7 +11,6 @@ import (
 	"github.com/windrow-dev/windrow/internal/tracing"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
-	"github.com/windrow-dev/windrow/runtime/host"
 )
 
 // Time limits of a session. The leader ends it five seconds after the last heartbeat
@@ -62,7 +61,7 @@ type Worker struct {
 	stopped chan struct{}   // closed when Run has returned
 	slow    sync.WaitGroup  // jobs that load or store values
 	ctx     context.Context // of Run
-	code    host.CodeStore  // loads that of records
+	records records
 
 	mu          sync.Mutex
 	session     *session
@@ -91,7 +90,7 @@ func New(cfg Config) *Worker {
 		work:   make(chan struct{}, 1), fresh: make(chan struct{}, 1), renewed: make(chan struct{}, 1),
 		quiet: make(chan struct{}, 1), empty: make(chan struct{}), leave: make(chan struct{}), stopped: make(chan struct{}),
 	}
-	w.session = newSession(queue.Fence{})
+	w.session, w.records = newSession(queue.Fence{}), records{cfg: &w.cfg, slow: &w.slow}
 	return w
 }
 
