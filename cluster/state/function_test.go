@@ -357,6 +357,32 @@ func TestFunction_countsTowardsTheQuota(t *testing.T) {
 	}
 }
 
+func TestFunction_leavesASmallQuotaToTasks(t *testing.T) {
+	for limit, kept := range map[int64]bool{20 << 20: false, 1 << 30: true} {
+		r := newFunctionRig(t)
+		r.limits("default", map[command.Quota]int64{command.QuotaBytes: limit})
+		if r.fails(queue.Error{Type: "E"}); r.m.Referenced("failed") != kept {
+			t.Errorf("with %d bytes, the blobs are %q", limit, r.m.Blobs())
+		}
+	}
+}
+
+func TestFunction_outlastsWorkersThatCannotContinueIt(t *testing.T) {
+	r := newFunctionRig(t)
+	r.signal("a", "1")
+	r.waits(forSignals)
+	for range 20 { // more than its retries, and than the deferrals without a pause
+		r.fails(queue.Error{Type: queue.ErrUnavailable})
+		r.after(60e9)
+		r.want("a=1")
+	}
+	r.finish(r.id, queue.Outcome{OK: true, Defer: &queue.Deferral{After: 1e6}})
+	r.after(2e6)
+	r.want("0 of 0")
+	r.finish(r.id, done("1"))
+	r.wantNothingLeft()
+}
+
 func TestFunction_doesNotGrowWithItsSteps(t *testing.T) {
 	r := newFunctionRig(t)
 	r.limits("default", map[command.Quota]int64{command.QuotaDescendants: 3})

@@ -219,6 +219,9 @@ func (r *taskReader) addLocalProgress(d *queue.Detail) {
 		}
 		return
 	}
+	for i := len(d.Attempts) - 1; i >= 0 && d.Progress == nil && d.Attempts[i].Error == nil; i-- { // from before a wait
+		d.Progress = d.Attempts[i].Progress
+	}
 	if d.State == queue.Started && d.Worker == r.ID {
 		if _, progress := r.live.Now(d.ID, d.Attempt); progress != nil {
 			d.Progress = progress

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/record"
 	"github.com/windrow-dev/windrow/runtime/source"
 )
 
@@ -38,5 +39,34 @@ func TestWait_keepsVariablesAndRepeatsNothing(t *testing.T) {
 	var kept []string
 	if err := json.Unmarshal(o.Result, &kept); err != nil || len(kept) != 12 || strings.Join(kept, "\n")+"\n" != string(printed) {
 		t.Fatalf("returned %s %+v after it printed:\n%s", o.Result, o.Error, printed)
+	}
+}
+
+func TestWait_failsWithAWrongRecord(t *testing.T) {
+	h := newLanguageHost(t)
+	a := call(waitsModule(t, h), "steps", `{"args":[6]}`)
+	var records [5]record.Record // the first has only a log, and the last a snapshot
+	for i := range records {
+		o := run(t, h, a)
+		if a = continued(a, &o, `{}`); records[i].Decode(a.Record) != nil {
+			t.Fatalf("wait %d: %+v", i, o)
+		}
+	}
+	for name, spoil := range map[string]func(*record.Record){
+		"another image": func(r *record.Record) { r.Origin = []byte{1} },
+		"another log":   func(r *record.Record) { r.Log = records[0].Log },
+		"no snapshot":   func(r *record.Record) { r.Snapshot = nil },
+		"cut snapshot":  func(r *record.Record) { r.Snapshot = r.Snapshot[:len(r.Snapshot)/2] },
+		"no stack":      func(r *record.Record) { r.Frames = nil },
+	} {
+		r, wrong := records[4], *a
+		spoil(&r)
+		wrong.Record = r.Append(nil)
+		if o := run(t, h, &wrong); o.OK || o.Error.Type != queue.ErrDiverged || len(o.Log) > 0 {
+			t.Errorf("%s: %+v after it printed %q", name, o.Error, o.Log)
+		}
+	}
+	if o := run(t, h, a); !o.Waits() {
+		t.Errorf("the right record: %+v", o.Error)
 	}
 }

@@ -109,6 +109,20 @@ func TestUnableForLong(t *testing.T) {
 	})
 }
 
+func TestUnable_postponesAFunctionWithoutItsKey(t *testing.T) {
+	playing(t, func(t *testing.T, p *play) {
+		for n := 0; n < 100 && len(p.results()) == 0; n++ {
+			a := redelivered(1, n)
+			a.Payload = (&queue.Payload{Record: (&queue.Record{Data: []byte("sealed")}).Append(nil)}).Append(nil)
+			p.push(a)
+			pass(time.Second)
+		}
+		if got := p.results(); len(got) != 1 || !got[0].Outcome.Error.Postpones() {
+			t.Errorf("reported %+v", got)
+		}
+	})
+}
+
 // lastLimit returns the last request of the worker.
 func lastLimit(p *play) (limit workerproto.Limit) {
 	for _, r := range p.all() {

@@ -79,6 +79,7 @@ func TestPython(t *testing.T) {
 	t.Run("capabilities", func(t *testing.T) { checkCapabilitiesOfDAGs(t, c) })
 	t.Run("built-in", func(t *testing.T) { checkBuiltinTasks(t, c) })
 	t.Run("files", func(t *testing.T) { checkSharedFiles(t, c) })
+	t.Run("waits", func(t *testing.T) { checkWaits(t, c) })
 	t.Run("pydantic", func(t *testing.T) { checkPydantic(t, c) })
 	t.Run("nightly", func(t *testing.T) { checkNightlyPipeline(t, n) }) // it kills the node
 	for name, check := range map[string]func(*testing.T){               // order: they run in parallel

@@ -91,12 +91,12 @@ def poll():
 
 
 @task
-def careless():
+def careless(cleans_up: bool = False):
     """Catches the exception that ends the function."""
     try:
         replace(add.s(1, 2))
     except:  # noqa: E722
-        return square.delay(-1).get()
+        return cleans_up and square.delay(-1).get()
 
 
 @task
@@ -192,6 +192,9 @@ class Children(unittest.TestCase):
     def test_caught_replacement(self):
         outcome = testing.run(careless)
         self.assertEqual((outcome.result, len(outcome.runs)), (3, 1))
+
+    def test_clean_up_is_not_skipped_without_notice(self):
+        self.assertRegex(testing.run(careless, True).error.message, r"test_children.py:\d+: defer or replace has ended the function")
 
     def test_in_coroutines(self):
         self.assertEqual(testing.run(gathers).result, [2, 4])

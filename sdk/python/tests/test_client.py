@@ -87,6 +87,11 @@ class Client(WithServer):
             ],
         )
 
+    def test_signal_to_a_task_is_true_without_content(self):
+        Server.answers = [(404, {"code": "not_found"}), (200, {"id": "7"})]
+        send_signal("7", "paid")
+        self.assertEqual(Server.seen[1][1:3], ("/v1/tasks/7/signals/paid", True))
+
     def test_ready(self):
         states = ("started", "success", "failure", "revoked", "running", "failed")
         Server.answers = [(200, {"state": state}) for state in states for _ in range(2)]

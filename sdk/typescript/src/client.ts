@@ -200,7 +200,7 @@ export class Client {
   }
 
   /** Sends a signal with any JSON value to a task. */
-  signalTask(id: string, name: string, value: unknown = {}, options?: Abortable): Promise<api.Submitted> {
+  signalTask(id: string, name: string, value: unknown = true, options?: Abortable): Promise<api.Submitted> {
     return this.request("POST /v1/tasks/{id}/signals/{name}", { path: { id, name }, body: value, ...options });
   }
 

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import _thread
 import contextlib
 import io
 import itertools
 import json
 import os
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from .._tasks import _host
@@ -35,6 +36,9 @@ current: set[str] = set()
 
 _applied: list[bytes] = []
 """The first lines of the changes that the function has loaded before its last wait."""
+
+_blank: set[str] = set()
+"""Files that contain zeros during a wait, so that the record of the function needs no copy of them."""
 
 
 class _Cluster(io.RawIOBase):
@@ -64,12 +68,22 @@ class _Cluster(io.RawIOBase):
 
 def load() -> None:
     """Creates the files that earlier attempts of the run have left."""
+    _apply()
+    at_start.clear()
+    at_start.update(versions())
+    copies.clear()
+
+
+def _apply() -> None:
     layers = io.BufferedReader(_Cluster())
     changed = {path for path, _ in received}
     for number, line in enumerate(layers):
         change = json.loads(line)
         path = change["path"]
         if _applied[number : number + 1] == [line]:
+            if path in _blank and "size" in change and not change.get("copy"):
+                _write(change, layers.read, "r+b")
+                continue
             for done in range(0, size := change.get("size", 0), _PIECE):
                 layers.read(min(_PIECE, size - done))
             continue
@@ -88,26 +102,32 @@ def load() -> None:
             _remove(path)
         if not change.get("deleted"):
             _create_folder(os.path.dirname(path))
-            with open(path, "wb") as file:
-                file.truncate(size := change.get("size", 0))  # a file that grows needs twice the memory
-                for done in range(0, size, _PIECE):
-                    file.write(layers.read(min(_PIECE, size - done)))
-            os.utime(path, ns=(change.get("modified", 0),) * 2)
-    _begin()
+            _write(change, layers.read, "wb")
+    _blank.clear()
 
 
-def _begin() -> None:
-    at_start.clear()
-    at_start.update(versions())
-    copies.clear()
+def _write(change: dict[str, Any], read: Callable[[int], bytes], mode: str) -> None:
+    with open(change["path"], mode) as file:
+        file.truncate(size := change.get("size", 0))  # a file that grows needs twice the memory
+        for done in range(0, size, _PIECE):
+            file.write(read(min(_PIECE, size - done)))
+    os.utime(change["path"], ns=(change.get("modified", 0),) * 2)
 
 
 @contextlib.contextmanager
 def exchanged() -> Iterator[None]:
     """Passes on the changes before a wait, and loads those of other tasks after it."""
-    save()
-    _begin()
-    yield
+    try:
+        save()
+        loaded = dict(received)
+        for path, version in versions().items() & at_start.items():
+            if version and version[0] > _PIECE and path in loaded and not _thread._count():
+                _blank.add(path)
+                _write({"path": path, "size": version[0]}, bytes, "r+b")
+        yield
+    except BaseException:  # the function has not waited
+        _apply()  # also drops what it has saved
+        raise
     load()
 
 
@@ -123,6 +143,8 @@ def changes() -> dict[str, str | None]:
 
 def save() -> None:
     """Passes on what the attempt has changed. It raises HostError if that is too much."""
+    if _blank:
+        raise RuntimeError("an exception has interrupted the loading of the shared files after a wait")
     now = versions()
     with io.BufferedWriter(_Cluster(), _PIECE) as layer:
 

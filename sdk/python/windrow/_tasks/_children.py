@@ -29,8 +29,7 @@ def start(canvas: CanvasForm, operation: int = _host.SPAWN) -> Run:
         from . import _client  # tasks do not need the client
 
         return _client.submit(canvas)
-    if _wait.function.deferral:
-        raise _wait.function.deferral
+    _wait.check_running()
     return Run(_host.ask(operation, _json.encode_call(canvas.form)).decode(), canvas.read)
 
 

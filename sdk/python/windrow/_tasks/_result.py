@@ -35,10 +35,11 @@ class Run(Generic[R]):
     def state(self) -> str:
         """``queued``, ``running``, ``success``, ``failed``, ``cancelled``, or ``unknown`` for a run that is no longer stored.
 
-        It changes only while the task waits. To learn of that, it waits for a moment itself.
+        It changes only while the task waits. So each look but the first waits for a moment itself.
         """
         if not has_ended(self) and self._known_at != _wait.function.waits:
             wait(0, [self])
+        self._known_at = -1
         return str(self._known["state"])
 
     def get(self, timeout: _duration.Duration | None = None) -> R:
@@ -50,6 +51,8 @@ class Run(Generic[R]):
             wait(timeout, [self])
             if timeout is not None and not has_ended(self):
                 raise TimeoutError(f"run {self.id} has not ended within {_duration.seconds(timeout):g}s")
+        if self._known["state"] == "success" and self._known.get("error"):  # it was too large together with others
+            wait(None, [self])
         run = self._known
         if run["state"] == "success" and not run.get("error"):  # the result can be too large
             result: R = self._read(run["result"]) if self._read else run["result"]

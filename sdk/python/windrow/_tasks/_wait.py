@@ -30,11 +30,13 @@ class Deferral(BaseException):
 
     def __init__(self, operation: int, data: dict[str, Any]) -> None:
         super().__init__("the task has called defer or replace: do not catch this")
-        self.operation, self.data = operation, data
+        self.operation, self.data, self.refusal = operation, data, ""
         function.deferral = function.deferral or self
 
     def report(self) -> None:
         """Reports to the host what comes next."""
+        if self.refusal:
+            raise CannotWait(self.refusal)
         _host.call(_host.REMAINING, b"")  # the soft time limit cannot interrupt a task that has returned
         _host.call(self.operation, _json.encode_call(self.data))
 
@@ -52,10 +54,21 @@ class Function:
 function = Function()
 
 
+def check_running() -> None:
+    """Refuses a start or a wait after ``defer`` or ``replace``. That fails the task, which would otherwise skip a clean-up without notice."""
+    if function.deferral:
+        function.deferral.refusal = function.deferral.refusal or _at_line("defer or replace has ended the function: call it outside of try and with")
+        raise function.deferral
+
+
+def _at_line(message: str) -> str:
+    places = [_traceback.position(frame.f_code.co_filename, frame.f_lineno) for frame in _inspect.user_frames()]
+    return ": ".join([*places[-1:], message])
+
+
 def wait(timeout: _duration.Duration | None, runs: Sequence[str] = (), signals: Sequence[str] = ()) -> dict[str, Any]:
     """Waits for the first of the runs or signals, and returns the member ``resume`` of the envelope."""
-    if function.deferral:
-        raise function.deferral
+    check_running()
     request: dict[str, Any] = {"runs": runs, "any": len(runs) > 1, "signals": signals, "cancelled": function.is_cancelled}
     if timeout is not None:
         request["after"] = _duration.text(max(_duration.seconds(timeout), 1e-6))
@@ -79,8 +92,7 @@ def _ask(request: dict[str, Any]) -> Any:
     try:
         envelope = json.loads(_host.ask(_host.WAIT, _json.encode(request)))
     except _host.HostError as e:
-        places = [_traceback.position(frame.f_code.co_filename, frame.f_lineno) for frame in _inspect.user_frames()]
-        raise CannotWait(": ".join([*places[-1:], e.args[-1]])) from None
+        raise CannotWait(_at_line(e.args[-1])) from None
     if "inspect" in envelope:
         _inspect.show_stack()
     return envelope

@@ -6,6 +6,7 @@ import contextlib
 import copy
 import datetime
 import os
+import time
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
@@ -182,16 +183,20 @@ def _execute(task: Any, ti: Any, context: Any) -> Any:
         task.pre_execute(context)
         _callbacks.call(task.on_execute_callback, context)
     if task.execution_timeout:
+        _running.deadline = time.monotonic() + task.execution_timeout.total_seconds()
         _soft_limit.start(lambda: AirflowTaskTimeout(f"the task has taken longer than {task.execution_timeout}"))
     try:
         result = ti.progress.resume(task, context) if ti.progress.deferral else task.execute(context)
     except (AirflowTaskTimeout, Cancelled):
+        _running.deadline = None
         task.on_kill()
         raise
     except SystemExit as e:
         if e.code or not ti.dag_run.is_old:
             raise
         result = None
+    finally:
+        _running.deadline = None
     return result
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 import shlex
+import time
 from typing import Any
 
 from .._errors import Fatal, RunError
@@ -32,7 +33,10 @@ def run(script: str, env: Any, cwd: str | None) -> tuple[int, str]:
     _placeholder.check_data(f"{script} {given}", "a shell command")
     if folders := _share_uploaded(" ".join([script, *(value for name, value in given.items() if name in script)])):
         script = f"mkdir -p {shlex.join(folders)}; {script}"
-    call = external("windrow.bash").s(command=script, env=given, check=False).set(timeout=task.execution_timeout or "max")
+    limit = task.execution_timeout if _running.deadline is None else round(_running.deadline - time.monotonic(), 3)
+    if _running.deadline is not None and limit <= 0:
+        raise AirflowTaskTimeout(f"the task has taken longer than {task.execution_timeout}")
+    call = external("windrow.bash").s(command=script, env=given, check=False).set(timeout=limit or "max")
     try:
         ended = start(call).get()
     except RunError as e:

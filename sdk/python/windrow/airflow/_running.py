@@ -5,6 +5,9 @@ from typing import Any
 context: Any = None
 """Its context. It is None while the files are imported."""
 
+deadline: float | None = None
+"""The monotonic time at which the ``execution_timeout`` ends. Unlike the soft time limit, a wait does not renew it."""
+
 
 def get_current_context() -> Any:
     """Returns the context of the running task."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import threading
 from typing import Any
 
@@ -10,6 +11,8 @@ from billiard.exceptions import SoftTimeLimitExceeded
 from .. import _errors
 from .._sandbox import _soft_limit
 from .._tasks import _host, _wait
+
+MAX_KEPT_PROGRESS = 4000  # bytes
 
 
 class Attempt:
@@ -51,12 +54,16 @@ def ask(operation: int, data: bytes) -> bytes:
 def wait(seconds: float, run: str | None = None) -> bool:
     """Waits without a worker slot, at most until a run has ended, and reports whether it did.
 
-    A task keeps its slot if it would notice a difference to Celery: with a time limit, other threads or an open transaction.
+    A task keeps its slot if it would notice a difference to Celery: with a time limit, other threads, a large state or an open transaction.
     """
     if not current or current.has_time_limit or threading.active_count() > 1:
+        return False
+    if len(progress := json.dumps(current.progress)) > MAX_KEPT_PROGRESS:
         return False
     try:
         _wait.wait(seconds, [run] if run else [])
     except _wait.CannotWait:
         return False
+    if current.progress:  # the server keeps only the last attempts
+        ask(_host.PROGRESS, progress.encode())
     return True

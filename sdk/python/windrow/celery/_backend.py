@@ -93,6 +93,8 @@ class Backend(BaseBackend):  # type: ignore[misc]
     def _meta(self, id: str, task: dict[str, Any]) -> dict[str, Any]:
         """Returns a task as Celery's backends store it."""
         state = _STATES.get(task["state"], states.PENDING)
+        if task["state"] in ("pending", "received") and task.get("resumes") and not task.get("error"):  # its wait is over
+            state = states.STARTED
         attempt = max((task.get("attempt") or 1) - task.get("resumes", 0), 1)
         meta: dict[str, Any] = {
             "task_id": id,

@@ -35,7 +35,7 @@ _DEPTH = "windrow_depth"
 """The header that counts how often the retries of a task have replaced it."""
 
 _MAX_REPLACEMENTS = 8  # servers limit how deeply tasks nest
-_MAX_CHECKPOINT, _MAX_KEPT_PROGRESS = 60_000, 4000  # bytes
+_MAX_CHECKPOINT = 60_000  # bytes
 _LONGEST_REPLACEMENT = 7 * 24 * 3600  # seconds
 
 _UNSET = {"timelimit": [None, None], "stamps": {}}
@@ -218,7 +218,7 @@ class Worker:
             return 0
         if state == states.FAILURE and not attempt.in_graph:
             return self._fail(result, traceback)
-        if state in (states.SUCCESS, *states.EXCEPTION_STATES) or len(json.dumps(attempt.progress)) > _MAX_KEPT_PROGRESS:
+        if state in (states.SUCCESS, *states.EXCEPTION_STATES) or len(json.dumps(attempt.progress)) > _attempt.MAX_KEPT_PROGRESS:
             self.backend.publish(attempt.id, result, state, traceback)
             with contextlib.suppress(_errors.SoftTimeout):
                 _host.ask(_host.PROGRESS, json.dumps({"state": state}).encode())

@@ -155,8 +155,8 @@ class AsyncClient:
         return await self._transport.run(post(self._cluster, path("tasks", id, "revoke"), {"terminate": terminate}))
 
     async def signal_task(self, id: str, name: str, value: Any = None) -> api.Submitted:
-        """Sends a signal with any JSON value to a task."""
-        return await self._transport.run(post(self._cluster, path("tasks", id, "signals", name), value))
+        """Sends a signal with any JSON value to a task. Without one, it receives True."""
+        return await self._transport.run(post(self._cluster, path("tasks", id, "signals", name), True if value is None else value))
 
     async def revoke_all(self, which: api.RevokeMany) -> int:
         """Revokes all tasks that match, and returns their number. With a limit it sends one request, else as many as needed."""

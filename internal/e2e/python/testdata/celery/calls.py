@@ -170,6 +170,9 @@ class Calls(unittest.TestCase):
         while get(tasks.count.delay(key)) != count:
             self.assertLess(time.monotonic(), end, key)
 
+    def test_state_outlives_a_wait(self):
+        self.assertEqual(get(tasks.waits.delay()), [["PROGRESS", {"step": 1}, 0]] * 2)
+
     def test_revoke(self):
         result = tasks.add.apply_async((1, 2), countdown=3600)
         self.assertEqual(result.state, "PENDING")

@@ -228,3 +228,15 @@ def exits(name):
 def converts(itself):
     with contextlib.suppress(Exception):
         subprocess.run(["convert"]) if itself else platform.processor()  # which can do without uname
+
+
+@shared_task
+def state_of(id):
+    result = waits.AsyncResult(id)
+    return [result.state, result.info, result.retries]
+
+
+@shared_task(bind=True)
+def waits(self):
+    self.update_state(state="PROGRESS", meta={"step": 1})
+    return [state_of.apply_async((self.request.id,), countdown=0.1).get(disable_sync_subtasks=False) for _ in range(2)]
