@@ -75,7 +75,7 @@ func (c *fakeCluster) finish(t *testing.T, first *Attempt) {
 		case r := <-submit(c.h, new(next)):
 			o = r.Outcome
 		}
-		if !o.OK && (!c.faults || !slices.Contains([]string{"exactly_once", "ConnectionFailure", "OperationalError", "DatabaseError"}, o.Error.Type)) {
+		if !o.OK && (!c.faults || !slices.Contains([]string{"exactly_once", "connection_lost", "ConnectionFailure", "OperationalError", "DatabaseError"}, o.Error.Type)) {
 			t.Fatalf("%+v\n%s", o.Error, o.Log)
 		}
 		if c.children += int64(len(o.Children)); len(o.State) > 0 {
@@ -128,11 +128,11 @@ type cutRequest struct{ StreamRequest }
 
 func (r cutRequest) Accept(flags uint32) net.Conn { return cutConn{r.StreamRequest.Accept(flags)} }
 
-// cutConn loses some commits, and some answers to them.
+// cutConn loses some commits, some answers to them, and some connections at a wait.
 type cutConn struct{ net.Conn }
 
 func (c cutConn) cuts(p []byte) bool {
-	return bytes.Contains(p, []byte("COMMIT\x00")) && rand.N(8) == 0 && c.Close() == nil
+	return (bytes.Contains(p, []byte("COMMIT\x00")) && rand.N(8) == 0 || bytes.Contains(p, []byte("pg_cursors")) && rand.N(3) == 0) && c.Close() == nil
 }
 
 func (c cutConn) Read(p []byte) (int, error) {

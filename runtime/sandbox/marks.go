@@ -60,15 +60,8 @@ type marks struct {
 	held     *session.Session // has bytes of the last SEND
 }
 
-// errMarks ends an attempt that cannot be sure what its function has committed.
-var errMarks = errors.New("exactly once")
-
-// stop lets the attempt fail so that another one follows, which reads the marks.
-func (m *marks) stop(cause error) {
-	m.r.host.failed, _ = json.Marshal(map[string]any{"type": "exactly_once", "retry": true, "message": fmt.Sprintf("%.1000s", cause)})
-	m.r.function.log.Reset(false)
-	panic(errMarks)
-}
+// stop ends an attempt that cannot be sure what its function has committed. The next one reads the marks.
+func (m *marks) stop(cause error) { m.r.function.retry("exactly_once", cause) }
 
 // begin adds the marks of earlier attempts to the log, and restores the state outside of the guest.
 func (m *marks) begin(from *record.Record) (err error) {

@@ -198,7 +198,7 @@ func (r *runner) make(res *frame.Result) {
 	}
 	if err == nil {
 		r.stop.use(mod)
-		if err = r.call(mod); errors.Is(err, errWaits) || errors.Is(err, errMarks) {
+		if err = r.call(mod); errors.Is(err, errWaits) || errors.Is(err, errRetry) {
 			err = nil
 		}
 		if m := mod.Memory(); m != nil { // also if the instance has already ended
@@ -307,7 +307,7 @@ func (e errMissing) Error() string { return "the module does not export " + stri
 func (r *runner) call(mod api.Module) (err error) {
 	defer func() { // outside of the guest, wazero does not recover what ends an attempt
 		if p := recover(); p != nil {
-			if err, _ = p.(error); !errors.Is(err, errDeadline) && !errors.Is(err, errCPU) && !errors.Is(err, errMarks) && divergence(err) == "" {
+			if err, _ = p.(error); !errors.Is(err, errDeadline) && !errors.Is(err, errCPU) && !errors.Is(err, errRetry) && divergence(err) == "" {
 				panic(p)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/rand"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/record"
+	"github.com/windrow-dev/windrow/runtime/session"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
@@ -219,11 +221,23 @@ func (f *function) request(arg []byte) error {
 		return errors.New("only the function of a reactor's task can wait, and not after FAIL")
 	}
 	for _, s := range f.r.streams.sessions { // order: any reason will do
-		if err := s.Save(); err != nil {
+		if err := s.Save(); errors.Is(err, session.ErrLost) {
+			f.retry("connection_lost", errors.New("a connection to a database was lost before the function could wait"))
+		} else if err != nil {
 			return err
 		}
 	}
 	return f.r.host.asks.waitFor(arg)
+}
+
+// errRetry ends the guest of an attempt that has failed.
+var errRetry = errors.New("the attempt cannot go on")
+
+// retry ends the attempt with an error that the guest cannot catch, and asks for another one.
+func (f *function) retry(errorType string, cause error) {
+	f.r.host.failed, _ = json.Marshal(map[string]any{"type": errorType, "retry": true, "message": fmt.Sprintf("%.1000s", cause)})
+	f.log.Reset(false)
+	panic(errRetry)
 }
 
 // waitInCall returns the result of a WAIT that has succeeded.

@@ -284,8 +284,8 @@ func (pg *postgres) save(s *Session) error {
 		return ErrLost
 	}
 	lacks, err := pg.describe(s)
-	if err != nil { // other databases speak the same protocol
-		return ErrLost
+	if errors.Is(err, ErrLost) { // after an error of the server, only the session is lost. Other databases speak the same protocol
+		return err
 	}
 	if lacks != "" {
 		return fmt.Errorf("a task cannot wait while its session in PostgreSQL has %s: end that first, or close the connection", lacks)

@@ -90,7 +90,8 @@ func (s *Session) lose() {
 	s.Conn.Close()
 }
 
-// Save prepares the session for a wait. Its error says why the function cannot wait now.
+// Save prepares the session for a wait. Its error says why the function cannot wait now. After ErrLost, the attempt must
+// not be stored: each retry would continue with the lost connection.
 func (s *Session) Save() (err error) {
 	switch {
 	case !s.Conn.IsOpen():
@@ -103,7 +104,6 @@ func (s *Session) Save() (err error) {
 	}
 	if errors.Is(err, ErrLost) {
 		s.lose()
-		return nil
 	}
 	return err
 }

@@ -52,9 +52,6 @@ func serve(h Host, envelope []byte, strict bool) int32 {
 		}
 	}
 	if err != nil {
-		if ctx.cancelled && errors.Is(err, ErrCancelled) {
-			_ = ctx.Sleep(1) // starts the children of its clean-up, which a failure would drop
-		}
 		if stopped(ctx, err) {
 			return stop(ctx, err)
 		}
@@ -103,7 +100,10 @@ func recovered(t handler, ctx *Context) (out []byte, err error) {
 			err = &crash{value: v, stack: userStack(string(debug.Stack()))}
 		}
 	}()
-	return t.invoke(ctx)
+	if out, err = t.invoke(ctx); ctx.cancelled && errors.Is(err, ErrCancelled) {
+		_ = ctx.Sleep(0) // starts the children of its clean-up, which a failure would drop
+	}
+	return out, err
 }
 
 // userStack removes the frames above the panic and below the handler, which are
