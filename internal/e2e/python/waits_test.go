@@ -10,7 +10,7 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
-const waitsInPython = `
+const functionsInPython = `
 import random
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -95,13 +95,13 @@ def waits_with_files():
 // checkWaits runs functions that wait.
 func checkWaits(t *testing.T, c *windrow.Client) {
 	ctx := t.Context()
-	if _, err := source.Push(t, c, "waits", "waits.py", map[string]string{"waits.py": waitsInPython}); err != nil {
+	if _, err := source.Push(t, c, "functions", "job.py", map[string]string{"job.py": functionsInPython}); err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]string{
 		"scatters": "500", "polls": "true", "in_threads": "[0,1,2,3,4]", "retries": "[0,1]", "mixes": "[1,3,2]", "conflicts": `"state_conflict"`,
 	} {
-		if task, err := c.SubmitWait(ctx, windrow.Call{Task: "waits." + name}); err != nil || string(task.Result) != want {
+		if task, err := c.SubmitWait(ctx, windrow.Call{Task: "functions." + name}); err != nil || string(task.Result) != want {
 			t.Errorf("%s: got %+v, %v; want %s", name, task, err, want)
 		}
 	}
@@ -121,7 +121,7 @@ func checkWaits(t *testing.T, c *windrow.Client) {
 			return err
 		})
 	}
-	_, notSubmitted := c.Submit(ctx, windrow.Call{ID: "listens", Task: "waits.listens"})
+	_, notSubmitted := c.Submit(ctx, windrow.Call{ID: "listens", Task: "functions.listens"})
 	if _, err := c.SignalTask(ctx, "listens", "go", 7); errors.Join(notSubmitted, err) != nil {
 		t.Fatal(notSubmitted, err)
 	}

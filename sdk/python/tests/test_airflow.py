@@ -264,6 +264,33 @@ class Airflow(unittest.TestCase):
         self.assertEqual((nodes["slow"]["timeout"], nodes["quick"]["soft_timeout"]), ("max", "60s"))
         self.assertEqual(nodes["slow"]["concurrency_key"], {"key": "job.slow", "limit": 2})
 
+    def test_commands_share_the_execution_timeout(self):
+        out = run(
+            """
+                import time
+                _entry.load("job", ".")
+                one_run()
+                commands = []
+                time.monotonic = lambda: 40.0 * len(commands)
+                node = testing.Node(tasks={"windrow.bash": lambda **call: commands.append(call) or {"exit_code": 0, "output": ""}})
+                print(node.run("job.slow").error.type, len(commands))
+            """,
+            job="""
+                from datetime import timedelta
+                from airflow.providers.standard.hooks.subprocess import SubprocessHook
+                from airflow.sdk import DAG, task
+
+                with DAG("job"):
+                    @task(execution_timeout=timedelta(minutes=1))
+                    def slow():
+                        for _ in range(3):
+                            SubprocessHook().run_command(["sleep", "40"])
+
+                    slow()
+            """,
+        )
+        self.assertEqual(out.split(), ["AirflowTaskTimeout", "2"])
+
     def test_retry_policy(self):
         out = run(
             """
