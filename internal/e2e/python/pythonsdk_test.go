@@ -89,7 +89,7 @@ func checkPythonSDK(t *testing.T, c *windrow.Client) {
 		}
 	}
 	for _, call := range []struct{ task, args, want string }{
-		{"total", `[[1,2,3]]`, "14"}, {"fourth", `[3]`, "81"}, {"nap", `[]`, "9"}, {"poll", `[]`, "2"}, {"keeps", `[]`, "3"}, {"counts", `[]`, "7"},
+		{"total", `[[1,2,3]]`, "14"}, {"fourth", `[3]`, "81"}, {"nap", `[]`, "9"}, {"poll", `[]`, "2"}, {"keeps", `[]`, "3"}, {"counts", `[]`, "6"},
 	} {
 		got, err := c.SubmitWait(t.Context(), windrow.Call{Task: "waits." + call.task, Args: []byte(call.args)})
 		if err != nil || string(got.Result) != call.want {
@@ -138,11 +138,10 @@ func checkFlows(t *testing.T, c *windrow.Client) {
 }
 
 // checkState checks which changes of the task counts have taken effect: none of the
-// first attempt, the committed ones of the second, and all of the third, which continues after
-// the sleep.
+// first attempt, and each of the second once, although it sleeps.
 func checkState(t *testing.T, c *windrow.Client) {
 	t.Helper()
-	for _, want := range []struct{ task, key, value string }{{"waits.counts", "n", "7"}, {"waits.counts", "attempts", "2"}, {"", "runs", "4"}} {
+	for _, want := range []struct{ task, key, value string }{{"waits.counts", "n", "6"}, {"waits.counts", "attempts", "1"}, {"", "runs", "2"}} {
 		e, err := c.StateEntry(t.Context(), want.task, want.key)
 		if err != nil || string(e.Value) != want.value {
 			t.Errorf("state key %s of %q: %+v, %v, want %s", want.key, want.task, e, err, want.value)

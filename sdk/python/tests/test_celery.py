@@ -479,7 +479,7 @@ class Attempts(unittest.TestCase):
             if operation == _host.REMAINING:
                 return call["remaining"].encode()
             seen[operation] = json.loads(data or "null")
-            return b"01940000-0000-7000-8000-000000000000"
+            return b"" if operation == _host.FAIL else b"01940000-0000-7000-8000-000000000000"
 
         with mock.patch.object(_host, "call", host):
             code = _sandbox.run(json.dumps({"task": task, "id": "1", "attempt": 1, "args": args, **call}).encode())
