@@ -14,7 +14,7 @@ const functionsInPython = `
 import random
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from windrow import Fatal, Retry, context, defer, progress, replace, sleep, state, task, wait_any, wait_for, workflow
+from windrow import Fatal, Retry, Run, context, defer, progress, replace, sleep, state, task, wait_any, wait_for, workflow
 
 PAGES = bytearray(b"x" * (6 << 20))
 
@@ -33,6 +33,18 @@ def scatters():
 def polls():
     run = echo.delay(1)
     return any(run.state == "success" for _ in range(10_000))
+
+@task
+def large():
+    return "x" * (17 << 20)
+
+@task
+def receives():
+    runs = [large.delay(), large.delay()]
+    for run in runs:
+        Run(run.id).get()  # so that both have ended
+    wait_any(*runs)
+    return [len(run.get()) >> 20 for run in runs]
 
 @task
 def in_threads():
@@ -100,6 +112,7 @@ func checkWaits(t *testing.T, c *windrow.Client) {
 	}
 	for name, want := range map[string]string{
 		"scatters": "500", "polls": "true", "in_threads": "[0,1,2,3,4]", "retries": "[0,1]", "mixes": "[1,3,2]", "conflicts": `"state_conflict"`,
+		"receives": "[17,17]",
 	} {
 		if task, err := c.SubmitWait(ctx, windrow.Call{Task: "functions." + name}); err != nil || string(task.Result) != want {
 			t.Errorf("%s: got %+v, %v; want %s", name, task, err, want)
