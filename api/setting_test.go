@@ -172,6 +172,7 @@ func TestConnectionForms(t *testing.T) {
 		`{"base_url":"http://a","login":"c","extra":{"token_url":"http://10.0.0.1"}}`: "extra.token_url",
 		`{"type":"mysql","host":"db","extra":{"tls":7}}`:                              "extra.tls",
 		`{"type":"mysql","host":"db","extra":{"ca":"x"}}`:                             "extra.ca",
+		`{"type":"postgres","host":"db","extra":{"exactlyOnce":true}}`:                "extra.exactlyOnce",
 		`{"type":"redis","host":"db","extra":{"pool_size":-1}}`:                       "extra.pool_size",
 		`{"type":"tcp","host":"db"}`:                                                  "port: required",
 		`{"uri":"postgres:secret"}`:                                                   "uri: not a valid URL",

@@ -97,6 +97,11 @@ func (h *Handlers) checkEndpoint(extra map[string]json.RawMessage) error {
 }
 
 func checkExactlyOnce(kind string, extra map[string]json.RawMessage) error {
+	for name := range extra { // order: any mistake will do
+		if name != "exactly_once" && wire.Nearest(name, []string{"exactly_once"}) != "" {
+			return endpoint.FieldError("extra."+name, `unknown setting; did you mean "exactly_once"?`)
+		}
+	}
 	if raw, ok := extra["exactly_once"]; ok && (kind != wire.ConnectionPostgres || string(raw) != "true" && string(raw) != "false") {
 		return endpoint.FieldError("extra.exactly_once", "must be true or false, and only connections of the type postgres have it")
 	}
