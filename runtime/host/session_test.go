@@ -37,7 +37,7 @@ func TestSessions(t *testing.T) {
 	s.addHTTP()
 	for _, c := range [][2]string{
 		{"postgres", `"psycopg","warehouse"`}, {"postgres", `"psycopg2","warehouse"`}, {"postgres", `"psycopg","bank"`}, {"postgres", `"psycopg2","bank"`},
-		{"mysql"}, {"web"}, {"unmarked"},
+		{"mysql"}, {"web"}, {"unmarked"}, {"pipelines"}, {"settings"},
 	} {
 		t.Run(c[0]+c[1], func(t *testing.T) { (&fakeCluster{h: h, systems: s}).finish(t, call(m, c[0], `{"args":[`+c[1]+`]}`)) })
 	}

@@ -118,6 +118,9 @@ const errNothing = "no bytes have arrived in this time"
 // returns their number.
 func (r *runner) send(stream uint32, b []byte, wait bool) uint64 {
 	s, marks := r.streams.sessions[stream], &r.function.marks
+	if !s.Conn.IsOpen() && s.Lost && (s.Postgres != nil || s.MySQL != nil) {
+		r.logLine([]byte("[windrow: a database session could not be restored after the last wait or commit: connect again]"))
+	}
 	if !s.Conn.IsOpen() && s.Reopen(b) != nil {
 		return r.refuse(abi.CodeReset, errLost)
 	}

@@ -138,7 +138,8 @@ func (m *Marks) read(s *Session, to int) (all [][]byte, err error) {
 // Hold keeps the bytes that a guest sends if its connection has the option exactly_once. Release must follow.
 func (*Marks) Hold(s *Session, p []byte) bool {
 	pg := s.Postgres
-	if pg != nil && pg.status == 0 && len(pg.Startup) > 0 && bytes.ContainsAny(p[:min(len(p), 1)], "QP") && pg.drain(s) != nil { // the driver has not waited for the end of its login
+	loggingIn := pg != nil && pg.status == 0 && len(pg.Startup) > 0
+	if loggingIn && bytes.ContainsAny(p[:min(len(p), 1)], "QP") && pg.drain(s) != nil { // only the end of the login shows the option
 		s.lose()
 		return true
 	}
@@ -173,7 +174,9 @@ func (m *Marks) Release(s *Session) error {
 // nextRequest removes the held messages up to one after which the driver can wait, and returns them with its letter.
 func (t *traffic) nextRequest() (request []byte, last byte) {
 	for m := range messages(t.held[t.scanned:]) {
-		if t.scanned += len(m); !strings.ContainsRune("PBDEC", rune(m[0])) {
+		t.scanned += len(m)
+		continues := strings.ContainsRune("PBDEC", rune(m[0])) || m[0] == flush && t.scanned < len(t.held)
+		if !continues {
 			request, t.held, t.scanned = t.held[:t.scanned], t.held[t.scanned:], 0
 			return request, m[0]
 		}
@@ -196,20 +199,30 @@ func (m *Marks) send(s *Session, request []byte, last byte) (err error) {
 			effects = append(effects, statement.effect)
 		}
 	}
-	how, refusal := pg.plan(effects, last != 'H' && len(pg.held) == 0)
+	how, refusal := pg.plan(effects, last != flush && len(pg.held) == 0)
 	if err != nil {
 		return err
-	} else if how == forward {
+	}
+	if how == forward {
+		if last == flush && len(effects) > 0 { // the server reports a new status only after Sync
+			pg.status = inTransaction
+		}
 		return pg.pass(s, request)
 	}
 	switch pg.unanswered = before; {
-	case how == refuse && last == 'H':
+	case how == refuse && last == flush:
 		return fmt.Errorf("%w: with exactly_once, %s", ErrLost, refusal)
 	case how == refuse:
 		return pg.report(s, pg.raise(s, refusal), false)
 	case how == commit:
 		return m.commit(s, request, answerToCommit(request))
 	}
+	return m.wrap(s, request)
+}
+
+// wrap runs a request in a transaction of which the driver learns nothing.
+func (m *Marks) wrap(s *Session, request []byte) error {
+	pg := s.Postgres
 	if _, err := pg.query(s, "BEGIN"); err != nil {
 		return err
 	}
@@ -249,7 +262,7 @@ func (t *traffic) plan(effects []effect, alone bool) (how int, refusal string) {
 		return refuse, "there are no prepared transactions and no COMMIT AND CHAIN: use COMMIT"
 	case has(commits) && (n > 1 || !alone), slices.Contains(effects[:n-1], rollsBack), has(rollsBack) && !alone:
 		return refuse, "COMMIT and ROLLBACK cannot be part of a longer text or a pipeline: use commit() and rollback() of the driver"
-	case has(commits) && t.status == 'T':
+	case has(commits) && t.status == inTransaction:
 		return commit, ""
 	case t.status != idle, has(begins), has(commits), has(rollsBack), n == 1 && has(discards) && alone:
 		return forward, ""
@@ -394,7 +407,8 @@ func (s *Session) AtMark() *Session {
 	}
 	pg := s.Postgres
 	isCurrent := pg != nil && !pg.isBusy() && pg.status == idle && !pg.changed
-	if !isCurrent && s.Save() != nil {
+	isReading := func() bool { return s.MySQL != nil && len(s.Unread) > 0 } // each mark would contain the remaining rows
+	if isReading() || !isCurrent && s.Save() != nil || isReading() {
 		return &Session{Lost: true}
 	}
 	return s

@@ -3,6 +3,8 @@ package session
 import (
 	"bytes"
 	"errors"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -15,8 +17,8 @@ type mysql struct {
 
 	out      splitter
 	loggedIn bool
-	locked   bool
-	complex  bool // the session has state that Setup does not restore
+	locks    map[string]bool // by their names as in the statements; "" for tables
+	complex  bool            // the session has state that Setup does not restore
 }
 
 const (
@@ -37,6 +39,9 @@ func isMySQLGreeting(p []byte) bool {
 }
 
 func (m *mysql) sent(p []byte) {
+	if m.locks == nil {
+		m.locks = map[string]bool{}
+	}
 	for len(p) > 0 {
 		var packet []byte
 		switch packet, p = m.out.next(p, mysqlHead, mysqlSize); {
@@ -52,34 +57,55 @@ func (m *mysql) sent(p []byte) {
 
 func (m *mysql) command(packet []byte) {
 	const start = 4 << 10
-	kind, text := packet[mysqlHead], strings.ToLower(strings.Trim(string(packet[mysqlHead+1:min(len(packet), start)]), " \t\r\n;"))
-	for strings.HasPrefix(text, "/*") && !strings.HasPrefix(text, "/*!") {
-		_, text, _ = strings.Cut(text, "*/")
-		text = strings.TrimSpace(text)
-	}
+	kind, raw := packet[mysqlHead], strings.ToLower(string(packet[mysqlHead+1:min(len(packet), start)]))
+	text := mysqlCode(raw)
 	has := func(find func(string, string) bool, parts ...string) bool {
 		return kind == mysqlQuery && slices.ContainsFunc(parts, func(part string) bool { return find(text, part) })
 	}
+	if has(strings.Contains, "_lock") {
+		m.namedLocks(raw)
+	}
 	switch {
-	case has(strings.HasPrefix, "lock table", "select get_lock(", "do get_lock("):
-		m.locked = true
-	case has(strings.HasPrefix, "unlock table", "select release_", "do release_"):
-		m.locked = false
+	case has(strings.HasPrefix, "lock table"), has(strings.HasSuffix, "with read lock"):
+		m.locks[""] = true
+	case has(strings.HasPrefix, "unlock table"):
+		delete(m.locks, "")
 	case has(strings.HasPrefix, "set transaction", "set global", "set @@global", "set persist", "set password", "set statement"):
 	case kind == mysqlInitDB, has(strings.HasPrefix, "set", "use") && !has(strings.Contains, "(", ";") && !hasVariable(text) && len(packet) < start:
 		m.Setup = append(slices.DeleteFunc(m.Setup, func(old []byte) bool { return bytes.Equal(old, packet) }), bytes.Clone(packet))
 		if len(m.Setup) > mysqlMaxSetup {
 			m.Setup, m.complex = nil, true
 		}
-	case kind == mysqlPrepare, has(strings.HasPrefix, "set", "use", "prepare", "create temporary", "/*!"), has(strings.Contains, " into @", ":="):
+	case kind == mysqlPrepare, has(strings.HasPrefix, "set", "use", "prepare", "/*!"), kind == mysqlQuery && hasVariable(text),
+		has(strings.Contains, " temporary table ", "; set ", "; use ", "; lock "):
 		m.complex = true
 	}
 }
 
+var mysqlLock = regexp.MustCompile(`(get|release|release_all)_locks?\s*\(\s*([^,)\s]*)`)
+
+func (m *mysql) namedLocks(sql string) {
+	for _, call := range mysqlLock.FindAllStringSubmatch(sql, -1) {
+		if call[1] != "get" {
+			maps.DeleteFunc(m.locks, func(name string, _ bool) bool { return name == call[2] || call[1] == "release_all" && name != "" })
+		} else if len(m.locks) < mysqlMaxSetup {
+			m.locks[call[2]] = true
+		}
+	}
+}
+
+var mysqlText = regexp.MustCompile(`(?s)(#|-- )[^\n]*|/\*[^!].*?\*/|'(\\.|[^'\\])*'?|"(\\.|[^"\\])*"?|\x60[^\x60]*\x60`)
+
+// mysqlCode returns a statement without its comments and quoted texts, and with single spaces.
+func mysqlCode(sql string) string {
+	sql = strings.ReplaceAll(mysqlText.ReplaceAllLiteralString(sql, " "), ";", "; ")
+	return strings.Trim(strings.Join(strings.Fields(sql), " "), "; ")
+}
+
 func hasVariable(sql string) bool { return strings.Count(sql, "@") > 2*strings.Count(sql, "@@") }
 
-// exchange sends packets, and returns the packet that says that they have succeeded.
-func (*mysql) exchange(c Conn, packets []byte) ([]byte, error) {
+// exchange sends packets, and waits until they have succeeded.
+func (*mysql) exchange(c Conn, packets []byte) error {
 	const ok, failed = 0x00, 0xff
 	var in splitter
 	var packet, p []byte
@@ -87,17 +113,17 @@ func (*mysql) exchange(c Conn, packets []byte) ([]byte, error) {
 	for unsent := packets; err == nil; unsent, p, err = c.Transfer(unsent) {
 		for len(p) > 0 {
 			if packet, p = in.next(p, mysqlHead, mysqlSize); len(packet) > mysqlHead && packet[mysqlHead] == failed {
-				return nil, ErrLost
+				return ErrLost
 			}
 			if len(p) == 0 && len(packet) > mysqlHead+4 && packet[mysqlHead] == ok {
-				return packet, nil
+				return nil
 			}
 			if packets[3] == 0 { // only a login has further packets
-				return nil, ErrLost
+				return ErrLost
 			}
 		}
 	}
-	return nil, ErrLost
+	return ErrLost
 }
 
 func (m *mysql) save(s *Session) error {
@@ -105,13 +131,19 @@ func (m *mysql) save(s *Session) error {
 		s.Lost = true
 		return nil
 	}
-	ok, err := m.exchange(s.Conn, []byte{1, 0, 0, 0, mysqlPing})
+	const pong, pongSize = "\x07\x00\x00\x01\x00\x00\x00", 11 // the status and the number of warnings follow
+	var in []byte                                             // starts with the rows that the driver has not read yet
+	for out := []byte{1, 0, 0, 0, mysqlPing}; len(in) < pongSize || !bytes.HasPrefix(in[len(in)-pongSize:], []byte(pong)); {
+		unsent, p, err := s.Conn.Transfer(out)
+		if out, in = unsent, append(in, p...); err != nil || len(in) > maxUnread {
+			return ErrLost
+		}
+	}
+	s.Unread = append(s.Unread, in[:len(in)-pongSize]...)
 	switch s.Lost = m.complex; {
-	case err != nil:
-		return err
-	case ok[mysqlHead+3]&1 != 0: // the status follows two numbers that are 0
+	case in[len(in)-pongSize+len(pong)]&1 != 0:
 		return errTransaction
-	case m.locked:
+	case len(m.locks) > 0:
 		return errors.New("a task cannot wait while it holds a lock in MySQL: release it first")
 	}
 	return nil
@@ -124,7 +156,7 @@ func (m *mysql) reopen(s *Session) error {
 		if err != nil || len(packets) < mysqlHead {
 			return ErrLost
 		}
-		_, err = m.exchange(s.Conn, packets)
+		err = m.exchange(s.Conn, packets)
 	}
 	return err
 }

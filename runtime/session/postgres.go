@@ -25,7 +25,8 @@ type postgres struct {
 
 	traffic
 	// changed reports that Setup can be out of date, and local that the transaction has its own settings.
-	changed, local bool
+	// called reports that the transaction has called stored code, whose lasting changes show only at its end.
+	changed, local, called bool
 }
 
 // traffic is the state of one stream.
@@ -41,12 +42,14 @@ type traffic struct {
 }
 
 const (
-	head        = 5 // bytes: the letter and the length
-	idle        = 'I'
-	terminate   = "X\x00\x00\x00\x04"
-	maxPrepared = 1000
-	maxSettings = 100
-	maxUnread   = 64 << 20
+	head          = 5 // bytes: the letter and the length
+	idle          = 'I'
+	inTransaction = 'T'
+	flush         = 'H'
+	terminate     = "X\x00\x00\x00\x04"
+	maxPrepared   = 1000
+	maxSettings   = 100
+	maxUnread     = 64 << 20
 )
 
 // isPostgresStart recognizes the messages that start a session, or ask for encryption.
@@ -121,11 +124,11 @@ func (pg *postgres) follow(m []byte) (list []statement) {
 		pg.extended = true
 		_, sql := texts(pg.Prepared[second])
 		if list = append(statements(sql), statement{})[:1]; list[0].changes { // a parameter can be the name of a setting
-			list[0].settings = append(list[0].settings, settingNames(strings.FieldsFunc(string(m), func(r rune) bool { return r < '.' }))...)
+			list[0].settings = append(list[0].settings, settingNames(strings.FieldsFunc(strings.ToLower(string(m)), func(r rune) bool { return r < '.' }))...)
 		}
 	}
 	for _, s := range list {
-		pg.changed, pg.local = pg.changed || s.changes && !s.local, pg.local || s.local
+		pg.changed, pg.local, pg.called = pg.changed || s.changes, pg.local || s.local, pg.called || s.calls
 		for _, name := range s.settings {
 			if len(pg.Settings) < maxSettings && !slices.Contains(pg.Settings, name) {
 				pg.Settings = append(pg.Settings, name)
@@ -140,7 +143,9 @@ func (pg *postgres) received(p []byte) {
 		var m []byte
 		switch m, p = pg.in.next(p, head, func(h []byte) (int, bool) { return size(h) - head, h[0] == 'Z' || h[0] == 'S' }); {
 		case len(m) > head && m[0] == 'Z':
-			pg.status, pg.local = m[head], pg.local && m[head] != idle
+			if pg.status = m[head]; pg.status == idle {
+				pg.changed, pg.local, pg.called = pg.changed || pg.called, false, false
+			}
 			pg.unanswered = max(pg.unanswered-1, 0)
 		case len(m) > head:
 			if name, value := texts(m); name == abi.ExactlyOnceParameter {
@@ -215,9 +220,10 @@ func errorIn(answer []byte) error {
 // query runs a statement with one column, of which the driver learns nothing. A simple query would delete its unnamed statement.
 func (pg *postgres) query(s *Session, sql string) (rows [][]byte, err error) {
 	const name, none = "windrow\x00", "\x00\x00"
+	closePortal := message('C', "P"+name) // also at the start, because the server skips it after an error
 	pg.unanswered++
-	answer, err := pg.exchange(s.Conn, slices.Concat(message('C', "S"+name), message('P', name+sql+"\x00"+none),
-		message('B', name+name+none+none+none), message('E', name+none+none), message('C', "P"+name), message('S', "")))
+	answer, err := pg.exchange(s.Conn, slices.Concat(closePortal, message('C', "S"+name), message('P', name+sql+"\x00"+none),
+		message('B', name+name+none+none+none), message('E', name+none+none), closePortal, message('S', "")))
 	ours := false
 	for m := range messages(answer) {
 		if ours = ours || m[0] == '3'; !ours || m[0] == 'A' {
@@ -233,13 +239,16 @@ func (pg *postgres) query(s *Session, sql string) (rows [][]byte, err error) {
 }
 
 // sessionQuery returns the state of a session: what cannot be restored after "!", the names of the driver's prepared statements
-// after "=", and statements that restore the rest.
-const sessionQuery = `SELECT '!an advisory lock' FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()
+// after "=", and statements that restore the rest. The ids of the user's functions start at 16384.
+const sessionQuery = `WITH known AS (SELECT name, source FROM pg_settings)
+SELECT '!an advisory lock' FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()
 UNION ALL SELECT '!a temporary table' FROM pg_class WHERE pg_my_temp_schema() <> 0 AND relnamespace = pg_my_temp_schema()
 UNION ALL SELECT '!a channel of LISTEN' FROM pg_listening_channels()
 UNION ALL SELECT '!an open cursor, such as that of iterator()' FROM pg_cursors WHERE is_holdable
 UNION ALL SELECT format('SELECT set_config(%L, %L, false)', name, current_setting(name, true))
-FROM unnest(ARRAY(SELECT name FROM pg_settings WHERE source = 'session' AND name NOT LIKE 'transaction%') || '{NAMES}'::text[]) AS name
+FROM unnest(ARRAY(SELECT name FROM known WHERE source = 'session' AND name NOT LIKE 'transaction%')
+	|| ARRAY(SELECT replace((regexp_matches(prosrc, $r$` + settingPattern + `$r$, 'g'))[1], '"', '')
+		FROM pg_proc WHERE oid >= 16384 EXCEPT SELECT name FROM known) || '{NAMES}'::text[]) AS name
 WHERE current_setting(name, true) IS NOT NULL
 UNION ALL SELECT CASE WHEN from_sql THEN '+' || statement ELSE '=' || name END FROM pg_prepared_statements`
 
@@ -261,7 +270,7 @@ func (pg *postgres) describe(s *Session) (lacks string, err error) {
 			pg.Setup = append(pg.Setup, row[1:])
 		}
 	}
-	s.Lost = lacks != "" || err != nil || pg.local || len(pg.Settings) == maxSettings
+	s.Lost = lacks != "" || err != nil || pg.local || pg.called || len(pg.Settings) == maxSettings
 	if err != nil {
 		return "", err
 	}

@@ -112,7 +112,7 @@ var errTransaction = errors.New("a task cannot wait inside a transaction: commit
 
 // IsIdle reports whether a session without a stream looks like a connection on which nothing arrives. All others look lost, which
 // makes the clients of HTTP and Redis connect again.
-func (s *Session) IsIdle() bool { return !s.Lost && (s.Postgres != nil || s.MySQL != nil) }
+func (s *Session) IsIdle() bool { return s.Postgres != nil || s.MySQL != nil && !s.Lost }
 
 // Reopen gives a session a new stream, before the guest sends its next bytes.
 func (s *Session) Reopen(next []byte) (err error) {

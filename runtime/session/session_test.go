@@ -32,6 +32,27 @@ func TestStatements(t *testing.T) {
 	}
 }
 
+func TestStatements_scopeOfSettings(t *testing.T) {
+	for sql, want := range map[string][2]bool{
+		"SET LOCAL a.b = 1":                     {false, true},
+		"SELECT set_config('a.b', '1', false)":  {true, false},
+		"SELECT set_config('a.b', '1', $1)":     {true, true},
+		"CREATE TEMP TABLE t () ON COMMIT DROP": {false, false},
+	} {
+		if s := statements(sql)[0]; [2]bool{s.changes, s.local} != want {
+			t.Errorf("%q: got %+v, want %v", sql, s, want)
+		}
+	}
+}
+
+// The driver pg8000 sends Flush after each message.
+func TestNextRequest_continuesAfterFlush(t *testing.T) {
+	stream := traffic{held: slices.Concat(message('E', ""), message(flush, ""), message('S', ""))}
+	if _, last := stream.nextRequest(); last != 'S' {
+		t.Errorf("the request ends with %c", last)
+	}
+}
+
 // peer answers with its bytes, one at a time.
 type peer struct{ answer []byte }
 

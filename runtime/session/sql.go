@@ -2,6 +2,7 @@ package session
 
 import (
 	"iter"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -22,11 +23,16 @@ const (
 // statement is what matters of a statement.
 type statement struct {
 	effect effect
-	// changes reports that it can change the session, and local that it does so only for the transaction.
-	changes, local bool
+	// changes reports that it can change the session, local that it can have settings for the transaction, and calls that it only calls code.
+	changes, local, calls bool
 	// settings has the words that can be names of the user's own settings, which PostgreSQL does not list.
 	settings []string
 }
+
+// settingPattern finds the name of a custom setting where code sets it. Both Go and PostgreSQL read it.
+const settingPattern = `(?i)set(?:_config"?\s*\(\s*(?:e?'+|\$\w*\$)|\s+(?:session\s+)?)([\w"]+\.[\w".]+)`
+
+var setting = regexp.MustCompile(settingPattern)
 
 // statements returns the statements of a text.
 func statements(sql string) (list []statement) {
@@ -44,6 +50,11 @@ func statements(sql string) (list []statement) {
 		}
 	}
 	end()
+	if i := slices.IndexFunc(list, func(s statement) bool { return s.changes || s.calls }); i >= 0 && strings.Contains(strings.ToLower(sql), "set") {
+		for _, found := range setting.FindAllStringSubmatch(sql, -1) { // also in quotes, such as those of DO
+			list[i].settings = append(list[i].settings, strings.Clone(strings.ToLower(strings.ReplaceAll(found[1], `"`, ""))))
+		}
+	}
 	return list
 }
 
@@ -72,17 +83,23 @@ func classify(words []string) (s statement) {
 			s.effect = copiesIn
 		}
 	case "set":
-		s.changes, s.local = second != "transaction" && second != "constraints", second == "local"
+		s.local = second == "local"
+		s.changes = !s.local && second != "transaction" && second != "constraints"
 		if s.settings = settingNames(words[:min(3, len(words))]); has("authorization") || has("session_authorization") {
 			s.settings = []string{"session_authorization"}
 		}
 	case "reset", "listen", "deallocate":
 		s.changes = true
 	case "declare", "create":
-		s.changes = has("hold") || has("temp") || has("temporary")
+		s.changes = has("hold") || (has("temp") || has("temporary")) && !has("drop") // ON COMMIT DROP
+	case "do", "call":
+		s.calls = true
+	case "select":
+		s.calls = len(words) > 1 && !has("from")
 	}
-	if has("set_config") || has("pg_catalog.set_config") {
-		s.changes, s.local, s.settings = true, has("true") && !has("false"), settingNames(words)
+	if has("set_config") || has("pg_catalog.set_config") { // without true or false, it can be either
+		s.changes, s.local, s.settings = has("false") || !has("true"), has("true") || !has("false"), settingNames(words)
+		s.calls = false
 	}
 	s.changes = s.changes || slices.ContainsFunc(words, func(w string) bool { return strings.Contains(w, "_advisory_lock") })
 	return s

@@ -66,7 +66,16 @@ def mysql():
     import pymysql
 
     db = pymysql.connect(host="shop", user="x", password="y", autocommit=True)
-    one(db, "SET time_zone = '+09:00'")
+    one(db, "-- Tokyo's\nSET time_zone = '+09:00'")
+    one(db, "SELECT 'a@b', get_lock('a', 0), get_lock('b', 0)")
+    for name in "ab":
+        refused(Fatal, "holds a lock", sleep, 1)
+        one(db, "DO release_lock(%s)", name)
+    with db.cursor(pymysql.cursors.SSCursor) as rows:
+        rows.execute("SELECT repeat('x', 1000) FROM seq_1_to_500")
+        one(connect(host="bank"), "CREATE TABLE copied ()")
+        sleep(1)
+        assert len(rows.fetchall()) == 500
     for _ in range(5):
         db.begin()
         refused(Fatal, "inside a transaction", sleep, 1)
@@ -93,7 +102,7 @@ def web():
 @task
 def transfers(driver: str, count: int):
     db, amounts = connect(driver, "bank"), []
-    one(db, "SET app.branch = 'north'")
+    one(db, "SET app.branch = 'north'" if driver == "psycopg" else "DO $$BEGIN SET app.branch = 'north'; END$$")
     one(db, f"CREATE TABLE {driver} (id serial, amount int, branch text DEFAULT current_setting('app.branch'))")
     for i in range(count):
         db.autocommit = i % 2 == 0
@@ -123,7 +132,42 @@ def unmarked():
     ):
         refused(psycopg2.Error, words, one, db, sql)
     refused(psycopg2.Error, "need a transaction", db.cursor().copy_from, io.StringIO("1\n"), "u")
+    one(db, "BEGIN")
+    for _ in range(2):
+        one(db, "SAVEPOINT s")
+        refused(psycopg2.Error, "CHAIN", one, db, "COMMIT AND CHAIN")
+        one(db, "ROLLBACK TO s")
+    one(db, "INSERT INTO u VALUES (1); SET TRANSACTION READ ONLY")
+    refused(psycopg2.errors.ReadOnlySqlTransaction, "", one, db, "COMMIT")  # the mark fails, and the connection stays
     with db:
         db.cursor().copy_from(io.StringIO("2\n"), "u")
     connect("psycopg", "bank").cursor().executemany("INSERT INTO u VALUES (%s)", [[n] for n in range(3, 5003)])
     assert one(db, "SELECT ARRAY[min(n), count(*)] FROM u") == [2, 5001]
+
+
+@task
+def pipelines():
+    db = connect("psycopg", "bank")
+    one(db, "CREATE TABLE p (n int)")
+    with db.pipeline() as pipeline:
+        db.execute("BEGIN")
+        db.execute("INSERT INTO p VALUES (1) RETURNING n").fetchone()
+        db.execute("INSERT INTO p VALUES (2)")
+        pipeline.sync()
+        db.execute("ROLLBACK")
+    with db.pipeline():
+        db.execute("BEGIN")
+        db.execute("INSERT INTO p VALUES (3) RETURNING n").fetchone()
+        db.execute("COMMIT")
+    assert one(db, "SELECT array_agg(n) FROM p JOIN windrow_marks m ON m.xmin = p.xmin") == [3]
+
+
+@task
+def settings():
+    one(connect(), "CREATE FUNCTION enter() RETURNS text LANGUAGE sql AS $$SELECT set_config('app.a', '1', false)$$")
+    db = connect("psycopg")
+    for sql in ("SELECT enter()", 'SET "app"."b" = 1', "DO $$BEGIN SET app.c = 1; END$$"):
+        one(db, sql)
+    one(db, "SELECT set_config(%s, '1', false)", "App.d")
+    sleep(1)
+    assert [one(db, "SELECT current_setting(%s)", f"app.{name}") for name in "abcd"] == ["1"] * 4
