@@ -69,6 +69,7 @@ type Backends struct {
 	Namespaces namespaces.Backend
 	Overview   overview.Backend
 	Queues     queues.Backend
+	Records    tasks.Records
 	Runs       runs.Backend
 	Schedules  schedules.Backend
 	Settings   settings.Backend

@@ -38,7 +38,7 @@ func (s *Server) endpoints() []endpoint.Endpoint {
 	member := nodes.New(n.Cluster, s.cfg.TokenRotated, s.cfg.SignIn != nil)
 	stream := streams.New(n.Streams, task, s.service, limits.Streams)
 	return slices.Concat(task.Endpoints(), run.RetryEndpoints(), stream.LogEndpoints(), run.Endpoints(), flow.Endpoints(), flow.BackfillEndpoints(),
-		assets.New(n.Assets).Endpoints(),
+		task.RecordEndpoints(n.Records), assets.New(n.Assets).Endpoints(),
 		schedule.Endpoints(), webhooks.New(n.Webhooks, setting).Endpoints(), module.Endpoints(), namespaces.New(n.Namespaces, task).Endpoints(),
 		module.BlobEndpoints(),
 		overview.New(n.Overview).Endpoints(), queue.QueueEndpoints(), task.DeadEndpoints(), queue.PoolEndpoints(), setting.Endpoints(),

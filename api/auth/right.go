@@ -20,10 +20,11 @@ const (
 	Manage                        // tokens of a namespace; stop it
 	Cluster                       // nodes, quotas and the administrator's token
 	Metrics                       // metrics of the node
+	Records                       // stacks and records of functions, with all that they have seen
 )
 
 // rightNames lists the names of the rights, in the order of their bits.
-var rightNames = [...]string{"read", "submit", "configure", "upload", "operate", "connections", "manage", "cluster", "metrics"}
+var rightNames = [...]string{"read", "submit", "configure", "upload", "operate", "connections", "manage", "cluster", "metrics", "records"}
 
 // String returns the names of the rights.
 func (r Right) String() string {
@@ -61,8 +62,8 @@ var Roles = []Role{
 	{Submitter, Read | Submit, false},
 	{Developer, Read | Submit | Configure | Upload, false},
 	{Operator, Read | Submit | Configure | Operate, false},
-	{NamespaceAdmin, Read | Submit | Configure | Upload | Operate | Connections | Manage, false},
-	{ClusterAdmin, Read | Submit | Configure | Upload | Operate | Connections | Manage | Cluster | Metrics, true},
+	{NamespaceAdmin, Read | Submit | Configure | Upload | Operate | Connections | Manage | Records, false},
+	{ClusterAdmin, Read | Submit | Configure | Upload | Operate | Connections | Manage | Cluster | Metrics | Records, true},
 	{MetricsReader, Metrics, true},
 }
 
@@ -80,7 +81,7 @@ func RoleOf(name string) (Role, error) {
 }
 
 // ExtraRights are the rights that a token can have in addition to those of its role.
-const ExtraRights = Upload | Connections
+const ExtraRights = Upload | Connections | Records
 
 // RightsOf returns the extra rights with the given names.
 func RightsOf(names []string) (Right, error) {
@@ -88,7 +89,7 @@ func RightsOf(names []string) (Right, error) {
 	for _, name := range names {
 		i := slices.Index(rightNames[:], name)
 		if i < 0 || ExtraRights&(1<<i) == 0 {
-			return 0, fmt.Errorf("can only contain %s; all other rights come with the role", strings.ReplaceAll(ExtraRights.String(), ",", " and"))
+			return 0, fmt.Errorf("can only contain %s; all other rights come with the role", ExtraRights)
 		}
 		all |= 1 << i
 	}

@@ -36,6 +36,7 @@ var guesses = map[string]string{
 	"search":            "use `windrow task list --search TEXT`",
 	"cancel":            "use `windrow task revoke ID`, or `windrow run cancel ID`",
 	"task cancel":       "use `windrow task revoke ID`",
+	"replay":            "use `windrow task replay ID` to debug a failure on this machine, or `windrow task retry ID` to run it again in the cluster",
 	"debug":             "use `windrow task debug ID`",
 	"backfill start":    "use `windrow workflow backfill NAME`",
 	"trigger":           "use `windrow workflow run NAME`",

@@ -19,3 +19,7 @@ func (a *app) runLocal(context.Context, *localRun) error {
 func uploadLocally(context.Context, *code, string) (*wire.Module, error) {
 	return nil, usagef("without a node, this command needs Linux or macOS: name one with --server")
 }
+
+func replay(context.Context, *app, string) error {
+	return usagef("this command needs Linux or macOS: run the task in your own Python with windrow task debug")
+}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/windrow-dev/windrow/queue"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -20,7 +21,7 @@ func taskCommand(a *app) *cobra.Command {
 		Example: "  windrow task run sums --input '[1, 2, 3]'\n  windrow task list --state failure",
 	})
 	cmd.AddCommand(taskRun(a), taskSubmit(a), taskWait(a), taskGet(a), taskListCommand(a), taskLogs(a), taskDebug(a), taskRetry(a),
-		taskDismiss(a), taskSignal(a), taskRestart(a), taskRevoke(a), taskDelete(a))
+		taskStack(a), taskReplay(a), taskDismiss(a), taskSignal(a), taskRestart(a), taskRevoke(a), taskDelete(a))
 	return cmd
 }
 
@@ -87,10 +88,17 @@ func (a *app) taskFields(f *fields, t *wire.Task) {
 	f.add("Result", long(string(t.Result)))
 	f.add("Error", errorText(t.Error))
 	if len(t.Attempts) > 1 {
-		f.add("Attempts", a.attempts(t.Attempts))
+		f.add("Attempts", a.attempts(t))
 	}
-	if t.LogBytes > 0 {
-		f.add("Log", size(t.LogBytes)+": windrow task logs "+t.ID)
+	var logs int64
+	for i := range t.Attempts {
+		logs += t.Attempts[i].LogBytes
+	}
+	if logs = max(logs, t.LogBytes); logs > 0 {
+		f.add("Log", size(logs)+": windrow task logs "+t.ID)
+	}
+	if t.Attempt > queue.MaxAttempts {
+		f.add("History", fmt.Sprintf("only the last %d attempts and their logs are kept; each wait ends an attempt", queue.MaxAttempts))
 	}
 }
 
@@ -177,14 +185,20 @@ func labels(m map[string]string) string {
 	return strings.Join(list, ", ")
 }
 
-func (a *app) attempts(list []wire.Attempt) string {
-	lines := make([]string, len(list))
-	for i, t := range list {
-		end := "success"
-		if t.Error != nil {
+func (a *app) attempts(task *wire.Task) string {
+	const recent = 5 // of the attempts before these, only failures are listed
+	var lines []string
+	for i, t := range task.Attempts {
+		end := "waited"
+		switch {
+		case t.Error != nil:
 			end = short(clean(errorLine(t.Error)), 80)
+		case i < len(task.Attempts)-recent:
+			continue
+		case task.State == wire.StateSuccess && t.Number >= task.Attempt:
+			end = "success"
 		}
-		lines[i] = fmt.Sprintf("%d  %s  %s", t.Number, ago(a.now(), t.FinishedAt.Time), end)
+		lines = append(lines, fmt.Sprintf("%d  %s  %s", t.Number, ago(a.now(), t.FinishedAt.Time), end))
 	}
 	return strings.Join(lines, "\n")
 }
@@ -223,7 +237,7 @@ func taskLogs(a *app) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVarP(&options.Follow, "follow", "f", false, "follow the log until the task has finished")
-	cmd.Flags().Uint32Var(&options.Attempt, "attempt", 0, "only attempt `N` (default all)")
+	cmd.Flags().Uint32Var(&options.Attempt, "attempt", 0, "only attempt `N` (default the last 100)")
 	return cmd
 }
 

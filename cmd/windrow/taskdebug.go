@@ -44,6 +44,7 @@ func taskDebug(a *app) *cobra.Command {
 		Long: `Run a task again in your own Python, with its arguments and the variables of its namespace.
 It stops at breakpoint(), and in pdb where it fails. PATH is the file or folder that you
 push; the default is MODULE.py, or else the current folder. Nothing changes in the cluster.
+Its requests are real. "windrow task replay" repeats a failure with the recorded answers instead.
 
 The task has no sandbox, checkpoint or state. WINDROW_CONNECTION_NAME can have the URL of
 a connection, and WINDROW_SECRET_NAME the value of a secret. WINDROW_HEADERS_NAME can have

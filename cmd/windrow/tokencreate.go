@@ -63,10 +63,10 @@ namespaces; cluster_admin does everything; metrics only reads /metrics, for Prom
 	f := cmd.Flags()
 	f.StringVar(&settings.Role, "role", "", "`ROLE`: "+strings.Join(roles, ", "))
 	f.StringSliceVar(&settings.Namespaces, "namespaces", nil, "`NAMESPACES` that the token gives access to, '*' for all (default: the value of --namespace)")
-	f.StringSliceVar(&settings.Rights, "allow", nil, "`RIGHTS` in addition to the role: upload, connections")
+	f.StringSliceVar(&settings.Rights, "allow", nil, "`RIGHTS` in addition to the role: upload, connections, records")
 	f.StringVar(&expires, "expires", "", "`TIME` from which the token no longer works, or a duration such as 90d")
 	complete(cmd, "role", roles...)
-	complete(cmd, "allow", "upload", "connections")
+	complete(cmd, "allow", "upload", "connections", "records")
 	return cmd
 }
 

@@ -82,8 +82,9 @@ var sized = []string{"post_canvas", "post_tasks", "post_tasks_batch", "post_work
 	"put_routes", "put_secrets_name", "put_state_key", "put_variables_name", "put_workflows_name"}
 
 // alwaysRefused lists the operations that cannot succeed. Random restores are damaged, and
-// restoreOwnBackup sends a valid one. The cluster has no provider at which people sign in.
-var alwaysRefused = []string{"post_restore", "post_signin", "post_signin_device", "get_signin", "get_signin_callback", "post_signin_confirm"}
+// restoreOwnBackup sends a valid one. The cluster has no provider at which people sign in. Random tasks have no records.
+var alwaysRefused = []string{"post_restore", "post_signin", "post_signin_device", "get_signin", "get_signin_callback", "post_signin_confirm",
+	"get_tasks_id_stack", "get_tasks_id_record", "get_tasks_id_record_digest"}
 
 // gap is an operation that never succeeded, at all or with the largest values.
 type gap struct {

@@ -96,9 +96,10 @@ func TestContract(t *testing.T) {
 
 // lonely lists operations that cannot succeed on a single node, need a provider for the sign-in, or
 // would replace what the others need. A run's file needs a task in Python: TestPython downloads one.
+// So do records: see TestRecords in cmd/windrow.
 var lonely = map[string]bool{"post_signin": true, "post_signin_device": true, "get_signin": true, "get_signin_callback": true,
 	"post_signin_confirm": true, "post_restore": true, "post_cluster_join": true, "post_cluster_transfer": true, "delete_cluster_nodes_id": true,
-	"get_runs_id_file": true}
+	"get_runs_id_file": true, "get_tasks_id_stack": true, "get_tasks_id_record": true, "get_tasks_id_record_digest": true}
 
 func newContract(t *testing.T) *contract {
 	t.Helper()

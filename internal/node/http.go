@@ -17,6 +17,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/metrics"
 	"github.com/windrow-dev/windrow/internal/node/doctor"
 	"github.com/windrow-dev/windrow/internal/node/hostcalls"
+	"github.com/windrow-dev/windrow/internal/node/inspect"
 	"github.com/windrow-dev/windrow/internal/node/keys"
 	"github.com/windrow-dev/windrow/internal/node/server"
 	"github.com/windrow-dev/windrow/runtime/host"
@@ -110,6 +111,7 @@ func (n *Node) Backends() api.Backends {
 		Namespaces: s,
 		Overview:   overview.Backend{TaskReader: s, StateReader: s},
 		Queues:     s,
+		Records:    inspect.New(s, n.calls, n.host, n.modules),
 		Runs:       runs.Backend{RunReader: s, GraphReader: s, TaskReader: tasks},
 		Schedules:  s,
 		Tasks:      tasks,

@@ -178,14 +178,15 @@ func (e lostEvent) apply(l *loop) {
 }
 
 // Load returns m with the code that Save has stored. It needs neither the files of m nor its environment. A host gets
-// from blobs what it lacks, before the first attempt. An empty list leaves m unchanged.
+// from blobs what it lacks, before the first attempt. An empty list leaves m unchanged. Without a key, blobs must return
+// the results of OpenPiece.
 func (s *CodeStore) Load(ctx context.Context, blobs Blobs, key *recordkey.Key, m Module, list []string) (_ Module, err error) {
 	if len(list) == 0 {
 		return m, nil
 	}
 	m.Kind, m.NeedsEnv, m.Env = KindScript, false, nil
 	m.saved, err = s.loaded.get(ctx, key, list[0], func() (*savedCode, error) {
-		saved := &savedCode{sealed: pieces{blobs, new(*key)}}
+		saved := &savedCode{sealed: pieces{blobs, key}}
 		x := &saved.codeIndex
 		if err := saved.sealed.get(ctx, list[:1], func(r io.Reader) error { return json.NewDecoder(io.LimitReader(r, maxPiece)).Decode(x) }); err != nil {
 			return nil, err

@@ -37,6 +37,14 @@ type pieces struct {
 	key   *recordkey.Key
 }
 
+// OpenPiece decrypts a blob of saved code. It leaves those of the runtime unchanged, which are not sealed.
+func OpenPiece(key *recordkey.Key, piece []byte) []byte {
+	if plain, err := key.Open(piece, pieceOwner); err == nil {
+		return plain
+	}
+	return piece
+}
+
 type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }

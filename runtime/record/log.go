@@ -85,6 +85,9 @@ func (l *Log) Complete() bool { return l.on }
 // Replaying reports whether the next value comes from the log.
 func (l *Log) Replaying() bool { return len(l.unread.rest) > 0 }
 
+// CallFollows reports whether the next value of a replay is the answer to a host call.
+func (l *Log) CallFollows() bool { return l.Replaying() && Kind(l.unread.rest[0]) >= hostCall }
+
 // add begins an entry with n bytes of data, and reports whether it has.
 func (l *Log) add(k Kind, n int) bool {
 	const maxHead = 32

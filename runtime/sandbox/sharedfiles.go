@@ -22,7 +22,8 @@ import (
 // withSharedFiles runs a guest with the files of its run, and passes on its changes if it succeeds. A language runtime does that
 // itself, because its files are in its own memory.
 func (r *runner) withSharedFiles(guest func() error) error {
-	if !r.attempt.Shares || r.script {
+	shares := r.attempt.Shares || r.attempt.Inspect && r.function.log.CallFollows() // no other log begins with a call
+	if !shares || r.script {
 		return guest()
 	}
 	cluster := &sharedStream{r: r}

@@ -32,7 +32,7 @@ type TokenSettings struct {
 	// Role is viewer, submitter, developer, operator, namespace_admin,
 	// cluster_admin or metrics.
 	Role string `json:"role"`
-	// Rights adds upload or connections to the rights of the role.
+	// Rights adds upload, connections or records to the rights of the role.
 	Rights []string `json:"rights,omitempty"`
 	// Namespaces are those that the token gives access to; ["*"] means all. The
 	// roles cluster_admin and metrics always have access to all.

@@ -75,7 +75,9 @@ func (s *scripted) run(ctx context.Context, a host.Attempt) queue.Outcome {
 		log = append(log, b...)
 		forward(b)
 	}
-	a.OnBegin(began)
+	if a.OnBegin != nil {
+		a.OnBegin(began)
+	}
 	o := s.script(ctx, &a)
 	if cause := context.Cause(ctx); cause != nil {
 		o = queue.Outcome{Error: &queue.Error{Type: cause.Error(), Message: "the attempt was killed"}}

@@ -5,8 +5,10 @@ from __future__ import annotations
 import io
 import json
 import linecache
+import os
 import reprlib
 import sys
+import time
 import traceback
 from types import FrameType
 from typing import Any
@@ -14,7 +16,8 @@ from typing import Any
 from .. import _traceback
 from . import _host
 
-_FRAMES, _VARIABLES, _CHARACTERS = 50, 100, 200  # at most
+_FRAMES, _VARIABLES, _CHARACTERS = 50, 500, 600  # at most; the server masks secrets, and then shortens the texts further
+_REPR_SECONDS = 0.2
 
 
 def user_frames() -> list[FrameType]:
@@ -23,22 +26,45 @@ def user_frames() -> list[FrameType]:
     return [frame for frame in reversed(frames) if _traceback.package(frame.f_code.co_filename) is None]
 
 
+def _text(value: object, seconds: float) -> str:
+    """Returns the repr of a value, or its type if that fails or takes long."""
+    short, end = reprlib.Repr(), time.monotonic() + seconds
+    short.maxstring = short.maxother = short.maxlong = 2 * _CHARACTERS + 3  # it leaves out the middle
+    short.maxlevel, short.maxdict = 3, 10
+
+    def watch(frame: FrameType, *_: object) -> Any:
+        if frame.f_globals is vars(reprlib):
+            return None
+        if time.monotonic() > end:
+            raise KeyboardInterrupt  # few programs catch it
+        return watch
+
+    sys.settrace(watch)
+    try:
+        return short.repr(value)[:_CHARACTERS]
+    except BaseException:
+        return f"<{type(value).__name__} instance>"
+    finally:
+        sys.settrace(None)
+
+
 def show_stack() -> None:
     """Ends the copy of a waiting function, with its stack as the result."""
-    short = reprlib.Repr()
-    short.maxstring = short.maxother = short.maxlong = _CHARACTERS
-    short.maxlevel, short.maxdict = 2, 10
-    stack = [
-        {
-            "file": frame.f_code.co_filename.removeprefix(_traceback.root),
-            "line": frame.f_lineno,
-            "function": frame.f_code.co_name,
-            "code": linecache.getline(frame.f_code.co_filename, frame.f_lineno).strip(),
-            "locals": {name: short.repr(value) for name, value in list(frame.f_locals.items())[:_VARIABLES]},
-        }
-        for frame in user_frames()[-_FRAMES:]
-    ]
-    _host.call(_host.OUTPUT, json.dumps(stack).encode())
+    frames = user_frames()[::-1] or [frame for frame, _ in traceback.walk_stack(sys._getframe(2))]  # an operator has no code of the user
+    stack, left, end = [], _VARIABLES, time.monotonic() + 15 * _REPR_SECONDS
+    for frame in frames[:_FRAMES]:
+        variables = list(frame.f_locals.items())[:left]
+        left -= len(variables)
+        stack.append(
+            {
+                "file": frame.f_code.co_filename.removeprefix(_traceback.root),
+                "line": frame.f_lineno,
+                "function": frame.f_code.co_name,
+                "code": linecache.getline(frame.f_code.co_filename, frame.f_lineno).strip()[:_CHARACTERS],
+                "locals": {str(name): _text(value, min(_REPR_SECONDS, end - time.monotonic())) for name, value in variables},
+            }
+        )
+    _host.call(_host.OUTPUT, json.dumps(stack[::-1], ensure_ascii=False).encode("utf-8", "replace"))
 
 
 class _Terminal(io.StringIO):
@@ -58,7 +84,16 @@ def fail(failure: bytes, error: Any) -> None:
     if _host.call(_host.FAIL, failure) and (trace := getattr(error, "__traceback__", None)):
         import pdb
 
-        sys.stdout = terminal = _Terminal()
-        debugger = pdb.Pdb(stdin=terminal, stdout=terminal, nosigint=True, readrc=False)
-        debugger.reset()
-        debugger.interaction(None, trace)
+        class Debugger(pdb.Pdb):
+            def get_stack(self, f: Any, t: Any) -> Any:
+                """Selects the last line of the user's code."""
+                stack, last = super().get_stack(f, t)
+                return stack, max((i for i, (frame, _) in enumerate(stack) if _traceback.package(frame.f_code.co_filename) is None), default=last)
+
+        sys.stdin = sys.stdout = sys.stderr = terminal = _Terminal()
+        try:
+            debugger = Debugger(stdin=terminal, stdout=terminal, nosigint=True, readrc=False)
+            debugger.reset()
+            debugger.interaction(None, trace)
+        finally:
+            os.write(1, terminal.getvalue().encode("utf-8", "replace"))

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/windrow-dev/windrow/internal/testnode"
+)
+
+func TestRecords_showAndRepeatAFunction(t *testing.T) {
+	if testing.Short() {
+		t.Skip("run make test FULL=1: the command line compiles Python")
+	}
+	const secret = "hunter2-hunter3-hunter4"
+	use(t, &sandboxed)
+	cache := t.TempDir()
+	t.Setenv("XDG_CACHE_HOME", cache)
+	do := func(stdin, line string, code int, parts ...string) string {
+		t.Helper()
+		o := invoke(t, stdin, strings.Fields(line)...).want(t, code)
+		outcome{stderr: o.stdout + o.stderr}.says(t, parts...)
+		return o.stdout
+	}
+	do(secret, "secret put token --module seen", exitOK)
+	do("", "push testdata/seen.py", exitOK)
+	for _, waits := range []string{"0", "20"} { // a log, and a snapshot
+		do("", "variable put price 4711", exitOK)
+		id := strings.TrimSpace(do("", "task submit seen.order --kwarg card=visa4242 --redact kwargs.card --arg "+waits, exitOK))
+		testnode.Poll(t, "the wait", func() error {
+			if shown := do("", "task show -o json "+id, exitOK); !strings.Contains(shown, "signal paid") {
+				return errors.New(shown)
+			}
+			return nil
+		})
+		stack := do("", "task stack "+id, exitOK, "seen.py:23 in pay\n  return amount / wait_for(\"paid\")\n    amount = 25", "waits = "+waits,
+			"card = ***", "asks = <Odd instance", "raises = <Odd instance", "exits = <Odd instance", "loops = <Odd instance")
+		if strings.Contains(stack, secret[:4]) {
+			t.Errorf("the stack has a part of the secret: %s", stack)
+		}
+		do("", "task replay "+id, exitRefused, "no failed attempt")
+		do("", "task signal "+id+" paid 0", exitOK)
+		do("", "task wait "+id, exitFailed)
+		do("", "task stack "+id, exitRefused, "does not wait")
+		do("", "variable put price 1", exitOK)
+		log := do("", "task logs "+id, exitOK, "luck")
+		do("up\np price, token\np variable('other')\nprint(6 * 111);; continue", "task replay "+id, exitFailed,
+			log, "(4711, '"+secret, "a replay makes no requests", "666\n", "ZeroDivisionError")
+		do("", "task replay "+id, exitFailed, "(Pdb)", "ZeroDivisionError")
+	}
+	_ = fs.WalkDir(os.DirFS(cache), ".", func(path string, _ fs.DirEntry, _ error) error {
+		if b, _ := fs.ReadFile(os.DirFS(cache), path); bytes.Contains(b, []byte(secret)) {
+			t.Errorf("%s has the secret", path)
+		}
+		return nil
+	})
+}
