@@ -74,7 +74,7 @@ func TestAccess_forgottenRightNeedsAnAdministrator(t *testing.T) {
 }
 
 func TestRights_haveNames(t *testing.T) {
-	if got := Admin().Grants[0].Rights.String(); got != "read, submit, configure, upload, operate, connections, manage, cluster, metrics" {
+	if got := Admin().Grants[0].Rights.String(); got != "read, submit, configure, upload, operate, connections, manage, cluster, metrics, records" {
 		t.Error(got)
 	}
 	if _, err := RightsOf([]string{"upload", "manage"}); err == nil {

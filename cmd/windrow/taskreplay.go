@@ -94,6 +94,9 @@ func replay(ctx context.Context, a *app, id string) error {
 		}()
 	}
 	r, err := attemptOnce(ctx, h, at)
+	if len(log) > 0 && log[len(log)-1] != '\n' {
+		fmt.Fprintln(a.out)
+	}
 	switch e := r.Outcome.Error; {
 	case err != nil:
 		return err

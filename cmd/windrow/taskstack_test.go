@@ -51,6 +51,9 @@ func TestRecords_showAndRepeatAFunction(t *testing.T) {
 			log, "(4711, '"+secret, "a replay makes no requests", "666\n", "ZeroDivisionError")
 		do("", "task replay "+id, exitFailed, "(Pdb)", "ZeroDivisionError")
 	}
+	id := strings.TrimSpace(do("", "task submit seen.slow", exitOK))
+	do("", "task wait "+id, exitFailed)
+	do("", "task replay "+id, exitFailed, "in loop", "(soft_timeout)")
 	_ = fs.WalkDir(os.DirFS(cache), ".", func(path string, _ fs.DirEntry, _ error) error {
 		if b, _ := fs.ReadFile(os.DirFS(cache), path); bytes.Contains(b, []byte(secret)) {
 			t.Errorf("%s has the secret", path)

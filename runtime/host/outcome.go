@@ -81,7 +81,8 @@ func failure(a *Attempt, r *frame.Result) *queue.Error {
 	case frame.ExitOutput:
 		return tooLong(a)
 	case frame.ExitSoft:
-		return &queue.Error{Type: queue.ErrSoftTimeout, Message: fmt.Sprintf("the task stopped after its soft timeout of %s", a.SoftTimeout), Trace: text(r.Trace)}
+		message := strings.TrimSuffix("the task stopped after its soft timeout of "+a.SoftTimeout.String(), " of 0s") // a replay has none
+		return &queue.Error{Type: queue.ErrSoftTimeout, Message: message, Trace: text(r.Trace)}
 	case frame.ExitTimeout:
 		return &queue.Error{Type: queue.ErrTimeout, Message: tooLate(a)}
 	case frame.ExitCPU:

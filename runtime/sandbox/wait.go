@@ -182,6 +182,9 @@ func (f *function) call(op int32, arg []byte) uint64 {
 	} else if f.marks.held != nil {
 		f.marks.release()
 	}
+	if r.attempt.Inspect && (a.Code == abi.CodeSoft || op == abi.OpRemaining && string(a.Data) == "0") {
+		r.host.toldSoft = true
+	}
 	switch {
 	case a.Code < 0:
 		return r.refuse(a.Code, string(a.Data))

@@ -35,3 +35,8 @@ def order(waits: int, card: str):
     finally:
         price = variable("price")
         print("luck", luck, len([cut, asks, raises, exits, loops, price]))
+
+
+@task(soft_timeout="10ms")
+def slow():
+    loop()

@@ -1090,6 +1090,20 @@ export interface Quota {
 /** Rate allows at most N starts per period Per. In JSON it is "N/s", "N/m", "N/h", or N with another period, such as "1/90m". */
 export type Rate = string;
 
+/** Record has all that a sandbox needs to repeat an attempt. It contains the secrets that the task has read. */
+export interface Record {
+  module: string;
+  version: number;
+  task: string;
+  argv?: string[];
+  /** limit in bytes */
+  memory: number;
+  /** in base64 */
+  data: string;
+  /** digests of the pieces of a script's code; other tasks run on their module */
+  code?: string[];
+}
+
 /** Replay is the body of POST /v1/queues/{name}/dead/replay. Without `ids`, it selects all dead letters of the queue, up to `limit`. */
 export interface Replay {
   ids?: string[];
@@ -1738,6 +1752,23 @@ export interface Signal {
 /** Size is a number of bytes. In JSON it is an integer; a request can also use a string such as "64MiB" or "1.5GB". */
 export type Size = number | string;
 
+/** Stack is the response to GET /v1/tasks/{id}/stack. */
+export interface Stack {
+  /** outermost first */
+  frames: StackFrame[];
+}
+
+/** StackFrame is a call that has not returned yet. */
+export interface StackFrame {
+  file: string;
+  line: number;
+  function: string;
+  /** text of the line */
+  code: string;
+  /** values of the variables, as short texts */
+  locals?: Record<string, string>;
+}
+
 /** Started is the response to POST /v1/canvas and POST /v1/workflows/{name}/runs without ?wait=, and to requests that control a run. */
 export interface Started {
   id: string;
@@ -2032,7 +2063,7 @@ export interface TokenSettings {
   name: string;
   /** `role` is viewer, submitter, developer, operator, namespace_admin, cluster_admin or metrics. */
   role: string;
-  /** `rights` adds upload or connections to the rights of the role. */
+  /** `rights` adds upload, connections or records to the rights of the role. */
   rights?: string[];
   /** `namespaces` are those that the token gives access to; ["*"] means all. The roles cluster_admin and metrics always have access to all. */
   namespaces?: string[];
@@ -2605,6 +2636,10 @@ export interface Endpoints {
   "POST /v1/backfills/{id}/resume": { response: Backfill };
   /** Cancel a backfill */
   "POST /v1/backfills/{id}/cancel": { response: Backfill };
+  /** Get a waiting function's stack */
+  "GET /v1/tasks/{id}/stack": { query?: { consistency?: "stale" | "linearizable" }; response: Stack };
+  /** Get a failed attempt's record */
+  "GET /v1/tasks/{id}/record": { query?: { consistency?: "stale" | "linearizable" }; response: Record };
   /** List assets */
   "GET /v1/assets": { query?: { consistency?: "stale" | "linearizable"; limit?: number; cursor?: string }; response: AssetList };
   /** Get an asset */

@@ -9,6 +9,7 @@ import json
 import logging
 import sys
 import time
+from traceback import clear_frames
 from typing import Any
 
 from billiard.einfo import ExceptionInfo
@@ -212,6 +213,7 @@ class Worker:
 
     def _ignore(self, attempt: Attempt, reason: Any) -> int:
         """Ends a task that has raised Ignore. Callers see the state that it has stored last."""
+        clear_frames(getattr(reason, "__traceback__", None))
         state, result, traceback = attempt.last or (states.PENDING, None, None)
         if state == states.SUCCESS and not attempt.in_graph:  # the server would go on with the canvas
             _host.call(_host.OUTPUT, attempt.output)
@@ -245,6 +247,7 @@ class Worker:
         if after is not None:
             failure["after"] = _duration.text(after)
         _inspect.fail(json.dumps(failure, ensure_ascii=False).encode("utf-8", "replace"), error)
+        clear_frames(getattr(error, "__traceback__", None))
         return 1
 
     def _await_replacement(self, id: str, until: float) -> int:
