@@ -89,6 +89,11 @@ func TestWait_inGo(t *testing.T) {
 		if len(shared) != 1 || strings.Count(<-shared, `"path"`) != 7 {
 			t.Error("the task has not shared its 7 files once")
 		}
+		copied := continued(a, new(run(t, hosts[0], a)), `{}`)
+		copied.Inspect, copied.SharesFiles, copied.OnHostCall = true, false, nil
+		if o := run(t, hosts[0], copied); !strings.Contains(string(o.Result), "main.go") {
+			t.Errorf("a copy has not found the files in its record: %+v", o.Error)
+		}
 	})
 }
 
