@@ -31,9 +31,9 @@ var roleRights = map[string]string{
 	"submitter":       "read submit",
 	"developer":       "read submit configure upload",
 	"operator":        "read submit configure operate",
-	"namespace_admin": "read submit configure upload operate connections manage",
+	"namespace_admin": "read submit configure upload operate connections manage records",
 	"metrics":         "metrics",
-	"cluster_admin":   "read submit configure upload operate connections manage cluster metrics",
+	"cluster_admin":   "read submit configure upload operate connections manage records cluster metrics",
 }
 
 // filtered lists the operations that belong to no namespace, but show a token of one

@@ -212,8 +212,8 @@ func TestDecoders_refuseInvalidMessages(t *testing.T) {
 	}
 	r := Result{Exit: ExitOK}
 	for name, b := range map[string][]byte{
-		"too many":     many,
-		"cut":          a.Append(nil)[:10],
+		"too many": many,
+		"cut":      a.Append(nil)[:10],
 	} {
 		if _, err := DecodeAttempts(b, nil); !errors.Is(err, ErrProtocol) {
 			t.Errorf("%s: %v", name, err)

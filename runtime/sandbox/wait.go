@@ -234,7 +234,7 @@ func (f *function) request(arg []byte) error {
 }
 
 // errRetry ends the guest of an attempt that has failed.
-var errRetry = errors.New("the attempt cannot go on")
+var errRetry = errors.New("the attempt cannot continue")
 
 // retry ends the attempt with an error that the guest cannot catch, and asks for another one.
 func (f *function) retry(errorType string, cause error) {
