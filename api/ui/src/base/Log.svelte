@@ -12,6 +12,9 @@
 
   // A browser is slow with a longer text. The API returns the whole log.
   const SHOWN = 200_000;
+  // The server keeps this many attempts.
+  const KEPT = 100;
+  const first = $derived(Math.max(1, attempts - KEPT + 1));
 
   let text = $state('');
   let fault = $state('');
@@ -68,8 +71,8 @@
     <h3>Log</h3>
     {#if attempts > 1}
       <select class="small" aria-label="Attempt" bind:value={attempt}>
-        <option value="">All attempts</option>
-        {#each { length: attempts }, i (i)}<option value={String(i + 1)}>Attempt {i + 1}</option>{/each}
+        <option value="">{first > 1 ? `Last ${KEPT} attempts` : 'All attempts'}</option>
+        {#each { length: attempts - first + 1 }, i (i)}<option value={String(first + i)}>Attempt {first + i}</option>{/each}
       </select>
     {/if}
     {#if text}
@@ -85,13 +88,14 @@
     <pre bind:this={box} class:wrap tabindex="0" role="log" aria-label="Log, as text"><LogLines lines={shown} /></pre>
     {#if search && !shown.length}<p class="soft small">No line contains “{search}”.</p>{/if}
   {:else if !fault}
-    <p class="soft">{live ? 'Nothing written yet.' : 'This task has written no log.'}</p>
+    <p class="soft">{first > 1 ? 'These attempts have written no log. Older ones are not kept.' : live ? 'Nothing written yet.' : 'This task has written no log.'}</p>
   {/if}
 </section>
 
 <style>
   header {
     display: flex;
+    flex-wrap: wrap;
     align-items: center;
     gap: var(--gap-1);
     min-height: 32px;

@@ -70,8 +70,11 @@ class Times {
   /** day formats a date, such as Thu 24 Dec. */
   day = (time) => this.#formats('day', time).replaceAll(',', '');
 
-  /** date formats the date of a run, such as Thu 24 Dec, 02:00. */
-  date = (time) => `${this.day(time)}, ${this.clock(time)}`;
+  /** date formats the date of a run, such as Thu 24 Dec, 02:00 CET. Its tasks may see it in another time zone. */
+  date = (time) => `${this.day(time)}, ${this.clock(time)} ${this.zoneAt(time)}`;
+
+  /** zoneAt returns the short name of the time zone. */
+  zoneAt = (time) => (this.zone || new Date(time).getTimezoneOffset() ? this.exact(time).split(' ').at(-1) : 'UTC');
 
   /** at formats a time to the minute, with the date unless it is today. */
   at = (time) => {

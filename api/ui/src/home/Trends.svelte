@@ -11,7 +11,7 @@
     { name: 'p95', tone: 'running', faint: true, values: history.column(key, 'p95'), sum: span(history.total[key]?.p95) || '–' },
   ];
   const slots = (n) => (n >= 10 ? n.toFixed(0) : n && n < 0.1 ? n.toPrecision(1) : n.toFixed(1));
-  const most = $derived(history.slots ? slots(Math.max(0, ...history.slots)) : '');
+  const most = $derived(history.slots ? slots(Math.ceil(10 * Math.max(0, ...history.slots)) / 10) : '');
   const onselect = (from, to) => times.fix(from, to);
 </script>
 

@@ -1,5 +1,5 @@
 <script>
-  import { about } from '../base/format.js';
+  import { about, many } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
   import Section from '../base/Section.svelte';
 
@@ -15,7 +15,7 @@
   <Section title="Waiting" href={route.href('tasks', '', { state: 'pending,retry,deferred' })}>
     <ul>
       {#each waits as w (w.reason + w.name + w.queue)}
-        <li><a href={href(w)} aria-label="{w.count} waiting tasks">{about(w.count)}</a><span>{text(w)}</span></li>
+        <li><a href={href(w)} aria-label={many(w.count, 'waiting task')}>{about(w.count)}</a><span>{text(w)}</span></li>
       {/each}
     </ul>
   </Section>

@@ -57,7 +57,8 @@
     };
   });
 
-  const signal = $derived(node?.waits_for?.startsWith('signal ') && !node.sensor?.workflow && !node.sensor?.asset ? node.waits_for.slice(7) : undefined);
+  // TaskBody shows the signals of a function.
+  const signal = $derived(node?.waits_for?.startsWith('signal ') && node.task.startsWith('windrow.') && !node.sensor?.workflow && !node.sensor?.asset ? node.waits_for.slice(7) : undefined);
   const asks = $derived(node?.approval || signal);
   const to = (other) => route.href(route.section, route.id, { node: other });
 

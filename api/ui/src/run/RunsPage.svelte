@@ -70,7 +70,7 @@
             <tr>
               <td class="name"><a class="quiet" href={route.href('runs', r.id)}>{name(r)}</a>{#if origin(r)}<span class="tag">{origin(r)}</span>{/if}</td>
               <td data-label="State"><State state={r.paused && !runEnded(r.state) ? 'paused' : r.state} /></td>
-              <td class="soft" data-label="Date">{r.logical_date ? times.at(r.logical_date) : ''}</td>
+              <td class="soft" data-label="Date">{r.logical_date ? times.date(r.logical_date) : ''}</td>
               <td class="n soft" data-label="Duration">{r.state === 'queued' ? '' : span(took(r, times.now))}</td>
               <td class="reason" data-label="Reason"><span class="cut" title={reason(r)}>{reason(r)}</span></td>
               <td class="soft" data-label="Started"><Time at={r.created_at} /></td>

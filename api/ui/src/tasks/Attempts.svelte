@@ -3,21 +3,26 @@
   import Time from '../base/Time.svelte';
 
   // The finished attempts of a task. A bar shows how long each one took.
-  let { attempts } = $props();
+  // succeeded is the number of the one with the result.
+  let { attempts, succeeded } = $props();
+
+  // Of the attempts before these, only failures are listed.
+  const RECENT = 5;
+  const shown = $derived(attempts.filter((a, i) => a.error || i >= attempts.length - RECENT));
 
   const took = (a) => a.usage?.wall_ms ?? 0;
-  const longest = $derived(Math.max(1, ...attempts.map(took)));
+  const longest = $derived(Math.max(1, ...shown.map(took)));
 </script>
 
 <section aria-label="Attempts">
   <h3>Attempts</h3>
   <ol>
-    {#each attempts as a, i (i)}
+    {#each shown as a, i (i)}
       <li class="t-{a.error ? 'failure' : 'success'}">
         <span class="n">{a.number}</span>
         <span class="bar"><i style:width="{Math.max(2, (took(a) / longest) * 100)}%"></i></span>
         <span class="soft">{span(a.usage?.wall_ms)}</span>
-        <span class="cut" title={a.error?.message}>{a.error ? a.error.message || a.error.type : 'Succeeded'}</span>
+        <span class="cut" title={a.error?.message}>{a.error ? a.error.message || a.error.type : a.number === succeeded ? 'Succeeded' : 'Waited'}</span>
         <span class="soft"><Time at={a.started_at} /></span>
       </li>
     {/each}
@@ -37,7 +42,7 @@
   }
   li {
     display: grid;
-    grid-template-columns: 16px 48px 64px minmax(0, 1fr) max-content;
+    grid-template-columns: minmax(16px, max-content) 48px 64px minmax(0, 1fr) max-content;
     gap: var(--gap-2);
     align-items: center;
     min-height: 34px;

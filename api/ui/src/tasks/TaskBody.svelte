@@ -1,7 +1,7 @@
 <script>
   import { onMount } from 'svelte';
   import { client } from '../base/client.svelte.js';
-  import { brief as short, bytes, span } from '../base/format.js';
+  import { brief as short, bytes, many, span } from '../base/format.js';
   import Log from '../base/Log.svelte';
   import Progress from '../base/Progress.svelte';
   import { route } from '../base/route.svelte.js';
@@ -12,6 +12,7 @@
   import TraceLink from '../base/TraceLink.svelte';
   import Value from '../base/Value.svelte';
   import Attempts from './Attempts.svelte';
+  import Waiting from './Waiting.svelte';
   import { waitText } from './waits.js';
 
   // All details of a task, updated live. brief is set for a step of a run, whose
@@ -65,8 +66,8 @@
 
   const sentence = $derived.by(() => {
     if (!task) return '';
-    const took = task.usage ? ` after ${span(task.usage.wall_ms)}` : '';
-    const tries = task.attempt > 1 ? `, on attempt ${task.attempt}` : '';
+    const took = task.resumes ? ` after ${many(task.resumes, 'wait')}` : task.usage ? ` after ${span(task.usage.wall_ms)}` : '';
+    const tries = task.attempt > 1 && !task.resumes ? `, on attempt ${task.attempt}` : '';
     if (task.state === 'success') return `Succeeded ${times.ago(task.finished_at)}${took}${tries}.`;
     if (task.state === 'failure') return `Failed ${times.ago(task.finished_at)}${took}${tries}.`;
     if (ended(task.state)) return `Ended ${times.ago(task.finished_at ?? task.created_at)}.`;
@@ -86,7 +87,7 @@
           ['Worker', task.worker],
           ['Answered by', task.answered_by],
           ['Queue', !built && `${task.queue}, priority ${task.priority}`],
-          ['Attempt', !built && `${task.attempt}${task.delivery > 1 ? `, delivery ${task.delivery}` : ''}${task.resumes ? `, deferred ${task.resumes} times` : ''}`],
+          ['Attempt', !built && `${task.attempt}${task.delivery > 1 ? `, delivery ${task.delivery}` : ''}${task.resumes ? `, deferred ${many(task.resumes, 'time')}` : ''}`],
           ['Pool', task.pool && `${task.pool}, ${task.pool_slots} slots`],
           ['Unique key', task.unique_key],
           ['Concurrency key', task.concurrency_key],
@@ -116,6 +117,9 @@
     {/each}
   </div>
   {@render children?.()}
+  {#if task.state === 'deferred' && task.module !== 'windrow' && !sensor}
+    {#key task.version}<Waiting {task} onchange={read} />{/key}
+  {/if}
   {#if reported !== undefined || 'progress' in task}<Progress value={(!ended(task.state) && reported) || (task.progress ?? reported)} />{/if}
   <div class="values">
     {#if task.error?.trace}<Value label="Trace" text={task.error.trace} wrap={false} />{/if}
@@ -125,7 +129,7 @@
     {#if task.headers}<Value label="Headers" value={task.headers} open={false} />{/if}
   </div>
   {#if !built}<Log {id} live={!ended(task.state)} attempts={task.attempt} onprogress={progressed} />{/if}
-  {#if task.attempts?.length > 1}<Attempts attempts={task.attempts} />{/if}
+  {#if task.attempts?.length > 1}<Attempts attempts={task.attempts} succeeded={task.state === 'success' && task.attempt} />{/if}
   <section aria-label="Details">
     <h3>Details</h3>
     <dl class="facts">

@@ -100,8 +100,25 @@ export function revokeTasks(list, done) {
     action: 'Revoke',
     danger: true,
     run: async () => {
-      await Promise.all(list.map((t) => client.post(`tasks/${encodeURIComponent(t.id)}/revoke`, { terminate: true })));
+      // Without terminate, a function that has waited can clean up.
+      await Promise.all(list.map((t) => client.post(`tasks/${encodeURIComponent(t.id)}/revoke`, { terminate: runs > 0 || !t.resumes })));
       report(`Revoked ${many(list.length, 'task')}`);
+      done?.();
+    },
+  });
+}
+
+/** restartTask lets a waiting task start at its first line, after a question. */
+export function restartTask(task, done) {
+  ask({
+    title: `Restart ${task.task}?`,
+    text: 'It starts at its first line with the newest code, and repeats what it has done so far. The children that it waits for are cancelled.',
+    command: `windrow task restart ${brief(task.id)}`,
+    action: 'Restart',
+    danger: true,
+    run: async () => {
+      await client.post(`tasks/${encodeURIComponent(task.id)}/restart`, {});
+      report(`Restarted ${task.task}`);
       done?.();
     },
   });

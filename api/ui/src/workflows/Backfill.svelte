@@ -78,7 +78,7 @@
     <div class="preview" role="status">
       {#if preview}
         <p><b>{many(dates.length, 'run')}</b>{#if preview.skipped}<span class="soft">, {many(preview.skipped, 'date')} left out</span>{/if}</p>
-        <p class="soft small">{dates.slice(0, SHOWN).map(times.at).join(' · ')}{dates.length > SHOWN ? ' …' : ''}</p>
+        <p class="soft small">{dates.slice(0, SHOWN).map(times.at).join(' · ')}{dates.length > SHOWN ? ' …' : ''}{dates.length ? ` (${times.zoneAt(dates[0])})` : ''}</p>
       {:else if !fault}
         <p class="soft">Loading …</p>
       {/if}

@@ -82,7 +82,7 @@
   // The tooltip is set on demand, because there can be thousands of cells.
   function tip(event) {
     const cell = event.target.closest('b[data-at]');
-    if (cell) cell.title = `${cell.ariaLabel}, ${times.at(dates[Number(cell.dataset.at.split(' ')[1]) - 1].at)}`;
+    if (cell) cell.title = `${cell.ariaLabel}, ${times.date(dates[Number(cell.dataset.at.split(' ')[1]) - 1].at)}`;
   }
 
   function key(event) {

@@ -64,7 +64,7 @@
     {#if schema?.properties}<Form bind:this={form} {schema} initial={old?.params} />{:else if schema}<p class="soft">This workflow has no parameters.</p>{:else if !fault}<Skeleton rows={3} />{/if}
     <details>
       <summary>Logical date and note</summary>
-      <label class="captioned">Logical date<input type="datetime-local" step="1" bind:value={logical} /></label>
+      <label class="captioned">Logical date, in your browser's time zone<input type="datetime-local" step="1" bind:value={logical} /></label>
       <label class="captioned">Note<textarea rows="2" maxlength="4000" bind:value={note}></textarea></label>
     </details>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
