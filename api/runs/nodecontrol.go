@@ -82,7 +82,7 @@ func (h *Handlers) clearNode(req *endpoint.Request) error {
 func (h *Handlers) clearRun(req *endpoint.Request) error {
 	return h.clear(req, func(v *workflow.RunProgress, in *wire.Clear) ([]uint32, error) {
 		if len(in.Items) > 0 {
-			return nil, endpoint.FieldError("items", "only for a single step: use /v1/runs/{id}/tasks/{node}/clear")
+			return nil, endpoint.FieldError("items", "only for a single step: name the step of the map after the id of the run")
 		}
 		nodes := make([]uint32, len(v.Nodes))
 		for i := range nodes {

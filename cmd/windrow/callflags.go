@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -224,6 +226,8 @@ func (c *callFlags) values(p *flagParser, call *windrow.Call, stdin io.Reader) {
 		value, ok := jsonOrText(a)
 		if !ok {
 			p.add(notJSON(fmt.Sprintf("--arg number %d", i+1), a))
+		} else if namedValue.MatchString(a) {
+			p.add(usagef(`--arg number %d has a name: use --kwarg NAME=VALUE, or quote a text, as in '"a=b"'`, i+1))
 		}
 		args[i] = value
 	}
@@ -231,6 +235,9 @@ func (c *callFlags) values(p *flagParser, call *windrow.Call, stdin io.Reader) {
 		call.Args = json.RawMessage("[" + strings.Join(args, ",") + "]")
 	}
 	call.Kwargs = object(p, "kwarg", c.kwargs)
+	for i, h := range c.headers {
+		c.headers[i] = headerPair(h)
+	}
 	call.Headers = object(p, "header", c.headers)
 	switch {
 	case c.input != "":
@@ -269,10 +276,19 @@ func source(flag, value string, stdin io.Reader) ([]byte, error) {
 	return b, nil
 }
 
+var (
+	namedValue  = regexp.MustCompile(`^[a-z_][a-z0-9_]*=[^=]`)
+	curlHeader  = regexp.MustCompile(`^([\w-]+): *`)
+	pythonWords = map[string]string{"True": "true", "False": "false", "None": "null"} // as a text, "False" would be true
+)
+
+// headerPair converts "NAME: VALUE" to NAME=VALUE.
+func headerPair(header string) string { return curlHeader.ReplaceAllString(header, "$1=") }
+
 // jsonOrText returns a value as JSON. Text without quotes becomes a string, unless
 // it looks like JSON with a mistake.
 func jsonOrText(value string) (string, bool) {
-	if json.Valid([]byte(value)) {
+	if value = cmp.Or(pythonWords[value], value); json.Valid([]byte(value)) {
 		return value, true
 	}
 	if value == "" || strings.ContainsAny(value, "\"[]{}\n") {
@@ -309,7 +325,7 @@ func notJSON(what, value string) error {
 	if len(strings.Fields(value)) > 0 && !strings.ContainsAny(value, "\"[]{}\n") {
 		return usagef("%s: %s is not valid JSON; a string needs its own quotes inside the shell's quotes: '\"%s\"'", what, short(value, 60), short(value, 60))
 	}
-	return usagef("%s: %q is not valid JSON", what, short(value, 60))
+	return usagef(`%s: %q is not valid JSON: put names and strings in double quotes, as in '{"a": "b"}' or '""'`, what, short(value, 60))
 }
 
 // check decodes the call like the server, so that errors name the field before

@@ -80,7 +80,7 @@ func (f *connectionFlags) settings(a *app) (windrow.ConnectionSettings, error) {
 		*from.to = &text
 	}
 	for _, h := range f.headers {
-		name, value, ok := strings.Cut(h, "=")
+		name, value, ok := strings.Cut(headerPair(h), "=")
 		if !ok {
 			return s, usagef("--header %q: use NAME=VALUE", h)
 		}
@@ -170,6 +170,9 @@ also be one of Airflow or SQLAlchemy. To keep a password out of your shell's his
 			}
 			if err != nil {
 				return err
+			}
+			if cmd.Flags().Changed("token") && settings.Token == nil {
+				a.note("--token is your token for Windrow, and was not stored. For the token of the connection, use --token-file FILE")
 			}
 			return a.say(made, "connection %s: %s", made.Name, leadsTo(made))
 		},

@@ -204,6 +204,8 @@ func hintFor(e *windrow.APIError) string {
 		return "`windrow module show NAME` lists a module's tasks; for a workflow, use `windrow workflow run NAME`"
 	case "pool_not_found", "pool_too_small":
 		return "`windrow queue pool list` lists pools, `windrow queue pool set NAME --slots N` creates one"
+	case "name_taken":
+		return "to update the module that has the name, push the same folder or file as before, or add --name MODULE"
 	case "module_in_use":
 		return "`windrow task list --task NAME.` lists its tasks, `windrow task revoke ID` revokes one"
 	case "duplicate":
@@ -216,14 +218,18 @@ func hintFor(e *windrow.APIError) string {
 		return "`windrow task submit --batch FILE` sends many calls under one key; keys expire after 24 hours"
 	}
 	switch {
-	case windrow.IsNotFound(e) && strings.HasPrefix(e.Detail, "no task "):
+	case windrow.IsNotFound(e) && strings.HasPrefix(e.Detail, "no task "), strings.HasPrefix(e.Detail, "no unfinished task "):
 		return "for the id of a run, use `windrow run` instead of `windrow task`; `windrow task list` lists tasks"
 	case windrow.IsNotFound(e) && strings.HasPrefix(e.Detail, "no run "):
 		return "for the id of a task, use `windrow task` instead of `windrow run`; `windrow run list` lists runs"
 	case windrow.IsNotFound(e) && strings.HasPrefix(e.Detail, "no workflow "):
 		return "`windrow workflow list` lists workflows, `windrow push PATH` uploads those in your code"
-	case strings.Contains(e.Detail, "must be a string, not"):
+	case strings.Contains(e.Detail, " a string, not"):
 		return `values are read as JSON, so put a string in quotes, as in '"123"'`
+	case strings.Contains(e.Detail, "must be a list, not a string"):
+		return `write a list as JSON, as in '["a", "b"]'`
+	case strings.Contains(e.Detail, `use "MODULE.TASK"`):
+		return "`windrow module list` lists the tasks; for a workflow, use `windrow workflow run NAME`, or @workflow(schedule=…)"
 	case windrow.IsUnauthorized(e):
 		return "sign in with `windrow auth login`, or set a token with --token, --token-file or WINDROW_TOKEN; " +
 			"the first start of windrowd --auth token writes one into its data directory"

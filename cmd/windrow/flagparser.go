@@ -46,12 +46,19 @@ func (p *flagParser) oneOf(flag, value string, known []string) {
 
 // otherStates contains the names of states that tasks and runs call differently.
 // Users can use either name for both.
-var otherStates = map[string]string{wire.StateFailure: wire.RunFailed, wire.RunFailed: wire.StateFailure}
+var otherStates = map[string]string{wire.StateFailure: wire.RunFailed, wire.RunFailed: wire.StateFailure,
+	wire.RunRunning: wire.StateStarted, wire.RunCancelled: wire.StateRevoked, wire.RunQueued: wire.StatePending, "succeeded": wire.StateSuccess}
 
 // states checks the values of --state.
 func (p *flagParser) states(list, known []string) []string {
 	var found []string
 	for _, s := range list {
+		if s = strings.ToLower(s); s == "waiting" { // as the status counts them
+			if found = append(found, wire.StatePending, wire.StateRetry, wire.StateDeferred); !slices.Contains(known, wire.StatePending) {
+				p.fail("state waiting", errors.New("use queued,running for runs; `windrow status` lists the open approvals"))
+			}
+			continue
+		}
 		if other := otherStates[s]; !slices.Contains(known, s) && slices.Contains(known, other) {
 			s = other
 		}

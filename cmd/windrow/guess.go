@@ -3,11 +3,13 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -37,12 +39,76 @@ var guesses = map[string]string{
 	"cancel":            "use `windrow task revoke ID`, or `windrow run cancel ID`",
 	"task cancel":       "use `windrow task revoke ID`",
 	"debug":             "use `windrow task debug ID`",
-	"backfill start":    "use `windrow workflow backfill NAME`",
 	"trigger":           "use `windrow workflow run NAME`",
 	"workflow trigger":  "use `windrow workflow run NAME`",
 	"workflow start":    "use `windrow workflow run NAME`",
 	"task result":       "use `windrow task wait ID`",
 	"task download":     "for a result with bytes, use `windrow task wait ID -r | base64 -d > FILE`",
+	"workflow runs":     "use `windrow run list --workflow NAME`",
+	"run dismiss":       "use `windrow task dismiss --cause CAUSE`, with a cause from `windrow status`",
+}
+
+// flagGuesses has advice for flags that a command does not have, by the end of the command line.
+var flagGuesses = map[string]string{
+	"run --rerun":          "use --copy ID for a new run, or `windrow run retry ID` to repair that one",
+	"task run --wait":      "leave it out, because this command always waits",
+	"submit --wait":        "use `windrow task run`",
+	"backfill --wait":      "follow the backfill with `windrow backfill show ID`",
+	"retry --wait":         "afterwards, use `windrow run watch ID` or `windrow task wait ID`",
+	"task list --run":      "use `windrow run show ID`",
+	"task list --workflow": "use `windrow run list --workflow NAME`, then `windrow run show ID`",
+	"run list --search":    "use `windrow task list --search TEXT`",
+	"dev --workflow":       "use `windrow workflow run NAME --wait` in a second terminal",
+	"--json":               "use -o json",
+}
+
+// unknownFlag adds advice, or else the flags of the command, to the error about a flag.
+func unknownFlag(cmd *cobra.Command, flag string, err error) error {
+	for end, advice := range flagGuesses {
+		if strings.HasSuffix(cmd.CommandPath()+" "+flag, " "+end) {
+			return fmt.Errorf("%w: %s", err, advice)
+		}
+	}
+	var all []string
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { all = append(all, "--"+f.Name) })
+	return withExamples(cmd, fmt.Errorf("%w\nThe flags are %s", err, short(strings.Join(all, ", "), 400)))
+}
+
+// fullTaskName adds the module to the name of a task, if that has no other meaning.
+func fullTaskName(ctx context.Context, c *windrow.Client, given string) string {
+	if given == "" || strings.Contains(given, ".") {
+		return given
+	}
+	var found []string
+	for name, err := range callNames(ctx, c) {
+		if err != nil || strings.HasPrefix(name+".", given+".") {
+			return given
+		}
+		if strings.HasSuffix(name, "."+given) && !strings.HasPrefix(name, "windrow.") {
+			found = append(found, name)
+		}
+	}
+	if _, err := c.Module(ctx, given, 0); len(found) == 1 && windrow.IsNotFound(err) {
+		return found[0]
+	}
+	return given
+}
+
+// submitCall submits a call from the command line.
+func submitCall(ctx context.Context, c *windrow.Client, call windrow.Call) (*windrow.Submitted, error) {
+	if len(call.Argv) > 0 {
+		if t, err := findTask(ctx, c, call.Task); err == nil && strings.Contains(string(t.params), `"x-windrow-args"`) {
+			return nil, usagef("%s does not receive the arguments after --: use --arg VALUE or --kwarg NAME=VALUE", call.Task)
+		}
+	}
+	s, err := c.Submit(ctx, call)
+	if e, ok := errors.AsType[*windrow.APIError](err); ok && e.Code == wire.CodeInvalidField {
+		if full := fullTaskName(ctx, c, call.Task); full != call.Task {
+			call.Task = full
+			return c.Submit(ctx, call)
+		}
+	}
+	return s, err
 }
 
 // withExamples adds the first examples of a command to an error about its arguments or flags.
@@ -92,6 +158,15 @@ func unknownCommand(group *cobra.Command, name string) error {
 		message += ": " + advice
 	case len(near) > 0:
 		message += "; did you mean " + strings.Join(slices.Compact(near), " or ") + "?"
+	case group.Name() == "backfill":
+		message += ": to start one, use `windrow workflow backfill NAME`"
+	default:
+		for _, c := range group.Commands() {
+			if c.IsAvailableCommand() {
+				near = append(near, c.Name())
+			}
+		}
+		message += "\nThe commands are " + strings.Join(near, ", ") + "."
 	}
 	if advice == "" && group.Name() == "run" {
 		message += "\nTo start something, use " + quote("windrow workflow run "+name) + " or " + quote("windrow task run "+name) + "."
@@ -104,7 +179,9 @@ var similarVerbs = [][]string{
 	{"put", "set", "create", "apply", "add", "new", "update", "edit"},
 	{"delete", "remove", "rm", "del"},
 	{"list", "ls"},
-	{"show", "get", "describe", "info"},
+	{"show", "get", "describe", "info", "status", "inspect", "versions", "history"},
+	{"resume", "unpause", "enable"},
+	{"workflow", "dag", "dags", "flow"},
 }
 
 // similarIn returns the commands of a group that mean the same as a verb.

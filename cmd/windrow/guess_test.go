@@ -23,6 +23,36 @@ func TestGuesses_nameCommandsThatExist(t *testing.T) {
 	invoke(t, "", "run", "nightly", "--wait").want(t, exitUsage).says(t, "`windrow workflow run nightly`")
 }
 
+func TestGuesses_workOrNameTheirFix(t *testing.T) {
+	use(t, &scripted)
+	module := string(nodetest.Module(`"tasks":[{"name":"send"}]`))
+	invoke(t, module, "push", "-", "--name", "mail").want(t, exitOK)
+	for _, c := range []struct {
+		line string
+		code int
+		says string
+	}{
+		{"task submit send --countdown 1h --kwarg draft=False --header K:v", exitOK, ""},
+		{"task list --task send --state WAITING,running", exitOK, "mail.send(draft=false)"},
+		{"task submit send --arg to=ann", exitUsage, "--kwarg NAME=VALUE"},
+		{"task submit send --wait", exitUsage, "`windrow task run`"},
+		{"workflow run x --logical-date 1", exitUsage, "--date"},
+		{"workflow unpause x", exitUsage, "resume"},
+		{"backfill start x", exitUsage, "workflow backfill"},
+		{"push - --name other", exitOK, ""},
+		{"task submit send", exitRefused, "MODULE.TASK"},
+	} {
+		if got := invoke(t, module, strings.Fields(c.line)...).want(t, c.code); !strings.Contains(got.stdout+got.stderr, c.says) {
+			t.Errorf("%s: got %+v, want %s", c.line, got, c.says)
+		}
+	}
+	for _, header := range []string{"X-Key: a:b==", "X-Key=a:b=="} {
+		if got := headerPair(header); got != "X-Key=a:b==" {
+			t.Errorf("%s: %s", header, got)
+		}
+	}
+}
+
 func TestRoot_listsFewCommands(t *testing.T) {
 	listed := 0
 	for _, cmd := range newRoot(newApp(strings.NewReader(""), io.Discard, io.Discard)).Commands() {
@@ -71,7 +101,7 @@ func TestWrongNames_nameTheirFix(t *testing.T) {
 	use(t, &scripted)
 	invoke(t, string(nodetest.Module(`"tasks":[{"name":"send"}]`)), "push", "-", "--name", "mail").want(t, exitOK)
 	for command, advice := range map[string]string{
-		"task list --task send":            "did you mean mail.send?",
+		"task list --task mail.sen":        "did you mean mail.send?",
 		"task retry --task mail.sent":      "did you mean mail.send?",
 		"task revoke --task send":          "did you mean mail.send?",
 		"task delete --task send":          "did you mean mail.send?",

@@ -68,6 +68,7 @@ func (a *app) printParameters(cmd *cobra.Command, name string, find func(context
 
 // findTask returns the task that calls name, MODULE.TASK, MODULE or a full name.
 func findTask(ctx context.Context, c *windrow.Client, name string) (*callable, error) {
+	name = fullTaskName(ctx, c, name)
 	module, _, _ := strings.Cut(name, ".")
 	m, err := c.Module(ctx, module, 0)
 	if err == nil {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 )
@@ -44,8 +45,8 @@ func newRoot(a *app) *cobra.Command {
 		if args := cmd.Flags().Args(); len(args) > 0 && cmd.Annotations[isGroup] != "" {
 			return unknownCommand(cmd, args[0])
 		}
-		if cmd.Name() == "run" && err.Error() == "unknown flag: --rerun" {
-			return fmt.Errorf("%w: use --copy ID for a new run, or `windrow run retry ID` to repair that one", err)
+		if flag, ok := strings.CutPrefix(err.Error(), "unknown flag: "); ok {
+			return unknownFlag(cmd, flag, err)
 		}
 		return withExamples(cmd, err)
 	})
@@ -89,7 +90,7 @@ func want(low, high int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) < low:
-			return fmt.Errorf("missing argument; usage: %s", cmd.UseLine())
+			return withExamples(cmd, fmt.Errorf("missing argument; usage: %s", cmd.UseLine()))
 		case high >= 0 && len(args) > high:
 			return withExamples(cmd, fmt.Errorf("unexpected argument %q; usage: %s", args[high], cmd.UseLine()))
 		}

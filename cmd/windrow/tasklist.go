@@ -42,6 +42,8 @@ func taskListCommand(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			filter.Task = fullTaskName(cmd.Context(), c, filter.Task)
+			noteUnknown(cmd.Context(), a, c, "queue", filter.Queue, queueNames)
 			noteUnknown(cmd.Context(), a, c, "task", filter.Task, callNames)
 			if groupBy != "" {
 				return a.listCauses(cmd, &filter, limit)
@@ -49,7 +51,9 @@ func taskListCommand(a *app) *cobra.Command {
 			t := newTable("TASK", "STATE", "?QUEUE", "?>ATTEMPT", "CREATED", "?>TOOK", "ID", "REASON")
 			err = showList(a, c.Tasks(cmd.Context(), filter), limit, t, a.taskRow)
 			if _, value, named := strings.Cut(filter.Search, "="); named && err == nil && len(t.rows) == 0 && !a.json() {
-				a.remark("NAME=VALUE finds only whole names and values. To find any part: --search %q", value)
+				a.remark("NAME=VALUE finds only whole names and values. To find any part: --search %q", strings.TrimSpace(value))
+			} else if filter.Search != "" && err == nil && len(t.rows) == 0 && !a.json() {
+				a.remark("A search looks for one exact text or NAME=VALUE. It does not read results, logs, redacted values, or arguments above 64 KiB.")
 			}
 			return err
 		},

@@ -48,6 +48,7 @@ A retry runs the current version of the code, unless you name another with --ver
 			if err != nil {
 				return err
 			}
+			which.Task = fullTaskName(cmd.Context(), c, which.Task)
 			noteUnknown(cmd.Context(), a, c, "task", which.Task, callNames)
 			if many || which.DryRun {
 				if which.IDs, err = fullTaskIDs(cmd.Context(), c, args); err != nil {

@@ -62,7 +62,7 @@ and there are no retries.`,
 			if err != nil {
 				return err
 			}
-			s, err := c.Submit(cmd.Context(), call)
+			s, err := submitCall(cmd.Context(), c, call)
 			if err != nil {
 				return err
 			}
@@ -190,7 +190,7 @@ none. Larger files are sent in batches of 10,000.`,
 			if err != nil {
 				return err
 			}
-			s, err := c.Submit(cmd.Context(), call)
+			s, err := submitCall(cmd.Context(), c, call)
 			if err != nil {
 				return err
 			}

@@ -79,7 +79,7 @@ func (w *webhookFlags) settings(url string) (windrow.WebhookSettings, error) {
 		s.Headers = map[string]string{}
 	}
 	for _, h := range w.headers {
-		name, value, ok := strings.Cut(h, "=")
+		name, value, ok := strings.Cut(headerPair(h), "=")
 		if !ok {
 			return s, usagef("--header %q: use NAME=VALUE", h)
 		}

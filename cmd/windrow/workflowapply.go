@@ -147,6 +147,9 @@ JSON or as text, or all together with --params. WORKFLOW --help shows the parame
 			if err != nil {
 				return err
 			}
+			if w, err := c.Workflow(cmd.Context(), args[0], 0); err == nil && w.Paused {
+				a.note("the run waits, because its workflow is paused: windrow workflow resume " + args[0])
+			}
 			if wait {
 				return a.awaitRun(cmd.Context(), c, s.ID, raw)
 			}
@@ -178,12 +181,8 @@ func paramsOf(all []byte, given []string) (json.RawMessage, error) {
 		if !ok || name == "" {
 			return nil, usagef("--param %s: use NAME=VALUE", text)
 		}
-		if !json.Valid([]byte(value)) {
-			quoted, err := json.Marshal(value)
-			if err != nil {
-				return nil, err
-			}
-			value = string(quoted)
+		if value = cmp.Or(pythonWords[value], value); !json.Valid([]byte(value)) {
+			value = string(windrow.JSON(value))
 		}
 		object[name] = json.RawMessage(value)
 	}
@@ -329,6 +328,9 @@ func runSignal(a *app) *cobra.Command {
 		ValidArgsFunction: a.completeFirst(runIDs),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.tell(args, func(c *windrow.Client, value json.RawMessage) (*windrow.Started, error) {
+				if w, err := c.RunWorkflow(cmd.Context(), args[0]); err == nil && !strings.Contains(string(w.Definition), `"`+args[1]+`"`) {
+					a.note("no step of the workflow names this signal: `windrow run show " + args[0] + "` shows what the run waits for")
+				}
 				return c.SignalRun(cmd.Context(), args[0], args[1], value)
 			})
 		},
