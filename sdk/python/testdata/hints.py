@@ -30,6 +30,9 @@ def caller() -> None:
     assert_type(add.apply_async((1, 2), countdown=60).get(), int)
     assert_type(load.delay(date.today()).get(), str)
     add.delay("x", 2)  # type: ignore
+    _ = add.s(1, 2) | add.s(3) | add.s(b=3) | note.s()
+    add.s("x", 2, 3)  # type: ignore
+    add.s(c=3)  # type: ignore
     add.si(1, 2, 3)  # type: ignore
     add.apply_async((1, 2), queu="fast")  # type: ignore
     add.s(1).set(queu="fast")  # type: ignore
@@ -41,5 +44,6 @@ def nightly(limit: int = 5) -> None:
     answer = workflow.approve("Add?")
     workflow.value(add(add(limit, 1), answer.amount)).when(answer.approved) >> workflow.wait("1m")
     note(workflow.map(add.s(workflow.item, 1), [1, 2]))
+    workflow.choose(workflow.state(add(1, 2)), add(1, 2))
     note("big").when(limit > 3)
     add("x", 1)  # type: ignore

@@ -1,8 +1,9 @@
 """Workflows that must end in windrow.testing as on a node. testdata/flows.json has the outcomes, and a Go test checks them, too."""
 
 import datetime
+from decimal import Decimal
 
-from windrow import Skip, task, workflow
+from windrow import Skip, context, task, workflow
 
 
 @task
@@ -92,3 +93,28 @@ def groups():
     first >> second
     workflow.sensor(same.s(0), every="10ms", timeout="20ms", soft_fail=True).named("absent").after(second)
     workflow.sensor(same.s("file")).named("present")
+
+
+@task
+def pair(n: int) -> tuple[Decimal, list[int]]:
+    if not n:
+        raise Skip()
+    return Decimal("2.675"), []
+
+
+@workflow(on_success=ratio.si(2))
+def money(limit: Decimal = Decimal("10.00"), rate: float = 2.675, n: int = 3):
+    total, nothing = pair(1)
+    workflow.branch(nothing, same(1).named("some"), same(0).named("none"))
+    text = f"{total:.2f} {limit:.1f} {rate:.2f} {n:.1f} {workflow.run.logical_date.date().isoformat()}"
+    same([total < limit, limit == 10, total >= 2.5, total != Decimal("2.6750"), text, pair.map([0])]).when(n)
+
+
+@task(priority=8)
+def urgent(n: int = 0) -> int:
+    return context.priority
+
+
+@workflow(defaults={"priority": 1})
+def own_options():
+    same([urgent(), urgent.map([1]), workflow.sensor(urgent.s()), workflow.loop(urgent.s(1), until=True, max=1), workflow.short_circuit(urgent.s())])

@@ -80,6 +80,12 @@ class Operators(unittest.TestCase):
         for a in JSON + DECIMALS:
             self.check(str, [a], [typing.Any])
 
+    def test_decimals_near_a_tie(self):
+        usual = [Decimal(n).scaleb(-3) for n in range(-1005, 1010, 67)] + [Decimal(1) / 3, Decimal("0E-8"), Decimal("2.665")]
+        for a in (*usual, Decimal("0.12500000000000000001"), Decimal("999999999999999"), Decimal("1E+30")):
+            computed = self.check("{:.2f}".format, [a], [Decimal]) + self.check(operator.gt, [a, Decimal("0.125")], [Decimal, None])
+            self.assertTrue(computed == 2 or a not in usual, a)
+
     def test_a_decimal_has_the_digits_of_a_number(self):
         for digits in ("19.90", "1.123456789012345678", "12345678901234567.89"):
             with mock.patch.object(_json, "encode_call", return_value=b'{"task":"amount","args":[%s]}' % digits.encode()):
@@ -87,7 +93,7 @@ class Operators(unittest.TestCase):
 
     def test_refusals_name_the_line_and_the_fix(self):
         for function, message in (
-            (lambda: bill().totals[0] > 100, "cannot apply > to Decimal and int: do this in a task"),
+            (lambda: bill().totals[0] - 100, "cannot apply - to Decimal and int: do this in a task"),
             (lambda: amount.map([1])[0] + 1, r"cannot apply \+ to Decimal"),
             (lambda: workflow.short_circuit(amount(0)), "cannot apply a condition to Decimal"),
             (lambda: workflow.approve(f"{bill()}"), "other values in a task"),

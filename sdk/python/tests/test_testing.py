@@ -85,7 +85,7 @@ def pay(request):
 
 class Clients(unittest.TestCase):
     def check(self, function):
-        got = testing.Node(http={"payments": pay}).run(Task(function, {"name": "pay"})).result
+        got = testing.Node(http={"payments": pay}).run(Task(function, {"name": "pay", "connections": ["payments"]})).result
         self.assertEqual(got, [201, ["POST", "/charges?a=1", {"n": 5}, "k"]])
 
     @unittest.skipUnless(importlib.util.find_spec("requests"), "needs requests: pip install requests")

@@ -11,6 +11,7 @@
 
 from typing import TYPE_CHECKING
 
+from . import _guesses
 from ._errors import (
     Cancelled,
     DefinitionError,
@@ -65,6 +66,8 @@ def __getattr__(name: str) -> object:
         from ._tasks import _client
 
         return getattr(_client, name)
+    if name in _guesses.NAMES:  # an import would hide the message of an AttributeError
+        raise ImportError(f"windrow has no {name}: use {_guesses.NAMES[name]}")
     raise AttributeError(f"module windrow has no attribute {name}")
 
 

@@ -6,7 +6,7 @@ import os
 import sys
 from typing import Any
 
-from ._checks import _blockers, _connects
+from ._checks import _blockers, _connects, _unimported
 from ._errors import DefinitionError
 from ._sandbox import _user_module
 
@@ -45,7 +45,8 @@ def load(entry: str, folder: str) -> None:
     if entry == airflow.__name__:
         load_dags(folder, {"folder": "."}).require_all()
         return
-    _user_module.load(entry, folder)
+    for module in (entry, *_unimported.beside(entry, folder)):
+        _user_module.load(module, folder)
     if airflow.is_used():
         if sys.platform == "wasi":
             raise DefinitionError("this module imports Airflow: upload its DAG file or the DAG folder with windrow push")

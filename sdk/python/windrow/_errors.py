@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import NoReturn
+
 from ._duration import Duration
 
 
@@ -39,7 +41,10 @@ class Retry(TaskError):
         *,
         after: Duration | None = None,
         type: str | None = None,
+        **unknown: NoReturn,
     ) -> None:
+        if unknown:
+            raise TypeError(f"Retry has no option {min(unknown)}: write raise Retry(after=60) from error, and set the limit with @task(retry=…)")
         super().__init__(message, type=type)
         self.after = after
 

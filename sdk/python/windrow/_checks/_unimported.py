@@ -11,6 +11,21 @@ _IMPORTS = rb"(?m)^(from|import) windrow\b"
 _DEFINES = rb"(?m)^(@(\w+\.)?(task|workflow)\b|(\w+\.)?schedule\()"
 
 
+def _defines(path: str) -> bool:
+    with open(path, "rb") as file:
+        text = file.read()
+    return bool(re.search(_IMPORTS, text) and re.search(_DEFINES, text))
+
+
+def beside(entry: str, folder: str) -> Iterator[str]:
+    """Yields the modules that are imported together with a tasks.py."""
+    *package, last = entry.split(".")
+    for name in ("flows", "workflows") if last == "tasks" else ():
+        path = os.path.join(folder, *package, name + ".py")
+        if os.path.isfile(path) and _defines(path):
+            yield ".".join([*package, name])
+
+
 def warnings(entry: str, folder: str) -> Iterator[str]:
     """Yields a line for each such file of an upload, whose entry is already imported."""
     for parent, folders, files in os.walk(folder):
@@ -20,7 +35,5 @@ def warnings(entry: str, folder: str) -> Iterator[str]:
             module = path.removesuffix(".py").replace(os.sep, ".").removesuffix(".__init__")
             if not name.endswith(".py") or module == entry or module in sys.modules:
                 continue
-            with open(os.path.join(parent, name), "rb") as file:
-                text = file.read()
-            if re.search(_IMPORTS, text) and re.search(_DEFINES, text):
+            if _defines(os.path.join(parent, name)):
                 yield f'the tasks, workflows and schedules in {path} are left out: add "import {module}" at the end of {entry}'

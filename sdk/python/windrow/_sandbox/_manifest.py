@@ -28,11 +28,16 @@ def manifest() -> dict[str, Any]:
         except DefinitionError as e:
             faults.append(f"{task.where()}: {e}")
     definitions = []
-    for flow in workflows.values():
+    warnings = []
+    for name, flow in workflows.items():
+        if getattr(flow, "_clashes", False):
+            faults.append(f'two workflows are called {name}: rename one of them, or use @workflow(name="…")')
         try:
             definitions.append(flow.describe())
         except DefinitionError as e:
             faults.append(str(e))
+        for param in sorted(getattr(flow, "_shown", ())):
+            warnings.append(f"runs of {name} show their parameter {param}, although a task redacts it: let the task read it with windrow.secret")
     if faults:
         raise DefinitionError("\n".join(faults))
     found = {
@@ -41,7 +46,7 @@ def manifest() -> dict[str, Any]:
         "tasks": entries,
         "workflows": definitions,
         "schedules": schedules,
-        "warnings": _warnings.warnings(task.function for task in tasks.values()),
+        "warnings": [*warnings, *_warnings.warnings(task.function for task in tasks.values())],
     }
     return {name: value for name, value in found.items() if value}
 

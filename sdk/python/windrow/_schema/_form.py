@@ -24,10 +24,11 @@ class LocalName(str):
     """The name of a task in the canvases and workflows of its own module, such as ".price"."""
 
     function: Callable[..., Any]
+    defaults: dict[str, Any]  # the options of the task
 
     def __new__(cls, name: str, function: Callable[..., Any]) -> LocalName:
         self = super().__new__(cls, "." + name)
-        self.function = function
+        self.function, self.defaults = function, {}
         return self
 
 

@@ -29,6 +29,13 @@ def _text(value: Any) -> str:
     return value
 
 
+def flag(value: Any) -> bool:
+    """Refuses texts, because "false" is true."""
+    if not isinstance(value, int):
+        raise ValueError(f"{value!r} must be True or False")
+    return bool(value)
+
+
 def _texts(value: Any) -> list[str]:
     return [_text(v) for v in ([value] if isinstance(value, str) else value)]
 
@@ -102,7 +109,7 @@ TASK: dict[str, Callable[[Any], Any]] = {
     "pool_slots": _whole(1),
     "ack": _text,
     "max_deliveries": _whole(1),
-    "ignore_result": bool,
+    "ignore_result": flag,
     "result_ttl": _span,
     "labels": lambda labels: {str(name): str(value) for name, value in labels.items()},
     "redact": _texts,
@@ -134,8 +141,17 @@ _OTHER_NAMES = {
     "retry_delay": "backoff", "retry_backoff_max": "max_backoff", "max_retry_delay": "max_backoff", "autoretry_for": "retry_on",
     "dont_autoretry_for": "no_retry_on", "time_limit": "timeout", "execution_timeout": "timeout", "soft_time_limit": "soft_timeout",
     "acks_late": "ack", "throws": "expected_errors", "priority_weight": "priority", "shadow": "display_name", "task_id": "id",
-    "result_expires": "result_ttl",
+    "result_expires": "result_ttl", "start_date": "start", "end_date": "end", "dag_id": "name", "cron": "schedule", "tz": "timezone",
+    "dagrun_timeout": "timeout", "is_paused_upon_creation": "start_paused", "poke_interval": "every", "sla": "deadline",
 }  # fmt: skip
+
+_ELSEWHERE = {
+    "bind": "use `from windrow import context`, which has the attempt and its id",
+    "params": "declare them as parameters of the function",
+    "schedule": 'use windrow.schedule("name", "0 3 * * *", task.s(…)), or @workflow(schedule=…)',
+    **{name: f"set it in the workflow, with step.set({name}=…)" for name in ("trigger_rule", "outlets", "depends_on_past")},
+    **{name: f"set it for each call, with task.apply_async(…, {name}=…)" for name in ("countdown", "eta", "unique_key", "idempotency_key")},
+}
 
 
 def converted(given: dict[str, Any], known: dict[str, Callable[[Any], Any]], of: str) -> dict[str, Any]:
@@ -154,10 +170,8 @@ def converted(given: dict[str, Any], known: dict[str, Callable[[Any], Any]], of:
 
 
 def unknown(name: str, known: Iterable[str], of: str) -> DefinitionError:
-    if name == "bind":
-        return DefinitionError(
-            f"{of} has no option bind: use `from windrow import context`, which has the attempt and its id"
-        )
+    if name in _ELSEWHERE:
+        return DefinitionError(f"{of} has no option {name}: {_ELSEWHERE[name]}")
     near = _OTHER_NAMES.get(name) or next(iter(difflib.get_close_matches(name, known, 1)), "")
     hint = f": did you mean {near}?" if near in known else "."
     return DefinitionError(f"{of} has no option {name}{hint} The options are {', '.join(sorted(known))}")

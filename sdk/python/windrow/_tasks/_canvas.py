@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any, overload
+from typing import TYPE_CHECKING, Any, NoReturn, overload
 
 from .._errors import DefinitionError, InvalidResult
 from .._schema import _options, _types
@@ -64,8 +64,10 @@ class Canvas(CanvasForm):
             raise TypeError("a signature is not a function: call the task itself, or use .delay()")
         return self.delay()
 
-    def delay(self) -> Run:
+    def delay(self, *args: NoReturn, **kwargs: NoReturn) -> Run:
         """Starts a run of the canvas and returns it. The run starts when this attempt has succeeded or waits."""
+        if args or kwargs:
+            raise TypeError("a canvas accepts no further arguments: pass them to its first signature, as in add.s(1, 2).delay()")
         return start(self)
 
     def apply_async(self, **options: Unpack[CallOptions]) -> Run:
@@ -92,6 +94,8 @@ def _listed(canvases: tuple[Any, ...]) -> list[Canvas]:
     """Accepts canvases, or one iterable of them."""
     listed = list(canvases[0]) if len(canvases) == 1 and not isinstance(canvases[0], Canvas) else list(canvases)
     for canvas in listed:
+        if isinstance(canvas, _values.Value):
+            raise DefinitionError("a workflow has no canvases: order its steps with a >> b, or [a, b] >> c")
         if not isinstance(canvas, Canvas):
             raise DefinitionError(f"{canvas!r} is not a canvas: use a signature such as add.s(1, 2)")
     return listed
@@ -114,11 +118,13 @@ def group(*canvases: Canvas | Iterable[Canvas]) -> Canvas:
 
 
 @overload
-def chord(header: Iterable[Canvas], body: Canvas) -> Canvas: ...
+def chord(header: Canvas | Iterable[Canvas], body: Canvas) -> Canvas: ...
 @overload
-def chord(header: Iterable[Canvas]) -> Callable[[Canvas], Run]: ...
-def chord(header: Iterable[Canvas], body: Canvas | None = None) -> Canvas | Callable[[Canvas], Run]:
+def chord(header: Canvas | Iterable[Canvas]) -> Callable[[Canvas], Run]: ...
+def chord(header: Canvas | Iterable[Canvas], body: Canvas | None = None) -> Canvas | Callable[[Canvas], Run]:
     """Runs the header in parallel, then the body with the list of results. As in Celery, ``chord(header)(body)`` starts it."""
+    if isinstance(header, Canvas) and header.form.keys() == {"group"}:
+        header = [Canvas(form, header.read) for form in header.form["group"]]
     listed = _listed((header,))
     if body is None:
         return lambda body: chord(listed, body).delay()

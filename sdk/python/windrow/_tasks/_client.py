@@ -10,6 +10,7 @@ from typing import Any
 
 from .. import _duration
 from .._errors import RunError
+from .._guesses import Explained
 from .._schema import _form, _json
 from ..client import APIError as APIError
 from ..client import AsyncClient as AsyncClient
@@ -24,7 +25,7 @@ _FIRST_RETRY_FOR = 5.0  # the same before any server has answered: then the addr
 _POLL = 30  # seconds for which the server waits for a result
 
 
-class Result(Run):
+class Result(Run, Explained):
     """A task or run on a server. ``Result(id)`` returns one that another program has submitted."""
 
     def __init__(self, id: str, read: Any = None, *, path: str = "/v1/tasks/") -> None:

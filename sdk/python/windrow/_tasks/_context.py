@@ -6,6 +6,7 @@ import datetime
 import json
 from typing import Any, TypeVar, overload
 
+from .._guesses import Explained
 from .._schema import _json, _scalars, _types
 from . import _host
 from ._result import Run, reported
@@ -13,7 +14,7 @@ from ._result import Run, reported
 T = TypeVar("T")
 
 
-class Context:
+class Context(Explained):
     """The current attempt at a task::
 
     from windrow import context

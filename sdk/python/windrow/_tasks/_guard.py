@@ -18,7 +18,9 @@ from typing import Any
 
 from .. import _traceback
 from .._errors import DefinitionError
-from . import _kinds, _values
+from .._schema._form import CanvasForm, as_step
+from . import _kinds, _steps, _values
+from ._context import Context
 from ._values import Value
 
 _GLOBAL = "__windrow_guard__"
@@ -26,6 +28,9 @@ _READ_THE_FRAME = (locals, globals, vars, dir, eval, exec, breakpoint)
 _PASS_TEXTS_ON = frozenset(
     "join format format_map replace substitute dedent cleandoc append extend insert update setdefault setattr cast copy deepcopy asdict"
     " print debug info warning".split()
+)
+_CHANGING = frozenset(
+    "date.today datetime.today datetime.now datetime.utcnow time time_ns uuid1 uuid4 uuid7 token_hex token_urlsafe now today".split()
 )
 
 
@@ -57,6 +62,8 @@ def identical(a: Any, b: Any, negated: bool) -> Any:
 
 def known(value: Any, what: str) -> Any:
     """Returns an operand, unless it is a text or a path with a placeholder."""
+    if isinstance(value, Context):
+        raise DefinitionError("context belongs to a running task: in the function of a workflow, use workflow.run")
     if _values.has_placeholder(str(value) if isinstance(value, pathlib.PurePath) else value):
         raise DefinitionError(f"this text is known only during the run, so a workflow cannot apply {what} to it: do this in a task")
     return value
@@ -74,6 +81,19 @@ def equal(a: Any, b: Any, negated: bool) -> Any:
     """Replaces ``a == b``."""
     a, b = (Value(_values.literal(side), True, str) if _values.has_placeholder(side) else side for side in (a, b))
     return a != b if negated else a == b
+
+
+def unused(value: Any) -> None:
+    """Refuses a statement that only computes something, although it looks like an action."""
+    if isinstance(value, CanvasForm):
+        raise DefinitionError(f"this line adds no step: {as_step(value)}")
+    if isinstance(value, Value):
+        if not isinstance(value, _steps.Step):
+            raise DefinitionError("this line has no effect: order steps with >>, and change one with .after, .when, .set or .named")
+    elif getattr(getattr(value, "gen", None), "__qualname__", "") == "_Workflows.when":
+        raise DefinitionError("this line has no effect: write `with` before it, and indent its steps")
+    elif hasattr(type(value), "delay"):
+        raise DefinitionError(f"{value!r} is not a step: call it")
 
 
 def _isinstance(value: Any, kinds: Any) -> bool:
@@ -100,6 +120,8 @@ def guarded(function: Any) -> Any:
         package = _traceback.package(function.__code__.co_filename)
         if package is None:
             return _recompiled(function)
+        if function.__qualname__ == "_Workflows.branch":  # Python evaluates its arguments next
+            _steps.building().branches.append(len(_steps.building().steps))
         if (function.__module__ or "").startswith("windrow.") or hasattr(function, "__wrapped__"):
             return function
     elif not isinstance(function, types.BuiltinFunctionType) or function in _READ_THE_FRAME:
@@ -109,6 +131,8 @@ def guarded(function: Any) -> Any:
 
     def call(*args: Any, **kwargs: Any) -> Any:
         name = function.__name__
+        if function.__qualname__ in _CHANGING and _values.builder:
+            raise DefinitionError(f"{name}() would run once, at the upload: call it in a task, or use workflow.run.logical_date or workflow.run.id")
         if name not in _PASS_TEXTS_ON:
             for part in _leaves([*args, *kwargs.values()], 1 if name in ("len", "iter") else 5):
                 known(part, name)
@@ -159,6 +183,10 @@ class _Checks(ast.NodeTransformer):
     def visit(self, node: ast.AST) -> Any:
         if isinstance(node, ast.pattern):  # it cannot contain calls
             return node
+        match node:  # a function of the user can add steps, whatever it returns
+            case ast.Expr(ast.BinOp() | ast.Compare() | ast.Name() | ast.Call(ast.Attribute() | ast.Name("chain" | "group" | "chord"))):
+                node.value = _call("unused", self.visit(node.value))
+                return node
         match self.generic_visit(node):
             case ast.Compare(left, [ast.Is() | ast.IsNot() as sign], [right]):
                 return _call("identical", left, right, isinstance(sign, ast.IsNot))

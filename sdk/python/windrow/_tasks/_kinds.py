@@ -24,12 +24,16 @@ class Duration(datetime.timedelta):
     """A duration of the expression language."""
 
 
+State = typing.Literal["success", "failure", "skipped", "upstream_failed", "revoked", "removed"]
+"""The hint of ``workflow.state``."""
+
+
 class Run(typing.TypedDict):
     """The hint of ``workflow.run``."""
 
     id: str
     workflow: str
-    type: str
+    type: typing.Literal["manual", "scheduled", "backfill", "child", "asset"]
     state: str
     version: int
     is_latest: bool

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import datetime
 import inspect
+import json
 import re
 import sys
 from collections.abc import Callable, Iterable
@@ -36,16 +38,16 @@ GROUP = {
     **_options.TASK,
     "description": _same,
     "trigger_rule": _same,
-    "depends_on_past": bool,
-    "wait_for_downstream": bool,
-    "wait_for_past": bool,
+    "depends_on_past": _options.flag,
+    "wait_for_downstream": _options.flag,
+    "wait_for_past": _options.flag,
 }
 
 _NODE = {
     **GROUP,
     **_options.CALL,
     "deadline": _options.TASK["timeout"],
-    "setup": bool,
+    "setup": _options.flag,
     "teardown_of": names,
     "outlets": _options.TASK["redact"],
     "inlets": _options.TASK["redact"],
@@ -74,6 +76,13 @@ class Step(Value):
     def __repr__(self) -> str:
         return f"<step {self._name}>{_values.REPR if _values.builder else ''}"
 
+    def __getattr__(self, name: str) -> Value:
+        if name in ("result", "output", "get") and _kinds.part(self._hint, name) is None:
+            raise DefinitionError(f"a step already stands for its result: remove .{name}")
+        if name in ("set_upstream", "set_downstream", "on_error", "link_error", "on_failure"):
+            raise DefinitionError(f'a step has no {name}: use other.after(step), and for failures add .set(trigger_rule="one_failed")')
+        return super().__getattr__(name)
+
     def named(self, name: str) -> Step:
         """Replaces the name of the step, which is that of its task."""
         self._name, self._named = name, True
@@ -87,13 +96,15 @@ class Step(Value):
     def when(self, value: Any) -> Step:
         """Runs the step only if a condition is true, such as ``count.rows > 0``. Otherwise it is skipped."""
         earlier = self._node.get("when")
-        self._node["when"] = f"({earlier}) && ({condition(value)})" if earlier else condition(value)
+        self._node["when"] = f"({earlier}) && ({truth(value)})" if earlier else truth(value)
         return self
 
     def set(self, **options: Any) -> Step:
         """Sets options of the step: those of a call such as ``queue="heavy"``, and ``trigger_rule="one_failed"``, ``setup=True``,
         ``teardown_of=[…]``, ``depends_on_past=True``, ``outlets=["sales"]`` and others.
         """
+        if options.keys() & {"name", "task_id"}:
+            raise DefinitionError('name a step with step.named("…")')
         self._node.update(_options.options(options, _NODE, f"step {self._name}"))
         return self
 
@@ -105,6 +116,28 @@ class Step(Value):
 
     def __rrshift__(self, other: Iterable[Any]) -> Step:
         return self.after(*other)
+
+    def __lshift__(self, other: Any) -> Any:
+        self.after(other)
+        return other
+
+
+def truth(value: Any) -> str:
+    """Returns the expression of a condition that must be true or false. It follows Python if a hint names the type."""
+    if isinstance(value, Step) and "approve" in value._node and value._hint is not bool:
+        value = value.approved
+    if not isinstance(value, Value):
+        if callable(value):
+            raise DefinitionError("a condition is a value, not a function or a signature: write one such as count() > 0")
+        return condition(value)
+    x, kind = _values.operand(value), _kinds.of(value._hint)
+    if kind in (int, float, _kinds.Number):
+        return f"(dyn({x}) != null && {x} * 1 != 0)"
+    if kind in (str, list, dict, set, tuple):
+        return f"(dyn({x}) != null && {x}.size() > 0)"
+    if kind not in (bool, Any):
+        raise DefinitionError(f"a {kind.__name__} is not a condition: select a field, compare it, or add `is not None`")
+    return condition(value)
 
 
 class Group:
@@ -155,24 +188,29 @@ class Builder:
         self.groups: dict[str, dict[str, Any]] = {}
         self.path = ""  # of the group to which new steps belong
         self.conditions: list[str] = []  # of the blocks around new steps
+        self.branches: list[int] = []  # the number of steps before the arguments of each unfinished call of workflow.branch
+        self.shown: set[str] = set()  # parameters of the run that a task redacts
 
-    def check_result(self, returned: Any, definition: dict[str, Any]) -> None:
-        """Refuses a return value that is not the result of the run, which comes from its last steps."""
-        nodes = {name: node for name, node in definition["tasks"].items() if "teardown_of" not in node}
-        awaited = {name for part in (*nodes.values(), *definition["groups"].values()) for name in part.get("after", ())}
-        used = {a or b for a, b in re.findall(r'\btasks(?:\.(\w+)|\["([^"]+)"\])\.(?:result|state|error)', repr(nodes))}
-        last = {
-            name: step
-            for name, step in zip(definition["tasks"], self.steps)
-            if name in nodes and name not in used and name not in awaited
-            if not any(f"{nodes[name].get('group', '')}.".startswith(f"{group}.") for group in awaited)
-        }
-        if len(last) != 1 or returned is not next(iter(last.values())):
-            raise DefinitionError(
-                f"the result of a run comes from its last steps ({', '.join(last)}), but the function returns something else:"
-                " remove the return, or return a step that runs after all others, with step.after(…)."
-                " That step is then skipped whenever one of them is, unless you set its trigger_rule"
-            )
+    def check_sides(self, test: str, sides: list[Step]) -> None:
+        """Refuses steps that are written inside one side of a branch, but would run before it."""
+        first = self.branches.pop() if self.branches else len(self.steps)
+        first = max([first, *(int(number) + 1 for _, number in _STEP.findall(test))])
+        for step in self.steps[first:]:
+            if not any(step is side or side._mark in json.dumps(step._node, ensure_ascii=False) for side in sides):
+                raise DefinitionError(
+                    f"{step._name} would run on both sides of the branch: pass only the first step of each side, or use with workflow.when(…)"
+                )
+
+    def keep_own_options(self, defaults: dict[str, Any]) -> None:
+        """Copies the options of tasks to their steps, where the defaults of the workflow would replace them."""
+        for node in (step._node for step in self.steps):
+            call = (node.get("map") or node.get("loop") or {}).get("do") or node.get("sensor", {}).get("poll")
+            call = call or node.get("branch") or node.get("short_circuit") or node
+            own = getattr(call.get("task"), "defaults", {})
+            around = [options for path, options in self.groups.items() if f"{node.get('group', '')}.".startswith(f"{path}.")]
+            for name in sorted(own.keys() & defaults.keys() - {"labels", "redact"}):  # a node combines these two
+                if not any(name in options for options in (node, call, *around)):
+                    call[name] = own[name]
 
     def tasks(self) -> dict[str, Any]:
         """Returns the nodes by name. A name that is taken gets a number."""
@@ -222,6 +260,7 @@ class _Task(Protocol):
     name: str
     function: Callable[..., Any]
     is_external: bool
+    defaults: dict[str, Any]
 
     @property
     def signature(self) -> Signature: ...
@@ -244,7 +283,13 @@ def _check(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> None:
     """Checks the arguments that are known already."""
     try:
         given = inspect.signature(task.function).bind(*args, **kwargs).arguments
-        for slot in task.signature.slots:
+        hints, redacted = _records.hints(task.function), task.signature.secrets(task.defaults.get("redact", ()))
+        for i, slot in enumerate(task.signature.slots):
+            if isinstance(passed := given.get(slot.name), Value):
+                if _kinds.of(hints.get(slot.name)) is datetime.date and _kinds.of(passed._hint) in (datetime.datetime, _kinds.Timestamp):
+                    raise TypeError(f'{slot.name} needs a date, not a time: add .astimezone("{building().timezone}").date()')
+                if {f"kwargs.{slot.name}", f"input.{slot.name}", f"args.{i}", "args", "kwargs"} & set(redacted):
+                    building().shown.update(re.findall(r"^params\.(\w+)", passed._code))
             if slot.name in given and is_constant(value := template(given[slot.name])):
                 with _records.unknown_fields_refused(True):
                     _types.part(slot.type.load, _values.constant(value), slot.name)

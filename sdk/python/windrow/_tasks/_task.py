@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import functools
 import inspect
+import re
 import sys
 from collections.abc import Callable, Coroutine, Iterable
-from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Concatenate, Generic, NoReturn, ParamSpec, TypeVar, overload
 
 from .._errors import DefinitionError
+from .._guesses import MAP, Explained
 from .._schema import _options, _records, _signature
 from .._schema._form import LocalName
 from . import _canvas, _steps, _values
@@ -21,6 +23,7 @@ if TYPE_CHECKING:
     from ._hints import CallOptions, TaskOptions
 
 P = ParamSpec("P")
+Q = ParamSpec("Q")
 T = TypeVar("T")
 R = TypeVar("R", covariant=True)
 
@@ -33,14 +36,15 @@ clashes: list[tuple[Task[Any, Any], Task[Any, Any]]] = []
 _DESCRIPTIVE = ("name", "description", "connections", "secrets", "network", "capabilities", "log_level")
 
 
-class Task(Generic[P, R]):
+class Task(Explained, Generic[P, R]):
     """A task. It is still an ordinary function that you can call."""
 
     def __init__(self, function: Callable[P, R], options: dict[str, Any]) -> None:
         functools.update_wrapper(self, function)
         self.function = function
         self.name: str = options.get("name") or function.__name__
-        self.full_name: str = LocalName(self.name, function)
+        local = LocalName(self.name, function)
+        self.full_name: str = local
         self._load = _current_load()
         self.description: str = options.get("description") or inspect.cleandoc(function.__doc__ or "").partition(
             "\n\n"
@@ -58,7 +62,7 @@ class Task(Generic[P, R]):
         self.is_async = inspect.iscoroutinefunction(function)
         of = f"task {self.name}"
         known = {**_options.TASK, **dict.fromkeys(_DESCRIPTIVE, lambda value: None)}
-        self.defaults = {
+        self.defaults = local.defaults = {
             name: value for name, value in _options.options(options, known, of).items() if name not in _DESCRIPTIVE
         }
         self._retry_on, self._no_retry_on = (
@@ -88,6 +92,15 @@ class Task(Generic[P, R]):
         """Converts a result from JSON to the type that the function returns."""
         return _canvas.reader(_records.hints(self.function).get("return", Any), self.name)
 
+    def __rshift__(self, other: object) -> Any:
+        raise DefinitionError(f"{self!r} is not a step: call it")
+
+    @overload
+    def s(self) -> Canvas: ...
+    @overload
+    def s(self, *args: P.args, **kwargs: P.kwargs) -> Canvas: ...
+    @overload
+    def s(self: Task[Concatenate[Any, Q], Any], *args: Q.args, **kwargs: Q.kwargs) -> Canvas: ...
     def s(self, *args: Any, **kwargs: Any) -> Canvas:
         """Returns a signature: a call for a canvas. In a chain, the result of the previous task comes before its arguments."""
         return _canvas.signature(self.full_name, args, kwargs, self.read)
@@ -114,13 +127,15 @@ class Task(Generic[P, R]):
         """Like delay, with options such as ``countdown=60``."""
         return self.s(*args, **(kwargs or {})).apply_async(**options)
 
-    def map(self, items: Any, *, max_parallel: int | None = None) -> Any:
+    def map(self, items: Any = ..., *others: NoReturn, max_parallel: int | None = None, **named: NoReturn) -> Any:
         """Returns a canvas that runs the task for each item. In the function of a workflow, it adds a step that does so.
 
         Only a workflow can limit how many items run at the same time.
         """
+        if others or named or items is ...:
+            raise TypeError(f"map accepts one list and max_parallel: {MAP}")
         if _values.builder is not None:
-            return _steps.each(self.name, self.s(_values.Value("item")).form, items, None, max_parallel)
+            return _steps.each(self.name, _canvas.signature(self.full_name, [_values.Value("item")], {}, self.read).form, items, None, max_parallel)
         if max_parallel is not None:
             raise TypeError("max_parallel is for workflows: give the task a concurrency_key, or use a pool")
         return _canvas.mapped("map", self.s(), items)
@@ -211,6 +226,23 @@ def task(function: Any = None, /, **options: Any) -> Any:
     return _add(function, options)
 
 
+def _check_parameters(task: Task[Any, Any]) -> None:
+    """Checks the options that name parameters. In redact, a name alone means kwargs.NAME."""
+    keys = task.defaults.keys() & {"concurrency_key", "fairness_key", "labels"}
+    if not keys and "redact" not in task.defaults:
+        return
+    parameters = inspect.signature(task.function).parameters
+    for key in keys:
+        if callable(task.defaults[key]) or set(re.findall(r"\{ *(\w+)", str(task.defaults[key]))) & {*parameters, "args", "kwargs", "input", "0"}:
+            raise DefinitionError(f"task {task.name}: {key} cannot use the arguments: set it for each call, with apply_async(…, {key}=…)")
+    for i, path in enumerate(task.defaults.get("redact", ())):
+        if path.split(".")[0] not in ("args", "kwargs", "input", "argv"):
+            task.defaults["redact"][i] = path = "kwargs." + path
+        is_open = any(p.kind is p.VAR_KEYWORD for p in parameters.values())
+        if path.startswith("kwargs.") and path.split(".")[1] not in parameters and not is_open:
+            raise DefinitionError(f"task {task.name}: redact names {path}: start with one of its parameters, {', '.join(parameters)}")
+
+
 def _add(function: Callable[P, R], options: dict[str, Any]) -> Task[P, R]:
     if hasattr(function, "describe"):  # a task or a workflow
         raise DefinitionError(f"{function!r} has two decorators: remove @task, or the other one")
@@ -219,6 +251,7 @@ def _add(function: Callable[P, R], options: dict[str, Any]) -> Task[P, R]:
             f'@task needs a function, not {function!r}: pass options by name, such as @task(queue="reports")'
         )
     new = Task(function, options)
+    _check_parameters(new)
     other = tasks.get(new.name)
     if other and (other.where() != new.where() or other._load == new._load):  # a module can be loaded twice
         clashes.append((other, new))

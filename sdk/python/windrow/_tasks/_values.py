@@ -11,6 +11,7 @@ import decimal
 import json
 import pathlib
 import re
+import typing
 import uuid
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Any, NoReturn
@@ -79,7 +80,47 @@ def _kind(value: Any) -> Any:
 def _refuse(what: str, *values: Any) -> NoReturn:
     names = {Any: "a value without a type hint", Timestamp: "datetime", Duration: "timedelta"}
     kinds = " and ".join(names.get(kind) or kind.__name__ for kind in map(_kind, values))
-    raise DefinitionError(f"a workflow cannot apply {what} to {kinds}: do this in a task, and use its result")
+    other = ", or use .strftime(…)" if what[0] == "." and _kind(values[0]) in (*_TIMES, datetime.date) else ""
+    raise DefinitionError(f"a workflow cannot apply {what} to {kinds}: do this in a task, and use its result{other}")
+
+
+def failure(message: str) -> str:
+    """Returns code that fails with a message."""
+    return f"dyn({{}})[{_quoted(message)}]"
+
+
+def _short(*decimals: str) -> str:
+    """Returns a condition under which floats keep all digits of some Decimals."""
+    return " && ".join(f"string({code}).size() <= 15" for code in decimals)
+
+
+def _decimal_comparison(sign: str, a: Any, b: Any) -> Value:
+    """Compares Decimals as floats. Rounding keeps their order, unless it makes them equal."""
+    if isinstance(b, float) and decimal.Decimal(b) != decimal.Decimal(str(b)):
+        raise DefinitionError(f'the float {b} is not exact: compare with Decimal("{b}")')
+    x, y = (operand(decimal.Decimal(side) if isinstance(side, float) else side) for side in (a, b))
+    otherwise = failure("these Decimals have too many digits: compare them in a task")
+    code = f"(double({x}) != double({y}) || {_short(x, y)} ? double({x}) {sign} double({y}) : {otherwise})"
+    if sign in ("==", "!="):
+        code = f"(dyn({x}) == null || dyn({y}) == null ? dyn({x}) {sign} dyn({y}) : {code})"
+    return Value(code, True, bool)
+
+
+def _fixed(value: Value, places: int) -> str:
+    """Returns the code of a number in a format such as .2f."""
+    x = operand(value)
+
+    def text(number: str, places: int = places) -> str:
+        return f'"%.{places}f".format([{number}])'
+
+    if _kind(value) is not decimal.Decimal:
+        otherwise = failure("this is a text or a Decimal: add a type hint, or format it in a task")
+        return f"json.encode({x}).startsWith('\"') ? {otherwise} : {text(f'{x} * 1.0')}"
+    below, above = (text(f"double({x}) * {factor}") for factor in (1 - 1e-15, 1 + 1e-15))
+    whole = text(f'double(string({x}) + "e{places}")', 0)  # a float has 267.5 exactly, but not 2.675
+    tie = text(f'double({whole} + "e-{places}")')
+    fits = f"{_short(x)} && {whole}.size() <= 15"
+    return f"{below} == {above} ? {below} : {fits} ? {tie} : {failure('this Decimal has too many digits: format it in a task')}"
 
 
 def _number(value: Any) -> str:
@@ -121,6 +162,10 @@ def _comparison(sign: str, a: Value, b: Any) -> Value:
 
     if is_equality and not known:
         raise DefinitionError(f"{sign} needs to know the type of one side: add a type hint to its task, or compare in a task")
+    if is_equality and isinstance(b, str) and typing.get_origin(a._hint) is typing.Literal and b not in typing.get_args(a._hint):
+        raise DefinitionError(f"this value is never {b!r}: use one of {', '.join(map(repr, typing.get_args(a._hint)))}")
+    if decimal.Decimal in kinds and (kinds <= {decimal.Decimal, int} or isinstance(b, float)):
+        return _decimal_comparison(sign, a, b)
     is_empty = type(b) in (list, dict) and not b and known == {type(b)}
     is_choice = len(known) == 1 and _kinds.is_enum(*known)
     if known in ({str}, {datetime.date}) or (is_equality and (b is None or is_empty or is_choice)):
@@ -140,7 +185,7 @@ def _comparison(sign: str, a: Value, b: Any) -> Value:
 
 def _logic(sign: str, a: Any, b: Any) -> Value:
     if not {_kind(a), _kind(b)} <= {bool, Any}:
-        raise DefinitionError(f"{sign} combines conditions: write each in parentheses, as in (a > 1) {sign} (b > 1)")
+        raise DefinitionError(f"{sign} combines conditions: write each in parentheses, as in (a > 1) {sign} (b > 1). To order steps, use >>")
     return Value(f"{operand(a)} {sign * 2} {operand(b)}", True, bool)
 
 
@@ -188,7 +233,16 @@ class Value(_AnyType):  # type: ignore[misc]
     def __getattr__(self, name: str) -> Value:
         if name.startswith("__"):
             raise AttributeError(name)
+        if (name, _kind(self)) == ("isoformat", datetime.date):
+            return typing.cast(Value, lambda: Value(self._code, self._compound, str))
+        if name == "date" and _kind(self) in _TIMES:
+            return typing.cast(Value, lambda: Value(self.strftime("%Y-%m-%d")._code, True, datetime.date))
         return _Attribute(self, name)
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        if not name.startswith("_"):
+            raise DefinitionError(f"a workflow cannot assign to {name}: set an option with step.set({name}=…), or change a result in a task")
+        super().__setattr__(name, value)
 
     def __getitem__(self, key: Any) -> Value:
         hint = _kinds.part(self._hint, None if isinstance(key, Value) else key)
@@ -242,11 +296,13 @@ class Value(_AnyType):  # type: ignore[misc]
             _refuse("strftime", self)
         if zone is None and (_kind(self) is not Timestamp or builder.timezone != "UTC"):
             raise DefinitionError(
-                f'name the time zone in which to format this time, as in .astimezone("{builder.timezone}").strftime(…)'
+                f'name the time zone in which to format this time, as in .astimezone("{builder.timezone}").strftime(…) or .date()'
             )
         return self.astimezone("UTC" if zone is None else zone).strftime(form)
 
     def __format__(self, form: str) -> str:
+        if re.fullmatch(r"\.\df", form) and _kind(self) in (*_NUMBERS, decimal.Decimal):
+            return str(Value(_fixed(self, int(form[1])), True, str))
         if form:
             return str(self.strftime(form)) if _kind(self) in (*_TIMES, datetime.date) else _refuse(f"the format {form!r}", self)
         return f"{_OPEN}{operand(self)}{_TEXT}{_text(self)}{_CLOSE}"
@@ -264,7 +320,12 @@ class Value(_AnyType):  # type: ignore[misc]
         )
 
     def __iter__(self) -> Iterator[Any]:
-        raise DefinitionError("this list is known only during the run: run a task for each item with task.map(…)")
+        parts = typing.get_args(self._hint)
+        if typing.get_origin(self._hint) is tuple and parts and parts[-1] is not Ellipsis:
+            return (self[i] for i in range(len(parts)))
+        raise DefinitionError(
+            "this list is known only during the run: run a task for each item with task.map(…), pass all of it to a task, or select [0]"
+        )
 
     def __len__(self) -> int:
         raise DefinitionError("this length is known only during the run: use .size()")
@@ -320,6 +381,9 @@ class _LocalTime:
         self._code, self._zone = code, zone
 
     def strftime(self, form: str) -> Value:
+        for part in re.findall("%(.?)", form) if isinstance(form, str) and not has_placeholder(form) else ():
+            if not part or part not in "YymBbdejAauwGVHIMSfpzZsFT%":
+                raise DefinitionError(f"a workflow cannot format %{part}: format this time in a task")
         if self._zone is None and (not isinstance(form, str) or re.search("%[zZs]", form.replace("%%", ""))):
             raise DefinitionError("a workflow does not know the offset of a date or a calculated local time: format it in a task")
         return Value(f"{self._code}.strftime({literal(form)}, {literal('UTC' if self._zone is None else self._zone)})", True, str)
@@ -423,6 +487,10 @@ def template(value: Any) -> Any:
         return {str(key): template(item) for key, item in value.items()}
     if isinstance(value, (list, tuple, Iterator)):
         return [template(item) for item in value]
+    if isinstance(getattr(value, "__self__", None), Value):
+        raise DefinitionError(f'{value.__name__} is a method: call it, or select the field with ["{value.__name__}"]')
+    if builder and callable(value):
+        raise DefinitionError(f"{value!r} is not a value: call the task itself, without .s, and pass its result")
     return template(_json.plain(value))
 
 

@@ -6,14 +6,16 @@ import contextlib
 import decimal
 import functools
 import inspect
-from collections.abc import Callable, Iterator
+import re
+from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Optional, cast, overload
 
 from .. import _duration, _traceback
 from .._errors import DefinitionError
+from .._guesses import MAP, Explained
 from .._schema import _options, _records, _signature, _types
-from . import _canvas, _guard, _host, _kinds, _schedule, _steps, _values
-from ._steps import Group, Step
+from . import _canvas, _guard, _host, _kinds, _mistakes, _schedule, _steps, _values
+from ._steps import Group, Step, truth
 from ._values import Value, condition, template
 
 if TYPE_CHECKING:
@@ -24,10 +26,27 @@ workflows: dict[str, Workflow] = {}
 
 
 def _callbacks(tasks: Any) -> list[dict[str, Any]]:
-    return [
-        task.form if isinstance(task, _canvas.Canvas) else {"task": task.full_name}
-        for task in (tasks if isinstance(tasks, (list, tuple)) else [tasks])
-    ]
+    return [_callback(task) for task in (tasks if isinstance(tasks, (list, tuple)) else [tasks])]
+
+
+def _callback(task: Any) -> dict[str, Any]:
+    """Returns a call that receives the summary of the run before its own arguments, unless it has an input."""
+    if not isinstance(task, _canvas.Canvas) and not hasattr(task, "full_name"):
+        raise ValueError(f"{task!r} is not a task: write @task above its function")
+    form = dict(task.form) if isinstance(task, _canvas.Canvas) else {"task": task.full_name}
+    function = getattr(form.get("task"), "function", None)
+    if form.pop("immutable", False):
+        args, named = form.pop("args"), form.pop("kwargs", {})
+        names = [p.name for p in inspect.signature(function).parameters.values() if p.kind is p.POSITIONAL_OR_KEYWORD] if function else []
+        if len(args) > len(names):
+            raise ValueError("pass the arguments of this callback by name")
+        form["input"] = dict(**dict(zip(names, args)), **named)
+    elif function:
+        try:
+            inspect.signature(function).bind({}, *form.get("args", ()), **form.get("kwargs", {}))
+        except TypeError as e:
+            raise ValueError(f"{e}: give {function.__name__} a first parameter for the run, such as run: dict, or use .si(…)") from None
+    return form
 
 
 _span = _options.TASK["timeout"]
@@ -35,7 +54,7 @@ _span = _options.TASK["timeout"]
 _OPTIONS: dict[str, Callable[[Any], Any]] = {
     "name": str,
     "description": str,
-    "tags": list,
+    "tags": _options.TASK["redact"],
     "schedule": lambda when: when,
     "max_active_runs": int,
     "max_active_tasks": int,
@@ -47,28 +66,32 @@ _OPTIONS: dict[str, Callable[[Any], Any]] = {
     "on_failure": _callbacks,
     "on_deadline": _callbacks,
     "run_state": str,
-    "fail_fast": bool,
-    "share_files": bool,
+    "fail_fast": _options.flag,
+    "share_files": _options.flag,
     "priority_rule": str,
     "defaults": lambda options: _options.options(options, _steps.GROUP, "defaults"),
     **_schedule.OPTIONS,
 }
 
 
-class Workflow:
+class Workflow(Explained):
     """A workflow of this module. In the function of another workflow, a call adds a step that runs it."""
 
     def __init__(self, function: Callable[..., Any] | None, options: dict[str, Any]) -> None:
         self.function = function
         self._hints: dict[str, Any] = {}  # of the results of its steps, after describe
+        self._shown: set[str] = set()  # parameters that its tasks redact, after describe
+        self._clashes = False  # it has replaced another workflow
         self.name: str = options.get("name") or getattr(function, "__name__", "")
+        if of_steps := options.keys() & {*_steps.GROUP, "retries"} - _OPTIONS.keys():
+            raise DefinitionError(f'workflow {self.name}: {min(of_steps)} is an option of steps: put it into defaults, as in defaults={{"retry": 3}}')
         known = _options.converted(options, _OPTIONS, f"workflow {self.name}")
         timing = {name: options[name] for name in _schedule.OPTIONS if options.get(name) is not None}
         self.fields = {name: value for name, value in known.items() if name not in _schedule.OPTIONS}
         self.timezone = str(timing.get("timezone", "UTC"))
         if "schedule" in known:
             self.fields["schedule"] = _schedule.definition(known["schedule"], timing, f"workflow {self.name}")
-        elif timing:
+        elif timing and timing != {"catchup": False}:
             raise DefinitionError(f"workflow {self.name}: {next(iter(timing))} needs a schedule")
 
     def __repr__(self) -> str:
@@ -123,10 +146,11 @@ class Workflow:
         try:
             params = {name: Value("params" + _values.member(name), hint=hint) for name, hint in hints.items()}
             returned = _guard.guarded(self.function)(**params)
+            builder.keep_own_options(self.fields.get("defaults", {}))
             tasks = builder.tasks()
             definition |= {"groups": _steps.final(builder.groups, list(tasks)), "tasks": tasks}
-            if returned is not None and tasks:
-                builder.check_result(returned, definition)
+            _mistakes.check(definition, builder.steps, returned)
+            self._shown = builder.shown
             self._hints = {name: step._hint for name, step in zip(definition["tasks"], builder.steps, strict=True)}
         except Exception as e:
             place = _traceback.place(e.__traceback__)
@@ -150,7 +174,7 @@ def _call(run: Any) -> dict[str, Any]:
     raise DefinitionError(f"{run!r} is not a call of a task: use a signature such as price.s(order)")
 
 
-class _Workflows:
+class _Workflows(Explained):
     """``@workflow`` makes a function a workflow of the module. The function runs once, at the upload. In it, a call of a task
     adds a step::
 
@@ -180,7 +204,12 @@ class _Workflows:
         return self._add(functions[0], options) if functions else functools.partial(self._add, options=options)
 
     def _add(self, function: Callable[..., Any], options: dict[str, Any]) -> Workflow:
+        if not callable(function):
+            raise DefinitionError(f'@workflow needs a function, not {function!r}: pass options by name, such as @workflow(schedule="@daily")')
         new = Workflow(function, options)
+        if other := workflows.get(new.name):  # a file can be loaded twice
+            old, now = (getattr(getattr(flow, "function", None), "__globals__", {}) for flow in (other, new))
+            new._clashes = old is now or old.get("__file__") != now.get("__file__")
         workflows[new.name] = new
         return new
 
@@ -196,11 +225,11 @@ class _Workflows:
         """Returns the call of a task as a step. Type checkers see only its result otherwise: ``workflow.value(load()).after(ok)``."""
         return cast(Step, result)
 
-    def state(self, step: Step) -> Value:
+    def state(self, step: Any) -> Value:
         """Returns the state of a step, such as ``"success"``. A step that uses it needs a trigger rule such as ``all_done``."""
-        return Value(f"tasks{_steps.place(step)}.state", hint=str)
+        return Value(f"tasks{_steps.place(step)}.state", hint=_kinds.State)
 
-    def error(self, step: Step) -> Value:
+    def error(self, step: Any) -> Value:
         """Returns the error of a step, with ``type`` and ``message``, or null."""
         return Value(f"tasks{_steps.place(step)}.error")
 
@@ -212,7 +241,7 @@ class _Workflows:
     def when(self, value: Any) -> Iterator[None]:
         """Runs the steps of a ``with`` block only if a condition is true. Otherwise they are skipped."""
         conditions = _steps.building().conditions
-        conditions.append(f"({condition(value)})")
+        conditions.append(f"({truth(value)})")
         try:
             yield
         finally:
@@ -224,28 +253,37 @@ class _Workflows:
         With the mode ``product``, ``zip`` or ``concat``, ``over`` combines several lists, such as ``{"size": sizes, "color": colors}``.
         """
         call = _call(run)
+        given = [call[key] for key in ("args", "kwargs") if key in call]
+        if given and not re.search(r"\$\{.*(?<![.\w'])(item|index)\b", repr(given)):
+            raise DefinitionError(f"{_name(call)} would not receive the items: {MAP}")
         return _steps.each(_name(call), call, over, mode, max_parallel)
 
     def loop(self, run: _canvas.Canvas, *, until: Any, max: int, every: _duration.Duration | None = None) -> Step:
         """Repeats a call until a condition is true: ``workflow.loop(train.s(workflow.result), until=workflow.result.loss < 0.01, max=100)``."""
         call = _call(run)
-        return Step(_name(call), {"loop": _given(do=call, until=condition(until), max=max, every=_some(every))})
+        return Step(_name(call), {"loop": _given(do=call, until=truth(until), max=max, every=_some(every))})
 
     def branch(self, value: Any, then: Any = (), otherwise: Any = ()) -> Step:
         """Runs some steps if a condition is true, and others if not. The others are skipped."""
+        then, otherwise = (() if side is None else side for side in (then, otherwise))
         yes, no = _steps.names(then), _steps.names(otherwise)
+        test = truth(value)
+        _steps.building().check_sides(test, [*_listed(then), *_listed(otherwise)])
+        if isinstance(value, Value) and _kinds.of(value._hint) is Any and test == value._code:
+            other = _values.failure("the condition is not true or false: compare it, or add a type hint")
+            test = f"({test} in [true, false] ? {test} : {other})"
         return self._choose(
-            {"choose": f"{condition(value)} ? {_values.literal(yes)} : {_values.literal(no)}"},
+            {"choose": f"{test} ? {_values.literal(yes)} : {_values.literal(no)}"},
             [*_listed(then), *_listed(otherwise)],
         )
 
-    def choose(self, run: Any, *steps: Step) -> Step:
+    def choose(self, run: Any, *steps: Any) -> Step:
         """Runs those of the steps whose names a task or an expression returns. The others are skipped."""
         return self._choose(_call(run) if isinstance(run, _canvas.Canvas) else {"choose": condition(run)}, list(steps))
 
     def _choose(self, fields: dict[str, Any], steps: list[Step]) -> Step:
         step = Step(_name(fields) if "task" in fields else "branch", {"branch": fields})
-        for other in steps:
+        for other in _listed(steps):
             other.after(step)
         return step
 
@@ -265,7 +303,7 @@ class _Workflows:
         """Waits for a duration, or until a time. Nothing at all is an empty step."""
         return Step(
             "wait",
-            {"wait": {"until": template(until)} if until is not None else {"for": _duration.text(duration or 0)}},
+            {"wait": {"until": template(until)} if until is not None else {"for": _duration.text(0 if duration is None else duration)}},
         )
 
     def sensor(
@@ -314,7 +352,7 @@ class _Workflows:
         fields = _given(
             subject=template(subject),
             timeout=_some(timeout),
-            assignees=assignees,
+            assignees=[assignees] if isinstance(assignees, str) else assignees,
             soft_fail=soft_fail or None,
             default=template(default),
         )
@@ -348,7 +386,11 @@ def _name(call: dict[str, Any]) -> str:
 
 
 def _listed(steps: Any) -> list[Step]:
-    return [steps] if isinstance(steps, Step) else list(steps)
+    if isinstance(steps, Step):
+        return [steps]
+    if isinstance(steps, str) or not isinstance(steps, Iterable):
+        raise DefinitionError("a branch needs steps, not names, tasks or groups: pass calls such as send(order)")
+    return [step for part in steps for step in _listed(part)]
 
 
 def _some(duration: _duration.Duration | None) -> str | None:

@@ -18,6 +18,7 @@ import contextlib
 import copy
 import datetime
 import functools
+import inspect
 import io
 import itertools
 import json
@@ -27,11 +28,13 @@ import re
 import sys
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any, TextIO, overload
+from typing import Any, NoReturn, TextIO, overload
+from zoneinfo import ZoneInfo
 
 from .. import _duration
+from .._guesses import Explained
 from .._sandbox import _log, _run
-from .._schema import _json, _records
+from .._schema import _form, _json, _options, _records
 from .._tasks import _host, _http, _wait
 from .._tasks._task import Task, find_task, tasks
 from .._tasks._workflow import Workflow
@@ -44,7 +47,7 @@ TASK_ID = "01940000-0000-7000-8000-000000000000"
 _MAX_WAITS = 20_000
 
 
-class Error:
+class Error(Explained):
     """The error with which a task failed."""
 
     def __init__(self, failure: dict[str, Any]) -> None:
@@ -60,7 +63,7 @@ class Error:
         return f"{self.type}: {self.message}{self._advice}"
 
 
-class Outcome:
+class Outcome(Explained):
     """What a task has done."""
 
     def __init__(self, checkpoint: Any) -> None:
@@ -90,19 +93,21 @@ class Outcome:
         return self._result
 
 
-class Node:
+class Node(Explained):
     """Runs tasks with settings of the test::
 
         node = testing.Node(attempt=2, checkpoint={"row": 500}, http={"shop": lambda request: {"number": 4711}})
         outcome = node.run(order, "tea")
 
     ``http`` has a function for each connection or public host, which answers ``http()``, requests and httpx. It receives a Request,
-    and returns a Response, or the JSON of one with status 200. ``connections`` has the fields of other connections. ``tasks`` has a function for each task of another module, by its full name. ``events`` has the data of earlier asset events, by asset. ``secrets`` and
+    and returns a Response, or the JSON of one with status 200. ``connections`` has the fields of other connections.
+    ``tasks`` has a function for each child task or step to replace, by the name of its task.
+    ``events`` has the data of earlier asset events, by asset. ``secrets`` and
     ``variables`` have the values of the namespace. ``echo`` is a file that also receives the log, such as sys.stdout.
 
     For workflows, ``steps`` has the results of the steps that should not run, by name. Approvals, signals, workflows of other modules
     and sensors without a task need one. ``logical_date`` is the present time by default. ``data_interval`` has a start and an end.
-    Times without a zone are in UTC.
+    Times without a zone are in UTC, and dates in the zone of the schedule.
 
     Waits take no real time. ``signals`` has the time since the start, the name and the content of each signal to the task, such as
     ``[("80h", "paid", True)]``. ``revoke_after`` is the time at which it is revoked.
@@ -117,7 +122,7 @@ class Node:
         checkpoint: Any = None,
         state: Mapping[str, Any] | None = None,
         shared_state: Mapping[str, Any] | None = None,
-        timeout: float = 300,
+        timeout: _duration.Duration = 300,
         task_id: str = TASK_ID,
         http: Mapping[str, Callable[[Request], Any]] | None = None,
         connections: Mapping[str, Mapping[str, Any]] | None = None,
@@ -132,13 +137,21 @@ class Node:
         signals: Sequence[tuple[_duration.Duration, str, Any]] = (),
         revoke_after: _duration.Duration | None = None,
         debug: bool = False,
+        **unknown: NoReturn,
     ) -> None:
+        if unknown:
+            raise _options.unknown(min(unknown), inspect.getfullargspec(Node.__init__).kwonlyargs, "testing.Node")
+        for option, fakes in (("http", http or {}), ("tasks", tasks or {})):
+            if not isinstance(fakes, Mapping) or not all(isinstance(k, str) and not {"/", ":"} & set(k) and callable(v) for k, v in fakes.items()):
+                raise TypeError(f'{option} needs a function for each name, without a scheme or port, such as {{"name": lambda given: …}}')
+        if any(callable(result) or isinstance(result, BaseException) for result in (steps or {}).values()):
+            raise TypeError("steps needs results: to compute one or to fail, pass a function in tasks")
         if not all(isinstance(signal, (tuple, list)) and len(signal) == 3 for signal in signals):
             raise TypeError('signals needs a time, a name and a content for each, such as [("80h", "paid", True)]')
         self.signals, self.revoke_after = signals, revoke_after
         self.steps, self.logical_date, self.data_interval, self.debug = steps or {}, logical_date, data_interval, debug
         self._states: dict[str, dict[str, Any]] = {}  # of the tasks that other tasks and workflows have started
-        self.attempt, self.checkpoint, self.timeout, self.task_id = attempt, checkpoint, timeout, task_id
+        self.attempt, self.checkpoint, self.timeout, self.task_id = attempt, checkpoint, _duration.seconds(timeout), task_id
         self.http, self.tasks, self.echo = http or {}, tasks or {}, echo
         self.connections, self.events = connections or {}, events or {}
         self.secrets, self.variables = secrets or {}, variables or {}
@@ -159,12 +172,20 @@ class Node:
 
         It raises NotImplementedError for the parts of a workflow that only a node can run.
         """
+        for name in self.tasks:
+            if "." not in name:
+                _find(name)
+        function = (task if isinstance(task, Workflow) else _find(task)).function
+        own = inspect.signature(function).parameters if function else kwargs
+        for name in kwargs.keys() & inspect.getfullargspec(Node.__init__).kwonlyargs - own.keys():
+            if not any(p.kind is p.VAR_KEYWORD for p in own.values()):
+                raise TypeError(f"{task!r} has no parameter {name}: use testing.Node({name}=…).run(…)")
         if not isinstance(task, Workflow):
             return self._run(_find(task), {"args": args, "kwargs": kwargs})
         if self.steps and (unknown := self.steps.keys() - (names := _workflow.step_names(task))):
             raise LookupError(f"{task!r} has no step {min(unknown)}: its steps are {', '.join(sorted(names))}")
-        date = _in_utc(self.logical_date or datetime.datetime.now(datetime.timezone.utc))
-        interval = self.data_interval and (_in_utc(self.data_interval[0]), _in_utc(self.data_interval[1]))
+        date = _with_zone(self.logical_date or datetime.datetime.now(datetime.timezone.utc), task.timezone)
+        interval = self.data_interval and (_with_zone(self.data_interval[0], task.timezone), _with_zone(self.data_interval[1], task.timezone))
         call = functools.partial(self._call, getattr(task.function, "__module__", ""))
         settings = _workflow.Settings(call, self.steps, self.variables, date, interval)
         return _workflow.Run(task, _json.decoded(task._named(args, kwargs)), settings).run()
@@ -176,9 +197,10 @@ class Node:
     def _run(self, task: Task[Any, Any], arguments: dict[str, Any]) -> Outcome:
         host = _Host(self, task)
         call = {"task": task.name, "id": self.task_id, "attempt": self.attempt, "memory": 128 << 20, **arguments}
+        call |= {name: task.defaults[name] for name in ("queue", "priority", "labels") if name in task.defaults}
         call["deadline"] = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=self.timeout)
         while True:
-            with _records.unknown_fields_refused(True), _captured(host), _clients.answered(self.http, self._answer):
+            with _records.unknown_fields_refused(True), _captured(host), _clients.answered(self.http, host.answer):
                 code = _run.run(_json.encode_call(call), task)
             if host.mistake:
                 raise host.mistake
@@ -206,7 +228,7 @@ class Node:
         answer = self.http[host](Request(method, path, {name.title(): value for name, value in headers.items()}, body, host))
         if isinstance(answer, tuple):
             raise TypeError(f"the function for {host} has returned a tuple: use testing.response(status, body), or a list")
-        return answer if isinstance(answer, _http.Response) else response(200, answer)
+        return answer if isinstance(answer, _http.Response) else response(200, answer if isinstance(answer, bytes) else _json.encode(answer))
 
     def _call(self, module: str, name: str, arguments: dict[str, Any]) -> Any:
         """Runs a child task or a step that a Python module has started."""
@@ -214,7 +236,11 @@ class Node:
             node = copy.copy(self)
             node.attempt, node.checkpoint, node.state = 1, None, self._states.setdefault(name, {})
             node.signals, node.revoke_after = (), None
-            outcome = node._run(_find(find_task(name[1:], module) or name), arguments)
+            task = _find(find_task(name[1:], module) or name)
+            if self.tasks and (fake := self.tasks.get(task.name) or self.tasks.get(_form.complete({"task": task.full_name})["task"])):
+                task = copy.copy(task)
+                task.signature, task.function, task.is_async = task.signature, fake, inspect.iscoroutinefunction(fake)
+            outcome = node._run(task, arguments)
             if not outcome.error:
                 return outcome._result
             error = {"type": outcome.error.type, "message": outcome.error.message + outcome.error._advice}
@@ -237,9 +263,12 @@ def run(task: Any, /, *args: Any, **kwargs: Any) -> Any:
     return Node().run(task, *args, **kwargs)
 
 
-def _in_utc(time: datetime.date) -> datetime.datetime:
-    time = time if isinstance(time, datetime.datetime) else datetime.datetime.combine(time, datetime.time())
-    return time if time.tzinfo else time.replace(tzinfo=datetime.timezone.utc)
+def _with_zone(time: datetime.date, zone: str) -> datetime.datetime:
+    if not isinstance(time, datetime.date):
+        raise TypeError(f"{time!r} is not a time: use a datetime.date or a datetime.datetime")
+    if not isinstance(time, datetime.datetime):
+        time = datetime.datetime.combine(time, datetime.time(), None if zone == "UTC" else ZoneInfo(zone))
+    return time.astimezone(datetime.timezone.utc) if time.tzinfo else time.replace(tzinfo=datetime.timezone.utc)
 
 
 def _find(task: Task[Any, Any] | str) -> Task[Any, Any]:
@@ -252,7 +281,7 @@ def _find(task: Task[Any, Any] | str) -> Task[Any, Any]:
     return tasks[task]
 
 
-class Request:
+class Request(Explained):
     """An HTTP request that a task has sent."""
 
     def __init__(self, method: str, path: str, headers: dict[str, str], body: bytes, host: str = "") -> None:
@@ -263,8 +292,11 @@ class Request:
         return json.loads(self.body)
 
 
-def response(status: int = 200, body: Any = b"", headers: Mapping[str, str] | None = None) -> _http.Response:
-    """Returns a response of an external system. A body that is not bytes is sent as JSON."""
+def response(status: int = 200, body: Any = b"", headers: Mapping[str, str] | None = None, *, json: Any = None) -> _http.Response:
+    """Returns a response of an external system. A body that is not bytes or a text is sent as JSON."""
+    if not isinstance(status, int):
+        raise TypeError("the status comes first, as in testing.response(200, body)")
+    body = _json.encode(json) if json is not None else body.encode() if isinstance(body, str) else body
     return _http.Response(status, headers or {}, body if isinstance(body, bytes) else _json.encode(body))
 
 
@@ -425,12 +457,19 @@ class _Host:
                 stored[key] = json.loads(value)
         self.changes = {}
 
+    def answer(self, host: str, *request: Any) -> _http.Response:
+        """Calls the function of the test. A name with a dot can be the real host of any connection."""
+        is_real = "." in host or host == "localhost"
+        if not is_real and not {f"connection:{host}", f"http:{host}", "connection:*"} & set(self.task.capabilities):
+            raise ConnectionError(f'the task does not name connection "{host}": add connections=["{host}"] to it')
+        return self.node._answer(host, *request)
+
     def _http(self, data: bytes) -> bytes:
         line, _, body = data.partition(b"\n")
         head = json.loads(line)
         if head["connection"] not in self.node.http:
             raise _host.HostError(_host.REFUSED, f"no connection {head['connection']} in this test: pass testing.Node(http=…)")
-        answer = self.node._answer(head["connection"], head["method"], head["path"], head["headers"], body)
+        answer = self.answer(head["connection"], head["method"], head["path"], head["headers"], body)
         return _json.encode({"status": answer.status_code, "headers": answer.headers}) + b"\n" + answer.content
 
     def unexplained(self) -> Error:

@@ -258,6 +258,19 @@ def _timestamp(text: str) -> datetime.datetime:
     return time
 
 
+def _double(text: str) -> float:
+    try:
+        return float(text)
+    except ValueError:
+        raise Invalid(f"{text!r} is not a number") from None
+
+
+def _format(form: str, values: list[Any]) -> str:
+    if not re.fullmatch(r"%\.\df", form) or list(map(type, values)) != [float]:
+        raise unsupported(f"the format {form}")
+    return form % tuple(values)
+
+
 # By name and the types of the arguments. The object of a method is its first argument.
 _FUNCTIONS: dict[str, Callable[..., Any]] = {
     "size(str)": len,
@@ -269,6 +282,8 @@ _FUNCTIONS: dict[str, Callable[..., Any]] = {
     "string(datetime)": plain,
     "int(int)": int,
     "int(float)": int,
+    "double(str)": _double,
+    "format(str, list)": _format,
     "double(int)": float,
     "double(float)": float,
     "duration(str)": lambda text: datetime.timedelta(seconds=_duration.seconds(text.lstrip("-")) * (-1 if text[0] == "-" else 1)),

@@ -12,6 +12,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from .. import _duration
+from .._guesses import Explained
 from .._schema import _json, _records, _scalars, _signature, _types
 from .._tasks._workflow import Workflow, workflows
 from . import _eager, _graph
@@ -23,7 +24,7 @@ _MAX_POLLS = 100
 
 
 @dataclasses.dataclass
-class StepOutcome:
+class StepOutcome(Explained):
     """How a step has ended."""
 
     state: str
@@ -33,13 +34,18 @@ class StepOutcome:
     """It has ``type`` and ``message``."""
 
 
-class RunOutcome:
+class _Steps(dict[str, StepOutcome]):
+    def __missing__(self, name: str) -> StepOutcome:
+        raise KeyError(f"there is no step {name}: use one of {', '.join(self)}")
+
+
+class RunOutcome(Explained):
     """What a run of a workflow has done."""
 
     def __init__(self) -> None:
         self.state = "running"
         """``success`` or ``failed``."""
-        self.steps: dict[str, StepOutcome] = {}
+        self.steps: dict[str, StepOutcome] = _Steps()
         self.error: dict[str, str] | None = None
         """The error of the first step that has failed, if the run has."""
         self._result: Any = None
@@ -123,7 +129,7 @@ class Run:
         summary = {"run": RUN_ID, "workflow": self.definition["name"], "state": outcome.state, "error": outcome.error}
         kind = "on_failure" if failed else "on_success"
         for i, callback in enumerate(self.definition.get(kind, ())):
-            call = {"task": callback["task"], **{k: v for k, v in self.arguments(callback).items() if v}}
+            call = {"task": callback["task"], **{k: v for k, v in self.arguments(callback).items() if v or k == "input"}}
             try:
                 result = _eager.run(call, self.settings.call, {**summary, "logical_date": date, "created_at": date})
                 outcome.steps[f"{kind}-{i}"] = StepOutcome("success", result)
@@ -144,6 +150,8 @@ class Run:
             if "when" in step and not holds(parse(step["when"]), self.names):
                 return StepOutcome("skipped")
             result = _json.decoded(self.settings.steps[name]) if name in self.settings.steps else self.result_of(name, step)
+            if "approve" in step and isinstance(result, bool) and self.hints[name] is not bool:
+                result = {"approved": result}
             if form := step.get("approve", {}).get("form"):
                 self.complete_answer(name, result, form)
             self.skipped |= self.not_chosen(name, step, result)
@@ -207,7 +215,8 @@ class Run:
                 results.append(self.call(fields["do"], {"input": item}, item=item, index=index))
             except _Ended as e:
                 results.append(None)
-                errors.append(f"item {index}: {_failure(e)}")
+                if e.step.state != "skipped":
+                    errors.append(f"item {index}: {_failure(e)}")
         if errors:
             raise _Ended("dependency", f"{len(errors)} of {len(items)} items did not succeed: {errors[0]}", results)
         return results
@@ -286,7 +295,7 @@ def step_names(workflow: Workflow) -> set[str]:
 def _failure(ended: _Ended) -> str:
     """Describes the failure of an item or an iteration."""
     if ended.step.state == "skipped":
-        raise unsupported("Skip in a map or a loop")
+        raise unsupported("Skip in a loop")
     return "{type}: {message}".format(**ended.step.error or {})
 
 

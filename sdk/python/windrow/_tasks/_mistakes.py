@@ -1,0 +1,67 @@
+"""Finds workflows that a node would accept, but that do not do what their function seems to say."""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import Any
+
+from .._errors import DefinitionError
+from . import _values
+from ._steps import Step
+
+_GATES = {"approve", "short_circuit", "sensor", "signal", "wait"}
+_JINJA = re.compile(r"\{\{ *(ds|ds_nodash|ts|logical_date|execution_date|data_interval_\w+|dag_run|macros|params|var|ti)\b.*?\}\}")
+
+
+def check(definition: dict[str, Any], steps: list[Step], returned: Any) -> None:
+    """Raises DefinitionError for the first mistake."""
+    by_name, last = dict(zip(definition["tasks"], steps)), _last(definition)
+    whole = repr(definition["tasks"])
+    for name, step in by_name.items():
+        node = definition["tasks"][name]
+        text, fault = json.dumps([node, definition["groups"].get(node.get("group"))], ensure_ascii=False, default=str), ""
+        if _values.has_placeholder(text):
+            fault = "has an option that is known only during the run: use a constant, or let a task start it with apply_async"
+        elif found := _JINJA.search(text):
+            fault = f"would receive {found[0]} unchanged: use an f-string with a parameter, a result or workflow.run.logical_date"
+        elif name in last and step is not steps[-1] and node.keys() & (_GATES if "after" not in node else {"approve", "short_circuit"}):
+            fix = "step.when(answer.approved)" if "approve" in node else "step.after(…) or >>"
+            fault = f"stops no other step, because the order of lines does not order steps: use {fix}"
+        elif "approve" in node and name not in last and _ignores_rejection(name, node["approve"].get("form"), whole):
+            fault = "succeeds after a rejection, too, so the next steps would run: use step.when(answer.approved)"
+        if fault:
+            raise DefinitionError(f"{step._line}: step {name} {fault}")
+    if returned is not None and steps:
+        _check_result(returned, {name: by_name[name] for name in last})
+
+
+def _last(definition: dict[str, Any]) -> list[str]:
+    """Returns the steps that no other step waits for."""
+    nodes = {name: node for name, node in definition["tasks"].items() if "teardown_of" not in node}
+    awaited = {name for part in (*nodes.values(), *definition["groups"].values()) for name in part.get("after", ())}
+    used = {a or b for a, b in re.findall(r'\btasks(?:\.(\w+)|\["([^"]+)"\])\.(?:result|state|error)', repr(nodes))}
+    return [
+        name
+        for name, node in nodes.items()
+        if name not in used and name not in awaited and not any(f"{node.get('group', '')}.".startswith(f"{group}.") for group in awaited)
+    ]
+
+
+def _ignores_rejection(name: str, form: dict[str, Any] | None, steps: str) -> bool:
+    if form is not None and "approved" not in form.get("properties", ()):  # a rejection skips the step
+        return False
+    return not re.search(re.escape(f"tasks{_values.member(name)}.result") + r"(\.\??approved\b|(?!\.))", steps)
+
+
+def _check_result(returned: Any, last: dict[str, Step]) -> None:
+    """Refuses a return value that is not the result of the run."""
+    given = dict.fromkeys(last, returned) if len(last) == 1 else returned
+    if isinstance(given, dict) and given.keys() == last.keys() and all(given[name] is step for name, step in last.items()):
+        return
+    several = " return them in a dict with these keys," if len(last) > 1 else ""
+    raise DefinitionError(
+        f"the result of a run comes from its last steps ({', '.join(last)}), but the function returns something else:"
+        f" remove the return,{several} or return a step that runs after all others, with step.after(…)."
+        " That step is then skipped whenever one of them is, unless you set its trigger_rule"
+    )
