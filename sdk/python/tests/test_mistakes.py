@@ -84,7 +84,7 @@ class Workflows(unittest.TestCase):
         flow(lambda: told(workflow.approve("?"))).describe()
         self.assertIsNone(testing.Node(steps={"approve": False}).run(flow(lambda: told().when(workflow.approve("?")))).result)
         self.assertEqual(testing.run(flow(lambda: {"told": told(), "plus": plus(1)})).result, {"told": "slow", "plus": 101})
-        self.assertIn("compare it", testing.run(flow(lambda: workflow.branch(told(2), plus(1), None))).error["message"])
+        self.assertIn("compare it", testing.run(flow(lambda: workflow.branch(told(2), last := plus(1), None) >> last)).error["message"])
         self.assertEqual(chord(group(plus.s(1)), told.s()).form, chord([plus.s(1)], told.s()).form)
 
     def test_options(self):
