@@ -49,6 +49,8 @@ var mutants = []mutant{
 	{"a worker that is cut off stops before others begin", []change{{"runtime/worker/worker.go",
 		"fenceAfter = 4 * time.Second", "fenceAfter = 400 * time.Second"}},
 		"TestPartitionedWorker", "first sandbox was killed|waited"},
+	{"a transaction commits exactly once", []change{{"runtime/sandbox/marks.go", "if from.Marks != nil &&", "if false &&"}},
+		"TestSessions ./runtime/host", "already exists|AssertionError"},
 	{"a tick fires once", []change{{"cluster/state/schedule.go",
 		"	m.scheduleChanged(s)\n	s.seen, s.next = max(c.Expected, c.Tick), c.Next\n", "	m.scheduleChanged(s)\n	s.seen = max(c.Expected, c.Tick)\n"}},
 		"TestTickFiresOnce ./cluster/state", "fired twice"},

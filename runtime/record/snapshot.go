@@ -32,6 +32,9 @@ func (w *Writer) Begin(memorySize int64, globals []uint64, limit int) {
 // Page adds the changes of the page at an offset. Pages must come in order.
 func (w *Writer) Page(at int64, now, image *[PageSize]byte) {
 	const word, line = 8, 64
+	if at < w.end {
+		panic("the pages of a snapshot are not in order")
+	}
 	if bytes.Equal(now[:], image[:]) {
 		return
 	}
