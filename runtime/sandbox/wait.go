@@ -184,6 +184,9 @@ func (f *function) call(op int32, arg []byte) uint64 {
 	} else if f.marks.held != nil {
 		f.marks.release()
 	}
+	if r.attempt.Inspect && (a.Code == abi.CodeSoft || op == abi.OpRemaining && string(a.Data) == "0") {
+		r.host.toldSoft = true
+	}
 	switch {
 	case a.Code < 0:
 		return r.refuse(a.Code, string(a.Data))
@@ -231,7 +234,7 @@ func (f *function) request(arg []byte) error {
 }
 
 // errRetry ends the guest of an attempt that has failed.
-var errRetry = errors.New("the attempt cannot go on")
+var errRetry = errors.New("the attempt cannot continue")
 
 // retry ends the attempt with an error that the guest cannot catch, and asks for another one.
 func (f *function) retry(errorType string, cause error) {
