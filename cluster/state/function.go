@@ -43,7 +43,7 @@ type storedRecord struct {
 	blobs unique.Handle[string]
 }
 
-func (s storedRecord) digests() []string {
+func (s *storedRecord) digests() []string {
 	if s.size == 0 {
 		return nil
 	}
@@ -51,13 +51,13 @@ func (s storedRecord) digests() []string {
 }
 
 // count adds a record to the usage of a namespace.
-func (s storedRecord) count(m *Machine, namespace string) {
+func (s *storedRecord) count(m *Machine, namespace string) {
 	m.blobs.Ref(namespace, s.digests())
 	m.quotas.Add(namespace, quota.Amounts{Bytes: int64(s.size)})
 }
 
 // uncount undoes count.
-func (s storedRecord) uncount(m *Machine, namespace string) {
+func (s *storedRecord) uncount(m *Machine, namespace string) {
 	m.blobs.Unref(namespace, s.digests())
 	m.quotas.Add(namespace, quota.Amounts{Bytes: -int64(s.size)})
 }
@@ -81,7 +81,7 @@ func (s *storedRecord) replace(m *Machine, t *task, kind byte, r *queue.Record) 
 }
 
 // admit refuses a record that needs more bytes than this one, if the namespace has none left. The size of a blob is not known yet.
-func (s storedRecord) admit(m *Machine, namespace string, r *queue.Record) *command.Result {
+func (s *storedRecord) admit(m *Machine, namespace string, r *queue.Record) *command.Result {
 	more := int64(len(r.Data)) - int64(s.size)
 	if r.Blob != "" {
 		more = 1

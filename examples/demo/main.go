@@ -51,7 +51,8 @@ type demo struct {
 }
 
 func (d *demo) run(ctx context.Context) error {
-	for _, act := range []func(context.Context) error{d.start, d.python, d.push, d.logETL, d.grades, d.canvas, d.workflow, d.schedule, d.saga, d.hostile, d.farewell} {
+	acts := []func(context.Context) error{d.start, d.python, d.push, d.logETL, d.grades, d.canvas, d.workflow, d.schedule, d.saga, d.hostile, d.farewell}
+	for _, act := range acts {
 		limited, cancel := context.WithTimeout(ctx, patience)
 		err := act(limited)
 		cancel()

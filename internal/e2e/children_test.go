@@ -244,8 +244,10 @@ func TestWaits_outlastTheTimeLimitInGoAndJavaScript(t *testing.T) {
 			t.Errorf("%+v, %v", got, err)
 		}
 		cleanUps := 0
-		for range c.Tasks(t.Context(), windrow.TaskFilter{Task: strings.Replace(task, "payment", "text", 1)}) {
-			cleanUps++
+		for _, err := range c.Tasks(t.Context(), windrow.TaskFilter{Task: strings.Replace(task, "payment", "text", 1)}) {
+			if err == nil {
+				cleanUps++
+			}
 		}
 		if cleanUps != 2 {
 			t.Errorf("%s has started %d clean-ups", task, cleanUps)

@@ -29,16 +29,16 @@ func continued(a *Attempt, o *queue.Outcome, resume string) *Attempt {
 func TestWait_keepsVariablesAndRepeatsNothing(t *testing.T) {
 	h := newLanguageHost(t)
 	a := call(waitsModule(t, h), "steps", `{"args":[12]}`)
-	var printed []byte
+	var logged []byte
 	o := run(t, h, a)
 	for ; o.Defer != nil; o = run(t, h, a) {
 		t.Log(len(o.Record.Data), o.Usage)
-		printed = append(printed, o.Log...)
+		logged = append(logged, o.Log...)
 		a = continued(a, &o, `{}`)
 	}
 	var kept []string
-	if err := json.Unmarshal(o.Result, &kept); err != nil || len(kept) != 12 || strings.Join(kept, "\n")+"\n" != string(printed) {
-		t.Fatalf("returned %s %+v after it printed:\n%s", o.Result, o.Error, printed)
+	if err := json.Unmarshal(o.Result, &kept); err != nil || len(kept) != 12 || strings.Join(kept, "\n")+"\n" != string(logged) {
+		t.Fatalf("returned %s %+v after it logged:\n%s", o.Result, o.Error, logged)
 	}
 }
 
@@ -63,7 +63,7 @@ func TestWait_failsWithAWrongRecord(t *testing.T) {
 		spoil(&r)
 		wrong.Record = r.Append(nil)
 		if o := run(t, h, &wrong); o.OK || o.Error.Type != queue.ErrDiverged || len(o.Log) > 0 {
-			t.Errorf("%s: %+v after it printed %q", name, o.Error, o.Log)
+			t.Errorf("%s: %+v after it logged %q", name, o.Error, o.Log)
 		}
 	}
 	if o := run(t, h, a); !o.Waits() {

@@ -12,17 +12,17 @@ import (
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
-// takeSteps runs a task that returns what it has printed between its waits, on the hosts in turn. It reports whether it had a snapshot.
+// takeSteps runs a task that returns what it has logged between its waits, on the hosts in turn. It reports whether it had a snapshot.
 func takeSteps(t *testing.T, a *Attempt, place string, hosts ...*Host) bool {
 	t.Helper()
-	var printed string
+	var logged string
 	var r record.Record
 	o := run(t, hosts[0], a)
 	for i := 1; o.Defer != nil; i++ {
 		if err := r.Decode(o.Record.Data); err != nil || time.Duration(o.Defer.After) < 59*time.Minute || len(o.Defer.Signals) > 1 {
 			t.Fatalf("%+v: %v", o.Defer, err)
 		}
-		printed += string(o.Log)
+		logged += string(o.Log)
 		a = continued(a, &o, `{}`)
 		a.Timeout += time.Minute
 		h, inspect := hosts[i/2%len(hosts)], *a
@@ -34,8 +34,8 @@ func takeSteps(t *testing.T, a *Attempt, place string, hosts ...*Host) bool {
 	}
 	t.Logf("the last record has %d bytes", len(a.Record))
 	var kept []string
-	if err := json.Unmarshal(o.Result, &kept); err != nil || len(kept) != 7 || strings.Join(kept, "\n") != strings.TrimSpace(printed) {
-		t.Fatalf("returned %s %+v after it printed:\n%s%s", o.Result, o.Error, printed, o.Log)
+	if err := json.Unmarshal(o.Result, &kept); err != nil || len(kept) != 7 || strings.Join(kept, "\n") != strings.TrimSpace(logged) {
+		t.Fatalf("returned %s %+v after it logged:\n%s%s", o.Result, o.Error, logged, o.Log)
 	}
 	return r.Snapshot != nil
 }

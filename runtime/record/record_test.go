@@ -47,7 +47,7 @@ func TestSnapshot_restoresEachByte(t *testing.T) {
 func play(l *Log, op int32, arg string, n int64) (got []any, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = p.(Diverged) //nolint:forcetypeassert // another panic fails the test
+			err = p.(Diverged) // another panic fails the test
 		}
 	}()
 	got = []any{l.Number(WallClock, n), l.Number(WallClock, -n), string(l.Bytes(Random, []byte{byte(n)}))}
