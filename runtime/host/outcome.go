@@ -91,7 +91,7 @@ func failure(a *Attempt, r *frame.Result) *queue.Error {
 		return &queue.Error{Type: queue.ErrUnavailable, Message: msg}
 	case frame.ExitDiverged:
 		return &queue.Error{Type: queue.ErrDiverged, Message: "the function cannot continue from its record: " + msg +
-			". To run it from its first line, use windrow task retry"}
+			". windrow task retry starts it at its first line, which repeats its side effects"}
 	case frame.ExitFail:
 		return guestFailure(r.Message)
 	default:
