@@ -223,8 +223,8 @@ func (c *Client) TaskStack(ctx context.Context, id string) (*wire.Stack, error) 
 }
 
 // TaskRecord returns the record of a task's last failed attempt.
-func (c *Client) TaskRecord(ctx context.Context, id string) (*wire.Record, error) {
-	return exchange[wire.Record](ctx, c, http.MethodGet, "/tasks/"+escape(id)+"/record", nil)
+func (c *Client) TaskRecord(ctx context.Context, id string) (*wire.TaskRecord, error) {
+	return exchange[wire.TaskRecord](ctx, c, http.MethodGet, "/tasks/"+escape(id)+"/record", nil)
 }
 
 // TaskRecordCode returns a decrypted piece of the code that TaskRecord names.

@@ -58,7 +58,7 @@ type Records interface {
 	// Stack returns the stack of a waiting function, without secrets.
 	Stack(ctx context.Context, t *queue.Detail) (*wire.Stack, error)
 	// Failed returns the record of the last failed attempt.
-	Failed(ctx context.Context, t *queue.Detail) (*wire.Record, error)
+	Failed(ctx context.Context, t *queue.Detail) (*wire.TaskRecord, error)
 	// Code returns a decrypted piece of that record's code.
 	Code(ctx context.Context, t *queue.Detail, digest string) ([]byte, error)
 }
@@ -88,7 +88,7 @@ func (h *Handlers) RecordEndpoints(r Records) []endpoint.Endpoint {
 	return []endpoint.Endpoint{
 		get("stack", "Get a waiting function's stack", "The task does not change. Secrets and redacted arguments are masked.", endpoint.Of[wire.Stack](),
 			func(req *endpoint.Request, t *queue.Detail) (any, error) { return r.Stack(req.Context, t) }),
-		get("record", "Get a failed attempt's record", "`windrow task replay` repeats the attempt from it. Nothing is masked.", endpoint.Of[wire.Record](),
+		get("record", "Get a failed attempt's record", "`windrow task replay` repeats the attempt from it. Nothing is masked.", endpoint.Of[wire.TaskRecord](),
 			func(req *endpoint.Request, t *queue.Detail) (any, error) { return r.Failed(req.Context, t) }),
 		get("record/:digest", "Download a record's code", "The piece is decrypted, so its content can have another digest.", endpoint.Raw(wire.TypeBinary),
 			func(req *endpoint.Request, t *queue.Detail) (any, error) {

@@ -386,7 +386,7 @@ func (r recordCode) Get(ctx context.Context, digest string) ([]byte, error) {
 }
 
 // module returns the code of a record. The caller deletes its Path.
-func (r recordCode) module(ctx context.Context, record *wire.Record) (m host.Module, err error) {
+func (r recordCode) module(ctx context.Context, record *wire.TaskRecord) (m host.Module, err error) {
 	if m.Name = record.Module; len(record.Code) > 0 {
 		return new(host.CodeStore).Load(ctx, r, nil, m, record.Code)
 	}

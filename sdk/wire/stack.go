@@ -14,8 +14,8 @@ type StackFrame struct {
 	Locals   map[string]string `json:"locals,omitempty"` // values of the variables, as short texts
 }
 
-// Record has all that a sandbox needs to repeat an attempt. It contains the secrets that the task has read.
-type Record struct {
+// TaskRecord has all that a sandbox needs to repeat an attempt. It contains the secrets that the task has read.
+type TaskRecord struct {
 	Module  string   `json:"module"`
 	Version uint32   `json:"version"`
 	Task    string   `json:"task"`

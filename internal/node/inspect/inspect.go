@@ -71,8 +71,8 @@ func (r *Records) open(ctx context.Context, t *queue.Detail, failed bool, use fu
 }
 
 // Failed implements tasks.Records.
-func (r *Records) Failed(ctx context.Context, t *queue.Detail) (*wire.Record, error) {
-	w := &wire.Record{Module: t.Spec.Module, Version: t.Spec.Version, Task: t.Spec.Task, Memory: t.Spec.Memory}
+func (r *Records) Failed(ctx context.Context, t *queue.Detail) (*wire.TaskRecord, error) {
+	w := &wire.TaskRecord{Module: t.Spec.Module, Version: t.Spec.Version, Task: t.Spec.Task, Memory: t.Spec.Memory}
 	return w, r.open(ctx, t, true, func(o *hostcalls.OpenedRecord) (err error) {
 		w.Data, w.Code = base64.StdEncoding.EncodeToString(o.Data), o.Code
 		w.Argv, err = queue.ParseArgv(t.Payload.Argv)

@@ -1090,20 +1090,6 @@ export interface Quota {
 /** Rate allows at most N starts per period Per. In JSON it is "N/s", "N/m", "N/h", or N with another period, such as "1/90m". */
 export type Rate = string;
 
-/** Record has all that a sandbox needs to repeat an attempt. It contains the secrets that the task has read. */
-export interface Record {
-  module: string;
-  version: number;
-  task: string;
-  argv?: string[];
-  /** limit in bytes */
-  memory: number;
-  /** in base64 */
-  data: string;
-  /** digests of the pieces of a script's code; other tasks run on their module */
-  code?: string[];
-}
-
 /** Replay is the body of POST /v1/queues/{name}/dead/replay. Without `ids`, it selects all dead letters of the queue, up to `limit`. */
 export interface Replay {
   ids?: string[];
@@ -1988,6 +1974,20 @@ export interface TaskList {
   next_cursor?: string;
 }
 
+/** TaskRecord has all that a sandbox needs to repeat an attempt. It contains the secrets that the task has read. */
+export interface TaskRecord {
+  module: string;
+  version: number;
+  task: string;
+  argv?: string[];
+  /** limit in bytes */
+  memory: number;
+  /** in base64 */
+  data: string;
+  /** digests of the pieces of a script's code; other tasks run on their module */
+  code?: string[];
+}
+
 /** TaskRetry is the response to POST /v1/tasks/{id}/retry. The result of a task never changes, so a retry is a new task with the same call. */
 export interface TaskRetry {
   /** id of the new task */
@@ -2639,7 +2639,7 @@ export interface Endpoints {
   /** Get a waiting function's stack */
   "GET /v1/tasks/{id}/stack": { query?: { consistency?: "stale" | "linearizable" }; response: Stack };
   /** Get a failed attempt's record */
-  "GET /v1/tasks/{id}/record": { query?: { consistency?: "stale" | "linearizable" }; response: Record };
+  "GET /v1/tasks/{id}/record": { query?: { consistency?: "stale" | "linearizable" }; response: TaskRecord };
   /** List assets */
   "GET /v1/assets": { query?: { consistency?: "stale" | "linearizable"; limit?: number; cursor?: string }; response: AssetList };
   /** Get an asset */
