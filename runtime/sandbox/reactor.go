@@ -83,6 +83,8 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 		return r.commitState()
 	case abi.OpDiscard:
 		r.host.asks.state = stateChanges{}
+	case abi.OpDebug:
+		return r.refuse(abi.CodeMoment, "available only in a replay")
 	case abi.OpFiles:
 		archive := r.host.archive
 		r.host.archive = nil
