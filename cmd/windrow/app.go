@@ -119,6 +119,17 @@ func (a *app) begin() error {
 	return nil
 }
 
+// connected returns the RunE of a command that needs the client from its start.
+func (a *app) connected(run func(*cobra.Command, *windrow.Client, []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		c, err := a.connect()
+		if err != nil {
+			return err
+		}
+		return run(cmd, c, args)
+	}
+}
+
 // connect returns the client and creates it on the first call.
 func (a *app) connect() (*windrow.Client, error) {
 	if a.client != nil {

@@ -40,11 +40,7 @@ func auditList(a *app) *cobra.Command {
 		Short:   "List changes and refused requests, newest first",
 		Example: "  windrow cluster audit list --search /v1/tokens",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("TIME", "TOKEN", "FROM", "REQUEST", "NAMESPACE", ">STATUS", ">MORE", "DETAIL")
 			return showList(a, c.Audit(cmd.Context(), f), limit, t, func(r windrow.AuditRecord) []string {
 				var e windrow.AuditEntry
@@ -57,7 +53,7 @@ func auditList(a *app) *cobra.Command {
 				}
 				return []string{ago(a.now(), e.At.Time), e.Token, e.From, short(e.Method+" "+e.Path, 60), e.Namespace, fmt.Sprint(e.Status), more, e.Detail}
 			})
-		},
+		}),
 	}
 	auditFlags(cmd, &f)
 	cmd.Flags().IntVar(&limit, "limit", limit, "show up to `N` entries, 0 for all")
@@ -72,11 +68,7 @@ func auditExport(a *app) *cobra.Command {
 		Long:    "Write the audit log as lines of JSON, newest first. Without filters, windrow cluster audit verify can check the file.",
 		Example: "  windrow cluster audit export > audit.ndjson",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			out := bufio.NewWriter(a.out)
 			for r, err := range c.Audit(cmd.Context(), f) {
 				if err != nil {
@@ -89,7 +81,7 @@ func auditExport(a *app) *cobra.Command {
 				_, _ = out.Write(append(line, '\n')) // Flush returns the error
 			}
 			return out.Flush()
-		},
+		}),
 	}
 	auditFlags(cmd, &f)
 	return cmd

@@ -25,11 +25,7 @@ when the command started. Use it after you have started, upgraded or replaced a 
 before you continue with the next one.`,
 		Example: "  windrow cluster wait\n  windrow cluster wait --timeout 1h",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
 			s, err := a.waitForServers(ctx, c)
@@ -37,7 +33,7 @@ before you continue with the next one.`,
 				return err
 			}
 			return a.showCluster(s)
-		},
+		}),
 	}
 	cmd.Flags().DurationVar(&timeout, "timeout", timeout, "give up after this `DURATION`")
 	return cmd

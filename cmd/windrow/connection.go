@@ -75,11 +75,7 @@ the reason and exits with code 1.`,
 		Example:           "  windrow connection test warehouse",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(known),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			result, err := c.TestConnection(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -101,6 +97,6 @@ the reason and exits with code 1.`,
 				showFindings(a.out, result.Warnings)
 			}
 			return err
-		},
+		}),
 	}
 }

@@ -125,11 +125,7 @@ func connectionExport(a *app) *cobra.Command {
 the file has no passwords, tokens and headers. Importing it keeps those that are stored.`,
 		Example: "  windrow connection export connections.json",
 		Args:    want(0, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			all := map[string]any{}
 			for have, err := range c.Connections(cmd.Context()) {
 				if err != nil {
@@ -138,7 +134,7 @@ the file has no passwords, tokens and headers. Importing it keeps those that are
 				all[have.Name] = exported(&have)
 			}
 			return a.writeExport(all, "connections", args)
-		},
+		}),
 	}
 }
 

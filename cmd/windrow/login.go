@@ -159,11 +159,7 @@ func whoamiCommand(a *app) *cobra.Command {
 		Short:   "Show your name and your roles",
 		Example: "  windrow auth whoami",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			i, err := c.WhoAmI(cmd.Context())
 			if err != nil {
 				return err
@@ -175,6 +171,6 @@ func whoamiCommand(a *app) *cobra.Command {
 				}
 				f.add("Expires", ago(a.now(), i.ExpiresAt.Time))
 			})
-		},
+		}),
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -37,11 +38,7 @@ func moduleList(a *app) *cobra.Command {
 		Short:   "List modules with their newest versions",
 		Example: "  windrow module list\n  windrow module list -o json",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", ">VERSION", "PUSHED", "?KIND", "?>SIZE", "?LANGUAGE", "TASKS")
 			return showList(a, c.Modules(cmd.Context()), 0, t, func(m wire.Module) []string {
 				tasks := taskList(&m)
@@ -50,7 +47,7 @@ func moduleList(a *app) *cobra.Command {
 				}
 				return []string{m.Name, fmt.Sprint(m.Version), ago(a.now(), m.CreatedAt.Time), m.Kind, size(m.Size), m.Language, tasks}
 			})
-		},
+		}),
 	}
 }
 
@@ -62,17 +59,13 @@ func moduleShow(a *app) *cobra.Command {
 		Example:           "  windrow module show sums\n  windrow module show sums --version 2",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			m, err := c.Module(cmd.Context(), args[0], version)
 			if err != nil {
 				return err
 			}
 			return a.show(m, func(f *fields) { a.moduleFields(f, m) })
-		},
+		}),
 	}
 	cmd.Flags().Uint32Var(&version, "version", 0, "version `N` (default the newest)")
 	return cmd
@@ -155,11 +148,7 @@ func moduleRemove(a *app) *cobra.Command {
 		Example:           "  windrow module remove sums --version 1\n  windrow module remove sums",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemoveModule(cmd.Context(), args[0], version); err != nil {
 				return err
 			}
@@ -168,7 +157,7 @@ func moduleRemove(a *app) *cobra.Command {
 				what = fmt.Sprintf("version %d of module %s", version, args[0])
 			}
 			return a.removed(args[0], what)
-		},
+		}),
 	}
 	cmd.Flags().Uint32Var(&version, "version", 0, "delete only version `N`")
 	return cmd
@@ -190,11 +179,7 @@ func moduleDownload(a *app) *cobra.Command {
 			"| wasm-tools print",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if file == "-" {
 				_, err := c.DownloadModule(cmd.Context(), args[0], version, a.out)
 				return err
@@ -210,7 +195,7 @@ func moduleDownload(a *app) *cobra.Command {
 				}
 			}
 			var m *wire.Module
-			err = writeFile(file, func(w io.Writer) (err error) {
+			err := writeFile(file, func(w io.Writer) (err error) {
 				m, err = c.DownloadModule(cmd.Context(), args[0], version, w)
 				return err
 			})
@@ -218,7 +203,7 @@ func moduleDownload(a *app) *cobra.Command {
 				return err
 			}
 			return a.say(m, "wrote %s: %s version %d, %s", file, m.Name, m.Version, size(m.Size))
-		},
+		}),
 	}
 	cmd.Flags().Uint32Var(&version, "version", 0, "version `N` (default the newest)")
 	cmd.Flags().StringVar(&file, "file", "", "`FILE` to write, - for standard output (default NAME.wasm, or NAME.tar.gz for source code)")

@@ -28,16 +28,12 @@ func moduleControl(a *app, verb string, do func(*windrow.Client, context.Context
 		Example:           "  windrow module " + verb + " sums",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			m, err := do(c, cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			return a.say(m, said, m.Name)
-		},
+		}),
 	}
 }

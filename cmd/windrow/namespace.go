@@ -28,17 +28,13 @@ func namespaceList(a *app) *cobra.Command {
 		Short:   "List namespaces with their usage",
 		Example: "  windrow namespace list",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", ">TASKS", ">RUNNING", ">BYTES", "?>SCHEDULES")
 			return showList(a, c.Namespaces(cmd.Context()), 0, t, func(n wire.Namespace) []string {
 				return []string{n.Name, namespaceState(&n), quotaUsed(n.Quotas["tasks"]), quotaUsed(n.Quotas["running"]), quotaUsed(n.Quotas["bytes"]),
 					quotaUsed(n.Quotas["schedules"])}
 			})
-		},
+		}),
 	}
 }
 
@@ -91,17 +87,13 @@ func namespaceShow(a *app) *cobra.Command {
 		Example:           "  windrow namespace show batch",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			n, err := c.Namespace(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			return a.show(n, func(f *fields) { namespaceFields(f, n) })
-		},
+		}),
 	}
 }
 
@@ -182,16 +174,12 @@ func namespaceRemove(a *app) *cobra.Command {
 		Example:           "  windrow namespace remove batch",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemoveNamespace(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], "settings of namespace "+args[0])
-		},
+		}),
 	}
 }
 
@@ -205,17 +193,13 @@ func namespaceStop(a *app) *cobra.Command {
 		Example:           "  windrow namespace stop batch\n  windrow namespace stop batch --revoke",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			n, err := c.StopNamespace(cmd.Context(), args[0], revoke)
 			if err != nil {
 				return err
 			}
 			return a.say(n, "namespace %s is stopped; resume it with: windrow namespace resume %s", n.Name, n.Name)
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&revoke, "revoke", false, "also revoke its waiting tasks and cancel its runs")
 	return cmd
@@ -228,16 +212,12 @@ func namespaceResume(a *app) *cobra.Command {
 		Example:           "  windrow namespace resume batch",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			n, err := c.ResumeNamespace(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			return a.say(n, "namespace %s is active", n.Name)
-		},
+		}),
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -25,16 +26,12 @@ func poolList(a *app) *cobra.Command {
 		Short:   "List pools with their usage",
 		Example: "  windrow queue pool list",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", ">SLOTS", ">USED", ">WAITING")
 			return showList(a, c.Pools(cmd.Context()), 0, t, func(p wire.Pool) []string {
 				return []string{p.Name, fmt.Sprint(p.Slots), fmt.Sprint(p.Used), count(p.Waiting)}
 			})
-		},
+		}),
 	}
 }
 
@@ -52,17 +49,13 @@ func poolShow(a *app) *cobra.Command {
 		Example:           "  windrow queue pool show database",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(poolNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			p, err := c.Pool(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			return a.show(p, func(f *fields) { poolFields(f, p) })
-		},
+		}),
 	}
 }
 
@@ -100,15 +93,11 @@ func poolRemove(a *app) *cobra.Command {
 		Example:           "  windrow queue pool remove database",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(poolNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemovePool(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], "pool "+args[0])
-		},
+		}),
 	}
 }

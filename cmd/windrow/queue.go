@@ -39,16 +39,12 @@ func queueList(a *app) *cobra.Command {
 		Short:   "List queues with their numbers of tasks",
 		Example: "  windrow queue list",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", ">PENDING", ">RUNNING", ">DEAD", "?>SCHEDULED", "?>OLDEST", "?RATE")
 			return showList(a, c.Queues(cmd.Context()), 0, t, func(q wire.Queue) []string {
 				return []string{q.Name, queueState(&q), count(q.Pending), count(q.Running), count(q.Dead), count(q.Scheduled), oldest(&q), rate(&q)}
 			})
-		},
+		}),
 	}
 }
 
@@ -97,17 +93,13 @@ func queueShow(a *app) *cobra.Command {
 		Example:           "  windrow queue show default",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			q, err := c.Queue(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			return a.show(q, func(f *fields) { queueFields(f, q) })
-		},
+		}),
 	}
 }
 
@@ -166,11 +158,7 @@ func queueVerb(a *app, verb, about, done string, create *bool, do func(*windrow.
 		Example:           "  windrow queue " + verb + " mail",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if create == nil || !*create {
 				_, err := c.Queue(cmd.Context(), args[0])
 				if create != nil && windrow.IsNotFound(err) {
@@ -185,7 +173,7 @@ func queueVerb(a *app, verb, about, done string, create *bool, do func(*windrow.
 				return err
 			}
 			return a.say(q, "queue %s %s: %d pending, %d scheduled, %d running", q.Name, done, q.Pending, q.Scheduled, q.Running)
-		},
+		}),
 	}
 }
 
@@ -204,11 +192,7 @@ func queuePurge(a *app) *cobra.Command {
 		Example:           "  windrow queue purge mail",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			before, err := c.Queue(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -222,7 +206,7 @@ func queuePurge(a *app) *cobra.Command {
 				return err
 			}
 			return a.say(q, "revoked %s; %d running tasks continue", tasks, q.Running)
-		},
+		}),
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask on a terminal")
 	return cmd
@@ -254,17 +238,13 @@ func queueDead(a *app) *cobra.Command {
 		Example:           "  windrow queue dead default",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			t := newTable("TASK", "?>DELIVERIES", "?CREATED", "ENDED", "ID", "RETRIED AS", "ERROR")
 			return showList(a, c.DeadLetters(cmd.Context(), args[0]), limit, t, func(t wire.Task) []string {
 				return []string{t.Task, fmt.Sprint(t.Delivery), ago(a.now(), t.CreatedAt.Time), ago(a.now(), t.FinishedAt.Time), a.id(t.ID), a.id(t.RetriedAs),
 					errorLine(t.Error)}
 			})
-		},
+		}),
 	}
 	cmd.Flags().IntVar(&limit, "limit", 50, "list at most `N`, 0 for all")
 	return cmd

@@ -31,17 +31,13 @@ func routeList(a *app) *cobra.Command {
 		Short:   "List the routes in their order",
 		Example: "  windrow queue route list",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			routes, err := c.Routes(cmd.Context())
 			if err != nil {
 				return err
 			}
 			return a.showRoutes(routes)
-		},
+		}),
 	}
 }
 
@@ -165,11 +161,7 @@ func routeRemove(a *app) *cobra.Command {
 		Short:   "Delete a route",
 		Example: "  windrow queue route remove 'etl.*'",
 		Args:    want(1, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			routes, err := c.Routes(cmd.Context())
 			if err != nil {
 				return err
@@ -182,6 +174,6 @@ func routeRemove(a *app) *cobra.Command {
 				return err
 			}
 			return a.removed(args[0], "route "+args[0])
-		},
+		}),
 	}
 }

@@ -44,11 +44,7 @@ func runVerb(a *app, verb, about string, do func(*windrow.Client, context.Contex
 		Example:           "  windrow run " + verb + " 01890a5d-ac96-774b-bcce-b30200000000",
 		Args:              want(1, -1),
 		ValidArgsFunction: a.ask(runIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			return a.each(cmd.Context(), args, func(ctx context.Context, id string) error {
 				s, err := do(c, ctx, id)
 				if err != nil {
@@ -60,7 +56,7 @@ func runVerb(a *app, verb, about string, do func(*windrow.Client, context.Contex
 				}
 				return a.say(s, "run %s: %s", s.ID, state)
 			})
-		},
+		}),
 	}
 }
 
@@ -71,11 +67,7 @@ func runFiles(a *app) *cobra.Command {
 		Example:           "  windrow run files 01890a5d-ac96-774b-bcce-b30200000000 /tmp/report.csv >report.csv",
 		Args:              want(1, 2),
 		ValidArgsFunction: a.completeFirst(runIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if len(args) == 2 {
 				return c.DownloadRunFile(cmd.Context(), args[0], args[1], a.out)
 			}
@@ -88,6 +80,6 @@ func runFiles(a *app) *cobra.Command {
 				}
 			}
 			return showList(a, files, 0, newTable("PATH", ">BYTES"), func(f wire.RunFile) []string { return []string{f.Path, fmt.Sprint(f.Size)} })
-		},
+		}),
 	}
 }

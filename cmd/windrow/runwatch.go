@@ -26,17 +26,13 @@ starts or finishes. Both go to stderr.`,
 		Example:           "  windrow run watch 00000000",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(runIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			r, err := a.watchRun(cmd.Context(), c, args[0])
 			if err != nil {
 				return &waitError{id: args[0], run: true, err: err}
 			}
 			return a.ended(cmd.Context(), c, r, raw)
-		},
+		}),
 	}
 	cmd.Flags().BoolVarP(&raw, "raw-output", "r", false, "print a string result without quotes")
 	return cmd

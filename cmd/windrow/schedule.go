@@ -44,18 +44,14 @@ func scheduleList(a *app) *cobra.Command {
 		Short:   "List schedules with their next ticks",
 		Example: "  windrow schedule list",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", "NEXT", "LAST", "?>FIRED", "?>SKIPPED", "?>MISSED", "WHEN", "WHAT")
 			return showList(a, c.Schedules(cmd.Context()), 0, t, func(s wire.Schedule) []string {
 				when, what := summary(&s)
 				return []string{s.Name, scheduleState(&s), a.nextFire(&s), ago(a.now(), s.LastTick.Time),
 					fmt.Sprint(s.Fired), fmt.Sprint(s.Skipped), fmt.Sprint(s.Missed), when, what}
 			})
-		},
+		}),
 	}
 }
 
@@ -164,17 +160,13 @@ func scheduleShow(a *app) *cobra.Command {
 		Example:           "  windrow schedule show nightly",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(scheduleNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			s, err := c.Schedule(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			return a.show(s, func(f *fields) { a.scheduleFields(f, s) })
-		},
+		}),
 	}
 }
 
@@ -186,17 +178,13 @@ func scheduleVerb(a *app, verb, about, done string, do func(*windrow.Client, con
 		Example:           "  windrow schedule " + verb + " nightly",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(scheduleNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			s, err := do(c, cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			return a.say(s, "schedule %s %s%s", s.Name, done, a.dueNext(s))
-		},
+		}),
 	}
 }
 
@@ -217,11 +205,7 @@ This fails if the schedule's overlap is skip or buffer and a run is still runnin
 		Example:           "  windrow schedule trigger nightly\n  windrow schedule trigger nightly --wait",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(scheduleNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			s, err := c.TriggerSchedule(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -230,7 +214,7 @@ This fails if the schedule's overlap is skip or buffer and a run is still runnin
 				return a.awaitRun(cmd.Context(), c, s.ID, raw)
 			}
 			return a.say(s, "%s", s.ID)
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&wait, "wait", false, "wait for the run to finish and print its result")
 	cmd.Flags().BoolVarP(&raw, "raw-output", "r", false, "print a string result without quotes")
@@ -244,15 +228,11 @@ func scheduleRemove(a *app) *cobra.Command {
 		Example:           "  windrow schedule remove nightly",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(scheduleNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemoveSchedule(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], "schedule "+args[0])
-		},
+		}),
 	}
 }

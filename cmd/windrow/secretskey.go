@@ -28,11 +28,7 @@ func secretsKeyList(a *app) *cobra.Command {
 		Long:    "List the keys, and how many secrets, connections and webhooks each encrypts. The first one encrypts new secrets.",
 		Example: "  windrow cluster secrets-key list",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			keys, err := c.SecretsKeys(cmd.Context())
 			if err != nil {
 				return err
@@ -49,7 +45,7 @@ func secretsKeyList(a *app) *cobra.Command {
 				t.row(k.ID, active, strconv.Itoa(k.Secrets), strings.Join(k.MissingOn, ","))
 			}
 			return t.write(a.out, a.screen)
-		},
+		}),
 	}
 }
 
@@ -72,11 +68,7 @@ The command also gives all keys in use to servers that lack them, for example af
 was replaced.`,
 		Example: "  windrow cluster secrets-key rotate",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			keys, err := c.RotateSecretsKey(cmd.Context())
 			if err != nil {
 				return err
@@ -99,7 +91,7 @@ was replaced.`,
 				}
 			}
 			return nil
-		},
+		}),
 	}
 }
 
@@ -135,15 +127,11 @@ If the key is also in a --secrets-key-file, delete its line there. Otherwise, th
 loads it again at the next start, but encrypts nothing with it.`,
 		Example: "  windrow cluster secrets-key delete 08c1e2a4f6d9",
 		Args:    want(1, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.DeleteSecretsKey(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.say(map[string]string{"id": args[0]}, "deleted key %s from all servers. If it is also in their --secrets-key-file, replace it there", args[0])
-		},
+		}),
 	}
 }

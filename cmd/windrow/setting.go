@@ -37,46 +37,34 @@ func (k *settingCommands[T]) commands(a *app) []*cobra.Command {
 		Short:   "List " + k.kind + "s",
 		Example: "  windrow " + k.kind + " list",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			return showList(a, k.list(c, cmd.Context()), 0, newTable(k.heads...), func(t T) []string { return k.row(a, t) })
-		},
+		}),
 	}, {
 		Use:               "get NAME",
 		Short:             k.short,
 		Example:           "  windrow " + k.kind + " get " + k.example,
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(k.names),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			t, err := k.get(c, cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			return k.show(a, t)
-		},
+		}),
 	}, {
 		Use:               "delete NAME",
 		Short:             "Delete a " + k.kind,
 		Example:           "  windrow " + k.kind + " delete " + k.example,
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(k.names),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := k.remove(c, cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], k.kind+" "+args[0])
-		},
+		}),
 	}}
 }
 

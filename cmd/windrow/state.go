@@ -33,11 +33,7 @@ func stateList(a *app, task *string) *cobra.Command {
 		Short:   "List state keys, without --task those of all tasks",
 		Example: "  windrow state list\n  windrow state list customer/ --task orders.sync",
 		Args:    want(0, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			prefix := ""
 			if len(args) == 1 {
 				prefix = args[0]
@@ -53,7 +49,7 @@ func stateList(a *app, task *string) *cobra.Command {
 				}
 				return []string{e.Key, e.Task, ago(a.now(), e.UpdatedAt.Time), expires, value}
 			})
-		},
+		}),
 	}
 }
 
@@ -63,17 +59,13 @@ func stateGet(a *app, task *string) *cobra.Command {
 		Short:   "Print the value of a state key",
 		Example: "  windrow state get cursor --task orders.sync",
 		Args:    want(1, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			e, err := c.StateEntry(cmd.Context(), *task, args[0])
 			if err != nil {
 				return err
 			}
 			return a.printValue(e, e.Value)
-		},
+		}),
 	}
 }
 
@@ -141,16 +133,12 @@ func stateDelete(a *app, task *string) *cobra.Command {
 		Short:   "Delete a state key",
 		Example: "  windrow state delete cursor --task orders.sync",
 		Args:    want(1, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemoveState(cmd.Context(), *task, args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], "state key "+args[0])
-		},
+		}),
 	}
 }
 

@@ -219,11 +219,7 @@ func taskLogs(a *app) *cobra.Command {
 		Example:           "  windrow task logs 01890a5d-ac96-774b-bcce-b302099a8057\n  windrow task logs -f 01890a5d-ac96-774b-bcce-b302099a8057",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(taskIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if options.Follow {
 				w := &taskWatcher{out: a.out, terminal: a.screen.terminal, log: true}
 				return w.follow(cmd.Context(), c, args[0], options, a.errs)
@@ -234,7 +230,7 @@ func taskLogs(a *app) *cobra.Command {
 			}
 			defer r.Close()
 			return copyText(a.out, r, a.screen.terminal)
-		},
+		}),
 	}
 	cmd.Flags().BoolVarP(&options.Follow, "follow", "f", false, "follow the log until the task has finished")
 	cmd.Flags().Uint32Var(&options.Attempt, "attempt", 0, "only attempt `N` (default the last 100)")

@@ -52,17 +52,13 @@ the headers of a connection, one on each line, such as "X-Api-Key: 123".`,
 		Example:           "  windrow task debug 2f1c9a04\n  windrow task debug 2f1c9a04 billing/ --python 'python -m debugpy --listen 5678 --wait-for-client'",
 		Args:              want(1, 2),
 		ValidArgsFunction: a.completeFirst(failedTaskIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			job, err := newDebugJob(cmd.Context(), a, c, args[0], strings.Join(args[1:], ""))
 			if err != nil {
 				return err
 			}
 			return job.run(cmd.Context(), a, strings.Fields(python))
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&python, "python", "", "`COMMAND` that starts Python (default that of the virtual environment, or python3)")
 	return cmd
@@ -145,11 +141,7 @@ func taskStack(a *app) *cobra.Command {
 		Example:           "  windrow task stack order-4711",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(taskIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			stack, err := c.TaskStack(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -165,7 +157,7 @@ func taskStack(a *app) *cobra.Command {
 				}
 			}
 			return copyText(a.out, strings.NewReader(text.String()), a.screen.terminal)
-		},
+		}),
 	}
 }
 

@@ -2,6 +2,8 @@ package main
 
 import (
 	"github.com/spf13/cobra"
+
+	windrow "github.com/windrow-dev/windrow/sdk"
 )
 
 func taskSignal(a *app) *cobra.Command {
@@ -36,16 +38,12 @@ func taskRestart(a *app) *cobra.Command {
 		Example:           "  windrow task restart order-4711",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(taskIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			s, err := c.RestartTask(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			return a.say(s, "task %s starts at its first line", s.ID)
-		},
+		}),
 	}
 }

@@ -31,11 +31,7 @@ func tokenRotate(a *app) *cobra.Command {
 With --token-file, the new token replaces the old one in that file. Otherwise it is printed.`,
 		Example: "  windrow auth token rotate --token-file admin.token\n  export WINDROW_TOKEN=$(windrow auth token rotate)",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			token := windrow.NewToken()
 			if a.tokenFile == "" {
 				if err := c.RotateToken(cmd.Context(), token); err != nil {
@@ -58,7 +54,7 @@ With --token-file, the new token replaces the old one in that file. Otherwise it
 				return fmt.Errorf("the new token is in %s: %w", next, err)
 			}
 			return a.say(map[string]string{"token_file": a.tokenFile}, "the new token is in %s", a.tokenFile)
-		},
+		}),
 	}
 }
 

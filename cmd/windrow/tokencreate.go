@@ -77,11 +77,7 @@ func tokenList(a *app) *cobra.Command {
 		Long:    "List the tokens that allow no more than yours. LAST USED can be up to 10 minutes old.",
 		Example: "  windrow auth token list",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "ID", "ROLE", "NAMESPACES", "LAST USED", "EXPIRES", "CREATED")
 			return showList(a, c.Tokens(cmd.Context()), 0, t, func(k windrow.Token) []string {
 				role, namespaces := strings.Join(append([]string{k.Role}, k.Rights...), "+"), slices.Clone(k.Namespaces)
@@ -91,7 +87,7 @@ func tokenList(a *app) *cobra.Command {
 				return []string{k.Name, k.ID, role, short(strings.Join(namespaces, ","), 40), ago(a.now(), k.LastUsedAt.Time), ago(a.now(), k.ExpiresAt.Time),
 					ago(a.now(), k.CreatedAt.Time)}
 			})
-		},
+		}),
 	}
 }
 
@@ -111,11 +107,7 @@ They can sign in again until the provider refuses them.`,
 		Example:           "  windrow auth token revoke ci\n  windrow auth token revoke ann@example.com",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(tokenNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			ids, err := findTokens(cmd.Context(), c, args[0])
 			if err != nil {
 				return err
@@ -126,7 +118,7 @@ They can sign in again until the provider refuses them.`,
 				}
 			}
 			return a.say(map[string]string{"id": strings.Join(ids, ",")}, "revoked token %s", args[0])
-		},
+		}),
 	}
 }
 

@@ -66,17 +66,13 @@ func workerShow(a *app) *cobra.Command {
 		Example:           "  windrow cluster worker show node-2",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workerNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			w, err := c.WorkerOf(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			return a.show(w, func(f *fields) { workerFields(a, f, w) })
-		},
+		}),
 	}
 }
 
@@ -87,17 +83,13 @@ func workerVerb(a *app, verb, about string, do func(*windrow.Client, context.Con
 		Example:           "  windrow cluster worker " + verb + " node-2",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workerNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			w, err := do(c, cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			return a.say(w, "worker %s is %s: %d busy", w.ID, w.State, w.Outstanding)
-		},
+		}),
 	}
 }
 

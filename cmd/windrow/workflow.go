@@ -45,17 +45,13 @@ func workflowList(a *app) *cobra.Command {
 		Short:   "List workflows",
 		Example: "  windrow workflow list --tag nightly",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", ">RUNNING", ">QUEUED", "NEXT", "?>TASKS", "?>VERSION", "?TAGS", "DESCRIPTION")
 			return showList(a, c.Workflows(cmd.Context(), tags...), 0, t, func(w wire.Workflow) []string {
 				return []string{w.Name, workflowState(&w), fmt.Sprint(w.Running), fmt.Sprint(w.Queued), a.nextRun(&w), fmt.Sprint(w.TaskCount), fmt.Sprint(w.Version),
 					strings.Join(w.Tags, ", "), w.Description}
 			})
-		},
+		}),
 	}
 	cmd.Flags().StringArrayVar(&tags, "tag", nil, "only workflows with this `TAG`; repeat it to require several tags")
 	return cmd
@@ -83,11 +79,7 @@ func workflowShow(a *app) *cobra.Command {
 		Example:           "  windrow workflow show etl\n  windrow workflow show etl --version 2 -o json",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			w, err := c.Workflow(cmd.Context(), args[0], version)
 			if err != nil {
 				return err
@@ -104,7 +96,7 @@ func workflowShow(a *app) *cobra.Command {
 				f.add("Made", a.moment(w.CreatedAt))
 				f.add("Definition", indented(w.Definition))
 			})
-		},
+		}),
 	}
 	cmd.Flags().IntVar(&version, "version", 0, "version `N` (default the newest)")
 	return cmd
@@ -118,11 +110,7 @@ func workflowDiff(a *app) *cobra.Command {
 		Example:           "  windrow workflow diff etl\n  windrow workflow diff etl --from 1 --to 4",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			d, err := c.DiffWorkflow(cmd.Context(), args[0], from, to)
 			if err != nil {
 				return err
@@ -141,7 +129,7 @@ func workflowDiff(a *app) *cobra.Command {
 				}
 			}
 			return nil
-		},
+		}),
 	}
 	cmd.Flags().IntVar(&from, "from", 0, "older version `N`")
 	cmd.Flags().IntVar(&to, "to", 0, "newer version `N`")
@@ -155,17 +143,13 @@ func workflowVerb(a *app, verb, about, done string, do func(*windrow.Client, con
 		Example:           "  windrow workflow " + verb + " etl",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			w, err := do(c, cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			return a.say(w, "workflow %s %s", w.Name, done)
-		},
+		}),
 	}
 }
 
@@ -176,15 +160,11 @@ func workflowRemove(a *app) *cobra.Command {
 		Example:           "  windrow workflow remove etl",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemoveWorkflow(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], "workflow "+args[0])
-		},
+		}),
 	}
 }
