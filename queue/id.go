@@ -153,12 +153,3 @@ func (f Fence) Compare(o Fence) int {
 
 // String returns "INDEX-ORDINAL", the format of event ids.
 func (f Fence) String() string { return fmt.Sprintf("%d-%d", f.Index, f.Ord) }
-
-// ParseFence parses the result of String.
-func ParseFence(s string) (Fence, error) {
-	var f Fence
-	if n, err := fmt.Sscanf(s, "%d-%d", &f.Index, &f.Ord); err != nil || n != 2 || f.String() != s {
-		return Fence{}, fmt.Errorf("%q is not of the form INDEX-ORDINAL", s)
-	}
-	return f, nil
-}

@@ -22,15 +22,9 @@ func TestID_survivesText(t *testing.T) {
 	}
 }
 
-func TestFence_survivesText(t *testing.T) {
-	f := Fence{Index: 12, Ord: 3}
-	if got, err := ParseFence(f.String()); err != nil || got != f {
-		t.Fatalf("%v, %v", got, err)
-	}
-	for _, bad := range []string{"", "1", "1-", "-1-2", "1-2x", " 1-2", "01-2"} {
-		if _, err := ParseFence(bad); err == nil {
-			t.Errorf("%q was taken for a fence", bad)
-		}
+func TestFence_asText(t *testing.T) {
+	if got := (Fence{Index: 12, Ord: 3}).String(); got != "12-3" {
+		t.Fatal(got)
 	}
 }
 

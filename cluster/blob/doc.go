@@ -19,8 +19,8 @@
 // function that reports which blobs are referenced, and implement Peers for
 // transfers. Callers also decide when to sweep.
 //
-// Sweep keeps blobs that are pinned, referenced or recently put. To keep a new
-// blob, first call Put or Pin, then propose the command that references it, and
-// then call Unpin. Put also updates the blob's time on every server that
+// Sweep keeps blobs that are referenced or recently put. To keep a new
+// blob, first call Put, then propose the command that references it.
+// Put also updates the blob's time on every server that
 // receives it.
 package blob

@@ -22,10 +22,9 @@ type Store struct {
 	// onDamaged is called when a damaged blob was moved aside.
 	onDamaged func(digest string)
 
-	// mu protects short operations that check, touch, pin or remove a blob. It
+	// mu protects short operations that check, touch or remove a blob. It
 	// is not held while data is read or written.
-	mu   sync.Mutex
-	pins map[string]int
+	mu sync.Mutex
 	// checked holds the blobs whose content Path has verified.
 	checked map[string]struct{}
 }
@@ -46,7 +45,7 @@ const (
 // OpenStore opens or creates a folder of blobs and deletes files that a crash
 // left incomplete. No other store may use the folder.
 func OpenStore(dir string) (*Store, error) {
-	s := &Store{dir: dir, now: time.Now, onDamaged: func(string) {}, pins: map[string]int{}, checked: map[string]struct{}{}}
+	s := &Store{dir: dir, now: time.Now, onDamaged: func(string) {}, checked: map[string]struct{}{}}
 	if err := makeFolders(dir); err != nil {
 		return nil, fmt.Errorf("open blobs: %w", err)
 	}
@@ -97,45 +96,6 @@ func (s *Store) Has(digest string) bool {
 	return err == nil
 }
 
-// Pin protects a blob from Sweep and Remove until the same number of Unpin
-// calls. It returns ErrNotFound if the store does not have the blob. Pins are
-// lost on a restart; the blob's age protects it then.
-func (s *Store) Pin(digest string) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if _, err := s.Stat(digest); err != nil {
-		return err
-	}
-	s.pins[digest]++
-	return nil
-}
-
-// Unpin undoes one Pin.
-func (s *Store) Unpin(digest string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.pins[digest]--; s.pins[digest] <= 0 {
-		delete(s.pins, digest)
-	}
-}
-
-// Remove deletes a blob unless it is pinned. It reports whether it did.
-func (s *Store) Remove(digest string) (bool, error) {
-	name, err := checkDigest(digest)
-	if err != nil {
-		return false, err
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.pins[digest] > 0 {
-		return false, nil
-	}
-	if err := s.unlink(name); err != nil {
-		return false, missing(digest, err)
-	}
-	return true, nil
-}
-
 // unlink deletes the compressed and the plain file of a blob. A crash may have
 // left both. The caller holds the lock.
 func (s *Store) unlink(name string) error {
@@ -178,7 +138,7 @@ func (s *Store) List(fn func(Info) bool) error {
 	return nil
 }
 
-// Sweep deletes all blobs that are neither pinned nor referenced and that were
+// Sweep deletes all blobs that are not referenced and that were
 // last put longer ago than olderThan. It continues after an error with a single
 // blob.
 func (s *Store) Sweep(referenced func(digest string) bool, olderThan time.Duration) (removed int, bytes int64, err error) {
@@ -205,12 +165,12 @@ func (s *Store) Sweep(referenced func(digest string) bool, olderThan time.Durati
 }
 
 // removeOld checks a blob again under the lock before it deletes it, because it
-// may have been put or pinned since.
+// may have been put since.
 func (s *Store) removeOld(digest string, before time.Time) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	i, err := s.Stat(digest)
-	if err != nil || s.pins[digest] > 0 || !i.Touched.Before(before) {
+	if err != nil || !i.Touched.Before(before) {
 		if errors.Is(err, ErrNotFound) {
 			err = nil
 		}

@@ -203,9 +203,9 @@ func TestVerified_findsDamage(t *testing.T) {
 	}
 }
 
-func TestSweep_sparesPinnedReferredAndYoung(t *testing.T) {
+func TestSweep_sparesReferredAndYoung(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
-	pinned, referred, old := mustPut(t, s, "pinned"), mustPut(t, s, "referred"), mustPut(t, s, "old")
+	referred, old := mustPut(t, s, "referred"), mustPut(t, s, "old")
 	clock := time.Now().Add(2 * time.Hour)
 	s.now = func() time.Time { return clock }
 	young := mustPut(t, s, "young")
@@ -216,48 +216,15 @@ func TestSweep_sparesPinnedReferredAndYoung(t *testing.T) {
 	if _, err := s.Put(t.Context(), strings.NewReader("again"), again, 10); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Pin(pinned); err != nil {
-		t.Fatal(err)
-	}
-	if gone, err := s.Remove(pinned); gone || err != nil {
-		t.Fatalf("removed a pinned blob: %v, %v", gone, err)
-	}
 	removed, size, err := s.Sweep(func(d string) bool { return d == referred }, time.Hour)
 	if err != nil || removed != 1 || size != 3 {
 		t.Fatalf("removed %d of %d bytes, %v", removed, size, err)
 	}
-	if s.Has(old) || !s.Has(pinned) || !s.Has(referred) || !s.Has(young) || !s.Has(again) {
+	if s.Has(old) || !s.Has(referred) || !s.Has(young) || !s.Has(again) {
 		t.Fatal("the wrong blobs are gone")
 	}
-	s.Unpin(pinned)
-	if removed, _, _ := s.Sweep(func(string) bool { return false }, time.Hour); removed != 2 {
-		t.Fatalf("removed %d after the pin went", removed)
-	}
-	if err := s.Pin(pinned); !errors.Is(err, ErrNotFound) {
-		t.Fatalf("pinned what is not there: %v", err)
-	}
-}
-
-// TestSweep_racesWithPins checks that a pinned blob stays, even if a sweep runs
-// at the same time.
-func TestSweep_racesWithPins(t *testing.T) {
-	s := mustOpen(t, t.TempDir())
-	for range 200 {
-		d := mustPut(t, s, "contested")
-		var wg sync.WaitGroup
-		wg.Go(func() {
-			if _, _, err := s.Sweep(func(string) bool { return false }, -time.Hour); err != nil {
-				t.Error(err)
-			}
-		})
-		if s.Pin(d) == nil {
-			wg.Wait()
-			if !s.Has(d) {
-				t.Fatal("a pinned blob was swept")
-			}
-			s.Unpin(d)
-		}
-		wg.Wait()
+	if removed, _, _ := s.Sweep(func(string) bool { return false }, time.Hour); removed != 1 {
+		t.Fatalf("removed %d after the reference went", removed)
 	}
 }
 

@@ -150,7 +150,8 @@ func (r reader) runFor(namespace, name string, logical int64) (found workflow.Vi
 		return found, false, err
 	}
 	// A run that has ended since then is among the ended ones. It is read again, so its state is one that existed.
-	ended, err := r.newestEnded(namespace, name, logical)
+	var ended queue.ID
+	err = r.endedDates(namespace, name, func(dates map[int64]queue.ID) { ended = dates[logical] })
 	if err != nil || ended.Compare(found.ID) <= 0 {
 		return found, ok, err
 	}

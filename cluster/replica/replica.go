@@ -101,7 +101,7 @@ func (r *Replica) open() (*generation, error) {
 	g := &generation{}
 	opt := r.opt.Store
 	opt.WriteChanges = func() bool {
-		if !g.machine.WriteSomeChanges(r.changesPerWrite()) {
+		if !g.machine.WriteSomeChanges(changesPerWrite(r.Awaited())) {
 			return false
 		}
 		r.beforeCheckpoint(g.store.AppliedIndex())

@@ -69,13 +69,6 @@ func (d *runDates) take() (ended []queue.ID, all bool) {
 	return ended, all
 }
 
-// newestEnded returns the newest ended run of a workflow for a logical date, or
-// zero.
-func (r reader) newestEnded(namespace, name string, logical int64) (id queue.ID, err error) {
-	err = r.endedDates(namespace, name, func(dates map[int64]queue.ID) { id = dates[logical] })
-	return id, err
-}
-
 // RunDates returns the logical dates of a workflow's runs in ascending order. Some of the runs can have expired.
 func (r *Replica) RunDates(namespace, name string) (dates []int64, err error) {
 	err = r.readInSteps(func(r reader) error {

@@ -133,8 +133,8 @@ func (r *Replica) Awaited() bool {
 }
 
 // changesPerWrite returns the number of changes that the next part of a checkpoint writes.
-func (r *Replica) changesPerWrite() int {
-	if r.Awaited() {
+func changesPerWrite(awaited bool) int {
+	if awaited {
 		return changesPerPart
 	}
 	return allChanges

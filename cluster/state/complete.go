@@ -229,7 +229,8 @@ func (m *Machine) end(t *task, state queue.State, o *queue.Outcome, worker strin
 		m.recordFailure(t.id, &t.spec.Spec, o.Error, v.RemovedAt)
 	}
 	rec := record{View: v}
-	if (o.OK || m.givesPart(t)) && !t.spec.IgnoreResult {
+	// A failed node keeps its result: a map node has those of the items that succeeded.
+	if (o.OK || t.spec.IsNode()) && !t.spec.IgnoreResult {
 		rec.ResultBlob = o.Blob
 		if len(o.Result) <= inlineResult {
 			rec.result = o.Result

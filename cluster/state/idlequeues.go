@@ -62,7 +62,8 @@ func (m *Machine) admitQueues(specs []queue.Spec) *command.Result {
 // markQueueIdle notes the time since when a queue has neither tasks nor
 // settings.
 func (m *Machine) markQueueIdle(l *taskList) {
-	if l.head != nil || l.idleAt != 0 || m.hasSettings(l) {
+	settings := catalog.Key{Kind: command.KindQueue, Namespace: l.namespace, Name: l.name}
+	if l.head != nil || l.idleAt != 0 || m.catalog.Get(settings).Newest() != nil {
 		return
 	}
 	l.idleAt = max(m.entry.Now, 1)
@@ -77,11 +78,6 @@ func (m *Machine) markQueueUsed(l *taskList) {
 		l.idleAt = 0
 		m.ReadyQueueChanged(m.matching.ReadyQueue(l.namespace, l.name))
 	}
-}
-
-// hasSettings reports whether a queue has settings.
-func (m *Machine) hasSettings(l *taskList) bool {
-	return m.catalog.Get(catalog.Key{Kind: command.KindQueue, Namespace: l.namespace, Name: l.name}).Newest() != nil
 }
 
 // dropIdle deletes, within the budget, queues that have been idle for idleTTL.

@@ -128,12 +128,6 @@ func (m *Machine) endNodeBy(t *task, o *queue.Outcome, worker string) {
 	m.end(t, outcomeState(o), o, worker)
 }
 
-// givesPart reports whether a failed node keeps its result. A map node does: it
-// has the results of the items that succeeded.
-func (m *Machine) givesPart(t *task) bool {
-	return t.spec.IsNode()
-}
-
 // outcomeState returns the final state for an outcome that is not retried.
 func outcomeState(o *queue.Outcome) queue.State {
 	switch {
