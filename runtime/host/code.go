@@ -41,6 +41,14 @@ type codeIndex struct {
 
 const codeFormat = 1
 
+// maxIndex limits an index in bytes. With the most libraries, parts and globals, it has a third of this.
+const maxIndex = 1 << 20
+
+// blobs returns the pieces that follow the index in the list of a record. The leader checks and counts only that list.
+func (x *codeIndex) blobs() []string {
+	return slices.Concat(x.Runtime, x.Libraries, x.Base.Pieces, x.Script.Pieces)
+}
+
 type savedImage struct {
 	ID     string   `json:"id"`
 	Dir    string   `json:"dir"`   // name of its directory on the node that has created it
@@ -121,7 +129,7 @@ func (s *CodeStore) save(ctx context.Context, sealed pieces, code *Code) ([]stri
 		return nil, err
 	}
 	index, err := sealed.put(ctx, func(w io.Writer) error { return json.NewEncoder(w).Encode(x) })
-	return slices.Clip(slices.Concat(index, x.Runtime, x.Libraries, x.Base.Pieces, x.Script.Pieces)), err
+	return slices.Clip(slices.Concat(index, x.blobs())), err
 }
 
 // path returns the path of a directory in the cache.
@@ -188,14 +196,15 @@ func (s *CodeStore) Load(ctx context.Context, blobs Blobs, key *recordkey.Key, m
 	m.saved, err = s.loaded.get(ctx, key, list[0], func() (*savedCode, error) {
 		saved := &savedCode{sealed: pieces{blobs, key}}
 		x := &saved.codeIndex
-		if err := saved.sealed.get(ctx, list[:1], func(r io.Reader) error { return json.NewDecoder(io.LimitReader(r, maxPiece)).Decode(x) }); err != nil {
+		if err := saved.sealed.get(ctx, list[:1], func(r io.Reader) error { return json.NewDecoder(io.LimitReader(r, maxIndex)).Decode(x) }); err != nil {
 			return nil, err
 		}
 		if x.Format != codeFormat {
 			return nil, errors.New("a newer release of Windrow has saved the code of the function: upgrade this program")
 		}
 		if len(x.Wasm) == 0 || len(x.Wasm) > 1+link.MaxLibraries || len(x.Sizes) != len(x.Wasm) || len(x.ID) != 2*sha256.Size || !isDigestName(x.ID) ||
-			slices.ContainsFunc(x.Wasm, func(d string) bool { return !isDigestName(d) }) || !filepath.IsLocal(x.Base.Dir) || !filepath.IsLocal(x.Script.Dir) {
+			slices.ContainsFunc(x.Wasm, func(d string) bool { return !isDigestName(d) }) || !filepath.IsLocal(x.Base.Dir) || !filepath.IsLocal(x.Script.Dir) ||
+			!slices.Equal(x.blobs(), list[1:]) {
 			return nil, errSavedCode
 		}
 		return saved, nil

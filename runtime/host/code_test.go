@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -196,6 +197,46 @@ func TestSavedCode_damageIsNoticed(t *testing.T) {
 	clear(blobs.values)
 	if r := await(t, submit(other, call(old, "few", `{}`))); !r.LocalFault {
 		t.Errorf("without blobs: %+v", r.Outcome.Error)
+	}
+}
+
+// The leader checks and counts only the list of a record. Its index must not lead a node to other blobs, or fill its memory.
+func TestCodeStore_refusesAForgedIndex(t *testing.T) {
+	blobs := newBlobs()
+	honest := blobs.module(t, currentCode(t, newHost(t, withScripts), program(t, "one"))).saved
+	for name, forge := range map[string]func(*codeIndex){
+		"honest":          func(*codeIndex) {},
+		"foreign blob":    func(x *codeIndex) { x.Runtime = []string{"sha256:foreign"} },
+		"repeated pieces": func(x *codeIndex) { x.Base.Pieces = slices.Repeat(x.Base.Pieces, 1000) },
+		"huge":            func(x *codeIndex) { x.Base.Image = make([]byte, 4<<20) },
+	} {
+		x := honest.codeIndex
+		forge(&x)
+		index, err := honest.sealed.put(t.Context(), func(w io.Writer) error { return json.NewEncoder(w).Encode(x) })
+		if err != nil {
+			t.Fatal(err)
+		}
+		list := slices.Concat(index, honest.Runtime, honest.Base.Pieces, honest.Script.Pieces)
+		if _, err := new(CodeStore).Load(t.Context(), blobs, codeKey, Module{}, list); (err == nil) != (name == "honest") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// All namespaces share linked code, and saved code chooses the id of its base image.
+func TestSavedCode_cannotTakeThePlaceOfOtherLibraries(t *testing.T) {
+	h := newHost(t, withScripts)
+	name, held := currentCode(t, h, program(t, "one")).dirs[0], h.compiler.cache.lease("")
+	defer held.release()
+	linked := func(base string, libraries ...string) string {
+		l, err := h.compiler.withLibraries(&language{dir: h.compiler.path(name), base: &storedImage{id: base}}, libraries, held)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return l.dir
+	}
+	if linked("base"+name+" ", name) == linked("base", name, name) {
+		t.Error("a module with two libraries has got the code of one")
 	}
 }
 

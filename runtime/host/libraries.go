@@ -212,7 +212,7 @@ func (c *compiler) withLibraries(l *language, names []string, held *lease) (*lan
 	}
 	linked := *l
 	linked.libraries = strings.Join(names, " ")
-	sum := sha256.Sum256([]byte(l.wasm + l.base.id + linked.libraries))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %q %s", l.wasm, l.base.id, linked.libraries)) // saved code can have any id
 	linked.dir = filepath.Join(c.h.cfg.CacheDir, linkedPrefix+hex.EncodeToString(sum[:])+revision)
 	for _, name := range append(slices.Clip(names), filepath.Base(linked.dir)) {
 		held.keep(filepath.Join(c.h.cfg.CacheDir, name))
@@ -229,20 +229,17 @@ func (c *compiler) withLibraries(l *language, names []string, held *lease) (*lan
 		if _, err := os.Stat(linked.dir); err == nil {
 			return nil
 		}
-		tmp, err := os.MkdirTemp(c.h.cfg.CacheDir, tmpPrefix)
-		if err != nil {
-			return err
-		}
-		defer os.RemoveAll(tmp) //nolint:errcheck // a complete directory has moved away; sweepCache deletes the rest
-		err = errors.Join(os.WriteFile(filepath.Join(tmp, frame.LibraryFile), nil, 0o600),
-			c.linkCode(l.dir, tmp, func(file string) string { return file }))
-		for number, name := range names {
-			err = errors.Join(err, c.linkCode(filepath.Join(c.h.cfg.CacheDir, name), tmp, func(file string) string { return frame.OfLibrary(number, file) }))
-		}
-		if err = errors.Join(err, seal(tmp)); err != nil {
-			return fmt.Errorf("link libraries: %w", err)
-		}
-		return os.Rename(tmp, linked.dir)
+		return c.inTemporary(func(tmp string) error {
+			err := errors.Join(os.WriteFile(filepath.Join(tmp, frame.LibraryFile), nil, 0o600),
+				c.linkCode(l.dir, tmp, func(file string) string { return file }))
+			for number, name := range names {
+				err = errors.Join(err, c.linkCode(filepath.Join(c.h.cfg.CacheDir, name), tmp, func(file string) string { return frame.OfLibrary(number, file) }))
+			}
+			if err = errors.Join(err, seal(tmp)); err != nil {
+				return fmt.Errorf("link libraries: %w", err)
+			}
+			return os.Rename(tmp, linked.dir)
+		})
 	})
 }
 

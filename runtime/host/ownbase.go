@@ -75,16 +75,13 @@ func (c *compiler) createOwnBase(name string, shared *language, dir string) erro
 	case <-c.ctx.Done():
 		return ErrClosed
 	}
-	tmp, err := os.MkdirTemp(c.h.cfg.CacheDir, tmpPrefix)
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(tmp) //nolint:errcheck // a complete image has moved away; sweepCache deletes the rest
-	if err := c.buildBase(l, shared.dir, tmp); err != nil {
-		if errors.Is(err, os.ErrNotExist) { // the runtime is damaged
-			c.forgetLanguage(shared)
+	return c.inTemporary(func(tmp string) error {
+		if err := c.buildBase(l, shared.dir, tmp); err != nil {
+			if errors.Is(err, os.ErrNotExist) { // the runtime is damaged
+				c.forgetLanguage(shared)
+			}
+			return err
 		}
-		return err
-	}
-	return errors.Join(os.RemoveAll(dir), os.Rename(tmp, dir))
+		return errors.Join(os.RemoveAll(dir), os.Rename(tmp, dir))
+	})
 }
