@@ -2,6 +2,7 @@ package host
 
 import (
 	"encoding/json"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -129,5 +130,20 @@ func TestWait_inCWithOnlyTheLog(t *testing.T) {
 	a.Module = guest(t, "ping", KindReactor)
 	if o = run(t, hosts[0], a); o.OK || o.Error.Type != "diverged" {
 		t.Errorf("other code has continued the record: %+v", o.Error)
+	}
+}
+
+// Records outlive releases, so never replace these files: add others for a new format. The guest is a copy of stream.wasm.
+// It has exchanged "before" with a system, received a signal, and waits for the second time.
+func TestWait_continuesAGoldenRecord(t *testing.T) {
+	golden, err := os.ReadFile("testdata/golden/log.record")
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := call(guest(t, "golden/log", KindReactor), "script", `{"resume":{}}`)
+	a.Number, a.Record = 3, golden
+	got := answers(t, run(t, newHost(t), a))
+	if len(got) != 6 || got[2] != "before" || got[3] != "-5" || !strings.Contains(got[4], `"value":4711`) || !strings.HasPrefix(got[5], `{"resume":{}`) {
+		t.Errorf("the function has seen %q", got)
 	}
 }
