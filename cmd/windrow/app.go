@@ -120,7 +120,7 @@ func (a *app) begin() error {
 }
 
 // connected returns the RunE of a command that needs the client from its start.
-func (a *app) connected(run func(*cobra.Command, *windrow.Client, []string) error) func(*cobra.Command, []string) error {
+func connected(a *app, run func(*cobra.Command, *windrow.Client, []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		c, err := a.connect()
 		if err != nil {

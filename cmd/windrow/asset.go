@@ -64,7 +64,7 @@ func assetList(a *app) *cobra.Command {
 		Short:   "List assets with their last change",
 		Example: "  windrow asset list",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", ">EVENTS", "CHANGED", "?MADE BY", "?SCHEDULES")
 			return showList(a, c.Assets(cmd.Context()), 0, t, func(x wire.Asset) []string {
 				return []string{x.Name, fmt.Sprint(x.Events), ago(a.now(), x.LastAt.Time), strings.Join(x.MadeBy, ", "), strings.Join(x.Schedules, ", ")}
@@ -80,7 +80,7 @@ func assetShow(a *app) *cobra.Command {
 		Example:           "  windrow asset show sales",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(assetNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			x, err := c.Asset(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -109,7 +109,7 @@ func assetDescribe(a *app) *cobra.Command {
 		Example:           "  windrow asset describe sales 'The sales table, one row per receipt.'",
 		Args:              want(2, 2),
 		ValidArgsFunction: a.completeFirst(assetNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			x, err := c.DescribeAsset(cmd.Context(), args[0], args[1])
 			if err != nil {
 				return err
@@ -126,7 +126,7 @@ func assetRemove(a *app) *cobra.Command {
 		Example:           "  windrow asset remove sales",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(assetNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemoveAsset(cmd.Context(), args[0]); err != nil {
 				return err
 			}

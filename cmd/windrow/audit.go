@@ -40,7 +40,7 @@ func auditList(a *app) *cobra.Command {
 		Short:   "List changes and refused requests, newest first",
 		Example: "  windrow cluster audit list --search /v1/tokens",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("TIME", "TOKEN", "FROM", "REQUEST", "NAMESPACE", ">STATUS", ">MORE", "DETAIL")
 			return showList(a, c.Audit(cmd.Context(), f), limit, t, func(r windrow.AuditRecord) []string {
 				var e windrow.AuditEntry
@@ -68,7 +68,7 @@ func auditExport(a *app) *cobra.Command {
 		Long:    "Write the audit log as lines of JSON, newest first. Without filters, windrow cluster audit verify can check the file.",
 		Example: "  windrow cluster audit export > audit.ndjson",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			out := bufio.NewWriter(a.out)
 			for r, err := range c.Audit(cmd.Context(), f) {
 				if err != nil {

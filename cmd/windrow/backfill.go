@@ -161,7 +161,7 @@ func backfillList(a *app) *cobra.Command {
 		Short:   "List backfills, newest first",
 		Example: "  windrow backfill list",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("WORKFLOW", "STATE", "?>TICKS", "?>SKIPPED", "CREATED", "ID", "RUNS")
 			return showList(a, c.Backfills(cmd.Context()), 0, t, func(b wire.Backfill) []string {
 				return []string{b.Workflow, backfillState(&b), fmt.Sprint(b.Ticks), fmt.Sprint(b.Skipped), ago(a.now(), b.CreatedAt.Time), a.id(b.ID), runsOf(&b)}
@@ -177,7 +177,7 @@ func backfillShow(a *app) *cobra.Command {
 		Example:           "  windrow backfill show 01a20fe4-12b2-7d1b-8009-0f2af43be450",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(backfillIDs),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			id, err := fullBackfillID(cmd.Context(), c, args[0])
 			if err != nil {
 				return err
@@ -199,7 +199,7 @@ func backfillVerb(a *app, verb, about, done string, do func(*windrow.Client, con
 		Example:           "  windrow backfill " + verb + " 01a20fe4-12b2-7d1b-8009-0f2af43be450",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(backfillIDs),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			id, err := fullBackfillID(cmd.Context(), c, args[0])
 			if err != nil {
 				return err

@@ -28,7 +28,7 @@ func clusterStatus(a *app) *cobra.Command {
 		Short:   "Show the nodes, the leader and their progress",
 		Example: "  windrow cluster status\n  windrow cluster status -o json",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			s, err := c.Cluster(cmd.Context())
 			if err != nil {
 				return err
@@ -136,7 +136,7 @@ func clusterRemove(a *app) *cobra.Command {
 		Example:           "  windrow cluster remove node-3",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(nodeIDs),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemoveNode(cmd.Context(), args[0]); err != nil {
 				return err
 			}
@@ -152,7 +152,7 @@ func clusterTransfer(a *app) *cobra.Command {
 		Example:           "  windrow cluster transfer\n  windrow cluster transfer node-2",
 		Args:              want(0, 1),
 		ValidArgsFunction: a.completeFirst(nodeIDs),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.TransferLeader(cmd.Context(), strings.Join(args, "")); err != nil {
 				return err
 			}
@@ -171,7 +171,7 @@ func workerList(a *app) *cobra.Command {
 		Short:   "List the workers and their load",
 		Example: "  windrow cluster worker list",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NODE", "STATE", ">BUSY", ">CONCURRENCY", "?>CPU", "?>MEMORY", "?>DISK FREE", "QUEUES", "?LABELS", "?CONNECTED", "?>PREFETCH")
 			return showList(a, c.Workers(cmd.Context()), 0, t, func(w wire.Worker) []string {
 				return []string{w.ID, workerState(&w, a.now()), fmt.Sprint(w.Outstanding), fmt.Sprint(w.Concurrency), cpuUse(&w.MachineUsage), memoryUse(&w.MachineUsage),

@@ -25,7 +25,7 @@ when the command started. Use it after you have started, upgraded or replaced a 
 before you continue with the next one.`,
 		Example: "  windrow cluster wait\n  windrow cluster wait --timeout 1h",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
 			s, err := a.waitForServers(ctx, c)

@@ -75,7 +75,7 @@ the reason and exits with code 1.`,
 		Example:           "  windrow connection test warehouse",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(known),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			result, err := c.TestConnection(cmd.Context(), args[0])
 			if err != nil {
 				return err

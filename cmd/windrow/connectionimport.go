@@ -125,7 +125,7 @@ func connectionExport(a *app) *cobra.Command {
 the file has no passwords, tokens and headers. Importing it keeps those that are stored.`,
 		Example: "  windrow connection export connections.json",
 		Args:    want(0, 1),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			all := map[string]any{}
 			for have, err := range c.Connections(cmd.Context()) {
 				if err != nil {

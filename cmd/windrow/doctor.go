@@ -20,7 +20,7 @@ secrets and sandboxes. The command says what is wrong and what to do about it. T
 code is 1 if there is an error, and 0 if there are only warnings.`,
 		Example: "  windrow cluster doctor\n  windrow cluster doctor -o json",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			d, err := c.Diagnose(cmd.Context())
 			if err != nil {
 				return err

@@ -159,7 +159,7 @@ func whoamiCommand(a *app) *cobra.Command {
 		Short:   "Show your name and your roles",
 		Example: "  windrow auth whoami",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			i, err := c.WhoAmI(cmd.Context())
 			if err != nil {
 				return err

@@ -38,7 +38,7 @@ func moduleList(a *app) *cobra.Command {
 		Short:   "List modules with their newest versions",
 		Example: "  windrow module list\n  windrow module list -o json",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", ">VERSION", "PUSHED", "?KIND", "?>SIZE", "?LANGUAGE", "TASKS")
 			return showList(a, c.Modules(cmd.Context()), 0, t, func(m wire.Module) []string {
 				tasks := taskList(&m)
@@ -59,7 +59,7 @@ func moduleShow(a *app) *cobra.Command {
 		Example:           "  windrow module show sums\n  windrow module show sums --version 2",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			m, err := c.Module(cmd.Context(), args[0], version)
 			if err != nil {
 				return err
@@ -148,7 +148,7 @@ func moduleRemove(a *app) *cobra.Command {
 		Example:           "  windrow module remove sums --version 1\n  windrow module remove sums",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemoveModule(cmd.Context(), args[0], version); err != nil {
 				return err
 			}
@@ -179,7 +179,7 @@ func moduleDownload(a *app) *cobra.Command {
 			"| wasm-tools print",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if file == "-" {
 				_, err := c.DownloadModule(cmd.Context(), args[0], version, a.out)
 				return err

@@ -28,7 +28,7 @@ func moduleControl(a *app, verb string, do func(*windrow.Client, context.Context
 		Example:           "  windrow module " + verb + " sums",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			m, err := do(c, cmd.Context(), args[0])
 			if err != nil {
 				return err

@@ -28,7 +28,7 @@ func namespaceList(a *app) *cobra.Command {
 		Short:   "List namespaces with their usage",
 		Example: "  windrow namespace list",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", ">TASKS", ">RUNNING", ">BYTES", "?>SCHEDULES")
 			return showList(a, c.Namespaces(cmd.Context()), 0, t, func(n wire.Namespace) []string {
 				return []string{n.Name, namespaceState(&n), quotaUsed(n.Quotas["tasks"]), quotaUsed(n.Quotas["running"]), quotaUsed(n.Quotas["bytes"]),
@@ -87,7 +87,7 @@ func namespaceShow(a *app) *cobra.Command {
 		Example:           "  windrow namespace show batch",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			n, err := c.Namespace(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -174,7 +174,7 @@ func namespaceRemove(a *app) *cobra.Command {
 		Example:           "  windrow namespace remove batch",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemoveNamespace(cmd.Context(), args[0]); err != nil {
 				return err
 			}
@@ -193,7 +193,7 @@ func namespaceStop(a *app) *cobra.Command {
 		Example:           "  windrow namespace stop batch\n  windrow namespace stop batch --revoke",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			n, err := c.StopNamespace(cmd.Context(), args[0], revoke)
 			if err != nil {
 				return err
@@ -212,7 +212,7 @@ func namespaceResume(a *app) *cobra.Command {
 		Example:           "  windrow namespace resume batch",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			n, err := c.ResumeNamespace(cmd.Context(), args[0])
 			if err != nil {
 				return err

@@ -26,7 +26,7 @@ func poolList(a *app) *cobra.Command {
 		Short:   "List pools with their usage",
 		Example: "  windrow queue pool list",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", ">SLOTS", ">USED", ">WAITING")
 			return showList(a, c.Pools(cmd.Context()), 0, t, func(p wire.Pool) []string {
 				return []string{p.Name, fmt.Sprint(p.Slots), fmt.Sprint(p.Used), count(p.Waiting)}
@@ -49,7 +49,7 @@ func poolShow(a *app) *cobra.Command {
 		Example:           "  windrow queue pool show database",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(poolNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			p, err := c.Pool(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -93,7 +93,7 @@ func poolRemove(a *app) *cobra.Command {
 		Example:           "  windrow queue pool remove database",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(poolNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemovePool(cmd.Context(), args[0]); err != nil {
 				return err
 			}

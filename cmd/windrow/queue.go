@@ -39,7 +39,7 @@ func queueList(a *app) *cobra.Command {
 		Short:   "List queues with their numbers of tasks",
 		Example: "  windrow queue list",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", ">PENDING", ">RUNNING", ">DEAD", "?>SCHEDULED", "?>OLDEST", "?RATE")
 			return showList(a, c.Queues(cmd.Context()), 0, t, func(q wire.Queue) []string {
 				return []string{q.Name, queueState(&q), count(q.Pending), count(q.Running), count(q.Dead), count(q.Scheduled), oldest(&q), rate(&q)}
@@ -93,7 +93,7 @@ func queueShow(a *app) *cobra.Command {
 		Example:           "  windrow queue show default",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			q, err := c.Queue(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -158,7 +158,7 @@ func queueVerb(a *app, verb, about, done string, create *bool, do func(*windrow.
 		Example:           "  windrow queue " + verb + " mail",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if create == nil || !*create {
 				_, err := c.Queue(cmd.Context(), args[0])
 				if create != nil && windrow.IsNotFound(err) {
@@ -192,7 +192,7 @@ func queuePurge(a *app) *cobra.Command {
 		Example:           "  windrow queue purge mail",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			before, err := c.Queue(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -238,7 +238,7 @@ func queueDead(a *app) *cobra.Command {
 		Example:           "  windrow queue dead default",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			t := newTable("TASK", "?>DELIVERIES", "?CREATED", "ENDED", "ID", "RETRIED AS", "ERROR")
 			return showList(a, c.DeadLetters(cmd.Context(), args[0]), limit, t, func(t wire.Task) []string {
 				return []string{t.Task, fmt.Sprint(t.Delivery), ago(a.now(), t.CreatedAt.Time), ago(a.now(), t.FinishedAt.Time), a.id(t.ID), a.id(t.RetriedAs),

@@ -31,7 +31,7 @@ func routeList(a *app) *cobra.Command {
 		Short:   "List the routes in their order",
 		Example: "  windrow queue route list",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			routes, err := c.Routes(cmd.Context())
 			if err != nil {
 				return err
@@ -161,7 +161,7 @@ func routeRemove(a *app) *cobra.Command {
 		Short:   "Delete a route",
 		Example: "  windrow queue route remove 'etl.*'",
 		Args:    want(1, 1),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			routes, err := c.Routes(cmd.Context())
 			if err != nil {
 				return err

@@ -44,7 +44,7 @@ func runVerb(a *app, verb, about string, do func(*windrow.Client, context.Contex
 		Example:           "  windrow run " + verb + " 01890a5d-ac96-774b-bcce-b30200000000",
 		Args:              want(1, -1),
 		ValidArgsFunction: a.ask(runIDs),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			return a.each(cmd.Context(), args, func(ctx context.Context, id string) error {
 				s, err := do(c, ctx, id)
 				if err != nil {
@@ -67,7 +67,7 @@ func runFiles(a *app) *cobra.Command {
 		Example:           "  windrow run files 01890a5d-ac96-774b-bcce-b30200000000 /tmp/report.csv >report.csv",
 		Args:              want(1, 2),
 		ValidArgsFunction: a.completeFirst(runIDs),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if len(args) == 2 {
 				return c.DownloadRunFile(cmd.Context(), args[0], args[1], a.out)
 			}

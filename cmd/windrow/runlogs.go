@@ -18,7 +18,7 @@ func runLogsCommand(a *app) *cobra.Command {
 		Example:           "  windrow run logs 9c41e07b\n  windrow run logs 9c41e07b collect",
 		Args:              want(1, 2),
 		ValidArgsFunction: a.completeNode(),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			return runLogs{a, c}.show(cmd.Context(), args[0], strings.Join(args[1:], ""), "")
 		}),
 	}

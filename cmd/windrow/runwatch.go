@@ -26,7 +26,7 @@ starts or finishes. Both go to stderr.`,
 		Example:           "  windrow run watch 00000000",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(runIDs),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			r, err := a.watchRun(cmd.Context(), c, args[0])
 			if err != nil {
 				return &waitError{id: args[0], run: true, err: err}

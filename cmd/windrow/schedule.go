@@ -44,7 +44,7 @@ func scheduleList(a *app) *cobra.Command {
 		Short:   "List schedules with their next ticks",
 		Example: "  windrow schedule list",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", "NEXT", "LAST", "?>FIRED", "?>SKIPPED", "?>MISSED", "WHEN", "WHAT")
 			return showList(a, c.Schedules(cmd.Context()), 0, t, func(s wire.Schedule) []string {
 				when, what := summary(&s)
@@ -160,7 +160,7 @@ func scheduleShow(a *app) *cobra.Command {
 		Example:           "  windrow schedule show nightly",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(scheduleNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			s, err := c.Schedule(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -178,7 +178,7 @@ func scheduleVerb(a *app, verb, about, done string, do func(*windrow.Client, con
 		Example:           "  windrow schedule " + verb + " nightly",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(scheduleNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			s, err := do(c, cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -205,7 +205,7 @@ This fails if the schedule's overlap is skip or buffer and a run is still runnin
 		Example:           "  windrow schedule trigger nightly\n  windrow schedule trigger nightly --wait",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(scheduleNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			s, err := c.TriggerSchedule(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -228,7 +228,7 @@ func scheduleRemove(a *app) *cobra.Command {
 		Example:           "  windrow schedule remove nightly",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(scheduleNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemoveSchedule(cmd.Context(), args[0]); err != nil {
 				return err
 			}

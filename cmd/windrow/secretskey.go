@@ -28,7 +28,7 @@ func secretsKeyList(a *app) *cobra.Command {
 		Long:    "List the keys, and how many secrets, connections and webhooks each encrypts. The first one encrypts new secrets.",
 		Example: "  windrow cluster secrets-key list",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			keys, err := c.SecretsKeys(cmd.Context())
 			if err != nil {
 				return err
@@ -68,7 +68,7 @@ The command also gives all keys in use to servers that lack them, for example af
 was replaced.`,
 		Example: "  windrow cluster secrets-key rotate",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			keys, err := c.RotateSecretsKey(cmd.Context())
 			if err != nil {
 				return err
@@ -127,7 +127,7 @@ If the key is also in a --secrets-key-file, delete its line there. Otherwise, th
 loads it again at the next start, but encrypts nothing with it.`,
 		Example: "  windrow cluster secrets-key delete 08c1e2a4f6d9",
 		Args:    want(1, 1),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.DeleteSecretsKey(cmd.Context(), args[0]); err != nil {
 				return err
 			}

@@ -37,7 +37,7 @@ func (k *settingCommands[T]) commands(a *app) []*cobra.Command {
 		Short:   "List " + k.kind + "s",
 		Example: "  windrow " + k.kind + " list",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			return showList(a, k.list(c, cmd.Context()), 0, newTable(k.heads...), func(t T) []string { return k.row(a, t) })
 		}),
 	}, {
@@ -46,7 +46,7 @@ func (k *settingCommands[T]) commands(a *app) []*cobra.Command {
 		Example:           "  windrow " + k.kind + " get " + k.example,
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(k.names),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			t, err := k.get(c, cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -59,7 +59,7 @@ func (k *settingCommands[T]) commands(a *app) []*cobra.Command {
 		Example:           "  windrow " + k.kind + " delete " + k.example,
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(k.names),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := k.remove(c, cmd.Context(), args[0]); err != nil {
 				return err
 			}

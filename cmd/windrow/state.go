@@ -33,7 +33,7 @@ func stateList(a *app, task *string) *cobra.Command {
 		Short:   "List state keys, without --task those of all tasks",
 		Example: "  windrow state list\n  windrow state list customer/ --task orders.sync",
 		Args:    want(0, 1),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			prefix := ""
 			if len(args) == 1 {
 				prefix = args[0]
@@ -59,7 +59,7 @@ func stateGet(a *app, task *string) *cobra.Command {
 		Short:   "Print the value of a state key",
 		Example: "  windrow state get cursor --task orders.sync",
 		Args:    want(1, 1),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			e, err := c.StateEntry(cmd.Context(), *task, args[0])
 			if err != nil {
 				return err
@@ -133,7 +133,7 @@ func stateDelete(a *app, task *string) *cobra.Command {
 		Short:   "Delete a state key",
 		Example: "  windrow state delete cursor --task orders.sync",
 		Args:    want(1, 1),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemoveState(cmd.Context(), *task, args[0]); err != nil {
 				return err
 			}

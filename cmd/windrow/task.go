@@ -219,7 +219,7 @@ func taskLogs(a *app) *cobra.Command {
 		Example:           "  windrow task logs 01890a5d-ac96-774b-bcce-b302099a8057\n  windrow task logs -f 01890a5d-ac96-774b-bcce-b302099a8057",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(taskIDs),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if options.Follow {
 				w := &taskWatcher{out: a.out, terminal: a.screen.terminal, log: true}
 				return w.follow(cmd.Context(), c, args[0], options, a.errs)

@@ -52,7 +52,7 @@ the headers of a connection, one on each line, such as "X-Api-Key: 123".`,
 		Example:           "  windrow task debug 2f1c9a04\n  windrow task debug 2f1c9a04 billing/ --python 'python -m debugpy --listen 5678 --wait-for-client'",
 		Args:              want(1, 2),
 		ValidArgsFunction: a.completeFirst(failedTaskIDs),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			job, err := newDebugJob(cmd.Context(), a, c, args[0], strings.Join(args[1:], ""))
 			if err != nil {
 				return err
@@ -141,7 +141,7 @@ func taskStack(a *app) *cobra.Command {
 		Example:           "  windrow task stack order-4711",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(taskIDs),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			stack, err := c.TaskStack(cmd.Context(), args[0])
 			if err != nil {
 				return err

@@ -97,7 +97,7 @@ func taskWait(a *app) *cobra.Command {
 		Example:           "  id=$(windrow task submit sums --input '[1, 2]')\n  windrow task wait $id\n  windrow task wait 2f1c9a04 -r | base64 -d > report.csv",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(taskIDs),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			return a.await(cmd.Context(), c, args[0], logs, raw)
 		}),
 	}

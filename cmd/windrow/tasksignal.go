@@ -38,7 +38,7 @@ func taskRestart(a *app) *cobra.Command {
 		Example:           "  windrow task restart order-4711",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(taskIDs),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			s, err := c.RestartTask(cmd.Context(), args[0])
 			if err != nil {
 				return err

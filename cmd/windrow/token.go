@@ -31,7 +31,7 @@ func tokenRotate(a *app) *cobra.Command {
 With --token-file, the new token replaces the old one in that file. Otherwise it is printed.`,
 		Example: "  windrow auth token rotate --token-file admin.token\n  export WINDROW_TOKEN=$(windrow auth token rotate)",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			token := windrow.NewToken()
 			if a.tokenFile == "" {
 				if err := c.RotateToken(cmd.Context(), token); err != nil {

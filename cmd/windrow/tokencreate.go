@@ -77,7 +77,7 @@ func tokenList(a *app) *cobra.Command {
 		Long:    "List the tokens that allow no more than yours. LAST USED can be up to 10 minutes old.",
 		Example: "  windrow auth token list",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "ID", "ROLE", "NAMESPACES", "LAST USED", "EXPIRES", "CREATED")
 			return showList(a, c.Tokens(cmd.Context()), 0, t, func(k windrow.Token) []string {
 				role, namespaces := strings.Join(append([]string{k.Role}, k.Rights...), "+"), slices.Clone(k.Namespaces)
@@ -107,7 +107,7 @@ They can sign in again until the provider refuses them.`,
 		Example:           "  windrow auth token revoke ci\n  windrow auth token revoke ann@example.com",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(tokenNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			ids, err := findTokens(cmd.Context(), c, args[0])
 			if err != nil {
 				return err

@@ -101,7 +101,7 @@ func variableExport(a *app) *cobra.Command {
 		Short:   "Write all variables to a file, in Airflow's format",
 		Example: "  windrow variable export variables.json",
 		Args:    want(0, 1),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			all := map[string]any{}
 			for v, err := range c.Variables(cmd.Context()) {
 				if err != nil {

@@ -44,7 +44,7 @@ func webhookList(a *app) *cobra.Command {
 		Short:   "List webhooks with their pending events",
 		Example: "  windrow webhook list",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", ">PENDING", "?>DELIVERED", "?>DROPPED", "URL", "?EVENTS")
 			return showList(a, c.Webhooks(cmd.Context()), 0, t, func(w wire.Webhook) []string {
 				return []string{w.Name, webhookState(&w), fmt.Sprint(w.Pending), fmt.Sprint(w.Delivered), fmt.Sprint(w.GivenUp), w.URL, strings.Join(w.Events, ",")}
@@ -85,7 +85,7 @@ func webhookShow(a *app) *cobra.Command {
 		Example:           "  windrow webhook show alerts",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(webhookNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			w, err := c.Webhook(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -102,7 +102,7 @@ func webhookTest(a *app) *cobra.Command {
 		Example:           "  windrow webhook test alerts && windrow webhook deliveries alerts",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(webhookNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			w, err := c.TestWebhook(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -119,7 +119,7 @@ func webhookDeliveries(a *app) *cobra.Command {
 		Example:           "  windrow webhook deliveries alerts",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(webhookNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			t := newTable("TYPE", "STATE", "WHEN", "?>ATTEMPT", "?>STATUS", "?>MS", "?EVENT", "ERROR")
 			return showList(a, c.WebhookDeliveries(cmd.Context(), args[0]), 0, t, func(d wire.WebhookDelivery) []string {
 				return []string{d.Type, d.State, ago(a.now(), d.At.Time), fmt.Sprint(d.Attempt), fmt.Sprint(d.Status), fmt.Sprintf("%.0f", d.TookMS), d.Event, d.Error}
@@ -135,7 +135,7 @@ func webhookRemove(a *app) *cobra.Command {
 		Example:           "  windrow webhook remove alerts",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(webhookNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemoveWebhook(cmd.Context(), args[0]); err != nil {
 				return err
 			}

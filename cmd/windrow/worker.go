@@ -66,7 +66,7 @@ func workerShow(a *app) *cobra.Command {
 		Example:           "  windrow cluster worker show node-2",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workerNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			w, err := c.WorkerOf(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -83,7 +83,7 @@ func workerVerb(a *app, verb, about string, do func(*windrow.Client, context.Con
 		Example:           "  windrow cluster worker " + verb + " node-2",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workerNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			w, err := do(c, cmd.Context(), args[0])
 			if err != nil {
 				return err

@@ -45,7 +45,7 @@ func workflowList(a *app) *cobra.Command {
 		Short:   "List workflows",
 		Example: "  windrow workflow list --tag nightly",
 		Args:    want(0, 0),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", ">RUNNING", ">QUEUED", "NEXT", "?>TASKS", "?>VERSION", "?TAGS", "DESCRIPTION")
 			return showList(a, c.Workflows(cmd.Context(), tags...), 0, t, func(w wire.Workflow) []string {
 				return []string{w.Name, workflowState(&w), fmt.Sprint(w.Running), fmt.Sprint(w.Queued), a.nextRun(&w), fmt.Sprint(w.TaskCount), fmt.Sprint(w.Version),
@@ -79,7 +79,7 @@ func workflowShow(a *app) *cobra.Command {
 		Example:           "  windrow workflow show etl\n  windrow workflow show etl --version 2 -o json",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			w, err := c.Workflow(cmd.Context(), args[0], version)
 			if err != nil {
 				return err
@@ -110,7 +110,7 @@ func workflowDiff(a *app) *cobra.Command {
 		Example:           "  windrow workflow diff etl\n  windrow workflow diff etl --from 1 --to 4",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			d, err := c.DiffWorkflow(cmd.Context(), args[0], from, to)
 			if err != nil {
 				return err
@@ -143,7 +143,7 @@ func workflowVerb(a *app, verb, about, done string, do func(*windrow.Client, con
 		Example:           "  windrow workflow " + verb + " etl",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			w, err := do(c, cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -160,7 +160,7 @@ func workflowRemove(a *app) *cobra.Command {
 		Example:           "  windrow workflow remove etl",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if err := c.RemoveWorkflow(cmd.Context(), args[0]); err != nil {
 				return err
 			}

@@ -264,7 +264,7 @@ func runNote(a *app) *cobra.Command {
 		Example:           "  windrow run note 01890a5d-ac96-774b-bcce-b30200000000 \"the supplier had sent last month's file\"",
 		Args:              want(2, 2),
 		ValidArgsFunction: a.completeFirst(runIDs),
-		RunE: a.connected(func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			return c.NoteRun(cmd.Context(), args[0], args[1])
 		}),
 	}
