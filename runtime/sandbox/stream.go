@@ -54,7 +54,7 @@ func (s *streams) closeAll() {
 	for n := uint32(1); s.open > 0; n++ {
 		s.close(n)
 	}
-	s.sessions = nil
+	clear(s.sessions)
 }
 
 // connect opens a stream.

@@ -58,6 +58,9 @@ func (m *mysql) sent(p []byte) {
 func (m *mysql) command(packet []byte) {
 	const start = 4 << 10
 	kind, raw := packet[mysqlHead], strings.ToLower(string(packet[mysqlHead+1:min(len(packet), start)]))
+	if kind == mysqlQuery && isPlain(raw) && !strings.Contains(raw, "@") {
+		return
+	}
 	text := mysqlCode(raw)
 	has := func(find func(string, string) bool, parts ...string) bool {
 		return kind == mysqlQuery && slices.ContainsFunc(parts, func(part string) bool { return find(text, part) })

@@ -99,7 +99,7 @@ func (pg *postgres) follow(m []byte) (list []statement) {
 	first, second := texts(m)
 	switch m[0] {
 	case 'Q':
-		list, pg.extended = statements(first), false
+		list, pg.extended = pg.statements(first), false
 		delete(pg.Prepared, "")
 		pg.unanswered++
 	case 'F':
@@ -123,7 +123,7 @@ func (pg *postgres) follow(m []byte) (list []statement) {
 	case 'B':
 		pg.extended = true
 		_, sql := texts(pg.Prepared[second])
-		if list = append(statements(sql), statement{})[:1]; list[0].changes { // a parameter can be the name of a setting
+		if list = append(pg.statements(sql), statement{})[:1]; list[0].changes { // a parameter can be the name of a setting
 			list[0].settings = append(list[0].settings, settingNames(strings.FieldsFunc(strings.ToLower(string(m)), func(r rune) bool { return r < '.' }))...)
 		}
 	}
@@ -138,6 +138,14 @@ func (pg *postgres) follow(m []byte) (list []statement) {
 	return list
 }
 
+// statements can leave out those that matter only for marks.
+func (pg *postgres) statements(sql string) []statement {
+	if pg.marks == "" && isPlain(strings.TrimPrefix(strings.ToLower(sql), "begin;")) {
+		return nil
+	}
+	return statements(sql)
+}
+
 func (pg *postgres) received(p []byte) {
 	for len(p) > 0 && pg.Startup != nil {
 		var m []byte
@@ -148,10 +156,10 @@ func (pg *postgres) received(p []byte) {
 			}
 			pg.unanswered = max(pg.unanswered-1, 0)
 		case len(m) > head:
-			if name, value := texts(m); name == abi.ExactlyOnceParameter {
-				pg.marks = value
-			} else if name == "standard_conforming_strings" {
-				pg.oldStrings = value == "off"
+			if name, value, _ := bytes.Cut(m[head:len(m)-1], []byte{0}); string(name) == abi.ExactlyOnceParameter {
+				pg.marks = string(value)
+			} else if string(name) == "standard_conforming_strings" {
+				pg.oldStrings = string(value) == "off"
 			}
 		case m != nil && m[0] == 'G' && pg.extended: // during COPY, the server ignores the Sync that has followed Execute
 			pg.unanswered = 0

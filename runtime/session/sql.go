@@ -36,7 +36,7 @@ var setting = regexp.MustCompile(settingPattern)
 
 // statements returns the statements of a text.
 func statements(sql string) (list []statement) {
-	var words []string
+	words := make([]string, 0, 32)
 	end := func() {
 		if len(words) > 0 {
 			list, words = append(list, classify(words)), words[:0]
@@ -56,6 +56,13 @@ func statements(sql string) (list []statement) {
 		}
 	}
 	return list
+}
+
+// isPlain quickly recognizes most statements that only read or write rows. The text is in lower case.
+func isPlain(sql string) bool {
+	first, _, _ := strings.Cut(sql, " ")
+	return (first == "insert" || first == "update" || first == "delete" || first == "select" && strings.Contains(sql, " from ")) &&
+		!strings.Contains(sql, ";") && !strings.Contains(sql, "_lock") && !strings.Contains(sql, "set_config")
 }
 
 func classify(words []string) (s statement) {
