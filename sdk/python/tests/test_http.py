@@ -26,16 +26,16 @@ class Http(unittest.TestCase):
         seen = []
 
         def shop(request: testing.Request):
-            seen.append((request.method, request.path, request.body))
+            seen.append((request.method, request.path, request.params, request.body))
             if request.method == "GET":
-                return testing.response(200 if "tea" in request.path else 404)
+                return testing.response(200 if "tea" in request.params["name"] else 404)
             if request.json() == {"item": "tea x"}:
                 return testing.response(500, b"broken")
             return testing.response(201, {"number": 4711}, {"Content-Type": "text/x"})
 
         node = testing.Node(http={"shop": shop})
         self.assertEqual(node.run(order, "tea").result, 4711)
-        self.assertEqual(seen, [("GET", "/items?name=tea", b""), ("POST", "/orders", b'{"item":"tea"}')])
+        self.assertEqual(seen, [("GET", "/items", {"name": "tea"}, b""), ("POST", "/orders", {}, b'{"item":"tea"}')])
         self.assertEqual(node.run(order, "cup").result, 0)
         self.assertEqual(repr(node.run(order, "tea x").error), "http_status: status 500: broken")
 

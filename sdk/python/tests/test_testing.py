@@ -80,13 +80,13 @@ class Workflows(unittest.TestCase):
 
 
 def pay(request):
-    return testing.response(201, [request.method, request.path, request.json(), request.headers["x-key"]])
+    return testing.response(201, [request.method, request.path, request.params, request.json(), request.headers["x-key"]])
 
 
 class Clients(unittest.TestCase):
     def check(self, function):
         got = testing.Node(http={"payments": pay}).run(Task(function, {"name": "pay", "connections": ["payments"]})).result
-        self.assertEqual(got, [201, ["POST", "/charges?a=1", {"n": 5}, "k"]])
+        self.assertEqual(got, [201, ["POST", "/charges", {"a": "1"}, {"n": 5}, "k"]])
 
     @unittest.skipUnless(importlib.util.find_spec("requests"), "needs requests: pip install requests")
     def test_requests(self):
@@ -128,6 +128,7 @@ class Mistakes(unittest.TestCase):
     def test_fakes(self):
         get = Task(lambda: http("shop").get("/a?b=1").json(), {"connections": ["shop"]})
         self.assertEqual(testing.Node(http={"shop": lambda request: request.url}).run(get).result, "https://shop/a?b=1")
+        self.assertEqual(testing.Node(http={"shop": lambda request: [request.path, request.params]}).run(get).result, ["/a", {"b": "1"}])
         self.assertIn("testing.response(", testing.Node(http={"shop": lambda request: (500, {})}).run(get).error.message)
 
     def test_missing_connection(self):
@@ -148,8 +149,9 @@ class Mistakes(unittest.TestCase):
         with mock.patch("urllib.request.OpenerDirector.open") as send, mock.patch.dict("os.environ", WINDROW_HEADERS_SHOP="Key: a:b"):
             send.return_value.__enter__.return_value = mock.Mock(status=401, headers={}, read=bytes)
             with contextlib.redirect_stderr(io.StringIO()) as printed:
-                __main__._forward("shop", "http://localhost", testing.Request("GET", "/", {}, b""))
+                __main__._forward("shop", "http://localhost", testing.Request("GET", "/a?b=1&b=2", {}, b""))
         self.assertEqual(send.call_args.args[0].headers, {"Key": "a:b"})
+        self.assertEqual(send.call_args.args[0].full_url, "http://localhost/a?b=1&b=2")
         self.assertIn("set WINDROW_HEADERS_SHOP", printed.getvalue())
 
 

@@ -97,7 +97,8 @@ def _forward(connection: str, url: str, request: testing.Request) -> Response:
     opener = urllib.request.OpenerDirector()  # it follows no redirects, and raises no errors for a status
     for handler in (urllib.request.HTTPHandler(), urllib.request.HTTPSHandler()):
         opener.add_handler(handler)
-    with opener.open(urllib.request.Request(url.rstrip("/") + request.path, request.body or None, headers, method=request.method)) as got:
+    url = url.rstrip("/") + request._target
+    with opener.open(urllib.request.Request(url, request.body or None, headers, method=request.method)) as got:
         if got.status in (401, 403):
             print(f'to log in to {connection} from this machine, set {variable} to a header such as "Authorization: Bearer …"', file=sys.stderr)
         return Response(got.status, dict(got.headers), got.read())

@@ -29,6 +29,7 @@ import sys
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NoReturn, TextIO, overload
+from urllib.parse import parse_qsl
 from zoneinfo import ZoneInfo
 
 from .. import _duration
@@ -282,10 +283,13 @@ def _find(task: Task[Any, Any] | str) -> Task[Any, Any]:
 
 
 class Request(Explained):
-    """An HTTP request that a task has sent."""
+    """An HTTP request that a task has sent. Its query is in url and params, which has the last value of each name."""
 
     def __init__(self, method: str, path: str, headers: dict[str, str], body: bytes, host: str = "") -> None:
         self.url = f"https://{host}{path}"
+        self._target = path
+        path, _, query = path.partition("?")
+        self.params = dict(parse_qsl(query, keep_blank_values=True))
         self.method, self.path, self.headers, self.body = method, path, _http.Headers(headers), body
 
     def json(self) -> Any:
