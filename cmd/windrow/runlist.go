@@ -97,8 +97,12 @@ func runState(r *windrow.CanvasRun) string {
 }
 
 func runTook(r *windrow.CanvasRun) string {
-	if r.FinishedAt.IsZero() || r.FinishedAt.Before(r.CreatedAt.Time) {
+	start := r.StartedAt.Time // later than its creation if the run was queued or retried
+	if start.IsZero() {
+		start = r.CreatedAt.Time
+	}
+	if r.FinishedAt.IsZero() || r.FinishedAt.Before(start) {
 		return ""
 	}
-	return span(r.FinishedAt.Sub(r.CreatedAt.Time))
+	return span(r.FinishedAt.Sub(start))
 }

@@ -169,11 +169,14 @@ func took(t *wire.Task) string {
 	if t.StartedAt.IsZero() || t.FinishedAt.IsZero() || t.FinishedAt.Before(t.StartedAt.Time) {
 		return ""
 	}
+	if t.Usage != nil && t.Usage.WallMS > 0 && t.Resumes == 0 { // as in the web UI: without the time to load the code and store the result
+		return span(time.Duration(t.Usage.WallMS * float64(time.Millisecond)))
+	}
 	return span(t.FinishedAt.Sub(t.StartedAt.Time))
 }
 
 func usage(u *wire.Usage) string {
-	return fmt.Sprintf("%s CPU, %s memory", span(time.Duration(u.CPUMS*float64(time.Millisecond))), size(u.MemoryBytes))
+	return fmt.Sprintf("%s CPU, %s additional memory", span(time.Duration(u.CPUMS*float64(time.Millisecond))), size(u.MemoryBytes))
 }
 
 func labels(m map[string]string) string {

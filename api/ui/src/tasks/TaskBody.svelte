@@ -83,7 +83,7 @@
           ['Started', task.started_at && times.exact(task.started_at)],
           ['Finished', task.finished_at && times.exact(task.finished_at)],
           ['Expires', task.expires_at && !ended(task.state) && times.exact(task.expires_at)],
-          ['Used', task.usage && `${span(task.usage.wall_ms)}, CPU ${span(task.usage.cpu_ms)}, ${bytes(task.usage.memory_bytes)}`],
+          ['Used', task.usage && `${span(task.usage.wall_ms)}, CPU ${span(task.usage.cpu_ms)}, ${bytes(task.usage.memory_bytes)} additional memory`],
           ['Worker', task.worker],
           ['Answered by', task.answered_by],
           ['Queue', !built && `${task.queue}, priority ${task.priority}`],
