@@ -6,6 +6,7 @@
   import Time from '../base/Time.svelte';
   import { times } from '../base/times.svelte.js';
   import { dismiss, retryTasks } from '../tasks/actions.js';
+  import { builtIn, place } from './place.js';
 
   // The open failures by cause, so that a hundred equal ones are one line. Runs
   // that exceeded their timeout have no task.
@@ -14,9 +15,7 @@
   const open = (f) => ({ state: 'failure', cause: f?.cause, open: 'true', group: '' });
   const example = (f) => (f.run_id ? route.href('runs', f.run_id, { node: f.node }) : route.href('tasks', f.task_id, open(f)));
   const list = (f) => (f.task ? route.href('tasks', '', open(f)) : route.href('runs', '', { workflow: f.workflow, run: 'failed', range: '720h' }));
-  const builtIn = (f) => f.node && f.task?.startsWith('windrow.');
   const name = (f) => (builtIn(f) ? f.node : f.task || f.workflow);
-  const place = (f) => (f.task && f.workflow ? ` in ${f.workflow}${f.logical_date ? ` of ${times.date(f.logical_date)}` : ''}${builtIn(f) ? '' : `, step ${f.node}`}` : '');
 </script>
 
 <Section title="Open failures" count={failures.length ? `${failures.length}${truncated ? '+' : ''} ${failures.length === 1 ? 'reason' : 'reasons'}` : ''} href={route.href('tasks', '', open())}>
@@ -27,7 +26,7 @@
           <a class="count" href={list(f)} aria-label="{many(f.count, 'failure')} of {name(f)}">{about(f.count)}</a>
           <div class="text">
             <a class="quiet cause" href={example(f)}>{errorText(f.error)}</a>
-            <p class="soft small cut"><span class="task">{name(f)}</span>{place(f)} · <Time at={f.last_at} /></p>
+            <p class="soft small cut"><span class="task">{name(f)}</span>{place(f, (at) => times.date(at))} · <Time at={f.last_at} /></p>
           </div>
           <div class="actions">
             {#if f.retryable}
