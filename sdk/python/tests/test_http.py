@@ -2,8 +2,10 @@
 
 import dataclasses
 import unittest
+from unittest import mock
 
 from windrow import http, task, testing
+from windrow._tasks import _http
 
 
 @dataclasses.dataclass
@@ -38,6 +40,11 @@ class Http(unittest.TestCase):
         self.assertEqual(seen, [("GET", "/items?name=tea", b""), ("POST", "/orders", b'{"item":"tea"}')])
         self.assertEqual(node.run(order, "cup").result, 0)
         self.assertEqual(repr(node.run(order, "tea x").error), "http_status: status 500: broken")
+
+    def test_an_error_names_the_connection_once(self):
+        for message in ("unreachable", "connection shop: unreachable"):
+            with mock.patch.object(_http._host, "ask", side_effect=_http._host.HostError(1, message)):
+                self.assertEqual(repr(testing.run(order, "tea").error), "ConnectionError: connection shop: unreachable")
 
     def test_errors(self):
         self.assertEqual(testing.run(order, "tea").error.type, "ConnectionError")

@@ -106,7 +106,8 @@ class Connection:
         except SoftTimeout:
             raise
         except _host.HostError as e:
-            raise ConnectionError(f"connection {self.name}: {e.args[1]}") from None
+            prefix = f"connection {self.name}: "
+            raise ConnectionError(prefix + e.args[1].removeprefix(prefix)) from None
         line, _, content = answer.partition(b"\n")
         described = _standard_json.loads(line)
         return Response(described["status"], described["headers"], content)
