@@ -85,7 +85,9 @@ func (a *app) taskFields(f *fields, t *wire.Task) {
 	f.add("Kwargs", string(t.Kwargs))
 	f.add("Argv", commandLine(t.Argv))
 	f.add("Input", long(string(t.Input)))
-	f.add("Result", long(string(t.Result)))
+	if t.State == wire.StateSuccess || string(t.Result) != "null" {
+		f.add("Result", long(string(t.Result)))
+	}
 	f.add("Error", errorText(t.Error))
 	if len(t.Attempts) > 1 {
 		f.add("Attempts", a.attempts(t))

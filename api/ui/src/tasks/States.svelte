@@ -20,6 +20,7 @@
       {#if counts[g.state] !== undefined}<b>{about(counts[g.state])}</b>{/if}
     </a>
   {/each}
+  {#if counts.success !== undefined}<small>The numbers leave out steps without code, such as windrow.map</small>{/if}
 </nav>
 
 <style>
@@ -52,6 +53,12 @@
   }
   a:focus-visible {
     outline-offset: -2px;
+  }
+  small {
+    align-self: center;
+    padding: 0 10px;
+    white-space: nowrap;
+    color: var(--soft);
   }
   i {
     width: 8px;
