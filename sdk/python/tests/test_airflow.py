@@ -731,6 +731,43 @@ class Airflow(unittest.TestCase):
         """)
         self.assertEqual(out.split(), list(messages.values()))
 
+    def test_once_and_without_retries(self):
+        out = run(
+            """
+                _entry.load("job", ".")
+                [flow], node = _manifest.manifest()["workflows"], testing.Node()
+                print(flow["schedule"]["start_paused"], flow["tasks"]["a"]["max_deliveries"])
+                for _ in range(2):
+                    print(node.run("job.schedule---next", schedule="job", last_tick=None, now="2027-01-08T00:00:00Z").result)
+            """,
+            job="""
+                from datetime import datetime
+                from airflow.sdk import DAG, task
+
+                with DAG("job", schedule="@once", start_date=datetime(2020, 1, 1)):
+                    task(lambda: 1, task_id="a")()
+            """,
+        )
+        self.assertEqual(out.split(), ["True", "1", "2020-01-01T00:00:00Z", "None"])
+
+    def test_refuses_listeners_and_other_versions(self):
+        for text, error in {
+            "class Tell(AirflowPlugin): listeners = [print]": "calls no listeners",
+            "def f(): ...\nwith DAG('job'): task.virtualenv(f, requirements=['six==0.9'])()": "pins six 0.9",
+        }.items():
+            with self.assertRaisesRegex(AssertionError, error):
+                workflows(job="from airflow.sdk import DAG, task\nfrom airflow.plugins_manager import AirflowPlugin\n" + text)
+
+    def test_url_of_a_hook_counts_as_its_password(self):
+        out = run("""
+            from windrow.airflow import _placeholder
+            from airflow.providers.common.sql.hooks.sql import DbApiHook
+            _host.ask = lambda *_: json.dumps({"type": "postgres", "hidden": ["password"]})
+            hook = type("Hook", (DbApiHook,), {"conn_name_attr": "conn_id"})("db")
+            print(_placeholder.is_read(), _placeholder.PLACEHOLDER in hook.get_uri(), _placeholder.is_read())
+        """)
+        self.assertEqual(out.split(), ["False", "True", "True"])
+
     def test_files_of_scripts(self):
         scripts = {
             'F="$DATA/a"; touch $F; echo x >> "${F}"': ["/data/a"],

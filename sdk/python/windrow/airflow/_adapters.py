@@ -14,7 +14,7 @@ from collections.abc import Callable
 from typing import Any
 
 from .._standins import _unavailable
-from . import _bash, _compile, _graph, _operator, _project, _psycopg2, _refused, _running, _sqlalchemy, _trigger
+from . import _bash, _graph, _operator, _project, _psycopg2, _refused, _running, _sqlalchemy, _trigger
 from ._exceptions import AirflowException, AirflowSkipException, DownstreamTasksSkipped
 
 
@@ -47,7 +47,7 @@ def _python(module: Any) -> None:
                 _refused.refuse(f"the module lacks the package {name[1]} of {self.task_id}", "add it to requirements.txt")
             elif name and (pin := re.search(r"^[^;]*==\s*([\w.]*\w)", line)) and _is_installed(name[1]):
                 if not f"{(version := importlib.metadata.version(name[1]))}.".startswith(f"{pin[1]}."):
-                    _compile.notes.append(f"{self.task_id} gets {name[1]} {version} instead of {pin[1]}, because all tasks share one environment")
+                    _refused.refuse(f"{self.task_id} pins {name[1]} {pin[1]}, but all tasks share {version}", "change the pin, or push the DAG alone")
 
     def call(self: Any) -> Any:
         os.environ.update(self.env_vars or {})

@@ -129,14 +129,15 @@ class Workflow:
     def _schedule(self) -> dict[str, Any]:
         dag = self.dag
         schedule = {**_timetables.schedule(dag), **({"assets": _assets.rule(dag.assets)} if dag.assets else {})}
-        if dag.schedule == "@once":
-            _note("the schedule @once starts no run: start it with windrow workflow run NAME")
         if schedule.keys() & {"cron", "every"} and not dag.catchup:
             _note("with catchup=False, a new DAG waits for its next tick. Airflow would also run it for the last one")
         if "every" in schedule and not dag.catchup:
             _note("the ticks of a timedelta count from the start_date. With catchup=False, those of your Airflow can be at other times: use a cron expression")
         is_paused = dag.is_paused_upon_creation
-        if is_paused is None:  # Airflow pauses all new DAGs
+        if is_paused is None and dag.schedule == "@once":
+            if is_paused := conf.getboolean("core", "dags_are_paused_at_creation", True):
+                _note("new DAGs with @once start paused, because your Airflow may have run them: windrow workflow resume NAME")
+        elif is_paused is None:  # Airflow pauses all new DAGs
             is_unasked = bool(dag.catchup and not dag.is_catchup_set and dag.start_date and schedule.keys() - {"assets"})
             is_paused = conf.getboolean("core", "dags_are_paused_at_creation", is_unasked)
             if is_paused and is_unasked:

@@ -108,6 +108,14 @@ def _reader() -> str:
     return str(frame.f_globals.get("__name__"))
 
 
+def _is_for_uri() -> bool:
+    """Reports whether the user's code has asked a hook for its URL."""
+    frame: Any = sys._getframe(1)
+    while frame.f_back and str(frame.f_back.f_globals.get("__name__")).startswith(("airflow.providers.", __name__)):
+        frame = frame.f_back
+    return frame.f_code.co_name in ("get_uri", "sqlalchemy_url")
+
+
 def _field(name: str) -> Any:
     def write(self: Connection, value: Any) -> None:
         for fields in self._views:
@@ -175,7 +183,7 @@ class Connection:
         fields = self._fields
         if fields.hides_password or (fields.password == PLACEHOLDER and _reader().startswith("jinja2.")):
             refuse(self.conn_id, "the password")
-        if fields.password == PLACEHOLDER and fields is self._views[0]:
+        if fields.password == PLACEHOLDER and (fields is self._views[0] or _is_for_uri()):
             check_requests()
         return fields.password
 

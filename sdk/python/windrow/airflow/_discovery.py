@@ -24,9 +24,10 @@ def dag_files(folder: str) -> list[str]:
 
 
 def plugin_files(folder: str) -> list[str]:
-    """Returns the paths of the plugins that can have macros. The other parts of plugins extend Airflow's own processes."""
+    """Returns the paths of the plugins that can have macros or listeners. The other parts of plugins extend Airflow's own processes."""
     paths = [os.path.join(folder, name) for name in _ignore.files(folder, "glob") if name.endswith(".py")] if os.path.isdir(folder) else []
-    return [path for path in paths if b"AirflowPlugin" in (text := pathlib.Path(path).read_bytes()) and re.search(rb"\bmacros\b[^=\n]*=", text)]
+    part = re.compile(rb"\bmacros\b[^=\n]*=|\blisteners *=(?! *\[\])")
+    return [path for path in paths if b"AirflowPlugin" in (text := pathlib.Path(path).read_bytes()) and part.search(text)]
 
 
 def _listed(folder: str) -> list[str]:

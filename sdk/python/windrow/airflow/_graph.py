@@ -315,7 +315,9 @@ class DAG(LoggingMixin):
         elif isinstance(when, (_assets.Rule, list, tuple, set)):
             when, self.assets = None, when
         self.timetable: Any = when
-        if when is None or when in ("@once", "@none"):
+        if when == "@once":
+            self.timetable = _timetables.OnceTimetable(needs_start=is_old)
+        elif when in (None, "@none"):
             self.timetable = _timetables.NullTimetable()
         elif isinstance(when, str) and when != "@continuous":
             by_interval = conf.getboolean("scheduler", "create_cron_data_intervals", is_old)

@@ -11,6 +11,7 @@ import types
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, NamedTuple
 
+from .._errors import DefinitionError
 from . import _macros, _timezone
 from ._constants import ArgNotSet
 
@@ -39,6 +40,8 @@ class AirflowPlugin:
     def __init_subclass__(cls) -> None:
         if cls.macros:
             _macros.of_plugins[cls.name] = types.SimpleNamespace(**{macro.__name__: macro for macro in cls.macros})
+        if getattr(cls, "listeners", None):
+            raise DefinitionError("Windrow calls no listeners: use callbacks or webhooks, and remove them from the plugin")
 
 
 class BaseOperatorLink:

@@ -68,6 +68,17 @@ class NullTimetable(Timetable):
         return None
 
 
+class OnceTimetable(Timetable):
+    """Starts one run, for the start date."""
+
+    def __init__(self, needs_start: bool) -> None:
+        self._needs_start = needs_start
+
+    def next_dagrun_info(self, *, last_automated_data_interval: Any, restriction: TimeRestriction) -> DagRunInfo | None:
+        at = restriction.earliest or (None if self._needs_start else _timezone.utcnow())
+        return DagRunInfo.exact(at) if at and not last_automated_data_interval and at <= (restriction.latest or at) else None
+
+
 _PRESETS = {
     "@hourly": "0 * * * *", "@daily": "0 0 * * *", "@weekly": "0 0 * * 0", "@monthly": "0 0 1 * *", "@quarterly": "0 0 1 */3 *",
     "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *", "@midnight": "0 0 * * *",
