@@ -53,7 +53,6 @@ var refusedCases = map[string]string{
 	"files_in_parallel":       "a task beside",
 	"bash_program":            "command not found",
 	"bash_hidden_program":     "command not found",
-	"bash_in_function":        "@task.bash",
 	"process":                 "cannot start programs",
 	"map_branch":              "cannot be expanded",
 	"2.11 sql_without_commit": "was not committed",
