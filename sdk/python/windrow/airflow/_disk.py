@@ -137,9 +137,9 @@ def _pack(entries: dict[str, Any]) -> str:
 def _store(folder: str, entries: dict[str, Any], changed: dict[str, Any]) -> None:
     if len(text := _pack(entries | changed)) > _BYTES:
         number = entries.get("", 0) + 1
-        state.shared.set(f"{_key(folder)[:240]}:{number}", _pack(entries), ttl="40d")
+        state.shared.set(f"{_key(folder)[:240]}:{number}", _pack(entries))
         text = _pack({"": number, **changed})
-    state.shared.set(_key(folder), text, ttl="40d")
+    state.shared.set(_key(folder), text)
 
 
 def _check(path: str, is_listed: bool = False, known: int | None = None) -> None:
