@@ -536,14 +536,12 @@ class Airflow(unittest.TestCase):
                 from airflow.sdk import DAG, BaseOperator, PokeReturnValue, task
                 from airflow.triggers.base import BaseTrigger, TriggerEvent
 
-                checks = []
-
                 class Third(BaseTrigger):
                     def serialize(self):
                         return "job.Third", {}
 
                     async def run(self):
-                        while checks.append(1) or len(checks) < 4:
+                        for _ in range(2):
                             await asyncio.sleep(30)
                         yield TriggerEvent("found")
 

@@ -104,7 +104,7 @@ def _start(task: Any, call: dict[str, Any]) -> Any:
     ti.is_resumed = bool(ti.progress.reschedules or ti.progress.deferral)
     if ti.is_resumed:
         ti.pushed.restore()
-        if ti.pushed.values and ti.progress.reschedules and not ti.progress.deferral and ti.progress.rendered is None:  # the mode reschedule
+        if ti.pushed.values and ti.progress.reschedules and not ti.progress.deferral:  # the mode reschedule
             ti.pushed.forget()
     elif attempt.attempt > 1 or attempt.redelivered:
         ti.pushed.forget()
@@ -177,11 +177,10 @@ def _prepare(task: Any, ti: Any, context: Any) -> Any:
 
 def _execute(task: Any, ti: Any, context: Any) -> Any:
     os.environ.update(_context.context_to_airflow_vars(context, in_env_var_format=True))
-    if ti.progress.rendered is None:  # otherwise, Airflow would not have started the task again
-        if task._pre_execute_hook and not ti.dag_run.is_old:
-            task._pre_execute_hook(context)
-        task.pre_execute(context)
-        _callbacks.call(task.on_execute_callback, context)
+    if task._pre_execute_hook and not ti.dag_run.is_old:
+        task._pre_execute_hook(context)
+    task.pre_execute(context)
+    _callbacks.call(task.on_execute_callback, context)
     if task.execution_timeout:
         _running.deadline = time.monotonic() + task.execution_timeout.total_seconds()
         _soft_limit.start(lambda: AirflowTaskTimeout(f"the task has taken longer than {task.execution_timeout}"))

@@ -9,7 +9,7 @@ import traceback
 from typing import Any
 
 from .. import _duration
-from . import _running, _timezone
+from . import _running, _timezone, _waiting
 from ._exceptions import (
     AirflowException,
     AirflowFailException,
@@ -72,25 +72,12 @@ class BaseSensorOperator(BaseOperator):
     def poke(self, context: Any) -> Any:
         raise NotImplementedError(f"{type(self).__name__} has no method poke")
 
-    def _frees_slot(self) -> bool:
-        """Reports whether each check can run in a new attempt. In the mode poke, your own code could remember something."""
-        if _running.context is None or _running.context["task"] is not self:  # another task executes it
-            return False
-        has_hook = self._pre_execute_hook or type(self).pre_execute is not BaseOperator.pre_execute
-        return self.reschedule or (_running.is_provided(self) and not (hasattr(self, "python_callable") or has_hook or self._has_memory))
-
-    def _keep_rendered(self, progress: Any) -> None:
-        """Lets each check use the first texts of the templates, which can contain the time."""
-        texts = {name: value for name in self.template_fields if isinstance(value := getattr(self, name), str) and len(value) < 4000}
-        progress.rendered = texts if progress.rendered is None else progress.rendered
-        vars(self).update(progress.rendered)
-
     def execute(self, context: Any) -> Any:
-        frees_slot = self._frees_slot()
-        started, checks = (context["ti"].progress.started, context["ti"].progress.reschedules) if frees_slot else (time.time(), 0)
+        is_task = _running.context is not None and _running.context["task"] is self  # otherwise, another task executes it
+        restarts = is_task and self.reschedule
+        frees_slot = is_task and _running.is_provided(self) and not hasattr(self, "python_callable")  # a wait would close the user's sockets
+        started, checks = (context["ti"].progress.started, context["ti"].progress.reschedules) if restarts else (time.time(), 0)
         limit = self.execution_timeout.total_seconds() if self.execution_timeout and not self.reschedule else math.inf
-        if frees_slot and not self.reschedule:
-            self._keep_rendered(context["ti"].progress)
         while not (found := self._check(context)):
             checks, waited = checks + 1, time.time() - started
             if waited > self.timeout:
@@ -99,9 +86,9 @@ class BaseSensorOperator(BaseOperator):
             if waited > limit:
                 raise AirflowTaskTimeout(f"the task has taken longer than {self.execution_timeout}")
             pause = min(self._pause(checks, waited), limit - waited)
-            if frees_slot:
+            if restarts:
                 raise AirflowRescheduleException(_timezone.utcnow() + datetime.timedelta(seconds=pause))
-            time.sleep(pause)
+            (_waiting.pause if frees_slot else time.sleep)(pause)
         return found.xcom_value if isinstance(found, PokeReturnValue) else None
 
     def _check(self, context: Any) -> Any:

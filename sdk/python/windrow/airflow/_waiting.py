@@ -7,13 +7,12 @@ from __future__ import annotations
 
 import dataclasses
 import datetime
-import inspect
-import sys
 import time
 from typing import Any, NoReturn
 
-from .. import _duration, _traceback
+from .. import _duration
 from .._sandbox import _run
+from .._tasks import _wait
 from .._tasks._children import defer
 from .._tasks._context import context as attempt
 from .._tasks._context import load_checkpoint, save_checkpoint
@@ -79,8 +78,6 @@ class Progress:
     started: float
     reschedules: int = 0
     deferral: Any = None
-    rendered: Any = None
-    """The texts of a sensor's templates, which the mode poke renders only once."""
 
     @classmethod
     def load(cls, try_number: int) -> Progress:
@@ -101,20 +98,16 @@ class Progress:
         """Continues with the trigger, in a new attempt."""
         until = None if asked.timeout is None else time.time() + _duration.seconds(asked.timeout)
         trigger, kwargs = _serde.encode(list(asked.trigger.serialize())), _serde.encode(asked.kwargs or {})
-        self.deferral = {"trigger": trigger, "method": asked.method_name, "kwargs": kwargs, "until": until, "slept": []}
+        self.deferral = {"trigger": trigger, "method": asked.method_name, "kwargs": kwargs, "until": until}
         self._wait(0)
 
     def resume(self, task: Any, context: Any) -> Any:
-        """Runs the trigger until it sleeps, or calls the method of the task with its event."""
+        """Runs the trigger and calls the method of the task with its event."""
         deferral, limit = self.deferral, task.execution_timeout
         ends = [end for end in (deferral["until"], limit and self.started + limit.total_seconds()) if end]
         try:
             event = _run.wait(_first_event(deferral, context["ti"], min(ends, default=float("inf"))))
-        except _Sleep as sleep:
-            left = min(ends, default=float("inf")) - time.time()
-            if left > 0:
-                deferral["slept"] = sorted({*deferral["slept"], sleep.place}) if sleep.seconds <= left else []
-                self._wait(min(sleep.seconds, left))
+        except _Late:
             if min(ends) != deferral["until"]:
                 raise AirflowTaskTimeout(f"the task has taken longer than {limit}") from None
             return task.resume_execution("__fail__", {"error": TaskDeferralTimeout("the trigger has taken too long")}, context)
@@ -137,53 +130,37 @@ def _end(event: TaskSuccessEvent, context: Any) -> None:
         raise AirflowFailException("the trigger has failed the task")
 
 
-class _Sleep(BaseException):
-    """Interrupts a trigger."""
-
-    def __init__(self, seconds: float, place: str) -> None:
-        self.seconds, self.place = seconds, place
+class _Late(BaseException):
+    """Interrupts a trigger whose time is over."""
 
 
-def _has_variables(frame: Any) -> bool:
-    """Reports whether the user's code in a trigger has values that a new start would lose."""
-    while frame and frame.f_globals is not globals():
-        is_users = _traceback.package(frame.f_code.co_filename) is None
-        if is_users and any(name != "self" and not inspect.ismodule(value) for name, value in frame.f_locals.items()):
-            return True
-        frame = frame.f_back
-    return False
+def pause(seconds: float) -> None:
+    """Sleeps, if possible without a slot."""
+    try:
+        _wait.wait(seconds)
+    except _wait.CannotWait:  # for example, in a transaction
+        time.sleep(seconds)
 
 
 async def _first_event(deferral: dict[str, Any], ti: Any, end: float) -> Any:
-    """Runs a trigger from its start, as Airflow does after a restart. It passes each place at which it has slept before once.
-
-    A trigger that could remember something sleeps in its slot instead, at most until the time ``end``.
-    """
+    """Runs a trigger, at most until the time ``end``."""
     import asyncio
 
     path, kwargs = _serde.decode(deferral["trigger"])
-    trigger, slept, own, sleep = import_string(path)(**kwargs), set(deferral["slept"]), asyncio.current_task(), asyncio.sleep
+    trigger, own, sleep = import_string(path)(**kwargs), asyncio.current_task(), asyncio.sleep
     trigger.task_instance = ti
 
-    def fields() -> str:
-        return repr(trigger.serialize() if path.startswith("airflow.providers.") else vars(trigger))
-
-    first = fields()
-
-    def interrupt(delay: float | datetime.timedelta, result: Any = None) -> Any:
-        frame, seconds = sys._getframe(1), _duration.seconds(delay)
-        place = f"{frame.f_globals.get('__name__')}:{frame.f_lineno}"
-        if seconds < _SHORTEST or asyncio.current_task() is not own:
-            return sleep(seconds, result)
-        if fields() != first or _has_variables(frame):
-            if time.time() + seconds <= end:
-                return sleep(seconds, result)
-            time.sleep(max(end - time.time(), 0))
-            raise _Sleep(seconds, place)
-        if place not in slept:
-            raise _Sleep(seconds, place)
-        slept.remove(place)
-        return sleep(0, result)
+    async def interrupt(delay: float | datetime.timedelta, result: Any = None) -> Any:
+        seconds, left = _duration.seconds(delay), max(end - time.time(), 0)
+        if asyncio.current_task() is not own:
+            return await sleep(seconds, result)
+        if seconds < _SHORTEST or len(asyncio.all_tasks()) > 1 or getattr(asyncio.get_running_loop(), "_scheduled", None):
+            await sleep(min(seconds, left))  # a wait would stop the other coroutines and timers
+        else:
+            pause(min(seconds, left))
+        if seconds > left:
+            raise _Late
+        return result
 
     asyncio.sleep = interrupt
     events = trigger.run()
