@@ -771,6 +771,7 @@ class Airflow(unittest.TestCase):
             'F="$DATA/a"; touch $F; echo x >> "${F}"': ["/data/a"],
             "cd $DATA && n=$(cat count || echo 0); ls -l old": ["/data/count", "/data/old/*"],
             "echo x | tee -a log-$(date +%F).txt": ["/start/log-*.txt"],
+            "wc -l /a /b-$(date); read n </c; find /d; cp /e /f; sort /g -o /h": ["/a", "/b-*", "/c", "/d/*", "/e", "/g"],
             "F=/a/`date`; echo x > $F; echo y >> $F": [],
             "F=$(mktemp); echo x >> $F; mv $F /a; echo it is in /b": [],
             "rm -rf /a; mkdir /a; echo x >> /a/b; for f in /c/*; do :; done": ["/c/*"],

@@ -168,9 +168,9 @@ def _check_matches(pattern: str) -> None:
 
 
 def check_script(uses: list[_script.Use]) -> None:
-    """Checks the files that a script reads or extends where it first names them."""
+    """Checks the files that a script reads or extends where it first names them. A read of a computed name can mean any match."""
     for use in uses:
-        if use.is_first and not use.is_computed:
+        if use.is_first and not (use.is_computed and use.appends):
             _check_matches(use.pattern)
 
 

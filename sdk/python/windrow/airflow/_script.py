@@ -10,7 +10,11 @@ from typing import NamedTuple
 _WORD = r"[^\s;|&()<>]+"
 _VARIABLE = re.compile(rf"(?<![^\s;&(])(\w+)=({_WORD})|\$(\w+)|\$\{{(\w+)\}}")
 _COMMAND = re.compile(r"\$\([^()]*\)|`[^`]*`")
-_USE = re.compile(rf"(>>|\btee -a |(?:\[|\btest) +(?:! +)?-[efs] |\b(?:cat|ls|for \w+ in|cd|rm) ) *(?:-\w+ +)*({_WORD})")
+_READERS = r"awk|base64|cat|cmp|comm|cut|diff|du|find|[ef]?grep|head|join|jq|ls|paste|sed|sort|source|stat|tac|tail|uniq|wc|zcat|\w+sum|for \w+ in"
+_USE = re.compile(
+    rf"(>>|(?<!<)<|\btee -a |(?:\[|\btest) +(?:! +)?-[efrs] |\b(?:cd|cp|mv) ) *(?:-\w+ +)*({_WORD})|(?<![\w.-])({_READERS}|rm)((?: +(?!-o ){_WORD})+)"
+)
+_OPERAND = re.compile(rf"(?<![^\s<>])(?!-){_WORD}")
 _KEEPS_CONTENT = re.compile(r"\b(?:mkdir|touch) [^;&|\n]*")
 
 
@@ -26,16 +30,16 @@ class Use(NamedTuple):
 def uses(script: str, env: dict[str, str], folder: str) -> list[Use]:
     """Returns the uses of files by a script that starts in a folder."""
     text, found, removed = _expand(script, env), [], []
-    for use in _USE.finditer(text):
-        way, name = use[1].strip(), use[2]
+    for use, word in ((use, word) for use in _USE.finditer(text) for word in _OPERAND.finditer(text, *use.span(2 if use[1] else 4))):
+        way, name = (use[1] or use[3]).strip(), word[0]
         path = os.path.normpath(name if name.startswith("$") else os.path.join(folder, name))
         if way == "cd":
             folder = path
         elif way == "rm":
             removed += [path, f"{path}/*"]
         elif os.path.isabs(path):
-            is_first = text.find(name) == use.start(2) and not any(fnmatch.fnmatch(path, gone) for gone in removed)
-            pattern = re.sub(r"\$(\{.*?\}|\w*)", "*", path) + "/*" * (way == "ls" and "*" not in name)
+            is_first = text.find(name) == word.start() and not any(fnmatch.fnmatch(path, gone) for gone in removed)
+            pattern = re.sub(r"\$(\{.*?\}|\w*)", "*", path) + "/*" * (way in ("ls", "find", "du") and "*" not in name)
             found.append(Use(pattern, way in (">>", "tee -a"), "$" in path, is_first))
     return found
 
