@@ -137,9 +137,9 @@ def _pack(entries: dict[str, Any]) -> str:
 def _store(folder: str, entries: dict[str, Any], changed: dict[str, Any]) -> None:
     if len(text := _pack(entries | changed)) > _BYTES:
         number = entries.get("", 0) + 1
-        state.shared.set(f"{_key(folder)[:240]}:{number}", _pack(entries), ttl="40d")
+        state.shared.set(f"{_key(folder)[:240]}:{number}", _pack(entries))
         text = _pack({"": number, **changed})
-    state.shared.set(_key(folder), text, ttl="40d")
+    state.shared.set(_key(folder), text)
 
 
 def _check(path: str, is_listed: bool = False, known: int | None = None) -> None:
@@ -168,9 +168,9 @@ def _check_matches(pattern: str) -> None:
 
 
 def check_script(uses: list[_script.Use]) -> None:
-    """Checks the files that a script reads or extends where it first names them."""
+    """Checks the files that a script reads or extends where it first names them. A read of a computed name can mean any match."""
     for use in uses:
-        if use.is_first and not use.is_computed:
+        if use.is_first and not (use.is_computed and use.appends):
             _check_matches(use.pattern)
 
 
