@@ -79,6 +79,7 @@ type View struct {
 	Cause      queue.ID // the task whose failure made the run fail, or zero
 	Error      *queue.Error
 	Parent     queue.ID // the task that started it, or zero
+	Modules    []string // "NAME@VERSION" of the code of an unfinished run
 	// The following fields are set for runs of workflows only.
 	Workflow string
 	Version  uint32

@@ -22,7 +22,7 @@ import (
 // View returns the fields of a run that lists contain.
 func View(v *workflow.View) wire.Run {
 	r := wire.Run{ID: v.ID.String(), Kind: v.Kind, State: v.State.String(), Paused: v.Paused, TaskCount: v.Tasks, UnfinishedNodes: v.Open,
-		CreatedAt: endpoint.TimeAt(v.CreatedAt), FinishedAt: endpoint.TimeAt(v.FinishedAt), RemovedAt: endpoint.TimeAt(v.RemovedAt)}
+		CreatedAt: endpoint.TimeAt(v.CreatedAt), FinishedAt: endpoint.TimeAt(v.FinishedAt), RemovedAt: endpoint.TimeAt(v.RemovedAt), Modules: v.Modules}
 	if v.RemovedAt == workflow.WithParent {
 		r.RemovedAt = wire.Time{}
 	}

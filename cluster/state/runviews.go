@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -26,6 +27,23 @@ func (r *run) view() workflow.View {
 	return v
 }
 
+func (r *run) viewWithModules() workflow.View {
+	v, used := r.view(), runCode{}
+	if r.workflow != nil {
+		used = slices.Clone(r.workflow.code)
+	}
+	for _, s := range r.specs {
+		used = append(used, s.module)
+	}
+	for _, d := range used {
+		if d != nil && d.Workflow == nil && d.Name != queue.Builtin {
+			v.Modules = append(v.Modules, fmt.Sprintf("%s@%d", d.Name, d.Version))
+		}
+	}
+	v.Modules = slices.Compact(slices.Sorted(slices.Values(v.Modules)))
+	return v
+}
+
 // hidden reports whether a run belongs to a batch that is not accepted yet.
 func (r *run) hidden() bool { return r.progress == nil && r.workflow == nil && !r.stage.accepted }
 
@@ -46,7 +64,7 @@ func (m *Machine) Run(id queue.ID) (workflow.View, bool) {
 	if r == nil || r.hidden() {
 		return workflow.View{}, false
 	}
-	return r.view(), true
+	return r.viewWithModules(), true
 }
 
 // Runs returns all unfinished runs, ordered by id.
@@ -83,7 +101,7 @@ func (m *Machine) NewestRuns(limit int, wanted func(*workflow.View) bool) []work
 	}
 	out := make([]workflow.View, len(list))
 	for i, r := range list {
-		out[i] = r.view()
+		out[i] = r.viewWithModules()
 	}
 	return out
 }

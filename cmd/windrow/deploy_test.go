@@ -173,19 +173,32 @@ func TestRollback_restoresWorkflowsAndSchedules(t *testing.T) {
 	s.do("module show shop", "rollback to 1")
 }
 
-func TestRollback_namesCommandsThatListUnfinishedWork(t *testing.T) {
+func TestRollback_namesCommandsThatListUnfinishedWorkWithItsCode(t *testing.T) {
 	s := newShop(t)
-	const manifest = `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"ask":{"approve":{}},"pay":{"task":".pay","after":["ask"]}}}]`
-	s.push("good", manifest)
-	s.push("bad", manifest)
-	run, task := s.do("workflow run bill"), s.do("task submit shop.pay --countdown 1000h")
-	var listed outcome
-	for line := range strings.Lines(invoke(t, "", "rollback", "shop").stderr) {
-		if _, command, ok := strings.Cut(line, ": windrow "); ok {
-			listed.stderr += s.do(command)
+	const manifest = `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"ask":{"approve":{}},"pay":{"task":".pay","after":["ask"]}}},
+		{"name":"each","tasks":{"ask":{"approve":{}},"pay":{"map":{"over":[1],"do":{"task":".pay"}},"after":["ask"]}}}]`
+	code := map[string]string{} // by id
+	for i, label := range []string{"good", "bad"} {
+		s.push(label, manifest)
+		for _, start := range []string{"workflow run bill", "workflow run each", "task submit shop.pay --countdown 1000h"} {
+			code[s.do(start)] = fmt.Sprintf(" shop@%d ", i+1)
 		}
 	}
-	listed.says(t, run, task)
+	run := s.do("workflow run bill")
+	rollback := invoke(t, "", "rollback", "shop")
+	rollback.says(t, "those with shop@2 ")
+	var listed outcome
+	for line := range strings.Lines(rollback.stderr) {
+		if _, command, ok := strings.Cut(line, ": windrow "); ok {
+			listed.stderr += strings.Join(strings.Fields(s.do(command)), " ")
+		}
+	}
+	for id, version := range code {
+		listed.says(t, version+id)
+	}
+	s.do("run show "+run, "version 1 of its definition", " shop@2\n")
+	s.do("run retry " + run + " --all")
+	s.do("run show "+run, " shop@3\n")
 }
 
 func TestPush_recordsTheCommit(t *testing.T) {

@@ -47,7 +47,7 @@ Unfinished tasks and runs keep their versions. windrow module show lists the ver
 				return a.say(m, "%s version %d has the code of version %d already", m.Name, m.Version, to)
 			}
 			if current.InUseBy > 0 {
-				a.note(fmt.Sprintf("unfinished runs and tasks keep version %d: cancel or revoke those that must not continue", current.Version))
+				a.note(fmt.Sprintf("unfinished runs and tasks keep their code: cancel or revoke those with %s@%d if it must not run", m.Name, current.Version))
 				a.remark("  List the runs: windrow run list --state queued,running")
 				a.remark("  List the tasks: windrow task list --task %s --state pending,received,started,retry,deferred", m.Name)
 			}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -42,7 +43,8 @@ func runList(a *app) *cobra.Command {
 				return err
 			}
 			noteUnknown(cmd.Context(), a, c, "workflow", filter.Workflow, workflowNames)
-			t := newTable("NAME", "STATE", "LOGICAL DATE", "?CREATED", "?>TOOK", "?>TASKS", "?KIND", "ID", "REASON")
+			t := newTable("NAME", "STATE", "LOGICAL DATE", "?CREATED", "?>TOOK", "?>TASKS", "?KIND", "?CODE", "ID", "REASON")
+			t.optional[slices.Index(t.heads, "CODE")] = !slices.Contains(filter.States, wire.RunRunning) // needed after a rollback
 			return showList(a, c.Runs(cmd.Context(), filter), limit, t, a.runRow)
 		},
 	}
@@ -65,7 +67,7 @@ func (a *app) runRow(r windrow.CanvasRun) []string {
 		state = "paused"
 	}
 	return []string{runs(&r), state, logicalDate(r.LogicalDate), ago(a.now(), r.CreatedAt.Time), runTook(&r), fmt.Sprint(r.TaskCount), r.Kind,
-		a.id(r.ID), runReason(&r)}
+		strings.Join(r.Modules, ","), a.id(r.ID), runReason(&r)}
 }
 
 // logicalDate formats the date that a run stands for, in UTC and as short as

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -57,8 +58,9 @@ func (a *app) runFields(f *fields, r *windrow.CanvasRun) {
 	f.add("ID", r.ID)
 	f.add("Kind", r.Kind)
 	if r.Workflow != "" {
-		f.add("Workflow", fmt.Sprintf("%s, version %d", r.Workflow, r.Version))
+		f.add("Workflow", fmt.Sprintf("%s, version %d of its definition", r.Workflow, r.Version))
 	}
+	f.add("Code", strings.Join(r.Modules, ", "))
 	f.add("State", runState(r))
 	node, e := failedNode(r)
 	f.add("Failed step", node)

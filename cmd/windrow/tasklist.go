@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -49,7 +50,12 @@ func taskListCommand(a *app) *cobra.Command {
 				return a.listCauses(cmd, &filter, limit)
 			}
 			t := newTable("TASK", "STATE", "?QUEUE", "?>ATTEMPT", "CREATED", "?>TOOK", "ID", "REASON")
-			err = showList(a, c.Tasks(cmd.Context(), filter), limit, t, a.taskRow)
+			row, code := a.taskRow, func(v wire.Task) string { return fmt.Sprintf("%s@%d", v.Module, v.Version) }
+			if slices.Contains(filter.States, "pending") { // needed after a rollback
+				t.heads = slices.Insert(t.heads, 6, "CODE")
+				row = func(v wire.Task) []string { return slices.Insert(a.taskRow(v), 6, code(v)) }
+			}
+			err = showList(a, c.Tasks(cmd.Context(), filter), limit, t, row)
 			if _, value, named := strings.Cut(filter.Search, "="); named && err == nil && len(t.rows) == 0 && !a.json() {
 				a.remark("NAME=VALUE finds only whole names and values. To find any part: --search %q", strings.TrimSpace(value))
 			} else if filter.Search != "" && err == nil && len(t.rows) == 0 && !a.json() {

@@ -115,3 +115,13 @@ test('a result shows all digits of a long number', async (t) => {
   t.after(close);
   await page.getByText('12345678901234567', { exact: true }).waitFor();
 });
+
+test('an unfinished run shows the versions of its code', async (t) => {
+  const run = { id: 'r1', kind: 'task', state: 'running', created_at: new Date(), task_count: 1, unfinished_nodes: 1, tasks: {},
+    modules: ['mail@1', 'shop@3'] };
+  const fixture = await startFixture({ 'GET runs/:id': JSON.stringify(run) });
+  t.after(fixture.close);
+  const { page, close } = await open(fixture.origin, { path: '#/runs/r1?view=details' });
+  t.after(close);
+  await page.getByText('mail@1, shop@3').waitFor();
+});

@@ -462,6 +462,8 @@ class Run(_Run, total=False):
     """tick of the schedule; omitted if the run was started manually"""
     calls: list[str]
     """names of the first few tasks, as `MODULE.TASK`"""
+    modules: list[str]
+    """code with which an unfinished run starts its tasks, as `MODULE@VERSION`"""
     labels: dict[str, str]
     trace_id: str
     """of the OpenTelemetry trace that the run belongs to"""

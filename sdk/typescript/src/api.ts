@@ -1310,6 +1310,8 @@ export interface Run {
   tick?: Time;
   /** names of the first few tasks, as "MODULE.TASK" */
   calls?: string[];
+  /** code with which an unfinished run starts its tasks, as "MODULE@VERSION" */
+  modules?: string[];
   labels?: Record<string, string>;
   /** of the OpenTelemetry trace that the run belongs to */
   trace_id?: string;

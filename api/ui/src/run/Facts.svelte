@@ -50,7 +50,8 @@
   <dl class="facts">
     <dt>ID</dt>
     <dd><span class="mono">{run.id}</span> <Copy text={run.id} label="Copy ID" /></dd>
-    {#if run.workflow}<dt>Workflow</dt><dd><a href={route.href('workflows', run.workflow, { view: 'definition', version: run.version })}>{run.workflow}, version {run.version}</a></dd>{/if}
+    {#if run.workflow}<dt>Workflow</dt><dd><a href={route.href('workflows', run.workflow, { view: 'definition', version: run.version })}>{run.workflow}, version {run.version} of its definition</a></dd>{/if}
+    {#if run.modules}<dt>Code</dt><dd>{run.modules.join(', ')}</dd>{/if}
     {#if run.schedule}<dt>Schedule</dt><dd><a href={route.href('calendar', run.schedule)}>{run.schedule}</a></dd>{/if}
     {#if run.parent}<dt>Started by</dt><dd><a href={route.href('tasks', run.parent)}>the task that contains it</a></dd>{/if}
     {#if run.cause}<dt>Cause</dt><dd><a href={route.href('tasks', run.cause)}>the task that failed</a></dd>{/if}
