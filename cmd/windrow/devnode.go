@@ -66,9 +66,9 @@ func startNode(ctx context.Context, a *app, address netip.AddrPort) (stop func()
 		return nil, usagef("no node runs at %s, and windrowd is not installed: put it beside windrow, or set WINDROW_SERVER", address)
 	}
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	raft := cmp.Or(os.Getenv("WINDROW_RAFT_ADDR"), netip.AddrPortFrom(address.Addr(), address.Port()+raftPortOffset).String())
 	//nolint:gosec // the user's own environment gives one argument, and no shell reads it
-	node := exec.CommandContext(running, program, "--data-dir", project.NodeData, "--log-level", "warn", "--http-addr", address.String(),
-		"--raft-addr", cmp.Or(os.Getenv("WINDROW_RAFT_ADDR"), netip.AddrPortFrom(address.Addr(), address.Port()+raftPortOffset).String()))
+	node := exec.CommandContext(running, program, "--data-dir", project.NodeData, "--log-level", "warn", "--http-addr", address.String(), "--raft-addr", raft)
 	node.Stderr, node.WaitDelay = a.errs, nodeStopTime
 	node.Cancel = func() error { return node.Process.Signal(syscall.SIGTERM) }
 	if err := node.Start(); err != nil {
@@ -96,6 +96,7 @@ func startNode(ctx context.Context, a *app, address netip.AddrPort) (stop func()
 	}
 	_ = os.WriteFile(filepath.Join(project.NodeData, ".gitignore"), []byte("*\n"), 0o600) // the node works without it
 	a.note("started a node with its data in ./" + project.NodeData + ". It stops with this command")
+	a.note("the node also listens on " + raft + ". If you need that port, set WINDROW_RAFT_ADDR to another address")
 	return stop, nil
 }
 

@@ -27,7 +27,7 @@ func TestDev_startsANodeAndStopsIt(t *testing.T) {
 		dev := exec.CommandContext(t.Context(), testnode.CommandLine(t), "dev", "echo.wasm", "--once", "--task", "main", "--input", "4711", "--server", server)
 		dev.Dir, dev.Env = dir, append(testnode.Env(t), "PATH="+dir, "WINDROW_RAFT_ADDR="+raft)
 		out, err := dev.CombinedOutput()
-		for _, want := range []string{"started a node", version, "4711"} {
+		for _, want := range []string{"started a node", "also listens on " + raft, version, "4711"} {
 			if err != nil || !strings.Contains(string(out), want) {
 				t.Fatalf("want %q: %v\n%s", want, err, out)
 			}

@@ -110,7 +110,7 @@ func TestOwn_staysRefusedInAllowedRanges(t *testing.T) {
 	node := netip.MustParseAddrPort("10.0.0.1:8080")
 	g := Guard{Allow: allow, Own: func(to netip.AddrPort) bool { return to == node }}
 	for addr, fine := range map[string]bool{"10.0.0.1:8080": false, "[::ffff:10.0.0.1]:8080": false, "10.0.0.1:5432": true, "10.0.0.2:8080": true} {
-		if err := g.Control("tcp4", addr, nil); (err == nil) != fine {
+		if err := g.Control("tcp4", addr, nil); (err == nil) != fine || !fine && !strings.Contains(err.Error(), "another port") {
 			t.Errorf("%s: %v", addr, err)
 		}
 	}

@@ -136,7 +136,7 @@ func (g *Guard) checkPort(to netip.AddrPort) error {
 		return err
 	}
 	if g.Own != nil && g.Own(netip.AddrPortFrom(to.Addr().Unmap().WithZone(""), to.Port())) {
-		return fmt.Errorf("%w: %s is a node of this cluster", ErrRefused, to)
+		return fmt.Errorf("%w: %s is the HTTP or Raft address of a node of this cluster: give your service another port", ErrRefused, to)
 	}
 	return nil
 }
