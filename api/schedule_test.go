@@ -158,6 +158,22 @@ func TestCatchupBeginsAtStart(t *testing.T) {
 	}
 }
 
+func TestCatchupOfLastTick(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	last := time.Now().Add(-30 * time.Minute).UTC().Truncate(time.Second)
+	rule := `{"every":"1h","task":"etl.load","catchup":true,"misfire":"once","start":"` + last.Add(-3*time.Hour).Format(time.RFC3339) + `"`
+	b.do("PUT", "/v1/schedules/new", rule+"}").ok(201, &wire.Schedule{})
+	b.do("PUT", "/v1/schedules/paused", rule+`,"start_paused":true}`).ok(201, &wire.Schedule{})
+	b.do("POST", "/v1/schedules/paused/resume", "").ok(200, &wire.Schedule{})
+	for _, name := range []string{"new", "paused"} {
+		v, _ := b.node.Server().Schedule(workflow.ScheduleName{Namespace: b.ns, Name: name})
+		if v.Next != last.UnixNano() && v.LastTick != last.UnixNano() {
+			t.Errorf("%s: got %+v, want the tick %s", name, v, last)
+		}
+	}
+}
+
 func TestNextIsATask(t *testing.T) {
 	t.Parallel()
 	b := start(t)

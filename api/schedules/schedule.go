@@ -98,7 +98,7 @@ func (h *Handlers) Control(req *endpoint.Request, cmd *command.ControlSchedule) 
 		cmd.Keep = len(v.NextTickRun) > 0 // the task has chosen the next tick
 		if rule, d, ok := submit.RuleOf(&v); ok && !cmd.Pause {
 			cmd.Keep, _, _ = d.Policy()
-			d.Catchup = false
+			d.Catchup = d.Catchup && !cmd.Keep
 			cmd.Next = d.First(rule, time.Now().UnixNano(), v.LastTick)
 		}
 		r, index, err := h.backend.Propose(req.Context, cmd)

@@ -30,11 +30,11 @@ func (d *Definition) Policy() (all bool, grace int64, err error) {
 	default:
 		return false, 0, fault("misfire", `%q is unknown: use "once", "skip" or "all"`, clip(d.Misfire))
 	}
-	if d.Catchup && d.Misfire != "" && d.Misfire != MisfireAll {
-		return false, 0, fault("catchup", `cannot be used together with misfire %q: catchup means misfire "all"`, d.Misfire)
+	if d.Catchup && d.Misfire == MisfireSkip {
+		return false, 0, fault("catchup", `cannot be used together with misfire %q: use "all" or "once"`, d.Misfire)
 	}
 	span, err := parseSpan("misfire_grace", d.MisfireGrace, 0, MaxGrace)
-	return d.Catchup || d.Misfire == MisfireAll, int64(span), err
+	return d.Catchup && d.Misfire == "" || d.Misfire == MisfireAll, int64(span), err
 }
 
 // First returns the first tick of a schedule that starts at now and has already
@@ -42,7 +42,11 @@ func (d *Definition) Policy() (all bool, grace int64, err error) {
 // returns 0 if there is none.
 func (d *Definition) First(s Schedule, now, seen int64) int64 {
 	after := time.Unix(0, max(now, seen))
-	if d.Catchup && !s.start.IsZero() {
+	if d.Catchup && d.Misfire == MisfireOnce {
+		if last, ok := prev(s.ticks, time.Unix(0, now+1)); ok {
+			after = time.Unix(0, max(last.UnixNano()-1, seen))
+		}
+	} else if d.Catchup && !s.start.IsZero() {
 		after = s.start.Add(-1)
 		if seen >= after.UnixNano() {
 			after = time.Unix(0, seen)
