@@ -42,6 +42,7 @@ type Requested struct {
 	Given        []string `json:"given,omitempty"` // names of parameters
 	DataInterval bool     `json:"own_interval,omitempty"`
 	RerunOf      string   `json:"rerun_of,omitempty"`
+	Undated      bool     `json:"undated,omitempty"`
 }
 
 func (m *WorkflowRunMeta) encode() ([]byte, error) {
@@ -74,7 +75,7 @@ func (s *Submitter) StartRun(ctx context.Context, d *command.Document, in *wire.
 	if m.Params, err = schema.Check(doc.Params, in.Params); err != nil {
 		return nil, err
 	}
-	m.Requested = Requested{memberNames(in.Params), in.DataIntervalStart != nil || in.DataIntervalEnd != nil, cmp.Or(in.RerunOf, in.Again)}
+	m.Requested = Requested{memberNames(in.Params), in.DataIntervalStart != nil || in.DataIntervalEnd != nil, cmp.Or(in.RerunOf, in.Again), in.LogicalDate == nil}
 	m.setDates(s.ownRule(d.Namespace, d.Name), in)
 	switch {
 	case m.DataIntervalEnd.Before(m.DataIntervalStart.Time):
