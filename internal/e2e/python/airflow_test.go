@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -126,7 +127,7 @@ func runDAG(t *testing.T, c *windrow.Client, name string) *windrow.CanvasRun {
 
 // startDAG runs a DAG to its end.
 func startDAG(ctx context.Context, c *windrow.Client, name string) (*windrow.CanvasRun, error) {
-	started, err := c.StartWorkflow(ctx, name, windrow.WorkflowStart{Params: []byte(exampleParams[name])})
+	started, err := c.StartWorkflow(ctx, name, windrow.WorkflowStart{Params: []byte(exampleParams[name]), LogicalDate: &wire.Time{Time: time.Now()}})
 	if err != nil {
 		return nil, err
 	}

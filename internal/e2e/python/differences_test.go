@@ -46,6 +46,8 @@ var refusedCases = map[string]string{
 	"files_many":              "another run",
 	"files_by_variable":       "another run",
 	"files_computed":          "another run",
+	"files_unknown_path":      "another run",
+	"files_nested":            "another run",
 	"files_of_other_run":      "another run",
 	"files_of_other_shell":    "another run",
 	"files_listed":            "another run",

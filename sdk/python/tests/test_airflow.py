@@ -118,7 +118,8 @@ class Airflow(unittest.TestCase):
                 make("none", None)
             """
         )
-        self.assertEqual(found["cron"]["schedule"], {"cron": "0 0 * * *", "timezone": "UTC", "start": "2027-01-02T00:00:00+00:00"})
+        last_tick = {"catchup": True, "misfire": "once", "start_paused": True}
+        self.assertEqual(found["cron"]["schedule"], {"cron": "0 0 * * *", "timezone": "UTC", "start": "2027-01-02T00:00:00+00:00", **last_tick})
         self.assertEqual(found["delta"]["schedule"]["every"], "14400s")
         self.assertEqual(found["assets"]["schedule"], {"assets": {"any": ["a", {"all": ["b", "c"]}]}})
         self.assertNotIn("schedule", found["none"])
@@ -562,21 +563,23 @@ class Airflow(unittest.TestCase):
         )
         self.assertEqual(out.splitlines(), ["done [600, 600]", "['found', 1] [0, 30, 30]"])
 
-    def test_runs_of_assets_have_no_date(self):
+    def test_runs_without_a_date(self):
         out = run(
             """
                 _entry.load("job", ".")
-                one_run(type="asset")
-                print(testing.run("job.read").result)
+                for fields in ({"type": "asset"}, {"undated": True}):
+                    one_run(**fields)
+                    print(testing.run("job.read").result, "--date" in testing.run("job.need").error.message)
             """,
             job="""
                 from airflow.sdk import DAG, Asset, task
 
                 with DAG("job", schedule=Asset("a")):
                     task(lambda dag_run, ds=None: [ds, dag_run.logical_date], task_id="read")()
+                    task(lambda day: day, task_id="need")("{{ ds }}")
             """,
         )
-        self.assertEqual(out, "[None, None]\n")
+        self.assertEqual(out, "[None, None] True\n" * 2)
 
     def test_names_of_old_versions_and_unknown_names(self):
         out = run("""
@@ -692,6 +695,26 @@ class Airflow(unittest.TestCase):
         )
         self.assertEqual(out.splitlines(), ["7 1", "7 1", "7 3", "up_for_retry"])
 
+    def test_lost_workers_use_tries(self):
+        out = run(
+            """
+                _entry.load("job", ".")
+                one_run()
+                import job, windrow
+                for delivery in (2, 3, 4):
+                    type(windrow.context).redelivered, type(windrow.context).delivery = True, delivery
+                    print(testing.run("job.load").error.retry, *job.seen)
+            """,
+            job="""
+                from airflow.sdk import DAG, task
+
+                seen = []
+                with DAG("job"):
+                    task(lambda ti: seen.append(ti.try_number) or 1 / 0, task_id="load", retries=2, on_failure_callback=lambda c: seen.append("end"))()
+            """,
+        )
+        self.assertEqual(out.splitlines(), ["None 2", "False 2 3 end", "False 2 3 end end"])
+
     def test_state_changes_only_with_success(self):
         out = run(
             """
@@ -752,6 +775,7 @@ class Airflow(unittest.TestCase):
         for text, error in {
             "class Tell(AirflowPlugin): listeners = [print]": "calls no listeners",
             "def f(): ...\nwith DAG('job'): task.virtualenv(f, requirements=['six==0.9'])()": "pins six 0.9",
+            "def f(): ...\nwith DAG('job'): task.virtualenv(f, python_version='3.8')()": "asks for Python 3.8",
         }.items():
             with self.assertRaisesRegex(AssertionError, error):
                 workflows(job="from airflow.sdk import DAG, task\nfrom airflow.plugins_manager import AirflowPlugin\n" + text)
@@ -765,6 +789,16 @@ class Airflow(unittest.TestCase):
             print(_placeholder.is_read(), _placeholder.PLACEHOLDER in hook.get_uri(), _placeholder.is_read())
         """)
         self.assertEqual(out.split(), ["False", "True", "True"])
+
+    def test_scripts_that_can_read_anything(self):
+        unknown = ["F=$(echo /a); echo $F; cat $F", "cd `dirname /a/b`; ls", "bash a", "/a/b.sh ", "cd /a && ./b", ". /a", "echo a | xargs cat", "cat a | sh"]
+        known = ["#!/bin/bash\n/bin/cat \\\n /a", "F=$(mktemp); cat $F", "F=$(date); echo > $F; cat $F", "awk '{print $1}' /a | grep $(date)", "jq . /a"]
+        known += ["for f in /a/*; do cat $f; done", "for n in $(seq 3); do echo $n; done", "bash -c 'echo a'", "sha256sum /a"]
+        out = run(f"""
+            from windrow.airflow._script import can_read_anything
+            print(json.dumps([script for script in {unknown + known} if can_read_anything(script, dict())]))
+        """)
+        self.assertEqual(json.loads(out), unknown)
 
     def test_files_of_scripts(self):
         scripts = {

@@ -41,6 +41,9 @@ def _python(module: Any) -> None:
     @functools.wraps(create)
     def check_packages(self: Any, *args: Any, python_version: Any = None, use_dill: bool = False, **kwargs: Any) -> None:
         create(self, *args, **kwargs)
+        wanted, own = str(python_version or self.python_version or 3), f"3.{sys.version_info.minor}"
+        if ".".join(wanted.split(".")[:2]) not in ("3", own):
+            _refused.refuse(f"{self.task_id} asks for Python {wanted}, but all tasks run on {own}", "remove python_version if the function works there")
         for line in "\n".join(map(str, self.requirements)).splitlines():
             name = re.match(r"\s*([A-Za-z0-9][\w.-]*)", line)
             if name and not line.endswith(".txt") and name[1] != "apache-airflow" and not _is_installed(name[1]):

@@ -6,6 +6,7 @@ import contextlib
 import copy
 import datetime
 import os
+import re
 import time
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
@@ -22,7 +23,7 @@ from ._exceptions import AirflowException, AirflowRescheduleException, AirflowTa
 from ._mapping import is_mappable
 from ._operator import XComArg, expansion_of
 
-
+_DATE_NAME = re.compile(r"'([dt]s(_nodash\w*)?|logical_date|data_interval_\w+)'")
 _MOMENT = datetime.timedelta(minutes=1)
 """A date within this time was read from the clock."""
 
@@ -69,7 +70,23 @@ def _waiting_inside(ti: Any) -> Iterator[None]:
     ti.pushed.save()
     with _disk.paused():
         yield
-    ti.try_number = attempt.retries + 1  # an attempt that was killed continues here
+    ti.try_number = _try_number()  # an attempt that was killed continues here
+    _check_tries(ti)
+
+
+def _losses() -> int:
+    return attempt.delivery - attempt.attempt if attempt.redelivered else 0
+
+
+def _try_number() -> int:
+    """In Airflow, a lost worker uses a try. The cluster counts losses and retries separately."""
+    return attempt.retries + _losses() + 1
+
+
+def _check_tries(ti: Any) -> None:
+    if _losses() and ti.try_number > ti.max_tries + 1:
+        ti.try_number = ti.max_tries + 1
+        raise Fatal("lost workers have used the remaining tries of the task: run it again, or raise its retries")
 
 
 def counter(task: Any) -> Callable[[], list[int]]:
@@ -92,14 +109,14 @@ def _report_losses(task: Any, call: dict[str, Any]) -> None:
         return
     reported = _context.Store("airflow:lost", "30d")
     error = {"type": "worker_lost", "message": "the worker's session ended during the attempt"}
-    for number in range(reported.get(attempt.task_id, 0), attempt.delivery - attempt.attempt):
+    for number in range(reported.get(attempt.task_id, 0), min(_losses(), task.retries - attempt.retries)):
         reported.set(attempt.task_id, number + 1)
-        killed(task, "up_for_retry")({"id": attempt.task_id, "retries": attempt.retries, "kwargs": call, "error": error})
+        killed(task, "up_for_retry")({"id": attempt.task_id, "retries": attempt.retries + number, "kwargs": call, "error": error})
         _state.discard()
 
 
 def _start(task: Any, call: dict[str, Any]) -> Any:
-    ti: Any = RuntimeTaskInstance(task, attempt.task_id, attempt.retries + 1, call)
+    ti: Any = RuntimeTaskInstance(task, attempt.task_id, _try_number(), call)
     ti.progress = _waiting.Progress.load(ti.try_number)
     ti.is_resumed = bool(ti.progress.reschedules or ti.progress.deferral)
     if ti.is_resumed:
@@ -133,6 +150,7 @@ def _is_excluded(task: Any, run: Any) -> bool:
 def _run(task: Any, ti: Any) -> Any:
     context = ti.get_template_context()
     try:
+        _check_tries(ti)
         try:
             with _sqlalchemy.checked(ti.dag_run):
                 _finish(task, ti, context, _execute(_prepare(task, ti, context), ti, context))
@@ -243,6 +261,10 @@ def _failed(ti: Any, error: BaseException) -> BaseException:
         outcome = _retry.outcome(task.retry_policy, outcome, context)
     if not isinstance(outcome, Skip):
         context["exception"] = error
+    if ti.logical_date is None and type(outcome).__name__ in ("KeyError", "TypeError", "UndefinedError") and _DATE_NAME.search(str(error)):
+        outcome = AirflowException(f"{error!r}. As in Airflow 3, this run has no logical date. To start one that has: windrow workflow run NAME --date TIME")
+    if _losses() and ti.try_number > ti.max_tries and not isinstance(outcome, (Skip, Cancelled, Fatal, _unavailable.Stop)):
+        outcome = Fatal(str(outcome))  # the cluster would try again
     is_last = isinstance(outcome, (Cancelled, Fatal, _unavailable.Stop)) or ti.try_number > ti.max_tries
     _end(ti, "skipped" if isinstance(outcome, Skip) else "failed" if is_last else "up_for_retry")
     _state.discard()

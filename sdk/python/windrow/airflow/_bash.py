@@ -27,6 +27,8 @@ def run(script: str, env: Any, cwd: str | None) -> tuple[int, str]:
     folder = f"/tmp/airflowtmp{_running.context['ti'].id}"
     uses = _script.uses(script, given, cwd or folder)
     _disk.check_script(uses)
+    if _script.can_read_anything(script, given):
+        _disk.check_folders_of_dag()
     known, own = len(_shared_files.received), _disk.own_changes(script, uses)
     # As in Airflow, it starts in a temporary folder. The space keeps empty lines at the end of the output.
     script = f"mkdir -p {folder}; cd {shlex.quote(cwd or folder)} && bash -c {shlex.quote(script)}; set -- $?; cd /; rm -rf {folder}; printf ' '; exit $1"

@@ -63,7 +63,7 @@ class Workflow:
     def __init__(self, dag: Any) -> None:
         self.dag, self.name = dag, _ids.workflow(dag.dag_id)
         _runs.known[dag.dag_id] = dag
-        dates = "ds is the start of the data interval" if dag.version.major == 2 else "ds is the time at which a run is due, but manual runs always have one"
+        dates = "ds is the start of the data interval" if dag.version.major == 2 else "ds is the time at which a run is due, and manual runs need --date for it"
         _note(f"DAGs follow the rules of Airflow {dag.version.major} ({dates}), because {dag.version.reason}. To choose, set AIRFLOW_VERSION in [tool.windrow.env]")
         for task in dag.tasks:
             for own in [task, *(task.body if isinstance(task, Loop) else ())]:
@@ -129,14 +129,14 @@ class Workflow:
     def _schedule(self) -> dict[str, Any]:
         dag = self.dag
         schedule = {**_timetables.schedule(dag), **({"assets": _assets.rule(dag.assets)} if dag.assets else {})}
-        if schedule.keys() & {"cron", "every"} and not dag.catchup:
-            _note("with catchup=False, a new DAG waits for its next tick. Airflow would also run it for the last one")
+        if schedule.keys() & {"cron", "every"} and "catchup" not in schedule:
+            _note("without a start_date, a new or resumed DAG waits for its next tick. Airflow can also run it for the last one")
         if "every" in schedule and not dag.catchup:
             _note("the ticks of a timedelta count from the start_date. With catchup=False, those of your Airflow can be at other times: use a cron expression")
         is_paused = dag.is_paused_upon_creation
-        if is_paused is None and dag.schedule == "@once":
+        if is_paused is None and (dag.schedule == "@once" or "misfire" in schedule):
             if is_paused := conf.getboolean("core", "dags_are_paused_at_creation", True):
-                _note("new DAGs with @once start paused, because your Airflow may have run them: windrow workflow resume NAME")
+                _note("new DAGs with @once or catchup=False start paused, because they would repeat the last run of your Airflow: windrow workflow resume NAME")
         elif is_paused is None:  # Airflow pauses all new DAGs
             is_unasked = bool(dag.catchup and not dag.is_catchup_set and dag.start_date and schedule.keys() - {"assets"})
             is_paused = conf.getboolean("core", "dags_are_paused_at_creation", is_unasked)

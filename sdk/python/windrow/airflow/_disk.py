@@ -16,6 +16,7 @@ import json
 import os
 import re
 import sys
+import urllib.parse
 import zlib
 from collections.abc import Iterator
 from typing import Any, NoReturn
@@ -174,6 +175,18 @@ def check_script(uses: list[_script.Use]) -> None:
             _check_matches(use.pattern)
 
 
+def _index() -> str:
+    """Returns the name of a folder that does not exist. Its entries are the quoted folders that the runs of the DAG have changed."""
+    return f"dag:{_ti.dag_id}"
+
+
+def check_folders_of_dag() -> None:
+    """Checks all files in the folders that the DAG has changed, for a script whose text does not show what it reads."""
+    for folder in map(urllib.parse.unquote, () if _is_off() else _entries(_index())):
+        for name in _entries(folder):
+            _check(os.path.join(folder, name))
+
+
 def own_changes(script: str, uses: list[_script.Use]) -> dict[str, str | None]:
     """Returns what the attempt has changed of the files that a script names."""
     changes = _shared_files.changes() if _has_written else {}
@@ -211,6 +224,8 @@ def _record(changes: dict[str, str | None], has_failed: bool) -> None:
         folders.setdefault(os.path.dirname(path), {})[path] = version
     if len(folders) > _FOLDERS:
         _stop(f"the task has changed more than {_FOLDERS} folders, so Windrow cannot check whether other runs miss their files")
+    names = (urllib.parse.quote(os.fsencode(folder), safe="") for folder in folders)
+    folders[_index()] = {name: _shared_files.FOLDER for name in names if name not in _entries(_index())}
     for folder, paths in folders.items():
         for start in range(0, len(paths), _BATCH):
             while True:

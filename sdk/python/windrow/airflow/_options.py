@@ -38,8 +38,7 @@ def of_call(task: Any) -> dict[str, Any]:
             "factor": 2 if factor is True else factor or 1,
             **({"max_backoff": span(task.max_retry_delay)} if task.max_retry_delay else {}),
         }
-    else:
-        options["max_deliveries"] = 1
+    options["max_deliveries"] = min((task.retries or 0) + 1, 10_000)
     if task.pool != "default_pool":
         options |= {"pool": task.pool, "pool_slots": task.pool_slots}
     return {name: value for name, value in options.items() if value is not None}

@@ -23,9 +23,6 @@ known: dict[str, Any] = {}
 RUN_ID = "airflow_run_id"
 """The label of a run whose id a task has chosen."""
 
-UNDATED = "airflow_undated"
-"""The label of a run that a task has started without a logical date."""
-
 _STATES = {"received": "queued", "started": "running", "retry": "up_for_retry", "failure": "failed", "revoked": "failed", "pending": None}
 _TYPES = {"child": "manual", "asset": "asset_triggered"}
 _INSTANT = datetime.timedelta(microseconds=1)
@@ -62,7 +59,7 @@ class DagRun:
         is_scheduled = kind in ("scheduled", "backfill")
         self.data_interval_start, self.data_interval_end = self._interval(origin, is_scheduled)
         self.date = self.logical_date = self.execution_date = self.data_interval_start if is_scheduled else self.tick
-        if not self.is_old and (kind == "asset_triggered" or UNDATED in origin.get("labels", ())):
+        if not self.is_old and (kind == "asset_triggered" or origin.get("undated")):
             self.logical_date = self.execution_date = self.data_interval_start = self.data_interval_end = None
         self.run_after = self.tick if is_scheduled else self.queued_at
         made = self.generate_run_id(self.run_type, self.logical_date if self.is_old else self.run_after)

@@ -16,6 +16,12 @@ _USE = re.compile(
 )
 _OPERAND = re.compile(rf"(?<![^\s<>])(?!-){_WORD}")
 _KEEPS_CONTENT = re.compile(r"\b(?:mkdir|touch) [^;&|\n]*")
+_FURTHER_CODE = re.compile(
+    r"(?:^|[;&|(]|\b(?:if|then|else|do|exec|time|env|timeout \w+|sh -c) )[ \t]*"
+    r"(?:(?:\S*/)?(?:ba)?sh(?![\w.-]| +-\w*c )|(?:source|\.) +[\w./$~]|(?:eval|xargs) |(?!(?:/usr)?/bin/)(?:\.*|\$\{[#\w]+\})/\w|[\w./-]+\.sh\b)",
+    re.MULTILINE,
+)
+_NO_PATH = re.compile(r"\$(?!\{)|\$\{(?:#temporary\d+|\d+|NF|PWD)\}")  # new files, the folder of the start, and parts of awk and sed
 
 
 class Use(NamedTuple):
@@ -25,6 +31,20 @@ class Use(NamedTuple):
     """The pattern has wildcards for the parts that only the shell knows."""
     is_first: bool
     """The script has not named or removed the file before, so it cannot have replaced it."""
+
+
+def can_read_anything(script: str, env: dict[str, str]) -> bool:
+    """Reports whether a script runs further code, or reads a path of which only the shell knows the start."""
+    text = _expand(script.replace("\\\n", " "), env)
+    listed = tuple(f"${{{name}}}" for name in re.findall(r"\bfor (\w+) in [^$;\n]*[;\n]", text))
+    for use in _USE.finditer(text):
+        way, names = (use[1] or use[3]).split()[0], _OPERAND.findall(use[2] or use[4])
+        for name in names[way.endswith(("grep", "sed", "awk", "jq")) :]:  # their first operand is no file
+            is_unknown = name.startswith("$") and not name.startswith(listed) and not _NO_PATH.match(name)
+            is_read = way != "rm" and (way != "for" or "*" in name)
+            if is_unknown and is_read and not re.search(rf"(?:(?<!>)>| -o) *{re.escape(name)}(?!{_WORD})", text[: use.start()]):
+                return True
+    return bool(_FURTHER_CODE.search(re.sub(r"(?m)^\s*#.*", "", text)))
 
 
 def uses(script: str, env: dict[str, str], folder: str) -> list[Use]:
@@ -57,6 +77,6 @@ def _expand(script: str, env: dict[str, str]) -> str:
     text = re.sub("[\"']", "", script)
     while found := _COMMAND.search(text):
         start = max(text.rfind(mark, 0, found.start()) for mark in ";&\n") + 1
-        number = numbers.setdefault(found[0], len(numbers))
+        number = "temporary" * ("mktemp" in found[0]) + str(numbers.setdefault(found[0], len(numbers)))
         text = f"{text[:start]}{found[0].removeprefix('$')[1:-1]};{text[start : found.start()]}${{#{number}}}{text[found.end() :]}"
     return _KEEPS_CONTENT.sub("", _VARIABLE.sub(replace, text))

@@ -283,6 +283,8 @@ def schedule(dag: Any) -> dict[str, Any]:
     if not isinstance(timetable, Ticks):
         return {}
     fields = {**(timetable._rule() or {}), **({"catchup": True} if dag.catchup and dag.start_date else {})}
+    if not dag.catchup and (dag.start_date or isinstance(timetable, CronDataIntervalTimetable)):
+        fields |= {"catchup": True, "misfire": "once"}
     if dag.start_date:
         fields["start"] = timetable._tick(timetable._align_to_next(dag.start_date)).isoformat()
     if dag.end_date:

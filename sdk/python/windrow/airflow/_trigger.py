@@ -13,8 +13,7 @@ from ._runs import DagRun
 
 
 def _start(dag_id: str, run_id: str, conf: Any, logical_date: Any, note: str | None = None) -> str:
-    labels = {_runs.RUN_ID: run_id, **({} if logical_date else {_runs.UNDATED: "true"})}
-    request = {"params": conf or {}, "logical_date": logical_date, "labels": labels, "note": note}
+    request = {"params": conf or {}, "logical_date": logical_date, "labels": {_runs.RUN_ID: run_id}, "note": note}
     return _runs.ask(_host.TRIGGER, workflow=_ids.workflow(dag_id), **request).decode()
 
 

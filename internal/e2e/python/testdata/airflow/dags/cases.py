@@ -1015,6 +1015,16 @@ def files_computed(see):
 
 
 @case({}, {"date": "2026-03-05T00:00:00Z"})
+def files_unknown_path(see):
+    with_file(see, "unknown", "F=$(echo /tmp/$NAME); echo x >> $F; wc -l < $F")
+
+
+@case({}, {"date": "2026-03-05T00:00:00Z"})
+def files_nested(see):
+    with_file(see, "nested", "echo 'echo x >> $1; wc -l < $1' > add.sh; bash add.sh /tmp/$NAME")
+
+
+@case({}, {"date": "2026-03-05T00:00:00Z"})
 def files_computed_anew(see):
     with_file(see, "anew", "F=/tmp/$NAME.a$(echo 1); G=/tmp/$NAME.b$(echo {{ ds }}); echo x > $F; echo y >> $F; echo z >> $G; cat $F $G | wc -l")
 
