@@ -149,8 +149,8 @@ func TestCatchupBeginsAtStart(t *testing.T) {
 	var s wire.Schedule
 	begin := time.Now().Add(-3 * time.Hour).UTC().Truncate(time.Hour)
 	b.do("PUT", "/v1/schedules/s", `{"every":"1h","task":"etl.load","catchup":true,"start":"`+begin.Format(time.RFC3339)+`"}`).ok(201, &s)
-	if !s.NextFires[0].Equal(begin) {
-		t.Fatalf("%s, want %s", s.NextFires[0], begin)
+	if want := begin.Add(time.Duration(s.Fired) * time.Hour); !s.NextFires[0].Equal(want) { // ticks can fire before the response is read
+		t.Fatalf("%+v, want %s", s, want)
 	}
 	b.do("PUT", "/v1/schedules/t", `{"every":"1h","task":"etl.load","start":"`+begin.Format(time.RFC3339)+`"}`).ok(201, &s)
 	if !s.NextFires[0].After(time.Now()) {
