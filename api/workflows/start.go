@@ -2,7 +2,6 @@ package workflows
 
 import (
 	"net/http"
-	"time"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/runs"
@@ -23,9 +22,6 @@ func (h *Handlers) startWorkflow(req *endpoint.Request) error {
 	}
 	if err := h.runs.CopyFrom(req.Namespace, req.Name, &in); err != nil {
 		return err
-	}
-	if in.LogicalDate == nil && req.HTTP.Get("Origin") != "" { // as in Airflow 3, runs from the web UI count as dated
-		in.LogicalDate = &wire.Time{Time: time.Now()}
 	}
 	start, err := h.submitter.StartRun(req.Context, &d, &in, req.User())
 	if err != nil {

@@ -47,7 +47,8 @@
     busy = true;
     fault = '';
     try {
-      const body = { params: form?.value(), note: note || undefined, logical_date: logical ? new Date(logical).toISOString() : undefined, rerun_of: old?.id };
+      const date = logical ? new Date(logical) : old ? undefined : new Date(); // as in Airflow 3, whose runs have none otherwise
+      const body = { params: form?.value(), note: note || undefined, logical_date: date?.toISOString(), rerun_of: old?.id };
       const { id } = await client.post(`workflows/${encodeURIComponent(name)}/runs`, body);
       toasts.show(`Started ${name}`);
       name = '';
