@@ -63,6 +63,12 @@ func TestSearch_readsArgumentsButNotRedactedOnes(t *testing.T) {
 		"customer_id":                nil,
 		"hunter2":                    nil,
 		`token="h`:                   nil,
+
+		"region=bavaria name=müller":               {`customer_id={"name": "Müller"}`},
+		"name=müller, office=İzmir region=bavaria": {`customer_id={"name": "Müller"}`},
+		"token=*** customer_id=4711":               {redacted},
+		"customer_id=4711 token=hunter2":           nil,
+		"customer_id=4711 region=bavaria":          nil,
 	} {
 		if got := b.search(text); !slices.Equal(got, want) {
 			t.Errorf("%s finds %q, want %q", text, got, want)

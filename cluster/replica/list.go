@@ -189,7 +189,7 @@ func (l *lister) matches(v *queue.View) bool {
 	if !f.TakesError(v) || f.MinDuration != 0 && v.Duration(l.now) < f.MinDuration {
 		return false
 	}
-	return (len(f.Labels) == 0 || l.labelled(v.ID)) && (f.Text == "" || l.contains(v))
+	return (len(f.Labels) == 0 || l.labelled(v.ID)) && (f.Text == "" || l.contains(v, f.Text))
 }
 
 // takesSpec reports whether tasks with a spec can match a filter.
@@ -214,21 +214,22 @@ func (r *Replica) UpcomingTasks(ctx context.Context, f queue.Filter, next queue.
 	return list, rest, err
 }
 
-// contains reports whether a task has the text of the filter in its name, its call, its error, a label or its id.
-func (l *lister) contains(v *queue.View) bool {
-	if v.Contains(l.f.Text) {
+// contains reports whether a task has a text, or each NAME=VALUE of it, in its name, its call, its error, a label or its id.
+func (l *lister) contains(v *queue.View, text string) bool {
+	pairs := severalPairs.FindStringSubmatch(text)
+	if v.Contains(text) || pairs != nil && l.contains(v, pairs[2]) && l.contains(v, pairs[1]) {
 		return true
 	}
 	p := l.r.knownArguments(v.ID)
 	var labels map[string]string
 	if p.Labels != nil && json.Unmarshal(p.Labels, &labels) == nil {
 		for name, value := range labels { // order: any match counts
-			if queue.Finds(l.f.Text, value) || strings.EqualFold(l.f.Text, name+"="+value) {
+			if queue.Finds(text, value) || strings.EqualFold(text, name+"="+value) {
 				return true
 			}
 		}
 	}
-	return l.f.Arguments != nil && !v.Spec.IsNode() && queue.Finds(l.f.Text, v.Spec.Name()+"("+l.f.Arguments(&v.Spec, &p)+")")
+	return l.f.Arguments != nil && !v.Spec.IsNode() && queue.Finds(text, v.Spec.Name()+"("+l.f.Arguments(&v.Spec, &p)+")")
 }
 
 func (l *lister) labelsOf(id queue.ID) (labels map[string]string) {

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -28,6 +29,9 @@ const (
 	searchTime  = 2 * time.Second // for one page; the cursor continues after it
 	searchBatch = 4096            // records that a scan reads ahead
 )
+
+// severalPairs splits a text such as "id=7 day=2027-01-31" before its last NAME=VALUE.
+var severalPairs = regexp.MustCompile(`^([\pL\w.-]+=.*[^, ])[, ]+([\pL\w.-]+=.+)$`)
 
 // words are the parts of a text that one record must contain, folded. JSON can write all other characters as escapes.
 type words struct {
@@ -74,12 +78,13 @@ type sieve struct {
 	r       reader
 	filter  *queue.Filter
 	shortID string // the text, if it can be the short form of an id
+	last    string // the last of several pairs, or else the text
 	words   words
 	plans   map[queue.ID]bool // whether the graph of a workflow version can match
 }
 
 func (l *lister) newSieve() *sieve {
-	s := &sieve{r: l.r, filter: &l.f, words: wordsOf(l.f.Text), plans: map[queue.ID]bool{}}
+	s := &sieve{r: l.r, filter: &l.f, last: severalPairs.ReplaceAllString(l.f.Text, "$2"), words: wordsOf(l.f.Text), plans: map[queue.ID]bool{}}
 	if text := strings.ToLower(l.f.Text); strings.Trim(text, "0123456789abcdef.-") == "" {
 		s.shortID = strings.ReplaceAll(text, "-", "")
 	}
@@ -110,7 +115,7 @@ func (s *sieve) selects(kind byte, id queue.ID, record []byte) (task, run bool) 
 	if err != nil || v.Spec.Namespace != s.filter.Namespace {
 		return err != nil, false // the comparison reports the error
 	}
-	return s.words.in([]byte(v.Spec.Name())) || v.Contains(s.filter.Text), has && !v.Run.IsZero() && s.words.in(result)
+	return s.words.in([]byte(v.Spec.Name())) || v.Contains(s.filter.Text) || s.last != s.filter.Text && v.Contains(s.last), has && !v.Run.IsZero() && s.words.in(result)
 }
 
 func (s *sieve) canMatch(record []byte) bool { return queue.MayRedact(record) || s.words.in(record) }

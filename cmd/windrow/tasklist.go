@@ -22,7 +22,7 @@ func taskListCommand(a *app) *cobra.Command {
 		Short: "List tasks, newest first",
 		Long:  "List tasks, newest first. A search does not read logs, redacted values, or the arguments\nof a call that has more than 64 KiB.",
 		Example: `  windrow task list --state failed --since 1h
-  windrow task list --search customer_id=4711
+  windrow task list --search 'customer_id=4711 day=2027-01-31'
   windrow task list --task sums. --queue default
   windrow task list --group-by error --since 24h
   windrow task list --limit 0 -o json`,
@@ -56,8 +56,8 @@ func taskListCommand(a *app) *cobra.Command {
 				row = func(v wire.Task) []string { return slices.Insert(a.taskRow(v), 6, code(v)) }
 			}
 			err = showList(a, c.Tasks(cmd.Context(), filter), limit, t, row)
-			if _, value, named := strings.Cut(filter.Search, "="); named && err == nil && len(t.rows) == 0 && !a.json() {
-				a.remark("NAME=VALUE finds only whole names and values. To find any part: --search %q", strings.TrimSpace(value))
+			if i := strings.LastIndex(filter.Search, "="); i >= 0 && err == nil && len(t.rows) == 0 && !a.json() {
+				a.remark("NAME=VALUE finds only whole names and values. To find any part: --search %q", strings.TrimSpace(filter.Search[i+1:]))
 			} else if filter.Search != "" && err == nil && len(t.rows) == 0 && !a.json() {
 				a.remark("A search looks for one exact text or NAME=VALUE. It does not read results, logs, redacted values, or arguments above 64 KiB.")
 			}
