@@ -18,6 +18,7 @@ import (
 // app is one invocation of the program: its streams, the global flags, and the
 // client, which is created on first use.
 type app struct {
+	args      []string // the command line
 	in        io.Reader
 	out, errs io.Writer
 	// screen and errScreen describe the terminals behind out and errs.
@@ -54,6 +55,7 @@ func newApp(in io.Reader, out, errs io.Writer) *app {
 }
 
 func (a *app) run(ctx context.Context, args []string) int {
+	a.args = args
 	root := newRoot(a)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)

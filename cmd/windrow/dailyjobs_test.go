@@ -31,6 +31,13 @@ func TestDailyJobs(t *testing.T) {
 	}
 }
 
+func TestFlags_refuseASecondValue(t *testing.T) {
+	canned{"GET /v1/tasks?limit=51&q=a%3D1+b%3D2": list[wire.Task]()}.serve(t)
+	invoke(t, "", "task", "list", "--search", "a=1", "--search=b=2").says(t, "--search takes one value")
+	invoke(t, "", "task", "retry", "--cause", cause, "--cause", "other").says(t, "--cause takes one value")
+	invoke(t, "", "task", "list", "--search", "a=1 b=2", "-o", "json", "-o", "table").says(t, `--search "2"`)
+}
+
 func TestDismiss_saysWhereToLookIfNothingMatches(t *testing.T) {
 	canned{"POST /v1/tasks/dismiss": wire.Dismissed{}}.serve(t)
 	invoke(t, "", "task", "dismiss", "--cause", cause).says(t, "windrow status")

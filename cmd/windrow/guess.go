@@ -75,6 +75,21 @@ func unknownFlag(cmd *cobra.Command, flag string, err error) error {
 	return withExamples(cmd, fmt.Errorf("%w\nThe flags are %s", err, short(strings.Join(all, ", "), 400)))
 }
 
+// refuseRepeats fails if a command's flag for one value has two, because the last would silently win. Global flags can be overridden.
+func refuseRepeats(cmd *cobra.Command, args []string) error {
+	flags, seen := pflag.NewFlagSet("", pflag.ContinueOnError), map[string]string{}
+	flags.AddFlagSet(cmd.Flags())
+	return flags.ParseAll(args, func(f *pflag.Flag, value string) error {
+		_, list := f.Value.(pflag.SliceValue)
+		single := !list && f.Value.Type() != "stringToString" && cmd.InheritedFlags().Lookup(f.Name) == nil
+		if first, ok := seen[f.Name]; ok && single && first != value {
+			return withExamples(cmd, fmt.Errorf("--%s takes one value: pass it only once", f.Name))
+		}
+		seen[f.Name] = value
+		return nil
+	})
+}
+
 // fullTaskName adds the module to the name of a task, if that has no other meaning.
 func fullTaskName(ctx context.Context, c *windrow.Client, given string) string {
 	if given == "" || strings.Contains(given, ".") {

@@ -19,6 +19,9 @@ func newRoot(a *app) *cobra.Command {
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		a.path = cmd.CommandPath() // for errors that are printed while the command runs
 		a.keyed = cmd.Flags().Lookup("idempotency-key") != nil
+		if err := refuseRepeats(cmd, a.args); err != nil && !cmd.DisableFlagParsing {
+			return err
+		}
 		err := a.begin()
 		a.started = err == nil
 		return err
