@@ -123,7 +123,7 @@
   onkeydown={key}
 >
   <div class="row runs" role="row" aria-rowindex="1">
-    <span class="name soft small" role="columnheader">{rows.length ? 'Duration' : 'No steps match'}</span>
+    <span class="name soft small" role="columnheader">{rows.length ? `Duration; dates in ${times.zoneAt(dates.at(-1)?.at ?? Date.now())}` : 'No steps match'}</span>
     {#each dates as d, i (d.at)}
       <span class="run t-{tone(d.run.state)}" role="columnheader">
         <a href={route.href('runs', d.run.id)} tabindex="-1" title={told(d)}>

@@ -472,7 +472,8 @@ class _Host:
         line, _, body = data.partition(b"\n")
         head = json.loads(line)
         if head["connection"] not in self.node.http:
-            raise _host.HostError(_host.REFUSED, f"no connection {head['connection']} in this test: pass testing.Node(http=…)")
+            where = "on this machine" if self.node.echo else "in this test: pass testing.Node(http=…)"  # the command line has its own advice
+            raise _host.HostError(_host.REFUSED, f"no connection {head['connection']} {where}")
         answer = self.answer(head["connection"], head["method"], head["path"], head["headers"], body)
         return _json.encode({"status": answer.status_code, "headers": answer.headers}) + b"\n" + answer.content
 
