@@ -173,7 +173,7 @@ func TestRollback_restoresWorkflowsAndSchedules(t *testing.T) {
 	s.do("module show shop", "rollback to 1")
 }
 
-func TestRollback_namesCommandsThatListUnfinishedWorkWithItsCode(t *testing.T) {
+func TestRollback_namesCommandsThatListWorkWithItsCode(t *testing.T) {
 	s := newShop(t)
 	const manifest = `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"ask":{"approve":{}},"pay":{"task":".pay","after":["ask"]}}},
 		{"name":"each","tasks":{"ask":{"approve":{}},"pay":{"map":{"over":[1],"do":{"task":".pay"}},"after":["ask"]}}}]`
@@ -183,6 +183,11 @@ func TestRollback_namesCommandsThatListUnfinishedWorkWithItsCode(t *testing.T) {
 		for _, start := range []string{"workflow run bill", "workflow run each", "task submit shop.pay --countdown 1000h"} {
 			code[s.do(start)] = fmt.Sprintf(" shop@%d ", i+1)
 		}
+		task, run := s.do("task submit shop.pay"), s.do("workflow run each")
+		s.do("task wait " + task)
+		code[task] = fmt.Sprintf(" shop@%d ", i+1)
+		s.do("run mark " + run + " ask success")
+		s.do("run show --wait 1m "+run, "version of each task: windrow task list --state success,failed")
 	}
 	run := s.do("workflow run bill")
 	rollback := invoke(t, "", "rollback", "shop")

@@ -51,7 +51,7 @@ func taskListCommand(a *app) *cobra.Command {
 			}
 			t := newTable("TASK", "STATE", "?QUEUE", "?>ATTEMPT", "CREATED", "?>TOOK", "ID", "REASON")
 			row, code := a.taskRow, func(v wire.Task) string { return fmt.Sprintf("%s@%d", v.Module, v.Version) }
-			if slices.Contains(filter.States, "pending") { // needed after a rollback
+			if slices.Contains(filter.States, "pending") || slices.Contains(filter.States, "success") { // needed after a rollback
 				t.heads = slices.Insert(t.heads, 6, "CODE")
 				row = func(v wire.Task) []string { return slices.Insert(a.taskRow(v), 6, code(v)) }
 			}
