@@ -250,6 +250,15 @@ func (h *Handlers) retryTasks(req *endpoint.Request) error {
 		return err
 	}
 	if ask.DryRun {
+		for _, id := range found {
+			node, _, err := h.nodeToClear(req.Namespace, id, true)
+			if err != nil {
+				return err
+			}
+			if run := node.Run().String(); !node.IsZero() && !slices.Contains(out.Runs, run) {
+				out.Runs = append(out.Runs, run)
+			}
+		}
 		out.IDs, out.Retried = textsOf(found), len(found)
 		return req.Send(http.StatusOK, &out)
 	}

@@ -111,6 +111,8 @@ func inVersion(module string, version uint32) string {
 	return fmt.Sprintf(", in version %d of %s", version, module)
 }
 
+const withOthers = ", with their downstream steps. A map repeats all its failed items, also those that you have not selected."
+
 // retryMany retries all tasks that match, with as many requests as needed.
 func (a *app) retryMany(ctx context.Context, c *windrow.Client, which windrow.RetryMany) error {
 	sum := &windrow.RetriedMany{IDs: []string{}, NewIDs: []string{}, Runs: []string{}}
@@ -140,6 +142,9 @@ func (a *app) retryMany(ctx context.Context, c *windrow.Client, which windrow.Re
 			fmt.Fprintln(a.out, a.id(id))
 		}
 		a.remark("%s would be retried.", atLeast(sum))
+		if len(sum.Runs) > 0 {
+			a.remark("Their steps would run again in %s%s", counted(len(sum.Runs), "workflow run"), withOthers)
+		}
 		return nil
 	}
 	code := "the current version"
@@ -148,7 +153,7 @@ func (a *app) retryMany(ctx context.Context, c *windrow.Client, which windrow.Re
 	}
 	fmt.Fprintln(a.out, "retried "+counted(sum.Retried, "task")+" with "+code)
 	if len(sum.Runs) > 0 {
-		fmt.Fprintln(a.out, "failed steps run again in "+counted(len(sum.Runs), "workflow run"))
+		fmt.Fprintln(a.out, "failed steps run again in "+counted(len(sum.Runs), "workflow run")+withOthers)
 	}
 	if sum.More {
 		a.remark("There are more: repeat the command to retry them.")

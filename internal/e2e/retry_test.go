@@ -63,6 +63,9 @@ func TestRetry_afterALookAtTheOverview(t *testing.T) {
 
 	checkNodes(t, c, run.ID)
 
+	if dry, err := c.RetryTasks(ctx, windrow.RetryMany{Cause: f.Cause, DryRun: true}); err != nil || len(dry.Runs) != 1 {
+		t.Fatalf("the dry run has %+v, %v", dry, err)
+	}
 	done, err := c.RetryTasks(ctx, windrow.RetryMany{Cause: f.Cause})
 	if err != nil || done.Retried != 7 || len(done.NewIDs) != 5 || len(done.Runs) != 1 || done.Runs[0] != run.ID {
 		t.Fatalf("retried %+v, %v", done, err)

@@ -1,4 +1,5 @@
 <script>
+  import { untrack } from 'svelte';
   import Approvals from '../base/Approvals.svelte';
   import { isUnused, overview } from '../base/overview.svelte.js';
   import Section from '../base/Section.svelte';
@@ -19,6 +20,12 @@
 
   const now = $derived(overview.data);
   const unused = $derived(now && isUnused(now) && !now.next.length);
+
+  // The chart must agree with the sentence above it.
+  $effect(() => {
+    const ended = now?.ended;
+    untrack(() => history.all && ended && ['success', 'failure'].some((state) => ended[state] !== (history.total[state] ?? 0)) && history.refresh());
+  });
 </script>
 
 <svelte:head><title>Home · Windrow</title></svelte:head>

@@ -11,6 +11,8 @@ export class History {
     return this.#live.start();
   }
 
+  refresh = this.#live.refresh;
+
   fault = $derived(this.#live.fault);
   all = $derived(this.#live.data && buckets(this.#live.data));
   total = $derived(this.#live.data?.groups[0]?.total ?? {});

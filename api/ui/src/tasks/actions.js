@@ -28,7 +28,7 @@ export function retryTasks(which, count, done) {
   const named = which.ids ? which.ids.map(brief).join(' ') : flags(which);
   ask({
     title: count ? `Retry ${many(count, 'task')}?` : 'Retry all failed tasks in this list?',
-    text: 'Each one runs again with the same arguments and the current version of the code, as a new task. Tasks of a workflow run again in their run, with all downstream steps.',
+    text: 'Each one runs again with the same arguments and the current version of the code, as a new task. Tasks of a workflow run again in their run, with all downstream steps. A map repeats all its failed items.',
     preview: async () => {
       const all = await client.post('tasks/retry', { ...which, dry_run: true });
       if (!all.ids.length) return ['None of them can be retried.'];
