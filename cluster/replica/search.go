@@ -115,7 +115,8 @@ func (s *sieve) selects(kind byte, id queue.ID, record []byte) (task, run bool) 
 	if err != nil || v.Spec.Namespace != s.filter.Namespace {
 		return err != nil, false // the comparison reports the error
 	}
-	return s.words.in([]byte(v.Spec.Name())) || v.Contains(s.filter.Text) || s.last != s.filter.Text && v.Contains(s.last), has && !v.Run.IsZero() && s.words.in(result)
+	task = s.words.in([]byte(v.Spec.Name())) || v.Contains(s.filter.Text) || s.last != s.filter.Text && v.Contains(s.last)
+	return task, has && !v.Run.IsZero() && s.words.in(result)
 }
 
 func (s *sieve) canMatch(record []byte) bool { return queue.MayRedact(record) || s.words.in(record) }
