@@ -18,7 +18,8 @@ before(async () => {
 });
 after(() => browser?.close());
 
-export const newContext = (options) => browser.newContext(options);
+// Without animations, no check can see a message or a dialog while it fades in.
+export const newContext = (options) => browser.newContext({ reducedMotion: 'reduce', ...options });
 
 /** open shows a page and records errors, warnings and requests to other hosts. */
 export async function open(origin, { path = '', width = 1280, height = 800, dark = false } = {}) {
