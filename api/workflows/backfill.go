@@ -41,8 +41,16 @@ func (h *Handlers) startBackfill(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
+	ran, err := h.backend.RunStates(b.Namespace, b.Workflow)
+	if err != nil {
+		return err
+	}
+	if at, ok := b.Overlaps(rule, ran); ok {
+		return submit.Refuse(wire.CodeConflict, "workflow %q has a run for %s, which is not a tick of its current schedule, so the backfill could repeat "+
+			`its work: leave out that date, or set reprocess to "completed" after the run has ended`, b.Workflow, at.Format(time.RFC3339))
+	}
 	if in.DryRun {
-		return h.dryBackfill(req, b, rule)
+		return dryBackfill(req, b, rule, ran)
 	}
 	body, err := json.Marshal(b)
 	if err != nil {
@@ -164,11 +172,7 @@ func forwardOnly(d *command.Document) error {
 }
 
 // dryBackfill lists the ticks that would have a run.
-func (h *Handlers) dryBackfill(req *endpoint.Request, b *calendar.Backfill, rule calendar.Schedule) error {
-	ran, err := h.backend.RunStates(b.Namespace, b.Workflow)
-	if err != nil {
-		return err
-	}
+func dryBackfill(req *endpoint.Request, b *calendar.Backfill, rule calendar.Schedule, ran map[int64]workflow.RunState) error {
 	out := backfillWire("", b, nil)
 	out.State = ""
 	for _, t := range b.Next(rule, b.Ticks) {

@@ -59,3 +59,17 @@ func TestBackfill_saysWhatItSkips(t *testing.T) {
 	s.do("workflow run etl --date 2025-01-01 --wait")
 	s.do("backfill show " + s.do("workflow backfill etl --from 2025-01-01 --to 2026-01-01", "skipping 1 of 2 ticks", "--reprocess"))
 }
+
+func TestBackfill_refusesDaysThatRanAtAnotherTime(t *testing.T) {
+	const manifest = `"tasks":[{"name":"pay"}],"workflows":[{"name":"etl","schedule":"0 %d 1 1 *","tasks":{"a":{"task":".pay"}}}]`
+	s := newShop(t)
+	s.push("old", fmt.Sprintf(manifest, 2))
+	s.do("workflow run etl --date 2025-01-01 --wait")
+	s.do("workflow run etl --wait")
+	for _, hour := range []int{1, 3} {
+		s.push("new", fmt.Sprintf(manifest, hour))
+		invoke(t, "", "workflow", "backfill", "etl", "--from", "2025-01-01", "--to", "2025-01-01").says(t, "2025-01-01T02:00:00Z", "could repeat")
+	}
+	s.do("workflow backfill etl --from 2025-01-02 --to 2200-01-01")
+	s.do("workflow backfill etl --from 2025-01-01 --to 2025-01-01 --reprocess completed")
+}

@@ -2,6 +2,8 @@ package calendar
 
 import (
 	"encoding/json"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/windrow-dev/windrow/workflow"
@@ -59,6 +61,24 @@ func (b *Backfill) Skips(last workflow.RunState) bool {
 		return last != 0 && !last.Final()
 	}
 	return last != 0
+}
+
+// Overlaps returns the first date between Start and End whose work the backfill could repeat although Reprocess forbids it:
+// the date has a run but is not a tick, and a tick next to it has none. This happens after the times of a schedule have
+// changed. runs has the last state for each logical date, in Unix nanoseconds.
+func (b *Backfill) Overlaps(s Schedule, runs map[int64]workflow.RunState) (time.Time, bool) {
+	inside := func(t time.Time) bool { return !t.Before(b.Start) && !t.After(b.End) }
+	starts := func(tick time.Time, ok bool) bool { return ok && inside(tick) && runs[tick.UnixNano()] == 0 }
+	for _, date := range slices.Sorted(maps.Keys(runs)) {
+		at := time.Unix(0, date).In(s.Zone())
+		if !inside(at) || !b.Skips(runs[date]) || at.Nanosecond() != 0 { // a fraction of a second: the run was started without a date
+			continue
+		}
+		if next, ok := s.Next(at.Add(-1)); !next.Equal(at) && (starts(next, ok) || starts(s.Prev(at))) {
+			return at, true
+		}
+	}
+	return time.Time{}, false
 }
 
 // Next returns up to limit of the next ticks.
