@@ -28,7 +28,7 @@ func requestedClear(req *endpoint.Request, nodes []uint32, in *wire.Clear, idem 
 	return &clearing{nodes: nodes, named: req.Param("node"), options: *in, code: command.DocumentVersion{Version: in.Version}, idem: idem}
 }
 
-// clearNodes makes nodes run again, and reports the code with which their run continues.
+// clearNodes makes nodes run again, and reports the code with which their run continues. A dry run only reports.
 func (h *Handlers) clearNodes(req *endpoint.Request, v *workflow.RunProgress, c *clearing) (*wire.Cleared, error) {
 	var doc submit.WorkflowDoc
 	d, err := h.submitter.FindWorkflow(v.Namespace, v.Workflow, v.Version)
@@ -54,7 +54,10 @@ func (h *Handlers) clearNodes(req *endpoint.Request, v *workflow.RunProgress, c 
 	case c.code.Version != 0:
 		return nil, endpoint.FieldError("version", "workflow "+v.Workflow+" belongs to no module: retry a failed task of the run with a version instead")
 	}
-	out, err := h.setNodes(req, v, set)
+	out, err := clearedOf(v, c.nodes), nil
+	if !c.options.DryRun {
+		out, err = h.setNodes(req, v, set)
+	}
 	if e, ok := errors.AsType[*endpoint.Error](err); ok && e.Code == wire.CodeTaskNotFound {
 		return nil, submit.Refuse(e.Code, "%s. The run keeps the steps that it started with: set version to one that has their tasks, or start a new run", e.Detail)
 	}

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -62,7 +63,7 @@ func (h *Handlers) clearNode(req *endpoint.Request) error {
 				return nil, endpoint.FieldError("items",
 					fmt.Sprintf("has %d entries; the limit is %d: leave it out to repeat all that failed, or use all_items", len(in.Items), MaxItems))
 			}
-			if err := isMap(h.submitter, v, n); err != nil {
+			if err := cmp.Or(isMap(h.submitter, v, n), hasItem(h.backend, v, n, slices.Max(in.Items))); err != nil {
 				return nil, err
 			}
 		}
@@ -115,6 +116,15 @@ func isMap(s *submit.Submitter, v *workflow.RunProgress, n uint32) error {
 	return nil
 }
 
+// hasItem returns an error if a map has no item with this index. If its items are not tasks, the leader checks the index later.
+func hasItem(b Backend, v *workflow.RunProgress, n, item uint32) error {
+	items, err := b.ItemTasks(v.Namespace, v.Task(n))
+	if len(items) > 0 && int(item) >= len(items) {
+		return endpoint.FieldError("items", fmt.Sprintf("there is no item %d: use 0 to %d", item, len(items)-1))
+	}
+	return err
+}
+
 // before returns all nodes upstream of a node.
 func before(g *workflow.Graph, n uint32) (all []uint32) {
 	seen := map[uint32]bool{n: true}
@@ -146,7 +156,7 @@ func (h *Handlers) clear(req *endpoint.Request, choose func(*workflow.RunProgres
 		return err
 	}
 	nodes = chosen(&v, nodes, in.FailedOnly)
-	if in.DryRun {
+	if in.DryRun && len(nodes) == 0 {
 		return req.Send(http.StatusOK, clearedOf(&v, nodes))
 	}
 	if len(nodes) == 0 && in.FailedOnly {

@@ -109,6 +109,21 @@ func (c *callFlags) add(cmd *cobra.Command) {
 	complete(cmd, "stdout", "auto", "json", "text", "base64")
 }
 
+// refuse returns an error if a command that makes no call has the flags of one. advice says what to do.
+func (c *callFlags) refuse(cmd *cobra.Command, advice string) (err error) {
+	var own cobra.Command
+	new(callFlags).add(&own)
+	if len(c.argv) > 0 {
+		err = usagef("the arguments after -- are for a task: %s", advice)
+	}
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if own.Flags().Lookup(f.Name) != nil {
+			err = usagef("--%s is for a task: %s", f.Name, advice)
+		}
+	})
+	return err
+}
+
 // takeArgv allows -- and the program's arguments at the end of the command
 // line.
 func (c *callFlags) takeArgv(cmd *cobra.Command) {

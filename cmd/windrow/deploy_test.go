@@ -129,6 +129,7 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 	invoke(t, "", "task", "wait", step()).want(t, exitFailed)
 	s.push("good", strings.Replace(manifest, `"input":0`, `"input":5`, 1))
 
+	invoke(t, "", "run", "retry", ended, "pay", "--item", "3").says(t, "there is no item 3: use 0 to 2")
 	s.do("run retry "+ended+" list", "in version 2 of shop")
 	if run, err := s.client.WaitRun(t.Context(), ended); err != nil || !strings.Contains(string(run.Result), `["bad2","good3","bad1"]`) {
 		t.Errorf("after the repair: %+v, %v", run, err)
@@ -260,5 +261,41 @@ func TestPush_doesNotReportTheHostsOfAProjectAsMissing(t *testing.T) {
 	o := newShop(t).push("old", `"tasks":[{"name":"proj.pay","full_name":true,"capabilities":["connection:db.example.com"]}]`)
 	if strings.Contains(o.stderr, "does not exist") {
 		t.Error(o.stderr)
+	}
+}
+
+func TestRetry_dryRunReportsWhatTheRetryDoes(t *testing.T) {
+	s := newShop(t)
+	const manifest = `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","schedule":"0 1 1 1 *","tasks":{"pay":{"task":".pay","input":0}}}]`
+	s.push("bad", manifest)
+	runs := []string{s.do("workflow run bill"), s.do("workflow run bill")}
+	s.push("good", strings.Replace(manifest, "0 1 1", "0 2 1", 1))
+	for _, run := range runs {
+		s.do("run show --wait 1m " + run)
+	}
+	if o := invoke(t, "", "run", "retry", runs[0], "--dry-run"); o.stderr != "" {
+		t.Errorf("only the schedule has changed, but: %s", o.stderr)
+	}
+	invoke(t, "", "run", "retry", runs[0], "--dry-run", "--version", "9").want(t, exitNotFound)
+	s.do("run retry --future --dry-run "+runs[0], "and 1 other run: pay, in version 2 of shop")
+	s.do("run retry --future "+runs[0], "and 1 other run: pay, in version 2 of shop")
+}
+
+func TestCopy_keepsTheOtherParameters(t *testing.T) {
+	s := newShop(t)
+	s.push("v", `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"pay":{"task":".pay","input":"${params.a + params.b}"}},
+		"params":{"a":{"type":"integer","default":1},"b":{"type":"integer","default":1}}}]`)
+	s.do("workflow run bill --wait --param b=5 --copy "+s.do("workflow run bill --param a=20"), "v25")
+}
+
+func TestFlags_withoutEffectAreRefused(t *testing.T) {
+	for line, advice := range map[string]string{
+		"dev --arg 1": "--task",
+		"dev . -- x":  "--task",
+		"schedule put s --every 1h --canvas - --queue q": "signatures",
+		"run retry --alone " + idA:                       "STEP",
+		"task retry --limit 1 " + idA:                    "either",
+	} {
+		invoke(t, "", strings.Fields(line)...).want(t, exitUsage).says(t, advice)
 	}
 }

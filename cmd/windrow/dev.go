@@ -69,6 +69,10 @@ file as its argument. After an error, the command waits for the next change. Wit
 				if _, err := d.call(); err != nil {
 					return err
 				}
+			default:
+				if err := flags.refuse(cmd, "name it with --task"); err != nil {
+					return err
+				}
 			}
 			return d.start(cmd.Context(), once)
 		},

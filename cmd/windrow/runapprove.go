@@ -15,6 +15,10 @@ import (
 // runApprove returns the command approve or reject.
 func runApprove(a *app, verb, about string) *cobra.Command {
 	var as string
+	answer, done := (*windrow.Client).RejectNode, "rejected"
+	if verb == "approve" {
+		answer, done = (*windrow.Client).ApproveNode, "approved"
+	}
 	cmd := &cobra.Command{
 		Use:   verb + " ID [STEP] [JSON]",
 		Short: about,
@@ -30,16 +34,12 @@ JSON has the other fields of its form. If the form has no field "approved", a re
 			if last := args[len(args)-1]; strings.Contains(last, "=") && !json.Valid([]byte(last)) {
 				return usagef(`%s: write the fields of the form as JSON, such as '{"FIELD": VALUE}'`, last)
 			}
-			return a.tell(args, func(c *windrow.Client, fields json.RawMessage) (*windrow.Started, error) {
+			return a.tell(args, done, func(c *windrow.Client, fields json.RawMessage) (*windrow.Started, error) {
 				step, err := stepToApprove(cmd.Context(), c, args)
 				if err != nil {
 					return nil, err
 				}
-				answer := c.RejectNode
-				if verb == "approve" {
-					answer = c.ApproveNode
-				}
-				run, err := answer(cmd.Context(), args[0], step, as, fields)
+				run, err := answer(c, cmd.Context(), args[0], step, as, fields)
 				return run, hintIf(err, wire.CodeInvalidField, "Fill in the form: "+a.path+" "+args[0]+" "+step+` '{"FIELD": VALUE}'`)
 			})
 		},

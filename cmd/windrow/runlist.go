@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -98,13 +99,7 @@ func runState(r *windrow.CanvasRun) string {
 	return r.State
 }
 
+// runTook returns the duration of a run, since its last start if it was queued or retried.
 func runTook(r *windrow.CanvasRun) string {
-	start := r.StartedAt.Time // later than its creation if the run was queued or retried
-	if start.IsZero() {
-		start = r.CreatedAt.Time
-	}
-	if r.FinishedAt.IsZero() || r.FinishedAt.Before(start) {
-		return ""
-	}
-	return span(r.FinishedAt.Sub(start))
+	return between(cmp.Or(r.StartedAt, r.CreatedAt), r.FinishedAt)
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -72,10 +73,11 @@ func (l runLogs) printTask(ctx context.Context, step, id string) error {
 		return err
 	}
 	defer log.Close()
-	if err := copyText(l.out, log, l.screen.terminal); err != nil {
+	var printed strings.Builder
+	if err := copyText(l.out, io.TeeReader(log, &printed), l.screen.terminal); err != nil {
 		return err
 	}
-	if t.Error != nil {
+	if t.Error != nil && (t.Error.Trace == "" || !strings.Contains(printed.String(), strings.TrimSpace(t.Error.Trace))) {
 		fmt.Fprintln(l.out, cleanLines(errorText(t.Error)))
 	}
 	_, err = fmt.Fprintln(l.out)

@@ -78,6 +78,9 @@ func (a *app) runFields(f *fields, r *windrow.CanvasRun) {
 		f.add("Unfinished steps", fmt.Sprint(r.UnfinishedNodes))
 	}
 	f.add("Created", a.moment(r.CreatedAt))
+	if r.StartedAt.After(r.CreatedAt.Time) { // it was queued or retried, and Took counts from here
+		f.add("Last started", a.moment(r.StartedAt))
+	}
 	f.add("Finished", a.moment(r.FinishedAt))
 	f.add("Took", runTook(r))
 	f.add("Labels", labels(r.Labels))
@@ -93,7 +96,7 @@ const shownTasks = 100
 
 // runTable lists the tasks of a run.
 func (a *app) runTable(ctx context.Context, c *windrow.Client, r *windrow.CanvasRun) error {
-	t := newTable("STEP", "STATE", "?>ATTEMPT", "?>TOOK", "?TASK", "ID", "RESULT")
+	t := newTable("STEP", "STATE", "?>ATTEMPT", "?>ELAPSED", "?TASK", "ID", "RESULT")
 	tasks, more, err := firstTasks(ctx, c, r)
 	if err != nil {
 		return err
@@ -123,9 +126,4 @@ func (a *app) noteMoreTasks(more bool) {
 	}
 }
 
-func nodeTook(n *windrow.RunTask) string {
-	if n.StartedAt.IsZero() || n.FinishedAt.IsZero() || n.FinishedAt.Before(n.StartedAt.Time) {
-		return ""
-	}
-	return span(n.FinishedAt.Sub(n.StartedAt.Time))
-}
+func nodeTook(n *windrow.RunTask) string { return between(n.StartedAt, n.FinishedAt) }

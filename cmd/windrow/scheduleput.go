@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -91,13 +92,16 @@ paused. TASK accepts all options of task submit.`,
 			if (len(args) == 2) == (when.canvas != "") {
 				return usagef("use either a TASK or --canvas FILE")
 			}
+			if when.every != "" && when.timezone != "" {
+				a.note("--every ignores the time zone: for a local time of day, use --cron")
+			}
 			d, err := when.definition()
 			if err != nil {
 				return err
 			}
 			if when.canvas != "" {
 				canvas, err := readCanvas(when.canvas, a.in)
-				if err != nil {
+				if err = cmp.Or(flags.refuse(cmd, "set it in the signatures of the canvas"), err); err != nil {
 					return err
 				}
 				d.Canvas = &canvas

@@ -68,7 +68,11 @@ func (a *app) taskFields(f *fields, t *wire.Task) {
 	f.add("Expires", a.moment(t.ExpiresAt))
 	f.add("Started", a.moment(t.StartedAt))
 	f.add("Finished", a.moment(t.FinishedAt))
-	f.add("Took", took(t))
+	duration, elapsed := took(t), between(t.StartedAt, t.FinishedAt)
+	if duration != elapsed {
+		duration += " in the sandbox, " + elapsed + " from start to finish"
+	}
+	f.add("Took", duration)
 	if t.Usage != nil {
 		f.add("Used", usage(t.Usage))
 	}
@@ -167,14 +171,21 @@ func errorLine(e *wire.Error) string {
 	return s
 }
 
+// took returns the duration of a task as in the web UI: without the time to load the code and store the result.
 func took(t *wire.Task) string {
-	if t.StartedAt.IsZero() || t.FinishedAt.IsZero() || t.FinishedAt.Before(t.StartedAt.Time) {
-		return ""
-	}
-	if t.Usage != nil && t.Usage.WallMS > 0 && t.Resumes == 0 { // as in the web UI: without the time to load the code and store the result
+	elapsed := between(t.StartedAt, t.FinishedAt)
+	if elapsed != "" && t.Usage != nil && t.Usage.WallMS > 0 && t.Resumes == 0 {
 		return span(time.Duration(t.Usage.WallMS * float64(time.Millisecond)))
 	}
-	return span(t.FinishedAt.Sub(t.StartedAt.Time))
+	return elapsed
+}
+
+// between returns the time from start to end, or "" if one of them is unknown.
+func between(start, end wire.Time) string {
+	if start.IsZero() || end.Before(start.Time) {
+		return ""
+	}
+	return span(end.Sub(start.Time))
 }
 
 func usage(u *wire.Usage) string {

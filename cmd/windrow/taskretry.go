@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -38,7 +39,7 @@ A retry runs the current version of the code, unless you name another with --ver
 				p.fail(fmt.Sprintf("limit %d", which.Limit), fmt.Errorf("use a positive number"))
 			}
 			many := which.Cause+which.Task+which.Queue+which.ErrorType+which.Error+since+until != "" || len(which.Labels) > 0
-			if many == (len(args) > 0) {
+			if many == (len(args) > 0) || !many && which.Limit > 0 {
 				p.add(usagef("use either task ids, or filters such as --task, --cause or --since"))
 			}
 			if p.err != nil {
@@ -97,10 +98,18 @@ func noteOldSteps(ctx context.Context, a *app, c *windrow.Client, run string) {
 	if err != nil {
 		return // the repair has succeeded anyway
 	}
-	if now, err := c.Workflow(ctx, kept.Name, 0); err == nil && now.Version != kept.Version {
+	if now, err := c.Workflow(ctx, kept.Name, 0); err == nil && stepsOf(now) != stepsOf(kept) {
 		a.note(fmt.Sprintf("the run keeps its steps with their arguments and options, although the workflow has changed. "+
 			"To use the new ones: windrow workflow run %s --copy %s", kept.Name, run))
 	}
+}
+
+// stepsOf returns the definition of a workflow without its schedule.
+func stepsOf(w *wire.Workflow) string {
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(w.Definition, &fields) // the node has checked it
+	delete(fields, "schedule")
+	return string(windrow.JSON(fields))
 }
 
 // inVersion ends a sentence with the code that runs, if there is any.

@@ -133,14 +133,21 @@ JSON or as text, or all together with --params. WORKFLOW --help shows the parame
 			if err != nil {
 				return err
 			}
-			if start.Params, err = paramsOf(all, given); err != nil {
-				return err
-			}
 			c, err := a.connect()
 			if err != nil {
 				return err
 			}
 			if start.Again, err = fullRunID(cmd.Context(), c, copied); err != nil {
+				return err
+			}
+			if copied != "" && len(all) == 0 && len(given) > 0 { // in the API, any parameter replaces all copied ones
+				old, err := c.GetRun(cmd.Context(), start.Again)
+				if err != nil {
+					return err
+				}
+				all = old.Params
+			}
+			if start.Params, err = paramsOf(all, given); err != nil {
 				return err
 			}
 			s, err := c.StartWorkflow(cmd.Context(), args[0], start)
@@ -173,7 +180,7 @@ JSON or as text, or all together with --params. WORKFLOW --help shows the parame
 // paramsOf combines a JSON object of parameters with individual ones.
 func paramsOf(all []byte, given []string) (json.RawMessage, error) {
 	object := map[string]json.RawMessage{}
-	if len(all) > 0 && json.Unmarshal(all, &object) != nil {
+	if len(all) > 0 && json.Unmarshal(all, &object) != nil || object == nil {
 		return nil, usagef("--params: use a JSON object")
 	}
 	for _, text := range given {
@@ -213,6 +220,9 @@ In a repair, items of maps that have succeeded with the same arguments do not ru
 			if all && (len(args) == 2 || which.FailedOnly) {
 				return usagef("--all runs all steps again: use it without STEP and --failed")
 			}
+			if len(args) == 1 && (alone || which.Upstream) {
+				return usagef("--alone and --upstream need a STEP: name it after the id of the run")
+			}
 			c, err := a.connect()
 			if err != nil {
 				return err
@@ -239,6 +249,9 @@ In a repair, items of maps that have succeeded with the same arguments do not ru
 			verb := "running again"
 			if which.DryRun {
 				verb = "would run again"
+			}
+			if len(out.Runs) > 0 {
+				verb += " in this run and " + counted(len(out.Runs), "other run")
 			}
 			return a.say(out, "%s: %s%s", verb, cmp.Or(strings.Join(out.Nodes, ", "), "nothing"), inVersion(out.Module, out.Version))
 		},
@@ -306,7 +319,7 @@ func runAnswer(a *app) *cobra.Command {
 		Args:              want(2, 3),
 		ValidArgsFunction: a.completeNode(),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.tell(args, func(c *windrow.Client, value json.RawMessage) (*windrow.Started, error) {
+			return a.tell(args, "answered", func(c *windrow.Client, value json.RawMessage) (*windrow.Started, error) {
 				return c.AnswerNode(cmd.Context(), args[0], args[1], as, value)
 			})
 		},
@@ -323,7 +336,7 @@ func runSignal(a *app) *cobra.Command {
 		Args:              want(2, 3),
 		ValidArgsFunction: a.completeFirst(runIDs),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.tell(args, func(c *windrow.Client, value json.RawMessage) (*windrow.Started, error) {
+			return a.tell(args, "sent the signal", func(c *windrow.Client, value json.RawMessage) (*windrow.Started, error) {
 				if w, err := c.RunWorkflow(cmd.Context(), args[0]); err == nil && !strings.Contains(string(w.Definition), `"`+args[1]+`"`) {
 					a.note("no step of the workflow names this signal: `windrow run show " + args[0] + "` shows what the run waits for")
 				}
@@ -344,8 +357,8 @@ func sentValue(args []string) (json.RawMessage, error) {
 	return value, nil
 }
 
-// tell sends a JSON value to a run.
-func (a *app) tell(args []string, do func(*windrow.Client, json.RawMessage) (*windrow.Started, error)) error {
+// tell sends a JSON value to a run, and prints done with the state of the run.
+func (a *app) tell(args []string, done string, do func(*windrow.Client, json.RawMessage) (*windrow.Started, error)) error {
 	value, err := sentValue(args)
 	if err != nil {
 		return err
@@ -358,5 +371,5 @@ func (a *app) tell(args []string, do func(*windrow.Client, json.RawMessage) (*wi
 	if err != nil {
 		return err
 	}
-	return a.say(s, "run %s: %s", s.ID, s.State)
+	return a.say(s, "%s; run %s: %s", done, s.ID, s.State)
 }
