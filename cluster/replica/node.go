@@ -128,7 +128,7 @@ func (r *Replica) Text(ctx context.Context, digest string, limit int64) (text []
 	return text, size, err
 }
 
-// RunFor returns the newest run of a workflow for a logical date.
+// RunFor returns the newest run of a workflow for a logical date, without its Modules.
 func (r *Replica) RunFor(namespace, name string, logical int64) (v workflow.View, ok bool, err error) {
 	err = r.readInSteps(func(r reader) (err error) { v, ok, err = r.runFor(namespace, name, logical); return err })
 	return v, ok, err
@@ -159,6 +159,7 @@ func (r reader) runFor(namespace, name string, logical int64) (found workflow.Vi
 	if err != nil || !known { // the run has expired
 		return found, ok, err
 	}
+	v.Modules = nil // it has them if it was cleared meanwhile
 	return v, true, nil
 }
 
