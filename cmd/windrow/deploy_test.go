@@ -5,6 +5,8 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -176,8 +178,8 @@ func TestRollback_restoresWorkflowsAndSchedules(t *testing.T) {
 
 func TestRollback_namesCommandsThatListWorkWithItsCode(t *testing.T) {
 	s := newShop(t)
-	const manifest = `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"ask":{"approve":{}},"pay":{"task":".pay","after":["ask"]}}},
-		{"name":"each","tasks":{"ask":{"approve":{}},"pay":{"map":{"over":[1],"do":{"task":".pay"}},"after":["ask"]}}}]`
+	const manifest = `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"ask":{"approve":{}},"pay":{"task":".pay","when":"tasks.ask.result.approved"}}},
+		{"name":"each","tasks":{"ask":{"approve":{}},"pay":{"map":{"over":[1],"do":{"task":".pay"}},"when":"tasks.ask.result.approved"}}}]`
 	code := map[string]string{} // by id
 	for i, label := range []string{"good", "bad"} {
 		s.push(label, manifest)
@@ -249,12 +251,25 @@ func TestDebug_stopsWhereTheTaskFails(t *testing.T) {
 	s.push("bad", `"tasks":[{"name":"pay"}]`)
 	s.do("variable put total 4711")
 	dir := t.TempDir()
-	const code = "from windrow import task, variable\n@task\ndef pay(n: int):\n    total = variable('total')\n    return total / n\n"
+	bank := httptest.NewServer(http.NotFoundHandler())
+	defer bank.Close()
+	s.do("connection put bank " + bank.URL)
+	s.do("connection put crm http://ann:hidden-word@127.0.0.1:1")
+	s.do("connection put db postgresql://ann:hidden-word@127.0.0.1:1/shop")
+	s.do("connection put open postgresql://bob@127.0.0.1:1/shop")
+	const code = `from windrow import connection, http, task, variable
+USER = connection("open").user
+@task(connections=["bank", "crm", "db", "open"], secrets=["key"])
+def pay(n: int):
+    total, answer = variable("total"), http("bank").get("/")
+    answer.raise_for_status()
+`
 	if err := os.CopyFS(dir, fstest.MapFS{"pyproject.toml": {Data: []byte("[project]\nname = 'shop'")}, "src/shop/tasks.py": {Data: []byte(code)}}); err != nil {
 		t.Fatal(err)
 	}
-	o := invoke(t, "p total, n\ncontinue\n", "task", "debug", s.failedTask(), dir, "--python", "python3 -B").want(t, exitFailed)
-	outcome{stderr: o.stdout + o.stderr}.says(t, "(Pdb) (4711, 0)", "ZeroDivisionError")
+	o := invoke(t, "p total, n, answer.status_code, USER\ncontinue\n", "task", "debug", s.failedTask(), dir, "--python", "python3 -B").want(t, exitFailed)
+	outcome{stderr: o.stdout + o.stderr}.says(t, "(Pdb) (4711, 0, 404, 'bob')", "set WINDROW_HEADERS_CRM", "set WINDROW_SECRET_KEY",
+		"set WINDROW_CONNECTION_DB to its URL, such as postgres://ann:PASSWORD@127.0.0.1:1/shop")
 }
 
 func TestPush_doesNotReportTheHostsOfAProjectAsMissing(t *testing.T) {

@@ -34,6 +34,7 @@ type debugJob struct {
 		Attempt   uint32                     `json:"attempt"`
 		Variables map[string]json.RawMessage `json:"variables"`
 	} `json:"settings"`
+	Connections []windrow.Connection `json:"connections,omitempty"` // their secrets are masked
 }
 
 func taskDebug(a *app) *cobra.Command {
@@ -46,9 +47,10 @@ It stops at breakpoint(), and in pdb where it fails. PATH is the file or folder 
 push; the default is MODULE.py, or else the current folder. Nothing changes in the cluster.
 Its requests are real. "windrow task replay" repeats a failure with the recorded answers instead.
 
-The task has no sandbox, checkpoint or state. WINDROW_CONNECTION_NAME can have the URL of
-a connection, and WINDROW_SECRET_NAME the value of a secret. WINDROW_HEADERS_NAME can have
-the headers of a connection, one on each line, such as "X-Api-Key: 123".`,
+The task has no sandbox, checkpoint or state. Connections without credentials need no setup.
+Credentials stay in the cluster: set WINDROW_HEADERS_NAME to the headers of a connection, one on
+each line, such as "X-Api-Key: 123". WINDROW_CONNECTION_NAME can have another URL for it,
+and WINDROW_SECRET_NAME the value of a secret.`,
 		Example:           "  windrow task debug 2f1c9a04\n  windrow task debug 2f1c9a04 billing/ --python 'python -m debugpy --listen 5678 --wait-for-client'",
 		Args:              want(1, 2),
 		ValidArgsFunction: a.completeFirst(failedTaskIDs),
@@ -89,6 +91,13 @@ func newDebugJob(ctx context.Context, a *app, c *windrow.Client, id, path string
 			return nil, err
 		}
 		job.Settings.Variables[v.Key] = v.Value
+	}
+	for each, err := range c.Connections(ctx) {
+		if err != nil {
+			a.note("cannot read the connections: " + err.Error())
+		} else if len(each.Modules) == 0 || slices.Contains(each.Modules, t.Module) {
+			job.Connections = append(job.Connections, each)
+		}
 	}
 	return job, nil
 }

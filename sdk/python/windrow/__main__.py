@@ -16,12 +16,13 @@ import pathlib
 import re
 import sys
 import urllib.request
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from . import _entry, testing
 from ._errors import DefinitionError
 from ._sandbox import _manifest
+from ._tasks._connection import Connection
 from ._tasks._http import Response
 from ._tasks._task import tasks
 
@@ -29,9 +30,13 @@ from ._tasks._task import tasks
 def main(arguments: list[str]) -> int:
     if len(arguments) == 2 and arguments[0] == "--debug":  # the file comes from windrow task debug
         job = json.loads(pathlib.Path(arguments[1]).read_text(encoding="utf-8"))
+        stored = {each["name"]: each for each in job.get("connections", ())}
+        for name, each in stored.items():  # before the import, which can call connection()
+            if each["type"] in ("http", "postgres", "mysql", "redis") and not _missing_variable(each):
+                os.environ.setdefault(_variable("connection", name), _url(each))
         if _load(job["entry"], job["folder"]) is None:
             return 1
-        return _run(job["task"], job["arguments"], debug=True, **job["settings"])
+        return _run(job["task"], job["arguments"], debug=True, connections=stored, **job["settings"])
     if not 1 <= len(arguments) <= 3 or arguments[0].startswith("-"):
         print(__doc__, file=sys.stderr)
         return 2
@@ -60,36 +65,68 @@ def _run(name: str, arguments: dict[str, Any], **settings: Any) -> int:
     if name not in tasks:
         print(f"the code has no task {name}", file=sys.stderr)
         return 2
-    urls = _from_environment("connection", "WINDROW_CONNECTION_")
+    urls = _from_environment("connection")
     http = {host: functools.partial(_forward, host, url) for host, url in urls.items() if re.match("https?:", url)}
-    if settings.get("debug"):  # the debugger stops before the error is printed
-        _name_missing_connections(tasks[name].capabilities, urls)
-    node = testing.Node(echo=sys.stderr, http=http, secrets=_from_environment("secret", "WINDROW_SECRET_"), **settings)
+    for line in _advice(tasks[name].capabilities, settings.get("connections", {})):
+        print(line, file=sys.stderr)
+    node = testing.Node(echo=sys.stderr, http=http, secrets=_from_environment("secret"), **settings)
     outcome = node._run(tasks[name], arguments)
     if outcome.error:
         print(outcome.error, file=sys.stderr)
-        _name_missing_connections(tasks[name].capabilities, urls)
         return 1
     print(json.dumps(outcome.result, ensure_ascii=False))
     return 0
 
 
-def _name_missing_connections(capabilities: Iterable[str], urls: dict[str, str]) -> None:
+def _variable(kind: str, name: str) -> str:
+    return re.sub(r"\W", "_", f"windrow_{kind}_{name}").upper()
+
+
+def _url(stored: dict[str, Any]) -> str:
+    """Returns the address of a connection of the cluster."""
+    password = "PASSWORD" if stored.get("password") else ""
+    parts = Connection(stored.get("host", ""), stored.get("port"), stored.get("login", ""), password, stored.get("schema", ""))
+    return stored.get("base_url") or parts.url(stored["type"])
+
+
+def _missing_variable(stored: dict[str, Any]) -> str:
+    """Returns the kind of variable without which a connection of the cluster does not work here, or ""."""
+    if stored.get("extra") or "${" in json.dumps([stored.get(field) for field in ("base_url", "host", "login", "schema")]):
+        return "connection"
+    if stored["type"] != "http":
+        return "connection" if stored.get("password") else ""
+    has_login = any(stored.get(field) for field in ("login", "password", "token", "headers"))
+    return "headers" if has_login and _variable("headers", stored["name"]) not in os.environ else ""
+
+
+def _advice(capabilities: Iterable[str], stored: dict[str, Any]) -> Iterator[str]:
+    """Says which real systems a task uses, and what it lacks on this machine."""
     for kind, _, name in (capability.partition(":") for capability in capabilities):
-        if kind == "connection" and name not in urls:
-            variable = "WINDROW_CONNECTION_" + re.sub(r"\W", "_", name).upper()
-            print(f"the connection {name} does not exist on this machine: set {variable} to its URL, and use windrow.connection()", file=sys.stderr)
+        variable, known = _variable(kind, name), stored.get(name)
+        value = os.environ.get(variable)
+        if kind == "secret" and not value:
+            yield f"the secret {name} is missing on this machine: set {variable} to its value"
+        if kind != "connection":
+            continue
+        driver = "" if known and known["type"] == "http" else ". Drivers find it only through windrow.connection()"
+        if known and value == _url(known):
+            yield f"the connection {name} is the real one, at {value}; {variable} can name another{driver}"
+        elif known and not value and _missing_variable(known) == "headers":
+            headers = " and ".join(f'"{header}: …"' for header in known.get("headers") or ["Authorization"])
+            yield f"the credentials of the connection {name} stay in the cluster: set {_variable('headers', name)} to {headers}"
+        elif not value:
+            yield f"the connection {name} is missing on this machine: set {variable} to its URL{f', such as {_url(known)}' if known else ''}{driver}"
 
 
-def _from_environment(kind: str, prefix: str) -> dict[str, str]:
+def _from_environment(kind: str) -> dict[str, str]:
     """Returns the values for the connections or secrets that the tasks name."""
     names = [name.partition(":")[2] for task in tasks.values() for name in task.capabilities if name.startswith(f"{kind}:")]
-    return {name: value for name in names if (value := os.environ.get(prefix + re.sub(r"\W", "_", name).upper()))}
+    return {name: value for name in names if (value := os.environ.get(_variable(kind, name)))}
 
 
 def _forward(connection: str, url: str, request: testing.Request) -> Response:
     headers = {name: value for name, value in request.headers.items() if name not in ("Host", "Accept-Encoding", "Transfer-Encoding")}
-    variable = "WINDROW_HEADERS_" + re.sub(r"\W", "_", connection).upper()
+    variable = _variable("headers", connection)
     for name, colon, value in (line.partition(":") for line in os.environ.get(variable, "").splitlines()):
         if not colon:
             raise ValueError(f'{variable}: write each header as "NAME: VALUE"')

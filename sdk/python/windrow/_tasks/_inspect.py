@@ -82,18 +82,22 @@ class _Terminal(io.StringIO):
 def fail(failure: bytes, error: Any) -> None:
     """Reports a failure to the host. In a replay, it opens the debugger where the exception was raised."""
     if _host.call(_host.FAIL, failure) and (trace := getattr(error, "__traceback__", None)):
-        import pdb
-
-        class Debugger(pdb.Pdb):
-            def get_stack(self, f: Any, t: Any) -> Any:
-                """Selects the last line of the user's code."""
-                stack, last = super().get_stack(f, t)
-                return stack, max((i for i, (frame, _) in enumerate(stack) if _traceback.package(frame.f_code.co_filename) is None), default=last)
-
         sys.stdin = sys.stdout = sys.stderr = terminal = _Terminal()
         try:
-            debugger = Debugger(stdin=terminal, stdout=terminal, nosigint=True, readrc=False)
-            debugger.reset()
-            debugger.interaction(None, trace)
+            debug(trace, stdin=terminal, stdout=terminal, nosigint=True, readrc=False)
         finally:
             os.write(1, terminal.getvalue().encode("utf-8", "replace"))
+
+
+def debug(trace: Any, **options: Any) -> None:
+    """Opens pdb at the last line of the user's code in a traceback."""
+    import pdb
+
+    class Debugger(pdb.Pdb):
+        def get_stack(self, f: Any, t: Any) -> Any:
+            stack, last = super().get_stack(f, t)
+            return stack, max((i for i, (frame, _) in enumerate(stack) if _traceback.package(frame.f_code.co_filename) is None), default=last)
+
+    debugger = Debugger(**options)
+    debugger.reset()
+    debugger.interaction(None, trace)

@@ -36,7 +36,7 @@ from .. import _duration
 from .._guesses import Explained
 from .._sandbox import _log, _run
 from .._schema import _form, _json, _options, _records
-from .._tasks import _host, _http, _wait
+from .._tasks import _host, _http, _inspect, _wait
 from .._tasks._task import Task, find_task, tasks
 from .._tasks._workflow import Workflow
 from . import _clients, _eager, _workflow
@@ -330,9 +330,7 @@ class _Host:
         elif operation == _host.FAIL:
             outcome.error = Error(json.loads(data))
             if self.node.debug and outcome.error.traceback:
-                import pdb
-
-                pdb.post_mortem(sys.exc_info()[2])
+                _inspect.debug(sys.exc_info()[2])
         elif operation == _host.LOG:
             outcome.log += data.decode()
             if self.node.echo:
@@ -433,7 +431,8 @@ class _Host:
         if f"secret:{name}" not in self.task.capabilities:
             raise _host.HostError(_host.REFUSED, f'the task does not name secret "{name}": add secrets=["{name}"] to it')
         if name not in self.node.secrets:
-            raise _host.HostError(_host.REFUSED, f'no secret {name} in this test: pass testing.Node(secrets={{"{name}": …}})')
+            where = "on this machine" if self.node.debug else f'in this test: pass testing.Node(secrets={{"{name}": …}})'
+            raise _host.HostError(_host.REFUSED, f"no secret {name} {where}")
         return self.node.secrets[name].encode()
 
     def _stored(self, name: dict[str, Any]) -> bytes | None:
