@@ -362,3 +362,9 @@ func TestRunNode_isNotFoundAfterItsRunWasDeleted(t *testing.T) {
 	b.do("PUT", "/v1/workflows/etl", etl).ok(201, nil)
 	b.do("GET", "/v1/runs/"+b.begin("etl", "{}").String()+"/tasks/check", "").problem(404, wire.CodeNotFound)
 }
+
+func TestWorkflows_refuseStepsThatIgnoreARejection(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	b.do("PUT", "/v1/workflows/a", `{"tasks":{"ok":{"approve":{}},"pay":{"wait":{"for":0},"after":["ok"]}}}`).problem(400, wire.CodeInvalidField)
+}

@@ -24,7 +24,7 @@ var nodeKinds = []string{
 	`{"branch":{"choose":"params.flag ? 'n0' : 'n1'"}}`,
 	`{"short_circuit":{"if":"params.flag"}}`,
 	`{"signal":{"name":"go","timeout":"2s","soft_fail":true}}`,
-	`{"approve":{"subject":"${params.text}","timeout":"2s","default":{"yes":true}}}`,
+	`{"approve":{"subject":"${params.text}","form":{},"timeout":"2s","default":{"yes":true}}}`,
 	`{"sensor":{"asset":"n1","timeout":"1s","soft_fail":true}}`,
 	`{"workflow":{"name":"n5"}}`,
 	`{"task":"echo.main","depends_on_past":true}`,

@@ -31,6 +31,9 @@ type Node struct {
 	Repeats *wire.Call
 	// Child is the workflow that the node starts, once or for each item.
 	Child *wire.ChildWorkflow
+
+	source             *wire.WorkflowNode // nil for a callback
+	succeedsIfRejected bool               // a rejection skips other approvals
 }
 
 // Compile returns the nodes of a definition in the order of their dependencies.

@@ -38,6 +38,7 @@ func (c *compiler) step(n *wire.WorkflowNode, s *Node, order *dag.Node) error {
 	}
 	*order = dag.Node{Name: n.Name, After: n.After, Group: n.Group, Setup: n.Setup, Teardown: n.TeardownOf}
 	s.Node = workflow.Node{Name: n.Name, From: workflow.NoNode, Setup: n.Setup, Teardown: len(n.TeardownOf) > 0}
+	s.source = n
 	r := &reader{c: c, n: n, s: s, refs: &order.Refs}
 	for _, read := range [...]func() error{r.trigger, r.kind, r.arguments, r.assets} {
 		if err := read(); err != nil {

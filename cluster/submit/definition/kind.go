@@ -192,7 +192,7 @@ func (r *reader) wait(w *wire.Wait) error {
 
 func (r *reader) approve(a *wire.Approval) error {
 	answer := &dag.ExternalInput{Form: a.Form, Default: a.Default, Timeout: nanos(a.Timeout), Assignees: a.Assignees, SoftFail: a.SoftFail}
-	r.rules().Answer = answer
+	r.rules().Answer, r.s.succeedsIfRejected = answer, true
 	if a.Subject != "" {
 		text, err := json.Marshal(a.Subject)
 		if err != nil {
@@ -208,6 +208,7 @@ func (r *reader) approve(a *wire.Approval) error {
 		if err != nil {
 			return wrong("form", err.Error())
 		}
+		r.s.succeedsIfRejected = form.HasProperty("approved")
 		if a.Default != nil {
 			if answer.Default, err = form.Answer("default", a.Default); err != nil {
 				return err

@@ -40,5 +40,5 @@ var _ = guest.Workflow("sales", func(w *guest.WorkflowBuilder) {
 	release := guest.Approve[Release](w, "release", "${tasks.join.result.lost.size()} orders are lost. Write the report without them?").
 		After(tables).When("tasks.join.result.lost.size() > 0").Within(24 * time.Hour)
 	report.Step(w, guest.Fields[ReportInput]{"sales": sales, "tables": tables}).
-		After(release).Rule(guest.NoneFailed).When("tasks.release.result == null || tasks.release.result.yes")
+		After(release).Rule(guest.NoneFailed).When("tasks.join.result.lost.size() == 0 || tasks.release.result != null && tasks.release.result.yes")
 })
