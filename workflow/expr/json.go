@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 
 	"cel.dev/cel-go/common/types"
@@ -51,8 +52,8 @@ func number(s string) ref.Val {
 		return types.Uint(u)
 	}
 	f, err := strconv.ParseFloat(s, 64)
-	if err != nil {
-		return types.NewErr("%s is not a number that fits into 64 bits", clip(s))
+	if err != nil || !strings.ContainsAny(s, ".eE") { // a double would lose digits of an integer
+		return types.NewErr("%s is not a number that fits into 64 bits: pass it as a string", clip(s))
 	}
 	return types.Double(f)
 }

@@ -83,7 +83,7 @@ func writeDouble(b *bytes.Buffer, f float64) error {
 	}
 	at := b.Len()
 	format := byte('f')
-	if abs := math.Abs(f); abs != 0 && (abs < 1e-6 || abs >= 1e21) {
+	if abs := math.Abs(f); abs != 0 && (abs < 1e-4 || abs >= 1e16) { // as in Python
 		format = 'e'
 	}
 	b.Write(strconv.AppendFloat(b.AvailableBuffer(), f, format, -1, 64))
