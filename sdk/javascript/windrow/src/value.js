@@ -45,11 +45,14 @@ export function condition(of) {
   throw new DefinitionError(`${JSON.stringify(of)} is not a condition: use a result, or a text such as \`\${count.rows} > 0\``);
 }
 
+// Dollar signs before a value would escape its "${".
+const dollars = new RegExp(`[$]+(?=${OPEN})`, "g");
+
 /** Returns a value as a part of a definition: JSON with expressions in its texts. */
 export function template(of) {
   if (isValue(of)) return "${" + codes.get(of) + "}";
   if (typeof of === "string") {
-    const text = of.replaceAll("${", () => "$${").replace(embedded, "${$1}");
+    const text = of.replaceAll("${", () => "$${").replace(dollars, (signs) => "${'" + signs + "'}").replace(embedded, "${$1}");
     return of.startsWith(OPEN) && of.indexOf(CLOSE) === of.length - 1 ? text + "${''}" : text; // a text stays a text
   }
   if (of === null || typeof of !== "object") return of;

@@ -18,8 +18,8 @@ test("workflow_connectsStepsByTheirResults", () => {
   const shop = define("shop", { schedule: "0 3 * * *", timezone: "Europe/Berlin", onFailure: sum, maxActiveRuns: 1 }, (params) => {
     const prices = price.map(read(params.limit), { maxParallel: 20 });
     const total = sum(prices).named("the-total");
-    const release = workflow.approve(`Bill ${total} EUR?`, { timeout: "24h" });
-    sum([total, "costs ${5}", `${total}`]).after(release).when(release.yes).set({ queue: "mail", triggerRule: "all_done" });
+    const release = workflow.approve(`Bill $${total}?`, { timeout: "24h" });
+    sum([total, "costs ${5}", `${total}`]).after(release).when(release.approved).set({ queue: "mail", triggerRule: "all_done" });
   });
   assert.deepEqual(shop, {
     name: "shop",
@@ -30,12 +30,12 @@ test("workflow_connectsStepsByTheirResults", () => {
       read: { task: ".read", args: ["${params.limit}"] },
       price: { map: { max_parallel: 20, over: "${tasks.read.result}", do: { task: ".price" } } },
       "the-total": { task: ".sum", args: ["${tasks.price.result}"] },
-      approve: { approve: { subject: 'Bill ${tasks["the-total"].result} EUR?', timeout: "24h" } },
+      approve: { approve: { subject: "Bill ${'$'}${tasks[\"the-total\"].result}?", timeout: "24h" } },
       sum: {
         task: ".sum",
         args: [['${tasks["the-total"].result}', "costs $${5}", "${tasks[\"the-total\"].result}${''}"]],
         after: ["approve"],
-        when: "tasks.approve.result.yes",
+        when: "tasks.approve.result.approved",
         queue: "mail",
         trigger_rule: "all_done",
       },
