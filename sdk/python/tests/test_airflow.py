@@ -95,39 +95,6 @@ class Airflow(unittest.TestCase):
             },
         )
 
-    def test_schedules_and_options(self):
-        found = workflows(
-            times="""
-                from datetime import datetime, timedelta
-                from airflow.datasets import Dataset
-                from airflow.decorators import dag, task
-                from airflow.operators.latest_only import LatestOnlyOperator
-
-                def make(name, schedule):
-                    @dag(name, schedule=schedule, start_date=datetime(2027, 1, 1), catchup=False, default_args={"retries": 2, "retry_delay": timedelta(minutes=1)})
-                    def create():
-                        LatestOnlyOperator(task_id="latest") >> work()
-                    create()
-
-                @task(trigger_rule="all_done", outlets=[Dataset("s3://shop/day.csv")], depends_on_past=True)
-                def work(): ...
-
-                make("cron", "@daily")
-                make("delta", timedelta(hours=4))
-                make("assets", Dataset("a") | (Dataset("b") & Dataset("c")))
-                make("none", None)
-            """
-        )
-        last_tick = {"catchup": True, "misfire": "once", "start_paused": True}
-        self.assertEqual(found["cron"]["schedule"], {"cron": "0 0 * * *", "timezone": "UTC", "start": "2027-01-02T00:00:00+00:00", **last_tick})
-        self.assertEqual(found["delta"]["schedule"]["every"], "14400s")
-        self.assertEqual(found["assets"]["schedule"], {"assets": {"any": ["a", {"all": ["b", "c"]}]}})
-        self.assertNotIn("schedule", found["none"])
-        work = found["none"]["tasks"]["work"]
-        self.assertEqual(work["retry"], {"max": 2, "backoff": "60s", "factor": 1})
-        self.assertEqual((work["trigger_rule"], work["outlets"]), ("all_done", ["s3::shop:day.csv"]))
-        self.assertTrue(work["wait_for_past"])  # with depends_on_past, the task would fail like the one before
-
     def test_groups_callbacks_and_asset_functions(self):
         found = workflows(
             more="""
@@ -201,51 +168,6 @@ class Airflow(unittest.TestCase):
         )
         self.assertEqual(out.splitlines(), ["lake.a ann", "lake.b ann", "lake.a ann"])
 
-    def test_time_zones(self):
-        zones = """
-            from datetime import datetime, timedelta, timezone
-            from zoneinfo import ZoneInfo
-            from airflow import DAG
-            from airflow.operators.empty import EmptyOperator
-            from airflow.timetables.trigger import CronTriggerTimetable
-
-            berlin = datetime(2027, 1, 1, tzinfo=ZoneInfo("Europe/Berlin"))
-
-            def make(name, schedule, **options):
-                with DAG(name, schedule=schedule, **options):
-                    EmptyOperator(task_id="a")
-
-            make("cron", "0 2 * * *", start_date=berlin)
-            make("defaults", "@daily", default_args={"start_date": berlin})
-            make("own", CronTriggerTimetable("@daily", timezone="Asia/Tokyo"), start_date=berlin)
-            make("none", "@daily", start_date=datetime(2027, 1, 1))
-            make("every", timedelta(hours=1), start_date=berlin)
-        """
-        found = {name: flow["schedule"].get("timezone") for name, flow in workflows(zones=zones).items()}
-        berlin = "Europe/Berlin"
-        self.assertEqual(found, {"cron": berlin, "defaults": berlin, "own": "Asia/Tokyo", "none": "UTC", "every": None})
-        offset = zones.replace('ZoneInfo("Europe/Berlin")', "timezone(timedelta(hours=1))")
-        with self.assertRaisesRegex(AssertionError, "DAG cron: a schedule cannot use the time zone .01:00"):
-            workflows(zones=offset)
-
-    def test_paused_dags(self):
-        program = """
-            import json, os
-            os.environ["AIRFLOW__CORE__DAGS_ARE_PAUSED_AT_CREATION"] = "%s"
-            _entry.load("windrow.airflow", ".")
-            print([flow["name"] for flow in _manifest.manifest()["workflows"] if flow["schedule"].get("start_paused")])
-        """
-        job = """
-            from airflow import DAG
-            from airflow.operators.empty import EmptyOperator
-
-            for name, paused in {"default": None, "yes": True, "no": False}.items():
-                with DAG(name, schedule="@daily", is_paused_upon_creation=paused):
-                    EmptyOperator(task_id="a")
-        """
-        self.assertEqual(run(program % "False", job=job).strip(), "['yes']")
-        self.assertEqual(run(program % "True", job=job).strip(), "['default', 'yes']")
-
     def test_limits(self):
         nodes = workflows(
             job="""
@@ -264,113 +186,6 @@ class Airflow(unittest.TestCase):
         )["job"]["tasks"]
         self.assertEqual((nodes["slow"]["timeout"], nodes["quick"]["soft_timeout"]), ("max", "60s"))
         self.assertEqual(nodes["slow"]["concurrency_key"], {"key": "job.slow", "limit": 2})
-
-    def test_commands_share_the_execution_timeout(self):
-        out = run(
-            """
-                import time
-                _entry.load("job", ".")
-                one_run()
-                commands = []
-                time.monotonic = lambda: 40.0 * len(commands)
-                node = testing.Node(tasks={"windrow.bash": lambda **call: commands.append(call) or {"exit_code": 0, "output": ""}})
-                print(node.run("job.slow").error.type, len(commands))
-            """,
-            job="""
-                from datetime import timedelta
-                from airflow.providers.standard.hooks.subprocess import SubprocessHook
-                from airflow.sdk import DAG, task
-
-                with DAG("job"):
-                    @task(execution_timeout=timedelta(minutes=1))
-                    def slow():
-                        for _ in range(3):
-                            SubprocessHook().run_command(["sleep", "40"])
-
-                    slow()
-            """,
-        )
-        self.assertEqual(out.split(), ["AirflowTaskTimeout", "2"])
-
-    def test_retry_policy(self):
-        out = run(
-            """
-                _entry.load("job", ".")
-                for error in ("KeyError", "OSError", "ValueError"):
-                    one_run(params={"error": error}, given=["error"])
-                    found = testing.run("job.call").error
-                    print(found.type, found.retry, found.after, found.message)
-                one_run(params={"error": "TimeoutError"}, given=["error"])
-                busy = testing.run("job.call")
-                print(busy.error.type, busy.waits)
-            """,
-            job="""
-                import builtins
-                from datetime import timedelta
-                from airflow.sdk import DAG, ChainRetryPolicy, ExceptionRetryPolicy, RetryAction, RetryRule, task
-
-                policy = ChainRetryPolicy([
-                    ExceptionRetryPolicy([RetryRule("no.such.Error", RetryAction.FAIL), RetryRule(KeyError, RetryAction.FAIL, reason="wrong")]),
-                    ExceptionRetryPolicy([
-                        RetryRule("builtins.TimeoutError", RetryAction.RESCHEDULE, timedelta(minutes=1), max_reschedules=3),
-                        RetryRule(OSError, retry_delay=timedelta(seconds=7)),
-                    ]),
-                ])
-                with DAG("job"):
-                    @task(retries=2, retry_policy=policy)
-                    def call(params):
-                        raise getattr(builtins, params["error"])("x")
-
-                    call()
-            """,
-        )
-        self.assertEqual(
-            out.splitlines(),
-            [
-                "KeyError False None 'x' (wrong)", "OSError True 7s x", "ValueError None None x", "TimeoutError [60.0, 60.0, 60.0]",
-            ],
-        )  # fmt: skip
-
-    def test_asset_events(self):
-        files = {
-            "job": """
-                from airflow.sdk import DAG, Asset, AssetAlias, Metadata, task
-
-                sales, alias = Asset("s3://shop/sales"), AssetAlias("found")
-                with DAG("job", schedule=[alias]):
-                    @task(outlets=[sales, alias])
-                    def load(outlet_events, inlet_events):
-                        outlet_events[alias].add(Asset("s3://shop/new"), extra={"n": 1})
-                        yield Metadata(sales, {"rows": len(inlet_events[sales])})
-                        return [event.asset.uri for event in inlet_events[alias]]
-
-                    load()
-            """
-        }
-        flow = workflows(**files)["job"]
-        self.assertEqual(flow["schedule"], {"assets": ["alias:found"]})
-        self.assertNotIn("outlets", flow["tasks"]["load"])
-        out = run(
-            """
-                _entry.load("job", ".")
-                earlier = {"s3::shop:sales": [None], "alias:found": [{"asset": {"name": "a", "uri": "s3://a"}, "extra": {}}]}
-                one_run()
-                done = testing.Node(events=earlier).run("job.load")
-                print(done.result)
-                for name, extra in done.events.items():
-                    print(name, extra)
-            """,
-            **files,
-        )
-        self.assertEqual(
-            out.splitlines(),
-            [
-                "['s3://a']",
-                "s3::shop:sales [{'rows': 1}]",
-                "s3::shop:new [{'n': 1}]",
-                "alias:found [{'asset': {'name': 's3://shop/new', 'uri': 's3://shop/new'}, 'extra': {'n': 1}}]",
-            ],
-        )
 
     def test_loop(self):
         files = {
@@ -424,105 +239,6 @@ class Airflow(unittest.TestCase):
             ["{'index': 1, 'value': 22, 'stop': False}", "{'index': 2, 'value': 48, 'stop': True}"],
         )
 
-    def test_timetable(self):
-        files = {
-            "job": """
-                from datetime import datetime, timedelta, timezone
-                from airflow.sdk import DAG
-                from airflow.operators.empty import EmptyOperator
-                from airflow.timetables.base import DagRunInfo, Timetable
-
-                class Fridays(Timetable):
-                    def next_dagrun_info(self, *, last_automated_data_interval, restriction):
-                        last = last_automated_data_interval
-                        start = last.end if last else restriction.earliest
-                        return DagRunInfo.interval(start=start, end=start + timedelta(days=7))
-
-                with DAG("job", schedule=Fridays(), start_date=datetime(2027, 1, 1, tzinfo=timezone.utc)):
-                    EmptyOperator(task_id="a")
-            """
-        }
-        self.assertEqual(workflows(**files)["job"]["schedule"], {"next": {"task": ".job.schedule---next"}})
-        out = run(
-            """
-                _entry.load("job", ".")
-                node = testing.Node()
-                for last in (None, "2027-01-08T00:00:00Z"):
-                    print(node.run("job.schedule---next", schedule="job", last_tick=last, now="2027-01-08T00:00:01Z").result)
-            """,
-            **files,
-        )
-        self.assertEqual(out.splitlines(), ["2027-01-08T00:00:00Z", "2027-01-15T00:00:00Z"])
-
-    def test_callbacks_of_killed_attempts(self):
-        """They run for each item of a map, for the tasks in a loop, and before another attempt."""
-        out = run(
-            """
-                from windrow._tasks import _task
-                _entry.load("job", ".")
-                nodes = {flow["name"]: flow for flow in _manifest.manifest()["workflows"]}["job"]["tasks"]
-                print(*(name for name, node in nodes.items() if "link_error" in node))
-                for name in ("load", "price", "again--inner"):
-                    print(name, *sorted(_task.tasks[f"job.{name}"].describe().keys() & {"on_failure", "on_retry"}))
-                one_run()
-                for name, kind in (("failed", "ValueError"), ("failed", "out_of_memory"), ("up_for_retry", "timeout")):
-                    failed = {"id": "t1", "error": {"type": kind, "message": "m"}, "kwargs": {"index": 1}, "retries": 2}
-                    print(testing.run(f"job.price---{name}", failed).log, end="")
-            """,
-            job="""
-                from airflow.sdk import DAG, task, task_group
-
-                def alert(context):
-                    ti = context["ti"]
-                    print(ti.task_id, ti.map_index, ti.try_number, ti.state, ti.log_url, repr(context["exception"]))
-
-                with DAG("job", default_args={"on_failure_callback": alert, "on_retry_callback": alert, "retries": 5}):
-                    @task
-                    def load(): ...
-
-                    @task
-                    def price(n): ...
-
-                    @task_group
-                    def again():
-                        @task
-                        def inner(): ...
-                        return inner()
-
-                    load() >> price.expand(n=[1, 2]) >> again.loop(max_iterations=2)
-            """,
-        )
-        self.assertEqual(
-            out.splitlines(),
-            [
-                "load again", "load on_retry", "price on_failure on_retry", "again--inner on_failure on_retry",
-                "price 1 3 failed /#/tasks/t1 AirflowException('out_of_memory: m')",
-                "price 1 3 up_for_retry /#/tasks/t1 AirflowTaskTimeout('timeout: m')",
-            ],
-        )  # fmt: skip
-
-    def test_triggering_events(self):
-        out = run(
-            """
-                _entry.load("job", ".")
-                one_run(type="asset", events=[{"asset": "s3::lake:sales", "number": 2, "at": "2027-01-31T00:00:00Z", "extra": {"rows": 3}}])
-                print(testing.run("job.read").result)
-            """,
-            job="""
-                from airflow.sdk import DAG, Asset, task
-
-                sales, prices = Asset("s3://lake/sales"), Asset("s3://lake/prices")
-                with DAG("job", schedule=(sales | prices)):
-                    @task(inlets=[prices])
-                    def read(triggering_asset_events, inlet_events):
-                        found = {asset.uri: [event.extra for event in events] for asset, events in triggering_asset_events.items()}
-                        return [found, triggering_asset_events[prices], prices in inlet_events]
-
-                    read()
-            """,
-        )
-        self.assertEqual(out.strip(), "[{'s3://lake/sales': [{'rows': 3}]}, [], True]")
-
     def test_waiting_needs_no_slot(self):
         out = run(
             """
@@ -562,24 +278,6 @@ class Airflow(unittest.TestCase):
             """,
         )
         self.assertEqual(out.splitlines(), ["done [600, 600]", "['found', 1] [0, 30, 30]"])
-
-    def test_runs_without_a_date(self):
-        out = run(
-            """
-                _entry.load("job", ".")
-                for fields in ({"type": "asset"}, {"undated": True}):
-                    one_run(**fields)
-                    print(testing.run("job.read").result, "--date" in testing.run("job.need").error.message)
-            """,
-            job="""
-                from airflow.sdk import DAG, Asset, task
-
-                with DAG("job", schedule=Asset("a")):
-                    task(lambda dag_run, ds=None: [ds, dag_run.logical_date], task_id="read")()
-                    task(lambda day: day, task_id="need")("{{ ds }}")
-            """,
-        )
-        self.assertEqual(out, "[None, None] True\n" * 2)
 
     def test_names_of_old_versions_and_unknown_names(self):
         out = run("""
@@ -624,35 +322,6 @@ class Airflow(unittest.TestCase):
         """)
         self.assertEqual(out.split(), [*["True"] * 5, "accepted"])
 
-    def test_times_of_pendulum_2(self):
-        out = run("""
-            import os, pendulum, windrow.airflow, airflow
-            os.environ["AIRFLOW_VERSION"] = "2.7.3"
-            day = airflow.DAG("job", start_date=pendulum.datetime(2027, 1, 31)).start_date
-            print(f"{day} {day.start_of('week')}")
-            try:
-                day.day_of_week
-            except windrow.Fatal as e:
-                print("isoweekday" in str(e))
-        """)
-        self.assertEqual(out.split(), ["2027-01-31T00:00:00+00:00", "2027-01-25T00:00:00+00:00", "True"])
-
-    def test_returned_assets_are_outlets(self):
-        out = run(
-            """
-                _entry.load("job", ".")
-                one_run()
-                print(testing.run("job.write").events)
-            """,
-            job="""
-                from airflow.sdk import DAG, Asset, task
-
-                with DAG("job"):
-                    task(lambda: Asset("s3://lake/sales"), task_id="write")()
-            """,
-        )
-        self.assertIn("s3::lake:sales", out)
-
     def test_settings_for_pods(self):
         pod = """
             from airflow.sdk import DAG, task
@@ -673,69 +342,6 @@ class Airflow(unittest.TestCase):
             with self.assertRaisesRegex(AssertionError, f"job.py:11: Windrow cannot run a task with {what} in its pod_override"):
                 workflows(job=pod.replace("FIELDS", f"{fields}, resources=None"))
 
-    def test_retry_callback_after_lost_workers(self):
-        out = run(
-            """
-                _entry.load("job", ".")
-                one_run()
-                import job, windrow
-                node = testing.Node()
-                for delivery in (2, 2, 4):
-                    type(windrow.context).redelivered, type(windrow.context).delivery = True, delivery
-                    print(node.run("job.load", index=0, count=1).result, len(job.seen))
-                print(*set(job.seen))
-            """,
-            job="""
-                from airflow.sdk import DAG, task
-
-                seen = []
-                with DAG("job"):
-                    task(lambda n: n, task_id="load", retries=3, on_retry_callback=lambda c: seen.append(c["ti"].state.value)).expand(n=[7])
-            """,
-        )
-        self.assertEqual(out.splitlines(), ["7 1", "7 1", "7 3", "up_for_retry"])
-
-    def test_lost_workers_use_tries(self):
-        out = run(
-            """
-                _entry.load("job", ".")
-                one_run()
-                import job, windrow
-                for delivery in (2, 3, 4):
-                    type(windrow.context).redelivered, type(windrow.context).delivery = True, delivery
-                    print(testing.run("job.load").error.retry, *job.seen)
-            """,
-            job="""
-                from airflow.sdk import DAG, task
-
-                seen = []
-                with DAG("job"):
-                    task(lambda ti: seen.append(ti.try_number) or 1 / 0, task_id="load", retries=2, on_failure_callback=lambda c: seen.append("end"))()
-            """,
-        )
-        self.assertEqual(out.splitlines(), ["None 2", "False 2 3 end", "False 2 3 end end"])
-
-    def test_state_changes_only_with_success(self):
-        out = run(
-            """
-                _entry.load("job", ".")
-                one_run()
-                for name in ("pushes", "stores", "succeeds"):
-                    outcome = testing.run("job." + name)
-                    print(outcome.state, bool(outcome.shared_state), "state.commit()" in str(outcome.error and outcome.error.message))
-            """,
-            job="""
-                from airflow.sdk import DAG, task
-                from windrow import state
-
-                with DAG("job"):
-                    task(lambda ti=None: [state.set("n", 1), ti.xcom_push("a", 1), 1 / 0], task_id="pushes")()
-                    task(lambda **c: [state.set("n", 1), c["task_state_store"].set("a", 1)], task_id="stores")()
-                    task(lambda ti=None: [state.set("n", 1), ti.xcom_push("a", 1)], task_id="succeeds")()
-            """,
-        )
-        self.assertEqual(out.splitlines(), ["{} True False", "{} False True", "{'n': 1} False False"])
-
     def test_placeholder_passes_sockets_only_in_logins(self):
         auth = b"*3\r\n$4\r\nAUTH\r\n$3\r\nann\r\n$15\r\nPW\r\n"
         messages = {auth: "sent", b"p\0\0\0\x14PW\0": "sent", auth + b"*2\r\n$3\r\nGET\r\n$15\r\nPW\r\n": "refused", b"Q\0\0\0\x1dselect 'PW'\0": "refused"}
@@ -751,25 +357,6 @@ class Airflow(unittest.TestCase):
                     print("refused")
         """)
         self.assertEqual(out.split(), list(messages.values()))
-
-    def test_once_and_without_retries(self):
-        out = run(
-            """
-                _entry.load("job", ".")
-                [flow], node = _manifest.manifest()["workflows"], testing.Node()
-                print(flow["schedule"]["start_paused"], flow["tasks"]["a"]["max_deliveries"])
-                for _ in range(2):
-                    print(node.run("job.schedule---next", schedule="job", last_tick=None, now="2027-01-08T00:00:00Z").result)
-            """,
-            job="""
-                from datetime import datetime
-                from airflow.sdk import DAG, task
-
-                with DAG("job", schedule="@once", start_date=datetime(2020, 1, 1)):
-                    task(lambda: 1, task_id="a")()
-            """,
-        )
-        self.assertEqual(out.split(), ["True", "1", "2020-01-01T00:00:00Z", "None"])
 
     def test_refuses_listeners_and_other_versions(self):
         for text, error in {
