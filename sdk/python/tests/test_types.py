@@ -240,3 +240,23 @@ class Results(unittest.TestCase):
 
 if __name__ == "__main__":
     unittest.main()
+
+
+class RoundTrips(unittest.TestCase):
+    def test_values_arrive_unchanged(self):
+        bill = dataclasses.make_dataclass("Bill", [("net", int), ("gross", decimal.Decimal, dataclasses.field(init=False, default=0))])(1)
+        bill.gross = decimal.Decimal("1.19")
+        for hint, value in (
+            (float | int, 3),
+            (int | float, 2.0),
+            (datetime.datetime | datetime.date, datetime.date(2027, 1, 31)),
+            (dict[int, int], {2**53 + 1: 1}),
+            (dict[Level, dict[bool, int]], {Level.LOW: {True: 1}}),
+            (dict[str | None, int], {None: 1, "1": 2}),
+            (type(bill), bill),
+        ):
+            self.assertEqual(repr(_types.of(hint).load(_json.decoded(value))), repr(value))
+
+    def test_classes_with_the_same_fields_are_not_guessed(self):
+        paid, refunded = (dataclasses.make_dataclass(name, [("id", int)]) for name in ("Paid", "Refunded"))
+        self.assertRaisesRegex(Invalid, "fits Paid and Refunded", _types.of(paid | refunded).load, {"id": 1})

@@ -5,7 +5,10 @@ from __future__ import annotations
 import collections
 import collections.abc
 import contextlib
+import dataclasses
+import datetime
 import enum
+import json
 import re
 import types
 import typing
@@ -80,6 +83,8 @@ def of(hint: Any) -> Type:
     if origin is typing.Literal:
         return _choice({value: value for value in args})
     if origin is typing.Union or origin is types.UnionType:
+        if datetime.date in args:  # a datetime accepts the text of a date, too
+            args = tuple(sorted(args, key=lambda arg: arg is datetime.datetime and args.index(arg) < args.index(datetime.date)))
         return _union([of(arg) for arg in args])
     kind = origin or hint
     if kind in SCALARS:
@@ -134,12 +139,21 @@ def _union(options: list[Type]) -> Type:
 
 
 def _any_of(options: list[Type]) -> Type:
-    """Returns the type of a union. The first option that fits a value completely converts it."""
+    """Returns the type of a union. An option with exactly the form of a value converts it, or else the first that fits completely."""
     if any(option.load is None for option in options):
         return Type({}, None)
 
     def load(value: Any) -> Any:
-        errors = []
+        errors, exact = [], []
+        for option in options:
+            if _has_form(option, value):
+                with contextlib.suppress(Invalid), _records.unknown_fields_refused(True):
+                    exact.append(part(option.load, value, ""))
+        if len(classes := {type(each) for each in exact}) > 1:
+            names = " and ".join(sorted(kind.__name__ for kind in classes))
+            raise Invalid(f'fits {names}, and JSON has no classes: give each a field such as kind: Literal["a"] = "a"')
+        if exact:
+            return exact[0]
         for strict in (True, False):
             for option in options:
                 try:
@@ -157,6 +171,14 @@ def _any_of(options: list[Type]) -> Type:
     schemas = [option.schema for option in options]
     kinds = [schema["type"] for schema in schemas if schema.keys() == {"type"} and isinstance(schema["type"], str)]
     return Type({"type": kinds} if len(kinds) == len(schemas) else {"anyOf": schemas}, load)
+
+
+def _has_form(option: Type, value: Any) -> bool:
+    """Reports whether a value is the number of this type, or an object with all its fields and no others."""
+    if type(value) is dict:
+        fields = _records.definitions.get(option.schema.get("$ref", "").rpartition("/")[2], {}).get("properties")
+        return fields is not None and fields.keys() == value.keys()
+    return type(value) in (int, float) and option.load is SCALARS[type(value)][1]
 
 
 def _items(load: Load | None, values: list[Any]) -> list[Any]:
@@ -234,10 +256,12 @@ def _dict(key: Any, value: Any) -> Type:
     read = keys.load if key is not str else None
 
     def load_key(text: str) -> Any:
-        try:
-            return read(float(text) if number else text) if read else text
-        except (Invalid, ValueError):
-            raise Invalid(f"has the key {text!r}, which is not valid") from None
+        if read is None:
+            return text
+        for parse in (int, float) if number else (json.loads, str) if text == "null" else (str, json.loads):
+            with contextlib.suppress(ValueError):
+                return read(parse(text))
+        raise Invalid(f"has the key {text!r}, which is not valid")
 
     def load(value: Any) -> Any:
         if type(value) is not dict:
@@ -287,7 +311,27 @@ def _from_members(hint: Any) -> tuple[dict[str, Any], Load | None]:
     if _records.is_named_tuple(kind):
         as_list = _fixed([s.type for s in slots], kind._make)
         return as_list.schema, as_list.load
-    return object_schema(slots), _loader(slots, dict if typing.is_typeddict(kind) else kind)
+    late: list[Slot] = []
+    for field in dataclasses.fields(kind) if dataclasses.is_dataclass(kind) else ():
+        if not field.init:
+            with contextlib.suppress(DefinitionError):  # without a JSON form, nobody can pass it
+                late.append(slot(field.name, typing.Optional[_records._field_hints(hint)[field.name]], False))
+    build = _with_late_fields(kind, late) if late else dict if typing.is_typeddict(kind) else kind
+    return object_schema(slots + late), _loader(slots + late, build)
+
+
+def _with_late_fields(kind: Any, late: list[Slot]) -> Any:
+    """Returns a constructor that also accepts the fields with init=False."""
+
+    def build(**fields: Any) -> Any:
+        given = {s.name: fields.pop(s.name) for s in late if s.name in fields}
+        built = kind(**fields)
+        for name, value in given.items():
+            if not hasattr(built, name) or _json.encode(getattr(built, name)) != _json.encode(value):
+                object.__setattr__(built, name, value)
+        return built
+
+    return build
 
 
 def slot(name: str, hint: Any, required: bool, default: Any = NO_DEFAULT) -> Slot:
