@@ -1,9 +1,11 @@
 """Workflows that must end in windrow.testing as on a node. testdata/flows.json has the outcomes, and a Go test checks them, too."""
 
+import dataclasses
 import datetime
+import enum
 from decimal import Decimal
 
-from windrow import Skip, context, task, workflow
+from windrow import Skip, chord, context, task, workflow
 
 
 @task
@@ -118,3 +120,55 @@ def urgent(n: int = 0) -> int:
 @workflow(defaults={"priority": 1})
 def own_options():
     same([urgent(), urgent.map([1]), workflow.sensor(urgent.s()), workflow.loop(urgent.s(1), until=True, max=1), workflow.short_circuit(urgent.s())])
+
+
+class Region(str, enum.Enum):
+    EU = "eu"
+
+
+@dataclasses.dataclass
+class Line:
+    price: Decimal = Decimal("1234567.895")
+
+
+@task
+def price(line: Line) -> Decimal:
+    return line.price
+
+
+@workflow
+def priced(line: Line):
+    price(Line(line.price))
+
+
+@workflow
+def texts(n: int = -1234, small: float = 1e-5, large: float = 1e16):
+    same([f"${priced({}):,.2f} {n:,} {small} {large}", {Region.EU: n}])
+
+
+@workflow
+def overflow(n: int = 2**70 + 1):
+    same(n + 1)
+
+
+@task(ignore_result=True)
+def quiet():
+    return 1
+
+
+@task
+def children():
+    canvases = [skip.s() | same.si(0), chord([skip.s(), same.s(1)], same.si(0)), same.s(1).link(ratio.si(0)), quiet.s()]
+    return [canvas.delay().get() for canvas in canvases]
+
+
+@task
+def options(n: int):
+    return [context.priority, context.labels, context.headers]
+
+
+@workflow
+def calls():
+    never = same(1).named("never").when(False)
+    items = options.map([1]).set(priority=7, labels={"a": "b"}, headers={"c": "d"})
+    same([children(), items, workflow.error(never).type]).set(trigger_rule="all_done")

@@ -3,9 +3,12 @@
 import dataclasses
 import datetime
 import pathlib
+import random
 import tempfile
+import time
 import unittest
 import uuid
+from decimal import Decimal
 from unittest import mock
 
 from windrow import DefinitionError, Retry, chord, context, group, http, schedule, task, testing, workflow
@@ -21,7 +24,7 @@ def plus(a: int, b: int = 100) -> int:
 
 
 @task(queue="slow")
-def told(x=None):
+def told(x: object = None):
     return context.queue if x is None else x
 
 
@@ -49,6 +52,33 @@ def assigned():
     plus(1).trigger_rule = "all_done"
 
 
+@task
+def balances(rate=None) -> dict[int, Decimal]: ...
+
+
+@task
+def balance() -> Decimal: ...
+
+
+def caught():
+    try:
+        plus(1)
+    except ValueError:
+        told()
+
+
+def swallowed(text: str):
+    try:
+        number = int(text)
+    except Exception:
+        number = 0
+    told(number)
+
+
+def frozen(day: datetime.date = datetime.date.today()):
+    dated(day)
+
+
 class Workflows(unittest.TestCase):
     def test_refusals(self):
         for function, fix in (
@@ -71,6 +101,26 @@ class Workflows(unittest.TestCase):
             (lambda: told().set_downstream(told()), "after"),
             (lambda: (told(), plus(1)), "dict with these keys"),
             (lambda: told(f"{workflow.run.logical_date:%W}"), "in a task"),
+            (lambda: balances(balance()), "each Decimal .* give rate a full type hint"),
+            (lambda: balances(rate=balances()), "each int key"),
+            (lambda: balances.map([Decimal(1)]), "each Decimal"),
+            (lambda: workflow.short_circuit(balance.s()) >> told(), "return a bool"),
+            (lambda: workflow.short_circuit(flow(lambda: balance())()) >> told(), "condition to Decimal"),
+            (lambda: told(workflow.branch(plus(1) > 1, plus(2), plus(3))), "neither side"),
+            (lambda: workflow.branch(plus(1) > 1, plus(2), plus(3)) >> told(), "neither side"),
+            (lambda: told(0 if (n := plus(1).when(told())) is None else n), "if that is skipped"),
+            (lambda: told(plus(1).set(ignore_result=True)), "remove its ignore_result"),
+            (lambda: workflow.approve("?", timeout=1, default={"n": plus(1)}), "must be a constant"),
+            (lambda: told().set(link=plus.s(plus(1))), "use a constant"),
+            (lambda: told(random.randint(1, 6)), "at the upload"),
+            (lambda: time.sleep(0), "workflow.wait"),
+            (lambda: told(f"{told()}" or "nobody"), "a condition"),
+            (lambda: told("%5s" % plus(1)), "a width"),
+            (lambda: told("{:>5}".format(f"{plus(1)}")), "a format"),
+            (lambda: told(hasattr(told(), "total")), "hasattr"),
+            (caught, "one_failed"),
+            (swallowed, "cannot apply int"),
+            (frozen, r"today\(\) would keep"),
             (piped, ">>"),
             (signed, "call the task itself"),
             (without_with, "`with`"),
@@ -86,6 +136,13 @@ class Workflows(unittest.TestCase):
         self.assertEqual(testing.run(flow(lambda: {"told": told(), "plus": plus(1)})).result, {"told": "slow", "plus": 101})
         self.assertIn("compare it", testing.run(flow(lambda: workflow.branch(told(2), last := plus(1), None) >> last)).error["message"])
         self.assertEqual(chord(group(plus.s(1)), told.s()).form, chord([plus.s(1)], told.s()).form)
+
+    def test_parameters_accept_only_what_expressions_keep(self):
+        def function(rates: list[Decimal], dry=False):
+            told()
+
+        params = flow(function).describe()["params"]["properties"]
+        self.assertEqual((params["rates"]["items"]["type"], params["dry"]["type"]), (["integer", "string"], "boolean"))
 
     def test_options(self):
         for define, fix in (

@@ -86,6 +86,11 @@ class Operators(unittest.TestCase):
             computed = self.check("{:.2f}".format, [a], [Decimal]) + self.check(operator.gt, [a, Decimal("0.125")], [Decimal, None])
             self.assertTrue(computed == 2 or a not in usual, a)
 
+    def test_thousands_and_dollars(self):
+        numbers = [0, -100, 1234567, -999.999, 12.34567, 1e22, Decimal("1234567.895"), Decimal("-0.001")]
+        for form, a in itertools.product(("${:,.2f}", "{:,.0f}$", "$${{a}} $${:,.5f}"), numbers):
+            self.assertTrue(self.check(form.format, [a], [type(a)]), (form, a))
+
     def test_a_decimal_has_the_digits_of_a_number(self):
         for digits in ("19.90", "1.123456789012345678", "12345678901234567.89"):
             with mock.patch.object(_json, "encode_call", return_value=b'{"task":"amount","args":[%s]}' % digits.encode()):

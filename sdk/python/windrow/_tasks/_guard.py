@@ -11,7 +11,10 @@ import enum
 import functools
 import linecache
 import pathlib
+import re
+import string
 import sys
+import time
 import types
 from collections.abc import Iterator
 from typing import Any
@@ -40,6 +43,7 @@ class _IsNone(Value):
     def __init__(self, value: Value, negated: bool) -> None:
         super().__init__(f"dyn({value._code}) {'!=' if negated else '=='} null", True, bool)
         self._decided, self._negated = not _kinds.is_optional(value._hint), negated
+        self._of = value._code
 
     def __bool__(self) -> bool:
         if not self._decided:
@@ -47,6 +51,7 @@ class _IsNone(Value):
                 "only the run knows whether this value is None: use step.when(x is None), or decide in a task."
                 " If it is never None, say so with a type hint"
             )
+        _steps.building().not_none.add(self._of)
         return self._negated
 
 
@@ -83,6 +88,35 @@ def equal(a: Any, b: Any, negated: bool) -> Any:
     return a != b if negated else a == b
 
 
+def tested(value: Any) -> Any:
+    """Returns the operand of ``if``, ``and``, ``or`` or ``not``."""
+    return known(value, "a condition") if _values.can_be_empty(value) else value
+
+
+def modulo(a: Any, b: Any) -> Any:
+    """Replaces ``a % b``."""
+    return known(a % b, "a width") if isinstance(a, str) and re.search(r"%(\(\w+\))?-?[\d.*]+s", a) else a % b
+
+
+class Try:
+    """Surrounds the body of a ``try`` with handlers, which cannot catch what happens during a run."""
+
+    def __init__(self) -> None:
+        self._line, self._builder = _steps.caller(), _steps.building()
+
+    def __enter__(self) -> None:
+        self._before = len(self._builder.steps)
+
+    def __exit__(self, kind: Any, error: Any, trace: Any) -> None:
+        if isinstance(error, DefinitionError):
+            self._builder.fault = f"{self._line}: {error}"
+        elif len(self._builder.steps) > self._before:
+            self._builder.fault = (
+                f"{self._line}: except cannot catch the failure of a step: catch it in the task,"
+                ' or use other.after(step).set(trigger_rule="one_failed")'
+            )
+
+
 def unused(value: Any) -> None:
     """Refuses a statement that only computes something, although it looks like an action."""
     if isinstance(value, CanvasForm):
@@ -104,6 +138,11 @@ def _isinstance(value: Any, kinds: Any) -> bool:
     return False
 
 
+class _Formatter(string.Formatter):
+    def format_field(self, value: Any, format_spec: str) -> str:
+        return format(known(value, "a format") if format_spec else value, format_spec)
+
+
 def _leaves(value: Any, depth: int) -> Iterator[Any]:
     if depth and type(value) in (list, tuple, dict):
         for part in value.values() if isinstance(value, dict) else value:
@@ -114,6 +153,14 @@ def _leaves(value: Any, depth: int) -> Iterator[Any]:
 
 def guarded(function: Any) -> Any:
     """Returns a function that does the same, with the checks."""
+    if function is type or function is hasattr:
+        return lambda value, *others, **named: function(constant(value, function.__name__) if isinstance(value, Value) else value, *others, **named)
+    if function is bool:
+        return lambda value=False: bool(tested(value))
+    if function is time.sleep:
+        raise DefinitionError('sleep() would run once, at the upload: use first >> workflow.wait("1m") >> second')
+    if isinstance(function, (types.MethodType, types.BuiltinFunctionType)) and function.__self__ is getattr(sys.modules.get("random"), "_inst", ...):
+        raise DefinitionError(f"{function.__name__}() would run once, at the upload: call it in a task")
     if isinstance(function, types.MethodType):
         return types.MethodType(guarded(function.__func__), function.__self__)
     if isinstance(function, types.FunctionType):
@@ -133,12 +180,40 @@ def guarded(function: Any) -> Any:
         name = function.__name__
         if function.__qualname__ in _CHANGING and _values.builder:
             raise DefinitionError(f"{name}() would run once, at the upload: call it in a task, or use workflow.run.logical_date or workflow.run.id")
-        if name not in _PASS_TEXTS_ON:
+        if name == "format" and isinstance(form := getattr(function, "__self__", None), str):
+            _Formatter().vformat(form, args, kwargs)
+        if name not in _PASS_TEXTS_ON or function is format:
             for part in _leaves([*args, *kwargs.values()], 1 if name in ("len", "iter") else 5):
                 known(part, name)
         return function(*args, **kwargs)
 
     return call
+
+
+def check_defaults(function: Any) -> None:
+    """Refuses a default such as ``date.today()``."""
+    if code := getattr(function, "__code__", None):
+        source = "".join(linecache.getlines(code.co_filename, function.__globals__))
+        if call := _changing_defaults(source).get(code.co_firstlineno):
+            raise DefinitionError(
+                f"{_traceback.position(code.co_filename, call.lineno)}: the default {ast.unparse(call)} would keep its value of the upload:"
+                " use workflow.run.logical_date, or the default None and a task"
+            )
+
+
+@functools.lru_cache(16)
+def _changing_defaults(source: str) -> dict[int, ast.Call]:
+    """Returns such calls by the first line of their function."""
+    try:
+        functions = [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.FunctionDef)]
+    except SyntaxError:
+        return {}
+    return {
+        min([function.lineno, *(decorator.lineno for decorator in function.decorator_list)]): call
+        for function in functions
+        for call in ast.walk(function.args)
+        if isinstance(call, ast.Call) and ast.unparse(call.func).rpartition(".")[2] in ("today", "now", "utcnow", "uuid4")
+    }
 
 
 def _recompiled(function: types.FunctionType) -> types.FunctionType:
@@ -203,6 +278,17 @@ class _Checks(ast.NodeTransformer):
                 subscript.value = _call("known", subscript.value, "[…]")
             case ast.FormattedValue(value, conversion, form) as field if form or conversion in map(ord, "ra"):
                 field.value = _call("known", value, "a format")
+            case ast.BinOp(left, ast.Mod(), right):
+                return _call("modulo", left, right)
+            case ast.If() | ast.IfExp() as choice:
+                choice.test = _call("tested", choice.test)
+            case ast.BoolOp(_, values):
+                values[:-1] = [_call("tested", value) for value in values[:-1]]
+            case ast.UnaryOp(ast.Not(), value) as negation:
+                negation.operand = _call("tested", value)
+            case ast.Try(body, handlers) as block if handlers:
+                around = ast.Call(ast.Attribute(ast.Name(_GLOBAL, ast.Load()), "Try", ast.Load()), [], [])
+                block.body = [ast.copy_location(ast.With([ast.withitem(around)], body), block)]
             case ast.Match() as statement:
                 statement.subject = _call("constant", statement.subject, "match")
         return node

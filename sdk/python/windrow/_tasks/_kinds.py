@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import collections.abc
 import datetime
+import decimal
 import enum
 import types
 import typing
@@ -117,6 +118,18 @@ def part(hint: Any, key: Any) -> Any:
     if issubclass(kind, dict):
         return args[1] if len(args) == 2 else Any
     return Any if hasattr(kind, "parse_obj") else None
+
+
+def lost(given: Any, wanted: Any) -> str:
+    """Returns the part of a value that stays JSON because the hint of its parameter omits it, or "". Without a hint, wanted is None."""
+    kind, parts = of(given), typing.get_args(_bare(given))
+    if kind in (list, dict, set, tuple) and (wanted is None or of(wanted) is kind):
+        hints = typing.get_args(_bare(wanted))
+        if has_int_keys(given) and not hints:
+            return "int key"
+        return next(filter(None, map(lost, parts, hints or [None] * len(parts))), "")
+    differs = kind in (decimal.Decimal, datetime.date, datetime.datetime) or is_enum(kind) and not issubclass(kind, (str, int))
+    return kind.__name__ if differs and wanted is None else ""
 
 
 def result(node: dict[str, Any]) -> Any:

@@ -8,20 +8,23 @@ from typing import Any
 
 from .._errors import DefinitionError
 from . import _values
-from ._steps import Step
+from ._steps import Builder, Step
 
 _GATES = {"approve", "short_circuit", "sensor", "signal", "wait"}
 _JINJA = re.compile(r"\{\{ *(ds|ds_nodash|ts|logical_date|execution_date|data_interval_\w+|dag_run|macros|params|var|ti)\b.*?\}\}")
 
 
-def check(definition: dict[str, Any], steps: list[Step], returned: Any) -> None:
+def check(definition: dict[str, Any], builder: Builder, returned: Any) -> None:
     """Raises DefinitionError for the first mistake."""
-    by_name, last = dict(zip(definition["tasks"], steps)), _last(definition)
+    if builder.fault:
+        raise DefinitionError(builder.fault)
+    steps = builder.steps
+    by_name, last = dict(zip(definition["tasks"], steps)), last_steps(definition)
     whole = repr(definition["tasks"])
     for name, step in by_name.items():
         node = definition["tasks"][name]
         text, fault = json.dumps([node, definition["groups"].get(node.get("group"))], ensure_ascii=False, default=str), ""
-        if _values.has_placeholder(text):
+        if _values.has_placeholder(text) or not _values.is_constant([node.get("link"), node.get("link_error")]):
             fault = "has an option that is known only during the run: use a constant, or let a task start it with apply_async"
         elif found := _JINJA.search(text):
             fault = f"would receive {found[0]} unchanged: use an f-string with a parameter, a result or workflow.run.logical_date"
@@ -30,13 +33,31 @@ def check(definition: dict[str, Any], steps: list[Step], returned: Any) -> None:
             fault = f"stops no other step, because the order of lines does not order steps: use {fix}"
         elif "approve" in node and name not in last and _ignores_rejection(name, node["approve"].get("form"), whole):
             fault = "succeeds after a rejection, too, so the next steps would run: use step.when(answer.approved)"
-        if fault:
+        if fault := fault or _missing_input(step, builder):
             raise DefinitionError(f"{step._line}: step {name} {fault}")
     if returned is not None and steps:
         _check_result(returned, {name: by_name[name] for name in last})
 
 
-def _last(definition: dict[str, Any]) -> list[str]:
+def _missing_input(step: Step, builder: Builder) -> str:
+    """Describes how a step relies on a value that it would not receive, or returns ""."""
+    text = json.dumps(step._node, ensure_ascii=False, default=str)
+    upstream = builder.steps_in(text)
+    join = 'pass all results to a task, which selects one, and add .set(trigger_rule="none_failed")'
+    for other in upstream:
+        is_used = other._code in text
+        for sides in (sides for branch, sides in builder.sides if branch is other):
+            if (is_used or len(upstream) == 1) and not any(step is side for side in sides):
+                return f"follows a branch, but is on neither side, and a branch does not return the result of a side: {join}"
+        if is_used and {**getattr(other._node.get("task"), "defaults", {}), **other._node}.get("ignore_result"):
+            return f"would receive None from {other._name}: remove its ignore_result"
+        if is_used and other._code in builder.not_none:
+            if "when" in other._node or "trigger_rule" in step._node or any(other is side for _, sides in builder.sides for side in sides):
+                return f"depends on whether {other._name} is None, but only the run knows if that is skipped: {join}"
+    return ""
+
+
+def last_steps(definition: dict[str, Any]) -> list[str]:
     """Returns the steps that no other step waits for."""
     nodes = {name: node for name, node in definition["tasks"].items() if "teardown_of" not in node}
     awaited = {name for part in (*nodes.values(), *definition["groups"].values()) for name in part.get("after", ())}

@@ -106,6 +106,9 @@ class Step(Value):
         if options.keys() & {"name", "task_id"}:
             raise DefinitionError('name a step with step.named("…")')
         self._node.update(_options.options(options, _NODE, f"step {self._name}"))
+        repeated = (self._node.get("map") or self._node.get("loop") or {}).get("do", {})
+        if "headers" in self._node and "task" in repeated:  # a node does not pass them on
+            repeated["headers"] = self._node.pop("headers")
         return self
 
     def __rshift__(self, other: Any) -> Any:
@@ -190,6 +193,13 @@ class Builder:
         self.conditions: list[str] = []  # of the blocks around new steps
         self.branches: list[int] = []  # the number of steps before the arguments of each unfinished call of workflow.branch
         self.shown: set[str] = set()  # parameters of the run that a task redacts
+        self.sides: list[tuple[Step, list[Step]]] = []  # of each workflow.branch
+        self.not_none: set[str] = set()  # the codes of the values that an if has taken for not None
+        self.fault = ""  # an error that the function must not catch
+
+    def steps_in(self, text: str) -> list[Step]:
+        """Returns the steps to which a part of a definition refers."""
+        return [self.steps[number] for number in sorted({int(number) for _, number in _STEP.findall(text)})]
 
     def check_sides(self, test: str, sides: list[Step]) -> None:
         """Refuses steps that are written inside one side of a branch, but would run before it."""
@@ -297,7 +307,22 @@ def _check(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> None:
         raise DefinitionError(f"task {task.name}: {e}") from None
 
 
-def each(name: str, do: dict[str, Any], over: Any, mode: str | None, max_parallel: int | None) -> Step:
+def check_hints(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> None:
+    """Refuses arguments that would lose their type on the way to a task."""
+    hints = _records.hints(task.function)
+    for i, slot in enumerate(task.signature.slots):
+        passed = args[i] if i < min(len(args), task.signature.positional) else kwargs.get(slot.name)
+        if lost := _kinds.lost(passed._hint if isinstance(passed, Value) else type(passed), hints.get(slot.name)):
+            raise DefinitionError(f"task {task.name} would receive each {lost} as JSON, such as a text: give {slot.name} a full type hint, or Any")
+
+
+def check_items(task: _Task, items: Any) -> None:
+    """Checks that the items of a map keep their type."""
+    if isinstance(items, Value) and _kinds.of(items._hint) is list or isinstance(items, list) and items:
+        check_hints(task, (items[0],), {})
+
+
+def each(name: str, do: dict[str, Any], over: Any, mode: str | None, max_parallel: int | None, hint: Any = None) -> Step:
     """Adds a step that runs a task or a workflow for each item."""
     node = {"over": template(over), "do": do, "mode": mode, "max_parallel": max_parallel}
-    return Step(name, {"map": {key: value for key, value in node.items() if value is not None}})
+    return Step(name, {"map": {key: value for key, value in node.items() if value is not None}}, hint)

@@ -103,6 +103,8 @@ class Task(Explained, Generic[P, R]):
     def s(self: Task[Concatenate[Any, Q], Any], *args: Q.args, **kwargs: Q.kwargs) -> Canvas: ...
     def s(self, *args: Any, **kwargs: Any) -> Canvas:
         """Returns a signature: a call for a canvas. In a chain, the result of the previous task comes before its arguments."""
+        if _values.builder is not None:
+            _steps.check_hints(self, args, kwargs)
         return _canvas.signature(self.full_name, args, kwargs, self.read)
 
     def si(self, *args: P.args, **kwargs: P.kwargs) -> Canvas:
@@ -135,6 +137,7 @@ class Task(Explained, Generic[P, R]):
         if others or named or items is ...:
             raise TypeError(f"map accepts one list and max_parallel: {MAP}")
         if _values.builder is not None:
+            _steps.check_items(self, items)
             return _steps.each(self.name, _canvas.signature(self.full_name, [_values.Value("item")], {}, self.read).form, items, None, max_parallel)
         if max_parallel is not None:
             raise TypeError("max_parallel is for workflows: give the task a concurrency_key, or use a pool")

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import datetime
 import decimal
+import enum
 import json
 import pathlib
 import re
@@ -27,6 +28,9 @@ _EMBEDDED = re.compile(f"{_OPEN}([^{_TEXT}]*){_TEXT}(.*?){_CLOSE}", re.DOTALL)
 
 REPR = "\ufdd5"
 """Ends the repr of a value, so that it cannot become part of a definition."""
+
+THOUSANDS = (("((?:[0-9]*[.])?[0-9]{1,3})", r"\1,"), ("^(-?),", r"\1"))
+"""The replacements that add commas to a reversed number, and then remove the comma before the number."""
 
 _NUMBERS = (int, float, _kinds.Number, Any)
 _TIMES = (datetime.datetime, Timestamp)
@@ -121,6 +125,13 @@ def _fixed(value: Value, places: int) -> str:
     tie = text(f'double({whole} + "e-{places}")')
     fits = f"{_short(x)} && {whole}.size() <= 15"
     return f"{below} == {above} ? {below} : {fits} ? {tie} : {failure('this Decimal has too many digits: format it in a task')}"
+
+
+def _grouped(code: str) -> str:
+    """Adds commas between the thousands to the code of a number's text."""
+    for pattern, replacement in THOUSANDS:
+        code = f"regex.replace(({code}).reverse(), {_quoted(pattern)}, {_quoted(replacement)})"
+    return code
 
 
 def _number(value: Any) -> str:
@@ -301,8 +312,11 @@ class Value(_AnyType):  # type: ignore[misc]
         return self.astimezone("UTC" if zone is None else zone).strftime(form)
 
     def __format__(self, form: str) -> str:
-        if re.fullmatch(r"\.\df", form) and _kind(self) in (*_NUMBERS, decimal.Decimal):
-            return str(Value(_fixed(self, int(form[1])), True, str))
+        if re.fullmatch(r",?\.\df", form) and _kind(self) in (*_NUMBERS, decimal.Decimal):
+            code = _fixed(self, int(form[-2]))
+            return str(Value(_grouped(code) if form[0] == "," else code, True, str))
+        if form == "," and _kind(self) is int:
+            return str(Value(_grouped(f"json.encode({operand(self)} * 1)"), True, str))
         if form:
             return str(self.strftime(form)) if _kind(self) in (*_TIMES, datetime.date) else _refuse(f"the format {form!r}", self)
         return f"{_OPEN}{operand(self)}{_TEXT}{_text(self)}{_CLOSE}"
@@ -323,6 +337,8 @@ class Value(_AnyType):  # type: ignore[misc]
         parts = typing.get_args(self._hint)
         if typing.get_origin(self._hint) is tuple and parts and parts[-1] is not Ellipsis:
             return (self[i] for i in range(len(parts)))
+        if names := getattr(self._hint, "_fields", None):  # a NamedTuple
+            return (self[name] for name in names)
         raise DefinitionError(
             "this list is known only during the run: run a task for each item with task.map(…), pass all of it to a task, or select [0]"
         )
@@ -422,6 +438,11 @@ def has_placeholder(value: Any) -> bool:
     return isinstance(value, str) and _OPEN in value
 
 
+def can_be_empty(value: Any) -> bool:
+    """Reports whether a value is a text with nothing but such parts."""
+    return has_placeholder(value) and not _EMBEDDED.sub("", value)
+
+
 def _pieces(text: str) -> list[str]:
     """Splits an f-string into plain text, at even positions, and the code of the texts between."""
     pieces = _EMBEDDED.split(text)
@@ -456,10 +477,15 @@ def literal(value: Any) -> str:
     if isinstance(value, datetime.datetime):
         return f"timestamp({_quoted(_json.plain(value))})"
     if isinstance(value, (list, tuple)):
-        return f"[{', '.join(map(literal, value))}]"
+        return f"[{', '.join(map(_element, value))}]"
     if isinstance(value, dict):
-        return f"{{{', '.join(f'{literal(key)}: {literal(item)}' for key, item in value.items())}}}"
+        return f"{{{', '.join(f'{literal(key)}: {_element(item)}' for key, item in value.items())}}}"
     return json.dumps(_json.decoded(value), ensure_ascii=False)
+
+
+def _element(value: Any) -> str:
+    """Returns the expression of a part of a list or a dict. A time keeps its offset there."""
+    return literal(_json.plain(value) if isinstance(value, (datetime.datetime, datetime.timedelta)) else value)
 
 
 def _quoted(text: str) -> str:
@@ -477,14 +503,17 @@ def template(value: Any) -> Any:
     """Returns a value as a part of a definition: JSON with expressions in texts."""
     if isinstance(value, Value):
         return f"${{{value._code}}}"
+    if isinstance(value, enum.Enum):
+        return template(value.value)
     if isinstance(value, str):
+        value = re.sub(rf"\$+(?={_OPEN})", rf'{_OPEN}{_TEXT}"\g<0>"{_CLOSE}', value)  # as text, they would escape the next "${"
         return "".join(f"${{{part}}}" if i % 2 else part.replace("${", "$${") for i, part in enumerate(_pieces(value)))
     if value is None or isinstance(value, (bool, int, float)):
         return value
     if isinstance(value, dict):
         if any(_OPEN in str(key) for key in value):
             raise DefinitionError("the key of a dict cannot be a value that is known only during the run: build the dict in a task")
-        return {str(key): template(item) for key, item in value.items()}
+        return {_json._key(key, "an argument"): template(item) for key, item in value.items()}
     if isinstance(value, (list, tuple, Iterator)):
         return [template(item) for item in value]
     if isinstance(getattr(value, "__self__", None), Value):

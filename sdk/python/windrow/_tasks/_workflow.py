@@ -6,14 +6,16 @@ import contextlib
 import decimal
 import functools
 import inspect
+import json
 import re
+import types
 from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Optional, cast, overload
 
 from .. import _duration, _traceback
 from .._errors import DefinitionError
 from .._guesses import MAP, Explained
-from .._schema import _options, _records, _signature, _types
+from .._schema import _options, _records, _scalars, _signature, _types
 from . import _canvas, _guard, _host, _kinds, _mistakes, _schedule, _steps, _values
 from ._steps import Group, Step, truth
 from ._values import Value, condition, template
@@ -80,6 +82,7 @@ class Workflow(Explained):
     def __init__(self, function: Callable[..., Any] | None, options: dict[str, Any]) -> None:
         self.function = function
         self._hints: dict[str, Any] = {}  # of the results of its steps, after describe
+        self._result: Any = None  # the hint of its result, after describe
         self._shown: set[str] = set()  # parameters that its tasks redact, after describe
         self._clashes = False  # it has replaced another workflow
         self.name: str = options.get("name") or getattr(function, "__name__", "")
@@ -101,7 +104,12 @@ class Workflow(Explained):
         """Adds a step that runs this workflow with parameters. Its result is that of the run."""
         if _values.builder is None:
             raise TypeError(f"{self.name} is a workflow, which runs on a node: windrow workflow run {self.name}")
-        return Step(self.name, {"workflow": self._child(template(self._named(args, params)))})
+        return Step(self.name, {"workflow": self._child(template(self._named(args, params)))}, self._result_hint())
+
+    def _result_hint(self) -> Any:
+        if self.function and self._result is None:
+            self.describe()
+        return self._result or Any
 
     def _named(self, args: tuple[Any, ...], params: dict[str, Any]) -> dict[str, Any]:
         """Returns all parameters by name. Python checks them if this module has the function."""
@@ -124,7 +132,7 @@ class Workflow(Explained):
     def map(self, items: Any, *, max_parallel: int | None = None) -> Step:
         """Adds a step that runs the workflow for each item, which is an object with its parameters."""
         _steps.building()
-        return _steps.each(self.name, {"workflow": self._child("${item}")}, items, None, max_parallel)
+        return _steps.each(self.name, {"workflow": self._child("${item}")}, items, None, max_parallel, types.GenericAlias(list, self._result_hint()))
 
     def _child(self, params: Any) -> dict[str, Any]:
         return {"name": self.name, "params": params} if params else {"name": self.name}
@@ -134,29 +142,31 @@ class Workflow(Explained):
         assert self.function is not None
         slots = _signature.of(self.function, self.name, "workflow").slots
         definition = {"name": self.name, "description": inspect.getdoc(self.function), **self.fields}
-        if slots:
-            definition["params"] = _signature.complete(_types.object_schema(slots))
-        hints = {slot.name: _records.hints(self.function).get(slot.name, _hint_of(slot.default)) for slot in slots}
+        declared = _records.hints(self.function)
+        hints = {slot.name: declared.get(slot.name, _hint_of(slot.default)) for slot in slots}
         hints |= {slot.name: Optional[hints[slot.name]] for slot in slots if slot.default is None}
-        for name, hint in hints.items():
-            schema = definition["params"]["properties"][name]
-            if _kinds.of(hint) is decimal.Decimal and "type" in schema:  # an expression would round a number with a fraction
-                schema["type"] = ["integer" if kind == "number" else kind for kind in schema["type"]]
+        if slots:
+            schema = _signature.complete(_types.object_schema([slot if slot.name in declared else _like_default(slot) for slot in slots]))
+            definition["params"] = json.loads(json.dumps(schema), object_hook=_exact_decimal)
+        parent, self._result = _values.builder, self._result or Any  # a workflow can run itself
         _values.builder = builder = _steps.Builder(self.timezone)
         try:
             params = {name: Value("params" + _values.member(name), hint=hint) for name, hint in hints.items()}
+            _guard.check_defaults(self.function)
             returned = _guard.guarded(self.function)(**params)
             builder.keep_own_options(self.fields.get("defaults", {}))
             tasks = builder.tasks()
             definition |= {"groups": _steps.final(builder.groups, list(tasks)), "tasks": tasks}
-            _mistakes.check(definition, builder.steps, returned)
+            _mistakes.check(definition, builder, returned)
             self._shown = builder.shown
             self._hints = {name: step._hint for name, step in zip(definition["tasks"], builder.steps, strict=True)}
+            last = _mistakes.last_steps(definition)
+            self._result = Optional[self._hints[last[0]]] if len(last) == 1 else Any
         except Exception as e:
             place = _traceback.place(e.__traceback__)
             raise DefinitionError(f"workflow {self.name}: {place}{': ' if place else ''}{e}".replace(_values.REPR, "")) from e
         finally:
-            _values.builder = None
+            _values.builder = parent
         if not builder.steps:
             raise DefinitionError(f"workflow {self.name} has no steps: call a task in its function")
         return {name: value for name, value in definition.items() if value not in (None, {})}
@@ -165,6 +175,34 @@ class Workflow(Explained):
 def _hint_of(default: Any) -> Any:
     """Returns the hint of a parameter that has none."""
     return Any if default is None or default is _records.NO_DEFAULT else type(default)
+
+
+def _like_default(slot: _types.Slot) -> _types.Slot:
+    """Lets a parameter without a hint accept only values like its default, because expressions rely on that type."""
+    kind = _hint_of(slot.default)
+    return slot._replace(type=_types.of(float if kind is int else kind)) if kind in _scalars.SCALARS else slot
+
+
+def _exact_decimal(schema: dict[str, Any]) -> dict[str, Any]:
+    """Lets a Decimal refuse a number with a fraction, which an expression would round."""
+    if schema.get("format") == "decimal" and isinstance(schema.get("type"), list):
+        schema["type"] = ["integer" if kind == "number" else kind for kind in schema["type"]]
+    return schema
+
+
+def _fallback(default: Any) -> Any:
+    """Returns the default of an approval or a signal, which a node does not evaluate."""
+    if not _values.is_constant(form := template(default)):
+        raise DefinitionError("default must be a constant: use None for this part, and replace it in the next task")
+    return _values.constant(form)
+
+
+def _test(run: Any) -> dict[str, Any]:
+    """Returns a call whose result is a condition."""
+    call = _call(run)
+    if _kinds.of(_kinds.result(call)) is decimal.Decimal:
+        raise DefinitionError(f"{_name(call)} returns a Decimal, which would count as true even if it is 0: return a bool")
+    return call
 
 
 def _call(run: Any) -> dict[str, Any]:
@@ -267,15 +305,14 @@ class _Workflows(Explained):
         """Runs some steps if a condition is true, and others if not. The others are skipped."""
         then, otherwise = (() if side is None else side for side in (then, otherwise))
         yes, no = _steps.names(then), _steps.names(otherwise)
-        test = truth(value)
-        _steps.building().check_sides(test, [*_listed(then), *_listed(otherwise)])
+        test, sides = truth(value), [*_listed(then), *_listed(otherwise)]
+        _steps.building().check_sides(test, sides)
         if isinstance(value, Value) and _kinds.of(value._hint) is Any and test == value._code:
             other = _values.failure("the condition is not true or false: compare it, or add a type hint")
             test = f"({test} in [true, false] ? {test} : {other})"
-        return self._choose(
-            {"choose": f"{test} ? {_values.literal(yes)} : {_values.literal(no)}"},
-            [*_listed(then), *_listed(otherwise)],
-        )
+        step = self._choose({"choose": f"{test} ? {_values.literal(yes)} : {_values.literal(no)}"}, sides)
+        _steps.building().sides.append((step, sides))
+        return step
 
     def choose(self, run: Any, *steps: Any) -> Step:
         """Runs those of the steps whose names a task or an expression returns. The others are skipped."""
@@ -289,7 +326,7 @@ class _Workflows(Explained):
 
     def short_circuit(self, value: Any, *, direct: bool = False) -> Step:
         """Skips all downstream steps if a condition or the result of a call is false, null, 0 or empty."""
-        fields = _call(value) if isinstance(value, _canvas.Canvas) else {"if": condition(value)}
+        fields = _test(value) if isinstance(value, _canvas.Canvas) else {"if": condition(value)}
         return Step(
             _name(fields) if "task" in fields else "short_circuit",
             {"short_circuit": {**fields, **_given(direct=direct or None)}},
@@ -327,7 +364,7 @@ class _Workflows(Explained):
             event=event, asset=asset, every=_some(every), timeout=_some(timeout), soft_fail=soft_fail or None
         )
         if poll is not None:
-            fields["poll"] = _call(poll)
+            fields["poll"] = _test(poll)
         if run is not None:
             run = run.name if isinstance(run, Workflow) else run
             known: dict[str, Callable[[Any], Any]] = {"before": _duration.text, "node": _steps.place, "states": list}
@@ -354,7 +391,7 @@ class _Workflows(Explained):
             timeout=_some(timeout),
             assignees=[assignees] if isinstance(assignees, str) else assignees,
             soft_fail=soft_fail or None,
-            default=template(default),
+            default=_fallback(default),
         )
         if form is not None:
             schema = _signature.complete(_types.of(form).schema)
@@ -373,7 +410,7 @@ class _Workflows(Explained):
             name,
             {
                 "signal": _given(
-                    name=name, timeout=_some(timeout), default=template(default), soft_fail=soft_fail or None
+                    name=name, timeout=_some(timeout), default=_fallback(default), soft_fail=soft_fail or None
                 )
             },
         )

@@ -198,7 +198,9 @@ class Node(Explained):
     def _run(self, task: Task[Any, Any], arguments: dict[str, Any]) -> Outcome:
         host = _Host(self, task)
         call = {"task": task.name, "id": self.task_id, "attempt": self.attempt, "memory": 128 << 20, **arguments}
-        call |= {name: task.defaults[name] for name in ("queue", "priority", "labels") if name in task.defaults}
+        call |= {name: task.defaults[name] for name in ("queue", "priority", "labels") if name in task.defaults and name not in call}
+        if "labels" in arguments:
+            call["labels"] = {**task.defaults.get("labels", {}), **arguments["labels"]}
         call["deadline"] = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=self.timeout)
         while True:
             with _records.unknown_fields_refused(True), _captured(host), _clients.answered(self.http, host.answer):
@@ -243,7 +245,7 @@ class Node(Explained):
                 task.signature, task.function, task.is_async = task.signature, fake, inspect.iscoroutinefunction(fake)
             outcome = node._run(task, arguments)
             if not outcome.error:
-                return outcome._result
+                return None if arguments.get("ignore_result", task.defaults.get("ignore_result")) else outcome._result
             error = {"type": outcome.error.type, "message": outcome.error.message + outcome.error._advice}
         elif name in self.tasks:
             args = arguments.get("args") or ([arguments["input"]] if "input" in arguments else [])

@@ -16,6 +16,7 @@ from zoneinfo import ZoneInfo
 
 from .. import _duration
 from .._schema import _json, _scalars
+from .._tasks import _values
 
 Tree = tuple[Any, ...]
 """An operator or another kind of expression, followed by its parts."""
@@ -295,6 +296,7 @@ _FUNCTIONS: dict[str, Callable[..., Any]] = {
     "endsWith(str, str)": str.endswith,
     "contains(str, str)": operator.contains,
     "replace(str, str, str)": str.replace,
+    "reverse(str)": lambda text: text[::-1],
     "split(str, str)": lambda text, at: text.split(at) if at else list(text),
 }
 
@@ -306,6 +308,8 @@ def _call(name: str, parts: list[Tree], names: dict[str, Any]) -> Any:
         return evaluate(parts[0], names)
     if name == "encode" and parts[0] == ("name", "json"):
         return _json.encode(plain(evaluate(parts[1], names))).decode()
+    if name == "replace" and parts[0] == ("name", "regex") and tuple(part[1] for part in parts[2:]) in _values.THOUSANDS:
+        return re.sub(parts[2][1], parts[3][1], evaluate(parts[1], names))  # other patterns can mean something else in Python
     values = [evaluate(part, names) for part in parts]
     signature = f"{name}({', '.join(type(value).__name__ for value in values)})"
     if signature not in _FUNCTIONS:

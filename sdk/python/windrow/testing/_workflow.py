@@ -8,6 +8,7 @@ from __future__ import annotations
 import dataclasses
 import datetime
 import itertools
+import json
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -16,7 +17,7 @@ from .._guesses import Explained
 from .._schema import _json, _records, _scalars, _signature, _types
 from .._tasks._workflow import Workflow, workflows
 from . import _eager, _graph
-from ._expression import Invalid, evaluate, holds, parse, parse_template, plain, steps_in, unsupported
+from ._expression import Invalid, _timestamp, evaluate, holds, parse, parse_template, plain, steps_in, unsupported
 
 RUN_ID = "01940000-0000-7000-8000-000100000000"
 _ARGUMENTS = ("args", "kwargs", "input")
@@ -101,16 +102,17 @@ class Run:
                 raise unsupported(option)
         with _records.unknown_fields_refused(True):
             _signature.of(workflow.function, workflow.name, "workflow").bind({"kwargs": params})
-        declared = self.definition.get("params", {}).get("properties", {})
-        defaults = {name: schema["default"] for name, schema in declared.items() if "default" in schema}
+        schema, params = self.definition.get("params", {}), _json.decoded(params)
+        _fill(params, schema, schema.get("$defs", {}))
         run = _RunValues(id=RUN_ID, workflow=workflow.name, type=type, version=1, state="running", is_latest=True, events=[])
         run["logical_date"] = settings.logical_date
         if interval := settings.data_interval or (None if "schedule" in self.definition else (settings.logical_date,) * 2):
             run["data_interval_start"], run["data_interval_end"] = interval
-        self.names: dict[str, Any] = {"params": {**defaults, **params}, "run": run, "tasks": {}}
+        self.names: dict[str, Any] = {"params": json.loads(json.dumps(params, sort_keys=True)), "run": run, "tasks": {}}
         self.names["vars"] = _json.decoded(dict(settings.variables))
         self.graph = _graph.Graph(self.definition, {name: _uses(step) for name, step in self.definition["tasks"].items()})
         self.skipped: set[str] = set()
+        self.around: list[dict[str, Any]] = []  # the current step, its groups and the defaults
         self.hints = workflow._hints
 
     def run(self) -> RunOutcome:
@@ -141,14 +143,16 @@ class Run:
         for option in step.keys() & {"setup", "teardown_of", "link", "link_error"}:
             raise unsupported(f"{option} of step {name}")
         groups = self.definition.get("groups", {})
-        around = [step, *(groups[path] for path in _graph.groups_around(step.get("group", ""))), self.definition.get("defaults", {})]
+        around = self.around = [step, *(groups[path] for path in _graph.groups_around(step.get("group", ""))), self.definition.get("defaults", {})]
         rule = next((options["trigger_rule"] for options in around if "trigger_rule" in options), "all_success")
         states = [self.outcome.steps[other].state for other in self.graph.upstream[name]]
-        if state := "skipped" if name in self.skipped else _graph.refusal(rule, states):
-            return StepOutcome(state)
+        if name in self.skipped:
+            return _Ended("skipped", "not chosen").step
+        if state := _graph.refusal(rule, states):
+            return StepOutcome(state, None, None if state == "skipped" else {"type": "dependency", "message": "not run because a task failed"})
         try:
             if "when" in step and not holds(parse(step["when"]), self.names):
-                return StepOutcome("skipped")
+                return _Ended("skipped", f"when: {step['when']} is false").step
             result = _json.decoded(self.settings.steps[name]) if name in self.settings.steps else self.result_of(name, step)
             if "approve" in step and isinstance(result, bool) and self.hints[name] is not bool:
                 result = {"approved": result}
@@ -176,7 +180,7 @@ class Run:
             "loop": self.loop,
             "branch": self.decide,
             "short_circuit": self.decide,
-            "wait": lambda wait: None,
+            "wait": self.wait,
         }
         for kind in step.keys() & kinds.keys():
             return kinds[kind](step[kind])
@@ -200,8 +204,11 @@ class Run:
             if outcome.state != "success":
                 raise _Ended("dependency", f"the run of the workflow {child['name']} has failed: {outcome.error}")
             return outcome.result
+        layers = [*reversed(self.around), call]
+        options = {name: layer[name] for layer in layers for name in _eager.OPTIONS if name in layer}
+        options["labels"] = {name: value for layer in layers for name, value in layer.get("labels", {}).items()}
         try:
-            return self.settings.call(call["task"], self.arguments(call, **names) or given or {})
+            return self.settings.call(call["task"], (self.arguments(call, **names) or given or {}) | options)
         except _eager.Failed as e:
             raise _Ended(**e.args[0]["error"]) from None
 
@@ -244,6 +251,11 @@ class Run:
             raise AssertionError(f"the sensor {sensor['poll']['task']} has no timeout, and still waits after {polls} checks")
         raise _Ended("skipped" if sensor.get("soft_fail") else "timeout", "the condition was not met")
 
+    def wait(self, fields: dict[str, Any]) -> None:
+        if "until" in fields:
+            text = str(plain(evaluate(parse_template(fields["until"]), self.names)))
+            _timestamp(text + "T00:00:00Z" if len(text) == len("2027-01-31") else text)
+
     def decide(self, fields: dict[str, Any]) -> Any:
         if "task" in fields:
             return self.call(fields)
@@ -264,7 +276,7 @@ class Run:
 
 
 def _fill(value: Any, schema: dict[str, Any], definitions: dict[str, Any]) -> None:
-    """Adds the defaults of a form to an answer."""
+    """Adds the defaults of a schema to an answer or to parameters."""
     schema = definitions.get(schema.get("$ref", "").rpartition("/")[2], schema)
     if isinstance(value, list):
         for item in value:
