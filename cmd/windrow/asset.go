@@ -38,23 +38,19 @@ wait for it start their runs.`,
 		Example:           "  windrow asset emit sales '{\"rows\": 3}'",
 		Args:              want(1, 2),
 		ValidArgsFunction: a.completeFirst(assetNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			event := json.RawMessage("null")
 			if len(args) == 2 {
 				if event = json.RawMessage(args[1]); !json.Valid(event) {
 					return notJSON("the JSON argument", args[1])
 				}
 			}
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
 			x, err := c.PostAssetEvent(cmd.Context(), args[0], event)
 			if err != nil {
 				return err
 			}
 			return a.say(x, "asset %s has %d events", x.Name, x.Events)
-		},
+		}),
 	}
 }
 

@@ -41,7 +41,7 @@ Both times are included. With --dry-run, only list those ticks.`,
   windrow workflow backfill etl --from 2026-01-01 --to 2026-01-31 --reprocess failed --max-active-runs 3`,
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			for _, t := range []struct {
 				flag, text string
 				to         *wire.Time
@@ -66,10 +66,6 @@ Both times are included. With --dry-run, only list those ticks.`,
 			if b.Params, err = paramsOf(all, given); err != nil {
 				return err
 			}
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
 			made, err := startBackfill(cmd.Context(), a, c, args[0], b)
 			if err != nil {
 				return err
@@ -78,7 +74,7 @@ Both times are included. With --dry-run, only list those ticks.`,
 				return a.show(made, func(f *fields) { a.backfillFields(f, made) })
 			}
 			return a.say(made, "%s", made.ID)
-		},
+		}),
 	}
 	f := cmd.Flags()
 	f.StringVar(&from, "from", "", "first `TIME`, or an age such as 720h")

@@ -272,19 +272,26 @@ func (c *callFlags) values(p *flagParser, call *windrow.Call, stdin io.Reader) {
 	}
 }
 
+// readFile reads a file, or standard input if its name is "-".
+func readFile(file string, stdin io.Reader) ([]byte, error) {
+	if file == "-" {
+		return io.ReadAll(stdin)
+	}
+	b, err := os.ReadFile(file)
+	if err != nil {
+		return nil, &usageError{err}
+	}
+	return b, nil
+}
+
 // source returns the value of a flag: the text itself, the content of a file,
 // or standard input.
 func source(flag, value string, stdin io.Reader) ([]byte, error) {
-	var b []byte
-	var err error
-	switch {
-	case value == "-":
-		b, err = io.ReadAll(stdin)
-	case strings.HasPrefix(value, "@"):
-		b, err = os.ReadFile(value[1:])
-	default:
+	file, ok := strings.CutPrefix(value, "@")
+	if !ok && value != "-" {
 		return []byte(value), nil
 	}
+	b, err := readFile(file, stdin)
 	if err != nil {
 		return nil, usagef("--%s: %w", flag, err)
 	}

@@ -40,12 +40,8 @@ the run continues.`,
   echo '{"chain": [{"task": "sums.main", "input": [1, 2]}, {"task": "mail.send"}]}' | windrow canvas run -
   id=$(windrow canvas run --wait=false nightly.json)`,
 		Args: want(1, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			canvas, err := readCanvas(args[0], a.in)
-			if err != nil {
-				return err
-			}
-			c, err := a.connect()
 			if err != nil {
 				return err
 			}
@@ -61,7 +57,7 @@ the run continues.`,
 				return a.say(s, "%s", s.ID)
 			}
 			return a.awaitRun(cmd.Context(), c, s.ID, raw)
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&wait, "wait", true, "wait for the run to finish; false prints the run's id immediately")
 	cmd.Flags().StringVar(&key, "idempotency-key", "", "idempotency `KEY`: within 24 hours, the same key returns the same run")

@@ -150,7 +150,7 @@ also be one of Airflow or SQLAlchemy. To keep a password out of your shell's his
   windrow connection put lake --type aws --login AKIA123 --password-file key --extra '{"region": "eu-west-1"}'`,
 		Args:              want(1, 2),
 		ValidArgsFunction: a.completeFirst(known),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			settings, err := flags.settings(a)
 			if err != nil {
 				return err
@@ -159,10 +159,6 @@ also be one of Airflow or SQLAlchemy. To keep a password out of your shell's his
 				if err := readAddress(a, &settings, args[1]); err != nil {
 					return err
 				}
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
 			}
 			made, err := c.PutConnection(cmd.Context(), args[0], settings)
 			if len(args) == 1 && settings.Host == "" && settings.Type == "" {
@@ -175,7 +171,7 @@ also be one of Airflow or SQLAlchemy. To keep a password out of your shell's his
 				a.note("--token is your token for Windrow, and was not stored. For the token of the connection, use --token-file FILE")
 			}
 			return a.say(made, "connection %s: %s", made.Name, leadsTo(made))
-		},
+		}),
 	}
 	flags.add(cmd)
 	return cmd

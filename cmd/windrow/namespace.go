@@ -109,7 +109,7 @@ func namespaceSet(a *app) *cobra.Command {
 		Example:           "  windrow namespace set batch --quota tasks=500000 --quota running=8\n  windrow namespace set shop --network public",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			set, err := quotasGiven(quotas)
 			if err != nil {
 				return err
@@ -124,16 +124,12 @@ func namespaceSet(a *app) *cobra.Command {
 			if len(set) == 0 && settings.Description == nil && network == nil && settings.NodeIdentity == nil {
 				return usagef("nothing to set: give --quota NAME=N, --network HOSTS or --description TEXT")
 			}
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
 			n, err := c.SetNamespace(cmd.Context(), args[0], settings)
 			if err != nil {
 				return err
 			}
 			return a.show(n, func(f *fields) { namespaceFields(f, n) })
-		},
+		}),
 	}
 	cmd.Flags().StringArrayVar(&quotas, "quota", nil, "limit `NAME=N`; repeatable")
 	cmd.Flags().StringSliceVar(&network, "network", nil, "`HOSTS` that tasks can ask for: public for the whole internet, names, *.example.com, or '' for none")

@@ -67,20 +67,16 @@ func poolSet(a *app) *cobra.Command {
 		Example:           "  windrow queue pool set database --slots 8",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(poolNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if !cmd.Flags().Changed("slots") {
 				return usagef("--slots is required")
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
 			}
 			p, err := c.SetPool(cmd.Context(), args[0], slots)
 			if err != nil {
 				return err
 			}
 			return a.say(p, "pool %s has %s slots, %d in use", p.Name, strconv.FormatUint(uint64(p.Slots), 10), p.Used)
-		},
+		}),
 	}
 	cmd.Flags().Uint32Var(&slots, "slots", 0, "number `N` of slots that its tasks share")
 	return cmd

@@ -171,14 +171,9 @@ func firstCommands(ctx context.Context, client *windrow.Client, m *wire.Module) 
 		list = append(list, "windrow task run "+t.CallName(m.Name)+exampleFlag("input", t.Params))
 	}
 	if len(m.Workflows) > 0 {
-		name := m.Workflows[0].Name
-		var definition struct {
-			Params json.RawMessage `json:"params"`
+		if w, err := findWorkflow(ctx, client, m.Workflows[0].Name); err == nil {
+			list = append(list, w.example)
 		}
-		if w, err := client.Workflow(ctx, name, 0); err == nil {
-			_ = json.Unmarshal(w.Definition, &definition) // without parameters, the command may still work
-		}
-		list = append(list, "windrow workflow run "+name+exampleFlag("params", definition.Params)+" --wait")
 	}
 	return list
 }

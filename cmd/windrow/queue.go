@@ -111,7 +111,7 @@ func queueSet(a *app) *cobra.Command {
 		Example:           "  windrow queue set mail --rate-limit 100/m\n  windrow queue set mail --rate-limit none\n  windrow queue set mail --dead-letter-ttl 30d",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			var settings windrow.QueueSettings
 			flags := cmd.Flags()
 			if !flags.Changed("rate-limit") && !flags.Changed("dead-letter-ttl") && !flags.Changed("result-ttl") {
@@ -129,16 +129,12 @@ func queueSet(a *app) *cobra.Command {
 			if p.err != nil {
 				return p.err
 			}
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
 			q, err := c.SetQueue(cmd.Context(), args[0], settings)
 			if err != nil {
 				return err
 			}
 			return a.show(q, func(f *fields) { queueFields(f, q) })
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&limit, "rate-limit", "",
 		"start its tasks at most at this `RATE` in the whole cluster, such as 10/s, 100/m or 5000/h; none removes the limit")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -24,13 +25,9 @@ Unfinished tasks and runs keep their versions. windrow module show lists the ver
 		Example:           "  windrow rollback\n  windrow rollback billing --to 12",
 		Args:              want(0, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if len(args) == 0 {
 				args = []string{moduleName(".")}
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
 			}
 			current, err := c.Module(cmd.Context(), args[0], 0)
 			if err != nil {
@@ -59,7 +56,7 @@ Unfinished tasks and runs keep their versions. windrow module show lists the ver
 				f.add("Commit", commitText(m.Commit))
 				f.add("Changes", changeLines(m.Changes))
 			})
-		},
+		}),
 	}
 	cmd.Flags().Uint32Var(&to, "to", 0, "go back to version `N`")
 	return cmd

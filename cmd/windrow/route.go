@@ -119,12 +119,8 @@ func routeSet(a *app) *cobra.Command {
 		Example: "  windrow queue route set 'etl.*' --queue heavy --priority 3\n  windrow queue route set etl.ping --queue fast --first\n" +
 			"  windrow queue route set '*' --result-ttl 1h",
 		Args: want(1, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			route, err := f.route(args[0], cmd.Flags())
-			if err != nil {
-				return err
-			}
-			c, err := a.connect()
 			if err != nil {
 				return err
 			}
@@ -146,7 +142,7 @@ func routeSet(a *app) *cobra.Command {
 				return err
 			}
 			return a.showRoutes(routes)
-		},
+		}),
 	}
 	f.add(cmd)
 	f.call.takeArgv(cmd)

@@ -27,7 +27,7 @@ func runList(a *app) *cobra.Command {
 		Short:   "List runs, newest first",
 		Example: "  windrow run list --state failed --since 1h\n  windrow run list --workflow etl\n  windrow run list --kind chord --limit 0 -o json",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			p := &flagParser{}
 			filter.Since = p.moment("since", since, a.now())
 			filter.Until = p.moment("until", until, a.now())
@@ -39,15 +39,11 @@ func runList(a *app) *cobra.Command {
 			if err := p.err; err != nil {
 				return err
 			}
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
 			noteUnknown(cmd.Context(), a, c, "workflow", filter.Workflow, workflowNames)
 			t := newTable("NAME", "STATE", "LOGICAL DATE", "?CREATED", "?>TOOK", "?>TASKS", "?KIND", "?CODE", "ID", "REASON")
 			t.optional[slices.Index(t.heads, "CODE")] = !slices.Contains(filter.States, wire.RunRunning) // needed after a rollback
 			return showList(a, c.Runs(cmd.Context(), filter), limit, t, a.runRow)
-		},
+		}),
 	}
 	f := cmd.Flags()
 	f.StringSliceVar(&filter.States, "state", nil, "only these `STATES`; separate several with commas")

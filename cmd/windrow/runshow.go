@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -22,18 +23,10 @@ func runShow(a *app) *cobra.Command {
   windrow run show 01890a5d-ac96-774b-bcce-b30200000000 --wait 1m -o json`,
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(runIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			p := &flagParser{}
-			var hold wire.Duration
-			if d := optional(p, "wait", wait, wire.ParseDuration); d != nil {
-				hold = *d
-			}
-			if p.err != nil {
-				return p.err
-			}
-			c, err := a.connect()
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			hold, err := wire.ParseDuration(cmp.Or(wait, "0s"))
 			if err != nil {
-				return err
+				return usagef("--wait: %w", err)
 			}
 			r, err := c.RunWithin(cmd.Context(), args[0], hold.Std())
 			if err != nil {
@@ -47,7 +40,7 @@ func runShow(a *app) *cobra.Command {
 				return a.timeline(cmd.Context(), c, r)
 			}
 			return a.runTable(cmd.Context(), c, r)
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&wait, "wait", "", "wait up to this `DURATION` for the run to finish, such as 30s")
 	cmd.Flags().BoolVar(&timeline, "timeline", false, "show when each step waited and ran, instead of its result")

@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
+	"maps"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -191,35 +191,18 @@ no file names stay as they are.`,
 	return cmd
 }
 
-// scheduleLimit is the maximum size of a file with schedules in bytes.
-const scheduleLimit = 64 << 20
-
 // readSchedules reads the schedules in a file, sorted by name.
 func readSchedules(file string, stdin io.Reader) ([]namedSchedule, error) {
-	r := stdin
-	if file != "-" {
-		f, err := os.Open(file)
-		if err != nil {
-			return nil, usagef("%w", err)
-		}
-		defer f.Close()
-		r = f
-	}
-	b, err := io.ReadAll(io.LimitReader(r, scheduleLimit))
+	b, err := readFile(file, stdin)
 	if err != nil {
-		return nil, usagef("%s: %w", file, err)
+		return nil, err
 	}
 	var raw map[string]json.RawMessage
 	if err := json.Unmarshal(b, &raw); err != nil {
 		return nil, usagef(`%s: use an object with one definition per name, such as {"poll": {"every": "15m", "task": "feeds.read"}}: %w`, file, err)
 	}
-	names := make([]string, 0, len(raw))
-	for name := range raw {
-		names = append(names, name)
-	}
-	slices.Sort(names)
 	var list []namedSchedule
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(raw)) {
 		var d windrow.ScheduleDefinition
 		if err := wire.DecodeSchedule(raw[name], &d); err != nil {
 			return nil, usagef("%s: %s: %w", file, name, err)

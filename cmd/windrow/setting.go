@@ -3,9 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
-	"io"
 	"iter"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -72,13 +70,7 @@ func (k *settingCommands[T]) commands(a *app) []*cobra.Command {
 // "-". It removes the final line break. Secrets must not be on the command
 // line, where other users can see them.
 func (a *app) secretFrom(flag, file string) (string, error) {
-	var raw []byte
-	var err error
-	if file == "-" {
-		raw, err = io.ReadAll(a.in)
-	} else {
-		raw, err = os.ReadFile(file)
-	}
+	raw, err := readFile(file, a.in)
 	if err != nil {
 		return "", usagef("--%s: %v", flag, err)
 	}
@@ -122,12 +114,8 @@ func secretPut(a *app, known names) *cobra.Command {
 		Example:           "  windrow secret put github --file token\n  pass show signing | windrow secret put signing --module shop",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(known),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			value, err := a.secretFrom("file", file)
-			if err != nil {
-				return err
-			}
-			c, err := a.connect()
 			if err != nil {
 				return err
 			}
@@ -136,7 +124,7 @@ func secretPut(a *app, known names) *cobra.Command {
 				return err
 			}
 			return a.say(s, "secret %s is saved", s.Name)
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&file, "file", "-", "`FILE` with the secret, - for standard input; a final line break is removed")
 	cmd.Flags().StringSliceVar(&modules, "module", nil, "`MODULES` whose code may read the secret, * for all, '' for none (default unchanged)")

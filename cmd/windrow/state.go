@@ -79,12 +79,8 @@ func statePut(a *app, task *string) *cobra.Command {
 value from a file, - from standard input.`,
 		Example: "  windrow state put cursor 2026-01-31 --task orders.sync\n  windrow state put maintenance true --ttl 2h",
 		Args:    want(2, 2),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			value, err := a.jsonOrText("VALUE", args[1], text)
-			if err != nil {
-				return err
-			}
-			c, err := a.connect()
 			if err != nil {
 				return err
 			}
@@ -93,7 +89,7 @@ value from a file, - from standard input.`,
 				return err
 			}
 			return a.say(e, "state key %s is %s", e.Key, short(string(e.Value), 60))
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&text, "text", false, "store VALUE as a string even if it is valid JSON")
 	cmd.Flags().DurationVar(&ttl, "ttl", 0, "delete the key after this `TIME`; the default is never")
@@ -106,14 +102,10 @@ func stateAdd(a *app, task *string) *cobra.Command {
 		Short:   "Add a whole number to a state key",
 		Example: "  windrow state add rows 100 --task orders.sync",
 		Args:    want(2, 2),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			n, err := strconv.ParseInt(args[1], 10, 64)
 			if err != nil || n == 0 {
 				return usagef("NUMBER must be a whole number other than 0, not %q", args[1])
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
 			}
 			if err := c.ChangeState(cmd.Context(), *task, windrow.StateChange{Key: args[0], Add: n}); err != nil {
 				return err
@@ -123,7 +115,7 @@ func stateAdd(a *app, task *string) *cobra.Command {
 				return err
 			}
 			return a.say(e, "state key %s is %s", e.Key, e.Value)
-		},
+		}),
 	}
 }
 

@@ -26,14 +26,10 @@ attention, such as a server that does not answer. Warnings and failed tasks do n
 it.`,
 		Example: "  windrow status\n  windrow status --since 7d\n  windrow status -o json",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			d, err := wire.ParseDuration(since)
 			if err != nil || d <= 0 {
 				return usagef("--since %s: use a duration such as 24h", since)
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
 			}
 			o, err := c.Overview(cmd.Context(), d.Std())
 			if err != nil {
@@ -48,7 +44,7 @@ it.`,
 				return err
 			}
 			return health(o)
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&since, "since", "24h", "count tasks that finished within this `DURATION`")
 	return cmd

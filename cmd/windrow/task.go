@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -33,24 +34,17 @@ func taskGet(a *app) *cobra.Command {
 		Example:           "  windrow task get 01890a5d-ac96-774b-bcce-b302099a8057\n  windrow task get 01890a5d-ac96-774b-bcce-b302099a8057 --wait 1m -o json",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(taskIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			var hold wire.Duration
-			if wait != "" {
-				var err error
-				if hold, err = wire.ParseDuration(wait); err != nil {
-					return usagef("--wait: %w", err)
-				}
-			}
-			c, err := a.connect()
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			hold, err := wire.ParseDuration(cmp.Or(wait, "0s"))
 			if err != nil {
-				return err
+				return usagef("--wait: %w", err)
 			}
 			t, err := c.TaskWithin(cmd.Context(), args[0], hold.Std())
 			if err != nil {
 				return err
 			}
 			return a.show(t, func(f *fields) { a.taskFields(f, t) })
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&wait, "wait", "", "wait up to this `DURATION` for the task to finish, such as 30s")
 	return cmd
@@ -264,7 +258,7 @@ func taskRevoke(a *app) *cobra.Command {
   windrow task revoke --label customer=4711 --state pending`,
 		Args:              want(0, -1),
 		ValidArgsFunction: a.ask(taskIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			many := len(which.Labels) > 0 || which.Queue != "" || which.Task != ""
 			if many == (len(args) > 0) || !many && len(which.States) > 0 {
 				return usagef("use either task ids, or --label, --queue or --task")
@@ -272,10 +266,6 @@ func taskRevoke(a *app) *cobra.Command {
 			p := &flagParser{}
 			if which.States = p.states(which.States, taskStates); p.err != nil {
 				return p.err
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
 			}
 			if many {
 				noteUnknown(cmd.Context(), a, c, "task", which.Task, callNames)
@@ -293,7 +283,7 @@ func taskRevoke(a *app) *cobra.Command {
 				}
 				return a.say(s, "task %s: %s", s.ID, stateName(s.State))
 			})
-		},
+		}),
 	}
 	f := cmd.Flags()
 	f.StringToStringVar(&which.Labels, "label", nil, "tasks with this label, `NAME=VALUE`; repeatable")

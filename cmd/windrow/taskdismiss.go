@@ -3,6 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
+	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -14,13 +15,9 @@ func taskDismiss(a *app) *cobra.Command {
 		Example:           "  windrow task dismiss 2f1c9a04\n  windrow task dismiss --cause 5d1f0c9a2b7e4438",
 		Args:              want(0, -1),
 		ValidArgsFunction: a.ask(failedTaskIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if (which.Cause == "") == (len(args) == 0) {
 				return usagef("use either task ids or --cause")
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
 			}
 			which.IDs = args
 			sum := wire.Dismissed{More: true}
@@ -35,7 +32,7 @@ func taskDismiss(a *app) *cobra.Command {
 				a.note("no open failure matches: `windrow status` lists them with their causes")
 			}
 			return a.say(&sum, "dismissed %s", counted(sum.Dismissed, "failure"))
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&which.Cause, "cause", "", "all open failures with this `CAUSE`, which `windrow status` shows")
 	a.completeFlag(cmd, "cause", causes)

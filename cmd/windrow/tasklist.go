@@ -27,7 +27,7 @@ func taskListCommand(a *app) *cobra.Command {
   windrow task list --group-by error --since 24h
   windrow task list --limit 0 -o json`,
 		Args: want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			p := &flagParser{}
 			filter.Since = p.moment("since", since, a.now())
 			filter.Until = p.moment("until", until, a.now())
@@ -38,10 +38,6 @@ func taskListCommand(a *app) *cobra.Command {
 			}
 			if p.err != nil {
 				return p.err
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
 			}
 			filter.Task = fullTaskName(cmd.Context(), c, filter.Task)
 			noteUnknown(cmd.Context(), a, c, "queue", filter.Queue, queueNames)
@@ -55,14 +51,14 @@ func taskListCommand(a *app) *cobra.Command {
 				t.heads = slices.Insert(t.heads, 6, "CODE")
 				row = func(v wire.Task) []string { return slices.Insert(a.taskRow(v), 6, code(v)) }
 			}
-			err = showList(a, c.Tasks(cmd.Context(), filter), limit, t, row)
+			err := showList(a, c.Tasks(cmd.Context(), filter), limit, t, row)
 			if i := strings.LastIndex(filter.Search, "="); i >= 0 && err == nil && len(t.rows) == 0 && !a.json() {
 				a.remark("NAME=VALUE finds only whole names and values. To find any part: --search %q", strings.TrimSpace(filter.Search[i+1:]))
 			} else if filter.Search != "" && err == nil && len(t.rows) == 0 && !a.json() {
 				a.remark("A search looks for one exact text or NAME=VALUE. It does not read results, logs, redacted values, or arguments above 64 KiB.")
 			}
 			return err
-		},
+		}),
 	}
 	f := cmd.Flags()
 	f.StringSliceVar(&filter.States, "state", nil, "only these `STATES`; separate several with commas")

@@ -31,7 +31,7 @@ A retry runs the current version of the code, unless you name another with --ver
   windrow task retry --cause 5d1f0c9a2b7e4438`,
 		Args:              want(0, -1),
 		ValidArgsFunction: a.ask(failedTaskIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			p := &flagParser{}
 			which.Since = optional(p, "since", since, wire.ParseExpires)
 			which.Until = optional(p, "until", until, wire.ParseExpires)
@@ -45,13 +45,10 @@ A retry runs the current version of the code, unless you name another with --ver
 			if p.err != nil {
 				return p.err
 			}
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
 			which.Task = fullTaskName(cmd.Context(), c, which.Task)
 			noteUnknown(cmd.Context(), a, c, "task", which.Task, callNames)
 			if many || which.DryRun {
+				var err error
 				if which.IDs, err = fullTaskIDs(cmd.Context(), c, args); err != nil {
 					return err
 				}
@@ -71,7 +68,7 @@ A retry runs the current version of the code, unless you name another with --ver
 				}
 				return a.say(t, "task %s: retried as %s%s", id, a.id(t.ID), inVersion(t.Module, t.Version))
 			})
-		},
+		}),
 	}
 	f := cmd.Flags()
 	f.StringVar(&which.Cause, "cause", "", "tasks that failed for this `CAUSE`, which `windrow status` shows")

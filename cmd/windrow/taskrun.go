@@ -167,7 +167,7 @@ none. Larger files are sent in batches of 10,000.`,
   echo '{"task": "sums.main", "input": [1, 2]}' | windrow task submit --batch -`,
 		Args:              want(0, 1),
 		ValidArgsFunction: a.completeFirst(callNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			switch {
 			case batch != "" && flags.argv != nil:
 				return usagef("arguments after -- and --batch cannot be used together: set argv in the calls")
@@ -182,16 +182,12 @@ none. Larger files are sent in batches of 10,000.`,
 			if err != nil {
 				return err
 			}
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
 			s, err := submitCall(cmd.Context(), c, call)
 			if err != nil {
 				return err
 			}
 			return a.say(s, "%s", s.ID)
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&batch, "batch", "", "`FILE` with one call per line (NDJSON), - for standard input")
 	a.addCallFlags(cmd, &flags)

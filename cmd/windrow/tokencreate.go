@@ -31,13 +31,9 @@ namespaces; cluster_admin does everything; metrics only reads /metrics, for Prom
   windrow auth token create ann-laptop --role viewer --namespaces '*'
   windrow auth token create prometheus --role metrics > prometheus.token`,
 		Args: want(1, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if settings.Role == "" {
 				return usagef("--role is missing: use one of %s", strings.Join(roles, ", "))
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
 			}
 			settings.Token, settings.Name = windrow.NewToken(), args[0]
 			if len(settings.Namespaces) == 0 && settings.Role != "cluster_admin" && settings.Role != "metrics" {
@@ -58,7 +54,7 @@ namespaces; cluster_admin does everything; metrics only reads /metrics, for Prom
 				*windrow.Token
 				Text string `json:"token"`
 			}{t, settings.Token}, "%s", settings.Token)
-		},
+		}),
 	}
 	f := cmd.Flags()
 	f.StringVar(&settings.Role, "role", "", "`ROLE`: "+strings.Join(roles, ", "))

@@ -27,13 +27,9 @@ Rates are those of the last one to two minutes, waiting and run times those of t
 five.`,
 		Example: "  windrow top\n  windrow top --interval 5s",
 		Args:    want(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			if every < minInterval {
 				return usagef("--interval %s: the minimum is %s", every, minInterval)
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
 			}
 			load, err := a.readLoad(cmd.Context(), c)
 			switch {
@@ -46,7 +42,7 @@ five.`,
 				return err
 			}
 			return a.watchLoad(cmd.Context(), c, load, every)
-		},
+		}),
 	}
 	cmd.Flags().DurationVar(&every, "interval", 2*time.Second, "update after this `DURATION`")
 	return cmd

@@ -67,12 +67,8 @@ reads the value from a file, - from standard input.`,
 		Example:           "  windrow variable put limits '{\"rows\": 1000}'\n  windrow variable put region eu\n  windrow variable put build 0042 --text",
 		Args:              want(2, 2),
 		ValidArgsFunction: a.completeFirst(known),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			value, err := a.jsonOrText("VALUE", args[1], text)
-			if err != nil {
-				return err
-			}
-			c, err := a.connect()
 			if err != nil {
 				return err
 			}
@@ -81,7 +77,7 @@ reads the value from a file, - from standard input.`,
 				return err
 			}
 			return a.say(v, "variable %s is %s", v.Key, short(string(v.Value), 60))
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&text, "text", false, "store VALUE as a string even if it is valid JSON")
 	cmd.Flags().StringVar(&about, "description", "", "description `TEXT`")
@@ -172,11 +168,7 @@ func variableImport(a *app) *cobra.Command {
 			if !slices.Contains([]string{"overwrite", "skip", "fail"}, existing) {
 				return usagef("--existing %q: must be overwrite, skip or fail", existing)
 			}
-			file := args[0]
-			if file != "-" {
-				file = "@" + file
-			}
-			raw, err := source("FILE", file, a.in)
+			raw, err := readFile(args[0], a.in)
 			if err != nil {
 				return err
 			}

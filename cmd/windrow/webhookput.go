@@ -102,12 +102,8 @@ secret and the headers stay unchanged. All other settings are replaced by the fl
   windrow webhook put ops mailto:ops@example.com --connection mail`,
 		Args:              want(2, 2),
 		ValidArgsFunction: a.completeFirst(webhookNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			settings, err := flags.settings(args[1])
-			if err != nil {
-				return err
-			}
-			c, err := a.connect()
 			if err != nil {
 				return err
 			}
@@ -120,7 +116,7 @@ secret and the headers stay unchanged. All other settings are replaced by the fl
 				noteLostFilters(a, cmd, old, w)
 			}
 			return a.say(w, "webhook %s sends %s to %s", w.Name, strings.Join(w.Events, ", "), w.URL)
-		},
+		}),
 	}
 	flags.add(cmd)
 	return cmd

@@ -102,14 +102,10 @@ func workerConcurrency(a *app) *cobra.Command {
 		Example:           "  windrow cluster worker concurrency node-2 4",
 		Args:              want(2, 2),
 		ValidArgsFunction: a.completeFirst(workerNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			n, err := strconv.ParseUint(args[1], 10, 32)
 			if err != nil {
 				return usagef("%s is not a number of attempts", quote(args[1]))
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
 			}
 			w, err := c.SetWorkerConcurrency(cmd.Context(), args[0], uint32(n))
 			if err != nil {
@@ -119,6 +115,6 @@ func workerConcurrency(a *app) *cobra.Command {
 				return a.say(w, "worker %s: concurrency is %d, not %d (its limit is %d; see --max-concurrency and --memory)", w.ID, w.Concurrency, n, w.MaxConcurrency)
 			}
 			return a.say(w, "worker %s: concurrency is %d, %d busy", w.ID, w.Concurrency, w.Outstanding)
-		},
+		}),
 	}
 }

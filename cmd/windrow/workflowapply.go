@@ -6,9 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"math"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,9 +16,6 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
-
-// workflowLimit is the maximum size of a file with a definition in bytes.
-const workflowLimit = 16 << 20
 
 func workflowApply(a *app) *cobra.Command {
 	var name string
@@ -54,7 +49,7 @@ func (a *app) applyWorkflows(ctx context.Context, files []string, name string, d
 		return err
 	}
 	for _, file := range files {
-		text, err := readWorkflow(file, a.in)
+		text, err := readFile(file, a.in)
 		if err != nil {
 			return err
 		}
@@ -82,23 +77,6 @@ func (a *app) applyWorkflows(ctx context.Context, files []string, name string, d
 	return nil
 }
 
-func readWorkflow(file string, stdin io.Reader) ([]byte, error) {
-	r := stdin
-	if file != "-" {
-		f, err := os.Open(file)
-		if err != nil {
-			return nil, usagef("%w", err)
-		}
-		defer f.Close()
-		r = f
-	}
-	b, err := io.ReadAll(io.LimitReader(r, workflowLimit))
-	if err != nil {
-		return nil, usagef("%s: %w", file, err)
-	}
-	return b, nil
-}
-
 // indented formats JSON with indentation.
 func indented(text json.RawMessage) string {
 	var b bytes.Buffer
@@ -122,7 +100,7 @@ JSON or as text, or all together with --params. WORKFLOW --help shows the parame
 			"\"2027-01-31\"}'",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			start := windrow.WorkflowStart{Version: version, Note: note}
 			p := &flagParser{}
 			start.LogicalDate = optional(p, "date", date, wire.ParseTime)
@@ -130,10 +108,6 @@ JSON or as text, or all together with --params. WORKFLOW --help shows the parame
 				return p.err
 			}
 			all, err := source("params", params, a.in)
-			if err != nil {
-				return err
-			}
-			c, err := a.connect()
 			if err != nil {
 				return err
 			}
@@ -161,7 +135,7 @@ JSON or as text, or all together with --params. WORKFLOW --help shows the parame
 				return a.awaitRun(cmd.Context(), c, s.ID, raw)
 			}
 			return a.say(s, "%s", s.ID)
-		},
+		}),
 	}
 	f := cmd.Flags()
 	f.StringArrayVar(&given, "param", nil, "parameter `NAME=VALUE`; repeatable")
@@ -216,16 +190,12 @@ In a repair, items of maps that have succeeded with the same arguments do not ru
 		Example:           "  windrow run retry 9c41e07b\n  windrow run retry 9c41e07b load --dry-run\n  windrow run retry 9c41e07b mails --item 17",
 		Args:              want(1, 2),
 		ValidArgsFunction: a.completeNode(),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if all && (len(args) == 2 || which.FailedOnly) {
 				return usagef("--all runs all steps again: use it without STEP and --failed")
 			}
 			if len(args) == 1 && (alone || which.Upstream) {
 				return usagef("--alone and --upstream need a STEP: name it after the id of the run")
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
 			}
 			down := !alone
 			which.Downstream = &down
@@ -236,6 +206,7 @@ In a repair, items of maps that have succeeded with the same arguments do not ru
 				which.Items = append(which.Items, uint32(i))
 			}
 			var out *windrow.Cleared
+			var err error
 			if len(args) == 2 {
 				out, err = c.ClearNode(cmd.Context(), args[0], args[1], which)
 			} else {
@@ -254,7 +225,7 @@ In a repair, items of maps that have succeeded with the same arguments do not ru
 				verb += " in this run and " + counted(len(out.Runs), "other run")
 			}
 			return a.say(out, "%s: %s%s", verb, cmp.Or(strings.Join(out.Nodes, ", "), "nothing"), inVersion(out.Module, out.Version))
-		},
+		}),
 	}
 	f := cmd.Flags()
 	f.BoolVar(&all, "all", false, "all steps, including those that succeeded")
@@ -290,23 +261,19 @@ func runMark(a *app) *cobra.Command {
 		Example:           "  windrow run mark 01890a5d-ac96-774b-bcce-b30200000000 load success",
 		Args:              want(3, 3),
 		ValidArgsFunction: a.completeNode(marks...),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if args[2] == wire.RunFailed {
 				args[2] = wire.StateFailure
 			}
 			if !slices.Contains(marks, args[2]) {
 				return usagef("%s: must be one of %s", args[2], strings.Join(marks, ", "))
 			}
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
 			out, err := c.MarkNode(cmd.Context(), args[0], args[1], args[2])
 			if err != nil {
 				return err
 			}
 			return a.say(out, "%s: %s, run %s", args[1], stateName(args[2]), out.State)
-		},
+		}),
 	}
 }
 
