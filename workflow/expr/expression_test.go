@@ -11,7 +11,7 @@ import (
 func given() *Values {
 	results := map[string]string{"a": `{"n":3,"rows":[{"id":1},{"id":2}]}`, "my-node": `"x"`}
 	return &Values{
-		Params: []byte(`{"x":1.5,"n":2,"big":9007199254740993,"huge":18446744073709551615,"s":"a","none":null}`),
+		Params: []byte(`{"x":1.5,"n":2,"big":9007199254740993,"huge":18446744073709551615,"sim":89490200001234567891,"s":"a","none":null}`),
 		Node: func(name string) (string, []byte, error) {
 			if name == "failed" {
 				return "failure", []byte(`{"type":"trap","message":"m"}`), nil
@@ -152,6 +152,7 @@ func TestParse_findsErrors(t *testing.T) {
 func TestEval_reportsWrongValues(t *testing.T) {
 	for text, want := range map[string]string{
 		`params.missing`:                  `when (column 7): no such key: missing`,
+		`params.sim > 0`:                  `when (column 7): 89490200001234567891 is not a number that fits into 64 bits`,
 		`params.n / 0`:                    `when (column 10): division by zero`,
 		`params.n + params.s`:             `when (column 10): + does not accept (int, string)`,
 		`params.n`:                        `when: is 2: it must be true or false`,
