@@ -49,6 +49,9 @@ func (h *Handlers) startBackfill(req *endpoint.Request) error {
 		return submit.Refuse(wire.CodeConflict, "workflow %q has a run for %s, which is not a tick of its current schedule, so the backfill could repeat "+
 			`its work: leave out that date, or set reprocess to "completed" after the run has ended`, b.Workflow, at.Format(time.RFC3339))
 	}
+	if err := checkExpired(h.submitter, b, rule, ran); err != nil {
+		return err
+	}
 	if in.DryRun {
 		return dryBackfill(req, b, rule, ran)
 	}
@@ -71,6 +74,22 @@ func (h *Handlers) startBackfill(req *endpoint.Request) error {
 	req.CatchUp(index)
 	req.MarkReplayed(r.Replayed)
 	return h.sendBackfill(req, http.StatusAccepted, req.Namespace, id)
+}
+
+// checkExpired refuses a backfill that is to skip earlier runs, if those may have expired.
+func checkExpired(s *submit.Submitter, b *calendar.Backfill, rule calendar.Schedule, ran map[int64]workflow.RunState) error {
+	d, err := s.FindWorkflow(b.Namespace, b.Workflow, 0)
+	if err != nil || d.Workflow == nil || b.Reprocess == calendar.ReprocessCompleted {
+		return err
+	}
+	first, _ := s.FindWorkflow(b.Namespace, b.Workflow, 1) // if it is gone, the workflow can have any age
+	known := b.CreatedAt.Add(-time.Duration(d.Workflow.TTL))
+	unknown := func(t time.Time) bool { return t.Before(known) && ran[t.UnixNano()] == 0 }
+	if first.CreatedAt < known.UnixNano() && slices.ContainsFunc(b.Next(rule, b.Ticks), unknown) {
+		return submit.Refuse(wire.CodeConflict, "runs of workflow %q before %s may have expired (run_ttl), so the backfill could repeat their work: "+
+			`start later, or set reprocess to "completed" for the dates that must run`, b.Workflow, known.Format(time.RFC3339))
+	}
+	return nil
 }
 
 // backfillID returns the same id for a request that is repeated with its

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -71,7 +74,7 @@ Both times are included. With --dry-run, only list those ticks.`,
 				return err
 			}
 			if b.DryRun {
-				return a.show(made, func(f *fields) { a.backfillFields(f, made) })
+				return a.show(made, func(f *fields) { a.backfillFields(f, made, zoneOf(cmd.Context(), c, made.Workflow)) })
 			}
 			return a.say(made, "%s", made.ID)
 		}),
@@ -101,9 +104,6 @@ func startBackfill(ctx context.Context, a *app, c *windrow.Client, name string, 
 			plan.Skipped, counted(plan.Ticks, "tick")))
 	}
 	if b.DryRun {
-		if plan.Start.Unix() != b.Start.Unix() {
-			a.note("your dates are days in the time zone of the schedule, and the output is in UTC")
-		}
 		return plan, nil
 	}
 	return c.StartBackfill(ctx, name, b)
@@ -115,7 +115,8 @@ func runsOf(b *wire.Backfill) string {
 	for _, x := range []struct {
 		n    int
 		name string
-	}{{b.Runs.Queued, "queued"}, {b.Runs.Running, "running"}, {b.Runs.Success, "success"}, {b.Runs.Failed, "failed"}, {b.Runs.Cancelled, "cancelled"}} {
+	}{{b.Runs.Queued, "queued"}, {b.Runs.Running, "running"}, {b.Runs.Success, "success"}, {b.Runs.Failed, "failed"}, {b.Runs.Cancelled, "cancelled"},
+		{b.Refused, "refused"}} {
 		if x.n > 0 {
 			list = append(list, fmt.Sprint(x.n, " ", x.name))
 		}
@@ -130,23 +131,37 @@ func backfillState(b *wire.Backfill) string {
 	return b.State
 }
 
-func (a *app) backfillFields(f *fields, b *wire.Backfill) {
+// zoneOf returns the time zone of a schedule, or UTC if it is unknown.
+func zoneOf(ctx context.Context, c *windrow.Client, schedule string) *time.Location {
+	var d struct{ Timezone string }
+	if s, err := c.Schedule(ctx, schedule); err == nil {
+		_ = json.Unmarshal(s.Definition, &d) // the node has checked it
+	}
+	zone, _ := time.LoadLocation(d.Timezone)
+	return cmp.Or(zone, time.UTC)
+}
+
+func (a *app) backfillFields(f *fields, b *wire.Backfill, zone *time.Location) {
 	const layout = "2006-01-02 15:04:05 MST"
 	f.add("ID", b.ID)
 	f.add("Workflow", b.Workflow)
 	f.add("State", backfillState(b))
-	f.add("From", b.Start.UTC().Format(layout))
-	f.add("To", b.End.UTC().Format(layout))
+	f.add("From", b.Start.In(zone).Format(layout))
+	f.add("To", b.End.In(zone).Format(layout))
 	f.add("Order", b.Order)
 	f.add("Reprocess", b.Reprocess)
 	f.add("Ticks", fmt.Sprint(b.Ticks))
 	f.add("Skipped", fmt.Sprint(b.Skipped))
 	f.add("Concurrency", fmt.Sprint(b.MaxActiveRuns))
 	f.add("Runs", runsOf(b))
+	f.add("Error", b.Error)
 	f.add("Created", ago(a.now(), b.CreatedAt.Time))
 	dates := make([]string, len(b.LogicalDates))
 	for i, t := range b.LogicalDates {
-		dates[i] = t.UTC().Format(layout)
+		dates[i] = t.In(zone).Format(layout)
+	}
+	if more := b.Ticks - b.Skipped - len(dates); len(dates) > 0 && more > 0 {
+		dates = append(dates, fmt.Sprintf("and %d more", more))
 	}
 	f.add("Would run", strings.Join(dates, "\n"))
 }
@@ -182,7 +197,7 @@ func backfillShow(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.show(b, func(f *fields) { a.backfillFields(f, b) })
+			return a.show(b, func(f *fields) { a.backfillFields(f, b, zoneOf(cmd.Context(), c, b.Workflow)) })
 		}),
 	}
 }

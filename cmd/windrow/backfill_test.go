@@ -73,3 +73,11 @@ func TestBackfill_refusesDaysThatRanAtAnotherTime(t *testing.T) {
 	s.do("workflow backfill etl --from 2025-01-02 --to 2200-01-01")
 	s.do("workflow backfill etl --from 2025-01-01 --to 2025-01-01 --reprocess completed")
 }
+
+func TestBackfill_refusesDaysWhoseRunsMayHaveExpired(t *testing.T) {
+	s := newShop(t)
+	s.push("v", `"tasks":[{"name":"pay"}],"workflows":[{"name":"etl","run_ttl":"1s","schedule":{"cron":"@yearly","timezone":"Asia/Tokyo"},"tasks":{"a":{"task":".pay"}}}]`)
+	s.do("task run shop.pay --countdown 1s") // now the workflow is older than its run_ttl
+	invoke(t, "", "workflow", "backfill", "etl", "--from", "2025-01-01", "--to", "2025-01-01").says(t, "may have expired")
+	s.do("workflow backfill etl --from 2025-01-01 --to 2025-01-01 --reprocess completed --dry-run", "Would run    2025-01-01 00:00:00 JST")
+}

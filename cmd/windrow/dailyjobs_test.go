@@ -49,8 +49,3 @@ func TestApprove_namesTheFix(t *testing.T) {
 	invoke(t, "", "run", "approve", "9c41e07b", "discount=10").says(t, "form as JSON")
 	invoke(t, "", "run", "reject", "9c41e07b", "ask", "why=late").says(t, "form as JSON")
 }
-
-func TestBackfill_dryRunExplainsTheTimeZone(t *testing.T) {
-	canned{"POST /v1/workflows/etl/backfill": map[string]string{"start": "2026-10-31T23:00:00Z"}}.serve(t)
-	invoke(t, "", "workflow", "backfill", "etl", "--from", "2026-11-01", "--to", "2026-11-02", "--dry-run").says(t, "time zone of the schedule")
-}
