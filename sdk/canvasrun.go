@@ -139,6 +139,7 @@ type RunFilter struct {
 	Workflow     string    // name of the workflow
 	Kind         string    // "workflow", "task", "chain", "group", "chord", "map", "starmap" or "chunks"
 	TopLevel     bool      // omit runs that a task has started, such as child workflows
+	Modules      bool      // include the code of finished workflow runs
 	Since, Until time.Time // range of submission times; Until is exclusive
 	// PageSize is the number of runs that one request fetches; 0 uses the
 	// server's default.
@@ -155,6 +156,9 @@ func (f *RunFilter) query() url.Values {
 	}
 	if f.Workflow != "" {
 		q.Set("workflow", f.Workflow)
+	}
+	if f.Modules {
+		q.Set("modules", "true")
 	}
 	if f.TopLevel {
 		q.Set("top_level", "true")

@@ -54,8 +54,9 @@ func (h *Handlers) clearNodes(req *endpoint.Request, v *workflow.RunProgress, c 
 	case c.code.Version != 0:
 		return nil, endpoint.FieldError("version", "workflow "+v.Workflow+" belongs to no module: retry a failed task of the run with a version instead")
 	}
-	out, err := clearedOf(v, c.nodes), nil
-	if !c.options.DryRun {
+	items, err := repeatedItems(h.backend, v, c.nodes, cmp.Or(repeat, &dag.Repeat{}))
+	out := clearedOf(v, c.nodes)
+	if err == nil && !c.options.DryRun {
 		out, err = h.setNodes(req, v, set)
 	}
 	if e, ok := errors.AsType[*endpoint.Error](err); ok && e.Code == wire.CodeTaskNotFound {
@@ -64,8 +65,27 @@ func (h *Handlers) clearNodes(req *endpoint.Request, v *workflow.RunProgress, c 
 	if err != nil {
 		return nil, err
 	}
-	out.Module, out.Version = module.Name, module.Version
+	out.Module, out.Version, out.Items = module.Name, module.Version, items
 	return out, nil
+}
+
+// repeatedItems counts the items that run again in each of the maps among some nodes.
+func repeatedItems(b Backend, v *workflow.RunProgress, nodes []uint32, repeat *dag.Repeat) (map[string]int, error) {
+	counts := map[string]int{}
+	for _, n := range nodes {
+		ids, unread := b.ItemTasks(v.Namespace, v.Task(n))
+		states, err := statesOf(b, ids)
+		if err = errors.Join(unread, err); err != nil {
+			return nil, err
+		}
+		failedOnly, named := repeat.Of(v.Nodes[n].Name)
+		if len(named) > 0 {
+			counts[v.Nodes[n].Name] = len(slices.Compact(slices.Sorted(slices.Values(named))))
+		} else if len(ids) > 0 {
+			counts[v.Nodes[n].Name] = len(slices.DeleteFunc(states, func(s queue.State) bool { return failedOnly && s == queue.Success }))
+		}
+	}
+	return counts, nil
 }
 
 // repeat returns the items of cleared maps that run again, or nil for all. If the request names a node and repairs

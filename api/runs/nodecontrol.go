@@ -59,6 +59,9 @@ func (h *Handlers) clearNode(req *endpoint.Request) error {
 			if in.AllItems {
 				return nil, endpoint.FieldError("all_items", "cannot be used together with items")
 			}
+			if in.Past || in.Future {
+				return nil, endpoint.FieldError("items", "other runs have other items at these positions: leave out past and future")
+			}
 			if len(in.Items) > MaxItems {
 				return nil, endpoint.FieldError("items",
 					fmt.Sprintf("has %d entries; the limit is %d: leave it out to repeat all that failed, or use all_items", len(in.Items), MaxItems))

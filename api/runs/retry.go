@@ -46,7 +46,7 @@ func (h *Handlers) retryTask(req *endpoint.Request) error {
 		return h.refuseChildRetry(req.Namespace, v.ID, node, parent)
 	}
 	if !node.IsZero() {
-		cleared, err := h.retryNode(req, node, codeOf(&v.Spec, ask.Version), req.Idempotency)
+		cleared, err := h.retryNode(req, node, &clearing{code: codeOf(&v.Spec, ask.Version), idem: req.Idempotency})
 		switch {
 		case errors.Is(err, errNodeRanAgain):
 			return submit.Refuse(wire.CodeConflict, "task %s was already retried: its step has run again", v.ID)
@@ -110,9 +110,28 @@ func (h *Handlers) nodeToClear(namespace string, task queue.ID, inRun bool) (nod
 		case run.Workflow != "":
 			return task, parent, nil
 		}
+		if run.Kind == command.KindItems && (!above.ReplayedAs.IsZero() || above.State == queue.Revoked) {
+			if above.ID, err = mapWithItem(h.backend, namespace, above.ID, task); err != nil {
+				return node, parent, err
+			}
+		}
 		task, inRun = above.ID, ok && (above.Spec.IsNode() || above.State == queue.Failure) && !above.Run.IsZero()
 	}
 	return node, parent, nil
+}
+
+// mapWithItem returns the current task of a cleared map if it has kept an item, and otherwise the old task.
+func mapWithItem(b Backend, namespace string, old, item queue.ID) (queue.ID, error) {
+	v, ok, err := b.RunProgress(namespace, old.Run())
+	if err != nil || !ok {
+		return old, err
+	}
+	n, _ := v.Graph.At(old.Ordinal() - 1)
+	items, err := b.ItemTasks(namespace, v.Task(n))
+	if slices.Contains(items, item) {
+		return v.Task(n), nil
+	}
+	return old, err
 }
 
 // refuseChildRetry refuses to retry a task in the child run of a workflow. Clearing its node
@@ -183,7 +202,7 @@ var (
 )
 
 // retryNode clears the node of a task with everything downstream.
-func (h *Handlers) retryNode(req *endpoint.Request, task queue.ID, code command.DocumentVersion, idem *command.Idempotency) (*wire.Cleared, error) {
+func (h *Handlers) retryNode(req *endpoint.Request, task queue.ID, c *clearing) (*wire.Cleared, error) {
 	v, err := h.localProgress(req.Namespace, task.Run())
 	if err != nil {
 		return nil, err
@@ -195,8 +214,8 @@ func (h *Handlers) retryNode(req *endpoint.Request, task queue.ID, code command.
 	if !v.Nodes[n].State.Final() {
 		return nil, errNodeRuns
 	}
-	nodes := chosen(&v, append([]uint32{n}, v.Graph.Descendants(n)...), false)
-	return h.clearNodes(req, &v, &clearing{nodes: nodes, named: v.Nodes[n].Name, code: code, idem: idem})
+	c.named, c.nodes = v.Nodes[n].Name, chosen(&v, append([]uint32{n}, v.Graph.Descendants(n)...), false)
+	return h.clearNodes(req, &v, c)
 }
 
 // codeOf returns a version of a task's module. It has no name for a built-in task.
@@ -249,24 +268,16 @@ func (h *Handlers) retryTasks(req *endpoint.Request) error {
 	if err := checkOneModule(h.backend, req.Namespace, found, ask.Version); err != nil {
 		return err
 	}
-	if ask.DryRun {
-		for _, id := range found {
-			node, _, err := h.nodeToClear(req.Namespace, id, true)
-			if err != nil {
-				return err
-			}
-			if run := node.Run().String(); !node.IsZero() && !slices.Contains(out.Runs, run) {
-				out.Runs = append(out.Runs, run)
-			}
-		}
-		out.IDs, out.Retried = textsOf(found), len(found)
-		return req.Send(http.StatusOK, &out)
-	}
-	alone, err := h.retryNodes(req, found, ask.Version, &out)
+	alone, err := h.retryNodes(req, found, &ask, &out)
 	if err != nil {
 		return err
 	}
-	old, news, err := h.retryAlone(req, alone, ask.Version)
+	old, news := alone, []queue.ID(nil)
+	if !ask.DryRun {
+		old, news, err = h.retryAlone(req, alone, ask.Version)
+	} else if len(alone) > 0 {
+		_, err = h.tasks.Replays(req.Context, req.Namespace, alone, ask.Version)
+	}
 	if err != nil {
 		return err
 	}
@@ -301,7 +312,7 @@ func textsOf(ids []queue.ID) []string {
 
 // retryNodes clears the nodes to which failed tasks belong, and returns the tasks that belong
 // to no workflow run. Tasks of the same map share a node.
-func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, version uint32, out *wire.RetriedMany) (alone []queue.ID, err error) {
+func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, ask *wire.RetryMany, out *wire.RetriedMany) (alone []queue.ID, err error) {
 	nodes := map[queue.ID]bool{} // whether this request has cleared them
 	for _, id := range failed {
 		v, ok, err := h.backend.TaskState(req.Namespace, id)
@@ -320,11 +331,18 @@ func (h *Handlers) retryNodes(req *endpoint.Request, failed []queue.ID, version 
 			continue
 		}
 		if _, known := nodes[node]; !known {
-			cleared, err := h.retryNode(req, node, codeOf(&v.Spec, version), req.Idempotency.In("tasks/"+node.String()+"/retry"))
+			cleared, err := h.retryNode(req, node, &clearing{code: codeOf(&v.Spec, ask.Version), options: wire.Clear{DryRun: ask.DryRun},
+				idem: req.Idempotency.In("tasks/" + node.String() + "/retry")})
 			if err != nil && !errors.Is(err, errNodeRanAgain) && !errors.Is(err, errNodeRuns) {
 				return nil, err
 			}
-			nodes[node] = cleared != nil
+			if nodes[node] = cleared != nil; errors.Is(err, errNodeRuns) {
+				out.Running++
+			} else if cleared != nil {
+				for _, n := range cleared.Items {
+					out.Items += n
+				}
+			}
 			if run := node.Run().String(); cleared != nil && !slices.Contains(out.Runs, run) {
 				out.Runs = append(out.Runs, run)
 			}

@@ -3,10 +3,13 @@ package replica
 import (
 	"context"
 	"errors"
+	"slices"
 
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // failureVisits limits the failures that one call reads. Most of them are skipped without decoding.
@@ -80,7 +83,17 @@ type failureScan struct {
 
 // failedRun says whether a run still exists, and whether the node that started it has run
 // again since.
-type failedRun struct{ exists, replaced bool }
+type failedRun struct {
+	exists, replaced bool
+	by               queue.ID   // the task of a map that has started again
+	kept             []queue.ID // the items of that map, sorted. They include failed ones if only others were retried
+}
+
+// replaces reports whether a task of the run no longer counts.
+func (r failedRun) replaces(task queue.ID) bool {
+	_, kept := slices.BinarySearchFunc(r.kept, task, queue.ID.Compare)
+	return r.replaced && !kept
+}
 
 func (s *failureScan) matches(x *queue.FailedTask) bool {
 	if !s.f.Takes(x) || x.RemovedAt != 0 && x.RemovedAt <= s.now {
@@ -88,10 +101,9 @@ func (s *failureScan) matches(x *queue.FailedTask) bool {
 	}
 	if x.RemovedAt == 0 {
 		run := s.run(x.ID.Run(), 0)
-		if !run.exists || s.f.Open && run.replaced {
+		if x.RetriedWithRun = run.replaces(x.ID); !run.exists || s.f.Open && x.RetriedWithRun {
 			return false
 		}
-		x.RetriedWithRun = run.replaced
 	}
 	if len(s.f.Labels) == 0 {
 		return true
@@ -110,20 +122,56 @@ func (s *failureScan) run(id queue.ID, depth int) failedRun {
 	v, ok, err := s.r.findRun(id)
 	out := failedRun{exists: ok && err == nil}
 	if out.exists && !v.Parent.IsZero() && depth < deepest {
-		as, err := s.r.retriedAs(v.Parent)
-		out.replaced = err == nil && !as.IsZero() || s.run(v.Parent.Run(), depth+1).replaced
+		if out = replacement(s.r, &v); s.run(v.Parent.Run(), depth+1).replaces(v.Parent) {
+			out.replaced, out.kept = true, nil
+		}
 	}
 	s.runs[id] = out
 	return out
 }
 
-// addRetry sets the task that ran a failed one again, and whether its failure was dismissed.
-func (r reader) addRetry(v *queue.View) (err error) {
+// replacement finds out whether the parent of a run has run again, and what it has kept of that run.
+func replacement(r reader, v *workflow.View) failedRun {
+	as, err := r.retriedAs(v.Parent)
+	out := failedRun{exists: true, replaced: err == nil && !as.IsZero()}
+	if as.Run() != v.Parent.Run() && (v.Kind != command.KindItems || v.State != workflow.Cancelled) { // a revoked step has no record of its retry
+		return out
+	}
+	g, err := r.graph(v.Parent.Run())
+	if err != nil {
+		return out
+	}
+	node, _ := g.At(v.Parent.Ordinal() - 1)
+	if node == workflow.NoNode {
+		return out
+	}
+	now := g.Task(v.Parent.Run(), node)
+	note, runs, _ := r.decisionState(now) // without it, nothing is kept
+	if out.replaced = now != v.Parent; v.Kind != command.KindItems {
+		out.replaced = !slices.Contains(runs, v.ID)
+	} else if len(runs) > 0 && r.opt.ItemTasks != nil {
+		out.by, out.kept = now, r.opt.ItemTasks(note, runs)
+		slices.SortFunc(out.kept, queue.ID.Compare)
+	}
+	return out
+}
+
+// addRetry sets the task that ran a failed one again, and whether its failure was dismissed. For an item, that is the
+// new task of its map. runs is a cache for the items of a list.
+func (r reader) addRetry(v *queue.View, runs *map[queue.ID]failedRun) (err error) {
 	if v.State != queue.Failure || !v.ReplayedAs.IsZero() {
 		return nil
 	}
 	if v.ReplayedAs, err = r.retriedAs(v.ID); err != nil {
 		return err
+	}
+	if v.ReplayedAs.IsZero() && !v.Run.IsZero() {
+		if *runs == nil {
+			*runs = map[queue.ID]failedRun{}
+		}
+		if run := (&failureScan{r: r, runs: *runs}).run(v.Run, 0); run.replaces(v.ID) {
+			v.ReplayedAs = run.by
+		}
 	}
 	mark, err := r.get(keys.Dismissed(r.opt.Shard, v.ID))
 	v.Dismissed = mark != nil

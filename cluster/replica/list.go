@@ -82,10 +82,11 @@ func (r reader) newestFirst(key func(uint16, queue.ID) []byte, from queue.ID) st
 
 // lister builds a page from the tasks in memory and from both kinds of records.
 type lister struct {
-	r     reader
-	f     queue.Filter
-	now   int64
-	found map[queue.ID]queue.View
+	failedRuns map[queue.ID]failedRun
+	r          reader
+	f          queue.Filter
+	now        int64
+	found      map[queue.ID]queue.View
 	// floor is the lowest id down to which all sources were read.
 	floor queue.ID
 }
@@ -165,7 +166,7 @@ func (l *lister) failures(ctx context.Context) error {
 }
 
 func (l *lister) take(v queue.View) bool {
-	if !l.matches(&v) || l.r.addRetry(&v) != nil {
+	if !l.matches(&v) || l.r.addRetry(&v, &l.failedRuns) != nil {
 		return false
 	}
 	l.found[v.ID] = v

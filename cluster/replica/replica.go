@@ -17,6 +17,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/store"
+	"github.com/windrow-dev/windrow/queue"
 )
 
 // Options configures a replica. The replica sets Store.WriteChanges and
@@ -35,6 +36,8 @@ type Options struct {
 	Loaded func(index uint64, m *state.Machine)
 	// Values stores values that are too large to be inline.
 	Values Values
+	// ItemTasks returns the tasks of a map's items from its decision state, whose format belongs to the leader.
+	ItemTasks func(state []byte, runs []queue.ID) []queue.ID
 	// MaxValue is the limit in bytes for an assembled value. 0 means 64 MiB.
 	MaxValue int64
 	Logger   *slog.Logger

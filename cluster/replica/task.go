@@ -25,7 +25,7 @@ func (r reader) taskState(namespace string, id queue.ID) (queue.View, []byte, bo
 	if !ok || err != nil || v.Spec.Namespace != namespace {
 		return queue.View{}, nil, false, err
 	}
-	err = r.addRetry(&v)
+	err = r.addRetry(&v, new(map[queue.ID]failedRun))
 	return v, result, err == nil, err
 }
 

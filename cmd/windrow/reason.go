@@ -45,6 +45,8 @@ var wholeIDs = regexp.MustCompile(`\b[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-
 // reason says in one line why a task failed, or why it waits.
 func (a *app) reason(t *wire.Task) string {
 	switch {
+	case t.RetriedAs != "":
+		return "(replaced) " + wholeIDs.ReplaceAllStringFunc(errorLine(t.Error), a.id)
 	case t.Error != nil:
 		return wholeIDs.ReplaceAllStringFunc(errorLine(t.Error), a.id)
 	case t.WaitsFor == "sensor":

@@ -43,7 +43,14 @@ func taskGet(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.show(t, func(f *fields) { a.taskFields(f, t) })
+			return a.show(t, func(f *fields) {
+				if t.RunID != "" { // an item has a run of its own, which lists do not show
+					if r, err := c.GetRun(cmd.Context(), t.RunID); err == nil && r.ParentRun != "" {
+						t.RunID = r.ParentRun + ", step " + r.ParentNode
+					}
+				}
+				a.taskFields(f, t)
+			})
 		}),
 	}
 	cmd.Flags().StringVar(&wait, "wait", "", "wait up to this `DURATION` for the task to finish, such as 30s")
@@ -75,7 +82,7 @@ func (a *app) taskFields(f *fields, t *wire.Task) {
 	f.add("Worker", t.Worker)
 	f.add("Trace ID", t.TraceID)
 	for _, k := range [][2]string{{"Pool", t.Pool}, {"Unique key", t.UniqueKey}, {"Concurrency key", t.ConcurrencyKey},
-		{"Fairness key", t.FairnessKey}, {"Retry of", t.RetryOf}, {"Retried as", t.RetriedAs}} {
+		{"Fairness key", t.FairnessKey}, {"Run", t.RunID}, {"Retry of", t.RetryOf}, {"Retried as", t.RetriedAs}} {
 		f.add(k[0], k[1])
 	}
 	f.add("Labels", labels(t.Labels))

@@ -117,8 +117,6 @@ func inVersion(module string, version uint32) string {
 	return fmt.Sprintf(", in version %d of %s", version, module)
 }
 
-const withOthers = ", with their downstream steps. A map repeats all its failed items, also those that you have not selected."
-
 // retryMany retries all tasks that match, with as many requests as needed.
 func (a *app) retryMany(ctx context.Context, c *windrow.Client, which windrow.RetryMany) error {
 	sum := &windrow.RetriedMany{IDs: []string{}, NewIDs: []string{}, Runs: []string{}}
@@ -131,7 +129,7 @@ func (a *app) retryMany(ctx context.Context, c *windrow.Client, which windrow.Re
 		if err != nil {
 			return err
 		}
-		sum.Retried += part.Retried
+		sum.Retried, sum.Items, sum.Running = sum.Retried+part.Retried, sum.Items+part.Items, part.Running
 		sum.IDs = append(sum.IDs, part.IDs...)
 		sum.NewIDs = append(sum.NewIDs, part.NewIDs...)
 		sum.Runs = append(sum.Runs, part.Runs...)
@@ -142,6 +140,13 @@ func (a *app) retryMany(ctx context.Context, c *windrow.Client, which windrow.Re
 	}
 	if a.json() {
 		return a.printJSON(sum)
+	}
+	if sum.Running > 0 {
+		a.note("left out the tasks of " + counted(sum.Running, "running step") + ": retry them after their step has ended")
+	}
+	withOthers := ", with their downstream steps."
+	if sum.Items > 0 {
+		withOthers += " Maps repeat all their failed items, selected or not: " + counted(sum.Items, "item") + " in all."
 	}
 	if which.DryRun {
 		for _, id := range sum.IDs {

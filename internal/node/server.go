@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cluster/blob/transfer"
 	"github.com/windrow-dev/windrow/cluster/journal"
+	"github.com/windrow-dev/windrow/cluster/lead/decide"
 	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/cluster/replica"
 	"github.com/windrow-dev/windrow/cluster/state"
@@ -31,7 +32,7 @@ func (n *Node) openReplica(context.Context) (err error) {
 		return n.journal.Close()
 	})
 	n.replica, err = replica.Open(replica.Options{
-		Shard: server.Shard, Logger: n.log, Values: n.blobs, MaxValue: n.cfg.MaxValue,
+		Shard: server.Shard, Logger: n.log, Values: n.blobs, MaxValue: n.cfg.MaxValue, ItemTasks: decide.ItemTasks,
 		Store: store.Options{
 			Dir: n.folder.Path("state"), Logger: n.log, Failed: n.fail,
 			LowBytes: n.cfg.MinFreeBytes, LowPercent: n.cfg.MinFreePercent, MemTable: n.parts.MemTable, Reserve: n.parts.Reserve,

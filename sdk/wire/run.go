@@ -60,7 +60,7 @@ type Run struct {
 	Schedule   string            `json:"schedule,omitempty"`  // schedule that started the run
 	Tick       Time              `json:"tick,omitzero"`       // tick of the schedule; omitted if the run was started manually
 	Calls      []string          `json:"calls,omitempty"`     // names of the first few tasks, as "MODULE.TASK"
-	Modules    []string          `json:"modules,omitempty"`   // code with which an unfinished run starts its tasks, as "MODULE@VERSION"
+	Modules    []string          `json:"modules,omitempty"`   // code of its tasks, as "MODULE@VERSION"; a finished canvas has none
 	Labels     map[string]string `json:"labels,omitempty"`
 	TraceID    string            `json:"trace_id,omitempty"`  // of the OpenTelemetry trace that the run belongs to
 	TraceURL   string            `json:"trace_url,omitempty"` // page with the trace, if the operator has set --trace-url

@@ -89,7 +89,7 @@ type Task struct {
 
 	Dead bool `json:"dead,omitempty"` // the task is a dead letter
 	// RetryOf is the failed task or dead letter that this task runs again. RetriedAs
-	// is the task that ran this one again.
+	// is the task, or the map, that ran this one again.
 	RetryOf   string `json:"retry_of,omitempty"`
 	RetriedAs string `json:"retried_as,omitempty"`
 	Dismissed bool   `json:"dismissed,omitempty"` // a person has dismissed the failure

@@ -43,7 +43,9 @@ type RetriedMany struct {
 	IDs     []string `json:"ids"`
 	// NewIDs lists the new tasks. Those of workflow runs are not included: Runs
 	// lists the runs whose failed steps run again.
-	NewIDs []string `json:"new_ids"`
-	Runs   []string `json:"runs"`
-	More   bool     `json:"more"` // further tasks match: repeat the request
+	NewIDs  []string `json:"new_ids"`
+	Runs    []string `json:"runs"`
+	Items   int      `json:"items,omitempty"`   // items of maps that run again, selected or not
+	Running int      `json:"running,omitempty"` // steps left out because they still run
+	More    bool     `json:"more"`              // further tasks match: repeat the request
 }

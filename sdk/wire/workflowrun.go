@@ -134,6 +134,8 @@ type Cleared struct {
 	// Runs lists the other runs in which steps were cleared or marked, by
 	// logical date.
 	Runs []string `json:"runs,omitempty"`
+	// Items counts, by step, the tasks of maps that run again if their lists are unchanged.
+	Items map[string]int `json:"items,omitempty"`
 	// Module and Version name the code with which the run continues after a clear, if the
 	// workflow belongs to a module. All other modules have their current versions.
 	Module  string `json:"module,omitempty"`

@@ -127,6 +127,8 @@ class Cleared(_Cleared, total=False):
 
     runs: list[str]
     """`runs` lists the other runs in which steps were cleared or marked, by logical date."""
+    items: dict[str, int]
+    """`items` counts, by step, the tasks of maps that run again if their lists are unchanged."""
     module: str
     """`module` and `version` name the code with which the run continues after a clear, if the workflow belongs to a module. All other modules have their current versions."""
     version: int
@@ -315,9 +317,7 @@ class Replayed(TypedDict):
     more: bool
 
 
-class RetriedMany(TypedDict):
-    """RetriedMany is the response to a RetryMany."""
-
+class _RetriedMany(TypedDict):
     retried: int
     """number of failed tasks in `ids`"""
     ids: list[str]
@@ -326,6 +326,15 @@ class RetriedMany(TypedDict):
     runs: list[str]
     more: bool
     """further tasks match: repeat the request"""
+
+
+class RetriedMany(_RetriedMany, total=False):
+    """RetriedMany is the response to a RetryMany."""
+
+    items: int
+    """items of maps that run again, selected or not"""
+    running: int
+    """steps left out because they still run"""
 
 
 class Retry(TypedDict, total=False):
@@ -463,7 +472,7 @@ class Run(_Run, total=False):
     calls: list[str]
     """names of the first few tasks, as `MODULE.TASK`"""
     modules: list[str]
-    """code with which an unfinished run starts its tasks, as `MODULE@VERSION`"""
+    """code of its tasks, as `MODULE@VERSION`; a finished canvas has none"""
     labels: dict[str, str]
     trace_id: str
     """of the OpenTelemetry trace that the run belongs to"""
@@ -631,7 +640,7 @@ class Task(_Task, total=False):
     dead: bool
     """the task is a dead letter"""
     retry_of: str
-    """`retry_of` is the failed task or dead letter that this task runs again. `retried_as` is the task that ran this one again."""
+    """`retry_of` is the failed task or dead letter that this task runs again. `retried_as` is the task, or the map, that ran this one again."""
     retried_as: str
     dismissed: bool
     """a person has dismissed the failure"""

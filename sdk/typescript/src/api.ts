@@ -339,6 +339,8 @@ export interface Cleared {
   nodes: string[];
   /** `runs` lists the other runs in which steps were cleared or marked, by logical date. */
   runs?: string[];
+  /** `items` counts, by step, the tasks of maps that run again if their lists are unchanged. */
+  items?: Record<string, number>;
   /** `module` and `version` name the code with which the run continues after a clear, if the workflow belongs to a module. All other modules have their current versions. */
   module?: string;
   version?: number;
@@ -1134,6 +1136,10 @@ export interface RetriedMany {
   /** `new_ids` lists the new tasks. Those of workflow runs are not included: `runs` lists the runs whose failed steps run again. */
   new_ids: string[];
   runs: string[];
+  /** items of maps that run again, selected or not */
+  items?: number;
+  /** steps left out because they still run */
+  running?: number;
   /** further tasks match: repeat the request */
   more: boolean;
 }
@@ -1310,7 +1316,7 @@ export interface Run {
   tick?: Time;
   /** names of the first few tasks, as "MODULE.TASK" */
   calls?: string[];
-  /** code with which an unfinished run starts its tasks, as "MODULE@VERSION" */
+  /** code of its tasks, as "MODULE@VERSION"; a finished canvas has none */
   modules?: string[];
   labels?: Record<string, string>;
   /** of the OpenTelemetry trace that the run belongs to */
@@ -1946,7 +1952,7 @@ export interface Task {
   cause?: string;
   /** the task is a dead letter */
   dead?: boolean;
-  /** `retry_of` is the failed task or dead letter that this task runs again. `retried_as` is the task that ran this one again. */
+  /** `retry_of` is the failed task or dead letter that this task runs again. `retried_as` is the task, or the map, that ran this one again. */
   retry_of?: string;
   retried_as?: string;
   /** a person has dismissed the failure */
@@ -2575,7 +2581,7 @@ export interface Endpoints {
   /** Submit a canvas */
   "POST /v1/canvas": { query?: { wait?: string; reuse_ids?: "true" | "false" | "1" | "0" | ""; consistency?: "stale" | "linearizable" }; body: Canvas; response: Started | Run };
   /** List runs, newest first */
-  "GET /v1/runs": { query?: { state?: string; kind?: "workflow" | "task" | "chain" | "group" | "chord" | "map" | "starmap" | "chunks" | "items"; workflow?: string; top_level?: "true" | "false" | "1" | "0" | ""; since?: string; until?: string; consistency?: "stale" | "linearizable"; limit?: number; cursor?: string }; response: RunList };
+  "GET /v1/runs": { query?: { state?: string; kind?: "workflow" | "task" | "chain" | "group" | "chord" | "map" | "starmap" | "chunks" | "items"; workflow?: string; top_level?: "true" | "false" | "1" | "0" | ""; modules?: "true" | "false" | "1" | "0" | ""; since?: string; until?: string; consistency?: "stale" | "linearizable"; limit?: number; cursor?: string }; response: RunList };
   /** Get a run */
   "GET /v1/runs/{id}": { query?: { wait?: string; consistency?: "stale" | "linearizable" }; response: Run };
   /** Delete a finished run */
