@@ -23,7 +23,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 		{Method: "GET", Path: "/v1/runs", Do: h.listRuns, Tag: "runs", Needs: auth.Read, Summary: "List runs, newest first",
 			About:   "The items of maps and loops belong to their workflow run. Only ?kind=items lists their runs.",
 			Traits:  endpoint.Reads | endpoint.Namespaced | endpoint.Paged,
-			Query:   append([]string{"run_state", "kind", "workflow", "top_level", "since", "until"}, endpoint.Freshness...),
+			Query:   append([]string{"run_state", "kind", "workflow", "top_level", "modules", "since", "until"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "A page of runs.", endpoint.Of[wire.List[wire.Run]]())},
 		{Method: "GET", Path: "/v1/runs/:id", Do: h.getRun, Tag: "runs", Needs: auth.Read, Summary: "Get a run",
 			About:  "With ?wait=, the response comes when the run has finished, or with its current state if it does not finish in time.",

@@ -3,11 +3,13 @@ package runs
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"slices"
 
 	"github.com/windrow-dev/windrow/api/tasks"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // maxItems limits the items that the response for a map lists.
@@ -74,4 +76,30 @@ func statesOf(runs GraphReader, ids []queue.ID) (states []queue.State, err error
 		}
 	}
 	return states, nil
+}
+
+// codeOfSteps returns the code that the steps of a finished run and their items have run, as "MODULE@VERSION".
+func codeOfSteps(b Backend, namespace string, nodes []workflow.NodeView) ([]string, error) {
+	var code []string
+	add := func(s *queue.Spec) {
+		if s.Module != queue.Builtin && s.Version > 0 {
+			code = append(code, fmt.Sprintf("%s@%d", s.Module, s.Version))
+		}
+	}
+	for i := range nodes {
+		if t := &nodes[i].Task; t.Spec.IsNode() {
+			_, runs, err := b.DecisionState(t.ID)
+			for k := 0; err == nil && k < min(len(runs), maxItems); k++ {
+				var first queue.View // the items of one run have the same code
+				first, _, err = b.TaskState(namespace, runs[k].Plus(1))
+				add(&first.Spec)
+			}
+			if err != nil {
+				return nil, err
+			}
+		} else if t.Attempt > 0 {
+			add(&t.Spec)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(code))), nil
 }

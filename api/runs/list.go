@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strconv"
@@ -20,6 +21,10 @@ func (h *Handlers) listRuns(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
+	withCode, err := req.Flag("modules")
+	if err != nil {
+		return err
+	}
 	items, next, err := h.backend.Runs(req.Context, f)
 	if err != nil {
 		return err
@@ -28,6 +33,13 @@ func (h *Handlers) listRuns(req *endpoint.Request) error {
 	for i := range items {
 		if page[i], err = h.viewWithNode(&items[i]); err != nil {
 			return err
+		}
+		if v := &items[i]; withCode && v.Workflow != "" && v.State.Final() && v.Tasks <= wire.MaxRunTasks {
+			nodes, _, unread := h.backend.RunTasks(v.Namespace, v.ID, 0, wire.MaxRunTasks)
+			page[i].Modules, err = codeOfSteps(h.backend, v.Namespace, nodes)
+			if err = cmp.Or(unread, err, req.Context.Err()); err != nil {
+				return err
+			}
 		}
 	}
 	last := ""

@@ -174,7 +174,10 @@ func (h *Handlers) sendRun(req *endpoint.Request, id queue.ID, status int) error
 	}
 	out.TraceURL = req.TraceURL(submit.TraceOfRun(v.Meta))
 	if v.Workflow != "" && v.Tasks <= wire.MaxRunTasks {
-		if out.Upstream, err = h.backend.Upstream(v.ID); err != nil {
+		if out.Upstream, err = h.backend.Upstream(v.ID); err == nil && v.State.Final() {
+			out.Modules, err = codeOfSteps(h.backend, v.Namespace, d.Nodes)
+		}
+		if err != nil {
 			return err
 		}
 	}

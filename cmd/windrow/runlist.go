@@ -19,7 +19,7 @@ var (
 )
 
 func runList(a *app) *cobra.Command {
-	var filter windrow.RunFilter
+	filter := windrow.RunFilter{Modules: true}
 	var since, until string
 	var limit int
 	cmd := &cobra.Command{
@@ -41,7 +41,7 @@ func runList(a *app) *cobra.Command {
 			}
 			noteUnknown(cmd.Context(), a, c, "workflow", filter.Workflow, workflowNames)
 			t := newTable("NAME", "STATE", "LOGICAL DATE", "?CREATED", "?>TOOK", "?>TASKS", "?KIND", "?CODE", "ID", "REASON")
-			t.optional[slices.Index(t.heads, "CODE")] = !slices.Contains(filter.States, wire.RunRunning) // needed after a rollback
+			t.optional[slices.Index(t.heads, "CODE")] = len(filter.States) == 0 // needed after a rollback
 			return showList(a, c.Runs(cmd.Context(), filter), limit, t, a.runRow)
 		}),
 	}

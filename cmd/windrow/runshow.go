@@ -54,7 +54,7 @@ func (a *app) runFields(f *fields, r *windrow.CanvasRun) {
 		f.add("Workflow", fmt.Sprintf("%s, version %d of its definition", r.Workflow, r.Version))
 	}
 	f.add("Code", strings.Join(r.Modules, ", "))
-	if r.Workflow != "" && wire.RunFinal(r.State) { // after a repair, its tasks have different versions
+	if r.Workflow != "" && wire.RunFinal(r.State) && r.TaskCount > wire.MaxRunTasks {
 		f.add("Code", "version of each task: windrow task list --state success,failed")
 	}
 	f.add("State", runState(r))

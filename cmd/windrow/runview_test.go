@@ -54,10 +54,10 @@ func TestRunViews(t *testing.T) {
 	chain := wire.Run{ID: idB, Kind: "chain", State: wire.RunRunning, Paused: true, CreatedAt: before(time.Hour), TaskCount: 2,
 		Calls: []string{"mail.render", "mail.send"}}
 	canned{
-		"GET /v1/runs?limit=51":            list(short, chain),
-		"GET /v1/runs/" + runID:            r,
-		"GET /v1/runs/9c41e07b":            r,
-		"GET /v1/runs/" + runID + "/tasks": list(nodes...),
+		"GET /v1/runs?limit=51&modules=true": list(short, chain),
+		"GET /v1/runs/" + runID:              r,
+		"GET /v1/runs/9c41e07b":              r,
+		"GET /v1/runs/" + runID + "/tasks":   list(nodes...),
 	}.serve(t)
 	for name, args := range map[string][]string{
 		"run-list":     {"run", "list"},
