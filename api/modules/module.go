@@ -120,7 +120,7 @@ func (h *Handlers) moduleTooLarge(err error) error {
 func (h *Handlers) listModules(req *endpoint.Request) error {
 	return endpoint.SendDocuments(req, command.KindModule, func(d *command.Document) (wire.Module, bool, error) {
 		m, err := submit.ReadModule(d)
-		m.Parts, m.Import = nil, nil
+		m.Parts, m.Import, m.Stopped = nil, nil, h.backend.ModuleStopped(d.Namespace, d.Name)
 		return m, true, err
 	})
 }

@@ -47,6 +47,8 @@ type app struct {
 	// started reports whether the command line was valid. An earlier error is a
 	// usage error.
 	started bool
+	// empty reports that the command has found nothing to show.
+	empty bool
 }
 
 func newApp(in io.Reader, out, errs io.Writer) *app {
@@ -60,6 +62,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
 	if a.client != nil {
+		noteEmptyNamespace(ctx, a)
 		a.client.Close()
 	}
 	a.path = cmd.CommandPath()

@@ -50,7 +50,7 @@ func (f *connectionFlags) add(cmd *cobra.Command) {
 	}
 	s.BoolVar(&f.noSecrets, "no-secrets", false, "delete the stored password, token and headers")
 	s.StringVar(&f.extra, "extra", "", "additional settings as a `JSON` object, @FILE to read it from a file")
-	s.StringSliceVar(&f.set.Modules, "module", nil, "`MODULES` that may use the connection (default all)")
+	s.StringSliceVar(&f.set.Modules, "module", nil, "`MODULES` that may use the connection, '' for all (default unchanged, or all)")
 	s.StringVar(&f.set.Description, "description", "", "description `TEXT`")
 }
 
@@ -79,15 +79,9 @@ func (f *connectionFlags) settings(a *app) (windrow.ConnectionSettings, error) {
 		}
 		*from.to = &text
 	}
-	for _, h := range f.headers {
-		name, value, ok := strings.Cut(headerPair(h), "=")
-		if !ok {
-			return s, usagef("--header %q: use NAME=VALUE", h)
-		}
-		if s.Headers == nil {
-			s.Headers = map[string]string{}
-		}
-		s.Headers[name] = value
+	p := &flagParser{}
+	if s.Headers = p.pairs("header", f.headers, s.Headers); p.err != nil {
+		return s, p.err
 	}
 	if f.extra != "" {
 		raw, err := source("extra", f.extra, a.in)
@@ -119,18 +113,11 @@ func (f *connectionFlags) addExtra(a *app, s *windrow.ConnectionSettings) error 
 		}
 		set(file.member, text)
 	}
-	query := map[string]string{}
-	for _, parameter := range f.query {
-		name, value, ok := strings.Cut(parameter, "=")
-		if !ok {
-			return usagef("--query %q: use NAME=VALUE", parameter)
-		}
-		query[name] = value
-	}
-	if len(query) > 0 {
+	p := &flagParser{}
+	if query := p.pairs("query", f.query, nil); query != nil {
 		set("query", query)
 	}
-	return nil
+	return p.err
 }
 
 func connectionPut(a *app, known names) *cobra.Command {
@@ -138,7 +125,7 @@ func connectionPut(a *app, known names) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "put NAME [URL]",
 		Short: "Create or update a connection",
-		Long: `Create or update a connection. Without new values, the password, the token and the
+		Long: `Create or update a connection. Without new values, the password, token, modules and
 headers stay unchanged. All other settings are replaced by the URL and the flags.
 
 The URL can contain everything, as in postgresql://LOGIN:PASSWORD@HOST:PORT/DATABASE. It can
@@ -160,6 +147,12 @@ also be one of Airflow or SQLAlchemy. To keep a password out of your shell's his
 					return err
 				}
 			}
+			old, err := c.Connection(cmd.Context(), args[0])
+			if err != nil && !windrow.IsNotFound(err) {
+				return err
+			} else if err == nil && !cmd.Flags().Changed("module") { // a new password must not open it to all modules
+				settings.Modules = old.Modules
+			}
 			made, err := c.PutConnection(cmd.Context(), args[0], settings)
 			if len(args) == 1 && settings.Host == "" && settings.Type == "" {
 				err = hintIf(err, wire.CodeInvalidField, "Add the address, also for an update: windrow connection put "+args[0]+" URL")
@@ -170,6 +163,7 @@ also be one of Airflow or SQLAlchemy. To keep a password out of your shell's his
 			if cmd.Flags().Changed("token") && settings.Token == nil {
 				a.note("--token is your token for Windrow, and was not stored. For the token of the connection, use --token-file FILE")
 			}
+			noteRemoved(a, "connection "+made.Name, old, made)
 			return a.say(made, "connection %s: %s", made.Name, leadsTo(made))
 		}),
 	}

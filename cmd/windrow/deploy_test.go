@@ -55,7 +55,7 @@ func (s *shop) run(_ context.Context, a *host.Attempt) queue.Outcome {
 	switch label := s.labels[a.Module.Digest]; {
 	case call.Input == nil:
 		return queue.Outcome{OK: true, Result: []byte(map[bool]string{true: "[1,0,2]", false: "[2,3,1]"}[label == "bad"])}
-	case label == "bad" && string(call.Input) == "0":
+	case label == "bad" && call.Input[0] == '0':
 		return queue.Outcome{Error: &queue.Error{Type: queue.ErrFatal, Message: "no"}}
 	default:
 		s.paid, s.timeout = append(s.paid, label+string(call.Input)), a.Timeout
@@ -190,7 +190,7 @@ func TestRollback_namesCommandsThatListWorkWithItsCode(t *testing.T) {
 		s.do("task wait " + task)
 		code[task] = fmt.Sprintf(" shop@%d ", i+1)
 		s.do("run mark " + run + " ask success")
-		s.do("run show --wait 1m "+run, "version of each task: windrow task list --state success,failed")
+		s.do("run show --wait 1m "+run, fmt.Sprintf(" shop@%d\n", i+1))
 	}
 	run := s.do("workflow run bill")
 	rollback := invoke(t, "", "rollback", "shop")
@@ -305,12 +305,54 @@ func TestCopy_keepsTheOtherParameters(t *testing.T) {
 
 func TestFlags_withoutEffectAreRefused(t *testing.T) {
 	for line, advice := range map[string]string{
-		"dev --arg 1": "--task",
-		"dev . -- x":  "--task",
+		"dev --arg 1":                                    "--task",
+		"task delete --until 1h --queue=":                "is empty",
+		"workflow run w --param a=1 --param a=2":         "twice",
+		"workflow run w --param a=['b']":                 "not valid JSON",
+		"dev . -- x":                                     "--task",
 		"schedule put s --every 1h --canvas - --queue q": "signatures",
 		"run retry --alone " + idA:                       "STEP",
 		"task retry --limit 1 " + idA:                    "either",
 	} {
 		invoke(t, "", strings.Fields(line)...).want(t, exitUsage).says(t, advice)
 	}
+}
+
+func TestRetry_ofOneItemLeavesTheOthersOpen(t *testing.T) {
+	s := newShop(t)
+	const manifest = `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"pay":{"map":{"over":[0.25,0.75,1],"do":{"task":".pay"}}}}}]`
+	s.push("bad", manifest)
+	run := s.do("workflow run bill")
+	s.do("run show --wait 1m " + run)
+	items := strings.Fields(s.do("task retry --task shop --dry-run", "2 items in all")) // newest first
+	s.push("good", manifest)
+	s.do("run retry --dry-run --all "+run, "repeats 3 items")
+	invoke(t, "", "run", "retry", run, "pay", "--item", "0", "--past").says(t, "other items")
+	s.do("run retry "+run+" pay --item 0", "repeats 1 item")
+	s.do("run show --wait 1m "+run, "failed")
+	s.do("status", items[0])
+	s.do("task get "+items[1], "Retried as", run+", step pay")
+	s.do("task list --state failed", items[1]+"  (replaced)", items[0]+"  fatal")
+	s.do("task retry --dry-run "+items[1], "0 tasks")
+	s.do("task retry --task shop", "retried 1 task", "1 item in all")
+	s.do("run show --wait 1m "+run, `["good0.25","good0.75","bad1"]`)
+	s.do("run list", "shop@1,shop@2")
+}
+
+func TestPut_resetsNothingSilently(t *testing.T) {
+	s := newShop(t)
+	s.push("v", `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","schedule":"@yearly","tasks":{"pay":{"task":".pay"}}}]`)
+	invoke(t, "", "schedule", "put", "bill", "shop.pay", "--every", "1h").says(t, "starts the workflow")
+	for _, c := range [][3]string{
+		{"schedule put s shop.pay --cron @yearly --kwarg a=1", " --kwarg b=2 --timezone Asia/Tokyo", "removes kwargs.b, timezone."},
+		{"connection put c https://example.com --header A=1", " --header B=2 --module shop", "removes headers.B."},
+		{"webhook put w https://example.com", " --max-attempts 3", "--max-attempts '3'"},
+		{"variable put v 1 -o json", " --description kept", "kept"},
+	} {
+		s.do(c[0] + c[1])
+		s.do(c[0], c[2])
+	}
+	s.do("task list --namespace prdo", `namespace "prdo" has no modules`)
+	s.do("module stop shop")
+	s.do("module list", "(stopped)")
 }

@@ -44,6 +44,27 @@ func (p *flagParser) oneOf(flag, value string, known []string) {
 	}
 }
 
+// pairs parses the NAME=VALUE pairs of a flag. Without any, it returns otherwise.
+func (p *flagParser) pairs(flag string, list []string, otherwise map[string]string) map[string]string {
+	if len(list) == 0 {
+		return otherwise
+	}
+	all := map[string]string{}
+	for _, pair := range list {
+		if flag == "header" {
+			pair = headerPair(pair)
+		}
+		name, value, ok := strings.Cut(pair, "=")
+		if _, twice := all[name]; twice {
+			p.add(usagef("--%s: %s is set twice", flag, name))
+		} else if !ok || name == "" {
+			p.add(usagef("--%s %q: use NAME=VALUE", flag, pair))
+		}
+		all[name] = value
+	}
+	return all
+}
+
 // otherStates contains the names of states that tasks and runs call differently.
 // Users can use either name for both.
 var otherStates = map[string]string{wire.StateFailure: wire.RunFailed, wire.RunFailed: wire.StateFailure,

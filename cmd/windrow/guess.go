@@ -85,6 +85,9 @@ func refuseRepeats(cmd *cobra.Command, args []string) error {
 		if first, ok := seen[f.Name]; ok && single && first != value {
 			return withExamples(cmd, fmt.Errorf("--%s takes one value: pass it only once", f.Name))
 		}
+		if value == "" && cmd.Name() != "set" && slices.Contains(selectors, f.Name) {
+			return fmt.Errorf("--%s is empty: give it a value, or leave it out", f.Name)
+		}
 		seen[f.Name] = value
 		return nil
 	})
@@ -210,4 +213,20 @@ func similarIn(group *cobra.Command, verb string) (names []string) {
 		}
 	}
 	return names
+}
+
+// selectors are the flags that must not be empty. Otherwise, an unset variable of a shell would select more or other work.
+var selectors = strings.Fields("namespace server task queue workflow state cause error error-type since until date copy params eta countdown idempotency-key")
+
+// noteEmptyNamespace explains an empty output if the namespace is probably misspelt.
+func noteEmptyNamespace(ctx context.Context, a *app) {
+	if !a.empty || a.namespace == "" || a.namespace == "default" {
+		return
+	}
+	for n, err := range a.client.Namespaces(ctx) {
+		if err != nil || n.Name == a.namespace {
+			return
+		}
+	}
+	a.note(fmt.Sprintf("namespace %q has no modules or queues: `windrow namespace list` shows the others", a.namespace))
 }

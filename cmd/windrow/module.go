@@ -45,6 +45,9 @@ func moduleList(a *app) *cobra.Command {
 				if n := len(m.ImportErrors); n > 0 {
 					tasks = fmt.Sprintf("(import errors: %d) %s", n, tasks)
 				}
+				if m.Stopped {
+					tasks = "(stopped) " + tasks
+				}
 				return []string{m.Name, fmt.Sprint(m.Version), ago(a.now(), m.CreatedAt.Time), m.Kind, size(m.Size), m.Language, tasks}
 			})
 		}),
@@ -73,6 +76,9 @@ func moduleShow(a *app) *cobra.Command {
 
 func (a *app) moduleFields(f *fields, m *wire.Module) {
 	f.add("Name", m.Name)
+	if m.Stopped {
+		f.add("State", "stopped: windrow module resume "+m.Name)
+	}
 	f.add("Version", fmt.Sprint(m.Version))
 	f.add("Versions", numbers(m.Versions))
 	f.add("Kind", m.Kind)

@@ -70,6 +70,7 @@ func showList[T any](a *app, items iter.Seq2[T, error], limit int, t *table, row
 		}
 		t.row(row(item)...)
 	}
+	a.empty = len(t.rows) == 0
 	if err := t.write(a.out, a.screen); err != nil {
 		return err
 	}
@@ -106,7 +107,7 @@ func writeArray[T any](a *app, items iter.Seq2[T, error], limit int) error {
 		n++
 	}
 	end := "\n]\n"
-	if n == 0 {
+	if a.empty = n == 0; a.empty {
 		end = "[]\n"
 	}
 	_, err := io.WriteString(a.out, end)

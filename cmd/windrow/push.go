@@ -153,7 +153,9 @@ func (a *app) withNextRun(ctx context.Context, client *windrow.Client, list []wi
 		lines[i] = w.Name
 		// Most workflows have no schedule. After other errors, the name is enough.
 		s, err := client.Schedule(ctx, w.Name)
-		switch {
+		switch flow, unknown := client.Workflow(ctx, w.Name, 0); {
+		case unknown == nil && flow.Paused:
+			lines[i] += "  is paused: windrow workflow resume " + w.Name
 		case err != nil:
 		case s.Paused:
 			lines[i] += "  is paused: windrow schedule resume " + w.Name

@@ -137,9 +137,13 @@ func (a *app) putSchedules(ctx context.Context, list []namedSchedule, dry bool) 
 		put, done = c.CheckSchedule, "is valid"
 	}
 	for _, d := range list {
+		old, oldErr := c.Schedule(ctx, d.name)
 		s, err := put(ctx, d.name, d.ScheduleDefinition)
 		if err != nil {
 			return fmt.Errorf("schedule %s: %w", d.name, err)
+		}
+		if oldErr == nil {
+			noteRemoved(a, "schedule "+d.name, old.Definition, s.Definition)
 		}
 		if dry && !a.json() {
 			if err := a.show(s, func(f *fields) { a.scheduleFields(f, s) }); err != nil {

@@ -3,7 +3,10 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"iter"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -66,6 +69,27 @@ func (k *settingCommands[T]) commands(a *app) []*cobra.Command {
 	}}
 }
 
+// noteRemoved names the settings that an update removes, because the command has not repeated them.
+func noteRemoved(a *app, what string, old, now any) {
+	if lost := missingFields("", windrow.JSON(old), windrow.JSON(now)); len(lost) > 0 {
+		a.note("this update of " + what + " removes " + strings.Join(lost, ", ") + ". To keep a setting, repeat the command with it")
+	}
+}
+
+// missingFields returns the paths of the members that only the first of two JSON objects has.
+func missingFields(prefix string, old, now json.RawMessage) (paths []string) {
+	var was, is map[string]json.RawMessage
+	_, _ = json.Unmarshal(old, &was), json.Unmarshal(now, &is) // other values have no members
+	for _, name := range slices.Sorted(maps.Keys(was)) {
+		if is[name] == nil {
+			paths = append(paths, prefix+name)
+		} else {
+			paths = append(paths, missingFields(prefix+name+".", was[name], is[name])...)
+		}
+	}
+	return paths
+}
+
 // secretFrom reads a secret from a file, or from standard input if the name is
 // "-". It removes the final line break. Secrets must not be on the command
 // line, where other users can see them.
@@ -118,6 +142,9 @@ func secretPut(a *app, known names) *cobra.Command {
 			value, err := a.secretFrom("file", file)
 			if err != nil {
 				return err
+			}
+			if old, err := c.Secret(cmd.Context(), args[0]); err == nil && !cmd.Flags().Changed("description") {
+				about = old.Description
 			}
 			s, err := c.PutSecret(cmd.Context(), args[0], windrow.SecretSettings{Value: value, Description: about, Modules: modules})
 			if err != nil {

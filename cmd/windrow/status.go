@@ -35,6 +35,7 @@ it.`,
 			if err != nil {
 				return err
 			}
+			a.empty = o.Running+o.Waiting == 0
 			if a.json() {
 				err = a.printJSON(o)
 			} else {

@@ -72,9 +72,15 @@ reads the value from a file, - from standard input.`,
 			if err != nil {
 				return err
 			}
+			if old, err := c.Variable(cmd.Context(), args[0]); err == nil && !cmd.Flags().Changed("description") {
+				about = old.Description
+			}
 			v, err := c.PutVariable(cmd.Context(), args[0], windrow.VariableSettings{Value: value, Description: about})
 			if err != nil {
 				return err
+			}
+			if word := pythonWords[args[1]]; word != "" && !text {
+				a.note(args[1] + " is stored as a string, which Python counts as true: for the JSON value, write " + word)
 			}
 			return a.say(v, "variable %s is %s", v.Key, short(string(v.Value), 60))
 		}),

@@ -65,6 +65,8 @@ func (w *webhookFlags) settings(url string) (windrow.WebhookSettings, error) {
 		return s, p.err
 	}
 	switch {
+	case w.noSecret && w.secretFile != "":
+		return s, usagef("--no-secret and --secret-file cannot be used together")
 	case w.noSecret:
 		s.Secret = new(string)
 	case w.secretFile != "":
@@ -78,17 +80,8 @@ func (w *webhookFlags) settings(url string) (windrow.WebhookSettings, error) {
 	if w.noHeaders {
 		s.Headers = map[string]string{}
 	}
-	for _, h := range w.headers {
-		name, value, ok := strings.Cut(headerPair(h), "=")
-		if !ok {
-			return s, usagef("--header %q: use NAME=VALUE", h)
-		}
-		if s.Headers == nil {
-			s.Headers = map[string]string{}
-		}
-		s.Headers[name] = value
-	}
-	return s, nil
+	s.Headers = p.pairs("header", w.headers, s.Headers)
+	return s, p.err
 }
 
 func webhookPut(a *app) *cobra.Command {
@@ -113,7 +106,7 @@ secret and the headers stay unchanged. All other settings are replaced by the fl
 				return err
 			}
 			if oldErr == nil {
-				noteLostFilters(a, cmd, old, w)
+				noteLostSettings(a, cmd, old, w)
 			}
 			return a.say(w, "webhook %s sends %s to %s", w.Name, strings.Join(w.Events, ", "), w.URL)
 		}),
@@ -122,24 +115,17 @@ secret and the headers stay unchanged. All other settings are replaced by the fl
 	return cmd
 }
 
-// noteLostFilters warns if a webhook receives other events than before, because a flag was not repeated.
-func noteLostFilters(a *app, cmd *cobra.Command, old, now *windrow.Webhook) {
-	var labels []string
-	for _, name := range slices.Sorted(maps.Keys(old.Labels)) {
-		labels = append(labels, name+"="+old.Labels[name])
+// noteLostSettings warns if a setting of a webhook has changed because its flag was not repeated.
+func noteLostSettings(a *app, cmd *cobra.Command, old, now *windrow.Webhook) {
+	values := func(w *windrow.Webhook) map[string]any {
+		return map[string]any{"events": strings.Join(w.Events, ","), "tasks": w.Tasks, "queues": strings.Join(w.Queues, ","), "timeout": w.Timeout,
+			"label": strings.ReplaceAll(labels(w.Labels), ", ", ","), "max-age": w.MaxAge, "max-attempts": w.MaxAttempts, "concurrency": w.Concurrency}
 	}
-	for _, f := range []struct {
-		flag string
-		was  []string
-		same bool
-	}{
-		{"events", old.Events, slices.Equal(old.Events, now.Events)},
-		{"tasks", []string{old.Tasks}, old.Tasks == now.Tasks},
-		{"queues", old.Queues, slices.Equal(old.Queues, now.Queues)},
-		{"label", labels, maps.Equal(old.Labels, now.Labels)},
-	} {
-		if !f.same && !cmd.Flags().Changed(f.flag) {
-			a.note(fmt.Sprintf("--%s is back at its default. To keep it, repeat the command with --%[1]s '%s'", f.flag, strings.Join(f.was, ",")))
+	was, is := values(old), values(now)
+	for _, flag := range slices.Sorted(maps.Keys(was)) {
+		if was[flag] != is[flag] && !cmd.Flags().Changed(flag) {
+			a.note(fmt.Sprintf("--%s is back at its default. To keep it, repeat the command with --%[1]s '%v'", flag, was[flag]))
 		}
 	}
+	noteRemoved(a, "webhook "+now.Name, wire.Webhook{Headers: old.Headers}, wire.Webhook{Headers: now.Headers})
 }

@@ -157,18 +157,18 @@ func paramsOf(all []byte, given []string) (json.RawMessage, error) {
 	if len(all) > 0 && json.Unmarshal(all, &object) != nil || object == nil {
 		return nil, usagef("--params: use a JSON object")
 	}
-	for _, text := range given {
-		name, value, ok := strings.Cut(text, "=")
-		if !ok || name == "" {
-			return nil, usagef("--param %s: use NAME=VALUE", text)
-		}
+	p := &flagParser{}
+	for name, value := range p.pairs("param", given, nil) {
 		if value = cmp.Or(pythonWords[value], value); !json.Valid([]byte(value)) {
+			if strings.IndexAny(value, "[{") == 0 {
+				p.add(notJSON("--param "+name, value))
+			}
 			value = string(windrow.JSON(value))
 		}
 		object[name] = json.RawMessage(value)
 	}
-	if len(object) == 0 {
-		return nil, nil
+	if len(object) == 0 || p.err != nil {
+		return nil, p.err
 	}
 	return json.Marshal(object)
 }
@@ -223,6 +223,11 @@ In a repair, items of maps that have succeeded with the same arguments do not ru
 			}
 			if len(out.Runs) > 0 {
 				verb += " in this run and " + counted(len(out.Runs), "other run")
+			}
+			for _, step := range out.Nodes {
+				if n, ok := out.Items[step]; ok {
+					a.note(fmt.Sprintf("the map %s of this run repeats %s, unless its list changes", step, counted(n, "item")))
+				}
 			}
 			return a.say(out, "%s: %s%s", verb, cmp.Or(strings.Join(out.Nodes, ", "), "nothing"), inVersion(out.Module, out.Version))
 		}),
