@@ -97,7 +97,7 @@ leads to it. With FILE, check an exported log. The
 token needs access to all namespaces.`,
 		Example: "  windrow cluster audit verify\n  windrow cluster audit verify audit.ndjson",
 		Args:    want(0, 1),
-		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				f, err := os.Open(args[0])
 				if err != nil {
@@ -106,8 +106,12 @@ token needs access to all namespaces.`,
 				defer f.Close()
 				return a.verifyAudit(readAudit(f))
 			}
+			c, err := a.connect()
+			if err != nil {
+				return err
+			}
 			return a.verifyAudit(c.Audit(cmd.Context(), windrow.AuditFilter{}))
-		}),
+		},
 	}
 }
 

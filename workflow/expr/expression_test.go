@@ -152,7 +152,7 @@ func TestParse_findsErrors(t *testing.T) {
 func TestEval_reportsWrongValues(t *testing.T) {
 	for text, want := range map[string]string{
 		`params.missing`:                  `when (column 7): no such key: missing`,
-		`params.sim > 0`:                  `when (column 7): 89490200001234567891 is not a number that fits into 64 bits`,
+		`params.sim > 0`:                  `when (column 7): 89490200001234567891 is not a number that fits into 64 bits: pass it as a string`,
 		`params.n / 0`:                    `when (column 10): division by zero`,
 		`params.n + params.s`:             `when (column 10): + does not accept (int, string)`,
 		`params.n`:                        `when: is 2: it must be true or false`,
