@@ -115,6 +115,10 @@ func TestWait_inJavaScript(t *testing.T) {
 	if o = run(t, h, continued(a, &o, `{"signal":{"name":"a","value":5}}`)); string(o.Result) != "5" {
 		t.Errorf("%s %+v", o.Result, o.Error)
 	}
+	a = call(m, "background", `{}`)
+	if o = run(t, h, continued(a, new(run(t, h, a)), `{"cancelled":true}`)); o.Defer == nil || time.Duration(o.Defer.After) < time.Minute {
+		t.Errorf("no clean-up after a revoke: %+v", o.Error)
+	}
 }
 
 func TestWait_inCWithOnlyTheLog(t *testing.T) {

@@ -12,3 +12,8 @@ task("steps", async function steps() {
 });
 
 task("timer", () => Promise.race([waitFor("a"), new Promise((resolve) => setTimeout(resolve, 60_000))]));
+
+task("background", () => {
+  waitFor("note").then(console.log);
+  return sleep("1h").finally(() => sleep("1h"));
+});

@@ -1,5 +1,6 @@
 // Timers and the event loop. A task ends when its result is there; timers that are left do not run.
 import { now, runJobs, sleep } from "_windrow";
+import { Cancelled } from "../src/errors.js";
 
 let timers = new Map(), next = 1;
 
@@ -81,8 +82,9 @@ export function settle(promise, idle = () => false) {
   for (;;) {
     runJobs();
     if (unhandled.size) {
-      const [[rejected, reason]] = unhandled;
+      const [rejected, reason] = [...unhandled].find(([, error]) => !(error instanceof Cancelled)) ?? [...unhandled][0];
       unhandled.clear();
+      if (reason instanceof Cancelled && (outcome || idle())) continue; // a wait in the background must not end the clean-up
       if (rejected !== promise) throw reason;
     }
     if (outcome) {

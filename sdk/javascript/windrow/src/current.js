@@ -16,9 +16,12 @@ export const useStorage = (other) => (storage = other);
 /** Calls a function as a part of an attempt. */
 export const within = (next, callback) => storage.run(next, callback);
 
+/** Returns the current attempt, or undefined outside of a task. */
+export const running = () => storage.getStore();
+
 /** Returns the current attempt. */
 export function current() {
-  const found = storage.getStore();
+  const found = running();
   if (found) return found;
   throw new TaskError("this works only in a task: run the function with windrow/testing, or on a node");
 }

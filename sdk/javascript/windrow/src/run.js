@@ -7,6 +7,8 @@ import { RunError, TimeoutError } from "./errors.js";
 
 const limit = (timeout) => (timeout === undefined ? Infinity : milliseconds(duration(timeout, "timeout")));
 
+const hasOnly = (options, ...names) => typeof options === "object" && Object.keys(options).every((name) => names.includes(name));
+
 /** A run that a task has started. */
 export class Run {
   #known; // as the host has reported it
@@ -23,7 +25,7 @@ export class Run {
   }
   /** Returns the result of the run, and waits for it without a worker slot. */
   get(options = {}) {
-    if (typeof options !== "object") throw new TypeError('get accepts options, such as get({ timeout: "1h" })');
+    if (!hasOnly(options, "timeout")) throw new TypeError('get accepts only a timeout: get({ timeout: "1h" })');
     const run = this.#known, { timeout } = options;
     return current().waits.add({ run, after: limit(timeout) }, () => {
       if (!ended(run)) throw new TimeoutError(`run ${this.id} has not ended within ${timeout}`);
@@ -49,7 +51,9 @@ export function sleep(time) {
 
 /** Waits for a signal to this task without a worker slot, and returns its content, or true if it has none. */
 export function waitFor(name, options = {}) {
-  if (typeof name !== "string" || typeof options !== "object") throw new TypeError('waitFor needs the name of a signal: waitFor("paid", { timeout: "1h" })');
+  if (typeof name !== "string" || !hasOnly(options, "timeout", "default")) {
+    throw new TypeError('waitFor accepts the name of a signal and two options: waitFor("paid", { timeout: "1h", default: null })');
+  }
   return current().waits.add({ signal: name, after: limit(options.timeout) }, (signal) => {
     if (signal) return signal.value ?? true;
     if ("default" in options) return options.default;

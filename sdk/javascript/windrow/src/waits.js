@@ -1,6 +1,7 @@
 // The pending waits of a function. When it has nothing else to do, one WAIT covers all of them.
 import { ask, OUTPUT, WAIT } from "./host.js";
 import { Cancelled, Fatal, HostError } from "./errors.js";
+import { running } from "./current.js";
 
 const OF_ATTEMPT = ["attempt", "deadline", "soft_deadline", "retries", "delivery", "redelivered"];
 
@@ -13,6 +14,7 @@ class Pending extends Promise {
 
   then(resolved, rejected) {
     this.use(1);
+    this.onUse?.();
     const next = super.then(resolved, rejected);
     return this.ofSignal ? Object.assign(next, { ofSignal: true, source: this }) : next;
   }
@@ -24,24 +26,44 @@ class Pending extends Promise {
   }
 }
 
-/** Lets waits know that they have lost a race. Otherwise they would take signals that nobody receives. */
+const { then } = Promise.prototype;
+
+/** Lets waits know that they have lost a race, or that Promise.all has failed. Otherwise they would take signals that nobody receives. */
 export function watchRaces() {
-  for (const name of ["race", "any"]) {
+  for (const name of ["race", "any", "all"]) {
     const original = Promise[name];
     Promise[name] = function (values) {
-      if (!values?.[Symbol.iterator]) return original.call(this, values);
-      const all = [...values], waits = all.filter((value) => value instanceof Pending), first = original.call(this, all);
-      return waits.length ? first.finally(() => waits.forEach((wait) => wait.use(-1))) : first;
+      const waits = running()?.waits;
+      if (!waits || !values?.[Symbol.iterator] || (name === "all" && waits.isEmpty)) return original.call(this, values);
+      const all = [...values], first = original.call(this, all);
+      const entrants = all.filter((value) => value instanceof Promise && !value.onUse).map((promise) => waits.entrant(promise));
+      return first.finally(() => {
+        for (const value of all) if (value instanceof Pending) value.use(-1);
+        for (const entrant of entrants) waits.lose(entrant);
+      });
     };
   }
 }
+
+const MAX_LOSERS = 4; // of one wait, because a loop can leave a loser behind in each iteration
+const isLost = (entrant) => entrant.isLost;
+const losersOf = (wait) => [...wait.owners].filter((entrant) => entrant.isLost && !entrant.isOver);
+
+/** Chooses one of two waits for a signal. One that was awaited longer ago can have lost a race that Promise.race has not seen. */
+const preferred = (a, b) => ((losersOf(a).length - losersOf(b).length || b.since - a.since) > 0 ? b : a);
 
 export class Waits {
   count = 0; // of WAITs so far
   #attempt;
   #pending = new Set();
   #isCancelled = false;
+  #told; // the waits that have thrown Cancelled
   #ahead = 0; // milliseconds by which the host has ended waits before this clock would
+  // An async function goes on after it has lost a race, and JavaScript does not show its waits. So it counts as a possible owner of
+  // all waits that are pending then, and of those that follow from them.
+  #entrants = new WeakMap(); // by their promises
+  #cause; // the wait after whose end the code is running
+  #takers = new Map(); // the entrants that can have taken a signal, by its name
 
   constructor(attempt) {
     this.#attempt = attempt;
@@ -51,12 +73,58 @@ export class Waits {
     return performance.now() + this.#ahead;
   }
 
+  get isEmpty() {
+    return !this.#pending.size;
+  }
+
+  /** Follows a promise in a race, behind which there can be waits. */
+  entrant(promise) {
+    if (this.#entrants.has(promise)) return this.#entrants.get(promise);
+    const entrant = { isLost: false, isOver: false }, { constructor } = promise;
+    const over = () => {
+      entrant.isOver = true;
+      if (!entrant.isLost || !this.#cause?.hasSignal) return;
+      this.#cause.owners.add(entrant);
+      this.#noteTakers(this.#cause.signal, [entrant]);
+    };
+    then.call(promise, over, over);
+    // Each further use reads this property, also await, which does not call then.
+    Reflect.defineProperty(promise, "constructor", { configurable: true, get: () => ((entrant.isLost = false), constructor) });
+    this.#entrants.set(promise, entrant);
+    return entrant;
+  }
+
+  /** Notes that the race of an entrant is over. */
+  lose(entrant) {
+    if (entrant.isOver) return;
+    entrant.isLost = true;
+    this.#cause?.owners.delete(entrant);
+    for (const wait of this.#pending) {
+      for (const old of wait.owners) if (old.isOver && !old.hasTaken) wait.owners.delete(old);
+      if (losersOf(wait).length < MAX_LOSERS) wait.owners.add(entrant);
+    }
+  }
+
+  #noteTakers(name, entrants) {
+    for (const entrant of entrants) entrant.hasTaken = true;
+    if (entrants.length) this.#takers.set(name, [...new Set([...(this.#takers.get(name) ?? []), ...entrants])].filter(isLost));
+  }
+
   /** Waits for a run, a signal or milliseconds. Then it returns what finish returns, which receives the signal. */
   add({ run, signal, after = Infinity }, finish) {
-    const wait = { run, signal, finish, at: this.#now() + after, since: this.count, place: new Error().stack };
+    const owners = new Set([...(this.#cause?.owners ?? [])].filter(isLost));
+    if (this.#takers.get(signal)?.some((entrant) => entrant.isLost && !owners.has(entrant))) {
+      const fix = `give its waitFor a timeout instead, or pass waitFor("${signal}") itself to Promise.race`;
+      throw new Fatal(`a function that has lost a race may have taken the signal ${signal}: ${fix}`, { type: "invalid_wait" });
+    }
+    const wait = { run, signal, finish, owners, at: this.#now() + after, since: this.count, place: new Error().stack };
     wait.promise = new Pending((resolve, reject) => Object.assign(wait, { resolve, reject }));
     wait.promise.ofSignal = signal !== undefined;
-    if (ended(run)) this.#end(wait);
+    wait.promise.onUse = () => {
+      wait.since = this.count;
+      for (const entrant of owners) if (!this.#cause?.owners.has(entrant)) owners.delete(entrant);
+    };
+    if (ended(run)) this.#settle(wait);
     else this.#pending.add(wait);
     this.#attempt.host.whenIdle?.(() => this.#attempt.idle());
     return wait.promise;
@@ -64,6 +132,12 @@ export class Waits {
 
   #end(wait, signal) {
     this.#pending.delete(wait);
+    this.#cause = Object.assign(wait, { hasSignal: Boolean(signal) });
+    if (signal) this.#noteTakers(signal.name, losersOf(wait));
+    this.#settle(wait, signal);
+  }
+
+  #settle(wait, signal) {
     try {
       wait.resolve(wait.finish(signal));
     } catch (error) {
@@ -74,16 +148,17 @@ export class Waits {
   #fail(waits, error) {
     for (const wait of waits) {
       this.#pending.delete(wait);
-      wait.promise.catch(() => {}); // the function may not have come to it yet, and must be able to clean up
+      then.call(wait.promise, undefined, () => {}); // the function may not have come to it yet, and must be able to clean up
       wait.reject(error);
     }
   }
 
   /** Ends a wait, or waits. It returns false if there is none, or if a timer comes first. untilTimer returns milliseconds. */
   advance(untilTimer) {
+    this.#cause = undefined;
     for (const wait of this.#pending) if (wait.promise.isLost) this.#setAside(wait);
     const waits = [...this.#pending], ready = waits.filter((wait) => ended(wait.run));
-    for (const wait of ready) this.#end(wait);
+    for (const wait of ready.some((one) => one.owners.size) ? [ready[0]] : ready) this.#end(wait);
     if (ready.length || !waits.length) return ready.length > 0;
     const first = waits.reduce((a, b) => (b.at < a.at ? b : a)), timer = untilTimer(this.#attempt.limit), left = first.at - this.#now();
     if (first.wasAsked && left <= Math.min(0, timer)) this.#end(first);
@@ -111,16 +186,19 @@ export class Waits {
     try {
       signal = this.ask(runs, waits.flatMap((wait) => wait.signal ?? []), after);
     } catch (error) {
+      if (error instanceof Cancelled) this.#told = waits;
       return this.#fail(waits, error);
     }
     for (const wait of waits) wait.wasAsked = !signal || !wait.signal; // an answer has room for only one signal
-    // An older wait for the same name can belong to a function that has lost a race.
-    if (signal) this.#end(waits.filter((wait) => wait.signal === signal.name).reduce((a, b) => (b.since > a.since ? b : a)), signal);
+    if (signal) this.#end(waits.filter((wait) => wait.signal === signal.name).reduce(preferred), signal);
     else if (after < Infinity && !runs.some(ended)) this.#ahead += Math.max(0, until - this.#now());
   }
 
   /** Calls WAIT, updates the runs, and returns the signal. */
   ask(runs, signals, after) {
+    const isUnseen = this.#told?.every((wait) => !wait.promise.uses && !wait.promise.isLost); // the function was at a timer
+    this.#told = undefined;
+    if (isUnseen) throw new Cancelled("the task was revoked");
     const { host, call } = this.#attempt, ids = [...new Set(runs.map((run) => run.id))];
     const request = { runs: ids, any: ids.length > 1, signals: [...new Set(signals)], cancelled: this.#isCancelled };
     if (after < Infinity) request.after = Math.max(1, Math.ceil(after)) + "ms";
