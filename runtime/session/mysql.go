@@ -13,12 +13,15 @@ import (
 type mysql struct {
 	Login []byte `json:"login"` // the driver's packets, which the host accepts again
 	// Setup has the commands that have changed the session, each once.
-	Setup [][]byte `json:"setup,omitempty"`
+	Setup    [][]byte `json:"setup,omitempty"`
+	InsertID string   `json:"insert_id,omitempty"` // LAST_INSERT_ID(), unless it is 0
 
 	out      splitter
 	loggedIn bool
 	locks    map[string]bool // by their names as in the statements; "" for tables
 	complex  bool            // the session has state that Setup does not restore
+	upcoming bool            // it has settings for its next transaction
+	counted  bool            // its last statement has counted rows for the next one
 }
 
 const (
@@ -58,6 +61,7 @@ func (m *mysql) sent(p []byte) {
 func (m *mysql) command(packet []byte) {
 	const start = 4 << 10
 	kind, raw := packet[mysqlHead], strings.ToLower(string(packet[mysqlHead+1:min(len(packet), start)]))
+	m.counted = strings.HasPrefix(strings.TrimSpace(raw), "select") && strings.Contains(raw, "sql_calc_found_rows")
 	if kind == mysqlQuery && isPlain(raw) && !strings.Contains(raw, "@") {
 		return
 	}
@@ -68,19 +72,22 @@ func (m *mysql) command(packet []byte) {
 	if has(strings.Contains, "_lock") {
 		m.namedLocks(raw)
 	}
+	m.upcoming = m.upcoming && !has(strings.HasPrefix, "commit", "rollback")
 	switch {
 	case has(strings.HasPrefix, "lock table"), has(strings.HasSuffix, "with read lock"):
 		m.locks[""] = true
 	case has(strings.HasPrefix, "unlock table"):
 		delete(m.locks, "")
-	case has(strings.HasPrefix, "set transaction", "set global", "set @@global", "set persist", "set password", "set statement"):
-	case kind == mysqlInitDB, has(strings.HasPrefix, "set", "use") && !has(strings.Contains, "(", ";") && !hasVariable(text) && len(packet) < start:
+	case has(strings.HasPrefix, "set transaction", "set @@tx_", "set @@transaction_"):
+		m.upcoming, m.complex = true, m.complex || has(strings.Contains, ";") || has(strings.Contains, "=") && has(strings.Contains, ",")
+	case has(strings.HasPrefix, "set global", "set @@global", "set persist", "set password", "set statement"):
+	case kind == mysqlInitDB, has(strings.HasPrefix, "set", "use") && !has(strings.Contains, "(", ";", "insert_id") && !hasVariable(text) && len(packet) < start:
 		m.Setup = append(slices.DeleteFunc(m.Setup, func(old []byte) bool { return bytes.Equal(old, packet) }), bytes.Clone(packet))
 		if len(m.Setup) > mysqlMaxSetup {
 			m.Setup, m.complex = nil, true
 		}
-	case kind == mysqlPrepare, has(strings.HasPrefix, "set", "use", "prepare", "/*!"), kind == mysqlQuery && hasVariable(text),
-		has(strings.Contains, " temporary table ", "; set ", "; use ", "; lock "):
+	case kind == mysqlPrepare, has(strings.HasPrefix, "set", "use", "prepare", "/*!", "call", "execute", "begin not atomic"),
+		kind == mysqlQuery && hasVariable(text), has(strings.Contains, " temporary table ", "; set ", "; use ", "; lock ", "; call"):
 		m.complex = true
 	}
 }
@@ -129,27 +136,53 @@ func (*mysql) exchange(c Conn, packets []byte) error {
 	return ErrLost
 }
 
+// mysqlAsk sends packets and a ping. It returns all that arrives before the answer to the ping, and whether a transaction is open.
+func mysqlAsk(c Conn, out []byte) (in []byte, open bool, err error) {
+	const pong, pongSize = "\x07\x00\x00\x01\x00\x00\x00", 11 // the status and the number of warnings follow
+	for out = append(out, 1, 0, 0, 0, mysqlPing); len(in) < pongSize || !bytes.HasPrefix(in[len(in)-pongSize:], []byte(pong)); {
+		unsent, p, err := c.Transfer(out)
+		if out, in = unsent, append(in, p...); err != nil || len(in) > maxUnread {
+			return nil, false, ErrLost
+		}
+	}
+	return in[:len(in)-pongSize], in[len(in)-pongSize+len(pong)]&1 != 0, nil
+}
+
+// mysqlStatement returns the packet for a statement of less than 255 bytes.
+func mysqlStatement(sql string) []byte {
+	return append([]byte{byte(len(sql) + 1), 0, 0, 0, mysqlQuery}, sql...)
+}
+
+var (
+	mysqlInsertID  = regexp.MustCompile(`<id>0?(\d*)<`)
+	mysqlLooksBack = regexp.MustCompile(`(?i)\b(row_count|found_rows)\s*\(`) // at the previous statement, which a new session lacks
+)
+
 func (m *mysql) save(s *Session) error {
 	if len(m.Login) < 32 || m.Login[3] != 1 { // another protocol
 		s.Lost = true
 		return nil
 	}
-	const pong, pongSize = "\x07\x00\x00\x01\x00\x00\x00", 11 // the status and the number of warnings follow
-	var in []byte                                             // starts with the rows that the driver has not read yet
-	for out := []byte{1, 0, 0, 0, mysqlPing}; len(in) < pongSize || !bytes.HasPrefix(in[len(in)-pongSize:], []byte(pong)); {
-		unsent, p, err := s.Conn.Transfer(out)
-		if out, in = unsent, append(in, p...); err != nil || len(in) > maxUnread {
-			return ErrLost
-		}
-	}
-	s.Unread = append(s.Unread, in[:len(in)-pongSize]...)
-	switch s.Lost = m.complex; {
-	case in[len(in)-pongSize+len(pong)]&1 != 0:
+	rows, open, err := mysqlAsk(s.Conn, nil) // those that the driver has not read yet
+	s.Unread = append(s.Unread, rows...)
+	switch s.Lost = m.complex || m.counted; {
+	case err != nil:
+		return err
+	case open:
 		return errTransaction
+	case m.upcoming:
+		return errors.New("a task cannot wait after SET TRANSACTION: commit or roll back first, or use SET SESSION TRANSACTION")
 	case len(m.locks) > 0:
 		return errors.New("a task cannot wait while it holds a lock in MySQL: release it first")
+	case s.Lost:
+		return nil
 	}
-	return nil
+	rows, _, err = mysqlAsk(s.Conn, mysqlStatement("SELECT CAST(CONCAT('<id>', LAST_INSERT_ID(), '<') AS BINARY) AS id LIMIT 1"))
+	found := mysqlInsertID.FindSubmatch(rows)
+	if s.Lost = found == nil; !s.Lost {
+		m.InsertID = string(found[1])
+	}
+	return err
 }
 
 func (m *mysql) reopen(s *Session) error {
@@ -160,6 +193,9 @@ func (m *mysql) reopen(s *Session) error {
 			return ErrLost
 		}
 		err = m.exchange(s.Conn, packets)
+	}
+	if err == nil && m.InsertID != "" {
+		err = m.exchange(s.Conn, mysqlStatement("DO LAST_INSERT_ID("+m.InsertID+")"))
 	}
 	return err
 }

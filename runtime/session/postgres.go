@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/windrow-dev/windrow/sdk/abi"
@@ -27,6 +29,8 @@ type postgres struct {
 	// changed reports that Setup can be out of date, and local that the transaction has its own settings.
 	// called reports that the transaction has called stored code, whose lasting changes show only at its end.
 	changed, local, called bool
+	computed               bool            // the driver has made a setting with a computed name
+	functions              map[string]bool // the words that it has sent before a parenthesis
 }
 
 // traffic is the state of one stream.
@@ -49,6 +53,7 @@ const (
 	terminate     = "X\x00\x00\x00\x04"
 	maxPrepared   = 1000
 	maxSettings   = 100
+	maxFunctions  = 10_000
 	maxUnread     = 64 << 20
 )
 
@@ -123,12 +128,11 @@ func (pg *postgres) follow(m []byte) (list []statement) {
 	case 'B':
 		pg.extended = true
 		_, sql := texts(pg.Prepared[second])
-		if list = append(pg.statements(sql), statement{})[:1]; list[0].changes { // a parameter can be the name of a setting
-			list[0].settings = append(list[0].settings, settingNames(strings.FieldsFunc(strings.ToLower(string(m)), func(r rune) bool { return r < '.' }))...)
-		}
+		list = append(pg.statements(bindNames(sql, m[min(len(m), head+len(first)+len(second)+2):])), statement{})[:1]
 	}
 	for _, s := range list {
 		pg.changed, pg.local, pg.called = pg.changed || s.changes, pg.local || s.local, pg.called || s.calls
+		pg.computed = pg.computed || s.computes
 		for _, name := range s.settings {
 			if len(pg.Settings) < maxSettings && !slices.Contains(pg.Settings, name) {
 				pg.Settings = append(pg.Settings, name)
@@ -138,9 +142,38 @@ func (pg *postgres) follow(m []byte) (list []statement) {
 	return list
 }
 
-// statements can leave out those that matter only for marks.
+var boundName = regexp.MustCompile(`(?i)set_config"?\s*\(\s*\$\d+`)
+
+// bindNames writes the parameters that are names of settings into a statement. bind is the message Bind after its two texts.
+func bindNames(sql string, bind []byte) string {
+	if len(bind) < 2 || !strings.Contains(strings.ToLower(sql), "set_config") {
+		return sql
+	}
+	values := map[string][]byte{}
+	for rest := bind[min(len(bind), 4+2*int(binary.BigEndian.Uint16(bind))):]; len(rest) >= 4; { // after the formats
+		end := min(len(rest), 4+max(0, int(int32(binary.BigEndian.Uint32(rest)))))
+		values[strconv.Itoa(len(values)+1)], rest = rest[4:end], rest[end:]
+	}
+	return boundName.ReplaceAllStringFunc(sql, func(call string) string {
+		start, number, _ := strings.Cut(call, "$")
+		return start + "'" + strings.ReplaceAll(fmt.Sprintf("%.200s", values[number]), "'", " ") + "'"
+	})
+}
+
+// statements notes the functions that a text can call. It can leave out the statements that matter only for marks.
 func (pg *postgres) statements(sql string) []statement {
-	if pg.marks == "" && isPlain(strings.TrimPrefix(strings.ToLower(sql), "begin;")) {
+	lower := strings.ToLower(sql)
+	if pg.functions == nil {
+		pg.functions = map[string]bool{}
+	}
+	for before := range strings.SplitSeq(lower[:max(0, strings.LastIndexByte(lower, '('))], "(") {
+		before = strings.TrimRight(before, "\" \t\r\n")
+		name := before[strings.LastIndexAny(before, "\" \t\r\n.,;'=<>+-*/|[")+1:]
+		if len(name) < 64 && !pg.functions[name] && len(pg.functions) < maxFunctions {
+			pg.functions[strings.Clone(name)] = true
+		}
+	}
+	if pg.marks == "" && isPlain(strings.TrimPrefix(lower, "begin;")) {
 		return nil
 	}
 	return statements(sql)
@@ -247,16 +280,21 @@ func (pg *postgres) query(s *Session, sql string) (rows [][]byte, err error) {
 }
 
 // sessionQuery returns the state of a session: what cannot be restored after "!", the names of the driver's prepared statements
-// after "=", and statements that restore the rest. The ids of the user's functions start at 16384.
-const sessionQuery = `WITH known AS (SELECT name, source FROM pg_settings)
+// after "=", the functions that lead to settings with computed names after "?", and statements that restore the rest.
+// The ids of the user's functions start at 16384.
+const sessionQuery = `WITH RECURSIVE known AS (SELECT name, source FROM pg_settings),
+code AS (SELECT lower(proname) AS name, lower(CASE prosrc WHEN '' THEN pg_get_functiondef(oid) ELSE prosrc END) AS body FROM pg_proc WHERE oid >= 16384),
+computing AS (SELECT name FROM code WHERE regexp_replace(body, $r$` + harmlessPattern + `$r$, '', 'g') ~ $r$` + computedPattern + `$r$
+	UNION SELECT code.name FROM code JOIN computing c ON body ~ ($r$\m$r$ || regexp_replace(c.name, $r$\W$r$, '.', 'g') || $r$"?\s*\($r$))
 SELECT '!an advisory lock' FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()
 UNION ALL SELECT '!a temporary table' FROM pg_class WHERE pg_my_temp_schema() <> 0 AND relnamespace = pg_my_temp_schema()
 UNION ALL SELECT '!a channel of LISTEN' FROM pg_listening_channels()
 UNION ALL SELECT '!an open cursor, such as that of iterator()' FROM pg_cursors WHERE is_holdable
+UNION ALL SELECT '?' || name FROM computing
 UNION ALL SELECT format('SELECT set_config(%L, %L, false)', name, current_setting(name, true))
 FROM unnest(ARRAY(SELECT name FROM known WHERE source = 'session' AND name NOT LIKE 'transaction%')
-	|| ARRAY(SELECT replace((regexp_matches(prosrc, $r$` + settingPattern + `$r$, 'g'))[1], '"', '')
-		FROM pg_proc WHERE oid >= 16384 EXCEPT SELECT name FROM known) || '{NAMES}'::text[]) AS name
+	|| ARRAY(SELECT replace((regexp_matches(body, $r$` + settingPattern + `$r$, 'g'))[1], '"', '')
+		FROM code EXCEPT SELECT name FROM known) || '{NAMES}'::text[]) AS name
 WHERE current_setting(name, true) IS NOT NULL
 UNION ALL SELECT CASE WHEN from_sql THEN '+' || statement ELSE '=' || name END FROM pg_prepared_statements`
 
@@ -270,6 +308,8 @@ func (pg *postgres) describe(s *Session) (lacks string, err error) {
 		switch text := string(row[min(1, len(row)):]); {
 		case bytes.HasPrefix(row, []byte("!")):
 			lacks = text
+		case bytes.HasPrefix(row, []byte("?")):
+			pg.computed = pg.computed || pg.functions[text] || len(pg.functions) == maxFunctions
 		case bytes.HasPrefix(row, []byte("=")):
 			exists[text] = true
 		case !bytes.HasPrefix(row, []byte("+")):
@@ -278,7 +318,7 @@ func (pg *postgres) describe(s *Session) (lacks string, err error) {
 			pg.Setup = append(pg.Setup, row[1:])
 		}
 	}
-	s.Lost = lacks != "" || err != nil || pg.local || pg.called || len(pg.Settings) == maxSettings
+	s.Lost = lacks != "" || err != nil || pg.computed || pg.local || pg.called || len(pg.Settings) == maxSettings
 	if err != nil {
 		return "", err
 	}
@@ -303,6 +343,9 @@ func (pg *postgres) save(s *Session) error {
 	lacks, err := pg.describe(s)
 	if errors.Is(err, ErrLost) { // after an error of the server, only the session is lost. Other databases speak the same protocol
 		return err
+	}
+	if pg.computed {
+		return errors.New("a task cannot wait after SQL has computed the name of a setting: pass the whole name to set_config, or close the connection")
 	}
 	if lacks != "" {
 		return fmt.Errorf("a task cannot wait while its session in PostgreSQL has %s: end that first, or close the connection", lacks)

@@ -117,7 +117,7 @@ func (s *Session) IsIdle() bool { return s.Postgres != nil || s.MySQL != nil && 
 // Reopen gives a session a new stream, before the guest sends its next bytes.
 func (s *Session) Reopen(next []byte) (err error) {
 	switch s.begun = true; {
-	case s.Lost, s.Postgres != nil && string(next) == terminate:
+	case s.Lost, s.Postgres != nil && string(next) == terminate, s.MySQL != nil && mysqlLooksBack.Match(next):
 		err = ErrLost
 	case s.Postgres != nil:
 		err = s.Postgres.reopen(s)

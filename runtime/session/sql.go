@@ -27,12 +27,20 @@ type statement struct {
 	changes, local, calls bool
 	// settings has the words that can be names of the user's own settings, which PostgreSQL does not list.
 	settings []string
+	computes bool // it sets one whose name is not in the text
 }
 
-// settingPattern finds the name of a custom setting where code sets it. Both Go and PostgreSQL read it.
-const settingPattern = `(?i)set(?:_config"?\s*\(\s*(?:e?'+|\$\w*\$)|\s+(?:session\s+)?)([\w"]+\.[\w".]+)`
+// Both Go and PostgreSQL read these patterns.
+const (
+	// settingPattern finds the name of a custom setting where code sets it.
+	settingPattern = `(?i)set(?:_config"?\s*\(\s*(?:e?'+|\$\w*\$)|\s+(?:session\s+)?)([\w"]+\.[\w".]+)`
+	// harmlessPattern finds the calls of set_config that have a literal name, or last only for the transaction.
+	harmlessPattern = `(?i)set_config"?\s*\((?:\s*(?:e?'+|\$\w*\$)[\w.]+(?:'+|\$\w*\$)(?:::\w+)?\s*,|(?:[^()]|\((?:[^()]|\([^()]*\))*\))*,\s*true\s*\))`
+	// computedPattern finds a computed name in code without those calls.
+	computedPattern = `(?i)set_config"?\s*\(|execute\s+(?:\w+\s*\(\s*)?(?:e?'+|\$\w*\$)\s*set\s+(?:session\s+)?"?(?:[\w"]+\.[\w".]*)?[%'$]`
+)
 
-var setting = regexp.MustCompile(settingPattern)
+var setting, harmless, computed = regexp.MustCompile(settingPattern), regexp.MustCompile(harmlessPattern), regexp.MustCompile(computedPattern)
 
 // statements returns the statements of a text.
 func statements(sql string) (list []statement) {
@@ -50,7 +58,8 @@ func statements(sql string) (list []statement) {
 		}
 	}
 	end()
-	if i := slices.IndexFunc(list, func(s statement) bool { return s.changes || s.calls }); i >= 0 && strings.Contains(strings.ToLower(sql), "set") {
+	if i := slices.IndexFunc(list, func(s statement) bool { return s.changes || s.local || s.calls }); i >= 0 && strings.Contains(strings.ToLower(sql), "set") {
+		list[i].computes = computed.MatchString(harmless.ReplaceAllString(sql, ""))
 		for _, found := range setting.FindAllStringSubmatch(sql, -1) { // also in quotes, such as those of DO
 			list[i].settings = append(list[i].settings, strings.Clone(strings.ToLower(strings.ReplaceAll(found[1], `"`, ""))))
 		}
@@ -104,7 +113,7 @@ func classify(words []string) (s statement) {
 	case "select":
 		s.calls = len(words) > 1 && !has("from")
 	}
-	if has("set_config") || has("pg_catalog.set_config") { // without true or false, it can be either
+	if has("set_config") || has("pg_catalog.set_config") || has(`"set_config"`) { // without true or false, it can be either
 		s.changes, s.local, s.settings = has("false") || !has("true"), has("true") || !has("false"), settingNames(words)
 		s.calls = false
 	}

@@ -82,9 +82,20 @@ def mysql():
         db.commit()
         sleep(1)
         assert one(db, "SELECT concat(@@time_zone, @@autocommit + 0)") == "+09:001"
-    one(db, "SET @began = now()")
-    sleep(1)
-    refused(pymysql.OperationalError, "", one, db, "SELECT @began")
+    one(db, "CREATE TABLE ids (id serial) AUTO_INCREMENT = 105")
+    one(db, "INSERT INTO ids VALUES ()")
+    one(db, "SET TRANSACTION READ ONLY")
+    refused(Fatal, "after SET TRANSACTION", sleep, 1)
+    db.rollback()
+    for _ in range(2):
+        sleep(1)
+        assert one(db, "SELECT last_insert_id()") == 105
+    one(db, "CREATE PROCEDURE tokyo() SET time_zone = '+09:00'")
+    for before, after in (("SET @began = now()", "@began"), ("CALL tokyo()", "@@time_zone"), ("DELETE FROM ids", "row_count()")):
+        one(db, before)
+        sleep(1)
+        refused(pymysql.OperationalError, "", one, db, f"SELECT {after}")
+        db.connect()
 
 
 @task
@@ -171,3 +182,25 @@ def settings():
     one(db, "SELECT set_config(%s, '1', false)", "App.d")
     sleep(1)
     assert [one(db, "SELECT current_setting(%s)", f"app.{name}") for name in "abcd"] == ["1"] * 4
+    for function in (
+        "put(k text) RETURNS text LANGUAGE sql AS $$SELECT set_config('app.' || k, '1', false)$$",
+        "put_e() RETURNS text LANGUAGE sql AS $$SELECT put('e')$$",
+        "put_local(k text) RETURNS text LANGUAGE sql AS $$SELECT set_config(lower(k), '1', true)$$",
+        "parsed() RETURNS text RETURN set_config('app.f', '1', false)",
+    ):
+        one(connect(), f"CREATE FUNCTION {function}")
+    long = "app." + "x" * 60
+    one(db, "SELECT %s::text, set_config(%s::text, '1', %s) WHERE true", None, long, False)
+    one(db, "SELECT put_local('app.e'), parsed(), set_config('app.' || 'e', '1', true)")
+    sleep(1)
+    assert one(db, "SELECT current_setting(%s) || current_setting('app.f')", long) == "11"
+    for call in (
+        ("SELECT set_config('app.' || %s, '1', false)", "e"),
+        ("SELECT set_config(key, value, false) FROM json_each_text(%s)", '{"app.e": 1}'),
+        ("DO $$BEGIN EXECUTE format('SET app.%I = 1', 'e'); END$$",),
+        ("SELECT put('e')",),
+        ("SELECT * FROM public.put_e()",),
+    ):
+        with connect("psycopg") as db:
+            one(db, *call)
+            refused(Fatal, "computed the name", sleep, 1)
