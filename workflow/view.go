@@ -168,6 +168,7 @@ type NodeStatus struct {
 	Clears uint32
 	// Interrupted is set if the node is revoked although no user has revoked its task.
 	Interrupted bool
+	Logic       []byte // dag.NodeLogic as JSON, if it has any
 }
 
 // Task returns the id of a node's current task.

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -14,6 +15,8 @@ import (
 	"github.com/windrow-dev/windrow/cluster/submit/schema"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/workflow"
+	"github.com/windrow-dev/windrow/workflow/dag"
 )
 
 // approvalRequest contains the note that the leader stores for a node that
@@ -122,6 +125,18 @@ func (h *Handlers) signalRun(req *endpoint.Request) error {
 	body, err := req.Value()
 	if err != nil {
 		return err
+	}
+	v, _, err := h.backend.RunProgress(req.Namespace, req.ID) // a canvas has no steps
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(v.Nodes, func(n workflow.NodeStatus) bool {
+		var l dag.NodeLogic
+		return json.Unmarshal(n.Logic, &l) == nil && (l.Answer != nil && l.Answer.Signal == name || l.Poll != nil && l.Poll.Event == name)
+	}) {
+		_, err := h.Find(req.Namespace, req.ID)
+		return cmp.Or[error](err, submit.Refuse(wire.CodeConflict, "run %s has no step for the signal %q: check the name. "+
+			"If a task calls wait_for, send it to the id of that task: windrow task signal ID %[2]s", req.ID, name))
 	}
 	return h.giveAnswer(req, &command.Answer{Namespace: req.Namespace, Run: req.ID, Signal: name, Result: body, Idem: req.Idempotency})
 }

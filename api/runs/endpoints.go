@@ -107,8 +107,9 @@ func (h *Handlers) nodeEndpoints() []endpoint.Endpoint {
 			Replies: endpoint.Replies(200, "The run.", endpoint.Of[wire.Started]()),
 			Codes:   []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeAlreadyEnded, wire.CodeNotAssigned}},
 		{Method: "POST", Path: "/v1/runs/:id/signals/:name", Do: h.signalRun, Tag: "runs", Needs: auth.Submit, Summary: "Send a signal to a run",
-			About:  "The first step that waits for the signal gets the body as its result. If none waits yet, the signal is kept for the first one that will.",
-			Traits: endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Body: endpoint.Anything().WithExample(endpoint.Object{"file": "a.csv"}),
+			About:   "The first step that waits for the signal gets the body as its result. If none waits yet, the signal is kept for the first one that will.",
+			Traits:  endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
+			Body:    endpoint.Anything().WithExample(endpoint.Object{"file": "a.csv"}),
 			Replies: endpoint.Replies(200, "The run.", endpoint.Of[wire.Started]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeAlreadyEnded}},
 	}
 }

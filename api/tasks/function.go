@@ -45,6 +45,8 @@ func (h *Handlers) changeUnfinished(req *endpoint.Request, c command.Command) er
 		return req.SendRaw(http.StatusOK, appendSubmitted(req.ID, clientIDOf(&v), v.State, &v.Spec))
 	case err == nil:
 		return req.Send(http.StatusOK, &wire.Submitted{ID: req.ID.String(), State: queue.Pending.String()})
+	case !ok && req.ID == req.ID.Run():
+		return submit.Refuse(wire.CodeNotFound, "%s is the id of a run: use the id of one of its tasks", req.ID)
 	case !ok:
 		return err
 	case v.State.Final():

@@ -40,7 +40,7 @@ func (r reader) runProgress(namespace string, id queue.ID) (c workflow.RunProgre
 		}
 		for i := range part.Nodes {
 			node := uint32(len(c.Nodes))
-			s := workflow.NodeStatus{Name: part.Nodes[i].Name, Cause: workflow.NoNode, Clears: g.Clears[node]}
+			s := workflow.NodeStatus{Name: part.Nodes[i].Name, Cause: workflow.NoNode, Clears: g.Clears[node], Logic: part.Nodes[i].Logic}
 			if err := r.nodeStatus(&s, &v, g, node); err != nil {
 				return c, false, err
 			}

@@ -34,7 +34,7 @@ var nodeKinds = []string{
 // lastingWorkflow is never replaced, so that it can always be started and
 // backfilled. Its runs wait for an answer.
 const lastingWorkflow = `{"schedule":"@daily","params":{"text":{"default":"t"},"flag":{"default":true},"items":{"default":[1,2,3]}},` +
-	`"tasks":{"n0":{"task":"echo.main","input":1},"ask":{"approve":{"subject":"Continue?"}}}}`
+	`"tasks":{"n0":{"task":"echo.main","input":1},"ask":{"approve":{"subject":"Continue?"}},"go":{"signal":{"name":"go","timeout":"2s","soft_fail":true}}}}`
 
 // workflowBody returns a definition with up to limit nodes in random order.
 func workflowBody(r *rand.Rand, limit int) string {

@@ -307,6 +307,9 @@ func (tr *traffic) named(r *rand.Rand, op operation, name string) any {
 			return r.IntN(4) / 3 // mostly the current one
 		}
 	case "name":
+		if strings.Contains(op.path, "/signals/") {
+			return pick("go", "go", "n1")
+		}
 		if strings.Contains(op.path, "/modules/") {
 			if op.method == http.MethodGet || strings.HasSuffix(op.path, "/rollback") {
 				return pick("echo", "noop", "other")

@@ -16,7 +16,7 @@ type flows struct {
 	backfills     [2]string // the second one is cancelled
 }
 
-const heldWorkflow = `{"schedule":"@daily","tasks":{"ask":{"approve":{}},"load":{"task":"echo.main"}}}`
+const heldWorkflow = `{"schedule":"@daily","tasks":{"ask":{"approve":{}},"load":{"task":"echo.main"},"wait":{"signal":{"name":"held"}}}}`
 
 func (c *contract) startFlows(client *windrow.Client) {
 	c.t.Helper()
@@ -80,7 +80,7 @@ func nameOf(op operation) string {
 	if strings.HasPrefix(op.path, "/v1/namespaces/") { // everything else is in the default namespace
 		return "other"
 	}
-	for _, kind := range []string{"workflows", "assets", "variables", "secrets", "connections"} {
+	for _, kind := range []string{"workflows", "assets", "variables", "secrets", "connections", "runs"} {
 		if strings.HasPrefix(op.path, "/v1/"+kind+"/") {
 			if op.method == "PUT" || op.method == "DELETE" {
 				return "other"

@@ -19,7 +19,8 @@ func TestSizes_serverSurvivesLargeRequests(t *testing.T) {
 	t.Parallel()
 	n := testnode.Start(t)
 	c := n.Client()
-	text := `{"params": {"t": {"type": "string"}}, "tasks": {"wait": {"wait": {"for": "1h"}}, "ask": {"approve": {"subject": "` + strings.Repeat("${params.t}", 15) + `"}}}}`
+	text := `{"params": {"t": {"type": "string"}}, "tasks": {"wait": {"wait": {"for": "1h"}}, "s": {"sensor": {"event": "s"}, "after": ["wait"]}, ` +
+		`"ask": {"approve": {"subject": "` + strings.Repeat("${params.t}", 15) + `"}}}}`
 	if _, err := c.PutWorkflowText(t.Context(), "large", []byte(text), false, false); err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +38,7 @@ func TestSizes_serverSurvivesLargeRequests(t *testing.T) {
 	kept := 0
 	signal := `"` + strings.Repeat("x", 65_000) + `"`
 	for i := range 20 {
-		a := n.Do("POST", fmt.Sprintf("/v1/runs/%s/signals/s%d", run.ID, i), strings.NewReader(signal), "Content-Type: application/json")
+		a := n.Do("POST", fmt.Sprintf("/v1/runs/%s/signals/s", run.ID), strings.NewReader(signal), "Content-Type: application/json")
 		switch {
 		case a.Status == 200:
 			kept++
