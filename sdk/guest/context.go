@@ -27,7 +27,8 @@ type Context struct {
 	soft  bool      // limit is the soft time limit, which is before the deadline
 
 	streams   stream.Waits
-	cancelled bool // a wait has returned ErrCancelled
+	cancelled bool           // a wait has returned ErrCancelled
+	unread    map[string]Run // runs that had ended at a wait which returned something else; the cluster no longer holds them
 
 	mu    sync.Mutex
 	inner context.Context // created on first use; see waiting

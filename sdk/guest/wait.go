@@ -84,6 +84,14 @@ func (c *Context) WaitAny(runs, signals []string, timeout ...time.Duration) (Fir
 	}
 	c.Call.Attempt, c.Call.Deadline, c.Call.Retries = answer.Attempt, answer.Deadline, answer.Retries
 	c.Call.Delivery, c.Call.Redelivered = max(1, answer.Delivery), answer.Redelivered
+	if c.unread == nil {
+		c.unread = map[string]Run{}
+	}
+	for _, run := range answer.Resume.Runs {
+		if wire.RunFinal(run.State) {
+			c.unread[run.ID] = run
+		}
+	}
 	if answer.Resume.Cancelled && !c.cancelled {
 		c.cancelled = true
 		return First{}, ErrCancelled
@@ -96,6 +104,10 @@ func (c *Context) WaitAny(runs, signals []string, timeout ...time.Duration) (Fir
 	}
 	for _, run := range answer.Resume.Runs {
 		if run.State != wire.RunQueued && run.State != wire.RunRunning {
+			if kept, ok := c.unread[run.ID]; ok {
+				run = kept
+			}
+			delete(c.unread, run.ID)
 			return First{Run: run}, nil
 		}
 	}

@@ -61,8 +61,8 @@ func Resumed(state any, runs ...guest.Run) Option {
 	return func(h *host) { h.call["resume"] = map[string]any{"state": state, "runs": runs} }
 }
 
-// Ended ends the next wait with a run; see [Success] and [Failed]. Waits use these options in order. Without one, their time is over.
-func Ended(run guest.Run) Option { return resume("runs", []guest.Run{run}) }
+// Ended ends the next wait with runs; see [Success] and [Failed]. Waits use these options in order. Without one, their time is over.
+func Ended(runs ...guest.Run) Option { return resume("runs", runs) }
 
 // Signal ends the next wait with a signal.
 func Signal(name string, value any) Option {

@@ -35,3 +35,15 @@ func TestWaits_endInTheOrderOfTheOptions(t *testing.T) {
 		t.Errorf("without an end: %+v", a.Failure)
 	}
 }
+
+var _ = guest.Handle("expired", func(ctx *guest.Context, _ struct{}) (int, error) {
+	_, _ = ctx.WaitAny([]string{"a", "b"}, nil)
+	return guest.Get[int](ctx, "b")
+})
+
+func TestWaitAny_keepsTheOtherResults(t *testing.T) {
+	both := guesttest.Ended(guesttest.Success("a", 1), guesttest.Success("b", 2))
+	if got := guesttest.Output[int](t, guesttest.Run(t, "expired", nil, both, guesttest.Ended(guest.Run{ID: "b", State: "unknown"}))); got != 2 {
+		t.Error(got)
+	}
+}
