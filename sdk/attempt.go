@@ -27,6 +27,9 @@ var errSlow = errors.New("the server took too long to respond")
 // do sends r and decodes the JSON response into out, which may be nil. A
 // response that refuses the request is returned as an *APIError.
 func (c *Client) do(ctx context.Context, r *request, out any) (*answer, error) {
+	if r.body != nil && r.body.invalid != nil {
+		return nil, r.body.invalid
+	}
 	a, err := c.send(ctx, r)
 	if err != nil {
 		return nil, err

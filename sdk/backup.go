@@ -63,10 +63,6 @@ func (c *Client) UploadRestored(ctx context.Context, digest string, blob []byte)
 // Restore replaces all data of the cluster by a backup whose blobs are
 // uploaded. The tokens of the backup are valid afterwards.
 func (c *Client) Restore(ctx context.Context, restore Restore) error {
-	body, err := jsonBody(restore)
-	if err != nil {
-		return err
-	}
-	_, err = c.do(ctx, &request{method: http.MethodPost, path: "/restore", body: body, slow: true}, nil)
+	_, err := c.do(ctx, &request{method: http.MethodPost, path: "/restore", body: jsonBody(restore), slow: true}, nil)
 	return err
 }

@@ -70,12 +70,9 @@ func (c *Client) canvas(ctx context.Context, canvas Canvas, wait time.Duration, 
 	for _, o := range options {
 		o(r)
 	}
-	var err error
-	if r.body, err = jsonBody(canvas); err != nil {
-		return err
-	}
+	r.body = jsonBody(canvas)
 	r.slow = r.body.size > expectContinue
-	_, err = c.do(ctx, r, out)
+	_, err := c.do(ctx, r, out)
 	return err
 }
 
@@ -116,21 +113,11 @@ func (c *Client) RunWithin(ctx context.Context, id string, wait time.Duration) (
 // WaitRun waits for a run to end, without a time limit. It survives a change of
 // leader and the restart of a node.
 func (c *Client) WaitRun(ctx context.Context, id string) (*CanvasRun, error) {
-	for {
-		r, err := c.getRun(ctx, id, waitStep)
-		if err != nil || wire.RunFinal(r.State) {
-			return r, err
-		}
-	}
+	return c.RunWithin(ctx, id, forever)
 }
 
 func (c *Client) getRun(ctx context.Context, id string, wait time.Duration) (*CanvasRun, error) {
-	var run CanvasRun
-	r := &request{method: http.MethodGet, path: "/runs/" + escape(id), wait: wait}
-	if _, err := c.do(ctx, r, &run); err != nil {
-		return nil, err
-	}
-	return &run, nil
+	return ask[CanvasRun](ctx, c, &request{method: http.MethodGet, path: "/runs/" + escape(id), wait: wait})
 }
 
 // RunFilter selects runs for [Client.Runs]. Zero fields match every run.

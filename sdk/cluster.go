@@ -72,17 +72,12 @@ func (c *Client) JoinNode(ctx context.Context, node Join) (*Cluster, error) {
 
 // RemoveNode removes a node from the cluster permanently.
 func (c *Client) RemoveNode(ctx context.Context, id string) error {
-	_, err := c.do(ctx, &request{method: http.MethodDelete, path: "/cluster/nodes/" + escape(id)}, nil)
-	return err
+	return c.remove(ctx, "/cluster/nodes/"+escape(id))
 }
 
 // TransferLeader makes another node the leader. If to is empty, the current
 // leader selects one.
 func (c *Client) TransferLeader(ctx context.Context, to string) error {
-	body, err := jsonBody(wire.Transfer{To: to})
-	if err != nil {
-		return err
-	}
-	_, err = c.do(ctx, &request{method: http.MethodPost, path: "/cluster/transfer", body: body}, nil)
+	_, err := c.do(ctx, &request{method: http.MethodPost, path: "/cluster/transfer", body: jsonBody(wire.Transfer{To: to})}, nil)
 	return err
 }

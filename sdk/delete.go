@@ -9,8 +9,7 @@ import (
 
 // DeleteTask deletes a finished task with its input, result and log.
 func (c *Client) DeleteTask(ctx context.Context, id string) error {
-	_, err := c.do(ctx, &request{method: http.MethodDelete, path: "/tasks/" + escape(id)}, nil)
-	return err
+	return c.remove(ctx, "/tasks/"+escape(id))
 }
 
 // DeleteTasks selects the finished tasks to delete.
@@ -27,8 +26,7 @@ func (c *Client) DeleteAllTasks(ctx context.Context, which DeleteTasks) (int, er
 
 // DeleteRun deletes a finished run with its tasks.
 func (c *Client) DeleteRun(ctx context.Context, id string) error {
-	_, err := c.do(ctx, &request{method: http.MethodDelete, path: "/runs/" + escape(id)}, nil)
-	return err
+	return c.remove(ctx, "/runs/"+escape(id))
 }
 
 // DeleteAllRuns deletes the finished runs that match, and returns their number.

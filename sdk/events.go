@@ -142,7 +142,8 @@ func (s *eventStream) connect(ctx context.Context) (io.ReadCloser, error) {
 	return a.stream, nil
 }
 
-func (s *eventStream) read(ctx context.Context, body io.ReadCloser, yield func(Event, error) bool) error {
+// readMessages passes on the messages of one connection while handle wants more. It returns nil if the connection breaks.
+func readMessages(ctx context.Context, body io.ReadCloser, subject string, handle func(message) (more bool, err error)) error {
 	defer body.Close()
 	silent := time.AfterFunc(streamSilence, func() { body.Close() })
 	defer silent.Stop()
@@ -153,24 +154,30 @@ func (s *eventStream) read(ctx context.Context, body io.ReadCloser, yield func(E
 		line, err := in.ReadBytes('\n')
 		switch {
 		case ctx.Err() != nil:
-			return fmt.Errorf("follow events: %w", ctx.Err())
+			return fmt.Errorf("follow %s: %w", subject, ctx.Err())
 		case err != nil:
 			return nil // a partly received message is sent again
 		case !m.add(bytes.TrimRight(line, "\r\n")):
 			continue
 		}
-		e, err := m.event()
-		if err != nil {
+		if more, err := handle(m); !more || err != nil {
 			return err
 		}
-		if m = (message{}); e == nil {
-			continue
-		}
-		s.after = e.ID
-		if !yield(*e, nil) {
-			return errEnough
-		}
+		m = message{}
 	}
+}
+
+func (s *eventStream) read(ctx context.Context, body io.ReadCloser, yield func(Event, error) bool) error {
+	return readMessages(ctx, body, "events", func(m message) (bool, error) {
+		e, err := m.event()
+		if err != nil || e == nil {
+			return true, err
+		}
+		if s.after = e.ID; !yield(*e, nil) {
+			return false, errEnough
+		}
+		return true, nil
+	})
 }
 
 // message is a server-sent event, assembled line by line.

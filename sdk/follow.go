@@ -1,15 +1,12 @@
 package windrow
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"iter"
-	"time"
 
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -100,26 +97,11 @@ func (f *following) run(ctx context.Context, yield func(TaskUpdate, error) bool)
 // read yields the updates of one connection. It returns nil if the connection
 // breaks.
 func (f *following) read(ctx context.Context, body io.ReadCloser, yield func(TaskUpdate, error) bool) error {
-	defer body.Close()
-	silent := time.AfterFunc(streamSilence, func() { body.Close() })
-	defer silent.Stop()
-	in := bufio.NewReader(body)
-	var m message
-	for !f.ended {
-		silent.Reset(streamSilence)
-		line, err := in.ReadBytes('\n')
-		switch {
-		case ctx.Err() != nil:
-			return fmt.Errorf("follow a task: %w", ctx.Err())
-		case err != nil:
-			return nil // a partly received message is sent again
-		case !m.add(bytes.TrimRight(line, "\r\n")):
-			continue
-		}
+	return readMessages(ctx, body, "a task", func(m message) (bool, error) {
 		n := TaskUpdate{Type: m.kind}
 		if len(m.data) > 0 {
 			if err := json.Unmarshal(m.data, &n.TaskUpdate); err != nil {
-				return fmt.Errorf("the update %s of a task is not valid: %w", m.id, err)
+				return false, fmt.Errorf("the update %s of a task is not valid: %w", m.id, err)
 			}
 		}
 		if m.id != "" {
@@ -127,12 +109,11 @@ func (f *following) read(ctx context.Context, body io.ReadCloser, yield func(Tas
 		}
 		f.ended = m.kind == UpdateEnd
 		known := m.kind == UpdateLog || m.kind == UpdateProgress || f.ended
-		m = message{}
 		if known && !yield(n, nil) {
-			return errEnough
+			return false, errEnough
 		}
-	}
-	return nil
+		return !f.ended, nil
+	})
 }
 
 // followText returns only the log text, as a reader.

@@ -144,12 +144,7 @@ func (c *Client) Modules(ctx context.Context) iter.Seq2[Module, error] {
 
 // Module returns one version of a module; 0 means the newest.
 func (c *Client) Module(ctx context.Context, name string, version uint32) (*Module, error) {
-	var m Module
-	r := &request{method: http.MethodGet, path: "/modules/" + escape(name), query: versionQuery(version)}
-	if _, err := c.do(ctx, r, &m); err != nil {
-		return nil, err
-	}
-	return &m, nil
+	return ask[Module](ctx, c, &request{method: http.MethodGet, path: "/modules/" + escape(name), query: versionQuery(version)})
 }
 
 // ModuleVersions returns the version numbers of a module in ascending order.

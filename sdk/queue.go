@@ -79,18 +79,14 @@ func (c *Client) SetPool(ctx context.Context, name string, slots uint32) (*Pool,
 
 // RemovePool deletes a pool.
 func (c *Client) RemovePool(ctx context.Context, name string) error {
-	_, err := c.do(ctx, &request{method: http.MethodDelete, path: "/pools/" + escape(name)}, nil)
-	return err
+	return c.remove(ctx, "/pools/"+escape(name))
 }
 
 // exchange sends in as JSON, unless it is nil, and decodes the response.
 func exchange[T any](ctx context.Context, c *Client, method, path string, in any) (*T, error) {
 	r := &request{method: method, path: path}
 	if in != nil {
-		var err error
-		if r.body, err = jsonBody(in); err != nil {
-			return nil, err
-		}
+		r.body = jsonBody(in)
 	}
 	return ask[T](ctx, c, r)
 }

@@ -42,6 +42,7 @@ const attemptTime = 30 * time.Second
 // body is a request body. Every attempt opens it again and reads the same
 // bytes.
 type body struct {
+	invalid     error // why it could not be encoded
 	open        func() (io.ReadCloser, error)
 	size        int64 // -1 if unknown
 	contentType string
@@ -60,12 +61,12 @@ func bytesBody(contentType string, b []byte) *body {
 	}
 }
 
-func jsonBody(v any) (*body, error) {
+func jsonBody(v any) *body {
 	b, err := encode(v)
 	if err != nil {
-		return nil, fmt.Errorf("encode the request: %w", err)
+		return &body{invalid: fmt.Errorf("encode the request: %w", err)}
 	}
-	return bytesBody(wire.TypeJSON, b), nil
+	return bytesBody(wire.TypeJSON, b)
 }
 
 // answer is the response of a server. A streamed response has a stream and no

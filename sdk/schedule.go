@@ -41,10 +41,7 @@ func (c *Client) PutSchedule(ctx context.Context, name string, d ScheduleDefinit
 // the next ticks.
 func (c *Client) CheckSchedule(ctx context.Context, name string, d ScheduleDefinition) (*Schedule, error) {
 	r := &request{method: http.MethodPut, path: "/schedules/" + escape(name), query: url.Values{"dry_run": {"true"}}}
-	var err error
-	if r.body, err = jsonBody(d); err != nil {
-		return nil, err
-	}
+	r.body = jsonBody(d)
 	return ask[Schedule](ctx, c, r)
 }
 
@@ -65,6 +62,5 @@ func (c *Client) TriggerSchedule(ctx context.Context, name string) (*Started, er
 
 // RemoveSchedule deletes a schedule. Its runs continue.
 func (c *Client) RemoveSchedule(ctx context.Context, name string) error {
-	_, err := c.do(ctx, &request{method: http.MethodDelete, path: "/schedules/" + escape(name)}, nil)
-	return err
+	return c.remove(ctx, "/schedules/"+escape(name))
 }

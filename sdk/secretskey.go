@@ -28,6 +28,5 @@ func (c *Client) RotateSecretsKey(ctx context.Context) (*SecretsKeys, error) {
 // DeleteSecretsKey deletes a key that encrypts no secrets any more from all
 // servers. Older backups still need it.
 func (c *Client) DeleteSecretsKey(ctx context.Context, id string) error {
-	_, err := c.do(ctx, &request{method: http.MethodDelete, path: "/secrets-keys/" + escape(id)}, nil)
-	return err
+	return c.remove(ctx, "/secrets-keys/"+escape(id))
 }

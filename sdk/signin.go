@@ -73,10 +73,6 @@ func (c *Client) StartDeviceSignIn(ctx context.Context) (*DeviceSignIn, error) {
 
 // SignOut revokes the client's token if it belongs to a person who has signed in.
 func (c *Client) SignOut(ctx context.Context) error {
-	body, err := jsonBody(struct{}{})
-	if err != nil {
-		return err
-	}
-	_, err = c.do(ctx, &request{method: http.MethodPost, path: "/signout", body: body}, nil)
+	_, err := c.do(ctx, &request{method: http.MethodPost, path: "/signout", body: jsonBody(struct{}{})}, nil)
 	return err
 }

@@ -31,14 +31,11 @@ func stateQuery(task string) url.Values {
 
 func (c *Client) exchangeState(ctx context.Context, method, task, key string, with any) (*StateEntry, error) {
 	r := &request{method: method, path: "/state/" + escape(key), query: stateQuery(task)}
-	var err error
 	if with != nil {
-		if r.body, err = jsonBody(with); err != nil {
-			return nil, err
-		}
+		r.body = jsonBody(with)
 	}
 	var e StateEntry
-	if _, err = c.do(ctx, r, &e); err != nil {
+	if _, err := c.do(ctx, r, &e); err != nil {
 		return nil, err
 	}
 	return &e, nil
@@ -75,10 +72,6 @@ func (c *Client) RemoveState(ctx context.Context, task, key string) error {
 
 // ChangeState changes several state keys. Either all changes take effect or none.
 func (c *Client) ChangeState(ctx context.Context, task string, changes ...StateChange) error {
-	body, err := jsonBody(wire.StateTransaction{Changes: changes})
-	if err != nil {
-		return err
-	}
-	_, err = c.do(ctx, &request{method: http.MethodPost, path: "/state", query: stateQuery(task), body: body}, nil)
+	_, err := c.do(ctx, &request{method: http.MethodPost, path: "/state", query: stateQuery(task), body: jsonBody(wire.StateTransaction{Changes: changes})}, nil)
 	return err
 }

@@ -17,6 +17,8 @@ import (
 // run to end.
 const waitStep = 30 * time.Second
 
+const forever = 100 * 365 * 24 * time.Hour
+
 // SubmitOption sets an option of a submission.
 type SubmitOption func(*request)
 
@@ -57,11 +59,8 @@ func (c *Client) submit(ctx context.Context, call Call, wait time.Duration, out 
 	for _, o := range options {
 		o(r)
 	}
-	var err error
-	if r.body, err = jsonBody(call); err != nil {
-		return err
-	}
-	_, err = c.do(ctx, r, out)
+	r.body = jsonBody(call)
+	_, err := c.do(ctx, r, out)
 	return err
 }
 
@@ -86,21 +85,11 @@ func (c *Client) TaskWithin(ctx context.Context, id string, wait time.Duration) 
 // Wait waits for a task to end, without a time limit. It survives a change of
 // leader and the restart of a node.
 func (c *Client) Wait(ctx context.Context, id string) (*Task, error) {
-	for {
-		t, err := c.task(ctx, id, waitStep)
-		if err != nil || wire.Final(t.State) {
-			return t, err
-		}
-	}
+	return c.TaskWithin(ctx, id, forever)
 }
 
 func (c *Client) task(ctx context.Context, id string, wait time.Duration) (*Task, error) {
-	var t Task
-	r := &request{method: http.MethodGet, path: "/tasks/" + escape(id), wait: wait}
-	if _, err := c.do(ctx, r, &t); err != nil {
-		return nil, err
-	}
-	return &t, nil
+	return ask[Task](ctx, c, &request{method: http.MethodGet, path: "/tasks/" + escape(id), wait: wait})
 }
 
 // TaskFilter selects tasks for [Client.Tasks]. Zero fields match every task.

@@ -25,11 +25,7 @@ func NewToken() string {
 // new token. Store the token before you call RotateToken, because the cluster
 // cannot show it.
 func (c *Client) RotateToken(ctx context.Context, token string) error {
-	body, err := jsonBody(wire.TokenRotation{Token: token})
-	if err != nil {
-		return err
-	}
-	_, err = c.do(ctx, &request{method: http.MethodPost, path: "/tokens/admin/rotate", body: body}, nil)
+	_, err := c.do(ctx, &request{method: http.MethodPost, path: "/tokens/admin/rotate", body: jsonBody(wire.TokenRotation{Token: token})}, nil)
 	if err != nil && c.acceptsToken(ctx, token) {
 		return nil // only the response was lost
 	}

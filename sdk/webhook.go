@@ -35,8 +35,7 @@ func (c *Client) PutWebhook(ctx context.Context, name string, settings WebhookSe
 
 // RemoveWebhook deletes a webhook and its pending deliveries.
 func (c *Client) RemoveWebhook(ctx context.Context, name string) error {
-	_, err := c.do(ctx, &request{method: http.MethodDelete, path: "/webhooks/" + escape(name)}, nil)
-	return err
+	return c.remove(ctx, "/webhooks/"+escape(name))
 }
 
 // TestWebhook queues an event of type webhook.test for delivery.

@@ -63,11 +63,7 @@ func (c *Client) CheckWorkflow(ctx context.Context, name string, d WorkflowDefin
 }
 
 func (c *Client) putWorkflow(ctx context.Context, name string, d WorkflowDefinition, query url.Values) (*Workflow, error) {
-	b, err := jsonBody(d)
-	if err != nil {
-		return nil, err
-	}
-	return ask[Workflow](ctx, c, &request{method: http.MethodPut, path: "/workflows/" + escape(name), query: query, body: b})
+	return ask[Workflow](ctx, c, &request{method: http.MethodPut, path: "/workflows/" + escape(name), query: query, body: jsonBody(d)})
 }
 
 // PutWorkflowText works like [Client.PutWorkflow] for a definition in text
@@ -86,8 +82,7 @@ func (c *Client) PutWorkflowText(ctx context.Context, name string, text []byte, 
 
 // RemoveWorkflow deletes a workflow and its schedule. Finished runs remain.
 func (c *Client) RemoveWorkflow(ctx context.Context, name string) error {
-	_, err := c.do(ctx, &request{method: http.MethodDelete, path: "/workflows/" + escape(name)}, nil)
-	return err
+	return c.remove(ctx, "/workflows/"+escape(name))
 }
 
 // DiffWorkflow compares two versions of a workflow. If to is 0, it is the
@@ -115,10 +110,7 @@ func (c *Client) StartWorkflow(ctx context.Context, name string, start WorkflowS
 	for _, o := range options {
 		o(r)
 	}
-	var err error
-	if r.body, err = jsonBody(start); err != nil {
-		return nil, err
-	}
+	r.body = jsonBody(start)
 	return ask[Started](ctx, c, r)
 }
 
@@ -174,21 +166,14 @@ func (c *Client) MarkNode(ctx context.Context, run, node, state string) (*Cleare
 
 // NoteRun replaces the note of a workflow run.
 func (c *Client) NoteRun(ctx context.Context, run, note string) error {
-	body, err := jsonBody(wire.RunNote{Note: note})
-	if err == nil {
-		_, err = c.do(ctx, &request{method: http.MethodPut, path: "/runs/" + escape(run) + "/note", body: body}, nil)
-	}
+	_, err := c.do(ctx, &request{method: http.MethodPut, path: "/runs/" + escape(run) + "/note", body: jsonBody(wire.RunNote{Note: note})}, nil)
 	return err
 }
 
 // AnswerNode answers the approval that a node waits for, with any JSON value.
 // If the approval has assignees, who must be one of them.
 func (c *Client) AnswerNode(ctx context.Context, run, node, who string, answer any) (*Started, error) {
-	b, err := jsonBody(answer)
-	if err != nil {
-		return nil, err
-	}
-	return ask[Started](ctx, c, &request{method: http.MethodPost, path: nodePath(run, node) + "/answer", body: b, user: who})
+	return ask[Started](ctx, c, &request{method: http.MethodPost, path: nodePath(run, node) + "/answer", body: jsonBody(answer), user: who})
 }
 
 // ApproveNode approves an approval. fields has the other fields of its form, and can be nil. who is described at AnswerNode.
@@ -202,12 +187,8 @@ func (c *Client) RejectNode(ctx context.Context, run, node, who string, fields a
 }
 
 func decideApproval(ctx context.Context, c *Client, run, node, who string, approved bool, fields any) (*Started, error) {
-	b, err := jsonBody(fields)
-	if err != nil {
-		return nil, err
-	}
 	q := url.Values{"approved": {strconv.FormatBool(approved)}}
-	return ask[Started](ctx, c, &request{method: http.MethodPost, path: nodePath(run, node) + "/answer", query: q, body: b, user: who})
+	return ask[Started](ctx, c, &request{method: http.MethodPost, path: nodePath(run, node) + "/answer", query: q, body: jsonBody(fields), user: who})
 }
 
 // SignalRun sends a signal with any JSON value to a run.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -94,12 +95,7 @@ func (f *eventFilter) takes(e *Event, kind string) bool {
 	if len(f.types) == 0 {
 		return true
 	}
-	for _, t := range f.types {
-		if t == kind || strings.HasSuffix(t, ".") && strings.HasPrefix(kind, t) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(f.types, func(t string) bool { return t == kind || strings.HasSuffix(t, ".") && strings.HasPrefix(kind, t) })
 }
 
 // getEvents streams new events, or the events after Last-Event-ID or ?after=.

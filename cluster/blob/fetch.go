@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"time"
 )
@@ -38,12 +39,7 @@ func (r *Replicator) Forget(digest string) {
 func (r *Replicator) Wanted() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	list := make([]string, 0, len(r.wanted))
-	for d := range r.wanted {
-		list = append(list, d)
-	}
-	slices.Sort(list)
-	return list
+	return slices.Sorted(maps.Keys(r.wanted))
 }
 
 // Open returns a blob that is verified during reading. It fetches the blob

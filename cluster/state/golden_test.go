@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -103,11 +104,7 @@ func TestGoldenLog_coversEveryCommand(t *testing.T) {
 
 // sum returns a hash of everything that is stored.
 func sum(s memory) string {
-	keys := make([]string, 0, len(s))
-	for k := range s {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
+	keys := slices.Sorted(maps.Keys(s))
 	h := sha256.New()
 	for _, k := range keys {
 		w := command.NewWriter(nil)

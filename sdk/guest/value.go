@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -163,12 +164,7 @@ func (f Fields[T]) template() (json.RawMessage, error) {
 }
 
 func sorted(f map[string]any) []string {
-	names := make([]string, 0, len(f))
-	for name := range f {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
+	return slices.Sorted(maps.Keys(f))
 }
 
 // part encodes the value of a field. It validates constants against the schema.

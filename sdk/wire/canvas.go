@@ -3,7 +3,6 @@ package wire
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"slices"
 )
 
@@ -206,21 +205,7 @@ func (s *scanner) canvases(depth, limit int) ([]Canvas, error) {
 	if s.peek() != '[' {
 		return nil, s.want("a list of calls and canvases")
 	}
-	s.i++
-	list := []Canvas{}
-	for first := true; ; first = false {
-		ok, err := s.element(first)
-		if err != nil || !ok {
-			return list, err
-		}
-		if len(list) == limit {
-			return nil, reason("has more than %d entries", limit)
-		}
-		list = append(list, Canvas{})
-		if err := s.canvas(&list[len(list)-1], depth+1); err != nil {
-			return nil, InField(fmt.Sprintf("[%d]", len(list)-1), err)
-		}
-	}
+	return listOf(s, limit, func(c *Canvas) error { return s.canvas(c, depth+1) })
 }
 
 // fields decodes an object in which all fields are required. It calls do with

@@ -91,21 +91,24 @@ func (s *scanner) strings(limit int) ([]string, error) {
 	if s.peek() != '[' {
 		return nil, s.want("a list of strings")
 	}
+	return listOf(s, limit, func(v *string) (err error) { *v, err = s.string(); return err })
+}
+
+// listOf decodes the list at whose bracket the scanner is. An empty list is not nil.
+func listOf[T any](s *scanner, limit int, decode func(*T) error) ([]T, error) {
 	s.i++
-	list := []string{}
-	for first := true; ; first = false {
-		ok, err := s.element(first)
-		if err != nil || !ok {
+	for list := []T{}; ; {
+		n := len(list)
+		if ok, err := s.element(n == 0); err != nil || !ok {
 			return list, err
 		}
-		if len(list) == limit {
+		if n == limit {
 			return nil, reason("has more than %d entries", limit)
 		}
-		v, err := s.string()
-		if err != nil {
-			return nil, InField("["+strconv.Itoa(len(list))+"]", err)
+		list = append(list, *new(T))
+		if err := decode(&list[n]); err != nil {
+			return nil, InField("["+strconv.Itoa(n)+"]", err)
 		}
-		list = append(list, v)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"strconv"
 )
 
 // WorkflowDefinition is the body of PUT /v1/workflows/{name}. Only Tasks is
@@ -199,21 +198,7 @@ func (s *scanner) calls() ([]Call, error) {
 		list := make([]Call, 1)
 		return list, s.call(&list[0], 1)
 	}
-	s.i++
-	list := []Call{}
-	for first := true; ; first = false {
-		ok, err := s.element(first)
-		if err != nil || !ok {
-			return list, err
-		}
-		if len(list) == maxCallbacks {
-			return nil, reason("has more than %d entries", maxCallbacks)
-		}
-		list = append(list, Call{})
-		if err := s.call(&list[len(list)-1], 2); err != nil {
-			return nil, InField("["+strconv.Itoa(len(list)-1)+"]", err)
-		}
-	}
+	return listOf(s, maxCallbacks, func(c *Call) error { return s.call(c, 2) })
 }
 
 var groupFields = []string{"description", "after", "trigger_rule", "depends_on_past", "wait_for_downstream", "wait_for_past"}
