@@ -284,8 +284,10 @@ func (pg *postgres) query(s *Session, sql string) (rows [][]byte, err error) {
 // The ids of the user's functions start at 16384.
 const sessionQuery = `WITH RECURSIVE known AS (SELECT name, source FROM pg_settings),
 code AS (SELECT lower(proname) AS name, lower(CASE prosrc WHEN '' THEN pg_get_functiondef(oid) ELSE prosrc END) AS body FROM pg_proc WHERE oid >= 16384),
-computing AS (SELECT name FROM code WHERE regexp_replace(body, $r$` + harmlessPattern + `$r$, '', 'g') ~ $r$` + computedPattern + `$r$
-	UNION SELECT code.name FROM code JOIN computing c ON body ~ ($r$\m$r$ || regexp_replace(c.name, $r$\W$r$, '.', 'g') || $r$"?\s*\($r$))
+computing AS (SELECT name FROM code WHERE strpos(body, 'set') > 0
+		AND regexp_replace(body, $r$` + harmlessPattern + `$r$, '', 'g') ~ $r$` + computedPattern + `$r$
+	UNION SELECT code.name FROM code JOIN computing c ON strpos(body, c.name) > 0
+		AND body ~ ($r$\m$r$ || regexp_replace(c.name, $r$\W$r$, '.', 'g') || $r$"?\s*\($r$))
 SELECT '!an advisory lock' FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()
 UNION ALL SELECT '!a temporary table' FROM pg_class WHERE pg_my_temp_schema() <> 0 AND relnamespace = pg_my_temp_schema()
 UNION ALL SELECT '!a channel of LISTEN' FROM pg_listening_channels()
@@ -294,7 +296,7 @@ UNION ALL SELECT '?' || name FROM computing
 UNION ALL SELECT format('SELECT set_config(%L, %L, false)', name, current_setting(name, true))
 FROM unnest(ARRAY(SELECT name FROM known WHERE source = 'session' AND name NOT LIKE 'transaction%')
 	|| ARRAY(SELECT replace((regexp_matches(body, $r$` + settingPattern + `$r$, 'g'))[1], '"', '')
-		FROM code EXCEPT SELECT name FROM known) || '{NAMES}'::text[]) AS name
+		FROM code WHERE strpos(body, 'set') > 0 EXCEPT SELECT name FROM known) || '{NAMES}'::text[]) AS name
 WHERE current_setting(name, true) IS NOT NULL
 UNION ALL SELECT CASE WHEN from_sql THEN '+' || statement ELSE '=' || name END FROM pg_prepared_statements`
 
