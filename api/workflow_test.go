@@ -367,5 +367,6 @@ func TestRunNode_isNotFoundAfterItsRunWasDeleted(t *testing.T) {
 func TestWorkflows_refuseStepsThatIgnoreARejection(t *testing.T) {
 	t.Parallel()
 	b := start(t)
-	b.do("PUT", "/v1/workflows/a", `{"tasks":{"ok":{"approve":{}},"pay":{"wait":{"for":0},"after":["ok"]}}}`).problem(400, wire.CodeInvalidField)
+	b.do("PUT", "/v1/workflows/a", `{"tasks":{"ok":{"approve":{}},"pay":{"wait":{"for":0},"after":["ok"],"trigger_rule":"none_failed"}}}`).
+		problem(400, wire.CodeInvalidField)
 }

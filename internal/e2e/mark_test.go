@@ -58,7 +58,7 @@ func (r *repair) tasks(name, state string) []windrow.Task {
 
 func TestMark_runsCancelledNodesButNotRevokedOnes(t *testing.T) {
 	t.Parallel()
-	r := startRepair(t, `{"tasks": {"a": {"approve": {"subject": "?", "form": {}}},
+	r := startRepair(t, `{"tasks": {"a": {"approve": {"subject": "?"}},
 		"deploy": {"task": "echo.main", "after": ["a"]}, "report": {"task": "echo.main", "after": ["a"]}}}`)
 	deploy, err := r.c.RunNode(t.Context(), r.run, "deploy")
 	r.ok(deploy, err)

@@ -9,6 +9,8 @@ import "encoding/json"
 type NodeLogic struct {
 	// When is an expression. If it is false, the node is skipped.
 	When string `json:"when,omitempty"`
+	// Approved works like When. It is false if an approval before the node was rejected.
+	Approved string `json:"approved,omitempty"`
 	// Call holds the argument templates of the node's own task. It is nil if
 	// they contain no expressions.
 	Call *Arguments `json:"call,omitempty"`

@@ -19,11 +19,16 @@ func (q *evaluation) decide() (*Decision, error) {
 	if q.ResultReady && !q.rested() {
 		return q.evaluateResult()
 	}
-	if r := &q.Rules; r.When != "" && q.State == nil {
-		if runs, err := q.holds("when", r.When); err != nil {
+	for _, c := range [...]struct{ condition, reason string }{
+		{q.Rules.Approved, "the approval was rejected"}, {q.Rules.When, "when: " + q.Rules.When + " is false"},
+	} {
+		if c.condition == "" || q.State != nil {
+			continue
+		}
+		if runs, err := q.holds("when", c.condition); err != nil {
 			return nil, err
 		} else if !runs {
-			return skipped("when: " + r.When + " is false"), nil
+			return skipped(c.reason), nil
 		}
 	}
 	switch r := &q.Rules; {

@@ -40,7 +40,15 @@ type Node struct {
 // If the definition is invalid, it returns a *wire.FieldError. The calls share
 // memory with the definition.
 func Compile(ctx context.Context, d *wire.WorkflowDefinition) ([]Node, error) {
-	c := &compiler{d: d, steps: make([]Node, len(d.Tasks)), known: map[string]*reference{}, given: map[string]string{}, ctx: ctx}
+	nodes, err := compile(ctx, d, nil)
+	if approved := approvalConditions(nodes); err == nil && len(approved) > 0 { // they depend on the order of the nodes
+		return compile(ctx, d, approved)
+	}
+	return nodes, err
+}
+
+func compile(ctx context.Context, d *wire.WorkflowDefinition, approved map[string]string) ([]Node, error) {
+	c := &compiler{d: d, steps: make([]Node, len(d.Tasks)), known: map[string]*reference{}, given: map[string]string{}, approved: approved, ctx: ctx}
 	if err := c.groups(); err != nil {
 		return nil, err
 	}

@@ -24,6 +24,7 @@ type compiler struct {
 	paths    []string          // of the groups, in order
 	names    []string          // of the parameters; nil allows all names
 	given    map[string]string // nodes whose input is the unchanged result of another node, with that node
+	approved map[string]string // NodeLogic.Approved, by node
 	known    map[string]*reference
 	repeated int // bytes, see maxRepeated
 }

@@ -82,6 +82,9 @@ func (r *reader) trigger() error {
 	if n.Deadline != nil {
 		s.Deadline = int64(*n.Deadline)
 	}
+	if condition := r.c.approved[n.Name]; condition != "" {
+		r.rules().Approved = condition
+	}
 	if n.When != "" {
 		r.rules().When = n.When
 		_, err = r.refer(r.c.bare(n.When, r.c.scope("when"), true))
@@ -229,5 +232,5 @@ func (r *reader) passed(field string, value json.RawMessage, t *reference) (from
 // A decision about its result comes later.
 func (r *reader) before() bool {
 	x := r.s.Rules
-	return x != nil && (r.s.Builtin || x.When != "" || x.Call != nil || x.Summary)
+	return x != nil && (r.s.Builtin || x.When != "" || x.Approved != "" || x.Call != nil || x.Summary)
 }

@@ -82,8 +82,6 @@ def frozen(day: datetime.date = datetime.date.today()):
 class Workflows(unittest.TestCase):
     def test_refusals(self):
         for function, fix in (
-            (lambda: workflow.approve("?") >> told(), "answer.approved"),
-            (lambda: told(workflow.approve("?").note), "answer.approved"),
             (lambda: [workflow.approve("?"), told()], "answer.approved"),
             (lambda: [workflow.short_circuit(plus(1) > 0), told()], "step.after"),
             (lambda: [workflow.wait("1h"), told()], "step.after"),
@@ -128,6 +126,16 @@ class Workflows(unittest.TestCase):
         ):
             with self.subTest(fix), self.assertRaisesRegex(DefinitionError, fix):
                 flow(function).describe()
+
+    def test_rejection_skips_steps_that_ignore_it(self):
+        for function, state in (
+            (lambda: workflow.approve("?") >> told(), "skipped"),
+            (lambda: told(workflow.approve("?").note), "skipped"),
+            (lambda: told(workflow.approve("?")), "success"),
+        ):
+            for approved in (True, False):
+                outcome = testing.Node(steps={"approve": {"approved": approved, "note": ""}}).run(flow(function))
+                self.assertEqual(outcome.steps["told"].state, "success" if approved else state)
 
     def test_right_uses(self):
         flow(lambda: workflow.approve("?", form=dataclasses.make_dataclass("Form", [("n", int)])) >> told()).describe()

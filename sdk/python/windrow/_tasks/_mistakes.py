@@ -20,7 +20,6 @@ def check(definition: dict[str, Any], builder: Builder, returned: Any) -> None:
         raise DefinitionError(builder.fault)
     steps = builder.steps
     by_name, last = dict(zip(definition["tasks"], steps)), last_steps(definition)
-    whole = repr(definition["tasks"])
     for name, step in by_name.items():
         node = definition["tasks"][name]
         text, fault = json.dumps([node, definition["groups"].get(node.get("group"))], ensure_ascii=False, default=str), ""
@@ -31,8 +30,6 @@ def check(definition: dict[str, Any], builder: Builder, returned: Any) -> None:
         elif name in last and step is not steps[-1] and node.keys() & (_GATES if "after" not in node else {"approve", "short_circuit"}):
             fix = "step.when(answer.approved)" if "approve" in node else "step.after(…) or >>"
             fault = f"stops no other step, because the order of lines does not order steps: use {fix}"
-        elif "approve" in node and name not in last and _ignores_rejection(name, node["approve"].get("form"), whole):
-            fault = "succeeds after a rejection, too, so the next steps would run: use step.when(answer.approved)"
         if fault := fault or _missing_input(step, builder):
             raise DefinitionError(f"{step._line}: step {name} {fault}")
     if returned is not None and steps:
@@ -67,12 +64,6 @@ def last_steps(definition: dict[str, Any]) -> list[str]:
         for name, node in nodes.items()
         if name not in used and name not in awaited and not any(f"{node.get('group', '')}.".startswith(f"{group}.") for group in awaited)
     ]
-
-
-def _ignores_rejection(name: str, form: dict[str, Any] | None, steps: str) -> bool:
-    if form is not None and "approved" not in form.get("properties", ()):  # a rejection skips the step
-        return False
-    return not re.search(re.escape(f"tasks{_values.member(name)}.result") + r"(\.\??approved\b|(?!\.))", steps)
 
 
 def _check_result(returned: Any, last: dict[str, Step]) -> None:

@@ -9,12 +9,14 @@ import dataclasses
 import datetime
 import itertools
 import json
+import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
 from .. import _duration
 from .._guesses import Explained
 from .._schema import _json, _records, _scalars, _signature, _types
+from .._tasks import _values
 from .._tasks._workflow import Workflow, workflows
 from . import _eager, _graph
 from ._expression import Invalid, _timestamp, evaluate, holds, parse, parse_template, plain, steps_in, unsupported
@@ -150,6 +152,8 @@ class Run:
             return _Ended("skipped", "not chosen").step
         if state := _graph.refusal(rule, states):
             return StepOutcome(state, None, None if state == "skipped" else {"type": "dependency", "message": "not run because a task failed"})
+        if rule == "all_success" and any(self.ignores_rejection(name, other) for other in self.graph.upstream[name]):
+            return _Ended("skipped", "the approval was rejected").step
         try:
             if "when" in step and not holds(parse(step["when"]), self.names):
                 return _Ended("skipped", f"when: {step['when']} is false").step
@@ -250,6 +254,17 @@ class Run:
         if "timeout" not in sensor:
             raise AssertionError(f"the sensor {sensor['poll']['task']} has no timeout, and still waits after {polls} checks")
         raise _Ended("skipped" if sensor.get("soft_fail") else "timeout", "the condition was not met")
+
+    def ignores_rejection(self, name: str, approval: str) -> bool:
+        """Reports whether an approval was rejected, and neither a step nor its upstream steps read that decision."""
+        steps, answer = self.definition["tasks"], self.outcome.steps[approval].result
+        if "approve" not in steps[approval] or not isinstance(answer, dict) or answer.get("approved") is not False:
+            return False
+        before = [name]
+        for step in before:
+            before += [other for other in self.graph.upstream[step] if other not in before]
+        decision = re.escape(f"tasks{_values.member(approval)}.result") + r"(\.\??approved\b|(?!\.))"
+        return not re.search(decision, repr([steps[step] for step in before]))
 
     def wait(self, fields: dict[str, Any]) -> None:
         if "until" in fields:
