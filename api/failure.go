@@ -6,17 +6,25 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"runtime/debug"
 	"strconv"
+	"strings"
 
 	"github.com/gofiber/fiber/v2"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
+// placeURL matches the URL of a place in the web UI that lacks its "#".
+var placeURL = regexp.MustCompile(`^/(home|workflows|runs|assets|tasks|calendar|capacity|code|settings)([/?][!-~]*)?$`)
+
 // fail is Fiber's error handler. It answers all errors of all routes.
 func (s *Server) fail(c *fiber.Ctx, err error) error {
 	p := endpoint.ProblemOf(err)
+	if p.Status == fiber.StatusNotFound && strings.Contains(c.Get(fiber.HeaderAccept), "text/html") && placeURL.MatchString(c.OriginalURL()) {
+		return c.Redirect("./" + strings.Repeat("../", strings.Count(c.Path(), "/")-1) + "#" + c.OriginalURL()) // relative, because a proxy can add a prefix
+	}
 	if p.Code == wire.CodeInternal {
 		p.Incident = s.incident(c.Method(), c.Path(), err)
 		p.Detail = "internal error: the node's log has the cause; search it for this incident"

@@ -5,6 +5,7 @@ package overview
 import (
 	"context"
 
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
@@ -33,6 +34,7 @@ type TaskReader interface {
 
 // StateReader reads the state of queues, schedules, webhooks and the cluster.
 type StateReader interface {
+	endpoint.ScheduleReader
 	// Waits returns what tasks wait for, the largest group first.
 	Waits(namespace string) []queue.WaitView
 	Queues(namespace string) []queue.QueueView

@@ -102,7 +102,7 @@ func (h *Handlers) addFailures(ctx context.Context, f queue.FailureFilter, out *
 	out.FailuresTruncated = !more.IsZero() || len(out.Failures) > maxEntries
 	out.Failures = out.Failures[:min(len(out.Failures), maxEntries)]
 	for i := range out.Failures {
-		if err := h.addNode(&out.Failures[i]); err != nil {
+		if err := h.addNode(f.Namespace, &out.Failures[i]); err != nil {
 			return err
 		}
 	}
@@ -132,7 +132,7 @@ func addFailure(groups map[string]*wire.FailureGroup, x *queue.FailedTask) {
 }
 
 // addNode adds the node of a workflow to which the newest task of a group belongs.
-func (h *Handlers) addNode(g *wire.FailureGroup) error {
+func (h *Handlers) addNode(namespace string, g *wire.FailureGroup) error {
 	if g.TaskID == "" {
 		return nil
 	}
@@ -143,6 +143,7 @@ func (h *Handlers) addNode(g *wire.FailureGroup) error {
 	n, ok, err := h.backend.NodeOf(id)
 	if ok {
 		g.Workflow, g.Node, g.RunID, g.LogicalDate = n.Workflow, n.Node, n.Run.String(), endpoint.TimeAt(n.LogicalDate)
+		g.Timezone = endpoint.Timezone(h.backend, namespace, n.Workflow)
 	}
 	return err
 }
@@ -152,7 +153,7 @@ func (h *Handlers) addApprovals(namespace string, out *wire.Overview) error {
 	for i := range list {
 		a := &list[i]
 		v := wire.OpenApproval{RunID: a.Run.String(), Workflow: a.Workflow, Node: a.Node, LogicalDate: endpoint.TimeAt(a.LogicalDate),
-			Since: endpoint.TimeAt(a.Since), ExpiresAt: endpoint.TimeAt(a.Until)}
+			Since: endpoint.TimeAt(a.Since), ExpiresAt: endpoint.TimeAt(a.Until), Timezone: endpoint.Timezone(h.backend, namespace, a.Workflow)}
 		var asks struct {
 			Subject json.RawMessage `json:"subject"`
 		}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/tasks"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
@@ -21,6 +22,7 @@ type Backend struct {
 
 // RunReader reads runs from the applied state of a node.
 type RunReader interface {
+	endpoint.ScheduleReader
 	Run(namespace string, id queue.ID) (workflow.View, bool, error)
 	// Runs lists the newest first, up to f.Limit. next is f.Before of the next page, or
 	// zero at the end.

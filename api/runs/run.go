@@ -51,6 +51,9 @@ func View(v *workflow.View) wire.Run {
 // viewWithNode works like View, and adds the node that made the run fail, or whose items the run has.
 func (h *Handlers) viewWithNode(v *workflow.View) (wire.Run, error) {
 	r := View(v)
+	if v.Workflow != "" {
+		r.Timezone = endpoint.Timezone(h.backend, v.Namespace, v.Workflow)
+	}
 	if v.Kind == command.KindItems {
 		n, ok, err := h.backend.NodeOf(v.Parent)
 		if ok {
@@ -272,7 +275,7 @@ func runOfWorkflow(v *workflow.View) wire.WorkflowRunFields {
 	r := wire.WorkflowRunFields{Workflow: v.Workflow, Version: v.Version, Type: m.Type, Params: m.Params, LogicalDate: m.LogicalDate,
 		DataIntervalStart: m.DataIntervalStart,
 		DataIntervalEnd:   m.DataIntervalEnd, StartedAt: endpoint.TimeAt(v.BeganAt), StartedBy: m.StartedBy, Note: m.Note, NoteBy: noteAtStart(&m),
-		Backfill: v.Backfill, Late: v.Late, Events: m.Events}
+		Backfill: v.Backfill, Late: v.Late, Events: m.Events, Cleared: len(v.Clears) > 0}
 	if v.Note != "" {
 		r.Note, r.NoteBy = readNote(v.Note)
 	}

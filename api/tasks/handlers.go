@@ -8,6 +8,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // Backend reads tasks from the state that this node has applied. It is safe for
@@ -25,6 +26,8 @@ type Backend interface {
 	Arguments(ctx context.Context, id queue.ID) (queue.Payload, error)
 	// KnownArguments returns the payload of a task as far as it is cheap to read. It is empty for an unknown task.
 	KnownArguments(id queue.ID) queue.Payload
+	// NodeOf is that of runs.Backend.
+	NodeOf(task queue.ID) (workflow.NodeName, bool, error)
 	// Tasks lists tasks, newest first, at most f.Limit.
 	Tasks(ctx context.Context, f queue.Filter) (Page, error)
 	// UpcomingTasks lists tasks of unfinished runs that do not exist yet. It

@@ -250,6 +250,13 @@ func (h *Handlers) sendTask(req *endpoint.Request, status int, d *queue.Detail) 
 		b = append(append(b, `,"arg_names":`...), list...)
 	}
 	b = endpoint.AppendOptional(b, `,"trace_url":`, req.TraceURL(tracing.FromHeaders(d.Payload.Headers)))
+	if d.State == queue.Failure && !d.Run.IsZero() {
+		if n, ok, err := h.backend.NodeOf(d.ID); err != nil {
+			return err
+		} else if ok {
+			b = endpoint.AppendOptional(endpoint.AppendOptional(b, `,"workflow_run":`, n.Run.String()), `,"node":`, n.Node)
+		}
+	}
 	shown := d.Payload.Blob
 	if d.Payload.Redact != nil {
 		shown = ""

@@ -137,7 +137,8 @@ func causes(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
 // state as a description.
 func runIDs(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
 	return pick(c.Runs(ctx, windrow.RunFilter{PageSize: completionLimit}), func(r windrow.CanvasRun) []string {
-		return []string{cobra.CompletionWithDesc(wire.ShortID(r.ID), strings.Join(strings.Fields(runs(&r)+" "+logicalDate(r.LogicalDate)+" "+r.State), " "))}
+		words := strings.Fields(runs(&r) + " " + logicalDate(r.LogicalDate, r.Timezone) + " " + r.State)
+		return []string{cobra.CompletionWithDesc(wire.ShortID(r.ID), strings.Join(words, " "))}
 	})
 }
 

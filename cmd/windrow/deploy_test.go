@@ -178,8 +178,8 @@ func TestRollback_restoresWorkflowsAndSchedules(t *testing.T) {
 
 func TestRollback_namesCommandsThatListWorkWithItsCode(t *testing.T) {
 	s := newShop(t)
-	const manifest = `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"ask":{"approve":{}},"pay":{"task":".pay","when":"tasks.ask.result.approved"}}},
-		{"name":"each","tasks":{"ask":{"approve":{}},"pay":{"map":{"over":[1],"do":{"task":".pay"}},"when":"tasks.ask.result.approved"}}}]`
+	const manifest = `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"ask":{"approve":{}},"pay":{"task":".pay","after":["ask"]}}},
+		{"name":"each","tasks":{"ask":{"approve":{}},"pay":{"map":{"over":[1],"do":{"task":".pay"}},"after":["ask"]}}}]`
 	code := map[string]string{} // by id
 	for i, label := range []string{"good", "bad"} {
 		s.push(label, manifest)

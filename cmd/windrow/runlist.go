@@ -63,16 +63,18 @@ func (a *app) runRow(r windrow.CanvasRun) []string {
 	if r.Paused && !wire.RunFinal(state) {
 		state = "paused"
 	}
-	return []string{runs(&r), state, logicalDate(r.LogicalDate), ago(a.now(), r.CreatedAt.Time), runTook(&r), fmt.Sprint(r.TaskCount), r.Kind,
+	return []string{runs(&r), state, logicalDate(r.LogicalDate, r.Timezone), ago(a.now(), r.CreatedAt.Time), runTook(&r), fmt.Sprint(r.TaskCount), r.Kind,
 		strings.Join(r.Modules, ","), a.id(r.ID), runReason(&r)}
 }
 
-// logicalDate formats the date that a run stands for, in UTC and as short as
-// possible.
-func logicalDate(t wire.Time) string {
+// logicalDate formats the date that a run stands for, in the time zone of its schedule and as short as possible.
+func logicalDate(t wire.Time, timezone string) string {
+	zone, unknown := time.LoadLocation(timezone)
 	switch u := t.UTC(); {
 	case t.IsZero():
 		return ""
+	case unknown == nil && zone != time.UTC:
+		return t.In(zone).Format("2006-01-02 15:04 MST")
 	case u.Equal(u.Truncate(24 * time.Hour)):
 		return u.Format(time.DateOnly)
 	default:
@@ -95,7 +97,10 @@ func runState(r *windrow.CanvasRun) string {
 	return r.State
 }
 
-// runTook returns the duration of a run, since its last start if it was queued or retried.
+// runTook returns the duration of a run, as the web UI does: since its start, or its creation if it was retried.
 func runTook(r *windrow.CanvasRun) string {
+	if r.Cleared {
+		return between(r.CreatedAt, r.FinishedAt)
+	}
 	return between(cmp.Or(r.StartedAt, r.CreatedAt), r.FinishedAt)
 }

@@ -63,6 +63,9 @@ func (a *app) runFields(f *fields, r *windrow.CanvasRun) {
 	f.add("Error", byNodeName(r, errorText(e)))
 	f.add("Params", long(string(r.Params)))
 	f.add("Logical date", a.moment(r.LogicalDate))
+	if r.Timezone != "" {
+		f.add("Local date", logicalDate(r.LogicalDate, r.Timezone))
+	}
 	f.add("Started by", r.StartedBy)
 	f.add("Note", r.Note)
 	f.add("Note by", r.NoteBy)
@@ -71,7 +74,7 @@ func (a *app) runFields(f *fields, r *windrow.CanvasRun) {
 		f.add("Unfinished steps", fmt.Sprint(r.UnfinishedNodes))
 	}
 	f.add("Created", a.moment(r.CreatedAt))
-	if r.StartedAt.After(r.CreatedAt.Time) { // it was queued or retried, and Took counts from here
+	if r.StartedAt.After(r.CreatedAt.Time) { // it was queued or retried
 		f.add("Last started", a.moment(r.StartedAt))
 	}
 	f.add("Finished", a.moment(r.FinishedAt))

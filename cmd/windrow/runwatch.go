@@ -71,7 +71,7 @@ func runPicture(r *windrow.CanvasRun, now time.Time, s screen) string {
 	if !r.FinishedAt.IsZero() {
 		end = r.FinishedAt.Time
 	}
-	name := strings.TrimSpace(clean(runs(r)) + " " + logicalDate(r.LogicalDate))
+	name := strings.TrimSpace(clean(runs(r)) + " " + logicalDate(r.LogicalDate, r.Timezone))
 	fmt.Fprintf(&b, "%s  %s  %s\n", name, s.paint(stateColour(state), state), span(max(end.Sub(begin), 0).Truncate(100*time.Millisecond)))
 	if r.TasksTruncated {
 		fmt.Fprintf(&b, "%d unfinished steps of %d\n", r.UnfinishedNodes, r.TaskCount)

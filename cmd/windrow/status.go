@@ -146,7 +146,7 @@ func failureNotes(o *windrow.Overview) []string {
 func (a *app) approvalTable(list []wire.OpenApproval) *table {
 	t := newTable("WORKFLOW", "STEP", "?DATE", "SINCE", "?EXPIRES", "ID", "SUBJECT")
 	for _, x := range list {
-		t.row(x.Workflow, x.Node, logicalDate(x.LogicalDate), ago(a.now(), x.Since.Time), ago(a.now(), x.ExpiresAt.Time), a.id(x.RunID), x.Subject)
+		t.row(x.Workflow, x.Node, logicalDate(x.LogicalDate, x.Timezone), ago(a.now(), x.Since.Time), ago(a.now(), x.ExpiresAt.Time), a.id(x.RunID), x.Subject)
 	}
 	return t
 }

@@ -309,9 +309,6 @@ func runSignal(a *app) *cobra.Command {
 		ValidArgsFunction: a.completeFirst(runIDs),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.tell(args, "sent the signal", func(c *windrow.Client, value json.RawMessage) (*windrow.Started, error) {
-				if w, err := c.RunWorkflow(cmd.Context(), args[0]); err == nil && !strings.Contains(string(w.Definition), `"`+args[1]+`"`) {
-					a.note("no step of the workflow names this signal: `windrow run show " + args[0] + "` shows what the run waits for")
-				}
 				return c.SignalRun(cmd.Context(), args[0], args[1], value)
 			})
 		},

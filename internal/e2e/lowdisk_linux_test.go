@@ -32,7 +32,7 @@ func TestLowDisk_refusesAllNewWork(t *testing.T) {
 		}
 		return a
 	}
-	must(201, "PUT", "/v1/workflows/flow", `{"tasks":{"ask":{"approve":{"subject":"Go on?","form":{}}},"say":{"task":"echo.main","after":["ask"]},"wait":{"signal":{"name":"go"}}}}`)
+	must(201, "PUT", "/v1/workflows/flow", `{"tasks":{"ask":{"approve":{"subject":"Go on?"}},"say":{"task":"echo.main","after":["ask"]},"wait":{"signal":{"name":"go"}}}}`)
 	must(201, "PUT", "/v1/workflows/daily", `{"schedule":"@daily","tasks":{"say":{"task":"echo.main"}}}`)
 	var run windrow.Started
 	if err := json.Unmarshal(must(202, "POST", "/v1/workflows/flow/runs", "{}").Body, &run); err != nil {

@@ -54,6 +54,7 @@ type FailureGroup struct {
 	Node        string `json:"node,omitempty"`
 	RunID       string `json:"run_id,omitempty"`
 	LogicalDate Time   `json:"logical_date,omitzero"` // of that run
+	Timezone    string `json:"timezone,omitempty"`    // of the workflow's schedule; the default is UTC
 }
 
 // Dismiss is the body of POST /v1/tasks/dismiss. It needs either IDs or Cause.
@@ -90,6 +91,7 @@ type OpenApproval struct {
 	Node        string `json:"node"`
 	Subject     string `json:"subject"`
 	LogicalDate Time   `json:"logical_date,omitzero"` // of the run
+	Timezone    string `json:"timezone,omitempty"`    // of the workflow's schedule; the default is UTC
 	// Approval is the approval request: subject, form, default and assignees.
 	Approval  json.RawMessage `json:"approval,omitempty"`
 	Since     Time            `json:"since,omitzero"`

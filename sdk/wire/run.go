@@ -83,6 +83,8 @@ type WorkflowRunFields struct {
 	NoteBy            string `json:"note_by,omitempty"`  // the person who wrote the note last, or token:NAME
 	Backfill          string `json:"backfill,omitempty"` // backfill that the run belongs to
 	Late              bool   `json:"late,omitempty"`     // the run has missed its deadline
+	Timezone          string `json:"timezone,omitempty"` // of the workflow's current schedule; the default is UTC
+	Cleared           bool   `json:"cleared,omitempty"`  // steps were retried or marked; if the run had ended, it has started again
 	// Events lists the asset events that triggered the run, oldest first.
 	Events []RunEvent `json:"events,omitempty"`
 	// Upstream lists the upstream steps of each step that has some, by name. A run

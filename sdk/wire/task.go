@@ -93,6 +93,9 @@ type Task struct {
 	RetryOf   string `json:"retry_of,omitempty"`
 	RetriedAs string `json:"retried_as,omitempty"`
 	Dismissed bool   `json:"dismissed,omitempty"` // a person has dismissed the failure
+	// WorkflowRun and Node name the step to which a failed task belongs. Lists omit them.
+	WorkflowRun string `json:"workflow_run,omitempty"`
+	Node        string `json:"node,omitempty"`
 
 	UniqueKey        string `json:"unique_key,omitempty"`
 	DebounceKey      string `json:"debounce_key,omitempty"` // set while a newer call can replace this one

@@ -19,11 +19,11 @@ before(async () => {
 after(() => browser?.close());
 
 // Without animations, no check can see a message or a dialog while it fades in.
-export const newContext = (options) => browser.newContext({ reducedMotion: 'reduce', ...options });
+export const newContext = (options) => browser.newContext({ reducedMotion: 'reduce', timezoneId: 'UTC', ...options });
 
 /** open shows a page and records errors, warnings and requests to other hosts. */
-export async function open(origin, { path = '', width = 1280, height = 800, dark = false } = {}) {
-  const context = await newContext({ viewport: { width, height }, colorScheme: dark ? 'dark' : 'light' });
+export async function open(origin, { path = '', width = 1280, height = 800, dark = false, timezoneId = 'UTC' } = {}) {
+  const context = await newContext({ viewport: { width, height }, colorScheme: dark ? 'dark' : 'light', timezoneId });
   const page = await context.newPage();
   page.setDefaultTimeout(60_000); // a busy machine can need 15 s for one view
   const faults = [];
@@ -33,6 +33,13 @@ export async function open(origin, { path = '', width = 1280, height = 800, dark
   await page.goto(`${origin}/${path}`);
   return { page, faults, close: () => context.close() };
 }
+
+/** withoutTimers drops timers of at least this many milliseconds, from the next load of the page on. */
+export const withoutTimers = (page, least) =>
+  page.addInitScript((limit) => {
+    const later = setTimeout;
+    globalThis.setTimeout = (call, ms, ...rest) => (ms >= limit ? 0 : later(call, ms, ...rest));
+  }, least);
 
 export async function accessible(page, where) {
   // evaluate works in spite of the page's Content-Security-Policy, like the

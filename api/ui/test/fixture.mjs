@@ -44,6 +44,8 @@ export async function startFixture(more = {}, port = 0) {
   return {
     origin: `http://127.0.0.1:${server.address().port}`,
     calls,
+    /** lastChange returns the last call that is no preview, because previews can arrive at any time. */
+    lastChange: () => calls.findLast((c) => !c.query.dry_run && !c.body.dry_run),
     close: () => new Promise((done) => (server.close(done), server.closeAllConnections())),
   };
 }

@@ -1,8 +1,9 @@
 // Tests of Home and of the frame around all views.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { looks, open } from './browser.mjs';
+import { looks, open, withoutTimers } from './browser.mjs';
 import { startFixture } from './fixture.mjs';
+import { endpoints, stats } from './fixture/home.mjs';
 import { until } from './node.mjs';
 
 describe('Home', () => {
@@ -100,4 +101,25 @@ test('only assignees can answer an approval', async () => {
     await close();
     await fixture.close();
   }
+});
+
+test('the chart follows the sentence at once', async (t) => {
+  let success = 35;
+  const ended = () => ({ success, failure: 0, revoked: 0 });
+  const fixture = await startFixture({
+    'GET overview': (request) => ({ ...endpoints['GET overview'](request), ended: ended() }),
+    'GET stats': (request) => ({ ...stats(request), groups: [{ buckets: [], total: { ...ended(), run_ms: { p50: success } } }] }),
+  });
+  t.after(fixture.close);
+  const { page, close } = await open(fixture.origin);
+  t.after(close);
+  // Without polling, only the new sentence can make the chart read its data again.
+  await withoutTimers(page, 10_000);
+  await page.reload();
+  await page.getByRole('img', { name: /^Run time: p50 35 ms/ }).waitFor();
+  success = 39;
+  await page.getByRole('button', { name: 'Approve' }).first().click();
+  await page.getByRole('link', { name: '39 succeeded' }).waitFor();
+  assert.equal(await page.getByRole('img', { name: 'Finished tasks: Failed 0, Succeeded 39' }).count(), 1);
+  await page.getByRole('img', { name: /^Run time: p50 39 ms/ }).waitFor();
 });

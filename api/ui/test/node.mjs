@@ -1,6 +1,7 @@
 // Starts a node for a test: bin/windrowd with free loopback ports and a
 // temporary data folder.
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -9,15 +10,13 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-function freePort() {
-  return new Promise((done, fail) => {
-    const s = createServer();
-    s.on('error', fail);
-    s.listen(0, '127.0.0.1', () => {
-      const { port } = s.address();
-      s.close(() => done(port));
-    });
-  });
+// Both ports are open at the same time, so that they differ.
+async function freePorts() {
+  const servers = [createServer(), createServer()];
+  await Promise.all(servers.map((s) => once(s.listen(0, '127.0.0.1'), 'listening')));
+  const ports = servers.map((s) => s.address().port);
+  await Promise.all(servers.map((s) => once(s.close(), 'close')));
+  return ports;
 }
 
 /** until repeats a check until it succeeds or the time is over. */
@@ -38,7 +37,7 @@ export async function until(what, ask, within = 20_000) {
 
 export async function startNode(...flags) {
   const dir = await mkdtemp(join(tmpdir(), 'windrow-page-'));
-  const [http, raft] = [await freePort(), await freePort()];
+  const [http, raft] = await freePorts();
   const origin = `http://127.0.0.1:${http}`;
   const args = ['--data-dir', dir, '--http-addr', `127.0.0.1:${http}`, '--raft-addr', `127.0.0.1:${raft}`, '--concurrency', '4', ...flags];
   let child;

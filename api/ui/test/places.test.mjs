@@ -61,7 +61,7 @@ describe('The web UI', () => {
       await dialog.getByText(`windrow schedule put merge crm.merge --cron '0 * * * *' --input '{"from":1,"into":2}'`).waitFor();
       await dialog.getByRole('button', { name: 'Create' }).click();
       await page.getByText('Created merge').waitFor();
-      assert.deepEqual(fixture.calls.at(-1).body, { cron: '0 * * * *', task: 'crm.merge', input: { from: 1, into: 2 } });
+      assert.deepEqual(fixture.lastChange().body, { cron: '0 * * * *', task: 'crm.merge', input: { from: 1, into: 2 } });
     });
 
     test('runs a schedule now, and undoes its deletion', async () => {
@@ -87,7 +87,7 @@ describe('The web UI', () => {
       await dialog.getByLabel('contact').fill('7');
       await dialog.getByRole('button', { name: 'Run', exact: true }).click();
       await page.getByText('Started crm.sync_contact').waitFor();
-      assert.deepEqual(fixture.calls.at(-1).body, { task: 'crm.sync_contact', input: { contact: 7, force: false, fields: ['email'] } });
+      assert.deepEqual(fixture.lastChange().body, { task: 'crm.sync_contact', input: { contact: 7, force: false, fields: ['email'] } });
     });
 
     test('uploads a file', async () => {
@@ -147,7 +147,7 @@ describe('The web UI', () => {
       await row('limits').waitFor({ state: 'detached' });
       await page.getByRole('status').filter({ hasText: 'Deleted limits' }).getByRole('button', { name: 'Undo' }).last().click();
       await row('limits').waitFor();
-      assert.deepEqual(fixture.calls.at(-1).body.value, { rows: 1000, days: 30 });
+      assert.deepEqual(fixture.lastChange().body.value, { rows: 1000, days: 30 });
     });
 
     test('send a test event to a webhook and show its delivery', async () => {
@@ -162,7 +162,7 @@ describe('The web UI', () => {
       await go('settings/routes');
       await page.getByRole('button', { name: 'Actions of mail.*' }).click();
       await page.getByRole('menuitem', { name: 'Move up' }).click();
-      await until('the new order', () => fixture.calls.at(-1).body?.routes?.[0].match === 'mail.*');
+      await until('the new order', () => fixture.lastChange().body?.routes?.[0].match === 'mail.*');
     });
 
     test('create a token and show it once', async () => {
@@ -176,7 +176,7 @@ describe('The web UI', () => {
       await dialog.getByRole('button', { name: 'Create' }).click();
       const shown = await page.getByText(/^wrt_/).textContent();
       assert.match(shown, /^wrt_[\w-]{44}$/);
-      assert.deepEqual(fixture.calls.at(-1).body, { token: shown, name: 'backup', role: 'operator', namespaces: ['default'], expires: '90d' });
+      assert.deepEqual(fixture.lastChange().body, { token: shown, name: 'backup', role: 'operator', namespaces: ['default'], expires: '90d' });
       await page.getByRole('button', { name: 'Done' }).click();
       await row('backup').getByText('Operator').waitFor();
       assert.equal(await page.getByText(/^wrt_/).count(), 0);
@@ -192,7 +192,7 @@ describe('The web UI', () => {
       await page.getByRole('menuitem', { name: 'Replace' }).click();
       await page.getByRole('dialog').getByRole('button', { name: 'Replace the token' }).click();
       const shown = await page.getByText(/^wrt_/).textContent();
-      assert.equal(fixture.calls.at(-1).body.token, shown);
+      assert.equal(fixture.lastChange().body.token, shown);
       await page.getByRole('button', { name: 'Done' }).click();
     });
 

@@ -8,8 +8,9 @@ import { about, count } from '../src/base/format.js';
 import { pack } from '../src/code/pack.js';
 import { axisOf } from '../src/run/axis.js';
 import { timelineOf } from '../src/run/timeline.js';
-import { byDate, level, usual } from '../src/workflows/dates.js';
+import { byDate, level, took, usual } from '../src/workflows/dates.js';
 import { layered } from '../src/workflows/layers.js';
+import { monthsOf } from '../src/workflows/month.js';
 import { planOf } from '../src/workflows/plan.js';
 import { trendsOf } from '../src/workflows/trends.js';
 import { yamlOf } from '../src/workflows/yaml.js';
@@ -129,4 +130,16 @@ test('numbers look like those of Intl, which is too slow for the first view', ()
 test('a short text file is a download, but a hash is not', () => {
   assert.equal(fileOf(Buffer.from('name,total\nMüller,5.62\n').toString('base64')).extension, 'txt');
   assert.equal(fileOf('d41d8cd98f00b204e9800998ecf8427e'), undefined);
+});
+
+test('a run is in the month and the year of its own time zone', () => {
+  const dates = ['2025-12-31T11:30Z', '2026-01-31T11:30Z'].map((at) => ({ at: Date.parse(at) }));
+  const months = monthsOf(dates, (at) => new Date(at).toLocaleDateString('sv', { timeZone: 'Pacific/Auckland' }));
+  assert.deepEqual(months.map((m) => m.days.filter((d) => d?.dates.length).map((d) => [d.key, d.number])), [[['2026-02-01', 1]], [['2026-01-01', 1]]]);
+});
+
+test('a retried run counts from its creation, and is not a usual one', () => {
+  const run = { state: 'success', created_at: '2026-01-01T00:00:00Z', started_at: '2026-01-01T00:00:30Z', finished_at: '2026-01-01T00:00:34Z' };
+  const cleared = { ...run, cleared: true };
+  assert.deepEqual([took(run), took(cleared), usual([run, cleared])], [4000, 34_000, 4000]);
 });

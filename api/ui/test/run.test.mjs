@@ -61,7 +61,7 @@ describe('A run', () => {
     await dialog.getByText(/windrow run retry \w+/).waitFor();
     await dialog.getByRole('button', { name: 'Retry' }).click();
     await page.getByText('Retried 5 steps').waitFor();
-    assert.deepEqual(fixture.calls.at(-1).body, { failed_only: true });
+    assert.deepEqual(fixture.lastChange().body, { failed_only: true });
   });
 
   test('runs one node again, with or without those after it', async () => {
@@ -76,7 +76,7 @@ describe('A run', () => {
     await node().getByRole('button', { name: 'Actions of the step' }).click();
     await page.getByRole('menuitem', { name: 'Mark as succeeded' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Mark' }).click();
-    await until('the request', () => fixture.calls.at(-1).path.endsWith('/tasks/check/mark'));
+    await until('the request', () => fixture.lastChange().path.endsWith('/tasks/check/mark'));
   });
 
   test('runs again with other parameters', async () => {
@@ -87,7 +87,7 @@ describe('A run', () => {
     await dialog.getByLabel('full').check();
     await dialog.getByRole('button', { name: 'Run', exact: true }).click();
     await page.getByText('Started nightly-warehouse').waitFor();
-    const { body } = fixture.calls.at(-1);
+    const { body } = fixture.lastChange();
     assert.deepEqual([body.rerun_of, body.params.full], [failed, true]);
   });
 
@@ -97,7 +97,7 @@ describe('A run', () => {
     await page.getByText('Waits for approval in approve').waitFor();
     await page.getByRole('form', { name: /Refund/ }).getByRole('button', { name: 'Reject' }).click();
     await page.getByText(/^Rejected: Refund/).waitFor();
-    assert.deepEqual(fixture.calls.at(-1).query, { approved: 'false' });
+    assert.deepEqual(fixture.lastChange().query, { approved: 'false' });
     await page.getByRole('button', { name: 'Cancel', exact: true }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Cancel the run' }).click();
     await page.getByRole('heading', { name: /^Cancelled after/ }).waitFor();

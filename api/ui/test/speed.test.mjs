@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { loadavg } from 'node:os';
 import { after, before, describe, test } from 'node:test';
-import { newContext } from './browser.mjs';
+import { newContext, withoutTimers } from './browser.mjs';
 import { startNode, until } from './node.mjs';
 
 const REPEATS = Number(process.env.WINDROW_REPEATS ?? 7);
@@ -39,6 +39,7 @@ async function weigh(origin) {
   devtools.on('Network.loadingFinished', ({ requestId, encodedDataLength }) => {
     if (files.has(requestId)) total += encodedDataLength;
   });
+  await withoutTimers(page, 1500); // then the scripts of other places load, which a slow machine would count
   await page.goto(origin);
   await page.getByText('Run your first task').waitFor();
   await context.close();

@@ -6,6 +6,7 @@ import { startFixture } from './fixture.mjs';
 import { until } from './node.mjs';
 
 const rows = (page) => page.getByRole('grid').getByRole('row');
+const onlyFailed = (page) => rows(page).evaluateAll((all) => all.length && all.every((r) => r.querySelector('.state').textContent === 'Failed'));
 
 describe('Tasks', () => {
   let fixture;
@@ -28,7 +29,7 @@ describe('Tasks', () => {
     const { page } = view;
     await rows(page).filter({ hasText: 'Waits for the rate limit' }).first().waitFor();
     await page.getByRole('navigation', { name: 'State' }).getByRole('link', { name: 'Failed' }).click();
-    await until('only failed ones', async () => (await rows(page).getByText('Failed', { exact: true }).count()) === (await rows(page).count()));
+    await until('only failed ones', () => onlyFailed(page));
     await rows(page).filter({ hasText: 'mailbox unavailable' }).first().waitFor();
   });
 
@@ -47,7 +48,7 @@ describe('Tasks', () => {
   test('are retried as a selection', async () => {
     const { page } = view;
     await page.getByRole('navigation', { name: 'State' }).getByRole('link', { name: 'Failed' }).click();
-    await until('only failed ones', async () => (await rows(page).getByText('Failed', { exact: true }).count()) === (await rows(page).count()));
+    await until('only failed ones', () => onlyFailed(page));
     await rows(page).nth(0).hover();
     await rows(page).nth(0).getByRole('checkbox').click();
     await rows(page).nth(2).hover();
@@ -55,7 +56,7 @@ describe('Tasks', () => {
     await page.getByRole('toolbar').getByRole('button', { name: 'Retry 3' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Retry' }).click();
     await page.getByText('Retried 3 tasks').waitFor();
-    assert.equal(fixture.calls.at(-1).body.ids.length, 3);
+    assert.equal(fixture.lastChange().body.ids.length, 3);
   });
 
   test('are retried as a filter', async () => {
@@ -66,7 +67,7 @@ describe('Tasks', () => {
     assert.match(await dialog.textContent(), /windrow task retry --since 1h --label team=sales/);
     await dialog.getByRole('button', { name: 'Retry' }).click();
     await page.getByText('Retried 96 tasks').waitFor();
-    assert.deepEqual(fixture.calls.at(-1).body, { since: '1h', labels: { team: 'sales' } });
+    assert.deepEqual(fixture.lastChange().body, { since: '1h', labels: { team: 'sales' } });
   });
 
   test('link to their trace', async () => {
@@ -85,7 +86,7 @@ describe('Tasks', () => {
     await until('the second one', async () => page.url().includes(second.slice(2)));
     await panel.getByRole('button', { name: 'Retry' }).click();
     await page.getByText(/^Retried .* as /).waitFor();
-    assert.equal(fixture.calls.at(-1).path, `/v1/tasks/${second.slice(2)}/retry`);
+    assert.equal(fixture.lastChange().path, `/v1/tasks/${second.slice(2)}/retry`);
     await page.keyboard.press('Escape');
     await panel.waitFor({ state: 'detached' });
     assert.deepEqual(view.faults, []);

@@ -46,7 +46,7 @@ describe('Workflows', () => {
     await dialog.getByText(/windrow workflow run nightly-warehouse --params '.*"region":"us"/).waitFor();
     await dialog.getByRole('button', { name: 'Run', exact: true }).click();
     await page.getByText('Started nightly-warehouse').waitFor();
-    assert.equal(fixture.calls.at(-1).body.params.region, 'us');
+    assert.equal(fixture.lastChange().body.params.region, 'us');
     await page.goto(`${fixture.origin}/#/workflows`);
   });
 
@@ -68,7 +68,7 @@ describe('Workflows', () => {
     await dialog.getByText(/^Valid: /).waitFor();
     await dialog.getByRole('button', { name: 'Create' }).click();
     await page.getByText('Saved hello as version 1').waitFor();
-    assert.match(fixture.calls.at(-1).body, /^description: /);
+    assert.match(fixture.lastChange().body, /^description: /);
   });
 
   test('show the newest date on the right, and open its nodes with the keyboard', async () => {
@@ -96,7 +96,7 @@ describe('Workflows', () => {
     await dialog.getByText('windrow workflow backfill nightly-warehouse --from 2026-12-01 --to 2026-12-03 --max-active-runs 3').waitFor();
     await dialog.getByRole('button', { name: 'Start 3 runs' }).click();
     await page.getByText('Backfilling 3 dates').waitFor();
-    assert.equal(fixture.calls.at(-1).body.dry_run, undefined);
+    assert.equal(fixture.lastChange().body.start, '2026-12-01');
   });
 
   test('change their schedule after a look at the next times', async () => {
@@ -105,8 +105,8 @@ describe('Workflows', () => {
     await until('a preview', async () => fixture.calls.at(-1).body.cron === '0 9 * * mon-fri');
     await page.getByRole('button', { name: 'Save schedule' }).click();
     await page.getByText('Saved the schedule as version 4').waitFor();
-    assert.deepEqual(fixture.calls.at(-1).body.schedule, { cron: '0 9 * * mon-fri', timezone: 'Europe/Berlin' });
-    assert.ok(fixture.calls.at(-1).body.tasks.orders, 'the rest of the definition stays');
+    assert.deepEqual(fixture.lastChange().body.schedule, { cron: '0 9 * * mon-fri', timezone: 'Europe/Berlin' });
+    assert.ok(fixture.lastChange().body.tasks.orders, 'the rest of the definition stays');
     assert.deepEqual(view.faults, []);
   });
 });

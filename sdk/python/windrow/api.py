@@ -442,6 +442,10 @@ class Run(_Run, total=False):
     """backfill that the run belongs to"""
     late: bool
     """the run has missed its deadline"""
+    timezone: str
+    """of the workflow's current schedule; the default is UTC"""
+    cleared: bool
+    """steps were retried or marked; if the run had ended, it has started again"""
     events: list[RunEvent]
     """`events` lists the asset events that triggered the run, oldest first."""
     upstream: dict[str, list[str]]
@@ -644,6 +648,9 @@ class Task(_Task, total=False):
     retried_as: str
     dismissed: bool
     """a person has dismissed the failure"""
+    workflow_run: str
+    """`workflow_run` and `node` name the step to which a failed task belongs. Lists omit them."""
+    node: str
     unique_key: str
     debounce_key: str
     """set while a newer call can replace this one"""

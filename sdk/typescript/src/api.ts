@@ -601,6 +601,8 @@ export interface FailureGroup {
   run_id?: string;
   /** of that run */
   logical_date?: Time;
+  /** of the workflow's schedule; the default is UTC */
+  timezone?: string;
 }
 
 /** Finding is a problem of a node or of the whole cluster. */
@@ -961,6 +963,8 @@ export interface OpenApproval {
   subject: string;
   /** of the run */
   logical_date?: Time;
+  /** of the workflow's schedule; the default is UTC */
+  timezone?: string;
   /** `approval` is the approval request: subject, form, default and assignees. */
   approval?: unknown;
   since?: Time;
@@ -1282,6 +1286,10 @@ export interface Run {
   backfill?: string;
   /** the run has missed its deadline */
   late?: boolean;
+  /** of the workflow's current schedule; the default is UTC */
+  timezone?: string;
+  /** steps were retried or marked; if the run had ended, it has started again */
+  cleared?: boolean;
   /** `events` lists the asset events that triggered the run, oldest first. */
   events?: RunEvent[];
   /** `upstream` lists the upstream steps of each step that has some, by name. A run with more than 1,000 tasks omits it. */
@@ -1957,6 +1965,9 @@ export interface Task {
   retried_as?: string;
   /** a person has dismissed the failure */
   dismissed?: boolean;
+  /** `workflow_run` and `node` name the step to which a failed task belongs. Lists omit them. */
+  workflow_run?: string;
+  node?: string;
   unique_key?: string;
   /** set while a newer call can replace this one */
   debounce_key?: string;

@@ -21,6 +21,9 @@ const STATES = {
   skipped: text('waiting', 'Skipped'),
   removed: text('waiting', 'Removed'),
   asks: text('asks', 'Needs you'),
+  approved: text('success', 'Approved'),
+  rejected: text('retry', 'Rejected'),
+  answered: text('waiting', 'Answered'),
   paused: text('retry', 'Paused'),
   // workers and servers
   ready: text('success', 'Ready'),
@@ -50,3 +53,24 @@ const RUN_FINAL = new Set(['success', 'failed', 'cancelled']);
 export const ended = (state) => TASK_FINAL.has(state);
 export const running = (state) => TASK_RUNS.has(state);
 export const runEnded = (state) => RUN_FINAL.has(state);
+
+/**
+ * shownState returns the state to show for a task or step. To the API, an approval
+ * succeeds with any answer. Lists of tasks do not contain the answer.
+ */
+export function shownState(t) {
+  if (t.approval) return 'asks';
+  if (t.task !== 'windrow.approve') return t.state;
+  if (t.state === 'skipped' && t.error?.reason === 'rejected') return 'rejected';
+  if (t.state !== 'success' || t.result === null) return t.state;
+  return t.result?.approved === true ? 'approved' : t.result?.approved === false ? 'rejected' : 'answered';
+}
+
+/** retried reports whether a failed task has run again, alone or with its map. */
+export const retried = (t) => Boolean(t.retried_as);
+
+/** codeless reports whether a task is a step that runs nothing in a sandbox, such as a map. */
+export const codeless = (t) => t.module === 'windrow' && !t.version;
+
+/** counted is false for a step without code that has succeeded, or only repeats the failure of an item. */
+export const counted = (t) => !codeless(t) || !['success', 'failure'].includes(t.state) || (t.state === 'failure' && t.error?.type !== 'dependency');

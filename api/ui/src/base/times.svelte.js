@@ -70,8 +70,11 @@ class Times {
   /** day formats a date, such as Thu 24 Dec. */
   day = (time) => this.#formats('day', time).replaceAll(',', '');
 
-  /** date formats the date of a run, such as Thu 24 Dec, 02:00 CET. Its tasks may see it in another time zone. */
+  /** date formats a time with its day and zone, such as Thu 24 Dec, 02:00 CET. */
   date = (time) => `${this.day(time)}, ${this.clock(time)} ${this.zoneAt(time)}`;
+
+  /** runDate formats the date of a run in the time zone of its schedule, because the viewer can have another day. */
+  runDate = (run) => (run.logical_date ? inZone(run.timezone).date(run.logical_date) : this.date(run.created_at));
 
   /** zoneAt returns the short name of the time zone. */
   zoneAt = (time) => (this.zone || new Date(time).getTimezoneOffset() ? this.exact(time).split(' ').at(-1) : 'UTC');
@@ -111,6 +114,7 @@ const FORMATS = {
   clock: CLOCK,
   day: { weekday: 'short', day: 'numeric', month: 'short' },
   date: { day: 'numeric', month: 'short' },
+  numbers: { day: '2-digit', month: '2-digit', year: 'numeric' },
   exact: { weekday: 'short', day: 'numeric', month: 'short', year: 'numeric', ...CLOCK, second: '2-digit', timeZoneName: 'short' },
 };
 
@@ -135,6 +139,17 @@ function formats(timeZone) {
     if (!timeZone && OWN[name]) return OWN[name](t);
     return (made[name] ??= new Intl.DateTimeFormat('en-GB', { timeZone, ...FORMATS[name] })).format(t);
   };
+}
+
+const zones = {};
+
+/** inZone returns formats like those of times for the time zone of a schedule. iso returns a day such as 2026-12-24. */
+export function inZone(zone) {
+  const format = (zones[zone || 'UTC'] ??= formats(zone || 'UTC'));
+  const [clock, exact] = ['clock', 'exact'].map((name) => (time) => format(name, time));
+  const day = (time) => format('day', time).replaceAll(',', '');
+  const date = (time) => `${day(time)}, ${clock(time)} ${exact(time).split(' ').at(-1)}`;
+  return { name: zone || 'UTC', clock, exact, day, date, iso: (time) => format('numbers', time).split('/').reverse().join('-') };
 }
 
 export const times = new Times();

@@ -39,7 +39,7 @@
     <dd>{count(schedule.fired)} started{#if schedule.skipped}, {count(schedule.skipped)} skipped because an earlier one was running{/if}{#if schedule.missed}, {count(schedule.missed)} missed while the cluster was down{/if}{#if schedule.failed}, {count(schedule.failed)} could not start{/if}</dd>
   </dl>
   <Section title="Next times">
-    <ol>{#each schedule.paused ? [] : (schedule.next_fires ?? []) as t (t)}<li><span>{times.day(t)}, {times.clock(t)}</span><span class="soft"><Time at={t} /></span></li>{:else}<li class="soft">{schedule.paused ? 'It is paused.' : 'It has no further times.'}</li>{/each}</ol>
+    <ol>{#each schedule.paused ? [] : (schedule.next_fires ?? []) as t (t)}<li><span>{times.date(t)}</span><span class="soft"><Time at={t} /></span></li>{:else}<li class="soft">{schedule.paused ? 'It is paused.' : 'It has no further times.'}</li>{/each}</ol>
   </Section>
   <Section title="Last runs">
     <ol>

@@ -23,7 +23,7 @@
       {#if capacity.workers.data && capacity.queues.data}
         <dl>
           <div><dt>Busy slots</dt><dd>{count(capacity.busy)}{' '}<span>of {count(capacity.slots)}</span></dd></div>
-          <div><dt>Waiting tasks</dt><dd><a class="quiet" href={route.href('tasks', '', { state: 'pending,retry' })}>{count(capacity.waiting)}</a></dd></div>
+          <div><dt>Ready to start</dt><dd><a class="quiet" href={route.href('tasks', '', { state: 'pending,retry' })}>{count(capacity.waiting)}</a></dd></div>
           <div><dt>Longest wait</dt><dd>{capacity.oldest ? span(capacity.oldest * 1000) : '–'}</dd></div>
           <div><dt>Workers</dt><dd>{count(capacity.alive.length)}</dd></div>
         </dl>

@@ -28,14 +28,14 @@
 <Section title="Queues" count={queues?.length}>
   {#if queues?.length}
     <table class="cards">
-      <thead><tr><th>Queue</th><th>Waiting</th><th class="n">Running</th><th class="spare">Arrived and finished, last hour</th><th class="n">Per minute</th><th class="n">Trend</th><th class="n">Dead letters</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr></thead>
+      <thead><tr><th>Queue</th><th>Ready</th><th class="n">Running</th><th class="spare">Arrived and finished, last hour</th><th class="n">Per minute</th><th class="n">Trend</th><th class="n">Dead letters</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr></thead>
       <tbody>
         {#each queues as q (q.name)}
           {@const flow = capacity.flows.get(q.name)}
           {@const empty = clears(q, flow)}
           <tr aria-current={route.id === q.name ? 'true' : undefined}>
             <td><a class="quiet name" href={route.href('capacity', q.name)}>{q.name}</a>{#if q.paused}<span class="tag t-retry">Paused</span>{/if}{#if q.rate_limit}<span class="tag">{q.rate_limit}</span>{/if}</td>
-            <td data-label="Waiting">
+            <td data-label="Ready">
               <a class="quiet backlog" href={route.href('tasks', '', { queue: q.name, state: 'pending,retry' })}>
                 <b>{about(q.pending)}</b><span><i style:width="{(q.pending / most) * 100}%"></i></span>
               </a>

@@ -26,7 +26,7 @@
           <a class="count" href={list(f)} aria-label="{many(f.count, 'failure')} of {name(f)}">{about(f.count)}</a>
           <div class="text">
             <a class="quiet cause" href={example(f)}>{errorText(f.error)}</a>
-            <p class="soft small cut"><span class="task">{name(f)}</span>{place(f, (at) => times.date(at))} · <Time at={f.last_at} /></p>
+            <p class="soft small cut"><span class="task">{name(f)}</span>{place(f, () => times.runDate(f))} · <Time at={f.last_at} /></p>
           </div>
           <div class="actions">
             {#if f.retryable}

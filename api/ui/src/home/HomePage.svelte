@@ -24,7 +24,7 @@
   // The chart must agree with the sentence above it.
   $effect(() => {
     const ended = now?.ended;
-    untrack(() => history.all && ended && ['success', 'failure'].some((state) => ended[state] !== (history.total[state] ?? 0)) && history.refresh());
+    untrack(() => history.all && ended && ['success', 'failure', 'revoked'].some((state) => ended[state] !== (history.total[state] ?? 0)) && history.refresh());
   });
 </script>
 
@@ -37,7 +37,7 @@
     {#if unused}
       <Start />
     {:else}
-      <Outcomes {history} />
+      <Outcomes {history} ended={now.ended} />
       <div class="lists">
         <div>
           <Failures failures={now.failures} truncated={now.failures_truncated} />

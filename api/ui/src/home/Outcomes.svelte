@@ -5,15 +5,15 @@
   import { times } from '../base/times.svelte.js';
 
   // The finished tasks over time. Dragging over a peak shows only that time in
-  // all lists.
-  let { history } = $props();
+  // all lists. ended has the same numbers as the sentence above the chart.
+  let { history, ended } = $props();
 
   const STATES = [
     ['Failed', 'failure', 'failure'],
     ['Revoked', 'waiting', 'revoked'],
     ['Succeeded', 'success', 'success'],
   ];
-  const series = $derived(history.all && STATES.map(([name, tone, key]) => ({ name, tone, values: history.column(key), sum: about(history.total[key] ?? 0) })).filter((s) => s.tone !== 'waiting' || history.total.revoked));
+  const series = $derived(history.all && STATES.map(([name, tone, key]) => ({ name, tone, values: history.column(key), sum: about(ended[key]) })).filter((s) => s.tone !== 'waiting' || ended.revoked));
 </script>
 
 <div>

@@ -19,7 +19,7 @@
   <div>
     <Chart title="Waiting time" at={history.at} series={lines('wait_ms')} format={span} {onselect} />
     <Chart title="Run time" at={history.at} series={lines('run_ms')} format={span} {onselect} />
-    <Chart title="Busy slots" at={history.at} series={[{ name: 'at most', tone: 'success', values: history.slots, sum: most }]} format={slots} {onselect} />
+    <Chart title="Busy slots" at={history.at} series={[{ name: 'highest average', tone: 'success', values: history.slots, sum: most }]} format={slots} {onselect} />
   </div>
 {/if}
 

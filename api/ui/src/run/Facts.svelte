@@ -4,7 +4,7 @@
   import Copy from '../base/Copy.svelte';
   import { count, span } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
-  import { times } from '../base/times.svelte.js';
+  import { inZone, times } from '../base/times.svelte.js';
   import { toasts } from '../base/toasts.svelte.js';
   import TraceLink from '../base/TraceLink.svelte';
   import Value from '../base/Value.svelte';
@@ -30,15 +30,16 @@
   }
 
   const STARTED = { manual: 'Manually', scheduled: 'By its schedule', backfill: 'By a backfill', child: 'By another task', asset: 'By an asset event' };
+  const zone = $derived(inZone(run.timezone));
   const facts = $derived(
     [
       ['Started', run.started_by ? `By ${run.started_by}` : (STARTED[run.type] ?? run.type)],
-      ['Logical date', times.exact(run.logical_date)],
-      ['Data interval', run.data_interval_end > run.data_interval_start && `${times.at(run.data_interval_start)} to ${times.at(run.data_interval_end)}`],
+      ['Logical date', run.logical_date && zone.exact(run.logical_date)],
+      ['Data interval', run.data_interval_end > run.data_interval_start && `${zone.date(run.data_interval_start)} to ${zone.date(run.data_interval_end)}`],
       ['Created', times.exact(run.created_at)],
       ['Finished', times.exact(run.finished_at)],
-      ['Waited in the queue', run.started_at && span(new Date(run.started_at) - new Date(run.created_at))],
-      ['Tasks', count(run.task_count)],
+      ['Waited in the queue', !run.cleared && run.started_at && span(new Date(run.started_at) - new Date(run.created_at))],
+      [run.workflow ? 'Steps' : 'Tasks', count(run.task_count)],
       ['Labels', run.labels && Object.entries(run.labels).map(([k, v]) => `${k}=${v}`).join(', ')],
       ['Kept until', times.exact(run.removed_at)],
     ].filter(([, v]) => v),

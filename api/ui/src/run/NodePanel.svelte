@@ -12,7 +12,7 @@
   import Panel from '../base/Panel.svelte';
   import { route } from '../base/route.svelte.js';
   import State from '../base/State.svelte';
-  import { ended } from '../base/states.js';
+  import { ended, shownState } from '../base/states.js';
   import { Stream } from '../base/stream.svelte.js';
   import Time from '../base/Time.svelte';
   import { toasts } from '../base/toasts.svelte.js';
@@ -64,7 +64,7 @@
 
   function answered(verb) {
     toasts.show(`${verb}: ${node.approval?.subject || name}`);
-    overview.touch();
+    overview.refresh();
     touch();
   }
 
@@ -85,7 +85,7 @@
   {/if}
 {/snippet}
 
-<Panel label="Step" title={name} subtitle={node?.task?.startsWith('windrow.') ? '' : (node?.task ?? '')} state={asks ? 'asks' : node?.state} {onclose}>
+<Panel label="Step" title={name} subtitle={node?.task?.startsWith('windrow.') ? '' : (node?.task ?? '')} state={asks ? 'asks' : node && shownState(node)} {onclose}>
   {#snippet actions()}
     {#if node?.state === 'failure'}<button class="small" onclick={() => onagain(name)}><Again size={14} />Retry</button>{/if}
     <Menu label="Actions of the step" items={menu} />
@@ -113,7 +113,7 @@
       {/if}
       {#if node.earlier?.length}
         <dt>Earlier</dt>
-        <dd class="earlier">{#each node.earlier as t (t.id)}<a class="quiet" href={route.href('tasks', t.id)}><State state={t.state} /> <Time at={t.finished_at ?? t.created_at} /></a>{/each}</dd>
+        <dd class="earlier">{#each node.earlier as t (t.id)}<a class="quiet" href={route.href('tasks', t.id)}><State state={shownState(t)} /> <Time at={t.finished_at ?? t.created_at} /></a>{/each}</dd>
       {/if}
     </dl>
   {/if}

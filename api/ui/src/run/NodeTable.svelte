@@ -13,7 +13,7 @@
   let by = $state('');
 
   const took = (r) => (r.to ? r.to - r.from : -1);
-  const ORDERS = { took: (a, b) => took(b) - took(a), node: (a, b) => a.node.localeCompare(b.node), state: (a, b) => a.state.localeCompare(b.state) };
+  const ORDERS = { took: (a, b) => took(b) - took(a), node: (a, b) => a.node.localeCompare(b.node), state: (a, b) => a.shown.localeCompare(b.shown) };
   const sorted = $derived(by ? rows.toSorted(ORDERS[by]) : rows);
 
   function outcome(r) {
@@ -37,7 +37,7 @@
     {#each sorted.slice(0, want) as r (r.node)}
       <tr aria-current={r.node === node ? 'true' : undefined}>
         <td><a class="quiet" href={href(r)}>{r.node}</a>{#if bundles?.get(r.node)?.count}<span class="tag">×{count(bundles.get(r.node).count)}</span>{/if}{#if r.callback}<span class="tag">callback</span>{/if}</td>
-        <td data-label="State"><State state={r.approval ? 'asks' : r.state} /></td>
+        <td data-label="State"><State state={r.shown} /></td>
         <td class="soft" data-label="Task">{r.task?.startsWith('windrow.') ? r.task.slice('windrow.'.length) : r.task}</td>
         <td class="soft" data-label="Started" title={times.exact(r.from)}>{r.from === undefined ? '' : r.from > start ? `+${span(r.from - start)}` : '0 s'}</td>
         <td class="n" data-label="Duration">{tookText(r)}</td>

@@ -21,8 +21,8 @@
 
   const run = $derived(view.run);
   const only = $derived(route.query.only);
-  const states = $derived([...Map.groupBy(timeline.rows, (r) => r.state)].map(([state, rows]) => ({ state, count: rows.length })));
-  const rows = $derived(timeline.rows.filter((r) => (!only || r.state === only) && r.node.toLowerCase().includes(search.toLowerCase())));
+  const states = $derived([...Map.groupBy(timeline.rows, (r) => r.shown)].map(([state, rows]) => ({ state, count: rows.length })));
+  const rows = $derived(timeline.rows.filter((r) => (!only || r.shown === only) && r.node.toLowerCase().includes(search.toLowerCase())));
   const href = (r) => (run.workflow ? route.href('runs', run.id, { node: r.node }) : route.href('tasks', r.task_id));
 
   // The workflow can be deleted while its runs are kept.

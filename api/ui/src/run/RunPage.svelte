@@ -80,7 +80,7 @@
           <nav aria-label="Path">
             {#if run.workflow}<a href={route.href('workflows', run.workflow)}>{run.workflow}</a>{:else if run.parent_run}<a href={route.href('runs', run.parent_run, { node: run.parent_node })}>Step {run.parent_node}</a>{:else}<a href={route.href('runs')}>Runs</a>{/if}
             <span aria-hidden="true">/</span>
-            <span {@attach times.hint(run.logical_date ?? run.created_at)}>{times.date(run.logical_date ?? run.created_at)}</span>
+            <span {@attach times.hint(run.logical_date ?? run.created_at)}>{times.runDate(run)}</span>
             {#if run.type && run.type !== 'scheduled'}<span class="tag">{run.type}</span>{/if}
             {#if run.late}<span class="tag t-retry">Late</span>{/if}
           </nav>
@@ -106,7 +106,7 @@
           <Nodes {view} {timeline} {shown} />
         {/if}
       {:else if view.fault}
-        <h1>This run does not exist</h1>
+        <h1>This run {view.missing ? 'does not exist' : 'could not be loaded'}</h1>
         <p class="fault" role="alert">{view.fault}</p>
         <p><a class="button" href={route.href('runs')}>All runs</a></p>
       {:else}

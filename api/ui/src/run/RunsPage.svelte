@@ -28,7 +28,9 @@
   const set = (change) => route.go('runs', '', change, true);
 
   $effect(() => {
-    const query = { ...times.query, ...filter, top_level: parts ? undefined : true };
+    // Other pages count unfinished runs of any age.
+    const anyAge = filter.state && !runEnded(filter.state) && !route.query.range && !route.query.since;
+    const query = { ...(!anyAge && times.query), ...filter, top_level: parts ? undefined : true };
     route.namespace, client.token;
     if (route.id) return undefined;
     untrack(() => runs.show(query));
@@ -64,16 +66,16 @@
     {#if runs.fault}<p class="fault" role="alert">{runs.fault}</p>{/if}
     {#if runs.items.length}
       <table class="cards">
-        <thead><tr><th>Run</th><th>State</th><th>Date</th><th class="n">Duration</th><th>Reason</th><th>Started</th></tr></thead>
+        <thead><tr><th>Run</th><th>State</th><th>Date</th><th class="n">Duration</th><th>Reason</th><th>Created</th></tr></thead>
         <tbody>
           {#each runs.items as r (r.id)}
             <tr>
-              <td class="name"><a class="quiet" href={route.href('runs', r.id)}>{name(r)}</a>{#if origin(r)}<span class="tag">{origin(r)}</span>{/if}</td>
+              <td class="name"><a class="quiet" href={route.href('runs', r.id)}>{name(r)}</a>{#if origin(r)}<span class="tag">{origin(r)}</span>{/if}{#if r.cleared}<span class="tag">retried or marked</span>{/if}</td>
               <td data-label="State"><State state={r.paused && !runEnded(r.state) ? 'paused' : r.state} /></td>
-              <td class="soft" data-label="Date">{r.logical_date ? times.date(r.logical_date) : ''}</td>
+              <td class="soft" data-label="Date">{r.logical_date ? times.runDate(r) : ''}</td>
               <td class="n soft" data-label="Duration">{r.state === 'queued' ? '' : span(took(r, times.now))}</td>
               <td class="reason" data-label="Reason"><span class="cut" title={reason(r)}>{reason(r)}</span></td>
-              <td class="soft" data-label="Started"><Time at={r.created_at} /></td>
+              <td class="soft" data-label="Created"><Time at={r.created_at} /></td>
             </tr>
           {/each}
         </tbody>

@@ -38,7 +38,7 @@
   const free = (t) => !axis.breaks.some((b) => Math.abs(b.x - t.x) * width < 60);
   const percent = (x) => `${(x * 100).toFixed(3)}%`;
   const wide = (from, to) => percent(Math.max(0, axis.at(to) - axis.at(from)));
-  const unseen = (r) => [label(r.approval ? 'asks' : r.state), r.critical && 'on the critical path'].filter(Boolean).join(', ');
+  const unseen = (r) => [label(r.shown), r.critical && 'on the critical path'].filter(Boolean).join(', ');
 
   const byStart = (a, b) => a.from - b.from;
 
@@ -72,12 +72,13 @@
       </div>
       {#each seen as r, i (r.node)}
         {@const bundle = bundles?.get(r.node)}
-        <a class="row t-{r.idle && r.state !== 'skipped' ? 'asks' : tone(r.state)}" href={href(r)} aria-current={r.node === node ? 'true' : undefined} style:height="{ROW}px" style:transform="translateY({(first + i) * ROW}px)">
+        <a class="row t-{r.idle && ['deferred', 'success'].includes(r.shown) ? 'asks' : tone(r.shown)}" href={href(r)} aria-current={r.node === node ? 'true' : undefined} style:height="{ROW}px" style:transform="translateY({(first + i) * ROW}px)">
           <span class="name">
-            <i class="dot t-{tone(r.approval ? 'asks' : r.state)}" class:hollow={!r.from}></i><b class="cut" class:critical={r.critical} title={r.node}>{r.node}</b>
+            <i class="dot t-{tone(r.shown)}" class:hollow={!r.from}></i><b class="cut" class:critical={r.critical} title={r.node}>{r.node}</b>
             <span class="unseen">{unseen(r)}</span>
             {#if bundle?.count}<span class="tag">×{count(bundle.count)}</span>{/if}
-            {#if r.attempt > 1}<span class="tag" title="{r.attempt} attempts">{r.attempt} tries</span>{/if}
+            {#if r.attempt > 1}<span class="tag" title="The duration is that of this attempt">attempt {r.attempt}</span>{/if}
+            {#if r.shown !== r.state && !r.approval}<span class="tag t-{tone(r.shown)}" aria-hidden="true">{label(r.shown)}</span>{/if}
           </span>
           <span class="bars">
             {#if r.ready !== undefined && (r.from ?? timeline.end) > r.ready}
@@ -93,7 +94,7 @@
               {/if}
             {/if}
           </span>
-          <span class="took">{tookText(r) || label(r.state)}</span>
+          <span class="took">{tookText(r) || label(r.shown)}</span>
         </a>
       {/each}
     </div>

@@ -15,7 +15,7 @@ export const named = (nodes) => [...nodes.slice(0, NAMED), ...(nodes.length > NA
 
 function report(text, more) {
   toasts.show(text, more);
-  overview.touch();
+  overview.refresh();
 }
 
 /** retryFailed runs the failed steps of a run again, with all that depends on them. */

@@ -10,6 +10,7 @@ const MOST = 5000;
 // Number of maps whose items are read, and how many of them at a time.
 const MAPS = 24;
 const ABREAST = 3;
+const EVERY = 2000; // milliseconds
 
 /** RunView holds a run with its tasks, and follows it until it has ended. */
 export class RunView {
@@ -19,6 +20,10 @@ export class RunView {
   /** bundles holds the items of maps by the name of their step: {count, first, items: [{state, from, to}]}. */
   bundles = new SvelteMap();
   fault = $state('');
+  /** missing is true if the run does not exist. */
+  missing = $state(false);
+  #asked = 0; // number of requests
+  #shown = 0; // the request whose response is shown
   #id;
   #abort = new AbortController();
 
@@ -29,7 +34,10 @@ export class RunView {
   start() {
     this.touch();
     const off = new Stream({ run: this.#id }).on({ events: this.touch, reset: this.touch });
+    // The items of a map have no events in its run.
+    const timer = setInterval(() => [...this.bundles.values()].some((b) => !b.ended) && this.touch(), EVERY);
     return () => {
+      clearInterval(timer);
       off();
       this.#abort.abort();
     };
@@ -43,15 +51,18 @@ export class RunView {
   async #read() {
     const { signal } = this.#abort;
     if (signal.aborted) return;
+    const asked = ++this.#asked;
     try {
       const path = `runs/${encodeURIComponent(this.#id)}`;
       const { tasks, ...run } = await client.exact(path, {}, signal);
       const list = tasks ? Object.entries(tasks).map(([node, t]) => ({ node, ...t })) : await this.#long(path, signal);
-      if (signal.aborted) return;
+      if (signal.aborted || asked < this.#shown) return;
+      this.#shown = asked;
+      for (const t of list) if (this.bundles.get(t.node)?.of !== t.task_id) this.bundles.delete(t.node); // the step was retried
       [this.run, this.tasks, this.fault] = [run, list, ''];
       await this.#maps(signal);
     } catch (f) {
-      if (!signal.aborted) this.fault = f.message;
+      if (!signal.aborted) [this.fault, this.missing] = [f.message, f.status === 404];
     }
   }
 

@@ -1,7 +1,7 @@
 import { errorText, many, span } from '../base/format.js';
 import { waitText } from '../tasks/waits.js';
+import { took } from '../workflows/dates.js';
 
-const took = (r) => (r.finished_at ? span(new Date(r.finished_at) - new Date(r.started_at ?? r.created_at)) : '');
 const stop = (text) => (/[.!?]$/.test(text) ? text : `${text}.`);
 const list = (names) => (names.length > 3 ? `${names.slice(0, 2).join(', ')} and ${names.length - 2} others` : names.join(' and '));
 
@@ -10,18 +10,33 @@ const list = (names) => (names.length > 3 ? `${names.slice(0, 2).join(', ')} and
  * those of its timeline.
  */
 export function sentence(run, rows, now) {
-  const error = run.error && errorText(run.error);
+  const { text, reason } = outcome(run, rows, span(took(run, now)));
+  const rejected = rows.filter((r) => r.shown === 'rejected').map((r) => r.node);
+  return {
+    text: rejected.length ? `${text.replace(/^Succeeded in/, 'Finished in')}, rejected in ${list(rejected)}` : text,
+    reason: [reason, run.cleared && 'Steps were retried or marked, and the time counts from the creation of the run.'].filter(Boolean).join(' '),
+  };
+}
+
+function outcome(run, rows, time) {
   if (run.state === 'failed') {
     const node = run.failed_node ?? rows.find((r) => r.task_id === run.cause)?.node;
-    return { text: `Failed after ${took(run)}${node ? ` in ${node}` : ''}`, reason: error && stop(error) };
+    return { text: `Failed after ${time}${node ? ` in ${node}` : ''}`, reason: run.error && stop(errorText(run.error)) };
   }
   if (run.state === 'success') {
-    const slow = rows.filter((r) => r.to && !r.idle).sort((a, b) => b.to - b.from - (a.to - a.from))[0];
-    return { text: `Succeeded in ${took(run)}`, reason: rows.length > 2 && slow && `The slowest step was ${slow.node} with ${span(slow.to - slow.from)}.` };
+    const failed = rows.filter((r) => r.state === 'failure').map((r) => r.node);
+    // Only the times of last attempts are known, so a step with several can have been slower.
+    const slow = !rows.some((r) => r.attempt > 1) && rows.filter((r) => r.to).sort((a, b) => b.to - b.from - (a.to - a.from))[0];
+    return {
+      text: `Succeeded in ${time}${failed.length ? `, although ${list(failed)} failed` : ''}`,
+      reason: rows.length > 2 && slow && `The slowest step was ${slow.node}${slow.idle ? ', which waited' : ' with'} ${span(slow.to - slow.from)}.`,
+    };
   }
-  if (run.state === 'cancelled') return { text: `Cancelled after ${took(run)}` };
-  if (run.state === 'queued') return { text: 'Queued', reason: 'It starts when other runs of the workflow have finished.' };
-  return { text: `${run.paused ? 'Paused' : 'Running'} for ${span(now - new Date(run.started_at ?? run.created_at))}`, reason: activity(run, rows) };
+  if (run.state === 'cancelled') return { text: `Cancelled after ${time}` };
+  if (run.paused) return { text: 'Paused', reason: activity(run, rows) };
+  if (run.state !== 'queued') return { text: `Running for ${time}`, reason: activity(run, rows) };
+  const paused = rows.some((r) => r.waits_for === 'paused workflow');
+  return { text: 'Queued', reason: `It starts when ${paused ? `the ${run.backfill ? 'backfill or ' : ''}workflow is resumed` : 'other runs of the workflow have finished'}.` };
 }
 
 function activity(run, rows) {

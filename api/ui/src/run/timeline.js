@@ -1,4 +1,5 @@
 import { span } from '../base/format.js';
+import { shownState } from '../base/states.js';
 
 // When the nodes of a run waited and ran, and which of them decided how long it
 // took.
@@ -13,22 +14,24 @@ const ms = (time) => (time ? Date.parse(time) : undefined);
 
 /**
  * timelineOf returns {start, end, rows, path} for a run and the list of its
- * tasks. Each row is {node, state, task, ready, from, to, idle, critical}: it
+ * tasks. Each row is {node, state, shown, task, ready, from, to, idle, critical}: it
  * could start at ready, ran from from to to, and has no times if it did not run.
  * The rows are in the order of their start. path names the critical path.
  */
 export function timelineOf(run, tasks, now) {
-  const start = ms(run.started_at ?? run.created_at);
+  // A retry starts a finished run again, so steps can be older than its start.
+  const again = ms(run.started_at ?? run.created_at);
+  const start = run.cleared ? ms(run.created_at) : again;
   const byName = new Map(tasks.map((t) => [t.node, t]));
   const rows = tasks.map((t) => {
     const ups = (run.upstream?.[t.node] ?? []).map((n) => byName.get(n)).filter(Boolean);
     const open = ups.some((u) => !u.finished_at && !['skipped', 'upstream_failed', 'removed'].includes(u.state));
-    const from = t.state === 'skipped' && !t.attempt ? undefined : ms(t.started_at);
+    const from = shownState(t) === 'skipped' && !t.attempt ? undefined : ms(t.started_at);
     // A node without a start can have an end, such as a skipped one.
     const to = from === undefined ? undefined : (ms(t.finished_at) ?? now);
     const waits = from !== undefined || ['pending', 'retry', 'received', 'deferred'].includes(t.state);
-    const ready = open || !waits ? undefined : Math.max(start, ...ups.map((u) => ms(u.finished_at) ?? 0));
-    return { ...t, ready, from, to, idle: IDLE.has(t.task) || t.state === 'deferred' };
+    const ready = open || !waits ? undefined : Math.max(from < again ? start : again, ...ups.map((u) => ms(u.finished_at) ?? 0));
+    return { ...t, shown: shownState(t), ready, from, to, idle: IDLE.has(t.task) || t.state === 'deferred' };
   });
   const end = Math.max(start + 1, ms(run.finished_at) ?? now, ...rows.map((r) => r.to ?? 0));
   const path = critical(run, rows);

@@ -2,13 +2,13 @@
   import Retry from '@lucide/svelte/icons/rotate-cw';
   import Revoke from '@lucide/svelte/icons/ban';
   import { count } from '../base/format.js';
-  import { ended } from '../base/states.js';
+  import { ended, retried } from '../base/states.js';
   import { dismiss, retryTasks, revokeTasks } from './actions.js';
 
   // The actions for the selected tasks.
   let { tasks, onclear, ondone } = $props();
 
-  const failed = $derived(tasks.filter((t) => t.state === 'failure' && !t.retried_as));
+  const failed = $derived(tasks.filter((t) => t.state === 'failure' && !retried(t)));
   const open = $derived(tasks.filter((t) => !ended(t.state)));
 
   function done() {

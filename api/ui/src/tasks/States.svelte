@@ -1,14 +1,24 @@
 <script>
+  import { client } from '../base/client.svelte.js';
   import { about } from '../base/format.js';
+  import { Live } from '../base/live.svelte.js';
   import { overview } from '../base/overview.svelte.js';
   import { route } from '../base/route.svelte.js';
+  import { codeless, counted } from '../base/states.js';
+  import { times } from '../base/times.svelte.js';
   import { filter, GROUPS } from './filter.svelte.js';
 
-  // The numbers of tasks by state. Each one filters the list.
+  // The statistics do not count steps without code, but one that has timed out is a failure to look at.
+  const steps = new Live((signal) => client.get('tasks', { ...times.query, state: 'failure', task: 'windrow', limit: 1000 }, signal), { every: 60_000, wakes: (s) => s.tasks?.failure });
+  $effect(() => steps.start());
+  const failedSteps = $derived(steps.data?.items.filter((t) => codeless(t) && counted(t)).length ?? 0);
+
+  // The numbers of tasks by state. Each one filters the list. Revoked has no number,
+  // because the statistics leave out the steps that a cancelled run never reached.
   const counts = $derived.by(() => {
     const now = overview.data;
     if (!now || filter.narrow) return {};
-    return { failure: now.ended.failure, 'pending,retry,deferred': now.waiting, started: now.running, success: now.ended.success, revoked: now.ended.revoked };
+    return { failure: now.ended.failure + failedSteps, 'pending,retry,deferred': now.waiting, started: now.running, success: now.ended.success };
   });
   const current = $derived(filter.own.state ?? '');
 </script>
@@ -20,7 +30,7 @@
       {#if counts[g.state] !== undefined}<b>{about(counts[g.state])}</b>{/if}
     </a>
   {/each}
-  {#if counts.success !== undefined}<small>The numbers leave out steps without code, such as windrow.map</small>{/if}
+  {#if counts.success !== undefined}<small>Finished maps and approvals are under All</small>{/if}
 </nav>
 
 <style>

@@ -6,7 +6,7 @@
   import Progress from '../base/Progress.svelte';
   import { route } from '../base/route.svelte.js';
   import Skeleton from '../base/Skeleton.svelte';
-  import { ended } from '../base/states.js';
+  import { codeless, ended, label, retried, shownState } from '../base/states.js';
   import { changes } from '../base/stream.svelte.js';
   import { times } from '../base/times.svelte.js';
   import TraceLink from '../base/TraceLink.svelte';
@@ -46,7 +46,7 @@
 
   onMount(() => {
     read();
-    const look = () => !(task && ended(task.state)) && read();
+    const look = () => (!task || !ended(task.state) || (task.state === 'failure' && task.run_id && !retried(task))) && read();
     return changes.on({ events: look, reset: look });
   });
 
@@ -58,7 +58,7 @@
   }
 
   // A built-in step runs nothing in a sandbox, so it has no queue and no log.
-  const built = $derived(task?.module === 'windrow' && !task.version);
+  const built = $derived(task && codeless(task));
   const later = $derived(task?.ready_at && !ended(task.state) && new Date(task.ready_at) > new Date());
 
   // Positional arguments have the names of their parameters, or else numbers.
@@ -68,9 +68,10 @@
     if (!task) return '';
     const took = task.resumes ? ` after ${many(task.resumes, 'wait')}` : task.usage ? ` after ${span(task.usage.wall_ms)}` : '';
     const tries = task.attempt > 1 && !task.resumes ? `, on attempt ${task.attempt}` : '';
-    if (task.state === 'success') return `Succeeded ${times.ago(task.finished_at)}${took}${tries}.`;
+    if (task.state === 'success' && !task.started_at && !task.attempt) return `Succeeded ${times.ago(task.finished_at)}, without running.`; // such as after a mark
+    if (task.state === 'success') return `${label(shownState(task))} ${times.ago(task.finished_at)}${took}${tries}.`;
     if (task.state === 'failure') return `Failed ${times.ago(task.finished_at)}${took}${tries}.`;
-    if (ended(task.state)) return `Ended ${times.ago(task.finished_at ?? task.created_at)}.`;
+    if (ended(task.state)) return `${label(shownState(task))} ${times.ago(task.finished_at ?? task.created_at)}.`;
     if (task.state === 'received' || task.state === 'started') return `Started ${times.ago(task.started_at ?? task.created_at)}${task.worker ? ` on ${task.worker}` : ''}${tries}.`;
     return `${waitText({ ...task, sensor }) || 'Waits for a worker'}.`;
   });
@@ -99,7 +100,7 @@
         ].filter(([, v]) => v)
       : [],
   );
-  const related = $derived(task ? [['Retry of', task.retry_of], ['Retried as', task.retried_as], ['Not run because of', task.cause]].filter(([, v]) => v) : []);
+  const related = $derived(task ? [['Retry of', task.retry_of], [task.node ? 'Retried or marked as' : 'Retried as', task.retried_as], ['Not run because of', task.cause]].filter(([, v]) => v) : []);
 </script>
 
 {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
@@ -115,6 +116,7 @@
     {#each related as [name, other] (name)}
       <p class="soft">{name} <a class="mono" href={route.href('tasks', other)}>{short(other)}</a></p>
     {/each}
+    {#if task.node && !brief}<p class="soft">Belongs to <a href={route.href('runs', task.workflow_run, { node: task.node })}>step {task.node} of run {short(task.workflow_run)}</a></p>{/if}
   </div>
   {@render children?.()}
   {#if task.state === 'deferred' && task.module !== 'windrow' && !sensor}
@@ -133,7 +135,7 @@
   <section aria-label="Details">
     <h3>Details</h3>
     <dl class="facts">
-      {#if task.run_id && !brief}<dt>Run</dt><dd><a class="mono" href={route.href('runs', task.run_id)}>{short(task.run_id)}</a></dd>{/if}
+      {#if task.run_id && !brief}<dt>{task.node && task.run_id !== task.workflow_run ? 'Inner run' : 'Run'}</dt><dd><a class="mono" href={route.href('runs', task.run_id)}>{short(task.run_id)}</a></dd>{/if}
       {#if !built}<dt>Module</dt><dd><a href={route.href('code', task.module, { view: 'source', version: task.version, find: task.task.split('.').at(-1) })}>{task.module}, version {task.version}</a></dd>{/if}
       {#each facts as [name, value] (name)}<dt>{name}</dt><dd>{value}</dd>{/each}
       <TraceLink of={task} />

@@ -9,7 +9,7 @@
   import Menu from '../base/Menu.svelte';
   import Panel from '../base/Panel.svelte';
   import { route } from '../base/route.svelte.js';
-  import { ended } from '../base/states.js';
+  import { ended, retried, shownState } from '../base/states.js';
   import { dismiss, retryTask, revokeTasks } from './actions.js';
   import TaskBody from './TaskBody.svelte';
 
@@ -33,17 +33,17 @@
     task
       ? [
           !ended(task.state) && { text: 'Revoke', icon: Revoke, danger: true, run: () => revokeTasks([task], () => body.read()) },
-          failed && !task.retried_as && !task.dismissed && { text: 'Dismiss', icon: Dismiss, run: () => dismiss({ ids: [task.id] }, 1, () => body.read()) },
-          task.run_id && { text: 'Open run', icon: Run, href: route.href('runs', task.run_id) },
+          failed && !retried(task) && !task.dismissed && { text: 'Dismiss', icon: Dismiss, run: () => dismiss({ ids: [task.id] }, 1, () => body.read()) },
+          task.run_id && { text: 'Open run', icon: Run, href: route.href('runs', task.workflow_run ?? task.run_id, { node: task.node }) },
           { text: `All ${task.task}`, icon: Similar, href: route.href('tasks', '', { task: task.task, state: '', q: '', cause: '', open: '' }) },
         ]
       : [],
   );
 </script>
 
-<Panel label="Task" title={task ? task.shadow || task.task : 'Task'} state={task?.state} {onclose}>
+<Panel label="Task" title={task ? task.shadow || task.task : 'Task'} state={task && shownState(task)} {onclose}>
   {#snippet actions()}
-    {#if failed && !task.retried_as}<button class="main small" disabled={busy} onclick={retry}><Retry size={14} />Retry</button>{/if}
+    {#if failed && !retried(task)}<button class="main small" disabled={busy} onclick={retry}><Retry size={14} />Retry</button>{/if}
     <Menu label="Actions of the task" items={menu} />
   {/snippet}
   {#snippet subtitle()}<span class="mono" title={id}>{brief(id)}</span><Copy text={id} label="Copy ID" />{/snippet}

@@ -1,9 +1,9 @@
 <script>
   import Call from '../base/Call.svelte';
-  import { callText, errorText, span } from '../base/format.js';
+  import { callText, errorText, many, span } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
   import State from '../base/State.svelte';
-  import { ended, running } from '../base/states.js';
+  import { ended, retried, running, shownState } from '../base/states.js';
   import Time from '../base/Time.svelte';
   import { times } from '../base/times.svelte.js';
   import { waitText } from './waits.js';
@@ -12,11 +12,11 @@
   let { task, index, height, focused, selected, narrow, onopen, onpick } = $props();
 
   const reason = $derived.by(() => {
-    if (task.error) return `${task.retried_as ? 'Retried · ' : task.dismissed ? 'Dismissed · ' : ''}${errorText(task.error)}`;
+    if (task.error) return `${retried(task) ? (task.run_id ? 'Retried or marked · ' : 'Retried · ') : task.dismissed ? 'Dismissed · ' : ''}${errorText(task.error)}`;
     if (running(task.state)) return task.started_at && task.worker ? `Since ${times.at(task.started_at)} on ${task.worker}` : '';
     return ended(task.state) ? '' : waitText(task);
   });
-  const failed = $derived((task.state === 'failure' && !task.retried_as && !task.dismissed) || task.state === 'retry');
+  const failed = $derived((task.state === 'failure' && !retried(task) && !task.dismissed) || task.state === 'retry');
 
   function click(event) {
     if (event.target.closest('input')) return;
@@ -42,11 +42,11 @@
   onclick={click}
 >
   <span role="gridcell" class="pick"><input type="checkbox" tabindex="-1" aria-label="Select {task.task}" checked={selected} onclick={(e) => onpick(task.id, e.shiftKey)} /></span>
-  <span role="gridcell" class="state"><State state={task.state} /></span>
+  <span role="gridcell" class="state"><State state={shownState(task)} /></span>
   <span role="gridcell" class="name cut" title={callText(task)}><Call {task} /></span>
   <span role="gridcell" class="reason cut" class:failed title={reason}>{reason}</span>
   <span role="gridcell" class="queue cut">{task.queue}</span>
-  <span role="gridcell" class="took">{task.usage && ended(task.state) ? span(task.usage.wall_ms) : ''}</span>
+  <span role="gridcell" class="took">{task.usage && ended(task.state) ? (task.resumes ? many(task.resumes, 'wait') : span(task.usage.wall_ms)) : ''}</span>
   <span role="gridcell" class="time"><Time at={task.created_at} /></span>
 </div>
 

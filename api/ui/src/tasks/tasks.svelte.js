@@ -1,6 +1,7 @@
 import { client } from '../base/client.svelte.js';
 import { born } from '../base/format.js';
 import { paced } from '../base/paced.js';
+import { counted } from '../base/states.js';
 
 // Number of tasks in the first request and in later ones.
 const FIRST = 100;
@@ -115,7 +116,9 @@ export class Tasks {
     do {
       const page = await client.get('tasks', { ...this.#filter, ...from, limit: want, ...(cursor && { cursor }) }, signal);
       signal.throwIfAborted();
-      rows.push(...page.items);
+      // A list of one state has the rows that its number counts, unless it asks for a name or a text.
+      const { state, task, q } = this.#filter;
+      rows.push(...(state && !task && !q ? page.items.filter(counted) : page.items));
       cursor = page.next_cursor;
     } while (cursor && rows.length < want / 2);
     return { rows, cursor };

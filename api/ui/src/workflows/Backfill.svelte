@@ -3,11 +3,11 @@
   import Command from '../base/Command.svelte';
   import Dialog from '../base/Dialog.svelte';
   import { many } from '../base/format.js';
-  import { times } from '../base/times.svelte.js';
+  import { inZone } from '../base/times.svelte.js';
   import { toasts } from '../base/toasts.svelte.js';
 
   // Runs a workflow for past dates. It first shows which ones.
-  let { ondone } = $props();
+  let { timezone, ondone } = $props();
 
   const DAY = 86_400_000;
   const SHOWN = 60; // dates in the preview
@@ -21,11 +21,11 @@
   let fault = $state('');
   let busy = $state(false);
 
-  // The text of a date field, in the local time zone.
-  const text = (date) => `${date.getFullYear()}-${String(date.getMonth() + 1).padStart(2, '0')}-${String(date.getDate()).padStart(2, '0')}`;
+  const zone = $derived(inZone(timezone));
+  const daysAgo = (n) => new Date(Date.parse(zone.iso(Date.now())) - n * DAY).toISOString().slice(0, 10);
 
-  export function ask(workflow, first = new Date(Date.now() - 7 * DAY), last = new Date(Date.now() - DAY)) {
-    [name, from, to, reprocess, preview, fault] = [workflow, text(first), text(last), 'none', undefined, ''];
+  export function ask(workflow, first = daysAgo(7), last = daysAgo(1)) {
+    [name, from, to, reprocess, preview, fault] = [workflow, first, last, 'none', undefined, ''];
   }
 
   // A date without a time means the whole day in the schedule's time zone.
@@ -37,20 +37,22 @@
   $effect(() => {
     if (!name || !from || !to || !parallel) return;
     const mine = ++last;
+    preview = undefined;
     client.post(path, { ...body, dry_run: true }).then(
       (got) => mine === last && ([preview, fault] = [got, '']),
       (f) => mine === last && ([preview, fault] = [undefined, f.message]),
     );
   });
 
-  const dates = $derived(preview?.logical_dates ?? []);
+  const dates = $derived(preview?.logical_dates ?? []); // at most 1,000
+  const total = $derived(preview ? preview.ticks - preview.skipped : 0);
 
   async function start(event) {
     event.preventDefault();
     busy = true;
     try {
       const { id } = await client.post(path, body);
-      toasts.show(`Backfilling ${many(dates.length, 'date')}`, { undo: async () => (await client.post(`backfills/${encodeURIComponent(id)}/cancel`, {}), ondone()) });
+      toasts.show(`Backfilling ${many(total, 'date')}`, { undo: async () => (await client.post(`backfills/${encodeURIComponent(id)}/cancel`, {}), ondone()) });
       name = '';
       ondone();
     } catch (f) {
@@ -77,8 +79,8 @@
     <label class="captioned">Runs at the same time<input type="number" min="1" max="1000" bind:value={parallel} required /></label>
     <div class="preview" role="status">
       {#if preview}
-        <p><b>{many(dates.length, 'run')}</b>{#if preview.skipped}<span class="soft">, {many(preview.skipped, 'date')} left out</span>{/if}</p>
-        <p class="soft small">{dates.slice(0, SHOWN).map(times.at).join(' · ')}{dates.length > SHOWN ? ' …' : ''}{dates.length ? ` (${times.zoneAt(dates[0])})` : ''}</p>
+        <p><b>{many(total, 'run')}</b>{#if preview.skipped}<span class="soft">, {many(preview.skipped, 'date')} left out</span>{/if}</p>
+        <p class="soft small">{dates.slice(0, SHOWN).map((at) => `${zone.day(at)}, ${zone.clock(at)}`).join(' · ')}{dates.length > SHOWN ? ' …' : ''}{dates.length ? ` (${zone.name})` : ''}</p>
       {:else if !fault}
         <p class="soft">Loading …</p>
       {/if}
@@ -87,7 +89,7 @@
     <Command text={command} />
     <div class="buttons">
       <button type="button" onclick={() => (name = '')}>Cancel</button>
-      <button class="main" disabled={busy || !dates.length}>{dates.length ? `Start ${many(dates.length, 'run')}` : 'Start'}</button>
+      <button class="main" disabled={busy || !dates.length}>{dates.length ? `Start ${many(total, 'run')}` : 'Start'}</button>
     </div>
   </form>
 </Dialog>

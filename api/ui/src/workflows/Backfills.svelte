@@ -10,11 +10,11 @@
   import { route } from '../base/route.svelte.js';
   import Skeleton from '../base/Skeleton.svelte';
   import State from '../base/State.svelte';
-  import { times } from '../base/times.svelte.js';
+  import { inZone } from '../base/times.svelte.js';
   import { toasts } from '../base/toasts.svelte.js';
 
   // The backfills of a workflow with their progress.
-  let { workflow, scheduled } = $props();
+  let { workflow, scheduled, timezone } = $props();
 
   const list = new Live((signal) => client.get('backfills', { limit: 1000 }, signal), { every: 5000, wakes: (s) => s.runs?.length });
   $effect(() => list.start());
@@ -57,8 +57,8 @@
     {#each own as b (b.id)}
       <li>
         <div class="head">
-          <a class="quiet" href={route.href('runs', '', { workflow })}>{times.day(b.start)} – {times.day(b.end)}</a>
-          <State state={b.paused ? 'paused' : b.state} />
+          <a class="quiet" href={route.href('runs', '', { workflow })}>{inZone(timezone).day(b.start)} – {inZone(timezone).day(b.end)}</a>
+          <State state={b.paused && b.state === 'running' ? 'paused' : b.state} />
           <Menu label="Actions of the backfill" items={menu(b)} />
         </div>
         <span class="bar" role="img" aria-label={text(b)}>{#each STATES as [s, tone] (s)}<i class="t-{tone}" style:width="{(b.runs[s] / total(b)) * 100}%"></i>{/each}</span>

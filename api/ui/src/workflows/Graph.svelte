@@ -50,8 +50,8 @@
   const { width, height } = $derived(area);
   const far = $derived(zoom < FAR);
   const known = $derived(new Map(rows.map((r) => [r.node, r])));
-  const course = $derived(new Map(rows.map((r) => [r.node, r.state])));
-  const stateOf = (b) => (b.group ? worst(course, b.names) : known.get(b.name)?.approval ? 'asks' : course.get(b.name));
+  const course = $derived(new Map(rows.map((r) => [r.node, r.shown])));
+  const stateOf = (b) => (b.group ? worst(course, b.names) : course.get(b.name));
   const placed = $derived(new Map((drawn?.boxes ?? []).map((b) => [b.id, b])));
 
   const seen = $derived.by(() => {
@@ -68,7 +68,7 @@
     if (!rows.length) return '';
     const [a, b] = [stateOf(placed.get(e.from)), stateOf(placed.get(e.to))];
     if (a === 'skipped' || b === 'skipped') return 'skipped';
-    return a === 'success' && !['pending', undefined, 'upstream_failed'].includes(b) ? 'taken' : '';
+    return ['success', 'approved', 'rejected', 'answered'].includes(a) && !['pending', undefined, 'upstream_failed'].includes(b) ? 'taken' : '';
   }
   // An edge can cross the visible part although both of its boxes are outside.
   const crosses = ({ from, to }) => {
@@ -90,7 +90,7 @@
     if (b.group) return `${count(b.names.length)} steps`;
     const r = known.get(b.name);
     const items = bundles?.get(b.name)?.count;
-    const what = !r ? (b.kind === 'task' ? '' : b.kind.replace('_', ' ')) : r.to && !r.idle ? tookText(r) : r.approval ? 'Needs you' : word(r.state);
+    const what = !r ? (b.kind === 'task' ? '' : b.kind.replace('_', ' ')) : r.to && !r.idle ? tookText(r) : word(r.shown);
     return [what, items && `×${count(items)}`].filter(Boolean).join('  ');
   }
 

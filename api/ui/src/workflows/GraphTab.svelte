@@ -27,7 +27,7 @@
   <label>
     States of the run
     <select value={id} onchange={(e) => route.go('workflows', runs.workflow, { at: e.target.value }, true)}>
-      {#each runs.dates.toReversed() as d (d.at)}<option value={d.run.id}>{times.at(d.at)}, {label(d.run.state)}</option>{/each}
+      {#each runs.dates.toReversed() as d (d.at)}<option value={d.run.id}>{times.runDate(d.run)}, {label(d.run.state)}</option>{/each}
     </select>
   </label>
 {/if}

@@ -3,7 +3,6 @@
   import { span } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
   import { label, runEnded, tone } from '../base/states.js';
-  import { times } from '../base/times.svelte.js';
   import { sign, worst } from './course.js';
   import { level, took, usual } from './dates.js';
   import { rowsOf } from './plan.js';
@@ -45,14 +44,14 @@
   const dense = $derived(dates.length > 1 && (dates.at(-1).at - dates[0].at) / (dates.length - 1) < 20 * 3_600_000);
   const heads = $derived(
     dates.map((d, i) => {
-      const [, day, month] = times.day(d.at).split(' ');
-      const before = i && times.day(dates[i - 1].at).split(' ');
+      const [, day, month] = runs.zone.day(d.at).split(' ');
+      const before = i && runs.zone.day(dates[i - 1].at).split(' ');
       const above = dense ? (!i || before[1] !== day ? `${day} ${month}` : '') : !i || before[2] !== month ? month : '';
-      return { above, text: dense ? times.clock(d.at).slice(0, 2) : day };
+      return { above, text: dense ? runs.zone.clock(d.at).slice(0, 2) : day };
     }),
   );
 
-  const told = ({ at, run, tries }) => [times.exact(at), label(run.state), runEnded(run.state) && span(took(run)), run.type !== 'scheduled' && run.type, tries > 1 && `the newest of ${tries} runs`].filter(Boolean).join(', ');
+  const told = ({ at, run, tries }) => [runs.zone.exact(at), label(run.state), runEnded(run.state) && span(took(run)), run.type !== 'scheduled' && run.type, tries > 1 && `the newest of ${tries} runs`].filter(Boolean).join(', ');
 
   function stateOf(row, run) {
     const course = runs.courses.get(run.id);
@@ -82,7 +81,7 @@
   // The tooltip is set on demand, because there can be thousands of cells.
   function tip(event) {
     const cell = event.target.closest('b[data-at]');
-    if (cell) cell.title = `${cell.ariaLabel}, ${times.date(dates[Number(cell.dataset.at.split(' ')[1]) - 1].at)}`;
+    if (cell) cell.title = `${cell.ariaLabel}, ${runs.zone.date(dates[Number(cell.dataset.at.split(' ')[1]) - 1].at)}`;
   }
 
   function key(event) {
@@ -123,7 +122,7 @@
   onkeydown={key}
 >
   <div class="row runs" role="row" aria-rowindex="1">
-    <span class="name soft small" role="columnheader">{rows.length ? `Duration; dates in ${times.zoneAt(dates.at(-1)?.at ?? Date.now())}` : 'No steps match'}</span>
+    <span class="name soft small" role="columnheader">{rows.length ? `Duration; dates in ${runs.zone.name}` : 'No steps match'}</span>
     {#each dates as d, i (d.at)}
       <span class="run t-{tone(d.run.state)}" role="columnheader">
         <a href={route.href('runs', d.run.id)} tabindex="-1" title={told(d)}>
@@ -151,7 +150,7 @@
         >
         {#each dates as d, x (d.at)}
           {@const state = stateOf(row, d.run)}
-          <b class="t-{tone(state)} s-{state}" class:active={active[0] === y && active[1] === x + 1} role="gridcell" id="g-{y}-{x + 1}" data-at="{y} {x + 1}" aria-label="{row.label}: {state ? label(state) : 'not in this run'}"><i>{state && state !== 'success' ? sign(state) : ''}</i></b>
+          <b class="t-{tone(state)} s-{state}" class:active={active[0] === y && active[1] === x + 1} role="gridcell" id="g-{y}-{x + 1}" data-at="{y} {x + 1}" aria-label="{row.label}: {state ? label(state) : runs.courses.has(d.run.id) ? 'not in this run' : 'loading'}"><i>{state && state !== 'success' ? sign(state) : ''}</i></b>
         {/each}
       </div>
     {/each}

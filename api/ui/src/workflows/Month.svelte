@@ -2,7 +2,6 @@
   import { count, span } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
   import { label, tone } from '../base/states.js';
-  import { times } from '../base/times.svelte.js';
   import Backfill from './Backfill.svelte';
   import { took } from './dates.js';
   import { monthsOf } from './month.js';
@@ -11,14 +10,18 @@
   // backfill them.
   let { runs } = $props();
 
-  const months = $derived(monthsOf(runs.dates, times.day));
+  const months = $derived(monthsOf(runs.dates, runs.zone.iso));
   const title = new Intl.DateTimeFormat('en-GB', { month: 'long', year: 'numeric', timeZone: 'UTC' });
 
   const worst = (day) => day.dates.find((d) => d.run.state === 'failed') ?? day.dates.at(-1);
   const href = (day) => (day.dates.length === 1 ? route.href('runs', day.dates[0].run.id) : route.href('runs', '', { workflow: runs.workflow, ...dayRange(day) }));
-  const dayRange = (day) => ({ range: '', since: new Date(day.at - 12 * 3_600_000).toISOString(), until: new Date(day.at + 12 * 3_600_000).toISOString() });
+  // The list selects runs by their creation, which is another day after a backfill.
+  function dayRange(day) {
+    const created = day.dates.map((d) => Date.parse(d.run.created_at));
+    return { range: '', since: new Date(Math.min(...created)).toISOString(), until: new Date(Math.max(...created) + 1).toISOString() };
+  }
   const failed = (day) => day.dates.filter((d) => d.run.state === 'failed').length;
-  const text = (day) => (day.dates.length > 1 ? `${count(day.dates.length)} runs` : span(took(day.dates[0].run)));
+  const text = (day) => (day.dates.length > 1 ? `${count(day.dates.length)} runs` : day.dates[0].run.finished_at ? span(took(day.dates[0].run)) : label(day.dates[0].run.state));
 
   let backfill = $state();
   let from = $state.raw();
@@ -41,7 +44,7 @@
   function up() {
     if (pressed && from && to && from !== to) {
       const [a, b] = [from, to].sort((x, y) => x.at - y.at);
-      backfill.ask(runs.workflow, new Date(a.at), new Date(b.at));
+      backfill.ask(runs.workflow, a.key, b.key);
     }
     pressed = false;
     from = to = undefined;
@@ -50,7 +53,7 @@
 
 <svelte:window onpointerup={up} />
 
-<p class="soft small hint">Drag over days to backfill them.</p>
+<p class="soft small hint">Days in {runs.zone.name}. {runs.more ? 'Empty days can have older runs. ' : ''}Drag over days to backfill them.</p>
 <!-- svelte-ignore a11y_no_static_element_interactions -->
 <div class="months" onpointerdown={down} onpointermove={move}>
   {#each months as m (m.id)}
@@ -74,7 +77,7 @@
     </section>
   {/each}
 </div>
-<Backfill bind:this={backfill} ondone={() => runs.touch()} />
+<Backfill timezone={runs.zone.name} bind:this={backfill} ondone={() => runs.touch()} />
 
 <style>
   .hint {

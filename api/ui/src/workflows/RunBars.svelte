@@ -13,8 +13,8 @@
 
   const median = $derived(usual(dates.map((d) => d.run)));
   const failed = $derived(dates.filter((d) => d.run.state === 'failed').length);
-  const text = ({ at, run, tries }) =>
-    [`${times.date(at)}: ${label(run.state)}`, runEnded(run.state) && span(took(run)), run.type === 'backfill' && 'backfill', tries > 1 && `${tries} runs`, run.error?.message].filter(Boolean).join(', ');
+  const text = ({ run, tries }) =>
+    [`${times.runDate(run)}: ${label(run.state)}`, runEnded(run.state) && span(took(run)), run.type === 'backfill' && 'backfill', tries > 1 && `${tries} runs`, run.error?.message].filter(Boolean).join(', ');
 
   function open(event) {
     const bar = event.target.closest('[data-run]');

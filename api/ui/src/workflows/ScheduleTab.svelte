@@ -79,10 +79,10 @@
   </Section>
   <Section title="Backfills">
     {#snippet actions()}<button class="small" disabled={!before} onclick={() => backfill.ask(workflow.name)}>Backfill past dates</button>{/snippet}
-    <Backfills bind:this={backfills} workflow={workflow.name} scheduled={Boolean(before)} />
+    <Backfills timezone={workflow.definition.schedule?.timezone} bind:this={backfills} workflow={workflow.name} scheduled={Boolean(before)} />
   </Section>
 </div>
-<Backfill bind:this={backfill} ondone={() => backfills.touch()} />
+<Backfill timezone={workflow.definition.schedule?.timezone} bind:this={backfill} ondone={() => backfills.touch()} />
 
 <style>
   .parts {

@@ -5,7 +5,6 @@
   import { route } from '../base/route.svelte.js';
   import Skeleton from '../base/Skeleton.svelte';
   import { runEnded, tone } from '../base/states.js';
-  import { times } from '../base/times.svelte.js';
   import { trendsOf } from './trends.js';
 
   // How long each node took in the last runs, slowest node first.
@@ -21,7 +20,7 @@
   let fault = $state('');
   const wanted = $derived(runs.dates.filter((d) => runEnded(d.run.state)).slice(-LAST));
 
-  // A finished run does not change, so each one is read once.
+  // A finished run is read again only after a retry.
   const known = new Map();
   $effect(() => {
     const abort = new AbortController();
@@ -30,11 +29,11 @@
   });
 
   async function load(dates, signal) {
-    const open = dates.filter((d) => !known.has(d.run.id));
+    const open = dates.filter((d) => known.get(d.run.id)?.end !== d.run.finished_at);
     const next = async () => {
       for (let d = open.shift(); d && !signal.aborted; d = open.shift()) {
         const got = await client.get(`runs/${encodeURIComponent(d.run.id)}`, {}, signal);
-        known.set(d.run.id, { id: d.run.id, at: d.at, tasks: got.tasks ?? {} });
+        known.set(d.run.id, { id: d.run.id, at: d.at, end: d.run.finished_at, tasks: got.tasks ?? {} });
         if (!signal.aborted) read = dates.map((d) => known.get(d.run.id)).filter(Boolean);
       }
     };
@@ -70,7 +69,7 @@
           <td data-label="Last runs">
             <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
             <span class="bars" role="img" aria-label="{r.node}: usually {span(r.usual)}, at most {span(longest(r))}" style:--runs={read.length} onclick={(e) => open(e, r)}>
-              {#each r.points as p (p.id)}<span class="t-{tone(p.state)}" data-run={p.id} title="{times.at(p.at)}: {span(p.ms)}" style:grid-column={of.get(p.id) + 1}><i style:height="{height(p.ms, r.usual)}%"></i></span>{/each}
+              {#each r.points as p (p.id)}<span class="t-{tone(p.state)}" data-run={p.id} title="{runs.zone.date(p.at)}: {span(p.ms)}" style:grid-column={of.get(p.id) + 1}><i style:height="{height(p.ms, r.usual)}%"></i></span>{/each}
             </span>
           </td>
           <td class="n" data-label="Usually">{span(r.usual)}</td>

@@ -14,7 +14,7 @@
   import Time from '../base/Time.svelte';
   import ImportErrors from '../code/ImportErrors.svelte';
   import { workflowActions } from './actions.js';
-  import { usual } from './dates.js';
+  import { lastEnded, usual } from './dates.js';
   import Edit from './Edit.svelte';
   import { Recent } from './recent.svelte.js';
   import RunBars from './RunBars.svelte';
@@ -48,9 +48,10 @@
   let start = $state();
   let edit = $state();
 
-  // The last failure is grey once a later date has succeeded.
-  const trouble = (dates) => dates?.findLast((d) => d.run.state === 'failed')?.run;
-  const recovered = (dates) => dates.findLast((d) => d.run.state === 'failed' || d.run.state === 'success').run.state === 'success';
+  const last = (dates, ...states) => lastEnded(dates.map((d) => d.run).filter((r) => states.includes(r.state)));
+  // The last failure is grey once a later run has succeeded.
+  const trouble = (dates) => dates && last(dates, 'failed');
+  const recovered = (dates) => last(dates, 'failed', 'success').state === 'success';
   const reason = (r) => `${r.failed_node ? `${r.failed_node}: ` : ''}${r.error ? errorText(r.error) : 'failed'}`;
 </script>
 

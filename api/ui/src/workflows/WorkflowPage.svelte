@@ -8,7 +8,7 @@
   import { route } from '../base/route.svelte.js';
   import Skeleton from '../base/Skeleton.svelte';
   import State from '../base/State.svelte';
-  import { label, runEnded } from '../base/states.js';
+  import { label } from '../base/states.js';
   import Tabs from '../base/Tabs.svelte';
   import { times } from '../base/times.svelte.js';
   import Source from '../code/Source.svelte';
@@ -52,7 +52,8 @@
   const shown = $derived(route.query.view in VIEWS ? route.query.view : 'runs');
   const views = $derived(Object.entries(VIEWS).map(([v, text]) => ({ name: v, text, href: route.href('workflows', name, { view: v === 'runs' ? '' : v }) })));
   const median = $derived(usual(runs.dates.map((d) => d.run)));
-  const last = $derived(runs.dates.findLast((d) => runEnded(d.run.state))?.run);
+  const last = $derived(runs.last);
+  const failed = $derived(runs.dates.filter((d) => d.run.state === 'failed').length);
   const schedule = $derived(definition?.schedule && when(definition.schedule));
 </script>
 
@@ -69,7 +70,8 @@
       {#if w}
         <p class="facts">
           {#if w.paused}<span><span class="tag t-retry">Paused</span></span>{/if}
-          {#if last}<a class="quiet" href={route.href('runs', last.id, { node: last.failed_node })}><State state={last.state} text="{label(last.state)} {times.ago(last.finished_at)}" /></a>{/if}
+          {#if last}<a class="quiet" href={route.href('runs', last.id, { node: last.failed_node })}><State state={last.state} text="Last finished run: {label(last.state)} {times.ago(last.finished_at)}" /></a>{/if}
+          {#if failed}<span>{failed} of {many(runs.dates.length, runs.more ? 'recent date' : 'date')} failed</span>{/if}
           {#if schedule}<a class="quiet" href={route.href('workflows', name, { view: 'schedule' })}>{schedule}</a>{:else}<span>No schedule</span>{/if}
           {#if w.next_fires?.length && !w.paused}<span title={w.next_fires.map(times.exact).join('\n')}>next {times.ago(w.next_fires[0])}</span>{/if}
           {#if median}<span>usually {span(median)}</span>{/if}
@@ -102,7 +104,7 @@
   </Page>
 </div>
 <StartRun bind:this={start} />
-<Backfill bind:this={backfill} ondone={runs.touch} />
+<Backfill timezone={definition?.schedule?.timezone} bind:this={backfill} ondone={runs.touch} />
 
 <style>
   .view {

@@ -1,13 +1,17 @@
 import { client } from '../base/client.svelte.js';
+import { shownState } from '../base/states.js';
 
 // The state of several nodes is the first of these states that one of them has.
-const WORST = ['failure', 'upstream_failed', 'revoked', 'retry', 'started', 'received', 'deferred', 'pending', 'success', 'skipped', 'removed'];
+const WORST = ['failure', 'upstream_failed', 'revoked', 'retry', 'started', 'received', 'asks', 'deferred', 'pending', 'rejected', 'success', 'approved', 'answered', 'skipped', 'removed'];
 
-/** courseOf returns the state of each node in a workflow run by name. */
-export async function courseOf(id, signal) {
+/** courseOf returns the state of each node in a workflow run by name. approvals names the nodes whose answers matter. */
+export async function courseOf(id, approvals, signal) {
   const got = await client.get(`runs/${encodeURIComponent(id)}/states`, {}, signal);
   const nodes = new Map();
   for (const [state, names] of Object.entries(got.nodes)) for (const name of names) nodes.set(name, state);
+  for (const name of approvals.filter((n) => ['success', 'skipped', 'deferred'].includes(nodes.get(n)))) {
+    nodes.set(name, shownState(await client.get(`runs/${encodeURIComponent(id)}/tasks/${encodeURIComponent(name)}`, {}, signal)));
+  }
   return nodes;
 }
 
@@ -30,7 +34,7 @@ function find(course, names) {
     if (!state) continue;
     const place = WORST.indexOf(state);
     if (place < at) at = place;
-    if (state === 'success' || state === 'skipped') done++;
+    if (place > WORST.indexOf('pending') && state !== 'removed') done++;
   }
   // Some nodes have ended and others are waiting, so the group is running.
   return WORST[at] === 'pending' && done ? 'started' : WORST[at];
@@ -38,6 +42,9 @@ function find(course, names) {
 
 const SIGNS = {
   success: '✓',
+  approved: '✓',
+  rejected: '⊘',
+  asks: '?',
   failure: '✕',
   failed: '✕',
   upstream_failed: '↑',

@@ -2,8 +2,9 @@ import { client } from '../base/client.svelte.js';
 import { paced } from '../base/paced.js';
 import { runEnded } from '../base/states.js';
 import { changes } from '../base/stream.svelte.js';
+import { inZone } from '../base/times.svelte.js';
 import { courseOf } from './course.js';
-import { byDate } from './dates.js';
+import { byDate, lastEnded } from './dates.js';
 
 // Number of runs on a page.
 const PAGE = 40;
@@ -21,14 +22,18 @@ const ABREAST = 4;
 export class Runs {
   /** dates lists {at, run, tries}, oldest date first. */
   dates = $state.raw([]);
+  /** zone formats the dates. */
+  zone = $derived(inZone(this.dates.at(-1)?.run.timezone));
   /** courses maps run ids to maps from node names to states. */
   courses = $state.raw(new Map());
+  /** last is the finished run that started last. */
+  last = $state.raw();
   loading = $state(true);
   fault = $state('');
   /** more is true if there are older runs. */
   more = $state(false);
   #want = PAGE;
-  #detailed = false;
+  #approvals; // names of steps, once the states of the nodes are wanted
   #changed = new Set();
   #abort = new AbortController();
 
@@ -59,9 +64,8 @@ export class Runs {
   touch = paced(() => this.#read());
 
   /** detail also reads the states of the nodes, from now on. */
-  detail() {
-    if (this.#detailed) return;
-    this.#detailed = true;
+  detail(plan) {
+    this.#approvals = [...plan.nodes.values()].filter((n) => n.kind === 'approve').map((n) => n.name);
     this.touch();
   }
 
@@ -85,10 +89,11 @@ export class Runs {
       }
       if (signal.aborted) return;
       this.dates = byDate(items);
+      this.last = lastEnded(items);
       this.more = Boolean(cursor);
       this.fault = '';
       this.loading = false;
-      if (this.#detailed) await this.#nodes(this.dates.map((d) => d.run), signal);
+      if (this.#approvals) await this.#nodes(this.dates.map((d) => d.run), signal);
     } catch (f) {
       if (!signal.aborted) this.fault = f.message;
     }
@@ -103,7 +108,7 @@ export class Runs {
     const wanted = runs.filter((r) => !this.courses.has(r.id) || changed.has(r.id) || !runEnded(r.state)).reverse();
     const next = async () => {
       for (let r = wanted.shift(); r && !signal.aborted; r = wanted.shift()) {
-        const course = await courseOf(r.id, signal);
+        const course = await courseOf(r.id, this.#approvals, signal);
         this.courses = new Map(this.courses).set(r.id, course);
       }
     };

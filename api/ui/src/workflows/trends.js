@@ -21,7 +21,7 @@ export function trendsOf(runs) {
     .map(([node, points]) => {
       const usual = median(points.map((p) => p.ms));
       const last = points.at(-1).ms;
-      return { node, points, usual, last, change: usual ? last / usual - 1 : 0 };
+      return { node, points, usual, last, change: usual && Math.abs(last - usual) > 1 ? last / usual - 1 : 0 }; // times are known to the millisecond
     })
     .sort((a, b) => b.usual - a.usual);
 }
