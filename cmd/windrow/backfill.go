@@ -156,9 +156,9 @@ func (a *app) backfillFields(f *fields, b *wire.Backfill, zone *time.Location) {
 	f.add("Runs", runsOf(b))
 	f.add("Error", b.Error)
 	f.add("Created", ago(a.now(), b.CreatedAt.Time))
-	dates := make([]string, len(b.LogicalDates))
-	for i, t := range b.LogicalDates {
-		dates[i] = t.In(zone).Format(layout)
+	var dates []string
+	for _, t := range b.LogicalDates {
+		dates = append(dates, t.In(zone).Format(layout))
 	}
 	if more := b.Ticks - b.Skipped - len(dates); len(dates) > 0 && more > 0 {
 		dates = append(dates, fmt.Sprintf("and %d more", more))

@@ -73,11 +73,11 @@ func (l runLogs) printTask(ctx context.Context, step, id string) error {
 		return err
 	}
 	defer log.Close()
-	var printed strings.Builder
-	if err := copyText(l.out, io.TeeReader(log, &printed), l.screen.terminal); err != nil {
+	var logged strings.Builder
+	if err := copyText(l.out, io.TeeReader(log, &logged), l.screen.terminal); err != nil {
 		return err
 	}
-	if t.Error != nil && (t.Error.Trace == "" || !strings.Contains(printed.String(), strings.TrimSpace(t.Error.Trace))) {
+	if t.Error != nil && (t.Error.Trace == "" || !strings.Contains(logged.String(), strings.TrimSpace(t.Error.Trace))) {
 		fmt.Fprintln(l.out, cleanLines(errorText(t.Error)))
 	}
 	_, err = fmt.Fprintln(l.out)
