@@ -287,20 +287,6 @@ class Guest(unittest.TestCase):
         )
         self.assertIn("Set SECRET_KEY", out)
 
-    def test_event_loop_of_the_task(self):
-        out = guest(
-            """
-            import asyncio
-            from windrow import task
-
-            @task
-            def one():
-                return asyncio.get_event_loop().run_until_complete(asyncio.sleep(0, 1))
-            """,
-            "out = run(task='one', id='1', attempt=1, args=[])",
-        )
-        self.assertEqual(out, 1)
-
     def test_missing_settings(self):
         settings = """
             class ValidationError(ValueError):

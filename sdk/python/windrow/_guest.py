@@ -133,9 +133,6 @@ def _load_runtime() -> int:
     _botocore.install()
     _process.install()
     _warm()
-    asyncio = sys.modules.get("asyncio")
-    if asyncio is not None:  # the runtime has called asyncio.run, after which get_event_loop would create no loop
-        asyncio.events._event_loop_policy = None
     _renew.find()
     _freeze_objects()
     return 0
