@@ -39,7 +39,7 @@ func (h *Handlers) putSchedule(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	if v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: req.Namespace, Name: req.Name}); ok && submit.BelongsToWorkflow(&v) {
+	if v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: req.Namespace, Name: req.Name}); ok && submit.BelongsToWorkflow(&v) && d.Workflow != req.Name {
 		return submit.Refuse(wire.CodeConflict, "schedule %q starts the workflow with that name: change it in the workflow, or choose another name", req.Name)
 	}
 	if dry {
