@@ -58,7 +58,8 @@ class Result(Run, Explained):
         if found["state"] == "success":
             return self._read(found.get("result")) if self._read else found.get("result")
         error = found.get("error") or {}
-        raise RunError(f"{self.id}: {error.get('message') or found['state']}", type=error.get("type"))
+        text = ": ".join(filter(None, (error.get("type"), error.get("message")))) or found["state"]
+        raise RunError(f"{self.id}: {text}", type=error.get("type"))
 
     def revoke(self, terminate: bool = False) -> None:
         """Revokes the task if it has not started. ``terminate=True`` also stops a running one."""
