@@ -67,7 +67,7 @@ var Sentences = []Sentence{
 	{"manifest_refused", "kind name cause", "%s %q: %s"},
 	{"mark_not_assigned", "node", "only an assignee can mark approval %s: ask one to answer it, or cancel the run"},
 	{"module_changed", "module", "module %q was changed by another upload; upload it again"},
-	{"module_in_use", "tasks module", "%d unfinished tasks use module %q: wait for them or revoke them first"},
+	{"module_in_use", "tasks module", "unfinished tasks or runs have %d references to module %q: wait for them, or revoke or cancel them"},
 	{"module_stopped", "module", "module %q is stopped and accepts no new work: resume it with: windrow module resume %[1]s"},
 	{"namespace_stopped", "namespace", "namespace %q is stopped and accepts no new work: resume it with: windrow namespace resume %[1]s"},
 	{"next_tick_not_later", "", "the next tick is not after the last one"},

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	maxEntries = 50 // of each list
+	maxEntries = wire.MaxOverviewEntries
 	maxNext    = 20
 )
 

@@ -78,9 +78,9 @@ func statesOf(runs GraphReader, ids []queue.ID) (states []queue.State, err error
 	return states, nil
 }
 
-// codeOfSteps returns the code that the steps of a finished run and their items have run, as "MODULE@VERSION".
-func codeOfSteps(b Backend, namespace string, nodes []workflow.NodeView) ([]string, error) {
-	var code []string
+// codeOfSteps returns the code that the steps of a run and their items have run or will run, as "MODULE@VERSION".
+func codeOfSteps(b Backend, v *workflow.View, nodes []workflow.NodeView) ([]string, error) {
+	code := slices.Clone(v.Modules)
 	add := func(s *queue.Spec) {
 		if s.Module != queue.Builtin && s.Version > 0 {
 			code = append(code, fmt.Sprintf("%s@%d", s.Module, s.Version))
@@ -91,7 +91,7 @@ func codeOfSteps(b Backend, namespace string, nodes []workflow.NodeView) ([]stri
 			_, runs, err := b.DecisionState(t.ID)
 			for k := 0; err == nil && k < min(len(runs), maxItems); k++ {
 				var first queue.View // the items of one run have the same code
-				first, _, err = b.TaskState(namespace, runs[k].Plus(1))
+				first, _, err = b.TaskState(v.Namespace, runs[k].Plus(1))
 				add(&first.Spec)
 			}
 			if err != nil {

@@ -34,9 +34,9 @@ func (h *Handlers) listRuns(req *endpoint.Request) error {
 		if page[i], err = h.viewWithNode(&items[i]); err != nil {
 			return err
 		}
-		if v := &items[i]; withCode && v.Workflow != "" && v.State.Final() && v.Tasks <= wire.MaxRunTasks {
+		if v := &items[i]; withCode && v.Workflow != "" && (v.State.Final() || len(v.Clears) > 0) && v.Tasks <= wire.MaxRunTasks {
 			nodes, _, unread := h.backend.RunTasks(v.Namespace, v.ID, 0, wire.MaxRunTasks)
-			page[i].Modules, err = codeOfSteps(h.backend, v.Namespace, nodes)
+			page[i].Modules, err = codeOfSteps(h.backend, v, nodes)
 			if err = cmp.Or(unread, err, req.Context.Err()); err != nil {
 				return err
 			}

@@ -146,6 +146,7 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 	invoke(t, "", "task", "wait", step()).want(t, exitFailed)
 	s.do("task retry "+step(), "in version 2 of shop", "the workflow has changed")
 	s.do("task wait "+step(), "good0")
+	s.do("module show shop", "unfinished tasks or runs")
 	s.node.Stop() // the run must load its new code
 	s.node.Start()
 	s.node.WaitReady()
@@ -364,4 +365,17 @@ func TestRejection_skipsStepsThatIgnoreIt(t *testing.T) {
 			"pay":{"task":".pay","input":1,"after":["ask-ann"]},"tell":{"task":".pay","input":2,"after":["ask-ann"],"trigger_rule":"all_done"}}}]`)
 		s.do("run show --wait 1m "+s.do("workflow run bill"), want, "v2")
 	}
+}
+
+func TestRepair_showsBothVersionsBeforeTheRunEnds(t *testing.T) {
+	s := newShop(t)
+	const manifest = `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{
+		"pay":{"map":{"over":[0,1],"do":{"task":".pay"}}},"first":{"task":".pay","input":2},"ask":{"approve":{},"after":["pay"]}}}]`
+	s.push("bad", manifest)
+	run := s.do("workflow run bill")
+	s.do("run show --wait 1m " + run)
+	s.push("good", manifest)
+	s.do("run retry " + run)
+	s.do("run show "+run, "shop@1, shop@2")
+	s.do("run list --state running", "shop@1,shop@2")
 }

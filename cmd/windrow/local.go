@@ -418,7 +418,7 @@ func replay(ctx context.Context, a *app, id string) error {
 		return fmt.Errorf("read the record: %w", err)
 	}
 	fmt.Fprintln(a.errs, "replaying the last failed attempt on this machine, without any request; the first time, its code is compiled")
-	a.remark("A replay runs the code that has failed, not your files. To try a fix: windrow task debug %s", a.id(id))
+	a.remark("A replay runs the code that has failed, not your files. To try a fix, with real requests: windrow task debug %s", a.id(id))
 	if at.Module, err = (recordCode{c: c, task: id}).module(ctx, record); err != nil {
 		return err
 	}

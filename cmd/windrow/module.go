@@ -105,7 +105,7 @@ func (a *app) moduleFields(f *fields, m *wire.Module) {
 	}
 	f.add("Features", strings.Join(m.Features, ", "))
 	if m.InUseBy > 0 {
-		f.add("Used by", fmt.Sprintf("%d unfinished tasks", m.InUseBy))
+		f.add("Used by", "unfinished tasks or runs")
 	}
 }
 
@@ -150,7 +150,7 @@ func moduleRemove(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "remove NAME",
 		Short:             "Delete a module, or one version of it",
-		Long:              "Delete a module with all its versions, or with --version only one of them. This fails\nwhile unfinished tasks use it.",
+		Long:              "Delete a module with all its versions, or with --version only one of them. This fails\nwhile unfinished tasks or runs use it.",
 		Example:           "  windrow module remove sums --version 1\n  windrow module remove sums",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),

@@ -184,7 +184,7 @@ func queuePurge(a *app) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:               "purge QUEUE",
-		Short:             "Revoke all pending and scheduled tasks of a queue; running tasks continue",
+		Short:             "Revoke all pending tasks of a queue, delayed ones too; running tasks continue",
 		Example:           "  windrow queue purge mail",
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),

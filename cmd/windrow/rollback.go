@@ -49,7 +49,7 @@ Unfinished tasks and runs keep their versions. windrow module show lists the ver
 				a.remark("  List the tasks: windrow task list --task %s --state pending,received,started,retry,deferred", m.Name)
 			}
 			if !a.json() {
-				a.remark("To see which finished tasks ran with %s@%d: windrow task list --task %s --state success,failed", m.Name, current.Version, m.Name)
+				a.remark("To see which finished tasks ran with %s@%d: windrow task list --task %s --state success,failed --limit 0", m.Name, current.Version, m.Name)
 			}
 			return a.show(m, func(f *fields) {
 				f.add("Module", fmt.Sprintf("%s version %d, with the code of version %d", m.Name, m.Version, to))

@@ -40,7 +40,7 @@ func runList(a *app) *cobra.Command {
 				return err
 			}
 			noteUnknown(cmd.Context(), a, c, "workflow", filter.Workflow, workflowNames)
-			t := newTable("NAME", "STATE", "LOGICAL DATE", "?CREATED", "?>TOOK", "?>TASKS", "?KIND", "?CODE", "ID", "REASON")
+			t := newTable("NAME", "STATE", "LOGICAL DATE", "?CREATED", "?>TOOK", "?>STEPS", "?KIND", "?CODE", "ID", "REASON")
 			t.optional[slices.Index(t.heads, "CODE")] = len(filter.States) == 0 // needed after a rollback
 			return showList(a, c.Runs(cmd.Context(), filter), limit, t, a.runRow)
 		}),

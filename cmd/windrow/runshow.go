@@ -69,7 +69,7 @@ func (a *app) runFields(f *fields, r *windrow.CanvasRun) {
 	f.add("Started by", r.StartedBy)
 	f.add("Note", r.Note)
 	f.add("Note by", r.NoteBy)
-	f.add("Tasks", fmt.Sprint(r.TaskCount))
+	f.add("Steps", fmt.Sprint(r.TaskCount))
 	if r.UnfinishedNodes > 0 {
 		f.add("Unfinished steps", fmt.Sprint(r.UnfinishedNodes))
 	}

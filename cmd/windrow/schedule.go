@@ -145,7 +145,7 @@ func (a *app) scheduleFields(f *fields, s *wire.Schedule) {
 	f.add("Fired", fmt.Sprint(s.Fired))
 	f.add("Skipped", fmt.Sprint(s.Skipped))
 	f.add("Missed", fmt.Sprint(s.Missed))
-	f.add("Failed", fmt.Sprint(s.Failed))
+	f.add("Failed to start", fmt.Sprint(s.Failed))
 	f.add("Last error", s.LastError)
 	if s.Version > 0 {
 		f.add("Version", fmt.Sprint(s.Version))

@@ -74,12 +74,16 @@ func (a *app) showOverview(o *windrow.Overview) error {
 	for _, g := range o.Waits {
 		waits.WriteString(clean(g.Text) + "\n")
 	}
+	approvals := "Open approvals"
+	if len(o.Approvals) == wire.MaxOverviewEntries {
+		approvals = "Oldest open approvals"
+	}
 	var b strings.Builder
 	a.headline(&b, o)
 	for _, part := range []struct{ title, text string }{
 		{"Open failures", a.tableText(failures, failureNotes(o)...)},
 		{"Waiting", waits.String()},
-		{"Open approvals", a.tableText(a.approvalTable(o.Approvals), "To answer one: windrow run approve ID STEP, or windrow run reject ID STEP")},
+		{approvals, a.tableText(a.approvalTable(o.Approvals), "To answer one: windrow run approve ID STEP, or windrow run reject ID STEP")},
 		{"Next", a.tableText(a.nextTable(o.Next))},
 	} {
 		if part.text != "" {

@@ -59,7 +59,7 @@ func taskGet(a *app) *cobra.Command {
 
 func (a *app) taskFields(f *fields, t *wire.Task) {
 	f.add("ID", t.ID)
-	f.add("Task", fmt.Sprintf("%s (version %d)", t.Task, t.Version))
+	f.add("Task", strings.TrimSuffix(fmt.Sprintf("%s (version %d)", t.Task, t.Version), " (version 0)")) // built-in steps have none
 	f.add("State", stateText(t))
 	f.add("Queue", fmt.Sprintf("%s, priority %d", t.Queue, t.Priority))
 	f.add("Created", a.moment(t.CreatedAt))

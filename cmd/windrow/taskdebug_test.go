@@ -49,7 +49,7 @@ func TestRecords_showAndRepeatAFunction(t *testing.T) {
 		log := do("", "task logs "+id, exitOK, "luck")
 		do("up\np price, token\np variable('other')\nprint(6 * 111);; continue", "task replay "+id, exitFailed,
 			log, "(4711, '"+secret, "a replay makes no requests", "666\n", "ZeroDivisionError")
-		do("", "task replay "+id, exitFailed, "(Pdb)", "ZeroDivisionError", "not your files. To try a fix: windrow task debug "+id)
+		do("", "task replay "+id, exitFailed, "(Pdb)", "ZeroDivisionError", "not your files. To try a fix, with real requests: windrow task debug "+id)
 	}
 	id := strings.TrimSpace(do("", "task submit seen.slow", exitOK))
 	do("", "task wait "+id, exitFailed)

@@ -46,7 +46,7 @@ func taskListCommand(a *app) *cobra.Command {
 				return a.listCauses(cmd, &filter, limit)
 			}
 			t := newTable("TASK", "STATE", "?QUEUE", "?>ATTEMPT", "CREATED", "?>TOOK", "ID", "REASON")
-			row, code := a.taskRow, func(v wire.Task) string { return fmt.Sprintf("%s@%d", v.Module, v.Version) }
+			row, code := a.taskRow, func(v wire.Task) string { return strings.TrimSuffix(fmt.Sprintf("%s@%d", v.Module, v.Version), "@0") }
 			if slices.Contains(filter.States, "pending") || slices.Contains(filter.States, "success") { // needed after a rollback
 				t.heads = slices.Insert(t.heads, 6, "CODE")
 				row = func(v wire.Task) []string { return slices.Insert(a.taskRow(v), 6, code(v)) }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -46,7 +47,7 @@ func workflowList(a *app) *cobra.Command {
 		Example: "  windrow workflow list --tag nightly",
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			t := newTable("NAME", "STATE", ">RUNNING", ">QUEUED", "NEXT", "?>TASKS", "?>VERSION", "?TAGS", "DESCRIPTION")
+			t := newTable("NAME", "STATE", ">RUNNING", ">QUEUED", "NEXT", "?>STEPS", "?>VERSION", "?TAGS", "DESCRIPTION")
 			return showList(a, c.Workflows(cmd.Context(), tags...), 0, t, func(w wire.Workflow) []string {
 				return []string{w.Name, workflowState(&w), fmt.Sprint(w.Running), fmt.Sprint(w.Queued), a.nextRun(&w), fmt.Sprint(w.TaskCount), fmt.Sprint(w.Version),
 					strings.Join(w.Tags, ", "), w.Description}
@@ -89,9 +90,9 @@ func workflowShow(a *app) *cobra.Command {
 				f.add("Description", w.Description)
 				f.add("Tags", strings.Join(w.Tags, ", "))
 				f.add("State", workflowState(w))
-				f.add("Version", fmt.Sprintf("%d of %d", w.Version, len(w.Versions)))
+				f.add("Version", fmt.Sprintf("%d of %d", w.Version, slices.Max(append(w.Versions, w.Version))))
 				f.add("Module", w.Module)
-				f.add("Tasks", fmt.Sprint(w.TaskCount))
+				f.add("Steps", fmt.Sprint(w.TaskCount))
 				f.add("Next run", a.nextRun(w))
 				f.add("Made", a.moment(w.CreatedAt))
 				f.add("Definition", indented(w.Definition))

@@ -66,7 +66,7 @@ func (a *app) applyWorkflows(ctx context.Context, files []string, name string, d
 			return fmt.Errorf("%s: %w", file, err)
 		}
 		if dry {
-			err = a.say(w, "workflow %s is valid: %d tasks", w.Name, w.TaskCount)
+			err = a.say(w, "workflow %s is valid: %d steps", w.Name, w.TaskCount)
 		} else {
 			err = a.say(w, "workflow %s is version %d", w.Name, w.Version)
 		}

@@ -45,7 +45,7 @@ type Module struct {
 	// Parts lists the installed packages at the end of a source archive. The cluster
 	// stores each one once. Lists of modules omit it.
 	Parts []Blob `json:"parts,omitempty"`
-	// InUseBy counts unfinished tasks that need this version.
+	// InUseBy counts the references of unfinished tasks and runs to this version. A run can have several.
 	InUseBy uint32 `json:"in_use_by,omitempty"`
 	// Stopped reports whether the module is stopped, so that none of its tasks
 	// run. Lists omit it.

@@ -2,6 +2,9 @@ package wire
 
 import "encoding/json"
 
+// MaxOverviewEntries limits each list of an Overview.
+const MaxOverviewEntries = 50
+
 // Overview is the response to GET /v1/overview. It answers whether anything is
 // wrong in a namespace. Each list has at most 50 entries, the most important first.
 type Overview struct {

@@ -806,7 +806,7 @@ export interface Module {
   network?: string[];
   /** `parts` lists the installed packages at the end of a source archive. The cluster stores each one once. Lists of modules omit it. */
   parts?: Blob[];
-  /** `in_use_by` counts unfinished tasks that need this version. */
+  /** `in_use_by` counts the references of unfinished tasks and runs to this version. A run can have several. */
   in_use_by?: number;
   /** `stopped` reports whether the module is stopped, so that none of its tasks run. Lists omit it. */
   stopped?: boolean;
