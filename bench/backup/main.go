@@ -13,10 +13,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/windrow-dev/windrow/bench/onenode"
@@ -28,13 +26,7 @@ func main() {
 	tasks := flag.Int("tasks", 1_000_000, "waiting tasks in the backup")
 	rate := flag.Int("rate", 1000, "tasks that run each second during the backup")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := measure(ctx, *bin, *tasks, *rate); err != nil {
-		fmt.Fprintln(os.Stderr, "backup:", err)
-		stop()
-		os.Exit(1)
-	}
+	onenode.Main("backup", func(ctx context.Context) error { return measure(ctx, *bin, *tasks, *rate) })
 }
 
 func measure(ctx context.Context, bin string, tasks, rate int) error {
@@ -52,7 +44,7 @@ func measure(ctx context.Context, bin string, tasks, rate int) error {
 		return err
 	}
 	l := startLoad(ctx, old.Client, rate)
-	if err := sleep(ctx, 3*time.Second); err != nil {
+	if err := onenode.Rest(ctx, 3*time.Second); err != nil {
 		return err
 	}
 	before := l.accepted()
@@ -128,13 +120,4 @@ func at(delays []time.Duration, percent int) float64 {
 	}
 	slices.Sort(delays)
 	return delays[(len(delays)-1)*percent/100].Seconds() * 1000
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -19,10 +19,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/windrow-dev/windrow/bench/onenode"
@@ -58,19 +56,12 @@ func main() {
 	celery := flag.String("celery", "", "measure Celery with Redis in turn, with this Python")
 	large := flag.Bool("large", false, "measure what large canvases cost")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	err := func() error {
+	onenode.Main("canvas", func(ctx context.Context) error {
 		if *large {
 			return costs(ctx, *bin)
 		}
 		return times(ctx, *bin, *rounds, *celery)
-	}()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "canvas:", err)
-		stop()
-		os.Exit(1)
-	}
+	})
 }
 
 // times prints the median of each measurement.

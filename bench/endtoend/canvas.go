@@ -16,9 +16,6 @@ const jsonType = "application/json"
 func canvases(ctx context.Context, b *bench) error {
 	n, err := b.start(ctx)
 	if err == nil {
-		err = n.push()
-	}
-	if err == nil {
 		err = n.send("PUT", "/v1/workflows/steps", jsonType, []byte(steps(5)))
 	}
 	if err != nil {

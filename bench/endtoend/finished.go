@@ -3,15 +3,12 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
-	"strconv"
-	"strings"
 	"time"
 
+	"github.com/windrow-dev/windrow/bench/onenode"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -23,9 +20,6 @@ const restFor = time.Minute
 // restart, and the disk space.
 func finished(ctx context.Context, b *bench) error {
 	n, err := b.start(ctx)
-	if err == nil {
-		err = n.push()
-	}
 	if err != nil {
 		return err
 	}
@@ -43,7 +37,7 @@ func finished(ctx context.Context, b *bench) error {
 	b.note(named("rate"), float64(b.tasks)/time.Since(begun).Seconds(), "/s")
 	b.note(named("most resident memory"), n.memory("VmHWM"), "MiB")
 	b.noteMemory(named("just after the last"), n)
-	if err := rest(ctx, restFor); err != nil {
+	if err := onenode.Rest(ctx, restFor); err != nil {
 		return err
 	}
 	b.aim = "≤ 200 MiB"
@@ -54,13 +48,10 @@ func finished(ctx context.Context, b *bench) error {
 		return err
 	}
 	n.kill()
-	if err := n.launch(); err != nil {
+	if err := n.start(ctx); err != nil {
 		return err
 	}
-	if err := n.ready(ctx); err != nil {
-		return err
-	}
-	if err := rest(ctx, restFor); err != nil {
+	if err := onenode.Rest(ctx, restFor); err != nil {
 		return err
 	}
 	b.noteMemory(named("a minute after a restart"), n)
@@ -99,27 +90,7 @@ func (n *node) reads(b *bench, name string) error {
 	return nil
 }
 
-// rest waits, to measure an idle node.
-func rest(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
 // memory returns a value of the process's status in MiB.
 func (n *node) memory(field string) float64 {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.cmd.Process.Pid))
-	if err != nil {
-		return 0
-	}
-	for line := range bytes.Lines(text) {
-		if rest, ok := strings.CutPrefix(string(line), field+":"); ok {
-			kib, _ := strconv.Atoi(strings.Fields(rest)[0])
-			return float64(kib) / 1024
-		}
-	}
-	return 0
+	return onenode.Number(fmt.Sprintf("/proc/%d/status", n.cmd.Process.Pid), field+":") / 1024
 }

@@ -35,9 +35,6 @@ type plan struct {
 // to run immediately.
 func laterOf(ctx context.Context, b *bench) error {
 	n, err := b.start(ctx)
-	if err == nil {
-		err = n.push()
-	}
 	if err != nil {
 		return err
 	}
@@ -159,12 +156,8 @@ func crowd(workers int, long time.Duration, work func(i int) error) (int, error)
 // idle waits until a queue has no waiting or running tasks.
 func (n *node) idle(queue string) error {
 	for begun := time.Now(); time.Since(begun) < 5*time.Minute; {
-		text, err := n.get("/v1/queues/" + queue)
-		if err != nil {
-			return err
-		}
 		var q wire.Queue
-		if err := json.Unmarshal(text, &q); err != nil {
+		if err := n.getJSON("/v1/queues/"+queue, &q); err != nil {
 			return err
 		}
 		if q.Pending+q.Scheduled+q.Running == 0 {

@@ -18,11 +18,11 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
+
+	"github.com/windrow-dev/windrow/bench/onenode"
 )
 
 // measure is a measurement, which adds one or more rows to the table.
@@ -70,19 +70,14 @@ func main() {
 	bin := flag.String("bin", "bin/windrowd", "the node to measure")
 	base := flag.String("base", "", "another windrowd to compare with, in turns")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	b := &bench{bin: *bin, tasks: *tasks, figures: map[string]*figure{}}
-	defer b.close()
-	take := func() error { return b.all(ctx, *rounds, *only) }
-	if *base != "" {
-		take = func() error { return b.compare(ctx, *rounds, *only, *base) }
-	}
-	if err := take(); err != nil {
-		fmt.Fprintln(os.Stderr, "endtoend:", err)
-		b.close()
-		os.Exit(1)
-	}
+	onenode.Main("endtoend", func(ctx context.Context) error {
+		b := &bench{bin: *bin, tasks: *tasks, figures: map[string]*figure{}}
+		defer b.close()
+		if *base != "" {
+			return b.compare(ctx, *rounds, *only, *base)
+		}
+		return b.all(ctx, *rounds, *only)
+	})
 }
 
 // bench collects the values and owns the processes.

@@ -5,7 +5,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -68,18 +67,12 @@ func startToFirst(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	if err := n.push(); err != nil {
-		return err
-	}
 	if err := n.send("POST", "/v1/tasks?wait=30s", "application/json", []byte(call)); err != nil {
 		return err
 	}
 	n.kill()
 	begun := time.Now()
-	if err := n.launch(); err != nil {
-		return err
-	}
-	if err := n.ready(ctx); err != nil {
+	if err := n.start(ctx); err != nil {
 		return err
 	}
 	b.noteTime("process start → ready", time.Since(begun))
@@ -107,9 +100,6 @@ func (b *bench) idleOn(n *node, name string) error {
 
 func idle(ctx context.Context, b *bench) error {
 	n, err := b.start(ctx)
-	if err == nil {
-		err = n.push()
-	}
 	if err != nil {
 		return err
 	}
@@ -118,9 +108,6 @@ func idle(ctx context.Context, b *bench) error {
 
 func idle3(ctx context.Context, b *bench) error {
 	all, err := b.three(ctx)
-	if err == nil {
-		err = all[0].push()
-	}
 	if err != nil {
 		return err
 	}
@@ -154,17 +141,13 @@ func each(workers, n int, work func() error) error {
 // single submits tasks one by one from 64 clients to a queue without workers.
 func single(ctx context.Context, b *bench) error {
 	n, err := b.start(ctx, "--queues", "default")
-	if err == nil {
-		err = n.push()
-	}
 	if err != nil {
 		return err
 	}
 	const count = 30_000
 	begun := time.Now()
 	if err := each(clients, count, func() error {
-		err := n.send("POST", "/v1/tasks", "application/json", []byte(later))
-		return err
+		return n.send("POST", "/v1/tasks", "application/json", []byte(later))
 	}); err != nil {
 		return err
 	}
@@ -178,9 +161,6 @@ func batchOf(line string, n int) []byte {
 
 func batches(ctx context.Context, b *bench) error {
 	n, err := b.start(ctx, "--queues", "default")
-	if err == nil {
-		err = n.push()
-	}
 	if err != nil {
 		return err
 	}
@@ -188,8 +168,7 @@ func batches(ctx context.Context, b *bench) error {
 	body := batchOf(later, size)
 	begun := time.Now()
 	if err := each(4, count, func() error {
-		err := n.send("POST", "/v1/tasks/batch", "application/x-ndjson", body)
-		return err
+		return n.send("POST", "/v1/tasks/batch", "application/x-ndjson", body)
 	}); err != nil {
 		return err
 	}
@@ -225,12 +204,8 @@ func (n *node) empty() error {
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for range tick.C {
-		text, err := n.get("/v1/queues/default")
-		if err != nil {
-			return err
-		}
 		var q struct{ Pending, Running int }
-		if err := json.Unmarshal(text, &q); err != nil {
+		if err := n.getJSON("/v1/queues/default", &q); err != nil {
 			return err
 		}
 		if q.Pending+q.Running == 0 {
@@ -258,9 +233,6 @@ func (n *node) counts(want int) error {
 
 func drain(ctx context.Context, b *bench) error {
 	n, err := b.start(ctx)
-	if err == nil {
-		err = n.push()
-	}
 	if err != nil {
 		return err
 	}
@@ -269,9 +241,6 @@ func drain(ctx context.Context, b *bench) error {
 
 func drain3(ctx context.Context, b *bench) error {
 	all, err := b.three(ctx)
-	if err == nil {
-		err = all[0].push()
-	}
 	if err != nil {
 		return err
 	}
@@ -282,9 +251,6 @@ func drain3(ctx context.Context, b *bench) error {
 // until a submission is acknowledged.
 func failover(ctx context.Context, b *bench) error {
 	all, err := b.three(ctx)
-	if err == nil {
-		err = all[0].push()
-	}
 	if err != nil {
 		return err
 	}
@@ -313,9 +279,6 @@ func million(ctx context.Context, b *bench) error {
 func millionOf(ctx context.Context, b *bench, payload int) error {
 	const count = 1_000_000
 	n, err := b.start(ctx)
-	if err == nil {
-		err = n.push()
-	}
 	if err != nil {
 		return err
 	}
@@ -336,10 +299,7 @@ func millionOf(ctx context.Context, b *bench, payload int) error {
 	b.note(named("data folder"), n.disk(), "MiB")
 	n.kill()
 	begun = time.Now()
-	if err := n.launch(); err != nil {
-		return err
-	}
-	if err := n.ready(ctx); err != nil {
+	if err := n.start(ctx); err != nil {
 		return err
 	}
 	b.noteTime(named("kill -9, start → ready"), time.Since(begun))

@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -61,19 +62,19 @@ func freeAddr() (string, error) {
 	return "", errors.New("no port is free")
 }
 
-// start starts a node and waits until it is ready.
+// start starts a new node and uploads the guests.
 func (b *bench) start(ctx context.Context, flags ...string) (*node, error) {
 	n, err := b.newNode(flags...)
 	if err == nil {
-		err = n.launch()
+		err = n.start(ctx)
 	}
 	if err == nil {
-		err = n.ready(ctx)
+		err = n.push()
 	}
 	return n, err
 }
 
-// three starts a cluster of three servers and returns the leader first.
+// three starts a cluster of three servers, uploads the guests, and returns the leader first.
 func (b *bench) three(ctx context.Context) ([]*node, error) {
 	var all []*node
 	var join []string
@@ -98,12 +99,20 @@ func (b *bench) three(ctx context.Context) ([]*node, error) {
 			all[0], all[i] = all[i], all[0]
 		}
 	}
-	return all, nil
+	return all, all[0].push()
 }
 
 func (n *node) leads() bool {
 	text, err := n.get("/metrics")
 	return err == nil && bytes.Contains(text, []byte("\nwindrow_leader 1"))
+}
+
+// start starts the process and waits until it is ready.
+func (n *node) start(ctx context.Context) error {
+	if err := n.launch(); err != nil {
+		return err
+	}
+	return n.ready(ctx)
 }
 
 func (n *node) launch() error {
@@ -149,6 +158,14 @@ func (n *node) get(path string) ([]byte, error) {
 	}
 	defer resp.Body.Close()
 	return io.ReadAll(resp.Body)
+}
+
+func (n *node) getJSON(path string, out any) error {
+	text, err := n.get(path)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, out)
 }
 
 // send sends a request and returns an error unless it succeeds.

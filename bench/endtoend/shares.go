@@ -19,9 +19,6 @@ const slept = 10 * time.Millisecond // duration of each tenant's tasks
 // single task of another tenant waits.
 func fair(ctx context.Context, b *bench) error {
 	n, err := b.start(ctx, "--concurrency", "8")
-	if err == nil {
-		err = n.push()
-	}
 	if err != nil {
 		return err
 	}
@@ -37,12 +34,8 @@ func fair(ctx context.Context, b *bench) error {
 	if err := b.probe(n, "beside 100,000"); err != nil {
 		return err
 	}
-	text, err := n.get("/v1/queues/default")
-	if err != nil {
-		return err
-	}
 	var q wire.Queue
-	if err := json.Unmarshal(text, &q); err != nil {
+	if err := n.getJSON("/v1/queues/default", &q); err != nil {
 		return err
 	}
 	b.note("tasks of the other tenant that waited still at the end", float64(q.Pending), "")
@@ -85,9 +78,6 @@ const (
 // more than these allow.
 func rates(ctx context.Context, b *bench) error {
 	n, err := b.start(ctx)
-	if err == nil {
-		err = n.push()
-	}
 	if err != nil {
 		return err
 	}
@@ -151,9 +141,6 @@ func keys(ctx context.Context, b *bench) error {
 
 func keysOf(ctx context.Context, b *bench, ms int) error {
 	n, err := b.start(ctx, "--concurrency", "40")
-	if err == nil {
-		err = n.push()
-	}
 	if err != nil {
 		return err
 	}

@@ -51,10 +51,7 @@ func (b *bench) traced(ctx context.Context, name string, env []string) error {
 		return err
 	}
 	n.env = env
-	if err := n.launch(); err != nil {
-		return err
-	}
-	if err := n.ready(ctx); err != nil {
+	if err := n.start(ctx); err != nil {
 		return err
 	}
 	if err := n.push(); err != nil {

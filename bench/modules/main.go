@@ -12,10 +12,8 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/windrow-dev/windrow/bench/onenode"
@@ -50,13 +48,7 @@ func main() {
 	bin := flag.String("bin", "bin/windrowd", "the node to measure")
 	count := flag.Int("modules", 1000, "number of modules")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := measure(ctx, *bin, *count)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "modules:", err)
-		os.Exit(1)
-	}
+	onenode.Main("modules", func(ctx context.Context) error { return measure(ctx, *bin, *count) })
 }
 
 func measure(ctx context.Context, bin string, count int) error {

@@ -11,11 +11,8 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"os"
-	"os/signal"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/windrow-dev/windrow/bench/onenode"
@@ -38,13 +35,7 @@ func main() {
 	items := flag.Int("items", 100_000, "items of each map")
 	purged := flag.Int("purge", 400_000, "tasks to purge")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := measure(ctx, *bin, *maps, *items, *purged); err != nil {
-		fmt.Fprintln(os.Stderr, "neighbours:", err)
-		stop()
-		os.Exit(1)
-	}
+	onenode.Main("neighbours", func(ctx context.Context) error { return measure(ctx, *bin, *maps, *items, *purged) })
 }
 
 func measure(ctx context.Context, bin string, maps, items, purged int) error {
@@ -58,7 +49,7 @@ func measure(ctx context.Context, bin string, maps, items, purged int) error {
 		name string
 		work func() error
 	}{
-		{"alone", func() error { return sleep(ctx, alone) }},
+		{"alone", func() error { return onenode.Rest(ctx, alone) }},
 		{fmt.Sprintf("beside %d maps of %d", maps, items), func() error { return runMaps(ctx, n.Client, maps, items) }},
 		{fmt.Sprintf("beside a purge of %d", purged), func() error { return purge(ctx, n.Client) }},
 	}
@@ -108,15 +99,6 @@ func beside(ctx context.Context, c *windrow.Client, work func() error) (delays [
 	return delays, time.Since(begun), err
 }
 
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
 // runMaps starts maps in a paused queue, so that the urgent tasks find free
 // slots. It waits until all tasks of the maps exist.
 func runMaps(ctx context.Context, c *windrow.Client, maps, items int) error {
@@ -153,7 +135,7 @@ func fill(ctx context.Context, c *windrow.Client, n int) error {
 			return err
 		}
 	}
-	return sleep(ctx, time.Second) // time for the disk to finish pending writes
+	return onenode.Rest(ctx, time.Second) // time for the disk to finish pending writes
 }
 
 func purge(ctx context.Context, c *windrow.Client) error {
@@ -169,7 +151,7 @@ func waitFor(ctx context.Context, c *windrow.Client, queue string, done func(*wi
 		if err != nil || done(q) {
 			return err
 		}
-		if err := sleep(ctx, 20*time.Millisecond); err != nil {
+		if err := onenode.Rest(ctx, 20*time.Millisecond); err != nil {
 			return err
 		}
 	}

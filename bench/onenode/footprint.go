@@ -14,7 +14,7 @@ import (
 func (n *Node) Footprint() (node, sandboxes float64) {
 	for _, dir := range processes() {
 		id, _ := strconv.Atoi(filepath.Base(dir))
-		switch pss := number(dir+"/smaps_rollup", "Pss:") * 1024; {
+		switch pss := Number(dir+"/smaps_rollup", "Pss:") * 1024; {
 		case id == n.cmd.Process.Pid:
 			node += pss
 		case n.started(id):
@@ -27,7 +27,7 @@ func (n *Node) Footprint() (node, sandboxes float64) {
 // started reports whether the node or one of its children has started a process.
 func (n *Node) started(id int) bool {
 	for id > 1 {
-		if id = int(number(fmt.Sprintf("/proc/%d/status", id), "PPid:")); id == n.cmd.Process.Pid {
+		if id = int(Number(fmt.Sprintf("/proc/%d/status", id), "PPid:")); id == n.cmd.Process.Pid {
 			return true
 		}
 	}

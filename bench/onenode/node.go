@@ -10,9 +10,12 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
+	"time"
 
 	"github.com/windrow-dev/windrow/internal/guests"
 	windrow "github.com/windrow-dev/windrow/sdk"
@@ -92,11 +95,11 @@ func (n *Node) Written() float64 { return n.proc("io", "write_bytes:") }
 
 // proc reads a number from a file of the process in /proc.
 func (n *Node) proc(file, name string) float64 {
-	return number(fmt.Sprintf("/proc/%d/%s", n.cmd.Process.Pid, file), name)
+	return Number(fmt.Sprintf("/proc/%d/%s", n.cmd.Process.Pid, file), name)
 }
 
-// number returns the number after a name in a file of lines, or 0.
-func number(file, name string) float64 {
+// Number returns the number after a name in a file of lines, or 0.
+func Number(file, name string) float64 {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return 0
@@ -109,4 +112,26 @@ func number(file, name string) float64 {
 		}
 	}
 	return 0
+}
+
+// Main runs the measurement of a command, and cancels its context at a signal.
+// If it fails, Main prints the error and exits.
+func Main(name string, measure func(context.Context) error) {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := measure(ctx)
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, name+":", err)
+		os.Exit(1)
+	}
+}
+
+// Rest waits, to measure an idle node or to pause between two requests.
+func Rest(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }

@@ -15,10 +15,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/windrow-dev/windrow/bench/onenode"
@@ -41,13 +39,7 @@ func main() {
 	rounds := flag.Int("rounds", 5, "rounds of each measure")
 	tasks := flag.Int("tasks", 30_000, "tasks of a throughput measure")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := measure(ctx, *bin, *python, *rounds, *tasks)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "python:", err)
-		os.Exit(1)
-	}
+	onenode.Main("python", func(ctx context.Context) error { return measure(ctx, *bin, *python, *rounds, *tasks) })
 }
 
 func measure(ctx context.Context, bin, python string, rounds, tasks int) error {

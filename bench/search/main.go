@@ -14,10 +14,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
-	"os/signal"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/windrow-dev/windrow/bench/onenode"
@@ -31,13 +28,7 @@ func main() {
 	rounds := flag.Int("rounds", 3, "number of rounds, each with four measurements of the throughput")
 	work := flag.Duration("work", 10*time.Second, "duration of each measurement of the throughput")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := measure(ctx, *bin, *tasks, *rounds, *work)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "search:", err)
-		os.Exit(1)
-	}
+	onenode.Main("search", func(ctx context.Context) error { return measure(ctx, *bin, *tasks, *rounds, *work) })
 }
 
 func measure(ctx context.Context, bin string, tasks, rounds int, work time.Duration) error {

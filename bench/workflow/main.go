@@ -17,10 +17,8 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/windrow-dev/windrow/bench/onenode"
@@ -31,13 +29,7 @@ func main() {
 	rounds := flag.Int("rounds", 20, "runs of each workflow")
 	history := flag.Bool("history", false, "measure lists of 100,000 runs")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := measure(ctx, *bin, *rounds, *history); err != nil {
-		fmt.Fprintln(os.Stderr, "workflow:", err)
-		stop()
-		os.Exit(1)
-	}
+	onenode.Main("workflow", func(ctx context.Context) error { return measure(ctx, *bin, *rounds, *history) })
 }
 
 func measure(ctx context.Context, bin string, rounds int, history bool) error {
