@@ -1,5 +1,7 @@
 package queue
 
+import "strings"
+
 // ClientID is an id that a client has chosen for a task. Clients can use it instead of the
 // task's own id. It is unique in its namespace.
 type ClientID struct {
@@ -19,12 +21,7 @@ func ValidClientID(text string) bool {
 	if text == "" || len(text) > MaxClientID || text == "." || text == ".." {
 		return false
 	}
-	for i := range len(text) {
-		if c := text[i]; c < ' ' || c > '~' || c == '/' {
-			return false
-		}
-	}
-	return true
+	return !strings.ContainsFunc(text, func(c rune) bool { return c < ' ' || c > '~' || c == '/' })
 }
 
 // aliasVersion is the UUID version of an alias. Ids of tasks and runs have version 7.

@@ -99,12 +99,7 @@ func wordLength(s string) int {
 }
 
 func hasDigit(s string) bool {
-	for i := range len(s) {
-		if s[i] >= '0' && s[i] <= '9' {
-			return true
-		}
-	}
-	return false
+	return strings.ContainsAny(s, "0123456789")
 }
 
 func isLetterOrDigit(c byte) bool {

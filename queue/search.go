@@ -67,3 +67,11 @@ func containsWhole(text, part string) bool {
 		}
 	}
 }
+
+// Clip shortens a text for people to at most limit bytes of whole characters, and marks the cut.
+func Clip(text string, limit int) string {
+	if len(text) <= limit {
+		return text
+	}
+	return strings.ToValidUTF8(text[:limit], "") + "…"
+}

@@ -259,12 +259,7 @@ func (b *Builder) failsRun(n uint32) bool {
 
 // last reports whether a node has only callbacks and teardowns downstream.
 func (g *Graph) last(n uint32) bool {
-	for _, d := range g.downsOf(n) {
-		if x := &g.nodes[d]; !x.cb && !x.teardown {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(g.downsOf(n), func(d uint32) bool { return !g.nodes[d].cb && !g.nodes[d].teardown })
 }
 
 // Exits returns the last nodes, without callbacks and teardowns. If only the

@@ -84,9 +84,5 @@ func (x *Index) dispatch(i *Item, now int64) {
 	ns.Tag = x.Virtual + unit
 	x.changes.NamespaceChanged(ns)
 	x.refresh(l, now)
-	for _, c := range x.classes {
-		if t := c.byNS[ns]; t != nil {
-			c.updateTurn(t)
-		}
-	}
+	x.reconsider(ns)
 }

@@ -136,8 +136,7 @@ func (meter) CallCost(function, _ string, args []ref.Val, result ref.Val) *uint6
 			units += work(args) / 100
 		}
 	}
-	total := uint64(min(units, maxCost+1))
-	return &total
+	return new(uint64(min(units, maxCost+1)))
 }
 
 // steps estimates the work of a call, or the size of its result, before the
