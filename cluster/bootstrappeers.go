@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -77,10 +78,7 @@ func (g *bootstrapper) message() bootstrapMessage {
 
 // set returns the known servers, sorted. The caller holds g.mu.
 func (g *bootstrapper) set() []folder.BootstrapServer {
-	list := make([]folder.BootstrapServer, 0, len(g.known))
-	for _, f := range g.known {
-		list = append(list, f)
-	}
+	list := slices.AppendSeq(make([]folder.BootstrapServer, 0, len(g.known)), maps.Values(g.known))
 	sortBy(list, func(f folder.BootstrapServer) string { return f.ID })
 	return list
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -140,29 +141,13 @@ func (c *Config) defaults() error {
 	if c.Clocks == nil {
 		c.Clocks = clock.System
 	}
-	if c.diskLimit == 0 {
-		c.diskLimit = diskLimit
-	}
-	if c.commitTimeout == 0 {
-		c.commitTimeout = commitTimeout
-	}
-	if c.compareEvery == 0 {
-		c.compareEvery = compareEvery
-	}
-	for _, d := range []struct {
-		value *int64
-		def   int64
-	}{{&c.SnapshotBytes, 16 << 20}, {&c.TrailingBytes, 64 << 20}} {
-		if *d.value == 0 {
-			*d.value = d.def
-		}
-	}
-	if c.CacheBytes == 0 {
-		c.CacheBytes = 32 << 20
-	}
-	if c.SegmentBytes == 0 {
-		c.SegmentBytes = 64 << 20
-	}
+	c.diskLimit = cmp.Or(c.diskLimit, diskLimit)
+	c.commitTimeout = cmp.Or(c.commitTimeout, commitTimeout)
+	c.compareEvery = cmp.Or(c.compareEvery, compareEvery)
+	c.SnapshotBytes = cmp.Or(c.SnapshotBytes, 16<<20)
+	c.TrailingBytes = cmp.Or(c.TrailingBytes, 64<<20)
+	c.CacheBytes = cmp.Or(c.CacheBytes, 32<<20)
+	c.SegmentBytes = cmp.Or(c.SegmentBytes, 64<<20)
 	return nil
 }
 

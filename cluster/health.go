@@ -69,27 +69,21 @@ func (n *Node) TrimLog() { n.logs.Trim(restBytes) }
 // Stats holds figures of the log for metrics.
 type Stats struct {
 	Term, Committed, Applied, Durable uint64
-	First, Last                       uint64 // indexes of the first and the last entry in the log
-	SnapshotIndex                     uint64
-	BytesSinceSnapshot                int64
-	CacheBytes                        int
-	Queued, InFlight                  int // waiting commands, and entries that are being committed
+	First                             uint64 // index of the first entry in the log
+	Queued                            int    // waiting commands
 }
 
 // Stats returns the current figures.
 func (n *Node) Stats() Stats {
-	meta, _ := n.snapshots.Newest()
 	s := Stats{
 		Term: n.raft.CurrentTerm(), Committed: n.raft.CommitIndex(),
 		Applied: n.shard.AppliedIndex(), Durable: n.shard.DurableIndex(),
-		Last: n.raft.LastIndex(), SnapshotIndex: meta.Index, BytesSinceSnapshot: n.logs.BytesAfter(meta.Index),
 	}
 	if first, err := n.logs.FirstIndex(); err == nil { // Health reports errors
 		s.First = first
 	}
-	s.CacheBytes = n.logs.CacheBytes()
 	n.proposer.mu.Lock()
-	s.Queued, s.InFlight = n.proposer.queue.count, len(n.proposer.inflight)
+	s.Queued = n.proposer.queue.count
 	n.proposer.mu.Unlock()
 	return s
 }

@@ -75,10 +75,8 @@ func refused(err error) bool {
 }
 
 func (n *Node) rest(d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 	case <-n.ctx.Done():
 	}
 }

@@ -202,12 +202,10 @@ const retryPause = 20 * time.Millisecond
 
 // waitLeader waits for a change of leadership, but at most retryPause.
 func (n *Node) waitLeader(ctx context.Context, changed <-chan struct{}) error {
-	timer := time.NewTimer(retryPause)
-	defer timer.Stop()
 	select {
 	case <-changed:
 		return nil
-	case <-timer.C:
+	case <-time.After(retryPause):
 		return nil
 	case <-ctx.Done():
 		return fmt.Errorf("%w: %w", command.ErrNoLeader, context.Cause(ctx))

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -94,9 +95,7 @@ func (c *Connection) MailServer() (*MailServer, error) {
 	if s.Host == "" || strings.ContainsAny(s.Host, "/?#@ ") || strings.Contains(s.Host, "://") {
 		return nil, errors.New(`host is required: set the mail server, such as {"type": "smtp", "host": "smtp.example.com", "port": 587}`)
 	}
-	if s.From == "" {
-		s.From = c.Login
-	}
+	s.From = cmp.Or(s.From, c.Login)
 	if !IsMailAddress(s.From) {
 		return nil, errors.New(`extra.from_email is required: set the sender's address, such as {"extra": {"from_email": "windrow@example.com"}}`)
 	}

@@ -199,8 +199,7 @@ func ReadError(r *Reader) *queue.Error {
 	flags := r.Byte()
 	e.Restart = flags&restarts != 0
 	if said := flags &^ (hasReason | restarts); said != retryUnsaid {
-		retry := said == retryYes
-		e.Retry = &retry
+		e.Retry = new(said == retryYes)
 	}
 	if flags&hasReason != 0 {
 		e.Reason = queue.Reason{Code: r.String(), Details: r.String()}

@@ -10,6 +10,7 @@
 package journal
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,15 +70,9 @@ const pendingBatches = 4096
 // Open opens or creates a journal. applied is the index of the node's store.
 // Entries up to it will not be applied again.
 func Open(opt Options, applied uint64) (*Journal, error) {
-	if opt.Segment == 0 {
-		opt.Segment = 8 << 20
-	}
-	if opt.Keep == 0 {
-		opt.Keep = 256 << 20
-	}
-	if opt.Age == 0 {
-		opt.Age = 24 * 3600e9
-	}
+	opt.Segment = cmp.Or(opt.Segment, 8<<20)
+	opt.Keep = cmp.Or(opt.Keep, 256<<20)
+	opt.Age = cmp.Or(opt.Age, 24*3600e9)
 	j := &Journal{opt: opt, in: make(chan batch, pendingBatches), done: make(chan struct{}), changed: make(chan struct{})}
 	j.idle.L = &j.mu
 	if err := j.load(); err != nil {

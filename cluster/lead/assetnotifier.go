@@ -50,10 +50,7 @@ func (h *assetNotifier) applied(names []workflow.AssetName) {
 		}
 	}
 	if len(h.updated) > 0 {
-		select {
-		case h.wake <- struct{}{}:
-		default:
-		}
+		poke(h.wake)
 	}
 }
 

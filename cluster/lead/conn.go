@@ -86,10 +86,7 @@ func (c *conn) bound(n uint32) {
 }
 
 func (c *conn) signal() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
+	poke(c.wake)
 }
 
 // fail ends the connection. Only the first reason counts.

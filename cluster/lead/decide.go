@@ -100,10 +100,7 @@ func newDecider(cfg *Config, log *slog.Logger) *decider {
 }
 
 func (d *decider) wakeUp() {
-	select {
-	case d.wake <- struct{}{}:
-	default:
-	}
+	poke(d.wake)
 }
 
 func (d *decider) run(ctx context.Context) {

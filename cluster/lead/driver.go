@@ -72,10 +72,7 @@ func (d *driver) applied() {
 }
 
 func (d *driver) wakeUp() {
-	select {
-	case d.wake <- struct{}{}:
-	default:
-	}
+	poke(d.wake)
 }
 
 func (d *driver) run(ctx context.Context) {
@@ -158,4 +155,12 @@ func (d *driver) advance(ctx context.Context, due int64) {
 		d.log.Warn("failed to process a due timer", "due", due, "error", err)
 	}
 	sleep(ctx, d.pause)
+}
+
+// poke wakes the goroutine that reads c, without waiting for it.
+func poke(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
 }

@@ -2,6 +2,7 @@ package lead
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -116,9 +117,7 @@ func (d *decider) question(ctx context.Context, v *queue.View) (*decide.Input, e
 			return nil, fmt.Errorf("read the values of run %s: %w", run.ID, err)
 		}
 	}
-	if q.Run.Workflow == "" {
-		q.Run.Workflow = run.Workflow
-	}
+	q.Run.Workflow = cmp.Or(q.Run.Workflow, run.Workflow)
 	if q.Payload, err = queue.DecodePayload(n.Call.Payload); err != nil && len(n.Call.Payload) > 0 {
 		return nil, err
 	}

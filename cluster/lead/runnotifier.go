@@ -67,10 +67,7 @@ func (n *runNotifier) applied(moves []entry.Transition) {
 		}
 	}
 	if len(n.changed) > 0 {
-		select {
-		case n.wake <- struct{}{}:
-		default:
-		}
+		poke(n.wake)
 	}
 }
 

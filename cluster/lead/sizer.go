@@ -30,10 +30,7 @@ func newSizer(cfg *Config, log *slog.Logger) *sizer {
 }
 
 func (s *sizer) wakeUp() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	poke(s.wake)
 }
 
 func (s *sizer) run(ctx context.Context) {

@@ -161,10 +161,7 @@ func (t *term) note(s *session, begun []workerproto.Begun) {
 
 // wakeMonitor wakes the monitor of the sessions.
 func (t *term) wakeMonitor() {
-	select {
-	case t.wake <- struct{}{}:
-	default:
-	}
+	poke(t.wake)
 }
 
 // learn adds the sessions that were opened in earlier terms, or by a proposal with an

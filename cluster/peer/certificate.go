@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -98,10 +99,7 @@ func (n *Net) CheckCertificate() (expires time.Time, err error) {
 	if cert == nil {
 		return time.Time{}, err
 	}
-	addr := n.cfg.Advertise
-	if addr == "" {
-		addr = n.cfg.Addr
-	}
+	addr := cmp.Or(n.cfg.Advertise, n.cfg.Addr)
 	wrongName := checkName(cert, n.cfg.TLS.Cert, addr)
 	if wrongName != nil && n.cfg.Role == RoleWorker { // others connect to workers only for live logs
 		n.log.Warn("servers cannot fetch live logs from this worker", "err", wrongName)

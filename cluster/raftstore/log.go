@@ -306,13 +306,6 @@ func (s *Log) Command(index uint64) (entry []byte, term uint64, err error) {
 // Grown returns a channel that signals when the log has grown by a part of the distance between two snapshots.
 func (s *Log) Grown() <-chan struct{} { return s.grown }
 
-// CacheBytes returns the size of the entries in memory.
-func (s *Log) CacheBytes() int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.bytes
-}
-
 // WriteTime returns how long the current write has taken so far, or 0 if there is none.
 func (s *Log) WriteTime() time.Duration { return s.writes.stuck() }
 

@@ -7,6 +7,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -81,9 +82,7 @@ type generation struct {
 
 // Open loads a replica from its store, or creates an empty one.
 func Open(opt Options) (*Replica, error) {
-	if opt.Logger == nil {
-		opt.Logger = slog.New(slog.DiscardHandler)
-	}
+	opt.Logger = cmp.Or(opt.Logger, slog.New(slog.DiscardHandler))
 	r := &Replica{opt: opt, waiters: newWaiters()}
 	var err error
 	if r.isolated, err = openIsolated(opt.Isolated); err != nil {

@@ -86,8 +86,7 @@ func (t *tickTask) input(v *workflow.ScheduleView, now int64) []byte {
 		Now      time.Time  `json:"now"`
 	}{Schedule: v.Name, Now: time.Unix(0, now).UTC()}
 	if v.LastTick != 0 {
-		last := time.Unix(0, v.LastTick).UTC()
-		in.LastTick = &last
+		in.LastTick = new(time.Unix(0, v.LastTick).UTC())
 	}
 	payload := t.payload
 	payload.Input, _ = json.Marshal(&in) // times and texts always have a JSON form

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"encoding/binary"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -220,9 +221,7 @@ func (m *Machine) end(t *task, state queue.State, o *queue.Outcome, worker strin
 	} else if t.spec.IsNode() { // it has no attempts
 		v.StartedAt = t.created
 	}
-	if worker != "" {
-		v.Worker = worker
-	}
+	v.Worker = cmp.Or(worker, v.Worker)
 	m.recordTransitionAt(t, state, o.Error, v.Attempt)
 	m.countEnd(t, state)
 	if state == queue.Failure {

@@ -209,9 +209,7 @@ func (r *run) reopens() bool { return r.workflow != nil && r.workflow.again }
 // wakeRun queues a run's next steps.
 func (m *Machine) wakeRun(r *run) {
 	if r.order == 0 {
-		r.order = m.nextJob()
-		m.work.jobs = append(m.work.jobs, r)
-		m.dirty.run(r)
+		r.later(m)
 	}
 }
 

@@ -112,9 +112,7 @@ func (m *Machine) belowLimit(l *runQueue) bool {
 			limit = d.Workflow.MaxRuns
 		}
 	}
-	if limit == 0 {
-		limit = maxActive
-	}
+	limit = cmp.Or(limit, maxActive)
 	return uint32(len(l.running)+l.maps.running) < limit
 }
 

@@ -115,9 +115,7 @@ func (m *Machine) runTimers(skip *Isolation) {
 		case t.state == queue.Deferred:
 			m.resume(t)
 		case t.Where == match.Out:
-			t.list.move(t, func() { t.state = queue.Pending })
-			m.recordTransition(t, queue.Pending, nil)
-			m.makeReady(t)
+			m.requeue(t)
 		default:
 			m.expire(t)
 		}

@@ -81,7 +81,6 @@ func (s *Store) write(g *generation) (w Written, err error) {
 	next := min(sw.next, b.addLists(g.expiries, g.time, s.version+1))
 	m := meta{index: g.index, term: g.term, time: g.time}
 	b.put(ownKey(ownMeta), m.encode())
-	w = Written{Keys: len(b.ops), Bytes: b.bytes, Expired: sw.tasks}
 	if w.Version, err = s.commit(b, s.version); err != nil { // only the flusher changes s.version
 		return w, err
 	}

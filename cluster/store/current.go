@@ -102,7 +102,7 @@ func (p currentFile) write(dir string) error {
 	if p.empty {
 		text += emptyLine + "\n"
 	}
-	return replaceFile(filepath.Join(dir, currentName), []byte(text))
+	return durable.WriteFile(filepath.Join(dir, currentName), []byte(text))
 }
 
 // tidy deletes all other databases. They were replaced by a restore, or a crash
@@ -120,25 +120,4 @@ func (p currentFile) tidy(dir string) error {
 		}
 	}
 	return nil
-}
-
-// replaceFile replaces a file atomically: a crash leaves either the old or the
-// new content.
-func replaceFile(path string, content []byte) error {
-	tmp := path + ".tmp"
-	f, err := os.OpenFile(tmp, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	if err == nil {
-		err = f.Sync()
-	}
-	if err := errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(tmp, path); err != nil {
-		return err
-	}
-	return durable.SyncFolder(filepath.Dir(path))
 }

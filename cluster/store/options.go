@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"time"
@@ -75,9 +76,6 @@ type Options struct {
 // it was synced, including any wait for disk space.
 type Written struct {
 	Took    time.Duration
-	Keys    int
-	Bytes   int64
-	Expired int // number of deleted expired tasks
 	Version uint64
 }
 
@@ -85,19 +83,15 @@ type Written struct {
 const maxKey = 65000
 
 func (o *Options) fill() error {
-	setInt(&o.MaxBytes, 3_000_000)
-	setInt(&o.plain, plainValue)
-	setInt(&o.piece, pieceSize)
-	setInt64(&o.MemTable, 64<<20)
-	setInt64(&o.VerifyLimit, 2<<30)
-	setInt64(&o.Reserve, 64<<20)
-	setInt64(&o.MinFree, 4*o.MemTable)
-	if o.Window == 0 {
-		o.Window = 100 * time.Millisecond
-	}
-	if o.Logger == nil {
-		o.Logger = slog.New(slog.DiscardHandler)
-	}
+	o.MaxBytes = cmp.Or(o.MaxBytes, 3_000_000)
+	o.plain = cmp.Or(o.plain, plainValue)
+	o.piece = cmp.Or(o.piece, pieceSize)
+	o.MemTable = cmp.Or(o.MemTable, 64<<20)
+	o.VerifyLimit = cmp.Or(o.VerifyLimit, 2<<30)
+	o.Reserve = cmp.Or(o.Reserve, 64<<20)
+	o.MinFree = cmp.Or(o.MinFree, 4*o.MemTable)
+	o.Window = cmp.Or(o.Window, 100*time.Millisecond)
+	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	if o.now == nil {
 		o.now = time.Now
 	}
@@ -135,16 +129,4 @@ func (o *Options) low(total int64) int64 {
 		return max(total/100*int64(o.LowPercent), o.MinFree)
 	}
 	return min(max(total/20, leastLow), maxLow)
-}
-
-func setInt(v *int, def int) {
-	if *v == 0 {
-		*v = def
-	}
-}
-
-func setInt64(v *int64, def int64) {
-	if *v == 0 {
-		*v = def
-	}
 }

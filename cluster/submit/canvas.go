@@ -2,6 +2,7 @@ package submit
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -336,7 +337,7 @@ func (r *Run) part(n int) (command.NewRun, error) {
 	for i := range r.calls.Specs {
 		run.TTL = max(run.TTL, r.calls.Specs[i].ResultTTL)
 	}
-	orDefault(&run.TTL, queue.DefaultResultTTL)
+	run.TTL = cmp.Or(run.TTL, queue.DefaultResultTTL)
 	return run, err
 }
 

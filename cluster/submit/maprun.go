@@ -63,8 +63,7 @@ func (s *Submitter) mapRun(ctx context.Context, node *queue.View, labels []byte,
 		call.ConcurrencyKey = &wire.ConcurrencyKey{Key: "map of task " + node.ID.String(), Limit: int(m.MaxParallel)}
 	}
 	if m.Countdown > 0 {
-		d := wire.Duration(m.Countdown)
-		call.Countdown = &d
+		call.Countdown = new(wire.Duration(m.Countdown))
 	}
 	if err := inheritLabels(&wire.Canvas{Call: &call}, labels); err != nil {
 		return nil, err

@@ -31,10 +31,7 @@ func digit(c byte) bool { return c >= '0' && c <= '9' }
 
 // clip shortens a text that an error message quotes.
 func clip(s string) string {
-	if len(s) > 80 {
-		return strings.ToValidUTF8(s[:80], "") + "…"
-	}
-	return s
+	return queue.Clip(s, 80)
 }
 
 // IsLowerName reports whether s can be the name of a namespace: [a-z][a-z0-9_-]{0,62}.
@@ -88,14 +85,6 @@ func IsName(s string) bool {
 
 // IsDigest reports whether s is "sha256:" and 64 lower-case hexadecimal digits.
 func IsDigest(s string) bool {
-	const prefix = "sha256:"
-	if len(s) != len(prefix)+64 || s[:len(prefix)] != prefix {
-		return false
-	}
-	for i := len(prefix); i < len(s); i++ {
-		if c := s[i]; !digit(c) && (c < 'a' || c > 'f') {
-			return false
-		}
-	}
-	return true
+	digits, ok := strings.CutPrefix(s, "sha256:")
+	return ok && len(digits) == 64 && strings.Trim(digits, "0123456789abcdef") == ""
 }

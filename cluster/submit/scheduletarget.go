@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -55,10 +56,7 @@ func (s *Submitter) canvasTemplate(ctx context.Context, in scope, canvas *wire.C
 	if err != nil {
 		return nil, inField(field, err)
 	}
-	at := field
-	if at == "" {
-		at = "task"
-	}
+	at := cmp.Or(field, "task")
 	for i := range r.calls.Specs {
 		if err := s.checkTask(ctx, in, &r.calls.Specs[i], at); err != nil {
 			return nil, err

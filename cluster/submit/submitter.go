@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"log/slog"
@@ -57,17 +58,10 @@ type Limits struct {
 const defaultTaskTimeout = 24 * time.Hour
 
 func (l *Limits) defaults() {
-	orDefault(&l.Value, 64<<20)
-	orDefault(&l.Memory, 2<<30)
-	orDefault(&l.TaskTimeout, defaultTaskTimeout)
-	orDefault(&l.Requests, 256<<20)
-}
-
-func orDefault[T comparable](v *T, d T) {
-	var zero T
-	if *v == zero {
-		*v = d
-	}
+	l.Value = cmp.Or(l.Value, 64<<20)
+	l.Memory = cmp.Or(l.Memory, 2<<30)
+	l.TaskTimeout = cmp.Or(l.TaskTimeout, defaultTaskTimeout)
+	l.Requests = cmp.Or(l.Requests, 256<<20)
 }
 
 // Submitter creates commands. It is safe for concurrent use.

@@ -57,9 +57,7 @@ func (s *Submitter) lookUpTask(in scope, name string, version uint32) (found tas
 		return taskName{module, name, true, cmp.Or(version, in.versions.Of(command.KindModule, module))}, true
 	}
 	found.module, found.task, _ = strings.Cut(name, ".")
-	if found.task == "" {
-		found.task = queue.MainTask
-	}
+	found.task = cmp.Or(found.task, queue.MainTask)
 	found.version = cmp.Or(version, in.versions.Of(command.KindModule, found.module))
 	if found.module == queue.Builtin {
 		return found, true

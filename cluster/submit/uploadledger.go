@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -79,11 +80,7 @@ func (l *uploadLedger) sweep(now time.Time) {
 	if l.of == nil {
 		l.of = map[string]*spaceUploads{}
 	}
-	for namespace, u := range l.of {
-		if now.Sub(u.newest) > unusedFor {
-			delete(l.of, namespace)
-		}
-	}
+	maps.DeleteFunc(l.of, func(_ string, u *spaceUploads) bool { return now.Sub(u.newest) > unusedFor })
 	l.swept = now
 }
 

@@ -188,13 +188,10 @@ func (c *Dispatcher) report(ctx context.Context) {
 			return
 		case <-c.written:
 		}
-		timer := time.NewTimer(reportWithin)
 		select {
-		case <-timer.C:
+		case <-time.After(reportWithin):
 		case <-c.full:
-			timer.Stop()
 		case <-ctx.Done():
-			timer.Stop()
 			return
 		}
 		for c.propose(ctx) {

@@ -122,11 +122,7 @@ func (r *webhookLoop) catchUp(v *command.Outbox) (done map[uint64]bool, tries ma
 			done[s.Seq] = true
 		}
 	}
-	for seq := range r.finished {
-		if seq < v.First || done[seq] {
-			delete(r.finished, seq)
-		}
-	}
+	maps.DeleteFunc(r.finished, func(seq uint64, _ bool) bool { return seq < v.First || done[seq] })
 	for seq, d := range r.open {
 		if !d.flying && (seq < v.First || done[seq]) { // finished or dropped by the machine
 			delete(r.open, seq)

@@ -113,11 +113,9 @@ func (m *MailSender) join(p *Delivery) (b *mailBatch, first bool) {
 
 // collect waits until a mail is full or its time has passed.
 func (m *MailSender) collect(ctx context.Context, p *Delivery, b *mailBatch) {
-	timer := time.NewTimer(min(mailBatchWindow, time.Duration(p.Webhook.Timeout)/2))
-	defer timer.Stop()
 	select {
 	case <-b.full:
-	case <-timer.C:
+	case <-time.After(min(mailBatchWindow, time.Duration(p.Webhook.Timeout)/2)):
 	case <-ctx.Done():
 	}
 	m.mu.Lock()

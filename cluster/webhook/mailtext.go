@@ -66,7 +66,7 @@ func (m *MailSender) write(deliveries []*Delivery) (subject, text string) {
 		from += "/" + p.Namespace
 	}
 	fmt.Fprintf(&b, "-- \nSent by the webhook %s in namespace %s.\n", p.Name, p.Namespace)
-	return "[" + from + "] " + clipped(subject, maxSubject), b.String()
+	return "[" + from + "] " + queue.Clip(subject, maxSubject), b.String()
 }
 
 func what(e *outbox.Event) string {
@@ -126,7 +126,7 @@ func (m *MailSender) facts(b *strings.Builder, p *Delivery, a *EventDetails) {
 	e := &p.Event
 	row := func(name, value string) {
 		if value != "" {
-			fmt.Fprintf(b, "  %-9s %s\n", name, strings.ReplaceAll(clipped(value, maxErrorText), "\n", "\n            "))
+			fmt.Fprintf(b, "  %-9s %s\n", name, strings.ReplaceAll(queue.Clip(value, maxErrorText), "\n", "\n            "))
 		}
 	}
 	fault := e.Error
@@ -181,11 +181,4 @@ func link(page string, p *Delivery, a *EventDetails) string {
 		query.Set("ns", p.Namespace)
 	}
 	return strings.TrimSuffix(strings.TrimSuffix(page, "/")+"/#/"+place+"?"+query.Encode(), "?")
-}
-
-func clipped(text string, limit int) string {
-	if len(text) <= limit {
-		return text
-	}
-	return strings.ToValidUTF8(text[:limit], "") + "…"
 }

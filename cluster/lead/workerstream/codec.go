@@ -257,8 +257,7 @@ func decodePush(frame []byte) (workerproto.Push, error) {
 	if r.HasMore() {
 		switch n := r.Uint(); {
 		case n < sameConcurrency:
-			limit := uint32(n)
-			p.Concurrency = &limit
+			p.Concurrency = new(uint32(n))
 		case n > sameConcurrency:
 			r.Fail()
 		}

@@ -25,7 +25,7 @@ const celeryEnvelope = "__celery__"
 // Short returns the arguments as Python writes them, but with JSON values: `customer_id=4711, mode="full"`.
 // params names the positional arguments, and can be nil. Long values end with "…".
 func Short(p *queue.Payload, params *schema.Schema) string {
-	return clip(format(p, params, maxArgument, true), maxShort)
+	return queue.Clip(format(p, params, maxArgument, true), maxShort)
 }
 
 // Whole works like Short, but shortens nothing. Unless named is set, it has only the values.
@@ -114,7 +114,7 @@ func valueText(raw []byte, limit int) string {
 			b = append(b, c)
 		}
 	}
-	return clip(string(b), limit)
+	return queue.Clip(string(b), limit)
 }
 
 func appendString(b, quoted []byte) []byte {
@@ -126,11 +126,4 @@ func appendString(b, quoted []byte) []byte {
 		return strconv.AppendQuote(b, text)
 	}
 	return append(b, quoted...)
-}
-
-func clip(text string, limit int) string {
-	if len(text) <= limit {
-		return text
-	}
-	return strings.ToValidUTF8(text[:limit], "") + "…"
 }

@@ -1,6 +1,7 @@
 package definition
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -54,9 +55,7 @@ func (r *reader) trigger() error {
 	n, s := r.n, r.s
 	rule, past, downstream, waits := n.TriggerRule, n.DependsOnPast, n.WaitForDownstream, n.WaitForPast
 	for _, g := range r.c.inheritedDefaults(n.Group) {
-		if rule == "" {
-			rule = g.TriggerRule
-		}
+		rule = cmp.Or(rule, g.TriggerRule)
 		past, downstream, waits = past || g.DependsOnPast, downstream || g.WaitForDownstream, waits || g.WaitForPast
 	}
 	var err error

@@ -3,6 +3,7 @@ package schema
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -85,9 +86,7 @@ func collect(s *jsonschema.Schema, seen map[*jsonschema.Schema]bool, order *[]*j
 // here returns the schemas that a schema applies to the same value.
 func here(s *jsonschema.Schema) []*jsonschema.Schema {
 	list := slices.Concat([]*jsonschema.Schema{s.Ref, s.Not, s.If, s.Then, s.Else}, s.AllOf, s.AnyOf, s.OneOf)
-	for _, d := range s.DependentSchemas {
-		list = append(list, d)
-	}
+	list = slices.AppendSeq(list, maps.Values(s.DependentSchemas))
 	for _, d := range s.Dependencies {
 		if d, ok := d.(*jsonschema.Schema); ok {
 			list = append(list, d)
@@ -99,12 +98,8 @@ func here(s *jsonschema.Schema) []*jsonschema.Schema {
 // below returns the schemas that a schema applies to parts of the value.
 func below(s *jsonschema.Schema) []*jsonschema.Schema {
 	list := append([]*jsonschema.Schema{s.UnevaluatedProperties, s.Contains, s.Items2020, s.UnevaluatedItems}, s.PrefixItems...)
-	for _, p := range s.Properties {
-		list = append(list, p)
-	}
-	for _, p := range s.PatternProperties {
-		list = append(list, p)
-	}
+	list = slices.AppendSeq(list, maps.Values(s.Properties))
+	list = slices.AppendSeq(list, maps.Values(s.PatternProperties))
 	for _, other := range [...]any{s.AdditionalProperties, s.Items, s.AdditionalItems} {
 		if p, ok := other.(*jsonschema.Schema); ok {
 			list = append(list, p)

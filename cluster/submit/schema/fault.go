@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -28,10 +29,7 @@ const maxFaults = 10
 func explain(e *jsonschema.ValidationError, v any, root string) error {
 	list := faults(e)
 	slices.SortStableFunc(list, func(a, b fault) int {
-		if d := slices.Compare(a.at, b.at); d != 0 {
-			return d
-		}
-		return strings.Compare(a.reason, b.reason)
+		return cmp.Or(slices.Compare(a.at, b.at), strings.Compare(a.reason, b.reason))
 	})
 	f := &wire.FieldError{Field: path(root, list[0].at, v), Reason: list[0].reason}
 	for i, other := range list[1:] {
