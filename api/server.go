@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -63,28 +64,21 @@ type Limits struct {
 // Timeouts of connections and responses.
 type Timeouts = endpoint.Timeouts
 
-func orDefault[T comparable](v *T, d T) {
-	var zero T
-	if *v == zero {
-		*v = d
-	}
-}
-
 func (c *Config) defaults() {
 	l, t := &c.Limits, &c.Timeouts
-	orDefault(&l.Module, 64<<20)
-	orDefault(&l.Batch, 64<<20)
-	orDefault(&l.Uploads, 4)
-	orDefault(&l.Streams, 1000)
-	orDefault(&l.Connections, min(16<<10, connlimit.Share(connlimit.OpenFiles())))
-	orDefault(&t.Header, 15*time.Second)
-	orDefault(&t.Body, 10*time.Minute)
-	orDefault(&t.Write, time.Minute)
-	orDefault(&t.Idle, 2*time.Minute)
-	orDefault(&t.Answer, 30*time.Second)
-	orDefault(&t.Upload, 15*time.Minute)
-	orDefault(&t.Stream, time.Hour)
-	orDefault(&t.Probe, 5*time.Second)
+	l.Module = cmp.Or(l.Module, 64<<20)
+	l.Batch = cmp.Or(l.Batch, 64<<20)
+	l.Uploads = cmp.Or(l.Uploads, 4)
+	l.Streams = cmp.Or(l.Streams, 1000)
+	l.Connections = cmp.Or(l.Connections, min(16<<10, connlimit.Share(connlimit.OpenFiles())))
+	t.Header = cmp.Or(t.Header, 15*time.Second)
+	t.Body = cmp.Or(t.Body, 10*time.Minute)
+	t.Write = cmp.Or(t.Write, time.Minute)
+	t.Idle = cmp.Or(t.Idle, 2*time.Minute)
+	t.Answer = cmp.Or(t.Answer, 30*time.Second)
+	t.Upload = cmp.Or(t.Upload, 15*time.Minute)
+	t.Stream = cmp.Or(t.Stream, time.Hour)
+	t.Probe = cmp.Or(t.Probe, 5*time.Second)
 }
 
 // Server serves the HTTP API of one node.

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -55,9 +56,7 @@ func (a *Access) SeesAll() bool { return a.Sees(AllNamespaces) }
 func (a *Access) Can(needs Right) bool { return len(a.grantsWith(needs)) > 0 }
 
 func (a *Access) grantsWith(needs Right) []Grant {
-	if needs == 0 {
-		needs = Cluster
-	}
+	needs = cmp.Or(needs, Cluster)
 	if len(a.Grants) == 1 && a.Grants[0].Rights&needs == needs {
 		return a.Grants // most tokens have only one
 	}

@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -146,10 +147,7 @@ func (req *Request) checkType(types ...string) error {
 	if slices.Contains(types, req.Media()) {
 		return nil
 	}
-	given := string(req.HTTP.Request().Header.ContentType())
-	if given == "" {
-		given = "none"
-	}
+	given := cmp.Or(string(req.HTTP.Request().Header.ContentType()), "none")
 	return submit.Refuse(wire.CodeUnsupportedType, "unsupported Content-Type: use %s, not %q", strings.Join(types, " or "), given)
 }
 

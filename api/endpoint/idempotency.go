@@ -19,9 +19,7 @@ const briefKey = 5 * time.Minute
 // idempotency returns the idempotency key of a POST, or nil if the request has
 // none. The header takes precedence over a key in the body.
 func (req *Request) idempotency(key string, body ...[]byte) (*command.Idempotency, error) {
-	if header := req.Header(wire.HeaderIdempotencyKey); header != "" {
-		key = header
-	}
+	key = cmp.Or(req.Header(wire.HeaderIdempotencyKey), key)
 	if key == "" {
 		return nil, nil
 	}

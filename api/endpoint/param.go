@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -166,8 +167,5 @@ func Cursor(at string) string {
 
 // Clip shortens a text that an error message quotes.
 func Clip(s string) string {
-	if len(s) > 80 {
-		return strings.ToValidUTF8(s[:80], "") + "…"
-	}
-	return s
+	return queue.Clip(s, 80)
 }

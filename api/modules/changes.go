@@ -12,6 +12,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -203,11 +204,8 @@ func differences(path string, a, b json.RawMessage) (list []string) {
 }
 
 func shortValue(text []byte) string {
-	switch {
-	case text == nil:
+	if text == nil {
 		return "none"
-	case len(text) > maxValue:
-		return strings.ToValidUTF8(string(text[:maxValue]), "") + "…"
 	}
-	return string(text)
+	return queue.Clip(string(text), maxValue)
 }

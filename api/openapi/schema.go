@@ -1,6 +1,7 @@
 package openapi
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"reflect"
@@ -94,9 +95,7 @@ func (c *Schemas) Of(t reflect.Type) (*Schema, error) {
 		name := t.Name()
 		if _, ok := c.List.Get(name); !ok {
 			own := *s
-			if own.Description == "" {
-				own.Description = c.Overrides.Descriptions[name]
-			}
+			own.Description = cmp.Or(own.Description, c.Overrides.Descriptions[name])
 			c.List.Add(name, &own)
 		}
 		return RefTo(name), nil
@@ -203,9 +202,7 @@ func (c *Schemas) field(t reflect.Type, name string) (*Schema, error) {
 	if add := c.Overrides.Fields[name]; add != nil {
 		s.merge(add)
 	}
-	if text := c.Overrides.Descriptions[name]; text != "" {
-		s.Description = text
-	}
+	s.Description = cmp.Or(c.Overrides.Descriptions[name], s.Description)
 	return s, nil
 }
 

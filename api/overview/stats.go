@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -73,9 +74,7 @@ func rangeOf(req *endpoint.Request, now time.Time, usual time.Duration) (since, 
 	if until == 0 || until > now.UnixNano() {
 		until = now.UnixNano()
 	}
-	if since == 0 {
-		since = until - int64(usual)
-	}
+	since = cmp.Or(since, until-int64(usual))
 	if since >= until {
 		return 0, 0, submit.Refuse(wire.CodeBadRequest, "since must be before until")
 	}

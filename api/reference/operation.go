@@ -1,6 +1,7 @@
 package reference
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"strconv"
@@ -159,10 +160,7 @@ func (r *operation) problemCodes() []string {
 		list = append(list, wire.CodeIdempotency, wire.CodeIdempotencyFull)
 	}
 	slices.SortFunc(list, func(a, b string) int {
-		if d := endpoint.Problems[a].Status - endpoint.Problems[b].Status; d != 0 {
-			return d
-		}
-		return strings.Compare(a, b)
+		return cmp.Or(endpoint.Problems[a].Status-endpoint.Problems[b].Status, strings.Compare(a, b))
 	})
 	return slices.Compact(list)
 }

@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -20,9 +21,7 @@ import (
 func checkConnection(ask *wire.ConnectionSettings) (*command.Connection, error) {
 	b := &command.Connection{Type: ask.Type, Description: ask.Description, BaseURL: ask.BaseURL, Host: ask.Host, Port: ask.Port, Schema: ask.Schema,
 		Login: ask.Login, Modules: ask.Modules}
-	if b.Type == "" {
-		b.Type = wire.ConnectionHTTP
-	}
+	b.Type = cmp.Or(b.Type, wire.ConnectionHTTP)
 	if known, ok := wire.FindConnectionType(b.Type); ok {
 		b.Type = known.Name
 	}

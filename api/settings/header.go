@@ -36,10 +36,8 @@ func BadHeader(name, value string) string {
 	case len(value) > maxHeader:
 		return fmt.Sprintf("longer than %d bytes", maxHeader)
 	}
-	for i := range len(value) {
-		if c := value[i]; c < ' ' && c != '\t' || c == 0x7f {
-			return "must not contain control characters"
-		}
+	if strings.ContainsFunc(value, func(c rune) bool { return c < ' ' && c != '\t' || c == 0x7f }) {
+		return "must not contain control characters"
 	}
 	return ""
 }

@@ -158,8 +158,7 @@ func (h *Handlers) remove(req *endpoint.Request, id string) error {
 
 // shown returns what clients see of a sign-in.
 func (s *session) shown() *wire.Token {
-	t := nodes.ShownToken(s.id, s.record)
-	return &t
+	return new(nodes.ShownToken(s.id, s.record))
 }
 
 func hashOf(code string) string {

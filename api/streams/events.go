@@ -2,6 +2,7 @@ package streams
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -104,10 +105,7 @@ func (h *Handlers) getEvents(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	after := req.Header("Last-Event-ID")
-	if after == "" {
-		after = req.Query("after")
-	}
+	after := cmp.Or(req.Header("Last-Event-ID"), req.Query("after"))
 	if after == "" {
 		after = h.backend.NewestEvent()
 	}

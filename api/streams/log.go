@@ -3,6 +3,7 @@ package streams
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"net"
 	"strconv"
@@ -28,10 +29,7 @@ func (h *Handlers) getLog(req *endpoint.Request) error {
 		return err
 	}
 	q := queue.LogQuery{Attempt: uint32(attempt), Follow: follow && req.HTTP.Method() != fiber.MethodHead}
-	after := req.Header("Last-Event-ID")
-	if after == "" {
-		after = req.Query("after")
-	}
+	after := cmp.Or(req.Header("Last-Event-ID"), req.Query("after"))
 	if q.After, err = parsePlace(after); err != nil {
 		return err
 	}

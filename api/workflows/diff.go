@@ -28,9 +28,7 @@ func (h *Handlers) diffWorkflow(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	if from == 0 {
-		from = int(version) - 1
-	}
+	from = cmp.Or(from, int(version)-1)
 	older, _, err := h.definitionAt(req.Namespace, req.Name, uint32(max(from, 1)))
 	if err != nil {
 		return err
