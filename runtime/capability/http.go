@@ -224,10 +224,8 @@ func notForGuests(name, value string) string {
 			}
 		}
 	}
-	for i := range len(value) {
-		if c := value[i]; c < ' ' && c != '\t' || c == 0x7f {
-			return "must not contain control characters"
-		}
+	if strings.ContainsFunc(value, func(c rune) bool { return c < ' ' && c != '\t' || c == 0x7f }) {
+		return "must not contain control characters"
 	}
 	small := strings.ToLower(name)
 	switch {

@@ -1,6 +1,7 @@
 package connect
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net"
@@ -13,10 +14,7 @@ import (
 // Dial connects to the system of a connection, without TLS. The guard checks the address
 // after the name was resolved.
 func Dial(ctx context.Context, guard *egress.Guard, to *Target, defaultPort int) (net.Conn, error) {
-	port := to.Port
-	if port == 0 {
-		port = defaultPort
-	}
+	port := cmp.Or(to.Port, defaultPort)
 	return guard.DialContext(ctx, "tcp", net.JoinHostPort(to.Host, strconv.Itoa(port)))
 }
 

@@ -229,8 +229,5 @@ func decodeResult(d *decoder) Result {
 }
 
 func cut[T ~string | ~[]byte](v T, max int) T {
-	if len(v) > max {
-		return v[:max]
-	}
-	return v
+	return v[:min(len(v), max)]
 }

@@ -294,16 +294,9 @@ func (c *Config) complete() error {
 		return err
 	}
 	c.Memory = or(c.Memory, DefaultMemory)
-	if c.Concurrency <= 0 {
-		c.Concurrency = 4 * runtime.NumCPU()
-	}
-	c.Memory = max(c.Memory, 0)
-	if c.Outputs <= 0 {
-		c.Outputs = DefaultOutputs
-	}
-	if c.CompileTimeout <= 0 {
-		c.CompileTimeout = compileWithin
-	}
+	c.Concurrency = or(c.Concurrency, 4*runtime.NumCPU())
+	c.Outputs = or(c.Outputs, DefaultOutputs)
+	c.CompileTimeout = or(c.CompileTimeout, compileWithin)
 	c.compileCPU = cmp.Or(c.compileCPU, frame.CompileCPU*time.Duration(max(c.CompileLimits, 1)))
 	if c.CompileLimits > 1 {
 		c.CompileTimeout *= time.Duration(c.CompileLimits)
@@ -321,9 +314,7 @@ func (c *Config) complete() error {
 	if c.ShareCode == nil {
 		c.ShareCode = func(_ context.Context, _, _, _ string, compile func() error) error { return compile() }
 	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	return nil
 }
 

@@ -297,7 +297,7 @@ func size(n int64) string {
 	return strconv.FormatInt(n, 10) + " bytes"
 }
 
-func or[T int64 | time.Duration](v, def T) T {
+func or[T int | int64 | time.Duration](v, def T) T {
 	if v > 0 {
 		return v
 	}

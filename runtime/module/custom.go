@@ -1,6 +1,9 @@
 package module
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // custom reads a custom section. It uses producers, validates names because the
 // engine reads them, and skips everything else.
@@ -100,12 +103,7 @@ func (r *reader) producers(from, to int) {
 
 // madeOf reports whether the producers include a language.
 func (r *reader) madeOf(language string) bool {
-	for _, p := range r.info.Producers {
-		if p.Field == "language" && p.Name == language {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.info.Producers, func(p Producer) bool { return p.Field == "language" && p.Name == language })
 }
 
 // finish completes the information about an accepted module.

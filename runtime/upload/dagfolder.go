@@ -3,8 +3,8 @@ package upload
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/connect/redact"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -42,9 +42,7 @@ func (r *importReport) addTo(m *wire.Module) error {
 		if err := json.Unmarshal(text, &e); err != nil {
 			return fmt.Errorf("windrow_describe returned no valid manifest: %w", err)
 		}
-		if limit := maxErrorBytes / len(r.Errors); len(e.Message) > limit {
-			e.Message = strings.ToValidUTF8(e.Message[:limit], "") + "…"
-		}
+		e.Message = queue.Clip(e.Message, maxErrorBytes/len(r.Errors))
 		if traces += len(e.Trace); traces > maxErrorBytes {
 			e.Trace = ""
 		}

@@ -146,8 +146,7 @@ func leaders(a *workerproto.Assignment) *fault {
 	if a.FaultType == "" {
 		return &fault{back: true}
 	}
-	never := false
-	return &fault{err: &queue.Error{Type: a.FaultType, Message: a.Fault, Retry: &never}}
+	return &fault{err: &queue.Error{Type: a.FaultType, Message: a.Fault, Retry: new(false)}}
 }
 
 func passing(format string, args ...any) *fault {

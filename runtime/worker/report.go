@@ -155,10 +155,8 @@ func (w *Worker) postpone(t *session, j *job) {
 	j.rest = min(max(2*j.rest, firstOffer), lastOffer)
 	t.late++
 	w.slow.Go(func() {
-		timer := time.NewTimer(j.rest)
-		defer timer.Stop()
 		select {
-		case <-timer.C:
+		case <-time.After(j.rest):
 		case <-t.live.Done():
 		case <-w.ctx.Done():
 		}

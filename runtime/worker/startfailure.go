@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"maps"
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
@@ -64,11 +65,7 @@ func (s *startFailures) again(id queue.ID, now time.Time) bool {
 // sweep removes tasks that have not returned. There are only a few, because the worker
 // asks for less after each fault.
 func (s *startFailures) sweep(now time.Time) {
-	for id, x := range s.of {
-		if now.Sub(x.last) > trialKept {
-			delete(s.of, id)
-		}
-	}
+	maps.DeleteFunc(s.of, func(_ queue.ID, x *startFailure) bool { return now.Sub(x.last) > trialKept })
 }
 
 // warn reports whether to log a warning now, and the number of faults since the last

@@ -179,11 +179,9 @@ func (w *Worker) Drain(ctx context.Context) error {
 		w.killLost()
 	}
 	close(w.leave)
-	patience := time.NewTimer(leaveWithin)
-	defer patience.Stop()
 	select {
 	case <-w.stopped:
-	case <-patience.C:
+	case <-time.After(leaveWithin):
 		w.cancel()
 		<-w.stopped
 	}
@@ -231,10 +229,8 @@ func (b *backoff) lasted(d time.Duration) {
 
 func (b *backoff) wait(ctx context.Context) error {
 	b.next = min(max(2*b.next, firstTry), lastTry)
-	timer := time.NewTimer(b.next)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(b.next):
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)

@@ -1,6 +1,7 @@
 package mysql
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -82,9 +83,7 @@ func (s *session) welcome(ctx context.Context, c *conn, guest net.Conn, w *wish,
 	if s.to.Schema != "" && !isDatabaseOf(s.to, w.database) && w.database != w.user {
 		return report(guest, sequence, &serverError{1044, "42000", otherDatabase(s.to)})
 	}
-	if s.to.Schema != "" {
-		w.database = s.to.Schema
-	}
+	w.database = cmp.Or(s.to.Schema, w.database)
 	if err := c.ready(ctx, w.options); err != nil {
 		return report(guest, sequence, s.explain(err))
 	}

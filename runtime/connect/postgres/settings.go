@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -57,10 +58,7 @@ func loginParameters(to *connect.Target) (map[string]string, error) {
 // checkDatabase accepts the database of the connection. Drivers that are given none send
 // the user's name, and some require one, so the connection's name is fine too.
 func checkDatabase(to *connect.Target, database, user string) error {
-	own := to.Schema
-	if own == "" {
-		own = to.Login // like PostgreSQL
-	}
+	own := cmp.Or(to.Schema, to.Login) // like PostgreSQL
 	if slices.Contains([]string{"", own, user, to.Name}, database) {
 		return nil
 	}

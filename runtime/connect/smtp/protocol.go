@@ -4,6 +4,7 @@
 package smtp
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -74,10 +75,7 @@ func serverOf(to *connect.Target) (*mail.Server, error) {
 	if !ok && mode != "" {
 		return nil, &connect.Error{Kind: connect.Denied, Message: fmt.Sprintf("extra.tls is %q: use starttls, implicit or none", mode)}
 	}
-	port := to.Port
-	if port == 0 {
-		port = 587
-	}
+	port := cmp.Or(to.Port, 587)
 	return &mail.Server{Host: to.Host, Port: port, Security: security, Login: to.Login, Password: to.Password}, nil
 }
 

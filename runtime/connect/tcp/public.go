@@ -22,10 +22,8 @@ func OpenPublic(ctx context.Context, guard *egress.Guard, host string, port int)
 		defer close(d.done)
 		d.conn, d.err = guard.Tunnel(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
 	}()
-	timer := time.NewTimer(connect.DownWithin)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(connect.DownWithin):
 	case <-d.done:
 		if d.err != nil {
 			cancel()

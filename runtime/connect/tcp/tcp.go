@@ -4,6 +4,7 @@
 package tcp
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -85,9 +86,7 @@ func secure(ctx context.Context, conn net.Conn, to *connect.Target) (*session, e
 	if err != nil {
 		return nil, err
 	}
-	if name != "" {
-		config.ServerName = name
-	}
+	config.ServerName = cmp.Or(name, config.ServerName)
 	wrapped := tls.Client(conn, config)
 	return &session{conn: wrapped, secure: true}, wrapped.HandshakeContext(ctx)
 }
