@@ -130,8 +130,7 @@ func (c *Client) classifyAttempt(ctx context.Context, r *request, h *history, a 
 }
 
 func (c *Client) giveUp(r *request, h *history) error {
-	var refused *APIError
-	if errors.As(h.last, &refused) && (!h.unknown || r.method == http.MethodGet) {
+	if refused, ok := errors.AsType[*APIError](h.last); ok && (!h.unknown || r.method == http.MethodGet) {
 		return refused
 	}
 	return &UnreachableError{Servers: c.Servers(), Unknown: h.unknown && r.method != http.MethodGet, Key: r.key, Err: h.last}
@@ -277,8 +276,7 @@ func retryAfter(h http.Header) time.Duration {
 // mayHaveArrived reports whether a failed attempt may have reached a server.
 // Only a failure to connect rules that out.
 func mayHaveArrived(err error) bool {
-	var op *net.OpError
-	if errors.As(err, &op) && op.Op == "dial" {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 		return false
 	}
 	return !isHopeless(err)

@@ -3,7 +3,6 @@ package windrow
 import (
 	"context"
 	"iter"
-	"net/url"
 
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -23,11 +22,6 @@ type AuditFilter struct {
 
 // Audit lists the audit log, newest first.
 func (c *Client) Audit(ctx context.Context, f AuditFilter) iter.Seq2[AuditRecord, error] {
-	q := url.Values{"limit": {"1000"}}
-	for name, value := range map[string]string{"q": f.Search, "since": f.Since, "until": f.Until} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
+	q := nonEmpty(map[string]string{"limit": "1000", "q": f.Search, "since": f.Since, "until": f.Until})
 	return list[AuditRecord](ctx, c, "/audit", q)
 }

@@ -51,8 +51,7 @@ func (c *Client) SubmitBatch(ctx context.Context, calls []Call, options ...Submi
 		if err == nil && len(batch.IDs) != len(part) {
 			err = fmt.Errorf("the server returned %d ids for %d calls", len(batch.IDs), len(part))
 		}
-		var refused *APIError
-		if errors.As(err, &refused) && refused.Line > 0 {
+		if refused, ok := errors.AsType[*APIError](err); ok && refused.Line > 0 {
 			refused.Line += len(ids)
 		}
 		if err != nil && n > 0 {

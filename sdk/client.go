@@ -77,10 +77,8 @@ func (c *Client) Index() uint64 { return c.index.Load() }
 func (c *Client) Servers() []string { return append([]string(nil), c.config.Servers...) }
 
 func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(d):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()

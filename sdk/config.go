@@ -1,6 +1,7 @@
 package windrow
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -76,12 +77,8 @@ func (c Config) withDefaults() (Config, error) {
 		servers = append(servers, base)
 	}
 	c.Servers = servers
-	if c.RetryFor == 0 {
-		c.RetryFor = DefaultRetryFor
-	}
-	if c.UserAgent == "" {
-		c.UserAgent = "windrow-go"
-	}
+	c.RetryFor = cmp.Or(c.RetryFor, DefaultRetryFor)
+	c.UserAgent = cmp.Or(c.UserAgent, "windrow-go")
 	if strings.ContainsAny(c.Token, "\r\n") {
 		faults = append(faults, errors.New("the token contains a line break: use only the token, not the text of the whole file"))
 	}

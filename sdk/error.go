@@ -135,8 +135,7 @@ func HasCode(err error, code string) bool {
 // DuplicateOf returns the id of the unfinished task that holds the unique key
 // of a refused call. It returns false for any other error.
 func DuplicateOf(err error) (string, bool) {
-	var e *APIError
-	if errors.As(err, &e) && e.Code == wire.CodeDuplicate && e.ID != "" {
+	if e, ok := errors.AsType[*APIError](err); ok && e.Code == wire.CodeDuplicate && e.ID != "" {
 		return e.ID, true
 	}
 	return "", false

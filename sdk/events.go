@@ -40,13 +40,7 @@ type EventFilter struct {
 }
 
 func (f *EventFilter) query() url.Values {
-	q := url.Values{}
-	for name, value := range map[string]string{"task": f.Task, "run": f.Run, "queue": f.Queue, "type": strings.Join(f.Types, ",")} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
-	return q
+	return nonEmpty(map[string]string{"task": f.Task, "run": f.Run, "queue": f.Queue, "type": strings.Join(f.Types, ",")})
 }
 
 // InterruptedError reports that an event stream was cut off and that no server

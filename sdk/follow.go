@@ -1,6 +1,7 @@
 package windrow
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -104,9 +105,7 @@ func (f *following) read(ctx context.Context, body io.ReadCloser, yield func(Tas
 				return false, fmt.Errorf("the update %s of a task is not valid: %w", m.id, err)
 			}
 		}
-		if m.id != "" {
-			f.after = m.id
-		}
+		f.after = cmp.Or(m.id, f.after)
 		f.ended = m.kind == UpdateEnd
 		known := m.kind == UpdateLog || m.kind == UpdateProgress || f.ended
 		if known && !yield(n, nil) {

@@ -57,3 +57,14 @@ func Collect[T any](items iter.Seq2[T, error], limit int) ([]T, error) {
 	}
 	return all, nil
 }
+
+// nonEmpty returns a query with the parameters that have a value.
+func nonEmpty(params map[string]string) url.Values {
+	q := url.Values{}
+	for name, value := range params {
+		if value != "" {
+			q.Set(name, value)
+		}
+	}
+	return q
+}

@@ -51,12 +51,7 @@ type StatsQuery struct {
 
 // Stats returns what tasks did over time.
 func (c *Client) Stats(ctx context.Context, s StatsQuery) (*Stats, error) {
-	q := url.Values{}
-	for name, value := range map[string]string{"by": s.By, "task": s.Task, "queue": s.Queue} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
+	q := nonEmpty(map[string]string{"by": s.By, "task": s.Task, "queue": s.Queue})
 	for name, at := range map[string]time.Time{"since": s.Since, "until": s.Until} {
 		if !at.IsZero() {
 			q.Set(name, Time{Time: at}.String())

@@ -108,28 +108,18 @@ type TaskFilter struct {
 }
 
 func (f *TaskFilter) query() url.Values {
-	q := url.Values{}
-	set := func(name, value string) {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
-	set("state", strings.Join(f.States, ","))
-	set("task", f.Task)
-	set("queue", f.Queue)
-	set("worker", f.Worker)
-	set("q", f.Search)
+	q := nonEmpty(map[string]string{"state": strings.Join(f.States, ","), "task": f.Task, "queue": f.Queue, "worker": f.Worker, "q": f.Search})
 	for name, value := range f.Labels {
 		q.Add("label", name+"="+value)
 	}
 	if !f.Since.IsZero() {
-		set("since", Time{Time: f.Since}.String())
+		q.Set("since", Time{Time: f.Since}.String())
 	}
 	if !f.Until.IsZero() {
-		set("until", Time{Time: f.Until}.String())
+		q.Set("until", Time{Time: f.Until}.String())
 	}
 	if f.PageSize > 0 {
-		set("limit", strconv.Itoa(f.PageSize))
+		q.Set("limit", strconv.Itoa(f.PageSize))
 	}
 	return q
 }

@@ -21,27 +21,15 @@ func (s *ConnectionSettings) ReadURI() error {
 		return &FieldError{Field: "uri", Reason: why}
 	}
 	s.URI = ""
-	for _, text := range []struct {
-		to   *string
-		from string
-	}{{&s.Type, from.Type}, {&s.BaseURL, from.BaseURL}, {&s.Host, from.Host}, {&s.Schema, from.Schema}, {&s.Login, from.Login}} {
-		if *text.to == "" {
-			*text.to = text.from
-		}
-	}
-	if s.Port == 0 {
-		s.Port = from.Port
-	}
-	if s.Password == nil {
-		s.Password = from.Password
-	}
+	fill(&s.Type, from.Type)
+	fill(&s.BaseURL, from.BaseURL)
+	fill(&s.Host, from.Host)
+	fill(&s.Schema, from.Schema)
+	fill(&s.Login, from.Login)
+	fill(&s.Port, from.Port)
+	fill(&s.Password, from.Password)
 	for name, value := range from.Extra {
-		if s.Extra == nil {
-			s.Extra = map[string]json.RawMessage{}
-		}
-		if _, ok := s.Extra[name]; !ok {
-			s.Extra[name] = value
-		}
+		s.setExtra(name, value)
 	}
 	return nil
 }

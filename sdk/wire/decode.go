@@ -207,12 +207,7 @@ func placeOf(name []byte) int {
 	case "expected_errors":
 		name = []byte("expected")
 	}
-	for i, f := range callFields {
-		if f == string(name) {
-			return i
-		}
-	}
-	return -1
+	return placeIn(callFields[:], name)
 }
 
 func some[T any](v T, err error) (*T, error) {
