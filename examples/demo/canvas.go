@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -61,13 +62,8 @@ func (d *demo) canvas(ctx context.Context) error {
 	return nil
 }
 
-func lines(b []byte) (n int) {
-	for _, c := range b {
-		if c == '\n' {
-			n++
-		}
-	}
-	return n
+func lines(b []byte) int {
+	return bytes.Count(b, []byte("\n"))
 }
 
 // fires is the number of runs that the demo waits for.

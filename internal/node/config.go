@@ -209,10 +209,7 @@ func loopback(addr string) bool {
 
 // RaftAddrForPeers returns the address for other nodes.
 func (c *Config) RaftAddrForPeers() string {
-	if c.AdvertiseRaft != "" {
-		return c.AdvertiseRaft
-	}
-	return c.RaftAddr
+	return cmp.Or(c.AdvertiseRaft, c.RaftAddr)
 }
 
 // httpAddr returns the HTTP address for other nodes. If the node listens on all
@@ -227,4 +224,11 @@ func (c *Config) httpAddr() string {
 	host, _, _ := net.SplitHostPort(c.RaftAddrForPeers()) // both addresses were checked
 	_, port, _ := net.SplitHostPort(c.HTTPAddr)
 	return net.JoinHostPort(host, port)
+}
+
+func (c *Config) scheme() string {
+	if c.TLSCert != "" {
+		return "https"
+	}
+	return "http"
 }

@@ -89,11 +89,7 @@ func (n *Node) announce(ctx context.Context, addr string) {
 			return
 		}
 	}
-	scheme := "http"
-	if n.cfg.TLSCert != "" {
-		scheme = "https"
-	}
-	n.log.Info("ready", "http", scheme+"://"+addr, "node", n.cluster.ID(), "data", filepath.Clean(n.cfg.DataDir))
+	n.log.Info("ready", "http", n.cfg.scheme()+"://"+addr, "node", n.cluster.ID(), "data", filepath.Clean(n.cfg.DataDir))
 }
 
 // Backends returns the parts of a server that each group of endpoints uses.

@@ -57,11 +57,7 @@ func (n *Node) explain(ctx context.Context, target string) string {
 		return ""
 	}
 	defer t.CloseIdleConnections()
-	scheme := "http"
-	if n.cfg.TLSCert != "" {
-		scheme = "https"
-	}
-	url := scheme + "://" + target
+	url := n.cfg.scheme() + "://" + target
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/healthz", nil)

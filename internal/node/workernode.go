@@ -39,10 +39,6 @@ func (n *Node) openProxy(context.Context) error {
 	if err != nil {
 		return err
 	}
-	scheme := "http"
-	if n.cfg.TLSCert != "" {
-		scheme = "https"
-	}
 	ln, err := n.parts.Network.Listen(n.cfg.HTTPAddr)
 	if err != nil {
 		return fmt.Errorf("listen for HTTP (--http-addr): %w", err)
@@ -51,7 +47,7 @@ func (n *Node) openProxy(context.Context) error {
 	if tlsConfig != nil {
 		ln = tls.NewListener(ln, tlsConfig)
 	}
-	proxy := &workernode.Proxy{Servers: n.servers, Log: n.log, Scheme: scheme, Local: loopback(n.cfg.HTTPAddr), Insecure: n.cfg.Insecure}
+	proxy := &workernode.Proxy{Servers: n.servers, Log: n.log, Scheme: n.cfg.scheme(), Local: loopback(n.cfg.HTTPAddr), Insecure: n.cfg.Insecure}
 	srv := workernode.NewHTTPServer(proxy.Forward(transport), connlimit.Share(connlimit.OpenFiles())/2) // each needs a second one to a server
 	n.run(func() {
 		if err := srv.Serve(ln); err != http.ErrServerClosed {
@@ -63,7 +59,7 @@ func (n *Node) openProxy(context.Context) error {
 		defer cancel()
 		return srv.Shutdown(ctx)
 	})
-	n.log.Info("ready", "http", scheme+"://"+ln.Addr().String(), "node", n.folder.NodeID(), "role", n.cfg.Role)
+	n.log.Info("ready", "http", n.cfg.scheme()+"://"+ln.Addr().String(), "node", n.folder.NodeID(), "role", n.cfg.Role)
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -191,13 +192,7 @@ func (c *Cluster) Follower() *Node {
 
 // Others returns all servers except one.
 func (c *Cluster) Others(than *Node) []*Node {
-	var out []*Node
-	for _, n := range c.Nodes {
-		if n != than {
-			out = append(out, n)
-		}
-	}
-	return out
+	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n *Node) bool { return n == than })
 }
 
 // WaitCaughtUp waits until a server has applied everything that the leader has.

@@ -152,8 +152,7 @@ func (l *Load) ask(c *windrow.Client, n int) (string, error) {
 	case err == nil:
 		return s.ID, nil
 	case windrow.IsUnreachable(err):
-		var u *windrow.UnreachableError
-		if errors.As(err, &u) && u.Unknown {
+		if u, ok := errors.AsType[*windrow.UnreachableError](err); ok && u.Unknown {
 			l.unknown.Add(1)
 		}
 		return "", errNoAnswer

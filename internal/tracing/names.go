@@ -7,7 +7,6 @@ const (
 	HTTPRoute      = "http.route"
 	HTTPStatus     = "http.response.status_code"
 	ServerAddress  = "server.address"
-	ServerPort     = "server.port"
 	DatabaseSystem = "db.system.name"
 
 	MessagingSystem      = "messaging.system"
@@ -18,7 +17,6 @@ const (
 	Namespace  = "windrow.namespace"
 	Task       = "windrow.task" // MODULE.TASK
 	Version    = "windrow.module.version"
-	Run        = "windrow.run"
 	Attempt    = "windrow.attempt"
 	Delivery   = "windrow.delivery"
 	Worker     = "windrow.worker"

@@ -2,6 +2,7 @@
 package flags
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -93,9 +94,7 @@ func New() *pflag.FlagSet {
 func Load(flags *pflag.FlagSet) (node.Config, error) {
 	k := koanf.New(".")
 	name, _ := flags.GetString("config")
-	if name == "" {
-		name = os.Getenv("WINDROW_CONFIG")
-	}
+	name = cmp.Or(name, os.Getenv("WINDROW_CONFIG"))
 	if name != "" {
 		if err := k.Load(file.Provider(name), yaml.Parser()); err != nil {
 			return node.Config{}, fmt.Errorf("read --config %s: %w", name, err)

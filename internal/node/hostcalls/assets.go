@@ -12,7 +12,6 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
-	"github.com/windrow-dev/windrow/runtime/capability"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -25,12 +24,9 @@ func (c clusterCalls) asset(ctx context.Context, task queue.ID, fence queue.Fenc
 	if !submit.IsName(name) {
 		return workflow.AssetName{}, fmt.Errorf("%q is not the name of an asset: %s", name, submit.NameRules["asset"])
 	}
-	if _, err := c.server.Sync(ctx, fence.Index, api.Linearizable); err != nil {
-		return workflow.AssetName{}, capability.ErrUnavailable
-	}
-	t, ok := c.attempt(task, fence)
-	if !ok {
-		return workflow.AssetName{}, errNotCurrent
+	t, err := c.syncedAttempt(ctx, task, fence, api.Linearizable)
+	if err != nil {
+		return workflow.AssetName{}, err
 	}
 	return workflow.AssetName{Namespace: t.Spec.Namespace, Name: name}, nil
 }

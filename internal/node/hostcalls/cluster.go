@@ -36,6 +36,17 @@ func (c clusterCalls) attempt(task queue.ID, fence queue.Fence) (queue.View, boo
 	return t, ok && !fence.IsZero() && t.Fence == fence
 }
 
+// syncedAttempt works like attempt, but first waits until this server has applied the assignment.
+func (c clusterCalls) syncedAttempt(ctx context.Context, task queue.ID, fence queue.Fence, level api.Consistency) (queue.View, error) {
+	if _, err := c.server.Sync(ctx, fence.Index, level); err != nil {
+		return queue.View{}, capability.ErrUnavailable
+	}
+	if t, ok := c.attempt(task, fence); ok {
+		return t, nil
+	}
+	return queue.View{}, errNotCurrent
+}
+
 // propose executes a command of an attempt. The call waits while the cluster has no leader
 // or too little disk space, as a broker blocks its publishers.
 func (c clusterCalls) propose(ctx context.Context, task queue.ID, what string, cmd command.Command) error {
@@ -86,12 +97,9 @@ func (c clusterCalls) Checkpoint(ctx context.Context, task queue.ID, fence queue
 
 // StateEntry implements capability.Cluster.
 func (c clusterCalls) StateEntry(ctx context.Context, task queue.ID, fence queue.Fence, shared bool, key string) ([]byte, uint64, error) {
-	if _, err := c.server.Sync(ctx, fence.Index, api.Linearizable); err != nil {
-		return nil, 0, capability.ErrUnavailable
-	}
-	t, ok := c.attempt(task, fence)
-	if !ok {
-		return nil, 0, errNotCurrent
+	t, err := c.syncedAttempt(ctx, task, fence, api.Linearizable)
+	if err != nil {
+		return nil, 0, err
 	}
 	name := ""
 	if !shared {
@@ -143,12 +151,9 @@ func (c clusterCalls) Connection(ctx context.Context, task queue.ID, fence queue
 // user returns the task of an attempt that uses a connection. A built-in task can use all
 // connections. If the code of a module has started it, it can use only those of that code.
 func (c clusterCalls) user(ctx context.Context, task queue.ID, fence queue.Fence, connection string) (*queue.Spec, error) {
-	if _, err := c.server.Sync(ctx, fence.Index, api.Stale); err != nil {
-		return nil, capability.ErrUnavailable
-	}
-	t, ok := c.attempt(task, fence)
-	if !ok {
-		return nil, errNotCurrent
+	t, err := c.syncedAttempt(ctx, task, fence, api.Stale)
+	if err != nil {
+		return nil, err
 	}
 	if t.Spec.Module != queue.Builtin {
 		return &t.Spec, nil

@@ -45,12 +45,9 @@ type recordCalls struct {
 // Key implements capability.Records. The first call of a namespace creates its key. A server that lacks the key for secrets, as after
 // it has joined, asks the others.
 func (c *recordCalls) Key(ctx context.Context, task queue.ID, fence queue.Fence, forwarded bool) ([]byte, error) {
-	if _, err := c.server.Sync(ctx, fence.Index, api.Linearizable); err != nil {
-		return nil, capability.ErrUnavailable
-	}
-	t, ok := c.attempt(task, fence)
-	if !ok {
-		return nil, errNotCurrent
+	t, err := c.syncedAttempt(ctx, task, fence, api.Linearizable)
+	if err != nil {
+		return nil, err
 	}
 	m, namespace, canSeal := c.server.Machine(), t.Spec.Namespace, c.secrets.Keys.Encrypting() != ""
 	key, version, err := c.recordKey(namespace)

@@ -19,11 +19,9 @@ const hostCallRetry = 100 * time.Millisecond
 // retryHostCall repeats a call until it returns false or ctx ends.
 func retryHostCall(ctx context.Context, call func() (again bool)) {
 	for call() {
-		timer := time.NewTimer(hostCallRetry)
 		select {
-		case <-timer.C:
+		case <-time.After(hostCallRetry):
 		case <-ctx.Done():
-			timer.Stop()
 			return
 		}
 	}

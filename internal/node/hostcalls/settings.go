@@ -10,7 +10,6 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
-	"github.com/windrow-dev/windrow/runtime/capability"
 	"github.com/windrow-dev/windrow/runtime/worker"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -18,12 +17,9 @@ import (
 // specOf returns the task of an attempt, once this server has the state of its assignment or a
 // newer one.
 func (c clusterCalls) specOf(ctx context.Context, task queue.ID, fence queue.Fence, level api.Consistency) (*queue.Spec, error) {
-	if _, err := c.server.Sync(ctx, fence.Index, level); err != nil {
-		return nil, capability.ErrUnavailable
-	}
-	t, ok := c.attempt(task, fence)
-	if !ok {
-		return nil, errNotCurrent
+	t, err := c.syncedAttempt(ctx, task, fence, level)
+	if err != nil {
+		return nil, err
 	}
 	return &t.Spec, nil
 }

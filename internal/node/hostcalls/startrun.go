@@ -7,18 +7,14 @@ import (
 	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
-	"github.com/windrow-dev/windrow/runtime/capability"
 )
 
 // StartRun implements capability.Cluster. The run is not a child of the task: it starts now,
 // whatever becomes of the attempt.
 func (c clusterCalls) StartRun(ctx context.Context, task queue.ID, fence queue.Fence, id queue.ID, canvas []byte) error {
-	if _, err := c.server.Sync(ctx, fence.Index, api.Stale); err != nil {
-		return capability.ErrUnavailable
-	}
-	t, ok := c.attempt(task, fence)
-	if !ok {
-		return errNotCurrent
+	t, err := c.syncedAttempt(ctx, task, fence, api.Stale)
+	if err != nil {
+		return err
 	}
 	labels, err := c.server.Labels(task)
 	if err != nil {
