@@ -116,10 +116,10 @@ test('the chart follows the sentence at once', async (t) => {
   // Without polling, only the new sentence can make the chart read its data again.
   await withoutTimers(page, 10_000);
   await page.reload();
-  await page.getByRole('img', { name: /^Run time: p50 35 ms/ }).waitFor();
+  await page.getByRole('img', { name: /^Run time per attempt: p50 ≈ 35 ms/ }).waitFor();
   success = 39;
   await page.getByRole('button', { name: 'Approve' }).first().click();
-  await page.getByRole('link', { name: '39 succeeded' }).waitFor();
+  await page.getByRole('link', { name: '39 tasks succeeded' }).waitFor();
   assert.equal(await page.getByRole('img', { name: 'Finished tasks: Failed 0, Succeeded 39' }).count(), 1);
-  await page.getByRole('img', { name: /^Run time: p50 39 ms/ }).waitFor();
+  await page.getByRole('img', { name: /^Run time per attempt: p50 ≈ 39 ms/ }).waitFor();
 });

@@ -86,7 +86,7 @@ describe('The web UI', () => {
       const dialog = page.getByRole('dialog', { name: 'Run crm.sync_contact' });
       await dialog.getByLabel('contact').fill('7');
       await dialog.getByRole('button', { name: 'Run', exact: true }).click();
-      await page.getByText('Started crm.sync_contact').waitFor();
+      await page.getByText('Submitted crm.sync_contact').waitFor();
       assert.deepEqual(fixture.lastChange().body, { task: 'crm.sync_contact', input: { contact: 7, force: false, fields: ['email'] } });
     });
 

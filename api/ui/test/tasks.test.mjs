@@ -63,7 +63,7 @@ describe('Tasks', () => {
     const { page } = view;
     await page.goto(`${fixture.origin}/#/tasks?state=failure&label=team%3Dsales&range=1h`);
     await page.getByRole('button', { name: 'Retry all' }).click();
-    const dialog = page.getByRole('dialog', { name: 'Retry all failed tasks in this list?' });
+    const dialog = page.getByRole('dialog', { name: 'Retry all open failures that match?' });
     assert.match(await dialog.textContent(), /windrow task retry --since 1h --label team=sales/);
     await dialog.getByRole('button', { name: 'Retry' }).click();
     await page.getByText('Retried 96 tasks').waitFor();

@@ -30,7 +30,7 @@ describe('After a backfill with failed items', () => {
   after(() => node?.stop());
 
   test('runs have the days of their schedule', async () => {
-    await page.getByText(/in the run of \w+ [123] Jan, 00:30 CET/).first().waitFor();
+    await page.getByText(/the newest in nightly of \w+ [123] Jan, 00:30 CET/).first().waitFor();
     await go('workflows/nightly');
     await see('gridcell', 'charge: Failed');
     assert.deepEqual(await page.locator('[role=columnheader] a > span:first-of-type').allTextContents(), ['1', '2', '3']);

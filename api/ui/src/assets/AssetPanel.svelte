@@ -28,7 +28,7 @@
       <dl class="facts">
         {#each asset.newest ?? [] as e (e.number)}
           <dt>{#if e.task_id}<a href={route.href('tasks', e.task_id)}><Time at={e.at} /></a>{:else}<Time at={e.at} />{/if}</dt>
-          <dd class="mono cut">{e.extra === undefined ? '' : JSON.stringify(e.extra)}</dd>
+          <dd class="mono" style:overflow-wrap="anywhere">{e.extra === undefined ? '' : JSON.stringify(e.extra)}</dd>
         {/each}
       </dl>
       {#if !asset.newest?.length}<p class="soft">This asset has no event yet.</p>{/if}

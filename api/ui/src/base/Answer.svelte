@@ -1,5 +1,6 @@
 <script>
   import { client } from './client.svelte.js';
+  import { parse } from './exact.js';
   import Form from './Form.svelte';
   import { me, userOf } from './me.svelte.js';
 
@@ -10,7 +11,7 @@
 
   // Each refresh brings a new object, which must not empty the form.
   const text = $derived(JSON.stringify(request));
-  const asks = $derived(JSON.parse(text));
+  const asks = $derived(parse(text));
 
   let own = $state();
   let inputs = $state();

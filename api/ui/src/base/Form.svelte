@@ -36,11 +36,11 @@
       {:else if f.kind === 'switch'}
         <input {id} type="checkbox" bind:checked={texts[f.name]} aria-describedby={about} />
       {:else if f.kind === 'number'}
-        <input {id} type="number" step={f.step} min={f.limits.min} max={f.limits.max} value={texts[f.name]} oninput={(e) => (texts[f.name] = e.currentTarget.value)} required={f.required} aria-describedby={about} />
+        <input {id} type="number" placeholder={f.text} step={f.step} min={f.limits.min} max={f.limits.max} value={texts[f.name]} oninput={(e) => (texts[f.name] = e.currentTarget.value)} required={f.required} aria-describedby={about} />
       {:else if f.kind === 'json' || f.long}
         <textarea {id} class:mono={f.kind === 'json'} rows="3" placeholder={f.kind === 'json' ? 'JSON' : ''} bind:value={texts[f.name]} required={f.required} aria-describedby={about}></textarea>
       {:else}
-        <input {id} type={f.input} autocomplete={f.input === 'password' ? 'new-password' : undefined} bind:value={texts[f.name]} required={f.required} minlength={f.limits.minlength} maxlength={f.limits.maxlength} pattern={f.limits.pattern} aria-describedby={about} />
+        <input {id} type={f.input} placeholder={f.input === 'password' ? '' : f.text} autocomplete={f.input === 'password' ? 'new-password' : undefined} bind:value={texts[f.name]} required={f.required} minlength={f.limits.minlength} maxlength={f.limits.maxlength} pattern={f.limits.pattern} aria-describedby={about} />
       {/if}
       {#if f.about}<small id={about}>{f.about}</small>{/if}
     </div>

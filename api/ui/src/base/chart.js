@@ -34,7 +34,7 @@ export function options(Plot, box, look, hooks) {
     scales: { x: { time: true, range: (plot, min, max) => [min, look.bars ? max + width(plot.data[0]) : max] }, y: { range: (_, __, max) => [0, top(max)] } },
     axes: [
       { ...axis, grid: { show: false }, space: 64, values: (plot, splits, _, __, step) => splits.map((s) => (fits(plot, s) ? tick(s, step, look) : '')) },
-      { ...axis, show: !look.slim, size: 48, space: 32, grid: { stroke: colour('line-soft'), width: 1 }, values: (_, splits) => splits.map(look.format) },
+      { ...axis, show: !look.slim, size: room, space: 32, grid: { stroke: colour('line-soft'), width: 1 }, values: (_, splits) => splits.map((s) => (s ? look.format(s) : '0')) },
     ],
     series: [{}, ...look.tones.map((tone) => (look.bars ? bar(Plot, colour, tone) : line(colour, tone)))],
     hooks: {
@@ -58,6 +58,9 @@ function alone(plot, series) {
   const values = plot.data[series];
   return values.flatMap((v, i) => (v !== null && (values[i - 1] ?? null) === null && (values[i + 1] ?? null) === null ? [i] : []));
 }
+
+// A label that is cut would show another number.
+const room = (_, labels) => Math.max(48, ...(labels ?? []).map((text) => 8 + 7 * text.length));
 
 // The last bar needs room, too.
 const width = (at) => (at.length > 1 ? at[1] - at[0] : 60);

@@ -1,3 +1,4 @@
+import { parse } from './exact.js';
 import { save } from './files.js';
 import { route } from './route.svelte.js';
 
@@ -57,15 +58,26 @@ class Client {
   }
 
   async get(path, query, signal) {
-    return (await this.fetch(path, { query, signal })).json();
+    return parse(await (await this.fetch(path, { query, signal })).text());
   }
 
-  /** exact works like get, but keeps integers that do not fit into a double unchanged. */
+  /** all returns the items of all pages of a list. */
+  async all(path, signal) {
+    const items = [];
+    let page;
+    do {
+      page = await this.get(path, { limit: 1000, cursor: page?.next_cursor }, signal);
+      items.push(...page.items);
+    } while (page.next_cursor);
+    return items;
+  }
+
+  /** exact works like get, but uses the response of early. */
   async exact(path, query, signal) {
     const url = this.url(path, query);
     const early = this.#early.get(url);
     this.#early.delete(url);
-    return early ?? parse(await (await this.fetch(path, { query, signal })).text());
+    return early ?? this.get(path, query, signal);
   }
 
   /**
@@ -103,19 +115,6 @@ class Client {
 // crypto.randomUUID does not exist if the node is used over plain HTTP.
 function key() {
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, '0')).join('');
-}
-
-// Numbers with fewer digits fit into a double. Without a function for each value,
-// parsing is several times as fast.
-const LONG = /(^|[\s[:,])-?\d{16}/;
-
-function parse(text) {
-  if (!JSON.rawJSON || !LONG.test(text)) return JSON.parse(text);
-  return JSON.parse(text, (_, value, context) =>
-    typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value) && context?.source
-      ? JSON.rawJSON(context.source)
-      : value,
-  );
 }
 
 export const client = new Client();

@@ -22,7 +22,7 @@ export function cronText(cron) {
   if (!on) return cron;
   const every = minute.match(/^\*\/(\d+)$/)?.[1];
   if (hour === '*' && on === 'every day') {
-    if (every) return `every ${every} minutes`;
+    if (60 % every === 0) return `every ${every} minutes`;
     if (number(minute) !== undefined) return number(minute) ? `every hour at :${two(minute)}` : 'every hour';
   }
   if (number(minute) === undefined || number(hour) === undefined) return cron;

@@ -37,7 +37,7 @@ export function span(ms) {
   const minutes = Math.floor(ms / 60_000);
   if (minutes < 60) return `${minutes} min ${Math.floor((ms % 60_000) / 1000)} s`;
   if (minutes < 48 * 60) return `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
-  return `${Math.floor(minutes / 1440)} d`;
+  return `${Math.floor(minutes / 1440)} d ${Math.floor(minutes / 60) % 24} h`;
 }
 
 // The first Intl.NumberFormat takes 40 ms, which would delay every first view.
@@ -60,7 +60,7 @@ export const many = (n, noun, plural = `${noun}s`) => `${count(n)} ${n === 1 ? n
 /** rate formats a number per second. */
 export function rate(n) {
   if (!n) return '0';
-  return n < 10 ? String(Math.round(n * 10) / 10) : about(Math.round(n));
+  return n < 10 ? String(Number(n.toPrecision(2))) : about(Math.round(n));
 }
 
 export function bytes(n) {

@@ -14,3 +14,9 @@ export const overview = new Live((signal) => client.get('overview', times.query,
 
 /** isUnused reports whether an overview has nothing to show. */
 export const isUnused = (o) => !o.waiting && !o.running && !o.failures.length && !Object.values(o.ended).some(Boolean);
+
+/** LISTED is the length at which the server cuts each list of an overview. */
+export const LISTED = 50;
+
+/** lengthOf formats the length of such a list. */
+export const lengthOf = (list) => `${list.length}${list.length < LISTED ? '' : '+'}`;

@@ -12,20 +12,22 @@ export function fieldsOf(schema) {
   const members = Object.entries(schema?.properties ?? {});
   if (!members.length) return undefined;
   return members.map(([name, s]) => {
-    const kind = s.enum ? 'choice' : { integer: 'number', number: 'number', boolean: 'switch', string: 'text' }[pick(s)] ?? 'json';
+    // A checkbox would turn null into false.
+    const options = s.enum ?? (pick(s) === 'boolean' && s.default === null ? [null, true, false] : undefined);
+    const kind = options ? 'choice' : { integer: 'number', number: 'number', boolean: 'switch', string: 'text' }[pick(s)] ?? 'json';
     return {
       name,
       kind,
       label: s.title ?? name,
       about: s.description ?? '',
       required: Boolean(schema.required?.includes(name)) && !('default' in s),
-      options: s.enum,
+      options,
       seconds: s.format === 'timedelta',
       long: s.format === 'textarea' || s.maxLength > 200,
       input: { date: 'date', email: 'email', uri: 'url', time: 'time', password: 'password' }[s.format] ?? 'text',
-      limits: { min: s.minimum, max: s.maximum, minlength: s.minLength, maxlength: s.maxLength, pattern: s.pattern && `.*(?:${s.pattern}).*` },
+      limits: { min: s.minimum?.rawJSON ?? s.minimum, max: s.maximum?.rawJSON ?? s.maximum, minlength: s.minLength, maxlength: s.maxLength, pattern: s.pattern && `.*(?:${s.pattern}).*` },
       step: pick(s) === 'integer' ? 1 : 'any',
-      text: textOf(s.default, kind, s.enum),
+      text: textOf(s.default, kind, options),
     };
   });
 }

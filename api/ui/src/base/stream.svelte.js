@@ -57,6 +57,11 @@ export class Stream {
     this.#run(this.#abort.signal);
   }
 
+  /** refresh lets all listeners read again, because some actions have no event. */
+  refresh() {
+    this.#tell('reset');
+  }
+
   #open() {
     document.addEventListener('visibilitychange', this.#watch);
     this.start();

@@ -49,8 +49,9 @@ class Times {
     route.go(route.section, route.id, { range: name === USUAL ? '' : name, since: '', until: '' });
   }
 
-  /** fix sets a range between two times in milliseconds. */
+  /** fix sets a range between two times in milliseconds. Its label and the statistics have whole minutes. */
   fix(from, to) {
+    [from, to] = [Math.floor(from / MINUTE) * MINUTE, Math.ceil(to / MINUTE) * MINUTE];
     route.go(route.section, route.id, { range: '', since: new Date(from).toISOString(), until: new Date(to).toISOString() });
   }
 
@@ -94,7 +95,7 @@ class Times {
 
   /** ago formats the distance to now, such as "2 h ago" or "in 5 min". */
   ago = (time) => {
-    const ms = new Date(time) - this.now;
+    const ms = new Date(time) - Math.max(this.now, Date.now());
     const size = distance(Math.abs(ms));
     if (!size) return 'now';
     return ms < 0 ? `${size} ago` : `in ${size}`;

@@ -42,19 +42,19 @@
   }
 </script>
 
-<Panel label="Queue" title={queue.name} subtitle="{many(queue.pending, 'task')} waiting, {queue.running} running{queue.oldest_seconds ? `, the oldest waits for ${span(queue.oldest_seconds * 1000)}` : ''}" state={queue.paused ? 'paused' : undefined} {onclose}>
+<Panel label="Queue" title={queue.name} subtitle="{many(queue.pending, 'task')} ready, {queue.running} running{queue.oldest_seconds ? `, the oldest waits for ${span(queue.oldest_seconds * 1000)}` : ''}" state={queue.paused ? 'paused' : undefined} {onclose}>
   {#snippet actions()}
     <a class="button small" href={route.href('tasks', '', { queue: queue.name })}>Show tasks</a>
     <Menu label="Actions of the queue" items={queueActions(queue, ondone)} />
   {/snippet}
   {#if flow}
     <Chart
-      title="Tasks per minute"
+      title="Tasks in the last hour"
       at={flow.at}
       format={rate}
       series={[
-        { name: 'Arrived', tone: 'waiting', values: flow.arrived, sum: rate(flow.now.arrived) },
-        { name: 'Finished', tone: 'success', values: flow.ended, sum: rate(flow.now.ended) },
+        { name: 'Arrived', tone: 'waiting', values: flow.arrived, sum: rate(flow.hour.arrived) },
+        { name: 'Finished', tone: 'success', values: flow.ended, sum: rate(flow.hour.ended) },
       ]}
     />
   {/if}
@@ -66,9 +66,9 @@
     </div>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
   </form>
-  <Section title="Dead letters" count={dead.data?.items.length}>
+  <Section title="Dead letters" count={queue.dead}>
     {#snippet actions()}
-      {#if dead.data?.items.length}<button class="small" onclick={() => replay(queue, undefined, done)}>Retry all</button>{/if}
+      {#if queue.dead}<button class="small" onclick={() => replay(queue, undefined, done)}>Retry all</button>{/if}
     {/snippet}
     <ul>
       {#each dead.data?.items ?? [] as t (t.id)}
@@ -80,9 +80,10 @@
           <button class="small" aria-label="Retry {brief(t.id)}" onclick={() => replay(queue, [t.id], done)}>Retry</button>
         </li>
       {:else}
-        <li class="soft">{dead.fault || (dead.data ? 'No tasks were given up after lost workers.' : 'Loading …')}</li>
+        <li class="soft">{dead.fault || (dead.data ? 'This queue has no dead letters.' : 'Loading …')}</li>
       {/each}
     </ul>
+    {#if dead.data?.next_cursor}<p class="soft small">These are the newest {dead.data.items.length}.</p>{/if}
   </Section>
 </Panel>
 

@@ -1,7 +1,7 @@
 <script>
   import Inbox from '@lucide/svelte/icons/inbox';
   import Empty from '../base/Empty.svelte';
-  import { about, count, rate, span } from '../base/format.js';
+  import { about, count, span } from '../base/format.js';
   import Menu from '../base/Menu.svelte';
   import { route } from '../base/route.svelte.js';
   import Section from '../base/Section.svelte';
@@ -21,14 +21,14 @@
     if (queue.paused) return 'Paused';
     const ms = capacity.trends.emptyIn(queue, flow?.last);
     if (ms < 0) return 'Growing';
-    return ms === Infinity ? 'Steady' : `Empty in ${span(ms).replace(/ \d+ s$/, '')}`;
+    return ms === Infinity ? 'Steady' : `Empty in about ${span(ms).replace(/ \d+ s$/, '')}`;
   }
 </script>
 
 <Section title="Queues" count={queues?.length}>
   {#if queues?.length}
     <table class="cards">
-      <thead><tr><th>Queue</th><th>Ready</th><th class="n">Running</th><th class="spare">Arrived and finished, last hour</th><th class="n">Per minute</th><th class="n">Trend</th><th class="n">Dead letters</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr></thead>
+      <thead><tr><th>Queue</th><th>Ready</th><th class="n">Running</th><th class="spare">Arrived and finished</th><th class="n">Last hour</th><th class="n">Trend</th><th class="n">Dead letters</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr></thead>
       <tbody>
         {#each queues as q (q.name)}
           {@const flow = capacity.flows.get(q.name)}
@@ -41,8 +41,8 @@
               </a>
             </td>
             <td class="n" data-label="Running">{count(q.running)}</td>
-            <td class="spare spark" data-label="Last hour"><Spark lines={[flow?.arrived, flow?.ended]} label="{q.name}: tasks that arrived and finished per minute" /></td>
-            <td class="n" data-label="Per minute">{#if flow}{rate(flow.now.arrived)} <span class="soft">in</span> {rate(flow.now.ended)} <span class="soft">out</span>{/if}</td>
+            <td class="spare spark" data-label="By minute"><Spark lines={[flow?.arrived, flow?.ended]} label="{q.name}: tasks that arrived and finished per minute" /></td>
+            <td class="n" data-label="Last hour">{#if flow}{about(flow.hour.arrived)} <span class="soft">in</span> {about(flow.hour.ended)} <span class="soft">out</span>{/if}</td>
             <td class="n" class:warn={empty === 'Growing'} data-label="Trend">{empty || '–'}</td>
             <td class="n" data-label="Dead letters">{#if q.dead}<a class="dead" href={route.href('capacity', q.name)}>{count(q.dead)}</a>{:else}–{/if}</td>
             <td class="menu-cell"><Menu label="Actions of {q.name}" items={queueActions(q, done)} /></td>

@@ -22,7 +22,7 @@
 <Section title="Servers" count={servers?.length}>
   {#if servers}
     <table class="cards">
-      <thead><tr><th>Server</th><th>State</th><th>Replication</th><th>Disk</th><th class="spare">CPU</th><th class="spare">Memory</th><th class="spare">Version</th></tr></thead>
+      <thead><tr><th>Server</th><th>State</th><th>Replication</th><th>Disk</th><th class="spare">Machine CPU</th><th class="spare">Machine memory</th><th class="spare">Version</th></tr></thead>
       <tbody>
         {#each servers as n (n.id)}
           {@const used = (n.disk_total_bytes ?? 0) - (n.disk_free_bytes ?? 0)}

@@ -22,7 +22,7 @@
 <Section title="Workers" count={workers?.length}>
   {#if workers?.length}
     <table class="cards">
-      <thead><tr><th>Worker</th><th>State</th><th>Slots</th><th>CPU</th><th>Memory</th><th class="spare">Serves</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr></thead>
+      <thead><tr><th>Worker</th><th>State</th><th>Slots</th><th>Machine CPU</th><th>Machine memory</th><th class="spare">Serves</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr></thead>
       <tbody>
         {#each workers as w (w.session ?? w.id)}
           {@const lost = w.state === 'lost'}

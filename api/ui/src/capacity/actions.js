@@ -40,13 +40,13 @@ export function queueActions(queue, done) {
 function purge(queue, done) {
   ask({
     title: `Purge ${queue.name}?`,
-    text: `This revokes ${count(queue.pending)} waiting and ${count(queue.scheduled)} scheduled tasks. Running tasks continue. You cannot undo this.`,
+    text: `This revokes the ready tasks (now ${count(queue.pending)}), delayed tasks, retries and functions that have begun and wait, also in runs. Running tasks continue. You cannot undo this.`,
     command: `windrow queue purge ${queue.name}`,
     action: 'Purge',
     danger: true,
     run: async () => {
-      const got = await client.post(`${path(queue)}/purge`, {});
-      toasts.show(got.revoked === undefined ? `Purged ${queue.name}` : `Revoked ${many(got.revoked, 'task')}`);
+      await client.post(`${path(queue)}/purge`, {});
+      toasts.show(`Purged ${queue.name}`);
       done();
     },
   });
@@ -57,12 +57,12 @@ export function replay(queue, ids, done) {
   const number = ids?.length ?? queue.dead;
   ask({
     title: `Retry ${many(number, 'dead letter')}?`,
-    text: 'Each one runs again as a new task with the same arguments.',
+    text: 'Each one runs again as a new task with the same arguments and the current version of the code.',
     command: `windrow task retry ${ids ? ids.map(brief).join(' ') : `--queue ${queue.name} --error-type worker_lost`}`,
     action: 'Retry',
     run: async () => {
       const got = await client.post(`${path(queue)}/dead/replay`, ids ? { ids } : {});
-      toasts.show(`Retried ${many(got.replayed.length, 'dead letter')}`);
+      toasts.show(`Retried ${many(got.replayed.length, 'dead letter')}${got.more ? '. More are left: retry again.' : ''}`);
       done();
     },
   });

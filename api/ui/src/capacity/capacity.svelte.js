@@ -3,11 +3,8 @@ import { Live } from '../base/live.svelte.js';
 import { buckets, seconds } from '../base/stats.js';
 import { Trends } from './trend.js';
 
-const MOST = { limit: 1000 };
-const items = (path) => async (signal) => (await client.get(path, MOST, signal)).items;
+const items = (path) => (signal) => client.all(path, signal);
 
-// Minutes over which rates are averaged. The current minute is not complete.
-const WINDOW = 5;
 
 /** Capacity holds the queues, pools, workers and servers with what they have to do. */
 export class Capacity {
@@ -23,11 +20,11 @@ export class Capacity {
   pools = new Live(items('pools'), { every: 5000 });
   workers = new Live(items('workers'), { every: 3000 });
   cluster = new Live((signal) => client.get('cluster', {}, signal), { every: 3000 });
-  #stats = new Live((signal) => client.get('stats', { since: '1h', step: '1m', by: 'queue' }, signal), { every: 15_000 });
+  #stats = new Live((signal) => client.get('stats', { since: '1h', step: '1m', by: 'queue' }, signal), { every: 5000 });
 
   /**
    * flows holds the tasks per minute of each queue by its name: {at, arrived,
-   * ended}, now as the mean of the last minutes, and last for the last one.
+   * ended}, hour for the sums, and last for the last full minute.
    */
   flows = $derived(new Map((this.#stats.data?.groups ?? []).map((g) => [g.name, flow(this.#stats.data, g)])));
 
@@ -45,9 +42,9 @@ export class Capacity {
 
 function flow(stats, group) {
   const minutes = seconds(stats.step) / 60;
-  const all = buckets(stats, group).slice(0, -1);
+  const all = buckets(stats, group);
   const arrived = all.map((b) => (b.submitted ?? 0) / minutes);
   const ended = all.map((b) => ((b.success ?? 0) + (b.failure ?? 0) + (b.revoked ?? 0)) / minutes);
-  const mean = (values) => values.slice(-WINDOW).reduce((a, b) => a + b, 0) / Math.min(WINDOW, values.length || 1);
-  return { at: all.map((b) => b.time), arrived, ended, now: { arrived: mean(arrived), ended: mean(ended) }, last: { arrived: arrived.at(-1), ended: ended.at(-1) } };
+  const sum = (values) => values.reduce((a, b) => a + b, 0) * minutes;
+  return { at: all.map((b) => b.time), arrived, ended, hour: { arrived: sum(arrived), ended: sum(ended) }, last: { arrived: arrived.at(-2), ended: ended.at(-2) } };
 }

@@ -55,7 +55,7 @@
   }
 
   const stop = () =>
-    ask({ title: `Stop ${name}?`, text: 'Running tasks are stopped, and none start until you resume the module. Waiting tasks are kept.', command: `windrow module stop ${name}`, action: 'Stop', run: () => steer('stop') });
+    ask({ title: `Stop ${name}?`, text: 'Running tasks are stopped, and none start until you resume the module. New calls are refused. Waiting and stopped tasks are kept, except stopped ones with an early ack.', command: `windrow module stop ${name}`, action: 'Stop', run: () => steer('stop') });
 
   const remove = () =>
     ask({
@@ -81,7 +81,7 @@
   ]);
 </script>
 
-<Page title={name} up={{ text: 'Code', href: route.href('code') }} text={m && [`Version ${m.version}`, languageOf(m), bytes(m.size), m.in_use_by && `${many(m.in_use_by, 'unfinished task')}`].filter(Boolean).join(' · ')}>
+<Page title={name} up={{ text: 'Code', href: route.href('code') }} text={m && [`Version ${m.version}`, languageOf(m), bytes(m.size), m.in_use_by && 'in use'].filter(Boolean).join(' · ')}>
   {#snippet actions()}
     <button onclick={onupload}><UploadIcon />Upload a new version</button>
     {#if m}<Menu label="Actions of the module" items={menu} />{/if}

@@ -38,7 +38,7 @@
     fault = '';
     try {
       const { id } = await client.post('tasks', { task: name, input: form.value(), queue: queue || undefined });
-      toasts.show(`Started ${name}`);
+      toasts.show(`Submitted ${name}`);
       overview.touch();
       name = '';
       route.go('tasks', id);
@@ -54,7 +54,7 @@
     {#key name}<Form bind:this={form} schema={task?.params} label="Input" />{/key}
     <details>
       <summary>Options</summary>
-      <label class="captioned">Queue<input bind:value={queue} placeholder="default" spellcheck="false" autocapitalize="off" autocomplete="off" /></label>
+      <label class="captioned">Queue<input bind:value={queue} placeholder="that of the task" spellcheck="false" autocapitalize="off" autocomplete="off" /></label>
     </details>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
     <Command text={command} />

@@ -39,7 +39,7 @@
 
   async function look() {
     const of = name;
-    const found = of && (await client.get('modules', { limit: 1000 }).catch(() => undefined))?.items.find((m) => m.name === of);
+    const found = of && (await client.all('modules').catch(() => undefined))?.find((m) => m.name === of);
     if (of === name) known = found || undefined;
   }
 
@@ -50,9 +50,10 @@
     try {
       const path = `modules/${encodeURIComponent(name)}`;
       const m = await (await client.fetch(path, { method: 'PUT', headers: { 'Content-Type': packed.type }, body: packed.body })).json();
-      const fresh = m.version !== known?.version;
+      const version = known?.version;
+      const fresh = m.version !== version;
       const undo = async () => {
-        await client.fetch(path, { method: 'DELETE', query: { version: m.version } });
+        await (version ? client.post(`${path}/rollback`, { version }) : client.fetch(path, { method: 'DELETE', query: { version: m.version } }));
         ondone();
       };
       toasts.show(fresh ? `Uploaded ${name}, version ${m.version}, with ${many(m.tasks.length, 'task')}` : `${name} has not changed`, { undo: fresh ? undo : undefined });
@@ -90,7 +91,7 @@
       <input class="unseen" type="file" aria-label="File" accept=".wasm,.py,.js,.mjs" onchange={(e) => choose(e.target.files[0])} />
     </label>
     <label class="captioned">Module<input bind:value={name} oninput={look} required pattern="[A-Za-z_][A-Za-z0-9_\-]*" spellcheck="false" autocapitalize="off" autocomplete="off" /></label>
-    {#if packed}<p class="soft">{packed.language}. {known ? `This becomes version ${known.version + 1}. Waiting tasks keep their version.` : 'This creates a new module.'}</p>{/if}
+    {#if packed}<p class="soft">{packed.language}. {known ? 'This file replaces all code, workflows and schedules of the module. Waiting tasks keep their version.' : 'This creates a new module.'}</p>{/if}
     {#if fault}<pre class="fault" role="alert">{fault}</pre>{/if}
     <Command text="windrow push {file?.name ?? 'FILE'}{file && name !== nameOf(file) ? ` --name ${name}` : ''}" />
     <div class="buttons">

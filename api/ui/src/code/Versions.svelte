@@ -17,18 +17,22 @@
   // fails more often or is slower.
   let { name, module, ondone } = $props();
 
-  const SHOWN = 10;
   const SAMPLE = 1000; // tasks
 
   const path = $derived(`modules/${encodeURIComponent(name)}`);
-  const tasks = new Live((signal) => client.get('tasks', { task: name, state: 'success,failure', limit: SAMPLE }, signal), { every: 60_000 });
+  const tasks = new Live((signal) => client.get('tasks', { task: name, state: 'success,failure', limit: SAMPLE }, signal), { every: 15_000 });
   $effect(() => tasks.start());
 
-  const versions = $derived(module.history.slice(0, SHOWN));
+  const versions = $derived(module.history);
   const author = (v) => v.pushed_by ?? v.commit?.author;
 
   const results = $derived(byVersion(tasks.data?.items ?? []));
-  const share = (r) => (r.failed ? `${((r.failed / r.ended) * 100).toFixed(r.failed / r.ended < 0.1 ? 1 : 0)} %` : '–');
+
+  // A rounded 0 % or 100 % would mean none or all.
+  function failed(r) {
+    const share = Math.round((100 * r.failed) / r.ended);
+    return `${count(r.failed)}${share % 100 ? ` (${share} %)` : ''}`;
+  }
 
   const remove = (v) =>
     ask({
@@ -66,7 +70,7 @@
 
 <Section title="Versions" count={module.versions?.length}>
   <table class="cards">
-    <thead><tr><th>Version</th><th>Change</th><th>Uploaded</th><th class="n">Finished tasks</th><th class="n">Failed</th><th class="n">Usual duration</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr></thead>
+    <thead><tr><th>Version</th><th>Change</th><th>Uploaded</th><th class="n">Finished tasks</th><th class="n">Failed</th><th class="n">Median last attempt</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr></thead>
     <tbody>
       {#each versions as v (v.version)}
         {@const r = results.get(v.version)}
@@ -77,14 +81,17 @@
           </td>
           <td class="soft" data-label="Uploaded"><Time at={v.created_at} />{#if author(v)}{' '}by {author(v)}{/if}</td>
           <td class="n" data-label="Finished tasks">{r ? count(r.ended) : '–'}</td>
-          <td class="n" class:bad={r?.failed} data-label="Failed">{r ? share(r) : '–'}</td>
-          <td class="n" data-label="Usual duration">{r ? span(r.usual) : '–'}</td>
+          <td class="n" class:bad={r?.failed} data-label="Failed">{r?.failed ? failed(r) : '–'}</td>
+          <td class="n" data-label="Median last attempt">{r ? span(r.usual) : '–'}</td>
           <td class="menu-cell"><Menu label="Actions of version {v.version}" items={menu(v.version)} /></td>
         </tr>
       {/each}
     </tbody>
   </table>
-  {#if tasks.data?.next_cursor}<p class="soft small">Counted from the newest {count(SAMPLE)} finished tasks.</p>{/if}
+  <p class="soft small">
+    {#if versions.length < module.versions?.length}These are the newest {versions.length} versions.{/if}
+    Counted from {tasks.data?.next_cursor ? `the newest ${count(tasks.data.items.length)}` : 'all'} stored tasks that succeeded or failed.
+  </p>
 </Section>
 
 <style>

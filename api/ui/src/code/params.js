@@ -12,7 +12,10 @@ const typeOf = (s) => (s.enum ? s.enum.map((v) => JSON.stringify(v)).join(' | ')
 export const paramsOf = (schema) =>
   Object.entries(schema?.properties ?? {}).map(([name, s]) => ({ name, type: typeOf(s), required: Boolean(schema.required?.includes(name)), about: s.description ?? ('default' in s ? `default ${JSON.stringify(s.default)}` : '') }));
 
-const median = (values) => values.sort((a, b) => a - b)[values.length >> 1];
+function median(values) {
+  values.sort((a, b) => a - b);
+  return (values[(values.length - 1) >> 1] + values[values.length >> 1]) / 2;
+}
 
 /** byVersion sums up finished tasks by the version of their module: {ended, failed, usual}. */
 export function byVersion(tasks) {

@@ -1,7 +1,7 @@
 <script>
   import Hand from '@lucide/svelte/icons/hand';
   import Approvals from '../base/Approvals.svelte';
-  import { overview } from '../base/overview.svelte.js';
+  import { lengthOf, overview } from '../base/overview.svelte.js';
   import Popover from '../base/Popover.svelte';
 
   // The approvals that wait for a person, in every view.
@@ -9,10 +9,10 @@
   let open = $state(false);
 </script>
 
-<Popover bind:open label="Needs you: {approvals.length}">
+<Popover bind:open label="Needs you: {lengthOf(approvals)}">
   {#snippet trigger()}
     <Hand /><span class="wide">Needs you</span>
-    {#if approvals.length}<b>{approvals.length}</b>{/if}
+    {#if approvals.length}<b>{lengthOf(approvals)}</b>{/if}
   {/snippet}
   <div>
     {#if approvals.length}

@@ -14,7 +14,7 @@
 {#each problems as p (p.about + p.name + p.text)}
   <a class="t-{p.severity === 'error' ? 'failure' : 'retry'}" href={href(p)}><Warning /><span>{p.text}</span></a>
 {:else}
-  <p class="t-success"><Fine /><span>All servers, workers, queues, schedules and webhooks work.</span></p>
+  <p class="t-success"><Fine /><span>No server, worker, queue, schedule or webhook reports a problem.</span></p>
 {/each}
 
 <style>

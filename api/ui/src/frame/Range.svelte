@@ -42,6 +42,7 @@
   <form onsubmit={fix}>
     <label>From <input type="datetime-local" name="from" value={ends[0]} required /></label>
     <label>To <input type="datetime-local" name="to" value={ends[1]} required /></label>
+    {#if times.zone}<p class="soft small">Enter both in {own} time.</p>{/if}
     <button>Apply</button>
   </form>
   <label class="zone">

@@ -70,9 +70,9 @@
           <!-- svelte-ignore a11y_click_events_have_key_events -->
           <div id="{own}-{i}" role="option" tabindex="-1" aria-selected={i === at} onclick={() => go(r)} onpointermove={() => (at = i)}>
             <span class="kind">{r.kind}</span>
-            <span class="text cut">{r.text}</span>
+            <span class="text" style:overflow-wrap="anywhere">{r.text}</span>
             {#if r.state}<State state={r.state} />{/if}
-            {#if r.detail}<span class="detail cut">{r.detail}</span>{/if}
+            {#if r.detail}<span class="detail cut" title={r.detail}>{r.detail}</span>{/if}
           </div>
         {/each}
       </div>

@@ -1,9 +1,10 @@
 import { client } from '../base/client.svelte.js';
 import { brief, callText, errorText } from '../base/format.js';
 import { route } from '../base/route.svelte.js';
+import { shownState } from '../base/states.js';
 import { PLACES } from '../places.js';
 
-// Number of results of each kind.
+// Number of tasks among the results.
 const MOST = 6;
 const ID = /^[0-9a-f-]{8,36}$/i;
 
@@ -42,7 +43,7 @@ export class Finder {
   }
 
   async #named(text) {
-    return (await this.#names).filter((r) => fits(r.text, text)).slice(0, MOST);
+    return (await this.#names).filter((r) => fits(r.text, text));
   }
 }
 
@@ -51,9 +52,9 @@ const places = (text) => PLACES.filter((p) => fits(p.title, text)).map((p) => ({
 // A failed request only leaves out its results. The top bar shows a lost node.
 const quiet = (request) => request.catch(() => []);
 
-const list = (path, kind, section) => quiet(client.get(path, { limit: 1000 }).then(({ items }) => items.map((i) => ({ kind, text: i.name, href: route.href(section, i.name) }))));
+const list = (path, kind, section) => quiet(client.all(path).then((items) => items.map((i) => ({ kind, text: i.name, href: route.href(section, i.name) }))));
 
-const taskResult = (t) => ({ kind: 'Task', text: callText(t), detail: t.error ? errorText(t.error) : brief(t.id), state: t.state, href: route.href('tasks', t.id) });
+const taskResult = (t) => ({ kind: 'Task', text: callText(t), detail: t.error ? errorText(t.error) : brief(t.id), state: shownState(t), href: route.href('tasks', t.id) });
 const runResult = (r) => ({ kind: 'Run', text: r.workflow || r.kind, detail: brief(r.id), state: r.state, href: route.href('runs', r.id) });
 
 // The last result leads to the whole list, unless the first page is known to have all matches.

@@ -1,7 +1,8 @@
 <script>
   import { untrack } from 'svelte';
   import Approvals from '../base/Approvals.svelte';
-  import { isUnused, overview } from '../base/overview.svelte.js';
+  import { client } from '../base/client.svelte.js';
+  import { isUnused, lengthOf, overview } from '../base/overview.svelte.js';
   import Section from '../base/Section.svelte';
   import Skeleton from '../base/Skeleton.svelte';
   import Problems from '../frame/Problems.svelte';
@@ -32,6 +33,7 @@
 
 <div class="home">
   {#if now}
+    {#if overview.fault && !client.lost}<p class="fault" role="alert">These numbers are out of date: {overview.fault}</p>{/if}
     <Sentence {now} {unused} />
     {#if now.problems.length}<div class="problems"><Problems problems={now.problems} /></div>{/if}
     {#if unused}
@@ -45,7 +47,7 @@
         </div>
         <div>
           {#if now.approvals.length}
-            <Section title="Needs you" count={now.approvals.length}><div class="asks"><Approvals approvals={now.approvals} /></div></Section>
+            <Section title="Needs you" count={lengthOf(now.approvals)}><div class="asks"><Approvals approvals={now.approvals} /></div></Section>
           {/if}
           <Next next={now.next} />
         </div>

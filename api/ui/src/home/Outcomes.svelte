@@ -6,14 +6,14 @@
 
   // The finished tasks over time. Dragging over a peak shows only that time in
   // all lists. ended has the same numbers as the sentence above the chart.
+  // Revoked tasks are left out, because the statistics count only some of them.
   let { history, ended } = $props();
 
   const STATES = [
     ['Failed', 'failure', 'failure'],
-    ['Revoked', 'waiting', 'revoked'],
     ['Succeeded', 'success', 'success'],
   ];
-  const series = $derived(history.all && STATES.map(([name, tone, key]) => ({ name, tone, values: history.column(key), sum: about(ended[key]) })).filter((s) => s.tone !== 'waiting' || ended.revoked));
+  const series = $derived(history.all && STATES.map(([name, tone, key]) => ({ name, tone, values: history.column(key), sum: about(ended[key]) })));
 </script>
 
 <div>

@@ -19,13 +19,13 @@
   {:else if now.problems.some((p) => p.severity === 'error')}
     No failure is open, but the cluster needs attention.
   {:else}
-    Everything works.
+    No failure is open.
   {/if}
   {#if unused}
-    <span>There are no tasks yet.</span>
+    <span>{when}, no task has finished.</span>
   {:else}
     <span>
-      {when}, <a href={route.href('tasks', '', { state: 'success' })}>{count(now.ended.success)} succeeded</a>.
+      {when}, <a href={route.href('tasks', '', { state: 'success' })}>{many(now.ended.success, 'task')} succeeded</a>.
       {#if now.waiting}<a href={route.href('tasks', '', { state: 'pending,retry,deferred' })}>{count(now.waiting)} {now.waiting === 1 ? 'is' : 'are'} waiting</a>{:else}None is waiting{/if}
       and <a href={route.href('tasks', '', { state: 'started' })}>{count(now.running)} {now.running === 1 ? 'is' : 'are'} running</a>.
     </span>

@@ -16,7 +16,7 @@ PY
     (usual ? '' : `export WINDROW_SERVER=${here}\n`) +
       (route.namespace === 'default' ? '' : `export WINDROW_NAMESPACE=${route.namespace}\n`) +
       job +
-      `bin/windrow push hello.py\nbin/windrow task run hello.greet --arg you`,
+      `windrow push hello.py\nwindrow task run hello.greet --arg you`,
   );
 </script>
 

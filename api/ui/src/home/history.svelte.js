@@ -1,6 +1,6 @@
 import { client } from '../base/client.svelte.js';
 import { Live } from '../base/live.svelte.js';
-import { buckets, column, seconds } from '../base/stats.js';
+import { buckets, column } from '../base/stats.js';
 import { times } from '../base/times.svelte.js';
 
 /** History holds the numbers of the charts on Home for the chosen time range. */
@@ -17,10 +17,6 @@ export class History {
   all = $derived(this.#live.data && buckets(this.#live.data));
   total = $derived(this.#live.data?.groups[0]?.total ?? {});
   at = $derived(this.all?.map((b) => b.time));
-  #step = $derived(this.#live.data && seconds(this.#live.data.step) * 1000);
 
   column = (name, part) => column(this.all, name, part);
-
-  /** slots returns the average number of slots that were in use. */
-  slots = $derived(this.all?.map((b) => (b.busy_ms ?? 0) / this.#step));
 }

@@ -1,10 +1,10 @@
 export const builtIn = (f) => f.node && f.task?.startsWith('windrow.');
 
-/** place says where the failures of a cause happened. They can belong to several runs, and only the date of one is known. */
+/** place says where the failures of a cause happened. They can belong to several workflows and runs, and only the newest is known. */
 export function place(f, dateText) {
-  if (!f.task || !f.workflow) return '';
+  const newest = f.count > 1 ? ', similar errors, the newest' : '';
+  if (!f.task || !f.workflow) return newest;
   const step = builtIn(f) ? '' : `, step ${f.node}`;
-  if (!f.logical_date) return ` in ${f.workflow}${step}`;
-  const date = dateText(f.logical_date);
-  return f.count > 1 ? ` in ${f.workflow}${step}, such as in the run of ${date}` : ` in ${f.workflow} of ${date}${step}`;
+  const date = f.logical_date ? ` of ${dateText(f.logical_date)}` : '';
+  return `${newest} in ${f.workflow}${date}${step}`;
 }

@@ -71,7 +71,7 @@
   <button type="button" disabled={exported >= 0 || !entries.length} onclick={download}><Download />{exported >= 0 ? `Exporting ${count(exported)} …` : 'Export'}</button>
 </form>
 {#if log.fault}<p class="fault" role="alert">{log.fault}</p>{/if}
-{#if entries.length}
+{#if entries.length || log.more || log.rest}
   <table class="cards">
     <thead><tr><th>What</th><th>Who</th><th>From</th><th>Namespace</th><th>Result</th><th>When</th></tr></thead>
     <tbody>

@@ -22,7 +22,8 @@
       return text;
     }
   }
-  const text = (v) => (typeof v === 'string' ? v : JSON.stringify(v));
+  // A string such as "123" needs its quotes to stay one.
+  const text = (v) => (typeof v === 'string' && v && parsed(v) === v ? v : JSON.stringify(v));
   const before = (v) => v && { value: v.value, description: v.description };
 
   const edit = (v) =>

@@ -45,7 +45,7 @@
       schema,
       initial: h && valuesOf(h),
       command: (name, v) => `windrow webhook put ${name} ${quoted(v.url ?? 'URL')} --events ${(v.events ?? '').replaceAll(' ', '')}${v.connection ? ` --connection ${v.connection}` : ''}`,
-      run: (name, values) => put('webhooks', name, bodyOf(values, h), h && { ...bodyOf(valuesOf(h), h) }, list.refresh),
+      run: (name, values) => put('webhooks', name, bodyOf(values, h), h && (values.secret ? null : bodyOf(valuesOf(h), h)), list.refresh),
     });
 
   async function test(h) {

@@ -10,7 +10,7 @@ export const NAME = String.raw`[A-Za-z0-9_][A-Za-z0-9_.:\-]*`;
 export const quoted = (value) => (/^[\w./:@,*-]+$/.test(value) ? value : `'${String(value).replaceAll("'", String.raw`'\''`)}'`);
 
 /** listOf follows a list of settings. */
-export const listOf = (path) => new Live(async (signal) => (await client.get(path, { limit: 1000 }, signal)).items, { every: 15_000 });
+export const listOf = (path) => new Live((signal) => client.all(path, signal), { every: 15_000 });
 
 const urlOf = (path, name) => `${path}/${encodeURIComponent(name)}`;
 
@@ -19,6 +19,7 @@ const urlOf = (path, name) => `${path}/${encodeURIComponent(name)}`;
  * it, the undo deletes the setting; if before is null, there is no undo.
  */
 export async function put(path, name, body, before, done) {
+  if (before === undefined && (await client.all(path)).some((s) => (s.name ?? s.key) === name)) throw new Error(`${name} already exists. Edit it, or choose another name.`);
   await client.put(urlOf(path, name), body);
   const undo = async () => {
     await (before ? client.put(urlOf(path, name), before) : client.remove(urlOf(path, name)));

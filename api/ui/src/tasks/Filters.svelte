@@ -44,7 +44,7 @@
     {#if filter.anyAge}<span class="soft small">Of any age</span>{/if}
   </form>
   <div class="end">
-    {#if filter.retryable}<button onclick={() => retryTasks(filter.retryable)}><Retry />Retry all</button>{/if}
+    {#if filter.retryable && !grouped}<button onclick={() => retryTasks(filter.retryable)}><Retry />Retry all</button>{/if}
     <Popover bind:open label="Filter">
       {#snippet trigger()}<Add />Filter{/snippet}
       <form class="fields" onsubmit={add}>

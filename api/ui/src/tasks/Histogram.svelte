@@ -11,6 +11,8 @@
   $effect(() => stats.start());
 
   const all = $derived(stats.data && buckets(stats.data));
+  // The statistics know no other filters.
+  const applies = $derived(Object.keys(filter.own).every((name) => ['state', 'task', 'queue'].includes(name)));
   const series = $derived(
     all && [
       { name: 'Failed', tone: 'failure', values: column(all, 'failure') },
@@ -20,7 +22,7 @@
 </script>
 
 <div>
-  {#if all}<Chart title="Finished tasks" at={all.map((b) => b.time)} {series} bars slim height={72} onselect={(from, to) => times.fix(from, to)} />{/if}
+  {#if all && applies}<Chart title="Finished tasks" at={all.map((b) => b.time)} {series} bars slim height={72} onselect={(from, to) => times.fix(from, to)} />{/if}
 </div>
 
 <style>

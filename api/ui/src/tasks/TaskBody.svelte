@@ -46,7 +46,7 @@
 
   onMount(() => {
     read();
-    const look = () => (!task || !ended(task.state) || (task.state === 'failure' && task.run_id && !retried(task))) && read();
+    const look = () => (!task || !ended(task.state) || (task.state === 'failure' && !retried(task))) && read();
     return changes.on({ events: look, reset: look });
   });
 
@@ -72,7 +72,7 @@
     if (task.state === 'success') return `${label(shownState(task))} ${times.ago(task.finished_at)}${took}${tries}.`;
     if (task.state === 'failure') return `Failed ${times.ago(task.finished_at)}${took}${tries}.`;
     if (ended(task.state)) return `${label(shownState(task))} ${times.ago(task.finished_at ?? task.created_at)}.`;
-    if (task.state === 'received' || task.state === 'started') return `Started ${times.ago(task.started_at ?? task.created_at)}${task.worker ? ` on ${task.worker}` : ''}${tries}.`;
+    if (task.state === 'received' || task.state === 'started') return `${task.started_at ? `Started ${times.ago(task.started_at)}` : 'Assigned'}${task.worker ? ` on ${task.worker}` : ''}${tries}.`;
     return `${waitText({ ...task, sensor }) || 'Waits for a worker'}.`;
   });
 
@@ -84,7 +84,7 @@
           ['Started', task.started_at && times.exact(task.started_at)],
           ['Finished', task.finished_at && times.exact(task.finished_at)],
           ['Expires', task.expires_at && !ended(task.state) && times.exact(task.expires_at)],
-          ['Used', task.usage && `${span(task.usage.wall_ms)}, CPU ${span(task.usage.cpu_ms)}, ${bytes(task.usage.memory_bytes)} additional memory`],
+          [task.attempt > 1 ? 'Last attempt' : 'Used', task.usage && `${span(task.usage.wall_ms)}, CPU ${span(task.usage.cpu_ms)}, ${bytes(task.usage.memory_bytes)} additional memory`],
           ['Worker', task.worker],
           ['Answered by', task.answered_by],
           ['Queue', !built && `${task.queue}, priority ${task.priority}`],

@@ -43,10 +43,10 @@
 >
   <span role="gridcell" class="pick"><input type="checkbox" tabindex="-1" aria-label="Select {task.task}" checked={selected} onclick={(e) => onpick(task.id, e.shiftKey)} /></span>
   <span role="gridcell" class="state"><State state={shownState(task)} /></span>
-  <span role="gridcell" class="name cut" title={callText(task)}><Call {task} /></span>
+  <span role="gridcell" class="name cut" class:alone={!reason} title={callText(task)}><Call {task} /></span>
   <span role="gridcell" class="reason cut" class:failed title={reason}>{reason}</span>
   <span role="gridcell" class="queue cut">{task.queue}</span>
-  <span role="gridcell" class="took">{task.usage && ended(task.state) ? (task.resumes ? many(task.resumes, 'wait') : span(task.usage.wall_ms)) : ''}</span>
+  <span role="gridcell" class="took" title={task.resumes ? undefined : 'Run time of the last attempt'}>{task.usage && ended(task.state) ? (task.resumes ? many(task.resumes, 'wait') : span(task.usage.wall_ms)) : ''}</span>
   <span role="gridcell" class="time"><Time at={task.created_at} /></span>
 </div>
 
@@ -134,6 +134,14 @@
     }
     .time {
       grid-area: time;
+    }
+  }
+  @container (width > 600px) {
+    .alone {
+      grid-column-end: span 2;
+    }
+    .alone + .reason {
+      display: none;
     }
   }
 </style>

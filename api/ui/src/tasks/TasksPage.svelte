@@ -35,7 +35,6 @@
   const nothing = $derived(!tasks.rows.length && !tasks.loading && !tasks.fault);
   const unused = $derived(nothing && !filter.narrow && !filter.own.state && overview.data && isUnused(overview.data));
   const grouped = $derived(route.query.group === 'cause');
-  const causes = $derived((overview.data?.failures ?? []).filter((f) => !filter.own.task || f.task.startsWith(filter.own.task)));
 
   function close() {
     route.go('tasks');
@@ -58,9 +57,12 @@
       </div>
       {#if tasks.fault}<p class="fault" role="alert">{tasks.fault}</p>{/if}
       {#if grouped}
-        <div class="causes"><Failures failures={causes} truncated={overview.data?.failures_truncated} /></div>
+        <div class="causes">
+          {#if filter.narrow}<p class="soft">The search and the filters do not apply to this view.</p>{/if}
+          {#if overview.data}<Failures failures={overview.data.failures} truncated={overview.data.failures_truncated} />{/if}
+        </div>
       {:else if nothing}
-        <Empty icon={Inbox} title="No tasks match" text={filter.anyAge ? 'No stored task matches the filters.' : 'No task in this time range matches the filters.'}>
+        <Empty icon={Inbox} title="No tasks match" text={filter.anyAge ? 'No stored task matches the filters.' : 'No stored task that was created in this time range matches the filters.'}>
           {#if Object.keys(filter.own).length}<button onclick={() => filter.clear()}>Clear filters</button>{/if}
         </Empty>
       {:else if !tasks.rows.length && !tasks.fault}

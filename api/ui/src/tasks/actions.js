@@ -3,6 +3,7 @@ import { ask } from '../base/confirm.svelte.js';
 import { brief, many } from '../base/format.js';
 import { overview } from '../base/overview.svelte.js';
 import { route } from '../base/route.svelte.js';
+import { changes } from '../base/stream.svelte.js';
 import { toasts } from '../base/toasts.svelte.js';
 
 // Number of tasks that a preview names.
@@ -27,15 +28,19 @@ function flags({ labels = {}, ...filter }) {
 export function retryTasks(which, count, done) {
   const named = which.ids ? which.ids.map(brief).join(' ') : flags(which);
   ask({
-    title: count ? `Retry ${many(count, 'task')}?` : 'Retry all failed tasks in this list?',
+    title: count ? `Retry ${many(count, 'task')}?` : 'Retry all open failures that match?',
     text: 'Each one runs again with the same arguments and the current version of the code, as a new task. Tasks of a workflow run again in their run, with all downstream steps. A map repeats all its failed items.',
     preview: async () => {
       const all = await client.post('tasks/retry', { ...which, dry_run: true });
-      if (!all.ids.length) return ['None of them can be retried.'];
+      const running = all.running ? [`Left out, because still running: ${many(all.running, 'step')}`] : [];
+      if (!all.ids.length) return ['None of them can be retried.', ...running];
       const rest = all.ids.length - NAMED;
       const ids = all.ids.slice(0, NAMED).map(brief).join(', ');
       const others = rest > 0 ? ` and ${all.more ? 'more than ' : ''}${many(rest, 'other')}` : '';
-      return [ids + others, ...(all.runs?.length ? [`${many(all.runs.length, 'workflow run')} will continue`] : [])];
+      const least = all.more ? 'At least ' : '';
+      const runs = all.runs?.length && `${least}${many(all.runs.length, 'workflow run')} will continue`;
+      const items = all.items && `${least}${many(all.items, 'map item')} will run again`;
+      return [ids + others, which.since && 'The time range applies to when they failed', runs, items, ...running].filter(Boolean);
     },
     command: `windrow task retry ${named}`,
     action: 'Retry',
@@ -46,12 +51,13 @@ export function retryTasks(which, count, done) {
   });
 }
 
-// The server retries a part of the tasks in each request.
+// The server retries a part of the tasks in each request. Those that fail again in the meantime must not run a third time.
 async function retryAll(which) {
   let sum = 0;
   let got;
+  const start = performance.now();
   do {
-    got = await client.post('tasks/retry', which);
+    got = await client.post('tasks/retry', got && !(Date.parse(which.until) < Date.now()) ? { ...which, until: `${Math.ceil(performance.now() - start)}ms` } : which);
     sum += got.retried;
   } while (got.more && got.retried && !which.ids);
   return sum;
@@ -95,7 +101,7 @@ export function revokeTasks(list, done) {
   const runs = list.filter((t) => t.state === 'started' || t.state === 'received').length;
   ask({
     title: `Revoke ${list.length === 1 ? list[0].task : many(list.length, 'task')}?`,
-    text: `${runs ? `${many(runs, 'task')} will be stopped immediately, and the progress is lost. ` : ''}You cannot undo this. To run a task later, submit it again.`,
+    text: `A task that runs will be stopped immediately, and its progress is lost. ${list.some((t) => t.run_id) ? 'This also affects the later steps of its run. ' : ''}You cannot undo this. To run a task later, submit it again.`,
     command: `windrow task revoke ${runs ? '--terminate ' : ''}${list.map((t) => brief(t.id)).join(' ')}`,
     action: 'Revoke',
     danger: true,
@@ -127,4 +133,5 @@ export function restartTask(task, done) {
 function report(text, link) {
   toasts.show(text, { link });
   overview.refresh();
+  changes.refresh();
 }

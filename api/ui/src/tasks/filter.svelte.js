@@ -42,7 +42,8 @@ class Filter {
     const { state, q, worker, min_duration: longer, label, open, ...rest } = this.own;
     if (state !== 'failure' || q || worker || longer) return undefined;
     const [name, ...value] = (label ?? '').split('=');
-    return { ...this.#range, ...rest, ...(label && { labels: { [name]: value.join('=') } }) };
+    const which = { ...this.#range, ...rest, ...(label && { labels: { [name]: value.join('=') } }) };
+    return Object.keys(which).length ? which : undefined;
   });
 
   set(change) {

@@ -37,6 +37,7 @@ export class Tasks {
       const page = await this.#page({}, FIRST, signal);
       this.#replace(page);
     });
+    if (this.fault && !this.loading) this.rows = []; // they belong to another filter
   }
 
   /** extend reads the next page unless a request is running. */
@@ -82,6 +83,7 @@ export class Tasks {
     const below = last ? this.rows.filter((r) => r.id < last) : [];
     const own = top ? page.rows.filter((r) => r.id <= top) : page.rows;
     this.rows = [...above, ...own, ...below];
+    if (!below.length) this.#goOn(page);
   }
 
   #replace(page) {
