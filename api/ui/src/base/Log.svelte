@@ -3,20 +3,19 @@
   import Download from '@lucide/svelte/icons/download';
   import Wrap from '@lucide/svelte/icons/wrap-text';
   import { client } from './client.svelte.js';
+  import { save } from './files.js';
   import { follow as followTask } from './follow.js';
   import LogLines from './LogLines.svelte';
-  import { lines } from './loglines.js';
+  import { contains, KEPT, shortened } from './loglines.js';
 
   // The log of a task, with a search. It is followed while the task runs.
   let { id, live, attempts = 1, onprogress } = $props();
 
   // A browser is slow with a longer text. The API returns the whole log.
   const SHOWN = 200_000;
-  // The server keeps this many attempts.
-  const KEPT = 100;
   const first = $derived(Math.max(1, attempts - KEPT + 1));
 
-  let text = $state('');
+  let text = $state(); // undefined until it is read
   let fault = $state('');
   let follow = $state(true);
   let wrap = $state(false);
@@ -24,8 +23,7 @@
   let attempt = $state(''); // selected attempt; empty for all
   let box = $state();
 
-  const all = $derived(lines(text));
-  const shown = $derived(search ? all.filter((l) => l.text.toLowerCase().includes(search.toLowerCase())) : all);
+  const older = $derived(first > 1 && !attempt ? `Only the last ${KEPT} attempts are kept.` : '');
 
   // The log of a finished task is read once. Otherwise it is followed, until
   // the task ends.
@@ -40,7 +38,7 @@
     try {
       const answer = await client.fetch(`tasks/${encodeURIComponent(id)}/logs`, { query: { attempt }, signal });
       const got = await answer.text();
-      if (!signal.aborted) await show(got.slice(-SHOWN));
+      if (!signal.aborted) await show(got);
     } catch (f) {
       if (!signal.aborted) fault = f.message;
     }
@@ -49,7 +47,7 @@
   async function watch(signal) {
     let got = '';
     await followTask(id, signal, {
-      text: (piece) => show((got = (got + piece).slice(-SHOWN))),
+      text: (piece) => show((got += piece)),
       progress: onprogress,
       lost: (f) => (fault = f.message),
     });
@@ -63,7 +61,14 @@
     if (low && box && follow) box.scrollTop = box.scrollHeight;
   }
 
-  const download = () => client.download(`${id}.log`, `tasks/${encodeURIComponent(id)}/logs`, { attempt });
+  async function download() {
+    try {
+      const log = await (await client.fetch(`tasks/${encodeURIComponent(id)}/logs`, { query: { attempt } })).blob();
+      save(`${id}${attempt && `-attempt-${attempt}`}.log`, new Blob([older && `INCOMPLETE: ${older}\n`, log]));
+    } catch (f) {
+      fault = f.message;
+    }
+  }
 </script>
 
 <section aria-label="Log">
@@ -85,9 +90,13 @@
   {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
   {#if text}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-    <pre bind:this={box} class:wrap tabindex="0" role="log" aria-label="Log, as text"><LogLines lines={shown} /></pre>
-    {#if search && !shown.length}<p class="soft small">No line contains “{search}”.</p>{/if}
-  {:else if !fault}
+    <pre bind:this={box} class:wrap tabindex="0" role="log" aria-label="Log, as text"><LogLines {text} {search} most={SHOWN} /></pre>
+    {#if !contains(text, search)}<p class="soft small">No line{attempt && ` of attempt ${attempt}`} contains “{search}”. {older}</p>{/if}
+    {#if shortened(text)}<p class="soft small">The log is over the size limit, so a part can be missing.</p>{/if}
+    {#if live && (attempt || !follow)}<p class="soft small">New lines are not read.</p>{/if}
+  {:else if attempt && !fault}
+    <p class="soft">This attempt has written no log.</p>
+  {:else if !fault && (live || text === '')}
     <p class="soft">{first > 1 ? 'These attempts have written no log. Older ones are not kept.' : live ? 'Nothing written yet.' : 'This task has written no log.'}</p>
   {/if}
 </section>

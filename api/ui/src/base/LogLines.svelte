@@ -1,9 +1,11 @@
 <script>
+  import { lines } from './loglines.js';
+
   // The lines of a log, coloured by their level. Parents give it a pre element.
-  let { lines } = $props();
+  let { text, search, most } = $props();
 </script>
 
-{#each lines as l (l.number)}<span class={l.level}>{l.text}{'\n'}</span>{/each}
+{#each lines(text, search, most) as l (l.number)}<span class={l.level}>{l.text}{'\n'}</span>{/each}
 
 <style>
   .error {

@@ -6,9 +6,26 @@ const LEVELS = [
 // A level stands near the start of a line.
 const START = 80;
 
-/** lines splits a log into lines with their levels, {number, text, level}. */
-export function lines(log) {
+/** KEPT is the number of attempts whose logs the server keeps. */
+export const KEPT = 100;
+
+/** shortened reports whether the server has dropped a part of a log. */
+export const shortened = (log) => /^\[windrow: (\d+ bytes omitted\]|the log is longer than )/m.test(log);
+
+export const contains = (text, search) => !search || text.toLowerCase().includes(search.toLowerCase());
+
+/**
+ * lines returns the lines of a whole log that contain search, as {number, text, level}.
+ * A browser is slow with long texts, so a notice replaces the lines before the last most characters.
+ */
+export function lines(log, search = '', most = Infinity) {
   const all = log.split('\n');
   if (all.at(-1) === '') all.pop();
-  return all.map((text, number) => ({ number, text, level: LEVELS.find(([pattern]) => pattern.test(text.slice(0, START)))?.[1] ?? '' }));
+  const found = all.filter((text) => contains(text, search));
+  let first = found.length;
+  for (let size = 0; first > 0 && size < most; ) size += found[--first].length + 1;
+  const levelOf = (text) => LEVELS.find(([pattern]) => pattern.test(text.slice(0, START)))?.[1] ?? '';
+  const shown = found.slice(first).map((text, i) => ({ number: first + i, text, level: levelOf(text) }));
+  const notice = `[Not shown: the first ${first} of ${found.length} ${search ? 'matching ' : ''}lines. Search and Download include them.]`;
+  return first ? [{ number: -1, text: notice, level: 'warning' }, ...shown] : shown;
 }

@@ -32,6 +32,7 @@
   $effect(() => {
     if (!run) return;
     const mine = ++last;
+    nodes = undefined;
     client.post(path, { ...options, dry_run: true }).then(
       (got) => mine === last && ([nodes, fault] = [got.nodes, '']),
       (f) => mine === last && ([nodes, fault] = [[], f.message]),
@@ -64,8 +65,8 @@
       {#if nodes?.length}
         <p class="soft small">{many(nodes.length, 'step')} will run again:</p>
         <p>{named(nodes).join(', ')}</p>
-      {:else}
-        <p class="soft">{nodes ? 'None of these steps has run yet.' : 'Loading …'}</p>
+      {:else if !fault}
+        <p class="soft">{nodes ? `None of these steps has ${failed ? 'failed' : 'run yet'}.` : 'Loading …'}</p>
       {/if}
     </div>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}

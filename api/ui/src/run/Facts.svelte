@@ -12,16 +12,16 @@
 
   // Everything else that is known about a run: why it started, its parameters,
   // dates, note and result.
-  let { run } = $props();
+  let { run, ondone } = $props();
 
-  // svelte-ignore state_referenced_locally
-  let note = $state(run.note ?? '');
+  let note = $state('');
   let editing = $state(false);
 
   async function save(event) {
     event.preventDefault();
     try {
       await client.fetch(`runs/${encodeURIComponent(run.id)}/note`, { method: 'PUT', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ note }) });
+      await ondone();
       toasts.show('Saved the note');
       editing = false;
     } catch (fault) {
@@ -52,7 +52,7 @@
     <dt>ID</dt>
     <dd><span class="mono">{run.id}</span> <Copy text={run.id} label="Copy ID" /></dd>
     {#if run.workflow}<dt>Workflow</dt><dd><a href={route.href('workflows', run.workflow, { view: 'definition', version: run.version })}>{run.workflow}, version {run.version} of its definition</a></dd>{/if}
-    {#if run.modules}<dt>Code</dt><dd>{run.modules.join(', ')}</dd>{/if}
+    {#if run.modules}<dt>{run.cleared && !run.finished_at ? 'Code from now on' : 'Code'}</dt><dd>{run.modules.join(', ')}</dd>{/if}
     {#if run.schedule}<dt>Schedule</dt><dd><a href={route.href('calendar', run.schedule)}>{run.schedule}</a></dd>{/if}
     {#if run.parent}<dt>Started by</dt><dd><a href={route.href('tasks', run.parent)}>the task that contains it</a></dd>{/if}
     {#if run.cause}<dt>Cause</dt><dd><a href={route.href('tasks', run.cause)}>the task that failed</a></dd>{/if}
@@ -67,7 +67,7 @@
             <div class="buttons"><button class="main">Save</button><button type="button" onclick={() => (editing = false)}>Cancel</button></div>
           </form>
         {:else}
-          {note || '–'}{#if run.note_by && note === run.note}<span class="soft">&ensp;by {run.note_by}</span>{/if} <button class="plain icon small" aria-label="Edit the note" onclick={() => (editing = true)}><Pencil size={14} /></button>
+          {run.note || '–'}{#if run.note_by}<span class="soft">&ensp;by {run.note_by}</span>{/if} <button class="plain icon small" aria-label="Edit the note" onclick={() => ([note, editing] = [run.note ?? '', true])}><Pencil size={14} /></button>
         {/if}
       </dd>
     {/if}

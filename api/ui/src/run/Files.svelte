@@ -9,9 +9,9 @@
 
   const SHOWN = 200;
   const path = $derived(`runs/${encodeURIComponent(run.id)}`);
-  const finished = $derived(run.finished_at);
+  const finished = $derived(run.finished_at ?? run.unfinished_nodes);
   const list = $derived.by(() => {
-    void finished; // load the list again when the run ends
+    void finished; // load the list again when a step or the run ends
     return client.get(`${path}/files`);
   });
   const download = (file) => client.download(file.path.split('/').pop(), `${path}/file`, { path: file.path }).catch((f) => toasts.fail(f));

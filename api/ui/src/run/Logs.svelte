@@ -1,89 +1,105 @@
 <script>
   import { untrack } from 'svelte';
-  import { SvelteMap } from 'svelte/reactivity';
   import Download from '@lucide/svelte/icons/download';
   import { client } from '../base/client.svelte.js';
   import { save } from '../base/files.js';
-  import { brief, count, errorText } from '../base/format.js';
+  import { brief, count, many } from '../base/format.js';
   import LogLines from '../base/LogLines.svelte';
-  import { lines } from '../base/loglines.js';
+  import { contains } from '../base/loglines.js';
+  import { paced } from '../base/paced.js';
   import { route } from '../base/route.svelte.js';
   import State from '../base/State.svelte';
-  import { ended } from '../base/states.js';
+  import { runEnded } from '../base/states.js';
+  import { toasts } from '../base/toasts.svelte.js';
+  import { fileOf, RunLogs, SCOPE } from './logs.js';
 
-  // The logs and errors of all steps and items of a run, over the whole width.
-  // rows are those of its timeline.
-  let { view, rows } = $props();
+  // The logs and errors of a run, over the whole width. A search or a download
+  // also reads those that are not shown.
+  let { run } = $props();
 
   const PAGE = 50; // tasks
-  const ABREAST = 4; // requests
   const SHOWN = 50_000; // characters of each log
-  const EVERY = 2000; // milliseconds between two reads of the logs of running tasks
+  const EVERY = 2000; // milliseconds between two reads of an unfinished run
 
   let want = $state(PAGE);
   let search = $state('');
-  const logs = new SvelteMap(); // {text, final} by the id of the task
+  let got = $state.raw();
+  let fault = $state('');
+  let progress = $state('');
+  let saving = $state(false);
 
-  const step = (r) => ({ id: r.task_id, name: r.node, state: r.state, error: r.error });
-  const item = (r, { index, task }) => ({ id: task.id, name: `${r.node} ${index}`, call: task.arguments, state: task.state, error: task.error });
-  const items = (r) => view.bundles.get(r.node)?.first?.filter((x) => x.task.attempt).map((x) => item(r, x));
-  const all = $derived(rows.flatMap((r) => items(r) ?? (r.attempt ? [step(r)] : [])));
-  const tasks = $derived(all.slice(0, want));
-  const partial = $derived(rows.some((r) => r.runs?.length && view.bundles.get(r.node)?.first?.length !== (view.bundles.get(r.node)?.count ?? -1)));
+  const abort = new AbortController();
+  const reader = new RunLogs(client, abort.signal);
+  const needed = $derived(search ? Infinity : want);
+  const read = (n) => reader.read(run.id, n, (done, of) => (progress = `${count(done)} of ${count(of)}`)).finally(() => (progress = ''));
 
-  async function read(task, signal) {
-    const path = `tasks/${encodeURIComponent(task.id)}`;
+  const touch = paced(async () => {
     try {
-      const log = await (await client.fetch(`${path}/logs`, { signal })).text();
-      const error = task.error && (task.error.trace ?? (await client.get(path, {}, signal)).error?.trace ?? errorText(task.error));
-      const text = [log.length > SHOWN && '…', log.slice(-SHOWN).trimEnd(), error && !log.includes(error.trim()) && error].filter(Boolean).join('\n');
-      logs.set(task.id, { text, final: ended(task.state) });
+      if (!abort.signal.aborted) [got, fault] = [await read(needed), ''];
     } catch (f) {
-      if (!signal.aborted) logs.set(task.id, { text: f.message });
+      fault = f.message;
     }
-  }
-
+  }, () => 0);
+  const end = $derived(runEnded(run.state) && run.finished_at);
   $effect(() => {
-    const list = tasks;
-    const abort = new AbortController();
-    let timer;
-    async function load() {
-      const left = list.filter((t) => !logs.get(t.id)?.final);
-      if (!left.length) return;
-      const next = async () => {
-        while (left.length && !abort.signal.aborted) await read(left.shift(), abort.signal);
-      };
-      await Promise.all(Array.from({ length: ABREAST }, next));
-      if (!abort.signal.aborted) timer = setTimeout(load, EVERY);
-    }
-    untrack(load);
+    needed, end;
+    untrack(touch);
+  });
+  $effect(() => {
+    const poll = paced(touch); // pauses after a slow read, for which a search does not wait
+    const timer = setInterval(() => (fault || !end) && poll(), EVERY);
     return () => {
+      clearInterval(timer);
       abort.abort();
-      clearTimeout(timer);
     };
   });
 
-  const has = (text) => text?.toLowerCase().includes(search.toLowerCase());
-  const linesOf = (t) => lines(logs.get(t.id)?.text ?? '').filter((l) => has(l.text) || has(t.name) || has(t.call));
-  const shown = $derived(tasks.map((t) => ({ ...t, lines: linesOf(t) })).filter((t) => !search || t.lines.length));
-  const download = () => save(`run-${brief(view.run.id)}.log`, new Blob(tasks.map((t) => `==> ${t.name} ${t.call ?? ''}\n${logs.get(t.id)?.text ?? ''}\n\n`)));
+  async function download() {
+    saving = true;
+    try {
+      const all = await read(Infinity);
+      save(`run-${brief(run.id)}.log`, new Blob(fileOf(all)));
+      if (all.gaps.length) toasts.show('The file is incomplete. Its first lines say why.');
+    } catch (f) {
+      toasts.fail(abort.signal.aborted ? new Error('The download has stopped, because you left the logs.') : f);
+    }
+    saving = false;
+  }
+
+  const ready = $derived(got && (got.whole || got.logs.length >= needed));
+  const titled = (t) => contains(`${t.name} ${t.call ?? ''}`, search);
+  const matches = $derived((got?.logs ?? []).filter((t) => titled(t) || contains(t.text, search)));
 </script>
 
 <div class="tools">
   <input type="search" aria-label="Search the logs" placeholder="Search the logs" bind:value={search} spellcheck="false" autocomplete="off" />
-  <button onclick={download} disabled={!tasks.length}><Download />Download</button>
+  <button onclick={download} disabled={saving || !got?.logs.length}><Download />Download</button>
 </div>
+{#if fault}
+  <p class="fault" role="alert">{fault}</p>
+{:else if saving || !ready}
+  <p class="soft" role="status">Reading the logs … {progress}</p>
+{:else if search}
+  <p class="soft" role="status">Found in {count(matches.length)} of {many(got.logs.length, 'task')}. {SCOPE}</p>
+{:else if !matches.length}
+  <p class="soft">No task of this run has run code.</p>
+{/if}
+{#each got?.gaps ?? [] as gap (gap)}<p class="soft">{gap}</p>{/each}
 <section aria-label="Logs">
-  {#each shown as t (t.id)}
-    <h2><State state={t.state} /><a class="quiet cut" href={route.href('tasks', t.id)}>{t.name}{#if t.call}<span>{t.call}</span>{/if}</a></h2>
-    <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-    {#if t.lines.length}<pre tabindex="0" role="log" aria-label="Log of {t.name}"><LogLines lines={t.lines} /></pre>{/if}
-  {:else}
-    <p class="soft">{search ? `No line contains “${search}”.` : 'No task of this run has started.'}</p>
+  {#each matches.slice(0, want) as t (t.id)}
+    <h2>
+      {#if t.state}<State state={t.state} />{/if}
+      <a class="quiet cut" href={route.href('tasks', t.id)}>{t.name}{#if t.call}<span>{t.call}</span>{/if}</a>
+    </h2>
+    {#if t.text}
+      <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
+      <pre tabindex="0" role="log" aria-label="Log of {t.name}"><LogLines text={t.text} search={titled(t) ? '' : search} most={SHOWN} /></pre>
+    {/if}
   {/each}
 </section>
-{#if all.length > want}<p><button onclick={() => (want += 4 * PAGE)}>Show more</button> <span class="soft">{count(want)} of {count(all.length)} tasks</span></p>{/if}
-{#if partial}<p class="soft">For all items, iterations and child runs, use <code>windrow run logs {brief(view.run.id)}</code>.</p>{/if}
+{#if ready && (!got.whole || matches.length > want)}
+  <p><button onclick={() => (want += 4 * PAGE)}>Show more</button> <span class="soft">The first {count(want)} tasks are shown.</span></p>
+{/if}
 
 <style>
   .tools {

@@ -19,6 +19,7 @@
   import TaskBody from '../tasks/TaskBody.svelte';
   import { markNode } from './actions.js';
   import Items from './Items.svelte';
+  import { others } from './timeline.js';
 
   // A step in one run of a workflow: why it failed or waits, its log, input,
   // result and attempts.
@@ -97,7 +98,7 @@
         <Answer request={node.approval ?? {}} {signal} path={signal ? `runs/${encodeURIComponent(run.id)}/signals/${encodeURIComponent(signal)}` : `${path}/answer`} ondone={answered} />
       {/key}
     {:else if node.waits_for === 'upstream' && node.upstream?.length}
-      <p>Waits for {#each node.upstream as n, i (n)}{i ? ', ' : ''}<a href={to(n)}>{n}</a>{/each}.</p>
+      <p>Waits for {#each node.upstream as n, i (n)}{i ? ', ' : ''}<a href={to(n)}>{n}</a>{/each}{others(node)}.</p>
     {/if}
     {#key node.task_id}
       <TaskBody id={node.task_id} brief sensor={node.sensor}>

@@ -1,9 +1,10 @@
 <script>
   import { count, errorText, span } from '../base/format.js';
   import State from '../base/State.svelte';
+  import { label } from '../base/states.js';
   import { times } from '../base/times.svelte.js';
   import { waitText } from '../tasks/waits.js';
-  import { tookText } from './timeline.js';
+  import { others, tookText } from './timeline.js';
 
   // The nodes of a run as a table that can be sorted.
   let { rows, start, bundles, node, href } = $props();
@@ -13,15 +14,15 @@
   let by = $state('');
 
   const took = (r) => (r.to ? r.to - r.from : -1);
-  const ORDERS = { took: (a, b) => took(b) - took(a), node: (a, b) => a.node.localeCompare(b.node), state: (a, b) => a.shown.localeCompare(b.shown) };
+  const ORDERS = { took: (a, b) => took(b) - took(a), node: (a, b) => a.node.localeCompare(b.node), state: (a, b) => label(a.shown).localeCompare(label(b.shown)) };
   const sorted = $derived(by ? rows.toSorted(ORDERS[by]) : rows);
 
   function outcome(r) {
     if (r.error) return errorText(r.error);
     if (r.approval) return r.approval.subject ?? 'Waits for approval';
-    if (r.waits_for) return r.upstream?.length ? `Waits for ${r.upstream.join(', ')}` : waitText(r);
+    if (r.waits_for) return r.upstream?.length ? `Waits for ${r.upstream.join(', ')}${others(r)}` : waitText(r);
     if (r.result_digest) return 'A large value';
-    return r.state === 'success' && 'result' in r ? JSON.stringify(r.result).slice(0, 160) : '';
+    return r.state === 'success' && 'result' in r ? JSON.stringify(r.result).replace(/^(.{160}).+/su, '$1 …') : '';
   }
 </script>
 
@@ -40,7 +41,7 @@
         <td data-label="State"><State state={r.shown} /></td>
         <td class="soft" data-label="Task">{r.task?.startsWith('windrow.') ? r.task.slice('windrow.'.length) : r.task}</td>
         <td class="soft" data-label="Started" title={times.exact(r.from)}>{r.from === undefined ? '' : r.from > start ? `+${span(r.from - start)}` : '0 s'}</td>
-        <td class="n" data-label="Duration">{tookText(r)}</td>
+        <td class="n" data-label="Duration">{tookText(r)}{#if r.attempt > 1}<span class="tag">attempt {r.attempt}</span>{/if}</td>
         <td class="outcome" class:bad={r.error} data-label="Outcome"><span class="cut" title={outcome(r)}>{outcome(r)}</span></td>
       </tr>
     {/each}

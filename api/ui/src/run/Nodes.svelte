@@ -48,7 +48,7 @@
 {:else if shown === 'table'}
   <NodeTable {rows} start={timeline.start} bundles={view.bundles} node={route.query.node} {href} />
 {:else if plan}
-  <Graph {plan} {rows} bundles={view.bundles} node={route.query.node} href={(n) => route.href('runs', run.id, { node: n })} />
+  <Graph {plan} {rows} all={timeline.rows} bundles={view.bundles} node={route.query.node} href={(n) => route.href('runs', run.id, { node: n })} />
 {:else}
   <Skeleton />
 {/if}

@@ -6,6 +6,7 @@
   import Retry from '@lucide/svelte/icons/rotate-cw';
   import Trash from '@lucide/svelte/icons/trash-2';
   import Answer from '../base/Answer.svelte';
+  import { count } from '../base/format.js';
   import Menu from '../base/Menu.svelte';
   import { overview } from '../base/overview.svelte.js';
   import { route } from '../base/route.svelte.js';
@@ -39,7 +40,7 @@
   const timeline = $derived(run && timelineOf(run, view.tasks, over ? Date.parse(run.finished_at) : Math.max(times.now, Date.now())));
   const said = $derived(run && sentence(run, timeline.rows, Math.max(times.now, Date.now())));
   const asked = $derived(over ? [] : view.tasks.filter((t) => t.approval));
-  const failed = $derived(view.tasks.some((t) => t.state === 'failure' || t.state === 'upstream_failed'));
+  const failed = $derived((run?.partial && run.state === 'failed') || view.tasks.some((t) => t.state === 'failure' || t.state === 'upstream_failed'));
   const name = $derived(run?.workflow ?? run?.parent_node ?? (run ? `A ${run.kind}` : 'Run'));
 
   const VIEWS = $derived([
@@ -97,11 +98,12 @@
           <div class="ask"><Answer request={t.approval} path="runs/{encodeURIComponent(id)}/tasks/{encodeURIComponent(t.node)}/answer" ondone={(verb) => answered(t, verb)} /></div>
         {/each}
         {#if view.fault}<p class="fault" role="alert">{view.fault}</p>{/if}
+        {#if run.partial}<p class="soft">This summary, the timeline and the table cover only the first {count(view.tasks.length)} tasks.</p>{/if}
         <Tabs label="Views" {tabs} current={shown} />
         {#if shown === 'details'}
-          <Facts {run} />
+          <Facts {run} ondone={view.refresh} />
         {:else if shown === 'logs'}
-          <Logs {view} rows={timeline.rows} />
+          <Logs {run} />
         {:else}
           <Nodes {view} {timeline} {shown} />
         {/if}

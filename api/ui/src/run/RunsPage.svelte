@@ -27,9 +27,9 @@
   const parts = $derived(Boolean(filter.workflow || route.query.parts));
   const set = (change) => route.go('runs', '', change, true);
 
+  // Other pages count unfinished runs of any age.
+  const anyAge = $derived(filter.state && !runEnded(filter.state) && !route.query.range && !route.query.since);
   $effect(() => {
-    // Other pages count unfinished runs of any age.
-    const anyAge = filter.state && !runEnded(filter.state) && !route.query.range && !route.query.since;
     const query = { ...(!anyAge && times.query), ...filter, top_level: parts ? undefined : true };
     route.namespace, client.token;
     if (route.id) return undefined;
@@ -41,7 +41,7 @@
     };
   });
 
-  const name = (r) => r.workflow ?? (r.calls?.slice(0, 2).join(', ') || r.kind);
+  const name = (r) => r.workflow ?? (r.calls?.length ? `${r.calls.slice(0, 2).join(', ')}${r.calls.length > 2 ? ', …' : ''}` : r.kind);
   // How a run came about: the kind of a canvas, or who started a workflow.
   const origin = (r) => (r.workflow ? ['backfill', 'manual'].find((t) => t === r.type) : r.kind);
   const reason = (r) => (r.error ? `${r.failed_node ? `${r.failed_node}: ` : ''}${errorText(r.error)}` : '');
@@ -62,6 +62,7 @@
         {#each KINDS as k (k)}<option value={k}>{k}</option>{/each}
       </select>
       {#if !filter.workflow}<label><input type="checkbox" checked={parts} onchange={(e) => set({ parts: e.target.checked ? 'all' : '' })} />Include runs inside other runs</label>{/if}
+      <span class="soft small">Created: {anyAge ? 'at any time' : times.label}</span>
     </form>
     {#if runs.fault}<p class="fault" role="alert">{runs.fault}</p>{/if}
     {#if runs.items.length}
@@ -83,6 +84,9 @@
       <More list={runs} />
     {:else if runs.loading && !runs.fault}
       <Skeleton rows={10} />
+    {:else if runs.more || runs.rest}
+      <p class="soft">None of the newest runs matches. Older ones were not searched.</p>
+      {#if runs.more}<More list={runs} />{/if}
     {:else if !runs.fault}
       <Empty icon={Flow} title={any ? 'No runs match' : 'No runs in this time'} text={any ? 'No run in this time range matches the filters.' : 'Start a workflow, submit a canvas, or choose a longer time range.'}>
         {#if any}<button onclick={() => set({ run: '', kind: '', workflow: '' })}>Clear filters</button>{:else}<a class="button main" href={route.href('workflows')}>Start a workflow</a>{/if}

@@ -17,7 +17,7 @@ export class RunView {
   run = $state.raw();
   /** tasks lists the run's tasks with their names as node. */
   tasks = $state.raw([]);
-  /** bundles holds the items of maps by the name of their step: {count, first, items: [{state, from, to}]}. */
+  /** bundles holds the items of maps by the name of their step: {count, items: [{state, from, to}]}. */
   bundles = new SvelteMap();
   fault = $state('');
   /** missing is true if the run does not exist. */
@@ -55,11 +55,11 @@ export class RunView {
     try {
       const path = `runs/${encodeURIComponent(this.#id)}`;
       const { tasks, ...run } = await client.exact(path, {}, signal);
-      const list = tasks ? Object.entries(tasks).map(([node, t]) => ({ node, ...t })) : await this.#long(path, signal);
+      const [list, partial] = tasks ? [Object.entries(tasks).map(([node, t]) => ({ node, ...t }))] : await this.#long(path, signal);
       if (signal.aborted || asked < this.#shown) return;
       this.#shown = asked;
       for (const t of list) if (this.bundles.get(t.node)?.of !== t.task_id) this.bundles.delete(t.node); // the step was retried
-      [this.run, this.tasks, this.fault] = [run, list, ''];
+      [this.run, this.tasks, this.fault] = [{ ...run, partial }, list, ''];
       await this.#maps(signal);
     } catch (f) {
       if (!signal.aborted) [this.fault, this.missing] = [f.message, f.status === 404];
@@ -75,7 +75,7 @@ export class RunView {
       list.push(...page.items);
       cursor = page.next_cursor;
     } while (cursor && list.length < MOST);
-    return list;
+    return [list, Boolean(cursor)];
   }
 
   async #maps(signal) {
@@ -94,14 +94,13 @@ export class RunView {
   }
 }
 
-// A map of workflows has runs instead of items.
-function bundle({ task_id: of, state, items, runs }) {
+// A map of workflows has runs instead of items. Their number is another one before its end, and after a retry.
+function bundle({ task_id: of, state, items, runs, earlier }) {
   const started = (items?.first ?? []).map((x) => x.task).filter((t) => t.started_at);
   return {
     of,
-    count: items?.total ?? runs?.length,
+    count: items?.total ?? (ended(state) && !earlier ? runs?.length : undefined),
     ended: ended(state),
-    first: items?.first,
     items: started.map((t) => ({ state: t.state, from: Date.parse(t.started_at), to: t.finished_at && Date.parse(t.finished_at) })),
   };
 }

@@ -26,7 +26,8 @@ function outcome(run, rows, time) {
   if (run.state === 'success') {
     const failed = rows.filter((r) => r.state === 'failure').map((r) => r.node);
     // Only the times of last attempts are known, so a step with several can have been slower.
-    const slow = !rows.some((r) => r.attempt > 1) && rows.filter((r) => r.to).sort((a, b) => b.to - b.from - (a.to - a.from))[0];
+    const known = !run.cleared && !run.partial && !rows.some((r) => r.attempt > 1);
+    const slow = known && rows.filter((r) => r.to).sort((a, b) => b.to - b.from - (a.to - a.from))[0];
     return {
       text: `Succeeded in ${time}${failed.length ? `, although ${list(failed)} failed` : ''}`,
       reason: rows.length > 2 && slow && `The slowest step was ${slow.node}${slow.idle ? ', which waited' : ' with'} ${span(slow.to - slow.from)}.`,

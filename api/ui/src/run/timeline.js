@@ -10,6 +10,9 @@ const IDLE = new Set(['windrow.wait', 'windrow.sensor', 'windrow.approve', 'wind
 /** tookText formats the duration of a row. Times are known to the millisecond. */
 export const tookText = (r) => (r.to === undefined ? '' : r.to - r.from < 1 ? '< 1 ms' : span(r.to - r.from));
 
+/** others ends the list of steps that a step waits for, because the API names at most ten. */
+export const others = (step) => (step.upstream.length < 10 ? '' : ' and possibly others');
+
 const ms = (time) => (time ? Date.parse(time) : undefined);
 
 /**
