@@ -12,11 +12,12 @@
   import State from '../base/State.svelte';
   import { inZone } from '../base/times.svelte.js';
   import { toasts } from '../base/toasts.svelte.js';
+  import { whole } from './whole.js';
 
   // The backfills of a workflow with their progress.
   let { workflow, scheduled, timezone } = $props();
 
-  const list = new Live((signal) => client.get('backfills', { limit: 1000 }, signal), { every: 5000, wakes: (s) => s.runs?.length });
+  const list = new Live((signal) => whole('backfills', {}, signal), { every: 5000, wakes: (s) => s.runs?.length });
   $effect(() => list.start());
   export const touch = () => list.refresh();
 

@@ -2,6 +2,7 @@
   import Pencil from '@lucide/svelte/icons/pencil';
   import { client } from '../base/client.svelte.js';
   import Copy from '../base/Copy.svelte';
+  import { exactly } from '../base/exact.js';
   import { many } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
   import Section from '../base/Section.svelte';
@@ -33,7 +34,8 @@
   async function read(path, version, from, signal) {
     try {
       const got = await client.exact(path, { version }, signal);
-      const diff = from ? await client.exact(`${path}/diff`, { from: Math.min(from, version), to: Math.max(from, version) }, signal) : undefined;
+      const query = { from: Math.min(from, version), to: Math.max(from, version) };
+      const diff = from ? exactly(await (await client.fetch(`${path}/diff`, { query, signal })).text()) : undefined;
       [shown, changes, fault] = [got, diff?.changes, ''];
     } catch (f) {
       if (!signal.aborted) fault = f.message;
@@ -48,7 +50,7 @@
   <section aria-label="Definition">
     <header>
       <label>
-        Version
+        Version of the definition
         <select value={version} onchange={(e) => set({ version: e.target.value, from: '' })}>{#each versions as v (v)}<option value={v}>{v}</option>{/each}</select>
       </label>
       {#if shown}<span class="soft">created <Time at={shown.created_at} /></span>{/if}
@@ -79,7 +81,7 @@
             {#if c.new !== undefined}<pre class="new">{shortOf(c.new)}</pre>{/if}
           </li>
         {:else}
-          <li class="soft">{from ? 'These versions do not differ.' : 'This is the first version.'}</li>
+          <li class="soft">{!from ? 'There is no earlier version.' : changes ? 'These definitions do not differ.' : ''}</li>
         {/each}
       </ul>
     </Section>

@@ -13,8 +13,9 @@
   import GraphBox from './GraphBox.svelte';
 
   // The graph of a workflow. rows are the nodes of a run with their states and
-  // times, if one is chosen. bundles says how many items a map has.
-  let { plan, rows = [], bundles, node, href } = $props();
+  // times, if one is chosen. bundles says how many items a map has. all also has
+  // the nodes that a filter hides, which count for the state of a group.
+  let { plan, rows = [], all = rows, bundles, node, href } = $props();
 
   // With more nodes than this, groups are folded at first.
   const SMALL = 60;
@@ -50,8 +51,8 @@
   const { width, height } = $derived(area);
   const far = $derived(zoom < FAR);
   const known = $derived(new Map(rows.map((r) => [r.node, r])));
-  const course = $derived(new Map(rows.map((r) => [r.node, r.shown])));
-  const stateOf = (b) => (b.group ? worst(course, b.names) : course.get(b.name));
+  const course = $derived(new Map(all.map((r) => [r.node, r.shown])));
+  const stateOf = (b) => (b.group ? worst(course, b.names) : known.get(b.name)?.shown);
   const placed = $derived(new Map((drawn?.boxes ?? []).map((b) => [b.id, b])));
 
   const seen = $derived.by(() => {

@@ -9,7 +9,7 @@
 
   // The graph with the states of the newest run, or of another one. A node opens
   // in its run.
-  let { plan, runs } = $props();
+  let { plan, version, runs } = $props();
 
   const id = $derived(route.query.at || runs.dates.at(-1)?.run.id);
   let view = $state.raw();
@@ -31,6 +31,7 @@
     </select>
   </label>
 {/if}
+{#if run && run.version !== version}<p class="soft">This graph is version {version} of the definition. The run used version {run.version}.</p>{/if}
 {#if run || !runs.dates.length}
   <Graph {plan} {rows} bundles={view?.bundles} {href} />
 {:else}

@@ -13,7 +13,7 @@
   const months = $derived(monthsOf(runs.dates, runs.zone.iso));
   const title = new Intl.DateTimeFormat('en-GB', { month: 'long', year: 'numeric', timeZone: 'UTC' });
 
-  const worst = (day) => day.dates.find((d) => d.run.state === 'failed') ?? day.dates.at(-1);
+  const worst = (day) => day.dates.find((d) => d.run.state === 'failed') ?? day.dates.find((d) => d.run.state !== 'success') ?? day.dates.at(-1);
   const href = (day) => (day.dates.length === 1 ? route.href('runs', day.dates[0].run.id) : route.href('runs', '', { workflow: runs.workflow, ...dayRange(day) }));
   // The list selects runs by their creation, which is another day after a backfill.
   function dayRange(day) {
@@ -21,7 +21,7 @@
     return { range: '', since: new Date(Math.min(...created)).toISOString(), until: new Date(Math.max(...created) + 1).toISOString() };
   }
   const failed = (day) => day.dates.filter((d) => d.run.state === 'failed').length;
-  const text = (day) => (day.dates.length > 1 ? `${count(day.dates.length)} runs` : day.dates[0].run.finished_at ? span(took(day.dates[0].run)) : label(day.dates[0].run.state));
+  const text = (day) => (day.dates.length > 1 ? `${count(day.dates.reduce((n, d) => n + d.tries, 0))} runs` : day.dates[0].run.finished_at ? span(took(day.dates[0].run)) : label(day.dates[0].run.state));
 
   let backfill = $state();
   let from = $state.raw();
@@ -53,7 +53,7 @@
 
 <svelte:window onpointerup={up} />
 
-<p class="soft small hint">Days in {runs.zone.name}. {runs.more ? 'Empty days can have older runs. ' : ''}Drag over days to backfill them.</p>
+<p class="soft small hint">Days in {runs.zone.name}. {runs.more ? `Only the newest ${count(runs.items.length)} runs are counted. ` : ''}Drag over days to backfill them.</p>
 <!-- svelte-ignore a11y_no_static_element_interactions -->
 <div class="months" onpointerdown={down} onpointermove={move}>
   {#each months as m (m.id)}

@@ -14,10 +14,13 @@
   // backfills of the workflow.
   let { workflow, ondone } = $props();
 
-  // svelte-ignore state_referenced_locally
-  const before = workflow.definition.schedule;
-  let texts = $state(textsOf(before));
-  let editing = $state(Boolean(before));
+  const before = $derived(workflow.definition.schedule);
+  let texts = $state(textsOf());
+  let editing = $state(false);
+  // An undo, an upload or a rollback changes the schedule, too.
+  $effect.pre(() => {
+    [texts, editing] = [textsOf(before), Boolean(before)];
+  });
   let fault = $state('');
   let busy = $state(false);
   let backfill = $state();
@@ -32,7 +35,7 @@
     const body = { ...workflow.definition, schedule };
     if (!schedule) delete body.schedule;
     const got = await client.put(path, body);
-    ondone();
+    await ondone();
     return got;
   }
 
@@ -40,8 +43,9 @@
     event.preventDefault();
     busy = true;
     try {
+      const old = before;
       const got = await put(params ? { ...definition, params } : definition);
-      toasts.show(`Saved the schedule as version ${got.version} of ${workflow.name}`, { undo: () => put(before) });
+      toasts.show(`Saved the schedule as version ${got.version} of ${workflow.name}`, { undo: () => put(old) });
     } catch (f) {
       toasts.fail(f);
     }
@@ -55,9 +59,9 @@
       command: `windrow workflow apply ${workflow.name}.yaml`,
       action: 'Remove',
       run: async () => {
+        const old = before;
         await put();
-        editing = false;
-        toasts.show('Removed the schedule', { undo: () => put(before) });
+        toasts.show('Removed the schedule', { undo: () => put(old) });
       },
     });
 </script>

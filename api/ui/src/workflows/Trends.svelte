@@ -1,7 +1,7 @@
 <script>
   import { client } from '../base/client.svelte.js';
   import Empty from '../base/Empty.svelte';
-  import { span } from '../base/format.js';
+  import { many, span } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
   import Skeleton from '../base/Skeleton.svelte';
   import { runEnded, tone } from '../base/states.js';
@@ -49,7 +49,7 @@
   // A usual duration has half of the height, so that a long one does not flatten
   // all others.
   const height = (ms, usual) => Math.min(100, Math.max(8, (ms / (usual || 1)) * 50));
-  const longest = (r) => Math.max(...r.points.map((p) => p.ms), 1);
+  const longest = (r) => Math.max(...r.points.map((p) => p.ms));
   const of = $derived(new Map((read ?? []).map((r, i) => [r.id, i])));
 
   function open(event, row) {
@@ -61,19 +61,19 @@
 {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
 {#if rows?.length}
   <table class="cards">
-    <thead><tr><th>Step</th><th>Duration in the last {read.length} runs</th><th class="n">Usually</th><th class="n">Last run</th><th class="n">Change</th></tr></thead>
+    <thead><tr><th>Step</th><th>Last attempt on {many(read.length, 'recent date')}</th><th class="n">Usually</th><th class="n">Last of these dates</th><th class="n">Change</th></tr></thead>
     <tbody>
       {#each rows.slice(0, ROWS) as r (r.node)}
         <tr>
           <td class="name"><a class="quiet" href={route.href('runs', r.points.at(-1).id, { node: r.node })}>{r.node}</a></td>
-          <td data-label="Last runs">
+          <td data-label="Recent dates">
             <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
-            <span class="bars" role="img" aria-label="{r.node}: usually {span(r.usual)}, at most {span(longest(r))}" style:--runs={read.length} onclick={(e) => open(e, r)}>
+            <span class="bars" role="img" aria-label="{r.node}: usually {span(r.usual) || 'no success'}, at most {span(longest(r))}" style:--runs={read.length} onclick={(e) => open(e, r)}>
               {#each r.points as p (p.id)}<span class="t-{tone(p.state)}" data-run={p.id} title="{runs.zone.date(p.at)}: {span(p.ms)}" style:grid-column={of.get(p.id) + 1}><i style:height="{height(p.ms, r.usual)}%"></i></span>{/each}
             </span>
           </td>
-          <td class="n" data-label="Usually">{span(r.usual)}</td>
-          <td class="n" data-label="Last run">{span(r.last)}</td>
+          <td class="n" data-label="Usually">{span(r.usual) || '–'}</td>
+          <td class="n" data-label="Last of these dates">{span(r.last) || '–'}</td>
           <td class="n soft" class:slow={r.change > NOTABLE} class:fast={r.change < -NOTABLE} data-label="Change">{Math.abs(r.change) < 0.05 ? '–' : `${r.change > 0 ? '+' : '−'}${Math.round(Math.abs(r.change) * 100)} %`}</td>
         </tr>
       {/each}
@@ -81,7 +81,7 @@
   </table>
   {#if rows.length > ROWS}<p class="soft">The slowest {ROWS} of {rows.length} steps are shown.</p>{/if}
 {:else if rows || (!runs.loading && !wanted.length)}
-  <Empty title="No finished runs yet" text="Trends appear after the first run." />
+  <Empty title="No durations to show" text="Trends need a recent date whose newest run has finished, with at most 1,000 steps." />
 {:else if !fault}
   <Skeleton rows={8} />
 {/if}

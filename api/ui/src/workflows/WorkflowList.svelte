@@ -19,14 +19,13 @@
   import { Recent } from './recent.svelte.js';
   import RunBars from './RunBars.svelte';
   import StartRun from './StartRun.svelte';
-
-  const MOST = 1000; // workflows in the list
+  import { whole } from './whole.js';
 
   const tag = $derived(route.query.tag);
-  const list = new Live((signal) => client.get('workflows', { tag, limit: MOST }, signal), { wakes: (s) => s.runs?.length });
+  const list = new Live((signal) => whole('workflows', { tag }, signal), { wakes: (s) => s.runs?.length });
   $effect(() => list.start());
 
-  const modules = new Live((signal) => client.get('modules', { limit: MOST }, signal), { every: 30_000 });
+  const modules = new Live((signal) => whole('modules', {}, signal), { every: 30_000 });
   $effect(() => modules.start());
 
   const recent = new Recent();
@@ -74,7 +73,7 @@
   {#if shown.length}
     <table class="cards">
       <thead>
-        <tr><th>Workflow</th><th>Last dates</th><th class="n">Usually</th><th>Next run</th><th>Last failure</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr>
+        <tr><th>Workflow</th><th>Recent dates</th><th class="n">Usually</th><th>Next run</th><th>Last failure of these dates</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr>
       </thead>
       <tbody>
         {#each shown as w (w.name)}
@@ -85,10 +84,10 @@
               <a class="quiet" href={route.href('workflows', w.name)}>{w.name}</a>{#if w.paused}<span class="tag t-retry">Paused</span>{/if}{#if w.running}<a class="tag t-running" href={route.href('runs', '', { workflow: w.name, run: 'running' })}>{w.running} running</a>{/if}{#if w.queued}<a class="tag" href={route.href('runs', '', { workflow: w.name, run: 'queued' })}>{w.queued} queued</a>{/if}
               {#if w.description}<p class="soft small cut">{w.description}</p>{/if}
             </td>
-            <td class="dates" data-label="Last dates">{#if dates}<RunBars {dates} name={w.name} />{/if}</td>
+            <td class="dates" data-label="Recent dates">{#if dates}<RunBars {dates} name={w.name} />{/if}</td>
             <td class="n soft" data-label="Usually">{span(usual((dates ?? []).map((d) => d.run))) || '–'}</td>
             <td class="soft" data-label="Next run">{#if w.next_fires?.length && !w.paused}<Time at={w.next_fires[0]} />{:else}–{/if}</td>
-            <td class="reason" data-label="Last failure">{#if failed}<a class="cut" class:recovered={recovered(dates)} href={route.href('runs', failed.id)} title={reason(failed)}>{reason(failed)}</a>{:else}<span class="soft">–</span>{/if}</td>
+            <td class="reason" data-label="Last failure of these dates">{#if failed}<a class="cut" class:recovered={recovered(dates)} href={route.href('runs', failed.id)} title={reason(failed)}>{reason(failed)}</a>{:else}<span class="soft">–</span>{/if}</td>
             <td class="menu-cell">
               <span class="row">
                 <button class="plain icon small" aria-label="Run {w.name}" title="Run" onclick={() => start.ask(w.name)}><Play /></button>

@@ -14,7 +14,7 @@
   import Source from '../code/Source.svelte';
   import { workflowActions } from './actions.js';
   import Backfill from './Backfill.svelte';
-  import { usual } from './dates.js';
+  import { lastEnded, usual } from './dates.js';
   import Definition from './Definition.svelte';
   import GraphTab from './GraphTab.svelte';
   import { planOf } from './plan.js';
@@ -52,7 +52,9 @@
   const shown = $derived(route.query.view in VIEWS ? route.query.view : 'runs');
   const views = $derived(Object.entries(VIEWS).map(([v, text]) => ({ name: v, text, href: route.href('workflows', name, { view: v === 'runs' ? '' : v }) })));
   const median = $derived(usual(runs.dates.map((d) => d.run)));
-  const last = $derived(runs.last);
+  const last = $derived(lastEnded(runs.items));
+  const newest = $derived(runs.items[0]);
+  const among = $derived(runs.more ? ` of the newest ${runs.items.length}` : '');
   const failed = $derived(runs.dates.filter((d) => d.run.state === 'failed').length);
   const schedule = $derived(definition?.schedule && when(definition.schedule));
 </script>
@@ -70,11 +72,14 @@
       {#if w}
         <p class="facts">
           {#if w.paused}<span><span class="tag t-retry">Paused</span></span>{/if}
-          {#if last}<a class="quiet" href={route.href('runs', last.id, { node: last.failed_node })}><State state={last.state} text="Last finished run: {label(last.state)} {times.ago(last.finished_at)}" /></a>{/if}
+          {#if last}<a class="quiet" href={route.href('runs', last.id, { node: last.failed_node })}><State state={last.state} text="Last finished run{among}: {label(last.state)} {times.ago(last.finished_at)}" /></a>{/if}
+          {#if newest && newest !== last}
+            <a class="quiet" href={route.href('runs', newest.id)}><State state={newest.state} text="Last created run: {label(newest.state)}" /></a>
+          {/if}
           {#if failed}<span>{failed} of {many(runs.dates.length, runs.more ? 'recent date' : 'date')} failed</span>{/if}
           {#if schedule}<a class="quiet" href={route.href('workflows', name, { view: 'schedule' })}>{schedule}</a>{:else}<span>No schedule</span>{/if}
           {#if w.next_fires?.length && !w.paused}<span title={w.next_fires.map(times.exact).join('\n')}>next {times.ago(w.next_fires[0])}</span>{/if}
-          {#if median}<span>usually {span(median)}</span>{/if}
+          {#if median}<span title="Median of the recent runs that succeeded and were not retried">usually {span(median)}</span>{/if}
           <a class="quiet" href={route.href('workflows', name, { view: 'graph' })}>{many(w.task_count, 'step')}</a>
           {#if w.running}<a class="quiet" href={route.href('runs', '', { workflow: name, run: 'running' })}>{w.running} running</a>{/if}
           {#if w.queued}<a class="quiet" href={route.href('runs', '', { workflow: name, run: 'queued' })}>{w.queued} queued</a>{/if}
@@ -88,7 +93,7 @@
       {#if shown === 'runs'}
         <RunsTab {plan} {runs} onstart={() => start.ask(name)} />
       {:else if shown === 'graph'}
-        <GraphTab {plan} {runs} />
+        <GraphTab {plan} version={w.version} {runs} />
       {:else if shown === 'trends'}
         <Trends {runs} />
       {:else if shown === 'source'}

@@ -8,10 +8,10 @@ export const dateOf = (run) => Date.parse(run.logical_date ?? run.created_at);
 /** took returns the duration of a run in milliseconds. A retry can replace its start, so then its creation counts. */
 export const took = (run, now = Date.now()) => (run.finished_at ? Date.parse(run.finished_at) : now) - Date.parse((!run.cleared && run.started_at) || run.created_at);
 
-const startOf = (run) => Date.parse(run.started_at ?? run.created_at);
+const endOf = (run) => Date.parse(run.finished_at);
 
-/** lastEnded returns the finished run that started last, whatever its date is. */
-export const lastEnded = (runs) => runs.filter((r) => runEnded(r.state)).sort((a, b) => startOf(b) - startOf(a) || dateOf(b) - dateOf(a))[0];
+/** lastEnded returns the run that finished last, whatever its date is. */
+export const lastEnded = (runs) => runs.filter((r) => runEnded(r.state)).sort((a, b) => endOf(b) - endOf(a) || dateOf(b) - dateOf(a))[0];
 
 /**
  * byDate returns the newest run for each logical date, oldest date first, as
@@ -28,10 +28,15 @@ export function byDate(runs) {
   return [...dates.values()].sort((a, b) => a.at - b.at);
 }
 
+/** median returns the median of numbers, or undefined without any. */
+export function median(values) {
+  const all = values.toSorted((a, b) => a - b);
+  return all.length ? (all[(all.length - 1) >> 1] + all[all.length >> 1]) / 2 : undefined;
+}
+
 /** usual returns the median duration of the runs that succeeded without a retry, or undefined without any. */
 export function usual(runs) {
-  const all = runs.filter((r) => r.state === 'success' && !r.cleared).map((r) => took(r)).sort((a, b) => a - b);
-  return all[all.length >> 1];
+  return median(runs.filter((r) => r.state === 'success' && !r.cleared).map((r) => took(r)));
 }
 
 /**

@@ -4,7 +4,7 @@ import { runEnded } from '../base/states.js';
 import { changes } from '../base/stream.svelte.js';
 import { inZone } from '../base/times.svelte.js';
 import { courseOf } from './course.js';
-import { byDate, lastEnded } from './dates.js';
+import { byDate } from './dates.js';
 
 // Number of runs on a page.
 const PAGE = 40;
@@ -26,8 +26,8 @@ export class Runs {
   zone = $derived(inZone(this.dates.at(-1)?.run.timezone));
   /** courses maps run ids to maps from node names to states. */
   courses = $state.raw(new Map());
-  /** last is the finished run that started last. */
-  last = $state.raw();
+  /** items lists the runs that were read, newest first. */
+  items = $state.raw([]);
   loading = $state(true);
   fault = $state('');
   /** more is true if there are older runs. */
@@ -89,7 +89,10 @@ export class Runs {
       }
       if (signal.aborted) return;
       this.dates = byDate(items);
-      this.last = lastEnded(items);
+      // An event names at most 100 runs.
+      const ends = new Map(this.items.map((r) => [r.id, r.finished_at]));
+      for (const r of items) if (ends.get(r.id) !== r.finished_at) this.#changed.add(r.id);
+      this.items = items;
       this.more = Boolean(cursor);
       this.fault = '';
       this.loading = false;
