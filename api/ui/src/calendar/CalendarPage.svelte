@@ -10,6 +10,7 @@
   import Section from '../base/Section.svelte';
   import Skeleton from '../base/Skeleton.svelte';
   import { times } from '../base/times.svelte.js';
+  import { whole } from '../workflows/whole.js';
   import { DAY, heapsOf } from './lanes.js';
   import Lanes from './Lanes.svelte';
   import ScheduleDialog from './ScheduleDialog.svelte';
@@ -20,7 +21,7 @@
   const PAGE = 1000;
   const PAGES = 3; // of runs
 
-  const schedules = new Live((signal) => client.get('schedules', { limit: PAGE }, signal), { wakes: (s) => s.runs?.length });
+  const schedules = new Live((signal) => whole('schedules', {}, signal), { wakes: (s) => s.runs?.length });
   const runs = new Live(
     async (signal) => {
       const all = [];
@@ -30,7 +31,7 @@
         all.push(...page.items);
         cursor = page.next_cursor;
       }
-      return all.filter((r) => r.schedule);
+      return { items: all.filter((r) => r.schedule), partial: Boolean(cursor) };
     },
     { every: 15_000, wakes: (s) => s.runs?.length },
   );
@@ -42,6 +43,7 @@
 
   let dialog = $state();
 
+  const fault = $derived(schedules.fault || runs.fault || delayed.fault);
   const start = $derived(times.now - DAY);
   const end = $derived(times.now + DAY);
   const later = $derived((delayed.data?.items ?? []).filter((t) => t.ready_at && Date.parse(t.ready_at) > times.now));
@@ -55,9 +57,11 @@
   <div class="view">
     <Page title="Calendar">
       {#snippet actions()}<button class="main" onclick={() => dialog.ask()}><Plus />New schedule</button>{/snippet}
-      {#if schedules.fault}<p class="fault" role="alert">{schedules.fault}</p>{/if}
+      {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
       {#if sorted.length}
-        <Lanes {sorted} runs={runs.data ?? []} {start} {end} heaps={{ Delayed: heaps('pending'), Retries: heaps('retry') }} ondone={schedules.refresh} onedit={(s) => dialog.ask(s)} />
+        <Lanes {sorted} runs={runs.data?.items ?? []} {start} {end} heaps={{ Delayed: heaps('pending'), Retries: heaps('retry') }} ondone={schedules.refresh} onedit={(s) => dialog.ask(s)} />
+        {#if runs.data?.partial}<p class="soft">There are too many runs in these 24 hours, so the older ones are missing here.</p>{/if}
+        {#if delayed.data?.next_cursor}<p class="soft">Delayed tasks and retries are counted only among the newest waiting tasks.</p>{/if}
       {:else if schedules.data}
         <Empty icon={Icon} title="No schedules yet" text="A schedule starts a task or a workflow at certain times.">
           <button class="main" onclick={() => dialog.ask()}><Plus />New schedule</button>
@@ -72,7 +76,7 @@
     {#key chosen.name}<SchedulePanel schedule={chosen} text={when(chosen.definition)} ondone={schedules.refresh} onedit={() => dialog.ask(chosen)} onclose={() => route.go('calendar')} />{/key}
   {/if}
 </div>
-<ScheduleDialog bind:this={dialog} ondone={schedules.refresh} />
+<ScheduleDialog bind:this={dialog} names={sorted.map((s) => s.name)} ondone={schedules.refresh} />
 
 <style>
   .view {

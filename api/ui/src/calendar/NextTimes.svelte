@@ -34,7 +34,7 @@
     <p class="fault" role="alert">{fault}</p>
   {:else if next}
     <ol>
-      {#each next as t (t)}<li><span>{times.date(t)}</span><span class="soft">{times.ago(t)}</span></li>{:else}<li class="soft">It has no further times.</li>{/each}
+      {#each next as t (t)}<li><span>{times.date(t)}</span><span class="soft">{times.ago(t)}</span></li>{:else}<li class="soft">No further time is known.</li>{/each}
     </ol>
   {:else}
     <p class="soft">Loading …</p>

@@ -4,12 +4,13 @@
   import Dialog from '../base/Dialog.svelte';
   import Form from '../base/Form.svelte';
   import { toasts } from '../base/toasts.svelte.js';
-  import { definitionOf, flagsOf, textsOf } from './clock.js';
+  import { whole } from '../workflows/whole.js';
+  import { callOf, definitionOf, flagsOf, textsOf } from './clock.js';
   import ClockForm from './ClockForm.svelte';
   import NextTimes from './NextTimes.svelte';
 
   // Creates or changes a schedule: what it starts, and when.
-  let { ondone } = $props();
+  let { names, ondone } = $props();
 
   let open = $state(false);
   let old = $state.raw();
@@ -27,11 +28,18 @@
   // A canvas has no form. It stays as it is.
   const canvas = $derived(old?.definition.canvas);
 
+  // The form cannot express every call, so a call stays as it is until somebody changes it.
+  let changed = $state(false);
+  const same = $derived(target && old?.definition[target.kind] === target.name);
+  const args = $derived(same && old.definition.args?.length > 0);
+  const kept = $derived(canvas || args || (same && !changed));
+
   export async function ask(schedule) {
     const d = schedule?.definition;
     [old, name, texts, fault, input, open] = [schedule, schedule?.name ?? '', textsOf(d ?? { cron: '0 2 * * *' }), '', d?.input ?? d?.params ?? d?.kwargs, true];
+    changed = false;
     what = d?.workflow ? `workflow ${d.workflow}` : d?.task ? `task ${d.task}` : '';
-    const [modules, workflows] = await Promise.all(['modules', 'workflows'].map((path) => client.get(path, { limit: 1000 }).catch(() => ({ items: [] }))));
+    const [modules, workflows] = await Promise.all(['modules', 'workflows'].map((path) => whole(path).catch(() => ({ items: [] }))));
     const tasks = modules.items.flatMap((m) => (m.tasks ?? []).map((t) => ({ kind: 'task', name: t.full_name ? t.name : `${m.name}.${t.name}`, schema: t.params })));
     targets = [...workflows.items.map((w) => ({ kind: 'workflow', name: w.name })), ...tasks].map((t) => ({ ...t, id: `${t.kind} ${t.name}` }));
     if (what && !targets.some((t) => t.id === what)) targets = [...targets, { id: what, kind: what.split(' ')[0], name: what.slice(what.indexOf(' ') + 1) }];
@@ -50,6 +58,7 @@
   });
 
   function read() {
+    changed = true;
     try {
       input = form?.value();
     } catch {
@@ -59,19 +68,21 @@
 
   const definition = $derived.by(() => {
     const clock = definitionOf(texts);
-    if (canvas) return { ...clock, canvas };
+    if (kept) return { ...clock, ...callOf(old.definition) };
     if (!target) return clock;
-    return { ...clock, [target.kind]: target.name, ...(input !== undefined && { [target.kind === 'task' ? 'input' : 'params']: input }) };
+    const field = target.kind === 'workflow' ? 'params' : same && old.definition.kwargs ? 'kwargs' : 'input';
+    return { ...clock, [target.kind]: target.name, ...(input !== undefined && { [field]: input }) };
   });
   const ready = $derived((target || canvas) && (texts.kind === 'other' || definition.cron || definition.every));
-  const command = $derived(target?.kind === 'task' ? `windrow schedule put ${name || 'NAME'} ${target.name} ${flagsOf(definition)}${input === undefined ? '' : ` --input '${JSON.stringify(input)}'`}` : 'windrow schedule apply schedules.json');
+  const command = $derived(target?.kind === 'task' && !old ? `windrow schedule put ${name || 'NAME'} ${target.name} ${flagsOf(definition)}${input === undefined ? '' : ` --input '${JSON.stringify(input).replaceAll("'", "'\\''")}'`}` : 'windrow schedule apply schedules.json');
 
   async function save(event) {
     event.preventDefault();
     busy = true;
     fault = '';
     try {
-      input = form?.value() ?? input;
+      if (!old && names.includes(name)) throw new Error(`A schedule ${name} already exists: edit it, or choose another name.`);
+      if (!kept) input = form?.value() ?? input;
       const path = `schedules/${encodeURIComponent(name)}`;
       const before = old?.definition;
       await client.put(path, definition);
@@ -95,14 +106,16 @@
     {#if !canvas}
       <label class="captioned">
         Starts
-        <select bind:value={what} onchange={() => (input = undefined)} required>
+        <select bind:value={what} onchange={() => ([input, changed] = [undefined, true])} required>
           <option value="" disabled>Choose a workflow or a task</option>
           {#each [['workflow', 'Workflows'], ['task', 'Tasks']] as [kind, title] (kind)}
             {#if targets.some((t) => t.kind === kind)}<optgroup label={title}>{#each targets.filter((t) => t.kind === kind) as t (t.id)}<option value={t.id}>{t.name}</option>{/each}</optgroup>{/if}
           {/each}
         </select>
       </label>
-      {#if target && (target.kind === 'task' || schema?.properties)}
+      {#if args}
+        <p class="soft">The arguments stay as they are.</p>
+      {:else if target && (target.kind === 'task' || schema?.properties)}
         <fieldset oninput={read} onchange={read}>
           <legend>{target.kind === 'task' ? 'Input' : 'Parameters'}</legend>
           {#key `${what} ${Boolean(schema)}`}<Form bind:this={form} {schema} initial={input} label="Input" />{/key}

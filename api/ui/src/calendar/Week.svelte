@@ -9,21 +9,20 @@
   import { weekOf } from './lanes.js';
 
   // The finished tasks of each hour in the last week. Hours with failures are red.
-  const HOUR = 3_600_000;
   const stats = new Live((signal) => client.get('stats', { since: '168h', step: '1h' }, signal), { every: 60_000 });
   $effect(() => stats.start());
 
   const week = $derived(stats.data && weekOf(buckets(stats.data), times.day, (t) => Number(times.clock(t).slice(0, 2))));
   const most = $derived(Math.max(1, ...(week ?? []).flatMap((d) => d.hours.map((h) => h?.done ?? 0))));
   const part = (n, of) => `${Math.round(18 + 82 * Math.sqrt(n / of))}%`;
-  const range = (from, ms) => ({ range: '', since: new Date(from).toISOString(), until: new Date(from + ms).toISOString() });
+  const range = (from, to) => ({ range: '', since: new Date(from).toISOString(), until: new Date(to).toISOString() });
   const failures = (d) => d.hours.reduce((n, h) => n + (h?.failure ?? 0), 0);
-  const first = (d) => d.hours.find(Boolean).at;
+  const dayRange = (d) => range(d.hours.find(Boolean).at, d.hours.findLast(Boolean).until);
 
   // The hours are too small for links of their own. Each day has one.
   function open(event) {
     const at = Number(event.target.closest('[data-at]')?.dataset.at);
-    if (at) route.go('tasks', '', { state: event.target.classList.contains('t-failure') ? 'failure' : '', ...range(at, HOUR) });
+    if (at) route.go('tasks', '', { state: event.target.classList.contains('t-failure') ? 'failure' : '', ...range(at, Number(event.target.dataset.until)) });
   }
 </script>
 
@@ -33,15 +32,15 @@
     {#each week as d (d.day)}
       <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions -->
       <div class="day" onclick={open}>
-        <a class="quiet" href={route.href('tasks', '', range(first(d), 24 * HOUR))}>{d.day.split(' ').slice(0, 2).join(' ')}</a>
+        <a class="quiet" href={route.href('tasks', '', dayRange(d))}>{d.day.split(' ').slice(0, 2).join(' ')}</a>
         {#each d.hours as h, i (i)}
           {#if h?.done}
-            <i class="t-{h.failure ? 'failure' : 'success'}" data-at={h.at} title="{String(i).padStart(2, '0')}:00, {count(h.done)} tasks{h.failure ? `, ${count(h.failure)} failed` : ''}" style:--part={part(h.failure || h.done, h.failure ? h.done : most)}></i>
+            <i class="t-{h.failure ? 'failure' : 'success'}" data-at={h.at} data-until={h.until} title="{times.date(h.at)}: {count(h.done - h.failure)} succeeded{h.failure ? `, ${count(h.failure)} failed` : ''}" style:--part={part(h.failure || h.done, h.failure ? h.done : most)}></i>
           {:else}
             <i></i>
           {/if}
         {/each}
-        <span class="failures">{#if failures(d)}<a href={route.href('tasks', '', { state: 'failure', ...range(first(d), 24 * HOUR) })}>{count(failures(d))} failed</a>{:else}<span class="soft">–</span>{/if}</span>
+        <span class="failures">{#if failures(d)}<a href={route.href('tasks', '', { state: 'failure', ...dayRange(d) })}>{count(failures(d))} failed</a>{:else}<span class="soft">–</span>{/if}</span>
       </div>
     {/each}
   </div>

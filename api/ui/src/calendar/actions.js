@@ -49,6 +49,7 @@ const remove = (s, done) =>
       await client.remove(path(s));
       const undo = async () => {
         await client.put(path(s), s.definition);
+        if (s.paused) await client.post(`${path(s)}/pause`, {});
         done();
       };
       toasts.show(`Deleted ${s.name}`, { undo });

@@ -20,7 +20,7 @@ const WHAT = ['task', 'input', 'args', 'kwargs', 'canvas', 'workflow', 'params']
 export function textsOf(definition = {}) {
   const d = typeof definition === 'string' ? { cron: definition } : definition;
   const rest = Object.fromEntries(Object.entries(d).filter(([k]) => !SIMPLE.includes(k) && !WHAT.includes(k)));
-  return { kind: d.every ? 'every' : d.cron || !Object.keys(d).length ? 'cron' : 'other', cron: d.cron ?? '', every: d.every ? String(d.every) : '', timezone: d.timezone ?? '', overlap: d.overlap ?? '', jitter: d.jitter ? String(d.jitter) : '', start: d.start, end: d.end, rest };
+  return { kind: d.every ? 'every' : d.cron || !Object.keys(d).length ? 'cron' : 'other', cron: d.cron ?? '', every: d.every ? String(d.every.rawJSON ?? d.every) : '', timezone: d.timezone ?? '', overlap: d.overlap ?? '', jitter: d.jitter ? String(d.jitter.rawJSON ?? d.jitter) : '', start: d.start, end: d.end, rest };
 }
 
 /** definitionOf returns the definition for the fields of the form. */
@@ -29,6 +29,9 @@ export function definitionOf({ kind, cron, every, timezone, overlap, jitter, sta
   const all = { ...rest, ...clock, timezone, overlap, jitter, start, end };
   return Object.fromEntries(Object.entries(all).filter(([, v]) => v !== undefined && v !== ''));
 }
+
+/** callOf returns the fields of a definition that say what runs. */
+export const callOf = (d) => Object.fromEntries(Object.entries(d).filter(([k]) => WHAT.includes(k)));
 
 /** flagsOf returns the flags of windrow schedule put for a definition. */
 export const flagsOf = (d) =>

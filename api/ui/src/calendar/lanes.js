@@ -56,7 +56,11 @@ export function weekOf(buckets, dayOf, hourOf) {
     const at = b.time * 1000;
     const day = dayOf(at);
     if (!days.has(day)) days.set(day, Array(24).fill(undefined));
-    days.get(day)[hourOf(at)] = { ...b, at, done: (b.success ?? 0) + (b.failure ?? 0) };
+    // An hour occurs twice when summer time ends.
+    const hour = (days.get(day)[hourOf(at)] ??= { at, done: 0, failure: 0 });
+    hour.until = at + DAY / 24;
+    hour.done += (b.success ?? 0) + (b.failure ?? 0);
+    hour.failure += b.failure ?? 0;
   }
   return [...days].map(([day, hours]) => ({ day, hours })).reverse();
 }
