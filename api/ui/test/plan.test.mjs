@@ -5,6 +5,8 @@ import { test } from 'node:test';
 import { Trends } from '../src/capacity/trend.js';
 import { fileOf } from '../src/base/files.js';
 import { about, count } from '../src/base/format.js';
+import { lines } from '../src/base/loglines.js';
+import { weekOf } from '../src/calendar/lanes.js';
 import { pack } from '../src/code/pack.js';
 import { axisOf } from '../src/run/axis.js';
 import { timelineOf } from '../src/run/timeline.js';
@@ -79,6 +81,21 @@ test('a graph of 10,000 nodes is arranged in layers without overlaps', () => {
   const { boxes, height } = layered(all, links);
   assert.equal(new Set(boxes.map((b) => `${b.x} ${Math.round(b.y / 46)}`)).size, boxes.length);
   assert.ok(height < 8000, `it is ${height} high`);
+});
+
+test('only successes are usual, and a step that did not run has no last duration', () => {
+  const runs = [{ load: ran('load', 0, 1) }, { load: ran('load', 0, 3) }, { load: { ...ran('load', 0, 60), state: 'failure' } }, {}];
+  assert.deepEqual(trendsOf(runs.map((tasks, id) => ({ id, tasks }))).map((r) => [r.usual, r.last, r.change]), [[2000, undefined, 0]]);
+});
+
+test('an hour that occurs twice counts twice', () => {
+  const [{ hours }] = weekOf([{ time: 0, failure: 1 }, { time: 3600, success: 2 }], () => 'Sun', () => 2);
+  assert.deepEqual(hours[2], { at: 0, until: 7_200_000, done: 3, failure: 1 });
+});
+
+test('a long log is searched before it is shortened', () => {
+  assert.match(lines('one\ntwo\nsix\n', '', 4)[0].text, /the first 2 of 3 lines/);
+  assert.deepEqual(lines('one\ntwo\nsix\n', 'ONE', 4).map((l) => l.text), ['one']);
 });
 
 test('trends compare the last run with the usual duration', () => {
