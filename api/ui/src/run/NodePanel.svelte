@@ -109,7 +109,7 @@
       {@render links('Upstream', node.after)}
       {@render links('Downstream', node.before)}
       {#if node.runs?.length && !node.items}
-        <dt>{node.runs.length > 1 ? 'Child runs' : 'Child run'}</dt>
+        <dt>{node.task === 'windrow.loop' ? 'Last iteration' : node.runs.length > 1 ? 'Child runs' : 'Child run'}</dt>
         <dd>{#each node.runs.slice(0, SHOWN) as r, i (r)}{i ? ', ' : ''}<a href={route.href('runs', r)}>{node.runs.length > 1 ? i + 1 : 'Show its tasks'}</a>{/each}{node.runs.length > SHOWN ? ` and ${node.runs.length - SHOWN} more` : ''}</dd>
       {/if}
       {#if node.earlier?.length}

@@ -92,10 +92,11 @@ export class RunLogs {
       for (const id of await this.#children(old)) if (!t.runs?.includes(id)) await this.#run(id, `${name} (earlier)`, found);
     }
     if (t.attempt || (t.state === 'failure' && t.error?.type !== 'dependency')) found.tasks.push({ id: t.task_id, name });
-    for (const id of t.runs?.toSorted() ?? []) await this.#run(id, name, found, indexOf);
+    const more = t.task === 'windrow.loop' || (t.runs?.length && !items) ? await this.#children({ ...t, id: t.task_id, created_at: run.created_at }) : [];
+    for (const id of [...more, ...(t.runs ?? [])].sort()) await this.#run(id, name, found, t.task === 'windrow.loop' ? () => 'iteration' : indexOf);
   }
 
-  // A replaced step does not name its runs, but they name it.
+  // A replaced step names none of its runs, and a loop only the last one. But each run names its step.
   async #children({ id, task, created_at: since, finished_at: end }) {
     if (!PARENTS.includes(task)) return [];
     const until = end && new Date(Date.parse(end) + 1000).toISOString();
