@@ -73,7 +73,7 @@ func (s *Store) write(g *generation) (w Written, err error) {
 		}
 	}
 	sw := swept{head: s.sweep.head, next: s.sweep.next.Load()}
-	if s.sweepDue(g.time) {
+	if s.sweep.due(g.time) {
 		if sw, err = s.addSweep(b, g.time); err != nil {
 			return w, err
 		}

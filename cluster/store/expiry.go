@@ -100,8 +100,11 @@ func (s *Store) NextExpiry() int64 {
 	return m * minute
 }
 
-// sweepDue reports whether anything can be deleted at a time.
-func (s *Store) sweepDue(now int64) bool { return s.sweep.next.Load() <= now/minute }
+// HasExpired reports whether expired records are still on disk. The store deletes them in the background.
+func (s *Store) HasExpired() bool { return s.sweep.due(s.swept.Load()) }
+
+// due reports whether anything can be deleted at a time.
+func (s *sweeper) due(now int64) bool { return s.next.Load() <= now/minute }
 
 // addLists adds the expiring tasks of a generation to lists. Tasks that are
 // already due are added to the current minute, because the head may have passed

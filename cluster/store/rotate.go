@@ -144,7 +144,7 @@ func (s *Store) nextWork() (time.Duration, bool) {
 		return 0, false
 	}
 	if s.open.opened.IsZero() {
-		return s.opt.Window, s.sweepDue(s.last.time)
+		return s.opt.Window, s.sweep.due(s.last.time)
 	}
 	if s.large() {
 		return 0, true
@@ -157,7 +157,7 @@ func (s *Store) nextWork() (time.Duration, bool) {
 func (s *Store) tidyDue() bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.flight == nil && s.open.opened.IsZero() && s.sweepDue(s.last.time)
+	return s.flight == nil && s.open.opened.IsZero() && s.sweep.due(s.last.time)
 }
 
 // retire completes a checkpoint that is on disk.

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
@@ -9,8 +10,10 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/queue"
 )
 
 // records maps each key of a server's shard to a digest of its value. It
@@ -21,14 +24,54 @@ type records map[string][sha256.Size]byte
 // shardPrefix is the key prefix of the only shard.
 var shardPrefix = []byte{0, 0}
 
-// readStore reads the store of a stopped server. It also returns the index of
-// the last applied log entry.
-func readStore(t testing.TB, n *testnode.Node) (uint64, records) {
+func openStore(t testing.TB, dataDir string) *store.Store {
 	t.Helper()
-	s, err := store.Open(store.Options{Dir: filepath.Join(n.DataDir(), "state"), Logger: slog.New(slog.DiscardHandler), Failed: func(err error) { t.Error(err) }})
+	s, err := store.Open(store.Options{Dir: filepath.Join(dataDir, "state"), Logger: slog.New(slog.DiscardHandler), Failed: func(err error) { t.Error(err) }})
 	if err != nil {
 		t.Fatal(err)
 	}
+	return s
+}
+
+// deleteExpired lets a store delete its expired records. Servers do that at their own pace, without log entries.
+func deleteExpired(t testing.TB, dataDir string) {
+	t.Helper()
+	s := openStore(t, dataDir)
+	defer func() { _ = s.Close() }()
+	testnode.Poll(t, "the deletion of expired records", func() error {
+		if s.HasExpired() {
+			return errors.New("some are left")
+		}
+		return nil
+	})
+}
+
+func TestReadStore_omitsOnlyExpiredRecords(t *testing.T) {
+	const expired = 10_000 // more than one checkpoint deletes
+	dir := t.TempDir()
+	s := openStore(t, dir)
+	s.Begin()
+	for i := range uint32(expired + 1) {
+		id := queue.ID{1}.Plus(i)
+		if s.Put(keys.Input(0, id), []byte("x")); i < expired {
+			s.Expire(0, 0, id, 0)
+		}
+	}
+	s.Applied(1, 1, 1)
+	if err := errors.Join(s.Checkpoint(t.Context()), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if index, all := readStore(t, dir); index != 1 || len(all) != 1 {
+		t.Errorf("%d records at entry %d", len(all), index)
+	}
+}
+
+// readStore reads the store of a stopped server. It also returns the index of
+// the last applied log entry.
+func readStore(t testing.TB, dataDir string) (uint64, records) {
+	t.Helper()
+	deleteExpired(t, dataDir)
+	s := openStore(t, dataDir)
 	defer func() { _ = s.Close() }()
 	all := records{}
 	if err := s.Load([][]byte{shardPrefix}, func(key, value []byte) error {
@@ -51,10 +94,10 @@ func sameStores(t testing.TB, c *testnode.Cluster) {
 		}
 		testnode.Poll(t, "the same checkpoint on all servers", func() error { return sameCheckpoint(c) })
 		c.Kill()
-		index, first := readStore(t, c.Nodes[0])
+		index, first := readStore(t, c.Nodes[0].DataDir())
 		same := true
 		for _, n := range c.Nodes[1:] {
-			at, other := readStore(t, n)
+			at, other := readStore(t, n.DataDir())
 			if at != index {
 				same = false
 				break
