@@ -52,7 +52,8 @@ func number(s string) ref.Val {
 		return types.Uint(u)
 	}
 	f, err := strconv.ParseFloat(s, 64)
-	if err != nil || !strings.ContainsAny(s, ".eE") { // a double would lose digits of an integer
+	// An integer must not lose digits. Go and JavaScript write doubles below 1e21 as integers, too.
+	if err != nil || !strings.ContainsAny(s, ".eE") && strconv.FormatFloat(f, 'f', -1, 64) != s {
 		return types.NewErr("%s is not a number that fits into 64 bits: pass it as a string", clip(s))
 	}
 	return types.Double(f)
