@@ -45,16 +45,19 @@ func TestWait_keepsVariablesAndRepeatsNothing(t *testing.T) {
 func TestWait_failsWithAWrongRecord(t *testing.T) {
 	h := newLanguageHost(t)
 	a := call(waitsModule(t, h), "steps", `{"args":[6]}`)
-	var records [5]record.Record // the first has only a log, and the last a snapshot
+	var records [5]record.Record // the last has a snapshot, and on a slow machine all do
 	for i := range records {
 		o := run(t, h, a)
 		if a = continued(a, &o, `{}`); records[i].Decode(a.Record) != nil {
 			t.Fatalf("wait %d: %+v", i, o)
 		}
 	}
+	var fromStart record.Log
+	fromStart.Reset(true)
+	fromStart.Bytes(record.Envelope, []byte(`{"args":[6]}`))
 	for name, spoil := range map[string]func(*record.Record){
 		"another image": func(r *record.Record) { r.Origin = []byte{1} },
-		"another log":   func(r *record.Record) { r.Log = records[0].Log },
+		"another log":   func(r *record.Record) { r.Log = fromStart.Compressed() },
 		"no snapshot":   func(r *record.Record) { r.Snapshot = nil },
 		"cut snapshot":  func(r *record.Record) { r.Snapshot = r.Snapshot[:len(r.Snapshot)/2] },
 		"no stack":      func(r *record.Record) { r.Frames = nil },
