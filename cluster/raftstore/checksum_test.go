@@ -33,3 +33,18 @@ func TestChecksum(t *testing.T) {
 		t.Errorf("unchanged: %v", err)
 	}
 }
+
+// undecodable is a log whose entries have damaged lengths.
+type undecodable struct{ raft.LogStore }
+
+func (undecodable) GetLog(uint64, *raft.Log) error { return errors.New("short buffer") }
+
+func TestNewLog_reportsUndecodableEntriesAsDamage(t *testing.T) {
+	disk := raft.NewInmemStore()
+	if err := disk.StoreLog(&raft.Log{Index: 1}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := NewLog(undecodable{disk}, 1, 1); !errors.Is(err, ErrDamaged) {
+		t.Errorf("got %v", err)
+	}
+}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/windrow-dev/windrow/cluster/folder"
 )
 
 // Log wraps the log on disk. It keeps the newest entries in memory, up to
@@ -72,7 +74,7 @@ func NewLog(disk raft.LogStore, cacheBytes int, snapshotBytes int64) (*Log, erro
 	}
 	s.marks = []logMark{{index: max(first, 1) - 1}}
 	if last > 0 {
-		if s.total, err = s.estimate(first, last); err != nil {
+		if s.total, err = Guarded(func() (int64, error) { return s.estimate(first, last) }); err != nil {
 			return nil, err
 		}
 		s.marks = append(s.marks, logMark{index: last, total: s.total})
@@ -90,7 +92,7 @@ func (s *Log) estimate(first, last uint64) (int64, error) {
 	for i := first; i <= last; i += step {
 		var l raft.Log
 		if err := s.LogStore.GetLog(i, &l); err != nil {
-			return 0, fmt.Errorf("read log entry %d: %w", i, err)
+			return 0, fmt.Errorf("%w: read entry %d: %w: %s", ErrDamaged, i, err, folder.DamagedAdvice)
 		}
 		sum += int64(len(l.Data)) + entryOverhead
 		n++
