@@ -61,7 +61,7 @@
     <span></span>
   </div>
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-  <div class="rows" role="region" aria-label="Timeline" tabindex="0" bind:this={box} bind:clientHeight={height} onscroll={() => (scroll = box.scrollTop)}>
+  <div class="rows" role="region" aria-label="Timeline" tabindex="0" bind:this={box} bind:clientHeight={height} onscroll={(e) => (scroll = e.currentTarget.scrollTop)}>
     <div class="all" style:height="{rows.length * ROW}px">
       <div class="plot" aria-hidden="true">
         {#each axis.ticks as t (t.ms)}<i class="tick" style:left={percent(t.x)}></i>{/each}

@@ -67,6 +67,7 @@
   }
 
   function scrolled() {
+    if (!box) return; // the list was removed
     scroll = box.scrollTop;
     const changed = tasks.newer && scroll < ROW;
     tasks.touch(changed ? 0 : top);

@@ -109,8 +109,9 @@
     scrolled();
   }
 
+  // The event can arrive after the graph was removed.
   function scrolled() {
-    if (box.scrollLeft !== corner.x || box.scrollTop !== corner.y) corner = { x: box.scrollLeft, y: box.scrollTop };
+    if (box && (box.scrollLeft !== corner.x || box.scrollTop !== corner.y)) corner = { x: box.scrollLeft, y: box.scrollTop };
   }
 
   function show(name) {
@@ -133,7 +134,7 @@
   // A place of the graph gets into the middle, with another zoom.
   function center(x, y, to) {
     zoom = Math.min(2, Math.max(0.02, to));
-    requestAnimationFrame(() => box.scrollTo(x * zoom - width / 2, y * zoom - height / 2));
+    requestAnimationFrame(() => box?.scrollTo(x * zoom - width / 2, y * zoom - height / 2));
   }
   const scale = (to) => center((box.scrollLeft + width / 2) / zoom, (box.scrollTop + height / 2) / zoom, to);
   const fit = () => scale(Math.min(1, (width - 4) / drawn.width, (height - 4) / drawn.height));

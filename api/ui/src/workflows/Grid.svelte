@@ -116,7 +116,7 @@
   style:--runs={dates.length}
   bind:this={box}
   bind:clientHeight={height}
-  onscroll={() => (scroll = box.scrollTop)}
+  onscroll={(e) => (scroll = e.currentTarget.scrollTop)}
   onclick={click}
   onpointerover={tip}
   onkeydown={key}
