@@ -7,6 +7,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/blobref"
 	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/stats"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
 	"github.com/windrow-dev/windrow/workflow"
@@ -174,6 +175,11 @@ func (m *Machine) nodeEndedWith(r *run, s workflow.Action, revoked func() *queue
 	}
 	if v.Error = NotRun(s.State, v.Cause); s.State == queue.Revoked {
 		v.Error = revoked()
+		if !of.IsNode() {
+			counts := m.stats.Counts(&stats.Series{Name: history.Name{Namespace: r.namespace, Task: of.Name(), Queue: of.Queue}})
+			counts.Count(history.Submitted)
+			counts.Count(history.Revoked)
+		}
 	}
 	m.entry.Put(keys.Finished(m.entry.Shard, v.ID), (&record{View: v}).append(nil, false))
 	if s.State == queue.Failure {
