@@ -14,6 +14,8 @@ func TestDailyJobs(t *testing.T) {
 	canned{
 		"GET /v1/tasks?limit=51&q=4711":                          list(item),
 		"GET /v1/runs/9c41e07b/tasks":                            list(wire.RunTask{Node: "report"}, each),
+		"GET /v1/runs/9c41e07b":                                  wire.Run{},
+		"GET /v1/runs/items":                                     wire.Run{},
 		"GET /v1/runs/items/tasks":                               list(wire.RunTask{Node: "map-0", TaskID: idA, Attempt: 1}),
 		"GET /v1/tasks/" + idA:                                   item,
 		"GET /v1/tasks/" + idA + "/logs":                         "charging\n",

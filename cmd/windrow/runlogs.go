@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -34,6 +36,10 @@ type runLogs struct {
 // show prints the logs of all steps of a run in the order of their start, or those of one. parent is the step that has
 // started the run.
 func (l runLogs) show(ctx context.Context, run, step, parent string) error {
+	r, err := l.client.GetRun(ctx, run)
+	if err != nil {
+		return err
+	}
 	steps, err := windrow.Collect(l.client.RunTasks(ctx, run), 0)
 	if err != nil {
 		return err
@@ -43,19 +49,49 @@ func (l runLogs) show(ctx context.Context, run, step, parent string) error {
 	}
 	slices.SortStableFunc(steps, func(a, b windrow.RunTask) int { return a.StartedAt.Compare(b.StartedAt.Time) })
 	for _, s := range steps {
-		name := s.Node
-		if parent != "" {
-			name = parent
+		if err := l.printStep(ctx, r, cmp.Or(parent, s.Node), &s); err != nil {
+			return err
 		}
-		if s.Attempt > 0 {
-			err = l.printTask(ctx, name, s.TaskID)
+	}
+	return nil
+}
+
+// printStep prints the logs of a step's tasks, including those that a retry has replaced, and then those of their runs.
+func (l runLogs) printStep(ctx context.Context, r *windrow.CanvasRun, name string, s *windrow.RunTask) error {
+	tasks := []windrow.Task{{ID: s.TaskID, Attempt: s.Attempt}}
+	if r.Cleared && !s.Callback {
+		step, err := l.client.RunNode(ctx, r.ID, s.Node)
+		if err != nil {
+			return err
 		}
-		for _, child := range slices.Backward(s.Runs) { // the runs from before a repair are the last ones
-			if err == nil {
-				err = l.show(ctx, child, "", name)
+		tasks = append(tasks, step.Earlier...)
+	}
+	for _, t := range slices.Backward(tasks) {
+		if t.Attempt > 0 {
+			if err := l.printTask(ctx, name, t.ID); err != nil {
+				return err
 			}
 		}
-		if err != nil {
+	}
+	children := s.Runs
+	if s.Task == "windrow.loop" || len(tasks) > 1 && (s.Task == "windrow.map" || s.Task == "windrow.workflow") { // Runs lacks the earlier ones
+		during := windrow.RunFilter{Since: r.CreatedAt.Time, PageSize: 1000}
+		if !s.FinishedAt.IsZero() {
+			during.Until = s.FinishedAt.Add(time.Second)
+		}
+		for _, during.Kind = range []string{"items", "workflow"} {
+			for child, err := range l.client.Runs(ctx, during) {
+				if err != nil {
+					return err
+				}
+				if slices.ContainsFunc(tasks, func(t windrow.Task) bool { return t.ID == child.Parent }) {
+					children = append(children, child.ID)
+				}
+			}
+		}
+	}
+	for _, child := range slices.Compact(slices.Sorted(slices.Values(children))) { // ids grow with time
+		if err := l.show(ctx, child, "", name); err != nil {
 			return err
 		}
 	}
