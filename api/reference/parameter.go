@@ -73,7 +73,7 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		"state":     named("query", "state", "One or more states, separated by commas or as repeated parameters.", states),
 		"run_state": named("query", "state", "One or more states, separated by commas or as repeated parameters.", runStateParam),
 		"kind":      named("query", "kind", "The kind of run.", kinds),
-		"modules":   named("query", "modules", "Include the code of finished workflow runs.", flag),
+		"modules":   named("query", "modules", "Include the code and the rejected approvals of finished workflow runs.", flag),
 		"top_level": named("query", "top_level", "Omit runs that a task has started, such as child workflows.", flag),
 		"approved": named("query", "approved", "Approves or rejects by setting the field approved of the answer. "+
 			"If the approval has a form without this field, a rejection skips the step.", flag),

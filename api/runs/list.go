@@ -36,6 +36,7 @@ func (h *Handlers) listRuns(req *endpoint.Request) error {
 		}
 		if v := &items[i]; withCode && v.Workflow != "" && (v.State.Final() || len(v.Clears) > 0) && v.Tasks <= wire.MaxRunTasks {
 			nodes, _, unread := h.backend.RunTasks(v.Namespace, v.ID, 0, wire.MaxRunTasks)
+			page[i].Rejected = rejectedSteps(nodes)
 			page[i].Modules, err = codeOfSteps(h.backend, v, nodes)
 			if err = cmp.Or(unread, err, req.Context.Err()); err != nil {
 				return err

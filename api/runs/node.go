@@ -71,6 +71,20 @@ func (h *Handlers) getRunStates(req *endpoint.Request) error {
 	return req.Send(http.StatusOK, &out)
 }
 
+// rejectedSteps returns the names of the approvals that were rejected.
+func rejectedSteps(nodes []workflow.NodeView) (names []string) {
+	for i := range nodes {
+		if t := &nodes[i].Task; t.Spec.IsNode() && t.Spec.Task == "approve" {
+			var answer map[string]json.RawMessage
+			_ = json.Unmarshal(nodes[i].Result, &answer) // an answer can be any JSON
+			if string(answer["approved"]) == "false" || t.Error != nil && t.Error.Reason.Code == "rejected" {
+				names = append(names, nodes[i].Name)
+			}
+		}
+	}
+	return names
+}
+
 func namesOf(v *workflow.RunProgress, nodes []uint32) []string {
 	names := make([]string, len(nodes))
 	for i, n := range nodes {

@@ -49,7 +49,7 @@ func (h *Handlers) retryTask(req *endpoint.Request) error {
 		cleared, err := h.retryNode(req, node, &clearing{code: codeOf(&v.Spec, ask.Version), idem: req.Idempotency})
 		switch {
 		case errors.Is(err, errNodeRanAgain):
-			return submit.Refuse(wire.CodeConflict, "task %s was already retried: its step has run again", v.ID)
+			return submit.Refuse(wire.CodeConflict, "task %s cannot be retried: its step has since been retried or marked", v.ID)
 		case errors.Is(err, errNodeRuns):
 			return submit.Refuse(wire.CodeConflict, "task %s belongs to a step that is still running: retry it after the step has ended", v.ID)
 		case err != nil:

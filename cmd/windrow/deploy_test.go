@@ -365,6 +365,38 @@ func TestRejection_skipsStepsThatIgnoreIt(t *testing.T) {
 			"pay":{"task":".pay","input":1,"after":["ask-ann"]},"tell":{"task":".pay","input":2,"after":["ask-ann"],"trigger_rule":"all_done"}}}]`)
 		s.do("run show --wait 1m "+s.do("workflow run bill"), want, "v2")
 	}
+	if list := s.do("run list"); strings.Count(list, "rejected in ask-ann") != 1 {
+		t.Errorf("one of these runs was rejected:\n%s", list)
+	}
+}
+
+func TestRunLogs_includeAllIterationsAndReplacedTasks(t *testing.T) {
+	s := newShop(t)
+	const manifest = `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"one":{"task":".pay","input":0},
+		"each":{"map":{"over":[0,1],"do":{"task":".pay"}}},"again":{"loop":{"do":{"task":".pay","input":7},"until":"index == 2","max":5}}}}]`
+	s.push("bad", manifest)
+	run := s.do("workflow run bill")
+	s.do("run show --wait 1m " + run)
+	s.push("good", manifest)
+	s.do("run retry " + run)
+	s.do("run show --wait 1m " + run)
+	logs := s.do("run logs " + run)
+	for step, want := range map[string]int{"one": 2, "each": 3, "again": 3} {
+		if got := strings.Count(logs, "==> "+step); got != want {
+			t.Errorf("%s has %d logs, want %d:\n%s", step, got, want, logs)
+		}
+	}
+}
+
+func TestStatus_countsRevokedStepsThatNeverStarted(t *testing.T) {
+	s := newShop(t)
+	s.push("v", `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"ask":{"approve":{}},"pay":{"task":".pay","input":1,"after":["ask"]}}}]`)
+	run := s.do("workflow run bill")
+	s.do("run cancel " + run)
+	s.do("run show --wait 1m " + run)
+	s.do("task list --state revoked", "shop.pay")
+	s.do("task wait " + s.do("task submit shop.pay --input 1")) // status fails until the worker is connected
+	s.do("status", "1 succeeded", "1 revoked")
 }
 
 func TestRepair_showsBothVersionsBeforeTheRunEnds(t *testing.T) {

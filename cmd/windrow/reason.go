@@ -98,10 +98,12 @@ func sensorText(n *windrow.RunTask) string {
 	return text
 }
 
-// runReason says in one line why a run failed.
+// runReason says in one line why a run failed, or that it was rejected.
 func runReason(r *windrow.CanvasRun) string {
 	text := errorLine(r.Error)
 	switch {
+	case text == "" && len(r.Rejected) > 0:
+		return "rejected in " + strings.Join(r.Rejected, ", ")
 	case r.FailedNode == "":
 		return text
 	case strings.Contains(text, r.Cause): // the text only names the failed task by its id

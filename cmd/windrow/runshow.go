@@ -58,6 +58,7 @@ func (a *app) runFields(f *fields, r *windrow.CanvasRun) {
 		f.add("Code", "version of each task: windrow task list --state success,failed")
 	}
 	f.add("State", runState(r))
+	f.add("Rejected in", strings.Join(r.Rejected, ", "))
 	node, e := failedNode(r)
 	f.add("Failed step", node)
 	f.add("Error", byNodeName(r, errorText(e)))

@@ -85,6 +85,9 @@ type WorkflowRunFields struct {
 	Late              bool   `json:"late,omitempty"`     // the run has missed its deadline
 	Timezone          string `json:"timezone,omitempty"` // of the workflow's current schedule; the default is UTC
 	Cleared           bool   `json:"cleared,omitempty"`  // steps were retried or marked; if the run had ended, it has started again
+	// Rejected names the approvals that were rejected. The run can still succeed. Finished runs
+	// of up to 1,000 tasks have it, in lists with ?modules=true.
+	Rejected []string `json:"rejected,omitempty"`
 	// Events lists the asset events that triggered the run, oldest first.
 	Events []RunEvent `json:"events,omitempty"`
 	// Upstream lists the upstream steps of each step that has some, by name. A run

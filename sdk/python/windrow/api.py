@@ -446,6 +446,8 @@ class Run(_Run, total=False):
     """of the workflow's current schedule; the default is UTC"""
     cleared: bool
     """steps were retried or marked; if the run had ended, it has started again"""
+    rejected: list[str]
+    """`rejected` names the approvals that were rejected. The run can still succeed. Finished runs of up to 1,000 tasks have it, in lists with ?modules=true."""
     events: list[RunEvent]
     """`events` lists the asset events that triggered the run, oldest first."""
     upstream: dict[str, list[str]]

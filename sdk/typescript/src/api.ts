@@ -1290,6 +1290,8 @@ export interface Run {
   timezone?: string;
   /** steps were retried or marked; if the run had ended, it has started again */
   cleared?: boolean;
+  /** `rejected` names the approvals that were rejected. The run can still succeed. Finished runs of up to 1,000 tasks have it, in lists with ?modules=true. */
+  rejected?: string[];
   /** `events` lists the asset events that triggered the run, oldest first. */
   events?: RunEvent[];
   /** `upstream` lists the upstream steps of each step that has some, by name. A run with more than 1,000 tasks omits it. */

@@ -62,11 +62,11 @@ class Client {
   }
 
   /** all returns the items of all pages of a list. */
-  async all(path, signal) {
+  async all(path, signal, query) {
     const items = [];
     let page;
     do {
-      page = await this.get(path, { limit: 1000, cursor: page?.next_cursor }, signal);
+      page = await this.exact(path, { ...query, limit: 1000, cursor: page?.next_cursor }, signal);
       items.push(...page.items);
     } while (page.next_cursor);
     return items;

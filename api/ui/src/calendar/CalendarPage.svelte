@@ -10,7 +10,6 @@
   import Section from '../base/Section.svelte';
   import Skeleton from '../base/Skeleton.svelte';
   import { times } from '../base/times.svelte.js';
-  import { whole } from '../workflows/whole.js';
   import { DAY, heapsOf } from './lanes.js';
   import Lanes from './Lanes.svelte';
   import ScheduleDialog from './ScheduleDialog.svelte';
@@ -21,7 +20,7 @@
   const PAGE = 1000;
   const PAGES = 3; // of runs
 
-  const schedules = new Live((signal) => whole('schedules', {}, signal), { wakes: (s) => s.runs?.length });
+  const schedules = new Live((signal) => client.all('schedules', signal), { wakes: (s) => s.runs?.length });
   const runs = new Live(
     async (signal) => {
       const all = [];
@@ -49,7 +48,7 @@
   const later = $derived((delayed.data?.items ?? []).filter((t) => t.ready_at && Date.parse(t.ready_at) > times.now));
   const heaps = (state) => heapsOf(later.filter((t) => (t.state === 'retry') === (state === 'retry')).map((t) => Date.parse(t.ready_at)), start, end);
   const soonest = (s) => (s.paused || !s.next_fires?.length ? Infinity : Date.parse(s.next_fires[0]));
-  const sorted = $derived((schedules.data?.items ?? []).toSorted((a, b) => soonest(a) - soonest(b) || a.name.localeCompare(b.name)));
+  const sorted = $derived((schedules.data ?? []).toSorted((a, b) => soonest(a) - soonest(b) || a.name.localeCompare(b.name)));
   const chosen = $derived(route.id && sorted.find((s) => s.name === route.id));
 </script>
 

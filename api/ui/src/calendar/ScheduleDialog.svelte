@@ -4,7 +4,6 @@
   import Dialog from '../base/Dialog.svelte';
   import Form from '../base/Form.svelte';
   import { toasts } from '../base/toasts.svelte.js';
-  import { whole } from '../workflows/whole.js';
   import { callOf, definitionOf, flagsOf, textsOf } from './clock.js';
   import ClockForm from './ClockForm.svelte';
   import NextTimes from './NextTimes.svelte';
@@ -39,9 +38,9 @@
     [old, name, texts, fault, input, open] = [schedule, schedule?.name ?? '', textsOf(d ?? { cron: '0 2 * * *' }), '', d?.input ?? d?.params ?? d?.kwargs, true];
     changed = false;
     what = d?.workflow ? `workflow ${d.workflow}` : d?.task ? `task ${d.task}` : '';
-    const [modules, workflows] = await Promise.all(['modules', 'workflows'].map((path) => whole(path).catch(() => ({ items: [] }))));
-    const tasks = modules.items.flatMap((m) => (m.tasks ?? []).map((t) => ({ kind: 'task', name: t.full_name ? t.name : `${m.name}.${t.name}`, schema: t.params })));
-    targets = [...workflows.items.map((w) => ({ kind: 'workflow', name: w.name })), ...tasks].map((t) => ({ ...t, id: `${t.kind} ${t.name}` }));
+    const [modules, workflows] = await Promise.all(['modules', 'workflows'].map((path) => client.all(path).catch(() => [])));
+    const tasks = modules.flatMap((m) => (m.tasks ?? []).map((t) => ({ kind: 'task', name: t.full_name ? t.name : `${m.name}.${t.name}`, schema: t.params })));
+    targets = [...workflows.map((w) => ({ kind: 'workflow', name: w.name })), ...tasks].map((t) => ({ ...t, id: `${t.kind} ${t.name}` }));
     if (what && !targets.some((t) => t.id === what)) targets = [...targets, { id: what, kind: what.split(' ')[0], name: what.slice(what.indexOf(' ') + 1) }];
   }
 

@@ -92,7 +92,7 @@
             <Menu label="Actions of the run" items={menu} />
           </div>
         </header>
-        <h1 class="t-{run.state === 'failed' ? 'failure' : run.state === 'success' ? 'success' : 'running'}">{said.text}</h1>
+        <h1 class="t-{run.state === 'failed' ? 'failure' : run.rejected ? 'retry' : run.state === 'success' ? 'success' : 'running'}">{said.text}</h1>
         {#if said.reason}<p class="reason">{said.reason}</p>{/if}
         {#each asked as t (t.task_id)}
           <div class="ask"><Answer request={t.approval} path="runs/{encodeURIComponent(id)}/tasks/{encodeURIComponent(t.node)}/answer" ondone={(verb) => answered(t, verb)} /></div>

@@ -30,7 +30,7 @@
   // Other pages count unfinished runs of any age.
   const anyAge = $derived(filter.state && !runEnded(filter.state) && !route.query.range && !route.query.since);
   $effect(() => {
-    const query = { ...(!anyAge && times.query), ...filter, top_level: parts ? undefined : true };
+    const query = { ...(!anyAge && times.query), ...filter, modules: true, top_level: parts ? undefined : true };
     route.namespace, client.token;
     if (route.id) return undefined;
     untrack(() => runs.show(query));
@@ -44,7 +44,7 @@
   const name = (r) => r.workflow ?? (r.calls?.length ? `${r.calls.slice(0, 2).join(', ')}${r.calls.length > 2 ? ', …' : ''}` : r.kind);
   // How a run came about: the kind of a canvas, or who started a workflow.
   const origin = (r) => (r.workflow ? ['backfill', 'manual'].find((t) => t === r.type) : r.kind);
-  const reason = (r) => (r.error ? `${r.failed_node ? `${r.failed_node}: ` : ''}${errorText(r.error)}` : '');
+  const reason = (r) => (r.error ? `${r.failed_node ? `${r.failed_node}: ` : ''}${errorText(r.error)}` : r.rejected ? `Rejected in ${r.rejected.join(', ')}` : '');
 </script>
 
 {#if route.id}

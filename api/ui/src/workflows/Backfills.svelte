@@ -12,16 +12,15 @@
   import State from '../base/State.svelte';
   import { inZone } from '../base/times.svelte.js';
   import { toasts } from '../base/toasts.svelte.js';
-  import { whole } from './whole.js';
 
   // The backfills of a workflow with their progress.
   let { workflow, scheduled, timezone } = $props();
 
-  const list = new Live((signal) => whole('backfills', {}, signal), { every: 5000, wakes: (s) => s.runs?.length });
+  const list = new Live((signal) => client.all('backfills', signal), { every: 5000, wakes: (s) => s.runs?.length });
   $effect(() => list.start());
   export const touch = () => list.refresh();
 
-  const own = $derived(list.data?.items.filter((b) => b.workflow === workflow));
+  const own = $derived(list.data?.filter((b) => b.workflow === workflow));
   const STATES = [['failed', 'failure'], ['success', 'success'], ['running', 'running'], ['queued', 'waiting'], ['cancelled', 'waiting']];
   const total = (b) => Math.max(1, STATES.reduce((sum, [s]) => sum + b.runs[s], 0));
   const text = (b) => STATES.filter(([s]) => b.runs[s]).map(([s]) => `${b.runs[s]} ${s === 'success' ? 'succeeded' : s}`).join(', ');

@@ -19,13 +19,12 @@
   import { Recent } from './recent.svelte.js';
   import RunBars from './RunBars.svelte';
   import StartRun from './StartRun.svelte';
-  import { whole } from './whole.js';
 
   const tag = $derived(route.query.tag);
-  const list = new Live((signal) => whole('workflows', { tag }, signal), { wakes: (s) => s.runs?.length });
+  const list = new Live((signal) => client.all('workflows', signal, { tag }), { wakes: (s) => s.runs?.length });
   $effect(() => list.start());
 
-  const modules = new Live((signal) => whole('modules', {}, signal), { every: 30_000 });
+  const modules = new Live((signal) => client.all('modules', signal), { every: 30_000 });
   $effect(() => modules.start());
 
   const recent = new Recent();
@@ -35,8 +34,8 @@
   });
 
   const search = $derived((route.query.name ?? '').toLowerCase());
-  const shown = $derived((list.data?.items ?? []).filter((w) => `${w.name} ${w.description ?? ''}`.toLowerCase().includes(search)));
-  const tags = $derived([...new Set([tag, ...(list.data?.items ?? []).flatMap((w) => w.tags ?? [])].filter(Boolean))].sort());
+  const shown = $derived((list.data ?? []).filter((w) => `${w.name} ${w.description ?? ''}`.toLowerCase().includes(search)));
+  const tags = $derived([...new Set([tag, ...(list.data ?? []).flatMap((w) => w.tags ?? [])].filter(Boolean))].sort());
   const set = (change) => route.go('workflows', '', change, true);
 
   $effect(() => {
@@ -60,8 +59,8 @@
     <a class="button" href={route.href('runs', '', { kind: 'workflow' })}>All runs</a>
     <button class="main" onclick={() => edit.ask()}><Plus />New workflow</button>
   {/snippet}
-  {#each modules.data?.items ?? [] as module (module.name)}<ImportErrors {module} />{/each}
-  {#if list.data?.items.length || tag}
+  {#each modules.data ?? [] as module (module.name)}<ImportErrors {module} />{/each}
+  {#if list.data?.length || tag}
     <form role="search" aria-label="Filter workflows" onsubmit={(e) => e.preventDefault()}>
       <input type="search" aria-label="Find workflows" placeholder="Find workflows" value={route.query.name ?? ''} oninput={(e) => set({ name: e.target.value })} spellcheck="false" autocomplete="off" />
       {#each tags as t (t)}
