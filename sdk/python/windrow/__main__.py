@@ -67,12 +67,14 @@ def _run(name: str, arguments: dict[str, Any], **settings: Any) -> int:
         return 2
     urls = _from_environment("connection")
     http = {host: functools.partial(_forward, host, url) for host, url in urls.items() if re.match("https?:", url)}
-    for line in _advice(tasks[name].capabilities, settings.get("connections", {})):
+    advice = list(_advice(tasks[name].capabilities, settings.get("connections", {})))
+    for line in advice:
         print(line, file=sys.stderr)
     node = testing.Node(echo=sys.stderr, http=http, secrets=_from_environment("secret"), **settings)
     outcome = node._run(tasks[name], arguments)
     if outcome.error:
-        print(outcome.error, file=sys.stderr)
+        missing = [line for line in advice if ": set " in line]  # again, because a long traceback hides them
+        print(outcome.error, *missing, sep="\n", file=sys.stderr)
         return 1
     print(json.dumps(outcome.result, ensure_ascii=False))
     return 0
