@@ -122,7 +122,7 @@
     align-items: center;
     gap: var(--gap-3);
     min-height: 38px;
-    padding: 0 10px;
+    padding: 6px 10px;
     border-radius: var(--round);
     cursor: pointer;
   }

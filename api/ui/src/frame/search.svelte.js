@@ -1,7 +1,7 @@
 import { client } from '../base/client.svelte.js';
 import { brief, callText, errorText } from '../base/format.js';
 import { route } from '../base/route.svelte.js';
-import { shownState } from '../base/states.js';
+import { handled, shownState } from '../base/states.js';
 import { PLACES } from '../places.js';
 
 // Number of tasks among the results.
@@ -54,7 +54,7 @@ const quiet = (request) => request.catch(() => []);
 
 const list = (path, kind, section) => quiet(client.all(path).then((items) => items.map((i) => ({ kind, text: i.name, href: route.href(section, i.name) }))));
 
-const taskResult = (t) => ({ kind: 'Task', text: callText(t), detail: t.error ? errorText(t.error) : brief(t.id), state: shownState(t), href: route.href('tasks', t.id) });
+const taskResult = (t) => ({ kind: 'Task', text: callText(t), detail: t.error ? handled(t) + errorText(t.error) : brief(t.id), state: shownState(t), href: route.href('tasks', t.id) });
 const runResult = (r) => ({ kind: 'Run', text: r.workflow || r.kind, detail: brief(r.id), state: r.state, href: route.href('runs', r.id) });
 
 // The last result leads to the whole list, unless the first page is known to have all matches.

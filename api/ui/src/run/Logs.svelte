@@ -89,6 +89,7 @@
   {#each matches.slice(0, want) as t (t.id)}
     <h2>
       {#if t.state}<State state={t.state} />{/if}
+      {#if t.retried}<span class="tag">retried or marked</span>{/if}
       <a class="quiet cut" href={route.href('tasks', t.id)}>{t.name}{#if t.call}<span>{t.call}</span>{/if}</a>
     </h2>
     {#if t.text}

@@ -2,7 +2,7 @@
 // runs, and the tasks that a retry has replaced.
 import { brief, count, errorText } from '../base/format.js';
 import { KEPT, shortened } from '../base/loglines.js';
-import { ended, label, runEnded, shownState } from '../base/states.js';
+import { ended, label, retried, runEnded, shownState } from '../base/states.js';
 
 const ABREAST = 4; // requests
 const PAGE = 1000;
@@ -113,7 +113,7 @@ export class RunLogs {
       const error = task.error && (task.error.trace || errorText(task.error));
       const text = [written.trimEnd(), error && !written.includes(error.trim()) && error].filter(Boolean).join('\n');
       const gap = task.attempt > KEPT ? `only the last ${KEPT} attempts are kept.` : shortened(written) && 'the log is over the size limit, so a part can be missing.';
-      const log = { state: shownState(task), call: task.arguments, text, gap };
+      const log = { state: shownState(task), retried: retried(task), call: task.arguments, text, gap };
       if (ended(task.state)) this.#known.set(id, log);
       return log;
     } catch (f) {

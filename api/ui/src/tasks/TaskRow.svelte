@@ -3,7 +3,7 @@
   import { callText, errorText, many, span } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
   import State from '../base/State.svelte';
-  import { ended, retried, running, shownState } from '../base/states.js';
+  import { ended, handled, retried, running, shownState } from '../base/states.js';
   import Time from '../base/Time.svelte';
   import { times } from '../base/times.svelte.js';
   import { waitText } from './waits.js';
@@ -12,7 +12,7 @@
   let { task, index, height, focused, selected, narrow, onopen, onpick } = $props();
 
   const reason = $derived.by(() => {
-    if (task.error) return `${retried(task) ? (task.run_id ? 'Retried or marked · ' : 'Retried · ') : task.dismissed ? 'Dismissed · ' : ''}${errorText(task.error)}`;
+    if (task.error) return handled(task) + errorText(task.error);
     if (running(task.state)) return task.started_at && task.worker ? `Since ${times.at(task.started_at)} on ${task.worker}` : '';
     return ended(task.state) ? '' : waitText(task);
   });
