@@ -99,6 +99,7 @@ type Filter struct {
 	Namespace    string
 	States       []State
 	Task         string // see Spec.IsNamed
+	Version      uint32 // of the module
 	Queue        string
 	Worker       string            // worker of the last assignment
 	Since, Until int64             // bounds of CreatedAt, [Since, Until)

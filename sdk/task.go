@@ -94,11 +94,12 @@ func (c *Client) task(ctx context.Context, id string, wait time.Duration) (*Task
 
 // TaskFilter selects tasks for [Client.Tasks]. Zero fields match every task.
 type TaskFilter struct {
-	States []string
-	Task   string // "MODULE.TASK", or "MODULE." for all tasks of a module
-	Queue  string
-	Worker string            // id of the node that runs the task or ran it last
-	Labels map[string]string // labels that the task must all have
+	States  []string
+	Task    string // "MODULE.TASK", or "MODULE." for all tasks of a module
+	Version uint32 // of the module
+	Queue   string
+	Worker  string            // id of the node that runs the task or ran it last
+	Labels  map[string]string // labels that the task must all have
 	// Search is a part of the task's name, its arguments, a label or the error, or the beginning of an id.
 	Search       string
 	Since, Until time.Time // range of submission times; Until is exclusive
@@ -111,6 +112,9 @@ func (f *TaskFilter) query() url.Values {
 	q := nonEmpty(map[string]string{"state": strings.Join(f.States, ","), "task": f.Task, "queue": f.Queue, "worker": f.Worker, "q": f.Search})
 	for name, value := range f.Labels {
 		q.Add("label", name+"="+value)
+	}
+	if f.Version > 0 {
+		q.Set("version", strconv.FormatUint(uint64(f.Version), 10))
 	}
 	if !f.Since.IsZero() {
 		q.Set("since", Time{Time: f.Since}.String())

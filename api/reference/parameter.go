@@ -92,6 +92,7 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		"commit_author":   named("query", "commit_author", "The author of that commit. Only its first 200 bytes are kept.", &openapi.Schema{Type: "string"}),
 		"commit_subject":  named("query", "commit_subject", "The first line of its message. Only its first 200 bytes are kept.", &openapi.Schema{Type: "string"}),
 		"commit_modified": named("query", "commit_modified", "The module contains changes that are not in that commit.", flag),
+		"task_version":    named("query", "version", "Only tasks with this version of their module.", whole(1, 1<<31-1, nil)),
 		"version":         named("query", "version", "The version; the newest if not given.", whole(1, 1<<31-1, nil)),
 		"follow":          named("query", "follow", "Keep the response open and stream new text.", flag),
 		"attempt":         named("query", "attempt", "Only the log of this attempt.", whole(1, 1<<31-1, nil)),

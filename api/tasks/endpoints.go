@@ -62,7 +62,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Replies: endpoint.Replies(200, "The number of deleted tasks.", endpoint.Of[wire.Deleted]())},
 		{Method: "GET", Path: "/v1/tasks", Do: h.listTasks, Tag: "tasks", Needs: auth.Read, Summary: "List tasks, newest first",
 			Traits: endpoint.Reads | endpoint.Namespaced | endpoint.Paged,
-			Query: append([]string{"state", "task", "queue", "worker", "label", "q", "error", "cause", "open", "min_duration", "since", "until"},
+			Query: append([]string{"state", "task", "task_version", "queue", "worker", "label", "q", "error", "cause", "open", "min_duration", "since", "until"},
 				endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "A page of tasks.", endpoint.Of[wire.List[wire.Task]]())},
 		{Method: "GET", Path: "/v1/tasks/:id", Do: h.getTask, Tag: "tasks", Needs: auth.Read, Summary: "Get a task",

@@ -18,6 +18,9 @@ func (h *Handlers) listTasks(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
+	if f.Version, err = req.Version(); err != nil {
+		return err
+	}
 	// The names of positional arguments are not stored with a task. A name alone would find only some calls, so names need "=".
 	named := strings.Contains(f.Text, "=")
 	f.Arguments = func(s *queue.Spec, p *queue.Payload) string {

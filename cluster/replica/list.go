@@ -195,7 +195,7 @@ func (l *lister) matches(v *queue.View) bool {
 
 // takesSpec reports whether tasks with a spec can match a filter.
 func takesSpec(f *queue.Filter, s *queue.Spec) bool {
-	if s.Namespace != f.Namespace || f.Queue != "" && s.Queue != f.Queue {
+	if s.Namespace != f.Namespace || f.Queue != "" && s.Queue != f.Queue || f.Version != 0 && s.Version != f.Version {
 		return false
 	}
 	return f.Task == "" || s.IsNamed(f.Task)

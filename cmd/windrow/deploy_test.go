@@ -203,7 +203,10 @@ func TestRollback_namesCommandsThatListWorkWithItsCode(t *testing.T) {
 		}
 	}
 	for id, version := range code {
-		listed.says(t, version+id)
+		want := version == " shop@2 " || strings.HasSuffix(id, "00000000") // runs of all versions are listed
+		if strings.Contains(listed.stderr, version+id) != want {
+			t.Errorf("%s%s: want listed = %t in\n%s", version, id, want, listed.stderr)
+		}
 	}
 	s.do("run show "+run, "version 1 of its definition", " shop@2\n")
 	s.do("run retry " + run + " --all")
@@ -384,6 +387,27 @@ func TestRunLogs_includeAllIterationsAndReplacedTasks(t *testing.T) {
 	for step, want := range map[string]int{"one": 2, "each": 3, "again": 3} {
 		if got := strings.Count(logs, "==> "+step); got != want {
 			t.Errorf("%s has %d logs, want %d:\n%s", step, got, want, logs)
+		}
+	}
+}
+
+func TestStatus_doesNotCountDirectCallsForAWorkflow(t *testing.T) {
+	s := newShop(t)
+	s.push("bad", `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"step":{"task":".pay","input":0}}}]`)
+	s.failedTask()
+	s.do("run show --wait 1m " + s.do("workflow run bill"))
+	s.do("status", "2  shop.pay")
+}
+
+func TestTaskList_selectsAVersion(t *testing.T) {
+	s := newShop(t)
+	s.push("bad", `"tasks":[{"name":"pay"}]`)
+	s.failedTask()
+	s.push("good", `"tasks":[{"name":"pay"}]`)
+	s.do("task wait " + s.do("task submit shop.pay --input 0"))
+	for flags, want := range map[string]int{"1": 1, "2": 1, "3": 0, "2 --search pay": 1, "1 --state failed": 1, "2 --state failed": 0} {
+		if list := s.do("task list --task shop --version " + flags); strings.Count(list, "shop@") != want {
+			t.Errorf("--version %s, want %d tasks:\n%s", flags, want, list)
 		}
 	}
 }

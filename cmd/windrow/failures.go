@@ -22,9 +22,9 @@ func (a *app) failureRow(g wire.FailureGroup) []string {
 		g.Cause, errorLine(g.Error)}
 }
 
-// failedWork names the node of a workflow, or the task.
+// failedWork names the task. It names a step only if that is all that has failed: a group can have the tasks of several workflows, and of none.
 func failedWork(g *wire.FailureGroup) string {
-	if g.Node != "" {
+	if g.Node != "" && g.Count == 1 {
 		return g.Workflow + "/" + g.Node
 	}
 	return cmp.Or(g.Task, g.Workflow)
@@ -34,7 +34,7 @@ func failedWork(g *wire.FailureGroup) string {
 const groupErrors = "error"
 
 // ungrouped lists the flags of task list that do not apply to groups.
-var ungrouped = []string{"state", "queue", "worker", "label", "until", "search"}
+var ungrouped = []string{"state", "queue", "worker", "label", "until", "search", "version"}
 
 // listCauses lists failed tasks by cause, for task list --group-by error.
 func (a *app) listCauses(cmd *cobra.Command, filter *windrow.TaskFilter, limit int) error {

@@ -67,6 +67,8 @@ func nodeReason(r *windrow.CanvasRun, n *windrow.RunTask) string {
 	switch {
 	case n.Error != nil:
 		return byNodeName(r, errorLine(n.Error))
+	case n.AnsweredBy != "":
+		return n.AnsweredBy + " answered " + short(string(n.Result), longest)
 	case len(n.Upstream) > 0:
 		return "waits for " + strings.Join(n.Upstream, ", ")
 	case n.Sensor != nil:

@@ -38,7 +38,7 @@ request never has its effect twice.
 ## Output
 
 Tables are for people, and can get new columns. On a terminal, they fit its width: long
-texts are cut, and the least useful columns are omitted. To see everything, pipe the output
+texts are cut, and the least useful columns are omitted. To see more, pipe the output
 to another program, such as ` + "`less -S`" + `. States have colours, unless the environment
 variable ` + "`NO_COLOR`" + ` is set.
 

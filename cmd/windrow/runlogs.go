@@ -103,7 +103,7 @@ func (l runLogs) printTask(ctx context.Context, step, id string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(l.out, l.screen.paint(bold, clean(fmt.Sprintf("==> %s: %s, %s", step, callText(t), stateName(t.State)))))
+	fmt.Fprintln(l.out, l.screen.paint(bold, clean(fmt.Sprintf("==> %s: %s, %s", step, callText(t, screen{}), stateName(t.State)))))
 	log, err := l.client.Logs(ctx, id, windrow.LogOptions{})
 	if err != nil {
 		return err

@@ -55,7 +55,7 @@ func (a *app) runFields(f *fields, r *windrow.CanvasRun) {
 	}
 	f.add("Code", strings.Join(r.Modules, ", "))
 	if r.Workflow != "" && wire.RunFinal(r.State) && r.TaskCount > wire.MaxRunTasks {
-		f.add("Code", "version of each task: windrow task list --state success,failed")
+		f.add("Code", "version of each task: windrow task list")
 	}
 	f.add("State", runState(r))
 	f.add("Rejected in", strings.Join(r.Rejected, ", "))

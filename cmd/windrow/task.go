@@ -80,6 +80,7 @@ func (a *app) taskFields(f *fields, t *wire.Task) {
 	f.add("Progress", progressText(t.Progress))
 	f.add("Attempt", attemptText(t))
 	f.add("Worker", t.Worker)
+	f.add("Answered by", t.AnsweredBy)
 	f.add("Trace ID", t.TraceID)
 	for _, k := range [][2]string{{"Pool", t.Pool}, {"Unique key", t.UniqueKey}, {"Concurrency key", t.ConcurrencyKey},
 		{"Fairness key", t.FairnessKey}, {"Run", t.RunID}, {"Retry of", t.RetryOf}, {"Retried as", t.RetriedAs}} {

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,7 +22,7 @@ func taskListCommand(a *app) *cobra.Command {
 		Long:  "List tasks, newest first. A search does not read logs, redacted values, or the arguments\nof a call that has more than 64 KiB.",
 		Example: `  windrow task list --state failed --since 1h
   windrow task list --search 'customer_id=4711 day=2027-01-31'
-  windrow task list --task sums. --queue default
+  windrow task list --task sums --version 3
   windrow task list --group-by error --since 24h
   windrow task list --limit 0 -o json`,
 		Args: want(0, 0),
@@ -39,19 +38,17 @@ func taskListCommand(a *app) *cobra.Command {
 			if p.err != nil {
 				return p.err
 			}
+			if name, version, found := strings.Cut(filter.Task, "@"); found {
+				return usagef("use --task %s --version %s", name, version)
+			}
 			filter.Task = fullTaskName(cmd.Context(), c, filter.Task)
 			noteUnknown(cmd.Context(), a, c, "queue", filter.Queue, queueNames)
 			noteUnknown(cmd.Context(), a, c, "task", filter.Task, callNames)
 			if groupBy != "" {
 				return a.listCauses(cmd, &filter, limit)
 			}
-			t := newTable("TASK", "STATE", "?QUEUE", "?>ATTEMPT", "CREATED", "?>TOOK", "ID", "REASON")
-			row, code := a.taskRow, func(v wire.Task) string { return strings.TrimSuffix(fmt.Sprintf("%s@%d", v.Module, v.Version), "@0") }
-			if slices.Contains(filter.States, "pending") || slices.Contains(filter.States, "success") { // needed after a rollback
-				t.heads = slices.Insert(t.heads, 6, "CODE")
-				row = func(v wire.Task) []string { return slices.Insert(a.taskRow(v), 6, code(v)) }
-			}
-			err := showList(a, c.Tasks(cmd.Context(), filter), limit, t, row)
+			t := newTable("TASK", "STATE", "?QUEUE", "?>ATTEMPT", "CREATED", "?>TOOK", "?CODE", "ID", "REASON")
+			err := showList(a, c.Tasks(cmd.Context(), filter), limit, t, a.taskRow)
 			if i := strings.LastIndex(filter.Search, "="); i >= 0 && err == nil && len(t.rows) == 0 && !a.json() {
 				a.remark("NAME=VALUE finds only whole names and values. To find any part: --search %q", strings.TrimSpace(filter.Search[i+1:]))
 			} else if filter.Search != "" && err == nil && len(t.rows) == 0 && !a.json() {
@@ -63,6 +60,7 @@ func taskListCommand(a *app) *cobra.Command {
 	f := cmd.Flags()
 	f.StringSliceVar(&filter.States, "state", nil, "only these `STATES`; separate several with commas")
 	f.StringVar(&filter.Task, "task", "", "only this `TASK`, or MODULE for all of a module's tasks")
+	f.Uint32Var(&filter.Version, "version", 0, "only tasks with version `N` of their module")
 	f.StringVar(&filter.Queue, "queue", "", "only this `QUEUE`")
 	f.StringVar(&filter.Worker, "worker", "", "only tasks whose last attempt was on this `NODE`")
 	f.StringToStringVar(&filter.Labels, "label", nil, "only tasks with this label, `NAME=VALUE`; repeatable")
@@ -83,13 +81,16 @@ func taskListCommand(a *app) *cobra.Command {
 var taskStates = []string{wire.StatePending, wire.StateReceived, wire.StateStarted, wire.StateRetry, wire.StateSuccess,
 	wire.StateFailure, wire.StateRevoked, wire.StateSkipped, wire.StateUpstreamFailed, wire.StateDeferred, wire.StateRemoved}
 
-// maxCallText limits the arguments in a row, so that they leave room for the other columns.
+// maxCallText limits the arguments in a row on a terminal, so that they leave room for the other columns.
 const maxCallText = 60
 
 // callText returns the name of a task with its arguments.
-func callText(t *wire.Task) string {
+func callText(t *wire.Task, s screen) string {
 	if t.Shadow != "" || t.Arguments == "" {
 		return cmp.Or(t.Shadow, t.Task)
+	}
+	if !s.terminal {
+		return t.Task + "(" + t.Arguments + ")"
 	}
 	return t.Task + "(" + short(t.Arguments, maxCallText) + ")"
 }
@@ -99,5 +100,6 @@ func (a *app) taskRow(t wire.Task) []string {
 	if t.Dead {
 		state += " (dead)"
 	}
-	return []string{callText(&t), state, t.Queue, fmt.Sprint(t.Attempt), ago(a.now(), t.CreatedAt.Time), took(&t), a.id(t.ID), a.reason(&t)}
+	code := strings.TrimSuffix(fmt.Sprintf("%s@%d", t.Module, t.Version), "@0")
+	return []string{callText(&t, a.screen), state, t.Queue, fmt.Sprint(t.Attempt), ago(a.now(), t.CreatedAt.Time), took(&t), code, a.id(t.ID), a.reason(&t)}
 }

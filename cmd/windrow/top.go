@@ -134,7 +134,7 @@ func (l *load) picture(s screen) string {
 		if s.terminal {
 			id = wire.ShortID(id)
 		}
-		failures.row(callText(&t), ago(now, t.FinishedAt.Time), id, errorLine(t.Error))
+		failures.row(callText(&t, s), ago(now, t.FinishedAt.Time), id, errorLine(t.Error))
 	}
 	if s.terminal {
 		_, rows := s.size()
