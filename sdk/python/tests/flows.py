@@ -147,6 +147,16 @@ def texts(n: int = -1234, small: float = 1e-5, large: float = 1e16):
 
 
 @workflow
+def floats(x: float, some: float | None, either: int | float, none: float | None = None):
+    same([f"{x} {x * 2} {some} {either} {none} {same(x)}", x == 3, some > 2, none == 1])
+
+
+@workflow
+def whole_floats():
+    floats(3, 3, 3)
+
+
+@workflow
 def overflow(n: int = 2**70 + 1):
     same(n + 1)
 

@@ -169,3 +169,17 @@ class Forms(unittest.TestCase):
         form = workflows.pop("terms").describe()["tasks"]["approve"]["approve"]["form"]
         self.assertIs(form["additionalProperties"], False)
         self.assertEqual([name for name, field in form["properties"].items() if "default" in field], ["percent"])
+
+
+class Subclasses(unittest.TestCase):
+    def test_a_subclass_is_refused(self):
+        base = pydantic.create_model("Fee", cents=(int, 1))
+        taxed = pydantic.create_model("TaxedFee", __base__=base, tax=(int, 19))
+        outer = pydantic.create_model("Fees", fees=(list[base], []))
+
+        def function(x: outer) -> base: ...
+
+        task = Task(function, {})
+        self.assertRaisesRegex(ValueError, r"x\.fees\[0\]: TaxedFee would", task.s, outer(fees=[taxed()]))
+        self.assertRaisesRegex(TypeError, r"Fee \| TaxedFee", task.read, {"cents": 1, "tax": 7})
+        self.assertEqual(_types.of(base | taxed).load({"cents": 1, "tax": 7}), taxed(tax=7))

@@ -37,7 +37,7 @@ def run(envelope: bytes, task: Task[Any, Any] | None = None) -> int:
         finally:
             _soft_limit.stop()
         if result is not None and not _wait.function.deferral:
-            _host.call(_host.OUTPUT, _json.encode(result))
+            _host.call(_host.OUTPUT, task.signature.encode_result(result))
     except BaseException as e:  # also SystemExit
         if not _wait.function.deferral:
             return _failure.report(e, task)

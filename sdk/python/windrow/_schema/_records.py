@@ -40,6 +40,29 @@ def has_members(kind: Any) -> bool:
     return dataclasses.is_dataclass(kind) or typing.is_typeddict(kind) or is_named_tuple(kind) or hasattr(kind, "__attrs_attrs__")
 
 
+def is_subclass(given: Any, kind: Any) -> bool:
+    """Reports whether a class extends another one with fields. Page[int] of pydantic does not extend Page."""
+    given = getattr(given, "__pydantic_generic_metadata__", {}).get("origin") or given
+    return kind in getattr(given, "__mro__", ())[1:] and (has_members(kind) or hasattr(kind, "model_fields"))
+
+
+def narrowed(given: type, kind: type) -> Invalid:
+    return Invalid(f"{given.__name__} would arrive as its base class: write {kind.__name__} | {given.__name__} in the type hint")
+
+
+def refuse_subclasses(kind: Any, names: set[str], parent: Any = None) -> None:
+    """Refuses the fields of an object if they are those of a subclass, which has more than its base class."""
+    for other in (parent or kind).__subclasses__():
+        if _names(kind) < names == _names(other):
+            raise narrowed(other, kind)
+        refuse_subclasses(kind, names, other)
+
+
+def _names(kind: Any) -> set[str]:
+    fields = {**getattr(kind, "model_fields", {}), **getattr(kind, "model_computed_fields", {})}
+    return {field.alias or name for name, field in fields.items()} or set(_json._fields(kind))
+
+
 def members(hint: Any) -> list[Member]:
     """Returns the fields of such a class, for a hint such as Order or Page[int]."""
     kind = typing.get_origin(hint) or hint
@@ -143,8 +166,11 @@ def pydantic(hint: Any) -> tuple[dict[str, Any], _scalars.Load]:
     """Uses the schema and the validation of pydantic 2, for its models and all other types that it knows."""
     adapter = sys.modules["pydantic"].TypeAdapter(hint)
     names = {"by_name": True} if "by_name" in inspect.signature(adapter.validate_python).parameters else {}  # since pydantic 2.11
+    ignores = isinstance(hint, type) and getattr(hint, "model_config", {}).get("extra") != "allow"
 
     def validate(value: Any) -> Any:
+        if ignores and type(value) is dict:
+            refuse_subclasses(hint, set(value))
         try:
             return adapter.validate_python(value, **names)
         except ValueError as e:  # strict types accept text as a date in JSON, but not in Python

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
-from .._errors import DefinitionError, InvalidArguments
-from . import _json, _records, _scalars, _types
+from .._errors import DefinitionError, InvalidArguments, InvalidResult
+from . import _exact, _json, _records, _scalars, _types
 from ._scalars import Invalid
 from ._types import Slot
 
@@ -25,6 +25,7 @@ class Signature:
         self.rest: _types.Type | None = None  # of *args
         self.extra: _types.Type | None = None  # of **kwargs
         hints = _records.hints(function)
+        self.checks = {"return": _exact.of(hints.get("return"))}  # by parameter, with * and ** for the others
         for name, p in inspect.signature(function).parameters.items():
             if name == "self":
                 raise DefinitionError(
@@ -37,6 +38,7 @@ class Signature:
                 p.default is p.empty,
                 _records.NO_DEFAULT if p.default is p.empty else p.default,
             )
+            self.checks["*" if p.kind is p.VAR_POSITIONAL else "**" if p.kind is p.VAR_KEYWORD else name] = _exact.of(hints.get(name))
             if p.kind is p.VAR_POSITIONAL:
                 self.rest = slot.type
             elif p.kind is p.VAR_KEYWORD:
@@ -90,6 +92,25 @@ class Signature:
     def single(self) -> bool:
         """Reports whether one positional argument is enough."""
         return self.positional > 0 and self.min_args <= 1
+
+    def check(self, args: Sequence[Any], kwargs: dict[str, Any]) -> None:
+        """Raises InvalidArguments if an argument would arrive with another class."""
+        chained = any(slot.required and slot.name not in kwargs for slot in self.slots[len(args) : self.positional])  # a result comes first
+        names = [slot.name for slot in self.slots[chained : self.positional]] + ["*"] * len(args)
+        try:
+            for name, value in (*zip(names, args), *kwargs.items()):
+                _types.part(self.checks.get(name, self.checks.get("**")), value, name)
+        except Invalid as e:
+            raise InvalidArguments(str(e)) from None
+
+    def encode_result(self, result: Any) -> bytes:
+        """Returns the JSON of a result. It raises InvalidResult, also if the result would arrive with another class."""
+        encoded = _json.encode(result)
+        try:
+            _types.part(self.checks["return"], result, "result")
+        except Invalid as e:
+            raise InvalidResult(str(e)) from None
+        return encoded
 
     def bind(self, call: dict[str, Any]) -> tuple[list[Any], dict[str, Any]]:
         """Returns the arguments for the function. It raises InvalidArguments."""

@@ -317,7 +317,7 @@ def _from_members(hint: Any) -> tuple[dict[str, Any], Load | None]:
             with contextlib.suppress(DefinitionError):  # without a JSON form, nobody can pass it
                 late.append(slot(field.name, typing.Optional[_records._field_hints(hint)[field.name]], False))
     build = _with_late_fields(kind, late) if late else dict if typing.is_typeddict(kind) else kind
-    return object_schema(slots + late), _loader(slots + late, build)
+    return object_schema(slots + late), _loader(slots + late, build, kind)
 
 
 def _with_late_fields(kind: Any, late: list[Slot]) -> Any:
@@ -357,7 +357,7 @@ def object_schema(slots: list[Slot]) -> dict[str, Any]:
     return schema
 
 
-def _loader(slots: list[Slot], build: Any) -> Load:
+def _loader(slots: list[Slot], build: Any, kind: type) -> Load:
     """Returns a converter of objects. It passes the fields to build as named arguments."""
     parts = [(s.name, s.type.load, s.required) for s in slots]
     names = {s.name for s in slots}
@@ -377,8 +377,10 @@ def _loader(slots: list[Slot], build: Any) -> Load:
                     raise e.inside("." + name) from None
             elif required:
                 raise Invalid("is required", "." + name)
-        if _scalars.strict and len(fields) != len(value):
-            raise Invalid("is not a known field", "." + next(name for name in value if name not in names))
-        return fields if build is dict else _records.built(build, fields)
+        if len(fields) != len(value):
+            _records.refuse_subclasses(kind, set(value))
+            if _scalars.strict:
+                raise Invalid("is not a known field", "." + next(name for name in value if name not in names))
+        return value | fields if build is dict else _records.built(build, fields)
 
     return load

@@ -132,6 +132,17 @@ def lost(given: Any, wanted: Any) -> str:
     return kind.__name__ if differs and wanted is None else ""
 
 
+def narrowed(given: Any, wanted: Any) -> str:
+    """Returns an error if the hint of a parameter has only a base class of a class in the hint of its value, or ""."""
+    kinds = classes(wanted)
+    return next((str(_records.narrowed(a, b)) for a in classes(given) for b in kinds if a not in kinds and _records.is_subclass(a, b)), "")
+
+
+def classes(hint: Any) -> list[Any]:
+    """Returns all classes that a hint names."""
+    return [typing.get_origin(hint) or hint, *(kind for arg in typing.get_args(hint) for kind in classes(arg))]
+
+
 def result(node: dict[str, Any]) -> Any:
     """Returns the hint of a step's result."""
     if "map" in node:

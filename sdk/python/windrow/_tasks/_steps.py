@@ -8,7 +8,7 @@ import json
 import re
 import sys
 from collections.abc import Callable, Iterable
-from types import FrameType
+from types import FrameType, GenericAlias
 from typing import Any, Protocol
 
 from .. import _traceback
@@ -299,7 +299,7 @@ def _check(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> None:
                 if _kinds.of(hints.get(slot.name)) is datetime.date and _kinds.of(passed._hint) in (datetime.datetime, _kinds.Timestamp):
                     raise TypeError(f'{slot.name} needs a date, not a time: add .astimezone("{building().timezone}").date()')
                 if {f"kwargs.{slot.name}", f"input.{slot.name}", f"args.{i}", "args", "kwargs"} & set(redacted):
-                    building().shown.update(re.findall(r"^params\.(\w+)", passed._code))
+                    building().shown.update(re.findall(r"^(?:dyn\()*params\.(\w+)", passed._code))
             if slot.name in given and is_constant(value := template(given[slot.name])):
                 with _records.unknown_fields_refused(True):
                     _types.part(slot.type.load, _values.constant(value), slot.name)
@@ -314,12 +314,18 @@ def check_hints(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> N
         passed = args[i] if i < min(len(args), task.signature.positional) else kwargs.get(slot.name)
         if lost := _kinds.lost(passed._hint if isinstance(passed, Value) else type(passed), hints.get(slot.name)):
             raise DefinitionError(f"task {task.name} would receive each {lost} as JSON, such as a text: give {slot.name} a full type hint, or Any")
+        if isinstance(passed, Value) and (error := _kinds.narrowed(passed._hint, hints.get(slot.name))):
+            raise DefinitionError(f"task {task.name}: {slot.name}: {error}")
 
 
 def check_items(task: _Task, items: Any) -> None:
     """Checks that the items of a map keep their type."""
     if isinstance(items, Value) and _kinds.of(items._hint) is list or isinstance(items, list) and items:
         check_hints(task, (items[0],), {})
+    elif isinstance(items, Value) and _kinds.of(items._hint) is dict:
+        check_hints(task, (Value("item", hint=GenericAlias(tuple, (str, _kinds.part(items._hint, None)))),), {})
+    for item in items if isinstance(items, (list, tuple)) else ():
+        task.signature.check((item,), {})
 
 
 def each(name: str, do: dict[str, Any], over: Any, mode: str | None, max_parallel: int | None, hint: Any = None) -> Step:

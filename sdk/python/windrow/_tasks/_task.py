@@ -105,10 +105,12 @@ class Task(Explained, Generic[P, R]):
         """Returns a signature: a call for a canvas. In a chain, the result of the previous task comes before its arguments."""
         if _values.builder is not None:
             _steps.check_hints(self, args, kwargs)
+        self.signature.check(args, kwargs)
         return _canvas.signature(self.full_name, args, kwargs, self.read)
 
     def si(self, *args: P.args, **kwargs: P.kwargs) -> Canvas:
         """Returns an immutable signature, which does not receive the result of the previous task."""
+        self.signature.check(args, kwargs)
         return _canvas.signature(self.full_name, args, kwargs, self.read, immutable=True)
 
     @overload
@@ -141,15 +143,21 @@ class Task(Explained, Generic[P, R]):
             return _steps.each(self.name, _canvas.signature(self.full_name, [_values.Value("item")], {}, self.read).form, items, None, max_parallel)
         if max_parallel is not None:
             raise TypeError("max_parallel is for workflows: give the task a concurrency_key, or use a pool")
-        return _canvas.mapped("map", self.s(), items)
+        return _canvas.mapped("map", self.s(), (row[0] for row in self._checked(zip(items))))
 
     def starmap(self, items: Iterable[Iterable[Any]]) -> Canvas:
         """Returns a canvas that runs the task for each item, which is a list of arguments."""
-        return _canvas.mapped("starmap", self.s(), items)
+        return _canvas.mapped("starmap", self.s(), self._checked(items))
 
     def chunks(self, items: Iterable[Iterable[Any]], size: int) -> Canvas:
         """Like starmap, with the results in lists of this size."""
-        return _canvas.mapped("chunks", self.s(), items, size=size)
+        return _canvas.mapped("chunks", self.s(), self._checked(items), size=size)
+
+    def _checked(self, rows: Iterable[Any]) -> Iterable[Any]:
+        for row in rows:
+            if isinstance(row, (list, tuple)):
+                self.signature.check(row, {})
+            yield row
 
     def retries(self, error: BaseException) -> bool | None:
         """Reports whether an exception is retried, or None if the names in the retry policy decide."""

@@ -113,6 +113,8 @@ class Workflow(Explained):
 
     def _named(self, args: tuple[Any, ...], params: dict[str, Any]) -> dict[str, Any]:
         """Returns all parameters by name. Python checks them if this module has the function."""
+        if self.function:
+            _signature.of(self.function, self.name, "workflow").check(args, params)
         if not args:
             return params
         if self.function is None:
@@ -151,7 +153,7 @@ class Workflow(Explained):
         parent, self._result = _values.builder, self._result or Any  # a workflow can run itself
         _values.builder = builder = _steps.Builder(self.timezone)
         try:
-            params = {name: Value("params" + _values.member(name), hint=hint) for name, hint in hints.items()}
+            params = {name: _parameter(name, hint) for name, hint in hints.items()}
             _guard.check_defaults(self.function)
             returned = _guard.guarded(self.function)(**params)
             builder.keep_own_options(self.fields.get("defaults", {}))
@@ -170,6 +172,14 @@ class Workflow(Explained):
         if not builder.steps:
             raise DefinitionError(f"workflow {self.name} has no steps: call a task in its function")
         return {name: value for name, value in definition.items() if value not in (None, {})}
+
+
+def _parameter(name: str, hint: Any) -> Value:
+    """Returns the value of a parameter. As in a task, a float that is given as 3 is 3.0."""
+    code = "params" + _values.member(name)
+    if _kinds.of(hint) is float and int not in _kinds.classes(hint):
+        code = f"dyn(dyn({code}) == null ? dyn(null) : dyn({code} * 1.0))" if _kinds.is_optional(hint) else f"dyn({code} * 1.0)"
+    return Value(code, hint=hint)
 
 
 def _hint_of(default: Any) -> Any:

@@ -182,6 +182,7 @@ class Node(Explained):
             if not any(p.kind is p.VAR_KEYWORD for p in own.values()):
                 raise TypeError(f"{task!r} has no parameter {name}: use testing.Node({name}=…).run(…)")
         if not isinstance(task, Workflow):
+            _find(task).signature.check(args, kwargs)
             return self._run(_find(task), {"args": args, "kwargs": kwargs})
         if self.steps and (unknown := self.steps.keys() - (names := _workflow.step_names(task))):
             raise LookupError(f"{task!r} has no step {min(unknown)}: its steps are {', '.join(sorted(names))}")
