@@ -76,6 +76,9 @@ Both times are included. With --dry-run, only list those ticks.`,
 			if b.DryRun {
 				return a.show(made, func(f *fields) { a.backfillFields(f, made, zoneOf(cmd.Context(), c, made.Workflow)) })
 			}
+			if !a.json() {
+				defer a.remark("To see its progress: windrow backfill show %s", made.ID)
+			}
 			return a.say(made, "%s", made.ID)
 		}),
 	}

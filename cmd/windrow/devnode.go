@@ -88,7 +88,8 @@ func startNode(ctx context.Context, a *app, address netip.AddrPort) (stop func()
 		case <-tick.C:
 		case <-ended:
 			stop()
-			return nil, usagef("the node has not started: fix the error above, or choose another port with --server http://127.0.0.1:PORT")
+			return nil, usagef("the node has not started: fix the error above, or choose " +
+				"other ports with --server http://127.0.0.1:PORT and WINDROW_RAFT_ADDR")
 		case <-ctx.Done():
 			stop()
 			return nil, ctx.Err()

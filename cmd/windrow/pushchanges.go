@@ -50,7 +50,7 @@ func showDryRun(ctx context.Context, a *app, client *windrow.Client, m *wire.Mod
 	case current.Digest == m.Digest:
 		what = fmt.Sprintf("%s has the same code as version %d", m.Name, current.Version)
 	default:
-		what = fmt.Sprintf("%s would replace version %d", m.Name, current.Version)
+		what = fmt.Sprintf("%s would replace version %d, whose code differs", m.Name, current.Version)
 	}
 	for i := range m.Changes {
 		if c := &m.Changes[i]; c.Kind == "task" && c.Change != wire.ChangeAdded {

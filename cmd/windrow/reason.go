@@ -68,7 +68,7 @@ func nodeReason(r *windrow.CanvasRun, n *windrow.RunTask) string {
 	case n.Error != nil:
 		return byNodeName(r, errorLine(n.Error))
 	case n.AnsweredBy != "":
-		return n.AnsweredBy + " answered " + short(string(n.Result), longest)
+		return n.AnsweredBy + " answered " + short(string(n.Result), maxStepResult)
 	case len(n.Upstream) > 0:
 		return "waits for " + strings.Join(n.Upstream, ", ")
 	case n.Sensor != nil:
@@ -78,8 +78,11 @@ func nodeReason(r *windrow.CanvasRun, n *windrow.RunTask) string {
 	case n.WaitsFor != "":
 		return waitText(n.WaitsFor)
 	}
-	return short(string(n.Result), longest)
+	return short(string(n.Result), maxStepResult)
 }
+
+// maxStepResult limits the result in a row of steps, in characters.
+const maxStepResult = 200
 
 const waitTime = "2006-01-02 15:04:05Z"
 

@@ -49,7 +49,8 @@ Unfinished tasks and runs keep their versions. windrow module show lists the ver
 				a.remark("  List the tasks: windrow task list --task %s --version %d --state pending,received,started,retry,deferred", m.Name, current.Version)
 			}
 			if !a.json() {
-				a.remark("To see which finished tasks ran with %s@%d: windrow task list --task %[1]s --version %[2]d --state success,failed --limit 0", m.Name, current.Version)
+				a.remark("To see which finished tasks ran with %s@%d: windrow task list --task %[1]s --version %[2]d --state success,failed --limit 0",
+					m.Name, current.Version)
 			}
 			return a.show(m, func(f *fields) {
 				f.add("Module", fmt.Sprintf("%s version %d, with the code of version %d", m.Name, m.Version, to))
