@@ -128,7 +128,7 @@ func (f *TaskFilter) query() url.Values {
 	return q
 }
 
-// Tasks lists tasks, newest first. It fetches pages as needed and stops after
+// Tasks lists tasks, newest first, but steps with their run. It fetches pages as needed and stops after
 // the first error.
 func (c *Client) Tasks(ctx context.Context, filter TaskFilter) iter.Seq2[Task, error] {
 	return list[Task](ctx, c, "/tasks", filter.query())

@@ -18,8 +18,12 @@ func taskListCommand(a *app) *cobra.Command {
 	var groupBy string
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List tasks, newest first",
-		Long:  "List tasks, newest first. A search does not read logs, redacted values, or the arguments\nof a call that has more than 64 KiB.",
+		Short: "List tasks, from the newest call or run",
+		Long: `List tasks, from the newest call or run. Steps are listed with their run, even if they
+were created much later: --since finds all recent tasks.
+
+A search finds any part of a text, or with NAME=VALUE a whole argument. It does not read
+logs, redacted values, or the arguments of a call that has more than 64 KiB.`,
 		Example: `  windrow task list --state failed --since 1h
   windrow task list --search 'customer_id=4711 day=2027-01-31'
   windrow task list --task sums --version 3
@@ -49,6 +53,9 @@ func taskListCommand(a *app) *cobra.Command {
 			}
 			t := newTable("TASK", "STATE", "?QUEUE", "?>ATTEMPT", "CREATED", "?>TOOK", "?CODE", "ID", "REASON")
 			err := showList(a, c.Tasks(cmd.Context(), filter), limit, t, a.taskRow)
+			if limit > 0 && len(t.rows) == limit && since == "" {
+				a.remark("Steps are listed with their run, so new ones can be further down: use --since 5m.")
+			}
 			if i := strings.LastIndex(filter.Search, "="); i >= 0 && err == nil && len(t.rows) == 0 && !a.json() {
 				a.remark("NAME=VALUE finds only whole names and values. To find any part: --search %q", strings.TrimSpace(filter.Search[i+1:]))
 			} else if filter.Search != "" && err == nil && len(t.rows) == 0 && !a.json() {

@@ -19,8 +19,8 @@ func topCommand(a *app) *cobra.Command {
 	var every time.Duration
 	cmd := &cobra.Command{
 		Use:   "top",
-		Short: "Watch queues, workers, rates and the newest failures",
-		Long: `Watch queues, workers, rates and the newest failures, until you press q. If the output
+		Short: "Watch queues, workers, rates and failed tasks",
+		Long: `Watch queues, workers, rates and failed tasks, until you press q. If the output
 is not a terminal, or with -o json, the command prints the current state once.
 
 Rates are those of the last one to two minutes, waiting and run times those of the last
@@ -56,7 +56,7 @@ type load struct {
 	Stats    *windrow.Stats `json:"stats"` // of the last minutes, by queue
 	Queues   []wire.Queue   `json:"queues"`
 	Workers  []wire.Worker  `json:"workers"`
-	Failures []wire.Task    `json:"failures"` // newest first
+	Failures []wire.Task    `json:"failures"` // the first of the task list
 }
 
 const (

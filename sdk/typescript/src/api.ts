@@ -2567,7 +2567,7 @@ export interface WorkflowStart {
 export interface Endpoints {
   /** Submit a task */
   "POST /v1/tasks": { query?: { task?: string; wait?: string; reuse_ids?: "true" | "false" | "1" | "0" | ""; consistency?: "stale" | "linearizable" }; body: Call; response: Submitted | Task };
-  /** List tasks, newest first */
+  /** List tasks */
   "GET /v1/tasks": { query?: { state?: string; task?: string; version?: number; queue?: string; worker?: string; label?: string; q?: string; error?: string; cause?: string; open?: "true" | "false" | "1" | "0" | ""; min_duration?: string; since?: string; until?: string; consistency?: "stale" | "linearizable"; limit?: number; cursor?: string }; response: TaskList };
   /** Submit up to 10,000 tasks in one request */
   "POST /v1/tasks/batch": { query?: { reuse_ids?: "true" | "false" | "1" | "0" | ""; consistency?: "stale" | "linearizable" }; body: Call[]; response: Batch };

@@ -168,7 +168,7 @@ export class Client {
     }
   }
 
-  /** Lists tasks, newest first. */
+  /** Lists tasks, newest first, but steps with their run. */
   tasks({ states, labels, since, until, ...filter }: TaskFilter = {}, options?: Abortable): AsyncGenerator<api.Task, void, undefined> {
     const label = Object.entries(labels ?? {}).map(([name, value]) => `${name}=${value}`);
     return this.#list("/v1/tasks", { ...filter, state: states?.join(), label, since: time(since), until: time(until) }, options);

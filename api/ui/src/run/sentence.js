@@ -14,7 +14,7 @@ export function sentence(run, rows, now) {
   const rejected = rows.filter((r) => r.shown === 'rejected').map((r) => r.node);
   return {
     text: rejected.length ? `${text.replace(/^Succeeded in/, 'Finished in')}, rejected in ${list(rejected)}` : text,
-    reason: [reason, run.cleared && 'Steps were retried or marked, and the time counts from the creation of the run.'].filter(Boolean).join(' '),
+    reason: [reason, run.cleared && 'Steps were retried or marked, and the time counts from the creation of the run. The time of a retried step covers only what ran again.'].filter(Boolean).join(' '),
   };
 }
 

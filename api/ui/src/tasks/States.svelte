@@ -30,8 +30,8 @@
       {#if counts[g.state] !== undefined}<b>{about(counts[g.state])}</b>{/if}
     </a>
   {/each}
-  {#if counts.success !== undefined}<small>Finished maps and approvals are under All</small>{/if}
 </nav>
+<small>Newest first, but steps stay with their run.{counts.success === undefined ? '' : ' Finished maps and approvals are under All.'}</small>
 
 <style>
   nav {
@@ -65,9 +65,6 @@
     outline-offset: -2px;
   }
   small {
-    align-self: center;
-    padding: 0 10px;
-    white-space: nowrap;
     color: var(--soft);
   }
   i {

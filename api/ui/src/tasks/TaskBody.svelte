@@ -135,7 +135,10 @@
   <section aria-label="Details">
     <h3>Details</h3>
     <dl class="facts">
-      {#if task.run_id && !brief}<dt>{task.node && task.run_id !== task.workflow_run ? 'Inner run' : 'Run'}</dt><dd><a class="mono" href={route.href('runs', task.run_id)}>{short(task.run_id)}</a></dd>{/if}
+      {#if task.run_id && !brief}
+        {@const run = task.workflow_run ?? task.run_id}
+        <dt>Run</dt><dd><a class="mono" href={route.href('runs', run, { node: task.node })}>{short(run)}</a></dd>
+      {/if}
       {#if !built}<dt>Module</dt><dd><a href={route.href('code', task.module, { view: 'source', version: task.version, find: task.task.split('.').at(-1) })}>{task.module}, version {task.version}</a></dd>{/if}
       {#each facts as [name, value] (name)}<dt>{name}</dt><dd>{value}</dd>{/each}
       <TraceLink of={task} />

@@ -134,7 +134,7 @@ class Client:
         since: datetime.datetime | str | None = None,
         until: datetime.datetime | str | None = None,
     ) -> Iterator[api.Task]:
-        """Lists tasks, newest first. ``task`` is ``MODULE.TASK``, or ``MODULE.`` for all tasks of a module."""
+        """Lists tasks, newest first, but steps with their run. ``task`` is ``MODULE.TASK``, or ``MODULE.`` for all tasks of a module."""
         found = _plans.tasks(self._cluster, states, task, queue, worker, labels, since, until)
         return self._transport.each(found)
 
