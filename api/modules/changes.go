@@ -117,7 +117,11 @@ func (c *comparison) compareDocument(put *command.PutDocument) {
 	case !exists:
 		c.add(wire.ChangeAdded, put.Kind, put.Name)
 	case d.Digest != put.Digest:
-		c.add(wire.ChangeChanged, put.Kind, put.Name, differences("", definitionIn(put.Kind, d.Body), definitionIn(put.Kind, put.Body))...)
+		details := differences("", definitionIn(put.Kind, d.Body), definitionIn(put.Kind, put.Body))
+		if len(details) == 0 {
+			details = []string{"only through the tasks that it calls"}
+		}
+		c.add(wire.ChangeChanged, put.Kind, put.Name, details...)
 	}
 }
 

@@ -46,7 +46,8 @@ Unfinished tasks and runs keep their versions. windrow module show lists the ver
 			if current.InUseBy > 0 {
 				a.note(fmt.Sprintf("unfinished runs and tasks keep their code: cancel or revoke those with %s@%d if it must not run", m.Name, current.Version))
 				a.remark("  List the runs: windrow run list --state queued,running")
-				a.remark("  List the tasks: windrow task list --task %s --version %d --state pending,received,started,retry,deferred", m.Name, current.Version)
+				a.remark("  List the tasks, without the future steps of those runs: windrow task list --task %s --version %d --state pending,received,started,retry,deferred",
+					m.Name, current.Version)
 			}
 			if !a.json() {
 				a.remark("To see which finished tasks ran with %s@%d: windrow task list --task %[1]s --version %[2]d --state success,failed --limit 0",

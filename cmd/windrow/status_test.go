@@ -55,7 +55,7 @@ func TestStatus(t *testing.T) {
 		invokeOn(t.Context(), terminalOf(80), "", "status").golden(t, "status-80")
 	})
 	invoke(t, "", "task", "list", "--group-by", "error", "--queue", "mail").want(t, exitUsage).says(t, "--queue and --group-by")
-	invoke(t, "", "task", "list", "--group-by", "queue").want(t, exitUsage).says(t, "must be one of error")
+	invoke(t, "", "task", "list", "--group-by", "queue").want(t, exitUsage).says(t, "use --group-by error")
 }
 
 func TestTaskRetry(t *testing.T) {

@@ -36,8 +36,8 @@ logs, redacted values, or the arguments of a call that has more than 64 KiB.`,
 			filter.Until = p.moment("until", until, a.now())
 			filter.States = p.states(filter.States, taskStates)
 			filter.PageSize = p.pageSize(limit)
-			if groupBy != "" {
-				p.oneOf("group-by", groupBy, []string{groupErrors})
+			if groupBy != "" && groupBy != groupErrors {
+				return usagef("--group-by %s: use --group-by error, or -o json to group the tasks yourself", groupBy)
 			}
 			if p.err != nil {
 				return p.err
