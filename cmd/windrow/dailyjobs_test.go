@@ -51,3 +51,17 @@ func TestApprove_namesTheFix(t *testing.T) {
 	invoke(t, "", "run", "approve", "9c41e07b", "discount=10").says(t, "form as JSON")
 	invoke(t, "", "run", "reject", "9c41e07b", "ask", "why=late").says(t, "form as JSON")
 }
+
+func TestTimeline_keepsStepsFromBeforeARetryInTheirPlace(t *testing.T) {
+	run := wire.Run{CreatedAt: before(8 * time.Second), FinishedAt: before(0)}
+	run.StartedAt, run.Cleared = before(4*time.Second), true
+	chart := newChart(&run, time.Time{}, 8)
+	for want, step := range map[string]wire.RunTask{
+		"░█":       {StartedAt: before(7 * time.Second), FinishedAt: before(6 * time.Second)},
+		"    ░███": {StartedAt: before(3 * time.Second), FinishedAt: before(0)},
+	} {
+		if got := chart.bar(&step, readyAt(&run, &step)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -97,10 +96,5 @@ func runState(r *windrow.CanvasRun) string {
 	return r.State
 }
 
-// runTook returns the duration of a run, as the web UI does: since its start, or its creation if it was retried.
-func runTook(r *windrow.CanvasRun) string {
-	if r.Cleared {
-		return between(r.CreatedAt, r.FinishedAt)
-	}
-	return between(cmp.Or(r.StartedAt, r.CreatedAt), r.FinishedAt)
-}
+// runTook returns the duration of a run, as the web UI does.
+func runTook(r *windrow.CanvasRun) string { return between(wire.Time{Time: beginOf(r)}, r.FinishedAt) }

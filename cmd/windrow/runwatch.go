@@ -67,7 +67,7 @@ func (a *app) watchRun(ctx context.Context, c *windrow.Client, id string) (*wind
 func runPicture(r *windrow.CanvasRun, now time.Time, s screen) string {
 	var b strings.Builder
 	state := runState(r)
-	begin, end := r.CreatedAt.Time, now
+	begin, end := beginOf(r), now
 	if !r.FinishedAt.IsZero() {
 		end = r.FinishedAt.Time
 	}

@@ -49,6 +49,9 @@ func (a *app) timeline(ctx context.Context, c *windrow.Client, r *windrow.Canvas
 // still unfinished.
 func readyAt(r *windrow.CanvasRun, n *windrow.RunTask) time.Time {
 	ready := beginOf(r)
+	if r.StartedAt.After(ready) && (n.StartedAt.IsZero() || !n.StartedAt.Before(r.StartedAt.Time)) { // it belongs to the retry
+		ready = r.StartedAt.Time
+	}
 	for _, name := range r.Upstream[n.Node] {
 		up := r.Tasks[name]
 		if up.FinishedAt.IsZero() {
@@ -61,8 +64,9 @@ func readyAt(r *windrow.CanvasRun, n *windrow.RunTask) time.Time {
 	return ready
 }
 
+// beginOf returns the start of a run, or its creation if it was retried: steps can then be older than its last start.
 func beginOf(r *windrow.CanvasRun) time.Time {
-	if r.StartedAt.IsZero() {
+	if r.StartedAt.IsZero() || r.Cleared {
 		return r.CreatedAt.Time
 	}
 	return r.StartedAt.Time

@@ -26,7 +26,7 @@
   {:else}
     <span>
       {when}, <a href={route.href('tasks', '', { state: 'success' })}>{many(now.ended.success, 'task')} succeeded</a>.
-      {#if now.waiting}<a href={route.href('tasks', '', { state: 'pending,retry,deferred' })}>{count(now.waiting)} {now.waiting === 1 ? 'is' : 'are'} waiting</a>{:else}None is waiting{/if}
+      {#if now.waiting}<a href={route.href('tasks', '', { state: 'pending,retry,deferred' })}>{count(now.waiting)} {now.waiting === 1 ? 'is' : 'are'} waiting</a>{:else}0 are waiting{/if}
       and <a href={route.href('tasks', '', { state: 'started' })}>{count(now.running)} {now.running === 1 ? 'is' : 'are'} running</a>.
     </span>
   {/if}

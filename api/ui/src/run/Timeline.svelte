@@ -23,7 +23,9 @@
   const ROW = $derived(narrow ? 50 : 34);
   // Tasks that wait for a slot count, too. Nodes that wait for a person do not.
   const busy = $derived(timeline.rows.filter((r) => !r.idle && (r.ready ?? r.from) !== undefined).map((r) => [r.ready ?? r.from, r.to ?? timeline.end]));
-  const axis = $derived(axisOf(timeline.start, timeline.end, busy, Math.max(4, Math.floor((width - (narrow ? 0 : 340)) / 90))));
+  // Items that a retry has kept are older than their step.
+  const items = $derived([...(bundles?.values() ?? [])].flatMap((b) => b.items.map((m) => [m.from, m.to ?? timeline.end])));
+  const axis = $derived(axisOf(timeline.start, timeline.end, [...busy, ...items], Math.max(4, Math.floor((width - (narrow ? 0 : 340)) / 90))));
   const first = $derived(Math.max(0, Math.min(Math.floor(scroll / ROW), rows.length) - AROUND));
   const seen = $derived(rows.slice(first, Math.ceil((scroll + height) / ROW) + AROUND));
 
@@ -42,12 +44,12 @@
 
   const byStart = (a, b) => a.from - b.from;
 
-  // A map with many items shows failed ones, and others evenly.
+  // A map with many items shows failed ones, and others evenly from the first to the last.
   function lines(items) {
     const failed = items.filter((x) => x.state === 'failure').slice(0, LINES);
     const others = items.filter((x) => x.state !== 'failure').sort(byStart);
     const n = Math.min(LINES - failed.length, others.length);
-    return [...failed, ...Array.from({ length: n }, (_, i) => others[Math.floor((i * others.length) / n)])].sort(byStart);
+    return [...failed, ...Array.from({ length: n }, (_, i) => others[Math.round((i * (others.length - 1)) / Math.max(1, n - 1))])].sort(byStart);
   }
 </script>
 

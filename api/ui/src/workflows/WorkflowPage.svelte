@@ -54,6 +54,7 @@
   const median = $derived(usual(runs.dates.map((d) => d.run)));
   const last = $derived(lastEnded(runs.items));
   const newest = $derived(runs.items[0]);
+  const stateOf = (run) => (run.state === 'success' && [...(runs.courses.get(run.id)?.values() ?? [])].includes('rejected') ? 'rejected' : run.state);
   const among = $derived(runs.more ? ` of the newest ${runs.items.length}` : '');
   const failed = $derived(runs.dates.filter((d) => d.run.state === 'failed').length);
   const schedule = $derived(definition?.schedule && when(definition.schedule));
@@ -72,9 +73,9 @@
       {#if w}
         <p class="facts">
           {#if w.paused}<span><span class="tag t-retry">Paused</span></span>{/if}
-          {#if last}<a class="quiet" href={route.href('runs', last.id, { node: last.failed_node })}><State state={last.state} text="Last finished run{among}: {label(last.state)} {times.ago(last.finished_at)}" /></a>{/if}
+          {#if last}<a class="quiet" href={route.href('runs', last.id, { node: last.failed_node })}><State state={stateOf(last)} text="Last finished run{among}: {label(stateOf(last))} {times.ago(last.finished_at)}" /></a>{/if}
           {#if newest && newest !== last}
-            <a class="quiet" href={route.href('runs', newest.id)}><State state={newest.state} text="Last created run: {label(newest.state)}" /></a>
+            <a class="quiet" href={route.href('runs', newest.id)}><State state={stateOf(newest)} text="Last created run: {label(stateOf(newest))}" /></a>
           {/if}
           {#if failed}<span>{failed} of {many(runs.dates.length, runs.more ? 'recent date' : 'date')} failed</span>{/if}
           {#if schedule}<a class="quiet" href={route.href('workflows', name, { view: 'schedule' })}>{schedule}</a>{:else}<span>No schedule</span>{/if}
