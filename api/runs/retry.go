@@ -36,7 +36,7 @@ func (h *Handlers) retryTask(req *endpoint.Request) error {
 	case v.State != queue.Failure:
 		return submit.Refuse(wire.CodeConflict, "task %s has not failed: its state is %s", v.ID, v.State)
 	case !v.ReplayedAs.IsZero():
-		return submit.Refuse(wire.CodeConflict, "task %s was already retried as task %s", v.ID, v.ReplayedAs)
+		return submit.Refuse(wire.CodeConflict, "task %s was already retried, by task or map %s", v.ID, v.ReplayedAs)
 	}
 	node, parent, err := h.nodeToClear(req.Namespace, v.ID, !v.Run.IsZero())
 	if err != nil {
