@@ -114,7 +114,33 @@ describe('After a backfill with failed items', () => {
     await page.getByRole('button', { name: 'Reject' }).click();
     await see('heading', /rejected in ask$/);
     await page.getByText('The slowest step was ask, which waited').waitFor();
+    await go('runs');
+    await see('row', /Rejected in ask/);
+    await go('workflows/form');
+    await see('link', /^Last finished run: Rejected/);
+    const tab = (name) => page.getByRole('main').getByRole('link', { name, exact: true }).click();
+    await tab('Definition');
+    await tab('Runs');
+    await see('gridcell', 'ask: Rejected');
+    await tab('Definition');
+    await page.reload();
+    await see('link', /^Last finished run: Rejected/);
   });
+
+  for (const [name, place, tab, role, end] of [
+    ['workflow', () => 'workflows/live-workflow', 'Definition', 'link', /^Last finished run: Succeeded/],
+    ['run', (id) => `runs/${id}`, 'Table', 'heading', /^Succeeded in/],
+  ]) {
+    test(`the page of a ${name} follows changes after a click on a tab`, async () => {
+      const { id } = await start(`live-${name}`, { go: { signal: { name: 'go' } } });
+      await go(place(id));
+      await page.getByText(/Last created run: Running|^Running for/).waitFor();
+      await page.getByRole('main').getByRole('link', { name: tab, exact: true }).click();
+      await page.locator('main [aria-current]', { hasText: tab }).waitFor();
+      await node.api('POST', `runs/${id}/signals/go`, {});
+      await see(role, end);
+    });
+  }
 
   test('a failed item of a cancelled run is no longer open after a retry', async () => {
     await pushPython(node, 'rent', '@task\ndef tune(n: int):\n    import time\n    time.sleep(600 / n)\n');

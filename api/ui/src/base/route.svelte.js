@@ -11,6 +11,8 @@ class Route {
   section = $state('home');
   id = $state('');
   query = $state({});
+  // Every request reads it. As a derived value, it restarts no effects when other parameters change.
+  namespace = $derived(this.query.ns || 'default');
 
   constructor() {
     this.read();
@@ -51,10 +53,6 @@ class Route {
     } else {
       location.hash = href;
     }
-  }
-
-  get namespace() {
-    return this.query.ns || 'default';
   }
 }
 

@@ -138,7 +138,7 @@
     font-weight: 500;
   }
   .detail {
-    flex: 1;
+    flex: 1 0 120px;
     text-align: right;
     font-size: var(--small);
     color: var(--soft);

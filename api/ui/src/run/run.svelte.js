@@ -32,6 +32,7 @@ export class RunView {
   }
 
   start() {
+    this.#abort = new AbortController();
     this.touch();
     const off = new Stream({ run: this.#id }).on({ events: this.touch, reset: this.touch });
     // The items of a map have no events in its run.

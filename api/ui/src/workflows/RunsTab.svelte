@@ -13,7 +13,6 @@
   const LOOKS = { grid: 'Steps', month: 'Calendar' };
   const look = $derived(route.query.as in LOOKS ? route.query.as : 'grid');
   let search = $state('');
-  $effect(() => runs.detail(plan));
 </script>
 
 {#if runs.dates.length}

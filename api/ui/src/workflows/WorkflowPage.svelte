@@ -54,6 +54,7 @@
   const median = $derived(usual(runs.dates.map((d) => d.run)));
   const last = $derived(lastEnded(runs.items));
   const newest = $derived(runs.items[0]);
+  $effect(() => plan && runs.detail(plan, shown === 'runs'));
   const stateOf = (run) => (run.state === 'success' && [...(runs.courses.get(run.id)?.values() ?? [])].includes('rejected') ? 'rejected' : run.state);
   const among = $derived(runs.more ? ` of the newest ${runs.items.length}` : '');
   const failed = $derived(runs.dates.filter((d) => d.run.state === 'failed').length);

@@ -4,7 +4,7 @@ import { runEnded } from '../base/states.js';
 import { changes } from '../base/stream.svelte.js';
 import { inZone } from '../base/times.svelte.js';
 import { courseOf } from './course.js';
-import { byDate } from './dates.js';
+import { byDate, lastEnded } from './dates.js';
 
 // Number of runs on a page.
 const PAGE = 40;
@@ -34,6 +34,7 @@ export class Runs {
   more = $state(false);
   #want = PAGE;
   #approvals; // names of steps, once the states of the nodes are wanted
+  #all = false;
   #changed = new Set();
   #abort = new AbortController();
 
@@ -43,6 +44,7 @@ export class Runs {
 
   /** start follows changes until the returned function is called. */
   start() {
+    this.#abort = new AbortController();
     this.touch();
     const off = changes.on({
       events: (list) => {
@@ -63,8 +65,9 @@ export class Runs {
 
   touch = paced(() => this.#read());
 
-  /** detail also reads the states of the nodes, from now on. */
-  detail(plan) {
+  /** detail also reads the states of the nodes, from now on: for the last created and finished runs, or for all dates. */
+  detail(plan, all) {
+    this.#all ||= all;
     this.#approvals = [...plan.nodes.values()].filter((n) => n.kind === 'approve').map((n) => n.name);
     this.touch();
   }
@@ -96,7 +99,8 @@ export class Runs {
       this.more = Boolean(cursor);
       this.fault = '';
       this.loading = false;
-      if (this.#approvals) await this.#nodes(this.dates.map((d) => d.run), signal);
+      const wanted = new Set([...(this.#all ? this.dates.map((d) => d.run) : []), lastEnded(items), items[0]].filter(Boolean));
+      if (this.#approvals) await this.#nodes([...wanted], signal);
     } catch (f) {
       if (!signal.aborted) this.fault = f.message;
     }
