@@ -46,7 +46,7 @@ Unfinished tasks and runs keep their versions. windrow module show lists the ver
 			if current.InUseBy > 0 {
 				a.note(fmt.Sprintf("unfinished runs and tasks keep their code: cancel or revoke those with %s@%d if it must not run", m.Name, current.Version))
 				a.remark("  List the runs: windrow run list --state queued,running")
-				a.remark("  List the tasks, without the future steps of those runs: windrow task list --task %s --version %d --state pending,received,started,retry,deferred",
+				a.remark("  List the tasks, except future steps of runs: windrow task list --task %s --version %d --state pending,received,started,retry,deferred",
 					m.Name, current.Version)
 			}
 			if !a.json() {
