@@ -319,7 +319,7 @@ func (f *files) Rename(from, to string) wazerosys.Errno {
 		return errno
 	}
 	target, errno := f.find(to)
-	if errno != 0 {
+	if errno != 0 && target.node == nil { // movable reports a slash after the name of a file
 		return errno
 	}
 	if errno := movable(old, target); errno != 0 || old.node == target.node {
@@ -341,10 +341,10 @@ func movable(old, target place) wazerosys.Errno {
 	switch {
 	case old.dir == nil || target.dir == nil:
 		return wazerosys.EINVAL
-	case old.node == target.node:
-		return 0
 	case !isDir && target.must:
 		return wazerosys.ENOTDIR
+	case old.node == target.node:
+		return 0
 	}
 	for up := target.dir; isDir && up != nil; up = up.parent {
 		if up == old.node {

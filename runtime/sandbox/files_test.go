@@ -54,6 +54,10 @@ func (s step) on(fs wazerosys.FS, open map[string]wazerosys.File) string {
 		if errno = fs.Rename(s.path, s.other); errno == wazerosys.ENOTDIR {
 			errno = wazerosys.ENOENT // if both are invalid, systems return different errors
 		}
+		slash := strings.HasSuffix(s.path, "/") || strings.HasSuffix(s.other, "/")
+		if errno == wazerosys.ENOTEMPTY && slash && strings.HasPrefix(s.path, s.other) {
+			errno = wazerosys.ENOENT // likewise for a file with a slash that would replace its own folder
+		}
 	case "open":
 		if f != nil {
 			return ""
@@ -170,14 +174,34 @@ func TestFiles_likeTheSystems(t *testing.T) {
 		}()
 		for range rapid.IntRange(1, 40).Draw(rt, "steps") {
 			s := drawStep(rt)
-			if s.what == "rename" && strings.HasSuffix(s.other, "/") && strings.HasPrefix(s.path, s.other) {
-				continue // it has two faults, and systems differ in which one they report
-			}
 			if got, want := s.on(ours, open), s.on(native, realOpen); got != want {
 				rt.Fatalf("%s %s %s flags %d at %d: %.100s, the system says %.100s", s.what, s.path, s.other, s.flags, s.at, got, want)
 			}
 		}
 	})
+}
+
+// TestFiles_renameLikeTheSystems tries every pair of paths, because random steps
+// seldom reach a rename with two faults. The order of the checks decides its error.
+func TestFiles_renameLikeTheSystems(t *testing.T) {
+	for _, tree := range []string{"a d/ d/e", "a/ b d/ d/a d/e/", "a/ a/x d/ d/e/ d/e/a"} {
+		for i := range len(paths) * len(paths) {
+			s := step{what: "rename", path: paths[i/len(paths)], other: paths[i%len(paths)]}
+			rename := func(fs wazerosys.FS) string {
+				for path := range strings.FieldsSeq("tmp/ " + tree) {
+					if strings.HasSuffix(path, "/") {
+						_ = fs.Mkdir(path, 0o700)
+					} else {
+						_ = create(t, fs, path).Close()
+					}
+				}
+				return s.on(fs, nil) + list(fs, s.path) + list(fs, s.other)
+			}
+			if got, want := rename(testFiles(t)), rename(sysfs.DirFS(t.TempDir())); got != want {
+				t.Errorf("%s to %s in %q: %s, the system says %s", s.path, s.other, tree, got, want)
+			}
+		}
+	}
 }
 
 // checkEmpty verifies that nothing of an attempt remains.
@@ -238,9 +262,9 @@ func removeAll(f *files, path string) {
 	}
 }
 
-func create(t testing.TB, f *files, path string) wazerosys.File {
+func create(t testing.TB, f wazerosys.FS, path string) wazerosys.File {
 	t.Helper()
-	h, errno := f.OpenFile(path, wazerosys.O_CREAT|wazerosys.O_RDWR, 0)
+	h, errno := f.OpenFile(path, wazerosys.O_CREAT|wazerosys.O_RDWR, 0o600)
 	if errno != 0 {
 		t.Fatal(path, errno)
 	}
