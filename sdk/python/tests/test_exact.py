@@ -38,6 +38,12 @@ class Row(TypedDict):
     line: Line
 
 
+@dataclasses.dataclass
+class Price:
+    cents: int
+    rate: dataclasses.InitVar[int] = 1
+
+
 def typed(parameter, result=Any, value=None):
     def function(x):
         return value
@@ -57,6 +63,7 @@ class Exact(unittest.TestCase):
             (Bill | Credit, Credit([]), "Credit would arrive as Bill"),
             (Decimal | str, "007", "str would arrive as Decimal"),
             (str | datetime.date, datetime.date.min, "date would arrive as str"),
+            (list[Price], [Price(5, rate=2)], r"\[0\]\.rate: is an InitVar"),
         ):
             task = typed(hint)
             for send, args in ((task.s, [value]), (task.si, [value]), (task.map, [[value]]), (task.starmap, [[[value]]]), (testing.run, [task, value])):

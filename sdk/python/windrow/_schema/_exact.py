@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import dataclasses
 import datetime
 import decimal
 import enum
@@ -62,11 +63,14 @@ def _record(hint: Any, kind: Any) -> Check:
     hints = {name: field.annotation for name, field in kind.model_fields.items()} if hasattr(kind, "model_fields") else _records._field_hints(hint)
     fields = [(name, found) for name, part in hints.items() if (found := of(part))]
     is_dict = typing.is_typeddict(kind)
+    lost = [name for name, part in hints.items() if isinstance(part, dataclasses.InitVar) or part is dataclasses.InitVar]
 
     def check(value: Any) -> None:
         if type(value) is not kind and _records.is_subclass(type(value), kind):
             raise _records.narrowed(type(value), kind)
         if isinstance(value, dict if is_dict else kind):
+            if lost:
+                raise Invalid("is an InitVar, whose value would not arrive: make it an ordinary field", f".{lost[0]}")
             for name, part in fields:
                 _types.part(part, value.get(name) if is_dict else getattr(value, name, None), f".{name}")
 
