@@ -82,6 +82,16 @@ describe('with a real node', () => {
     await row(page, 'later', 'Succeeded').first().waitFor();
     await page.getByRole('alert').waitFor({ state: 'detached' });
   });
+
+  test('a list that could not be loaded recovers when the node is back, also without a change', async () => {
+    const { page } = view;
+    await node.crash();
+    await page.goto(`${node.origin}/#/tasks?queue=mail`);
+    await page.getByText('No connection to the node').first().waitFor();
+    await node.begin();
+    await row(page, 'mail', 'Failed').first().waitFor();
+    await until('no alert', async () => (await page.getByRole('alert').count()) === 0);
+  });
 });
 
 test('asks for a token and keeps it until the tab is closed', async () => {

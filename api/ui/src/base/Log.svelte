@@ -49,7 +49,7 @@
     await followTask(id, signal, {
       text: (piece) => show((got += piece)),
       progress: onprogress,
-      lost: (f) => (fault = f.message),
+      lost: (message) => (fault = message),
     });
   }
 

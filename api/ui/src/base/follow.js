@@ -4,6 +4,7 @@ import { sse } from './sse.js';
 /**
  * follow streams the log and the progress of a task from its start to its end.
  * If the connection to the node is lost, it continues at the same position.
+ * lost receives the message of the error, and an empty one after each connection.
  */
 export async function follow(id, signal, { text, progress, lost }) {
   let last = '';
@@ -11,6 +12,7 @@ export async function follow(id, signal, { text, progress, lost }) {
     try {
       const headers = { Accept: 'text/event-stream', ...(last && { 'Last-Event-ID': last }) };
       const answer = await client.fetch(`tasks/${encodeURIComponent(id)}/logs`, { query: { follow: true }, headers, signal });
+      lost('');
       for await (const m of sse(answer.body)) {
         if (signal.aborted) return;
         wait = 125;
@@ -23,7 +25,7 @@ export async function follow(id, signal, { text, progress, lost }) {
       }
     } catch (fault) {
       if (signal.aborted) return;
-      lost(fault);
+      lost(fault.message);
       if (fault.status >= 400 && fault.status < 500) return; // another request would fail too
     }
     await new Promise((done) => setTimeout(done, wait));

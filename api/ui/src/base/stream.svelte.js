@@ -92,8 +92,8 @@ export class Stream {
         const answer = await client.fetch('events', { query: this.#query, headers, signal });
         // A new stream does not contain the changes between the first requests of
         // a view and its own start. Reading everything again at once would delay
-        // the first view.
-        if (!this.#last) setTimeout(() => signal.aborted || this.#tell('reset'), SETTLED);
+        // the first view. After a lost connection, views repeat the requests that failed.
+        if (!this.#last || this.state === 'lost') setTimeout(() => signal.aborted || this.#tell('reset'), SETTLED);
         this.state = 'live';
         wait = 125;
         for await (const m of sse(answer.body)) {

@@ -59,14 +59,16 @@ export class Tasks {
   }
 
   #refresh = paced(async () => {
-    if (this.loading) return;
+    if (this.loading) return this.touch(); // the response may be older than the change
     const { signal } = this.#abort;
     const top = this.rows[this.#first]?.id;
     const from = this.#first && top ? { until: new Date(born(top) + 1).toISOString() } : {};
     this.newer = this.#first > 0;
     try {
       const page = await this.#page(from, FIRST, signal);
-      if (!signal.aborted) this.#merge(page, this.#first ? top : '');
+      if (signal.aborted) return;
+      this.#merge(page, this.#first ? top : '');
+      [this.fault, this.more] = ['', Boolean(this.#cursor)];
     } catch {
       // The next change repeats the request, and the frame shows a lost node.
     }

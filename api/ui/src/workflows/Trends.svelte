@@ -39,7 +39,7 @@
     };
     try {
       await Promise.all(Array.from({ length: ABREAST }, next));
-      if (!signal.aborted) read = dates.map((d) => known.get(d.run.id)).filter(Boolean);
+      if (!signal.aborted) [read, fault] = [dates.map((d) => known.get(d.run.id)).filter(Boolean), ''];
     } catch (f) {
       if (!signal.aborted) fault = f.message;
     }
