@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { brief } from '../src/base/format.js';
 import { accessible, live, open, shoot } from './browser.mjs';
 import { startNode, until } from './node.mjs';
 
@@ -45,7 +46,7 @@ describe('with a real node', () => {
     await page.locator(`#t-${failed.id}`).click();
     await panel.getByRole('button', { name: 'Retry' }).click();
     await panel.getByText('Retry of').waitFor();
-    await panel.getByRole('link', { name: failed.id.slice(-8) }).waitFor();
+    await panel.getByRole('link', { name: brief(failed.id) }).waitFor();
   });
 
   test('a running task is revoked after a question', async () => {
