@@ -249,7 +249,7 @@ func (f *walker) elementIndex(at int) {
 func (f *walker) vector(at int) {
 	c := &f.c
 	f.features.simd = true
-	sub := c.u32()
+	sub := c.shortestU32()
 	if sub > 255 {
 		if sub < 0x140 {
 			c.unsupported(at, relaxedSIMD)

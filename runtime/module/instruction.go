@@ -59,14 +59,34 @@ func (c *cursor) specialImmediate(op byte) {
 			c.u32()
 		}
 	case 0x1c: // select with types
-		c.skip(int(c.u32()))
+		c.selectType()
 	case 0xd0: // ref.null
 		c.skip(1)
 	case 0xfc:
 		c.miscImmediate(c.u32())
 	case 0xfd:
-		c.vectorImmediate(c.u32())
+		c.vectorImmediate(c.shortestU32())
 	}
+}
+
+// selectType skips the result type of a select.
+func (c *cursor) selectType() {
+	at := c.pos
+	count, t := c.shortestU32(), c.u8()
+	supported := t >= typeV128 && t <= typeI32 || t == typeFuncref || t == typeExternref
+	if count != 1 || !supported {
+		c.invalid(at, "the type of a select is not a value type of Wasm core 2.0")
+	}
+}
+
+// shortestU32 reads a number that must not be padded.
+func (c *cursor) shortestU32() uint32 {
+	at := c.pos
+	v := c.u32()
+	if c.err == nil && c.pos-at > 1 && c.b[c.pos-1] == 0 {
+		c.invalid(at, "an instruction is not in its shortest form: rewrite the module with wasm-opt")
+	}
+	return v
 }
 
 // miscImmediate skips the data of an instruction with the prefix 0xfc.
