@@ -1,5 +1,5 @@
 # Configuration of `make lint`. It only includes linters that find faults or enforce
-# the code style in CONTRIBUTING.md. internal/importrules tests which package may
+# the code style in CONTRIBUTING.md. test/importrules tests which package may
 # import which.
 version: "2"
 
@@ -30,7 +30,6 @@ linters:
     # Code style.
     - exhaustive         # a switch over states names them all, or has a default
     - forbidigo          # see below
-    - funlen             # a function is one thought: 80 lines at most
     - gochecknoinits     # nothing happens before main
     - godox              # no markers for later: do it, or file it
     - interfacebloat     # an interface belongs to its reader and is small
@@ -69,10 +68,6 @@ linters:
           msg: wait for a signal, poll with a deadline, or use testing/synctest
         - pattern: ^(fmt\.Print|log\.|print).*$
           msg: write to a writer or a logger that was handed in
-    funlen:
-      lines: 80
-      statements: -1
-      ignore-comments: true
     gosec:
       excludes:
         - G103 # unsafe is rare and reviewed
@@ -105,8 +100,6 @@ linters:
       checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF*]
     revive:
       rules:
-        - name: file-length-limit # a file is one noun
-          arguments: [{max: 600, skipComments: false, skipBlankLines: false}]
         - name: line-length-limit # also for tests, whose tables lll leaves out
           arguments: [200]
         - name: exported
@@ -138,12 +131,10 @@ linters:
     rules:
       # Tests may panic by a type assertion, shell out, and be long lists.
       - path: _test\.go$
-        linters: [forcetypeassert, funlen, gosec, lll, unparam, bodyclose, exhaustive, usestdlibvars]
+        linters: [forcetypeassert, gosec, lll, unparam, bodyclose, exhaustive, usestdlibvars]
       # A test that is its own child process talks to its parent by printing.
       - path: _test\.go$
         text: use of `fmt.Print
-      - path: _test\.go$
-        text: file-length-limit
       # A change of the shell needs a new build of its committed module.
       - path: (^|/)(jq|programs|bash_test)\.go$
         text: line is|line-length-limit
@@ -154,7 +145,7 @@ linters:
       - linters: [unparam]
         text: Marshal(JSON|Text|Binary)
       # Examples, generators and measuring programs print: it is their work.
-      - path: ^(examples|bench|scripts)/
+      - path: ^(examples|test/bench)/
         linters: [forbidigo]
 
 formatters:

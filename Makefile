@@ -49,7 +49,7 @@ AIRFLOW    ?= 3.4.1
 # For make driver-suites and make package-suites: the version of Python that tasks have, with pip.
 PYTHON     ?= python3.14
 RUNSUITES   = WINDROW_SUITES_PYTHON=$(PYTHON) WINDROW_SUITES_PARTS='$(PARTS)' WINDROW_SUITES_CASES=$(CASES) \
-              go test ./internal/e2e/suites -count 1 -v -timeout 24h
+              go test ./test/e2e/suites -count 1 -v -timeout 24h
 # The version for make signin-test.
 KEYCLOAK   ?= 26.7.3
 # The programs for make kubernetes-test.
@@ -105,7 +105,7 @@ demo: build ## start a node, run tasks and show their results
 
 .PHONY: docs
 docs: ## build the documentation website in bin/site/
-	@scripts/site/build.sh
+	@tools/site/build.sh
 
 .PHONY: clean
 clean: ## delete all build results
@@ -125,7 +125,7 @@ image: ## build the container image windrow:latest from bin/release/ (ENGINE=pod
 # because Go does not know which files the programs that tests start have read.
 .PHONY: test
 test: python page client ## run the tests of all Go modules, and print a summary; FULL=1 adds the slow ones
-	@go build -o bin/test/summary ./internal/testsummary
+	@go build -o bin/test/summary ./test/testsummary
 	@{ status=0; \
 		$(GOTEST) $(LONGEST) ./... github.com/windrow-dev/windrow/sdk/... || status=1; \
 		(cd runtime/builtin/bash && $(GOTEST) ./...) || status=1; \
@@ -136,7 +136,7 @@ test: python page client ## run the tests of all Go modules, and print a summary
 REALPYTHON = $(dir $(shell python3 -c 'import sys; print(sys.executable)' 2>/dev/null))
 GOTEST = PATH="$(addsuffix :,$(REALPYTHON))$$PATH" $(BESIDESANDBOXES) go test $(if $(FULL),,-short) -json -vet=off -count 1 -p $(TESTPROCS) -timeout 45m $(TESTFLAGS)
 # These packages take longest, so they start first.
-LONGEST := ./internal/e2e ./internal/e2e/python ./runtime/host
+LONGEST := ./test/e2e ./test/e2e/python ./runtime/host
 # The number of packages that are built or tested at the same time. Some of them mostly wait.
 TESTPROCS := $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 2)))
 # Sandboxes run with nice 10. Beside compilers and tests with nice 0, they would get a thirtieth of a core.
@@ -148,34 +148,34 @@ LONG = WINDROW_LONG=1 go test -count 1 -v -timeout 3h
 
 .PHONY: long
 long: python page ## run the long forms of all end-to-end tests (hours)
-	@$(LONG) -p 1 -skip TestMutants ./internal/e2e/...
+	@$(LONG) -p 1 -skip TestMutants ./test/e2e/...
 
 .PHONY: kills
 kills: python page ## run the long forms of the tests that kill and stop processes
-	@$(LONG) -run 'Kill|TestDeadWorker|TestStoppedWorker|TestReplacedDisk' ./internal/e2e
+	@$(LONG) -run 'Kill|TestDeadWorker|TestStoppedWorker|TestReplacedDisk' ./test/e2e
 
 .PHONY: partitions
 partitions: python page ## run the long forms of the tests that cut the network (needs root)
-	@$(LONG) -run TestPartitioned ./internal/e2e
+	@$(LONG) -run TestPartitioned ./test/e2e
 
 .PHONY: power-cuts
 power-cuts: python page ## run the long forms of the tests that cut the power of a disk (needs root)
-	@$(LONG) -p 1 -run TestPowerLoss ./internal/e2e ./cluster/store
+	@$(LONG) -p 1 -run TestPowerLoss ./test/e2e ./cluster/store
 
 .PHONY: mutants
 mutants: python page ## break each promise on purpose, and check that its test notices; MUTANT selects some
-	@$(LONG) -run '^TestMutants$$/$(MUTANT)' ./internal/e2e
+	@$(LONG) -run '^TestMutants$$/$(MUTANT)' ./test/e2e
 
 # Packages to test without the race detector. The nodes in end-to-end tests are
 # built without it, so it would only slow down the tests themselves. The sandboxes of
 # language runtimes have too little address space for it.
-UNRACED := /internal/e2e /internal/chaos /examples/ /runtime/language/
+UNRACED := /test/e2e /test/chaos /examples/ /runtime/language/
 # CI also skips the command line, which has few goroutines, and packages without any in their code
 # and tests. Some of them start other programs, which are built without the race detector.
-SEQUENTIAL := /bench/ /cmd/windrow /queue /workflow /cluster/command /cluster/catalog /cluster/state /cluster/submit/ \
-	/internal/conformance /internal/guests /internal/importrules /internal/metrics /internal/testnode /internal/testsummary /internal/wording \
+SEQUENTIAL := /bench/ /cmd/windrow /queue /workflow /cluster/command /cluster/catalog /cluster/state \
+	/test/conformance /test/guests /test/importrules /node/metrics /test/testnode /test/testsummary /test/wording \
 	/packaging /runtime/source /runtime/upload /sdk/guest/schema /sdk/javascript /sdk/python /sdk/typescript /sdk/wire \
-	/api/auth /api/msgpack /api/runs /api/settings /api/tasks /api/webhooks /internal/backup /internal/keyring
+	/api/auth /api/msgpack /api/runs /api/settings /api/tasks /api/webhooks /cluster/backup /internal/keyring
 # These packages take longest with the race detector, so they start first.
 LONGESTRACED := ./cluster/store ./runtime/host ./cluster ./api
 
@@ -220,25 +220,25 @@ airflow-examples: python ## run Airflow's own example DAGs (needs pip)
 	@tmp=$$(mktemp -d); trap 'rm -rf "$$tmp"' EXIT; \
 	pip download --quiet --no-deps --dest "$$tmp" apache-airflow-core==$(AIRFLOW); \
 	python3 -m zipfile -e "$$tmp"/*.whl "$$tmp"; \
-	AIRFLOW_EXAMPLES="$$tmp/airflow/example_dags" go test ./internal/e2e/python -run TestAirflowExamples -v -count 1 -timeout 60m
+	AIRFLOW_EXAMPLES="$$tmp/airflow/example_dags" go test ./test/e2e/python -run TestAirflowExamples -v -count 1 -timeout 60m
 
 .PHONY: airflow-differences
 airflow-differences: python ## compare small DAGs with the recorded answers of Airflow, and run its providers (CASES=REGEXP)
-	AIRFLOW_CASES='$(CASES)' go test ./internal/e2e/python -run 'TestAirflow(Differences|Providers)' -count 1 -timeout 60m
+	AIRFLOW_CASES='$(CASES)' go test ./test/e2e/python -run 'TestAirflow(Differences|Providers)' -count 1 -timeout 60m
 
 .PHONY: airflow-record
 airflow-record: ## record these answers again, with Airflow 2.11 and 3.3 (needs pip and PostgreSQL)
-	@tmp=$$(mktemp -d); trap 'rm -rf "$$tmp"' EXIT; data=internal/e2e/python/testdata/airflow; \
+	@tmp=$$(mktemp -d); trap 'rm -rf "$$tmp"' EXIT; data=test/e2e/python/testdata/airflow; \
 	for version in 2.11 3.3; do \
 		python3 -m venv "$$tmp/$$version"; \
-		"$$tmp/$$version/bin/pip" install --quiet "apache-airflow==$$version.*" pyarrow -r $$data/dags/requirements.txt -c runtime/source/project/providers.txt; \
+		"$$tmp/$$version/bin/pip" install --quiet "apache-airflow==$$version.*" pyarrow -r $$data/dags/requirements.txt -c cmd/windrow/project/providers.txt; \
 		AIRFLOW_HOME="$$tmp/$$version" "$$tmp/$$version/bin/python" $$data/signatures.py $$data/signatures-$$version.json; \
 	done; \
-	AIRFLOW_CASES='$(CASES)' AIRFLOW_ENVIRONMENTS="$$tmp" go test ./internal/e2e/python -run TestAirflowRecord -count 1 -timeout 60m
+	AIRFLOW_CASES='$(CASES)' AIRFLOW_ENVIRONMENTS="$$tmp" go test ./test/e2e/python -run TestAirflowRecord -count 1 -timeout 60m
 
 .PHONY: newcomer
 newcomer: ## run the first steps of the README in a fresh clone and time them
-	@scripts/newcomer.sh
+	@tools/newcomer.sh
 
 .PHONY: vet
 vet: gofmt ## run go vet and gofmt; make lint includes both
@@ -261,12 +261,12 @@ lint: bin/tools/golangci-lint ## run the linter
 lint-python: ## check the types of the Python package (needs pip)
 	@python3 -c 'import ensurepip' 2>/dev/null || { echo "NOT CHECKED: mypy needs Python with venv (Debian: apt-get install python3-venv)"; exit 0; }; \
 	[ -x bin/tools/python/bin/pip ] || python3 -m venv bin/tools/python; \
-	bin/tools/python/bin/pip install --quiet --no-compile --constraint scripts/constraints.txt mypy; \
+	bin/tools/python/bin/pip install --quiet --no-compile --constraint tools/constraints.txt mypy; \
 	cd sdk/python && ../../bin/tools/python/bin/mypy --cache-dir ../../bin/tools/python/cache windrow testdata/hints.py
 
 .PHONY: vuln
 vuln: bin/tools/govulncheck ## check for known vulnerabilities in the code that is used
-	@for m in $(MODULES); do ./scripts/vuln.sh "$<" "$$m"; done
+	@for m in $(MODULES); do ./tools/vuln.sh "$<" "$$m"; done
 
 # Developers also use macOS. Compiling everything for two more systems would take minutes, and we have no
 # assembly, so this only checks the types. make release compiles and links.
@@ -308,26 +308,26 @@ dashboard-image: programs ## draw the dashboard with data of a real cluster and 
 
 .PHONY: fuzz
 fuzz: ## run every fuzz target for FUZZTIME (10m)
-	@for m in $(MODULES); do ./scripts/fuzz.sh "$$m" $(FUZZTIME); done
+	@for m in $(MODULES); do ./tools/fuzz.sh "$$m" $(FUZZTIME); done
 
 .PHONY: simulate
 simulate: ## simulate a cluster with faults in virtual time, for SEEDS (100) seeds from SEED (1) on
-	@go test ./internal/simulation -count 1 -v -timeout 24h -args -seed $(or $(SEED),1) -seeds $(SEEDS) $(SIMFLAGS) | grep -v '^=== '
+	@go test ./test/simulation -count 1 -v -timeout 24h -args -seed $(or $(SEED),1) -seeds $(SEEDS) $(SIMFLAGS) | grep -v '^=== '
 
 .PHONY: chaos
 chaos: python page ## send random requests and cause faults on a real cluster for CHAOSTIME (10m)
-	@WINDROW_CHAOS_SEED=$(SEED) WINDROW_CHAOS_TIME=$(CHAOSTIME) go test ./internal/chaos -run TestChaos -count 1 -v -timeout 3h
+	@WINDROW_CHAOS_SEED=$(SEED) WINDROW_CHAOS_TIME=$(CHAOSTIME) go test ./test/chaos -run TestChaos -count 1 -v -timeout 3h
 
 .PHONY: functions
 functions: python page ## kill nodes KILLS (200) times under 1,000 waiting functions, and cause faults during TRANSFERS (10000) with Django
 	@WINDROW_TEST_FUNCTIONS=1000 WINDROW_TEST_OWN_IMAGES=3 WINDROW_TEST_KILLS=$(or $(KILLS),200) WINDROW_TEST_TRANSFERS=$(or $(TRANSFERS),10000) \
-		go test ./internal/chaos -run TestFunctions_$(ONLY) -count 1 -v -timeout 3h
+		go test ./test/chaos -run TestFunctions_$(ONLY) -count 1 -v -timeout 3h
 
 .PHONY: bench-functions
 bench-functions: python page ## measure the steps of a function, beside Temporal if it is installed, and ASLEEP (100000) waiting functions
-	@go test ./internal/chaos -run '^$$' -bench Functions_steps -benchtime 1x
-	@if command -v temporal >/dev/null; then python3 bench/functions/temporal.py; fi
-	@go test ./internal/chaos -run '^$$' -bench Functions_asleep -benchtime $(or $(ASLEEP),100000)x -timeout 1h
+	@go test ./test/chaos -run '^$$' -bench Functions_steps -benchtime 1x
+	@if command -v temporal >/dev/null; then python3 test/bench/functions/temporal.py; fi
+	@go test ./test/chaos -run '^$$' -bench Functions_asleep -benchtime $(or $(ASLEEP),100000)x -timeout 1h
 
 .PHONY: isolation
 isolation: python ## run ATTEMPTS (1000000) tasks in each language that leave marks for the next one
@@ -341,15 +341,15 @@ engine-tests: ## run wazero's own tests with our patches, and the long tests of 
 
 .PHONY: python-packages
 python-packages: python ## install common Python packages with compiled code, and use each in a task (needs pip)
-	@$(LONG) -run TestPackages ./internal/e2e/python
+	@$(LONG) -run TestPackages ./test/e2e/python
 
 .PHONY: python-versions
 python-versions: python ## load a project with each supported version of Celery and Django, and run its tasks (needs pip)
-	@$(LONG) -run TestVersions ./internal/e2e/python
+	@$(LONG) -run TestVersions ./test/e2e/python
 
 .PHONY: drivers
 drivers: python ## test the usual Go drivers in tasks, against real databases
-	@WINDROW_TEST_DRIVERS=1 go test ./internal/e2e/... -run TestDrivers -count 1 -v -timeout 30m
+	@WINDROW_TEST_DRIVERS=1 go test ./test/e2e/... -run TestDrivers -count 1 -v -timeout 30m
 
 .PHONY: driver-suites
 driver-suites: python ## run the test suites of Python's drivers directly and through a connection, and compare; SUITES, PARTS and CASES select some
@@ -363,39 +363,39 @@ package-suites: python ## run the test suites of Python and its common packages 
 signin-test: ## sign in with a real Keycloak (needs Java and Maven, and downloads 200 MB once)
 	@mkdir -p bin/keycloak
 	@[ -d bin/keycloak/keycloak-$(KEYCLOAK) ] || (cd bin/keycloak && mvn -q dependency:unpack -Dartifact=org.keycloak:keycloak-quarkus-dist:$(KEYCLOAK):zip -DoutputDirectory=$(CURDIR)/bin/keycloak)
-	@WINDROW_TEST_KEYCLOAK=$(CURDIR)/bin/keycloak/keycloak-$(KEYCLOAK) go test ./internal/e2e -run TestKeycloak -count 1 -v -timeout 20m
+	@WINDROW_TEST_KEYCLOAK=$(CURDIR)/bin/keycloak/keycloak-$(KEYCLOAK) go test ./test/e2e -run TestKeycloak -count 1 -v -timeout 20m
 
 .PHONY: upgrade
 upgrade: python page ## test a rolling upgrade from UPGRADEFROM under load
-	@WINDROW_UPGRADE_FROM=$(UPGRADEFROM) WINDROW_UPGRADE_TASKS=20000 go test ./internal/chaos -run TestUpgrade -count 1 -v -timeout 30m
+	@WINDROW_UPGRADE_FROM=$(UPGRADEFROM) WINDROW_UPGRADE_TASKS=20000 go test ./test/chaos -run TestUpgrade -count 1 -v -timeout 30m
 
 .PHONY: bench
 bench: bench-celery build ## compare real work with Celery, then run all other benchmarks
-	@./scripts/bench.sh $(BENCHTIME) $(BENCHCOUNT)
+	@./tools/bench.sh $(BENCHTIME) $(BENCHCOUNT)
 
 .PHONY: bench-celery
 bench-celery: python ## run one application on Windrow and on Celery, in turns (needs PYTHON, Redis and PostgreSQL); ROUNDS and ONLY select
 	@[ -x bin/tools/bench/bin/pip ] || $(PYTHON) -m venv bin/tools/bench
-	@bin/tools/bench/bin/pip install --quiet --requirement bench/celery/requirements.txt
-	@go test ./bench/celery -count 1 -v -timeout 1h -args -python "$(CURDIR)/bin/tools/bench/bin/python3" -rounds $(or $(ROUNDS),3) -only '$(ONLY)'
+	@bin/tools/bench/bin/pip install --quiet --requirement test/bench/celery/requirements.txt
+	@go test ./test/bench/celery -count 1 -v -timeout 1h -args -python "$(CURDIR)/bin/tools/bench/bin/python3" -rounds $(or $(ROUNDS),3) -only '$(ONLY)'
 
 .PHONY: celery-tests
 celery-tests: programs ## run Celery's own integration tests against a node; TESTS selects some
-	@./scripts/celery-tests.sh $(TESTS)
+	@./tools/celery-tests.sh $(TESTS)
 
 .PHONY: celery-tests-short
 celery-tests-short: programs ## run those of these tests that take a minute
-	@./scripts/celery-tests.sh t/integration/test_inspect.py t/integration/test_tasks.py t/integration/test_group_chains.py
+	@./tools/celery-tests.sh t/integration/test_inspect.py t/integration/test_tasks.py t/integration/test_group_chains.py
 
 VARIANTS ?= plain hooks settings old django cache
 
 .PHONY: celery-diff
 celery-diff: ## compare Windrow with a real worker of Celery; VARIANTS selects some, CELERY another version
-	@WINDROW_CELERY_DIFF="$(VARIANTS)" WINDROW_CELERY=$(CELERY) go test -count=1 -timeout 30m -v -run TestCelery_answersAsARealWorker ./internal/e2e/python
+	@WINDROW_CELERY_DIFF="$(VARIANTS)" WINDROW_CELERY=$(CELERY) go test -count=1 -timeout 30m -v -run TestCelery_answersAsARealWorker ./test/e2e/python
 
 .PHONY: bench-compare
 bench-compare: programs ## compare the performance with BASE=COMMIT
-	@./scripts/bench-compare.sh "$(BASE)" $(COMPAREFLAGS)
+	@./tools/bench-compare.sh "$(BASE)" $(COMPAREFLAGS)
 
 .PHONY: ci
 ci: ## run all checks that a change must pass
@@ -404,15 +404,15 @@ ci: ## run all checks that a change must pass
 ##@ Generate
 
 .PHONY: guests
-guests: ## build the test guests in internal/guests/wasm/ from C, Rust and WAT
-	internal/guests/build.sh
+guests: ## build the test guests in test/guests/wasm/ from C, Rust and WAT
+	test/guests/build.sh
 
 .PHONY: runtimes
 runtimes: ## build the JavaScript runtime from SOURCES, and compare it with the committed one
 	SOURCES="$(SOURCES)" runtime/language/javascript/build.sh -verify
 
 .PHONY: wheelhouse
-wheelhouse: ## build the wheels in wheelhouse/, or only WHEELS, and compare them with the committed ones (needs micromamba and apt)
+wheelhouse: ## build the wheels in packaging/wheelhouse/, or only WHEELS, and compare them with the committed ones (needs micromamba and apt)
 	WINDROW_REBUILD_WHEELS=1 go test ./runtime/source/wheel -run 'TestWheelhouse/$(WHEELS)' -v -count 1 -timeout 3h
 
 .PHONY: golden

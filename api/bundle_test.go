@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/node/nodetest"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/nodetest"
 )
 
 // The workflows and schedules of a module are created, changed and deleted with

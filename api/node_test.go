@@ -15,11 +15,11 @@ import (
 	"github.com/windrow-dev/windrow/api/streams"
 	"github.com/windrow-dev/windrow/api/tasks"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/internal/guests"
-	"github.com/windrow-dev/windrow/internal/node/nodetest"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/guests"
+	"github.com/windrow-dev/windrow/test/nodetest"
 )
 
 var (

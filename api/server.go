@@ -19,7 +19,7 @@ import (
 	"github.com/windrow-dev/windrow/api/signin"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/connlimit"
-	"github.com/windrow-dev/windrow/internal/tracing"
+	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/test/testnode"
 )
 
 // wipe replaces the data directory of a stopped server by an empty one. The

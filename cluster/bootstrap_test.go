@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/test/testnode"
 )
 
 // mustLoseMajority grows a cluster from three to five servers, and then empties

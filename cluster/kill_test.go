@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
+	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // These tests start their own binary again as a child process. It runs a node

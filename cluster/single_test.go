@@ -9,7 +9,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/test/testnode"
 )
 
 func TestMain(m *testing.M) {

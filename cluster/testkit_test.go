@@ -20,7 +20,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/folder"
 	"github.com/windrow-dev/windrow/cluster/peer"
-	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/test/testnode"
 )
 
 // list is a Shard that stores all commands in order. Checkpoint writes them to

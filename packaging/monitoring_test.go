@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/metrics"
+	"github.com/windrow-dev/windrow/node/metrics"
 )
 
 var metricName = regexp.MustCompile(`\bwindrow_[a-z_]+`)

@@ -87,7 +87,7 @@ pack() {
 lgpl_source() {
 	local name=windrow_${number}_lgpl-source wheel=runtime/source/wheel file package release
 	mkdir -p "$out/work/$name"
-	for file in wheelhouse/psycopg*.whl; do
+	for file in packaging/wheelhouse/psycopg*.whl; do
 		IFS=- read -r package release _ <<<"${file##*/}"
 		packaging/download.sh "$out/work/$name" "$package==$release"
 	done
@@ -99,7 +99,7 @@ lgpl_source() {
 archive() {
 	local name=windrow_${number}_$1_$2
 	mkdir -p "$out/work/$name"
-	cp -r "$out/work/$1/$2"/* "$out/work/texts"/* wheelhouse "$out/work/$name"
+	cp -r "$out/work/$1/$2"/* "$out/work/texts"/* packaging/wheelhouse "$out/work/$name"
 	pack "$name"
 }
 

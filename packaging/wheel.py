@@ -82,7 +82,7 @@ def build(version: str, system: str, programs: Path, licenses: Path, output: Pat
         **files_in(SDK / "windrow", "windrow", "*.py"),
         "windrow/py.typed": b"",
         **{f"{scripts}/{name}": (programs / name).read_bytes() for name in ("windrow", "windrowd")},
-        **files_in(ROOT / "wheelhouse", f"{base}.data/data/share/windrow/wheelhouse"),  # windrow looks there
+        **files_in(ROOT / "packaging" / "wheelhouse", f"{base}.data/data/share/windrow/wheelhouse"),  # windrow looks there
         **files_in(licenses, f"{info}/licenses"),
         f"{info}/METADATA": metadata(project, version).encode(),
         f"{info}/WHEEL": f"Wheel-Version: 1.0\nGenerator: windrow\nRoot-Is-Purelib: false\n{tags}".encode(),

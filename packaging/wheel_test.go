@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // TestWheel_installsPackageProgramsAndWheelhouse installs a wheel with scripts in place of the programs.

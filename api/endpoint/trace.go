@@ -3,7 +3,7 @@ package endpoint
 import (
 	"strings"
 
-	"github.com/windrow-dev/windrow/internal/tracing"
+	"github.com/windrow-dev/windrow/queue/tracing"
 )
 
 // startSpan starts the span of a request, and lets Context carry it. A request that only reads has

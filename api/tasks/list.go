@@ -7,8 +7,8 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/submit"
-	"github.com/windrow-dev/windrow/cluster/submit/calltext"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/queue/calltext"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 

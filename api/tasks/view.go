@@ -11,9 +11,9 @@ import (
 	"strconv"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit/calltext"
-	"github.com/windrow-dev/windrow/internal/tracing"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/queue/calltext"
+	"github.com/windrow-dev/windrow/queue/tracing"
 )
 
 // The views of tasks are written by hand, without encoding/json. They are the

@@ -15,7 +15,7 @@ sources() {
 		LC_ALL=C sort -z | xargs -0 sha256sum | sha256sum | cut -d' ' -f1
 }
 
-modules() { ../../scripts/npm-ci.sh .; }
+modules() { ../../tools/npm-ci.sh .; }
 
 # build says only what goes wrong.
 build() {

@@ -49,12 +49,9 @@ type Suspend struct {
 	Bytes uint64
 	// DecisionState is passed to the leader with the next decision, as JSON.
 	DecisionState []byte
-	// Subject is the question of an approval request, for its event. It has at most MaxSubject bytes.
+	// Subject is the question of an approval request, for its event. It has at most workflow.MaxSubject bytes.
 	Subject string
 }
-
-// MaxSubject limits the question in the event of an approval request, in bytes.
-const MaxSubject = 500
 
 func (c *Decide) write(w *Writer) {
 	w.ID(c.ID)

@@ -42,10 +42,10 @@ type GraphNode struct {
 	Call Call
 	// Decide selects when the leader must decide about the node. Logic is a
 	// dag.NodeLogic as JSON, which the machine does not read.
-	Decide DecisionPoint
+	Decide workflow.DecisionPoint
 	Logic  []byte
 	// Past makes the node wait for the result of the previous run.
-	Past PastDependency
+	Past workflow.PastDependency
 	// Deadline is the time in nanoseconds after the start of the run at which
 	// the node is late.
 	Deadline int64
@@ -57,38 +57,6 @@ type GraphNode struct {
 	// Assignees lists the only users who can mark the node, because only they can answer it.
 	Assignees []string
 }
-
-// DecisionPoint selects when the leader decides about a node.
-type DecisionPoint uint8
-
-// Decision points, which can be combined: before the node's task runs, and
-// after an attempt of it has succeeded.
-const (
-	DecideBeforeTask DecisionPoint = 1 << iota
-	DecideAfterTask
-)
-
-// PastDependency is a node's dependency on the previous run.
-type PastDependency uint8
-
-// Past dependencies. PastSame requires that the same node succeeded or was
-// skipped, like Airflow's depends_on_past. PastDownstream requires the same of
-// its direct downstream nodes, like Airflow's wait_for_downstream.
-const (
-	PastNone PastDependency = iota
-	PastSame
-	PastDownstream
-)
-
-// PastWaits is added to a past dependency if the node waits for as long as the previous run
-// has not succeeded, as in Airflow. Otherwise it fails if a node there has failed.
-const PastWaits PastDependency = 4
-
-// Waits reports whether the node waits after a failure in the previous run.
-func (d PastDependency) Waits() bool { return d&PastWaits != 0 }
-
-// Downstream reports whether the node also depends on its downstream nodes in the previous run.
-func (d PastDependency) Downstream() bool { return d&^PastWaits == PastDownstream }
 
 // GraphItems holds the items of a Map from index First on. Each is any JSON
 // value. A long list continues in later parts.
@@ -304,7 +272,7 @@ func (n *GraphNode) writeMore(w *Writer) {
 func (n *GraphNode) readMore(r *Reader) {
 	flags := r.Byte()
 	n.Setup, n.Teardown = flags&moreSetup != 0, flags&moreTeardown != 0
-	n.Decide, n.Past, n.RequiredSetups, n.Logic = DecisionPoint(r.Byte()), PastDependency(r.Byte()), r.Numbers(), r.Bytes()
+	n.Decide, n.Past, n.RequiredSetups, n.Logic = workflow.DecisionPoint(r.Byte()), workflow.PastDependency(r.Byte()), r.Numbers(), r.Bytes()
 	n.Outlets, n.Deadline = r.Strings(), r.Int()
 	if flags&moreStarts != 0 {
 		n.Starts.Read(r)

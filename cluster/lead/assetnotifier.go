@@ -6,10 +6,10 @@ import (
 	"sync"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/lead/decide"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
+	"github.com/windrow-dev/windrow/workflow/decide"
 )
 
 // assetNotifier wakes sensors that wait for an asset as soon as it has an event. It only

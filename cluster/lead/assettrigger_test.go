@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/lead/decide"
 	"github.com/windrow-dev/windrow/workflow"
+	"github.com/windrow-dev/windrow/workflow/decide"
 )
 
 // waitFor creates a schedule that runs a workflow after events of assets.

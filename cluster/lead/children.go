@@ -8,8 +8,8 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/lead/poison"
 	"github.com/windrow-dev/windrow/cluster/submit"
-	"github.com/windrow-dev/windrow/internal/tracing"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/queue/workerproto"
 )
 

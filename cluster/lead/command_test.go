@@ -14,7 +14,7 @@ import (
 var waitsLong = map[string]step{
 	"wait":             {rules: `{"wait":{"for":3600000000000}}`},
 	"sensor of a run":  {rules: `{"poll":{"every":3600000000000,"run":{"workflow":"nothing"}}}`},
-	"sensor of a task": {own: true, input: "0", ask: command.DecideAfterTask, rules: `{"poll":{"every":3600000000000}}`},
+	"sensor of a task": {own: true, input: "0", ask: workflow.DecideAfterTask, rules: `{"poll":{"every":3600000000000}}`},
 	"asset":            {rules: `{"poll":{"every":3600000000000,"asset":"none"}}`},
 	"signal":           {rules: `{"answer":{"signal":"go"}}`},
 	"approve":          {rules: `{"answer":{"subject":"?"}}`},

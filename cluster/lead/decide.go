@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/lead/decide"
 	"github.com/windrow-dev/windrow/cluster/lead/poison"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
+	"github.com/windrow-dev/windrow/workflow/decide"
 )
 
 // Runs reads the runs that deferred tasks wait for.

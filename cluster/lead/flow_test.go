@@ -137,7 +137,7 @@ type step struct {
 	rules string // rules of the leader's decisions; without a call the node is a built-in task
 	input string
 	rule  workflow.Rule
-	ask   command.DecisionPoint
+	ask   workflow.DecisionPoint
 	own   bool // it runs a task although it has rules
 }
 
@@ -167,7 +167,7 @@ func (f *flows) put(name string, steps ...step) {
 			n.Call.Spec = 2
 		}
 		if s.rules != "" && n.Decide == 0 {
-			n.Decide = command.DecideBeforeTask
+			n.Decide = workflow.DecideBeforeTask
 		}
 		at[s.name] = uint32(i)
 		p.Nodes = append(p.Nodes, n)

@@ -15,11 +15,11 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
-	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/worker"
+	"github.com/windrow-dev/windrow/test/guests"
 )
 
 // These tests run guests in real sandboxes. They need a binary without cgo,

@@ -8,11 +8,11 @@ import (
 	"fmt"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/lead/decide"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/dag"
+	"github.com/windrow-dev/windrow/workflow/decide"
 )
 
 // Nodes reads the data for decisions about workflow nodes.

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/lead/decide"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/dag"
+	"github.com/windrow-dev/windrow/workflow/decide"
 )
 
 // Each kind of node runs on the real state machine, from its rules to the end
@@ -31,7 +31,7 @@ func TestNodesOfWorkflows(t *testing.T) {
 			{name: "c", after: "a", input: "2"},
 			{name: "d", after: "b c", input: "3", rule: workflow.NoneFailedMinOneSuccess}},
 			`success: a success "c"; b skipped skipped; c success 2; d success 3`},
-		{"short", []step{{name: "a", input: "0", own: true, ask: command.DecideAfterTask, rules: `{"branch":{"short":true}}`}, {name: "b", after: "a"},
+		{"short", []step{{name: "a", input: "0", own: true, ask: workflow.DecideAfterTask, rules: `{"branch":{"short":true}}`}, {name: "b", after: "a"},
 			{name: "c", after: "b", rule: workflow.AllDone}},
 			`success: a success 0; b skipped skipped; c skipped skipped`},
 		{"map", []step{{name: "a", rules: `{"map":{"over":[1,2,3],"do":{"task":"mod.main","input":{"add":["${item}","${index}"]}}}}`},
@@ -47,9 +47,9 @@ func TestNodesOfWorkflows(t *testing.T) {
 		{"loop", []step{{name: "a", rules: `{"loop":{"do":{"task":"mod.main","input":{"add":["${index}",10]}},"until":"result > 11","max":5}}`}},
 			`success: a success 12`},
 		{"wait", []step{{name: "a", rules: `{"wait":{"for":1000000}}`}, {name: "b", after: "a", input: "1"}}, `success: a success; b success 1`},
-		{"sensor", []step{{name: "a", own: true, ask: command.DecideBeforeTask | command.DecideAfterTask,
+		{"sensor", []step{{name: "a", own: true, ask: workflow.DecideBeforeTask | workflow.DecideAfterTask,
 			rules: `{"poll":{"every":1000000},"call":{"input":"${int(run.id.size()) / 36}"}}`}}, `success: a success 1`},
-		{"late sensor", []step{{name: "a", own: true, input: "0", ask: command.DecideAfterTask, rules: `{"poll":{"every":1000000,"timeout":5000000}}`}},
+		{"late sensor", []step{{name: "a", own: true, input: "0", ask: workflow.DecideAfterTask, rules: `{"poll":{"every":1000000,"timeout":5000000}}`}},
 			`failed: a failure timeout`},
 		{"workflow", []step{{name: "a", rules: `{"workflow":{"name":"wait"}}`}}, `success: a success 1`},
 		{"map of workflows", []step{{name: "a", rules: `{"map":{"over":[1,2,3],"max_parallel":1,"do":{"workflow":{"name":"sub","params":{"n":"${item}"}}}}}`}},

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/windrow-dev/windrow/cluster/lead/decide"
 	"github.com/windrow-dev/windrow/cluster/state"
-	"github.com/windrow-dev/windrow/cluster/submit/calltext"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/queue/calltext"
 	"github.com/windrow-dev/windrow/workflow"
+	"github.com/windrow-dev/windrow/workflow/decide"
 	"github.com/windrow-dev/windrow/workflow/expr"
 )
 

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/lead/decide"
 	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow/decide"
 )
 
 // runNotifier ends sensors that wait for runs of other workflows as soon as these reach

@@ -8,17 +8,25 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/lead/decide"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/calendar"
+	"github.com/windrow-dev/windrow/workflow/decide"
 )
 
 // suspend lets a node wait, and adds the runs that start for it. If one of them cannot exist, it
 // returns the outcome of the node instead.
 func (d *decider) suspend(ctx context.Context, v *queue.View, q *decide.Input, a *decide.Decision, c *command.Decide) (*queue.Outcome, error) {
-	c.Suspend = a.Suspend
+	c.Suspend = &command.Suspend{
+		Until:         a.Suspend.Until,
+		OnTimeout:     a.Suspend.OnTimeout,
+		Open:          a.Suspend.Open,
+		Signal:        a.Suspend.Signal,
+		Wait:          a.Suspend.Wait,
+		DecisionState: a.Suspend.DecisionState,
+		Subject:       a.Suspend.Subject,
+	}
 	var failed *queue.Error
 	var err error
 	switch {

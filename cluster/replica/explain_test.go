@@ -13,7 +13,7 @@ func TestExplain_namesTheResponsibleNode(t *testing.T) {
 	first := task(workflow.NoNode, 0)
 	first.Name = "first"
 	branch := first
-	branch.Decide = command.DecideAfterTask
+	branch.Decide = workflow.DecideAfterTask
 	fail := func(g *graphRig, id queue.ID) { g.end(id, queue.Outcome{Error: &queue.Error{Type: "x"}}) }
 	for _, c := range []struct {
 		node command.GraphNode

@@ -36,7 +36,7 @@ func (g *graphRig) start(n byte) queue.ID {
 func TestReadsOfNodes(t *testing.T) {
 	g := newGraphRig(t)
 	asked := task(workflow.NoNode, 0, 0)
-	asked.Decide, asked.Logic = command.DecideBeforeTask|command.DecideAfterTask, []byte(`{"when":"true"}`)
+	asked.Decide, asked.Logic = workflow.DecideBeforeTask|workflow.DecideAfterTask, []byte(`{"when":"true"}`)
 	run := g.flow(command.WorkflowOptions{}, task(workflow.NoNode, 0), asked)
 	long := `"` + strings.Repeat("x", 3000) + `"`
 	g.end(run.Plus(1), queue.Outcome{OK: true, Result: []byte(long)})

@@ -102,7 +102,7 @@ func (r assembler) computed(id queue.ID) (bool, error) {
 		return false, err
 	}
 	_, mode, _ := g.Given(node)
-	return mode != workflow.InputNone || part.Nodes[at].Decide&command.DecideBeforeTask != 0, nil
+	return mode != workflow.InputNone || part.Nodes[at].Decide&workflow.DecideBeforeTask != 0, nil
 }
 
 // belongsToNoRun reports whether a task belongs to no known run.
@@ -154,7 +154,7 @@ func (r assembler) arguments(id queue.ID) (queue.Payload, error) {
 func (r assembler) rendered(g state.RunGraph, node uint32, id queue.ID) (p queue.Payload, ok bool, err error) {
 	n, at := g.NodePart(node)
 	part, err := r.part(g.Plan, n)
-	if err != nil || part.Nodes[at].Decide&command.DecideBeforeTask == 0 {
+	if err != nil || part.Nodes[at].Decide&workflow.DecideBeforeTask == 0 {
 		return p, false, err
 	}
 	raw, err := r.get(keys.Input(r.opt.Shard, id))

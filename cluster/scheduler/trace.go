@@ -5,7 +5,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
-	"github.com/windrow-dev/windrow/internal/tracing"
+	"github.com/windrow-dev/windrow/queue/tracing"
 )
 
 // traceRuns starts a trace for each run that the commands start, and adds it to the run. Call end

@@ -31,7 +31,7 @@ func TestChildRuns_sayWhyTheirParentStoppedThem(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := step("map")
-			node.Decide = command.DecideBeforeTask
+			node.Decide = workflow.DecideBeforeTask
 			r := newFlowRig(t, c.options, node, step("other"))
 			other := r.start(1)[0]
 			v := r.m.Deciding()[0]
@@ -62,7 +62,7 @@ func TestChildRuns_sayWhyTheirParentStoppedThem(t *testing.T) {
 // written again, so a restarted server would have another state.
 func TestCancelChild_leavesEndedRunsUnchanged(t *testing.T) {
 	node := step("map")
-	node.Decide = command.DecideBeforeTask
+	node.Decide = workflow.DecideBeforeTask
 	r := newFlowRig(t, command.WorkflowOptions{FailFast: true}, node, step("other"))
 	r.start(1)
 	v := r.m.Deciding()[0]

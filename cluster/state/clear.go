@@ -121,7 +121,7 @@ func (m *Machine) noteCleared(r *run, nodes []uint32, c *command.ClearNodes) {
 	w.Bytes(c.DecisionState)
 	w.IDs(nil)
 	for _, n := range nodes {
-		if state, _, _ := r.progress.State(n); state == 0 && r.plan.calls[n].ask&command.DecideBeforeTask != 0 {
+		if state, _, _ := r.progress.State(n); state == 0 && r.plan.calls[n].ask&workflow.DecideBeforeTask != 0 {
 			m.entry.Put(keys.DecisionState(m.entry.Shard, r.id.Plus(r.progress.Place(n)+1)), w.Done())
 		}
 	}

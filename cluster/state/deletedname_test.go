@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // TestDeletedNames_areForgotten checks that names which are used once leave
@@ -58,7 +59,7 @@ func TestPasts_takeLittleMemory(t *testing.T) {
 		n.Call.Payload = nil
 		list = append(list, n)
 	}
-	list[0].Past = command.PastSame
+	list[0].Past = workflow.PastSame
 	r := newFlowRig(t, command.WorkflowOptions{TTL: 1e9}, list...)
 	r.sink = memory{} // do not count what is stored
 	begin := func(n byte) {

@@ -56,7 +56,7 @@ func (r *flowRig) checkEntries(a Applied, want int, counts func(*entry.Transitio
 
 // Many nodes that wait for the previous run start in several entries once it ends.
 func TestDependsOnPast_releasesNodesInSteps(t *testing.T) {
-	r := largeFlow(t, func(n *command.GraphNode) { n.Past = command.PastSame })
+	r := largeFlow(t, func(n *command.GraphNode) { n.Past = workflow.PastSame })
 	r.start(2)
 	r.drain()
 	r.reload()
@@ -115,7 +115,7 @@ func TestSignal_endsFirstNode(t *testing.T) {
 	var nodes []command.GraphNode
 	for i := range 3 {
 		n := step(fmt.Sprint(i))
-		n.Decide = command.DecideBeforeTask
+		n.Decide = workflow.DecideBeforeTask
 		nodes = append(nodes, n)
 	}
 	r := newFlowRig(t, command.WorkflowOptions{}, nodes...)

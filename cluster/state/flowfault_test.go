@@ -24,7 +24,7 @@ func TestOverlapCancelsAQueuedRun(t *testing.T) {
 func TestNodeThatTheRunBeforeHadNot(t *testing.T) {
 	past := func(name string) command.GraphNode {
 		s := step(name)
-		s.Past = command.PastSame
+		s.Past = workflow.PastSame
 		return s
 	}
 	r := newFlowRig(t, command.WorkflowOptions{}, past("a"))
@@ -127,7 +127,7 @@ func TestTicksOfAPausedWorkflow(t *testing.T) {
 // continue forever.
 func TestRevokedAttempt_isNotEvaluated(t *testing.T) {
 	n := step("poll")
-	n.Decide = command.DecideAfterTask
+	n.Decide = workflow.DecideAfterTask
 	r := newFlowRig(t, command.WorkflowOptions{}, n)
 	a := r.start(1)[0]
 	r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
@@ -140,7 +140,7 @@ func TestRevokedAttempt_isNotEvaluated(t *testing.T) {
 // its decision.
 func TestWaitForARunThatHasEnded(t *testing.T) {
 	n := step("wait")
-	n.Decide = command.DecideBeforeTask
+	n.Decide = workflow.DecideBeforeTask
 	r := newFlowRig(t, command.WorkflowOptions{}, n)
 	r.start(1)
 	v := r.m.Deciding()[0]

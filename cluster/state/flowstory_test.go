@@ -124,7 +124,7 @@ func TestClearAfterTheEnd(t *testing.T) {
 
 func TestNodesWaitForTheLeader(t *testing.T) {
 	ask, branch := step("a"), step("pick", 0)
-	ask.Decide, branch.Decide = command.DecideBeforeTask, command.DecideAfterTask
+	ask.Decide, branch.Decide = workflow.DecideBeforeTask, workflow.DecideAfterTask
 	r := newFlowRig(t, command.WorkflowOptions{Leaves: true}, ask, branch, step("yes", 1), step("no", 1))
 	if a := r.start(1); len(a) != 0 {
 		t.Fatal("it did not wait")
@@ -157,7 +157,7 @@ func TestNodesWaitForTheLeader(t *testing.T) {
 // An answer counts only for the request against which it was checked. A server may have seen none yet, or an older one.
 func TestAnswer_needsTheCheckedRequest(t *testing.T) {
 	wait := step("wait")
-	wait.Decide = command.DecideBeforeTask
+	wait.Decide = workflow.DecideBeforeTask
 	r := newFlowRig(t, command.WorkflowOptions{}, wait)
 	r.start(1)
 	v, request := r.m.Deciding()[0], []byte(`{"assignees":["boss"]}`)
@@ -177,7 +177,7 @@ func TestAnswer_needsTheCheckedRequest(t *testing.T) {
 
 func TestAnswersAndTimeouts(t *testing.T) {
 	wait := step("wait")
-	wait.Decide = command.DecideBeforeTask
+	wait.Decide = workflow.DecideBeforeTask
 	r := newFlowRig(t, command.WorkflowOptions{Timeout: 100e9}, wait)
 	hold := func(n byte, h command.Suspend) queue.View {
 		r.start(n)
@@ -227,7 +227,7 @@ func TestLateNodes(t *testing.T) {
 
 func TestDependsOnPast(t *testing.T) {
 	n := step("load")
-	n.Past = command.PastSame
+	n.Past = workflow.PastSame
 	r := newFlowRig(t, command.WorkflowOptions{}, n)
 	first := r.start(1)
 	if second := r.start(2); len(second) != 0 {

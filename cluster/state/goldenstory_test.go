@@ -3,6 +3,7 @@ package state
 import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // storySpace is a namespace that random commands do not use.
@@ -161,7 +162,7 @@ func (w *goldenWriter) children(s queue.Fence) {
 // suspension lets a node wait for runs, until a person answers it or a signal arrives.
 func (w *goldenWriter) suspension() {
 	node := step("a")
-	node.Decide, node.Starts = command.DecideBeforeTask, command.DocumentVersion{Kind: command.KindModule, Name: "mod", Version: 1}
+	node.Decide, node.Starts = workflow.DecideBeforeTask, command.DocumentVersion{Kind: command.KindModule, Name: "mod", Version: 1}
 	node.Assignees = []string{"ann"}
 	specs := []queue.Spec{queue.DefaultSpec(storySpace, "mod", "main")}
 	w.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: storySpace, Name: "waits", Digest: "1", Body: []byte("{}"),
@@ -285,7 +286,7 @@ func (w *goldenWriter) backfill() {
 // quotaWait lets a node wait for the quota for tasks, until it is raised.
 func (w *goldenWriter) quotaWait() {
 	part := &command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec(storySpace, "mod", "main")}, Nodes: []command.GraphNode{step("map")}}
-	part.Nodes[0].Decide = command.DecideBeforeTask
+	part.Nodes[0].Decide = workflow.DecideBeforeTask
 	w.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: storySpace, Name: "crowded", Digest: "1", Body: []byte("{}"), Graph: part,
 		Workflow: &command.WorkflowOptions{Plan: w.id(), TTL: 60e9}})
 	run := w.id()

@@ -12,7 +12,7 @@ import (
 func TestItems_expireWithTheirWorkflowRun(t *testing.T) {
 	const ttl, blob = 100e9, "sha256:large"
 	each := step("each")
-	each.Decide = command.DecideBeforeTask
+	each.Decide = workflow.DecideBeforeTask
 	r := newFlowRig(t, command.WorkflowOptions{TTL: ttl}, each, step("other", 0))
 	r.start(1)
 	items := mapRun(1, 1)

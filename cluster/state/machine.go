@@ -262,7 +262,6 @@ func (m *Machine) runBacklog(skip *Isolation) {
 	m.current = currentStep{kind: partFollowUps}
 }
 
-//nolint:funlen // one case for each command
 func (m *Machine) do(c command.Command) command.Result {
 	switch c := c.(type) {
 	case *command.Authorized:

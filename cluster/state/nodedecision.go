@@ -7,6 +7,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // pendingDecision is the decision state of a workflow node whose start or end
@@ -54,7 +55,7 @@ func (rs *runs) needsResultDecision(t *task) bool {
 		return false
 	}
 	n, _ := r.progress.Graph().At(t.id.Ordinal() - 1)
-	return r.plan.calls[n].ask&command.DecideAfterTask != 0
+	return r.plan.calls[n].ask&workflow.DecideAfterTask != 0
 }
 
 // requestResultDecision stores the result of a successful attempt and lets the
@@ -179,7 +180,7 @@ func (m *Machine) suspendNode(t *task, h *command.Suspend) *command.Result {
 	m.recordTransition(t, queue.Deferred, nil)
 	if x.decision.waitsForPerson() {
 		m.addTransition(entry.Transition{ID: t.id, Namespace: t.spec.Namespace, Queue: t.spec.Queue, Task: t.spec.name, To: queue.ApprovalEvent, InRun: true,
-			Subject: queue.ClipText(h.Subject, command.MaxSubject)})
+			Subject: queue.ClipText(h.Subject, workflow.MaxSubject)})
 	}
 	m.countBlocked(t)
 	switch {

@@ -16,7 +16,7 @@ import (
 // past runs.
 func pastRig(t *testing.T, maxRuns uint32) *flowRig {
 	load := step("load", 0)
-	load.Past = command.PastSame
+	load.Past = workflow.PastSame
 	return newFlowRig(t, command.WorkflowOptions{MaxRuns: maxRuns, TTL: 1e15}, step("extract"), load)
 }
 

@@ -12,7 +12,7 @@ import (
 // nodes wait for.
 func TestPause_holdsTheItemsOfMaps(t *testing.T) {
 	n := step("map")
-	n.Decide = command.DecideBeforeTask
+	n.Decide = workflow.DecideBeforeTask
 	r := newFlowRig(t, command.WorkflowOptions{}, n, step("after", 0))
 	r.start(1)
 	pause := func(do command.RunAction) []Assigned {

@@ -51,8 +51,8 @@ type nodeDeadline struct {
 type nodeCall struct {
 	options *command.Call // nil if all options are defaults
 	spec    uint32        // index into the run's specs
-	ask     command.DecisionPoint
-	past    command.PastDependency
+	ask     workflow.DecisionPoint
+	past    workflow.PastDependency
 }
 
 func (p *plan) size() int { return p.build.Len() }

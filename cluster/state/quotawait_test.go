@@ -14,7 +14,7 @@ import (
 // two.
 func quotaWaitRig(t *testing.T) (r *flowRig, ask func(*command.Suspend) Applied) {
 	node := step("map")
-	node.Decide = command.DecideBeforeTask
+	node.Decide = workflow.DecideBeforeTask
 	r = newFlowRig(t, command.WorkflowOptions{}, node)
 	r.limits("default", map[command.Quota]int64{command.QuotaTasks: 5})
 	later := func(_ *queue.Spec, c *command.Call) { c.Countdown = 1e12 }
@@ -163,7 +163,7 @@ func TestQuotaWait_refusesWhatNeverFits(t *testing.T) {
 // They fail one by one, with an error that says why, until all runs have ended.
 func TestQuotaWait_failsNodesThatWaitForEachOther(t *testing.T) {
 	node := step("again")
-	node.Decide = command.DecideBeforeTask
+	node.Decide = workflow.DecideBeforeTask
 	r := newFlowRig(t, command.WorkflowOptions{}, node)
 	r.limits("default", map[command.Quota]int64{command.QuotaTasks: 20, command.QuotaDescendants: 200})
 	r.start(1)

@@ -143,7 +143,7 @@ func (m *Machine) makeNodeTask(r *run, s workflow.Action) {
 
 // startNode starts a node's task, or lets the leader decide about it.
 func (m *Machine) startNode(t *task, of *nodeCall) {
-	if of.ask&command.DecideBeforeTask == 0 {
+	if of.ask&workflow.DecideBeforeTask == 0 {
 		m.start(t)
 		return
 	}

@@ -6,13 +6,14 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // A workflow whose node starts the same workflow three times is stopped by the
 // quota of descendants.
 func TestDescendants_boundWorkflowThatStartsItself(t *testing.T) {
 	node := step("again")
-	node.Decide = command.DecideBeforeTask
+	node.Decide = workflow.DecideBeforeTask
 	r := newFlowRig(t, command.WorkflowOptions{}, node)
 	r.limits("default", map[command.Quota]int64{command.QuotaDescendants: 50})
 	r.start(1)

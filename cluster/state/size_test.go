@@ -11,6 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // The sink of these tests panics at a record that is too large, so the tests
@@ -19,7 +20,7 @@ import (
 // TestSignals_areBounded sends the largest signals for which no node waits.
 func TestSignals_areBounded(t *testing.T) {
 	n := step("wait")
-	n.Decide = command.DecideBeforeTask
+	n.Decide = workflow.DecideBeforeTask
 	r := newFlowRig(t, command.WorkflowOptions{}, n)
 	r.start(1)
 	kept := 0
@@ -124,7 +125,7 @@ func (r *flowRig) putNames(nodes, name int) command.Result {
 		for i := from; i < min(from+1000, nodes); i++ {
 			n := step(fmt.Sprintf("%0*d", name, i))
 			if n.Call.Payload = nil; i == 0 {
-				n.Past = command.PastSame
+				n.Past = workflow.PastSame
 			}
 			p.Nodes = append(p.Nodes, n)
 		}

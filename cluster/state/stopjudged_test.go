@@ -13,7 +13,7 @@ import (
 // result, which it does once the namespace is resumed.
 func TestStop_keepsResultsOfDecidedNodes(t *testing.T) {
 	a := step("a")
-	a.Decide = command.DecideAfterTask
+	a.Decide = workflow.DecideAfterTask
 	r := newFlowRig(t, command.WorkflowOptions{}, a)
 	held := r.start(1)[0]
 	r.do(&command.PutDocument{Kind: command.KindNamespace, Name: "default", Attributes: command.Attributes{Paused: true}, Body: (&command.Namespace{}).Body()})

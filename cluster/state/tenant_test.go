@@ -131,7 +131,7 @@ func TestQuota_limitsStoredDefinitions(t *testing.T) {
 // gate stores a workflow with one node that waits for a decision, and starts a run.
 func (r *rig) gate(assignees ...string) (run queue.ID) {
 	node := step("gate")
-	node.Decide, node.Assignees = command.DecideBeforeTask, assignees
+	node.Decide, node.Assignees = workflow.DecideBeforeTask, assignees
 	r.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: "default", Name: "gated", Digest: "1", Body: []byte("{}"),
 		Workflow: &command.WorkflowOptions{Plan: runNo(1), TTL: 1e12},
 		Graph:    &command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, Nodes: []command.GraphNode{node}}})

@@ -12,7 +12,7 @@ import (
 // run before. Its run must not end meanwhile, although its last node runs after any end.
 func TestWaitForPast_waitsForRepairs(t *testing.T) {
 	load, report := step("load"), step("report", 0)
-	load.Past, report.Rule = command.PastSame|command.PastWaits, workflow.AllDone
+	load.Past, report.Rule = workflow.PastSame|workflow.PastWaits, workflow.AllDone
 	for name, repair := range map[string]func(r *flowRig) []Assigned{
 		"clear": func(r *flowRig) []Assigned { return r.clear(1, 0, 1) },
 		"mark":  func(r *flowRig) []Assigned { return r.mark(1, 0, queue.Success) },

@@ -24,9 +24,9 @@ func (g *generator) flowPart(namespace string, before uint32, limit int) command
 	for i := range p.Nodes {
 		n := &p.Nodes[i]
 		n.Kind, n.Size, n.Whole = workflow.Task, 0, false
-		n.Decide = command.DecisionPoint(rapid.IntRange(0, 3).Draw(g.t, "ask"))
+		n.Decide = workflow.DecisionPoint(rapid.IntRange(0, 3).Draw(g.t, "ask"))
 		if n.Call.Spec = uint32(i); g.pick("builtin", "no", "no", "yes") == "yes" {
-			n.Call, n.Decide = command.Call{Spec: uint32(len(p.Specs) - 1)}, command.DecideBeforeTask
+			n.Call, n.Decide = command.Call{Spec: uint32(len(p.Specs) - 1)}, workflow.DecideBeforeTask
 		}
 		n.Setup = g.pick("setup", "no", "yes") == "yes"
 		if g.pick("outlet", "no", "yes") == "yes" {
@@ -40,7 +40,7 @@ func (g *generator) flowPart(namespace string, before uint32, limit int) command
 		}
 		n.Deadline = rapid.Int64Range(0, 3e9).Draw(g.t, "late")
 		if n.Name = fmt.Sprint(before + uint32(i)); g.pick("past", "no", "no", "yes") == "yes" {
-			n.Past = command.PastDependency(rapid.IntRange(1, 2).Draw(g.t, "how"))
+			n.Past = workflow.PastDependency(rapid.IntRange(1, 2).Draw(g.t, "how"))
 		}
 		switch g.pick("special", "no", "no", "no", "teardown", "final") {
 		case "teardown":

@@ -10,6 +10,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // load applies commands to a machine and measures the longest entry. Other tasks have to wait
@@ -130,7 +131,7 @@ func poolSlots(l *load) {
 
 // dependsOnPast cancels a run while all nodes of the next one wait for it.
 func dependsOnPast(l *load) {
-	l.workflow(func(_ int, n *command.GraphNode, _ *queue.Spec) { n.Past = command.PastSame })
+	l.workflow(func(_ int, n *command.GraphNode, _ *queue.Spec) { n.Past = workflow.PastSame })
 	l.start(1)
 	l.start(2)
 	l.begin()
@@ -170,7 +171,7 @@ func clearAllNodes(l *load) {
 
 func skipAllNodes(l *load) {
 	l.workflow(func(i int, n *command.GraphNode, _ *queue.Spec) {
-		if n.Decide = command.DecideBeforeTask; i > 0 {
+		if n.Decide = workflow.DecideBeforeTask; i > 0 {
 			n.Decide, n.Ups = 0, []uint32{0}
 		}
 	})

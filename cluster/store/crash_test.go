@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // copyLive copies a store's files as a process killed between two checkpoints

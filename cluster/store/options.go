@@ -35,7 +35,7 @@ type Options struct {
 	Observe func(Written)
 	// MinIndex is the lowest applied index from which the log can continue: its
 	// first index − 1. Open refuses a store with a lower index. If the log is
-	// opened after the store, as in internal/node, MinIndex is 0, and package
+	// opened after the store, as in node, MinIndex is 0, and package
 	// cluster checks the store against its snapshot.
 	MinIndex uint64
 	Logger   *slog.Logger

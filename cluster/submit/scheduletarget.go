@@ -7,11 +7,11 @@ import (
 	"errors"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit/definition"
-	"github.com/windrow-dev/windrow/cluster/submit/schema"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/queue/schema"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
+	"github.com/windrow-dev/windrow/workflow/definition"
 )
 
 // templateOf checks what a schedule runs, and returns its run template.

@@ -3,7 +3,7 @@ package submit
 import (
 	"encoding/json"
 
-	"github.com/windrow-dev/windrow/internal/tracing"
+	"github.com/windrow-dev/windrow/queue/tracing"
 )
 
 // TraceOfRun returns the place in a trace that a run's metadata carry.

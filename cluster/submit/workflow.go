@@ -11,11 +11,11 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit/definition"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/canvas"
+	"github.com/windrow-dev/windrow/workflow/definition"
 )
 
 // Workflow is a checked definition, which becomes a version of a workflow.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/node"
+	"github.com/windrow-dev/windrow/node"
 )
 
 // healthTimeout is the longest time in which a healthy node responds.

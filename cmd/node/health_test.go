@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/node"
+	"github.com/windrow-dev/windrow/node"
 )
 
 func TestCheckHealth_failsUnlessReady(t *testing.T) {

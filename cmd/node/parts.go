@@ -2,7 +2,7 @@
 
 package main
 
-import "github.com/windrow-dev/windrow/internal/node"
+import "github.com/windrow-dev/windrow/node"
 
 // parts replaces nothing: the node uses the real machine.
 func parts() node.Parts { return node.Parts{} }

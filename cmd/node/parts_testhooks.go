@@ -7,9 +7,9 @@ import (
 	"os"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/internal/node"
-	"github.com/windrow-dev/windrow/internal/testnode/compiled"
+	"github.com/windrow-dev/windrow/node"
 	"github.com/windrow-dev/windrow/runtime/language"
+	"github.com/windrow-dev/windrow/test/testnode/compiled"
 )
 
 // testLanguage returns runtimes with other Wasm, like those of another release, if WINDROW_TEST_OTHER_RUNTIME is set.

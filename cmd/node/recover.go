@@ -10,7 +10,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cluster/folder"
 	"github.com/windrow-dev/windrow/cmd/node/flags"
-	"github.com/windrow-dev/windrow/internal/node"
+	"github.com/windrow-dev/windrow/node"
 )
 
 // recoverServer helps to continue with one server after the loss of most others. Without

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/windrow-dev/windrow/cmd/node/flags"
-	"github.com/windrow-dev/windrow/internal/node"
-	"github.com/windrow-dev/windrow/internal/node/resources"
+	"github.com/windrow-dev/windrow/node"
+	"github.com/windrow-dev/windrow/node/resources"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/sandbox/self"
 )

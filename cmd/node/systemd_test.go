@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/node"
+	"github.com/windrow-dev/windrow/node"
 )
 
 // systemd gets the message when the node is ready, and not before.

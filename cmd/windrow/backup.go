@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/windrow-dev/windrow/internal/backup"
+	"github.com/windrow-dev/windrow/cluster/backup"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 

@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/backup"
-	"github.com/windrow-dev/windrow/internal/testservice"
+	"github.com/windrow-dev/windrow/cluster/backup"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 // backupFile returns a backup with a blob, and the length of its part up to the state.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/backup"
-	"github.com/windrow-dev/windrow/internal/s3"
+	"github.com/windrow-dev/windrow/cluster/backup"
+	"github.com/windrow-dev/windrow/cluster/backup/s3"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 

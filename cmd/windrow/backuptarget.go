@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windrow-dev/windrow/internal/backup"
-	"github.com/windrow-dev/windrow/internal/s3"
+	"github.com/windrow-dev/windrow/cluster/backup"
+	"github.com/windrow-dev/windrow/cluster/backup/s3"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 

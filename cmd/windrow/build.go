@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windrow-dev/windrow/runtime/source/project"
+	"github.com/windrow-dev/windrow/cmd/windrow/project"
 )
 
 // guestPackage is the package that Go modules with several tasks import.

@@ -19,8 +19,8 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	archive "github.com/windrow-dev/windrow/runtime/source"
-	"github.com/windrow-dev/windrow/runtime/source/project"
 )
 
 // code is the code of a module, ready for upload.

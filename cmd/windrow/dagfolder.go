@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windrow-dev/windrow/runtime/source/project"
+	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )

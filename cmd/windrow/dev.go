@@ -13,7 +13,7 @@ import (
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 
-	"github.com/windrow-dev/windrow/runtime/source/project"
+	"github.com/windrow-dev/windrow/cmd/windrow/project"
 )
 
 // devSession builds, uploads and runs a module after every change in its

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/guests"
+	"github.com/windrow-dev/windrow/test/guests"
 )
 
 // commandSource is a module without the SDK, which builds quickly.

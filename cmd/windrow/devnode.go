@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/windrow-dev/windrow/runtime/source/project"
+	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 

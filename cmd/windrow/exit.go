@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/windrow-dev/windrow/internal/s3"
+	"github.com/windrow-dev/windrow/cluster/backup/s3"
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/node/nodetest"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/nodetest"
 )
 
 func TestGuesses_nameCommandsThatExist(t *testing.T) {

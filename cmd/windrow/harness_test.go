@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/guests"
-	"github.com/windrow-dev/windrow/internal/node/nodetest"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/guests"
+	"github.com/windrow-dev/windrow/test/nodetest"
 )
 
 var update = flag.Bool("update", false, "write the golden files and docs/cli.md anew")

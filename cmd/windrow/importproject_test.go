@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // TestImport_needsNoNode checks DAG files in a sandbox on this machine. It keeps

@@ -21,11 +21,11 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/module"
 	"github.com/windrow-dev/windrow/runtime/sandbox/self"
-	"github.com/windrow-dev/windrow/runtime/source/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/abi"
 	"github.com/windrow-dev/windrow/sdk/wire"

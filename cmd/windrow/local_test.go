@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // local runs task run --local with a separate folder for compiled code.

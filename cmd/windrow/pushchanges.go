@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windrow-dev/windrow/cluster/submit/schema"
+	"github.com/windrow-dev/windrow/queue/schema"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )

@@ -19,13 +19,13 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/blob"
-	"github.com/windrow-dev/windrow/internal/node/nodetest"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/builtin"
 	"github.com/windrow-dev/windrow/runtime/host"
 	archive "github.com/windrow-dev/windrow/runtime/source"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/nodetest"
 )
 
 // packageSize is the size of each package in these tests, in bytes.

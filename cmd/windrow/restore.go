@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/windrow-dev/windrow/internal/backup"
-	"github.com/windrow-dev/windrow/internal/s3"
+	"github.com/windrow-dev/windrow/cluster/backup"
+	"github.com/windrow-dev/windrow/cluster/backup/s3"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )

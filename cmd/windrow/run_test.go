@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/guests"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/guests"
 )
 
 // wasmFile writes a guest to a file with its name.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
+	"github.com/windrow-dev/windrow/test/testnode"
 )
 
 func TestRecords_showAndRepeatAFunction(t *testing.T) {

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/node/nodetest"
-	"github.com/windrow-dev/windrow/internal/testnode"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode"
 )
 
 func TestProgressText(t *testing.T) {

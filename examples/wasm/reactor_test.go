@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // buildReactor builds an example that uses the SDK, with the flags of the

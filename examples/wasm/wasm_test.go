@@ -17,8 +17,8 @@ import (
 	"github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 	"github.com/tetratelabs/wazero/sys"
 
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	wasmmodule "github.com/windrow-dev/windrow/runtime/module"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // memoryPages is the default memory limit of a task: 64 MiB.

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // TestWorkflows runs the workflows of the examples on a node. Their results

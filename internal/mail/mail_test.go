@@ -14,7 +14,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/internal/mail"
-	"github.com/windrow-dev/windrow/internal/testnode/mailbox"
+	"github.com/windrow-dev/windrow/internal/mail/mailbox"
 )
 
 func loopback(t *testing.T) egress.Guard {

@@ -36,5 +36,5 @@ contents:
   - {src: "${TEXTS}/licenses", dst: /usr/share/doc/windrow/licenses, expand: true}
   - {src: "${TEXTS}/CHANGELOG.md.gz", dst: /usr/share/doc/windrow/changelog.gz, expand: true}
   - {src: "${TEXTS}/monitoring", dst: /usr/share/windrow, expand: true}
-  - {src: wheelhouse, dst: /usr/share/windrow/wheelhouse}
+  - {src: packaging/wheelhouse, dst: /usr/share/windrow/wheelhouse}
   - {src: packaging/debian/copyright, dst: /usr/share/doc/windrow/copyright, file_info: {mode: 0644}}

@@ -70,7 +70,7 @@ var wheelLicenses = map[string]string{"psycopg2": "LGPL-3.0-or-later", "pyyaml":
 
 // wheelhouseParts lists the wheels beside the programs. Each one names what is linked into it.
 func wheelhouseParts(root string) (parts []component, err error) {
-	err = eachWheel(root, "wheelhouse/*.whl", func(name, version string, info fs.FS) error {
+	err = eachWheel(root, "packaging/wheelhouse/*.whl", func(name, version string, info fs.FS) error {
 		text, err := fs.ReadFile(info, "METADATA")
 		expression := wheelLicenses[name]
 		if m := licenseExpression.FindSubmatch(text); m != nil {

@@ -3,7 +3,7 @@ package capability
 import (
 	"context"
 
-	"github.com/windrow-dev/windrow/internal/tracing"
+	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net"
 
-	"github.com/windrow-dev/windrow/internal/tracing"
+	"github.com/windrow-dev/windrow/queue/tracing"
 )
 
 // databases has OpenTelemetry's names of databases, by the type of the connection.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/guests"
+	"github.com/windrow-dev/windrow/test/guests"
 )
 
 // manyLocals is a module of 37 bytes with one function that has 2^28 locals.

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/guests"
+	"github.com/windrow-dev/windrow/test/guests"
 )
 
 func TestImages_leastRecentlyUsedAreDeletedFirst(t *testing.T) {

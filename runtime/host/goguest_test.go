@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // buildGuest builds a guest in testdata, and returns it as a module of a kind.

@@ -9,10 +9,10 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/guests"
-	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/source"
 	"github.com/windrow-dev/windrow/sdk/abi"
+	"github.com/windrow-dev/windrow/test/guests"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 var moduleCount = flag.Int("modules", 20, "number of modules in BenchmarkManyModules")

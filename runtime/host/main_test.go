@@ -13,9 +13,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/windrow-dev/windrow/internal/testnode/compiled"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/sandbox"
+	"github.com/windrow-dev/windrow/test/testnode/compiled"
 )
 
 // TestMain runs the test binary as its own sandbox, like the node.

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/source"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 var attempts = flag.Int("attempts", 1000, "number of attempts that leave marks, for each language")

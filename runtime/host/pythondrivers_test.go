@@ -16,10 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	"github.com/windrow-dev/windrow/internal/egress"
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
-	"github.com/windrow-dev/windrow/internal/testnode/mailbox"
-	"github.com/windrow-dev/windrow/internal/testservice"
+	"github.com/windrow-dev/windrow/internal/mail/mailbox"
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/aws"
 	"github.com/windrow-dev/windrow/runtime/connect/httpproxy"
@@ -28,8 +27,9 @@ import (
 	"github.com/windrow-dev/windrow/runtime/connect/redis"
 	"github.com/windrow-dev/windrow/runtime/connect/smtp"
 	"github.com/windrow-dev/windrow/runtime/source"
-	"github.com/windrow-dev/windrow/runtime/source/project"
 	"github.com/windrow-dev/windrow/sdk/abi"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 // systems opens streams to real servers.
@@ -164,7 +164,7 @@ func driverFiles(t testing.TB, job string) map[string]string {
 	if exec.CommandContext(t.Context(), "python3", "-m", "pip", "--version").Run() != nil {
 		t.Skip("needs pip: apt-get install python3-pip")
 	}
-	t.Setenv("PIP_CONSTRAINT", filepath.Join(checkout.Root(t), "scripts", "constraints.txt"))
+	t.Setenv("PIP_CONSTRAINT", filepath.Join(checkout.Root(t), "tools", "constraints.txt"))
 	cache := checkout.Shared(t, "python/drivers")
 	if _, err := project.Build(t.Context(), "testdata/drivers.py", project.Options{CacheDir: cache}); err != nil {
 		t.Fatal(err)

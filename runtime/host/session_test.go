@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/source"
 	"github.com/windrow-dev/windrow/sdk/abi"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 func TestSessions(t *testing.T) {

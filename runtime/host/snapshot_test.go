@@ -17,14 +17,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
+	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	"github.com/windrow-dev/windrow/queue"
 	languages "github.com/windrow-dev/windrow/runtime/language"
 	"github.com/windrow-dev/windrow/runtime/record"
 	"github.com/windrow-dev/windrow/runtime/sandbox"
 	"github.com/windrow-dev/windrow/runtime/source"
-	"github.com/windrow-dev/windrow/runtime/source/project"
 	"github.com/windrow-dev/windrow/runtime/unwind"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 var (
@@ -192,7 +192,7 @@ func TestSnapshots_areTakenInCeleryTasks(t *testing.T) {
 	if exec.CommandContext(t.Context(), "python3", "-m", "pip", "--version").Run() != nil {
 		t.Skip("needs pip: apt-get install python3-pip")
 	}
-	t.Setenv("PIP_CONSTRAINT", filepath.Join(checkout.Root(t), "scripts", "constraints.txt"))
+	t.Setenv("PIP_CONSTRAINT", filepath.Join(checkout.Root(t), "tools", "constraints.txt"))
 	archive, err := project.Build(t.Context(), "testdata/celeryplaces", project.Options{Entry: "application:app", CacheDir: checkout.Shared(t, "python/places")})
 	m := Module{Digest: "celery-places", Path: filepath.Join(t.TempDir(), "archive"), Kind: KindScript, Language: "python"}
 	if err == nil {

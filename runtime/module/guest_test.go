@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // The guests are real Go programs, built by the toolchain that runs the tests.

@@ -11,7 +11,7 @@ import (
 
 // The code of a module runs from a file that several sandboxes can map.
 func TestShareCode(t *testing.T) {
-	wasm, err := os.ReadFile("../../internal/guests/wasm/add.wasm")
+	wasm, err := os.ReadFile("../../test/guests/wasm/add.wasm")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,8 +11,8 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/testnode/checkout"
 	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // goReactor returns a runner for the Go reactor in testdata, which can reuse

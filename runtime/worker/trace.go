@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/tracing"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/queue/workerproto"
 )
 

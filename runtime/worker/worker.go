@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/tracing"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/queue/workerproto"
 )
 

@@ -8,6 +8,6 @@ if ! command -v npm >/dev/null; then
 	echo "sdk/typescript: not built, because npm is not installed"
 	exit
 fi
-../../scripts/npm-ci.sh .
+../../tools/npm-ci.sh .
 rm -rf dist
 node_modules/.bin/tsc

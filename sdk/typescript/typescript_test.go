@@ -8,7 +8,7 @@ import (
 )
 
 // TestTypeScript runs the tests of the npm package with the Node.js of this machine. `make
-// client` compiles it. The cases that all clients pass are in internal/suite.
+// client` compiles it. The cases that all clients pass are in test/suite.
 func TestTypeScript(t *testing.T) {
 	node, err := exec.LookPath("node")
 	if err != nil {

@@ -60,7 +60,7 @@ export async function startNode(...flags) {
     },
     /** push uploads a test guest as the module name. */
     async push(guest, headers = {}, name = guest) {
-      const wasm = await readFile(join(root, 'internal/guests/wasm', `${guest}.wasm`));
+      const wasm = await readFile(join(root, 'test/guests/wasm', `${guest}.wasm`));
       return node.api('PUT', `modules/${name}`, new Uint8Array(wasm), { 'Content-Type': 'application/wasm', ...headers });
     },
     /** begin starts the process, also after a crash. */

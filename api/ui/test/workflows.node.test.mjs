@@ -73,7 +73,7 @@ describe('with a real node', () => {
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Upload' }).click();
     const dialog = page.getByRole('dialog', { name: 'Upload a module' });
-    await dialog.getByLabel('File').setInputFiles(join(fileURLToPath(new URL('../../..', import.meta.url)), 'internal/guests/wasm/noop.wasm'));
+    await dialog.getByLabel('File').setInputFiles(join(fileURLToPath(new URL('../../..', import.meta.url)), 'test/guests/wasm/noop.wasm'));
     await dialog.getByText('WebAssembly. This creates a new module.').waitFor();
     await dialog.getByRole('button', { name: 'Upload' }).click();
     await page.getByRole('button', { name: 'Run noop.main' }).click();

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/peer"
-	"github.com/windrow-dev/windrow/internal/testnode/certs"
+	"github.com/windrow-dev/windrow/test/testnode/certs"
 )
 
 // Authority issues certificates and stores them in a temporary folder of the

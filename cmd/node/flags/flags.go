@@ -19,9 +19,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/windrow-dev/windrow/internal/egress"
-	"github.com/windrow-dev/windrow/internal/node"
-	"github.com/windrow-dev/windrow/internal/node/backups"
-	"github.com/windrow-dev/windrow/internal/node/resources"
+	"github.com/windrow-dev/windrow/node"
+	"github.com/windrow-dev/windrow/node/backups"
+	"github.com/windrow-dev/windrow/node/resources"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/node"
+	"github.com/windrow-dev/windrow/node"
 )
 
 func TestSourcesInTheirOrder(t *testing.T) {

@@ -7,7 +7,7 @@ set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 
 # The toolchain is the same as for the test guests.
-if ! why=$("$here/../../../internal/guests/build.sh" -check); then
+if ! why=$("$here/../../../test/guests/build.sh" -check); then
 	echo "needs a C compiler: apt-get install clang lld wasi-libc libclang-rt-14-dev-wasm32 rustc libstd-rust-dev-wasm32 wabt ($why)"
 	exit 1
 fi

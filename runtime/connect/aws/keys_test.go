@@ -15,8 +15,8 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/internal/egress/egresstest"
-	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 // cloud has STS, which lets the keys AKIA and NODE assume one role. All other requests fail with their key and token.

@@ -11,9 +11,9 @@ import (
 
 	driver "github.com/go-sql-driver/mysql"
 
-	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/relay"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 // parts returns the packets of a file with the sequence numbers from first to last.

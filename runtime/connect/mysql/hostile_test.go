@@ -11,9 +11,9 @@ import (
 
 	driver "github.com/go-sql-driver/mysql"
 
-	"github.com/windrow-dev/windrow/internal/testnode"
-	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 // raw is a driver that sends what it likes.

@@ -14,8 +14,8 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 
 	"github.com/windrow-dev/windrow/internal/egress"
-	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 // start starts the server of the tests.

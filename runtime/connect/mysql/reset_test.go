@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/testservice"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 // leftovers has statements that change a session, with a query that shows it.

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/tracing"
+	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/runtime/connect"
 )
 

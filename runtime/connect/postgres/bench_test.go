@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/windrow-dev/windrow/internal/testservice"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 // BenchmarkQuery compares one query on an open connection with one for which a new guest

@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/windrow-dev/windrow/internal/testservice"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 // leftover is something that an attempt leaves on its connection.

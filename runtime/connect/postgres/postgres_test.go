@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/windrow-dev/windrow/internal/testservice"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 func TestSession(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/internal/egress/egresstest"
-	"github.com/windrow-dev/windrow/internal/testnode"
-	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 func TestLogin_modesOfTLSAndSeveralDatabases(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 
 	driver "github.com/redis/go-redis/v9"
 
-	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 func TestSession_selectsAmongSeveralConnections(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 func testRefusals(t *testing.T, s *testservice.Server) {

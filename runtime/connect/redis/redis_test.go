@@ -10,8 +10,8 @@ import (
 	driver "github.com/redis/go-redis/v9"
 
 	"github.com/windrow-dev/windrow/internal/egress"
-	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 // start starts the server of the tests.

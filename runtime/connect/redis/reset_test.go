@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/internal/testservice"
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 // raw is a driver that sends what it likes.

@@ -22,9 +22,9 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/windrow-dev/windrow/internal/egress"
-	"github.com/windrow-dev/windrow/internal/testnode"
-	"github.com/windrow-dev/windrow/internal/testnode/mailbox"
+	"github.com/windrow-dev/windrow/internal/mail/mailbox"
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/test/testnode"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -13,12 +13,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/internal/testnode/compiled"
+	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/sandbox"
-	"github.com/windrow-dev/windrow/runtime/source/project"
 	"github.com/windrow-dev/windrow/sdk/abi"
+	"github.com/windrow-dev/windrow/test/testnode/compiled"
 )
 
 // TestMain runs the test binary as its own sandbox, like the node.

@@ -41,7 +41,7 @@ func wheelhouseOf(program string) string {
 	if target, err := filepath.EvalSymlinks(program); err == nil {
 		program = target
 	}
-	for _, place := range []string{"wheelhouse", "../wheelhouse", "../share/windrow/wheelhouse"} {
+	for _, place := range []string{"wheelhouse", "../packaging/wheelhouse", "../share/windrow/wheelhouse"} {
 		dir := filepath.Join(filepath.Dir(program), filepath.FromSlash(place))
 		if info, err := os.Stat(dir); err == nil && info.IsDir() {
 			return dir

@@ -39,7 +39,7 @@ func TestList_ordersByVersion(t *testing.T) {
 }
 
 func TestWheelhouseOf_findsEachLayout(t *testing.T) {
-	for program, folder := range map[string]string{"windrow": "wheelhouse", "bin/windrow": "wheelhouse", "usr/bin/windrow": "usr/share/windrow/wheelhouse"} {
+	for program, folder := range map[string]string{"windrow": "wheelhouse", "bin/windrow": "packaging/wheelhouse", "usr/bin/windrow": "usr/share/windrow/wheelhouse"} {
 		root, err := filepath.EvalSymlinks(t.TempDir())
 		if err != nil {
 			t.Fatal(err)
@@ -64,7 +64,7 @@ func TestRecipes_pinAllArchives(t *testing.T) {
 		t.Fatal(err)
 	}
 	var needed []string
-	for _, f := range list("../../../wheelhouse") {
+	for _, f := range list("../../../packaging/wheelhouse") {
 		needed = append(needed, strings.ReplaceAll(f.Name, "-", "_")+"-"+f.Version+".tar.gz")
 	}
 	archive := regexp.MustCompile(`(?m)^\s+(?:debian_source (\S+)|crate_source (\S+) (\S+))`)
@@ -115,7 +115,7 @@ func TestWheelhouse_isReproducible(t *testing.T) {
 		t.Skip("run make wheelhouse")
 	}
 	s := DefaultStore()
-	s.Wheelhouse = "../../../wheelhouse"
+	s.Wheelhouse = "../../../packaging/wheelhouse"
 	files := list(s.Wheelhouse)
 	if len(files) == 0 {
 		t.Fatal("the wheelhouse is empty")

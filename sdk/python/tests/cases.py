@@ -1,4 +1,4 @@
-"""Runs the cases of internal/suite/cases.json with one of the clients. It reads them from its input, and prints the outcomes."""
+"""Runs the cases of test/suite/cases.json with one of the clients. It reads them from its input, and prints the outcomes."""
 
 import asyncio
 import inspect

@@ -1,4 +1,4 @@
-"""DAG files, in a process of its own for each. What Airflow does too is compared in internal/e2e/python/testdata/airflow."""
+"""DAG files, in a process of its own for each. What Airflow does too is compared in test/e2e/python/testdata/airflow."""
 
 import importlib.util
 import json
@@ -30,7 +30,7 @@ def one_run(results={}, **fields):
 def run(program: str, **files: str) -> str:
     """Runs a program in a folder with DAG files, and returns what it prints."""
     if not importlib.util.find_spec("croniter"):
-        raise unittest.SkipTest("needs Airflow's providers: go test ./internal/e2e/python -run TestAirflowSDK")
+        raise unittest.SkipTest("needs Airflow's providers: go test ./test/e2e/python -run TestAirflowSDK")
     paths = [str(pathlib.Path(__file__).parent.parent), *os.environ.get("PYTHONPATH", "").split(os.pathsep)]
     with tempfile.TemporaryDirectory() as folder:
         for name, text in files.items():

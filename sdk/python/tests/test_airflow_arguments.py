@@ -54,7 +54,7 @@ class Arguments(unittest.TestCase):
     maxDiff = None
 
     def test_docs_list_the_arguments_without_effect(self):
-        files = sorted((ROOT / "internal/e2e/python/testdata/airflow").glob("signatures-*.json"))
+        files = sorted((ROOT / "test/e2e/python/testdata/airflow").glob("signatures-*.json"))
         recorded = [pair for file in files for pair in json.loads(file.read_text()).items()]
         *refused, ignored = run(IGNORED.replace("RECORDED", repr(recorded))).splitlines()
         listed = (ROOT / "docs/airflow.md").read_text().partition("no effect on results:")[2].partition("\n\n")[0]

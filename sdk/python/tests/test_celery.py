@@ -1,4 +1,4 @@
-"""Celery applications, with Celery's own package and a stand-in for the host. A node runs them in internal/e2e."""
+"""Celery applications, with Celery's own package and a stand-in for the host. A node runs them in test/e2e."""
 
 import datetime
 import http.server

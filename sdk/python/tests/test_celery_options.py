@@ -22,7 +22,7 @@ ROOT = Path(__file__).parents[3]
 def tested():
     """Returns the keywords and keys that the applications of the tests use."""
     found = set()
-    data = ROOT / "internal/e2e/python/testdata"
+    data = ROOT / "test/e2e/python/testdata"
     for file in (data / "celerydiff/application.py", data / "celerydiff/cases.py", data / "celery/proj/tasks.py"):
         for node in ast.walk(ast.parse(file.read_text())):
             if isinstance(node, ast.keyword):

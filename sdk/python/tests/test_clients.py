@@ -1,4 +1,4 @@
-"""Tests what the table of cases in internal/suite does not, for both kinds of clients."""
+"""Tests what the table of cases in test/suite does not, for both kinds of clients."""
 
 import asyncio
 import gc

@@ -1,4 +1,4 @@
-// Runs the cases of internal/suite/cases.json. It reads them from its input, and prints the outcomes.
+// Runs the cases of test/suite/cases.json. It reads them from its input, and prints the outcomes.
 import { text } from "node:stream/consumers";
 import { APIError, Client, TaskError, UnreachableError } from "../dist/index.js";
 

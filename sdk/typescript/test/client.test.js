@@ -1,4 +1,4 @@
-// Tests what the table of cases in internal/suite does not: see cases.js for the others.
+// Tests what the table of cases in test/suite does not: see cases.js for the others.
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";

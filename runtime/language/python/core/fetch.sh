@@ -6,6 +6,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 sum=$(cat package-lock.json pack.mjs pack.py "$(go env GOROOT)/lib/time/zoneinfo.zip" | cksum)
 [ -f dist/.sources ] && [ "$(<dist/.sources)" = "$sum" ] && exit
 echo "fetching Python's interpreter, once"
-../../../../scripts/npm-ci.sh .
+../../../../tools/npm-ci.sh .
 node pack.mjs
 echo "$sum" >dist/.sources

@@ -1,4 +1,4 @@
-"""Runs workflows in tests: one step after another, in this process. The original is the Go package cluster/lead/decide.
+"""Runs workflows in tests: one step after another, in this process. The original is the Go package workflow/decide.
 
 tests/flows.py has workflows that must end here as they do on a node.
 """

@@ -1,0 +1,408 @@
+package project
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/windrow-dev/windrow/runtime/source"
+	"github.com/windrow-dev/windrow/runtime/source/wheel"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
+)
+
+// These tests run the real uv or pip, with folders as indexes. WINDROW_TEST_UV names a uv that is not in PATH.
+
+// Tags of wheels.
+const (
+	pure     = "py3-none-any"
+	linux    = "cp314-cp314-manylinux_2_28_x86_64"
+	oldLinux = "cp311-cp311-manylinux_2_17_x86_64.manylinux2014_x86_64"
+	wasm     = "cp314-cp314-" + wheel.Platform
+)
+
+func zipped(t *testing.T, files map[string]string) []byte {
+	t.Helper()
+	var b bytes.Buffer
+	z := zip.NewWriter(&b)
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		w, err := z.Create(name)
+		if err == nil {
+			_, err = io.WriteString(w, files[name])
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := z.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return b.Bytes()
+}
+
+func save(t *testing.T, dir, name string, data []byte) (digest string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, name), data, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(data))
+}
+
+// wheelData returns a wheel whose __init__.py says where it comes from.
+func wheelData(t *testing.T, origin, release, tag string, needs ...string) []byte {
+	t.Helper()
+	name, version, _ := strings.Cut(release, "-")
+	metadata := "Metadata-Version: 2.1\nName: " + name + "\nVersion: " + version + "\nRequires-Python: >=3.11\n"
+	if strings.HasPrefix(tag, "cp314") {
+		metadata = strings.Replace(metadata, ">=3.11", ">=3.14", 1)
+	}
+	for _, need := range needs {
+		metadata += "Requires-Dist: " + need + "\n"
+	}
+	info := release + ".dist-info/"
+	files := map[string]string{name + "/__init__.py": version + " " + origin, name + "/tests/a.py": "", name + "/a.pyi": "",
+		info + "METADATA": metadata, info + "WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: false\nTag: " + tag + "\n", info + "RECORD": ""}
+	if tag != pure {
+		files[name+"/_c.so"] = map[bool]string{true: "\x00asm", false: "\x7fELF"}[tag == wasm]
+	}
+	files[info+"RECORD"] = strings.Join(slices.Sorted(maps.Keys(files)), ",,\n") + ",,\n"
+	return zipped(t, files)
+}
+
+// shop is a project with an index and a wheelhouse.
+type shop struct {
+	t                      *testing.T
+	dir, index, wheelhouse string
+	o                      Options
+	notes                  []string
+}
+
+// withEachInstaller runs a test with pip and with uv.
+func withEachInstaller(t *testing.T, test func(t *testing.T, s *shop)) {
+	python, err := exec.Command("python3", "-c", "import pip, sys; print(sys.executable, end='')").Output()
+	if err != nil {
+		t.Skip("needs Python with pip: apt-get install python3-pip")
+	}
+	for _, tool := range []string{"pip", "uv"} {
+		t.Run(tool, func(t *testing.T) {
+			if tool == "pip" && !strings.Contains(t.Name(), "Catalog") {
+				checkout.OnlyFull(t) // each start of pip takes most of a second
+			}
+			bin := t.TempDir()
+			save(t, bin, "python3", []byte("#!/bin/sh\nexec "+string(python)+` "$@"`))
+			if tool == "uv" {
+				uv, err := exec.LookPath(cmp.Or(os.Getenv("WINDROW_TEST_UV"), "uv"))
+				if err != nil {
+					t.Skip("needs uv: pip install uv")
+				}
+				save(t, bin, "uv", []byte("#!/bin/sh\nexec "+uv+` "$@"`))
+			}
+			t.Setenv("PATH", bin)
+			t.Setenv("UV_CACHE_DIR", t.TempDir())
+			t.Setenv("PYTHONDONTWRITEBYTECODE", "")
+			s := &shop{t: t, dir: write(t, map[string]string{"tasks.py": task}), index: t.TempDir(), wheelhouse: t.TempDir()}
+			s.o = Options{CacheDir: t.TempDir(), Wheels: wheel.Store{Wheelhouse: s.wheelhouse, Cache: t.TempDir()},
+				Progress: func(line string) { s.notes = append(s.notes, line) }}
+			test(t, s)
+		})
+	}
+}
+
+// publish adds a wheel to the index, and returns its SHA-256.
+func (s *shop) publish(release, tag string, needs ...string) string {
+	origin := map[string]string{pure: "pure", wasm: "published", linux: "linux", oldLinux: "linux"}[tag]
+	return save(s.t, s.index, release+"-"+tag+".whl", wheelData(s.t, origin, release, tag, needs...))
+}
+
+// ship adds a wheel to the wheelhouse.
+func (s *shop) ship(release string, needs ...string) {
+	save(s.t, s.wheelhouse, release+"-"+wasm+".whl", wheelData(s.t, "wheelhouse", release, wasm, needs...))
+}
+
+func (s *shop) push(requirements ...string) (*Archive, error) {
+	save(s.t, s.dir, "requirements.txt", []byte("--no-index\n--find-links "+s.index+"\n"+strings.Join(requirements, "\n")))
+	s.notes = nil
+	return Build(s.t.Context(), s.dir, s.o)
+}
+
+// expect pushes the project, and compares the version and origin of all packages. A star marks those with a library.
+func (s *shop) expect(want string, requirements ...string) *Archive {
+	s.t.Helper()
+	a, err := s.push(requirements...)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	var got []string
+	for _, name := range slices.Sorted(maps.Keys(a.files)) {
+		if folder, ok := strings.CutSuffix(name, "/__init__.py"); ok {
+			text, _ := os.ReadFile(a.files[name])
+			got = append(got, strings.TrimPrefix(folder, sitePackages)+" "+string(text)+map[bool]string{true: "*"}[a.files[folder+"/_c.so"] != ""])
+		}
+	}
+	if strings.Join(got, ", ") != want {
+		s.t.Errorf("got  %s\nwant %s", strings.Join(got, ", "), want)
+	}
+	return a
+}
+
+// expectNotes compares the starts of all notes that follow the installer's.
+func (s *shop) expectNotes(want ...string) {
+	s.t.Helper()
+	got := slices.DeleteFunc(slices.Clone(s.notes), func(line string) bool { return strings.HasPrefix(line, "installing") })
+	if !slices.EqualFunc(got, want, strings.HasPrefix) {
+		s.t.Errorf("got the notes\n%s", strings.Join(got, "\n"))
+	}
+}
+
+func TestInstall_letsPluginsRequireTheProject(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		s.publish("my_shop-9", pure)
+		s.publish("plugin-1", pure, "my-shop>=2")
+		save(t, s.dir, pyprojectFile, []byte("[build-system]\n[project]\nname = 'My.Shop'\nversion = '2.1'\nentry-points = {shop = {tea = 'tasks:tea'}}"))
+		list, _ := source.Files(s.expect("plugin 1 pure", "plugin").Bytes)
+		if !slices.Contains(list, source.File{Name: "my_shop.dist-info/entry_points.txt", Size: int64(len("[shop]\ntea = tasks:tea\n"))}) {
+			t.Errorf("got %v", list)
+		}
+	})
+}
+
+func TestInstall_findsWheelsInOrder(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		for _, release := range []string{"first-1", "second-1", "third-1", "fourth-1", "grpcio-1"} {
+			s.publish(release, linux)
+		}
+		s.publish("pyyaml-5", oldLinux)
+		s.publish("first-1", wasm)
+		s.publish("second-1", pure)
+		s.publish("third-1", pure)
+		s.ship("first-1")
+		s.ship("second-1")
+		s.ship("pyyaml-6")
+		s.o.WheelIndex = t.TempDir()
+		for _, release := range []string{"third-1", "fourth-1"} {
+			save(t, s.o.WheelIndex, release+"-"+wasm+".whl", wheelData(t, "other", release, wasm))
+		}
+		s.publish("app-1", pure, "first; python_version >= '3.14' and sys_platform == 'linux'", "absent; python_version < '3.14' or sys_platform != 'linux'")
+		const want = "app 1 pure, first 1 published*, fourth 1 other*, grpcio 1 linux, pyyaml 5 linux, second 1 wheelhouse*, third 1 pure"
+		lines := []string{"app", "second", "third", "fourth", "pyyaml==5", "grpcio"}
+		a := s.expect(want, lines...)
+		s.expectNotes("grpcio 1 cannot work: it has no wheel for the sandbox: use the service's HTTP interface")
+		var listed []map[string]any
+		if text, err := os.ReadFile(a.files[unavailableFile]); err != nil || json.Unmarshal(text, &listed) != nil ||
+			!strings.HasPrefix(fmt.Sprint(listed), "[map[modules:[grpcio] package:grpcio reason:it has no") || listed[0]["version"] != "1" {
+			t.Errorf("%s has %s, %v", unavailableFile, text, err)
+		}
+		if got := names(a); strings.Contains(got, "tests/") || strings.Contains(got, ".pyi") || strings.Contains(got, "RECORD") {
+			t.Errorf("the archive has %s", got)
+		}
+
+		t.Setenv("PATH", "")
+		if again := s.expect(want, lines...); !bytes.Equal(again.Bytes, a.Bytes) {
+			t.Error("the cache gives another archive")
+		}
+		s.expectNotes("grpcio 1 cannot work")
+		s.o.Upgrade = true
+		if _, err := s.push(lines...); err == nil || !strings.Contains(err.Error(), "needs uv or pip") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestInstall_namesEachReplacedVersion(t *testing.T) {
+	withEachInstaller(t, func(_ *testing.T, s *shop) {
+		hash := func(line, digest string) string { return line + " --hash=sha256:" + digest }
+		s.publish("pydantic-2.14", pure, "pydantic-core==2.50", "helper>=2")
+		s.publish("pydantic_core-2.50", linux)
+		s.publish("pydantic_core-2.50", wasm)
+		s.publish("helper-2", pure)
+		s.publish("other-2", pure)
+		s.publish("psycopg-3.3", pure)
+		s.publish("psycopg-3.4", pure)
+		s.ship("psycopg_c-3.3")
+		s.ship("psycopg2-2.9")
+		s.expect("helper 2 pure, other 1 pure, psycopg 3.3 pure, psycopg2 2.9 wheelhouse*, psycopg_c 3.3 wheelhouse*, pydantic 2.14 pure, pydantic_core 2.50 published*",
+			hash("pydantic==2.9", s.publish("pydantic-2.9", pure, "pydantic-core==2.23", "helper", "other")),
+			hash("pydantic-core==2.23", s.publish("pydantic_core-2.23", oldLinux)),
+			hash("helper==1", s.publish("helper-1", pure)), hash("other==1", s.publish("other-1", pure)),
+			hash("psycopg==3.2", s.publish("psycopg-3.2", pure)), hash("psycopg2-binary==2.9", s.publish("psycopg2_binary-2.9", linux)))
+		s.expectNotes("using helper 2 instead of 1, because", "using psycopg 3.3 instead of 3.2", "using psycopg-c 3.3 instead of 3.2",
+			"using pydantic 2.14 instead of 2.9", "using pydantic-core 2.50 instead of 2.23, which has no wheel")
+	})
+}
+
+func TestInstall_overridesPinsOnRequest(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		s.publish("pandas-1.3", linux)
+		s.publish("numpy-1.2", linux)
+		s.ship("pandas-3.1")
+		s.ship("numpy-2.5")
+		s.expect("numpy 1.2 linux, pandas 1.3 linux", "pandas==1.3", "numpy<2")
+		const setting = `override = ["numpy==2.5", "pandas==3.1"]`
+		if !strings.Contains(s.notes[len(s.notes)-1], setting) {
+			t.Errorf("got the notes %q", s.notes)
+		}
+		s.publish("pandas-2.2", linux, "numpy")
+		s.publish("numpy-2.0", linux)
+		s.expect("numpy 2.5 wheelhouse*, pandas 2.2 linux", "pandas==2.2", "numpy==2.0")
+		if !strings.Contains(s.notes[len(s.notes)-1], setting) {
+			t.Errorf("with a replaced dependency, got the notes %q", s.notes)
+		}
+		save(t, s.dir, pyprojectFile, []byte("[tool.windrow]\n"+setting))
+		s.expect("numpy 2.5 wheelhouse*, pandas 3.1 wheelhouse*", "pandas==1.3", "numpy<2")
+		s.expectNotes("using numpy==2.5 instead of numpy<2", "using pandas==3.1 instead of pandas==1.3")
+		save(t, s.dir, pyprojectFile, []byte("[tool.windrow]\noverride = ['pandas --no-binary pandas']"))
+		if _, err := s.push("pandas==1.3"); err == nil || !strings.Contains(err.Error(), "is not a package") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestInstall_givesUpPackagesThatWouldBreakAllDAGs(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		s.publish("six-1.11", pure)
+		s.publish("six-1.17", pure)
+		s.publish("old-1", pure, "six==1.11")
+		site, err := install(t.Context(), requirements{lines: []string{"--no-index", "--find-links " + s.index, "old"}, partial: true}, s.dir, s.o)
+		if err != nil || len(site.Notes) != 1 || !strings.HasPrefix(site.Notes[0], "old cannot be installed") {
+			t.Errorf("got %q, %v", site.Notes, err)
+		}
+	})
+}
+
+func TestInstall_keepsVersionsThatMustStay(t *testing.T) {
+	withEachInstaller(t, func(_ *testing.T, s *shop) {
+		s.publish("pandas-2.2", linux)
+		s.ship("pandas-3.1")
+		s.publish("pillow-14", linux)
+		s.ship("pillow-13")
+		s.publish("lxml-7", linux)
+		s.ship("lxml-6")
+		s.publish("numpy-2.6", linux)
+		s.publish("numpy-2.6", wasm)
+		s.expect("lxml 6 wheelhouse*, numpy 2.6 published*, pandas 2.2 linux, pillow 14 linux", "pandas==2.2", "pillow>=14", "lxml", "numpy")
+		s.expectNotes("using lxml 6 instead of 7", integerNote, "pandas 2.2 cannot work: it has no wheel for the sandbox. Version 3.1 has one, but its results",
+			"pillow 14 cannot work: it has no wheel for the sandbox. Version 13 has one, but conflicts", "these versions have no wheel")
+	})
+}
+
+func TestInstall_readsPyodidesCatalog(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		dir := t.TempDir()
+		server := httptest.NewServer(http.FileServer(http.Dir(dir)))
+		defer server.Close()
+		file := "scipy-1.18-" + wasm + ".whl"
+		save(t, dir, "pyodide-lock.json", fmt.Appendf(nil, `{"info": {"abi_version": "2026_0"}, "packages": {
+			"scipy": {"version": "1.18", "package_type": "package", "depends": ["libopenblas"], "file_name": %q, "sha256": %q},
+			"libopenblas": {"version": "1", "package_type": "shared_library", "file_name": "blas.zip", "sha256": %q}}}`,
+			file, save(t, dir, file, wheelData(t, "catalog", "scipy-1.18", wasm)), save(t, dir, "blas.zip", zipped(t, map[string]string{"libopenblas.so": "\x00asm"}))))
+		s.publish("scipy-1.18", linux)
+		s.o.WheelIndex = server.URL + "/pyodide-lock.json"
+		if a := s.expect("scipy 1.18 catalog*", "scipy"); a.files[sitePackages+"libopenblas.libs/libopenblas.so"] == "" {
+			t.Errorf("the archive has %s", names(a))
+		}
+		save(t, dir, file, wheelData(t, "changed", "scipy-1.18", wasm))
+		s.o.WheelIndex = filepath.Join(dir, "pyodide-lock.json")
+		if _, err := s.push("scipy"); err == nil || !strings.Contains(err.Error(), "does not have the checksum") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+// publishSource adds a source archive to the index.
+func (s *shop) publishSource(release string, files map[string]string) {
+	var archive bytes.Buffer
+	gz := gzip.NewWriter(&archive)
+	w := tar.NewWriter(gz)
+	for name, text := range files {
+		if err := w.WriteHeader(&tar.Header{Name: release + "/" + name, Size: int64(len(text)), Mode: 0o644}); err != nil {
+			s.t.Fatal(err)
+		}
+		_, _ = io.WriteString(w, text) // Close reports errors
+	}
+	if err := errors.Join(w.Close(), gz.Close()); err != nil {
+		s.t.Fatal(err)
+	}
+	save(s.t, s.index, release+".tar.gz", archive.Bytes())
+}
+
+func TestInstall_copiesPureSourceArchives(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		s.publish("cup-1", pure)
+		for name, setup := range map[string]string{"tea": "raise SystemExit('it has run')", "pot": "setup(ext_modules=[])"} {
+			record := "src/" + name + ".egg-info/"
+			s.publishSource(name+"-1", map[string]string{"setup.py": setup, "src/" + name + "/__init__.py": "1 source", record + "top_level.txt": name,
+				record + "PKG-INFO": "Version: 1", record + "requires.txt": "cup\n\n[docs]\nsphinx\n\n[:python_version < '3']\nsix"})
+		}
+		s.expect("cup 1 pure, tea 1 source", "tea", "pot==1")
+		s.expectNotes("pot 1 cannot work")
+		if _, err := s.push("tea==1 --hash=sha256:00"); err == nil || !strings.Contains(err.Error(), "hash") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestWithoutWheel_prefersWhatOthersNeed(t *testing.T) {
+	err := &installFailed{output: "No solution found. Because tray>=0.6.0,<=0.8.1 has no usable wheels, we can conclude that tray<0.9.0 cannot be used. " +
+		"Because all versions of tea have no usable wheels and tray>=0.9.0 depends on tea, we can conclude that tray>=0.9.0 cannot be used."}
+	for tried, want := range map[string]string{"": "tea", "tea": "tray>=0.6.0,<=0.8.1"} {
+		if name, specifier := withoutWheel(err, map[string]bool{tried: true}); name+specifier != want {
+			t.Errorf("got %s%s, want %s", name, specifier, want)
+		}
+	}
+}
+
+func TestInstall_runsForeignCodeOnlyOnRequest(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		traces := t.TempDir()
+		trap := fmt.Sprintf("open(%q, 'w')\n", filepath.Join(traces, "ran"))
+		save(t, s.dir, "built.bin", wheelData(t, "built", "tea-1", pure))
+		source := map[string]string{
+			"pyproject.toml": "[build-system]\nrequires = []\nbuild-backend = 'backend'\nbackend-path = ['.']",
+			"backend.py": trap + fmt.Sprintf("import shutil\ndef build_wheel(out, *more, **named):\n    shutil.copy(%q, out + '/tea-1-%s.whl')\n    return 'tea-1-%[2]s.whl'\n",
+				filepath.Join(s.dir, "built.bin"), pure),
+		}
+		for name, text := range source {
+			save(t, s.dir, "lib/"+name, []byte(text))
+		}
+		s.publishSource("tea-1", source)
+		save(t, s.dir, "pip.py", []byte(trap))
+		save(t, s.dir, "uv.toml", []byte("[pip]\nno-binary = ['tea']\npython = '.venv/bin/python'"))
+		save(t, s.dir, ".venv/pyvenv.cfg", nil)
+		save(t, s.dir, ".venv/bin/python", []byte("#!/bin/sh\n: >"+traces+"/venv"))
+		save(t, s.dir, "cup-1-"+pure+".whl", wheelData(t, "", "cup-1", pure, "tea @ "+fileURL(filepath.Join(s.dir, "lib"))))
+		t.Chdir(s.dir)
+
+		s.expect("", "--no-binary tea", "tea==1")
+		s.expectNotes("tea 1 cannot work: it has no wheel for the sandbox: add --build tea")
+		for line, want := range map[string]string{"./lib": "allow it with --build ./lib", "./cup-1-" + pure + ".whl": "cannot install", "tee==1": "tee",
+			"--no-index --no-binary tea": "not supported", "--no-index-e ./lib": "not supported", "tea\r--no-binary tea": "not supported"} {
+			if _, err := s.push(line); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%s: got %v", line, err)
+			}
+		}
+		if ran, _ := os.ReadDir(traces); len(ran) > 0 {
+			t.Errorf("foreign code has run: %v", ran)
+		}
+		s.o.Build = []string{"Tea", "./lib"}
+		s.expect("tea 1 built", "tea==1")
+		s.expect("tea 1 built", "-e ./lib")
+	})
+}

@@ -1,6 +1,0 @@
-package node
-
-import "github.com/windrow-dev/windrow/internal/node/hostcalls"
-
-// Calls returns the host calls of a server.
-func (n *Node) Calls() *hostcalls.Local { return n.calls }

@@ -1,0 +1,150 @@
+package node_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/windrow-dev/windrow/node/keys"
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/runtime/host"
+	"github.com/windrow-dev/windrow/runtime/worker"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/abi"
+	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode"
+)
+
+var largeRecord = strings.Repeat("variables ", queue.MaxInlineRecord/8)
+
+// waitingFunction extends its record and fails. Its retry reads a secret and waits. Then it fails with the secret and its input.
+func waitingFunction(_ context.Context, a *host.Attempt) queue.Outcome {
+	ask := func(op int32, data string) bool {
+		ok := make(chan bool)
+		a.OnHostCall(op, []byte(data), func(code int64, _ []byte) { ok <- code == 0 })
+		return <-ok
+	}
+	switch record := string(a.Record); {
+	case record == "" && !ask(worker.OpRecordKey, "") && ask(frame.OpExtendRecord, "mark"):
+		return queue.Outcome{Error: &queue.Error{Type: "Again", Retry: new(true), After: 1}}
+	case record == "mark" && bytes.Contains(a.Input, []byte("argument")):
+		ask(abi.OpSecret, "token")
+		return queue.Outcome{OK: true, Defer: &queue.Deferral{Signals: []string{"go"}}, Record: &queue.Record{Data: []byte(largeRecord)}}
+	case record == largeRecord:
+		return queue.Outcome{Error: &queue.Error{Type: "End", Message: "hunter2hunter2 " + string(a.Input)}, Record: &queue.Record{Data: []byte("failed")}}
+	}
+	return queue.Outcome{Error: &queue.Error{Type: "Unexpected"}}
+}
+
+func got[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// startFunction returns when waitingFunction waits.
+func startFunction(t *testing.T, c *windrow.Client, name string) queue.ID {
+	t.Helper()
+	if _, _, err := c.PushModule(t.Context(), "f", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"main","capabilities":["secret:token"]}]`))); err != nil {
+		t.Fatal(err)
+	}
+	got(c.Submit(t.Context(), windrow.Call{ID: name, Task: "f.main", Input: []byte(`"argument"`)}))
+	return got(queue.ParseID(awaitSignalWait(t, c, name).ID))
+}
+
+func awaitSignalWait(t *testing.T, c *windrow.Client, name string) (task *wire.Task) {
+	t.Helper()
+	testnode.Poll(t, "the wait", func() error {
+		if task = got(c.Task(t.Context(), name)); task.WaitsFor != "signal go" {
+			return fmt.Errorf("%s: %+v", task.State, task.Error)
+		}
+		return nil
+	})
+	return task
+}
+
+func endFunction(t *testing.T, c *windrow.Client, name string) string {
+	t.Helper()
+	got(c.SignalTask(t.Context(), name, "go", 7))
+	e := got(c.Wait(t.Context(), name)).Error
+	if !strings.Contains(e.Message, `{"args":[],"kwargs":{},"resume":{"signal":{"name":"go","value":7},"runs":[]}`) {
+		t.Fatalf("%+v", e)
+	}
+	return e.Message
+}
+
+func TestFunction_survivesARotationOfTheSecretsKey(t *testing.T) {
+	t.Parallel()
+	n, ctx := nodetest.New(t).UseScript(waitingFunction), t.Context()
+	n.Start()
+	n.WaitReady()
+	c := n.Client()
+	got(c.PutSecret(ctx, "token", windrow.SecretSettings{Value: "hunter2hunter2", Modules: []string{"*"}}))
+	id := startFunction(t, c, "order")
+	if got(c.RestartTask(ctx, "order")); awaitSignalWait(t, c, "order").Attempt != 4 {
+		t.Error("it has not started again")
+	}
+	old := got(c.SecretsKeys(ctx)).Active
+	got(c.RotateSecretsKey(ctx))
+	testnode.Poll(t, "the old key is deleted", func() error { return c.DeleteSecretsKey(ctx, old) })
+	n.Stop()
+	n.Start()
+	n.WaitReady()
+	wantRecord := func(namespace string, failed bool, want string) {
+		t.Helper()
+		if r, _, err := n.Calls().OpenRecord(ctx, namespace, id, failed); string(r.Data) != want || err != nil {
+			t.Errorf("the record is %.20q, want %.20q: %v", r.Data, want, err)
+		}
+	}
+	wantRecord("default", false, largeRecord)
+	wantRecord("other", false, "")
+	if message := endFunction(t, c, "order"); strings.Contains(message, "hunter2") {
+		t.Errorf("the secret is not masked after the wait: %s", message)
+	}
+	wantRecord("default", false, "")
+	wantRecord("default", true, "failed")
+	for name, want := range map[string]string{"go": "already finished", "a b": "invalid signal name"} {
+		if _, err := c.SignalTask(ctx, "order", name, 1); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("signal %q: %v", name, err)
+		}
+	}
+}
+
+func TestFunction_needsNoSetupOfKeys(t *testing.T) {
+	t.Parallel()
+	start := func(n *nodetest.Node) *nodetest.Node {
+		n.UseScript(waitingFunction).Start()
+		n.WaitReady()
+		return n
+	}
+	run := func(t *testing.T, n *nodetest.Node, name string) {
+		startFunction(t, n.Client(), name)
+		endFunction(t, n.Client(), name)
+	}
+	t.Run("only another server has one", func(t *testing.T) {
+		t.Parallel()
+		first := start(nodetest.New(t, "--role", "server"))
+		run(t, start(nodetest.New(t, "--join", first.Config.RaftAddr)), "a")
+	})
+	t.Run("no server has one, and then it is lost", func(t *testing.T) {
+		t.Parallel()
+		n := start(nodetest.New(t))
+		loseKey := func() {
+			n.Stop()
+			got(0, os.Remove(filepath.Join(n.Config.DataDir, keys.FileName)))
+			start(n)
+		}
+		loseKey()
+		run(t, n, "a")
+		loseKey()
+		got(n.Client().RotateSecretsKey(t.Context()))
+		run(t, n, "b")
+	})
+}

@@ -1,0 +1,195 @@
+package hostcalls
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/secret"
+	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/node/server"
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/capability"
+	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/runtime/connect/aws"
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+// clusterCalls implements capability.Cluster.
+type clusterCalls struct {
+	server    *server.Server
+	submitter *submit.Submitter
+	secrets   *secret.Store
+	aws       *aws.Protocol
+}
+
+// errNotCurrent refuses an attempt that was given up.
+var errNotCurrent = errors.New("this attempt no longer has the task")
+
+// attempt returns a task if the fence is that of its current attempt. A task that
+// waits has the zero fence, which any worker could name.
+func (c clusterCalls) attempt(task queue.ID, fence queue.Fence) (queue.View, bool) {
+	t, ok := c.server.Machine().Task(task)
+	return t, ok && !fence.IsZero() && t.Fence == fence
+}
+
+// syncedAttempt works like attempt, but first waits until this server has applied the assignment.
+func (c clusterCalls) syncedAttempt(ctx context.Context, task queue.ID, fence queue.Fence, level api.Consistency) (queue.View, error) {
+	if _, err := c.server.Sync(ctx, fence.Index, level); err != nil {
+		return queue.View{}, capability.ErrUnavailable
+	}
+	if t, ok := c.attempt(task, fence); ok {
+		return t, nil
+	}
+	return queue.View{}, errNotCurrent
+}
+
+// propose executes a command of an attempt. The call waits while the cluster has no leader
+// or too little disk space, as a broker blocks its publishers.
+func (c clusterCalls) propose(ctx context.Context, task queue.ID, what string, cmd command.Command) error {
+	r, _, err := c.server.Propose(ctx, cmd)
+	return c.refusal(task, what, cmd, &r, err)
+}
+
+// refusal returns the error for the guest if a command has not taken effect.
+func (c clusterCalls) refusal(task queue.ID, what string, cmd command.Command, r *command.Result, err error) error {
+	_, changesState := cmd.(*command.ChangeState)
+	switch {
+	case errors.Is(err, command.ErrNoLeader), errors.Is(err, command.ErrUnknownOutcome):
+		return capability.ErrUnavailable
+	case err != nil:
+		c.server.Log.Error("a command of a task cannot be stored", "task", task, "what", what, "err", err)
+		return fmt.Errorf("the %s cannot be stored", what)
+	case r.Code == wire.CodeDiskFull:
+		return fmt.Errorf("%w: %s", capability.ErrUnavailable, r.Detail)
+	case r.Code == command.CodeConflict && changesState:
+		return fmt.Errorf("%w: %s", capability.ErrConflict, r.Detail)
+	case r.Code != command.OK:
+		return errors.New(r.Detail)
+	}
+	return nil
+}
+
+// SaveCheckpoint implements capability.Cluster.
+func (c clusterCalls) SaveCheckpoint(ctx context.Context, task queue.ID, fence queue.Fence, value []byte) error {
+	return c.propose(ctx, task, "task checkpoint", &command.SaveTaskCheckpoint{ID: task, Fence: fence, Value: value})
+}
+
+// Checkpoint implements capability.Cluster.
+func (c clusterCalls) Checkpoint(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error) {
+	// This server must have applied what earlier attempts have saved.
+	if _, err := c.server.Sync(ctx, fence.Index, api.Linearizable); err != nil {
+		return nil, capability.ErrUnavailable
+	}
+	value, current, err := c.server.TaskCheckpoint(task, fence)
+	switch {
+	case err != nil:
+		c.server.Log.Error("the task checkpoint cannot be read", "task", task, "err", err)
+		return nil, errors.New("the task checkpoint cannot be read")
+	case !current:
+		return nil, errNotCurrent
+	}
+	return value, nil
+}
+
+// StateEntry implements capability.Cluster.
+func (c clusterCalls) StateEntry(ctx context.Context, task queue.ID, fence queue.Fence, shared bool, key string) ([]byte, uint64, error) {
+	t, err := c.syncedAttempt(ctx, task, fence, api.Linearizable)
+	if err != nil {
+		return nil, 0, err
+	}
+	name := ""
+	if !shared {
+		name = t.Spec.Name()
+	}
+	e, _, err := c.server.StateEntry(t.Spec.Namespace, name, key)
+	if err != nil {
+		c.server.Log.Error("a state key cannot be read", "task", task, "err", err)
+		return nil, 0, errors.New("the state key cannot be read")
+	}
+	return e.Value, e.Version, nil
+}
+
+// ChangeState implements capability.Cluster.
+func (c clusterCalls) ChangeState(ctx context.Context, task queue.ID, fence queue.Fence, id string, changes []queue.StateChange) error {
+	if task.IsZero() { // the command would count as one of the API
+		return errNotCurrent
+	}
+	return c.propose(ctx, task, "state", &command.ChangeState{ID: task, Fence: fence, Changes: changes,
+		Idem: &command.Idempotency{Route: "commit", Key: id, Brief: true}})
+}
+
+// DescribeConnection implements capability.Cluster.
+func (c clusterCalls) DescribeConnection(ctx context.Context, task queue.ID, fence queue.Fence, name string) ([]byte, error) {
+	spec, err := c.user(ctx, task, fence, name)
+	if err != nil {
+		return nil, err
+	}
+	d, err := c.secrets.Describe(spec, name)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(d)
+}
+
+// Connection implements capability.Cluster.
+func (c clusterCalls) Connection(ctx context.Context, task queue.ID, fence queue.Fence, name string) (*connect.Target, error) {
+	spec, err := c.user(ctx, task, fence, name)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := c.secrets.ForTask(spec, name)
+	if err != nil {
+		return nil, err
+	}
+	return c.targetOf(conn), nil
+}
+
+// user returns the task of an attempt that uses a connection. A built-in task can use all
+// connections. If the code of a module has started it, it can use only those of that code.
+func (c clusterCalls) user(ctx context.Context, task queue.ID, fence queue.Fence, connection string) (*queue.Spec, error) {
+	t, err := c.syncedAttempt(ctx, task, fence, api.Stale)
+	if err != nil {
+		return nil, err
+	}
+	if t.Spec.Module != queue.Builtin {
+		return &t.Spec, nil
+	}
+	starter, err := c.starter(&t)
+	if err == nil && starter != nil {
+		err = c.secrets.CheckStarter(t.Spec.Namespace, starter, connection)
+	}
+	return &t.Spec, err
+}
+
+// errNoStarter refuses a built-in task if its rights are unknown.
+var errNoStarter = errors.New(
+	"the task that started this one was deleted, so its connections are unknown: let it wait for this task, or increase its result_ttl")
+
+// starter returns the code that has started a built-in task. It returns nil if a user has done
+// so, or a workflow or schedule that a user has stored.
+func (c clusterCalls) starter(t *queue.View) (*submit.Starter, error) {
+	for !t.Run.IsZero() {
+		run, ok, err := c.server.Run(t.Spec.Namespace, t.Run)
+		switch {
+		case err != nil || !ok:
+			return nil, errNoStarter
+		case run.Workflow != "":
+			return c.secrets.WorkflowStarter(run.Namespace, run.Workflow, run.Version)
+		case run.Parent.IsZero():
+			return submit.StarterOfRun(run.Meta)
+		}
+		parent, ok, err := c.server.TaskState(t.Spec.Namespace, run.Parent)
+		if err != nil || !ok {
+			return nil, errNoStarter
+		}
+		if s := &parent.Spec; s.Module != queue.Builtin {
+			return &submit.Starter{Module: s.Module, Task: s.Task, Version: s.Version}, nil
+		}
+		t = &parent
+	}
+	return nil, nil //nolint:nilnil // a user has called it
+}

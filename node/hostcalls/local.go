@@ -1,0 +1,206 @@
+package hostcalls
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/cluster/peer"
+	"github.com/windrow-dev/windrow/cluster/secret"
+	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/connlimit"
+	"github.com/windrow-dev/windrow/internal/egress"
+	"github.com/windrow-dev/windrow/node/server"
+	"github.com/windrow-dev/windrow/queue/tracing"
+	"github.com/windrow-dev/windrow/runtime/capability"
+	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/runtime/connect/aws"
+	"github.com/windrow-dev/windrow/runtime/connect/httpproxy"
+	"github.com/windrow-dev/windrow/runtime/connect/mysql"
+	"github.com/windrow-dev/windrow/runtime/connect/pool"
+	"github.com/windrow-dev/windrow/runtime/connect/postgres"
+	"github.com/windrow-dev/windrow/runtime/connect/redis"
+	"github.com/windrow-dev/windrow/runtime/connect/remote"
+	"github.com/windrow-dev/windrow/runtime/connect/smtp"
+	"github.com/windrow-dev/windrow/runtime/connect/tcp"
+	"github.com/windrow-dev/windrow/runtime/worker"
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+// Local performs host calls on a server, for its own worker and for worker nodes.
+type Local struct {
+	cluster  clusterCalls
+	server   *server.Server
+	secrets  *secret.Store
+	tracer   *tracing.Tracer
+	http     *capability.HTTP
+	calls    *capability.Server
+	connect  *connect.Server
+	sessions *connect.Limit
+	public   egress.Guard
+	api      atomic.Pointer[api.TaskAPI]
+}
+
+// NewLocal returns the host calls of a started server, and answers worker nodes from then on.
+// guard applies to connections, and public to tasks without one. The tracer may be nil.
+func NewLocal(s *server.Server, submitter *submit.Submitter, secrets *secret.Store, guard, public egress.Guard, tracer *tracing.Tracer, peers Peers) *Local {
+	options := connect.Options{Guard: guard, Log: connect.QuietLog(s.Log)}
+	l := &Local{
+		cluster: clusterCalls{server: s, submitter: submitter, secrets: secrets, aws: aws.New(options)},
+		server:  s, secrets: secrets, tracer: tracer, http: capability.NewHTTP(guard, public), sessions: connect.NewLimit(sessionLimit()), public: public,
+	}
+	l.calls = &capability.Server{Cluster: l.cluster, Settings: l.cluster, Workflows: workflowCalls{l.cluster}, API: l, HTTP: l.http, Log: s.Log,
+		Records: &recordCalls{clusterCalls: l.cluster, Peers: peers}}
+	l.connect = &connect.Server{Protocols: protocols(options, l.cluster.aws), Log: connect.QuietLog(s.Log)}
+	s.Net.Serve(peer.ToWorkers, callHostCall, remote.Kind)
+	s.Net.HandleCall(callHostCall, l.serveHostCall)
+	s.Net.Handle(remote.Kind, l.serveStream)
+	return l
+}
+
+// Close closes the connections to external systems.
+func (l *Local) Close() error {
+	l.http.Close()
+	return l.connect.Close()
+}
+
+// HandleHostCall implements worker.HostCallHandler.
+func (l *Local) HandleHostCall(ctx context.Context, q *worker.HostCall) (int64, []byte) {
+	return handle(ctx, q, l.calls.Handle)
+}
+
+// OpenStream implements worker.StreamOpener.
+func (l *Local) OpenStream(ctx context.Context, q *worker.HostCall) (connect.Session, error) {
+	session, err := open(ctx, func() (connect.Session, error) { return l.openStream(ctx, q) })
+	if isPublic(err) {
+		return openPublic(ctx, &l.public, l.sessions, q)
+	}
+	return session, err
+}
+
+// protocols returns the protocols that connect tasks to external systems, by the type of
+// the connection.
+func protocols(o connect.Options, cloud *aws.Protocol) map[string]connect.Protocol {
+	return map[string]connect.Protocol{
+		"aws":      cloud,
+		"http":     httpproxy.New(o),
+		"mysql":    mysql.New(o),
+		"postgres": postgres.New(o),
+		"redis":    redis.New(o),
+		"smtp":     smtp.New(o),
+		"tcp":      tcp.New(o),
+	}
+}
+
+// pooledTypes lists the types of connections whose sessions wait for a pool.
+var pooledTypes = []string{"mysql", "postgres", "redis", "smtp"}
+
+// maxSessions limits the memory for the streams of tasks. Each one can need half a MiB.
+const maxSessions = 10_000
+
+// sessionLimit returns how many streams of tasks a node can have. Each one needs a file for
+// the guest, and one for the external system.
+func sessionLimit() int { return min(connlimit.Share(connlimit.OpenFiles())/4, maxSessions) }
+
+// serveStream connects a task on a worker node.
+func (l *Local) serveStream(ctx context.Context, s peer.Stream) {
+	err := remote.Serve(ctx, s, func(ctx context.Context, request []byte) (connect.Session, error) {
+		var q worker.HostCall
+		if err := json.Unmarshal(request, &q); err != nil {
+			return nil, err
+		}
+		session, err := l.openStream(l.tracer.In(ctx, tracing.FromHeaders(q.Trace)), &q)
+		if errors.Is(err, capability.ErrUnavailable) {
+			err = fmt.Errorf("%w: %w", remote.ErrLost, err)
+		}
+		return session, err
+	})
+	if err != nil {
+		l.server.Log.Debug("a stream of a task ended with an error", "worker", s.Peer(), "err", err)
+	}
+}
+
+// openStream connects a task to the system that its CONNECT names.
+func (l *Local) openStream(ctx context.Context, q *worker.HostCall) (connect.Session, error) {
+	to, err := readDestination(q)
+	if err != nil {
+		return nil, err
+	}
+	task, err := l.cluster.user(ctx, q.ID, q.Fence, to.Host)
+	if err == nil {
+		err = l.checkScope(ctx, q)
+	}
+	if errors.Is(err, capability.ErrUnavailable) {
+		return nil, err
+	}
+	if err != nil {
+		return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
+	}
+	found, err := l.secrets.ForStream(task, to.Host, to.Port)
+	if errors.Is(err, secret.ErrPublic) {
+		return nil, &connect.Error{Kind: connect.Public, Message: err.Error()}
+	}
+	if err != nil {
+		return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
+	}
+	target := l.cluster.targetOf(found)
+	for _, t := range append([]*connect.Target{target}, target.Others...) {
+		t.HostTLS, t.Attempt, t.Module = to.HostTLS, fmt.Sprint(q.ID, q.Fence), task.Module
+	}
+	session, err := l.sessions.Open(target.Namespace, func() (connect.Session, error) { return l.connect.Open(ctx, target) })
+	if size, _ := pool.Size(target); err == nil && size > 0 && slices.Contains(pooledTypes, target.Type) {
+		session = connect.WithPool(session, connect.Pool{Name: target.Name, Size: size})
+	}
+	return session, err
+}
+
+// targetOf converts a connection for the protocols that connect tasks.
+func (c clusterCalls) targetOf(t *secret.Target) *connect.Target {
+	to := &connect.Target{
+		Namespace: t.Namespace, Name: t.Name, Version: t.Version, Type: t.Type,
+		BaseURL: t.BaseURL, IsWebhook: t.IsWebhook, Host: t.Host, Port: t.Port, Schema: t.Schema,
+		Login: t.Login, Password: t.Password, Token: t.Token, Headers: t.Headers, Extra: t.Extra, Hide: t.Hide,
+		NodeIdentity: t.Type == wire.ConnectionAWS && c.secrets.Access(t.Namespace).NodeIdentity,
+	}
+	for _, other := range t.Others {
+		to.Others = append(to.Others, c.targetOf(other))
+	}
+	return to
+}
+
+// serveHostCall performs the host call of a worker node.
+func (l *Local) serveHostCall(ctx context.Context, raw []byte) ([]byte, error) {
+	var q worker.HostCall
+	if err := json.Unmarshal(raw, &q); err != nil {
+		return nil, err
+	}
+	if err := l.checkScope(ctx, &q); errors.Is(err, capability.ErrUnavailable) {
+		return nil, &peer.Error{Code: codeRetry, Message: err.Error()}
+	} else if err != nil {
+		return nil, &peer.Error{Code: peer.CodeForbidden, Message: err.Error()}
+	}
+	out, again := l.calls.Handle(l.tracer.In(ctx, tracing.FromHeaders(q.Trace)), &q)
+	if again {
+		return nil, &peer.Error{Code: codeRetry, Message: string(out.Data)}
+	}
+	return json.Marshal(&out)
+}
+
+// checkScope refuses the host call of a worker whose certificate does not allow the task's namespace.
+func (l *Local) checkScope(ctx context.Context, q *worker.HostCall) error {
+	scope := peer.ScopeFrom(ctx)
+	if scope == nil {
+		return nil
+	}
+	if _, err := l.server.Sync(ctx, q.Fence.Index, api.Stale); err != nil {
+		return capability.ErrUnavailable
+	}
+	if t, ok := l.cluster.attempt(q.ID, q.Fence); !ok || !scope.Allows(t.Spec.Namespace) {
+		return errNotCurrent
+	}
+	return nil
+}

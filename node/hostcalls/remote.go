@@ -1,0 +1,106 @@
+package hostcalls
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"github.com/windrow-dev/windrow/cluster/peer"
+	"github.com/windrow-dev/windrow/internal/egress"
+	"github.com/windrow-dev/windrow/node/workernode"
+	"github.com/windrow-dev/windrow/queue/tracing"
+	"github.com/windrow-dev/windrow/runtime/capability"
+	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/runtime/connect/remote"
+	"github.com/windrow-dev/windrow/runtime/worker"
+	"github.com/windrow-dev/windrow/sdk/abi"
+)
+
+// Remote forwards the host calls of a worker node to the servers.
+type Remote struct {
+	net      *peer.Net
+	servers  *workernode.Servers
+	sessions *connect.Limit
+	public   egress.Guard
+}
+
+// NewRemote returns the host calls of a worker node. The guard applies to streams without a connection.
+func NewRemote(net *peer.Net, servers *workernode.Servers, public egress.Guard) *Remote {
+	return &Remote{net: net, servers: servers, sessions: connect.NewLimit(sessionLimit()), public: public}
+}
+
+// HandleHostCall implements worker.HostCallHandler.
+func (r *Remote) HandleHostCall(ctx context.Context, q *worker.HostCall) (int64, []byte) {
+	return handle(ctx, q, r.forward)
+}
+
+// OpenStream implements worker.StreamOpener.
+func (r *Remote) OpenStream(ctx context.Context, q *worker.HostCall) (connect.Session, error) {
+	session, err := open(ctx, func() (connect.Session, error) {
+		return r.sessions.Open(q.Namespace, func() (connect.Session, error) { return r.dialServers(ctx, q) })
+	})
+	if isPublic(err) {
+		return openPublic(ctx, &r.public, r.sessions, q)
+	}
+	return session, err
+}
+
+// callHostCall forwards a host call from a worker node to a server.
+const callHostCall = "node.question"
+
+// codeRetry is the error code of a server that cannot perform the call now.
+const codeRetry = "again"
+
+// forward sends a host call to the servers, the leader first.
+func (r *Remote) forward(ctx context.Context, q *worker.HostCall) (out capability.Reply, again bool) {
+	q.Trace = tracing.Of(ctx).Headers()
+	raw, err := json.Marshal(q)
+	if err != nil {
+		return capability.Refused("the request cannot be encoded"), false
+	}
+	list := r.servers.List()
+	if q.Op == abi.OpHTTP && len(list) > 1 { // any server can do this; spare the leader
+		list = append(list[1:], list[0])
+	}
+	for _, s := range list {
+		reply, err := r.net.Call(ctx, s.RaftAddr, callHostCall, raw)
+		var said *peer.Error
+		switch {
+		case err == nil && json.Unmarshal(reply, &out) == nil:
+			return out, false
+		case errors.As(err, &said) && said.Code != codeRetry && said.Code != peer.CodeUnknownMethod:
+			return capability.Refused("the cluster could not respond"), false
+		case q.Op == abi.OpHTTP && said == nil && !errors.Is(err, peer.ErrUnreachable):
+			return capability.Refused("the server that sent the request was lost, so it may or may not have been sent"), false
+		}
+	}
+	_ = r.servers.RefreshSoon(ctx)
+	return capability.Refused("no server responds"), true
+}
+
+// dialServers opens a session on the first server that responds. Any server can do this, so
+// it spares the leader.
+func (r *Remote) dialServers(ctx context.Context, q *worker.HostCall) (connect.Session, error) {
+	q.Trace = tracing.Of(ctx).Headers()
+	request, err := json.Marshal(q)
+	if err != nil {
+		return nil, err
+	}
+	list := r.servers.List()
+	if len(list) > 1 {
+		list = slices.Concat(list[1:], list[:1])
+	}
+	for _, server := range list {
+		stream, err := r.net.Dial(ctx, server.RaftAddr, remote.Kind)
+		if err != nil {
+			continue
+		}
+		session, err := remote.Open(ctx, stream, request)
+		if !errors.Is(err, remote.ErrLost) {
+			return session, err
+		}
+	}
+	_ = r.servers.RefreshSoon(ctx)
+	return nil, capability.ErrUnavailable
+}

@@ -1,0 +1,171 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+
+	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/modules"
+	"github.com/windrow-dev/windrow/api/overview"
+	"github.com/windrow-dev/windrow/api/runs"
+	"github.com/windrow-dev/windrow/api/ui"
+	"github.com/windrow-dev/windrow/api/workflows"
+	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/node/doctor"
+	"github.com/windrow-dev/windrow/node/hostcalls"
+	"github.com/windrow-dev/windrow/node/inspect"
+	"github.com/windrow-dev/windrow/node/keys"
+	"github.com/windrow-dev/windrow/node/metrics"
+	"github.com/windrow-dev/windrow/node/server"
+	"github.com/windrow-dev/windrow/runtime/host"
+	"github.com/windrow-dev/windrow/runtime/upload"
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+func (n *Node) openHTTP(ctx context.Context) error {
+	tlsConfig, err := n.serverTLS()
+	if err != nil {
+		return err
+	}
+	provider, err := n.signInProvider(ctx)
+	if err != nil {
+		return err
+	}
+	cfg := api.Config{
+		Backends: n.Backends(), Submitter: n.submitter, Log: n.log, Answered: n.metrics.Answered, Tracer: n.tracer, TraceURL: n.cfg.TraceURL,
+		SignIn: provider, Insecure: n.cfg.Insecure, Hosts: n.cfg.hosts(), TLS: tlsConfig, Page: ui.Page, Limits: api.Limits{Module: n.cfg.MaxModule},
+	}
+	if n.guard != nil {
+		cfg.Auth, cfg.TokenRotated = n.guard, n.guard.UpdateTokenFile
+	}
+	srv, err := api.New(cfg)
+	if err != nil {
+		return err
+	}
+	n.calls.SetAPI(srv.ForTasks())
+	n.run(func() { srv.CountRequests(ctx) })
+	ln, err := n.parts.Network.Listen(n.cfg.HTTPAddr)
+	if err != nil {
+		return fmt.Errorf("listen for HTTP (--http-addr): %w", err)
+	}
+	n.own.add(ln.Addr())
+	n.run(func() {
+		if err := srv.Serve(ln); err != nil {
+			n.fail(err)
+		}
+	})
+	n.onCloseWithin("HTTP", func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, answerWithin)
+		defer cancel()
+		err := srv.Shutdown(ctx)
+		if errors.Is(err, context.DeadlineExceeded) { // the remaining clients must use another node
+			n.log.Info("some requests were still running at shutdown")
+			return nil
+		}
+		return err
+	})
+	n.run(func() {
+		n.announce(ctx, ln.Addr().String())
+		if n.guard != nil {
+			n.guard.CompareTokenFile(ctx)
+		}
+	})
+	return nil
+}
+
+// announce logs when the node is ready.
+func (n *Node) announce(ctx context.Context, addr string) {
+	for {
+		l, changed := n.cluster.Leadership()
+		if l.Self || l.ID != "" {
+			break
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+	n.log.Info("ready", "http", n.cfg.scheme()+"://"+addr, "node", n.cluster.ID(), "data", filepath.Clean(n.cfg.DataDir))
+}
+
+// Backends returns the parts of a server that each group of endpoints uses.
+func (n *Node) Backends() api.Backends {
+	s, tasks := n.server, n.taskReader()
+	secrets := sealer{server: s, secrets: n.secrets, egress: n.egress}
+	return api.Backends{
+		State:     s,
+		Probes:    probes{s, n.metrics},
+		Assets:    s,
+		Backups:   n.backups,
+		KeyValues: s,
+		Modules: uploads{s, &upload.Receiver{Blobs: n.blobs, Host: n.host, Limits: n.cfg.moduleLimits(),
+			Environment: n.calls.UploadEnvironment, Settings: n.calls.UploadSettings}},
+		Namespaces: s,
+		Overview:   overview.Backend{TaskReader: s, StateReader: s},
+		Queues:     s,
+		Records:    inspect.New(s, n.calls, n.host, n.modules),
+		Runs:       runs.Backend{RunReader: s, GraphReader: s, TaskReader: tasks},
+		Schedules:  s,
+		Tasks:      tasks,
+		Workflows:  workflows.Backend{Backend: s, Reader: s, RunReader: s},
+		Cluster:    clusterBackend{s, n.keys, n.doctor},
+		Settings:   settingsBackend{s, secrets, n.calls},
+		Streams:    streamsBackend{tasks, eventReader{n.journal}},
+		Webhooks:   settingsBackend{s, secrets, n.calls},
+	}
+}
+
+// These groups of endpoints use several parts.
+type (
+	clusterBackend struct {
+		*server.Server
+		*keys.Manager
+		*doctor.Doctor
+	}
+	settingsBackend struct {
+		*server.Server
+		sealer
+		*hostcalls.Local
+	}
+	streamsBackend struct {
+		*taskReader
+		eventReader
+	}
+)
+
+// probes implements api.Probes.
+type probes struct {
+	*server.Server
+	metrics *metrics.Set
+}
+
+// WriteMetrics implements api.Probes.
+func (p probes) WriteMetrics(w io.Writer) error { return p.metrics.Write(w) }
+
+// uploads receives modules.
+type uploads struct {
+	*server.Server
+	receiver *upload.Receiver
+}
+
+// Accept implements modules.Backend.
+func (u uploads) Accept(ctx context.Context, namespace, name string, body io.Reader, owner modules.Owner) (wire.Module, error) {
+	if err := u.CheckSpaceForUpload(ctx); err != nil {
+		return wire.Module{}, err
+	}
+	m, err := u.receiver.Receive(ctx, namespace, name, body, owner)
+	if missing, ok := errors.AsType[*upload.MissingError](err); ok {
+		return m, &submit.Error{Code: wire.CodeMissingParts, Detail: missing.Error(), Missing: missing.Digests}
+	}
+	if invalid, ok := errors.AsType[*upload.InvalidError](err); ok {
+		return m, submit.Refuse(wire.CodeInvalidModule, "%v", invalid)
+	}
+	if errors.Is(err, host.ErrClosed) || errors.Is(err, host.ErrBusy) {
+		return m, fmt.Errorf("%w: %w", api.ErrBusy, err)
+	}
+	return m, err
+}

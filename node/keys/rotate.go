@@ -1,0 +1,219 @@
+package keys
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/windrow-dev/windrow/api/endpoint"
+	"github.com/windrow-dev/windrow/cluster"
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/keyring"
+	"github.com/windrow-dev/windrow/node/server"
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+// callSecretsKey asks the leader to rotate the key for secrets, or to delete an old one.
+const callSecretsKey = "node.secrets_key"
+
+// keyRequest asks for a rotation, unless Delete is the id of a key.
+type keyRequest struct {
+	Delete string `json:"delete,omitempty"`
+}
+
+// answerSecretsKey rotates or deletes a key for another server.
+func (m *Manager) answerSecretsKey(ctx context.Context, body []byte) ([]byte, error) {
+	var r keyRequest
+	if err := json.Unmarshal(body, &r); err != nil {
+		return nil, fmt.Errorf("decode the request for a key: %w", err)
+	}
+	if r.Delete != "" {
+		return nil, server.PeerError(m.deleteKeyHere(ctx, r.Delete))
+	}
+	return nil, server.PeerError(m.rotateKeyHere(ctx))
+}
+
+// RotateSecretsKey implements nodes.Backend. Only the leader rotates, so that there is one rotation
+// at a time.
+func (m *Manager) RotateSecretsKey(ctx context.Context) error {
+	if leads, err := m.server.AskLeader(ctx, callSecretsKey, &keyRequest{}); !leads {
+		return err
+	}
+	return m.rotateKeyHere(ctx)
+}
+
+// DeleteSecretsKey implements nodes.Backend.
+func (m *Manager) DeleteSecretsKey(ctx context.Context, id string) error {
+	if leads, err := m.server.AskLeader(ctx, callSecretsKey, &keyRequest{Delete: id}); !leads {
+		return err
+	}
+	return m.deleteKeyHere(ctx, id)
+}
+
+// reachableServers returns all servers, and this one last. It refuses to continue if one of them
+// does not answer, because it would lack the change. It leaves out those that have not joined yet.
+func (m *Manager) reachableServers(ctx context.Context) ([]wire.Node, error) {
+	status, err := m.server.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	lost := func(s wire.Node) bool { return s.State == string(cluster.MemberUnreachable) }
+	status.Nodes = slices.DeleteFunc(status.Nodes, func(s wire.Node) bool { return lost(s) && !s.Voter })
+	if i := slices.IndexFunc(status.Nodes, lost); i >= 0 {
+		id := status.Nodes[i].ID
+		return nil, submit.Refuse(wire.CodeConflict,
+			"nothing was changed: server %s does not answer. Start it, or run windrow cluster remove %s if it is lost", id, id)
+	}
+	own := slices.IndexFunc(status.Nodes, func(s wire.Node) bool { return s.ID == m.server.ID })
+	if own < 0 {
+		return nil, submit.Refuse(wire.CodeConflict, "server %s has not joined the cluster yet", m.server.ID)
+	}
+	self := status.Nodes[own]
+	return append(slices.Delete(status.Nodes, own, own+1), self), nil
+}
+
+// errRotating refuses a second change at the same time.
+var errRotating = submit.Refuse(wire.CodeBusy, "another change of the keys is in progress: try again soon")
+
+// maxKeys is the limit of keys on a server.
+const maxKeys = 20
+
+// rotateKeyHere makes a new key encrypt secrets. The cluster uses it only after all servers have
+// stored it. If a step fails, the old key stays in use.
+func (m *Manager) rotateKeyHere(ctx context.Context) error {
+	if !m.rotating.TryLock() {
+		return errRotating
+	}
+	defer m.rotating.Unlock()
+	if r := m.server.CheckVersion(&command.Reencrypt{}); r.Code != command.OK {
+		return endpoint.Refused(&r)
+	}
+	if err := m.server.CatchUp(ctx); err != nil {
+		return err
+	}
+	servers, err := m.reachableServers(ctx)
+	if err != nil {
+		return err
+	}
+	if err := m.fetchKeys(ctx, servers); err != nil {
+		return err
+	}
+	if old := len(m.secrets.Keys.IDs()); old >= maxKeys {
+		return submit.Refuse(wire.CodeConflict, "there are %d old keys: delete those that no backup needs any more with windrow cluster secrets-key delete", old)
+	}
+	created, before := keyring.New(), m.activeKey()
+	next := created.IDs()[0]
+	// The old keys come first, because before the first rotation the first key encrypts.
+	lines := append(m.secrets.Keys.Lines(m.needed()...), created.Lines(next)...)
+	for i := range servers {
+		if _, err := m.changeKeysOf(ctx, &servers[i], &keyChange{Add: lines}); err != nil {
+			return keyError(&servers[i], "store the new key", err)
+		}
+	}
+	m.server.Log.Warn("a new key encrypts secrets", "key", next, "before", before, "fix", "copy "+m.file+" to the place where you keep your keys")
+	return m.useSecretsKey(ctx, next)
+}
+
+// keyError says which server cannot change its keys.
+func keyError(of *wire.Node, what string, err error) error {
+	return submit.Refuse(wire.CodeConflict, "server %s cannot %s: %v", of.ID, what, err)
+}
+
+// activeKey returns the id of the key that encrypts, even if this server lacks it.
+func (m *Manager) activeKey() string {
+	return cmp.Or(m.server.Machine().SecretsKey(), m.secrets.Keys.Encrypting())
+}
+
+// needed returns the ids of the keys that all servers need.
+func (m *Manager) needed() []string {
+	ids := slices.Sorted(maps.Keys(m.secretsByKey(true)))
+	if active := m.activeKey(); active != "" && !slices.Contains(ids, active) {
+		ids = append(ids, active)
+	}
+	return ids
+}
+
+// fetchKeys asks the other servers for keys that this server lacks, for example because its disk
+// was replaced. If no server has a key, it is lost, and the secrets must be set again. That needs
+// a new key, so the rotation continues.
+func (m *Manager) fetchKeys(ctx context.Context, servers []wire.Node) error {
+	lacks := slices.DeleteFunc(m.needed(), m.secrets.Keys.Has)
+	for i := 0; i < len(servers) && len(lacks) > 0; i++ {
+		a, err := m.changeKeysOf(ctx, &servers[i], &keyChange{Give: lacks})
+		if err != nil {
+			return keyError(&servers[i], "read its keys", err)
+		}
+		if _, err := m.changeKeys(&keyChange{Add: a.Given}); err != nil {
+			return keyError(&wire.Node{ID: m.server.ID}, "store a key of another server", err)
+		}
+		lacks = slices.DeleteFunc(lacks, m.secrets.Keys.Has)
+	}
+	if len(lacks) > 0 {
+		m.server.Log.Error("no server has some keys for secrets", "keys", lacks,
+			"fix", "start a server with a --secrets-key-file that contains them, or set the secrets again")
+	}
+	return nil
+}
+
+// useSecretsKey makes all servers encrypt with a key.
+func (m *Manager) useSecretsKey(ctx context.Context, id string) error {
+	r, _, err := m.server.Propose(ctx, &command.PutDocument{Kind: command.KindSecretsKey, Name: command.SecretsKeyName, Digest: id})
+	if err == nil && r.Code != command.OK {
+		err = endpoint.Refused(&r)
+	}
+	if err != nil {
+		return err
+	}
+	return m.server.CatchUp(ctx)
+}
+
+// deleteKeyHere deletes an unused key from all servers. The leader deletes it last: a request in
+// progress on another server can still have used the key, and then the leader needs it.
+func (m *Manager) deleteKeyHere(ctx context.Context, id string) error {
+	if !m.rotating.TryLock() {
+		return errRotating
+	}
+	defer m.rotating.Unlock()
+	servers, err := m.reachableServers(ctx)
+	if err != nil {
+		return err
+	}
+	found := false
+	for i := range servers {
+		if err := m.deletableKey(ctx, id); err != nil {
+			return err
+		}
+		a, err := m.changeKeysOf(ctx, &servers[i], &keyChange{})
+		if err == nil && slices.Contains(a.IDs, id) {
+			found = true
+			_, err = m.changeKeysOf(ctx, &servers[i], &keyChange{Remove: id})
+		}
+		if err != nil {
+			return keyError(&servers[i], "delete the key", err)
+		}
+	}
+	if !found {
+		return submit.Refuse(wire.CodeNotFound, "no server has the key %s", id)
+	}
+	m.server.Log.Warn("deleted a key for secrets", "key", id)
+	return nil
+}
+
+// deletableKey refuses to delete a key that is in use.
+func (m *Manager) deletableKey(ctx context.Context, id string) error {
+	if err := m.server.CatchUp(ctx); err != nil {
+		return err
+	}
+	if id == m.activeKey() {
+		return submit.Refuse(wire.CodeConflict, "key %s encrypts new secrets: run windrow cluster secrets-key rotate first", id)
+	}
+	if used := m.secretsByKey(true)[id]; used > 0 {
+		return submit.Refuse(wire.CodeConflict,
+			"key %s still encrypts %d secrets: wait until the leader has encrypted them again. windrow cluster secrets-key list shows the progress", id, used)
+	}
+	return nil
+}

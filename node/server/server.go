@@ -1,0 +1,133 @@
+// Package server gives the other parts of a node their access to the cluster: they propose
+// commands, wait until the state is new enough, and read it.
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+
+	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/cluster"
+	"github.com/windrow-dev/windrow/cluster/peer"
+	"github.com/windrow-dev/windrow/cluster/replica"
+	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/node/blobs"
+	"github.com/windrow-dev/windrow/node/resources"
+	"github.com/windrow-dev/windrow/node/workernode"
+)
+
+// Config configures a Server. Its parts must stay open until the server has shut down.
+type Config struct {
+	ID      string // of the node
+	Replica *replica.Replica
+	Blobs   *blobs.Store
+	Net     *peer.Net
+	Disk    *resources.Disk
+	Guarded bool // whether the API needs tokens
+	Log     *slog.Logger
+}
+
+// Server is a member of the cluster. Before Start, it can only read its own state.
+type Server struct {
+	Config
+	State
+	cluster *cluster.Node
+}
+
+// New returns a server that has not joined its cluster yet.
+func New(cfg Config) *Server { return &Server{Config: cfg, State: State{cfg.Replica}} }
+
+// Start starts Raft, and answers other nodes from then on. It sets the fields of cfg that depend
+// on the server's parts. The caller must shut down the result.
+func (s *Server) Start(cfg cluster.Config) (_ *cluster.Node, err error) {
+	cfg.Net, cfg.Shard, cfg.Log, cfg.Check = s.Net, s.State.Replica, s.Log, s.check
+	cfg.Version, cfg.Running = state.Version, func() uint32 { return s.Machine().Version() }
+	cfg.Ready = func() bool { return len(s.MissingBlobs()) == 0 }
+	cfg.NoSpace = func() { s.Store().ReleaseReserve() }
+	if s.cluster, err = cluster.Start(cfg); err != nil {
+		return nil, fmt.Errorf("start the cluster node: %w", err)
+	}
+	s.Net.Serve(peer.ToWorkers, workernode.CallServers)
+	s.Net.HandleCall(workernode.CallServers, s.answerServers)
+	s.Net.HandleCall(callLowDisk, s.answerLowDisk)
+	return s.cluster, nil
+}
+
+// Cluster returns the Raft node.
+func (s *Server) Cluster() *cluster.Node { return s.cluster }
+
+// Index implements endpoint.Backend.
+func (s *Server) Index() uint64 { return s.AppliedIndex() }
+
+// Sync implements endpoint.Backend.
+func (s *Server) Sync(ctx context.Context, minIndex uint64, level api.Consistency) (uint64, error) {
+	if err := s.cluster.Intact(); err != nil {
+		return 0, fmt.Errorf("%w: %w", api.ErrBusy, err)
+	}
+	if minIndex > s.AppliedIndex() {
+		if err := s.cluster.WaitIndex(ctx, minIndex); err != nil {
+			return 0, APIError(err)
+		}
+	}
+	if level == api.Linearizable {
+		if _, err := s.cluster.ReadIndex(ctx); err != nil {
+			return 0, APIError(err)
+		}
+	}
+	return s.AppliedIndex(), nil
+}
+
+// CatchUp implements submit.Cluster.
+func (s *Server) CatchUp(ctx context.Context) error {
+	_, err := s.Sync(ctx, 0, api.Linearizable)
+	return err
+}
+
+// Ready implements api.Probes. A node is ready if it knows a leader, can write to its disk, and
+// had all data once since it started.
+func (s *Server) Ready() error {
+	if l, _ := s.cluster.Leadership(); l.ID == "" && !l.Self {
+		return errors.New("no known leader")
+	}
+	if err := errors.Join(s.cluster.Health(), s.cluster.Intact(), s.complete()); err != nil {
+		return err
+	}
+	return s.Store().Health()
+}
+
+// complete returns an error until this server has all data.
+func (s *Server) complete() error {
+	err := s.cluster.Complete()
+	if err == nil {
+		return nil
+	}
+	if missing := s.MissingBlobs(); len(missing) > 0 {
+		return fmt.Errorf("%w: it waits for %d blobs, such as %s; a backup names those that no server has", err, len(missing), missing[0])
+	}
+	return err
+}
+
+// LowDisk implements overview.StateReader.
+func (s *Server) LowDisk() string { return s.Disk.LowDisk() }
+
+// Referenced reports whether the state refers to a blob.
+func (s *Server) Referenced(digest string) bool { return s.Machine().Referenced(digest) }
+
+// MissingBlobs returns the blobs that this server must still fetch.
+func (s *Server) MissingBlobs() []string { return s.Blobs.Missing(s.Referenced) }
+
+// Put stores a blob from a client on a majority of the servers, unless a disk is low.
+func (s *Server) Put(ctx context.Context, body io.Reader, want string) (string, int64, error) {
+	if err := s.CheckSpaceForUpload(ctx); err != nil {
+		return "", 0, err
+	}
+	return s.Blobs.Put(ctx, body, want)
+}
+
+// Open reads a blob, from another server if necessary.
+func (s *Server) Open(ctx context.Context, digest string) (io.ReadCloser, int64, error) {
+	return s.Blobs.Open(ctx, digest)
+}

@@ -1,0 +1,131 @@
+package node_test
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/windrow-dev/windrow/cluster/command"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode"
+)
+
+// clientWith returns a client with a new token for the default namespace, and the id of the token.
+func clientWith(t *testing.T, n *nodetest.Node, role string, rights ...string) (*windrow.Client, string) {
+	t.Helper()
+	text := windrow.NewToken()
+	token, err := n.Client().CreateToken(t.Context(), windrow.TokenSettings{
+		Token: text, Name: role + strings.Join(rights, ""), Role: role, Rights: rights, Namespaces: []string{"default"},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	transport := &http.Transport{}
+	t.Cleanup(transport.CloseIdleConnections)
+	c, err := windrow.New(windrow.Config{Servers: []string{n.URL()}, Token: text, Transport: transport})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c, token.ID
+}
+
+func codeOf(err error) string {
+	if e, ok := errors.AsType[*windrow.APIError](err); ok {
+		return e.Code
+	}
+	return fmt.Sprint(err)
+}
+
+func TestToken_isCheckedAgainByTheStateMachine(t *testing.T) {
+	t.Parallel()
+	n := nodetest.New(t, "--auth", "token", "--role", "server").UseScript(nil)
+	var last atomic.Pointer[command.Authorized]
+	n.Parts.CommandFault = func(c command.Command) bool {
+		if a, ok := c.(*command.Authorized); ok {
+			last.Store(a)
+		}
+		return false
+	}
+	n.Start()
+	n.WaitReady()
+	c, id := clientWith(t, n, "developer")
+	if a := last.Load(); a == nil || a.Token != "admin" || a.Digest == "" {
+		t.Errorf("the administrator has sent %+v", a)
+	}
+	if _, err := c.PutVariable(t.Context(), "a", windrow.VariableSettings{Value: []byte("1")}); err != nil || last.Load().Token != id {
+		t.Errorf("token %s has sent %+v: %v", id, last.Load(), err)
+	}
+}
+
+func TestBuiltinTask_needsTheRightToConfigure(t *testing.T) {
+	t.Parallel()
+	n := nodetest.New(t, "--auth", "token", "--role", "server").UseScript(nil)
+	n.Start()
+	n.WaitReady()
+	const call = `{"task":"windrow.http","kwargs":{"connection":"api","path":"/"}}`
+	direct := windrow.Call{Task: "windrow.http", Kwargs: []byte(`{"connection":"api","path":"/"}`)}
+	developer, _ := clientWith(t, n, "developer")
+	if _, err := developer.Submit(t.Context(), direct); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := developer.PutWorkflowText(t.Context(), "w", []byte(`{"tasks":{"a":`+call+`}}`), false, false); err != nil {
+		t.Fatal(err)
+	}
+	submitter, _ := clientWith(t, n, "submitter")
+	if _, err := submitter.Submit(t.Context(), direct); codeOf(err) != "forbidden" {
+		t.Errorf("a call: %v", err)
+	}
+	if _, err := submitter.Canvas(t.Context(), windrow.Canvas{Chain: []windrow.Canvas{{Call: &direct}}}); codeOf(err) != "forbidden" {
+		t.Errorf("a canvas: %v", err)
+	}
+	if _, err := submitter.StartWorkflow(t.Context(), "w", windrow.WorkflowStart{}); err != nil {
+		t.Errorf("a workflow: %v", err)
+	}
+	deployer, _ := clientWith(t, n, "submitter", "upload")
+	module := nodetest.Module(`"tasks":[{"name":"t"}],"workflows":[{"name":"own","tasks":{"a":` + call + `}}]`)
+	if _, _, err := deployer.PushModule(t.Context(), "m", bytes.NewReader(module)); err != nil {
+		t.Errorf("a module with a workflow: %v", err)
+	}
+}
+
+func TestUploads_countOnEveryServer(t *testing.T) {
+	t.Parallel()
+	first := nodetest.New(t, "--role", "server").UseScript(nil)
+	first.Start()
+	first.WaitReady()
+	second := nodetest.New(t, "--role", "server", "--join", first.Config.RaftAddr).UseScript(nil)
+	second.Start()
+	second.WaitReady()
+	if _, err := first.Client().SetNamespace(t.Context(), "default", windrow.NamespaceSettings{Quotas: map[string]*int64{"bytes": new(int64(1 << 20))}}); err != nil {
+		t.Fatal(err)
+	}
+	testnode.Poll(t, "two voters that know the quota", func() error {
+		if v := second.Server().Namespace("default"); len(first.Server().Cluster().Voters()) < 2 || v.Limits.Of(command.QuotaBytes) != 1<<20 {
+			return errors.New("not yet")
+		}
+		return nil
+	})
+	upload := func(n *nodetest.Node, content string) int {
+		req, err := http.NewRequestWithContext(t.Context(), "PUT", fmt.Sprintf("%s/v1/blobs/sha256:%x", n.URL(), sha256.Sum256([]byte(content))), strings.NewReader(content))
+		if err != nil {
+			t.Fatal(err)
+		}
+		req.Header.Set("Content-Type", "application/octet-stream")
+		req.Close = true
+		resp, err := http.DefaultClient.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer resp.Body.Close()
+		return resp.StatusCode
+	}
+	if a, b := upload(first, strings.Repeat("a", 1<<20)), upload(second, "b"); a != http.StatusCreated || b != http.StatusTooManyRequests {
+		t.Errorf("the whole quota: %d; more on another server: %d", a, b)
+	}
+}

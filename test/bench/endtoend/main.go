@@ -1,0 +1,155 @@
+//go:build linux
+
+// Command endtoend measures the whole path of a task with real processes: HTTP,
+// log, state machine, sandbox and back. It prints a table of medians and
+// ranges.
+//
+//	go run ./test/bench/endtoend                 all except those that must be named
+//	go run ./test/bench/endtoend -only idle,fsync -rounds 9
+//	go run ./test/bench/endtoend -only million
+//	go run ./test/bench/endtoend -only finished
+//	go run ./test/bench/endtoend -only later,fair,rates,keys
+//	go run ./test/bench/endtoend -only traces
+//	go run ./test/bench/endtoend -base OTHER     alternates with another build of windrowd
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windrow-dev/windrow/test/bench/onenode"
+)
+
+// measure is a measurement, which adds one or more rows to the table.
+type measure struct {
+	name string
+	aim  string
+	// run runs one round.
+	run func(ctx context.Context, b *bench) error
+	// seldom measurements only run if -only names them.
+	seldom bool
+}
+
+// taken reports whether to run this measurement, depending on -only.
+func (m measure) taken(only string) bool {
+	if only == "" {
+		return !m.seldom
+	}
+	return slices.Contains(strings.Split(only, ","), m.name)
+}
+
+var measures = []measure{
+	{name: "fsync", aim: "the floor", run: fsync},
+	{name: "start", aim: "≤ 60 ms", run: startToFirst},
+	{name: "idle", aim: "p50 ≤ 0.6 ms", run: idle},
+	{name: "single", aim: "≥ 15,000/s", run: single},
+	{name: "batch", aim: "≥ 100,000/s", run: batches},
+	{name: "drain", aim: "≥ 40,000/s", run: drain},
+	{name: "canvas", aim: "–", run: canvases},
+	{name: "idle3", aim: "–", run: idle3},
+	{name: "drain3", aim: "≥ 20,000/s", run: drain3},
+	{name: "failover", aim: "≤ 2 s", run: failover},
+	{name: "million", aim: "–", run: million, seldom: true},
+	{name: "finished", aim: "–", run: finished, seldom: true},
+	{name: "later", aim: "–", run: laterOf, seldom: true},
+	{name: "fair", aim: "a handful", run: fair, seldom: true},
+	{name: "rates", aim: "> 99 %", run: rates, seldom: true},
+	{name: "keys", aim: "> 99 %", run: keys, seldom: true},
+	{name: "traces", aim: "–", run: traces, seldom: true},
+}
+
+func main() {
+	rounds := flag.Int("rounds", 5, "rounds of each measure")
+	only := flag.String("only", "", "measures to take, comma-separated; empty is all but the seldom ones")
+	tasks := flag.Int("tasks", 1_000_000, "tasks of the measure finished, in steps of 10,000")
+	bin := flag.String("bin", "bin/windrowd", "the node to measure")
+	base := flag.String("base", "", "another windrowd to compare with, in turns")
+	flag.Parse()
+	onenode.Main("endtoend", func(ctx context.Context) error {
+		b := &bench{bin: *bin, tasks: *tasks, figures: map[string]*figure{}}
+		defer b.close()
+		if *base != "" {
+			return b.compare(ctx, *rounds, *only, *base)
+		}
+		return b.all(ctx, *rounds, *only)
+	})
+}
+
+// bench collects the values and owns the processes.
+type bench struct {
+	bin     string
+	tasks   int
+	aim     string
+	order   []string
+	figures map[string]*figure
+	nodes   []*node
+}
+
+// figure contains the values of all rounds.
+type figure struct {
+	unit, aim string
+	values    []float64
+}
+
+func (b *bench) all(ctx context.Context, rounds int, only string) error {
+	for _, m := range measures {
+		if !m.taken(only) {
+			continue
+		}
+		b.aim = m.aim
+		for round := range rounds {
+			fmt.Fprintf(os.Stderr, "%s %d/%d\n", m.name, round+1, rounds)
+			if err := m.run(ctx, b); err != nil {
+				return fmt.Errorf("%s: %w", m.name, err)
+			}
+			b.close()
+			if m.seldom {
+				break
+			}
+		}
+	}
+	b.table()
+	return nil
+}
+
+// note records the value of a round.
+func (b *bench) note(name string, value float64, unit string) {
+	f := b.figures[name]
+	if f == nil {
+		f = &figure{unit: unit, aim: b.aim}
+		b.figures[name] = f
+		b.order = append(b.order, name)
+	}
+	f.values = append(f.values, value)
+}
+
+func (b *bench) noteTime(name string, d time.Duration) {
+	b.note(name, float64(d.Microseconds())/1000, "ms")
+}
+
+func (b *bench) table() {
+	fmt.Printf("\n%-52s %12s %12s %12s  %-6s %s\n", "measure", "median", "least", "most", "unit", "aim")
+	for _, name := range b.order {
+		f := b.figures[name]
+		slices.Sort(f.values)
+		show := func(v float64) string {
+			if v >= 1000 {
+				return fmt.Sprintf("%.0f", v)
+			}
+			return fmt.Sprintf("%.3g", v)
+		}
+		fmt.Printf("%-52s %12s %12s %12s  %-6s %s\n", name, show(f.values[len(f.values)/2]), show(f.values[0]), show(f.values[len(f.values)-1]), f.unit, f.aim)
+	}
+}
+
+func (b *bench) close() {
+	for _, n := range b.nodes {
+		n.remove()
+	}
+	b.nodes = nil
+}

@@ -1,0 +1,143 @@
+//go:build linux
+
+// Command search measures how long a search in the arguments of many tasks takes, and how much
+// throughput a node loses while somebody searches. A search has no index, so it costs nothing at other times.
+//
+//	make programs && go run ./test/bench/search
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/bench/onenode"
+)
+
+func main() {
+	bin := flag.String("bin", "bin/windrowd", "the node to measure")
+	tasks := flag.Int("tasks", 1_000_000, "number of tasks to search")
+	rounds := flag.Int("rounds", 3, "number of rounds, each with four measurements of the throughput")
+	work := flag.Duration("work", 10*time.Second, "duration of each measurement of the throughput")
+	flag.Parse()
+	onenode.Main("search", func(ctx context.Context) error { return measure(ctx, *bin, *tasks, *rounds, *work) })
+}
+
+func measure(ctx context.Context, bin string, tasks, rounds int, work time.Duration) error {
+	n, err := onenode.Start(ctx, bin)
+	if err != nil {
+		return err
+	}
+	defer n.Remove()
+	b := &bench{client: n.Client, url: n.URL}
+	for b.done < tasks {
+		if err := b.runBatch(ctx); err != nil {
+			return err
+		}
+	}
+	for _, text := range []string{"700004711", "customer_id=700004711", "user47@example.com", "nobody"} {
+		var times []time.Duration
+		found := 0
+		for range 5 {
+			start := time.Now()
+			if found, err = b.search(ctx, text); err != nil {
+				return err
+			}
+			times = append(times, time.Since(start))
+		}
+		slices.Sort(times)
+		fmt.Printf("%-24s %d of %d tasks in %v (median of 5)\n", text, found, b.done, times[2].Round(time.Millisecond))
+	}
+	newest, err := b.page(ctx, url.Values{"limit": {"1"}})
+	if err != nil {
+		return err
+	}
+	b.cursor = newest.NextCursor
+	sums := map[bool]float64{}
+	for _, searching := range slices.Repeat([]bool{false, true, true, false}, rounds) {
+		rate, err := b.throughput(ctx, work, searching)
+		if err != nil {
+			return err
+		}
+		sums[searching] += rate
+		fmt.Printf("%.0f tasks/s, with a search: %v\n", rate, searching)
+	}
+	fmt.Printf("a search of %d tasks every %v costs %.1f %% of the throughput\n", tasks, work, 100*(1-sums[true]/sums[false]))
+	return nil
+}
+
+type bench struct {
+	client *windrow.Client
+	url    string
+	cursor string // where searches start, so that later tasks do not make them longer
+	done   int    // number of tasks so far
+}
+
+// runBatch runs a batch of tasks, each for another customer.
+func (b *bench) runBatch(ctx context.Context) error {
+	calls := make([]windrow.Call, wire.MaxBatch)
+	for i := range calls {
+		n := b.done + i
+		calls[i] = windrow.Call{Task: "noop.main", Kwargs: fmt.Appendf(nil, `{"customer_id":%d,"email":"user%d@example.com"}`, 700_000_000+n, n)}
+	}
+	ids, err := b.client.SubmitBatch(ctx, calls)
+	if err == nil {
+		_, err = b.client.Wait(ctx, ids[len(ids)-1])
+	}
+	b.done += len(calls)
+	return err
+}
+
+func (b *bench) page(ctx context.Context, query url.Values) (page wire.List[wire.Task], err error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, b.url+"/v1/tasks?"+query.Encode(), http.NoBody)
+	if err != nil {
+		return page, err
+	}
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return page, err
+	}
+	defer res.Body.Close()
+	if res.StatusCode != http.StatusOK {
+		return page, fmt.Errorf("list tasks: %s", res.Status)
+	}
+	err = json.NewDecoder(res.Body).Decode(&page)
+	return page, err
+}
+
+// search reads all pages, and returns the number of tasks.
+func (b *bench) search(ctx context.Context, text string) (found int, err error) {
+	for cursor := b.cursor; ; {
+		page, err := b.page(ctx, url.Values{"q": {text}, "cursor": {cursor}})
+		if found, cursor = found+len(page.Items), page.NextCursor; err != nil || cursor == "" {
+			return found, err
+		}
+	}
+}
+
+// throughput returns the tasks per second. If searching is set, the time includes one whole search.
+func (b *bench) throughput(ctx context.Context, work time.Duration, searching bool) (float64, error) {
+	searched := make(chan error, 1)
+	go func() {
+		var err error
+		if searching {
+			_, err = b.search(ctx, "nobody")
+		}
+		searched <- err
+	}()
+	start, before := time.Now(), b.done
+	for time.Since(start) < work || len(searched) == 0 {
+		if err := b.runBatch(ctx); err != nil {
+			return 0, errors.Join(err, <-searched)
+		}
+	}
+	return float64(b.done-before) / time.Since(start).Seconds(), <-searched
+}

@@ -1,0 +1,41 @@
+package e2e
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"testing"
+
+	windrow "github.com/windrow-dev/windrow/sdk"
+
+	"github.com/windrow-dev/windrow/test/testnode"
+)
+
+// TestDoctor_examinesAllNodes loses a server, and gives another one a wrong key for
+// secrets.
+func TestDoctor_examinesAllNodes(t *testing.T) {
+	t.Parallel()
+	c := testnode.Of(t, testnode.New(t, "--secrets-key-file", hookKey(t)), testnode.New(t), testnode.New(t, "--secrets-key-file", hookKey(t)))
+	c.Found()
+	c.AddWorker()
+	if _, err := c.Client().PutSecret(t.Context(), "key", windrow.SecretSettings{Value: "x"}); err != nil {
+		t.Fatal(err)
+	}
+	c.WaitCaughtUp(c.Nodes[1])
+	c.Nodes[2].Kill()
+	var d windrow.Diagnosis
+	out, code := cli(t, c.Nodes[:1], "doctor", "-o", "json")
+	if err := json.NewDecoder(bytes.NewReader([]byte(out))).Decode(&d); err != nil || code != 1 {
+		t.Fatalf("exit code %d, %v: %s", code, err, out)
+	}
+	if !slices.Equal(d.Nodes, []string{"n1", "n2", "w1"}) {
+		t.Errorf("examined %q", d.Nodes)
+	}
+	for _, want := range []windrow.Finding{{Node: "n3", About: "cluster"}, {Node: "n2", About: "secrets"}} {
+		if !slices.ContainsFunc(d.Findings, func(f windrow.Finding) bool {
+			return f.Node == want.Node && f.About == want.About && f.Severity == "error" && f.Fix != ""
+		}) {
+			t.Errorf("%+v is missing: %s", want, out)
+		}
+	}
+}

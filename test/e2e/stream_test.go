@@ -1,0 +1,134 @@
+package e2e
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	windrow "github.com/windrow-dev/windrow/sdk"
+
+	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
+	"github.com/windrow-dev/windrow/test/testservice"
+)
+
+// Guests in C: the example of docs/abi.md, and one that performs any operations.
+const (
+	pingGuest   = "../../runtime/host/testdata/ping.wasm"
+	streamGuest = "../../runtime/host/testdata/stream.wasm"
+)
+
+// pongServer responds to commands like Redis, until it receives one in vain.
+func pongServer(t *testing.T) (addr *net.TCPAddr, asked <-chan string) {
+	t.Helper()
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = ln.Close() })
+	commands := make(chan string, 10)
+	go func() {
+		for {
+			c, err := ln.Accept()
+			if err != nil {
+				return
+			}
+			go func() {
+				defer c.Close()
+				for lines := bufio.NewScanner(c); lines.Scan(); {
+					commands <- lines.Text()
+					if lines.Text() == "PING" {
+						_, _ = io.WriteString(c, "+PONG\r\n")
+					}
+				}
+			}()
+		}
+	}()
+	return ln.Addr().(*net.TCPAddr), commands
+}
+
+// TestStreams lets a task use a connection of the type tcp, on a worker and on a server.
+// If the server that connects the worker is lost, the task sees that. If the system never
+// answers, the task ends at its deadline.
+func TestStreams(t *testing.T) {
+	t.Parallel()
+	addr, asked := pongServer(t)
+	for _, onWorker := range []bool{true, false} {
+		t.Run(fmt.Sprintf("worker=%v", onWorker), func(t *testing.T) {
+			role := map[bool]string{true: "server", false: "all"}[onWorker]
+			cluster := testnode.NewCluster(t, 1, "--role", role, "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
+			if onWorker {
+				cluster.AddWorker()
+			}
+			c, ctx := cluster.Client(), t.Context()
+			if _, err := c.PutConnection(ctx, "cache", windrow.ConnectionSettings{Type: "tcp", Host: "127.0.0.1", Port: uint32(addr.Port)}); err != nil {
+				t.Fatal(err)
+			}
+			for name, file := range map[string]string{"redis": pingGuest, "any": streamGuest} {
+				if _, _, err := c.PushModuleFile(ctx, name, file); err != nil {
+					t.Fatal(err)
+				}
+			}
+			for range 3 {
+				got, err := c.SubmitWait(ctx, windrow.Call{Task: "redis.ping"})
+				if err != nil || string(got.Result) != `"+PONG"` {
+					t.Fatalf("%+v %v", got, err)
+				}
+				<-asked
+			}
+			// CONNECT; SEND "WAIT\n"; RECEIVE without a limit
+			const wait = "0d00000010000000" + "7b22686f7374223a226361636865227d" + "0e00000009000000" + "01000000574149540a" + "0f0000000c000000" + "0100000064000000ffffffff"
+			forever := windrow.Call{Task: "any.script", Input: json.RawMessage(`"` + wait + `"`)}
+			if !onWorker {
+				forever.Timeout = windrow.After(time.Second)
+				if got, err := c.SubmitWait(ctx, forever); err != nil || got.Error == nil || got.Error.Type != "timeout" {
+					t.Errorf("after its deadline: %+v %v", got, err)
+				}
+				return
+			}
+			sent, err := c.Submit(ctx, forever)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := <-asked; got != "WAIT" {
+				t.Fatalf("received %q", got)
+			}
+			cluster.Kill()
+			cluster.Start()
+			got, err := cluster.Client().Wait(ctx, sent.ID)
+			if err != nil || !strings.Contains(string(got.Result), "f3ffffff") { // −13
+				t.Errorf("after the loss of the server: %s %+v %v", got.Result, got.Error, err)
+			}
+		})
+	}
+}
+
+// TestStreams_containNoSecrets lets a guest search its whole memory for the password of its
+// connection.
+func TestStreams_containNoSecrets(t *testing.T) {
+	t.Parallel()
+	s := testservice.Redis(t)
+	cluster := inprocess.NewCluster(t, 1, "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
+	c, ctx := cluster.Client(), t.Context()
+	settings := windrow.ConnectionSettings{Type: "redis", Host: s.Host, Port: uint32(s.Port), Login: s.Login, Password: &s.Password}
+	if _, err := c.PutConnection(ctx, "cache", settings); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := c.PushModuleFile(ctx, "any", streamGuest); err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]string{"+PONG": "true", s.Password: "false", s.Login: "false"} {
+		reverse := []byte(text)
+		slices.Reverse(reverse)
+		got, err := c.SubmitWait(ctx, windrow.Call{Task: "any.search", Input: fmt.Appendf(nil, "%q", reverse)})
+		if err != nil || string(got.Result) != want {
+			t.Errorf("the memory contains %q: %s %+v %v, want %s", text, got.Result, got.Error, err, want)
+		}
+	}
+}

@@ -1,0 +1,29 @@
+package nodetest
+
+import (
+	"bytes"
+	"testing"
+
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/test/guests"
+)
+
+func TestNode_keepsResultsAcrossRestarts(t *testing.T) {
+	n := Start(t, "--auth", "token")
+	c := n.Client()
+	if _, _, err := c.PushModule(t.Context(), "echo", bytes.NewReader(guests.Wasm(guests.Echo))); err != nil {
+		t.Fatal(err)
+	}
+	submitted, err := c.Submit(t.Context(), windrow.Call{Task: "echo.main", Input: []byte("7")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		if task, err := c.Wait(t.Context(), submitted.ID); err != nil || string(task.Result) != "7" {
+			t.Fatalf("%+v, %v", task, err)
+		}
+		n.Stop()
+		n.Start()
+		n.WaitReady()
+	}
+}

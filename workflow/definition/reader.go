@@ -1,0 +1,234 @@
+package definition
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/workflow"
+	"github.com/windrow-dev/windrow/workflow/dag"
+)
+
+// reader compiles the fields of one node.
+type reader struct {
+	c    *compiler
+	n    *wire.WorkflowNode
+	s    *Node
+	refs *[]string // nodes in its expressions
+}
+
+func (r *reader) rules() *dag.NodeLogic {
+	if r.s.Rules == nil {
+		r.s.Rules = &dag.NodeLogic{}
+	}
+	return r.s.Rules
+}
+
+// refer records the nodes in an expression.
+func (r *reader) refer(to *reference, err error) (*reference, error) {
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range to.nodes {
+		if !slices.Contains(*r.refs, n) {
+			*r.refs = append(*r.refs, n)
+		}
+	}
+	return to, nil
+}
+
+func (r *reader) bare(field, text string) error {
+	_, err := r.refer(r.c.bare(text, r.c.scope(field), false))
+	return err
+}
+
+func (r *reader) template(field string, value json.RawMessage) (*reference, error) {
+	return r.refer(r.c.template(value, r.c.scope(field)))
+}
+
+// trigger reads the fields that decide when the node starts.
+func (r *reader) trigger() error {
+	n, s := r.n, r.s
+	rule, past, downstream, waits := n.TriggerRule, n.DependsOnPast, n.WaitForDownstream, n.WaitForPast
+	for _, g := range r.c.inheritedDefaults(n.Group) {
+		rule = cmp.Or(rule, g.TriggerRule)
+		past, downstream, waits = past || g.DependsOnPast, downstream || g.WaitForDownstream, waits || g.WaitForPast
+	}
+	var err error
+	switch {
+	case s.Teardown && n.TriggerRule != "" && n.TriggerRule != workflow.SetupSuccess.String():
+		return wrong("trigger_rule", "is not allowed for a teardown, because it always runs if one of its setups has succeeded")
+	case s.Teardown:
+		s.Rule = workflow.SetupSuccess
+	default:
+		if s.Rule, err = ruleOf(rule); err != nil {
+			return err
+		}
+	}
+	switch {
+	case downstream:
+		s.Past = workflow.PastDownstream
+	case past || waits:
+		s.Past = workflow.PastSame
+	}
+	if waits {
+		s.Past |= workflow.PastWaits
+	}
+	if n.Deadline != nil {
+		s.Deadline = int64(*n.Deadline)
+	}
+	if condition := r.c.approved[n.Name]; condition != "" {
+		r.rules().Approved = condition
+	}
+	if n.When != "" {
+		r.rules().When = n.When
+		_, err = r.refer(r.c.bare(n.When, r.c.scope("when"), true))
+	}
+	return err
+}
+
+// own makes the call of a kind's field the call of the node. The options of the
+// node apply to it, too.
+func (r *reader) own(c *wire.Call, field string) {
+	call := *c
+	r.s.Field = field
+	if call.Args == nil && call.Kwargs == nil && call.Input == nil {
+		call.Args, call.Kwargs, call.Input, call.Headers = r.n.Args, r.n.Kwargs, r.n.Input, r.n.Headers
+	}
+	r.fill(&call)
+	r.s.Call = call
+}
+
+// fill adds the options of the node and of its groups to a call.
+func (r *reader) fill(c *wire.Call) {
+	c.Fill(&r.n.Call)
+	link(c, &r.n.Call)
+	for _, g := range r.c.inheritedDefaults(r.n.Group) {
+		c.Fill(&g.Call)
+		link(c, &g.Call)
+	}
+}
+
+// link copies the callbacks of another call if c has none.
+func link(c, of *wire.Call) {
+	if c.Link == nil {
+		c.Link = of.Link
+	}
+	if c.LinkError == nil {
+		c.LinkError = of.LinkError
+	}
+}
+
+// builtin makes the node a built-in task, which needs no sandbox. Only some
+// options apply to it.
+func (r *reader) builtin(kind string) error {
+	n := &r.n.Call
+	for _, f := range [...]struct {
+		name  string
+		given bool
+	}{{"args", n.Args != nil}, {"kwargs", n.Kwargs != nil}, {"input", n.Input != nil}} {
+		if f.given {
+			return wrong(f.name, "is not allowed here, because this step calls no task; "+kind+" has its own fields")
+		}
+	}
+	all := wire.Call{}
+	r.fill(&all)
+	r.s.Builtin = true
+	r.s.Call = wire.Call{Task: queue.Builtin + "." + kind, Queue: all.Queue, Priority: all.Priority, ResultTTL: all.ResultTTL, Labels: all.Labels,
+		Shadow: n.Shadow, Link: all.Link, LinkError: all.LinkError}
+	return nil
+}
+
+// arguments reads the arguments of the node's task. They are constant, contain
+// expressions, or are the result of another node. The last case needs no
+// decision.
+func (r *reader) arguments() error {
+	c, s := &r.s.Call, r.s
+	if s.Builtin {
+		return nil
+	}
+	var late dag.Arguments
+	if err := r.argv(&late); err != nil {
+		return err
+	}
+	for _, x := range [...]struct {
+		field string
+		value *json.RawMessage
+		late  *json.RawMessage
+	}{{"input", &c.Input, &late.Input}, {"args", &c.Args, &late.Args}, {"kwargs", &c.Kwargs, &late.Kwargs}} {
+		if *x.value == nil {
+			continue
+		}
+		t, err := r.template(x.field, *x.value)
+		if err != nil {
+			return err
+		}
+		if t.plain != nil {
+			*x.value = t.plain
+			continue
+		}
+		if from, mode := r.passed(x.field, *x.value, t); from != "" && !r.before() && s.Rule == workflow.AllSuccess {
+			*x.value, s.Rendered, s.InputMode = nil, true, mode
+			r.c.given[r.n.Name] = from
+			return nil
+		}
+		*x.late, *x.value = *x.value, nil
+		s.Rendered, r.rules().Call = true, &late
+	}
+	return nil
+}
+
+// argv reads the arguments of the node's program. The leader evaluates those
+// with expressions.
+func (r *reader) argv(late *dag.Arguments) error {
+	c := &r.s.Call
+	if !hasExpression(c.Argv) {
+		return nil
+	}
+	value, err := json.Marshal(c.Argv)
+	if err != nil {
+		return err
+	}
+	t, err := r.template("argv", value)
+	if err != nil {
+		return err
+	}
+	c.Argv = nil
+	if t.plain != nil {
+		return json.Unmarshal(t.plain, &c.Argv)
+	}
+	late.Argv, r.s.Rendered, r.rules().Call = value, true, late
+	return nil
+}
+
+func hasExpression(argv []string) bool {
+	return slices.ContainsFunc(argv, func(s string) bool { return strings.Contains(s, "${") })
+}
+
+// passed returns the node whose unchanged result is the input or the only
+// positional argument of this node, or "".
+func (r *reader) passed(field string, value json.RawMessage, t *reference) (from string, mode workflow.InputMode) {
+	switch {
+	case field == "input":
+		return t.whole, workflow.InputWhole
+	case field == "args" && r.s.Call.Kwargs == nil:
+		var args []json.RawMessage
+		if err := json.Unmarshal(value, &args); err != nil || len(args) != 1 {
+			return "", 0
+		}
+		if only, err := r.c.template(args[0], r.c.scope("args")); err == nil {
+			return only.whole, workflow.InputFirstArg
+		}
+	}
+	return "", 0
+}
+
+// before reports whether the leader must decide before the node's task starts.
+// A decision about its result comes later.
+func (r *reader) before() bool {
+	x := r.s.Rules
+	return x != nil && (r.s.Builtin || x.When != "" || x.Approved != "" || x.Call != nil || x.Summary)
+}
