@@ -66,7 +66,7 @@ help: ## list all targets
 		/^[a-z-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: build
-build: page programs wasm ## build bin/windrowd, bin/windrow and the examples in bin/wasm/
+build: programs wasm ## build bin/windrowd, bin/windrow and the examples in bin/wasm/
 
 .PHONY: page
 page: ## build the web UI if its sources have changed
@@ -77,7 +77,7 @@ python: ## fetch Python's interpreter, which the programs embed
 	@runtime/language/python/core/fetch.sh
 
 .PHONY: programs
-programs: python
+programs: python page
 	@mkdir -p bin
 	$(GOBUILD) -o bin/windrowd ./cmd/node
 	$(GOBUILD) -o bin/windrow ./cmd/windrow

@@ -49,9 +49,19 @@ type file struct {
 
 // pages returns the files by name. They are read on first use, so that they do
 // not delay the start of a node.
-var pages = sync.OnceValues(func() (map[string]*file, error) {
-	files := map[string]*file{}
-	entries, err := fs.ReadDir(dist, "dist")
+var pages = sync.OnceValues(func() (map[string]*file, error) { return readFiles(dist) })
+
+// placeholder is the page of a node that was built with plain Go commands, which do not build the web UI.
+const placeholder = `<!doctype html>
+<html lang="en">
+<title>Windrow</title>
+<p>This node was built without the web UI. Run <code>make build</code> to include it.</p>
+</html>
+`
+
+func readFiles(build fs.FS) (map[string]*file, error) {
+	files := map[string]*file{"index.html": newFile("index.html", types[".html"], []byte(placeholder))}
+	entries, err := fs.ReadDir(build, "dist")
 	if err != nil {
 		return nil, fmt.Errorf("read the embedded web UI: %w", err)
 	}
@@ -60,14 +70,14 @@ var pages = sync.OnceValues(func() (map[string]*file, error) {
 		if !ok {
 			continue
 		}
-		b, err := dist.ReadFile("dist/" + e.Name())
+		b, err := fs.ReadFile(build, "dist/"+e.Name())
 		if err != nil {
 			return nil, fmt.Errorf("read the embedded web UI: %w", err)
 		}
 		files[e.Name()] = newFile(e.Name(), kind, b)
 	}
 	return files, nil
-})
+}
 
 func newFile(name, kind string, b []byte) *file {
 	sum := sha256.Sum256(b)

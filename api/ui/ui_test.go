@@ -3,19 +3,15 @@ package ui
 import (
 	"bytes"
 	"compress/gzip"
-	"crypto/sha256"
-	"encoding/hex"
-	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/gofiber/fiber/v2"
 )
@@ -45,6 +41,7 @@ var linked = regexp.MustCompile(`(?:src|href)="([^"]*)"`)
 // TestPageAndItsFiles verifies that all files of the page exist, belong to the
 // node, and are cached as long as their names allow.
 func TestPageAndItsFiles(t *testing.T) {
+	needsBuild(t)
 	answer, body := ask(t, "/")
 	if answer.StatusCode != http.StatusOK || answer.Header.Get("Content-Type") != types[".html"] {
 		t.Fatalf("page: %d %s", answer.StatusCode, answer.Header.Get("Content-Type"))
@@ -80,7 +77,7 @@ func TestPageAndItsFiles(t *testing.T) {
 }
 
 func TestUnknownFile(t *testing.T) {
-	for _, name := range []string{"app-0.js", "../ui.go", "SOURCES", "index"} {
+	for _, name := range []string{"app-0.js", "../ui.go", "README.md", "index"} {
 		if answer, _ := ask(t, "/?f="+name); answer.StatusCode != http.StatusNotFound {
 			t.Errorf("%s: %d", name, answer.StatusCode)
 		}
@@ -88,6 +85,7 @@ func TestUnknownFile(t *testing.T) {
 }
 
 func TestGzip(t *testing.T) {
+	needsBuild(t)
 	_, plain := ask(t, "/")
 	answer, zipped := ask(t, "/", "Accept-Encoding", "br, gzip")
 	if answer.Header.Get("Content-Encoding") != "gzip" {
@@ -118,6 +116,7 @@ func TestNotModified(t *testing.T) {
 // TestWeight limits the compressed size of the page before it loads further
 // scripts, such as the one for charts.
 func TestWeight(t *testing.T) {
+	needsBuild(t)
 	files, err := pages()
 	if err != nil {
 		t.Fatal(err)
@@ -137,37 +136,20 @@ func TestWeight(t *testing.T) {
 	}
 }
 
-// TestBuiltFromTheseSources verifies that dist/ was built from the present
-// sources. It compares the checksum that build.sh writes. To compare the files
-// themselves, run build.sh -check, which needs npm.
-func TestBuiltFromTheseSources(t *testing.T) {
-	names := []string{"index.html", "package.json", "package-lock.json", "svelte.config.js", "vite.config.js"}
-	for _, folder := range []string{"public", "src"} {
-		err := filepath.WalkDir(folder, func(name string, e fs.DirEntry, err error) error {
-			if err == nil && e.Type().IsRegular() {
-				names = append(names, filepath.ToSlash(name))
-			}
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	slices.Sort(names)
-	all := sha256.New()
-	for _, name := range names {
-		b, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		fmt.Fprintf(all, "%x  %s\n", sha256.Sum256(b), name)
-	}
-	built, err := dist.ReadFile("dist/SOURCES")
+func TestPage_withoutBuildNamesMake(t *testing.T) {
+	files, err := readFiles(fstest.MapFS{"dist/README.md": {}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := hex.EncodeToString(all.Sum(nil)); got != strings.TrimSpace(string(built)) {
-		t.Error("api/ui/dist was built from other sources; run make page and commit it")
+	if page := files["index.html"].plain; !bytes.Contains(page, []byte("make build")) {
+		t.Errorf("the page does not say how to build the web UI:\n%s", page)
+	}
+}
+
+func needsBuild(t *testing.T) {
+	t.Helper()
+	if _, err := fs.Stat(dist, "dist/index.html"); err != nil {
+		t.Skip("needs the web UI: make build")
 	}
 }
 

@@ -20,6 +20,9 @@ func TestRun_listsEverything(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Chdir(filepath.Join("..", ".."))
+	if _, err := os.Stat("api/ui/dist/licenses.txt"); err != nil {
+		t.Skip("needs the web UI: make build")
+	}
 	name := filepath.Join(t.TempDir(), "sbom.json")
 	if err := run([]string{"-version", "v1.2.3", "-o", name, program}, os.Stderr); err != nil {
 		t.Fatal(err)

@@ -27,5 +27,5 @@ fi
 if [ -n "${WINDROW_IMAGES-}" ]; then
 	exec node --test test/images.mjs
 fi
-./build.sh -check
+./build.sh
 exec node --test-timeout=600000 --test-concurrency=1 --test $(ls test/*.test.mjs | grep -v plan.test)
