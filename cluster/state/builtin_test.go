@@ -46,7 +46,7 @@ func TestBuiltinTasks_runInEachNamespace(t *testing.T) {
 			t.Error("there is a namespace without a name")
 		}
 	}
-	if r.m.inUseBy[""] {
+	if r.m.documents.inUseBy[""] {
 		t.Error("the built-in tasks take turns with namespaces")
 	}
 }

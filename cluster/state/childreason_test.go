@@ -40,7 +40,7 @@ func TestChildRuns_sayWhyTheirParentStoppedThem(t *testing.T) {
 			c.stop(r, other)
 			r.reload()
 			r.drain()
-			if got := r.m.runs.byID[childID(2)].revokedError().Message; !strings.Contains(got, c.want) {
+			if got := r.m.runTable.byID[childID(2)].revokedError().Message; !strings.Contains(got, c.want) {
 				t.Errorf("the grandchild says %q", got)
 			}
 			ended, err := DecodeRun(r.sink[string(keys.EndedRun(0, childID(1)))])
@@ -67,11 +67,11 @@ func TestCancelChild_leavesEndedRunsUnchanged(t *testing.T) {
 	r.start(1)
 	v := r.m.Deciding()[0]
 	r.do(&command.Decide{ID: v.ID, Resumes: v.Decisions, Suspend: &command.Suspend{Runs: []command.NewRun{childRun(1, 1, "mod")}}})
-	parent, child := r.m.runs.byID[runNo(1)], r.m.runs.byID[childID(1)]
+	parent, child := r.m.runTable.byID[runNo(1)], r.m.runTable.byID[childID(1)]
 	parent.workflow.fault, child.due = faultFailFast, r.now+1
 	r.m.WriteChanges()
 	before := string(child.record())
-	r.m.cancelChild(child, parent)
+	r.m.runs.cancelChild(child, parent)
 	if len(r.m.dirty.runs) > 0 || string(child.record()) != before {
 		t.Errorf("the record changed from %q to %q", before, child.record())
 	}

@@ -52,7 +52,7 @@ func TestDeadLettersLapse(t *testing.T) {
 			}
 			r.now++
 			r.entry(&command.Continue{})
-			if q, _ := r.m.Queue("default", "default"); q.Dead != 0 || len(r.m.tasks.byID) != 0 {
+			if q, _ := r.m.Queue("default", "default"); q.Dead != 0 || len(r.m.taskTable.byID) != 0 {
 				t.Fatalf("still there: %+v", q)
 			}
 			if v := r.state(1); v.State != queue.Failure || v.ReplayedAs != (queue.ID{}) || v.RemovedAt != buried+c.removed {

@@ -88,7 +88,7 @@ func TestDeletedNames_areBounded(t *testing.T) {
 		r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: fmt.Sprint(i), Attributes: command.Attributes{Slots: 1}})
 		r.do(&command.DeleteDocument{Kind: command.KindPool, Namespace: "default", Name: fmt.Sprint(i)})
 	}
-	if n := len(r.m.deletedNames); n != r.m.max.deletedNames {
+	if n := len(r.m.documents.deletedNames); n != r.m.max.deletedNames {
 		t.Errorf("%d deleted names are remembered, want %d", n, r.m.max.deletedNames)
 	}
 	r.reload()
@@ -101,9 +101,9 @@ func TestDeletedNames_areTheSameAfterARestart(t *testing.T) {
 	for i, c := range []command.Command{put, remove, put, remove, put, &command.Continue{}, &command.Continue{}, remove} {
 		r.now += nameKept / 3
 		r.do(c)
-		before := slices.Clone(r.m.deletedNames)
-		if r.reload(); !slices.Equal(before, r.m.deletedNames) {
-			t.Errorf("after command %d: %v, but %v after a restart", i, before, r.m.deletedNames)
+		before := slices.Clone(r.m.documents.deletedNames)
+		if r.reload(); !slices.Equal(before, r.m.documents.deletedNames) {
+			t.Errorf("after command %d: %v, but %v after a restart", i, before, r.m.documents.deletedNames)
 		}
 	}
 }

@@ -54,14 +54,14 @@ func TestDeleteFinished_tasks(t *testing.T) {
 func TestDeleteFinished_deadLetter(t *testing.T) {
 	r := newRig(t)
 	r.kill(1, nil)
-	if len(r.m.tasks.dead) != 1 {
+	if len(r.m.taskTable.dead) != 1 {
 		t.Fatal("there is no dead letter")
 	}
 	if refused := r.delete(&command.DeleteFinished{Tasks: []command.FinishedTask{{ID: id(1), Attempts: 9}}}); len(refused) > 0 {
 		t.Error("a dead letter cannot be deleted")
 	}
 	r.entry(&command.Continue{})
-	if len(r.m.tasks.dead)+len(r.m.tasks.byID) > 0 || r.stored(keys.Finished(0, id(1))) || r.stored(keys.Live(0, id(1))) {
+	if len(r.m.taskTable.dead)+len(r.m.taskTable.byID) > 0 || r.stored(keys.Finished(0, id(1))) || r.stored(keys.Live(0, id(1))) {
 		t.Error("the dead letter is still there")
 	}
 }
@@ -92,7 +92,7 @@ func TestDeleteFinished_run(t *testing.T) {
 	}
 	r.now += deletedFor + 1
 	r.entry(&command.Continue{})
-	if len(r.m.runs.reopened) > 0 {
+	if len(r.m.runTable.reopened) > 0 {
 		t.Error("the deleted run is known for ever")
 	}
 }
@@ -109,9 +109,9 @@ func TestDeleteFinished_forgetsInSteps(t *testing.T) {
 	r.delete(c)
 	r.reload()
 	r.now += deletedFor
-	for left := len(r.m.runs.reopened); left > 0; left = len(r.m.runs.reopened) {
+	for left := len(r.m.runTable.reopened); left > 0; left = len(r.m.runTable.reopened) {
 		r.entry(&command.Continue{})
-		if gone := left - len(r.m.runs.reopened); gone < 1 || gone > r.m.max.entryBudget {
+		if gone := left - len(r.m.runTable.reopened); gone < 1 || gone > r.m.max.entryBudget {
 			t.Fatalf("an entry with a budget of %d has forgotten %d runs", r.m.max.entryBudget, gone)
 		}
 	}

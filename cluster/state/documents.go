@@ -6,37 +6,59 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/asset"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/token"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/queue/heap"
 	"github.com/windrow-dev/windrow/queue/limit"
+	"github.com/windrow-dev/windrow/queue/match"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-func (m *Machine) putDocument(c *command.PutDocument) command.Result {
-	newest := m.newestOf(c)
-	if refused := m.admitVersion(c, newest); refused != nil {
+// documents stores and deletes modules, workflows, schedules and settings, and passes each change
+// to the part that it configures.
+type documents struct {
+	*ledger
+	taskTable *taskTable
+	runTable  *runTable
+	assets    *asset.Store
+	queues    *queues
+	admission *admission
+	runs      *runs
+	workflows *workflows
+	intake    *intake
+	sessions  *sessions
+	schedules *schedules
+
+	inUseBy      map[string]bool // namespaces that have modules
+	deletedNames []deletedName   // ordered by expiry
+}
+
+func (dc *documents) putDocument(c *command.PutDocument) command.Result {
+	newest := dc.newestOf(c)
+	if refused := dc.admitVersion(c, newest); refused != nil {
 		return *refused
 	}
 	switch {
 	case c.Kind == command.KindWorkflow:
-		return m.putWorkflow(c)
-	case m.unchangedSchedule(c, newest):
+		return dc.putWorkflow(c)
+	case dc.unchangedSchedule(c, newest):
 		return command.Result{Version: newest.Version}
 	}
-	if refused := m.admitDocument(c, newest); refused != nil {
+	if refused := dc.admitDocument(c, newest); refused != nil {
 		return *refused
 	}
-	return m.storeDocument(c)
+	return dc.storeDocument(c)
 }
 
-func (m *Machine) newestOf(c *command.PutDocument) *command.Document {
-	return m.catalog.Get(catalog.Key{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name}).Newest()
+func (dc *documents) newestOf(c *command.PutDocument) *command.Document {
+	return dc.catalog.Get(catalog.Key{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name}).Newest()
 }
 
 // admitVersion refuses a document that is too large, or whose newest version is
 // not the expected one.
-func (m *Machine) admitVersion(c *command.PutDocument, newest *command.Document) *command.Result {
+func (dc *documents) admitVersion(c *command.PutDocument, newest *command.Document) *command.Result {
 	if size := c.Size(); size > queue.MaxDocument {
 		return command.Refuse(command.CodeTooLarge, "document_too_large", c.Kind, c.Name, size>>10, queue.MaxDocument>>10)
 	}
@@ -52,60 +74,60 @@ func (m *Machine) admitVersion(c *command.PutDocument, newest *command.Document)
 
 // unchangedSchedule reports whether a schedule has the same content as before.
 // It then keeps its ticks as they are.
-func (m *Machine) unchangedSchedule(c *command.PutDocument, newest *command.Document) bool {
+func (dc *documents) unchangedSchedule(c *command.PutDocument, newest *command.Document) bool {
 	return c.Kind == command.KindSchedule && newest != nil && newest.Digest == c.Digest
 }
 
 // admitDocument refuses a document that exceeds a quota or limit, or that
 // names something that does not exist.
-func (m *Machine) admitDocument(c *command.PutDocument, newest *command.Document) *command.Result {
+func (dc *documents) admitDocument(c *command.PutDocument, newest *command.Document) *command.Result {
 	var refused *command.Result
 	switch {
 	case c.Kind == command.KindQueue:
-		refused = m.admitQueues([]queue.Spec{{Namespace: c.Namespace, Queue: c.Name}})
+		refused = dc.admission.admitQueues([]queue.Spec{{Namespace: c.Namespace, Queue: c.Name}})
 	case c.Kind == command.KindSchedule:
-		refused = m.admitSchedule(c, newest)
+		refused = dc.schedules.admitSchedule(c, newest)
 	case c.Kind == command.KindToken:
-		refused = token.Admit(&m.entry, m.catalog, c)
+		refused = token.Admit(&dc.entry, dc.catalog, c)
 	case c.Kind == command.KindWebhook:
-		refused = m.hooks.Admit(c.Namespace, c.Name)
+		refused = dc.hooks.Admit(c.Namespace, c.Name)
 	case c.Kind == command.KindModule && (newest == nil || newest.Digest != c.Digest):
-		if name, owner := m.catalog.TakenName(c); owner != "" {
+		if name, owner := dc.catalog.TakenName(c); owner != "" {
 			return command.Refuse(command.CodeNameTaken, "task_name_taken", name, owner)
 		}
-		if refused = m.quotas.Admit(c.Namespace, command.QuotaModules, int64(m.catalog.Size(c.Kind, c.Namespace).Documents), 1); refused == nil {
-			refused = cmp.Or(m.admitBlob(c.Namespace),
-				m.quotas.AdmitDefinition(c.Namespace, definitionBytes(m.catalog, m.quotas, c.Namespace), int64(len(c.Body))))
+		if refused = dc.quotas.Admit(c.Namespace, command.QuotaModules, int64(dc.catalog.Size(c.Kind, c.Namespace).Documents), 1); refused == nil {
+			refused = cmp.Or(dc.admission.admitBlob(c.Namespace),
+				dc.quotas.AdmitDefinition(c.Namespace, definitionBytes(dc.catalog, dc.quotas, c.Namespace), int64(len(c.Body))))
 		}
 	}
 	if refused != nil {
 		return refused
 	}
-	return m.admitSetting(c, newest)
+	return dc.admitSetting(c, newest)
 }
 
 // storeDocument stores a document after all checks.
-func (m *Machine) storeDocument(c *command.PutDocument) command.Result {
+func (dc *documents) storeDocument(c *command.PutDocument) command.Result {
 	// A conditional module upload may change more than the digest, so it always
 	// creates a version.
 	always := c.Kind == command.KindModule && c.IfVersion != 0
-	doc, created, gone := m.catalog.Put(c, m.entry.Now, always)
+	doc, created, gone := dc.catalog.Put(c, dc.entry.Now, always)
 	for _, d := range gone {
-		m.entry.Delete(keys.Document(m.entry.Shard, d))
-		m.blobs.Unref(d.Namespace, documentBlobs(d))
+		dc.entry.Delete(keys.Document(dc.entry.Shard, d))
+		dc.blobs.Unref(d.Namespace, documentBlobs(d))
 	}
 	if created || len(gone) > 0 {
-		m.entry.Put(keys.Document(m.entry.Shard, doc), doc.Append(nil))
-		m.blobs.Ref(doc.Namespace, documentBlobs(doc))
+		dc.entry.Put(keys.Document(dc.entry.Shard, doc), doc.Append(nil))
+		dc.blobs.Ref(doc.Namespace, documentBlobs(doc))
 	}
-	m.applyDocument(doc)
+	dc.applyDocument(doc)
 	switch c.Kind {
 	case command.KindSchedule:
-		m.applySchedule(doc)
+		dc.schedules.applySchedule(doc)
 	case command.KindWebhook:
-		m.hooks.Put(doc)
+		dc.hooks.Put(doc)
 	case command.KindBackfill:
-		m.effects.Backfill = true
+		dc.effects.Backfill = true
 	}
 	return command.Result{Version: doc.Version, Created: created}
 }
@@ -123,92 +145,92 @@ func documentBlobs(d *command.Document) []string {
 }
 
 // applyDocument applies the settings in a document's attributes.
-func (m *Machine) applyDocument(d *command.Document) {
+func (dc *documents) applyDocument(d *command.Document) {
 	a := &d.Attributes
 	switch d.Kind {
 	case command.KindPool:
-		l := m.limits.Need(limit.Name{Kind: limit.Pool, Namespace: d.Namespace, Name: d.Name})
+		l := dc.queues.limits.Need(limit.Name{Kind: limit.Pool, Namespace: d.Namespace, Name: d.Name})
 		l.Limit = a.Slots
-		m.matching.Wake(l)
+		dc.queues.matching.Wake(l)
 	case command.KindWorker:
-		m.applyWorkerSettings(d.Name)
+		dc.sessions.applyWorkerSettings(d.Name)
 	case command.KindModule:
-		m.countModules(d.Namespace)
+		dc.countModules(d.Namespace)
 	case command.KindNamespace:
-		m.applyNamespace(d.Name, d)
+		dc.applyNamespace(d.Name, d)
 	case command.KindModuleStop:
-		m.applyModuleStop(d.Namespace, d.Name)
+		dc.applyModuleStop(d.Namespace, d.Name)
 	case command.KindQueue:
-		l := m.matching.ReadyQueue(d.Namespace, d.Name)
+		l := dc.queues.matching.ReadyQueue(d.Namespace, d.Name)
 		l.Paused = a.Paused
 		l.SetRate(queue.Rate{N: a.RateN, Per: a.RatePer})
-		if m.effects != nil {
-			l.Rate().Retime(m.entry.Now)
-			m.ReadyQueueChanged(l)
+		if dc.effects != nil {
+			l.Rate().Retime(dc.entry.Now)
+			dc.ReadyQueueChanged(l)
 		}
-		m.markQueueUsed(m.queueList(d.Namespace, d.Name))
-		m.matching.Refresh(l, m.entry.Now)
-		if l.RateLimited() && l.RateNext() > m.entry.Now {
-			m.startRateTimer(l)
+		dc.queues.markQueueUsed(dc.queues.queueList(d.Namespace, d.Name))
+		dc.queues.matching.Refresh(l, dc.entry.Now)
+		if l.RateLimited() && l.RateNext() > dc.entry.Now {
+			dc.queues.startQueueRateTimer(l)
 		}
 	}
 }
 
-func (m *Machine) deleteDocument(c *command.DeleteDocument) command.Result {
+func (dc *documents) deleteDocument(c *command.DeleteDocument) command.Result {
 	k := catalog.Key{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name}
-	e := m.catalog.Get(k)
-	if c.Kind == command.KindAsset && m.assets.Delete(workflow.AssetName{Namespace: c.Namespace, Name: c.Name}) && e.Newest() == nil {
+	e := dc.catalog.Get(k)
+	if c.Kind == command.KindAsset && dc.assets.Delete(workflow.AssetName{Namespace: c.Namespace, Name: c.Name}) && e.Newest() == nil {
 		return command.Result{}
 	}
 	if e.Version(c.Version) == nil {
 		return *command.Refuse(command.CodeNotFound, "no_document", c.Kind, c.Name, c.Namespace)
 	}
-	if refused := m.inUse(e, c.Version); refused != nil {
+	if refused := dc.inUse(e, c.Version); refused != nil {
 		return *refused
 	}
-	for _, d := range m.catalog.Delete(k, c.Version) {
-		m.forgetTaskLimits(d)
-		m.entry.Delete(keys.Document(m.entry.Shard, d))
+	for _, d := range dc.catalog.Delete(k, c.Version) {
+		dc.queues.forgetTaskLimits(d)
+		dc.entry.Delete(keys.Document(dc.entry.Shard, d))
 		if d.Workflow != nil {
-			m.retirePlan(d)
+			dc.retirePlan(d)
 		}
-		m.blobs.Unref(d.Namespace, documentBlobs(d))
+		dc.blobs.Unref(d.Namespace, documentBlobs(d))
 	}
 	switch c.Kind {
 	case command.KindModule:
-		m.countModules(c.Namespace)
+		dc.countModules(c.Namespace)
 	case command.KindNamespace:
-		m.applyNamespace(c.Name, nil)
+		dc.applyNamespace(c.Name, nil)
 	case command.KindModuleStop:
-		m.applyModuleStop(c.Namespace, c.Name)
+		dc.applyModuleStop(c.Namespace, c.Name)
 	case command.KindPool:
-		m.limits.Forget(limit.Name{Kind: limit.Pool, Namespace: c.Namespace, Name: c.Name})
+		dc.queues.limits.Forget(limit.Name{Kind: limit.Pool, Namespace: c.Namespace, Name: c.Name})
 	}
 	if !command.IsSetting(c.Kind) {
-		m.keepLast(e)
+		dc.saveLastVersion(e)
 	}
 	if c.Kind == command.KindWorkflow {
-		l := m.runs.runQueueOf(runQueueName{c.Namespace, c.Name, ""})
-		if m.updateRunQueue(l); e.Newest() == nil {
-			m.runs.forgetPasts(l.runQueueName)
-			m.deleteScheduleOf(c.Namespace, c.Name)
+		l := dc.runTable.runQueueOf(runQueueName{c.Namespace, c.Name, ""})
+		if dc.workflows.updateRunQueue(l); e.Newest() == nil {
+			dc.runTable.forgetPasts(l.runQueueName)
+			dc.deleteScheduleOf(c.Namespace, c.Name)
 		}
 	}
 	if c.Kind == command.KindSchedule && e.Newest() == nil {
-		m.dropSchedule(workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name})
+		dc.schedules.dropSchedule(workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name})
 	}
 	if c.Kind == command.KindWebhook && e.Newest() == nil {
-		m.hooks.Delete(c.Namespace, c.Name)
+		dc.hooks.Delete(c.Namespace, c.Name)
 	}
 	if c.Kind == command.KindQueue {
-		m.applyDocument(&command.Document{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name})
-		m.markQueueIdle(m.queueList(c.Namespace, c.Name))
+		dc.applyDocument(&command.Document{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name})
+		dc.queues.markQueueIdle(dc.queues.queueList(c.Namespace, c.Name))
 	}
 	return command.Result{}
 }
 
 // inUse refuses to delete a document that unfinished tasks or runs need.
-func (m *Machine) inUse(e *catalog.Entry, version uint32) *command.Result {
+func (dc *documents) inUse(e *catalog.Entry, version uint32) *command.Result {
 	switch e.Kind {
 	case command.KindModule:
 		var live uint32
@@ -227,7 +249,7 @@ func (m *Machine) inUse(e *catalog.Entry, version uint32) *command.Result {
 			}
 		}
 	case command.KindPool:
-		if l := m.limits.Get(limit.Name{Kind: limit.Pool, Namespace: e.Namespace, Name: e.Name}); l != nil && l.Refs > 0 {
+		if l := dc.queues.limits.Get(limit.Name{Kind: limit.Pool, Namespace: e.Namespace, Name: e.Name}); l != nil && l.Refs > 0 {
 			return command.Refuse(command.CodeInUse, "pool_in_use", e.Name)
 		}
 	}
@@ -236,29 +258,22 @@ func (m *Machine) inUse(e *catalog.Entry, version uint32) *command.Result {
 
 // reencrypt replaces the encrypted secrets in documents. A webhook that was disabled stays
 // disabled.
-func (m *Machine) reencrypt(c *command.Reencrypt) command.Result {
-	m.entry.Charge(len(c.Documents))
+func (dc *documents) reencrypt(c *command.Reencrypt) command.Result {
+	dc.entry.Charge(len(c.Documents))
 	for i := range c.Documents {
 		d := &c.Documents[i]
 		k := catalog.Key{Kind: d.Kind, Namespace: d.Namespace, Name: d.Name}
-		newest := m.catalog.Get(k).Newest()
+		newest := dc.catalog.Get(k).Newest()
 		if newest == nil || newest.Version != d.Version || !slices.Contains(command.KindsWithSecrets, d.Kind) {
 			continue
 		}
-		doc := m.catalog.ReplaceBody(k, d.Body)
-		m.entry.Put(keys.Document(m.entry.Shard, doc), doc.Append(nil))
+		doc := dc.catalog.ReplaceBody(k, d.Body)
+		dc.entry.Put(keys.Document(dc.entry.Shard, doc), doc.Append(nil))
 		if d.Kind == command.KindWebhook {
-			m.hooks.Reencrypted(doc)
+			dc.hooks.Reencrypted(doc)
 		}
 	}
 	return command.Result{}
-}
-
-// SecretsKey returns the id of the key that encrypts secrets, or nothing if nobody has
-// chosen one.
-func (m *Machine) SecretsKey() string {
-	d, _ := m.Document(command.KindSecretsKey, "", command.SecretsKeyName, 0)
-	return d.Digest
 }
 
 // Every server holds all variables, secrets and connections in memory, so that
@@ -273,7 +288,7 @@ const (
 
 // admitSetting refuses a setting that exceeds the limits. newest is the
 // version that it replaces, or nil.
-func (m *Machine) admitSetting(c *command.PutDocument, newest *command.Document) *command.Result {
+func (dc *documents) admitSetting(c *command.PutDocument, newest *command.Document) *command.Result {
 	counts := countsAsSetting(c.Kind) || c.Kind == command.KindBackfill && newest == nil // one that exists must be able to go on
 	if !command.IsSetting(c.Kind) && !counts {
 		return nil
@@ -289,9 +304,9 @@ func (m *Machine) admitSetting(c *command.PutDocument, newest *command.Document)
 		return more.Documents > 0 && l.Documents >= documents || l.Bytes+more.Bytes > bytes
 	}
 	switch namespace := cmp.Or(c.Namespace, c.Attributes.Owner); {
-	case namespace != "" && over(m.catalog.Size(c.Kind, namespace), maxSettings, maxSettingBytes):
+	case namespace != "" && over(dc.catalog.Size(c.Kind, namespace), maxSettings, maxSettingBytes):
 		return command.Refuse(command.CodeSettingsFull, "too_many_namespace_settings", maxSettings, c.Kind, maxSettingBytes>>20)
-	case over(m.catalog.Size(c.Kind, ""), allSettings, allSettingsBytes):
+	case over(dc.catalog.Size(c.Kind, ""), allSettings, allSettingsBytes):
 		return command.Refuse(command.CodeSettingsFull, "too_many_settings", allSettings, c.Kind, allSettingsBytes>>20)
 	}
 	return nil
@@ -307,14 +322,105 @@ func countsAsSetting(kind string) bool {
 	return false
 }
 
-// Variable returns a variable's value from memory, as JSON without white space.
-// The caller must not change the bytes.
-func (m *Machine) Variable(namespace, key string) (json []byte, ok bool) {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	d := m.catalog.Get(catalog.Key{Kind: command.KindVariable, Namespace: namespace, Name: key}).Newest()
-	if d == nil {
-		return nil, false
+// nameKept is the time in nanoseconds for which the last version number of a
+// deleted document is remembered. A new document with the same name continues
+// from it, so that a client which has read the old document cannot mistake the
+// new one for it.
+const nameKept = int64(3600e9)
+
+// deletedName is the name of a deleted document, which is forgotten at due.
+type deletedName struct {
+	due int64
+	catalog.Key
+}
+
+func compareDeletedNames(a, b deletedName) int {
+	return cmp.Or(cmp.Compare(a.due, b.due), a.Compare(b.Key))
+}
+
+// saveLastVersion stores a document's last version number. It is kept as long as the
+// document has versions, and for nameKept afterwards.
+func (dc *documents) saveLastVersion(e *catalog.Entry) {
+	if i, ok := slices.BinarySearchFunc(dc.deletedNames, deletedName{e.ForgetAt, e.Key}, compareDeletedNames); ok {
+		dc.deletedNames = slices.Delete(dc.deletedNames, i, i+1) // a restart finds only one for each name
 	}
-	return command.VariableOf(d.Body).Value, true
+	if e.Newest() != nil {
+		dc.entry.Put(keys.LastVersion(dc.entry.Shard, e.Key), command.Ints(int64(e.Last)))
+		return
+	}
+	e.ForgetAt = dc.entry.After(nameKept)
+	dc.deletedNames = heap.InsertSorted(dc.deletedNames, deletedName{e.ForgetAt, e.Key}, compareDeletedNames)
+	dc.entry.Put(keys.LastVersion(dc.entry.Shard, e.Key), command.Ints(int64(e.Last), e.ForgetAt))
+}
+
+// forgetNames forgets, within the budget, names that are due. They set no
+// timer, so this can happen late.
+func (dc *documents) forgetNames() {
+	for dc.entry.Budget > 0 && len(dc.deletedNames) > 0 && (dc.deletedNames[0].due <= dc.entry.Now || len(dc.deletedNames) > dc.max.deletedNames) {
+		n := dc.deletedNames[0]
+		dc.deletedNames = dc.deletedNames[1:]
+		dc.entry.Spend()
+		if e := dc.catalog.Get(n.Key); e != nil && e.Newest() != nil { // the name was used again
+			dc.saveLastVersion(e)
+		} else {
+			dc.catalog.Forget(n.Key)
+			dc.entry.Delete(keys.LastVersion(dc.entry.Shard, n.Key))
+		}
+	}
+}
+
+// deleteScheduleOf deletes the schedule that belongs to a workflow, if there is one. It has the
+// workflow's name and starts its runs.
+func (dc *documents) deleteScheduleOf(namespace, name string) {
+	s := dc.schedules.byName[workflow.ScheduleName{Namespace: namespace, Name: name}]
+	if s == nil {
+		return
+	}
+	if run, err := command.DecodeRunTemplate(s.doc.Attributes.RunTemplate); err == nil && run.Workflow == name {
+		dc.deleteDocument(&command.DeleteDocument{Kind: command.KindSchedule, Namespace: namespace, Name: name})
+	}
+}
+
+// countModules updates the set of namespaces that have modules. If several have
+// some, they share the workers' slots.
+func (dc *documents) countModules(namespace string) {
+	if namespace == "" { // the built-in tasks
+		return
+	}
+	if dc.catalog.Size(command.KindModule, namespace).Documents > 0 {
+		dc.inUseBy[namespace] = true
+	} else {
+		delete(dc.inUseBy, namespace)
+	}
+	dc.queues.matching.Share(len(dc.inUseBy) > 1)
+}
+
+// applyNamespace applies the settings of a namespace. nil restores the
+// defaults.
+func (dc *documents) applyNamespace(name string, d *command.Document) {
+	was := dc.quotas.Of(name).Stopped
+	stopped, limits := false, command.Limits{}
+	if d != nil {
+		stopped, limits = d.Attributes.Paused, command.NamespaceOf(d.Body).Limits
+	}
+	dc.quotas.Set(name, limits, stopped)
+	dc.queues.matching.Set(name, match.Settings{Stopped: stopped, Running: uint32(min(limits.Of(command.QuotaRunning), 1<<32-1))})
+	if stopped && !was && dc.effects != nil {
+		dc.sessions.stopRunning()
+	}
+	if was && !stopped && dc.effects != nil {
+		dc.effects.Decide = true
+	}
+}
+
+// applyModuleStop stops or resumes a module.
+func (dc *documents) applyModuleStop(namespace, module string) {
+	if dc.queues.limits.Get(limit.Name{Kind: limit.Module, Namespace: namespace, Name: module}) == nil {
+		return // it has no unfinished tasks
+	}
+	l := dc.queues.moduleLimiter(namespace, module)
+	dc.queues.matching.Wake(l)
+	if l.Limit == 0 && dc.effects != nil {
+		dc.sessions.stopRunning()
+	}
 }

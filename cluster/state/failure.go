@@ -19,36 +19,6 @@ const (
 	failureConsequence
 )
 
-// recordFailure writes the record of a task that has failed. removed is the time at which the
-// task is deleted, or 0 if that happens together with its run.
-func (m *Machine) recordFailure(id queue.ID, s *queue.Spec, e *queue.Error, removed int64) {
-	if e == nil {
-		return
-	}
-	var flags byte
-	if slices.Contains(s.Expected, e.Type) {
-		flags |= failureExpected
-	}
-	if e.Type == queue.ErrDependency || e.Type == queue.ErrMarked {
-		flags |= failureConsequence
-	}
-	e = e.Clip(queue.MaxFailureText)
-	w := command.NewWriter(make([]byte, 0, 96+len(e.Message)))
-	w.Byte(flags)
-	w.String(s.Namespace)
-	w.String(s.Module)
-	w.String(s.Task)
-	w.Bool(s.FullName)
-	w.String(s.Queue)
-	w.Int(m.entry.Now)
-	w.Int(removed)
-	command.WriteError(w, e)
-	m.entry.Put(keys.Failure(m.entry.Shard, id), w.Done())
-	if removed != 0 {
-		m.entry.Expire(removed, keys.FailureMark(id), 0)
-	}
-}
-
 // DecodeFailure decodes the record of a failure. The result does not alias the value.
 func DecodeFailure(id queue.ID, value []byte) (queue.FailedTask, error) {
 	r := command.NewReader(value)
@@ -71,32 +41,26 @@ const retriedFor = int64(600e9)
 const keepsRetried = int64(366 * 24 * 3600e9)
 
 // noteRetried records that a new task runs a failed one again.
-func (rs *runs) noteRetried(failed, retry queue.ID) {
-	rs.entry.Put(keys.Retried(rs.entry.Shard, failed), slices.Clone(retry[:]))
-	rs.entry.Expire(rs.entry.After(keepsRetried), keys.FailureMark(failed), 0)
-	rs.keepReopened(&reopened{id: failed, ended: -1, due: rs.entry.After(retriedFor)})
+func (rt *runTable) noteRetried(failed, retry queue.ID) {
+	rt.entry.Put(keys.Retried(rt.entry.Shard, failed), slices.Clone(retry[:]))
+	rt.entry.Expire(rt.entry.After(keepsRetried), keys.FailureMark(failed), 0)
+	rt.keepReopened(&reopened{id: failed, ended: -1, due: rt.entry.After(retriedFor)})
 }
 
 // dismiss marks failures as dismissed. The marks are deleted with the failures.
-func (rs *runs) dismiss(ids []queue.ID) command.Result {
+func (rt *runTable) dismiss(ids []queue.ID) command.Result {
 	for _, id := range ids {
-		rs.entry.Spend()
-		rs.entry.Put(keys.Dismissed(rs.entry.Shard, id), []byte{1})
-		rs.entry.Expire(rs.entry.After(keepsRetried), keys.FailureMark(id), 0)
+		rt.entry.Spend()
+		rt.entry.Put(keys.Dismissed(rt.entry.Shard, id), []byte{1})
+		rt.entry.Expire(rt.entry.After(keepsRetried), keys.FailureMark(id), 0)
 	}
 	return command.Result{}
 }
 
 // forgetTimeout deletes the failure of a run that had exceeded its timeout, and continues.
-func (rs *runs) forgetTimeout(run queue.ID) {
-	rs.entry.Delete(keys.Failure(rs.entry.Shard, run))
-	rs.entry.Delete(keys.Dismissed(rs.entry.Shard, run))
-}
-
-// canRetry reports whether a task can be run again: it is a dead letter, or it has ended
-// and nobody has retried it lately. The proposer has checked that it failed.
-func (m *Machine) canRetry(id queue.ID) bool {
-	return m.runs.reopened[id] == nil && (m.tasks.byID[id] == nil || m.tasks.dead[id] != nil)
+func (rt *runTable) forgetTimeout(run queue.ID) {
+	rt.entry.Delete(keys.Failure(rt.entry.Shard, run))
+	rt.entry.Delete(keys.Dismissed(rt.entry.Shard, run))
 }
 
 // failedTasks returns the current tasks of those nodes that have failed.
@@ -108,14 +72,4 @@ func (r *run) failedTasks(nodes []uint32) map[uint32]queue.ID {
 		}
 	}
 	return failed
-}
-
-// noteReplaced records for the failed tasks of cleared nodes which tasks replace them.
-func (m *Machine) noteReplaced(r *run, nodes []uint32, failed map[uint32]queue.ID) {
-	for _, n := range nodes {
-		old, ok := failed[n]
-		if now := r.id.Plus(r.progress.Place(n) + 1); ok && now != old {
-			m.entry.Put(keys.Retried(m.entry.Shard, old), slices.Clone(now[:]))
-		}
-	}
 }

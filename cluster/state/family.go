@@ -18,8 +18,8 @@ type family struct {
 
 // rootOf returns the task or run from which a task descends. A task that no
 // other task has started is its own root.
-func (rs *runs) rootOf(t *task) queue.ID {
-	r := rs.runOf(t)
+func (rt *runTable) rootOf(t *task) queue.ID {
+	r := rt.runOf(t)
 	switch {
 	case r == nil:
 		return t.id
@@ -29,41 +29,28 @@ func (rs *runs) rootOf(t *task) queue.ID {
 	return r.root
 }
 
-// admitDescendants refuses child runs that would exceed the quota of
-// descendants.
-func (m *Machine) admitDescendants(t *task, runs ...*run) *command.Result {
-	var used, more int64
-	if f := m.runs.families[m.runs.rootOf(t)]; f != nil {
-		used = f.made
-	}
-	for _, r := range runs {
-		more += max(r.tasks, 1)
-	}
-	return m.quotas.Admit(t.spec.Namespace, command.QuotaDescendants, used, more)
-}
-
 // adopt makes r a child run of the task t.
-func (rs *runs) adopt(t *task, r *run) {
-	r.parent, r.depth = t.id, rs.depthBelow(t)
-	rs.dirty.run(r)
-	if parent := rs.runOf(t); parent != nil {
+func (rt *runTable) adopt(t *task, r *run) {
+	r.parent, r.depth = t.id, rt.depthBelow(t)
+	rt.dirty.run(r)
+	if parent := rt.runOf(t); parent != nil {
 		r.paused, r.ofFunction = r.paused || parent.paused && !t.cleansUp(), parent.ofFunction
 		if r.kind == command.KindItems { // in case it ends after its parent
 			r.ttl = max(r.ttl, parent.ttl)
 		}
 	}
-	r.root = rs.rootOf(t)
-	f := rs.joinFamily(r)
+	r.root = rt.rootOf(t)
+	f := rt.joinFamily(r)
 	f.made += max(r.tasks, 1)
-	rs.entry.Put(keys.ByID(rs.entry.Shard, keys.KindFamily, f.root), command.Ints(f.made))
+	rt.entry.Put(keys.ByID(rt.entry.Shard, keys.KindFamily, f.root), command.Ints(f.made))
 }
 
 // joinFamily adds an unfinished run to its family.
-func (rs *runs) joinFamily(r *run) *family {
-	f := rs.families[r.root]
+func (rt *runTable) joinFamily(r *run) *family {
+	f := rt.families[r.root]
 	if f == nil {
 		f = &family{root: r.root}
-		rs.families[r.root] = f
+		rt.families[r.root] = f
 	}
 	f.runs++
 	return f
@@ -71,25 +58,25 @@ func (rs *runs) joinFamily(r *run) *family {
 
 // leaveFamily removes an ended run from its family, and the family with its
 // last run. A function can take any number of steps, so its descendants count only while they are unfinished.
-func (rs *runs) leaveFamily(r *run) {
-	f := rs.families[r.root]
+func (rt *runTable) leaveFamily(r *run) {
+	f := rt.families[r.root]
 	if r.root.IsZero() || f == nil {
 		return
 	}
 	if f.runs--; f.runs == 0 {
-		delete(rs.families, f.root)
-		rs.entry.Delete(keys.ByID(rs.entry.Shard, keys.KindFamily, f.root))
+		delete(rt.families, f.root)
+		rt.entry.Delete(keys.ByID(rt.entry.Shard, keys.KindFamily, f.root))
 	} else if r.ofFunction {
 		f.made -= max(r.tasks, 1)
-		rs.entry.Put(keys.ByID(rs.entry.Shard, keys.KindFamily, f.root), command.Ints(f.made))
+		rt.entry.Put(keys.ByID(rt.entry.Shard, keys.KindFamily, f.root), command.Ints(f.made))
 	}
 }
 
-func (rs *runs) loadFamily(key, v []byte) error {
+func (rt *runTable) loadFamily(key, v []byte) error {
 	if len(key) != 3+16 {
 		return fmt.Errorf("%w: family key", command.ErrDamaged)
 	}
-	f := rs.families[queue.ID(key[3:])]
+	f := rt.families[queue.ID(key[3:])]
 	if f == nil {
 		return fmt.Errorf("%w: family without runs", command.ErrDamaged)
 	}

@@ -92,11 +92,11 @@ func TestVersionsOfAWorkflow(t *testing.T) {
 		r.put("version "+string(rune('a'+n)), command.WorkflowOptions{}, step("a"))
 	}
 	list := r.m.Versions(command.KindWorkflow, "default", "etl")
-	if len(list) != keptVersions+1 || list[0].Version != 1 || r.m.runs.planNodes != keptVersions+1 {
-		t.Fatalf("%d versions from %d on, %d nodes", len(list), list[0].Version, r.m.runs.planNodes)
+	if len(list) != keptVersions+1 || list[0].Version != 1 || r.m.runTable.planNodes != keptVersions+1 {
+		t.Fatalf("%d versions from %d on, %d nodes", len(list), list[0].Version, r.m.runTable.planNodes)
 	}
 	r.reload()
-	if r.m.max.planNodes = r.m.runs.planNodes; r.m.max.planNodes != keptVersions+1 {
+	if r.m.max.planNodes = r.m.runTable.planNodes; r.m.max.planNodes != keptVersions+1 {
 		t.Fatalf("%d nodes after a load", r.m.max.planNodes)
 	}
 	f := command.WorkflowOptions{Plan: runNo(250), TTL: 1}

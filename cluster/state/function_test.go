@@ -169,7 +169,7 @@ func (r *functionRig) wantNothingLeft() {
 	r.t.Helper()
 	r.after(2 * queue.DefaultFailureTTL)
 	r.after(1)
-	if left, blobs := r.left(r.id), r.m.Blobs(); len(left) > 0 || len(blobs) > 1 || r.m.quotas.Of("default").Bytes != 0 || len(r.m.runs.heldBy) > 0 {
+	if left, blobs := r.left(r.id), r.m.Blobs(); len(left) > 0 || len(blobs) > 1 || r.m.quotas.Of("default").Bytes != 0 || len(r.m.runTable.heldBy) > 0 {
 		r.t.Fatalf("left: %q, %q, %+v", left, blobs, r.m.quotas.Of("default"))
 	}
 }
@@ -287,7 +287,7 @@ func TestFunction_cleansUpAfterARevoke(t *testing.T) {
 				r := newFunctionRig(t)
 				revoke(r)
 				r.want("cancelled")
-				if child := r.m.tasks.byID[childID(1).Plus(1)]; child != nil {
+				if child := r.m.taskTable.byID[childID(1).Plus(1)]; child != nil {
 					if child.flags&flagTerminate == 0 {
 						t.Fatal("the child goes on")
 					}
@@ -419,7 +419,7 @@ func TestFunction_sleepsInLittleMemory(t *testing.T) {
 		clear(r.sink)
 	}
 	each := (heap() - before) / n
-	if t.Log(each, "bytes for each function"); each > 1024 || len(r.m.tasks.byID) != n {
+	if t.Log(each, "bytes for each function"); each > 1024 || len(r.m.taskTable.byID) != n {
 		t.Fail()
 	}
 }

@@ -33,7 +33,7 @@ func TestIdleQueuesGo(t *testing.T) {
 	}
 	r.now++
 	r.entry(&command.Continue{})
-	if _, ok := r.m.Queue("default", "gone"); ok || r.m.matching.ReadyQueueCount("default") != 2 {
+	if _, ok := r.m.Queue("default", "gone"); ok || r.m.queues.matching.ReadyQueueCount("default") != 2 {
 		t.Fatal("an idle queue is still there")
 	}
 	r.m.WriteChanges()

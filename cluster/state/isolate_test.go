@@ -160,16 +160,16 @@ func TestIsolation_tasksRunBesideABrokenJob(t *testing.T) {
 	if a := r.submit(1, nil); len(a.Effects.Assigned) != 1 {
 		t.Errorf("isolated %+v, assigned %+v", skip, a.Effects.Assigned)
 	}
-	if due, _ := r.m.Due(); due != r.now+stalledRest {
+	if due, _ := r.m.Due(); due != r.now+stalledPause {
 		t.Errorf("the job is tried again after %d ns", due-r.now)
 	}
 	r.reload()
-	if _, rest := r.m.jobsRest(); !rest {
+	if _, rest := r.m.jobsPaused(); !rest {
 		t.Error("a restarted server would run the job")
 	}
-	r.now += stalledRest
+	r.now += stalledPause
 	r.do(&command.Continue{})
-	if _, rest := r.m.jobsRest(); rest {
+	if _, rest := r.m.jobsPaused(); rest {
 		t.Error("jobs are never tried again")
 	}
 }

@@ -23,7 +23,7 @@ func TestLimiters_areForgottenWithTheirModule(t *testing.T) {
 	}).Effects.Assigned
 	r.complete(s, a[0], done("1"))
 	r.reload()
-	if l := r.m.limits.Get(limit.Name{Kind: limit.Rate, Namespace: "default", Name: "gone.main"}); l == nil || l.Next <= r.now {
+	if l := r.m.queues.limits.Get(limit.Name{Kind: limit.Rate, Namespace: "default", Name: "gone.main"}); l == nil || l.Next <= r.now {
 		t.Fatalf("the rate of a module that exists is forgotten: %+v", l)
 	}
 	r.do(&command.PutDocument{Kind: command.KindModuleStop, Namespace: "default", Name: "gone", Attributes: command.Attributes{Paused: true}})
@@ -33,7 +33,7 @@ func TestLimiters_areForgottenWithTheirModule(t *testing.T) {
 	for _, n := range []limit.Name{{Kind: limit.Rate, Name: "gone.main"}, {Kind: limit.Pace, Name: "gone.main"}, {Kind: limit.Module, Name: "gone"},
 		{Kind: limit.Pool, Name: "gone"}} {
 		n.Namespace = "default"
-		if r.m.limits.Get(n) != nil {
+		if r.m.queues.limits.Get(n) != nil {
 			t.Errorf("still in memory: %+v", n)
 		}
 	}
@@ -56,11 +56,11 @@ func TestLimiters_outlastAVersion(t *testing.T) {
 	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:02",
 		Attributes: command.Attributes{Tasks: []string{"other"}}})
 	r.do(&command.DeleteDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Version: 1})
-	if r.m.limits.Get(rate) == nil {
+	if r.m.queues.limits.Get(rate) == nil {
 		t.Error("the rate is forgotten while a version has the task")
 	}
 	r.do(&command.DeleteDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Version: 2})
-	if r.m.limits.Get(rate) != nil {
+	if r.m.queues.limits.Get(rate) != nil {
 		t.Error("the rate is left though no version has the task")
 	}
 }

@@ -4,23 +4,11 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state/asset"
-	"github.com/windrow-dev/windrow/cluster/state/audit"
-	"github.com/windrow-dev/windrow/cluster/state/blobref"
 	"github.com/windrow-dev/windrow/cluster/state/entry"
-	"github.com/windrow-dev/windrow/cluster/state/idempotency"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
-	"github.com/windrow-dev/windrow/cluster/state/keyvalue"
-	"github.com/windrow-dev/windrow/cluster/state/lost"
-	"github.com/windrow-dev/windrow/cluster/state/outbox"
-	"github.com/windrow-dev/windrow/cluster/state/quota"
-	"github.com/windrow-dev/windrow/cluster/state/stats"
-	"github.com/windrow-dev/windrow/cluster/state/throttle"
 	"github.com/windrow-dev/windrow/cluster/state/token"
 	"github.com/windrow-dev/windrow/queue"
-	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/queue/match"
 )
 
@@ -62,93 +50,26 @@ type Machine struct {
 	// locked, so that nobody reads a half-applied entry. Rebuild continues from
 	// there.
 	applying bool
-	max      limits
 	sink     keys.Sink
-	contents
-
-	// The parts of the state answer their own reads.
-	assetReader
-	blobReader
-	idempotencyReader
-	lostReader
-	outboxReader
-	statsReader
-}
-
-type (
-	assetReader       = asset.Reader
-	blobReader        = blobref.Reader
-	idempotencyReader = idempotency.Reader
-	lostReader        = lost.Reader
-	outboxReader      = outbox.Reader
-	statsReader       = stats.Reader
-)
-
-// contents holds everything that Rebuild recreates.
-type contents struct {
-	entry   entry.Entry
-	seq     uint64 // last number given to a task
-	jobs    uint64 // last number given to a job
-	hasWork bool   // the last entry used up its budget
-	version uint32
-	sum     uint64 // see Checksum
-
-	tasks     tasks
-	runs      runs
-	sessions  sessions
-	schedules schedules
-
-	assets    asset.Store
-	audit     audit.Log
-	blobs     blobref.Table
-	hooks     outbox.Outboxes
-	idem      idempotency.Keys
-	keyValues keyvalue.Store
-	lost      lost.Workers
-	stats     stats.Periods
-	throttles throttle.Keys
-	quotas    *quota.Table
-	matching  *match.Index
-	limits    *limit.Table
-	catalog   *catalog.Catalog
-
-	inUseBy      map[string]bool // namespaces that have modules
-	deletedNames []deletedName   // of documents, ordered by expiry
-	timers       timers
-	work         work
-	stopping     stopping
-	dirty        dirty
-	largest      largest
-
-	backlog  int // budget for timers and jobs in this entry
-	effects  *Effects
-	upload   *upload         // set while a PutModule or PutWorkflow command is checked
-	current  currentStep     // current operation of Apply, for panics
-	isolated []IsolatedEntry // oldest first
-	stalled  bool            // the last entry executed no timers and jobs
+	backlog  int  // budget for timers and jobs in this entry
+	stalled  bool // the last entry executed no timers and jobs
+	parts
+	readers
 }
 
 // New creates an empty machine for a shard. It writes its records to sink.
 func New(shard uint16, sink keys.Sink) *Machine {
-	m := &Machine{max: defaultLimits(), sink: sink}
-	m.assetReader, m.blobReader = asset.NewReader(&m.mu, &m.assets), blobref.NewReader(&m.mu, &m.blobs)
-	m.idempotencyReader, m.lostReader = idempotency.NewReader(&m.mu, &m.idem), lost.NewReader(&m.mu, &m.lost)
-	m.outboxReader, m.statsReader = outbox.NewReader(&m.mu, &m.hooks), stats.NewReader(&m.mu, &m.stats)
+	m := &Machine{sink: sink}
+	m.max = defaultLimits()
 	m.reset(shard)
+	m.readers = newReaders(&m.mu, &m.parts)
 	return m
 }
 
 // reset empties the machine.
 func (m *Machine) reset(shard uint16) {
-	e, q := &m.entry, quota.NewTable()
-	m.contents = contents{
-		entry: entry.New(shard, m.sink), version: OldestVersion, quotas: q, inUseBy: map[string]bool{}, timers: newTimers(), dirty: newDirty(),
-		tasks: newTasks(e, &m.dirty), runs: newRuns(e, &m.dirty), sessions: newSessions(), schedules: newSchedules(),
-		assets: asset.New(e, q), audit: audit.New(e), blobs: blobref.New(e, q), idem: idempotency.New(e, q), keyValues: keyvalue.New(e, q),
-		lost: lost.New(e), stats: stats.New(e), throttles: throttle.New(e, q),
-		hooks:    outbox.New(e, m.nextJob, func(h *outbox.Hook) { m.work.add(hookJob{h}) }),
-		matching: match.NewIndex(m), limits: limit.NewTable(), catalog: catalog.New(),
-	}
+	m.stalled = false
+	m.init(entry.New(shard, m.sink), m.max)
 }
 
 // Applied holds the results of one log entry.
@@ -208,7 +129,7 @@ func (m *Machine) begin(index uint64, t int64, e *Effects) {
 	m.entry.Begin(index, m.max.entryBudget, &e.Notices)
 	m.effects = e
 	m.backlog = m.max.entryBudget / shareOfWork
-	if !m.work.pending() && len(m.runs.due) == 0 {
+	if !m.work.pending() && len(m.runTable.due) == 0 {
 		m.backlog = m.max.entryBudget / shareOfNewWork
 	}
 	if t > m.entry.Now {
@@ -221,11 +142,11 @@ func (m *Machine) begin(index uint64, t int64, e *Effects) {
 // pending jobs and assignments.
 func (m *Machine) runFollowUps(skip *Isolation) {
 	m.hasWork = m.assignAndRunBacklog(skip)
-	m.grantQuota()
-	m.matching.Prune(m.entry.Now)
+	m.decisions.grantQuota()
+	m.queues.matching.Prune(m.entry.Now)
 	m.hooks.Enqueue(m.effects.Transitions)
-	_, rest := m.jobsRest()
-	m.hasWork = m.hasWork || len(m.runs.due) > 0 && !rest || m.matching.WakesDue()
+	_, rest := m.jobsPaused()
+	m.hasWork = m.hasWork || len(m.runTable.due) > 0 && !rest || m.queues.matching.WakesDue()
 }
 
 // assignAndRunBacklog assigns tasks, then works on the backlog. Each has its own
@@ -233,9 +154,9 @@ func (m *Machine) runFollowUps(skip *Isolation) {
 // makes ready are assigned now if the backlog is finished, otherwise by the
 // next entry.
 func (m *Machine) assignAndRunBacklog(skip *Isolation) (spent bool) {
-	m.wakeRates()
+	m.queues.wakeRates()
 	m.entry.Budget = max(m.max.entryBudget/shareOfPairs, 1)
-	m.pair()
+	m.sessions.pair()
 	pairs := m.entry.Budget
 	m.entry.Budget = max(m.backlog, 1)
 	m.runBacklog(skip)
@@ -243,7 +164,7 @@ func (m *Machine) assignAndRunBacklog(skip *Isolation) (spent bool) {
 		return true
 	}
 	m.entry.Budget = max(pairs, 1)
-	m.pair()
+	m.sessions.pair()
 	return m.entry.Budget <= 0
 }
 
@@ -251,13 +172,13 @@ func (m *Machine) assignAndRunBacklog(skip *Isolation) (spent bool) {
 // entries have left.
 func (m *Machine) runBacklog(skip *Isolation) {
 	m.runTimers(skip)
-	if _, rest := m.jobsRest(); rest {
+	if _, rest := m.jobsPaused(); rest {
 		return
 	}
 	m.current = currentStep{kind: partJobs}
-	for m.runWork(); len(m.runs.due)+m.runs.pastsToCheck.Len() > 0 && m.entry.Budget > 0; m.runWork() { // a run that ends can let another one start
-		m.startQueuedRuns()
-		m.runPasts()
+	for m.runWork(); len(m.runTable.due)+m.runTable.pastsToCheck.Len() > 0 && m.entry.Budget > 0; m.runWork() { // a run that ends can let another one start
+		m.workflows.startQueuedRuns()
+		m.runs.runPasts()
 	}
 	m.current = currentStep{kind: partFollowUps}
 }
@@ -270,89 +191,89 @@ func (m *Machine) do(c command.Command) command.Result {
 		}
 		return m.do(c.Command)
 	case *command.Submit:
-		return m.submit(c)
+		return m.intake.submit(c)
 	case *command.Stage:
-		return m.stage(c)
+		return m.intake.stage(c)
 	case *command.SubmitStaged:
-		return m.submitStaged(c)
+		return m.intake.submitStaged(c)
 	case *command.Continue:
 		m.backlog = max(m.backlog, int(min(int64(c.Budget), int64(m.max.entryBudget))))
 		return command.Result{}
 	case *command.OpenSession:
-		return m.openSession(c)
+		return m.sessions.openSession(c)
 	case *command.EndSession:
-		return m.endSession(c)
+		return m.sessions.endSession(c)
 	case *command.MarkSessionSilent:
-		return m.markSessionSilent(c)
+		return m.sessions.markSessionSilent(c)
 	case *command.SetLimit:
-		return m.setLimit(c)
+		return m.sessions.setLimit(c)
 	case *command.Complete:
-		return m.complete(c)
+		return m.attempts.complete(c)
 	case *command.HandBack:
-		return m.handBack(c)
+		return m.sessions.handBack(c)
 	case *command.RevokeMany:
-		return m.revokeMany(c)
+		return m.runs.revokeMany(c)
 	case *command.Revoke:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.revoke(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.runs.revoke(c) })
 	case *command.PutDocument:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.putDocument(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.documents.putDocument(c) })
 	case *command.PutModule:
-		return m.putModule(c)
+		return m.documents.putModule(c)
 	case *command.PutWorkflow:
-		return m.putScheduledWorkflow(c)
+		return m.documents.putScheduledWorkflow(c)
 	case *command.DeleteDocument:
-		return m.deleteDocument(c)
+		return m.documents.deleteDocument(c)
 	case *command.RevokeToken:
-		return token.Revoke(&m.entry, m.catalog, c.ID, m.deleteDocument)
+		return token.Revoke(&m.entry, m.catalog, c.ID, m.documents.deleteDocument)
 	case *command.Purge:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.purge(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.tasks.purge(c) })
 	case *command.SetVersion:
 		return m.setVersion(c)
 	case *command.ControlRun:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.controlRun(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.runs.controlRun(c) })
 	case *command.Decide:
-		return m.decide(c)
+		return m.decisions.decide(c)
 	case *command.StartRun:
-		return m.startRun(c)
+		return m.workflows.startRun(c)
 	case *command.ClearNodes:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.clearNodes(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.workflows.clearNodes(c) })
 	case *command.Answer:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.answer(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.decisions.answer(c) })
 	case *command.RecordAssetEvent:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.recordAssetEvent(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.intake.recordAssetEvent(c) })
 	case *command.NoteRun: // deleted together with the run's records
 		m.entry.Put(keys.DecisionState(m.entry.Shard, c.ID.Run()), []byte(c.Text))
 		return command.Result{}
 	case *command.DeleteFinished:
-		return m.deleteFinished(c)
+		return m.runs.deleteFinished(c)
 	case *command.DismissFailures:
-		return m.runs.dismiss(c.IDs)
+		return m.runTable.dismiss(c.IDs)
 	case *command.SizeBlobs:
 		return m.blobs.SetSizes(c)
 	case *command.ControlWorkflowRuns:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.controlWorkflowRuns(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.workflows.controlWorkflowRuns(c) })
 	case *command.Fire:
-		return m.fire(c)
+		return m.schedules.fire(c)
 	case *command.RequestNextTick:
-		return m.startNextTickRun(c)
+		return m.schedules.startNextTickRun(c)
 	case *command.SetNextTick:
-		return m.setTick(c)
+		return m.schedules.setTick(c)
 	case *command.ControlSchedule:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.controlSchedule(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.schedules.controlSchedule(c) })
 	case *command.SaveTaskCheckpoint:
-		return m.saveTaskCheckpoint(c)
+		return m.attempts.saveTaskCheckpoint(c)
 	case *command.SaveRecord:
-		return m.tasks.saveRecord(m, c)
+		return m.attempts.saveReplayLog(c)
 	case *command.SignalTask:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.tasks.signal(m, c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.runs.signal(c) })
 	case *command.RestartTask:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.tasks.restart(m, c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.tasks.restart(c) })
 	case *command.AppendAudit:
 		return m.audit.Append(c)
 	case *command.Reencrypt:
-		return m.reencrypt(c)
+		return m.documents.reencrypt(c)
 	case *command.ChangeState:
-		return m.changeState(c)
+		return m.attempts.changeState(c)
 	case *command.RecordDeliveries:
 		return m.hooks.RecordDeliveries(c)
 	case *command.PingWebhook:
@@ -390,9 +311,9 @@ func (m *Machine) Due() (due int64, ok bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	if m.stalled { // the next entry would fail again
-		return m.entry.After(stalledRest), true
+		return m.entry.After(stalledPause), true
 	}
-	until, rest := m.jobsRest()
+	until, rest := m.jobsPaused()
 	if m.work.pending() && !rest || m.hasWork {
 		return 0, true
 	}
@@ -423,24 +344,143 @@ func defaultLimits() limits {
 	}
 }
 
-// once executes a command that creates no tasks, unless its key is known. The
-// key is only stored if the command succeeds.
-func (m *Machine) once(c command.Command, namespace string, i *command.Idempotency, do func() command.Result) command.Result {
-	r, done := m.idem.Check(namespace, i)
-	if runsWithoutKey(c, &r) {
-		return do()
+// runTimers handles all due timers within the budget.
+func (m *Machine) runTimers(skip *Isolation) {
+	for m.entry.Budget > 0 && m.timers.tasks.Len() > 0 && m.timers.tasks.Top().due <= m.entry.Now {
+		t := m.timers.tasks.Top()
+		m.entry.Spend()
+		m.current = currentStep{kind: partTask, id: t.id}
+		m.clearTimer(t)
+		switch {
+		case skip.timer(t.id):
+		case t.flags&flagDead != 0:
+			m.tasks.expireDeadLetter(t, max(m.entry.Now, t.extra.removedAt))
+		case t.state == queue.Deferred:
+			m.tasks.resume(t)
+		case t.Where == match.Out:
+			m.tasks.requeue(t)
+		default:
+			m.tasks.expire(t)
+		}
 	}
-	if done {
-		return r
+	m.runs.fireRunTimers(skip)
+	m.current = currentStep{kind: partFollowUps}
+	m.queues.wakeRates()
+	for len(m.timers.stages) > 0 && m.timers.stages[0].expires <= m.entry.Now {
+		g := m.timers.stages[0]
+		m.timers.unstage(g)
+		m.intake.drop(g)
 	}
-	if r = do(); r.Code == command.OK {
-		m.idem.Remember(namespace, i, nil)
-	}
-	return r
+	m.blobs.Sweep(m.runTable.holds)
+	m.queues.dropIdle()
+	m.idem.Sweep()
+	m.throttles.Sweep()
+	m.keyValues.Sweep()
+	m.documents.forgetNames()
+	m.runTable.sweepReopened()
 }
 
-// runsWithoutKey reports whether a command is executed although its key has no room. Otherwise
-// users could not pause, revoke or purge the work that has used up their keys.
-func runsWithoutKey(c command.Command, answer *command.Result) bool {
-	return answer.Code == command.CodeIdempotencyFull && !command.IsNewWork(c)
+func (m *Machine) runWork() {
+	for m.entry.Budget > 0 && len(m.work.jobs) > 0 {
+		j := m.work.jobs[0]
+		if !m.step(j) {
+			return
+		}
+		m.work.jobs[0] = nil
+		m.work.jobs = m.work.jobs[1:]
+	}
 }
+
+// step continues a job until it is done or the budget is spent.
+func (m *Machine) step(j job) (done bool) {
+	switch j := j.(type) {
+	case *run:
+		return m.runs.stepRun(j)
+	case *stage:
+		return m.intake.stepStage(j)
+	case *purge:
+		return m.tasks.stepPurge(j)
+	case *runQueue:
+		return m.workflows.stepCancelRunQueue(j)
+	case *ending:
+		return m.sessions.stepEnding(j)
+	case *stopping:
+		return m.sessions.stepStopping(j)
+	case hookJob:
+		return j.hook.Step()
+	}
+	panic(fmt.Sprintf("log entry %d: the job %T has no handler", m.entry.Index, j))
+}
+
+// Servers compare a checksum of everything that the state machine has done.
+// Each entry adds the records that it wrote, its transitions and its
+// assignments, in any order. The entries are chained. So two servers have the
+// same checksum at an index only if all entries had the same effects on both. A
+// difference in memory shows with the first entry whose effects differ.
+
+// Checksum returns the checksum after the last entry.
+func (m *Machine) Checksum() uint64 {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.sum
+}
+
+// chain adds the current entry to the checksum.
+func (m *Machine) chain() {
+	sum := m.entry.Sum()
+	for i := range m.effects.Transitions {
+		mv := &m.effects.Transitions[i]
+		sum += entry.Mix(entry.IDSum(mv.ID), uint64(mv.To)<<32|uint64(mv.Attempt))
+	}
+	for i := range m.effects.Assigned {
+		a := &m.effects.Assigned[i]
+		sum += entry.Mix(entry.IDSum(a.ID), entry.Mix(a.Session.Index, a.Fence.Index<<20|uint64(a.Fence.Ord)))
+	}
+	m.sum = max(entry.Mix(m.sum+m.entry.Index, sum), 1)
+	m.dirty.machine = true
+}
+
+// Load fills an empty machine from its stored records. Afterwards the machine
+// decides exactly as the one that wrote them.
+func (m *Machine) Load(scan Scan) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.loader.load(scan)
+}
+
+// WriteChanges writes everything that has changed since the last call to the
+// sink, in an order that does not depend on maps. Only the goroutine that calls
+// Apply may call it.
+func (m *Machine) WriteChanges() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.checkpointer.shrink()
+	m.checkpointer.writeChanges()
+}
+
+// WriteSomeChanges writes up to n tasks and runs of what WriteChanges writes, so that
+// no log entry waits long for it. It reports whether that was the last part. A part
+// may also have twice as many tasks and runs as have changed since the part before, so
+// that the last one comes however much changes meanwhile.
+func (m *Machine) WriteSomeChanges(n int) (last bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	d := &m.dirty
+	all := len(d.tasks) + len(d.runs)
+	if d.left > 0 {
+		n += 2 * (all - d.left)
+	}
+	if n < all {
+		tasks := min(n, len(d.tasks))
+		m.checkpointer.writeTasks(tasks)
+		m.checkpointer.writeRuns(n - tasks)
+		d.left = all - n
+		return false
+	}
+	m.checkpointer.shrink()
+	m.checkpointer.writeChanges()
+	return true
+}
+
+// DirtyBytes estimates how many bytes Cut would write now.
+func (m *Machine) DirtyBytes() int { return len(m.dirty.tasks)*220 + len(m.dirty.runs)*512 }

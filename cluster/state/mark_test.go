@@ -46,7 +46,7 @@ func TestMark_releasesWhatWasBlocked(t *testing.T) {
 			r := newFlowRig(t, command.WorkflowOptions{Leaves: true}, c.nodes...)
 			names := func(list []Assigned) (all []string) {
 				for len(list) > 0 {
-					n, _ := r.m.runs.byID[runNo(1)].progress.Graph().At(list[0].ID.Ordinal() - 1)
+					n, _ := r.m.runTable.byID[runNo(1)].progress.Graph().At(list[0].ID.Ordinal() - 1)
 					o := done("1")
 					if n == c.fails && list[0].ID == runNo(1).Plus(c.fails+1) {
 						o = failed(queue.ErrTrap)

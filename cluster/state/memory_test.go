@@ -14,13 +14,13 @@ import (
 func memoryOf(m *Machine) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "checksum %x\n", m.sum)
-	fmt.Fprintf(&b, "now %d seq %d jobs %d virtual %d more %v\n", m.entry.Now, m.seq, m.jobs, m.matching.Virtual, m.work.pending())
+	fmt.Fprintf(&b, "now %d seq %d jobs %d virtual %d more %v\n", m.entry.Now, m.seq, m.jobs, m.queues.matching.Virtual, m.work.pending())
 	for _, j := range m.work.jobs {
 		fmt.Fprintf(&b, "job %T %d\n", j, j.place())
 	}
-	for _, n := range m.tasks.queueNames() {
-		l := m.matching.ReadyQueue(n.namespace, n.name)
-		q := m.tasks.queues[n]
+	for _, n := range m.taskTable.queueNames() {
+		l := m.queues.matching.ReadyQueue(n.namespace, n.name)
+		q := m.taskTable.queues[n]
 		fmt.Fprintf(&b, "queue %v tag %d virtual %d next %d: %d %d %d %d\n", n, l.Namespace.Tag, l.Virtual, l.RateNext(), q.pending, q.scheduled, q.running, q.dead)
 		fmt.Fprintf(&b, "idle since %d, %d deferred, %d parked, first %v\n", q.idleAt, q.deferred, l.Parked(), q.first != nil)
 		if q.purge.to > 0 {
@@ -34,15 +34,15 @@ func memoryOf(m *Machine) string {
 			if t.timerPos < 0 {
 				due = 0
 			}
-			fmt.Fprintf(&b, "  %s %s where %d by %d from %d rank %d tag %d due %d timer %v\n", t.id, t.state, t.Where, t.By, t.From, rank, m.flowOf(t).Tag, due,
+			fmt.Fprintf(&b, "  %s %s where %d by %d from %d rank %d tag %d due %d timer %v\n", t.id, t.state, t.Where, t.By, t.From, rank, m.queues.flowOf(t).Tag, due,
 				t.timerPos >= 0)
 			if x := t.extra; x != nil {
 				fmt.Fprintf(&b, "    shadow %q debounce %q since %d\n", x.shadow, x.debounce, x.since)
 			}
-			if f := t.function(); f != nil {
+			if f := t.continuation(); f != nil {
 				fmt.Fprintf(&b, "    function %v %v %v %+v %d %v\n", f.record.digests(), f.failed.digests(), f.inbox, f.wait, f.skipped, f.revoked)
 			}
-			for _, h := range m.runs.heldBy[t.id] {
+			for _, h := range m.runTable.heldBy[t.id] {
 				fmt.Fprintf(&b, "    holds %+v\n", h)
 			}
 			if c := t.Claim; c != nil {
@@ -63,10 +63,10 @@ func memoryOf(m *Machine) string {
 		}
 		fmt.Fprintf(&b, "session %s %d/%d+%d held %v\n", s.id, s.Outstanding, s.Running, s.Prefetch, s.Silent)
 	}
-	for _, v := range slices.Concat(m.tasks.approvalsOf("default"), m.tasks.approvalsOf("other")) {
+	for _, v := range slices.Concat(m.taskTable.approvalsOf("default"), m.taskTable.approvalsOf("other")) {
 		fmt.Fprintf(&b, "approval %+v\n", v)
 	}
-	pacesOf(m, &b)
+	debouncesOf(m, &b)
 	spacesOf(m, &b)
 	runsOf(m, &b)
 	schedulesOf(m, &b)

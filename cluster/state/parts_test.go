@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"testing"
 )
 
 // inside returns a field of a part of the machine, although it belongs to another package.
@@ -73,4 +74,16 @@ func hooksIn(m *Machine) map[string]reflect.Value {
 		}
 	}
 	return all
+}
+
+func TestParts_pointOnlyToEarlierParts(t *testing.T) {
+	later := map[reflect.Type]bool{reflect.TypeFor[*Machine](): true, reflect.TypeFor[*parts](): true}
+	for _, part := range slices.Backward(slices.Collect(reflect.TypeFor[parts]().Fields())) {
+		for field := range part.Type.Fields() {
+			if later[field.Type] {
+				t.Errorf("%s points to %s: move the code, or report the event through an observer", part.Name, field.Type)
+			}
+		}
+		later[reflect.PointerTo(part.Type)] = true
+	}
 }

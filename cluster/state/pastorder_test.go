@@ -127,10 +127,10 @@ func TestDependsOnPast_keepsWhatOthersWaitFor(t *testing.T) {
 	}
 	r.m.max.entryBudget = 1
 	r.complete(r.worker, first[0], failed(queue.ErrTrap))
-	for r.m.runs.byID[runNo(1)] != nil {
+	for r.m.runTable.byID[runNo(1)] != nil {
 		r.entry(&command.Continue{})
 	}
-	if len(r.m.runs.pasts[of][1].held) == 0 {
+	if len(r.m.runTable.pasts[of][1].held) == 0 {
 		t.Fatal("run 2 waits no more")
 	}
 	r.startFor(4, 1000, false)

@@ -56,14 +56,14 @@ func TestPause_largeRunTakesSeveralEntries(t *testing.T) {
 	r.defers(s, a[1], queue.Deferral{Wait: []queue.ID{childID(2)}}, childRun(2, 1, "mod"))
 	r.drain()
 	for _, action := range []command.RunAction{command.ActionPause, command.ActionResume} {
-		before := r.m.runs.byID[childID(2)].paused
+		before := r.m.runTable.byID[childID(2)].paused
 		r.do(&command.ControlRun{Namespace: "default", ID: run.ID, Action: action})
-		if r.m.runs.byID[childID(2)].paused != before {
+		if r.m.runTable.byID[childID(2)].paused != before {
 			t.Errorf("%d nodes were looked at in one entry", smallMany)
 		}
 		r.reload()
 		r.drain()
-		if r.m.runs.byID[childID(2)].paused == before {
+		if r.m.runTable.byID[childID(2)].paused == before {
 			t.Errorf("the child run's pause stays %v", before)
 		}
 	}

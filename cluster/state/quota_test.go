@@ -63,7 +63,7 @@ func TestQuotas(t *testing.T) {
 		command.QuotaModules: 1})
 	r.submit(1, nil)
 	refuses(t, r.entry(&command.Submit{Namespace: "default", Runs: []command.NewRun{mapOf(1, 3)}}), command.CodeQuota, command.QuotaTasks)
-	if len(r.m.runs.byID) != 0 {
+	if len(r.m.runTable.byID) != 0 {
 		t.Error("a refused run is still there")
 	}
 	r.do(&command.Submit{Namespace: "default", Runs: []command.NewRun{mapOf(1, 2)}})
@@ -257,8 +257,8 @@ func TestStop(t *testing.T) {
 			r.do(&command.Complete{Session: s,
 				Results: []command.TaskResult{{ID: spawns.ID, Fence: spawns.Fence, Outcome: queue.Outcome{OK: true}, Runs: []command.NewRun{child}}}})
 			r.reload()
-			if a := r.entry(&command.Continue{}); len(a.Effects.Assigned) > 0 || len(r.m.runs.byID) > 0 {
-				t.Fatalf("%d tasks and %d runs begin in a stopped %s", len(a.Effects.Assigned), len(r.m.runs.byID), name)
+			if a := r.entry(&command.Continue{}); len(a.Effects.Assigned) > 0 || len(r.m.runTable.byID) > 0 {
+				t.Fatalf("%d tasks and %d runs begin in a stopped %s", len(a.Effects.Assigned), len(r.m.runTable.byID), name)
 			}
 			if a := r.in("other", 20, nil); len(a.Effects.Assigned) != 1 {
 				t.Error("another namespace has to wait")
@@ -348,11 +348,11 @@ func spacesOf(m *Machine, b *strings.Builder) {
 		fmt.Fprintf(b, "namespace %+v\n", v)
 	}
 	roots := map[queue.ID]bool{}
-	for id := range m.runs.families {
+	for id := range m.runTable.families {
 		roots[id] = true
 	}
 	for _, id := range sortedKeys(roots, queue.ID.Compare) {
-		fmt.Fprintf(b, "family %+v\n", *m.runs.families[id])
+		fmt.Fprintf(b, "family %+v\n", *m.runTable.families[id])
 	}
 }
 

@@ -70,7 +70,7 @@ func TestQuotaWait_nodesWaitForTheQuota(t *testing.T) {
 			} else {
 				ask(h())
 			}
-			if used := r.m.Namespace("default").Used[command.QuotaTasks]; used != 5 || r.m.reserved("default") != (quotaShare{}) {
+			if used := r.m.Namespace("default").Used[command.QuotaTasks]; used != 5 || r.m.admission.reserved("default") != (quotaShare{}) {
 				t.Errorf("%d tasks are used and %+v", used, r.m.quotas.Of("default"))
 			}
 		})
@@ -106,7 +106,7 @@ func TestQuotaWait_nodesWaitForBytes(t *testing.T) {
 				h = &command.Suspend{Stage: id(99), Parts: 1}
 			}
 			ask(h)
-			if v, ok := r.m.Task(node); !ok || v.WaitsFor != "runs" || r.m.reserved("default") != (quotaShare{}) {
+			if v, ok := r.m.Task(node); !ok || v.WaitsFor != "runs" || r.m.admission.reserved("default") != (quotaShare{}) {
 				t.Errorf("the node is %s and waits for %q: %+v", v.State, v.WaitsFor, r.m.quotas.Of("default"))
 			}
 		})
@@ -145,7 +145,7 @@ func TestQuotaWait_endsWithAHigherQuotaOrTheRun(t *testing.T) {
 	ask(&command.Suspend{Tasks: 5})
 	r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel})
 	r.want(1, workflow.Cancelled)
-	if s := r.m.quotas.Of("default"); len(r.m.tasks.waitingForQuota) > 0 || r.m.reserved("default") != (quotaShare{}) || s.Blocked != 0 || s.Live != 2 {
+	if s := r.m.quotas.Of("default"); len(r.m.taskTable.waitingForQuota) > 0 || r.m.admission.reserved("default") != (quotaShare{}) || s.Blocked != 0 || s.Live != 2 {
 		t.Errorf("left: %+v", s)
 	}
 }
@@ -168,13 +168,13 @@ func TestQuotaWait_failsNodesThatWaitForEachOther(t *testing.T) {
 	r.limits("default", map[command.Quota]int64{command.QuotaTasks: 20, command.QuotaDescendants: 200})
 	r.start(1)
 	made, turns, waited, started := 0, 0, false, map[queue.ID]bool{}
-	for views := r.m.Deciding(); len(views) > 0 || len(r.m.runs.byID) > 0; views = r.m.Deciding() {
+	for views := r.m.Deciding(); len(views) > 0 || len(r.m.runTable.byID) > 0; views = r.m.Deciding() {
 		if turns++; turns > 10_000 {
-			t.Fatalf("%d runs hang", len(r.m.runs.byID))
+			t.Fatalf("%d runs hang", len(r.m.runTable.byID))
 		}
 		if len(views) == 0 {
 			if due, ok := r.m.Due(); !ok || due > r.now {
-				t.Fatalf("%d runs hang: %+v", len(r.m.runs.byID), r.m.quotas.Of("default"))
+				t.Fatalf("%d runs hang: %+v", len(r.m.runTable.byID), r.m.quotas.Of("default"))
 			}
 			r.do(&command.Continue{})
 			continue
@@ -195,7 +195,7 @@ func TestQuotaWait_failsNodesThatWaitForEachOther(t *testing.T) {
 		} else if ok {
 			waited = true
 		}
-		if used := r.m.used("default").tasks; used > 20 {
+		if used := r.m.admission.used("default").tasks; used > 20 {
 			t.Fatalf("%d tasks with a quota of 20", used)
 		}
 		r.reload()

@@ -97,7 +97,7 @@ func TestReasons_matchTheirSentences(t *testing.T) {
 			delete(unused, code)
 		}
 		return true
-	}, "../*/*.go", "*/*.go", "../lead/decide/*.go", "../../queue/*.go")
+	}, "../*/*.go", "*/*.go", "../../workflow/decide/*.go", "../../queue/*.go")
 	for code := range unused {
 		t.Errorf("nothing uses the reason %q", code)
 	}

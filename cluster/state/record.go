@@ -7,27 +7,27 @@ import (
 	"github.com/windrow-dev/windrow/queue/match"
 )
 
-// record is the stored form of a task: what readers see, and for an unfinished
+// taskRecord is the stored form of a task: what readers see, and for an unfinished
 // task also what Apply needs.
-type record struct {
+type taskRecord struct {
 	queue.View
 	// Only for unfinished tasks:
-	seq      uint64
-	retries  uint32
-	flags    taskFlags
-	where    match.Where
-	by, from limit.Kind
-	due      int64
-	timer    bool
-	session  queue.Fence
-	blobs    []string
-	stage    queue.ID
-	deferral *deferral
-	decision *pendingDecision
-	function *function
-	since    int64 // time of the first call that this one replaces, by its debounce key
-	size     uint32
-	long     bool // only if assigned, see match.Item
+	seq          uint64
+	retries      uint32
+	flags        taskFlags
+	where        match.Where
+	by, from     limit.Kind
+	due          int64
+	timer        bool
+	session      queue.Fence
+	blobs        []string
+	stage        queue.ID
+	deferral     *deferral
+	decision     *pendingDecision
+	continuation *continuation
+	since        int64 // time of the first call that this one replaces, by its debounce key
+	size         uint32
+	long         bool // only if assigned, see match.Item
 	// Only for ended tasks: a result of up to inlineResult bytes.
 	result []byte
 }
@@ -53,7 +53,7 @@ const (
 	recFunction
 )
 
-func (r *record) flagsOf(live bool) uint64 {
+func (r *taskRecord) flagsOf(live bool) uint64 {
 	return flagIf(recDead, r.Dead) |
 		flagIf(recKeys, r.FairnessKey != "" || r.UniqueKey != "" || r.ConcurrencyKey != "") |
 		flagIf(recReplay, !r.ReplayOf.IsZero() || !r.ReplayedAs.IsZero()) |
@@ -65,7 +65,7 @@ func (r *record) flagsOf(live bool) uint64 {
 		flagIf(recDefer, r.Resumes > 0) |
 		flagIf(recNamed, r.Shadow != "" || r.DebounceKey != "") |
 		flagIf(recDecision, r.decision != nil) |
-		flagIf(recFunction, r.function != nil) |
+		flagIf(recFunction, r.continuation != nil) |
 		flagIf(recSized, r.size > 0) |
 		flagIf(recLong, r.long) |
 		flagIf(recClient, r.Client != nil) |
@@ -79,7 +79,7 @@ func flagIf(flag uint64, set bool) uint64 {
 	return 0
 }
 
-func (r *record) append(dst []byte, live bool) []byte {
+func (r *taskRecord) append(dst []byte, live bool) []byte {
 	flags := r.flagsOf(live)
 	w := command.NewWriter(dst)
 	w.Byte(recordFormat)
@@ -134,7 +134,7 @@ func (r *record) append(dst []byte, live bool) []byte {
 		r.appendDecision(w)
 	}
 	if flags&recFunction != 0 {
-		r.function.write(w)
+		r.continuation.write(w)
 	}
 	if live {
 		r.appendMachine(w)
@@ -151,7 +151,7 @@ func (r *record) append(dst []byte, live bool) []byte {
 	return w.Done()
 }
 
-func (r *record) appendDeferral(w *command.Writer) {
+func (r *taskRecord) appendDeferral(w *command.Writer) {
 	w.Uint(uint64(r.Resumes))
 	w.Bool(r.deferral != nil)
 	if d := r.deferral; d != nil {
@@ -162,14 +162,14 @@ func (r *record) appendDeferral(w *command.Writer) {
 	}
 }
 
-func (r *record) readDeferral(rd *command.Reader) {
+func (r *taskRecord) readDeferral(rd *command.Reader) {
 	r.Resumes = rd.Uint32()
 	if rd.Bool() {
 		r.deferral = &deferral{wait: rd.IDs(), replace: rd.Bool(), decide: rd.Bool(), until: rd.Int()}
 	}
 }
 
-func (r *record) appendMachine(w *command.Writer) {
+func (r *taskRecord) appendMachine(w *command.Writer) {
 	w.Uint(r.seq)
 	w.Uint(uint64(r.retries))
 	w.Byte(byte(r.flags))
@@ -183,13 +183,13 @@ func (r *record) appendMachine(w *command.Writer) {
 	w.ID(r.stage)
 }
 
-func decodeRecord(b []byte) (*record, error) {
+func decodeRecord(b []byte) (*taskRecord, error) {
 	rd := command.NewReader(b)
 	if rd.Byte() != recordFormat {
 		rd.Fail()
 	}
 	flags := rd.Uint()
-	r := &record{}
+	r := &taskRecord{}
 	r.Dead, r.long = flags&recDead != 0, flags&recLong != 0
 	r.ID, r.State = rd.ID(), queue.State(rd.Byte())
 	command.ReadSpec(rd, &r.Spec)
@@ -225,7 +225,7 @@ func decodeRecord(b []byte) (*record, error) {
 		r.readDecision(rd)
 	}
 	if flags&recFunction != 0 {
-		r.function = readFunction(rd)
+		r.continuation = readContinuation(rd)
 	}
 	if flags&recMachine != 0 {
 		r.readMachine(rd)
@@ -242,7 +242,7 @@ func decodeRecord(b []byte) (*record, error) {
 	return r, rd.Err("task record")
 }
 
-func (r *record) readMachine(rd *command.Reader) {
+func (r *taskRecord) readMachine(rd *command.Reader) {
 	r.seq, r.retries = rd.Uint(), rd.Uint32()
 	r.flags, r.where = taskFlags(rd.Byte()), match.Where(rd.Byte())
 	r.by, r.from = limit.Kind(rd.Byte()), limit.Kind(rd.Byte())
@@ -289,25 +289,6 @@ func (t *task) view() queue.View {
 		v.Fence, v.Worker = t.assignment.fence, t.assignment.session.worker
 	}
 	return v
-}
-
-func (m *Machine) liveRecord(t *task) []byte {
-	r := record{
-		View: t.view(), seq: t.Seq, retries: t.retries, flags: t.flags &^ flagDirty,
-		where: t.Where, by: t.By, from: t.From, due: t.due, timer: t.timerPos >= 0, size: t.size,
-	}
-	r.Worker = "" // view has set the worker of the current assignment, which belongs to the session
-	if t.assignment != nil {
-		r.session, r.long = t.assignment.session.id, t.Long
-	}
-	if t.extra != nil {
-		r.Worker, r.function = t.extra.worker, t.extra.function
-		r.blobs, r.deferral, r.decision, r.since = t.extra.blobs, t.extra.deferral, t.extra.decision, t.extra.since
-		if t.extra.stage != nil {
-			r.stage = t.extra.stage.id
-		}
-	}
-	return r.append(make([]byte, 0, 192), true)
 }
 
 // attemptRecord encodes an attempt for a task's history.

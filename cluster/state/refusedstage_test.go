@@ -22,13 +22,13 @@ func TestStage_refusedRunSurvivesReload(t *testing.T) {
 	}
 	live, sink := r.m, r.sink
 	r.reload()
-	if len(live.runs.byID) != len(r.m.runs.byID) {
-		t.Errorf("%d runs, after a reload %d", len(live.runs.byID), len(r.m.runs.byID))
+	if len(live.runTable.byID) != len(r.m.runTable.byID) {
+		t.Errorf("%d runs, after a reload %d", len(live.runTable.byID), len(r.m.runTable.byID))
 	}
 	for range 10 {
 		r.entry(&command.Continue{})
 	}
-	if len(r.m.runs.byID)+len(r.m.tasks.byID)+len(r.m.tasks.stages) > 0 || sink[string(keys.LiveRun(0, childID(1)))] != nil {
+	if len(r.m.runTable.byID)+len(r.m.taskTable.byID)+len(r.m.taskTable.stages) > 0 || sink[string(keys.LiveRun(0, childID(1)))] != nil {
 		t.Error("something of it is left")
 	}
 }

@@ -393,7 +393,7 @@ func replayAndReload(t *testing.T, verbs []string) {
 			unfinished: func() []workflow.View { return a.Runs() }, hooks: func() []command.Outbox { return outboxes(a) },
 			flows: func() []workflow.View { return flowsOf(a) }, ended: func(id queue.ID) *command.EndedRun { return endedOf(sinkA, a, id) }}
 		now := int64(1e18)
-		seen := newLedger()
+		seen := newEndLog()
 		check := func(index uint64, entry []byte) {
 			x, y := a.Apply(index, bytes.Clone(entry)), b.Apply(index, bytes.Clone(entry))
 			if !reflect.DeepEqual(x, y) {
@@ -459,7 +459,7 @@ func replayAndReload(t *testing.T, verbs []string) {
 // deadOf returns the dead letters in an order that does not depend on maps.
 func deadOf(m *Machine) []queue.ID {
 	var ids []queue.ID
-	for id := range m.tasks.dead {
+	for id := range m.taskTable.dead {
 		ids = append(ids, id)
 	}
 	slices.SortFunc(ids, queue.ID.Compare)
@@ -493,13 +493,13 @@ func difference(a, b memory) string {
 	return ""
 }
 
-// ledger checks two guarantees from outside: a task ends only once, and no
+// endLog checks two guarantees from outside: a task ends only once, and no
 // session exceeds its credit.
-type ledger struct{ ended map[queue.ID]bool }
+type endLog struct{ ended map[queue.ID]bool }
 
-func newLedger() *ledger { return &ledger{ended: map[queue.ID]bool{}} }
+func newEndLog() *endLog { return &endLog{ended: map[queue.ID]bool{}} }
 
-func (l *ledger) check(t *rapid.T, m *Machine, a Applied) {
+func (l *endLog) check(t *rapid.T, m *Machine, a Applied) {
 	for _, mv := range a.Effects.Transitions {
 		if mv.Run && (mv.To == queue.Started || mv.To == queue.Pending) { // it may have been reopened
 			delete(l.ended, mv.ID)
@@ -517,7 +517,7 @@ func (l *ledger) check(t *rapid.T, m *Machine, a Applied) {
 			t.Fatalf("session %s holds %d of %d", x.Session, s.Outstanding, s.Running+s.Prefetch)
 		}
 	}
-	for _, q := range m.tasks.queues {
+	for _, q := range m.taskTable.queues {
 		sum := 0
 		for x := q.head; x != nil; x = x.next {
 			if x.flags&flagStaged == 0 {
@@ -529,7 +529,7 @@ func (l *ledger) check(t *rapid.T, m *Machine, a Applied) {
 		}
 	}
 	pool, keys := map[string]uint32{}, map[string]uint32{}
-	for _, x := range m.tasks.byID {
+	for _, x := range m.taskTable.byID {
 		if x.assignment == nil {
 			continue
 		}

@@ -23,8 +23,8 @@ func TestRevokeMany(t *testing.T) {
 	if !slices.Equal(r.Refused, []uint32{1, 3}) {
 		t.Fatalf("refused %v", r.Refused)
 	}
-	if _, alive := p.m.Task(kept); !alive || len(p.m.tasks.byID) != 1 {
-		t.Fatalf("%d tasks are left", len(p.m.tasks.byID))
+	if _, alive := p.m.Task(kept); !alive || len(p.m.taskTable.byID) != 1 {
+		t.Fatalf("%d tasks are left", len(p.m.taskTable.byID))
 	}
 	ended := 0
 	for _, mv := range p.last.Effects.Transitions {

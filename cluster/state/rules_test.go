@@ -289,7 +289,7 @@ func TestStagedRuns(t *testing.T) {
 			t.Fatalf("one entry made %d transitions", moves)
 		}
 	}
-	if q, _ := r.m.Queue("default", "default"); q.Pending != 20+2*(int(runs)-1) || entries < 5 || len(r.m.tasks.stages) != 0 {
+	if q, _ := r.m.Queue("default", "default"); q.Pending != 20+2*(int(runs)-1) || entries < 5 || len(r.m.taskTable.stages) != 0 {
 		t.Fatalf("%+v after %d entries", q, entries)
 	}
 }
@@ -319,7 +319,7 @@ func TestForgottenStageGoes(t *testing.T) {
 	r.now += command.StageTTL
 	r.entry(&command.Continue{})
 	r.entry(&command.Continue{})
-	if len(r.m.tasks.byID) != 0 || len(r.m.tasks.stages) != 0 || len(r.m.tasks.unique) != 0 {
+	if len(r.m.taskTable.byID) != 0 || len(r.m.taskTable.stages) != 0 || len(r.m.taskTable.unique) != 0 {
 		t.Fatal("something of it is left")
 	}
 	if x := r.entry(&command.SubmitStaged{Namespace: "default", Stage: queue.ID{9}, Parts: 1}); x.Results[0].Code != command.CodeStage {
@@ -535,7 +535,7 @@ func TestRefusedSubmitLeavesNothing(t *testing.T) {
 	r := newRig(t)
 	r.submit(1, func(_ *queue.Spec, c *command.Call) { c.UniqueKey = "u" })
 	r.submit(2, func(q *queue.Spec, c *command.Call) { c.UniqueKey, q.Timeout = "u", 12345 })
-	if len(r.m.tasks.specs) != 1 {
-		t.Fatalf("%d specs", len(r.m.tasks.specs))
+	if len(r.m.taskTable.specs) != 1 {
+		t.Fatalf("%d specs", len(r.m.taskTable.specs))
 	}
 }

@@ -157,8 +157,8 @@ func runsOf(m *Machine, b *strings.Builder) {
 	for _, v := range m.Deciding() {
 		fmt.Fprintf(b, "deciding %s\n", v.ID)
 	}
-	for _, r := range m.runs.inOrder() {
-		for _, t := range slices.SortedFunc(slices.Values(m.tasks.awaiting[r.id]), func(a, b *task) int { return int(a.Seq) - int(b.Seq) }) { // as runHasEnded
+	for _, r := range m.runTable.inOrder() {
+		for _, t := range slices.SortedFunc(slices.Values(m.taskTable.awaiting[r.id]), func(a, b *task) int { return int(a.Seq) - int(b.Seq) }) { // as notifyWaiters
 			fmt.Fprintf(b, "awaited by %s, which waits for %d\n", t.id, len(t.extra.deferral.wait))
 		}
 		fmt.Fprintf(b, "run %s %s parts %d blobs %d holds %d order %d paused %v\n", r.id, r.kind, len(r.plan.parts), len(r.plan.blobs), len(r.holds), r.order,

@@ -186,10 +186,10 @@ func TestRevokeLeavesOthersRuns(t *testing.T) {
 	r.defers(s, a, queue.Deferral{Wait: []queue.ID{childID(1)}}, childRun(2, 1, "mod"))
 	r.reload()
 	r.do(&command.Revoke{Namespace: "default", ID: id(1)})
-	if r.m.runs.byID[childID(1)].progress.Cancelled() {
+	if r.m.runTable.byID[childID(1)].progress.Cancelled() {
 		t.Error("a run that somebody else submitted was cancelled")
 	}
-	if own := r.m.runs.byID[childID(2)]; own != nil && !own.progress.Cancelled() {
+	if own := r.m.runTable.byID[childID(2)]; own != nil && !own.progress.Cancelled() {
 		t.Error("its own run goes on")
 	}
 }

@@ -43,8 +43,8 @@ func TestDescendants_boundWorkflowThatStartsItself(t *testing.T) {
 	if made != 48 || refused == 0 {
 		t.Errorf("%d runs were started and %d nodes refused, want 48 runs", made, refused)
 	}
-	if len(r.m.runs.byID) != 0 || len(r.m.runs.families) != 0 {
-		t.Errorf("%d runs and %d families are left", len(r.m.runs.byID), len(r.m.runs.families))
+	if len(r.m.runTable.byID) != 0 || len(r.m.runTable.families) != 0 {
+		t.Errorf("%d runs and %d families are left", len(r.m.runTable.byID), len(r.m.runTable.families))
 	}
 }
 

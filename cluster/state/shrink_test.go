@@ -52,7 +52,7 @@ func TestMachine_finishedTasksLeaveNoMemory(t *testing.T) {
 	entry(&command.Continue{})
 	m.WriteChanges()
 	m.WriteChanges() // now the tasks that the first call wrote are forgotten
-	if n := len(m.tasks.byID); n > 0 {
+	if n := len(m.taskTable.byID); n > 0 {
 		t.Fatalf("%d tasks have not ended", n)
 	}
 	left := heapBytes() - before

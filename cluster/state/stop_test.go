@@ -28,16 +28,16 @@ func TestStop_manyAttemptsTakeSeveralEntries(t *testing.T) {
 	}
 	last := held[len(held)-1]
 	v, _ := r.m.Task(last.ID)
-	r.do(&command.Complete{Session: r.m.tasks.byID[last.ID].assignment.session.id,
+	r.do(&command.Complete{Session: r.m.taskTable.byID[last.ID].assignment.session.id,
 		Results: []command.TaskResult{{ID: last.ID, Fence: v.Fence, Outcome: queue.Outcome{OK: true}, Runs: []command.NewRun{childRun(2, 1, "mod")}}}})
-	if len(r.m.runs.byID) != 1 || r.m.tasks.byID[last.ID] == nil {
+	if len(r.m.runTable.byID) != 1 || r.m.taskTable.byID[last.ID] == nil {
 		t.Error("an attempt of the stopped namespace starts child tasks")
 	}
 	r.reload()
 	r.drain()
 	running := 0
 	for _, a := range held {
-		if x := r.m.tasks.byID[a.ID]; x.assignment != nil && !x.stopped() {
+		if x := r.m.taskTable.byID[a.ID]; x.assignment != nil && !x.stopped() {
 			running++
 		}
 	}
@@ -60,7 +60,7 @@ func TestCancelRuns_manyTakeSeveralEntries(t *testing.T) {
 	r.start(runs)
 	cancelled := func(x *run) bool { return x.progress != nil && x.progress.Cancelled() }
 	left := 0
-	for _, x := range r.m.runs.byID {
+	for _, x := range r.m.runTable.byID {
 		if !cancelled(x) {
 			left++
 		}
@@ -70,7 +70,7 @@ func TestCancelRuns_manyTakeSeveralEntries(t *testing.T) {
 	}
 	r.reload()
 	r.drain()
-	for _, x := range r.m.runs.byID {
+	for _, x := range r.m.runTable.byID {
 		if cancelled(x) == (x.id == runNo(runs)) {
 			t.Errorf("run %s is cancelled: %v", x.id, cancelled(x))
 		}

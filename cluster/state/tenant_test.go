@@ -158,7 +158,7 @@ func TestMark_ofAnApprovalNeedsAnAssignee(t *testing.T) {
 			mark.By = "bob"
 			r.answers(mark, command.CodeNotAssigned)
 		}
-		if _, open := r.m.runs.byID[mark.ID]; open != (mark.Ended == nil) {
+		if _, open := r.m.runTable.byID[mark.ID]; open != (mark.Ended == nil) {
 			t.Fatal("a refused mark has ended or reopened the run")
 		}
 		mark.By = "ann"

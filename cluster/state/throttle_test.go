@@ -28,9 +28,9 @@ func (g *generator) pace(call *command.Call) {
 	}
 }
 
-func pacesOf(m *Machine, b *strings.Builder) {
+func debouncesOf(m *Machine, b *strings.Builder) {
 	var lines []string
-	for name, t := range m.tasks.debounced {
+	for name, t := range m.taskTable.debounced {
 		lines = append(lines, fmt.Sprintf("debounce %q %s\n", name, t.id))
 	}
 	slices.Sort(lines)
@@ -126,8 +126,8 @@ func TestDebounce(t *testing.T) {
 	if v, _ := p.m.Task(after); v.ReadyAt != p.now+10e9 {
 		t.Fatalf("after one that was revoked it waits %d", v.ReadyAt-p.now)
 	}
-	if len(p.m.tasks.debounced) != 1 {
-		t.Fatalf("%d keys are known", len(p.m.tasks.debounced))
+	if len(p.m.taskTable.debounced) != 1 {
+		t.Fatalf("%d keys are known", len(p.m.taskTable.debounced))
 	}
 }
 
@@ -141,7 +141,7 @@ func TestThrottle(t *testing.T) {
 		t.Fatal(r)
 	}
 	p.reload()
-	if _, r := p.submit(9e9, 2, throttle); r.Code != command.CodeThrottled || len(r.IDs) != 1 || r.IDs[0] != first || len(p.m.tasks.byID) != 1 {
+	if _, r := p.submit(9e9, 2, throttle); r.Code != command.CodeThrottled || len(r.IDs) != 1 || r.IDs[0] != first || len(p.m.taskTable.byID) != 1 {
 		t.Fatalf("the second within the period: %+v", r)
 	}
 	if _, r := p.submit(0, 3, func(c *command.Call) { c.Throttle = command.Throttle{Key: "other", Every: 20e9} }); r.Code != command.OK {

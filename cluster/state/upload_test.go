@@ -119,7 +119,7 @@ func TestPutModule_storesNothingOfARefusedUpload(t *testing.T) {
 		first.Workflows[0].Name = "older" // so that no schedule can use an older version of flow
 		first.Schedules = first.Schedules[:1]
 		r.do(first)
-		before, nodes := r.records(), r.m.runs.planNodes
+		before, nodes := r.records(), r.m.runTable.planNodes
 		upload := uploadOf("2", 2, childID(2))
 		c.spoil(upload)
 		got := r.entry(upload).Results[0]
@@ -132,8 +132,8 @@ func TestPutModule_storesNothingOfARefusedUpload(t *testing.T) {
 				t.Errorf("%s: record %q changed", name, k)
 			}
 		}
-		if len(after) != len(before) || r.m.runs.planNodes != nodes || r.m.upload != nil {
-			t.Errorf("%s: %d records, %d nodes; before %d and %d", name, len(after), r.m.runs.planNodes, len(before), nodes)
+		if len(after) != len(before) || r.m.runTable.planNodes != nodes || r.m.admission.upload != nil {
+			t.Errorf("%s: %d records, %d nodes; before %d and %d", name, len(after), r.m.runTable.planNodes, len(before), nodes)
 		}
 		r.do(uploadOf("2", 2, childID(2))) // the same is accepted once it is right
 	}
@@ -150,9 +150,9 @@ func TestPutWorkflow_keepsScheduleInStep(t *testing.T) {
 	late := scheduleOf("default", "flow")
 	late.Attributes.Overlap = 9
 	before := r.records()
-	if got := r.entry(put(childID(1), late)).Results[0]; got.Code == command.OK || len(r.records()) != len(before) || r.m.runs.planNodes != 0 ||
-		r.m.upload != nil {
-		t.Errorf("a wrong schedule: %+v, %d records, before %d, %d nodes", got, len(r.records()), len(before), r.m.runs.planNodes)
+	if got := r.entry(put(childID(1), late)).Results[0]; got.Code == command.OK || len(r.records()) != len(before) || r.m.runTable.planNodes != 0 ||
+		r.m.admission.upload != nil {
+		t.Errorf("a wrong schedule: %+v, %d records, before %d, %d nodes", got, len(r.records()), len(before), r.m.runTable.planNodes)
 	}
 	for i, c := range []struct {
 		cmd    command.Command
@@ -194,8 +194,8 @@ func TestPutModule_stagedGraph(t *testing.T) {
 			r.do(c)
 			continue
 		}
-		if got := r.entry(flow).Results[0]; got.Code != command.CodeTaskNotFound || len(r.m.tasks.stages)+r.m.runs.planNodes != 0 {
-			t.Errorf("without its module: %+v, %d stages, %d nodes", got, len(r.m.tasks.stages), r.m.runs.planNodes)
+		if got := r.entry(flow).Results[0]; got.Code != command.CodeTaskNotFound || len(r.m.taskTable.stages)+r.m.runTable.planNodes != 0 {
+			t.Errorf("without its module: %+v, %d stages, %d nodes", got, len(r.m.taskTable.stages), r.m.runTable.planNodes)
 		}
 	}
 }

@@ -65,13 +65,13 @@ func TestWaits_namesTheReason(t *testing.T) {
 func TestQueue_oldestTaskIsBehindDeadLetters(t *testing.T) {
 	r := newRig(t)
 	r.kill(1, nil)
-	dead := r.m.tasks.byID[id(1)]
+	dead := r.m.taskTable.byID[id(1)]
 	for n := byte(2); n < 6; n++ {
 		r.kill(n, nil)
 	}
 	r.now += 1e9
 	r.submit(9, nil)
-	if l := dead.list; l.first != r.m.tasks.byID[id(9)] {
+	if l := dead.list; l.first != r.m.taskTable.byID[id(9)] {
 		t.Errorf("the search for the oldest task starts at %v", l.first)
 	}
 	if v, _ := r.m.Queue("default", "default"); v.OldestReadyAt != r.now {

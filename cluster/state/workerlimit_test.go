@@ -70,7 +70,7 @@ func TestWorkerSettings(t *testing.T) {
 	if held() != 12 {
 		t.Fatalf("free again it holds %d of 8+4", held())
 	}
-	for _, x := range p.m.tasks.byID {
+	for _, x := range p.m.taskTable.byID {
 		if x.state == queue.Revoked {
 			t.Fatal("a task was revoked")
 		}

@@ -237,7 +237,7 @@ func endedOf(s memory, m *Machine, id queue.ID) *command.EndedRun {
 
 // flowsShown describes a machine's state of workflow runs.
 func flowsShown(m *Machine, b *strings.Builder) {
-	for _, r := range m.runs.inOrder() {
+	for _, r := range m.runTable.inOrder() {
 		if f := r.workflow; f != nil {
 			fmt.Fprintf(b, "flow %s of %s %d lane %v ticket %d began %d alarm %d at %v fault %q clears %v signals %v\n", r.id, f.doc.Name, f.doc.Version,
 				f.runQueue.runQueueName, f.ticket, f.began, f.timer, f.pos >= 0, f.fault, f.clears, f.signals)
@@ -249,8 +249,8 @@ func flowsShown(m *Machine, b *strings.Builder) {
 		fmt.Fprintf(b, "  cancelling %+v\n", l.cancelling)
 		fmt.Fprintf(b, "  of a map %v; maps: running %d waiting %d offers %d\n", l.ofMap, l.maps.running, l.maps.waiting, l.maps.offers.Len())
 	}
-	for _, key := range slices.SortedFunc(maps.Keys(m.runs.pasts), runQueueName.compare) {
-		for _, p := range m.runs.pasts[key] {
+	for _, key := range slices.SortedFunc(maps.Keys(m.runTable.pasts), runQueueName.compare) {
+		for _, p := range m.runTable.pasts[key] {
 			fmt.Fprintf(b, "past %v %d %s %v", key, p.logical, p.run, &p.states)
 			for _, t := range p.held {
 				fmt.Fprintf(b, " %s", t.id)
@@ -263,10 +263,10 @@ func flowsShown(m *Machine, b *strings.Builder) {
 		}
 	}
 	fmt.Fprintf(b, "assets %+v\n", m.Assets(""))
-	fmt.Fprintf(b, "nodes %d\n", m.runs.planNodes)
-	fmt.Fprintf(b, "plans %d due %d\n", len(m.runs.plans), len(m.runs.due))
-	for _, id := range slices.SortedFunc(maps.Keys(m.runs.reopened), queue.ID.Compare) {
-		fmt.Fprintf(b, "reopened %s ended %d until %d\n", id, m.runs.reopened[id].ended, m.runs.reopened[id].due)
+	fmt.Fprintf(b, "nodes %d\n", m.runTable.planNodes)
+	fmt.Fprintf(b, "plans %d due %d\n", len(m.runTable.plans), len(m.runTable.due))
+	for _, id := range slices.SortedFunc(maps.Keys(m.runTable.reopened), queue.ID.Compare) {
+		fmt.Fprintf(b, "reopened %s ended %d until %d\n", id, m.runTable.reopened[id].ended, m.runTable.reopened[id].due)
 	}
 	for _, d := range m.catalog.List(command.KindWorkflow, "default", "", 100) {
 		for _, d := range m.catalog.Get(keyOfDocument(d)).Versions {
@@ -277,7 +277,7 @@ func flowsShown(m *Machine, b *strings.Builder) {
 
 func laneSet(m *Machine) map[*runQueue]bool {
 	set := map[*runQueue]bool{}
-	for _, l := range m.runs.queues {
+	for _, l := range m.runTable.queues {
 		set[l] = true
 	}
 	return set

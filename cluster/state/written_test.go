@@ -47,12 +47,12 @@ func deletedSoon(m *Machine) map[string]bool {
 	return deleted
 }
 
-func (w *writtenCheck) get(key []byte) (record []byte, ok bool) {
+func (w *writtenCheck) get(key []byte) (taskRecord []byte, ok bool) {
 	if w.deleted[string(key)] {
 		return nil, false
 	}
-	record, ok = w.stored[string(key)]
-	return record, ok
+	taskRecord, ok = w.stored[string(key)]
+	return taskRecord, ok
 }
 
 // same compares an object's record with the stored one, unless it is about to be written.
@@ -64,15 +64,15 @@ func (w *writtenCheck) same(dirty bool, key, record []byte, of string, args ...a
 
 func (w *writtenCheck) tasks() {
 	m := w.m
-	for id, t := range m.tasks.byID {
-		w.same(t.flags&flagDirty != 0, keys.Live(m.entry.Shard, id), m.liveRecord(t), "task %s (%s)", id, t.state)
-		w.limiter(t.spec.pace)
+	for id, t := range m.taskTable.byID {
+		w.same(t.flags&flagDirty != 0, keys.Live(m.entry.Shard, id), m.checkpointer.liveRecord(t), "task %s (%s)", id, t.state)
+		w.limiter(t.spec.speedHint)
 		if c := t.Claim; c != nil {
 			w.limiter(c.Key)
 			w.limiter(c.Rate)
 			w.limiter(c.Run)
 		}
-		f := m.flowOf(t)
+		f := m.queues.flowOf(t)
 		w.number(m.dirty.flows[f], keys.Flow(m.entry.Shard, f), f.Tag, "fairness key %q", f.Key)
 	}
 }
@@ -98,26 +98,26 @@ func (w *writtenCheck) number(dirty bool, key []byte, n int64, of string, args .
 
 func (w *writtenCheck) runs() {
 	m := w.m
-	for id, r := range m.runs.byID {
+	for id, r := range m.runTable.byID {
 		w.same(r.dirty, keys.LiveRun(m.entry.Shard, id), r.record(), "run %s", id)
 	}
-	for _, l := range m.runs.queues {
+	for _, l := range m.runTable.queues {
 		w.same(m.dirty.runQueues[l], runQueueKey(m.entry.Shard, l.runQueueName), l.record(), "run queue %v", l.runQueueName)
 	}
-	for _, list := range m.runs.pasts {
+	for _, list := range m.runTable.pasts {
 		for _, p := range list {
 			w.same(m.dirty.pasts[p], p.key(m.entry.Shard), p.record(), "past run %s", p.run)
 		}
 	}
-	for root, f := range m.runs.families {
+	for root, f := range m.runTable.families {
 		w.same(false, keys.ByID(m.entry.Shard, keys.KindFamily, root), command.Ints(f.made), "family of %s", root)
 	}
 }
 
 func (w *writtenCheck) queues() {
 	m := w.m
-	for n, q := range m.tasks.queues {
-		l := m.matching.ReadyQueue(n.namespace, n.name)
+	for n, q := range m.taskTable.queues {
+		l := m.queues.matching.ReadyQueue(n.namespace, n.name)
 		w.same(m.dirty.queues[l], keys.Queue(m.entry.Shard, n.namespace, n.name),
 			command.Ints(l.Virtual, l.RateNext(), int64(q.purge.to), int64(q.purge.done), int64(q.purge.order), q.idleAt), "queue %v", n)
 		w.number(m.dirty.namespaces[l.Namespace], keys.Queue(m.entry.Shard, n.namespace, ""), l.Namespace.Tag, "namespace %s", n.namespace)
@@ -126,17 +126,17 @@ func (w *writtenCheck) queues() {
 
 func (w *writtenCheck) others() {
 	m := w.m
-	w.same(m.dirty.machine || len(m.dirty.namespaces) > 0, keys.Prefix(m.entry.Shard, keys.KindMachine), m.record(), "the machine")
+	w.same(m.dirty.machine || len(m.dirty.namespaces) > 0, keys.Prefix(m.entry.Shard, keys.KindMachine), m.checkpointer.machineRecord(), "the machine")
 	for id, s := range m.sessions.byID {
 		w.same(m.dirty.sessions[s], keys.Session(m.entry.Shard, id), s.record(), "session %s", id)
 	}
 	for n, s := range m.schedules.byName {
 		w.same(m.dirty.schedules[s], keys.Schedule(m.entry.Shard, n), s.record(), "schedule %v", n)
 	}
-	for id, g := range m.tasks.stages {
+	for id, g := range m.taskTable.stages {
 		w.same(false, keys.ByID(m.entry.Shard, keys.KindStage, id), g.record(), "stage %s", id)
 	}
-	for id, x := range m.runs.reopened {
+	for id, x := range m.runTable.reopened {
 		w.same(false, keys.ByID(m.entry.Shard, keys.KindReopened, id), command.Ints(x.ended, x.due), "reopened run %s", id)
 	}
 }

@@ -118,17 +118,17 @@ func (x *Store) Delete(name workflow.AssetName) bool {
 	return true
 }
 
-// Reader has the methods that are safe for concurrent use.
-type Reader struct {
+// EventReader has the methods that are safe for concurrent use.
+type EventReader struct {
 	mu *sync.RWMutex
 	of *Store
 }
 
-// NewReader creates a Reader. Whoever changes of must hold mu.
-func NewReader(mu *sync.RWMutex, of *Store) Reader { return Reader{mu, of} }
+// NewReader creates a EventReader. Whoever changes of must hold mu.
+func NewReader(mu *sync.RWMutex, of *Store) EventReader { return EventReader{mu, of} }
 
 // Asset returns an asset, and false if it has no events.
-func (r Reader) Asset(name workflow.AssetName) (workflow.AssetView, bool) {
+func (r EventReader) Asset(name workflow.AssetName) (workflow.AssetView, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	a := r.of.known[name]
@@ -140,7 +140,7 @@ func (r Reader) Asset(name workflow.AssetName) (workflow.AssetView, bool) {
 
 // Assets returns the assets of a namespace, or of all if namespace is empty,
 // ordered by namespace and name.
-func (r Reader) Assets(namespace string) []workflow.AssetView {
+func (r EventReader) Assets(namespace string) []workflow.AssetView {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	var out []workflow.AssetView

@@ -193,31 +193,31 @@ func (x *Table) LoadRetention(key, value []byte) (*Retention, error) {
 	return h, r.Err("blob retention")
 }
 
-// Reader has the methods that are safe for concurrent use.
-type Reader struct {
+// BlobReader has the methods that are safe for concurrent use.
+type BlobReader struct {
 	mu *sync.RWMutex
 	of *Table
 }
 
-// NewReader creates a Reader. Whoever changes of must hold mu.
-func NewReader(mu *sync.RWMutex, of *Table) Reader { return Reader{mu, of} }
+// NewReader creates a BlobReader. Whoever changes of must hold mu.
+func NewReader(mu *sync.RWMutex, of *Table) BlobReader { return BlobReader{mu, of} }
 
 // Blobs returns the digests of all referenced blobs, sorted.
-func (r Reader) Blobs() []string {
+func (r BlobReader) Blobs() []string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return slices.Sorted(maps.Keys(r.of.refs))
 }
 
 // SharedFiles returns the layers of the files that the tasks of a run share, oldest first.
-func (r Reader) SharedFiles(run queue.ID) []string {
+func (r BlobReader) SharedFiles(run queue.ID) []string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.of.retained[run].Digests()
 }
 
 // Referenced reports whether anything references a blob.
-func (r Reader) Referenced(digest string) bool {
+func (r BlobReader) Referenced(digest string) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.of.refs[digest] > 0
@@ -225,7 +225,7 @@ func (r Reader) Referenced(digest string) bool {
 
 // BlobReadable reports whether a namespace may read a blob. It may if it references the blob.
 // unused is the answer for a blob that nothing references, as after an upload.
-func (r Reader) BlobReadable(namespace, digest string, unused bool) bool {
+func (r BlobReader) BlobReadable(namespace, digest string, unused bool) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	if r.of.refs[digest] == 0 {
@@ -321,7 +321,7 @@ func (x *Table) LoadSize(key, value []byte) error {
 }
 
 // BlobCounted reports whether a blob counts towards a namespace's quota.
-func (r Reader) BlobCounted(namespace, digest string) bool {
+func (r BlobReader) BlobCounted(namespace, digest string) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.of.uses[blobUse{namespace, digest}].size > 0
@@ -329,7 +329,7 @@ func (r Reader) BlobCounted(namespace, digest string) bool {
 
 // UnsizedBlobs returns the blobs whose size the leader must report, ordered by
 // namespace and digest.
-func (r Reader) UnsizedBlobs() []command.BlobSize {
+func (r BlobReader) UnsizedBlobs() []command.BlobSize {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	list := make([]command.BlobSize, 0, len(r.of.unsized))

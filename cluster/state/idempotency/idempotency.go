@@ -152,18 +152,18 @@ func (x *Keys) Check(namespace string, i *command.Idempotency) (command.Result, 
 	return *command.Refuse(command.CodeIdempotencyFull, "too_many_idempotency_keys", x.size), true
 }
 
-// Reader has the methods that are safe for concurrent use.
-type Reader struct {
+// KeyReader has the methods that are safe for concurrent use.
+type KeyReader struct {
 	mu *sync.RWMutex
 	of *Keys
 }
 
-// NewReader creates a Reader. Whoever changes of must hold mu.
-func NewReader(mu *sync.RWMutex, of *Keys) Reader { return Reader{mu, of} }
+// NewReader creates a KeyReader. Whoever changes of must hold mu.
+func NewReader(mu *sync.RWMutex, of *Keys) KeyReader { return KeyReader{mu, of} }
 
 // Answered returns the result of the first request with the same key, if the
 // key is known.
-func (r Reader) Answered(namespace string, i *command.Idempotency) (command.Result, bool) {
+func (r KeyReader) Answered(namespace string, i *command.Idempotency) (command.Result, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.of.answer(namespace, i, r.of.entry.Now)

@@ -85,17 +85,17 @@ func (x *Workers) inOrder() []*worker {
 	})
 }
 
-// Reader has the methods that are safe for concurrent use.
-type Reader struct {
+// WorkerReader has the methods that are safe for concurrent use.
+type WorkerReader struct {
 	mu *sync.RWMutex
 	of *Workers
 }
 
-// NewReader creates a Reader. Whoever changes of must hold mu.
-func NewReader(mu *sync.RWMutex, of *Workers) Reader { return Reader{mu, of} }
+// NewReader creates a WorkerReader. Whoever changes of must hold mu.
+func NewReader(mu *sync.RWMutex, of *Workers) WorkerReader { return WorkerReader{mu, of} }
 
 // LostWorkers returns the workers that were lost during the last day and have not returned.
-func (r Reader) LostWorkers() []queue.WorkerView {
+func (r WorkerReader) LostWorkers() []queue.WorkerView {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	var out []queue.WorkerView

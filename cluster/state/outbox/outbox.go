@@ -402,17 +402,17 @@ func DecodeEvent(b []byte) (Event, error) {
 	return o, r.Err("event of an outbox")
 }
 
-// Reader has the methods that are safe for concurrent use.
-type Reader struct {
+// HookReader has the methods that are safe for concurrent use.
+type HookReader struct {
 	mu *sync.RWMutex
 	of *Outboxes
 }
 
-// NewReader creates a Reader. Whoever changes of must hold mu.
-func NewReader(mu *sync.RWMutex, of *Outboxes) Reader { return Reader{mu, of} }
+// NewReader creates a HookReader. Whoever changes of must hold mu.
+func NewReader(mu *sync.RWMutex, of *Outboxes) HookReader { return HookReader{mu, of} }
 
 // Outboxes returns the state of all webhooks, in no particular order.
-func (r Reader) Outboxes() []command.Outbox {
+func (r HookReader) Outboxes() []command.Outbox {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	var out []command.Outbox
@@ -427,7 +427,7 @@ func (r Reader) Outboxes() []command.Outbox {
 }
 
 // Outbox returns the state of a webhook.
-func (r Reader) Outbox(namespace, name string) (command.Outbox, bool) {
+func (r HookReader) Outbox(namespace, name string) (command.Outbox, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	h := r.of.find(namespace, name)

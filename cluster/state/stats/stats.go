@@ -116,18 +116,18 @@ func (x *Periods) Load(key, v []byte) error {
 	return nil
 }
 
-// Reader has the methods that are safe for concurrent use.
-type Reader struct {
+// PeriodReader has the methods that are safe for concurrent use.
+type PeriodReader struct {
 	mu *sync.RWMutex
 	of *Periods
 }
 
-// NewReader creates a Reader. Whoever changes of must hold mu.
-func NewReader(mu *sync.RWMutex, of *Periods) Reader { return Reader{mu, of} }
+// NewReader creates a PeriodReader. Whoever changes of must hold mu.
+func NewReader(mu *sync.RWMutex, of *Periods) PeriodReader { return PeriodReader{mu, of} }
 
 // History returns the counts of a namespace for the current minute, and for the current hour
 // without this minute. The last minute and hour stay current until another task is counted.
-func (r Reader) History(namespace string) (minute, hour *history.Table) {
+func (r PeriodReader) History(namespace string) (minute, hour *history.Table) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.of.minute.Only(namespace), r.of.hour.Only(namespace)

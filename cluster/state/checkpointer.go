@@ -1,0 +1,178 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/shrink"
+	"github.com/windrow-dev/windrow/cluster/state/throttle"
+	"github.com/windrow-dev/windrow/queue/limit"
+	"github.com/windrow-dev/windrow/queue/match"
+)
+
+// checkpointer writes the records that have changed since the last store checkpoint.
+type checkpointer struct {
+	*ledger
+	taskTable *taskTable
+	runTable  *runTable
+	throttles *throttle.Keys
+	queues    *queues
+	sessions  *sessions
+
+	largest largest
+}
+
+// writeTasks writes the n tasks that changed first.
+func (cp *checkpointer) writeTasks(n int) {
+	d := &cp.dirty
+	for _, t := range d.tasks[:n] {
+		t.flags &^= flagDirty
+		if cp.taskTable.byID[t.id] == t {
+			cp.entry.Put(keys.Live(cp.entry.Shard, t.id), cp.liveRecord(t))
+		}
+	}
+	d.tasks = slices.Delete(d.tasks, 0, n)
+}
+
+// writeRuns writes the n runs that changed first.
+func (cp *checkpointer) writeRuns(n int) {
+	d := &cp.dirty
+	for _, r := range d.runs[:n] {
+		r.dirty = false
+		if cp.runTable.byID[r.id] != r {
+			continue
+		}
+		cp.entry.Put(keys.ByID(cp.entry.Shard, keys.KindRun, r.id), r.record())
+		if r.revokedDirty {
+			cp.writeRevoked(r)
+		}
+	}
+	d.runs = slices.Delete(d.runs, 0, n)
+}
+
+func (cp *checkpointer) writeChanges() {
+	d := &cp.dirty
+	cp.writeTasks(len(d.tasks))
+	cp.writeRuns(len(d.runs))
+	d.left = 0
+	cp.writeFairness()
+	for _, s := range sortedKeys(d.sessions, func(a, b *session) int { return a.id.Compare(b.id) }) {
+		cp.entry.Put(keys.Session(cp.entry.Shard, s.id), s.record())
+	}
+	clear(d.sessions)
+	for _, k := range d.deletes {
+		cp.entry.Delete(k)
+	}
+	d.deletes = d.deletes[:0]
+	for _, s := range sortedKeys(d.schedules, compareSchedules) { // after the deletes, because a new schedule may use a deleted name
+		cp.entry.Put(keys.Schedule(cp.entry.Shard, s.name), s.record())
+	}
+	clear(d.schedules)
+	for _, l := range sortedKeys(d.runQueues, compareRunQueues) { // likewise
+		cp.entry.Put(runQueueKey(cp.entry.Shard, l.runQueueName), l.record())
+	}
+	clear(d.runQueues)
+	for _, p := range sortedKeys(d.pasts, comparePasts) {
+		cp.entry.Put(p.key(cp.entry.Shard), p.record())
+	}
+	clear(d.pasts)
+	cp.hooks.WriteChanges()
+	cp.stats.WriteChanges()
+	if d.machine {
+		cp.entry.Put(keys.Prefix(cp.entry.Shard, keys.KindMachine), cp.machineRecord())
+		d.machine = false
+	}
+}
+
+// writeFairness writes queues, flows and limiters. It deletes dropped ones first,
+// because a new one may use the same name.
+func (cp *checkpointer) writeFairness() {
+	d := &cp.dirty
+	for _, l := range d.droppedLimiters {
+		cp.entry.Delete(keys.Limiter(cp.entry.Shard, l.Name))
+	}
+	d.droppedLimiters = d.droppedLimiters[:0]
+	for _, f := range d.droppedFlows {
+		cp.entry.Delete(keys.Flow(cp.entry.Shard, f))
+	}
+	d.droppedFlows = d.droppedFlows[:0]
+	for _, k := range d.droppedQueues {
+		cp.entry.Delete(k)
+	}
+	d.droppedQueues = nil
+	for _, f := range sortedKeys(d.flows, compareFlows) {
+		cp.entry.Put(keys.Flow(cp.entry.Shard, f), command.Ints(f.Tag))
+	}
+	for _, l := range sortedKeys(d.queues, compareReadyQueues) {
+		q := cp.queues.queueList(l.Namespace.Name, l.Name)
+		p := &q.purge
+		cp.entry.Put(keys.Queue(cp.entry.Shard, l.Namespace.Name, l.Name), command.Ints(l.Virtual, l.RateNext(), int64(p.to), int64(p.done), int64(p.order), q.idleAt))
+	}
+	for _, n := range sortedKeys(d.namespaces, func(a, b *match.Namespace) int { return cmp.Compare(a.Name, b.Name) }) {
+		cp.entry.Put(keys.Queue(cp.entry.Shard, n.Name, ""), command.Ints(n.Tag))
+		d.machine = true
+	}
+	for _, l := range sortedKeys(d.limiters, func(a, b *limit.Limiter) int { return compareNames(a.Name, b.Name) }) {
+		cp.entry.Put(keys.Limiter(cp.entry.Shard, l.Name), command.Ints(int64(l.Limit), int64(l.Rate.N), l.Rate.Per, l.Next))
+	}
+	clear(d.flows)
+	clear(d.queues)
+	clear(d.namespaces)
+	clear(d.limiters)
+}
+
+// shrink releases memory. It is called for each checkpoint.
+func (cp *checkpointer) shrink() {
+	l := &cp.largest
+	cp.taskTable.byID = shrink.Map(cp.taskTable.byID, &l.tasks)
+	cp.taskTable.specs = shrink.Map(cp.taskTable.specs, &l.specs)
+	cp.taskTable.unique = shrink.Map(cp.taskTable.unique, &l.unique)
+	cp.taskTable.debounced = shrink.Map(cp.taskTable.debounced, &l.debounced)
+	cp.taskTable.dead = shrink.Map(cp.taskTable.dead, &l.dead)
+	cp.runTable.byID = shrink.Map(cp.runTable.byID, &l.runs)
+	cp.runTable.reopened = shrink.Map(cp.runTable.reopened, &l.reopened)
+	cp.taskTable.awaiting = shrink.Map(cp.taskTable.awaiting, &l.awaiting)
+	cp.taskTable.deciding = shrink.Map(cp.taskTable.deciding, &l.deciding)
+	cp.runTable.held, cp.runTable.heldBy = shrink.Map(cp.runTable.held, &l.held), shrink.Map(cp.runTable.heldBy, &l.heldBy)
+	cp.blobs.Shrink()
+	cp.idem.Shrink()
+	cp.throttles.Shrink()
+}
+
+func (cp *checkpointer) machineRecord() []byte {
+	s := &cp.sessions.stopping
+	return command.Ints(cp.entry.Now, int64(cp.seq), int64(cp.jobs), int64(cp.version), cp.queues.matching.Virtual, int64(cp.sum),
+		int64(s.order), int64(s.next.Index), int64(s.next.Ord))
+}
+
+// writeRevoked writes the run's ranges of revoked future tasks.
+func (cp *checkpointer) writeRevoked(r *run) {
+	w := command.NewWriter(nil)
+	for _, s := range r.revoked {
+		w.Uint(uint64(s.at))
+		w.Uint(uint64(s.end))
+	}
+	cp.entry.Put(keys.ByID(cp.entry.Shard, keys.KindRevoked, r.id), w.Done())
+	r.revokedDirty = false
+}
+
+func (cp *checkpointer) liveRecord(t *task) []byte {
+	r := taskRecord{
+		View: t.view(), seq: t.Seq, retries: t.retries, flags: t.flags &^ flagDirty,
+		where: t.Where, by: t.By, from: t.From, due: t.due, timer: t.timerPos >= 0, size: t.size,
+	}
+	r.Worker = "" // view has set the worker of the current assignment, which belongs to the session
+	if t.assignment != nil {
+		r.session, r.long = t.assignment.session.id, t.Long
+	}
+	if t.extra != nil {
+		r.Worker, r.continuation = t.extra.worker, t.extra.continuation
+		r.blobs, r.deferral, r.decision, r.since = t.extra.blobs, t.extra.deferral, t.extra.decision, t.extra.since
+		if t.extra.stage != nil {
+			r.stage = t.extra.stage.id
+		}
+	}
+	return r.append(make([]byte, 0, 192), true)
+}

@@ -1,0 +1,126 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/quota"
+	"github.com/windrow-dev/windrow/queue"
+)
+
+// taskSignal is a signal in the inbox of a task. It stays there until an attempt that has received it succeeds or waits again.
+type taskSignal struct {
+	name   string
+	number uint64 // in the key of its value; never 0
+	size   int64  // of name and value
+}
+
+func (s taskSignal) store(lg *ledger, c *command.SignalTask) {
+	lg.entry.Spend()
+	lg.quotas.Add(c.Namespace, quota.Amounts{Bytes: s.size})
+	lg.entry.Put(keys.Signal(lg.entry.Shard, c.ID, s.number), c.Value)
+}
+
+func (s taskSignal) drop(lg *ledger, namespace string, task queue.ID) {
+	lg.quotas.Add(namespace, quota.Amounts{Bytes: -s.size})
+	lg.entry.Delete(keys.Signal(lg.entry.Shard, task, s.number))
+}
+
+func (s taskSignal) write(w *command.Writer) {
+	w.String(s.name)
+	w.Uint(s.number)
+	w.Int(s.size)
+}
+
+func readTaskSignal(r *command.Reader) taskSignal { return taskSignal{r.String(), r.Uint(), r.Int()} }
+
+// signal adds a signal to the inbox of a task, and ends a wait for it.
+func (rs *runs) signal(c *command.SignalTask) command.Result {
+	if rs.taskTable.byID[c.ID] == nil {
+		return rs.signalUpcoming(c)
+	}
+	t, refused := rs.taskTable.unfinished(c.Namespace, c.ID)
+	if refused != nil {
+		return *refused
+	}
+	if t.spec.IsNode() {
+		return *command.Refuse(command.CodeConflict, "signal_without_code", c.ID)
+	}
+	s := taskSignal{c.Name, 1, int64(len(c.Name) + len(c.Value))}
+	w := t.lastWait()
+	awaited := w != nil && t.state == queue.Deferred && slices.Contains(w.signals, c.Name) // others in a full inbox must not keep it out
+	if f := t.continuation(); f != nil && len(f.inbox) > 0 {
+		room := len(f.inbox) < maxSignals && f.inboxSize()+s.size <= queue.MaxSignals
+		if !room && (!awaited || len(f.inbox) >= 2*maxSignals) {
+			return *command.Refuse(command.CodeConflict, "inbox_full", c.ID, maxSignals, queue.MaxSignals>>10)
+		}
+		s.number += f.inbox[len(f.inbox)-1].number
+	}
+	if refused := rs.admission.admitTasks(c.Namespace, 0, s.size); refused != nil && !awaited {
+		return *refused
+	}
+	f := t.ensureContinuation()
+	f.inbox = append(f.inbox, s)
+	s.store(rs.ledger, c)
+	if rs.dirty.task(t); awaited && f.chooseSignal() {
+		rs.tasks.resume(t)
+	}
+	return command.Result{}
+}
+
+func (f *continuation) inboxSize() (n int64) {
+	for _, s := range f.inbox {
+		n += s.size
+	}
+	return n
+}
+
+// chooseSignal answers the wait with the oldest signal that it names, and reports whether there is one.
+func (f *continuation) chooseSignal() bool {
+	i := slices.IndexFunc(f.inbox, func(s taskSignal) bool { return slices.Contains(f.wait.signals, s.name) })
+	if i >= 0 {
+		f.wait.signal = f.inbox[i].number
+	}
+	return i >= 0
+}
+
+func (f *continuation) dropSignals(lg *ledger, t *task, selected func(taskSignal) bool) {
+	for _, s := range f.inbox {
+		if selected(s) {
+			s.drop(lg, t.spec.Namespace, t.id)
+		}
+	}
+	f.inbox = slices.DeleteFunc(f.inbox, selected)
+}
+
+// earlySignal is a signal for a task that its run has not created yet. All such tasks of a run share the limits of one inbox.
+type earlySignal struct {
+	taskSignal
+	task queue.ID
+}
+
+func (rs *runs) signalUpcoming(c *command.SignalTask) command.Result {
+	r, n, refused := rs.upcoming(c.Namespace, c.ID)
+	if refused != nil {
+		return *refused
+	}
+	if at := int(r.plan.calls[n].spec); at >= len(r.specs) || r.specs[at].IsNode() {
+		return *command.Refuse(command.CodeConflict, "signal_without_code", c.ID)
+	}
+	s := taskSignal{c.Name, 1, int64(len(c.Name) + len(c.Value))}
+	size := s.size
+	for _, other := range r.early {
+		s.number, size = other.number+1, size+other.size
+	}
+	if len(r.early) >= maxSignals || size > queue.MaxSignals {
+		return *command.Refuse(command.CodeConflict, "inbox_full", c.ID, maxSignals, queue.MaxSignals>>10)
+	}
+	if refused := rs.admission.admitTasks(c.Namespace, 0, s.size); refused != nil {
+		return *refused
+	}
+	s.store(rs.ledger, c)
+	r.early = append(r.early, earlySignal{s, c.ID})
+	rs.dirty.run(r)
+	return command.Result{}
+}

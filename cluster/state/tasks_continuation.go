@@ -1,0 +1,335 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unique"
+
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/quota"
+	"github.com/windrow-dev/windrow/queue"
+)
+
+// continuation holds what Apply must know to resume a durable function: its replay logs and its signals.
+// Their bytes are only in the store.
+type continuation struct {
+	record storedReplayLog // from which the next attempt continues
+	failed storedReplayLog // of the last failed attempt
+	wait   *lastWait       // nil unless the record ends in a wait
+	inbox  []taskSignal    // oldest first
+	// skipped counts the task's resumes that have left no state of DEFER for the next attempt.
+	skipped uint32
+	revoked bool // it runs only to clean up
+}
+
+// lastWait is a function's last wait, with its answer. All attempts get that answer, until one of them stores the next record.
+type lastWait struct {
+	runs     []queue.ID
+	signals  []string
+	any      bool
+	shielded bool // a revoke does not end it
+
+	open      []queue.ID // the runs that had not ended
+	signal    uint64     // number of the signal in the inbox, or 0
+	cancelled bool
+	fixed     bool // the record was extended, so not even a revoke may change the answer
+}
+
+// storedReplayLog describes a record in the store. It is zero if there is none.
+type storedReplayLog struct {
+	size uint32
+	// blobs has the digests, separated by spaces. Most functions name the same code, and share this memory.
+	blobs unique.Handle[string]
+}
+
+func (s *storedReplayLog) digests() []string {
+	if s.size == 0 {
+		return nil
+	}
+	return strings.Fields(s.blobs.Value())
+}
+
+// count adds a record to the usage of a namespace.
+func (s *storedReplayLog) count(lg *ledger, namespace string) {
+	lg.blobs.Ref(namespace, s.digests())
+	lg.quotas.Add(namespace, quota.Amounts{Bytes: int64(s.size)})
+}
+
+// uncount undoes count.
+func (s *storedReplayLog) uncount(lg *ledger, namespace string) {
+	lg.blobs.Unref(namespace, s.digests())
+	lg.quotas.Add(namespace, quota.Amounts{Bytes: -int64(s.size)})
+}
+
+// replace stores another record of a task, or none if r is nil.
+func (s *storedReplayLog) replace(lg *ledger, t *task, kind byte, r *queue.Record) {
+	old, key := *s, keys.ByID(lg.entry.Shard, kind, t.id)
+	if *s = (storedReplayLog{}); r != nil {
+		value := r.Append(nil)
+		*s = storedReplayLog{uint32(len(value)), unique.Make(strings.Join(r.Blobs(), " "))}
+		lg.entry.Put(key, value)
+	} else if old.size > 0 {
+		lg.entry.Delete(key)
+	}
+	s.count(lg, t.spec.Namespace) // first, so that the blobs of both keep their sizes
+	old.uncount(lg, t.spec.Namespace)
+	if kind == keys.KindRecord {
+		lg.quotas.Add(t.spec.Namespace, quota.Amounts{Recorded: int64(min(s.size, 1)) - int64(min(old.size, 1))})
+	}
+	lg.dirty.task(t)
+}
+
+// continuation returns nil for most tasks.
+func (t *task) continuation() *continuation {
+	if t.extra == nil {
+		return nil
+	}
+	return t.extra.continuation
+}
+
+func (t *task) ensureContinuation() *continuation {
+	if t.continuation() == nil {
+		t.ensureExtra().continuation = &continuation{}
+	}
+	return t.extra.continuation
+}
+
+// lastWait returns the wait at which the task continues, or nil.
+func (t *task) lastWait() *lastWait {
+	if f := t.continuation(); f != nil {
+		return f.wait
+	}
+	return nil
+}
+
+// cleansUp reports whether the task was revoked, and continues only so that its function can clean up.
+func (t *task) cleansUp() bool { return t.continuation() != nil && t.extra.continuation.revoked }
+
+// deferrals returns how often the task was deferred, without the waits of its function.
+func (t *task) deferrals() uint32 {
+	return t.resumes() - cmp.Or(t.continuation(), &continuation{}).skipped
+}
+
+// minSleep is the shortest time limit of a wait, in nanoseconds.
+const minSleep = int64(1e6)
+
+// beginWait stores the record of a task that has just been deferred. The wait can be over at once.
+func (ts *tasks) beginWait(t *task, o *queue.Outcome) {
+	f, d := t.ensureContinuation(), t.extra.deferral
+	f.record.replace(ts.ledger, t, keys.KindRecord, o.Record)
+	w := &lastWait{runs: o.Defer.Wait, signals: o.Defer.Signals, any: o.Defer.Any, shielded: o.Defer.Cancelled}
+	f.wait = w
+	f.skipped++
+	t.expires, t.delivery = 0, uint16(t.ended()) // it has started, and max_deliveries applies between two waits
+	ended := len(w.runs) > 0 && len(d.wait) == 0 || w.any && slices.ContainsFunc(w.runs, func(id queue.ID) bool { return !slices.Contains(d.wait, id) })
+	switch {
+	case ended, f.revoked && !w.shielded, f.chooseSignal():
+		ts.resume(t)
+	case o.Defer.After > 0 || len(w.runs)+len(w.signals) == 0:
+		ts.setTimer(t, ts.entry.After(max(o.Defer.After, minSleep)))
+	}
+	ts.countBlocked(t)
+}
+
+// spareBytes, and half of the quota, must be free for the record of a failed attempt. No task needs it, and the size of its code is not known yet.
+const spareBytes = 256 << 20
+
+// updateReplayLogs applies the end of an attempt to the records of its task, except that beginWait stores the next one.
+func (ts *tasks) updateReplayLogs(t *task, o *queue.Outcome) {
+	if t.continuation() == nil && o.Record == nil {
+		return
+	}
+	f := t.ensureContinuation()
+	if n := t.ended() + 1; n > queue.MaxAttempts { // saveAttempt does so only if this attempt is stored
+		ts.entry.Delete(keys.Attempt(ts.entry.Shard, t.id, n-queue.MaxAttempts))
+	}
+	if w := f.wait; o.OK && w != nil { // the function has received the answer for good
+		f.dropSignals(ts.ledger, t, func(s taskSignal) bool { return s.number == w.signal })
+		for _, id := range w.runs {
+			if h := ts.runTable.held[id]; h != nil && h.holder == t.id && !slices.Contains(w.open, id) && (!o.Waits() || !slices.Contains(o.Defer.Wait, id)) {
+				ts.runTable.release(h)
+			}
+		}
+	}
+	if !o.OK {
+		if limit := ts.quotas.Of(t.spec.Namespace).Limits.Of(command.QuotaBytes); ts.admission.admitTasks(t.spec.Namespace, 0, max(limit/2, spareBytes)) != nil {
+			o.Record = nil
+		}
+		f.failed.replace(ts.ledger, t, keys.KindFailedRecord, o.Record)
+	}
+	if o.OK && !o.Waits() || !o.OK && o.Error.Restart {
+		f.dropReplayLog(ts.ledger, t)
+	}
+}
+
+// dropReplayLog lets the next attempt start at the first line.
+func (f *continuation) dropReplayLog(lg *ledger, t *task) {
+	f.record.replace(lg, t, keys.KindRecord, nil)
+	f.wait = nil
+}
+
+// dropContinuation releases what a task needs only while it is unfinished. The record of a failed attempt expires with the task.
+func (ts *tasks) dropContinuation(t *task) {
+	ts.runTable.releaseAll(t.id)
+	f := t.continuation()
+	if f == nil {
+		return
+	}
+	ts.attachBlobs(t, f.failed.digests())
+	f.failed.uncount(ts.ledger, t.spec.Namespace)
+	f.dropReplayLog(ts.ledger, t)
+	f.dropSignals(ts.ledger, t, func(taskSignal) bool { return true })
+	t.extra.continuation = nil
+}
+
+// requestCleanup revokes a task that has waited. Its function learns that from the answer to this wait, or else to the next one.
+func (ts *tasks) requestCleanup(t *task) {
+	f := t.continuation()
+	if f.revoked {
+		return
+	}
+	f.revoked = true
+	ts.dirty.task(t)
+	switch a := t.assignment; {
+	case a != nil: // the worker hands it back unless it has begun
+		ts.effects.Kills = append(ts.effects.Kills, Kill{Session: a.session.id, Fence: a.fence, ID: t.id})
+	case f.wait.shielded:
+	case t.state == queue.Deferred:
+		ts.resume(t)
+	case t.state == queue.Retrying:
+		ts.clearTimer(t)
+		t.ready = ts.entry.Now
+		ts.requeue(t)
+	default:
+		ts.answerCancelled(t)
+	}
+}
+
+// answerCancelled puts a revoke into the answer for the next attempt, and cancels the children that the function has waited for.
+func (ts *tasks) answerCancelled(t *task) {
+	if w := t.lastWait(); w != nil && t.cleansUp() && !w.shielded && !w.fixed {
+		w.cancelled, w.signal = true, 0
+		ts.cancelOwnRuns(t, w.open)
+	}
+}
+
+// cancelOwnRuns cancels those of the runs that the task itself has started.
+func (ts *tasks) cancelOwnRuns(t *task, runs []queue.ID) {
+	for _, id := range runs {
+		if r := ts.runTable.byID[id]; r != nil && (r.parent == t.id || r.holder == t.id && t.lastWait() != nil && r.begun()) {
+			ts.runs.cancelChild(r, ts.runTable.runOf(t))
+		}
+	}
+}
+
+// unfinished returns a task that a user's command names.
+func (tt *taskTable) unfinished(namespace string, id queue.ID) (*task, *command.Result) {
+	t := tt.byID[id]
+	if t == nil || t.spec.Namespace != namespace || t.hidden() || t.flags&flagDead != 0 {
+		return nil, command.Refuse(command.CodeNotFound, "no_open_task", id)
+	}
+	return t, nil
+}
+
+// restart lets a waiting task start at its first line with the newest code. It keeps its checkpoint and its inbox.
+func (ts *tasks) restart(c *command.RestartTask) command.Result {
+	t, refused := ts.taskTable.unfinished(c.Namespace, c.ID)
+	switch {
+	case refused != nil:
+		return *refused
+	case t.assignment != nil:
+		return *command.Refuse(command.CodeRunning, "restart_while_running", c.ID)
+	case t.held() || t.cleansUp() || t.spec.IsNode():
+		return *command.Refuse(command.CodeConflict, "not_restartable", c.ID)
+	}
+	old, newest := t.spec, t.spec.Spec
+	newest.Version = 0
+	doc, refused := ts.admission.moduleOf(&newest)
+	if doc == nil {
+		return *cmp.Or(refused, ts.admission.refuseBuiltin(&newest))
+	}
+	ts.entry.Spend()
+	if t.state == queue.Deferred {
+		ts.dropDeferral(t)
+		delete(ts.taskTable.deciding, t.id)
+	}
+	f := t.ensureContinuation()
+	f.dropReplayLog(ts.ledger, t)
+	ts.runTable.releaseAll(t.id)
+	useVersion(&newest, doc)
+	t.spec = ts.queues.internSpec(&newest, doc)
+	ts.queues.holdSpec(t.spec)
+	ts.queues.releaseSpec(old)
+	if f.skipped = t.resumes(); t.state != queue.Pending { // a pending task keeps its turn or its time
+		ts.clearTimer(t)
+		t.setPending()
+		t.extra.deferral, t.ready, t.expires = nil, ts.entry.Now, 0
+		ts.countBlocked(t)
+		ts.requeue(t)
+	}
+	return command.Result{Version: doc.Version}
+}
+
+// Continuation says how the next attempt of a task continues. Its lists must not be changed.
+type Continuation struct {
+	Namespace string
+	Deferred  bool // the store has the state of a DEFER
+	Recorded  bool // the store has a record
+	// Waited reports that the record ends in a wait. The other fields are the answer.
+	Waited     bool
+	Runs, Open []queue.ID // Open lists those that had not ended
+	Signal     string
+	SignalKey  []byte // of its value
+	Cancelled  bool
+}
+
+func (f *continuation) write(w *command.Writer) {
+	for _, s := range [...]storedReplayLog{f.record, f.failed} {
+		if w.Uint(uint64(s.size)); s.size > 0 {
+			w.String(s.blobs.Value())
+		}
+	}
+	w.Uint(uint64(f.skipped))
+	w.Bool(f.revoked)
+	w.Uint(uint64(len(f.inbox)))
+	for _, s := range f.inbox {
+		s.write(w)
+	}
+	w.Bool(f.wait != nil)
+	if x := f.wait; x != nil {
+		w.IDs(x.runs)
+		w.Strings(x.signals)
+		w.IDs(x.open)
+		w.Uint(x.signal)
+		for _, b := range [...]bool{x.any, x.shielded, x.cancelled, x.fixed} {
+			w.Bool(b)
+		}
+	}
+}
+
+func readContinuation(r *command.Reader) *continuation {
+	f := &continuation{}
+	for _, s := range [...]*storedReplayLog{&f.record, &f.failed} {
+		if s.size = r.Uint32(); s.size > 0 {
+			s.blobs = unique.Make(r.String())
+		}
+	}
+	f.skipped, f.revoked = r.Uint32(), r.Bool()
+	for range r.Count(3) {
+		f.inbox = append(f.inbox, readTaskSignal(r))
+	}
+	if r.Bool() {
+		f.wait = &lastWait{runs: r.IDs(), signals: r.Strings(), open: r.IDs(), signal: r.Uint(),
+			any: r.Bool(), shielded: r.Bool(), cancelled: r.Bool(), fixed: r.Bool()}
+	}
+	return f
+}
+
+// count adds the records and signals of a loaded task to the usage of its namespace.
+func (f *continuation) count(lg *ledger, namespace string) {
+	f.record.count(lg, namespace)
+	f.failed.count(lg, namespace)
+	lg.quotas.Add(namespace, quota.Amounts{Bytes: f.inboxSize(), Recorded: int64(min(f.record.size, 1))})
+}
