@@ -22,26 +22,6 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Errors of a node; see package endpoint.
-var (
-	ErrDiskFull = endpoint.ErrDiskFull
-	ErrBusy     = endpoint.ErrBusy
-	ErrNotFound = endpoint.ErrNotFound
-	ErrDigest   = endpoint.ErrDigest
-)
-
-// Consistency defines how new the state behind a response must be.
-type Consistency = endpoint.Consistency
-
-// The levels.
-const (
-	Stale        = endpoint.Stale
-	Linearizable = endpoint.Linearizable
-)
-
-// Error is a refusal that the client may read.
-type Error = endpoint.Error
-
 // Problem returns the problem that a client sees for an error. Worker nodes use
 // it when they answer in place of a server.
 func Problem(err error) wire.Problem { return endpoint.ProblemOf(err) }

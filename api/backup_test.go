@@ -10,6 +10,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/backups"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -30,7 +31,7 @@ func (s *spiedBackups) WriteBackup(ctx context.Context, w io.Writer, from backup
 
 func (s *spiedBackups) Restore(ctx context.Context, r *wire.Restore) error {
 	if missing, err := s.CheckRestore(ctx, &wire.RestoreCheck{Backup: r.Backup, Replace: true, Blobs: r.State}); err != nil || len(missing) > 0 {
-		return cmp.Or(err, api.ErrNotFound)
+		return cmp.Or(err, endpoint.ErrNotFound)
 	}
 	s.restored++
 	return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
+
 	"github.com/windrow-dev/windrow/api"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -108,7 +109,7 @@ func TestCompressedForClient(t *testing.T) {
 	}
 	defer client.Close()
 	n := 0
-	for _, err := range client.Tasks(context.Background(), windrow.TaskFilter{}) {
+	for _, err := range client.Tasks.List(context.Background(), windrow.TaskFilter{}) {
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/tasks"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -42,8 +43,8 @@ func TestReplayOfARunsTask(t *testing.T) {
 	}{
 		{errors.New("the result of a task is not here"), 409, "conflict"},
 		{&queue.PermanentError{Err: &queue.Error{Type: queue.ErrInputTooLarge}}, 409, "conflict"},
-		{fmt.Errorf("%w: large values", api.ErrBusy), 503, "busy"},
-		{fmt.Errorf("keep: %w", api.ErrDiskFull), 507, "disk_full"},
+		{fmt.Errorf("%w: large values", endpoint.ErrBusy), 503, "busy"},
+		{fmt.Errorf("keep: %w", endpoint.ErrDiskFull), 507, "disk_full"},
 	} {
 		given.err = c.err
 		b.do("POST", "/v1/queues/default/dead/replay", body).problem(c.status, c.code)

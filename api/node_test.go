@@ -80,7 +80,7 @@ type spy struct {
 
 	mu       sync.Mutex
 	commands []command.Command
-	levels   []api.Consistency
+	levels   []endpoint.Consistency
 }
 
 func spyOn(b *api.Backends) *spy {
@@ -96,8 +96,8 @@ func (s *spy) Propose(ctx context.Context, c command.Command) (command.Result, u
 	return s.Backend.Propose(ctx, c)
 }
 
-func (s *spy) Sync(ctx context.Context, minIndex uint64, level api.Consistency) (uint64, error) {
-	if level != api.Stale || minIndex > 0 {
+func (s *spy) Sync(ctx context.Context, minIndex uint64, level endpoint.Consistency) (uint64, error) {
+	if level != endpoint.Stale || minIndex > 0 {
 		s.mu.Lock()
 		s.levels = append(s.levels, level)
 		s.mu.Unlock()
@@ -114,7 +114,7 @@ func (s *spy) proposed() (list []command.Command) {
 }
 
 // synced returns the levels of the waits for a newer state since the last call.
-func (s *spy) synced() (list []api.Consistency) {
+func (s *spy) synced() (list []endpoint.Consistency) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	list, s.levels = s.levels, nil
@@ -177,7 +177,7 @@ func wasm(text string) string {
 // offer uploads a module with the tasks of its manifest.
 func (b *bench) offer(name, tasks string) {
 	b.t.Helper()
-	if _, _, err := b.node.Client().WithNamespace(b.ns).PushModule(b.t.Context(), name, bytes.NewReader(nodetest.Module(`"tasks":`+tasks))); err != nil {
+	if _, _, err := b.node.Client().WithNamespace(b.ns).Modules.Push(b.t.Context(), name, bytes.NewReader(nodetest.Module(`"tasks":`+tasks))); err != nil {
 		b.t.Fatal(err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/nodes"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -162,7 +163,7 @@ func (m *members) Join(ctx context.Context, j wire.Join) (wire.Cluster, error) {
 
 func (m *members) Transfer(_ context.Context, to string) error {
 	if to == "nobody" {
-		return api.ErrNotFound
+		return endpoint.ErrNotFound
 	}
 	m.changes = append(m.changes, "transfer "+to)
 	return nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gofiber/fiber/v2"
 	"github.com/valyala/fasthttp"
+
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/reference"
@@ -49,7 +50,7 @@ type Config struct {
 	Tracer   *tracing.Tracer // nil without traces
 	TraceURL string          // page with a trace, which replaces {trace_id}; may be empty
 	Limits   Limits
-	Timeouts Timeouts
+	Timeouts endpoint.Timeouts
 }
 
 // Limits of requests. The Submitter has further limits.
@@ -60,9 +61,6 @@ type Limits struct {
 	Streams     int   // simultaneous streams; default 1,000
 	Connections int   // open connections; default 16,384, or less if the limit of open files is lower
 }
-
-// Timeouts of connections and responses.
-type Timeouts = endpoint.Timeouts
 
 func (c *Config) defaults() {
 	l, t := &c.Limits, &c.Timeouts

@@ -14,6 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/tasks"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -284,7 +285,7 @@ type lostBlob struct {
 
 func (l lostBlob) Open(ctx context.Context, digest string) (io.ReadCloser, int64, error) {
 	if l.digest.Load() == digest {
-		return nil, 0, api.ErrNotFound
+		return nil, 0, endpoint.ErrNotFound
 	}
 	return l.Backend.Open(ctx, digest)
 }
@@ -434,9 +435,9 @@ func TestNodeErrors(t *testing.T) {
 	}{
 		fmt.Errorf("p: %w", command.ErrNoLeader):       {503, "no_leader"},
 		fmt.Errorf("p: %w", command.ErrUnknownOutcome): {504, "unknown_outcome"},
-		fmt.Errorf("p: %w", api.ErrDiskFull):           {507, "disk_full"},
-		fmt.Errorf("p: %w", api.ErrBusy):               {503, "busy"},
-		&api.Error{Code: "conflict", Detail: "d"}:      {409, "conflict"},
+		fmt.Errorf("p: %w", endpoint.ErrDiskFull):      {507, "disk_full"},
+		fmt.Errorf("p: %w", endpoint.ErrBusy):          {503, "busy"},
+		&submit.Error{Code: "conflict", Detail: "d"}:   {409, "conflict"},
 	} {
 		b := start(t, proposeTo(func(command.Command) error { return err }))
 		b.do("POST", "/v1/tasks", `{"task":"etl.load"}`).problem(want.status, want.code)
@@ -446,7 +447,7 @@ func TestNodeErrors(t *testing.T) {
 // lagging is a node that never reaches the index for which it waits.
 type lagging struct{ endpoint.Backend }
 
-func (l lagging) Sync(ctx context.Context, minIndex uint64, level api.Consistency) (uint64, error) {
+func (l lagging) Sync(ctx context.Context, minIndex uint64, level endpoint.Consistency) (uint64, error) {
 	if minIndex > 0 {
 		return 0, context.DeadlineExceeded
 	}

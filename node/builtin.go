@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -55,7 +54,7 @@ func (n *Node) putBuiltin(ctx context.Context, driver string, revision uint32) e
 	if err != nil {
 		return err
 	}
-	_, err = n.server.Sync(ctx, index, api.Stale)
+	_, err = n.server.Sync(ctx, index, endpoint.Stale)
 	return err
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/egress/egresstest"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
-	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/nodetest"
 )
 
@@ -27,10 +27,10 @@ func reaches(t *testing.T, n *nodetest.Node, address string) string {
 	t.Helper()
 	host, text, _ := net.SplitHostPort(address)
 	port, _ := strconv.ParseUint(text, 10, 16)
-	if _, err := n.Client().PutConnection(t.Context(), "db", windrow.ConnectionSettings{Type: "tcp", Host: host, Port: uint32(port)}); err != nil {
+	if _, err := n.Client().Connections.Put(t.Context(), "db", wire.ConnectionSettings{Type: "tcp", Host: host, Port: uint32(port)}); err != nil {
 		return err.Error()
 	}
-	result, err := n.Client().TestConnection(t.Context(), "db")
+	result, err := n.Client().Connections.Test(t.Context(), "db")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,10 +79,10 @@ func TestNode_trustsItsProxyOnlyOnRequest(t *testing.T) {
 		n.Config.Proxy, n.Parts.Internet = egress.ProxyConfig{HTTPProxy: proxy.URL}, egresstest.New(t).Network()
 		n.Start()
 		n.WaitReady()
-		if _, err := n.Client().PutConnection(t.Context(), "api", windrow.ConnectionSettings{BaseURL: "http://unknown.example"}); err != nil {
+		if _, err := n.Client().Connections.Put(t.Context(), "api", wire.ConnectionSettings{BaseURL: "http://unknown.example"}); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := n.Client().TestConnection(t.Context(), "api"); err != nil || got.OK != trusted || strings.Contains(got.Error, "--egress-trust-proxy") == trusted {
+		if got, err := n.Client().Connections.Test(t.Context(), "api"); err != nil || got.OK != trusted || strings.Contains(got.Error, "--egress-trust-proxy") == trusted {
 			t.Errorf("with %q: %+v, %v", flags, got, err)
 		}
 	}
@@ -131,14 +131,14 @@ func TestWorkerNode_opensPublicStreamsItself(t *testing.T) {
 	worker.Parts.Internet = internet.Network()
 	worker.Start()
 	c := server.Client()
-	if _, _, err := c.PushModule(t.Context(), "web", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"get","capabilities":["network:public"]}]`))); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), "web", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"get","capabilities":["network:public"]}]`))); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.SetNamespace(t.Context(), "default", windrow.NamespaceSettings{Network: []string{"shop.example", "10.0.0.1"}}); err != nil {
+	if _, err := c.Namespaces.Update(t.Context(), "default", wire.NamespaceSettings{Network: []string{"shop.example", "10.0.0.1"}}); err != nil {
 		t.Fatal(err)
 	}
 	for host, want := range map[string]string{"shop.example": "404 Not Found", "other.example": "does not allow", "10.0.0.1": "not a public address"} {
-		got, err := c.SubmitWait(t.Context(), windrow.Call{Task: "web.get", Input: fmt.Appendf(nil, `{"host":%q,"port":80}`, host)})
+		got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "web.get", Input: fmt.Appendf(nil, `{"host":%q,"port":80}`, host)})
 		if err != nil || !strings.Contains(string(got.Result), want) {
 			t.Errorf("%s: %+v, %v", host, got, err)
 		}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/streams"
 	"github.com/windrow-dev/windrow/cluster/journal"
+	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -20,7 +20,7 @@ func (r eventReader) NewestEvent() string { return r.journal.Newest().String() }
 func (r eventReader) FollowEvents(ctx context.Context, after string, fn func(*streams.Event) error, idle func() error) error {
 	id, err := journal.ParseID(after)
 	if err != nil {
-		return &api.Error{Code: wire.CodeBadRequest, Detail: err.Error()}
+		return &submit.Error{Code: wire.CodeBadRequest, Detail: err.Error()}
 	}
 	err = r.journal.Follow(ctx, id, func(e *journal.Event) error {
 		out := streams.Event{ID: e.ID.String(), Time: e.Time, Namespace: e.Namespace, TaskID: e.Transition.ID, Task: e.Task,

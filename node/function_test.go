@@ -52,17 +52,17 @@ func got[T any](v T, err error) T {
 // startFunction returns when waitingFunction waits.
 func startFunction(t *testing.T, c *windrow.Client, name string) queue.ID {
 	t.Helper()
-	if _, _, err := c.PushModule(t.Context(), "f", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"main","capabilities":["secret:token"]}]`))); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), "f", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"main","capabilities":["secret:token"]}]`))); err != nil {
 		t.Fatal(err)
 	}
-	got(c.Submit(t.Context(), windrow.Call{ID: name, Task: "f.main", Input: []byte(`"argument"`)}))
+	got(c.Tasks.Submit(t.Context(), wire.Call{ID: name, Task: "f.main", Input: []byte(`"argument"`)}))
 	return got(queue.ParseID(awaitSignalWait(t, c, name).ID))
 }
 
 func awaitSignalWait(t *testing.T, c *windrow.Client, name string) (task *wire.Task) {
 	t.Helper()
 	testnode.Poll(t, "the wait", func() error {
-		if task = got(c.Task(t.Context(), name)); task.WaitsFor != "signal go" {
+		if task = got(c.Tasks.Get(t.Context(), name)); task.WaitsFor != "signal go" {
 			return fmt.Errorf("%s: %+v", task.State, task.Error)
 		}
 		return nil
@@ -72,8 +72,8 @@ func awaitSignalWait(t *testing.T, c *windrow.Client, name string) (task *wire.T
 
 func endFunction(t *testing.T, c *windrow.Client, name string) string {
 	t.Helper()
-	got(c.SignalTask(t.Context(), name, "go", 7))
-	e := got(c.Wait(t.Context(), name)).Error
+	got(c.Tasks.Signal(t.Context(), name, "go", 7))
+	e := got(c.Tasks.Wait(t.Context(), name)).Error
 	if !strings.Contains(e.Message, `{"args":[],"kwargs":{},"resume":{"signal":{"name":"go","value":7},"runs":[]}`) {
 		t.Fatalf("%+v", e)
 	}
@@ -86,14 +86,14 @@ func TestFunction_survivesARotationOfTheSecretsKey(t *testing.T) {
 	n.Start()
 	n.WaitReady()
 	c := n.Client()
-	got(c.PutSecret(ctx, "token", windrow.SecretSettings{Value: "hunter2hunter2", Modules: []string{"*"}}))
+	got(c.Secrets.Put(ctx, "token", wire.SecretSettings{Value: "hunter2hunter2", Modules: []string{"*"}}))
 	id := startFunction(t, c, "order")
-	if got(c.RestartTask(ctx, "order")); awaitSignalWait(t, c, "order").Attempt != 4 {
+	if got(c.Tasks.Restart(ctx, "order")); awaitSignalWait(t, c, "order").Attempt != 4 {
 		t.Error("it has not started again")
 	}
-	old := got(c.SecretsKeys(ctx)).Active
-	got(c.RotateSecretsKey(ctx))
-	testnode.Poll(t, "the old key is deleted", func() error { return c.DeleteSecretsKey(ctx, old) })
+	old := got(c.SecretsKeys.List(ctx)).Active
+	got(c.SecretsKeys.Rotate(ctx))
+	testnode.Poll(t, "the old key is deleted", func() error { return c.SecretsKeys.Delete(ctx, old) })
 	n.Stop()
 	n.Start()
 	n.WaitReady()
@@ -111,7 +111,7 @@ func TestFunction_survivesARotationOfTheSecretsKey(t *testing.T) {
 	wantRecord("default", false, "")
 	wantRecord("default", true, "failed")
 	for name, want := range map[string]string{"go": "already finished", "a b": "invalid signal name"} {
-		if _, err := c.SignalTask(ctx, "order", name, 1); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := c.Tasks.Signal(ctx, "order", name, 1); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("signal %q: %v", name, err)
 		}
 	}
@@ -144,7 +144,7 @@ func TestFunction_needsNoSetupOfKeys(t *testing.T) {
 		loseKey()
 		run(t, n, "a")
 		loseKey()
-		got(n.Client().RotateSecretsKey(t.Context()))
+		got(n.Client().SecretsKeys.Rotate(t.Context()))
 		run(t, n, "b")
 	})
 }

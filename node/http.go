@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/modules"
 	"github.com/windrow-dev/windrow/api/overview"
 	"github.com/windrow-dev/windrow/api/runs"
@@ -165,7 +166,7 @@ func (u uploads) Accept(ctx context.Context, namespace, name string, body io.Rea
 		return m, submit.Refuse(wire.CodeInvalidModule, "%v", invalid)
 	}
 	if errors.Is(err, host.ErrClosed) || errors.Is(err, host.ErrBusy) {
-		return m, fmt.Errorf("%w: %w", api.ErrBusy, err)
+		return m, fmt.Errorf("%w: %w", endpoint.ErrBusy, err)
 	}
 	return m, err
 }

@@ -45,6 +45,7 @@ import (
 	"github.com/windrow-dev/windrow/node/workerscope"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/runtime/host"
+	"github.com/windrow-dev/windrow/runtime/language"
 	"github.com/windrow-dev/windrow/runtime/worker"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -70,7 +71,7 @@ type Parts struct {
 	// ShareCode lets nodes use the code that others have compiled.
 	ShareCode host.ShareCode
 	// Language replaces the language runtimes of the program.
-	Language func(name string) (*host.Language, error)
+	Language func(name string) (*language.Runtime, error)
 	// TimeoutFactor lengthens Raft's timeouts, for servers that share a process with busy tests.
 	TimeoutFactor int
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
-	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/nodetest"
 )
 
@@ -22,24 +22,24 @@ func TestRecords_needTheirRightAndAreAudited(t *testing.T) {
 	})
 	n.Start()
 	n.WaitReady()
-	got(n.Client().PutSecret(ctx, "token", windrow.SecretSettings{Value: "hunter2hunter2", Modules: []string{"*"}}))
+	got(n.Client().Secrets.Put(ctx, "token", wire.SecretSettings{Value: "hunter2hunter2", Modules: []string{"*"}}))
 	startFunction(t, n.Client(), "order")
-	digest := got(n.Client().Module(ctx, "f", 0)).Digest
+	digest := got(n.Client().Modules.Get(ctx, "f", 0)).Digest
 	for _, role := range []string{"viewer", "developer", "operator"} {
 		c, _ := clientWith(t, n, role)
-		_, stack := c.TaskStack(ctx, "order")
-		_, record := c.TaskRecord(ctx, "order")
-		if _, code := c.TaskRecordCode(ctx, "order", digest); codeOf(stack)+codeOf(record)+codeOf(code) != strings.Repeat("forbidden", 3) {
+		_, stack := c.Tasks.Stack(ctx, "order")
+		_, record := c.Tasks.Record(ctx, "order")
+		if _, code := c.Tasks.RecordCode(ctx, "order", digest); codeOf(stack)+codeOf(record)+codeOf(code) != strings.Repeat("forbidden", 3) {
 			t.Errorf("%s: %v, %v, %v", role, stack, record, code)
 		}
 	}
 	c, id := clientWith(t, n, "viewer", "records")
-	if token := got(c.TaskStack(ctx, "order")).Frames[0].Locals["token"]; token != "**************" {
+	if token := got(c.Tasks.Stack(ctx, "order")).Frames[0].Locals["token"]; token != "**************" {
 		t.Errorf("the secret is shown as %q", token)
 	}
 	endFunction(t, n.Client(), "order")
-	got(c.TaskRecord(ctx, "order"))
-	if _, err := c.TaskRecordCode(ctx, "order", digest); codeOf(err) != "not_found" {
+	got(c.Tasks.Record(ctx, "order"))
+	if _, err := c.Tasks.RecordCode(ctx, "order", digest); codeOf(err) != "not_found" {
 		t.Errorf("a blob that the record does not name: %v", err)
 	}
 	entries := 0

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/tasks"
 	"github.com/windrow-dev/windrow/cluster/lead"
 	"github.com/windrow-dev/windrow/cluster/replica"
@@ -56,7 +56,7 @@ func (r *taskReader) Task(namespace string, id queue.ID) (queue.Detail, bool, er
 func (r *taskReader) Arguments(ctx context.Context, id queue.ID) (queue.Payload, error) {
 	p, err := r.State.Arguments(id)
 	if errors.Is(err, replica.ErrBusy) {
-		return p, fmt.Errorf("%w: %w", api.ErrBusy, err)
+		return p, fmt.Errorf("%w: %w", endpoint.ErrBusy, err)
 	}
 	if err == nil && p.Blob != "" {
 		err = blobs.APIError(r.Blobs.Ensure(ctx, p.Blob))
@@ -111,7 +111,7 @@ func (r *taskReader) TaskLog(ctx context.Context, namespace string, id queue.ID,
 	logs := tasklog.Reader{Tasks: r.State, Open: r.Blobs.Open, Live: r.live, Net: r.Net, Node: r.ID, Addr: r.AddrOf}
 	found, err := logs.Read(ctx, namespace, id, q, to)
 	if err == nil && !found {
-		return api.ErrNotFound
+		return endpoint.ErrNotFound
 	}
 	return err
 }

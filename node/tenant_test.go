@@ -12,6 +12,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/nodetest"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -20,7 +21,7 @@ import (
 func clientWith(t *testing.T, n *nodetest.Node, role string, rights ...string) (*windrow.Client, string) {
 	t.Helper()
 	text := windrow.NewToken()
-	token, err := n.Client().CreateToken(t.Context(), windrow.TokenSettings{
+	token, err := n.Client().Tokens.Create(t.Context(), wire.TokenSettings{
 		Token: text, Name: role + strings.Join(rights, ""), Role: role, Rights: rights, Namespaces: []string{"default"},
 	})
 	if err != nil {
@@ -58,7 +59,7 @@ func TestToken_isCheckedAgainByTheStateMachine(t *testing.T) {
 	if a := last.Load(); a == nil || a.Token != "admin" || a.Digest == "" {
 		t.Errorf("the administrator has sent %+v", a)
 	}
-	if _, err := c.PutVariable(t.Context(), "a", windrow.VariableSettings{Value: []byte("1")}); err != nil || last.Load().Token != id {
+	if _, err := c.Variables.Put(t.Context(), "a", wire.VariableSettings{Value: []byte("1")}); err != nil || last.Load().Token != id {
 		t.Errorf("token %s has sent %+v: %v", id, last.Load(), err)
 	}
 }
@@ -69,27 +70,27 @@ func TestBuiltinTask_needsTheRightToConfigure(t *testing.T) {
 	n.Start()
 	n.WaitReady()
 	const call = `{"task":"windrow.http","kwargs":{"connection":"api","path":"/"}}`
-	direct := windrow.Call{Task: "windrow.http", Kwargs: []byte(`{"connection":"api","path":"/"}`)}
+	direct := wire.Call{Task: "windrow.http", Kwargs: []byte(`{"connection":"api","path":"/"}`)}
 	developer, _ := clientWith(t, n, "developer")
-	if _, err := developer.Submit(t.Context(), direct); err != nil {
+	if _, err := developer.Tasks.Submit(t.Context(), direct); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := developer.PutWorkflowText(t.Context(), "w", []byte(`{"tasks":{"a":`+call+`}}`), false, false); err != nil {
+	if _, err := developer.Workflows.PutText(t.Context(), "w", []byte(`{"tasks":{"a":`+call+`}}`), false, false); err != nil {
 		t.Fatal(err)
 	}
 	submitter, _ := clientWith(t, n, "submitter")
-	if _, err := submitter.Submit(t.Context(), direct); codeOf(err) != "forbidden" {
+	if _, err := submitter.Tasks.Submit(t.Context(), direct); codeOf(err) != "forbidden" {
 		t.Errorf("a call: %v", err)
 	}
-	if _, err := submitter.Canvas(t.Context(), windrow.Canvas{Chain: []windrow.Canvas{{Call: &direct}}}); codeOf(err) != "forbidden" {
+	if _, err := submitter.Runs.Submit(t.Context(), wire.Canvas{Chain: []wire.Canvas{{Call: &direct}}}); codeOf(err) != "forbidden" {
 		t.Errorf("a canvas: %v", err)
 	}
-	if _, err := submitter.StartWorkflow(t.Context(), "w", windrow.WorkflowStart{}); err != nil {
+	if _, err := submitter.Workflows.Start(t.Context(), "w", wire.WorkflowStart{}); err != nil {
 		t.Errorf("a workflow: %v", err)
 	}
 	deployer, _ := clientWith(t, n, "submitter", "upload")
 	module := nodetest.Module(`"tasks":[{"name":"t"}],"workflows":[{"name":"own","tasks":{"a":` + call + `}}]`)
-	if _, _, err := deployer.PushModule(t.Context(), "m", bytes.NewReader(module)); err != nil {
+	if _, _, err := deployer.Modules.Push(t.Context(), "m", bytes.NewReader(module)); err != nil {
 		t.Errorf("a module with a workflow: %v", err)
 	}
 }
@@ -102,7 +103,7 @@ func TestUploads_countOnEveryServer(t *testing.T) {
 	second := nodetest.New(t, "--role", "server", "--join", first.Config.RaftAddr).UseScript(nil)
 	second.Start()
 	second.WaitReady()
-	if _, err := first.Client().SetNamespace(t.Context(), "default", windrow.NamespaceSettings{Quotas: map[string]*int64{"bytes": new(int64(1 << 20))}}); err != nil {
+	if _, err := first.Client().Namespaces.Update(t.Context(), "default", wire.NamespaceSettings{Quotas: map[string]*int64{"bytes": new(int64(1 << 20))}}); err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "two voters that know the quota", func() error {

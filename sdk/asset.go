@@ -9,37 +9,37 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Asset is an external object, such as a table or a file, whose changes start
-// schedules and wake sensors.
-type Asset = wire.Asset
+// AssetService manages assets. An asset is an external object, such as a table or a file,
+// whose changes start schedules and wake sensors.
+type AssetService struct{ client *Client }
 
-// Assets lists the assets, sorted by name.
-func (c *Client) Assets(ctx context.Context) iter.Seq2[Asset, error] {
-	return list[Asset](ctx, c, "/assets", nil)
+// List iterates over the assets, sorted by name.
+func (s *AssetService) List(ctx context.Context) iter.Seq2[wire.Asset, error] {
+	return list[wire.Asset](ctx, s.client, "/assets", nil)
 }
 
-// Asset returns one asset with its newest events.
-func (c *Client) Asset(ctx context.Context, name string) (*Asset, error) {
-	return exchange[Asset](ctx, c, http.MethodGet, "/assets/"+escape(name), nil)
+// Get returns one asset with its newest events.
+func (s *AssetService) Get(ctx context.Context, name string) (*wire.Asset, error) {
+	return exchange[wire.Asset](ctx, s.client, http.MethodGet, "/assets/"+escape(name), nil)
 }
 
-// PostAssetEvent records that an asset has changed. Runs and sensors that the
+// PostEvent records that an asset has changed. Runs and sensors that the
 // event starts or wakes receive extra, which may be any JSON value or nil.
-func (c *Client) PostAssetEvent(ctx context.Context, name string, extra any) (*Asset, error) {
+func (s *AssetService) PostEvent(ctx context.Context, name string, extra any) (*wire.Asset, error) {
 	raw, err := json.Marshal(extra)
 	if err != nil {
 		return nil, err
 	}
-	return exchange[Asset](ctx, c, http.MethodPost, "/assets/"+escape(name)+"/events", wire.AssetEventInput{Extra: raw})
+	return exchange[wire.Asset](ctx, s.client, http.MethodPost, "/assets/"+escape(name)+"/events", wire.AssetEventInput{Extra: raw})
 }
 
-// DescribeAsset sets the description that people see, and creates the asset if
+// Describe sets the description that people see, and creates the asset if
 // it is new.
-func (c *Client) DescribeAsset(ctx context.Context, name, description string) (*Asset, error) {
-	return exchange[Asset](ctx, c, http.MethodPut, "/assets/"+escape(name), wire.AssetSettings{Description: description})
+func (s *AssetService) Describe(ctx context.Context, name, description string) (*wire.Asset, error) {
+	return exchange[wire.Asset](ctx, s.client, http.MethodPut, "/assets/"+escape(name), wire.AssetSettings{Description: description})
 }
 
-// RemoveAsset deletes an asset and its events.
-func (c *Client) RemoveAsset(ctx context.Context, name string) error {
-	return c.remove(ctx, "/assets/"+escape(name))
+// Delete deletes an asset and its events.
+func (s *AssetService) Delete(ctx context.Context, name string) error {
+	return s.client.remove(ctx, "/assets/"+escape(name))
 }

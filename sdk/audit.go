@@ -7,12 +7,8 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-type (
-	// AuditRecord is an entry of the audit log with its place in the chain.
-	AuditRecord = wire.AuditRecord
-	// AuditEntry is a change or a refused request.
-	AuditEntry = wire.AuditEntry
-)
+// AuditService reads the audit log, which records changes and rejected requests.
+type AuditService struct{ client *Client }
 
 // AuditFilter selects entries of the audit log. Empty fields select all.
 type AuditFilter struct {
@@ -20,8 +16,8 @@ type AuditFilter struct {
 	Since, Until string // a time, or a duration before now
 }
 
-// Audit lists the audit log, newest first.
-func (c *Client) Audit(ctx context.Context, f AuditFilter) iter.Seq2[AuditRecord, error] {
+// List iterates over the audit log, newest first.
+func (s *AuditService) List(ctx context.Context, f AuditFilter) iter.Seq2[wire.AuditRecord, error] {
 	q := nonEmpty(map[string]string{"limit": "1000", "q": f.Search, "since": f.Since, "until": f.Until})
-	return list[AuditRecord](ctx, c, "/audit", q)
+	return list[wire.AuditRecord](ctx, s.client, "/audit", q)
 }

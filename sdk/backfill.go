@@ -8,40 +8,36 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-type (
-	// Backfill is a set of runs of a workflow for past ticks of its schedule.
-	Backfill = wire.Backfill
-	// BackfillStart selects the ticks and sets the options of a new backfill.
-	BackfillStart = wire.BackfillStart
-)
+// BackfillService runs workflows for past ticks of their schedules.
+type BackfillService struct{ client *Client }
 
-// StartBackfill runs a workflow for past ticks of its schedule. With DryRun it
+// Start runs a workflow for past ticks of its schedule. With DryRun it
 // only returns these ticks.
-func (c *Client) StartBackfill(ctx context.Context, workflow string, b BackfillStart) (*Backfill, error) {
-	return exchange[Backfill](ctx, c, http.MethodPost, "/workflows/"+escape(workflow)+"/backfill", b)
+func (s *BackfillService) Start(ctx context.Context, workflow string, b wire.BackfillStart) (*wire.Backfill, error) {
+	return exchange[wire.Backfill](ctx, s.client, http.MethodPost, "/workflows/"+escape(workflow)+"/backfill", b)
 }
 
-// Backfills lists the backfills, newest first.
-func (c *Client) Backfills(ctx context.Context) iter.Seq2[Backfill, error] {
-	return list[Backfill](ctx, c, "/backfills", nil)
+// List iterates over the backfills, newest first.
+func (s *BackfillService) List(ctx context.Context) iter.Seq2[wire.Backfill, error] {
+	return list[wire.Backfill](ctx, s.client, "/backfills", nil)
 }
 
-// Backfill returns one backfill with the number of its runs in each state.
-func (c *Client) Backfill(ctx context.Context, id string) (*Backfill, error) {
-	return exchange[Backfill](ctx, c, http.MethodGet, "/backfills/"+escape(id), nil)
+// Get returns one backfill with the number of its runs in each state.
+func (s *BackfillService) Get(ctx context.Context, id string) (*wire.Backfill, error) {
+	return exchange[wire.Backfill](ctx, s.client, http.MethodGet, "/backfills/"+escape(id), nil)
 }
 
-// PauseBackfill starts no more runs of a backfill. Running ones continue.
-func (c *Client) PauseBackfill(ctx context.Context, id string) (*Backfill, error) {
-	return exchange[Backfill](ctx, c, http.MethodPost, "/backfills/"+escape(id)+"/pause", nil)
+// Pause keeps a backfill from starting new runs. Those that are already running continue.
+func (s *BackfillService) Pause(ctx context.Context, id string) (*wire.Backfill, error) {
+	return exchange[wire.Backfill](ctx, s.client, http.MethodPost, "/backfills/"+escape(id)+"/pause", nil)
 }
 
-// ResumeBackfill undoes PauseBackfill.
-func (c *Client) ResumeBackfill(ctx context.Context, id string) (*Backfill, error) {
-	return exchange[Backfill](ctx, c, http.MethodPost, "/backfills/"+escape(id)+"/resume", nil)
+// Resume undoes [BackfillService.Pause].
+func (s *BackfillService) Resume(ctx context.Context, id string) (*wire.Backfill, error) {
+	return exchange[wire.Backfill](ctx, s.client, http.MethodPost, "/backfills/"+escape(id)+"/resume", nil)
 }
 
-// CancelBackfill cancels the unfinished runs of a backfill and starts no more.
-func (c *Client) CancelBackfill(ctx context.Context, id string) (*Backfill, error) {
-	return exchange[Backfill](ctx, c, http.MethodPost, "/backfills/"+escape(id)+"/cancel", nil)
+// Cancel cancels the unfinished runs of a backfill and starts no more.
+func (s *BackfillService) Cancel(ctx context.Context, id string) (*wire.Backfill, error) {
+	return exchange[wire.Backfill](ctx, s.client, http.MethodPost, "/backfills/"+escape(id)+"/cancel", nil)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// BatchError reports that [Client.SubmitBatch] had to send several batches and
+// BatchError reports that [TaskService.SubmitBatch] had to send several batches and
 // that only the first ones were accepted.
 type BatchError struct {
 	Accepted int // number of calls that became tasks, counted from the start of the list
@@ -35,7 +35,7 @@ func (e *BatchError) Unwrap() error { return e.Err }
 // An [IdempotencyKey] applies to the first batch; the later ones use keys
 // derived from it. Calls are encoded while they are sent, so a batch is never
 // copied in memory.
-func (c *Client) SubmitBatch(ctx context.Context, calls []Call, options ...SubmitOption) ([]string, error) {
+func (s *TaskService) SubmitBatch(ctx context.Context, calls []wire.Call, options ...SubmitOption) ([]string, error) {
 	ids := make([]string, 0, len(calls))
 	for n := 0; len(ids) < len(calls); n++ {
 		part := calls[len(ids):min(len(ids)+wire.MaxBatch, len(calls))]
@@ -47,7 +47,7 @@ func (c *Client) SubmitBatch(ctx context.Context, calls []Call, options ...Submi
 			r.key = fmt.Sprintf("%s-%d", r.key, n)
 		}
 		var batch wire.Batch
-		_, err := c.do(ctx, r, &batch)
+		_, err := s.client.do(ctx, r, &batch)
 		if err == nil && len(batch.IDs) != len(part) {
 			err = fmt.Errorf("the server returned %d ids for %d calls", len(batch.IDs), len(part))
 		}
@@ -66,7 +66,7 @@ func (c *Client) SubmitBatch(ctx context.Context, calls []Call, options ...Submi
 }
 
 // callsBody encodes calls as newline-delimited JSON, one at a time.
-func callsBody(calls []Call) *body {
+func callsBody(calls []wire.Call) *body {
 	return &body{
 		open:        func() (io.ReadCloser, error) { return io.NopCloser(&callReader{rest: calls}), nil },
 		size:        -1,
@@ -75,7 +75,7 @@ func callsBody(calls []Call) *body {
 }
 
 type callReader struct {
-	rest []Call
+	rest []wire.Call
 	n    int
 	buf  bytes.Buffer
 }

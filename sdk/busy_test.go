@@ -24,10 +24,10 @@ func TestPushModule_waitsForItsTurn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Module(t.Context(), "m", 0); !HasCode(err, wire.CodeBusy) {
+	if _, err := c.Modules.Get(t.Context(), "m", 0); !HasCode(err, wire.CodeBusy) {
 		t.Errorf("a read: %v", err)
 	}
-	if _, _, err := c.PushModule(t.Context(), "m", strings.NewReader("\x00asm")); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), "m", strings.NewReader("\x00asm")); err != nil {
 		t.Errorf("an upload: %v", err)
 	}
 }

@@ -8,23 +8,6 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Aliases of the types in package wire that users of a client need.
-type (
-	// Call describes a task to run. Only Task, in the form "MODULE.TASK", is
-	// required.
-	Call = wire.Call
-	// Retry is the retry policy of a call.
-	Retry = wire.Retry
-	// Task is the state of a task, as a server reports it.
-	Task = wire.Task
-	// Submitted identifies an accepted task.
-	Submitted = wire.Submitted
-	// Duration is a time span in the API's JSON format, such as "30s".
-	Duration = wire.Duration
-	// Time is a point in time in the API's JSON format, RFC 3339.
-	Time = wire.Time
-)
-
 // JSON encodes a value for a call's Input, Kwargs or Headers. It panics if v
 // cannot be encoded, for example if it contains a channel.
 func JSON(v any) json.RawMessage {
@@ -57,7 +40,7 @@ func Args(values ...any) json.RawMessage {
 }
 
 // After converts a duration for use in a call's options.
-func After(d time.Duration) *Duration { return new(Duration(d)) }
+func After(d time.Duration) *wire.Duration { return new(wire.Duration(d)) }
 
 // At converts a point in time for use in a call's options.
-func At(t time.Time) *Time { return &Time{Time: t} }
+func At(t time.Time) *wire.Time { return &wire.Time{Time: t} }

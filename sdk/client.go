@@ -8,8 +8,42 @@ import (
 	"time"
 )
 
-// Client sends requests to one cluster. It is safe for concurrent use.
+// Client sends requests to one namespace of a cluster. Its fields group the operations by resource:
+//
+//	task, err := client.Tasks.Submit(ctx, wire.Call{Task: "shop.price"})
+//	_, err = client.Queues.Pause(ctx, "mail")
+//
+// Create a Client with [New] and share it: it is safe for concurrent use, and reuses its connections.
+//
+// A request that the server rejects returns an *[APIError]. If no server answers within [Config.RetryFor],
+// it returns an *[UnreachableError]. Methods that return an iterator fetch further pages as the loop advances;
+// use [Collect] to get a slice.
 type Client struct {
+	Assets      *AssetService
+	Audit       *AuditService
+	Auth        *AuthService
+	Backfills   *BackfillService
+	Backups     *BackupService
+	Cluster     *ClusterService
+	Connections *ConnectionService
+	Modules     *ModuleService
+	Namespaces  *NamespaceService
+	Pools       *PoolService
+	Queues      *QueueService
+	Routes      *RouteService
+	Runs        *RunService
+	Schedules   *ScheduleService
+	Secrets     *SecretService
+	SecretsKeys *SecretsKeyService
+	State       *StateService
+	Steps       *StepService
+	Tasks       *TaskService
+	Tokens      *TokenService
+	Variables   *VariableService
+	Webhooks    *WebhookService
+	Workers     *WorkerService
+	Workflows   *WorkflowService
+
 	*connection
 	namespace string
 }
@@ -39,7 +73,36 @@ func New(config Config) (*Client, error) {
 		transport = newTransport(&config)
 	}
 	c := &connection{config: config, http: &http.Client{Transport: transport}, sleep: sleep}
-	return &Client{connection: c, namespace: config.Namespace}, nil
+	return newClient(c, config.Namespace), nil
+}
+
+func newClient(shared *connection, namespace string) *Client {
+	c := &Client{connection: shared, namespace: namespace}
+	c.Assets = &AssetService{c}
+	c.Audit = &AuditService{c}
+	c.Auth = &AuthService{c}
+	c.Backfills = &BackfillService{c}
+	c.Backups = &BackupService{c}
+	c.Cluster = &ClusterService{c}
+	c.Connections = &ConnectionService{c}
+	c.Modules = &ModuleService{c}
+	c.Namespaces = &NamespaceService{c}
+	c.Pools = &PoolService{c}
+	c.Queues = &QueueService{c}
+	c.Routes = &RouteService{c}
+	c.Runs = &RunService{c}
+	c.Schedules = &ScheduleService{c}
+	c.Secrets = &SecretService{c}
+	c.SecretsKeys = &SecretsKeyService{c}
+	c.State = &StateService{c}
+	c.Steps = &StepService{c}
+	c.Tasks = &TaskService{c}
+	c.Tokens = &TokenService{c}
+	c.Variables = &VariableService{c}
+	c.Webhooks = &WebhookService{c}
+	c.Workers = &WorkerService{c}
+	c.Workflows = &WorkflowService{c}
+	return c
 }
 
 // newTransport keeps many idle connections for each server, because clients
@@ -62,7 +125,7 @@ func newTransport(config *Config) *http.Transport {
 // WithNamespace returns a client for another namespace. It shares connections
 // and the log index with c.
 func (c *Client) WithNamespace(namespace string) *Client {
-	return &Client{connection: c.connection, namespace: namespace}
+	return newClient(c.connection, namespace)
 }
 
 // Close closes idle connections.

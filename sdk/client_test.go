@@ -112,7 +112,7 @@ func TestPostIsRepeatedUnderOneKey(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newScript(t, fault, fault, ok(accepted))
 			c := newClient(t, windrow.Config{Servers: []string{s.URL}})
-			if _, err := c.Submit(t.Context(), windrow.Call{Task: "a.main", Input: []byte("1")}); err != nil {
+			if _, err := c.Tasks.Submit(t.Context(), wire.Call{Task: "a.main", Input: []byte("1")}); err != nil {
 				t.Fatal(err)
 			}
 			asked := s.requests()
@@ -131,18 +131,18 @@ func TestPostIsRepeatedUnderOneKey(t *testing.T) {
 func TestKeysDiffer(t *testing.T) {
 	s := newScript(t, ok(accepted))
 	c := newClient(t, windrow.Config{Servers: []string{s.URL}})
-	call := windrow.Call{Task: "a.main"}
+	call := wire.Call{Task: "a.main"}
 	for range 2 {
-		if _, err := c.Submit(t.Context(), call); err != nil {
+		if _, err := c.Tasks.Submit(t.Context(), call); err != nil {
 			t.Fatal(err)
 		}
 	}
 	call.IdempotencyKey = "mine"
-	_, err := c.Submit(t.Context(), call)
+	_, err := c.Tasks.Submit(t.Context(), call)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Submit(t.Context(), call, windrow.IdempotencyKey("stronger")); err != nil {
+	if _, err := c.Tasks.Submit(t.Context(), call, windrow.IdempotencyKey("stronger")); err != nil {
 		t.Fatal(err)
 	}
 	a := s.requests()
@@ -154,7 +154,7 @@ func TestKeysDiffer(t *testing.T) {
 func TestRefusalIsNotRepeated(t *testing.T) {
 	s := newScript(t, problem(409, wire.CodeDuplicate))
 	c := newClient(t, windrow.Config{Servers: []string{s.URL}})
-	_, err := c.Submit(t.Context(), windrow.Call{Task: "a.main"})
+	_, err := c.Tasks.Submit(t.Context(), wire.Call{Task: "a.main"})
 	var e *windrow.APIError
 	if !errors.As(err, &e) || e.Status != 409 || e.Code != wire.CodeDuplicate || e.Title == "" || e.Detail != "what to do" {
 		t.Fatalf("got %#v", err)
@@ -173,14 +173,14 @@ func TestAnswerThatIsNoProblem(t *testing.T) {
 		fmt.Fprint(w, "<html>\nproxy</html>")
 	})
 	c := newClient(t, windrow.Config{Servers: []string{s.URL}})
-	_, err := c.Cluster(t.Context())
+	_, err := c.Cluster.Get(t.Context())
 	var e *windrow.APIError
 	if !errors.As(err, &e) || e.Status != http.StatusTeapot || !strings.Contains(e.Error(), "<html>") || strings.Contains(e.Error(), "proxy") {
 		t.Errorf("got %v", err)
 	}
 	s2 := newScript(t, ok("<html>fine</html>"))
 	c2 := newClient(t, windrow.Config{Servers: []string{s2.URL}})
-	if _, err := c2.Cluster(t.Context()); err == nil || windrow.IsUnreachable(err) {
+	if _, err := c2.Cluster.Get(t.Context()); err == nil || windrow.IsUnreachable(err) {
 		t.Errorf("an answer that is no JSON gave %v", err)
 	}
 }
@@ -189,7 +189,7 @@ func TestFailover(t *testing.T) {
 	good := newScript(t, ok(`{"leader": "n1"}`))
 	c := newClient(t, windrow.Config{Servers: []string{closedAddr, good.URL}, RetryFor: -1})
 	for range 3 {
-		if got, err := c.Cluster(t.Context()); err != nil || got.Leader != "n1" {
+		if got, err := c.Cluster.Get(t.Context()); err != nil || got.Leader != "n1" {
 			t.Fatalf("got %+v, %v", got, err)
 		}
 	}
@@ -203,7 +203,7 @@ func TestFailoverStaysWithTheServerThatAnswers(t *testing.T) {
 	second := newScript(t, ok(`{}`))
 	c := newClient(t, windrow.Config{Servers: []string{first.URL, second.URL}})
 	for range 5 {
-		if _, err := c.Cluster(t.Context()); err != nil {
+		if _, err := c.Cluster.Get(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -216,7 +216,7 @@ func TestFailoverStaysWithTheServerThatAnswers(t *testing.T) {
 func TestUnreachable(t *testing.T) {
 	addr := closedAddr
 	c := newClient(t, windrow.Config{Servers: []string{addr}, RetryFor: -1})
-	_, err := c.Submit(t.Context(), windrow.Call{Task: "a.main"})
+	_, err := c.Tasks.Submit(t.Context(), wire.Call{Task: "a.main"})
 	var e *windrow.UnreachableError
 	if !errors.As(err, &e) || e.Unknown || !slices.Equal(e.Servers, []string{addr}) {
 		t.Errorf("got %#v", err)
@@ -229,7 +229,7 @@ func TestUnreachable(t *testing.T) {
 func TestUnknownOutcomeIsSaid(t *testing.T) {
 	s := newScript(t, hangUp)
 	c := newClient(t, windrow.Config{Servers: []string{s.URL}, RetryFor: -1})
-	_, err := c.Submit(t.Context(), windrow.Call{Task: "a.main"})
+	_, err := c.Tasks.Submit(t.Context(), wire.Call{Task: "a.main"})
 	var e *windrow.UnreachableError
 	if !errors.As(err, &e) || !e.Unknown || e.Key == "" || e.Key != s.requests()[0].key {
 		t.Errorf("got %#v", err)
@@ -239,7 +239,7 @@ func TestUnknownOutcomeIsSaid(t *testing.T) {
 	}
 	s = newScript(t, problem(504, wire.CodeUnknownOutcome))
 	c = newClient(t, windrow.Config{Servers: []string{s.URL}, RetryFor: -1})
-	_, err = c.Submit(t.Context(), windrow.Call{Task: "a.main"})
+	_, err = c.Tasks.Submit(t.Context(), wire.Call{Task: "a.main"})
 	if !errors.As(err, &e) || !e.Unknown || !windrow.HasCode(err, wire.CodeUnknownOutcome) {
 		t.Errorf("got %#v", err)
 	}
@@ -255,10 +255,10 @@ func TestCallerEndsTheRequest(t *testing.T) {
 		go func() { <-arrived; cancel() }()
 		return send(ctx)
 	}
-	if err := ended(func(ctx context.Context) error { _, err := c.Cluster(ctx); return err }); !errors.Is(err, context.Canceled) {
+	if err := ended(func(ctx context.Context) error { _, err := c.Cluster.Get(ctx); return err }); !errors.Is(err, context.Canceled) {
 		t.Errorf("a read gave %v", err)
 	}
-	err := ended(func(ctx context.Context) error { _, err := c.Submit(ctx, windrow.Call{Task: "a.main"}); return err })
+	err := ended(func(ctx context.Context) error { _, err := c.Tasks.Submit(ctx, wire.Call{Task: "a.main"}); return err })
 	var e *windrow.UnreachableError
 	if !errors.As(err, &e) || !e.Unknown || !errors.Is(err, context.Canceled) {
 		t.Errorf("a submission gave %#v", err)
@@ -273,14 +273,14 @@ func TestReadYourWrites(t *testing.T) {
 	})
 	c := newClient(t, windrow.Config{Servers: []string{s.URL}})
 	ctx := t.Context()
-	if _, err := c.Task(ctx, "x"); err != nil {
+	if _, err := c.Tasks.Get(ctx, "x"); err != nil {
 		t.Fatal(err)
 	}
 	index = "40" // another node that is further behind
-	if _, err := c.Submit(ctx, windrow.Call{Task: "a.main"}); err != nil {
+	if _, err := c.Tasks.Submit(ctx, wire.Call{Task: "a.main"}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.WithNamespace("other").Task(ctx, "x"); err != nil {
+	if _, err := c.WithNamespace("other").Tasks.Get(ctx, "x"); err != nil {
 		t.Fatal(err)
 	}
 	a := s.requests()
@@ -295,10 +295,10 @@ func TestReadYourWrites(t *testing.T) {
 func TestHeaders(t *testing.T) {
 	s := newScript(t, ok(`{}`))
 	c := newClient(t, windrow.Config{Servers: []string{s.URL + "/"}, Namespace: "team", Token: "secret"})
-	if _, err := c.Cluster(t.Context()); err != nil {
+	if _, err := c.Cluster.Get(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.WithNamespace("other").Cluster(t.Context()); err != nil {
+	if _, err := c.WithNamespace("other").Cluster.Get(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	a := s.requests()
@@ -313,12 +313,12 @@ func TestHeaders(t *testing.T) {
 func TestDeleteThatMayHaveHappened(t *testing.T) {
 	s := newScript(t, hangUp, problem(404, wire.CodeModuleNotFound))
 	c := newClient(t, windrow.Config{Servers: []string{s.URL}})
-	if err := c.RemoveModule(t.Context(), "m", 0); err != nil {
+	if err := c.Modules.Delete(t.Context(), "m", 0); err != nil {
 		t.Errorf("after a broken attempt: %v", err)
 	}
 	s = newScript(t, problem(404, wire.CodeModuleNotFound))
 	c = newClient(t, windrow.Config{Servers: []string{s.URL}})
-	if err := c.RemoveModule(t.Context(), "m", 0); !windrow.IsNotFound(err) {
+	if err := c.Modules.Delete(t.Context(), "m", 0); !windrow.IsNotFound(err) {
 		t.Errorf("at once: %v", err)
 	}
 }
@@ -330,9 +330,9 @@ func TestPushIsRepeatedFromItsStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	push := map[string]func(*windrow.Client) error{
-		"file": func(c *windrow.Client) error { _, _, err := c.PushModuleFile(t.Context(), "m", file); return err },
+		"file": func(c *windrow.Client) error { _, _, err := c.Modules.PushFile(t.Context(), "m", file); return err },
 		"pipe": func(c *windrow.Client) error {
-			_, _, err := c.PushModule(t.Context(), "m", io.MultiReader(bytes.NewReader(wasm)))
+			_, _, err := c.Modules.Push(t.Context(), "m", io.MultiReader(bytes.NewReader(wasm)))
 			return err
 		},
 	}
@@ -355,7 +355,7 @@ func TestRefusedUploadTellsWhy(t *testing.T) {
 	s := httptest.NewServer(problem(413, wire.CodeTooLarge))
 	defer s.Close()
 	c := newClient(t, windrow.Config{Servers: []string{s.URL}})
-	_, _, err := c.PushModule(t.Context(), "m", bytes.NewReader(make([]byte, 32<<20)))
+	_, _, err := c.Modules.Push(t.Context(), "m", bytes.NewReader(make([]byte, 32<<20)))
 	if !windrow.HasCode(err, wire.CodeTooLarge) {
 		t.Errorf("got %v", err)
 	}
@@ -364,7 +364,7 @@ func TestRefusedUploadTellsWhy(t *testing.T) {
 func TestDownloadChecksTheDigest(t *testing.T) {
 	s := newScript(t, ok(`{"name": "m", "version": 2, "digest": "sha256:00"}`), ok("other bytes"))
 	c := newClient(t, windrow.Config{Servers: []string{s.URL}})
-	if _, err := c.DownloadModule(t.Context(), "m", 0, io.Discard); err == nil || !strings.Contains(err.Error(), "digest") {
+	if _, err := c.Modules.Download(t.Context(), "m", 0, io.Discard); err == nil || !strings.Contains(err.Error(), "digest") {
 		t.Errorf("got %v", err)
 	}
 	if a := s.requests()[1]; a.query != "version=2" {
@@ -375,7 +375,7 @@ func TestDownloadChecksTheDigest(t *testing.T) {
 func TestListGoesThroughShortPages(t *testing.T) {
 	s := newScript(t, ok(`{"items": [{"id": "1"}], "next_cursor": "a"}`), ok(`{"items": [], "next_cursor": "b"}`), ok(`{"items": [{"id": "2"}]}`))
 	c := newClient(t, windrow.Config{Servers: []string{s.URL}})
-	tasks, err := windrow.Collect(c.Tasks(t.Context(), windrow.TaskFilter{Queue: "q"}), 0)
+	tasks, err := windrow.Collect(c.Tasks.List(t.Context(), windrow.TaskFilter{Queue: "q"}), 0)
 	if err != nil || len(tasks) != 2 || tasks[1].ID != "2" {
 		t.Fatalf("got %+v, %v", tasks, err)
 	}
@@ -384,7 +384,7 @@ func TestListGoesThroughShortPages(t *testing.T) {
 	}
 	s = newScript(t, ok(`{"items": [], "next_cursor": "a"}`))
 	c = newClient(t, windrow.Config{Servers: []string{s.URL}})
-	if _, err := windrow.Collect(c.Modules(t.Context()), 0); err == nil {
+	if _, err := windrow.Collect(c.Modules.List(t.Context()), 0); err == nil {
 		t.Error("a cursor that stands still is an error, not a loop")
 	}
 }
@@ -401,12 +401,12 @@ func TestTLS(t *testing.T) {
 	}
 	addr := strings.TrimPrefix(s.URL, "https://")
 	c := newClient(t, windrow.Config{Servers: []string{addr}, CAFile: ca})
-	if got, err := c.Cluster(t.Context()); err != nil || got.Leader != "n1" {
+	if got, err := c.Cluster.Get(t.Context()); err != nil || got.Leader != "n1" {
 		t.Errorf("with the authority: %v", err)
 	}
 	// An untrusted certificate is a permanent error.
 	strict := newClient(t, windrow.Config{Servers: []string{s.URL}, RetryFor: time.Hour})
-	_, err := strict.Submit(t.Context(), windrow.Call{Task: "a.main"})
+	_, err := strict.Tasks.Submit(t.Context(), wire.Call{Task: "a.main"})
 	var e *windrow.UnreachableError
 	if !errors.As(err, &e) || e.Unknown {
 		t.Errorf("without it: %v", err)
@@ -433,13 +433,13 @@ func TestConfigFaults(t *testing.T) {
 }
 
 func TestResult(t *testing.T) {
-	if _, err := windrow.Result[int](&windrow.Task{ID: "x", State: wire.StateSuccess, Result: []byte(`"text"`)}); err == nil {
+	if _, err := windrow.Result[int](&wire.Task{ID: "x", State: wire.StateSuccess, Result: []byte(`"text"`)}); err == nil {
 		t.Error("a string was read as a number")
 	}
-	if v, err := windrow.Result[*int](&windrow.Task{State: wire.StateSuccess}); err != nil || v != nil {
+	if v, err := windrow.Result[*int](&wire.Task{State: wire.StateSuccess}); err != nil || v != nil {
 		t.Errorf("no result gave %v, %v", v, err)
 	}
-	_, err := windrow.Result[int](&windrow.Task{ID: "x", Task: "a.main", State: wire.StateRevoked, Error: &wire.Error{Type: "expired", Message: "late"}})
+	_, err := windrow.Result[int](&wire.Task{ID: "x", Task: "a.main", State: wire.StateRevoked, Error: &wire.Error{Type: "expired", Message: "late"}})
 	var failed *windrow.TaskError
 	if !errors.As(err, &failed) || failed.Task.State != wire.StateRevoked || err.Error() != "task x (a.main): revoked: expired: late" {
 		t.Errorf("got %v", err)
@@ -449,7 +449,7 @@ func TestResult(t *testing.T) {
 func TestLocalFaultIsNotAServersFault(t *testing.T) {
 	s := newScript(t, ok(`{}`))
 	c := newClient(t, windrow.Config{Servers: []string{s.URL}})
-	_, err := c.SubmitBatch(t.Context(), []windrow.Call{{Task: "a.main", Input: []byte("{")}})
+	_, err := c.Tasks.SubmitBatch(t.Context(), []wire.Call{{Task: "a.main", Input: []byte("{")}})
 	if err == nil || windrow.IsUnreachable(err) || !strings.Contains(err.Error(), "encode call 0") {
 		t.Errorf("got %v", err)
 	}
@@ -465,7 +465,7 @@ func TestPropagate_addsHeaders(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	if _, err := c.Cluster(context.WithValue(t.Context(), key{}, "00-1-2-01")); err != nil {
+	if _, err := c.Cluster.Get(context.WithValue(t.Context(), key{}, "00-1-2-01")); err != nil {
 		t.Fatal(err)
 	}
 	if got := s.requests()[0].header.Get("traceparent"); got != "00-1-2-01" {

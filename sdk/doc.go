@@ -4,16 +4,19 @@
 //
 //	client, err := windrow.New(windrow.Config{})
 //	…
-//	total, err := windrow.Run[int](ctx, client, windrow.Call{
+//	total, err := windrow.Run[int](ctx, client, wire.Call{
 //		Task: "sums.main", Input: windrow.JSON([]int{1, 2, 3}),
 //	})
 //
-// A [Client] can know several servers and switches to the next one if a server
+// A [Client] has one field for each resource, as in client.Tasks.Submit and
+// client.Runs.Cancel. Requests and responses use the types of package wire, and
+// package canvas composes tasks into chains, groups and chords.
+//
+// A client can know several servers and switches to the next one if a server
 // does not answer. It repeats failed requests for up to [Config.RetryFor].
 // Every POST carries an idempotency key, so a repeated request never submits a
 // task twice. A client always reads its own writes, from any server.
 //
-// To write the tasks themselves, use package guest. Package wire contains the
-// JSON types that clients and servers share. This module depends only on the
-// standard library.
+// To write the tasks themselves, use package guest. This module depends only on
+// the standard library.
 package windrow

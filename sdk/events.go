@@ -18,15 +18,6 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Event is a committed transition of a task, run or other object. An event of
-// type [EventReset] marks a gap.
-type Event = wire.Event
-
-// EventReset is the Type of an event that marks a gap: the servers no longer
-// keep the events after the last one received. Read the current state again.
-// The stream continues after the ID of this event.
-const EventReset = wire.EventReset
-
 // EventFilter selects events for [Client.Events]. Zero fields match every
 // event.
 type EventFilter struct {
@@ -66,13 +57,13 @@ const streamSilence = 45 * time.Second
 // then that of ctx. After a broken connection, the stream continues with the
 // next event, if necessary from another server. No event is lost or repeated.
 // If the servers no longer keep the next events, the stream yields an event of
-// type [EventReset].
+// type [wire.EventReset].
 //
 // If the cluster is unreachable for longer than [Config.RetryFor], an
 // established stream yields an *[InterruptedError]. Continue the loop to let
 // the stream try again. Any other error ends the stream.
-func (c *Client) Events(ctx context.Context, filter EventFilter) iter.Seq2[Event, error] {
-	return func(yield func(Event, error) bool) {
+func (c *Client) Events(ctx context.Context, filter EventFilter) iter.Seq2[wire.Event, error] {
+	return func(yield func(wire.Event, error) bool) {
 		s := &eventStream{c: c, query: filter.query(), after: filter.After}
 		for round := 0; ; round++ {
 			before := s.after
@@ -81,13 +72,13 @@ func (c *Client) Events(ctx context.Context, filter EventFilter) iter.Seq2[Event
 			switch {
 			case errors.Is(err, errEnough):
 				return
-			case err != nil && (!yield(Event{}, err) || !errors.As(err, &cut)):
+			case err != nil && (!yield(wire.Event{}, err) || !errors.As(err, &cut)):
 				return
 			case s.after != before:
 				round = 0
 			}
 			if err := c.sleep(ctx, backoff(round)); err != nil {
-				yield(Event{}, fmt.Errorf("follow events: %w", err))
+				yield(wire.Event{}, fmt.Errorf("follow events: %w", err))
 				return
 			}
 		}
@@ -107,7 +98,7 @@ type eventStream struct {
 
 // follow yields the events of one connection. It returns nil if the connection
 // breaks.
-func (s *eventStream) follow(ctx context.Context, yield func(Event, error) bool) error {
+func (s *eventStream) follow(ctx context.Context, yield func(wire.Event, error) bool) error {
 	body, err := s.connect(ctx)
 	switch {
 	case err == nil:
@@ -161,13 +152,14 @@ func readMessages(ctx context.Context, body io.ReadCloser, subject string, handl
 	}
 }
 
-func (s *eventStream) read(ctx context.Context, body io.ReadCloser, yield func(Event, error) bool) error {
+func (s *eventStream) read(ctx context.Context, body io.ReadCloser, yield func(wire.Event, error) bool) error {
 	return readMessages(ctx, body, "events", func(m message) (bool, error) {
 		e, err := m.event()
 		if err != nil || e == nil {
 			return true, err
 		}
-		if s.after = e.ID; !yield(*e, nil) {
+		s.after = e.ID
+		if !yield(*e, nil) {
 			return false, errEnough
 		}
 		return true, nil
@@ -200,14 +192,14 @@ func (m *message) add(line []byte) bool {
 
 // event decodes the message. It returns nil for one without data, such as a
 // heartbeat.
-func (m *message) event() (*Event, error) {
+func (m *message) event() (*wire.Event, error) {
 	switch {
-	case m.kind == EventReset:
-		return &Event{ID: m.id, Type: EventReset}, nil
+	case m.kind == wire.EventReset:
+		return &wire.Event{ID: m.id, Type: wire.EventReset}, nil
 	case len(m.data) == 0:
 		return nil, nil
 	}
-	var e Event
+	var e wire.Event
 	if err := json.Unmarshal(m.data, &e); err != nil {
 		return nil, fmt.Errorf("the event %s is not valid: %w", m.id, err)
 	}

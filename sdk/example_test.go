@@ -6,6 +6,8 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/canvas"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func ExampleRun() {
@@ -16,19 +18,19 @@ func ExampleRun() {
 	}
 	defer client.Close()
 
-	total, err := windrow.Run[int](context.Background(), client, windrow.Call{
+	total, err := windrow.Run[int](context.Background(), client, wire.Call{
 		Task:    "sums.main",
 		Input:   windrow.JSON([]int{1, 2, 3}),
 		Timeout: windrow.After(10 * time.Second),
-		Retry:   &windrow.Retry{Max: 3},
+		Retry:   &wire.Retry{Max: 3},
 	})
 	fmt.Println(total, err) // 6 <nil>
 
-	_, err = windrow.Run[int](context.Background(), client, windrow.Call{Task: "sums.main", Input: windrow.JSON("text")})
+	_, err = windrow.Run[int](context.Background(), client, wire.Call{Task: "sums.main", Input: windrow.JSON("text")})
 	fmt.Println(windrow.FailedWith(err, "input")) // true
 }
 
-func ExampleClient_Tasks() {
+func ExampleTaskService_List() {
 	client, err := windrow.New(windrow.Config{Servers: []string{"http://127.0.0.1:8080"}})
 	if err != nil {
 		fmt.Println(err)
@@ -36,12 +38,12 @@ func ExampleClient_Tasks() {
 	}
 	defer client.Close()
 
-	call := windrow.Call{Task: "sums.main", Input: windrow.JSON([]int{1}), Countdown: windrow.After(time.Hour)}
-	if _, err := client.SubmitBatch(context.Background(), []windrow.Call{call, call}); err != nil {
+	call := wire.Call{Task: "sums.main", Input: windrow.JSON([]int{1}), Countdown: windrow.After(time.Hour)}
+	if _, err := client.Tasks.SubmitBatch(context.Background(), []wire.Call{call, call}); err != nil {
 		fmt.Println(err)
 		return
 	}
-	for task, err := range client.Tasks(context.Background(), windrow.TaskFilter{Task: "sums."}) {
+	for task, err := range client.Tasks.List(context.Background(), windrow.TaskFilter{Task: "sums."}) {
 		if err != nil {
 			fmt.Println(err)
 			return
@@ -50,7 +52,7 @@ func ExampleClient_Tasks() {
 	}
 }
 
-func ExampleClient_CanvasWait() {
+func ExampleRunService_SubmitWait() {
 	client, err := windrow.New(windrow.Config{Servers: []string{"http://127.0.0.1:8080"}})
 	if err != nil {
 		fmt.Println(err)
@@ -58,12 +60,12 @@ func ExampleClient_CanvasWait() {
 	}
 	defer client.Close()
 
-	part := func(numbers ...int) windrow.Canvas {
-		return windrow.Sig(windrow.Call{Task: "sums.main", Input: windrow.JSON(numbers)})
+	part := func(numbers ...int) wire.Canvas {
+		return canvas.Sig(wire.Call{Task: "sums.main", Input: windrow.JSON(numbers)})
 	}
-	run, err := client.CanvasWait(context.Background(), windrow.Chain(
-		windrow.Group(part(1, 2), part(3, 4), part(5)),
-		windrow.S("sums.main"), // receives [3, 7, 5]
+	run, err := client.Runs.SubmitWait(context.Background(), canvas.Chain(
+		canvas.Group(part(1, 2), part(3, 4), part(5)),
+		canvas.S("sums.main"), // receives [3, 7, 5]
 	))
 	if err != nil {
 		fmt.Println(err)

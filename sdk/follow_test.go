@@ -32,7 +32,7 @@ func TestFollowGoesOnWhereItBroke(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var got []string
-	for n, err := range c.Follow(ctx, "id", windrow.LogOptions{}) {
+	for n, err := range c.Tasks.Follow(ctx, "id", windrow.LogOptions{}) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +54,7 @@ func TestFollowGoesOnWhereItBroke(t *testing.T) {
 	}
 
 	c = newClient(t, windrow.Config{Servers: []string{newScript(t, steps...).URL}})
-	r, err := c.Logs(ctx, "id", windrow.LogOptions{Follow: true})
+	r, err := c.Tasks.Logs(ctx, "id", windrow.LogOptions{Follow: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestFollowGoesOnWhereItBroke(t *testing.T) {
 func TestFollowRefused(t *testing.T) {
 	c := newClient(t, windrow.Config{Servers: []string{newScript(t, problem(404, wire.CodeNotFound)).URL}})
 	n := 0
-	for _, err := range c.Follow(t.Context(), "id", windrow.LogOptions{}) {
+	for _, err := range c.Tasks.Follow(t.Context(), "id", windrow.LogOptions{}) {
 		if n++; !windrow.HasCode(err, wire.CodeNotFound) {
 			t.Errorf("got %v", err)
 		}
@@ -78,7 +78,7 @@ func TestFollowRefused(t *testing.T) {
 	if n != 1 {
 		t.Errorf("%d errors, want one", n)
 	}
-	if _, err := c.Logs(t.Context(), "id", windrow.LogOptions{Follow: true}); !windrow.HasCode(err, wire.CodeNotFound) {
+	if _, err := c.Tasks.Logs(t.Context(), "id", windrow.LogOptions{Follow: true}); !windrow.HasCode(err, wire.CodeNotFound) {
 		t.Errorf("the log: %v", err)
 	}
 }
@@ -88,7 +88,7 @@ func TestFollowRefused(t *testing.T) {
 func TestFollowIsLeft(t *testing.T) {
 	s := newScript(t, stream(news("1-4-w", "log", `{"attempt":1,"text":"one\n"}`)), problem(503, wire.CodeNoLeader))
 	c := newClient(t, windrow.Config{Servers: []string{s.URL}, RetryFor: -1})
-	r, err := c.Logs(t.Context(), "id", windrow.LogOptions{Follow: true})
+	r, err := c.Tasks.Logs(t.Context(), "id", windrow.LogOptions{Follow: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func TestFollowIsLeft(t *testing.T) {
 	}
 	s = newScript(t, stream(news("1-4-w", "log", `{"attempt":1,"text":"one\n"}`)), problem(503, wire.CodeNoLeader))
 	c = newClient(t, windrow.Config{Servers: []string{s.URL}, RetryFor: -1})
-	for _, err := range c.Follow(t.Context(), "id", windrow.LogOptions{}) {
+	for _, err := range c.Tasks.Follow(t.Context(), "id", windrow.LogOptions{}) {
 		if cut, ok := errors.AsType[*windrow.InterruptedError](err); ok {
 			if cut.After != "1-4-w" {
 				t.Errorf("it goes on after %q", cut.After)

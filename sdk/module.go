@@ -16,39 +16,40 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Module is one version of an uploaded module.
-type Module = wire.Module
+// ModuleService uploads and manages modules, which contain the code of tasks.
+// Each upload of changed code creates a new version, numbered from 1.
+type ModuleService struct{ client *Client }
 
-// PushModule uploads a WebAssembly module, or a source archive as `windrow push`
+// Push uploads a WebAssembly module, or a source archive as `windrow push`
 // creates it. It returns once the module is validated, compiled and stored. Uploading the same bytes again returns the
 // existing version; created reports whether a new version was created. If wasm
 // implements io.Seeker, it is streamed, otherwise it is read into memory first,
 // because a failed upload is repeated.
-func (c *Client) PushModule(ctx context.Context, name string, wasm io.Reader, options ...PushOption) (m *Module, created bool, err error) {
+func (s *ModuleService) Push(ctx context.Context, name string, wasm io.Reader, options ...PushOption) (m *wire.Module, created bool, err error) {
 	body, err := wasmBody(wasm)
 	if err != nil {
 		return nil, false, err
 	}
-	m = &Module{}
+	m = &wire.Module{}
 	r := &request{method: http.MethodPut, path: "/modules/" + escape(name), body: body, slow: true}
 	for _, o := range options {
 		o(r)
 	}
-	a, err := c.do(ctx, r, m)
+	a, err := s.client.do(ctx, r, m)
 	if err != nil {
 		return nil, false, err
 	}
 	return m, a.status == http.StatusCreated, nil
 }
 
-// PushModuleFile uploads a module from a file; see [Client.PushModule].
-func (c *Client) PushModuleFile(ctx context.Context, name, file string, options ...PushOption) (m *Module, created bool, err error) {
+// PushFile uploads a module from a file; see [ModuleService.Push].
+func (s *ModuleService) PushFile(ctx context.Context, name, file string, options ...PushOption) (m *wire.Module, created bool, err error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, false, err
 	}
 	defer f.Close()
-	return c.PushModule(ctx, name, f, options...)
+	return s.Push(ctx, name, f, options...)
 }
 
 // PushOption sets an option of an upload.
@@ -74,12 +75,12 @@ func FromCommit(c wire.Commit) PushOption {
 	}
 }
 
-// RollBackModule creates a new version of a module with the code, workflows and schedules of an earlier one.
+// RollBack creates a new version of a module with the code, workflows and schedules of an earlier one.
 // If the current version has that code already, it returns this one, and created is false.
-func (c *Client) RollBackModule(ctx context.Context, name string, version uint32) (m *Module, created bool, err error) {
+func (s *ModuleService) RollBack(ctx context.Context, name string, version uint32) (m *wire.Module, created bool, err error) {
 	body := bytesBody(wire.TypeJSON, fmt.Appendf(nil, `{"version":%d}`, version))
-	m = &Module{}
-	a, err := c.do(ctx, &request{method: http.MethodPost, path: "/modules/" + escape(name) + "/rollback", body: body, slow: true}, m)
+	m = &wire.Module{}
+	a, err := s.client.do(ctx, &request{method: http.MethodPost, path: "/modules/" + escape(name) + "/rollback", body: body, slow: true}, m)
 	if err != nil {
 		return nil, false, err
 	}
@@ -137,41 +138,41 @@ func moduleType(b []byte) string {
 	return wire.TypeWasm
 }
 
-// Modules lists the newest version of every module.
-func (c *Client) Modules(ctx context.Context) iter.Seq2[Module, error] {
-	return list[Module](ctx, c, "/modules", nil)
+// List iterates over the newest version of every module.
+func (s *ModuleService) List(ctx context.Context) iter.Seq2[wire.Module, error] {
+	return list[wire.Module](ctx, s.client, "/modules", nil)
 }
 
-// Module returns one version of a module; 0 means the newest.
-func (c *Client) Module(ctx context.Context, name string, version uint32) (*Module, error) {
-	return ask[Module](ctx, c, &request{method: http.MethodGet, path: "/modules/" + escape(name), query: versionQuery(version)})
+// Get returns one version of a module; 0 means the newest.
+func (s *ModuleService) Get(ctx context.Context, name string, version uint32) (*wire.Module, error) {
+	return ask[wire.Module](ctx, s.client, &request{method: http.MethodGet, path: "/modules/" + escape(name), query: versionQuery(version)})
 }
 
-// ModuleVersions returns the version numbers of a module in ascending order.
-func (c *Client) ModuleVersions(ctx context.Context, name string) ([]uint32, error) {
-	m, err := c.Module(ctx, name, 0)
+// Versions returns the version numbers of a module in ascending order.
+func (s *ModuleService) Versions(ctx context.Context, name string) ([]uint32, error) {
+	m, err := s.Get(ctx, name, 0)
 	if err != nil {
 		return nil, err
 	}
 	return m.Versions, nil
 }
 
-// RemoveModule deletes one version of a module, or all versions if version is
+// Delete deletes one version of a module, or all versions if version is
 // 0. It fails while unfinished tasks use them.
-func (c *Client) RemoveModule(ctx context.Context, name string, version uint32) error {
+func (s *ModuleService) Delete(ctx context.Context, name string, version uint32) error {
 	r := &request{method: http.MethodDelete, path: "/modules/" + escape(name), query: versionQuery(version)}
-	_, err := c.do(ctx, r, nil)
+	_, err := s.client.do(ctx, r, nil)
 	return err
 }
 
-// DownloadModule writes the bytes of a module to w and verifies their digest;
+// Download writes the bytes of a module to w and verifies their digest;
 // version 0 means the newest. After an error, discard what was written.
-func (c *Client) DownloadModule(ctx context.Context, name string, version uint32, w io.Writer) (*Module, error) {
-	m, err := c.Module(ctx, name, version)
+func (s *ModuleService) Download(ctx context.Context, name string, version uint32, w io.Writer) (*wire.Module, error) {
+	m, err := s.Get(ctx, name, version)
 	if err != nil {
 		return nil, err
 	}
-	a, err := c.send(ctx, &request{
+	a, err := s.client.send(ctx, &request{
 		method: http.MethodGet, path: "/modules/" + escape(name) + "/wasm",
 		query: versionQuery(m.Version), accept: wire.TypeWasm + ", " + wire.TypeGzip, stream: true,
 	})
@@ -200,4 +201,14 @@ func versionQuery(version uint32) url.Values {
 		return nil
 	}
 	return url.Values{"version": {strconv.FormatUint(uint64(version), 10)}}
+}
+
+// Stop stops all running tasks of a module and starts no more.
+func (s *ModuleService) Stop(ctx context.Context, name string) (*wire.Module, error) {
+	return exchange[wire.Module](ctx, s.client, http.MethodPost, "/modules/"+escape(name)+"/stop", nil)
+}
+
+// Resume undoes [ModuleService.Stop].
+func (s *ModuleService) Resume(ctx context.Context, name string) (*wire.Module, error) {
+	return exchange[wire.Module](ctx, s.client, http.MethodPost, "/modules/"+escape(name)+"/resume", nil)
 }

@@ -2,11 +2,15 @@ package windrow
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
 	"fmt"
 	"io"
+	"iter"
+	"maps"
 	"net/http"
 	"net/url"
+	"strconv"
 	"time"
 
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -98,3 +102,109 @@ func again(status int) bool {
 }
 
 func escape(segment string) string { return url.PathEscape(segment) }
+
+// list iterates over a paged list of the API. A page may be short or even empty
+// although more pages follow.
+func list[T any](ctx context.Context, c *Client, path string, query url.Values) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		var zero T
+		q := maps.Clone(query)
+		if q == nil {
+			q = url.Values{}
+		}
+		for {
+			var page wire.List[T]
+			if _, err := c.do(ctx, &request{method: http.MethodGet, path: path, query: q}, &page); err != nil {
+				yield(zero, err)
+				return
+			}
+			for _, item := range page.Items {
+				if !yield(item, nil) {
+					return
+				}
+			}
+			if page.NextCursor == "" {
+				return
+			}
+			if page.NextCursor == q.Get("cursor") {
+				yield(zero, fmt.Errorf("GET %s: the server returned the same cursor again", path))
+				return
+			}
+			q.Set("cursor", page.NextCursor)
+		}
+	}
+}
+
+// Collect returns the first items of a list, at most limit; 0 means all.
+func Collect[T any](items iter.Seq2[T, error], limit int) ([]T, error) {
+	all := []T{}
+	for item, err := range items {
+		if err != nil {
+			return all, err
+		}
+		all = append(all, item)
+		if len(all) == limit {
+			break
+		}
+	}
+	return all, nil
+}
+
+// nonEmpty returns a query with the parameters that have a value.
+func nonEmpty(params map[string]string) url.Values {
+	q := url.Values{}
+	for name, value := range params {
+		if value != "" {
+			q.Set(name, value)
+		}
+	}
+	return q
+}
+
+// exchange sends in as JSON, unless it is nil, and decodes the response.
+func exchange[T any](ctx context.Context, c *Client, method, path string, in any) (*T, error) {
+	r := &request{method: method, path: path}
+	if in != nil {
+		r.body = jsonBody(in)
+	}
+	return ask[T](ctx, c, r)
+}
+
+// ask sends a request and decodes the response.
+func ask[T any](ctx context.Context, c *Client, r *request) (*T, error) {
+	out := new(T)
+	if _, err := c.do(ctx, r, out); err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// remove sends a DELETE request for a path.
+func (c *Client) remove(ctx context.Context, path string) error {
+	_, err := c.do(ctx, &request{method: http.MethodDelete, path: path}, nil)
+	return err
+}
+
+// numbers returns a query with one numeric parameter, or an empty one if n is
+// 0.
+func numbers(name string, n int) url.Values {
+	q := url.Values{}
+	if n != 0 {
+		q.Set(name, strconv.Itoa(n))
+	}
+	return q
+}
+
+func (c *Client) deleteAll(ctx context.Context, path string, which any, limit int) (int, error) {
+	sum := 0
+	for {
+		part, err := exchange[wire.Deleted](ctx, c, http.MethodPost, path, which)
+		if err != nil {
+			return sum, err
+		}
+		sum += part.Deleted
+		if !part.More || limit > 0 || part.Deleted == 0 {
+			return sum, nil
+		}
+	}
+}

@@ -7,26 +7,26 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Route sets default options for calls, selected by task name.
-type Route = wire.Route
+// RouteService manages routes, which set default options for calls by task name.
+type RouteService struct{ client *Client }
 
-// Routes returns the routes of the namespace in order.
-func (c *Client) Routes(ctx context.Context) ([]Route, error) {
-	out, err := exchange[wire.Routes](ctx, c, http.MethodGet, "/routes", nil)
+// List returns the routes of the namespace in order.
+func (s *RouteService) List(ctx context.Context) ([]wire.Route, error) {
+	out, err := exchange[wire.Routes](ctx, s.client, http.MethodGet, "/routes", nil)
 	if err != nil {
 		return nil, err
 	}
 	return out.Routes, nil
 }
 
-// SetRoutes replaces all routes of the namespace. The first route whose pattern
+// Put replaces all routes of the namespace. The first route whose pattern
 // matches the task name applies. Options of the call itself and of its module
 // take precedence.
-func (c *Client) SetRoutes(ctx context.Context, routes []Route) ([]Route, error) {
+func (s *RouteService) Put(ctx context.Context, routes []wire.Route) ([]wire.Route, error) {
 	if routes == nil {
-		routes = []Route{}
+		routes = []wire.Route{}
 	}
-	out, err := exchange[wire.Routes](ctx, c, http.MethodPut, "/routes", wire.Routes{Routes: routes})
+	out, err := exchange[wire.Routes](ctx, s.client, http.MethodPut, "/routes", wire.Routes{Routes: routes})
 	if err != nil {
 		return nil, err
 	}

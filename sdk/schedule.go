@@ -9,58 +9,50 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-type (
-	// Schedule is the state of a schedule, as a server reports it.
-	Schedule = wire.Schedule
-	// ScheduleDefinition defines when a schedule is due and what it runs.
-	ScheduleDefinition = wire.ScheduleDefinition
-	// AssetRule defines which asset events start a run of a schedule.
-	AssetRule = wire.AssetRule
-	// Solar is a solar event at a location, such as sunrise, for use in a
-	// schedule.
-	Solar = wire.Solar
-)
+// ScheduleService manages schedules, which start runs at set times or when an asset changes.
+// A schedule fires once per tick, even if the leader changes.
+type ScheduleService struct{ client *Client }
 
-// Schedules lists the schedules, sorted by name.
-func (c *Client) Schedules(ctx context.Context) iter.Seq2[Schedule, error] {
-	return list[Schedule](ctx, c, "/schedules", nil)
+// List iterates over the schedules, sorted by name.
+func (s *ScheduleService) List(ctx context.Context) iter.Seq2[wire.Schedule, error] {
+	return list[wire.Schedule](ctx, s.client, "/schedules", nil)
 }
 
-// Schedule returns one schedule.
-func (c *Client) Schedule(ctx context.Context, name string) (*Schedule, error) {
-	return exchange[Schedule](ctx, c, http.MethodGet, "/schedules/"+escape(name), nil)
+// Get returns one schedule.
+func (s *ScheduleService) Get(ctx context.Context, name string) (*wire.Schedule, error) {
+	return exchange[wire.Schedule](ctx, s.client, http.MethodGet, "/schedules/"+escape(name), nil)
 }
 
-// PutSchedule creates or updates a schedule. An update keeps its counters and
+// Put creates or updates a schedule. An update keeps its counters and
 // whether it is paused. An unchanged definition has no effect.
-func (c *Client) PutSchedule(ctx context.Context, name string, d ScheduleDefinition) (*Schedule, error) {
-	return exchange[Schedule](ctx, c, http.MethodPut, "/schedules/"+escape(name), d)
+func (s *ScheduleService) Put(ctx context.Context, name string, d wire.ScheduleDefinition) (*wire.Schedule, error) {
+	return exchange[wire.Schedule](ctx, s.client, http.MethodPut, "/schedules/"+escape(name), d)
 }
 
-// CheckSchedule validates a definition without storing it. The result contains
+// Check validates a definition without storing it. The result contains
 // the next ticks.
-func (c *Client) CheckSchedule(ctx context.Context, name string, d ScheduleDefinition) (*Schedule, error) {
+func (s *ScheduleService) Check(ctx context.Context, name string, d wire.ScheduleDefinition) (*wire.Schedule, error) {
 	r := &request{method: http.MethodPut, path: "/schedules/" + escape(name), query: url.Values{"dry_run": {"true"}}}
 	r.body = jsonBody(d)
-	return ask[Schedule](ctx, c, r)
+	return ask[wire.Schedule](ctx, s.client, r)
 }
 
-// PauseSchedule starts no more runs of a schedule. Running ones continue.
-func (c *Client) PauseSchedule(ctx context.Context, name string) (*Schedule, error) {
-	return exchange[Schedule](ctx, c, http.MethodPost, "/schedules/"+escape(name)+"/pause", nil)
+// Pause keeps a schedule from starting new runs. Those that are already running continue.
+func (s *ScheduleService) Pause(ctx context.Context, name string) (*wire.Schedule, error) {
+	return exchange[wire.Schedule](ctx, s.client, http.MethodPost, "/schedules/"+escape(name)+"/pause", nil)
 }
 
-// ResumeSchedule undoes PauseSchedule.
-func (c *Client) ResumeSchedule(ctx context.Context, name string) (*Schedule, error) {
-	return exchange[Schedule](ctx, c, http.MethodPost, "/schedules/"+escape(name)+"/resume", nil)
+// Resume undoes [ScheduleService.Pause].
+func (s *ScheduleService) Resume(ctx context.Context, name string) (*wire.Schedule, error) {
+	return exchange[wire.Schedule](ctx, s.client, http.MethodPost, "/schedules/"+escape(name)+"/resume", nil)
 }
 
-// TriggerSchedule starts a run of a schedule now.
-func (c *Client) TriggerSchedule(ctx context.Context, name string) (*Started, error) {
-	return exchange[Started](ctx, c, http.MethodPost, "/schedules/"+escape(name)+"/trigger", nil)
+// Trigger starts a run of a schedule now.
+func (s *ScheduleService) Trigger(ctx context.Context, name string) (*wire.Started, error) {
+	return exchange[wire.Started](ctx, s.client, http.MethodPost, "/schedules/"+escape(name)+"/trigger", nil)
 }
 
-// RemoveSchedule deletes a schedule. Its runs continue.
-func (c *Client) RemoveSchedule(ctx context.Context, name string) error {
-	return c.remove(ctx, "/schedules/"+escape(name))
+// Delete deletes a schedule. Its runs continue.
+func (s *ScheduleService) Delete(ctx context.Context, name string) error {
+	return s.client.remove(ctx, "/schedules/"+escape(name))
 }

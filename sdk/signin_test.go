@@ -18,10 +18,10 @@ func TestSignInURL_leadsToAServerThatResponds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.SignInProvider(t.Context()); err != nil {
+	if _, err := c.Auth.SignInProvider(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if got := c.SignInURL("token", 1234, "state"); !strings.HasPrefix(got, up.URL+"/signin?") {
+	if got := c.Auth.SignInURL("token", 1234, "state"); !strings.HasPrefix(got, up.URL+"/signin?") {
 		t.Error(got)
 	}
 }

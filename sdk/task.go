@@ -2,16 +2,25 @@ package windrow
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
 	"iter"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
+
+// TaskService submits tasks, waits for their results, and reads their logs. A task is one call of a function in a module.
+// It runs at least once unless the call asks for early acknowledgement, and its result never changes.
+type TaskService struct{ client *Client }
 
 // waitStep is the longest time for which a single request waits for a task or
 // run to end.
@@ -29,30 +38,38 @@ func IdempotencyKey(key string) SubmitOption {
 	return func(r *request) { r.key = key }
 }
 
-// Submit submits a call. It returns once the task is stored durably, without
-// waiting for it to run.
-func (c *Client) Submit(ctx context.Context, call Call, options ...SubmitOption) (*Submitted, error) {
-	var s Submitted
-	if err := c.submit(ctx, call, 0, &s, options); err != nil {
+// Submit creates a task and returns its id without waiting for it to run. Only call.Task,
+// in the form "MODULE.TASK", is required:
+//
+//	task, err := client.Tasks.Submit(ctx, wire.Call{Task: "mail.send", Args: windrow.Args("ada@example.com")})
+//
+// When Submit returns without an error, a majority of the servers has the task on disk.
+// The client's own retries never create a second task. If your program might crash and
+// submit the call again, pass an [IdempotencyKey].
+func (s *TaskService) Submit(ctx context.Context, call wire.Call, options ...SubmitOption) (*wire.Submitted, error) {
+	var submitted wire.Submitted
+	if err := s.submit(ctx, call, 0, &submitted, options); err != nil {
 		return nil, err
 	}
-	return &s, nil
+	return &submitted, nil
 }
 
-// SubmitWait submits a call and waits for the task to end, with success or not;
-// see State and Error of the result. If ctx ends first, the task continues.
-func (c *Client) SubmitWait(ctx context.Context, call Call, options ...SubmitOption) (*Task, error) {
-	var t Task
-	if err := c.submit(ctx, call, waitStep, &t, options); err != nil {
+// SubmitWait submits a call and waits for the task to finish. A task that fails is not an error
+// here: check its State, or decode it with [Result]. [Run] does both steps in one call.
+//
+// Cancelling ctx stops the waiting but not the task. To stop the task, use [TaskService.Revoke].
+func (s *TaskService) SubmitWait(ctx context.Context, call wire.Call, options ...SubmitOption) (*wire.Task, error) {
+	var t wire.Task
+	if err := s.submit(ctx, call, waitStep, &t, options); err != nil {
 		return nil, err
 	}
 	if wire.Final(t.State) {
 		return &t, nil
 	}
-	return c.Wait(ctx, t.ID)
+	return s.Wait(ctx, t.ID)
 }
 
-func (c *Client) submit(ctx context.Context, call Call, wait time.Duration, out any, options []SubmitOption) error {
+func (s *TaskService) submit(ctx context.Context, call wire.Call, wait time.Duration, out any, options []SubmitOption) error {
 	// The header takes precedence over the field. Copy the field into the
 	// header, or the client would send a generated key there.
 	r := &request{method: http.MethodPost, path: "/tasks", wait: wait, key: call.IdempotencyKey}
@@ -60,22 +77,23 @@ func (c *Client) submit(ctx context.Context, call Call, wait time.Duration, out 
 		o(r)
 	}
 	r.body = jsonBody(call)
-	_, err := c.do(ctx, r, out)
+	_, err := s.client.do(ctx, r, out)
 	return err
 }
 
-// Task returns the current state of a task.
-func (c *Client) Task(ctx context.Context, id string) (*Task, error) {
-	return c.task(ctx, id, 0)
+// Get returns the current state of a task, including its result once it has finished.
+// If the task does not exist or its result has expired, [IsNotFound] is true for the error.
+func (s *TaskService) Get(ctx context.Context, id string) (*wire.Task, error) {
+	return s.get(ctx, id, 0)
 }
 
-// TaskWithin waits up to the given time for a task to end, and returns its last
-// state.
-func (c *Client) TaskWithin(ctx context.Context, id string, wait time.Duration) (*Task, error) {
+// WaitUpTo waits for a task to finish, but no longer than wait. Running out of time is not
+// an error: the task is returned in its current state, which you can test with [wire.Final].
+func (s *TaskService) WaitUpTo(ctx context.Context, id string, wait time.Duration) (*wire.Task, error) {
 	end := time.Now().Add(wait)
 	for {
 		step := min(waitStep, max(time.Until(end), 0))
-		t, err := c.task(ctx, id, step)
+		t, err := s.get(ctx, id, step)
 		if err != nil || wire.Final(t.State) || !time.Now().Before(end) {
 			return t, err
 		}
@@ -84,15 +102,15 @@ func (c *Client) TaskWithin(ctx context.Context, id string, wait time.Duration) 
 
 // Wait waits for a task to end, without a time limit. It survives a change of
 // leader and the restart of a node.
-func (c *Client) Wait(ctx context.Context, id string) (*Task, error) {
-	return c.TaskWithin(ctx, id, forever)
+func (s *TaskService) Wait(ctx context.Context, id string) (*wire.Task, error) {
+	return s.WaitUpTo(ctx, id, forever)
 }
 
-func (c *Client) task(ctx context.Context, id string, wait time.Duration) (*Task, error) {
-	return ask[Task](ctx, c, &request{method: http.MethodGet, path: "/tasks/" + escape(id), wait: wait})
+func (s *TaskService) get(ctx context.Context, id string, wait time.Duration) (*wire.Task, error) {
+	return ask[wire.Task](ctx, s.client, &request{method: http.MethodGet, path: "/tasks/" + escape(id), wait: wait})
 }
 
-// TaskFilter selects tasks for [Client.Tasks]. Zero fields match every task.
+// TaskFilter selects tasks for [TaskService.List]. Zero fields match every task.
 type TaskFilter struct {
 	States  []string
 	Task    string // "MODULE.TASK", or "MODULE." for all tasks of a module
@@ -117,10 +135,10 @@ func (f *TaskFilter) query() url.Values {
 		q.Set("version", strconv.FormatUint(uint64(f.Version), 10))
 	}
 	if !f.Since.IsZero() {
-		q.Set("since", Time{Time: f.Since}.String())
+		q.Set("since", wire.Time{Time: f.Since}.String())
 	}
 	if !f.Until.IsZero() {
-		q.Set("until", Time{Time: f.Until}.String())
+		q.Set("until", wire.Time{Time: f.Until}.String())
 	}
 	if f.PageSize > 0 {
 		q.Set("limit", strconv.Itoa(f.PageSize))
@@ -128,37 +146,34 @@ func (f *TaskFilter) query() url.Values {
 	return q
 }
 
-// Tasks lists tasks, newest first, but steps with their run. It fetches pages as needed and stops after
-// the first error.
-func (c *Client) Tasks(ctx context.Context, filter TaskFilter) iter.Seq2[Task, error] {
-	return list[Task](ctx, c, "/tasks", filter.query())
+// List iterates over the tasks that match the filter, newest first. The steps of a run are listed
+// together. It fetches pages as needed and stops after the first error.
+func (s *TaskService) List(ctx context.Context, filter TaskFilter) iter.Seq2[wire.Task, error] {
+	return list[wire.Task](ctx, s.client, "/tasks", filter.query())
 }
 
 // Revoke revokes a waiting task. With terminate, it also stops a running one,
 // which can take a moment.
-func (c *Client) Revoke(ctx context.Context, id string, terminate bool) (*Submitted, error) {
-	return exchange[Submitted](ctx, c, http.MethodPost, "/tasks/"+escape(id)+"/revoke", wire.Revoke{Terminate: terminate})
+func (s *TaskService) Revoke(ctx context.Context, id string, terminate bool) (*wire.Submitted, error) {
+	return exchange[wire.Submitted](ctx, s.client, http.MethodPost, "/tasks/"+escape(id)+"/revoke", wire.Revoke{Terminate: terminate})
 }
 
-// SignalTask sends a signal with any JSON value to a task. Its function receives it when it waits for this name.
-func (c *Client) SignalTask(ctx context.Context, id, name string, value any) (*Submitted, error) {
-	return exchange[Submitted](ctx, c, http.MethodPost, "/tasks/"+escape(id)+"/signals/"+escape(name), value)
+// Signal sends a signal with any JSON value to a task. Its function receives it when it waits for this name.
+func (s *TaskService) Signal(ctx context.Context, id, name string, value any) (*wire.Submitted, error) {
+	return exchange[wire.Submitted](ctx, s.client, http.MethodPost, "/tasks/"+escape(id)+"/signals/"+escape(name), value)
 }
 
-// RestartTask lets a waiting task start at its first line, with the newest version of its module.
-func (c *Client) RestartTask(ctx context.Context, id string) (*Submitted, error) {
-	return exchange[Submitted](ctx, c, http.MethodPost, "/tasks/"+escape(id)+"/restart", nil)
+// Restart runs a waiting durable function again from its beginning, with the newest version of its module.
+func (s *TaskService) Restart(ctx context.Context, id string) (*wire.Submitted, error) {
+	return exchange[wire.Submitted](ctx, s.client, http.MethodPost, "/tasks/"+escape(id)+"/restart", nil)
 }
-
-// RevokeMany selects the tasks to revoke.
-type RevokeMany = wire.RevokeMany
 
 // RevokeAll revokes all tasks that match, and returns their number. With a
 // limit it sends a single request, otherwise as many as needed.
-func (c *Client) RevokeAll(ctx context.Context, which RevokeMany) (int, error) {
+func (s *TaskService) RevokeAll(ctx context.Context, which wire.RevokeMany) (int, error) {
 	sum := 0
 	for {
-		part, err := exchange[wire.RevokedMany](ctx, c, http.MethodPost, "/tasks/revoke", which)
+		part, err := exchange[wire.RevokedMany](ctx, s.client, http.MethodPost, "/tasks/revoke", which)
 		if err != nil {
 			return sum, err
 		}
@@ -169,53 +184,160 @@ func (c *Client) RevokeAll(ctx context.Context, which RevokeMany) (int, error) {
 	}
 }
 
-// LogOptions selects a part of a task's log.
-type LogOptions struct {
-	Follow  bool   // continue until the task has ended
-	Attempt uint32 // number of the attempt; 0 means all, in order
+// Stack returns the call stack and the local variables of a waiting durable function.
+func (s *TaskService) Stack(ctx context.Context, id string) (*wire.Stack, error) {
+	return exchange[wire.Stack](ctx, s.client, http.MethodGet, "/tasks/"+escape(id)+"/stack", nil)
 }
 
-// Logs returns the log of a task as text. The caller must close it. With
-// Follow, the stream survives the loss of a server; see [Client.Follow].
-func (c *Client) Logs(ctx context.Context, id string, options LogOptions) (io.ReadCloser, error) {
-	if options.Follow {
-		return c.followText(ctx, id, options)
-	}
-	a, err := c.send(ctx, logRequest(id, options))
-	if err != nil {
-		return nil, err
-	}
-	return a.stream, nil
+// Record returns the record of a task's last failed attempt.
+func (s *TaskService) Record(ctx context.Context, id string) (*wire.TaskRecord, error) {
+	return exchange[wire.TaskRecord](ctx, s.client, http.MethodGet, "/tasks/"+escape(id)+"/record", nil)
 }
 
-func logRequest(id string, options LogOptions) *request {
-	r := &request{method: http.MethodGet, path: "/tasks/" + escape(id) + "/logs", query: url.Values{}, stream: true}
-	if options.Follow {
-		r.query.Set("follow", "true")
-		r.accept = "text/event-stream"
-	}
-	if options.Attempt > 0 {
-		r.query.Set("attempt", strconv.FormatUint(uint64(options.Attempt), 10))
-	}
-	return r
-}
-
-// TaskStack returns the lines and the variables of a waiting function.
-func (c *Client) TaskStack(ctx context.Context, id string) (*wire.Stack, error) {
-	return exchange[wire.Stack](ctx, c, http.MethodGet, "/tasks/"+escape(id)+"/stack", nil)
-}
-
-// TaskRecord returns the record of a task's last failed attempt.
-func (c *Client) TaskRecord(ctx context.Context, id string) (*wire.TaskRecord, error) {
-	return exchange[wire.TaskRecord](ctx, c, http.MethodGet, "/tasks/"+escape(id)+"/record", nil)
-}
-
-// TaskRecordCode returns a decrypted piece of the code that TaskRecord names.
-func (c *Client) TaskRecordCode(ctx context.Context, id, digest string) ([]byte, error) {
-	a, err := c.send(ctx, &request{method: http.MethodGet, path: "/tasks/" + escape(id) + "/record/" + digest, accept: wire.TypeBinary, stream: true})
+// RecordCode returns a decrypted piece of the code that [TaskService.Record] names.
+func (s *TaskService) RecordCode(ctx context.Context, id, digest string) ([]byte, error) {
+	a, err := s.client.send(ctx, &request{method: http.MethodGet, path: "/tasks/" + escape(id) + "/record/" + digest, accept: wire.TypeBinary, stream: true})
 	if err != nil {
 		return nil, err
 	}
 	defer a.stream.Close()
 	return io.ReadAll(a.stream)
+}
+
+// Dismiss removes failures from the overview. If the response has More, call it again.
+func (s *TaskService) Dismiss(ctx context.Context, which wire.Dismiss) (*wire.Dismissed, error) {
+	return exchange[wire.Dismissed](ctx, s.client, http.MethodPost, "/tasks/dismiss", which)
+}
+
+// finalEvents are the types of the events that report the end of a task.
+var finalEvents = []string{"task." + wire.StateSuccess, "task." + wire.StateFailure, "task." + wire.StateRevoked,
+	"task." + wire.StateSkipped, "task." + wire.StateUpstreamFailed, "task." + wire.StateRemoved}
+
+// Results returns tasks as they end, with success or not. It follows the events
+// of the cluster instead of asking for each task again and again, so it also
+// suits thousands of tasks. It stops after the first error.
+func (s *TaskService) Results(ctx context.Context, ids []string) iter.Seq2[wire.Task, error] {
+	return func(yield func(wire.Task, error) bool) {
+		if s.client.Index() == 0 {
+			if _, err := s.client.Cluster.Get(ctx); err != nil {
+				yield(wire.Task{}, err)
+				return
+			}
+		}
+		// The following reads see what has happened until now.
+		after := fmt.Sprintf("%d-0", s.client.Index())
+		open := map[string]bool{} // ids of the cluster, also for tasks with a client's id
+		if !s.yieldEnded(ctx, ids, open, yield) || len(open) == 0 {
+			return
+		}
+		for e, err := range s.client.Events(ctx, EventFilter{Types: finalEvents, After: after}) {
+			ended := []string{e.TaskID}
+			switch {
+			case err != nil:
+				yield(wire.Task{}, err)
+				return
+			case e.Type == wire.EventReset: // every task may have ended in the meantime
+				ended = slices.Collect(maps.Keys(open))
+			case !open[e.TaskID]:
+				continue
+			}
+			if !s.yieldEnded(ctx, ended, open, yield) || len(open) == 0 {
+				return
+			}
+		}
+	}
+}
+
+// yieldEnded yields those of the tasks that have ended, and notes the others as
+// open. It returns false if the caller needs no more.
+func (s *TaskService) yieldEnded(ctx context.Context, ids []string, open map[string]bool, yield func(wire.Task, error) bool) bool {
+	for _, id := range ids {
+		t, err := s.Get(ctx, id)
+		if err != nil {
+			yield(wire.Task{}, err)
+			return false
+		}
+		if !wire.Final(t.State) {
+			open[t.ID] = true
+			continue
+		}
+		delete(open, t.ID)
+		if !yield(*t, nil) {
+			return false
+		}
+	}
+	return true
+}
+
+// TaskError reports that a task ended without success.
+type TaskError struct{ Task *wire.Task }
+
+// Error returns the id, name and state of the task and its error.
+func (e *TaskError) Error() string {
+	s := fmt.Sprintf("task %s (%s): %s", e.Task.ID, e.Task.Task, e.Task.State)
+	if e.Task.Error != nil {
+		s += ": " + e.Task.Error.Type
+		if e.Task.Error.Message != "" {
+			s += ": " + e.Task.Error.Message
+		}
+	}
+	return s
+}
+
+// FailedWith reports whether err is a [TaskError] with the given error type,
+// such as "timeout" or a type that the guest chose.
+func FailedWith(err error, kind string) bool {
+	var e *TaskError
+	return errors.As(err, &e) && e.Task.Error != nil && e.Task.Error.Type == kind
+}
+
+// Run submits a call, waits for the task to end and decodes its result into a
+// T. For a task without success it returns a *[TaskError].
+func Run[T any](ctx context.Context, c *Client, call wire.Call, options ...SubmitOption) (T, error) {
+	t, err := c.Tasks.SubmitWait(ctx, call, options...)
+	if err != nil {
+		var zero T
+		return zero, err
+	}
+	return Result[T](t)
+}
+
+// Result decodes the result of a finished task into a T. For a task without
+// success it returns a *[TaskError].
+func Result[T any](t *wire.Task) (T, error) {
+	var value T
+	if t.State != wire.StateSuccess {
+		return value, &TaskError{Task: t}
+	}
+	if len(t.Result) == 0 {
+		return value, nil
+	}
+	if err := json.Unmarshal(t.Result, &value); err != nil {
+		return value, fmt.Errorf("cannot decode the result of task %s as %T: %w", t.ID, value, err)
+	}
+	return value, nil
+}
+
+// Retry runs a failed task or a dead letter again as a new task; the original keeps its result.
+// If the task is a step of a workflow run, the step is cleared instead.
+// version selects the version of the task's module, and 0 means the current one.
+func (s *TaskService) Retry(ctx context.Context, id string, version uint32) (*wire.TaskRetry, error) {
+	return exchange[wire.TaskRetry](ctx, s.client, http.MethodPost, "/tasks/"+escape(id)+"/retry", wire.RetryOne{Version: version})
+}
+
+// RetryMany retries the failed tasks that match, up to a limit. If More is set in the
+// response, repeat the request.
+func (s *TaskService) RetryMany(ctx context.Context, which wire.RetryMany) (*wire.RetriedMany, error) {
+	return exchange[wire.RetriedMany](ctx, s.client, http.MethodPost, "/tasks/retry", which)
+}
+
+// Delete deletes a finished task with its input, result and log.
+func (s *TaskService) Delete(ctx context.Context, id string) error {
+	return s.client.remove(ctx, "/tasks/"+escape(id))
+}
+
+// DeleteAll deletes the finished tasks that match, and returns their
+// number. With a limit it sends a single request, otherwise as many as needed.
+func (s *TaskService) DeleteAll(ctx context.Context, which wire.DeleteTasks) (int, error) {
+	return s.client.deleteAll(ctx, "/tasks/delete", which, which.Limit)
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
+// TokenService manages access tokens. The client generates a token with [NewToken], and the cluster cannot show it later.
+type TokenService struct{ client *Client }
+
 // tokenPrefix starts every access token.
 const tokenPrefix = "wrt_"
 
@@ -20,50 +23,43 @@ func NewToken() string {
 	return tokenPrefix + base64.RawURLEncoding.EncodeToString(b[:])
 }
 
-// RotateToken replaces the administrator's token. All nodes refuse the old
+// RotateAdmin replaces the administrator's token. All nodes refuse the old
 // token from then on, so this Client stops working: create another one with the
-// new token. Store the token before you call RotateToken, because the cluster
+// new token. Store the token before you call [TokenService.RotateAdmin], because the cluster
 // cannot show it.
-func (c *Client) RotateToken(ctx context.Context, token string) error {
-	_, err := c.do(ctx, &request{method: http.MethodPost, path: "/tokens/admin/rotate", body: jsonBody(wire.TokenRotation{Token: token})}, nil)
-	if err != nil && c.acceptsToken(ctx, token) {
+func (s *TokenService) RotateAdmin(ctx context.Context, token string) error {
+	_, err := s.client.do(ctx, &request{method: http.MethodPost, path: "/tokens/admin/rotate", body: jsonBody(wire.TokenRotation{Token: token})}, nil)
+	if err != nil && s.accepts(ctx, token) {
 		return nil // only the response was lost
 	}
 	return err
 }
 
-type (
-	// Token is an access token, without its text.
-	Token = wire.Token
-	// TokenSettings defines a new access token.
-	TokenSettings = wire.TokenSettings
-)
-
-// Tokens lists the tokens that allow no more than that of the client, by name.
-func (c *Client) Tokens(ctx context.Context) iter.Seq2[Token, error] {
-	return list[Token](ctx, c, "/tokens", nil)
+// List iterates over tokens by name. It omits those that have more permissions than the client's own token.
+func (s *TokenService) List(ctx context.Context) iter.Seq2[wire.Token, error] {
+	return list[wire.Token](ctx, s.client, "/tokens", nil)
 }
 
-// CreateToken makes settings.Token, which NewToken returns, an access token of the
-// cluster.
-func (c *Client) CreateToken(ctx context.Context, settings TokenSettings) (*Token, error) {
-	return exchange[Token](ctx, c, http.MethodPost, "/tokens", settings)
+// Create registers an access token. Generate settings.Token with [NewToken] and store it,
+// because the cluster cannot show it later.
+func (s *TokenService) Create(ctx context.Context, settings wire.TokenSettings) (*wire.Token, error) {
+	return exchange[wire.Token](ctx, s.client, http.MethodPost, "/tokens", settings)
 }
 
-// RevokeToken deletes a token by its id. All nodes refuse it within a second.
-func (c *Client) RevokeToken(ctx context.Context, id string) error {
-	return c.remove(ctx, "/tokens/"+escape(id))
+// Revoke deletes a token by its id. All nodes refuse it within a second.
+func (s *TokenService) Revoke(ctx context.Context, id string) error {
+	return s.client.remove(ctx, "/tokens/"+escape(id))
 }
 
-// acceptsToken reports whether the cluster accepts token and refuses that of c.
-func (c *Client) acceptsToken(ctx context.Context, token string) bool {
-	if _, err := c.Cluster(ctx); !IsUnauthorized(err) {
+// accepts reports whether the cluster accepts token and rejects the client's own.
+func (s *TokenService) accepts(ctx context.Context, token string) bool {
+	if _, err := s.client.Cluster.Get(ctx); !IsUnauthorized(err) {
 		return false
 	}
-	config := c.config
+	config := s.client.config
 	config.Token = token
-	next := &Client{connection: &connection{config: config, http: c.http, sleep: c.sleep}, namespace: c.namespace}
-	next.current.Store(c.current.Load()) // this server refuses the old token, but others may lag behind
-	_, err := next.Cluster(ctx)
+	next := newClient(&connection{config: config, http: s.client.http, sleep: s.client.sleep}, s.client.namespace)
+	next.current.Store(s.client.current.Load()) // this server refuses the old token, but others may lag behind
+	_, err := next.Cluster.Get(ctx)
 	return err == nil
 }

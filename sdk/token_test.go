@@ -29,7 +29,7 @@ func TestRotateToken_lostResponse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := c.RotateToken(t.Context(), next); err != nil {
+	if err := c.Tokens.RotateAdmin(t.Context(), next); err != nil {
 		t.Errorf("the new token holds, but: %v", err)
 	}
 }

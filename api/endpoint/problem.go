@@ -5,13 +5,11 @@ import (
 	"errors"
 
 	"github.com/gofiber/fiber/v2"
+
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
-
-// Error is a refusal that the client may read. Its code is one of Problems.
-type Error = submit.Error
 
 // FieldError returns an error in one field of the request.
 func FieldError(field, why string) error { return &wire.FieldError{Field: field, Reason: why} }
@@ -92,7 +90,7 @@ func ProblemOf(err error) wire.Problem {
 	return wire.Problem{Title: p.Title, Status: p.Status, Detail: e.Detail, Code: e.Code, Field: e.Field, Line: e.Line, ID: e.ID, Missing: e.Missing}
 }
 
-func asError(err error) *Error {
+func asError(err error) *submit.Error {
 	if e := submit.ErrorOf(err); e != nil {
 		return e
 	}
@@ -102,7 +100,7 @@ func asError(err error) *Error {
 	return ofNode(err)
 }
 
-func ofNode(err error) *Error {
+func ofNode(err error) *submit.Error {
 	switch {
 	case errors.Is(err, command.ErrUnknownOutcome):
 		return submit.Refuse(wire.CodeUnknownOutcome, "the request may have taken effect: repeat it with the same Idempotency-Key, or check the result")
@@ -117,11 +115,11 @@ func ofNode(err error) *Error {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return submit.Refuse(wire.CodeBusy, "the node did not respond in time, or is shutting down: try again, or use another node")
 	}
-	return &Error{Code: wire.CodeInternal}
+	return &submit.Error{Code: wire.CodeInternal}
 }
 
 // ofFiber converts errors of Fiber and fasthttp.
-func ofFiber(e *fiber.Error) *Error {
+func ofFiber(e *fiber.Error) *submit.Error {
 	switch e.Code {
 	case fiber.StatusNotFound:
 		return submit.Refuse(wire.CodeNoRoute, "no endpoint has this path: the API is under /v1, see GET /docs")
@@ -134,7 +132,7 @@ func ofFiber(e *fiber.Error) *Error {
 	case fiber.StatusRequestTimeout, fiber.StatusBadGateway:
 		return submit.Refuse(wire.CodeTimeout, "the request arrived too slowly: send it again, or in smaller parts")
 	case fiber.StatusInternalServerError:
-		return &Error{Code: wire.CodeInternal}
+		return &submit.Error{Code: wire.CodeInternal}
 	}
 	return submit.Refuse(wire.CodeBadRequest, "not a valid HTTP/1.1 request: check the method, path and headers")
 }
@@ -145,7 +143,7 @@ func Refused(r *command.Result) error {
 	if r.Code == command.OK {
 		return nil
 	}
-	e := &Error{Code: string(r.Code), Detail: r.Detail}
+	e := &submit.Error{Code: string(r.Code), Detail: r.Detail}
 	if len(r.IDs) > 0 {
 		e.ID = r.IDs[0].String()
 	}

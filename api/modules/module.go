@@ -108,7 +108,7 @@ func setArgv(req *endpoint.Request, m *wire.Module) error {
 // moduleTooLarge adds advice for the module's author to the error for a body
 // that is too large.
 func (h *Handlers) moduleTooLarge(err error) error {
-	var e *endpoint.Error
+	var e *submit.Error
 	if !errors.As(err, &e) || e.Code != wire.CodeTooLarge {
 		return err
 	}
@@ -244,7 +244,7 @@ func deleteDeclared(req *endpoint.Request, d *command.Document) error {
 // deleteIfThere deletes a document that somebody else may have deleted before.
 func deleteIfThere(req *endpoint.Request, kind, name string) error {
 	_, _, err := req.Propose(&command.DeleteDocument{Kind: kind, Namespace: req.Namespace, Name: name})
-	if e, ok := errors.AsType[*endpoint.Error](err); ok && e.Code == wire.CodeNotFound {
+	if e, ok := errors.AsType[*submit.Error](err); ok && e.Code == wire.CodeNotFound {
 		return nil
 	}
 	return err

@@ -59,7 +59,7 @@ func (h *Handlers) clearNodes(req *endpoint.Request, v *workflow.RunProgress, c 
 	if err == nil && !c.options.DryRun {
 		out, err = h.setNodes(req, v, set)
 	}
-	if e, ok := errors.AsType[*endpoint.Error](err); ok && e.Code == wire.CodeTaskNotFound {
+	if e, ok := errors.AsType[*submit.Error](err); ok && e.Code == wire.CodeTaskNotFound {
 		return nil, submit.Refuse(e.Code, "%s. The run keeps the steps that it started with: set version to one that has their tasks, or start a new run", e.Detail)
 	}
 	if err != nil {

@@ -267,7 +267,7 @@ func (h *Handlers) setNodes(req *endpoint.Request, v *workflow.RunProgress, set 
 		}
 	}
 	_, index, err := req.Propose(set)
-	if e, ok := errors.AsType[*endpoint.Error](err); ok && e.Code == wire.CodeNotFound {
+	if e, ok := errors.AsType[*submit.Error](err); ok && e.Code == wire.CodeNotFound {
 		return nil, submit.Refuse(wire.CodeConflict, "run %s has just finished: try again", v.ID)
 	}
 	if err != nil {

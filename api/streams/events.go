@@ -133,7 +133,7 @@ func (h *Handlers) streamEvents(ctx context.Context, after string, out *eventStr
 	out.again = func() { beat.Reset(heartbeat) }
 	for {
 		err := h.backend.FollowEvents(ctx, after, out.send, out.idle)
-		var bad *endpoint.Error
+		var bad *submit.Error
 		switch {
 		case errors.Is(err, ErrEventsGone):
 			newest := h.backend.NewestEvent()

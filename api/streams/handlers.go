@@ -22,7 +22,7 @@ type Backend interface {
 	NewestEvent() string
 	// FollowEvents calls fn for every event after an id, in order, until ctx is done or
 	// fn fails. When there are no more events for now, it calls idle. It returns
-	// ErrEventsGone if events after the id are no longer kept, and an *endpoint.Error for
+	// ErrEventsGone if events after the id are no longer kept, and a *submit.Error for
 	// an invalid id.
 	FollowEvents(ctx context.Context, after string, fn func(*Event) error, idle func() error) error
 	// TaskLog passes on the stored log of a task, and with Follow what is added until

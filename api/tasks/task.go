@@ -90,7 +90,7 @@ func Once(earlier func() ([]queue.ID, error), create func() error) (ids []queue.
 		return ids, err
 	}
 	err = create()
-	if refused, ok := errors.AsType[*endpoint.Error](err); ok && refused.Code == string(command.CodeExists) { // created in the meantime
+	if refused, ok := errors.AsType[*submit.Error](err); ok && refused.Code == string(command.CodeExists) { // created in the meantime
 		if ids, failed := earlier(); ids != nil || failed != nil {
 			return ids, failed
 		}

@@ -24,7 +24,7 @@ func assetCommand(a *app) *cobra.Command {
 }
 
 func assetNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Assets(ctx), func(x wire.Asset) []string { return []string{x.Name} })
+	return pick(c.Assets.List(ctx), func(x wire.Asset) []string { return []string{x.Name} })
 }
 
 func assetTell(a *app) *cobra.Command {
@@ -45,7 +45,7 @@ wait for it start their runs.`,
 					return notJSON("the JSON argument", args[1])
 				}
 			}
-			x, err := c.PostAssetEvent(cmd.Context(), args[0], event)
+			x, err := c.Assets.PostEvent(cmd.Context(), args[0], event)
 			if err != nil {
 				return err
 			}
@@ -62,7 +62,7 @@ func assetList(a *app) *cobra.Command {
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", ">EVENTS", "CHANGED", "?MADE BY", "?SCHEDULES")
-			return showList(a, c.Assets(cmd.Context()), 0, t, func(x wire.Asset) []string {
+			return showList(a, c.Assets.List(cmd.Context()), 0, t, func(x wire.Asset) []string {
 				return []string{x.Name, fmt.Sprint(x.Events), ago(a.now(), x.LastAt.Time), strings.Join(x.MadeBy, ", "), strings.Join(x.Schedules, ", ")}
 			})
 		}),
@@ -77,7 +77,7 @@ func assetShow(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(assetNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			x, err := c.Asset(cmd.Context(), args[0])
+			x, err := c.Assets.Get(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -106,7 +106,7 @@ func assetDescribe(a *app) *cobra.Command {
 		Args:              want(2, 2),
 		ValidArgsFunction: a.completeFirst(assetNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			x, err := c.DescribeAsset(cmd.Context(), args[0], args[1])
+			x, err := c.Assets.Describe(cmd.Context(), args[0], args[1])
 			if err != nil {
 				return err
 			}
@@ -123,7 +123,7 @@ func assetRemove(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(assetNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			if err := c.RemoveAsset(cmd.Context(), args[0]); err != nil {
+			if err := c.Assets.Delete(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], "asset "+args[0])

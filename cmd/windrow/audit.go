@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func auditCommand(a *app) *cobra.Command {
@@ -42,8 +43,8 @@ func auditList(a *app) *cobra.Command {
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("TIME", "TOKEN", "FROM", "REQUEST", "NAMESPACE", ">STATUS", ">MORE", "DETAIL")
-			return showList(a, c.Audit(cmd.Context(), f), limit, t, func(r windrow.AuditRecord) []string {
-				var e windrow.AuditEntry
+			return showList(a, c.Audit.List(cmd.Context(), f), limit, t, func(r wire.AuditRecord) []string {
+				var e wire.AuditEntry
 				if err := json.Unmarshal(r.Entry, &e); err != nil {
 					return []string{"", "", "", err.Error()}
 				}
@@ -70,7 +71,7 @@ func auditExport(a *app) *cobra.Command {
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			out := bufio.NewWriter(a.out)
-			for r, err := range c.Audit(cmd.Context(), f) {
+			for r, err := range c.Audit.List(cmd.Context(), f) {
 				if err != nil {
 					return errors.Join(err, out.Flush())
 				}
@@ -110,16 +111,16 @@ token needs access to all namespaces.`,
 			if err != nil {
 				return err
 			}
-			return a.verifyAudit(c.Audit(cmd.Context(), windrow.AuditFilter{}))
+			return a.verifyAudit(c.Audit.List(cmd.Context(), windrow.AuditFilter{}))
 		},
 	}
 }
 
 // readAudit reads an exported log.
-func readAudit(from io.Reader) iter.Seq2[windrow.AuditRecord, error] {
-	return func(yield func(windrow.AuditRecord, error) bool) {
+func readAudit(from io.Reader) iter.Seq2[wire.AuditRecord, error] {
+	return func(yield func(wire.AuditRecord, error) bool) {
 		for d := json.NewDecoder(from); ; {
-			var r windrow.AuditRecord
+			var r wire.AuditRecord
 			if err := d.Decode(&r); errors.Is(err, io.EOF) || !yield(r, err) || err != nil {
 				return
 			}
@@ -128,8 +129,8 @@ func readAudit(from io.Reader) iter.Seq2[windrow.AuditRecord, error] {
 }
 
 // verifyAudit checks records from the newest to the oldest.
-func (a *app) verifyAudit(records iter.Seq2[windrow.AuditRecord, error]) error {
-	var newest, later *windrow.AuditRecord
+func (a *app) verifyAudit(records iter.Seq2[wire.AuditRecord, error]) error {
+	var newest, later *wire.AuditRecord
 	count := 0
 	for r, err := range records {
 		if err != nil {

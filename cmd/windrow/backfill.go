@@ -24,9 +24,9 @@ func backfillCommand(a *app) *cobra.Command {
 	cmd.AddCommand(
 		backfillList(a),
 		backfillShow(a),
-		backfillVerb(a, "pause", "Pause a backfill: running runs continue, no new ones start", "is paused", (*windrow.Client).PauseBackfill),
-		backfillVerb(a, "resume", "Resume a paused backfill", "is resumed", (*windrow.Client).ResumeBackfill),
-		backfillVerb(a, "cancel", "Cancel a backfill and its running runs", "is cancelled", (*windrow.Client).CancelBackfill),
+		backfillVerb(a, "pause", "Pause a backfill: running runs continue, no new ones start", "is paused", (*windrow.BackfillService).Pause),
+		backfillVerb(a, "resume", "Resume a paused backfill", "is resumed", (*windrow.BackfillService).Resume),
+		backfillVerb(a, "cancel", "Cancel a backfill and its running runs", "is cancelled", (*windrow.BackfillService).Cancel),
 	)
 	return cmd
 }
@@ -98,7 +98,7 @@ Both times are included. With --dry-run, only list those ticks.`,
 func startBackfill(ctx context.Context, a *app, c *windrow.Client, name string, b wire.BackfillStart) (*wire.Backfill, error) {
 	dry := b
 	dry.DryRun = true
-	plan, err := c.StartBackfill(ctx, name, dry)
+	plan, err := c.Backfills.Start(ctx, name, dry)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func startBackfill(ctx context.Context, a *app, c *windrow.Client, name string, 
 	if b.DryRun {
 		return plan, nil
 	}
-	return c.StartBackfill(ctx, name, b)
+	return c.Backfills.Start(ctx, name, b)
 }
 
 // runsOf returns the number of a backfill's runs by state as text.
@@ -137,7 +137,7 @@ func backfillState(b *wire.Backfill) string {
 // zoneOf returns the time zone of a schedule, or UTC if it is unknown.
 func zoneOf(ctx context.Context, c *windrow.Client, schedule string) *time.Location {
 	var d struct{ Timezone string }
-	if s, err := c.Schedule(ctx, schedule); err == nil {
+	if s, err := c.Schedules.Get(ctx, schedule); err == nil {
 		_ = json.Unmarshal(s.Definition, &d) // the node has checked it
 	}
 	zone, _ := time.LoadLocation(d.Timezone)
@@ -177,7 +177,7 @@ func backfillList(a *app) *cobra.Command {
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("WORKFLOW", "STATE", "?>TICKS", "?>SKIPPED", "CREATED", "ID", "RUNS")
-			return showList(a, c.Backfills(cmd.Context()), 0, t, func(b wire.Backfill) []string {
+			return showList(a, c.Backfills.List(cmd.Context()), 0, t, func(b wire.Backfill) []string {
 				return []string{b.Workflow, backfillState(&b), fmt.Sprint(b.Ticks), fmt.Sprint(b.Skipped), ago(a.now(), b.CreatedAt.Time), a.id(b.ID), runsOf(&b)}
 			})
 		}),
@@ -196,7 +196,7 @@ func backfillShow(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			b, err := c.Backfill(cmd.Context(), id)
+			b, err := c.Backfills.Get(cmd.Context(), id)
 			if err != nil {
 				return err
 			}
@@ -206,7 +206,7 @@ func backfillShow(a *app) *cobra.Command {
 }
 
 // backfillVerb returns a command that applies one operation to a backfill.
-func backfillVerb(a *app, verb, about, done string, do func(*windrow.Client, context.Context, string) (*windrow.Backfill, error)) *cobra.Command {
+func backfillVerb(a *app, verb, about, done string, do func(*windrow.BackfillService, context.Context, string) (*wire.Backfill, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:               verb + " BACKFILL",
 		Short:             about,
@@ -218,7 +218,7 @@ func backfillVerb(a *app, verb, about, done string, do func(*windrow.Client, con
 			if err != nil {
 				return err
 			}
-			b, err := do(c, cmd.Context(), id)
+			b, err := do(c.Backfills, cmd.Context(), id)
 			if err != nil {
 				return err
 			}

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/windrow-dev/windrow/cluster/backup"
-	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func backupCommand(a *app) *cobra.Command {
@@ -39,7 +39,7 @@ you have none or have replaced the key.`,
 			if args[0] == "-" {
 				s := &backupSummary{}
 				show, done := a.showTransfer("Backup")
-				err := download(a.out, func(w io.Writer) error { return client.Backup(cmd.Context(), w) }, func(r io.Reader) error {
+				err := download(a.out, func(w io.Writer) error { return client.Backups.Download(cmd.Context(), w) }, func(r io.Reader) error {
 					b, err := backup.NewReader(r)
 					if err != nil {
 						return err
@@ -95,9 +95,9 @@ func backupVerify(a *app) *cobra.Command {
 
 // listedBackup is a file in a folder of backups.
 type listedBackup struct {
-	Name      string       `json:"name"`
-	Size      int64        `json:"size"` // in bytes
-	WrittenAt windrow.Time `json:"written_at"`
+	Name      string    `json:"name"`
+	Size      int64     `json:"size"` // in bytes
+	WrittenAt wire.Time `json:"written_at"`
 }
 
 func backupList(a *app) *cobra.Command {
@@ -123,9 +123,9 @@ func backupList(a *app) *cobra.Command {
 
 // backupSummary describes the content of a backup.
 type backupSummary struct {
-	Backup windrow.Backup `json:"backup"`
-	Blobs  int            `json:"blobs"`
-	Size   int64          `json:"size"` // bytes before compression
+	Backup wire.Backup `json:"backup"`
+	Blobs  int         `json:"blobs"`
+	Size   int64       `json:"size"` // bytes before compression
 
 	// After an interrupted download, the state and some blobs are read twice.
 	seen  map[string]bool // digests of the blobs

@@ -77,9 +77,11 @@ func (a *app) receive(ctx context.Context, client *windrow.Client, p *partialBac
 	if err := p.to.Rewind(); err != nil {
 		return err
 	}
-	get, open := client.Backup, backup.NewReader
+	get, open := client.Backups.Download, backup.NewReader
 	if after := p.after; after != "" {
-		get, open = func(ctx context.Context, w io.Writer) error { return client.ContinueBackup(ctx, w, after, p.since) }, backup.NewContinuation
+		get, open = func(ctx context.Context, w io.Writer) error {
+			return client.Backups.ResumeDownload(ctx, w, after, p.since)
+		}, backup.NewContinuation
 	}
 	show, done := a.showTransfer("Backup")
 	defer done()

@@ -147,8 +147,8 @@ func (c *callFlags) takeArgv(cmd *cobra.Command) {
 
 // call returns the call that the flags describe. Every error is a usage error
 // that names the flag.
-func (c *callFlags) call(task string, set *pflag.FlagSet, stdin io.Reader) (windrow.Call, error) {
-	call := windrow.Call{
+func (c *callFlags) call(task string, set *pflag.FlagSet, stdin io.Reader) (wire.Call, error) {
+	call := wire.Call{
 		Task: task, Queue: c.queue, Ack: c.ack, IdempotencyKey: c.idempotencyKey, UniqueKey: c.uniqueKey,
 		FairnessKey: c.fairnessKey, Pool: c.pool, IgnoreResult: c.ignoreResult, Version: c.version,
 		Labels: c.labels, Output: c.stdout, Shadow: c.shadow, Redact: c.redact, Expected: c.expected,
@@ -189,7 +189,7 @@ func (c *callFlags) call(task string, set *pflag.FlagSet, stdin io.Reader) (wind
 }
 
 // pace sets the call's debounce and throttle.
-func (c *callFlags) pace(p *flagParser, call *windrow.Call) {
+func (c *callFlags) pace(p *flagParser, call *wire.Call) {
 	wait := optional(p, "debounce-wait", c.debounceWait, wire.ParseDuration)
 	limit := optional(p, "debounce-max-wait", c.debounceMaxWait, wire.ParseDuration)
 	every := optional(p, "throttle-every", c.throttleEvery, wire.ParseDuration)
@@ -212,8 +212,8 @@ func (c *callFlags) pace(p *flagParser, call *windrow.Call) {
 
 // policy returns the retry policy, or nil if no retry flag is set, so that the
 // default applies.
-func (c *callFlags) policy(p *flagParser, changed func(string) bool) *windrow.Retry {
-	r := &windrow.Retry{Max: c.retry, Jitter: c.jitter, On: c.retryOn, NotOn: c.retryNotOn}
+func (c *callFlags) policy(p *flagParser, changed func(string) bool) *wire.Retry {
+	r := &wire.Retry{Max: c.retry, Jitter: c.jitter, On: c.retryOn, NotOn: c.retryNotOn}
 	r.Backoff = optional(p, "retry-backoff", c.backoff, wire.ParseDuration)
 	r.MaxBackoff = optional(p, "retry-max-backoff", c.maxBackoff, wire.ParseDuration)
 	if changed("retry-factor") {
@@ -231,7 +231,7 @@ func (c *callFlags) policy(p *flagParser, changed func(string) bool) *windrow.Re
 }
 
 // values sets the arguments of the call.
-func (c *callFlags) values(p *flagParser, call *windrow.Call, stdin io.Reader) {
+func (c *callFlags) values(p *flagParser, call *wire.Call, stdin io.Reader) {
 	if c.input != "" && c.raw != "" || c.input+c.raw != "" && len(c.args)+len(c.kwargs) > 0 {
 		p.add(usagef("--input, --raw, and --arg with --kwarg cannot be used together"))
 		return
@@ -352,12 +352,12 @@ func notJSON(what, value string) error {
 
 // check decodes the call like the server, so that errors name the field before
 // anything is sent.
-func check(call windrow.Call) error {
+func check(call wire.Call) error {
 	b, err := json.Marshal(call)
 	if err != nil {
 		return &usageError{err}
 	}
-	var again windrow.Call
+	var again wire.Call
 	if err := wire.DecodeCall(b, &again); err != nil {
 		return &usageError{err}
 	}

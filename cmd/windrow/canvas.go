@@ -49,7 +49,7 @@ the run continues.`,
 			if key != "" {
 				options = append(options, windrow.IdempotencyKey(key))
 			}
-			s, err := c.Canvas(cmd.Context(), canvas, options...)
+			s, err := c.Runs.Submit(cmd.Context(), canvas, options...)
 			if err != nil {
 				return err
 			}
@@ -69,8 +69,8 @@ the run continues.`,
 // node, and additional white space.
 const canvasLimit = 256 << 20
 
-func readCanvas(file string, stdin io.Reader) (windrow.Canvas, error) {
-	var c windrow.Canvas
+func readCanvas(file string, stdin io.Reader) (wire.Canvas, error) {
+	var c wire.Canvas
 	r := stdin
 	if file != "-" {
 		f, err := os.Open(file)
@@ -93,9 +93,9 @@ func readCanvas(file string, stdin io.Reader) (windrow.Canvas, error) {
 // awaitRun waits for the end of a run and prints its outcome. On a terminal, it shows
 // the run until then.
 func (a *app) awaitRun(ctx context.Context, c *windrow.Client, id string, raw bool) error {
-	wait := c.WaitRun
+	wait := c.Runs.Wait
 	if a.errScreen.terminal {
-		wait = func(ctx context.Context, id string) (*windrow.CanvasRun, error) { return a.watchRun(ctx, c, id) }
+		wait = func(ctx context.Context, id string) (*wire.Run, error) { return a.watchRun(ctx, c, id) }
 	}
 	r, err := wait(ctx, id)
 	if err != nil {
@@ -105,7 +105,7 @@ func (a *app) awaitRun(ctx context.Context, c *windrow.Client, id string, raw bo
 }
 
 // ended prints the result of a finished run.
-func (a *app) ended(ctx context.Context, c *windrow.Client, r *windrow.CanvasRun, raw bool) error {
+func (a *app) ended(ctx context.Context, c *windrow.Client, r *wire.Run, raw bool) error {
 	if a.json() {
 		if err := a.printJSON(r); err != nil {
 			return err
@@ -125,13 +125,13 @@ const childRunsToAsk = 20
 
 // failedTask returns the id of the task that made a run fail. If that is a map, a loop or a
 // child workflow, which have no logs, it is the failed task in there.
-func failedTask(ctx context.Context, c *windrow.Client, r *windrow.CanvasRun) string {
+func failedTask(ctx context.Context, c *windrow.Client, r *wire.Run) string {
 	for _, t := range r.Tasks {
 		if r.Workflow == "" || t.TaskID != r.Cause {
 			continue
 		}
 		for _, id := range t.Runs[:min(len(t.Runs), childRunsToAsk)] {
-			if child, err := c.GetRun(ctx, id); err == nil && child.Cause != "" {
+			if child, err := c.Runs.Get(ctx, id); err == nil && child.Cause != "" {
 				return failedTask(ctx, c, child)
 			}
 		}
@@ -141,7 +141,7 @@ func failedTask(ctx context.Context, c *windrow.Client, r *windrow.CanvasRun) st
 
 // runFailed reports that a run has failed, and the task that is the reason.
 type runFailed struct {
-	run  *windrow.CanvasRun
+	run  *wire.Run
 	task string // id
 }
 

@@ -29,7 +29,7 @@ func clusterStatus(a *app) *cobra.Command {
 		Example: "  windrow cluster status\n  windrow cluster status -o json",
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			s, err := c.Cluster(cmd.Context())
+			s, err := c.Cluster.Get(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -38,7 +38,7 @@ func clusterStatus(a *app) *cobra.Command {
 	}
 }
 
-func (a *app) showCluster(s *windrow.Cluster) error {
+func (a *app) showCluster(s *wire.Cluster) error {
 	if a.json() {
 		return a.printJSON(s)
 	}
@@ -77,7 +77,7 @@ func (a *app) showCluster(s *windrow.Cluster) error {
 }
 
 // showIsolated lists log entries that made the state machine panic.
-func (a *app) showIsolated(list []windrow.IsolatedEntry) error {
+func (a *app) showIsolated(list []wire.IsolatedEntry) error {
 	if len(list) == 0 {
 		return nil
 	}
@@ -90,7 +90,7 @@ func (a *app) showIsolated(list []windrow.IsolatedEntry) error {
 }
 
 func clusterJoin(a *app) *cobra.Command {
-	var node windrow.Join
+	var node wire.Join
 	cmd := &cobra.Command{
 		Use:   "join NODE --http-addr HOST:PORT --raft-addr HOST:PORT",
 		Short: "Add a node to the cluster manually",
@@ -107,7 +107,7 @@ automatically. Use this command to change the address of a node.`,
 			if err != nil {
 				return err
 			}
-			s, err := c.JoinNode(cmd.Context(), node)
+			s, err := c.Cluster.JoinNode(cmd.Context(), node)
 			if err != nil {
 				return err
 			}
@@ -137,7 +137,7 @@ func clusterRemove(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(nodeIDs),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			if err := c.RemoveNode(cmd.Context(), args[0]); err != nil {
+			if err := c.Cluster.RemoveNode(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], "node "+args[0])
@@ -153,10 +153,10 @@ func clusterTransfer(a *app) *cobra.Command {
 		Args:              want(0, 1),
 		ValidArgsFunction: a.completeFirst(nodeIDs),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			if err := c.TransferLeader(cmd.Context(), strings.Join(args, "")); err != nil {
+			if err := c.Cluster.TransferLeader(cmd.Context(), strings.Join(args, "")); err != nil {
 				return err
 			}
-			s, err := c.Cluster(cmd.Context())
+			s, err := c.Cluster.Get(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -173,7 +173,7 @@ func workerList(a *app) *cobra.Command {
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NODE", "STATE", ">BUSY", ">CONCURRENCY", "?>CPU", "?>MEMORY", "?>DISK FREE", "QUEUES", "?LABELS", "?CONNECTED", "?>PREFETCH")
-			return showList(a, c.Workers(cmd.Context()), 0, t, func(w wire.Worker) []string {
+			return showList(a, c.Workers.List(cmd.Context()), 0, t, func(w wire.Worker) []string {
 				return []string{w.ID, workerState(&w, a.now()), fmt.Sprint(w.Outstanding), fmt.Sprint(w.Concurrency), cpuUse(&w.MachineUsage), memoryUse(&w.MachineUsage),
 					diskFree(&w.MachineUsage), servedQueues(&w), strings.Join(w.Labels, ","), ago(a.now(), w.ConnectedAt.Time), fmt.Sprint(w.Prefetch)}
 			})

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // askClusterEvery is the time between two looks at the cluster.
@@ -42,11 +43,11 @@ before you continue with the next one.`,
 // waitForServers returns the status of the cluster once all servers are ready. Until then,
 // it prints what it waits for. A new cluster stores the administrator's token just after it
 // has a leader, so even a refused token is no reason to give up.
-func (a *app) waitForServers(ctx context.Context, c *windrow.Client) (*windrow.Cluster, error) {
+func (a *app) waitForServers(ctx context.Context, c *windrow.Client) (*wire.Cluster, error) {
 	var known uint64 // the index that all servers must reach
 	reason := ""
 	for {
-		s, err := c.Cluster(ctx)
+		s, err := c.Cluster.Get(ctx)
 		if err == nil {
 			known = cmp.Or(known, s.Index)
 			err = unready(s, known)
@@ -70,7 +71,7 @@ func (a *app) waitForServers(ctx context.Context, c *windrow.Client) (*windrow.C
 }
 
 // unready returns an error that names a server that is not ready, or nil.
-func unready(s *windrow.Cluster, index uint64) error {
+func unready(s *wire.Cluster, index uint64) error {
 	if s.Leader == "" {
 		return errors.New("the cluster has no leader")
 	}

@@ -16,11 +16,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/sdk/wire"
-
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	archive "github.com/windrow-dev/windrow/runtime/source"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // code is the code of a module, ready for upload.
@@ -117,7 +116,7 @@ func needsCompiler(dir string) bool {
 const patience = 2 * time.Second
 
 // upload uploads code as a module, with the commit of its repository. It prints the warnings and import errors.
-func (a *app) upload(ctx context.Context, client *windrow.Client, c *code, name string, options ...windrow.PushOption) (*windrow.Module, bool, error) {
+func (a *app) upload(ctx context.Context, client *windrow.Client, c *code, name string, options ...windrow.PushOption) (*wire.Module, bool, error) {
 	if c.commit != nil {
 		options = append(options, windrow.FromCommit(*c.commit))
 	}
@@ -138,9 +137,9 @@ func (a *app) upload(ctx context.Context, client *windrow.Client, c *code, name 
 }
 
 // pushCode sends code to the cluster.
-func (a *app) pushCode(ctx context.Context, client *windrow.Client, c *code, name string, options ...windrow.PushOption) (*windrow.Module, bool, error) {
+func (a *app) pushCode(ctx context.Context, client *windrow.Client, c *code, name string, options ...windrow.PushOption) (*wire.Module, bool, error) {
 	if c.script == nil {
-		return client.PushModule(ctx, name, c, options...)
+		return client.Modules.Push(ctx, name, c, options...)
 	}
 	slow := time.AfterFunc(patience, func() {
 		a.note("the node is importing the code. This takes longer with large packages, and for the first module in a language")
@@ -155,21 +154,21 @@ func (a *app) pushCode(ctx context.Context, client *windrow.Client, c *code, nam
 
 // pushArchive uploads a source archive without the parts that the namespace has. The first request has no
 // parts, and its error names those that are missing.
-func pushArchive(ctx context.Context, client *windrow.Client, name string, whole []byte, options []windrow.PushOption) (*windrow.Module, bool, error) {
+func pushArchive(ctx context.Context, client *windrow.Client, name string, whole []byte, options []windrow.PushOption) (*wire.Module, bool, error) {
 	pieces, err := archive.Split(whole)
 	if err != nil {
 		return nil, false, err
 	}
 	var missing []string
 	for range 2 {
-		m, created, err := client.PushModule(ctx, name, bytes.NewReader(pieces.With(missing)), options...)
+		m, created, err := client.Modules.Push(ctx, name, bytes.NewReader(pieces.With(missing)), options...)
 		refused, ok := errors.AsType[*windrow.APIError](err)
 		if !ok || refused.Code != wire.CodeMissingParts {
 			return m, created, err
 		}
 		missing = refused.Missing
 	}
-	return client.PushModule(ctx, name, bytes.NewReader(whole), options...) // more parts were deleted in the meantime
+	return client.Modules.Push(ctx, name, bytes.NewReader(whole), options...) // more parts were deleted in the meantime
 }
 
 // sourceError reports that source code cannot be packed.

@@ -77,12 +77,12 @@ func (a *app) ask(n names) cobra.CompletionFunc {
 }
 
 func moduleNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Modules(ctx), func(m wire.Module) []string { return []string{m.Name} })
+	return pick(c.Modules.List(ctx), func(m wire.Module) []string { return []string{m.Name} })
 }
 
 // callNames returns the names of all tasks.
 func callNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Modules(ctx), func(m wire.Module) []string {
+	return pick(c.Modules.List(ctx), func(m wire.Module) []string {
 		list := make([]string, len(m.Tasks))
 		for i, t := range m.Tasks {
 			list[i] = t.CallName(m.Name)
@@ -92,27 +92,27 @@ func callNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] 
 }
 
 func queueNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Queues(ctx), func(q wire.Queue) []string { return []string{q.Name} })
+	return pick(c.Queues.List(ctx), func(q wire.Queue) []string { return []string{q.Name} })
 }
 
 func poolNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Pools(ctx), func(p wire.Pool) []string { return []string{p.Name} })
+	return pick(c.Pools.List(ctx), func(p wire.Pool) []string { return []string{p.Name} })
 }
 
 func namespaceNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Namespaces(ctx), func(n wire.Namespace) []string { return []string{n.Name} })
+	return pick(c.Namespaces.List(ctx), func(n wire.Namespace) []string { return []string{n.Name} })
 }
 
 // taskIDs returns the short ids of the newest tasks, with their name and state as a
 // description.
 func taskIDs(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Tasks(ctx, windrow.TaskFilter{PageSize: completionLimit}), func(t wire.Task) []string {
+	return pick(c.Tasks.List(ctx, windrow.TaskFilter{PageSize: completionLimit}), func(t wire.Task) []string {
 		return []string{cobra.CompletionWithDesc(wire.ShortID(t.ID), t.Task+" "+stateName(t.State))}
 	})
 }
 
 func failedTaskIDs(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Tasks(ctx, windrow.TaskFilter{States: []string{wire.StateFailure}, PageSize: completionLimit}), func(t wire.Task) []string {
+	return pick(c.Tasks.List(ctx, windrow.TaskFilter{States: []string{wire.StateFailure}, PageSize: completionLimit}), func(t wire.Task) []string {
 		return []string{cobra.CompletionWithDesc(wire.ShortID(t.ID), short(clean(t.Task+" "+errorLine(t.Error)), longDescription))}
 	})
 }
@@ -136,14 +136,14 @@ func causes(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
 // runIDs returns the short ids of the newest runs, with what they run and their
 // state as a description.
 func runIDs(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Runs(ctx, windrow.RunFilter{PageSize: completionLimit}), func(r windrow.CanvasRun) []string {
+	return pick(c.Runs.List(ctx, windrow.RunFilter{PageSize: completionLimit}), func(r wire.Run) []string {
 		words := strings.Fields(runs(&r) + " " + logicalDate(r.LogicalDate, r.Timezone) + " " + r.State)
 		return []string{cobra.CompletionWithDesc(wire.ShortID(r.ID), strings.Join(words, " "))}
 	})
 }
 
 func backfillIDs(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Backfills(ctx), func(b wire.Backfill) []string {
+	return pick(c.Backfills.List(ctx), func(b wire.Backfill) []string {
 		return []string{cobra.CompletionWithDesc(b.ID, b.Workflow+" "+backfillState(&b))}
 	})
 }
@@ -157,7 +157,7 @@ func (a *app) completeNode(third ...string) cobra.CompletionFunc {
 			return a.ask(runIDs)(cmd, args, prefix)
 		case 1:
 			nodes := func(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-				return pick(c.RunTasks(ctx, args[0]), func(n windrow.RunTask) []string {
+				return pick(c.Runs.Tasks(ctx, args[0]), func(n wire.RunTask) []string {
 					return []string{cobra.CompletionWithDesc(n.Node, stateName(n.State))}
 				})
 			}
@@ -171,7 +171,7 @@ func (a *app) completeNode(third ...string) cobra.CompletionFunc {
 
 func nodeIDs(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		cluster, err := c.Cluster(ctx)
+		cluster, err := c.Cluster.Get(ctx)
 		if err != nil {
 			yield("", err)
 			return

@@ -21,8 +21,8 @@ func connectionCommand(a *app) *cobra.Command {
 	})
 	k := &settingCommands[wire.Connection]{
 		kind: "connection", example: "github", short: "Show a connection without its secrets",
-		list: (*windrow.Client).Connections, get: (*windrow.Client).Connection, remove: (*windrow.Client).RemoveConnection,
-		heads: []string{"NAME", "?>VERSION", "?UPDATED", "TYPE", "ADDRESS", "MODULES"},
+		service: func(c *windrow.Client) settingService[wire.Connection] { return c.Connections },
+		heads:   []string{"NAME", "?>VERSION", "?UPDATED", "TYPE", "ADDRESS", "MODULES"},
 		row: func(a *app, c wire.Connection) []string {
 			return settingRow(a, c.Name, c.Version, c.UpdatedAt, c.Type, leadsTo(&c), strings.Join(c.Modules, ","))
 		},
@@ -76,7 +76,7 @@ the reason and exits with code 1.`,
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(known),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			result, err := c.TestConnection(cmd.Context(), args[0])
+			result, err := c.Connections.Test(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}

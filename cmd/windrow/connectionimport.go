@@ -71,7 +71,7 @@ func (a *app) importConnections(cmd *cobra.Command, list []airflow.Connection, e
 	}
 	known := map[string]bool{}
 	if existing != "overwrite" {
-		for have, err := range c.Connections(cmd.Context()) {
+		for have, err := range c.Connections.List(cmd.Context()) {
 			if err != nil {
 				return err
 			}
@@ -90,7 +90,7 @@ func (a *app) importConnections(cmd *cobra.Command, list []airflow.Connection, e
 			results[i].Result = "exists"
 			continue
 		case err == nil:
-			_, err = c.PutConnection(cmd.Context(), list[i].Name, list[i].Settings)
+			_, err = c.Connections.Put(cmd.Context(), list[i].Name, list[i].Settings)
 		}
 		if err != nil {
 			if refusal, ok := errors.AsType[*windrow.APIError](err); list[i].Err == nil && (!ok || refusal.Field == "" && refusal.Code != wire.CodeBadRequest) {
@@ -127,7 +127,7 @@ the file has no passwords, tokens and headers. Importing it keeps those that are
 		Args:    want(0, 1),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			all := map[string]any{}
-			for have, err := range c.Connections(cmd.Context()) {
+			for have, err := range c.Connections.List(cmd.Context()) {
 				if err != nil {
 					return err
 				}

@@ -16,7 +16,7 @@ import (
 // connectionFlags contains the flags for the address and credentials of a
 // connection.
 type connectionFlags struct {
-	set                     windrow.ConnectionSettings
+	set                     wire.ConnectionSettings
 	passwordFile, tokenFile string
 	headers, query          []string
 	extraFiles              [len(extraFiles)]string
@@ -54,7 +54,7 @@ func (f *connectionFlags) add(cmd *cobra.Command) {
 	s.StringVar(&f.set.Description, "description", "", "description `TEXT`")
 }
 
-func (f *connectionFlags) settings(a *app) (windrow.ConnectionSettings, error) {
+func (f *connectionFlags) settings(a *app) (wire.ConnectionSettings, error) {
 	s := f.set
 	if f.noSecrets {
 		s.Password, s.Token, s.Headers = new(string), new(string), map[string]string{}
@@ -96,7 +96,7 @@ func (f *connectionFlags) settings(a *app) (windrow.ConnectionSettings, error) {
 }
 
 // addExtra adds the members of extra that have flags of their own.
-func (f *connectionFlags) addExtra(a *app, s *windrow.ConnectionSettings) error {
+func (f *connectionFlags) addExtra(a *app, s *wire.ConnectionSettings) error {
 	set := func(member string, value any) {
 		if s.Extra == nil {
 			s.Extra = map[string]json.RawMessage{}
@@ -147,13 +147,13 @@ also be one of Airflow or SQLAlchemy. To keep a password out of your shell's his
 					return err
 				}
 			}
-			old, err := c.Connection(cmd.Context(), args[0])
+			old, err := c.Connections.Get(cmd.Context(), args[0])
 			if err != nil && !windrow.IsNotFound(err) {
 				return err
 			} else if err == nil && !cmd.Flags().Changed("module") { // a new password must not open it to all modules
 				settings.Modules = old.Modules
 			}
-			made, err := c.PutConnection(cmd.Context(), args[0], settings)
+			made, err := c.Connections.Put(cmd.Context(), args[0], settings)
 			if len(args) == 1 && settings.Host == "" && settings.Type == "" {
 				err = hintIf(err, wire.CodeInvalidField, "Add the address, also for an update: windrow connection put "+args[0]+" URL")
 			}
@@ -172,7 +172,7 @@ also be one of Airflow or SQLAlchemy. To keep a password out of your shell's his
 }
 
 // readAddress fills the settings from a URL, which can also be in a file.
-func readAddress(a *app, s *windrow.ConnectionSettings, from string) error {
+func readAddress(a *app, s *wire.ConnectionSettings, from string) error {
 	raw, err := source("URL", from, a.in)
 	if err != nil {
 		return err

@@ -107,7 +107,7 @@ func tryUpload(ctx context.Context, a *app, c *code, name string) (*wire.Module,
 	if err != nil {
 		return nil, err
 	}
-	if _, err = client.WhoAmI(ctx); err == nil {
+	if _, err = client.Auth.WhoAmI(ctx); err == nil {
 		var m *wire.Module
 		m, _, err = a.pushCode(ctx, client, c, name, windrow.DryRun())
 		if refused, ok := errors.AsType[*windrow.APIError](err); !ok || refused.Status != http.StatusForbidden {

@@ -10,7 +10,7 @@ import (
 )
 
 func taskDelete(a *app) *cobra.Command {
-	var which windrow.DeleteTasks
+	var which wire.DeleteTasks
 	var until string
 	cmd := &cobra.Command{
 		Use:   "delete (ID… | --label NAME=VALUE… | --queue QUEUE | --task TASK | --until TIME)",
@@ -29,10 +29,11 @@ func taskDelete(a *app) *cobra.Command {
 			if which.States = p.states(which.States, taskStates); p.err != nil {
 				return p.err
 			}
-			return a.deleteFinished(cmd.Context(), "task", args, until, &which.Until, (*windrow.Client).DeleteTask,
+			return a.deleteFinished(cmd.Context(), "task", args, until, &which.Until,
+				func(ctx context.Context, c *windrow.Client, id string) error { return c.Tasks.Delete(ctx, id) },
 				func(ctx context.Context, c *windrow.Client) (int, error) {
 					noteUnknown(ctx, a, c, "task", which.Task, callNames)
-					return c.DeleteAllTasks(ctx, which)
+					return c.Tasks.DeleteAll(ctx, which)
 				})
 		},
 	}
@@ -49,7 +50,7 @@ func taskDelete(a *app) *cobra.Command {
 }
 
 func runDelete(a *app) *cobra.Command {
-	var which windrow.DeleteRuns
+	var which wire.DeleteRuns
 	var until string
 	cmd := &cobra.Command{
 		Use:   "delete (ID… | --workflow WORKFLOW | --until TIME)",
@@ -67,10 +68,11 @@ func runDelete(a *app) *cobra.Command {
 			if which.States = p.states(which.States, runStates); p.err != nil {
 				return p.err
 			}
-			return a.deleteFinished(cmd.Context(), "run", args, until, &which.Until, (*windrow.Client).DeleteRun,
+			return a.deleteFinished(cmd.Context(), "run", args, until, &which.Until,
+				func(ctx context.Context, c *windrow.Client, id string) error { return c.Runs.Delete(ctx, id) },
 				func(ctx context.Context, c *windrow.Client) (int, error) {
 					noteUnknown(ctx, a, c, "workflow", which.Workflow, workflowNames)
-					return c.DeleteAllRuns(ctx, which)
+					return c.Runs.DeleteAll(ctx, which)
 				})
 		},
 	}
@@ -85,7 +87,7 @@ func runDelete(a *app) *cobra.Command {
 // deleteFinished deletes the given tasks or runs, or all that match if none are
 // given.
 func (a *app) deleteFinished(ctx context.Context, what string, ids []string, until string, before *wire.Time,
-	one func(*windrow.Client, context.Context, string) error, all func(context.Context, *windrow.Client) (int, error),
+	one func(context.Context, *windrow.Client, string) error, all func(context.Context, *windrow.Client) (int, error),
 ) error {
 	at, err := parseMoment("until", until, a.now())
 	if err != nil {
@@ -104,7 +106,7 @@ func (a *app) deleteFinished(ctx context.Context, what string, ids []string, unt
 		return a.say(wire.Deleted{Deleted: n}, "deleted %d %ss", n, what)
 	}
 	return a.each(ctx, ids, func(ctx context.Context, id string) error {
-		if err := one(c, ctx, id); err != nil {
+		if err := one(ctx, c, id); err != nil {
 			return err
 		}
 		return a.say(map[string]any{"id": id, "deleted": true}, "deleted %s %s", what, id)

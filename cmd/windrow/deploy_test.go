@@ -98,7 +98,7 @@ func TestRetry_takesTheCurrentVersion(t *testing.T) {
 
 	s.do("task retry "+first, "in version 2 of shop")
 	s.do("task retry --version 1 "+second, "in version 1 of shop")
-	old, err := s.client.Task(t.Context(), first)
+	old, err := s.client.Tasks.Get(t.Context(), first)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +122,7 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 	ended, open := s.do("workflow run ended"), s.do("workflow run open")
 	invoke(t, "", "run", "watch", ended).want(t, exitFailed)
 	step := func() string {
-		node, err := s.client.RunNode(t.Context(), open, "pay")
+		node, err := s.client.Steps.Get(t.Context(), open, "pay")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -133,7 +133,7 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 
 	invoke(t, "", "run", "retry", ended, "pay", "--item", "3").says(t, "there is no item 3: use 0 to 2")
 	s.do("run retry "+ended+" list", "in version 2 of shop")
-	if run, err := s.client.WaitRun(t.Context(), ended); err != nil || !strings.Contains(string(run.Result), `["bad2","good3","bad1"]`) {
+	if run, err := s.client.Runs.Wait(t.Context(), ended); err != nil || !strings.Contains(string(run.Result), `["bad2","good3","bad1"]`) {
 		t.Errorf("after the repair: %+v, %v", run, err)
 	}
 	s.mu.Lock()

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // devSession builds, uploads and runs a module after every change in its
@@ -21,7 +21,7 @@ import (
 type devSession struct {
 	a          *app
 	path, name string
-	call       func() (windrow.Call, error) // nil if no task should run
+	call       func() (wire.Call, error) // nil if no task should run
 	logs, raw  bool
 	noBrowser  bool
 	log        *moduleLog // nil with --once, or without logs
@@ -63,7 +63,7 @@ file as its argument. After an error, the command waits for the next change. Wit
 			case flags.input == "-" || flags.raw == "-":
 				return usagef("standard input can be read only once: pass --input or --raw a value or @FILE")
 			case task != "":
-				d.call = func() (windrow.Call, error) {
+				d.call = func() (wire.Call, error) {
 					return flags.call(d.name+"."+strings.TrimPrefix(task, d.name+"."), cmd.Flags(), a.in)
 				}
 				if _, err := d.call(); err != nil {
@@ -219,7 +219,7 @@ func (d *devSession) try(ctx context.Context) error {
 	if call.Version == 0 {
 		call.Version = int(d.version)
 	}
-	s, err := d.client.Submit(ctx, call)
+	s, err := d.client.Tasks.Submit(ctx, call)
 	if err != nil {
 		return err
 	}
@@ -228,7 +228,7 @@ func (d *devSession) try(ctx context.Context) error {
 	if errors.As(err, &waiting) && ctx.Err() != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), revokeTime)
 		defer cancel()
-		_, rerr := d.client.Revoke(ctx, s.ID, true)
+		_, rerr := d.client.Tasks.Revoke(ctx, s.ID, true)
 		if rerr == nil || windrow.IsConflict(rerr) { // a conflict means that the task has already ended
 			return waiting.err
 		}

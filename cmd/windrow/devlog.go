@@ -53,8 +53,8 @@ func (l *moduleLog) start(ctx context.Context) {
 }
 
 // follow prints the log of a task, and its error.
-func (l *moduleLog) follow(ctx context.Context, e *windrow.Event) error {
-	log, err := l.client.Logs(ctx, e.TaskID, windrow.LogOptions{Follow: true})
+func (l *moduleLog) follow(ctx context.Context, e *wire.Event) error {
+	log, err := l.client.Tasks.Logs(ctx, e.TaskID, windrow.LogOptions{Follow: true})
 	if err != nil {
 		return err
 	}
@@ -68,14 +68,14 @@ func (l *moduleLog) follow(ctx context.Context, e *windrow.Event) error {
 	if !errors.Is(err, io.EOF) {
 		return err
 	}
-	t, err := l.client.Task(ctx, e.TaskID)
+	t, err := l.client.Tasks.Get(ctx, e.TaskID)
 	if err == nil && t.State == wire.StateFailure && t.Error != nil {
 		l.print(e, "failed: "+t.Error.Type+": "+t.Error.Message)
 	}
 	return err
 }
 
-func (l *moduleLog) print(e *windrow.Event, line string) {
+func (l *moduleLog) print(e *wire.Event, line string) {
 	l.output.Lock()
 	defer l.output.Unlock()
 	fmt.Fprintf(l.a.errs, "%s %s | %s\n", clean(e.Task), l.a.id(e.TaskID), cleanLines(line))

@@ -21,7 +21,7 @@ code is 1 if there is an error, and 0 if there are only warnings.`,
 		Example: "  windrow cluster doctor\n  windrow cluster doctor -o json",
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			d, err := c.Diagnose(cmd.Context())
+			d, err := c.Cluster.Diagnose(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -44,7 +44,7 @@ code is 1 if there is an error, and 0 if there are only warnings.`,
 	}
 }
 
-func (a *app) showDiagnosis(d *windrow.Diagnosis) {
+func (a *app) showDiagnosis(d *wire.Diagnosis) {
 	fmt.Fprintf(a.out, "Examined %s\n", clean(strings.Join(d.Nodes, ", ")))
 	if len(d.Findings) == 0 {
 		fmt.Fprintln(a.out, "No problems found")

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func eventsCommand(a *app) *cobra.Command {
@@ -83,10 +84,10 @@ func (a *app) followEvents(cmd *cobra.Command, c *windrow.Client, filter windrow
 	return nil
 }
 
-func (a *app) printEvent(e *windrow.Event) error {
+func (a *app) printEvent(e *wire.Event) error {
 	if a.json() {
 		var v any = e
-		if e.Type == windrow.EventReset {
+		if e.Type == wire.EventReset {
 			v = map[string]string{"id": e.ID, "type": e.Type}
 		}
 		b, err := json.Marshal(v)
@@ -96,7 +97,7 @@ func (a *app) printEvent(e *windrow.Event) error {
 		_, err = a.out.Write(append(b, '\n'))
 		return err
 	}
-	if e.Type == windrow.EventReset {
+	if e.Type == wire.EventReset {
 		_, err := fmt.Fprintln(a.errs, "windrow: events before "+clean(e.ID)+" are no longer stored; `windrow task list` shows the current states")
 		return err
 	}

@@ -28,7 +28,7 @@ func TestFailedTask_isTheItemOfAMap(t *testing.T) {
 	t.Cleanup(c.Close)
 	for cause, want := range map[string]string{"map": "item", "mail": "mail", "unknown": "unknown"} {
 		each := wire.RunTask{TaskID: "map", WorkflowTaskFields: wire.WorkflowTaskFields{Runs: []string{"good", "bad"}}}
-		run := &windrow.CanvasRun{ID: "run", Cause: cause, Tasks: map[string]wire.RunTask{"load": each, "mail": {TaskID: "mail"}}}
+		run := &wire.Run{ID: "run", Cause: cause, Tasks: map[string]wire.RunTask{"load": each, "mail": {TaskID: "mail"}}}
 		run.Workflow = "nightly"
 		if got := failedTask(t.Context(), c, run); got != want {
 			t.Errorf("a run that failed because of %s: got %s, want %s", cause, got, want)

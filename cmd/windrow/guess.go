@@ -107,24 +107,24 @@ func fullTaskName(ctx context.Context, c *windrow.Client, given string) string {
 			found = append(found, name)
 		}
 	}
-	if _, err := c.Module(ctx, given, 0); len(found) == 1 && windrow.IsNotFound(err) {
+	if _, err := c.Modules.Get(ctx, given, 0); len(found) == 1 && windrow.IsNotFound(err) {
 		return found[0]
 	}
 	return given
 }
 
 // submitCall submits a call from the command line.
-func submitCall(ctx context.Context, c *windrow.Client, call windrow.Call) (*windrow.Submitted, error) {
+func submitCall(ctx context.Context, c *windrow.Client, call wire.Call) (*wire.Submitted, error) {
 	if len(call.Argv) > 0 {
 		if t, err := findTask(ctx, c, call.Task); err == nil && strings.Contains(string(t.params), `"x-windrow-args"`) {
 			return nil, usagef("%s does not receive the arguments after --: use --arg VALUE or --kwarg NAME=VALUE", call.Task)
 		}
 	}
-	s, err := c.Submit(ctx, call)
+	s, err := c.Tasks.Submit(ctx, call)
 	if e, ok := errors.AsType[*windrow.APIError](err); ok && e.Code == wire.CodeInvalidField {
 		if full := fullTaskName(ctx, c, call.Task); full != call.Task {
 			call.Task = full
-			return c.Submit(ctx, call)
+			return c.Tasks.Submit(ctx, call)
 		}
 	}
 	return s, err
@@ -154,7 +154,7 @@ func noteUnknown(ctx context.Context, a *app, c *windrow.Client, kind, given str
 		}
 	}
 	if kind == "task" { // the names of Celery's tasks need not start with that of their module
-		if _, err := c.Module(ctx, strings.TrimSuffix(given, "."), 0); err == nil {
+		if _, err := c.Modules.Get(ctx, strings.TrimSuffix(given, "."), 0); err == nil {
 			return
 		}
 	}
@@ -223,7 +223,7 @@ func noteEmptyNamespace(ctx context.Context, a *app) {
 	if !a.empty || a.namespace == "" || a.namespace == "default" {
 		return
 	}
-	for n, err := range a.client.Namespaces(ctx) {
+	for n, err := range a.client.Namespaces.List(ctx) {
 		if err != nil || n.Name == a.namespace {
 			return
 		}

@@ -27,7 +27,7 @@ func fullTaskIDs(ctx context.Context, c *windrow.Client, ids []string) ([]string
 	full := make([]string, len(ids))
 	for i, id := range ids {
 		if full[i] = id; len(id) < idLength {
-			t, err := c.Task(ctx, id)
+			t, err := c.Tasks.Get(ctx, id)
 			if err != nil {
 				return nil, err
 			}
@@ -42,7 +42,7 @@ func fullRunID(ctx context.Context, c *windrow.Client, id string) (string, error
 	if id == "" || len(id) >= idLength {
 		return id, nil
 	}
-	r, err := c.GetRun(ctx, id)
+	r, err := c.Runs.Get(ctx, id)
 	if err != nil {
 		return "", err
 	}
@@ -58,7 +58,7 @@ func taskOrID(ctx context.Context, c *windrow.Client, text string) (string, erro
 	if !shortIDs.MatchString(text) {
 		return text, nil
 	}
-	t, err := c.Task(ctx, text)
+	t, err := c.Tasks.Get(ctx, text)
 	switch {
 	case windrow.IsNotFound(err):
 		return text, nil
@@ -72,7 +72,7 @@ func taskOrID(ctx context.Context, c *windrow.Client, text string) (string, erro
 // one. The server knows the short ids of tasks and runs only.
 func fullBackfillID(ctx context.Context, c *windrow.Client, id string) (string, error) {
 	if len(id) < idLength {
-		for b, err := range c.Backfills(ctx) {
+		for b, err := range c.Backfills.List(ctx) {
 			if err != nil {
 				return "", err
 			}

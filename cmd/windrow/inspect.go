@@ -90,7 +90,7 @@ func (a *app) moduleBytes(cmd *cobra.Command, what string, version uint32) ([]by
 		return nil, err
 	}
 	var b bytes.Buffer
-	_, err = c.DownloadModule(cmd.Context(), what, version, &b)
+	_, err = c.Modules.Download(cmd.Context(), what, version, &b)
 	return b.Bytes(), err
 }
 

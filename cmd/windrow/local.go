@@ -249,7 +249,7 @@ func first[T any](a, b *T) *T {
 }
 
 // localInput returns the input that a node would pass to the guest.
-func localInput(kind string, call *windrow.Call) ([]byte, error) {
+func localInput(kind string, call *wire.Call) ([]byte, error) {
 	if kind == host.KindCommand && call.Input != nil {
 		var text string
 		var raw []byte
@@ -285,7 +285,7 @@ func localInput(kind string, call *windrow.Call) ([]byte, error) {
 // tellLocal prints the outcome in the same way as await.
 func (a *app) tellLocal(l *localRun, at *host.Attempt, r *host.Result) error {
 	o := &r.Outcome
-	t := &windrow.Task{ID: at.ID.String(), Task: l.module + "." + at.Task, Module: l.module, State: wire.StateSuccess,
+	t := &wire.Task{ID: at.ID.String(), Task: l.module + "." + at.Task, Module: l.module, State: wire.StateSuccess,
 		Args: l.call.Args, Kwargs: l.call.Kwargs, Input: l.call.Input, Argv: l.call.Argv, Result: o.Result, Attempt: 1, Delivery: 1, LogBytes: o.LogLen,
 		StartedAt: wire.At(o.Started), FinishedAt: wire.At(o.Finished), Usage: &wire.Usage{WallMS: float64(o.Usage.WallNanos) / 1e6,
 			CPUMS: float64(o.Usage.CPUNanos) / 1e6, MemoryBytes: o.Usage.MemoryBytes}}
@@ -382,7 +382,7 @@ type recordCode struct {
 
 // Get implements host.Blobs.
 func (r recordCode) Get(ctx context.Context, digest string) ([]byte, error) {
-	return r.c.TaskRecordCode(ctx, r.task, digest)
+	return r.c.Tasks.RecordCode(ctx, r.task, digest)
 }
 
 // module returns the code of a record. The caller deletes its Path.
@@ -391,7 +391,7 @@ func (r recordCode) module(ctx context.Context, record *wire.TaskRecord) (m host
 		return new(host.CodeStore).Load(ctx, r, nil, m, record.Code)
 	}
 	var wasm bytes.Buffer
-	if _, err := r.c.DownloadModule(ctx, record.Module, record.Version, &wasm); err != nil {
+	if _, err := r.c.Modules.Download(ctx, record.Module, record.Version, &wasm); err != nil {
 		return m, err
 	}
 	info, err := module.Read(wasm.Bytes(), module.Limits{})
@@ -408,7 +408,7 @@ func replay(ctx context.Context, a *app, id string) error {
 	if err != nil {
 		return err
 	}
-	record, err := c.TaskRecord(ctx, id)
+	record, err := c.Tasks.Record(ctx, id)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // localRun is one attempt at a task without a node.
@@ -14,7 +14,7 @@ type localRun struct {
 	file   string
 	module string
 	task   string // empty if the command line names no task
-	call   windrow.Call
+	call   wire.Call
 	logs   bool
 	raw    bool
 }

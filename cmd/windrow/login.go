@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func authCommand(a *app) *cobra.Command {
@@ -42,7 +43,7 @@ unless they have a token.`,
 			if err != nil {
 				return err
 			}
-			provider, err := c.SignInProvider(cmd.Context())
+			provider, err := c.Auth.SignInProvider(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -66,7 +67,7 @@ unless they have a token.`,
 }
 
 // saveLogin stores a login for all given servers, which belong to one cluster.
-func (a *app) saveLogin(text string, t *windrow.Token) error {
+func (a *app) saveLogin(text string, t *wire.Token) error {
 	login := savedLogin{Token: text, Name: t.Name, ExpiresAt: t.ExpiresAt.Time}
 	err := a.changeLogins(func(logins map[string]savedLogin) {
 		for _, server := range a.serverNames() {
@@ -83,9 +84,9 @@ func (a *app) saveLogin(text string, t *windrow.Token) error {
 }
 
 // rolesOf lists roles with their namespaces.
-func rolesOf(role string, namespaces []string, more []windrow.GivenRole) string {
+func rolesOf(role string, namespaces []string, more []wire.GivenRole) string {
 	var list []string
-	for _, r := range append([]windrow.GivenRole{{Role: role, Namespaces: namespaces}}, more...) {
+	for _, r := range append([]wire.GivenRole{{Role: role, Namespaces: namespaces}}, more...) {
 		text := r.Role
 		if names := strings.Join(r.Namespaces, ", "); names != "*" {
 			text += " in " + names
@@ -96,8 +97,8 @@ func rolesOf(role string, namespaces []string, more []windrow.GivenRole) string 
 }
 
 // signInWithDevice shows a code, and waits until the person has entered it.
-func (a *app) signInWithDevice(ctx context.Context, c *windrow.Client, token string) (*windrow.Token, error) {
-	d, err := c.StartDeviceSignIn(ctx)
+func (a *app) signInWithDevice(ctx context.Context, c *windrow.Client, token string) (*wire.Token, error) {
+	d, err := c.Auth.StartDeviceSignIn(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +110,7 @@ func (a *app) signInWithDevice(ctx context.Context, c *windrow.Client, token str
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
-		s, err := c.CompleteSignIn(ctx, windrow.SignInCode{Token: token, DeviceCode: d.DeviceCode})
+		s, err := c.Auth.CompleteSignIn(ctx, wire.SignInCode{Token: token, DeviceCode: d.DeviceCode})
 		switch {
 		case err != nil:
 			return nil, err
@@ -136,7 +137,7 @@ func logoutCommand(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := c.SignOut(cmd.Context()); err != nil {
+			if err := c.Auth.SignOut(cmd.Context()); err != nil {
 				return err
 			}
 			if err := a.changeLogins(func(logins map[string]savedLogin) {
@@ -160,7 +161,7 @@ func whoamiCommand(a *app) *cobra.Command {
 		Example: "  windrow auth whoami",
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			i, err := c.WhoAmI(cmd.Context())
+			i, err := c.Auth.WhoAmI(cmd.Context())
 			if err != nil {
 				return err
 			}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // loginTime is the time for a person to sign in.
@@ -21,12 +22,12 @@ const loginTime = 15 * time.Minute
 
 // loginResult is the end of a sign-in in the browser.
 type loginResult struct {
-	token *windrow.Token
+	token *wire.Token
 	err   error
 }
 
 // signInWithBrowser opens a page of the server, and waits until the browser brings a code.
-func (a *app) signInWithBrowser(ctx context.Context, c *windrow.Client, token string) (*windrow.Token, error) {
+func (a *app) signInWithBrowser(ctx context.Context, c *windrow.Client, token string) (*wire.Token, error) {
 	ctx, cancel := context.WithTimeout(ctx, loginTime)
 	defer cancel()
 	var listen net.ListenConfig
@@ -41,7 +42,7 @@ func (a *app) signInWithBrowser(ctx context.Context, c *windrow.Client, token st
 			http.NotFound(w, r) // another page, or the icon of this one
 			return
 		}
-		s, err := c.CompleteSignIn(ctx, windrow.SignInCode{Token: token, Code: query.Get("code"), UserCode: userCode})
+		s, err := c.Auth.CompleteSignIn(ctx, wire.SignInCode{Token: token, Code: query.Get("code"), UserCode: userCode})
 		if err == nil && s.Token == nil {
 			err = errors.New("the server sent no token")
 		}
@@ -65,7 +66,7 @@ func (a *app) signInWithBrowser(ctx context.Context, c *windrow.Client, token st
 		<-served
 	}()
 	port := ln.Addr().(*net.TCPAddr).Port //nolint:forcetypeassert // of a TCP listener
-	page := c.SignInURL(token, port, state)
+	page := c.Auth.SignInURL(token, port, state)
 	fmt.Fprintf(a.errs, "Sign in on this page, "+
 		"which should open in your browser:\n  %s\nThen enter the code %s there.\nThis machine has no browser? Use windrow auth login --device.\n", page, userCode)
 	openBrowser(ctx, page)

@@ -40,7 +40,7 @@ func moduleList(a *app) *cobra.Command {
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", ">VERSION", "PUSHED", "?KIND", "?>SIZE", "?LANGUAGE", "TASKS")
-			return showList(a, c.Modules(cmd.Context()), 0, t, func(m wire.Module) []string {
+			return showList(a, c.Modules.List(cmd.Context()), 0, t, func(m wire.Module) []string {
 				tasks := taskList(&m)
 				if n := len(m.ImportErrors); n > 0 {
 					tasks = fmt.Sprintf("(import errors: %d) %s", n, tasks)
@@ -63,7 +63,7 @@ func moduleShow(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			m, err := c.Module(cmd.Context(), args[0], version)
+			m, err := c.Modules.Get(cmd.Context(), args[0], version)
 			if err != nil {
 				return err
 			}
@@ -155,7 +155,7 @@ func moduleRemove(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(moduleNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			if err := c.RemoveModule(cmd.Context(), args[0], version); err != nil {
+			if err := c.Modules.Delete(cmd.Context(), args[0], version); err != nil {
 				return err
 			}
 			what := "module " + args[0]
@@ -187,11 +187,11 @@ func moduleDownload(a *app) *cobra.Command {
 		ValidArgsFunction: a.completeFirst(moduleNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if file == "-" {
-				_, err := c.DownloadModule(cmd.Context(), args[0], version, a.out)
+				_, err := c.Modules.Download(cmd.Context(), args[0], version, a.out)
 				return err
 			}
 			if file == "" {
-				m, err := c.Module(cmd.Context(), args[0], version)
+				m, err := c.Modules.Get(cmd.Context(), args[0], version)
 				if err != nil {
 					return err
 				}
@@ -202,7 +202,7 @@ func moduleDownload(a *app) *cobra.Command {
 			}
 			var m *wire.Module
 			err := writeFile(file, func(w io.Writer) (err error) {
-				m, err = c.DownloadModule(cmd.Context(), args[0], version, w)
+				m, err = c.Modules.Download(cmd.Context(), args[0], version, w)
 				return err
 			})
 			if err != nil {

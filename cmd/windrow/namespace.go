@@ -30,7 +30,7 @@ func namespaceList(a *app) *cobra.Command {
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", ">TASKS", ">RUNNING", ">BYTES", "?>SCHEDULES")
-			return showList(a, c.Namespaces(cmd.Context()), 0, t, func(n wire.Namespace) []string {
+			return showList(a, c.Namespaces.List(cmd.Context()), 0, t, func(n wire.Namespace) []string {
 				return []string{n.Name, namespaceState(&n), quotaUsed(n.Quotas["tasks"]), quotaUsed(n.Quotas["running"]), quotaUsed(n.Quotas["bytes"]),
 					quotaUsed(n.Quotas["schedules"])}
 			})
@@ -88,7 +88,7 @@ func namespaceShow(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			n, err := c.Namespace(cmd.Context(), args[0])
+			n, err := c.Namespaces.Get(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -114,7 +114,7 @@ func namespaceSet(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			settings := windrow.NamespaceSettings{Quotas: set, Network: network}
+			settings := wire.NamespaceSettings{Quotas: set, Network: network}
 			if cmd.Flags().Changed("description") {
 				settings.Description = &about
 			}
@@ -124,7 +124,7 @@ func namespaceSet(a *app) *cobra.Command {
 			if len(set) == 0 && settings.Description == nil && network == nil && settings.NodeIdentity == nil {
 				return usagef("nothing to set: give --quota NAME=N, --network HOSTS or --description TEXT")
 			}
-			n, err := c.SetNamespace(cmd.Context(), args[0], settings)
+			n, err := c.Namespaces.Update(cmd.Context(), args[0], settings)
 			if err != nil {
 				return err
 			}
@@ -171,7 +171,7 @@ func namespaceRemove(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			if err := c.RemoveNamespace(cmd.Context(), args[0]); err != nil {
+			if err := c.Namespaces.Delete(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], "settings of namespace "+args[0])
@@ -190,7 +190,7 @@ func namespaceStop(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			n, err := c.StopNamespace(cmd.Context(), args[0], revoke)
+			n, err := c.Namespaces.Stop(cmd.Context(), args[0], revoke)
 			if err != nil {
 				return err
 			}
@@ -209,7 +209,7 @@ func namespaceResume(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(namespaceNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			n, err := c.ResumeNamespace(cmd.Context(), args[0])
+			n, err := c.Namespaces.Resume(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}

@@ -70,13 +70,13 @@ func (a *app) printParameters(cmd *cobra.Command, name string, find func(context
 func findTask(ctx context.Context, c *windrow.Client, name string) (*callable, error) {
 	name = fullTaskName(ctx, c, name)
 	module, _, _ := strings.Cut(name, ".")
-	m, err := c.Module(ctx, module, 0)
+	m, err := c.Modules.Get(ctx, module, 0)
 	if err == nil {
 		if t := taskOf(m, name); t != nil {
 			return t, nil
 		}
 	}
-	for m, err := range c.Modules(ctx) { // a full name does not contain its module
+	for m, err := range c.Modules.List(ctx) { // a full name does not contain its module
 		if err != nil {
 			return nil, err
 		}
@@ -101,7 +101,7 @@ func taskOf(m *wire.Module, name string) *callable {
 }
 
 func findWorkflow(ctx context.Context, c *windrow.Client, name string) (*callable, error) {
-	w, err := c.Workflow(ctx, name, 0)
+	w, err := c.Workflows.Get(ctx, name, 0)
 	if err != nil {
 		return nil, err
 	}

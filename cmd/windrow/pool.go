@@ -28,7 +28,7 @@ func poolList(a *app) *cobra.Command {
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", ">SLOTS", ">USED", ">WAITING")
-			return showList(a, c.Pools(cmd.Context()), 0, t, func(p wire.Pool) []string {
+			return showList(a, c.Pools.List(cmd.Context()), 0, t, func(p wire.Pool) []string {
 				return []string{p.Name, fmt.Sprint(p.Slots), fmt.Sprint(p.Used), count(p.Waiting)}
 			})
 		}),
@@ -50,7 +50,7 @@ func poolShow(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(poolNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			p, err := c.Pool(cmd.Context(), args[0])
+			p, err := c.Pools.Get(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -71,7 +71,7 @@ func poolSet(a *app) *cobra.Command {
 			if !cmd.Flags().Changed("slots") {
 				return usagef("--slots is required")
 			}
-			p, err := c.SetPool(cmd.Context(), args[0], slots)
+			p, err := c.Pools.Put(cmd.Context(), args[0], slots)
 			if err != nil {
 				return err
 			}
@@ -90,7 +90,7 @@ func poolRemove(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(poolNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			if err := c.RemovePool(cmd.Context(), args[0]); err != nil {
+			if err := c.Pools.Delete(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], "pool "+args[0])

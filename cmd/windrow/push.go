@@ -152,8 +152,8 @@ func (a *app) withNextRun(ctx context.Context, client *windrow.Client, list []wi
 	for i, w := range list {
 		lines[i] = w.Name
 		// Most workflows have no schedule. After other errors, the name is enough.
-		s, err := client.Schedule(ctx, w.Name)
-		switch flow, unknown := client.Workflow(ctx, w.Name, 0); {
+		s, err := client.Schedules.Get(ctx, w.Name)
+		switch flow, unknown := client.Workflows.Get(ctx, w.Name, 0); {
 		case unknown == nil && flow.Paused:
 			lines[i] += "  is paused: windrow workflow resume " + w.Name
 		case err != nil:

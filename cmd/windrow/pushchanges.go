@@ -42,7 +42,7 @@ func warnOfChanges(a *app, m *wire.Module) {
 // showDryRun prints what an upload would change.
 func showDryRun(ctx context.Context, a *app, client *windrow.Client, m *wire.Module) error {
 	what := m.Name + " would be created"
-	current, err := client.Module(ctx, m.Name, 0)
+	current, err := client.Modules.Get(ctx, m.Name, 0)
 	switch {
 	case windrow.IsNotFound(err):
 	case err != nil:
@@ -81,14 +81,14 @@ func unfitCalls(ctx context.Context, client *windrow.Client, m *wire.Module, tas
 	}
 	checked, unfit, example := 0, 0, ""
 	filter := windrow.TaskFilter{Task: task, States: []string{wire.StatePending, wire.StateRetry, wire.StateDeferred}, PageSize: maxCheckedCalls}
-	for listed, err := range client.Tasks(ctx, filter) {
+	for listed, err := range client.Tasks.List(ctx, filter) {
 		if checked++; checked > maxCheckedCalls {
 			lines = append(lines, fmt.Sprintf("only the newest %d waiting calls were checked", maxCheckedCalls))
 			break
 		}
 		var t *wire.Task
 		if err == nil {
-			t, err = client.Task(ctx, listed.ID)
+			t, err = client.Tasks.Get(ctx, listed.ID)
 		}
 		if err != nil {
 			return nil, err

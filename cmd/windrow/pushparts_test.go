@@ -108,7 +108,7 @@ func TestPush_sendsAndStoresEachPackageOnce(t *testing.T) {
 	server.WaitReady()
 	nodetest.New(t, "--role", "worker", "--join", server.Config.RaftAddr).UseScript(joinedModule).Start()
 	pack := archivesWithPackages(t)
-	push := func(namespace, name string, whole []byte, wantSent, wantStored int64) *windrow.Module { // in packages
+	push := func(namespace, name string, whole []byte, wantSent, wantStored int64) *wire.Module { // in packages
 		t.Helper()
 		c, sent := clientOf(t, server, namespace)
 		before := storedBytes(t, server)
@@ -123,10 +123,10 @@ func TestPush_sendsAndStoresEachPackageOnce(t *testing.T) {
 			}
 		}
 		var download bytes.Buffer
-		if _, err := c.DownloadModule(t.Context(), name, 0, &download); err != nil || !bytes.Equal(download.Bytes(), whole) {
+		if _, err := c.Modules.Download(t.Context(), name, 0, &download); err != nil || !bytes.Equal(download.Bytes(), whole) {
 			t.Errorf("the download differs: %v", err)
 		}
-		if task, err := c.SubmitWait(t.Context(), windrow.Call{Task: name + ".main"}); err != nil || !strings.Contains(string(task.Result), digestOf(string(whole))) {
+		if task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: name + ".main"}); err != nil || !strings.Contains(string(task.Result), digestOf(string(whole))) {
 			t.Errorf("the worker has another archive: %+v, %v", task, err)
 		}
 		return m
@@ -137,7 +137,7 @@ func TestPush_sendsAndStoresEachPackageOnce(t *testing.T) {
 	push("stranger", "job", pack("x = 4", "b"), 1, 0)
 
 	c, _ := clientOf(t, server, "shop")
-	if err := c.RemoveModule(t.Context(), "job", 0); err != nil {
+	if err := c.Modules.Delete(t.Context(), "job", 0); err != nil {
 		t.Fatal(err)
 	}
 	t.Run("only the packages of the remaining modules are referenced, also after a restore", func(t *testing.T) {
@@ -148,7 +148,7 @@ func TestPush_sendsAndStoresEachPackageOnce(t *testing.T) {
 		invoke(t, "", "backup", file, "--server", server.URL()).want(t, exitOK)
 		invoke(t, "", "restore", file, "--server", restored.URL()).want(t, exitOK)
 		c, _ := clientOf(t, restored, "shop")
-		if _, err := c.DownloadModule(t.Context(), "other", 0, io.Discard); err != nil {
+		if _, err := c.Modules.Download(t.Context(), "other", 0, io.Discard); err != nil {
 			t.Error(err)
 		}
 		for _, n := range []*nodetest.Node{server, restored} {
@@ -173,7 +173,7 @@ func TestPush_revealsNoPackagesOfOtherNamespaces(t *testing.T) {
 			t.Fatal(err)
 		}
 		digests := slices.Collect(maps.Keys(pieces.Present))
-		_, _, err = stranger.PushModule(t.Context(), "job", bytes.NewReader(pieces.Head))
+		_, _, err = stranger.Modules.Push(t.Context(), "job", bytes.NewReader(pieces.Head))
 		if refused, ok := errors.AsType[*windrow.APIError](err); !ok || refused.Code != wire.CodeMissingParts || !slices.Equal(refused.Missing, digests) {
 			t.Errorf("%s: got %v", name, err)
 		}

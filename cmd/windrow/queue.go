@@ -24,7 +24,7 @@ func queueCommand(a *app) *cobra.Command {
 		queueShow(a),
 		queueSet(a),
 		queuePause(a),
-		queueVerb(a, "resume", "Resume a paused queue", "resumed", nil, (*windrow.Client).ResumeQueue),
+		queueVerb(a, "resume", "Resume a paused queue", "resumed", nil, (*windrow.QueueService).Resume),
 		queuePurge(a),
 		queueDead(a),
 		poolCommand(a),
@@ -41,7 +41,7 @@ func queueList(a *app) *cobra.Command {
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", ">PENDING", ">RUNNING", ">DEAD", "?>SCHEDULED", "?>OLDEST", "?RATE")
-			return showList(a, c.Queues(cmd.Context()), 0, t, func(q wire.Queue) []string {
+			return showList(a, c.Queues.List(cmd.Context()), 0, t, func(q wire.Queue) []string {
 				return []string{q.Name, queueState(&q), count(q.Pending), count(q.Running), count(q.Dead), count(q.Scheduled), oldest(&q), rate(&q)}
 			})
 		}),
@@ -94,7 +94,7 @@ func queueShow(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			q, err := c.Queue(cmd.Context(), args[0])
+			q, err := c.Queues.Get(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -112,7 +112,7 @@ func queueSet(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			var settings windrow.QueueSettings
+			var settings wire.QueueSettings
 			flags := cmd.Flags()
 			if !flags.Changed("rate-limit") && !flags.Changed("dead-letter-ttl") && !flags.Changed("result-ttl") {
 				return usagef("nothing to set: use --rate-limit, --result-ttl or --dead-letter-ttl")
@@ -129,7 +129,7 @@ func queueSet(a *app) *cobra.Command {
 			if p.err != nil {
 				return p.err
 			}
-			q, err := c.SetQueue(cmd.Context(), args[0], settings)
+			q, err := c.Queues.Update(cmd.Context(), args[0], settings)
 			if err != nil {
 				return err
 			}
@@ -147,7 +147,7 @@ func queueSet(a *app) *cobra.Command {
 // queueVerb returns a command that applies one operation to a queue. It refuses an
 // unknown queue, whose name is probably misspelt, although the server would create it.
 // If create is not nil, users can ask for that.
-func queueVerb(a *app, verb, about, done string, create *bool, do func(*windrow.Client, context.Context, string) (*windrow.Queue, error)) *cobra.Command {
+func queueVerb(a *app, verb, about, done string, create *bool, do func(*windrow.QueueService, context.Context, string) (*wire.Queue, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:               verb + " QUEUE",
 		Short:             about,
@@ -156,7 +156,7 @@ func queueVerb(a *app, verb, about, done string, create *bool, do func(*windrow.
 		ValidArgsFunction: a.completeFirst(queueNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if create == nil || !*create {
-				_, err := c.Queue(cmd.Context(), args[0])
+				_, err := c.Queues.Get(cmd.Context(), args[0])
 				if create != nil && windrow.IsNotFound(err) {
 					err = &hintedError{err, "To create the queue and pause it, add --create."}
 				}
@@ -164,7 +164,7 @@ func queueVerb(a *app, verb, about, done string, create *bool, do func(*windrow.
 					return err
 				}
 			}
-			q, err := do(c, cmd.Context(), args[0])
+			q, err := do(c.Queues, cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -175,7 +175,7 @@ func queueVerb(a *app, verb, about, done string, create *bool, do func(*windrow.
 
 func queuePause(a *app) *cobra.Command {
 	create := false
-	cmd := queueVerb(a, "pause", "Pause a queue: running tasks continue, no new ones start", "paused", &create, (*windrow.Client).PauseQueue)
+	cmd := queueVerb(a, "pause", "Pause a queue: running tasks continue, no new ones start", "paused", &create, (*windrow.QueueService).Pause)
 	cmd.Flags().BoolVar(&create, "create", false, "create the queue if it does not exist")
 	return cmd
 }
@@ -189,7 +189,7 @@ func queuePurge(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(queueNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			before, err := c.Queue(cmd.Context(), args[0])
+			before, err := c.Queues.Get(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -197,7 +197,7 @@ func queuePurge(a *app) *cobra.Command {
 			if a.screen.terminal && !yes && !confirm(cmd.Context(), a, "Revoke "+tasks+"?") {
 				return usagef("nothing was revoked: answer y, or add --yes")
 			}
-			q, err := c.PurgeQueue(cmd.Context(), args[0])
+			q, err := c.Queues.Purge(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -236,7 +236,7 @@ func queueDead(a *app) *cobra.Command {
 		ValidArgsFunction: a.completeFirst(queueNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			t := newTable("TASK", "?>DELIVERIES", "?CREATED", "ENDED", "ID", "RETRIED AS", "ERROR")
-			return showList(a, c.DeadLetters(cmd.Context(), args[0]), limit, t, func(t wire.Task) []string {
+			return showList(a, c.Queues.DeadLetters(cmd.Context(), args[0]), limit, t, func(t wire.Task) []string {
 				return []string{t.Task, fmt.Sprint(t.Delivery), ago(a.now(), t.CreatedAt.Time), ago(a.now(), t.FinishedAt.Time), a.id(t.ID), a.id(t.RetriedAs),
 					errorLine(t.Error)}
 			})

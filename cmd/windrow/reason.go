@@ -4,7 +4,6 @@ import (
 	"regexp"
 	"strings"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -63,7 +62,7 @@ func (a *app) reason(t *wire.Task) string {
 
 // nodeReason says in one line why a node failed, what it waits for, or what its
 // result is.
-func nodeReason(r *windrow.CanvasRun, n *windrow.RunTask) string {
+func nodeReason(r *wire.Run, n *wire.RunTask) string {
 	switch {
 	case n.Error != nil:
 		return byNodeName(r, errorLine(n.Error))
@@ -87,7 +86,7 @@ const maxStepResult = 200
 const waitTime = "2006-01-02 15:04:05Z"
 
 // sensorText says what a sensor waits for, and for how long.
-func sensorText(n *windrow.RunTask) string {
+func sensorText(n *wire.RunTask) string {
 	text := waitText(n.WaitsFor)
 	switch s := n.Sensor; {
 	case s.Workflow != "":
@@ -104,7 +103,7 @@ func sensorText(n *windrow.RunTask) string {
 }
 
 // runReason says in one line why a run failed, or that it was rejected.
-func runReason(r *windrow.CanvasRun) string {
+func runReason(r *wire.Run) string {
 	text := errorLine(r.Error)
 	switch {
 	case text == "" && len(r.Rejected) > 0:
@@ -119,7 +118,7 @@ func runReason(r *windrow.CanvasRun) string {
 
 // byNodeName replaces the ids of a run's tasks in a text by the names of their
 // nodes.
-func byNodeName(r *windrow.CanvasRun, text string) string {
+func byNodeName(r *wire.Run, text string) string {
 	for name, t := range r.Tasks {
 		if t.TaskID != "" && strings.Contains(text, t.TaskID) {
 			text = strings.ReplaceAll(text, " (task "+t.TaskID+")", "") // the text also has the name
@@ -132,7 +131,7 @@ func byNodeName(r *windrow.CanvasRun, text string) string {
 
 // failedNode returns the name and the error of the node that made a run fail. The
 // name is empty if the response does not contain the nodes.
-func failedNode(r *windrow.CanvasRun) (name string, e *wire.Error) {
+func failedNode(r *wire.Run) (name string, e *wire.Error) {
 	for name, t := range r.Tasks {
 		if t.TaskID == r.Cause && r.Cause != "" && t.Error != nil {
 			return name, t.Error

@@ -97,7 +97,7 @@ type restoration struct {
 	file                io.ReadSeeker
 	replace, withoutKey bool
 
-	about windrow.Backup
+	about wire.Backup
 	blobs []string
 	state []string // digests of the uploaded parts of the state
 	size  int64
@@ -124,7 +124,7 @@ func (r *restoration) run(ctx context.Context) (*backupSummary, error) {
 			return nil, err
 		}
 		if len(missing) == 0 && r.state != nil {
-			return s, r.client.Restore(ctx, windrow.Restore{Backup: r.about, State: r.state, Replace: r.replace})
+			return s, r.client.Backups.Restore(ctx, wire.Restore{Backup: r.about, State: r.state, Replace: r.replace})
 		}
 		if err := r.upload(ctx, missing); err != nil {
 			return nil, err
@@ -169,7 +169,7 @@ func (r *restoration) missing(ctx context.Context, blobs []string) (list []strin
 	for first := true; first || len(blobs) > 0; first = false {
 		some := blobs[:min(len(blobs), checkedBlobs)]
 		blobs = blobs[len(some):]
-		lacks, err := r.client.CheckRestore(ctx, windrow.RestoreCheck{Backup: r.about, Blobs: some, Replace: r.replace})
+		lacks, err := r.client.Backups.CheckRestore(ctx, wire.RestoreCheck{Backup: r.about, Blobs: some, Replace: r.replace})
 		if err != nil {
 			return nil, err
 		}
@@ -232,7 +232,7 @@ func (r *restoration) uploadState(ctx context.Context, in io.Reader, uploaded fu
 		digest := "sha256:" + hex.EncodeToString(sum[:])
 		lacks, err := r.missing(ctx, []string{digest})
 		if err == nil && len(lacks) > 0 {
-			err = r.client.UploadRestored(ctx, digest, part[:n])
+			err = r.client.Backups.UploadBlob(ctx, digest, part[:n])
 		}
 		if err != nil {
 			return err
@@ -262,7 +262,7 @@ func (u *uploads) start(digest string, data []byte) error {
 	u.slots <- struct{}{}
 	u.work.Go(func() {
 		defer func() { <-u.slots }()
-		if err := u.client.UploadRestored(u.ctx, digest, data); err != nil {
+		if err := u.client.Backups.UploadBlob(u.ctx, digest, data); err != nil {
 			u.mu.Lock()
 			defer u.mu.Unlock()
 			if u.err == nil {

@@ -29,14 +29,14 @@ Unfinished tasks and runs keep their versions. windrow module show lists the ver
 			if len(args) == 0 {
 				args = []string{moduleName(".")}
 			}
-			current, err := c.Module(cmd.Context(), args[0], 0)
+			current, err := c.Modules.Get(cmd.Context(), args[0], 0)
 			if err != nil {
 				return err
 			}
 			if to = cmp.Or(to, previousVersion(current)); to == 0 {
 				return usagef("module %s has no version before %d: choose one with --to", current.Name, cmp.Or(current.RollbackOf, current.Version))
 			}
-			m, created, err := c.RollBackModule(cmd.Context(), current.Name, to)
+			m, created, err := c.Modules.RollBack(cmd.Context(), current.Name, to)
 			if err != nil {
 				return err
 			}

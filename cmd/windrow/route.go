@@ -32,7 +32,7 @@ func routeList(a *app) *cobra.Command {
 		Example: "  windrow queue route list",
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			routes, err := c.Routes(cmd.Context())
+			routes, err := c.Routes.List(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -41,7 +41,7 @@ func routeList(a *app) *cobra.Command {
 	}
 }
 
-func (a *app) showRoutes(routes []windrow.Route) error {
+func (a *app) showRoutes(routes []wire.Route) error {
 	if a.json() {
 		return a.printJSON(wire.Routes{Routes: routes})
 	}
@@ -58,7 +58,7 @@ func (a *app) showRoutes(routes []windrow.Route) error {
 }
 
 // otherOptions lists the options of a route other than queue and priority.
-func otherOptions(r *windrow.Route) []string {
+func otherOptions(r *wire.Route) []string {
 	var out []string
 	add := func(given bool, name string, value any) {
 		if given {
@@ -104,9 +104,9 @@ func (f *routeFlags) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.first, "first", false, "place the route before all others")
 }
 
-func (f *routeFlags) route(match string, set *pflag.FlagSet) (windrow.Route, error) {
+func (f *routeFlags) route(match string, set *pflag.FlagSet) (wire.Route, error) {
 	c, err := f.call.call("any.task", set, nil)
-	return windrow.Route{Match: match, Queue: c.Queue, Priority: c.Priority, Timeout: c.Timeout, SoftTimeout: c.SoftTimeout, CPUTimeout: c.CPUTimeout,
+	return wire.Route{Match: match, Queue: c.Queue, Priority: c.Priority, Timeout: c.Timeout, SoftTimeout: c.SoftTimeout, CPUTimeout: c.CPUTimeout,
 		Memory: c.Memory, Retry: c.Retry,
 		MaxDeliveries: c.MaxDeliveries, RateLimit: c.RateLimit, Pool: c.Pool, PoolSlots: c.PoolSlots, ResultTTL: c.ResultTTL, Argv: c.Argv, Labels: c.Labels}, err
 }
@@ -124,21 +124,21 @@ func routeSet(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			routes, err := c.Routes(cmd.Context())
+			routes, err := c.Routes.List(cmd.Context())
 			if err != nil {
 				return err
 			}
-			at := slices.IndexFunc(routes, func(r windrow.Route) bool { return r.Match == route.Match })
+			at := slices.IndexFunc(routes, func(r wire.Route) bool { return r.Match == route.Match })
 			switch {
 			case f.first:
-				routes = slices.DeleteFunc(routes, func(r windrow.Route) bool { return r.Match == route.Match })
+				routes = slices.DeleteFunc(routes, func(r wire.Route) bool { return r.Match == route.Match })
 				routes = slices.Insert(routes, 0, route)
 			case at >= 0:
 				routes[at] = route
 			default:
 				routes = append(routes, route)
 			}
-			if routes, err = c.SetRoutes(cmd.Context(), routes); err != nil {
+			if routes, err = c.Routes.Put(cmd.Context(), routes); err != nil {
 				return err
 			}
 			return a.showRoutes(routes)
@@ -158,15 +158,15 @@ func routeRemove(a *app) *cobra.Command {
 		Example: "  windrow queue route remove 'etl.*'",
 		Args:    want(1, 1),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			routes, err := c.Routes(cmd.Context())
+			routes, err := c.Routes.List(cmd.Context())
 			if err != nil {
 				return err
 			}
-			left := slices.DeleteFunc(slices.Clone(routes), func(r windrow.Route) bool { return r.Match == args[0] })
+			left := slices.DeleteFunc(slices.Clone(routes), func(r wire.Route) bool { return r.Match == args[0] })
 			if len(left) == len(routes) {
 				return usagef("no route for %s: `windrow queue route list` lists all routes", quote(args[0]))
 			}
-			if _, err := c.SetRoutes(cmd.Context(), left); err != nil {
+			if _, err := c.Routes.Put(cmd.Context(), left); err != nil {
 				return err
 			}
 			return a.removed(args[0], "route "+args[0])

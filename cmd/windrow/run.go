@@ -20,9 +20,9 @@ func runCommand(a *app) *cobra.Command {
 		runList(a),
 		runShow(a),
 		runWatch(a),
-		runVerb(a, "cancel", "Cancel runs: stop running tasks, revoke waiting ones", (*windrow.Client).CancelRun),
-		runVerb(a, "pause", "Pause runs: running tasks continue, no new ones start", (*windrow.Client).PauseRun),
-		runVerb(a, "resume", "Resume paused runs", (*windrow.Client).ResumeRun),
+		runVerb(a, "cancel", "Cancel runs: stop running tasks, revoke waiting ones", (*windrow.RunService).Cancel),
+		runVerb(a, "pause", "Pause runs: running tasks continue, no new ones start", (*windrow.RunService).Pause),
+		runVerb(a, "resume", "Resume paused runs", (*windrow.RunService).Resume),
 		runDelete(a),
 		runRetry(a),
 		runMark(a),
@@ -37,7 +37,7 @@ func runCommand(a *app) *cobra.Command {
 	return cmd
 }
 
-func runVerb(a *app, verb, about string, do func(*windrow.Client, context.Context, string) (*windrow.Started, error)) *cobra.Command {
+func runVerb(a *app, verb, about string, do func(*windrow.RunService, context.Context, string) (*wire.Started, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:               verb + " ID…",
 		Short:             about,
@@ -46,7 +46,7 @@ func runVerb(a *app, verb, about string, do func(*windrow.Client, context.Contex
 		ValidArgsFunction: a.ask(runIDs),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			return a.each(cmd.Context(), args, func(ctx context.Context, id string) error {
-				s, err := do(c, ctx, id)
+				s, err := do(c.Runs, ctx, id)
 				if err != nil {
 					return err
 				}
@@ -69,9 +69,9 @@ func runFiles(a *app) *cobra.Command {
 		ValidArgsFunction: a.completeFirst(runIDs),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if len(args) == 2 {
-				return c.DownloadRunFile(cmd.Context(), args[0], args[1], a.out)
+				return c.Runs.DownloadFile(cmd.Context(), args[0], args[1], a.out)
 			}
-			list, err := c.RunFiles(cmd.Context(), args[0])
+			list, err := c.Runs.Files(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}

@@ -15,9 +15,9 @@ import (
 // runApprove returns the command approve or reject.
 func runApprove(a *app, verb, about string) *cobra.Command {
 	var as string
-	answer, done := (*windrow.Client).RejectNode, "rejected"
+	answer, done := (*windrow.StepService).Reject, "rejected"
 	if verb == "approve" {
-		answer, done = (*windrow.Client).ApproveNode, "approved"
+		answer, done = (*windrow.StepService).Approve, "approved"
 	}
 	cmd := &cobra.Command{
 		Use:   verb + " ID [STEP] [JSON]",
@@ -34,12 +34,12 @@ JSON has the other fields of its form. If the form has no field "approved", a re
 			if last := args[len(args)-1]; strings.Contains(last, "=") && !json.Valid([]byte(last)) {
 				return usagef(`%s: write the fields of the form as JSON, such as '{"FIELD": VALUE}'`, last)
 			}
-			return a.tell(args, done, func(c *windrow.Client, fields json.RawMessage) (*windrow.Started, error) {
+			return a.tell(args, done, func(c *windrow.Client, fields json.RawMessage) (*wire.Started, error) {
 				step, err := stepToApprove(cmd.Context(), c, args)
 				if err != nil {
 					return nil, err
 				}
-				run, err := answer(c, cmd.Context(), args[0], step, as, fields)
+				run, err := answer(c.Steps, cmd.Context(), args[0], step, as, fields)
 				return run, hintIf(err, wire.CodeInvalidField, "Fill in the form: "+a.path+" "+args[0]+" "+step+` '{"FIELD": VALUE}'`)
 			})
 		},
@@ -53,7 +53,7 @@ func stepToApprove(ctx context.Context, c *windrow.Client, args []string) (strin
 	if len(args) > 1 && args[1] != "" {
 		return args[1], nil
 	}
-	run, err := c.GetRun(ctx, args[0])
+	run, err := c.Runs.Get(ctx, args[0])
 	if err != nil {
 		return "", err
 	}

@@ -41,7 +41,7 @@ func runList(a *app) *cobra.Command {
 			noteUnknown(cmd.Context(), a, c, "workflow", filter.Workflow, workflowNames)
 			t := newTable("NAME", "STATE", "LOGICAL DATE", "?CREATED", "?>TOOK", "?>STEPS", "?KIND", "?CODE", "ID", "REASON")
 			t.optional[slices.Index(t.heads, "CODE")] = len(filter.States) == 0 // needed after a rollback
-			return showList(a, c.Runs(cmd.Context(), filter), limit, t, a.runRow)
+			return showList(a, c.Runs.List(cmd.Context(), filter), limit, t, a.runRow)
 		}),
 	}
 	f := cmd.Flags()
@@ -57,7 +57,7 @@ func runList(a *app) *cobra.Command {
 	return cmd
 }
 
-func (a *app) runRow(r windrow.CanvasRun) []string {
+func (a *app) runRow(r wire.Run) []string {
 	state := r.State
 	if r.Paused && !wire.RunFinal(state) {
 		state = "paused"
@@ -82,14 +82,14 @@ func logicalDate(t wire.Time, timezone string) string {
 }
 
 // runs returns a short description of what a run runs.
-func runs(r *windrow.CanvasRun) string {
+func runs(r *wire.Run) string {
 	if r.Workflow != "" {
 		return r.Workflow
 	}
 	return strings.Join(r.Calls, ", ")
 }
 
-func runState(r *windrow.CanvasRun) string {
+func runState(r *wire.Run) string {
 	if r.Paused && !wire.RunFinal(r.State) {
 		return r.State + ", paused"
 	}
@@ -97,4 +97,4 @@ func runState(r *windrow.CanvasRun) string {
 }
 
 // runTook returns the duration of a run, as the web UI does.
-func runTook(r *windrow.CanvasRun) string { return between(wire.Time{Time: beginOf(r)}, r.FinishedAt) }
+func runTook(r *wire.Run) string { return between(wire.Time{Time: beginOf(r)}, r.FinishedAt) }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func runLogsCommand(a *app) *cobra.Command {
@@ -36,18 +37,18 @@ type runLogs struct {
 // show prints the logs of all steps of a run in the order of their start, or those of one. parent is the step that has
 // started the run.
 func (l runLogs) show(ctx context.Context, run, step, parent string) error {
-	r, err := l.client.GetRun(ctx, run)
+	r, err := l.client.Runs.Get(ctx, run)
 	if err != nil {
 		return err
 	}
-	steps, err := windrow.Collect(l.client.RunTasks(ctx, run), 0)
+	steps, err := windrow.Collect(l.client.Runs.Tasks(ctx, run), 0)
 	if err != nil {
 		return err
 	}
-	if steps = slices.DeleteFunc(steps, func(s windrow.RunTask) bool { return step != "" && s.Node != step }); len(steps) == 0 && step != "" {
+	if steps = slices.DeleteFunc(steps, func(s wire.RunTask) bool { return step != "" && s.Node != step }); len(steps) == 0 && step != "" {
 		return usagef("run %s has no step %q: windrow run show %s lists them", run, step, run)
 	}
-	slices.SortStableFunc(steps, func(a, b windrow.RunTask) int { return a.StartedAt.Compare(b.StartedAt.Time) })
+	slices.SortStableFunc(steps, func(a, b wire.RunTask) int { return a.StartedAt.Compare(b.StartedAt.Time) })
 	for _, s := range steps {
 		if err := l.printStep(ctx, r, cmp.Or(parent, s.Node), &s); err != nil {
 			return err
@@ -57,10 +58,10 @@ func (l runLogs) show(ctx context.Context, run, step, parent string) error {
 }
 
 // printStep prints the logs of a step's tasks, including those that a retry has replaced, and then those of their runs.
-func (l runLogs) printStep(ctx context.Context, r *windrow.CanvasRun, name string, s *windrow.RunTask) error {
-	tasks := []windrow.Task{{ID: s.TaskID, Attempt: s.Attempt}}
+func (l runLogs) printStep(ctx context.Context, r *wire.Run, name string, s *wire.RunTask) error {
+	tasks := []wire.Task{{ID: s.TaskID, Attempt: s.Attempt}}
 	if r.Cleared && !s.Callback {
-		step, err := l.client.RunNode(ctx, r.ID, s.Node)
+		step, err := l.client.Steps.Get(ctx, r.ID, s.Node)
 		if err != nil {
 			return err
 		}
@@ -80,11 +81,11 @@ func (l runLogs) printStep(ctx context.Context, r *windrow.CanvasRun, name strin
 			during.Until = s.FinishedAt.Add(time.Second)
 		}
 		for _, during.Kind = range []string{"items", "workflow"} {
-			for child, err := range l.client.Runs(ctx, during) {
+			for child, err := range l.client.Runs.List(ctx, during) {
 				if err != nil {
 					return err
 				}
-				if slices.ContainsFunc(tasks, func(t windrow.Task) bool { return t.ID == child.Parent }) {
+				if slices.ContainsFunc(tasks, func(t wire.Task) bool { return t.ID == child.Parent }) {
 					children = append(children, child.ID)
 				}
 			}
@@ -99,12 +100,12 @@ func (l runLogs) printStep(ctx context.Context, r *windrow.CanvasRun, name strin
 }
 
 func (l runLogs) printTask(ctx context.Context, step, id string) error {
-	t, err := l.client.Task(ctx, id)
+	t, err := l.client.Tasks.Get(ctx, id)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintln(l.out, l.screen.paint(bold, clean(fmt.Sprintf("==> %s: %s, %s", step, callText(t, screen{}), stateName(t.State)))))
-	log, err := l.client.Logs(ctx, id, windrow.LogOptions{})
+	log, err := l.client.Tasks.Logs(ctx, id, windrow.LogOptions{})
 	if err != nil {
 		return err
 	}

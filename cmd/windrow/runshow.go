@@ -28,7 +28,7 @@ func runShow(a *app) *cobra.Command {
 			if err != nil {
 				return usagef("--wait: %w", err)
 			}
-			r, err := c.RunWithin(cmd.Context(), args[0], hold.Std())
+			r, err := c.Runs.WaitUpTo(cmd.Context(), args[0], hold.Std())
 			if err != nil {
 				return err
 			}
@@ -47,7 +47,7 @@ func runShow(a *app) *cobra.Command {
 	return cmd
 }
 
-func (a *app) runFields(f *fields, r *windrow.CanvasRun) {
+func (a *app) runFields(f *fields, r *wire.Run) {
 	f.add("ID", r.ID)
 	f.add("Kind", r.Kind)
 	if r.Workflow != "" {
@@ -92,7 +92,7 @@ func (a *app) runFields(f *fields, r *windrow.CanvasRun) {
 const shownTasks = 100
 
 // runTable lists the tasks of a run.
-func (a *app) runTable(ctx context.Context, c *windrow.Client, r *windrow.CanvasRun) error {
+func (a *app) runTable(ctx context.Context, c *windrow.Client, r *wire.Run) error {
 	t := newTable("STEP", "STATE", "?>ATTEMPT", "?>ELAPSED", "?TASK", "ID", "RESULT")
 	tasks, more, err := firstTasks(ctx, c, r)
 	if err != nil {
@@ -109,8 +109,8 @@ func (a *app) runTable(ctx context.Context, c *windrow.Client, r *windrow.Canvas
 }
 
 // firstTasks returns the first tasks of a run, in the order of its graph.
-func firstTasks(ctx context.Context, c *windrow.Client, r *windrow.CanvasRun) (tasks []windrow.RunTask, more bool, err error) {
-	tasks, err = windrow.Collect(c.RunTasks(ctx, r.ID), shownTasks+1)
+func firstTasks(ctx context.Context, c *windrow.Client, r *wire.Run) (tasks []wire.RunTask, more bool, err error) {
+	tasks, err = windrow.Collect(c.Runs.Tasks(ctx, r.ID), shownTasks+1)
 	if len(tasks) > shownTasks {
 		return tasks[:shownTasks], true, err
 	}
@@ -123,4 +123,4 @@ func (a *app) noteMoreTasks(more bool) {
 	}
 }
 
-func nodeTook(n *windrow.RunTask) string { return between(n.StartedAt, n.FinishedAt) }
+func nodeTook(n *wire.RunTask) string { return between(n.StartedAt, n.FinishedAt) }

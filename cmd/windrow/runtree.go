@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // treeRow is a node of a run with the lines that connect it to the nodes above.
@@ -19,7 +19,7 @@ type runTree struct {
 	rows     []treeRow
 }
 
-func newRunTree(r *windrow.CanvasRun) []treeRow {
+func newRunTree(r *wire.Run) []treeRow {
 	t := &runTree{children: map[string][]string{}}
 	depths := map[string]int{}
 	for _, name := range nodesInOrder(r) {
@@ -43,7 +43,7 @@ func newRunTree(r *windrow.CanvasRun) []treeRow {
 
 // nodesInOrder returns the nodes in the order of the graph, which their tasks' ids
 // have.
-func nodesInOrder(r *windrow.CanvasRun) []string {
+func nodesInOrder(r *wire.Run) []string {
 	names := make([]string, 0, len(r.Tasks))
 	for name := range r.Tasks {
 		names = append(names, name)
@@ -55,7 +55,7 @@ func nodesInOrder(r *windrow.CanvasRun) []string {
 }
 
 // depth returns the length of the longest way to a node.
-func depth(r *windrow.CanvasRun, known map[string]int, name string) int {
+func depth(r *wire.Run, known map[string]int, name string) int {
 	if d, ok := known[name]; ok {
 		return d
 	}

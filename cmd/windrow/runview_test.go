@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -17,9 +16,9 @@ const runID = "01a20fe4-12b2-7d1b-9c41-e07b00000000"
 func nodeID(n int) string { return fmt.Sprintf("%s%08x", runID[:28], n) }
 
 // nightlyRun returns a run that started a minute ago, in which the node check failed.
-func nightlyRun() *windrow.CanvasRun {
+func nightlyRun() *wire.Run {
 	at := func(seconds int) wire.Time { return before(time.Minute - time.Duration(seconds)*time.Second) }
-	r := &windrow.CanvasRun{ID: runID, Kind: "workflow", State: wire.RunFailed, CreatedAt: at(0), FinishedAt: at(50), TaskCount: 6, Cause: nodeID(3),
+	r := &wire.Run{ID: runID, Kind: "workflow", State: wire.RunFailed, CreatedAt: at(0), FinishedAt: at(50), TaskCount: 6, Cause: nodeID(3),
 		Error: &wire.Error{Type: "dependency", Message: "task " + nodeID(3) + " has failed"}}
 	r.Workflow, r.Version, r.LogicalDate = "nightly", 3, wire.Time{Time: time.Date(2026, 11, 23, 2, 0, 0, 0, time.UTC)}
 	r.Upstream = map[string][]string{"clean": {"extract"}, "check": {"clean"}, "load": {"check"}, "count": {"clean"}, "report": {"load", "count"}}

@@ -43,14 +43,14 @@ const watchStep = 250 * time.Millisecond
 
 // watchRun shows a run until it has ended. It writes to standard error, because the
 // output is the result.
-func (a *app) watchRun(ctx context.Context, c *windrow.Client, id string) (*windrow.CanvasRun, error) {
+func (a *app) watchRun(ctx context.Context, c *windrow.Client, id string) (*wire.Run, error) {
 	show := (&runLog{out: a.errs, now: a.now, states: map[string]string{}}).show
 	if a.errScreen.terminal {
 		view := &live{out: a.errs}
-		show = func(r *windrow.CanvasRun) error { return view.draw(runPicture(r, a.now(), a.errScreen)) }
+		show = func(r *wire.Run) error { return view.draw(runPicture(r, a.now(), a.errScreen)) }
 	}
 	for {
-		r, err := c.RunWithin(ctx, id, watchStep)
+		r, err := c.Runs.WaitUpTo(ctx, id, watchStep)
 		if err != nil {
 			return nil, err
 		}
@@ -64,7 +64,7 @@ func (a *app) watchRun(ctx context.Context, c *windrow.Client, id string) (*wind
 }
 
 // runPicture shows a run as a line with its progress, and a tree of its nodes.
-func runPicture(r *windrow.CanvasRun, now time.Time, s screen) string {
+func runPicture(r *wire.Run, now time.Time, s screen) string {
 	var b strings.Builder
 	state := runState(r)
 	begin, end := beginOf(r), now
@@ -93,7 +93,7 @@ func runPicture(r *windrow.CanvasRun, now time.Time, s screen) string {
 }
 
 // startOf returns when a node started, as the time since the start of its run.
-func startOf(n *windrow.RunTask, begin time.Time) string {
+func startOf(n *wire.RunTask, begin time.Time) string {
 	if n.StartedAt.IsZero() {
 		return ""
 	}
@@ -105,7 +105,7 @@ func startOf(n *windrow.RunTask, begin time.Time) string {
 }
 
 // elapsed returns how long a node took, or has been running.
-func elapsed(n *windrow.RunTask, now time.Time) string {
+func elapsed(n *wire.RunTask, now time.Time) string {
 	if n.StartedAt.IsZero() || !n.FinishedAt.IsZero() || wire.Final(n.State) {
 		return nodeTook(n)
 	}
@@ -114,7 +114,7 @@ func elapsed(n *windrow.RunTask, now time.Time) string {
 
 // mostUrgent returns at most limit rows of a tree and the number of hidden ones. If
 // there are too many, it shows failed and running nodes first, without the tree.
-func mostUrgent(r *windrow.CanvasRun, rows []treeRow, limit int) (shown []treeRow, hidden int) {
+func mostUrgent(r *wire.Run, rows []treeRow, limit int) (shown []treeRow, hidden int) {
 	if len(rows) <= limit {
 		return rows, 0
 	}
@@ -145,7 +145,7 @@ type runLog struct {
 	open   uint32
 }
 
-func (l *runLog) show(r *windrow.CanvasRun) error {
+func (l *runLog) show(r *wire.Run) error {
 	var b strings.Builder
 	if r.TasksTruncated && r.UnfinishedNodes != l.open {
 		l.open = r.UnfinishedNodes
@@ -174,7 +174,7 @@ func (l *runLog) show(r *windrow.CanvasRun) error {
 }
 
 // changedAt returns when a node ended or started.
-func (l *runLog) changedAt(r *windrow.CanvasRun, name string) time.Time {
+func (l *runLog) changedAt(r *wire.Run, name string) time.Time {
 	n := r.Tasks[name]
 	switch {
 	case !n.FinishedAt.IsZero():

@@ -26,8 +26,8 @@ func scheduleCommand(a *app) *cobra.Command {
 		schedulePut(a),
 		scheduleList(a),
 		scheduleShow(a),
-		scheduleVerb(a, "pause", "Pause a schedule; its running runs continue", "is paused", (*windrow.Client).PauseSchedule),
-		scheduleVerb(a, "resume", "Resume a paused schedule", "is resumed", (*windrow.Client).ResumeSchedule),
+		scheduleVerb(a, "pause", "Pause a schedule; its running runs continue", "is paused", (*windrow.ScheduleService).Pause),
+		scheduleVerb(a, "resume", "Resume a paused schedule", "is resumed", (*windrow.ScheduleService).Resume),
 		scheduleTrigger(a),
 		scheduleRemove(a),
 	)
@@ -35,7 +35,7 @@ func scheduleCommand(a *app) *cobra.Command {
 }
 
 func scheduleNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Schedules(ctx), func(s wire.Schedule) []string { return []string{s.Name} })
+	return pick(c.Schedules.List(ctx), func(s wire.Schedule) []string { return []string{s.Name} })
 }
 
 func scheduleList(a *app) *cobra.Command {
@@ -46,7 +46,7 @@ func scheduleList(a *app) *cobra.Command {
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", "NEXT", "LAST", "?>FIRED", "?>SKIPPED", "?>MISSED", "WHEN", "WHAT")
-			return showList(a, c.Schedules(cmd.Context()), 0, t, func(s wire.Schedule) []string {
+			return showList(a, c.Schedules.List(cmd.Context()), 0, t, func(s wire.Schedule) []string {
 				when, what := summary(&s)
 				return []string{s.Name, scheduleState(&s), a.nextFire(&s), ago(a.now(), s.LastTick.Time),
 					fmt.Sprint(s.Fired), fmt.Sprint(s.Skipped), fmt.Sprint(s.Missed), when, what}
@@ -161,7 +161,7 @@ func scheduleShow(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(scheduleNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			s, err := c.Schedule(cmd.Context(), args[0])
+			s, err := c.Schedules.Get(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -171,7 +171,7 @@ func scheduleShow(a *app) *cobra.Command {
 }
 
 // scheduleVerb returns a command that applies one operation to a schedule.
-func scheduleVerb(a *app, verb, about, done string, do func(*windrow.Client, context.Context, string) (*windrow.Schedule, error)) *cobra.Command {
+func scheduleVerb(a *app, verb, about, done string, do func(*windrow.ScheduleService, context.Context, string) (*wire.Schedule, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:               verb + " SCHEDULE",
 		Short:             about,
@@ -179,7 +179,7 @@ func scheduleVerb(a *app, verb, about, done string, do func(*windrow.Client, con
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(scheduleNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			s, err := do(c, cmd.Context(), args[0])
+			s, err := do(c.Schedules, cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -206,7 +206,7 @@ This fails if the schedule's overlap is skip or buffer and a run is still runnin
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(scheduleNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			s, err := c.TriggerSchedule(cmd.Context(), args[0])
+			s, err := c.Schedules.Trigger(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -229,7 +229,7 @@ func scheduleRemove(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(scheduleNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			if err := c.RemoveSchedule(cmd.Context(), args[0]); err != nil {
+			if err := c.Schedules.Delete(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], "schedule "+args[0])

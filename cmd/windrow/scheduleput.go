@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -51,15 +50,15 @@ func (w *whenFlags) add(cmd *cobra.Command) {
 }
 
 // definition returns a definition with the values of the flags.
-func (w *whenFlags) definition() (windrow.ScheduleDefinition, error) {
-	d := windrow.ScheduleDefinition{Cron: w.cron, Days: w.days, Timezone: w.timezone, Overlap: w.overlap, Misfire: w.misfire, Catchup: w.catchup}
+func (w *whenFlags) definition() (wire.ScheduleDefinition, error) {
+	d := wire.ScheduleDefinition{Cron: w.cron, Days: w.days, Timezone: w.timezone, Overlap: w.overlap, Misfire: w.misfire, Catchup: w.catchup}
 	if w.next != "" {
-		d.Next = &windrow.Call{Task: w.next}
+		d.Next = &wire.Call{Task: w.next}
 	}
 	if len(w.assets) > 0 {
-		d.Assets = &windrow.AssetRule{}
+		d.Assets = &wire.AssetRule{}
 		for _, name := range w.assets {
-			d.Assets.All = append(d.Assets.All, windrow.AssetRule{Asset: name})
+			d.Assets.All = append(d.Assets.All, wire.AssetRule{Asset: name})
 		}
 	}
 	p := &flagParser{}
@@ -123,7 +122,7 @@ paused. TASK accepts all options of task submit.`,
 // namedSchedule is a definition with its name.
 type namedSchedule struct {
 	name string
-	windrow.ScheduleDefinition
+	wire.ScheduleDefinition
 }
 
 // putSchedules creates or updates schedules one by one and reports each.
@@ -132,12 +131,12 @@ func (a *app) putSchedules(ctx context.Context, list []namedSchedule, dry bool) 
 	if err != nil {
 		return err
 	}
-	put, done := c.PutSchedule, "is saved"
+	put, done := c.Schedules.Put, "is saved"
 	if dry {
-		put, done = c.CheckSchedule, "is valid"
+		put, done = c.Schedules.Check, "is valid"
 	}
 	for _, d := range list {
-		old, oldErr := c.Schedule(ctx, d.name)
+		old, oldErr := c.Schedules.Get(ctx, d.name)
 		s, err := put(ctx, d.name, d.ScheduleDefinition)
 		if err != nil {
 			return fmt.Errorf("schedule %s: %w", d.name, err)
@@ -159,7 +158,7 @@ func (a *app) putSchedules(ctx context.Context, list []namedSchedule, dry bool) 
 }
 
 // never returns a warning if all ticks of a schedule are in the past.
-func never(s *windrow.Schedule, d *windrow.ScheduleDefinition) string {
+func never(s *wire.Schedule, d *wire.ScheduleDefinition) string {
 	timed := d.At != nil || d.Cron != "" || d.Every != nil || d.Solar != nil
 	if !timed || s.Paused || len(s.NextFires) > 0 || s.Fired+s.Skipped+s.Missed+s.Failed > 0 {
 		return ""
@@ -207,7 +206,7 @@ func readSchedules(file string, stdin io.Reader) ([]namedSchedule, error) {
 	}
 	var list []namedSchedule
 	for _, name := range slices.Sorted(maps.Keys(raw)) {
-		var d windrow.ScheduleDefinition
+		var d wire.ScheduleDefinition
 		if err := wire.DecodeSchedule(raw[name], &d); err != nil {
 			return nil, usagef("%s: %s: %w", file, name, err)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func secretsKeyCommand(a *app) *cobra.Command {
@@ -29,7 +30,7 @@ func secretsKeyList(a *app) *cobra.Command {
 		Example: "  windrow cluster secrets-key list",
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			keys, err := c.SecretsKeys(cmd.Context())
+			keys, err := c.SecretsKeys.List(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -69,7 +70,7 @@ was replaced.`,
 		Example: "  windrow cluster secrets-key rotate",
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			keys, err := c.RotateSecretsKey(cmd.Context())
+			keys, err := c.SecretsKeys.Rotate(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -96,7 +97,7 @@ was replaced.`,
 }
 
 // awaitKey waits until the active key encrypts all secrets.
-func (a *app) awaitKey(ctx context.Context, c *windrow.Client, keys *windrow.SecretsKeys) (*windrow.SecretsKeys, error) {
+func (a *app) awaitKey(ctx context.Context, c *windrow.Client, keys *wire.SecretsKeys) (*wire.SecretsKeys, error) {
 	said := -1
 	for keys.Remaining > 0 {
 		if keys.Remaining != said {
@@ -109,7 +110,7 @@ func (a *app) awaitKey(ctx context.Context, c *windrow.Client, keys *windrow.Sec
 			return nil, ctx.Err()
 		}
 		var err error
-		if keys, err = c.SecretsKeys(ctx); err != nil {
+		if keys, err = c.SecretsKeys.List(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -128,7 +129,7 @@ loads it again at the next start, but encrypts nothing with it.`,
 		Example: "  windrow cluster secrets-key delete 08c1e2a4f6d9",
 		Args:    want(1, 1),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			if err := c.DeleteSecretsKey(cmd.Context(), args[0]); err != nil {
+			if err := c.SecretsKeys.Delete(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.say(map[string]string{"id": args[0]}, "deleted key %s from all servers. If it is also in their --secrets-key-file, replace it there", args[0])

@@ -15,21 +15,26 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
+// settingService is the part of the client that variables, secrets and connections have in common.
+type settingService[T any] interface {
+	List(ctx context.Context) iter.Seq2[T, error]
+	Get(ctx context.Context, name string) (*T, error)
+	Delete(ctx context.Context, name string) error
+}
+
 // settingCommands contains the common parts of the commands for variables,
 // secrets and connections.
 type settingCommands[T any] struct {
 	kind, example string // name of the kind, and an example of a name
 	short         string // short help of the command get
-	list          func(*windrow.Client, context.Context) iter.Seq2[T, error]
-	get           func(*windrow.Client, context.Context, string) (*T, error)
-	remove        func(*windrow.Client, context.Context, string) error
+	service       func(*windrow.Client) settingService[T]
 	heads         []string
 	row           func(*app, T) []string
 	show          func(*app, *T) error
 }
 
 func (k *settingCommands[T]) names(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(k.list(c, ctx), func(t T) []string { return k.row(nil, t)[:1] })
+	return pick(k.service(c).List(ctx), func(t T) []string { return k.row(nil, t)[:1] })
 }
 
 func (k *settingCommands[T]) commands(a *app) []*cobra.Command {
@@ -39,7 +44,7 @@ func (k *settingCommands[T]) commands(a *app) []*cobra.Command {
 		Example: "  windrow " + k.kind + " list",
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			return showList(a, k.list(c, cmd.Context()), 0, newTable(k.heads...), func(t T) []string { return k.row(a, t) })
+			return showList(a, k.service(c).List(cmd.Context()), 0, newTable(k.heads...), func(t T) []string { return k.row(a, t) })
 		}),
 	}, {
 		Use:               "get NAME",
@@ -48,7 +53,7 @@ func (k *settingCommands[T]) commands(a *app) []*cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(k.names),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			t, err := k.get(c, cmd.Context(), args[0])
+			t, err := k.service(c).Get(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -61,7 +66,7 @@ func (k *settingCommands[T]) commands(a *app) []*cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(k.names),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			if err := k.remove(c, cmd.Context(), args[0]); err != nil {
+			if err := k.service(c).Delete(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], k.kind+" "+args[0])
@@ -110,8 +115,8 @@ func secretCommand(a *app) *cobra.Command {
 	})
 	k := &settingCommands[wire.Secret]{
 		kind: "secret", example: "github", short: "Show a secret without its value",
-		list: (*windrow.Client).Secrets, get: (*windrow.Client).Secret, remove: (*windrow.Client).RemoveSecret,
-		heads: []string{"NAME", "?>VERSION", "UPDATED", "MODULES", "DESCRIPTION"},
+		service: func(c *windrow.Client) settingService[wire.Secret] { return c.Secrets },
+		heads:   []string{"NAME", "?>VERSION", "UPDATED", "MODULES", "DESCRIPTION"},
 		row: func(a *app, s wire.Secret) []string {
 			return settingRow(a, s.Name, s.Version, s.UpdatedAt, strings.Join(s.Modules, ","), s.Description)
 		},
@@ -143,10 +148,10 @@ func secretPut(a *app, known names) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if old, err := c.Secret(cmd.Context(), args[0]); err == nil && !cmd.Flags().Changed("description") {
+			if old, err := c.Secrets.Get(cmd.Context(), args[0]); err == nil && !cmd.Flags().Changed("description") {
 				about = old.Description
 			}
-			s, err := c.PutSecret(cmd.Context(), args[0], windrow.SecretSettings{Value: value, Description: about, Modules: modules})
+			s, err := c.Secrets.Put(cmd.Context(), args[0], wire.SecretSettings{Value: value, Description: about, Modules: modules})
 			if err != nil {
 				return err
 			}

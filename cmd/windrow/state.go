@@ -39,7 +39,7 @@ func stateList(a *app, task *string) *cobra.Command {
 				prefix = args[0]
 			}
 			t := newTable("KEY", "TASK", "?UPDATED", "?EXPIRES", "VALUE")
-			return showList(a, c.StateEntries(cmd.Context(), *task, prefix), 0, t, func(e wire.StateEntry) []string {
+			return showList(a, c.State.List(cmd.Context(), *task, prefix), 0, t, func(e wire.StateEntry) []string {
 				value, expires := short(string(e.Value), longest), ""
 				if e.Value == nil {
 					value = fmt.Sprintf("(%d bytes)", e.Size)
@@ -60,7 +60,7 @@ func stateGet(a *app, task *string) *cobra.Command {
 		Example: "  windrow state get cursor --task orders.sync",
 		Args:    want(1, 1),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			e, err := c.StateEntry(cmd.Context(), *task, args[0])
+			e, err := c.State.Get(cmd.Context(), *task, args[0])
 			if err != nil {
 				return err
 			}
@@ -84,7 +84,7 @@ value from a file, - from standard input.`,
 			if err != nil {
 				return err
 			}
-			e, err := c.PutState(cmd.Context(), *task, args[0], windrow.StateSettings{Value: value, TTL: wire.Duration(ttl)})
+			e, err := c.State.Put(cmd.Context(), *task, args[0], wire.StateSettings{Value: value, TTL: wire.Duration(ttl)})
 			if err != nil {
 				return err
 			}
@@ -107,10 +107,10 @@ func stateAdd(a *app, task *string) *cobra.Command {
 			if err != nil || n == 0 {
 				return usagef("NUMBER must be a whole number other than 0, not %q", args[1])
 			}
-			if err := c.ChangeState(cmd.Context(), *task, windrow.StateChange{Key: args[0], Add: n}); err != nil {
+			if err := c.State.Change(cmd.Context(), *task, wire.StateChange{Key: args[0], Add: n}); err != nil {
 				return err
 			}
-			e, err := c.StateEntry(cmd.Context(), *task, args[0])
+			e, err := c.State.Get(cmd.Context(), *task, args[0])
 			if err != nil {
 				return err
 			}
@@ -126,7 +126,7 @@ func stateDelete(a *app, task *string) *cobra.Command {
 		Example: "  windrow state delete cursor --task orders.sync",
 		Args:    want(1, 1),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			if err := c.RemoveState(cmd.Context(), *task, args[0]); err != nil {
+			if err := c.State.Delete(cmd.Context(), *task, args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], "state key "+args[0])

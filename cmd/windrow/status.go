@@ -52,7 +52,7 @@ it.`,
 }
 
 // health returns an error if the cluster has a problem that needs attention.
-func health(o *windrow.Overview) error {
+func health(o *wire.Overview) error {
 	n := 0
 	for _, p := range o.Problems {
 		if p.Severity == "error" {
@@ -65,7 +65,7 @@ func health(o *windrow.Overview) error {
 	return &checkFailed{errors.New("the cluster has " + counted(n, "problem"))}
 }
 
-func (a *app) showOverview(o *windrow.Overview) error {
+func (a *app) showOverview(o *wire.Overview) error {
 	failures := newFailureTable()
 	for _, g := range o.Failures {
 		failures.row(a.failureRow(g)...)
@@ -108,7 +108,7 @@ func (a *app) tableText(t *table, notes ...string) string {
 }
 
 // headline answers in a few lines whether anything is wrong.
-func (a *app) headline(b *strings.Builder, o *windrow.Overview) {
+func (a *app) headline(b *strings.Builder, o *wire.Overview) {
 	word, look := "Healthy", green
 	if len(o.Problems) > 0 {
 		word, look = "Healthy, with warnings", yellow
@@ -139,7 +139,7 @@ func period(d time.Duration) string {
 	return span(d)
 }
 
-func failureNotes(o *windrow.Overview) []string {
+func failureNotes(o *wire.Overview) []string {
 	notes := []string{retryHint, "If they need no attention: windrow task dismiss --cause CAUSE"}
 	if o.FailuresTruncated {
 		return append([]string{"There are more: windrow task list --state failed"}, notes...)

@@ -39,13 +39,13 @@ func taskGet(a *app) *cobra.Command {
 			if err != nil {
 				return usagef("--wait: %w", err)
 			}
-			t, err := c.TaskWithin(cmd.Context(), args[0], hold.Std())
+			t, err := c.Tasks.WaitUpTo(cmd.Context(), args[0], hold.Std())
 			if err != nil {
 				return err
 			}
 			return a.show(t, func(f *fields) {
 				if t.RunID != "" { // an item has a run of its own, which lists do not show
-					if r, err := c.GetRun(cmd.Context(), t.RunID); err == nil && r.ParentRun != "" {
+					if r, err := c.Runs.Get(cmd.Context(), t.RunID); err == nil && r.ParentRun != "" {
 						t.RunID = r.ParentRun + ", step " + r.ParentNode
 					}
 				}
@@ -242,7 +242,7 @@ func taskLogs(a *app) *cobra.Command {
 				w := &taskWatcher{out: a.out, terminal: a.screen.terminal, log: true}
 				return w.follow(cmd.Context(), c, args[0], options, a.errs)
 			}
-			r, err := c.Logs(cmd.Context(), args[0], options)
+			r, err := c.Tasks.Logs(cmd.Context(), args[0], options)
 			if err != nil {
 				return err
 			}
@@ -257,7 +257,7 @@ func taskLogs(a *app) *cobra.Command {
 
 func taskRevoke(a *app) *cobra.Command {
 	var terminate bool
-	var which windrow.RevokeMany
+	var which wire.RevokeMany
 	cmd := &cobra.Command{
 		Use:   "revoke (ID… | --label NAME=VALUE… | --queue QUEUE | --task TASK)",
 		Short: "Revoke waiting tasks, and with --terminate also running ones",
@@ -278,14 +278,14 @@ func taskRevoke(a *app) *cobra.Command {
 			if many {
 				noteUnknown(cmd.Context(), a, c, "task", which.Task, callNames)
 				which.Terminate = terminate
-				n, err := c.RevokeAll(cmd.Context(), which)
+				n, err := c.Tasks.RevokeAll(cmd.Context(), which)
 				if err != nil {
 					return err
 				}
 				return a.say(wire.RevokedMany{Revoked: n}, "revoked %d tasks", n)
 			}
 			return a.each(cmd.Context(), args, func(ctx context.Context, id string) error {
-				s, err := c.Revoke(ctx, id, terminate)
+				s, err := c.Tasks.Revoke(ctx, id, terminate)
 				if err != nil {
 					return err
 				}

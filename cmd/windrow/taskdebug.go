@@ -14,8 +14,10 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // debugJob is the input of python -m windrow --debug.
@@ -34,7 +36,7 @@ type debugJob struct {
 		Attempt   uint32                     `json:"attempt"`
 		Variables map[string]json.RawMessage `json:"variables"`
 	} `json:"settings"`
-	Connections []windrow.Connection `json:"connections,omitempty"` // their secrets are masked
+	Connections []wire.Connection `json:"connections,omitempty"` // their secrets are masked
 }
 
 func taskDebug(a *app) *cobra.Command {
@@ -67,7 +69,7 @@ and WINDROW_SECRET_NAME the value of a secret.`,
 }
 
 func newDebugJob(ctx context.Context, a *app, c *windrow.Client, id, path string) (*debugJob, error) {
-	t, err := c.Task(ctx, id)
+	t, err := c.Tasks.Get(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -86,13 +88,13 @@ func newDebugJob(ctx context.Context, a *app, c *windrow.Client, id, path string
 	}
 	job.Arguments.Args, job.Arguments.Kwargs, job.Arguments.Input = t.Args, t.Kwargs, t.Input
 	job.Settings.ID, job.Settings.Attempt, job.Settings.Variables = t.ID, max(t.Attempt, 1), map[string]json.RawMessage{}
-	for v, err := range c.Variables(ctx) {
+	for v, err := range c.Variables.List(ctx) {
 		if err != nil {
 			return nil, err
 		}
 		job.Settings.Variables[v.Key] = v.Value
 	}
-	for each, err := range c.Connections(ctx) {
+	for each, err := range c.Connections.List(ctx) {
 		if err != nil {
 			a.note("cannot read the connections: " + err.Error())
 		} else if len(each.Modules) == 0 || slices.Contains(each.Modules, t.Module) {
@@ -151,7 +153,7 @@ func taskStack(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(taskIDs),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			stack, err := c.TaskStack(cmd.Context(), args[0])
+			stack, err := c.Tasks.Stack(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}

@@ -22,7 +22,7 @@ func taskDismiss(a *app) *cobra.Command {
 			which.IDs = args
 			sum := wire.Dismissed{More: true}
 			for sum.More {
-				part, err := c.Dismiss(cmd.Context(), which)
+				part, err := c.Tasks.Dismiss(cmd.Context(), which)
 				if err != nil {
 					return hintIf(err, wire.CodeNotFound, "For a cause, use --cause CAUSE.")
 				}

@@ -52,7 +52,7 @@ logs, redacted values, or the arguments of a call that has more than 64 KiB.`,
 				return a.listCauses(cmd, &filter, limit)
 			}
 			t := newTable("TASK", "STATE", "?QUEUE", "?>ATTEMPT", "CREATED", "?>TOOK", "?CODE", "ID", "REASON")
-			err := showList(a, c.Tasks(cmd.Context(), filter), limit, t, a.taskRow)
+			err := showList(a, c.Tasks.List(cmd.Context(), filter), limit, t, a.taskRow)
 			if limit > 0 && len(t.rows) == limit && since == "" {
 				a.remark("Steps are listed with their run, so new ones can be further down: use --since 5m.")
 			}

@@ -14,7 +14,7 @@ import (
 )
 
 func taskRetry(a *app) *cobra.Command {
-	var which windrow.RetryMany
+	var which wire.RetryMany
 	var since, until string
 	cmd := &cobra.Command{
 		Use:   "retry (ID… | FILTERS)",
@@ -55,13 +55,13 @@ A retry runs the current version of the code, unless you name another with --ver
 				return a.retryMany(cmd.Context(), c, which)
 			}
 			return a.each(cmd.Context(), args, func(ctx context.Context, id string) error {
-				t, err := c.RetryTask(ctx, id, which.Version)
+				t, err := c.Tasks.Retry(ctx, id, which.Version)
 				if err != nil {
 					return err
 				}
 				if t.RunID != "" {
 					noteOldSteps(ctx, a, c, t.RunID)
-					if item, err := c.Task(ctx, id); err == nil && item.RunID != t.RunID {
+					if item, err := c.Tasks.Get(ctx, id); err == nil && item.RunID != t.RunID {
 						a.note("all failed items of its map run again. To retry only one: windrow run retry " + a.id(t.RunID) + " STEP --item N")
 					}
 					return a.say(t, "task %s: run %s continues with %s%s", id, a.id(t.RunID), strings.Join(t.Nodes, ", "), inVersion(t.Module, t.Version))
@@ -91,11 +91,11 @@ A retry runs the current version of the code, unless you name another with --ver
 
 // noteOldSteps warns if a repaired run has other steps than the current version of its workflow.
 func noteOldSteps(ctx context.Context, a *app, c *windrow.Client, run string) {
-	kept, err := c.RunWorkflow(ctx, run)
+	kept, err := c.Runs.Workflow(ctx, run)
 	if err != nil {
 		return // the repair has succeeded anyway
 	}
-	if now, err := c.Workflow(ctx, kept.Name, 0); err == nil && stepsOf(now) != stepsOf(kept) {
+	if now, err := c.Workflows.Get(ctx, kept.Name, 0); err == nil && stepsOf(now) != stepsOf(kept) {
 		a.note(fmt.Sprintf("the run keeps its steps with their arguments and options, although the workflow has changed. "+
 			"To use the new ones: windrow workflow run %s --copy %s", kept.Name, run))
 	}
@@ -118,10 +118,10 @@ func inVersion(module string, version uint32) string {
 }
 
 // retryMany retries all tasks that match, with as many requests as needed.
-func (a *app) retryMany(ctx context.Context, c *windrow.Client, which windrow.RetryMany) error {
-	sum := &windrow.RetriedMany{IDs: []string{}, NewIDs: []string{}, Runs: []string{}}
+func (a *app) retryMany(ctx context.Context, c *windrow.Client, which wire.RetryMany) error {
+	sum := &wire.RetriedMany{IDs: []string{}, NewIDs: []string{}, Runs: []string{}}
 	for {
-		part, err := c.RetryTasks(ctx, which)
+		part, err := c.Tasks.RetryMany(ctx, which)
 		if e, ok := errors.AsType[*windrow.APIError](err); ok && e.Code == wire.CodeConflict && sum.Retried > 0 {
 			sum.More = false // only tasks of child runs are left
 			break
@@ -172,7 +172,7 @@ func (a *app) retryMany(ctx context.Context, c *windrow.Client, which windrow.Re
 	return nil
 }
 
-func atLeast(r *windrow.RetriedMany) string {
+func atLeast(r *wire.RetriedMany) string {
 	if r.More {
 		return "More than " + counted(len(r.IDs), "task")
 	}

@@ -111,7 +111,7 @@ const logTime = 5 * time.Second
 // await waits for the end of a task and prints its outcome.
 func (a *app) await(ctx context.Context, c *windrow.Client, id string, logs, raw bool) error {
 	finish := a.watch(ctx, c, id, logs)
-	t, err := c.Wait(ctx, id)
+	t, err := c.Tasks.Wait(ctx, id)
 	finish()
 	if err != nil {
 		return &waitError{id: id, err: err}
@@ -217,7 +217,7 @@ func (a *app) submitBatch(cmd *cobra.Command, file, key string) error {
 	if key != "" {
 		options = append(options, windrow.IdempotencyKey(key))
 	}
-	ids, err := c.SubmitBatch(cmd.Context(), calls, options...)
+	ids, err := c.Tasks.SubmitBatch(cmd.Context(), calls, options...)
 	var partly *windrow.BatchError
 	if err != nil && !errors.As(err, &partly) {
 		return err
@@ -240,7 +240,7 @@ func (a *app) submitBatch(cmd *cobra.Command, file, key string) error {
 const lineLimit = 256 << 20
 
 // readCalls reads one call per line and skips empty lines.
-func readCalls(file string, stdin io.Reader) ([]windrow.Call, error) {
+func readCalls(file string, stdin io.Reader) ([]wire.Call, error) {
 	r := stdin
 	if file != "-" {
 		f, err := os.Open(file)
@@ -250,7 +250,7 @@ func readCalls(file string, stdin io.Reader) ([]windrow.Call, error) {
 		defer f.Close()
 		r = f
 	}
-	var calls []windrow.Call
+	var calls []wire.Call
 	lines := bufio.NewScanner(r)
 	lines.Buffer(make([]byte, 64<<10), lineLimit)
 	for n := 1; lines.Scan(); n++ {
@@ -258,7 +258,7 @@ func readCalls(file string, stdin io.Reader) ([]windrow.Call, error) {
 		if len(line) == 0 {
 			continue
 		}
-		var call windrow.Call
+		var call wire.Call
 		if err := call.UnmarshalJSON(line); err != nil {
 			return nil, usagef("--batch %s, line %d: %w", file, n, err)
 		}

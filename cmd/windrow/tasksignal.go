@@ -22,7 +22,7 @@ func taskSignal(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s, err := c.SignalTask(cmd.Context(), args[0], args[1], value)
+			s, err := c.Tasks.Signal(cmd.Context(), args[0], args[1], value)
 			if err != nil {
 				return err
 			}
@@ -39,7 +39,7 @@ func taskRestart(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(taskIDs),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			s, err := c.RestartTask(cmd.Context(), args[0])
+			s, err := c.Tasks.Restart(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}

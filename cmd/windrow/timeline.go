@@ -17,7 +17,7 @@ const (
 )
 
 // timeline shows when each node of a run waited and ran.
-func (a *app) timeline(ctx context.Context, c *windrow.Client, r *windrow.CanvasRun) error {
+func (a *app) timeline(ctx context.Context, c *windrow.Client, r *wire.Run) error {
 	tasks, more, err := firstTasks(ctx, c, r)
 	if err != nil {
 		return err
@@ -47,7 +47,7 @@ func (a *app) timeline(ctx context.Context, c *windrow.Client, r *windrow.Canvas
 
 // readyAt returns when the last upstream node of n ended, or the zero time if one is
 // still unfinished.
-func readyAt(r *windrow.CanvasRun, n *windrow.RunTask) time.Time {
+func readyAt(r *wire.Run, n *wire.RunTask) time.Time {
 	ready := beginOf(r)
 	if r.StartedAt.After(ready) && (n.StartedAt.IsZero() || !n.StartedAt.Before(r.StartedAt.Time)) { // it belongs to the retry
 		ready = r.StartedAt.Time
@@ -65,7 +65,7 @@ func readyAt(r *windrow.CanvasRun, n *windrow.RunTask) time.Time {
 }
 
 // beginOf returns the start of a run, or its creation if it was retried: steps can then be older than its last start.
-func beginOf(r *windrow.CanvasRun) time.Time {
+func beginOf(r *wire.Run) time.Time {
 	if r.StartedAt.IsZero() || r.Cleared {
 		return r.CreatedAt.Time
 	}
@@ -78,7 +78,7 @@ type chart struct {
 	width      int
 }
 
-func newChart(r *windrow.CanvasRun, now time.Time, width int) *chart {
+func newChart(r *wire.Run, now time.Time, width int) *chart {
 	c := &chart{begin: beginOf(r), end: now, width: width}
 	if !r.FinishedAt.IsZero() {
 		c.end = r.FinishedAt.Time
@@ -102,7 +102,7 @@ func (c *chart) column(t time.Time) int {
 
 // bar draws the time in which a node waited, and the time in which it ran. A short
 // one still has a column.
-func (c *chart) bar(n *windrow.RunTask, ready time.Time) string {
+func (c *chart) bar(n *wire.RunTask, ready time.Time) string {
 	start, end := n.StartedAt.Time, n.FinishedAt.Time
 	if end.IsZero() {
 		end = c.end

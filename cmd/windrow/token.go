@@ -34,7 +34,7 @@ With --token-file, the new token replaces the old one in that file. Otherwise it
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			token := windrow.NewToken()
 			if a.tokenFile == "" {
-				if err := c.RotateToken(cmd.Context(), token); err != nil {
+				if err := c.Tokens.RotateAdmin(cmd.Context(), token); err != nil {
 					return perhapsRotated(err, "it is "+token)
 				}
 				return a.say(map[string]string{"token": token}, "%s", token)
@@ -45,7 +45,7 @@ With --token-file, the new token replaces the old one in that file. Otherwise it
 			if err := secretfile.Replace(next, token+"\n"); err != nil {
 				return fmt.Errorf("write the new token: %w", err)
 			}
-			if err := c.RotateToken(cmd.Context(), token); notRotated(err) {
+			if err := c.Tokens.RotateAdmin(cmd.Context(), token); notRotated(err) {
 				return errors.Join(err, os.Remove(next))
 			} else if err != nil {
 				return perhapsRotated(err, "it is in "+next)

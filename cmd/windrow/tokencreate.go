@@ -17,7 +17,7 @@ import (
 var roles = []string{"viewer", "submitter", "developer", "operator", "namespace_admin", "cluster_admin", "metrics"}
 
 func tokenCreate(a *app) *cobra.Command {
-	settings := windrow.TokenSettings{}
+	settings := wire.TokenSettings{}
 	expires := ""
 	cmd := &cobra.Command{
 		Use:   "create NAME",
@@ -46,12 +46,12 @@ namespaces; cluster_admin does everything; metrics only reads /metrics, for Prom
 				}
 				settings.Expires = &e
 			}
-			t, err := c.CreateToken(cmd.Context(), settings)
+			t, err := c.Tokens.Create(cmd.Context(), settings)
 			if err != nil {
 				return err
 			}
 			return a.say(struct {
-				*windrow.Token
+				*wire.Token
 				Text string `json:"token"`
 			}{t, settings.Token}, "%s", settings.Token)
 		}),
@@ -75,7 +75,7 @@ func tokenList(a *app) *cobra.Command {
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "ID", "ROLE", "NAMESPACES", "LAST USED", "EXPIRES", "CREATED")
-			return showList(a, c.Tokens(cmd.Context()), 0, t, func(k windrow.Token) []string {
+			return showList(a, c.Tokens.List(cmd.Context()), 0, t, func(k wire.Token) []string {
 				role, namespaces := strings.Join(append([]string{k.Role}, k.Rights...), "+"), slices.Clone(k.Namespaces)
 				for _, more := range k.MoreRoles {
 					role, namespaces = role+","+more.Role, append(namespaces, more.Namespaces...)
@@ -88,7 +88,7 @@ func tokenList(a *app) *cobra.Command {
 }
 
 func tokenNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Tokens(ctx), func(t windrow.Token) []string { return []string{t.Name} })
+	return pick(c.Tokens.List(ctx), func(t wire.Token) []string { return []string{t.Name} })
 }
 
 func tokenRevoke(a *app) *cobra.Command {
@@ -109,7 +109,7 @@ They can sign in again until the provider refuses them.`,
 				return err
 			}
 			for _, id := range ids {
-				if err := c.RevokeToken(cmd.Context(), id); err != nil {
+				if err := c.Tokens.Revoke(cmd.Context(), id); err != nil {
 					return err
 				}
 			}
@@ -123,7 +123,7 @@ They can sign in again until the provider refuses them.`,
 func findTokens(ctx context.Context, c *windrow.Client, text string) ([]string, error) {
 	var ids, created []string
 	people := true
-	for t, err := range c.Tokens(ctx) {
+	for t, err := range c.Tokens.List(ctx) {
 		switch {
 		case err != nil:
 			return nil, err

@@ -4,13 +4,12 @@ import (
 	"testing"
 	"time"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func TestTook_agreesWithTheWebUI(t *testing.T) {
 	start := time.Unix(1e9, 0)
-	var run windrow.CanvasRun
+	var run wire.Run
 	run.CreatedAt.Time, run.StartedAt.Time, run.FinishedAt.Time = start.Add(-time.Hour), start, start.Add(28*time.Second)
 	if got := runTook(&run); got != "28s" {
 		t.Errorf("a retried run took %s, want 28s", got)

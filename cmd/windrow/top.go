@@ -53,10 +53,10 @@ const minInterval = 500 * time.Millisecond
 
 // load is what the cluster does now.
 type load struct {
-	Stats    *windrow.Stats `json:"stats"` // of the last minutes, by queue
-	Queues   []wire.Queue   `json:"queues"`
-	Workers  []wire.Worker  `json:"workers"`
-	Failures []wire.Task    `json:"failures"` // the first of the task list
+	Stats    *wire.Stats   `json:"stats"` // of the last minutes, by queue
+	Queues   []wire.Queue  `json:"queues"`
+	Workers  []wire.Worker `json:"workers"`
+	Failures []wire.Task   `json:"failures"` // the first of the task list
 }
 
 const (
@@ -70,14 +70,14 @@ func (a *app) readLoad(ctx context.Context, c *windrow.Client) (*load, error) {
 	if l.Stats, err = c.Stats(ctx, windrow.StatsQuery{Since: a.now().Add(-loadTime), Step: time.Minute, By: "queue"}); err != nil {
 		return nil, err
 	}
-	if l.Queues, err = windrow.Collect(c.Queues(ctx), 0); err != nil {
+	if l.Queues, err = windrow.Collect(c.Queues.List(ctx), 0); err != nil {
 		return nil, err
 	}
-	if l.Workers, err = windrow.Collect(c.Workers(ctx), 0); err != nil {
+	if l.Workers, err = windrow.Collect(c.Workers.List(ctx), 0); err != nil {
 		return nil, err
 	}
 	failed := windrow.TaskFilter{States: []string{wire.StateFailure}, PageSize: shownFailures}
-	l.Failures, err = windrow.Collect(c.Tasks(ctx, failed), shownFailures)
+	l.Failures, err = windrow.Collect(c.Tasks.List(ctx, failed), shownFailures)
 	return l, err
 }
 

@@ -41,8 +41,8 @@ func variableCommand(a *app) *cobra.Command {
 	})
 	k := &settingCommands[wire.Variable]{
 		kind: "variable", example: "limits", short: "Print the value of a variable",
-		list: (*windrow.Client).Variables, get: (*windrow.Client).Variable, remove: (*windrow.Client).RemoveVariable,
-		heads: []string{"KEY", "?>VERSION", "?UPDATED", "VALUE", "DESCRIPTION"},
+		service: func(c *windrow.Client) settingService[wire.Variable] { return c.Variables },
+		heads:   []string{"KEY", "?>VERSION", "?UPDATED", "VALUE", "DESCRIPTION"},
 		row: func(a *app, v wire.Variable) []string {
 			return settingRow(a, v.Key, v.Version, v.UpdatedAt, short(string(v.Value), longest), v.Description)
 		},
@@ -72,10 +72,10 @@ reads the value from a file, - from standard input.`,
 			if err != nil {
 				return err
 			}
-			if old, err := c.Variable(cmd.Context(), args[0]); err == nil && !cmd.Flags().Changed("description") {
+			if old, err := c.Variables.Get(cmd.Context(), args[0]); err == nil && !cmd.Flags().Changed("description") {
 				about = old.Description
 			}
-			v, err := c.PutVariable(cmd.Context(), args[0], windrow.VariableSettings{Value: value, Description: about})
+			v, err := c.Variables.Put(cmd.Context(), args[0], wire.VariableSettings{Value: value, Description: about})
 			if err != nil {
 				return err
 			}
@@ -105,7 +105,7 @@ func variableExport(a *app) *cobra.Command {
 		Args:    want(0, 1),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			all := map[string]any{}
-			for v, err := range c.Variables(cmd.Context()) {
+			for v, err := range c.Variables.List(cmd.Context()) {
 				if err != nil {
 					return err
 				}
@@ -196,7 +196,7 @@ func (a *app) importVariables(cmd *cobra.Command, all map[string]json.RawMessage
 		return err
 	}
 	if existing != "overwrite" {
-		for v, err := range c.Variables(cmd.Context()) {
+		for v, err := range c.Variables.List(cmd.Context()) {
 			if err != nil {
 				return err
 			}
@@ -207,11 +207,11 @@ func (a *app) importVariables(cmd *cobra.Command, all map[string]json.RawMessage
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(all)) {
-		set := windrow.VariableSettings{Value: all[key]}
+		set := wire.VariableSettings{Value: all[key]}
 		if d, ok := asDescribed(all[key]); ok {
 			set.Value, set.Description = d.Value, d.Description
 		}
-		if _, err := c.PutVariable(cmd.Context(), key, set); err != nil {
+		if _, err := c.Variables.Put(cmd.Context(), key, set); err != nil {
 			return fmt.Errorf("set variable %s: %w", key, err)
 		}
 	}

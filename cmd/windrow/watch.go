@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // taskWatcher shows the log of a running task. On a terminal, the last line
@@ -23,9 +24,9 @@ type taskWatcher struct {
 // show displays one task update.
 func (w *taskWatcher) show(n *windrow.TaskUpdate) error {
 	switch {
-	case n.Type == windrow.UpdateLog && w.log:
+	case n.Type == wire.UpdateLog && w.log:
 		return w.text(n.Text)
-	case n.Type == windrow.UpdateProgress && w.terminal:
+	case n.Type == wire.UpdateProgress && w.terminal:
 		return w.progress(n.Progress)
 	}
 	return nil
@@ -71,7 +72,7 @@ func (w *taskWatcher) clear() {
 func (w *taskWatcher) follow(ctx context.Context, c *windrow.Client, id string, options windrow.LogOptions, errs io.Writer) error {
 	defer w.clear()
 	lost := false
-	for n, err := range c.Follow(ctx, id, options) {
+	for n, err := range c.Tasks.Follow(ctx, id, options) {
 		var cut *windrow.InterruptedError
 		switch {
 		case errors.As(err, &cut):

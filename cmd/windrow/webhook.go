@@ -25,7 +25,7 @@ func webhookCommand(a *app) *cobra.Command {
 }
 
 func webhookNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Webhooks(ctx), func(w wire.Webhook) []string { return []string{w.Name} })
+	return pick(c.Webhooks.List(ctx), func(w wire.Webhook) []string { return []string{w.Name} })
 }
 
 func webhookState(w *wire.Webhook) string {
@@ -46,7 +46,7 @@ func webhookList(a *app) *cobra.Command {
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", ">PENDING", "?>DELIVERED", "?>DROPPED", "URL", "?EVENTS")
-			return showList(a, c.Webhooks(cmd.Context()), 0, t, func(w wire.Webhook) []string {
+			return showList(a, c.Webhooks.List(cmd.Context()), 0, t, func(w wire.Webhook) []string {
 				return []string{w.Name, webhookState(&w), fmt.Sprint(w.Pending), fmt.Sprint(w.Delivered), fmt.Sprint(w.GivenUp), w.URL, strings.Join(w.Events, ",")}
 			})
 		}),
@@ -86,7 +86,7 @@ func webhookShow(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(webhookNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			w, err := c.Webhook(cmd.Context(), args[0])
+			w, err := c.Webhooks.Get(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -103,7 +103,7 @@ func webhookTest(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(webhookNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			w, err := c.TestWebhook(cmd.Context(), args[0])
+			w, err := c.Webhooks.Test(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -121,7 +121,7 @@ func webhookDeliveries(a *app) *cobra.Command {
 		ValidArgsFunction: a.completeFirst(webhookNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			t := newTable("TYPE", "STATE", "WHEN", "?>ATTEMPT", "?>STATUS", "?>MS", "?EVENT", "ERROR")
-			return showList(a, c.WebhookDeliveries(cmd.Context(), args[0]), 0, t, func(d wire.WebhookDelivery) []string {
+			return showList(a, c.Webhooks.Deliveries(cmd.Context(), args[0]), 0, t, func(d wire.WebhookDelivery) []string {
 				return []string{d.Type, d.State, ago(a.now(), d.At.Time), fmt.Sprint(d.Attempt), fmt.Sprint(d.Status), fmt.Sprintf("%.0f", d.TookMS), d.Event, d.Error}
 			})
 		}),
@@ -136,7 +136,7 @@ func webhookRemove(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(webhookNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			if err := c.RemoveWebhook(cmd.Context(), args[0]); err != nil {
+			if err := c.Webhooks.Delete(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], "webhook "+args[0])

@@ -50,8 +50,8 @@ func (w *webhookFlags) add(cmd *cobra.Command) {
 		"send up to `N` events at the same time; more than 1 gives up their order (default 1). For mail: put up to `N` events into one message (default 100)")
 }
 
-func (w *webhookFlags) settings(url string) (windrow.WebhookSettings, error) {
-	s := windrow.WebhookSettings{URL: url, Connection: w.connection, Events: w.events, Tasks: w.tasks, Queues: w.queues, Labels: w.labels,
+func (w *webhookFlags) settings(url string) (wire.WebhookSettings, error) {
+	s := wire.WebhookSettings{URL: url, Connection: w.connection, Events: w.events, Tasks: w.tasks, Queues: w.queues, Labels: w.labels,
 		MaxAttempts: &w.maxAttempts}
 	if w.concurrency > 0 {
 		s.Concurrency = &w.concurrency
@@ -100,8 +100,8 @@ secret and the headers stay unchanged. All other settings are replaced by the fl
 			if err != nil {
 				return err
 			}
-			old, oldErr := c.Webhook(cmd.Context(), args[0])
-			w, err := c.PutWebhook(cmd.Context(), args[0], settings)
+			old, oldErr := c.Webhooks.Get(cmd.Context(), args[0])
+			w, err := c.Webhooks.Put(cmd.Context(), args[0], settings)
 			if err != nil {
 				return err
 			}
@@ -116,8 +116,8 @@ secret and the headers stay unchanged. All other settings are replaced by the fl
 }
 
 // noteLostSettings warns if a setting of a webhook has changed because its flag was not repeated.
-func noteLostSettings(a *app, cmd *cobra.Command, old, now *windrow.Webhook) {
-	values := func(w *windrow.Webhook) map[string]any {
+func noteLostSettings(a *app, cmd *cobra.Command, old, now *wire.Webhook) {
+	values := func(w *wire.Webhook) map[string]any {
 		return map[string]any{"events": strings.Join(w.Events, ","), "tasks": w.Tasks, "queues": strings.Join(w.Queues, ","), "timeout": w.Timeout,
 			"label": strings.ReplaceAll(labels(w.Labels), ", ", ","), "max-age": w.MaxAge, "max-attempts": w.MaxAttempts, "concurrency": w.Concurrency}
 	}

@@ -20,14 +20,14 @@ func workerCommand(a *app) *cobra.Command {
 		Example: "  windrow cluster worker list\n  windrow cluster worker drain node-2",
 	})
 	cmd.AddCommand(workerList(a), workerShow(a), workerConcurrency(a),
-		workerVerb(a, "drain", "Drain a worker: finish running attempts, return the rest to their queues", (*windrow.Client).DrainWorker),
-		workerVerb(a, "resume", "Resume a drained worker", (*windrow.Client).ResumeWorker))
+		workerVerb(a, "drain", "Drain a worker: finish running attempts, return the rest to their queues", (*windrow.WorkerService).Drain),
+		workerVerb(a, "resume", "Resume a drained worker", (*windrow.WorkerService).Resume))
 	return cmd
 }
 
 func workerNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		for w, err := range c.Workers(ctx) {
+		for w, err := range c.Workers.List(ctx) {
 			if !yield(w.ID, err) {
 				return
 			}
@@ -67,7 +67,7 @@ func workerShow(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workerNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			w, err := c.WorkerOf(cmd.Context(), args[0])
+			w, err := c.Workers.Get(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -76,7 +76,7 @@ func workerShow(a *app) *cobra.Command {
 	}
 }
 
-func workerVerb(a *app, verb, about string, do func(*windrow.Client, context.Context, string) (*windrow.Worker, error)) *cobra.Command {
+func workerVerb(a *app, verb, about string, do func(*windrow.WorkerService, context.Context, string) (*wire.Worker, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:               verb + " NODE",
 		Short:             about,
@@ -84,7 +84,7 @@ func workerVerb(a *app, verb, about string, do func(*windrow.Client, context.Con
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workerNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			w, err := do(c, cmd.Context(), args[0])
+			w, err := do(c.Workers, cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -107,7 +107,7 @@ func workerConcurrency(a *app) *cobra.Command {
 			if err != nil {
 				return usagef("%s is not a number of attempts", quote(args[1]))
 			}
-			w, err := c.SetWorkerConcurrency(cmd.Context(), args[0], uint32(n))
+			w, err := c.Workers.SetConcurrency(cmd.Context(), args[0], uint32(n))
 			if err != nil {
 				return err
 			}

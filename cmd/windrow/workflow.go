@@ -28,15 +28,15 @@ func workflowCommand(a *app) *cobra.Command {
 		workflowDiff(a),
 		workflowRun(a),
 		workflowBackfill(a),
-		workflowVerb(a, "pause", "Pause a workflow: running runs continue, new ones are queued", "is paused", (*windrow.Client).PauseWorkflow),
-		workflowVerb(a, "resume", "Resume a paused workflow", "is resumed", (*windrow.Client).ResumeWorkflow),
+		workflowVerb(a, "pause", "Pause a workflow: running runs continue, new ones are queued", "is paused", (*windrow.WorkflowService).Pause),
+		workflowVerb(a, "resume", "Resume a paused workflow", "is resumed", (*windrow.WorkflowService).Resume),
 		workflowRemove(a),
 	)
 	return cmd
 }
 
 func workflowNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
-	return pick(c.Workflows(ctx), func(w wire.Workflow) []string { return []string{w.Name} })
+	return pick(c.Workflows.List(ctx), func(w wire.Workflow) []string { return []string{w.Name} })
 }
 
 func workflowList(a *app) *cobra.Command {
@@ -48,7 +48,7 @@ func workflowList(a *app) *cobra.Command {
 		Args:    want(0, 0),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			t := newTable("NAME", "STATE", ">RUNNING", ">QUEUED", "NEXT", "?>STEPS", "?>VERSION", "?TAGS", "DESCRIPTION")
-			return showList(a, c.Workflows(cmd.Context(), tags...), 0, t, func(w wire.Workflow) []string {
+			return showList(a, c.Workflows.List(cmd.Context(), tags...), 0, t, func(w wire.Workflow) []string {
 				return []string{w.Name, workflowState(&w), fmt.Sprint(w.Running), fmt.Sprint(w.Queued), a.nextRun(&w), fmt.Sprint(w.TaskCount), fmt.Sprint(w.Version),
 					strings.Join(w.Tags, ", "), w.Description}
 			})
@@ -81,7 +81,7 @@ func workflowShow(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			w, err := c.Workflow(cmd.Context(), args[0], version)
+			w, err := c.Workflows.Get(cmd.Context(), args[0], version)
 			if err != nil {
 				return err
 			}
@@ -112,7 +112,7 @@ func workflowDiff(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			d, err := c.DiffWorkflow(cmd.Context(), args[0], from, to)
+			d, err := c.Workflows.Diff(cmd.Context(), args[0], from, to)
 			if err != nil {
 				return err
 			}
@@ -137,7 +137,7 @@ func workflowDiff(a *app) *cobra.Command {
 	return cmd
 }
 
-func workflowVerb(a *app, verb, about, done string, do func(*windrow.Client, context.Context, string) (*windrow.Workflow, error)) *cobra.Command {
+func workflowVerb(a *app, verb, about, done string, do func(*windrow.WorkflowService, context.Context, string) (*wire.Workflow, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:               verb + " WORKFLOW",
 		Short:             about,
@@ -145,7 +145,7 @@ func workflowVerb(a *app, verb, about, done string, do func(*windrow.Client, con
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			w, err := do(c, cmd.Context(), args[0])
+			w, err := do(c.Workflows, cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -162,7 +162,7 @@ func workflowRemove(a *app) *cobra.Command {
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			if err := c.RemoveWorkflow(cmd.Context(), args[0]); err != nil {
+			if err := c.Workflows.Delete(cmd.Context(), args[0]); err != nil {
 				return err
 			}
 			return a.removed(args[0], "workflow "+args[0])

@@ -61,7 +61,7 @@ func (a *app) applyWorkflows(ctx context.Context, files []string, name string, d
 			return usagef("%s contains no name for the workflow: set one with --name", file)
 		}
 		yaml := !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{"))
-		w, err := c.PutWorkflowText(ctx, own, text, yaml, dry)
+		w, err := c.Workflows.PutText(ctx, own, text, yaml, dry)
 		if err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
@@ -101,7 +101,7 @@ JSON or as text, or all together with --params. WORKFLOW --help shows the parame
 		Args:              want(1, 1),
 		ValidArgsFunction: a.completeFirst(workflowNames),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			start := windrow.WorkflowStart{Version: version, Note: note}
+			start := wire.WorkflowStart{Version: version, Note: note}
 			p := &flagParser{}
 			start.LogicalDate = optional(p, "date", date, wire.ParseTime)
 			if p.err != nil {
@@ -115,7 +115,7 @@ JSON or as text, or all together with --params. WORKFLOW --help shows the parame
 				return err
 			}
 			if copied != "" && len(all) == 0 && len(given) > 0 { // in the API, any parameter replaces all copied ones
-				old, err := c.GetRun(cmd.Context(), start.Again)
+				old, err := c.Runs.Get(cmd.Context(), start.Again)
 				if err != nil {
 					return err
 				}
@@ -124,11 +124,11 @@ JSON or as text, or all together with --params. WORKFLOW --help shows the parame
 			if start.Params, err = paramsOf(all, given); err != nil {
 				return err
 			}
-			s, err := c.StartWorkflow(cmd.Context(), args[0], start)
+			s, err := c.Workflows.Start(cmd.Context(), args[0], start)
 			if err != nil {
 				return err
 			}
-			if w, err := c.Workflow(cmd.Context(), args[0], 0); err == nil && w.Paused {
+			if w, err := c.Workflows.Get(cmd.Context(), args[0], 0); err == nil && w.Paused {
 				a.note("the run waits, because its workflow is paused: windrow workflow resume " + args[0])
 			}
 			if wait {
@@ -176,7 +176,7 @@ func paramsOf(all []byte, given []string) (json.RawMessage, error) {
 var marks = []string{wire.StateSuccess, wire.StateFailure, wire.StateSkipped}
 
 func runRetry(a *app) *cobra.Command {
-	var which windrow.Clear
+	var which wire.Clear
 	var alone, all bool
 	var items []uint
 	cmd := &cobra.Command{
@@ -205,13 +205,13 @@ In a repair, items of maps that have succeeded with the same arguments do not ru
 				}
 				which.Items = append(which.Items, uint32(i))
 			}
-			var out *windrow.Cleared
+			var out *wire.Cleared
 			var err error
 			if len(args) == 2 {
-				out, err = c.ClearNode(cmd.Context(), args[0], args[1], which)
+				out, err = c.Steps.Clear(cmd.Context(), args[0], args[1], which)
 			} else {
 				which.FailedOnly = !all
-				out, err = c.ClearRun(cmd.Context(), args[0], which)
+				out, err = c.Runs.Clear(cmd.Context(), args[0], which)
 			}
 			if err != nil {
 				return err
@@ -254,7 +254,7 @@ func runNote(a *app) *cobra.Command {
 		Args:              want(2, 2),
 		ValidArgsFunction: a.completeFirst(runIDs),
 		RunE: connected(a, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			return c.NoteRun(cmd.Context(), args[0], args[1])
+			return c.Runs.SetNote(cmd.Context(), args[0], args[1])
 		}),
 	}
 }
@@ -273,7 +273,7 @@ func runMark(a *app) *cobra.Command {
 			if !slices.Contains(marks, args[2]) {
 				return usagef("%s: must be one of %s", args[2], strings.Join(marks, ", "))
 			}
-			out, err := c.MarkNode(cmd.Context(), args[0], args[1], args[2])
+			out, err := c.Steps.Mark(cmd.Context(), args[0], args[1], args[2])
 			if err != nil {
 				return err
 			}
@@ -291,8 +291,8 @@ func runAnswer(a *app) *cobra.Command {
 		Args:              want(2, 3),
 		ValidArgsFunction: a.completeNode(),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.tell(args, "answered", func(c *windrow.Client, value json.RawMessage) (*windrow.Started, error) {
-				return c.AnswerNode(cmd.Context(), args[0], args[1], as, value)
+			return a.tell(args, "answered", func(c *windrow.Client, value json.RawMessage) (*wire.Started, error) {
+				return c.Steps.Answer(cmd.Context(), args[0], args[1], as, value)
 			})
 		},
 	}
@@ -308,8 +308,8 @@ func runSignal(a *app) *cobra.Command {
 		Args:              want(2, 3),
 		ValidArgsFunction: a.completeFirst(runIDs),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.tell(args, "sent the signal", func(c *windrow.Client, value json.RawMessage) (*windrow.Started, error) {
-				return c.SignalRun(cmd.Context(), args[0], args[1], value)
+			return a.tell(args, "sent the signal", func(c *windrow.Client, value json.RawMessage) (*wire.Started, error) {
+				return c.Runs.Signal(cmd.Context(), args[0], args[1], value)
 			})
 		},
 	}
@@ -327,7 +327,7 @@ func sentValue(args []string) (json.RawMessage, error) {
 }
 
 // tell sends a JSON value to a run, and prints done with the state of the run.
-func (a *app) tell(args []string, done string, do func(*windrow.Client, json.RawMessage) (*windrow.Started, error)) error {
+func (a *app) tell(args []string, done string, do func(*windrow.Client, json.RawMessage) (*wire.Started, error)) error {
 	value, err := sentValue(args)
 	if err != nil {
 		return err

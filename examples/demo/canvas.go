@@ -11,6 +11,8 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/canvas"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // canvas creates a course from a syllabus with a chain. Each step runs in its
@@ -31,13 +33,13 @@ func (d *demo) canvas(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var run *windrow.CanvasRun
+	var run *wire.Run
 	if err := d.step("accepted, run from end to end", func() (err error) {
-		run, err = d.client.CanvasWait(ctx, windrow.Chain(
-			windrow.Sig(windrow.Call{Task: "course-structure.outline", Args: windrow.JSON([]any{syllabus}), Kwargs: windrow.JSON(map[string]int{"longest_lesson": 60})}),
-			windrow.S("course-structure.order"),
-			windrow.Sig(windrow.Call{Task: "course-structure.schedule", Args: windrow.JSON([]any{}), Kwargs: plan}),
-			windrow.S("course-structure.markdown"),
+		run, err = d.client.Runs.SubmitWait(ctx, canvas.Chain(
+			canvas.Sig(wire.Call{Task: "course-structure.outline", Args: windrow.JSON([]any{syllabus}), Kwargs: windrow.JSON(map[string]int{"longest_lesson": 60})}),
+			canvas.S("course-structure.order"),
+			canvas.Sig(wire.Call{Task: "course-structure.schedule", Args: windrow.JSON([]any{}), Kwargs: plan}),
+			canvas.S("course-structure.markdown"),
 		))
 		return err
 	}); err != nil {
@@ -72,19 +74,19 @@ const fires = 3
 // schedule runs a task periodically.
 func (d *demo) schedule(ctx context.Context) error {
 	d.say("\n8. A schedule: the ETL twice a second, as Celery's beat would, in the cluster itself")
-	every := windrow.Duration(500 * time.Millisecond)
-	call := windrow.Call{Task: "log-etl.main", Stdin: "raw", Input: windrow.JSON(
+	every := wire.Duration(500 * time.Millisecond)
+	call := wire.Call{Task: "log-etl.main", Stdin: "raw", Input: windrow.JSON(
 		`10.0.0.1 - - [25/Nov/2026:09:30:00 +0000] "GET / HTTP/1.1" 200 12 "-" "-" 0.004` + "\n")}
 	if err := d.step("put, with a task that need not be there when you are", func() error {
-		_, err := d.client.PutSchedule(ctx, "every-half-second", windrow.ScheduleDefinition{Every: &every, Call: &call})
+		_, err := d.client.Schedules.Put(ctx, "every-half-second", wire.ScheduleDefinition{Every: &every, Call: &call})
 		return err
 	}); err != nil {
 		return err
 	}
-	var s *windrow.Schedule
+	var s *wire.Schedule
 	if err := d.step(fmt.Sprintf("fired %d times, once a tick", fires), func() (err error) {
 		for {
-			if s, err = d.client.Schedule(ctx, "every-half-second"); err != nil || s.Fired >= fires {
+			if s, err = d.client.Schedules.Get(ctx, "every-half-second"); err != nil || s.Fired >= fires {
 				return err
 			}
 			select {
@@ -96,12 +98,12 @@ func (d *demo) schedule(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	for run, err := range d.client.Runs(ctx, windrow.RunFilter{Kind: "task"}) {
+	for run, err := range d.client.Runs.List(ctx, windrow.RunFilter{Kind: "task"}) {
 		if err != nil {
 			return err
 		}
 		d.say("     %s  %-8s  %s", run.CreatedAt.UTC().Format("15:04:05.000"), run.State, run.ID)
 	}
-	_, err := d.client.PauseSchedule(ctx, "every-half-second")
+	_, err := d.client.Schedules.Pause(ctx, "every-half-second")
 	return err
 }

@@ -18,9 +18,9 @@ import (
 	"syscall"
 	"time"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
 	"github.com/windrow-dev/windrow/examples/wasm/grade-updates/grades"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // patience limits each part of the demo. A node compiles for as long on a busy machine.
@@ -111,7 +111,7 @@ func (d *demo) push(ctx context.Context) error {
 
 func (d *demo) pushOne(ctx context.Context, name string) error {
 	return d.step(name+".wasm validated, compiled, stored", func() error {
-		_, _, err := d.client.PushModuleFile(ctx, name, filepath.Join(d.bin, "wasm", name+".wasm"))
+		_, _, err := d.client.Modules.PushFile(ctx, name, filepath.Join(d.bin, "wasm", name+".wasm"))
 		return err
 	})
 }
@@ -138,7 +138,7 @@ func (d *demo) logETL(ctx context.Context) error {
 	}
 	var report logReport
 	if err := d.step("submitted, run in a sandbox, result read", func() error {
-		report, err = windrow.Run[logReport](ctx, d.client, windrow.Call{Task: "log-etl.main", Input: input, Stdin: "raw"})
+		report, err = windrow.Run[logReport](ctx, d.client, wire.Call{Task: "log-etl.main", Input: input, Stdin: "raw"})
 		return err
 	}); err != nil {
 		return err
@@ -157,7 +157,7 @@ func (d *demo) grades(ctx context.Context) error {
 	}
 	var ids []string
 	if err := d.step(fmt.Sprintf("%d tasks accepted, all or none", len(calls)), func() error {
-		ids, err = d.client.SubmitBatch(ctx, calls)
+		ids, err = d.client.Tasks.SubmitBatch(ctx, calls)
 		return err
 	}); err != nil {
 		return err
@@ -179,7 +179,7 @@ func (d *demo) grades(ctx context.Context) error {
 }
 
 // chunkCalls splits the students into chunks of 100 rows.
-func (d *demo) chunkCalls() ([]windrow.Call, error) {
+func (d *demo) chunkCalls() ([]wire.Call, error) {
 	read := func(name string) ([]byte, error) {
 		return os.ReadFile(filepath.Join(d.examples, "grade-updates", "data", name))
 	}
@@ -203,9 +203,9 @@ func (d *demo) chunkCalls() ([]windrow.Call, error) {
 	if err != nil {
 		return nil, err
 	}
-	var calls []windrow.Call
+	var calls []wire.Call
 	for _, c := range chunks {
-		calls = append(calls, windrow.Call{Task: "grade-updates.main", Input: windrow.JSON(c)})
+		calls = append(calls, wire.Call{Task: "grade-updates.main", Input: windrow.JSON(c)})
 	}
 	return calls, nil
 }
@@ -213,7 +213,7 @@ func (d *demo) chunkCalls() ([]windrow.Call, error) {
 func (d *demo) collect(ctx context.Context, ids []string) ([]json.RawMessage, error) {
 	var results []json.RawMessage
 	for _, id := range ids {
-		t, err := d.client.Wait(ctx, id)
+		t, err := d.client.Tasks.Wait(ctx, id)
 		if err != nil {
 			return nil, err
 		}
@@ -229,7 +229,7 @@ func (d *demo) merge(ctx context.Context, results []json.RawMessage) error {
 	var merged map[string]json.RawMessage
 	err := d.step("one task merges the 50 results", func() (err error) {
 		merged, err = windrow.Run[map[string]json.RawMessage](ctx, d.client,
-			windrow.Call{Task: "grade-updates.main", Input: windrow.JSON(results)})
+			wire.Call{Task: "grade-updates.main", Input: windrow.JSON(results)})
 		return err
 	})
 	if err != nil {
@@ -253,7 +253,7 @@ func (d *demo) merge(ctx context.Context, results []json.RawMessage) error {
 // hostile uploads invalid and harmful modules.
 func (d *demo) hostile(ctx context.Context) error {
 	d.say("\n10. Errors say what to do")
-	_, _, err := d.client.PushModule(ctx, "not-wasm", bytes.NewReader([]byte("#!/bin/sh\nrm -rf /\n")))
+	_, _, err := d.client.Modules.Push(ctx, "not-wasm", bytes.NewReader([]byte("#!/bin/sh\nrm -rf /\n")))
 	var refused *windrow.APIError
 	if !errors.As(err, &refused) {
 		return fmt.Errorf("a shell script was taken for a module: %w", err)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // post is a line of the example's data.
@@ -41,7 +42,7 @@ func (d *demo) python(ctx context.Context) error {
 	}
 	var scores []verdict
 	if err := d.step("a task, in a fresh Python interpreter", func() error {
-		scores, err = windrow.Run[[]verdict](ctx, d.client, windrow.Call{Task: "spam.score", Args: windrow.JSON([]any{posts[:1]})})
+		scores, err = windrow.Run[[]verdict](ctx, d.client, wire.Call{Task: "spam.score", Args: windrow.JSON([]any{posts[:1]})})
 		return err
 	}); err != nil {
 		return err
@@ -54,11 +55,11 @@ func (d *demo) python(ctx context.Context) error {
 func (d *demo) moderate(ctx context.Context, posts []post) error {
 	var actions map[string]int
 	if err := d.step(fmt.Sprintf("a workflow: %d posts in batches, scored in parallel, counted", len(posts)), func() error {
-		s, err := d.client.StartWorkflow(ctx, "moderate", windrow.WorkflowStart{Params: windrow.JSON(map[string]any{"posts": posts})})
+		s, err := d.client.Workflows.Start(ctx, "moderate", wire.WorkflowStart{Params: windrow.JSON(map[string]any{"posts": posts})})
 		if err != nil {
 			return err
 		}
-		run, err := d.client.WaitRun(ctx, s.ID)
+		run, err := d.client.Runs.Wait(ctx, s.ID)
 		if err != nil {
 			return err
 		}
@@ -104,10 +105,10 @@ func (d *demo) saga(ctx context.Context) error {
 	if err := d.cli(ctx, "push", filepath.Join(d.examples, "..", "python", "waiting")); err != nil {
 		return err
 	}
-	trip, err := d.client.Submit(ctx, windrow.Call{Task: "waiting.trip", Args: json.RawMessage(`[["train", "hotel"]]`)})
-	task := &windrow.Task{}
+	trip, err := d.client.Tasks.Submit(ctx, wire.Call{Task: "waiting.trip", Args: json.RawMessage(`[["train", "hotel"]]`)})
+	task := &wire.Task{}
 	for pace := time.Tick(20 * time.Millisecond); err == nil && task.Error == nil && task.WaitsFor != "signal paid"; <-pace {
-		task, err = d.client.Task(ctx, trip.ID)
+		task, err = d.client.Tasks.Get(ctx, trip.ID)
 	}
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // workflow runs a workflow that is part of a module. It reads two files
@@ -30,7 +31,7 @@ func (d *demo) workflow(ctx context.Context) error {
 	}
 	var run string
 	if err := d.step("started, run until it asks", func() error {
-		s, err := d.client.StartWorkflow(ctx, "sales", windrow.WorkflowStart{Params: windrow.JSON(params)})
+		s, err := d.client.Workflows.Start(ctx, "sales", wire.WorkflowStart{Params: windrow.JSON(params)})
 		if err != nil {
 			return err
 		}
@@ -42,13 +43,13 @@ func (d *demo) workflow(ctx context.Context) error {
 	if err := d.question(ctx, run, "release"); err != nil {
 		return err
 	}
-	var r *windrow.CanvasRun
+	var r *wire.Run
 	if err := d.step(`answered "yes", run to its end`, func() error {
-		if _, err := d.client.AnswerNode(ctx, run, "release", "", map[string]bool{"yes": true}); err != nil {
+		if _, err := d.client.Steps.Answer(ctx, run, "release", "", map[string]bool{"yes": true}); err != nil {
 			return err
 		}
 		var err error
-		r, err = d.client.WaitRun(ctx, run)
+		r, err = d.client.Runs.Wait(ctx, run)
 		return err
 	}); err != nil {
 		return err
@@ -62,7 +63,7 @@ func (d *demo) workflow(ctx context.Context) error {
 // asked waits until a node asks a person.
 func (d *demo) asked(ctx context.Context, run, node string) error {
 	for {
-		r, err := d.client.RunWithin(ctx, run, 10*time.Millisecond)
+		r, err := d.client.Runs.WaitUpTo(ctx, run, 10*time.Millisecond)
 		switch {
 		case err != nil:
 			return err
@@ -76,7 +77,7 @@ func (d *demo) asked(ctx context.Context, run, node string) error {
 
 // question prints the approval request of a node.
 func (d *demo) question(ctx context.Context, run, node string) error {
-	n, err := d.client.RunNode(ctx, run, node)
+	n, err := d.client.Steps.Get(ctx, run, node)
 	if err != nil {
 		return err
 	}
@@ -90,9 +91,9 @@ func (d *demo) question(ctx context.Context, run, node string) error {
 
 // nodes prints the outcome and the duration of each step. For a step without a
 // sandbox, the duration counts from the end of the previous step.
-func (d *demo) nodes(ctx context.Context, r *windrow.CanvasRun) error {
-	var all []windrow.RunTask
-	for t, err := range d.client.RunTasks(ctx, r.ID) {
+func (d *demo) nodes(ctx context.Context, r *wire.Run) error {
+	var all []wire.RunTask
+	for t, err := range d.client.Runs.Tasks(ctx, r.ID) {
 		if err != nil {
 			return err
 		}
@@ -114,7 +115,7 @@ func (d *demo) nodes(ctx context.Context, r *windrow.CanvasRun) error {
 }
 
 // report compares the result with the expected one.
-func (d *demo) report(r *windrow.CanvasRun) error {
+func (d *demo) report(r *wire.Run) error {
 	text, err := windrow.RunResult[string](r)
 	if err != nil {
 		return err

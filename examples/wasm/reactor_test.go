@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
@@ -31,7 +32,7 @@ func TestReactors(t *testing.T) {
 	checkout.OnlyFull(t)
 	c := testnode.Start(t).Client()
 	for _, name := range []string{"bulk-email", "course-structure"} {
-		if _, _, err := c.PushModuleFile(t.Context(), name, buildReactor(t, name)); err != nil {
+		if _, _, err := c.Modules.PushFile(t.Context(), name, buildReactor(t, name)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -50,7 +51,7 @@ func object(pairs ...any) json.RawMessage {
 
 func text(t *testing.T, file string) string { return string(read(t, file)) }
 
-func must[T any](t *testing.T, c *windrow.Client, call windrow.Call) T {
+func must[T any](t *testing.T, c *windrow.Client, call wire.Call) T {
 	t.Helper()
 	v, err := windrow.Run[T](t.Context(), c, call)
 	if err != nil {
@@ -64,18 +65,18 @@ func bulkEmail(t *testing.T, c *windrow.Client) {
 		Recipients []json.RawMessage `json:"recipients"`
 		Rejected   []json.RawMessage `json:"rejected,omitempty"`
 	}
-	all := must[list](t, c, windrow.Call{Task: "bulk-email.validate_recipients", Args: windrow.Args(text(t, "bulk-email/data/recipients.csv")), Kwargs: object("require", []string{"course"})})
+	all := must[list](t, c, wire.Call{Task: "bulk-email.validate_recipients", Args: windrow.Args(text(t, "bulk-email/data/recipients.csv")), Kwargs: object("require", []string{"course"})})
 	mail := map[string]string{"from": "courses@example.com", "subject": "{{name}}, your seat in {{course}}", "text": text(t, "bulk-email/data/body.txt"), "html": text(t, "bulk-email/data/body.html")}
 	var batches []json.RawMessage
 	for len(all.Recipients) > 0 {
 		n := min(100, len(all.Recipients))
 		part := list{Recipients: all.Recipients[:n], Rejected: all.Rejected}
-		batches = append(batches, must[json.RawMessage](t, c, windrow.Call{
+		batches = append(batches, must[json.RawMessage](t, c, wire.Call{
 			Task: "bulk-email.render_batch", Args: windrow.Args(part), Kwargs: object("mail", mail, "values", json.RawMessage(read(t, "bulk-email/data/values.json"))),
 		}))
 		all.Recipients, all.Rejected = all.Recipients[n:], nil
 	}
-	got := must[any](t, c, windrow.Call{Task: "bulk-email.summary", Args: windrow.Args(batches)})
+	got := must[any](t, c, wire.Call{Task: "bulk-email.summary", Args: windrow.Args(batches)})
 	same(t, windrow.JSON(got), read(t, "bulk-email/expected.json"))
 }
 
@@ -85,9 +86,9 @@ func courseStructure(t *testing.T, c *windrow.Client) {
 		t.Fatal(err)
 	}
 	plan["syllabus"] = json.RawMessage(read(t, "course-structure/data/syllabus.json"))
-	course := must[json.RawMessage](t, c, windrow.Call{Task: "course-structure.build", Input: windrow.JSON(plan)})
+	course := must[json.RawMessage](t, c, wire.Call{Task: "course-structure.build", Input: windrow.JSON(plan)})
 	same(t, course, read(t, "course-structure/expected.json"))
-	if got := must[string](t, c, windrow.Call{Task: "course-structure.markdown", Input: course}); got != text(t, "course-structure/expected.md") {
+	if got := must[string](t, c, wire.Call{Task: "course-structure.markdown", Input: course}); got != text(t, "course-structure/expected.md") {
 		t.Errorf("got\n%s", got)
 	}
 }

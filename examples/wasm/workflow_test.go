@@ -6,6 +6,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
@@ -16,7 +17,7 @@ func TestWorkflows(t *testing.T) {
 	checkout.OnlyFull(t)
 	c := testnode.Start(t).Client()
 	for _, name := range []string{"course-structure", "sales-etl", "dropout-risk", "social-feed"} {
-		if _, _, err := c.PushModuleFile(t.Context(), name, buildReactor(t, name)); err != nil {
+		if _, _, err := c.Modules.PushFile(t.Context(), name, buildReactor(t, name)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -42,10 +43,10 @@ func TestWorkflows(t *testing.T) {
 func sales(t *testing.T, c *windrow.Client) {
 	run := begin(t, c, "sales", map[string]any{"orders": text(t, "sales-etl/data/orders.csv"), "customers": text(t, "sales-etl/data/customers.csv")})
 	waiting(t, c, run, "release", "answer")
-	if _, err := c.AnswerNode(t.Context(), run, "release", "", map[string]string{"yes": "perhaps"}); err == nil {
+	if _, err := c.Steps.Answer(t.Context(), run, "release", "", map[string]string{"yes": "perhaps"}); err == nil {
 		t.Error("an answer was taken that does not fit the form")
 	}
-	if _, err := c.AnswerNode(t.Context(), run, "release", "", map[string]bool{"yes": true}); err != nil {
+	if _, err := c.Steps.Answer(t.Context(), run, "release", "", map[string]bool{"yes": true}); err != nil {
 		t.Fatal(err)
 	}
 	same(t, ended(t, c, run).Result, windrow.JSON(text(t, "sales-etl/expected.md")))
@@ -63,7 +64,7 @@ func post(t *testing.T, c *windrow.Client) {
 	}
 	run := begin(t, c, "post", params)
 	// A signal that arrives before its node starts is stored.
-	if _, err := c.SignalRun(t.Context(), run, "delete", map[string]string{"reason": "the numbers were wrong"}); err != nil {
+	if _, err := c.Runs.Signal(t.Context(), run, "delete", map[string]string{"reason": "the numbers were wrong"}); err != nil {
 		t.Fatal(err)
 	}
 	r := ended(t, c, run)
@@ -73,7 +74,7 @@ func post(t *testing.T, c *windrow.Client) {
 	// The month is over, and nobody has deleted the post.
 	run = begin(t, c, "post", params)
 	waiting(t, c, run, "deleted", "signal delete")
-	if _, err := c.MarkNode(t.Context(), run, "deleted", "skipped"); err != nil {
+	if _, err := c.Steps.Mark(t.Context(), run, "deleted", "skipped"); err != nil {
 		t.Fatal(err)
 	}
 	same(t, ended(t, c, run).Result, []byte(`{"post":"P2026-1207","readers":79,"networks":["shortcut","plaza","mailbox"],"removed":0}`))
@@ -83,7 +84,7 @@ func post(t *testing.T, c *windrow.Client) {
 func waiting(t *testing.T, c *windrow.Client, run, node, what string) {
 	t.Helper()
 	for {
-		r, err := c.RunWithin(t.Context(), run, 50*time.Millisecond)
+		r, err := c.Runs.WaitUpTo(t.Context(), run, 50*time.Millisecond)
 		if err != nil || r.State != "running" && r.State != "queued" {
 			t.Fatalf("%s does not wait for %s: %v %+v", node, what, err, r)
 		}
@@ -95,7 +96,7 @@ func waiting(t *testing.T, c *windrow.Client, run, node, what string) {
 
 func begin(t *testing.T, c *windrow.Client, workflow string, params any) (run string) {
 	t.Helper()
-	s, err := c.StartWorkflow(t.Context(), workflow, windrow.WorkflowStart{Params: windrow.JSON(params)})
+	s, err := c.Workflows.Start(t.Context(), workflow, wire.WorkflowStart{Params: windrow.JSON(params)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,9 +104,9 @@ func begin(t *testing.T, c *windrow.Client, workflow string, params any) (run st
 }
 
 // ended waits for a run, which must succeed.
-func ended(t *testing.T, c *windrow.Client, run string) *windrow.CanvasRun {
+func ended(t *testing.T, c *windrow.Client, run string) *wire.Run {
 	t.Helper()
-	r, err := c.WaitRun(t.Context(), run)
+	r, err := c.Runs.Wait(t.Context(), run)
 	if err != nil {
 		t.Fatal(err)
 	}

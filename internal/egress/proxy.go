@@ -22,10 +22,10 @@ import (
 )
 
 // ProxyConfig names the proxies of a company, as HTTP_PROXY, HTTPS_PROXY and NO_PROXY do.
-type ProxyConfig = httpproxy.Config
+type ProxyConfig httpproxy.Config
 
 // ProxyFromEnvironment reads these variables.
-func ProxyFromEnvironment() ProxyConfig { return *httpproxy.FromEnvironment() }
+func ProxyFromEnvironment() ProxyConfig { return ProxyConfig(*httpproxy.FromEnvironment()) }
 
 // Proxy chooses the proxy for a URL.
 type Proxy struct {
@@ -35,8 +35,8 @@ type Proxy struct {
 
 // NewProxy returns nil if the configuration names no proxy.
 func NewProxy(c ProxyConfig) *Proxy {
-	p := &Proxy{choose: c.ProxyFunc()}
-	withoutExceptions := (&ProxyConfig{HTTPProxy: c.HTTPProxy, HTTPSProxy: c.HTTPSProxy}).ProxyFunc()
+	p := &Proxy{choose: (*httpproxy.Config)(&c).ProxyFunc()}
+	withoutExceptions := (&httpproxy.Config{HTTPProxy: c.HTTPProxy, HTTPSProxy: c.HTTPSProxy}).ProxyFunc()
 	for _, scheme := range []string{"http", "https"} {
 		if proxy, _ := withoutExceptions(&url.URL{Scheme: scheme, Host: "any.invalid"}); proxy != nil { // only CGI programs get an error
 			p.addresses = append(p.addresses, addressOf(proxy))

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/blob"
 )
 
@@ -46,13 +46,13 @@ func (b *Store) Put(ctx context.Context, body io.Reader, want string) (string, i
 func APIError(err error) error {
 	switch {
 	case errors.Is(err, blob.ErrMismatch):
-		return fmt.Errorf("%w: %w", api.ErrDigest, err)
+		return fmt.Errorf("%w: %w", endpoint.ErrDigest, err)
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return fmt.Errorf("%w: %w", api.ErrDiskFull, err)
+		return fmt.Errorf("%w: %w", endpoint.ErrDiskFull, err)
 	case errors.Is(err, blob.ErrNotFound):
-		return fmt.Errorf("%w: %w", api.ErrNotFound, err)
+		return fmt.Errorf("%w: %w", endpoint.ErrNotFound, err)
 	case errors.Is(err, blob.ErrNoQuorum), errors.Is(err, blob.ErrClosed):
-		return fmt.Errorf("%w: %w", api.ErrBusy, err)
+		return fmt.Errorf("%w: %w", endpoint.ErrBusy, err)
 	}
 	return err
 }

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/blob"
 )
 
@@ -42,14 +42,14 @@ func TestBlobErrorsHaveTheirNames(t *testing.T) {
 		body io.Reader
 		want error
 	}{
-		"another digest": {strings.NewReader("x"), api.ErrDigest},
-		"full disk":      {broken{syscall.ENOSPC}, api.ErrDiskFull},
+		"another digest": {strings.NewReader("x"), endpoint.ErrDigest},
+		"full disk":      {broken{syscall.ENOSPC}, endpoint.ErrDiskFull},
 	} {
 		if _, _, err := b.Put(t.Context(), tc.body, absent); !errors.Is(err, tc.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, _, err := b.Open(t.Context(), absent); !errors.Is(err, api.ErrNotFound) {
+	if _, _, err := b.Open(t.Context(), absent); !errors.Is(err, endpoint.ErrNotFound) {
 		t.Errorf("an absent blob: %v", err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/capability"
 )
@@ -23,7 +24,7 @@ func (l *Local) CallAPI(ctx context.Context, task queue.ID, fence queue.Fence, r
 	if !strings.HasPrefix(target, "/v1/") {
 		return nil, errors.New("API accepts a line such as GET /v1/tasks/ID, followed by the body")
 	}
-	spec, err := l.cluster.specOf(ctx, task, fence, api.Stale)
+	spec, err := l.cluster.specOf(ctx, task, fence, endpoint.Stale)
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -24,7 +23,7 @@ func (c clusterCalls) asset(ctx context.Context, task queue.ID, fence queue.Fenc
 	if !submit.IsName(name) {
 		return workflow.AssetName{}, fmt.Errorf("%q is not the name of an asset: %s", name, submit.NameRules["asset"])
 	}
-	t, err := c.syncedAttempt(ctx, task, fence, api.Linearizable)
+	t, err := c.syncedAttempt(ctx, task, fence, endpoint.Linearizable)
 	if err != nil {
 		return workflow.AssetName{}, err
 	}

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/secret"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -37,7 +37,7 @@ func (c clusterCalls) attempt(task queue.ID, fence queue.Fence) (queue.View, boo
 }
 
 // syncedAttempt works like attempt, but first waits until this server has applied the assignment.
-func (c clusterCalls) syncedAttempt(ctx context.Context, task queue.ID, fence queue.Fence, level api.Consistency) (queue.View, error) {
+func (c clusterCalls) syncedAttempt(ctx context.Context, task queue.ID, fence queue.Fence, level endpoint.Consistency) (queue.View, error) {
 	if _, err := c.server.Sync(ctx, fence.Index, level); err != nil {
 		return queue.View{}, capability.ErrUnavailable
 	}
@@ -81,7 +81,7 @@ func (c clusterCalls) SaveCheckpoint(ctx context.Context, task queue.ID, fence q
 // Checkpoint implements capability.Cluster.
 func (c clusterCalls) Checkpoint(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error) {
 	// This server must have applied what earlier attempts have saved.
-	if _, err := c.server.Sync(ctx, fence.Index, api.Linearizable); err != nil {
+	if _, err := c.server.Sync(ctx, fence.Index, endpoint.Linearizable); err != nil {
 		return nil, capability.ErrUnavailable
 	}
 	value, current, err := c.server.TaskCheckpoint(task, fence)
@@ -97,7 +97,7 @@ func (c clusterCalls) Checkpoint(ctx context.Context, task queue.ID, fence queue
 
 // StateEntry implements capability.Cluster.
 func (c clusterCalls) StateEntry(ctx context.Context, task queue.ID, fence queue.Fence, shared bool, key string) ([]byte, uint64, error) {
-	t, err := c.syncedAttempt(ctx, task, fence, api.Linearizable)
+	t, err := c.syncedAttempt(ctx, task, fence, endpoint.Linearizable)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -151,7 +151,7 @@ func (c clusterCalls) Connection(ctx context.Context, task queue.ID, fence queue
 // user returns the task of an attempt that uses a connection. A built-in task can use all
 // connections. If the code of a module has started it, it can use only those of that code.
 func (c clusterCalls) user(ctx context.Context, task queue.ID, fence queue.Fence, connection string) (*queue.Spec, error) {
-	t, err := c.syncedAttempt(ctx, task, fence, api.Stale)
+	t, err := c.syncedAttempt(ctx, task, fence, endpoint.Stale)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/cluster/secret"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -196,7 +197,7 @@ func (l *Local) checkScope(ctx context.Context, q *worker.HostCall) error {
 	if scope == nil {
 		return nil
 	}
-	if _, err := l.server.Sync(ctx, q.Fence.Index, api.Stale); err != nil {
+	if _, err := l.server.Sync(ctx, q.Fence.Index, endpoint.Stale); err != nil {
 		return capability.ErrUnavailable
 	}
 	if t, ok := l.cluster.attempt(q.ID, q.Fence); !ok || !scope.Allows(t.Spec.Namespace) {

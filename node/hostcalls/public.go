@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 
-	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/connect"
@@ -44,7 +44,7 @@ func openPublic(ctx context.Context, guard *egress.Guard, sessions *connect.Limi
 
 // CheckPublic implements capability.Settings.
 func (c clusterCalls) CheckPublic(ctx context.Context, task queue.ID, fence queue.Fence, host string) (namespace string, err error) {
-	spec, err := c.specOf(ctx, task, fence, api.Stale)
+	spec, err := c.specOf(ctx, task, fence, endpoint.Stale)
 	if err != nil {
 		return "", err
 	}

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/internal/keyring"
 	"github.com/windrow-dev/windrow/node/blobs"
@@ -45,7 +45,7 @@ type recordCalls struct {
 // Key implements capability.Records. The first call of a namespace creates its key. A server that lacks the key for secrets, as after
 // it has joined, asks the others.
 func (c *recordCalls) Key(ctx context.Context, task queue.ID, fence queue.Fence, forwarded bool) ([]byte, error) {
-	t, err := c.syncedAttempt(ctx, task, fence, api.Linearizable)
+	t, err := c.syncedAttempt(ctx, task, fence, endpoint.Linearizable)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func (c *recordCalls) keyOfOthers(ctx context.Context, t *queue.View) ([]byte, e
 			return reply.Data, nil
 		}
 	}
-	if _, err := c.server.Sync(ctx, t.Fence.Index, api.Linearizable); err != nil {
+	if _, err := c.server.Sync(ctx, t.Fence.Index, endpoint.Linearizable); err != nil {
 		return nil, capability.ErrUnavailable
 	}
 	if _, ok := c.attempt(t.ID, t.Fence); !ok { // so they may have refused for that reason

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -16,7 +15,7 @@ import (
 
 // specOf returns the task of an attempt, once this server has the state of its assignment or a
 // newer one.
-func (c clusterCalls) specOf(ctx context.Context, task queue.ID, fence queue.Fence, level api.Consistency) (*queue.Spec, error) {
+func (c clusterCalls) specOf(ctx context.Context, task queue.ID, fence queue.Fence, level endpoint.Consistency) (*queue.Spec, error) {
 	t, err := c.syncedAttempt(ctx, task, fence, level)
 	if err != nil {
 		return nil, err
@@ -26,7 +25,7 @@ func (c clusterCalls) specOf(ctx context.Context, task queue.ID, fence queue.Fen
 
 // Secret implements capability.Settings.
 func (c clusterCalls) Secret(ctx context.Context, task queue.ID, fence queue.Fence, name string) ([]byte, error) {
-	spec, err := c.specOf(ctx, task, fence, api.Linearizable)
+	spec, err := c.specOf(ctx, task, fence, endpoint.Linearizable)
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +35,7 @@ func (c clusterCalls) Secret(ctx context.Context, task queue.ID, fence queue.Fen
 
 // Variable implements capability.Settings.
 func (c clusterCalls) Variable(ctx context.Context, task queue.ID, fence queue.Fence, name string) ([]byte, error) {
-	spec, err := c.specOf(ctx, task, fence, api.Linearizable)
+	spec, err := c.specOf(ctx, task, fence, endpoint.Linearizable)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +44,7 @@ func (c clusterCalls) Variable(ctx context.Context, task queue.ID, fence queue.F
 
 // declaring returns the task of an attempt if its manifest has a capability.
 func (c clusterCalls) declaring(ctx context.Context, task queue.ID, fence queue.Fence, name string) (*queue.Spec, error) {
-	spec, err := c.specOf(ctx, task, fence, api.Linearizable)
+	spec, err := c.specOf(ctx, task, fence, endpoint.Linearizable)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +82,7 @@ func (c clusterCalls) SetVariable(ctx context.Context, task queue.ID, fence queu
 
 // Environment implements capability.Settings.
 func (c clusterCalls) Environment(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error) {
-	spec, err := c.specOf(ctx, task, fence, api.Stale)
+	spec, err := c.specOf(ctx, task, fence, endpoint.Stale)
 	if err != nil {
 		return nil, err
 	}

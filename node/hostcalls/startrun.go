@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -12,7 +12,7 @@ import (
 // StartRun implements capability.Cluster. The run is not a child of the task: it starts now,
 // whatever becomes of the attempt.
 func (c clusterCalls) StartRun(ctx context.Context, task queue.ID, fence queue.Fence, id queue.ID, canvas []byte) error {
-	t, err := c.syncedAttempt(ctx, task, fence, api.Stale)
+	t, err := c.syncedAttempt(ctx, task, fence, endpoint.Stale)
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/node/blobs"
@@ -54,7 +54,7 @@ func (r *Records) open(ctx context.Context, t *queue.Detail, failed bool, use fu
 	case r.turns <- struct{}{}:
 		defer func() { <-r.turns }()
 	case <-ctx.Done():
-		return api.ErrBusy
+		return endpoint.ErrBusy
 	}
 	switch o, ok, err := r.calls.OpenRecord(ctx, t.Spec.Namespace, t.ID, failed); {
 	case err != nil:
@@ -107,7 +107,7 @@ func (r *Records) Stack(ctx context.Context, t *queue.Detail) (stack *wire.Stack
 		defer context.AfterFunc(ctx, func() { r.host.Kill(a.ID, queue.ErrRevoked) })()
 		switch res := <-ended; {
 		case ctx.Err() != nil, !res.Began && res.Outcome.Error == nil:
-			return fmt.Errorf("%w: no sandbox is ready to show the function", api.ErrBusy)
+			return fmt.Errorf("%w: no sandbox is ready to show the function", endpoint.ErrBusy)
 		case res.Outcome.Error != nil && res.Outcome.Error.IsFromOutside():
 			return submit.Refuse(wire.CodeConflict, "a copy of the function has ended with %s before it showed its stack. The task is unchanged",
 				res.Outcome.Error.Type)

@@ -53,10 +53,10 @@ func APIError(err error) error {
 	case errors.Is(err, cluster.ErrNotLeader), errors.Is(err, cluster.ErrClosed):
 		return fmt.Errorf("%w: %w", command.ErrNoLeader, err)
 	case errors.Is(err, cluster.ErrTooLarge):
-		return &api.Error{Code: wire.CodeTooLarge,
+		return &submit.Error{Code: wire.CodeTooLarge,
 			Detail: fmt.Sprintf("the request is too large: %v; the limit is %d KiB. Send less, or pass large values as blobs", err, queue.MaxProposal>>10)}
 	case errors.As(err, &refusal) && refusal.Code == "refused":
-		return &api.Error{Code: wire.CodeConflict, Detail: "rejected by the cluster: " + refusal.Message}
+		return &submit.Error{Code: wire.CodeConflict, Detail: "rejected by the cluster: " + refusal.Message}
 	}
 	return err
 }
@@ -109,7 +109,7 @@ func leaderError(err error) error {
 	case ok && refused.Code == peer.CodeUnknownMethod, errors.Is(err, peer.ErrUnreachable): // it is starting or has stopped
 		return fmt.Errorf("%w: %w", command.ErrNoLeader, err)
 	case ok:
-		return &api.Error{Code: refused.Code, Detail: refused.Message}
+		return &submit.Error{Code: refused.Code, Detail: refused.Message}
 	}
 	return fmt.Errorf("%w: %w", command.ErrUnknownOutcome, err)
 }

@@ -9,7 +9,7 @@ import (
 	"io"
 	"log/slog"
 
-	"github.com/windrow-dev/windrow/api"
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/cluster/replica"
@@ -63,16 +63,16 @@ func (s *Server) Cluster() *cluster.Node { return s.cluster }
 func (s *Server) Index() uint64 { return s.AppliedIndex() }
 
 // Sync implements endpoint.Backend.
-func (s *Server) Sync(ctx context.Context, minIndex uint64, level api.Consistency) (uint64, error) {
+func (s *Server) Sync(ctx context.Context, minIndex uint64, level endpoint.Consistency) (uint64, error) {
 	if err := s.cluster.Intact(); err != nil {
-		return 0, fmt.Errorf("%w: %w", api.ErrBusy, err)
+		return 0, fmt.Errorf("%w: %w", endpoint.ErrBusy, err)
 	}
 	if minIndex > s.AppliedIndex() {
 		if err := s.cluster.WaitIndex(ctx, minIndex); err != nil {
 			return 0, APIError(err)
 		}
 	}
-	if level == api.Linearizable {
+	if level == endpoint.Linearizable {
 		if _, err := s.cluster.ReadIndex(ctx); err != nil {
 			return 0, APIError(err)
 		}
@@ -82,7 +82,7 @@ func (s *Server) Sync(ctx context.Context, minIndex uint64, level api.Consistenc
 
 // CatchUp implements submit.Cluster.
 func (s *Server) CatchUp(ctx context.Context) error {
-	_, err := s.Sync(ctx, 0, api.Linearizable)
+	_, err := s.Sync(ctx, 0, endpoint.Linearizable)
 	return err
 }
 

@@ -33,6 +33,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/worker"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/abi"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/nodetest"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -263,12 +264,12 @@ func TestWorker_loadsAndStoresTheLargeValuesOfItsTasks(t *testing.T) {
 	defer transport.CloseIdleConnections()
 	c, err := windrow.New(windrow.Config{Servers: []string{r.node.URL()}, Token: r.node.Token(), Transport: transport})
 	if err == nil {
-		_, _, err = c.PushModule(t.Context(), "m", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"copy"}]`)))
+		_, _, err = c.Modules.Push(t.Context(), "m", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"copy"}]`)))
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	task, err := c.SubmitWait(t.Context(), windrow.Call{Task: "m.copy", Input: []byte(large)})
+	task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "m.copy", Input: []byte(large)})
 	if err != nil || string(task.Result) != "[true,"+large+"]" {
 		t.Errorf("%.300v, %v", task, err)
 	}

@@ -24,29 +24,37 @@ type Tracer struct {
 }
 
 // Attr is an attribute of a span. It must never contain a secret, an argument or a result.
-type Attr = attribute.KeyValue
+type Attr attribute.KeyValue
 
 // String returns an attribute with a text.
-func String(name, value string) Attr { return attribute.String(name, value) }
+func String(name, value string) Attr { return Attr(attribute.String(name, value)) }
 
 // Int returns an attribute with a number.
 func Int[T ~int | ~int64 | ~uint32 | ~uint64](name string, value T) Attr {
-	return attribute.Int64(name, int64(value))
+	return Attr(attribute.Int64(name, int64(value)))
 }
 
 // Bool returns an attribute with a truth value.
-func Bool(name string, value bool) Attr { return attribute.Bool(name, value) }
+func Bool(name string, value bool) Attr { return Attr(attribute.Bool(name, value)) }
+
+func keyValues(attrs []Attr) []attribute.KeyValue {
+	converted := make([]attribute.KeyValue, len(attrs))
+	for i, attr := range attrs {
+		converted[i] = attribute.KeyValue(attr)
+	}
+	return converted
+}
 
 // Kind says how the operation of a span is related to other systems.
-type Kind = trace.SpanKind
+type Kind trace.SpanKind
 
 // The kinds of spans.
 const (
-	Internal = trace.SpanKindInternal
-	Server   = trace.SpanKindServer   // a request of a client
-	Client   = trace.SpanKindClient   // a request to another system
-	Consumer = trace.SpanKindConsumer // a task that runs
-	Producer = trace.SpanKindProducer // a task that is created
+	Internal = Kind(trace.SpanKindInternal)
+	Server   = Kind(trace.SpanKindServer)   // a request of a client
+	Client   = Kind(trace.SpanKindClient)   // a request to another system
+	Consumer = Kind(trace.SpanKindConsumer) // a task that runs
+	Producer = Kind(trace.SpanKindProducer) // a task that is created
 )
 
 // tracerKey is the key of the Tracer that a context carries.
@@ -82,7 +90,7 @@ func (t *Tracer) StartTrace(ctx context.Context, kind Kind, name string, attrs .
 	if t == nil {
 		return ctx, nil
 	}
-	inner, span := t.spans.Start(ctx, name, trace.WithSpanKind(kind), trace.WithAttributes(attrs...))
+	inner, span := t.spans.Start(ctx, name, trace.WithSpanKind(trace.SpanKind(kind)), trace.WithAttributes(keyValues(attrs)...))
 	if !span.SpanContext().IsSampled() {
 		return ctx, nil
 	}
@@ -95,7 +103,7 @@ func (t *Tracer) Record(o *Operation) {
 		return
 	}
 	ctx := withID(o.Parent.In(context.Background()), o.Place)
-	_, span := t.spans.Start(ctx, o.Name, trace.WithSpanKind(o.Kind), trace.WithTimestamp(o.Start), trace.WithAttributes(o.Attrs...))
+	_, span := t.spans.Start(ctx, o.Name, trace.WithSpanKind(trace.SpanKind(o.Kind)), trace.WithTimestamp(o.Start), trace.WithAttributes(keyValues(o.Attrs)...))
 	if o.Error != "" {
 		(&Span{span}).Fail(o.Error)
 	}
@@ -121,7 +129,7 @@ type Span struct{ span trace.Span }
 // Set adds attributes.
 func (s *Span) Set(attrs ...Attr) {
 	if s != nil {
-		s.span.SetAttributes(attrs...)
+		s.span.SetAttributes(keyValues(attrs)...)
 	}
 }
 

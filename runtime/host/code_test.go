@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/runtime/frame"
+	languages "github.com/windrow-dev/windrow/runtime/language"
 	"github.com/windrow-dev/windrow/runtime/recordkey"
 	"github.com/windrow-dev/windrow/runtime/sandbox"
 	"github.com/windrow-dev/windrow/runtime/source"
@@ -80,9 +81,9 @@ func (b *memoryBlobs) module(t *testing.T, code *Code) Module {
 // withRelease gives a host another SDK, and appends bytes to the Wasm of its runtime.
 func withRelease(section string) func(*Config) {
 	return func(c *Config) {
-		c.Language = func(string) (*Language, error) {
+		c.Language = func(string) (*languages.Runtime, error) {
 			wasm, err := os.ReadFile("testdata/language.wasm")
-			return &Language{Digest: "later", SDK: func() ([]byte, error) { return []byte("new "), nil },
+			return &languages.Runtime{Digest: "later", SDK: func() ([]byte, error) { return []byte("new "), nil },
 				Wasm: func() ([]byte, error) { return append(wasm, section...), nil }}, err
 		}
 	}

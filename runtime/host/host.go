@@ -85,7 +85,7 @@ type Config struct {
 	CheckDisk func() error
 	// Language returns the language runtime with a name, such as "python". The
 	// default is that of package runtime/language.
-	Language func(name string) (*Language, error)
+	Language func(name string) (*languages.Runtime, error)
 	Logger   *slog.Logger
 	// ShareCode lets the hosts of tests share compiled code. Released programs never set it.
 	ShareCode ShareCode

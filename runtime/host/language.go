@@ -14,10 +14,6 @@ import (
 	languages "github.com/windrow-dev/windrow/runtime/language"
 )
 
-// Language is an interpreter that runs script modules, compiled to Wasm. Package
-// runtime/language has those of the program; tests can use others.
-type Language = languages.Runtime
-
 // language is a compiled language runtime, with the libraries of a module. Its base image is open as long as the host.
 type language struct {
 	dir       string // with all the compiled code
@@ -121,7 +117,7 @@ func (l *language) sameCode(other *language) bool {
 }
 
 // compileLanguage compiles a language runtime and creates its base image.
-func (c *compiler) compileLanguage(l *Language, dir string) error {
+func (c *compiler) compileLanguage(l *languages.Runtime, dir string) error {
 	wasm, err := l.Wasm()
 	if err != nil {
 		return err
@@ -142,7 +138,7 @@ func (c *compiler) compileLanguage(l *Language, dir string) error {
 }
 
 // buildBase creates a base image in dir. code is the directory with the compiled language runtime.
-func (c *compiler) buildBase(l *Language, code, dir string) error {
+func (c *compiler) buildBase(l *languages.Runtime, code, dir string) error {
 	initial, err := openInitial(filepath.Join(code, frame.InitialFile))
 	if err != nil {
 		return err

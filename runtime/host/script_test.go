@@ -12,16 +12,17 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
+	languages "github.com/windrow-dev/windrow/runtime/language"
 	"github.com/windrow-dev/windrow/runtime/sandbox"
 )
 
 // withScripts lets a host run programs of testdata/language.c.
 func withScripts(c *Config) {
-	c.Language = func(name string) (*Language, error) {
+	c.Language = func(name string) (*languages.Runtime, error) {
 		if name != "test" {
 			return nil, errors.New("no such language")
 		}
-		return &Language{
+		return &languages.Runtime{
 			Digest: "language",
 			Wasm:   func() ([]byte, error) { return os.ReadFile("testdata/language.wasm") },
 			SDK:    func() ([]byte, error) { return []byte("sdk "), nil },

@@ -127,7 +127,7 @@ func learnWaits(t *testing.T, language string) (wrong []string) {
 		l := *original
 		l.Digest = fmt.Sprintf("%x", sha256.Sum256(append([]byte(l.Digest), text...)))
 		l.Wasm = func() ([]byte, error) { return unwind.AppendList(wasm, text), nil }
-		h := newLanguageHost(t, nameUnsaved, func(c *Config) { c.Language = func(string) (*Language, error) { return &l, nil } })
+		h := newLanguageHost(t, nameUnsaved, func(c *Config) { c.Language = func(string) (*languages.Runtime, error) { return &l, nil } })
 		var missing []int
 		wrong, missing = visitPlaces(t, h, language)
 		known, list = len(list), append(list, missing...)

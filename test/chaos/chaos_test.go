@@ -16,7 +16,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
@@ -125,7 +125,7 @@ func countLost(c *windrow.Client, load *testnode.Load) string {
 	for range 8 {
 		readers.Go(func() {
 			for id := range ids {
-				switch _, err := c.Task(context.Background(), id); {
+				switch _, err := c.Tasks.Get(context.Background(), id); {
 				case windrow.IsNotFound(err):
 					lost.Add(1)
 				case err != nil:
@@ -190,13 +190,13 @@ func counted(t *testing.T, c *testnode.Cluster, total int, end <-chan struct{}) 
 	load := testnode.NewLoad(t, 4, total, c.ClientFrom)
 	pace := time.NewTicker(time.Second / countedPer)
 	t.Cleanup(pace.Stop)
-	load.Call = func(n int) windrow.Call {
+	load.Call = func(n int) wire.Call {
 		select {
 		case <-end:
 		case <-t.Context().Done(): // the test has failed
 		case <-pace.C:
 		}
-		return windrow.Call{Task: guests.Echo + ".main", Input: fmt.Appendf(nil, `{"n":%d}`, n)}
+		return wire.Call{Task: guests.Echo + ".main", Input: fmt.Appendf(nil, `{"n":%d}`, n)}
 	}
 	return load
 }
@@ -218,9 +218,9 @@ func quiet(t *testing.T, c *testnode.Cluster) {
 
 // pauseSchedules ends the ticks. In a stopped namespace, they still add entries to the log.
 func pauseSchedules(ctx context.Context, c *windrow.Client) error {
-	for s, err := range c.Schedules(ctx) {
+	for s, err := range c.Schedules.List(ctx) {
 		if err == nil {
-			_, err = c.PauseSchedule(ctx, s.Name)
+			_, err = c.Schedules.Pause(ctx, s.Name)
 		}
 		if err != nil {
 			return err

@@ -62,7 +62,7 @@ func TestAlteredStore_serverRebuildsItself(t *testing.T) {
 func waitVersion(t *testing.T, c *testnode.Cluster, version uint32) {
 	t.Helper()
 	testnode.Poll(t, "the state machine's version", func() error {
-		s, err := c.Nodes[0].Impatient().Cluster(context.Background())
+		s, err := c.Nodes[0].Impatient().Cluster.Get(context.Background())
 		if err == nil && s.StateMachineVersion != version {
 			err = fmt.Errorf("it is %d", s.StateMachineVersion)
 		}

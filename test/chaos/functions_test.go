@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 	"github.com/windrow-dev/windrow/test/testnode/source"
@@ -43,11 +43,11 @@ func pushFile(t testing.TB, c *windrow.Client, name string) {
 // submitEach submits calls whose argument depends on their number.
 func submitEach(t testing.TB, c *windrow.Client, task string, count int, argument func(int) int) []string {
 	t.Helper()
-	calls := make([]windrow.Call, count)
+	calls := make([]wire.Call, count)
 	for i := range calls {
-		calls[i] = windrow.Call{Task: task, Args: windrow.JSON([]int{argument(i)})}
+		calls[i] = wire.Call{Task: task, Args: windrow.JSON([]int{argument(i)})}
 	}
-	ids, err := c.SubmitBatch(t.Context(), calls)
+	ids, err := c.Tasks.SubmitBatch(t.Context(), calls)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func submitEach(t testing.TB, c *windrow.Client, task string, count int, argumen
 
 func resultOf[T any](t testing.TB, c *windrow.Client, id string) (result T) {
 	t.Helper()
-	task, err := c.Wait(t.Context(), id)
+	task, err := c.Tasks.Wait(t.Context(), id)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func resultOf[T any](t testing.TB, c *windrow.Client, id string) (result T) {
 func awaitCount(t testing.TB, c *windrow.Client, key string, least int) (n int) {
 	t.Helper()
 	testnode.Poll(t, fmt.Sprint(least, " ", key), func() error {
-		entry, err := c.StateEntry(t.Context(), "", key)
+		entry, err := c.State.Get(t.Context(), "", key)
 		if err == nil {
 			err = json.Unmarshal(entry.Value, &n)
 		}
@@ -100,7 +100,7 @@ func startFunctions(t *testing.T, c *windrow.Client, count int) *functions {
 func (f *functions) allow(share float64) {
 	f.t.Helper()
 	for n := len(f.ids); float64(f.signals) < min(share, 1)*float64(10*n); f.signals++ {
-		if _, err := f.c.SignalTask(f.t.Context(), f.ids[f.signals%n], "go", []int{f.signals % n, f.signals / n}); err != nil {
+		if _, err := f.c.Tasks.Signal(f.t.Context(), f.ids[f.signals%n], "go", []int{f.signals % n, f.signals / n}); err != nil {
 			f.t.Fatal(err)
 		}
 	}
@@ -157,13 +157,13 @@ func TestFunctions_transferExactlyOnce(t *testing.T) {
 	db, transfers := testservice.Postgres(t), sizeOf("TRANSFERS", 4*tasks*each)
 	c := testnode.NewCluster(t, 1, "--role", "server", "--egress-allow", "127.0.0.1", "--secrets-key-file", secretsKey(t))
 	cl, first, second := c.Client(), c.AddWorker(), c.AddWorker()
-	_, err := cl.PutConnection(t.Context(), "db", windrow.ConnectionSettings{
+	_, err := cl.Connections.Put(t.Context(), "db", wire.ConnectionSettings{
 		URI: databaseURL(db), Extra: map[string]json.RawMessage{"exactly_once": []byte("true")}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	pushFile(t, cl, "bank")
-	if _, err := windrow.Run[any](t.Context(), cl, windrow.Call{Task: "bank.create"}); err != nil {
+	if _, err := windrow.Run[any](t.Context(), cl, wire.Call{Task: "bank.create"}); err != nil {
 		t.Fatal(err)
 	}
 	want, f := make([]int, 100), &faults{t: t, cluster: c}
@@ -203,7 +203,7 @@ func overtake(t *testing.T, c *windrow.Client, worker *testnode.Node, ids []stri
 	paused := time.Now()
 	testnode.Poll(t, "a second attempt", func() (waiting error) {
 		for _, id := range ids {
-			task, err := c.Task(t.Context(), id)
+			task, err := c.Tasks.Get(t.Context(), id)
 			if err == nil && task.State == "started" && task.StartedAt.Sub(paused) > 3*time.Second {
 				return nil
 			} else if err != nil || task.State != "success" {
@@ -258,7 +258,7 @@ func BenchmarkFunctions_asleep(b *testing.B) {
 	n.Kill()
 	n.Start()
 	for i, id := range samples {
-		if _, err := c.SignalTask(b.Context(), id, "wake", true); err != nil || resultOf[int](b, c, id) != i*batch {
+		if _, err := c.Tasks.Signal(b.Context(), id, "wake", true); err != nil || resultOf[int](b, c, id) != i*batch {
 			b.Fatal(id, err)
 		}
 	}

@@ -6,8 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 	"github.com/windrow-dev/windrow/test/testnode/source"
@@ -39,24 +38,24 @@ func TestOldCode_endsAsOldCode(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	check(cl.PutSecret(ctx, "token", windrow.SecretSettings{Value: "old-secret", Modules: []string{"*"}}))
+	check(cl.Secrets.Put(ctx, "token", wire.SecretSettings{Value: "old-secret", Modules: []string{"*"}}))
 	check(source.Push(t, cl, "old", ".", map[string]string{"old.py": oldCode,
 		"pyproject.toml": "[project]\nname = 'old'\n[tool.windrow.env]\nTOKEN = '${secrets.token}'\n"}))
-	old, err := cl.Submit(ctx, windrow.Call{Task: "old.rounds"})
+	old, err := cl.Tasks.Submit(ctx, wire.Call{Task: "old.rounds"})
 	check(old, err)
 	continues := func() {
 		t.Helper()
-		before, err := cl.Task(ctx, old.ID)
+		before, err := cl.Tasks.Get(ctx, old.ID)
 		check(before, err)
 		testnode.Poll(t, "ten more steps", func() error {
-			if now, err := cl.Task(ctx, old.ID); err != nil || now.Attempt < before.Attempt+10 && now.State != "failed" {
+			if now, err := cl.Tasks.Get(ctx, old.ID); err != nil || now.Attempt < before.Attempt+10 && now.State != "failed" {
 				return fmt.Errorf("%+v: %w", now, err)
 			}
 			return nil
 		})
 	}
 	continues()
-	check(cl.PutSecret(ctx, "token", windrow.SecretSettings{Value: "longer-secret"}))
+	check(cl.Secrets.Put(ctx, "token", wire.SecretSettings{Value: "longer-secret"}))
 	server.Kill()
 	server.Start()
 	continues()
@@ -67,11 +66,11 @@ func TestOldCode_endsAsOldCode(t *testing.T) {
 	worker.Env = []string{"WINDROW_TEST_OTHER_RUNTIME=1"}
 	c.Join(worker)
 	continues()
-	check(cl.PutVariable(ctx, "done", windrow.VariableSettings{Value: []byte("true")}))
-	fresh, err := cl.Submit(ctx, windrow.Call{Task: "old.rounds"})
+	check(cl.Variables.Put(ctx, "done", wire.VariableSettings{Value: []byte("true")}))
+	fresh, err := cl.Tasks.Submit(ctx, wire.Call{Task: "old.rounds"})
 	check(fresh, err)
 	for id, want := range map[string]string{old.ID: "10", fresh.ID: "13"} {
-		if task, err := cl.Wait(ctx, id); err != nil || string(task.Result) != want || task.Worker != "w1" {
+		if task, err := cl.Tasks.Wait(ctx, id); err != nil || string(task.Result) != want || task.Worker != "w1" {
 			t.Errorf("got %+v, %v, want %s", task, err, want)
 		}
 	}

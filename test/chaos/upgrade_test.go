@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
 	"github.com/windrow-dev/windrow/cluster/state"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
@@ -103,7 +103,7 @@ func rollingUpgrade(t *testing.T, old string) {
 	load := counted(t, c, upgradeTasks(), end)
 	load.Others = true // tasks of the workflow
 	call := load.Call
-	load.Call = func(n int) windrow.Call {
+	load.Call = func(n int) wire.Call {
 		x := call(n)
 		x.Queue = []string{"old", "new"}[n%2]
 		return x
@@ -163,7 +163,7 @@ func (u *upgrade) putWorkflow() {
 		"first": {"task": "echo.main", "input": 7, "queue": "old"},
 		"pause": {"wait": {"for": "1s"}, "after": ["first"]},
 		"second": {"task": "echo.main", "input": "${tasks.first.result}", "after": ["pause"], "queue": "new"}}}`
-	if _, err := u.cluster.Client().PutWorkflowText(context.Background(), "steps", []byte(text), false, false); err != nil {
+	if _, err := u.cluster.Client().Workflows.PutText(context.Background(), "steps", []byte(text), false, false); err != nil {
 		u.t.Fatal(err)
 	}
 	u.start()
@@ -171,7 +171,7 @@ func (u *upgrade) putWorkflow() {
 
 func (u *upgrade) start() {
 	u.t.Helper()
-	s, err := u.cluster.Client().StartWorkflow(context.Background(), "steps", windrow.WorkflowStart{}, windrow.IdempotencyKey(fmt.Sprintf("run-%d", len(u.runs))))
+	s, err := u.cluster.Client().Workflows.Start(context.Background(), "steps", wire.WorkflowStart{}, windrow.IdempotencyKey(fmt.Sprintf("run-%d", len(u.runs))))
 	if err != nil {
 		u.t.Fatal(err)
 	}
@@ -181,7 +181,7 @@ func (u *upgrade) start() {
 func (u *upgrade) checkRuns() {
 	u.t.Helper()
 	for i, id := range u.runs {
-		r, err := u.cluster.Client().WaitRun(context.Background(), id)
+		r, err := u.cluster.Client().Runs.Wait(context.Background(), id)
 		if err != nil {
 			u.t.Fatal(err)
 		}
@@ -194,7 +194,7 @@ func (u *upgrade) checkRuns() {
 // supported returns the newest version of the state machine that a server supports.
 func (u *upgrade) supported() (version uint32) {
 	u.t.Helper()
-	s, err := u.cluster.Client().Cluster(context.Background())
+	s, err := u.cluster.Client().Cluster.Get(context.Background())
 	if err != nil {
 		u.t.Fatal(err)
 	}
@@ -206,7 +206,7 @@ func (u *upgrade) supported() (version uint32) {
 
 func (u *upgrade) wantVersion(want uint32) {
 	u.t.Helper()
-	s, err := u.cluster.Nodes[0].Client().Cluster(context.Background())
+	s, err := u.cluster.Nodes[0].Client().Cluster.Get(context.Background())
 	if err != nil {
 		u.t.Fatal(err)
 	}
@@ -221,7 +221,7 @@ func (u *upgrade) waitRaised() {
 	u.t.Helper()
 	testnode.Poll(u.t, "the cluster's version to be raised", func() error {
 		for _, n := range u.cluster.Nodes {
-			s, err := n.Impatient().Cluster(context.Background())
+			s, err := n.Impatient().Cluster.Get(context.Background())
 			if err != nil {
 				return err
 			}

@@ -4,12 +4,14 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/canvas"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // scene is a canvas with its expected outcome.
 type scene struct {
 	name   string
-	canvas windrow.Canvas
+	canvas wire.Canvas
 	// result is the result of the run as JSON. If it is empty, the run must
 	// fail.
 	result string
@@ -25,19 +27,19 @@ type scene struct {
 
 // Signatures of the guests.
 var (
-	echo     = windrow.S("echo.main")                                                       // returns its input
-	echoArgs = windrow.Sig(windrow.Call{Task: "echo.main", Args: windrow.Args()})           // receives the previous result as its first argument
-	trap     = windrow.S("trap.main")                                                       // fails
-	fail     = windrow.Sig(failing)                                                         // fails
-	one, two = input(1), input(2)                                                           //
-	later    = windrow.Sig(windrow.Call{Task: "echo.main", Countdown: duration(time.Hour)}) // waits
-	expires  = windrow.Sig(expiring)
-	twice    = windrow.Sig(flaky(1, 2)) // fails once, then returns 2
-	never    = windrow.Sig(flaky(3, 2)) // fails in all three attempts
+	echo     = canvas.S("echo.main")                                                    // returns its input
+	echoArgs = canvas.Sig(wire.Call{Task: "echo.main", Args: windrow.Args()})           // receives the previous result as its first argument
+	trap     = canvas.S("trap.main")                                                    // fails
+	fail     = canvas.Sig(failing)                                                      // fails
+	one, two = input(1), input(2)                                                       //
+	later    = canvas.Sig(wire.Call{Task: "echo.main", Countdown: duration(time.Hour)}) // waits
+	expires  = canvas.Sig(expiring)
+	twice    = canvas.Sig(flaky(1, 2)) // fails once, then returns 2
+	never    = canvas.Sig(flaky(3, 2)) // fails in all three attempts
 )
 
-func input(v any) windrow.Canvas {
-	return windrow.Sig(windrow.Call{Task: "echo.main", Input: windrow.JSON(v)})
+func input(v any) wire.Canvas {
+	return canvas.Sig(wire.Call{Task: "echo.main", Input: windrow.JSON(v)})
 }
 
 // told returns the input of a link_error callback for a failed task.
@@ -47,14 +49,14 @@ func told(node, task, errorType, args, input string) string {
 
 // Short names for the functions that build canvases.
 var (
-	chain   = windrow.Chain
-	group   = windrow.Group
-	chord   = windrow.Chord
-	link    = windrow.Link
-	onError = windrow.LinkError
+	chain   = canvas.Chain
+	group   = canvas.Group
+	chord   = canvas.Chord
+	link    = canvas.Link
+	onError = canvas.LinkError
 )
 
-func list(c ...windrow.Canvas) []windrow.Canvas { return c }
+func list(c ...wire.Canvas) []wire.Canvas { return c }
 
 // scenes returns all cases. The comment of each case names the page of Celery's
 // manual that describes the behaviour. Cases with "Differs" explain where
@@ -74,16 +76,16 @@ func signatures() []scene {
 		// Canvas, Signatures: a call without arguments.
 		{name: "call", canvas: echo, result: nothing, tasks: "task=success"},
 		// Partials: the previous result comes before the existing arguments.
-		{name: "partial", canvas: chain(one, windrow.S("echo.main", 5)), result: `{"args":[1,5],"kwargs":{}}`, tasks: "chain-0=success chain-1=success"},
+		{name: "partial", canvas: chain(one, canvas.S("echo.main", 5)), result: `{"args":[1,5],"kwargs":{}}`, tasks: "chain-0=success chain-1=success"},
 		// Differs: without arguments, the previous result is the input.
 		{name: "piped", canvas: chain(one, echo), result: `1`, tasks: "chain-0=success chain-1=success"},
 		{name: "args named", canvas: chain(one, echoArgs), result: `{"args":[1],"kwargs":{}}`, tasks: "chain-0=success chain-1=success"},
-		{name: "kwargs named", canvas: chain(one, windrow.Sig(windrow.Call{Task: "echo.main", Kwargs: windrow.JSON(map[string]int{"a": 2})})),
+		{name: "kwargs named", canvas: chain(one, canvas.Sig(wire.Call{Task: "echo.main", Kwargs: windrow.JSON(map[string]int{"a": 2})})),
 			result: `{"args":[1],"kwargs":{"a":2}}`, tasks: "chain-0=success chain-1=success"},
 		// Immutability: an immutable signature does not receive the previous
 		// result.
-		{name: "immutable", canvas: chain(one, windrow.Si("echo.main", 5)), result: `{"args":[5],"kwargs":{}}`, tasks: "chain-0=success chain-1=success"},
-		{name: "immutable, nothing", canvas: chain(one, windrow.Si("echo.main")), result: nothing, tasks: "chain-0=success chain-1=success"},
+		{name: "immutable", canvas: chain(one, canvas.Si("echo.main", 5)), result: `{"args":[5],"kwargs":{}}`, tasks: "chain-0=success chain-1=success"},
+		{name: "immutable, nothing", canvas: chain(one, canvas.Si("echo.main")), result: nothing, tasks: "chain-0=success chain-1=success"},
 		{name: "input is immutable", canvas: chain(one, two), result: `2`, tasks: "chain-0=success chain-1=success"},
 		// Callbacks: link runs with the result, and only after a success.
 		{name: "link", canvas: link(onError(one, echo), echo, echoArgs), result: `1`,
@@ -94,7 +96,7 @@ func signatures() []scene {
 		// Errbacks: they run only after a failure. Celery passes the id of the
 		// failed task, or request, exception and traceback. Here it is one
 		// object.
-		{name: "link_error", canvas: link(onError(windrow.Sig(windrow.Call{Task: "trap.main", Args: windrow.Args(7)}), echo), echo),
+		{name: "link_error", canvas: link(onError(canvas.Sig(wire.Call{Task: "trap.main", Args: windrow.Args(7)}), echo), echo),
 			tasks: "task=failure task-link-0=upstream_failed task-link_error-0=success",
 			gives: map[string]string{"task-link_error-0": told("task", "trap.main", "trap", "[7]", "null")}},
 		// A callback is a separate task. Its failure does not affect the task
@@ -136,7 +138,7 @@ func chains() []scene {
 			tasks: "chain-0=success chain-1=failure chain-2=upstream_failed chain-link_error-0=success",
 			gives: map[string]string{"chain-link_error-0": told("chain-1", "trap.main", "trap", "[]", "1")}},
 		// The link of a chain belongs to its last task.
-		{name: "chain with link", canvas: link(chain(one, windrow.S("echo.main", 2)), echo), result: `{"args":[1,2],"kwargs":{}}`,
+		{name: "chain with link", canvas: link(chain(one, canvas.S("echo.main", 2)), echo), result: `{"args":[1,2],"kwargs":{}}`,
 			tasks: "chain-0=success chain-1=success chain-link-0=success",
 			gives: map[string]string{"chain-link-0": `{"args":[1,2],"kwargs":{}}`}},
 		// A chain in a chain behaves like a single chain.
@@ -162,7 +164,7 @@ func groups() []scene {
 			tasks: "group-0=success group-1=failure group-2=failure group-link-0=upstream_failed group-link_error-0=success",
 			gives: map[string]string{"group-link_error-0": told("group-1", "fail.main", "exit_code", "[3]", "null")}},
 		// All members of a group receive the previous result.
-		{name: "group in a chain", canvas: chain(one, group(echo, windrow.S("echo.main", 9), two)), result: `[1,{"args":[1,9],"kwargs":{}},2]`,
+		{name: "group in a chain", canvas: chain(one, group(echo, canvas.S("echo.main", 9), two)), result: `[1,{"args":[1,9],"kwargs":{}},2]`,
 			tasks: "chain-0=success chain-1-group-0=success chain-1-group-1=success chain-1-group-2=success"},
 		// Differs: Celery replaces a group of one with its member, so the next
 		// task receives a single value.
@@ -180,10 +182,10 @@ func chords() []scene {
 	return []scene{
 		// Chords: the body receives the list of the header's results in order.
 		{name: "chord", canvas: chord(list(one, twice), echo), result: `[1,2]`, tasks: "chord-header-0=success chord-header-1=success chord-body=success"},
-		{name: "chord, immutable body", canvas: chord(list(one), windrow.Si("echo.main", 3)), result: `{"args":[3],"kwargs":{}}`,
+		{name: "chord, immutable body", canvas: chord(list(one), canvas.Si("echo.main", 3)), result: `{"args":[3],"kwargs":{}}`,
 			tasks: "chord-header-0=success chord-body=success"},
 		// A group followed by another task becomes a chord.
-		{name: "group before a task", canvas: chain(group(one, two), windrow.S("echo.main", 3)), result: `{"args":[[1,2],3],"kwargs":{}}`,
+		{name: "group before a task", canvas: chain(group(one, two), canvas.S("echo.main", 3)), result: `{"args":[[1,2],3],"kwargs":{}}`,
 			tasks: "chain-0-group-0=success chain-0-group-1=success chain-1=success"},
 		{name: "chord with an empty header", canvas: chord(nil, echo), result: `[]`, tasks: "chord-body=success"},
 		// Error handling: the rest of the header runs, but the body does not.
@@ -208,7 +210,7 @@ func chords() []scene {
 			tasks: "chord-header-0=success chord-header-1=success chord-body=success"},
 		{name: "chord with a revoked task", canvas: chord(list(one, later), echo), revoke: []string{"chord-header-1"},
 			tasks: "chord-header-0=success chord-header-1=revoked chord-body=upstream_failed"},
-		{name: "chord in a chain", canvas: chain(one, chord(list(echo, two), echo), windrow.S("echo.main", 4)), result: `{"args":[[1,2],4],"kwargs":{}}`,
+		{name: "chord in a chain", canvas: chain(one, chord(list(echo, two), echo), canvas.S("echo.main", 4)), result: `{"args":[[1,2],4],"kwargs":{}}`,
 			tasks: "chain-0=success chain-1-chord-header-0=success chain-1-chord-header-1=success chain-1-chord-body=success chain-2=success"},
 	}
 }
@@ -217,21 +219,21 @@ func mappings() []scene {
 	return []scene{
 		// Map and starmap: [task(x) for x in items], [task(*x) for x in items].
 		// Differs: every item is a separate task.
-		{name: "map", canvas: windrow.Map(echo, []any{1, "a", nil}), result: `[1,"a",null]`, tasks: "map-0=success map-1=success map-2=success"},
-		{name: "map as first argument", canvas: windrow.Map(windrow.S("echo.main", 9), []any{1}), result: `[{"args":[1,9],"kwargs":{}}]`, tasks: "map-0=success"},
-		{name: "starmap", canvas: windrow.Starmap(echo, [][]any{{1, 2}, {}}), result: `[{"args":[1,2],"kwargs":{}},{"args":[],"kwargs":{}}]`,
+		{name: "map", canvas: canvas.Map(echo, []any{1, "a", nil}), result: `[1,"a",null]`, tasks: "map-0=success map-1=success map-2=success"},
+		{name: "map as first argument", canvas: canvas.Map(canvas.S("echo.main", 9), []any{1}), result: `[{"args":[1,9],"kwargs":{}}]`, tasks: "map-0=success"},
+		{name: "starmap", canvas: canvas.Starmap(echo, [][]any{{1, 2}, {}}), result: `[{"args":[1,2],"kwargs":{}},{"args":[],"kwargs":{}}]`,
 			tasks: "starmap-0=success starmap-1=success"},
 		// Chunks: the results are split into lists of the given size.
-		{name: "chunks", canvas: windrow.Chunks(windrow.S("echo.main"), [][]any{{1}, {2}, {3}}, 2),
+		{name: "chunks", canvas: canvas.Chunks(canvas.S("echo.main"), [][]any{{1}, {2}, {3}}, 2),
 			result: `[[{"args":[1],"kwargs":{}},{"args":[2],"kwargs":{}}],[{"args":[3],"kwargs":{}}]]`, tasks: "chunks-0=success chunks-1=success chunks-2=success"},
-		{name: "map of none", canvas: chain(windrow.Map(echo, []any{}), echo), result: `[]`, tasks: "chain-1=success"},
-		{name: "chunks of none", canvas: link(windrow.Chunks(echo, nil, 3), echo), result: `[]`, tasks: "chunks-link-0=success"},
+		{name: "map of none", canvas: chain(canvas.Map(echo, []any{}), echo), result: `[]`, tasks: "chain-1=success"},
+		{name: "chunks of none", canvas: link(canvas.Chunks(echo, nil, 3), echo), result: `[]`, tasks: "chunks-link-0=success"},
 		// Differs: in Celery, the first failure ends the map. Here the other
 		// items continue.
-		{name: "map that fails", canvas: chain(onError(windrow.Map(trap, []any{1, 2}), echo), echo),
+		{name: "map that fails", canvas: chain(onError(canvas.Map(trap, []any{1, 2}), echo), echo),
 			tasks: "chain-0-map-0=failure chain-0-map-1=failure chain-0-map-link_error-0=success chain-1=upstream_failed",
 			gives: map[string]string{"chain-0-map-link_error-0": told("chain-0-map-0", "trap.main", "trap", "[]", "1")}},
-		{name: "map that is not reached", canvas: chain(fail, windrow.Map(echo, []any{1, 2})),
+		{name: "map that is not reached", canvas: chain(fail, canvas.Map(echo, []any{1, 2})),
 			tasks: "chain-0=failure chain-1-map-0=upstream_failed chain-1-map-1=upstream_failed"},
 	}
 }

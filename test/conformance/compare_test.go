@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // differences compares a run and its tasks with the expected outcome.
-func (want *expected) differences(r *windrow.CanvasRun, tasks []windrow.RunTask) []string {
+func (want *expected) differences(r *wire.Run, tasks []wire.RunTask) []string {
 	var out []string
 	differs := func(what string, have, want any) {
 		if !reflect.DeepEqual(have, want) {

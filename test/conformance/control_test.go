@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/canvas"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -26,7 +27,7 @@ func TestCancelledCanvases(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
 		c := drawCanvas(rt, 40)
-		started, err := r.client.Canvas(ctx, c)
+		started, err := r.client.Runs.Submit(ctx, c)
 		if err != nil {
 			rt.Fatalf("%s: %v", show(c), err)
 		}
@@ -34,10 +35,10 @@ func TestCancelledCanvases(t *testing.T) {
 		r.advance(ctx, order, rapid.IntRange(0, 20).Draw(rt, "steps"), started.ID)
 		paused := rapid.IntRange(0, 3).Draw(rt, "pause") == 0
 		if paused {
-			_, err = r.client.PauseRun(ctx, started.ID)
+			_, err = r.client.Runs.Pause(ctx, started.ID)
 		}
 		ended := isRefused(err)
-		if _, err := r.client.CancelRun(ctx, started.ID); isRefused(err) {
+		if _, err := r.client.Runs.Cancel(ctx, started.ID); isRefused(err) {
 			ended = true
 		} else if err != nil {
 			rt.Fatal(err)
@@ -64,16 +65,16 @@ func isRefused(err error) bool {
 }
 
 // checkCancelled compares the tasks of a cancelled run with the model.
-func checkCancelled(ctx context.Context, c *windrow.Client, id string, of *windrow.Canvas) error {
+func checkCancelled(ctx context.Context, c *windrow.Client, id string, of *wire.Canvas) error {
 	want := play(of)
-	run, err := c.GetRun(ctx, id)
+	run, err := c.Runs.Get(ctx, id)
 	if err != nil {
 		return err
 	}
 	if run.State != "cancelled" {
 		return fmt.Errorf("%s\nthe run: %s", show(of), run.State)
 	}
-	tasks, err := windrow.Collect(c.RunTasks(ctx, id), 0)
+	tasks, err := windrow.Collect(c.Runs.Tasks(ctx, id), 0)
 	if err != nil {
 		return err
 	}
@@ -102,21 +103,21 @@ func checkCancelled(ctx context.Context, c *windrow.Client, id string, of *windr
 func TestLabels(t *testing.T) {
 	t.Parallel()
 	client := newClient(t)
-	own := windrow.Sig(windrow.Call{Task: "echo.main", Labels: map[string]string{"a": "own", "b": "2"}, Link: []windrow.Canvas{echo}})
-	c := link(chain(group(own, windrow.Map(echo, []int{1})), echo), echo)
+	own := canvas.Sig(wire.Call{Task: "echo.main", Labels: map[string]string{"a": "own", "b": "2"}, Link: []wire.Canvas{echo}})
+	c := link(chain(group(own, canvas.Map(echo, []int{1})), echo), echo)
 	c.Labels = map[string]string{"a": "1"}
-	started, err := client.CanvasWait(t.Context(), c)
+	started, err := client.Runs.SubmitWait(t.Context(), c)
 	if err != nil {
 		t.Fatal(err)
 	}
 	outer, inner := map[string]string{"a": "1"}, map[string]string{"a": "own", "b": "2"}
 	want := map[string]map[string]string{"chain-0-group-0": inner, "chain-0-group-0-link-0": inner, "chain-0-group-1-map-0": outer, "chain-1": outer,
 		"chain-link-0": outer}
-	for x, err := range client.RunTasks(t.Context(), started.ID) {
+	for x, err := range client.Runs.Tasks(t.Context(), started.ID) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		task, err := client.Task(t.Context(), x.TaskID)
+		task, err := client.Tasks.Get(t.Context(), x.TaskID)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -138,17 +139,17 @@ func TestRefusals(t *testing.T) {
 	for range 70 {
 		deep = group(deep)
 	}
-	for name, c := range map[string]windrow.Canvas{
+	for name, c := range map[string]wire.Canvas{
 		"an empty chain":           chain(),
 		"an empty chain inside":    group(one, chain()),
-		"an unknown task":          chain(one, windrow.S("echo.other")),
-		"a starmap with an input":  windrow.Starmap(one, [][]any{{1}}),
-		"a starmap of no lists":    {Starmap: windrow.Map(echo, []int{1}).Map},
-		"chunks of nothing":        windrow.Chunks(echo, [][]any{{1}}, 0),
-		"callbacks of a map's own": windrow.Map(link(echo, echo), []int{1}),
+		"an unknown task":          chain(one, canvas.S("echo.other")),
+		"a starmap with an input":  canvas.Starmap(one, [][]any{{1}}),
+		"a starmap of no lists":    {Starmap: canvas.Map(echo, []int{1}).Map},
+		"chunks of nothing":        canvas.Chunks(echo, [][]any{{1}}, 0),
+		"callbacks of a map's own": canvas.Map(link(echo, echo), []int{1}),
 		"too deep a nesting":       deep,
 	} {
-		_, err := client.Canvas(t.Context(), c)
+		_, err := client.Runs.Submit(t.Context(), c)
 		var e *windrow.APIError
 		if !errors.As(err, &e) || e.Status/100 != 4 {
 			t.Errorf("%s: %v", name, err)

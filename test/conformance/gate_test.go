@@ -127,7 +127,7 @@ func (g *gated) advance(limit context.Context, order *rand.Rand, n int, runs ...
 		defer cancel()
 		defer context.AfterFunc(limit, cancel)()
 		for _, id := range runs {
-			_, _ = g.client.WaitRun(ctx, id) // the caller checks the runs
+			_, _ = g.client.Runs.Wait(ctx, id) // the caller checks the runs
 		}
 	})
 }

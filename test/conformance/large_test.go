@@ -9,15 +9,16 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/canvas"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
-
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // large is a canvas with many tasks. Its result is the list of 0 to n-1, or n.
 type large struct {
 	name   string
-	canvas windrow.Canvas
+	canvas wire.Canvas
 	n      int
 	list   bool
 }
@@ -30,7 +31,7 @@ func larges() []large {
 		scale = 1
 	}
 	wide, deep := 100_000/scale, 10_000/scale
-	members, items, steps := make([]windrow.Canvas, wide), make([]int, wide), make([]windrow.Canvas, deep)
+	members, items, steps := make([]wire.Canvas, wide), make([]int, wide), make([]wire.Canvas, deep)
 	for i := range members {
 		members[i], items[i] = input(i), i
 	}
@@ -40,7 +41,7 @@ func larges() []large {
 	steps[0] = input(deep)
 	return []large{
 		{fmt.Sprint("group of ", wide), group(members...), wide, true},
-		{fmt.Sprint("map of ", wide), windrow.Map(echo, items), wide, true},
+		{fmt.Sprint("map of ", wide), canvas.Map(echo, items), wide, true},
 		{fmt.Sprint("chord of ", deep), chord(members[:deep], echo), deep, true},
 		{fmt.Sprint("chain of ", deep), chain(steps...), deep, false},
 	}
@@ -49,7 +50,7 @@ func larges() []large {
 // check verifies the result of a finished run, and that each of its tasks was
 // accepted once.
 func (l *large) check(ctx context.Context, c *windrow.Client, id string) error {
-	run, err := c.WaitRun(ctx, id)
+	run, err := c.Runs.Wait(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -70,7 +71,7 @@ func (l *large) check(ctx context.Context, c *windrow.Client, id string) error {
 		return fmt.Errorf("the result is %s", run.Result)
 	}
 	ids := map[string]bool{}
-	for t, err := range c.RunTasks(ctx, id) {
+	for t, err := range c.Runs.Tasks(ctx, id) {
 		if err != nil {
 			return err
 		}
@@ -118,13 +119,13 @@ func playLarge(t *testing.T, c *windrow.Client, l *large, kill func()) {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
 	begun := time.Now()
-	started, err := c.Canvas(ctx, l.canvas, windrow.IdempotencyKey(windrow.NewIdempotencyKey()))
+	started, err := c.Runs.Submit(ctx, l.canvas, windrow.IdempotencyKey(windrow.NewIdempotencyKey()))
 	if err != nil {
 		t.Fatalf("%s: %v", l.name, err)
 	}
 	accepted := time.Since(begun)
 	testnode.Poll(t, "the middle of a "+l.name, func() error {
-		for r, err := range c.Runs(ctx, windrow.RunFilter{PageSize: 1}) {
+		for r, err := range c.Runs.List(ctx, windrow.RunFilter{PageSize: 1}) {
 			if err != nil {
 				return err
 			}
@@ -133,7 +134,7 @@ func playLarge(t *testing.T, c *windrow.Client, l *large, kill func()) {
 			}
 			break
 		}
-		q, err := c.Queue(ctx, "default") // a map is a single node
+		q, err := c.Queues.Get(ctx, "default") // a map is a single node
 		if err == nil && q.Pending > l.n*2/3 {
 			err = errors.New("not yet")
 		}
@@ -155,11 +156,11 @@ func TestChordOfLargeResults(t *testing.T) {
 	testnode.Push(t, c, "bigout", "echo")
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	header := make([]windrow.Canvas, 100)
+	header := make([]wire.Canvas, 100)
 	for i := range header {
-		header[i] = windrow.Sig(windrow.Call{Task: "bigout.main", Input: windrow.JSON(70_000 + i)})
+		header[i] = canvas.Sig(wire.Call{Task: "bigout.main", Input: windrow.JSON(70_000 + i)})
 	}
-	run, err := c.CanvasWait(ctx, chord(header, echo))
+	run, err := c.Runs.SubmitWait(ctx, chord(header, echo))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -183,15 +184,15 @@ func TestTooLargeResults(t *testing.T) {
 	testnode.Push(t, c, "bigout", "echo")
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	members := make([]windrow.Canvas, 65)
+	members := make([]wire.Canvas, 65)
 	for i := range members {
-		members[i] = windrow.Sig(windrow.Call{Task: "bigout.main", Input: windrow.JSON(1 << 20)})
+		members[i] = canvas.Sig(wire.Call{Task: "bigout.main", Input: windrow.JSON(1 << 20)})
 	}
-	run, err := c.CanvasWait(ctx, group(members...))
+	run, err := c.Runs.SubmitWait(ctx, group(members...))
 	if err != nil || run.State != "success" || run.Result != nil || !run.ResultTooLarge {
 		t.Errorf("a list of 65 MiB: %v, %.100s", err, show(run))
 	}
-	run, err = c.CanvasWait(ctx, chord(members, echo))
+	run, err = c.Runs.SubmitWait(ctx, chord(members, echo))
 	body := run.Tasks["chord-body"]
 	if err != nil || run.State != "failed" || body.State != "failure" || body.Error.Type != "input_too_large" || body.Attempt != 1 {
 		t.Errorf("a body that would be given 65 MiB: %v, %.300s", err, show(run))

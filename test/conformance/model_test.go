@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -57,7 +56,7 @@ const (
 )
 
 // play returns the expected outcome of a canvas.
-func play(c *windrow.Canvas, revoked ...string) expected {
+func play(c *wire.Canvas, revoked ...string) expected {
 	m := model{revoked: map[string]bool{}, out: expected{Elements: map[string]element{}}}
 	for _, path := range revoked {
 		m.revoked[path] = true
@@ -79,7 +78,7 @@ func play(c *windrow.Canvas, revoked ...string) expected {
 type given struct{ value any }
 
 // canvas runs a canvas with its callbacks.
-func (m *model) canvas(path string, c *windrow.Canvas, g *given) ending {
+func (m *model) canvas(path string, c *wire.Canvas, g *given) ending {
 	name := nameOf(path, c)
 	e := m.body(name, c, g)
 	m.callbacks(name, c, e)
@@ -87,7 +86,7 @@ func (m *model) canvas(path string, c *windrow.Canvas, g *given) ending {
 }
 
 // body runs a canvas without its callbacks.
-func (m *model) body(name string, c *windrow.Canvas, g *given) ending {
+func (m *model) body(name string, c *wire.Canvas, g *given) ending {
 	switch {
 	case c.Call != nil:
 		return m.task(name, c.Call, g, false)
@@ -115,7 +114,7 @@ func (m *model) body(name string, c *windrow.Canvas, g *given) ending {
 
 // nameOf returns the path of a canvas: the path of its place, and its kind
 // unless it is a single task.
-func nameOf(path string, c *windrow.Canvas) string {
+func nameOf(path string, c *wire.Canvas) string {
 	kind := kindOf(c)
 	switch {
 	case kind == "task":
@@ -126,7 +125,7 @@ func nameOf(path string, c *windrow.Canvas) string {
 	return path + "-" + kind
 }
 
-func kindOf(c *windrow.Canvas) string {
+func kindOf(c *wire.Canvas) string {
 	switch {
 	case c.Call != nil:
 		return "task"
@@ -154,7 +153,7 @@ func at(name, part string, i int) string {
 // chain runs one element after the other. As in Celery, an element only starts
 // after the previous one has succeeded, and receives its result. After a
 // failure, all later elements fail too.
-func (m *model) chain(name string, of []windrow.Canvas, g *given) ending {
+func (m *model) chain(name string, of []wire.Canvas, g *given) ending {
 	e := m.canvas(at(name, "", 0), &of[0], g)
 	for i := range of[1:] {
 		path, next := at(name, "", i+1), &of[i+1]
@@ -175,7 +174,7 @@ func (m *model) chain(name string, of []windrow.Canvas, g *given) ending {
 
 // group runs all members, even if some fail. Each receives the result before
 // the group.
-func (m *model) group(name, part string, of []windrow.Canvas, g *given) ending {
+func (m *model) group(name, part string, of []wire.Canvas, g *given) ending {
 	all, list := ending{ok: true}, []any{}
 	for i := range of {
 		e := m.canvas(at(name, part, i), &of[i], g)
@@ -225,7 +224,7 @@ func (m *model) mapped(name string, of *wire.Mapped, star bool) ending {
 
 // callbacks runs the callbacks of a canvas, once each, after all of it has
 // ended.
-func (m *model) callbacks(name string, c *windrow.Canvas, e ending) {
+func (m *model) callbacks(name string, c *wire.Canvas, e ending) {
 	links, errbacks := linksOf(c)
 	defer func(was bool) { m.callback = was }(m.callback)
 	m.callback = true
@@ -245,7 +244,7 @@ func (m *model) callbacks(name string, c *windrow.Canvas, e ending) {
 	}
 }
 
-func linksOf(c *windrow.Canvas) (links, errbacks []windrow.Canvas) {
+func linksOf(c *wire.Canvas) (links, errbacks []wire.Canvas) {
 	if c.Call != nil {
 		return c.Call.Link, c.Call.LinkError
 	}
@@ -254,7 +253,7 @@ func linksOf(c *windrow.Canvas) (links, errbacks []windrow.Canvas) {
 
 // never records a canvas that could not run. Its link_error does not run,
 // except for the body of a chord whose header has failed.
-func (m *model) never(path string, c *windrow.Canvas, state string, told any) {
+func (m *model) never(path string, c *wire.Canvas, state string, told any) {
 	name := nameOf(path, c)
 	switch {
 	case c.Call != nil:
@@ -292,7 +291,7 @@ func (m *model) never(path string, c *windrow.Canvas, state string, told any) {
 	}
 }
 
-func mappedOf(c *windrow.Canvas) *wire.Mapped {
+func mappedOf(c *wire.Canvas) *wire.Mapped {
 	switch {
 	case c.Map != nil:
 		return c.Map
@@ -320,7 +319,7 @@ func (m *model) note(path string, e element) {
 }
 
 // task runs one call.
-func (m *model) task(path string, c *windrow.Call, g *given, star bool) ending {
+func (m *model) task(path string, c *wire.Call, g *given, star bool) ending {
 	stdin, told := called(path, c, g, star)
 	e := element{State: "success", Attempts: 1}
 	if m.revoked[path] {
@@ -344,7 +343,7 @@ func (m *model) task(path string, c *windrow.Call, g *given, star bool) ending {
 // called returns the stdin of a call, and the input of its link_error callback.
 // As in Celery, the previous result comes before the call's own args, unless
 // the signature is immutable.
-func called(path string, c *windrow.Call, g *given, star bool) (stdin any, told map[string]any) {
+func called(path string, c *wire.Call, g *given, star bool) (stdin any, told map[string]any) {
 	told = map[string]any{"id": "@" + path, "task": c.Task, "args": []any{}, "kwargs": map[string]any{}, "input": nil}
 	named := c.Args != nil || c.Kwargs != nil
 	args := []any{}
@@ -373,7 +372,7 @@ func called(path string, c *windrow.Call, g *given, star bool) (stdin any, told 
 
 // guestResult returns what the guests in test/guests return: the result or the
 // error type, and the number of attempts.
-func guestResult(c *windrow.Call, stdin any) (result any, errorType string, attempts uint32) {
+func guestResult(c *wire.Call, stdin any) (result any, errorType string, attempts uint32) {
 	switch c.Task {
 	case "echo.main":
 		return stdin, "", 1

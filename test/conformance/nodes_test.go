@@ -11,9 +11,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
-
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
@@ -28,7 +27,7 @@ func times(n int) int {
 	return n
 }
 
-var drawn = rapid.Custom(func(t *rapid.T) windrow.Canvas { return drawCanvas(t, 40) })
+var drawn = rapid.Custom(func(t *rapid.T) wire.Canvas { return drawCanvas(t, 40) })
 
 // randomScene returns the same canvas for the same seed.
 func randomScene(seed int) scene {
@@ -80,7 +79,7 @@ func TestRandomCanvasesThroughLeaderChanges(t *testing.T) {
 	}
 	for range times(2) {
 		more(20)
-		_ = cluster.Leader().Impatient().TransferLeader(ctx, "") // a refused transfer does not matter
+		_ = cluster.Leader().Impatient().Cluster.TransferLeader(ctx, "") // a refused transfer does not matter
 		changes.Add(1)
 		more(20)
 		killed := cluster.Leader()

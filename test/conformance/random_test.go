@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/canvas"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -20,7 +21,7 @@ type drawing struct {
 	left int
 }
 
-func drawCanvas(t *rapid.T, tasks int) windrow.Canvas {
+func drawCanvas(t *rapid.T, tasks int) wire.Canvas {
 	d := &drawing{t: t, left: tasks}
 	return d.canvas(4)
 }
@@ -29,35 +30,35 @@ func (d *drawing) pick(label string, options ...string) string {
 	return rapid.SampledFrom(options).Draw(d.t, label)
 }
 
-func (d *drawing) canvas(depth int) windrow.Canvas {
+func (d *drawing) canvas(depth int) wire.Canvas {
 	kind := "task"
 	if depth > 0 && d.left > 2 {
 		kind = d.pick("kind", "task", "task", "chain", "chain", "group", "group", "chord", "map", "starmap", "chunks")
 	}
-	var c windrow.Canvas
+	var c wire.Canvas
 	switch kind {
 	case "task":
-		c = windrow.Sig(d.call())
+		c = canvas.Sig(d.call())
 	case "chain":
-		c = windrow.Chain(d.list(1, depth)...)
+		c = canvas.Chain(d.list(1, depth)...)
 	case "group":
-		c = windrow.Group(d.list(0, depth)...)
+		c = canvas.Group(d.list(0, depth)...)
 	case "chord":
-		c = windrow.Chord(d.list(0, depth), d.canvas(depth-1))
+		c = canvas.Chord(d.list(0, depth), d.canvas(depth-1))
 	default:
 		c = d.mapped(kind)
 	}
 	if depth > 0 && d.left > 0 && d.pick("linked", "no", "no", "no", "yes") == "yes" {
-		c = windrow.Link(c, d.canvas(depth-2))
+		c = canvas.Link(c, d.canvas(depth-2))
 	}
 	if depth > 0 && d.left > 0 && d.pick("error linked", "no", "no", "yes") == "yes" {
-		c = windrow.LinkError(c, d.canvas(depth-2))
+		c = canvas.LinkError(c, d.canvas(depth-2))
 	}
 	return c
 }
 
-func (d *drawing) list(least, depth int) []windrow.Canvas {
-	var of []windrow.Canvas
+func (d *drawing) list(least, depth int) []wire.Canvas {
+	var of []wire.Canvas
 	for range rapid.IntRange(least, 4).Draw(d.t, "length") {
 		if d.left > 0 || len(of) < least {
 			of = append(of, d.canvas(depth-1))
@@ -66,33 +67,33 @@ func (d *drawing) list(least, depth int) []windrow.Canvas {
 	return of
 }
 
-func (d *drawing) mapped(kind string) windrow.Canvas {
+func (d *drawing) mapped(kind string) wire.Canvas {
 	n := rapid.IntRange(0, min(4, d.left)).Draw(d.t, "items")
 	d.left -= n
 	call := d.plainCall(d.pick("mapped task", "echo", "echo", "echo", "trap", "noop"))
 	if kind != "map" {
 		call.Input = nil // otherwise it would be refused
 	}
-	s := windrow.Sig(call)
+	s := canvas.Sig(call)
 	if kind == "map" {
 		items := make([]any, n)
 		for i := range items {
 			items[i] = []any{i, "x", nil, []any{i}}[i]
 		}
-		return windrow.Map(s, items)
+		return canvas.Map(s, items)
 	}
 	items := make([][]any, n)
 	for i := range items {
 		items[i] = [][]any{{i}, {}, {"x", nil}, {[]any{}}}[i]
 	}
 	if kind == "starmap" {
-		return windrow.Starmap(s, items)
+		return canvas.Starmap(s, items)
 	}
-	return windrow.Chunks(s, items, rapid.IntRange(1, 5).Draw(d.t, "size"))
+	return canvas.Chunks(s, items, rapid.IntRange(1, 5).Draw(d.t, "size"))
 }
 
 // call returns a random task.
-func (d *drawing) call() windrow.Call {
+func (d *drawing) call() wire.Call {
 	d.left--
 	switch d.pick("task", "echo", "echo", "echo", "echo", "echo", "noop", "trap", "trap", "fail", "flaky", "flaky", "expires") {
 	case "noop":
@@ -110,8 +111,8 @@ func (d *drawing) call() windrow.Call {
 }
 
 // plainCall returns a call that passes its arguments in a random way.
-func (d *drawing) plainCall(module string) windrow.Call {
-	c := windrow.Call{Task: module + ".main"}
+func (d *drawing) plainCall(module string) wire.Call {
+	c := wire.Call{Task: module + ".main"}
 	switch d.pick("given", "nothing", "nothing", "nothing", "no args", "args", "kwargs", "input", "immutable") {
 	case "no args":
 		c.Args = windrow.Args()
@@ -128,16 +129,16 @@ func (d *drawing) plainCall(module string) windrow.Call {
 }
 
 var (
-	failing  = windrow.Call{Task: "fail.main", Args: windrow.Args(3), Immutable: true}
-	expiring = windrow.Call{Task: "echo.main", Countdown: duration(time.Hour), Expires: &wire.Expires{In: wire.Duration(time.Millisecond)}}
+	failing  = wire.Call{Task: "fail.main", Args: windrow.Args(3), Immutable: true}
+	expiring = wire.Call{Task: "echo.main", Countdown: duration(time.Hour), Expires: &wire.Expires{In: wire.Duration(time.Millisecond)}}
 )
 
 func duration(d time.Duration) *wire.Duration { return (*wire.Duration)(&d) }
 
 // flaky returns a call that fails the given number of times, with the given
 // number of retries.
-func flaky(fails, retries int) windrow.Call {
-	return windrow.Call{Task: "flaky.main", Args: windrow.Args(fails), Immutable: true,
+func flaky(fails, retries int) wire.Call {
+	return wire.Call{Task: "flaky.main", Args: windrow.Args(fails), Immutable: true,
 		Retry: &wire.Retry{Max: retries, Backoff: duration(time.Millisecond), Jitter: "none"}}
 }
 
@@ -158,11 +159,11 @@ func TestRandomCanvases(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
-		var canvases []windrow.Canvas
+		var canvases []wire.Canvas
 		var ids []string
 		for range rapid.IntRange(1, 12).Draw(rt, "canvases") {
 			c := drawCanvas(rt, 40)
-			s, err := r.client.Canvas(ctx, c)
+			s, err := r.client.Runs.Submit(ctx, c)
 			if err != nil {
 				rt.Fatalf("%s: %v", show(c), err)
 			}
@@ -183,13 +184,13 @@ func TestRandomCanvases(t *testing.T) {
 }
 
 // checkRun compares a finished run with the model.
-func checkRun(ctx context.Context, c *windrow.Client, id string, of *windrow.Canvas, revoked ...string) error {
+func checkRun(ctx context.Context, c *windrow.Client, id string, of *wire.Canvas, revoked ...string) error {
 	want := play(of, revoked...)
-	run, err := c.GetRun(ctx, id)
+	run, err := c.Runs.Get(ctx, id)
 	if err != nil {
 		return err
 	}
-	tasks, err := windrow.Collect(c.RunTasks(ctx, id), 0)
+	tasks, err := windrow.Collect(c.Runs.Tasks(ctx, id), 0)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/canvas"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // literally compares the model with the expected outcome in the table.
@@ -64,14 +66,14 @@ func pairs() []scene {
 		for _, inner := range kinds {
 			for bad := range 4 {
 				count := 0
-				next := func() windrow.Canvas {
+				next := func() wire.Canvas {
 					count++
 					if count == bad {
 						return trap
 					}
 					return echo
 				}
-				c := nest(outer, next, func() windrow.Canvas { return nest(inner, next, next) })
+				c := nest(outer, next, func() wire.Canvas { return nest(inner, next, next) })
 				if count < bad {
 					break
 				}
@@ -84,7 +86,7 @@ func pairs() []scene {
 
 // nest returns a canvas of a kind that contains another one, with callbacks. If
 // the kind cannot contain canvases, the other one becomes a callback.
-func nest(kind string, task, inner func() windrow.Canvas) windrow.Canvas {
+func nest(kind string, task, inner func() wire.Canvas) wire.Canvas {
 	switch kind {
 	case "task":
 		return onError(link(task(), inner()), inner())
@@ -95,23 +97,23 @@ func nest(kind string, task, inner func() windrow.Canvas) windrow.Canvas {
 	case "chord":
 		return onError(chord(list(task(), inner()), onError(link(inner(), echo), echo)), echo)
 	case "map":
-		return onError(link(windrow.Map(task(), []int{1, 2}), inner()), inner())
+		return onError(link(canvas.Map(task(), []int{1, 2}), inner()), inner())
 	case "starmap":
-		return onError(link(windrow.Starmap(task(), [][]any{{1, 2}, {}}), inner()), inner())
+		return onError(link(canvas.Starmap(task(), [][]any{{1, 2}, {}}), inner()), inner())
 	}
-	return onError(link(windrow.Chunks(task(), [][]any{{1}, {2}, {3}}, 2), inner()), inner())
+	return onError(link(canvas.Chunks(task(), [][]any{{1}, {2}, {3}}, 2), inner()), inner())
 }
 
 func all() []scene { return append(scenes(), pairs()...) }
 
 // revokeNode revokes a task that waits for its time.
 func revokeNode(ctx context.Context, c *windrow.Client, run, node string) error {
-	for t, err := range c.RunTasks(ctx, run) {
+	for t, err := range c.Runs.Tasks(ctx, run) {
 		if err != nil {
 			return err
 		}
 		if t.Node == node {
-			_, err := c.Revoke(ctx, t.TaskID, false)
+			_, err := c.Tasks.Revoke(ctx, t.TaskID, false)
 			return err
 		}
 	}
@@ -148,7 +150,7 @@ func playOn(t *testing.T, c *windrow.Client, cases []scene) {
 }
 
 func (s *scene) playOn(ctx context.Context, c *windrow.Client) error {
-	started, err := c.Canvas(ctx, s.canvas, windrow.IdempotencyKey(windrow.NewIdempotencyKey()))
+	started, err := c.Runs.Submit(ctx, s.canvas, windrow.IdempotencyKey(windrow.NewIdempotencyKey()))
 	if err != nil {
 		return err
 	}
@@ -159,7 +161,7 @@ func (s *scene) playOn(ctx context.Context, c *windrow.Client) error {
 		}
 		tick.Stop()
 	}
-	if _, err := c.WaitRun(ctx, started.ID); err != nil {
+	if _, err := c.Runs.Wait(ctx, started.ID); err != nil {
 		return err
 	}
 	return checkRun(ctx, c, started.ID, &s.canvas, s.revoke...)

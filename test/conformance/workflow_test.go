@@ -12,8 +12,8 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
-
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
@@ -79,18 +79,18 @@ func randomNode(r *rand.Rand, i int) (node map[string]any, state string) {
 
 // play runs the workflow once and checks every node.
 func (f *flow) play(ctx context.Context, c *windrow.Client) error {
-	if _, err := c.PutWorkflowText(ctx, f.name, f.text, false, false); err != nil {
+	if _, err := c.Workflows.PutText(ctx, f.name, f.text, false, false); err != nil {
 		return fmt.Errorf("put it: %w", err)
 	}
-	started, err := c.StartWorkflow(ctx, f.name, windrow.WorkflowStart{})
+	started, err := c.Workflows.Start(ctx, f.name, wire.WorkflowStart{})
 	if err != nil {
 		return fmt.Errorf("start it: %w", err)
 	}
-	if _, err := c.WaitRun(ctx, started.ID); err != nil {
+	if _, err := c.Runs.Wait(ctx, started.ID); err != nil {
 		return fmt.Errorf("wait for run %s: %w", started.ID, err)
 	}
 	seen := 0
-	for t, err := range c.RunTasks(ctx, started.ID) {
+	for t, err := range c.Runs.Tasks(ctx, started.ID) {
 		if err != nil {
 			return err
 		}
@@ -102,10 +102,10 @@ func (f *flow) play(ctx context.Context, c *windrow.Client) error {
 	if seen != len(f.states) {
 		return fmt.Errorf("run %s: %d nodes of %d", started.ID, seen, len(f.states))
 	}
-	if w, err := c.RunWorkflow(ctx, started.ID); err != nil || w.Name != f.name {
+	if w, err := c.Runs.Workflow(ctx, started.ID); err != nil || w.Name != f.name {
 		return fmt.Errorf("run %s uses workflow %+v: %w", started.ID, w, err)
 	}
-	all, err := c.RunStates(ctx, started.ID)
+	all, err := c.Runs.States(ctx, started.ID)
 	if err != nil {
 		return err
 	}

@@ -101,11 +101,11 @@ type createdToken struct{ id, text string }
 
 func (a *accessTest) createToken(name, role, namespace string) createdToken {
 	a.t.Helper()
-	s := windrow.TokenSettings{Token: windrow.NewToken(), Name: name, Role: role}
+	s := wire.TokenSettings{Token: windrow.NewToken(), Name: name, Role: role}
 	if role != "metrics" && role != "cluster_admin" {
 		s.Namespaces = []string{namespace}
 	}
-	k, err := a.node.Client().CreateToken(context.Background(), s)
+	k, err := a.node.Client().Tokens.Create(context.Background(), s)
 	if err != nil {
 		a.t.Fatal(err)
 	}
@@ -127,7 +127,7 @@ func (a *accessTest) fill(namespace, name, text string) accessObjects {
 		_ = json.Unmarshal(r.Body, &out) // some responses have no id
 		return out.ID
 	}
-	if _, _, err := c.PushModule(context.Background(), name, bytes.NewReader(guests.Wasm(guests.Counter))); err != nil {
+	if _, _, err := c.Modules.Push(context.Background(), name, bytes.NewReader(guests.Wasm(guests.Counter))); err != nil {
 		a.t.Fatal(err)
 	}
 	call := fmt.Sprintf(`{"task":"echo.main","input":{"text":%q},"queue":%q,"labels":{"team":%q}}`, text, name, text)

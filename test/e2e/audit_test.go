@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -34,9 +35,9 @@ func TestAudit(t *testing.T) {
 	n.Stop()
 	n.Start()
 
-	var last *windrow.AuditRecord
+	var last *wire.AuditRecord
 	seen := map[string]int{}
-	for r, err := range n.Client().Audit(t.Context(), windrow.AuditFilter{}) {
+	for r, err := range n.Client().Audit.List(t.Context(), windrow.AuditFilter{}) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -44,7 +45,7 @@ func TestAudit(t *testing.T) {
 			t.Errorf("%+v does not follow %+v", last, r)
 		}
 		last = &r
-		var e windrow.AuditEntry
+		var e wire.AuditEntry
 		if err := json.Unmarshal(r.Entry, &e); err != nil || e.From != "127.0.0.1" || e.At.IsZero() {
 			t.Errorf("%s: %v", r.Entry, err)
 		}

@@ -17,9 +17,8 @@ import (
 	"testing"
 	"time"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
 	"github.com/windrow-dev/windrow/cluster/backup"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -64,11 +63,11 @@ func TestBackup_hasEveryAcknowledgedTask(t *testing.T) {
 			old := testnode.NewCluster(t, k.from, "--secrets-key-file", key)
 			c := old.Client()
 			testnode.Push(t, c, guests.Echo)
-			if _, err := c.PutSecret(t.Context(), "key", windrow.SecretSettings{Value: "hunter2"}); err != nil {
+			if _, err := c.Secrets.Put(t.Context(), "key", wire.SecretSettings{Value: "hunter2"}); err != nil {
 				t.Fatal(err)
 			}
 			large := json.RawMessage(`"` + strings.Repeat("large ", 50_000) + `"`)
-			blob, err := c.SubmitWait(t.Context(), windrow.Call{Task: "echo.main", Input: large})
+			blob, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "echo.main", Input: large})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -95,27 +94,27 @@ func TestBackup_hasEveryAcknowledgedTask(t *testing.T) {
 			for i := range fresh.Nodes {
 				c := fresh.ClientFrom(i)
 				for id, n := range acked {
-					task, err := c.Wait(t.Context(), id)
+					task, err := c.Tasks.Wait(t.Context(), id)
 					if err != nil || task.State != "success" || string(task.Result) != fmt.Sprintf(`{"n":%d}`, n) {
 						t.Fatalf("acknowledged task %s: %+v, %v", id, task, err)
 					}
 				}
-				if task, err := c.Task(t.Context(), blob.ID); err != nil || !bytes.Equal(task.Result, large) {
+				if task, err := c.Tasks.Get(t.Context(), blob.ID); err != nil || !bytes.Equal(task.Result, large) {
 					t.Errorf("large result: %v", err)
 				}
 			}
 			c = fresh.Client()
-			if s, err := c.Secret(t.Context(), "key"); err != nil || s.Name != "key" {
+			if s, err := c.Secrets.Get(t.Context(), "key"); err != nil || s.Name != "key" {
 				t.Errorf("secret: %+v, %v", s, err)
 			}
-			if task, err := c.SubmitWait(t.Context(), windrow.Call{Task: "echo.main", Input: large}); err != nil || task.State != "success" {
+			if task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "echo.main", Input: large}); err != nil || task.State != "success" {
 				t.Errorf("a new task: %+v, %v", task, err)
 			}
 			if out, code := cli(t, fresh.Nodes, "restore", file); code != 4 || !strings.Contains(out, "--replace") {
 				t.Errorf("a cluster in use: exit code %d: %s", code, out)
 			}
 			mustCLI(t, fresh.Nodes, "restore", "--replace", file)
-			if _, err := c.Task(t.Context(), blob.ID); err != nil {
+			if _, err := c.Tasks.Get(t.Context(), blob.ID); err != nil {
 				t.Error(err)
 			}
 		})
@@ -126,7 +125,7 @@ func TestBackup_hasEveryAcknowledgedTask(t *testing.T) {
 func prolong(t *testing.T, load *testnode.Load, after int) (release func()) {
 	ctx, release := context.WithCancel(t.Context())
 	pace, call := time.Tick(5*time.Millisecond), load.Call
-	load.Call = func(n int) windrow.Call {
+	load.Call = func(n int) wire.Call {
 		if n == load.Total {
 			<-ctx.Done()
 		} else if n > after {
@@ -149,7 +148,7 @@ func TestBackup_continuationHasOnlyWhatIsMissing(t *testing.T) {
 	blobsAfter := func(digest string, since time.Time) (list []string) {
 		t.Helper()
 		var out bytes.Buffer
-		if err := c.ContinueBackup(t.Context(), &out, digest, since); err != nil {
+		if err := c.Backups.ResumeDownload(t.Context(), &out, digest, since); err != nil {
 			t.Fatal(err)
 		}
 		b, err := backup.NewContinuation(&out)
@@ -214,7 +213,7 @@ func TestRestore_needsTheSecretsKey(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "windrow.backup")
 	old := inprocess.Start(t)
-	if _, err := old.Client().PutSecret(t.Context(), "key", windrow.SecretSettings{Value: "hunter2"}); err != nil {
+	if _, err := old.Client().Secrets.Put(t.Context(), "key", wire.SecretSettings{Value: "hunter2"}); err != nil {
 		t.Fatal(err)
 	}
 	mustCLI(t, []*testnode.Node{old}, "backup", file)
@@ -223,7 +222,7 @@ func TestRestore_needsTheSecretsKey(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 	mustCLI(t, fresh, "restore", "--without-secrets-key", file)
-	if _, err := fresh[0].Client().Secret(t.Context(), "key"); err != nil {
+	if _, err := fresh[0].Client().Secrets.Get(t.Context(), "key"); err != nil {
 		t.Error(err)
 	}
 }
@@ -253,7 +252,7 @@ func TestRestore_makesTheOldTokensValid(t *testing.T) {
 			text, err := os.ReadFile(filepath.Join(n.DataDir(), "admin.token"))
 			n.Token = strings.TrimSpace(string(text))
 			if err == nil {
-				_, err = n.Client().Cluster(t.Context())
+				_, err = n.Client().Cluster.Get(t.Context())
 			}
 			return err
 		})

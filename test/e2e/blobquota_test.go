@@ -21,7 +21,7 @@ func TestNamespace_blobsCount(t *testing.T) {
 	c := n.Client().WithNamespace("team")
 	testnode.Push(t, c, guests.Noop)
 	used := func() int64 {
-		v, err := c.Namespace(t.Context(), "team")
+		v, err := c.Namespaces.Get(t.Context(), "team")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -39,26 +39,26 @@ func TestNamespace_blobsCount(t *testing.T) {
 	counted(1) // only the module
 	const large = 1 << 20
 	limit := used() + large
-	if _, err := c.SetNamespace(t.Context(), "team", windrow.NamespaceSettings{Quotas: map[string]*int64{"bytes": &limit}}); err != nil {
+	if _, err := c.Namespaces.Update(t.Context(), "team", wire.NamespaceSettings{Quotas: map[string]*int64{"bytes": &limit}}); err != nil {
 		t.Fatal(err)
 	}
-	call := func(fill string) windrow.Call {
-		return windrow.Call{Task: "noop.main", Input: windrow.JSON(strings.Repeat(fill, large))}
+	call := func(fill string) wire.Call {
+		return wire.Call{Task: "noop.main", Input: windrow.JSON(strings.Repeat(fill, large))}
 	}
-	first, err := c.SubmitWait(t.Context(), call("a"))
+	first, err := c.Tasks.SubmitWait(t.Context(), call("a"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	counted(limit)
-	refused := func(when string, call windrow.Call) {
+	refused := func(when string, call wire.Call) {
 		t.Helper()
 		var e *windrow.APIError
-		if _, err := c.Submit(t.Context(), call); !errors.As(err, &e) || e.Code != wire.CodeQuota {
+		if _, err := c.Tasks.Submit(t.Context(), call); !errors.As(err, &e) || e.Code != wire.CodeQuota {
 			t.Errorf("%s: %v", when, err)
 		}
 	}
 	refused("a large input", call("b"))
-	refused("a task without input", windrow.Call{Task: "noop.main"})
+	refused("a task without input", wire.Call{Task: "noop.main"})
 	before := used()
 	n.Kill()
 	n.Start()
@@ -67,10 +67,10 @@ func TestNamespace_blobsCount(t *testing.T) {
 		t.Errorf("%d bytes are used after a restart, before %d", now, before)
 	}
 	refused("after a restart", call("b"))
-	if err := c.DeleteTask(t.Context(), first.ID); err != nil {
+	if err := c.Tasks.Delete(t.Context(), first.ID); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.SubmitWait(t.Context(), call("b")); err != nil {
+	if _, err := c.Tasks.SubmitWait(t.Context(), call("b")); err != nil {
 		t.Errorf("after the first task was deleted: %v", err)
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"testing"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/canvas"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -26,7 +27,7 @@ func TestBytes(t *testing.T) {
 		_, _ = rand.NewChaCha8([32]byte{byte(size)}).Read(file) // never fails
 		const direct = "/v1/tasks?task=echo.main&output=base64&wait=60s&memory=128MiB"
 		a := n.Do("POST", direct, bytes.NewReader(file), "Content-Type: image/png")
-		var task windrow.Task
+		var task wire.Task
 		if err := json.Unmarshal(a.Body, &task); err != nil || a.Status != 200 {
 			t.Fatalf("%d bytes: %d %.300s", size, a.Status, a.Body)
 		}
@@ -39,9 +40,9 @@ func TestBytes(t *testing.T) {
 			!bytes.Contains(a.Body, []byte(base64.StdEncoding.EncodeToString(file))) {
 			t.Errorf("%d bytes in MessagePack: %s %.60q", size, kind, a.Body)
 		}
-		run, err := n.Client().CanvasWait(t.Context(), windrow.Chain(
-			windrow.Sig(windrow.Call{Task: "echo.main", Input: windrow.JSON(file), Stdin: "base64", Output: "base64"}),
-			windrow.Sig(windrow.Call{Task: "echo.main", Stdin: "base64", Output: "base64"})))
+		run, err := n.Client().Runs.SubmitWait(t.Context(), canvas.Chain(
+			canvas.Sig(wire.Call{Task: "echo.main", Input: windrow.JSON(file), Stdin: "base64", Output: "base64"}),
+			canvas.Sig(wire.Call{Task: "echo.main", Stdin: "base64", Output: "base64"})))
 		if err != nil || string(run.Result) != string(windrow.JSON(file)) {
 			t.Errorf("%d bytes from one to the next: %v %.60s", size, err, run.Result)
 		}

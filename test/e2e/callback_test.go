@@ -7,7 +7,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -20,17 +20,17 @@ func TestTaskCallsForEvents(t *testing.T) {
 	n := inprocess.Start(t)
 	c, ctx := n.Client(), t.Context()
 	testnode.Push(t, c, guests.TempFail, guests.Echo)
-	if _, err := c.PutWebhook(ctx, "told", windrow.WebhookSettings{URL: "task:echo.main", Events: []string{"task.retry", "task.failure", "task.success"}}); err != nil {
+	if _, err := c.Webhooks.Put(ctx, "told", wire.WebhookSettings{URL: "task:echo.main", Events: []string{"task.retry", "task.failure", "task.success"}}); err != nil {
 		t.Fatal(err)
 	}
-	started, err := c.Submit(ctx, windrow.Call{Task: guests.TempFail + ".main", Retry: &windrow.Retry{Max: 2, Backoff: windrow.After(10 * time.Millisecond)}})
+	started, err := c.Tasks.Submit(ctx, wire.Call{Task: guests.TempFail + ".main", Retry: &wire.Retry{Max: 2, Backoff: windrow.After(10 * time.Millisecond)}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	told := map[string]int{}
 	testnode.Poll(t, "a call for each event", func() error {
 		clear(told)
-		for task, err := range c.Tasks(ctx, windrow.TaskFilter{Task: "echo.main"}) {
+		for task, err := range c.Tasks.List(ctx, windrow.TaskFilter{Task: "echo.main"}) {
 			if err != nil {
 				return err
 			}
@@ -41,7 +41,7 @@ func TestTaskCallsForEvents(t *testing.T) {
 				Type string `json:"type"`
 				Task string `json:"task_id"`
 			}
-			full, err := c.Task(ctx, task.ID)
+			full, err := c.Tasks.Get(ctx, task.ID)
 			if err == nil {
 				err = json.Unmarshal(full.Result, &event)
 			}

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/canvas"
 	"github.com/windrow-dev/windrow/sdk/wire"
-
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -165,13 +165,13 @@ var _ = guest.Handle("again", func(ctx *guest.Context, _ any) (int, error) {
 
 func parents(t *testing.T, c *windrow.Client) {
 	t.Helper()
-	if _, _, err := c.PushModuleFile(t.Context(), "kids", sharedGuest(t)); err != nil {
+	if _, _, err := c.Modules.PushFile(t.Context(), "kids", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func ask(task, input string) windrow.Call {
-	return windrow.Call{Task: "kids." + task, Input: json.RawMessage(input)}
+func ask(task, input string) wire.Call {
+	return wire.Call{Task: "kids." + task, Input: json.RawMessage(input)}
 }
 
 // TestChildrenPage runs the example in docs/children.md and verifies the
@@ -192,7 +192,7 @@ func TestChildrenPage(t *testing.T) {
 		t.Fatalf("the page promises %q", promised)
 	}
 	c := inprocess.Start(t).Client()
-	if _, _, err := c.PushModuleFile(t.Context(), "sums", buildGuest(t, source, "-buildmode=c-shared")); err != nil {
+	if _, _, err := c.Modules.PushFile(t.Context(), "sums", buildGuest(t, source, "-buildmode=c-shared")); err != nil {
 		t.Fatal(err)
 	}
 	for ; len(lines) > 0; lines = lines[2:] {
@@ -200,7 +200,7 @@ func TestChildrenPage(t *testing.T) {
 		if !ok {
 			t.Fatalf("the page's command is %q", lines[0])
 		}
-		got, err := c.SubmitWait(t.Context(), windrow.Call{Task: command, Input: json.RawMessage(strings.Trim(input, "'"))})
+		got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: command, Input: json.RawMessage(strings.Trim(input, "'"))})
 		if err != nil || string(got.Result) != lines[1] {
 			t.Errorf("%s: %+v, %v; the page promises %s", lines[0], got, err, lines[1])
 		}
@@ -225,26 +225,26 @@ func TestWaits_outlastTheTimeLimitInGoAndJavaScript(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, task := range []string{"kids.payment", "js.payment"} {
-		call := windrow.Call{Task: task, Input: json.RawMessage("0")}
+		call := wire.Call{Task: task, Input: json.RawMessage("0")}
 		call.SoftTimeout = windrow.After(time.Second)
-		paid, err := c.Submit(t.Context(), call)
-		revoked, err2 := c.Submit(t.Context(), call)
+		paid, err := c.Tasks.Submit(t.Context(), call)
+		revoked, err2 := c.Tasks.Submit(t.Context(), call)
 		if err != nil || err2 != nil {
 			t.Fatal(err, err2)
 		}
 		waiting(t, c, revoked.ID)
-		_, err = c.Revoke(t.Context(), revoked.ID, false)
-		if _, err2 = c.SignalTask(t.Context(), paid.ID, "paid", 7); err != nil || err2 != nil {
+		_, err = c.Tasks.Revoke(t.Context(), revoked.ID, false)
+		if _, err2 = c.Tasks.Signal(t.Context(), paid.ID, "paid", 7); err != nil || err2 != nil {
 			t.Fatal(err, err2)
 		}
-		if got, err := c.Wait(t.Context(), paid.ID); err != nil || string(got.Result) != "7" {
+		if got, err := c.Tasks.Wait(t.Context(), paid.ID); err != nil || string(got.Result) != "7" {
 			t.Errorf("%+v, %v", got, err)
 		}
-		if got, err := c.Wait(t.Context(), revoked.ID); err != nil || got.State != wire.StateRevoked {
+		if got, err := c.Tasks.Wait(t.Context(), revoked.ID); err != nil || got.State != wire.StateRevoked {
 			t.Errorf("%+v, %v", got, err)
 		}
 		cleanUps := 0
-		for _, err := range c.Tasks(t.Context(), windrow.TaskFilter{Task: strings.Replace(task, "payment", "text", 1)}) {
+		for _, err := range c.Tasks.List(t.Context(), windrow.TaskFilter{Task: strings.Replace(task, "payment", "text", 1)}) {
 			if err == nil {
 				cleanUps++
 			}
@@ -256,9 +256,9 @@ func TestWaits_outlastTheTimeLimitInGoAndJavaScript(t *testing.T) {
 }
 
 // allRuns returns all runs that a node lists.
-func allRuns(t *testing.T, c *windrow.Client) (out []windrow.CanvasRun) {
+func allRuns(t *testing.T, c *windrow.Client) (out []wire.Run) {
 	t.Helper()
-	for r, err := range c.Runs(t.Context(), windrow.RunFilter{}) {
+	for r, err := range c.Runs.List(t.Context(), windrow.RunFilter{}) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -274,9 +274,9 @@ func TestChildren(t *testing.T) {
 	t.Parallel()
 	c := inprocess.Start(t, "--concurrency", "1").Client()
 	parents(t, c)
-	run := func(call windrow.Call) *windrow.Task {
+	run := func(call wire.Call) *wire.Task {
 		t.Helper()
-		got, err := c.SubmitWait(t.Context(), call)
+		got, err := c.Tasks.SubmitWait(t.Context(), call)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -312,7 +312,7 @@ func TestChildren(t *testing.T) {
 		t.Errorf("a child that fails: %+v", got.Error)
 	}
 	again := ask("again", "null")
-	again.Retry = &windrow.Retry{Max: 5, Backoff: windrow.After(time.Millisecond)}
+	again.Retry = &wire.Retry{Max: 5, Backoff: windrow.After(time.Millisecond)}
 	if got := run(again); string(got.Result) != "13" || got.Attempt != 3 || got.Resumes != 1 {
 		t.Errorf("again: %s %+v, attempt %d, resumes %d", got.Result, got.Error, got.Attempt, got.Resumes)
 	}
@@ -327,7 +327,7 @@ func TestChildrenAllOrNone(t *testing.T) {
 	for how, want := range map[string]string{
 		"task": "task_not_found: ", "canvas": "invalid_canvas: chain", "many": "canvas_too_large: ", "failure": "error: changed my mind",
 	} {
-		got, err := c.SubmitWait(t.Context(), ask("wrong", fmt.Sprintf("%q", how)))
+		got, err := c.Tasks.SubmitWait(t.Context(), ask("wrong", fmt.Sprintf("%q", how)))
 		if err != nil || got.State != wire.StateFailure || !strings.HasPrefix(got.Error.Type+": "+got.Error.Message, want) {
 			t.Errorf("%s: %+v, %v", how, got, err)
 		}
@@ -335,7 +335,7 @@ func TestChildrenAllOrNone(t *testing.T) {
 	if all := allRuns(t, c); len(all) != 0 {
 		t.Errorf("%d runs began", len(all))
 	}
-	if got, err := c.SubmitWait(t.Context(), ask("wrong", `""`)); err != nil || got.State != wire.StateSuccess || len(allRuns(t, c)) != 1 {
+	if got, err := c.Tasks.SubmitWait(t.Context(), ask("wrong", `""`)); err != nil || got.State != wire.StateSuccess || len(allRuns(t, c)) != 1 {
 		t.Errorf("%+v, %v", got, err)
 	}
 }
@@ -346,14 +346,14 @@ func TestEndlessChildrenEnd(t *testing.T) {
 	t.Parallel()
 	c := inprocess.Start(t).Client()
 	parents(t, c)
-	got, err := c.SubmitWait(t.Context(), ask("endless", "null"))
+	got, err := c.Tasks.SubmitWait(t.Context(), ask("endless", "null"))
 	if err != nil || got.State != wire.StateFailure || got.Error.Type != "dependency" {
 		t.Errorf("%+v, %v", got, err)
 	}
 	if all := allRuns(t, c); len(all) != 16 {
 		t.Errorf("%d runs", len(all))
 	}
-	for task, err := range c.Tasks(t.Context(), windrow.TaskFilter{Task: "kids.endless"}) {
+	for task, err := range c.Tasks.List(t.Context(), windrow.TaskFilter{Task: "kids.endless"}) {
 		if err != nil || task.State != wire.StateFailure {
 			t.Errorf("%+v, %v", task, err)
 		}
@@ -366,22 +366,22 @@ func TestRevokeCancelsChildren(t *testing.T) {
 	t.Parallel()
 	c := inprocess.Start(t).Client()
 	parents(t, c)
-	s, err := c.Submit(t.Context(), ask("patience", "3600"))
+	s, err := c.Tasks.Submit(t.Context(), ask("patience", "3600"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	waiting(t, c, s.ID)
-	if _, err := c.Revoke(t.Context(), s.ID, false); err != nil {
+	if _, err := c.Tasks.Revoke(t.Context(), s.ID, false); err != nil {
 		t.Fatal(err)
 	}
 	all := allRuns(t, c)
 	if len(all) != 1 {
 		t.Fatalf("%+v", all)
 	}
-	if r, err := c.WaitRun(t.Context(), all[0].ID); err != nil || r.State != wire.RunCancelled {
+	if r, err := c.Runs.Wait(t.Context(), all[0].ID); err != nil || r.State != wire.RunCancelled {
 		t.Errorf("%+v, %v", r, err)
 	}
-	if got, err := c.Wait(t.Context(), s.ID); err != nil || got.State != wire.StateRevoked {
+	if got, err := c.Tasks.Wait(t.Context(), s.ID); err != nil || got.State != wire.StateRevoked {
 		t.Errorf("%+v, %v", got, err)
 	}
 }
@@ -392,8 +392,8 @@ func TestChildrenOfARun(t *testing.T) {
 	t.Parallel()
 	c := inprocess.Start(t).Client()
 	parents(t, c)
-	got, err := c.CanvasWait(t.Context(), windrow.Chain(windrow.S("kids.twice", 2), windrow.S("kids.square"),
-		windrow.Group(windrow.S("kids.twice"), windrow.Si("kids.squares", map[string]int{"From": 1, "To": 4}))))
+	got, err := c.Runs.SubmitWait(t.Context(), canvas.Chain(canvas.S("kids.twice", 2), canvas.S("kids.square"),
+		canvas.Group(canvas.S("kids.twice"), canvas.Si("kids.squares", map[string]int{"From": 1, "To": 4}))))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -401,22 +401,22 @@ func TestChildrenOfARun(t *testing.T) {
 		t.Errorf("%s %+v, want %s", got.Result, got.Error, want)
 	}
 
-	s, err := c.Canvas(t.Context(), windrow.Chain(windrow.S("kids.patience", 3600), windrow.S("kids.square")))
+	s, err := c.Runs.Submit(t.Context(), canvas.Chain(canvas.S("kids.patience", 3600), canvas.S("kids.square")))
 	if err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "the run's task to wait", func() error {
-		r, err := c.GetRun(t.Context(), s.ID)
+		r, err := c.Runs.Get(t.Context(), s.ID)
 		if err == nil && r.Tasks["chain-0"].State != wire.StateDeferred {
 			err = fmt.Errorf("%+v", r.Tasks)
 		}
 		return err
 	})
-	if _, err := c.CancelRun(t.Context(), s.ID); err != nil {
+	if _, err := c.Runs.Cancel(t.Context(), s.ID); err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range allRuns(t, c)[:2] {
-		if r, err := c.WaitRun(t.Context(), r.ID); err != nil || r.State != wire.RunCancelled {
+		if r, err := c.Runs.Wait(t.Context(), r.ID); err != nil || r.State != wire.RunCancelled {
 			t.Errorf("%+v, %v", r, err)
 		}
 	}
@@ -426,7 +426,7 @@ func TestChildrenOfARun(t *testing.T) {
 func waiting(t *testing.T, c *windrow.Client, id string) {
 	t.Helper()
 	testnode.Poll(t, "the task to wait", func() error {
-		got, err := c.Task(t.Context(), id)
+		got, err := c.Tasks.Get(t.Context(), id)
 		if err == nil && got.State != wire.StateDeferred {
 			err = fmt.Errorf("it is %s: %+v", got.State, got.Error)
 		}
@@ -461,7 +461,7 @@ func survive(t *testing.T, c *windrow.Client, kill func()) {
 			fmt.Sprintf("later %d", i):                                       fmt.Sprint(i * i),
 		} {
 			task, input, _ := strings.Cut(call, " ")
-			s, err := c.Submit(t.Context(), ask(task, input))
+			s, err := c.Tasks.Submit(t.Context(), ask(task, input))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -473,7 +473,7 @@ func survive(t *testing.T, c *windrow.Client, kill func()) {
 	waiting(t, c, last)
 	kill()
 	for id, result := range want {
-		got, err := c.Wait(t.Context(), id)
+		got, err := c.Tasks.Wait(t.Context(), id)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,8 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
@@ -56,11 +55,11 @@ func TestConnections(t *testing.T) {
 	cluster := inprocess.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
 	worker := cluster.AddWorker()
 	c, ctx := cluster.Client(), t.Context()
-	if _, err := c.PutSecret(ctx, "token", windrow.SecretSettings{Value: token}); err != nil {
+	if _, err := c.Secrets.Put(ctx, "token", wire.SecretSettings{Value: token}); err != nil {
 		t.Fatal(err)
 	}
 	named := "${secrets.token}"
-	for name, set := range map[string]windrow.ConnectionSettings{
+	for name, set := range map[string]wire.ConnectionSettings{
 		"api":     {BaseURL: s.URL + "/v1", Token: &named},
 		"unnamed": {BaseURL: s.URL + "/v1", Token: &named},
 		"other":   {BaseURL: s.URL + "/v1", Token: &named, Modules: []string{"billing"}},
@@ -68,11 +67,11 @@ func TestConnections(t *testing.T) {
 		"worker":  {BaseURL: "http://" + worker.HTTPAddr},
 		"private": {BaseURL: strings.Replace(s.URL, "127.0.0.1", "ip6-localhost", 1), Token: &named},
 	} {
-		if _, err := c.PutConnection(ctx, name, set); err != nil {
+		if _, err := c.Connections.Put(ctx, name, set); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, _, err := c.PushModuleFile(ctx, "caller", sharedGuest(t)); err != nil {
+	if _, _, err := c.Modules.PushFile(ctx, "caller", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
 	for _, x := range []struct{ connection, path, want string }{
@@ -90,7 +89,7 @@ func TestConnections(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := c.SubmitWait(ctx, windrow.Call{Task: "caller.post", Input: input})
+		got, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: "caller.post", Input: input})
 		if err != nil {
 			t.Fatal(err)
 		}

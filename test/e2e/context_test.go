@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/canvas"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 )
@@ -48,7 +48,7 @@ func TestTask_knowsItsCall(t *testing.T) {
 	}
 
 	priority := 9
-	task, err := c.SubmitWait(t.Context(), windrow.Call{Task: "ctx.again", Queue: "mail", Priority: &priority, Retry: &windrow.Retry{Max: 1},
+	task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "ctx.again", Queue: "mail", Priority: &priority, Retry: &wire.Retry{Max: 1},
 		Headers: json.RawMessage(`{"sentry-trace":"1-2"}`), Labels: map[string]string{"customer": "7"}})
 	if err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func TestTask_knowsItsCall(t *testing.T) {
 		t.Errorf("after a retry: %+v, %s %+v", got, task.State, task.Error)
 	}
 
-	ended, err := c.CanvasWait(t.Context(), windrow.Chain(windrow.Sig(windrow.Call{Task: "ctx.who"}), windrow.Sig(windrow.Call{Task: "ctx.starts", Immutable: true})))
+	ended, err := c.Runs.SubmitWait(t.Context(), canvas.Chain(canvas.Sig(wire.Call{Task: "ctx.who"}), canvas.Sig(wire.Call{Task: "ctx.starts", Immutable: true})))
 	if err != nil {
 		t.Fatal(err)
 	}

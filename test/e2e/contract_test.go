@@ -19,9 +19,10 @@ import (
 	"time"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
-	windrow "github.com/windrow-dev/windrow/sdk"
 
 	"github.com/windrow-dev/windrow/cluster/state"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -109,41 +110,41 @@ func newContract(t *testing.T) *contract {
 	c := &contract{t: t, node: n, http: &http.Client{Timeout: 20 * time.Second}, rand: rand.New(rand.NewPCG(1, 2)),
 		compiled: map[string]*jsonschema.Schema{}, good: map[string]int{}}
 	t.Cleanup(c.http.CloseIdleConnections)
-	cluster, err := client.Cluster(context.Background())
+	cluster, err := client.Cluster.Get(context.Background())
 	if err != nil {
 		t.Fatal(err)
 	}
 	c.id = cluster.Node
-	for _, call := range []windrow.Call{{Task: "echo.main", Input: json.RawMessage(`{"a":[1]}`), Labels: map[string]string{"a": "b"}}, {Task: "echo.main", Args: json.RawMessage(`[1]`)}} {
-		task, err := client.SubmitWait(context.Background(), call)
+	for _, call := range []wire.Call{{Task: "echo.main", Input: json.RawMessage(`{"a":[1]}`), Labels: map[string]string{"a": "b"}}, {Task: "echo.main", Args: json.RawMessage(`[1]`)}} {
+		task, err := client.Tasks.SubmitWait(context.Background(), call)
 		if err != nil {
 			t.Fatal(err)
 		}
 		c.ids = append(c.ids, task.ID)
 	}
 	for range 12 {
-		task, err := client.SubmitWait(context.Background(), windrow.Call{Task: "fail.main"})
+		task, err := client.Tasks.SubmitWait(context.Background(), wire.Call{Task: "fail.main"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		c.failed = append(c.failed, task.ID)
 	}
-	token, err := client.CreateToken(context.Background(), windrow.TokenSettings{Token: windrow.NewToken(), Name: "ann", Role: "viewer", Namespaces: []string{"default"}})
+	token, err := client.Tokens.Create(context.Background(), wire.TokenSettings{Token: windrow.NewToken(), Name: "ann", Role: "viewer", Namespaces: []string{"default"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	c.token = token.ID
-	later := windrow.Call{Task: "echo.main", Countdown: windrow.After(time.Hour)}
+	later := wire.Call{Task: "echo.main", Countdown: windrow.After(time.Hour)}
 	controlled := later
 	controlled.Queue = "controlled" // no random request purges this queue
 	for range 2 {
-		run, err := client.Canvas(context.Background(), windrow.Canvas{Call: &controlled})
+		run, err := client.Runs.Submit(context.Background(), wire.Canvas{Call: &controlled})
 		if err != nil {
 			t.Fatal(err)
 		}
 		c.runs = append(c.runs, run.ID)
 	}
-	waiting, err := client.SubmitBatch(context.Background(), slices.Repeat([]windrow.Call{later}, 12))
+	waiting, err := client.Tasks.SubmitBatch(context.Background(), slices.Repeat([]wire.Call{later}, 12))
 	if err != nil {
 		t.Fatal(err)
 	}

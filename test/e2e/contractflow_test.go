@@ -7,6 +7,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // flows contains the data for testing the operations of workflows. Runs of
@@ -33,7 +34,7 @@ func (c *contract) startFlows(client *windrow.Client) {
 	put("/v1/secrets/held", `{"value":"s"}`)
 	put("/v1/connections/held", `{"type":"http","base_url":"https://example.com"}`)
 	for _, id := range []*string{&c.flows.run, &c.flows.answered} {
-		run, err := client.StartWorkflow(context.Background(), "held", windrow.WorkflowStart{})
+		run, err := client.Workflows.Start(context.Background(), "held", wire.WorkflowStart{})
 		if err != nil {
 			c.t.Fatal(err)
 		}

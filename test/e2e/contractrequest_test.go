@@ -120,7 +120,7 @@ func (c *contract) idsFor(op operation) []string {
 
 // oldKeys returns the ids of the keys that encrypt no secrets.
 func (c *contract) oldKeys() (ids []string) {
-	keys, err := c.node.Client().SecretsKeys(c.t.Context())
+	keys, err := c.node.Client().SecretsKeys.List(c.t.Context())
 	if err != nil {
 		c.t.Fatal(err)
 	}

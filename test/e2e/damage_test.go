@@ -17,7 +17,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -35,7 +35,7 @@ func TestDamagedFile(t *testing.T) {
 	l.Check(n.Client())
 	// The last tasks are acknowledged but only in the log, because a checkpoint
 	// is up to 100 ms old.
-	tail := submitMany(t, n.Client(), 100, windrow.Call{Task: "echo.main", Input: json.RawMessage(`"a tail"`), Countdown: windrow.After(time.Hour)})
+	tail := submitMany(t, n.Client(), 100, wire.Call{Task: "echo.main", Input: json.RawMessage(`"a tail"`), Countdown: windrow.After(time.Hour)})
 	n.Kill()
 	files := readFolder(t, n.DataDir())
 	for _, file := range slices.Sorted(maps.Keys(files)) {
@@ -62,7 +62,7 @@ func TestDamagedFile(t *testing.T) {
 				t.Logf("%d of %d: started, said: %s", at, size, strings.Join(warnings(hurt.Log()), "\n"))
 				cl := hurt.Client()
 				for id := range l.IDs() {
-					if task, err := cl.Task(context.Background(), id); err != nil || task.State != "success" || string(task.Result) != string(task.Input) {
+					if task, err := cl.Tasks.Get(context.Background(), id); err != nil || task.State != "success" || string(task.Result) != string(task.Input) {
 						t.Fatalf("acknowledged task %s is %+v, %v", id, task, err)
 					}
 				}
@@ -70,14 +70,14 @@ func TestDamagedFile(t *testing.T) {
 					return // damage at the very end looks the same as an interrupted write after a power failure
 				}
 				for _, id := range tail.ids {
-					if task, err := cl.Task(context.Background(), id); err != nil || task.State != "pending" || string(task.Input) != `"a tail"` {
+					if task, err := cl.Tasks.Get(context.Background(), id); err != nil || task.State != "pending" || string(task.Input) != `"a tail"` {
 						t.Fatalf("acknowledged task %s of the log's end is %+v, %v", id, task, err)
 					}
 				}
 				if strings.HasPrefix(file, "blobs/") { // the node noticed the damage, so the blob can be uploaded again
 					testnode.Push(t, cl, guests.Echo)
 				}
-				if task, err := cl.SubmitWait(context.Background(), windrow.Call{Task: "echo.main", Input: json.RawMessage(`"new"`)}); err != nil || string(task.Result) != `"new"` {
+				if task, err := cl.Tasks.SubmitWait(context.Background(), wire.Call{Task: "echo.main", Input: json.RawMessage(`"new"`)}); err != nil || string(task.Result) != `"new"` {
 					t.Errorf("a new task is %+v, %v", task, err)
 				}
 			})
@@ -170,7 +170,7 @@ func TestDamagedServer(t *testing.T) {
 		t.Fatalf("exit code %d:\n%s", code, hurt.Log())
 	}
 	l.Wait()
-	if err := cl.RemoveNode(t.Context(), c.ID(hurt)); err != nil {
+	if err := cl.Cluster.RemoveNode(t.Context(), c.ID(hurt)); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.RemoveAll(hurt.DataDir()); err != nil {
@@ -179,7 +179,7 @@ func TestDamagedServer(t *testing.T) {
 	hurt.Flags = []string{"--node-id", c.ID(hurt), "--join", c.Others(hurt)[0].URL()}
 	hurt.Start()
 	testnode.Poll(t, "the server to vote again", func() error {
-		status, err := cl.Cluster(context.Background())
+		status, err := cl.Cluster.Get(context.Background())
 		if err != nil {
 			return err
 		}

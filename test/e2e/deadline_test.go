@@ -5,9 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
@@ -19,10 +17,10 @@ func TestDeadline_nodeSurvivesLateNodes(t *testing.T) {
 	n := testnode.Start(t)
 	c := n.Client()
 	text := `{"tasks": {"w": {"wait": {"for": "1h"}, "deadline": "1s"}}}`
-	if _, err := c.PutWorkflowText(t.Context(), "late", []byte(text), false, false); err != nil {
+	if _, err := c.Workflows.PutText(t.Context(), "late", []byte(text), false, false); err != nil {
 		t.Fatal(err)
 	}
-	run, err := c.StartWorkflow(t.Context(), "late", windrow.WorkflowStart{})
+	run, err := c.Workflows.Start(t.Context(), "late", wire.WorkflowStart{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +35,7 @@ func TestDeadline_nodeSurvivesLateNodes(t *testing.T) {
 	})
 	n.Kill()
 	n.Start()
-	if r, err := c.GetRun(t.Context(), run.ID); err != nil || r.State != wire.RunRunning {
+	if r, err := c.Runs.Get(t.Context(), run.ID); err != nil || r.State != wire.RunRunning {
 		t.Errorf("%+v, %v", r, err)
 	}
 }

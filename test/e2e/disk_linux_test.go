@@ -8,7 +8,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -27,7 +27,7 @@ func TestFullDisk(t *testing.T) {
 	l.Start()
 	l.Wait()
 	running := submitMany(t, cl, 4, sleepFor(500))
-	waiting := submitMany(t, cl, 20, windrow.Call{Task: "sleep.main", Countdown: windrow.After(time.Second)})
+	waiting := submitMany(t, cl, 20, wire.Call{Task: "sleep.main", Countdown: windrow.After(time.Second)})
 
 	d.Fill(300 << 20)
 	call := func() *testnode.Answer {
@@ -45,7 +45,7 @@ func TestFullDisk(t *testing.T) {
 	running.until("what ran to end on a disk that is low", succeeded)
 	waiting.until("what waited to end on a disk that is low", succeeded)
 	l.Check(cl)
-	if _, err := cl.Revoke(t.Context(), waiting.ids[0], true); !windrow.HasCode(err, "already_ended") {
+	if _, err := cl.Tasks.Revoke(t.Context(), waiting.ids[0], true); !windrow.HasCode(err, "already_ended") {
 		t.Errorf("revoke on a low disk: %v", err)
 	}
 
@@ -60,7 +60,7 @@ func TestFullDisk(t *testing.T) {
 	began := time.Now()
 	var fresh *taskGroup
 	testnode.Poll(t, "new work to be taken again", func() error {
-		ids, err := n.Impatient().SubmitBatch(context.Background(), []windrow.Call{sleepFor(1)})
+		ids, err := n.Impatient().Tasks.SubmitBatch(context.Background(), []wire.Call{sleepFor(1)})
 		fresh = &taskGroup{t: t, c: cl, ids: ids}
 		return err
 	})
@@ -69,7 +69,7 @@ func TestFullDisk(t *testing.T) {
 	l.Check(cl)
 
 	// Do the same with a node that is killed while the disk is full.
-	more := submitMany(t, cl, 50, windrow.Call{Task: "sleep.main", Countdown: windrow.After(time.Hour)})
+	more := submitMany(t, cl, 50, wire.Call{Task: "sleep.main", Countdown: windrow.After(time.Hour)})
 	d.Fill(0)
 	n.Kill()
 	n.Launch()
@@ -84,7 +84,7 @@ func TestFullDisk(t *testing.T) {
 		d.Free()
 	}
 	l.Check(cl)
-	more.until("what was acknowledged before", func(task *windrow.Task) bool { return task.State == "pending" })
+	more.until("what was acknowledged before", func(task *wire.Task) bool { return task.State == "pending" })
 }
 
 // TestPowerLoss simulates a power failure while clients submit tasks. All tasks
@@ -108,13 +108,13 @@ func TestPowerLoss(t *testing.T) {
 		again.Start()
 		cl := again.Client()
 		for id, number := range acked {
-			task, err := cl.Task(context.Background(), id)
+			task, err := cl.Tasks.Get(context.Background(), id)
 			if err != nil || string(task.Input) != fmt.Sprintf(`{"n":%d}`, number) {
 				t.Fatalf("cut %d: of %d acknowledged tasks number %d is %+v, %v", cut, len(acked), number, task, err)
 			}
 		}
 		for id := range acked {
-			if task, err := cl.Wait(context.Background(), id); err != nil || task.State != "success" {
+			if task, err := cl.Tasks.Wait(context.Background(), id); err != nil || task.State != "success" {
 				t.Fatalf("cut %d: %+v, %v", cut, task, err)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -62,7 +62,7 @@ func (d *disks) submit(count int, by ...*testnode.Node) {
 	cl := testnode.Client(d.t, urls...)
 	defer cl.Close()
 	for range count {
-		task, err := cl.Submit(d.t.Context(), windrow.Call{Task: guests.Noop + ".main"}, windrow.IdempotencyKey(windrow.NewIdempotencyKey()))
+		task, err := cl.Tasks.Submit(d.t.Context(), wire.Call{Task: guests.Noop + ".main"}, windrow.IdempotencyKey(windrow.NewIdempotencyKey()))
 		if err != nil {
 			d.t.Errorf("submit: %v", err)
 			return
@@ -138,7 +138,7 @@ func (d *disks) awaitCaughtUp() {
 		n.WaitReady()
 	}
 	testnode.Poll(d.t, "three votes", func() error {
-		status, err := d.c.Leader().Impatient().Cluster(context.Background())
+		status, err := d.c.Leader().Impatient().Cluster.Get(context.Background())
 		if err != nil {
 			return err
 		}
@@ -163,7 +163,7 @@ func (d *disks) lost() int {
 	lost := map[string]bool{}
 	for _, n := range d.c.Nodes {
 		have := map[string]bool{}
-		for task, err := range n.Client().Tasks(context.Background(), windrow.TaskFilter{PageSize: 1000}) {
+		for task, err := range n.Client().Tasks.List(context.Background(), windrow.TaskFilter{PageSize: 1000}) {
 			if err != nil {
 				d.t.Fatal(err)
 			}
@@ -190,7 +190,7 @@ func TestStop_endsWithoutDataDir(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	for range 200 { // the store cannot write these any more
-		_, _ = n.Impatient().Submit(ctx, windrow.Call{Task: guests.Noop + ".main", Input: []byte(`"` + strings.Repeat("x", 60<<10) + `"`)})
+		_, _ = n.Impatient().Tasks.Submit(ctx, wire.Call{Task: guests.Noop + ".main", Input: []byte(`"` + strings.Repeat("x", 60<<10) + `"`)})
 	}
 	n.Stop() // fails the test if the node does not stop
 }

@@ -6,8 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
@@ -18,12 +17,12 @@ func TestDoctor_examinesAllNodes(t *testing.T) {
 	c := testnode.Of(t, testnode.New(t, "--secrets-key-file", hookKey(t)), testnode.New(t), testnode.New(t, "--secrets-key-file", hookKey(t)))
 	c.Found()
 	c.AddWorker()
-	if _, err := c.Client().PutSecret(t.Context(), "key", windrow.SecretSettings{Value: "x"}); err != nil {
+	if _, err := c.Client().Secrets.Put(t.Context(), "key", wire.SecretSettings{Value: "x"}); err != nil {
 		t.Fatal(err)
 	}
 	c.WaitCaughtUp(c.Nodes[1])
 	c.Nodes[2].Kill()
-	var d windrow.Diagnosis
+	var d wire.Diagnosis
 	out, code := cli(t, c.Nodes[:1], "doctor", "-o", "json")
 	if err := json.NewDecoder(bytes.NewReader([]byte(out))).Decode(&d); err != nil || code != 1 {
 		t.Fatalf("exit code %d, %v: %s", code, err, out)
@@ -31,8 +30,8 @@ func TestDoctor_examinesAllNodes(t *testing.T) {
 	if !slices.Equal(d.Nodes, []string{"n1", "n2", "w1"}) {
 		t.Errorf("examined %q", d.Nodes)
 	}
-	for _, want := range []windrow.Finding{{Node: "n3", About: "cluster"}, {Node: "n2", About: "secrets"}} {
-		if !slices.ContainsFunc(d.Findings, func(f windrow.Finding) bool {
+	for _, want := range []wire.Finding{{Node: "n3", About: "cluster"}, {Node: "n2", About: "secrets"}} {
+		if !slices.ContainsFunc(d.Findings, func(f wire.Finding) bool {
 			return f.Node == want.Node && f.About == want.About && f.Severity == "error" && f.Fix != ""
 		}) {
 			t.Errorf("%+v is missing: %s", want, out)

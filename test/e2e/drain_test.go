@@ -4,8 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -21,15 +20,15 @@ func TestDrainedWorker(t *testing.T) {
 	testnode.Push(t, cl, guests.Sleep)
 	c.AddWorker("--concurrency", "4")
 	first := submitMany(t, cl, 20, sleepFor(1500))
-	begun := func(task *windrow.Task) bool { return started(task) || succeeded(task) }
+	begun := func(task *wire.Task) bool { return started(task) || succeeded(task) }
 	untilSome(first, "some to be started", 4, begun)
 	ctx := t.Context()
-	w, err := cl.DrainWorker(ctx, "w1")
+	w, err := cl.Workers.Drain(ctx, "w1")
 	if err != nil || !w.Drained || w.State != "draining" {
 		t.Fatalf("drained: %+v, %v", w, err)
 	}
 	testnode.Poll(t, "the worker to be drained", func() error {
-		w, err := cl.WorkerOf(ctx, "w1")
+		w, err := cl.Workers.Get(ctx, "w1")
 		if err == nil && w.State != "drained" {
 			err = fmt.Errorf("it is %s", w.State)
 		}
@@ -47,18 +46,18 @@ func TestDrainedWorker(t *testing.T) {
 	if ended < 4 || ended == 20 {
 		t.Errorf("%d of 20 tasks have ended at the drained worker", ended)
 	}
-	if w, err = cl.SetWorkerConcurrency(ctx, "w1", 1); err != nil || w.Limit != 1 || !w.Drained {
+	if w, err = cl.Workers.SetConcurrency(ctx, "w1", 1); err != nil || w.Limit != 1 || !w.Drained {
 		t.Fatalf("bounded: %+v, %v", w, err)
 	}
-	if w, err = cl.ResumeWorker(ctx, "w1"); err != nil || w.Drained || w.Concurrency != 1 {
+	if w, err = cl.Workers.Resume(ctx, "w1"); err != nil || w.Drained || w.Concurrency != 1 {
 		t.Fatalf("resumed: %+v, %v", w, err)
 	}
 	untilSome(first, "one more to be started", ended+1, begun)
-	if w, err = cl.WorkerOf(ctx, "w1"); err != nil || w.Outstanding > 1 {
+	if w, err = cl.Workers.Get(ctx, "w1"); err != nil || w.Outstanding > 1 {
 		t.Fatalf("bounded to one it has %+v, %v", w, err)
 	}
 	for _, x := range []struct{ wanted, has uint32 }{{6, 6}, {100, 16}, {0, 4}} { // 16 is four times the original concurrency
-		if w, err = cl.SetWorkerConcurrency(ctx, "w1", x.wanted); err != nil || w.Concurrency != x.has || w.MaxConcurrency != 16 {
+		if w, err = cl.Workers.SetConcurrency(ctx, "w1", x.wanted); err != nil || w.Concurrency != x.has || w.MaxConcurrency != 16 {
 			t.Fatalf("asked for %d: %+v, %v", x.wanted, w, err)
 		}
 	}
@@ -70,7 +69,7 @@ func TestDrainedWorker(t *testing.T) {
 }
 
 // untilSome polls until the given number of tasks satisfy a condition.
-func untilSome(w *taskGroup, what string, count int, so func(*windrow.Task) bool) {
+func untilSome(w *taskGroup, what string, count int, so func(*wire.Task) bool) {
 	w.t.Helper()
 	testnode.Poll(w.t, what, func() error {
 		n := 0

@@ -11,8 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testservice"
 )
@@ -31,7 +30,7 @@ func TestDrivers(t *testing.T) {
 	for name, s := range map[string]*testservice.Server{
 		"redis": testservice.Redis(t), "mysql": testservice.MariaDB(t), "postgres": testservice.Postgres(t),
 	} {
-		settings := windrow.ConnectionSettings{Type: name, Host: s.Host, Port: uint32(s.Port), Login: s.Login, Password: &s.Password, Schema: s.Database}
+		settings := wire.ConnectionSettings{Type: name, Host: s.Host, Port: uint32(s.Port), Login: s.Login, Password: &s.Password, Schema: s.Database}
 		if name == "postgres" {
 			authority, err := os.ReadFile(s.CAFile)
 			if err != nil {
@@ -39,7 +38,7 @@ func TestDrivers(t *testing.T) {
 			}
 			settings.Extra = map[string]json.RawMessage{"tls": json.RawMessage(`"verify"`), "ca": fmt.Appendf(nil, "%q", authority)}
 		}
-		if _, err := c.PutConnection(ctx, name, settings); err != nil {
+		if _, err := c.Connections.Put(ctx, name, settings); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -48,10 +47,10 @@ func TestDrivers(t *testing.T) {
 	}))
 	defer site.Close()
 	token := "t0ken"
-	if _, err := c.PutConnection(ctx, "site", windrow.ConnectionSettings{BaseURL: site.URL, Token: &token}); err != nil {
+	if _, err := c.Connections.Put(ctx, "site", wire.ConnectionSettings{BaseURL: site.URL, Token: &token}); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := c.PushModuleFile(ctx, "db", module); err != nil {
+	if _, _, err := c.Modules.PushFile(ctx, "db", module); err != nil {
 		t.Fatal(err)
 	}
 	for _, x := range []struct{ task, input, want string }{
@@ -60,7 +59,7 @@ func TestDrivers(t *testing.T) {
 		{"postgres", `[1, -5, 2, 3]`, "[6,6]"}, {"postgres", `[7]`, "[7,7]"},
 		{"web", `"a"`, `"Bearer` + strings.Repeat("/a", 100_000) + `"`},
 	} {
-		got, err := c.SubmitWait(ctx, windrow.Call{Task: "db." + x.task, Input: json.RawMessage(x.input)})
+		got, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: "db." + x.task, Input: json.RawMessage(x.input)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,9 +14,7 @@ import (
 	"testing"
 	"time"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -43,8 +41,8 @@ func TestEventStream(t *testing.T) {
 	}
 	began := time.Now()
 	for sent := 0; sent < tasks; sent += batch {
-		calls := slices.Repeat([]windrow.Call{{Task: guests.Noop + ".main"}}, min(batch, tasks-sent))
-		if _, err := cl.SubmitBatch(t.Context(), calls); err != nil {
+		calls := slices.Repeat([]wire.Call{{Task: guests.Noop + ".main"}}, min(batch, tasks-sent))
+		if _, err := cl.Tasks.SubmitBatch(t.Context(), calls); err != nil {
 			t.Fatal(err)
 		}
 		if sent/batch == tasks/batch/2 {
@@ -55,7 +53,7 @@ func TestEventStream(t *testing.T) {
 		}
 	}
 	testnode.Poll(t, "all tasks to end", func() error {
-		q, err := cl.Queue(t.Context(), "default")
+		q, err := cl.Queues.Get(t.Context(), "default")
 		if err != nil {
 			return err
 		}
@@ -65,7 +63,7 @@ func TestEventStream(t *testing.T) {
 		return nil
 	})
 	// The readers stop at the end of this task, which is the last event.
-	last, err := cl.SubmitWait(t.Context(), windrow.Call{Task: guests.Noop + ".main", Queue: "last"})
+	last, err := cl.Tasks.SubmitWait(t.Context(), wire.Call{Task: guests.Noop + ".main", Queue: "last"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,8 +5,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -19,27 +18,27 @@ func TestKillKeepsEverything(t *testing.T) {
 	n := testnode.Start(t)
 	c := n.Client()
 	testnode.Push(t, c, guests.Echo, guests.Sleep)
-	done, err := c.SubmitWait(ctx, windrow.Call{Task: "echo.main", Input: json.RawMessage(`{"kept":true}`)})
+	done, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: "echo.main", Input: json.RawMessage(`{"kept":true}`)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	var calls []windrow.Call
+	var calls []wire.Call
 	for range 100 {
-		calls = append(calls, windrow.Call{Task: "sleep.main", Input: json.RawMessage(`20`)})
+		calls = append(calls, wire.Call{Task: "sleep.main", Input: json.RawMessage(`20`)})
 	}
-	ids, err := c.SubmitBatch(ctx, calls)
+	ids, err := c.Tasks.SubmitBatch(ctx, calls)
 	if err != nil {
 		t.Fatal(err)
 	}
 	n.Kill()
 	n.Start()
 	for _, id := range ids {
-		got, err := c.Wait(ctx, id)
+		got, err := c.Tasks.Wait(ctx, id)
 		if err != nil || got.State != "success" {
 			t.Fatalf("task %s after the kill: %+v, %v", id, got, err)
 		}
 	}
-	again, err := c.Task(ctx, done.ID)
+	again, err := c.Tasks.Get(ctx, done.ID)
 	if err != nil || string(again.Result) != `{"kept":true}` || !again.FinishedAt.Equal(done.FinishedAt.Time) {
 		t.Fatalf("what had ended is %+v now, was %+v, %v", again, done, err)
 	}

@@ -54,7 +54,7 @@ func TestCreateCluster_firstServerAlone(t *testing.T) {
 		n.WaitReady()
 	}
 	c.WaitWorker("w1")
-	status, err := c.Client().Cluster(context.Background())
+	status, err := c.Client().Cluster.Get(context.Background())
 	if err != nil || len(status.Nodes) != 3 {
 		t.Fatalf("%+v, %v", status, err)
 	}

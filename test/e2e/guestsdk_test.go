@@ -223,20 +223,20 @@ func buildFiles(t testing.TB, files map[string]string, flags ...string) string {
 func TestGuestSDK(t *testing.T) {
 	t.Parallel()
 	c := inprocess.Start(t).Client()
-	m, _, err := c.PushModuleFile(t.Context(), "g", buildGuest(t, guestSource, "-buildmode=c-shared"))
+	m, _, err := c.Modules.PushFile(t.Context(), "g", buildGuest(t, guestSource, "-buildmode=c-shared"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	checkManifest(t, m)
-	run := func(call windrow.Call) *windrow.Task {
+	run := func(call wire.Call) *wire.Task {
 		t.Helper()
-		got, err := c.SubmitWait(t.Context(), call)
+		got, err := c.Tasks.SubmitWait(t.Context(), call)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return got
 	}
-	for _, call := range []windrow.Call{
+	for _, call := range []wire.Call{
 		{Input: json.RawMessage(`{"x":1,"y":2}`)}, {Args: json.RawMessage(`[1,2]`)}, {Kwargs: json.RawMessage(`{"x":1,"y":2}`)},
 		{Args: json.RawMessage(`[1]`), Kwargs: json.RawMessage(`{"y":2}`)}, {Args: json.RawMessage(`[-7]`)},
 	} {
@@ -252,7 +252,7 @@ func TestGuestSDK(t *testing.T) {
 	checkLimits(t, run)
 	for how, want := range map[string][2]string{"goroutine": {"trap", "panic: elsewhere\n"},
 		"deadlock": {"trap", "fatal error: all goroutines are asleep"}, "exit": {"exit_code", ""}, "leave": {"", ""}} {
-		got := run(windrow.Call{Task: "g.die", Input: json.RawMessage(`"` + how + `"`)})
+		got := run(wire.Call{Task: "g.die", Input: json.RawMessage(`"` + how + `"`)})
 		kind := ""
 		if got.Error != nil {
 			kind = got.Error.Type
@@ -262,17 +262,17 @@ func TestGuestSDK(t *testing.T) {
 		}
 	}
 	long := strings.Repeat("x", 3<<20)
-	if got := run(windrow.Call{Task: "g.size", Input: json.RawMessage(`"` + long + `"`)}); string(got.Result) != fmt.Sprint(len(long)) {
+	if got := run(wire.Call{Task: "g.size", Input: json.RawMessage(`"` + long + `"`)}); string(got.Result) != fmt.Sprint(len(long)) {
 		t.Errorf("a long input: %s %+v", got.Result, got.Error)
 	}
 	for range 3 {
-		if got := run(windrow.Call{Task: "g.fresh"}); string(got.Result) != "1" {
+		if got := run(wire.Call{Task: "g.fresh"}); string(got.Result) != "1" {
 			t.Errorf("a variable has outlived an attempt: %s", got.Result)
 		}
 	}
 }
 
-func checkManifest(t *testing.T, m *windrow.Module) {
+func checkManifest(t *testing.T, m *wire.Module) {
 	t.Helper()
 	if len(m.Tasks) != 9 || m.Tasks[0].Name != "add" || m.Tasks[0].Description != "adds" || m.Kind != "reactor" {
 		t.Fatalf("%+v", m)
@@ -292,7 +292,7 @@ func checkManifest(t *testing.T, m *windrow.Module) {
 }
 
 // runner runs a call and returns its finished task.
-type runner func(windrow.Call) *windrow.Task
+type runner func(wire.Call) *wire.Task
 
 func checkOutcomes(t *testing.T, run runner) {
 	t.Helper()
@@ -307,7 +307,7 @@ func checkOutcomes(t *testing.T, run runner) {
 		"retry": {wire.StateSuccess, "", `"attempt 3"`, 3},
 	} {
 		input, _ := json.Marshal(how)
-		got := run(windrow.Call{Task: "g.fail", Input: input, Retry: &windrow.Retry{Max: 2, Backoff: windrow.After(time.Millisecond)}})
+		got := run(wire.Call{Task: "g.fail", Input: input, Retry: &wire.Retry{Max: 2, Backoff: windrow.After(time.Millisecond)}})
 		message := string(got.Result)
 		if got.Error != nil {
 			message = got.Error.Type + ": " + got.Error.Message
@@ -317,17 +317,17 @@ func checkOutcomes(t *testing.T, run runner) {
 		}
 	}
 	// A guest can request a retry even if the call has no retry policy.
-	if got := run(windrow.Call{Task: "g.fail", Input: json.RawMessage(`"retry"`)}); got.State != wire.StateSuccess || got.Attempt != 3 {
+	if got := run(wire.Call{Task: "g.fail", Input: json.RawMessage(`"retry"`)}); got.State != wire.StateSuccess || got.Attempt != 3 {
 		t.Errorf("retry without a policy: %s after %d attempts", got.State, got.Attempt)
 	}
-	if got := run(windrow.Call{Task: "g.fail", Input: json.RawMessage(`"long"`)}); got.Error == nil || len(got.Error.Message) < 3000 {
+	if got := run(wire.Call{Task: "g.fail", Input: json.RawMessage(`"long"`)}); got.Error == nil || len(got.Error.Message) < 3000 {
 		t.Errorf("a long message: %+v", got.Error)
 	}
 }
 
 func checkLogs(t *testing.T, c *windrow.Client, run runner) {
 	t.Helper()
-	panicked := run(windrow.Call{Task: "g.panic", Input: json.RawMessage(`null`)})
+	panicked := run(wire.Call{Task: "g.panic", Input: json.RawMessage(`null`)})
 	if e := panicked.Error; e == nil || e.Type != "panic" || e.Message != "fell 3 deep" {
 		t.Errorf("panic: %+v", e)
 	}
@@ -335,7 +335,7 @@ func checkLogs(t *testing.T, c *windrow.Client, run runner) {
 		t.Errorf("the log of a panic is\n%s", log)
 	}
 
-	talked := run(windrow.Call{Task: "g.talk", Input: json.RawMessage(`3`)})
+	talked := run(wire.Call{Task: "g.talk", Input: json.RawMessage(`3`)})
 	if want := `"true unknown operation 9999 talk true"`; string(talked.Result) != want {
 		t.Errorf("talk: %s %+v, want %s", talked.Result, talked.Error, want)
 	}
@@ -347,15 +347,15 @@ func checkLogs(t *testing.T, c *windrow.Client, run runner) {
 func checkLimits(t *testing.T, run runner) {
 	t.Helper()
 	for _, how := range []string{`"compute"`, `"done"`} {
-		got := run(windrow.Call{Task: "g.wait", Input: json.RawMessage(how), SoftTimeout: windrow.After(300 * time.Millisecond), Timeout: windrow.After(20 * time.Second)})
+		got := run(wire.Call{Task: "g.wait", Input: json.RawMessage(how), SoftTimeout: windrow.After(300 * time.Millisecond), Timeout: windrow.After(20 * time.Second)})
 		if got.State != wire.StateFailure || got.Error.Type != "soft_timeout" {
 			t.Errorf("soft time limit by %s: %s %+v", how, got.State, got.Error)
 		}
 	}
-	if got := run(windrow.Call{Task: "g.memory", Input: json.RawMessage(`42`)}); got.State != wire.StateSuccess {
+	if got := run(wire.Call{Task: "g.memory", Input: json.RawMessage(`42`)}); got.State != wire.StateSuccess {
 		t.Errorf("42 MiB of 64 and garbage: %+v", got.Error)
 	}
-	if got := run(windrow.Call{Task: "g.memory", Input: json.RawMessage(`70`)}); got.State != wire.StateFailure || got.Error.Type != "out_of_memory" {
+	if got := run(wire.Call{Task: "g.memory", Input: json.RawMessage(`70`)}); got.State != wire.StateFailure || got.Error.Type != "out_of_memory" {
 		t.Errorf("70 MiB of 64: %s %+v", got.State, got.Error)
 	}
 }
@@ -364,7 +364,7 @@ func checkLimits(t *testing.T, run runner) {
 // names the field, whether the node or the guest detects it.
 func wrongArguments(t *testing.T, c *windrow.Client) {
 	for input, field := range map[string]string{`{"x":101}`: "x", `{"y":1}`: "x", `{"x":1,"y":"2"}`: "y", `[1]`: "object"} {
-		got, err := c.SubmitWait(t.Context(), windrow.Call{Task: "g.add", Input: json.RawMessage(input), Retry: &windrow.Retry{Max: 3}})
+		got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "g.add", Input: json.RawMessage(input), Retry: &wire.Retry{Max: 3}})
 		said := fmt.Sprint(err)
 		if err == nil {
 			if got.State != wire.StateFailure || got.Attempt != 1 || got.Error.Type != "invalid_arguments" {
@@ -396,7 +396,7 @@ var _ = guest.Handle("g", func(*guest.Context, struct{ C chan int }) (int, error
 		guestHead:               {"this module has no tasks: call guest.Handle"},
 		guestHead + twoMistakes: {`task "f": another task of this module has the same name`, "field C: chan int: chan cannot be encoded as JSON"},
 	} {
-		_, _, err := c.PushModuleFile(ctx, "wrong", buildGuest(t, source, "-buildmode=c-shared"))
+		_, _, err := c.Modules.PushFile(ctx, "wrong", buildGuest(t, source, "-buildmode=c-shared"))
 		for _, want := range wants {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("got %v, want %s", err, want)
@@ -404,14 +404,14 @@ var _ = guest.Handle("g", func(*guest.Context, struct{ C chan int }) (int, error
 		}
 	}
 	// Built as a command, its tasks cannot be called, so the upload is refused.
-	if _, _, err := c.PushModuleFile(ctx, "command", buildGuest(t, guestSource)); err == nil {
+	if _, _, err := c.Modules.PushFile(ctx, "command", buildGuest(t, guestSource)); err == nil {
 		t.Error("a reactor built without -buildmode=c-shared was taken")
 	}
 }
 
 func guestLog(t *testing.T, c *windrow.Client, id string) string {
 	t.Helper()
-	r, err := c.Logs(t.Context(), id, windrow.LogOptions{})
+	r, err := c.Tasks.Logs(t.Context(), id, windrow.LogOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -448,11 +448,11 @@ func TestGuestDocs(t *testing.T) {
 		t.Errorf("as a program it says %s, want %s", got, want)
 	}
 	c := inprocess.Start(t).Client()
-	if _, _, err := c.PushModuleFile(t.Context(), "orders", buildWasm(t, dir, "-buildmode=c-shared")); err != nil {
+	if _, _, err := c.Modules.PushFile(t.Context(), "orders", buildWasm(t, dir, "-buildmode=c-shared")); err != nil {
 		t.Fatal(err)
 	}
 	for _, call := range []struct{ task, input, want string }{{"price", input, want}, {"add", `{"x":1}`, "11"}, {"ping", "", ""}} {
-		got, err := c.SubmitWait(t.Context(), windrow.Call{Task: "orders." + call.task, Input: json.RawMessage(call.input)})
+		got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "orders." + call.task, Input: json.RawMessage(call.input)})
 		if err != nil || got.State != wire.StateSuccess || string(got.Result) != call.want && call.want != "" {
 			t.Errorf("%s: %s %s, %v, want %s", call.task, got.State, got.Result, err, call.want)
 		}

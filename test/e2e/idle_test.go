@@ -47,7 +47,7 @@ func TestIdle_connectionsDoNotStopANode(t *testing.T) {
 		if !n.Running() {
 			t.Fatalf("the node ended:\n%s", n.Log())
 		}
-		if _, err := cl.Cluster(context.Background()); err != nil {
+		if _, err := cl.Cluster.Get(context.Background()); err != nil {
 			t.Errorf("beside idle connections to %s: %v", addr, err)
 		}
 		t.Logf("%d idle connections to %s within %v", 5*idlePerClient, addr, time.Since(begun))

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -45,7 +45,7 @@ func newNeighbour(t *testing.T, n *testnode.Node) *neighbour {
 			case <-tick.C:
 			}
 			began := time.Now()
-			task, err := c.SubmitWait(t.Context(), windrow.Call{Task: "echo.main", Input: json.RawMessage(`"next door"`)})
+			task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "echo.main", Input: json.RawMessage(`"next door"`)})
 			if err != nil || string(task.Result) != `"next door"` {
 				t.Errorf("the neighbour's task: %+v, %v", task, err)
 				return
@@ -181,7 +181,7 @@ func TestHostileModules(t *testing.T) {
 	cl := n.Client()
 	testnode.Push(t, cl, guests.Echo, guests.Spin, guests.Recursion, guests.Hog, guests.BigOut, guests.Trap, guests.OutOfBounds, guests.BadText)
 	for name, body := range map[string][]byte{"doubling": doubling(60), "table": growingTable(0x70, 1, 1, 0xa0, 0x8d, 0x06)} {
-		if _, _, err := cl.PushModule(t.Context(), name, bytes.NewReader(body)); err != nil {
+		if _, _, err := cl.Modules.Push(t.Context(), name, bytes.NewReader(body)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -206,7 +206,7 @@ func TestHostileModules(t *testing.T) {
 				if err != nil {
 					t.Error(err)
 				}
-				task, err := cl.SubmitWait(ctx, windrow.Call{Task: c.task + ".main", Input: json.RawMessage(c.input), Timeout: windrow.After(timeout)})
+				task, err := cl.Tasks.SubmitWait(ctx, wire.Call{Task: c.task + ".main", Input: json.RawMessage(c.input), Timeout: windrow.After(timeout)})
 				if err != nil {
 					t.Errorf("%s: %v", c.task, err)
 					return
@@ -223,7 +223,7 @@ func TestHostileModules(t *testing.T) {
 	work.Wait()
 	b.check(256 << 20)
 	// A guest without any host call must not survive its node either.
-	forever := windrow.Call{Task: "doubling.main", Timeout: windrow.After(time.Hour)}
+	forever := wire.Call{Task: "doubling.main", Timeout: windrow.After(time.Hour)}
 	submitMany(t, cl, 1, forever).until("it to be started", started)
 	testnode.Poll(t, "its sandbox to compute", func() error { return n.Computes(300 * time.Millisecond) })
 	n.Kill()
@@ -351,10 +351,10 @@ func TestModuleInUse(t *testing.T) {
 	n := inprocess.Start(t)
 	cl := n.Client()
 	testnode.Push(t, cl, guests.Sleep)
-	waiting := submitMany(t, cl, 3, windrow.Call{Task: "sleep.main", Input: json.RawMessage(`1`), Countdown: windrow.After(time.Hour)})
+	waiting := submitMany(t, cl, 3, wire.Call{Task: "sleep.main", Input: json.RawMessage(`1`), Countdown: windrow.After(time.Hour)})
 	refused(t, n.Do("DELETE", "/v1/modules/sleep", nil), 409, "module_in_use", "3")
 	for _, id := range waiting.ids {
-		if _, err := cl.Revoke(t.Context(), id, false); err != nil {
+		if _, err := cl.Tasks.Revoke(t.Context(), id, false); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -364,7 +364,7 @@ func TestModuleInUse(t *testing.T) {
 	if a := n.Do("POST", "/v1/tasks", strings.NewReader(`{"task":"sleep.main"}`), "Content-Type: application/json"); a.Status != 404 {
 		t.Errorf("a task of a removed module: %d %s", a.Status, a.Body)
 	}
-	if task, err := cl.Task(t.Context(), waiting.ids[0]); err != nil || task.State != "revoked" {
+	if task, err := cl.Tasks.Get(t.Context(), waiting.ids[0]); err != nil || task.State != "revoked" {
 		t.Errorf("its old task is %+v, %v", task, fmt.Sprint(err))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
@@ -31,7 +32,7 @@ func TestPanic_isolatesTheEntry(t *testing.T) {
 				c.Found()
 			}
 			put := func(key string) error {
-				_, err := c.Client().PutVariable(context.Background(), key, windrow.VariableSettings{Value: []byte(`"` + key + `"`)})
+				_, err := c.Client().Variables.Put(context.Background(), key, wire.VariableSettings{Value: []byte(`"` + key + `"`)})
 				return err
 			}
 			must := func(key string) {
@@ -52,7 +53,7 @@ func TestPanic_isolatesTheEntry(t *testing.T) {
 			must("later")
 			wantIsolated(t, c)
 			for _, key := range []string{"before", "after", "later"} {
-				if _, err := c.Client().Variable(context.Background(), key); err != nil {
+				if _, err := c.Client().Variables.Get(context.Background(), key); err != nil {
 					t.Errorf("variable %s: %v", key, err)
 				}
 			}
@@ -65,7 +66,7 @@ func wantIsolated(t *testing.T, c *testnode.Cluster) {
 	t.Helper()
 	for _, n := range c.Nodes {
 		c.WaitCaughtUp(n)
-		s, err := n.Impatient().Cluster(context.Background())
+		s, err := n.Impatient().Cluster.Get(context.Background())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -97,7 +98,7 @@ func TestChecksums_serverThatDiffersRebuildsItself(t *testing.T) {
 			to = "n1"
 		}
 		testnode.Poll(t, to+" to lead", func() error {
-			if err := c.Client().TransferLeader(context.Background(), to); err != nil {
+			if err := c.Client().Cluster.TransferLeader(context.Background(), to); err != nil {
 				return err
 			}
 			if c.ID(c.Leader()) != to {
@@ -106,11 +107,11 @@ func TestChecksums_serverThatDiffersRebuildsItself(t *testing.T) {
 			return nil
 		})
 		value := fmt.Sprintf(`"leads %v"`, leads)
-		if _, err := c.ClientFrom(1).PutVariable(context.Background(), "odd", windrow.VariableSettings{Value: []byte(value)}); err != nil {
+		if _, err := c.ClientFrom(1).Variables.Put(context.Background(), "odd", wire.VariableSettings{Value: []byte(value)}); err != nil {
 			t.Fatal(err)
 		}
 		testnode.Poll(t, "the server that differs to have the value", func() error {
-			v, err := odd.Impatient().Variable(context.Background(), "odd")
+			v, err := odd.Impatient().Variables.Get(context.Background(), "odd")
 			if err != nil {
 				return err
 			}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
@@ -72,15 +72,15 @@ var _ = guest.Handle("limits", func(ctx *guest.Context, _ any) (string, error) {
 // returns that progress.
 func counting(t *testing.T, c *windrow.Client) (id, worker string, told int) {
 	t.Helper()
-	if _, _, err := c.PushModuleFile(t.Context(), "keeper", sharedGuest(t)); err != nil {
+	if _, _, err := c.Modules.PushFile(t.Context(), "keeper", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
-	s, err := c.Submit(t.Context(), windrow.Call{Task: "keeper.count"})
+	s, err := c.Tasks.Submit(t.Context(), wire.Call{Task: "keeper.count"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "the job to come some way", func() error {
-		task, err := c.Task(t.Context(), s.ID)
+		task, err := c.Tasks.Get(t.Context(), s.ID)
 		if err != nil {
 			return err
 		}
@@ -101,7 +101,7 @@ func counting(t *testing.T, c *windrow.Client) (id, worker string, told int) {
 
 func wentOn(t *testing.T, c *windrow.Client, id string, told int) {
 	t.Helper()
-	got, err := c.Wait(t.Context(), id)
+	got, err := c.Tasks.Wait(t.Context(), id)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func TestKeptOutlivesTheNode(t *testing.T) {
 	n.Kill()
 	n.Start()
 	wentOn(t, c, id, told)
-	got, err := c.SubmitWait(t.Context(), windrow.Call{Task: "keeper.limits", Retry: &windrow.Retry{Max: 2}})
+	got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "keeper.limits", Retry: &wire.Retry{Max: 2}})
 	if err != nil || string(got.Result) != `"small"` {
 		t.Errorf("%+v, %v", got, err)
 	}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
@@ -162,7 +163,7 @@ func TestKeycloak(t *testing.T) {
 	if p := ann.submit(ann.do("GET", n.URL()+"/signin", ""), login("ann")); p.status != 200 || p.url.Path != "/" {
 		t.Fatalf("ann ends at %s: %d %s\n%s", p.url, p.status, p.text, n.Log())
 	}
-	var me windrow.Identity
+	var me wire.Identity
 	if err := json.Unmarshal([]byte(ann.do("GET", n.URL()+"/v1/whoami", "").text), &me); err != nil || me.Name != "ann@example.com" || len(me.Roles) != 1 || me.Roles[0].Role != "developer" {
 		t.Errorf("%+v %v", me, err)
 	}
@@ -177,12 +178,12 @@ func TestKeycloak(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := c.StartDeviceSignIn(t.Context())
+	d, err := c.Auth.StartDeviceSignIn(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	code := windrow.SignInCode{Token: token, DeviceCode: d.DeviceCode}
-	if s, err := c.CompleteSignIn(t.Context(), code); err != nil || !s.Pending {
+	code := wire.SignInCode{Token: token, DeviceCode: d.DeviceCode}
+	if s, err := c.Auth.CompleteSignIn(t.Context(), code); err != nil || !s.Pending {
 		t.Fatal(s, err)
 	}
 	consent := ann.do("GET", d.FullURL, "")
@@ -192,7 +193,7 @@ func TestKeycloak(t *testing.T) {
 	pause := d.Interval.Std()
 	testnode.Poll(t, "the sign-in", func() error {
 		<-time.After(pause) // Keycloak refuses more frequent requests
-		s, err := c.CompleteSignIn(t.Context(), code)
+		s, err := c.Auth.CompleteSignIn(t.Context(), code)
 		switch {
 		case err != nil:
 			t.Fatal(err)
@@ -201,7 +202,7 @@ func TestKeycloak(t *testing.T) {
 		}
 		return nil
 	})
-	if me, err := c.WhoAmI(t.Context()); err != nil || me.Name != "ann@example.com" {
+	if me, err := c.Auth.WhoAmI(t.Context()); err != nil || me.Name != "ann@example.com" {
 		t.Error(me, err)
 	}
 }

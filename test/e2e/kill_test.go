@@ -6,7 +6,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -106,7 +106,7 @@ func TestKillEveryServer(t *testing.T) {
 	l.Wait()
 	l.Check(c.Nodes[0].Client(), c.Nodes[1].Client(), c.Nodes[2].Client())
 
-	known, err := c.Client().Submit(t.Context(), windrow.Call{Task: "noop.main", Countdown: windrow.After(time.Hour)})
+	known, err := c.Client().Tasks.Submit(t.Context(), wire.Call{Task: "noop.main", Countdown: windrow.After(time.Hour)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,13 +119,13 @@ func TestKillEveryServer(t *testing.T) {
 	}
 	alone, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
-	if s, err := left.Impatient().Submit(alone, windrow.Call{Task: "noop.main"}); err == nil {
+	if s, err := left.Impatient().Tasks.Submit(alone, wire.Call{Task: "noop.main"}); err == nil {
 		t.Errorf("a minority acknowledged %+v", s)
 	}
 	began := time.Now()
 	c.Nodes[1].Start()
 	t.Logf("one came back: first acknowledgement after %v", left.FirstAck(began).Round(time.Millisecond))
-	if task, err := left.Client().Task(t.Context(), known.ID); err != nil || task.State != "pending" {
+	if task, err := left.Client().Tasks.Get(t.Context(), known.ID); err != nil || task.State != "pending" {
 		t.Errorf("it has %+v, %v", task, err)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -25,12 +25,12 @@ func TestManyForLater(t *testing.T) {
 	first := time.Now().Add(time.Duration(size(5, 60)) * time.Second)
 	want := map[string]time.Time{}
 	for done := 0; done < total; done += 10_000 {
-		calls := make([]windrow.Call, min(10_000, total-done))
+		calls := make([]wire.Call, min(10_000, total-done))
 		for i := range calls {
-			calls[i] = windrow.Call{Task: "noop.main", Queue: "later",
+			calls[i] = wire.Call{Task: "noop.main", Queue: "later",
 				ETA: windrow.At(first.Add(spread * time.Duration(done+i) / time.Duration(total)))}
 		}
-		ids, err := cl.SubmitBatch(t.Context(), calls)
+		ids, err := cl.Tasks.SubmitBatch(t.Context(), calls)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -42,7 +42,7 @@ func TestManyForLater(t *testing.T) {
 	n.Kill()
 	n.Start()
 	ran := func() (ended, left int) {
-		q, err := cl.Queue(context.Background(), "later")
+		q, err := cl.Queues.Get(context.Background(), "later")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -65,7 +65,7 @@ func TestManyForLater(t *testing.T) {
 	})
 	var late []time.Duration
 	again := 0
-	for task, err := range cl.Tasks(t.Context(), windrow.TaskFilter{Queue: "later", PageSize: 1000}) {
+	for task, err := range cl.Tasks.List(t.Context(), windrow.TaskFilter{Queue: "later", PageSize: 1000}) {
 		if err != nil {
 			t.Fatal(err)
 		}

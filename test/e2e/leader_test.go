@@ -8,8 +8,7 @@ import (
 	"testing"
 	"time"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
@@ -39,7 +38,7 @@ func TestLeaderChangeInFlight(t *testing.T) {
 		taskGroup := submitMany(t, leader, 4, sleepFor(1500))
 		late := submitMany(t, leader, 4, sleepFor(3000))
 		taskGroup.ids = append(taskGroup.ids, late.ids...)
-		taskGroup.until("all to be started", func(task *windrow.Task) bool { return started(task) || succeeded(task) })
+		taskGroup.until("all to be started", func(task *wire.Task) bool { return started(task) || succeeded(task) })
 		taskGroup.c = cl
 		changed := time.Now()
 		change.do()
@@ -74,7 +73,7 @@ func TestLeaderChangesUnderLoad(t *testing.T) {
 	}
 	l.Wait()
 	l.Check(cl)
-	l.Each(func(n int, task *windrow.Task) {
+	l.Each(func(n int, task *wire.Task) {
 		if task.Delivery != 1 || task.Attempt != 1 {
 			t.Errorf("task %d ran %d times in %d attempts, though no worker was lost", n, task.Delivery, task.Attempt)
 		}
@@ -109,7 +108,7 @@ func TestRollingRestart(t *testing.T) {
 		t.Errorf("%d outcomes were unknown to a client that repeats by itself", n)
 	}
 	l.Check(c.Client())
-	l.Each(func(n int, task *windrow.Task) {
+	l.Each(func(n int, task *wire.Task) {
 		if task.Attempt != 1 || task.Delivery != 1 {
 			t.Errorf("task %d ran %d times in %d attempts: a drain hands back, it does not lose", n, task.Delivery, task.Attempt)
 		}
@@ -129,7 +128,7 @@ func TestFollowerFarBehind(t *testing.T) {
 	c := testnode.NewCluster(t, 3, "--role", "server")
 	cl := c.Client()
 	testnode.Push(t, cl, guests.Echo)
-	before := submitMany(t, cl, 10, windrow.Call{Task: "echo.main", Input: json.RawMessage(`"before"`)})
+	before := submitMany(t, cl, 10, wire.Call{Task: "echo.main", Input: json.RawMessage(`"before"`)})
 	behind := c.Follower()
 	if code := behind.Stop(); code != 0 {
 		t.Fatalf("exit code %d", code)
@@ -139,19 +138,19 @@ func TestFollowerFarBehind(t *testing.T) {
 	var written int
 	var ids []string
 	for written < 130<<20 {
-		calls := make([]windrow.Call, 250)
+		calls := make([]wire.Call, 250)
 		for i := range calls {
-			calls[i] = windrow.Call{Task: "echo.main", Input: value}
+			calls[i] = wire.Call{Task: "echo.main", Input: value}
 			written += len(value)
 		}
-		more, err := cl.SubmitBatch(t.Context(), calls)
+		more, err := cl.Tasks.SubmitBatch(t.Context(), calls)
 		if err != nil {
 			t.Fatal(err)
 		}
 		ids = append(ids, more...)
 	}
 	for _, id := range before.ids {
-		if _, err := cl.Revoke(t.Context(), id, false); err != nil {
+		if _, err := cl.Tasks.Revoke(t.Context(), id, false); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -165,12 +164,12 @@ func TestFollowerFarBehind(t *testing.T) {
 	sameState(t, c, append(before.ids, ids[:50]...))
 	// The server can continue as one of two.
 	c.Others(behind)[0].Kill()
-	if _, err := behind.Client().Submit(t.Context(), windrow.Call{Task: "echo.main", Input: json.RawMessage(`1`)}); err != nil {
+	if _, err := behind.Client().Tasks.Submit(t.Context(), wire.Call{Task: "echo.main", Input: json.RawMessage(`1`)}); err != nil {
 		t.Fatal(err)
 	}
 	behind.Kill()
 	behind.Start()
-	if task, err := behind.Client().Task(context.Background(), ids[0]); err != nil || string(task.Input) != string(value) {
+	if task, err := behind.Client().Tasks.Get(context.Background(), ids[0]); err != nil || string(task.Input) != string(value) {
 		t.Errorf("after a kill it has %+v, %v", task, err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -21,12 +21,12 @@ func TestLogs_longOnesKeepBothEnds(t *testing.T) {
 	n := inprocess.Start(t)
 	c := n.Client()
 	testnode.Push(t, c, guests.Logger)
-	id, err := c.Submit(t.Context(), windrow.Call{Task: "logger.main", Input: json.RawMessage(`100000`)})
+	id, err := c.Tasks.Submit(t.Context(), wire.Call{Task: "logger.main", Input: json.RawMessage(`100000`)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, follow := range []bool{true, false} {
-		r, err := c.Logs(t.Context(), id.ID, windrow.LogOptions{Follow: follow})
+		r, err := c.Tasks.Logs(t.Context(), id.ID, windrow.LogOptions{Follow: follow})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -52,13 +52,13 @@ func TestLongLogIsWhole(t *testing.T) {
 	for i := range 2000 {
 		fmt.Fprintf(&want, "line %d\n", i+1)
 	}
-	id, err := c.Submit(ctx, windrow.Call{Task: "logger.main", Input: json.RawMessage(`2000`)})
+	id, err := c.Tasks.Submit(ctx, wire.Call{Task: "logger.main", Input: json.RawMessage(`2000`)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, asked := range []*testnode.Node{n, w} {
 		for _, follow := range []bool{true, false} {
-			r, err := asked.Client().Logs(ctx, id.ID, windrow.LogOptions{Follow: follow})
+			r, err := asked.Client().Tasks.Logs(ctx, id.ID, windrow.LogOptions{Follow: follow})
 			if err != nil {
 				t.Fatal(err)
 			}

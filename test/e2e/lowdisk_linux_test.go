@@ -7,8 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -34,13 +33,13 @@ func TestLowDisk_refusesAllNewWork(t *testing.T) {
 	}
 	must(201, "PUT", "/v1/workflows/flow", `{"tasks":{"ask":{"approve":{"subject":"Go on?"}},"say":{"task":"echo.main","after":["ask"]},"wait":{"signal":{"name":"go"}}}}`)
 	must(201, "PUT", "/v1/workflows/daily", `{"schedule":"@daily","tasks":{"say":{"task":"echo.main"}}}`)
-	var run windrow.Started
+	var run wire.Started
 	if err := json.Unmarshal(must(202, "POST", "/v1/workflows/flow/runs", "{}").Body, &run); err != nil {
 		t.Fatal(err)
 	}
 	must(201, "PUT", "/v1/schedules/often", `{"every":"1s","task":"echo.main","queue":"often"}`)
 	fired := func() string {
-		s, err := cl.Schedule(context.Background(), "often")
+		s, err := cl.Schedules.Get(context.Background(), "often")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -83,7 +82,7 @@ func TestLowDisk_refusesAllNewWork(t *testing.T) {
 	})
 	must(200, "POST", "/v1/runs/"+run.ID+"/tasks/ask/answer", `{"approved":true}`)
 	must(200, "POST", "/v1/runs/"+run.ID+"/signals/go", `1`)
-	if r, err := cl.WaitRun(t.Context(), run.ID); err != nil || r.State != "success" {
+	if r, err := cl.Runs.Wait(t.Context(), run.ID); err != nil || r.State != "success" {
 		t.Errorf("the run that waited: %+v, %v", r, err)
 	}
 	if lines := strings.Count(n.Log(), "low disk space"); lines != 1 {

@@ -6,9 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
 	"github.com/windrow-dev/windrow/internal/mail/mailbox"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -22,32 +21,32 @@ func TestMailTellsOfFailures(t *testing.T) {
 	n := inprocess.Start(t, "--egress-allow", "127.0.0.1", "--public-url", "http://windrow.example.com:8080")
 	c, ctx := n.Client(), t.Context()
 	testnode.Push(t, c, guests.Fail)
-	if _, err := c.PutConnection(ctx, "mail", windrow.ConnectionSettings{Type: "smtp", Host: "127.0.0.1", Port: uint32(box.Port),
+	if _, err := c.Connections.Put(ctx, "mail", wire.ConnectionSettings{Type: "smtp", Host: "127.0.0.1", Port: uint32(box.Port),
 		Extra: map[string]json.RawMessage{"from_email": json.RawMessage(`"windrow@example.com"`), "tls": json.RawMessage(`"none"`)}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.PutWebhook(ctx, "ops", windrow.WebhookSettings{URL: "mailto:ops@example.com", Connection: "mail",
+	if _, err := c.Webhooks.Put(ctx, "ops", wire.WebhookSettings{URL: "mailto:ops@example.com", Connection: "mail",
 		Events: []string{"task.failure", "run.failed", "task.approval_requested"}}); err != nil {
 		t.Fatal(err)
 	}
-	ids, err := c.SubmitBatch(ctx, []windrow.Call{{Task: guests.Fail + ".main"}, {Task: guests.Fail + ".main"}, {Task: guests.Fail + ".main"}})
+	ids, err := c.Tasks.SubmitBatch(ctx, []wire.Call{{Task: guests.Fail + ".main"}, {Task: guests.Fail + ".main"}, {Task: guests.Fail + ".main"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.PutWorkflowText(ctx, "nightly", []byte(`{"tasks": {"ask": {"approve": {"subject": "Pay?"}},
+	if _, err := c.Workflows.PutText(ctx, "nightly", []byte(`{"tasks": {"ask": {"approve": {"subject": "Pay?"}},
 		"each": {"map": {"over": [7], "do": {"task": "fail.main", "input": "${item}"}}}}}`), false, false); err != nil {
 		t.Fatal(err)
 	}
-	run, err := c.StartWorkflow(ctx, "nightly", windrow.WorkflowStart{})
+	run, err := c.Workflows.Start(ctx, "nightly", wire.WorkflowStart{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "the approval", func() error {
-		_, err := c.ApproveNode(ctx, run.ID, "ask", "", nil)
+		_, err := c.Steps.Approve(ctx, run.ID, "ask", "", nil)
 		return err
 	})
 	testnode.Poll(t, "the failures to be told of", func() error {
-		w, err := c.Webhook(ctx, "ops")
+		w, err := c.Webhooks.Get(ctx, "ops")
 		if err == nil && w.Delivered < 6 {
 			err = fmt.Errorf("%d are delivered, %d pending", w.Delivered, w.Pending)
 		}

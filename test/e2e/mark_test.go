@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -25,9 +25,9 @@ func startRepair(t *testing.T, workflows ...string) *repair {
 	r := &repair{t: t, c: inprocess.Start(t).Client()}
 	testnode.Push(t, r.c, guests.Fail, guests.Echo)
 	for i, text := range workflows {
-		r.ok(r.c.PutWorkflowText(t.Context(), fmt.Sprint("w", i), []byte(text), false, false))
+		r.ok(r.c.Workflows.PutText(t.Context(), fmt.Sprint("w", i), []byte(text), false, false))
 	}
-	run, err := r.c.StartWorkflow(t.Context(), fmt.Sprint("w", len(workflows)-1), windrow.WorkflowStart{})
+	run, err := r.c.Workflows.Start(t.Context(), fmt.Sprint("w", len(workflows)-1), wire.WorkflowStart{})
 	r.ok(run, err)
 	r.run = run.ID
 	return r
@@ -41,17 +41,17 @@ func (r *repair) ok(_ any, err error) {
 }
 
 // wait returns the run after its end.
-func (r *repair) wait() *windrow.CanvasRun {
+func (r *repair) wait() *wire.Run {
 	r.t.Helper()
-	v, err := r.c.WaitRun(r.t.Context(), r.run)
+	v, err := r.c.Runs.Wait(r.t.Context(), r.run)
 	r.ok(v, err)
 	return v
 }
 
 // tasks returns all tasks with a name and a state.
-func (r *repair) tasks(name, state string) []windrow.Task {
+func (r *repair) tasks(name, state string) []wire.Task {
 	r.t.Helper()
-	list, err := windrow.Collect(r.c.Tasks(r.t.Context(), windrow.TaskFilter{Task: name, States: []string{state}}), 0)
+	list, err := windrow.Collect(r.c.Tasks.List(r.t.Context(), windrow.TaskFilter{Task: name, States: []string{state}}), 0)
 	r.ok(list, err)
 	return list
 }
@@ -60,12 +60,12 @@ func TestMark_runsCancelledNodesButNotRevokedOnes(t *testing.T) {
 	t.Parallel()
 	r := startRepair(t, `{"tasks": {"a": {"approve": {"subject": "?"}},
 		"deploy": {"task": "echo.main", "after": ["a"]}, "report": {"task": "echo.main", "after": ["a"]}}}`)
-	deploy, err := r.c.RunNode(t.Context(), r.run, "deploy")
+	deploy, err := r.c.Steps.Get(t.Context(), r.run, "deploy")
 	r.ok(deploy, err)
-	r.ok(r.c.Revoke(t.Context(), deploy.TaskID, false))
-	r.ok(r.c.CancelRun(t.Context(), r.run))
+	r.ok(r.c.Tasks.Revoke(t.Context(), deploy.TaskID, false))
+	r.ok(r.c.Runs.Cancel(t.Context(), r.run))
 	r.wait()
-	marked, err := r.c.MarkNode(t.Context(), r.run, "a", "success")
+	marked, err := r.c.Steps.Mark(t.Context(), r.run, "a", "success")
 	if err != nil || !slices.Equal(marked.Nodes, []string{"a", "report"}) {
 		t.Errorf("marked %+v, %v", marked, err)
 	}

@@ -4,8 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
@@ -19,12 +18,12 @@ func TestMark_stoppedMapKeepsItsSuccessfulItems(t *testing.T) {
 		}
 		return nil
 	})
-	r.ok(r.c.MarkNode(t.Context(), r.run, "m", "failure"))
+	r.ok(r.c.Steps.Mark(t.Context(), r.run, "m", "failure"))
 	r.wait()
-	r.ok(r.c.ClearNode(t.Context(), r.run, "m", windrow.Clear{}))
+	r.ok(r.c.Steps.Clear(t.Context(), r.run, "m", wire.Clear{}))
 	var runs []string
 	testnode.Poll(t, "the new items", func() error {
-		m, err := r.c.RunNode(t.Context(), r.run, "m")
+		m, err := r.c.Steps.Get(t.Context(), r.run, "m")
 		if err != nil {
 			return err
 		}
@@ -33,7 +32,7 @@ func TestMark_stoppedMapKeepsItsSuccessfulItems(t *testing.T) {
 		}
 		return nil
 	})
-	if again, err := r.c.GetRun(t.Context(), runs[0]); err != nil || again.TaskCount != 1 {
+	if again, err := r.c.Runs.Get(t.Context(), runs[0]); err != nil || again.TaskCount != 1 {
 		t.Errorf("want 1 item to run again: %+v, %v", again, err)
 	}
 }
@@ -43,7 +42,7 @@ func TestMark_releasedMapKeepsItsSuccessfulItems(t *testing.T) {
 	r := startRepair(t, `{"tasks": {"a": {"task": "fail.main", "input": 3},
 		"m": {"map": {"over": [0, 4], "do": {"task": "fail.main"}}, "after": ["a"], "trigger_rule": "all_done"}}}`)
 	r.wait()
-	r.ok(r.c.MarkNode(t.Context(), r.run, "a", "success"))
+	r.ok(r.c.Steps.Mark(t.Context(), r.run, "a", "success"))
 	r.wait()
 	items := 0
 	for _, task := range r.tasks("fail.main", "success") {
@@ -61,13 +60,13 @@ func TestRepair_keepsEarlierItemsAsLongAsTheRun(t *testing.T) {
 	r := startRepair(t, `{"run_ttl": "1h", "tasks": {"m": {"map": {"over": [1, 2], "do": {"task": "echo.main"}}},
 		"a": {"task": "fail.main", "input": 3, "after": ["m"]}}}`)
 	r.wait()
-	r.ok(r.c.MarkNode(t.Context(), r.run, "a", "success"))
+	r.ok(r.c.Steps.Mark(t.Context(), r.run, "a", "success"))
 	r.wait()
-	run, err := r.c.GetRun(t.Context(), r.run)
+	run, err := r.c.Runs.Get(t.Context(), r.run)
 	if err != nil {
 		t.Fatal(err)
 	}
-	items, err := r.c.GetRun(t.Context(), r.tasks("echo.main", "success")[0].RunID)
+	items, err := r.c.Runs.Get(t.Context(), r.tasks("echo.main", "success")[0].RunID)
 	if err != nil || items.ID == run.ID || !items.RemovedAt.Equal(run.RemovedAt.Time) {
 		t.Errorf("the run is removed at %v, and its items: %+v, %v", run.RemovedAt, items, err)
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -37,7 +37,7 @@ func queueMany(t *testing.T, total int, input json.RawMessage) {
 	cl := n.Client()
 	testnode.Push(t, cl, guests.Noop, guests.Echo)
 	idle, _ := n.RSS()
-	if _, err := cl.PauseQueue(t.Context(), "default"); err != nil {
+	if _, err := cl.Queues.Pause(t.Context(), "default"); err != nil {
 		t.Fatal(err)
 	}
 	began := time.Now()
@@ -57,19 +57,19 @@ func queueMany(t *testing.T, total int, input json.RawMessage) {
 	acked := n.FirstAck(began)
 	again, _ := n.RSS()
 	t.Logf("restart: ready after %v, first acknowledgement after %v, %d MiB", ready.Round(time.Millisecond), acked.Round(time.Millisecond), again>>20)
-	q, err := cl.Queue(t.Context(), "default")
+	q, err := cl.Queues.Get(t.Context(), "default")
 	if err != nil || q.Pending < total {
 		t.Fatalf("after the restart %+v, %v", q, err)
 	}
 
 	began = time.Now()
-	if _, err := cl.ResumeQueue(t.Context(), "default"); err != nil {
+	if _, err := cl.Queues.Resume(t.Context(), "default"); err != nil {
 		t.Fatal(err)
 	}
 	left := q.Pending
 	for left > 0 {
 		testnode.Poll(t, fmt.Sprintf("fewer than %d to wait", left), func() error {
-			q, err := cl.Queue(context.Background(), "default")
+			q, err := cl.Queues.Get(context.Background(), "default")
 			if err != nil {
 				return err
 			}
@@ -84,7 +84,7 @@ func queueMany(t *testing.T, total int, input json.RawMessage) {
 	drained, peak := n.RSS()
 	t.Logf("drained in %v: %.0f/s; %d MiB then, %d MiB at most", took.Round(time.Millisecond), float64(total)/took.Seconds(), drained>>20, peak>>20)
 	for i := 0; i < len(ids); i += max(len(ids)/1000, 1) {
-		task, err := cl.Task(t.Context(), ids[i])
+		task, err := cl.Tasks.Get(t.Context(), ids[i])
 		if err != nil || task.State != "success" || task.Delivery != 1 {
 			t.Fatalf("task %d: %+v, %v", i, task, err)
 		}
@@ -101,11 +101,11 @@ func submitBatches(t *testing.T, cl *windrow.Client, total int, input json.RawMe
 	for range 4 {
 		work.Go(func() {
 			for size := range batches {
-				calls := make([]windrow.Call, size)
+				calls := make([]wire.Call, size)
 				for i := range calls {
-					calls[i] = windrow.Call{Task: "noop.main", Input: input}
+					calls[i] = wire.Call{Task: "noop.main", Input: input}
 				}
-				got, err := cl.SubmitBatch(context.Background(), calls)
+				got, err := cl.Tasks.SubmitBatch(context.Background(), calls)
 				if err != nil {
 					t.Error(err)
 					return

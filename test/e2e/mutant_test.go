@@ -71,7 +71,7 @@ var mutants = []mutant{
 		"	if !open || v.Incarnation != h.Incarnation ||", "	if !open || v.Incarnation != h.Incarnation || h.Session != (queue.Fence{}) ||"}},
 		"TestLeaderChangeInFlight", "the session was|deliveries"},
 	{"reads are never of the past", []change{{"node/server/server.go",
-		"	if level == api.Linearizable {", "	if level == api.Linearizable && false {"}},
+		"	if level == endpoint.Linearizable {", "	if level == endpoint.Linearizable && false {"}},
 		"TestReadsNeverGoBack|TestPartitionedLeader", "further before|404|revoked by now"},
 	{"a guest ends at its deadline", []change{
 		{"runtime/sandbox/stop.go", "	case !now.Before(s.deadline):", "	case !now.Before(s.deadline):\n		return\n	case false:"},

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/canvas"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
@@ -38,20 +39,20 @@ func TestNamespace_stopsRunawayTasks(t *testing.T) {
 	n := testnode.Start(t)
 	c := n.Client()
 	bad := c.WithNamespace("bad")
-	if _, _, err := bad.PushModuleFile(t.Context(), "bomb", sharedGuest(t)); err != nil {
+	if _, _, err := bad.Modules.PushFile(t.Context(), "bomb", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
 	testnode.Push(t, c, guests.Noop)
 	const limit = 600
-	if _, err := c.SetNamespace(t.Context(), "bad", windrow.NamespaceSettings{Quotas: map[string]*int64{"descendants": new(int64(limit))}}); err != nil {
+	if _, err := c.Namespaces.Update(t.Context(), "bad", wire.NamespaceSettings{Quotas: map[string]*int64{"descendants": new(int64(limit))}}); err != nil {
 		t.Fatal(err)
 	}
-	call := windrow.Call{Task: "bomb.bomb", Input: windrow.JSON(1)}
-	if _, err := bad.Submit(t.Context(), call); err != nil {
+	call := wire.Call{Task: "bomb.bomb", Input: windrow.JSON(1)}
+	if _, err := bad.Tasks.Submit(t.Context(), call); err != nil {
 		t.Fatal(err)
 	}
 	tasks := func() int64 {
-		v, err := c.Namespace(t.Context(), "bad")
+		v, err := c.Namespaces.Get(t.Context(), "bad")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,15 +64,15 @@ func TestNamespace_stopsRunawayTasks(t *testing.T) {
 		}
 		return nil
 	})
-	if _, err := c.StopNamespace(t.Context(), "bad", false); err != nil {
+	if _, err := c.Namespaces.Stop(t.Context(), "bad", false); err != nil {
 		t.Fatal(err)
 	}
 	var refused *windrow.APIError
-	if _, err := bad.Submit(t.Context(), call); !errors.As(err, &refused) || refused.Code != wire.CodeNamespaceStopped {
+	if _, err := bad.Tasks.Submit(t.Context(), call); !errors.As(err, &refused) || refused.Code != wire.CodeNamespaceStopped {
 		t.Errorf("a stopped namespace answers %v", err)
 	}
 	running := func() error {
-		v, err := c.Namespace(t.Context(), "bad")
+		v, err := c.Namespaces.Get(t.Context(), "bad")
 		if err == nil && *v.Quotas["running"].Used > 0 {
 			err = fmt.Errorf("%d tasks run", *v.Quotas["running"].Used)
 		}
@@ -82,13 +83,13 @@ func TestNamespace_stopsRunawayTasks(t *testing.T) {
 	n.Kill()
 	n.Start()
 	c = n.Client()
-	if _, err := c.SubmitWait(t.Context(), windrow.Call{Task: "noop.main"}); err != nil {
+	if _, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "noop.main"}); err != nil {
 		t.Errorf("another namespace: %v", err)
 	}
 	if err := running(); err != nil || tasks() != before {
 		t.Errorf("after a restart: %v, %d tasks, before %d", err, tasks(), before)
 	}
-	if _, err := c.ResumeNamespace(t.Context(), "bad"); err != nil {
+	if _, err := c.Namespaces.Resume(t.Context(), "bad"); err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "the end of the tasks at their quota", func() error {
@@ -108,18 +109,18 @@ func TestNamespace_stopRevokes(t *testing.T) {
 	n := inprocess.Start(t)
 	c := n.Client().WithNamespace("bad")
 	testnode.Push(t, c, guests.Sleep)
-	later := windrow.Call{Task: "sleep.main", Countdown: windrow.After(3600e9)}
-	if _, err := c.SubmitBatch(t.Context(), []windrow.Call{later, later, {Task: "sleep.main", Input: windrow.JSON("60000")}}); err != nil {
+	later := wire.Call{Task: "sleep.main", Countdown: windrow.After(3600e9)}
+	if _, err := c.Tasks.SubmitBatch(t.Context(), []wire.Call{later, later, {Task: "sleep.main", Input: windrow.JSON("60000")}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Canvas(t.Context(), windrow.Chain(windrow.Sig(later), windrow.S("sleep.main"))); err != nil {
+	if _, err := c.Runs.Submit(t.Context(), canvas.Chain(canvas.Sig(later), canvas.S("sleep.main"))); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.StopNamespace(t.Context(), "bad", true); err != nil {
+	if _, err := c.Namespaces.Stop(t.Context(), "bad", true); err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "the end of all tasks", func() error {
-		v, err := c.Namespace(t.Context(), "bad")
+		v, err := c.Namespaces.Get(t.Context(), "bad")
 		if err == nil && *v.Quotas["tasks"].Used > 0 {
 			err = fmt.Errorf("%d tasks are left", *v.Quotas["tasks"].Used)
 		}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -53,7 +53,7 @@ func TestSelfHosted(t *testing.T) {
 	testnode.Push(t, h.Client(), guests.Echo)
 	for i, n := range append(slices.Clone(h.Nodes), h.Workers...) {
 		// The worker forwards requests to a server.
-		task, err := n.Client().SubmitWait(t.Context(), windrow.Call{Task: "echo.main", Input: json.RawMessage(fmt.Sprint(i))})
+		task, err := n.Client().Tasks.SubmitWait(t.Context(), wire.Call{Task: "echo.main", Input: json.RawMessage(fmt.Sprint(i))})
 		if err != nil || string(task.Result) != fmt.Sprint(i) || task.Worker != "w1" {
 			t.Fatalf("by way of %s: %+v, %v", n.HTTPAddr, task, err)
 		}
@@ -127,7 +127,7 @@ func TestPartitionedLeader(t *testing.T) {
 	l.Start()
 	for _, at := range moments(l.Total, size(1, 10)) {
 		l.WaitAcked(at)
-		known, err := h.Client().Submit(t.Context(), windrow.Call{Task: "noop.main", Countdown: windrow.After(time.Hour)})
+		known, err := h.Client().Tasks.Submit(t.Context(), wire.Call{Task: "noop.main", Countdown: windrow.After(time.Hour)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -136,11 +136,11 @@ func TestPartitionedLeader(t *testing.T) {
 		began := time.Now()
 		h.net.Pull(h.host(old))
 		promised(t, "leader cut off to first acknowledgement by another", rest[0].FirstAck(began), 2*time.Second)
-		if _, err := rest[0].Client().Revoke(t.Context(), known.ID, false); err != nil {
+		if _, err := rest[0].Client().Tasks.Revoke(t.Context(), known.ID, false); err != nil {
 			t.Fatal(err)
 		}
 		alone, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-		if task, err := old.Impatient().Task(alone, known.ID); err == nil {
+		if task, err := old.Impatient().Tasks.Get(alone, known.ID); err == nil {
 			t.Errorf("cut off from the others it says that a task is %s which is revoked by now", task.State)
 		}
 		cancel()
@@ -148,7 +148,7 @@ func TestPartitionedLeader(t *testing.T) {
 			t.Errorf("it has no old answer for who wants one: %d %s", a.Status, a.Body)
 		}
 		alone, cancel = context.WithTimeout(t.Context(), 2*time.Second)
-		if s, err := old.Impatient().Submit(alone, windrow.Call{Task: "echo.main", Input: json.RawMessage(`"alone"`)}); err == nil {
+		if s, err := old.Impatient().Tasks.Submit(alone, wire.Call{Task: "echo.main", Input: json.RawMessage(`"alone"`)}); err == nil {
 			t.Errorf("cut off from the others it acknowledged %+v", s)
 		}
 		cancel()
@@ -191,7 +191,7 @@ func TestPartitionedWorker(t *testing.T) {
 		return nil
 	})
 	t.Logf("its sandboxes were gone after %v", killed.Sub(began).Round(time.Millisecond))
-	orphaned.until("its tasks to be another's", func(task *windrow.Task) bool { return task.Worker == "w2" && started(task) })
+	orphaned.until("its tasks to be another's", func(task *wire.Task) bool { return task.Worker == "w2" && started(task) })
 	promised(t, "worker cut off to its tasks started elsewhere", time.Since(began), lost)
 	h.net.Plug(4)
 	h.WaitWorker("w1")

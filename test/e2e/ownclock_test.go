@@ -7,7 +7,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
@@ -62,19 +62,19 @@ func TestTaskSaysWhenDue(t *testing.T) {
 	t.Parallel()
 	n := testnode.Start(t)
 	c := n.Client()
-	if _, _, err := c.PushModuleFile(t.Context(), "clock", buildGuest(t, clockSource, "-buildmode=c-shared")); err != nil {
+	if _, _, err := c.Modules.PushFile(t.Context(), "clock", buildGuest(t, clockSource, "-buildmode=c-shared")); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"uneven", "once", "moody"} {
-		if _, err := c.PutSchedule(t.Context(), name, windrow.ScheduleDefinition{Next: &windrow.Call{Task: "clock.next"}, Call: &windrow.Call{Task: "clock.work"}}); err != nil {
+		if _, err := c.Schedules.Put(t.Context(), name, wire.ScheduleDefinition{Next: &wire.Call{Task: "clock.next"}, Call: &wire.Call{Task: "clock.work"}}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	fired := func(name string, count int) windrow.Schedule {
+	fired := func(name string, count int) wire.Schedule {
 		t.Helper()
-		var s *windrow.Schedule
+		var s *wire.Schedule
 		testnode.Poll(t, fmt.Sprintf("schedule %s to fire %d times", name, count), func() (err error) {
-			if s, err = c.Schedule(t.Context(), name); err == nil && s.Fired < uint64(count) {
+			if s, err = c.Schedules.Get(t.Context(), name); err == nil && s.Fired < uint64(count) {
 				err = fmt.Errorf("%+v", *s)
 			}
 			return err
@@ -101,12 +101,12 @@ func TestTaskSaysWhenDue(t *testing.T) {
 // task returns.
 func checkOwnTicks(t *testing.T, c *windrow.Client, name string) {
 	t.Helper()
-	s, err := c.PauseSchedule(t.Context(), name)
+	s, err := c.Schedules.Pause(t.Context(), name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var ticks []time.Time
-	for r, err := range c.Runs(t.Context(), windrow.RunFilter{}) {
+	for r, err := range c.Runs.List(t.Context(), windrow.RunFilter{}) {
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/queue"
-	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
@@ -17,7 +17,7 @@ func TestLeader_failsARunThatEndedItTwice(t *testing.T) {
 	t.Parallel()
 	n := inprocess.Start(t, "--role", "server")
 	c, ctx := n.Client(), t.Context()
-	if _, err := c.PutWorkflowText(ctx, "w", []byte(`{"tasks":{"a":{"wait":{"for":0}}}}`), false, false); err != nil {
+	if _, err := c.Workflows.PutText(ctx, "w", []byte(`{"tasks":{"a":{"wait":{"for":0}}}}`), false, false); err != nil {
 		t.Fatal(err)
 	}
 	post := func(path string) {
@@ -28,7 +28,7 @@ func TestLeader_failsARunThatEndedItTwice(t *testing.T) {
 	post("/v1/workflows/w/pause")
 	var runs [2]string
 	for i := range runs {
-		started, err := c.StartWorkflow(ctx, "w", windrow.WorkflowStart{})
+		started, err := c.Workflows.Start(ctx, "w", wire.WorkflowStart{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -44,10 +44,10 @@ func TestLeader_failsARunThatEndedItTwice(t *testing.T) {
 	}
 	n.Start()
 	post("/v1/workflows/w/resume")
-	if r, err := c.WaitRun(ctx, runs[0]); err != nil || r.Error == nil || !strings.Contains(r.Error.Message, "the leader crashed") {
+	if r, err := c.Runs.Wait(ctx, runs[0]); err != nil || r.Error == nil || !strings.Contains(r.Error.Message, "the leader crashed") {
 		t.Errorf("the run with the file: %+v, %v", r, err)
 	}
-	if r, err := c.WaitRun(ctx, runs[1]); err != nil || r.State != "success" {
+	if r, err := c.Runs.Wait(ctx, runs[1]); err != nil || r.State != "success" {
 		t.Errorf("the other run: %+v, %v", r, err)
 	}
 }

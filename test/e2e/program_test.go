@@ -10,7 +10,6 @@ import (
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -38,7 +37,7 @@ func TestProgramFiles(t *testing.T) {
 	c := n.Client()
 	testnode.Push(t, c, guests.Files)
 	for range 3 {
-		if task, err := c.SubmitWait(t.Context(), windrow.Call{Task: "files.main"}); err != nil || string(task.Result) != "0" {
+		if task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "files.main"}); err != nil || string(task.Result) != "0" {
 			t.Fatalf("%+v, %v", task, err)
 		}
 	}
@@ -50,7 +49,7 @@ func TestProgramArguments(t *testing.T) {
 	t.Parallel()
 	n := inprocess.Start(t)
 	c := n.Client()
-	if _, _, err := c.PushModule(t.Context(), "show", bytes.NewReader(guests.Wasm(guests.Environ)), windrow.DefaultArgv("-d", "x y")); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), "show", bytes.NewReader(guests.Wasm(guests.Environ)), windrow.DefaultArgv("-d", "x y")); err != nil {
 		t.Fatal(err)
 	}
 	t.Run("call", func(t *testing.T) {
@@ -58,18 +57,18 @@ func TestProgramArguments(t *testing.T) {
 			argv []string
 			want string
 		}{{nil, "show|-d|x y"}, {[]string{"--width", "80", ""}, "show|--width|80|"}, {[]string{}, "show"}} {
-			task, err := c.SubmitWait(t.Context(), windrow.Call{Task: "show.main", Argv: k.argv})
+			task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "show.main", Argv: k.argv})
 			if err != nil || argvIn(t, task.Result) != k.want {
 				t.Errorf("%q: %+v, %v", k.argv, task, err)
 			}
 		}
 	})
 	t.Run("canvas", func(t *testing.T) {
-		var canvas windrow.Canvas
+		var canvas wire.Canvas
 		if err := json.Unmarshal([]byte(`{"group": [{"task": "show.main", "argv": ["a"]}, {"map": {"task": {"task": "show.main", "argv": ["b"]}, "items": [1]}}]}`), &canvas); err != nil {
 			t.Fatal(err)
 		}
-		run, err := c.CanvasWait(t.Context(), canvas)
+		run, err := c.Runs.SubmitWait(t.Context(), canvas)
 		if err != nil || run.State != wire.RunSuccess {
 			t.Fatalf("%+v, %v", run, err)
 		}
@@ -83,17 +82,17 @@ func TestProgramArguments(t *testing.T) {
 		}
 	})
 	t.Run("workflow", func(t *testing.T) {
-		if _, err := c.PutWorkflowText(t.Context(), "args", []byte(`{"params": {"properties": {"n": {"default": 7}}}, "tasks": {
+		if _, err := c.Workflows.PutText(t.Context(), "args", []byte(`{"params": {"properties": {"n": {"default": 7}}}, "tasks": {
 			"one": {"task": "show.main", "argv": ["-n", "${params.n}"]},
 			"plain": {"task": "show.main"},
 			"many": {"map": {"over": ["p", "q"], "do": {"task": "show.main", "argv": ["${item}", "${index}"]}}}}}`), false, false); err != nil {
 			t.Fatal(err)
 		}
-		started, err := c.StartWorkflow(t.Context(), "args", windrow.WorkflowStart{})
+		started, err := c.Workflows.Start(t.Context(), "args", wire.WorkflowStart{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		run, err := c.WaitRun(t.Context(), started.ID)
+		run, err := c.Runs.Wait(t.Context(), started.ID)
 		if err != nil || run.State != wire.RunSuccess {
 			t.Fatalf("%+v, %v", run, err)
 		}
@@ -109,14 +108,14 @@ func TestProgramArguments(t *testing.T) {
 	})
 	t.Run("schedule", func(t *testing.T) {
 		every := wire.Duration(time.Hour)
-		if _, err := c.PutSchedule(t.Context(), "hourly", windrow.ScheduleDefinition{Every: &every, Call: &windrow.Call{Task: "show.main", Argv: []string{"s"}}}); err != nil {
+		if _, err := c.Schedules.Put(t.Context(), "hourly", wire.ScheduleDefinition{Every: &every, Call: &wire.Call{Task: "show.main", Argv: []string{"s"}}}); err != nil {
 			t.Fatal(err)
 		}
-		started, err := c.TriggerSchedule(t.Context(), "hourly")
+		started, err := c.Schedules.Trigger(t.Context(), "hourly")
 		if err != nil {
 			t.Fatal(err)
 		}
-		run, err := c.WaitRun(t.Context(), started.ID)
+		run, err := c.Runs.Wait(t.Context(), started.ID)
 		if err != nil || argvIn(t, run.Result) != "show|s" {
 			t.Fatalf("%+v, %v", run, err)
 		}

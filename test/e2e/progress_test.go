@@ -8,7 +8,6 @@ import (
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
@@ -45,19 +44,19 @@ func TestProgressIsSeenEverywhere(t *testing.T) {
 	t.Parallel()
 	cluster := inprocess.NewCluster(t, 3)
 	c := cluster.Client()
-	if _, _, err := c.PushModuleFile(t.Context(), "reporter", sharedGuest(t)); err != nil {
+	if _, _, err := c.Modules.PushFile(t.Context(), "reporter", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
 	// This one does not end before every node has shown it.
-	s, err := c.Submit(t.Context(), windrow.Call{Task: "reporter.steps", Input: json.RawMessage("1000000")})
+	s, err := c.Tasks.Submit(t.Context(), wire.Call{Task: "reporter.steps", Input: json.RawMessage("1000000")})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, n := range cluster.Nodes {
 		own := n.Client()
-		var got *windrow.Task
+		var got *wire.Task
 		testnode.Poll(t, "progress at "+n.URL(), func() (err error) {
-			if got, err = own.Task(t.Context(), s.ID); err == nil && got.Progress == nil {
+			if got, err = own.Tasks.Get(t.Context(), s.ID); err == nil && got.Progress == nil {
 				err = fmt.Errorf("none: %+v", got)
 			}
 			return err
@@ -66,7 +65,7 @@ func TestProgressIsSeenEverywhere(t *testing.T) {
 			t.Errorf("at %s: %s since %s, %s", n.URL(), got.State, got.StartedAt, got.Progress)
 		}
 		listed := 0
-		for one, err := range own.Tasks(t.Context(), windrow.TaskFilter{}) {
+		for one, err := range own.Tasks.List(t.Context(), windrow.TaskFilter{}) {
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -79,17 +78,17 @@ func TestProgressIsSeenEverywhere(t *testing.T) {
 			t.Errorf("%d tasks in the list at %s", listed, n.URL())
 		}
 	}
-	if _, err := c.Revoke(t.Context(), s.ID, true); err != nil {
+	if _, err := c.Tasks.Revoke(t.Context(), s.ID, true); err != nil {
 		t.Fatal(err)
 	}
-	if s, err = c.Submit(t.Context(), windrow.Call{Task: "reporter.steps", Input: json.RawMessage("40")}); err != nil {
+	if s, err = c.Tasks.Submit(t.Context(), wire.Call{Task: "reporter.steps", Input: json.RawMessage("40")}); err != nil {
 		t.Fatal(err)
 	}
 	const last = `{"done":40,"total":40,"note":"over"}`
 	for _, n := range cluster.Nodes {
 		var text, end string
 		var told []string
-		for news, err := range n.Client().Follow(t.Context(), s.ID, windrow.LogOptions{}) {
+		for news, err := range n.Client().Tasks.Follow(t.Context(), s.ID, windrow.LogOptions{}) {
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -101,7 +100,7 @@ func TestProgressIsSeenEverywhere(t *testing.T) {
 		if strings.Count(text, "msg=step") != 4 || end != wire.StateSuccess || len(told) == 0 || told[len(told)-1] != last {
 			t.Errorf("followed at %s: %q, %q, %s", n.URL(), text, told, end)
 		}
-		got, err := n.Client().Wait(t.Context(), s.ID)
+		got, err := n.Client().Tasks.Wait(t.Context(), s.ID)
 		if err != nil || string(got.Progress) != last || len(got.Attempts) != 1 || string(got.Attempts[0].Progress) != last {
 			t.Errorf("afterwards at %s: %s, %+v, %v", n.URL(), got.Progress, got.Attempts, err)
 		}
@@ -116,13 +115,13 @@ func TestFollowOutlivesItsNode(t *testing.T) {
 	cluster := testnode.NewCluster(t, 3, "--role", "server")
 	cluster.AddWorker()
 	c := cluster.Client()
-	if _, _, err := c.PushModuleFile(t.Context(), "reporter", sharedGuest(t)); err != nil {
+	if _, _, err := c.Modules.PushFile(t.Context(), "reporter", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
 	// Three servers tolerate the loss of one, so each is restarted before the
 	// next one is killed.
 	for _, victim := range []*testnode.Node{cluster.Follower(), cluster.Leader()} {
-		s, err := c.Submit(t.Context(), windrow.Call{Task: "reporter.steps", Input: json.RawMessage("300")})
+		s, err := c.Tasks.Submit(t.Context(), wire.Call{Task: "reporter.steps", Input: json.RawMessage("300")})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -137,7 +136,7 @@ func TestFollowOutlivesItsNode(t *testing.T) {
 		defer own.Close()
 		var text, last, end string
 		killed := false
-		for news, err := range own.Follow(t.Context(), s.ID, windrow.LogOptions{}) {
+		for news, err := range own.Tasks.Follow(t.Context(), s.ID, windrow.LogOptions{}) {
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -13,7 +13,6 @@ import (
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -147,11 +146,11 @@ func (s *unsureClients) compareWithTasks() (unacknowledged int) {
 	s.c.WaitCaughtUp(s.c.Nodes[0]) // a list reflects what the responding node has applied
 	found := map[string]int{}
 	cl := s.c.Client()
-	for listed, err := range cl.Tasks(context.Background(), windrow.TaskFilter{PageSize: 1000}) {
+	for listed, err := range cl.Tasks.List(context.Background(), windrow.TaskFilter{PageSize: 1000}) {
 		if err != nil {
 			s.t.Fatal(err)
 		}
-		task, err := cl.Task(context.Background(), listed.ID)
+		task, err := cl.Tasks.Get(context.Background(), listed.ID)
 		if err != nil {
 			s.t.Fatal(err)
 		}

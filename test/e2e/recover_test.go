@@ -67,7 +67,7 @@ func TestRecover_oneServerContinues(t *testing.T) {
 				n.Start()
 			}
 			testnode.Poll(t, "three voters", func() error {
-				status, err := last.Impatient().Cluster(t.Context())
+				status, err := last.Impatient().Cluster.Get(t.Context())
 				if err != nil {
 					return err
 				}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -22,28 +22,28 @@ func TestRetry_afterALookAtTheOverview(t *testing.T) {
 	c, ctx := n.Client(), t.Context()
 	testnode.Push(t, c, guests.Fail, guests.Echo)
 	for i := range 5 {
-		if _, err := c.SubmitWait(ctx, windrow.Call{Task: "fail.main", Input: fmt.Appendf(nil, "%d", 3+i%2)}); err != nil {
+		if _, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: "fail.main", Input: fmt.Appendf(nil, "%d", 3+i%2)}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := c.PutWorkflowText(ctx, "nightly", []byte(`{"tasks": {
+	if _, err := c.Workflows.PutText(ctx, "nightly", []byte(`{"tasks": {
 		"each": {"map": {"over": [3, 4], "do": {"task": "fail.main", "input": "${item}"}}},
 		"ask": {"approve": {"subject": "Publish?"}},
 		"after": {"task": "echo.main", "after": ["each"]}}}`), false, false); err != nil {
 		t.Fatal(err)
 	}
-	run, err := c.StartWorkflow(ctx, "nightly", windrow.WorkflowStart{})
+	run, err := c.Workflows.Start(ctx, "nightly", wire.WorkflowStart{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "the end of the map, which follows that of its items", func() error {
-		r, err := c.GetRun(ctx, run.ID)
+		r, err := c.Runs.Get(ctx, run.ID)
 		if err == nil && r.Tasks["each"].State != "failure" {
 			err = fmt.Errorf("%+v", r.Tasks)
 		}
 		return err
 	})
-	var o *windrow.Overview
+	var o *wire.Overview
 	testnode.Poll(t, "the failures and the approval", func() error {
 		if o, err = c.Overview(ctx, time.Hour); err == nil && (len(o.Failures) != 1 || o.Failures[0].Count != 7 || len(o.Approvals) != 1) {
 			err = fmt.Errorf("%+v", o)
@@ -63,15 +63,15 @@ func TestRetry_afterALookAtTheOverview(t *testing.T) {
 
 	checkNodes(t, c, run.ID)
 
-	if dry, err := c.RetryTasks(ctx, windrow.RetryMany{Cause: f.Cause, DryRun: true}); err != nil || len(dry.Runs) != 1 {
+	if dry, err := c.Tasks.RetryMany(ctx, wire.RetryMany{Cause: f.Cause, DryRun: true}); err != nil || len(dry.Runs) != 1 {
 		t.Fatalf("the dry run has %+v, %v", dry, err)
 	}
-	done, err := c.RetryTasks(ctx, windrow.RetryMany{Cause: f.Cause})
+	done, err := c.Tasks.RetryMany(ctx, wire.RetryMany{Cause: f.Cause})
 	if err != nil || done.Retried != 7 || len(done.NewIDs) != 5 || len(done.Runs) != 1 || done.Runs[0] != run.ID {
 		t.Fatalf("retried %+v, %v", done, err)
 	}
 	for _, id := range done.NewIDs {
-		if task, err := c.Wait(ctx, id); err != nil || task.RetryOf == "" || task.State != "failure" {
+		if task, err := c.Tasks.Wait(ctx, id); err != nil || task.RetryOf == "" || task.State != "failure" {
 			t.Errorf("%+v, %v", task, err)
 		}
 	}
@@ -82,7 +82,7 @@ func TestRetry_afterALookAtTheOverview(t *testing.T) {
 		}
 		return err
 	})
-	_, err = c.RetryTask(ctx, done.IDs[0], 0)
+	_, err = c.Tasks.Retry(ctx, done.IDs[0], 0)
 	var refused *windrow.APIError
 	if !errors.As(err, &refused) || refused.Code != "conflict" {
 		t.Errorf("a second retry: %v", err)
@@ -93,7 +93,7 @@ func TestRetry_afterALookAtTheOverview(t *testing.T) {
 // checkNodes checks which nodes of the run have started, and what a run says about them.
 func checkNodes(t *testing.T, c *windrow.Client, run string) {
 	t.Helper()
-	shown, err := c.GetRun(t.Context(), run)
+	shown, err := c.Runs.Get(t.Context(), run)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,11 +113,11 @@ func checkNodes(t *testing.T, c *windrow.Client, run string) {
 	if len(items) != 1 {
 		t.Fatalf("the map has the runs %v", items)
 	}
-	all, err := windrow.Collect(c.Runs(t.Context(), windrow.RunFilter{Kind: "items"}), 0)
+	all, err := windrow.Collect(c.Runs.List(t.Context(), windrow.RunFilter{Kind: "items"}), 0)
 	if err != nil || len(all) != 1 || all[0].ID != items[0] || all[0].Parent != shown.Tasks["each"].TaskID {
 		t.Errorf("runs of items: %+v, %v", all, err)
 	}
-	if top, err := windrow.Collect(c.Runs(t.Context(), windrow.RunFilter{}), 0); err != nil || len(top) != 1 || top[0].ID != run {
+	if top, err := windrow.Collect(c.Runs.List(t.Context(), windrow.RunFilter{}), 0); err != nil || len(top) != 1 || top[0].ID != run {
 		t.Errorf("all runs: %+v, %v", top, err)
 	}
 }
@@ -144,17 +144,17 @@ func TestRetry_onlyOfNodes(t *testing.T) {
 	n := inprocess.Start(t)
 	c, ctx := n.Client(), t.Context()
 	testnode.Push(t, c, guests.Fail)
-	if _, err := c.PutWorkflowText(ctx, "nightly", []byte(`{"tasks": {"load": {"task": "fail.main", "input": 3}}}`), false, false); err != nil {
+	if _, err := c.Workflows.PutText(ctx, "nightly", []byte(`{"tasks": {"load": {"task": "fail.main", "input": 3}}}`), false, false); err != nil {
 		t.Fatal(err)
 	}
-	run, err := c.StartWorkflow(ctx, "nightly", windrow.WorkflowStart{})
+	run, err := c.Workflows.Start(ctx, "nightly", wire.WorkflowStart{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err = c.WaitRun(ctx, run.ID); err != nil {
+	if _, err = c.Runs.Wait(ctx, run.ID); err != nil {
 		t.Fatal(err)
 	}
-	done, err := c.RetryTasks(ctx, windrow.RetryMany{Task: "fail.main"})
+	done, err := c.Tasks.RetryMany(ctx, wire.RetryMany{Task: "fail.main"})
 	if err != nil || done.Retried != 1 || len(done.NewIDs) != 0 || len(done.Runs) != 1 || done.Runs[0] != run.ID {
 		t.Errorf("retried %+v, %v", done, err)
 	}
@@ -166,24 +166,24 @@ func TestRetry_itemOfARunningMapIsRefused(t *testing.T) {
 	c, ctx := n.Client(), t.Context()
 	testnode.Push(t, c, guests.Fail)
 	// The second item waits for an hour.
-	if _, err := c.PutWorkflowText(ctx, "nightly", []byte(`{"tasks": {
+	if _, err := c.Workflows.PutText(ctx, "nightly", []byte(`{"tasks": {
 		"each": {"map": {"over": [3, 4], "do": {"task": "fail.main", "input": "${item}", "rate_limit": "1/h"}}}}}`), false, false); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.StartWorkflow(ctx, "nightly", windrow.WorkflowStart{}); err != nil {
+	if _, err := c.Workflows.Start(ctx, "nightly", wire.WorkflowStart{}); err != nil {
 		t.Fatal(err)
 	}
-	var failed []windrow.Task
+	var failed []wire.Task
 	testnode.Poll(t, "the first item", func() (err error) {
-		if failed, err = windrow.Collect(c.Tasks(ctx, windrow.TaskFilter{States: []string{"failure"}}), 0); err == nil && len(failed) != 1 {
+		if failed, err = windrow.Collect(c.Tasks.List(ctx, windrow.TaskFilter{States: []string{"failure"}}), 0); err == nil && len(failed) != 1 {
 			err = fmt.Errorf("%d tasks have failed", len(failed))
 		}
 		return err
 	})
-	if _, err := c.RetryTask(ctx, failed[0].ID, 0); err == nil || !strings.Contains(err.Error(), "still running") {
+	if _, err := c.Tasks.Retry(ctx, failed[0].ID, 0); err == nil || !strings.Contains(err.Error(), "still running") {
 		t.Errorf("the retry of %+v: %v", failed[0].Error, err)
 	}
-	if done, err := c.RetryTasks(ctx, windrow.RetryMany{Task: "fail.main"}); err != nil || done.Retried != 0 {
+	if done, err := c.Tasks.RetryMany(ctx, wire.RetryMany{Task: "fail.main"}); err != nil || done.Retried != 0 {
 		t.Errorf("retried %+v, %v", done, err)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func TestRetry_inAChildRunRepeatsNoSuccessfulTask(t *testing.T) {
@@ -18,21 +18,21 @@ func TestRetry_inAChildRunRepeatsNoSuccessfulTask(t *testing.T) {
 			r := startRepair(t, `{"tasks": {"first": {"task": "echo.main", "input": 7}, "mails": {"map": {"over": [0, 3], "do": {"task": "fail.main"}}, "after": ["first"]},
 				"last": {"task": "echo.main", "input": 42, "after": ["mails"]}}}`, `{"tasks": {"load": `+node+`}}`)
 			child := r.wait().Tasks["load"].Runs[0]
-			_, one := r.c.RetryTask(t.Context(), r.tasks("fail.main", "failure")[0].ID, 0)
-			_, all := r.c.RetryTasks(t.Context(), windrow.RetryMany{Task: "fail.main"})
-			_, dry := r.c.RetryTasks(t.Context(), windrow.RetryMany{Task: "fail.main", DryRun: true})
+			_, one := r.c.Tasks.Retry(t.Context(), r.tasks("fail.main", "failure")[0].ID, 0)
+			_, all := r.c.Tasks.RetryMany(t.Context(), wire.RetryMany{Task: "fail.main"})
+			_, dry := r.c.Tasks.RetryMany(t.Context(), wire.RetryMany{Task: "fail.main", DryRun: true})
 			for _, err := range []error{one, all, dry} {
 				if err == nil || !strings.Contains(err.Error(), "windrow run retry "+child+" mails") || !strings.Contains(err.Error(), "windrow run retry "+r.run+" load") {
 					t.Fatalf("the retry: %v", err)
 				}
 			}
-			if _, err := r.c.ClearNode(t.Context(), r.run, "load", windrow.Clear{}); err == nil || !strings.Contains(err.Error(), "windrow run retry "+child) {
+			if _, err := r.c.Steps.Clear(t.Context(), r.run, "load", wire.Clear{}); err == nil || !strings.Contains(err.Error(), "windrow run retry "+child) {
 				t.Fatalf("the retry of the parent: %v", err)
 			}
 
-			r.ok(r.c.MarkNode(t.Context(), child, "mails", "success")) // after a clear, the item would fail again
-			r.ok(r.c.WaitRun(t.Context(), child))
-			r.ok(r.c.ClearNode(t.Context(), r.run, "load", windrow.Clear{}))
+			r.ok(r.c.Steps.Mark(t.Context(), child, "mails", "success")) // after a clear, the item would fail again
+			r.ok(r.c.Runs.Wait(t.Context(), child))
+			r.ok(r.c.Steps.Clear(t.Context(), r.run, "load", wire.Clear{}))
 			if v := r.wait(); v.State != "success" || !strings.Contains(string(v.Result), "42") {
 				t.Errorf("the parent is %s with %s", v.State, v.Result)
 			}

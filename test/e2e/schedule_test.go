@@ -7,7 +7,6 @@ import (
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -57,8 +56,8 @@ func TestScheduleOutlivesLeaders(t *testing.T) {
 // putEvery creates the schedule and returns its first tick.
 func putEvery(t *testing.T, c *windrow.Client) time.Time {
 	t.Helper()
-	d := windrow.Duration(every)
-	s, err := c.PutSchedule(t.Context(), "often", windrow.ScheduleDefinition{Every: &d, Catchup: true, Call: &windrow.Call{Task: "noop.main"}})
+	d := wire.Duration(every)
+	s, err := c.Schedules.Put(t.Context(), "often", wire.ScheduleDefinition{Every: &d, Catchup: true, Call: &wire.Call{Task: "noop.main"}})
 	if err != nil || len(s.NextFires) == 0 {
 		t.Fatalf("%+v, %v", s, err)
 	}
@@ -70,7 +69,7 @@ func waitFired(t *testing.T, c *windrow.Client, more uint64) {
 	t.Helper()
 	var from uint64
 	testnode.Poll(t, "the schedule to fire", func() error {
-		s, err := c.Schedule(t.Context(), "often")
+		s, err := c.Schedules.Get(t.Context(), "often")
 		if err != nil {
 			return err
 		}
@@ -88,12 +87,12 @@ func waitFired(t *testing.T, c *windrow.Client, more uint64) {
 // and that all runs succeed.
 func checkTicks(t *testing.T, c *windrow.Client, first time.Time) int {
 	t.Helper()
-	s, err := c.PauseSchedule(t.Context(), "often")
+	s, err := c.Schedules.Pause(t.Context(), "often")
 	if err != nil {
 		t.Fatal(err)
 	}
 	ticks := map[time.Time]string{}
-	for r, err := range c.Runs(t.Context(), windrow.RunFilter{}) {
+	for r, err := range c.Runs.List(t.Context(), windrow.RunFilter{}) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -104,7 +103,7 @@ func checkTicks(t *testing.T, c *windrow.Client, first time.Time) int {
 			t.Errorf("tick %s has the runs %s and %s", r.Tick, r.ID, other)
 		}
 		ticks[r.Tick.UTC()] = r.ID
-		if ended, err := c.WaitRun(t.Context(), r.ID); err != nil || ended.State != wire.RunSuccess {
+		if ended, err := c.Runs.Wait(t.Context(), r.ID); err != nil || ended.State != wire.RunSuccess {
 			t.Errorf("run %s: %+v, %v", r.ID, ended, err)
 		}
 	}

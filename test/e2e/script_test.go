@@ -3,8 +3,7 @@ package e2e
 import (
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 )
@@ -22,7 +21,7 @@ func TestScript_runsOnOtherNodes(t *testing.T) {
 	if err != nil || m.Language != "javascript" {
 		t.Fatalf("got %+v, %v", m, err)
 	}
-	task, err := cl.SubmitWait(t.Context(), windrow.Call{Task: "sums.sum", Args: []byte(`[2,3]`)})
+	task, err := cl.Tasks.SubmitWait(t.Context(), wire.Call{Task: "sums.sum", Args: []byte(`[2,3]`)})
 	if err != nil || string(task.Result) != "5" || task.Worker != "w1" {
 		t.Errorf("got %+v, %v", task, err)
 	}

@@ -12,9 +12,9 @@ import (
 	"sync"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
 	"github.com/windrow-dev/windrow/cluster/backup"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -28,18 +28,18 @@ func TestSecretsKey_rotatesUnderLoad(t *testing.T) {
 	client := c.Client()
 	testnode.Push(t, client, guests.Noop)
 	secret := hookSecret
-	if _, err := client.PutWebhook(t.Context(), "hook", windrow.WebhookSettings{URL: url, Events: []string{"task.success"}, Secret: &secret}); err != nil {
+	if _, err := client.Webhooks.Put(t.Context(), "hook", wire.WebhookSettings{URL: url, Events: []string{"task.success"}, Secret: &secret}); err != nil {
 		t.Fatal(err)
 	}
 	put := func(name string) {
-		if _, err := client.PutSecret(t.Context(), name, windrow.SecretSettings{Value: "hunter2"}); err != nil && t.Context().Err() == nil {
+		if _, err := client.Secrets.Put(t.Context(), name, wire.SecretSettings{Value: "hunter2"}); err != nil && t.Context().Err() == nil {
 			t.Errorf("put secret %s: %v", name, err)
 		}
 	}
 	for i := range size(300, 3000) {
 		put(fmt.Sprintf("old%d", i))
 	}
-	before, err := client.SecretsKeys(t.Context())
+	before, err := client.SecretsKeys.List(t.Context())
 	if err != nil || len(before.Keys) != 1 || before.Keys[0].ID != before.Active || before.Keys[0].Secrets != size(300, 3000)+1 {
 		t.Fatalf("%+v, %v", before, err)
 	}
@@ -53,16 +53,16 @@ func TestSecretsKey_rotatesUnderLoad(t *testing.T) {
 			put(fmt.Sprintf("new%d", i%50))
 		}
 	})
-	if _, err := client.RotateSecretsKey(t.Context()); err != nil {
+	if _, err := client.SecretsKeys.Rotate(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	for _, n := range []*testnode.Node{c.Leader(), c.Follower()} { // in the middle of it
 		n.Kill()
 		n.Start()
 	}
-	var keys *windrow.SecretsKeys
+	var keys *wire.SecretsKeys
 	testnode.Poll(t, "the rotation", func() error {
-		if keys, err = client.SecretsKeys(t.Context()); err == nil && keys.Remaining > 0 {
+		if keys, err = client.SecretsKeys.List(t.Context()); err == nil && keys.Remaining > 0 {
 			err = fmt.Errorf("%d secrets remain", keys.Remaining)
 		}
 		return err
@@ -88,12 +88,12 @@ func TestSecretsKey_rotatesUnderLoad(t *testing.T) {
 		t.Errorf("deleted the active key: %s", out)
 	}
 	mustCLI(t, c.Nodes, "secrets-key", "delete", old)
-	if keys, err = client.SecretsKeys(t.Context()); err != nil || len(keys.Keys) != 1 {
+	if keys, err = client.SecretsKeys.List(t.Context()); err != nil || len(keys.Keys) != 1 {
 		t.Errorf("%+v, %v", keys, err)
 	}
 	c.Kill()
 	c.Start()
-	if _, err := client.SubmitWait(t.Context(), windrow.Call{Task: guests.Noop + ".main"}); err != nil {
+	if _, err := client.Tasks.SubmitWait(t.Context(), wire.Call{Task: guests.Noop + ".main"}); err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "a signed event", func() error { // the receiver checks the signature
@@ -143,7 +143,7 @@ func TestSecretsKey_survivesOldKeyFiles(t *testing.T) {
 	c := testnode.NewCluster(t, 3, "--secrets-key-file", file)
 	client := c.Client()
 	put := func(to *windrow.Client, name string) error {
-		_, err := to.PutSecret(t.Context(), name, windrow.SecretSettings{Value: "hunter2"})
+		_, err := to.Secrets.Put(t.Context(), name, wire.SecretSettings{Value: "hunter2"})
 		return err
 	}
 	if err := put(client, "a"); err != nil {
@@ -159,7 +159,7 @@ func TestSecretsKey_survivesOldKeyFiles(t *testing.T) {
 	c.Kill()
 	c.Start()
 	mustCLI(t, c.Nodes, "secrets-key", "rotate") // decrypts the secret
-	keys, err := client.SecretsKeys(t.Context())
+	keys, err := client.SecretsKeys.List(t.Context())
 	if err != nil || len(keys.Keys) != 3 || keys.Keys[0].Secrets != 1 {
 		t.Fatalf("%+v, %v", keys, err)
 	}

@@ -8,8 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
@@ -21,22 +20,22 @@ func TestSettingsOutliveAKill(t *testing.T) {
 	const secret = "hunter2-is-not-to-be-found"
 	n := testnode.Start(t, "--secrets-key-file", hookKey(t))
 	c, ctx := n.Client(), t.Context()
-	if _, err := c.PutVariable(ctx, "limits", windrow.VariableSettings{Value: json.RawMessage(`{"rows":"findable"}`)}); err != nil {
+	if _, err := c.Variables.Put(ctx, "limits", wire.VariableSettings{Value: json.RawMessage(`{"rows":"findable"}`)}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.PutSecret(ctx, "key", windrow.SecretSettings{Value: secret}); err != nil {
+	if _, err := c.Secrets.Put(ctx, "key", wire.SecretSettings{Value: secret}); err != nil {
 		t.Fatal(err)
 	}
 	token := secret
-	if _, err := c.PutConnection(ctx, "api", windrow.ConnectionSettings{BaseURL: "https://example.com", Token: &token, Headers: map[string]string{"X-Key": secret}}); err != nil {
+	if _, err := c.Connections.Put(ctx, "api", wire.ConnectionSettings{BaseURL: "https://example.com", Token: &token, Headers: map[string]string{"X-Key": secret}}); err != nil {
 		t.Fatal(err)
 	}
 	n.Kill()
 	n.Start()
-	if v, err := c.Variable(ctx, "limits"); err != nil || string(v.Value) != `{"rows":"findable"}` {
+	if v, err := c.Variables.Get(ctx, "limits"); err != nil || string(v.Value) != `{"rows":"findable"}` {
 		t.Errorf("%+v, %v", v, err)
 	}
-	if got, err := c.Connection(ctx, "api"); err != nil || got.Token != "***" || got.Headers["X-Key"] != "***" {
+	if got, err := c.Connections.Get(ctx, "api"); err != nil || got.Token != "***" || got.Headers["X-Key"] != "***" {
 		t.Errorf("%+v, %v", got, err)
 	}
 	found := false

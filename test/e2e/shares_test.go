@@ -9,7 +9,6 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
@@ -29,26 +28,26 @@ func TestTenantsTakeTurns(t *testing.T) {
 	for range total / 10_000 {
 		submitMany(t, cl, 10_000, large)
 	}
-	var singles []*windrow.Task
+	var singles []*wire.Task
 	for range size(20, 50) {
-		task, err := cl.SubmitWait(t.Context(), small)
+		task, err := cl.Tasks.SubmitWait(t.Context(), small)
 		if err != nil {
 			t.Fatal(err)
 		}
 		singles = append(singles, task)
 	}
-	q, err := cl.Queue(t.Context(), "default")
+	q, err := cl.Queues.Get(t.Context(), "default")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if q.Pending < total/4 {
 		t.Fatalf("%d of %d tasks wait at the end: nobody had to share", q.Pending, total)
 	}
-	if _, err := cl.PurgeQueue(t.Context(), "default"); err != nil {
+	if _, err := cl.Queues.Purge(t.Context(), "default"); err != nil {
 		t.Fatal(err)
 	}
 	var begun []time.Time // start times of the other tenant's tasks
-	for task, err := range cl.Tasks(t.Context(), windrow.TaskFilter{Task: "sleep.main", PageSize: 1000}) {
+	for task, err := range cl.Tasks.List(t.Context(), windrow.TaskFilter{Task: "sleep.main", PageSize: 1000}) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -75,7 +74,7 @@ func TestTenantsTakeTurns(t *testing.T) {
 
 // together submits calls from 64 clients, waits for their tasks, and returns
 // them.
-func together(t *testing.T, n *testnode.Node, total int, call func(i int) windrow.Call) []*windrow.Task {
+func together(t *testing.T, n *testnode.Node, total int, call func(i int) wire.Call) []*wire.Task {
 	t.Helper()
 	var work sync.WaitGroup
 	next := make(chan int, total)
@@ -83,12 +82,12 @@ func together(t *testing.T, n *testnode.Node, total int, call func(i int) windro
 		next <- i
 	}
 	close(next)
-	all := make([]*windrow.Task, total)
+	all := make([]*wire.Task, total)
 	for range 64 {
 		cl := n.Client()
 		work.Go(func() {
 			for i := range next {
-				task, err := cl.SubmitWait(context.Background(), call(i))
+				task, err := cl.Tasks.SubmitWait(context.Background(), call(i))
 				if err != nil || task.State != "success" {
 					t.Errorf("task %d: %+v, %v", i, task, err)
 					return
@@ -101,7 +100,7 @@ func together(t *testing.T, n *testnode.Node, total int, call func(i int) windro
 	if t.Failed() {
 		t.FailNow()
 	}
-	slices.SortFunc(all, func(a, b *windrow.Task) int { return a.StartedAt.Compare(b.StartedAt.Time) })
+	slices.SortFunc(all, func(a, b *wire.Task) int { return a.StartedAt.Compare(b.StartedAt.Time) })
 	return all
 }
 
@@ -116,18 +115,18 @@ func TestRatesUnder64Clients(t *testing.T) {
 	const rate = 300
 	limit := &wire.Rate{N: rate, Per: time.Second}
 	narrow := limit.String()
-	if _, err := cl.SetQueue(t.Context(), "narrow", windrow.QueueSettings{RateLimit: &narrow}); err != nil {
+	if _, err := cl.Queues.Update(t.Context(), "narrow", wire.QueueSettings{RateLimit: &narrow}); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
 		name string
-		call windrow.Call
+		call wire.Call
 	}{
-		{"a task's", windrow.Call{Task: "noop.main", RateLimit: limit}},
-		{"a queue's", windrow.Call{Task: "echo.main", Queue: "narrow"}},
+		{"a task's", wire.Call{Task: "noop.main", RateLimit: limit}},
+		{"a queue's", wire.Call{Task: "echo.main", Queue: "narrow"}},
 	} {
 		began := time.Now()
-		all := together(t, n, size(900, 9000), func(int) windrow.Call { return c.call })
+		all := together(t, n, size(900, 9000), func(int) wire.Call { return c.call })
 		for i, task := range all {
 			if may := 1 + rate*(task.StartedAt.Sub(began)+10*time.Millisecond).Seconds(); float64(i+1) > may {
 				t.Fatalf("%s rate: %d have begun after %v, %.1f may", c.name, i+1, task.StartedAt.Sub(began), may)
@@ -144,19 +143,19 @@ func TestKeysUnder64Clients(t *testing.T) {
 	const names, limit = 4, 3
 	n := inprocess.Start(t, "--concurrency", "16")
 	testnode.Push(t, n.Client(), guests.Sleep)
-	all := together(t, n, size(600, 6000), func(i int) windrow.Call {
+	all := together(t, n, size(600, 6000), func(i int) wire.Call {
 		call := sleepFor(20)
 		call.ConcurrencyKey = &wire.ConcurrencyKey{Key: fmt.Sprintf("k%d", i%names), Limit: limit}
 		return call
 	})
 	reached, busy := 0, time.Duration(0)
 	for k := range names {
-		var run []*windrow.Task
+		var run []*wire.Task
 		for _, task := range all {
 			if task.ConcurrencyKey != fmt.Sprintf("k%d", k) {
 				continue
 			}
-			run = slices.DeleteFunc(run, func(r *windrow.Task) bool { return !r.FinishedAt.After(task.StartedAt.Time) })
+			run = slices.DeleteFunc(run, func(r *wire.Task) bool { return !r.FinishedAt.After(task.StartedAt.Time) })
 			if run = append(run, task); len(run) > limit {
 				t.Fatalf("%d tasks run with key k%d, %d may: %+v", len(run), k, limit, run)
 			}

@@ -107,7 +107,7 @@ func TestSignIn_worksOnAllServersUntilRevoked(t *testing.T) {
 	ann.signIn(c.Nodes[0])
 	for _, n := range c.Nodes {
 		testnode.Poll(t, "the sign-in", func() error { return wantStatus(ann.do("GET", n.URL()+"/v1/whoami", ""), 200) })
-		var me windrow.Identity
+		var me wire.Identity
 		if err := json.Unmarshal([]byte(ann.do("GET", n.URL()+"/v1/whoami", "").text), &me); err != nil {
 			t.Fatal(err)
 		}
@@ -127,12 +127,12 @@ func TestSignIn_worksOnAllServersUntilRevoked(t *testing.T) {
 			t.Errorf("a change in %s: %d %s", namespace, p.status, p.text)
 		}
 	}
-	for token, err := range admin.Tokens(t.Context()) {
+	for token, err := range admin.Tokens.List(t.Context()) {
 		if err != nil {
 			t.Fatal(err)
 		}
 		if token.Name == "ann@example.com" {
-			if err := admin.RevokeToken(t.Context(), token.ID); err != nil {
+			if err := admin.Tokens.Revoke(t.Context(), token.ID); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -157,7 +157,7 @@ func TestSignIn_verifiesWhoAnswers(t *testing.T) {
 	n := inprocess.Start(t, signInFlags(t, provider)...)
 	shareToken(t, []*testnode.Node{n})
 	put := n.Do("PUT", "/v1/workflows/buy?namespace=sales", strings.NewReader(`{"tasks":{"ask":{"approve":{"subject":"Buy it?","assignees":["ann@example.com"]}}}}`), "Content-Type: application/json")
-	run, err := n.Client().WithNamespace("sales").StartWorkflow(t.Context(), "buy", windrow.WorkflowStart{})
+	run, err := n.Client().WithNamespace("sales").Workflows.Start(t.Context(), "buy", wire.WorkflowStart{})
 	if err != nil {
 		t.Fatal(put.Status, string(put.Body), err)
 	}
@@ -187,7 +187,7 @@ func TestSignIn_verifiesWhoAnswers(t *testing.T) {
 		t.Errorf("the approval does not say who answered: %s", p.text)
 	}
 	started := ann.do("POST", n.URL()+"/v1/workflows/buy/runs?namespace=sales", `{}`, "X-Windrow-User: bob@example.com")
-	var second windrow.Started
+	var second wire.Started
 	if err := json.Unmarshal([]byte(started.text), &second); err != nil {
 		t.Fatal(started.text, err)
 	}
@@ -199,7 +199,7 @@ func TestSignIn_verifiesWhoAnswers(t *testing.T) {
 		t.Errorf("the run does not say who did what: %s", p.text)
 	}
 	var log bytes.Buffer
-	for r, err := range n.Client().Audit(t.Context(), windrow.AuditFilter{}) {
+	for r, err := range n.Client().Audit.List(t.Context(), windrow.AuditFilter{}) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -211,7 +211,7 @@ func TestSignIn_verifiesWhoAnswers(t *testing.T) {
 		}
 	}
 	// No other token can pretend to be a person.
-	if _, err := n.Client().CreateToken(t.Context(), windrow.TokenSettings{Token: windrow.NewToken(), Name: "ann@example.com", Role: "viewer", Namespaces: []string{"sales"}}); err == nil {
+	if _, err := n.Client().Tokens.Create(t.Context(), wire.TokenSettings{Token: windrow.NewToken(), Name: "ann@example.com", Role: "viewer", Namespaces: []string{"sales"}}); err == nil {
 		t.Error("a token has the name of a person")
 	}
 	if p := ann.do("POST", n.URL()+"/v1/signout", `{}`); p.status != 204 {
@@ -312,7 +312,7 @@ func TestSignIn_needsTheCodeOfTheProgram(t *testing.T) {
 	n := inprocess.Start(t, signInFlags(t, provider)...)
 	provider.SignIn(personOf("ann@example.com", "sales-team"), nil)
 	c, b := newProgramSignIn(t, n), newBrowser(t)
-	page := b.do("GET", c.SignInURL(c.token, 12345, "mine"), "")
+	page := b.do("GET", c.Auth.SignInURL(c.token, 12345, "mine"), "")
 	if page.status != 200 || !strings.Contains(page.text, "ann@example.com") || strings.Contains(page.text, "<script") {
 		t.Fatalf("no page asks for the code: %s %d %s", page.url, page.status, page.text)
 	}
@@ -342,11 +342,11 @@ func TestSignIn_needsTheCodeOfTheProgram(t *testing.T) {
 	}
 	code := b.confirm(page, other).Query().Get("code")
 	for _, userCode := range []string{c.userCode, other} { // the first wrong code ends the sign-in
-		if _, err := c.CompleteSignIn(t.Context(), windrow.SignInCode{Token: c.token, Code: code, UserCode: userCode}); err == nil {
+		if _, err := c.Auth.CompleteSignIn(t.Context(), wire.SignInCode{Token: c.token, Code: code, UserCode: userCode}); err == nil {
 			t.Errorf("the code %s works", userCode)
 		}
 	}
-	if _, err := c.WhoAmI(t.Context()); !windrow.IsUnauthorized(err) {
+	if _, err := c.Auth.WhoAmI(t.Context()); !windrow.IsUnauthorized(err) {
 		t.Errorf("the token works: %v", err)
 	}
 }
@@ -359,38 +359,38 @@ func TestSignIn_ofTheCommandLine(t *testing.T) {
 	n := inprocess.Start(t, signInFlags(t, provider)...)
 	provider.SignIn(personOf("ann@example.com", "sales-team"), nil)
 	c, b := newProgramSignIn(t, n), newBrowser(t)
-	page := b.do("GET", c.SignInURL(c.token, 12345, "mine"), "")
+	page := b.do("GET", c.Auth.SignInURL(c.token, 12345, "mine"), "")
 	b.confirm(page, c.userCode)
-	code := windrow.SignInCode{Token: c.token, Code: b.confirm(page, c.userCode).Query().Get("code"), UserCode: c.userCode} // a second click does not matter
-	if _, err := c.WhoAmI(t.Context()); !windrow.IsUnauthorized(err) {
+	code := wire.SignInCode{Token: c.token, Code: b.confirm(page, c.userCode).Query().Get("code"), UserCode: c.userCode} // a second click does not matter
+	if _, err := c.Auth.WhoAmI(t.Context()); !windrow.IsUnauthorized(err) {
 		t.Errorf("the token works without the code: %v", err)
 	}
 	for range 2 { // a lost response does not matter
-		if s, err := c.CompleteSignIn(t.Context(), code); err != nil || s.Token.Name != "ann@example.com" {
+		if s, err := c.Auth.CompleteSignIn(t.Context(), code); err != nil || s.Token.Name != "ann@example.com" {
 			t.Fatal(s, err)
 		}
 	}
-	if me, err := c.WhoAmI(t.Context()); err != nil || me.Name != "ann@example.com" {
+	if me, err := c.Auth.WhoAmI(t.Context()); err != nil || me.Name != "ann@example.com" {
 		t.Error(me, err)
 	}
-	if err := c.SignOut(t.Context()); err != nil {
+	if err := c.Auth.SignOut(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if _, err := c.WhoAmI(t.Context()); !windrow.IsUnauthorized(err) {
+	if _, err := c.Auth.WhoAmI(t.Context()); !windrow.IsUnauthorized(err) {
 		t.Errorf("the token works after the sign-out: %v", err)
 	}
 
 	token := windrow.NewToken()
-	d, err := c.StartDeviceSignIn(t.Context())
+	d, err := c.Auth.StartDeviceSignIn(t.Context())
 	if err != nil || d.UserCode == "" {
 		t.Fatal(d, err)
 	}
-	code = windrow.SignInCode{Token: token, DeviceCode: d.DeviceCode}
-	if s, err := c.CompleteSignIn(t.Context(), code); err != nil || !s.Pending {
+	code = wire.SignInCode{Token: token, DeviceCode: d.DeviceCode}
+	if s, err := c.Auth.CompleteSignIn(t.Context(), code); err != nil || !s.Pending {
 		t.Fatal(s, err)
 	}
 	provider.EnterCode()
-	if s, err := c.CompleteSignIn(t.Context(), code); err != nil || s.Token == nil || s.Token.Name != "ann@example.com" {
+	if s, err := c.Auth.CompleteSignIn(t.Context(), code); err != nil || s.Token == nil || s.Token.Name != "ann@example.com" {
 		t.Fatal(s, err)
 	}
 }

@@ -6,9 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
@@ -21,15 +19,15 @@ func TestSizes_serverSurvivesLargeRequests(t *testing.T) {
 	c := n.Client()
 	text := `{"params": {"t": {"type": "string"}}, "tasks": {"wait": {"wait": {"for": "1h"}}, "s": {"sensor": {"event": "s"}, "after": ["wait"]}, ` +
 		`"ask": {"approve": {"subject": "` + strings.Repeat("${params.t}", 15) + `"}}}}`
-	if _, err := c.PutWorkflowText(t.Context(), "large", []byte(text), false, false); err != nil {
+	if _, err := c.Workflows.PutText(t.Context(), "large", []byte(text), false, false); err != nil {
 		t.Fatal(err)
 	}
-	run, err := c.StartWorkflow(t.Context(), "large", windrow.WorkflowStart{Params: json.RawMessage(`{"t": "` + strings.Repeat("x", 62_000) + `"}`)})
+	run, err := c.Workflows.Start(t.Context(), "large", wire.WorkflowStart{Params: json.RawMessage(`{"t": "` + strings.Repeat("x", 62_000) + `"}`)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "the approval request to fail", func() error {
-		node, err := c.RunNode(t.Context(), run.ID, "ask")
+		node, err := c.Steps.Get(t.Context(), run.ID, "ask")
 		if err == nil && (node.State != wire.StateFailure || node.Error == nil || !strings.Contains(node.Error.Message, "approve.subject")) {
 			err = fmt.Errorf("%+v", node)
 		}
@@ -70,7 +68,7 @@ func TestSizes_serverSurvivesLargeRequests(t *testing.T) {
 	}
 	n.Kill()
 	n.Start()
-	if r, err := c.GetRun(t.Context(), run.ID); err != nil || r.State != wire.RunRunning {
+	if r, err := c.Runs.Get(t.Context(), run.ID); err != nil || r.State != wire.RunRunning {
 		t.Errorf("%+v, %v", r, err)
 	}
 }

@@ -81,7 +81,7 @@ func TestStranger_workerCertificateCannotJoinAsServer(t *testing.T) {
 		}
 		return nil
 	})
-	status, err := n.Client().Cluster(context.Background())
+	status, err := n.Client().Cluster.Get(context.Background())
 	if err != nil || len(status.Nodes) != 1 {
 		t.Errorf("the cluster has %+v: %v", status.Nodes, err)
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 	"github.com/windrow-dev/windrow/test/testservice"
@@ -67,16 +67,16 @@ func TestStreams(t *testing.T) {
 				cluster.AddWorker()
 			}
 			c, ctx := cluster.Client(), t.Context()
-			if _, err := c.PutConnection(ctx, "cache", windrow.ConnectionSettings{Type: "tcp", Host: "127.0.0.1", Port: uint32(addr.Port)}); err != nil {
+			if _, err := c.Connections.Put(ctx, "cache", wire.ConnectionSettings{Type: "tcp", Host: "127.0.0.1", Port: uint32(addr.Port)}); err != nil {
 				t.Fatal(err)
 			}
 			for name, file := range map[string]string{"redis": pingGuest, "any": streamGuest} {
-				if _, _, err := c.PushModuleFile(ctx, name, file); err != nil {
+				if _, _, err := c.Modules.PushFile(ctx, name, file); err != nil {
 					t.Fatal(err)
 				}
 			}
 			for range 3 {
-				got, err := c.SubmitWait(ctx, windrow.Call{Task: "redis.ping"})
+				got, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: "redis.ping"})
 				if err != nil || string(got.Result) != `"+PONG"` {
 					t.Fatalf("%+v %v", got, err)
 				}
@@ -84,15 +84,15 @@ func TestStreams(t *testing.T) {
 			}
 			// CONNECT; SEND "WAIT\n"; RECEIVE without a limit
 			const wait = "0d00000010000000" + "7b22686f7374223a226361636865227d" + "0e00000009000000" + "01000000574149540a" + "0f0000000c000000" + "0100000064000000ffffffff"
-			forever := windrow.Call{Task: "any.script", Input: json.RawMessage(`"` + wait + `"`)}
+			forever := wire.Call{Task: "any.script", Input: json.RawMessage(`"` + wait + `"`)}
 			if !onWorker {
 				forever.Timeout = windrow.After(time.Second)
-				if got, err := c.SubmitWait(ctx, forever); err != nil || got.Error == nil || got.Error.Type != "timeout" {
+				if got, err := c.Tasks.SubmitWait(ctx, forever); err != nil || got.Error == nil || got.Error.Type != "timeout" {
 					t.Errorf("after its deadline: %+v %v", got, err)
 				}
 				return
 			}
-			sent, err := c.Submit(ctx, forever)
+			sent, err := c.Tasks.Submit(ctx, forever)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -101,7 +101,7 @@ func TestStreams(t *testing.T) {
 			}
 			cluster.Kill()
 			cluster.Start()
-			got, err := cluster.Client().Wait(ctx, sent.ID)
+			got, err := cluster.Client().Tasks.Wait(ctx, sent.ID)
 			if err != nil || !strings.Contains(string(got.Result), "f3ffffff") { // −13
 				t.Errorf("after the loss of the server: %s %+v %v", got.Result, got.Error, err)
 			}
@@ -116,17 +116,17 @@ func TestStreams_containNoSecrets(t *testing.T) {
 	s := testservice.Redis(t)
 	cluster := inprocess.NewCluster(t, 1, "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
 	c, ctx := cluster.Client(), t.Context()
-	settings := windrow.ConnectionSettings{Type: "redis", Host: s.Host, Port: uint32(s.Port), Login: s.Login, Password: &s.Password}
-	if _, err := c.PutConnection(ctx, "cache", settings); err != nil {
+	settings := wire.ConnectionSettings{Type: "redis", Host: s.Host, Port: uint32(s.Port), Login: s.Login, Password: &s.Password}
+	if _, err := c.Connections.Put(ctx, "cache", settings); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := c.PushModuleFile(ctx, "any", streamGuest); err != nil {
+	if _, _, err := c.Modules.PushFile(ctx, "any", streamGuest); err != nil {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]string{"+PONG": "true", s.Password: "false", s.Login: "false"} {
 		reverse := []byte(text)
 		slices.Reverse(reverse)
-		got, err := c.SubmitWait(ctx, windrow.Call{Task: "any.search", Input: fmt.Appendf(nil, "%q", reverse)})
+		got, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: "any.search", Input: fmt.Appendf(nil, "%q", reverse)})
 		if err != nil || string(got.Result) != want {
 			t.Errorf("the memory contains %q: %s %+v %v, want %s", text, got.Result, got.Error, err, want)
 		}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
@@ -19,29 +19,29 @@ type taskGroup struct {
 }
 
 // submitMany submits a call the given number of times.
-func submitMany(t *testing.T, c *windrow.Client, count int, call windrow.Call) *taskGroup {
+func submitMany(t *testing.T, c *windrow.Client, count int, call wire.Call) *taskGroup {
 	t.Helper()
-	calls := make([]windrow.Call, count)
+	calls := make([]wire.Call, count)
 	for i := range calls {
 		calls[i] = call
 	}
-	ids, err := c.SubmitBatch(context.Background(), calls)
+	ids, err := c.Tasks.SubmitBatch(context.Background(), calls)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return &taskGroup{t: t, c: c, ids: ids}
 }
 
-func sleepFor(ms int) windrow.Call {
-	return windrow.Call{Task: "sleep.main", Input: fmt.Appendf(nil, "%d", ms)}
+func sleepFor(ms int) wire.Call {
+	return wire.Call{Task: "sleep.main", Input: fmt.Appendf(nil, "%d", ms)}
 }
 
 // now reads all tasks.
-func (w *taskGroup) now() map[string]*windrow.Task {
+func (w *taskGroup) now() map[string]*wire.Task {
 	w.t.Helper()
-	all := map[string]*windrow.Task{}
+	all := map[string]*wire.Task{}
 	for _, id := range w.ids {
-		task, err := w.c.Task(context.Background(), id)
+		task, err := w.c.Tasks.Get(context.Background(), id)
 		if err != nil {
 			w.t.Fatalf("task %s: %v", id, err)
 		}
@@ -51,9 +51,9 @@ func (w *taskGroup) now() map[string]*windrow.Task {
 }
 
 // until polls until all tasks satisfy a condition.
-func (w *taskGroup) until(what string, so func(*windrow.Task) bool) map[string]*windrow.Task {
+func (w *taskGroup) until(what string, so func(*wire.Task) bool) map[string]*wire.Task {
 	w.t.Helper()
-	var all map[string]*windrow.Task
+	var all map[string]*wire.Task
 	testnode.Poll(w.t, what, func() error {
 		all = w.now()
 		for _, task := range all {
@@ -79,15 +79,15 @@ func (w *taskGroup) of(worker string) *taskGroup {
 	return part
 }
 
-func started(task *windrow.Task) bool { return task.State == "started" }
+func started(task *wire.Task) bool { return task.State == "started" }
 
-func succeeded(task *windrow.Task) bool { return task.State == "success" }
+func succeeded(task *wire.Task) bool { return task.State == "success" }
 
 // sessions returns the session of each worker.
 func sessions(t *testing.T, c *windrow.Client) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for w, err := range c.Workers(context.Background()) {
+	for w, err := range c.Workers.List(context.Background()) {
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -4,8 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -27,7 +26,7 @@ func TestTLSInit_createsAWholeCluster(t *testing.T) {
 	c.Found("--role", "server")
 	c.Join(secure("w1"))
 	testnode.Push(t, c.Client(), guests.Echo)
-	task, err := c.Workers[0].Client().SubmitWait(t.Context(), windrow.Call{Task: "echo.main", Input: []byte("1")})
+	task, err := c.Workers[0].Client().Tasks.SubmitWait(t.Context(), wire.Call{Task: "echo.main", Input: []byte("1")})
 	if err != nil || task.State != "success" {
 		t.Errorf("%+v, %v", task, err)
 	}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -48,19 +49,19 @@ func TestToken_rotationReplacesItEverywhere(t *testing.T) {
 		return c
 	}
 	old, next := read(), windrow.NewToken()
-	if err := client(old).RotateToken(context.Background(), next); err != nil {
+	if err := client(old).Tokens.RotateAdmin(context.Background(), next); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := client(old).Cluster(context.Background()); !windrow.IsUnauthorized(err) {
+	if _, err := client(old).Cluster.Get(context.Background()); !windrow.IsUnauthorized(err) {
 		t.Errorf("the old token: %v", err)
 	}
-	if _, err := client(next).Cluster(context.Background()); err != nil {
+	if _, err := client(next).Cluster.Get(context.Background()); err != nil {
 		t.Errorf("the new token: %v", err)
 	}
 	if got := read(); got != next {
 		t.Error("the token file has the old token")
 	}
-	if err := client(old).RotateToken(context.Background(), windrow.NewToken()); !windrow.IsUnauthorized(err) {
+	if err := client(old).Tokens.RotateAdmin(context.Background(), windrow.NewToken()); !windrow.IsUnauthorized(err) {
 		t.Errorf("the old token rotates: %v", err)
 	}
 	n.Stop()
@@ -88,7 +89,7 @@ func TestToken_configuredBeforeTheFirstStart(t *testing.T) {
 	n := inprocess.Start(t, "--auth", "token", "--role", "server",
 		"--admin-token-hash", fmt.Sprintf("%x", sha256.Sum256([]byte(admin))), "--metrics-token-file", file)
 	n.Token = admin
-	if _, err := n.Client().Cluster(t.Context()); err != nil { // tries again until the token is stored
+	if _, err := n.Client().Cluster.Get(t.Context()); err != nil { // tries again until the token is stored
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
@@ -113,7 +114,7 @@ func TestToken_endsWithItsCreator(t *testing.T) {
 	t.Parallel()
 	n := inprocess.Start(t, "--auth", "token", "--role", "server")
 	shareToken(t, []*testnode.Node{n})
-	create := func(by, name, more string) (header string, k windrow.Token, status int) {
+	create := func(by, name, more string) (header string, k wire.Token, status int) {
 		text := windrow.NewToken()
 		a := n.Do("POST", "/v1/tokens", strings.NewReader(`{"token":"`+text+`","name":"`+name+`","role":"namespace_admin","namespaces":["team"]`+more+`}`),
 			"Content-Type: application/json", by)
@@ -136,7 +137,7 @@ func TestToken_endsWithItsCreator(t *testing.T) {
 	revoking.Go(func() {
 		defer func() { _ = send.Close() }()
 		_, _ = send.Write(bytes.Repeat([]byte(" "), 15<<20)) // the answer shows an error
-		if err := n.Client().RevokeToken(t.Context(), first.ID); err != nil {
+		if err := n.Client().Tokens.Revoke(t.Context(), first.ID); err != nil {
 			t.Error(err)
 		}
 		_, _ = send.Write([]byte(`{"tasks":{"a":{"wait":{"for":0}}}}`))
@@ -168,7 +169,7 @@ func shareToken(t *testing.T, nodes []*testnode.Node) {
 	})
 	for _, n := range nodes {
 		testnode.Poll(t, "the token to have reached all", func() error {
-			_, err := n.Impatient().Cluster(context.Background())
+			_, err := n.Impatient().Cluster.Get(context.Background())
 			return err
 		})
 	}
@@ -182,12 +183,12 @@ func TestToken_revocationWorksOnEveryNode(t *testing.T) {
 	shareToken(t, c.Nodes)
 	admin := c.Nodes[0].Client()
 	testnode.Push(t, admin, guests.Echo)
-	task, err := admin.Submit(t.Context(), windrow.Call{Task: "echo.main", Countdown: windrow.After(time.Hour)})
+	task, err := admin.Tasks.Submit(t.Context(), wire.Call{Task: "echo.main", Countdown: windrow.After(time.Hour)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	settings := windrow.TokenSettings{Token: windrow.NewToken(), Name: "ann", Role: "viewer", Namespaces: []string{"default"}}
-	token, err := admin.CreateToken(t.Context(), settings)
+	settings := wire.TokenSettings{Token: windrow.NewToken(), Name: "ann", Role: "viewer", Namespaces: []string{"default"}}
+	token, err := admin.Tokens.Create(t.Context(), settings)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -214,7 +215,7 @@ func TestToken_revocationWorksOnEveryNode(t *testing.T) {
 			}
 		}()
 	}
-	if err := admin.RevokeToken(t.Context(), token.ID); err != nil {
+	if err := admin.Tokens.Revoke(t.Context(), token.ID); err != nil {
 		t.Fatal(err)
 	}
 	revoked := time.Now()

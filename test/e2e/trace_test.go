@@ -10,7 +10,8 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/canvas"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -67,15 +68,15 @@ func TestTrace_connectsCallerAndTasks(t *testing.T) {
 	cluster.Join(worker)
 
 	plain := server.Client()
-	if _, err := plain.PutConnection(t.Context(), "bank", windrow.ConnectionSettings{BaseURL: bank.URL}); err != nil {
+	if _, err := plain.Connections.Put(t.Context(), "bank", wire.ConnectionSettings{BaseURL: bank.URL}); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := plain.PushModuleFile(t.Context(), "shop", sharedGuest(t)); err != nil {
+	if _, _, err := plain.Modules.PushFile(t.Context(), "shop", sharedGuest(t)); err != nil {
 		t.Fatal(err)
 	}
 	from := caller{strings.Repeat("ab", 16), strings.Repeat("cd", 8)}
-	instantly := windrow.Duration(0)
-	task, err := from.client(t, server).SubmitWait(t.Context(), windrow.Call{Task: "shop.order", Input: json.RawMessage(`{}`), Retry: &windrow.Retry{Max: 1, Backoff: &instantly}})
+	instantly := wire.Duration(0)
+	task, err := from.client(t, server).Tasks.SubmitWait(t.Context(), wire.Call{Task: "shop.order", Input: json.RawMessage(`{}`), Retry: &wire.Retry{Max: 1, Backoff: &instantly}})
 	if err != nil || task.State != "success" {
 		t.Fatalf("%v, %+v", err, task)
 	}
@@ -141,36 +142,36 @@ func TestTrace_includesRuns(t *testing.T) {
 	testnode.Push(t, plain, guests.Echo)
 
 	from := caller{strings.Repeat("12", 16), strings.Repeat("34", 8)}
-	echo := func() windrow.Canvas {
-		return windrow.Sig(windrow.Call{Task: "echo.main", Input: json.RawMessage(`1`), Immutable: true})
+	echo := func() wire.Canvas {
+		return canvas.Sig(wire.Call{Task: "echo.main", Input: json.RawMessage(`1`), Immutable: true})
 	}
-	run, err := from.client(t, n).CanvasWait(t.Context(), windrow.Chain(echo(), echo()))
+	run, err := from.client(t, n).Runs.SubmitWait(t.Context(), canvas.Chain(echo(), echo()))
 	if err != nil || run.State != "success" || run.TraceID != from.trace {
 		t.Fatalf("%v, %+v", err, run)
 	}
 	first := "caller > POST /v1/canvas > run echo.main"
 	spans.wait(t, from.trace, from.span, first, first)
-	if task, err := plain.Task(t.Context(), run.Tasks["chain-1"].TaskID); err != nil || task.TraceID != from.trace {
+	if task, err := plain.Tasks.Get(t.Context(), run.Tasks["chain-1"].TaskID); err != nil || task.TraceID != from.trace {
 		t.Errorf("%v: the second task shows trace %q", err, task.TraceID)
 	}
 
 	text := `{"tasks": {"list": {"task": "echo.main", "input": [1, 2]}, "each": {"map": {"over": "${tasks.list.result}", "do": {"task": "echo.main", "input": "${item}"}}}}}`
-	if _, err := plain.PutWorkflowText(t.Context(), "flow", []byte(text), false, false); err != nil {
+	if _, err := plain.Workflows.PutText(t.Context(), "flow", []byte(text), false, false); err != nil {
 		t.Fatal(err)
 	}
 	from.trace = strings.Repeat("56", 16)
-	if _, err := from.client(t, n).StartWorkflow(t.Context(), "flow", windrow.WorkflowStart{}); err != nil {
+	if _, err := from.client(t, n).Workflows.Start(t.Context(), "flow", wire.WorkflowStart{}); err != nil {
 		t.Fatal(err)
 	}
 	first = "caller > POST /v1/workflows/:name/runs > run echo.main"
 	spans.wait(t, from.trace, from.span, first, first, first)
 
-	second := windrow.Duration(time.Second)
-	if _, err := plain.PutSchedule(t.Context(), "often", windrow.ScheduleDefinition{Every: &second, Call: &windrow.Call{Task: "echo.main"}}); err != nil {
+	second := wire.Duration(time.Second)
+	if _, err := plain.Schedules.Put(t.Context(), "often", wire.ScheduleDefinition{Every: &second, Call: &wire.Call{Task: "echo.main"}}); err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "the run of a schedule", func() error {
-		for r, err := range plain.Runs(t.Context(), windrow.RunFilter{}) {
+		for r, err := range plain.Runs.List(t.Context(), windrow.RunFilter{}) {
 			if err != nil || r.Schedule != "often" {
 				return fmt.Errorf("%w: the newest run is %+v", err, r)
 			}
@@ -196,12 +197,12 @@ func TestTrace_showsLostAttempts(t *testing.T) {
 
 	from := caller{strings.Repeat("78", 16), strings.Repeat("9a", 8)}
 	client := from.client(t, server)
-	submitted, err := client.Submit(t.Context(), sleepFor(2000))
+	submitted, err := client.Tasks.Submit(t.Context(), sleepFor(2000))
 	if err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "the task to be started", func() error {
-		if task, err := client.Task(t.Context(), submitted.ID); err != nil || !started(task) {
+		if task, err := client.Tasks.Get(t.Context(), submitted.ID); err != nil || !started(task) {
 			return fmt.Errorf("%w: %+v", err, task)
 		}
 		return nil
@@ -229,7 +230,7 @@ func TestTrace_deadCollectorDelaysNothing(t *testing.T) {
 	c := n.Client()
 	testnode.Push(t, c, guests.Echo)
 	for range 20 {
-		if task, err := c.SubmitWait(t.Context(), windrow.Call{Task: "echo.main"}); err != nil || task.State != "success" {
+		if task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "echo.main"}); err != nil || task.State != "success" {
 			t.Fatalf("%v, %+v", err, task)
 		}
 	}

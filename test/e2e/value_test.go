@@ -9,8 +9,7 @@ import (
 	"testing"
 	"time"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -35,14 +34,14 @@ func TestLargeValues(t *testing.T) {
 		n := testnode.Start(t)
 		testnode.Push(t, n.Client(), guests.Echo, guests.BigOut)
 		value := large(t.Name())
-		task, err := n.Client().SubmitWait(t.Context(), windrow.Call{Task: "echo.main", Input: value})
+		task, err := n.Client().Tasks.SubmitWait(t.Context(), wire.Call{Task: "echo.main", Input: value})
 		if err != nil || task.State != "success" {
 			t.Fatalf("%v, %.300v", err, task)
 		}
 		n.Kill()
 		n.Start()
 		holdsLarge(t, n, task.ID, value)
-		big, err := n.Client().SubmitWait(t.Context(), windrow.Call{Task: "bigout.main", Input: json.RawMessage(`5242880`)})
+		big, err := n.Client().Tasks.SubmitWait(t.Context(), wire.Call{Task: "bigout.main", Input: json.RawMessage(`5242880`)})
 		if err != nil || big.State != "success" || len(big.Result) != 5<<20+2 {
 			t.Fatalf("%v, a result of %d bytes", err, len(big.Result))
 		}
@@ -56,7 +55,7 @@ func TestLargeValues(t *testing.T) {
 		c.AddWorker()
 		value := large(t.Name())
 		taker := c.Follower()
-		task, err := taker.Client().SubmitWait(t.Context(), windrow.Call{Task: "echo.main", Input: value})
+		task, err := taker.Client().Tasks.SubmitWait(t.Context(), wire.Call{Task: "echo.main", Input: value})
 		if err != nil || task.State != "success" || task.Worker != "w1" {
 			t.Fatalf("%v, %.300v", err, task)
 		}
@@ -71,7 +70,7 @@ func TestLargeValues(t *testing.T) {
 		}
 		// A server that was down downloads the value afterwards.
 		other := large(t.Name() + " again")
-		task, err = c.Others(taker)[0].Client().SubmitWait(t.Context(), windrow.Call{Task: "echo.main", Input: other})
+		task, err = c.Others(taker)[0].Client().Tasks.SubmitWait(t.Context(), wire.Call{Task: "echo.main", Input: other})
 		if err != nil || task.State != "success" {
 			t.Fatalf("%v, %.300v", err, task)
 		}
@@ -121,7 +120,7 @@ func waitsForAnother(t *testing.T, c *testnode.Cluster) {
 // and result.
 func holdsLarge(t *testing.T, n *testnode.Node, id string, value json.RawMessage) {
 	t.Helper()
-	task, err := n.Client().Task(t.Context(), id)
+	task, err := n.Client().Tasks.Get(t.Context(), id)
 	if err != nil {
 		t.Fatal(err)
 	}

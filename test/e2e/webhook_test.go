@@ -18,7 +18,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
@@ -108,9 +108,9 @@ func TestWebhooksSurviveKills(t *testing.T) {
 	r, url := newHookReceiver(t, true)
 	c := testnode.NewCluster(t, 3, "--secrets-key-file", key, "--egress-allow", "127.0.0.1")
 	testnode.Push(t, c.Client(), guests.Noop)
-	secret, timeout, many := hookSecret, windrow.Duration(400*time.Millisecond), uint32(8)
+	secret, timeout, many := hookSecret, wire.Duration(400*time.Millisecond), uint32(8)
 	for name, concurrency := range map[string]*uint32{"ordered": nil, "quick": &many} {
-		if _, err := c.Client().PutWebhook(t.Context(), name, windrow.WebhookSettings{URL: url + "/" + name, Events: []string{"task.success"},
+		if _, err := c.Client().Webhooks.Put(t.Context(), name, wire.WebhookSettings{URL: url + "/" + name, Events: []string{"task.success"},
 			Secret: &secret, Timeout: &timeout, Concurrency: concurrency}); err != nil {
 			t.Fatal(err)
 		}
@@ -119,7 +119,7 @@ func TestWebhooksSurviveKills(t *testing.T) {
 	var want []string
 	for round := range rounds {
 		for sent := 0; sent < tasks; sent += 20 {
-			ids, err := c.Client().SubmitBatch(t.Context(), slices.Repeat([]windrow.Call{{Task: guests.Noop + ".main"}}, 20))
+			ids, err := c.Client().Tasks.SubmitBatch(t.Context(), slices.Repeat([]wire.Call{{Task: guests.Noop + ".main"}}, 20))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -136,7 +136,7 @@ func TestWebhooksSurviveKills(t *testing.T) {
 			if n := len(r.events(name)); n < len(want) {
 				return fmt.Errorf("%d of %d arrived", n, len(want))
 			}
-			w, err := c.Client().Webhook(t.Context(), name)
+			w, err := c.Client().Webhooks.Get(t.Context(), name)
 			if err == nil && w.Pending > 0 {
 				err = fmt.Errorf("%d are pending", w.Pending)
 			}
@@ -174,20 +174,20 @@ func TestWebhookRefusesPrivateAddresses(t *testing.T) {
 	r, url := newHookReceiver(t, false)
 	n := inprocess.Start(t, "--egress-allow", "none")
 	cl := n.Client()
-	_, err := cl.PutWebhook(t.Context(), "literal", windrow.WebhookSettings{URL: url, Events: []string{"task."}})
+	_, err := cl.Webhooks.Put(t.Context(), "literal", wire.WebhookSettings{URL: url, Events: []string{"task."}})
 	if !refusedAs(err, "invalid_field") {
 		t.Errorf("a loopback address is taken: %v", err)
 	}
 	highest := uint32(1)
 	named := strings.Replace(url, "127.0.0.1", "localhost", 1)
-	if _, err := cl.PutWebhook(t.Context(), "named", windrow.WebhookSettings{URL: named, Events: []string{"task."}, MaxAttempts: &highest}); err != nil {
+	if _, err := cl.Webhooks.Put(t.Context(), "named", wire.WebhookSettings{URL: named, Events: []string{"task."}, MaxAttempts: &highest}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := cl.TestWebhook(t.Context(), "named"); err != nil {
+	if _, err := cl.Webhooks.Test(t.Context(), "named"); err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "the attempt to be told of", func() error {
-		for d, err := range cl.WebhookDeliveries(t.Context(), "named") {
+		for d, err := range cl.Webhooks.Deliveries(t.Context(), "named") {
 			if err != nil {
 				return err
 			}
@@ -217,29 +217,29 @@ func TestWebhookOfLabels(t *testing.T) {
 	cl := n.Client()
 	testnode.Push(t, cl, guests.Noop)
 	secret, customer := hookSecret, map[string]string{"customer": "7"}
-	if _, err := cl.PutWebhook(t.Context(), "seven", windrow.WebhookSettings{URL: url, Events: []string{"task.success", "run.success"}, Labels: customer, Secret: &secret}); err != nil {
+	if _, err := cl.Webhooks.Put(t.Context(), "seven", wire.WebhookSettings{URL: url, Events: []string{"task.success", "run.success"}, Labels: customer, Secret: &secret}); err != nil {
 		t.Fatal(err)
 	}
-	call := windrow.Call{Task: guests.Noop + ".main"}
+	call := wire.Call{Task: guests.Noop + ".main"}
 	labelled := call
 	labelled.Labels = map[string]string{"customer": "7", "more": "x"}
 	other := call
 	other.Labels = map[string]string{"customer": "8"}
-	ids, err := cl.SubmitBatch(t.Context(), []windrow.Call{call, other, labelled, other})
+	ids, err := cl.Tasks.SubmitBatch(t.Context(), []wire.Call{call, other, labelled, other})
 	if err != nil {
 		t.Fatal(err)
 	}
-	group := windrow.Canvas{Group: []windrow.Canvas{{Call: &call}, {Call: &call}}}
-	if _, err := cl.Canvas(t.Context(), group); err != nil {
+	group := wire.Canvas{Group: []wire.Canvas{{Call: &call}, {Call: &call}}}
+	if _, err := cl.Runs.Submit(t.Context(), group); err != nil {
 		t.Fatal(err)
 	}
 	group.Labels = customer
-	run, err := cl.Canvas(t.Context(), group)
+	run, err := cl.Runs.Submit(t.Context(), group)
 	if err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "the events and nothing pending", func() error {
-		w, err := cl.Webhook(t.Context(), "seven")
+		w, err := cl.Webhooks.Get(t.Context(), "seven")
 		if err == nil && (w.Delivered != 4 || w.Pending > 0) {
 			err = fmt.Errorf("%+v", w)
 		}

@@ -10,10 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/sdk/wire"
-
 	"github.com/windrow-dev/windrow/internal/mail/mailbox"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 	"github.com/windrow-dev/windrow/test/testservice"
 )
@@ -53,33 +51,33 @@ func TestStreams_addCredentials(t *testing.T) {
 	cluster := inprocess.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
 	cluster.AddWorker()
 	c, ctx := cluster.Client(), t.Context()
-	if _, _, err := c.PushModuleFile(ctx, "any", streamGuest); err != nil {
+	if _, _, err := c.Modules.PushFile(ctx, "any", streamGuest); err != nil {
 		t.Fatal(err)
 	}
-	run := func(settings windrow.ConnectionSettings, texts ...string) {
+	run := func(settings wire.ConnectionSettings, texts ...string) {
 		t.Helper()
-		if _, err := c.PutConnection(ctx, "cache", settings); err != nil {
+		if _, err := c.Connections.Put(ctx, "cache", settings); err != nil {
 			t.Fatal(err)
 		}
-		defer func() { _ = c.RemoveConnection(ctx, "cache") }() // so that the next one can have another address
-		got, err := c.SubmitWait(ctx, windrow.Call{Task: "any.script", Input: conversation(texts...)})
+		defer func() { _ = c.Connections.Delete(ctx, "cache") }() // so that the next one can have another address
+		got, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: "any.script", Input: conversation(texts...)})
 		if err != nil || got.State != wire.StateSuccess {
 			t.Fatalf("%s: %s %+v %v", settings.Type, got.Result, got.Error, err)
 		}
 	}
 
-	run(windrow.ConnectionSettings{Type: "http", BaseURL: site.URL + "/v1", Token: &token}, "POST /users HTTP/1.1\r\nHost: cache\r\nContent-Length: 4\r\n\r\nbody")
+	run(wire.ConnectionSettings{Type: "http", BaseURL: site.URL + "/v1", Token: &token}, "POST /users HTTP/1.1\r\nHost: cache\r\nContent-Length: 4\r\n\r\nbody")
 	if got := <-authorized; got != "/v1/users Bearer "+token+" body" {
 		t.Errorf("the system received %s", got)
 	}
 
-	run(windrow.ConnectionSettings{Type: "aws", Login: s3.AccessKey, Password: &s3.SecretKey, Extra: map[string]json.RawMessage{"endpoint_url": fmt.Appendf(nil, "%q", s3.URL)}},
+	run(wire.ConnectionSettings{Type: "aws", Login: s3.AccessKey, Password: &s3.SecretKey, Extra: map[string]json.RawMessage{"endpoint_url": fmt.Appendf(nil, "%q", s3.URL)}},
 		"PUT /reports/one HTTP/1.1\r\nHost: cache\r\nContent-Length: 4\r\n\r\nbody")
 	if got := s3.Object(t, "one"); got != "body" {
 		t.Errorf("the bucket contains %q", got)
 	}
 
-	run(windrow.ConnectionSettings{Type: "smtp", Host: "127.0.0.1", Port: uint32(box.Port), Login: "me", Password: &password,
+	run(wire.ConnectionSettings{Type: "smtp", Host: "127.0.0.1", Port: uint32(box.Port), Login: "me", Password: &password,
 		Extra: map[string]json.RawMessage{"from_email": json.RawMessage(`"a@example.com"`), "ca": fmt.Appendf(nil, "%q", box.CA)}},
 		"", "EHLO x\r\n", "MAIL FROM:<a@example.com>\r\n", "RCPT TO:<b@example.com>\r\n", "DATA\r\n", "Subject: x\r\n\r\nbody\r\n.\r\n")
 	if got := box.Mails(); len(got) != 1 || strings.TrimSpace(got[0].Text) != "body" {

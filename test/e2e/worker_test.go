@@ -6,8 +6,7 @@ import (
 	"testing"
 	"time"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -42,9 +41,9 @@ func TestDeadWorker(t *testing.T) {
 	}
 	began := time.Now()
 	testnode.NoOrphans(t, dead)
-	orphaned.until("the dead worker's tasks to be another's", func(task *windrow.Task) bool { return task.Worker == "w2" && started(task) })
+	orphaned.until("the dead worker's tasks to be another's", func(task *wire.Task) bool { return task.Worker == "w2" && started(task) })
 	promised(t, "worker killed to its tasks started elsewhere", time.Since(began), lost)
-	for id, task := range given.until("what may run once to fail", func(task *windrow.Task) bool { return task.State == "failure" }) {
+	for id, task := range given.until("what may run once to fail", func(task *wire.Task) bool { return task.State == "failure" }) {
 		if task.Error.Type != "worker_lost" || task.Worker != "w1" || task.Delivery > 1 {
 			t.Errorf("task %s, which may run once, ended with %+v at %s, %d deliveries", id, task.Error, task.Worker, task.Delivery)
 		}
@@ -86,7 +85,7 @@ func TestStoppedWorker(t *testing.T) {
 	zombie.Pause()
 	began := time.Now()
 	c.AddWorker("--concurrency", "4")
-	isElsewhere := func(task *windrow.Task) bool { return task.Worker == "w2" && started(task) }
+	isElsewhere := func(task *wire.Task) bool { return task.Worker == "w2" && started(task) }
 	quick.until("the stopped worker's tasks to be another's", isElsewhere)
 	slow.until("the stopped worker's tasks to be another's", isElsewhere)
 	promised(t, "worker stopped to its tasks started elsewhere", time.Since(began), lost)
@@ -127,9 +126,9 @@ func TestStoppedWorker(t *testing.T) {
 		}
 	}
 	for _, id := range slow.ids {
-		if _, err := cl.Revoke(t.Context(), id, true); err != nil {
+		if _, err := cl.Tasks.Revoke(t.Context(), id, true); err != nil {
 			t.Error(err)
 		}
 	}
-	slow.until("the rest to be revoked", func(task *windrow.Task) bool { return task.State == "revoked" })
+	slow.until("the rest to be revoked", func(task *wire.Task) bool { return task.State == "revoked" })
 }

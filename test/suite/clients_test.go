@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // casesFile is the table of cases that the clients in all languages pass.
@@ -104,7 +105,7 @@ func exerciseClient(t *testing.T, server string, namespace string, run runner) {
 	defer c.Close()
 	(&suite{T: t, c: c}).push()
 	for name, definition := range all.Workflows {
-		must[*windrow.Workflow](t)(c.PutWorkflowText(bounded(t), name, definition, false, false))
+		must[*wire.Workflow](t)(c.Workflows.PutText(bounded(t), name, definition, false, false))
 	}
 	cases := all.Cases
 	for i := range cases {

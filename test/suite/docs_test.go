@@ -37,7 +37,7 @@ func TestDocs_clientExamplesRun(t *testing.T) {
 	n := nodetest.New(t).UseScript(greet)
 	n.Start()
 	n.WaitReady()
-	if _, _, err := n.Client().PushModule(t.Context(), "hello", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"greet"}]`))); err != nil {
+	if _, _, err := n.Client().Modules.Push(t.Context(), "hello", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"greet"}]`))); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("WINDROW_SERVER", n.URL())
@@ -101,14 +101,23 @@ func runTypeScript(t *testing.T, dir string) string {
 // TestDocs_clientsHaveTheSameMethods looks for the methods in docs/clients.md in all
 // clients.
 func TestDocs_clientsHaveTheSameMethods(t *testing.T) {
-	_, table, found := strings.Cut(clientsPage(t), "| Method | |")
+	_, table, found := strings.Cut(clientsPage(t), "| Python | Go | Purpose |")
 	table, _, end := strings.Cut(table, "\n\n")
 	if !found || !end {
 		t.Fatal("docs/clients.md has no table of methods")
 	}
 	var python, typescript []string
 	for row := range strings.SplitSeq(table, "\n") {
-		names, _, _ := strings.Cut(strings.TrimPrefix(row, "| "), " |")
+		names, rest, _ := strings.Cut(strings.TrimPrefix(row, "| "), " |")
+		goNames, _, _ := strings.Cut(rest, " |")
+		if strings.Count(names, ",") != strings.Count(goNames, ",") {
+			t.Errorf("Python has %s, but Go has%s", names, goNames)
+		}
+		for _, m := range regexp.MustCompile("`([A-Z][\\w.]+)`").FindAllStringSubmatch(goNames, -1) {
+			if !goClientHas(m[1]) {
+				t.Errorf("the Go client has no method %s", m[1])
+			}
+		}
 		for _, m := range regexp.MustCompile("`(\\w+)`").FindAllStringSubmatch(names, -1) {
 			words := strings.Split(m[1], "_")
 			for i, word := range words {
@@ -117,9 +126,6 @@ func TestDocs_clientsHaveTheSameMethods(t *testing.T) {
 			pascal := strings.Join(words, "")
 			python = append(python, "Client."+m[1], "AsyncClient."+m[1])
 			typescript = append(typescript, strings.ToLower(pascal[:1])+pascal[1:])
-			if _, ok := reflect.TypeFor[*windrow.Client]().MethodByName(pascal); !ok && pascal != "Run" { // a function, because it is generic
-				t.Errorf("the Go client has no method %s", pascal)
-			}
 		}
 	}
 	if len(typescript) < 20 {
@@ -130,6 +136,20 @@ func TestDocs_clientsHaveTheSameMethods(t *testing.T) {
 		script := `import { Client } from "./dist/index.js"; for (const name of process.argv.slice(1)) if (!Client.prototype[name]) throw new Error(name);`
 		inFolder(t, sdk+"/typescript", "node", append([]string{"--input-type=module", "-e", script}, typescript...)...)
 	}
+}
+
+// goClientHas reports whether the client has a method such as "Events" or "Tasks.Submit".
+func goClientHas(name string) bool {
+	owner := reflect.TypeFor[*windrow.Client]()
+	if service, method, ok := strings.Cut(name, "."); ok {
+		field, found := owner.Elem().FieldByName(service)
+		if !found {
+			return false
+		}
+		owner, name = field.Type, method
+	}
+	_, found := owner.MethodByName(name)
+	return found
 }
 
 func clientsPage(t *testing.T) string {

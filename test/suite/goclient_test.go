@@ -11,6 +11,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // runGo runs the cases with the client for Go.
@@ -62,11 +63,11 @@ func (g *goClient) step(s clientStep) (any, error) {
 		}
 	}
 	s.Options = bytes.ReplaceAll(s.Options, []byte(`"$id"`), windrow.JSON(g.id))
-	call, ok := goCalls[s.Call]
+	call, ok := goCalls(g.c)[s.Call]
 	if !ok {
 		return nil, fmt.Errorf("the Go client has no %s", s.Call)
 	}
-	value, err := call(g.ctx, g.c, s)
+	value, err := call(g.ctx, s)
 	if err != nil {
 		return nil, err
 	}
@@ -79,88 +80,88 @@ func (g *goClient) step(s clientStep) (any, error) {
 }
 
 // goCall calls a method of the Go client with the arguments of a step.
-type goCall func(context.Context, *windrow.Client, clientStep) (any, error)
+type goCall func(context.Context, clientStep) (any, error)
 
-// goCalls contains the methods by their names in the table.
-var goCalls = map[string]goCall{
-	"run": submission(func(c *windrow.Client, ctx context.Context, call windrow.Call, o ...windrow.SubmitOption) (any, error) {
-		return windrow.Run[any](ctx, c, call, o...)
-	}),
-	"submit":         submission((*windrow.Client).Submit),
-	"submit_wait":    submission((*windrow.Client).SubmitWait),
-	"submit_batch":   submission((*windrow.Client).SubmitBatch),
-	"canvas":         submission((*windrow.Client).Canvas),
-	"canvas_wait":    submission((*windrow.Client).CanvasWait),
-	"task":           method((*windrow.Client).Task),
-	"wait":           method((*windrow.Client).Wait),
-	"get_run":        method((*windrow.Client).GetRun),
-	"wait_run":       method((*windrow.Client).WaitRun),
-	"cancel_run":     method((*windrow.Client).CancelRun),
-	"revoke_all":     method((*windrow.Client).RevokeAll),
-	"retry_tasks":    method((*windrow.Client).RetryTasks),
-	"start_workflow": startWorkflow,
-	"retry_task": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
-		return c.RetryTask(ctx, argument[string](s, 0), option[uint32](s, "version"))
-	},
-	"signal_run": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
-		return c.SignalRun(ctx, argument[string](s, 0), argument[string](s, 1), s.Args[2])
-	},
-	"signal_task": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
-		return c.SignalTask(ctx, argument[string](s, 0), argument[string](s, 1), s.Args[2])
-	},
-	"revoke": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
-		return c.Revoke(ctx, argument[string](s, 0), option[bool](s, "terminate"))
-	},
-	"logs": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
-		text, err := c.Logs(ctx, argument[string](s, 0), windrow.LogOptions{})
-		if err != nil {
-			return nil, err
-		}
-		defer text.Close()
-		all, err := io.ReadAll(text)
-		return string(all), err
-	},
-	"follow": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
-		var all []map[string]any
-		for u, err := range c.Follow(ctx, argument[string](s, 0), windrow.LogOptions{}) {
+// goCalls returns the methods by their names in the table.
+func goCalls(c *windrow.Client) map[string]goCall {
+	return map[string]goCall{
+		"run": submission(func(ctx context.Context, call wire.Call, o ...windrow.SubmitOption) (any, error) {
+			return windrow.Run[any](ctx, c, call, o...)
+		}),
+		"submit":       submission(c.Tasks.Submit),
+		"submit_wait":  submission(c.Tasks.SubmitWait),
+		"submit_batch": submission(c.Tasks.SubmitBatch),
+		"canvas":       submission(c.Runs.Submit),
+		"canvas_wait":  submission(c.Runs.SubmitWait),
+		"task":         method(c.Tasks.Get),
+		"wait":         method(c.Tasks.Wait),
+		"get_run":      method(c.Runs.Get),
+		"wait_run":     method(c.Runs.Wait),
+		"cancel_run":   method(c.Runs.Cancel),
+		"revoke_all":   method(c.Tasks.RevokeAll),
+		"retry_tasks":  method(c.Tasks.RetryMany),
+		"start_workflow": func(ctx context.Context, s clientStep) (any, error) {
+			return c.Workflows.Start(ctx, argument[string](s, 0), argument[wire.WorkflowStart](s, 1))
+		},
+		"retry_task": func(ctx context.Context, s clientStep) (any, error) {
+			return c.Tasks.Retry(ctx, argument[string](s, 0), option[uint32](s, "version"))
+		},
+		"signal_run": func(ctx context.Context, s clientStep) (any, error) {
+			return c.Runs.Signal(ctx, argument[string](s, 0), argument[string](s, 1), s.Args[2])
+		},
+		"signal_task": func(ctx context.Context, s clientStep) (any, error) {
+			return c.Tasks.Signal(ctx, argument[string](s, 0), argument[string](s, 1), s.Args[2])
+		},
+		"revoke": func(ctx context.Context, s clientStep) (any, error) {
+			return c.Tasks.Revoke(ctx, argument[string](s, 0), option[bool](s, "terminate"))
+		},
+		"logs": func(ctx context.Context, s clientStep) (any, error) {
+			text, err := c.Tasks.Logs(ctx, argument[string](s, 0), windrow.LogOptions{})
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, map[string]any{"type": u.Type, "text": u.Text, "state": u.State})
-		}
-		return all, nil
-	},
-	"tasks": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
-		return windrow.Collect(c.Tasks(ctx, windrow.TaskFilter{Queue: option[string](s, "queue")}), 0)
-	},
-	"results": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
-		return windrow.Collect(c.Results(ctx, argument[[]string](s, 0)), 0)
-	},
-	"events": func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
-		filter := windrow.EventFilter{Queue: option[string](s, "queue"), Run: option[string](s, "run"), Types: option[[]string](s, "types"),
-			After: option[string](s, "after")}
-		return windrow.Collect(c.Events(ctx, filter), s.Take)
-	},
-}
-
-func startWorkflow(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
-	return c.StartWorkflow(ctx, argument[string](s, 0), argument[windrow.WorkflowStart](s, 1))
+			defer text.Close()
+			all, err := io.ReadAll(text)
+			return string(all), err
+		},
+		"follow": func(ctx context.Context, s clientStep) (any, error) {
+			var all []map[string]any
+			for u, err := range c.Tasks.Follow(ctx, argument[string](s, 0), windrow.LogOptions{}) {
+				if err != nil {
+					return nil, err
+				}
+				all = append(all, map[string]any{"type": u.Type, "text": u.Text, "state": u.State})
+			}
+			return all, nil
+		},
+		"tasks": func(ctx context.Context, s clientStep) (any, error) {
+			return windrow.Collect(c.Tasks.List(ctx, windrow.TaskFilter{Queue: option[string](s, "queue")}), 0)
+		},
+		"results": func(ctx context.Context, s clientStep) (any, error) {
+			return windrow.Collect(c.Tasks.Results(ctx, argument[[]string](s, 0)), 0)
+		},
+		"events": func(ctx context.Context, s clientStep) (any, error) {
+			filter := windrow.EventFilter{Queue: option[string](s, "queue"), Run: option[string](s, "run"), Types: option[[]string](s, "types"),
+				After: option[string](s, "after")}
+			return windrow.Collect(c.Events(ctx, filter), s.Take)
+		},
+	}
 }
 
 // method calls a method with one argument.
-func method[A, R any](f func(*windrow.Client, context.Context, A) (R, error)) goCall {
-	return func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
-		return f(c, ctx, argument[A](s, 0))
+func method[A, R any](f func(context.Context, A) (R, error)) goCall {
+	return func(ctx context.Context, s clientStep) (any, error) {
+		return f(ctx, argument[A](s, 0))
 	}
 }
 
 // submission calls a method that accepts an idempotency key.
-func submission[A, R any](f func(*windrow.Client, context.Context, A, ...windrow.SubmitOption) (R, error)) goCall {
-	return func(ctx context.Context, c *windrow.Client, s clientStep) (any, error) {
+func submission[A, R any](f func(context.Context, A, ...windrow.SubmitOption) (R, error)) goCall {
+	return func(ctx context.Context, s clientStep) (any, error) {
 		if key := option[string](s, "idempotency_key"); key != "" {
-			return f(c, ctx, argument[A](s, 0), windrow.IdempotencyKey(key))
+			return f(ctx, argument[A](s, 0), windrow.IdempotencyKey(key))
 		}
-		return f(c, ctx, argument[A](s, 0))
+		return f(ctx, argument[A](s, 0))
 	}
 }
 

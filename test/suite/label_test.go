@@ -14,14 +14,14 @@ func (s *suite) labels() {
 	later := new(wire.Duration(3600e9))
 	var ids []string
 	for _, size := range []string{"small", "small", "large"} {
-		made := must[*windrow.Submitted](t)(s.c.Submit(ctx,
-			windrow.Call{Task: "suite-echo.main", Countdown: later, Labels: map[string]string{"mark": mark, "size": size}}))
+		made := must[*wire.Submitted](t)(s.c.Tasks.Submit(ctx,
+			wire.Call{Task: "suite-echo.main", Countdown: later, Labels: map[string]string{"mark": mark, "size": size}}))
 		ids = append(ids, made.ID)
 	}
 	slices.Sort(ids[:2]) // ids of the same millisecond have no defined order
 	listed := func(labels map[string]string) []string {
 		var found []string
-		for _, task := range must[[]windrow.Task](t)(windrow.Collect(s.c.Tasks(bounded(t), windrow.TaskFilter{Labels: labels}), 0)) {
+		for _, task := range must[[]wire.Task](t)(windrow.Collect(s.c.Tasks.List(bounded(t), windrow.TaskFilter{Labels: labels}), 0)) {
 			found = append(found, task.ID)
 		}
 		slices.Sort(found)
@@ -34,18 +34,18 @@ func (s *suite) labels() {
 	if got := listed(small); !slices.Equal(got, ids[:2]) {
 		t.Errorf("with both labels there are %v, not %v", got, ids[:2])
 	}
-	if n := must[int](t)(s.c.RevokeAll(ctx, windrow.RevokeMany{Labels: small})); n != 2 {
+	if n := must[int](t)(s.c.Tasks.RevokeAll(ctx, wire.RevokeMany{Labels: small})); n != 2 {
 		t.Errorf("%d tasks were revoked", n)
 	}
 	for i, want := range []string{wire.StateRevoked, wire.StateRevoked, wire.StatePending} {
-		if got := must[*windrow.Task](t)(s.c.Task(ctx, ids[i])); got.State != want {
+		if got := must[*wire.Task](t)(s.c.Tasks.Get(ctx, ids[i])); got.State != want {
 			t.Errorf("task %d is %s, want %s", i, got.State, want)
 		}
 	}
-	must[int](t)(s.c.RevokeAll(ctx, windrow.RevokeMany{Labels: map[string]string{"mark": mark}, Task: "suite-echo.main", States: []string{wire.StatePending}}))
-	if got := must[*windrow.Task](t)(s.c.Task(ctx, ids[2])); got.State != wire.StateRevoked {
+	must[int](t)(s.c.Tasks.RevokeAll(ctx, wire.RevokeMany{Labels: map[string]string{"mark": mark}, Task: "suite-echo.main", States: []string{wire.StatePending}}))
+	if got := must[*wire.Task](t)(s.c.Tasks.Get(ctx, ids[2])); got.State != wire.StateRevoked {
 		t.Errorf("the last one is %s", got.State)
 	}
-	_, err := s.c.RevokeAll(ctx, windrow.RevokeMany{})
+	_, err := s.c.Tasks.RevokeAll(ctx, wire.RevokeMany{})
 	refused(t, err, 400, wire.CodeInvalidField)
 }

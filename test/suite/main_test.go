@@ -56,14 +56,14 @@ func TestSubmitBatch_splitsLargeBatches(t *testing.T) {
 	var keys batchKeys
 	c := newClient(t, windrow.Config{Servers: []string{n.URL()}, Namespace: namespace, Transport: &keys})
 	(&suite{T: t, c: c}).push()
-	must[*windrow.Queue](t)(c.PauseQueue(t.Context(), "q"))
-	calls := slices.Repeat([]windrow.Call{{Task: "suite-echo.main", Queue: "q"}}, wire.MaxBatch+2)
-	ids, err := c.SubmitBatch(t.Context(), calls, windrow.IdempotencyKey("k"))
+	must[*wire.Queue](t)(c.Queues.Pause(t.Context(), "q"))
+	calls := slices.Repeat([]wire.Call{{Task: "suite-echo.main", Queue: "q"}}, wire.MaxBatch+2)
+	ids, err := c.Tasks.SubmitBatch(t.Context(), calls, windrow.IdempotencyKey("k"))
 	if err != nil || len(ids) != len(calls) || !slices.Equal(slices.Compact(keys), []string{"k", "k-1"}) {
 		t.Fatalf("%d ids, keys %v, %v", len(ids), keys, err)
 	}
 	calls[wire.MaxBatch+1].Task = "nothing"
-	ids, err = c.SubmitBatch(t.Context(), calls)
+	ids, err = c.Tasks.SubmitBatch(t.Context(), calls)
 	if partly, ok := errors.AsType[*windrow.BatchError](err); !ok || partly.Accepted != wire.MaxBatch || len(ids) != wire.MaxBatch {
 		t.Fatalf("%d ids, %v", len(ids), err)
 	}

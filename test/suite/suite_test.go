@@ -89,7 +89,7 @@ func (s *suite) push() {
 	t := s.T
 	t.Helper()
 	for _, name := range []string{"echo", "fail", "sleep", "logger"} {
-		if _, _, err := s.c.PushModule(bounded(t), "suite-"+name, bytes.NewReader(guests.Wasm(name))); err != nil {
+		if _, _, err := s.c.Modules.Push(bounded(t), "suite-"+name, bytes.NewReader(guests.Wasm(name))); err != nil {
 			t.Fatalf("push %s: %v", name, err)
 		}
 	}
@@ -108,17 +108,17 @@ func must[T any](t *testing.T) func(T, error) T {
 }
 
 // run submits a call and waits for the task to end.
-func (s *suite) run(call windrow.Call) *windrow.Task {
+func (s *suite) run(call wire.Call) *wire.Task {
 	t := s.T
 	t.Helper()
-	return must[*windrow.Task](t)(s.c.SubmitWait(bounded(t), call))
+	return must[*wire.Task](t)(s.c.Tasks.SubmitWait(bounded(t), call))
 }
 
 // submit submits a call and returns the id of its task.
-func (s *suite) submit(call windrow.Call) string {
+func (s *suite) submit(call wire.Call) string {
 	t := s.T
 	t.Helper()
-	return must[*windrow.Submitted](t)(s.c.Submit(bounded(t), call)).ID
+	return must[*wire.Submitted](t)(s.c.Tasks.Submit(bounded(t), call)).ID
 }
 
 // refused verifies that a request failed with this status and code, and with a
@@ -143,7 +143,7 @@ func (s *suite) until(id string, want ...string) {
 	t.Helper()
 	ctx := bounded(t)
 	for {
-		task := must[*windrow.Task](t)(s.c.Task(ctx, id))
+		task := must[*wire.Task](t)(s.c.Tasks.Get(ctx, id))
 		if slices.Contains(want, task.State) {
 			return
 		}

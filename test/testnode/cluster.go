@@ -95,7 +95,7 @@ func (c *Cluster) WaitWorker(id string) {
 	c.t.Helper()
 	cl := c.Client()
 	Poll(c.t, "a session of "+id, func() error {
-		for w, err := range cl.Workers(context.Background()) {
+		for w, err := range cl.Workers.List(context.Background()) {
 			if err != nil {
 				return err
 			}
@@ -133,7 +133,7 @@ func (c *Cluster) Leader() *Node {
 			if !asked.Running() {
 				continue
 			}
-			status, err := asked.Impatient().Cluster(context.Background())
+			status, err := asked.Impatient().Cluster.Get(context.Background())
 			if err != nil {
 				continue
 			}
@@ -158,7 +158,7 @@ func (c *Cluster) HandOver() {
 		if c.Leader() != before {
 			return nil
 		}
-		if err := cl.TransferLeader(context.Background(), ""); err != nil {
+		if err := cl.Cluster.TransferLeader(context.Background(), ""); err != nil {
 			return err
 		}
 		return errors.New("it leads still")
@@ -199,11 +199,11 @@ func (c *Cluster) Others(than *Node) []*Node {
 func (c *Cluster) WaitCaughtUp(n *Node) {
 	c.t.Helper()
 	Poll(c.t, "a server to catch up", func() error {
-		want, err := c.Leader().Impatient().Cluster(context.Background())
+		want, err := c.Leader().Impatient().Cluster.Get(context.Background())
 		if err != nil {
 			return err
 		}
-		have, err := n.Impatient().Cluster(context.Background())
+		have, err := n.Impatient().Cluster.Get(context.Background())
 		if err != nil {
 			return err
 		}

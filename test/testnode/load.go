@@ -13,7 +13,7 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 )
 
@@ -25,7 +25,7 @@ type Load struct {
 	Total   int
 	// Call returns the call for a number. The default is echo with {"n":
 	// number}.
-	Call func(n int) windrow.Call
+	Call func(n int) wire.Call
 	// Repeat sends one in this number of acknowledged calls again, to verify
 	// that the id stays the same. The default is 20.
 	Repeat int
@@ -58,7 +58,7 @@ func NewLoad(t testing.TB, clients, total int, client func(i int) *windrow.Clien
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	l := &Load{t: t, ctx: ctx, Total: total, Repeat: 20, Readers: 4, prefix: windrow.NewIdempotencyKey(),
-		Call:  func(n int) windrow.Call { return windrow.Call{Task: guests.Echo + ".main", Input: number(n)} },
+		Call:  func(n int) wire.Call { return wire.Call{Task: guests.Echo + ".main", Input: number(n)} },
 		fresh: make(chan string, total), ids: map[int]string{}, owner: map[string]int{}, ended: map[string]string{}}
 	for i := range clients {
 		l.Clients = append(l.Clients, client(i))
@@ -147,7 +147,7 @@ func (l *Load) submit(c *windrow.Client, n int) {
 var errNoAnswer = errors.New("no answer")
 
 func (l *Load) ask(c *windrow.Client, n int) (string, error) {
-	s, err := c.Submit(l.ctx, l.Call(n), windrow.IdempotencyKey(fmt.Sprintf("%s-%d", l.prefix, n)))
+	s, err := c.Tasks.Submit(l.ctx, l.Call(n), windrow.IdempotencyKey(fmt.Sprintf("%s-%d", l.prefix, n)))
 	switch {
 	case err == nil:
 		return s.ID, nil
@@ -196,11 +196,11 @@ func (l *Load) read(c *windrow.Client, id string) {
 func (l *Load) lastSeen(c *windrow.Client, id string) string {
 	ctx, cancel := context.WithTimeout(l.ctx, patience)
 	defer cancel()
-	task, err := c.Task(ctx, id)
+	task, err := c.Tasks.Get(ctx, id)
 	if err != nil {
 		return fmt.Sprintf("\nread it: %v", err)
 	}
-	queue, err := c.Queue(ctx, task.Queue)
+	queue, err := c.Queues.Get(ctx, task.Queue)
 	text, _ := json.Marshal(map[string]any{"task": task, "queue": queue, "error": fmt.Sprint(err)})
 	return "\n" + string(text)
 }
@@ -209,13 +209,13 @@ func (l *Load) lastSeen(c *windrow.Client, id string) string {
 // to the nodes. Without it, a lost task would block the test forever.
 const endWithin = 2 * patience
 
-func (l *Load) await(c *windrow.Client, id string) (*windrow.Task, error) {
+func (l *Load) await(c *windrow.Client, id string) (*wire.Task, error) {
 	ctx, cancel := context.WithTimeout(l.ctx, endWithin)
 	defer cancel()
-	return c.Wait(ctx, id)
+	return c.Tasks.Wait(ctx, id)
 }
 
-func (l *Load) note(task *windrow.Task) {
+func (l *Load) note(task *wire.Task) {
 	text, err := json.Marshal(task)
 	if err != nil {
 		l.t.Errorf("task %s: %v", task.ID, err)
@@ -313,10 +313,10 @@ func (l *Load) check(c *windrow.Client, id string) {
 }
 
 // Each calls show for every finished task. Call it after Check.
-func (l *Load) Each(show func(n int, task *windrow.Task)) {
+func (l *Load) Each(show func(n int, task *wire.Task)) {
 	l.t.Helper()
 	for id, text := range l.ended {
-		var task windrow.Task
+		var task wire.Task
 		if err := json.Unmarshal([]byte(text), &task); err != nil {
 			l.t.Fatal(err)
 		}
@@ -327,7 +327,7 @@ func (l *Load) Each(show func(n int, task *windrow.Task)) {
 func (l *Load) checkList(c *windrow.Client) {
 	l.t.Helper()
 	seen := 0
-	for task, err := range c.Tasks(context.Background(), windrow.TaskFilter{Task: l.Call(1).Task, PageSize: 1000}) {
+	for task, err := range c.Tasks.List(context.Background(), windrow.TaskFilter{Task: l.Call(1).Task, PageSize: 1000}) {
 		if err != nil {
 			l.t.Fatalf("list after %d: %v", seen, err)
 		}
@@ -351,7 +351,7 @@ func (n *Node) FirstAck(since time.Time) time.Duration {
 	key := windrow.NewIdempotencyKey()
 	c := n.Impatient()
 	Poll(n.t, "an acknowledgement", func() error {
-		_, err := c.Submit(context.Background(), windrow.Call{Task: guests.Noop + ".main"}, windrow.IdempotencyKey(key))
+		_, err := c.Tasks.Submit(context.Background(), wire.Call{Task: guests.Noop + ".main"}, windrow.IdempotencyKey(key))
 		return err
 	})
 	return time.Since(since)

@@ -21,7 +21,6 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode/compiled"
 )
@@ -304,7 +303,7 @@ func dial(t testing.TB, config windrow.Config) *windrow.Client {
 func Push(t testing.TB, c *windrow.Client, names ...string) {
 	t.Helper()
 	for _, name := range names {
-		if _, _, err := c.PushModule(context.Background(), name, strings.NewReader(string(guests.Wasm(name)))); err != nil {
+		if _, _, err := c.Modules.Push(context.Background(), name, strings.NewReader(string(guests.Wasm(name)))); err != nil {
 			t.Fatalf("push %s: %v", name, err)
 		}
 	}

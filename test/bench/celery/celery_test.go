@@ -24,6 +24,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testservice"
 )
@@ -148,20 +149,20 @@ func startWindrow(t *testing.T, db *testservice.Server, api string) func(measure
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.PutConnection(t.Context(), "warehouse", windrow.ConnectionSettings{
+	if _, err := c.Connections.Put(t.Context(), "warehouse", wire.ConnectionSettings{
 		Type: "postgres", Host: db.Host, Port: uint32(db.Port), Schema: db.Database, Login: db.Login, Password: &db.Password,
 		Extra: map[string]json.RawMessage{"tls": windrow.JSON("verify"), "ca": windrow.JSON(string(ca))},
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.PutConnection(t.Context(), "api", windrow.ConnectionSettings{Type: "http", BaseURL: api}); err != nil {
+	if _, err := c.Connections.Put(t.Context(), "api", wire.ConnectionSettings{Type: "http", BaseURL: api}); err != nil {
 		t.Fatal(err)
 	}
 	a, err := project.Build(t.Context(), dir, project.Options{Entry: "app:app"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := c.PushModule(t.Context(), "app", bytes.NewReader(a.Bytes)); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), "app", bytes.NewReader(a.Bytes)); err != nil {
 		t.Fatal(err)
 	}
 	sdk, err := filepath.Abs("../../../sdk/python")

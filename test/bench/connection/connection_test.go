@@ -27,6 +27,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 	"github.com/windrow-dev/windrow/test/testnode/docs"
@@ -63,16 +64,16 @@ func TestTransfers(t *testing.T) {
 	t.Logf("without a transfer, the unrelated task has a p99 of %s", p99(quiet))
 	for _, system := range []struct {
 		name  string
-		start func(*testing.T) (windrow.ConnectionSettings, job)
+		start func(*testing.T) (wire.ConnectionSettings, job)
 	}{
 		{"tcp", web("tcp", "application/octet-stream")}, {"HTTP binary", web("http", "application/octet-stream")},
 		{"HTTP text", web("http", "application/json")}, {"HTTP upload", web("http", "")}, {"PostgreSQL", postgres}, {"Redis", cache},
 	} {
 		t.Run(system.name, func(t *testing.T) {
 			settings, j := system.start(t)
-			_, err := c.PutConnection(t.Context(), "system", settings)
+			_, err := c.Connections.Put(t.Context(), "system", settings)
 			must(t, err)
-			defer func() { must(t, c.RemoveConnection(t.Context(), "system")) }()
+			defer func() { must(t, c.Connections.Delete(t.Context(), "system")) }()
 			var direct, connected []float64
 			var unrelated []time.Duration
 			for range *rounds {
@@ -119,7 +120,7 @@ func directly(t *testing.T, j job) float64 {
 func inTask(t *testing.T, c *windrow.Client, j job, meanwhile func()) (seconds float64) {
 	ended := make(chan error, 1)
 	go func() {
-		task, err := c.SubmitWait(t.Context(), windrow.Call{Task: "transfer.transfer", Args: windrow.JSON([]job{j})})
+		task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "transfer.transfer", Args: windrow.JSON([]job{j})})
 		if err == nil {
 			if seconds, err = strconv.ParseFloat(string(task.Result), 64); err != nil {
 				err = fmt.Errorf("%+v: %w", task.Error, err)
@@ -141,7 +142,7 @@ func inTask(t *testing.T, c *windrow.Client, j job, meanwhile func()) (seconds f
 // idle returns the time of a task that does nothing.
 func idle(t *testing.T, c *windrow.Client) time.Duration {
 	began := time.Now()
-	task, err := c.SubmitWait(t.Context(), windrow.Call{Task: "other.idle"})
+	task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "other.idle"})
 	if err != nil || task.Error != nil {
 		t.Fatalf("%+v, %v", task, err)
 	}
@@ -149,8 +150,8 @@ func idle(t *testing.T, c *windrow.Client) time.Duration {
 }
 
 // web returns a function that starts a web server. It sends a body of a type, or without one receives a body.
-func web(kind, contentType string) func(*testing.T) (windrow.ConnectionSettings, job) {
-	return func(t *testing.T) (windrow.ConnectionSettings, job) {
+func web(kind, contentType string) func(*testing.T) (wire.ConnectionSettings, job) {
+	return func(t *testing.T) (wire.ConnectionSettings, job) {
 		part := bytes.Repeat([]byte(`{"id": 12345, "name": "Example"}`), 1<<20/32)
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if _, err := io.Copy(io.Discard, r.Body); err != nil || contentType == "" {
@@ -168,14 +169,14 @@ func web(kind, contentType string) func(*testing.T) (windrow.ConnectionSettings,
 			j.Request, j.Upload, j.Download = fmt.Sprintf("PUT / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: %d\r\n\r\n", *mib<<20), *mib<<20, 1
 		}
 		if kind == "tcp" {
-			return windrow.ConnectionSettings{Type: kind, Host: "127.0.0.1", Port: j.Port}, j
+			return wire.ConnectionSettings{Type: kind, Host: "127.0.0.1", Port: j.Port}, j
 		}
-		return windrow.ConnectionSettings{BaseURL: s.URL, Token: new("c2VjcmV0LXRva2VuLXdpdGgtNDAtY2hhcmFjdGVycw")}, j
+		return wire.ConnectionSettings{BaseURL: s.URL, Token: new("c2VjcmV0LXRva2VuLXdpdGgtNDAtY2hhcmFjdGVycw")}, j
 	}
 }
 
 // postgres starts a server that sends rows of 1 KiB. It needs neither TLS nor a password.
-func postgres(t *testing.T) (windrow.ConnectionSettings, job) {
+func postgres(t *testing.T) (wire.ConnectionSettings, job) {
 	s := testservice.Postgres(t)
 	must(t, os.WriteFile(filepath.Join(s.Dir, "hba"), []byte("host all all 127.0.0.1/32 trust\n"), 0o600))
 	db, err := pgconn.Connect(t.Context(), fmt.Sprintf("postgres://%s:%s@%s/postgres?sslmode=require", s.Login, s.Password, s.Addr()))
@@ -185,7 +186,7 @@ func postgres(t *testing.T) (windrow.ConnectionSettings, job) {
 	sized := func(body string) string {
 		return string(binary.BigEndian.AppendUint32(nil, uint32(len(body)+4))) + body
 	}
-	return windrow.ConnectionSettings{Type: "postgres", Host: s.Host, Port: uint32(s.Port), Schema: s.Database, Login: s.Login, Extra: noTLS}, job{
+	return wire.ConnectionSettings{Type: "postgres", Host: s.Host, Port: uint32(s.Port), Schema: s.Database, Login: s.Login, Extra: noTLS}, job{
 		Port: uint32(s.Port), Login: sized("\x00\x03\x00\x00user\x00" + s.Login + "\x00database\x00postgres\x00\x00"), LoggedIn: "Z\x00\x00\x00\x05I",
 		Request: "Q" + sized(fmt.Sprintf("SELECT repeat('x', 1013) FROM (SELECT generate_series(1, %d)) AS n\x00", *mib<<10)), Download: *mib << 20,
 	}
@@ -194,12 +195,12 @@ func postgres(t *testing.T) (windrow.ConnectionSettings, job) {
 var noTLS = map[string]json.RawMessage{"tls": windrow.JSON("off")}
 
 // cache starts a Redis that sends values of 1 MiB.
-func cache(t *testing.T) (windrow.ConnectionSettings, job) {
+func cache(t *testing.T) (wire.ConnectionSettings, job) {
 	s := testservice.Redis(t)
 	c := redis.NewClient(&redis.Options{Addr: s.Addr(), Password: s.Password})
 	must(t, c.Set(t.Context(), "key", make([]byte, 1<<20), 0).Err())
 	must(t, c.Close())
-	return windrow.ConnectionSettings{Type: "redis", Host: s.Host, Port: uint32(s.Port), Password: &s.Password, Extra: noTLS}, job{
+	return wire.ConnectionSettings{Type: "redis", Host: s.Host, Port: uint32(s.Port), Password: &s.Password, Extra: noTLS}, job{
 		Port: uint32(s.Port), Login: "AUTH " + s.Password + "\r\n", LoggedIn: "+OK\r\n", Request: strings.Repeat("GET key\r\n", *mib), Download: *mib << 20,
 	}
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/bench/celery"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testservice"
@@ -102,7 +103,7 @@ func start(t *testing.T, server *testservice.Server) *windrow.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.PutConnection(t.Context(), "warehouse", windrow.ConnectionSettings{
+	if _, err := c.Connections.Put(t.Context(), "warehouse", wire.ConnectionSettings{
 		Type: "postgres", Host: server.Host, Port: uint32(server.Port), Schema: server.Database, Login: server.Login, Password: &server.Password,
 		Extra: map[string]json.RawMessage{"tls": windrow.JSON("verify"), "ca": windrow.JSON(string(ca))},
 	}); err != nil {
@@ -112,7 +113,7 @@ func start(t *testing.T, server *testservice.Server) *windrow.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := c.PushModule(t.Context(), "look", bytes.NewReader(a.Bytes)); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), "look", bytes.NewReader(a.Bytes)); err != nil {
 		t.Fatal(err)
 	}
 	return c
@@ -127,7 +128,7 @@ func query(t *testing.T, db *pgconn.PgConn, sql string) {
 
 func run(t *testing.T, c *windrow.Client, task string, n int) {
 	t.Helper()
-	got, err := c.SubmitWait(t.Context(), windrow.Call{Task: task, Args: windrow.JSON([]int{n})})
+	got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: task, Args: windrow.JSON([]int{n})})
 	if err != nil || string(got.Result) != fmt.Sprintf(`"customer %d"`, n) {
 		t.Fatalf("%s: %s %+v, %v", task, got.Result, got.Error, err)
 	}
@@ -158,31 +159,31 @@ func (r *results) celery(t *testing.T, w *celery.Worker, measure, name string) {
 // until the last one has ended.
 func throughput(t *testing.T, c *windrow.Client, task string) float64 {
 	t.Helper()
-	if _, err := c.PauseQueue(t.Context(), "default"); err != nil {
+	if _, err := c.Queues.Pause(t.Context(), "default"); err != nil {
 		t.Fatal(err)
 	}
-	calls := make([]windrow.Call, *tasks)
+	calls := make([]wire.Call, *tasks)
 	for n := range calls {
-		calls[n] = windrow.Call{Task: task, Args: windrow.JSON([]int{n + 1})}
+		calls[n] = wire.Call{Task: task, Args: windrow.JSON([]int{n + 1})}
 	}
 	for part := range slices.Chunk(calls, 10_000) {
-		if _, err := c.SubmitBatch(t.Context(), part); err != nil {
+		if _, err := c.Tasks.SubmitBatch(t.Context(), part); err != nil {
 			t.Fatal(err)
 		}
 	}
 	begun := time.Now()
-	if _, err := c.ResumeQueue(t.Context(), "default"); err != nil {
+	if _, err := c.Queues.Resume(t.Context(), "default"); err != nil {
 		t.Fatal(err)
 	}
 	testnode.Poll(t, "all tasks", func() error {
-		q, err := c.Queue(t.Context(), "default")
+		q, err := c.Queues.Get(t.Context(), "default")
 		if err == nil && q.Pending+q.Running > 0 {
 			err = fmt.Errorf("%d tasks are left", q.Pending+q.Running)
 		}
 		return err
 	})
 	speed := float64(len(calls)) / time.Since(begun).Seconds()
-	for failed, err := range c.Tasks(t.Context(), windrow.TaskFilter{States: []string{"failure"}}) {
+	for failed, err := range c.Tasks.List(t.Context(), windrow.TaskFilter{States: []string{"failure"}}) {
 		t.Fatalf("a task failed: %+v, %v", failed.Error, err)
 	}
 	return speed

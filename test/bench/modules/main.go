@@ -18,6 +18,7 @@ import (
 
 	"github.com/windrow-dev/windrow/runtime/source"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/bench/onenode"
 )
 
@@ -100,12 +101,12 @@ func upload(ctx context.Context, n *onenode.Node, number int) error {
 	if err := source.Write(&b, source.Manifest{Language: "python", Entry: "shop"}, map[string]string{"shop.py": file}); err != nil {
 		return err
 	}
-	_, _, err = n.Client.PushModule(ctx, fmt.Sprintf("shop%d", number), &b)
+	_, _, err = n.Client.Modules.Push(ctx, fmt.Sprintf("shop%d", number), &b)
 	return err
 }
 
 func run(ctx context.Context, n *onenode.Node, number int) error {
-	t, err := n.Client.SubmitWait(ctx, windrow.Call{Task: fmt.Sprintf("shop%d.price", number), Args: windrow.JSON([]any{"item-7", 3})})
+	t, err := n.Client.Tasks.SubmitWait(ctx, wire.Call{Task: fmt.Sprintf("shop%d.price", number), Args: windrow.JSON([]any{"item-7", 3})})
 	if err == nil && t.State != "success" {
 		err = fmt.Errorf("it ended as %s: %+v", t.State, t.Error)
 	}

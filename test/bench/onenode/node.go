@@ -18,6 +18,8 @@ import (
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/canvas"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 )
 
@@ -45,11 +47,11 @@ func Start(ctx context.Context, bin string) (*Node, error) {
 		return nil, err
 	}
 	if n.Client, err = windrow.New(windrow.Config{Servers: []string{n.URL}}); err == nil {
-		_, _, err = n.Client.PushModule(ctx, "noop", strings.NewReader(string(guests.Wasm(guests.Noop))))
+		_, _, err = n.Client.Modules.Push(ctx, "noop", strings.NewReader(string(guests.Wasm(guests.Noop))))
 	}
 	for range 20 { // until its sandbox is running
 		if err == nil {
-			err = n.Run(ctx, windrow.S("noop.main"))
+			err = n.Run(ctx, canvas.S("noop.main"))
 		}
 	}
 	if err != nil {
@@ -68,8 +70,8 @@ func freeAddr() string {
 }
 
 // Run runs a canvas and waits for its result.
-func (n *Node) Run(ctx context.Context, c windrow.Canvas) error {
-	run, err := n.Client.CanvasWait(ctx, c)
+func (n *Node) Run(ctx context.Context, c wire.Canvas) error {
+	run, err := n.Client.Runs.SubmitWait(ctx, c)
 	if err == nil && run.State != "success" {
 		err = fmt.Errorf("it ended as %s", run.State)
 	}

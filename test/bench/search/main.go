@@ -83,14 +83,14 @@ type bench struct {
 
 // runBatch runs a batch of tasks, each for another customer.
 func (b *bench) runBatch(ctx context.Context) error {
-	calls := make([]windrow.Call, wire.MaxBatch)
+	calls := make([]wire.Call, wire.MaxBatch)
 	for i := range calls {
 		n := b.done + i
-		calls[i] = windrow.Call{Task: "noop.main", Kwargs: fmt.Appendf(nil, `{"customer_id":%d,"email":"user%d@example.com"}`, 700_000_000+n, n)}
+		calls[i] = wire.Call{Task: "noop.main", Kwargs: fmt.Appendf(nil, `{"customer_id":%d,"email":"user%d@example.com"}`, 700_000_000+n, n)}
 	}
-	ids, err := b.client.SubmitBatch(ctx, calls)
+	ids, err := b.client.Tasks.SubmitBatch(ctx, calls)
 	if err == nil {
-		_, err = b.client.Wait(ctx, ids[len(ids)-1])
+		_, err = b.client.Tasks.Wait(ctx, ids[len(ids)-1])
 	}
 	b.done += len(calls)
 	return err

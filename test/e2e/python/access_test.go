@@ -34,7 +34,7 @@ func pushWithPackages(t *testing.T, c *windrow.Client, name, code string) {
 		t.Fatal(err)
 	}
 	archive := withPackages(t, file, project.Options{CacheDir: packageCache(t, name)})
-	if _, _, err := c.PushModule(t.Context(), name, bytes.NewReader(archive.Bytes)); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), name, bytes.NewReader(archive.Bytes)); err != nil {
 		t.Fatal(err)
 	}
 }

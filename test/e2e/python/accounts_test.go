@@ -10,9 +10,9 @@ import (
 
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/test/testservice"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 // checkAsyncSessions runs tasks that use SQLAlchemy's AsyncSession with an address for asyncpg.
@@ -32,7 +32,7 @@ func checkAsyncSessions(t *testing.T, c *windrow.Client) {
 	}
 	archive := withPackages(t, filepath.Join(folder, "accounts.py"), project.Options{CacheDir: packageCache(t, "accounts")})
 	connect(t, c, "accounts", "postgres", db)
-	if _, _, err := c.PushModule(t.Context(), "accounts", bytes.NewReader(archive.Bytes)); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), "accounts", bytes.NewReader(archive.Bytes)); err != nil {
 		t.Fatal(err)
 	}
 	for _, x := range []struct{ task, args, want string }{
@@ -41,7 +41,7 @@ func checkAsyncSessions(t *testing.T, c *windrow.Client) {
 		{"total", `[]`, "20"},
 		{"echo", `[1000000]`, "true"},
 	} {
-		got, err := c.SubmitWait(t.Context(), windrow.Call{Task: "accounts." + x.task, Args: json.RawMessage(x.args)})
+		got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "accounts." + x.task, Args: json.RawMessage(x.args)})
 		if err != nil || got.Error != nil || string(got.Result) != x.want {
 			t.Errorf("%s%s: got %s %+v, %v", x.task, x.args, got.Result, got.Error, err)
 		}

@@ -16,10 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-
-	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 )
@@ -89,7 +88,7 @@ with DAG("shell"):
 func checkAirflow(t *testing.T, c *windrow.Client) {
 	t.Helper()
 	setStage := func(value string) {
-		if _, err := c.PutVariable(t.Context(), "stage", windrow.VariableSettings{Value: []byte(`"` + value + `"`)}); err != nil {
+		if _, err := c.Variables.Put(t.Context(), "stage", wire.VariableSettings{Value: []byte(`"` + value + `"`)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -116,7 +115,7 @@ func checkAirflow(t *testing.T, c *windrow.Client) {
 	}
 }
 
-func runDAG(t *testing.T, c *windrow.Client, name string) *windrow.CanvasRun {
+func runDAG(t *testing.T, c *windrow.Client, name string) *wire.Run {
 	t.Helper()
 	run, err := startDAG(t.Context(), c, name)
 	if err != nil {
@@ -126,12 +125,12 @@ func runDAG(t *testing.T, c *windrow.Client, name string) *windrow.CanvasRun {
 }
 
 // startDAG runs a DAG to its end.
-func startDAG(ctx context.Context, c *windrow.Client, name string) (*windrow.CanvasRun, error) {
-	started, err := c.StartWorkflow(ctx, name, windrow.WorkflowStart{Params: []byte(exampleParams[name]), LogicalDate: &wire.Time{Time: time.Now()}})
+func startDAG(ctx context.Context, c *windrow.Client, name string) (*wire.Run, error) {
+	started, err := c.Workflows.Start(ctx, name, wire.WorkflowStart{Params: []byte(exampleParams[name]), LogicalDate: &wire.Time{Time: time.Now()}})
 	if err != nil {
 		return nil, err
 	}
-	return c.WaitRun(ctx, started.ID)
+	return c.Runs.Wait(ctx, started.ID)
 }
 
 // exampleSites are the web services that Airflow's examples use. A server of the test answers
@@ -147,12 +146,12 @@ func startExampleSites(t *testing.T, c *windrow.Client) {
 	}))
 	t.Cleanup(web.Close)
 	for _, name := range exampleSites {
-		if _, err := c.PutConnection(t.Context(), name, windrow.ConnectionSettings{Type: "http", BaseURL: web.URL}); err != nil {
+		if _, err := c.Connections.Put(t.Context(), name, wire.ConnectionSettings{Type: "http", BaseURL: web.URL}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	// One example reads an event that another one has caused.
-	if _, err := c.PostAssetEvent(t.Context(), "s3::output:1.txt", map[string]string{"hi": "bye"}); err != nil {
+	if _, err := c.Assets.PostEvent(t.Context(), "s3::output:1.txt", map[string]string{"hi": "bye"}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -246,7 +245,7 @@ func runExample(t *testing.T, c *windrow.Client, file, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, _, err := c.PushModule(t.Context(), name, bytes.NewReader(a.Bytes))
+	m, _, err := c.Modules.Push(t.Context(), name, bytes.NewReader(a.Bytes))
 	if examplesRefused[name] {
 		if err == nil && len(m.ImportErrors) == 0 {
 			t.Error("got no refusal: correct docs/airflow.md")
@@ -275,16 +274,16 @@ func removeExample(t *testing.T, c *windrow.Client, name string) {
 	t.Helper()
 	var err error
 	for range 10 {
-		for run, listed := range c.Runs(t.Context(), windrow.RunFilter{States: []string{wire.RunQueued, wire.RunRunning}}) {
+		for run, listed := range c.Runs.List(t.Context(), windrow.RunFilter{States: []string{wire.RunQueued, wire.RunRunning}}) {
 			if listed != nil {
 				t.Fatal(listed)
 			}
-			_, _ = c.CancelRun(t.Context(), run.ID) // it can have ended
-			if _, err := c.WaitRun(t.Context(), run.ID); err != nil {
+			_, _ = c.Runs.Cancel(t.Context(), run.ID) // it can have ended
+			if _, err := c.Runs.Wait(t.Context(), run.ID); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if err = c.RemoveModule(t.Context(), name, 0); err == nil {
+		if err = c.Modules.Delete(t.Context(), name, 0); err == nil {
 			return
 		}
 	}

@@ -12,9 +12,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
 	"github.com/windrow-dev/windrow/internal/mail/mailbox"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 	"github.com/windrow-dev/windrow/test/testservice"
 )
@@ -31,25 +31,25 @@ const dailyReport = `{"tasks": {
 func checkBuiltinTasks(t *testing.T, c *windrow.Client) {
 	t.Helper()
 	ctx := t.Context()
-	put := func(name string, s windrow.ConnectionSettings) {
+	put := func(name string, s wire.ConnectionSettings) {
 		t.Helper()
-		if _, err := c.PutConnection(ctx, name, s); err != nil {
+		if _, err := c.Connections.Put(ctx, name, s); err != nil {
 			t.Fatal(err)
 		}
 	}
 	run := func(t *testing.T, task, kwargs, want string) {
 		t.Helper()
-		got, err := c.SubmitWait(ctx, windrow.Call{Task: "windrow." + task, Kwargs: json.RawMessage(kwargs)})
+		got, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: "windrow." + task, Kwargs: json.RawMessage(kwargs)})
 		if err != nil || got.Error != nil && !strings.Contains(got.Error.Type+": "+got.Error.Message, want) || got.Error == nil && string(got.Result) != want {
 			t.Errorf("%s %s: %s, %+v, %v, want %s", task, kwargs, got.Result, got.Error, err, want)
 		}
 	}
 
 	storage := testservice.S3(t)
-	put("storage", windrow.ConnectionSettings{Type: "aws", Login: storage.AccessKey, Password: &storage.SecretKey,
+	put("storage", wire.ConnectionSettings{Type: "aws", Login: storage.AccessKey, Password: &storage.SecretKey,
 		Extra: map[string]json.RawMessage{"endpoint_url": fmt.Appendf(nil, "%q", storage.URL)}})
 	post := mailbox.Start(t, mailbox.Options{})
-	put("post", windrow.ConnectionSettings{Type: "smtp", Host: "127.0.0.1", Port: uint32(post.Port),
+	put("post", wire.ConnectionSettings{Type: "smtp", Host: "127.0.0.1", Port: uint32(post.Port),
 		Extra: map[string]json.RawMessage{"tls": json.RawMessage(`"off"`), "from_email": json.RawMessage(`"windrow@example.com"`)}})
 	var asked atomic.Int32
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -61,7 +61,7 @@ func checkBuiltinTasks(t *testing.T, c *windrow.Client) {
 		fmt.Fprintf(w, `{"query": %q}`, r.URL.RawQuery)
 	}))
 	t.Cleanup(web.Close)
-	put("api", windrow.ConnectionSettings{Type: "http", BaseURL: web.URL})
+	put("api", wire.ConnectionSettings{Type: "http", BaseURL: web.URL})
 
 	run(t, "http", `{"connection": "api", "path": "items", "params": {"name": "tea"}}`, `{"query":"name=tea"}`)
 	run(t, "wait_for_http", `{"connection": "api", "path": "/job", "every": 0.01}`, `{"query":""}`)
@@ -81,7 +81,7 @@ func checkBuiltinTasks(t *testing.T, c *windrow.Client) {
 	for name, start := range map[string]func(testing.TB) *testservice.Server{"mysql": testservice.MariaDB, "postgres": testservice.Postgres} {
 		t.Run(name, func(t *testing.T) {
 			s := start(t)
-			settings := windrow.ConnectionSettings{Type: name, Host: s.Host, Port: uint32(s.Port), Login: s.Login, Password: &s.Password, Schema: s.Database}
+			settings := wire.ConnectionSettings{Type: name, Host: s.Host, Port: uint32(s.Port), Login: s.Login, Password: &s.Password, Schema: s.Database}
 			if s.CAFile != "" && name == "postgres" {
 				authority, err := os.ReadFile(s.CAFile)
 				if err != nil {
@@ -138,20 +138,20 @@ func checkStarters(t *testing.T, c *windrow.Client) {
 	if _, err := source.Push(t, c, "starters", "starters.py", map[string]string{"starters.py": starters}); err != nil {
 		t.Fatal(err)
 	}
-	got, err := c.SubmitWait(t.Context(), windrow.Call{Task: "starters.having"})
+	got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "starters.having"})
 	if err != nil || got.Error != nil || string(got.Result) != `""` {
 		t.Errorf("with the connection: %s, %+v, %v", got.Result, got.Error, err)
 	}
-	got, err = c.SubmitWait(t.Context(), windrow.Call{Task: "starters.without"})
+	got, err = c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "starters.without"})
 	if err != nil || got.Error == nil || !strings.Contains(got.Error.Message, "starters.without has started this one") {
 		t.Errorf("without it: %s, %+v, %v", got.Result, got.Error, err)
 	}
 	for task, state := range map[string]string{"detached_having": "success", "detached_without": "failed"} {
 		var id string
-		if got, err = c.SubmitWait(t.Context(), windrow.Call{Task: "starters." + task}); err != nil || json.Unmarshal(got.Result, &id) != nil {
+		if got, err = c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "starters." + task}); err != nil || json.Unmarshal(got.Result, &id) != nil {
 			t.Fatalf("%s: %+v, %v", task, got, err)
 		}
-		if r, err := c.WaitRun(t.Context(), id); err != nil || r.State != state || r.Error != nil && !strings.Contains(r.Error.Message, "has started this one") {
+		if r, err := c.Runs.Wait(t.Context(), id); err != nil || r.State != state || r.Error != nil && !strings.Contains(r.Error.Message, "has started this one") {
 			t.Errorf("the run of %s: %+v, %v", task, r, err)
 		}
 	}
@@ -161,14 +161,14 @@ func checkStarters(t *testing.T, c *windrow.Client) {
 func checkDailyReport(ctx context.Context, t *testing.T, c *windrow.Client, post *mailbox.Server) {
 	t.Helper()
 	before := len(post.Mails())
-	if _, err := c.PutWorkflowText(ctx, "daily", []byte(dailyReport), false, false); err != nil {
+	if _, err := c.Workflows.PutText(ctx, "daily", []byte(dailyReport), false, false); err != nil {
 		t.Fatal(err)
 	}
-	started, err := c.StartWorkflow(ctx, "daily", windrow.WorkflowStart{})
+	started, err := c.Workflows.Start(ctx, "daily", wire.WorkflowStart{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := c.WaitRun(ctx, started.ID)
+	r, err := c.Runs.Wait(ctx, started.ID)
 	if err != nil || r.State != "success" {
 		t.Fatalf("the run ended with %+v, %v", r, err)
 	}

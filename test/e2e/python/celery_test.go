@@ -23,7 +23,7 @@ import (
 func checkCelery(t *testing.T, n *testnode.Node) {
 	cache := packageCache(t, fmt.Sprintf("celery-%.4x", sha256.Sum256([]byte(docs.Read(t, "testdata/celery/requirements.txt")))))
 	archive := withPackages(t, "testdata/celery", project.Options{Entry: "proj.celery:app", CacheDir: cache})
-	m, _, err := n.Client().PushModule(t.Context(), "proj", bytes.NewReader(archive.Bytes))
+	m, _, err := n.Client().Modules.Push(t.Context(), "proj", bytes.NewReader(archive.Bytes))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,17 +63,17 @@ func checkCelery(t *testing.T, n *testnode.Node) {
 func checkFullNames(t *testing.T, n *testnode.Node, archive []byte) {
 	t.Helper()
 	c := n.Client()
-	_, _, err := c.PushModule(t.Context(), "other", bytes.NewReader(archive))
+	_, _, err := c.Modules.Push(t.Context(), "other", bytes.NewReader(archive))
 	if refused, ok := errors.AsType[*windrow.APIError](err); !ok || refused.Code != wire.CodeNameTaken {
 		t.Errorf("another module with the same tasks and schedules: %v", err)
 	}
 	for _, name := range []string{"send_email", "proj.tasks.send_mail"} {
-		task, err := c.SubmitWait(t.Context(), windrow.Call{Task: name, Args: []byte(`["ann"]`)})
+		task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: name, Args: []byte(`["ann"]`)})
 		if err != nil || task.Task != name || task.Module != "proj" || task.State != wire.StateSuccess {
 			t.Errorf("%s: %+v, %v", name, task, err)
 		}
 		listed := 0
-		for task, err := range c.Tasks(t.Context(), windrow.TaskFilter{Task: name}) {
+		for task, err := range c.Tasks.List(t.Context(), windrow.TaskFilter{Task: name}) {
 			if err != nil || task.Task != name {
 				t.Errorf("the list of %s has %+v, %v", name, task, err)
 			}
@@ -83,14 +83,14 @@ func checkFullNames(t *testing.T, n *testnode.Node, archive []byte) {
 			t.Errorf("%d tasks with the name %s, want 1", listed, name)
 		}
 	}
-	if _, err := c.PutWorkflowText(t.Context(), "letters", []byte(`{"tasks":{"mail":{"task":"send_email","args":["ann"]}}}`), false, false); err != nil {
+	if _, err := c.Workflows.PutText(t.Context(), "letters", []byte(`{"tasks":{"mail":{"task":"send_email","args":["ann"]}}}`), false, false); err != nil {
 		t.Fatal(err)
 	}
-	started, err := c.StartWorkflow(t.Context(), "letters", windrow.WorkflowStart{})
+	started, err := c.Workflows.Start(t.Context(), "letters", wire.WorkflowStart{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if run, err := c.WaitRun(t.Context(), started.ID); err != nil || run.Tasks["mail"].Task != "send_email" || run.State != wire.RunSuccess {
+	if run, err := c.Runs.Wait(t.Context(), started.ID); err != nil || run.Tasks["mail"].Task != "send_email" || run.State != wire.RunSuccess {
 		t.Errorf("the workflow: %+v, %v", run, err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
-	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/docs"
 	"github.com/windrow-dev/windrow/test/testservice"
@@ -30,8 +30,8 @@ func TestCelery_answersAsARealWorker(t *testing.T) {
 	pins := pinsForCelery(t, docs.Read(t, data+"/constraints.txt"))
 	n := testnode.Start(t, "--secrets-key-file", testnode.SecretsKey(t), "--egress-allow", "127.0.0.1", "--concurrency", "4")
 	redis := testservice.Redis(t)
-	journal := windrow.ConnectionSettings{Type: "redis", Host: redis.Host, Port: uint32(redis.Port), Password: &redis.Password, Schema: redis.Database}
-	if _, err := n.Client().PutConnection(t.Context(), "redis", journal); err != nil {
+	journal := wire.ConnectionSettings{Type: "redis", Host: redis.Host, Port: uint32(redis.Port), Password: &redis.Password, Schema: redis.Database}
+	if _, err := n.Client().Connections.Put(t.Context(), "redis", journal); err != nil {
 		t.Fatal(err)
 	}
 	var db *testservice.Server
@@ -59,7 +59,7 @@ func TestCelery_answersAsARealWorker(t *testing.T) {
 			cache := packageCache(t, fmt.Sprintf("celerydiff-%.4x", sha256.Sum256(fmt.Append(nil, pins, requirements))))
 			archive, err := project.Build(t.Context(), folder, project.Options{Entry: "application:app", CacheDir: cache})
 			if err == nil {
-				_, _, err = n.Client().PushModule(t.Context(), "diff", bytes.NewReader(archive.Bytes))
+				_, _, err = n.Client().Modules.Push(t.Context(), "diff", bytes.NewReader(archive.Bytes))
 			}
 			if err != nil {
 				t.Fatal(err)

@@ -21,6 +21,7 @@ import (
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	"github.com/windrow-dev/windrow/runtime/source/wheel"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/docs"
 )
@@ -39,7 +40,7 @@ func TestPackages(t *testing.T) {
 		archive := pushFirst(t, c, "common", "testdata/common")
 		checkTable(t, c)
 		other := testnode.Start(t).Client()
-		if _, _, err := other.PushModule(t.Context(), "common", bytes.NewReader(archive.Bytes)); err != nil {
+		if _, _, err := other.Modules.Push(t.Context(), "common", bytes.NewReader(archive.Bytes)); err != nil {
 			t.Fatal(err)
 		}
 		checkDraws(t, c, other)
@@ -51,7 +52,7 @@ func pushFirst(t *testing.T, c *windrow.Client, name, path string) *project.Arch
 	began := time.Now()
 	archive := withPackages(t, path, project.Options{CacheDir: t.TempDir()})
 	installed := time.Since(began)
-	if _, _, err := c.PushModule(t.Context(), name, bytes.NewReader(archive.Bytes)); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), name, bytes.NewReader(archive.Bytes)); err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("the first push took %.0f s, of which %.0f s to install; it has %.1f MB", time.Since(began).Seconds(), installed.Seconds(), float64(len(archive.Bytes))/1e6)
@@ -61,7 +62,7 @@ func pushFirst(t *testing.T, c *windrow.Client, name, path string) *project.Arch
 // resultOf runs a task that must succeed, and decodes its result.
 func resultOf[T any](t *testing.T, c *windrow.Client, task string, args ...any) (result T) {
 	t.Helper()
-	done, err := c.SubmitWait(t.Context(), windrow.Call{Task: task, Args: windrow.JSON(append([]any{}, args...))})
+	done, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: task, Args: windrow.JSON(append([]any{}, args...))})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,8 +86,8 @@ func checkPictures(t *testing.T, c *windrow.Client) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	secret := windrow.SecretSettings{Value: string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})), Modules: []string{"pictures"}}
-	if _, err := c.PutSecret(t.Context(), "signing-key", secret); err != nil {
+	secret := wire.SecretSettings{Value: string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})), Modules: []string{"pictures"}}
+	if _, err := c.Secrets.Put(t.Context(), "signing-key", secret); err != nil {
 		t.Fatal(err)
 	}
 	var picture bytes.Buffer
@@ -113,7 +114,7 @@ func checkTable(t *testing.T, c *windrow.Client) {
 	var table strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		d := all[name]
-		done, err := c.SubmitWait(t.Context(), windrow.Call{Task: "common.check", Args: windrow.JSON([]string{name})})
+		done, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "common.check", Args: windrow.JSON([]string{name})})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -18,10 +18,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-
-	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testservice"
 )
@@ -211,7 +210,7 @@ func pushCases(t *testing.T, c *windrow.Client, w *witness, version string) []wi
 	var variables map[string]json.RawMessage
 	err := json.Unmarshal([]byte(casesVariables), &variables)
 	for key, value := range variables { // order: each is set alone
-		_, failed := c.PutVariable(t.Context(), key, windrow.VariableSettings{Value: value})
+		_, failed := c.Variables.Put(t.Context(), key, wire.VariableSettings{Value: value})
 		err = cmp.Or(err, failed)
 	}
 	dir := filepath.Join(t.TempDir(), "dags")
@@ -221,7 +220,7 @@ func pushCases(t *testing.T, c *windrow.Client, w *witness, version string) []wi
 		t.Fatal(err)
 	}
 	archive := withPackages(t, dir, project.Options{CacheDir: packageCache(t, "cases")})
-	m, _, err := c.PushModule(t.Context(), "cases", bytes.NewReader(archive.Bytes))
+	m, _, err := c.Modules.Push(t.Context(), "cases", bytes.NewReader(archive.Bytes))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -240,7 +239,7 @@ func runCases(t *testing.T, c *windrow.Client, only *regexp.Regexp) {
 	t.Helper()
 	var cases sync.WaitGroup
 	places := make(chan struct{}, 2) // sensors with short timeouts must not wait for a slot
-	for w, err := range c.Workflows(t.Context()) {
+	for w, err := range c.Workflows.List(t.Context()) {
 		var runs []caseRun
 		if err := cmp.Or(err, json.Unmarshal([]byte(w.Description), &runs)); err != nil {
 			t.Fatal(err)
@@ -260,7 +259,7 @@ func runCases(t *testing.T, c *windrow.Client, only *regexp.Regexp) {
 	}
 	cases.Wait()
 	testnode.Poll(t, "the end of callbacks and triggered runs", func() error {
-		for task, err := range c.Tasks(t.Context(), windrow.TaskFilter{States: []string{"pending", "received", "started", "retry"}}) {
+		for task, err := range c.Tasks.List(t.Context(), windrow.TaskFilter{States: []string{"pending", "received", "started", "retry"}}) {
 			return cmp.Or(err, fmt.Errorf("%s has not ended", task.Task))
 		}
 		return nil
@@ -269,19 +268,19 @@ func runCases(t *testing.T, c *windrow.Client, only *regexp.Regexp) {
 
 func (r caseRun) finish(t *testing.T, c *windrow.Client) error {
 	if r.Due == nil {
-		started, err := c.StartWorkflow(t.Context(), r.DAG, windrow.WorkflowStart{Params: r.Conf, LogicalDate: r.Date})
+		started, err := c.Workflows.Start(t.Context(), r.DAG, wire.WorkflowStart{Params: r.Conf, LogicalDate: r.Date})
 		if err == nil {
-			_, err = c.WaitRun(t.Context(), started.ID)
+			_, err = c.Runs.Wait(t.Context(), started.ID)
 		}
 		return err
 	}
-	if _, err := c.StartBackfill(t.Context(), r.DAG, windrow.BackfillStart{Start: *r.Due, End: *r.Due, Params: r.Conf}); err != nil {
+	if _, err := c.Backfills.Start(t.Context(), r.DAG, wire.BackfillStart{Start: *r.Due, End: *r.Due, Params: r.Conf}); err != nil {
 		return err
 	}
 	for t.Context().Err() == nil {
-		for run, err := range c.Runs(t.Context(), windrow.RunFilter{Workflow: r.DAG}) {
+		for run, err := range c.Runs.List(t.Context(), windrow.RunFilter{Workflow: r.DAG}) {
 			if err == nil && run.LogicalDate.Equal(r.Due.Time) {
-				_, err = c.WaitRun(t.Context(), run.ID)
+				_, err = c.Runs.Wait(t.Context(), run.ID)
 			} else if err == nil {
 				continue
 			}
@@ -295,8 +294,8 @@ func (r caseRun) finish(t *testing.T, c *windrow.Client) error {
 func statesOfRuns(t *testing.T, c *windrow.Client) (answers, map[string]string) {
 	t.Helper()
 	found, errors := answers{}, map[string]string{}
-	for listed, err := range c.Runs(t.Context(), windrow.RunFilter{Kind: "workflow"}) {
-		run, failed := c.GetRun(t.Context(), listed.ID)
+	for listed, err := range c.Runs.List(t.Context(), windrow.RunFilter{Kind: "workflow"}) {
+		run, failed := c.Runs.Get(t.Context(), listed.ID)
 		if err := cmp.Or(err, failed); err != nil {
 			t.Fatal(err)
 		}

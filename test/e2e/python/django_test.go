@@ -11,10 +11,10 @@ import (
 
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
-	"github.com/windrow-dev/windrow/test/testservice"
-
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
+	"github.com/windrow-dev/windrow/test/testservice"
 )
 
 // migrateShop creates the tables of the example in a task, which its users do on their machine.
@@ -80,7 +80,7 @@ func edit(t *testing.T, file string, change func(string) string) {
 // checkShop uploads the example and runs its tasks.
 func checkShop(t *testing.T, c *windrow.Client, archive []byte) {
 	t.Helper()
-	if _, _, err := c.PushModule(t.Context(), "shop", bytes.NewReader(archive)); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), "shop", bytes.NewReader(archive)); err != nil {
 		t.Fatal(err)
 	}
 	for _, x := range []struct{ task, args, want string }{
@@ -89,7 +89,7 @@ func checkShop(t *testing.T, c *windrow.Client, archive []byte) {
 		{"confirm", `[2]`, "OutOfStock"},
 		{"report", `["2026-12-01"]`, `{"day":"2026-12-01","orders":1,"sales":"25.50"}`},
 	} {
-		got, err := c.SubmitWait(t.Context(), windrow.Call{Task: "shop.orders.tasks." + x.task, Args: json.RawMessage(x.args)})
+		got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "shop.orders.tasks." + x.task, Args: json.RawMessage(x.args)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 	"github.com/windrow-dev/windrow/test/testservice"
@@ -40,7 +40,7 @@ func checkLostDatabase(t *testing.T, c *windrow.Client, s *testservice.Server) {
 	}
 	publish := func(text string) string {
 		t.Helper()
-		sent, err := c.Submit(t.Context(), windrow.Call{Task: "drafts.publish", Args: fmt.Appendf(nil, "[%q]", text)})
+		sent, err := c.Tasks.Submit(t.Context(), wire.Call{Task: "drafts.publish", Args: fmt.Appendf(nil, "[%q]", text)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -48,7 +48,7 @@ func checkLostDatabase(t *testing.T, c *windrow.Client, s *testservice.Server) {
 	}
 	expect := func(id, want string) {
 		t.Helper()
-		got, err := c.Wait(t.Context(), id)
+		got, err := c.Tasks.Wait(t.Context(), id)
 		if err != nil || string(got.Result) != want {
 			t.Errorf("got %s, %+v, %v, want %s", got.Result, got.Error, err, want)
 		}

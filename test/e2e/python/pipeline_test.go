@@ -14,9 +14,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-
 	"github.com/windrow-dev/windrow/internal/mail/mailbox"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 	"github.com/windrow-dev/windrow/test/testservice"
@@ -72,10 +72,10 @@ func TestDrivers_nightlyPipeline(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	p := newNightly(t, testnode.Start(t, "--secrets-key-file", testnode.SecretsKey(t), "--egress-allow", "127.0.0.1", "--module-limits", "10"))
-	if _, _, err := p.client.PushModuleFile(t.Context(), "nightly", module); err != nil {
+	if _, _, err := p.client.Modules.PushFile(t.Context(), "nightly", module); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := p.client.PutWorkflowText(t.Context(), "nightly", []byte(nightlyInGo), false, false); err != nil {
+	if _, err := p.client.Workflows.PutText(t.Context(), "nightly", []byte(nightlyInGo), false, false); err != nil {
 		t.Fatal(err)
 	}
 	p.exec("CREATE TABLE orders (id text PRIMARY KEY, day text, total int, CONSTRAINT strange CHECK (id <> '5000'))")
@@ -88,7 +88,7 @@ func TestDrivers_nightlyPipeline(t *testing.T) {
 func (p *nightly) survive(correct func()) {
 	p.t.Helper()
 	ctx := p.t.Context()
-	started, err := p.client.StartWorkflow(ctx, "nightly", windrow.WorkflowStart{})
+	started, err := p.client.Workflows.Start(ctx, "nightly", wire.WorkflowStart{})
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -101,15 +101,15 @@ func (p *nightly) survive(correct func()) {
 	p.db.Stop()
 	p.db.Start()
 
-	run, err := p.client.WaitRun(ctx, p.run)
+	run, err := p.client.Runs.Wait(ctx, p.run)
 	if err != nil || run.Error == nil || !strings.HasPrefix(run.Error.Message, "item ") || !strings.Contains(run.Error.Message, "strange") {
 		p.t.Fatalf("the run ended with %+v, %v", run, err)
 	}
 	correct()
-	if _, err := p.client.ClearRun(ctx, p.run, windrow.Clear{FailedOnly: true}); err != nil {
+	if _, err := p.client.Runs.Clear(ctx, p.run, wire.Clear{FailedOnly: true}); err != nil {
 		p.t.Fatal(err)
 	}
-	if run, err = p.client.WaitRun(ctx, p.run); err != nil || run.State != "success" {
+	if run, err = p.client.Runs.Wait(ctx, p.run); err != nil || run.State != "success" {
 		p.t.Fatalf("after the correction, the run ended with %+v, %v", run, err)
 	}
 	p.check()
@@ -129,12 +129,12 @@ func (p *nightly) connect() {
 	}))
 	p.t.Cleanup(shop.Close)
 	connect(p.t, p.client, "warehouse", "postgres", p.db)
-	for name, c := range map[string]windrow.ConnectionSettings{
+	for name, c := range map[string]wire.ConnectionSettings{
 		"shop": {Type: "http", BaseURL: shop.URL},
 		"mail": {Type: "smtp", Host: "127.0.0.1", Port: uint32(p.post.Port), Extra: map[string]json.RawMessage{
 			"tls": json.RawMessage(`"off"`), "from_email": json.RawMessage(`"shop@example.com"`)}},
 	} {
-		if _, err := p.client.PutConnection(p.t.Context(), name, c); err != nil {
+		if _, err := p.client.Connections.Put(p.t.Context(), name, c); err != nil {
 			p.t.Fatal(err)
 		}
 	}
@@ -199,7 +199,7 @@ func (p *nightly) waitStored(least int) {
 		if err := p.query("SELECT count(*) FROM orders", &stored); err == nil && stored >= least {
 			return
 		}
-		if run, err := p.client.GetRun(p.t.Context(), p.run); err != nil || !run.FinishedAt.IsZero() {
+		if run, err := p.client.Runs.Get(p.t.Context(), p.run); err != nil || !run.FinishedAt.IsZero() {
 			p.t.Fatalf("with %d of %d orders, the run is %+v, %v", stored, p.orders, run, err)
 		}
 	}

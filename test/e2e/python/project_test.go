@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testservice"
 )
 
@@ -17,9 +18,9 @@ func connect(t *testing.T, c *windrow.Client, name, kind string, db *testservice
 	if err != nil {
 		t.Fatal(err)
 	}
-	settings := windrow.ConnectionSettings{Type: kind, Host: db.Host, Port: uint32(db.Port), Login: db.Login, Password: &db.Password, Schema: db.Database,
+	settings := wire.ConnectionSettings{Type: kind, Host: db.Host, Port: uint32(db.Port), Login: db.Login, Password: &db.Password, Schema: db.Database,
 		Extra: map[string]json.RawMessage{"tls": json.RawMessage(`"verify"`), "ca": fmt.Appendf(nil, "%q", authority)}}
-	if _, err := c.PutConnection(t.Context(), name, settings); err != nil {
+	if _, err := c.Connections.Put(t.Context(), name, settings); err != nil {
 		t.Fatal(err)
 	}
 }

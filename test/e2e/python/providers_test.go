@@ -13,11 +13,11 @@ import (
 	"strings"
 	"testing"
 
-	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/sdk/abi"
-
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	"github.com/windrow-dev/windrow/internal/mail/mailbox"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/abi"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 	"github.com/windrow-dev/windrow/test/testnode/source"
@@ -60,7 +60,7 @@ def ask(operation: int):
 		t.Fatal(err)
 	}
 	for op := abi.OpRuns; op <= abi.OpSetVariable; op++ {
-		got, err := c.SubmitWait(t.Context(), windrow.Call{Task: "plain.ask", Args: fmt.Appendf(nil, "[%d]", op)})
+		got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "plain.ask", Args: fmt.Appendf(nil, "[%d]", op)})
 		if err != nil || got.Error == nil || !strings.Contains(got.Error.Message, "capability") {
 			t.Errorf("operation %d: %+v, %v, want a refusal", op, got, err)
 		}
@@ -90,7 +90,7 @@ func TestAirflowProviders(t *testing.T) {
 		"slack_default":     fmt.Sprintf(`{"type": "slackwebhook", "password": "%s/services/T1/hidden"}`, slack.URL),
 	})
 	archive := withPackages(t, "testdata/providers", project.Options{CacheDir: packageCache(t, "providers")})
-	if _, _, err := c.PushModule(t.Context(), "providers", bytes.NewReader(archive.Bytes)); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), "providers", bytes.NewReader(archive.Bytes)); err != nil {
 		t.Fatal(err)
 	}
 	for name, task := range runDAG(t, c, "systems").Tasks { // order: only that of messages

@@ -11,7 +11,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/egress/egresstest"
 	connections "github.com/windrow-dev/windrow/runtime/connect"
-	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/nodetest"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 )
@@ -77,7 +77,7 @@ func checkPublic(t *testing.T, n *nodetest.Node) {
 	for _, task := range []string{"hooks.any", "fetcher.post"} {
 		expect(t, answer(t, c, task, "https"+customer), "namespace default does not allow hooks.customer.example")
 	}
-	if _, err := c.SetNamespace(t.Context(), "default", windrow.NamespaceSettings{Network: []string{"public"}}); err != nil {
+	if _, err := c.Namespaces.Update(t.Context(), "default", wire.NamespaceSettings{Network: []string{"public"}}); err != nil {
 		t.Fatal(err)
 	}
 	for _, task := range []string{"hooks.any", "fetcher.post"} {

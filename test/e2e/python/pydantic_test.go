@@ -7,7 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
@@ -16,7 +16,7 @@ func checkPydantic(t *testing.T, c *windrow.Client) {
 	t.Helper()
 	checkout.OnlyFull(t) // it installs large packages
 	archive := withPackages(t, "testdata/pydantic/orders.py", project.Options{CacheDir: packageCache(t, "pydantic")})
-	if _, _, err := c.PushModule(t.Context(), "orders", bytes.NewReader(archive.Bytes)); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), "orders", bytes.NewReader(archive.Bytes)); err != nil {
 		t.Fatal(err)
 	}
 	const lines = `"lines":[{"sku":"tea","count":2,"price":"4.50"}]`
@@ -32,7 +32,7 @@ func checkPydantic(t *testing.T, c *windrow.Client) {
 		{task: "half", input: `{"n":3}`, fail: "invalid_arguments: n: Value error, 3 is odd"},
 		{task: "parse", input: `{"text":"{\"sku\":\"tea\",\"count\":\"x\",\"price\":1}"}`, fail: "ValidationError: 1 validation error for Line\ncount\n  Input should be a valid integer"},
 	} {
-		done, err := c.SubmitWait(t.Context(), windrow.Call{Task: "orders." + x.task, Input: []byte(x.input)})
+		done, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "orders." + x.task, Input: []byte(x.input)})
 		switch {
 		case err != nil && (x.fail == "" || !strings.Contains(err.Error(), x.fail)):
 			t.Errorf("%s of %s: %v", x.task, x.input, err)

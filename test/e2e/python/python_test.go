@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
-
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/docs"
 	"github.com/windrow-dev/windrow/test/testnode/source"
@@ -49,18 +49,18 @@ func TestPython(t *testing.T) {
 	if m.Kind != "script" || m.Language != "python" || len(m.Tasks) != 3 || m.Tasks[0].Description != "Lists orders." || len(m.Workflows) != 1 {
 		t.Errorf("got %+v", m)
 	}
-	started, err := c.StartWorkflow(t.Context(), "shop", windrow.WorkflowStart{Params: []byte(`{"count":4}`)})
+	started, err := c.Workflows.Start(t.Context(), "shop", wire.WorkflowStart{Params: []byte(`{"count":4}`)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if run, err := c.WaitRun(t.Context(), started.ID); err != nil || string(run.Result) != "45" && string(run.Result) != "45.0" {
+	if run, err := c.Runs.Wait(t.Context(), started.ID); err != nil || string(run.Result) != "45" && string(run.Result) != "45.0" {
 		t.Errorf("the run ended with %+v, %v", run, err)
 	}
-	task, err := c.SubmitWait(t.Context(), windrow.Call{Task: "job.price", Input: []byte(`{"item":"coffee","count":1}`)})
+	task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "job.price", Input: []byte(`{"item":"coffee","count":1}`)})
 	if err != nil || task.Error == nil || task.Error.Type != "KeyError" || !strings.Contains(task.Error.Trace, "job.py") {
 		t.Errorf("an unknown item gives %+v, %v", task.Error, err)
 	}
-	if _, err := c.SubmitWait(t.Context(), windrow.Call{Task: "job.orders", Input: []byte(`{"count":"many"}`)}); err == nil || !strings.Contains(err.Error(), "count") {
+	if _, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "job.orders", Input: []byte(`{"count":"many"}`)}); err == nil || !strings.Contains(err.Error(), "count") {
 		t.Errorf("a wrong argument gives %v", err)
 	}
 
@@ -71,7 +71,7 @@ func TestPython(t *testing.T) {
 	if !ok || refused.Code != "invalid_module" || !strings.HasPrefix(refused.Detail, "KeyError: 'none'\n") || !strings.Contains(refused.Detail, `File "helpers.py", line 1`) {
 		t.Errorf("an import error gives %v", err)
 	}
-	if now, err := c.Module(t.Context(), "job", 0); err != nil || now.Version != m.Version {
+	if now, err := c.Modules.Get(t.Context(), "job", 0); err != nil || now.Version != m.Version {
 		t.Errorf("after it, the module is %+v, %v", now, err)
 	}
 	t.Run("SDK", func(t *testing.T) { checkPythonSDK(t, c) })

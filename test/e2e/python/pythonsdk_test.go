@@ -10,7 +10,6 @@ import (
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-
 	"github.com/windrow-dev/windrow/test/testnode/source"
 )
 
@@ -91,7 +90,7 @@ func checkPythonSDK(t *testing.T, c *windrow.Client) {
 	for _, call := range []struct{ task, args, want string }{
 		{"total", `[[1,2,3]]`, "14"}, {"fourth", `[3]`, "81"}, {"nap", `[]`, "9"}, {"poll", `[]`, "2"}, {"keeps", `[]`, "3"}, {"counts", `[]`, "6"},
 	} {
-		got, err := c.SubmitWait(t.Context(), windrow.Call{Task: "waits." + call.task, Args: []byte(call.args)})
+		got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "waits." + call.task, Args: []byte(call.args)})
 		if err != nil || string(got.Result) != call.want {
 			t.Errorf("%s: %s %s, %+v, %v, want %s", call.task, got.State, got.Result, got.Error, err, call.want)
 		}
@@ -116,11 +115,11 @@ func checkFlows(t *testing.T, c *windrow.Client) {
 		t.Fatal(err)
 	}
 	for name, want := range all {
-		started, err := c.StartWorkflow(t.Context(), name, wire.WorkflowStart{LogicalDate: &wire.Time{Time: time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)}})
+		started, err := c.Workflows.Start(t.Context(), name, wire.WorkflowStart{LogicalDate: &wire.Time{Time: time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		run, err := c.WaitRun(t.Context(), started.ID)
+		run, err := c.Runs.Wait(t.Context(), started.ID)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -142,7 +141,7 @@ func checkFlows(t *testing.T, c *windrow.Client) {
 func checkState(t *testing.T, c *windrow.Client) {
 	t.Helper()
 	for _, want := range []struct{ task, key, value string }{{"waits.counts", "n", "6"}, {"waits.counts", "attempts", "1"}, {"", "runs", "2"}} {
-		e, err := c.StateEntry(t.Context(), want.task, want.key)
+		e, err := c.State.Get(t.Context(), want.task, want.key)
 		if err != nil || string(e.Value) != want.value {
 			t.Errorf("state key %s of %q: %+v, %v, want %s", want.key, want.task, e, err, want.value)
 		}

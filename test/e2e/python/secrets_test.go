@@ -17,6 +17,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/backup"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/nodetest"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 )
@@ -64,7 +65,7 @@ func answer(t *testing.T, c *windrow.Client, task string, args ...any) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := c.SubmitWait(t.Context(), windrow.Call{Task: task, Args: raw})
+	got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: task, Args: raw})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,13 +97,13 @@ func checkSecrets(t *testing.T, n *nodetest.Node) {
 	c := n.Client()
 	putSecret := func(name, value string, modules ...string) {
 		t.Helper()
-		if _, err := c.PutSecret(t.Context(), name, windrow.SecretSettings{Value: value + mark, Modules: modules}); err != nil {
+		if _, err := c.Secrets.Put(t.Context(), name, wire.SecretSettings{Value: value + mark, Modules: modules}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	putRegion := func(value string) {
 		t.Helper()
-		if _, err := c.PutVariable(t.Context(), "region", windrow.VariableSettings{Value: []byte(value)}); err != nil {
+		if _, err := c.Variables.Put(t.Context(), "region", wire.VariableSettings{Value: []byte(value)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -142,7 +143,7 @@ func checkSecrets(t *testing.T, n *nodetest.Node) {
 
 	production := c
 	c = c.WithNamespace("staging")
-	if _, err := c.SetNamespace(t.Context(), "staging", windrow.NamespaceSettings{}); err != nil {
+	if _, err := c.Namespaces.Update(t.Context(), "staging", wire.NamespaceSettings{}); err != nil {
 		t.Fatal(err)
 	}
 	putRegion(`"us"`)
@@ -166,7 +167,7 @@ func checkNowhere(t *testing.T, n *nodetest.Node, text string) {
 	t.Helper()
 	places := map[string][]byte{"the node's log": []byte(n.Log())}
 	paths := []string{"/v1/tasks", "/v1/modules", "/v1/secrets", "/v1/audit"}
-	for task, err := range n.Client().Tasks(t.Context(), windrow.TaskFilter{}) {
+	for task, err := range n.Client().Tasks.List(t.Context(), windrow.TaskFilter{}) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -201,7 +202,7 @@ func checkNowhere(t *testing.T, n *nodetest.Node, text string) {
 func backupContent(t *testing.T, n *nodetest.Node) []byte {
 	t.Helper()
 	var file, content bytes.Buffer
-	if err := n.Client().Backup(t.Context(), &file); err != nil {
+	if err := n.Client().Backups.Download(t.Context(), &file); err != nil {
 		t.Fatal(err)
 	}
 	r, err := backup.NewReader(&file)

@@ -67,11 +67,11 @@ func checkSharedFiles(t *testing.T, c *windrow.Client) {
 		t.Fatal(err)
 	}
 	finish := func(workflow string) *wire.Run {
-		started, err := c.StartWorkflow(t.Context(), workflow, windrow.WorkflowStart{})
+		started, err := c.Workflows.Start(t.Context(), workflow, wire.WorkflowStart{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		run, err := c.WaitRun(t.Context(), started.ID)
+		run, err := c.Runs.Wait(t.Context(), started.ID)
 		if run == nil {
 			t.Fatal(err)
 		}
@@ -81,15 +81,15 @@ func checkSharedFiles(t *testing.T, c *windrow.Client) {
 	if want := `[["sorted"],["empty","large"],"a\nb\nc\n",1000000000.0]`; string(run.Result) != want {
 		t.Fatalf("got %s, %+v; want %s", run.Result, run.Error, want)
 	}
-	list, err := c.RunFiles(t.Context(), run.ID)
+	list, err := c.Runs.Files(t.Context(), run.ID)
 	if err != nil || len(list.Files) != 2 || fmt.Sprint(list.Files[0].Path, list.Files[0].Size, list.Files[1].Path) != "/data/large5120000/tmp/sorted" {
 		t.Errorf("the files are %+v, %v", list, err)
 	}
 	var large bytes.Buffer
-	if err := c.DownloadRunFile(t.Context(), run.ID, "/data/large", &large); err != nil || large.Len() != 5_120_000 || large.Bytes()[257] != 1 {
+	if err := c.Runs.DownloadFile(t.Context(), run.ID, "/data/large", &large); err != nil || large.Len() != 5_120_000 || large.Bytes()[257] != 1 {
 		t.Errorf("got %d bytes, %v", large.Len(), err)
 	}
-	if err := c.DownloadRunFile(t.Context(), run.ID, "/tmp/large", &large); err == nil {
+	if err := c.Runs.DownloadFile(t.Context(), run.ID, "/tmp/large", &large); err == nil {
 		t.Error("a file that was moved is still there")
 	}
 	if run := finish("exceeds"); run.Error == nil || !strings.Contains(run.Error.Message, "larger than 64 MiB") {

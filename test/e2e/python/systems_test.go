@@ -10,6 +10,7 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/egress/egresstest"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/nodetest"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 	"github.com/windrow-dev/windrow/test/testnode/source"
@@ -19,11 +20,11 @@ import (
 func putConnections(t *testing.T, c *windrow.Client, all map[string]string) {
 	t.Helper()
 	for name, body := range all {
-		var settings windrow.ConnectionSettings
+		var settings wire.ConnectionSettings
 		if err := json.Unmarshal([]byte(body), &settings); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := c.PutConnection(t.Context(), name, settings); err != nil {
+		if _, err := c.Connections.Put(t.Context(), name, settings); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 	}
@@ -52,7 +53,7 @@ func checkLogins(t *testing.T, n *nodetest.Node) {
 	plain, selfSigned := httptest.NewServer(api), egresstest.TLSServer(t, api, nil)
 	defer plain.Close()
 	c := n.Client()
-	if _, err := c.PutSecret(t.Context(), "app", windrow.SecretSettings{Value: "s3cret-of-app"}); err != nil {
+	if _, err := c.Secrets.Put(t.Context(), "app", wire.SecretSettings{Value: "s3cret-of-app"}); err != nil {
 		t.Fatal(err)
 	}
 	all := map[string]string{

@@ -11,6 +11,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/docs"
 )
@@ -31,7 +32,7 @@ func TestVersions(t *testing.T) {
 	} {
 		t.Run("Celery "+x.celery+" Django "+x.django, func(t *testing.T) {
 			archive := buildSite(t, fmt.Sprintf("celery==%s\nkombu==%s\ndjango==%s\n", x.celery, x.kombu, x.django))
-			_, _, err := c.PushModule(t.Context(), "site", bytes.NewReader(archive.Bytes))
+			_, _, err := c.Modules.Push(t.Context(), "site", bytes.NewReader(archive.Bytes))
 			switch {
 			case err == nil && x.refusal == "":
 				checkSite(t, c)
@@ -71,7 +72,7 @@ func checkSite(t *testing.T, c *windrow.Client) {
 		}
 	}
 	for what, want := range map[string]string{"save": "STORAGES", "exists": "STORAGES", "open": "STORAGES", "static": "include"} {
-		done, err := c.SubmitWait(t.Context(), windrow.Call{Task: "shop.tasks.swallow", Args: windrow.JSON([]string{what})})
+		done, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "shop.tasks.swallow", Args: windrow.JSON([]string{what})})
 		if err != nil || done.Error == nil || done.Error.Type != "local_file" || !strings.Contains(done.Error.Message, want) {
 			t.Errorf("%s: got %+v, %v", what, done, err)
 		}

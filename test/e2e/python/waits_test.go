@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 )
@@ -114,32 +115,32 @@ func checkWaits(t *testing.T, c *windrow.Client) {
 		"scatters": "500", "polls": "true", "in_threads": "[0,1,2,3,4]", "retries": "[0,1]", "mixes": "[1,3,2]", "conflicts": `"state_conflict"`,
 		"receives": "[17,17]",
 	} {
-		if task, err := c.SubmitWait(ctx, windrow.Call{Task: "functions." + name}); err != nil || string(task.Result) != want {
+		if task, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: "functions." + name}); err != nil || string(task.Result) != want {
 			t.Errorf("%s: got %+v, %v; want %s", name, task, err, want)
 		}
 	}
-	started, err := c.StartWorkflow(ctx, "waits_with_files", windrow.WorkflowStart{})
+	started, err := c.Workflows.Start(ctx, "waits_with_files", wire.WorkflowStart{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if run, err := c.WaitRun(ctx, started.ID); err != nil || string(run.Result) != "true" {
+	if run, err := c.Runs.Wait(ctx, started.ID); err != nil || string(run.Result) != "true" {
 		t.Errorf("with files: %+v, %v", run, err)
 	}
 	await := func(want string) {
 		testnode.Poll(t, want, func() error {
-			task, err := c.Task(ctx, "listens")
+			task, err := c.Tasks.Get(ctx, "listens")
 			if err == nil && fmt.Sprintf("%s %s", task.State, task.Progress) != want {
 				return fmt.Errorf("got %+v", task)
 			}
 			return err
 		})
 	}
-	_, notSubmitted := c.Submit(ctx, windrow.Call{ID: "listens", Task: "functions.listens"})
-	if _, err := c.SignalTask(ctx, "listens", "go", 7); errors.Join(notSubmitted, err) != nil {
+	_, notSubmitted := c.Tasks.Submit(ctx, wire.Call{ID: "listens", Task: "functions.listens"})
+	if _, err := c.Tasks.Signal(ctx, "listens", "go", 7); errors.Join(notSubmitted, err) != nil {
 		t.Fatal(notSubmitted, err)
 	}
 	await(`deferred {"done":7}`)
-	if _, err := c.Revoke(ctx, "listens", false); err != nil {
+	if _, err := c.Tasks.Revoke(ctx, "listens", false); err != nil {
 		t.Fatal(err)
 	}
 	await(`revoked {"done":8}`)

@@ -17,6 +17,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testservice"
 )
 
@@ -106,19 +107,19 @@ func redisParts() (parts []string) {
 }
 
 // connectionTo returns a connection to a server. An attempt can open 32 streams, and some tests do not close theirs.
-func connectionTo(s *testservice.Server, kind, database string) windrow.ConnectionSettings {
-	return windrow.ConnectionSettings{
+func connectionTo(s *testservice.Server, kind, database string) wire.ConnectionSettings {
+	return wire.ConnectionSettings{
 		Type: kind, Host: s.Host, Port: uint32(s.Port), Schema: database, Login: s.Login, Password: &s.Password,
 		Extra: map[string]json.RawMessage{"pool_size": windrow.JSON(32), "tls": windrow.JSON("off")},
 	}
 }
 
 func startNothing(*testing.T) *system {
-	all := map[string]windrow.ConnectionSettings{}
+	all := map[string]wire.ConnectionSettings{}
 	for kind, port := range map[string]uint32{"postgres": 1, "mysql": 2, "redis": 3, "smtp": 5} {
-		all[kind] = windrow.ConnectionSettings{Type: kind, Host: "127.0.0.1", Port: port}
+		all[kind] = wire.ConnectionSettings{Type: kind, Host: "127.0.0.1", Port: port}
 	}
-	all["http"] = windrow.ConnectionSettings{BaseURL: "http://127.0.0.1:4"}
+	all["http"] = wire.ConnectionSettings{BaseURL: "http://127.0.0.1:4"}
 	return &system{connections: all}
 }
 
@@ -143,7 +144,7 @@ func startPsycopg(t *testing.T) *system {
 			"PSYCOPG2_TESTDB":  "db", "PSYCOPG2_TESTDB_HOST": s.Host, "PSYCOPG2_TESTDB_PORT": strconv.Itoa(s.Port),
 			"PSYCOPG2_TESTDB_USER": s.Login, "PSYCOPG2_TESTDB_PASSWORD": s.Password, "PGSSLMODE": "disable",
 		},
-		connections: map[string]windrow.ConnectionSettings{"db": connectionTo(s, "postgres", "db")},
+		connections: map[string]wire.ConnectionSettings{"db": connectionTo(s, "postgres", "db")},
 	}
 }
 
@@ -173,7 +174,7 @@ func startPyMySQL(t *testing.T) *system {
 	}
 	return &system{
 		env:         map[string]string{"DATABASES": string(windrow.JSON(databases))},
-		connections: map[string]windrow.ConnectionSettings{"db": connectionTo(s, "mysql", "")},
+		connections: map[string]wire.ConnectionSettings{"db": connectionTo(s, "mysql", "")},
 	}
 }
 
@@ -186,13 +187,13 @@ func startRedis(t *testing.T) *system {
 	url := "redis://" + s.Addr() + "/0"
 	return &system{
 		args:        []string{"--redis-url", url, "--redis-mod-url", url},
-		connections: map[string]windrow.ConnectionSettings{"db": connectionTo(s, "redis", "0")},
+		connections: map[string]wire.ConnectionSettings{"db": connectionTo(s, "redis", "0")},
 	}
 }
 
 // forDjango returns the two databases of Django's tests, with a connection for each.
 func forDjango(engine, kind string, s *testservice.Server) *system {
-	all := &system{connections: map[string]windrow.ConnectionSettings{}}
+	all := &system{connections: map[string]wire.ConnectionSettings{}}
 	databases := map[string]any{}
 	for alias, name := range map[string]string{"default": "db", "other": "other"} {
 		databases[alias] = map[string]any{"ENGINE": "django.db.backends." + engine, "HOST": s.Host, "PORT": s.Port, "NAME": name, "USER": s.Login, "PASSWORD": s.Password}

@@ -55,7 +55,7 @@ type suite struct {
 type system struct {
 	env         map[string]string
 	args        []string // for pytest
-	connections map[string]windrow.ConnectionSettings
+	connections map[string]wire.ConnectionSettings
 }
 
 // way says where a suite runs, and how it reaches its system.
@@ -103,7 +103,7 @@ func newHarness(t *testing.T, s *suite, c *windrow.Client) *harness {
 	}
 	a, err := project.Build(t.Context(), h.project, project.Options{Entry: "runner", CacheDir: filepath.Join(cache(t, s.name), "push")})
 	must(t, err)
-	_, _, err = c.PushModule(t.Context(), "runner", bytes.NewReader(a.Bytes))
+	_, _, err = c.Modules.Push(t.Context(), "runner", bytes.NewReader(a.Bytes))
 	must(t, err)
 	return h
 }
@@ -166,17 +166,17 @@ func (h *harness) groups(only results) iter.Seq[[]string] {
 }
 
 // connect creates the connections of a way, until the test ends.
-func (h *harness) connect(t *testing.T, how way, connections map[string]windrow.ConnectionSettings, report int) {
-	all := map[string]windrow.ConnectionSettings{"report": {Type: "tcp", Host: "127.0.0.1", Port: uint32(report)}}
+func (h *harness) connect(t *testing.T, how way, connections map[string]wire.ConnectionSettings, report int) {
+	all := map[string]wire.ConnectionSettings{"report": {Type: "tcp", Host: "127.0.0.1", Port: uint32(report)}}
 	for name, settings := range connections {
 		if all[name] = settings; how == overTCP && settings.Port != 0 {
-			all[name] = windrow.ConnectionSettings{Type: "tcp", Host: "127.0.0.1", Port: settings.Port}
+			all[name] = wire.ConnectionSettings{Type: "tcp", Host: "127.0.0.1", Port: settings.Port}
 		}
 	}
 	for name, settings := range all {
-		_, err := h.client.PutConnection(t.Context(), name, settings)
+		_, err := h.client.Connections.Put(t.Context(), name, settings)
 		must(t, err)
-		t.Cleanup(func() { must(t, h.client.RemoveConnection(context.Background(), name)) })
+		t.Cleanup(func() { must(t, h.client.Connections.Delete(context.Background(), name)) })
 	}
 }
 
@@ -207,22 +207,22 @@ func (h *harness) launch(t *testing.T, how way, j *job) process {
 			return out.String()[max(0, out.Len()-lastBytes):]
 		}}
 	}
-	sent, err := h.client.Submit(t.Context(), windrow.Call{
+	sent, err := h.client.Tasks.Submit(t.Context(), wire.Call{
 		Task: "runner.run", Args: windrow.JSON([]*job{j}), Memory: new(wire.Size(2 << 30)), Timeout: new(wire.Duration(12 * time.Hour)), MaxDeliveries: new(1),
 	})
 	must(t, err)
-	id, task := sent.ID, &windrow.Task{}
+	id, task := sent.ID, &wire.Task{}
 	go func() {
 		defer close(ended)
-		if last, err := h.client.Wait(t.Context(), id); err == nil {
+		if last, err := h.client.Tasks.Wait(t.Context(), id); err == nil {
 			task = last
 		}
 	}()
 	return process{ended, func() string {
-		_, _ = h.client.Revoke(t.Context(), id, true) // fails if it has ended
+		_, _ = h.client.Tasks.Revoke(t.Context(), id, true) // fails if it has ended
 		<-ended
 		var log bytes.Buffer
-		if text, err := h.client.Logs(t.Context(), id, windrow.LogOptions{}); err == nil {
+		if text, err := h.client.Tasks.Logs(t.Context(), id, windrow.LogOptions{}); err == nil {
 			_, _ = log.ReadFrom(text)
 			_ = text.Close()
 		}

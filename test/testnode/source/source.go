@@ -9,11 +9,12 @@ import (
 
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // Push uploads files as a module. path is the file or folder to upload.
-func Push(t testing.TB, c *windrow.Client, name, path string, files map[string]string) (*windrow.Module, error) {
+func Push(t testing.TB, c *windrow.Client, name, path string, files map[string]string) (*wire.Module, error) {
 	t.Helper()
 	dir := t.TempDir()
 	for file, text := range files { // order: each file is written alone
@@ -29,6 +30,6 @@ func Push(t testing.TB, c *windrow.Client, name, path string, files map[string]s
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, _, err := c.PushModule(t.Context(), name, bytes.NewReader(a.Bytes))
+	m, _, err := c.Modules.Push(t.Context(), name, bytes.NewReader(a.Bytes))
 	return m, err
 }

@@ -14,28 +14,18 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-type (
-	// Identity is the sender of a request.
-	Identity = wire.Identity
-	// GivenRole is a role in some namespaces.
-	GivenRole = wire.GivenRole
-	// SignIn is the state of a program's sign-in.
-	SignIn = wire.SignIn
-	// SignInCode completes a sign-in.
-	SignInCode = wire.SignInCode
-	// DeviceSignIn says how a person signs in on another device.
-	DeviceSignIn = wire.DeviceSignIn
-)
+// AuthService signs people in and out through the cluster's OpenID Connect provider.
+type AuthService struct{ client *Client }
 
 // WhoAmI returns the name and the roles of the client's token.
-func (c *Client) WhoAmI(ctx context.Context) (*Identity, error) {
-	return exchange[Identity](ctx, c, http.MethodGet, "/whoami", nil)
+func (s *AuthService) WhoAmI(ctx context.Context) (*wire.Identity, error) {
+	return exchange[wire.Identity](ctx, s.client, http.MethodGet, "/whoami", nil)
 }
 
 // SignInProvider returns the URL of the provider at which people sign in. It is empty if they
 // cannot.
-func (c *Client) SignInProvider(ctx context.Context) (string, error) {
-	o, err := exchange[wire.SignInOptions](ctx, c, http.MethodGet, "/signin/provider", nil)
+func (s *AuthService) SignInProvider(ctx context.Context) (string, error) {
+	o, err := exchange[wire.SignInOptions](ctx, s.client, http.MethodGet, "/signin/provider", nil)
 	if err != nil {
 		return "", err
 	}
@@ -45,11 +35,11 @@ func (c *Client) SignInProvider(ctx context.Context) (string, error) {
 // SignInURL returns the page on which a person signs in for a program. The program has created the
 // token with NewToken, and listens on a port of the loopback interface. It also shows a code of NewUserCode
 // to the person, who enters it on the page. In the end, the browser requests /?code=…&state=… at the port,
-// and the program calls CompleteSignIn with both codes.
-func (c *Client) SignInURL(token string, port int, state string) string {
+// and the program calls [AuthService.CompleteSignIn] with both codes.
+func (s *AuthService) SignInURL(token string, port int, state string) string {
 	sum := sha256.Sum256([]byte(token))
 	query := url.Values{"port": {strconv.Itoa(port)}, "token_sha256": {hex.EncodeToString(sum[:])}, "state": {state}}
-	return c.config.Servers[c.current.Load()] + "/signin?" + query.Encode()
+	return s.client.config.Servers[s.client.current.Load()] + "/signin?" + query.Encode()
 }
 
 // NewUserCode creates the code that a person enters to confirm a sign-in: 6 random digits. Show it only to this
@@ -62,17 +52,17 @@ func NewUserCode() string {
 
 // CompleteSignIn makes the token of a sign-in work. For a sign-in on another device, repeat the call
 // until the result is not pending.
-func (c *Client) CompleteSignIn(ctx context.Context, code SignInCode) (*SignIn, error) {
-	return exchange[SignIn](ctx, c, http.MethodPost, "/signin", code)
+func (s *AuthService) CompleteSignIn(ctx context.Context, code wire.SignInCode) (*wire.SignIn, error) {
+	return exchange[wire.SignIn](ctx, s.client, http.MethodPost, "/signin", code)
 }
 
 // StartDeviceSignIn starts a sign-in that a person completes on another device.
-func (c *Client) StartDeviceSignIn(ctx context.Context) (*DeviceSignIn, error) {
-	return exchange[DeviceSignIn](ctx, c, http.MethodPost, "/signin/device", struct{}{})
+func (s *AuthService) StartDeviceSignIn(ctx context.Context) (*wire.DeviceSignIn, error) {
+	return exchange[wire.DeviceSignIn](ctx, s.client, http.MethodPost, "/signin/device", struct{}{})
 }
 
 // SignOut revokes the client's token if it belongs to a person who has signed in.
-func (c *Client) SignOut(ctx context.Context) error {
-	_, err := c.do(ctx, &request{method: http.MethodPost, path: "/signout", body: jsonBody(struct{}{})}, nil)
+func (s *AuthService) SignOut(ctx context.Context) error {
+	_, err := s.client.do(ctx, &request{method: http.MethodPost, path: "/signout", body: jsonBody(struct{}{})}, nil)
 	return err
 }

@@ -8,9 +8,43 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"net/http"
+	"net/url"
+	"strconv"
 
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
+
+// LogOptions selects a part of a task's log.
+type LogOptions struct {
+	Follow  bool   // continue until the task has ended
+	Attempt uint32 // number of the attempt; 0 means all, in order
+}
+
+// Logs returns the log of a task as text. The caller must close it. With
+// Follow, the stream survives the loss of a server; see [TaskService.Follow].
+func (s *TaskService) Logs(ctx context.Context, id string, options LogOptions) (io.ReadCloser, error) {
+	if options.Follow {
+		return s.followText(ctx, id, options)
+	}
+	a, err := s.client.send(ctx, logRequest(id, options))
+	if err != nil {
+		return nil, err
+	}
+	return a.stream, nil
+}
+
+func logRequest(id string, options LogOptions) *request {
+	r := &request{method: http.MethodGet, path: "/tasks/" + escape(id) + "/logs", query: url.Values{}, stream: true}
+	if options.Follow {
+		r.query.Set("follow", "true")
+		r.accept = "text/event-stream"
+	}
+	if options.Attempt > 0 {
+		r.query.Set("attempt", strconv.FormatUint(uint64(options.Attempt), 10))
+	}
+	return r
+}
 
 // TaskUpdate is a piece of a task's output. Depending on Type it carries log
 // text (Text), progress (Progress) or the final state (State).
@@ -19,15 +53,8 @@ type TaskUpdate struct {
 	wire.TaskUpdate
 }
 
-// Values of TaskUpdate.Type.
-const (
-	UpdateLog      = wire.UpdateLog
-	UpdateProgress = wire.UpdateProgress
-	UpdateEnd      = wire.UpdateEnd
-)
-
 // Follow streams the log and progress of a task from the beginning until the
-// task has ended. The last update has the type [UpdateEnd].
+// task has ended. The last update has the type [wire.UpdateEnd].
 //
 // After a broken connection, the stream continues where it stopped, if
 // necessary from another server. No text is skipped or repeated. However, the
@@ -38,10 +65,10 @@ const (
 // If the cluster is unreachable for longer than [Config.RetryFor], an
 // established stream yields an *[InterruptedError]. Continue the loop to let
 // the stream try again. Any other error ends the stream.
-func (c *Client) Follow(ctx context.Context, id string, options LogOptions) iter.Seq2[TaskUpdate, error] {
+func (s *TaskService) Follow(ctx context.Context, id string, options LogOptions) iter.Seq2[TaskUpdate, error] {
 	return func(yield func(TaskUpdate, error) bool) {
 		options.Follow = true
-		newFollowing(c, id, options).run(ctx, yield)
+		newFollowing(s.client, id, options).run(ctx, yield)
 	}
 }
 
@@ -106,8 +133,8 @@ func (f *following) read(ctx context.Context, body io.ReadCloser, yield func(Tas
 			}
 		}
 		f.after = cmp.Or(m.id, f.after)
-		f.ended = m.kind == UpdateEnd
-		known := m.kind == UpdateLog || m.kind == UpdateProgress || f.ended
+		f.ended = m.kind == wire.UpdateEnd
+		known := m.kind == wire.UpdateLog || m.kind == wire.UpdateProgress || f.ended
 		if known && !yield(n, nil) {
 			return false, errEnough
 		}
@@ -116,8 +143,8 @@ func (f *following) read(ctx context.Context, body io.ReadCloser, yield func(Tas
 }
 
 // followText returns only the log text, as a reader.
-func (c *Client) followText(ctx context.Context, id string, options LogOptions) (io.ReadCloser, error) {
-	f := newFollowing(c, id, options)
+func (s *TaskService) followText(ctx context.Context, id string, options LogOptions) (io.ReadCloser, error) {
+	f := newFollowing(s.client, id, options)
 	ctx, cancel := context.WithCancel(ctx)
 	body, err := f.connect(ctx)
 	if err != nil {
