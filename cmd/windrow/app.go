@@ -18,6 +18,7 @@ import (
 // app is one invocation of the program: its streams, the global flags, and the
 // client, which is created on first use.
 type app struct {
+	version   string   // of this program
 	args      []string // the command line
 	in        io.Reader
 	out, errs io.Writer
@@ -51,14 +52,34 @@ type app struct {
 	empty bool
 }
 
+// newApp returns an App that uses the given standard streams.
 func newApp(in io.Reader, out, errs io.Writer) *app {
 	s, errScreen := newScreen(out), newScreen(errs)
 	return &app{in: in, out: s.guard(out), errs: errScreen.guard(errs), screen: s, errScreen: errScreen, now: time.Now}
 }
 
-func (a *app) run(ctx context.Context, args []string) int {
+// attach connects the root command to the streams, the global flags and the checks that apply to every command.
+func (a *app) attach(root *cobra.Command) {
+	root.SetIn(a.in)
+	root.SetOut(a.out)
+	root.SetErr(a.errs)
+	root.SetFlagErrorFunc(flagError)
+	a.globalFlags(root)
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		a.path = cmd.CommandPath() // for errors that are printed while the command runs
+		a.keyed = cmd.Flags().Lookup("idempotency-key") != nil
+		if err := refuseRepeats(cmd, a.args); err != nil && !cmd.DisableFlagParsing {
+			return err
+		}
+		err := a.begin()
+		a.started = err == nil
+		return err
+	}
+}
+
+// execute runs a command line, prints any error, and returns the exit code. root must be attached.
+func (a *app) execute(ctx context.Context, root *cobra.Command, args []string) int {
 	a.args = args
-	root := newRoot(a)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
 	if a.client != nil {
@@ -142,10 +163,10 @@ func (a *app) connect() (*windrow.Client, error) {
 	}
 	client, err := windrow.New(windrow.Config{
 		Servers: a.servers, Namespace: a.namespace, Token: a.token, CAFile: a.ca,
-		RetryFor: a.retryFor, UserAgent: "windrow-cli/" + version(), Propagate: continueTrace,
+		RetryFor: a.retryFor, UserAgent: "windrow-cli/" + a.version, Propagate: continueTrace,
 	})
 	if err != nil {
-		return nil, &usageError{err}
+		return nil, asUsage(err)
 	}
 	a.client = client
 	return client, nil

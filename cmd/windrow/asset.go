@@ -29,9 +29,8 @@ func assetNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error]
 
 func assetTell(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use:     "emit ASSET [JSON]",
-		Aliases: []string{"tell"},
-		Short:   "Report that an asset has changed",
+		Use:   "emit ASSET [JSON]",
+		Short: "Report that an asset has changed",
 		Long: `Report that an asset has changed, with any JSON as the event's data. This creates the
 asset if it does not exist. Sensors that wait for the asset finish, and schedules that
 wait for it start their runs.`,

@@ -102,7 +102,7 @@ token needs access to all namespaces.`,
 			if len(args) == 1 {
 				f, err := os.Open(args[0])
 				if err != nil {
-					return &usageError{err}
+					return asUsage(err)
 				}
 				defer f.Close()
 				return a.verifyAudit(readAudit(f))
@@ -137,7 +137,7 @@ func (a *app) verifyAudit(records iter.Seq2[wire.AuditRecord, error]) error {
 			return err
 		}
 		if later != nil && !later.Follows(&r) {
-			return &checkFailed{fmt.Errorf("entry %d does not follow entry %d: one was changed, or entries between them are missing", later.Number, r.Number)}
+			return failCheck(fmt.Errorf("entry %d does not follow entry %d: one was changed, or entries between them are missing", later.Number, r.Number))
 		}
 		if later = &r; newest == nil {
 			newest = later

@@ -82,11 +82,12 @@ func backupVerify(a *app) *cobra.Command {
 			defer f.Close()
 			s, err := summarize(f)
 			if err != nil {
-				return &checkFailed{fmt.Errorf("%s: %w", args[0], err)}
+				return failCheck(fmt.Errorf("%s: %w", args[0], err))
 			}
 			if n := len(s.Backup.MissingBlobs); n > 0 {
-				return &checkFailed{fmt.Errorf("%s is undamaged, but lacks %d blobs that no server had any more, such as %s. Keep an older backup that has them", args[0],
-					n, s.Backup.MissingBlobs[0])}
+				return failCheck(fmt.Errorf("%s is undamaged, but lacks %d blobs that no server had any more, such as %s. Keep an older backup that has them", args[0],
+					n, s.Backup.MissingBlobs[0]))
+
 			}
 			return a.say(s, "%s is complete: %s", args[0], s.text())
 		},

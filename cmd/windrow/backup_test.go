@@ -74,7 +74,7 @@ func TestBackup_continuesAfterABrokenConnection(t *testing.T) {
 	}{
 		"in the first blob": {blobs - 1, "", first, 1},
 		"after the blob":    {blobs, digestOf("one"), second, 2},
-		"in the state":      {len(first) - 5, allBlobs, second, 2},
+		"in the state":      {len(first) - 5, "sha256:" + strings.Repeat("f", 64), second, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			queries := serveBackups(t, first[:c.cut], c.starts)
@@ -84,7 +84,7 @@ func TestBackup_continuesAfterABrokenConnection(t *testing.T) {
 			}
 			out := invoke(t, "", "backup", name, "-o", "json").want(t, exitOK)
 			out.says(t, "the backup continues")
-			var s backupSummary
+			var s printedSummary
 			if err := json.Unmarshal([]byte(out.stdout), &s); err != nil || s.Blobs != c.content || s.Backup.Node != "n1" {
 				t.Errorf("%s, %v", out.stdout, err)
 			}
@@ -115,7 +115,7 @@ func TestBackup_toABucketContinues(t *testing.T) {
 			serveBackups(t, first[:cut], second)
 			out := invoke(t, "", "backup", object("a.backup"), "-o", "json").want(t, exitOK)
 			out.says(t, "the backup continues")
-			var got, whole backupSummary
+			var got, whole printedSummary
 			if err := json.Unmarshal([]byte(out.stdout), &got); err != nil || got.Blobs != 2 || got.Backup.Node != "n1" {
 				t.Errorf("%s, %v", out.stdout, err)
 			}
@@ -134,7 +134,11 @@ func TestBackup_listsFoldersAndBuckets(t *testing.T) {
 		serveBackups(t, file)
 		invoke(t, "", "backup", folder).want(t, exitOK)
 		out := invoke(t, "", "backup", "list", folder, "-o", "json").want(t, exitOK)
-		var list []listedBackup
+		var list []struct {
+			Name      string
+			Size      int64
+			WrittenAt wire.Time `json:"written_at"`
+		}
 		if err := json.Unmarshal([]byte(out.stdout), &list); err != nil || len(list) != 1 || list[0].Name != backup.Name(noon) || list[0].Size != int64(len(file)) ||
 			list[0].WrittenAt.IsZero() {
 			t.Errorf("%s: %s, %v", folder, out.stdout, err)
@@ -181,4 +185,11 @@ func TestBackup_damagedFilesAreNeitherValidNorRestored(t *testing.T) {
 	invoke(t, string(file), "backup", "verify", "-").want(t, exitOK)
 	file, _ = backupFile(t, "one", false, digestOf("two"))
 	invoke(t, string(file), "backup", "verify", "-").want(t, exitFailed).says(t, "lacks 1 blobs", digestOf("two"))
+}
+
+// printedSummary is the JSON output of the commands for backups.
+type printedSummary struct {
+	Backup wire.Backup
+	Blobs  int
+	Size   int64
 }

@@ -48,7 +48,7 @@ func (a *app) createBackup(ctx context.Context, name string) (*backupTarget, err
 	}
 	to, err := s3.Open(name)
 	if err != nil {
-		return nil, &usageError{err}
+		return nil, asUsage(err)
 	}
 	if to.IsFolder() {
 		to = to.Object(backup.Name(a.now()))
@@ -117,10 +117,10 @@ func (a *app) openInput(ctx context.Context, name string) (io.ReadCloser, error)
 func readObject(ctx context.Context, name string) (*s3.Reader, error) {
 	from, err := s3.Open(name)
 	if err != nil {
-		return nil, &usageError{err}
+		return nil, asUsage(err)
 	}
 	if from.IsFolder() {
-		return nil, &usageError{fmt.Errorf("%s is a folder: add the name of a backup. `windrow cluster backup list` shows them", from)}
+		return nil, asUsage(fmt.Errorf("%s is a folder: add the name of a backup. `windrow cluster backup list` shows them", from))
 	}
 	return from.Read(ctx)
 }
@@ -142,7 +142,7 @@ func listBackups(ctx context.Context, folder string) (list []listedBackup, err e
 func listObjects(ctx context.Context, folder string) (list []listedBackup, err error) {
 	from, err := s3.Open(folder)
 	if err != nil {
-		return nil, &usageError{err}
+		return nil, asUsage(err)
 	}
 	files, err := from.Folder().List(ctx)
 	for _, f := range files {

@@ -35,7 +35,7 @@ func build(ctx context.Context, dir, out string, errs io.Writer) (string, error)
 	case ctx.Err() != nil:
 		return "", ctx.Err()
 	case failed:
-		return "", &buildFailed{dir}
+		return "", &buildFailed{dir: dir}
 	case err != nil:
 		return "", usagef("%s: %w", buildScript, err)
 	}
@@ -90,7 +90,7 @@ func toolchain(ctx context.Context, dir string, errs io.Writer, args ...string) 
 	case ctx.Err() != nil:
 		return "", ctx.Err()
 	case errors.As(err, &failed):
-		return "", &buildFailed{dir}
+		return "", &buildFailed{dir: dir}
 	case err != nil:
 		return "", fmt.Errorf("go %s: %w", args[0], err)
 	}

@@ -279,7 +279,7 @@ func readFile(file string, stdin io.Reader) ([]byte, error) {
 	}
 	b, err := os.ReadFile(file)
 	if err != nil {
-		return nil, &usageError{err}
+		return nil, asUsage(err)
 	}
 	return b, nil
 }
@@ -355,11 +355,11 @@ func notJSON(what, value string) error {
 func check(call wire.Call) error {
 	b, err := json.Marshal(call)
 	if err != nil {
-		return &usageError{err}
+		return asUsage(err)
 	}
 	var again wire.Call
 	if err := wire.DecodeCall(b, &again); err != nil {
-		return &usageError{err}
+		return asUsage(err)
 	}
 	return nil
 }

@@ -145,6 +145,11 @@ type runFailed struct {
 	task string // id
 }
 
+// Report returns the exit code and the message for the user.
+func (e *runFailed) Report() exitReport {
+	return exitReport{code: exitFailed, summary: e.Error(), details: e.next()}
+}
+
 func (e *runFailed) Error() string {
 	s := fmt.Sprintf("run %s: %s", e.run.ID, e.run.State)
 	node, cause := failedNode(e.run)

@@ -11,14 +11,14 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func clusterCommand(a *app) *cobra.Command {
+func clusterCommand(a *app, audit *cobra.Command) *cobra.Command {
 	cmd := group(&cobra.Command{
 		Use:     "cluster",
 		Short:   "Manage nodes, workers, backups, certificates and the audit trail",
 		Example: "  windrow cluster status\n  windrow cluster transfer node-2",
 	})
 	cmd.AddCommand(clusterInit(a), clusterWait(a), clusterStatus(a), clusterJoin(a), clusterRemove(a), clusterTransfer(a),
-		workerCommand(a), doctorCommand(a), backupCommand(a), restoreCommand(a), tlsCommand(a), secretsKeyCommand(a), auditCommand(a))
+		workerCommand(a), doctorCommand(a), backupCommand(a), restoreCommand(a), tlsCommand(a), secretsKeyCommand(a), audit)
 	return cmd
 }
 

@@ -63,7 +63,7 @@ func (a *app) waitForServers(ctx context.Context, c *windrow.Client) (*wire.Clus
 		case <-time.After(askClusterEvery):
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return nil, &checkFailed{fmt.Errorf("the cluster is not ready: %s", cmp.Or(reason, err.Error()))}
+				return nil, failCheck(fmt.Errorf("the cluster is not ready: %s", cmp.Or(reason, err.Error())))
 			}
 			return nil, ctx.Err()
 		}

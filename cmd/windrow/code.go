@@ -64,7 +64,7 @@ func (a *app) openCode(ctx context.Context, path string, o codeOptions) (*code, 
 	if o.buildIn != "" && entry == "" && needsCompiler(path) {
 		dir, err := filepath.Abs(path)
 		if err != nil {
-			return nil, &usageError{err}
+			return nil, asUsage(err)
 		}
 		file, err := build(ctx, dir, filepath.Join(o.buildIn, "module.wasm"), a.errs)
 		if err != nil {
@@ -75,7 +75,7 @@ func (a *app) openCode(ctx context.Context, path string, o codeOptions) (*code, 
 	if entry == "" && !project.IsSource(path) {
 		f, err := os.Open(path)
 		if err != nil {
-			return nil, &usageError{err}
+			return nil, asUsage(err)
 		}
 		return &code{Reader: f, path: path, commit: commit, close: func() { f.Close() }}, nil
 	}
@@ -85,7 +85,7 @@ func (a *app) openCode(ctx context.Context, path string, o codeOptions) (*code, 
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		return nil, &sourceError{err}
+		return nil, &sourceError{err: err}
 	}
 	return &code{Reader: bytes.NewReader(script.Bytes), path: path, script: script, commit: commit, close: func() {}}, nil
 }
@@ -174,6 +174,12 @@ func pushArchive(ctx context.Context, client *windrow.Client, name string, whole
 // sourceError reports that source code cannot be packed.
 type sourceError struct{ err error }
 
+// Report returns the exit code and the message for the user.
+func (e *sourceError) Report() exitReport {
+	lines := strings.Split(e.Error(), "\n")
+	return exitReport{code: exitUsage, summary: lines[0], details: lines[1:]}
+}
+
 func (e *sourceError) Error() string { return e.err.Error() }
 func (e *sourceError) Unwrap() error { return e.err }
 
@@ -183,6 +189,12 @@ type scriptRefused struct {
 	path   string
 	script *project.Archive
 	detail string
+}
+
+// Report returns the exit code and the message for the user.
+func (e *scriptRefused) Report() exitReport {
+	title, details := e.lines()
+	return exitReport{code: exitRefused, summary: title, details: details}
 }
 
 func (e *scriptRefused) Error() string { return "cannot load " + e.path + ": " + e.detail }

@@ -86,7 +86,7 @@ the reason and exits with code 1.`,
 						return err
 					}
 				}
-				return &checkFailed{fmt.Errorf("connection %s: %s", args[0], result.Error)}
+				return failCheck(fmt.Errorf("connection %s: %s", args[0], result.Error))
 			}
 			tls := "without TLS"
 			if result.TLS {

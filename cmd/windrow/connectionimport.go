@@ -103,7 +103,7 @@ func (a *app) importConnections(cmd *cobra.Command, list []airflow.Connection, e
 	if err := a.showImported(results); err != nil || skipped == 0 {
 		return err
 	}
-	return &checkFailed{fmt.Errorf("%d of %d connections were skipped", skipped, len(list))}
+	return failCheck(fmt.Errorf("%d of %d connections were skipped", skipped, len(list)))
 }
 
 func (a *app) showImported(list []imported) error {

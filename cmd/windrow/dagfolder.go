@@ -20,6 +20,11 @@ type brokenFiles struct {
 	errors int
 }
 
+// Report returns the exit code and the message for the user.
+func (e *brokenFiles) Report() exitReport {
+	return exitReport{code: exitRefused, summary: e.Error()}
+}
+
 func (e *brokenFiles) Error() string {
 	return fmt.Sprintf("module %s was stored with import errors (%d): windrow module show %[1]s lists them with their tracebacks", e.module, e.errors)
 }

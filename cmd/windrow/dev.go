@@ -97,7 +97,7 @@ func (d *devSession) place(args []string) error {
 	dir, entry := celeryApp(d.path)
 	switch info, err := os.Stat(dir); {
 	case err != nil:
-		return &usageError{err}
+		return asUsage(err)
 	case entry == "" && info.IsDir() && !needsCompiler(d.path) && !holdsScripts(d.path):
 		return usagef("no source code in %s: create a project with `windrow init NAME`, or upload a built module with `windrow push FILE`", d.path)
 	}
@@ -239,6 +239,11 @@ func (d *devSession) try(ctx context.Context) error {
 // buildFailed reports that the build failed. The compiler has already printed
 // the reason.
 type buildFailed struct{ dir string }
+
+// Report returns the exit code and the message for the user.
+func (e *buildFailed) Report() exitReport {
+	return exitReport{code: exitUsage, summary: e.Error(), details: []string{"See the compiler output above."}}
+}
 
 func (e *buildFailed) Error() string { return "the module in " + e.dir + " does not build" }
 

@@ -92,7 +92,7 @@ func TestDevSeesChanges(t *testing.T) {
 	defer cancel()
 	code := make(chan int)
 	go func() {
-		code <- newApp(strings.NewReader(""), &out, &errs).run(ctx, []string{"dev", dir, "--task", "main"})
+		code <- execute(ctx, newApp(strings.NewReader(""), &out, &errs), []string{"dev", dir, "--task", "main"})
 	}()
 	errs.await(t, "waiting for changes")
 	out.await(t, "\"done\"\n")
@@ -132,7 +132,7 @@ func TestDev_showsTheLogsOfAllTasksOfItsModule(t *testing.T) {
 	var out, errs transcript
 	ctx, cancel := context.WithCancel(t.Context())
 	code := make(chan int)
-	go func() { code <- newApp(strings.NewReader(""), &out, &errs).run(ctx, []string{"dev", file}) }()
+	go func() { code <- execute(ctx, newApp(strings.NewReader(""), &out, &errs), []string{"dev", file}) }()
 	defer func() { cancel(); <-code }()
 	errs.await(t, "try: windrow task run job.main")
 	for !strings.Contains(errs.text(), "| failed: exit_code") && t.Context().Err() == nil { // the stream of events may begin later

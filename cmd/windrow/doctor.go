@@ -37,7 +37,7 @@ code is 1 if there is an error, and 0 if there are only warnings.`,
 				}
 			}
 			if errors > 0 {
-				return &checkFailed{fmt.Errorf("errors found: %d", errors)}
+				return failCheck(fmt.Errorf("errors found: %d", errors))
 			}
 			return nil
 		}),

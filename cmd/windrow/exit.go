@@ -23,17 +23,42 @@ const (
 	exitInterrupted = 130 // interrupted by a signal; shells use the same code
 )
 
+// exitReport describes how the program ends after an error.
+type exitReport struct {
+	code    int      // exit code
+	summary string   // first line of the message
+	details []string // further lines, such as a traceback or advice
+}
+
+// reporter is an error that chooses its own exit code and message.
+type reporter interface {
+	error
+	Report() exitReport
+}
+
 // usageError is an error in the command line or in a local file that it names.
 type usageError struct{ err error }
 
 func (e *usageError) Error() string { return e.err.Error() }
 func (e *usageError) Unwrap() error { return e.err }
 
+// usagef formats an error about a mistake in the command line.
 func usagef(format string, args ...any) error { return &usageError{fmt.Errorf(format, args...)} }
 
 // checkFailed reports that something failed that the command checks. The command itself
 // succeeded.
 type checkFailed struct{ error }
+
+// Report returns the exit code and the message for the user.
+func (e *checkFailed) Report() exitReport {
+	return exitReport{code: exitFailed, summary: e.Error()}
+}
+
+// failCheck marks err as the failure of something that a command checks, which has the exit code 1.
+func failCheck(err error) error { return &checkFailed{err} }
+
+// asUsage marks err as a mistake in the command line, which has the exit code 2.
+func asUsage(err error) error { return &usageError{err} }
 
 // taskFailed reports that a task failed. The command itself succeeded.
 type taskFailed struct {
@@ -42,6 +67,11 @@ type taskFailed struct {
 	// local marks a task that ran without a node. id is then the name of the
 	// task. log reports that there is a log that was not shown.
 	local, log bool
+}
+
+// Report returns the exit code and the message for the user.
+func (e *taskFailed) Report() exitReport {
+	return exitReport{code: exitFailed, summary: e.Error(), details: e.next()}
 }
 
 // next returns commands that show more details.
@@ -73,24 +103,22 @@ func (a *app) exit(ctx context.Context, err error) int {
 	if err == nil {
 		return exitOK
 	}
-	code, text, next := a.explain(ctx, err)
-	if hinted, ok := errors.AsType[*hintedError](err); ok {
-		next = append(next, hinted.hint)
+	report := a.explain(ctx, err)
+	for cause := err; cause != nil; cause = errors.Unwrap(cause) {
+		if hinted, ok := cause.(hinter); ok { //nolint:errorlint // the loop unwraps, to find all of them
+			report.details = append(report.details, hinted.Hints()...)
+		}
 	}
-	var waiting *waitError
-	switch {
-	case !errors.As(err, &waiting) || windrow.IsNotFound(err):
-	case waiting.run:
-		next = append(next, "The run continues. Follow it: windrow run watch "+waiting.id, "Cancel it: windrow run cancel "+waiting.id)
-	default:
-		next = append(next, "The task continues. Wait for it: windrow task wait "+waiting.id,
-			"Stop it: windrow task revoke --terminate "+waiting.id)
-	}
-	fmt.Fprintln(a.errs, "windrow: "+clean(text))
-	for _, line := range next {
+	a.note(report.summary)
+	for _, line := range report.details {
 		fmt.Fprintln(a.errs, "  "+clean(line))
 	}
-	return code
+	return report.code
+}
+
+// hinter is an error that adds advice to the report of the error that it wraps.
+type hinter interface {
+	Hints() []string
 }
 
 // hintedError is an error with additional advice, which is always shown.
@@ -99,7 +127,11 @@ type hintedError struct {
 	hint string
 }
 
-func (e *hintedError) Unwrap() error { return e.error }
+func (e *hintedError) Unwrap() error   { return e.error }
+func (e *hintedError) Hints() []string { return []string{e.hint} }
+
+// withHint adds a line of advice to err.
+func withHint(err error, hint string) error { return &hintedError{err, hint} }
 
 // hintIf adds advice to an error response with this code.
 func hintIf(err error, code, hint string) error {
@@ -109,71 +141,53 @@ func hintIf(err error, code, hint string) error {
 	return err
 }
 
-// explain returns the exit code and the text for an error. next contains lines
-// with advice.
-func (a *app) explain(ctx context.Context, err error) (code int, text string, next []string) {
-	var (
-		usage       *usageError
-		failed      *taskFailed
-		run         *runFailed
-		check       *checkFailed
-		refused     *windrow.APIError
-		unreachable *windrow.UnreachableError
-		module      *rejected
-		local       *fs.PathError
-		build       *buildFailed
-		source      *sourceError
-		script      *scriptRefused
-		broken      *brokenFiles
-		stored      *s3.Error
-	)
-	switch {
-	case errors.As(err, &failed):
-		return exitFailed, failed.Error(), failed.next()
-	case errors.As(err, &run):
-		return exitFailed, run.Error(), run.next()
-	case errors.As(err, &check):
-		return exitFailed, check.Error(), nil
-	case errors.As(err, &module):
-		text, next = module.lines()
-		return exitRefused, text, next
-	case errors.As(err, &script):
-		text, next = script.lines()
-		return exitRefused, text, next
-	case errors.As(err, &broken):
-		return exitRefused, broken.Error(), nil
-	case errors.As(err, &source):
-		text, rest, more := strings.Cut(source.Error(), "\n")
-		if more {
-			next = strings.Split(rest, "\n")
-		}
-		return exitUsage, text, next
-	case errors.As(err, &build):
-		return exitUsage, build.Error(), []string{"See the compiler output above."}
-	case errors.As(err, &usage) || !a.started:
-		lines := strings.Split(err.Error(), "\n") // several wrong flags have a line each
-		return exitUsage, lines[0], append(lines[1:], "See `"+a.path+" --help`.")
-	case ctx.Err() != nil:
-		return exitInterrupted, "interrupted", a.unknownOutcome(err)
-	case errors.As(err, &unreachable):
-		next = append(a.unknownOutcome(err), startHint(unreachable.Servers)...)
-		return exitUnreachable, fmt.Sprintf("cannot reach %s: %v", strings.Join(unreachable.Servers, ", "), unreachable.Err), next
-	case errors.As(err, &refused):
-		return refusal(refused)
-	case errors.As(err, &local):
-		return exitUsage, err.Error(), nil
-	case errors.As(err, &stored) && stored.Status == http.StatusNotFound:
-		return exitNotFound, err.Error(), nil
-	case errors.As(err, &stored) && stored.Status >= 400 && stored.Status < 500:
-		return exitRefused, err.Error(), nil
+// explain returns the report for an error. Commands define their own errors, which report
+// themselves. The remaining cases come from the command line, the network and the file system.
+func (a *app) explain(ctx context.Context, err error) exitReport {
+	if own, ok := errors.AsType[reporter](err); ok {
+		return own.Report()
 	}
-	return exitUnreachable, err.Error(), nil
+	if _, usage := errors.AsType[*usageError](err); usage || !a.started {
+		lines := strings.Split(err.Error(), "\n") // several wrong flags have a line each
+		return exitReport{code: exitUsage, summary: lines[0], details: append(lines[1:], "See `"+a.path+" --help`.")}
+	}
+	if ctx.Err() != nil {
+		return exitReport{code: exitInterrupted, summary: "interrupted", details: a.unknownOutcome(err)}
+	}
+	if unreachable, ok := errors.AsType[*windrow.UnreachableError](err); ok {
+		return exitReport{
+			code:    exitUnreachable,
+			summary: fmt.Sprintf("cannot reach %s: %v", strings.Join(unreachable.Servers, ", "), unreachable.Err),
+			details: append(a.unknownOutcome(err), startHint(unreachable.Servers)...),
+		}
+	}
+	if refused, ok := errors.AsType[*windrow.APIError](err); ok {
+		return refusal(refused)
+	}
+	return exitReport{code: storageExitCode(err), summary: err.Error()}
+}
+
+// storageExitCode returns the exit code for an error of a local file or an object store.
+// Any other error counts as a failure to reach something.
+func storageExitCode(err error) int {
+	if _, local := errors.AsType[*fs.PathError](err); local {
+		return exitUsage
+	}
+	stored, ok := errors.AsType[*s3.Error](err)
+	switch {
+	case ok && stored.Status == http.StatusNotFound:
+		return exitNotFound
+	case ok && stored.Status >= 400 && stored.Status < 500:
+		return exitRefused
+	}
+	return exitUnreachable
 }
 
 // refusal returns the exit code and the text for an error response of the
 // server.
-func refusal(e *windrow.APIError) (code int, text string, next []string) {
-	text = e.Title
+func refusal(e *windrow.APIError) exitReport {
+	var next []string
+	text := e.Title
 	if e.Code != "" {
 		text += " (" + e.Code + ")"
 	}
@@ -188,11 +202,11 @@ func refusal(e *windrow.APIError) (code int, text string, next []string) {
 	}
 	switch {
 	case windrow.IsNotFound(e):
-		return exitNotFound, text, next
+		return exitReport{code: exitNotFound, summary: text, details: next}
 	case windrow.IsUnreachable(e):
-		return exitUnreachable, text, next
+		return exitReport{code: exitUnreachable, summary: text, details: next}
 	}
-	return exitRefused, text, next
+	return exitReport{code: exitRefused, summary: text, details: next}
 }
 
 // hintFor returns a command that helps after an error response.

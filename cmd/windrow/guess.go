@@ -17,36 +17,37 @@ import (
 
 // guesses has advice for commands that do not exist here, but in similar programs.
 var guesses = map[string]string{
-	"deploy":            "use `windrow push PATH`",
-	"upload":            "use `windrow push PATH`",
-	"module push":       "use `windrow push PATH`",
-	"logs":              "use `windrow task logs ID`, or `windrow run logs ID`",
-	"log":               "use `windrow task logs ID`, or `windrow run logs ID`",
-	"server":            startAdvice,
-	"serve":             startAdvice,
-	"start":             startAdvice,
-	"worker start":      startAdvice,
-	"ui":                "every node serves the web UI, by default at " + windrow.DefaultServer + ", and `windrow dev` opens it",
-	"retry":             "use `windrow task retry ID`, or `windrow run retry ID`",
-	"run clear":         "use `windrow run retry ID` for the failed steps, `windrow run retry ID STEP` for any step, or add --all",
-	"run rerun":         "use `windrow run retry ID`",
-	"workflow retry":    "use `windrow run retry ID`",
-	"queue replay":      "use `windrow task retry ID`, or `windrow task retry --queue NAME --error-type worker_lost`",
-	"workflow validate": "use `windrow workflow apply FILE --dry-run`",
-	"approve":           "use `windrow run approve ID STEP`",
-	"dismiss":           "use `windrow task dismiss ID`",
-	"search":            "use `windrow task list --search TEXT`",
-	"cancel":            "use `windrow task revoke ID`, or `windrow run cancel ID`",
-	"task cancel":       "use `windrow task revoke ID`",
-	"replay":            "use `windrow task replay ID` to debug a failure on this machine, or `windrow task retry ID` to run it again in the cluster",
-	"debug":             "use `windrow task debug ID`",
-	"trigger":           "use `windrow workflow run NAME`",
-	"workflow trigger":  "use `windrow workflow run NAME`",
-	"workflow start":    "use `windrow workflow run NAME`",
-	"task result":       "use `windrow task wait ID`",
-	"task download":     "for a result with bytes, use `windrow task wait ID -r | base64 -d > FILE`",
-	"workflow runs":     "use `windrow run list --workflow NAME`",
-	"run dismiss":       "use `windrow task dismiss --cause CAUSE`, with a cause from `windrow status`",
+	"deploy":               "use `windrow push PATH`",
+	"upload":               "use `windrow push PATH`",
+	"module push":          "use `windrow push PATH`",
+	"logs":                 "use `windrow task logs ID`, or `windrow run logs ID`",
+	"log":                  "use `windrow task logs ID`, or `windrow run logs ID`",
+	"server":               startAdvice,
+	"serve":                startAdvice,
+	"start":                startAdvice,
+	"worker":               "use `windrow cluster worker list`, or " + startAdvice,
+	"cluster worker start": startAdvice,
+	"ui":                   "every node serves the web UI, by default at " + windrow.DefaultServer + ", and `windrow dev` opens it",
+	"retry":                "use `windrow task retry ID`, or `windrow run retry ID`",
+	"run clear":            "use `windrow run retry ID` for the failed steps, `windrow run retry ID STEP` for any step, or add --all",
+	"run rerun":            "use `windrow run retry ID`",
+	"workflow retry":       "use `windrow run retry ID`",
+	"queue replay":         "use `windrow task retry ID`, or `windrow task retry --queue NAME --error-type worker_lost`",
+	"workflow validate":    "use `windrow workflow apply FILE --dry-run`",
+	"approve":              "use `windrow run approve ID STEP`",
+	"dismiss":              "use `windrow task dismiss ID`",
+	"search":               "use `windrow task list --search TEXT`",
+	"cancel":               "use `windrow task revoke ID`, or `windrow run cancel ID`",
+	"task cancel":          "use `windrow task revoke ID`",
+	"replay":               "use `windrow task replay ID` to debug a failure on this machine, or `windrow task retry ID` to run it again in the cluster",
+	"debug":                "use `windrow task debug ID`",
+	"trigger":              "use `windrow workflow run NAME`",
+	"workflow trigger":     "use `windrow workflow run NAME`",
+	"workflow start":       "use `windrow workflow run NAME`",
+	"task result":          "use `windrow task wait ID`",
+	"task download":        "for a result with bytes, use `windrow task wait ID -r | base64 -d > FILE`",
+	"workflow runs":        "use `windrow run list --workflow NAME`",
+	"run dismiss":          "use `windrow task dismiss --cause CAUSE`, with a cause from `windrow status`",
 }
 
 // flagGuesses has advice for flags that a command does not have, by the end of the command line.
@@ -61,6 +62,17 @@ var flagGuesses = map[string]string{
 	"run list --search":    "use `windrow task list --search TEXT`",
 	"dev --workflow":       "use `windrow workflow run NAME --wait` in a second terminal",
 	"--json":               "use -o json",
+}
+
+// flagError adds advice to an error of the flag parser.
+func flagError(cmd *cobra.Command, err error) error {
+	if args := cmd.Flags().Args(); len(args) > 0 && cmd.Annotations[isGroup] != "" {
+		return unknownCommand(cmd, args[0])
+	}
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && unknown.GetSpecifiedShortnames() == "" {
+		return unknownFlag(cmd, "--"+unknown.GetSpecifiedName(), err)
+	}
+	return withExamples(cmd, err)
 }
 
 // unknownFlag adds advice, or else the flags of the command, to the error about a flag.
@@ -172,7 +184,11 @@ func unknownCommand(group *cobra.Command, name string) error {
 	path := group.CommandPath() + " " + name
 	message := "unknown command " + quote(path)
 	advice := guesses[strings.TrimPrefix(path, group.Root().Name()+" ")]
-	switch near := append(similarIn(group, name), group.SuggestionsFor(name)...); {
+	if advice == "" {
+		advice = nestedCommand(group, name)
+	}
+	near := append(similarIn(group, name), group.SuggestionsFor(name)...)
+	switch {
 	case advice != "":
 		message += ": " + advice
 	case len(near) > 0:
@@ -191,6 +207,25 @@ func unknownCommand(group *cobra.Command, name string) error {
 		message += "\nTo start something, use " + quote("windrow workflow run "+name) + " or " + quote("windrow task run "+name) + "."
 	}
 	return usagef("%s", message)
+}
+
+// nestedCommand returns advice if the user has left out the name of a group, as in "windrow login".
+func nestedCommand(root *cobra.Command, name string) string {
+	if root.HasParent() {
+		return ""
+	}
+	var found []string
+	for _, parent := range root.Commands() {
+		for _, cmd := range parent.Commands() {
+			if cmd.Name() == name {
+				found = append(found, cmd.CommandPath())
+			}
+		}
+	}
+	if len(found) != 1 {
+		return ""
+	}
+	return "use " + quote(found[0])
 }
 
 // similarVerbs lists verbs that other programs use for the same action.

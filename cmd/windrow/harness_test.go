@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -53,8 +55,8 @@ func invokeOn(ctx context.Context, s screen, stdin string, args ...string) outco
 	a := newApp(strings.NewReader(stdin), &stdout, &stderr)
 	a.screen = s
 	a.now = func() time.Time { return noon }
-	code := a.run(ctx, args)
-	return outcome{code, stdout.String(), stderr.String()}
+	code := execute(ctx, a, args)
+	return outcome{code: code, stdout: stdout.String(), stderr: stderr.String()}
 }
 
 // want fails the test unless the exit code matches.
@@ -167,3 +169,16 @@ func before(d time.Duration) wire.Time { return wire.Time{Time: noon.Add(-d)} }
 
 // list returns a single page.
 func list[T any](items ...T) wire.List[T] { return wire.List[T]{Items: items} }
+
+// invokeCommand runs a command line at noon, in a program that has only the command that create returns.
+func invokeCommand(t *testing.T, s screen, create func(*app) *cobra.Command, args ...string) outcome {
+	var stdout, stderr bytes.Buffer
+	a := newApp(strings.NewReader(""), &stdout, &stderr)
+	a.screen = s
+	a.now = func() time.Time { return noon }
+	root := &cobra.Command{Use: "windrow"}
+	a.attach(root)
+	root.AddCommand(create(a))
+	code := a.execute(t.Context(), root, args)
+	return outcome{code: code, stdout: stdout.String(), stderr: stderr.String()}
+}

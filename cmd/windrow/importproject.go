@@ -131,9 +131,9 @@ func (a *app) importKind(kind, argument, short, example, long string) *cobra.Com
 func (r *projectReport) verdict() error {
 	switch {
 	case len(r.Faults) > 0, slices.ContainsFunc(r.Parts, func(p projectPart) bool { return len(p.Faults) > 0 }):
-		return &checkFailed{errors.New("the project needs changes")}
+		return failCheck(errors.New("the project needs changes"))
 	case slices.ContainsFunc(r.Comparison, func(c comparison) bool { return c.differs() }):
-		return &checkFailed{errors.New("the project loads differently than in a worker")}
+		return failCheck(errors.New("the project loads differently than in a worker"))
 	}
 	return nil
 }

@@ -85,14 +85,14 @@ func writeProject(dir, name, lang string) (err error) {
 	case err == nil && len(there) > 0:
 		return usagef("%s is not empty: choose another name, or delete it", dir)
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return &usageError{err}
+		return asUsage(err)
 	}
 	if err := os.MkdirAll(filepath.Dir(dir), 0o777); err != nil {
-		return &usageError{err}
+		return asUsage(err)
 	}
 	tmp, err := os.MkdirTemp(filepath.Dir(dir), "."+name+"-")
 	if err != nil {
-		return &usageError{err}
+		return asUsage(err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
 	files, err := projectFiles(name, lang)
@@ -102,26 +102,26 @@ func writeProject(dir, name, lang string) (err error) {
 	for file, text := range files {
 		to := filepath.Join(tmp, filepath.FromSlash(file))
 		if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
-			return &usageError{err}
+			return asUsage(err)
 		}
 		mode := fs.FileMode(0o666)
 		if path.Ext(file) == ".sh" {
 			mode = 0o777
 		}
 		if err := os.WriteFile(to, text, mode); err != nil {
-			return &usageError{err}
+			return asUsage(err)
 		}
 	}
 	if err := os.Chmod(tmp, 0o755); err != nil {
-		return &usageError{err}
+		return asUsage(err)
 	}
 	// Remove replaces an empty folder, but fails if files have been added in
 	// the meantime.
 	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return &usageError{err}
+		return asUsage(err)
 	}
 	if err := os.Rename(tmp, dir); err != nil {
-		return &usageError{err}
+		return asUsage(err)
 	}
 	return nil
 }

@@ -59,7 +59,7 @@ need no node. A NAME is downloaded from a node.`,
 			}
 			info, err := module.Read(wasm, module.Limits{})
 			if err != nil {
-				return &rejected{err}
+				return &rejected{err: err}
 			}
 			v := inspect(args[0], wasm, info)
 			return a.show(v, v.fields)
@@ -81,7 +81,7 @@ func (a *app) moduleBytes(cmd *cobra.Command, what string, version uint32) ([]by
 		defer c.close()
 		b, err := io.ReadAll(c)
 		if err != nil {
-			return nil, &usageError{err}
+			return nil, asUsage(err)
 		}
 		return b, nil
 	}
@@ -96,6 +96,12 @@ func (a *app) moduleBytes(cmd *cobra.Command, what string, version uint32) ([]by
 
 // rejected reports that a node would refuse a local module.
 type rejected struct{ err error }
+
+// Report returns the exit code and the message for the user.
+func (e *rejected) Report() exitReport {
+	title, details := e.lines()
+	return exitReport{code: exitRefused, summary: title, details: details}
+}
 
 func (e *rejected) Error() string { return e.err.Error() }
 func (e *rejected) Unwrap() error { return e.err }
@@ -156,15 +162,15 @@ type sourceInspection struct {
 func (a *app) inspectSource(name string, b []byte) error {
 	m, err := archive.Check(b)
 	if err != nil {
-		return &rejected{err}
+		return &rejected{err: err}
 	}
 	pieces, err := archive.Split(b)
 	if err != nil {
-		return &rejected{err}
+		return &rejected{err: err}
 	}
 	v := &sourceInspection{Name: name, Digest: module.Digest(pieces.Head), Size: len(b), Kind: "script", Language: m.Language, Entry: m.Entry}
 	if v.Files, err = archive.Files(b); err != nil {
-		return &rejected{err}
+		return &rejected{err: err}
 	}
 	return a.show(v, func(f *fields) {
 		f.add("Name", v.Name)

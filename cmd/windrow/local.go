@@ -58,7 +58,7 @@ func (a *app) runLocal(ctx context.Context, l *localRun) error {
 		case script != nil:
 			return &scriptRefused{path: l.file, script: script, detail: err.Error()}
 		}
-		return &rejected{err}
+		return &rejected{err: err}
 	}
 	attempt, err := l.attempt(ctx, h, m)
 	if err != nil {
@@ -131,7 +131,7 @@ func (a *app) localModule(ctx context.Context, file, name string, o codeOptions)
 	defer c.close()
 	b, err := io.ReadAll(c)
 	if err != nil {
-		return m, nil, &usageError{err}
+		return m, nil, asUsage(err)
 	}
 	m = host.Module{Digest: module.Digest(b), Path: file, Name: name}
 	if c.script != nil {
@@ -141,7 +141,7 @@ func (a *app) localModule(ctx context.Context, file, name string, o codeOptions)
 	}
 	info, err := module.Read(b, module.Limits{})
 	if err != nil {
-		return m, nil, &rejected{err}
+		return m, nil, &rejected{err: err}
 	}
 	m.Kind, m.Reusable = string(info.Kind), info.Mutates == module.Mutations{}
 	return m, nil, nil
@@ -195,11 +195,11 @@ func (l *localRun) attempt(ctx context.Context, h *host.Host, m host.Module) (*h
 	if m.Kind != host.KindCommand {
 		text, err := h.Describe(ctx, m)
 		if err != nil {
-			return nil, &rejected{err}
+			return nil, &rejected{err: err}
 		}
 		var has manifest
 		if err := json.Unmarshal(text, &has); err != nil {
-			return nil, &rejected{fmt.Errorf("read the module's task list: %w", err)}
+			return nil, &rejected{err: fmt.Errorf("read the module's task list: %w", err)}
 		}
 		var names []string
 		for _, t := range has.Tasks {

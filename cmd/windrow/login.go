@@ -48,7 +48,7 @@ unless they have a token.`,
 				return err
 			}
 			if provider == "" {
-				return &hintedError{errors.New("nobody can sign in at this cluster"), "Use a token, or start the servers with --oidc-issuer."}
+				return withHint(errors.New("nobody can sign in at this cluster"), "Use a token, or start the servers with --oidc-issuer.")
 			}
 			text := windrow.NewToken()
 			sign := a.signInWithBrowser

@@ -98,7 +98,7 @@ func TestLogin_waitsForTheBrowser(t *testing.T) {
 	errs := &browserOutput{make(chan [2]string, 1)}
 	a := newApp(strings.NewReader(""), &out, errs)
 	ended := make(chan int, 1)
-	go func() { ended <- a.run(t.Context(), []string{"login"}) }()
+	go func() { ended <- execute(t.Context(), a, []string{"login"}) }()
 	shown := <-errs.pages
 	page, err := url.Parse(shown[0])
 	if err != nil {

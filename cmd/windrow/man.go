@@ -16,16 +16,17 @@ func manCommand(a *app) *cobra.Command {
 		Short:   "Write the manual pages, one per command",
 		Long:    "Write a manual page for each command to a folder, such as one in MANPATH.",
 		Example: "  windrow man ~/.local/share/man/man1\n  man windrow-task-run",
+		Hidden:  true, // only packagers need it
 		Args:    want(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := os.MkdirAll(args[0], 0o777); err != nil {
-				return &usageError{err}
+				return asUsage(err)
 			}
 			pages := append([]*cobra.Command{cmd.Root()}, visibleBelow(cmd.Root())...)
 			for _, c := range pages {
 				file := filepath.Join(args[0], pageName(c)+".1")
 				if err := os.WriteFile(file, []byte(manPage(c)), 0o666); err != nil {
-					return &usageError{err}
+					return asUsage(err)
 				}
 			}
 			return a.say(map[string]any{"folder": args[0], "pages": len(pages)}, "wrote %d manual pages to %s", len(pages), args[0])
@@ -46,7 +47,8 @@ func visibleBelow(cmd *cobra.Command) (all []*cobra.Command) {
 
 func pageName(c *cobra.Command) string { return strings.ReplaceAll(c.CommandPath(), " ", "-") }
 
-// manPage formats a manual page in the language of man(7).
+// manPage formats a manual page in the language of man(7). Cobra's own generator would read
+// our help texts as Markdown, in which the * of patterns and cron expressions is markup.
 func manPage(c *cobra.Command) string {
 	var b strings.Builder
 	section := func(name, text string) {

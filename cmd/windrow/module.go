@@ -221,7 +221,7 @@ func moduleDownload(a *app) *cobra.Command {
 func writeFile(file string, write func(io.Writer) error) error {
 	f, err := os.CreateTemp(filepath.Dir(file), ".windrow-*")
 	if err != nil {
-		return &usageError{err}
+		return asUsage(err)
 	}
 	defer func() { _ = os.Remove(f.Name()) }() // fails after a success, because the file was renamed
 	err = write(f)
@@ -232,10 +232,10 @@ func writeFile(file string, write func(io.Writer) error) error {
 		return err
 	}
 	if err := os.Chmod(f.Name(), 0o644); err != nil {
-		return &usageError{err}
+		return asUsage(err)
 	}
 	if err := os.Rename(f.Name(), file); err != nil {
-		return &usageError{err}
+		return asUsage(err)
 	}
 	return nil
 }

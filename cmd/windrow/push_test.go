@@ -51,11 +51,10 @@ func TestScriptRefused_showsTraceback(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Chdir(filepath.Dir(file))
-	a := newApp(nil, nil, &strings.Builder{})
-	a.started = true
-	code, text, next := a.explain(t.Context(), &scriptRefused{"job.py", script,
+	report := (&scriptRefused{"job.py", script,
 		"ModuleNotFoundError: No module named 'scipy'\nTraceback (most recent call last):\n  File \"/app/job.py\", line 1\nModuleNotFoundError: " +
-			"No module named 'scipy'"})
+			"No module named 'scipy'"}).Report()
+	code, text, next := report.code, report.summary, report.details
 	if want := "cannot load job.py: ModuleNotFoundError: No module named 'scipy'"; code != exitRefused || text != want {
 		t.Errorf("got %d, %s", code, text)
 	}
@@ -152,7 +151,8 @@ func TestPush_saysWhichSchedulesArePaused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := (&app{}).withNextRun(t.Context(), c, []wire.ModuleWorkflow{{Name: "on"}, {Name: "paused"}, {Name: "none"}})
+	a := &app{}
+	got := a.withNextRun(t.Context(), c, []wire.ModuleWorkflow{{Name: "on"}, {Name: "paused"}, {Name: "none"}})
 	want := "on  runs next at " + noon.UTC().Format("2006-01-02 15:04:05 UTC") + "\npaused  is paused: windrow schedule resume paused\nnone"
 	if got != want {
 		t.Errorf("got %q, want %q", got, want)

@@ -158,7 +158,7 @@ func queueVerb(a *app, verb, about, done string, create *bool, do func(*windrow.
 			if create == nil || !*create {
 				_, err := c.Queues.Get(cmd.Context(), args[0])
 				if create != nil && windrow.IsNotFound(err) {
-					err = &hintedError{err, "To create the queue and pause it, add --create."}
+					err = withHint(err, "To create the queue and pause it, add --create.")
 				}
 				if err != nil {
 					return err

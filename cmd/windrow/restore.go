@@ -50,7 +50,7 @@ own tokens and its audit log instead.`,
 			r.file = f
 			s, err := r.run(cmd.Context())
 			if errors.Is(err, backup.ErrDamaged) {
-				return &usageError{fmt.Errorf("nothing was changed: %s: %w", args[0], err)}
+				return asUsage(fmt.Errorf("nothing was changed: %s: %w", args[0], err))
 			}
 			if err != nil {
 				return err

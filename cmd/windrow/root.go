@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 )
@@ -16,44 +15,14 @@ func newRoot(a *app) *cobra.Command {
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	})
-	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
-		a.path = cmd.CommandPath() // for errors that are printed while the command runs
-		a.keyed = cmd.Flags().Lookup("idempotency-key") != nil
-		if err := refuseRepeats(cmd, a.args); err != nil && !cmd.DisableFlagParsing {
-			return err
-		}
-		err := a.begin()
-		a.started = err == nil
-		return err
-	}
-	root.SetIn(a.in)
-	root.SetOut(a.out)
-	root.SetErr(a.errs)
-	a.globalFlags(root)
+	a.attach(root)
 	addGroup(root, "Every day", initCommand(a), devCommand(a), pushCommand(a), rollbackCommand(a), taskCommand(a), workflowCommand(a), runCommand(a),
 		scheduleCommand(a), statusCommand(a), topCommand(a))
 	addGroup(root, "Code and work", moduleCommand(a), importCommand(a), canvasCommand(a), backfillCommand(a), assetCommand(a), eventsCommand(a))
 	addGroup(root, "Settings", connectionCommand(a), secretCommand(a), variableCommand(a), stateCommand(a), queueCommand(a), webhookCommand(a))
-	addGroup(root, "Access and operation", authCommand(a), namespaceCommand(a), clusterCommand(a))
-	root.AddCommand(versionCommand(a))
-	// The help omits the command for packagers, and the commands that also work without the name of their group.
-	for _, create := range []func(*app) *cobra.Command{manCommand, loginCommand, logoutCommand, whoamiCommand, tokenCommand, workerCommand, doctorCommand,
-		backupCommand, restoreCommand, tlsCommand, secretsKeyCommand, auditCommand, poolCommand, routeCommand, wheelCommand} {
-		cmd := create(a)
-		cmd.Hidden = true
-		root.AddCommand(cmd)
-	}
+	addGroup(root, "Access and operation", authCommand(a), namespaceCommand(a), clusterCommand(a, auditCommand(a)))
+	root.AddCommand(versionCommand(a), manCommand(a))
 	root.SetUsageTemplate(root.UsageTemplate() + "{{if not .HasParent}}\n" + exitCodes + "\n{{end}}")
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		if args := cmd.Flags().Args(); len(args) > 0 && cmd.Annotations[isGroup] != "" {
-			return unknownCommand(cmd, args[0])
-		}
-		if flag, ok := strings.CutPrefix(err.Error(), "unknown flag: "); ok {
-			return unknownFlag(cmd, flag, err)
-		}
-		return withExamples(cmd, err)
-	})
-	addAliases(root)
 	return root
 }
 

@@ -63,8 +63,8 @@ func TestRunViews(t *testing.T) {
 		"run-show":     {"run", "show", "9c41e07b"},
 		"run-timeline": {"run", "show", "9c41e07b", "--timeline"},
 	} {
-		t.Run(name, func(t *testing.T) { invoke(t, "", args...).golden(t, name) })
-		t.Run(name+"-80", func(t *testing.T) { invokeOn(t.Context(), terminalOf(80), "", args...).golden(t, name+"-80") })
+		t.Run(name, func(t *testing.T) { invokeCommand(t, screen{}, runCommand, args...).golden(t, name) })
+		t.Run(name+"-80", func(t *testing.T) { invokeCommand(t, terminalOf(80), runCommand, args...).golden(t, name+"-80") })
 	}
 	t.Run("log", func(t *testing.T) {
 		var b bytes.Buffer

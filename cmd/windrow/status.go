@@ -62,7 +62,7 @@ func health(o *wire.Overview) error {
 	if n == 0 {
 		return nil
 	}
-	return &checkFailed{errors.New("the cluster has " + counted(n, "problem"))}
+	return failCheck(errors.New("the cluster has " + counted(n, "problem")))
 }
 
 func (a *app) showOverview(o *wire.Overview) error {

@@ -106,11 +106,11 @@ func TestTop(t *testing.T) {
 		"GET /v1/workers":                     list(l.Workers...),
 		"GET /v1/tasks?limit=5&state=failure": list(l.Failures...),
 	}.serve(t)
-	if o := invoke(t, "", "top").want(t, exitOK); o.stdout != l.picture(screen{}) {
+	if o := invokeCommand(t, screen{}, topCommand, "top").want(t, exitOK); o.stdout != l.picture(screen{}) {
 		t.Errorf("got\n%s", o.stdout)
 	}
 	var got load
-	if err := json.Unmarshal([]byte(invoke(t, "", "top", "-o", "json").want(t, exitOK).stdout), &got); err != nil || len(got.Queues) != 3 {
+	if err := json.Unmarshal([]byte(invokeCommand(t, screen{}, topCommand, "top", "-o", "json").want(t, exitOK).stdout), &got); err != nil || len(got.Queues) != 3 {
 		t.Errorf("%+v, %v", got, err)
 	}
 }

@@ -25,7 +25,7 @@ func TestTable_fitsTheTerminal(t *testing.T) {
 		20:  "TASK STATE ID ERROR",
 	} {
 		var b bytes.Buffer
-		if err := exampleTable().write(&b, terminalOf(width)); err != nil {
+		if err := exampleTable().write(&b, screenOf(width)); err != nil {
 			t.Fatal(err)
 		}
 		for line := range strings.Lines(b.String()) {
@@ -56,7 +56,7 @@ func TestTable_isCompleteInAPipe(t *testing.T) {
 }
 
 func TestTable_coloursStates(t *testing.T) {
-	s := terminalOf(80)
+	s := screenOf(80)
 	s.colours = true
 	var b bytes.Buffer
 	if err := exampleTable().write(&b, s); err != nil {
@@ -85,4 +85,8 @@ func TestTerminal_getsNoForeignControlCharacters(t *testing.T) {
 	if err := f.write(&b, screen{}); err != nil || b.String() != "[2Jname  value\n" {
 		t.Errorf("%q, %v", b.String(), err)
 	}
+}
+
+func screenOf(columns int) screen {
+	return screen{terminal: true, size: func() (int, int) { return columns, 24 }}
 }

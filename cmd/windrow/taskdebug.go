@@ -81,7 +81,7 @@ func newDebugJob(ctx context.Context, a *app, c *windrow.Client, id, path string
 	}
 	job := &debugJob{Task: strings.TrimPrefix(t.Task, t.Module+".")}
 	if job.Folder, job.Entry, err = project.PythonEntry(ctx, cmp.Or(path, ".")); err != nil {
-		return nil, &sourceError{err}
+		return nil, &sourceError{err: err}
 	}
 	if len(t.Redact) > 0 {
 		a.note(`these arguments are redacted, so the task receives "***" for them: ` + strings.Join(t.Redact, ", "))
@@ -137,7 +137,7 @@ func (job *debugJob) run(ctx context.Context, a *app, python []string) (err erro
 	}
 	err = cmd.Run()
 	if _, exited := errors.AsType[*exec.ExitError](err); exited {
-		return &checkFailed{errors.New("the task has not succeeded on this machine")}
+		return failCheck(errors.New("the task has not succeeded on this machine"))
 	}
 	if err != nil {
 		return usagef("start Python: %w: name it with --python", err)

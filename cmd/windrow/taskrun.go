@@ -151,6 +151,17 @@ type waitError struct {
 func (e *waitError) Error() string { return e.err.Error() }
 func (e *waitError) Unwrap() error { return e.err }
 
+// Hints says how to find the task or run again.
+func (e *waitError) Hints() []string {
+	switch {
+	case windrow.IsNotFound(e.err):
+		return nil
+	case e.run:
+		return []string{"The run continues. Follow it: windrow run watch " + e.id, "Cancel it: windrow run cancel " + e.id}
+	}
+	return []string{"The task continues. Wait for it: windrow task wait " + e.id, "Stop it: windrow task revoke --terminate " + e.id}
+}
+
 func taskSubmit(a *app) *cobra.Command {
 	var flags callFlags
 	var batch string

@@ -73,5 +73,5 @@ func perhapsRotated(err error, where string) error {
 	if notRotated(err) {
 		return err
 	}
-	return &hintedError{err, "The cluster may already require the new token: " + where}
+	return withHint(err, "The cluster may already require the new token: "+where)
 }

@@ -7,14 +7,18 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func TestTook_agreesWithTheWebUI(t *testing.T) {
+func TestRunTook_agreesWithTheWebUI(t *testing.T) {
 	start := time.Unix(1e9, 0)
 	var run wire.Run
 	run.CreatedAt.Time, run.StartedAt.Time, run.FinishedAt.Time = start.Add(-time.Hour), start, start.Add(28*time.Second)
 	if got := runTook(&run); got != "28s" {
 		t.Errorf("a retried run took %s, want 28s", got)
 	}
-	task := wire.Task{StartedAt: run.StartedAt, FinishedAt: run.FinishedAt, Usage: &wire.Usage{WallMS: 5}}
+}
+
+func TestTook_agreesWithTheWebUI(t *testing.T) {
+	start := time.Unix(1e9, 0)
+	task := wire.Task{StartedAt: wire.Time{Time: start}, FinishedAt: wire.Time{Time: start.Add(28 * time.Second)}, Usage: &wire.Usage{WallMS: 5}}
 	if got := took(&task); got != "5ms" {
 		t.Errorf("a task took %s, want 5ms", got)
 	}

@@ -113,9 +113,9 @@ func (a *app) watchLoad(ctx context.Context, c *windrow.Client, l *load, every t
 		case <-tick.C:
 		}
 		next, err := a.readLoad(ctx, c)
-		if problem = ""; err != nil {
-			_, text, _ := a.explain(ctx, err)
-			problem = a.screen.paint(red, clean("Old data: "+text)) + "\n"
+		problem = ""
+		if err != nil {
+			problem = a.screen.paint(red, clean("Old data: "+a.explain(ctx, err).summary)) + "\n"
 			continue
 		}
 		l = next

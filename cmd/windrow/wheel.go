@@ -30,7 +30,7 @@ and micromamba, mamba or conda, with which it installs its compilers in your cac
 			case cmd.Context().Err() != nil:
 				return cmd.Context().Err()
 			case err != nil:
-				return &sourceError{err}
+				return &sourceError{err: err}
 			case a.json():
 				return a.printJSON(file)
 			}

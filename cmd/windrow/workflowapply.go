@@ -21,9 +21,8 @@ func workflowApply(a *app) *cobra.Command {
 	var name string
 	var dry bool
 	cmd := &cobra.Command{
-		Use:     "apply FILE…",
-		Aliases: []string{"put"},
-		Short:   "Create and update workflows from files",
+		Use:   "apply FILE…",
+		Short: "Create and update workflows from files",
 		Long: `Create and update workflows from files in YAML or JSON, one workflow per file. The
 workflow's name is the file's name up to the first dot, unless you set --name. If the
 newest version already has this definition, nothing changes, so that you can apply the
