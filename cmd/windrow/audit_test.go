@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -23,21 +25,21 @@ func TestAuditVerify_findsChangedAndMissingEntries(t *testing.T) {
 		hash = sha256.Sum256(append(hash[:], entry...))
 		records = append([]wire.AuditRecord{{Number: uint64(i), Hash: hex.EncodeToString(hash[:]), Entry: entry}}, records...)
 	}
-	canned{"GET /v1/audit?limit=1000": list(records...)}.serve(t)
-	if o := invoke(t, "", "audit", "verify").want(t, exitOK); !strings.Contains(o.stdout, records[0].Hash) {
-		t.Error(o.stdout)
+	clitest.Canned{"GET /v1/audit?limit=1000": clitest.List(records...)}.Serve(t)
+	if o := invoke(t, "", "cluster", "audit", "verify").Want(t, cli.ExitOK); !strings.Contains(o.Stdout, records[0].Hash) {
+		t.Error(o.Stdout)
 	}
-	exported := invoke(t, "", "audit", "export").want(t, exitOK).stdout
+	exported := invoke(t, "", "cluster", "audit", "export").Want(t, cli.ExitOK).Stdout
 	lines := strings.SplitAfter(strings.TrimSpace(exported), "\n")
 	file := filepath.Join(t.TempDir(), "audit.ndjson")
 	for text, code := range map[string]int{
-		exported: exitOK,
-		strings.Replace(exported, `"status":201`, `"status":403`, 1): exitFailed,
-		lines[0] + lines[2] + lines[3]:                               exitFailed,
+		exported: cli.ExitOK,
+		strings.Replace(exported, `"status":201`, `"status":403`, 1): cli.ExitFailed,
+		lines[0] + lines[2] + lines[3]:                               cli.ExitFailed,
 	} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		invoke(t, "", "audit", "verify", file).want(t, code)
+		invoke(t, "", "cluster", "audit", "verify", file).Want(t, code)
 	}
 }

@@ -8,31 +8,32 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func TestBackfillCommands(t *testing.T) {
 	day := wire.Time{Time: time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)}
-	b := wire.Backfill{ID: idA, Workflow: "etl", State: "running", Start: day, End: before(0), Reprocess: "none", Order: "forward", MaxActiveRuns: 10, Ticks: 24,
+	b := wire.Backfill{ID: clitest.IDA, Workflow: "etl", State: "running", Start: day, End: clitest.Before(0), Reprocess: "none", Order: "forward", MaxActiveRuns: 10, Ticks: 24,
 		Skipped: 2,
-		Runs:    wire.BackfillRuns{Queued: 12, Running: 3, Success: 6, Failed: 1}, CreatedAt: before(time.Minute)}
+		Runs:    wire.BackfillRuns{Queued: 12, Running: 3, Success: 6, Failed: 1}, CreatedAt: clitest.Before(time.Minute)}
 	paused, dry := b, b
 	paused.Paused = true
 	dry.ID, dry.State, dry.Runs, dry.LogicalDates = "", "", wire.BackfillRuns{}, []wire.Time{day}
-	canned{
-		"POST /v1/workflows/etl/backfill":      dry,
-		"GET /v1/backfills":                    list(paused),
-		"GET /v1/backfills/" + idA:             b,
-		"POST /v1/backfills/" + idA + "/pause": paused,
-	}.serve(t)
+	clitest.Canned{
+		"POST /v1/workflows/etl/backfill":              dry,
+		"GET /v1/backfills":                            clitest.List(paused),
+		"GET /v1/backfills/" + clitest.IDA:             b,
+		"POST /v1/backfills/" + clitest.IDA + "/pause": paused,
+	}.Serve(t)
 	for name, args := range map[string][]string{
 		"backfill-dry":     {"workflow", "backfill", "etl", "--from", "2026-11-01T00:00:00Z", "--to", "0s", "--dry-run"},
 		"backfill-missing": {"workflow", "backfill", "etl", "--from", "720h"},
 		"backfill-list":    {"backfill", "list"},
-		"backfill-show":    {"backfill", "show", idA},
-		"backfill-pause":   {"backfill", "pause", idA},
+		"backfill-show":    {"backfill", "show", clitest.IDA},
+		"backfill-pause":   {"backfill", "pause", clitest.IDA},
 	} {
-		t.Run(name, func(t *testing.T) { invoke(t, "", args...).golden(t, name) })
+		t.Run(name, func(t *testing.T) { invoke(t, "", args...).Golden(t, name) })
 	}
 }
 
@@ -68,7 +69,7 @@ func TestBackfill_refusesDaysThatRanAtAnotherTime(t *testing.T) {
 	s.do("workflow run etl --wait")
 	for _, hour := range []int{1, 3} {
 		s.push("new", fmt.Sprintf(manifest, hour))
-		invoke(t, "", "workflow", "backfill", "etl", "--from", "2025-01-01", "--to", "2025-01-01").says(t, "2025-01-01T02:00:00Z", "could repeat")
+		invoke(t, "", "workflow", "backfill", "etl", "--from", "2025-01-01", "--to", "2025-01-01").Says(t, "2025-01-01T02:00:00Z", "could repeat")
 	}
 	s.do("workflow backfill etl --from 2025-01-02 --to 2200-01-01")
 	s.do("workflow backfill etl --from 2025-01-01 --to 2025-01-01 --reprocess completed")
@@ -78,6 +79,6 @@ func TestBackfill_refusesDaysWhoseRunsMayHaveExpired(t *testing.T) {
 	s := newShop(t)
 	s.push("v", `"tasks":[{"name":"pay"}],"workflows":[{"name":"etl","run_ttl":"1s","schedule":{"cron":"@yearly","timezone":"Asia/Tokyo"},"tasks":{"a":{"task":".pay"}}}]`)
 	s.do("task run shop.pay --countdown 1s") // now the workflow is older than its run_ttl
-	invoke(t, "", "workflow", "backfill", "etl", "--from", "2025-01-01", "--to", "2025-01-01").says(t, "may have expired")
+	invoke(t, "", "workflow", "backfill", "etl", "--from", "2025-01-01", "--to", "2025-01-01").Says(t, "may have expired")
 	s.do("workflow backfill etl --from 2025-01-01 --to 2025-01-01 --reprocess completed --dry-run", "Would run    2025-01-01 00:00:00 JST")
 }

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/backup"
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testservice"
 )
@@ -25,7 +27,7 @@ import (
 func backupFile(t *testing.T, blob string, continues bool, missing ...string) (file []byte, blobs int) {
 	t.Helper()
 	var out bytes.Buffer
-	w, err := backup.NewWriter(&out, &wire.Backup{CreatedAt: wire.At(noon.UnixNano())}, continues)
+	w, err := backup.NewWriter(&out, &wire.Backup{CreatedAt: wire.At(clitest.Noon.UnixNano())}, continues)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +35,7 @@ func backupFile(t *testing.T, blob string, continues bool, missing ...string) (f
 		t.Fatal(err)
 	}
 	blobs = out.Len()
-	info := &wire.Backup{Node: "n1", CreatedAt: wire.At(noon.UnixNano()), SecretsKeys: []string{"k1"}, MissingBlobs: missing}
+	info := &wire.Backup{Node: "n1", CreatedAt: wire.At(clitest.Noon.UnixNano()), SecretsKeys: []string{"k1"}, MissingBlobs: missing}
 	err = w.State(&wire.Backup{}, func(w io.Writer) error {
 		_, err := io.WriteString(w, "state")
 		return err
@@ -82,16 +84,16 @@ func TestBackup_continuesAfterABrokenConnection(t *testing.T) {
 			if err := os.WriteFile(name, []byte("older"), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			out := invoke(t, "", "backup", name, "-o", "json").want(t, exitOK)
-			out.says(t, "the backup continues")
+			out := invoke(t, "", "cluster", "backup", name, "-o", "json").Want(t, cli.ExitOK)
+			out.Says(t, "the backup continues")
 			var s printedSummary
-			if err := json.Unmarshal([]byte(out.stdout), &s); err != nil || s.Blobs != c.content || s.Backup.Node != "n1" {
-				t.Errorf("%s, %v", out.stdout, err)
+			if err := json.Unmarshal([]byte(out.Stdout), &s); err != nil || s.Blobs != c.content || s.Backup.Node != "n1" {
+				t.Errorf("%s, %v", out.Stdout, err)
 			}
-			if q := (*queries)[1]; q.Get("after") != c.after || c.after != "" && q.Get("since") != noon.Format(time.RFC3339) {
+			if q := (*queries)[1]; q.Get("after") != c.after || c.after != "" && q.Get("since") != clitest.Noon.Format(time.RFC3339) {
 				t.Errorf("the second request has the query %v", q)
 			}
-			invoke(t, "", "backup", "verify", name).want(t, exitOK)
+			invoke(t, "", "cluster", "backup", "verify", name).Want(t, cli.ExitOK)
 		})
 	}
 }
@@ -113,14 +115,14 @@ func TestBackup_toABucketContinues(t *testing.T) {
 	for name, cut := range map[string]int{"after the blob": blobs, "in the state": len(first) - 5} {
 		t.Run(name, func(t *testing.T) {
 			serveBackups(t, first[:cut], second)
-			out := invoke(t, "", "backup", object("a.backup"), "-o", "json").want(t, exitOK)
-			out.says(t, "the backup continues")
+			out := invoke(t, "", "cluster", "backup", object("a.backup"), "-o", "json").Want(t, cli.ExitOK)
+			out.Says(t, "the backup continues")
 			var got, whole printedSummary
-			if err := json.Unmarshal([]byte(out.stdout), &got); err != nil || got.Blobs != 2 || got.Backup.Node != "n1" {
-				t.Errorf("%s, %v", out.stdout, err)
+			if err := json.Unmarshal([]byte(out.Stdout), &got); err != nil || got.Blobs != 2 || got.Backup.Node != "n1" {
+				t.Errorf("%s, %v", out.Stdout, err)
 			}
-			out = invoke(t, "", "backup", "verify", object("a.backup"), "-o", "json").want(t, exitOK)
-			if err := json.Unmarshal([]byte(out.stdout), &whole); err != nil || whole.Size != got.Size || whole.Blobs != got.Blobs {
+			out = invoke(t, "", "cluster", "backup", "verify", object("a.backup"), "-o", "json").Want(t, cli.ExitOK)
+			if err := json.Unmarshal([]byte(out.Stdout), &whole); err != nil || whole.Size != got.Size || whole.Blobs != got.Blobs {
 				t.Errorf("the object has %+v, but %+v was reported, %v", whole, got, err)
 			}
 		})
@@ -132,40 +134,40 @@ func TestBackup_listsFoldersAndBuckets(t *testing.T) {
 	file, _ := backupFile(t, "one", false)
 	for _, folder := range []string{t.TempDir() + "/", object("windrow/")} {
 		serveBackups(t, file)
-		invoke(t, "", "backup", folder).want(t, exitOK)
-		out := invoke(t, "", "backup", "list", folder, "-o", "json").want(t, exitOK)
+		invoke(t, "", "cluster", "backup", folder).Want(t, cli.ExitOK)
+		out := invoke(t, "", "cluster", "backup", "list", folder, "-o", "json").Want(t, cli.ExitOK)
 		var list []struct {
 			Name      string
 			Size      int64
 			WrittenAt wire.Time `json:"written_at"`
 		}
-		if err := json.Unmarshal([]byte(out.stdout), &list); err != nil || len(list) != 1 || list[0].Name != backup.Name(noon) || list[0].Size != int64(len(file)) ||
+		if err := json.Unmarshal([]byte(out.Stdout), &list); err != nil || len(list) != 1 || list[0].Name != backup.Name(clitest.Noon) || list[0].Size != int64(len(file)) ||
 			list[0].WrittenAt.IsZero() {
-			t.Errorf("%s: %s, %v", folder, out.stdout, err)
+			t.Errorf("%s: %s, %v", folder, out.Stdout, err)
 		}
-		invoke(t, "", "backup", "verify", folder+backup.Name(noon)).want(t, exitOK)
+		invoke(t, "", "cluster", "backup", "verify", folder+backup.Name(clitest.Noon)).Want(t, cli.ExitOK)
 	}
 }
 
 func TestBackup_ofBucketsExplainsErrors(t *testing.T) {
 	object := bucket(t)
-	canned{}.serve(t) // any request fails
-	invoke(t, "", "backup", "verify", object("missing.backup")).want(t, exitNotFound).says(t, "no such object")
-	invoke(t, "", "restore", object("missing.backup")).want(t, exitNotFound).says(t, "no such object")
-	invoke(t, "", "restore", object("folder/")).want(t, exitUsage).says(t, "windrow cluster backup list")
-	invoke(t, "", "backup", "s3://elsewhere/a").want(t, exitNotFound).says(t, "create the bucket")
-	invoke(t, "", "backup", "s3://elsewhere/a?regoin=x").want(t, exitUsage).says(t, "regoin")
+	clitest.Canned{}.Serve(t) // any request fails
+	invoke(t, "", "cluster", "backup", "verify", object("missing.backup")).Want(t, cli.ExitNotFound).Says(t, "no such object")
+	invoke(t, "", "cluster", "restore", object("missing.backup")).Want(t, cli.ExitNotFound).Says(t, "no such object")
+	invoke(t, "", "cluster", "restore", object("folder/")).Want(t, cli.ExitUsage).Says(t, "windrow cluster backup list")
+	invoke(t, "", "cluster", "backup", "s3://elsewhere/a").Want(t, cli.ExitNotFound).Says(t, "create the bucket")
+	invoke(t, "", "cluster", "backup", "s3://elsewhere/a?regoin=x").Want(t, cli.ExitUsage).Says(t, "regoin")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "wrong")
-	invoke(t, "", "backup", object("a.backup")).want(t, exitRefused).says(t, "check the credentials")
+	invoke(t, "", "cluster", "backup", object("a.backup")).Want(t, cli.ExitRefused).Says(t, "check the credentials")
 }
 
 func TestBackup_keepsTheOldFileIfItFails(t *testing.T) {
-	canned{"GET /v1/backup": &wire.Problem{Status: 409, Code: wire.CodeConflict, Title: "Conflict"}}.serve(t)
+	clitest.Canned{"GET /v1/backup": &wire.Problem{Status: 409, Code: wire.CodeConflict, Title: "Conflict"}}.Serve(t)
 	name := filepath.Join(t.TempDir(), "b")
 	if err := os.WriteFile(name, []byte("older"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	invoke(t, "", "backup", name).want(t, exitRefused)
+	invoke(t, "", "cluster", "backup", name).Want(t, cli.ExitRefused)
 	files, err := os.ReadDir(filepath.Dir(name))
 	if got, _ := os.ReadFile(name); string(got) != "older" || len(files) != 1 {
 		t.Errorf("%q, %v, %v", got, files, err)
@@ -173,18 +175,18 @@ func TestBackup_keepsTheOldFileIfItFails(t *testing.T) {
 }
 
 func TestBackup_damagedFilesAreNeitherValidNorRestored(t *testing.T) {
-	canned{}.serve(t) // any request fails
+	clitest.Canned{}.Serve(t) // any request fails
 	file, _ := backupFile(t, "one", false)
 	name := filepath.Join(t.TempDir(), "b")
 	if err := os.WriteFile(name, file[:len(file)-1], 0o600); err != nil {
 		t.Fatal(err)
 	}
-	invoke(t, "", "backup", "verify", name).want(t, exitFailed).says(t, "the end is missing")
-	invoke(t, "", "restore", name).want(t, exitUsage).says(t, "nothing was changed", "the end is missing")
-	invoke(t, "no backup", "restore", "-").want(t, exitUsage).says(t, "nothing was changed")
-	invoke(t, string(file), "backup", "verify", "-").want(t, exitOK)
+	invoke(t, "", "cluster", "backup", "verify", name).Want(t, cli.ExitFailed).Says(t, "the end is missing")
+	invoke(t, "", "cluster", "restore", name).Want(t, cli.ExitUsage).Says(t, "nothing was changed", "the end is missing")
+	invoke(t, "no backup", "cluster", "restore", "-").Want(t, cli.ExitUsage).Says(t, "nothing was changed")
+	invoke(t, string(file), "cluster", "backup", "verify", "-").Want(t, cli.ExitOK)
 	file, _ = backupFile(t, "one", false, digestOf("two"))
-	invoke(t, string(file), "backup", "verify", "-").want(t, exitFailed).says(t, "lacks 1 blobs", digestOf("two"))
+	invoke(t, string(file), "cluster", "backup", "verify", "-").Want(t, cli.ExitFailed).Says(t, "lacks 1 blobs", digestOf("two"))
 }
 
 // printedSummary is the JSON output of the commands for backups.

@@ -5,6 +5,8 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -23,12 +25,12 @@ func TestClusterWait_namesTheServerThatIsNotReady(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			c := &wire.Cluster{Leader: "n1", Index: 9, Node: "n1", Nodes: []wire.Node{server("n1"), server("n2"), {ID: "w1", Role: "worker", State: "unreachable"}}}
 			change(c)
-			canned{"GET /v1/cluster": c}.serve(t)
-			code := exitFailed
+			clitest.Canned{"GET /v1/cluster": c}.Serve(t)
+			code := cli.ExitFailed
 			if want == "" {
-				code = exitOK
+				code = cli.ExitOK
 			}
-			invoke(t, "", "cluster", "wait", "--timeout", "300ms").want(t, code).says(t, want)
+			invoke(t, "", "cluster", "wait", "--timeout", "300ms").Want(t, code).Says(t, want)
 		})
 	}
 }
@@ -37,5 +39,5 @@ func TestClusterWait_namesTheServerThatIsNotReady(t *testing.T) {
 func TestClusterWait_saysWhyWithoutAnyAnswer(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
 	defer server.Close()
-	invoke(t, "", "cluster", "wait", "--server", server.URL, "--timeout", "100ms").want(t, exitFailed).says(t, "deadline exceeded")
+	invoke(t, "", "cluster", "wait", "--server", server.URL, "--timeout", "100ms").Want(t, cli.ExitFailed).Says(t, "deadline exceeded")
 }

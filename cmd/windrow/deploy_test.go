@@ -17,6 +17,9 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
+	"github.com/windrow-dev/windrow/cmd/windrow/loader"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	windrow "github.com/windrow-dev/windrow/sdk"
@@ -63,7 +66,7 @@ func (s *shop) run(_ context.Context, a *host.Attempt) queue.Outcome {
 	}
 }
 
-func (s *shop) push(label, manifest string, flags ...string) outcome {
+func (s *shop) push(label, manifest string, flags ...string) clitest.Outcome {
 	s.t.Helper()
 	code := nodetest.Module(manifest + strings.Repeat(" ", len(label)))
 	s.mu.Lock()
@@ -72,21 +75,21 @@ func (s *shop) push(label, manifest string, flags ...string) outcome {
 	if err := os.WriteFile(s.file, code, 0o600); err != nil {
 		s.t.Fatal(err)
 	}
-	return invoke(s.t, "", append([]string{"push", s.file}, flags...)...).want(s.t, exitOK)
+	return invoke(s.t, "", append([]string{"push", s.file}, flags...)...).Want(s.t, cli.ExitOK)
 }
 
 // do runs a command that succeeds, and checks that its output contains all parts.
 func (s *shop) do(line string, parts ...string) string {
 	s.t.Helper()
-	o := invoke(s.t, "", strings.Fields(line)...).want(s.t, exitOK)
-	outcome{stderr: o.stdout + o.stderr}.says(s.t, parts...)
-	return strings.TrimSpace(o.stdout)
+	o := invoke(s.t, "", strings.Fields(line)...).Want(s.t, cli.ExitOK)
+	clitest.Outcome{Stderr: o.Stdout + o.Stderr}.Says(s.t, parts...)
+	return strings.TrimSpace(o.Stdout)
 }
 
 func (s *shop) failedTask() string {
 	s.t.Helper()
 	id := s.do("task submit shop.pay --input 0")
-	invoke(s.t, "", "task", "wait", id).want(s.t, exitFailed)
+	invoke(s.t, "", "task", "wait", id).Want(s.t, cli.ExitFailed)
 	return id
 }
 
@@ -110,7 +113,7 @@ func TestRetry_takesTheCurrentVersion(t *testing.T) {
 	s.mu.Unlock()
 
 	s.push("renamed", `"tasks":[{"name":"transfer"}]`)
-	invoke(t, "", "task", "retry", third).want(t, exitNotFound).says(t, "version 3 of module shop has no task pay", "set version to 1")
+	invoke(t, "", "task", "retry", third).Want(t, cli.ExitNotFound).Says(t, "version 3 of module shop has no task pay", "set version to 1")
 }
 
 func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
@@ -120,7 +123,7 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 		{"name":"open","tasks":{"gate":{"signal":{"name":"go"}},"pay":{"task":".pay","input":0}}}]`
 	s.push("bad", manifest)
 	ended, open := s.do("workflow run ended"), s.do("workflow run open")
-	invoke(t, "", "run", "watch", ended).want(t, exitFailed)
+	invoke(t, "", "run", "watch", ended).Want(t, cli.ExitFailed)
 	step := func() string {
 		node, err := s.client.Steps.Get(t.Context(), open, "pay")
 		if err != nil {
@@ -128,10 +131,10 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 		}
 		return node.TaskID
 	}
-	invoke(t, "", "task", "wait", step()).want(t, exitFailed)
+	invoke(t, "", "task", "wait", step()).Want(t, cli.ExitFailed)
 	s.push("good", strings.Replace(manifest, `"input":0`, `"input":5`, 1))
 
-	invoke(t, "", "run", "retry", ended, "pay", "--item", "3").says(t, "there is no item 3: use 0 to 2")
+	invoke(t, "", "run", "retry", ended, "pay", "--item", "3").Says(t, "there is no item 3: use 0 to 2")
 	s.do("run retry "+ended+" list", "in version 2 of shop")
 	if run, err := s.client.Runs.Wait(t.Context(), ended); err != nil || !strings.Contains(string(run.Result), `["bad2","good3","bad1"]`) {
 		t.Errorf("after the repair: %+v, %v", run, err)
@@ -143,7 +146,7 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 	s.mu.Unlock()
 
 	s.do("task retry --version 1 "+step(), "in version 1 of shop")
-	invoke(t, "", "task", "wait", step()).want(t, exitFailed)
+	invoke(t, "", "task", "wait", step()).Want(t, cli.ExitFailed)
 	s.do("task retry "+step(), "in version 2 of shop", "the workflow has changed")
 	s.do("task wait "+step(), "good0")
 	s.do("module show shop", "unfinished tasks or runs")
@@ -162,18 +165,18 @@ func TestRollback_restoresWorkflowsAndSchedules(t *testing.T) {
 	const next = `"tasks":[{"name":"new","capabilities":["connection:db"]},{"name":"pay","params":{"type":"object","properties":{"n":{"type":"string"}}}}],
 		"workflows":[{"name":"back","tasks":{"a":{"task":".new","input":1}}},{"name":"extra","tasks":{"a":{"task":".new"}}}]`
 
-	outcome{stderr: s.push("new", next, "--dry-run").stdout}.says(t, "shop would replace version 1", "added task shop.new", "removed task shop.old",
+	clitest.Outcome{Stderr: s.push("new", next, "--dry-run").Stdout}.Says(t, "shop would replace version 1", "added task shop.new", "removed task shop.old",
 		`parameter n.type: "integer" → "string"`, "could not take 1 waiting call, such as "+waiting, `tasks.a.task: "shop.old" → "shop.new"`,
 		"added workflow extra", "removed schedule nightly", "missing connection db", "broken schedule foreign")
-	invoke(t, "", "rollback", "shop").want(t, exitUsage).says(t, "no version before 1")
-	s.push("new", next).says(t, "no longer has: nightly\n", "connection db does not exist", "schedule foreign calls shop.old")
+	invoke(t, "", "rollback", "shop").Want(t, cli.ExitUsage).Says(t, "no version before 1")
+	s.push("new", next).Says(t, "no longer has: nightly\n", "connection db does not exist", "schedule foreign calls shop.old")
 
-	invoke(t, "", "module", "remove", "shop", "--version", "2").says(t, "windrow rollback shop")
+	invoke(t, "", "module", "remove", "shop", "--version", "2").Says(t, "windrow rollback shop")
 	s.do("rollback shop", "version 3, with the code of version 1", "added schedule nightly", "removed workflow extra")
 	s.do("workflow run back --wait", "old1")
 	s.do("schedule show nightly")
 	s.do("rollback shop --to 1", "already")
-	invoke(t, "", "rollback", "shop").want(t, exitUsage).says(t, "no version before 1")
+	invoke(t, "", "rollback", "shop").Want(t, cli.ExitUsage).Says(t, "no version before 1")
 	s.do("module show shop", "rollback to 1")
 }
 
@@ -195,17 +198,17 @@ func TestRollback_namesCommandsThatListWorkWithItsCode(t *testing.T) {
 	}
 	run := s.do("workflow run bill")
 	rollback := invoke(t, "", "rollback", "shop")
-	rollback.says(t, "those with shop@2 ")
-	var listed outcome
-	for line := range strings.Lines(rollback.stderr) {
+	rollback.Says(t, "those with shop@2 ")
+	var listed clitest.Outcome
+	for line := range strings.Lines(rollback.Stderr) {
 		if _, command, ok := strings.Cut(line, ": windrow "); ok {
-			listed.stderr += strings.Join(strings.Fields(s.do(command)), " ")
+			listed.Stderr += strings.Join(strings.Fields(s.do(command)), " ")
 		}
 	}
 	for id, version := range code {
 		want := version == " shop@2 " || strings.HasSuffix(id, "00000000") // runs of all versions are listed
-		if strings.Contains(listed.stderr, version+id) != want {
-			t.Errorf("%s%s: want listed = %t in\n%s", version, id, want, listed.stderr)
+		if strings.Contains(listed.Stderr, version+id) != want {
+			t.Errorf("%s%s: want listed = %t in\n%s", version, id, want, listed.Stderr)
 		}
 	}
 	s.do("run show "+run, "version 1 of its definition", " shop@2\n")
@@ -232,12 +235,12 @@ func TestPush_recordsTheCommit(t *testing.T) {
 		}
 	}
 	s.push("old", `"tasks":[{"name":"pay"}]`) // writes the same file again, so that git must read it
-	if c := commitOf(t.Context(), s.file); c == nil || c.Modified {
+	if c := loader.CommitOf(t.Context(), s.file); c == nil || c.Modified {
 		t.Errorf("a clean checkout: %+v", c)
 	}
 	s.push("newer", `"tasks":[{"name":"pay"}]`)
 	s.do("module show shop", "+changes (Ada) Charge")
-	if holds(filepath.Dir(s.file), "ran") {
+	if loader.HasFile(filepath.Dir(s.file), "ran") {
 		t.Error("git ran a program of the repository")
 	}
 }
@@ -271,15 +274,15 @@ def pay(n: int):
 	if err := os.CopyFS(dir, fstest.MapFS{"pyproject.toml": {Data: []byte("[project]\nname = 'shop'")}, "src/shop/tasks.py": {Data: []byte(code)}}); err != nil {
 		t.Fatal(err)
 	}
-	o := invoke(t, "p total, n, answer.status_code, USER\ncontinue\n", "task", "debug", s.failedTask(), dir, "--python", "python3 -B").want(t, exitFailed)
-	outcome{stderr: o.stdout + o.stderr}.says(t, "(Pdb) (4711, 0, 404, 'bob')", "set WINDROW_HEADERS_CRM", "set WINDROW_SECRET_KEY",
+	o := invoke(t, "p total, n, answer.status_code, USER\ncontinue\n", "task", "debug", s.failedTask(), dir, "--python", "python3 -B").Want(t, cli.ExitFailed)
+	clitest.Outcome{Stderr: o.Stdout + o.Stderr}.Says(t, "(Pdb) (4711, 0, 404, 'bob')", "set WINDROW_HEADERS_CRM", "set WINDROW_SECRET_KEY",
 		"set WINDROW_CONNECTION_DB to its URL, such as postgres://ann:PASSWORD@127.0.0.1:1/shop")
 }
 
 func TestPush_doesNotReportTheHostsOfAProjectAsMissing(t *testing.T) {
 	o := newShop(t).push("old", `"tasks":[{"name":"proj.pay","full_name":true,"capabilities":["connection:db.example.com"]}]`)
-	if strings.Contains(o.stderr, "does not exist") {
-		t.Error(o.stderr)
+	if strings.Contains(o.Stderr, "does not exist") {
+		t.Error(o.Stderr)
 	}
 }
 
@@ -292,10 +295,10 @@ func TestRetry_dryRunReportsWhatTheRetryDoes(t *testing.T) {
 	for _, run := range runs {
 		s.do("run show --wait 1m " + run)
 	}
-	if o := invoke(t, "", "run", "retry", runs[0], "--dry-run"); o.stderr != "" {
-		t.Errorf("only the schedule has changed, but: %s", o.stderr)
+	if o := invoke(t, "", "run", "retry", runs[0], "--dry-run"); o.Stderr != "" {
+		t.Errorf("only the schedule has changed, but: %s", o.Stderr)
 	}
-	invoke(t, "", "run", "retry", runs[0], "--dry-run", "--version", "9").want(t, exitNotFound)
+	invoke(t, "", "run", "retry", runs[0], "--dry-run", "--version", "9").Want(t, cli.ExitNotFound)
 	s.do("run retry --future --dry-run "+runs[0], "and 1 other run: pay, in version 2 of shop")
 	s.do("run retry --future "+runs[0], "and 1 other run: pay, in version 2 of shop")
 }
@@ -315,10 +318,10 @@ func TestFlags_withoutEffectAreRefused(t *testing.T) {
 		"workflow run w --param a=['b']":                 "not valid JSON",
 		"dev . -- x":                                     "--task",
 		"schedule put s --every 1h --canvas - --queue q": "signatures",
-		"run retry --alone " + idA:                       "STEP",
-		"task retry --limit 1 " + idA:                    "either",
+		"run retry --alone " + clitest.IDA:               "STEP",
+		"task retry --limit 1 " + clitest.IDA:            "either",
 	} {
-		invoke(t, "", strings.Fields(line)...).want(t, exitUsage).says(t, advice)
+		invoke(t, "", strings.Fields(line)...).Want(t, cli.ExitUsage).Says(t, advice)
 	}
 }
 
@@ -331,7 +334,7 @@ func TestRetry_ofOneItemLeavesTheOthersOpen(t *testing.T) {
 	items := strings.Fields(s.do("task retry --task shop --dry-run", "2 items in all")) // newest first
 	s.push("good", manifest)
 	s.do("run retry --dry-run --all "+run, "repeats 3 items")
-	invoke(t, "", "run", "retry", run, "pay", "--item", "0", "--past").says(t, "other items")
+	invoke(t, "", "run", "retry", run, "pay", "--item", "0", "--past").Says(t, "other items")
 	s.do("run retry "+run+" pay --item 0", "repeats 1 item")
 	s.do("run show --wait 1m "+run, "failed")
 	s.do("status", items[0])
@@ -346,7 +349,7 @@ func TestRetry_ofOneItemLeavesTheOthersOpen(t *testing.T) {
 func TestPut_resetsNothingSilently(t *testing.T) {
 	s := newShop(t)
 	s.push("v", `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","schedule":"@yearly","tasks":{"pay":{"task":".pay"}}}]`)
-	invoke(t, "", "schedule", "put", "bill", "shop.pay", "--every", "1h").says(t, "starts the workflow")
+	invoke(t, "", "schedule", "put", "bill", "shop.pay", "--every", "1h").Says(t, "starts the workflow")
 	for _, c := range [][3]string{
 		{"schedule put s shop.pay --cron @yearly --kwarg a=1", " --kwarg b=2 --timezone Asia/Tokyo", "removes kwargs.b, timezone."},
 		{"connection put c https://example.com --header A=1", " --header B=2 --module shop", "removes headers.B."},

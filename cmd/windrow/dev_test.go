@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 	"github.com/windrow-dev/windrow/test/guests"
 )
 
@@ -35,20 +36,20 @@ func commandProject(t *testing.T) string {
 func TestDevOnce(t *testing.T) {
 	use(t, &scripted)
 	dir := commandProject(t)
-	o := invoke(t, "", "dev", dir, "--once", "--task", "main").want(t, exitOK)
-	if o.stdout != "\"done\"\n" {
-		t.Errorf("stdout %q", o.stdout)
+	o := invoke(t, "", "dev", dir, "--once", "--task", "main").Want(t, cli.ExitOK)
+	if o.Stdout != "\"done\"\n" {
+		t.Errorf("stdout %q", o.Stdout)
 	}
-	o.says(t, "hello is version 1", "built in")
-	invoke(t, "", "dev", dir, "--once").want(t, exitOK).says(t, "hello is still version 1")
-	invoke(t, "", "dev", dir, "--once", "--name", "bad", "--task", "main").want(t, exitFailed)
+	o.Says(t, "hello is version 1", "built in")
+	invoke(t, "", "dev", dir, "--once").Want(t, cli.ExitOK).Says(t, "hello is still version 1")
+	invoke(t, "", "dev", dir, "--once", "--name", "bad", "--task", "main").Want(t, cli.ExitFailed)
 	if err := os.WriteFile(filepath.Join(dir, "main.go"), []byte("package main\n\nfunc main() { undefined() }\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	invoke(t, "", "dev", dir, "--once").want(t, exitUsage).says(t, "undefined: undefined", "does not build")
-	invoke(t, "", "dev", t.TempDir()).want(t, exitUsage).says(t, "windrow init NAME")
-	invoke(t, "", "dev", dir, "--task", "main", "--input", "-").want(t, exitUsage).says(t, "only once")
-	invoke(t, "", "dev", dir, "--name", "Hello World").want(t, exitUsage).says(t, "--name")
+	invoke(t, "", "dev", dir, "--once").Want(t, cli.ExitUsage).Says(t, "undefined: undefined", "does not build")
+	invoke(t, "", "dev", t.TempDir()).Want(t, cli.ExitUsage).Says(t, "windrow init NAME")
+	invoke(t, "", "dev", dir, "--task", "main", "--input", "-").Want(t, cli.ExitUsage).Says(t, "only once")
+	invoke(t, "", "dev", dir, "--name", "Hello World").Want(t, cli.ExitUsage).Says(t, "--name")
 }
 
 // transcript collects the output of a command.
@@ -92,7 +93,7 @@ func TestDevSeesChanges(t *testing.T) {
 	defer cancel()
 	code := make(chan int)
 	go func() {
-		code <- execute(ctx, newApp(strings.NewReader(""), &out, &errs), []string{"dev", dir, "--task", "main"})
+		code <- execute(ctx, cli.NewApp(strings.NewReader(""), &out, &errs), []string{"dev", dir, "--task", "main"})
 	}()
 	errs.await(t, "waiting for changes")
 	out.await(t, "\"done\"\n")
@@ -102,27 +103,8 @@ func TestDevSeesChanges(t *testing.T) {
 	errs.await(t, "hello is version 2")
 	out.await(t, "\"done\"\n\"done\"\n")
 	cancel()
-	if c := <-code; c != exitOK {
+	if c := <-code; c != cli.ExitOK {
 		t.Errorf("exit code %d", c)
-	}
-}
-
-func TestSnapshot(t *testing.T) {
-	dir := commandProject(t)
-	before := snapshot(dir)
-	for _, name := range []string{".hidden", "out.wasm", "main.go~"} {
-		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if !same(before, snapshot(dir)) {
-		t.Error("what makes no difference is seen")
-	}
-	if err := os.Remove(filepath.Join(dir, "go.mod")); err != nil {
-		t.Fatal(err)
-	}
-	if same(before, snapshot(dir)) {
-		t.Error("a file that is gone is not missed")
 	}
 }
 
@@ -132,10 +114,10 @@ func TestDev_showsTheLogsOfAllTasksOfItsModule(t *testing.T) {
 	var out, errs transcript
 	ctx, cancel := context.WithCancel(t.Context())
 	code := make(chan int)
-	go func() { code <- execute(ctx, newApp(strings.NewReader(""), &out, &errs), []string{"dev", file}) }()
+	go func() { code <- execute(ctx, cli.NewApp(strings.NewReader(""), &out, &errs), []string{"dev", file}) }()
 	defer func() { cancel(); <-code }()
 	errs.await(t, "try: windrow task run job.main")
 	for !strings.Contains(errs.text(), "| failed: exit_code") && t.Context().Err() == nil { // the stream of events may begin later
-		invoke(t, "", "task", "run", "job.main", "--input", "3").want(t, exitFailed)
+		invoke(t, "", "task", "run", "job.main", "--input", "3").Want(t, cli.ExitFailed)
 	}
 }

@@ -3,6 +3,8 @@ package main
 import (
 	"testing"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -12,11 +14,11 @@ func TestDoctor_failsOnlyForErrors(t *testing.T) {
 		findings []wire.Finding
 		code     int
 	}{
-		"doctor-healthy": {nil, exitOK},
-		"doctor-warning": {[]wire.Finding{warning}, exitOK},
-		"doctor-error":   {[]wire.Finding{{Severity: wire.SeverityError, About: "cluster", Text: "No leader.", Fix: "Start servers."}, warning}, exitFailed},
+		"doctor-healthy": {nil, cli.ExitOK},
+		"doctor-warning": {[]wire.Finding{warning}, cli.ExitOK},
+		"doctor-error":   {[]wire.Finding{{Severity: wire.SeverityError, About: "cluster", Text: "No leader.", Fix: "Start servers."}, warning}, cli.ExitFailed},
 	} {
-		canned{"GET /v1/cluster/diagnosis": &wire.Diagnosis{Nodes: []string{"n1", "n2"}, Findings: c.findings}}.serve(t)
-		invoke(t, "", "doctor").want(t, c.code).golden(t, name)
+		clitest.Canned{"GET /v1/cluster/diagnosis": &wire.Diagnosis{Nodes: []string{"n1", "n2"}, Findings: c.findings}}.Serve(t)
+		invoke(t, "", "cluster", "doctor").Want(t, c.code).Golden(t, name)
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 )
 
 // eventServer starts a server that closes the stream after every two events.
@@ -19,7 +22,7 @@ func eventServer(t *testing.T) (asked *[]string) {
 		for range 2 {
 			n++
 			fmt.Fprintf(w, "id: 9-%d\nevent: task.failure\ndata: {\"id\":\"9-%d\",\"type\":\"task.failure\",\"time\":\"2026-11-24T12:00:00Z\","+
-				"\"task_id\":\"%s\",\"task\":\"a.\\u001b[31mb\",\"queue\":\"default\",\"state\":\"failure\",\"attempt\":%d,\"error\":\"trap\"}\n\n", n, n, idA, n)
+				"\"task_id\":\"%s\",\"task\":\"a.\\u001b[31mb\",\"queue\":\"default\",\"state\":\"failure\",\"attempt\":%d,\"error\":\"trap\"}\n\n", n, n, clitest.IDA, n)
 		}
 		if n == 4 {
 			fmt.Fprint(w, "id: 12-0\nevent: reset\ndata: {}\n\n")
@@ -32,13 +35,13 @@ func eventServer(t *testing.T) (asked *[]string) {
 
 func TestEvents(t *testing.T) {
 	asked := eventServer(t)
-	invoke(t, "", "events", "--limit", "5", "--task", "a", "--type", "task.failure", "--queue", "default").golden(t, "events")
+	invoke(t, "", "events", "--limit", "5", "--task", "a", "--type", "task.failure", "--queue", "default").Golden(t, "events")
 	if len(*asked) != 2 || !strings.Contains((*asked)[1], "after=9-2") || !strings.Contains((*asked)[0], "task=a") {
 		t.Errorf("asked %q", *asked)
 	}
 	eventServer(t)
-	invoke(t, "", "events", "--limit", "1", "-o", "json").golden(t, "events-json")
-	invoke(t, "", "events", "--limit", "-1").want(t, exitUsage)
+	invoke(t, "", "events", "--limit", "1", "-o", "json").Golden(t, "events-json")
+	invoke(t, "", "events", "--limit", "-1").Want(t, cli.ExitUsage)
 }
 
 func TestEventsInterrupted(t *testing.T) {
@@ -46,5 +49,5 @@ func TestEventsInterrupted(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { cancel(); <-r.Context().Done() }))
 	t.Cleanup(s.Close)
 	t.Setenv("WINDROW_SERVER", s.URL)
-	invokeWith(ctx, "", "events").want(t, exitInterrupted)
+	invokeWith(ctx, "", "events").Want(t, cli.ExitInterrupted)
 }

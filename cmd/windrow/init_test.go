@@ -6,13 +6,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 )
 
 // newProject creates a project and returns its folder.
 func newProject(t *testing.T, name string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "sub", name)
-	invoke(t, "", "init", dir, "--lang", "go").want(t, exitOK)
+	invoke(t, "", "init", dir, "--lang", "go").Want(t, cli.ExitOK)
 	return dir
 }
 
@@ -51,13 +53,13 @@ func TestInitRefuses(t *testing.T) {
 	if err := os.WriteFile(main, []byte("mine"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	invoke(t, "", "init", dir).want(t, exitUsage).says(t, "not empty")
+	invoke(t, "", "init", dir).Want(t, cli.ExitUsage).Says(t, "not empty")
 	if b, err := os.ReadFile(main); err != nil || string(b) != "mine" {
 		t.Errorf("main.go is %q, %v", b, err)
 	}
-	invoke(t, "", "init", filepath.Join(t.TempDir(), "Hello")).want(t, exitUsage).says(t, "not a valid module name")
-	invoke(t, "", "init", filepath.Join(t.TempDir(), "x"), "--lang", "cobol").want(t, exitUsage).says(t, "wasm32-wasip1")
-	invoke(t, "", "init", filepath.Join(main, "x")).want(t, exitUsage)
+	invoke(t, "", "init", filepath.Join(t.TempDir(), "Hello")).Want(t, cli.ExitUsage).Says(t, "not a valid module name")
+	invoke(t, "", "init", filepath.Join(t.TempDir(), "x"), "--lang", "cobol").Want(t, cli.ExitUsage).Says(t, "wasm32-wasip1")
+	invoke(t, "", "init", filepath.Join(main, "x")).Want(t, cli.ExitUsage)
 	left, err := filepath.Glob(filepath.Join(filepath.Dir(dir), ".*"))
 	if err != nil || len(left) > 0 {
 		t.Errorf("left behind: %q, %v", left, err)
@@ -66,16 +68,16 @@ func TestInitRefuses(t *testing.T) {
 	if err := os.Mkdir(empty, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	invoke(t, "", "init", empty, "-o", "json").want(t, exitOK)
+	invoke(t, "", "init", empty, "-o", "json").Want(t, cli.ExitOK)
 }
 
 // TestInitC verifies that the C project can be built, run and rebuilt by dev.
 // Without clang, the error names what is missing.
 func TestInitC(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "counter")
-	o := invoke(t, "", "init", dir, "--lang", "c").want(t, exitOK)
-	if !strings.Contains(o.stdout, "./build.sh") {
-		t.Errorf("it says %q", o.stdout)
+	o := invoke(t, "", "init", dir, "--lang", "c").Want(t, cli.ExitOK)
+	if !strings.Contains(o.Stdout, "./build.sh") {
+		t.Errorf("it says %q", o.Stdout)
 	}
 	readme, err := os.ReadFile(filepath.Join(dir, "README.md"))
 	if err != nil || !strings.Contains(string(readme), "windrow task run --local counter.wasm") {
@@ -91,19 +93,19 @@ func TestInitC(t *testing.T) {
 		t.Skip("needs a C compiler for Wasm: apt-get install clang lld wasi-libc libclang-rt-14-dev-wasm32")
 	}
 	useGuests(t)
-	if o := invoke(t, "", "dev", dir, "--once").want(t, exitOK); !strings.Contains(o.stderr, "counter is version 1") {
-		t.Errorf("dev says %q", o.stderr)
+	if o := invoke(t, "", "dev", dir, "--once").Want(t, cli.ExitOK); !strings.Contains(o.Stderr, "counter is version 1") {
+		t.Errorf("dev says %q", o.Stderr)
 	}
 	if out, err := exec.Command(filepath.Join(dir, "build.sh")).CombinedOutput(); err != nil || len(out) > 0 {
 		t.Fatalf("build.sh: %v, %s", err, out)
 	}
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	o = local(t, filepath.Join(dir, "counter.wasm"), "--raw", "one two\nthree", "--logs").want(t, exitOK)
-	if strings.TrimSpace(o.stdout) != `{"bytes":13,"lines":1,"words":3}` || !strings.Contains(o.stderr, "attempt 1: counted 13 bytes") {
-		t.Errorf("%q %q", o.stdout, o.stderr)
+	o = local(t, filepath.Join(dir, "counter.wasm"), "--raw", "one two\nthree", "--logs").Want(t, cli.ExitOK)
+	if strings.TrimSpace(o.Stdout) != `{"bytes":13,"lines":1,"words":3}` || !strings.Contains(o.Stderr, "attempt 1: counted 13 bytes") {
+		t.Errorf("%q %q", o.Stdout, o.Stderr)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "main.c"), []byte("int main(void) { return x; }"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	invoke(t, "", "dev", dir, "--once").want(t, exitUsage).says(t, "error: use of undeclared identifier", "does not build")
+	invoke(t, "", "dev", dir, "--once").Want(t, cli.ExitUsage).Says(t, "error: use of undeclared identifier", "does not build")
 }

@@ -12,12 +12,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // local runs task run --local with a separate folder for compiled code.
-func local(t *testing.T, args ...string) outcome {
+func local(t *testing.T, args ...string) clitest.Outcome {
 	t.Helper()
 	return invoke(t, "", append([]string{"task", "run", "--local"}, args...)...)
 }
@@ -34,29 +36,29 @@ func TestRunLocalCommand(t *testing.T) {
 		"plain text":                   {"--raw", "plain text", "-r", "--task", "main"},
 		`{"args":[],"kwargs":{"a":2}}`: {"--kwarg", "a=2", "--task", "echo.main"},
 	} {
-		if o := local(t, append([]string{echo}, args...)...).want(t, exitOK); strings.TrimSpace(o.stdout) != want || o.stderr != "" {
-			t.Errorf("%q: stdout %q, stderr %q, want %q", args, o.stdout, o.stderr, want)
+		if o := local(t, append([]string{echo}, args...)...).Want(t, cli.ExitOK); strings.TrimSpace(o.Stdout) != want || o.Stderr != "" {
+			t.Errorf("%q: stdout %q, stderr %q, want %q", args, o.Stdout, o.Stderr, want)
 		}
 	}
-	local(t, fail, "--input", "3").want(t, exitFailed).says(t, "task fail.main: failed (exit_code)", "add --logs")
-	if o := local(t, logger, "--logs", "-o", "json").want(t, exitOK); !strings.Contains(o.stderr, "line") || !strings.Contains(o.stdout, `"state":"success"`) {
-		t.Errorf("stdout %q, stderr %q", o.stdout, o.stderr)
+	local(t, fail, "--input", "3").Want(t, cli.ExitFailed).Says(t, "task fail.main: failed (exit_code)", "add --logs")
+	if o := local(t, logger, "--logs", "-o", "json").Want(t, cli.ExitOK); !strings.Contains(o.Stderr, "line") || !strings.Contains(o.Stdout, `"state":"success"`) {
+		t.Errorf("stdout %q, stderr %q", o.Stdout, o.Stderr)
 	}
-	local(t, echo, "--task", "other").want(t, exitUsage).says(t, "its only task is main")
-	local(t, echo, "--queue", "q").want(t, exitUsage).says(t, "--queue cannot be used together with --local")
-	local(t, echo+"x").want(t, exitUsage).says(t, "no such file")
-	local(t, writeText(t, "bad.wasm", "no wasm")).want(t, exitRefused).says(t, "a node would reject this module")
-	invoke(t, "", "task", "run", "echo", "--local", echo).want(t, exitUsage)
-	invoke(t, "", "task", "run", "echo", "--task", "x").want(t, exitUsage)
+	local(t, echo, "--task", "other").Want(t, cli.ExitUsage).Says(t, "its only task is main")
+	local(t, echo, "--queue", "q").Want(t, cli.ExitUsage).Says(t, "--queue cannot be used together with --local")
+	local(t, echo+"x").Want(t, cli.ExitUsage).Says(t, "no such file")
+	local(t, writeText(t, "bad.wasm", "no wasm")).Want(t, cli.ExitRefused).Says(t, "a node would reject this module")
+	invoke(t, "", "task", "run", "echo", "--local", echo).Want(t, cli.ExitUsage)
+	invoke(t, "", "task", "run", "echo", "--task", "x").Want(t, cli.ExitUsage)
 }
 
 func TestRunLocalLimits(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	sleep := wasmFile(t, "sleep")
-	local(t, sleep, "--input", "60000", "--timeout", "100ms").want(t, exitFailed).says(t, "(timeout)")
+	local(t, sleep, "--input", "60000", "--timeout", "100ms").Want(t, cli.ExitFailed).Says(t, "(timeout)")
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
-	invokeWith(ctx, "", "task", "run", "--local", sleep, "--input", "60000").want(t, exitInterrupted)
+	invokeWith(ctx, "", "task", "run", "--local", sleep, "--input", "60000").Want(t, cli.ExitInterrupted)
 }
 
 // TestRunLocalAtOnce verifies that two concurrent local runs do not kill each
@@ -67,8 +69,8 @@ func TestRunLocalAtOnce(t *testing.T) {
 	var all sync.WaitGroup
 	for range 3 {
 		all.Go(func() {
-			if o := invokeWith(t.Context(), "", "task", "run", "--local", sleep, "--input", "500"); o.code != exitOK {
-				t.Errorf("exit code %d: %s", o.code, o.stderr)
+			if o := invokeWith(t.Context(), "", "task", "run", "--local", sleep, "--input", "500"); o.Code != cli.ExitOK {
+				t.Errorf("exit code %d: %s", o.Code, o.Stderr)
 			}
 		})
 	}
@@ -85,17 +87,17 @@ func TestRunLocalReactor(t *testing.T) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	o := local(t, wasm, "--task", "greet", "--input", `{"name": "you"}`, "--logs").want(t, exitOK)
-	if o.stdout != "\"Hello, you!\"\n" || !strings.Contains(o.stderr, "greeting") {
-		t.Errorf("stdout %q, stderr %q", o.stdout, o.stderr)
+	o := local(t, wasm, "--task", "greet", "--input", `{"name": "you"}`, "--logs").Want(t, cli.ExitOK)
+	if o.Stdout != "\"Hello, you!\"\n" || !strings.Contains(o.Stderr, "greeting") {
+		t.Errorf("stdout %q, stderr %q", o.Stdout, o.Stderr)
 	}
-	o = local(t, wasm, "--task", "hello.summarize", "--kwarg", "marks=[1,3]", "-o", "json").want(t, exitOK)
+	o = local(t, wasm, "--task", "hello.summarize", "--kwarg", "marks=[1,3]", "-o", "json").Want(t, cli.ExitOK)
 	var task wire.Task
-	if err := json.Unmarshal([]byte(o.stdout), &task); err != nil || task.Task != "hello.summarize" || string(task.Result) != `{"count":2,"mean":2,"best":3}` ||
+	if err := json.Unmarshal([]byte(o.Stdout), &task); err != nil || task.Task != "hello.summarize" || string(task.Result) != `{"count":2,"mean":2,"best":3}` ||
 		task.Usage.WallMS <= 0 {
-		t.Errorf("got %s, %v", o.stdout, err)
+		t.Errorf("got %s, %v", o.Stdout, err)
 	}
-	local(t, wasm, "--task", "greet", "--input", `{"name": ""}`).want(t, exitFailed).says(t, "invalid_arguments", "name")
-	local(t, wasm).want(t, exitUsage).says(t, "choose one with --task: greet, summarize")
-	local(t, wasm, "--task", "gret").want(t, exitUsage).says(t, "its tasks are greet, summarize")
+	local(t, wasm, "--task", "greet", "--input", `{"name": ""}`).Want(t, cli.ExitFailed).Says(t, "invalid_arguments", "name")
+	local(t, wasm).Want(t, cli.ExitUsage).Says(t, "choose one with --task: greet, summarize")
+	local(t, wasm, "--task", "gret").Want(t, cli.ExitUsage).Says(t, "its tasks are greet, summarize")
 }

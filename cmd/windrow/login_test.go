@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -23,8 +25,8 @@ func TestLogin_storesTheTokenForItsServer(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", home)
 	t.Setenv("HOME", home)
 	ann := wire.Token{ID: "0123456789abcdef", Name: "ann@example.com", Person: true, Role: "developer", Namespaces: []string{"sales"},
-		MoreRoles: []wire.GivenRole{{Role: "viewer", Namespaces: []string{"*"}}}, ExpiresAt: wire.Time{Time: noon.Add(time.Hour)}}
-	replies := canned{"GET /v1/signin/provider": wire.SignInOptions{Provider: "https://login.example.com"},
+		MoreRoles: []wire.GivenRole{{Role: "viewer", Namespaces: []string{"*"}}}, ExpiresAt: wire.Time{Time: clitest.Noon.Add(time.Hour)}}
+	replies := clitest.Canned{"GET /v1/signin/provider": wire.SignInOptions{Provider: "https://login.example.com"},
 		"POST /v1/signin/device": wire.DeviceSignIn{URL: "https://login.example.com/device", UserCode: "WDJB-MJHT", DeviceCode: "x",
 			Interval: wire.Duration(time.Millisecond)},
 		"POST /v1/signin": wire.SignIn{Token: &ann}, "POST /v1/signout": nil,
@@ -39,18 +41,18 @@ func TestLogin_storesTheTokenForItsServer(t *testing.T) {
 	}))
 	t.Cleanup(s.Close)
 	t.Setenv("WINDROW_SERVER", s.URL)
-	o := invoke(t, "", "login", "--device").want(t, exitOK)
-	if !strings.Contains(o.stdout, "signed in as ann@example.com with the role developer in sales; viewer") {
-		t.Error(o.stdout)
+	o := invoke(t, "", "auth", "login", "--device").Want(t, cli.ExitOK)
+	if !strings.Contains(o.Stdout, "signed in as ann@example.com with the role developer in sales; viewer") {
+		t.Error(o.Stdout)
 	}
-	o.says(t, "enter the code WDJB-MJHT", "https://login.example.com/device")
+	o.Says(t, "enter the code WDJB-MJHT", "https://login.example.com/device")
 	file := filepath.Join(home, "windrow", "logins.json")
 	info, err := os.Stat(file)
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Fatal(info, err)
 	}
-	if o := invoke(t, "", "whoami").want(t, exitOK); !strings.Contains(o.stdout, "ann@example.com") || !strings.HasPrefix(sent, "Bearer wrt_") {
-		t.Errorf("%s, sent %q", o.stdout, sent)
+	if o := invoke(t, "", "auth", "whoami").Want(t, cli.ExitOK); !strings.Contains(o.Stdout, "ann@example.com") || !strings.HasPrefix(sent, "Bearer wrt_") {
+		t.Errorf("%s, sent %q", o.Stdout, sent)
 	}
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "" {
@@ -59,9 +61,9 @@ func TestLogin_storesTheTokenForItsServer(t *testing.T) {
 		replies.ServeHTTP(w, r)
 	}))
 	t.Cleanup(other.Close)
-	invoke(t, "", "whoami", "--server", other.URL).want(t, exitOK)
-	invoke(t, "", "logout").want(t, exitOK)
-	if invoke(t, "", "whoami").want(t, exitOK); sent != "" {
+	invoke(t, "", "auth", "whoami", "--server", other.URL).Want(t, cli.ExitOK)
+	invoke(t, "", "auth", "logout").Want(t, cli.ExitOK)
+	if invoke(t, "", "auth", "whoami").Want(t, cli.ExitOK); sent != "" {
 		t.Errorf("after the logout, it still sends %q", sent)
 	}
 }
@@ -82,7 +84,7 @@ func (b *browserOutput) Write(text []byte) (int, error) {
 func TestLogin_waitsForTheBrowser(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	t.Setenv("PATH", "") // opens no real browser
-	replies := canned{"GET /v1/signin/provider": wire.SignInOptions{Provider: "https://login.example.com"},
+	replies := clitest.Canned{"GET /v1/signin/provider": wire.SignInOptions{Provider: "https://login.example.com"},
 		"POST /v1/signin": wire.SignIn{Token: &wire.Token{Name: "ann@example.com", Role: "viewer", Namespaces: []string{"*"}}}}
 	sent := make(chan wire.SignInCode, 1)
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -96,9 +98,9 @@ func TestLogin_waitsForTheBrowser(t *testing.T) {
 	t.Setenv("WINDROW_SERVER", s.URL)
 	var out strings.Builder
 	errs := &browserOutput{make(chan [2]string, 1)}
-	a := newApp(strings.NewReader(""), &out, errs)
+	a := cli.NewApp(strings.NewReader(""), &out, errs)
 	ended := make(chan int, 1)
-	go func() { ended <- execute(t.Context(), a, []string{"login"}) }()
+	go func() { ended <- execute(t.Context(), a, []string{"auth", "login"}) }()
 	shown := <-errs.pages
 	page, err := url.Parse(shown[0])
 	if err != nil {
@@ -114,7 +116,7 @@ func TestLogin_waitsForTheBrowser(t *testing.T) {
 	if resp, err := http.Get(back + page.Query().Get("state")); err != nil || resp.StatusCode != 200 {
 		t.Fatal(resp, err)
 	}
-	if code := <-ended; code != exitOK || !strings.Contains(out.String(), "signed in as ann@example.com") {
+	if code := <-ended; code != cli.ExitOK || !strings.Contains(out.String(), "signed in as ann@example.com") {
 		t.Error(code, out.String())
 	}
 	if code := <-sent; code.Code != "x" || code.UserCode != shown[1] || len(page.Query()) != 3 { // other users can see the address, but not the code
@@ -124,26 +126,26 @@ func TestLogin_waitsForTheBrowser(t *testing.T) {
 
 // TestLogins_areOptional runs commands without a configuration folder, and with a damaged file.
 func TestLogins_areOptional(t *testing.T) {
-	canned{"GET /v1/whoami": wire.Identity{Roles: []wire.GivenRole{}}}.serve(t)
+	clitest.Canned{"GET /v1/whoami": wire.Identity{Roles: []wire.GivenRole{}}}.Serve(t)
 	for _, name := range []string{"HOME", "XDG_CONFIG_HOME", "AppData"} {
 		t.Setenv(name, "")
 	}
-	if o := invoke(t, "", "whoami").want(t, exitOK); o.stderr != "" {
-		t.Errorf("without $HOME: %s", o.stderr)
+	if o := invoke(t, "", "auth", "whoami").Want(t, cli.ExitOK); o.Stderr != "" {
+		t.Errorf("without $HOME: %s", o.Stderr)
 	}
 	home := t.TempDir()
 	t.Setenv("HOME", home)
 	t.Setenv("XDG_CONFIG_HOME", home)
 	t.Setenv("AppData", home)
-	name, err := loginsFile()
+	name, err := cli.LoginsFile()
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, []byte("{"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	invoke(t, "", "whoami").want(t, exitOK).says(t, "running without a login", "logins.json is damaged: delete it and run windrow auth login")
-	if o := invoke(t, "", "login"); o.code == exitOK || !strings.Contains(o.stderr, "is damaged") {
+	invoke(t, "", "auth", "whoami").Want(t, cli.ExitOK).Says(t, "running without a login", "logins.json is damaged: delete it and run windrow auth login")
+	if o := invoke(t, "", "auth", "login"); o.Code == cli.ExitOK || !strings.Contains(o.Stderr, "is damaged") {
 		t.Errorf("a login that cannot be stored starts: %+v", o)
 	}
 }

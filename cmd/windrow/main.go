@@ -7,21 +7,134 @@ package main
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"os"
 	"os/signal"
+	"runtime"
+	"runtime/debug"
 	"syscall"
 	_ "time/tzdata" // time zones for schedules if the system has none
+
+	"github.com/spf13/cobra"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/authcmd"
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clustercmd"
+	"github.com/windrow-dev/windrow/cmd/windrow/codecmd"
+	"github.com/windrow-dev/windrow/cmd/windrow/runcmd"
+	"github.com/windrow-dev/windrow/cmd/windrow/settingscmd"
+	"github.com/windrow-dev/windrow/cmd/windrow/statuscmd"
+	"github.com/windrow-dev/windrow/cmd/windrow/taskcmd"
+	"github.com/windrow-dev/windrow/cmd/windrow/workflowcmd"
 )
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	code := execute(ctx, newApp(os.Stdin, os.Stdout, os.Stderr), os.Args[1:])
+	code := execute(ctx, cli.NewApp(os.Stdin, os.Stdout, os.Stderr), os.Args[1:])
 	stop()
 	os.Exit(code)
 }
 
 // execute runs a command line and returns the exit code.
-func execute(ctx context.Context, a *app, args []string) int {
-	a.version = version()
-	return a.execute(ctx, newRoot(a), args)
+func execute(ctx context.Context, a *cli.App, args []string) int {
+	a.Version = version()
+	return a.Execute(ctx, newRoot(a), args)
+}
+
+func newRoot(a *cli.App) *cobra.Command {
+	root := cli.Parent(&cobra.Command{
+		Use:           "windrow",
+		Short:         "Run tasks on a Windrow cluster",
+		Long:          "windrow uploads your code to a Windrow cluster, and runs its tasks and workflows.",
+		Example:       "  windrow dev job.py\n  windrow task run job.price --arg tea",
+		SilenceErrors: true,
+		SilenceUsage:  true,
+	})
+	a.Attach(root)
+	addGroup(root, "Every day",
+		codecmd.InitCommand(a),
+		codecmd.DevCommand(a),
+		codecmd.PushCommand(a),
+		codecmd.RollbackCommand(a),
+		taskcmd.TaskCommand(a),
+		workflowcmd.WorkflowCommand(a),
+		runcmd.RunCommand(a),
+		workflowcmd.ScheduleCommand(a),
+		statuscmd.StatusCommand(a),
+		statuscmd.TopCommand(a),
+	)
+	addGroup(root, "Code and work",
+		codecmd.ModuleCommand(a),
+		codecmd.ImportCommand(a),
+		runcmd.CanvasCommand(a),
+		workflowcmd.BackfillCommand(a),
+		workflowcmd.AssetCommand(a),
+		statuscmd.EventsCommand(a),
+	)
+	addGroup(root, "Settings",
+		settingscmd.ConnectionCommand(a),
+		settingscmd.SecretCommand(a),
+		settingscmd.VariableCommand(a),
+		settingscmd.StateCommand(a),
+		settingscmd.QueueCommand(a),
+		settingscmd.WebhookCommand(a),
+	)
+	addGroup(root, "Access and operation",
+		authcmd.AuthCommand(a),
+		settingscmd.NamespaceCommand(a),
+		clustercmd.ClusterCommand(a, authcmd.AuditCommand(a)),
+	)
+	root.AddCommand(versionCommand(a), manCommand(a))
+	root.SetUsageTemplate(root.UsageTemplate() + "{{if not .HasParent}}\n" + exitCodes + "\n{{end}}")
+	return root
+}
+
+const exitCodes = `Exit codes: 0 success, 1 the task or a check failed, 2 usage, 3 not found, 4 rejected,
+5 unreachable, 130 interrupted.`
+
+// addGroup adds commands that the help lists under a title.
+func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+	}
+	root.AddCommand(commands...)
+}
+
+// release is the version that the linker sets for a release. Other builds show
+// their commit.
+var release string
+
+func version() string {
+	if release != "" {
+		return release
+	}
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return "devel"
+	}
+	for _, s := range info.Settings {
+		if s.Key == "vcs.revision" && len(s.Value) >= 12 {
+			return "devel-" + s.Value[:12]
+		}
+	}
+	return "devel"
+}
+
+func versionCommand(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "version",
+		Short:   "Print the version of this program",
+		Example: "  windrow version\n  windrow version -o json",
+		Args:    cli.ArgCount(0, 0),
+		RunE: func(*cobra.Command, []string) error {
+			if a.JSON() {
+				return json.NewEncoder(a.Out).Encode(map[string]string{
+					"version": version(), "go": runtime.Version(), "platform": runtime.GOOS + "/" + runtime.GOARCH})
+			}
+			_, err := fmt.Fprintf(a.Out, "windrow %s (%s, %s/%s)\n", version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+			return err
+		},
+	}
 }

@@ -8,28 +8,30 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 )
 
-func manCommand(a *app) *cobra.Command {
+func manCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "man DIR",
 		Short:   "Write the manual pages, one per command",
 		Long:    "Write a manual page for each command to a folder, such as one in MANPATH.",
 		Example: "  windrow man ~/.local/share/man/man1\n  man windrow-task-run",
 		Hidden:  true, // only packagers need it
-		Args:    want(1, 1),
+		Args:    cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := os.MkdirAll(args[0], 0o777); err != nil {
-				return asUsage(err)
+				return cli.AsUsage(err)
 			}
 			pages := append([]*cobra.Command{cmd.Root()}, visibleBelow(cmd.Root())...)
 			for _, c := range pages {
 				file := filepath.Join(args[0], pageName(c)+".1")
 				if err := os.WriteFile(file, []byte(manPage(c)), 0o666); err != nil {
-					return asUsage(err)
+					return cli.AsUsage(err)
 				}
 			}
-			return a.say(map[string]any{"folder": args[0], "pages": len(pages)}, "wrote %d manual pages to %s", len(pages), args[0])
+			return a.Say(map[string]any{"folder": args[0], "pages": len(pages)}, "wrote %d manual pages to %s", len(pages), args[0])
 		},
 	}
 }

@@ -6,11 +6,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 )
 
 func TestMan(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "man1")
-	invoke(t, "", "man", dir).want(t, exitOK)
+	invoke(t, "", "man", dir).Want(t, cli.ExitOK)
 	page, err := os.ReadFile(filepath.Join(dir, "windrow-task-run.1"))
 	if err != nil {
 		t.Fatal(err)
@@ -25,7 +27,7 @@ func TestMan(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	invoke(t, "", "man", filepath.Join(dir, "windrow.1")).want(t, exitUsage)
+	invoke(t, "", "man", filepath.Join(dir, "windrow.1")).Want(t, cli.ExitUsage)
 	t.Run("mandoc", func(t *testing.T) {
 		if _, err := exec.LookPath("mandoc"); err != nil {
 			t.Skip("needs mandoc: apt-get install mandoc")

@@ -19,6 +19,8 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/blob"
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/loader"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/builtin"
 	"github.com/windrow-dev/windrow/runtime/host"
@@ -112,7 +114,7 @@ func TestPush_sendsAndStoresEachPackageOnce(t *testing.T) {
 		t.Helper()
 		c, sent := clientOf(t, server, namespace)
 		before := storedBytes(t, server)
-		m, _, err := pushArchive(t.Context(), c, name, whole, nil)
+		m, _, err := loader.PushArchive(t.Context(), c, name, whole, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -145,8 +147,8 @@ func TestPush_sendsAndStoresEachPackageOnce(t *testing.T) {
 		restored.Start()
 		restored.WaitReady()
 		file := filepath.Join(t.TempDir(), "backup")
-		invoke(t, "", "backup", file, "--server", server.URL()).want(t, exitOK)
-		invoke(t, "", "restore", file, "--server", restored.URL()).want(t, exitOK)
+		invoke(t, "", "cluster", "backup", file, "--server", server.URL()).Want(t, cli.ExitOK)
+		invoke(t, "", "cluster", "restore", file, "--server", restored.URL()).Want(t, cli.ExitOK)
 		c, _ := clientOf(t, restored, "shop")
 		if _, err := c.Modules.Download(t.Context(), "other", 0, io.Discard); err != nil {
 			t.Error(err)
@@ -164,7 +166,7 @@ func TestPush_revealsNoPackagesOfOtherNamespaces(t *testing.T) {
 	owner, _ := clientOf(t, n, namespace)
 	stranger, _ := clientOf(t, n, namespace+"-stranger")
 	pack := archivesWithPackages(t)
-	if _, _, err := pushArchive(t.Context(), owner, "job", pack("", "a"), nil); err != nil {
+	if _, _, err := loader.PushArchive(t.Context(), owner, "job", pack("", "a"), nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"a", "b"} { // the answers are the same for a package that nobody has

@@ -11,6 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 )
 
 const referenceFile = "../../docs/cli.md"
@@ -74,9 +77,9 @@ server, such as those of tasks, workflows, runs and their steps.
 `
 
 func TestReference(t *testing.T) {
-	root := newRoot(newApp(strings.NewReader(""), io.Discard, io.Discard))
+	root := newRoot(cli.NewApp(strings.NewReader(""), io.Discard, io.Discard))
 	got := reference(root)
-	if *update {
+	if *clitest.Update {
 		if err := os.MkdirAll("../../docs", 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -97,7 +100,7 @@ func TestReference(t *testing.T) {
 // TestEveryCommandHasAnExample verifies that every command has the help that
 // the reference promises.
 func TestEveryCommandHasAnExample(t *testing.T) {
-	root := newRoot(newApp(strings.NewReader(""), io.Discard, io.Discard))
+	root := newRoot(cli.NewApp(strings.NewReader(""), io.Discard, io.Discard))
 	for _, cmd := range commands(root) {
 		if cmd.Example == "" || cmd.Short == "" {
 			t.Errorf("%s has no example or no description", cmd.CommandPath())

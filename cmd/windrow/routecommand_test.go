@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 )
 
 func TestWithCommands(t *testing.T) {
@@ -21,7 +23,7 @@ func TestWithCommands(t *testing.T) {
 			"`windrow module show m` lists its versions",
 		`nothing to replace`: `nothing to replace`,
 	} {
-		if got := withCommands(text); got != want {
+		if got := cli.WithCommands(text); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
@@ -47,9 +49,9 @@ func TestWithCommands_knowsTheRoutesInErrors(t *testing.T) {
 				if !refusals.MatchString(line) {
 					continue
 				}
-				for _, route := range apiRoute.FindAllString(line, -1) {
+				for _, route := range cli.ApiRoute.FindAllString(line, -1) {
 					found++
-					if withCommands(route) == route {
+					if cli.WithCommands(route) == route {
 						t.Errorf("%s: no command does the same as %s", path, route)
 					}
 				}

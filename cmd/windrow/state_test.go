@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 )
 
 func TestState(t *testing.T) {
@@ -16,14 +18,14 @@ func TestState(t *testing.T) {
 		{"list cur", "cursor"},
 		{"delete visits", "visits"},
 	} {
-		if o := invoke(t, "", append([]string{"state"}, strings.Fields(c.args)...)...); o.code != exitOK || !strings.Contains(o.stdout+o.stderr, c.want) {
-			t.Errorf("%s: exit %d, %q, %q; want %q", c.args, o.code, o.stdout, o.stderr, c.want)
+		if o := invoke(t, "", append([]string{"state"}, strings.Fields(c.args)...)...); o.Code != cli.ExitOK || !strings.Contains(o.Stdout+o.Stderr, c.want) {
+			t.Errorf("%s: exit %d, %q, %q; want %q", c.args, o.Code, o.Stdout, o.Stderr, c.want)
 		}
 	}
-	if o := invoke(t, "", "state", "get", "visits"); o.code != exitNotFound {
+	if o := invoke(t, "", "state", "get", "visits"); o.Code != cli.ExitNotFound {
 		t.Errorf("a deleted key: %+v", o)
 	}
-	if o := invoke(t, "", "state", "add", "visits", "0.5"); o.code != exitUsage {
+	if o := invoke(t, "", "state", "add", "visits", "0.5"); o.Code != cli.ExitUsage {
 		t.Errorf("half a visit: %+v", o)
 	}
 }

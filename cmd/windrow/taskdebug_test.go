@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
@@ -21,39 +23,39 @@ func TestRecords_showAndRepeatAFunction(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", cache)
 	do := func(stdin, line string, code int, parts ...string) string {
 		t.Helper()
-		o := invoke(t, stdin, strings.Fields(line)...).want(t, code)
-		outcome{stderr: o.stdout + o.stderr}.says(t, parts...)
-		return o.stdout
+		o := invoke(t, stdin, strings.Fields(line)...).Want(t, code)
+		clitest.Outcome{Stderr: o.Stdout + o.Stderr}.Says(t, parts...)
+		return o.Stdout
 	}
-	do(secret, "secret put token --module seen", exitOK)
-	do("", "push testdata/seen.py", exitOK)
+	do(secret, "secret put token --module seen", cli.ExitOK)
+	do("", "push testdata/seen.py", cli.ExitOK)
 	for _, waits := range []string{"0", "20"} { // a log, and a snapshot
-		do("", "variable put price 4711", exitOK)
-		id := strings.TrimSpace(do("", "task submit seen.order --kwarg card=visa4242 --redact kwargs.card --arg "+waits, exitOK))
+		do("", "variable put price 4711", cli.ExitOK)
+		id := strings.TrimSpace(do("", "task submit seen.order --kwarg card=visa4242 --redact kwargs.card --arg "+waits, cli.ExitOK))
 		testnode.Poll(t, "the wait", func() error {
-			if shown := do("", "task show -o json "+id, exitOK); !strings.Contains(shown, "signal paid") {
+			if shown := do("", "task get -o json "+id, cli.ExitOK); !strings.Contains(shown, "signal paid") {
 				return errors.New(shown)
 			}
 			return nil
 		})
-		stack := do("", "task stack "+id, exitOK, "seen.py:23 in pay\n  return amount / wait_for(\"paid\")\n    amount = 25", "waits = "+waits,
+		stack := do("", "task stack "+id, cli.ExitOK, "seen.py:23 in pay\n  return amount / wait_for(\"paid\")\n    amount = 25", "waits = "+waits,
 			"card = ***", "asks = <Odd instance", "raises = <Odd instance", "exits = <Odd instance", "loops = <Odd instance")
 		if strings.Contains(stack, secret[:4]) {
 			t.Errorf("the stack has a part of the secret: %s", stack)
 		}
-		do("", "task replay "+id, exitRefused, "no failed attempt")
-		do("", "task signal "+id+" paid 0", exitOK)
-		do("", "task wait "+id, exitFailed)
-		do("", "task stack "+id, exitRefused, "does not wait")
-		do("", "variable put price 1", exitOK)
-		log := do("", "task logs "+id, exitOK, "luck")
-		do("up\np price, token\np variable('other')\nprint(6 * 111);; continue", "task replay "+id, exitFailed,
+		do("", "task replay "+id, cli.ExitRefused, "no failed attempt")
+		do("", "task signal "+id+" paid 0", cli.ExitOK)
+		do("", "task wait "+id, cli.ExitFailed)
+		do("", "task stack "+id, cli.ExitRefused, "does not wait")
+		do("", "variable put price 1", cli.ExitOK)
+		log := do("", "task logs "+id, cli.ExitOK, "luck")
+		do("up\np price, token\np variable('other')\nprint(6 * 111);; continue", "task replay "+id, cli.ExitFailed,
 			log, "(4711, '"+secret, "a replay makes no requests", "666\n", "ZeroDivisionError")
-		do("", "task replay "+id, exitFailed, "(Pdb)", "ZeroDivisionError", "not your files. To try a fix, with real requests: windrow task debug "+id)
+		do("", "task replay "+id, cli.ExitFailed, "(Pdb)", "ZeroDivisionError", "not your files. To try a fix, with real requests: windrow task debug "+id)
 	}
-	id := strings.TrimSpace(do("", "task submit seen.slow", exitOK))
-	do("", "task wait "+id, exitFailed)
-	do("", "task replay "+id, exitFailed, "in loop", "(soft_timeout)")
+	id := strings.TrimSpace(do("", "task submit seen.slow", cli.ExitOK))
+	do("", "task wait "+id, cli.ExitFailed)
+	do("", "task replay "+id, cli.ExitFailed, "in loop", "(soft_timeout)")
 	_ = fs.WalkDir(os.DirFS(cache), ".", func(path string, _ fs.DirEntry, _ error) error {
 		if b, _ := fs.ReadFile(os.DirFS(cache), path); bytes.Contains(b, []byte(secret)) {
 			t.Errorf("%s has the secret", path)

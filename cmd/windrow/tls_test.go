@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 )
 
 // certificate reads the certificate of a node, and checks that its key belongs to it.
@@ -21,8 +24,8 @@ func certificate(t *testing.T, dir, name string) *x509.Certificate {
 
 func TestTLSInit_createsCertificatesThatNodesAccept(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "certs")
-	invoke(t, "", "tls", "init", "--dir", dir, "n1=10.0.0.1,n1.example", "n2.example", "--worker", "w1=fd00::1",
-		"--worker", "w2=10.0.0.2", "--worker-namespaces", "w2=sales,hr").want(t, exitOK)
+	invoke(t, "", "cluster", "tls", "init", "--dir", dir, "n1=10.0.0.1,n1.example", "n2.example", "--worker", "w1=fd00::1",
+		"--worker", "w2=10.0.0.2", "--worker-namespaces", "w2=sales,hr").Want(t, cli.ExitOK)
 	ca := certificate(t, dir, "ca")
 	roots := x509.NewCertPool()
 	roots.AddCert(ca)
@@ -41,7 +44,7 @@ func TestTLSInit_createsCertificatesThatNodesAccept(t *testing.T) {
 		}
 		for _, host := range c.hosts {
 			for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
-				if _, err := cert.Verify(x509.VerifyOptions{DNSName: host, Roots: roots, CurrentTime: noon, KeyUsages: []x509.ExtKeyUsage{usage}}); err != nil {
+				if _, err := cert.Verify(x509.VerifyOptions{DNSName: host, Roots: roots, CurrentTime: clitest.Noon, KeyUsages: []x509.ExtKeyUsage{usage}}); err != nil {
 					t.Errorf("%s at %s: %v", name, host, err)
 				}
 			}
@@ -54,9 +57,9 @@ func TestTLSInit_createsCertificatesThatNodesAccept(t *testing.T) {
 
 func TestTLSInit_keepsTheAuthorityAndTheKeys(t *testing.T) {
 	dir := t.TempDir()
-	invoke(t, "", "tls", "init", "--dir", dir, "n1=10.0.0.1").want(t, exitOK)
+	invoke(t, "", "cluster", "tls", "init", "--dir", dir, "n1=10.0.0.1").Want(t, cli.ExitOK)
 	ca, n1 := certificate(t, dir, "ca"), certificate(t, dir, "n1")
-	invoke(t, "", "tls", "init", "--dir", dir, "n1=10.0.0.7", "n2=10.0.0.2").want(t, exitOK)
+	invoke(t, "", "cluster", "tls", "init", "--dir", dir, "n1=10.0.0.7", "n2=10.0.0.2").Want(t, cli.ExitOK)
 	renewed := certificate(t, dir, "n1")
 	if !certificate(t, dir, "ca").Equal(ca) || renewed.CheckSignatureFrom(ca) != nil || certificate(t, dir, "n2").CheckSignatureFrom(ca) != nil {
 		t.Error("the authority has changed")
@@ -64,10 +67,10 @@ func TestTLSInit_keepsTheAuthorityAndTheKeys(t *testing.T) {
 	if renewed.Equal(n1) || renewed.VerifyHostname("10.0.0.7") != nil || string(renewed.RawSubjectPublicKeyInfo) != string(n1.RawSubjectPublicKeyInfo) {
 		t.Error("the certificate was not renewed for the same key")
 	}
-	if err := os.Remove(filepath.Join(dir, caKeyName)); err != nil {
+	if err := os.Remove(filepath.Join(dir, "ca.key")); err != nil {
 		t.Fatal(err)
 	}
-	invoke(t, "", "tls", "init", "--dir", dir, "n3=10.0.0.3").want(t, exitUsage).says(t, "ca.key is missing")
+	invoke(t, "", "cluster", "tls", "init", "--dir", dir, "n3=10.0.0.3").Want(t, cli.ExitUsage).Says(t, "ca.key is missing")
 }
 
 // TestTLSRotate_neverSeparatesNodes replaces the authority of two nodes one after the other. At each
@@ -75,7 +78,7 @@ func TestTLSInit_keepsTheAuthorityAndTheKeys(t *testing.T) {
 func TestTLSRotate_neverSeparatesNodes(t *testing.T) {
 	dir := t.TempDir()
 	run := func(args ...string) {
-		invoke(t, "", append([]string{"tls"}, append(args, "--dir", dir)...)...).want(t, exitOK)
+		invoke(t, "", append([]string{"cluster", "tls"}, append(args, "--dir", dir)...)...).Want(t, cli.ExitOK)
 	}
 	type node struct {
 		ca   *x509.CertPool
@@ -85,7 +88,7 @@ func TestTLSRotate_neverSeparatesNodes(t *testing.T) {
 	check := func(step string) {
 		t.Helper()
 		for i := range nodes {
-			if _, err := nodes[i].cert.Verify(x509.VerifyOptions{DNSName: "10.0.0.1", Roots: nodes[1-i].ca, CurrentTime: noon}); err != nil {
+			if _, err := nodes[i].cert.Verify(x509.VerifyOptions{DNSName: "10.0.0.1", Roots: nodes[1-i].ca, CurrentTime: clitest.Noon}); err != nil {
 				t.Errorf("%s: %v", step, err)
 			}
 		}
@@ -97,7 +100,7 @@ func TestTLSRotate_neverSeparatesNodes(t *testing.T) {
 		}
 	}
 	authorities := func(n *node) {
-		text, err := os.ReadFile(filepath.Join(dir, caCertName))
+		text, err := os.ReadFile(filepath.Join(dir, "ca.pem"))
 		if n.ca = x509.NewCertPool(); err != nil || !n.ca.AppendCertsFromPEM(text) {
 			t.Fatalf("%s: %v", text, err)
 		}
@@ -111,40 +114,40 @@ func TestTLSRotate_neverSeparatesNodes(t *testing.T) {
 	check("before")
 	run("rotate")
 	copyTo("both authorities", authorities)
-	invoke(t, "", "tls", "rotate", "--dir", dir).want(t, exitUsage).says(t, "--finish")
-	invoke(t, "", "tls", "rotate", "--finish", "--dir", dir).want(t, exitUsage).says(t, "n1.pem", "windrow cluster tls init --dir "+dir)
+	invoke(t, "", "cluster", "tls", "rotate", "--dir", dir).Want(t, cli.ExitUsage).Says(t, "--finish")
+	invoke(t, "", "cluster", "tls", "rotate", "--finish", "--dir", dir).Want(t, cli.ExitUsage).Says(t, "n1.pem", "windrow cluster tls init --dir "+dir)
 	run("init", "n1=10.0.0.1")
 	renewed := certificate(t, dir, "n1")
 	copyTo("new certificates", func(n *node) { n.cert = renewed })
 	run("rotate", "--finish")
 	copyTo("only the new authority", authorities)
-	if _, err := old.Verify(x509.VerifyOptions{Roots: nodes[0].ca, CurrentTime: noon}); err == nil {
+	if _, err := old.Verify(x509.VerifyOptions{Roots: nodes[0].ca, CurrentTime: clitest.Noon}); err == nil {
 		t.Error("the old certificate is still valid")
 	}
-	invoke(t, "", "tls", "rotate", "--finish", "--dir", dir).want(t, exitUsage).says(t, "only one authority")
+	invoke(t, "", "cluster", "tls", "rotate", "--finish", "--dir", dir).Want(t, cli.ExitUsage).Says(t, "only one authority")
 }
 
 // TestTLSRotate_ofAClusterFolder replaces the authority that windrow cluster init has created.
 func TestTLSRotate_ofAClusterFolder(t *testing.T) {
 	dir := t.TempDir()
 	initialize := []string{"cluster", "init", "--dir", dir, "n1=10.0.0.1"}
-	invoke(t, "", initialize...).want(t, exitOK)
+	invoke(t, "", initialize...).Want(t, cli.ExitOK)
 	old := certificate(t, dir, "n1/node")
-	if out := invoke(t, "", "tls", "rotate", "--dir", dir).want(t, exitOK); !strings.Contains(out.stdout, "windrow cluster init --dir "+dir) {
-		t.Errorf("it prints %s", out.stdout)
+	if out := invoke(t, "", "cluster", "tls", "rotate", "--dir", dir).Want(t, cli.ExitOK); !strings.Contains(out.Stdout, "windrow cluster init --dir "+dir) {
+		t.Errorf("it prints %s", out.Stdout)
 	}
-	invoke(t, "", "tls", "rotate", "--dir", dir, "--finish").want(t, exitUsage).says(t, "n1/node.pem", "windrow cluster init")
-	invoke(t, "", initialize...).want(t, exitOK)
-	invoke(t, "", "tls", "rotate", "--dir", dir, "--finish").want(t, exitOK)
-	text, err := os.ReadFile(filepath.Join(dir, "n1", caCertName))
+	invoke(t, "", "cluster", "tls", "rotate", "--dir", dir, "--finish").Want(t, cli.ExitUsage).Says(t, "n1/node.pem", "windrow cluster init")
+	invoke(t, "", initialize...).Want(t, cli.ExitOK)
+	invoke(t, "", "cluster", "tls", "rotate", "--dir", dir, "--finish").Want(t, cli.ExitOK)
+	text, err := os.ReadFile(filepath.Join(dir, "n1", "ca.pem"))
 	roots := x509.NewCertPool()
 	if err != nil || !roots.AppendCertsFromPEM(text) {
 		t.Fatalf("%s, %v", text, err)
 	}
-	if _, err := certificate(t, dir, "n1/node").Verify(x509.VerifyOptions{Roots: roots, CurrentTime: noon}); err != nil {
+	if _, err := certificate(t, dir, "n1/node").Verify(x509.VerifyOptions{Roots: roots, CurrentTime: clitest.Noon}); err != nil {
 		t.Error(err)
 	}
-	if _, err := old.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: noon}); err == nil {
+	if _, err := old.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: clitest.Noon}); err == nil {
 		t.Error("the old certificate is still valid")
 	}
 }
@@ -153,7 +156,7 @@ func TestTLSInit_refusesWrongNodes(t *testing.T) {
 	dir := t.TempDir()
 	for _, args := range [][]string{{"n1=10.0.0.1:8090"}, {"n1="}, {"../n1=10.0.0.1"}, {"ca=10.0.0.1"}, {"n1=a", "n1=b"}, {"n1=a", "--worker", "n1=b"},
 		{"n1=a", "--days", "0"}, {"n1=a", "--worker-namespaces", "n1=sales"}, {"--worker", "w1=a", "--worker-namespaces", "w1="}} {
-		invoke(t, "", append([]string{"tls", "init", "--dir", dir}, args...)...).want(t, exitUsage)
+		invoke(t, "", append([]string{"cluster", "tls", "init", "--dir", dir}, args...)...).Want(t, cli.ExitUsage)
 	}
 	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
 		t.Errorf("%v, %v", files, err)

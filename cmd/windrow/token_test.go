@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -24,18 +26,18 @@ func TestTokenRotate_keepsTheFileInStep(t *testing.T) {
 		}
 		return string(text)
 	}
-	canned{"POST /v1/tokens/admin/rotate": &wire.Problem{Status: 401, Code: wire.CodeUnauthorized, Title: "x"}}.serve(t)
-	invoke(t, "", "token", "rotate", "--token-file", file).want(t, exitRefused)
+	clitest.Canned{"POST /v1/tokens/admin/rotate": &wire.Problem{Status: 401, Code: wire.CodeUnauthorized, Title: "x"}}.Serve(t)
+	invoke(t, "", "auth", "token", "rotate", "--token-file", file).Want(t, cli.ExitRefused)
 	if left, _ := filepath.Glob(file + "*"); read() != "wrt_old\n" || len(left) != 1 {
 		t.Errorf("after a refusal: %q, files %v", read(), left)
 	}
-	canned{"POST /v1/tokens/admin/rotate": nil}.serve(t)
-	invoke(t, "", "token", "rotate", "--token-file", file).want(t, exitOK)
+	clitest.Canned{"POST /v1/tokens/admin/rotate": nil}.Serve(t)
+	invoke(t, "", "auth", "token", "rotate", "--token-file", file).Want(t, cli.ExitOK)
 	if got := read(); len(got) != len("wrt_\n")+43 || got == "wrt_old\n" {
 		t.Errorf("the file has %q", got)
 	}
-	if o := invoke(t, "", "token", "rotate").want(t, exitOK); !strings.HasPrefix(o.stdout, "wrt_") {
-		t.Errorf("printed %q", o.stdout)
+	if o := invoke(t, "", "auth", "token", "rotate").Want(t, cli.ExitOK); !strings.HasPrefix(o.Stdout, "wrt_") {
+		t.Errorf("printed %q", o.Stdout)
 	}
 }
 
@@ -45,15 +47,15 @@ func TestTokenRotate_tellsTheTokenIfTheResponseIsLost(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	defer s.Close()
 	t.Setenv("WINDROW_SERVER", s.URL)
-	o := invoke(t, "", "token", "rotate", "--retry-for", "1ms").want(t, exitUnreachable)
-	if o.says(t, "it is wrt_"); strings.Contains(o.stderr, "--idempotency-key") {
-		t.Errorf("names a flag that the command has not:\n%s", o.stderr)
+	o := invoke(t, "", "auth", "token", "rotate", "--retry-for", "1ms").Want(t, cli.ExitUnreachable)
+	if o.Says(t, "it is wrt_"); strings.Contains(o.Stderr, "--idempotency-key") {
+		t.Errorf("names a flag that the command has not:\n%s", o.Stderr)
 	}
 	file := filepath.Join(t.TempDir(), "token")
 	if err := os.WriteFile(file, []byte("wrt_old\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	invoke(t, "", "token", "rotate", "--retry-for", "1ms", "--token-file", file).want(t, exitUnreachable).says(t, "it is in "+file+".new")
+	invoke(t, "", "auth", "token", "rotate", "--retry-for", "1ms", "--token-file", file).Want(t, cli.ExitUnreachable).Says(t, "it is in "+file+".new")
 	if _, err := os.Stat(file + ".new"); err != nil {
 		t.Error(err)
 	}
@@ -61,18 +63,18 @@ func TestTokenRotate_tellsTheTokenIfTheResponseIsLost(t *testing.T) {
 
 func TestToken_createsListsAndRevokes(t *testing.T) {
 	ci := wire.Token{ID: "0123456789abcdef", Name: "ci", Role: "developer", Rights: []string{"connections"}, Namespaces: []string{"sales"},
-		CreatedAt: before(time.Hour)}
-	canned{"POST /v1/tokens": ci, "GET /v1/tokens": list(ci), "DELETE /v1/tokens/" + ci.ID: nil,
-		"DELETE /v1/tokens/none": &wire.Problem{Status: 404, Code: wire.CodeNotFound, Title: "Not found"}}.serve(t)
-	if o := invoke(t, "", "token", "create", "ci", "--role", "developer", "--namespaces", "sales", "--expires", "90d").want(t,
-		exitOK); len(o.stdout) != len("wrt_\n")+43 {
-		t.Errorf("printed %q", o.stdout)
+		CreatedAt: clitest.Before(time.Hour)}
+	clitest.Canned{"POST /v1/tokens": ci, "GET /v1/tokens": clitest.List(ci), "DELETE /v1/tokens/" + ci.ID: nil,
+		"DELETE /v1/tokens/none": &wire.Problem{Status: 404, Code: wire.CodeNotFound, Title: "Not found"}}.Serve(t)
+	if o := invoke(t, "", "auth", "token", "create", "ci", "--role", "developer", "--namespaces", "sales", "--expires", "90d").Want(t,
+		cli.ExitOK); len(o.Stdout) != len("wrt_\n")+43 {
+		t.Errorf("printed %q", o.Stdout)
 	}
-	invoke(t, "", "token", "create", "ci").want(t, exitUsage)
-	invoke(t, "", "token", "create", "ci", "--role", "viewer", "--expires", "soon").want(t, exitUsage)
-	if o := invoke(t, "", "token", "list").want(t, exitOK); !strings.Contains(o.stdout, "developer+connections") {
-		t.Error(o.stdout)
+	invoke(t, "", "auth", "token", "create", "ci").Want(t, cli.ExitUsage)
+	invoke(t, "", "auth", "token", "create", "ci", "--role", "viewer", "--expires", "soon").Want(t, cli.ExitUsage)
+	if o := invoke(t, "", "auth", "token", "list").Want(t, cli.ExitOK); !strings.Contains(o.Stdout, "developer+connections") {
+		t.Error(o.Stdout)
 	}
-	invoke(t, "", "token", "revoke", "ci").want(t, exitOK)
-	invoke(t, "", "token", "revoke", "none").want(t, exitNotFound)
+	invoke(t, "", "auth", "token", "revoke", "ci").Want(t, cli.ExitOK)
+	invoke(t, "", "auth", "token", "revoke", "none").Want(t, cli.ExitNotFound)
 }

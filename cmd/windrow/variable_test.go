@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -15,8 +17,8 @@ func TestSettings(t *testing.T) {
 	other := namespace + "-other"
 	ok := func(stdin, want string, args ...string) {
 		t.Helper()
-		if o := invoke(t, stdin, args...); o.code != exitOK || !strings.Contains(o.stdout, want) {
-			t.Errorf("%v: exit %d, %q, %q; want %q", args, o.code, o.stdout, o.stderr, want)
+		if o := invoke(t, stdin, args...); o.Code != cli.ExitOK || !strings.Contains(o.Stdout, want) {
+			t.Errorf("%v: exit %d, %q, %q; want %q", args, o.Code, o.Stdout, o.Stderr, want)
 		}
 	}
 	file := filepath.Join(t.TempDir(), "variables.json")
@@ -35,11 +37,11 @@ func TestSettings(t *testing.T) {
 	ok("", "", "variable", "export", copied)
 	ok("", "4 variables", "variable", "import", copied, "--namespace", other)
 	ok("", `"description":"why"`, "variable", "get", "b", "-o", "json", "--namespace", other)
-	if o := invoke(t, "", "variable", "import", file, "--existing", "fail"); o.code != exitUsage {
+	if o := invoke(t, "", "variable", "import", file, "--existing", "fail"); o.Code != cli.ExitUsage {
 		t.Errorf("%+v", o)
 	}
 	ok("", "", "variable", "delete", "a")
-	if o := invoke(t, "", "variable", "get", "a"); o.code != exitNotFound {
+	if o := invoke(t, "", "variable", "get", "a"); o.Code != cli.ExitNotFound {
 		t.Errorf("%+v", o)
 	}
 	ok("hunter2\n", "", "secret", "put", "github")
@@ -53,11 +55,11 @@ func TestSettings(t *testing.T) {
 
 	ok("postgresql://etl:p4ss@db.example.com/shop\n", "connection warehouse: db.example.com", "connection", "put", "warehouse", "-")
 	ok("", "", "connection", "put", "closed", "postgresql://etl@localhost:4/shop")
-	invoke(t, "", "connection", "test", "closed").want(t, exitFailed).says(t, "refused the connection") // a single node on loopback reaches its machine
-	if o := invoke(t, "", "connection", "put", "cache", "redis://:p4ss@cache"); o.code != exitOK || !strings.Contains(o.stderr, "history") {
+	invoke(t, "", "connection", "test", "closed").Want(t, cli.ExitFailed).Says(t, "refused the connection") // a single node on loopback reaches its machine
+	if o := invoke(t, "", "connection", "put", "cache", "redis://:p4ss@cache"); o.Code != cli.ExitOK || !strings.Contains(o.Stderr, "history") {
 		t.Errorf("%+v", o)
 	}
-	if o := invoke(t, "", "connection", "put", "cache", "redis://cache", "--ask-password"); o.code != exitUsage || !strings.Contains(o.stderr, "--password-file") {
+	if o := invoke(t, "", "connection", "put", "cache", "redis://cache", "--ask-password"); o.Code != cli.ExitUsage || !strings.Contains(o.Stderr, "--password-file") {
 		t.Errorf("%+v", o)
 	}
 	copied = filepath.Join(t.TempDir(), "connections.json")
@@ -65,9 +67,9 @@ func TestSettings(t *testing.T) {
 	ok("", "imported", "connection", "import", copied, "--namespace", other)
 	ok("", `"schema":"shop"`, "connection", "get", "warehouse", "-o", "json", "--namespace", other)
 	ok("AIRFLOW_CONN_WAREHOUSE=mysql://db\n", "exists", "connection", "import", "-", "--existing", "skip")
-	if o := invoke(t, `{"cloud":{"conn_type":"google_cloud_platform"},"shop":"mysql://db"}`, "connection", "import", "-"); o.code != exitFailed ||
-		!strings.Contains(o.stdout, "tasks cannot use the type") ||
-		!strings.Contains(o.stderr, "1 of 2") {
+	if o := invoke(t, `{"cloud":{"conn_type":"google_cloud_platform"},"shop":"mysql://db"}`, "connection", "import", "-"); o.Code != cli.ExitFailed ||
+		!strings.Contains(o.Stdout, "tasks cannot use the type") ||
+		!strings.Contains(o.Stderr, "1 of 2") {
 		t.Errorf("%+v", o)
 	}
 	ok("", "mysql", "connection", "get", "shop")
@@ -75,9 +77,9 @@ func TestSettings(t *testing.T) {
 
 func TestConnectionTest_showsTLSAndWarnings(t *testing.T) {
 	warnings := []wire.Finding{{Severity: wire.SeverityWarning, Text: "The login is a superuser.", Fix: "Use another."}}
-	canned{"POST /v1/connections/warehouse/test": wire.ConnectionTest{OK: true, ServerVersion: "PostgreSQL 17", TLS: true, Warnings: warnings}}.serve(t)
-	o := invoke(t, "", "connection", "test", "warehouse").want(t, exitOK)
-	if !strings.Contains(o.stdout, "with TLS") || !strings.HasSuffix(o.stdout, "warning: The login is a superuser.\n  Use another.\n") {
-		t.Errorf("printed %q", o.stdout)
+	clitest.Canned{"POST /v1/connections/warehouse/test": wire.ConnectionTest{OK: true, ServerVersion: "PostgreSQL 17", TLS: true, Warnings: warnings}}.Serve(t)
+	o := invoke(t, "", "connection", "test", "warehouse").Want(t, cli.ExitOK)
+	if !strings.Contains(o.Stdout, "with TLS") || !strings.HasSuffix(o.Stdout, "warning: The login is a superuser.\n  Use another.\n") {
+		t.Errorf("printed %q", o.Stdout)
 	}
 }

@@ -85,7 +85,7 @@ def main() -> None:
                 until(60, "podman", "exec", pod, "windrowd", "--health")
             token = (path / f"{RELEASE}-windrow" / "admin.token").read_text()
             client = ["podman", "exec", "--env", f"WINDROW_TOKEN={token}", "--env=WINDROW_SERVER=https://localhost:8080", pods[0], "windrow"]
-            print(until(30, *client, "cluster", "status"), until(30, *client, "worker", "list"))
+            print(until(30, *client, "cluster", "status"), until(30, *client, "cluster", "worker", "list"))
             module = HERE.parent.parent / "examples/wasm/word-count/word-count.wasm"
             output("podman", "cp", str(module), f"{pods[0]}:/var/lib/windrow/word-count.wasm")
             output(*client, "push", "--name", "word-count", "/var/lib/windrow/word-count.wasm")

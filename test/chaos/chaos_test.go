@@ -96,7 +96,7 @@ func TestChaos(t *testing.T) {
 func restoreOwnBackup(t *testing.T, c *testnode.Cluster) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "backup")
-	for _, args := range [][]string{{"backup", file}, {"restore", "--replace", file}} {
+	for _, args := range [][]string{{"cluster", "backup", file}, {"cluster", "restore", "--replace", file}} {
 		cmd := exec.CommandContext(t.Context(), testnode.CommandLine(t), args...)
 		cmd.Env = append(os.Environ(), "WINDROW_SERVER="+c.Leader().URL(), "WINDROW_TOKEN="+c.Nodes[0].Token)
 		if out, err := cmd.CombinedOutput(); err != nil {

@@ -77,20 +77,20 @@ func TestBackup_hasEveryAcknowledgedTask(t *testing.T) {
 			load.Start()
 			load.WaitAcked(1000)
 			acked := load.IDs()
-			if out := mustCLI(t, old.Nodes, "backup", file); !strings.Contains(out, "secrets-key-file") {
+			if out := mustCLI(t, old.Nodes, "cluster", "backup", file); !strings.Contains(out, "secrets-key-file") {
 				t.Errorf("it does not mention the key: %s", out)
 			}
 			backedUp()
 			load.Wait()
 			old.Kill()
-			mustCLI(t, nil, "backup", "verify", file)
+			mustCLI(t, nil, "cluster", "backup", "verify", file)
 
 			fresh := testnode.NewCluster(t, k.into, "--secrets-key-file", key)
 			servers := fresh.Nodes
 			if k.into > 1 { // a follower must pass the restore on to the leader
 				servers = fresh.Others(fresh.Leader())
 			}
-			mustCLI(t, servers, "restore", file)
+			mustCLI(t, servers, "cluster", "restore", file)
 			for i := range fresh.Nodes {
 				c := fresh.ClientFrom(i)
 				for id, n := range acked {
@@ -110,10 +110,10 @@ func TestBackup_hasEveryAcknowledgedTask(t *testing.T) {
 			if task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "echo.main", Input: large}); err != nil || task.State != "success" {
 				t.Errorf("a new task: %+v, %v", task, err)
 			}
-			if out, code := cli(t, fresh.Nodes, "restore", file); code != 4 || !strings.Contains(out, "--replace") {
+			if out, code := cli(t, fresh.Nodes, "cluster", "restore", file); code != 4 || !strings.Contains(out, "--replace") {
 				t.Errorf("a cluster in use: exit code %d: %s", code, out)
 			}
-			mustCLI(t, fresh.Nodes, "restore", "--replace", file)
+			mustCLI(t, fresh.Nodes, "cluster", "restore", "--replace", file)
 			if _, err := c.Tasks.Get(t.Context(), blob.ID); err != nil {
 				t.Error(err)
 			}
@@ -200,10 +200,10 @@ func TestBackup_namesMissingBlobs(t *testing.T) {
 		}
 	}
 	file := filepath.Join(t.TempDir(), "windrow.backup")
-	if out := mustCLI(t, []*testnode.Node{n}, "backup", file); !strings.Contains(out, "lacks") {
+	if out := mustCLI(t, []*testnode.Node{n}, "cluster", "backup", file); !strings.Contains(out, "lacks") {
 		t.Errorf("the backup does not mention missing blobs: %s", out)
 	}
-	if out, code := cli(t, []*testnode.Node{n}, "backup", "verify", file); code != 1 || !strings.Contains(out, "lacks") {
+	if out, code := cli(t, []*testnode.Node{n}, "cluster", "backup", "verify", file); code != 1 || !strings.Contains(out, "lacks") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 }
@@ -216,12 +216,12 @@ func TestRestore_needsTheSecretsKey(t *testing.T) {
 	if _, err := old.Client().Secrets.Put(t.Context(), "key", wire.SecretSettings{Value: "hunter2"}); err != nil {
 		t.Fatal(err)
 	}
-	mustCLI(t, []*testnode.Node{old}, "backup", file)
+	mustCLI(t, []*testnode.Node{old}, "cluster", "backup", file)
 	fresh := []*testnode.Node{inprocess.Start(t)}
-	if out, code := cli(t, fresh, "restore", file); code != 4 || !strings.Contains(out, "--secrets-key-file") {
+	if out, code := cli(t, fresh, "cluster", "restore", file); code != 4 || !strings.Contains(out, "--secrets-key-file") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
-	mustCLI(t, fresh, "restore", "--without-secrets-key", file)
+	mustCLI(t, fresh, "cluster", "restore", "--without-secrets-key", file)
 	if _, err := fresh[0].Client().Secrets.Get(t.Context(), "key"); err != nil {
 		t.Error(err)
 	}
@@ -239,8 +239,8 @@ func TestRestore_takesAStateAboveTheLimitOfValues(t *testing.T) {
 			t.Fatalf("%d %s", a.Status, a.Body)
 		}
 	}
-	mustCLI(t, c.Nodes, "backup", file)
-	mustCLI(t, c.Nodes, "restore", "--replace", file)
+	mustCLI(t, c.Nodes, "cluster", "backup", file)
+	mustCLI(t, c.Nodes, "cluster", "restore", "--replace", file)
 }
 
 // TestRestore_makesTheOldTokensValid restores a cluster with access control.
@@ -260,8 +260,8 @@ func TestRestore_makesTheOldTokensValid(t *testing.T) {
 	}
 	old, fresh := start(), start()
 	file := filepath.Join(t.TempDir(), "windrow.backup")
-	mustCLI(t, old, "backup", file)
-	mustCLI(t, fresh, "restore", file)
+	mustCLI(t, old, "cluster", "backup", file)
+	mustCLI(t, fresh, "cluster", "restore", file)
 	if out, code := cli(t, fresh, "cluster", "status"); code != 4 {
 		t.Errorf("the new cluster's token: exit code %d: %s", code, out)
 	}
@@ -276,17 +276,17 @@ func TestRestore_withReplaceKeepsTokensAndAuditLog(t *testing.T) {
 	shareToken(t, nodes)
 	leaked := a.createToken("leaked", "viewer", "default")
 	file := filepath.Join(t.TempDir(), "windrow.backup")
-	mustCLI(t, nodes, "backup", file)
-	mustCLI(t, nodes, "token", "revoke", "leaked")
-	mustCLI(t, nodes, "variable", "set", "later", "1")
+	mustCLI(t, nodes, "cluster", "backup", file)
+	mustCLI(t, nodes, "auth", "token", "revoke", "leaked")
+	mustCLI(t, nodes, "variable", "put", "later", "1")
 	fresh := a.createToken("fresh", "viewer", "default")
-	mustCLI(t, nodes, "restore", "--replace", file)
+	mustCLI(t, nodes, "cluster", "restore", "--replace", file)
 	for token, status := range map[string]int{leaked.text: 401, fresh.text: 404} {
 		if got := n.Do("GET", "/v1/variables/later", nil, "Authorization: Bearer "+token); got.Status != status {
 			t.Errorf("got %d %s, want %d", got.Status, got.Body, status)
 		}
 	}
-	mustCLI(t, nodes, "audit", "verify")
+	mustCLI(t, nodes, "cluster", "audit", "verify")
 	if log := n.Do("GET", "/v1/audit", nil); !strings.Contains(string(log.Body), "/v1/variables/later") {
 		t.Errorf("the audit log has lost an entry: %s", log.Body)
 	}
@@ -304,7 +304,7 @@ func TestScheduledBackup_isWrittenByTheLeader(t *testing.T) {
 		}
 		return err
 	})
-	mustCLI(t, nil, "backup", "verify", files[0])
+	mustCLI(t, nil, "cluster", "backup", "verify", files[0])
 	c.HandOver()
 	if files, err := filepath.Glob(filepath.Join(dir, "*")); len(files) != 1 {
 		t.Errorf("the new leader wrote another one: %q, %v", files, err)
@@ -322,11 +322,11 @@ func TestScheduledBackup_inABucketCanBeRestored(t *testing.T) {
 	n := inprocess.Start(t, "--backup-dir", folder)
 	var list []struct{ Name string }
 	testnode.Poll(t, "a backup", func() error {
-		err := json.Unmarshal([]byte(mustCLI(t, []*testnode.Node{n}, "backup", "list", folder, "-o", "json")), &list)
+		err := json.Unmarshal([]byte(mustCLI(t, []*testnode.Node{n}, "cluster", "backup", "list", folder, "-o", "json")), &list)
 		if err == nil && len(list) == 0 {
 			err = errors.New("none exists")
 		}
 		return err
 	})
-	mustCLI(t, []*testnode.Node{n}, "restore", "--replace", folder+list[0].Name)
+	mustCLI(t, []*testnode.Node{n}, "cluster", "restore", "--replace", folder+list[0].Name)
 }

@@ -23,7 +23,7 @@ func TestDoctor_examinesAllNodes(t *testing.T) {
 	c.WaitCaughtUp(c.Nodes[1])
 	c.Nodes[2].Kill()
 	var d wire.Diagnosis
-	out, code := cli(t, c.Nodes[:1], "doctor", "-o", "json")
+	out, code := cli(t, c.Nodes[:1], "cluster", "doctor", "-o", "json")
 	if err := json.NewDecoder(bytes.NewReader([]byte(out))).Decode(&d); err != nil || code != 1 {
 		t.Fatalf("exit code %d, %v: %s", code, err, out)
 	}

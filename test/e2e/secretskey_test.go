@@ -74,20 +74,20 @@ func TestSecretsKey_rotatesUnderLoad(t *testing.T) {
 	}
 
 	file := filepath.Join(t.TempDir(), "windrow.backup")
-	if out := mustCLI(t, c.Nodes, "backup", file); !strings.Contains(out, keys.Active) || strings.Contains(out, old) {
+	if out := mustCLI(t, c.Nodes, "cluster", "backup", file); !strings.Contains(out, keys.Active) || strings.Contains(out, old) {
 		t.Errorf("the backup does not name the new key %s only: %s", keys.Active, out)
 	}
 	if bytes.Contains(stateIn(t, file), []byte("."+old+".")) {
 		t.Error("the backup has secrets that the old key can read")
 	}
-	if out, code := cli(t, []*testnode.Node{testnode.Start(t, "--secrets-key-file", hookKey(t))}, "restore", file); code != 4 || !strings.Contains(out, keys.Active) {
+	if out, code := cli(t, []*testnode.Node{testnode.Start(t, "--secrets-key-file", hookKey(t))}, "cluster", "restore", file); code != 4 || !strings.Contains(out, keys.Active) {
 		t.Errorf("restored with the old key: exit code %d: %s", code, out)
 	}
 
-	if out, code := cli(t, c.Nodes, "secrets-key", "delete", keys.Active); code != 4 {
+	if out, code := cli(t, c.Nodes, "cluster", "secrets-key", "delete", keys.Active); code != 4 {
 		t.Errorf("deleted the active key: %s", out)
 	}
-	mustCLI(t, c.Nodes, "secrets-key", "delete", old)
+	mustCLI(t, c.Nodes, "cluster", "secrets-key", "delete", old)
 	if keys, err = client.SecretsKeys.List(t.Context()); err != nil || len(keys.Keys) != 1 {
 		t.Errorf("%+v, %v", keys, err)
 	}
@@ -149,7 +149,7 @@ func TestSecretsKey_survivesOldKeyFiles(t *testing.T) {
 	if err := put(client, "a"); err != nil {
 		t.Fatal(err)
 	}
-	mustCLI(t, c.Nodes, "secrets-key", "rotate")
+	mustCLI(t, c.Nodes, "cluster", "secrets-key", "rotate")
 	if after, err := os.ReadFile(file); err != nil || !bytes.Equal(after, before) {
 		t.Errorf("the file has changed: %v", err)
 	}
@@ -158,7 +158,7 @@ func TestSecretsKey_survivesOldKeyFiles(t *testing.T) {
 	}
 	c.Kill()
 	c.Start()
-	mustCLI(t, c.Nodes, "secrets-key", "rotate") // decrypts the secret
+	mustCLI(t, c.Nodes, "cluster", "secrets-key", "rotate") // decrypts the secret
 	keys, err := client.SecretsKeys.List(t.Context())
 	if err != nil || len(keys.Keys) != 3 || keys.Keys[0].Secrets != 1 {
 		t.Fatalf("%+v, %v", keys, err)
@@ -174,7 +174,7 @@ func TestSecretsKey_survivesOldKeyFiles(t *testing.T) {
 	if err := put(lost.Client(), "b"); err == nil || !strings.Contains(err.Error(), "windrow cluster secrets-key rotate") {
 		t.Errorf("a server without the active key encrypts: %v", err)
 	}
-	mustCLI(t, c.Nodes, "secrets-key", "rotate")
+	mustCLI(t, c.Nodes, "cluster", "secrets-key", "rotate")
 	if err := put(lost.Client(), "b"); err != nil {
 		t.Error(err)
 	}

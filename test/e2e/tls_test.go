@@ -15,7 +15,7 @@ import (
 func TestTLSInit_createsAWholeCluster(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	mustCLI(t, nil, "tls", "init", "--dir", dir, "n1=127.0.0.1", "n2=127.0.0.1", "n3=127.0.0.1", "--worker", "w1=127.0.0.1")
+	mustCLI(t, nil, "cluster", "tls", "init", "--dir", dir, "n1=127.0.0.1", "n2=127.0.0.1", "n3=127.0.0.1", "--worker", "w1=127.0.0.1")
 	secure := func(name string) *testnode.Node {
 		ca := filepath.Join(dir, "ca.pem")
 		n := inprocess.New(t, "--tls-ca", ca, "--tls-cert", filepath.Join(dir, name+".pem"), "--tls-key", filepath.Join(dir, name+".key"))

@@ -40,7 +40,8 @@ func (f *connectionFields) settings() (wire.ConnectionSettings, error) {
 		if json.Unmarshal(raw, &text) == nil {
 			raw = json.RawMessage(text)
 		}
-		if raw = bytes.TrimSpace(raw); len(raw) == 0 {
+		raw = bytes.TrimSpace(raw)
+		if len(raw) == 0 {
 			continue
 		}
 		if err := json.Unmarshal(raw, &s.Extra); err != nil {

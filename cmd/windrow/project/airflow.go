@@ -73,7 +73,8 @@ func readAirflowSetup(dirs []string) (s airflowSetup) {
 			s.readSettings(text)
 			for _, m := range extraPackages.FindAllStringSubmatch(text, -1) {
 				for word := range strings.FieldsSeq(m[1] + m[2]) {
-					if word = strings.Trim(word, `"'`); plainRequirement.MatchString(word) && !slices.Contains(installers, nameOf(word)) {
+					word = strings.Trim(word, `"'`)
+					if plainRequirement.MatchString(word) && !slices.Contains(installers, nameOf(word)) {
 						s.packages = append(s.packages, word)
 					}
 				}

@@ -255,7 +255,8 @@ func (c *dagCode) byNeed(all *contents) []*sitePackage {
 		if p.name == "" { // it has no files of its own
 			continue
 		}
-		if byName[p.name] = p; isImported || p.name == "psycopg-c" || strings.HasPrefix(p.name, providerPrefix) {
+		byName[p.name] = p
+		if isImported || p.name == "psycopg-c" || strings.HasPrefix(p.name, providerPrefix) {
 			waiting = append(waiting, p.name)
 		}
 	}

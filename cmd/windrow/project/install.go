@@ -104,7 +104,8 @@ func install(ctx context.Context, req requirements, dir string, o Options) (inst
 	}
 	o.note("installing the dependencies in " + req.from + " with " + s.tool.name)
 	if o.WheelIndex != "" {
-		if s.index, err = openIndex(ctx, s.tool, o.WheelIndex); err != nil {
+		s.index, err = openIndex(ctx, s.tool, o.WheelIndex)
+		if err != nil {
 			return installed{}, fmt.Errorf("read the index of wheels: %w", err)
 		}
 	}

@@ -150,7 +150,8 @@ func requirementLines(text []byte) (lines []string) {
 	text = bytes.ReplaceAll(bytes.ReplaceAll(utf8Text(text), []byte("\r\n"), []byte("\n")), []byte("\\\n"), []byte(" "))
 	for line := range strings.Lines(string(text)) {
 		line, _, _ := strings.Cut(" "+line, " #")
-		if line = strings.TrimSpace(line); line != "" {
+		line = strings.TrimSpace(line)
+		if line != "" {
 			lines = append(lines, line)
 		}
 	}

@@ -72,7 +72,8 @@ func (r *resolver) run(ctx context.Context) (err error) {
 	if err := r.trimProviders(ctx); err != nil {
 		return err
 	}
-	if r.wanted, err = r.resolveFirst(ctx); err != nil {
+	r.wanted, err = r.resolveFirst(ctx)
+	if err != nil {
 		return err
 	}
 	r.chosen = r.wanted

@@ -30,7 +30,8 @@ func newPatterns(list []string) patterns {
 	wildcards := strings.NewReplacer(`\*\*/`, `(?:.*/)?`, `\*\*`, `.*`, `\*`, `[^/]*`, `\?`, `[^/]`)
 	parts := make([]string, len(list))
 	for i, p := range list {
-		if p = strings.TrimSuffix(p, "/"); !strings.Contains(p, "/") {
+		p = strings.TrimSuffix(p, "/")
+		if !strings.Contains(p, "/") {
 			p = "**/" + p
 		}
 		parts[i] = wildcards.Replace(regexp.QuoteMeta(strings.TrimPrefix(path.Clean(p), "/")))

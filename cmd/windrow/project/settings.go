@@ -46,7 +46,8 @@ func addSettings(m *source.Manifest, dir string) error {
 		case string, int64, float64:
 			m.Env[name] = envText(value)
 		case bool:
-			if m.Env[name] = envText(value); m.Language == Python {
+			m.Env[name] = envText(value)
+			if m.Language == Python {
 				m.Env[name] = map[bool]string{true: "True", false: "False"}[value]
 			}
 		default:

@@ -1,0 +1,157 @@
+package authcmd
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+// AuditCommand returns the command "audit".
+func AuditCommand(app *cli.App) *cobra.Command {
+	g := &group{app: app}
+	cmd := cli.Parent(&cobra.Command{
+		Use:   "audit",
+		Short: "Show who changed what, and check that nothing is missing",
+		Example: `  windrow cluster audit list --search ann --since 7d
+  windrow cluster audit export > audit.ndjson
+  windrow cluster audit verify`,
+	})
+	cmd.AddCommand(g.auditList(), g.auditExport(), g.auditVerify())
+	return cmd
+}
+
+func auditFlags(cmd *cobra.Command, f *windrow.AuditFilter) {
+	cmd.Flags().StringVar(&f.Search, "search", "", "only entries that contain this `TEXT`: a token's name, an address, or a part of the path")
+	cmd.Flags().StringVar(&f.Since, "since", "", "only entries at or after this `TIME`, or a duration such as 7d for that long ago")
+	cmd.Flags().StringVar(&f.Until, "until", "", "only entries before this `TIME`, or a duration such as 1d for that long ago")
+}
+
+func (g *group) auditList() *cobra.Command {
+	var f windrow.AuditFilter
+	limit := 50
+	cmd := &cobra.Command{
+		Use:     "list",
+		Short:   "List changes and refused requests, newest first",
+		Example: "  windrow cluster audit list --search /v1/tokens",
+		Args:    cli.ArgCount(0, 0),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+			t := terminal.NewTable("TIME", "TOKEN", "FROM", "REQUEST", "NAMESPACE", ">STATUS", ">MORE", "DETAIL")
+			return cli.ShowList(g.app, c.Audit.List(cmd.Context(), f), limit, t, func(r wire.AuditRecord) []string {
+				var e wire.AuditEntry
+				if err := json.Unmarshal(r.Entry, &e); err != nil {
+					return []string{"", "", "", err.Error()}
+				}
+				more := ""
+				if e.Count > 0 {
+					more = fmt.Sprint(e.Count)
+				}
+				return []string{g.app.Ago(e.At.Time), e.Token, e.From, terminal.Short(e.Method+" "+e.Path, 60), e.Namespace, fmt.Sprint(e.Status), more, e.Detail}
+			})
+		}),
+	}
+	auditFlags(cmd, &f)
+	cmd.Flags().IntVar(&limit, "limit", limit, "show up to `N` entries, 0 for all")
+	return cmd
+}
+
+func (g *group) auditExport() *cobra.Command {
+	var f windrow.AuditFilter
+	cmd := &cobra.Command{
+		Use:     "export",
+		Short:   "Write the audit log as lines of JSON, newest first",
+		Long:    "Write the audit log as lines of JSON, newest first. Without filters, windrow cluster audit verify can check the file.",
+		Example: "  windrow cluster audit export > audit.ndjson",
+		Args:    cli.ArgCount(0, 0),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+			out := bufio.NewWriter(g.app.Out)
+			for r, err := range c.Audit.List(cmd.Context(), f) {
+				if err != nil {
+					return errors.Join(err, out.Flush())
+				}
+				line, err := json.Marshal(&r)
+				if err != nil {
+					return err
+				}
+				_, _ = out.Write(append(line, '\n')) // Flush returns the error
+			}
+			return out.Flush()
+		}),
+	}
+	auditFlags(cmd, &f)
+	return cmd
+}
+
+func (g *group) auditVerify() *cobra.Command {
+	return &cobra.Command{
+		Use:   "verify [FILE]",
+		Short: "Check that no entry of the audit log was changed or removed",
+		Long: `Check that no entry of the audit log was changed or removed. The hash of each entry covers the
+entry before, so you only have to keep the newest hash in a safe place to prove later that the log still
+leads to it. With FILE, check an exported log. The
+token needs access to all namespaces.`,
+		Example: "  windrow cluster audit verify\n  windrow cluster audit verify audit.ndjson",
+		Args:    cli.ArgCount(0, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 1 {
+				f, err := os.Open(args[0])
+				if err != nil {
+					return cli.AsUsage(err)
+				}
+				defer f.Close()
+				return g.verifyAudit(readAudit(f))
+			}
+			c, err := g.app.Connect()
+			if err != nil {
+				return err
+			}
+			return g.verifyAudit(c.Audit.List(cmd.Context(), windrow.AuditFilter{}))
+		},
+	}
+}
+
+// readAudit reads an exported log.
+func readAudit(from io.Reader) iter.Seq2[wire.AuditRecord, error] {
+	return func(yield func(wire.AuditRecord, error) bool) {
+		for d := json.NewDecoder(from); ; {
+			var r wire.AuditRecord
+			if err := d.Decode(&r); errors.Is(err, io.EOF) || !yield(r, err) || err != nil {
+				return
+			}
+		}
+	}
+}
+
+// verifyAudit checks records from the newest to the oldest.
+func (g *group) verifyAudit(records iter.Seq2[wire.AuditRecord, error]) error {
+	var newest, later *wire.AuditRecord
+	count := 0
+	for r, err := range records {
+		if err != nil {
+			return err
+		}
+		if later != nil && !later.Follows(&r) {
+			return cli.FailCheck(fmt.Errorf("entry %d does not follow entry %d: one was changed, or entries between them are missing", later.Number, r.Number))
+		}
+		later = &r
+		if newest == nil {
+			newest = later
+		}
+		count++
+	}
+	if newest == nil {
+		return g.app.Say(map[string]int{"entries": 0}, "the audit log is empty")
+	}
+	return g.app.Say(map[string]any{"entries": count, "oldest": later.Number, "newest": newest.Number, "hash": newest.Hash},
+		"%d entries are complete, from %d to %d. The newest hash is %s", count, later.Number, newest.Number, newest.Hash)
+}

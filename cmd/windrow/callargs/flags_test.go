@@ -1,0 +1,81 @@
+package callargs
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+)
+
+// TestCallFlags verifies that each flag sets the right field.
+func TestCallFlags(t *testing.T) {
+	for _, c := range []struct {
+		want string
+		args []string
+	}{
+		{`{"task":"m"}`, nil},
+		{`{"task":"m","queue":"q","priority":0}`, []string{"--queue", "q", "--priority", "0"}},
+		{`{"task":"m","countdown":"1m30s"}`, []string{"--countdown", "90"}},
+		{`{"task":"m","eta":"2026-01-31T09:30:00.000000000Z"}`, []string{"--eta", "2026-01-31T10:30:00+01:00"}},
+		{`{"task":"m","expires":"10m"}`, []string{"--expires", "10m"}},
+		{`{"task":"m","expires":"2026-01-31T09:30:00.000000000Z"}`, []string{"--expires", "2026-01-31T09:30:00Z"}},
+		{`{"task":"m","timeout":"30s","soft_timeout":"25s","cpu_timeout":"10s","memory":134217728}`,
+			[]string{"--timeout", "30s", "--soft-timeout", "25s", "--cpu-timeout", "10s", "--memory", "128MiB"}},
+		{`{"task":"m","retry":{"max":0}}`, []string{"--retry", "0"}},
+		{`{"task":"m","retry":{"max":3,"backoff":"2s","factor":1.5,"max_backoff":"1m","jitter":"none","on":["timeout","trap"],"not_on":["fatal"]}}`,
+			[]string{"--retry", "3", "--retry-backoff", "2s", "--retry-factor", "1.5", "--retry-max-backoff", "60s", "--retry-jitter", "none", "--retry-on",
+				"timeout,trap", "--retry-not-on", "fatal"}},
+		{`{"task":"m","ack":"early","max_deliveries":1}`, []string{"--ack", "early", "--max-deliveries", "1"}},
+		{`{"task":"m","idempotency_key":"i","unique_key":"u"}`, []string{"--idempotency-key", "i", "--unique-key", "u"}},
+		{`{"task":"m","concurrency_key":"c"}`, []string{"--concurrency-key", "c"}},
+		{`{"task":"m","concurrency_key":{"key":"c","limit":4}}`, []string{"--concurrency-key", "c", "--concurrency-limit", "4"}},
+		{`{"task":"m","fairness_key":"f","rate_limit":"10/s"}`, []string{"--fairness-key", "f", "--rate-limit", "10/s"}},
+		{`{"task":"m","pool":"p","pool_slots":2}`, []string{"--pool", "p", "--pool-slots", "2"}},
+		{`{"task":"m","ignore_result":true,"result_ttl":"1h"}`, []string{"--ignore-result", "--result-ttl", "1h"}},
+		{`{"task":"m","version":2,"labels":{"a":"b","c":"d"}}`, []string{"--version", "2", "--label", "a=b", "--label", "c=d"}},
+		{`{"task":"m","headers":{"trace":"x","n":1}}`, []string{"--header", `trace="x"`, "--header", "n=1"}},
+		{`{"task":"m","output":"text"}`, []string{"--stdout", "text"}},
+		{`{"task":"m","input":"raw","stdin":"raw"}`, []string{"--raw", "raw"}},
+	} {
+		var flags Flags
+		cmd := &cobra.Command{Use: "test"}
+		flags.Add(cmd)
+		if err := cmd.ParseFlags(c.args); err != nil {
+			t.Errorf("%v: %v", c.args, err)
+			continue
+		}
+		call, err := flags.Call("m", cmd.Flags(), nil)
+		if err != nil {
+			t.Errorf("%v: %v", c.args, err)
+			continue
+		}
+		got, err := json.Marshal(call)
+		if err != nil || string(got) != c.want {
+			t.Errorf("%v: %s, %v, want %s", c.args, got, err, c.want)
+		}
+	}
+}
+
+// FuzzCallFlags verifies that the server can decode every call that the flags
+// accept.
+func FuzzCallFlags(f *testing.F) {
+	f.Add("m.t", `{"a": 1}`, "x=1", `"text"`, "30s", "10/s")
+	f.Add("m", "1 2", "=", "hello", "-1", "0/s")
+	f.Fuzz(func(t *testing.T, task, arg, kwarg, header, countdown, rate string) {
+		var flags Flags
+		cmd := &cobra.Command{Use: "test"}
+		flags.Add(cmd)
+		args := []string{"--arg", arg, "--kwarg", kwarg, "--header", "h=" + header, "--countdown", countdown, "--rate-limit", rate}
+		if cmd.ParseFlags(args) != nil {
+			return
+		}
+		call, err := flags.Call(task, cmd.Flags(), strings.NewReader(""))
+		if err != nil {
+			return
+		}
+		if b, err := json.Marshal(call); err != nil || !json.Valid(b) {
+			t.Errorf("%q became %s, %v", args, b, err)
+		}
+	})
+}

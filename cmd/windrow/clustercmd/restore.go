@@ -1,0 +1,287 @@
+package clustercmd
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/windrow-dev/windrow/cluster/backup"
+	"github.com/windrow-dev/windrow/cluster/backup/s3"
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+func (g *group) restoreCommand() *cobra.Command {
+	r := &restoration{group: g}
+	cmd := &cobra.Command{
+		Use:   "restore FILE",
+		Short: "Restore a backup into a new cluster",
+		Long: `Restore a backup into a new cluster. FILE can be - for standard input, or the URL of an
+object on an S3 server.
+
+The command first verifies the whole backup, and uploads it before it changes anything. If
+it breaks off, repeat it: it continues where it stopped.
+
+Start the servers of the new cluster with the --secrets-key-file of the old one, because
+the backup does not contain that key. After the restore, the tokens of the backup
+are valid, also those that you have revoked since. With --replace, the cluster keeps its
+own tokens and its audit log instead.`,
+		Example: "  windrow cluster restore windrow.backup\n" +
+			"  windrow cluster restore s3://backups/windrow/windrow-2026-12-24T03-00-00Z.backup\n  windrow cluster restore --replace " +
+			"windrow.backup",
+		Args: cli.ArgCount(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			r.client, err = g.app.Connect()
+			if err != nil {
+				return err
+			}
+			f, done, err := g.seekable(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			defer done()
+			r.file = f
+			s, err := r.run(cmd.Context())
+			if errors.Is(err, backup.ErrDamaged) {
+				return cli.AsUsage(fmt.Errorf("nothing was changed: %s: %w", args[0], err))
+			}
+			if err != nil {
+				return err
+			}
+			if r.replace {
+				return g.app.Say(s, "restored the %s. The cluster has kept its tokens and its audit log", s.title())
+			}
+			return g.app.Say(s, "restored the %s. If you have revoked tokens since then, revoke them again", s.title())
+		},
+	}
+	cmd.Flags().BoolVar(&r.replace, "replace", false, "restore into a cluster that is in use, and delete all its data except tokens and the audit log")
+	cmd.Flags().BoolVar(&r.withoutKey, "without-secrets-key", false,
+		"restore although the servers lack the key of the backup's secrets; set all secrets again afterwards")
+	return cmd
+}
+
+// seekable opens a file or an object, which can be read several times. It copies standard
+// input to a temporary file.
+func (g *group) seekable(ctx context.Context, name string) (from io.ReadSeeker, done func(), err error) {
+	if s3.IsURL(name) {
+		o, err := readObject(ctx, name)
+		return o, func() { _ = o.Close() }, err
+	}
+	if name != "-" {
+		f, err := os.Open(name)
+		return f, func() { _ = f.Close() }, err
+	}
+	f, err := os.CreateTemp("", "windrow-restore-*")
+	if err != nil {
+		return nil, nil, err
+	}
+	done = func() { _ = errors.Join(f.Close(), os.Remove(f.Name())) }
+	if _, err = io.Copy(f, g.app.In); err != nil {
+		done()
+		return nil, nil, fmt.Errorf("read standard input: %w", err)
+	}
+	return f, done, nil
+}
+
+// restoration restores one backup.
+type restoration struct {
+	group               *group
+	client              *windrow.Client
+	file                io.ReadSeeker
+	replace, withoutKey bool
+
+	about wire.Backup
+	blobs []string
+	state []string // digests of the uploaded parts of the state
+	size  int64
+}
+
+const (
+	// checkedBlobs is the number of digests in a request.
+	checkedBlobs = 10_000
+	// uploadsAtOnce is the number of concurrent uploads, which the server limits, too.
+	uploadsAtOnce = 3
+	// restoreRounds limits how often the blobs are checked. After the first round, only
+	// those are missing that the server has deleted in the meantime.
+	restoreRounds = 5
+)
+
+func (r *restoration) run(ctx context.Context) (*backupSummary, error) {
+	s, err := r.inspect()
+	if err != nil {
+		return nil, err
+	}
+	for range restoreRounds {
+		missing, err := r.missing(ctx, r.blobs)
+		if err != nil {
+			return nil, err
+		}
+		if len(missing) == 0 && r.state != nil {
+			return s, r.client.Backups.Restore(ctx, wire.Restore{Backup: r.about, State: r.state, Replace: r.replace})
+		}
+		if err := r.upload(ctx, missing); err != nil {
+			return nil, err
+		}
+	}
+	return nil, errors.New("nothing was changed: the servers delete the uploaded blobs again. Send all requests to one server, and repeat the command")
+}
+
+// inspect verifies the whole backup and lists its blobs.
+func (r *restoration) inspect() (*backupSummary, error) {
+	if _, err := r.file.Seek(0, io.SeekStart); err != nil {
+		return nil, err
+	}
+	b, err := backup.NewReader(r.file)
+	if err != nil {
+		return nil, err
+	}
+	s := &backupSummary{}
+	err = eachEntry(b, func(e *backup.Entry) error {
+		n, err := io.Copy(io.Discard, b)
+		if err != nil {
+			return err
+		}
+		if e.State == nil && !s.seen[e.Digest] {
+			r.blobs = append(r.blobs, e.Digest)
+		}
+		s.add(e, n)
+		return nil
+	})
+	s.Backup = b.Info
+	r.about, r.size = s.Backup, s.Size
+	r.about.MissingBlobs = nil
+	if r.withoutKey {
+		r.about.SecretsKeys = nil
+	}
+	return s, err
+}
+
+// missing returns the blobs that the server lacks. It also checks whether the cluster can
+// restore the backup.
+func (r *restoration) missing(ctx context.Context, blobs []string) (list []string, err error) {
+	for first := true; first || len(blobs) > 0; first = false {
+		some := blobs[:min(len(blobs), checkedBlobs)]
+		blobs = blobs[len(some):]
+		lacks, err := r.client.Backups.CheckRestore(ctx, wire.RestoreCheck{Backup: r.about, Blobs: some, Replace: r.replace})
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, lacks...)
+	}
+	return list, nil
+}
+
+// upload uploads the missing blobs and the state.
+func (r *restoration) upload(ctx context.Context, missing []string) error {
+	if _, err := r.file.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	b, err := backup.NewReader(r.file)
+	if err != nil {
+		return err
+	}
+	slices.Sort(missing)
+	u := newUploads(ctx, r.client)
+	show, done := r.group.showTransfer("Restore")
+	defer done()
+	var have int64
+	r.state = nil
+	err = eachEntry(b, func(e *backup.Entry) error {
+		if e.State != nil {
+			return r.uploadState(ctx, b, func(n int64) { have += n; show(have, r.size) })
+		}
+		if _, lacks := slices.BinarySearch(missing, e.Digest); !lacks {
+			n, err := io.Copy(io.Discard, b)
+			have += n
+			return err
+		}
+		data, err := io.ReadAll(b)
+		if err != nil {
+			return err
+		}
+		have += int64(len(data))
+		show(have, r.size)
+		return u.start(e.Digest, data)
+	})
+	if failed := u.wait(); err == nil {
+		err = failed
+	}
+	return err
+}
+
+// uploadState uploads the state in parts, except those that the server has from an
+// earlier try.
+func (r *restoration) uploadState(ctx context.Context, in io.Reader, uploaded func(int64)) error {
+	part := make([]byte, wire.RestorePart)
+	for {
+		n, err := io.ReadFull(in, part)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
+			return err
+		}
+		sum := sha256.Sum256(part[:n])
+		digest := "sha256:" + hex.EncodeToString(sum[:])
+		lacks, err := r.missing(ctx, []string{digest})
+		if err == nil && len(lacks) > 0 {
+			err = r.client.Backups.UploadBlob(ctx, digest, part[:n])
+		}
+		if err != nil {
+			return err
+		}
+		r.state = append(r.state, digest)
+		uploaded(int64(n))
+	}
+}
+
+// uploads sends several blobs at the same time.
+type uploads struct {
+	ctx    context.Context //nolint:containedctx // of one upload
+	client *windrow.Client
+	slots  chan struct{}
+	work   sync.WaitGroup
+	mu     sync.Mutex
+	err    error // the first error
+}
+
+func newUploads(ctx context.Context, client *windrow.Client) *uploads {
+	return &uploads{ctx: ctx, client: client, slots: make(chan struct{}, uploadsAtOnce)}
+}
+
+// start waits for a slot and sends a blob in the background. It returns the error of an
+// earlier one.
+func (u *uploads) start(digest string, data []byte) error {
+	u.slots <- struct{}{}
+	u.work.Go(func() {
+		defer func() { <-u.slots }()
+		if err := u.client.Backups.UploadBlob(u.ctx, digest, data); err != nil {
+			u.mu.Lock()
+			defer u.mu.Unlock()
+			if u.err == nil {
+				u.err = err
+			}
+		}
+	})
+	return u.failed()
+}
+
+func (u *uploads) failed() error {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.err
+}
+
+func (u *uploads) wait() error {
+	u.work.Wait()
+	return u.failed()
+}

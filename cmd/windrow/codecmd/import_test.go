@@ -1,0 +1,42 @@
+package codecmd
+
+import "testing"
+
+func TestProjectReport_text(t *testing.T) {
+	r := projectReport{
+		Parts: []projectPart{
+			{Kind: "task", Name: "shop.add", Place: "shop.py:3"},
+			{Kind: "task", Name: "shop.pdf", Place: "shop.py:9", Faults: []string{"shop.py:9: use json"}},
+		},
+		Faults:      []string{"shop.py:1: lxml needs compiled code"},
+		Connections: []string{"warehouse"},
+		Services: []projectService{
+			{Type: "postgres", Host: "db.internal", Port: "5433", Login: "app", Database: "shop", Place: "shop.py:4"},
+			{Type: "redis", Host: "127.0.0.1", Database: "2", Place: "shop.py:5"},
+			{Variable: "REPORTS", Place: "shop.py:6"},
+			{Type: "http", Host: "localhost", Port: "8000", Scheme: "http", Place: "shop.py:7"},
+		},
+	}
+	want := `These need the changes below that concern the whole project:
+  task shop.add  shop.py:3
+
+Change these first:
+  shop.py:9: use json
+    can stop task shop.pdf
+  shop.py:1: lxml needs compiled code
+
+Create these connections, unless they exist:
+  windrow connection put db postgresql://app@db.internal:5433/shop --ask-password
+    for shop.py:4
+  windrow connection put redis redis://127.0.0.1/2
+    for shop.py:5
+  windrow connection put reports URL
+    for shop.py:6, with the host in REPORTS: set that variable in pyproject.toml, under [tool.windrow.env]
+  windrow connection put localhost http://localhost:8000
+    for shop.py:7
+  windrow connection put warehouse URL
+`
+	if got := r.text("shop:app"); got != want {
+		t.Errorf("got:\n%s", got)
+	}
+}

@@ -1,0 +1,168 @@
+package codecmd
+
+import (
+	"embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/javascript"
+)
+
+// templates contains the files of new projects by language. Their names end
+// with .txt, so that the Go toolchain does not compile them as a part of this
+// program.
+//
+//go:embed template
+var templates embed.FS
+
+// sdkFolder is the folder in a project for the source of the SDK.
+const sdkFolder = "windrow-sdk"
+
+// InitCommand returns the command "init".
+func InitCommand(app *cli.App) *cobra.Command {
+	g := &group{app: app}
+	var lang string
+	cmd := &cobra.Command{
+		Use:   "init NAME",
+		Short: "Create a new module project",
+		Long: `Create a folder NAME with a task module. The templates for Python, JavaScript and Go have
+two tasks and their tests. Those for JavaScript and Go also have a copy of the SDK. The C
+template is one program without an SDK, and a script that builds it with clang. NAME can be
+a path; its last part is the module's name. The folder must be new or empty.`,
+		Example: "  windrow init hello\n  windrow init jobs/mail --lang go\n  windrow init counter --lang c",
+		Args:    cli.ArgCount(1, 1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			next, ok := firstSteps[lang]
+			if !ok {
+				return cli.Usagef("--lang %s: use python, javascript, go or c. For other languages, any program that is built for wasm32-wasip1 is a module: "+
+					"see docs/modules.md", lang)
+			}
+			dir := filepath.Clean(args[0])
+			name := filepath.Base(dir)
+			if !cli.ModuleNamePattern.MatchString(name) {
+				return cli.Usagef("%q is not a valid module name. %s", name, cli.ModuleNameRule)
+			}
+			if err := writeProject(dir, name, lang); err != nil {
+				return err
+			}
+			if g.app.JSON() {
+				return g.app.PrintJSON(map[string]string{"name": name, "folder": dir, "lang": lang})
+			}
+			_, err := fmt.Fprintf(g.app.Out, "created module project %s. Next:\n  cd %s\n%s", terminal.Clean(dir), terminal.Clean(dir), next)
+			return err
+		},
+	}
+	cmd.Flags().StringVar(&lang, "lang", "python", "`LANGUAGE` of the module: python, javascript, go or c")
+	cli.Complete(cmd, "lang", "python", "javascript", "go", "c")
+	return cmd
+}
+
+// firstSteps lists the first commands in a new project by language.
+var firstSteps = map[string]string{
+	"python":     "  python3 -m unittest\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
+	"javascript": "  npm install && npm test\n  windrow push .\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
+	"go":         "  go test .\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
+	"c":          "  ./build.sh\n  windrow dev --task main --raw 'one two three'\n",
+}
+
+// writeProject creates the project's folder completely, or leaves nothing
+// behind.
+func writeProject(dir, name, lang string) (err error) {
+	there, err := os.ReadDir(dir)
+	switch {
+	case err == nil && len(there) > 0:
+		return cli.Usagef("%s is not empty: choose another name, or delete it", dir)
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return cli.AsUsage(err)
+	}
+	if err := os.MkdirAll(filepath.Dir(dir), 0o777); err != nil {
+		return cli.AsUsage(err)
+	}
+	tmp, err := os.MkdirTemp(filepath.Dir(dir), "."+name+"-")
+	if err != nil {
+		return cli.AsUsage(err)
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
+	files, err := projectFiles(name, lang)
+	if err != nil {
+		return err
+	}
+	for file, text := range files {
+		to := filepath.Join(tmp, filepath.FromSlash(file))
+		if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
+			return cli.AsUsage(err)
+		}
+		mode := fs.FileMode(0o666)
+		if path.Ext(file) == ".sh" {
+			mode = 0o777
+		}
+		if err := os.WriteFile(to, text, mode); err != nil {
+			return cli.AsUsage(err)
+		}
+	}
+	if err := os.Chmod(tmp, 0o755); err != nil {
+		return cli.AsUsage(err)
+	}
+	// Remove replaces an empty folder, but fails if files have been added in
+	// the meantime.
+	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return cli.AsUsage(err)
+	}
+	if err := os.Rename(tmp, dir); err != nil {
+		return cli.AsUsage(err)
+	}
+	return nil
+}
+
+// projectFiles returns the files of a new project by path.
+func projectFiles(name, lang string) (map[string][]byte, error) {
+	files := map[string][]byte{}
+	from := path.Join("template", lang)
+	list, err := templates.ReadDir(from)
+	if err != nil {
+		return nil, fmt.Errorf("read the template: %w", err)
+	}
+	for _, e := range list {
+		text, err := templates.ReadFile(path.Join(from, e.Name()))
+		if err != nil {
+			return nil, fmt.Errorf("read the template: %w", err)
+		}
+		to := strings.TrimSuffix(e.Name(), ".txt")
+		if to == "gitignore" {
+			to = ".gitignore"
+		}
+		files[to] = []byte(strings.ReplaceAll(string(text), "PROJECT", name))
+	}
+	switch lang {
+	case "go":
+		err = addSDK(files, sdkFolder, windrow.GuestSource())
+	case "javascript":
+		err = addSDK(files, "", javascript.Files)
+	}
+	return files, err
+}
+
+// addSDK adds the source of an SDK to a project, without its tests.
+func addSDK(files map[string][]byte, folder string, sdk fs.FS) error {
+	err := fs.WalkDir(sdk, ".", func(file string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() || strings.HasSuffix(file, "_test.go") || strings.Contains(file, "testdata/") {
+			return err
+		}
+		files[path.Join(folder, file)], err = fs.ReadFile(sdk, file)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("read the SDK's source: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,534 @@
+//go:build linux || darwin
+
+package localrun
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/loader"
+	"github.com/windrow-dev/windrow/cmd/windrow/project"
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/host"
+	"github.com/windrow-dev/windrow/runtime/module"
+	"github.com/windrow-dev/windrow/runtime/sandbox/self"
+	receiver "github.com/windrow-dev/windrow/runtime/upload"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/abi"
+	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/workflow"
+)
+
+// closeWithin limits how long the sandbox can take to end.
+const closeWithin = 5 * time.Second
+
+// runLocal runs one attempt in a sandbox on this machine.
+func runLocal(ctx context.Context, a *cli.App, l *Attempt) error {
+	m, script, err := Module(ctx, a, l.File, l.module, loader.Options{})
+	if err != nil {
+		return err
+	}
+	if script != nil {
+		defer func() { _ = os.Remove(m.Path) }() // the system deletes it later
+		m.Env, err = Environment(script.References())
+		if err != nil {
+			return err
+		}
+	}
+	h, closeHost, err := StartHost()
+	if err != nil {
+		return err
+	}
+	defer closeHost()
+	if err := h.Compile(ctx, m); err != nil {
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case script != nil:
+			return &loader.LoadError{Path: l.File, Script: script, Detail: err.Error()}
+		}
+		return &loader.RejectedError{Err: err}
+	}
+	attempt, err := l.attempt(ctx, h, m)
+	if err != nil {
+		return err
+	}
+	w := &cli.TaskWatcher{Out: a.Err, Terminal: a.ErrScreen.Terminal, Log: l.Logs}
+	if w.Log {
+		attempt.OnLog = func(text []byte) { _ = w.Text(string(text)) } // fails only if the terminal is gone
+	}
+	if w.Terminal {
+		attempt.OnProgress = func(b []byte) { _ = w.Progress(b) }
+	}
+	r, err := attemptOnce(ctx, h, attempt)
+	w.Clear()
+	if err != nil {
+		return err
+	}
+	return tellLocal(a, l, attempt, &r)
+}
+
+// Environment takes the environment variables that refer to secrets or variables from this
+// process, because there is no cluster.
+func Environment(references map[string]string) (*host.Environment, error) {
+	if len(references) == 0 {
+		return nil, nil //nolint:nilnil // the module needs none
+	}
+	values := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(references)) {
+		value, ok := os.LookupEnv(name)
+		if !ok {
+			return nil, cli.Usagef("the environment variable %q is %q, which only a cluster knows: set it in your shell for a local run", name, references[name])
+		}
+		values[name] = value
+	}
+	return host.NewEnvironment(values, true), nil
+}
+
+// StartHost starts a host with one sandbox on this machine. The caller must
+// close it.
+func StartHost() (h *host.Host, closeHost func(), err error) {
+	program, err := os.Executable()
+	if err != nil {
+		return nil, nil, fmt.Errorf("find this program: %w", err)
+	}
+	dir, release, err := localCache()
+	if err != nil {
+		return nil, nil, err
+	}
+	h, err = host.New(host.Config{Executable: program, SandboxArgs: []string{self.RunArg}, CompileArgs: []string{self.CompileArg},
+		CacheDir: dir, Concurrency: 1, Memory: 2 * host.MaxMemoryLimit})
+	if err != nil {
+		release()
+		return nil, nil, err
+	}
+	return h, func() {
+		ctx, cancel := context.WithTimeout(context.Background(), closeWithin)
+		defer cancel()
+		_ = h.Close(ctx) // Close kills the remaining sandboxes
+		release()
+	}, nil
+}
+
+// Module reads the code of a module that runs on this machine. It packs
+// source code into a temporary file.
+func Module(ctx context.Context, a *cli.App, file, name string, o loader.Options) (m host.Module, script *project.Archive, err error) {
+	c, err := loader.Open(ctx, a, file, o)
+	if err != nil {
+		return m, nil, err
+	}
+	defer c.Close()
+	b, err := io.ReadAll(c)
+	if err != nil {
+		return m, nil, cli.AsUsage(err)
+	}
+	m = host.Module{Digest: module.Digest(b), Path: file, Name: name}
+	if c.Script != nil {
+		m.Kind, m.Language = host.KindScript, c.Script.Language
+		m.Path, err = writeTemporary(b)
+		return m, c.Script, err
+	}
+	info, err := module.Read(b, module.Limits{})
+	if err != nil {
+		return m, nil, &loader.RejectedError{Err: err}
+	}
+	m.Kind, m.Reusable = string(info.Kind), info.Mutates == module.Mutations{}
+	return m, nil, nil
+}
+
+func writeTemporary(b []byte) (string, error) {
+	f, err := os.CreateTemp("", "windrow-*.tar.gz")
+	if err != nil {
+		return "", fmt.Errorf("create a temporary file: %w", err)
+	}
+	_, err = f.Write(b)
+	if err := errors.Join(err, f.Close()); err != nil {
+		return "", fmt.Errorf("write a temporary file: %w", err)
+	}
+	return f.Name(), nil
+}
+
+func attemptOnce(ctx context.Context, h *host.Host, at *host.Attempt) (host.Result, error) {
+	got := make(chan host.Result, 1)
+	h.Submit(at, func(r host.Result) { got <- r })
+	select {
+	case r := <-got:
+		if !r.Began && r.Outcome.Error == nil {
+			return r, errors.New("failed to start a sandbox")
+		}
+		return r, nil
+	case <-ctx.Done():
+		h.Kill(at.ID, queue.ErrRevoked)
+		<-got
+		return host.Result{}, ctx.Err()
+	}
+}
+
+// manifest is the part of a module's manifest that one attempt needs.
+type manifest struct {
+	Tasks []struct {
+		Name     string `json:"name"`
+		Defaults struct {
+			Timeout     *wire.Duration `json:"timeout"`
+			SoftTimeout *wire.Duration `json:"soft_timeout"`
+			CPUTimeout  *wire.Duration `json:"cpu_timeout"`
+			Memory      *wire.Size     `json:"memory"`
+		} `json:"defaults"`
+	} `json:"tasks"`
+}
+
+// attempt converts the command line to an attempt for the host.
+func (l *Attempt) attempt(ctx context.Context, h *host.Host, m host.Module) (*host.Attempt, error) {
+	at := &host.Attempt{Module: m, Task: l.Task, Number: 1, Output: l.call.Output, Args: l.call.Argv, ID: newTaskID()}
+	timeout, soft, cpu, memory := l.call.Timeout, l.call.SoftTimeout, l.call.CPUTimeout, l.call.Memory
+	if m.Kind != host.KindCommand {
+		text, err := h.Describe(ctx, m)
+		if err != nil {
+			return nil, &loader.RejectedError{Err: err}
+		}
+		var has manifest
+		if err := json.Unmarshal(text, &has); err != nil {
+			return nil, &loader.RejectedError{Err: fmt.Errorf("read the module's task list: %w", err)}
+		}
+		var names []string
+		for _, t := range has.Tasks {
+			names = append(names, t.Name)
+		}
+		if at.Task == "" && len(names) == 1 {
+			at.Task = names[0]
+		}
+		n := slices.Index(names, at.Task)
+		switch {
+		case at.Task == "":
+			return nil, cli.Usagef("%s has several tasks; choose one with --task: %s", l.File, strings.Join(names, ", "))
+		case n < 0:
+			return nil, cli.Usagef("%s has no task %q; its tasks are %s", l.File, at.Task, strings.Join(names, ", "))
+		}
+		d := has.Tasks[n].Defaults
+		timeout, soft, cpu, memory = first(timeout, d.Timeout), first(soft, d.SoftTimeout), first(cpu, d.CPUTimeout), first(memory, d.Memory)
+	} else if at.Task == "" {
+		at.Task = "main"
+	} else if at.Task != "main" {
+		return nil, cli.Usagef("%s is a command module: its only task is main, not %q", l.File, at.Task)
+	}
+	if timeout != nil {
+		at.Timeout = timeout.Std()
+	}
+	if soft != nil {
+		at.SoftTimeout = soft.Std()
+	}
+	if cpu != nil {
+		at.CPUTimeout = cpu.Std()
+	}
+	if memory != nil {
+		at.MemoryLimit = int64(*memory)
+	} else if m.Language == "python" {
+		at.MemoryLimit = queue.DefaultPythonMemory
+	}
+	var err error
+	at.Input, err = localInput(m.Kind, &l.call)
+	return at, err
+}
+
+func first[T any](a, b *T) *T {
+	if a != nil {
+		return a
+	}
+	return b
+}
+
+// localInput returns the input that a node would pass to the guest.
+func localInput(kind string, call *wire.Call) ([]byte, error) {
+	if kind == host.KindCommand && call.Input != nil {
+		var text string
+		var raw []byte
+		var err error
+		switch call.Stdin {
+		case "raw":
+			err = json.Unmarshal(call.Input, &text)
+			raw = []byte(text)
+		case "base64":
+			err = json.Unmarshal(call.Input, &raw)
+		default:
+			return call.Input, nil
+		}
+		if err != nil {
+			return nil, cli.Usagef("--raw: %w", err)
+		}
+		return raw, nil
+	}
+	given := struct {
+		Args   json.RawMessage `json:"args"`
+		Kwargs json.RawMessage `json:"kwargs"`
+		Input  json.RawMessage `json:"input,omitempty"`
+	}{json.RawMessage("[]"), json.RawMessage("{}"), call.Input}
+	if call.Args != nil {
+		given.Args = call.Args
+	}
+	if call.Kwargs != nil {
+		given.Kwargs = call.Kwargs
+	}
+	return json.Marshal(given)
+}
+
+// tellLocal prints the outcome in the same way as await.
+func tellLocal(a *cli.App, l *Attempt, at *host.Attempt, r *host.Result) error {
+	o := &r.Outcome
+	t := &wire.Task{ID: at.ID.String(), Task: l.module + "." + at.Task, Module: l.module, State: wire.StateSuccess,
+		Args: l.call.Args, Kwargs: l.call.Kwargs, Input: l.call.Input, Argv: l.call.Argv, Result: o.Result, Attempt: 1, Delivery: 1, LogBytes: o.LogLen,
+		StartedAt: wire.At(o.Started), FinishedAt: wire.At(o.Finished), Usage: &wire.Usage{WallMS: float64(o.Usage.WallNanos) / 1e6,
+			CPUMS: float64(o.Usage.CPUNanos) / 1e6, MemoryBytes: o.Usage.MemoryBytes}}
+	failed := &cli.TaskError{ID: t.Task, Local: true, Log: o.LogLen > 0 && !l.Logs}
+	if !o.OK {
+		t.State, t.Result = wire.StateFailure, nil
+		t.Error = &wire.Error{Type: o.Error.Type, Message: o.Error.Message, ExitCode: o.Error.ExitCode, Trace: o.Error.Trace}
+		failed.State, failed.Kind, failed.Message = t.State, o.Error.Type, o.Error.Message
+	}
+	if a.JSON() {
+		if err := a.PrintJSON(t); err != nil {
+			return err
+		}
+	} else if o.OK {
+		return a.PrintResult(t.Result, l.Raw)
+	}
+	if o.OK {
+		return nil
+	}
+	if t.Error.Trace != "" && l.Logs {
+		_ = cli.CopyText(a.Err, strings.NewReader(strings.TrimRight(t.Error.Trace, "\n")+"\n"), a.ErrScreen.Terminal) // see OnLog
+	}
+	return failed
+}
+
+// newTaskID returns a new id, as a node does.
+func newTaskID() queue.ID {
+	var b [8]byte
+	_, _ = rand.Read(b[:]) // never fails
+	return queue.NewID(uint64(time.Now().UnixMilli())<<12, binary.BigEndian.Uint64(b[:]))
+}
+
+const (
+	// localCaches limits how many local runs can keep compiled code at the same
+	// time.
+	localCaches = 64
+	// cacheAge is the time after which compiled code is deleted.
+	cacheAge = 7 * 24 * time.Hour
+)
+
+// localCache returns a folder for compiled code that no other process is using.
+// A host must not share its folder, because it kills sandboxes of earlier
+// processes with the same folder.
+func localCache() (dir string, release func(), err error) {
+	base, err := os.UserCacheDir()
+	if err == nil {
+		base = filepath.Join(base, "windrow", "sandbox")
+		err = os.MkdirAll(base, 0o700)
+	}
+	if err != nil { // without a home folder, the code is compiled every time
+		dir, err := os.MkdirTemp("", "windrow-sandbox")
+		if err != nil {
+			return "", nil, fmt.Errorf("create a folder for compiled code: %w", err)
+		}
+		return dir, func() { _ = os.RemoveAll(dir) }, nil
+	}
+	for i := range localCaches {
+		dir := filepath.Join(base, fmt.Sprint(i))
+		lock, err := os.OpenFile(dir+".lock", os.O_CREATE|os.O_RDWR, 0o600)
+		if err != nil {
+			return "", nil, fmt.Errorf("create a folder for compiled code: %w", err)
+		}
+		if syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil {
+			forgetOld(dir)
+			return dir, func() { lock.Close() }, nil
+		}
+		lock.Close()
+	}
+	return "", nil, fmt.Errorf("%d local runs are already running: wait for one of them to finish", localCaches)
+}
+
+// forgetOld deletes old compiled code.
+func forgetOld(dir string) {
+	list, err := os.ReadDir(dir)
+	if err != nil {
+		return // the folder does not exist yet
+	}
+	for _, e := range list {
+		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > cacheAge {
+			_ = os.RemoveAll(filepath.Join(dir, e.Name())) // the next run tries again
+		}
+	}
+}
+
+// replayWithin is longer than any session in a debugger.
+const replayWithin = 365 * 24 * time.Hour
+
+// recordCode downloads the code of a task's record, which the server decrypts.
+type recordCode struct {
+	host.Blobs // a replay puts none
+	c          *windrow.Client
+	task       string
+}
+
+// Get implements host.Blobs.
+func (r recordCode) Get(ctx context.Context, digest string) ([]byte, error) {
+	return r.c.Tasks.RecordCode(ctx, r.task, digest)
+}
+
+// module returns the code of a record. The caller deletes its Path.
+func (r recordCode) module(ctx context.Context, record *wire.TaskRecord) (m host.Module, err error) {
+	m.Name = record.Module
+	if len(record.Code) > 0 {
+		return new(host.CodeStore).Load(ctx, r, nil, m, record.Code)
+	}
+	var wasm bytes.Buffer
+	if _, err := r.c.Modules.Download(ctx, record.Module, record.Version, &wasm); err != nil {
+		return m, err
+	}
+	info, err := module.Read(wasm.Bytes(), module.Limits{})
+	if err == nil {
+		m.Digest, m.Kind, m.Reusable = module.Digest(wasm.Bytes()), string(info.Kind), info.Mutates == module.Mutations{}
+		m.Path, err = writeTemporary(wasm.Bytes())
+	}
+	return m, err
+}
+
+// Replay implements task replay. The record stays in memory, as does the key with which the host stores an image with secrets.
+func Replay(ctx context.Context, a *cli.App, id string) error {
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	record, err := c.Tasks.Record(ctx, id)
+	if err != nil {
+		return err
+	}
+	at := &host.Attempt{ID: newTaskID(), Task: record.Task, Number: 1, Args: record.Argv, Input: []byte(`{"args":[]}`), Inspect: true,
+		Timeout: replayWithin, MemoryLimit: record.Memory}
+	at.Record, err = base64.StdEncoding.DecodeString(record.Data)
+	if err != nil {
+		return fmt.Errorf("read the record: %w", err)
+	}
+	fmt.Fprintln(a.Err, "replaying the last failed attempt on this machine, without any request; the first time, its code is compiled")
+	a.Remark("A replay runs the code that has failed, not your files. To try a fix, with real requests: windrow task debug %s", a.ID(id))
+	at.Module, err = (recordCode{c: c, task: id}).module(ctx, record)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.Remove(at.Module.Path) }() // a script has no file
+	h, closeHost, err := StartHost()
+	if err != nil {
+		return err
+	}
+	defer closeHost()
+	var log []byte
+	lines := bufio.NewReader(a.In)
+	at.OnLog = func(text []byte) {
+		log = append(log, text...)
+		_ = cli.CopyText(a.Out, bytes.NewReader(text), a.Screen.Terminal) // fails only if the terminal is gone
+	}
+	at.OnHostCall = func(op int32, text []byte, reply func(int64, []byte)) {
+		if op != abi.OpDebug {
+			reply(abi.CodeRefused, []byte("a replay makes no requests"))
+			return
+		}
+		at.OnLog(text)
+		go func() { // nothing can interrupt the read, so after Ctrl-C it ends with the program
+			line, _ := lines.ReadBytes('\n')
+			reply(0, line)
+		}()
+	}
+	r, err := attemptOnce(ctx, h, at)
+	if len(log) > 0 && log[len(log)-1] != '\n' {
+		fmt.Fprintln(a.Out)
+	}
+	switch e := r.Outcome.Error; {
+	case err != nil:
+		return err
+	case e == nil:
+		return errors.New("the function has ended without an error in the replay: see why the task has failed with windrow task get")
+	case !r.Began:
+		return fmt.Errorf("start the replay: %s", e.Message)
+	default:
+		if !bytes.Contains(log, []byte(e.Trace)) && !bytes.Contains(log, []byte("(Pdb) ")) {
+			at.OnLog([]byte(e.Trace + "\n"))
+		}
+		return &cli.TaskError{ID: id, Local: true, State: wire.StateFailure, Kind: e.Type, Message: e.Message}
+	}
+}
+
+// Upload imports DAG files in a sandbox on this machine, and returns the module that a new node would store.
+func Upload(ctx context.Context, c *loader.Code, name string) (*wire.Module, error) {
+	env := map[string]string{}
+	for name := range c.Script.References() {
+		env[name] = cmp.Or(os.Getenv(name), "placeholder")
+	}
+	m := host.Module{Digest: module.Digest(c.Script.Bytes), Name: name, Kind: host.KindScript, Language: c.Script.Language,
+		Env: host.NewEnvironment(env, len(env) > 0).WithImport("local", []byte("{}"))}
+	var err error
+	m.Path, err = writeTemporary(c.Script.Bytes)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.Remove(m.Path) }() // the system deletes it later
+	h, closeHost, err := StartHost()
+	if err != nil {
+		return nil, err
+	}
+	defer closeHost()
+	found := wire.Module{Name: name, Kind: m.Kind, Language: m.Language, Network: c.Script.Network, Import: &wire.ModuleImport{}}
+	manifest, err := h.Describe(ctx, m)
+	if err == nil {
+		err = receiver.ReadManifest(manifest, name, &found)
+	}
+	if err == nil {
+		found, err = submit.New(submit.Config{Cluster: emptyCluster{}, Log: slog.New(slog.DiscardHandler)}).CheckModule(ctx, "default", &found)
+	}
+	if err != nil {
+		return nil, cmp.Or[error](ctx.Err(), &loader.LoadError{Path: c.Path, Script: c.Script, Detail: err.Error()})
+	}
+	return &found, nil
+}
+
+// emptyCluster is a submit.Cluster that contains and stores nothing.
+type emptyCluster struct{}
+
+func (emptyCluster) Document(_, _, _ string, _ uint32) (d command.Document, ok bool) { return d, false }
+
+func (emptyCluster) Schedule(workflow.ScheduleName) (v workflow.ScheduleView, ok bool) {
+	return v, false
+}
+
+func (emptyCluster) ClientTask(_, _ string) (v queue.View, ok bool, err error) { return v, false, nil }
+
+func (emptyCluster) Namespace(string) (v command.NamespaceView) { return v }
+
+func (emptyCluster) TaskModule(_, _ string) string { return "" }
+
+func (emptyCluster) BlobCounted(_, _ string) bool { return false }
+
+func (emptyCluster) CatchUp(context.Context) error { return nil }
+
+func (emptyCluster) Put(_ context.Context, body io.Reader, _ string) (digest string, size int64, err error) {
+	b, err := io.ReadAll(body)
+	return module.Digest(b), int64(len(b)), err
+}

@@ -1,0 +1,230 @@
+package settingscmd
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+// QueueCommand returns the command "queue".
+func QueueCommand(app *cli.App) *cobra.Command {
+	g := &group{app: app}
+	cmd := cli.Parent(&cobra.Command{
+		Use:     "queue",
+		Short:   "Inspect, pause, limit and purge queues; manage pools and routes",
+		Example: "  windrow queue list\n  windrow queue pause mail",
+	})
+	cmd.AddCommand(
+		g.queueList(),
+		g.queueShow(),
+		g.queueSet(),
+		g.queuePause(),
+		g.queueVerb("resume", "Resume a paused queue", "resumed", nil, (*windrow.QueueService).Resume),
+		g.queuePurge(),
+		g.queueDead(),
+		g.poolCommand(),
+		g.routeCommand(),
+	)
+	return cmd
+}
+
+func (g *group) queueList() *cobra.Command {
+	return &cobra.Command{
+		Use:     "list",
+		Short:   "List queues with their numbers of tasks",
+		Example: "  windrow queue list",
+		Args:    cli.ArgCount(0, 0),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+			t := terminal.NewTable("NAME", "STATE", ">PENDING", ">RUNNING", ">DEAD", "?>SCHEDULED", "?>OLDEST", "?RATE")
+			return cli.ShowList(g.app, c.Queues.List(cmd.Context()), 0, t, func(q wire.Queue) []string {
+				return []string{q.Name, cli.QueueState(&q), terminal.Count(q.Pending), terminal.Count(q.Running),
+					terminal.Count(q.Dead), terminal.Count(q.Scheduled), cli.OldestText(&q), cli.RateText(&q)}
+			})
+		}),
+	}
+}
+
+func queueFields(f *terminal.Fields, q *wire.Queue) {
+	f.Add("Name", q.Name)
+	f.Add("State", cli.QueueState(q))
+	f.Add("Pending", terminal.Count(q.Pending))
+	f.Add("Oldest", cli.OldestText(q))
+	f.Add("Scheduled", terminal.Count(q.Scheduled))
+	f.Add("Running", terminal.Count(q.Running))
+	f.Add("Dead", terminal.Count(q.Dead))
+	if q.DeadLetterTTL > 0 {
+		f.Add("Keep dead letters", q.DeadLetterTTL.String())
+	}
+	if q.ResultTTL > 0 {
+		f.Add("Keep finished tasks", q.ResultTTL.String())
+	}
+	f.Add("Rate limit", cli.RateText(q))
+}
+
+func (g *group) queueShow() *cobra.Command {
+	return &cobra.Command{
+		Use:               "show QUEUE",
+		Short:             "Show a queue",
+		Example:           "  windrow queue show default",
+		Args:              cli.ArgCount(1, 1),
+		ValidArgsFunction: g.app.CompleteFirst(cli.QueueNames),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			q, err := c.Queues.Get(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return g.app.Show(q, func(f *terminal.Fields) { queueFields(f, q) })
+		}),
+	}
+}
+
+func (g *group) queueSet() *cobra.Command {
+	var limit, dead, kept string
+	cmd := &cobra.Command{
+		Use:               "set QUEUE",
+		Short:             "Update the settings of a queue",
+		Example:           "  windrow queue set mail --rate-limit 100/m\n  windrow queue set mail --rate-limit none\n  windrow queue set mail --dead-letter-ttl 30d",
+		Args:              cli.ArgCount(1, 1),
+		ValidArgsFunction: g.app.CompleteFirst(cli.QueueNames),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			var settings wire.QueueSettings
+			flags := cmd.Flags()
+			if !flags.Changed("rate-limit") && !flags.Changed("dead-letter-ttl") && !flags.Changed("result-ttl") {
+				return cli.Usagef("nothing to set: use --rate-limit, --result-ttl or --dead-letter-ttl")
+			}
+			if flags.Changed("rate-limit") {
+				if _, err := wire.ParseRate(limit); err != nil && limit != "none" {
+					return cli.Usagef("--rate-limit: %w; or use none", err)
+				}
+				settings.RateLimit = new(strings.TrimPrefix(limit, "none"))
+			}
+			p := &cli.FlagParser{}
+			settings.DeadLetterTTL = cli.Optional(p, "dead-letter-ttl", dead, wire.ParseDuration)
+			settings.ResultTTL = cli.Optional(p, "result-ttl", kept, wire.ParseDuration)
+			if p.Err != nil {
+				return p.Err
+			}
+			q, err := c.Queues.Update(cmd.Context(), args[0], settings)
+			if err != nil {
+				return err
+			}
+			return g.app.Show(q, func(f *terminal.Fields) { queueFields(f, q) })
+		}),
+	}
+	cmd.Flags().StringVar(&limit, "rate-limit", "",
+		"start its tasks at most at this `RATE` in the whole cluster, such as 10/s, 100/m or 5000/h; none removes the limit")
+	cmd.Flags().StringVar(&kept, "result-ttl", "",
+		"keep finished tasks for this `TIME`, such as 10m, unless the call, module or route sets result_ttl; 0 restores the default, 24h")
+	cmd.Flags().StringVar(&dead, "dead-letter-ttl", "", "keep new dead letters for this `TIME`, such as 12h or 30d; 0 restores the default, 7d")
+	return cmd
+}
+
+// queueVerb returns a command that applies one operation to a queue. It refuses an
+// unknown queue, whose name is probably misspelt, although the server would create it.
+// If create is not nil, users can ask for that.
+func (g *group) queueVerb(verb, about, done string, create *bool, do func(*windrow.QueueService, context.Context, string) (*wire.Queue, error)) *cobra.Command {
+	return &cobra.Command{
+		Use:               verb + " QUEUE",
+		Short:             about,
+		Example:           "  windrow queue " + verb + " mail",
+		Args:              cli.ArgCount(1, 1),
+		ValidArgsFunction: g.app.CompleteFirst(cli.QueueNames),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			if create == nil || !*create {
+				_, err := c.Queues.Get(cmd.Context(), args[0])
+				if create != nil && windrow.IsNotFound(err) {
+					err = cli.WithHint(err, "To create the queue and pause it, add --create.")
+				}
+				if err != nil {
+					return err
+				}
+			}
+			q, err := do(c.Queues, cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return g.app.Say(q, "queue %s %s: %d pending, %d scheduled, %d running", q.Name, done, q.Pending, q.Scheduled, q.Running)
+		}),
+	}
+}
+
+func (g *group) queuePause() *cobra.Command {
+	create := false
+	cmd := g.queueVerb("pause", "Pause a queue: running tasks continue, no new ones start", "paused", &create, (*windrow.QueueService).Pause)
+	cmd.Flags().BoolVar(&create, "create", false, "create the queue if it does not exist")
+	return cmd
+}
+
+func (g *group) queuePurge() *cobra.Command {
+	var yes bool
+	cmd := &cobra.Command{
+		Use:               "purge QUEUE",
+		Short:             "Revoke all pending tasks of a queue, delayed ones too; running tasks continue",
+		Example:           "  windrow queue purge mail",
+		Args:              cli.ArgCount(1, 1),
+		ValidArgsFunction: g.app.CompleteFirst(cli.QueueNames),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			before, err := c.Queues.Get(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			tasks := fmt.Sprintf("%d pending and %d scheduled tasks of queue %s", before.Pending, before.Scheduled, before.Name)
+			if g.app.Screen.Terminal && !yes && !g.confirm(cmd.Context(), "Revoke "+tasks+"?") {
+				return cli.Usagef("nothing was revoked: answer y, or add --yes")
+			}
+			q, err := c.Queues.Purge(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return g.app.Say(q, "revoked %s; %d running tasks continue", tasks, q.Running)
+		}),
+	}
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask on a terminal")
+	return cmd
+}
+
+// confirm asks a question, and reports whether the answer is yes.
+func (g *group) confirm(ctx context.Context, question string) bool {
+	fmt.Fprint(g.app.Err, terminal.Clean(question)+" [y/N] ")
+	answer := make(chan string, 1)
+	go func() { // a read cannot be interrupted
+		line, _ := bufio.NewReader(g.app.In).ReadString('\n')
+		answer <- strings.ToLower(strings.TrimSpace(line))
+	}()
+	select {
+	case line := <-answer:
+		return line == "y" || line == "yes"
+	case <-ctx.Done():
+		return false
+	}
+}
+
+func (g *group) queueDead() *cobra.Command {
+	var limit int
+	cmd := &cobra.Command{
+		Use:   "dead QUEUE",
+		Short: "List the dead letters of a queue",
+		Long: "List the dead letters of a queue: tasks that were given up because too many workers were\nlost while they ran. " +
+			"`windrow task retry` runs them again.",
+		Example:           "  windrow queue dead default",
+		Args:              cli.ArgCount(1, 1),
+		ValidArgsFunction: g.app.CompleteFirst(cli.QueueNames),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			t := terminal.NewTable("TASK", "?>DELIVERIES", "?CREATED", "ENDED", "ID", "RETRIED AS", "ERROR")
+			return cli.ShowList(g.app, c.Queues.DeadLetters(cmd.Context(), args[0]), limit, t, func(t wire.Task) []string {
+				return []string{t.Task, fmt.Sprint(t.Delivery), g.app.Ago(t.CreatedAt.Time), g.app.Ago(t.FinishedAt.Time), g.app.ID(t.ID), g.app.ID(t.RetriedAs),
+					cli.ErrorLine(t.Error)}
+			})
+		}),
+	}
+	cmd.Flags().IntVar(&limit, "limit", 50, "list at most `N`, 0 for all")
+	return cmd
+}

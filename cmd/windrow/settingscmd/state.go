@@ -1,0 +1,164 @@
+package settingscmd
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+// StateCommand returns the command "state".
+func StateCommand(app *cli.App) *cobra.Command {
+	g := &group{app: app}
+	var task string
+	cmd := cli.Parent(&cobra.Command{
+		Use:   "state",
+		Short: "Read and change values that tasks keep, such as cursors and counters",
+		Long: `Read and change values that tasks keep, such as cursors and counters. With --task, the
+keys belong to one task. Without it, all tasks of the namespace share them.`,
+		Example: "  windrow state get cursor --task orders.sync\n  windrow state put cursor 0 --task orders.sync",
+	})
+	cmd.PersistentFlags().StringVar(&task, "task", "", "name of the `TASK` that the keys belong to")
+	cmd.AddCommand(g.stateList(&task), g.stateGet(&task), g.statePut(&task), g.stateAdd(&task), g.stateDelete(&task))
+	return cmd
+}
+
+func (g *group) stateList(task *string) *cobra.Command {
+	return &cobra.Command{
+		Use:     "list [PREFIX]",
+		Short:   "List state keys, without --task those of all tasks",
+		Example: "  windrow state list\n  windrow state list customer/ --task orders.sync",
+		Args:    cli.ArgCount(0, 1),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			prefix := ""
+			if len(args) == 1 {
+				prefix = args[0]
+			}
+			t := terminal.NewTable("KEY", "TASK", "?UPDATED", "?EXPIRES", "VALUE")
+			return cli.ShowList(g.app, c.State.List(cmd.Context(), *task, prefix), 0, t, func(e wire.StateEntry) []string {
+				value, expires := terminal.Short(string(e.Value), cli.MaxValueText), ""
+				if e.Value == nil {
+					value = fmt.Sprintf("(%d bytes)", e.Size)
+				}
+				if !e.ExpiresAt.IsZero() {
+					expires = e.ExpiresAt.Format(time.RFC3339)
+				}
+				return []string{e.Key, e.Task, g.app.Ago(e.UpdatedAt.Time), expires, value}
+			})
+		}),
+	}
+}
+
+func (g *group) stateGet(task *string) *cobra.Command {
+	return &cobra.Command{
+		Use:     "get KEY",
+		Short:   "Print the value of a state key",
+		Example: "  windrow state get cursor --task orders.sync",
+		Args:    cli.ArgCount(1, 1),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			e, err := c.State.Get(cmd.Context(), *task, args[0])
+			if err != nil {
+				return err
+			}
+			return g.printValue(e, e.Value)
+		}),
+	}
+}
+
+func (g *group) statePut(task *string) *cobra.Command {
+	var text bool
+	var ttl time.Duration
+	cmd := &cobra.Command{
+		Use:   "put KEY VALUE",
+		Short: "Set a state key",
+		Long: `Set a state key. VALUE is JSON; anything else is stored as a string. @FILE reads the
+value from a file, - from standard input.`,
+		Example: "  windrow state put cursor 2026-01-31 --task orders.sync\n  windrow state put maintenance true --ttl 2h",
+		Args:    cli.ArgCount(2, 2),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			value, err := g.jsonOrText("VALUE", args[1], text)
+			if err != nil {
+				return err
+			}
+			e, err := c.State.Put(cmd.Context(), *task, args[0], wire.StateSettings{Value: value, TTL: wire.Duration(ttl)})
+			if err != nil {
+				return err
+			}
+			return g.app.Say(e, "state key %s is %s", e.Key, terminal.Short(string(e.Value), 60))
+		}),
+	}
+	cmd.Flags().BoolVar(&text, "text", false, "store VALUE as a string even if it is valid JSON")
+	cmd.Flags().DurationVar(&ttl, "ttl", 0, "delete the key after this `TIME`; the default is never")
+	return cmd
+}
+
+func (g *group) stateAdd(task *string) *cobra.Command {
+	return &cobra.Command{
+		Use:     "add KEY NUMBER",
+		Short:   "Add a whole number to a state key",
+		Example: "  windrow state add rows 100 --task orders.sync",
+		Args:    cli.ArgCount(2, 2),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			n, err := strconv.ParseInt(args[1], 10, 64)
+			if err != nil || n == 0 {
+				return cli.Usagef("NUMBER must be a whole number other than 0, not %q", args[1])
+			}
+			if err := c.State.Change(cmd.Context(), *task, wire.StateChange{Key: args[0], Add: n}); err != nil {
+				return err
+			}
+			e, err := c.State.Get(cmd.Context(), *task, args[0])
+			if err != nil {
+				return err
+			}
+			return g.app.Say(e, "state key %s is %s", e.Key, e.Value)
+		}),
+	}
+}
+
+func (g *group) stateDelete(task *string) *cobra.Command {
+	return &cobra.Command{
+		Use:     "delete KEY",
+		Short:   "Delete a state key",
+		Example: "  windrow state delete cursor --task orders.sync",
+		Args:    cli.ArgCount(1, 1),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			if err := c.State.Delete(cmd.Context(), *task, args[0]); err != nil {
+				return err
+			}
+			return g.app.Removed(args[0], "state key "+args[0])
+		}),
+	}
+}
+
+// printValue prints v with --output json, and otherwise only its value, for scripts.
+func (g *group) printValue(v any, value json.RawMessage) error {
+	if g.app.JSON() {
+		return g.app.PrintJSON(v)
+	}
+	text := plain(value)
+	if g.app.Screen.Terminal {
+		text = terminal.CleanLines(text)
+	}
+	_, err := fmt.Fprintln(g.app.Out, text)
+	return err
+}
+
+// jsonOrText reads a value that is JSON or text, also from a file or standard input.
+func (g *group) jsonOrText(name, arg string, text bool) (json.RawMessage, error) {
+	raw, err := cli.FlagValue(name, arg, g.app.In)
+	if err != nil {
+		return nil, err
+	}
+	if value := json.RawMessage(bytes.TrimSpace(raw)); !text && json.Valid(value) {
+		return value, nil
+	}
+	return json.Marshal(string(raw))
+}

@@ -1,0 +1,247 @@
+package taskcmd
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/callargs"
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/localrun"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+func (g *group) taskRun() *cobra.Command {
+	var flags callargs.Flags
+	var logs, raw bool
+	var local localrun.Attempt
+	cmd := &cobra.Command{
+		Use:   "run (MODULE.TASK | --local PATH)",
+		Short: "Submit a task, wait for it and print its result",
+		Long: `Submit a task, wait for it to finish and print its result as JSON. MODULE alone means
+MODULE.main, the task of a command module. ARGS replace its default arguments.
+MODULE.TASK --help shows the parameters of a task.
+
+On a terminal, the command shows the task's progress. It exits with 1 and the error's type
+and message if the task fails. If you interrupt the command, the task continues.
+
+With --local, run one attempt of a task from a file or folder on this machine. It is
+validated, compiled and sandboxed as on a node. But no node is needed, nothing is stored,
+and there are no retries.`,
+		Example: `  windrow task run sums --input '[1, 2, 3]'
+  windrow task run mail.render --arg '"Ada"' --kwarg draft=true
+  windrow task run log-etl --raw @access.log --timeout 30s --logs
+  cat big.json | windrow task run sums --input - --retry 3 -o json
+  windrow task run jq --raw @big.json -- -c .items
+  windrow task run --local job.py --task price --arg tea
+  windrow task run --local hello.wasm --task greet --input '{"name": "you"}' --logs`,
+		Args:              cli.ArgCount(0, 1),
+		ValidArgsFunction: g.app.CompleteFirst(cli.CallNames),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case local.File != "":
+				local.Logs, local.Raw = logs, raw
+				return localrun.Run(g.app, cmd, &local, &flags, args)
+			case local.Task != "":
+				return cli.Usagef("--task needs --local: without --local, use MODULE.TASK")
+			case len(args) == 0:
+				return cli.Usagef("missing argument; usage: %s", cmd.UseLine())
+			}
+			call, err := flags.Call(args[0], cmd.Flags(), g.app.In)
+			if err != nil {
+				return err
+			}
+			c, err := g.app.Connect()
+			if err != nil {
+				return err
+			}
+			s, err := callargs.Submit(cmd.Context(), c, call)
+			if err != nil {
+				return err
+			}
+			return Await(cmd.Context(), g.app, c, s.ID, logs, raw)
+		},
+	}
+	callargs.AddFlags(g.app, cmd, &flags)
+	addAwaitFlags(cmd, &logs, &raw)
+	cmd.Flags().StringVar(&local.File, "local", "", "run a task of the code in `PATH` on this machine, without a node")
+	cmd.Flags().StringVar(&local.Task, "task", "", "`TASK` to run with --local (default the module's only task)")
+	callargs.HelpWithParameters(g.app, cmd, callargs.FindTask)
+	return cmd
+}
+
+func addAwaitFlags(cmd *cobra.Command, logs, raw *bool) {
+	cmd.Flags().BoolVar(logs, "logs", false, "print the task's log to stderr while it runs")
+	cmd.Flags().BoolVarP(raw, "raw-output", "r", false, "print a string result without quotes")
+}
+
+func (g *group) taskWait() *cobra.Command {
+	var logs, raw bool
+	cmd := &cobra.Command{
+		Use:               "wait ID",
+		Short:             "Wait for a task and print its result, like task run",
+		Example:           "  id=$(windrow task submit sums --input '[1, 2]')\n  windrow task wait $id\n  windrow task wait 2f1c9a04 -r | base64 -d > report.csv",
+		Args:              cli.ArgCount(1, 1),
+		ValidArgsFunction: g.app.CompleteFirst(cli.TaskIDs),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			return Await(cmd.Context(), g.app, c, args[0], logs, raw)
+		}),
+	}
+	addAwaitFlags(cmd, &logs, &raw)
+	return cmd
+}
+
+// Await waits for the end of a task and prints its outcome.
+func Await(ctx context.Context, a *cli.App, c *windrow.Client, id string, logs, raw bool) error {
+	finish := a.Watch(ctx, c, id, logs)
+	t, err := c.Tasks.Wait(ctx, id)
+	finish()
+	if err != nil {
+		return &cli.WaitError{ID: id, Err: err}
+	}
+	if a.JSON() {
+		if err := a.PrintJSON(t); err != nil {
+			return err
+		}
+	} else if t.State == wire.StateSuccess {
+		return a.PrintResult(t.Result, raw)
+	}
+	if t.State == wire.StateSuccess {
+		return nil
+	}
+	failed := &cli.TaskError{ID: t.ID, State: t.State, RetriedAs: t.RetriedAs}
+	if t.Error != nil {
+		failed.Kind, failed.Message = t.Error.Type, t.Error.Message
+	}
+	return failed
+}
+
+func (g *group) taskSubmit() *cobra.Command {
+	var flags callargs.Flags
+	var batch string
+	cmd := &cobra.Command{
+		Use:   "submit (MODULE.TASK | --batch FILE)",
+		Short: "Submit one or many tasks and print their ids",
+		Long: `Submit a task and print its id immediately. MODULE alone means MODULE.main.
+
+With --batch, submit a file of calls and print the ids in the same order. Each line is a
+JSON object with the fields of a call in the API. Up to 10,000 calls are accepted all or
+none. Larger files are sent in batches of 10,000.`,
+		Example: `  windrow task submit sums --input '[1, 2, 3]' --countdown 10m
+  windrow task submit --batch calls.ndjson
+  echo '{"task": "sums.main", "input": [1, 2]}' | windrow task submit --batch -`,
+		Args:              cli.ArgCount(0, 1),
+		ValidArgsFunction: g.app.CompleteFirst(cli.CallNames),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			switch {
+			case batch != "" && flags.Argv != nil:
+				return cli.Usagef("arguments after -- and --batch cannot be used together: set argv in the calls")
+			case batch != "" && len(args) > 0:
+				return cli.Usagef("a task and --batch cannot be used together: the calls in the file name their tasks")
+			case batch != "":
+				return g.submitBatch(cmd, batch, flags.IdempotencyKey)
+			case len(args) == 0:
+				return cli.Usagef("use a task, MODULE.TASK, or --batch FILE")
+			}
+			call, err := flags.Call(args[0], cmd.Flags(), g.app.In)
+			if err != nil {
+				return err
+			}
+			s, err := callargs.Submit(cmd.Context(), c, call)
+			if err != nil {
+				return err
+			}
+			return g.app.Say(s, "%s", s.ID)
+		}),
+	}
+	cmd.Flags().StringVar(&batch, "batch", "", "`FILE` with one call per line (NDJSON), - for standard input")
+	callargs.AddFlags(g.app, cmd, &flags)
+	callargs.HelpWithParameters(g.app, cmd, callargs.FindTask)
+	return cmd
+}
+
+func (g *group) submitBatch(cmd *cobra.Command, file, key string) error {
+	var wrong error
+	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		if f.Changed && f.Name != "batch" && f.Name != "idempotency-key" && wrong == nil {
+			wrong = cli.Usagef("--%s and --batch cannot be used together: set the option in the calls", f.Name)
+		}
+	})
+	if wrong != nil {
+		return wrong
+	}
+	calls, err := readCalls(file, g.app.In)
+	if err != nil {
+		return err
+	}
+	c, err := g.app.Connect()
+	if err != nil {
+		return err
+	}
+	var options []windrow.SubmitOption
+	if key != "" {
+		options = append(options, windrow.IdempotencyKey(key))
+	}
+	ids, err := c.Tasks.SubmitBatch(cmd.Context(), calls, options...)
+	var partly *windrow.BatchError
+	if err != nil && !errors.As(err, &partly) {
+		return err
+	}
+	if g.app.JSON() {
+		if perr := g.app.PrintJSON(wire.Batch{IDs: ids}); perr != nil {
+			return perr
+		}
+		return err
+	}
+	out := bufio.NewWriter(g.app.Out)
+	for _, id := range ids {
+		fmt.Fprintln(out, id)
+	}
+	return errors.Join(out.Flush(), err)
+}
+
+// lineLimit is the maximum size of a call in a batch in bytes: the largest
+// input in escaped form.
+const lineLimit = 256 << 20
+
+// readCalls reads one call per line and skips empty lines.
+func readCalls(file string, stdin io.Reader) ([]wire.Call, error) {
+	r := stdin
+	if file != "-" {
+		f, err := os.Open(file)
+		if err != nil {
+			return nil, cli.Usagef("--batch: %w", err)
+		}
+		defer f.Close()
+		r = f
+	}
+	var calls []wire.Call
+	lines := bufio.NewScanner(r)
+	lines.Buffer(make([]byte, 64<<10), lineLimit)
+	for n := 1; lines.Scan(); n++ {
+		line := bytes.TrimSpace(lines.Bytes())
+		if len(line) == 0 {
+			continue
+		}
+		var call wire.Call
+		if err := call.UnmarshalJSON(line); err != nil {
+			return nil, cli.Usagef("--batch %s, line %d: %w", file, n, err)
+		}
+		calls = append(calls, call)
+	}
+	if err := lines.Err(); err != nil {
+		return nil, cli.Usagef("--batch %s: %w", file, err)
+	}
+	if len(calls) == 0 {
+		return nil, cli.Usagef("--batch %s has no calls: use one JSON object per line", file)
+	}
+	return calls, nil
+}

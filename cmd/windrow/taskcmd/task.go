@@ -1,0 +1,441 @@
+// Package taskcmd implements the commands that submit, inspect and retry tasks.
+package taskcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
+	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
+	"github.com/windrow-dev/windrow/queue"
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
+)
+
+// group builds and runs the commands of this package.
+type group struct{ app *cli.App }
+
+// TaskCommand returns the command "task".
+func TaskCommand(app *cli.App) *cobra.Command {
+	g := &group{app: app}
+	cmd := cli.Parent(&cobra.Command{
+		Use:     "task",
+		Short:   "Submit, run and inspect tasks",
+		Example: "  windrow task run sums --input '[1, 2, 3]'\n  windrow task list --state failure",
+	})
+	cmd.AddCommand(g.taskRun(), g.taskSubmit(), g.taskWait(), g.taskGet(), g.taskListCommand(), g.taskLogs(), g.taskDebug(), g.taskRetry(),
+		g.taskStack(), g.taskReplay(), g.taskDismiss(), g.taskSignal(), g.taskRestart(), g.taskRevoke(), g.taskDelete())
+	return cmd
+}
+
+func (g *group) taskGet() *cobra.Command {
+	var wait string
+	cmd := &cobra.Command{
+		Use:               "get ID",
+		Short:             "Show a task with its state, attempts, and result or error",
+		Example:           "  windrow task get 01890a5d-ac96-774b-bcce-b302099a8057\n  windrow task get 01890a5d-ac96-774b-bcce-b302099a8057 --wait 1m -o json",
+		Args:              cli.ArgCount(1, 1),
+		ValidArgsFunction: g.app.CompleteFirst(cli.TaskIDs),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			hold, err := wire.ParseDuration(cmp.Or(wait, "0s"))
+			if err != nil {
+				return cli.Usagef("--wait: %w", err)
+			}
+			t, err := c.Tasks.WaitUpTo(cmd.Context(), args[0], hold.Std())
+			if err != nil {
+				return err
+			}
+			return g.app.Show(t, func(f *terminal.Fields) {
+				if t.RunID != "" { // an item has a run of its own, which lists do not show
+					if r, err := c.Runs.Get(cmd.Context(), t.RunID); err == nil && r.ParentRun != "" {
+						t.RunID = r.ParentRun + ", step " + r.ParentNode
+					}
+				}
+				g.taskFields(f, t)
+			})
+		}),
+	}
+	cmd.Flags().StringVar(&wait, "wait", "", "wait up to this `DURATION` for the task to finish, such as 30s")
+	return cmd
+}
+
+func (g *group) taskFields(f *terminal.Fields, t *wire.Task) {
+	f.Add("ID", t.ID)
+	f.Add("Task", strings.TrimSuffix(fmt.Sprintf("%s (version %d)", t.Task, t.Version), " (version 0)")) // built-in steps have none
+	f.Add("State", stateText(t))
+	f.Add("Queue", fmt.Sprintf("%s, priority %d", t.Queue, t.Priority))
+	f.Add("Created", g.app.Moment(t.CreatedAt))
+	if !wire.Final(t.State) && t.ReadyAt.After(g.app.Now()) {
+		f.Add("Runs", g.app.Moment(t.ReadyAt))
+	}
+	f.Add("Expires", g.app.Moment(t.ExpiresAt))
+	f.Add("Started", g.app.Moment(t.StartedAt))
+	f.Add("Finished", g.app.Moment(t.FinishedAt))
+	duration, elapsed := took(t), cli.Between(t.StartedAt, t.FinishedAt)
+	if duration != elapsed {
+		duration += " in the sandbox, " + elapsed + " from start to finish"
+	}
+	f.Add("Took", duration)
+	if t.Usage != nil {
+		f.Add("Used", usage(t.Usage))
+	}
+	f.Add("Progress", terminal.ProgressText(t.Progress))
+	f.Add("Attempt", attemptText(t))
+	f.Add("Worker", t.Worker)
+	f.Add("Answered by", t.AnsweredBy)
+	f.Add("Trace ID", t.TraceID)
+	for _, k := range [][2]string{{"Pool", t.Pool}, {"Unique key", t.UniqueKey}, {"Concurrency key", t.ConcurrencyKey},
+		{"Fairness key", t.FairnessKey}, {"Run", t.RunID}, {"Retry of", t.RetryOf}, {"Retried as", t.RetriedAs}} {
+		f.Add(k[0], k[1])
+	}
+	f.Add("Labels", cli.LabelsText(t.Labels))
+	f.Add("Args", string(t.Args))
+	f.Add("Kwargs", string(t.Kwargs))
+	f.Add("Argv", cli.CommandLine(t.Argv))
+	f.Add("Input", cli.Abbreviate(string(t.Input)))
+	if t.State == wire.StateSuccess || string(t.Result) != "null" {
+		f.Add("Result", cli.Abbreviate(string(t.Result)))
+	}
+	f.Add("Error", cli.ErrorText(t.Error))
+	if len(t.Attempts) > 1 {
+		f.Add("Attempts", g.attempts(t))
+	}
+	var logs int64
+	for i := range t.Attempts {
+		logs += t.Attempts[i].LogBytes
+	}
+	logs = max(logs, t.LogBytes)
+	if logs > 0 {
+		f.Add("Log", terminal.Size(logs)+": windrow task logs "+t.ID)
+	}
+	if t.Attempt > queue.MaxAttempts {
+		f.Add("History", fmt.Sprintf("only the last %d attempts and their logs are kept; each wait ends an attempt", queue.MaxAttempts))
+	}
+}
+
+func attemptText(t *wire.Task) string {
+	if t.Resumes == 0 {
+		return fmt.Sprintf("%d (delivery %d)", t.Attempt, t.Delivery)
+	}
+	return fmt.Sprintf("%d (delivery %d, deferred %d times)", t.Attempt, t.Delivery, t.Resumes)
+}
+
+func stateText(t *wire.Task) string {
+	s := terminal.StateName(t.State)
+	if t.Dead {
+		s += ", dead-lettered"
+	}
+	if t.WaitsFor != "" {
+		s += ", " + cli.WaitText(t.WaitsFor)
+	}
+	return s
+}
+
+// took returns the duration of a task as in the web UI: without the time to load the code and store the result.
+func took(t *wire.Task) string {
+	elapsed := cli.Between(t.StartedAt, t.FinishedAt)
+	if elapsed != "" && t.Usage != nil && t.Usage.WallMS > 0 && t.Resumes == 0 {
+		return terminal.Span(time.Duration(t.Usage.WallMS * float64(time.Millisecond)))
+	}
+	return elapsed
+}
+
+func usage(u *wire.Usage) string {
+	return fmt.Sprintf("%s CPU, %s additional memory", terminal.Span(time.Duration(u.CPUMS*float64(time.Millisecond))), terminal.Size(u.MemoryBytes))
+}
+
+func (g *group) attempts(task *wire.Task) string {
+	const recent = 5 // of the attempts before these, only failures are listed
+	var lines []string
+	for i, t := range task.Attempts {
+		end := "waited"
+		switch {
+		case t.Error != nil:
+			end = terminal.Short(terminal.Clean(cli.ErrorLine(t.Error)), 80)
+		case i < len(task.Attempts)-recent:
+			continue
+		case task.State == wire.StateSuccess && t.Number >= task.Attempt:
+			end = "success"
+		}
+		lines = append(lines, fmt.Sprintf("%d  %s  %s", t.Number, g.app.Ago(t.FinishedAt.Time), end))
+	}
+	return strings.Join(lines, "\n")
+}
+
+func (g *group) taskLogs() *cobra.Command {
+	var options windrow.LogOptions
+	cmd := &cobra.Command{
+		Use:               "logs ID",
+		Short:             "Print the log of a task",
+		Example:           "  windrow task logs 01890a5d-ac96-774b-bcce-b302099a8057\n  windrow task logs -f 01890a5d-ac96-774b-bcce-b302099a8057",
+		Args:              cli.ArgCount(1, 1),
+		ValidArgsFunction: g.app.CompleteFirst(cli.TaskIDs),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			if options.Follow {
+				w := &cli.TaskWatcher{Out: g.app.Out, Terminal: g.app.Screen.Terminal, Log: true}
+				return w.Follow(cmd.Context(), c, args[0], options, g.app.Err)
+			}
+			r, err := c.Tasks.Logs(cmd.Context(), args[0], options)
+			if err != nil {
+				return err
+			}
+			defer r.Close()
+			return cli.CopyText(g.app.Out, r, g.app.Screen.Terminal)
+		}),
+	}
+	cmd.Flags().BoolVarP(&options.Follow, "follow", "f", false, "follow the log until the task has finished")
+	cmd.Flags().Uint32Var(&options.Attempt, "attempt", 0, "only attempt `N` (default the last 100)")
+	return cmd
+}
+
+func (g *group) taskRevoke() *cobra.Command {
+	var terminate bool
+	var which wire.RevokeMany
+	cmd := &cobra.Command{
+		Use:   "revoke (ID… | --label NAME=VALUE… | --queue QUEUE | --task TASK)",
+		Short: "Revoke waiting tasks, and with --terminate also running ones",
+		Example: `  windrow task revoke 01890a5d-ac96-774b-bcce-b302099a8057
+  windrow task revoke --terminate 01890a5d-ac96-774b-bcce-b302099a8057
+  windrow task revoke --label customer=4711 --state pending`,
+		Args:              cli.ArgCount(0, -1),
+		ValidArgsFunction: g.app.CompleteAll(cli.TaskIDs),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			many := len(which.Labels) > 0 || which.Queue != "" || which.Task != ""
+			if many == (len(args) > 0) || !many && len(which.States) > 0 {
+				return cli.Usagef("use either task ids, or --label, --queue or --task")
+			}
+			p := &cli.FlagParser{}
+			which.States = p.States(which.States, cli.TaskStates)
+			if p.Err != nil {
+				return p.Err
+			}
+			if many {
+				cli.NoteUnknown(cmd.Context(), g.app, c, "task", which.Task, cli.CallNames)
+				which.Terminate = terminate
+				n, err := c.Tasks.RevokeAll(cmd.Context(), which)
+				if err != nil {
+					return err
+				}
+				return g.app.Say(wire.RevokedMany{Revoked: n}, "revoked %d tasks", n)
+			}
+			return g.app.Each(cmd.Context(), args, func(ctx context.Context, id string) error {
+				s, err := c.Tasks.Revoke(ctx, id, terminate)
+				if err != nil {
+					return err
+				}
+				return g.app.Say(s, "task %s: %s", s.ID, terminal.StateName(s.State))
+			})
+		}),
+	}
+	f := cmd.Flags()
+	f.StringToStringVar(&which.Labels, "label", nil, "tasks with this label, `NAME=VALUE`; repeatable")
+	f.Lookup("label").DefValue = ""
+	f.StringVar(&which.Queue, "queue", "", "tasks of this `QUEUE`")
+	f.StringVar(&which.Task, "task", "", "calls of this `TASK`, or MODULE for all of a module's tasks")
+	f.StringSliceVar(&which.States, "state", nil, "only tasks in these `STATES`")
+	g.app.CompleteFlag(cmd, "queue", cli.QueueNames)
+	g.app.CompleteFlag(cmd, "task", cli.CallNames)
+	f.BoolVar(&terminate, "terminate", false, "also stop running tasks")
+	return cmd
+}
+
+func (g *group) taskListCommand() *cobra.Command {
+	var filter windrow.TaskFilter
+	var since, until string
+	var limit int
+	var groupBy string
+	cmd := &cobra.Command{
+		Use:   "list",
+		Short: "List tasks, from the newest call or run",
+		Long: `List tasks, from the newest call or run. Steps are listed with their run, even if they
+were created much later: --since finds all recent tasks.
+
+A search finds any part of a text, or with NAME=VALUE a whole argument. It does not read
+logs, redacted values, or the arguments of a call that has more than 64 KiB.`,
+		Example: `  windrow task list --state failed --since 1h
+  windrow task list --search 'customer_id=4711 day=2027-01-31'
+  windrow task list --task sums --version 3
+  windrow task list --group-by error --since 24h
+  windrow task list --limit 0 -o json`,
+		Args: cli.ArgCount(0, 0),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+			p := &cli.FlagParser{}
+			filter.Since = p.Moment("since", since, g.app.Now())
+			filter.Until = p.Moment("until", until, g.app.Now())
+			filter.States = p.States(filter.States, cli.TaskStates)
+			filter.PageSize = p.PageSize(limit)
+			if groupBy != "" && groupBy != groupErrors {
+				return cli.Usagef("--group-by %s: use --group-by error, or -o json to group the tasks yourself", groupBy)
+			}
+			if p.Err != nil {
+				return p.Err
+			}
+			if name, version, found := strings.Cut(filter.Task, "@"); found {
+				return cli.Usagef("use --task %s --version %s", name, version)
+			}
+			filter.Task = cli.FullTaskName(cmd.Context(), c, filter.Task)
+			cli.NoteUnknown(cmd.Context(), g.app, c, "queue", filter.Queue, cli.QueueNames)
+			cli.NoteUnknown(cmd.Context(), g.app, c, "task", filter.Task, cli.CallNames)
+			if groupBy != "" {
+				return g.listCauses(cmd, &filter, limit)
+			}
+			t := terminal.NewTable("TASK", "STATE", "?QUEUE", "?>ATTEMPT", "CREATED", "?>TOOK", "?CODE", "ID", "REASON")
+			err := cli.ShowList(g.app, c.Tasks.List(cmd.Context(), filter), limit, t, g.taskRow)
+			if limit > 0 && len(t.Rows) == limit && since == "" {
+				g.app.Remark("Steps are listed with their run, so new ones can be further down: use --since 5m.")
+			}
+			if i := strings.LastIndex(filter.Search, "="); i >= 0 && err == nil && len(t.Rows) == 0 && !g.app.JSON() {
+				g.app.Remark("NAME=VALUE finds only whole names and values. To find any part: --search %q", strings.TrimSpace(filter.Search[i+1:]))
+			} else if filter.Search != "" && err == nil && len(t.Rows) == 0 && !g.app.JSON() {
+				g.app.Remark("A search looks for one exact text or NAME=VALUE. It does not read results, logs, redacted values, or arguments above 64 KiB.")
+			}
+			return err
+		}),
+	}
+	f := cmd.Flags()
+	f.StringSliceVar(&filter.States, "state", nil, "only these `STATES`; separate several with commas")
+	f.StringVar(&filter.Task, "task", "", "only this `TASK`, or MODULE for all of a module's tasks")
+	f.Uint32Var(&filter.Version, "version", 0, "only tasks with version `N` of their module")
+	f.StringVar(&filter.Queue, "queue", "", "only this `QUEUE`")
+	f.StringVar(&filter.Worker, "worker", "", "only tasks whose last attempt was on this `NODE`")
+	f.StringToStringVar(&filter.Labels, "label", nil, "only tasks with this label, `NAME=VALUE`; repeatable")
+	f.Lookup("label").DefValue = ""
+	f.StringVar(&filter.Search, "search", "", "only tasks with this `TEXT` in their name, arguments, labels or error, or at the start of their id")
+	f.StringVar(&since, "since", "", "created after a `TIME`, or within an age such as 1h")
+	f.StringVar(&until, "until", "", "created before a `TIME`, or an age ago")
+	f.StringVar(&groupBy, "group-by", "", "with `error`, list failed tasks by cause instead, of the last 24 hours or since --since")
+	f.IntVar(&limit, "limit", 50, "list at most `N`, 0 for all")
+	cli.Complete(cmd, "group-by", groupErrors)
+	cli.Complete(cmd, "state", cli.TaskStates...)
+	g.app.CompleteFlag(cmd, "worker", cli.WorkerNames)
+	g.app.CompleteFlag(cmd, "task", cli.CallNames)
+	g.app.CompleteFlag(cmd, "queue", cli.QueueNames)
+	return cmd
+}
+
+func (g *group) taskRow(t wire.Task) []string {
+	state := terminal.StateName(t.State)
+	if t.Dead {
+		state += " (dead)"
+	}
+	code := strings.TrimSuffix(fmt.Sprintf("%s@%d", t.Module, t.Version), "@0")
+	return []string{cli.CallText(&t, g.app.Screen), state, t.Queue, fmt.Sprint(t.Attempt),
+		g.app.Ago(t.CreatedAt.Time), took(&t), code, g.app.ID(t.ID), g.app.Reason(&t)}
+}
+
+func (g *group) taskSignal() *cobra.Command {
+	return &cobra.Command{
+		Use:               "signal ID NAME [JSON]",
+		Short:             "Send a signal to a task",
+		Example:           `  windrow task signal order-4711 paid '{"amount": 25}'`,
+		Args:              cli.ArgCount(2, 3),
+		ValidArgsFunction: g.app.CompleteFirst(cli.TaskIDs),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			value, err := cli.SentValue(args)
+			if err != nil {
+				return err
+			}
+			c, err := g.app.Connect()
+			if err != nil {
+				return err
+			}
+			s, err := c.Tasks.Signal(cmd.Context(), args[0], args[1], value)
+			if err != nil {
+				return err
+			}
+			return g.app.Say(s, "sent %s to task %s", args[1], s.ID)
+		},
+	}
+}
+
+func (g *group) taskRestart() *cobra.Command {
+	return &cobra.Command{
+		Use:               "restart ID",
+		Short:             "Start a waiting task again, with the newest code",
+		Example:           "  windrow task restart order-4711",
+		Args:              cli.ArgCount(1, 1),
+		ValidArgsFunction: g.app.CompleteFirst(cli.TaskIDs),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
+			s, err := c.Tasks.Restart(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return g.app.Say(s, "task %s starts at its first line", s.ID)
+		}),
+	}
+}
+
+func (g *group) taskDelete() *cobra.Command {
+	var which wire.DeleteTasks
+	var until string
+	cmd := &cobra.Command{
+		Use:   "delete (ID… | --label NAME=VALUE… | --queue QUEUE | --task TASK | --until TIME)",
+		Short: "Delete finished tasks",
+		Example: `  windrow task delete 01890a5d-ac96-774b-bcce-b302099a8057
+  windrow task delete --queue mail --state success
+  windrow task delete --until 12h`,
+		Args:              cli.ArgCount(0, -1),
+		ValidArgsFunction: g.app.CompleteAll(cli.TaskIDs),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			many := len(which.Labels) > 0 || which.Queue != "" || which.Task != "" || until != ""
+			if many == (len(args) > 0) || !many && len(which.States) > 0 {
+				return cli.Usagef("use either task ids, or --label, --queue, --task or --until")
+			}
+			p := &cli.FlagParser{}
+			which.States = p.States(which.States, cli.TaskStates)
+			if p.Err != nil {
+				return p.Err
+			}
+			return DeleteFinished(cmd.Context(), g.app, "task", args, until, &which.Until,
+				func(ctx context.Context, c *windrow.Client, id string) error { return c.Tasks.Delete(ctx, id) },
+				func(ctx context.Context, c *windrow.Client) (int, error) {
+					cli.NoteUnknown(ctx, g.app, c, "task", which.Task, cli.CallNames)
+					return c.Tasks.DeleteAll(ctx, which)
+				})
+		},
+	}
+	f := cmd.Flags()
+	f.StringToStringVar(&which.Labels, "label", nil, "tasks with this label, `NAME=VALUE`; repeatable")
+	f.Lookup("label").DefValue = ""
+	f.StringVar(&which.Queue, "queue", "", "tasks of this `QUEUE`")
+	f.StringVar(&which.Task, "task", "", "calls of this `TASK`, or MODULE for all of a module's tasks")
+	f.StringSliceVar(&which.States, "state", nil, "only tasks in these `STATES`")
+	f.StringVar(&until, "until", "", "tasks that were created before a `TIME`, or an age ago")
+	g.app.CompleteFlag(cmd, "queue", cli.QueueNames)
+	g.app.CompleteFlag(cmd, "task", cli.CallNames)
+	return cmd
+}
+
+// DeleteFinished deletes the given tasks or runs, or all that match if none are
+// given.
+func DeleteFinished(ctx context.Context, a *cli.App, what string, ids []string, until string, before *wire.Time,
+	one func(context.Context, *windrow.Client, string) error, all func(context.Context, *windrow.Client) (int, error),
+) error {
+	at, err := cli.ParseMoment("until", until, a.Now())
+	if err != nil {
+		return err
+	}
+	before.Time = at
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	if len(ids) == 0 {
+		n, err := all(ctx, c)
+		if err != nil {
+			return err
+		}
+		return a.Say(wire.Deleted{Deleted: n}, "deleted %d %ss", n, what)
+	}
+	return a.Each(ctx, ids, func(ctx context.Context, id string) error {
+		if err := one(ctx, c, id); err != nil {
+			return err
+		}
+		return a.Say(map[string]any{"id": id, "deleted": true}, "deleted %s %s", what, id)
+	})
+}
