@@ -190,9 +190,10 @@ func TestGolden(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) { invoke(t, "", c.args...).Golden(t, c.name) })
 	}
-	for _, name := range []string{"task", "module", "queue", "schedule", "worker"} {
+	for _, path := range [][]string{{"task"}, {"module"}, {"queue"}, {"schedule"}, {"cluster", "worker"}} {
+		name := path[len(path)-1]
 		t.Run(name+" on a terminal", func(t *testing.T) {
-			invokeOn(t.Context(), clitest.TerminalOf(80), "", name, "list").Golden(t, name+"-list-80")
+			invokeOn(t.Context(), clitest.TerminalOf(80), "", append(path, "list")...).Golden(t, name+"-list-80")
 		})
 	}
 }
