@@ -415,6 +415,12 @@ runtimes: ## build the JavaScript runtime from SOURCES, and compare it with the 
 wheelhouse: ## build the wheels in packaging/wheelhouse/, or only WHEELS, and compare them with the committed ones (needs micromamba and apt)
 	WINDROW_REBUILD_WHEELS=1 go test ./runtime/source/wheel -run 'TestWheelhouse/$(WHEELS)' -v -count 1 -timeout 3h
 
+.PHONY: generate
+generate: ## write the code and docs that follow from the declarations in sdk/wire
+	go run ./api/generate
+	go test ./api -run 'Descriptions|ClientTypes|Docs' -count 1 -update
+	go test ./cmd/windrow -run 'TestReference|TestGolden/help' -count 1 -update
+
 .PHONY: golden
 golden: ## write the golden log of an unreleased state machine version
 	go test ./cluster/state -run TestGoldenLog -count 1 -v -golden

@@ -106,7 +106,7 @@ func TestScheduleRefused(t *testing.T) {
 		{`{"task":"etl.load","every":"often"}`, "every", "duration"},
 		{`{"task":"etl.load","cron":"61 * * * *"}`, "cron", "61"},
 		{`{"task":"etl.load","cron":"* * * * *","timezone":"Mars/Base"}`, "timezone", "IANA"},
-		{`{"task":"etl.load","at":["2027-01-01T00:00:00Z","soon"]}`, "at", "RFC 3339"},
+		{`{"task":"etl.load","at":["2027-01-01T00:00:00Z","soon"]}`, "at[1]", "RFC 3339"},
 		{`{"task":"etl.load","solar":{"event":"noon","latitude":1,"longitude":2}}`, "solar.event", "noon"},
 		{`{"task":"etl.load","solar":{"evnt":"noon"}}`, "solar.evnt", "event"},
 		{`{"task":"etl.load","every":"1m","start":"2027-01-01T00:00:00Z","end":"2026-01-01T00:00:00Z"}`, "end", "before start"},

@@ -66,7 +66,7 @@ func TestBadRoutes(t *testing.T) {
 		`{"routes":[{"match":"a","queue":"/"}]}`: "routes[0].queue",
 		`{"routes":[{"match":"a"},{"match":"b","priority":10}]}`:                  "routes[1].priority",
 		`{"routes":[{"match":"a","pool_slots":2}]}`:                               "routes[0].pool_slots",
-		`{"routes":[{"match":"a","task":"b.c"}]}`:                                 "task",
+		`{"routes":[{"match":"a","task":"b.c"}]}`:                                 "routes[0].task",
 		`{"routes":[` + strings.Repeat(`{"match":"a"},`, 256) + `{"match":"a"}]}`: "routes",
 	} {
 		if p := b.do("PUT", "/v1/routes", body).problem(400, wire.CodeInvalidField); p.Field != field {

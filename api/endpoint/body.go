@@ -126,8 +126,7 @@ func (req *Request) Value() ([]byte, error) {
 	}
 	value := []byte("null")
 	if len(body.Bytes) > 0 {
-		var v any
-		if err := wire.Decode(body.Bytes, &v); err != nil {
+		if err := wire.CheckJSON(body.Bytes); err != nil {
 			return nil, err
 		}
 		value = slices.Clone(body.Bytes)

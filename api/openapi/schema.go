@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // Schema contains the keywords of JSON Schema 2020-12 that the document uses.
@@ -75,8 +77,8 @@ type Overrides struct {
 	// Requests lists types that clients send. They allow no additional fields,
 	// and an optional field can be null.
 	Requests map[string]bool
-	// Optional lists fields, as "Type.json_name", that clients can omit
-	// although Go programs always send them.
+	// Optional says for fields, as "Type.json_name", whether clients can omit
+	// them. Other fields are optional if Go omits them when they are empty.
 	Optional map[string]bool
 }
 
@@ -155,50 +157,48 @@ func (c *Schemas) object(t reflect.Type) (*Schema, error) {
 
 // members adds the fields of a Go struct and of its embedded structs.
 func (c *Schemas) members(s *Schema, t reflect.Type, name string, request bool) error {
-	facts, _, _ := strings.Cut(t.Name(), "[")
 	for f := range t.Fields() {
-		tag, options, _ := strings.Cut(f.Tag.Get("json"), ",")
-		switch {
-		case f.Anonymous && tag == "":
-			of := f.Type
-			if of.Kind() == reflect.Pointer {
-				of = of.Elem()
-			}
-			if err := c.members(s, of, name, request); err != nil {
-				return err
-			}
-			continue
-		case tag == "-":
-			continue
-		case tag == "":
+		if !f.Anonymous && f.Tag.Get("json") == "" {
 			return fmt.Errorf("field %s.%s has no JSON name", name, f.Name)
 		}
-		if _, twice := s.Properties.Get(tag); twice {
-			return fmt.Errorf("field %s.%s appears twice", name, tag)
+	}
+	for _, f := range wire.FieldsOf(t) {
+		if f.Excluded {
+			continue
 		}
-		p, err := c.field(f.Type, facts+"."+tag)
+		if _, twice := s.Properties.Get(f.Key); twice {
+			return fmt.Errorf("field %s.%s appears twice", name, f.Key)
+		}
+		p, err := c.field(&f)
 		if err != nil {
-			return fmt.Errorf("%s.%s: %w", name, tag, err)
+			return fmt.Errorf("%s.%s: %w", name, f.Key, err)
 		}
-		switch optional := strings.Contains(options, "omit") || c.Overrides.Optional[name+"."+tag]; {
+		optional, overridden := c.Overrides.Optional[name+"."+f.Key]
+		if !overridden {
+			optional = strings.Contains(f.Tag.Get("json"), ",omit")
+		}
+		switch {
 		case !optional:
-			s.Required = append(s.Required, tag)
+			s.Required = append(s.Required, f.Key)
 			if !request && f.Type.Kind() == reflect.Pointer { // the field always exists and can be null
 				p = orNull(p)
 			}
 		case request:
 			p = orNull(p)
 		}
-		s.Properties.Add(tag, p)
+		s.Properties.Add(f.Key, p)
 	}
 	return nil
 }
 
-func (c *Schemas) field(t reflect.Type, name string) (*Schema, error) {
-	s, err := c.Of(t)
+func (c *Schemas) field(f *wire.Field) (*Schema, error) {
+	s, err := c.Of(f.Type)
 	if err != nil {
 		return nil, err
 	}
+	s.merge(declaredBy(f))
+	owner, _, _ := strings.Cut(f.Owner.Name(), "[")
+	name := owner + "." + f.Key
 	if add := c.Overrides.Fields[name]; add != nil {
 		s.merge(add)
 	}
@@ -206,12 +206,41 @@ func (c *Schemas) field(t reflect.Type, name string) (*Schema, error) {
 	return s, nil
 }
 
+// declaredBy returns what the tags of a field say about its values.
+func declaredBy(f *wire.Field) *Schema {
+	s := Texts(f.Enum...)
+	if f.Range != nil {
+		s.merge(Limits(float64(f.Range.Min), float64(f.Range.Max)))
+	}
+	switch f.Form {
+	case "list":
+		s.Type = "array"
+	case "object":
+		s.Type = "object"
+	}
+	kind := f.ValueType().Kind()
+	switch kind {
+	case reflect.String:
+		s.MaxLength = f.Max
+	case reflect.Map:
+		s.MaxMembers = f.Max
+	default:
+		s.MaxItems = f.Max
+	}
+	if kind != reflect.String && json.Valid([]byte(f.Default)) {
+		s.Default = json.RawMessage(f.Default)
+	} else if f.Default != "" {
+		s.Default = f.Default
+	}
+	return s
+}
+
 // orNull returns a schema that also allows null.
 func orNull(s *Schema) *Schema {
 	name, named := s.Type.(string)
 	switch {
 	case s.Ref != "":
-		return &Schema{Description: s.Description, AnyOf: []*Schema{{Ref: s.Ref}, {Type: "null"}}}
+		return &Schema{Description: s.Description, Default: s.Default, AnyOf: []*Schema{{Ref: s.Ref}, {Type: "null"}}}
 	case named:
 		s.Type = []string{name, "null"}
 		if s.Enum != nil {

@@ -81,28 +81,21 @@ func usually(usual string, names ...string) *openapi.Schema {
 func fields() map[string]*openapi.Schema {
 	list := &openapi.Schema{Type: "array"}
 	object := &openapi.Schema{Type: "object"}
-	key := &openapi.Schema{MaxLength: submit.MaxKey}
-	kinds := &openapi.Schema{MaxItems: 100, Items: &openapi.Schema{Type: "string", MinLength: 1, MaxLength: submit.MaxLabel}}
+	kinds := &openapi.Schema{Items: &openapi.Schema{Type: "string", MinLength: 1, MaxLength: submit.MaxLabel}}
 	id := &openapi.Schema{Format: "uuid"}
 	ids := &openapi.Schema{Items: &openapi.Schema{Type: "string", Format: "uuid"}}
 	f := map[string]*openapi.Schema{
-		"Call.task": text(patternTask, "etl.load"), "Call.args": list, "Call.kwargs": object, "Call.headers": object,
-		"Call.queue": {Pattern: patternLine + `|^$`, Default: "default", Examples: []any{"default", "mail"}}, "Call.priority": within(0, 9, 5),
-		"Call.ack": usually("late", "late", "early"), "Call.max_deliveries": within(1, 10_000, 3),
-		"Call.idempotency_key": key, "Call.unique_key": key, "Call.fairness_key": key,
-		"Call.pool": {Pattern: patternLine + `|^$`, Examples: []any{"database"}}, "Call.pool_slots": within(1, 1<<31-1, 1),
-		"Call.link": {MaxItems: 1000}, "Call.link_error": {MaxItems: 1000}, "Call.version": within(1, 1<<31-1, nil),
-		"Call.labels": {MaxMembers: 64, Additional: &openapi.Schema{Type: "string", MaxLength: submit.MaxLabel}},
-		"Call.stdin":  usually("json", "json", "raw", "base64"), "Call.output": usually("auto", "auto", "json", "text", "base64"),
-		"Retry.max": within(0, 1e6, 0), "Retry.factor": within(1, 1000, 2), "Retry.jitter": usually("full", "full", "equal", "none"),
-		"Retry.on": kinds, "Retry.not_on": kinds,
+		"Call.task":   text(patternTask, "etl.load"),
+		"Call.queue":  {Pattern: patternLine + `|^$`, Examples: []any{"default", "mail"}},
+		"Call.pool":   {Pattern: patternLine + `|^$`, Examples: []any{"database"}},
+		"Call.labels": {Additional: &openapi.Schema{Type: "string", MaxLength: submit.MaxLabel}},
+		"Retry.on":    kinds, "Retry.not_on": kinds,
 		"Task.args": list, "Task.kwargs": object, "Task.headers": object, "Task.priority": within(0, 9, nil),
 		"QueueSettings.rate_limit": {Pattern: patternRate + `|^$`, Examples: []any{"100/m", ""}},
 		"SecretSettings.value":     {MinLength: 1, MaxLength: settings.MaxSize}, "ConnectionSettings.port": within(0, 1<<16-1, nil),
-		"ConnectionSettings.type": {Pattern: patternName, Default: wire.ConnectionHTTP, Examples: []any{wire.ConnectionHTTP, wire.ConnectionPostgres}},
-		"PoolSettings.slots":      within(0, 1<<32-1, nil), "Replay.limit": within(1, wire.MaxBatch, 1000), "RetryMany.limit": within(1, wire.MaxBatch, 1000),
-		"RetryMany.ids": {MaxItems: wire.MaxBatch},
-		"Join.id":       {MinLength: 1, MaxLength: 255}, "Join.raft_addr": {MinLength: 1, MaxLength: 255}, "Join.role": openapi.Texts("all", "server", "worker"),
+		"ConnectionSettings.type": {Pattern: patternName, Default: wire.ConnectionHTTP, Examples: connectionTypes()},
+		"PoolSettings.slots":      within(0, 1<<32-1, nil), "Replay.limit": within(1, wire.MaxBatch, 1000),
+		"Join.id": {MinLength: 1, MaxLength: 255}, "Join.raft_addr": {MinLength: 1, MaxLength: 255}, "Join.role": openapi.Texts("all", "server", "worker"),
 		"Module.kind": openapi.Texts("command", "reactor", "script"), "ModuleTask.params": {Type: []string{"object", "boolean"}}, "ModuleTask.defaults": object,
 		"Worker.state": openapi.Texts("ready", "silent", "draining", "drained", "lost"), "Node.role": openapi.Texts("all", "server", "worker", ""),
 		"Node.state": openapi.Texts("leader", "follower", "joining", "unreachable", "left"),
@@ -127,6 +120,13 @@ func fields() map[string]*openapi.Schema {
 	return f
 }
 
+func connectionTypes() (names []any) {
+	for _, t := range wire.ConnectionTypes() {
+		names = append(names, t.Name)
+	}
+	return names
+}
+
 // codes returns the schema of a problem's code, with the meaning of each code.
 func codes() *openapi.Schema {
 	names := make([]string, 0, len(endpoint.Problems))
@@ -144,7 +144,7 @@ func codes() *openapi.Schema {
 // schemaOverrides returns all overrides.
 func schemaOverrides(descriptions []byte) (openapi.Overrides, error) {
 	f := openapi.Overrides{
-		Types: types(), Fields: fields(), Optional: map[string]bool{"Retry.max": true, "Join.http_addr": true},
+		Types: types(), Fields: fields(), Optional: map[string]bool{"Call.task": false, "Retry.max": true, "Join.http_addr": true},
 		Requests: map[string]bool{"Call": true, "Retry": true, "Revoke": true, "QueueSettings": true, "PoolSettings": true,
 			"VariableSettings": true, "NamespaceSettings": true, "NamespaceStop": true, "SecretSettings": true, "ConnectionSettings": true,
 			"Replay": true, "RetryOne": true, "RetryMany": true, "Solar": true, "Join": true, "Transfer": true,

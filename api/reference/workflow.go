@@ -18,20 +18,13 @@ func workflowOverrides(f *openapi.Overrides) {
 		"Sensor", "OtherRun", "Wait", "Approval", "Signal", "ChildWorkflow", "Loop"} {
 		f.Requests[name] = true
 	}
-	for _, name := range []string{"WorkflowGroup", "WorkflowNode", "MapBody", "Branch", "ShortCircuit"} {
-		f.Optional[name+".task"] = true
-	}
 	rules := make([]string, 0, workflow.Always+1)
 	for r := workflow.AllSuccess; r <= workflow.Always; r++ {
 		rules = append(rules, r.String())
 	}
 	f.Fields["WorkflowNode.trigger_rule"], f.Fields["WorkflowGroup.trigger_rule"] = usually("all_success", rules...), openapi.Texts(rules...)
 	f.Fields["WorkflowDefinition.schedule"] = openapi.RefTo("WorkflowSchedule")
-	f.Fields["WorkflowDefinition.params"], f.Fields["WorkflowStart.params"], f.Fields["Approval.form"] = &openapi.Schema{Type: "object"},
-		&openapi.Schema{Type: "object"}, &openapi.Schema{Type: "object"}
-	f.Fields["WorkflowDefinition.run_state"] = usually("leaves", "leaves", "any_failed")
-	f.Fields["WorkflowDefinition.priority_rule"] = usually("absolute", "absolute", "downstream", "upstream")
-	f.Fields["DynamicMap.mode"] = usually("expand", "expand", "product", "zip", "concat")
+	f.Fields["WorkflowStart.params"] = &openapi.Schema{Type: "object"}
 	f.Fields["BackfillStart.params"] = &openapi.Schema{Type: "object"}
 	f.Fields["BackfillStart.reprocess"], f.Fields["BackfillStart.order"] = usually("none", "none", "failed", "completed"),
 		usually("forward", "forward", "backward")
@@ -44,19 +37,19 @@ func workflowOverrides(f *openapi.Overrides) {
 
 // workflowSchemas adds schemas that others refer to only by name.
 func workflowSchemas(schemas *openapi.Schemas) error {
-	for _, t := range []reflect.Type{reflect.TypeFor[wire.WorkflowNode](), reflect.TypeFor[wire.AssetRule]()} {
+	for _, t := range []reflect.Type{reflect.TypeFor[wire.WorkflowNode](), reflect.TypeFor[wire.AssetRule](), reflect.TypeFor[wire.Solar]()} {
 		if _, err := schemas.Of(t); err != nil {
 			return err
 		}
 	}
 	whole, _ := schemas.List.Get("ScheduleDefinition")
 	when := &openapi.Schema{Type: "object", Additional: false, Description: "When to start runs automatically."}
-	for _, p := range whole.Properties {
-		switch p.Name {
-		case "canvas", "workflow":
-		case "cron", "days", "every", "at", "solar", "next", "assets", "timezone", "start", "end", "jitter", "overlap", "misfire", "misfire_grace", "catchup",
-			"start_paused", "params":
-			when.Properties.Add(p.Name, p.Value)
+	definition := reflect.TypeFor[wire.ScheduleDefinition]()
+	for _, f := range wire.FieldsOf(definition) {
+		namesTarget := f.Owner != definition || f.Key == "canvas" || f.Key == "workflow"
+		if !namesTarget {
+			property, _ := whole.Properties.Get(f.Key)
+			when.Properties.Add(f.Key, property)
 		}
 	}
 	schemas.List.Add("WorkflowSchedule",

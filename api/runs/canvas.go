@@ -24,7 +24,7 @@ func (h *Handlers) postCanvas(req *endpoint.Request) error {
 		return err
 	}
 	var canvas wire.Canvas
-	if err := wire.DecodeCanvas(body.Bytes, &canvas); err != nil {
+	if err := wire.DecodeNoCopy(body.Bytes, &canvas); err != nil {
 		return err
 	}
 	field := ""

@@ -29,7 +29,7 @@ func (h *Handlers) putSchedule(req *endpoint.Request) error {
 		return err
 	}
 	var d wire.ScheduleDefinition
-	if err := wire.DecodeSchedule(body.Bytes, &d); err != nil {
+	if err := wire.DecodeNoCopy(body.Bytes, &d); err != nil {
 		return err
 	}
 	if err := req.Start(""); err != nil {

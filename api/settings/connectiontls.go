@@ -50,10 +50,10 @@ func checkTLS(c *command.Connection, extra map[string]json.RawMessage) error {
 
 // tlsModesOf returns the values of extra.tls for a type of connection.
 func tlsModesOf(kind string) []string {
-	switch kind {
-	case wire.ConnectionPostgres, wire.ConnectionMySQL:
+	switch {
+	case wire.ConnectionTypeOf(kind).NegotiatesTLS:
 		return command.TLSModes
-	case wire.ConnectionSMTP:
+	case kind == wire.ConnectionSMTP:
 		return []string{command.TLSOff, command.TLSRequire, command.TLSVerify, command.TLSStart, command.TLSImplicit, command.TLSNone}
 	}
 	return []string{command.TLSOff, command.TLSRequire, command.TLSVerifyCA, command.TLSVerify} // these protocols cannot negotiate it
@@ -70,7 +70,7 @@ func weakensTLS(old, now *command.Connection) bool {
 	}
 	// Without a setting, the address decides. So assume the best before, and the worst from now on.
 	worst := command.TLSOff
-	if slices.Contains([]string{wire.ConnectionHTTP, wire.ConnectionAWS, wire.ConnectionSMTP}, now.Type) {
+	if wire.ConnectionTypeOf(now.Type).VerifiesTLS {
 		worst = command.TLSVerify
 	}
 	return strength(is, worst) < strength(was, command.TLSVerify)

@@ -29,11 +29,11 @@ func (h *Handlers) readCall(req *endpoint.Request, call *wire.Call) (body endpoi
 				return body, nil, submit.Refuse(wire.CodeInvalidJSON, `the body is empty: send a call such as {"task": "MODULE.TASK", "args": []}`)
 			}
 			if _, err = reserveLinks(&body); err == nil {
-				err = wire.DecodeCall(body.Bytes, call)
+				err = wire.DecodeNoCopy(body.Bytes, call)
 			}
 		}
 	} else if said, err = optionsOf(req); err == nil {
-		if err = wire.DecodeCall(said, call); err == nil {
+		if err = wire.DecodeNoCopy(said, call); err == nil {
 			body, err = h.inputOf(req, call)
 		}
 	}
@@ -150,16 +150,10 @@ func memberOf(t reflect.Type, name string) reflect.Type {
 	if t.Kind() != reflect.Struct {
 		return nil
 	}
-	for i := range t.NumField() {
-		f := t.Field(i)
-		tag, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if tag != name && (tag != "" || !strings.EqualFold(f.Name, name)) {
-			continue
+	for _, f := range wire.FieldsOf(t) {
+		if f.Key == name || f.Alias != "" && f.Alias == name {
+			return f.ValueType()
 		}
-		if f.Type.Kind() == reflect.Pointer {
-			return f.Type.Elem()
-		}
-		return f.Type
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func (h *Handlers) putWorkflow(req *endpoint.Request) error {
 		return err
 	}
 	var d wire.WorkflowDefinition
-	if err := wire.DecodeWorkflow(bytes.Clone(text), &d); err != nil {
+	if err := wire.DecodeNoCopy(bytes.Clone(text), &d); err != nil {
 		return err
 	}
 	if d.Name != "" && d.Name != req.Name {

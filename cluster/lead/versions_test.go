@@ -13,7 +13,7 @@ import (
 func (f *flows) define(name, definition string) {
 	f.t.Helper()
 	var d wire.WorkflowDefinition
-	if err := wire.DecodeWorkflow([]byte(definition), &d); err != nil {
+	if err := wire.DecodeNoCopy([]byte(definition), &d); err != nil {
 		f.t.Fatal(err)
 	}
 	w, err := newSubmitter(f.t, f.replica.Machine()).Workflow(f.t.Context(), "default", name, []byte(definition), &d)

@@ -118,7 +118,7 @@ func canChoose(a, b *Target) bool {
 	if a.Type == wire.ConnectionRedis {
 		return b.Type == a.Type && a.Login == b.Login && a.Password == b.Password
 	}
-	return b.Type == a.Type && (a.Type == wire.ConnectionPostgres || a.Type == wire.ConnectionMySQL)
+	return b.Type == a.Type && wire.ConnectionTypeOf(a.Type).LoginSelectsDatabase
 }
 
 // openNamed returns a connection that the task names.

@@ -1,8 +1,8 @@
 package submit
 
 import (
-	"encoding/json"
 	"math"
+	"strconv"
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -27,7 +27,7 @@ func specOf(namespace string, task taskName, c *wire.Call, l *Limits) (queue.Spe
 	s.FullName = task.full
 	s.Version = uint32(c.Version)
 	s.AckEarly = c.Ack == "early"
-	s.IgnoreResult = c.IgnoreResult
+	s.IgnoreResult = isTrue(c.IgnoreResult)
 	if c.Queue != "" {
 		s.Queue = c.Queue
 		if !IsName(s.Queue) {
@@ -53,6 +53,9 @@ func specOf(namespace string, task taskName, c *wire.Call, l *Limits) (queue.Spe
 	}
 	return s, nil
 }
+
+// isTrue reports whether an option is set and true.
+func isTrue(option *bool) bool { return option != nil && *option }
 
 func setTimeouts(s *queue.Spec, c *wire.Call, l *Limits) error {
 	switch {
@@ -108,10 +111,7 @@ func setResources(s *queue.Spec, c *wire.Call, l *Limits) error {
 	return nil
 }
 
-func mib(n int64) string {
-	b, _ := json.Marshal(n >> 20) // an integer always has a JSON form
-	return string(b) + "MiB"
-}
+func mib(n int64) string { return strconv.FormatInt(n>>20, 10) + "MiB" }
 
 func setRetry(s *queue.Spec, c *wire.Call, _ *Limits) error {
 	r := c.Retry
@@ -187,15 +187,35 @@ func callOf(c *wire.Call) (command.Call, error) {
 		}
 		out.ConcurrencyKey, out.ConcurrencyLimit = k.Key, uint32(max(k.Limit, 1))
 	}
-	for _, k := range [...]struct{ field, key string }{
-		{"unique_key", out.UniqueKey}, {"fairness_key", out.FairnessKey}, {"concurrency_key", out.ConcurrencyKey},
-		{"idempotency_key", c.IdempotencyKey}} {
-		if len(k.key) > MaxKey {
-			return out, fieldError(k.field, "longer than 512 bytes: use a hash of it")
+	out.Shadow = c.Shadow
+	return out, setDebounceAndThrottle(&out, c)
+}
+
+// setDebounceAndThrottle checks debounce and throttle, which affect other calls with the same key.
+func setDebounceAndThrottle(out *command.Call, c *wire.Call) error {
+	if d := c.Debounce; d != nil {
+		if d.Key == "" {
+			return fieldError("debounce.key", "must have 1 to 512 bytes")
+		}
+		if d.Wait <= 0 {
+			return fieldError("debounce.wait", "must be more than 0: set how long to wait for a newer call")
+		}
+		out.Debounce = command.Debounce{Key: d.Key, Wait: int64(d.Wait)}
+		if d.MaxWait != nil {
+			if *d.MaxWait < d.Wait {
+				return fieldError("debounce.max_wait", "must not be less than wait")
+			}
+			out.Debounce.MaxWait = int64(*d.MaxWait)
 		}
 	}
-	if out.Shadow = c.Shadow; len(out.Shadow) > MaxLabel {
-		return out, fieldError("shadow", "longer than 256 bytes")
+	if h := c.Throttle; h != nil {
+		if h.Key == "" {
+			return fieldError("throttle.key", "must have 1 to 512 bytes")
+		}
+		if h.Every <= 0 {
+			return fieldError("throttle.every", "must be more than 0: set the interval in which one call is accepted")
+		}
+		out.Throttle = command.Throttle{Key: h.Key, Every: int64(h.Every)}
 	}
-	return out, paceOf(&out, c)
+	return nil
 }

@@ -81,7 +81,7 @@ func (s *Submitter) child(ctx context.Context, parent *queue.View, versions comm
 // childCanvas reads a canvas, and adds what it inherits from the task.
 func (s *Submitter) childCanvas(ctx context.Context, parent *queue.View, versions command.Versions, labels []byte, c *queue.ChildRun) (*Run, error) {
 	var canvas wire.Canvas
-	if err := wire.DecodeCanvas(c.Canvas, &canvas); err != nil {
+	if err := wire.DecodeNoCopy(c.Canvas, &canvas); err != nil {
 		return nil, err
 	}
 	if canvas.Call != nil && canvas.Call.IdempotencyKey != "" {

@@ -120,7 +120,7 @@ func TestSubmitter_limitsDefaultsOfParams(t *testing.T) {
 	_, backfill := BackfillMeta(&d, &wire.BackfillStart{Params: many})
 	var scheduled wire.WorkflowDefinition
 	text := []byte(`{` + params + `,"schedule":{"cron":"@daily","params":` + string(many) + `},` + tasks + `}`)
-	if err := wire.DecodeWorkflow(text, &scheduled); err != nil {
+	if err := wire.DecodeNoCopy(text, &scheduled); err != nil {
 		t.Fatal(err)
 	}
 	_, schedule := s.Workflow(t.Context(), "default", "daily", text, &scheduled)

@@ -92,7 +92,7 @@ func (c *testCluster) module(name, tasks string) {
 func (c *testCluster) workflow(s *Submitter, name, definition string) {
 	c.t.Helper()
 	var d wire.WorkflowDefinition
-	if err := wire.DecodeWorkflow([]byte(definition), &d); err != nil {
+	if err := wire.DecodeNoCopy([]byte(definition), &d); err != nil {
 		c.t.Fatal(err)
 	}
 	w, err := s.Workflow(c.t.Context(), "default", name, []byte(definition), &d)

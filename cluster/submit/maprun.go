@@ -50,7 +50,7 @@ func (s *Submitter) MapRun(ctx context.Context, node *queue.View, labels []byte,
 
 func (s *Submitter) mapRun(ctx context.Context, node *queue.View, labels []byte, m *MapRun) (*Run, error) {
 	var call wire.Call
-	if err := wire.DecodeCall(m.Call, &call); err != nil {
+	if err := wire.DecodeNoCopy(m.Call, &call); err != nil {
 		return nil, err
 	}
 	if Linked(&call) {

@@ -136,7 +136,7 @@ func (m *Module) addWorkflow(ctx context.Context, in scope, x *wire.ModuleWorkfl
 	}
 	module := m.Info.Name
 	var d wire.WorkflowDefinition
-	if err := wire.DecodeWorkflow(x.Definition, &d); err != nil {
+	if err := wire.DecodeNoCopy(x.Definition, &d); err != nil {
 		return err
 	}
 	checked := s.newestVersion(command.KindWorkflow, in.namespace, x.Name)
@@ -185,7 +185,7 @@ func (m *Module) addSchedule(ctx context.Context, in scope, x *wire.ModuleWorkfl
 			"schedule %q already exists and does not belong to module %s: delete it, or rename the module's schedule", x.Name, module)
 	}
 	var d wire.ScheduleDefinition
-	if err := wire.DecodeSchedule(x.Definition, &d); err != nil {
+	if err := wire.DecodeNoCopy(x.Definition, &d); err != nil {
 		return err
 	}
 	m.bindCalls(&d, x.ModuleVersion)

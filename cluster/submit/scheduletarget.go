@@ -86,7 +86,7 @@ func (s *Submitter) nextTickTemplate(ctx context.Context, in scope, d *wire.Sche
 		return nil, wire.InField("next", fieldError("link", "link and link_error are not allowed for the task that computes the next tick"))
 	case next.IdempotencyKey != "":
 		return nil, wire.InField("next", fieldError("idempotency_key", "not allowed here"))
-	case next.IgnoreResult:
+	case isTrue(next.IgnoreResult):
 		return nil, wire.InField("next", fieldError("ignore_result", "not allowed here, because the result is the time of the next tick"))
 	}
 	next.Input = json.RawMessage(`{"schedule":"s","last_tick":null,"now":"2026-01-01T00:00:00Z"}`) // for the task's schema

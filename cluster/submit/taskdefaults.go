@@ -59,19 +59,11 @@ func parseDefaults(raw []byte, l *Limits) (*wire.Call, error) {
 	if len(raw) > maxDefaults {
 		return nil, fmt.Errorf("%d bytes; the limit is %d", len(raw), maxDefaults)
 	}
-	var d wire.Call
-	if err := d.UnmarshalJSON(raw); err != nil {
+	var d wire.TaskDefaults
+	if err := wire.Decode(raw, &d); err != nil {
 		return nil, err
 	}
-	for name, given := range map[string]bool{"task": d.Task != "", "args": d.Args != nil, "kwargs": d.Kwargs != nil, "input": d.Input != nil,
-		"eta": d.ETA != nil, "countdown": d.Countdown != nil, "id": d.ID != "", "idempotency_key": d.IdempotencyKey != "", "unique_key": d.UniqueKey != "",
-		"link": d.Link != nil, "link_error": d.LinkError != nil, "version": d.Version != 0, "immutable": d.Immutable,
-		"headers": d.Headers != nil, "debounce": d.Debounce != nil, "throttle": d.Throttle != nil, "shadow": d.Shadow != ""} {
-		if given {
-			return nil, fieldError(name, "only calls can set this: it cannot have a default")
-		}
-	}
-	return &d, checkOptions(d, l)
+	return &d.Call, checkOptions(d.Call, l)
 }
 
 // checkOptions checks options without a task.

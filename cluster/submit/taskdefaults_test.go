@@ -19,10 +19,10 @@ func TestParseTaskDefaults(t *testing.T) {
 		{``, `{"queue":"-"}`, `queue: not a valid queue name`},
 		{``, `{"timeout":"48h"}`, `timeout: must be more than 0 and at most 24h`},
 		{``, `{"soft_timeout":"10m"}`, `soft_timeout`},
-		{``, `{"input":1}`, `input: only calls can set this`},
-		{``, `{"unique_key":"a"}`, `unique_key: only calls can set this`},
+		{``, `{"input":1}`, `input: has no default`},
+		{``, `{"unique_key":"a"}`, `unique_key: has no default`},
 		{``, `{"labels":{"":"a"}}`, `labels`},
-		{``, `[]`, `must be a call`},
+		{``, `[]`, `must be options`},
 	} {
 		_, err := parseTaskDefaults(&wire.ModuleTask{Name: "send", Params: []byte(c.params), Defaults: []byte(c.defaults)}, "", &l)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

@@ -14,8 +14,7 @@ import (
 
 // Limits of a namespace's task routes. A request searches them once for each task.
 const (
-	maxRoutes = 256
-	maxMatch  = 320 // bytes of a pattern
+	maxMatch = 320 // bytes of a pattern
 	// maxCachedRoutes is the number of namespaces in the cache.
 	maxCachedRoutes = 1000
 )
@@ -71,7 +70,7 @@ func (s *Submitter) readRoutes(namespace string, d *command.Document) *namespace
 		s.log.Warn("task routes ignored: they cannot be read", slog.String("namespace", namespace), slog.Any("error", err))
 	}
 	for i := range stored.Routes {
-		call := stored.Routes[i].Call()
+		call := stored.Routes[i].Call
 		r.list = append(r.list, taskRoute{stored.Routes[i].Match, taskDefaults{defaults: &call}})
 	}
 	s.routes.mu.Lock()
@@ -85,9 +84,6 @@ func (s *Submitter) readRoutes(namespace string, d *command.Document) *namespace
 
 // CheckRoutes checks the task routes of a namespace.
 func (s *Submitter) CheckRoutes(routes []wire.Route) error {
-	if len(routes) > maxRoutes {
-		return fieldError("routes", fmt.Sprintf("more than %d routes: use patterns that match several names", maxRoutes))
-	}
 	for i := range routes {
 		if err := s.checkRoute(&routes[i]); err != nil {
 			return wire.InField("routes", wire.InField(fmt.Sprintf("[%d]", i), err))
@@ -103,11 +99,5 @@ func (s *Submitter) checkRoute(r *wire.Route) error {
 	if _, err := path.Match(r.Match, ""); err != nil {
 		return fieldError("match", `invalid pattern: * matches any text, ? one character, [a-z] a character in a range`)
 	}
-	if r.Priority != nil && (*r.Priority < 0 || *r.Priority > 9) {
-		return fieldError("priority", "must be between 0 and 9")
-	}
-	if r.MaxDeliveries != nil && (*r.MaxDeliveries < 1 || *r.MaxDeliveries > 10_000) {
-		return fieldError("max_deliveries", "must be between 1 and 10000")
-	}
-	return checkOptions(r.Call(), &s.limits)
+	return checkOptions(r.Call, &s.limits)
 }

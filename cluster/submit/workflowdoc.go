@@ -68,7 +68,7 @@ func (d *WorkflowDoc) Definition() (json.RawMessage, error) {
 func (d *WorkflowDoc) Read() (def wire.WorkflowDefinition, err error) {
 	text, err := d.Definition()
 	if err == nil {
-		err = wire.DecodeWorkflow(text, &def)
+		err = wire.DecodeNoCopy(text, &def)
 	}
 	return def, err
 }
@@ -79,12 +79,12 @@ func (d *WorkflowDoc) DependsOnPast() (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	depends := def.Defaults != nil && (def.Defaults.DependsOnPast || def.Defaults.WaitForDownstream || def.Defaults.WaitForPast)
+	depends := def.Defaults != nil && (isTrue(def.Defaults.DependsOnPast) || isTrue(def.Defaults.WaitForDownstream) || isTrue(def.Defaults.WaitForPast))
 	for _, g := range def.Groups {
-		depends = depends || g.DependsOnPast || g.WaitForDownstream || g.WaitForPast
+		depends = depends || isTrue(g.DependsOnPast) || isTrue(g.WaitForDownstream) || isTrue(g.WaitForPast)
 	}
 	for i := range def.Tasks {
-		depends = depends || def.Tasks[i].DependsOnPast || def.Tasks[i].WaitForDownstream || def.Tasks[i].WaitForPast
+		depends = depends || isTrue(def.Tasks[i].DependsOnPast) || isTrue(def.Tasks[i].WaitForDownstream) || isTrue(def.Tasks[i].WaitForPast)
 	}
 	return depends, nil
 }

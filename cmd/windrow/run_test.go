@@ -255,7 +255,7 @@ func TestUsage(t *testing.T) {
 		{"--rate-limit", []string{"task", "run", "a", "--rate-limit", "10"}},
 		{"--retry-backoff: needs --retry", []string{"task", "run", "a", "--retry-backoff", "1s"}},
 		{"jitter", []string{"task", "run", "a", "--retry", "1", "--retry-jitter", "some"}},
-		{"--concurrency-limit needs", []string{"task", "run", "a", "--concurrency-limit", "2"}},
+		{"--concurrency-limit: needs", []string{"task", "run", "a", "--concurrency-limit", "2"}},
 		{"ack", []string{"task", "run", "a", "--ack", "never"}},
 		{"or --batch", []string{"task", "submit"}},
 		{"cannot be used together", []string{"task", "submit", "a", "--batch", "f"}},

@@ -33,9 +33,6 @@ func (l *Local) TestConnection(ctx context.Context, namespace, name string) wire
 	return result
 }
 
-// examinedTypes lists the types of connections whose tests can warn.
-var examinedTypes = []string{wire.ConnectionMySQL, wire.ConnectionPostgres, wire.ConnectionRedis}
-
 // concurrentTests limits the connections that ExamineConnections tests at the same time.
 const concurrentTests = 16
 
@@ -46,14 +43,15 @@ func (l *Local) ExamineConnections(ctx context.Context) []wire.Finding {
 	running := make(chan struct{}, concurrentTests)
 	var work sync.WaitGroup
 	for i, d := range all {
-		if to, err := l.secrets.Target(d.Namespace, d.Name); err != nil || !slices.Contains(examinedTypes, to.Type) {
+		if to, err := l.secrets.Target(d.Namespace, d.Name); err != nil || wire.ConnectionTypeOf(to.Type).DatabaseSystem == "" {
 			continue // the examination of the keys reports secrets that cannot be decrypted
 		}
 		running <- struct{}{}
 		work.Go(func() {
 			defer func() { <-running }()
 			result := l.TestConnection(ctx, d.Namespace, d.Name)
-			if found[i] = result.Warnings; !result.OK {
+			found[i] = result.Warnings
+			if !result.OK {
 				found[i] = []wire.Finding{{Severity: wire.SeverityWarning, About: "connection", Text: "Its test has failed, or has taken too long.",
 					Fix: fmt.Sprintf("Run windrow connection test %s --namespace %s.", d.Name, d.Namespace)}}
 			}

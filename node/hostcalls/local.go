@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"sync/atomic"
 
 	"github.com/windrow-dev/windrow/api"
@@ -87,18 +86,15 @@ func (l *Local) OpenStream(ctx context.Context, q *worker.HostCall) (connect.Ses
 // the connection.
 func protocols(o connect.Options, cloud *aws.Protocol) map[string]connect.Protocol {
 	return map[string]connect.Protocol{
-		"aws":      cloud,
-		"http":     httpproxy.New(o),
-		"mysql":    mysql.New(o),
-		"postgres": postgres.New(o),
-		"redis":    redis.New(o),
-		"smtp":     smtp.New(o),
-		"tcp":      tcp.New(o),
+		wire.ConnectionAWS:      cloud,
+		wire.ConnectionHTTP:     httpproxy.New(o),
+		wire.ConnectionMySQL:    mysql.New(o),
+		wire.ConnectionPostgres: postgres.New(o),
+		wire.ConnectionRedis:    redis.New(o),
+		wire.ConnectionSMTP:     smtp.New(o),
+		wire.ConnectionTCP:      tcp.New(o),
 	}
 }
-
-// pooledTypes lists the types of connections whose sessions wait for a pool.
-var pooledTypes = []string{"mysql", "postgres", "redis", "smtp"}
 
 // maxSessions limits the memory for the streams of tasks. Each one can need half a MiB.
 const maxSessions = 10_000
@@ -153,7 +149,7 @@ func (l *Local) openStream(ctx context.Context, q *worker.HostCall) (connect.Ses
 		t.HostTLS, t.Attempt, t.Module = to.HostTLS, fmt.Sprint(q.ID, q.Fence), task.Module
 	}
 	session, err := l.sessions.Open(target.Namespace, func() (connect.Session, error) { return l.connect.Open(ctx, target) })
-	if size, _ := pool.Size(target); err == nil && size > 0 && slices.Contains(pooledTypes, target.Type) {
+	if size, _ := pool.Size(target); err == nil && size > 0 && wire.ConnectionTypeOf(target.Type).Pooled {
 		session = connect.WithPool(session, connect.Pool{Name: target.Name, Size: size})
 	}
 	return session, err

@@ -5,10 +5,8 @@ import (
 	"net"
 
 	"github.com/windrow-dev/windrow/queue/tracing"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
-
-// databases has OpenTelemetry's names of databases, by the type of the connection.
-var databases = map[string]string{"mysql": "mysql", "postgres": "postgresql", "redis": "redis"}
 
 // StartSpan starts the span of a login, or of the wait for a kept connection.
 func StartSpan(ctx context.Context, to *Target) (context.Context, *tracing.Span) {
@@ -22,7 +20,7 @@ func StartSpan(ctx context.Context, to *Target) (context.Context, *tracing.Span)
 // attrs returns the attributes of a connection.
 func (to *Target) attrs() []tracing.Attr {
 	list := []tracing.Attr{tracing.String(tracing.Connection, to.Name)}
-	if system := databases[to.Type]; system != "" {
+	if system := wire.ConnectionTypeOf(to.Type).DatabaseSystem; system != "" {
 		list = append(list, tracing.String(tracing.DatabaseSystem, system))
 	}
 	if to.Host != "" {

@@ -30,7 +30,7 @@ func (r *importReport) addTo(m *wire.Module) error {
 	for _, list := range [][]wire.ModuleWorkflow{m.Workflows, m.Schedules} {
 		for i := range list {
 			var source wire.ModuleWorkflow
-			if err := json.Unmarshal(r.Sources[list[i].Name], &source); err != nil {
+			if err := wire.DecodeExtensible(r.Sources[list[i].Name], &source); err != nil {
 				return fmt.Errorf("the manifest does not say which file defines %q", list[i].Name)
 			}
 			list[i].File, list[i].Line, list[i].Digest = source.File, source.Line, source.Digest
@@ -39,7 +39,7 @@ func (r *importReport) addTo(m *wire.Module) error {
 	traces := 0
 	for _, text := range r.Errors {
 		var e wire.ImportError
-		if err := json.Unmarshal(text, &e); err != nil {
+		if err := wire.DecodeExtensible(text, &e); err != nil {
 			return fmt.Errorf("windrow_describe returned no valid manifest: %w", err)
 		}
 		e.Message = queue.Clip(e.Message, maxErrorBytes/len(r.Errors))
@@ -55,7 +55,7 @@ func (r *importReport) addTo(m *wire.Module) error {
 // maskImportErrors hides the secrets in the import errors of a manifest. An invalid manifest stays as it is.
 func maskImportErrors(raw []byte, secrets *redact.Exact) []byte {
 	var m manifest
-	if json.Unmarshal(raw, &m) != nil || len(m.Import.Errors) > maxDefinitions {
+	if wire.DecodeExtensible(raw, &m) != nil || len(m.Import.Errors) > maxDefinitions {
 		return raw
 	}
 	for i, text := range m.Import.Errors {

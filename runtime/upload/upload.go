@@ -306,7 +306,7 @@ func checkCallbacks(tasks []wire.ModuleTask, known map[string]bool) error {
 // ReadManifest adds the tasks, workflows and schedules of a manifest to a module. For a DAG folder, out.Import must be set.
 func ReadManifest(raw []byte, module string, out *wire.Module) (err error) {
 	var man manifest
-	if err := json.Unmarshal(raw, &man); err != nil {
+	if err := wire.DecodeExtensible(raw, &man); err != nil {
 		return fmt.Errorf("windrow_describe returned no valid manifest: %w", err)
 	}
 	if man.ABI != abi.Version {
@@ -319,7 +319,7 @@ func ReadManifest(raw []byte, module string, out *wire.Module) (err error) {
 	var tasks []wire.ModuleTask
 	for _, text := range man.Tasks { // one at a time, because a task needs much more memory than {}
 		var t wire.ModuleTask
-		if err := json.Unmarshal(text, &t); err != nil {
+		if err := wire.DecodeExtensible(text, &t); err != nil {
 			return fmt.Errorf("windrow_describe returned no valid manifest: %w", err)
 		}
 		if len(t.Name) > maxName || !taskName.MatchString(t.Name) {

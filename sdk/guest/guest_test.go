@@ -44,8 +44,8 @@ var (
 		guest.Description("adds"), guest.Queue("math"), guest.Priority(9), guest.Timeout(time.Minute),
 		guest.SoftTimeout(30*time.Second), guest.Expires(time.Hour), guest.ResultTTL(24*time.Hour), guest.Memory(128<<20),
 		guest.Policy{Max: 3, Backoff: time.Second, Factor: 1.5, MaxBackoff: time.Minute, Jitter: "equal", On: []string{"no_stock"}, NotOn: []string{"panic"}},
-		guest.AckEarly(), guest.MaxDeliveries(2), guest.RateLimit("10/s"), guest.ConcurrencyKey("sums", 2),
-		guest.Pool("cpu", 1), guest.IgnoreResult(), guest.Label("team", "a"), guest.Label("env", "b"), guest.Capabilities("http", "sql"))
+		guest.Ack("early"), guest.MaxDeliveries(2), guest.RateLimit("10/s"), guest.ConcurrencyKey("sums", 2),
+		guest.Pool("cpu", 1), guest.IgnoreResult(true), guest.Label("team", "a"), guest.Label("env", "b"), guest.Capabilities("http", "sql"))
 	_ = guest.Handle("buy", func(_ *guest.Context, in order) (order, error) { return in, nil })
 	_ = guest.Handle("total", func(_ *guest.Context, in []float64) (float64, error) {
 		var t float64
@@ -393,10 +393,10 @@ func TestManifest(t *testing.T) {
 	if m.ABI != 1 || m.SDK != "windrow-go/1" || len(m.Tasks) != 19 || got.Description != "adds" || fmt.Sprint(got.Capabilities) != "[http sql]" {
 		t.Errorf("manifest %d %q of %v; %q %v", m.ABI, m.SDK, m.Names(), got.Description, got.Capabilities)
 	}
-	want := `{"queue":"math","priority":9,"expires":"1h0m0s","timeout":"1m0s","soft_timeout":"30s","memory":134217728,` +
+	want := `{"ack":"early","concurrency_key":{"key":"sums","limit":2},"expires":"1h0m0s","ignore_result":true,"labels":{"env":"b","team":"a"},` +
+		`"max_deliveries":2,"memory":134217728,"pool":"cpu","pool_slots":1,"priority":9,"queue":"math","rate_limit":"10/s","result_ttl":"24h0m0s",` +
 		`"retry":{"max":3,"backoff":"1s","factor":1.5,"max_backoff":"1m0s","jitter":"equal","on":["no_stock"],"not_on":["panic"]},` +
-		`"ack":"early","max_deliveries":2,"concurrency_key":{"key":"sums","limit":2},"rate_limit":"10/s","pool":"cpu","pool_slots":1,` +
-		`"ignore_result":true,"result_ttl":"24h0m0s","labels":{"env":"b","team":"a"}}`
+		`"soft_timeout":"30s","timeout":"1m0s"}`
 	if string(got.Defaults) != want {
 		t.Errorf("defaults\n%s, want\n%s", got.Defaults, want)
 	}

@@ -25,7 +25,7 @@ type manifestTask struct {
 	Name         string         `json:"name"`
 	Description  string         `json:"description,omitempty"`
 	Params       *schema.Schema `json:"params"`
-	Defaults     *defaults      `json:"defaults,omitempty"`
+	Defaults     map[string]any `json:"defaults,omitempty"`
 	Capabilities []string       `json:"capabilities,omitempty"`
 }
 
@@ -74,11 +74,7 @@ func describe(t handler) (*manifestTask, error) {
 	if err := errors.Join(s.faults...); err != nil {
 		return nil, err
 	}
-	d := &manifestTask{Name: t.Name(), Description: s.description, Params: params, Capabilities: s.capabilities}
-	if s.given {
-		d.Defaults = &s.defaults
-	}
-	return d, nil
+	return &manifestTask{Name: t.Name(), Description: s.description, Params: params, Defaults: s.defaults, Capabilities: s.capabilities}, nil
 }
 
 // maxName is the maximum length of a task's name.

@@ -39,7 +39,8 @@ func serve(h Host, envelope []byte, strict bool) int32 {
 		return fail(h, &Failure{Type: "unknown_task", Message: fmt.Sprintf("this module has no task %q", call.Task), Retry: new(bool)})
 	}
 	call.strict = strict
-	if memory := cmp.Or(call.Memory, t.settings().defaults.Memory, defaultMemory); memory != defaultMemory {
+	declared, _ := t.settings().defaults["memory"].(int64)
+	if memory := cmp.Or(call.Memory, declared, defaultMemory); memory != defaultMemory {
 		limitMemory(memory)
 	}
 	ctx := &Context{Call: call, host: h}

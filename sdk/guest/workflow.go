@@ -69,7 +69,7 @@ func define(name string, build func(w *WorkflowBuilder)) (text json.RawMessage, 
 	}
 	// Decode the definition to find mistakes that the types cannot prevent,
 	// such as an unknown trigger rule.
-	return text, wire.DecodeWorkflow(text, &wire.WorkflowDefinition{})
+	return text, wire.DecodeNoCopy(text, &wire.WorkflowDefinition{})
 }
 
 // fault records an error together with the name of the step.

@@ -82,7 +82,7 @@ var _ = guest.Workflow("sales", func(w *guest.WorkflowBuilder) {
 	w.WaitUntil("morning", "${run.data_interval_end}")
 	w.Sensor("stock", wire.Sensor{Asset: "stock"}).Within(time.Hour)
 	guest.Signal[string](w, "paid", "payment").OrElse("cash").Within(time.Hour)
-	guest.External[any, any]("db.close").Step(w, nil).TeardownOf(db).Edit(func(n *wire.WorkflowNode) { n.DependsOnPast = true })
+	guest.External[any, any]("db.close").Step(w, nil).TeardownOf(db).Edit(func(n *wire.WorkflowNode) { n.DependsOnPast = new(true) })
 	w.OnFailure = []wire.Call{{Task: ".publish"}}
 })
 

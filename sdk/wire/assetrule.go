@@ -2,7 +2,7 @@ package wire
 
 import (
 	"bytes"
-	"strconv"
+	"reflect"
 )
 
 // AssetRule defines which asset events trigger a run: those of one asset, or of
@@ -10,8 +10,8 @@ import (
 // means All.
 type AssetRule struct {
 	Asset string      `json:"-"`
-	All   []AssetRule `json:"all,omitempty"`
-	Any   []AssetRule `json:"any,omitempty"`
+	All   []AssetRule `json:"all,omitempty" wire:"alternative" max:"100"`
+	Any   []AssetRule `json:"any,omitempty" wire:"alternative" max:"100"`
 }
 
 // Limits of a rule.
@@ -31,61 +31,47 @@ func (r AssetRule) MarshalJSON() ([]byte, error) {
 }
 
 // UnmarshalJSON decodes a rule.
-func (r *AssetRule) UnmarshalJSON(b []byte) error {
-	*r = AssetRule{}
-	return alone(b, func(s *scanner) error { return s.assetRule(r, 0) })
-}
+func (r *AssetRule) UnmarshalJSON(b []byte) error { return unmarshal(b, r) }
 
-func (s *scanner) assetRule(r *AssetRule, depth int) (err error) {
-	if depth == maxRuleDepth {
-		return reason("is nested deeper than %d levels", maxRuleDepth)
-	}
-	switch s.peek() {
+func (*AssetRule) example() string { return `an asset's name, {"all": […]} or {"any": […]}` }
+
+func (r *AssetRule) decode(d *decoder) error {
+	var err error
+	switch d.peek() {
 	case '"':
-		if r.Asset, err = s.string(); err == nil && r.Asset == "" {
-			err = reason("names no asset")
+		r.Asset, err = d.string()
+		if err == nil && r.Asset == "" {
+			return reason("names no asset")
 		}
 		return err
 	case '[':
-		r.All, err = s.assetRules(depth)
-		return err
+		all := reflect.ValueOf(&r.All).Elem()
+		err = listDecoder(all.Type(), maxRuleParts)(d, all)
+	default:
+		err = d.fields(reflect.ValueOf(r).Elem())
 	}
-	names := []string{"all", "any"}
-	seen, err := s.record(`an asset's name, {"all": […]} or {"any": […]}`, names, nil, func(name string) (err error) {
-		if name == "all" {
-			r.All, err = s.assetRules(depth)
-		} else {
-			r.Any, err = s.assetRules(depth)
-		}
-		return err
-	})
 	if err != nil {
 		return err
 	}
-	return one(names, len(names), 0, seen)
+	if err := exactlyOne(r); err != nil {
+		return err
+	}
+	if len(r.All)+len(r.Any) == 0 {
+		return reason("is empty: name at least one asset")
+	}
+	if r.depth() > maxRuleDepth {
+		return reason("is nested deeper than %d levels", maxRuleDepth)
+	}
+	return nil
 }
 
-func (s *scanner) assetRules(depth int) ([]AssetRule, error) {
-	if s.peek() != '[' {
-		return nil, s.want("a list of assets")
-	}
-	s.i++
-	var list []AssetRule
-	for {
-		more, err := s.element(len(list) == 0)
-		switch {
-		case err != nil:
-			return nil, err
-		case !more && len(list) == 0:
-			return nil, reason("is empty: name at least one asset")
-		case !more:
-			return list, nil
-		case len(list) == maxRuleParts:
-			return nil, reason("has more than %d entries", maxRuleParts)
-		}
-		list = append(list, AssetRule{})
-		if err := s.assetRule(&list[len(list)-1], depth+1); err != nil {
-			return nil, InField("["+strconv.Itoa(len(list)-1)+"]", err)
+// depth returns the number of levels of a rule. A single asset has one.
+func (r *AssetRule) depth() int {
+	deepest := 0
+	for _, parts := range [][]AssetRule{r.All, r.Any} {
+		for i := range parts {
+			deepest = max(deepest, parts[i].depth())
 		}
 	}
+	return deepest + 1
 }

@@ -19,25 +19,25 @@ func (e *LineError) Unwrap() error { return e.Err }
 // the first error, which is a [LineError]. It reuses the call, and the call's
 // raw fields alias b.
 func EachCall(b []byte, fn func(*Call) error) error {
-	s := scanner{b: b}
-	if err := s.utf8(); err != nil {
+	d := decoder{scanner: scanner{b: b, depth: 1}, noCopy: true}
+	if err := d.utf8(); err != nil {
 		return err
 	}
-	array := s.peek() == '['
+	array := d.peek() == '['
 	if array {
-		s.i++
+		d.i++
 	}
 	var c Call
 	for n := 1; ; n++ {
-		more, err := s.nextCall(array, n == 1)
+		more, err := d.nextCall(array, n == 1)
 		if err != nil {
 			return &LineError{Line: n, Err: err}
 		}
 		if !more {
-			return s.end()
+			return d.end()
 		}
 		c = Call{}
-		if err := s.call(&c, 1); err != nil {
+		if err := d.value(&c); err != nil {
 			return &LineError{Line: n, Err: err}
 		}
 		if err := fn(&c); err != nil {

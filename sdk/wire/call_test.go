@@ -26,31 +26,12 @@ func TestCallRoundTrip(t *testing.T) {
 	v := reflect.ValueOf(c)
 	for i := range v.NumField() {
 		if name := v.Type().Field(i).Name; v.Field(i).IsZero() && name != "Input" {
-			t.Errorf("%s was not read", name)
+			t.Errorf("%s was not read: add it to wholeCall, in the order of the fields", name)
 		}
 	}
 	out, err := json.Marshal(c)
 	if err != nil || string(out) != wholeCall {
 		t.Fatalf("%v\ngot  %s\nwant %s", err, out, wholeCall)
-	}
-}
-
-// TestCallFields verifies that the decoder supports every field of the type.
-func TestCallFields(t *testing.T) {
-	typ := reflect.TypeFor[Call]()
-	if typ.NumField() != len(callFields) {
-		t.Fatalf("%d fields, %d names", typ.NumField(), len(callFields))
-	}
-	for i := range typ.NumField() {
-		name, _, _ := strings.Cut(typ.Field(i).Tag.Get("json"), ",")
-		s := scanner{b: []byte("null")}
-		if place, err := s.callField(&Call{}, []byte(name), 0); err != nil || callFields[place] != name {
-			t.Errorf("%s: place %d, %v", name, place, err)
-		}
-		s = scanner{b: []byte("true")}
-		if place, _ := s.callField(&Call{}, []byte(name), 0); place < 0 || callFields[place] != name {
-			t.Errorf("%s: place %d", name, place)
-		}
 	}
 }
 
@@ -68,9 +49,44 @@ func TestCall_secondNamesOfFields(t *testing.T) {
 	}
 }
 
+func TestOptions_distinguishUnsetFromZero(t *testing.T) {
+	for _, f := range slices.Concat(Options(ScopeGroup), FieldsOf(reflect.TypeFor[WorkflowGroup]())) {
+		switch kind := f.Type.Kind(); {
+		case f.Excluded, kind == reflect.Pointer, kind == reflect.String, kind == reflect.Map:
+		case kind != reflect.Slice:
+			t.Errorf("%s must be a pointer, so that its zero value can override a default", f.Name)
+		case f.Scope != ScopeNone && !strings.HasSuffix(f.Tag.Get("json"), ",omitzero"):
+			t.Errorf("%s needs omitzero, so that an empty list can override a default", f.Name)
+		}
+	}
+}
+
+func TestFill_keepsWhatTheCallSets(t *testing.T) {
+	for _, c := range []struct{ call, defaults, want string }{
+		{`{}`, `{"priority":7,"ignore_result":true,"unique_key":"u"}`, `{"priority":7,"ignore_result":true}`},
+		{`{"priority":0,"ignore_result":false}`, `{"priority":7,"ignore_result":true}`, `{"priority":0,"ignore_result":false}`},
+		{`{"retry":0,"expected":[]}`, `{"retry":3,"expected":["x"]}`, `{"retry":{"max":0},"expected":[]}`},
+		{`{"timeout":5}`, `{"timeout":20,"soft_timeout":10}`, `{"timeout":"5s"}`},
+		{`{"soft_timeout":30}`, `{"timeout":20,"soft_timeout":10}`, `{"soft_timeout":"30s"}`},
+		{`{"pool":"a"}`, `{"pool":"b","pool_slots":2}`, `{"pool":"a"}`},
+		{`{"input":1}`, `{"stdin":"raw"}`, `{"input":1}`},
+		{`{"redact":["a"]}`, `{"redact":["b"]}`, `{"redact":["a","b"]}`},
+		{`{"labels":{"a":"1"}}`, `{"labels":{"a":"2","b":"2"}}`, `{"labels":{"a":"1","b":"2"}}`},
+	} {
+		var call, defaults Call
+		if err := errors.Join(Decode([]byte(c.call), &call), Decode([]byte(c.defaults), &defaults)); err != nil {
+			t.Fatal(err)
+		}
+		call.Fill(&defaults)
+		if got, _ := json.Marshal(call); string(got) != c.want {
+			t.Errorf("%s with the defaults %s: got %s, want %s", c.call, c.defaults, got, c.want)
+		}
+	}
+}
+
 func TestCallNulls(t *testing.T) {
 	var c Call
-	if err := DecodeCall([]byte(`{"task":"a.b","args":null,"priority":null,"retry":{"max":null},"input":null}`), &c); err != nil {
+	if err := DecodeNoCopy([]byte(`{"task":"a.b","args":null,"priority":null,"retry":{"max":null},"input":null}`), &c); err != nil {
 		t.Fatal(err)
 	}
 	if c.Args != nil || c.Priority != nil || string(c.Input) != "null" {
@@ -114,7 +130,7 @@ func TestCallRefusals(t *testing.T) {
 		`{"version":0}`:                         `version: must be a whole number from 1 to`,
 	} {
 		var c Call
-		err := DecodeCall([]byte(body), &c)
+		err := DecodeNoCopy([]byte(body), &c)
 		var f *FieldError
 		if !errors.As(err, &f) || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s:\ngot  %v\nwant %s", body, err, want)
@@ -145,7 +161,7 @@ func TestCallSyntax(t *testing.T) {
 		deep:                          "nesting deeper than 200 levels",
 	} {
 		var c Call
-		err := DecodeCall([]byte(body), &c)
+		err := DecodeNoCopy([]byte(body), &c)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.60s: got %v, want %s", body, err, want)
 		}
@@ -161,7 +177,7 @@ func FuzzCall(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
 		var c Call
-		if err := DecodeCall(body, &c); err != nil {
+		if err := DecodeNoCopy(body, &c); err != nil {
 			return
 		}
 		if !json.Valid(body) {
@@ -172,7 +188,7 @@ func FuzzCall(f *testing.F) {
 			t.Fatalf("%q: %v", body, err)
 		}
 		var again Call
-		if err := DecodeCall(out, &again); err != nil {
+		if err := DecodeNoCopy(out, &again); err != nil {
 			t.Fatalf("%q was written as %q: %v", body, out, err)
 		}
 		twice, _ := json.Marshal(again)
@@ -188,7 +204,7 @@ func BenchmarkDecodeCall(b *testing.B) {
 	b.SetBytes(int64(len(body)))
 	for b.Loop() {
 		var c Call
-		if err := DecodeCall(body, &c); err != nil {
+		if err := DecodeNoCopy(body, &c); err != nil {
 			b.Fatal(err)
 		}
 	}

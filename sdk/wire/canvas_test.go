@@ -28,7 +28,7 @@ func TestCanvasRoundTrip(t *testing.T) {
 
 func TestCanvasNulls(t *testing.T) {
 	var c Canvas
-	if err := DecodeCanvas([]byte(`{"chain":null,"task":"a.b","input":null,"link":null}`), &c); err != nil || c.Call == nil || string(c.Call.Input) != "null" {
+	if err := DecodeNoCopy([]byte(`{"chain":null,"task":"a.b","input":null,"link":null}`), &c); err != nil || c.Call == nil || string(c.Call.Input) != "null" {
 		t.Fatal(c, err)
 	}
 }
@@ -61,14 +61,14 @@ func TestCanvasRefusals(t *testing.T) {
 		`{"group":[` + strings.Repeat(`{"task":"a"},`, MaxCanvas) + `{}]}`:                                      `group: has more than 250000 entries`,
 	} {
 		var c Canvas
-		err := DecodeCanvas([]byte(body), &c)
+		err := DecodeNoCopy([]byte(body), &c)
 		var f *FieldError
 		if !errors.As(err, &f) || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%.80s:\ngot  %v\nwant %s", body, err, want)
 		}
 	}
 	deep := strings.Repeat(`{"chain":[`, 150) + strings.Repeat("]}", 150)
-	if err := DecodeCanvas([]byte(deep), new(Canvas)); err == nil || !strings.Contains(err.Error(), "nesting deeper") {
+	if err := DecodeNoCopy([]byte(deep), new(Canvas)); err == nil || !strings.Contains(err.Error(), "nesting deeper") {
 		t.Error(err)
 	}
 }
@@ -79,7 +79,7 @@ func FuzzCanvas(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var c Canvas
-		if DecodeCanvas(b, &c) != nil {
+		if DecodeNoCopy(b, &c) != nil {
 			return
 		}
 		if !json.Valid(b) {
@@ -90,7 +90,7 @@ func FuzzCanvas(f *testing.F) {
 			t.Fatal(err)
 		}
 		var again Canvas
-		if err := DecodeCanvas(out, &again); err != nil {
+		if err := DecodeNoCopy(out, &again); err != nil {
 			t.Fatalf("%q was written as %q: %v", b, out, err)
 		}
 		if second, err := json.Marshal(again); err != nil || string(second) != string(out) {

@@ -1,9 +1,11 @@
 package wire
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -21,21 +23,18 @@ func (s *ConnectionSettings) ReadURI() error {
 		return &FieldError{Field: "uri", Reason: why}
 	}
 	s.URI = ""
-	fill(&s.Type, from.Type)
-	fill(&s.BaseURL, from.BaseURL)
-	fill(&s.Host, from.Host)
-	fill(&s.Schema, from.Schema)
-	fill(&s.Login, from.Login)
-	fill(&s.Port, from.Port)
-	fill(&s.Password, from.Password)
+	s.Type = cmp.Or(s.Type, from.Type)
+	s.BaseURL = cmp.Or(s.BaseURL, from.BaseURL)
+	s.Host = cmp.Or(s.Host, from.Host)
+	s.Schema = cmp.Or(s.Schema, from.Schema)
+	s.Login = cmp.Or(s.Login, from.Login)
+	s.Port = cmp.Or(s.Port, from.Port)
+	s.Password = cmp.Or(s.Password, from.Password)
 	for name, value := range from.Extra {
 		s.setExtra(name, value)
 	}
 	return nil
 }
-
-// tlsSchemes maps the schemes of URLs that ask for TLS to types of connections.
-var tlsSchemes = map[string]string{"rediss": ConnectionRedis, "valkeys": ConnectionRedis, "smtps": ConnectionSMTP}
 
 // airflowExtra is the parameter that contains a whole JSON object in Airflow's URLs.
 const airflowExtra = "__extra__"
@@ -74,9 +73,11 @@ func parseConnectionURI(text string) (s ConnectionSettings, why string) {
 	if known, ok := FindConnectionType(scheme); ok {
 		s.Type = known.Name
 	}
-	if secure, ok := tlsSchemes[scheme]; ok {
-		s.Type = secure
-		s.setExtra("tls", json.RawMessage(`"verify"`))
+	for _, t := range connectionTypes {
+		if slices.Contains(t.TLSSchemes, scheme) {
+			s.Type = t.Name
+			s.setExtra("tls", json.RawMessage(`"verify"`))
+		}
 	}
 	switch {
 	case double:

@@ -1,286 +1,489 @@
 package wire
 
 import (
-	"slices"
-	"strconv"
+	"bytes"
+	"encoding/json"
+	"math"
+	"reflect"
 	"strings"
+	"sync"
 )
 
-// Limits of a call.
-const (
-	maxLinks      = 1000
-	maxLabels     = 64
-	maxErrorTypes = 100
-	maxRedact     = 32
-	maxArgv       = 1000
-	maxRetries    = 1_000_000
-	maxFactor     = 1000
-	maxSlots      = 1<<31 - 1
-	maxVersion    = 1<<31 - 1
+// Decode decodes one JSON value into v, which must be a pointer. The tags of v's type say what is valid; see [Field].
+// Fields that are missing or null keep their values.
+//
+// Decode rejects unknown, repeated and wrongly cased keys, values of the wrong type, JSON nested deeper than MaxDepth,
+// and anything after the value. The error is a [FieldError] or a [SyntaxError].
+func Decode(b []byte, v any) error {
+	d := decoder{scanner: scanner{b: b}}
+	if d.null() {
+		return d.end()
+	}
+	return d.document(v)
+}
+
+// DecodeNoCopy resets v and then works like Decode, except that the json.RawMessage values in v alias b.
+func DecodeNoCopy[T any](b []byte, v *T) error {
+	var zero T
+	*v = zero
+	d := decoder{scanner: scanner{b: b}, noCopy: true}
+	return d.document(v)
+}
+
+// DecodeExtensible works like Decode, but skips unknown keys. It is for formats that a newer writer can extend, such as
+// manifests. A key that differs from a known one only in case is still an error.
+func DecodeExtensible(b []byte, v any) error {
+	d := decoder{scanner: scanner{b: b}, skipUnknown: true}
+	return d.document(v)
+}
+
+// CheckJSON returns an error unless b is exactly one JSON value, without repeated keys and nested at most MaxDepth deep.
+func CheckJSON(b []byte) error { return DecodeNoCopy(b, new(json.RawMessage)) }
+
+// unmarshal implements json.Unmarshaler, which must not keep its input.
+func unmarshal[T any](b []byte, v *T) error { return DecodeNoCopy(bytes.Clone(b), v) }
+
+// decoder fills Go values from the tokens of a scanner. It reads the tags of each struct type only once (see layoutOf),
+// so that decoding a field costs one map lookup and one call.
+type decoder struct {
+	scanner
+	noCopy      bool
+	skipUnknown bool
+	tasks       int // number of tasks in the canvases decoded so far
+}
+
+// decodeFunc decodes the next value into v, which is addressable.
+type decodeFunc func(d *decoder, v reflect.Value) error
+
+// A type implements these interfaces for what its tags cannot express.
+type (
+	// selfDecoder has a JSON form of its own, such as "30s".
+	selfDecoder interface{ decode(d *decoder) error }
+	// validator has rules that span several fields. The decoder calls it at the end of the object.
+	validator interface{ validate() error }
+	// exemplified completes the error message "must be …".
+	exemplified interface{ example() string }
 )
 
-// call decodes one call into c, which must be zero.
-func (s *scanner) call(c *Call, depth int) error {
-	if s.peek() != '{' {
-		return s.want(`a call such as {"task": "MODULE.TASK", "args": []}`)
+// document decodes the whole input into the value that target points to.
+func (d *decoder) document(target any) error {
+	if err := d.utf8(); err != nil {
+		return err
 	}
-	if depth >= MaxDepth {
-		return s.fail("nesting deeper than 200 levels")
+	if err := d.value(target); err != nil {
+		return err
 	}
-	s.i++
-	var seen uint64
-	for first := true; ; first = false {
-		name, ok, err := s.member(first)
+	return d.end()
+}
+
+// Caches by reflect.Type.
+var (
+	decodeFuncs sync.Map
+	layouts     sync.Map
+)
+
+// value decodes the next value into the value that target points to.
+func (d *decoder) value(target any) error {
+	v := reflect.ValueOf(target).Elem()
+	cached, _ := decodeFuncs.Load(v.Type())
+	decode, ok := cached.(decodeFunc)
+	if !ok {
+		decode = decoderFor(v.Type(), &Field{})
+		decodeFuncs.Store(v.Type(), decode)
+	}
+	return decode(d, v)
+}
+
+// decoderFor returns the decoder of a type, with the limits and the form that f declares.
+func decoderFor(t reflect.Type, f *Field) decodeFunc {
+	switch {
+	case t.Kind() == reflect.Pointer:
+		return pointerDecoder(decoderFor(t.Elem(), f))
+	case f.Form != "":
+		return formDecoder(t, f)
+	case t == reflect.TypeFor[json.RawMessage]():
+		return (*decoder).rawValue
+	case reflect.PointerTo(t).Implements(reflect.TypeFor[selfDecoder]()):
+		return byMethod(selfDecoder.decode)
+	}
+	switch zero := reflect.Zero(t); {
+	case t.Kind() == reflect.Struct:
+		return (*decoder).structValue
+	case t.Kind() == reflect.Slice:
+		return listDecoder(t, f.Max)
+	case t.Kind() == reflect.Map && t.Key() == reflect.TypeFor[string]():
+		return mapDecoder(t, f.Max)
+	case t.Kind() == reflect.String:
+		return stringDecoder(f)
+	case t.Kind() == reflect.Bool:
+		return (*decoder).boolValue
+	case zero.CanInt():
+		return intDecoder(t, f.Range)
+	case zero.CanUint() && f.Range == nil:
+		return (*decoder).uintValue
+	case zero.CanFloat():
+		return floatDecoder(f.Range)
+	}
+	panic("wire: cannot decode a " + t.String() + " with the tag " + string(f.Tag))
+}
+
+// formDecoder returns the decoder that the tag "as" names.
+func formDecoder(t reflect.Type, f *Field) decodeFunc {
+	switch f.Form {
+	case "non-null": // any JSON value, but null means unset
+		return (*decoder).rawValue
+	case "list":
+		return rawDecoder(`[`, "a list")
+	case "object":
+		return rawDecoder(`{`, "an object")
+	case "list-or-expression": // several lists can be the members of an object
+		return rawDecoder(`[{"`, "a list, or an expression that returns one")
+	case "object-or-expression":
+		return rawDecoder(`{"`, "an object, or an expression that returns one")
+	case "expression":
+		return (*decoder).expression
+	case "one-or-many":
+		return oneOrManyDecoder(t, f.Max)
+	case "canvas-items":
+		return byMethod(decodeCanvasItems)
+	case "workflow-schedule":
+		return byMethod((*ScheduleDefinition).decodeInWorkflow)
+	}
+	panic("wire: unknown form in the tag " + string(f.Tag))
+}
+
+// byMethod adapts a function that takes a pointer to the value.
+func byMethod[P any](decode func(P, *decoder) error) decodeFunc {
+	return func(d *decoder, v reflect.Value) error {
+		target, _ := v.Addr().Interface().(P)
+		return decode(target, d)
+	}
+}
+
+func pointerDecoder(decode decodeFunc) decodeFunc {
+	return func(d *decoder, v reflect.Value) error {
+		if d.null() {
+			return nil
+		}
+		v.Set(reflect.New(v.Type().Elem()))
+		return decode(d, v.Elem())
+	}
+}
+
+func (d *decoder) rawValue(v reflect.Value) error {
+	b, err := d.raw()
+	if !d.noCopy {
+		b = bytes.Clone(b)
+	}
+	v.SetBytes(b)
+	return err
+}
+
+// rawDecoder keeps the JSON text of a value that starts with one of the given bytes.
+func rawDecoder(starts, expected string) decodeFunc {
+	return func(d *decoder, v reflect.Value) error {
+		if strings.IndexByte(starts, d.peek()) < 0 {
+			return d.want(expected)
+		}
+		return d.rawValue(v)
+	}
+}
+
+// expression decodes a string. It also accepts true and false, which YAML does not quote.
+func (d *decoder) expression(v reflect.Value) error {
+	if c := d.peek(); c == 't' || c == 'f' {
+		word, err := d.raw()
+		v.SetString(string(word))
+		return err
+	}
+	text, err := d.string()
+	v.SetString(text)
+	return err
+}
+
+func stringDecoder(f *Field) decodeFunc {
+	return func(d *decoder, v reflect.Value) error {
+		text, err := d.string()
 		if err != nil {
 			return err
 		}
-		if !ok {
+		if f.Max > 0 && len(text) > f.Max {
+			return reason("longer than %d bytes: shorten it, or use a hash of it", f.Max)
+		}
+		v.SetString(text)
+		return checkEnum(text, f.Enum)
+	}
+}
+
+func (d *decoder) boolValue(v reflect.Value) error {
+	b, err := d.bool()
+	v.SetBool(b)
+	return err
+}
+
+func intDecoder(t reflect.Type, limits *Range) decodeFunc {
+	if limits == nil {
+		highest := int64(math.MaxInt64) >> (64 - t.Bits())
+		limits = &Range{Min: -highest - 1, Max: highest}
+	}
+	return func(d *decoder, v reflect.Value) error {
+		n, err := d.int(*limits)
+		v.SetInt(n)
+		return err
+	}
+}
+
+func (d *decoder) uintValue(v reflect.Value) error {
+	n, err := d.uint(math.MaxUint64 >> (64 - v.Type().Bits()))
+	v.SetUint(n)
+	return err
+}
+
+func floatDecoder(limits *Range) decodeFunc {
+	lowest, highest := -math.MaxFloat64, math.MaxFloat64
+	if limits != nil {
+		lowest, highest = float64(limits.Min), float64(limits.Max)
+	}
+	return func(d *decoder, v reflect.Value) error {
+		n, err := d.float(lowest, highest)
+		v.SetFloat(n)
+		return err
+	}
+}
+
+// listDecoder decodes a list of up to limit entries, or of any length if limit is 0. An empty list is not nil.
+func listDecoder(t reflect.Type, limit int) decodeFunc {
+	decode := decoderFor(t.Elem(), &Field{})
+	expected := "a list" + ofElements(t)
+	empty := reflect.MakeSlice(t, 0, 0)
+	return func(d *decoder, v reflect.Value) error {
+		v.Set(empty)
+		return d.elements(expected, func(i int) error {
+			if limit > 0 && i == limit {
+				return reason("has more than %d entries", limit)
+			}
+			v.Grow(1)
+			v.SetLen(i + 1)
+			return atIndex(i, decode(d, v.Index(i)))
+		})
+	}
+}
+
+// oneOrManyDecoder decodes a list, or a single value as a list of one.
+func oneOrManyDecoder(t reflect.Type, limit int) decodeFunc {
+	one, many := decoderFor(t.Elem(), &Field{}), listDecoder(t, limit)
+	return func(d *decoder, v reflect.Value) error {
+		if d.peek() == '[' {
+			return many(d, v)
+		}
+		v.Set(reflect.MakeSlice(t, 1, 1))
+		return one(d, v.Index(0))
+	}
+}
+
+func mapDecoder(t reflect.Type, limit int) decodeFunc {
+	decode := decoderFor(t.Elem(), &Field{})
+	expected := "an object" + ofElements(t)
+	return func(d *decoder, v reflect.Value) error {
+		v.Set(reflect.MakeMap(t))
+		key, value := reflect.New(t.Key()).Elem(), reflect.New(t.Elem()).Elem()
+		return d.members(expected, func(name []byte) error {
+			key.SetString(string(name))
+			if v.MapIndex(key).IsValid() {
+				return repeatedKey(name)
+			}
+			if limit > 0 && v.Len() == limit {
+				return reason("has more than %d entries", limit)
+			}
+			value.SetZero()
+			if err := decode(d, value); err != nil {
+				return atKey(name, err)
+			}
+			v.SetMapIndex(key, value)
+			return nil
+		})
+	}
+}
+
+// ofElements names the elements of a list or map for an error message.
+func ofElements(t reflect.Type) string {
+	switch t.Elem() {
+	case reflect.TypeFor[string]():
+		return " of strings"
+	case reflect.TypeFor[Canvas]():
+		return " of calls and canvases"
+	case reflect.TypeFor[AssetRule]():
+		return " of assets"
+	}
+	return ""
+}
+
+// maxFields limits the fields of a struct, so that the decoder can track them without allocating.
+const maxFields = 128
+
+// layout holds what the decoder knows about a struct type.
+type layout struct {
+	fields    []Field
+	decoders  []decodeFunc   // by position in fields
+	positions map[string]int // by key and by alias
+	required  []int
+	shorthand int // -1 for none
+	example   string
+}
+
+// layoutOf returns the layout of a struct type. The layouts of nested structs are built on first use, so types can be
+// recursive.
+func layoutOf(t reflect.Type) *layout {
+	cached, _ := layouts.Load(t)
+	if l, ok := cached.(*layout); ok {
+		return l
+	}
+	l := &layout{fields: FieldsOf(t), positions: map[string]int{}, shorthand: -1, example: "an object"}
+	if len(l.fields) > maxFields {
+		panic("wire: too many fields in " + t.String())
+	}
+	if e, ok := reflect.New(t).Interface().(exemplified); ok {
+		l.example = e.example()
+	}
+	for i := range l.fields {
+		f := &l.fields[i]
+		l.decoders = append(l.decoders, decoderFor(f.Type, f))
+		l.positions[f.Key] = i
+		if f.Alias != "" {
+			l.positions[f.Alias] = i
+		}
+		if f.Required {
+			l.required = append(l.required, i)
+		}
+		if f.Shorthand {
+			l.shorthand = i
+		}
+	}
+	layouts.Store(t, l)
+	return l
+}
+
+func (d *decoder) structValue(v reflect.Value) error {
+	if err := d.fields(v); err != nil {
+		return err
+	}
+	if target, ok := v.Addr().Interface().(validator); ok {
+		return target.validate()
+	}
+	return nil
+}
+
+// fields decodes an object, or its shorthand, into a struct.
+func (d *decoder) fields(v reflect.Value) error {
+	l := layoutOf(v.Type())
+	if i := l.shorthand; i >= 0 && d.nextFits(l.fields[i].Type) {
+		return l.decoders[i](d, fieldValue(v, &l.fields[i]))
+	}
+	var seen, set [maxFields]bool // a null is seen, but not set
+	err := d.members(l.example, func(key []byte) error {
+		i, known := l.positions[string(key)]
+		if !known {
+			return d.unknownKey(l, key)
+		}
+		if seen[i] {
+			return repeatedKey(key)
+		}
+		seen[i] = true
+		f := &l.fields[i]
+		nullIsValue := f.Form == "" && f.Type == reflect.TypeFor[json.RawMessage]()
+		if !nullIsValue && d.null() {
 			return nil
 		}
-		place, err := s.callField(c, name, depth+1)
-		if err != nil {
-			return InField(string(name), err)
+		if f.Excluded {
+			return atKey(key, reason("has no default: set it in each call or step"))
 		}
-		if place < 0 {
-			return unknownField(string(name), callFields)
-		}
-		if seen&(1<<place) != 0 {
-			return &FieldError{Field: string(name), Reason: "is set twice"}
-		}
-		seen |= 1 << place
-	}
-}
-
-// callField decodes the value of one field and returns the field's index in
-// callFields, or -1 if the name is unknown. Null means not set, except for
-// input.
-func (s *scanner) callField(c *Call, name []byte, depth int) (place int, err error) {
-	if string(name) != "input" && s.null() {
-		return placeOf(name), nil
-	}
-	switch string(name) {
-	case "task":
-		c.Task, err = s.string()
-		return 0, err
-	case "args":
-		if s.peek() != '[' {
-			return 1, s.want("a list")
-		}
-		c.Args, err = s.raw(depth)
-		return 1, err
-	case "kwargs":
-		c.Kwargs, err = s.object(depth)
-		return 2, err
-	case "input":
-		c.Input, err = s.raw(depth)
-		return 3, err
-	case "queue":
-		c.Queue, err = s.string()
-		return 4, err
-	case "priority":
-		c.Priority, err = some(s.int(0, 9))
-		return 5, err
-	case "countdown":
-		c.Countdown, err = some(s.duration())
-		return 6, err
-	case "eta":
-		c.ETA, err = some(s.time())
-		return 7, err
-	case "expires":
-		c.Expires, err = some(s.expires())
-		return 8, err
-	case "timeout":
-		c.Timeout, err = some(s.duration())
-		return 9, err
-	case "soft_timeout":
-		c.SoftTimeout, err = some(s.duration())
-		return 10, err
-	case "memory":
-		c.Memory, err = some(s.size())
-		return 11, err
-	case "retry":
-		c.Retry, err = s.retry()
-		return 12, err
-	case "ack":
-		c.Ack, err = s.choice("late", "early")
-		return 13, err
-	case "max_deliveries":
-		c.MaxDeliveries, err = some(s.int(1, 10_000))
-		return 14, err
-	}
-	return s.keyField(c, name, depth)
-}
-
-func (s *scanner) keyField(c *Call, name []byte, depth int) (place int, err error) {
-	switch string(name) {
-	case "idempotency_key":
-		c.IdempotencyKey, err = s.string()
-		return 15, err
-	case "unique_key":
-		c.UniqueKey, err = s.string()
-		return 16, err
-	case "concurrency_key":
-		c.ConcurrencyKey, err = some(s.concurrencyKey())
-		return 17, err
-	case "fairness_key":
-		c.FairnessKey, err = s.string()
-		return 18, err
-	case "rate_limit":
-		c.RateLimit, err = some(s.rate())
-		return 19, err
-	case "pool":
-		c.Pool, err = s.string()
-		return 20, err
-	case "pool_slots":
-		c.PoolSlots, err = some(s.int(1, maxSlots))
-		return 21, err
-	case "link":
-		c.Link, err = s.canvases(depth, maxLinks)
-		return 22, err
-	case "link_error":
-		c.LinkError, err = s.canvases(depth, maxLinks)
-		return 23, err
-	case "ignore_result":
-		c.IgnoreResult, err = s.bool()
-		return 24, err
-	case "result_ttl":
-		c.ResultTTL, err = some(s.duration())
-		return 25, err
-	case "immutable":
-		c.Immutable, err = s.bool()
-		return 26, err
-	case "version":
-		c.Version, err = s.int(1, maxVersion)
-		return 27, err
-	case "labels":
-		c.Labels, err = s.labels(maxLabels)
-		return 28, err
-	case "headers":
-		c.Headers, err = s.object(depth)
-		return 29, err
-	case "stdin":
-		c.Stdin, err = s.choice("json", "raw", "base64")
-		return 30, err
-	case "output":
-		c.Output, err = s.choice("auto", "json", "text", "base64")
-		return 31, err
-	}
-	return s.shownField(c, name)
-}
-
-// shownField decodes debounce, throttle, shadow, redact, expected, argv,
-// cpu_timeout and id.
-func (s *scanner) shownField(c *Call, name []byte) (place int, err error) {
-	switch string(name) {
-	case "debounce":
-		c.Debounce, err = some(s.debounce())
-		return 32, err
-	case "throttle":
-		c.Throttle, err = some(s.throttle())
-		return 33, err
-	case "shadow", "display_name":
-		c.Shadow, err = s.string()
-		return 34, err
-	case "redact":
-		c.Redact, err = s.strings(maxRedact)
-		return 35, err
-	case "expected", "expected_errors":
-		c.Expected, err = s.strings(maxErrorTypes)
-		return 36, err
-	case "argv":
-		c.Argv, err = s.strings(maxArgv)
-		return 37, err
-	case "cpu_timeout":
-		c.CPUTimeout, err = some(s.duration())
-		return 38, err
-	case "id":
-		c.ID, err = s.string()
-		return 39, err
-	}
-	return -1, nil
-}
-
-func placeOf(name []byte) int {
-	switch string(name) {
-	case "display_name":
-		name = []byte("shadow")
-	case "expected_errors":
-		name = []byte("expected")
-	}
-	return placeIn(callFields[:], name)
-}
-
-func some[T any](v T, err error) (*T, error) {
+		set[i] = true
+		return atKey(key, l.decoders[i](d, fieldValue(v, f)))
+	})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return &v, nil
-}
-
-// choice decodes one of a few names.
-func (s *scanner) choice(names ...string) (string, error) {
-	v, err := s.string()
-	if err != nil {
-		return "", err
-	}
-	if slices.Contains(names, v) {
-		return v, nil
-	}
-	quoted := make([]string, len(names))
-	for i, n := range names {
-		quoted[i] = strconv.Quote(n)
-	}
-	last := len(names) - 1
-	return "", reason("must be %s or %s, not %q", strings.Join(quoted[:last], ", "), quoted[last], clip(v))
-}
-
-var retryFields = []string{"max", "backoff", "factor", "max_backoff", "jitter", "on", "not_on"}
-
-// retry decodes a retry policy. A whole number sets its max.
-func (s *scanner) retry() (*Retry, error) {
-	r := &Retry{}
-	switch c := s.peek(); {
-	case c == '{':
-		s.i++
-	case c >= '0' && c <= '9':
-		n, err := s.int(0, maxRetries)
-		r.Max = n
-		return r, err
-	default:
-		return nil, s.want(`a policy such as {"max": 3, "backoff": "1s"}`)
-	}
-	for first := true; ; first = false {
-		name, ok, err := s.member(first)
-		if err != nil || !ok {
-			return r, err
-		}
-		if err := s.retryField(r, string(name)); err != nil {
-			return nil, err
+	for _, i := range l.required {
+		if !set[i] {
+			return &FieldError{Field: l.fields[i].Key, Reason: "required: set " + l.example}
 		}
 	}
+	return nil
 }
 
-func (s *scanner) retryField(r *Retry, name string) (err error) {
-	if slices.Contains(retryFields, name) && s.null() {
+// nextFits reports whether the next value suits the type of a shorthand, which is a string or a number.
+func (d *decoder) nextFits(t reflect.Type) bool {
+	if t.Kind() == reflect.String {
+		return d.peek() == '"'
+	}
+	return d.atNumber()
+}
+
+// unknownKey skips the value of a key that a struct does not have, or returns an error that suggests a similar key.
+func (d *decoder) unknownKey(l *layout, key []byte) error {
+	name := clip(string(key))
+	wrongCase := false
+	for i := range l.fields {
+		wrongCase = wrongCase || strings.EqualFold(name, l.fields[i].Key)
+	}
+	if d.skipUnknown && !wrongCase {
+		return atKey(key, d.skip())
+	}
+	var known []string
+	for i := range l.fields {
+		if !l.fields[i].Excluded {
+			known = append(known, l.fields[i].Key)
+		}
+	}
+	return unknownField(name, known)
+}
+
+// fieldValue returns a field of the struct v. It allocates embedded pointers on the way, so an embedded *Call is nil
+// unless one of its fields is set.
+func fieldValue(v reflect.Value, f *Field) reflect.Value {
+	for _, i := range f.Index {
+		if v.Kind() == reflect.Pointer {
+			if v.IsNil() {
+				v.Set(reflect.New(v.Type().Elem()))
+			}
+			v = v.Elem()
+		}
+		v = v.Field(i)
+	}
+	return v
+}
+
+// alternatives returns the keys of the fields with the tag wire:"alternative" that are set in the struct that x points to.
+func alternatives(x any) (set []string) {
+	v := reflect.ValueOf(x).Elem()
+	fields := layoutOf(v.Type()).fields
+	for i := range fields {
+		if f := &fields[i]; f.Alternative && !v.FieldByIndex(f.Index).IsZero() {
+			set = append(set, f.Key)
+		}
+	}
+	return set
+}
+
+// listAlternatives names all alternatives of the struct that x points to: "a, b and c".
+func listAlternatives(x any) string {
+	var keys []string
+	for _, f := range layoutOf(reflect.TypeOf(x).Elem()).fields {
+		if f.Alternative {
+			keys = append(keys, f.Key)
+		}
+	}
+	return joinWords(keys, "and")
+}
+
+// exactlyOne returns an error unless one alternative is set in the struct that x points to.
+func exactlyOne(x any) error {
+	switch set := alternatives(x); len(set) {
+	case 0:
+		return reason("needs one of %s", listAlternatives(x))
+	case 1:
 		return nil
-	}
-	switch name {
-	case "max":
-		r.Max, err = s.int(0, maxRetries)
-	case "backoff":
-		r.Backoff, err = some(s.duration())
-	case "factor":
-		r.Factor, err = some(s.float(1, maxFactor))
-	case "max_backoff":
-		r.MaxBackoff, err = some(s.duration())
-	case "jitter":
-		r.Jitter, err = s.choice("full", "equal", "none")
-	case "on":
-		r.On, err = s.strings(maxErrorTypes)
-	case "not_on":
-		r.NotOn, err = s.strings(maxErrorTypes)
 	default:
-		return unknownField(name, retryFields)
+		return conflict(set[1], set[0])
 	}
-	return InField(name, err)
 }

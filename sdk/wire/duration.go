@@ -40,12 +40,18 @@ func (d Duration) String() string {
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
 // UnmarshalJSON decodes a string or a number of seconds.
-func (d *Duration) UnmarshalJSON(b []byte) error {
-	s := scanner{b: b}
-	v, err := s.duration()
-	if err == nil {
-		*d = v
+func (d *Duration) UnmarshalJSON(b []byte) error { return d.decode(&decoder{scanner: scanner{b: b}}) }
+
+func (d *Duration) decode(from *decoder) error {
+	parse := ParseDuration
+	if from.atNumber() {
+		parse = seconds
 	}
+	text, err := from.numberOrString(`a duration such as "30s", or a number of seconds`)
+	if err != nil {
+		return err
+	}
+	*d, err = parse(text)
 	return err
 }
 
@@ -150,12 +156,4 @@ func noDuration(text string) error {
 
 func tooLong(text string) error {
 	return reason("%q is longer than %d years, the longest duration", clip(text), MaxDuration.Std()/(365*24*time.Hour))
-}
-
-// clip shortens text that an error message quotes.
-func clip(s string) string {
-	if len(s) > 80 {
-		return strings.ToValidUTF8(s[:80], "") + "…"
-	}
-	return s
 }

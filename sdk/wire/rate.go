@@ -60,3 +60,15 @@ func (r *Rate) UnmarshalText(b []byte) error {
 	}
 	return err
 }
+
+func (r *Rate) decode(d *decoder) error {
+	if d.peek() != '"' {
+		return d.want(`a rate such as "10/s"`)
+	}
+	text, err := d.string()
+	if err != nil {
+		return err
+	}
+	*r, err = ParseRate(text)
+	return err
+}

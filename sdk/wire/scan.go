@@ -1,7 +1,12 @@
 package wire
 
 import (
+	"bytes"
 	"encoding/json"
+	"hash/maphash"
+	"math"
+	"slices"
+	"strconv"
 	"unicode/utf8"
 )
 
@@ -11,7 +16,11 @@ import (
 type scanner struct {
 	b     []byte
 	i     int
-	tasks int // number of tasks in the canvases decoded so far
+	depth int // number of open objects and lists
+	// keys holds the keys of the open objects that skipObject is in. An entry has the hash of a key in its upper half and
+	// the key's offset in its lower half, so that a huge object costs only 8 bytes per key.
+	keys      []uint64
+	keyOffset int // where the key starts that member has returned last
 }
 
 func (s *scanner) fail(why string) error { return &SyntaxError{Offset: s.i, Reason: why} }
@@ -85,6 +94,53 @@ func (s *scanner) null() bool {
 	return false
 }
 
+// open consumes the bracket that starts an object or a list. expected describes the value for an error message.
+func (s *scanner) open(bracket byte, expected string) error {
+	if s.peek() != bracket {
+		return s.want(expected)
+	}
+	if s.depth >= MaxDepth {
+		return s.fail("nesting deeper than 200 levels")
+	}
+	s.depth++
+	s.i++
+	return nil
+}
+
+// members consumes an object. It calls read with each key, and read consumes the value.
+func (s *scanner) members(expected string, read func(key []byte) error) error {
+	if err := s.open('{', expected); err != nil {
+		return err
+	}
+	for first := true; ; first = false {
+		key, ok, err := s.member(first)
+		if err != nil || !ok {
+			s.depth--
+			return err
+		}
+		if err := read(key); err != nil {
+			return err
+		}
+	}
+}
+
+// elements consumes a list. It calls read with each index, and read consumes the element.
+func (s *scanner) elements(expected string, read func(i int) error) error {
+	if err := s.open('[', expected); err != nil {
+		return err
+	}
+	for i := 0; ; i++ {
+		ok, err := s.element(i == 0)
+		if err != nil || !ok {
+			s.depth--
+			return err
+		}
+		if err := read(i); err != nil {
+			return err
+		}
+	}
+}
+
 // member moves to the next member of an object, whose '{' is already consumed.
 // It consumes the key and the colon, and returns the key. After the '}', it
 // returns false.
@@ -102,6 +158,7 @@ func (s *scanner) member(first bool) (key []byte, ok bool, err error) {
 	if s.peek() != '"' {
 		return nil, false, s.unexpected("a name in quotes")
 	}
+	s.keyOffset = s.i
 	if key, err = s.text(); err != nil {
 		return nil, false, err
 	}
@@ -241,30 +298,25 @@ func (s *scanner) digits() bool {
 }
 
 // raw consumes and validates any value, and returns its bytes.
-func (s *scanner) raw(depth int) ([]byte, error) {
+func (s *scanner) raw() ([]byte, error) {
 	s.space()
 	start := s.i
-	if err := s.skip(depth); err != nil {
+	if err := s.skip(); err != nil {
 		return nil, err
 	}
 	return s.b[start:s.i:s.i], nil
 }
 
-func (s *scanner) skip(depth int) error {
+func (s *scanner) skip() error {
 	switch c := s.peek(); {
-	case c == '{' || c == '[':
-		if depth >= MaxDepth {
-			return s.fail("nesting deeper than 200 levels")
-		}
-		s.i++
-		if c == '{' {
-			return s.skipObject(depth + 1)
-		}
-		return s.skipArray(depth + 1)
+	case c == '{':
+		return s.skipObject()
+	case c == '[':
+		return s.elements("a list", func(i int) error { return atIndex(i, s.skip()) })
 	case c == '"':
 		_, err := s.quoted()
 		return err
-	case c == '-' || c >= '0' && c <= '9':
+	case s.atNumber():
 		_, err := s.number()
 		return err
 	case c == 't':
@@ -285,46 +337,157 @@ func (s *scanner) word(w string) error {
 	return nil
 }
 
-func (s *scanner) skipObject(depth int) error {
-	for first := true; ; first = false {
-		if s.peek() == '}' && first {
-			s.i++
-			return nil
-		}
-		if !first {
-			switch s.peek() {
-			case '}':
-				s.i++
-				return nil
-			case ',':
-				s.i++
-			default:
-				return s.unexpected("',' or '}'")
+// keySeed is random, so that nobody can prepare a body whose keys all have the same hash.
+var keySeed = maphash.MakeSeed()
+
+// skipObject consumes an object with arbitrary keys. It rejects repeated ones, because parsers disagree about which value
+// counts: a schema could check one while the task reads the other.
+func (s *scanner) skipObject() error {
+	if s.keys == nil {
+		s.keys = make([]uint64, 0, 8)
+	}
+	outer := len(s.keys)
+	err := s.members("an object", func(key []byte) error {
+		s.keys = append(s.keys, maphash.Bytes(keySeed, key)<<32|uint64(s.keyOffset))
+		return atKey(key, s.skip())
+	})
+	if err != nil {
+		return err
+	}
+	own := s.keys[outer:]
+	s.keys = s.keys[:outer]
+	slices.Sort(own) // keys with the same hash become neighbours
+	for i := range own {
+		for j := i + 1; j < len(own) && own[j]>>32 == own[i]>>32; j++ {
+			if key := s.keyOf(own[i]); bytes.Equal(key, s.keyOf(own[j])) {
+				return repeatedKey(key)
 			}
 		}
-		if s.peek() != '"' {
-			return s.unexpected("a name in quotes")
-		}
-		if _, err := s.quoted(); err != nil {
-			return err
-		}
-		if err := s.take(':'); err != nil {
-			return err
-		}
-		if err := s.skip(depth); err != nil {
-			return err
-		}
 	}
+	return nil
 }
 
-func (s *scanner) skipArray(depth int) error {
-	for first := true; ; first = false {
-		ok, err := s.element(first)
-		if err != nil || !ok {
-			return err
-		}
-		if err := s.skip(depth); err != nil {
-			return err
-		}
+// keyOf returns the text of an entry of s.keys.
+func (s *scanner) keyOf(entry uint64) []byte {
+	again := scanner{b: s.b, i: int(uint32(entry))}
+	key, _ := again.text() // it was valid the first time
+	return key
+}
+
+// want returns an error for a value of the wrong type.
+func (s *scanner) want(what string) error {
+	found := "nothing"
+	switch c := s.peek(); {
+	case c == '"':
+		found = "a string"
+	case c == '{':
+		found = "an object"
+	case c == '[':
+		found = "a list"
+	case c == 't' || c == 'f':
+		found = "true or false"
+	case c == 'n':
+		found = "null"
+	case s.atNumber():
+		found = "a number"
 	}
+	if err := s.skip(); err != nil {
+		return err
+	}
+	return reason("must be %s, not %s", what, found)
+}
+
+func (s *scanner) string() (string, error) {
+	if s.peek() != '"' {
+		return "", s.want("a string")
+	}
+	b, err := s.text()
+	return string(b), err
+}
+
+func (s *scanner) bool() (bool, error) {
+	switch s.peek() {
+	case 't':
+		return true, s.word("true")
+	case 'f':
+		return false, s.word("false")
+	}
+	return false, s.want("true or false")
+}
+
+func (s *scanner) float(lowest, highest float64) (float64, error) {
+	if !s.atNumber() {
+		return 0, s.want("a number")
+	}
+	raw, err := s.number()
+	if err != nil {
+		return 0, err
+	}
+	f, err := strconv.ParseFloat(string(raw), 64)
+	if err != nil || f < lowest || f > highest {
+		return 0, reason("must be a number from %g to %g, not %s", lowest, highest, clip(string(raw)))
+	}
+	return f, nil
+}
+
+// numberOrString decodes a number or a string and returns its text.
+func (s *scanner) numberOrString(what string) (string, error) {
+	switch c := s.peek(); {
+	case c == '"':
+		b, err := s.text()
+		return string(b), err
+	case s.atNumber():
+		b, err := s.number()
+		return string(b), err
+	}
+	return "", s.want(what)
+}
+
+// atNumber reports whether a number is next.
+func (s *scanner) atNumber() bool {
+	c := s.peek()
+	return c == '-' || c >= '0' && c <= '9'
+}
+
+func (s *scanner) int(limits Range) (int64, error) {
+	if !s.atNumber() {
+		return 0, s.want("a whole number")
+	}
+	raw, err := s.number()
+	if err != nil {
+		return 0, err
+	}
+	n, err := strconv.ParseInt(string(plainInteger(raw)), 10, 64)
+	if err != nil || n < limits.Min || n > limits.Max {
+		return 0, reason("must be a whole number from %d to %d, not %s", limits.Min, limits.Max, clip(string(raw)))
+	}
+	return n, nil
+}
+
+func (s *scanner) uint(highest uint64) (uint64, error) {
+	if !s.atNumber() {
+		return 0, s.want("a whole number of at least 0")
+	}
+	raw, err := s.number()
+	if err != nil {
+		return 0, err
+	}
+	n, err := strconv.ParseUint(string(plainInteger(raw)), 10, 64)
+	if err != nil || n > highest {
+		return 0, reason("must be a whole number of at least 0 and at most %d, not %s", highest, clip(string(raw)))
+	}
+	return n, nil
+}
+
+// plainInteger rewrites integers such as 3.0 and 1e2 with digits only. It returns other numbers unchanged, including
+// those that are too large for a float64 to be exact.
+func plainInteger(number []byte) []byte {
+	if !bytes.ContainsAny(number, ".eE") {
+		return number
+	}
+	f, err := strconv.ParseFloat(string(number), 64)
+	if err != nil || f != math.Trunc(f) || math.Abs(f) >= 1<<53 {
+		return number
+	}
+	return strconv.AppendInt(nil, int64(f), 10)
 }

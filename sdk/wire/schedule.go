@@ -1,9 +1,8 @@
 package wire
 
 import (
-	"bytes"
 	"encoding/json"
-	"strings"
+	"reflect"
 )
 
 // Schedule is the state of a schedule, as GET /v1/schedules/{name} returns it.
@@ -31,9 +30,9 @@ type Schedule struct {
 // schedule runs a call, whose fields are part of this object, or a Canvas.
 type ScheduleDefinition struct {
 	Cron  string    `json:"cron,omitempty"`
-	Days  string    `json:"days,omitempty"` // "either" or "both": how cron combines days of the month and of the week
+	Days  string    `json:"days,omitempty" enum:"either,both" default:"either"` // how cron combines days of the month and of the week
 	Every *Duration `json:"every,omitempty"`
-	At    []Time    `json:"at,omitempty"`
+	At    []Time    `json:"at,omitempty" as:"one-or-many"`
 	Solar *Solar    `json:"solar,omitempty"`
 	// Next is a task that returns the next tick, as an RFC 3339 time or null.
 	// Its input is {"schedule", "last_tick", "now"}.
@@ -47,8 +46,8 @@ type ScheduleDefinition struct {
 	End      *Time     `json:"end,omitempty"`
 	Jitter   *Duration `json:"jitter,omitempty"`
 
-	Overlap      string    `json:"overlap,omitempty"` // "allow", "skip", "buffer" or "cancel"
-	Misfire      string    `json:"misfire,omitempty"` // "once", "skip" or "all"
+	Overlap      string    `json:"overlap,omitempty" enum:"allow,skip,buffer,cancel" default:"allow"`
+	Misfire      string    `json:"misfire,omitempty" enum:"once,skip,all" default:"once"`
 	MisfireGrace *Duration `json:"misfire_grace,omitempty"`
 	Catchup      bool      `json:"catchup,omitempty"`
 	// StartPaused creates the schedule as paused. It changes no schedule that exists.
@@ -58,95 +57,59 @@ type ScheduleDefinition struct {
 	Canvas *Canvas `json:"canvas,omitempty"`
 	// Workflow runs with Params as its parameters.
 	Workflow string          `json:"workflow,omitempty"`
-	Params   json.RawMessage `json:"params,omitempty"`
+	Params   json.RawMessage `json:"params,omitempty" as:"object"`
 }
 
 // Solar is a solar event at a location.
 type Solar struct {
-	Event     string  `json:"event"` // "sunrise", "sunset", "solar_noon", "dawn_civil" …
-	Latitude  float64 `json:"latitude"`
-	Longitude float64 `json:"longitude"`
+	Event     string  `json:"event" wire:"required"` // "sunrise", "sunset", "solar_noon", "dawn_civil" …
+	Latitude  float64 `json:"latitude" wire:"required" range:"-90,90"`
+	Longitude float64 `json:"longitude" wire:"required" range:"-180,180"`
 }
 
-// scheduleFields lists the fields of a definition that a call does not have.
-var scheduleFields = []string{"cron", "days", "every", "at", "solar", "timezone", "start", "end", "jitter", "overlap", "misfire", "misfire_grace",
-	"catchup", "start_paused", "canvas", "workflow", "next", "params", "assets"}
+func (*Solar) example() string { return `{"event": "sunset", "latitude": 52.52, "longitude": 13.405}` }
 
-// UnmarshalJSON decodes a definition as strictly as a call.
-func (d *ScheduleDefinition) UnmarshalJSON(b []byte) error {
-	return DecodeSchedule(bytes.Clone(b), d)
+func (*ScheduleDefinition) example() string {
+	return `a schedule such as {"every": "15m", "task": "MODULE.TASK"}`
 }
 
-// DecodeSchedule works like UnmarshalJSON without copying: raw values in the
-// call or canvas alias b.
-func DecodeSchedule(b []byte, d *ScheduleDefinition) error {
-	s := scanner{b: b}
-	if err := s.utf8(); err != nil {
+// UnmarshalJSON decodes a definition as strictly as [Decode].
+func (s *ScheduleDefinition) UnmarshalJSON(b []byte) error { return unmarshal(b, s) }
+
+func (s *ScheduleDefinition) decode(d *decoder) error {
+	if err := d.fields(reflect.ValueOf(s).Elem()); err != nil {
 		return err
 	}
-	*d = ScheduleDefinition{}
-	if err := s.schedule(d, false); err != nil {
-		return err
-	}
-	return s.end()
-}
-
-// schedule decodes a definition. If own is set, it is a workflow's own
-// schedule, which does not say what to run.
-func (s *scanner) schedule(d *ScheduleDefinition, own bool) error {
-	call := &Call{}
-	if own {
-		call = nil
-	}
-	seen, err := s.record(`a schedule such as {"every": "15m", "task": "MODULE.TASK"}`,
-		scheduleFields, call, func(name string) error { return s.scheduleField(d, name) })
+	runsCall := s.Canvas == nil && s.Workflow == ""
 	switch {
-	case err != nil:
-		return err
-	case own:
-		return d.validateOwn()
-	}
-	return d.finish(call, seen)
-}
-
-// validateOwn returns an error for fields that a workflow's own schedule cannot
-// have.
-func (d *ScheduleDefinition) validateOwn() error {
-	switch {
-	case d.Canvas != nil:
-		return &FieldError{Field: "canvas", Reason: "not allowed in a workflow's schedule, which always runs the workflow: leave it out"}
-	case d.Workflow != "":
-		return &FieldError{Field: "workflow", Reason: "set by the workflow that contains the schedule: leave it out"}
-	}
-	return nil
-}
-
-// finish validates the combination of fields and stores the call if the
-// schedule runs one.
-func (d *ScheduleDefinition) finish(call *Call, seen uint64) error {
-	switch {
-	case d.Canvas != nil && d.Workflow != "":
+	case s.Canvas != nil && s.Workflow != "":
 		return &FieldError{Field: "workflow", Reason: "cannot be used together with canvas"}
-	case d.Params != nil && d.Workflow == "":
+	case s.Params != nil && s.Workflow == "":
 		return &FieldError{Field: "params", Reason: "needs a workflow: set workflow, too"}
-	case d.Canvas == nil && d.Workflow == "":
-		if call.Task == "" {
-			return &FieldError{Field: "task", Reason: `required: set a task as "MODULE.TASK", a canvas or a workflow`}
-		}
-		d.Call = call
+	case runsCall && (s.Call == nil || s.Task == ""):
+		return &FieldError{Field: "task", Reason: `required: set a task as "MODULE.TASK", a canvas or a workflow`}
+	case runsCall || s.Call == nil:
 		return nil
 	}
-	for i, f := range callFields {
-		if seen&(1<<i) != 0 && (f != "labels" || d.Workflow != "") {
-			return &FieldError{Field: f, Reason: "cannot be used together with canvas or workflow: set it in their calls"}
+	return s.dropCall()
+}
+
+// dropCall removes the call from a schedule that runs a canvas or a workflow. Its labels move to the canvas, and any
+// other field is an error.
+func (s *ScheduleDefinition) dropCall() error {
+	call := s.Call
+	s.Call = nil
+	for _, key := range call.SetKeys() {
+		if key != "labels" || s.Canvas == nil {
+			return &FieldError{Field: key, Reason: "cannot be used together with canvas or workflow: set it in their calls"}
 		}
 	}
 	if len(call.Labels) == 0 {
 		return nil
 	}
-	labels := &d.Canvas.Labels
-	if d.Canvas.Call != nil {
-		labels = &d.Canvas.Call.Labels
+	labels := &s.Canvas.Labels
+	if s.Canvas.Call != nil {
+		labels = &s.Canvas.Call.Labels
 	}
 	if len(*labels) > 0 {
 		return &FieldError{Field: "labels", Reason: "already set in canvas: set it only once"}
@@ -155,90 +118,22 @@ func (d *ScheduleDefinition) finish(call *Call, seen uint64) error {
 	return nil
 }
 
-func (s *scanner) scheduleField(d *ScheduleDefinition, name string) (err error) {
-	switch name {
-	case "cron":
-		d.Cron, err = s.string()
-	case "days":
-		d.Days, err = s.choice("either", "both")
-	case "every":
-		d.Every, err = some(s.duration())
-	case "at":
-		d.At, err = s.times()
-	case "solar":
-		d.Solar, err = s.solar()
-	case "timezone":
-		d.Timezone, err = s.string()
-	case "start":
-		d.Start, err = some(s.time())
-	case "end":
-		d.End, err = some(s.time())
-	case "jitter":
-		d.Jitter, err = some(s.duration())
-	default:
-		err = s.policyField(d, name)
+// decodeInWorkflow decodes a workflow's own schedule, which does not say what to run. A string is a cron expression.
+func (s *ScheduleDefinition) decodeInWorkflow(d *decoder) error {
+	if d.peek() == '"' {
+		return d.value(&s.Cron)
 	}
-	return err
-}
-
-func (s *scanner) policyField(d *ScheduleDefinition, name string) (err error) {
-	switch name {
-	case "overlap":
-		d.Overlap, err = s.choice("allow", "skip", "buffer", "cancel")
-	case "misfire":
-		d.Misfire, err = s.choice("once", "skip", "all")
-	case "misfire_grace":
-		d.MisfireGrace, err = some(s.duration())
-	case "catchup":
-		d.Catchup, err = s.bool()
-	case "start_paused":
-		d.StartPaused, err = s.bool()
-	case "canvas":
-		d.Canvas = &Canvas{}
-		err = s.canvas(d.Canvas, 1)
-	case "workflow":
-		d.Workflow, err = s.string()
-	case "params":
-		d.Params, err = s.object(1)
-	case "next":
-		d.Next = &Call{}
-		err = s.call(d.Next, 1)
-	case "assets":
-		d.Assets = &AssetRule{}
-		err = s.assetRule(d.Assets, 0)
+	if err := d.fields(reflect.ValueOf(s).Elem()); err != nil {
+		return err
 	}
-	return err
-}
-
-// times decodes a time or a list of times.
-func (s *scanner) times() ([]Time, error) {
-	if s.peek() != '[' {
-		t, err := s.time()
-		return []Time{t}, err
+	switch ofCall := s.SetKeys(); {
+	case len(ofCall) > 0:
+		return &FieldError{Field: ofCall[0], Reason: "unknown field in a workflow's schedule: set it in the workflow's steps"}
+	case s.Canvas != nil:
+		return &FieldError{Field: "canvas", Reason: "not allowed in a workflow's schedule, which always runs the workflow: leave it out"}
+	case s.Workflow != "":
+		return &FieldError{Field: "workflow", Reason: "set by the workflow that contains the schedule: leave it out"}
 	}
-	s.i++
-	list := []Time{}
-	for first := true; ; first = false {
-		ok, err := s.element(first)
-		if err != nil || !ok {
-			return list, err
-		}
-		t, err := s.time()
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, t)
-	}
-}
-
-func (s *scanner) solar() (*Solar, error) {
-	raw, err := s.raw(1)
-	if err != nil {
-		return nil, err
-	}
-	if !strings.HasPrefix(string(raw), "{") {
-		return nil, reason(`must be {"event": "sunset", "latitude": 52.52, "longitude": 13.405}`)
-	}
-	v := &Solar{}
-	return v, Decode(raw, v)
+	s.Call = nil
+	return nil
 }

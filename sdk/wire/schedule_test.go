@@ -19,7 +19,7 @@ func FuzzSchedule(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var d ScheduleDefinition
-		if DecodeSchedule(bytes.Clone(b), &d) != nil {
+		if DecodeNoCopy(bytes.Clone(b), &d) != nil {
 			return
 		}
 		if !json.Valid(b) || (d.Call == nil) == (d.Canvas == nil && d.Workflow == "") {

@@ -48,8 +48,8 @@ type ConnectionSettings struct {
 	// postgresql://user:password@db.example.com:5432/shop?sslmode=require, also in
 	// the forms that Airflow and SQLAlchemy use. Other fields take precedence.
 	URI string `json:"uri,omitempty"`
-	// Type is the type of the external system: http (the default), postgres,
-	// mysql, redis, smtp, aws or tcp. Tasks cannot use connections of other types.
+	// Type is the type of the external system, such as postgres. The default is http.
+	// Connections of unknown types are stored, but tasks cannot use them.
 	Type        string `json:"type,omitempty"`
 	Description string `json:"description,omitempty"`
 	// BaseURL is the start of the URL of every request through an http

@@ -13,12 +13,14 @@ type Size int64
 const MaxSize = Size(math.MaxInt64)
 
 // UnmarshalJSON decodes an integer or a string.
-func (z *Size) UnmarshalJSON(b []byte) error {
-	s := scanner{b: b}
-	v, err := s.size()
-	if err == nil {
-		*z = v
+func (z *Size) UnmarshalJSON(b []byte) error { return z.decode(&decoder{scanner: scanner{b: b}}) }
+
+func (z *Size) decode(d *decoder) error {
+	text, err := d.numberOrString(`a size such as "64MiB", or a number of bytes`)
+	if err != nil {
+		return err
 	}
+	*z, err = ParseSize(text)
 	return err
 }
 

@@ -23,16 +23,16 @@ type TaskRetry struct {
 // RetryMany is the body of POST /v1/tasks/retry. It selects failed tasks and dead
 // letters that nobody has retried yet, newest first. At least one filter is required.
 type RetryMany struct {
-	IDs       []string          `json:"ids,omitempty"`
-	Cause     string            `json:"cause,omitempty"`  // the cause of a group in GET /v1/overview
-	Task      string            `json:"task,omitempty"`   // "MODULE.TASK", or "MODULE" for all tasks of a module
-	Queue     string            `json:"queue,omitempty"`  //
+	IDs       []string          `json:"ids,omitempty" max:"10000"`
+	Cause     string            `json:"cause,omitempty"` // the cause of a group in GET /v1/overview
+	Task      string            `json:"task,omitempty"`  // "MODULE.TASK", or "MODULE" for all tasks of a module
+	Queue     string            `json:"queue,omitempty"`
 	Labels    map[string]string `json:"labels,omitempty"` // labels that a task must all have
 	ErrorType string            `json:"error_type,omitempty"`
-	Error     string            `json:"error,omitempty"`   // a part of the error message
-	Since     *Expires          `json:"since,omitempty"`   // only tasks that failed after this time, or this long ago
-	Until     *Expires          `json:"until,omitempty"`   // only tasks that failed before this time
-	Limit     int               `json:"limit,omitempty"`   // the default is 1,000, the maximum 10,000
+	Error     string            `json:"error,omitempty"` // a part of the error message
+	Since     *Expires          `json:"since,omitempty"` // only tasks that failed after this time, or this long ago
+	Until     *Expires          `json:"until,omitempty"` // only tasks that failed before this time
+	Limit     int               `json:"limit,omitempty" range:"1,10000" default:"1000"`
 	DryRun    bool              `json:"dry_run,omitempty"` // list the tasks without retrying them
 	Version   uint32            `json:"version,omitempty"` // of the tasks' module; the default is the current one
 }

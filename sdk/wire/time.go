@@ -1,6 +1,9 @@
 package wire
 
-import "time"
+import (
+	"encoding/json"
+	"time"
+)
 
 // Time is a point in time, written as RFC 3339 in UTC with nanoseconds. A date
 // without a time means midnight in UTC, and is written as a date again.
@@ -54,11 +57,18 @@ func (t *Time) UnmarshalJSON(b []byte) error {
 	if string(b) == "null" {
 		return nil
 	}
-	s := scanner{b: b}
-	v, err := s.time()
-	if err == nil {
-		*t = v
+	return t.decode(&decoder{scanner: scanner{b: b}})
+}
+
+func (t *Time) decode(d *decoder) error {
+	if d.peek() != '"' {
+		return d.want(`a time such as "2026-01-31T09:30:00Z"`)
 	}
+	text, err := d.string()
+	if err != nil {
+		return err
+	}
+	*t, err = ParseTime(text)
 	return err
 }
 
@@ -84,4 +94,48 @@ func ParseTime(text string) (Time, error) {
 		return Time{}, reason("%q is out of range: use a time between 1970 and 2262", text)
 	}
 	return Time{v.UTC(), date}, nil
+}
+
+// Expires defines when a task that has not started expires, as Celery's
+// expires: a duration after its submission, or a time. Exactly one field is
+// set.
+type Expires struct {
+	In Duration
+	At Time
+}
+
+// MarshalJSON encodes the time if it is set, otherwise the duration.
+func (e Expires) MarshalJSON() ([]byte, error) {
+	if !e.At.IsZero() {
+		return json.Marshal(e.At)
+	}
+	return json.Marshal(e.In)
+}
+
+// UnmarshalJSON decodes a duration or a time.
+func (e *Expires) UnmarshalJSON(b []byte) error { return e.decode(&decoder{scanner: scanner{b: b}}) }
+
+func (e *Expires) decode(d *decoder) error {
+	if d.peek() != '"' {
+		return e.In.decode(d)
+	}
+	text, err := d.string()
+	if err != nil {
+		return err
+	}
+	*e, err = ParseExpires(text)
+	return err
+}
+
+// ParseExpires parses a time, a date or a duration.
+func ParseExpires(text string) (Expires, error) {
+	if len(text) >= len(time.DateOnly) && text[4] == '-' && text[7] == '-' {
+		at, err := ParseTime(text)
+		return Expires{At: at}, err
+	}
+	in, err := ParseDuration(text)
+	if err != nil {
+		return Expires{}, reason(`%q is not a duration such as "10m" or a time such as "2026-01-31T09:30:00Z" or "2026-01-31"`, clip(text))
+	}
+	return Expires{In: in}, nil
 }

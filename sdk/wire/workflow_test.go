@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -73,13 +72,13 @@ func TestWorkflowFaults(t *testing.T) {
 		`{"tasks":{"b":{"wait":{}}}}`:                                                 "tasks.b.wait: needs one of for and until",
 		`{"tasks":{"b":{"task":"m.t"}},"schedule":{"cron":"@daily","task":"m.t"}}`:    "schedule.task: unknown field",
 		`{"tasks":{"b":{"task":"m.t"}},"defaults":{"args":[]}}`:                       "defaults.args: has no default",
-		`{"tasks":{"b":{"task":"m.t"}},"groups":{"g":{"tasks":{}}}}`:                  `groups.g.tasks: unknown field; did you mean "task"?`,
+		`{"tasks":{"b":{"task":"m.t"}},"groups":{"g":{"tasks":{}}}}`:                  `groups.g.tasks: unknown field; use one of description`,
 		`{"tasks":{"b":{"loop":{"do":{"task":"m.t"},"until":"true"}}}}`:               "tasks.b.loop.max: required",
 		`{"tasks":{"b":{"task":"m.t"}},"on_failure":[{"task":"m.t"},{"tusk":"m.t"}]}`: "on_failure[1].tusk: unknown field",
 		`{"tasks":{"b":{"task":"m.t"}},"schedule":{"cron":"@daily","workflow":"x"}}`:  "schedule.workflow: set by the workflow",
 	} {
 		var d WorkflowDefinition
-		if err := DecodeWorkflow([]byte(body), &d); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if err := DecodeNoCopy([]byte(body), &d); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s\n got %v\nwant %s…", body, err, want)
 		}
 	}
@@ -92,7 +91,7 @@ func FuzzWorkflow(f *testing.F) {
 	f.Add([]byte(`{"tasks":{"a":{"task":"m.t","after":"b","when":true}},"schedule":"@daily","on_success":{"task":"x"}}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var d WorkflowDefinition
-		if DecodeWorkflow(bytes.Clone(b), &d) != nil {
+		if DecodeNoCopy(bytes.Clone(b), &d) != nil {
 			return
 		}
 		if !json.Valid(b) {
@@ -112,18 +111,11 @@ func FuzzWorkflow(f *testing.F) {
 	})
 }
 
-// TestNodeKinds_areDecoded verifies that nodeKinds has every kind of
-// WorkflowNode, and that there is a bit for each field.
-func TestNodeKinds_areDecoded(t *testing.T) {
-	for f := range reflect.TypeFor[WorkflowNode]().Fields() {
-		if f.Anonymous || f.Type.Kind() != reflect.Pointer || f.Type.Elem().Kind() != reflect.Struct {
-			continue
+func TestNodeKinds_excludeEachOther(t *testing.T) {
+	node := reflect.TypeFor[WorkflowNode]()
+	for _, f := range FieldsOf(node) {
+		if f.Owner == node && f.ValueType().Kind() == reflect.Struct && !f.Alternative {
+			t.Errorf(`WorkflowNode.%s needs the tag wire:"alternative"`, f.Name)
 		}
-		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); !slices.Contains(kindNames(), name) {
-			t.Errorf("nodes of kind %s cannot be decoded: add it to nodeKinds in sdk/wire/workflownode.go", name)
-		}
-	}
-	if n := kindPlace + len(nodeFields); n > 64 {
-		t.Errorf("the fields of a node need %d bits, but scanner.record has 64", n)
 	}
 }

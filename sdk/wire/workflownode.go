@@ -1,6 +1,6 @@
 package wire
 
-import "bytes"
+import "encoding/json"
 
 // WorkflowNode is a step of a workflow: a call or one of the other kinds, and
 // the conditions for running it. Every kind can have the options of a call.
@@ -9,229 +9,227 @@ type WorkflowNode struct {
 	Call
 
 	// One of these fields replaces the task.
-	Map          *DynamicMap    `json:"map,omitempty"`
-	Branch       *Branch        `json:"branch,omitempty"`
-	ShortCircuit *ShortCircuit  `json:"short_circuit,omitempty"`
-	Sensor       *Sensor        `json:"sensor,omitempty"`
-	Wait         *Wait          `json:"wait,omitempty"`
-	Approve      *Approval      `json:"approve,omitempty"`
-	Signal       *Signal        `json:"signal,omitempty"`
-	Workflow     *ChildWorkflow `json:"workflow,omitempty"`
-	Loop         *Loop          `json:"loop,omitempty"`
+	Map          *DynamicMap    `json:"map,omitempty" wire:"alternative"`
+	Branch       *Branch        `json:"branch,omitempty" wire:"alternative"`
+	ShortCircuit *ShortCircuit  `json:"short_circuit,omitempty" wire:"alternative"`
+	Sensor       *Sensor        `json:"sensor,omitempty" wire:"alternative"`
+	Wait         *Wait          `json:"wait,omitempty" wire:"alternative"`
+	Approve      *Approval      `json:"approve,omitempty" wire:"alternative"`
+	Signal       *Signal        `json:"signal,omitempty" wire:"alternative"`
+	Workflow     *ChildWorkflow `json:"workflow,omitempty" wire:"alternative"`
+	Loop         *Loop          `json:"loop,omitempty" wire:"alternative"`
 
 	Description string   `json:"description,omitempty"`
-	After       []string `json:"after,omitempty"` // steps and groups that it waits for
+	After       []string `json:"after,omitempty" as:"one-or-many" max:"100000"` // steps and groups that it waits for
 	// When is an expression that is evaluated after TriggerRule allows the step
 	// to run. If it is false, the step is skipped.
-	When        string   `json:"when,omitempty"`
+	When        string   `json:"when,omitempty" as:"expression"`
 	TriggerRule string   `json:"trigger_rule,omitempty"` // one of Airflow's names; the default is "all_success"
 	Group       string   `json:"group,omitempty"`        // path such as "load.eu"
 	Setup       bool     `json:"setup,omitempty"`
-	TeardownOf  []string `json:"teardown_of,omitempty"` // names of the setup steps
+	TeardownOf  []string `json:"teardown_of,omitempty" as:"one-or-many" max:"100000"` // names of the setup steps
 
 	// DependsOnPast delays the step until it has succeeded or was skipped in
 	// the previous run. WaitForDownstream also waits for its direct downstream
 	// steps there. If one of them has failed, the step ends as upstream_failed.
 	// With WaitForPast, it waits instead until somebody clears or marks the failed
 	// one.
-	DependsOnPast     bool `json:"depends_on_past,omitempty"`
-	WaitForDownstream bool `json:"wait_for_downstream,omitempty"`
-	WaitForPast       bool `json:"wait_for_past,omitempty"`
+	DependsOnPast     *bool `json:"depends_on_past,omitempty"`
+	WaitForDownstream *bool `json:"wait_for_downstream,omitempty"`
+	WaitForPast       *bool `json:"wait_for_past,omitempty"`
 
 	// Deadline is counted from the start of the run. A step that misses it
 	// causes the event task.late and continues.
 	Deadline *Duration `json:"deadline,omitempty"`
 
-	Outlets []string `json:"outlets,omitempty"` // assets that it produces: its success sends an event for each
-	Inlets  []string `json:"inlets,omitempty"`  // assets that it reads; for information only
+	Outlets []string `json:"outlets,omitempty" as:"one-or-many" max:"100000"` // assets that it produces: its success sends an event for each
+	Inlets  []string `json:"inlets,omitempty" as:"one-or-many" max:"100000"`  // assets that it reads; for information only
 }
 
-// MarshalJSON omits the task if another kind replaces it.
-func (n WorkflowNode) MarshalJSON() ([]byte, error) {
-	type plain WorkflowNode
-	return unescaped(struct {
-		Task string `json:"task,omitempty"`
-		plain
-	}{n.Task, plain(n)})
+func (*WorkflowNode) example() string {
+	return `a step such as {"task": "MODULE.TASK", "after": ["load"]}`
 }
 
-// MarshalJSON omits the task, because a group has none.
-func (g WorkflowGroup) MarshalJSON() ([]byte, error) {
-	type plain WorkflowGroup
-	return unescaped(struct {
-		Task string `json:"task,omitempty"`
-		plain
-	}{"", plain(g)})
-}
-
-// UnmarshalJSON decodes a step as strictly as a call.
+// UnmarshalJSON decodes a step as strictly as [Decode]. The step keeps its name.
 func (n *WorkflowNode) UnmarshalJSON(b []byte) error {
 	*n = WorkflowNode{Name: n.Name}
-	return alone(b, func(s *scanner) error { return s.node(n) })
+	return Decode(b, n)
 }
 
-// UnmarshalJSON decodes an object with the names of the steps as keys.
-func (l *WorkflowNodes) UnmarshalJSON(b []byte) error {
-	return alone(b, func(s *scanner) (err error) {
-		*l, err = s.nodes()
-		return err
-	})
+func (n *WorkflowNode) validate() error {
+	switch kinds := alternatives(n); {
+	case len(kinds) == 0 && n.Task == "":
+		return &FieldError{Field: "task", Reason: `required: set a task as "MODULE.TASK", or instead one of ` + listAlternatives(n)}
+	case len(kinds) > 0 && n.Task != "":
+		return conflict(kinds[0], "task")
+	case len(kinds) > 1:
+		return conflict(kinds[1], kinds[0])
+	}
+	return nil
 }
 
-// UnmarshalJSON decodes the options of a group. Without it, the method of the
-// embedded Call would apply.
-func (g *WorkflowGroup) UnmarshalJSON(b []byte) error {
-	*g = WorkflowGroup{}
-	return alone(b, func(s *scanner) error { return s.group(g) })
+// callOrAlternative validates a struct that must have either its embedded call or one of its alternatives.
+func callOrAlternative(x exemplified, call *Call) error {
+	switch set := alternatives(x); {
+	case call == nil && len(set) == 0:
+		return reason("must be %s", x.example())
+	case call == nil:
+		return exactlyOne(x)
+	case len(set) > 0:
+		return &FieldError{Field: set[0], Reason: "cannot be used together with fields of a call: use " + x.example()}
+	case call.Task == "":
+		return &FieldError{Field: "task", Reason: "required: set " + x.example()}
+	}
+	return nil
 }
+
+// DynamicMap creates a task or a child run for each item of a list that is
+// known only during the run.
+type DynamicMap struct {
+	// Over is a list, or an expression that returns one. In the modes product,
+	// zip and concat, it is a list or an object of lists.
+	Over        json.RawMessage `json:"over" wire:"required" as:"list-or-expression"`
+	Do          MapBody         `json:"do" wire:"required"` // its expressions can use item and index
+	Mode        string          `json:"mode,omitempty" enum:"expand,product,zip,concat" default:"expand"`
+	MaxParallel int             `json:"max_parallel,omitempty" range:"1,1000000"` // maximum number of concurrent items; the default is no limit
+}
+
+func (*DynamicMap) example() string { return `{"over": "${…}", "do": {"task": "MODULE.TASK"}}` }
+
+// MapBody is what a map runs for each item: a call or a workflow.
+type MapBody struct {
+	*Call
+	Workflow *ChildWorkflow `json:"workflow,omitempty" wire:"alternative"`
+}
+
+func (*MapBody) example() string {
+	return `a call such as {"task": "MODULE.TASK"}, or {"workflow": {"name": "…"}}`
+}
+
+func (m *MapBody) validate() error { return callOrAlternative(m, m.Call) }
 
 // UnmarshalJSON decodes a call or a workflow.
-func (x *MapBody) UnmarshalJSON(b []byte) error {
-	*x = MapBody{}
-	return alone(b, func(s *scanner) error { return s.mapBody(x) })
+func (m *MapBody) UnmarshalJSON(b []byte) error { return unmarshal(b, m) }
+
+// Branch skips the direct downstream steps that it does not choose. An
+// expression chooses them, or the result of a call, whose fields are part of
+// this object. The value is the name of a step, a list of names, or null.
+type Branch struct {
+	Choose string `json:"choose,omitempty" wire:"alternative" as:"expression"`
+	*Call
 }
+
+func (*Branch) example() string {
+	return `{"choose": "…"}, or a call such as {"task": "MODULE.TASK"}`
+}
+
+func (b *Branch) validate() error { return callOrAlternative(b, b.Call) }
 
 // UnmarshalJSON decodes an expression or a call.
-func (x *Branch) UnmarshalJSON(b []byte) error {
-	*x = Branch{}
-	return alone(b, func(s *scanner) error { return s.branch(x) })
+func (b *Branch) UnmarshalJSON(text []byte) error { return unmarshal(text, b) }
+
+// ShortCircuit skips all downstream steps if a value is null, false, 0, "" or
+// empty. The value comes from an expression, or from the result of a call,
+// whose fields are part of this object.
+type ShortCircuit struct {
+	If string `json:"if,omitempty" wire:"alternative" as:"expression"`
+	*Call
+	// Latest continues only in the latest run of the workflow's schedule.
+	Latest bool `json:"latest,omitempty" wire:"alternative"`
+	// Direct skips only the direct downstream steps. The trigger rules of the
+	// other steps apply as usual.
+	Direct bool `json:"direct,omitempty"`
 }
+
+func (*ShortCircuit) example() string {
+	return `{"if": "…"}, {"latest": true}, or a call such as {"task": "MODULE.TASK"}`
+}
+
+func (s *ShortCircuit) validate() error { return callOrAlternative(s, s.Call) }
 
 // UnmarshalJSON decodes an expression or a call.
-func (x *ShortCircuit) UnmarshalJSON(b []byte) error {
-	*x = ShortCircuit{}
-	return alone(b, func(s *scanner) error { return s.shortCircuit(x) })
+func (s *ShortCircuit) UnmarshalJSON(b []byte) error { return unmarshal(b, s) }
+
+// Sensor waits for a condition without using a worker slot. Exactly one of
+// Poll, Run, Event and Asset is set.
+type Sensor struct {
+	Poll  *Call     `json:"poll,omitempty" wire:"alternative"`  // ends when a result is not null, false, 0, "" or empty
+	Run   *OtherRun `json:"run,omitempty" wire:"alternative"`   // run of another workflow
+	Event string    `json:"event,omitempty" wire:"alternative"` // name of a signal
+	Asset string    `json:"asset,omitempty" wire:"alternative"` // asset whose next event ends the wait
+
+	Every    *Duration `json:"every,omitempty"`     // polling interval; the default is 1m
+	Timeout  *Duration `json:"timeout,omitempty"`   // counted from the first check; the default is no limit
+	SoftFail bool      `json:"soft_fail,omitempty"` // a timeout skips the step instead of failing it
 }
 
-// alone decodes a complete value from a copy of b.
-func alone(b []byte, read func(s *scanner) error) error {
-	s := scanner{b: bytes.Clone(b)}
-	if err := s.utf8(); err != nil {
-		return err
-	}
-	if err := read(&s); err != nil {
-		return err
-	}
-	return s.end()
+func (*Sensor) example() string {
+	return `a sensor such as {"poll": {"task": "MODULE.TASK"}, "every": "1m"}`
 }
 
-// nodeKinds lists the kinds of steps that replace a task, with their decoders.
-// The names are the JSON names of the fields of WorkflowNode.
-var nodeKinds = []struct {
-	name string
-	read func(s *scanner, n *WorkflowNode) error
-}{
-	{"map", func(s *scanner, n *WorkflowNode) error { return created(&n.Map, s.dynamicMap) }},
-	{"branch", func(s *scanner, n *WorkflowNode) error { return created(&n.Branch, s.branch) }},
-	{"short_circuit", func(s *scanner, n *WorkflowNode) error { return created(&n.ShortCircuit, s.shortCircuit) }},
-	{"sensor", func(s *scanner, n *WorkflowNode) error { return created(&n.Sensor, s.sensor) }},
-	{"wait", func(s *scanner, n *WorkflowNode) error { return created(&n.Wait, s.wait) }},
-	{"approve", func(s *scanner, n *WorkflowNode) error { return created(&n.Approve, s.approval) }},
-	{"signal", func(s *scanner, n *WorkflowNode) error { return created(&n.Signal, s.signal) }},
-	{"workflow", func(s *scanner, n *WorkflowNode) error { return created(&n.Workflow, s.childWorkflow) }},
-	{"loop", func(s *scanner, n *WorkflowNode) error { return created(&n.Loop, s.loop) }},
+func (s *Sensor) validate() error { return exactlyOne(s) }
+
+// OtherRun selects the run of another workflow with the same logical date.
+type OtherRun struct {
+	Workflow string    `json:"workflow" wire:"required"`
+	Node     string    `json:"node,omitempty"`            // wait only for this step
+	Before   *Duration `json:"before,omitempty"`          // the logical date is this much earlier
+	States   []string  `json:"states,omitempty" max:"64"` // the default is "success"
 }
 
-// created sets a field to a new value and decodes it.
-func created[T any](field **T, read func(*T) error) error {
-	*field = new(T)
-	return read(*field)
+func (*OtherRun) example() string { return `{"workflow": "…"}` }
+
+// Wait waits for a duration or until a time.
+type Wait struct {
+	For   *Duration `json:"for,omitempty" wire:"alternative"`
+	Until string    `json:"until,omitempty" wire:"alternative"` // a time, or an expression that returns one
 }
 
-func kindNames() []string {
-	names := make([]string, len(nodeKinds))
-	for i, kind := range nodeKinds {
-		names[i] = kind.name
-	}
-	return names
+func (*Wait) example() string { return `{"for": "1h"} or {"until": "2027-01-31T09:00:00Z"}` }
+
+func (w *Wait) validate() error { return exactlyOne(w) }
+
+// Approval waits for a person's answer.
+type Approval struct {
+	Subject   string          `json:"subject,omitempty"`               // question to the person; can contain expressions
+	Form      json.RawMessage `json:"form,omitempty" as:"object"`      // JSON Schema of the answer
+	Default   json.RawMessage `json:"default,omitempty" as:"non-null"` // answer to use after a timeout
+	Timeout   *Duration       `json:"timeout,omitempty"`
+	Assignees []string        `json:"assignees,omitempty" max:"100"` // only these people, and tokens as token:NAME, can answer
+	SoftFail  bool            `json:"soft_fail,omitempty"`
 }
 
-var nodeFields = append(kindNames(), "description", "after", "when", "trigger_rule", "group", "setup", "teardown_of",
-	"depends_on_past", "wait_for_downstream", "wait_for_past", "deadline", "outlets", "inlets")
-
-func (s *scanner) nodes() (WorkflowNodes, error) {
-	var list WorkflowNodes
-	names := map[string]bool{}
-	return list, s.each(`an object of steps such as {"load": {"task": "MODULE.TASK"}}`, func(name string) error {
-		if names[name] {
-			return reason("is used twice: each step needs its own name")
-		}
-		if names[name] = true; len(list) == MaxWorkflowNodes {
-			return reason("is more than the limit of %d steps in a workflow: move some into other workflows, and run them with steps of kind workflow", MaxWorkflowNodes)
-		}
-		list = append(list, WorkflowNode{Name: name})
-		return s.node(&list[len(list)-1])
-	})
+func (*Approval) example() string {
+	return `an approval such as {"subject": "Publish?", "timeout": "24h"}`
 }
 
-func (s *scanner) node(n *WorkflowNode) error {
-	seen, err := s.record(`a step such as {"task": "MODULE.TASK", "after": ["load"]}`, nodeFields, &n.Call, func(name string) error {
-		return s.nodeField(n, name)
-	})
-	if err != nil {
-		return err
-	}
-	var kinds []string
-	if seen&1 != 0 {
-		kinds = append(kinds, "task")
-	}
-	for i, kind := range nodeKinds {
-		if seen&(1<<(kindPlace+i)) != 0 {
-			kinds = append(kinds, kind.name)
-		}
-	}
-	switch len(kinds) {
-	case 0:
-		return &FieldError{Field: "task", Reason: `required: set a task as "MODULE.TASK", or instead one of ` + list(kindNames())}
-	case 1:
-		return nil
-	}
-	return &FieldError{Field: kinds[1], Reason: "cannot be used together with " + kinds[0] + ": use only one of them"}
+// Signal waits for POST /v1/runs/{id}/signals/{name}.
+type Signal struct {
+	Name     string          `json:"name" wire:"required"`
+	Default  json.RawMessage `json:"default,omitempty" as:"non-null"`
+	Timeout  *Duration       `json:"timeout,omitempty"`
+	SoftFail bool            `json:"soft_fail,omitempty"`
 }
 
-func (s *scanner) nodeField(n *WorkflowNode, name string) (err error) {
-	switch name {
-	case "description":
-		n.Description, err = s.string()
-	case "after":
-		n.After, err = s.names()
-	case "when":
-		n.When, err = s.expression()
-	case "trigger_rule":
-		n.TriggerRule, err = s.string()
-	case "group":
-		n.Group, err = s.string()
-	case "setup":
-		n.Setup, err = s.bool()
-	case "teardown_of":
-		n.TeardownOf, err = s.names()
-	case "depends_on_past":
-		n.DependsOnPast, err = s.bool()
-	case "wait_for_downstream":
-		n.WaitForDownstream, err = s.bool()
-	case "wait_for_past":
-		n.WaitForPast, err = s.bool()
-	case "deadline":
-		n.Deadline, err = some(s.duration())
-	case "outlets":
-		n.Outlets, err = s.names()
-	case "inlets":
-		n.Inlets, err = s.names()
-	default:
-		for _, kind := range nodeKinds {
-			if kind.name == name {
-				return kind.read(s, n)
-			}
-		}
-	}
-	return err
+func (*Signal) example() string { return `{"name": "…"}` }
+
+// ChildWorkflow runs another workflow.
+type ChildWorkflow struct {
+	Name    string          `json:"name" wire:"required,shorthand"`
+	Params  json.RawMessage `json:"params,omitempty" as:"object-or-expression"` // can contain expressions
+	Version int             `json:"version,omitempty" range:"1,2147483647"`     // 0 means the newest version at the start of the child run
 }
 
-// expression decodes an expression, which is a string, true or false.
-func (s *scanner) expression() (string, error) {
-	if c := s.peek(); c == 't' || c == 'f' {
-		v, err := s.raw(0)
-		return string(v), err
-	}
-	return s.string()
+func (*ChildWorkflow) example() string { return `{"name": "…", "params": {…}}` }
+
+// Loop repeats a call until an expression is true.
+type Loop struct {
+	Do    Call      `json:"do" wire:"required"`                    // its expressions can use the last result and index
+	Until string    `json:"until" wire:"required" as:"expression"` // expression that can use result and index
+	Max   int       `json:"max" wire:"required" range:"1,1000000"` // maximum number of iterations
+	Every *Duration `json:"every,omitempty"`
+}
+
+func (*Loop) example() string {
+	return `{"do": {"task": "MODULE.TASK"}, "until": "result.done", "max": 100}`
 }

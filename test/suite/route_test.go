@@ -18,8 +18,8 @@ func (s *suite) routes() {
 	}()
 	queue := "suite-" + strings.ToLower(windrow.NewIdempotencyKey())
 	set := must[[]wire.Route](t)(s.c.Routes.Put(ctx, []wire.Route{
-		{Match: "suite-ech?.m*", Queue: queue, Priority: new(8)},
-		{Match: "suite-echo.*", Queue: "never"},
+		{Match: "suite-ech?.m*", Call: wire.Call{Queue: queue, Priority: new(8)}},
+		{Match: "suite-echo.*", Call: wire.Call{Queue: "never"}},
 	}))
 	if got := must[[]wire.Route](t)(s.c.Routes.List(ctx)); len(set) != 2 || len(got) != 2 || got[0].Match != "suite-ech?.m*" || got[0].Queue != queue {
 		t.Fatalf("set %+v, then %+v", set, got)
@@ -32,6 +32,6 @@ func (s *suite) routes() {
 	if got := must[*wire.Task](t)(s.c.Tasks.Get(ctx, made.ID)); got.Queue != "default" || got.Priority != 8 {
 		t.Errorf("a call that names its queue stands in %s with priority %d", got.Queue, got.Priority)
 	}
-	_, err := s.c.Routes.Put(ctx, []wire.Route{{Match: "[", Queue: "x"}})
+	_, err := s.c.Routes.Put(ctx, []wire.Route{{Match: "[", Call: wire.Call{Queue: "x"}}})
 	refused(t, err, 400, wire.CodeInvalidField)
 }

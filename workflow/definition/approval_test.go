@@ -29,7 +29,7 @@ func TestCompile_stopsStepsThatIgnoreARejection(t *testing.T) {
 		`"when":"true &&\ntasks.ask.result.approved"`:              "",
 	} {
 		var d wire.WorkflowDefinition
-		err1 := wire.DecodeWorkflow([]byte(`{"on_success":[{"task":"m.t"}],"tasks":{"pay":{"task":"m.t",`+fields+`},`+others+`}}`), &d)
+		err1 := wire.DecodeNoCopy([]byte(`{"on_success":[{"task":"m.t"}],"tasks":{"pay":{"task":"m.t",`+fields+`},`+others+`}}`), &d)
 		nodes, err2 := definition.Compile(t.Context(), &d)
 		if err := errors.Join(err1, err2); err != nil {
 			t.Fatal(fields, err)

@@ -27,7 +27,7 @@ func TestDocs(t *testing.T) {
 				t.Fatalf("%s\n%v", m[2], err)
 			}
 			var d wire.WorkflowDefinition
-			if err := wire.DecodeWorkflow(b, &d); err != nil {
+			if err := wire.DecodeNoCopy(b, &d); err != nil {
 				t.Errorf("%s\n%v", m[2], err)
 				continue
 			}

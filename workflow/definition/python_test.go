@@ -24,7 +24,7 @@ func TestPythonSDK(t *testing.T) {
 	}
 	for _, w := range m.Workflows {
 		var d wire.WorkflowDefinition
-		if err := wire.DecodeWorkflow(w, &d); err != nil {
+		if err := wire.DecodeNoCopy(w, &d); err != nil {
 			t.Errorf("%s\n%v", w, err)
 			continue
 		}

@@ -55,7 +55,9 @@ func (r *reader) trigger() error {
 	rule, past, downstream, waits := n.TriggerRule, n.DependsOnPast, n.WaitForDownstream, n.WaitForPast
 	for _, g := range r.c.inheritedDefaults(n.Group) {
 		rule = cmp.Or(rule, g.TriggerRule)
-		past, downstream, waits = past || g.DependsOnPast, downstream || g.WaitForDownstream, waits || g.WaitForPast
+		past = cmp.Or(past, g.DependsOnPast)
+		downstream = cmp.Or(downstream, g.WaitForDownstream)
+		waits = cmp.Or(waits, g.WaitForPast)
 	}
 	var err error
 	switch {
@@ -69,12 +71,12 @@ func (r *reader) trigger() error {
 		}
 	}
 	switch {
-	case downstream:
+	case isTrue(downstream):
 		s.Past = workflow.PastDownstream
-	case past || waits:
+	case isTrue(past) || isTrue(waits):
 		s.Past = workflow.PastSame
 	}
-	if waits {
+	if isTrue(waits) {
 		s.Past |= workflow.PastWaits
 	}
 	if n.Deadline != nil {
@@ -89,6 +91,9 @@ func (r *reader) trigger() error {
 	}
 	return err
 }
+
+// isTrue reports whether an option is set and true.
+func isTrue(option *bool) bool { return option != nil && *option }
 
 // own makes the call of a kind's field the call of the node. The options of the
 // node apply to it, too.

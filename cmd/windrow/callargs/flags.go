@@ -23,39 +23,11 @@ type Flags struct {
 	args, kwargs []string
 	Argv         []string // arguments after -- on the command line; nil without --
 	Input, Raw   string
-
-	queue                            string
-	priority                         int
-	countdown, eta, expires          string
-	timeout, softTimeout, cpuTimeout string
-	memory                           string
-	retry                            int
-	backoff, maxBackoff, jitter      string
-	factor                           float64
-	retryOn, retryNotOn              []string
-	ack                              string
-	maxDeliveries                    int
-	IdempotencyKey, uniqueKey        string
-	concurrencyKey                   string
-	concurrencyLimit                 int
-	fairnessKey, rateLimit           string
-	debounce, debounceWait           string
-	debounceMaxWait                  string
-	throttle, throttleEvery          string
-	shadow                           string
-	redact, expected                 []string
-	pool                             string
-	poolSlots                        int
-	ignoreResult                     bool
-	resultTTL                        string
-	version                          int
-	labels                           map[string]string
-	headers                          []string
-	stdout                           string
+	headers      []string
+	options      []optionFlags
 }
 
-// Add defines the flags. Their names are those of a call's fields, except for
-// output: --output is the format in which windrow prints.
+// Add defines the flags for the arguments and options of a call.
 func (c *Flags) Add(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.SortFlags = false
@@ -63,50 +35,17 @@ func (c *Flags) Add(cmd *cobra.Command) {
 	f.StringArrayVar(&c.kwargs, "kwarg", nil, "keyword argument as `NAME=VALUE`; repeatable")
 	f.StringVar(&c.Input, "input", "", "whole input as `JSON`, @FILE to read it from a file, - for standard input")
 	f.StringVar(&c.Raw, "raw", "", "`TEXT` to pass to the task's stdin unchanged, @FILE to read it from a file, - for standard input")
-	f.StringVar(&c.queue, "queue", "", "`QUEUE` to use (default \"default\")")
-	f.IntVar(&c.priority, "priority", 5, "priority `0-9`, highest first")
-	f.StringVar(&c.countdown, "countdown", "", "start after this `DURATION`, such as 30s")
-	f.StringVar(&c.eta, "eta", "", "start at this `TIME`, such as 2026-01-31T09:30:00Z")
-	f.StringVar(&c.expires, "expires", "", "do not start after this `DURATION|TIME`")
-	f.StringVar(&c.timeout, "timeout", "", "time limit of one attempt, a `DURATION` (default 5m)")
-	f.StringVar(&c.softTimeout, "soft-timeout", "", "ask the task to finish after this `DURATION`")
-	f.StringVar(&c.cpuTimeout, "cpu-timeout", "", "limit of the processor time of one attempt, a `DURATION`")
-	f.StringVar(&c.memory, "memory", "", "memory limit of one attempt, a `SIZE` (default 64MiB, in Python 512MiB)")
-	f.IntVar(&c.retry, "retry", 0, "retry a failed attempt up to `N` times")
-	f.StringVar(&c.backoff, "retry-backoff", "", "delay before the first retry, a `DURATION` (default 1s)")
-	f.Float64Var(&c.factor, "retry-factor", 2, "factor by which the delay grows with each retry, a `NUMBER`")
-	f.StringVar(&c.maxBackoff, "retry-max-backoff", "", "longest delay between retries, a `DURATION` (default 10m)")
-	f.StringVar(&c.jitter, "retry-jitter", "", "random variation of the delay, a `KIND`: full, equal or none (default full)")
-	f.StringSliceVar(&c.retryOn, "retry-on", nil, "error `TYPES` to retry (default all but fatal)")
-	f.StringSliceVar(&c.retryNotOn, "retry-not-on", nil, "error `TYPES` never to retry")
-	f.StringVar(&c.ack, "ack", "", "`WHEN` to acknowledge the task: late, or early to run it at most once (default late)")
-	f.IntVar(&c.maxDeliveries, "max-deliveries", 3, "dead-letter the task after `N` deliveries to workers")
-	f.StringVar(&c.IdempotencyKey, "idempotency-key", "", "idempotency `KEY`: within 24 hours, the same key returns the same task")
-	f.StringVar(&c.uniqueKey, "unique-key", "", "reject the call while an unfinished task has this `KEY`")
-	f.StringVar(&c.concurrencyKey, "concurrency-key", "", "run tasks with the same `KEY` one at a time")
-	f.IntVar(&c.concurrencyLimit, "concurrency-limit", 1, "run up to `N` tasks with the concurrency key at the same time")
-	f.StringVar(&c.fairnessKey, "fairness-key", "", "fairness `KEY`: the keys of a queue take turns")
-	f.StringVar(&c.debounce, "debounce-key", "", "replace a waiting call with the same `KEY`")
-	f.StringVar(&c.debounceWait, "debounce-wait", "", "wait this `DURATION` for a newer call with the debounce key")
-	f.StringVar(&c.debounceMaxWait, "debounce-max-wait", "", "wait at most this `DURATION` after the first call with the debounce key")
-	f.StringVar(&c.throttle, "throttle-key", "", "reject the call if another one with this `KEY` was accepted recently")
-	f.StringVar(&c.throttleEvery, "throttle-every", "", "accept one call with the throttle key per `DURATION`")
-	f.StringVar(&c.rateLimit, "rate-limit", "", "start this task at most at this `RATE` in the whole cluster, such as 10/s, 100/m or 5000/h")
-	f.StringVar(&c.pool, "pool", "", "`POOL` whose slots the task uses")
-	f.IntVar(&c.poolSlots, "pool-slots", 1, "number `N` of pool slots that the task uses")
-	f.BoolVar(&c.ignoreResult, "ignore-result", false, "store the task's state but not its result")
-	f.StringVar(&c.resultTTL, "result-ttl", "", "keep the result for this `DURATION` (default 24h)")
-	f.IntVar(&c.version, "version", 0, "version `N` of the module (default the newest)")
-	f.StringVar(&c.shadow, "display-name", "", "`NAME` to show instead of the task's name")
-	f.StringSliceVar(&c.redact, "redact", nil, "`PATHS` to show as ***, such as kwargs.password and args.0")
-	f.StringSliceVar(&c.expected, "expected-errors", nil, "error `TYPES` to mark as expected")
-	f.StringToStringVar(&c.labels, "label", nil, "label as `NAME=VALUE`; repeatable")
 	f.StringArrayVar(&c.headers, "header", nil, "header as `NAME=VALUE`; repeatable")
-	f.StringVar(&c.stdout, "stdout", "", "`HOW` to turn a command's stdout into the result: auto, json, text or base64 (default auto)")
-	f.Lookup("label").DefValue = "" // help would otherwise show "[]"
-	cli.Complete(cmd, "ack", "late", "early")
-	cli.Complete(cmd, "retry-jitter", "full", "equal", "none")
-	cli.Complete(cmd, "stdout", "auto", "json", "text", "base64")
+	c.AddOptions(cmd, wire.ScopeCall)
+}
+
+// AddOptions defines only the flags for the options that have at least the given scope.
+func (c *Flags) AddOptions(cmd *cobra.Command, scope wire.Scope) {
+	for _, option := range wire.Options(scope) {
+		if option.Tag.Get("flag") != "-" {
+			c.options = append(c.options, addOption(cmd, &option))
+		}
+	}
 }
 
 // Refuse returns an error if a command that makes no call has the flags of one. advice says what to do.
@@ -147,87 +86,17 @@ func (c *Flags) TakeArgv(cmd *cobra.Command) {
 
 // Call returns the call that the flags describe. Every error is a usage error
 // that names the flag.
-func (c *Flags) Call(task string, set *pflag.FlagSet, stdin io.Reader) (wire.Call, error) {
-	call := wire.Call{
-		Task: task, Queue: c.queue, Ack: c.ack, IdempotencyKey: c.IdempotencyKey, UniqueKey: c.uniqueKey,
-		FairnessKey: c.fairnessKey, Pool: c.pool, IgnoreResult: c.ignoreResult, Version: c.version,
-		Labels: c.labels, Output: c.stdout, Shadow: c.shadow, Redact: c.redact, Expected: c.expected,
-	}
-	call.Argv = c.Argv
-	changed := func(name string) bool { return set.Changed(name) }
-	if changed("priority") {
-		call.Priority = &c.priority
-	}
-	if changed("max-deliveries") {
-		call.MaxDeliveries = &c.maxDeliveries
-	}
-	if changed("pool-slots") {
-		call.PoolSlots = &c.poolSlots
-	}
+func (c *Flags) Call(task string, stdin io.Reader) (wire.Call, error) {
+	call := wire.Call{Task: task, Argv: c.Argv}
 	p := &cli.FlagParser{}
-	if c.concurrencyKey != "" {
-		call.ConcurrencyKey = &wire.ConcurrencyKey{Key: c.concurrencyKey, Limit: c.concurrencyLimit}
-	} else if changed("concurrency-limit") {
-		p.Add(cli.Usagef("--concurrency-limit needs --concurrency-key"))
+	for _, option := range c.options {
+		option.apply(p, &call)
 	}
-	call.Countdown = cli.Optional(p, "countdown", c.countdown, wire.ParseDuration)
-	call.ETA = cli.Optional(p, "eta", c.eta, wire.ParseTime)
-	call.Expires = cli.Optional(p, "expires", c.expires, wire.ParseExpires)
-	call.Timeout = cli.Optional(p, "timeout", c.timeout, wire.ParseDuration)
-	call.SoftTimeout = cli.Optional(p, "soft-timeout", c.softTimeout, wire.ParseDuration)
-	call.CPUTimeout = cli.Optional(p, "cpu-timeout", c.cpuTimeout, wire.ParseDuration)
-	call.Memory = cli.Optional(p, "memory", c.memory, wire.ParseSize)
-	c.pace(p, &call)
-	call.RateLimit = cli.Optional(p, "rate-limit", c.rateLimit, wire.ParseRate)
-	call.ResultTTL = cli.Optional(p, "result-ttl", c.resultTTL, wire.ParseDuration)
-	call.Retry = c.policy(p, changed)
 	c.values(p, &call, stdin)
 	if p.Err != nil {
 		return call, p.Err
 	}
 	return call, check(call)
-}
-
-// pace sets the call's debounce and throttle.
-func (c *Flags) pace(p *cli.FlagParser, call *wire.Call) {
-	wait := cli.Optional(p, "debounce-wait", c.debounceWait, wire.ParseDuration)
-	limit := cli.Optional(p, "debounce-max-wait", c.debounceMaxWait, wire.ParseDuration)
-	every := cli.Optional(p, "throttle-every", c.throttleEvery, wire.ParseDuration)
-	switch {
-	case (c.debounce == "") != (c.debounceWait == ""):
-		p.Fail("debounce-key", errors.New("must be used together with --debounce-wait"))
-	case c.debounceMaxWait != "" && c.debounceWait == "":
-		p.Fail("debounce-max-wait", errors.New("needs --debounce-key and --debounce-wait"))
-	}
-	if (c.throttle == "") != (c.throttleEvery == "") {
-		p.Fail("throttle-key", errors.New("must be used together with --throttle-every"))
-	}
-	if wait != nil {
-		call.Debounce = &wire.Debounce{Key: c.debounce, Wait: *wait, MaxWait: limit}
-	}
-	if every != nil {
-		call.Throttle = &wire.Throttle{Key: c.throttle, Every: *every}
-	}
-}
-
-// policy returns the retry policy, or nil if no retry flag is set, so that the
-// default applies.
-func (c *Flags) policy(p *cli.FlagParser, changed func(string) bool) *wire.Retry {
-	r := &wire.Retry{Max: c.retry, Jitter: c.jitter, On: c.retryOn, NotOn: c.retryNotOn}
-	r.Backoff = cli.Optional(p, "retry-backoff", c.backoff, wire.ParseDuration)
-	r.MaxBackoff = cli.Optional(p, "retry-max-backoff", c.maxBackoff, wire.ParseDuration)
-	if changed("retry-factor") {
-		r.Factor = &c.factor
-	}
-	if changed("retry") {
-		return r
-	}
-	for _, name := range []string{"backoff", "factor", "max-backoff", "jitter", "on", "not-on"} {
-		if changed("retry-" + name) {
-			p.Fail("retry-"+name, fmt.Errorf("needs --retry N, the number of retries"))
-		}
-	}
-	return nil
 }
 
 // values sets the arguments of the call.
@@ -304,7 +173,7 @@ func check(call wire.Call) error {
 		return cli.AsUsage(err)
 	}
 	var again wire.Call
-	if err := wire.DecodeCall(b, &again); err != nil {
+	if err := wire.DecodeNoCopy(b, &again); err != nil {
 		return cli.AsUsage(err)
 	}
 	return nil

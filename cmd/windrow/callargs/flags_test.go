@@ -35,6 +35,8 @@ func TestCallFlags(t *testing.T) {
 		{`{"task":"m","ignore_result":true,"result_ttl":"1h"}`, []string{"--ignore-result", "--result-ttl", "1h"}},
 		{`{"task":"m","version":2,"labels":{"a":"b","c":"d"}}`, []string{"--version", "2", "--label", "a=b", "--label", "c=d"}},
 		{`{"task":"m","headers":{"trace":"x","n":1}}`, []string{"--header", `trace="x"`, "--header", "n=1"}},
+		{`{"task":"m","ignore_result":false,"expected":[]}`, []string{"--ignore-result=false", "--expected-errors", ""}},
+		{`{"task":"m","debounce":{"key":"k","wait":"5s"}}`, []string{"--debounce-key", "k", "--debounce-wait", "5"}},
 		{`{"task":"m","output":"text"}`, []string{"--stdout", "text"}},
 		{`{"task":"m","input":"raw","stdin":"raw"}`, []string{"--raw", "raw"}},
 	} {
@@ -45,7 +47,7 @@ func TestCallFlags(t *testing.T) {
 			t.Errorf("%v: %v", c.args, err)
 			continue
 		}
-		call, err := flags.Call("m", cmd.Flags(), nil)
+		call, err := flags.Call("m", nil)
 		if err != nil {
 			t.Errorf("%v: %v", c.args, err)
 			continue
@@ -70,7 +72,7 @@ func FuzzCallFlags(f *testing.F) {
 		if cmd.ParseFlags(args) != nil {
 			return
 		}
-		call, err := flags.Call(task, cmd.Flags(), strings.NewReader(""))
+		call, err := flags.Call(task, strings.NewReader(""))
 		if err != nil {
 			return
 		}

@@ -82,7 +82,7 @@ file as its argument. After an error, the command waits for the next change. Wit
 				return cli.Usagef("standard input can be read only once: pass --input or --raw a value or @FILE")
 			case task != "":
 				d.call = func() (wire.Call, error) {
-					return flags.Call(d.name+"."+strings.TrimPrefix(task, d.name+"."), cmd.Flags(), g.app.In)
+					return flags.Call(d.name+"."+strings.TrimPrefix(task, d.name+"."), g.app.In)
 				}
 				if _, err := d.call(); err != nil {
 					return err

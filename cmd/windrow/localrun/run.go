@@ -49,7 +49,7 @@ func Run(a *cli.App, cmd *cobra.Command, l *Attempt, flags *callargs.Flags, args
 	if name == "" {
 		name = "main"
 	}
-	call, err := flags.Call("local."+name, cmd.Flags(), a.In)
+	call, err := flags.Call("local."+name, a.In)
 	if err != nil {
 		return err
 	}

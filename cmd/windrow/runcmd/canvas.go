@@ -87,7 +87,7 @@ func ReadCanvas(file string, stdin io.Reader) (wire.Canvas, error) {
 	if err != nil {
 		return c, cli.Usagef("%s: %w", file, err)
 	}
-	if err := wire.DecodeCanvas(b, &c); err != nil {
+	if err := wire.DecodeNoCopy(b, &c); err != nil {
 		return c, cli.Usagef("%s: %w", file, err)
 	}
 	return c, nil

@@ -2,11 +2,11 @@ package settingscmd
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/windrow-dev/windrow/cmd/windrow/callargs"
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
@@ -63,34 +63,18 @@ func (g *group) showRoutes(routes []wire.Route) error {
 // otherOptions lists the options of a route other than queue and priority.
 func otherOptions(r *wire.Route) []string {
 	var out []string
-	add := func(given bool, name string, value any) {
-		if given {
-			out = append(out, fmt.Sprintf("%s=%v", name, value))
+	for _, option := range wire.Options(wire.ScopeTask) {
+		value := reflect.ValueOf(r.Call).FieldByIndex(option.Index)
+		switch {
+		case value.IsZero(), option.Key == "queue", option.Key == "priority":
+		case option.Members() != nil, value.Kind() == reflect.Map, value.Kind() == reflect.Slice:
+			out = append(out, option.Key+"=…")
+		default:
+			out = append(out, fmt.Sprintf("%s=%v", option.Key, reflect.Indirect(value)))
 		}
 	}
-	if r.Timeout != nil {
-		add(true, "timeout", *r.Timeout)
-	}
-	if r.RateLimit != nil {
-		add(true, "rate_limit", *r.RateLimit)
-	}
-	add(r.Pool != "", "pool", r.Pool)
-	add(r.Retry != nil, "retry", "…")
-	add(r.SoftTimeout != nil, "soft_timeout", "…")
-	add(r.CPUTimeout != nil, "cpu_timeout", "…")
-	add(r.Memory != nil, "memory", "…")
-	if r.ResultTTL != nil {
-		add(true, "result_ttl", *r.ResultTTL)
-	}
-	add(r.MaxDeliveries != nil, "max_deliveries", "…")
-	add(len(r.Labels) > 0, "labels", "…")
 	return out
 }
-
-// routeOptions lists the flags of a call that also exist for a route.
-var routeOptions = []string{"queue", "priority", "timeout", "soft-timeout", "cpu-timeout", "memory", "retry", "retry-backoff", "retry-factor",
-	"retry-max-backoff",
-	"retry-jitter", "retry-on", "retry-not-on", "max-deliveries", "rate-limit", "pool", "pool-slots", "result-ttl", "label"}
 
 // routeFlags contains the flags of `route set`.
 type routeFlags struct {
@@ -99,19 +83,13 @@ type routeFlags struct {
 }
 
 func (f *routeFlags) add(cmd *cobra.Command) {
-	var all cobra.Command
-	f.call.Add(&all)
-	for _, name := range routeOptions {
-		cmd.Flags().AddFlag(all.Flags().Lookup(name))
-	}
+	f.call.AddOptions(cmd, wire.ScopeTask)
 	cmd.Flags().BoolVar(&f.first, "first", false, "place the route before all others")
 }
 
-func (f *routeFlags) route(match string, set *pflag.FlagSet) (wire.Route, error) {
-	c, err := f.call.Call("any.task", set, nil)
-	return wire.Route{Match: match, Queue: c.Queue, Priority: c.Priority, Timeout: c.Timeout, SoftTimeout: c.SoftTimeout, CPUTimeout: c.CPUTimeout,
-		Memory: c.Memory, Retry: c.Retry,
-		MaxDeliveries: c.MaxDeliveries, RateLimit: c.RateLimit, Pool: c.Pool, PoolSlots: c.PoolSlots, ResultTTL: c.ResultTTL, Argv: c.Argv, Labels: c.Labels}, err
+func (f *routeFlags) route(match string) (wire.Route, error) {
+	options, err := f.call.Call("", nil)
+	return wire.Route{Match: match, Call: options}, err
 }
 
 func (g *group) routeSet() *cobra.Command {
@@ -123,7 +101,7 @@ func (g *group) routeSet() *cobra.Command {
 			"  windrow queue route set '*' --result-ttl 1h",
 		Args: cli.ArgCount(1, 1),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			route, err := f.route(args[0], cmd.Flags())
+			route, err := f.route(args[0])
 			if err != nil {
 				return err
 			}

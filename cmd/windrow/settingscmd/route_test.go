@@ -1,7 +1,7 @@
 package settingscmd
 
 import (
-	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -9,9 +9,7 @@ import (
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 )
 
-// TestRouteFlags_everyOption sets every option of a route that the API
-// supports.
-func TestRouteFlags_everyOption(t *testing.T) {
+func TestRouteFlags_setOptions(t *testing.T) {
 	var f routeFlags
 	cmd := &cobra.Command{Args: cli.ArgCount(0, 0), RunE: func(*cobra.Command, []string) error { return nil }}
 	f.add(cmd)
@@ -22,13 +20,12 @@ func TestRouteFlags_everyOption(t *testing.T) {
 	if err := cmd.Execute(); err != nil {
 		t.Fatal(err)
 	}
-	r, err := f.route("*", cmd.Flags())
+	r, err := f.route("*")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for v, i := reflect.ValueOf(r), 0; i < v.NumField(); i++ {
-		if v.Field(i).IsZero() {
-			t.Errorf("windrow queue route set has no flag for %s", v.Type().Field(i).Name)
-		}
+	const want = "argv queue priority timeout soft_timeout cpu_timeout memory retry max_deliveries rate_limit pool pool_slots result_ttl labels"
+	if got := strings.Join(r.SetKeys(), " "); got != want {
+		t.Errorf("the route has %s, want %s", got, want)
 	}
 }

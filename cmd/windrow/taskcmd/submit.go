@@ -55,7 +55,7 @@ and there are no retries.`,
 			case len(args) == 0:
 				return cli.Usagef("missing argument; usage: %s", cmd.UseLine())
 			}
-			call, err := flags.Call(args[0], cmd.Flags(), g.app.In)
+			call, err := flags.Call(args[0], g.app.In)
 			if err != nil {
 				return err
 			}
@@ -147,11 +147,11 @@ none. Larger files are sent in batches of 10,000.`,
 			case batch != "" && len(args) > 0:
 				return cli.Usagef("a task and --batch cannot be used together: the calls in the file name their tasks")
 			case batch != "":
-				return g.submitBatch(cmd, batch, flags.IdempotencyKey)
+				return g.submitBatch(cmd, batch, cmd.Flag("idempotency-key").Value.String())
 			case len(args) == 0:
 				return cli.Usagef("use a task, MODULE.TASK, or --batch FILE")
 			}
-			call, err := flags.Call(args[0], cmd.Flags(), g.app.In)
+			call, err := flags.Call(args[0], g.app.In)
 			if err != nil {
 				return err
 			}

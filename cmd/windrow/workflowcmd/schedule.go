@@ -338,7 +338,7 @@ paused. TASK accepts all options of task submit.`,
 				}
 				d.Canvas = &canvas
 			} else {
-				call, err := flags.Call(args[1], cmd.Flags(), g.app.In)
+				call, err := flags.Call(args[1], g.app.In)
 				if err != nil {
 					return err
 				}
@@ -440,7 +440,7 @@ func readSchedules(file string, stdin io.Reader) ([]namedSchedule, error) {
 	var list []namedSchedule
 	for _, name := range slices.Sorted(maps.Keys(raw)) {
 		var d wire.ScheduleDefinition
-		if err := wire.DecodeSchedule(raw[name], &d); err != nil {
+		if err := wire.DecodeNoCopy(raw[name], &d); err != nil {
 			return nil, cli.Usagef("%s: %s: %w", file, name, err)
 		}
 		list = append(list, namedSchedule{name, d})

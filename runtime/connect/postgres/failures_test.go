@@ -17,6 +17,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testservice"
 )
@@ -143,7 +144,7 @@ func (s *slowWriter) Write(p []byte) (int, error) {
 func testSlowLogin(t *testing.T, server *testservice.Server) {
 	to := targetOf(t, server)
 	p := newGateway(t, to).protocol
-	first, err := connect.Dial(t.Context(), &p.Guard, to, defaultPort)
+	first, err := connect.Dial(t.Context(), &p.Guard, to, wire.DefaultPort(wire.ConnectionPostgres))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,11 +15,11 @@ import (
 
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/sdk/abi"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 const (
-	defaultPort = 5432
-	loginLimit  = 15 * time.Second
+	loginLimit = 15 * time.Second
 	// maxMessage limits the messages that the host reads itself. Those for guests pass
 	// through.
 	maxMessage = 1 << 20
@@ -42,7 +42,7 @@ func (p *Protocol) login(ctx context.Context, to *connect.Target) (*conn, error)
 func (p *Protocol) connect(ctx context.Context, to *connect.Target) (*conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, loginLimit)
 	defer cancel()
-	first, err := connect.Dial(ctx, &p.Guard, to, defaultPort)
+	first, err := connect.Dial(ctx, &p.Guard, to, wire.DefaultPort(wire.ConnectionPostgres))
 	if err != nil {
 		return nil, err
 	}

@@ -16,10 +16,10 @@ import (
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/pool"
 	"github.com/windrow-dev/windrow/runtime/connect/relay"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 const (
-	defaultPort = 6379
 	// loginLimit is the longest time of a login.
 	loginLimit = 10 * time.Second
 )
@@ -40,7 +40,7 @@ func open(ctx context.Context, guard *egress.Guard, to *connect.Target) (*conn, 
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginLimit)
 	defer cancel()
-	plain, err := connect.Dial(ctx, guard, to, defaultPort)
+	plain, err := connect.Dial(ctx, guard, to, wire.DefaultPort(wire.ConnectionRedis))
 	if err != nil {
 		return nil, err
 	}

@@ -109,7 +109,7 @@ func (h *host) conclude(op int32, arg []byte) ([]byte, error) {
 	switch op {
 	case guest.OpSpawn, guest.OpStart, guest.OpReplace:
 		var c wire.Canvas
-		if err := wire.DecodeCanvas(append([]byte(nil), arg...), &c); err != nil && h.wrong == nil {
+		if err := wire.DecodeNoCopy(append([]byte(nil), arg...), &c); err != nil && h.wrong == nil {
 			h.wrong = err // a node reports this error after the attempt has ended
 		}
 		id := fmt.Sprintf("01940000-0000-7000-8000-%04x00000000", len(h.attempt.Spawned)+1)

@@ -1,51 +1,6 @@
-/** A duration such as "90s" or "1h30m". */
-export type Duration = string;
+import type { CallOptions, Duration, RetryPolicy, SingleCallOptions } from "./options.js";
 
-/** When a failed attempt is repeated. */
-export interface RetryPolicy {
-  /** The number of retries after the first attempt: 3 by default. */
-  max?: number;
-  /** The delay before the first retry: 1s by default. */
-  backoff?: Duration;
-  /** The factor by which the delay grows with each retry: 2 by default. */
-  factor?: number;
-  maxBackoff?: Duration;
-  jitter?: "full" | "equal" | "none";
-  /** The error types to retry: all except permanent errors by default. */
-  on?: string[];
-  notOn?: string[];
-}
-
-/** Options that a task can set for all its calls. */
-export interface CallOptions {
-  queue?: string;
-  /** From 0 to 9. Tasks with priority 9 run first. */
-  priority?: number;
-  /** A number of retries, or a policy. */
-  retry?: number | RetryPolicy;
-  /** The attempt ends after this time. */
-  timeout?: Duration;
-  /** After this time, progress and the calls that start tasks throw SoftTimeout. */
-  softTimeout?: Duration;
-  /** Limit of the attempt's processor time. */
-  cpuTimeout?: Duration;
-  expires?: Duration;
-  memory?: string | number;
-  /** Such as "10/s". */
-  rateLimit?: string;
-  concurrencyKey?: { key: string; limit: number };
-  fairnessKey?: string;
-  pool?: string;
-  poolSlots?: number;
-  ack?: "late" | "early";
-  maxDeliveries?: number;
-  ignoreResult?: boolean;
-  resultTtl?: Duration;
-  labels?: Record<string, string>;
-  /** Paths of arguments to hide, such as "args.0.password". */
-  redact?: string[];
-  expected?: string[];
-}
+export type { CallOptions, Duration, RetryPolicy, SingleCallOptions };
 
 export interface TaskOptions<S = unknown> extends CallOptions {
   description?: string;
@@ -91,7 +46,7 @@ export function external(name: string): Task;
 export interface Canvas<R = any> {
   link(...callbacks: Canvas[]): Canvas<R>;
   linkError(...callbacks: Canvas[]): Canvas<R>;
-  set(options: CallOptions & { countdown?: Duration; eta?: string; [option: string]: unknown }): Canvas<R>;
+  set(options: SingleCallOptions & { [option: string]: unknown }): Canvas<R>;
   /** Starts a run. It starts when this attempt has succeeded or waits. */
   delay(): Run<R>;
 }

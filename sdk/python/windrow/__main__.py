@@ -22,6 +22,7 @@ from typing import Any
 from . import _entry, testing
 from ._errors import DefinitionError
 from ._sandbox import _manifest
+from ._schema._declared import DATABASE_TYPES
 from ._tasks._connection import Connection
 from ._tasks._http import Response
 from ._tasks._task import tasks
@@ -32,7 +33,7 @@ def main(arguments: list[str]) -> int:
         job = json.loads(pathlib.Path(arguments[1]).read_text(encoding="utf-8"))
         stored = {each["name"]: each for each in job.get("connections", ())}
         for name, each in stored.items():  # before the import, which can call connection()
-            if each["type"] in ("http", "postgres", "mysql", "redis") and not _missing_variable(each):
+            if each["type"] in ("http", *DATABASE_TYPES) and not _missing_variable(each):
                 os.environ.setdefault(_variable("connection", name), _url(each))
         if _load(job["entry"], job["folder"]) is None:
             return 1

@@ -28,65 +28,86 @@ class _Call(TypedDict):
 
 
 class Call(_Call, total=False):
-    """Call submits one task. Only `task` is required. The client omits nil, empty and zero fields, and the server applies their defaults."""
+    """Call submits one task. Only `task` is required. An option that is missing, null or an empty string is unset, so its default applies. False, 0 and an empty list are values, and override a default."""
 
     args: list[Any]
-    """a JSON array"""
+    """positional arguments"""
     kwargs: dict[str, Any]
-    """a JSON object"""
+    """keyword arguments"""
     input: Any
-    """any JSON value"""
+    """any JSON value, including null, instead of `args` and `kwargs`"""
     argv: list[str]
-    """`argv` contains the program's arguments, without its name. An empty list overrides the module's default with no arguments."""
+    """`argv` lists the arguments for a command after its own name, such as [`--width`, `80`]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions."""
     queue: str
+    """`queue` is the queue in which the task waits."""
     priority: int
-    """0–9; 9 runs first"""
+    """`priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute."""
     countdown: Duration
+    """`countdown` is the delay before the task starts, such as 30s."""
     eta: Time
+    """`eta` is the earliest start, such as 2026-01-31T09:30:00Z. It cannot be combined with `countdown`."""
     expires: Expires
+    """`expires` is the latest start. After it, the task is revoked with the error type `expired`."""
     timeout: Duration
-    """`timeout` ends an attempt. `max` is the longest one that the cluster allows."""
+    """`timeout` is the time limit of one attempt. The value `max` means the longest one that the cluster allows."""
     soft_timeout: Duration
+    """`soft_timeout` is the time after which an attempt is asked to finish. It must be less than `timeout`."""
     cpu_timeout: Duration
-    """processor time of an attempt"""
+    """`cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count."""
     memory: Size
-    """of an attempt; the default is 64 MiB, in Python 512 MiB"""
+    """`memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it."""
     retry: Retry
+    """`retry` is the number of retries, or a policy that says when a failed attempt is repeated."""
     ack: Literal["late", "early"]
-    """`late` or `early`"""
+    """`ack` is the moment to acknowledge the task; `early` runs it at most once. If the worker of such a task is lost, the task fails with the error type `worker_lost`."""
     max_deliveries: int
+    """`max_deliveries` is the number of lost workers after which the task becomes a dead letter."""
     id: str
     """`id` is an id of your choice for the task, with up to 255 printable ASCII characters and without `/`. All requests accept it instead of the task's own id."""
     idempotency_key: str
+    """`idempotency_key` makes the call safe to repeat: for 24 hours, the same key returns the same task. The header Idempotency-Key overrides it."""
     unique_key: str
+    """`unique_key` rejects the call while an unfinished task has the same key."""
     concurrency_key: ConcurrencyKey
+    """`concurrency_key` limits how many tasks with the same key run concurrently. A string is a key with a limit of 1."""
     fairness_key: str
+    """`fairness_key` is a key that takes turns with the other keys in the queue. A customer with 100,000 tasks then does not delay the others."""
     debounce: Debounce
+    """`debounce` delays the call, and lets a newer call with the same key replace it."""
     throttle: Throttle
+    """`throttle` accepts one call with the same key per interval."""
     rate_limit: Rate
+    """`rate_limit` limits the starts of this task in the whole cluster, such as 10/s, 100/m, 5/h or 1/90m. The value in the newest call applies."""
     pool: str
+    """`pool` is the pool whose slots the task uses while it runs."""
     pool_slots: int
+    """`pool_slots` is the number of pool slots that the task uses."""
     link: list[Canvas]
-    """`link` runs with the task's result, `link_error` with its error."""
+    """`link` lists the callbacks that run with the task's result."""
     link_error: list[Canvas]
+    """`link_error` lists the callbacks that run with the task's error."""
     ignore_result: bool
+    """`ignore_result` stores the task's state but not its result."""
     result_ttl: Duration
+    """`result_ttl` is the time for which the finished task is kept. By default, failed tasks are kept for a year."""
     immutable: bool
+    """`immutable` keeps a call in a canvas from receiving the previous result."""
     version: int
-    """version of the module; 0 means the newest"""
+    """`version` is the version of the module, instead of the newest. It is fixed when you submit the task."""
     labels: dict[str, str]
+    """`labels` are your own names and values, by which you can list and revoke tasks."""
     headers: dict[str, Any]
-    """a JSON object"""
+    """`headers` are your own values, which are stored with the task."""
     shadow: str
-    """display name that replaces the task's name"""
+    """`shadow` is the name that lists and events show instead of the task's name."""
     redact: list[str]
-    """`redact` lists paths such as `args.0` and `kwargs.password`. Readers of the task see `***` instead of these arguments."""
+    """`redact` lists the arguments to hide from readers, such as kwargs.password and args.0."""
     expected: list[str]
-    """`expected` lists error types that are marked as expected when the task fails with them."""
+    """`expected` lists the error types to mark as expected. Such an error has `expected`: true, so that you can leave it out of alerts."""
     stdin: Literal["json", "raw", "base64"]
-    """`json`, `raw` or `base64`"""
+    """`stdin` is the form in which a command receives `input`: `raw` passes a string as plain text, and `base64` passes the decoded bytes."""
     output: Literal["auto", "json", "text", "base64"]
-    """`auto`, `json`, `text` or `base64`"""
+    """`output` is the form in which a command's stdout becomes the result. With `auto`, it is JSON if it is valid JSON, and otherwise text; broken JSON is an error."""
 
 
 Canvas = Union["Call", dict[str, Any]]
@@ -155,18 +176,21 @@ class Cluster(_Cluster, total=False):
 
 
 ConcurrencyKey = Union[str, dict[str, Any]]
-"""ConcurrencyKey allows at most Limit tasks with the same key to run concurrently. In JSON, a string is a key with a limit of 1."""
+"""ConcurrencyKey allows at most `limit` tasks with the same key to run concurrently. In JSON, a string is a key with a limit of 1."""
 
 
 class _Debounce(TypedDict):
     key: str
+    """`key` replaces a waiting call that has the same key."""
     wait: Duration
+    """`wait` is the time to wait for a newer call with the debounce key."""
 
 
 class Debounce(_Debounce, total=False):
     """Debounce delays a call by `wait`. A newer call with the same key replaces it and restarts the delay, up to `max_wait` after the first call."""
 
     max_wait: Duration
+    """`max_wait` is the longest time to wait after the first call with the debounce key."""
 
 
 class Dismiss(TypedDict, total=False):
@@ -338,21 +362,22 @@ class RetriedMany(_RetriedMany, total=False):
 
 
 class Retry(TypedDict, total=False):
-    """Retry defines whether and when a failed attempt is repeated. Nil and empty fields have their defaults."""
+    """Retry defines whether and when a failed attempt is repeated. In JSON, a number is a policy with only `max`."""
 
     max: int
+    """`max` is the number of times that a failed attempt is retried."""
     backoff: Duration
-    """delay before the first retry; the default is 1s"""
+    """`backoff` is the delay before the first retry."""
     factor: float
-    """factor by which the delay grows with each retry; the default is 2"""
+    """`factor` is the factor by which the delay grows with each retry."""
     max_backoff: Duration
-    """the default is 10m"""
+    """`max_backoff` is the longest delay between retries."""
     jitter: Literal["full", "equal", "none"]
-    """`full`, `equal` or `none`; the default is `full`"""
+    """`jitter` is the random variation of the delay."""
     on: list[str]
-    """error types to retry; the default is all except fatal"""
+    """`on` lists the error types to retry, instead of all except fatal."""
     not_on: list[str]
-    """error types that are never retried"""
+    """`not_on` lists the error types that are never retried."""
 
 
 class RetryMany(TypedDict, total=False):
@@ -374,7 +399,6 @@ class RetryMany(TypedDict, total=False):
     until: Expires
     """only tasks that failed before this time"""
     limit: int
-    """the default is 1,000, the maximum 10,000"""
     dry_run: bool
     """list the tasks without retrying them"""
     version: int
@@ -708,7 +732,9 @@ class Throttle(TypedDict):
     """Throttle accepts at most one call with the same key per interval `every`. The server refuses further calls."""
 
     key: str
+    """`key` rejects the call if another one with the same key was accepted recently."""
     every: Duration
+    """`every` is the interval in which one call with the throttle key is accepted."""
 
 
 Time = str

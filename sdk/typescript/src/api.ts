@@ -176,125 +176,167 @@ export interface Branch {
   choose?: string;
   /** "MODULE.TASK" */
   task?: string;
-  /** a JSON array */
+  /** positional arguments */
   args?: unknown[];
-  /** a JSON object */
+  /** keyword arguments */
   kwargs?: Record<string, unknown>;
-  /** any JSON value */
+  /** any JSON value, including null, instead of `args` and `kwargs` */
   input?: unknown;
-  /** `argv` contains the program's arguments, without its name. An empty list overrides the module's default with no arguments. */
+  /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `queue` is the queue in which the task waits. */
   queue?: string;
-  /** 0–9; 9 runs first */
+  /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
   priority?: number;
+  /** `countdown` is the delay before the task starts, such as 30s. */
   countdown?: Duration;
+  /** `eta` is the earliest start, such as 2026-01-31T09:30:00Z. It cannot be combined with `countdown`. */
   eta?: Time;
+  /** `expires` is the latest start. After it, the task is revoked with the error type "expired". */
   expires?: Expires;
-  /** `timeout` ends an attempt. "max" is the longest one that the cluster allows. */
+  /** `timeout` is the time limit of one attempt. The value "max" means the longest one that the cluster allows. */
   timeout?: Duration;
+  /** `soft_timeout` is the time after which an attempt is asked to finish. It must be less than `timeout`. */
   soft_timeout?: Duration;
-  /** processor time of an attempt */
+  /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
+  /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
+  /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
   retry?: Retry;
-  /** "late" or "early" */
+  /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
+  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `id` is an id of your choice for the task, with up to 255 printable ASCII characters and without "/". All requests accept it instead of the task's own id. */
   id?: string;
+  /** `idempotency_key` makes the call safe to repeat: for 24 hours, the same key returns the same task. The header Idempotency-Key overrides it. */
   idempotency_key?: string;
+  /** `unique_key` rejects the call while an unfinished task has the same key. */
   unique_key?: string;
+  /** `concurrency_key` limits how many tasks with the same key run concurrently. A string is a key with a limit of 1. */
   concurrency_key?: ConcurrencyKey;
+  /** `fairness_key` is a key that takes turns with the other keys in the queue. A customer with 100,000 tasks then does not delay the others. */
   fairness_key?: string;
+  /** `debounce` delays the call, and lets a newer call with the same key replace it. */
   debounce?: Debounce;
+  /** `throttle` accepts one call with the same key per interval. */
   throttle?: Throttle;
+  /** `rate_limit` limits the starts of this task in the whole cluster, such as 10/s, 100/m, 5/h or 1/90m. The value in the newest call applies. */
   rate_limit?: Rate;
+  /** `pool` is the pool whose slots the task uses while it runs. */
   pool?: string;
+  /** `pool_slots` is the number of pool slots that the task uses. */
   pool_slots?: number;
-  /** `link` runs with the task's result, `link_error` with its error. */
+  /** `link` lists the callbacks that run with the task's result. */
   link?: Canvas[];
+  /** `link_error` lists the callbacks that run with the task's error. */
   link_error?: Canvas[];
+  /** `ignore_result` stores the task's state but not its result. */
   ignore_result?: boolean;
+  /** `result_ttl` is the time for which the finished task is kept. By default, failed tasks are kept for a year. */
   result_ttl?: Duration;
+  /** `immutable` keeps a call in a canvas from receiving the previous result. */
   immutable?: boolean;
-  /** version of the module; 0 means the newest */
+  /** `version` is the version of the module, instead of the newest. It is fixed when you submit the task. */
   version?: number;
+  /** `labels` are your own names and values, by which you can list and revoke tasks. */
   labels?: Record<string, string>;
-  /** a JSON object */
+  /** `headers` are your own values, which are stored with the task. */
   headers?: Record<string, unknown>;
-  /** display name that replaces the task's name */
+  /** `shadow` is the name that lists and events show instead of the task's name. */
   shadow?: string;
-  /** `redact` lists paths such as "args.0" and "kwargs.password". Readers of the task see "***" instead of these arguments. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
   redact?: string[];
-  /** `expected` lists error types that are marked as expected when the task fails with them. */
+  /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
-  /** "json", "raw" or "base64" */
+  /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** "auto", "json", "text" or "base64" */
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
   output?: "auto" | "json" | "text" | "base64";
 }
 
-/** Call submits one task. Only `task` is required. The client omits nil, empty and zero fields, and the server applies their defaults. */
+/** Call submits one task. Only `task` is required. An option that is missing, null or an empty string is unset, so its default applies. False, 0 and an empty list are values, and override a default. */
 export interface Call {
   /** "MODULE.TASK" */
   task: string;
-  /** a JSON array */
+  /** positional arguments */
   args?: unknown[];
-  /** a JSON object */
+  /** keyword arguments */
   kwargs?: Record<string, unknown>;
-  /** any JSON value */
+  /** any JSON value, including null, instead of `args` and `kwargs` */
   input?: unknown;
-  /** `argv` contains the program's arguments, without its name. An empty list overrides the module's default with no arguments. */
+  /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `queue` is the queue in which the task waits. */
   queue?: string;
-  /** 0–9; 9 runs first */
+  /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
   priority?: number;
+  /** `countdown` is the delay before the task starts, such as 30s. */
   countdown?: Duration;
+  /** `eta` is the earliest start, such as 2026-01-31T09:30:00Z. It cannot be combined with `countdown`. */
   eta?: Time;
+  /** `expires` is the latest start. After it, the task is revoked with the error type "expired". */
   expires?: Expires;
-  /** `timeout` ends an attempt. "max" is the longest one that the cluster allows. */
+  /** `timeout` is the time limit of one attempt. The value "max" means the longest one that the cluster allows. */
   timeout?: Duration;
+  /** `soft_timeout` is the time after which an attempt is asked to finish. It must be less than `timeout`. */
   soft_timeout?: Duration;
-  /** processor time of an attempt */
+  /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
+  /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
+  /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
   retry?: Retry;
-  /** "late" or "early" */
+  /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
+  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `id` is an id of your choice for the task, with up to 255 printable ASCII characters and without "/". All requests accept it instead of the task's own id. */
   id?: string;
+  /** `idempotency_key` makes the call safe to repeat: for 24 hours, the same key returns the same task. The header Idempotency-Key overrides it. */
   idempotency_key?: string;
+  /** `unique_key` rejects the call while an unfinished task has the same key. */
   unique_key?: string;
+  /** `concurrency_key` limits how many tasks with the same key run concurrently. A string is a key with a limit of 1. */
   concurrency_key?: ConcurrencyKey;
+  /** `fairness_key` is a key that takes turns with the other keys in the queue. A customer with 100,000 tasks then does not delay the others. */
   fairness_key?: string;
+  /** `debounce` delays the call, and lets a newer call with the same key replace it. */
   debounce?: Debounce;
+  /** `throttle` accepts one call with the same key per interval. */
   throttle?: Throttle;
+  /** `rate_limit` limits the starts of this task in the whole cluster, such as 10/s, 100/m, 5/h or 1/90m. The value in the newest call applies. */
   rate_limit?: Rate;
+  /** `pool` is the pool whose slots the task uses while it runs. */
   pool?: string;
+  /** `pool_slots` is the number of pool slots that the task uses. */
   pool_slots?: number;
-  /** `link` runs with the task's result, `link_error` with its error. */
+  /** `link` lists the callbacks that run with the task's result. */
   link?: Canvas[];
+  /** `link_error` lists the callbacks that run with the task's error. */
   link_error?: Canvas[];
+  /** `ignore_result` stores the task's state but not its result. */
   ignore_result?: boolean;
+  /** `result_ttl` is the time for which the finished task is kept. By default, failed tasks are kept for a year. */
   result_ttl?: Duration;
+  /** `immutable` keeps a call in a canvas from receiving the previous result. */
   immutable?: boolean;
-  /** version of the module; 0 means the newest */
+  /** `version` is the version of the module, instead of the newest. It is fixed when you submit the task. */
   version?: number;
+  /** `labels` are your own names and values, by which you can list and revoke tasks. */
   labels?: Record<string, string>;
-  /** a JSON object */
+  /** `headers` are your own values, which are stored with the task. */
   headers?: Record<string, unknown>;
-  /** display name that replaces the task's name */
+  /** `shadow` is the name that lists and events show instead of the task's name. */
   shadow?: string;
-  /** `redact` lists paths such as "args.0" and "kwargs.password". Readers of the task see "***" instead of these arguments. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
   redact?: string[];
-  /** `expected` lists error types that are marked as expected when the task fails with them. */
+  /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
-  /** "json", "raw" or "base64" */
+  /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** "auto", "json", "text" or "base64" */
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
   output?: "auto" | "json" | "text" | "base64";
 }
 
@@ -372,7 +414,7 @@ export interface Commit {
   modified?: boolean;
 }
 
-/** ConcurrencyKey allows at most Limit tasks with the same key to run concurrently. In JSON, a string is a key with a limit of 1. */
+/** ConcurrencyKey allows at most `limit` tasks with the same key to run concurrently. In JSON, a string is a key with a limit of 1. */
 export type ConcurrencyKey = string | { key: string; limit?: number };
 
 /** Connection is a connection, as GET /v1/connections/{name} returns it. "***" replaces each secret. */
@@ -403,7 +445,7 @@ export interface ConnectionList {
 export interface ConnectionSettings {
   /** `uri` contains the address and the credentials as one URL, such as postgresql://user:password@db.example.com:5432/shop?sslmode=require, also in the forms that Airflow and SQLAlchemy use. Other fields take precedence. */
   uri?: string;
-  /** `type` is the type of the external system: http (the default), postgres, mysql, redis, smtp, aws or tcp. Tasks cannot use connections of other types. */
+  /** `type` is the type of the external system, such as postgres. The default is http. Connections of unknown types are stored, but tasks cannot use them. */
   type?: string;
   description?: string;
   /** `base_url` is the start of the URL of every request through an http connection. The default is made of schema, host and port. */
@@ -441,8 +483,11 @@ export interface ConnectionTest {
 
 /** Debounce delays a call by `wait`. A newer call with the same key replaces it and restarts the delay, up to `max_wait` after the first call. */
 export interface Debounce {
+  /** `key` replaces a waiting call that has the same key. */
   key: string;
+  /** `wait` is the time to wait for a newer call with the debounce key. */
   wait: Duration;
+  /** `max_wait` is the longest time to wait after the first call with the debounce key. */
   max_wait?: Duration;
 }
 
@@ -682,62 +727,83 @@ export interface Loop {
 export interface MapBody {
   /** "MODULE.TASK" */
   task?: string;
-  /** a JSON array */
+  /** positional arguments */
   args?: unknown[];
-  /** a JSON object */
+  /** keyword arguments */
   kwargs?: Record<string, unknown>;
-  /** any JSON value */
+  /** any JSON value, including null, instead of `args` and `kwargs` */
   input?: unknown;
-  /** `argv` contains the program's arguments, without its name. An empty list overrides the module's default with no arguments. */
+  /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `queue` is the queue in which the task waits. */
   queue?: string;
-  /** 0–9; 9 runs first */
+  /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
   priority?: number;
+  /** `countdown` is the delay before the task starts, such as 30s. */
   countdown?: Duration;
+  /** `eta` is the earliest start, such as 2026-01-31T09:30:00Z. It cannot be combined with `countdown`. */
   eta?: Time;
+  /** `expires` is the latest start. After it, the task is revoked with the error type "expired". */
   expires?: Expires;
-  /** `timeout` ends an attempt. "max" is the longest one that the cluster allows. */
+  /** `timeout` is the time limit of one attempt. The value "max" means the longest one that the cluster allows. */
   timeout?: Duration;
+  /** `soft_timeout` is the time after which an attempt is asked to finish. It must be less than `timeout`. */
   soft_timeout?: Duration;
-  /** processor time of an attempt */
+  /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
+  /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
+  /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
   retry?: Retry;
-  /** "late" or "early" */
+  /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
+  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `id` is an id of your choice for the task, with up to 255 printable ASCII characters and without "/". All requests accept it instead of the task's own id. */
   id?: string;
+  /** `idempotency_key` makes the call safe to repeat: for 24 hours, the same key returns the same task. The header Idempotency-Key overrides it. */
   idempotency_key?: string;
+  /** `unique_key` rejects the call while an unfinished task has the same key. */
   unique_key?: string;
+  /** `concurrency_key` limits how many tasks with the same key run concurrently. A string is a key with a limit of 1. */
   concurrency_key?: ConcurrencyKey;
+  /** `fairness_key` is a key that takes turns with the other keys in the queue. A customer with 100,000 tasks then does not delay the others. */
   fairness_key?: string;
+  /** `debounce` delays the call, and lets a newer call with the same key replace it. */
   debounce?: Debounce;
+  /** `throttle` accepts one call with the same key per interval. */
   throttle?: Throttle;
+  /** `rate_limit` limits the starts of this task in the whole cluster, such as 10/s, 100/m, 5/h or 1/90m. The value in the newest call applies. */
   rate_limit?: Rate;
+  /** `pool` is the pool whose slots the task uses while it runs. */
   pool?: string;
+  /** `pool_slots` is the number of pool slots that the task uses. */
   pool_slots?: number;
-  /** `link` runs with the task's result, `link_error` with its error. */
+  /** `link` lists the callbacks that run with the task's result. */
   link?: Canvas[];
+  /** `link_error` lists the callbacks that run with the task's error. */
   link_error?: Canvas[];
+  /** `ignore_result` stores the task's state but not its result. */
   ignore_result?: boolean;
+  /** `result_ttl` is the time for which the finished task is kept. By default, failed tasks are kept for a year. */
   result_ttl?: Duration;
+  /** `immutable` keeps a call in a canvas from receiving the previous result. */
   immutable?: boolean;
-  /** version of the module; 0 means the newest */
+  /** `version` is the version of the module, instead of the newest. It is fixed when you submit the task. */
   version?: number;
+  /** `labels` are your own names and values, by which you can list and revoke tasks. */
   labels?: Record<string, string>;
-  /** a JSON object */
+  /** `headers` are your own values, which are stored with the task. */
   headers?: Record<string, unknown>;
-  /** display name that replaces the task's name */
+  /** `shadow` is the name that lists and events show instead of the task's name. */
   shadow?: string;
-  /** `redact` lists paths such as "args.0" and "kwargs.password". Readers of the task see "***" instead of these arguments. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
   redact?: string[];
-  /** `expected` lists error types that are marked as expected when the task fails with them. */
+  /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
-  /** "json", "raw" or "base64" */
+  /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** "auto", "json", "text" or "base64" */
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
   output?: "auto" | "json" | "text" | "base64";
   workflow?: ChildWorkflow;
 }
@@ -1148,20 +1214,21 @@ export interface RetriedMany {
   more: boolean;
 }
 
-/** Retry defines whether and when a failed attempt is repeated. Nil and empty fields have their defaults. */
+/** Retry defines whether and when a failed attempt is repeated. In JSON, a number is a policy with only `max`. */
 export interface Retry {
+  /** `max` is the number of times that a failed attempt is retried. */
   max?: number;
-  /** delay before the first retry; the default is 1s */
+  /** `backoff` is the delay before the first retry. */
   backoff?: Duration;
-  /** factor by which the delay grows with each retry; the default is 2 */
+  /** `factor` is the factor by which the delay grows with each retry. */
   factor?: number;
-  /** the default is 10m */
+  /** `max_backoff` is the longest delay between retries. */
   max_backoff?: Duration;
-  /** "full", "equal" or "none"; the default is "full" */
+  /** `jitter` is the random variation of the delay. */
   jitter?: "full" | "equal" | "none";
-  /** error types to retry; the default is all except fatal */
+  /** `on` lists the error types to retry, instead of all except fatal. */
   on?: string[];
-  /** error types that are never retried */
+  /** `not_on` lists the error types that are never retried. */
   not_on?: string[];
 }
 
@@ -1182,7 +1249,6 @@ export interface RetryMany {
   since?: Expires;
   /** only tasks that failed before this time */
   until?: Expires;
-  /** the default is 1,000, the maximum 10,000 */
   limit?: number;
   /** list the tasks without retrying them */
   dry_run?: boolean;
@@ -1233,23 +1299,52 @@ export interface Rollback {
 export interface Route {
   /** `match` is a pattern for "MODULE.TASK": * matches any text, ? one character, and [a-z] one character of a range. */
   match: string;
-  queue?: string;
-  /** 0–9; 9 runs first */
-  priority?: number;
-  timeout?: Duration;
-  soft_timeout?: Duration;
-  /** processor time of an attempt */
-  cpu_timeout?: Duration;
-  memory?: Size;
-  retry?: Retry;
-  max_deliveries?: number;
-  rate_limit?: Rate;
-  pool?: string;
-  pool_slots?: number;
-  result_ttl?: Duration;
-  /** the program's arguments, without its name */
+  /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `queue` is the queue in which the task waits. */
+  queue?: string;
+  /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
+  priority?: number;
+  /** `expires` is the latest start. After it, the task is revoked with the error type "expired". */
+  expires?: Expires;
+  /** `timeout` is the time limit of one attempt. The value "max" means the longest one that the cluster allows. */
+  timeout?: Duration;
+  /** `soft_timeout` is the time after which an attempt is asked to finish. It must be less than `timeout`. */
+  soft_timeout?: Duration;
+  /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
+  cpu_timeout?: Duration;
+  /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
+  memory?: Size;
+  /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
+  retry?: Retry;
+  /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
+  ack?: "late" | "early";
+  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
+  max_deliveries?: number;
+  /** `concurrency_key` limits how many tasks with the same key run concurrently. A string is a key with a limit of 1. */
+  concurrency_key?: ConcurrencyKey;
+  /** `fairness_key` is a key that takes turns with the other keys in the queue. A customer with 100,000 tasks then does not delay the others. */
+  fairness_key?: string;
+  /** `rate_limit` limits the starts of this task in the whole cluster, such as 10/s, 100/m, 5/h or 1/90m. The value in the newest call applies. */
+  rate_limit?: Rate;
+  /** `pool` is the pool whose slots the task uses while it runs. */
+  pool?: string;
+  /** `pool_slots` is the number of pool slots that the task uses. */
+  pool_slots?: number;
+  /** `ignore_result` stores the task's state but not its result. */
+  ignore_result?: boolean;
+  /** `result_ttl` is the time for which the finished task is kept. By default, failed tasks are kept for a year. */
+  result_ttl?: Duration;
+  /** `labels` are your own names and values, by which you can list and revoke tasks. */
   labels?: Record<string, string>;
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
+  redact?: string[];
+  /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
+  expected?: string[];
+  /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
+  stdin?: "json" | "raw" | "base64";
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
+  output?: "auto" | "json" | "text" | "base64";
 }
 
 /** Routes is the body of PUT /v1/routes and the response to GET /v1/routes. The first route that matches a task applies. */
@@ -1496,12 +1591,16 @@ export interface Schedule {
 /** ScheduleDefinition is the body of PUT /v1/schedules/{name}. One of `cron`, `every`, `at`, `solar` and `next` defines the ticks, or `assets` triggers runs. The schedule runs a call, whose fields are part of this object, or a `canvas`. */
 export interface ScheduleDefinition {
   cron?: string;
+  /** how cron combines days of the month and of the week */
   days?: "either" | "both";
   every?: Duration;
   at?: Time | Time[];
-  solar?: { event: "dawn_astronomical" | "dawn_nautical" | "dawn_civil" | "sunrise" | "solar_noon" | "sunset" | "dusk_civil" | "dusk_nautical" | "dusk_astronomical"; latitude: number; longitude: number };
+  solar?: Solar;
+  /** `next` is a task that returns the next tick, as an RFC 3339 time or null. Its input is {"schedule", "last_tick", "now"}. */
   next?: Call;
+  /** `assets` triggers a run when asset events match, alone or in addition to ticks. Only events since the last such run count. */
   assets?: AssetRule;
+  /** IANA name; the default is UTC */
   timezone?: string;
   start?: Time;
   end?: Time;
@@ -1510,69 +1609,90 @@ export interface ScheduleDefinition {
   misfire?: "once" | "skip" | "all";
   misfire_grace?: Duration;
   catchup?: boolean;
-  /** Create the schedule as paused. Changes no schedule that exists. */
+  /** `start_paused` creates the schedule as paused. It changes no schedule that exists. */
   start_paused?: boolean;
-  canvas?: Canvas;
-  workflow?: string;
-  params?: Record<string, unknown>;
   /** "MODULE.TASK" */
   task?: string;
-  /** a JSON array */
+  /** positional arguments */
   args?: unknown[];
-  /** a JSON object */
+  /** keyword arguments */
   kwargs?: Record<string, unknown>;
-  /** any JSON value */
+  /** any JSON value, including null, instead of `args` and `kwargs` */
   input?: unknown;
-  /** `argv` contains the program's arguments, without its name. An empty list overrides the module's default with no arguments. */
+  /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `queue` is the queue in which the task waits. */
   queue?: string;
-  /** 0–9; 9 runs first */
+  /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
   priority?: number;
+  /** `countdown` is the delay before the task starts, such as 30s. */
   countdown?: Duration;
+  /** `eta` is the earliest start, such as 2026-01-31T09:30:00Z. It cannot be combined with `countdown`. */
   eta?: Time;
+  /** `expires` is the latest start. After it, the task is revoked with the error type "expired". */
   expires?: Expires;
-  /** `timeout` ends an attempt. "max" is the longest one that the cluster allows. */
+  /** `timeout` is the time limit of one attempt. The value "max" means the longest one that the cluster allows. */
   timeout?: Duration;
+  /** `soft_timeout` is the time after which an attempt is asked to finish. It must be less than `timeout`. */
   soft_timeout?: Duration;
-  /** processor time of an attempt */
+  /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
+  /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
+  /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
   retry?: Retry;
-  /** "late" or "early" */
+  /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
+  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `id` is an id of your choice for the task, with up to 255 printable ASCII characters and without "/". All requests accept it instead of the task's own id. */
   id?: string;
+  /** `unique_key` rejects the call while an unfinished task has the same key. */
   unique_key?: string;
+  /** `concurrency_key` limits how many tasks with the same key run concurrently. A string is a key with a limit of 1. */
   concurrency_key?: ConcurrencyKey;
+  /** `fairness_key` is a key that takes turns with the other keys in the queue. A customer with 100,000 tasks then does not delay the others. */
   fairness_key?: string;
+  /** `debounce` delays the call, and lets a newer call with the same key replace it. */
   debounce?: Debounce;
+  /** `throttle` accepts one call with the same key per interval. */
   throttle?: Throttle;
+  /** `rate_limit` limits the starts of this task in the whole cluster, such as 10/s, 100/m, 5/h or 1/90m. The value in the newest call applies. */
   rate_limit?: Rate;
+  /** `pool` is the pool whose slots the task uses while it runs. */
   pool?: string;
+  /** `pool_slots` is the number of pool slots that the task uses. */
   pool_slots?: number;
-  /** `link` runs with the task's result, `link_error` with its error. */
+  /** `link` lists the callbacks that run with the task's result. */
   link?: Canvas[];
+  /** `link_error` lists the callbacks that run with the task's error. */
   link_error?: Canvas[];
+  /** `ignore_result` stores the task's state but not its result. */
   ignore_result?: boolean;
+  /** `result_ttl` is the time for which the finished task is kept. By default, failed tasks are kept for a year. */
   result_ttl?: Duration;
+  /** `immutable` keeps a call in a canvas from receiving the previous result. */
   immutable?: boolean;
-  /** version of the module; 0 means the newest */
+  /** `version` is the version of the module, instead of the newest. It is fixed when you submit the task. */
   version?: number;
+  /** `labels` are your own names and values, by which you can list and revoke tasks. */
   labels?: Record<string, string>;
-  /** a JSON object */
+  /** `headers` are your own values, which are stored with the task. */
   headers?: Record<string, unknown>;
-  /** display name that replaces the task's name */
+  /** `shadow` is the name that lists and events show instead of the task's name. */
   shadow?: string;
-  /** `redact` lists paths such as "args.0" and "kwargs.password". Readers of the task see "***" instead of these arguments. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
   redact?: string[];
-  /** `expected` lists error types that are marked as expected when the task fails with them. */
+  /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
-  /** "json", "raw" or "base64" */
+  /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** "auto", "json", "text" or "base64" */
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
   output?: "auto" | "json" | "text" | "base64";
+  canvas?: Canvas;
+  /** `workflow` runs with `params` as its parameters. */
+  workflow?: string;
+  params?: Record<string, unknown>;
 }
 
 export interface ScheduleList {
@@ -1654,62 +1774,83 @@ export interface ShortCircuit {
   if?: string;
   /** "MODULE.TASK" */
   task?: string;
-  /** a JSON array */
+  /** positional arguments */
   args?: unknown[];
-  /** a JSON object */
+  /** keyword arguments */
   kwargs?: Record<string, unknown>;
-  /** any JSON value */
+  /** any JSON value, including null, instead of `args` and `kwargs` */
   input?: unknown;
-  /** `argv` contains the program's arguments, without its name. An empty list overrides the module's default with no arguments. */
+  /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `queue` is the queue in which the task waits. */
   queue?: string;
-  /** 0–9; 9 runs first */
+  /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
   priority?: number;
+  /** `countdown` is the delay before the task starts, such as 30s. */
   countdown?: Duration;
+  /** `eta` is the earliest start, such as 2026-01-31T09:30:00Z. It cannot be combined with `countdown`. */
   eta?: Time;
+  /** `expires` is the latest start. After it, the task is revoked with the error type "expired". */
   expires?: Expires;
-  /** `timeout` ends an attempt. "max" is the longest one that the cluster allows. */
+  /** `timeout` is the time limit of one attempt. The value "max" means the longest one that the cluster allows. */
   timeout?: Duration;
+  /** `soft_timeout` is the time after which an attempt is asked to finish. It must be less than `timeout`. */
   soft_timeout?: Duration;
-  /** processor time of an attempt */
+  /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
+  /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
+  /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
   retry?: Retry;
-  /** "late" or "early" */
+  /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
+  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `id` is an id of your choice for the task, with up to 255 printable ASCII characters and without "/". All requests accept it instead of the task's own id. */
   id?: string;
+  /** `idempotency_key` makes the call safe to repeat: for 24 hours, the same key returns the same task. The header Idempotency-Key overrides it. */
   idempotency_key?: string;
+  /** `unique_key` rejects the call while an unfinished task has the same key. */
   unique_key?: string;
+  /** `concurrency_key` limits how many tasks with the same key run concurrently. A string is a key with a limit of 1. */
   concurrency_key?: ConcurrencyKey;
+  /** `fairness_key` is a key that takes turns with the other keys in the queue. A customer with 100,000 tasks then does not delay the others. */
   fairness_key?: string;
+  /** `debounce` delays the call, and lets a newer call with the same key replace it. */
   debounce?: Debounce;
+  /** `throttle` accepts one call with the same key per interval. */
   throttle?: Throttle;
+  /** `rate_limit` limits the starts of this task in the whole cluster, such as 10/s, 100/m, 5/h or 1/90m. The value in the newest call applies. */
   rate_limit?: Rate;
+  /** `pool` is the pool whose slots the task uses while it runs. */
   pool?: string;
+  /** `pool_slots` is the number of pool slots that the task uses. */
   pool_slots?: number;
-  /** `link` runs with the task's result, `link_error` with its error. */
+  /** `link` lists the callbacks that run with the task's result. */
   link?: Canvas[];
+  /** `link_error` lists the callbacks that run with the task's error. */
   link_error?: Canvas[];
+  /** `ignore_result` stores the task's state but not its result. */
   ignore_result?: boolean;
+  /** `result_ttl` is the time for which the finished task is kept. By default, failed tasks are kept for a year. */
   result_ttl?: Duration;
+  /** `immutable` keeps a call in a canvas from receiving the previous result. */
   immutable?: boolean;
-  /** version of the module; 0 means the newest */
+  /** `version` is the version of the module, instead of the newest. It is fixed when you submit the task. */
   version?: number;
+  /** `labels` are your own names and values, by which you can list and revoke tasks. */
   labels?: Record<string, string>;
-  /** a JSON object */
+  /** `headers` are your own values, which are stored with the task. */
   headers?: Record<string, unknown>;
-  /** display name that replaces the task's name */
+  /** `shadow` is the name that lists and events show instead of the task's name. */
   shadow?: string;
-  /** `redact` lists paths such as "args.0" and "kwargs.password". Readers of the task see "***" instead of these arguments. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
   redact?: string[];
-  /** `expected` lists error types that are marked as expected when the task fails with them. */
+  /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
-  /** "json", "raw" or "base64" */
+  /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** "auto", "json", "text" or "base64" */
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
   output?: "auto" | "json" | "text" | "base64";
   /** `latest` continues only in the latest run of the workflow's schedule. */
   latest?: boolean;
@@ -1755,6 +1896,14 @@ export interface Signal {
 
 /** Size is a number of bytes. In JSON it is an integer; a request can also use a string such as "64MiB" or "1.5GB". */
 export type Size = number | string;
+
+/** Solar is a solar event at a location. */
+export interface Solar {
+  /** "sunrise", "sunset", "solar_noon", "dawn_civil" … */
+  event: "dawn_astronomical" | "dawn_nautical" | "dawn_civil" | "sunrise" | "solar_noon" | "sunset" | "dusk_civil" | "dusk_nautical" | "dusk_astronomical";
+  latitude: number;
+  longitude: number;
+}
 
 /** Stack is the response to GET /v1/tasks/{id}/stack. */
 export interface Stack {
@@ -2037,7 +2186,9 @@ export interface TaskUpdate {
 
 /** Throttle accepts at most one call with the same key per interval `every`. The server refuses further calls. */
 export interface Throttle {
+  /** `key` rejects the call if another one with the same key was accepted recently. */
   key: string;
+  /** `every` is the interval in which one call with the throttle key is accepted. */
   every: Duration;
 }
 
@@ -2335,7 +2486,7 @@ export interface WorkflowDefinition {
   max_active_runs?: number;
   /** concurrent tasks of one run; the default is no limit */
   max_active_tasks?: number;
-  /** number of consecutive failed runs after which the workflow is paused; the default is never */
+  /** `pause_after_failures` is the number of consecutive failed runs after which the workflow is paused. The default is never. */
   pause_after_failures?: number;
   /** a run that takes longer fails */
   timeout?: Duration;
@@ -2347,13 +2498,12 @@ export interface WorkflowDefinition {
   on_success?: Call[];
   on_failure?: Call[];
   on_deadline?: Call[];
-  /** "leaves" or "any_failed": which failed steps make the run fail */
+  /** which failed steps make the run fail */
   run_state?: "leaves" | "any_failed";
   /** the first failure ends the run */
   fail_fast?: boolean;
-  /** each step sees the files that earlier ones of its run have written */
+  /** `share_files` lets each step see the files that earlier steps of its run have written. */
   share_files?: boolean;
-  /** "absolute", "downstream" or "upstream" */
   priority_rule?: "absolute" | "downstream" | "upstream";
   /** options for all steps */
   defaults?: WorkflowGroup;
@@ -2379,64 +2529,55 @@ export interface WorkflowGroup {
   depends_on_past?: boolean;
   wait_for_downstream?: boolean;
   wait_for_past?: boolean;
-  /** "MODULE.TASK" */
-  task?: string;
-  /** a JSON array */
-  args?: unknown[];
-  /** a JSON object */
-  kwargs?: Record<string, unknown>;
-  /** any JSON value */
-  input?: unknown;
-  /** `argv` contains the program's arguments, without its name. An empty list overrides the module's default with no arguments. */
+  /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `queue` is the queue in which the task waits. */
   queue?: string;
-  /** 0–9; 9 runs first */
+  /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
   priority?: number;
-  countdown?: Duration;
-  eta?: Time;
+  /** `expires` is the latest start. After it, the task is revoked with the error type "expired". */
   expires?: Expires;
-  /** `timeout` ends an attempt. "max" is the longest one that the cluster allows. */
+  /** `timeout` is the time limit of one attempt. The value "max" means the longest one that the cluster allows. */
   timeout?: Duration;
+  /** `soft_timeout` is the time after which an attempt is asked to finish. It must be less than `timeout`. */
   soft_timeout?: Duration;
-  /** processor time of an attempt */
+  /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
+  /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
+  /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
   retry?: Retry;
-  /** "late" or "early" */
+  /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
+  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
   max_deliveries?: number;
-  /** `id` is an id of your choice for the task, with up to 255 printable ASCII characters and without "/". All requests accept it instead of the task's own id. */
-  id?: string;
-  idempotency_key?: string;
-  unique_key?: string;
+  /** `concurrency_key` limits how many tasks with the same key run concurrently. A string is a key with a limit of 1. */
   concurrency_key?: ConcurrencyKey;
+  /** `fairness_key` is a key that takes turns with the other keys in the queue. A customer with 100,000 tasks then does not delay the others. */
   fairness_key?: string;
-  debounce?: Debounce;
-  throttle?: Throttle;
+  /** `rate_limit` limits the starts of this task in the whole cluster, such as 10/s, 100/m, 5/h or 1/90m. The value in the newest call applies. */
   rate_limit?: Rate;
+  /** `pool` is the pool whose slots the task uses while it runs. */
   pool?: string;
+  /** `pool_slots` is the number of pool slots that the task uses. */
   pool_slots?: number;
-  /** `link` runs with the task's result, `link_error` with its error. */
+  /** `link` lists the callbacks that run with the task's result. */
   link?: Canvas[];
+  /** `link_error` lists the callbacks that run with the task's error. */
   link_error?: Canvas[];
+  /** `ignore_result` stores the task's state but not its result. */
   ignore_result?: boolean;
+  /** `result_ttl` is the time for which the finished task is kept. By default, failed tasks are kept for a year. */
   result_ttl?: Duration;
-  immutable?: boolean;
-  /** version of the module; 0 means the newest */
-  version?: number;
+  /** `labels` are your own names and values, by which you can list and revoke tasks. */
   labels?: Record<string, string>;
-  /** a JSON object */
-  headers?: Record<string, unknown>;
-  /** display name that replaces the task's name */
-  shadow?: string;
-  /** `redact` lists paths such as "args.0" and "kwargs.password". Readers of the task see "***" instead of these arguments. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
   redact?: string[];
-  /** `expected` lists error types that are marked as expected when the task fails with them. */
+  /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
-  /** "json", "raw" or "base64" */
+  /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** "auto", "json", "text" or "base64" */
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
   output?: "auto" | "json" | "text" | "base64";
 }
 
@@ -2449,62 +2590,83 @@ export interface WorkflowList {
 export interface WorkflowNode {
   /** "MODULE.TASK" */
   task?: string;
-  /** a JSON array */
+  /** positional arguments */
   args?: unknown[];
-  /** a JSON object */
+  /** keyword arguments */
   kwargs?: Record<string, unknown>;
-  /** any JSON value */
+  /** any JSON value, including null, instead of `args` and `kwargs` */
   input?: unknown;
-  /** `argv` contains the program's arguments, without its name. An empty list overrides the module's default with no arguments. */
+  /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `queue` is the queue in which the task waits. */
   queue?: string;
-  /** 0–9; 9 runs first */
+  /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
   priority?: number;
+  /** `countdown` is the delay before the task starts, such as 30s. */
   countdown?: Duration;
+  /** `eta` is the earliest start, such as 2026-01-31T09:30:00Z. It cannot be combined with `countdown`. */
   eta?: Time;
+  /** `expires` is the latest start. After it, the task is revoked with the error type "expired". */
   expires?: Expires;
-  /** `timeout` ends an attempt. "max" is the longest one that the cluster allows. */
+  /** `timeout` is the time limit of one attempt. The value "max" means the longest one that the cluster allows. */
   timeout?: Duration;
+  /** `soft_timeout` is the time after which an attempt is asked to finish. It must be less than `timeout`. */
   soft_timeout?: Duration;
-  /** processor time of an attempt */
+  /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
-  /** of an attempt; the default is 64 MiB, in Python 512 MiB */
+  /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
+  /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
   retry?: Retry;
-  /** "late" or "early" */
+  /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
+  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `id` is an id of your choice for the task, with up to 255 printable ASCII characters and without "/". All requests accept it instead of the task's own id. */
   id?: string;
+  /** `idempotency_key` makes the call safe to repeat: for 24 hours, the same key returns the same task. The header Idempotency-Key overrides it. */
   idempotency_key?: string;
+  /** `unique_key` rejects the call while an unfinished task has the same key. */
   unique_key?: string;
+  /** `concurrency_key` limits how many tasks with the same key run concurrently. A string is a key with a limit of 1. */
   concurrency_key?: ConcurrencyKey;
+  /** `fairness_key` is a key that takes turns with the other keys in the queue. A customer with 100,000 tasks then does not delay the others. */
   fairness_key?: string;
+  /** `debounce` delays the call, and lets a newer call with the same key replace it. */
   debounce?: Debounce;
+  /** `throttle` accepts one call with the same key per interval. */
   throttle?: Throttle;
+  /** `rate_limit` limits the starts of this task in the whole cluster, such as 10/s, 100/m, 5/h or 1/90m. The value in the newest call applies. */
   rate_limit?: Rate;
+  /** `pool` is the pool whose slots the task uses while it runs. */
   pool?: string;
+  /** `pool_slots` is the number of pool slots that the task uses. */
   pool_slots?: number;
-  /** `link` runs with the task's result, `link_error` with its error. */
+  /** `link` lists the callbacks that run with the task's result. */
   link?: Canvas[];
+  /** `link_error` lists the callbacks that run with the task's error. */
   link_error?: Canvas[];
+  /** `ignore_result` stores the task's state but not its result. */
   ignore_result?: boolean;
+  /** `result_ttl` is the time for which the finished task is kept. By default, failed tasks are kept for a year. */
   result_ttl?: Duration;
+  /** `immutable` keeps a call in a canvas from receiving the previous result. */
   immutable?: boolean;
-  /** version of the module; 0 means the newest */
+  /** `version` is the version of the module, instead of the newest. It is fixed when you submit the task. */
   version?: number;
+  /** `labels` are your own names and values, by which you can list and revoke tasks. */
   labels?: Record<string, string>;
-  /** a JSON object */
+  /** `headers` are your own values, which are stored with the task. */
   headers?: Record<string, unknown>;
-  /** display name that replaces the task's name */
+  /** `shadow` is the name that lists and events show instead of the task's name. */
   shadow?: string;
-  /** `redact` lists paths such as "args.0" and "kwargs.password". Readers of the task see "***" instead of these arguments. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
   redact?: string[];
-  /** `expected` lists error types that are marked as expected when the task fails with them. */
+  /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
-  /** "json", "raw" or "base64" */
+  /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** "auto", "json", "text" or "base64" */
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
   output?: "auto" | "json" | "text" | "base64";
   /** One of these fields replaces the task. */
   map?: DynamicMap;
@@ -2543,7 +2705,7 @@ export interface WorkflowNode {
 /** WorkflowNodes lists the steps of a workflow. In JSON it is an object with the names as keys. Their order is kept. */
 export type WorkflowNodes = Record<string, WorkflowNode>;
 
-export type WorkflowSchedule = string | { cron?: string; days?: "either" | "both"; every?: Duration; at?: Time | Time[]; solar?: { event: "dawn_astronomical" | "dawn_nautical" | "dawn_civil" | "sunrise" | "solar_noon" | "sunset" | "dusk_civil" | "dusk_nautical" | "dusk_astronomical"; latitude: number; longitude: number }; next?: Call; assets?: AssetRule; timezone?: string; start?: Time; end?: Time; jitter?: Duration; overlap?: "allow" | "skip" | "buffer" | "cancel"; misfire?: "once" | "skip" | "all"; misfire_grace?: Duration; catchup?: boolean; start_paused?: boolean; params?: Record<string, unknown> };
+export type WorkflowSchedule = string | { cron?: string; days?: "either" | "both"; every?: Duration; at?: Time | Time[]; solar?: Solar; next?: Call; assets?: AssetRule; timezone?: string; start?: Time; end?: Time; jitter?: Duration; overlap?: "allow" | "skip" | "buffer" | "cancel"; misfire?: "once" | "skip" | "all"; misfire_grace?: Duration; catchup?: boolean; start_paused?: boolean; params?: Record<string, unknown> };
 
 /** WorkflowStart is the body of POST /v1/workflows/{name}/runs. It can be {} if all parameters have defaults. */
 export interface WorkflowStart {

@@ -1,6 +1,8 @@
 // The fields of connections, as JSON Schemas for a form. Names that start with
 // "extra." are members of the field extra.
 
+import { CONNECTION_TYPES } from './connectionTypes.js';
+
 const text = (title, more) => ({ type: 'string', title, ...more });
 const number = (title, minimum, maximum, description) => ({ type: 'integer', title, minimum, maximum, description });
 
@@ -21,13 +23,23 @@ const tls = encryption([...CHECKS, 'off'], 'If empty, connections to public addr
 const pool = { 'extra.pool_size': number('Pool size', 0, 1000, 'connections that each server keeps; 10 if empty') };
 const json = (title, description) => ({ type: 'object', title, description });
 
-/** TYPES lists the types of connections that tasks can use, with their fields. */
-export const TYPES = {
-  postgres: { title: 'PostgreSQL', required: ['host'], fields: { host, port: port(5432), schema: text('Database'), login, password, ...negotiated, ...pool } },
-  mysql: { title: 'MySQL, MariaDB', required: ['host'], fields: { host, port: port(3306), schema: text('Database'), login, password, ...negotiated, ...pool } },
-  redis: { title: 'Redis, Valkey', required: ['host'], fields: { host, port: port(6379), schema: text('Database number'), login, password, ...tls, ...pool } },
+/** standardForm returns the form of a type that has a host, and no settings of its own. */
+function standardForm(type) {
+  return {
+    required: type.port ? ['host'] : ['host', 'port'],
+    fields: {
+      host,
+      port: port(type.port || undefined),
+      ...(type.schemaTitle && { schema: text(type.schemaTitle) }),
+      ...(type.driverLogsIn && { login, password }),
+      ...(type.negotiatesTLS ? negotiated : tls),
+      ...(type.pooled && pool),
+    },
+  };
+}
+
+const SPECIAL_FORMS = {
   http: {
-    title: 'HTTP',
     required: ['base_url'],
     fields: {
       base_url: text('URL', { format: 'uri', description: 'the start of every URL, such as https://api.example.com/v1' }),
@@ -43,7 +55,6 @@ export const TYPES = {
     },
   },
   aws: {
-    title: 'AWS, S3',
     required: [],
     fields: {
       login: text('Access key ID'),
@@ -57,12 +68,19 @@ export const TYPES = {
     },
   },
   smtp: {
-    title: 'SMTP',
     required: ['host'],
     fields: { host, port: port(587), login, password, 'extra.from_email': text('Sender', { format: 'email', description: 'for webhooks that send mail' }), ...encryption(['verify', 'require', 'off'], 'If empty, connections use TLS.') },
   },
-  tcp: { title: 'TCP', required: ['host', 'port'], fields: { host, port: port(), ...encryption([...CHECKS, 'off'], 'If empty, the task decides.') } },
+  tcp: { required: ['host', 'port'], fields: { host, port: port(), ...encryption([...CHECKS, 'off'], 'If empty, the task decides.') } },
 };
+
+// The first type is preselected in the form.
+const databasesFirst = [...CONNECTION_TYPES.filter((type) => type.schemaTitle), ...CONNECTION_TYPES.filter((type) => !type.schemaTitle)];
+
+/** TYPES lists the types of connections that tasks can use, with their fields. */
+export const TYPES = Object.fromEntries(
+  databasesFirst.map((type) => [type.name, { title: type.title, ...(SPECIAL_FORMS[type.name] ?? standardForm(type)) }]),
+);
 
 const stored = { title: '', required: [], fields: { host, port: port(), schema: text('Schema'), login, password } };
 const uri = { uri: text('URL', { pattern: '://', description: 'such as postgresql://user:password@db.example.com/shop, also from Airflow or SQLAlchemy' }) };

@@ -1,11 +1,12 @@
 // Converts options to the names of the HTTP API: softTimeout becomes soft_timeout.
+import { durationOptions, mapOptions } from "./declared.js";
 import { duration } from "./duration.js";
 
 // The values of these fields belong to the user.
-const data = new Set(["args", "kwargs", "input", "labels", "headers", "params", "form", "default", "items", "over"]);
+const data = new Set([...mapOptions, "args", "kwargs", "input", "params", "form", "default", "items", "over"]);
 // The keys of these objects are names.
 const named = new Set(["groups", "tasks"]);
-const durations = new Set(["timeout", "soft_timeout", "cpu_timeout", "expires", "countdown", "result_ttl", "run_ttl", "backoff", "max_backoff", "every", "deadline", "before", "for", "after"]);
+const durations = new Set([...durationOptions, "run_ttl", "every", "deadline", "before", "for", "after"]);
 
 const snake = (name) => name.replace(/[A-Z]/g, (letter) => "_" + letter.toLowerCase());
 

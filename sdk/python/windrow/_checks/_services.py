@@ -12,13 +12,18 @@ import urllib.parse
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from .._schema._declared import CONNECTION_TYPES_BY_SCHEME
 from .._traceback import package, position
 from ._environment import PLACEHOLDER_DOMAIN
 
 _TYPES = {
-    "postgres": "postgres", "postgresql": "postgres", "postgresql_psycopg2": "postgres", "postgis": "postgres", "mysql": "mysql",
-    "mariadb": "mysql", "redis": "redis", "rediss": "redis", "mongodb": "tcp", "amqp": "tcp", "smtp": "smtp", "http": "http", "https": "http",
-}  # fmt: skip
+    # The host of s3://… is a bucket, and tcp://… does not say what listens there.
+    **{scheme: kind for scheme, kind in CONNECTION_TYPES_BY_SCHEME.items() if kind not in ("aws", "tcp")},
+    "postgresql_psycopg2": "postgres",
+    "postgis": "postgres",
+    "mongodb": "tcp",
+    "amqp": "tcp",
+}
 """The types of connections by the scheme of a URL."""
 
 _URL = re.compile(r"(?:db\+)?([a-z]+)(?:\+\w+)?://[^\s/]+")

@@ -9,7 +9,7 @@ from typing import Any
 
 from .. import _duration
 from .._errors import DefinitionError, type_of
-from . import _json
+from . import _declared, _json
 
 
 def _whole(minimum: int, maximum: int | None = None) -> Callable[[Any], Any]:
@@ -67,20 +67,9 @@ def _errors(value: Any) -> list[str]:
     return list(names)
 
 
-_RETRY: dict[str, Callable[[Any], Any]] = {
-    "max": _whole(0),
-    "backoff": _duration.text,
-    "factor": float,
-    "max_backoff": _duration.text,
-    "jitter": _text,
-    "on": _errors,
-    "not_on": _errors,
-}
-
-
 def _retry(value: Any) -> dict[str, Any]:
     if not isinstance(value, dict):
-        return {"max": _whole(0)(value)}
+        return {"max": _RETRY["max"](value)}
     return {"max": 3, **converted(value, _RETRY, "the retry policy")}
 
 
@@ -92,49 +81,41 @@ def _canvases(value: Any) -> list[Any]:
     return [canvas.form for canvas in (value if isinstance(value, (list, tuple)) else [value])]
 
 
-# The options that a task can set for all its calls.
-TASK: dict[str, Callable[[Any], Any]] = {
-    "queue": _text,
-    "priority": _whole(0, 9),
+# The converters for the kinds of options in _declared.py, which is generated from the server's declarations.
+_KINDS: dict[str, Callable[[Any], Any]] = {
+    "string": _text,
+    "integer": _same,
+    "number": float,
+    "boolean": flag,
+    "strings": _texts,
+    "errors": _errors,
+    "duration": _duration.text,
+    "positive": lambda value: value if value == "max" else _span(value),
+    "expiry": _time,
+    "time": _time,
+    "size": _same,
     "retry": _retry,
-    "timeout": lambda value: value if value == "max" else _span(value),
-    "soft_timeout": _span,
-    "cpu_timeout": _span,
-    "expires": _time,
-    "memory": _same,
-    "rate_limit": _same,
-    "concurrency_key": _same,
-    "fairness_key": _text,
-    "pool": _text,
-    "pool_slots": _whole(1),
-    "ack": _text,
-    "max_deliveries": _whole(1),
-    "ignore_result": flag,
-    "result_ttl": _span,
+    "object": _same,
     "labels": lambda labels: {str(name): str(value) for name, value in labels.items()},
-    "redact": _texts,
-    "expected_errors": _errors,
+    "json": _json.decoded,
+    "canvases": _canvases,
 }
+
+
+def _converters(declared: _declared.Options) -> dict[str, Callable[[Any], Any]]:
+    return {name: _whole(*limits) if kind == "integer" and limits else _KINDS[kind] for name, (kind, limits) in declared.items()}
+
+
+_RETRY = _converters(_declared.RETRY)
+
+# The options that a task can set for all its calls.
+TASK = _converters(_declared.TASK)
 
 # These belong to the retry policy, but can be written beside it.
 _BESIDE = {"backoff": "backoff", "max_backoff": "max_backoff", "retry_on": "on", "no_retry_on": "not_on"}
 
 # The further options of a single call.
-CALL: dict[str, Callable[[Any], Any]] = {
-    **TASK,
-    "countdown": _duration.text,
-    "eta": _time,
-    "id": _text,
-    "idempotency_key": _text,
-    "unique_key": _text,
-    "debounce": _same,
-    "throttle": _same,
-    "version": _whole(1),
-    "headers": _json.decoded,
-    "display_name": _text,
-    "link": _canvases,
-    "link_error": _canvases,
-}
+CALL = {**TASK, **_converters(_declared.CALL_ONLY)}
 
 _OTHER_NAMES = {
     "max_retries": "retry", "retries": "retry", "retry_kwargs": "retry", "retry_backoff": "backoff", "default_retry_delay": "backoff",

@@ -13,14 +13,12 @@ import sys
 from typing import Any, NoReturn
 from urllib.parse import parse_qsl, quote, unquote, urlencode, urlsplit
 
+from .._schema._declared import TYPES_WITH_LOGIN
 from .._tasks import _host
 from ._exceptions import AirflowException, AirflowNotFoundException
 from ._helpers import LoggingMixin, import_string
 from ._placeholder import PLACEHOLDER, check_requests, refuse
 from ._providers import ProvidersManager
-
-_WITH_LOGIN = ("postgres", "mysql", "redis", "smtp", "aws")
-"""The types whose drivers send a password that the server replaces."""
 
 _OF_SERVER = frozenset(
     "tls ca client_cert client_key pool_size cleartext_password server_name sslmode sslrootcert ssl ssl_mode ssl_cert_reqs ssl_check_hostname"
@@ -69,7 +67,7 @@ class _Fields:
 
 
 def _for_users(conn_id: str, stored: dict[str, Any]) -> _Fields:
-    hidden, has_login = stored.get("hidden", ()), stored["type"] in _WITH_LOGIN
+    hidden, has_login = stored.get("hidden", ()), stored["type"] in TYPES_WITH_LOGIN
     names = [field.partition(".")[2] for field in hidden if "." in field]  # an import from Airflow turns members into headers
     extra = {**stored.get("extra", {}), **{name: _Hidden(conn_id, name) for name in names}}
     has_password = "password" in hidden or "token" in hidden
@@ -93,7 +91,7 @@ def _for_providers(conn_id: str, stored: dict[str, Any]) -> _Fields:
         region = extra.pop("region", None) or extra.get("region_name")
         place = {"endpoint_url": url} if "endpoint_url" in extra else {"service_config": {"s3": {"endpoint_url": url}}}
         return _Fields(login="windrow", password=PLACEHOLDER, extra={**extra, **place, **({"region_name": region} if region else {})})
-    if kind not in _WITH_LOGIN:
+    if kind not in TYPES_WITH_LOGIN:
         return _for_users(conn_id, stored)
     if kind == "smtp":
         return _Fields(conn_id, 25, extra={**extra, "disable_ssl": True, "disable_tls": True})

@@ -163,7 +163,8 @@ class Run:
             if form := step.get("approve", {}).get("form"):
                 self.complete_answer(name, result, form)
             self.skipped |= self.not_chosen(name, step, result)
-            return StepOutcome("success", None if any(options.get("ignore_result") for options in around) else result)
+            is_ignored = next((options["ignore_result"] for options in around if "ignore_result" in options), False)
+            return StepOutcome("success", None if is_ignored else result)
         except Invalid as e:
             return _Ended("expression_error", str(e)).step
         except _Ended as e:
