@@ -22,6 +22,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/recordkey"
 	"github.com/windrow-dev/windrow/runtime/sandbox"
 	"github.com/windrow-dev/windrow/runtime/source"
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 var codeKey = &recordkey.Key{1}
@@ -78,13 +79,17 @@ func (b *memoryBlobs) module(t *testing.T, code *Code) Module {
 	return m
 }
 
-// withRelease gives a host another SDK, and appends bytes to the Wasm of its runtime.
-func withRelease(section string) func(*Config) {
+// withRelease gives a host another SDK, and adds a global with each given name to its runtime.
+func withRelease(globals ...string) func(*Config) {
 	return func(c *Config) {
 		c.Language = func(string) (*languages.Runtime, error) {
-			wasm, err := os.ReadFile("testdata/language.wasm")
+			b, readErr := os.ReadFile("testdata/language.wasm")
+			m, err := wasm.Decode(b, wasm.Options{})
+			for _, name := range globals {
+				m.AddExport(name, wasm.KindGlobal, m.AddGlobal(wasm.Global{Type: wasm.I32, Value: wasm.Const(0)}))
+			}
 			return &languages.Runtime{Digest: "later", SDK: func() ([]byte, error) { return []byte("new "), nil },
-				Wasm: func() ([]byte, error) { return append(wasm, section...), nil }}, err
+				Wasm: func() ([]byte, error) { return m.Encode(), nil }}, errors.Join(readErr, err)
 		}
 	}
 }
@@ -97,7 +102,7 @@ func TestSavedCode_fetchesOnlyWhatAHostLacks(t *testing.T) {
 		gets, sandboxes int
 	}{
 		"the same host": {first, 0, 1}, "another host": {newHost(t, withScripts), 2, 2},
-		"another SDK": {newHost(t, withRelease("")), 2, 2}, "another runtime": {newHost(t, withRelease("\x00\x02\x01x")), 3, 2},
+		"another SDK": {newHost(t, withRelease()), 2, 2}, "another runtime": {newHost(t, withRelease("x")), 3, 2},
 	} {
 		blobs.gets = 0
 		pids := map[int]bool{}
@@ -277,7 +282,7 @@ func TestPieces_splitLargeData(t *testing.T) {
 func TestLanguage_newSDKKeepsTheMachineCode(t *testing.T) {
 	dir := t.TempDir()
 	var files []os.FileInfo
-	for _, release := range []func(*Config){withScripts, withRelease("")} {
+	for _, release := range []func(*Config){withScripts, withRelease()} {
 		h := newHost(t, release, func(c *Config) { c.CacheDir = dir })
 		st, err := os.Stat(filepath.Join(dir, currentCode(t, h, program(t, "one")).dirs[0], frame.ModuleFile))
 		if files = append(files, st); err != nil {
@@ -309,7 +314,7 @@ func TestLanguage_isRewrittenAlikeOnAllNodes(t *testing.T) {
 
 // The hosts take turns: the first one, one with another hash seed and environment, and one that has no Python.
 func TestSavedCode_pythonContinuesOnOtherHosts(t *testing.T) {
-	hosts := []*Host{newLanguageHost(t, func(c *Config) { c.OwnBases = true }), newLanguageHost(t), newLanguageHost(t, withRelease(""))}
+	hosts := []*Host{newLanguageHost(t, func(c *Config) { c.OwnBases = true }), newLanguageHost(t), newLanguageHost(t, withRelease())}
 	m := sourceModule(t, source.Manifest{Language: "python", Entry: "job"}, map[string]string{
 		"job.py": "testdata/oldcode.py", "cases.so": "testdata/libraries/cases.so", "x.libs/libshared.so": "testdata/libraries/libshared.so"})
 	m.Env = NewEnvironment(map[string]string{"REGION": "us"}, true)

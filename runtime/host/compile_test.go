@@ -79,7 +79,7 @@ func TestCompileRefuses(t *testing.T) {
 		m    Module
 		want string
 	}{
-		{write(t, "text", []byte("no module")), "magic"},
+		{write(t, "text", []byte("no module")), "not a WebAssembly module"},
 		{write(t, "cut", manyLocals[:20]), ""},
 		{write(t, "locals", manyLocals), "memory"},
 		{guest(t, "foreign", KindCommand), "env.abort"},

@@ -30,13 +30,15 @@ func leb(n int) string { return string(binary.AppendUvarint(nil, uint64(n))) }
 func (l library) encode() string {
 	sized := func(text string) string { return leb(len(text)) + text }
 	list := func(id string, n int, entry string) string { return id + sized(leb(n)+strings.Repeat(entry, n)) }
+	const memory, table, tzset = "\x03env\x06memory\x02\x00\x00", "\x03env\x05table\x01\x70\x00\x00", "\x03env\x05tzset\x00\x00"
+	imports := leb(2+l.imports) + memory + table + strings.Repeat(tzset, l.imports)
 	f, start := leb(l.imports), ""
 	if l.start {
 		start = "\x08" + sized(f)
 	}
 	return "\x00asm\x01\x00\x00\x00" +
 		"\x00" + sized(sized("dylink.0")+"\x01"+sized(leb(l.size)+"\x02\x00\x00")) +
-		list("\x01", 1, "\x60\x00\x00") + list("\x02", l.imports, "\x03env\x05tzset\x00\x00") + list("\x03", 1, "\x00") +
+		list("\x01", 1, "\x60\x00\x00") + "\x02" + sized(imports) + list("\x03", 1, "\x00") +
 		list("\x06", l.globals, "\x7f\x01\x41\x00\x0b") + list("\x07", 1, "\x01f\x00"+f) + start +
 		list("\x09", 1, "\x00\x41\x00\x0b"+leb(l.slots)+strings.Repeat(f, l.slots)) + list("\x0a", 1, sized("\x00"+l.code+"\x0b"))
 }
@@ -86,7 +88,7 @@ func TestLibraries_hostileOnesHarmOnlyTheirModule(t *testing.T) {
 		"code that is not valid":  {library: library{code: "\x6a"}, refusal: "cannot be used"},
 		"a huge table":            {library: library{slots: 1 << 20}, refusal: "functions in the table"},
 		"huge tables together":    {library: library{slots: 200_000}, copies: 3, refusal: "too many functions"},
-		"huge imports":            {library: library{imports: 100_000}, refusal: "imports"},
+		"huge imports":            {library: library{imports: 60_000}, refusal: "imports"},
 		"huge imports together":   {library: library{imports: 20_000}, copies: 100, refusal: "too many functions and imports"},
 		"huge variables":          {library: library{size: 1 << 31}, refusal: "variables need more"},
 		"too many libraries":      {copies: link.MaxLibraries + 1, refusal: "more than 512 libraries"},

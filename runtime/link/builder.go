@@ -1,147 +1,91 @@
 package link
 
-import "github.com/windrow-dev/windrow/runtime/module"
+import (
+	"slices"
 
-// builder collects the sections of a new module. Imports must be added before functions and globals
+	"github.com/windrow-dev/windrow/runtime/module"
+	"github.com/windrow-dev/windrow/runtime/wasm"
+)
+
+// builder collects the parts of a new module. Imports must be added before functions and globals
 // of their kind are defined.
 type builder struct {
-	sections  [sectionData + 1]list
-	types     map[signature]uint32
-	functions uint32   // number of them, with imports
-	imported  uint32   // number of imported ones
-	bodies    [][]byte // of the others
-	globals   uint32   // number of them, with imports
-	variables int      // number of globals that a reset restores
+	wasm.Module
+	types     map[wasm.FuncType]uint32 // indexes in Types, because each indirect call needs one
+	variables int                      // number of globals that a reset restores
 
 	// The globals that all code uses.
 	stop, tag, value uint32
 }
 
-// list is a section with its number of entries.
-type list struct {
-	entries uint32
-	writer
-}
+func newBuilder() *builder { return &builder{types: map[wasm.FuncType]uint32{}} }
 
-// add begins an entry of a section.
-func (b *builder) add(section int) *writer {
-	b.sections[section].entries++
-	return &b.sections[section].writer
-}
-
-func (b *builder) typeOf(s signature) uint32 {
-	index, ok := b.types[s]
+func (b *builder) typeOf(t wasm.FuncType) uint32 {
+	index, ok := b.types[t]
 	if !ok {
-		if b.types == nil {
-			b.types = map[signature]uint32{}
-		}
-		index = uint32(len(b.types))
-		b.types[s] = index
-		w := b.add(sectionType)
-		w.put(0x60)
-		w.name(s.params)
-		w.name(s.results)
+		index = b.AddType(t)
+		b.types[t] = index
 	}
 	return index
 }
 
-func (b *builder) addImport(from, name string, description ...byte) *writer {
-	w := b.add(sectionImport)
-	w.name(from)
-	w.name(name)
-	w.put(description...)
-	return w
-}
-
-func (b *builder) importFunction(from, name string, s signature) uint32 {
-	b.addImport(from, name, kindFunction).u32(b.typeOf(s))
-	b.imported++
-	b.functions++
-	return b.functions - 1
+func (b *builder) importFunction(from, name string, t wasm.FuncType) uint32 {
+	f := b.declare(t)
+	b.AddImport(from, name, wasm.KindFunction, f)
+	return f
 }
 
 // importVariable imports a mutable i32 from the runtime.
 func (b *builder) importVariable(name string) uint32 {
-	b.addImport(RuntimeModule, name, kindGlobal, i32, 1)
-	b.globals++
-	return b.globals - 1
+	g := b.global(wasm.I32, nil)
+	b.AddImport(RuntimeModule, name, wasm.KindGlobal, g)
+	return g
+}
+
+// importStorage imports the memory and the table of the runtime.
+func (b *builder) importStorage() {
+	b.Memories = []wasm.Size{{}}
+	b.AddImport(RuntimeModule, memoryExport, wasm.KindMemory, 0)
+	b.Tables = []wasm.Table{{Type: wasm.FuncRef}}
+	b.AddImport(RuntimeModule, tableExport, wasm.KindTable, 0)
 }
 
 // declare adds a function whose body define sets later.
-func (b *builder) declare(s signature) uint32 {
-	b.add(sectionFunction).u32(b.typeOf(s))
-	b.bodies = append(b.bodies, nil)
-	b.functions++
-	return b.functions - 1
+func (b *builder) declare(t wasm.FuncType) uint32 {
+	b.Functions = append(b.Functions, wasm.Function{Type: b.typeOf(t)})
+	return uint32(len(b.Functions) - 1)
 }
 
-func (b *builder) define(function uint32, body []byte) { b.bodies[function-b.imported] = body }
+func (b *builder) define(function uint32, body []byte) { b.Functions[function].Body = body }
 
 // function adds a function without locals. Its code has no end yet.
-func (b *builder) function(s signature, code []byte) uint32 {
-	f := b.declare(s)
-	b.define(f, append(append([]byte{0}, code...), opEnd))
+func (b *builder) function(t wasm.FuncType, code []byte) uint32 {
+	f := b.declare(t)
+	b.define(f, slices.Concat([]byte{0}, code, []byte{wasm.OpEnd}))
 	return f
 }
 
 // global adds a mutable global with the instruction that gives its first value.
 func (b *builder) global(kind byte, value []byte) uint32 {
-	w := b.add(sectionGlobal)
-	w.put(kind, 1)
-	w.put(value...)
-	w.put(opEnd)
-	b.globals++
-	return b.globals - 1
+	return b.AddGlobal(wasm.Global{Type: kind, Mutable: true, Value: value})
 }
 
 // zero is the instruction for an i32 that is 0.
-var zero = []byte{opConst, 0}
+var zero = []byte{wasm.OpI32Const, 0}
 
 // variable adds a mutable global that is part of an image.
 func (b *builder) variable(kind byte, value []byte) uint32 {
 	g := b.global(kind, value)
-	b.export(module.GlobalExport(b.variables), kindGlobal, g)
+	b.AddExport(module.GlobalExport(b.variables), wasm.KindGlobal, g)
 	b.variables++
 	return g
 }
 
-func (b *builder) export(name string, kind byte, index uint32) {
-	w := b.add(sectionExport)
-	w.name(name)
-	w.op(kind, index)
-}
-
-// elements adds a segment of functions. form is the part before their number.
-func (b *builder) elements(form []byte, functions []uint32) {
-	w := b.add(sectionElement)
-	w.put(form...)
-	w.u32(uint32(len(functions)))
-	for _, f := range functions {
-		w.u32(f)
-	}
+// elements adds a segment of functions. It is passive if offset is nil.
+func (b *builder) elements(offset []byte, functions []uint32) {
+	b.Elements = append(b.Elements, wasm.Element{Type: wasm.FuncRef, Offset: offset, Functions: functions})
 }
 
 func (b *builder) data(address uint32, content []byte) {
-	w := b.add(sectionData)
-	w.put(0)
-	w.constant(address)
-	w.put(opEnd)
-	w.bytes(content)
-}
-
-func (b *builder) encode() writer {
-	for _, body := range b.bodies {
-		b.add(sectionCode).bytes(body)
-	}
-	out := writer(header)
-	for id, s := range b.sections {
-		if s.entries > 0 {
-			var count writer
-			count.u32(s.entries)
-			out.op(byte(id), uint32(len(count)+len(s.writer)))
-			out.put(count...)
-			out.put(s.writer...)
-		}
-	}
-	return out
+	b.Data = append(b.Data, wasm.Data{Offset: wasm.Const(address), Bytes: content})
 }

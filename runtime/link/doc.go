@@ -49,11 +49,3 @@ func recoverInvalid(err *error) {
 		panic(p)
 	}
 }
-
-// at returns the entry of a list at an index from the input.
-func at[T any, I uint32 | int64](list []T, index I, what string) T {
-	if uint64(index) >= uint64(len(list)) {
-		refuse("%s %d does not exist", what, index)
-	}
-	return list[index]
-}

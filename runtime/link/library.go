@@ -1,12 +1,12 @@
 package link
 
 import (
-	"crypto/sha256"
 	"encoding/json"
 	"slices"
 	"strings"
 
 	"github.com/windrow-dev/windrow/runtime/module"
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // Limits of one library. A short import or function can become long code, in proportion to its parameters or results.
@@ -51,11 +51,11 @@ type library struct {
 // module does not depend on other libraries or on addresses, so a node compiles it once.
 //
 // The file is for the loader in the guest: a line of JSON, and the library's data after it.
-func Library(so, runtimeSymbols []byte) (wasm, file []byte, err error) {
+func Library(so, runtimeSymbols []byte) (_ *wasm.Module, file []byte, err error) {
 	defer recoverInvalid(&err)
 	o := parse(so)
 	checkLimits(o)
-	l := &library{unit: newUnit(o, &builder{}), runtime: decodeSymbols(runtimeSymbols), foreign: map[string]int{}}
+	l := &library{unit: newUnit(o, newBuilder()), runtime: decodeSymbols(runtimeSymbols), foreign: map[string]int{}}
 	if l.first != 0 || slices.ContainsFunc(l.uses, func(u uses) bool { return u.tables }) {
 		refuse("it changes the table of functions or uses passive segments, which a reset could not undo")
 	}
@@ -66,46 +66,36 @@ func Library(so, runtimeSymbols []byte) (wasm, file []byte, err error) {
 		l.description.Functions[name] = l.slot(f)
 	}
 	l.rewrite()
-	// The engine names compiled code after the module without its code. Those of two libraries can be equal.
-	out, sum := l.out.encode(), sha256.Sum256(so)
-	var name writer
-	name.name("digest")
-	out.put(sectionCustom)
-	out.bytes(append(name, sum[:]...))
-	return out, l.file(), nil
+	return &l.out.Module, l.file(), nil
 }
 
 func checkLimits(o *object) {
-	imports, slots := 0, 0
-	for _, f := range o.functions {
-		if f.body == nil {
-			imports++
-		}
-	}
-	for _, e := range o.elements {
-		slots += len(e.functions)
+	slots := 0
+	for _, e := range o.Elements {
+		slots += len(e.Functions)
 	}
 	switch {
-	case !o.dynamic || o.pages != 0:
+	case !o.dynamic || len(o.Memories) > o.Imported(wasm.KindMemory):
 		refuse("it is a program, not a library")
+	case len(o.Tables) > min(o.Imported(wasm.KindTable), 1):
+		refuse("it has another table than that of the runtime")
 	case o.size > maxMemory:
 		refuse("its variables need more than %d MiB", maxMemory>>20)
-	case imports > maxImports:
+	case o.Imported(wasm.KindFunction) > maxImports:
 		refuse("it imports more than %d functions", maxImports)
-	case slots > maxSlots:
+	case slots > maxSlots, len(o.Tables) > 0 && o.Tables[0].Min > maxSlots:
 		refuse("it has more than %d functions in the table", maxSlots)
-	case slices.ContainsFunc(o.types, func(s signature) bool { return len(s.results) > maxResults }):
+	case slices.ContainsFunc(o.Types, func(s wasm.FuncType) bool { return len(s.Results) > maxResults }):
 		refuse("a function has more than %d results", maxResults)
 	}
 }
 
 func (l *library) rewrite() {
 	out := l.out
-	out.addImport(RuntimeModule, memoryExport, kindMemory, 0, 0)
-	out.addImport(RuntimeModule, tableExport, kindTable, funcref, 0, 0)
+	out.importStorage()
 	out.stop, out.tag, out.value = out.importVariable(module.StopExport), out.importVariable(tagExport), out.importVariable(valueExport)
 	stack := out.importVariable(stackExport)
-	l.memoryBase, l.tableBase = out.variable(i32, zero), out.global(i32, zero)
+	l.memoryBase, l.tableBase = out.variable(wasm.I32, zero), out.global(wasm.I32, zero)
 	l.bindFunctions()
 	l.mapGlobals(func(g *global) access {
 		if g.name == "__stack_pointer" {
@@ -124,30 +114,30 @@ func (l *library) rewrite() {
 
 // address returns code that computes an address.
 func (l *library) address(a address) []byte {
-	var w writer
+	var w wasm.Writer
 	switch a.base {
 	case absolute:
-		w.constant(a.offset)
+		w.Const(a.offset)
 		return w
 	case memoryBase:
-		w.op(opGlobalGet, l.memoryBase)
+		w.Op(wasm.OpGlobalGet, l.memoryBase)
 	case tableBase:
-		w.op(opGlobalGet, l.tableBase)
+		w.Op(wasm.OpGlobalGet, l.tableBase)
 	}
 	if a.offset != 0 {
-		w.constant(a.offset)
-		w.put(opAdd)
+		w.Const(a.offset)
+		w.Put(wasm.OpI32Add)
 	}
 	return w
 }
 
 // bindFunctions looks for each imported function in the runtime, then in the library itself. The loader finds the others.
 func (l *library) bindFunctions() {
-	unresolved := l.out.importFunction(RuntimeModule, l.runtime[unresolvedSymbol].export(), signature{params: string([]byte{i32})})
+	unresolved := l.out.importFunction(RuntimeModule, l.runtime[unresolvedSymbol].export(), wasm.FuncType{Params: wasm.Types(wasm.I32)})
 	var others []int
 	for i, f := range l.functions {
-		if s := l.runtime[f.name]; f.body == nil && s.signature == f.String() {
-			l.indexes[i], l.throws[i] = l.out.importFunction(RuntimeModule, s.export(), f.signature), s.throws
+		if s := l.runtime[f.name]; f.body == nil && s.signature == signature(f.FuncType) {
+			l.indexes[i], l.throws[i] = l.out.importFunction(RuntimeModule, s.export(), f.FuncType), s.throws
 		} else if f.body == nil {
 			others = append(others, i)
 		}
@@ -160,23 +150,23 @@ func (l *library) bindFunctions() {
 			continue
 		}
 		entry := l.foreignEntry(f.name, false)
-		w := writer(l.load(entry))
-		w.put(opEqz, opIf, void)
-		w.put(l.address(address{memoryBase, entry + 4})...)
-		w.op(opCall, unresolved)
-		w.put(opEnd)
-		for p := range len(f.params) {
-			w.op(opLocalGet, uint32(p))
+		w := wasm.Writer(l.load(entry))
+		w.Put(wasm.OpI32Eqz, wasm.OpIf, wasm.Void)
+		w.Put(l.address(address{memoryBase, entry + 4})...)
+		w.Op(wasm.OpCall, unresolved)
+		w.Put(wasm.OpEnd)
+		for p := range len(f.Params) {
+			w.Op(wasm.OpLocalGet, uint32(p))
 		}
-		w.put(l.load(entry)...)
-		w.op(opCallIndirect, l.out.typeOf(f.signature))
-		l.indexes[i], l.uses[i].indirect = l.out.function(f.signature, append(w, 0)), true
+		w.Put(l.load(entry)...)
+		w.Op(wasm.OpCallIndirect, l.out.typeOf(f.FuncType))
+		l.indexes[i], l.uses[i].indirect = l.out.function(f.FuncType, append(w, 0)), true
 	}
 }
 
 // symbolAddress returns code that computes the address of a variable or the slot of a function.
 func (l *library) symbolAddress(g *global) []byte {
-	if !g.isSymbol() || g.kind != i32 {
+	if !g.isSymbol() || g.kind != wasm.I32 {
 		refuse("it imports the unknown global %s.%s", g.from, g.name)
 	}
 	if s, ok := l.runtime[g.name]; ok {
@@ -207,16 +197,16 @@ func (l *library) foreignEntry(name string, required bool) uint32 {
 
 // load returns code that reads an i32 from the library's part of the memory.
 func (l *library) load(offset uint32) []byte {
-	w := writer(l.address(address{base: memoryBase}))
-	w.put(opLoad, 2)
-	w.u32(offset)
+	w := wasm.Writer(l.address(address{base: memoryBase}))
+	w.Put(wasm.OpI32Load, 2)
+	w.U32(offset)
 	return w
 }
 
 // findThrows assumes that no exception passes through an extension module that knows nothing of them.
 // If one does, the attempt ends with a trap.
 func (l *library) findThrows() {
-	extension := slices.ContainsFunc(l.exports, func(e export) bool { return strings.HasPrefix(e.name, "PyInit") })
+	extension := slices.ContainsFunc(l.Exports, func(e wasm.Export) bool { return strings.HasPrefix(e.Name, "PyInit") })
 	unwinds := len(l.tags) > 0 || !extension || slices.Contains(l.throws, true)
 	for i, f := range l.functions {
 		l.unwinds[i] = unwinds || f.body == nil
@@ -227,45 +217,45 @@ func (l *library) findThrows() {
 // addAttach adds the function for the host, and the one with which the loader starts the library.
 // That one receives the address of the library's data, and returns its first slot.
 func (l *library) addAttach() {
-	out, number := l.out, string([]byte{i32})
-	var start writer
-	start.op(opLocalGet, 0)
-	start.op(opGlobalSet, l.memoryBase)
-	start.put(l.relocate(l.own)...)
+	out, number := l.out, wasm.Types(wasm.I32)
+	var start wasm.Writer
+	start.Op(wasm.OpLocalGet, 0)
+	start.Op(wasm.OpGlobalSet, l.memoryBase)
+	start.Put(l.relocate(l.own)...)
 	if f, ok := l.own["__wasm_call_ctors"]; ok {
-		start.op(opCall, l.indexes[f])
+		start.Op(wasm.OpCall, l.indexes[f])
 	}
-	start.op(opGlobalGet, l.tableBase)
+	start.Op(wasm.OpGlobalGet, l.tableBase)
 
 	var functions []uint32
 	functions, l.description.Arities = l.tableEntries()
-	passive := []byte{1, kindFunction}
-	out.elements(passive, functions)
-	out.elements(passive, []uint32{out.function(signature{number, number}, start)})
+	out.elements(nil, functions)
+	out.elements(nil, []uint32{out.function(wasm.FuncType{Params: number, Results: number}, start)})
 
-	w := writer{opRefNull, funcref}
-	w.constant(uint32(len(functions)))
-	w.put(opPrefix, opTableGrow, 0)
-	w.op(opGlobalSet, l.tableBase) // -1 if the table is full, so that the next instruction traps
-	w.op(opGlobalGet, l.tableBase)
-	w.constant(0)
-	w.constant(uint32(len(functions)))
-	w.put(opPrefix, opTableInit, 0, 0)
-	w.constant(l.runtime[directorySymbol].value)
-	w.put(opLocalGet, 0, opAdd, opConst, 0, opConst, 1, opPrefix, opTableInit, 1, 0)
-	out.export(AttachExport, kindFunction, out.function(signature{params: number}, w))
+	w := wasm.Writer{wasm.OpRefNull, wasm.FuncRef}
+	w.Const(uint32(len(functions)))
+	w.Op(wasm.OpTableGrow, 0)
+	w.Op(wasm.OpGlobalSet, l.tableBase) // -1 if the table is full, so that the next instruction traps
+	w.Op(wasm.OpGlobalGet, l.tableBase)
+	w.Const(0)
+	w.Const(uint32(len(functions)))
+	w.Op(wasm.OpTableInit, 0, 0)
+	w.Const(l.runtime[directorySymbol].value)
+	w.Put(wasm.OpLocalGet, 0, wasm.OpI32Add, wasm.OpI32Const, 0, wasm.OpI32Const, 1)
+	w.Op(wasm.OpTableInit, 1, 0)
+	out.AddExport(AttachExport, wasm.KindFunction, out.function(wasm.FuncType{Params: number}, w))
 }
 
 // file returns the description and the data.
 func (l *library) file() []byte {
 	var data []byte
-	for _, s := range l.data {
-		a, ok := l.evaluate(s.offset)
-		if !ok || a.base != memoryBase || uint64(a.offset)+uint64(len(s.bytes)) > uint64(l.size) {
+	for _, s := range l.Data {
+		a, ok := l.evaluate(expression(s.Offset))
+		if !ok || a.base != memoryBase || uint64(a.offset)+uint64(len(s.Bytes)) > uint64(l.size) {
 			refuse("it has data outside its part of the memory")
 		}
-		l.description.Data = append(l.description.Data, [2]uint32{a.offset, uint32(len(s.bytes))})
-		data = append(data, s.bytes...)
+		l.description.Data = append(l.description.Data, [2]uint32{a.offset, uint32(len(s.Bytes))})
+		data = append(data, s.Bytes...)
 	}
 	text, err := json.Marshal(&l.description)
 	if err != nil {

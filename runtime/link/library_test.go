@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/internal/peakmem"
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // The tests of package host run libraries. These look at what is refused.
@@ -17,49 +18,62 @@ var testSymbols = symbols{unresolvedSymbol: {value: 1, signature: "i>"}, directo
 
 // handmade returns a library with one function, whose code has no end. change can add to it.
 func handmade(code []byte, change func(*builder)) []byte {
-	b := &builder{}
-	b.addImport("env", "memory", kindMemory, 0, 0)
+	b := newBuilder()
+	b.importStorage()
 	if change != nil {
 		change(b)
 	}
-	b.export("f", kindFunction, b.function(signature{}, code))
-	var dylink writer
-	dylink.name("dylink.0")
-	dylink.put(1, 4, 16, 2, 0, 0) // 16 bytes of memory
-	out := b.encode()
-	out.put(sectionCustom)
-	out.bytes(dylink)
-	return out
+	b.AddExport("f", wasm.KindFunction, b.function(wasm.FuncType{}, code))
+	return wasm.AppendCustom(b.Encode(), "dylink.0", []byte{1, 4, 16, 2, 0, 0}) // 16 bytes of memory
+}
+
+// linked returns the encoded result of Library.
+func linked(so []byte) (code, file []byte, err error) {
+	m, file, err := Library(so, testSymbols)
+	if err != nil {
+		return nil, nil, err
+	}
+	return m.Encode(), file, nil
 }
 
 func TestLibrary_refusesWhatAResetCouldNotUndo(t *testing.T) {
 	setAll := func(n byte) (code []byte) {
 		for i := range n {
-			code = append(code, opConst, 0, opGlobalSet, i)
+			code = append(code, wasm.OpI32Const, 0, wasm.OpGlobalSet, i)
 		}
 		return code
 	}
+	// The encoder cannot write what is not supported.
+	replaced := func(old, with string) []byte {
+		return bytes.Replace(handmade([]byte{wasm.OpI32Const, 7, wasm.OpDrop}, nil), []byte(old), []byte(with), 1)
+	}
 	for want, so := range map[string][]byte{
-		"changes the table":    handmade([]byte{opConst, 0, opRefNull, funcref, opTableSet, 0}, nil),
-		"changes the table of": handmade([]byte{opRefNull, funcref, opConst, 1, opPrefix, opTableGrow, 0, opDrop}, nil),
-		"passive segments":     handmade([]byte{opPrefix, 9, 0}, nil),
-		"function 1 does not":  handmade([]byte{opCall, 1}, nil), // it would be a function that Library adds
-		"global 0 does not":    handmade(setAll(1), nil),         // it would be the stop variable
-		"label 1 does not":     handmade([]byte{opBr, 1}, nil),
-		"is outside its try":   handmade([]byte{opCatchAll}, nil),
-		"proposal for threads": handmade([]byte{0xfe, 3, 0}, nil),
-		"does not start as a":  handmade(nil, func(b *builder) { b.global(funcref, []byte{opRefNull, funcref}) }),
-		"unknown global env.x": handmade(nil, func(b *builder) { b.addImport("env", "x", kindGlobal, i32, 1) }),
+		"changes the table":    handmade([]byte{wasm.OpI32Const, 0, wasm.OpRefNull, wasm.FuncRef, wasm.OpTableSet, 0}, nil),
+		"changes the table of": handmade([]byte{wasm.OpRefNull, wasm.FuncRef, wasm.OpI32Const, 1, 0xfc, 15, 0, wasm.OpDrop}, nil),
+		"passive segments":     handmade([]byte{0xfc, 13, 0}, func(b *builder) { b.elements(zero, nil) }),
+		"function 1 does not":  handmade([]byte{wasm.OpCall, 1}, nil),                  // it would be a function that Library adds
+		"global 0 does not":    handmade(setAll(1), nil),                               // it would be the stop variable
+		"local 0 does not":     handmade([]byte{wasm.OpLocalGet, 0, wasm.OpDrop}, nil), // it could be a caught exception
+		"type mismatch":        handmade([]byte{wasm.OpI32Add}, nil),
+		"another table":        handmade(nil, func(b *builder) { b.Tables = append(b.Tables, b.Tables[0]) }),
+		"leaves 1 blocks":      handmade([]byte{wasm.OpBr, 1}, nil),
+		"is outside its try":   handmade([]byte{wasm.OpCatchAll}, nil),
+		"uses threads":         replaced("\x41\x07\x1a", "\xfe\x03\x00"),
+		"does not start as a":  handmade(nil, func(b *builder) { b.global(wasm.FuncRef, []byte{wasm.OpRefNull, wasm.FuncRef}) }),
+		"unknown global env.x": handmade(nil, func(b *builder) { b.AddImport("env", "x", wasm.KindGlobal, b.global(wasm.I32, nil)) }),
 		"outside its part":     handmade(nil, func(b *builder) { b.data(0, []byte("an address of the runtime")) }),
-		"has gaps":             handmade(nil, func(b *builder) { b.elements([]byte{0, opGlobalGet, 5, opEnd}, []uint32{0}) }),
-		"a program, not":       handmade(nil, func(b *builder) { b.add(sectionMemory).put(0, 1) }),
-		"without -pthread":     handmade(nil, func(b *builder) { b.addImport("env", "m", kindMemory, 3, 1, 1) }),
-		"not a WebAssembly":    []byte("\x7fELF"),
-		"in the middle of an":  []byte(header + "\x01\x05\xff\xff\xff\xff\x0f"),
-		"more than 8 results":  handmade(nil, func(b *builder) { b.function(signature{results: strings.Repeat("\x7b", 255)}, nil) }), // 4 bytes would become 4,600
+		"has gaps": handmade(nil, func(b *builder) {
+			b.elements(zero, nil)
+			b.elements(wasm.Const(5), nil)
+		}),
+		"a program, not":        handmade(nil, func(b *builder) { b.Imports = b.Imports[1:] }),
+		"without -pthread":      replaced("memory\x02\x00", "memory\x02\x03"),
+		"not a WebAssembly":     []byte("\x7fELF"),
+		"only 0 bytes are left": []byte(wasm.Header + "\x01\x05\xff\xff\xff\xff\x0f"),
+		"more than 8 results":   handmade(nil, func(b *builder) { b.typeOf(wasm.FuncType{Results: strings.Repeat("\x7b", 255)}) }), // 4 bytes would become 4,600
 		"changes more than 6 gl": handmade(setAll(7), func(b *builder) {
 			for range 7 {
-				b.global(i32, zero)
+				b.global(wasm.I32, zero)
 			}
 		}),
 	} {
@@ -74,8 +88,8 @@ func TestLibrary_describesWhatTheLoaderMustFind(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wasm, file, err := Library(so, testSymbols)
-	if again, againFile, _ := Library(so, testSymbols); err != nil || !bytes.Equal(wasm, again) || !bytes.Equal(file, againFile) {
+	code, file, err := linked(so)
+	if again, againFile, _ := linked(so); err != nil || !bytes.Equal(code, again) || !bytes.Equal(file, againFile) {
 		t.Fatalf("two runs differ: %v", err)
 	}
 	line, _, _ := bytes.Cut(file, []byte{'\n'})
@@ -92,7 +106,7 @@ func TestLibrary_describesWhatTheLoaderMustFind(t *testing.T) {
 	}
 }
 
-// FuzzLibrary checks what isolation relies on. The engine validates the rest. Run it with -fuzzminimizetime 100x, as
+// FuzzLibrary checks what isolation relies on. Run it with -fuzzminimizetime 100x, as
 // make fuzz does: otherwise the fuzzer only shortens the first seed.
 func FuzzLibrary(f *testing.F) {
 	for _, name := range []string{"cases.so", "libshared.so"} {
@@ -102,52 +116,36 @@ func FuzzLibrary(f *testing.F) {
 		}
 		f.Add(so)
 	}
-	f.Add(handmade([]byte{opTry, void, opLoop, void, opBr, 0, opEnd, opDelegate, 0}, func(b *builder) { b.global(i64, []byte{0x42, 0}) }))
+	f.Add(handmade([]byte{wasm.OpTry, wasm.Void, wasm.OpLoop, wasm.Void, wasm.OpBr, 0, wasm.OpEnd, wasm.OpDelegate, 0}, func(b *builder) { b.global(wasm.I64, []byte{0x42, 0}) }))
 	f.Fuzz(func(t *testing.T, so []byte) {
-		var wasm, file []byte
+		var code, file []byte
 		var err error
-		if peakmem.Check(t, int64(1<<20+1000*len(so)), func() { wasm, file, err = Library(so, testSymbols) }); err != nil {
+		peakmem.Check(t, int64(1<<20+1000*len(so)), func() { code, file, err = linked(so) })
+		if err != nil {
 			return
 		}
-		if len(wasm)+len(file) > 1000*len(so) {
-			t.Fatalf("%d bytes became %d and %d", len(so), len(wasm), len(file))
+		if len(code)+len(file) > 1000*len(so) {
+			t.Fatalf("%d bytes became %d and %d", len(so), len(code), len(file))
 		}
-		o := parseCode(wasm)
-		for i, f := range o.functions[:len(o.functions)-1] { // the last one is AttachExport
-			for r, last := codeOf(&f), (instruction{}); r.more(); {
-				in := r.instruction()
-				if in.usesTable() || in.op == opGlobalSet && in.arg == 0 || in.op == opCall && in.arg >= int64(len(o.functions)-2) {
-					t.Fatalf("function %d has the instruction %x", i, in.raw)
+		m, err := wasm.Decode(code, wasm.Options{})
+		if err != nil {
+			return // a symbol has an unexpected type, so the library does not reach the engine
+		}
+		attach := len(m.Functions) - 1 // it follows the function that starts the library
+		for i := m.Imported(wasm.KindFunction); i < attach; i++ {
+			_, code := wasm.SplitBody(m.Functions[i].Body)
+			inLoop := false
+			for in := range wasm.Instructions(code) {
+				setsStop := in.Op == wasm.OpGlobalSet && in.Index == 0
+				callsAdded := in.Op == wasm.OpCall && int(in.Index) >= attach-1
+				if usesTable(in.Op) || setsStop || callsAdded {
+					t.Fatalf("function %d has the instruction %x", i, in.Raw)
 				}
-				if last.op == opLoop && (in.op != opGlobalGet || in.arg != 0) {
+				if inLoop && (in.Op != wasm.OpGlobalGet || in.Index != 0) {
 					t.Fatalf("function %d has a loop that cannot be stopped", i)
 				}
-				last = in
+				inLoop = in.Op == wasm.OpLoop
 			}
 		}
 	})
-}
-
-// parseCode reads the output of Library without its passive elements.
-func parseCode(wasm []byte) *object {
-	out := writer(header)
-	for r := (reader{wasm[len(header):]}); r.more(); {
-		if id, body := r.u8(), r.bytes(); id != sectionElement {
-			out.put(id)
-			out.bytes(body)
-		}
-	}
-	return parse(out)
-}
-
-// codeOf returns the instructions of a function, which can have more locals than an input.
-func codeOf(f *function) *reader {
-	r := &reader{f.body}
-	if r.more() {
-		for range r.u32() {
-			r.u32()
-			r.u8()
-		}
-	}
-	return r
 }

@@ -1,5 +1,7 @@
 package link
 
+import "github.com/windrow-dev/windrow/runtime/wasm"
+
 // This file rewrites the code of a function. Exceptions become ordinary branches: a throw stores its
 // tag and its value in two globals, and branches to the nearest handler. A function without a handler
 // returns zeros. After each call that can throw, the caller looks at the tag. The new code is
@@ -36,7 +38,7 @@ type label struct {
 // lowering is the state while one function is rewritten.
 type lowering struct {
 	*unit
-	w             writer
+	w             wasm.Writer
 	labels        []label
 	open          uint32 // number of open blocks in the new code
 	locals, added uint32 // of the original code, with parameters; and of the new code
@@ -47,112 +49,110 @@ type lowering struct {
 // lower returns the new code of a function.
 func (u *unit) lower(index int) []byte {
 	f := &u.functions[index]
-	r, locals := f.instructions()
-	declarations := reader{f.body[:len(f.body)-len(r.b)]}
-	l := lowering{unit: u, open: 1, locals: uint32(len(f.params)) + locals, labels: []label{{handler: unwindLevel}}, passes: u.unwinds[index]}
+	locals, code := wasm.SplitBody(f.body)
+	l := lowering{unit: u, open: 1, locals: uint32(len(f.Params)), labels: []label{{handler: unwindLevel}}, passes: u.unwinds[index]}
+	for _, group := range locals {
+		l.locals += group.Count
+	}
 	l.block()
 	l.block()
 	if uses := u.uses[index]; len(uses.calls) > 0 || uses.indirect || len(f.body) > shortFunction {
 		l.branchIf(u.out.stop, trapLevel)
 	}
-	for len(l.labels) > 0 {
-		l.instruction(r.instruction())
+	for in := range wasm.Instructions(code) {
+		l.instruction(in)
 	}
 	l.end()
-	l.w.zeros(f.results)
-	l.w.put(opReturn, opEnd, opUnreachable, opEnd)
+	l.w.Zeros(f.Results)
+	l.w.Put(wasm.OpReturn, wasm.OpEnd, wasm.OpUnreachable, wasm.OpEnd)
 
-	out := make(writer, 0, len(declarations.b)+len(l.w)+8)
-	out.u32(declarations.u32() + 1)
-	out.put(declarations.b...)
-	out.u32(l.added)
-	out.put(i32)
+	var out wasm.Writer
+	out.Locals(append(locals, wasm.Locals{Count: l.added, Type: wasm.I32}))
 	return append(out, l.w...)
 }
 
-func (l *lowering) block()                       { l.w.put(opBlock, void); l.open++ }
-func (l *lowering) end()                         { l.w.put(opEnd); l.open-- }
-func (l *lowering) branch(op byte, level uint32) { l.w.op(op, l.open-1-level) }
-
-func (l *lowering) branchIf(global, level uint32) {
-	l.w.op(opGlobalGet, global)
-	l.branch(opBrIf, level)
+func (l *lowering) block() {
+	l.w.Put(wasm.OpBlock, wasm.Void)
+	l.open++
 }
 
-func (l *lowering) label(depth int64) *label {
-	at(l.labels, depth, "label")
+func (l *lowering) end() {
+	l.w.Put(wasm.OpEnd)
+	l.open--
+}
+
+func (l *lowering) branch(op wasm.Opcode, level uint32) { l.w.Op(op, l.open-1-level) }
+
+func (l *lowering) branchIf(global, level uint32) {
+	l.w.Op(wasm.OpGlobalGet, global)
+	l.branch(wasm.OpBrIf, level)
+}
+
+func (l *lowering) label(depth uint32) *label {
 	return &l.labels[len(l.labels)-1-int(depth)]
 }
 
-func (l *lowering) instruction(in instruction) {
+func (l *lowering) instruction(in *wasm.Instruction) {
 	w := &l.w
-	switch in.op {
-	case opBlock, opLoop, opIf, opTry:
+	switch in.Op {
+	case wasm.OpBlock, wasm.OpLoop, wasm.OpIf, wasm.OpTry:
 		l.begin(in)
-	case opEnd:
+	case wasm.OpEnd:
 		l.endBlock()
-	case opCatch, opCatchAll, opDelegate, opThrow, opRethrow:
+	case wasm.OpCatch, wasm.OpCatchAll, wasm.OpDelegate, wasm.OpThrow, wasm.OpRethrow:
 		l.exception(in)
-	case opElse:
-		if l.label(0).try {
-			refuse("a try has an else")
+	case wasm.OpBr, wasm.OpBrIf:
+		l.branch(in.Op, l.label(in.Index).level)
+	case wasm.OpBrTable:
+		for i, depth := range in.Labels {
+			in.Labels[i] = l.open - 1 - l.label(depth).level
 		}
-		w.put(opElse)
-	case opBr, opBrIf:
-		l.branch(in.op, l.label(in.arg).level)
-	case opBrTable:
-		r := reader{in.raw[1:]}
-		for w.op(opBrTable, r.u32()); r.more(); {
-			w.u32(l.open - 1 - l.label(int64(r.u32())).level)
-		}
-	case opCall:
-		if w.op(opCall, l.indexes[in.arg]); l.throws[in.arg] {
+		w.Instruction(in)
+	case wasm.OpCall:
+		w.Op(wasm.OpCall, l.indexes[in.Index])
+		if l.throws[in.Index] {
 			l.branchIf(l.out.tag, l.label(0).handler)
 		}
-	case opCallIndirect:
-		w.op(opCallIndirect, l.out.typeOf(at(l.types, in.arg, "type")))
-		w.put(0) // the only table
+	case wasm.OpCallIndirect:
+		w.Op(wasm.OpCallIndirect, l.out.typeOf(l.Types[in.Index]), 0) // the only table
 		if l.passes {
 			l.branchIf(l.out.tag, l.label(0).handler)
 		} else {
 			l.branchIf(l.out.tag, trapLevel) // the code would continue as if the call had returned zero
 		}
-	case opGlobalGet:
-		w.put(at(l.accesses, in.arg, "global").read...)
-	case opGlobalSet:
-		if a := at(l.accesses, in.arg, "global"); a.variable {
-			w.op(opGlobalSet, a.index)
+	case wasm.OpGlobalGet:
+		w.Put(l.accesses[in.Index].read...)
+	case wasm.OpGlobalSet:
+		if a := l.accesses[in.Index]; a.variable {
+			w.Op(wasm.OpGlobalSet, a.index)
 		} else {
-			w.put(opDrop) // readers have the value as a constant
+			w.Put(wasm.OpDrop) // readers have the value as a constant
 		}
 	default:
-		w.put(in.raw...)
+		w.Put(in.Raw...)
 	}
 }
 
 // begin opens a block. A try becomes two: its body is in the inner one, and its handlers follow that.
-func (l *lowering) begin(in instruction) {
-	opened := label{level: l.open, handler: l.label(0).handler, try: in.op == opTry}
+func (l *lowering) begin(in *wasm.Instruction) {
+	opened := label{level: l.open, handler: l.label(0).handler, try: in.Op == wasm.OpTry}
 	if opened.try {
-		in.op, opened.handler = opBlock, l.open+1
+		in.Op, opened.handler = wasm.OpBlock, l.open+1
 	}
-	if in.arg >= 0 {
-		s := at(l.types, in.arg, "type")
-		if opened.try && s.params != "" {
+	if in.Type == 0 {
+		s := l.Types[in.Index]
+		if opened.try && s.Params != "" {
 			refuse("a try has parameters")
 		}
-		in.arg = int64(l.out.typeOf(s))
-	} else if t := byte(in.arg) & 0x7f; in.arg < -64 || t != void && t != funcref && t != externref && t < v128 {
-		refuse("a block has an unknown type")
+		in.Index = l.out.typeOf(s)
 	}
-	l.w.put(in.op)
-	l.w.signed(in.arg)
+	l.w.Instruction(in)
 	l.open++
 	l.labels = append(l.labels, opened)
 	switch {
 	case opened.try:
 		l.block()
-	case in.op == opLoop:
+	case in.Op == wasm.OpLoop:
 		l.branchIf(l.out.stop, trapLevel)
 	}
 }
@@ -160,7 +160,7 @@ func (l *lowering) begin(in instruction) {
 func (l *lowering) endBlock() {
 	switch {
 	case len(l.labels) == 1:
-		l.w.put(opReturn)
+		l.w.Put(wasm.OpReturn)
 		l.labels = nil
 	case l.label(0).try:
 		l.endTry(l.label(1).handler)
@@ -170,32 +170,30 @@ func (l *lowering) endBlock() {
 	}
 }
 
-func (l *lowering) exception(in instruction) {
+func (l *lowering) exception(in *wasm.Instruction) {
 	w, inner := &l.w, l.label(0)
-	switch {
-	case in.op == opThrow:
-		w.op(opGlobalSet, l.out.value)
-		w.constant(l.tagNumber(in))
-		w.op(opGlobalSet, l.out.tag)
-		l.branch(opBr, inner.handler)
-	case in.op == opRethrow && l.label(in.arg).catching:
-		saved := l.label(in.arg).saved
-		w.op(opLocalGet, saved)
-		w.op(opGlobalSet, l.out.tag)
-		w.op(opLocalGet, saved+1)
-		w.op(opGlobalSet, l.out.value)
-		l.branch(opBr, inner.handler)
-	case in.op == opRethrow || !inner.try:
-		refuse("the instruction %#x is outside its try", in.op)
-	case in.op == opDelegate:
-		l.endTry(l.label(in.arg + 1).handler)
+	switch in.Op {
+	case wasm.OpThrow:
+		w.Op(wasm.OpGlobalSet, l.out.value)
+		w.Const(l.tagNumber(in))
+		w.Op(wasm.OpGlobalSet, l.out.tag)
+		l.branch(wasm.OpBr, inner.handler)
+	case wasm.OpRethrow:
+		saved := l.label(in.Index).saved
+		w.Op(wasm.OpLocalGet, saved)
+		w.Op(wasm.OpGlobalSet, l.out.tag)
+		w.Op(wasm.OpLocalGet, saved+1)
+		w.Op(wasm.OpGlobalSet, l.out.value)
+		l.branch(wasm.OpBr, inner.handler)
+	case wasm.OpDelegate:
+		l.endTry(l.label(in.Index + 1).handler)
 	default:
 		l.catch(in)
 	}
 }
 
-func (l *lowering) tagNumber(in instruction) uint32 {
-	number, ok := tagNumbers[at(l.tags, in.arg, "tag")]
+func (l *lowering) tagNumber(in *wasm.Instruction) uint32 {
+	number, ok := tagNumbers[l.tags[in.Index]]
 	if !ok {
 		refuse("it has exceptions that are not those of C++ or longjmp")
 	}
@@ -203,9 +201,9 @@ func (l *lowering) tagNumber(in instruction) uint32 {
 }
 
 // catch ends the body of a try or its previous handler, and begins a handler.
-func (l *lowering) catch(in instruction) {
+func (l *lowering) catch(in *wasm.Instruction) {
 	w, try := &l.w, l.label(0)
-	l.branch(opBr, try.level)
+	l.branch(wasm.OpBr, try.level)
 	l.end()
 	if !try.catching {
 		try.catching, try.handler, try.saved = true, l.label(1).handler, l.locals+2*l.caught
@@ -213,28 +211,28 @@ func (l *lowering) catch(in instruction) {
 		l.added = max(l.added, 2*l.caught)
 	}
 	l.block()
-	if in.op == opCatch {
-		w.op(opGlobalGet, l.out.tag)
-		w.constant(l.tagNumber(in))
-		w.put(opNe, opBrIf, 0) // to the next handler
+	if in.Op == wasm.OpCatch {
+		w.Op(wasm.OpGlobalGet, l.out.tag)
+		w.Const(l.tagNumber(in))
+		w.Put(wasm.OpI32Ne, wasm.OpBrIf, 0) // to the next handler
 	}
-	w.op(opGlobalGet, l.out.tag)
-	w.op(opLocalSet, try.saved)
-	w.op(opGlobalGet, l.out.value)
-	w.op(opLocalSet, try.saved+1)
-	w.constant(0)
-	w.op(opGlobalSet, l.out.tag)
-	if in.op == opCatch {
-		w.op(opLocalGet, try.saved+1)
+	w.Op(wasm.OpGlobalGet, l.out.tag)
+	w.Op(wasm.OpLocalSet, try.saved)
+	w.Op(wasm.OpGlobalGet, l.out.value)
+	w.Op(wasm.OpLocalSet, try.saved+1)
+	w.Const(0)
+	w.Op(wasm.OpGlobalSet, l.out.tag)
+	if in.Op == wasm.OpCatch {
+		w.Op(wasm.OpLocalGet, try.saved+1)
 	}
 }
 
 // endTry ends a try. An exception that none of its handlers has taken goes to the given level.
 func (l *lowering) endTry(outer uint32) {
 	try := l.label(0)
-	l.branch(opBr, try.level)
+	l.branch(wasm.OpBr, try.level)
 	l.end()
-	l.branch(opBr, outer)
+	l.branch(wasm.OpBr, outer)
 	l.end()
 	if try.catching {
 		l.caught--

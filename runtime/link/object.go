@@ -1,22 +1,18 @@
 package link
 
-import "bytes"
+import (
+	"slices"
 
-// signature is the type of a function. Each byte is the type of a value.
-type signature struct{ params, results string }
+	"github.com/windrow-dev/windrow/runtime/wasm"
+)
 
-// object is a module as a compiler has written it: the interpreter or a library. Imports come first
-// in the lists of functions, globals and tags.
+// object is a valid module as a compiler has written it: the interpreter or a library.
 type object struct {
-	types     []signature
+	*wasm.Module
+	// These add names to the index spaces of the module.
 	functions []function
 	globals   []global
-	tags      []string // names
-	exports   []export
-	start     []uint32 // the start function, if there is one
-	elements  []elements
-	data      []segment
-	pages     uint32 // initial size of its own memory; 0 if it imports one
+	tags      []string
 
 	// These come from the section dylink.0.
 	dynamic         bool
@@ -26,7 +22,7 @@ type object struct {
 }
 
 type function struct {
-	signature
+	wasm.FuncType
 	from, name string // of an import
 	body       []byte // nil for an import
 }
@@ -35,204 +31,113 @@ type global struct {
 	from, name string // of an import
 	kind       byte
 	mutable    bool
-	value      []instruction // nil for an import
+	value      []wasm.Instruction // nil for an import
 }
 
-type export struct {
-	name  string
-	kind  byte
-	index uint32
-}
+// objectLimits bounds what the linker multiplies. The compile process limits the rest.
+var objectLimits = wasm.Limits{Params: 255, Results: 255, Locals: 50_000}
 
-type elements struct {
-	offset    []instruction
-	functions []uint32
-}
-
-type segment struct {
-	offset []instruction
-	bytes  []byte
-}
-
-// parse reads a module. It checks only what this package relies on. The engine validates the output.
+// parse decodes and validates a module, and refuses declarations that cannot be linked.
 func parse(b []byte) *object {
-	rest, ok := bytes.CutPrefix(b, []byte(header))
-	if !ok {
-		refuse("it is not a WebAssembly module")
+	m, err := wasm.Decode(b, wasm.Options{Dynamic: true, Limits: objectLimits})
+	if err != nil {
+		refuse("%v", err)
 	}
-	o := &object{weak: map[string]bool{}}
-	var bodies [][]byte
-	for all := (reader{rest}); all.more(); {
-		id, r := all.u8(), &reader{all.bytes()}
-		switch id {
-		case sectionCustom:
-			if r.name() == "dylink.0" {
-				o.readDylink(r)
-			}
-		case sectionStart:
-			o.start = []uint32{r.u32()}
-		case sectionDataCount:
-		case sectionCode:
-			for range r.u32() {
-				bodies = append(bodies, r.bytes())
-			}
-		default:
-			for range r.u32() {
-				o.readEntry(id, r)
-			}
-		}
+	checkDeclarations(m)
+	o := &object{Module: m, tags: make([]string, len(m.Tags)), weak: map[string]bool{}}
+	for _, f := range m.Functions {
+		o.functions = append(o.functions, function{FuncType: m.Types[f.Type], body: f.Body})
 	}
-	for i := range o.functions {
-		if f := &o.functions[i]; f.body != nil {
-			f.body, bodies = at(bodies, uint32(0), "the code of function"), bodies[min(1, len(bodies)):]
+	for _, g := range m.Globals {
+		o.globals = append(o.globals, global{kind: g.Type, mutable: g.Mutable, value: expression(g.Value)})
+	}
+	o.addNames()
+	if section, ok := wasm.Custom(b, "dylink.0"); ok {
+		if err := wasm.Parse(section, o.readDylink); err != nil {
+			refuse("its section dylink.0 is damaged: %v", err)
 		}
 	}
 	return o
 }
 
-func (o *object) readEntry(section byte, r *reader) {
-	switch section {
-	case sectionType:
-		if r.u8() != 0x60 {
-			refuse("it has a type that is not a function")
+func checkDeclarations(m *wasm.Module) {
+	for _, t := range m.Tags {
+		if m.Types[t].Params != wasm.Types(wasm.I32) {
+			refuse("it has exceptions that do not consist of one pointer")
 		}
-		o.types = append(o.types, signature{readTypes(r), readTypes(r)})
-	case sectionImport:
-		o.readImport(r)
-	case sectionFunction:
-		o.functions = append(o.functions, function{signature: at(o.types, r.u32(), "type"), body: []byte{}})
-	case sectionTable:
-		r.u8()
-		readLimits(r)
-	case sectionMemory:
-		o.pages = readLimits(r)
-	case sectionGlobal:
-		g := global{kind: r.u8(), mutable: r.u8() != 0, value: r.expression()}
-		if g.value == nil {
-			refuse("a global has no value")
+	}
+	for _, e := range m.Elements {
+		if e.Offset == nil || e.Table != 0 || slices.Contains(e.Functions, wasm.Null) {
+			refuse("it has elements that are not for the table of functions")
 		}
-		o.globals = append(o.globals, g)
-	case sectionExport:
-		o.exports = append(o.exports, export{r.name(), r.u8(), r.u32()})
-	case sectionElement:
-		o.readElements(r)
-	case sectionData:
-		if r.u32() != 0 {
+	}
+	for _, d := range m.Data {
+		if d.Offset == nil {
 			refuse("it has passive data: build it without -pthread")
 		}
-		o.data = append(o.data, segment{r.expression(), r.bytes()})
-	case sectionTag:
-		o.readTag(r, "")
-	default:
-		refuse("it has the unknown section %d", section)
 	}
 }
 
-// maxValues limits the parameters and the results of a function.
-const maxValues = 255
-
-func readTypes(r *reader) string {
-	types := r.bytes()
-	if len(types) > maxValues {
-		refuse("a function has more than %d parameters or results", maxValues)
-	}
-	for _, t := range types {
-		if (t < v128 || t > i32) && t != funcref && t != externref {
-			refuse("it uses the unknown type %#x", t)
+func (o *object) addNames() {
+	for _, i := range o.Imports {
+		switch i.Kind {
+		case wasm.KindFunction:
+			o.functions[i.Index].from, o.functions[i.Index].name = i.Module, i.Name
+		case wasm.KindGlobal:
+			o.globals[i.Index].from, o.globals[i.Index].name = i.Module, i.Name
+		case wasm.KindTag:
+			o.tags[i.Index] = i.Name
+		case wasm.KindTable, wasm.KindMemory: // the runtime has one of each
 		}
 	}
-	return string(types)
-}
-
-// readLimits returns the initial size of a memory or a table.
-func readLimits(r *reader) uint32 {
-	flags, initial := r.u8(), r.u32()
-	if flags > 1 {
-		refuse("its memory is shared or has 64 bits: build it for wasm32 and without -pthread")
-	}
-	if flags == 1 {
-		r.u32()
-	}
-	return initial
-}
-
-func (o *object) readImport(r *reader) {
-	from, name := r.name(), r.name()
-	switch kind := r.u8(); kind {
-	case kindFunction:
-		o.functions = append(o.functions, function{signature: at(o.types, r.u32(), "type"), from: from, name: name})
-	case kindTable:
-		r.u8()
-		readLimits(r)
-	case kindMemory:
-		readLimits(r)
-	case kindGlobal:
-		o.globals = append(o.globals, global{from: from, name: name, kind: r.u8(), mutable: r.u8() != 0})
-	case kindTag:
-		o.readTag(r, name)
-	default:
-		refuse("it has an import of the unknown kind %d", kind)
+	for _, e := range o.Exports {
+		if e.Kind == wasm.KindTag && o.tags[e.Index] == "" {
+			o.tags[e.Index] = e.Name
+		}
 	}
 }
 
-func (o *object) readTag(r *reader, name string) {
-	r.u8()
-	if at(o.types, r.u32(), "type") != (signature{params: string([]byte{i32})}) {
-		refuse("it has exceptions that do not consist of one pointer")
-	}
-	o.tags = append(o.tags, name)
-}
-
-func (o *object) readElements(r *reader) {
-	form := r.u32()
-	if form != 0 && (form != 2 || r.u32() != 0) {
-		refuse("it has elements that are not for the table of functions")
-	}
-	e := elements{offset: r.expression()}
-	if form == 2 {
-		r.u8()
-	}
-	for range r.u32() {
-		e.functions = append(e.functions, r.u32())
-	}
-	o.elements = append(o.elements, e)
-}
-
-func (o *object) readDylink(all *reader) {
+func (o *object) readDylink(all *wasm.Reader) {
 	const memory, needed, imports, paths = 1, 2, 4, 5
 	o.dynamic = true
-	for all.more() {
-		switch id, r := all.u8(), (&reader{all.bytes()}); id {
+	for all.More() {
+		switch id, r := all.Byte(), all.Part("a part"); id {
 		case memory:
-			o.size, o.alignment = r.u32(), 1<<min(r.u32(), 16)
+			o.size = r.U32()
+			o.alignment = 1 << min(r.U32(), 16)
 		case needed:
-			for range r.u32() {
-				o.needed = append(o.needed, r.name())
+			for range r.U32() {
+				o.needed = append(o.needed, r.Name("a library's name"))
 			}
 		case imports:
-			for range r.u32() {
-				r.name()
-				name := r.name()
-				o.weak[name] = r.u32()&1 != 0
+			for range r.U32() {
+				r.Name("an import's module")
+				name := r.Name("an import's name")
+				o.weak[name] = r.U32()&1 != 0
 			}
 		case paths:
-			for range r.u32() {
-				o.paths = append(o.paths, r.name())
+			for range r.U32() {
+				o.paths = append(o.paths, r.Name("a path"))
 			}
 		}
 	}
 }
 
-// instructions returns a reader at the first instruction of a function, and the number of its locals
-// without the parameters.
-func (f *function) instructions() (r *reader, locals uint32) {
-	const maxLocals = 50_000
-	r = &reader{f.body}
-	for range r.u32() {
-		if locals += min(r.u32(), maxLocals+1); locals > maxLocals {
-			refuse("a function has more than %d locals", maxLocals)
+// expression returns the instructions of a constant expression.
+func expression(code []byte) (list []wasm.Instruction) {
+	for in := range wasm.Instructions(code) {
+		if len(list) == 3 {
+			refuse("a constant expression has more than three instructions")
 		}
-		r.u8()
+		list = append(list, *in)
 	}
-	return r, locals
+	return list
+}
+
+// usesTable reports whether an instruction reads or changes a table or a segment. A reset restores neither.
+func usesTable(op wasm.Opcode) bool {
+	if op.IsBulk() {
+		return op != wasm.OpMemoryCopy && op != wasm.OpMemoryFill
+	}
+	return op == wasm.OpTableGet || op == wasm.OpTableSet || op == wasm.OpRefFunc
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/runtime/module"
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // Prefixes of names in the system library.
@@ -35,20 +36,20 @@ type merger struct {
 
 // Runtime combines Pyodide's core with our system library, which does what the core expects of JavaScript.
 // Both are trusted. The module is in the form that module.Prepare returns for others. The symbols are for Library.
-func Runtime(core, system []byte) (wasm, runtimeSymbols []byte, err error) {
+func Runtime(core, system []byte) (_ *wasm.Module, runtimeSymbols []byte, err error) {
 	defer recoverInvalid(&err)
-	out := &builder{}
+	out := newBuilder()
 	m := &merger{out: out, core: newUnit(parse(core), out), system: newUnit(parse(system), out), symbols: symbols{}}
-	out.stop, out.tag, out.value = out.global(i32, zero), out.variable(i32, zero), out.variable(i32, zero)
+	out.stop, out.tag, out.value = out.global(wasm.I32, zero), out.variable(wasm.I32, zero), out.variable(wasm.I32, zero)
 	m.findThrows()
 	m.defineSymbols()
 	m.bindFunctions()
 	m.bindGlobals()
 	for i, f := range m.core.functions {
 		if m.core.uses[i].tables { // only the tables for objects of JavaScript are changed
-			w := writer{0}
-			w.zeros(f.results)
-			out.define(m.originals[i], append(w, opEnd))
+			w := wasm.Writer{0}
+			w.Zeros(f.Results)
+			out.define(m.originals[i], append(w, wasm.OpEnd))
 		} else if f.body != nil {
 			out.define(m.originals[i], m.core.lower(i))
 		}
@@ -59,7 +60,7 @@ func Runtime(core, system []byte) (wasm, runtimeSymbols []byte, err error) {
 		}
 	}
 	runtimeSymbols = m.layOut()
-	return out.encode(), runtimeSymbols, nil
+	return &out.Module, runtimeSymbols, nil
 }
 
 // findThrows lets exceptions pass through the core's C++ library: functions with its names or with handlers,
@@ -67,9 +68,9 @@ func Runtime(core, system []byte) (wasm, runtimeSymbols []byte, err error) {
 func (m *merger) findThrows() {
 	u := m.core
 	inC, inCxx := map[uint32]bool{}, map[uint32]bool{}
-	for _, e := range u.exports {
-		if cxx := strings.HasPrefix(e.name, "_Z") || strings.HasPrefix(e.name, "__cxa_"); e.kind == kindFunction {
-			inC[e.index], inCxx[e.index] = inC[e.index] || !cxx, inCxx[e.index] || cxx
+	for _, e := range u.Exports {
+		if cxx := strings.HasPrefix(e.Name, "_Z") || strings.HasPrefix(e.Name, "__cxa_"); e.Kind == wasm.KindFunction {
+			inC[e.Index], inCxx[e.Index] = inC[e.Index] || !cxx, inCxx[e.Index] || cxx
 		}
 	}
 	var mark func(f uint32)
@@ -105,7 +106,7 @@ func (m *merger) defineSymbols() {
 func (m *merger) addSymbols(u *unit, functions, variables map[string]uint32, memory, table uint32) {
 	for name, f := range functions { // order: each name has its own entry
 		if u == m.core || !strings.HasPrefix(name, "__wasm_") {
-			m.symbols[strings.TrimPrefix(name, replacePrefix)] = symbol{table + u.slot(f), u.functions[f].String(), u.throws[f]}
+			m.symbols[strings.TrimPrefix(name, replacePrefix)] = symbol{table + u.slot(f), signature(u.functions[f].FuncType), u.throws[f]}
 		}
 	}
 	for name, offset := range variables { // order: the same
@@ -115,9 +116,7 @@ func (m *merger) addSymbols(u *unit, functions, variables map[string]uint32, mem
 
 // address returns code for an address of the system library, or an absolute one.
 func (m *merger) address(a address) []byte {
-	var w writer
-	w.constant([...]uint32{absolute: 0, memoryBase: m.memoryBase, tableBase: m.tableBase}[a.base] + a.offset)
-	return w
+	return wasm.Const([...]uint32{absolute: 0, memoryBase: m.memoryBase, tableBase: m.tableBase}[a.base] + a.offset)
 }
 
 // text adds a string for C to the memory, and returns its address.
@@ -131,7 +130,7 @@ func (m *merger) bindFunctions() {
 	core, system := m.core, m.system
 	for i, f := range system.functions {
 		if f.body == nil && f.from != "env" {
-			system.indexes[i] = m.out.importFunction(f.from, f.name, f.signature)
+			system.indexes[i] = m.out.importFunction(f.from, f.name, f.FuncType)
 		}
 	}
 	core.declareFunctions()
@@ -143,24 +142,24 @@ func (m *merger) bindFunctions() {
 		}
 	}
 	m.originals = slices.Clone(core.indexes)
-	for _, e := range system.exports {
-		if name, ok := strings.CutPrefix(e.name, replacePrefix); ok {
-			core.indexes[m.find(known, name, system.functions[e.index].signature)] = system.indexes[e.index]
+	for _, e := range system.Exports {
+		if name, ok := strings.CutPrefix(e.Name, replacePrefix); ok {
+			core.indexes[m.find(known, name, system.functions[e.Index].FuncType)] = system.indexes[e.Index]
 		}
 	}
 	for i, f := range system.functions {
 		if name, original := strings.CutPrefix(f.name, originalPrefix); original {
-			system.indexes[i] = m.originals[m.find(known, name, f.signature)]
+			system.indexes[i] = m.originals[m.find(known, name, f.FuncType)]
 		} else if f.from == "env" {
-			system.indexes[i] = core.indexes[m.find(known, name, f.signature)]
+			system.indexes[i] = core.indexes[m.find(known, name, f.FuncType)]
 		}
 	}
 }
 
 // find returns the index of a function in the core.
-func (m *merger) find(known map[string]uint32, name string, s signature) uint32 {
+func (m *merger) find(known map[string]uint32, name string, s wasm.FuncType) uint32 {
 	f, ok := known[name]
-	if !ok || m.core.functions[f].signature != s {
+	if !ok || m.core.functions[f].FuncType != s {
 		refuse("the core has no function %s of the type %s, which the system library expects", name, s)
 	}
 	return f
@@ -169,21 +168,21 @@ func (m *merger) find(known map[string]uint32, name string, s signature) uint32 
 // withoutJavaScript returns a function for an import of the core, unless the system library has one. Instead of
 // an object of JavaScript, it returns null. All others end the attempt.
 func (m *merger) withoutJavaScript(f *function) uint32 {
-	var w writer
-	if f.results != string([]byte{externref}) {
-		w.constant(m.text(f.name))
-		w.op(opCall, m.system.indexes[m.inSystem[unresolvedSymbol]])
+	var w wasm.Writer
+	if f.Results != wasm.Types(wasm.ExternRef) {
+		w.Const(m.text(f.name))
+		w.Op(wasm.OpCall, m.system.indexes[m.inSystem[unresolvedSymbol]])
 	}
-	w.zeros(f.results)
-	return m.out.function(f.signature, w)
+	w.Zeros(f.Results)
+	return m.out.function(f.FuncType, w)
 }
 
 func (m *merger) bindGlobals() {
 	m.core.mapGlobals(func(*global) access { return access{read: zero} }) // functions for graphics in browsers
 	var stack access
-	for _, e := range m.core.exports {
-		if e.name == "__stack_pointer" {
-			stack = m.core.accesses[e.index]
+	for _, e := range m.core.Exports {
+		if e.Name == "__stack_pointer" {
+			stack = m.core.accesses[e.Index]
 		}
 	}
 	m.system.mapGlobals(func(g *global) access {
@@ -195,10 +194,10 @@ func (m *merger) bindGlobals() {
 		}
 		return access{read: m.address(address{offset: s.value})}
 	})
-	m.out.export(stackExport, kindGlobal, stack.index)
-	m.out.export(module.StopExport, kindGlobal, m.out.stop)
-	m.out.export(tagExport, kindGlobal, m.out.tag)
-	m.out.export(valueExport, kindGlobal, m.out.value)
+	m.out.AddExport(stackExport, wasm.KindGlobal, stack.index)
+	m.out.AddExport(module.StopExport, wasm.KindGlobal, m.out.stop)
+	m.out.AddExport(tagExport, wasm.KindGlobal, m.out.tag)
+	m.out.AddExport(valueExport, wasm.KindGlobal, m.out.value)
 }
 
 // layOut adds the table, the memory and the exports. It returns the list of symbols.
@@ -213,16 +212,11 @@ func (m *merger) layOut() []byte {
 	directory := m.core.first + uint32(len(functions))
 	m.symbols[directorySymbol] = symbol{value: directory}
 
-	form := writer{0}
-	form.constant(m.core.first)
-	out.elements(append(form, opEnd), functions)
-	table := out.add(sectionTable)
-	table.put(funcref, 1)
-	table.u32(directory + MaxLibraries)
-	table.u32(maxSlots)
-	out.export(tableExport, kindTable, 0)
-	out.add(sectionMemory).op(0, m.core.pages)
-	out.export(memoryExport, kindMemory, 0)
+	out.elements(wasm.Const(m.core.first), functions)
+	out.Tables = []wasm.Table{{Type: wasm.FuncRef, Size: wasm.Size{Min: directory + MaxLibraries, Max: maxSlots, Bounded: true}}}
+	out.AddExport(tableExport, wasm.KindTable, 0)
+	out.Memories = []wasm.Size{{Min: m.core.Memories[0].Min}}
+	out.AddExport(memoryExport, wasm.KindMemory, 0)
 	m.exportFunctions(functions)
 
 	list := m.symbols.encode()
@@ -238,9 +232,9 @@ func (m *merger) layOut() []byte {
 }
 
 func (m *merger) addData(u *unit, base uint32) {
-	for _, s := range u.data {
-		a, _ := u.evaluate(s.offset)
-		m.out.data(base+a.offset, s.bytes)
+	for _, s := range u.Data {
+		a, _ := u.evaluate(expression(s.Offset))
+		m.out.data(base+a.offset, s.Bytes)
 	}
 }
 
@@ -259,10 +253,10 @@ func (m *merger) exportFunctions(table []uint32) {
 			entry = s.export()
 		} else if entry == "_initialize" {
 			w := m.system.relocate(m.inSystem)
-			w.op(opCall, f)
-			f = m.out.function(signature{}, w)
+			w.Op(wasm.OpCall, f)
+			f = m.out.function(wasm.FuncType{}, w)
 		}
-		m.out.export(entry, kindFunction, f)
+		m.out.AddExport(entry, wasm.KindFunction, f)
 	}
 }
 
@@ -270,25 +264,25 @@ func (m *merger) exportFunctions(table []uint32) {
 // them, because Wasm code can only make calls whose type it knows. A caller receives a slot, and the address of
 // values with 8 bytes each. It stores the result in place of the first one.
 func (m *merger) addCallers() (functions []uint32, signatures string) {
-	for _, s := range m.core.types {
-		if strings.Trim(s.String(), "ilfd") != ">" || len(s.results) > 1 {
+	for _, s := range m.core.Types {
+		if strings.Trim(signature(s), "ilfd") != ">" || len(s.Results) > 1 {
 			continue
 		}
-		var w writer
-		w.put(opLocalGet, 1)
-		for i, t := range []byte(s.params) {
-			w.put(opLocalGet, 1, opLoad+i32-t, 0)
-			w.u32(8 * uint32(i))
+		var w wasm.Writer
+		w.Put(wasm.OpLocalGet, 1)
+		for i, t := range []byte(s.Params) {
+			w.Put(wasm.OpLocalGet, 1, wasm.OpI32Load+wasm.I32-t, 0)
+			w.U32(8 * uint32(i))
 		}
-		w.put(opLocalGet, 0)
-		w.op(opCallIndirect, m.out.typeOf(s))
-		if w.put(0); s.results == "" {
-			w.put(opDrop)
+		w.Put(wasm.OpLocalGet, 0)
+		w.Op(wasm.OpCallIndirect, m.out.typeOf(s), 0)
+		if s.Results == "" {
+			w.Put(wasm.OpDrop)
 		} else {
-			w.put(opStore+i32-s.results[0], 0, 0)
+			w.Put(wasm.OpI32Store+wasm.I32-s.Results[0], 0, 0)
 		}
-		functions = append(functions, m.out.function(signature{params: string([]byte{i32, i32})}, w))
-		signatures += s.String() + "\n"
+		functions = append(functions, m.out.function(wasm.FuncType{Params: wasm.Types(wasm.I32, wasm.I32)}, w))
+		signatures += signature(s) + "\n"
 	}
 	return functions, signatures
 }

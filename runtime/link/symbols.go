@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // symbol is a function or a variable that the runtime offers to libraries.
@@ -23,12 +25,13 @@ func (s symbol) export() string { return strconv.FormatUint(uint64(s.value), 36)
 type symbols map[string]symbol
 
 // letters contains a letter for each type of a value.
-var letters = map[byte]byte{i32: 'i', i64: 'l', f32: 'f', f64: 'd', v128: 'v', funcref: 'F', externref: 'X'}
+var letters = map[byte]byte{wasm.I32: 'i', wasm.I64: 'l', wasm.F32: 'f', wasm.F64: 'd', wasm.V128: 'v', wasm.FuncRef: 'F', wasm.ExternRef: 'X'}
 
-func (s signature) String() string {
-	b := []byte(s.params + ">" + s.results)
+// signature returns the text for a type.
+func signature(s wasm.FuncType) string {
+	b := []byte(s.Params + ">" + s.Results)
 	for i, t := range b {
-		if i != len(s.params) {
+		if i != len(s.Params) {
 			b[i] = letters[t]
 		}
 	}
@@ -39,7 +42,8 @@ func (s signature) String() string {
 func (all symbols) encode() (b []byte) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		s := all[name]
-		if b = fmt.Appendf(b, "\n%s %d %s", name, s.value, s.signature); s.throws {
+		b = fmt.Appendf(b, "\n%s %d %s", name, s.value, s.signature)
+		if s.throws {
 			b = append(b, '!')
 		}
 	}

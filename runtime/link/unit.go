@@ -1,6 +1,10 @@
 package link
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
+)
 
 // unit is an object whose code is copied to a builder. It says what each of its indexes means there.
 type unit struct {
@@ -51,8 +55,8 @@ type access struct {
 }
 
 func variableAccess(index uint32) access {
-	var w writer
-	w.op(opGlobalGet, index)
+	var w wasm.Writer
+	w.Op(wasm.OpGlobalGet, index)
 	return access{w, true, index}
 }
 
@@ -64,27 +68,22 @@ func newUnit(o *object, out *builder) *unit {
 	}
 	u.study()
 	u.readTable()
-	for _, e := range o.exports {
-		if e.kind == kindTag && at(o.tags, e.index, "tag") == "" {
-			o.tags[e.index] = e.name
-		}
-	}
 	return u
 }
 
 // evaluate returns the address that an expression computes, if it has one of the forms that linkers write.
-func (u *unit) evaluate(list []instruction) (sum address, ok bool) {
-	if len(list) == 3 && list[2].op == opAdd {
+func (u *unit) evaluate(list []wasm.Instruction) (sum address, ok bool) {
+	if len(list) == 3 && list[2].Op == wasm.OpI32Add {
 		list = list[:2]
 	} else if len(list) != 1 {
 		return sum, false
 	}
 	for _, in := range list {
-		a, known := u.addresses[uint32(in.arg)]
+		a, known := u.addresses[in.Index]
 		switch {
-		case in.op == opConst:
-			sum.offset += uint32(in.arg)
-		case in.op == opGlobalGet && known && !u.globals[in.arg].mutable && (sum.base == absolute || a.base == absolute):
+		case in.Op == wasm.OpI32Const:
+			sum.offset += uint32(in.Value)
+		case in.Op == wasm.OpGlobalGet && known && !u.globals[in.Index].mutable && (sum.base == absolute || a.base == absolute):
 			sum = address{sum.base | a.base, sum.offset + a.offset}
 		default:
 			return sum, false
@@ -126,42 +125,40 @@ func (u *unit) study() {
 
 func (u *unit) studyFunction(index int, assigned map[uint32]address) {
 	f := &u.uses[index]
-	var last [3]instruction
-	for r, _ := u.functions[index].instructions(); r.more(); {
-		in := r.instruction()
-		switch in.op {
-		case opCall:
-			at(u.functions, in.arg, "function")
-			f.calls = append(f.calls, uint32(in.arg))
-		case opCallIndirect:
+	var last [3]wasm.Instruction
+	_, code := wasm.SplitBody(u.functions[index].body)
+	for in := range wasm.Instructions(code) {
+		switch in.Op {
+		case wasm.OpCall:
+			f.calls = append(f.calls, in.Index)
+		case wasm.OpCallIndirect:
 			f.indirect = true
-		case opTry:
+		case wasm.OpTry:
 			f.catch = true
-		case opThrow, opRethrow:
+		case wasm.OpThrow, wasm.OpRethrow:
 			f.throw = true
-		case opGlobalSet:
-			u.sets[uint32(in.arg)]++
+		case wasm.OpGlobalSet:
+			u.sets[in.Index]++
 			if a, ok := u.evaluate(last[:]); ok && a.base != absolute {
-				assigned[uint32(in.arg)] = a
+				assigned[in.Index] = a
 			}
 		default:
-			f.tables = f.tables || in.usesTable()
+			f.tables = f.tables || usesTable(in.Op)
 		}
-		last = [3]instruction{last[1], last[2], in}
+		last = [3]wasm.Instruction{last[1], last[2], *in}
 	}
 }
 
 func (u *unit) readTable() {
-	for i, e := range u.elements {
-		a, ok := u.evaluate(e.offset)
+	for i, e := range u.Elements {
+		a, ok := u.evaluate(expression(e.Offset))
 		if i == 0 {
 			u.first = a.offset
 		}
 		if !ok || a.offset != u.first+uint32(len(u.table)) || a.base != absolute && u.first != 0 {
 			refuse("its part of the table has gaps")
 		}
-		for _, f := range e.functions {
-			at(u.functions, f, "function")
+		for _, f := range e.Functions {
 			if _, ok := u.slots[f]; !ok {
 				u.slots[f] = u.first + uint32(len(u.table))
 			}
@@ -184,17 +181,18 @@ func (u *unit) slot(function uint32) uint32 {
 // get a place in the table, which must not change when one of them is looked up.
 func (u *unit) definitions() (functions, variables map[string]uint32) {
 	functions, variables = map[string]uint32{}, map[string]uint32{}
-	for _, e := range u.exports {
-		switch e.kind {
-		case kindFunction:
-			if at(u.functions, e.index, "function").body != nil {
-				functions[e.name] = e.index
-				u.slot(e.index)
+	for _, e := range u.Exports {
+		switch e.Kind {
+		case wasm.KindFunction:
+			if u.functions[e.Index].body != nil {
+				functions[e.Name] = e.Index
+				u.slot(e.Index)
 			}
-		case kindGlobal:
-			if a, ok := u.addresses[e.index]; ok && a.base != tableBase && u.globals[e.index].value != nil {
-				variables[e.name] = a.offset
+		case wasm.KindGlobal:
+			if a, ok := u.addresses[e.Index]; ok && a.base != tableBase && u.globals[e.Index].value != nil {
+				variables[e.Name] = a.offset
 			}
+		default:
 		}
 	}
 	return functions, variables
@@ -214,15 +212,15 @@ func (u *unit) mapGlobals(imported func(g *global) access) {
 			u.accesses = append(u.accesses, access{read: u.compute(a)})
 		case g.value == nil:
 			u.accesses = append(u.accesses, imported(g))
-		case g.kind < f64 || g.kind > i32 || len(g.value) != 1 || g.value[0].op != opConst+i32-g.kind:
+		case !wasm.IsNumber(g.kind) || len(g.value) != 1 || g.value[0].Op == wasm.OpGlobalGet:
 			refuse("global %d does not start as a number", i)
 		case u.sets[uint32(i)] == 0:
-			u.accesses = append(u.accesses, access{read: g.value[0].raw})
+			u.accesses = append(u.accesses, access{read: g.value[0].Raw})
 		case variables == maxVariables:
 			refuse("it changes more than %d globals", maxVariables)
 		default:
 			variables++
-			u.accesses = append(u.accesses, variableAccess(u.out.variable(g.kind, g.value[0].raw)))
+			u.accesses = append(u.accesses, variableAccess(u.out.variable(g.kind, g.value[0].Raw)))
 		}
 	}
 }
@@ -238,7 +236,8 @@ func (u *unit) propagateThrows() {
 		for _, callee := range f.calls {
 			callers[callee] = append(callers[callee], uint32(i))
 		}
-		if u.throws[i] = u.throws[i] || f.throw || f.indirect && u.unwinds[i]; u.throws[i] {
+		u.throws[i] = u.throws[i] || f.throw || f.indirect && u.unwinds[i]
+		if u.throws[i] {
 			found = append(found, uint32(i))
 		}
 	}
@@ -255,18 +254,18 @@ func (u *unit) propagateThrows() {
 func (u *unit) declareFunctions() {
 	for i, f := range u.functions {
 		if f.body != nil {
-			u.indexes[i] = u.out.declare(f.signature)
+			u.indexes[i] = u.out.declare(f.FuncType)
 		}
 	}
 }
 
 // relocate returns code that calls the functions that complete the object's data.
-func (u *unit) relocate(functions map[string]uint32) (w writer) {
-	for _, f := range u.start {
-		w.op(opCall, at(u.indexes, f, "function"))
+func (u *unit) relocate(functions map[string]uint32) (w wasm.Writer) {
+	if u.Start != nil {
+		w.Op(wasm.OpCall, u.indexes[*u.Start])
 	}
 	if f, ok := functions["__wasm_apply_data_relocs"]; ok {
-		w.op(opCall, u.indexes[f])
+		w.Op(wasm.OpCall, u.indexes[f])
 	}
 	return w
 }
@@ -274,7 +273,7 @@ func (u *unit) relocate(functions map[string]uint32) (w writer) {
 // tableEntries returns the new indexes of the functions in the table, and the number of parameters of each.
 func (u *unit) tableEntries() (indexes []uint32, arities []byte) {
 	for _, f := range u.table {
-		indexes, arities = append(indexes, u.indexes[f]), append(arities, byte(len(u.functions[f].params)))
+		indexes, arities = append(indexes, u.indexes[f]), append(arities, byte(len(u.functions[f].Params)))
 	}
 	return indexes, arities
 }

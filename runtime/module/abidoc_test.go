@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 var update = flag.Bool("update", false, "write docs/abi.md")
@@ -117,16 +119,24 @@ var (
 // their comments.
 func limitTable(t *testing.T) string {
 	t.Helper()
-	f, err := parser.ParseFile(token.NewFileSet(), "limits.go", nil, parser.ParseComments)
+	return "| limit | at most | |\n| --- | --- | --- |\n" + limitRows(t, "limits.go") + limitRows(t, "../wasm/decode.go")
+}
+
+func limitRows(t *testing.T, file string) string {
+	t.Helper()
+	f, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ParseComments)
 	if err != nil {
 		t.Fatal(err)
 	}
 	values := reflect.ValueOf(Defaults())
 	var b strings.Builder
-	b.WriteString("| limit | at most | |\n| --- | --- | --- |\n")
 	of := ""
 	ast.Inspect(f, func(n ast.Node) bool {
-		s, ok := n.(*ast.StructType)
+		spec, ok := n.(*ast.TypeSpec)
+		if !ok || spec.Name.Name != "Limits" {
+			return true
+		}
+		s, ok := spec.Type.(*ast.StructType)
 		if !ok {
 			return true
 		}
@@ -151,15 +161,15 @@ func shownLimit(name string, v any) string {
 	}
 	n, ok := v.(int)
 	if !ok || !strings.HasSuffix(name, "Bytes") && name != "CompileMemory" {
-		return thousands(n)
+		return wasm.Thousands(n)
 	}
 	for _, unit := range []string{"", " KiB", " MiB", " GiB"} {
 		if n < 1<<10 || n%(1<<10) != 0 {
-			return thousands(n) + unit
+			return wasm.Thousands(n) + unit
 		}
 		n >>= 10
 	}
-	return thousands(n) + " TiB"
+	return wasm.Thousands(n) + " TiB"
 }
 
 func abiPage(t *testing.T, part, want string) string {

@@ -3,6 +3,26 @@ package module
 import (
 	"bytes"
 	"encoding/binary"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
+)
+
+// Ids of the sections. The tests write modules by hand, so that they do not depend on the encoder.
+const (
+	secCustom = iota
+	secType
+	secImport
+	secFunction
+	secTable
+	secMemory
+	secGlobal
+	secExport
+	secStart
+	secElement
+	secCode
+	secData
+	secDataCount
+	secTag
 )
 
 // u encodes a number as unsigned LEB128.
@@ -33,7 +53,7 @@ func module(sections ...[]byte) []byte { return append(bytes.Clone(head), join(s
 // funcType encodes a type in the short form of hostFunctions, such as "ii>i".
 func funcType(short string) []byte {
 	s := hostType(short)
-	return join([]byte{0x60}, sized(s.params), sized(s.results))
+	return join([]byte{0x60}, text8(s.Params), text8(s.Results))
 }
 
 func imp(module, name string, kind byte, desc ...byte) []byte {
@@ -133,7 +153,7 @@ func (g guest) bytes() []byte {
 func rep(n int, code ...byte) []byte { return bytes.Repeat(code, n) }
 
 // locals declares n locals of type i32.
-func locals(n int) []byte { return list(append(u(uint64(n)), typeI32)) }
+func locals(n int) []byte { return list(append(u(uint64(n)), wasm.I32)) }
 
 // get reads n locals and drops the values. touch increments each.
 func get(n int) []byte {

@@ -1,192 +1,192 @@
 package module
 
-import "time"
+import (
+	"fmt"
+	"time"
 
-func (r *reader) codeSection() {
-	c := &r.c
-	begin := c.pos
-	at := c.pos
-	n := c.count("functions with code", r.lim.Functions, 2)
-	if defined := len(r.funcs) - r.imported; c.err == nil && n != defined {
-		c.invalid(at, "%s functions are declared, but %s have code: build the module again", thousands(defined), thousands(n))
+	"github.com/windrow-dev/windrow/runtime/wasm"
+)
+
+// codeStats collects what the code of a module uses, and what it costs to compile.
+type codeStats struct {
+	m        *wasm.Module
+	features *features
+	mutable  int // number of mutable globals
+
+	mutates   Mutations
+	grown     []bool // for each table
+	work      time.Duration
+	targets   int // of all br_tables
+	costliest CompileCost
+
+	// Of the current function. Their memory is reused.
+	cost   CompileCost
+	flow   flow
+	frames []frame
+}
+
+// measureCode walks all functions, and refuses the first that exceeds a limit for compiling.
+func measureCode(m *wasm.Module, lim *Limits, used *features) (*codeStats, error) {
+	s := &codeStats{m: m, features: used, grown: make([]bool, len(m.Tables))}
+	for _, g := range m.Globals {
+		if g.Mutable {
+			s.mutable++
+			s.mutates.WideGlobals = s.mutates.WideGlobals || !wasm.IsNumber(g.Type)
+		}
 	}
+	imported := m.Imported(wasm.KindFunction)
 	// The engine walks all types and globals for each function.
-	r.work = time.Duration(8 * float64(n) * float64(len(r.types)+len(r.globals)))
-	section := c.end
-	f := walker{reader: r, flow: &r.flow}
-	for i := 0; i < n && c.err == nil; i++ {
-		c.function = r.imported + i
-		r.body(&f)
-		if c.err == nil {
-			c.end = section
+	s.work = time.Duration(8 * (len(m.Functions) - imported) * (len(m.Types) + len(m.Globals)))
+	for i := imported; i < len(m.Functions); i++ {
+		s.measure(i)
+		if reason := s.exceeded(lim); reason != "" {
+			return nil, &wasm.Error{Code: wasm.CodeLimit, Message: reason + limitAdvice, Offset: int64(m.Functions[i].Pos), Section: "code", Function: i}
 		}
 	}
-	if c.err != nil {
-		return
-	}
-	c.function = -1
-	r.bodies = n
-	r.info.CodeBytes = c.pos - begin
-	r.tableSizes(begin)
+	return s, nil
 }
 
-// body reads one function: its size, its locals and its code.
-func (r *reader) body(f *walker) {
-	c := &r.c
-	at := c.pos
-	size := c.u32()
-	switch {
-	case c.err != nil:
-		return
-	case uint64(size) > uint64(c.left()):
-		c.invalid(at, "the function claims %s bytes, but only %s are left in the section", thousands(int(size)), thousands(c.left()))
-		return
-	case int(size) > r.lim.BodyBytes:
-		c.limit(at, "the function is too long: %s bytes, the limit is %s. Split it", thousands(int(size)), thousands(r.lim.BodyBytes))
-		return
+// measure adds a function to the sums.
+func (s *codeStats) measure(index int) {
+	body, t := s.m.Functions[index].Body, s.m.TypeOf(uint32(index))
+	s.cost = CompileCost{Function: index, BodyBytes: len(body), Locals: len(t.Params)}
+	locals, code := wasm.SplitBody(body)
+	for _, l := range locals {
+		s.cost.Locals += int(l.Count)
+		s.features.addType(l.Type)
 	}
-	c.end = c.pos + int(size)
-	f.sig = r.types[r.funcs[c.function]]
-	f.weight = CompileCost{Function: c.function, BodyBytes: int(size)}
-	f.locals()
-	f.begin(&f.weight, int(f.nlocals), int(size))
-	f.walk()
-	f.account(at)
-}
-
-// walker walks the code of one function.
-type walker struct {
-	*reader
-	*flow
-	sig     signature
-	nlocals uint32
-	weight  CompileCost
-}
-
-func (f *walker) locals() {
-	c := &f.c
-	at := c.pos
-	groups := c.count("groups of locals in one function", f.lim.Locals, 2)
-	sum := uint64(len(f.sig.params))
-	for i := 0; i < groups && c.err == nil; i++ {
-		sum += uint64(c.u32())
-		at := c.pos
-		f.valueType(at, c.u8())
-	}
-	if c.err == nil && sum > uint64(f.lim.Locals) {
-		c.limit(at, "the function has %s locals including parameters; the limit is %s. Split it, or keep its variables in memory",
-			thousands(int(min(sum, 1<<40))), thousands(f.lim.Locals))
-		return
-	}
-	f.nlocals = uint32(sum)
-	f.weight.Locals = int(sum)
-}
-
-func (f *walker) walk() {
-	c := &f.c
-	f.frames = append(f.frames[:0], frame{op: 0x02, arity: uint32(len(f.sig.results))})
-	for c.err == nil {
-		at := c.pos
-		op := c.u8()
-		f.weight.Instructions++
-		switch immediates[op] {
-		case plain:
-		case trapping:
-			f.weight.Traps++
-		case aLocal:
-			i := c.u32()
-			if i >= f.nlocals && c.err == nil {
-				c.invalid(at, "local %d does not exist; there are %d", i, f.nlocals)
-			}
-			f.local(i, op == 0x20)
-		case anI32:
-			c.signed(32)
-		case anI64:
-			c.signed(64)
-		case aMemoryAccess:
-			f.memoryAccess(at)
-		case special:
-			f.special(at, op)
-			if len(f.frames) == 0 {
-				if c.pos != c.end {
-					c.invalid(c.pos, "there is code after the end of the function")
-				}
-				return
-			}
-		default:
-			f.rare(at, op)
-		}
-	}
-}
-
-// rare walks the less frequent instructions, which would slow down walk.
-func (f *walker) rare(at int, op byte) {
-	c := &f.c
-	switch immediates[op] {
-	case aGlobal:
-		i := c.u32()
-		if c.err == nil && int64(i) >= int64(len(f.globals)) {
-			c.invalid(at, "global %d does not exist; there are %d", i, len(f.globals))
-		} else if c.err == nil && op == 0x24 && f.globals[i]&mutableGlobal == 0 {
-			c.invalid(at, "global.set of global %d, which is constant", i)
-		}
-	case aTable:
-		f.features.references = true
-		f.tableIndex()
-		if op == 0x26 {
-			f.info.Mutates.Tables = true
-		}
-	case aMemory:
-		f.memoryIndex(at)
-	case fourBytes:
-		c.skip(4)
-	case eightBytes:
-		c.skip(8)
-	default:
-		if p, known := reservedBy(op); known {
-			c.unsupported(at, p)
+	s.flow.begin(&s.cost, s.cost.Locals, len(body))
+	s.frames = append(s.frames[:0], frame{op: wasm.OpBlock, arity: len(t.Results)})
+	for in := range wasm.Instructions(code) {
+		s.cost.Instructions++
+		s.features.addInstruction(in)
+		if in.Op <= wasm.OpCallIndirect {
+			s.control(in)
 		} else {
-			c.invalid(at, "0x%02x is not an instruction of Wasm core 2.0", op)
+			s.operation(in)
 		}
+	}
+	s.targets += s.cost.Targets
+	s.work += s.cost.Work()
+	if s.cost.Work() > s.costliest.Work() {
+		s.costliest = s.cost
 	}
 }
 
-func (f *walker) memoryAccess(at int) {
-	c := &f.c
-	f.access()
-	align := c.u32()
+// exceeded describes the limit that the last function has exceeded, or returns "".
+func (s *codeStats) exceeded(lim *Limits) string {
+	c := &s.cost
+	advice := func() string {
+		return fmt.Sprintf("Split it (it has %s basic blocks and %s locals used across them)", wasm.Thousands(c.Blocks), wasm.Thousands(c.CrossLocals))
+	}
 	switch {
-	case c.err != nil:
-		return
-	case align&0x40 != 0 && align < 0x80:
-		c.unsupported(at, multiMemory)
-	case align > 4:
-		c.invalid(at, "an alignment of 2^%d is larger than any access", align)
-	case f.memories == 0:
-		c.invalid(at, "the code reads or writes memory, but the module has none")
+	case c.Targets > lim.TableTargets:
+		return fmt.Sprintf("the br_tables of the function have more than %s targets in total: split the function, or turn a large switch into a lookup in memory",
+			wasm.Thousands(lim.TableTargets))
+	case c.Memory() > lim.CompileMemory:
+		return fmt.Sprintf("the engine might need %s MiB to compile the function; the limit is %s MiB. %s",
+			wasm.Thousands(c.Memory()>>20), wasm.Thousands(lim.CompileMemory>>20), advice())
+	case s.work > lim.CompileTime:
+		return fmt.Sprintf("the engine might need %s to compile the module up to this function, and %s for the function alone; the limit is %s. %s",
+			s.work.Round(time.Millisecond), c.Work().Round(time.Millisecond), lim.CompileTime, advice())
+	case s.targets > lim.TotalTargets:
+		return fmt.Sprintf("the br_tables up to here have %s targets; the limit is %s per module. Split the module",
+			wasm.Thousands(s.targets), wasm.Thousands(lim.TotalTargets))
 	}
-	if c.err != nil {
-		return
-	}
-	for i := c.pos; i < c.end && i < c.pos+5; i++ {
-		if c.b[i] < 0x80 {
-			break
-		}
-		if i == c.pos+4 {
-			c.unsupported(at, memory64) // offset above 32 bits
-			return
-		}
-	}
-	c.u32()
+	return ""
 }
 
-// memoryIndex reads the index of a memory, which must be 0.
-func (f *walker) memoryIndex(at int) {
-	c := &f.c
-	if i := c.u8(); i != 0 { // a single byte in Wasm 2.0, not a LEB128 number
-		c.unsupported(at, multiMemory)
+func (s *codeStats) control(in *wasm.Instruction) {
+	switch in.Op {
+	case wasm.OpUnreachable:
+		s.flow.leave()
+	case wasm.OpBlock, wasm.OpLoop, wasm.OpIf:
+		s.open(in.Op, s.m.BlockType(in))
+	case wasm.OpElse:
+		s.frame(0).op = wasm.OpElse
+		s.flow.orElse(s.frame(0))
+	case wasm.OpEnd:
+		s.cost.Values += s.frame(0).ends
+		s.flow.close(s.frame(0))
+		s.frames = s.frames[:len(s.frames)-1]
+	case wasm.OpBr:
+		s.branch(in.Index)
+		s.flow.leave()
+	case wasm.OpBrIf:
+		s.branch(in.Index)
+		s.flow.next()
+	case wasm.OpBrTable:
+		for _, depth := range in.Labels {
+			s.branch(depth)
+		}
+		s.flow.leave()
+		s.cost.Blocks += len(in.Labels)
+		s.cost.Targets += len(in.Labels)
+	case wasm.OpReturn:
+		s.cost.Values += s.frames[0].arity
+		s.flow.leave()
+	case wasm.OpCall:
+		s.call(s.m.TypeOf(in.Index))
+	case wasm.OpCallIndirect:
+		s.call(s.m.Types[in.Index])
+		s.cost.CallsByTable++
 	}
-	if f.memories == 0 {
-		c.invalid(at, "the code uses memory, but the module has none")
+}
+
+func (s *codeStats) frame(depth uint32) *frame { return &s.frames[len(s.frames)-1-int(depth)] }
+
+func (s *codeStats) open(op wasm.Opcode, t wasm.FuncType) {
+	arity := len(t.Results)
+	if op == wasm.OpLoop {
+		arity = len(t.Params)
+	}
+	s.frames = append(s.frames, frame{op: op, arity: arity, ends: len(t.Results)})
+	s.cost.Depth = max(s.cost.Depth, len(s.frames)-1)
+	s.cost.Values += len(t.Params) + len(t.Results)
+	s.flow.open(s.frame(0))
+}
+
+func (s *codeStats) branch(depth uint32) {
+	s.cost.Values += s.frame(depth).arity
+	s.flow.branch(s.frame(depth))
+}
+
+// call counts the values of a call: its arguments and results, and a reload of
+// each mutable global. The engine reloads them after every call.
+func (s *codeStats) call(t wasm.FuncType) {
+	s.cost.Calls++
+	s.cost.Values += len(t.Params) + len(t.Results) + s.mutable
+}
+
+func (s *codeStats) operation(in *wasm.Instruction) {
+	switch immediates := in.Op.Spec().Immediates; {
+	case in.Op >= wasm.OpLocalGet && in.Op <= wasm.OpLocalTee:
+		s.flow.local(in.Index, in.Op == wasm.OpLocalGet)
+	case immediates == wasm.ImmAccess, immediates == wasm.ImmAccessLane:
+		s.flow.access()
+	case in.Op.CanTrap():
+		s.cost.Traps++
+	case in.Op == wasm.OpTableSet:
+		s.mutates.Tables = true
+	case in.Op.IsBulk():
+		s.bulk(in)
+	}
+}
+
+func (s *codeStats) bulk(in *wasm.Instruction) {
+	s.cost.Bulks++
+	switch in.Op {
+	case wasm.OpDataDrop, wasm.OpElemDrop:
+		s.mutates.Segments = true
+	case wasm.OpTableInit, wasm.OpTableCopy, wasm.OpTableFill:
+		s.mutates.Tables = true
+	case wasm.OpTableGrow:
+		s.mutates.Tables = true
+		s.grown[in.Index] = true
+	}
+	if in.Op == wasm.OpMemoryFill || in.Op == wasm.OpTableFill {
+		for range 3 { // the blocks of the loop that the engine creates
+			s.flow.next()
+		}
 	}
 }

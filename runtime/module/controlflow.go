@@ -1,6 +1,10 @@
 package module
 
-import "math"
+import (
+	"math"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
+)
 
 // flow tracks the control flow of one function, as far as the engine's
 // expensive passes depend on it. It only counts, in a single pass. CompileCost
@@ -26,15 +30,15 @@ type localSeen struct {
 
 // frame is an open block.
 type frame struct {
-	op    byte   // 0x02 block, 0x03 loop, 0x04 if, 0x05 else
-	dead  bool   // the block is in unreachable code
-	arity uint32 // number of values that a branch to the block passes
-	ends  uint32 // number of results
-	ways  int    // number of branches to its end
-	walk  int    // sum of chain over these branches
-	chain int    // value at the start of the block
-	known int    // value at the start of the block
-	least int    // smallest value of known over the branches to its end
+	op    wasm.Opcode // block, loop, if or else
+	dead  bool        // the block is in unreachable code
+	arity int         // number of values that a branch to the block passes
+	ends  int         // number of results
+	ways  int         // number of branches to its end
+	walk  int         // sum of chain over these branches
+	chain int         // value at the start of the block
+	known int         // value at the start of the block
+	least int         // smallest value of known over the branches to its end
 }
 
 // begin starts a function with the given number of locals. The table of locals
@@ -61,6 +65,9 @@ func (f *flow) next() {
 	f.w.KnownCopies += f.known
 	f.w.LoopDepths += f.loops
 }
+
+// leave records that control does not reach the next instruction.
+func (f *flow) leave() { f.dead = true }
 
 // local records a read or a write of a local.
 func (f *flow) local(i uint32, read bool) {
@@ -100,14 +107,14 @@ func (f *flow) open(fr *frame) {
 	fr.dead, fr.chain, fr.known, fr.least = f.dead, f.chain, f.known, math.MaxInt
 	switch {
 	case f.dead:
-	case fr.op == 0x03:
+	case fr.op == wasm.OpLoop:
 		f.loops++
 		f.next()
 		f.chain = 0
 		f.w.Merges++
 		f.w.Edges++
 		f.w.LoopDepth = max(f.w.LoopDepth, f.loops)
-	case fr.op == 0x04:
+	case fr.op == wasm.OpIf:
 		f.next()
 	}
 }
@@ -118,7 +125,7 @@ func (f *flow) branch(to *frame) {
 	if f.dead {
 		return
 	}
-	if to.op == 0x03 {
+	if to.op == wasm.OpLoop {
 		f.w.Edges++
 		f.w.Walks += f.chain
 		return
@@ -139,13 +146,13 @@ func (f *flow) orElse(fr *frame) {
 // if no branch leads to it.
 func (f *flow) close(fr *frame) {
 	switch {
-	case fr.op == 0x03:
+	case fr.op == wasm.OpLoop:
 		if !fr.dead {
 			f.loops--
 		}
 		f.next()
 		return
-	case fr.op == 0x04 && !fr.dead: // without an else, a false condition also leads here
+	case fr.op == wasm.OpIf && !fr.dead: // without an else, a false condition also leads here
 		f.w.Blocks++
 		fr.ways++
 		fr.walk += fr.chain + 1

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/windrow-dev/windrow/internal/peakmem"
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // FuzzRead verifies that Read never panics or changes its input, that its
@@ -17,8 +18,8 @@ func FuzzRead(f *testing.F) {
 	g.types = append(g.types, funcType("iii>I"))
 	g.imports = [][]byte{imp("windrow", "call", 0, 1)}
 	g.exports = [][]byte{exp("windrow_describe", 0, 1), exp("windrow_run", 0, 2), exp("memory", 2, 0)}
-	g.tables = [][]byte{{typeFuncref, 1, 1, 9}}
-	g.globals = [][]byte{{typeI32, 1, 0x41, 0, 0x0b}}
+	g.tables = [][]byte{{wasm.FuncRef, 1, 1, 9}}
+	g.globals = [][]byte{{wasm.I32, 1, 0x41, 0, 0x0b}}
 	g.elements = [][]byte{{0, 0x41, 0, 0x0b, 1, 0}, {5, 0x70, 1, 0xd0, 0x70, 0x0b}}
 	g.count = []byte{1}
 	g.code[0] = fn(locals(3), 0x02, 0x40, 0x03, 0x40, 0x20, 0, 0x0e, 2, 0, 1, 0, 0x0b, 0x0b, 0x41, 0, 0x04, 0x40, 0x05, 0x0b, 0x20, 1, 0x28, 2, 0)
@@ -42,10 +43,9 @@ func FuzzRead(f *testing.F) {
 		if !reflect.DeepEqual(info, again) || !reflect.DeepEqual(err, err2) {
 			t.Fatal("Read answers differently the second time")
 		}
-		prepared := Prepare(b)
 		if err == nil {
 			checkInfo(t, info, b)
-			checkPrepared(t, b, prepared)
+			prepared(t, b)
 			return
 		}
 		checkError(t, err, b)
@@ -66,9 +66,9 @@ func checkInfo(t *testing.T, info *Info, b []byte) {
 }
 
 func checkError(t *testing.T, err error, b []byte) {
-	var e *Error
+	var e *wasm.Error
 	if !errors.As(err, &e) {
-		t.Fatalf("%T is no *Error", err)
+		t.Fatalf("%T is no *wasm.Error", err)
 	}
 	if e.Offset < 0 || e.Offset > int64(len(b)) {
 		t.Errorf("offset %d of %d: %v", e.Offset, len(b), e)

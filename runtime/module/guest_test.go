@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/windrow-dev/windrow/runtime/wasm"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
@@ -166,7 +167,7 @@ func TestRead_refusesGoForJavaScript(t *testing.T) {
 func TestRead_refusesDamagedGoModule(t *testing.T) {
 	b := goCommandGuest(t)
 	for n := 9; n < len(b); n += len(b) / 11 {
-		var e *Error
+		var e *wasm.Error
 		if _, err := Read(b[:n], Limits{}); !errors.As(err, &e) {
 			t.Errorf("cut to %d bytes: %v", n, err)
 		}

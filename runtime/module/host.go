@@ -1,6 +1,10 @@
 package module
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
+)
 
 // foreign describes the host for which a module was built.
 type foreign struct {
@@ -9,7 +13,7 @@ type foreign struct {
 
 // foreignHost recognizes imports of other hosts. The code is empty for any
 // other import.
-func foreignHost(module, name string, kind byte) foreign {
+func foreignHost(module, name string, kind wasm.Kind) foreign {
 	switch {
 	case module == "go", module == "gojs":
 		return foreign{CodeJavaScriptHost, "belongs to Go's JavaScript host: the module was built with GOOS=js (or TinyGo's -target=wasm). " +
@@ -20,15 +24,15 @@ func foreignHost(module, name string, kind byte) foreign {
 	case module == "teavm", module == "teavmMath", module == "teavmJso", module == "js_code", module == "dart2wasm", module == "dart:core":
 		return foreign{CodeJavaScriptHost, "belongs to a compiler's own JavaScript runtime (TeaVM, Kotlin/Wasm, dart2wasm). " +
 			"Build for WASI preview 1 (wasm32-wasip1, for Kotlin: wasmWasi) with plain linear memory"}
-	case module == "env" && kind == 0 && assemblyScript[name] != "":
+	case module == "env" && kind == wasm.KindFunction && assemblyScript[name] != "":
 		return foreign{CodeJavaScriptHost, "belongs to AssemblyScript's JavaScript host. Compile " + assemblyScript[name]}
-	case module == "env" && kind == 0 && emscripten(name), module == "a" && len(name) <= 2:
+	case module == "env" && kind == wasm.KindFunction && emscripten(name), module == "a" && len(name) <= 2:
 		return foreign{CodeJavaScriptHost,
 			"belongs to emscripten's JavaScript host. Build with wasi-sdk's clang --target=wasm32-wasip1, or with emcc -sSTANDALONE_WASM -sPURE_WASI"}
 	case module == "env" && (name == "__linear_memory" || name == "__indirect_function_table" || name == "__stack_pointer"):
 		return foreign{CodeUnknownImport, "belongs to object files and shared libraries that are not linked into a program yet. " +
 			"Link it: clang --target=wasm32-wasip1 -o task.wasm FILES, without -c, -r and -shared"}
-	case module == "GOT.mem", module == "GOT.func", module == "env" && kind == 3 && strings.HasPrefix(name, "__"):
+	case module == "GOT.mem", module == "GOT.func", module == "env" && kind == wasm.KindGlobal && strings.HasPrefix(name, "__"):
 		return foreign{CodeUnknownImport, "belongs to a shared library for a dynamic linker. " +
 			"Link an executable or a reactor: without -shared and -fPIC (C reactor: -mexec-model=reactor; Rust: crate-type = [\"cdylib\"] for wasm32-wasip1)"}
 	case module == "rb-js-abi-host":
@@ -39,7 +43,7 @@ func foreignHost(module, name string, kind byte) foreign {
 		return foreign{CodeUnknownImport,
 			"belongs to WASI preview 2. Build for wasm32-wasip1 (Rust: --target wasm32-wasip1; TinyGo: -target=wasip1; C: clang --target=wasm32-wasip1)"}
 	case module == "wasi" && name == "thread-spawn":
-		return foreign{CodeUnsupported, "starts a thread, but threads are not supported. Build for wasm32-wasip1, not wasm32-wasip1-threads"}
+		return foreign{wasm.CodeUnsupported, "starts a thread, but threads are not supported. Build for wasm32-wasip1, not wasm32-wasip1-threads"}
 	}
 	return foreign{}
 }

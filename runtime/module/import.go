@@ -1,12 +1,12 @@
 package module
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strings"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 const (
@@ -72,111 +72,49 @@ var hostFunctions = map[string]map[string]string{
 	},
 }
 
-// hostType converts the short form of hostFunctions to a signature.
-func hostType(short string) signature {
+// hostType converts the short form of hostFunctions to a type.
+func hostType(short string) wasm.FuncType {
+	short = strings.ReplaceAll(short, "i", wasm.Types(wasm.I32))
+	short = strings.ReplaceAll(short, "I", wasm.Types(wasm.I64))
 	params, results, _ := strings.Cut(short, ">")
-	kinds := func(s string) []byte {
-		v := make([]byte, len(s))
-		for i := range s {
-			v[i] = typeI32
-			if s[i] == 'I' {
-				v[i] = typeI64
-			}
-		}
-		return v
-	}
-	return signature{kinds(params), kinds(results)}
+	return wasm.FuncType{Params: params, Results: results}
 }
 
-func (r *reader) importSection() {
-	c := &r.c
-	n := c.count("imports", math.MaxInt32, 4)
-	for i := 0; i < n && c.err == nil; i++ {
-		if i == r.lim.Imports && r.unknownImport == nil {
-			c.fail(CodeLimit, c.pos, "%s imports; the limit is %s. The host has fewer functions than that: import each only once",
-				thousands(n), thousands(r.lim.Imports))
-			return
-		}
-		r.oneImport()
-	}
-	if c.err == nil || c.err.Code == CodeInvalid {
-		if r.unknownImport != nil {
-			c.err = r.unknownImport
+// checkHost refuses a module whose imports show that it was built for another host.
+func checkHost(m *wasm.Module) error {
+	for _, i := range m.Imports {
+		if host := foreignHost(i.Module, i.Name, i.Kind); host.code != "" {
+			return refuse(host.code, "import", i.Pos, "the import %s.%s %s", quote(i.Module), quote(i.Name), host.advice)
 		}
 	}
-	r.imported = len(r.funcs)
+	return nil
 }
 
-func (r *reader) oneImport() {
-	c := &r.c
-	at := c.pos
-	module := c.name("an import's module", r.lim.NameBytes)
-	name := c.name("an import's name", r.lim.NameBytes)
-	kindAt := c.pos
-	kind := c.u8()
-	var t uint32
-	switch {
-	case c.err != nil:
-		return
-	case kind == 0:
-		t = r.typeIndex()
-	case kind == 1:
-		c.u8()
-		r.bounds("table")
-	case kind == 2:
-		r.bounds("memory")
-	case kind == 3:
-		c.skip(2)
-	case kind == 4:
-		c.unsupported(at, exceptions)
-	default:
-		c.invalid(kindAt, "0x%02x is not a valid kind of import", kind)
+// checkImports refuses imports that the host does not provide.
+func checkImports(m *wasm.Module, lim *Limits) error {
+	for number, i := range m.Imports {
+		short, ok := hostFunctions[i.Module][i.Name]
+		switch {
+		case !ok || i.Kind != wasm.KindFunction:
+			return refuse(CodeUnknownImport, "import", i.Pos, "%s", unknownImport(i.Module, i.Name, i.Kind))
+		case m.TypeOf(i.Index) != hostType(short):
+			return refuse(CodeImportType, "import", i.Pos, "the import %s.%s has the type %s, but the host's function has %s: correct its declaration",
+				i.Module, i.Name, m.TypeOf(i.Index), hostType(short))
+		case number == lim.Imports:
+			return refuse(wasm.CodeLimit, "import", i.Pos, "%s imports; the limit is %s. The host has fewer functions than that: import each only once",
+				wasm.Thousands(len(m.Imports)), wasm.Thousands(lim.Imports))
+		}
 	}
-	switch {
-	case c.err != nil && c.err.Code == CodeInvalid:
-	case kind == 0 && c.err == nil && hostFunctions[string(module)][string(name)] != "":
-		r.importFunction(at, string(module), string(name), t)
-	default:
-		r.refuseImport(at, string(module), string(name), kind)
-	}
-}
-
-func (r *reader) importFunction(at int, module, name string, t uint32) {
-	got, want := r.types[t], hostType(hostFunctions[module][name])
-	if !bytes.Equal(got.params, want.params) || !bytes.Equal(got.results, want.results) {
-		r.c.fail(CodeImportType, at, "the import %s.%s has the type %s, but the host's function has %s: correct its declaration", module, name, got, want)
-		return
-	}
-	r.funcs = append(r.funcs, t)
-	r.info.Imports = append(r.info.Imports, Import{Module: module, Name: name, Type: got.String()})
-}
-
-// refuseImport handles an import that the host does not provide. If it
-// identifies another host, the module is refused immediately. Otherwise the
-// import is stored, because a later one may give a better explanation.
-func (r *reader) refuseImport(at int, module, name string, kind byte) {
-	c := &r.c
-	shown := quote(module) + "." + quote(name)
-	if host := foreignHost(module, name, kind); host.code != "" {
-		c.err = nil
-		c.fail(host.code, at, "the import %s %s", shown, host.advice)
-		return
-	}
-	if c.err != nil || r.unknownImport != nil {
-		return
-	}
-	stray := cursor{section: c.section, function: -1}
-	stray.fail(CodeUnknownImport, at, "%s", unknownImport(module, name, kind))
-	r.unknownImport = stray.err
+	return nil
 }
 
 // unknownImport returns the error message for an import, with the most similar
 // one that exists.
-func unknownImport(module, name string, kind byte) string {
+func unknownImport(module, name string, kind wasm.Kind) string {
 	shown := quote(module) + "." + quote(name)
-	if kind != 0 {
+	if kind != wasm.KindFunction {
 		return fmt.Sprintf("the module imports the %s %s, but it must define its own memory, tables and globals: export the memory as \"memory\" and import only "+
-			"functions (LLVM: without -Wl,--import-memory and --import-table; AssemblyScript: without --importMemory)", importKinds[kind], shown)
+			"functions (LLVM: without -Wl,--import-memory and --import-table; AssemblyScript: without --importMemory)", kind, shown)
 	}
 	if functions, ok := hostFunctions[module]; ok {
 		if near := nearest(name, functions); near != "" {
@@ -196,8 +134,6 @@ func unknownImport(module, name string, kind byte) string {
 	return fmt.Sprintf("the host does not provide the import %s: modules can import only from %q and %q. "+
 		"Build for wasm32-wasip1, without the library or //go:wasmimport that needs %s", shown, wasiModule, windrowModule, quote(module))
 }
-
-var importKinds = [...]string{"function", "table", "memory", "global", "tag"}
 
 // quote quotes a name from a module and shortens it if needed.
 func quote(s string) string {

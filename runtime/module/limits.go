@@ -3,6 +3,8 @@ package module
 import (
 	"cmp"
 	"time"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // Limits contains the limits for a module. Fields that are 0 have their
@@ -10,30 +12,13 @@ import (
 // module in proportion to its length. DESIGN.md contains the measurements for
 // each.
 type Limits struct {
-	ModuleBytes int // length of the whole module
-	MemoryPages int // initial memory, in pages of 64 KiB
-	NameBytes   int // of one import, export or debug name
+	wasm.Limits
 
-	Types           int // function types
-	Params          int // of one type
-	Results         int // of one type
-	Imports         int
-	Functions       int // including imported ones
-	Exports         int
-	Globals         int
-	Tables          int
-	TableElements   int // of all tables together, each with the size that it can reach
-	ElementSegments int
-	Elements        int // in all element segments together
-	DataSegments    int
-	DebugNames      int // entries of the name section
-
-	// Of one function:
-	BodyBytes     int
-	Locals        int // including parameters
-	Depth         int // nesting of blocks
-	BranchTargets int // of one br_table
-	TableTargets  int // of all its br_tables together
+	ModuleBytes   int // length of the whole module
+	MemoryPages   int // initial memory, in pages of 64 KiB
+	Imports       int
+	TableElements int // of all tables together, each with the size that it can reach
+	TableTargets  int // of all br_tables in one function
 
 	// Of the module:
 	TotalTargets  int           // of all br_tables

@@ -1,9 +1,14 @@
 package module
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
+	"strings"
 	"time"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // Kind is the way in which the host runs a guest.
@@ -97,23 +102,116 @@ func Digest(b []byte) string {
 }
 
 // Read returns a description of the module in b. If the module is refused, the
-// error is an *Error. Read does not retain b.
+// error is a *wasm.Error. Read does not retain b.
 func Read(b []byte, lim Limits) (*Info, error) {
-	r := &reader{lim: lim.filled()}
-	r.c = cursor{b: b, end: len(b), function: -1}
-	r.info.Size = len(b)
-	if len(b) > r.lim.ModuleBytes {
-		r.c.fail(CodeTooLarge, r.lim.ModuleBytes, "the module is too large: %s bytes, the limit is %s. Strip its debug information (wasm-strip, "+
-			"-ldflags=\"-s -w\", strip = true), or pass its data to the task as input", thousands(len(b)), thousands(r.lim.ModuleBytes))
-		return nil, r.c.err
+	lim = lim.filled()
+	info, err := read(b, &lim)
+	if e, ok := errors.AsType[*wasm.Error](err); ok && e.Function >= 0 {
+		e.FunctionName = quote(wasm.FunctionName(b, e.Function))
 	}
-	r.header()
-	r.sections()
-	r.entry()
-	if r.c.err != nil {
-		r.nameFunction()
-		return nil, r.c.err
+	return info, err
+}
+
+func read(b []byte, lim *Limits) (*Info, error) {
+	m, err := decode(b, lim)
+	if err != nil {
+		return nil, err
 	}
-	r.finish()
-	return &r.info, nil
+	if err := checkMemory(m, lim); err != nil {
+		return nil, err
+	}
+	used := declaredFeatures(m)
+	code, err := measureCode(m, lim, used)
+	if err != nil {
+		return nil, err
+	}
+	info := &Info{Size: len(b), Features: used.names(), Mutates: code.mutates, CompileTime: code.work, Costliest: code.costliest}
+	info.TableElements, err = checkTables(m, code.grown, lim)
+	if err != nil {
+		return nil, err
+	}
+	entries, err := findEntries(m)
+	if err != nil {
+		return nil, err
+	}
+	info.addProducers(b)
+	info.Kind, err = entries.kind(info.Producers, len(b))
+	if err != nil {
+		return nil, err
+	}
+	info.Initialize = info.Kind == Reactor && entries.initialize != nil
+	info.addDeclarations(m)
+	return info, nil
+}
+
+// decode returns a valid module whose imports the host provides.
+func decode(b []byte, lim *Limits) (*wasm.Module, error) {
+	if len(b) > lim.ModuleBytes {
+		return nil, refuse(CodeTooLarge, "", lim.ModuleBytes, "the module is too large: %s bytes, the limit is %s. Strip its debug information (wasm-strip, "+
+			"-ldflags=\"-s -w\", strip = true), or pass its data to the task as input", wasm.Thousands(len(b)), wasm.Thousands(lim.ModuleBytes))
+	}
+	if err := sniff(b); err != nil {
+		return nil, err
+	}
+	m, err := wasm.Decode(b, wasm.Options{Limits: lim.Limits, LimitAdvice: limitAdvice})
+	// A module that was built for something else has many faults. Report the one that says best how to build it.
+	if e, ok := errors.AsType[*wasm.Error](err); ok && e.Section == "import" && e.Code == wasm.CodeUnsupported {
+		return nil, cmp.Or(checkHost(m), err)
+	}
+	return m, cmp.Or(checkHost(m), checkImports(m, lim), err)
+}
+
+// addDeclarations describes the sections of an accepted module.
+func (info *Info) addDeclarations(m *wasm.Module) {
+	for _, i := range m.Imports {
+		info.Imports = append(info.Imports, Import{Module: i.Module, Name: i.Name, Type: m.TypeOf(i.Index).String()})
+	}
+	for _, e := range m.Exports {
+		export := Export{Name: e.Name, Kind: e.Kind.String()}
+		if e.Kind == wasm.KindFunction {
+			export.Type = m.TypeOf(e.Index).String()
+		}
+		info.Exports = append(info.Exports, export)
+	}
+	for _, e := range m.Elements {
+		info.Elements += len(e.Functions)
+	}
+	for _, d := range m.Data {
+		info.DataBytes += len(d.Bytes)
+	}
+	memory := m.Memories[0]
+	info.MemoryMin, info.MemoryMax, info.MemoryBounded = memory.Min, memory.Max, memory.Bounded
+	info.Start = m.Start != nil
+	info.Types = len(m.Types)
+	info.Functions = len(m.Functions) - len(m.Imports)
+	info.Globals = len(m.Globals)
+	info.Tables = len(m.Tables)
+	info.DataSegments = len(m.Data)
+	info.CodeBytes = m.CodeBytes
+}
+
+// addProducers reads the names of the tools that created the module.
+func (info *Info) addProducers(b []byte) {
+	const maxProducers, maxBytes = 64, 200
+	section, _ := wasm.Custom(b, "producers")
+	_ = wasm.Parse(section, func(r *wasm.Reader) { // they are informational, so the rest of an invalid section is ignored
+		for range min(r.U32(), maxProducers) {
+			field := r.Name("a field")
+			for range r.U32() {
+				p := Producer{field, r.Name("a producer"), r.Name("a version")}
+				if len(info.Producers) == maxProducers || max(len(p.Field), len(p.Name), len(p.Version)) > maxBytes {
+					return
+				}
+				info.Producers = append(info.Producers, p)
+			}
+		}
+	})
+	for _, p := range info.Producers {
+		switch {
+		case p.Field == "language" && info.Language == "":
+			info.Language = p.Name
+		case p.Field == "processed-by" && info.Toolchain == "":
+			info.Toolchain = strings.TrimSpace(p.Name + " " + p.Version)
+		}
+	}
 }

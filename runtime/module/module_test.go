@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // refused verifies that Read refuses b with the given code.
@@ -13,10 +15,10 @@ func refused(t *testing.T, b []byte, code string, says ...string) {
 }
 
 // refusal works like refused and returns the error.
-func refusal(t *testing.T, b []byte, code string, says ...string) *Error {
+func refusal(t *testing.T, b []byte, code string, says ...string) *wasm.Error {
 	t.Helper()
 	info, err := Read(b, Limits{})
-	var e *Error
+	var e *wasm.Error
 	if !errors.As(err, &e) || info != nil {
 		t.Fatalf("accepted as %+v, want %s", info, code)
 	}
@@ -95,7 +97,7 @@ func TestDigest_isSHA256(t *testing.T) {
 // them, unless only optional parts are missing.
 func TestRead_refusesTruncatedModules(t *testing.T) {
 	g := reactor()
-	g.tables = [][]byte{{typeFuncref, 0, 1}}
+	g.tables = [][]byte{{wasm.FuncRef, 0, 1}}
 	g.elements = [][]byte{{0, 0x41, 0, 0x0b, 1, 0}}
 	g.custom = [][]byte{custom("name", []byte{1}, sized(list(join(u(0), text8("f")))))}
 	whole := g.bytes()
@@ -106,12 +108,12 @@ func TestRead_refusesTruncatedModules(t *testing.T) {
 		if err == nil && n != end {
 			t.Errorf("accepted when cut to %d of %d bytes", n, len(whole))
 		}
-		var e *Error
+		var e *wasm.Error
 		if err != nil && !errors.As(err, &e) {
 			t.Errorf("cut to %d bytes: %T", n, err)
 		}
 	}
-	refused(t, whole[:end-1], CodeTruncated, "code section", "send it again")
+	refused(t, whole[:end-1], wasm.CodeTruncated, "code section", "send it again")
 }
 
 // TestLimits_keepOtherDefaults sets individual limits. The others must keep their defaults.
@@ -124,25 +126,25 @@ func TestLimits_keepOtherDefaults(t *testing.T) {
 	for name, lim := range map[string]Limits{
 		"bytes":   {ModuleBytes: 20},
 		"pages":   {MemoryPages: 1},
-		"names":   {NameBytes: 5},
-		"exports": {Exports: 1},
-		"body":    {BodyBytes: 10},
-		"locals":  {Locals: 7},
-		"depth":   {Depth: 1},
-		"table":   {BranchTargets: 2},
+		"names":   {Limits: wasm.Limits{NameBytes: 5}},
+		"exports": {Limits: wasm.Limits{Exports: 1}},
+		"body":    {Limits: wasm.Limits{BodyBytes: 10}},
+		"locals":  {Limits: wasm.Limits{Locals: 7}},
+		"depth":   {Limits: wasm.Limits{Depth: 1}},
+		"table":   {Limits: wasm.Limits{BranchTargets: 2}},
 		"tables":  {TableTargets: 3},
 		"targets": {TotalTargets: 3},
 		"time":    {CompileTime: 1},
 		"memory":  {CompileMemory: 1},
 	} {
 		_, err := Read(code, lim)
-		var e *Error
+		var e *wasm.Error
 		switch {
 		case name == "pages":
 			if err != nil {
 				t.Errorf("a page is within a limit of one page: %v", err)
 			}
-		case !errors.As(err, &e) || e.Code != CodeLimit && e.Code != CodeTooLarge:
+		case !errors.As(err, &e) || e.Code != wasm.CodeLimit && e.Code != CodeTooLarge:
 			t.Errorf("%s: %v", name, err)
 		}
 	}

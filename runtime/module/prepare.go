@@ -1,14 +1,14 @@
 package module
 
 import (
-	"bytes"
-	"encoding/binary"
-	"slices"
+	"strconv"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
-// Revision changes whenever Prepare or the packages link and unwind return something else for the same module.
+// Revision changes whenever Prepare or the packages wasm, link and unwind return something else for the same module.
 // It belongs into the key of stored results, such as compiled code.
-const Revision = 3
+const Revision = 4
 
 // reservedPrefix begins the names of the exports that Prepare adds. Read refuses
 // modules that use it.
@@ -19,114 +19,113 @@ const reservedPrefix = "windrow "
 // yet. So the host must call it first.
 const StartExport = reservedPrefix + "start"
 
+// GlobalExport returns the name under which Prepare exports a mutable global. They
+// are numbered from 0. So the host can set the globals back when it reuses an
+// instance.
+func GlobalExport(i int) string { return reservedPrefix + "global " + strconv.Itoa(i) }
+
+// StopExport is the name under which Prepare exports the stop variable. The host
+// sets it to 1 to end the guest, which then fails with "unreachable".
+//
+// The guest's code reads the variable wherever it could otherwise run without end:
+// in each iteration of a loop, and at the start of each function that calls others
+// or is long. The guest cannot change it, because its own code cannot refer to it.
+const StopExport = reservedPrefix + "stop"
+
 // Prepare returns a module in the form in which the host runs it:
 //   - Each mutable global of a number type is exported (see GlobalExport).
 //   - The guest can be stopped (see StopExport).
 //   - The start function is exported (see StartExport).
 //
-// The module must have passed Read. Otherwise, Prepare can return it unchanged.
-func Prepare(b []byte) []byte {
-	s, ok := splitSections(b)
-	if !ok {
-		return b
+// It validates the module, but leaves the limits to Read.
+func Prepare(b []byte) (*wasm.Module, error) {
+	m, err := wasm.Decode(b, wasm.Options{})
+	if err != nil {
+		return nil, err
 	}
-	s.exportGlobals()
-	s.exportStart()
-	if !s.addStopChecks() || s.failed {
-		return b
-	}
-	return s.join()
-}
-
-// wasmHeader begins each module: the magic number, and version 1.
-const wasmHeader = "\x00asm\x01\x00\x00\x00"
-
-// sections contains the sections of a module.
-type sections struct {
-	list   []rawSection
-	failed bool // a section is not as Read accepts it
-}
-
-type rawSection struct {
-	id   byte
-	body []byte
-}
-
-func splitSections(b []byte) (s sections, ok bool) {
-	if !bytes.HasPrefix(b, []byte(wasmHeader)) {
-		return s, false
-	}
-	c := cursor{b: b, pos: len(wasmHeader), end: len(b)}
-	for c.more() {
-		id := c.u8()
-		body := c.bytes("a section", len(b))
-		if c.err != nil || id >= secTag {
-			return s, false
-		}
-		s.list = append(s.list, rawSection{id, body})
-	}
-	return s, true
-}
-
-func (s *sections) join() []byte {
-	parts := [][]byte{[]byte(wasmHeader)}
-	for _, r := range s.list {
-		parts = append(parts, binary.AppendUvarint([]byte{r.id}, uint64(len(r.body))), r.body)
-	}
-	return bytes.Join(parts, nil)
-}
-
-// body returns the body of a section, or nil if the module has none.
-func (s *sections) body(id byte) []byte {
-	for _, r := range s.list {
-		if r.id == id {
-			return r.body
+	exported := 0
+	for i, g := range m.Globals {
+		if g.Mutable && wasm.IsNumber(g.Type) {
+			m.AddExport(GlobalExport(exported), wasm.KindGlobal, uint32(i))
+			exported++
 		}
 	}
-	return nil
-}
-
-// set replaces the body of a section. It creates a missing section in its place.
-func (s *sections) set(id byte, body []byte) {
-	at := slices.IndexFunc(s.list, func(r rawSection) bool { return r.id != secCustom && sectionOrder[r.id] >= sectionOrder[id] })
-	switch {
-	case at < 0:
-		s.list = append(s.list, rawSection{id, body})
-	case s.list[at].id == id:
-		s.list[at].body = body
-	default:
-		s.list = slices.Insert(s.list, at, rawSection{id, body})
+	if m.Start != nil {
+		m.AddExport(StartExport, wasm.KindFunction, *m.Start)
+		m.Start = nil
 	}
-}
-
-// add adds an entry to a section that is a list. It returns its index in the list.
-func (s *sections) add(id byte, entry []byte) (index uint32) {
-	body := s.body(id)
-	if len(body) == 0 {
-		body = []byte{0}
+	stop := m.AddGlobal(wasm.Global{Type: wasm.I32, Mutable: true, Value: wasm.Const(0)})
+	m.AddExport(StopExport, wasm.KindGlobal, stop)
+	for i := m.Imported(wasm.KindFunction); i < len(m.Functions); i++ {
+		addStopChecks(m, &m.Functions[i], stop)
 	}
-	c := cursor{b: body, end: len(body)}
-	index = c.u32()
-	s.failed = s.failed || c.err != nil
-	s.set(id, slices.Concat(binary.AppendUvarint(nil, uint64(index)+1), body[c.pos:], entry))
-	return index
+	return m, nil
 }
 
-// export adds an export. kind is 0 for a function and 3 for a global.
-func (s *sections) export(name string, kind byte, index uint32) {
-	entry := binary.AppendUvarint(nil, uint64(len(name)))
-	entry = append(append(entry, name...), kind)
-	s.add(secExport, binary.AppendUvarint(entry, uint64(index)))
-}
+// shortFunction is the length in bytes up to which a function without calls is not
+// checked at its start. So a guest executes at most some hundred million
+// instructions between two checks, even if it consists only of calls of such
+// functions.
+const shortFunction = 256
 
-// exportStart replaces the start section by an export.
-func (s *sections) exportStart() {
-	body := s.body(secStart)
-	if body == nil {
+// addStopChecks adds the code that reads the stop variable, if a function needs it.
+//
+// A function with checks becomes
+//
+//	block            ;; stop
+//	  block results
+//	    …            ;; its code, with checks: global.get STOP, br_if to the end of stop
+//	  end
+//	  return
+//	end
+//	unreachable
+//
+// Branches are cheaper than an if with its own unreachable: they keep the rest of
+// the loop together.
+func addStopChecks(m *wasm.Module, f *wasm.Function, stop uint32) {
+	locals, code := wasm.SplitBody(f.Body)
+	atStart, inLoops := len(f.Body) > shortFunction, false
+	for in := range wasm.Instructions(code) {
+		atStart = atStart || in.Op == wasm.OpCall || in.Op == wasm.OpCallIndirect
+		inLoops = inLoops || in.Op == wasm.OpLoop
+	}
+	if !atStart && !inLoops {
 		return
 	}
-	c := cursor{b: body, end: len(body)}
-	s.export(StartExport, 0, c.u32())
-	s.failed = s.failed || c.err != nil
-	s.list = slices.DeleteFunc(s.list, func(r rawSection) bool { return r.id == secStart })
+	w := make(wasm.Writer, 0, len(f.Body)+len(f.Body)/8+16)
+	w.Locals(locals)
+	w.Put(wasm.OpBlock, wasm.Void)
+	w.Instruction(blockWithResults(m, m.Types[f.Type].Results))
+	depth := uint32(1) // of the block stop
+	check := func() {
+		w.Op(wasm.OpGlobalGet, stop)
+		w.Op(wasm.OpBrIf, depth)
+	}
+	if atStart {
+		check()
+	}
+	for in := range wasm.Instructions(code) {
+		w.Put(in.Raw...)
+		switch in.Op {
+		case wasm.OpBlock, wasm.OpIf:
+			depth++
+		case wasm.OpLoop:
+			depth++
+			check()
+		case wasm.OpEnd:
+			depth--
+		}
+	}
+	w.Put(wasm.OpReturn, wasm.OpEnd, wasm.OpUnreachable, wasm.OpEnd)
+	f.Body = w
+}
+
+func blockWithResults(m *wasm.Module, results string) *wasm.Instruction {
+	switch len(results) {
+	case 0:
+		return &wasm.Instruction{Op: wasm.OpBlock, Type: wasm.Void}
+	case 1:
+		return &wasm.Instruction{Op: wasm.OpBlock, Type: results[0]}
+	}
+	return &wasm.Instruction{Op: wasm.OpBlock, Index: m.AddType(wasm.FuncType{Results: results})}
 }

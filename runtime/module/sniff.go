@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"unicode/utf8"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // magics lists the first bytes of other files that people upload instead of a
@@ -79,26 +81,26 @@ const wasmMagic = "\x00asm"
 
 // sniff checks the first eight bytes. If they are not the header of a core
 // module, the error says what kind of file it is.
-func (c *cursor) sniff() {
-	b := c.b
+func sniff(b []byte) error {
 	switch {
 	case len(b) == 0:
-		c.fail(CodeEmpty, 0, "the file is empty: send the .wasm file as the request body (curl --data-binary @FILE)")
-	case len(b) < 8 && bytes.HasPrefix([]byte(wasmMagic+"\x01\x00\x00\x00"), b):
-		c.fail(CodeTruncated, len(b), "the file ends after %d bytes, within its header: it is incomplete, so send it again", len(b))
+		return refuse(CodeEmpty, "", 0, "the file is empty: send the .wasm file as the request body (curl --data-binary @FILE)")
+	case len(b) < 8 && bytes.HasPrefix([]byte(wasm.Header), b):
+		return refuse(wasm.CodeTruncated, "", len(b), "the file ends after %d bytes, within its header: it is incomplete, so send it again", len(b))
 	case !bytes.HasPrefix(b, []byte(wasmMagic)):
 		what, advice := guess(b)
-		c.fail(CodeNotWasm, 0, "not a WebAssembly module but %s; %s", what, advice)
+		return refuse(CodeNotWasm, "", 0, "not a WebAssembly module but %s; %s", what, advice)
 	case len(b) < 8:
-		c.fail(CodeTruncated, len(b), "the file ends after %d bytes, within its header: it is incomplete, so send it again", len(b))
+		return refuse(wasm.CodeTruncated, "", len(b), "the file ends after %d bytes, within its header: it is incomplete, so send it again", len(b))
 	case b[6] == 1 && b[7] == 0:
-		c.fail(CodeComponent, 4, "this is a component (component model, WASI preview 2), but only core modules are supported. "+
+		return refuse(CodeComponent, "", 4, "this is a component (component model, WASI preview 2), but only core modules are supported. "+
 			"Build for wasm32-wasip1: Rust --target wasm32-wasip1, not wasm32-wasip2 or cargo component; TinyGo -target=wasip1; C clang --target=wasm32-wasip1; "+
 			"JavaScript: windrow push FILE.js, not jco. wasm-tools component unbundle may show the core module inside")
 	case !bytes.Equal(b[4:8], []byte{1, 0, 0, 0}):
-		c.fail(CodeInvalid, 4, "version %d of the binary format is not supported; the version must be 1",
+		return refuse(wasm.CodeInvalid, "", 4, "version %d of the binary format is not supported; the version must be 1",
 			uint32(b[4])|uint32(b[5])<<8|uint32(b[6])<<16|uint32(b[7])<<24)
 	}
+	return nil
 }
 
 // guess returns the kind of a file from its beginning.

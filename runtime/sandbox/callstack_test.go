@@ -114,9 +114,9 @@ func newWaitingGuest(t *testing.T, source []byte) *waitingGuest {
 		}
 		return g.answer()
 	}).Export("call").Instantiate(t.Context())
-	wasm, rewriteErr := unwind.Rewrite(rewrite(source), source)
-	if err = errors.Join(err, rewriteErr, g.stack.link(t.Context(), g.rt)); err == nil {
-		g.code, err = g.rt.CompileModule(t.Context(), wasm)
+	m := prepared(t, source)
+	if err = errors.Join(err, unwind.Rewrite(m, source), g.stack.link(t.Context(), g.rt)); err == nil {
+		g.code, err = g.rt.CompileModule(t.Context(), normalized(t, m.Encode()).Bytes())
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ func TestShareCode(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	e, err := newEngine(t.Context(), rewrite(wasm), dir, false)
+	e, err := newEngine(t.Context(), runnable(t, wasm), dir, false)
 	if err != nil {
 		t.Fatal(err)
 	}

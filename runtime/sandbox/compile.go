@@ -15,6 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/link"
 	"github.com/windrow-dev/windrow/runtime/module"
 	"github.com/windrow-dev/windrow/runtime/unwind"
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // CompileMain is the main function of a compile child. It compiles one module
@@ -63,59 +64,64 @@ func blame(err error) int {
 }
 
 func compile(skip []string, guarded bool) error {
-	wasm, err := readAll(os.NewFile(frame.FDCompileModule, "module"))
+	input, err := readAll(os.NewFile(frame.FDCompileModule, "module"))
 	if err != nil {
 		return err
 	}
 	hardenCompilerAfterLoad(skip)
 	dir := directoryPath(frame.FDCompileOut)
 	if slices.Contains(os.Args, frame.ArgRewritten) {
-		return compileWithOutline(context.Background(), wasm, module.Outline(wasm), dir, guarded)
+		return compileWithOutline(context.Background(), input, dir, guarded)
 	}
-	if wasm, err = rewriteInput(wasm, dir); err != nil {
+	m, err := rewriteInput(input, dir)
+	if err != nil {
 		return err
 	}
 	if slices.Contains(os.Args, frame.ArgLanguage) {
-		if wasm, err = takeData(wasm, filepath.Join(dir, frame.InitialFile)); err != nil {
+		if err := takeData(m, filepath.Join(dir, frame.InitialFile)); err != nil {
 			return err
 		}
 	}
 	if slices.Contains(os.Args, frame.ArgRewrite) {
-		return os.WriteFile(filepath.Join(dir, frame.WasmFile), wasm, 0o600)
+		return os.WriteFile(filepath.Join(dir, frame.WasmFile), m.Encode(), 0o600)
 	}
-	return compileWithOutline(context.Background(), wasm, module.Outline(wasm), dir, guarded)
+	return compileWithOutline(context.Background(), m.Encode(), dir, guarded)
 }
 
 // rewriteInput returns the module to compile, and writes the files that belong to it. A language runtime that can have
 // libraries is a pair of its core and its system library.
-func rewriteInput(input []byte, dir string) (wasm []byte, err error) {
+func rewriteInput(input []byte, dir string) (*wasm.Module, error) {
 	first, second, isPair := frame.CutPair(input)
-	var name string
-	var file []byte
+	isLanguage := slices.Contains(os.Args, frame.ArgLanguage)
 	switch {
 	case isPair && slices.Contains(os.Args, frame.ArgLibrary):
-		name = frame.LibraryFile
-		wasm, file, err = link.Library(second, first)
-	case isPair && slices.Contains(os.Args, frame.ArgLanguage):
-		name = frame.SymbolsFile
-		if wasm, file, err = link.Runtime(first, second); err == nil {
-			wasm, err = unwind.Rewrite(wasm, second)
+		m, file, err := link.Library(second, first)
+		if err != nil {
+			return nil, err
 		}
-	case slices.Contains(os.Args, frame.ArgLanguage):
-		return unwind.Rewrite(rewrite(input), input)
-	default:
-		return rewrite(input), nil
+		return m, os.WriteFile(filepath.Join(dir, frame.LibraryFile), file, 0o600)
+	case isPair && isLanguage:
+		m, symbols, err := link.Runtime(first, second)
+		if err != nil {
+			return nil, err
+		}
+		return m, errors.Join(unwind.Rewrite(m, second), os.WriteFile(filepath.Join(dir, frame.SymbolsFile), symbols, 0o600))
 	}
-	if err != nil {
-		return nil, err
+	m, err := module.Prepare(input)
+	if err == nil && isLanguage {
+		err = unwind.Rewrite(m, input)
 	}
-	return wasm, os.WriteFile(filepath.Join(dir, name), file, 0o600)
+	return m, err
 }
 
 // compileWithOutline compiles a module, and stores the code as that of its
 // outline. So run children need not read and validate the original code, which
-// would take most of their start.
-func compileWithOutline(ctx context.Context, wasm, outline []byte, dir string, guarded bool) error {
+// would take most of their start. It trusts neither our rewriters nor saved code.
+func compileWithOutline(ctx context.Context, rewritten []byte, dir string, guarded bool) error {
+	whole, outline, err := wasm.Normalize(rewritten)
+	if err != nil {
+		return err
+	}
 	if _, err := newEngine(ctx, outline, dir, guarded); err != nil {
 		return err
 	}
@@ -126,7 +132,7 @@ func compileWithOutline(ctx context.Context, wasm, outline []byte, dir string, g
 	if err := os.Remove(name); err != nil {
 		return err
 	}
-	e, err := newEngine(ctx, wasm, dir, guarded)
+	e, err := newEngine(ctx, whole, dir, guarded)
 	if err != nil {
 		return err
 	}
@@ -145,7 +151,7 @@ func compileWithOutline(ctx context.Context, wasm, outline []byte, dir string, g
 	if err := os.Rename(code, name); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dir, frame.ModuleFile), outline, 0o600)
+	return os.WriteFile(filepath.Join(dir, frame.ModuleFile), outline.Bytes(), 0o600)
 }
 
 func codeFiles(dir string) ([]string, error) { return filepath.Glob(filepath.Join(dir, "*", "*")) }
@@ -162,12 +168,12 @@ func codeFile(dir string) (string, error) {
 	return files[0], nil
 }
 
-// takeData returns a module without its data, which it writes to a file as the
-// initial memory. Otherwise each instance would copy megabytes.
-func takeData(wasm []byte, file string) ([]byte, error) {
-	code, memory, err := module.SplitData(wasm)
+// takeData moves the data of a module to a file with its initial memory.
+// Otherwise each instance would copy megabytes.
+func takeData(m *wasm.Module, file string) error {
+	memory, err := module.TakeData(m)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return code, os.WriteFile(file, memory, 0o600)
+	return os.WriteFile(file, memory, 0o600)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/tetratelabs/wazero/experimental/sysfs"
 	wasi "github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 
-	"github.com/windrow-dev/windrow/runtime/module"
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // engine is a configured wazero runtime with one compiled module. Some settings
@@ -37,14 +37,10 @@ func Patched() bool {
 	return ok
 }
 
-// rewrite returns a validated module in the form in which it runs. Only the
-// compile child calls it.
-func rewrite(wasm []byte) []byte { return module.Prepare(wasm) }
-
-// newEngine compiles a module that rewrite has returned, or loads the code from
+// newEngine compiles a module, or loads the code from
 // the cache directory. It does not enable wazero's own time limit, because a check
 // in every loop can slow a guest down by a factor of 19. The stopper is cheaper.
-func newEngine(ctx context.Context, wasm []byte, cacheDir string, guarded bool) (*engine, error) {
+func newEngine(ctx context.Context, code wasm.Binary, cacheDir string, guarded bool) (*engine, error) {
 	cfg := wazero.NewRuntimeConfigCompiler().
 		WithCoreFeatures(api.CoreFeaturesV2).
 		WithCloseOnContextDone(false).
@@ -62,12 +58,18 @@ func newEngine(ctx context.Context, wasm []byte, cacheDir string, guarded bool) 
 		cfg = cfg.WithCompilationCache(cache)
 	}
 	e.rt = wazero.NewRuntimeWithConfig(ctx, cfg)
-	mod, err := e.rt.CompileModule(ctx, wasm)
+	mod, err := e.compile(ctx, code)
 	if err != nil {
 		return nil, fmt.Errorf("compile: %w", err)
 	}
 	e.mod = mod
 	return e, nil
+}
+
+// compile is the only place where Wasm reaches wazero. Its parameter's type ensures that we have validated and
+// encoded it. TestEngine_getsOnlyNormalizedWasm keeps it the only one.
+func (e *engine) compile(ctx context.Context, code wasm.Binary) (wazero.CompiledModule, error) {
+	return e.rt.CompileModule(ctx, code.Bytes())
 }
 
 // hostModule is the name of the module that provides Windrow's host functions.

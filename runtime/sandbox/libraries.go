@@ -15,6 +15,7 @@ import (
 
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/link"
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // loadLibraries loads the compiled code of the libraries in a directory. The process cannot add
@@ -28,7 +29,7 @@ func (e *engine) loadLibraries(ctx context.Context, dir string) error {
 		if err != nil {
 			return err
 		}
-		library, err := e.rt.CompileModule(ctx, outline)
+		library, err := e.compile(ctx, wasm.StoredOutline(outline))
 		if err != nil {
 			return fmt.Errorf("load library %d: %w", number, err)
 		}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // SkipPageScan makes Main work as on kernels before Linux 6.7, which cannot list the
@@ -94,13 +95,13 @@ func prepare(load *frame.Load, in *parentReader, out *parentWriter, pages *pages
 		return nil, err
 	}
 	module := os.NewFile(frame.FDModule, "module")
-	wasm, err := readAll(module)
+	outline, err := readAll(module)
 	if err != nil {
 		return nil, fmt.Errorf("read the module: %w", err)
 	}
 	ctx := context.Background()
 	dir := directoryPath(frame.FDCache)
-	e, err := loadEngine(ctx, wasm, dir, guarded)
+	e, err := loadEngine(ctx, outline, dir, guarded)
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +129,7 @@ func loadEngine(ctx context.Context, outline []byte, dir string, guarded bool) (
 	if err != nil {
 		return nil, err
 	}
-	e, err := newEngine(ctx, outline, dir, guarded)
+	e, err := newEngine(ctx, wasm.StoredOutline(outline), dir, guarded)
 	if err != nil {
 		return nil, err
 	}

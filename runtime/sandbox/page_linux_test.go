@@ -8,6 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/runtime/module"
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // testPage returns a status page without a parent.
@@ -30,12 +32,20 @@ func testPage() *frame.StatusPage {
 }
 
 func testRunner(page *frame.StatusPage) *runner {
-	wasm, err := os.ReadFile("../host/testdata/tiny.wasm")
+	b, err := os.ReadFile("../host/testdata/tiny.wasm")
+	if err != nil {
+		panic(err)
+	}
+	m, err := module.Prepare(b)
+	if err != nil {
+		panic(err)
+	}
+	code, _, err := wasm.Normalize(m.Encode())
 	if err != nil {
 		panic(err)
 	}
 	ctx := context.Background()
-	e, err := newEngine(ctx, rewrite(wasm), "", false)
+	e, err := newEngine(ctx, code, "", false)
 	if err != nil {
 		panic(err)
 	}

@@ -25,7 +25,7 @@ func FuzzPrepare(f *testing.F) {
 	f.Fuzz(func(t *testing.T, choices []byte, argument uint32) {
 		wasm := newProgram(choices[:min(len(choices), 2000)])
 		want := runProgram(t, wasm, argument)
-		if got := runProgram(t, module.Prepare(wasm), argument); got != want {
+		if got := runProgram(t, runnable(t, wasm).Bytes(), argument); got != want {
 			t.Errorf("it ended with %s, and %s when prepared", want, got)
 		}
 	})

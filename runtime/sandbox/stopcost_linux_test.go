@@ -37,7 +37,7 @@ func BenchmarkStopChecks(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		plain, checked := workRunner(b, wasm), workRunner(b, rewrite(wasm))
+		plain, checked := workRunner(b, wasm), workRunner(b, prepared(b, wasm).Encode())
 		for work, rounds := range c.work {
 			b.Run(c.language+"/"+work, func(b *testing.B) {
 				args := []byte("work\x00" + work + "\x00" + strconv.Itoa(rounds) + "\x00")
@@ -58,7 +58,7 @@ func BenchmarkStopChecks(b *testing.B) {
 
 func workRunner(b *testing.B, wasm []byte) *runner {
 	ctx := context.Background()
-	e, err := newEngine(ctx, wasm, "", false)
+	e, err := newEngine(ctx, normalized(b, wasm), "", false)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -1,25 +1,30 @@
 package unwind
 
 import (
+	"bytes"
 	"math/big"
 	"slices"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // function is a listed function. Its steps do the same as its code, but only locals carry values from one to the next.
 // So a jump can lead to each of them.
 type function struct {
-	signature
-	m                        *program
-	index, twinIndex, number int
-	locals                   []byte // types of the parameters, of its own locals and of added ones
-	code                     []instruction
-	steps                    []*step
-	sites                    []*step     // the calls in which it can wait
-	slots                    map[int]int // of the locals that a site needs
+	wasm.FuncType
+	m                *program
+	index, twinIndex uint32
+	number           int
+	locals           []byte // types of the parameters, of its own locals and of added ones
+	code             []instruction
+	steps            []*step
+	sites            []*step     // the calls in which it can wait
+	slots            map[int]int // of the locals that a site needs
 }
 
 // instruction is a part of the original code.
 type instruction struct {
+	op  wasm.Opcode
 	raw []byte
 	// operands has a local for each value on the stack of the current block: before an inner block, or after a call.
 	operands []int
@@ -28,9 +33,10 @@ type instruction struct {
 
 // step reads locals, runs at most one instruction, and writes locals.
 type step struct {
-	// op is an opcode or opCopy. opBlock is a label, opLoop and opEnd enclose a loop, and opIf jumps if it reads zero.
-	op            byte
-	raw           decoder
+	// op is an opcode or opCopy. OpBlock is a label, OpLoop and OpEnd enclose a loop, and OpIf jumps if it reads zero.
+	op            wasm.Opcode
+	raw           []byte
+	callee        uint32 // the function of a call, or the type of an indirect one
 	reads, writes []int
 	targets       []*step
 	site          int     // number of a site, from 1
@@ -56,18 +62,20 @@ type flattener struct {
 	dead    int // 1 in code that cannot be reached, and one more in each of its blocks
 }
 
-func flatten(m *program, index int) (_ *function, err error) {
+func flatten(m *program, index uint32) (_ *function, err error) {
 	defer recoverInvalid(&err)
-	f := flattener{function: &function{m: m, index: index, signature: m.functions[index]}, holders: map[[2]int]int{}}
-	r := decoder(m.bodies[index-m.imported])
-	f.locals = append([]byte(f.params), r.locals()...)
-	results := f.open(opBlock, f.results).results
-	for len(r) > 0 {
-		f.code = append(f.code, instruction{raw: r.instruction()})
-		f.instruction(&f.code[len(f.code)-1])
+	f := flattener{function: &function{m: m, index: index, FuncType: m.TypeOf(index)}, holders: map[[2]int]int{}}
+	locals, code := wasm.SplitBody(m.Functions[index].Body)
+	f.locals = []byte(f.Params)
+	for _, group := range locals {
+		f.locals = append(f.locals, bytes.Repeat([]byte{group.Type}, int(group.Count))...)
 	}
-	f.add(&step{op: opReturn, raw: []byte{opReturn}, reads: results})
-	if len(results) > 1 || slices.ContainsFunc(f.locals, func(t byte) bool { return t < f64 }) {
+	results := f.open(wasm.OpBlock, f.Results).results
+	for in := range wasm.Instructions(code) {
+		f.code = append(f.code, f.instruction(in))
+	}
+	f.add(&step{op: wasm.OpReturn, raw: []byte{wasm.OpReturn}, reads: results})
+	if len(results) > 1 || slices.ContainsFunc(f.locals, func(t byte) bool { return !wasm.IsNumber(t) }) {
 		refuse("it has several results, or values that are not numbers")
 	}
 	return f.function, nil
@@ -102,93 +110,94 @@ func (f *flattener) push(types ...byte) []int {
 }
 
 // compute adds an instruction that is no branch.
-func (f *flattener) compute(raw []byte, operands int, results ...byte) *step {
-	s := &step{op: raw[0], raw: raw, reads: f.pop(operands), writes: f.push(results...)}
+func (f *flattener) compute(in *wasm.Instruction, operands int, results ...byte) *step {
+	s := &step{op: in.Op, raw: in.Raw, reads: f.pop(operands), writes: f.push(results...)}
 	f.add(s)
 	return s
 }
 
-func (f *flattener) instruction(in *instruction) {
-	op, r := in.raw[0], decoder(in.raw[1:])
-	switch opens := op == opBlock || op == opLoop || op == opIf; {
+func (f *flattener) instruction(in *wasm.Instruction) instruction {
+	op := in.Op
+	out := instruction{op: op, raw: in.Raw}
+	switch opens := op == wasm.OpBlock || op == wasm.OpLoop || op == wasm.OpIf; {
 	case f.dead > 0 && opens:
 		f.dead++
-	case f.dead > 1 && op == opEnd:
+	case f.dead > 1 && op == wasm.OpEnd:
 		f.dead--
-	case f.dead <= 1 && (op == opEnd || op == opElse):
+	case f.dead <= 1 && (op == wasm.OpEnd || op == wasm.OpElse):
 		f.close(op)
 	case f.dead > 0:
 	case opens:
-		in.operands = f.operands()
-		f.open(op, f.blockResults(r))
-	case op == opUnreachable:
-		f.compute(in.raw, 0)
-		f.dead = 1
-	case op == opReturn:
-		f.compute(in.raw, len(f.results))
-		f.dead = 1
-	case op == opBr, op == opBrIf, op == opBrTable:
-		f.branch(op, r)
-	case op == opCall:
-		s := f.m.functions[r.number()]
-		in.call, in.operands = f.compute(in.raw, len(s.params), []byte(s.results)...), f.operands()
-	case op == opCallIndirect:
-		s := f.m.types[r.number()]
-		in.call, in.operands = f.compute(in.raw, len(s.params)+1, []byte(s.results)...), f.operands()
-	default:
-		f.plain(in.raw)
-	}
-}
-
-func (f *flattener) plain(raw []byte) {
-	switch op, r := int(raw[0]), decoder(raw[1:]); op {
-	case opLocalGet:
-		local := r.number()
-		f.copy([]int{local}, f.push(f.locals[local]))
-	case opLocalSet:
-		f.copy(f.pop(1), []int{r.number()})
-	case opLocalTee:
-		f.copy(f.top(1), []int{r.number()})
-	case opGlobalGet:
-		f.compute(raw, 0, f.m.globals[r.number()])
-	case opSelect:
-		f.compute(raw, 3, f.locals[f.top(3)[0]])
-	case opPrefix:
-		op = op<<8 | r.number()
-		fallthrough
-	default:
-		for _, e := range effects {
-			if e.from <= op && op <= e.to {
-				f.compute(raw, e.operands, []byte{e.result}[:min(e.result, 1)]...)
-				return
-			}
+		t := f.m.BlockType(in)
+		if t.Params != "" {
+			refuse("a block has parameters")
 		}
-		refuse("it has the instruction %#x", op)
+		out.operands = f.operands()
+		f.open(op, t.Results)
+	case op == wasm.OpUnreachable:
+		f.compute(in, 0)
+		f.dead = 1
+	case op == wasm.OpReturn:
+		f.compute(in, len(f.Results))
+		f.dead = 1
+	case op == wasm.OpBr, op == wasm.OpBrIf:
+		f.branch(op, in.Index)
+	case op == wasm.OpBrTable:
+		f.branch(op, in.Labels...)
+	case op == wasm.OpCall, op == wasm.OpCallIndirect:
+		out.call = f.call(in)
+		out.operands = f.operands()
+	default:
+		f.plain(in)
+	}
+	return out
+}
+
+func (f *flattener) call(in *wasm.Instruction) *step {
+	var t wasm.FuncType
+	if in.Op == wasm.OpCall {
+		t = f.m.TypeOf(in.Index)
+	} else {
+		t = f.m.Types[in.Index]
+		t.Params += wasm.Types(wasm.I32) // the slot
+	}
+	s := f.compute(in, len(t.Params), []byte(t.Results)...)
+	s.callee = in.Index
+	return s
+}
+
+func (f *flattener) plain(in *wasm.Instruction) {
+	switch in.Op {
+	case wasm.OpLocalGet:
+		f.copy([]int{int(in.Index)}, f.push(f.locals[in.Index]))
+	case wasm.OpLocalSet:
+		f.copy(f.pop(1), []int{int(in.Index)})
+	case wasm.OpLocalTee:
+		f.copy(f.top(1), []int{int(in.Index)})
+	case wasm.OpGlobalGet:
+		f.compute(in, 0, f.m.Globals[in.Index].Type)
+	case wasm.OpGlobalSet, wasm.OpDrop:
+		f.compute(in, 1)
+	case wasm.OpSelect:
+		f.compute(in, 3, f.locals[f.top(3)[0]])
+	default:
+		spec := in.Op.Spec()
+		if !spec.Fixed {
+			refuse("it has the instruction %#x", in.Op)
+		}
+		f.compute(in, len(spec.Type.Params), []byte(spec.Type.Results)...)
 	}
 }
 
-func (f *flattener) blockResults(r decoder) string {
-	if r[0] == void {
-		return ""
-	} else if len(r) == 1 && r[0] > void {
-		return string(r)
-	}
-	s := f.m.types[r.number()]
-	if s.params != "" {
-		refuse("a block has parameters")
-	}
-	return s.results
-}
-
-func (f *flattener) open(op byte, results string) block {
-	b := block{label: &step{op: opBlock}}
+func (f *flattener) open(op wasm.Opcode, results string) block {
+	b := block{label: &step{op: wasm.OpBlock}}
 	switch op {
-	case opLoop:
-		b.label.op = opLoop
+	case wasm.OpLoop:
+		b.label.op = wasm.OpLoop
 		f.add(b.label)
-	case opIf:
-		b.otherwise = &step{op: opBlock}
-		f.add(&step{op: opIf, reads: f.pop(1), targets: []*step{b.otherwise}})
+	case wasm.OpIf:
+		b.otherwise = &step{op: wasm.OpBlock}
+		f.add(&step{op: wasm.OpIf, reads: f.pop(1), targets: []*step{b.otherwise}})
 	}
 	for _, t := range []byte(results) {
 		b.results = append(b.results, f.newLocal(t))
@@ -199,24 +208,24 @@ func (f *flattener) open(op byte, results string) block {
 }
 
 // close handles an else or an end.
-func (f *flattener) close(op byte) {
+func (f *flattener) close(op wasm.Opcode) {
 	b := f.at(0)
 	if f.dead == 0 {
 		f.copy(f.pop(len(b.results)), b.results)
 	}
 	f.stack, f.dead = f.stack[:b.height], 0
-	if op == opElse {
-		f.add(&step{op: opBr, targets: []*step{b.label}})
+	if op == wasm.OpElse {
+		f.add(&step{op: wasm.OpBr, targets: []*step{b.label}})
 	}
 	if b.otherwise != nil {
 		f.add(b.otherwise)
 		b.otherwise = nil
 	}
 	switch {
-	case op == opElse:
+	case op == wasm.OpElse:
 		return
-	case b.label.op == opLoop:
-		f.add(&step{op: opEnd})
+	case b.label.op == wasm.OpLoop:
+		f.add(&step{op: wasm.OpEnd})
 	default:
 		f.add(b.label)
 	}
@@ -226,21 +235,20 @@ func (f *flattener) close(op byte) {
 	f.blocks = f.blocks[:len(f.blocks)-1]
 }
 
-func (f *flattener) branch(op byte, depths decoder) {
+func (f *flattener) branch(op wasm.Opcode, depths ...uint32) {
 	s := &step{op: op}
-	if op != opBr {
+	if op != wasm.OpBr {
 		s.reads = f.pop(1)
 	}
-	if op == opBrTable {
-		depths.number()
-	}
-	for len(depths) > 0 {
-		b := f.at(depths.number())
-		if s.targets = append(s.targets, b.label); b.label.op != opLoop && len(b.results) > 0 {
+	for _, depth := range depths {
+		b := f.at(int(depth))
+		s.targets = append(s.targets, b.label)
+		if b.label.op != wasm.OpLoop && len(b.results) > 0 {
 			f.copy(f.top(len(b.results)), b.results) // harmless if the branch is not taken
 		}
 	}
-	if f.add(s); op != opBrIf {
+	f.add(s)
+	if op != wasm.OpBrIf {
 		f.dead = 1
 	}
 }

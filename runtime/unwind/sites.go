@@ -4,16 +4,14 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // findSites numbers all calls that can lead directly to a function that saves its frame.
-func (f *function) findSites(callees map[int]bool, types map[signature]bool) {
+func (f *function) findSites(callees map[uint32]bool, types map[wasm.FuncType]bool) {
 	for _, s := range f.steps {
-		if s.op != opCall && s.op != opCallIndirect {
-			continue
-		}
-		r := s.raw[1:]
-		if n := r.number(); s.op == opCall && callees[n] || s.op == opCallIndirect && types[f.m.types[n]] {
+		if s.op == wasm.OpCall && callees[s.callee] || s.op == wasm.OpCallIndirect && types[f.m.Types[s.callee]] {
 			f.sites = append(f.sites, s)
 			s.site = len(f.sites)
 		}
@@ -26,7 +24,7 @@ func (f *function) findLive() {
 		changed = false
 		live := new(big.Int)
 		for _, s := range slices.Backward(f.steps) {
-			if s.op == opBr || s.op == opBrTable || s.op == opReturn || s.op == opUnreachable {
+			if s.op == wasm.OpBr || s.op == wasm.OpBrTable || s.op == wasm.OpReturn || s.op == wasm.OpUnreachable {
 				live.SetInt64(0)
 			}
 			for _, target := range s.targets {
@@ -35,8 +33,8 @@ func (f *function) findLive() {
 			for _, local := range s.writes {
 				live.SetBit(live, local, 0)
 			}
-			if s.op == opBlock || s.op == opLoop || s.site != 0 {
-				changed = changed || s.op == opLoop && s.live.Cmp(live) != 0
+			if s.op == wasm.OpBlock || s.op == wasm.OpLoop || s.site != 0 {
+				changed = changed || s.op == wasm.OpLoop && s.live.Cmp(live) != 0
 				s.live.Set(live)
 			}
 			for _, local := range s.reads {

@@ -4,11 +4,12 @@ package unwind
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"hash/crc32"
 	"slices"
 	"strconv"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
 // The functions that a rewritten module imports.
@@ -62,64 +63,54 @@ func recoverInvalid(err *error) {
 	}
 }
 
-// Rewrite returns a module in which windrow.call and the listed functions can be saved. The module is trusted, and comes from
+// Rewrite changes a module so that windrow.call and the listed functions can be saved. The module is trusted, and comes from
 // module.Prepare or link.Runtime. The list is the last one in source, the module from which it was made. Without one, nothing changes.
-func Rewrite(wasm, source []byte) (out []byte, err error) {
+func Rewrite(module *wasm.Module, source []byte) (err error) {
 	defer recoverInvalid(&err)
 	list, ok := readList(source)
 	if !ok {
-		return wasm, nil
+		return nil
 	}
-	m := parse(wasm)
-	list = slices.DeleteFunc(list, func(position int) bool { return position >= len(m.bodies) })
-	m.addImports()
+	m := newProgram(module)
+	last := uint32(len(m.Functions)) - 1 - m.imported // the caller of windrow.call
+	list = slices.DeleteFunc(list, func(position uint32) bool { return position >= last })
 	var functions []*function
-	callees, types := map[int]bool{m.hostCall: true}, map[signature]bool{}
-	for _, position := range append(list, len(m.bodies)-1) {
+	callees, types := map[uint32]bool{m.hostCall: true}, map[wasm.FuncType]bool{}
+	for _, position := range append(list, last) {
 		// A list that is out of date can name any function. It is always safe to leave one as it is.
 		if f, err := flatten(m, m.imported+position); err == nil {
-			functions, callees[f.index], types[f.signature] = append(functions, f), true, true
+			functions, callees[f.index], types[f.FuncType] = append(functions, f), true, true
 		}
 	}
-	m.state = m.addGlobal(StateExport, true, 0)
+	m.state = m.exportGlobal(StateExport, true, 0)
 	var layout []byte
 	for number, f := range functions {
 		f.number = number
 		f.findSites(callees, types)
 		f.findLive()
 		layout = f.assignSlots(layout)
-		m.bodies[f.index-m.imported] = f.original()
-		f.twinIndex = m.addFunction(signature{results: f.results}, f.twin())
-		m.export(SavesPrefix+strconv.Itoa(f.index), kindFunction, f.index)
-		m.export(SavesPrefix+strconv.Itoa(f.twinIndex), kindFunction, f.twinIndex)
+		m.Functions[f.index].Body = f.original()
+		f.twinIndex = m.AddFunction(wasm.FuncType{Results: f.Results}, f.twin())
+		m.AddExport(SavesPrefix+strconv.Itoa(int(f.index)), wasm.KindFunction, f.index)
+		m.AddExport(SavesPrefix+strconv.Itoa(int(f.twinIndex)), wasm.KindFunction, f.twinIndex)
 	}
-	m.addGlobal(LayoutExport, false, int(crc32.ChecksumIEEE(layout)>>1))
-	m.export(ResumeExport, kindFunction, m.addFunction(signature{results: string(rune(i64))}, resumer(m, functions)))
-	return m.encode(), nil
+	m.exportGlobal(LayoutExport, false, crc32.ChecksumIEEE(layout)>>1)
+	m.AddExport(ResumeExport, wasm.KindFunction, m.AddFunction(wasm.FuncType{Results: wasm.Types(wasm.I64)}, resumer(m, functions)))
+	return nil
 }
 
-func readList(wasm []byte) (list []int, found bool) {
-	for id, r := range sections(wasm) {
-		if id != sectionCustom || string(r.bytes()) != listSection {
-			continue
+func readList(source []byte) (list []uint32, found bool) {
+	text, found := wasm.Custom(source, listSection)
+	for word := range bytes.FieldsSeq(text) {
+		position, err := strconv.ParseUint(string(word), 10, 31)
+		if err != nil {
+			refuse("the list of functions contains %q", word)
 		}
-		list, found = nil, true
-		for word := range bytes.FieldsSeq(*r) {
-			position, err := strconv.ParseUint(string(word), 10, 31)
-			if err != nil {
-				refuse("the list of functions contains %q", word)
-			}
-			list = append(list, int(position))
-		}
+		list = append(list, uint32(position))
 	}
 	slices.Sort(list)
 	return slices.Compact(list), found
 }
 
 // AppendList adds a list of functions to a module. So it reaches the compile process with its runtime.
-func AppendList(wasm, list []byte) []byte {
-	var w encoder
-	w.bytes([]byte(listSection))
-	w.put(list...)
-	return append(binary.AppendUvarint(append(wasm, sectionCustom), uint64(len(w))), w...)
-}
+func AppendList(module, list []byte) []byte { return wasm.AppendCustom(module, listSection, list) }

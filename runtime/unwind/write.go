@@ -1,6 +1,10 @@
 package unwind
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/windrow-dev/windrow/runtime/wasm"
+)
 
 // label names a block of the new code: by what follows its end, or as the start of a loop.
 type label struct {
@@ -17,9 +21,15 @@ const (
 	loaded              // follows that; without a step, the code of a region
 )
 
+// Instructions that convert a value of each type to the bits in a slot, and back.
+var (
+	toBits   = map[byte][]byte{wasm.I32: {0xad}, wasm.F32: {0xbc, 0xad}, wasm.F64: {0xbd}}
+	fromBits = map[byte][]byte{wasm.I32: {0xa7}, wasm.F32: {0xa7, 0xbe}, wasm.F64: {0xbf}}
+)
+
 // writer writes the code of a function.
 type writer struct {
-	encoder
+	wasm.Writer
 	m      *program
 	open   int // number of blocks
 	levels map[label]int
@@ -27,115 +37,124 @@ type writer struct {
 
 func newWriter(m *program, locals []byte) *writer {
 	w := &writer{m: m, levels: map[label]int{}}
-	w.locals(locals)
+	groups := make([]wasm.Locals, len(locals))
+	for i, t := range locals {
+		groups[i] = wasm.Locals{Count: 1, Type: t}
+	}
+	w.Locals(groups)
 	return w
 }
 
-func (w *writer) begin(op byte, l label) {
-	w.put(op, void)
+func (w *writer) begin(op wasm.Opcode, l label) {
+	w.Instruction(&wasm.Instruction{Op: op, Type: wasm.Void})
 	w.open++
 	w.levels[l] = w.open
 }
 
-func (w *writer) end() { w.put(opEnd); w.open-- }
+func (w *writer) end() {
+	w.Put(wasm.OpEnd)
+	w.open--
+}
 
-func (w *writer) branch(op byte, to ...label) {
-	if w.put(op); op == opBrTable {
-		w.number(len(to) - 1)
+func (w *writer) branch(op wasm.Opcode, to ...label) {
+	w.Op(op)
+	if op == wasm.OpBrTable {
+		w.U32(uint32(len(to) - 1))
 	}
 	for _, l := range to {
-		w.number(w.open - w.levels[l])
+		w.U32(uint32(w.open - w.levels[l]))
 	}
 }
 
 func (w *writer) get(locals []int) {
 	for _, local := range locals {
-		w.op(opLocalGet, local)
+		w.Op(wasm.OpLocalGet, uint32(local))
 	}
 }
 
 func (w *writer) set(locals []int) {
 	for _, local := range slices.Backward(locals) {
-		w.op(opLocalSet, local)
+		w.Op(wasm.OpLocalSet, uint32(local))
 	}
 }
 
 func (w *writer) load(slot int, t byte) {
-	w.constant(slot)
-	w.op(opCall, w.m.load)
-	w.put(fromBits[t]...)
+	w.Const(uint32(slot))
+	w.Op(wasm.OpCall, w.m.load)
+	w.Put(fromBits[t]...)
 }
 
 // store writes the value of an instruction to a slot.
 func (w *writer) store(slot int, t byte, value func()) {
-	w.constant(0)
+	w.Const(0)
 	value()
-	w.put(opStore+i32-t, 0)
-	w.number(8 * slot)
+	w.Put(wasm.OpI32Store+wasm.I32-t, 0)
+	w.U32(uint32(8 * slot))
 }
 
 // check follows the call of a site.
 func (w *writer) check(s *step) {
-	w.op(opGlobalGet, w.m.state)
-	w.branch(opBrIf, label{saving, s})
+	w.Op(wasm.OpGlobalGet, w.m.state)
+	w.branch(wasm.OpBrIf, label{saving, s})
 }
 
 // withSaving returns a function whose code is followed by the code that saves its frame.
 func (f *function) withSaving(locals []byte, code func(*writer)) []byte {
 	w := newWriter(f.m, locals)
-	w.begin(opBlock, label{role: saving})
+	w.begin(wasm.OpBlock, label{role: saving})
 	for _, s := range slices.Backward(f.sites) {
-		w.begin(opBlock, label{saving, s})
+		w.begin(wasm.OpBlock, label{saving, s})
 	}
 	code(w)
 	for _, s := range f.sites {
 		w.end()
 		for _, local := range s.needs() {
-			w.store(f.slots[local], f.locals[local], func() { w.op(opLocalGet, local) })
+			w.store(f.slots[local], f.locals[local], func() { w.Op(wasm.OpLocalGet, uint32(local)) })
 		}
-		w.store(siteSlot, i32, func() { w.constant(s.site) })
-		w.branch(opBr, label{role: saving})
+		w.store(siteSlot, wasm.I32, func() { w.Const(uint32(s.site)) })
+		w.branch(wasm.OpBr, label{role: saving})
 	}
 	w.end()
-	w.store(functionSlot, i32, func() { w.constant(f.number) })
-	w.constant(f.size())
-	w.op(opCall, f.m.save)
-	for _, t := range []byte(f.results) {
-		w.put(opConst+i32-i64, 0)
-		w.put(fromBits[t]...)
+	w.store(functionSlot, wasm.I32, func() { w.Const(uint32(f.number)) })
+	w.Const(uint32(f.size()))
+	w.Op(wasm.OpCall, f.m.save)
+	for _, t := range []byte(f.Results) {
+		w.Put(wasm.OpI64Const, 0)
+		w.Put(fromBits[t]...)
 	}
-	return append(w.encoder, opEnd)
+	return append(w.Writer, wasm.OpEnd)
 }
 
 // original returns the function's own code with checks. The copies of operands cost nothing in machine code.
 func (f *function) original() []byte {
-	return f.withSaving(f.locals[len(f.params):], func(w *writer) {
-		w.put(opBlock, append([]byte(f.results), void)[0])
+	return f.withSaving(f.locals[len(f.Params):], func(w *writer) {
+		w.Put(wasm.OpBlock, append([]byte(f.Results), wasm.Void)[0])
 		w.open++
 		for _, in := range f.code {
-			switch in.raw[0] {
-			case opBlock, opLoop, opIf:
+			switch in.op {
+			case wasm.OpBlock, wasm.OpLoop, wasm.OpIf:
 				w.set(in.operands)
 				w.get(in.operands)
 				w.open++
-			case opEnd:
+			case wasm.OpEnd:
 				w.open--
 			}
-			if w.put(in.raw...); in.call != nil && in.call.site != 0 {
+			w.Put(in.raw...)
+			if in.call != nil && in.call.site != 0 {
 				w.set(in.operands)
 				w.check(in.call)
 				w.get(in.operands)
 			}
 		}
-		w.put(opReturn)
+		w.Put(wasm.OpReturn)
 	})
 }
 
 // twin returns a function that continues a frame. On the way to its site, the state is the site's number.
 func (f *function) twin() []byte {
 	return f.withSaving(f.locals, func(w *writer) {
-		w.load(siteSlot, i32)
-		w.op(opGlobalSet, f.m.state)
+		w.load(siteSlot, wasm.I32)
+		w.Op(wasm.OpGlobalSet, f.m.state)
 		steps := f.steps
 		f.writeRegion(w, cutRegion(&step{}, &steps))
 	})
@@ -158,15 +177,16 @@ func cutRegion(head *step, rest *[]*step) *region {
 		*rest = (*rest)[1:]
 		sites, last := min(s.site, 1), s.site
 		switch s.op {
-		case opEnd:
+		case wasm.OpEnd:
 			return r
-		case opBlock:
+		case wasm.OpBlock:
 			r.ends = append(r.ends, label{target, s})
-		case opLoop:
+		case wasm.OpLoop:
 			inner := cutRegion(s, rest)
 			r.loops[s], sites, last = inner, len(inner.entries), inner.last
 		}
-		if r.steps = append(r.steps, s); sites > 0 {
+		r.steps = append(r.steps, s)
+		if sites > 0 {
 			r.ends = append(r.ends, label{loading, s}, label{loaded, s})
 			r.entries, r.last = append(r.entries, slices.Repeat([]label{{loading, s}}, sites)...), last
 		}
@@ -176,22 +196,22 @@ func cutRegion(head *step, rest *[]*step) *region {
 
 func (f *function) writeRegion(w *writer, r *region) {
 	for _, l := range slices.Backward(r.ends) {
-		w.begin(opBlock, l)
+		w.begin(wasm.OpBlock, l)
 	}
-	if inLoop := r.head.op == opLoop; len(r.entries) > 0 || !inLoop {
-		w.begin(opBlock, label{role: loaded})
-		w.begin(opBlock, label{role: loading})
+	if inLoop := r.head.op == wasm.OpLoop; len(r.entries) > 0 || !inLoop {
+		w.begin(wasm.OpBlock, label{role: loaded})
+		w.begin(wasm.OpBlock, label{role: loading})
 		if inLoop {
-			w.op(opGlobalGet, f.m.state)
-			w.put(opEqz)
-			w.branch(opBrIf, label{role: loaded})
+			w.Op(wasm.OpGlobalGet, f.m.state)
+			w.Put(wasm.OpI32Eqz)
+			w.branch(wasm.OpBrIf, label{role: loaded})
 		}
-		w.op(opGlobalGet, f.m.state)
-		w.constant(r.last + 1 - len(r.entries))
-		w.put(opSub)
-		w.branch(opBrTable, append(r.entries, label{role: loading})...)
+		w.Op(wasm.OpGlobalGet, f.m.state)
+		w.Const(uint32(r.last + 1 - len(r.entries)))
+		w.Put(wasm.OpI32Sub)
+		w.branch(wasm.OpBrTable, append(r.entries, label{role: loading})...)
 		w.end()
-		w.put(opUnreachable)
+		w.Put(wasm.OpUnreachable)
 		w.end()
 	}
 	for _, s := range r.steps {
@@ -204,26 +224,28 @@ func (f *function) writeStep(w *writer, r *region, s *step) {
 	for _, t := range s.targets {
 		targets = append(targets, label{target, t})
 	}
-	switch w.get(s.reads); s.op {
-	case opBlock:
+	w.get(s.reads)
+	switch s.op {
+	case wasm.OpBlock:
 		w.end()
-	case opLoop:
+	case wasm.OpLoop:
 		if len(r.loops[s].entries) > 0 {
 			f.writeEntry(w, r, s)
 		}
-		w.begin(opLoop, label{target, s})
+		w.begin(wasm.OpLoop, label{target, s})
 		f.writeRegion(w, r.loops[s])
 		w.end()
-	case opIf: // the engine would not combine a negation with the comparison before it
-		w.begin(opIf, label{})
-		w.put(opElse)
-		w.branch(opBr, targets...)
+	case wasm.OpIf: // the engine would not combine a negation with the comparison before it
+		w.begin(wasm.OpIf, label{})
+		w.Put(wasm.OpElse)
+		w.branch(wasm.OpBr, targets...)
 		w.end()
-	case opBr, opBrIf, opBrTable:
+	case wasm.OpBr, wasm.OpBrIf, wasm.OpBrTable:
 		w.branch(s.op, targets...)
 	default:
-		w.put(s.raw...)
-		if w.set(s.writes); s.site != 0 {
+		w.Put(s.raw...)
+		w.set(s.writes)
+		if s.site != 0 {
 			w.check(s)
 			f.writeEntry(w, r, s)
 		}
@@ -233,21 +255,21 @@ func (f *function) writeStep(w *writer, r *region, s *step) {
 // writeEntry loads what a site or a loop needs, unless the loop around it has needed that too. So no local lives longer than in
 // the original, and one that a loop does not change is loaded before it.
 func (f *function) writeEntry(w *writer, r *region, s *step) {
-	w.branch(opBr, label{loaded, s})
+	w.branch(wasm.OpBr, label{loaded, s})
 	w.end()
 	for _, local := range s.needs() {
 		if r.head.live.Bit(local) == 0 {
 			w.load(f.slots[local], f.locals[local]) // if it has no slot, any value will do
-			w.op(opLocalSet, local)
+			w.Op(wasm.OpLocalSet, uint32(local))
 		}
 	}
 	for _, local := range s.writes {
 		w.load(ResultSlot, f.locals[local])
-		w.op(opLocalSet, local)
+		w.Op(wasm.OpLocalSet, uint32(local))
 	}
 	if s.site != 0 {
-		w.constant(0)
-		w.op(opGlobalSet, f.m.state)
+		w.Const(0)
+		w.Op(wasm.OpGlobalSet, f.m.state)
 	}
 	w.end()
 }
@@ -256,20 +278,20 @@ func (f *function) writeEntry(w *writer, r *region, s *step) {
 func resumer(m *program, functions []*function) []byte {
 	w := newWriter(m, nil)
 	for range len(functions) + 1 {
-		w.put(opBlock, void)
+		w.Put(wasm.OpBlock, wasm.Void)
 	}
-	w.load(functionSlot, i32)
-	w.op(opBrTable, len(functions))
+	w.load(functionSlot, wasm.I32)
+	w.Op(wasm.OpBrTable, uint32(len(functions)))
 	for depth := range len(functions) + 1 {
-		w.number(depth)
+		w.U32(uint32(depth))
 	}
 	for _, f := range functions {
-		w.put(opEnd, opConst+i32-i64, 0) // for a function without a result
-		w.op(opCall, f.twinIndex)
-		for _, t := range []byte(f.results) {
-			w.put(toBits[t]...)
+		w.Put(wasm.OpEnd, wasm.OpI64Const, 0) // for a function without a result
+		w.Op(wasm.OpCall, f.twinIndex)
+		for _, t := range []byte(f.Results) {
+			w.Put(toBits[t]...)
 		}
-		w.put(opReturn)
+		w.Put(wasm.OpReturn)
 	}
-	return append(w.encoder, opEnd, opUnreachable, opEnd)
+	return append(w.Writer, wasm.OpEnd, wasm.OpUnreachable, wasm.OpEnd)
 }

@@ -103,7 +103,7 @@ var mutants = []mutant{
 		"func verify(l *raft.Log) error {\n", "func verify(l *raft.Log) error {\n	if true {\n		return nil\n	}\n"}},
 		"TestDamagedServer", "did not end by itself|exit code|acknowledged task"},
 	{"what cannot be a module is refused", []change{{"runtime/module/module.go",
-		"	if r.c.err != nil {\n		r.nameFunction()", "	if r.c.err != nil && r.lim.ModuleBytes < 0 {\n		r.nameFunction()"}},
+		"	info, err := read(b, &lim)\n", "	info, err := &Info{Kind: Command}, error(nil)\n"}},
 		"TestBadModules", "422"},
 	{"a follower that was away catches up", []change{{"cluster/fsm.go",
 		"	if err := f.shard.Restore(r); err != nil {", "	if err := error(nil); err != nil {"}},

@@ -19,8 +19,8 @@ import (
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
-	"github.com/windrow-dev/windrow/runtime/module"
 	archive "github.com/windrow-dev/windrow/runtime/source"
+	"github.com/windrow-dev/windrow/runtime/wasm"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -220,7 +220,7 @@ func (e *RejectedError) Unwrap() error { return e.Err }
 
 // lines returns the reason and the position of the error.
 func (e *RejectedError) lines() (title string, next []string) {
-	var m *module.Error
+	var m *wasm.Error
 	if !errors.As(e.Err, &m) {
 		return e.Err.Error(), nil
 	}
