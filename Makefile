@@ -63,7 +63,7 @@ COMPAREFLAGS ?=
 help: ## list all targets
 	@awk 'BEGIN { FS = ":.*## " } \
 		/^##@ / { printf "\n%s\n", substr($$0, 5) } \
-		/^[a-z-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+		/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: build
 build: programs wasm ## build bin/windrowd, bin/windrow and the examples in bin/wasm/
@@ -173,8 +173,8 @@ UNRACED := /test/e2e /test/chaos /examples/ /runtime/language/
 # CI also skips the command line, which has few goroutines, and packages without any in their code
 # and tests. Some of them start other programs, which are built without the race detector.
 SEQUENTIAL := /bench/ /cmd/windrow /queue /workflow /cluster/command /cluster/catalog /cluster/state \
-	/test/conformance /test/guests /test/importrules /node/metrics /test/testnode /test/testsummary /test/wording \
-	/packaging /runtime/source /runtime/upload /sdk/guest/schema /sdk/javascript /sdk/python /sdk/typescript /sdk/wire \
+	/test/conformance /test/engine /test/guests /test/importrules /node/metrics /test/testnode /test/testsummary /test/wording \
+	/packaging /runtime/source /runtime/upload /runtime/wasm /sdk/guest/schema /sdk/javascript /sdk/python /sdk/typescript /sdk/wire \
 	/api/auth /api/msgpack /api/runs /api/settings /api/tasks /api/webhooks /cluster/backup /internal/keyring
 # These packages take longest with the race detector, so they start first.
 LONGESTRACED := ./cluster/store ./runtime/host ./cluster ./api
@@ -333,8 +333,36 @@ bench-functions: python page ## measure the steps of a function, beside Temporal
 isolation: python ## run ATTEMPTS (1000000) tasks in each language that leave marks for the next one
 	@go test ./runtime/host -run TestMarks -count 1 -v -timeout 24h -args -attempts $(ATTEMPTS)
 
+ENGINETEST := go test ./test/engine -vet=off -count 1 -v -timeout 1h
+ENGINESEED  = -seed $(or $(SEED),0)
+
+# One after the other, because the last one replaces bin/engine/.
 .PHONY: engine-tests
-engine-tests: ## run wazero's own tests with our patches, and the long tests of guard pages
+engine-tests: ## run the five parts below; SEED selects other random programs
+	@for part in amd64 arm64 mutants allocation wazero; do $(MAKE) engine-$$part; done
+
+# compare GOARCH,QEMU,FUNCTIONS uses qemu for the architecture that this machine does not have.
+compare = GOARCH=$1 $(ENGINETEST) $(if $(filter $1,$(shell go env GOHOSTARCH)),,-exec $2) -run 'TestResults|TestFaults' -args -functions $3 $(ENGINESEED)
+
+.PHONY: engine-amd64
+engine-amd64: ## compare the results of 20,000 random functions with V8, and of 4,000 as for old processors
+	@$(call compare,amd64,qemu-x86_64,20000)
+	@GODEBUG=cpu.bmi1=off $(call compare,amd64,qemu-x86_64,4000)
+
+.PHONY: engine-arm64
+engine-arm64: ## the same for 4,000 functions on arm64 (needs qemu-user)
+	@$(call compare,arm64,qemu-aarch64,4000)
+
+.PHONY: engine-mutants
+engine-mutants: ## check that we accept none of 100,000 mutated modules and libraries that V8 refuses
+	@$(ENGINETEST) -run 'TestMutants|TestLongForms' -args -mutants 100000 $(ENGINESEED)
+
+.PHONY: engine-allocation
+engine-allocation: python ## check the register allocation of our runtimes and wheels, for amd64 and arm64
+	@$(ENGINETEST) -run TestAllocation -args -allocation $(ENGINESEED)
+
+.PHONY: engine-wazero
+engine-wazero: ## run wazero's own tests with our patches, and the long tests of guard pages
 	@runtime/engine/prepare.sh -testdata
 	@cd bin/engine/wazero && go test -vet=off -timeout 1h . ./experimental/... ./internal/engine/... ./internal/wasm/... ./internal/integration_test/...
 	@go test ./runtime/sandbox -run 'TestGuard|FuzzEngine' -count 1 -timeout 1h -args -thorough
