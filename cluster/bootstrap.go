@@ -26,7 +26,7 @@ func (n *Node) bootstrapAlone(conf *raft.Config) error {
 	if err := n.adopt(peer.ClusterID(random(len(peer.ClusterID{})))); err != nil {
 		return err
 	}
-	err := raft.BootstrapCluster(conf, n.logs, n.wal, n.snapshots, n.transport,
+	err := raft.BootstrapCluster(conf, n.logs, n.disk, n.snapshots, n.transport,
 		raft.Configuration{Servers: []raft.Server{n.server(raft.Voter)}})
 	if err != nil {
 		return fmt.Errorf("create cluster: %w", err)

@@ -88,7 +88,6 @@ type LogSizes struct {
 	SnapshotBytes int64 // log bytes between snapshots; 16 MiB
 	TrailingBytes int64 // log bytes kept for slow followers; 64 MiB
 	CacheBytes    int   // newest log entries in memory; 32 MiB
-	SegmentBytes  int   // size of a log file; 64 MiB
 }
 
 // Timeouts of Raft. A leader that hears nothing from a majority for
@@ -147,7 +146,6 @@ func (c *Config) defaults() error {
 	c.SnapshotBytes = cmp.Or(c.SnapshotBytes, 16<<20)
 	c.TrailingBytes = cmp.Or(c.TrailingBytes, 64<<20)
 	c.CacheBytes = cmp.Or(c.CacheBytes, 32<<20)
-	c.SegmentBytes = cmp.Or(c.SegmentBytes, 64<<20)
 	return nil
 }
 

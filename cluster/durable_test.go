@@ -53,7 +53,7 @@ func (s *server) fill(name string, count, size int) {
 // small returns a configuration with which the log often starts new files and
 // is truncated.
 func small() Config {
-	return Config{LogSizes: LogSizes{SnapshotBytes: 1 << 20, TrailingBytes: 1, SegmentBytes: 256 << 10, CacheBytes: 64 << 10}}
+	return Config{LogSizes: LogSizes{SnapshotBytes: 1 << 20, TrailingBytes: 1, CacheBytes: 64 << 10}}
 }
 
 func TestCrashAndRestart(t *testing.T) {
@@ -159,10 +159,10 @@ func TestInstallSnapshot(t *testing.T) {
 }
 
 // TestConflictingTail checks that entries which only an old leader has are
-// replaced by those of the majority. It covers several log files and a restart.
+// replaced by those of the majority. It covers a restart.
 func TestConflictingTail(t *testing.T) {
 	t.Parallel()
-	c := mustCluster(t, 3, Config{LogSizes: LogSizes{SegmentBytes: 64 << 10}})
+	c := mustCluster(t, 3, Config{})
 	c[0].fill("common", 5, 10<<10)
 	c.same()
 	lead := c.leader()
@@ -354,26 +354,14 @@ func TestDamagedEntry(t *testing.T) {
 	s.mustPropose("the one that is hit")
 	s.fill("b", 5, 10)
 	s.crash()
-	hurt := 0
-	files, err := filepath.Glob(filepath.Join(s.dir, "raft", "*.wal"))
+	name := filepath.Join(s.dir, "raft", "log.db")
+	b, err := os.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range files {
-		b, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if at := bytes.Index(b, []byte("is hit")); at >= 0 {
-			hurt++
-			b[at] = 'I'
-			if err := os.WriteFile(name, b, 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	if hurt != 1 {
-		t.Fatalf("%d of %q hold the entry", hurt, files)
+	b = bytes.ReplaceAll(b, []byte("is hit"), []byte("Is hit")) // free pages have older copies
+	if err := os.WriteFile(name, b, 0o600); err != nil {
+		t.Fatal(err)
 	}
 	if err := s.start(); !errors.Is(err, raftstore.ErrDamaged) || !strings.Contains(err.Error(), "empty the data directory") {
 		t.Fatalf("started with a damaged log: %v", err)

@@ -39,7 +39,7 @@ func nodeOf(id raft.ServerID) string {
 // identify determines the id under which this data directory takes part in
 // Raft.
 func (n *Node) identify() error {
-	old, err := raft.HasExistingState(n.logs, n.wal, n.snapshots)
+	old, err := raft.HasExistingState(n.logs, n.disk, n.snapshots)
 	if err != nil {
 		return fmt.Errorf("check for a log: %w", err)
 	}

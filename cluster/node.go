@@ -24,7 +24,7 @@ type Node struct {
 	log   *slog.Logger
 	shard Shard
 
-	wal       raftstore.Disk
+	disk      *raftstore.Disk
 	logs      *raftstore.Log
 	terms     *raftstore.Terms
 	snapshots *raftstore.Snapshots
@@ -111,9 +111,9 @@ func Start(cfg Config) (*Node, error) {
 // open opens the log, the snapshots and the transport, and starts Raft.
 func (n *Node) open() error {
 	logger := newRaftLogger(n.log)
-	dir := n.cfg.Folder.Path("raft")
 	var err error
-	if n.wal, err = raftstore.OpenDisk(dir, n.cfg.SegmentBytes, logger); err != nil {
+	n.disk, err = raftstore.OpenDisk(n.cfg.Folder.Path("raft"))
+	if err != nil {
 		return err
 	}
 	if n.snapshots, err = raftstore.OpenSnapshots(n.ctx, n.cfg.Folder.Path("raft", "snapshots"), n.shard); err != nil {
@@ -122,7 +122,7 @@ func (n *Node) open() error {
 	if err := n.snapshots.Recover(); err != nil {
 		return err
 	}
-	disk := raft.LogStore(n.wal)
+	disk := raft.LogStore(n.disk)
 	if n.cfg.WriteFault != nil {
 		disk = faultyLog{disk, n.cfg.WriteFault}
 	}
@@ -175,7 +175,7 @@ func (n *Node) open() error {
 		return raft.NewRaft(conf, n.machine, raftLog{n.logs, n.snapshotIndex}, n.terms, n.snapshots, n.transport)
 	})
 	if err != nil {
-		return fmt.Errorf("start raft on %s: %w", dir, err)
+		return fmt.Errorf("start raft on %s: %w", n.cfg.Folder.Path("raft"), err)
 	}
 	n.transport.guard.raft.Store(n.raft)
 	return nil
@@ -183,7 +183,7 @@ func (n *Node) open() error {
 
 // openTerms prepares the store of Raft's term and vote.
 func (n *Node) openTerms() {
-	store := raft.StableStore(n.wal)
+	store := raft.StableStore(n.disk)
 	if n.cfg.wrapTerms != nil {
 		store = n.cfg.wrapTerms(n.ID(), store)
 	}
@@ -387,8 +387,8 @@ func (n *Node) closeFiles() error {
 		n.transport.CloseStreams()
 		err = n.transport.Close()
 	}
-	if n.wal != nil {
-		err = errors.Join(err, n.wal.Close())
+	if n.disk != nil {
+		err = errors.Join(err, n.disk.Close())
 	}
 	return err
 }

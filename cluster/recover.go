@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 
 	"github.com/hashicorp/raft"
@@ -41,8 +40,8 @@ func RecoverAlone(f *folder.Folder, addr string) error {
 
 // LastEntry returns the term and the index of the newest log entry of a stopped
 // server. Both are 0 if it has no log.
-func LastEntry(f *folder.Folder, log *slog.Logger) (term, index uint64, err error) {
-	return raftstore.LastEntry(f.Path("raft"), newRaftLogger(log))
+func LastEntry(f *folder.Folder) (term, index uint64, err error) {
+	return raftstore.LastEntry(f.Path("raft"))
 }
 
 // recoverServers applies the recovery file once.
@@ -59,7 +58,7 @@ func (n *Node) recoverServers(conf *raft.Config, machine *fsm) error {
 		return err
 	}
 	n.log.Warn("recovering the cluster with a new list of servers", "file", name, "servers", len(servers.Servers))
-	if err := raft.RecoverCluster(conf, recovering{machine}, n.logs, n.wal, n.snapshots, n.transport, servers); err != nil {
+	if err := raft.RecoverCluster(conf, recovering{machine}, n.logs, n.disk, n.snapshots, n.transport, servers); err != nil {
 		return fmt.Errorf("recover from %s: %w", name, err)
 	}
 	if machine.fault != nil {
@@ -96,7 +95,7 @@ func (n *Node) checkState() error {
 // the file recoveryName if the state is all that is left of the cluster.
 func (n *Node) recoverLog(applied uint64) error {
 	n.log.Warn("start a new log after the state", "index", applied)
-	term, err := n.wal.GetUint64([]byte("CurrentTerm")) // Raft's key
+	term, err := n.disk.GetUint64([]byte("CurrentTerm")) // Raft's key
 	if err != nil {
 		return fmt.Errorf("read term: %w", err)
 	}

@@ -30,6 +30,7 @@ type Folder struct {
 
 // identity is stored in the folder and identifies the node and its cluster.
 type identity struct {
+	Format    int    `json:"format"`
 	NodeID    string `json:"node_id"`
 	ClusterID string `json:"cluster_id,omitempty"` // hex; empty until the node belongs to a cluster
 	// Incarnation identifies the contents of the folder.
@@ -37,6 +38,9 @@ type identity struct {
 	// Founders is set while this server creates a cluster.
 	Founders []BootstrapServer `json:"founders,omitempty"`
 }
+
+// format is the version of the layout of a data directory. It changes only if a program would misread the files of another one.
+const format = 1
 
 // DamagedAdvice tells the operator what to do about damaged files.
 const DamagedAdvice = "empty the data directory and start the server again; it gets all data from the other servers. " +
@@ -135,13 +139,17 @@ func (f *Folder) identify(want string) error {
 		if want == "" {
 			want = "node-" + randomHex(4)
 		}
-		f.id.NodeID, f.id.Incarnation = want, newIncarnation()
+		f.id = identity{Format: format, NodeID: want, Incarnation: newIncarnation()}
 		return f.save(f.id)
 	case err != nil:
 		return fmt.Errorf("read node identity: %w", err)
 	}
 	if err := json.Unmarshal(b, &f.id); err != nil {
 		return fmt.Errorf("read node identity %s: %w: it is damaged. %s", f.Path(identityName), err, DamagedAdvice)
+	}
+	if f.id.Format != format {
+		return fmt.Errorf("data directory %s has format %d, but this program reads format %d: "+
+			"run the program that wrote it, or use an empty data directory. Otherwise %s is damaged", f.dir, f.id.Format, format, identityName)
 	}
 	if want != "" && want != f.id.NodeID {
 		return fmt.Errorf("data directory %s belongs to node %q, not %q", f.dir, f.id.NodeID, want)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -113,5 +114,17 @@ func TestClose_releasesALockThatAChildHasInherited(t *testing.T) {
 	}
 	if err := again.Close(); err != nil {
 		t.Fatal(err)
+	}
+}
+
+func TestOpen_refusesOtherFormats(t *testing.T) {
+	for _, text := range []string{`{"node_id": "a"}`, `{"node_id": "a", "format": 2}`} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, identityName), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := Open(dir, ""); err == nil || !strings.Contains(err.Error(), "run the program that wrote it") {
+			t.Errorf("%s: %v", text, err)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -13,8 +14,7 @@ import (
 )
 
 // Each log entry has its own checksum. The leader computes it in memory, and it
-// is verified wherever the entry is read. The log on disk verifies only its
-// Newest write and accepts damaged older ones.
+// is verified wherever the entry is read. bbolt has no checksums for its data.
 
 // ErrDamaged reports that a log entry differs from what was written.
 var ErrDamaged = errors.New("the log is damaged")
@@ -50,8 +50,22 @@ func verify(l *raft.Log) error {
 	return nil
 }
 
+// signValue returns a term or a vote, followed by a checksum that also covers its key.
+func signValue(key, value []byte) []byte {
+	return binary.LittleEndian.AppendUint32(slices.Clip(value), crc32.Checksum(slices.Concat(key, value), castagnoli))
+}
+
+// verifyValue undoes signValue.
+func verifyValue(key, signed []byte) ([]byte, error) {
+	value := signed[:max(len(signed)-crc32.Size, 0)]
+	if !bytes.Equal(signed, signValue(key, value)) {
+		return nil, fmt.Errorf("%w: %.40q does not match its checksum", ErrDamaged, key)
+	}
+	return value, nil
+}
+
 // Guarded calls open and converts a panic to an error that wraps ErrDamaged.
-// The libraries panic if their files are damaged.
+// Raft panics if it cannot read an entry while it starts.
 func Guarded[T any](open func() (T, error)) (v T, err error) {
 	defer func() {
 		fault := recover()

@@ -1,3 +1,3 @@
 // Package raftstore stores what Raft needs on disk: the log, the term and vote, and snapshots. It detects
-// damage, and repairs what a crash leaves behind. No other package knows the files of raft-wal.
+// damage. The log, the term and the vote are in one bbolt file, which raft-boltdb writes.
 package raftstore

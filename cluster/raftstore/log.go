@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	"github.com/hashicorp/raft-wal/types"
 
 	"github.com/windrow-dev/windrow/cluster/folder"
 )
@@ -30,8 +29,8 @@ type Log struct {
 	// Applied returns the newest entry that the state contains.
 	Applied func() uint64
 	writes  writeWatch
-	// broken is set after the end of the log could not be deleted. raft-wal's
-	// memory may then differ from its files, and entries would be lost.
+	// broken is set after the end of the log could not be deleted. The file
+	// may then differ from what Raft believes it contains.
 	broken atomic.Pointer[error]
 
 	mu     sync.Mutex
@@ -74,8 +73,12 @@ func NewLog(disk raft.LogStore, cacheBytes int, snapshotBytes int64) (*Log, erro
 	}
 	s.marks = []logMark{{index: max(first, 1) - 1}}
 	if last > 0 {
-		if s.total, err = Guarded(func() (int64, error) { return s.estimate(first, last) }); err != nil {
+		s.total, err = s.estimate(first, last)
+		if err != nil {
 			return nil, err
+		}
+		if err := s.GetLog(last, &raft.Log{}); err != nil { // Raft would report this without advice
+			return nil, fmt.Errorf("%w: %s", err, folder.DamagedAdvice)
 		}
 		s.marks = append(s.marks, logMark{index: last, total: s.total})
 	}
@@ -115,11 +118,11 @@ func (s *Log) GetLog(index uint64, l *raft.Log) error {
 		}
 	}
 	s.mu.Unlock()
-	if err := s.LogStore.GetLog(index, l); err != nil {
-		return err
+	err := s.LogStore.GetLog(index, l)
+	if err == nil {
+		err = verify(l)
 	}
-	err := verify(l)
-	if err != nil && s.Damaged != nil {
+	if errors.Is(err, ErrDamaged) && s.Damaged != nil {
 		s.Damaged(err)
 	}
 	return err
@@ -144,8 +147,8 @@ func (s *Log) StoreLogs(logs []*raft.Log) error {
 	if isFull(err) {
 		s.Full() // Raft retries
 	}
-	if errors.Is(err, types.ErrSealed) { // only finishRotation helps
-		s.Damaged(fmt.Errorf("the log could not start its next file: check the disk and restart the server: %w", err))
+	if errors.Is(err, errUnsynced) {
+		s.Damaged(err)
 	}
 	if err != nil {
 		return err

@@ -1,6 +1,8 @@
 package raftstore
 
 import (
+	"bytes"
+	"errors"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -29,5 +31,39 @@ func TestLogStore_trimKeepsEntries(t *testing.T) {
 		if err := s.GetLog(i+1, &l); err != nil || l.Index != i+1 {
 			t.Fatalf("entry %d: %+v, %v", i+1, l, err)
 		}
+	}
+}
+
+func logEntryOf(index uint64, size int) *raft.Log {
+	return &raft.Log{Index: index, Term: 1, Data: bytes.Repeat([]byte{byte(index)}, size)}
+}
+
+// failsOnce is a log whose first deletion fails.
+type failsOnce struct {
+	raft.LogStore
+	failed bool
+}
+
+func (l *failsOnce) DeleteRange(from, to uint64) error {
+	if !l.failed {
+		l.failed = true
+		return errors.New("no space")
+	}
+	return l.LogStore.DeleteRange(from, to)
+}
+
+func TestLogStore_stopsAfterAFailedDeletionOfItsEnd(t *testing.T) {
+	s, err := NewLog(&failsOnce{LogStore: raft.NewInmemStore()}, 1<<20, 16<<20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stopped := false
+	s.Stored, s.Applied, s.Damaged = func(uint64) {}, func() uint64 { return 0 }, func(error) { stopped = true }
+	if err := s.StoreLogs([]*raft.Log{logEntryOf(1, 1), logEntryOf(2, 1)}); err != nil {
+		t.Fatal(err)
+	}
+	first, second := s.DeleteRange(2, 2), s.DeleteRange(2, 2)
+	if first == nil || second == nil || s.StoreLogs([]*raft.Log{logEntryOf(3, 1)}) == nil || !stopped {
+		t.Errorf("deletions: %v, %v; stopped: %v", first, second, stopped)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 
 	"github.com/windrow-dev/windrow/cluster"
@@ -17,7 +16,7 @@ import (
 // a name, it shows how new the data of this server is. With the name of this server, it
 // prepares its next start. The name prevents two servers from continuing separately if
 // somebody runs the same command on all of them.
-func recoverServer(cfg *node.Config, name string, out io.Writer, log *slog.Logger) (err error) {
+func recoverServer(cfg *node.Config, name string, out io.Writer) (err error) {
 	if _, err := os.Stat(cfg.DataDir); err != nil {
 		return fmt.Errorf("there is no data to recover: %w. Use the same options as for a normal start", err)
 	}
@@ -28,7 +27,7 @@ func recoverServer(cfg *node.Config, name string, out io.Writer, log *slog.Logge
 	defer func() { err = errors.Join(err, dir.Close()) }()
 	own := dir.NodeID()
 	if name == flags.ShowData {
-		term, index, err := cluster.LastEntry(dir, log)
+		term, index, err := cluster.LastEntry(dir)
 		if err != nil {
 			return err
 		}

@@ -60,7 +60,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	switch {
 	case set.Changed("recover"):
 		name, _ := set.GetString("recover")
-		err = recoverServer(&cfg, name, stdout, logger(cfg, stderr))
+		err = recoverServer(&cfg, name, stdout)
 	case health:
 		err = checkHealth(ctx, cfg)
 	default:

@@ -66,9 +66,6 @@ func TestDamagedFile(t *testing.T) {
 						t.Fatalf("acknowledged task %s is %+v, %v", id, task, err)
 					}
 				}
-				if strings.HasPrefix(file, "raft/") && strings.HasSuffix(file, ".wal") && where == "end" {
-					return // damage at the very end looks the same as an interrupted write after a power failure
-				}
 				for _, id := range tail.ids {
 					if task, err := cl.Tasks.Get(context.Background(), id); err != nil || task.State != "pending" || string(task.Input) != `"a tail"` {
 						t.Fatalf("acknowledged task %s of the log's end is %+v, %v", id, task, err)
@@ -149,20 +146,16 @@ func TestDamagedServer(t *testing.T) {
 	l.WaitAcked(150)
 	hurt := c.Follower()
 	hurt.Kill()
-	logs, err := filepath.Glob(filepath.Join(hurt.DataDir(), "raft", "*.wal"))
-	if err != nil || len(logs) == 0 {
-		t.Fatal(logs, err)
-	}
-	b, err := os.ReadFile(logs[0])
+	log := filepath.Join(hurt.DataDir(), "raft", "log.db")
+	b, err := os.ReadFile(log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := bytes.Index(b, []byte(`{"n":`))
-	if at < 0 {
+	if !bytes.Contains(b, []byte(`{"n":`)) {
 		t.Fatal("no call stands in the log")
 	}
-	b[at+5] ^= 1
-	if err := os.WriteFile(logs[0], b, 0o600); err != nil {
+	b = bytes.ReplaceAll(b, []byte(`{"n":`), []byte(`{"m":`)) // free pages have older copies
+	if err := os.WriteFile(log, b, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	hurt.Launch()

@@ -28,8 +28,8 @@ type mutant struct {
 type change struct{ file, old, new string }
 
 var mutants = []mutant{
-	{"an acknowledged task is on the disk", []change{{"github.com/hashicorp/raft-wal//fs/file.go",
-		"	if err := f.File.Sync(); err != nil {", "	if err := error(nil); err != nil {"}},
+	{"an acknowledged task is on the disk", []change{{"cluster/raftstore/disk.go",
+		"BoltOptions: options,", "BoltOptions: options, NoSync: true,"}},
 		"TestPowerLoss", "acknowledged tasks number|waited|but the log ends at"},
 	{"an acknowledged task is on a majority", []change{{"github.com/hashicorp/raft//commitment.go",
 		"quorumMatchIndex := matched[(len(matched)-1)/2]", "quorumMatchIndex := matched[len(matched)-1]"}},

@@ -28,7 +28,6 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/api/auth"
-	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/cluster/state"
@@ -77,7 +76,7 @@ func New(t testing.TB, args ...string) *Node {
 	}
 	n.Config.Release = "dev"
 	n.Parts = node.Parts{
-		Network: patientTCP{}, LogSizes: cluster.LogSizes{SegmentBytes: 1 << 20}, Reserve: -1,
+		Network: patientTCP{}, Reserve: -1,
 		SandboxProgram: sandboxProgram(t), ShareCode: compiled.Open(t).Share,
 	}
 	return n

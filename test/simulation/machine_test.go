@@ -105,7 +105,7 @@ func (m *machine) parts(p *process) node.Parts {
 			return nil
 		},
 		// With such a short log, a server that was away for some seconds needs a snapshot.
-		LogSizes: cluster.LogSizes{SnapshotBytes: 48 << 10, TrailingBytes: 16 << 10, SegmentBytes: 64 << 10, CacheBytes: 16 << 10},
+		LogSizes: cluster.LogSizes{SnapshotBytes: 48 << 10, TrailingBytes: 16 << 10, CacheBytes: 16 << 10},
 		MemTable: 8 << 20, Reserve: -1,
 	}
 }

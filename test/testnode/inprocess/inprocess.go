@@ -12,7 +12,6 @@ import (
 	"log/slog"
 	"testing"
 
-	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cmd/node/flags"
 	"github.com/windrow-dev/windrow/node"
 	"github.com/windrow-dev/windrow/test/testnode"
@@ -25,7 +24,7 @@ func New(t testing.TB, args ...string) *testnode.Node {
 	parts := node.Parts{
 		SandboxProgram: testnode.Binary(t), // a test binary with cgo cannot create all layers of a sandbox
 		ShareCode:      compiled.Open(t).Share,
-		LogSizes:       cluster.LogSizes{SegmentBytes: 1 << 20}, Reserve: -1,
+		Reserve:        -1,
 		// The goroutines of parallel tests can keep those of Raft waiting for longer than a leader's lease.
 		TimeoutFactor: 8,
 	}
