@@ -112,3 +112,14 @@ func TestBadPacked(t *testing.T) {
 		t.Fatalf("%d tasks, %d bytes are held", len(b.tasks()), b.memory.Used())
 	}
 }
+
+func TestBodies_areAsStrictInYAMLAndMessagePack(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	for _, second := range []string{"max", "Max"} {
+		call := pairs("task", pstr("etl.load"), "retry", pairs("max", "\x01", second, "\x09"))
+		b.do("POST", "/v1/tasks", call, msgpackType).problem(400, wire.CodeInvalidField)
+		definition := "tasks:\n  load: {task: etl.main, retry: {max: 1, " + second + ": 9}}\n"
+		b.do("PUT", "/v1/workflows/etl", definition, "Content-Type: application/yaml").problem(400, wire.CodeInvalidField)
+	}
+}

@@ -4,8 +4,8 @@ import (
 	"reflect"
 
 	"github.com/windrow-dev/windrow/api/openapi"
-	"github.com/windrow-dev/windrow/api/runs"
 	"github.com/windrow-dev/windrow/api/workflows"
+	"github.com/windrow-dev/windrow/cluster/retry"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -29,7 +29,7 @@ func workflowOverrides(f *openapi.Overrides) {
 	f.Fields["BackfillStart.reprocess"], f.Fields["BackfillStart.order"] = usually("none", "none", "failed", "completed"),
 		usually("forward", "forward", "backward")
 	f.Fields["BackfillStart.max_active_runs"] = whole(1, workflows.MaxTicks, workflows.UsualRuns)
-	f.Fields["Clear.items"] = &openapi.Schema{MaxItems: runs.MaxItems}
+	f.Fields["Clear.items"] = &openapi.Schema{MaxItems: retry.MaxItems}
 	f.Fields["Backfill.state"] = openapi.Texts("running", "success", "failed", "cancelled")
 	f.Fields["Mark.state"] = openapi.Texts(wire.StateSuccess, wire.StateFailure, wire.StateSkipped)
 	f.Fields["Run.type"] = openapi.Texts("manual", "scheduled", "backfill", "child", "asset")

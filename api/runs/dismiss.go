@@ -37,7 +37,7 @@ func failuresToDismiss(b Backend, req *endpoint.Request, ask *wire.Dismiss) (ids
 	case (len(ask.IDs) == 0) == (ask.Cause == ""):
 		return nil, false, endpoint.FieldError("ids", "set either ids or cause")
 	case len(ask.IDs) > 0:
-		ids, err = namedFailures(b, req, &wire.RetryMany{IDs: ask.IDs})
+		ids, err = namedFailures(b, req, ask.IDs)
 		return ids, false, err
 	case !queue.IsCause(ask.Cause):
 		return nil, false, endpoint.FieldError("cause", "not a cause from GET /v1/overview")

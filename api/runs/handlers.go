@@ -8,6 +8,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/tasks"
+	"github.com/windrow-dev/windrow/cluster/retry"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
@@ -54,20 +55,11 @@ type TaskReader interface {
 
 // GraphReader reads the nodes of workflow runs.
 type GraphReader interface {
-	// RunProgress returns the state of every node. It returns false for a canvas run.
-	RunProgress(namespace string, id queue.ID) (workflow.RunProgress, bool, error)
+	retry.Graphs
 	// Upstream returns the names of the nodes that each node of a graph waits for. A graph
 	// is that of a run, or of a workflow version by its plan. The map is nil if the graph
 	// is unknown or too large.
 	Upstream(graph queue.ID) (map[string][]string, error)
-	// ItemTasks returns the task of each item of a map, by the task of its node. It returns nil for other
-	// nodes, and if the items are workflow runs.
-	ItemTasks(namespace string, node queue.ID) ([]queue.ID, error)
-	// FinalStates returns the state of each task of a map's run, or 0 if it is unfinished.
-	FinalStates(run queue.ID) ([]queue.State, error)
-	// DecisionState returns what the leader has saved for a waiting node, and the runs
-	// that the node has started.
-	DecisionState(task queue.ID) (state []byte, runs []queue.ID, err error)
 }
 
 // Handlers serves the endpoints.
@@ -75,11 +67,12 @@ type Handlers struct {
 	backend   Backend
 	submitter *submit.Submitter
 	tasks     *tasks.Handlers
+	retrier   *retry.Retrier
 	log       *slog.Logger
 	maxCanvas int64 // in bytes
 }
 
 // New returns the handlers of a node. maxCanvas is the limit of a canvas, in bytes.
 func New(backend Backend, submitter *submit.Submitter, t *tasks.Handlers, log *slog.Logger, maxCanvas int64) *Handlers {
-	return &Handlers{backend, submitter, t, log, maxCanvas}
+	return &Handlers{backend, submitter, t, retry.New(backend, submitter, t.Resubmitter), log, maxCanvas}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/api/tasks"
+	"github.com/windrow-dev/windrow/cluster/retry"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -24,7 +25,7 @@ func itemsOf(b Backend, rows *tasks.Handlers, namespace string, node *queue.View
 	if err != nil || len(ids) == 0 {
 		return nil, err
 	}
-	states, err := statesOf(b, ids)
+	states, err := retry.ItemStates(b, ids)
 	if err != nil {
 		return nil, err
 	}
@@ -57,25 +58,6 @@ func itemsOf(b Backend, rows *tasks.Handlers, namespace string, node *queue.View
 		out.First = append(out.First, item)
 	}
 	return out, nil
-}
-
-// statesOf returns the final state of each item, or 0. After a repair, the items are tasks of several runs.
-func statesOf(runs GraphReader, ids []queue.ID) (states []queue.State, err error) {
-	states = make([]queue.State, len(ids))
-	byRun := map[queue.ID][]queue.State{}
-	for i, id := range ids {
-		ofRun, known := byRun[id.Run()]
-		if !known {
-			if ofRun, err = runs.FinalStates(id.Run()); err != nil {
-				return nil, err
-			}
-			byRun[id.Run()] = ofRun
-		}
-		if at := int(id.Ordinal()) - 1; at < len(ofRun) {
-			states[i] = ofRun[at]
-		}
-	}
-	return states, nil
 }
 
 // codeOfSteps returns the code that the steps of a run and their items have run or will run, as "MODULE@VERSION".

@@ -29,35 +29,35 @@ func (h *Handlers) postBatch(req *endpoint.Request) error {
 	if !linked {
 		body.Free()
 	}
-	ids, _, _, err := h.SubmitBatch(req, batch)
+	ids, err := proposeBatch(req, batch)
 	if err != nil {
 		return err
 	}
 	return req.SendRaw(http.StatusAccepted, append(appendIDs([]byte(`{"ids":`), ids), '}'))
 }
 
-// SubmitBatch creates all tasks of a batch, or none. index is that of the log entry. If the idempotency key is
-// known, the ids are those of the first request.
-func (h *Handlers) SubmitBatch(req *endpoint.Request, b *submit.Batch) (ids []queue.ID, index uint64, replayed bool, err error) {
-	ids = b.IDs()
-	if reuse, err := req.Flag("reuse_ids"); err != nil {
-		return nil, 0, false, err
-	} else if reuse {
+// proposeBatch creates all tasks of a batch, or none. If the idempotency key is known, the ids are those of the first request.
+func proposeBatch(req *endpoint.Request, b *submit.Batch) ([]queue.ID, error) {
+	ids := b.IDs()
+	reuse, err := req.Flag("reuse_ids")
+	if err != nil {
+		return nil, err
+	}
+	if reuse {
 		b.ReuseIDs()
 	}
 	earlier, err := Once(b.Earlier, func() error {
-		r, at, err := req.ProposeAll(b.Commands(req.Idempotency))
-		index = at
-		if replayed = r.Replayed; replayed {
+		r, _, err := req.ProposeAll(b.Commands(req.Idempotency))
+		if r.Replayed {
 			ids = b.InOrder(r.IDs)
 		}
 		return err
 	})
 	if earlier != nil {
 		req.MarkReplayed(true)
-		return earlier, 0, true, nil
+		return earlier, nil
 	}
-	return ids, index, replayed, err
+	return ids, err
 }
 
 func appendIDs(b []byte, ids []queue.ID) []byte {

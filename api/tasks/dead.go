@@ -3,12 +3,13 @@ package tasks
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strconv"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/retry"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -28,18 +29,11 @@ func (h *Handlers) replayDead(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	batch, err := h.Replays(req.Context, req.Namespace, old, 0)
-	if err != nil {
-		return err
-	}
 	var ids []queue.ID
 	if len(old) > 0 || req.Idempotency != nil {
-		var replayed bool
-		if ids, _, replayed, err = h.SubmitBatch(req, batch); err != nil {
+		old, ids, err = h.Resubmitter.Resubmit(req.Context, RetryRequest(req), old, 0)
+		if err != nil {
 			return err
-		}
-		if replayed {
-			old = h.ReplayedFrom(req.Namespace, ids)
 		}
 	}
 	b := appendIDs([]byte(`{"ids":`), old)
@@ -92,60 +86,29 @@ func (h *Handlers) requestedDeadLetters(req *endpoint.Request, ask *wire.Replay)
 	}
 }
 
-// Replays creates calls from stored dead letters and failed tasks. It drops their times,
-// which are over. The calls run a version of their module, 0 being the newest.
-func (h *Handlers) Replays(ctx context.Context, namespace string, old []queue.ID, version uint32) (*submit.Batch, error) {
-	batch := h.submitter.Replays(ctx, namespace)
-	for _, id := range old {
-		d, ok, err := h.backend.Task(namespace, id)
-		if err != nil {
-			return nil, err
-		}
-		if !ok {
-			return nil, submit.Refuse(wire.CodeNotFound, "no task %s in namespace %q", id, namespace)
-		}
-		if !d.Run.IsZero() { // the payload for display may be incomplete
-			if d.Payload, err = h.arguments(ctx, id); err != nil {
-				return nil, err
-			}
-		}
-		call := command.Call{FairnessKey: d.FairnessKey, UniqueKey: d.UniqueKey, ConcurrencyKey: d.ConcurrencyKey,
-			ConcurrencyLimit: d.ConcurrencyLimit, Shadow: d.Shadow, Replays: id}
-		if d.Payload.Blob != "" {
-			call.Blobs = []string{d.Payload.Blob}
-		}
-		spec, err := h.submitter.RetrySpec(&d.Spec, version)
-		if err != nil {
-			return nil, err
-		}
-		batch.Add(spec, call, &d.Payload)
-	}
-	return batch, nil
+// RetryRequest returns what package retry needs of a request.
+func RetryRequest(req *endpoint.Request) retry.Request {
+	return retry.Request{Proposer: req, Namespace: req.Namespace, Idempotency: req.Idempotency}
 }
 
-// arguments returns the arguments of a run's task, so that the task can run
+// storedCalls implements retry.Calls with errors that a client can act on.
+type storedCalls struct {
+	Backend
+	log *slog.Logger
+}
+
+// Arguments returns the arguments of a run's task, so that the task can run
 // again. It returns an error if they are no longer stored.
-func (h *Handlers) arguments(ctx context.Context, id queue.ID) (queue.Payload, error) {
-	p, err := h.backend.Arguments(ctx, id)
-	if err == nil || slices.ContainsFunc(passing, func(e error) bool { return errors.Is(err, e) }) {
+func (c storedCalls) Arguments(ctx context.Context, id queue.ID) (queue.Payload, error) {
+	p, err := c.Backend.Arguments(ctx, id)
+	if err == nil || slices.ContainsFunc(temporary, func(e error) bool { return errors.Is(err, e) }) {
 		return p, err
 	}
-	h.log.Warn("failed to restore the arguments of a dead-lettered task", "task_id", id.String(), "err", err)
+	c.log.Warn("failed to restore the arguments of a dead-lettered task", "task_id", id.String(), "err", err)
 	e := submit.Refuse(wire.CodeConflict, "cannot replay task %s: its arguments are no longer stored. Submit the task or its run again", id)
 	e.ID = id.String()
 	return p, e
 }
 
-// passing lists the errors after which a retry can succeed.
-var passing = []error{endpoint.ErrBusy, endpoint.ErrDiskFull, context.DeadlineExceeded, context.Canceled}
-
-// ReplayedFrom returns the tasks that an earlier request replayed or retried.
-func (h *Handlers) ReplayedFrom(namespace string, ids []queue.ID) []queue.ID {
-	old := make([]queue.ID, len(ids))
-	for i, id := range ids {
-		if v, ok, err := h.backend.TaskState(namespace, id); err == nil && ok {
-			old[i] = v.ReplayOf
-		}
-	}
-	return old
-}
+// temporary lists the errors after which a retry can succeed.
+var temporary = []error{endpoint.ErrBusy, endpoint.ErrDiskFull, context.DeadlineExceeded, context.Canceled}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 
+	"github.com/windrow-dev/windrow/cluster/retry"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
@@ -55,6 +56,9 @@ type Page struct {
 
 // Handlers serves the endpoints.
 type Handlers struct {
+	// Resubmitter runs dead letters and failed tasks again.
+	Resubmitter *retry.Resubmitter
+
 	backend   Backend
 	submitter *submit.Submitter
 	log       *slog.Logger
@@ -63,5 +67,6 @@ type Handlers struct {
 
 // New returns the handlers of a node. maxBatch is the limit of a batch, in bytes.
 func New(backend Backend, submitter *submit.Submitter, log *slog.Logger, maxBatch int64) *Handlers {
-	return &Handlers{backend, submitter, log, maxBatch}
+	resubmitter := retry.NewResubmitter(storedCalls{backend, log}, submitter)
+	return &Handlers{resubmitter, backend, submitter, log, maxBatch}
 }

@@ -149,17 +149,3 @@ func (b *Batch) InOrder(made []queue.ID) []queue.ID {
 	}
 	return ids
 }
-
-// Replays returns an empty batch for calls that were stored before. Add appends them.
-func (s *Submitter) Replays(ctx context.Context, namespace string) *Batch {
-	b := &Batch{submission: s.newSubmission(scope{namespace: namespace})}
-	b.trace = tracing.Of(ctx)
-	return b
-}
-
-// Add appends a stored call without checking it again. It belongs to the trace of this request.
-func (b *Batch) Add(spec queue.Spec, call command.Call, p *queue.Payload) {
-	p.Headers = b.trace.AddTo(p.Headers)
-	call.Spec, call.Payload = b.addSpec(&spec), encodePayload(p)
-	b.append(call)
-}

@@ -81,7 +81,8 @@ func (c *testCluster) module(name, tasks string) {
 	if err := json.Unmarshal([]byte(tasks), &list); err != nil {
 		c.t.Fatal(err)
 	}
-	put := &command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: name, Digest: "sha256:00", Body: fmt.Appendf(nil, `{"tasks":%s}`, tasks)}
+	digest := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(tasks))) // other tasks make a new version
+	put := &command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: name, Digest: digest, Body: fmt.Appendf(nil, `{"tasks":%s}`, tasks)}
 	for _, t := range list {
 		put.Attributes.Tasks = append(put.Attributes.Tasks, t.Name)
 	}

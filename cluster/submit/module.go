@@ -226,3 +226,15 @@ func ReadModule(d *command.Document) (wire.Module, error) {
 	}
 	return m, nil
 }
+
+// FindModule returns a version of a module, 0 being the newest.
+func (s *Submitter) FindModule(namespace, name string, version uint32) (command.Document, error) {
+	d, ok := s.cluster.Document(command.KindModule, namespace, name, version)
+	switch {
+	case ok:
+		return d, nil
+	case version == 0:
+		return d, Refuse(wire.CodeModuleNotFound, "no module %q in namespace %q: upload it with PUT /v1/modules/%s", name, namespace, name)
+	}
+	return d, Refuse(wire.CodeModuleNotFound, "module %q in namespace %q has no version %d: GET /v1/modules/%s lists its versions", name, namespace, version, name)
+}

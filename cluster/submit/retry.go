@@ -1,87 +1,214 @@
 package submit
 
 import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
 	"reflect"
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// FindModule returns a version of a module, 0 being the newest.
-func (s *Submitter) FindModule(namespace, name string, version uint32) (command.Document, error) {
-	d, ok := s.cluster.Document(command.KindModule, namespace, name, version)
-	switch {
-	case ok:
-		return d, nil
-	case version == 0:
-		return d, Refuse(wire.CodeModuleNotFound, "no module %q in namespace %q: upload it with PUT /v1/modules/%s", name, namespace, name)
-	}
-	return d, Refuse(wire.CodeModuleNotFound, "module %q in namespace %q has no version %d: GET /v1/modules/%s lists its versions", name, namespace, version, name)
+// RetryBatch returns an empty batch for manual retries. AddRetry appends them.
+func (s *Submitter) RetryBatch(ctx context.Context, namespace string) *Batch {
+	b := &Batch{submission: s.newSubmission(scope{namespace: namespace})}
+	b.trace = tracing.Of(ctx)
+	return b
 }
 
-// RetrySpec returns the spec with which a failed task runs again in a version of its module, 0 being the newest.
-// Options that had the default of the old version get that of the new one, because a fix can be a higher limit.
-func (s *Submitter) RetrySpec(old *queue.Spec, version uint32) (queue.Spec, error) {
-	spec := *old
-	if spec.Module == queue.Builtin {
-		spec.Version = 0
-		return spec, nil
-	}
-	d, err := s.FindModule(spec.Namespace, spec.Module, version)
-	if err != nil {
-		return spec, err
-	}
-	spec.Version = d.Version
-	if !slices.Contains(d.Attributes.Tasks, spec.Task) {
-		return spec, Refuse(wire.CodeTaskNotFound, "version %d of module %s has no task %s: to retry it with the code that it had, set version to %d",
-			d.Version, d.Name, spec.Task, old.Version)
-	}
-	if _, kept := s.cluster.Document(command.KindModule, old.Namespace, old.Module, old.Version); !kept || spec.Version == old.Version {
-		return spec, nil
-	}
-	was, err := s.defaultSpec(old)
-	if err != nil {
-		return spec, err
-	}
-	now, err := s.defaultSpec(&spec)
-	if err != nil {
-		return spec, err
-	}
-	if old.Timeout == was.Timeout && old.SoftTimeout == was.SoftTimeout { // they are valid only together
-		spec.Timeout, spec.SoftTimeout = now.Timeout, now.SoftTimeout
-	}
-	if old.Pool == was.Pool && old.PoolSlots == was.PoolSlots {
-		spec.Pool, spec.PoolSlots = now.Pool, now.PoolSlots
-	}
-	followDefault(&spec.CPUTimeout, was.CPUTimeout, now.CPUTimeout)
-	followDefault(&spec.Memory, was.Memory, now.Memory)
-	followDefault(&spec.Queue, was.Queue, now.Queue)
-	followDefault(&spec.Priority, was.Priority, now.Priority)
-	followDefault(&spec.Rate, was.Rate, now.Rate)
-	followDefault(&spec.AckEarly, was.AckEarly, now.AckEarly)
-	followDefault(&spec.Output, was.Output, now.Output)
-	followDefault(&spec.Retry, was.Retry, now.Retry)
-	return spec, nil
+// resolvedCall is a call after all defaults have been applied. Each option ends up in one of its three parts.
+type resolvedCall struct {
+	spec    queue.Spec
+	call    command.Call
+	payload queue.Payload
 }
 
-// followDefault sets an option to its new default if it has the old one.
-func followDefault[T any](option *T, was, now T) {
-	if reflect.DeepEqual(*option, was) {
-		*option = now
+// AddRetry appends the call of a failed task, to run in a version of its module, 0 being the newest. The retry is due at
+// once, does not expire, and belongs to the trace of this request.
+func (b *Batch) AddRetry(failed *queue.Detail, version uint32) error {
+	r := resolvedCall{
+		spec:    failed.Spec,
+		payload: failed.Payload,
+		call: command.Call{
+			Replays: failed.ID, Shadow: failed.Shadow, UniqueKey: failed.UniqueKey, FairnessKey: failed.FairnessKey,
+			ConcurrencyKey: failed.ConcurrencyKey, ConcurrencyLimit: failed.ConcurrencyLimit,
+		},
 	}
+	if err := b.changeVersion(&r, version); err != nil {
+		return err
+	}
+	if r.payload.Blob != "" {
+		r.call.Blobs = []string{r.payload.Blob}
+	}
+	r.payload.Headers = b.trace.AddTo(r.payload.Headers)
+	r.call.Spec = b.addSpec(&r.spec)
+	r.call.Payload = encodePayload(&r.payload)
+	b.append(r.call)
+	return nil
 }
 
-// defaultSpec returns the spec of a call of the same task and version that sets no options.
-func (s *Submitter) defaultSpec(of *queue.Spec) (queue.Spec, error) {
-	defaults, err := s.findTaskDefaults(scope{namespace: of.Namespace}, of.Module, of.Task, of.Version)
-	if err != nil {
-		return *of, err
+// changeVersion moves a call to another version of its module. The call takes the defaults of that version, because the
+// fix for a failure can be a higher limit.
+func (b *Batch) changeVersion(r *resolvedCall, version uint32) error {
+	old := r.spec
+	if old.Module == queue.Builtin {
+		r.spec.Version = 0
+		return nil
 	}
-	var call wire.Call
+	module, err := b.submitter.FindModule(old.Namespace, old.Module, version)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(module.Attributes.Tasks, old.Task) {
+		return Refuse(wire.CodeTaskNotFound, "version %d of module %s has no task %s: to retry it with the code that it had, set version to %d",
+			module.Version, module.Name, old.Task, old.Version)
+	}
+	r.spec.Version = module.Version
+	_, oldIsStored := b.submitter.cluster.Document(command.KindModule, old.Namespace, old.Module, old.Version)
+	if !oldIsStored || module.Version == old.Version {
+		return nil
+	}
+	was, err := b.defaultCall(&old)
+	if err != nil {
+		return err
+	}
+	now, err := b.defaultCall(&r.spec)
+	if err != nil {
+		return err
+	}
+	return r.followDefaults(was, now)
+}
+
+// defaultCall resolves a call of the same task and version that sets no options.
+func (b *Batch) defaultCall(of *queue.Spec) (*resolvedCall, error) {
+	defaults, err := b.submitter.findTaskDefaults(b.scope, of.Module, of.Task, of.Version)
+	if err != nil {
+		return nil, err
+	}
 	task := taskName{of.Module, of.Task, of.FullName, of.Version}
-	defaults.apply(&call)
-	s.routeOf(of.Namespace, task).apply(&call)
-	return specOf(of.Namespace, task, &call, &s.limits)
+	var options wire.Call
+	defaults.apply(&options)
+	b.submitter.routeOf(of.Namespace, task).apply(&options)
+	if options.ResultTTL == nil {
+		options.ResultTTL = b.queueTTL(cmp.Or(options.Queue, queue.DefaultQueue))
+	}
+	options.Expires = nil
+	return resolveOptions(task, &options, defaults, &b.submitter.limits)
+}
+
+// resolveOptions checks and converts options that belong to no particular call.
+func resolveOptions(task taskName, options *wire.Call, defaults *taskDefaults, l *Limits) (*resolvedCall, error) {
+	spec, err := specOf(queue.DefaultNamespace, task, options, l)
+	if err != nil {
+		return nil, err
+	}
+	call, err := callOf(options)
+	if err != nil {
+		return nil, err
+	}
+	payload, err := payloadOf(options, defaults, l)
+	return &resolvedCall{spec, call, payload}, err
+}
+
+// followDefaults gives each option that has its old default the new one. It compares all fields, so a new option needs
+// no code here. Fields that are not options are equal in was and now, and so keep their values.
+func (r *resolvedCall) followDefaults(was, now *resolvedCall) error {
+	old := *r
+	followFields(&r.spec, &was.spec, &now.spec)
+	followFields(&r.call, &was.call, &now.call)
+	followFields(&r.payload, &was.payload, &now.payload)
+
+	// These pairs are valid only together. If the call has changed one half, it keeps both.
+	if old.spec.Timeout != was.spec.Timeout || old.spec.SoftTimeout != was.spec.SoftTimeout {
+		r.spec.Timeout, r.spec.SoftTimeout = old.spec.Timeout, old.spec.SoftTimeout
+	}
+	if old.spec.Pool != was.spec.Pool || old.spec.PoolSlots != was.spec.PoolSlots {
+		r.spec.Pool, r.spec.PoolSlots = old.spec.Pool, old.spec.PoolSlots
+	}
+	if old.call.ConcurrencyKey != was.call.ConcurrencyKey || old.call.ConcurrencyLimit != was.call.ConcurrencyLimit {
+		r.call.ConcurrencyKey, r.call.ConcurrencyLimit = old.call.ConcurrencyKey, old.call.ConcurrencyLimit
+	}
+
+	var err error
+	r.payload.Labels, err = followLabels(old.payload.Labels, was.payload.Labels, now.payload.Labels)
+	if err != nil {
+		return err
+	}
+	r.payload.Redact, err = mergePaths(old.payload.Redact, now.payload.Redact) // a retry never reveals an argument
+	return err
+}
+
+// followFields sets each field of a struct that has its value in was to its value in now.
+func followFields[T any](target, was, now *T) {
+	to, before, after := reflect.ValueOf(target).Elem(), reflect.ValueOf(was).Elem(), reflect.ValueOf(now).Elem()
+	for i := range to.NumField() {
+		defaultChanged := to.Field(i).CanSet() && !sameValue(before.Field(i), after.Field(i))
+		if defaultChanged && sameValue(to.Field(i), before.Field(i)) {
+			to.Field(i).Set(after.Field(i))
+		}
+	}
+}
+
+// sameValue works like reflect.DeepEqual, except that an empty list equals nil, as it does once it has been stored.
+func sameValue(a, b reflect.Value) bool {
+	switch {
+	case a.Kind() == reflect.Slice && a.Len() == 0:
+		return b.Len() == 0
+	case a.Kind() == reflect.Struct:
+		for i := range a.NumField() {
+			if !sameValue(a.Field(i), b.Field(i)) {
+				return false
+			}
+		}
+		return true
+	}
+	return reflect.DeepEqual(a.Interface(), b.Interface())
+}
+
+// followLabels replaces the default labels among those of a task. All arguments are JSON objects, or empty.
+func followLabels(stored, was, now []byte) ([]byte, error) {
+	if bytes.Equal(was, now) {
+		return stored, nil
+	}
+	var own, oldDefaults map[string]string
+	labels := map[string]string{}
+	if err := errors.Join(decodeOptional(stored, &own), decodeOptional(was, &oldDefaults), decodeOptional(now, &labels)); err != nil {
+		return nil, err
+	}
+	for name, value := range own {
+		if oldDefault, ok := oldDefaults[name]; !ok || value != oldDefault {
+			labels[name] = value
+		}
+	}
+	if len(labels) == 0 {
+		return nil, nil
+	}
+	return json.Marshal(labels)
+}
+
+// mergePaths returns the union of two JSON lists, either of which can be empty.
+func mergePaths(stored, added []byte) ([]byte, error) {
+	if len(added) == 0 {
+		return stored, nil
+	}
+	var paths, more []string
+	if err := errors.Join(decodeOptional(stored, &paths), decodeOptional(added, &more)); err != nil {
+		return nil, err
+	}
+	paths = append(paths, more...)
+	slices.Sort(paths)
+	return json.Marshal(slices.Compact(paths))
+}
+
+func decodeOptional(text []byte, v any) error {
+	if len(text) == 0 {
+		return nil
+	}
+	return json.Unmarshal(text, v)
 }

@@ -69,13 +69,7 @@ func parseDefaults(raw []byte, l *Limits) (*wire.Call, error) {
 // checkOptions checks options without a task.
 func checkOptions(options wire.Call, l *Limits) error {
 	options.Stdin = "" // depends on the input
-	if _, err := specOf("default", taskName{}, &options, l); err != nil {
-		return err
-	}
-	if _, err := callOf(&options); err != nil {
-		return err
-	}
-	_, err := payloadOf(&options, nil, l)
+	_, err := resolveOptions(taskName{}, &options, nil, l)
 	return err
 }
 

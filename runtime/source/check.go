@@ -3,7 +3,6 @@ package source
 import (
 	"archive/tar"
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +12,8 @@ import (
 	"unicode"
 
 	"github.com/klauspost/compress/gzip"
+
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // Is reports whether an upload is a source archive and not a Wasm module, by its first
@@ -140,7 +141,7 @@ func readManifest(in *tar.Reader) (m Manifest, err error) {
 	if err != nil {
 		return m, err
 	}
-	if err := json.Unmarshal(text, &m); err != nil {
+	if err := wire.DecodeExtensible(text, &m); err != nil {
 		return m, fmt.Errorf("%s: %w", manifestName, err)
 	}
 	if m.Language == "" || m.Entry == "" {

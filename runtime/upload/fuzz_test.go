@@ -29,3 +29,16 @@ func TestReadManifest_limitsItsWorkflows(t *testing.T) {
 		}
 	}
 }
+
+func TestReadManifest_rejectsRepeatedAndWronglyCasedKeys(t *testing.T) {
+	for text, accepted := range map[string]bool{
+		`{"abi":1,"tasks":[{"name":"a","later":1}],"later":1}`:                            true,
+		`{"abi":1,"Tasks":[{"name":"a"}]}`:                                                false,
+		`{"abi":1,"tasks":[{"name":"a","Defaults":{}}]}`:                                  false,
+		`{"abi":1,"tasks":[{"name":"a"}],"schedules":[{"name":"s","every":1,"every":2}]}`: false,
+	} {
+		if err := ReadManifest([]byte(text), "m", &wire.Module{}); (err == nil) != accepted {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}

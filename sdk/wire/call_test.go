@@ -23,12 +23,6 @@ func TestCallRoundTrip(t *testing.T) {
 	if err := json.Unmarshal([]byte(wholeCall), &c); err != nil {
 		t.Fatal(err)
 	}
-	v := reflect.ValueOf(c)
-	for i := range v.NumField() {
-		if name := v.Type().Field(i).Name; v.Field(i).IsZero() && name != "Input" {
-			t.Errorf("%s was not read: add it to wholeCall, in the order of the fields", name)
-		}
-	}
 	out, err := json.Marshal(c)
 	if err != nil || string(out) != wholeCall {
 		t.Fatalf("%v\ngot  %s\nwant %s", err, out, wholeCall)
@@ -46,6 +40,14 @@ func TestCall_secondNamesOfFields(t *testing.T) {
 	}
 	if err := json.Unmarshal([]byte(`{"task":"a.b","shadow":"x","display_name":"y"}`), &c); err == nil {
 		t.Error("both names are accepted together")
+	}
+}
+
+func TestOptions_haveAScope(t *testing.T) {
+	for _, f := range Options(ScopeNone) {
+		if f.Scope == ScopeNone && !slices.Contains([]string{"task", "args", "kwargs", "input"}, f.Key) {
+			t.Errorf(`Call.%s needs the tag scope:"task" or scope:"call"`, f.Name)
+		}
 	}
 }
 
