@@ -18,6 +18,8 @@ import (
 	"testing"
 	"time"
 
+	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -31,7 +33,8 @@ type traffic struct {
 	cluster *testnode.Cluster
 	doc     *document
 	*coverage
-	http *http.Client
+	http        *http.Client
+	runWithFile string // see startRunWithFile
 
 	mu  sync.Mutex
 	ids map[string][]string // newest ids by kind
@@ -46,7 +49,30 @@ func newTraffic(t testing.TB, c *testnode.Cluster) *traffic {
 	if err := putBasics(c.Nodes[0]); err != nil {
 		t.Fatal(err)
 	}
+	tr.runWithFile = startRunWithFile(t, c.Client().WithNamespace(filesNamespace))
 	return tr
+}
+
+// The run that shares a file has a namespace of its own, in which no random request can end it.
+const (
+	filesNamespace = "files"
+	sharedFile     = "/tmp/left"
+)
+
+// startRunWithFile starts a run that writes sharedFile and then waits. It returns the run's id.
+func startRunWithFile(t testing.TB, c *windrow.Client) string {
+	t.Helper()
+	const definition = "{share_files: true, tasks: {write: {task: files.main}, pause: {signal: {name: go}, after: [write]}}}"
+	testnode.Push(t, c, guests.Files)
+	if _, err := c.Workflows.PutText(t.Context(), "share", []byte(definition), true, false); err != nil {
+		t.Fatal(err)
+	}
+	run, err := c.Workflows.Start(t.Context(), "share", wire.WorkflowStart{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	testnode.Poll(t, "the shared file", func() error { return c.Runs.DownloadFile(t.Context(), run.ID, sharedFile, io.Discard) })
+	return run.ID
 }
 
 // putBasics creates the modules and the workflow that other requests need.
@@ -146,6 +172,11 @@ func (tr *traffic) request(ctx context.Context, r *rand.Rand, op operation, s si
 		default:
 			header.Set(name, strings.Map(visible, value))
 		}
+	}
+	if op.path == "/v1/runs/{id}/file" && r.IntN(2) == 0 {
+		path = "/v1/runs/" + tr.runWithFile + "/file"
+		query.Set("namespace", filesNamespace)
+		query.Set("path", sharedFile)
 	}
 	server := tr.cluster.Nodes[r.IntN(len(tr.cluster.Nodes))]
 	req, err := http.NewRequestWithContext(ctx, op.method, server.URL()+path+"?"+query.Encode(), bytes.NewReader(body))
@@ -324,6 +355,9 @@ func (tr *traffic) named(r *rand.Rand, op operation, name string) any {
 		}
 		if op.path == "/v1/workflows/{name}" { // n5 remains; nothing runs n6, so that it can be deleted
 			return pick("n1", "n2", "n3", "n4", "n6", "n6")
+		}
+		if op.path == "/v1/schedules/{name}" && op.method == http.MethodPut { // the workflow n5 needs that name for its schedule
+			return pick("n1", "n2", "n3", "n4")
 		}
 		return pick("n1", "n2", "n3", "n4", "n5")
 	}
