@@ -134,10 +134,16 @@ func TestWorkerNode_opensPublicStreamsItself(t *testing.T) {
 	if _, _, err := c.Modules.Push(t.Context(), "web", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"get","capabilities":["network:public"]}]`))); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Namespaces.Update(t.Context(), "default", wire.NamespaceSettings{Network: []string{"shop.example", "10.0.0.1"}}); err != nil {
+	if _, err := c.Namespaces.Update(t.Context(), "default", wire.NamespaceSettings{Network: []string{"shop.example", "*.billing.example", "10.0.0.1"}}); err != nil {
 		t.Fatal(err)
 	}
-	for host, want := range map[string]string{"shop.example": "404 Not Found", "other.example": "does not allow", "10.0.0.1": "not a public address"} {
+	for host, want := range map[string]string{
+		"shop.example":      "404 Not Found",
+		"ＳＨＯＰ.example.":     "404 Not Found",
+		"a.bİlling.example": "does not allow a.xn--billing-7he.example",
+		"other.example":     "does not allow",
+		"10.0.0.1":          "not a public address",
+	} {
 		got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "web.get", Input: fmt.Appendf(nil, `{"host":%q,"port":80}`, host)})
 		if err != nil || !strings.Contains(string(got.Result), want) {
 			t.Errorf("%s: %+v, %v", host, got, err)

@@ -3,13 +3,13 @@ package secret
 import (
 	"encoding/json"
 	"net"
-	"net/netip"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -18,14 +18,13 @@ var awsDomains = []string{"amazonaws.com", "amazonaws.com.cn", "api.aws"}
 
 // address is what a guest asks for.
 type address struct {
-	host string // in lower case, without brackets
+	host string // see egress.CanonicalHost
 	port int
 }
 
 func newAddress(host string, port int) address {
-	host = strings.ToLower(strings.TrimSuffix(strings.Trim(host, "[]"), "."))
-	if ip, err := netip.ParseAddr(host); err == nil {
-		host = ip.Unmap().String()
+	if canonical, err := egress.CanonicalHost(host); err == nil { // an invalid host matches no pattern
+		host = canonical
 	}
 	return address{host, port}
 }

@@ -39,7 +39,11 @@ func openPublic(ctx context.Context, guard *egress.Guard, sessions *connect.Limi
 	if err != nil {
 		return nil, err
 	}
-	return sessions.Open(q.Namespace, func() (connect.Session, error) { return tcp.OpenPublic(ctx, guard, to.Host, to.Port) })
+	host, err := egress.CanonicalHost(to.Host) // the spelling that the server has checked
+	if err != nil {
+		return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
+	}
+	return sessions.Open(q.Namespace, func() (connect.Session, error) { return tcp.OpenPublic(ctx, guard, host, to.Port) })
 }
 
 // CheckPublic implements capability.Settings.

@@ -3,7 +3,9 @@ package capability
 import (
 	"context"
 	"errors"
+	"net"
 	"net/url"
+	"strings"
 
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/runtime/connect"
@@ -17,6 +19,11 @@ func (s *Server) requestPublic(ctx context.Context, c *worker.HostCall, a *Reque
 	if err != nil || egress.CheckURL(u) != nil || a.Path != "" {
 		return nil, errors.New("the URL must start with https:// or http:// and a host, without a password")
 	}
+	host, err := egress.CanonicalHost(u.Hostname())
+	if err != nil {
+		return nil, err
+	}
+	u.Host = strings.TrimSuffix(net.JoinHostPort(host, u.Port()), ":")
 	namespace, err := s.Settings.CheckPublic(ctx, c.ID, c.Fence, u.Hostname())
 	if err != nil {
 		return nil, err

@@ -30,11 +30,11 @@ func CheckNetwork(patterns []string) error {
 	return nil
 }
 
-// isDomain reports whether a text is a host name with a dot.
+// isDomain reports whether a string is an ASCII host name with a dot.
 func isDomain(text string) bool {
-	labels := strings.Split(strings.ToLower(text), ".")
+	labels := strings.Split(text, ".")
 	return len(text) <= 253 && len(labels) > 1 && !slices.ContainsFunc(labels, func(label string) bool {
-		return label == "" || strings.Trim(label, "abcdefghijklmnopqrstuvwxyz0123456789-_") != ""
+		return label == "" || strings.Trim(label, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_") != ""
 	})
 }
 
