@@ -117,6 +117,32 @@ func TestFunction_survivesARotationOfTheSecretsKey(t *testing.T) {
 	}
 }
 
+func TestRecordKeys_fromBeforeARotationOpenNothingNew(t *testing.T) {
+	t.Parallel()
+	n, ctx := nodetest.New(t).UseScript(waitingFunction), t.Context()
+	n.Start()
+	n.WaitReady()
+	c := n.Client()
+	id := startFunction(t, c, "order") // the worker now remembers the first generation
+	leaked, _, err := n.Calls().OpenRecord(ctx, "default", id, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got(c.SecretsKeys.Rotate(ctx))
+	endFunction(t, c, "order")
+
+	stored, ok, err := n.Server().Record("default", id, true)
+	if !ok || err != nil {
+		t.Fatalf("the failure has no record: %v", err)
+	}
+	if plain, _, err := leaked.Keys.OpenRecord(stored.Data, id.String()); err == nil {
+		t.Errorf("the old keys have opened the new record: %q", plain)
+	}
+	if opened, _, err := n.Calls().OpenRecord(ctx, "default", id, true); string(opened.Data) != "failed" {
+		t.Errorf("the cluster reads %q: %v", opened.Data, err)
+	}
+}
+
 func TestFunction_needsNoSetupOfKeys(t *testing.T) {
 	t.Parallel()
 	start := func(n *nodetest.Node) *nodetest.Node {

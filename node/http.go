@@ -20,6 +20,7 @@ import (
 	"github.com/windrow-dev/windrow/node/inspect"
 	"github.com/windrow-dev/windrow/node/keys"
 	"github.com/windrow-dev/windrow/node/metrics"
+	"github.com/windrow-dev/windrow/node/placement"
 	"github.com/windrow-dev/windrow/node/server"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/upload"
@@ -97,18 +98,19 @@ func (n *Node) announce(ctx context.Context, addr string) {
 func (n *Node) Backends() api.Backends {
 	s, tasks := n.server, n.taskReader()
 	secrets := sealer{server: s, secrets: n.secrets, egress: n.egress}
+	router := &placement.Router{Local: n.runner, Server: s, Modules: n.modules, Uploads: n.submitter.UploadQuota}
 	return api.Backends{
 		State:     s,
 		Probes:    probes{s, n.metrics},
 		Assets:    s,
 		Backups:   n.backups,
 		KeyValues: s,
-		Modules: uploads{s, &upload.Receiver{Blobs: n.blobs, Host: n.host, Limits: n.cfg.moduleLimits(),
+		Modules: uploads{s, &upload.Receiver{Blobs: n.blobs, Host: router, Limits: n.cfg.moduleLimits(),
 			Environment: n.calls.UploadEnvironment, Settings: n.calls.UploadSettings}},
 		Namespaces: s,
 		Overview:   overview.Backend{TaskReader: s, StateReader: s},
 		Queues:     s,
-		Records:    inspect.New(s, n.calls, n.host, n.modules),
+		Records:    inspect.New(s, n.calls, router),
 		Runs:       runs.Backend{RunReader: s, GraphReader: s, TaskReader: tasks},
 		Schedules:  s,
 		Tasks:      tasks,

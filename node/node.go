@@ -39,6 +39,7 @@ import (
 	"github.com/windrow-dev/windrow/node/hostcalls"
 	"github.com/windrow-dev/windrow/node/keys"
 	"github.com/windrow-dev/windrow/node/metrics"
+	"github.com/windrow-dev/windrow/node/placement"
 	"github.com/windrow-dev/windrow/node/resources"
 	"github.com/windrow-dev/windrow/node/server"
 	"github.com/windrow-dev/windrow/node/workernode"
@@ -97,6 +98,7 @@ type Node struct {
 	tracer    *tracing.Tracer // nil without traces
 	doctor    *doctor.Doctor
 	host      Sandboxes
+	runner    *placement.Runner
 	opening   chan openedHost
 	missing   []string     // essential sandbox layers that this system lacks
 	egress    egress.Guard // for connections and webhooks
@@ -174,12 +176,12 @@ func (n *Node) open(ctx context.Context) error {
 
 // steps returns the functions that open the parts, each after those that it needs.
 func (n *Node) steps() []func(context.Context) error {
-	steps := []func(context.Context) error{n.openFolder, n.openTracer, n.beginHost, n.openEgress, n.openNet}
+	steps := []func(context.Context) error{n.checkEngine, n.openFolder, n.openTracer, n.beginHost, n.openEgress, n.openNet}
 	if n.cfg.Role == RoleWorker {
-		steps = append(steps, n.openServers, n.openBlobs, n.sweepBlobs, n.awaitHost, n.openDoctor, n.openProxy)
+		steps = append(steps, n.openServers, n.openBlobs, n.sweepBlobs, n.awaitHost, n.openRunner, n.openDoctor, n.openProxy)
 	} else {
 		steps = append(steps, n.openBlobs, n.openReplica, n.openSecrets, n.openLeader, n.openCluster, n.openServices,
-			n.runLeader, n.sweepBlobs, n.watchMemory, n.awaitHost, n.openDoctor, n.openHTTP)
+			n.runLeader, n.sweepBlobs, n.watchMemory, n.awaitHost, n.openRunner, n.openDoctor, n.openHTTP)
 	}
 	return append(steps, n.openWorker, n.prepareLanguages)
 }

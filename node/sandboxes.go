@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"runtime"
 	"slices"
@@ -36,6 +37,23 @@ type Sandboxes interface {
 type openedHost struct {
 	host Sandboxes
 	err  error
+}
+
+// checkEngine refuses a program that was built without our patches for wazero, unless the operator allows it.
+func (n *Node) checkEngine(context.Context) error {
+	return checkPatches(self.Patched() || n.parts.Sandboxes != nil, n.cfg.AllowWeakSandbox, n.log)
+}
+
+func checkPatches(patched, allowed bool, log *slog.Logger) error {
+	if patched {
+		return nil
+	}
+	if !allowed {
+		return errors.New("this binary was built without Windrow's patches for wazero, so tasks can compute wrong results: " +
+			"build it with make build. To use it anyway for development, start it with --allow-weak-sandbox")
+	}
+	log.Warn("this binary lacks Windrow's patches for wazero, so tasks can compute wrong results", "fix", "build it with make build")
+	return nil
 }
 
 // beginHost starts the host of the sandboxes while the other parts open, because it

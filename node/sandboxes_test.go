@@ -1,7 +1,9 @@
 package node
 
 import (
+	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 )
@@ -27,5 +29,15 @@ func TestWeakSandbox_needsPermission(t *testing.T) {
 		if err := checkSandboxLayers([]string{"seccomp"}, system, allowed); err != nil {
 			t.Errorf("%s, allowed %v: %v", system, allowed, err)
 		}
+	}
+}
+
+func TestUnpatchedEngine_needsPermission(t *testing.T) {
+	log := slog.New(slog.DiscardHandler)
+	if err := checkPatches(false, false, log); err == nil || !strings.Contains(err.Error(), "make build") {
+		t.Errorf("without the patches: %v", err)
+	}
+	if err := errors.Join(checkPatches(true, false, log), checkPatches(false, true, log)); err != nil {
+		t.Error(err)
 	}
 }

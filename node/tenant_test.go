@@ -45,7 +45,7 @@ func codeOf(err error) string {
 
 func TestToken_isCheckedAgainByTheStateMachine(t *testing.T) {
 	t.Parallel()
-	n := nodetest.New(t, "--auth", "token", "--role", "server").UseScript(nil)
+	n := nodetest.New(t, "--auth", "token", "--role", "server", "--namespaces", "default").UseScript(nil)
 	var last atomic.Pointer[command.Authorized]
 	n.Parts.CommandFault = func(c command.Command) bool {
 		if a, ok := c.(*command.Authorized); ok {
@@ -66,7 +66,7 @@ func TestToken_isCheckedAgainByTheStateMachine(t *testing.T) {
 
 func TestBuiltinTask_needsTheRightToConfigure(t *testing.T) {
 	t.Parallel()
-	n := nodetest.New(t, "--auth", "token", "--role", "server").UseScript(nil)
+	n := nodetest.New(t, "--auth", "token", "--role", "server", "--namespaces", "default").UseScript(nil)
 	n.Start()
 	n.WaitReady()
 	const call = `{"task":"windrow.http","kwargs":{"connection":"api","path":"/"}}`

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/windrow-dev/windrow/api/nodes"
 	"github.com/windrow-dev/windrow/node/blobs"
+	"github.com/windrow-dev/windrow/node/placement"
 	"github.com/windrow-dev/windrow/node/server"
 	"github.com/windrow-dev/windrow/queue/workerproto"
 	"github.com/windrow-dev/windrow/runtime/worker"
@@ -26,11 +28,8 @@ func (n *Node) openWorker(ctx context.Context) error {
 	if n.servers != nil {
 		leader = n.servers
 	}
-	scope, namespaces := n.net.Scope(), n.cfg.Namespaces
-	if scope != nil && len(namespaces) == 0 {
-		namespaces = scope.Namespaces
-	}
-	if err := scope.Check(n.folder.NodeID(), namespaces); err != nil {
+	namespaces := n.namespaces()
+	if err := n.net.Scope().Check(n.folder.NodeID(), namespaces); err != nil {
 		return fmt.Errorf("--tls-cert: %w", err)
 	}
 	limit := n.cfg.concurrencyLimit()
@@ -63,5 +62,30 @@ func (n *Node) openWorker(ctx context.Context) error {
 		defer stop()
 		return w.Drain(ctx)
 	})
+	return nil
+}
+
+// namespaces returns the namespaces to which the node's options or its certificate limit it, or nil.
+func (n *Node) namespaces() []string {
+	if scope := n.net.Scope(); scope != nil && len(n.cfg.Namespaces) == 0 {
+		return scope.Namespaces
+	}
+	return n.cfg.Namespaces
+}
+
+// serves reports whether the code of a namespace may run on this node. A server without a worker runs no
+// tenant's code unless it is told to. Without tokens, there are no tenants: every client is the administrator.
+func (n *Node) serves(namespace string) bool {
+	if listed := n.namespaces(); len(listed) > 0 {
+		return slices.Contains(listed, namespace)
+	}
+	return n.cfg.Role != RoleServer || n.cfg.Auth == "off"
+}
+
+// openRunner lets servers use this node to import modules and to show stacks.
+func (n *Node) openRunner(context.Context) error {
+	n.runner = &placement.Runner{Sandboxes: n.host, Modules: n.modules, Blobs: blobs.Values{Store: n.blobs}, Serves: n.serves}
+	n.net.Handle(placement.Kind, n.runner.Serve)
+	n.net.ServedByWorkers(placement.Kind)
 	return nil
 }

@@ -231,7 +231,7 @@ func (n *Net) serve(raw net.Conn) {
 		n.raft.offer(conn)
 		return
 	}
-	n.serveSession(conn, identity{node: hello.node, cluster: hello.cluster, role: role, scope: callerScope(conn)})
+	n.serveSession(conn, identity{node: hello.node, cluster: hello.cluster, role: role, scope: peerScope(conn)})
 }
 
 // identifyCaller performs the handshake and returns the caller's preamble and
@@ -299,7 +299,7 @@ func (n *Net) connect(ctx context.Context, addr string, kind byte, limit time.Du
 	if errors.Is(err, ErrOtherSecret) && n.mayWarn() {
 		n.log.Warn("failed to connect to another node", "addr", addr, "err", err)
 	}
-	return conn, identity{node: addr, cluster: hello.cluster, role: role}, err
+	return conn, identity{node: addr, cluster: hello.cluster, role: role, scope: peerScope(conn)}, err
 }
 
 func (n *Net) greet(ctx context.Context, addr string, hello preamble, secret []byte, limit time.Duration) (net.Conn, Role, error) {

@@ -46,8 +46,8 @@ func scopeOf(cert *x509.Certificate) *Scope {
 	return nil
 }
 
-// callerScope returns the scope of the node at the other end of a connection.
-func callerScope(conn net.Conn) *Scope {
+// peerScope returns the scope of the node at the other end of a connection.
+func peerScope(conn net.Conn) *Scope {
 	secure, ok := conn.(*tls.Conn)
 	if !ok {
 		return nil

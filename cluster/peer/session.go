@@ -126,6 +126,12 @@ func (n *Net) connTo(addr string) (*peerConn, error) {
 
 // Dial opens a stream of a kind to the node at a Raft address.
 func (n *Net) Dial(ctx context.Context, addr, kind string) (Stream, error) {
+	return n.DialForNamespace(ctx, addr, kind, "")
+}
+
+// DialForNamespace is Dial for a stream with the data of a namespace. It refuses a worker whose certificate
+// excludes that namespace, because an address can pass from one worker to another.
+func (n *Net) DialForNamespace(ctx context.Context, addr, kind, namespace string) (Stream, error) {
 	if len(kind) > maxKind {
 		return nil, fmt.Errorf("stream kind of %d bytes", len(kind))
 	}
@@ -139,6 +145,9 @@ func (n *Net) Dial(ctx context.Context, addr, kind string) (Stream, error) {
 	}
 	if err := n.ask(kind, l.peer().role); err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", ErrUnreachable, addr, err)
+	}
+	if namespace != "" && !l.peer().scope.Allows(namespace) {
+		return nil, fmt.Errorf("%w: %s: its certificate does not allow namespace %s", ErrUnreachable, addr, namespace)
 	}
 	return openStream(session, addr, kind)
 }

@@ -88,6 +88,22 @@ func (m *Modules) Fetch(ctx context.Context, digest string) (host.Module, error)
 	return found, nil
 }
 
+// Digests returns the digests of all blobs that a module consists of.
+func (m *Modules) Digests(ctx context.Context, digest string) ([]string, error) {
+	if _, ok := m.Local(digest); !ok {
+		if _, err := m.Fetch(ctx, digest); err != nil {
+			return nil, err
+		}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	digests := []string{digest}
+	for _, part := range m.known[digest].parts { // it was just used, so Keep has not removed it
+		digests = append(digests, part.Digest)
+	}
+	return digests, nil
+}
+
 // storeBuiltin stores the module with the shell, which is a part of this program.
 func (m *Modules) storeBuiltin(ctx context.Context, digest string) error {
 	if digest != builtin.BashDigest() || m.blobs.Local.Has(digest) {

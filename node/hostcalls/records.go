@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -42,28 +43,46 @@ type recordCalls struct {
 	rotating atomic.Bool
 }
 
-// Key implements capability.Records. The first call of a namespace creates its key. A server that lacks the key for secrets, as after
-// it has joined, asks the others.
+// generations holds the record keys of a namespace, each under the id of the secrets key that was active when it was
+// created. So a rotation starts the next generation, and no document under a replaced secrets key ever contains it.
+type generations map[string]recordkey.Key
+
+// ring returns all keys, starting with that for the active secrets key if there is one.
+func (g generations) ring(active string) recordkey.Ring {
+	var ring recordkey.Ring
+	for _, id := range slices.Sorted(maps.Keys(g)) {
+		if id == active {
+			ring = slices.Insert(ring, 0, g[id])
+		} else {
+			ring = append(ring, g[id])
+		}
+	}
+	return ring
+}
+
+// Key implements capability.Records. It returns an encoded recordkey.Ring. The first call of a namespace after a rotation
+// creates the next generation. A server that lacks the secrets key, as after it has joined, asks the others.
 func (c *recordCalls) Key(ctx context.Context, task queue.ID, fence queue.Fence, forwarded bool) ([]byte, error) {
-	t, err := c.syncedAttempt(ctx, task, fence, endpoint.Linearizable)
+	t, err := c.syncedAttempt(ctx, task, fence, endpoint.Linearizable) // sees every rotation that has completed
 	if err != nil {
 		return nil, err
 	}
-	m, namespace, canSeal := c.server.Machine(), t.Spec.Namespace, c.secrets.Keys.Encrypting() != ""
-	key, version, err := c.recordKey(namespace)
-	switch {
-	case err == nil:
-		return key[:], nil
-	case version == command.NoVersion && canSeal:
-		return c.createKey(ctx, &t, version)
-	case forwarded:
-		return nil, err
+	active := c.secrets.Keys.Encrypting()
+	keys, version, err := c.recordKeys(t.Spec.Namespace)
+	if _, ok := keys[active]; ok {
+		return keys.ring(active).Bytes(), nil
+	}
+	if active != "" && (err == nil || version == command.NoVersion) {
+		return c.addGeneration(ctx, &t, keys, active, version)
+	}
+	if forwarded {
+		return nil, errNoRecordKey
 	}
 	switch theirs, err := c.keyOfOthers(ctx, &t); {
-	case !errors.Is(err, errNoRecordKey), m.NeedsRecordKey(namespace):
+	case !errors.Is(err, errNoRecordKey), c.server.Machine().NeedsRecordKey(t.Spec.Namespace):
 		return theirs, err
-	case canSeal: // it is lost, as after a restore, but only failed attempts have used it
-		return c.createKey(ctx, &t, version)
+	case active != "": // the keys are lost, as after a restore, but only failed attempts have used them
+		return c.addGeneration(ctx, &t, nil, active, version)
 	case version != command.NoVersion:
 		return nil, keyring.ErrNoKey
 	}
@@ -115,11 +134,15 @@ func (c *recordCalls) keyOfOthers(ctx context.Context, t *queue.View) ([]byte, e
 	return nil, missing
 }
 
-func (c *recordCalls) createKey(ctx context.Context, t *queue.View, ifVersion uint32) ([]byte, error) {
+// addGeneration stores a new key beside the earlier ones, unless their document has changed, and returns the encoded ring.
+func (c *recordCalls) addGeneration(ctx context.Context, t *queue.View, earlier generations, active string, ifVersion uint32) ([]byte, error) {
 	var key recordkey.Key
 	_, _ = rand.Read(key[:]) // it never fails
+	keys := generations{active: key}
+	maps.Copy(keys, earlier)
+	plain, _ := json.Marshal(keys) // strings and bytes always encode
 	put := &command.PutDocument{Kind: command.KindRecordKey, Namespace: t.Spec.Namespace, Name: recordKeyName, IfVersion: ifVersion}
-	sealed, err := c.secrets.Keys.Seal(key[:], put.Kind, put.Namespace, put.Name)
+	sealed, err := c.secrets.Keys.Seal(plain, put.Kind, put.Namespace, put.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -127,22 +150,22 @@ func (c *recordCalls) createKey(ctx context.Context, t *queue.View, ifVersion ui
 	if c.propose(ctx, t.ID, "key", put) != nil {                // another call may have been first
 		return nil, capability.ErrUnavailable
 	}
-	return key[:], nil
+	return keys.ring(active).Bytes(), nil
 }
 
-// recordKey also returns the version of the key's document, even with an error.
-func (c clusterCalls) recordKey(namespace string) (key recordkey.Key, version uint32, err error) {
+// recordKeys decrypts the keys of a namespace. It also returns the version of their document, even with an error.
+func (c clusterCalls) recordKeys(namespace string) (keys generations, version uint32, err error) {
 	d, ok := c.server.Machine().Document(command.KindRecordKey, namespace, recordKeyName, 0)
 	if !ok {
-		return key, command.NoVersion, errNoRecordKey
+		return nil, command.NoVersion, errNoRecordKey
 	}
 	var body command.Secret
-	_ = json.Unmarshal(d.Body, &body) // createKey has written it
-	raw, err := c.secrets.Keys.Open(body.Sealed, d.Kind, d.Namespace, d.Name)
-	if err != nil || len(raw) != len(key) {
-		return key, d.Version, errNoRecordKey
+	_ = json.Unmarshal(d.Body, &body) // addGeneration has written it
+	plain, err := c.secrets.Keys.Open(body.Sealed, d.Kind, d.Namespace, d.Name)
+	if err != nil || json.Unmarshal(plain, &keys) != nil {
+		return nil, d.Version, errNoRecordKey
 	}
-	return recordkey.Key(raw), d.Version, nil
+	return keys, d.Version, nil
 }
 
 // Save implements capability.Records.
@@ -159,10 +182,10 @@ func (c *recordCalls) Save(ctx context.Context, task queue.ID, fence queue.Fence
 
 // OpenedRecord is a decrypted record. It contains whatever its function has seen.
 type OpenedRecord struct {
-	Data    []byte        // for host.Attempt.Record
-	Code    []string      // see queue.Record
-	Key     recordkey.Key // opens the code
-	Secrets []string      // that the function has read
+	Data    []byte         // for host.Attempt.Record
+	Code    []string       // see queue.Record
+	Keys    recordkey.Ring // decrypt the code
+	Secrets []string       // that the function has read
 }
 
 // OpenRecord returns the record of a task's last wait, or that of its last failed attempt. It reports whether there is one.
@@ -172,14 +195,17 @@ func (l *Local) OpenRecord(ctx context.Context, namespace string, task queue.ID,
 	if !ok || err != nil {
 		return o, false, err
 	}
-	if o.Code = r.Code; r.Blob != "" {
+	o.Code = r.Code
+	if r.Blob != "" {
 		if r.Data, err = (blobs.Values{Store: l.server.Blobs}).Get(ctx, r.Blob); err != nil {
 			return o, false, fmt.Errorf("fetch the record: %w", err)
 		}
 	}
-	if o.Key, _, err = l.cluster.recordKey(namespace); err != nil {
+	keys, _, err := l.cluster.recordKeys(namespace)
+	if err != nil {
 		return o, false, fmt.Errorf("read the key of the records: %w", err)
 	}
-	o.Data, o.Secrets, err = o.Key.OpenRecord(r.Data, task.String())
+	o.Keys = keys.ring(l.secrets.Keys.Encrypting())
+	o.Data, o.Secrets, err = o.Keys.OpenRecord(r.Data, task.String())
 	return o, err == nil, err
 }

@@ -1,4 +1,4 @@
-// Package inspect opens the records of functions for people. Their key stays on the server, and only a sandbox decodes them.
+// Package inspect opens the records of functions for people. Their keys stay in the cluster, and only a sandbox decodes them.
 package inspect
 
 import (
@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,35 +18,31 @@ import (
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/node/blobs"
 	"github.com/windrow-dev/windrow/node/hostcalls"
+	"github.com/windrow-dev/windrow/node/placement"
 	"github.com/windrow-dev/windrow/node/server"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/calltext"
 	"github.com/windrow-dev/windrow/runtime/connect/redact"
 	"github.com/windrow-dev/windrow/runtime/host"
-	"github.com/windrow-dev/windrow/runtime/worker"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 const (
 	maxOpen     = 2                // records that a server has open at the same time
-	copyWithin  = 10 * time.Second // for running the copy of a function
-	stackWithin = 25 * time.Second // also for its turn and its code, which the host goes on preparing for the next request
-	maxOutput   = 2 << 20          // bytes of a stack
+	stackWithin = 25 * time.Second // for a stack, including its code, which the host goes on preparing for the next request
 )
 
 // Records implements tasks.Records.
 type Records struct {
-	server  *server.Server
-	calls   *hostcalls.Local
-	host    worker.Host
-	modules worker.Modules
-	code    host.CodeStore
-	turns   chan struct{}
+	server *server.Server
+	calls  *hostcalls.Local
+	router *placement.Router
+	turns  chan struct{}
 }
 
 // New returns the records of a server.
-func New(s *server.Server, calls *hostcalls.Local, h worker.Host, modules worker.Modules) *Records {
-	return &Records{server: s, calls: calls, host: h, modules: modules, turns: make(chan struct{}, maxOpen)}
+func New(s *server.Server, calls *hostcalls.Local, router *placement.Router) *Records {
+	return &Records{server: s, calls: calls, router: router, turns: make(chan struct{}, maxOpen)}
 }
 
 // open calls use with the record of a wait or of a failed attempt.
@@ -87,7 +84,7 @@ func (r *Records) Code(ctx context.Context, t *queue.Detail, digest string) (pie
 			return submit.Refuse(wire.CodeNotFound, "the record of task %s has no such code: get the record again", t.ID)
 		}
 		sealed, err := blobs.Values{Store: r.server.Blobs}.Get(ctx, digest)
-		piece = host.OpenPiece(&o.Key, sealed)
+		piece = host.OpenPiece(o.Keys, sealed)
 		return err
 	})
 	return piece, err
@@ -98,43 +95,42 @@ func (r *Records) Stack(ctx context.Context, t *queue.Detail) (stack *wire.Stack
 	ctx, cancel := context.WithTimeout(ctx, stackWithin)
 	defer cancel()
 	err = r.open(ctx, t, false, func(o *hostcalls.OpenedRecord) error {
-		a, err := r.copyOf(ctx, t, o)
+		f, err := r.functionOf(t, o)
 		if err != nil {
 			return err
 		}
-		ended := make(chan host.Result, 1)
-		r.host.Submit(a, func(res host.Result) { ended <- res })
-		defer context.AfterFunc(ctx, func() { r.host.Kill(a.ID, queue.ErrRevoked) })()
-		switch res := <-ended; {
-		case ctx.Err() != nil, !res.Began && res.Outcome.Error == nil:
+		shown, err := r.router.Stack(ctx, f)
+		switch {
+		case errors.Is(err, host.ErrBusy):
 			return fmt.Errorf("%w: no sandbox is ready to show the function", endpoint.ErrBusy)
-		case res.Outcome.Error != nil && res.Outcome.Error.IsFromOutside():
-			return submit.Refuse(wire.CodeConflict, "a copy of the function has ended with %s before it showed its stack. The task is unchanged",
-				res.Outcome.Error.Type)
-		default:
-			stack, err = readStack(res.Outcome.Result, o.Secrets, &t.Payload)
+		case err != nil:
 			return err
+		case shown.Interrupted != "":
+			return submit.Refuse(wire.CodeConflict, "a copy of the function has ended with %.100s before it showed its stack. The task is unchanged", shown.Interrupted)
 		}
+		stack, err = readStack(shown.Output, o.Secrets, &t.Payload)
+		return err
 	})
 	return stack, err
 }
 
-// copyOf returns an attempt with an id of its own, so that killing it does not end the real one.
-func (r *Records) copyOf(ctx context.Context, t *queue.Detail, o *hostcalls.OpenedRecord) (a *host.Attempt, err error) {
+// functionOf collects what a node needs to run a copy of a task's function.
+func (r *Records) functionOf(t *queue.Detail, o *hostcalls.OpenedRecord) (*placement.Function, error) {
+	args, err := queue.ParseArgv(t.Payload.Argv)
+	if err != nil {
+		return nil, err
+	}
 	s := &t.Spec
-	a = &host.Attempt{ID: submit.NewID(), Task: s.Task, Number: 1, Input: []byte(`{"args":[]}`), Record: o.Data, Inspect: true,
-		Timeout: copyWithin, MemoryLimit: s.Memory, MaxOutput: maxOutput}
+	f := &placement.Function{Spec: *s, Args: args, Record: o.Data, Code: o.Code, Keys: o.Keys}
 	if len(o.Code) > 0 {
-		a.Module, err = r.code.Load(ctx, blobs.Values{Store: r.server.Blobs}, new(o.Key), a.Module, o.Code)
-	} else if d, ok := r.server.Machine().Document(command.KindModule, s.Namespace, s.Module, s.Version); ok {
-		a.Module, err = r.modules.Fetch(ctx, d.Digest)
-	} else {
-		err = submit.Refuse(wire.CodeConflict, "version %d of module %q was deleted", s.Version, s.Module)
+		return f, nil
 	}
-	if a.Module.Name, a.Module.Namespace = s.Module, s.Namespace; err == nil {
-		a.Args, err = queue.ParseArgv(t.Payload.Argv)
+	module, ok := r.server.Machine().Document(command.KindModule, s.Namespace, s.Module, s.Version)
+	if !ok {
+		return nil, submit.Refuse(wire.CodeConflict, "version %d of module %q was deleted", s.Version, s.Module)
 	}
-	return a, err
+	f.Digest = module.Digest
+	return f, nil
 }
 
 const (

@@ -323,6 +323,9 @@ func (p *proc) result() (*frame.Result, error) {
 	r := frame.NewReader(p.fromChild, true) // the child sends nothing after the result
 	for {
 		kind, body, err := r.Next(maxManifest + frame.SoftFrame)
+		if err == nil {
+			err = p.checkOrder(kind)
+		}
 		switch {
 		case err != nil:
 			return nil, err

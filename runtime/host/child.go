@@ -29,7 +29,7 @@ type job struct {
 type child struct {
 	*proc
 	m        *module
-	language *language // nil if the child can serve only one module
+	language *language // nil unless the module is a script
 	code     *Code     // the same
 	memory   int64     // highest memory limit of its attempts, in bytes
 
@@ -119,6 +119,10 @@ func (c *child) readFrames(h *Host) error {
 		e := messageEvent{c: c}
 		kind, body, err := c.nextFrame(h, r, &e)
 		if err != nil {
+			e.claim.release()
+			return err
+		}
+		if err := c.checkOrder(kind); err != nil {
 			e.claim.release()
 			return err
 		}

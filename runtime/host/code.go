@@ -88,7 +88,7 @@ type CodeStore struct {
 var ErrCodeLost = errors.New("the node has lost the code on which the attempt ran")
 
 // Save returns the digests of the blobs with the code. Each has been put within CodeAge. Do not change the list.
-func (s *CodeStore) Save(ctx context.Context, blobs Blobs, key *recordkey.Key, code *Code) ([]string, error) {
+func (s *CodeStore) Save(ctx context.Context, blobs Blobs, key recordkey.Ring, code *Code) ([]string, error) {
 	return s.pieces.get(ctx, key, code.ID, func() ([]string, error) {
 		list, err := s.save(ctx, pieces{blobs, key}, code)
 		if errors.Is(err, ErrCodeLost) {
@@ -179,16 +179,18 @@ func (e lostEvent) apply(l *loop) {
 			l.retire(c)
 		}
 	}
-	if m := l.imported[e.id+e.namespace]; m != nil && m.state == stateCompiled {
-		m.state, m.damaged = stateUnknown, true
-		l.compile(m)
+	for key, m := range l.imported {
+		if key.code == e.id && key.namespace == e.namespace && m.state == stateCompiled {
+			m.state, m.damaged = stateUnknown, true
+			l.compile(m)
+		}
 	}
 }
 
 // Load returns m with the code that Save has stored. It needs neither the files of m nor its environment. A host gets
 // from blobs what it lacks, before the first attempt. An empty list leaves m unchanged. Without a key, blobs must return
 // the results of OpenPiece.
-func (s *CodeStore) Load(ctx context.Context, blobs Blobs, key *recordkey.Key, m Module, list []string) (_ Module, err error) {
+func (s *CodeStore) Load(ctx context.Context, blobs Blobs, key recordkey.Ring, m Module, list []string) (_ Module, err error) {
 	if len(list) == 0 {
 		return m, nil
 	}

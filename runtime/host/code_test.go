@@ -25,7 +25,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
-var codeKey = &recordkey.Key{1}
+var codeKey = recordkey.Ring{{1}}
 
 type memoryBlobs struct {
 	mu         sync.Mutex
@@ -69,7 +69,7 @@ func (b *memoryBlobs) module(t *testing.T, code *Code) Module {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := new(CodeStore).Load(t.Context(), b, &recordkey.Key{2}, Module{}, list); !errors.Is(err, recordkey.ErrOpen) {
+	if _, err := new(CodeStore).Load(t.Context(), b, recordkey.Ring{{2}}, Module{}, list); !errors.Is(err, recordkey.ErrOpen) {
 		t.Fatalf("with another key: %v", err)
 	}
 	m, err := new(CodeStore).Load(t.Context(), b, codeKey, Module{}, list)

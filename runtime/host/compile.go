@@ -61,6 +61,9 @@ type refusal string
 
 func (r refusal) Error() string { return string(r) }
 
+// ModuleFault returns an error for which IsModuleFault is true. It restores an error of another node.
+func ModuleFault(message string) error { return refusal(message) }
+
 // IsModuleFault reports whether an error of Compile or Describe has its cause in
 // the module. Otherwise, this node could not do it, or not now.
 func IsModuleFault(err error) bool {

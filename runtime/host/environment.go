@@ -12,7 +12,7 @@ import (
 // methods of nil describe a module without any.
 type Environment struct {
 	text   []byte // JSON
-	digest string // of text; it must not leave this process, because it confirms a guessed secret
+	digest string // of text; it is as confidential, because it confirms a guessed secret
 	secret bool
 	isDAGs bool // it belongs to a DAG folder
 }
@@ -37,6 +37,28 @@ func (e *Environment) WithImport(id string, settings json.RawMessage) *Environme
 		text = append(text, '}')
 	}
 	return &Environment{text: text, digest: e.digest + id, secret: e.secret, isDAGs: true}
+}
+
+// sentEnvironment is an Environment on its way to the node that imports the module.
+type sentEnvironment struct {
+	Text               []byte
+	Digest             string
+	HasSecrets, IsDAGs bool
+}
+
+// MarshalJSON implements json.Marshaler. The result contains the secrets.
+func (e *Environment) MarshalJSON() ([]byte, error) {
+	return json.Marshal(sentEnvironment{Text: e.text, Digest: e.digest, HasSecrets: e.secret, IsDAGs: e.isDAGs})
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (e *Environment) UnmarshalJSON(b []byte) error {
+	var sent sentEnvironment
+	if err := json.Unmarshal(b, &sent); err != nil {
+		return err
+	}
+	*e = Environment{text: sent.Text, digest: sent.Digest, secret: sent.HasSecrets, isDAGs: sent.IsDAGs}
+	return nil
 }
 
 // importCPU returns the limit of the import's processor time. A DAG folder imports the packages of all its files.

@@ -114,10 +114,11 @@ type Module struct {
 	// Reusable reports whether resetting the memory makes an instance of a
 	// reactor new. This is true if module.Info.Mutates is empty.
 	Reusable bool
-	// Namespace is the namespace of the module. A sandbox serves only one
-	// namespace. So a guest that breaks out of its engine cannot reach attempts
-	// of others.
+	// Namespace, Name and Version identify the module in its cluster. A sandbox serves only one such
+	// module, even if another has the same bytes, because secrets and connections are granted by name.
+	// So a guest that breaks out of its engine finds only what its own code may have anyway.
 	Namespace string
+	Version   uint32 // 0 during the upload
 	// NeedsEnv reports that the environment of a script module refers to secrets or variables. The
 	// caller then sets Env, because the image depends on their values.
 	NeedsEnv bool
@@ -126,10 +127,26 @@ type Module struct {
 	saved *savedCode // replaces the files and the environment of a script module; see CodeStore.Load
 }
 
-func (m *Module) key() string {
+// sandboxKey is equal for two attempts only if one process may run both.
+type sandboxKey struct {
+	namespace, name string
+	version         uint32
+	code            string
+}
+
+func (m *Module) key() sandboxKey {
 	if m.saved != nil {
-		return m.saved.ID + m.Namespace
+		return m.keyWithCode(m.saved.ID)
 	}
+	return m.keyWithCode(m.contentKey())
+}
+
+func (m *Module) keyWithCode(code string) sandboxKey {
+	return sandboxKey{namespace: m.Namespace, name: m.Name, version: m.Version, code: code}
+}
+
+// contentKey identifies everything from which the compiled code and the image of a module are made.
+func (m *Module) contentKey() string {
 	return m.Kind + ":" + m.Digest + ":" + m.Namespace + m.Env.identity()
 }
 

@@ -43,6 +43,10 @@ func hostileChild(script string) int {
 	if load.Probe {
 		return 0
 	}
+	if script == "blame" {
+		h.send(frame.KindFailed, func(b []byte) []byte { return frame.AppendFailed(b, "the code is damaged") })
+		return 1
+	}
 	_, body, err = r.Next(frame.MaxFrame)
 	attempts, aerr := frame.DecodeAttempts(body, nil)
 	if err != nil || aerr != nil {
@@ -83,6 +87,11 @@ func (h *hostile) play(script string, attempts []frame.Attempt) {
 		h.write([]byte("what is this?"))
 	case "kind":
 		h.send(77, func(b []byte) []byte { return b })
+	case "ready": // would raise the memory that the host allows it
+		h.send(frame.KindReady, (&frame.Ready{}).Append)
+		h.answer(ok)
+	case "borrow": // makes a host call in the name of an attempt that is not running
+		h.send(frame.KindMessages, (&frame.HostCall{Seq: 2, Op: abi.OpSecret}).Append)
 	case "huge":
 		h.write([]byte{0xff, 0xff, 0xff, 0x03, byte(frame.KindMessages)})
 	case "seq":
@@ -230,7 +239,7 @@ func TestHostileChild(t *testing.T) {
 		{"skip", queue.ErrCrashed}, {"long", queue.ErrCrashed}, {"unasked", queue.ErrCrashed}, {"question", queue.ErrCrashed},
 		{"stream", queue.ErrCrashed}, {"leave", queue.ErrCrashed}, {"future", queue.ErrCrashed},
 		{"late", queue.ErrTimeout}, {"crash", queue.ErrCrashed}, {"memory", queue.ErrOutOfMemory}, {"nothing", queue.ErrCrashed},
-		{"stall", queue.ErrCrashed}, {"chatter", queue.ErrCrashed},
+		{"stall", queue.ErrCrashed}, {"chatter", queue.ErrCrashed}, {"ready", queue.ErrCrashed}, {"borrow", queue.ErrCrashed},
 		{"early", queue.ErrUnavailable}, {"die", queue.ErrUnavailable},
 	} {
 		t.Run(c.script, func(t *testing.T) {
@@ -240,6 +249,8 @@ func TestHostileChild(t *testing.T) {
 			switch c.script {
 			case "stream":
 				served(a, echo)
+			case "borrow":
+				a.OnHostCall = func(int32, []byte, func(int64, []byte)) { t.Error("the host call was performed") }
 			case "leave":
 				a.OnHostCall = func(int32, []byte, func(int64, []byte)) {}
 				a.OnStream = func(StreamRequest) {} // later

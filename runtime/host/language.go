@@ -111,11 +111,6 @@ func (c *compiler) forgetWasm(digests []string, names ...string) {
 	}
 }
 
-// sameCode reports whether a sandbox for one can serve the other.
-func (l *language) sameCode(other *language) bool {
-	return l != nil && other != nil && l.base.id == other.base.id && l.wasm == other.wasm
-}
-
 // compileLanguage compiles a language runtime and creates its base image.
 func (c *compiler) compileLanguage(l *languages.Runtime, dir string) error {
 	wasm, err := l.Wasm()

@@ -23,9 +23,9 @@ type loop struct {
 	h              *Host
 	concurrency    int
 	memory         int64
-	modules        map[string]*module
-	imported       map[string]*module // script modules, by the key of a module with their saved code
-	waitingModules []*module          // modules with waiting jobs, in order of their first job
+	modules        map[sandboxKey]*module
+	imported       map[sandboxKey]*module // script modules, by the key of a module with their saved code
+	waitingModules []*module              // modules with waiting jobs, in order of their first job
 	children       []*child
 	starting       int // children that the spawner is starting
 	jobs           int // number of unfinished jobs
@@ -67,8 +67,8 @@ const (
 const tickEvery = 5 * time.Millisecond
 
 func newLoop(h *Host) *loop {
-	l := &loop{h: h, concurrency: h.cfg.Concurrency, memory: h.cfg.Memory, modules: map[string]*module{}, timer: time.NewTimer(time.Hour)}
-	l.imported = map[string]*module{}
+	l := &loop{h: h, concurrency: h.cfg.Concurrency, memory: h.cfg.Memory, modules: map[sandboxKey]*module{}, timer: time.NewTimer(time.Hour)}
+	l.imported = map[sandboxKey]*module{}
 	l.timer.Stop()
 	return l
 }
@@ -225,10 +225,10 @@ func (l *loop) forget(m *module) {
 // setReady replaces the code of a module.
 func (l *loop) setReady(m *module, r ready) {
 	if old := m.ready.code; old != nil && m.saved == nil {
-		delete(l.imported, old.ID+m.Namespace)
+		delete(l.imported, m.keyWithCode(old.ID))
 	}
 	if r.code != nil && m.saved == nil {
-		l.imported[r.code.ID+m.Namespace] = m
+		l.imported[m.keyWithCode(r.code.ID)] = m
 	}
 	m.ready.close()
 	m.ready = r

@@ -28,6 +28,8 @@ func TestMain(m *testing.M) {
 			os.Exit(sandbox.CompileMain(os.Args[2:]...))
 		case "hostile-child":
 			os.Exit(hostileChild(os.Args[2]))
+		case "escaped-child":
+			os.Exit(escapedChild(os.Args[2], os.Args[3:]))
 		case "doomed-parent":
 			os.Exit(doomedParent(os.Args[2]))
 		}

@@ -3,3 +3,5 @@
 package host
 
 func doomedParent(string) int { return 1 }
+
+func escapedChild(string, []string) int { return 1 }

@@ -34,11 +34,11 @@ const (
 // pieces stores compressed data as a list of blobs. With a key, they are sealed.
 type pieces struct {
 	blobs Blobs
-	key   *recordkey.Key
+	key   recordkey.Ring
 }
 
 // OpenPiece decrypts a blob of saved code. It leaves those of the runtime unchanged, which are not sealed.
-func OpenPiece(key *recordkey.Key, piece []byte) []byte {
+func OpenPiece(key recordkey.Ring, piece []byte) []byte {
 	if plain, err := key.Open(piece, pieceOwner); err == nil {
 		return plain
 	}
@@ -139,10 +139,10 @@ func (r *recentResult[T]) expired() bool {
 }
 
 // get returns the result of work, which concurrent callers share. It remembers no error.
-func (c *recent[T]) get(ctx context.Context, key *recordkey.Key, name string, work func() (T, error)) (none T, _ error) {
+func (c *recent[T]) get(ctx context.Context, key recordkey.Ring, name string, work func() (T, error)) (none T, _ error) {
 	id := recentName{name: name}
-	if key != nil {
-		id.key = *key
+	if len(key) > 0 {
+		id.key = key[0]
 	}
 	c.mu.Lock()
 	if r := c.results[id]; r != nil && !r.expired() {

@@ -23,8 +23,8 @@ type savedCode struct {
 	found  atomic.Pointer[foundCode]
 }
 
-// foundCode says where saved code was last time. A sandbox can change its module for each attempt, which is too often to
-// search the cache and to check a base image.
+// foundCode says where saved code was last time. It spares each new sandbox a search of the cache and
+// a check of the base image.
 type foundCode struct {
 	cache     *diskCache
 	namespace string

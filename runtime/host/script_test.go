@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/frame"
 	languages "github.com/windrow-dev/windrow/runtime/language"
 	"github.com/windrow-dev/windrow/runtime/sandbox"
 )
@@ -59,14 +60,14 @@ func state(t testing.TB, h *Host, m Module, text, task string) programState {
 	return got
 }
 
-func TestScripts_shareAProcessAndSeeNothingOfOthers(t *testing.T) {
-	t.Run("new kernel", func(t *testing.T) { shareAProcess(t, newHost(t, withScripts)) })
+func TestScripts_seeNothingOfOthers(t *testing.T) {
+	t.Run("new kernel", func(t *testing.T) { runInTurns(t, newHost(t, withScripts)) })
 	t.Run("old kernel", func(t *testing.T) {
-		shareAProcess(t, newHost(t, withScripts, func(c *Config) { c.SandboxArgs = append(c.SandboxArgs, sandbox.SkipPageScan) }))
+		runInTurns(t, newHost(t, withScripts, func(c *Config) { c.SandboxArgs = append(c.SandboxArgs, sandbox.SkipPageScan) }))
 	})
 }
 
-func shareAProcess(t *testing.T, h *Host) {
+func runInTurns(t *testing.T, h *Host) {
 	texts := []string{"one", "two", "three large"}
 	var modules []Module
 	for _, text := range texts {
@@ -85,19 +86,55 @@ func shareAProcess(t *testing.T, h *Host) {
 			t.Fatalf("%s starts with %d pages instead of %d", texts[i%3], got.Pages, least+pages[i%3])
 		}
 	}
-	look(h, func(l *loop) {
-		if len(l.children) != 1 {
-			t.Errorf("%d sandboxes run instead of one", len(l.children))
-		}
-	})
-	other := modules[0]
-	other.Namespace = "other"
-	state(t, h, other, "one", "few")
-	look(h, func(l *loop) {
-		if len(l.children) != 2 {
-			t.Errorf("%d sandboxes run for two namespaces", len(l.children))
-		}
-	})
+}
+
+func TestSandbox_servesOneVersionOfOneModule(t *testing.T) {
+	for _, kind := range []string{"command", "script", "saved code"} {
+		t.Run(kind, func(t *testing.T) {
+			h := newHost(t, withScripts)
+			m := program(t, "one")
+			switch kind {
+			case "command":
+				m = guest(t, "tiny", KindCommand)
+			case "saved code":
+				m = newBlobs().module(t, currentCode(t, h, m))
+			}
+			for i, change := range []func(){
+				func() {},
+				func() { m.Name = "other" },
+				func() { m.Version++ },
+				func() { m.Namespace = "other" },
+			} {
+				change()
+				for range 2 {
+					if o := run(t, h, call(m, "few", `{}`)); !o.OK {
+						t.Fatal(o.Error)
+					}
+				}
+				look(h, func(l *loop) {
+					if len(l.children) != i+1 {
+						t.Errorf("%d sandboxes have served %d modules with the same bytes", len(l.children), i+1)
+					}
+				})
+			}
+		})
+	}
+}
+
+func TestScripts_hostileImportCannotDeleteTheLanguage(t *testing.T) {
+	h := newHost(t, withScripts, func(c *Config) { c.Executable, _ = os.Executable() })
+	ready, err := h.compiler.ensure(t.Context(), program(t, "one"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ready.close()
+	look(h, func(l *loop) { l.h.cfg.SandboxArgs = []string{"hostile-child", "blame"} })
+	if err := h.Compile(t.Context(), program(t, "two")); !errors.Is(err, frame.ErrProtocol) {
+		t.Errorf("the import has ended with %v", err)
+	}
+	if again := h.compiler.openLanguage(ready.language.dir); again != ready.language {
+		t.Error("the language runtime was deleted")
+	}
 }
 
 func TestScripts_namespacesHaveTheirOwnBaseImages(t *testing.T) {

@@ -43,7 +43,7 @@ func (k *imageKey) derive(purpose, text string) []byte {
 
 // directory returns the name of the directory for a module's image, which sweepCache deletes.
 func (k *imageKey) directory(m *Module) string {
-	return tmpPrefix + hex.EncodeToString(k.derive("directory", m.key())) + revision
+	return tmpPrefix + hex.EncodeToString(k.derive("directory", m.contentKey())) + revision
 }
 
 // stream returns the cipher for the manifest and the pages of an image, in this order. Each salt

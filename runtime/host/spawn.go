@@ -77,6 +77,18 @@ type proc struct {
 	page      *frame.StatusPage // nil for a compile child
 	passing   *os.File          // socket for descriptors; nil for a compile child
 	statm     *os.File          // its memory use; nil before residentBytes reads it
+	// untrusted is set after the first frame, which reports the start. Only the reader of fromChild uses it.
+	untrusted bool
+}
+
+// checkOrder refuses a report about the start of a child once guest code may have run in it. The host
+// believes such reports: it deletes compiled code that all namespaces share if a child cannot load it.
+func (p *proc) checkOrder(kind frame.Kind) error {
+	if p.untrusted && kind != frame.KindMessages {
+		return fmt.Errorf("%w: a frame of kind %d after the start", frame.ErrProtocol, kind)
+	}
+	p.untrusted = true
+	return nil
 }
 
 // spec describes a child to start.

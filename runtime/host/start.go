@@ -38,9 +38,9 @@ func (l *loop) maybeStart(m *module, yield bool) {
 	case m.mean > 0 && m.mean < int64(quick) && brisk+m.starting >= runtime.NumCPU():
 		return
 	}
-	if c := l.reassignable(m); c != nil {
+	if c := m.idleInterpreter(); c != nil {
 		if l.mayBegin(m.expected(m.waiting[0])-c.reserve(), c) {
-			l.reassign(c, m)
+			c.memory = m.memory
 			l.dispatch(m, yield)
 		}
 		return
@@ -48,6 +48,18 @@ func (l *loop) maybeStart(m *module, yield bool) {
 	if l.mayBegin(m.expected(m.waiting[0]), nil) {
 		l.start(m)
 	}
+}
+
+// idleInterpreter returns an idle child of a script module, or nil. Such a child has reserved
+// enough address space for any attempt, so a higher memory limit needs no new process.
+func (m *module) idleInterpreter() *child {
+	for _, c := range m.children {
+		idle := len(c.sent) == 0 && c.ready && c.dying == "" && !c.writes
+		if idle && c.language != nil {
+			return c
+		}
+	}
+	return nil
 }
 
 // start starts a child for m.
@@ -106,4 +118,15 @@ func (e startedEvent) apply(l *loop) {
 	}
 	c.write(l.h)
 	l.h.work.Go(func() { c.read(l.h) })
+}
+
+// sendImages passes images to a child, and appends their messages to its next frame.
+func (l *loop) sendImages(c *child, images ...*storedImage) {
+	for _, s := range images {
+		if err := c.passImage(s); err != nil {
+			l.kill(c, errCrashed, err.Error())
+			return
+		}
+		c.out = append(c.out, s.frame()...)
+	}
 }

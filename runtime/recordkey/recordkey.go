@@ -9,7 +9,7 @@ import (
 	"errors"
 )
 
-// Key is the key of one namespace.
+// Key is one generation of a namespace's key.
 type Key [32]byte
 
 // ErrOpen reports that data cannot be decrypted.

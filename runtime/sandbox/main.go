@@ -1,5 +1,5 @@
 // Package sandbox runs inside a sandbox process. It runs attempts of one module,
-// or of scripts in one language, in sequence and with fresh state. No other package
+// in sequence and with fresh state. No other package
 // uses wazero. Package runtime/host starts the process and communicates with it
 // through runtime/frame. The process has no secrets and opens nothing after it has
 // loaded its module. The guest can only access its own memory.

@@ -24,7 +24,7 @@ func (w *Worker) take(t *session, p *workerproto.Push) {
 		case !done:
 			w.slow.Go(func() { w.fetch(j, a) })
 		case f == nil && made.Module.NeedsEnv:
-			needEnv = append(needEnv, prepared{j, made, a.Spec.Version})
+			needEnv = append(needEnv, prepared{j, made})
 		default:
 			w.ready(j, made, f)
 		}
@@ -41,7 +41,7 @@ func (w *Worker) take(t *session, p *workerproto.Push) {
 func (w *Worker) fetch(j *job, a *workerproto.Assignment) {
 	made, f, _ := w.prepare(w.ctx, j, a, true)
 	if f == nil && made.Module.NeedsEnv {
-		w.startWithEnvironments([]prepared{{j, made, a.Spec.Version}})
+		w.startWithEnvironments([]prepared{{j, made}})
 		return
 	}
 	w.ready(j, made, f)

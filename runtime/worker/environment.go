@@ -28,7 +28,6 @@ const environmentWithin = 10 * time.Second
 type prepared struct {
 	job     *job
 	attempt *host.Attempt
-	version uint32 // of the module
 }
 
 // knownEnvironment is an environment that is at least as new as an index of the log.
@@ -51,7 +50,7 @@ func (w *Worker) startWithEnvironments(list []prepared) {
 	known := map[moduleVersion]*knownEnvironment{}
 	for _, p := range list {
 		m := &p.attempt.Module
-		key := moduleVersion{m.Namespace, m.Name, p.version}
+		key := moduleVersion{m.Namespace, m.Name, m.Version}
 		e := known[key]
 		if e == nil || e.index < p.job.fence.Index {
 			var f *fault

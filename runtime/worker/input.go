@@ -30,7 +30,7 @@ func attempt(a *workerproto.Assignment, m host.Module, p *queue.Payload) (*host.
 		return nil, err
 	}
 	s := a.Spec
-	m.Name, m.Namespace = s.Module, s.Namespace
+	m.Namespace, m.Name, m.Version = s.Namespace, s.Module, s.Version
 	return &host.Attempt{
 		Module: m, Task: s.Task, ID: a.ID, Number: int(a.Attempt), Args: argv, Input: input,
 		Timeout: time.Duration(s.Timeout), SoftTimeout: time.Duration(s.SoftTimeout), CPUTimeout: time.Duration(s.CPUTimeout),

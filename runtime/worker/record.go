@@ -17,7 +17,7 @@ import (
 
 // Host calls of the worker itself. No sandbox can make them.
 const (
-	OpRecordKey  int32 = 2000 + iota // returns the recordkey.Key of the task's namespace
+	OpRecordKey  int32 = 2000 + iota // returns the recordkey.Ring of the task's namespace
 	OpSaveRecord                     // an encoded queue.Record: replaces that of the task
 )
 
@@ -41,14 +41,16 @@ type records struct {
 	mu   sync.Mutex      // protects the keys of sessions
 }
 
-// key returns the key of a job's namespace. A session remembers it; the next one can belong to a restored cluster.
-func (rs *records) key(ctx context.Context, j *job) (*recordkey.Key, error) {
+// knownKeys returns the keys of a job's namespace that its session has fetched last, or nil. They are
+// only for decrypting. The next session starts without any, because it can belong to a restored cluster.
+func (rs *records) knownKeys(j *job) recordkey.Ring {
 	rs.mu.Lock()
-	key := j.session.keys[j.namespace]
-	rs.mu.Unlock()
-	if key != nil {
-		return key, nil
-	}
+	defer rs.mu.Unlock()
+	return j.session.keys[j.namespace]
+}
+
+// fetchKeys asks a server for the current keys of a job's namespace.
+func (rs *records) fetchKeys(ctx context.Context, j *job) (recordkey.Ring, error) {
 	if rs.cfg.HostCalls == nil {
 		return nil, errNoKey
 	}
@@ -58,15 +60,19 @@ func (rs *records) key(ctx context.Context, j *job) (*recordkey.Key, error) {
 	switch {
 	case ctx.Err() != nil:
 		return nil, fmt.Errorf("ask for the key of the records: %w", ctx.Err())
+	case code != 0 && rs.knownKeys(j) != nil: // the cluster has the keys, so this will pass
+		return nil, fmt.Errorf("ask for the key of the records: %s", data)
 	case code != 0:
 		return nil, fmt.Errorf("%w: %s", errNoKey, data)
-	case len(data) != len(key):
-		return nil, errNoKey
+	}
+	keys, err := recordkey.ParseRing(data)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errNoKey, err)
 	}
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
-	j.session.keys[j.namespace] = (*recordkey.Key)(data)
-	return j.session.keys[j.namespace], nil
+	j.session.keys[j.namespace] = keys
+	return keys, nil
 }
 
 // open lets an attempt continue from an encoded record, with its code and its secrets.
@@ -78,30 +84,36 @@ func (rs *records) open(ctx context.Context, j *job, a *host.Attempt, encoded []
 	if err != nil {
 		return passing("fetch the record of the function: %v", err)
 	}
-	key, err := rs.key(ctx, j)
-	if err != nil {
-		return passing("%v", err)
+	keys := rs.knownKeys(j)
+	record, secrets, err := keys.OpenRecord(r.Data, j.id.String())
+	if err != nil { // a newer generation may have encrypted it
+		keys, err = rs.fetchKeys(ctx, j)
+		if err != nil {
+			return passing("%v", err)
+		}
+		record, secrets, err = keys.OpenRecord(r.Data, j.id.String())
 	}
-	var secrets []string
-	if a.Record, secrets, err = key.OpenRecord(r.Data, j.id.String()); err != nil {
+	if err != nil {
 		return &fault{err: &queue.Error{Type: queue.ErrInputDamaged, Message: "cannot read the record of the function: " + err.Error()}}
 	}
-	if a.Module, err = rs.code.Load(ctx, rs.cfg.Blobs, key, a.Module, r.Code); err != nil {
+	a.Record = record
+	if a.Module, err = rs.code.Load(ctx, rs.cfg.Blobs, keys, a.Module, r.Code); err != nil {
 		return passing("fetch the code of the function: %v", err)
 	}
 	j.recordCode = r.Code
 	return j.addSecrets(nil, secrets)
 }
 
-// seal encrypts a record, and stores the blobs that it needs.
+// seal encrypts a record, and stores the blobs that it needs. It fetches the keys each time: the
+// attempt may have read a secret that was set after a rotation, which no earlier key may protect.
 func (rs *records) seal(ctx context.Context, j *job, plain []byte) (*queue.Record, error) {
-	key, err := rs.key(ctx, j)
+	keys, err := rs.fetchKeys(ctx, j)
 	if err != nil {
 		return nil, err
 	}
-	r := &queue.Record{Data: key.SealRecord(plain, j.secrets.Load().Secrets(), j.id.String()), Code: j.recordCode}
+	r := &queue.Record{Data: keys.SealRecord(plain, j.secrets.Load().Secrets(), j.id.String()), Code: j.recordCode}
 	if code := j.code.Load(); r.Code == nil && code != nil {
-		if r.Code, err = j.session.code.Save(ctx, rs.cfg.Blobs, key, code); err != nil {
+		if r.Code, err = j.session.code.Save(ctx, rs.cfg.Blobs, keys, code); err != nil {
 			return nil, fmt.Errorf("store the code: %w", err)
 		}
 	}

@@ -17,7 +17,7 @@ type session struct {
 	id   queue.Fence
 	jobs map[queue.Fence]*job      // all assignments whose results are not committed
 	out  []*job                    // results for the next report
-	keys map[string]*recordkey.Key // by namespace
+	keys map[string]recordkey.Ring // by namespace
 	code host.CodeStore
 	// handed counts the jobs of the host, sending the results in flight, and late those
 	// that the leader could not accept yet.
@@ -33,7 +33,7 @@ type session struct {
 }
 
 func newSession(id queue.Fence) *session {
-	t := &session{id: id, jobs: map[queue.Fence]*job{}, keys: map[string]*recordkey.Key{}}
+	t := &session{id: id, jobs: map[queue.Fence]*job{}, keys: map[string]recordkey.Ring{}}
 	t.live, t.over = context.WithCancel(context.Background())
 	return t
 }

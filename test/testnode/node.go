@@ -22,6 +22,7 @@ import (
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/test/guests"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 	"github.com/windrow-dev/windrow/test/testnode/compiled"
 )
 
@@ -81,6 +82,9 @@ func Start(t testing.TB, flags ...string) *Node {
 func (n *Node) Launch() {
 	n.t.Helper()
 	args := append([]string{"--data-dir", n.DataDir(), "--http-addr", n.HTTPAddr, "--raft-addr", n.RaftAddr}, n.Flags...)
+	if !checkout.UnderMake() || os.Getenv(OverlayEnv) != "" { // the overlay of a mutant replaces the one with our patches
+		args = append(args, "--allow-weak-sandbox")
+	}
 	n.log = &logFile{}
 	launch := n.launchProcess
 	if n.Run != nil {

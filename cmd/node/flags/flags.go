@@ -45,7 +45,7 @@ func New() *pflag.FlagSet {
 	f.Int("concurrency", 0, "concurrent attempts on this node (default: 4 for each core, and as many more as wait and fit into --memory)")
 	f.Int("max-concurrency", 0, "highest concurrency while the node runs (default 4 times --concurrency, or 1,000 without it)")
 	f.String("memory", "", "memory for all sandboxes, such as 4GiB (default half of the machine's or container's memory)")
-	f.StringSlice("namespaces", nil, "namespaces that this node's worker serves (default all)")
+	f.StringSlice("namespaces", nil, "namespaces whose code may run on this node (default all; none with --role server and --auth token)")
 	f.StringSlice("queues", nil, "queues that this node's worker serves (default all)")
 	f.StringSlice("labels", nil, "labels of this node's worker, key=value")
 	f.String("max-timeout", "24h", "longest timeout of an attempt")
@@ -65,7 +65,7 @@ func New() *pflag.FlagSet {
 	f.String("admin-token-hash", "", "SHA-256 of the administrator's token for a new cluster (default: the first leader creates a token in its data directory)")
 	f.String("metrics-token-file", "", "file with a token that can only read this node's metrics, for Prometheus")
 	f.Bool("insecure", false, "allow --auth off beyond loopback and behind a proxy")
-	f.Bool("allow-weak-sandbox", false, "run tasks although this system lacks sandbox layers (Landlock, seccomp)")
+	f.Bool("allow-weak-sandbox", false, "run tasks although this system lacks sandbox layers (Landlock, seccomp), or this binary was not built with make")
 	f.Bool("prepare-languages", true,
 		"compile the runtimes of Python and JavaScript, and the shell, in the background after the first start, so that the first push is quick")
 	f.String("secrets-key-file", "", "file with the keys that encrypt secrets (32 bytes, base64, one per line), the same on every server; "+

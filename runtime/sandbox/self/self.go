@@ -31,12 +31,15 @@ func init() { //nolint:gochecknoinits // see the comment of the package
 	}
 }
 
+// Patched reports whether the program has our fixes for wazero's compiler.
+func Patched() bool { return sandbox.Patched() }
+
 // Engine describes the Wasm engine of the program's sandboxes.
 func Engine() string {
 	if sandbox.Patched() {
 		return "wazero with Windrow's patches"
 	}
-	return "wazero without Windrow's patches, so Python is slower, and two rare bugs of its compiler remain: build with make"
+	return "wazero without Windrow's patches, so its compiler can produce wrong results: build with make build"
 }
 
 // become runs a main function and exits. It needs another goroutine, because Go ties

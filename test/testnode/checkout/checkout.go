@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -89,5 +90,18 @@ func OnlyFull(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("run make test FULL=1, as make ci does")
+	}
+}
+
+// UnderMake reports whether make has started the test. Only then do programs get our patches for wazero.
+func UnderMake() bool { return underMake }
+
+var underMake = strings.Contains(os.Getenv("GOFLAGS"), "-overlay")
+
+// NeedsMake skips a test under plain go test, which lacks those patches and Python's interpreter.
+func NeedsMake(t testing.TB) {
+	t.Helper()
+	if !UnderMake() {
+		t.Skip("needs make, which patches wazero and fetches Python's interpreter: run make test")
 	}
 }

@@ -82,7 +82,7 @@ func open(root, all string) (Cache, error) {
 // compilerVersion returns a digest of everything but the module on which compiled code depends.
 func compilerVersion(root string) (string, error) {
 	sum := sha256.New()
-	fmt.Fprintln(sum, runtime.Version(), runtime.GOOS, runtime.GOARCH, cpu.X86, cpu.ARM64, LinkerFlag, strings.Contains(os.Getenv("GOFLAGS"), "-overlay"))
+	fmt.Fprintln(sum, runtime.Version(), runtime.GOOS, runtime.GOARCH, cpu.X86, cpu.ARM64, LinkerFlag, checkout.UnderMake())
 	for _, pattern := range []string{
 		"go.mod", "runtime/engine/*.patch", "runtime/frame/*.go", "runtime/host/*.go", "runtime/link/*.go", "runtime/module/*.go", "runtime/sandbox/*.go",
 		"runtime/unwind/*.go", "runtime/wasm/*.go",
