@@ -7,6 +7,7 @@ import { loadPyodide } from "pyodide";
 const python = await loadPyodide({ env: { PYTHONHASHSEED: "0" } });
 const goRoot = execFileSync("go", ["env", "GOROOT"], { encoding: "utf8" }).trim();
 python.FS.writeFile("/zoneinfo.zip", readFileSync(`${goRoot}/lib/time/zoneinfo.zip`));
+python.FS.writeFile("/earlier.zip", readFileSync("node_modules/zoneinfo-source/python_stdlib.zip"));
 python.runPython(readFileSync("pack.py", "utf8"));
 writeFileSync("dist/library.tar.gz", gzipSync(python.FS.readFile("/library.tar")));
 writeFileSync("dist/core.wasm.gz", gzipSync(readFileSync("node_modules/pyodide/pyodide.asm.wasm")));

@@ -51,11 +51,18 @@ def add(name, content):
     archive.addfile(entry, io.BytesIO(content))
 
 
+def add_compiled(library, name):
+    code = compile(library.read(name), f"/lib/{name}", "exec", dont_inherit=True)
+    add(f"lib/{name}c", UNCHECKED + marshal.dumps(code))
+
+
 with tarfile.open("/library.tar", "w", format=tarfile.USTAR_FORMAT) as archive:
     library = zipfile.ZipFile(next(path for path in sys.path if path.endswith(".zip")))
     for name in sorted(library.namelist()):
         if name.endswith(".py") and not name.startswith(LEFT_OUT):
-            add(f"lib/{name}c", UNCHECKED + marshal.dumps(compile(library.read(name), f"/lib/{name}", "exec", dont_inherit=True)))
+            add_compiled(library, name)
+    # pandas imports this module, which only earlier releases of Pyodide have.
+    add_compiled(zipfile.ZipFile("/earlier.zip"), "zoneinfo/_zoneinfo.py")
     zones = zipfile.ZipFile("/zoneinfo.zip")
     for name in sorted(zones.namelist()):
         if not name.endswith("/"):
