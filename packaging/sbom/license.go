@@ -15,11 +15,28 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/google/licensecheck"
 )
 
 var licenseFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents|copyright)`)
+
+var notAWord = regexp.MustCompile(`[^A-Za-z0-9]+`)
+
+// licensePhrases recognizes licenses by a passage that no other has, in lower case and without punctuation. The keys are SPDX ids.
+// A module with none of them fails the build of a release.
+var licensePhrases = map[string]*regexp.Regexp{
+	"Apache-2.0":    regexp.MustCompile(`apache license version 2 0`),
+	"BSD-2-Clause":  regexp.MustCompile(`provided with the distribution this software is provided`),
+	"BSD-3-Clause":  regexp.MustCompile(`be used to endorse or promote products derived from`),
+	"ISC":           regexp.MustCompile(`distribute this software for any purpose with or without fee is hereby granted provided`),
+	"MIT":           regexp.MustCompile(`permission is hereby granted free of charge to any person obtaining a copy of this software`),
+	"MPL-2.0":       regexp.MustCompile(`mozilla public license (version|v) 2 0`),
+	"GPL-2.0-only":  regexp.MustCompile(`gnu general public license version 2 june 1991`),
+	"GPL-3.0-only":  regexp.MustCompile(`gnu general public license version 3 29 june 2007`),
+	"LGPL-2.1-only": regexp.MustCompile(`gnu lesser general public license version 2 1 february 1999`),
+	"LGPL-3.0-only": regexp.MustCompile(`gnu lesser general public license version 3 29 june 2007`),
+	"AGPL-3.0-only": regexp.MustCompile(`gnu affero general public license version 3 19 november 2007`),
+	"BUSL-1.1":      regexp.MustCompile(`business source license 1 1`),
+}
 
 // chosenLicenses has the license that Windrow uses where a module offers a choice with the GPL.
 var chosenLicenses = map[string]string{"kernel.org/pub/linux/libs/security/libcap/psx": "BSD-3-Clause"}
@@ -101,14 +118,15 @@ func identify(from fs.FS) (string, error) {
 	}
 	found := map[string]bool{}
 	for _, text := range texts {
-		for _, m := range licensecheck.Scan(text).Match {
-			if !strings.HasPrefix(m.ID, "GooglePatent") { // a grant of patents, for which SPDX has no id
-				found[m.ID] = true
+		words := strings.ToLower(string(notAWord.ReplaceAll(text, []byte(" "))))
+		for id, phrase := range licensePhrases {
+			if phrase.MatchString(words) {
+				found[id] = true
 			}
 		}
 	}
 	if len(found) == 0 {
-		return "", errors.New("found no known license")
+		return "", errors.New("found no known license: read it, and add it to licensePhrases if Windrow may use it")
 	}
 	return strings.Join(slices.Sorted(maps.Keys(found)), " AND "), nil
 }
