@@ -1,4 +1,4 @@
-# `make` without a target lists all targets.
+# `make` without a target lists the common targets.
 
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
@@ -11,7 +11,7 @@ export CGO_ENABLED := 0
 # and checks. Programs are stripped anyway, and DWARF takes a quarter of the compiler's time.
 GOBUILDFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=false
 # Everything is built with our patches for wazero. make creates this file first, and starts again.
-ifneq ($(filter-out help clean,$(MAKECMDGOALS)),)
+ifneq ($(filter-out help help-all clean,$(MAKECMDGOALS)),)
 include bin/engine/flags.mk
 endif
 export GOFLAGS := $(strip $(filter-out $(GOBUILDFLAGS) -overlay=%,$(shell go env GOFLAGS)) $(GOBUILDFLAGS) $(ENGINEFLAGS))
@@ -59,11 +59,17 @@ COMPAREFLAGS ?=
 
 ##@ Use
 
+COMMON := demo build test format lint ci generate docs bench release clean help-all
+
 .PHONY: help
-help: ## list all targets
+help: ## list the common targets
+	@for target in $(COMMON); do printf '  %-9s %s\n' $$target "$$(sed -n "s/^$$target:.*## //p" Makefile)"; done
+
+.PHONY: help-all
+help-all: ## list all targets, including the long test suites
 	@awk 'BEGIN { FS = ":.*## " } \
 		/^##@ / { printf "\n%s\n", substr($$0, 5) } \
-		/^[a-z0-9-]+:.*## / { printf "  %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+		/^[a-z0-9-]+:.*## / { printf "  %-20s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 .PHONY: build
 build: programs wasm ## build bin/windrowd, bin/windrow and the examples in bin/wasm/
@@ -244,25 +250,51 @@ newcomer: ## run the first steps of the README in a fresh clone and time them
 vet: gofmt ## run go vet and gofmt; make lint includes both
 	@for m in $(MODULES); do (cd "$$m" && go vet ./...); done
 
+GOFILES := find . \( -name .git -o -name node_modules -o -name testdata -o -path ./bin \) -prune -o -name '*.go' -print
+
 # Unlike the linter, this also reads the files for other systems.
 .PHONY: gofmt
 gofmt:
-	@bad=$$(find . \( -name .git -o -name node_modules -o -name testdata -o -path ./bin \) -prune -o -name '*.go' -print | xargs gofmt -l); \
+	@bad=$$($(GOFILES) | xargs gofmt -l); \
 	if [ -n "$$bad" ]; then echo "not formatted; run gofmt -w on:"; echo "$$bad"; exit 1; fi
 
 .PHONY: lint
-lint: export GOGC := 400
-lint: export GOMEMLIMIT := 4GiB
-lint: bin/tools/golangci-lint ## run the linter
+lint: lint-go lint-python lint-ui ## run the linters and type checks of all languages
+
+.PHONY: lint-go
+lint-go: export GOGC := 400
+lint-go: export GOMEMLIMIT := 4GiB
+lint-go: bin/tools/golangci-lint ## run the linter for Go
 	@$< config verify
 	@for m in $(MODULES); do (cd "$$m" && echo "golangci-lint (in $$m)" && "$(CURDIR)/$<" run --allow-parallel-runners --config "$(CURDIR)/.golangci.yaml" ./...); done
 
+PYTOOLS := $(CURDIR)/bin/tools/python/bin
+
+bin/tools/python/installed: tools/constraints.txt
+	@python3 -m venv bin/tools/python
+	@"$(PYTOOLS)/pip" install --quiet --no-compile --constraint $< mypy ruff
+	@touch $@
+
 .PHONY: lint-python
-lint-python: ## check the types of the Python package (needs pip)
-	@python3 -c 'import ensurepip' 2>/dev/null || { echo "NOT CHECKED: mypy needs Python with venv (Debian: apt-get install python3-venv)"; exit 0; }; \
-	[ -x bin/tools/python/bin/pip ] || python3 -m venv bin/tools/python; \
-	bin/tools/python/bin/pip install --quiet --no-compile --constraint tools/constraints.txt mypy; \
-	cd sdk/python && ../../bin/tools/python/bin/mypy --cache-dir ../../bin/tools/python/cache windrow testdata/hints.py
+lint-python: ## check the style and the types of Python code (needs pip)
+	@python3 -c 'import ensurepip' 2>/dev/null || { echo "NOT CHECKED: ruff and mypy need Python with venv (Debian: apt-get install python3-venv)"; exit 0; }; \
+	$(MAKE) -s bin/tools/python/installed; \
+	"$(PYTOOLS)/ruff" check --quiet; \
+	"$(PYTOOLS)/ruff" format --check --quiet; \
+	cd sdk/python && "$(PYTOOLS)/mypy" --cache-dir ../../bin/tools/python/cache windrow testdata/hints.py
+
+.PHONY: lint-ui
+lint-ui: ## check the format and the types of the web UI
+	@tools/npm-ci.sh api/ui
+	@npm run --silent --prefix api/ui check
+
+.PHONY: format
+format: bin/tools/python/installed ## format the Go code, the Python code and the web UI
+	@$(GOFILES) | xargs gofmt -w
+	@"$(PYTOOLS)/ruff" check --quiet --select I --fix
+	@"$(PYTOOLS)/ruff" format --quiet
+	@tools/npm-ci.sh api/ui
+	@npm run --silent --prefix api/ui format
 
 .PHONY: vuln
 vuln: bin/tools/govulncheck ## check for known vulnerabilities in the code that is used

@@ -8,7 +8,7 @@ from windrow import testing
 try:
     import sales
 except ModuleNotFoundError as e:
-    raise unittest.SkipTest(f"install the dependencies first: {e}")
+    raise unittest.SkipTest(f"install the dependencies first: {e}") from e
 
 ORDERS = Path(__file__).with_name("orders.csv").read_text()
 

@@ -1,6 +1,5 @@
 """Celery applications, with Celery's own package and a stand-in for the host. A node runs them in test/e2e."""
 
-import datetime
 import http.server
 import importlib.util
 import json
@@ -10,7 +9,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import types
 import unittest
 from pathlib import Path

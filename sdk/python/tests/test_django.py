@@ -2,7 +2,6 @@
 
 import datetime
 import os
-import sys
 import tempfile
 import types
 import unittest

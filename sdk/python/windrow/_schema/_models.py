@@ -100,7 +100,8 @@ def _with_all_names(schema: dict[str, Any], model: Any) -> dict[str, Any]:
         if known is None or len(names) < 2:
             continue
         # A node would fill in the default under one name, which hides a value under another.
-        properties.update(dict.fromkeys(names, {key: value for key, value in properties[known].items() if key != "default"}))
+        without_default = {key: value for key, value in properties[known].items() if key != "default"}
+        properties.update(dict.fromkeys(names, without_default))
         if known in required:
             required.remove(known)
             choices.append({"anyOf": [{"required": [name]} for name in names]})

@@ -18,7 +18,8 @@ def run(folder: str) -> None:
         return
     for name in sorted(name for name in os.listdir(folder) if name.endswith(".pth") and not name.startswith(".")):
         printed: list[str] = []
-        vars(site)["print"] = lambda text, **_: printed.append(text)  # the file's own code must see the real stderr
+        # The file's own code must see the real stderr.
+        vars(site)["print"] = lambda text, into=printed, **_: into.append(text)
         try:
             site.addpackage(folder, name, None)
         finally:

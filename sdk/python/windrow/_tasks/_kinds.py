@@ -73,7 +73,7 @@ def is_optional(hint: Any) -> bool:
     origin, args = typing.get_origin(hint), typing.get_args(hint)
     if hasattr(hint, "__value__") or origin is typing.Annotated:
         return is_optional(hint.__value__ if origin is not typing.Annotated else args[0])
-    return of(hint) is Any or origin in (typing.Union, types.UnionType, typing.Literal) and (None in args or type(None) in args)
+    return of(hint) is Any or (origin in (typing.Union, types.UnionType, typing.Literal) and (None in args or type(None) in args))
 
 
 def fields(hint: Any) -> dict[str, str | int] | None:
@@ -128,7 +128,7 @@ def lost(given: Any, wanted: Any) -> str:
         if has_int_keys(given) and not hints:
             return "int key"
         return next(filter(None, map(lost, parts, hints or [None] * len(parts))), "")
-    differs = kind in (decimal.Decimal, datetime.date, datetime.datetime) or is_enum(kind) and not issubclass(kind, (str, int))
+    differs = kind in (decimal.Decimal, datetime.date, datetime.datetime) or (is_enum(kind) and not issubclass(kind, (str, int)))
     return kind.__name__ if differs and wanted is None else ""
 
 

@@ -320,7 +320,7 @@ def check_hints(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> N
 
 def check_items(task: _Task, items: Any) -> None:
     """Checks that the items of a map keep their type."""
-    if isinstance(items, Value) and _kinds.of(items._hint) is list or isinstance(items, list) and items:
+    if (isinstance(items, Value) and _kinds.of(items._hint) is list) or (isinstance(items, list) and items):
         check_hints(task, (items[0],), {})
     elif isinstance(items, Value) and _kinds.of(items._hint) is dict:
         check_hints(task, (Value("item", hint=GenericAlias(tuple, (str, _kinds.part(items._hint, None)))),), {})

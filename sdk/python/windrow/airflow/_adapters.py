@@ -139,7 +139,7 @@ def _aliases(**names: str) -> Callable[[Any], None]:
 
 
 def _arguments(kind: str, **names: str) -> Callable[[Any], None]:
-    return lambda module: setattr(getattr(module, kind), "_renamed_arguments", names)  # noqa: B010
+    return lambda module: setattr(getattr(module, kind), "_renamed_arguments", names)
 
 
 BY_MODULE: dict[str, Callable[[Any], None]] = {

@@ -16,10 +16,29 @@ from .._sandbox import _soft_limit
 from .._standins import _unavailable
 from .._tasks import _state, _wait
 from .._tasks._context import context as attempt
-from . import _callbacks, _context, _disk, _ids, _project, _retry, _rules, _running, _sqlalchemy, _template, _timezone, _waiting
+from . import (
+    _callbacks,
+    _context,
+    _disk,
+    _ids,
+    _project,
+    _retry,
+    _rules,
+    _running,
+    _sqlalchemy,
+    _template,
+    _timezone,
+    _waiting,
+)
 from ._constants import XCOM_RETURN_KEY, TaskInstanceState
 from ._context import RuntimeTaskInstance
-from ._exceptions import AirflowException, AirflowRescheduleException, AirflowTaskTimeout, DownstreamTasksSkipped, TaskDeferred
+from ._exceptions import (
+    AirflowException,
+    AirflowRescheduleException,
+    AirflowTaskTimeout,
+    DownstreamTasksSkipped,
+    TaskDeferred,
+)
 from ._mapping import is_mappable
 from ._operator import XComArg, expansion_of
 

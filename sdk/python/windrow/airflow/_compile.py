@@ -10,7 +10,21 @@ from typing import Any
 
 from .._errors import DefinitionError
 from .._tasks import _task, _values, _workflow
-from . import _assets, _attempt, _callbacks, _graph, _ids, _options, _params, _psycopg2, _refused, _rules, _runs, _sqlalchemy, _timetables
+from . import (
+    _assets,
+    _attempt,
+    _callbacks,
+    _graph,
+    _ids,
+    _options,
+    _params,
+    _psycopg2,
+    _refused,
+    _rules,
+    _runs,
+    _sqlalchemy,
+    _timetables,
+)
 from ._loops import Loop
 from ._operator import expansion_of
 from ._options import span, task_name

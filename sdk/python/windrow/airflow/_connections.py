@@ -50,7 +50,7 @@ class _Extra(dict[str, Any]):
         return value._used() if isinstance(value, _Hidden) else value
 
     def get(self, name: str, default: Any = None) -> Any:
-        return self[name] if name in self else default
+        return self[name] if name in self else default  # noqa: SIM401
 
 
 @dataclasses.dataclass

@@ -10,7 +10,21 @@ from typing import Any
 
 from .._errors import Fatal
 from .._tasks._state import State, state
-from . import _assets, _connections, _events, _ids, _macros, _project, _running, _serde, _settings, _template, _timetables, _timezone, _xcom
+from . import (
+    _assets,
+    _connections,
+    _events,
+    _ids,
+    _macros,
+    _project,
+    _running,
+    _serde,
+    _settings,
+    _template,
+    _timetables,
+    _timezone,
+    _xcom,
+)
 from ._constants import XCOM_RETURN_KEY
 from ._exceptions import AirflowException
 from ._runs import DagRun, TaskInstance
@@ -41,7 +55,8 @@ class RuntimeTaskInstance(TaskInstance):
             return {int(at): value for at, result in given.items() for value in _xcom.select(_xcom.in_result(result), key, True)}
         found = super().xcom_values(task_id, key, run)
         if is_own_run and task_id == self.task_id:
-            found |= {self.map_index: value for value in _xcom.select(self.pushed.values, key, self.task.multiple_outputs)}
+            for value in _xcom.select(self.pushed.values, key, self.task.multiple_outputs):
+                found[self.map_index] = value
         return found
 
     def get_template_context(self) -> Any:

@@ -50,7 +50,8 @@ def can_read_anything(script: str, env: dict[str, str]) -> bool:
 def uses(script: str, env: dict[str, str], folder: str) -> list[Use]:
     """Returns the uses of files by a script that starts in a folder."""
     text, found, removed = _expand(script, env), [], []
-    for use, word in ((use, word) for use in _USE.finditer(text) for word in _OPERAND.finditer(text, *use.span(2 if use[1] else 4))):
+    operands = ((use, word) for use in _USE.finditer(text) for word in _OPERAND.finditer(text, *use.span(2 if use[1] else 4)))
+    for use, word in operands:
         way, name = (use[1] or use[3]).strip(), word[0]
         path = os.path.normpath(name if name.startswith("$") else os.path.join(folder, name))
         if way == "cd":

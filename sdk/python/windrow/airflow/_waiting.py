@@ -17,7 +17,14 @@ from .._tasks._children import defer
 from .._tasks._context import context as attempt
 from .._tasks._context import load_checkpoint, save_checkpoint
 from . import _serde
-from ._exceptions import AirflowFailException, AirflowSkipException, AirflowTaskTimeout, TaskDeferralError, TaskDeferralTimeout, TaskDeferred
+from ._exceptions import (
+    AirflowFailException,
+    AirflowSkipException,
+    AirflowTaskTimeout,
+    TaskDeferralError,
+    TaskDeferralTimeout,
+    TaskDeferred,
+)
 from ._helpers import LoggingMixin, import_string
 
 _SHORTEST = 1.0

@@ -25,7 +25,20 @@ from .._standins import _sentry
 from .._tasks import _host
 from .._tasks._task import tasks as sdk_tasks
 from ..django import _databases, _files, _setup
-from . import _attempt, _background, _beat, _beside, _hooks, _leftovers, _manifest, _models, _patch, _shortcuts, _signals, _version
+from . import (
+    _attempt,
+    _background,
+    _beat,
+    _beside,
+    _hooks,
+    _leftovers,
+    _manifest,
+    _models,
+    _patch,
+    _shortcuts,
+    _signals,
+    _version,
+)
 from ._plan import BEAT, ENDED, ERRBACK
 from ._worker import Worker, check_before_success
 

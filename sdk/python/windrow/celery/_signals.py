@@ -47,7 +47,8 @@ def start(app: Any) -> None:
                 receiver(signal=getattr(signals, name), **arguments)
             except Exception as e:  # as in Celery, the worker starts all the same
                 _failures.append(f"{place}: the receiver of {name} has failed: {type(e).__name__}: {str(e)[:80]}")
-    for kind, step in [(kind, step) for kind in ("worker", "consumer") for step in app.steps[kind]]:
+    steps = [(kind, step) for kind in ("worker", "consumer") for step in app.steps[kind]]
+    for kind, step in steps:
         name = f"{step.__module__}.{step.__name__}"
         if kind == "consumer" or hasattr(step, "start"):
             _failures.append(f"the bootstep {name} does not run, because there is no process of a worker: use worker_init or task_prerun")

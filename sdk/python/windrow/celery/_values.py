@@ -18,7 +18,7 @@ KEY = "__celery__"
 JSON = "application/json"
 
 
-class NeedsMessage(Exception):  # noqa: N818 it is no error
+class NeedsMessage(Exception):
     """A call or canvas has something that only Celery's own messages express."""
 
 

@@ -25,7 +25,23 @@ from .. import _duration, _errors, _traceback
 from .._sandbox import _soft_limit
 from .._standins import _unavailable
 from .._tasks import _host, _inspect
-from . import _attempt, _background, _control, _failure, _hooks, _leftovers, _message, _names, _options, _place, _server, _shortcuts, _signals, _store, _values
+from . import (
+    _attempt,
+    _background,
+    _control,
+    _failure,
+    _hooks,
+    _leftovers,
+    _message,
+    _names,
+    _options,
+    _place,
+    _server,
+    _shortcuts,
+    _signals,
+    _store,
+    _values,
+)
 from ._attempt import Attempt
 from ._backend import Backend, arguments_of, id_of
 from ._place import GRAPH, SENT_ON

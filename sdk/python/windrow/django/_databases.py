@@ -129,7 +129,7 @@ def warm() -> None:
             with contextlib.suppress(Exception):  # an import cannot connect, but prepares the driver by trying
                 connection.connect()
     for model in apps.get_models():
-        model._meta.get_fields(), model._meta.concrete_fields, model._base_manager, model._default_manager  # noqa: B018 they are cached
+        model._meta.get_fields(), model._meta.concrete_fields, model._base_manager, model._default_manager
     for model in apps.get_models()[-_WARM_MODELS:]:
         with contextlib.suppress(Exception):  # some need the server to build their SQL
             _warm_model(model)
